@@ -46,7 +46,7 @@ func Egress(r Recordings) map[string]Method {
 			return r.Start(ctx, &livekit.EgressInfo{RoomName: q.RoomName, Request: &livekit.EgressInfo_Egress{Egress: q}})
 		}),
 		"Egress/StartWebEgress": NewMethod(RoomRecord, func(context.Context, *livekit.OtherOutput) (*livekit.EgressInfo, error) {
-			return nil, status.Error(codes.Unimplemented, "recordings of web pages are not supported: record a room with StartRoomCompositeEgress")
+			return nil, status.Error(codes.Unimplemented, "web pages need a browser, and nodes run none: record a room with StartRoomCompositeEgress")
 		}),
 		"Egress/UpdateStream": NewMethod(RoomRecord, func(_ context.Context, q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
 			return r.SetStreams(q)

@@ -51,6 +51,9 @@ func unimplemented(what string) error {
 	return status.Errorf(codes.Unimplemented, "%s are not supported: ask for files, segments or images on this server's disk or on S3, or for streams to rtmp:// or srt://", what)
 }
 
+var errWebPage = status.Error(codes.Unimplemented,
+	"web pages and custom_base_url need a browser, and nodes run none: record the room with the layout grid, speaker or single-speaker")
+
 // request is what the requests of the API have in common.
 type request interface {
 	GetRoomName() string
@@ -80,7 +83,7 @@ func planOf(info *livekit.EgressInfo) (*plan, error) {
 		c := r.RoomComposite
 		p.audioOnly, p.videoOnly, p.layout = c.AudioOnly, c.VideoOnly, c.Layout
 		if c.CustomBaseUrl != "" {
-			return nil, unimplemented("page layouts (custom_base_url)")
+			return nil, errWebPage
 		}
 		if c.AudioOnly && c.VideoOnly {
 			return nil, invalid("audio_only and video_only exclude each other")

@@ -76,7 +76,7 @@ func TestRefusals(t *testing.T) {
 		{"a participant, from newer clients", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{
 			Video: &livekit.MediaSource_ParticipantVideo{ParticipantVideo: &livekit.ParticipantVideo{Identity: "ann"}},
 		}}), codes.OK, ""},
-		{"a page", unified(&livekit.StartEgressRequest_Web{}), codes.Unimplemented, "web pages"},
+		{"a page", unified(&livekit.StartEgressRequest_Web{}), codes.Unimplemented, "need a browser"},
 		{"everybody's sound", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{CaptureAll: true}}}), codes.OK, ""},
 		{"a route for nobody", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: []*livekit.AudioRoute{{}}}}}), codes.InvalidArgument, "routes[0]"},
 		{"neither sound nor pictures", unified(&livekit.StartEgressRequest_Media{Media: new(livekit.MediaSource)}), codes.InvalidArgument, "no track"},

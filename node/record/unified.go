@@ -8,14 +8,14 @@ func (p *plan) unified(r *livekit.StartEgressRequest) error {
 	case *livekit.StartEgressRequest_Template:
 		p.audioOnly, p.videoOnly, p.layout = s.Template.AudioOnly, s.Template.VideoOnly, s.Template.Layout
 		if s.Template.CustomBaseUrl != "" {
-			return unimplemented("page layouts (custom_base_url)")
+			return errWebPage
 		}
 	case *livekit.StartEgressRequest_Media:
 		if err := p.media(s.Media); err != nil {
 			return err
 		}
 	case *livekit.StartEgressRequest_Web:
-		return unimplemented("recordings of web pages")
+		return errWebPage
 	default:
 		return invalid("template or media is missing")
 	}
