@@ -198,7 +198,7 @@ func (c *call) frame(now int64, frames int) {
 	heard := c.line.play(now, &in)
 	if v := c.visit; v != nil {
 		v.speak(&in, heard, c.service.cfg.Now(), now)
-		v.ears.hear(now, &out)
+		v.mix.hear(now, &out)
 	}
 	c.speech.waits = c.visit == nil && !c.menu.early.IsZero()
 	if c.speech.mix(&out) && c.last {

@@ -38,21 +38,21 @@ func BenchmarkCall(b *testing.B) {
 	if err := l.use(offer); err != nil {
 		b.Fatal(err)
 	}
-	m, err := newMouth()
+	m, err := newMicrophone()
 	if err != nil {
 		b.Fatal(err)
 	}
-	var others []*mouth
+	var others []*microphone
 	var heard []media.Recordable
 	for range 3 {
-		o, err := newMouth()
+		o, err := newMicrophone()
 		if err != nil {
 			b.Fatal(err)
 		}
 		others = append(others, o)
 		heard = append(heard, media.Recordable{Track: o.track, Info: &livekit.TrackInfo{Sid: string(o.track.ID())}})
 	}
-	var e ears
+	var e mix
 	e.follow(heard)
 	phone, _ := sound.NewEncoder(sound.PCMA)
 	b.ReportAllocs()

@@ -8,8 +8,8 @@
 //  3. The goroutine of the INVITE runs the call (call.go): every 20 ms it takes a frame of sound and sends one.
 //  4. menu.go asks for the code of the meeting. rules.go finds the dispatch rule with that code, and guesses.go limits how
 //     many codes can be tried. Who calls before the meeting has begun waits for its rule.
-//  5. visit.go lets the caller into the room, on this node: room.Caller is a participant without a client. mouth.go publishes
-//     what the caller says as a microphone in Opus, and ears.go mixes what the loudest of the room say.
+//  5. visit.go lets the caller into the room, on this node: room.Caller is a participant without a client. microphone.go publishes
+//     what the caller says as a microphone in Opus, and mix.go mixes what the loudest of the room say.
 //
 // # A call out
 //

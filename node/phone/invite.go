@@ -79,7 +79,7 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransaction, from netip.Addr, now time.Time) bool {
 	s, callID := v.service, req.CallID().Value()
 	if h := req.GetHeader("Authorization"); h != nil {
-		if s.door.opens(t, h.Value(), callID, now) {
+		if s.authenticator.verify(t, h.Value(), callID, now) {
 			return true
 		}
 		s.counts.add(wrongPassword)
@@ -88,7 +88,7 @@ func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransact
 			return false // without an answer
 		}
 	}
-	respond(req, tx, sip.StatusUnauthorized, "Unauthorized", sip.NewHeader("WWW-Authenticate", s.door.challenge(t, callID, now).String()))
+	respond(req, tx, sip.StatusUnauthorized, "Unauthorized", sip.NewHeader("WWW-Authenticate", s.authenticator.challenge(t, callID, now).String()))
 	return false
 }
 

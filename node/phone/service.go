@@ -52,13 +52,13 @@ const retryEvery = 10 * time.Second
 
 // Service takes the phone calls of one node.
 type Service struct {
-	cfg     Config
-	clips   map[prompts.Name]sound.Clip
-	door    door
-	guesses guesses
-	logins  guard.Pace // wrong passwords, by address
-	counts  counts
-	dialed  dialed
+	cfg           Config
+	clips         map[prompts.Name]sound.Clip
+	authenticator authenticator
+	guesses       guesses
+	logins        guard.Pace // wrong passwords, by address
+	counts        counts
+	dialed        dialed
 
 	trunks atomic.Pointer[[]*trunk]
 	rules  atomic.Pointer[[]*livekit.SIPDispatchRuleInfo]
@@ -77,7 +77,7 @@ type Service struct {
 // Open starts the service. It fails if a port is taken that the configuration's trunks need.
 func Open(cfg Config) (*Service, error) {
 	s := &Service{
-		cfg: cfg, calls: make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), door: door{[]byte(rand.Text())},
+		cfg: cfg, calls: make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), authenticator: authenticator{[]byte(rand.Text())},
 		logins: guard.Pace{Rate: 1.0 / 60, Burst: 20, Most: 10_000},
 	}
 	var err error

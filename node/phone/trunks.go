@@ -73,39 +73,39 @@ func trunkOf(all []*trunk, from netip.Addr, calling, called string) (best *trunk
 // nonceLife is how long a trunk may use a nonce: once, for the call that it was made for.
 const nonceLife = 30 * time.Second
 
-// door makes and checks nonces of digest authentication (RFC 8760). They hold for one Call-ID, so nobody else can use
+// authenticator makes and checks nonces of digest authentication (RFC 8760). They hold for one Call-ID, so nobody else can use
 // what a trunk has sent.
-type door struct{ secret []byte }
+type authenticator struct{ secret []byte }
 
-func (d door) nonce(callID string, now time.Time) string {
+func (a authenticator) nonce(callID string, now time.Time) string {
 	at := strconv.FormatInt(now.Unix(), 16)
-	h := hmac.New(sha256.New, d.secret)
+	h := hmac.New(sha256.New, a.secret)
 	h.Write([]byte(at + " " + callID))
 	return at + "." + hex.EncodeToString(h.Sum(nil)[:16])
 }
 
-func (d door) valid(nonce, callID string, now time.Time) bool {
+func (a authenticator) valid(nonce, callID string, now time.Time) bool {
 	text, _, _ := strings.Cut(nonce, ".")
 	at, err := strconv.ParseInt(text, 16, 64)
 	made := time.Unix(at, 0)
-	return err == nil && !now.Before(made) && now.Sub(made) <= nonceLife && hmac.Equal([]byte(d.nonce(callID, made)), []byte(nonce))
+	return err == nil && !now.Before(made) && now.Sub(made) <= nonceLife && hmac.Equal([]byte(a.nonce(callID, made)), []byte(nonce))
 }
 
-func (d door) challenge(t *trunk, callID string, now time.Time) *digest.Challenge {
+func (a authenticator) challenge(t *trunk, callID string, now time.Time) *digest.Challenge {
 	realm := t.AuthRealm
 	if realm == "" {
 		realm = "maille"
 	}
-	return &digest.Challenge{Realm: realm, Nonce: d.nonce(callID, now), Algorithm: "MD5", QOP: []string{"auth"}}
+	return &digest.Challenge{Realm: realm, Nonce: a.nonce(callID, now), Algorithm: "MD5", QOP: []string{"auth"}}
 }
 
-// opens reports whether an Authorization header proves that an INVITE comes from the trunk.
-func (d door) opens(t *trunk, header, callID string, now time.Time) bool {
+// verify reports whether an Authorization header proves that an INVITE comes from the trunk.
+func (a authenticator) verify(t *trunk, header, callID string, now time.Time) bool {
 	c, err := digest.ParseCredentials(header)
-	if err != nil || c.Username != t.AuthUsername || !d.valid(c.Nonce, callID, now) {
+	if err != nil || c.Username != t.AuthUsername || !a.valid(c.Nonce, callID, now) {
 		return false
 	}
-	asked := d.challenge(t, callID, now)
+	asked := a.challenge(t, callID, now)
 	asked.Nonce = c.Nonce
 	if c.QOP == "" { // RFC 2069, as older systems answer
 		asked.QOP = nil

@@ -42,7 +42,7 @@ func TestTrunkOf(t *testing.T) {
 
 func TestDigest(t *testing.T) {
 	tr := trunks(config.SIPTrunks{{Name: "a", Username: "u", Password: "p"}}, nil)[0]
-	d, now := door{[]byte("secret")}, time.Unix(1e9, 0)
+	d, now := authenticator{[]byte("secret")}, time.Unix(1e9, 0)
 	login := func(password string) string {
 		c, err := digest.Digest(d.challenge(tr, "call-1", now), digest.Options{Method: "INVITE", URI: "sip:+33@node", Username: "u", Password: password})
 		if err != nil {
@@ -62,7 +62,7 @@ func TestDigest(t *testing.T) {
 		"too late":       {right, "call-1", time.Minute, false},
 		"nonsense":       {"Digest x", "call-1", 0, false},
 	} {
-		if got := d.opens(tr, tc.header, tc.callID, now.Add(tc.later)); got != tc.want {
+		if got := d.verify(tr, tc.header, tc.callID, now.Add(tc.later)); got != tc.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -26,15 +26,15 @@ const (
 
 // visit is a caller's part in a meeting.
 type visit struct {
-	room     string
-	rule     *livekit.SIPDispatchRuleInfo
-	seat     *room.Call
-	identity string
-	mouth    *mouth
-	ears     ears
-	muted    bool
-	star     bool // the last key was one
-	lost     bool // the caller is to join again
+	room       string
+	rule       *livekit.SIPDispatchRuleInfo
+	seat       *room.Call
+	identity   string
+	microphone *microphone
+	mix        mix
+	muted      bool
+	star       bool // the last key was one
+	lost       bool // the caller is to join again
 	// unique is true if the number alone is somebody else's identity.
 	unique bool
 	call   *call
@@ -64,7 +64,7 @@ func (c *call) enterRoom(v *visit) {
 		return
 	}
 	c.entering = true
-	next := &visit{rule: v.rule, room: v.room, mouth: v.mouth, unique: v.unique, call: c}
+	next := &visit{rule: v.rule, room: v.room, microphone: v.microphone, unique: v.unique, call: c}
 	if c.visit != nil {
 		next.attributes = c.visit.seat.Attributes()
 	}
@@ -79,15 +79,15 @@ func (c *call) enterRoom(v *visit) {
 
 func (v *visit) begin() (err error) {
 	c, rule := v.call, v.rule
-	if v.mouth == nil {
-		if v.mouth, err = newMouth(); err != nil {
+	if v.microphone == nil {
+		if v.microphone, err = newMicrophone(); err != nil {
 			return err
 		}
 	}
 	ctx, cancel := context.WithTimeout(c.life, enterWithin)
 	defer cancel()
 	who := &room.Caller{
-		Info: c.who.participant(rule), Voice: v.mouth.track, Hear: v.ears.follow,
+		Info: c.who.participant(rule), Voice: v.microphone.track, Hear: v.mix.follow,
 		Muted: func(muted bool) { v.tell(func(n *news) { n.muted = &muted }) },
 		Move:  func(to string) { v.tell(func(n *news) { n.move = to }) },
 		Ended: func(why livekit.DisconnectReason) { v.tell(func(n *news) { n.ended = &why }) },
@@ -113,7 +113,7 @@ func (v *visit) begin() (err error) {
 		v.seat, err = c.service.cfg.Enter(ctx, v.room, config, who)
 	}
 	if err != nil {
-		v.ears.close()
+		v.mix.close()
 	}
 	v.identity = who.Info.Identity
 	return err
@@ -151,7 +151,7 @@ func (c *call) arrive(v *visit) {
 func (v *visit) leave() {
 	if v != nil {
 		v.seat.Leave(v.why)
-		v.ears.close()
+		v.mix.close()
 	}
 }
 
@@ -159,7 +159,7 @@ func (v *visit) leave() {
 func (v *visit) close() {
 	if v != nil {
 		v.leave()
-		v.mouth.track.Close()
+		v.microphone.track.Close()
 	}
 }
 
@@ -175,7 +175,7 @@ func (c *call) follow() {
 		c.speech.say(muteSentence(v.muted))
 	}
 	if n.move != "" {
-		c.enterRoom(&visit{rule: v.rule, room: n.move, mouth: v.mouth})
+		c.enterRoom(&visit{rule: v.rule, room: n.move, microphone: v.microphone})
 	}
 	if v.lost {
 		c.enterRoom(v)
@@ -231,5 +231,5 @@ func (v *visit) speak(f *sound.Frame, heard bool, wall time.Time, now int64) {
 	if v.muted {
 		heard = false
 	}
-	v.mouth.speak(f, heard, wall, now)
+	v.microphone.speak(f, heard, wall, now)
 }

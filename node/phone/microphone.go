@@ -21,8 +21,8 @@ const (
 	ntpEpoch = 2_208_988_800
 )
 
-// mouth is what a room hears of a caller: a track in Opus with audio levels.
-type mouth struct {
+// microphone is what a room hears of a caller: a track in Opus with audio levels.
+type microphone struct {
 	track    *track.Track
 	encoder  *sound.Encoder
 	detector sound.Detector
@@ -36,12 +36,12 @@ type mouth struct {
 	payload []byte
 }
 
-func newMouth() (*mouth, error) {
+func newMicrophone() (*microphone, error) {
 	encoder, err := sound.NewEncoder(sound.Opus)
 	if err != nil {
 		return nil, err
 	}
-	m := &mouth{encoder: encoder, silent: true, payload: make([]byte, 0, relay.BufferSize)}
+	m := &microphone{encoder: encoder, silent: true, payload: make([]byte, 0, relay.BufferSize)}
 	m.track = track.New(relay.TrackID(sid.Track(livekit.TrackType_AUDIO, livekit.TrackSource_MICROPHONE)), relay.Audio, "audio/opus")
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // never fails
@@ -51,7 +51,7 @@ func newMouth() (*mouth, error) {
 
 // speak passes 20 ms on, unless nobody speaks (DTX): most callers listen most of the time, and encoding is half of the
 // work that a call takes.
-func (m *mouth) speak(f *sound.Frame, heard bool, now time.Time, at int64) {
+func (m *microphone) speak(f *sound.Frame, heard bool, now time.Time, at int64) {
 	if m.frames%clockEvery == 0 {
 		ntp := uint64(now.Unix()+ntpEpoch)<<32 | uint64(now.Nanosecond())<<32/uint64(time.Second)
 		m.track.Clock(relay.Clock{NTP: ntp, RTP: m.packet.timestamp, Arrived: at})

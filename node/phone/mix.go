@@ -21,8 +21,8 @@ const (
 	forgetAfter = int64(10 * time.Second)
 )
 
-// ears are what a caller hears of a room: the loudest, mixed.
-type ears struct {
+// mix is what a caller hears of a room: the loudest, mixed.
+type mix struct {
 	mu     sync.Mutex // guards closed, and follow
 	closed bool
 	voices atomic.Pointer[map[*track.Track]*voice] // replaced by the room's loop
@@ -44,13 +44,13 @@ type voice struct {
 }
 
 // follow listens to exactly these tracks.
-func (e *ears) follow(tracks []media.Recordable) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.closed {
+func (m *mix) follow(tracks []media.Recordable) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed {
 		return
 	}
-	before := e.now()
+	before := m.now()
 	now := make(map[*track.Track]*voice, len(tracks))
 	for _, t := range tracks {
 		v := before[t.Track]
@@ -65,11 +65,11 @@ func (e *ears) follow(tracks []media.Recordable) {
 			v.leave()
 		}
 	}
-	e.voices.Store(&now)
+	m.voices.Store(&now)
 }
 
-func (e *ears) now() map[*track.Track]*voice {
-	if v := e.voices.Load(); v != nil {
+func (m *mix) now() map[*track.Track]*voice {
+	if v := m.voices.Load(); v != nil {
 		return *v
 	}
 	return nil
@@ -135,19 +135,19 @@ func (v *voice) play(now int64, f *sound.Frame) bool {
 }
 
 // hear fills f with the next 20 ms of the room; false if it is silent.
-func (e *ears) hear(now int64, f *sound.Frame) bool {
-	for _, v := range e.now() {
+func (m *mix) hear(now int64, f *sound.Frame) bool {
+	for _, v := range m.now() {
 		if v.play(now, f) {
-			e.mixer.Add(v.id, f)
+			m.mixer.Add(v.id, f)
 		}
 	}
-	return e.mixer.Mix(f)
+	return m.mixer.Mix(f)
 }
 
 // close listens to nothing, whatever the room says later.
-func (e *ears) close() {
-	e.follow(nil)
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.closed = true
+func (m *mix) close() {
+	m.follow(nil)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.closed = true
 }
