@@ -109,8 +109,14 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 	}
 	pass(time.Second)
 	check(p.c.t, s.Respond(sip.StatusRinging, "Ringing", nil))
+	answer := "v=0\r\no=- 1 1 IN IP4 " + p.address + "\r\ns=-\r\nc=IN IP4 " + p.address +
+		"\r\nt=0 0\r\nm=audio 4000 RTP/AVP 0 101\r\na=rtpmap:101 telephone-event/8000\r\n"
+	if number == "announcement" {
+		check(p.c.t, s.Respond(sip.StatusSessionInProgress, "Session Progress", []byte(answer+"a=sendonly\r\n")))
+		p.listenTo(req.Body())
+	}
 	rings := 3 * time.Second
-	if number == "away" {
+	if number == "away" || number == "announcement" {
 		rings = time.Hour
 	}
 	select {
@@ -122,8 +128,7 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 	if !p.silent {
 		p.listenTo(req.Body())
 	}
-	res := sip.NewSDPResponseFromRequest(s.InviteRequest, []byte("v=0\r\no=- 1 1 IN IP4 "+p.address+"\r\ns=-\r\nc=IN IP4 "+p.address+
-		"\r\nt=0 0\r\nm=audio 4000 RTP/AVP 0 101\r\na=rtpmap:101 telephone-event/8000\r\n"))
+	res := sip.NewSDPResponseFromRequest(s.InviteRequest, []byte(answer))
 	res.AppendHeader(sip.NewHeader("X-Account", "7"))
 	res.AppendHeader(sip.NewHeader("X-Other", "8"))
 	check(p.c.t, s.WriteResponse(res))
@@ -226,6 +231,29 @@ func TestCallOut(t *testing.T) {
 		if want := []string{"dialing", "ringing", "active", "hangup"}; !slices.Equal(statuses, want) {
 			t.Errorf("ann saw %v, not %v", statuses, want)
 		}
+		phone.close()
+	})
+}
+
+// The meeting hears what a phone company says instead of an answer, such as that a number does not exist.
+func TestEarlyMedia(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 205, 20*time.Millisecond, callsOut, "paris")
+		api := c.backend("paris", &auth.Grants{RoomAdmin: true, Room: "standup", SIPAdmin: true, SIPCall: true})
+		phone := c.carrier("paris")
+		phone.tone.Store(tones[0])
+		ann := c.Join("paris", "standup", "ann")
+		got := new(livekit.SIPParticipantInfo)
+		api.do("SIP/CreateSIPParticipant", &livekit.CreateSIPParticipantRequest{
+			SipTrunkId: api.trunk(phone.address, carrierPassword), SipCallTo: "announcement", RoomName: "standup",
+		}, got)
+		ann.Wait("the announcement", func() bool { return ann.Speaking(got.ParticipantId) })
+		if is := ann.Participants()[got.ParticipantIdentity].Attributes["sip.callStatus"]; is != "ringing" {
+			t.Errorf("the call is %s", is)
+		}
+		api.do("RoomService/RemoveParticipant", &livekit.RoomParticipantIdentity{Room: "standup", Identity: got.ParticipantIdentity}, new(livekit.RemoveParticipantResponse))
+		ann.Wait("a CANCEL", phone.canceled.Load)
+		phone.ended.Store(true)
 		phone.close()
 	})
 }

@@ -46,7 +46,12 @@ var tones = [2]int64{440, 1000}
 
 func (c *Cluster) telephone(node, number string) *telephone {
 	c.t.Helper()
-	host := c.newHost(c.Nodes[node].Region)
+	return c.dialPhone(c.Nodes[node].Region, number, sip.Uri{User: "+33100", Host: c.Nodes[node].Host.IP().String(), Port: 5060})
+}
+
+func (c *Cluster) dialPhone(region, number string, to sip.Uri) *telephone {
+	c.t.Helper()
+	host := c.newHost(region)
 	p := &telephone{c: c, stop: make(chan struct{})}
 	p.keys.Store(new(""))
 	var err error
@@ -73,7 +78,7 @@ func (c *Cluster) telephone(node, number string) *telephone {
 	ua := sipgo.DialogUA{Client: client, ContactHDR: sip.ContactHeader{Address: sip.Uri{User: "p", Host: host.IP().String(), Port: 5060}}}
 	offer := "v=0\r\no=- 1 1 IN IP4 " + host.IP().String() + "\r\ns=-\r\nc=IN IP4 " + host.IP().String() +
 		"\r\nt=0 0\r\nm=audio 4000 RTP/AVP 0 101\r\na=rtpmap:101 telephone-event/8000\r\n"
-	p.dialog, err = ua.Invite(c.t.Context(), sip.Uri{User: "+33100", Host: c.Nodes[node].Host.IP().String(), Port: 5060}, []byte(offer),
+	p.dialog, err = ua.Invite(c.t.Context(), to, []byte(offer),
 		sip.NewHeader("Content-Type", "application/sdp"), sip.NewHeader("X-Account", "7"), sip.NewHeader("From", "<sip:"+number+"@phones.example.org>;tag="+number))
 	check(c.t, err)
 	check(c.t, p.dialog.WaitAnswer(c.t.Context(), sipgo.AnswerOptions{}))
@@ -201,7 +206,8 @@ func (b *backend) open(room, code string) {
 	}}, new(livekit.SIPDispatchRuleInfo))
 }
 
-// A node that is drained sends its callers to another one, which knows their meeting.
+// A node that is drained sends its callers to another one, which knows their meeting, and that they are muted.
+// Somebody else with the same number does not get in in their place.
 func TestPhoneMovesOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 202, 20*time.Millisecond, phones, "paris", "lyon", "brest")
@@ -210,23 +216,33 @@ func TestPhoneMovesOn(t *testing.T) {
 		first := c.telephone("paris", "+33601")
 		first.press("42#")
 		ann.Wait("the caller", func() bool { return ann.Participants()["sip_+33601"] != nil })
+		first.press("*6")
 		c.Nodes["paris"].Node.Drain(t.Context())
 		to := first.sentTo.Load()
 		if to == nil {
 			t.Fatal("the call was not transferred")
 		}
-		for name, m := range c.Nodes {
-			if !strings.Contains(*to, "+33100@"+m.Host.IP().String()+":5060") {
-				continue
+		var next sip.Uri
+		check(t, sip.ParseUri(strings.Trim(*to, "<>"), &next))
+		staysOut := func(who string, to sip.Uri) {
+			p := c.dialPhone("lyon", "+33601", to)
+			if pass(3 * time.Second); len(ann.Participants()) != 1 {
+				t.Errorf("%s is in the meeting", who)
 			}
-			second := c.telephone(name, "+33601")
-			ann.Wait("the caller on another node", func() bool { return len(ann.Participants()) == 2 })
-			first.close()
-			ann.Wait("one caller", func() bool { return len(ann.Participants()) == 1 })
-			second.close()
-			return
+			p.close()
 		}
-		t.Errorf("transferred to %s", *to)
+		staysOut("a caller without the ticket", sip.Uri{User: next.User, Host: next.Host, Port: next.Port})
+		second := c.dialPhone("lyon", "+33601", next)
+		ann.Wait("the caller on another node", func() bool { return len(ann.Participants()) == 2 })
+		first.close()
+		ann.Wait("one caller", func() bool { return len(ann.Participants()) == 1 })
+		staysOut("a caller with a used ticket", next)
+		for _, p := range ann.Participants() {
+			if !p.Tracks[0].Muted {
+				t.Error("the transfer has unmuted the caller")
+			}
+		}
+		second.close()
 	})
 }
 

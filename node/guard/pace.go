@@ -21,6 +21,14 @@ type Pace struct {
 	held  map[string]leaky.Bucket
 }
 
+// Exhausted reports whether Take would refuse the client at now. It counts nothing.
+func (p *Pace) Exhausted(who string, now time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	b, known := p.held[who]
+	return known && !b.Take(1, int64(now.Sub(p.began)), p.Rate, p.Burst)
+}
+
 // Take reports whether a client may do it at now, and if so counts it.
 func (p *Pace) Take(who string, now time.Time) bool {
 	p.mu.Lock()

@@ -52,7 +52,7 @@ type call struct {
 	life context.Context
 	end  context.CancelCauseFunc // for any goroutine
 	work sync.WaitGroup          // everything that the loop does not wait for
-	acks chan uint32             // numbers of the INVITEs that were acknowledged
+	acks chan *sip.Request
 
 	menu   menu
 	speech speech
@@ -61,6 +61,7 @@ type call struct {
 	keys   sentKeys
 	out    *outgoing   // nil unless this node called
 	moved  chan int    // final SIP statuses of a transfer, of capacity 1
+	muted  atomic.Bool // in whichever meeting the caller is or will be
 	refers atomic.Bool // a transfer is under way, whose ringing the phone hears
 
 	visit    *visit                                      // nil until the caller is in a meeting
@@ -84,7 +85,7 @@ func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog, f
 	}
 	c := &call{
 		service: s, who: who, trunk: t, dialog: d, ua: ua, began: s.cfg.Now(), log: s.cfg.Log.With("call", who.id, "trunk", t.SipTrunkId),
-		acks: make(chan uint32, 4), entered: make(chan *visit, 1), moved: make(chan int, 1),
+		acks: make(chan *sip.Request, 4), entered: make(chan *visit, 1), moved: make(chan int, 1),
 		line: &line{conn: conn, local: netip.AddrPortFrom(s.address(from), uint16(port)), signalling: from, keys: make(chan byte, maxKeysWaiting)},
 	}
 	c.speech.clips = s.clips
@@ -117,15 +118,19 @@ func (c *call) run(tx sip.ServerTransaction) {
 	if err := c.confirm(tx, c.dialog.invite); err != nil {
 		c.service.counts.add(unacknowledged)
 		c.log.Info("call not acknowledged", "err", err)
+		if !errors.Is(err, errNoACK) && c.life.Err() == nil { // the ACK has no sound that this node can play
+			c.hangUp()
+		}
 		return
 	}
 	c.log.Info("call answered", "called", c.who.called)
-	if rule := c.service.transferred(c.who); rule != nil {
-		c.enter(rule)
-	} else {
+	if !c.redeem() {
 		c.do(c.menu.begin(c.service.cfg.Now()))
 	}
 	c.talk()
+	if c.visit == nil {
+		c.service.counts.add(left)
+	}
 }
 
 // close leaves the meeting, and returns when nothing of the call runs any more.
@@ -253,7 +258,7 @@ func (c *call) think(now int64) {
 		c.follow()
 	case wall.Sub(c.began) > c.menu.wait+talkWithin:
 		c.do(answer{say: prompts.Bye, end: true})
-	default:
+	case !c.redeem(): // the call can be here before the entry of its ticket
 		c.do(c.menu.pass(wall))
 	}
 }

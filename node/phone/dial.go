@@ -163,6 +163,10 @@ func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, 
 				if res.StatusCode >= sip.StatusRinging {
 					rings()
 				}
+				if early, err := agreed(res.Body(), o.key); err == nil { // early media (RFC 3960)
+					early.held = false // it often is for one direction, and nothing is sent before the answer
+					return c.line.use(early)
+				}
 			}
 			return nil
 		},

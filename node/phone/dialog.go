@@ -2,6 +2,7 @@ package phone
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -35,14 +36,55 @@ func taken(s *sipgo.DialogServerSession) *dialog {
 
 // The functions that take requests run in goroutines of their own.
 
-// confirm repeats the answer to an INVITE until it is acknowledged (RFC 3261 section 13.3.1.4).
-func (c *call) confirm(tx sip.ServerTransaction, req *sip.Request) error {
-	res := sip.NewSDPResponseFromRequest(req, c.line.answer())
+var errUnencrypted = errors.New("the trunk needs SRTP, and the offer has none")
+
+// takeOffer uses the SDP offer of a request, if it has one.
+func (c *call) takeOffer(req *sip.Request) error {
+	if len(req.Body()) == 0 {
+		return nil
+	}
+	t, err := read(req.Body(), codecs)
+	if err != nil {
+		return err
+	}
+	if t.suite == "" && (c.trunk.needsSRTP() || c.out != nil && c.out.key != nil) {
+		return errUnencrypted
+	}
+	return c.line.use(t)
+}
+
+// accepted returns the response to a request that begins or changes the call.
+func (c *call) accepted(req *sip.Request, sdp []byte) *sip.Response {
+	res := sip.NewSDPResponseFromRequest(req, sdp)
 	contact := c.ua.ContactHDR
 	res.AppendHeader(&contact)
 	for _, h := range headers(c.trunk.Headers) {
 		res.AppendHeader(h)
 	}
+	return res
+}
+
+// confirm accepts an INVITE. If that has no SDP, as from some phone systems, the response has the offer and the ACK
+// has the answer (RFC 3261 section 13.2.1).
+func (c *call) confirm(tx sip.ServerTransaction, req *sip.Request) error {
+	if len(req.Body()) > 0 {
+		_, err := c.repeat(tx, req, c.accepted(req, c.line.answer()))
+		return err
+	}
+	sdp, key := c.line.offer(c.trunk.needsSRTP())
+	ack, err := c.repeat(tx, req, c.accepted(req, sdp))
+	if err != nil {
+		return err
+	}
+	t, err := agreed(ack.Body(), key)
+	if err != nil {
+		return err
+	}
+	return c.line.use(t)
+}
+
+// repeat sends the response to an INVITE until it is acknowledged (RFC 3261 section 13.3.1.4), and returns the ACK.
+func (c *call) repeat(tx sip.ServerTransaction, req *sip.Request, res *sip.Response) (*sip.Request, error) {
 	if req == c.dialog.invite {
 		c.dialog.answered(res)
 	}
@@ -50,27 +92,27 @@ func (c *call) confirm(tx sip.ServerTransaction, req *sip.Request) error {
 	defer late.Stop()
 	for wait := sip.T1; ; wait = min(2*wait, sip.T2) {
 		if err := tx.Respond(res); err != nil {
-			return err
+			return nil, err
 		}
 		again := time.NewTimer(wait)
 		select {
-		case n := <-c.acks:
+		case ack := <-c.acks:
 			again.Stop()
-			if n == req.CSeq().SeqNo {
-				return nil
+			if ack.CSeq().SeqNo == req.CSeq().SeqNo {
+				return ack, nil
 			}
 		case <-again.C:
 		case <-late.C:
-			return errNoACK
+			return nil, errNoACK
 		case <-c.life.Done():
-			return context.Cause(c.life)
+			return nil, context.Cause(c.life)
 		}
 	}
 }
 
 func (c *call) acknowledged(req *sip.Request, _ sip.ServerTransaction) {
 	select {
-	case c.acks <- req.CSeq().SeqNo:
+	case c.acks <- req:
 	default: // nobody waits for it any more
 	}
 }
@@ -110,21 +152,20 @@ func (c *call) notified(req *sip.Request, tx sip.ServerTransaction) {
 	}
 }
 
-// invitedAgain takes a change of the call: it is put on hold, its sound goes elsewhere, or nothing changes and the other
-// side wants to know if this one is there.
-func (c *call) invitedAgain(req *sip.Request, tx sip.ServerTransaction) {
-	if len(req.Body()) > 0 {
-		t, err := read(req.Body(), codecs)
-		if err == nil {
-			err = c.line.use(t)
-		}
-		if err != nil {
-			c.log.Info("change of the call refused", "err", err)
-			respond(req, tx, sip.StatusNotAcceptableHere, "Not Acceptable Here")
-			return
-		}
+// change takes an UPDATE or another INVITE: the call is put on hold, its sound goes elsewhere, or nothing changes and the
+// other side wants to know if this one is there.
+func (c *call) change(req *sip.Request, tx sip.ServerTransaction) {
+	switch err := c.takeOffer(req); {
+	case err != nil:
+		c.log.Info("change of the call refused", "err", err)
+		respond(req, tx, sip.StatusNotAcceptableHere, "Not Acceptable Here")
+	case req.IsInvite():
+		_ = c.confirm(tx, req) // otherwise the other side asks again, or ends the call
+	case len(req.Body()) > 0:
+		_ = tx.Respond(c.accepted(req, c.line.answer())) // see above
+	default:
+		c.fine(req, tx)
 	}
-	_ = c.confirm(tx, req) // otherwise the other side asks again, or ends the call
 }
 
 func (c *call) request(method sip.RequestMethod, headers ...sip.Header) (*sip.Response, error) {

@@ -2,10 +2,9 @@ package phone
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
-	"math/rand/v2"
-	"net"
-	"strconv"
+	mathrand "math/rand/v2"
 	"time"
 
 	"github.com/emiago/sipgo/sip"
@@ -18,6 +17,8 @@ import (
 const (
 	// transfers is where callers are in the shared entries who are on their way to another node.
 	transfers = api.SIPEntries + "transfer/"
+	// ticketParameter is the parameter of the SIP address by which the other node knows them.
+	ticketParameter = "ticket"
 	// transferWithin is how long that may take.
 	transferWithin = 30 * time.Second
 	// transferTime is how long before the end of a drain the calls are transferred.
@@ -69,39 +70,48 @@ func (s *Service) empty(ctx context.Context, within time.Duration) bool {
 	}
 }
 
-// transfer has the trunk call another node, which lets the caller into the same meeting without a code.
+// transfer has the trunk call another node, which lets the caller into the same meeting without a code. The address has a
+// ticket for that, valid once: numbers prove nothing, as many callers have the same, or none.
 func (c *call) transfer() {
-	others, where := c.service.cfg.Others(), c.place.Load()
+	s := c.service
+	others, where := s.cfg.Others(), c.place.Load()
 	if len(others) == 0 || where == nil || c.out != nil { // the trunk calls no node for a call that came from one
 		return
 	}
+	next := caller{trunk: c.who.trunk, ticket: rand.Text()}
+	to := c.ua.ContactHDR.Address.Clone() // with the port and the transport of this call
+	to.User, to.Host = c.who.called, others[mathrand.IntN(len(others))]
+	to.UriParams.Add(ticketParameter, next.ticket)
 	b, err := proto.Marshal(where)
 	if err == nil {
-		err = c.service.cfg.Shared.Put(c.who.transferKey(), b, transferWithin)
+		err = s.cfg.Shared.Put(next.transferKey(c.muted.Load()), b, transferWithin)
 	}
-	port := c.service.cfg.SIP.Port
-	if port == 0 {
-		port = c.service.cfg.SIP.TLS
-	}
-	to := net.JoinHostPort(others[rand.IntN(len(others))], strconv.Itoa(port))
 	if err == nil {
 		var res *sip.Response
-		if res, err = c.request(sip.REFER, sip.NewHeader("Refer-To", fmt.Sprintf("<sip:%s@%s>", c.who.called, to))); err == nil && !res.IsSuccess() {
+		if res, err = c.request(sip.REFER, sip.NewHeader("Refer-To", "<"+to.String()+">")); err == nil && !res.IsSuccess() {
 			err = fmt.Errorf("the trunk refuses: %d %s", res.StatusCode, res.Reason)
 		}
 	}
-	c.log.Info("call transferred", "to", to, "err", err)
+	c.log.Info("call transferred", "to", to.Host, "err", err)
 }
 
-func (c caller) transferKey() string { return transfers + c.trunk + "/" + c.calling + "/" + c.called }
+func (c caller) transferKey(muted bool) string {
+	return fmt.Sprintf("%s%s/%s/muted=%t", transfers, c.trunk, c.ticket, muted)
+}
 
-// transferred returns the rule of a caller whom another node has sent here, or nil.
-func (s *Service) transferred(c caller) *livekit.SIPDispatchRuleInfo {
-	b, ok := s.cfg.Shared.Get(c.transferKey())
-	r := new(livekit.SIPDispatchRuleInfo)
-	if !ok || proto.Unmarshal(b, r) != nil {
-		return nil
+// redeem lets a caller in whom another node has sent here, muted if they were there. It returns false for others.
+func (c *call) redeem() bool {
+	if c.who.ticket == "" {
+		return false
 	}
-	s.cfg.Shared.Delete(c.transferKey())
-	return r
+	for _, muted := range []bool{false, true} {
+		rule := new(livekit.SIPDispatchRuleInfo)
+		if b, ok := c.service.cfg.Shared.Get(c.who.transferKey(muted)); ok && proto.Unmarshal(b, rule) == nil {
+			c.service.cfg.Shared.Delete(c.who.transferKey(muted))
+			c.muted.Store(muted)
+			c.enter(rule)
+			return true
+		}
+	}
+	return false
 }

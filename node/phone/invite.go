@@ -9,7 +9,6 @@ import (
 
 	"maille/node/room/sid"
 	"maille/node/sound"
-	"maille/proto/livekit"
 )
 
 const (
@@ -32,7 +31,7 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 		return
 	}
 	if to.Params.Has("tag") {
-		v.inDialog((*call).invitedAgain)(req, tx)
+		v.inDialog((*call).change)(req, tx)
 		return
 	}
 	source, err := netip.ParseAddrPort(req.Source())
@@ -47,6 +46,7 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 		who.called = to.Address.User
 	}
 	who.tag, _ = from.Params.Get("tag")
+	who.ticket, _ = req.Recipient.UriParams.Get(ticketParameter)
 	if max(len(who.calling), len(who.called), len(who.host), len(who.callID), len(who.tag)) > maxNumber {
 		respond(req, tx, sip.StatusBadRequest, "Bad Request")
 		s.counts.add(malformed)
@@ -79,31 +79,23 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransaction, from netip.Addr, now time.Time) bool {
 	s, callID := v.service, req.CallID().Value()
 	if h := req.GetHeader("Authorization"); h != nil {
-		if s.authenticator.verify(t, h.Value(), callID, now) {
+		switch err := s.authenticator.verify(t, h.Value(), callID, from, now); {
+		case err == nil:
 			return true
-		}
-		s.counts.add(wrongPassword)
-		s.cfg.Log.Warn("call refused: wrong user name or password", "trunk", t.SipTrunkId, "address", from)
-		if !s.logins.Take(from.String(), now) {
-			return false // without an answer
+		case !errors.Is(err, errNonce):
+			s.counts.add(wrongPassword)
+			s.cfg.Log.Warn("call refused", "err", err, "trunk", t.SipTrunkId, "address", from)
+			respond(req, tx, sip.StatusForbidden, "Forbidden")
+			return false
 		}
 	}
 	respond(req, tx, sip.StatusUnauthorized, "Unauthorized", sip.NewHeader("WWW-Authenticate", s.authenticator.challenge(t, callID, now).String()))
 	return false
 }
 
-var errUnencrypted = errors.New("the trunk needs SRTP, and the offer has none")
-
 // answer takes the call of a known trunk. It fails before the first response.
 func (v *server) answer(who caller, t *trunk, req *sip.Request, tx sip.ServerTransaction, from netip.Addr) error {
 	s := v.service
-	offer, err := read(req.Body(), codecs)
-	if err != nil {
-		return err
-	}
-	if t.Media.GetEncryption() == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE && offer.suite == "" {
-		return errUnencrypted
-	}
 	ua := v.dialogs[req.Transport()]
 	session, err := ua.ReadInvite(req, tx)
 	if err != nil {
@@ -113,7 +105,7 @@ func (v *server) answer(who caller, t *trunk, req *sip.Request, tx sip.ServerTra
 	if err != nil {
 		return err
 	}
-	if err := c.line.use(offer); err != nil {
+	if err := c.takeOffer(req); err != nil {
 		_ = c.line.conn.Close()
 		return err
 	}

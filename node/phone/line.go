@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/pion/rtp"
 	"github.com/pion/srtp/v3"
@@ -40,7 +41,7 @@ type line struct {
 	terms   *terms
 	answers uint64
 	voice   *sound.Player
-	from    netip.AddrPort // of the last packet
+	from    netip.AddrPort // from where the phone sends
 	events  keyEvents
 	decrypt *srtp.Context // nil without SRTP, like encrypt
 	encoder *sound.Encoder
@@ -50,14 +51,16 @@ type line struct {
 	sealed  [relay.BufferSize]byte
 }
 
-// openLine opens a port of the range, which begins and ends with these. They are tried from a random one on.
+// openLine opens an even port of the range, which begins and ends with these: phones send RTCP to the next one
+// (RFC 3550 section 11). Ports are tried from a random one on.
 func openLine(listen func(port int) (net.PacketConn, error), first, last int) (net.PacketConn, int, error) {
-	var b [4]byte
+	var b [2]byte
 	_, _ = rand.Read(b[:]) // never fails
-	n := last - first + 1
-	err := errors.New("sip.media_ports is empty")
-	for i := range min(n, 100) {
-		port := first + (int(binary.BigEndian.Uint32(b[:]))+i*7)%n
+	first += first % 2
+	n := (last - first + 2) / 2
+	err := errors.New("sip.media_ports has no even port")
+	for i := range min(n, maxCalls) {
+		port := first + 2*((int(binary.BigEndian.Uint16(b[:]))+i)%n)
 		var c net.PacketConn
 		if c, err = listen(port); err == nil {
 			return c, port, nil
@@ -89,8 +92,10 @@ func (l *line) use(t *terms) error {
 		if l.decrypt, err = srtp.CreateContext(t.theirs[:keyBytes-saltBytes], t.theirs[keyBytes-saltBytes:], t.profile, srtp.SRTPReplayProtection(replayWindow)); err != nil {
 			return err
 		}
-		if l.encrypt, err = srtp.CreateContext(t.ours[:keyBytes-saltBytes], t.ours[keyBytes-saltBytes:], t.profile); err != nil {
-			return err
+		if before == nil || !bytes.Equal(t.ours, before.ours) { // one key must not count its packets from 0 again
+			if l.encrypt, err = srtp.CreateContext(t.ours[:keyBytes-saltBytes], t.ours[keyBytes-saltBytes:], t.profile); err != nil {
+				return err
+			}
 		}
 	} else {
 		l.decrypt, l.encrypt = nil, nil
@@ -113,6 +118,23 @@ func (l *line) answer() []byte {
 	return l.terms.answer(l.local, l.answers)
 }
 
+// offer returns an SDP offer and its key for SRTP, nil without. A call that runs offers what it uses, in both directions,
+// because phone systems ask for an offer to end a hold.
+func (l *line) offer(encrypted bool) (sdp, key []byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.terms == nil {
+		if encrypted {
+			key = newKey()
+		}
+		return offer(l.local, key), key
+	}
+	t := *l.terms
+	t.direction = "sendrecv"
+	l.answers++
+	return t.answer(l.local, l.answers), t.ours
+}
+
 // hasEvents reports whether keys come in RTP.
 func (l *line) hasEvents() bool {
 	l.mu.Lock()
@@ -130,7 +152,7 @@ func (l *line) read() {
 			return
 		}
 		if err == nil { // else the other side refuses what it gets
-			l.take(buf[:n], clear, &p, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()))
+			l.take(buf[:n], clear, &p, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), relay.Now())
 		}
 	}
 }
@@ -153,10 +175,10 @@ func (l *line) writeTo(b []byte, to netip.AddrPort) {
 	_, _ = l.conn.WriteTo(b, net.UDPAddrFromAddrPort(to)) // see above
 }
 
-func (l *line) take(b, clear []byte, p *rtp.Packet, from netip.AddrPort) {
+func (l *line) take(b, clear []byte, p *rtp.Packet, from netip.AddrPort, now int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.terms == nil || from.Addr() != l.terms.remote.Addr() && from.Addr() != l.signalling {
+	if l.terms == nil || !l.isPhone(from, now) {
 		return
 	}
 	if l.decrypt != nil {
@@ -168,17 +190,34 @@ func (l *line) take(b, clear []byte, p *rtp.Packet, from netip.AddrPort) {
 	if p.Unmarshal(b) != nil || p.Version != 2 {
 		return
 	}
-	now := relay.Now()
-	l.heard.Store(now)
-	l.from = from
-	switch p.PayloadType {
-	case l.terms.format.pt:
+	switch {
+	case p.PayloadType == l.terms.format.pt:
 		l.voice.Push(sound.Packet{Seq: p.SequenceNumber, Timestamp: p.Timestamp, Payload: p.Payload, Arrived: now})
-	case l.terms.events.pt:
+	case p.PayloadType == l.terms.events.pt && l.terms.events.pt != 0:
 		if k, ok := l.events.take(p.Timestamp, p.Payload); ok {
 			l.press(k)
 		}
+	default: // RTCP, for example, which has another source port
+		return
 	}
+	l.heard.Store(now)
+	l.from = from
+}
+
+// rebindAfter is how long a phone behind a NAT must be silent before another port counts as its own, in nanoseconds.
+const rebindAfter = int64(time.Second)
+
+// isPhone reports whether a packet from an address is of this call. All calls of a trunk have the same IP address, and
+// the meeting is sent to where the phone sends from, so the port matters too. The caller holds mu.
+func (l *line) isPhone(from netip.AddrPort, now int64) bool {
+	named := l.terms.remote
+	switch {
+	case from == named || from == l.from:
+		return true
+	case l.from == named || from.Addr() != named.Addr() && from.Addr() != l.signalling:
+		return false
+	}
+	return !l.from.IsValid() || now-l.heard.Load() > rebindAfter
 }
 
 // press notes a key for the call.
@@ -193,7 +232,7 @@ func (l *line) press(k byte) {
 func (l *line) play(now int64, f *sound.Frame) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.voice.Play(now, f) && !l.terms.held // else the meeting would hear the music of who is put on hold
+	return l.voice != nil && l.voice.Play(now, f) && !l.terms.held // else the meeting would hear the music of who is put on hold
 }
 
 // send sends 20 ms of sound to where the phone sends from, or said it is.

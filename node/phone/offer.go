@@ -12,7 +12,7 @@ import (
 	"maille/node/sound"
 )
 
-// offered are the codecs of a call out, the best first, with their payload types.
+// offered are the codecs that this node offers, the best first, with their payload types.
 var offered = []format{{sound.Opus, opusType}, {sound.G722, 9}, {sound.PCMA, 8}, {sound.PCMU, 0}}
 
 // offeredEvents are for codecs with each clock.
@@ -72,6 +72,8 @@ func agreed(answer, key []byte) (*terms, error) {
 		return nil, err
 	case key != nil && t.suite == "":
 		return nil, errClear
+	case key == nil:
+		t.suite = "" // none was offered
 	}
 	t.ours = key
 	return t, nil

@@ -143,8 +143,7 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 	}
 	if max(q.Media.GetEncryption(), t.Media.GetEncryption(), q.MediaEncryption, t.MediaEncryption) == //nolint:staticcheck // deprecated, but back ends send them
 		livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE {
-		o.key = make([]byte, keyBytes)
-		_, _ = rand.Read(o.key) // never fails
+		o.key = newKey()
 	}
 	if to.transport == "UDP" {
 		o.to.local = server.udp
@@ -229,10 +228,13 @@ func (c *call) ring() error {
 		case <-ctx.Done():
 			return unanswerable(context.Cause(ctx))
 		case <-tick.C:
-			if tone {
-				var f sound.Frame
-				c.visit.speak(&f, ringback(frames, &f), c.service.cfg.Now(), relay.Now())
+			var f sound.Frame
+			now := relay.Now()
+			heard := c.line.play(now, &f)
+			if tone && c.line.heard.Load() == 0 { // until the trunk sends a tone or an announcement of its own
+				heard = ringback(frames, &f)
 			}
+			c.visit.speak(&f, heard, c.service.cfg.Now(), now)
 			if frames%thinkEvery == 0 {
 				c.follow()
 			}

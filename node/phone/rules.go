@@ -18,6 +18,7 @@ type caller struct {
 	host            string            // of the calling address
 	trunk           string            // id
 	callID, tag     string            // of SIP
+	ticket          string            // from the node that transferred the call, if one did
 	id              string            // of this call
 	headers         map[string]string // attributes from those of SIP
 }
@@ -94,7 +95,7 @@ const shown = 4
 
 // number returns the calling number as the others may see it.
 func (c caller) number(r *livekit.SIPDispatchRuleInfo) string {
-	if r.HidePhoneNumber && len(c.calling) > 2*shown {
+	if r.HidePhoneNumber && len(c.calling) > shown {
 		return c.calling[len(c.calling)-shown:]
 	}
 	return c.calling

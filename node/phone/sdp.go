@@ -65,6 +65,12 @@ var suites = map[string]srtp.ProtectionProfile{
 // keyBytes are the 16 of the key and 14 of the salt.
 const keyBytes = 30
 
+func newKey() []byte {
+	key := make([]byte, keyBytes)
+	_, _ = rand.Read(key) // never fails
+	return key
+}
+
 // read chooses what to use of an offer.
 func read(body []byte, codecs []sound.Codec) (*terms, error) {
 	if len(body) == 0 || len(body) > maxSDP {
@@ -84,7 +90,7 @@ func read(body []byte, codecs []sound.Codec) (*terms, error) {
 		if !t.choose(m, codecs) {
 			continue
 		}
-		if strings.HasPrefix(profile, "RTP/SAVP") && !t.chooseKey(m) {
+		if !t.chooseKey(m) && strings.HasPrefix(profile, "RTP/SAVP") { // with RTP/AVP a key is optional (RFC 8643)
 			why = errKeys
 			continue
 		}
@@ -165,8 +171,7 @@ func (t *terms) chooseKey(m *sdp.MediaDescription) bool {
 		if !known || !inline || err != nil || len(key) != keyBytes {
 			continue
 		}
-		t.tag, t.suite, t.profile, t.theirs, t.ours = f[0], f[1], profile, key, make([]byte, keyBytes)
-		_, _ = rand.Read(t.ours) // never fails
+		t.tag, t.suite, t.profile, t.theirs, t.ours = f[0], f[1], profile, key, newKey()
 		return true
 	}
 	return false

@@ -25,6 +25,10 @@ func TestOffers(t *testing.T) {
 			"m=audio 4000 RTP/SAVP 0\r\na=crypto:1 F8_128_HMAC_SHA1_80 " + key + "\r\na=crypto:2 AES_CM_128_HMAC_SHA1_32 " + key + "|2^20\r\n",
 			"m=audio 5000 RTP/SAVP 0|a=rtpmap:0 PCMU/8000|a=crypto:2 AES_CM_128_HMAC_SHA1_32 inline:OURS|a=ptime:20|a=sendrecv", "",
 		},
+		"SRTP if both can": {
+			"m=audio 4000 RTP/AVP 0\r\na=crypto:1 AES_CM_128_HMAC_SHA1_80 " + key + "\r\n",
+			"m=audio 5000 RTP/AVP 0|a=rtpmap:0 PCMU/8000|a=crypto:1 AES_CM_128_HMAC_SHA1_80 inline:OURS|a=ptime:20|a=sendrecv", "",
+		},
 		"on hold, with video": {
 			"m=video 4002 RTP/AVP 99\r\nm=audio 4000 RTP/AVP 0\r\na=sendonly\r\n",
 			"m=video 0 RTP/AVP 99|m=audio 5000 RTP/AVP 0|a=rtpmap:0 PCMU/8000|a=ptime:20|a=recvonly", "",

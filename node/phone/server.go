@@ -54,7 +54,7 @@ func listen(s *Service) (_ *server, err error) {
 	requests.OnAck(v.inDialog((*call).acknowledged))
 	requests.OnBye(v.inDialog((*call).bye))
 	requests.OnInfo(v.inDialog((*call).info))
-	requests.OnUpdate(v.inDialog((*call).fine))
+	requests.OnUpdate(v.inDialog((*call).change))
 	requests.OnNotify(v.inDialog((*call).notified))
 	requests.OnOptions(v.options)
 	requests.OnNoRoute(v.others)

@@ -56,7 +56,6 @@ type Service struct {
 	clips         map[prompts.Name]sound.Clip
 	authenticator authenticator
 	guesses       guesses
-	logins        guard.Pace // wrong passwords, by address
 	counts        counts
 	dialed        dialed
 
@@ -77,8 +76,8 @@ type Service struct {
 // Open starts the service. It fails if a port is taken that the configuration's trunks need.
 func Open(cfg Config) (*Service, error) {
 	s := &Service{
-		cfg: cfg, calls: make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), authenticator: authenticator{[]byte(rand.Text())},
-		logins: guard.Pace{Rate: 1.0 / 60, Burst: 20, Most: 10_000},
+		cfg: cfg, calls: make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1),
+		authenticator: newAuthenticator(rand.Text()),
 	}
 	var err error
 	if s.clips, err = prompts.Load(cfg.SIP.Language, cfg.SIP.Sentences); err != nil {

@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 	"github.com/icholy/digest"
 
 	"maille/node/config"
+	"maille/node/guard"
 	"maille/proto/livekit"
 )
 
@@ -46,6 +48,11 @@ func trunks(own config.SIPTrunks, others []*livekit.SIPInboundTrunkInfo) (out []
 
 func (t *trunk) authenticates() bool { return t.AuthUsername != "" && t.AuthPassword != "" }
 
+// needsSRTP reports whether the trunk allows no sound in clear.
+func (t *trunk) needsSRTP() bool {
+	return t.Media.GetEncryption() == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE
+}
+
 // has reports whether the trunk's calls may come from an address.
 func (t *trunk) has(a netip.Addr) bool {
 	return len(t.networks) == 0 || slices.ContainsFunc(t.networks, func(n netip.Prefix) bool { return n.Contains(a) })
@@ -75,7 +82,21 @@ const nonceLife = 30 * time.Second
 
 // authenticator makes and checks nonces of digest authentication (RFC 8760). They hold for one Call-ID, so nobody else can use
 // what a trunk has sent.
-type authenticator struct{ secret []byte }
+type authenticator struct {
+	secret   []byte
+	failures *guard.Pace // by trunk and address
+}
+
+func newAuthenticator(secret string) authenticator {
+	// 20 wrong passwords at once, and then one a minute.
+	return authenticator{[]byte(secret), &guard.Pace{Rate: 1.0 / 60, Burst: 20, Most: 10_000}}
+}
+
+var (
+	errNonce    = errors.New("the nonce is not that of this call, or too old")
+	errPassword = errors.New("wrong user name or password")
+	errGuessing = errors.New("too many wrong passwords came from this address, so this one was not checked")
+)
 
 func (a authenticator) nonce(callID string, now time.Time) string {
 	at := strconv.FormatInt(now.Unix(), 16)
@@ -99,11 +120,16 @@ func (a authenticator) challenge(t *trunk, callID string, now time.Time) *digest
 	return &digest.Challenge{Realm: realm, Nonce: a.nonce(callID, now), Algorithm: "MD5", QOP: []string{"auth"}}
 }
 
-// verify reports whether an Authorization header proves that an INVITE comes from the trunk.
-func (a authenticator) verify(t *trunk, header, callID string, now time.Time) bool {
+// verify returns nil if an Authorization header proves that an INVITE comes from the trunk. Only failures with a valid
+// nonce count against an address, because whoever forges that address gets no nonce.
+func (a authenticator) verify(t *trunk, header, callID string, from netip.Addr, now time.Time) error {
 	c, err := digest.ParseCredentials(header)
-	if err != nil || c.Username != t.AuthUsername || !a.valid(c.Nonce, callID, now) {
-		return false
+	if err != nil || !a.valid(c.Nonce, callID, now) {
+		return errNonce
+	}
+	who := t.SipTrunkId + " " + from.String()
+	if a.failures.Exhausted(who, now) {
+		return errGuessing
 	}
 	asked := a.challenge(t, callID, now)
 	asked.Nonce = c.Nonce
@@ -113,5 +139,9 @@ func (a authenticator) verify(t *trunk, header, callID string, now time.Time) bo
 	want, err := digest.Digest(asked, digest.Options{
 		Method: "INVITE", URI: c.URI, Username: t.AuthUsername, Password: t.AuthPassword, Cnonce: c.Cnonce, Count: c.Nc,
 	})
-	return err == nil && hmac.Equal([]byte(want.Response), []byte(c.Response))
+	if err != nil || !hmac.Equal([]byte(want.Response), []byte(c.Response)) {
+		a.failures.Take(who, now)
+		return errPassword
+	}
+	return nil
 }

@@ -42,7 +42,7 @@ func TestTrunkOf(t *testing.T) {
 
 func TestDigest(t *testing.T) {
 	tr := trunks(config.SIPTrunks{{Name: "a", Username: "u", Password: "p"}}, nil)[0]
-	d, now := authenticator{[]byte("secret")}, time.Unix(1e9, 0)
+	d, now, from := newAuthenticator("secret"), time.Unix(1e9, 0), netip.MustParseAddr("192.0.2.1")
 	login := func(password string) string {
 		c, err := digest.Digest(d.challenge(tr, "call-1", now), digest.Options{Method: "INVITE", URI: "sip:+33@node", Username: "u", Password: password})
 		if err != nil {
@@ -54,16 +54,31 @@ func TestDigest(t *testing.T) {
 	for name, tc := range map[string]struct {
 		header, callID string
 		later          time.Duration
-		want           bool
+		want           error
 	}{
-		"right":          {right, "call-1", time.Second, true},
-		"wrong password": {login("q"), "call-1", time.Second, false},
-		"another call":   {right, "call-2", time.Second, false},
-		"too late":       {right, "call-1", time.Minute, false},
-		"nonsense":       {"Digest x", "call-1", 0, false},
+		"right":          {right, "call-1", time.Second, nil},
+		"wrong password": {login("q"), "call-1", time.Second, errPassword},
+		"another call":   {right, "call-2", time.Second, errNonce},
+		"too late":       {right, "call-1", time.Minute, errNonce},
+		"nonsense":       {"Digest x", "call-1", 0, errNonce},
 	} {
-		if got := d.verify(tr, tc.header, tc.callID, now.Add(tc.later)); got != tc.want {
+		if got := d.verify(tr, tc.header, tc.callID, from, now.Add(tc.later)); got != tc.want {
 			t.Errorf("%s: %v", name, got)
 		}
+	}
+	after := func(header string, then netip.Addr) error {
+		for range 30 {
+			_ = d.verify(tr, header, "call-1", from, now.Add(time.Second))
+		}
+		return d.verify(tr, right, "call-1", then, now.Add(time.Second))
+	}
+	if err := after("Digest x", from); err != nil {
+		t.Errorf("requests without a nonce lock the trunk out: %v", err)
+	}
+	if err := after(login("q"), from); err != errGuessing {
+		t.Errorf("the 31st guess was checked: %v", err)
+	}
+	if err := after(login("q"), from.Next()); err != nil {
+		t.Errorf("guesses lock another address out: %v", err)
 	}
 }

@@ -32,7 +32,6 @@ type visit struct {
 	identity   string
 	microphone *microphone
 	mix        mix
-	muted      bool
 	star       bool // the last key was one
 	lost       bool // the caller is to join again
 	// unique is true if the number alone is somebody else's identity.
@@ -135,10 +134,12 @@ func (c *call) arrive(v *visit) {
 	}
 	if c.visit != nil {
 		c.visit.leave()
-		v.mute(c.visit.muted)
 	} else {
 		c.service.counts.add(joined)
 		c.speech.say(prompts.Joined)
+	}
+	if c.muted.Load() {
+		v.seat.Mute(true)
 	}
 	c.visit = v
 	c.present.Store(v)
@@ -170,9 +171,8 @@ func (c *call) follow() {
 	n := v.news
 	v.news = news{}
 	v.mu.Unlock()
-	if n.muted != nil && *n.muted != v.muted {
-		v.muted = *n.muted
-		c.speech.say(muteSentence(v.muted))
+	if n.muted != nil && c.muted.Swap(*n.muted) != *n.muted {
+		c.speech.say(muteSentence(*n.muted))
 	}
 	if n.move != "" {
 		c.enterRoom(&visit{rule: v.rule, room: n.move, microphone: v.microphone})
@@ -199,8 +199,10 @@ func (c *call) follow() {
 // key takes a key in the meeting: star and six mute the caller, or end that.
 func (v *visit) key(k byte) {
 	if v.star && k == '6' {
-		v.mute(!v.muted)
-		v.call.speech.say(muteSentence(v.muted))
+		muted := !v.call.muted.Load()
+		v.call.muted.Store(muted)
+		v.seat.Mute(muted)
+		v.call.speech.say(muteSentence(muted))
 	}
 	v.star = k == '*'
 	v.seat.Press(uint32(strings.IndexByte(keys, k)), string(k))
@@ -213,13 +215,6 @@ func (v *visit) status(is string) {
 	}
 }
 
-func (v *visit) mute(muted bool) {
-	if v.muted != muted {
-		v.muted = muted
-		v.seat.Mute(muted)
-	}
-}
-
 func muteSentence(muted bool) prompts.Name {
 	if muted {
 		return prompts.Muted
@@ -228,8 +223,8 @@ func muteSentence(muted bool) prompts.Name {
 }
 
 func (v *visit) speak(f *sound.Frame, heard bool, wall time.Time, now int64) {
-	if v.muted {
-		heard = false
+	if v.call.muted.Load() {
+		*f, heard = sound.Frame{}, false
 	}
 	v.microphone.speak(f, heard, wall, now)
 }
