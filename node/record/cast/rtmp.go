@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/url"
-	"path"
-	"strings"
-	"time"
 
 	"github.com/bluenviron/gortmplib"
 	"github.com/bluenviron/gortmplib/pkg/codecs"
@@ -14,29 +11,23 @@ import (
 
 // rtmp is a server that takes RTMP.
 type rtmp struct {
-	client          *gortmplib.Client
+	conn            *rtmpConn
 	w               *gortmplib.Writer
 	sound, pictures *gortmplib.Track
 	cfg             Config
 }
 
-// openRTMP connects to a server. The last part of the path is the key of the stream.
 func openRTMP(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
-	to := *u
-	to.Path, to.Fragment = strings.TrimSuffix(path.Dir(u.Path), "/"), path.Base(u.Path)
-	if to.RawPath = ""; u.RawQuery != "" { // it belongs to the key
-		to.RawQuery, to.Fragment = "", to.Fragment+"?"+u.RawQuery
-	}
-	r := &rtmp{client: &gortmplib.Client{URL: &to, Publish: true, DialContext: cfg.Dial}, cfg: cfg}
-	if err := r.client.Initialize(ctx); err != nil {
+	conn, err := dialRTMP(ctx, u, cfg)
+	if err != nil {
 		return nil, err
 	}
-	return r, nil
+	return &rtmp{conn: conn, cfg: cfg}, nil
 }
 
 // begin describes the program, whose pictures have their parameter sets in the first one.
 func (r *rtmp) begin(u unit) error {
-	r.w = &gortmplib.Writer{Conn: r.client}
+	r.w = &gortmplib.Writer{Conn: r.conn}
 	if r.cfg.Pictures {
 		if len(u.nalus) < 2 {
 			return errors.New("cast: a keyframe without parameter sets")
@@ -52,9 +43,6 @@ func (r *rtmp) begin(u unit) error {
 }
 
 func (r *rtmp) write(u unit) error {
-	if err := r.client.NetConn().SetWriteDeadline(time.Now().Add(writeWithin)); err != nil {
-		return err
-	}
 	if r.w == nil {
 		if err := r.begin(u); err != nil {
 			return err
@@ -66,4 +54,4 @@ func (r *rtmp) write(u unit) error {
 	return r.w.WriteMPEG4Audio(r.sound, u.at, u.aac)
 }
 
-func (r *rtmp) close() { r.client.Close() }
+func (r *rtmp) close() { r.conn.close() }

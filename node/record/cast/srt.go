@@ -2,6 +2,7 @@ package cast
 
 import (
 	"bufio"
+	"context"
 	"net/url"
 
 	gosrt "github.com/datarhei/gosrt"
@@ -19,14 +20,14 @@ const srtPayload = 7 * 188
 
 // openSRT connects to a server. The query of the URL has the settings of the connection: streamid, passphrase,
 // latency and so on.
-func openSRT(u *url.URL, cfg Config) (sink, error) {
+func openSRT(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 	options := gosrt.DefaultConfig()
 	options.ConnectionTimeout = openWithin
 	at, err := options.UnmarshalURL(u.String())
 	if err != nil {
 		return nil, err
 	}
-	conn, err := gosrt.Dial("srt", at, options)
+	conn, err := dialSRT(ctx, at, options)
 	if err != nil {
 		return nil, err
 	}
@@ -36,6 +37,29 @@ func openSRT(u *url.URL, cfg Config) (sink, error) {
 		return nil, err
 	}
 	return s, nil
+}
+
+// dialSRT returns when ctx ends, which the library's Dial does not: that goes on until its ConnectionTimeout.
+func dialSRT(ctx context.Context, at string, options gosrt.Config) (gosrt.Conn, error) {
+	var conn gosrt.Conn
+	dialed := make(chan error)
+	go func() {
+		var err error
+		conn, err = gosrt.Dial("srt", at, options)
+		select {
+		case dialed <- err:
+		case <-ctx.Done():
+			if err == nil {
+				_ = conn.Close()
+			}
+		}
+	}()
+	select {
+	case err := <-dialed:
+		return conn, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 func (s *srt) write(u unit) error {

@@ -165,7 +165,7 @@ func (s *stream) open(ctx context.Context, again bool) (sink, error) {
 	}
 	switch u.Scheme {
 	case "srt":
-		return openSRT(u, s.cfg)
+		return openSRT(ctx, u, s.cfg)
 	case "ws", "wss":
 		return openSocket(ctx, u, s.cfg)
 	}

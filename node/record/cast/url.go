@@ -44,6 +44,9 @@ func parse(raw string) (*url.URL, error) {
 		if dir, key := path.Split(u.Path); u.Host == "" || strings.Trim(dir, "/") == "" || key == "" {
 			return nil, fmt.Errorf("%s lacks a part: it has to be rtmp://HOST/APP/KEY", Shown(raw))
 		}
+		if u.User != nil {
+			return nil, fmt.Errorf("RTMP with a user and a password is not supported: ask the platform of %s for a URL with a key", Shown(raw))
+		}
 	case "srt":
 		if u.Port() == "" {
 			return nil, fmt.Errorf("%s lacks the port: it has to be srt://HOST:PORT?streamid=ID", Shown(raw))

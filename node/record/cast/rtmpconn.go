@@ -1,0 +1,157 @@
+package cast
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/url"
+	"path"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/bluenviron/gortmplib/pkg/amf0"
+	"github.com/bluenviron/gortmplib/pkg/bytecounter"
+	"github.com/bluenviron/gortmplib/pkg/handshake"
+	"github.com/bluenviron/gortmplib/pkg/message"
+)
+
+const (
+	// rtmpChunk is the size of chunks in bytes, that of OBS.
+	rtmpChunk = 4096
+	// rtmpStream is the stream that gortmplib.Writer sends to: 1, in the library's order of bytes.
+	rtmpStream = 1 << 24
+	// maxUnreadable is how many messages in a row may be unreadable. A broken connection fails that often at once.
+	maxUnreadable = 8
+)
+
+// rtmpConn is a connection that publishes a stream (RTMP 1.0, section 7.3.1). It is a gortmplib.Conn. The library's own
+// client fails at commands without arguments, which ffmpeg's server sends, and cannot answer pings while it writes.
+type rtmpConn struct {
+	conn    net.Conn
+	counted *bytecounter.ReadWriter
+	in      *message.Reader
+	reading sync.WaitGroup
+
+	mu  sync.Mutex // guards out
+	out *message.Writer
+}
+
+// dialRTMP returns when the server waits for media. The last part of the path is the key of the stream.
+func dialRTMP(ctx context.Context, u *url.URL, cfg Config) (*rtmpConn, error) {
+	port := cmp.Or(u.Port(), map[string]string{"rtmp": "1935", "rtmps": "443"}[u.Scheme])
+	conn, err := cfg.Dial(ctx, "tcp", net.JoinHostPort(u.Hostname(), port))
+	if err != nil {
+		return nil, err
+	}
+	if u.Scheme == "rtmps" {
+		conn = tls.Client(conn, &tls.Config{ServerName: u.Hostname()})
+	}
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	c := &rtmpConn{conn: conn, counted: bytecounter.NewReadWriter(conn)}
+	c.out = message.NewWriter(c.counted, c.counted.Writer, false)
+	c.in = message.NewReader(c.counted, c.counted.Reader, func(n uint32) error { return c.Write(&message.Acknowledge{Value: n}) })
+	if err := c.publish(u); err != nil {
+		c.close()
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	c.reading.Go(func() {
+		for {
+			if _, err := c.Read(); err != nil {
+				return
+			}
+		}
+	})
+	return c, nil
+}
+
+func (c *rtmpConn) publish(u *url.URL) error {
+	app, key := strings.Trim(path.Dir(u.Path), "/"), path.Base(u.Path)
+	if u.RawQuery != "" {
+		key += "?" + u.RawQuery
+	}
+	if _, _, err := handshake.DoClient(c.counted, false, false); err != nil {
+		return err
+	}
+	if err := c.Write(&message.SetChunkSize{Value: rtmpChunk}); err != nil {
+		return err
+	}
+	for i, step := range []struct {
+		name      string
+		arguments amf0.Data
+		stream    uint32
+		answer    string // "" if not all servers give one
+	}{
+		{"connect", amf0.Data{amf0.Object{
+			{Key: "app", Value: app},
+			{Key: "type", Value: "nonprivate"},
+			{Key: "flashVer", Value: "FMLE/3.0 (compatible; maille)"},
+			{Key: "tcUrl", Value: u.Scheme + "://" + u.Host + "/" + app},
+		}}, 0, "_result"},
+		{"releaseStream", amf0.Data{nil, key}, 0, ""},
+		{"FCPublish", amf0.Data{nil, key}, 0, ""},
+		{"createStream", amf0.Data{nil}, 0, "_result"},
+		{"publish", amf0.Data{nil, key, "live"}, rtmpStream, "onStatus"},
+	} {
+		err := c.Write(&message.CommandAMF0{ChunkStreamID: 3, MessageStreamID: step.stream, Name: step.name, CommandID: i + 1, Arguments: step.arguments})
+		if err == nil && step.answer != "" {
+			err = c.await(step.answer, i+1)
+		}
+		if err != nil {
+			return fmt.Errorf("RTMP %s: %w", step.name, err)
+		}
+	}
+	return nil
+}
+
+// await reads up to the answer to a command. Of a refusal it returns only the code, as the description can have the key.
+func (c *rtmpConn) await(answer string, id int) error {
+	for {
+		m, err := c.Read()
+		if err != nil {
+			return err
+		}
+		got, ok := m.(*message.CommandAMF0)
+		if !ok || got.CommandID != id && got.CommandID != 0 || got.Name != answer && got.Name != "_error" {
+			continue
+		}
+		status, _ := got.Arguments[len(got.Arguments)-1].(amf0.Object)
+		if level, _ := status.GetString("level"); level == "error" || got.Name == "_error" {
+			code, _ := status.GetString("code")
+			return fmt.Errorf("the server refuses with %.100q: check the URL and its key", code)
+		}
+		return nil
+	}
+}
+
+// Read returns the next message that can be read, and answers pings: servers hang up otherwise.
+func (c *rtmpConn) Read() (m message.Message, err error) {
+	for range maxUnreadable {
+		if m, err = c.in.Read(); err == nil {
+			break
+		}
+	}
+	if ping, ok := m.(*message.UserControlPingRequest); ok {
+		err = c.Write(&message.UserControlPingResponse{ServerTime: ping.ServerTime})
+	}
+	return m, err
+}
+
+func (c *rtmpConn) Write(m message.Message) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.conn.SetWriteDeadline(time.Now().Add(writeWithin)); err != nil {
+		return err
+	}
+	return c.out.Write(m)
+}
+
+func (c *rtmpConn) BytesReceived() uint64 { return c.counted.Reader.Count() }
+func (c *rtmpConn) BytesSent() uint64     { return c.counted.Writer.Count() }
+
+func (c *rtmpConn) close() {
+	_ = c.conn.Close()
+	c.reading.Wait()
+}
