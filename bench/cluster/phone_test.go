@@ -4,6 +4,7 @@ import (
 	"math"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -35,6 +36,7 @@ type telephone struct {
 	packet rtp.Packet
 	at     atomic.Uint32   // timestamp of the sound
 	heard  [2]atomic.Int64 // how loud the tones were in the last second, of which one phone sends the first
+	loud   atomic.Bool     // the last packet that it got
 	ended  atomic.Bool
 	sentTo atomic.Pointer[string] // where the node transferred the call
 	stop   chan struct{}
@@ -146,6 +148,7 @@ func (p *telephone) listen() {
 			}
 			continue
 		}
+		p.loud.Store(slices.ContainsFunc(in.Payload, func(b byte) bool { return b&0x7f < 0x40 })) // in mu-law: above -24 dB
 		now := time.Now().UnixNano()
 		player.Push(sound.Packet{Seq: in.SequenceNumber, Timestamp: in.Timestamp, Payload: in.Payload, Arrived: now})
 		var f sound.Frame

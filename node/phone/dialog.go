@@ -124,7 +124,7 @@ func (c *call) bye(req *sip.Request, tx sip.ServerTransaction) {
 
 // info takes keys from systems that do not send them in RTP.
 func (c *call) info(req *sip.Request, tx sip.ServerTransaction) {
-	respond(req, tx, sip.StatusOK, "OK")
+	defer respond(req, tx, sip.StatusOK, "OK") // only then the next key comes, in another goroutine
 	kind := req.ContentType()
 	if kind == nil || len(req.Body()) > maxNumber {
 		return

@@ -74,4 +74,7 @@ func TestParticipant(t *testing.T) {
 	if hidden.Name != "Phone 5678" || hidden.Identity == want.Identity || hidden.Attributes["sip.phoneNumber"] != "" || hidden.Attributes["sip.trunkPhoneNumber"] != "" {
 		t.Errorf("hidden number: %v", hidden)
 	}
+	if short := (caller{calling: "20123456"}).participant(r); short.Name != "Phone 3456" {
+		t.Errorf("hidden number of 8 digits: %v", short)
+	}
 }
