@@ -11,6 +11,7 @@ import (
 	"maille/node/guard"
 	"maille/node/room"
 	"maille/node/rtc"
+	"maille/node/signal"
 	"maille/placement/policy"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -132,10 +133,14 @@ func (e *env) Left(p *livekit.ParticipantInfo) {
 // omittedWithin is how long a join waits for them: the client can be faster than the links.
 const omittedWithin = time.Second
 
-// restoreOmitted adds to claims what was too long for their token.
-func (n *Node) restoreOmitted(ctx context.Context, c *auth.Claims) {
+// restoreOmitted adds to the claims of a join what was too long for their token.
+func (n *Node) restoreOmitted(ctx context.Context, r *room.Room, j *signal.Join) {
+	c := j.Claims
 	if c.Session == nil || !c.Session.Omitted {
 		return
+	}
+	if j.Reconnect && r.Knows(j.Identity, c.Session.Sid) {
+		return // the roster has it, and a node that was killed has left no entry to wait for
 	}
 	ctx, cancel := context.WithTimeout(ctx, omittedWithin)
 	defer cancel()

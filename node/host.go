@@ -82,7 +82,7 @@ func (n *Node) openSession(ctx context.Context, j *signal.Join, a placement.Assi
 				return nil, err
 			}
 		}
-		n.restoreOmitted(ctx, j.Claims)
+		n.restoreOmitted(ctx, r, j)
 		j.TraceID = traces.ID(ctx)
 		return traced(ctx, j, r.NewSession(j)), nil
 	}

@@ -42,8 +42,6 @@ const proxyOpenTimeout = 3 * time.Second
 type proxied struct {
 	stream grpc.BidiStreamingClient[meshpb.Frame, meshpb.Frame]
 	cancel context.CancelFunc
-	n      *Node
-	node   string // that runs the session
 }
 
 // dialProxy opens a session on the media node peer, before the entry node upgrades the client's
@@ -51,6 +49,10 @@ type proxied struct {
 func (n *Node) dialProxy(ctx context.Context, peer string, j *signal.Join, record *meshpb.Room, takeOver bool) (_ *proxied, err error) {
 	ctx = traces.Start(ctx, "ask media node", attribute.String("media_node", peer))
 	defer func() { traces.End(ctx, err) }()
+	answers := n.silence.watch(peer)
+	if answers.Err() != nil {
+		return nil, fmt.Errorf("node: %s is silent", peer)
+	}
 	cc, err := n.conn(peer)
 	if err != nil {
 		return nil, err
@@ -60,6 +62,8 @@ func (n *Node) dialProxy(ctx context.Context, peer string, j *signal.Join, recor
 		return nil, err
 	}
 	life, cancel := context.WithCancel(traces.Carry(n.life, ctx))
+	unwatch := context.AfterFunc(answers, cancel)
+	context.AfterFunc(life, func() { unwatch() })
 	stop := context.AfterFunc(ctx, cancel)
 	defer stop()
 	s, err := meshrpc.NewSignalClient(cc).Proxy(life)
@@ -83,15 +87,13 @@ func (n *Node) dialProxy(ctx context.Context, peer string, j *signal.Join, recor
 		cancel()
 		return nil, fmt.Errorf("node: signalling through %s: %w", peer, err)
 	}
-	return &proxied{stream: s, cancel: cancel, n: n, node: peer}, nil
+	return &proxied{stream: s, cancel: cancel}, nil
 }
 
 // Run forwards messages in both directions until one side closes.
 func (p *proxied) Run(ctx context.Context, c signal.Conn) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	p.n.silence.add(p.node, p)
-	defer p.n.silence.remove(p.node, p)
 	defer p.cancel()
 	wg.Go(func() {
 		defer p.cancel()

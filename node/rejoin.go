@@ -40,9 +40,6 @@ func (n *Node) rejoin(ctx context.Context, j *signal.Join) (signal.Session, erro
 		next.Node, _ = r.Seat(j.Identity, j.ParticipantSid)
 	}
 	for range maxRejoin {
-		if next.Node != "" && n.silence.of(next.Node) {
-			avoid, takeOver, next = append(avoid, next.Node), true, placement.Assignment{}
-		}
 		if next.Node == "" {
 			var err error
 			if next, err = n.place(ctx, j, avoid); err != nil {

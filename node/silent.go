@@ -12,67 +12,52 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// answerWithin is how long a node may take for a question that costs it nothing, before it counts as silent.
-const answerWithin = 500 * time.Millisecond
+// A node whose link is silent has answerWithin for a question that costs it nothing, and answerTrips round trips for TCP,
+// TLS, HTTP/2 and the question.
+const (
+	answerWithin = 100 * time.Millisecond
+	answerTrips  = 4
+)
 
 // silence knows the media nodes that stand still, or have vanished: their connections are open, and nothing comes.
-// Whoever has their signalling here is told at once, because their own pings would need 4 s to find out.
+// Signalling to them ends at once, because the pings of clients would need 4 s to find out.
 type silence struct {
-	mu       sync.Mutex // guards all below
-	silent   map[string]bool
-	sessions map[string]map[*proxied]bool // by media node
+	mu    sync.Mutex // guards nodes
+	nodes map[string]answering
 }
 
-// add notes a session, and remove forgets it.
-func (s *silence) add(node string, p *proxied) {
+// answering is cancelled when a node falls silent.
+type answering struct {
+	context.Context
+	cancel context.CancelFunc
+}
+
+func (s *silence) watch(node string) answering {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.sessions == nil {
-		s.sessions = make(map[string]map[*proxied]bool)
+	if s.nodes == nil {
+		s.nodes = make(map[string]answering)
 	}
-	if s.sessions[node] == nil {
-		s.sessions[node] = make(map[*proxied]bool)
+	a, ok := s.nodes[node]
+	if !ok {
+		a.Context, a.cancel = context.WithCancel(context.Background())
+		s.nodes[node] = a
 	}
-	s.sessions[node][p] = true
+	return a
 }
 
-func (s *silence) remove(node string, p *proxied) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if delete(s.sessions[node], p); len(s.sessions[node]) == 0 {
-		delete(s.sessions, node)
-	}
-}
-
-func (s *silence) of(node string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.silent[node]
-}
-
-// begin notes that a node is silent, and ends its sessions here.
-func (s *silence) begin(node string) (sessions int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.silent == nil {
-		s.silent = make(map[string]bool)
-	}
-	s.silent[node] = true
-	for p := range s.sessions[node] {
-		p.cancel()
-	}
-	return len(s.sessions[node])
-}
-
+// end notes that a node answers again.
 func (s *silence) end(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.silent, node)
+	if a, ok := s.nodes[node]; ok && a.Err() != nil {
+		delete(s.nodes, node)
+	}
 }
 
 // suspect asks a node, whose link is silent, whether it is there: the path of the links alone may be cut.
-func (n *Node) suspect(peer string) {
-	ctx, cancel := context.WithTimeout(n.life, answerWithin)
+func (n *Node) suspect(peer string, rtt time.Duration) {
+	ctx, cancel := context.WithTimeout(n.life, answerWithin+answerTrips*rtt)
 	defer cancel()
 	cc, err := n.conn(peer)
 	if err == nil {
@@ -81,7 +66,9 @@ func (n *Node) suspect(peer string) {
 	if status.Code(err) != codes.DeadlineExceeded { // a process that has ended has no connection
 		return
 	}
-	if lost := n.silence.begin(peer); lost > 0 {
-		n.log.Warn("media node is silent: its clients continue elsewhere", "media_node", peer, "participants", lost)
+	n.log.Warn("node is silent: its clients continue elsewhere", "peer", peer)
+	n.silence.watch(peer).cancel()
+	if n.links.Session(peer) != nil { // it came back meanwhile
+		n.silence.end(peer)
 	}
 }

@@ -51,6 +51,15 @@ func (r *Room) Seat(identity, sid string) (node string, moving bool) {
 	return node, moving
 }
 
+// Knows reports whether the roster has a session, even if its node has failed.
+func (r *Room) Knows(identity, sid string) (known bool) {
+	_ = r.call(func() {
+		m := r.roster.Get(identity)
+		known = m != nil && m.Info.Sid == sid
+	})
+	return known
+}
+
 func (r *Room) Record() (record *meshpb.Room) {
 	_ = r.call(func() { record = r.exchange.Record() })
 	return record

@@ -10,13 +10,21 @@ import (
 )
 
 // When the nodes of a region restart one after the other, only the people of the first one move twice: at that time
-// there is no node that has restarted already.
+// there is no node that has restarted already. With a node that was added before, nobody moves twice.
 func TestRollingRestart(t *testing.T) {
+	t.Run("without a spare node", func(t *testing.T) { restartAll(t, false) })
+	t.Run("with one", func(t *testing.T) { restartAll(t, true) })
+}
+
+func restartAll(t *testing.T, spare bool) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	nodes := []string{"a", "b", "c", "d"}
 	v := view.Snapshot{At: now}
 	for _, name := range nodes {
 		v.Nodes = append(v.Nodes, view.Node{Name: name, Region: "paris", Started: now.Add(-240 * time.Hour)})
+	}
+	if spare {
+		v.Nodes = append(v.Nodes, view.Node{Name: "spare", Region: "paris", Started: now})
 	}
 	at, first, moved := map[string]string{}, map[string]string{}, map[string]int{}
 	for i := range 40 {
@@ -53,7 +61,7 @@ func TestRollingRestart(t *testing.T) {
 		v.Nodes[i].State, v.Nodes[i].Started = view.Serving, v.At
 	}
 	for who, n := range moved {
-		if want := map[bool]int{true: 2, false: 1}[first[who] == "a"]; n != want {
+		if want := map[bool]int{true: 2, false: 1}[first[who] == "a" && !spare]; n != want {
 			t.Errorf("someone of node %s moved %d times, want %d", first[who], n, want)
 		}
 	}
