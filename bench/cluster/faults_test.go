@@ -1,9 +1,12 @@
 package cluster
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maille/bench/load/client"
 )
 
 // If the node of the Raft leader fails, participants on other nodes lose no packet of each other.
@@ -64,8 +67,8 @@ func TestStoppedNodeSendsItsPeopleElsewhere(t *testing.T) {
 	})
 }
 
-// A media node stands still, or has vanished. A client whose signalling passes through another node is told within two
-// seconds, and continues its session on a node that answers.
+// A media node stands still, or has vanished. A client whose signalling passes through another node is told within
+// about 1.5 s, and continues its session on a node that answers.
 func TestSilentMediaNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 24, 20*time.Millisecond, "paris", "lyon", "brest")
@@ -75,7 +78,7 @@ func TestSilentMediaNode(t *testing.T) {
 		bob.WaitPackets(voice.Info.Sid, 10)
 		began := time.Now()
 		c.Kill("paris")
-		if took := c.within(5*time.Second, "the end of ann's socket", func() bool { return ann.Err() != nil }); took > 2*time.Second {
+		if took := c.within(5*time.Second, "the end of ann's socket", func() bool { return ann.Err() != nil }); took > 1550*time.Millisecond {
 			t.Errorf("ann heard it after %v", took)
 		}
 		ann.Resume()
@@ -83,5 +86,23 @@ func TestSilentMediaNode(t *testing.T) {
 			t.Errorf("ann is back after %v", took)
 		}
 		bob.WaitPackets(voice.Info.Sid, 10)
+	})
+}
+
+// A node that is killed leaves no entry with metadata that is too long for a token. A resume does not wait for one.
+func TestLongMetadataDelaysNoResume(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 25, 20*time.Millisecond, "paris", "lyon", "brest")
+		claims := claimsOf("ann", "standup")
+		claims.Metadata = strings.Repeat("x", 20_000)
+		ann := c.join("lyon", "lyon", "?region=paris", client.Options{Token: c.Token(claims)})
+		bob := c.Join("lyon", "standup", "bob")
+		bob.Wait("ann", func() bool { return len(bob.Participants()) == 1 })
+		c.Kill("paris")
+		c.within(5*time.Second, "the end of ann's socket", func() bool { return ann.Err() != nil })
+		began := time.Now()
+		if ann.Resume(); time.Since(began) > 900*time.Millisecond {
+			t.Errorf("ann is back after %v", time.Since(began))
+		}
 	})
 }
