@@ -8,6 +8,7 @@ import (
 
 	"maille/node/rtc/srtp"
 	"maille/relay"
+	"maille/relay/twcc"
 	"maille/relay/udp"
 )
 
@@ -17,6 +18,8 @@ const (
 	chunkBytes = 16 << 10
 	// chunkTrains bounds the trains of a chunk. Audio is small and of many sizes.
 	chunkTrains = 48
+	// chunkNumbers bounds its numbered packets. More fit only if they are small, as those of a probe.
+	chunkNumbers = 32
 	// packetRoom is there for each packet: header and payload as they came, and what
 	// extensions, retransmission format and sealing add.
 	packetRoom = relay.BufferSize + 300
@@ -38,8 +41,17 @@ type chunk struct {
 	n       int
 	packets int
 	trains  int
+	history *twcc.History // gets the numbered packets
+	numbers int
 	train   [chunkTrains]train
+	number  [chunkNumbers]numbered
 	b       [chunkBytes]byte
+}
+
+// numbered is a packet whose arrival the client reports.
+type numbered struct {
+	seq, size uint16
+	probe     bool
 }
 
 type train struct {
@@ -58,11 +70,11 @@ func (o *outbox) room(s *sender) *chunk {
 		runtime.Gosched() // another goroutine may be sending them
 		o.mu.Lock()
 	}
-	if c := o.last; c != nil && c.n+packetRoom <= chunkBytes && c.trains < chunkTrains {
+	if c := o.last; c != nil && c.n+packetRoom <= chunkBytes && c.trains < chunkTrains && c.numbers < chunkNumbers {
 		return c
 	}
 	c := chunks.Get().(*chunk)
-	c.next, c.n, c.packets, c.trains = nil, 0, 0, 0
+	c.next, c.n, c.packets, c.trains, c.numbers = nil, 0, 0, 0, 0
 	if o.last == nil {
 		o.first = c
 	} else {
@@ -136,6 +148,22 @@ func (c *Client) Begin() []byte {
 	c.out.mu.Lock()
 	at := c.out.room(c.sender)
 	return at.b[at.n:at.n]
+}
+
+// Number has the packet between Begin and Send noted in the client's history, at the time when it leaves. What it waits
+// on a busy node before that would look like the queue of a narrow path.
+func (c *Client) Number(h *twcc.History, seq uint16, size int, probe bool) {
+	at := c.out.last
+	at.history, at.number[at.numbers] = h, numbered{seq, uint16(size), probe}
+	at.numbers++
+}
+
+// leaves notes the numbered packets, once.
+func (c *chunk) leaves(now int64) {
+	for _, p := range c.number[:c.numbers] {
+		c.history.Sent(p.seq, now, int(p.size), p.probe)
+	}
+	c.history, c.numbers = nil, 0
 }
 
 // Send seals the packet whose header is in b, and lets it leave when the turn ends. payload

@@ -111,6 +111,10 @@ func (s *sender) end() {
 	}
 }
 
+// writeChunks is how many chunks are written together: about what one system call takes, so that they leave when
+// their history says.
+const writeChunks = 32
+
 // batch is what one call of flush needs.
 type batch struct {
 	messages []udp.Message
@@ -150,13 +154,14 @@ func (s *sender) send(b *batch) {
 			if r.Over == nil {
 				b.messages = at.messages(b.messages, r.To, r.own)
 			} else {
+				at.leaves(s.server.now())
 				at.over(r)
 			}
 			b.packets += at.packets
 			b.chunks = append(b.chunks, at)
 		}
 		c = next
-		if len(b.messages) >= cap(b.messages)/2 {
+		if len(b.chunks) >= writeChunks {
 			s.server.write(b)
 		}
 	}
@@ -165,6 +170,10 @@ func (s *sender) send(b *batch) {
 
 func (s *Server) write(b *batch) {
 	if len(b.messages) > 0 {
+		now := s.now()
+		for _, c := range b.chunks {
+			c.leaves(now)
+		}
 		s.sockets[0].Write(b.messages)
 	}
 	for i, c := range b.chunks {

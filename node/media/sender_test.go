@@ -1,8 +1,15 @@
 package media
 
 import (
+	"encoding/binary"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"maille/node/rtc/srtp"
+	"maille/relay"
+	"maille/relay/twcc"
 )
 
 // An idle sender lets packets leave at once. A busy one has them wait, at most for longestHold, and not for longer than it is
@@ -26,4 +33,54 @@ func TestRounds(t *testing.T) {
 			t.Errorf("%d packets in a second wait for %v, want %v", tc.packets, got, tc.want)
 		}
 	}
+}
+
+// sendNumbered sends the next packet of a stream, whose sequence number is also its transport-wide one.
+func (c *call) sendNumbered(h *twcc.History, o *srtp.Outgoing, next *uint16) {
+	b := binary.BigEndian.AppendUint16(append(c.client.Begin(), 0x80, 96), *next)
+	c.client.Number(h, *next, 100, false)
+	*next++
+	c.client.Send(append(b, 0, 0, 0, 0, 0, 0, 0, 1), []byte{1}, o)
+}
+
+// The time that packets wait on a busy node does not count as delay of the path.
+func TestHistoryHasTheTimeOfLeaving(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, history, stream, next := newCall(t), new(twcc.History), new(srtp.Outgoing), uint16(0)
+		synctest.Wait()
+		c.server.Turn(func() {
+			for range 3 * chunkNumbers {
+				c.sendNumbered(history, stream, &next)
+			}
+			<-time.After(200 * time.Millisecond)
+		})
+		for seq := range next {
+			now := relay.Now()
+			if p, ok := history.Received(seq, now); !ok || now-p.Sent > 1000 || p.Size != 100 {
+				t.Fatalf("packet %d: %+v, known: %v, at %d", seq, p, ok, now)
+			}
+		}
+	})
+}
+
+// The packets of a client leave in order, however many goroutines end their turns at once.
+func TestPacketsKeepTheirOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, history, stream, next := newCall(t), new(twcc.History), new(srtp.Outgoing), uint16(0)
+		var wg sync.WaitGroup
+		for range 8 {
+			wg.Go(func() {
+				for range 4000 {
+					c.server.Turn(func() { c.sendNumbered(history, stream, &next) })
+				}
+			})
+		}
+		wg.Wait()
+		sent := c.wire.sent()
+		for i := range int(next) {
+			if i >= len(sent) || int(binary.BigEndian.Uint16(sent[i][2:])) != i {
+				t.Fatalf("packet %d of %d is not at its place", i, len(sent))
+			}
+		}
+	})
 }

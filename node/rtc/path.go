@@ -105,7 +105,7 @@ func (s *Subscriber) countSent(b *binding, payload int, probe bool) {
 		c.bytes.Add(uint64(size))
 	}
 	if sender := c.sender.Load(); numbered && sender != nil {
-		sender.History.Sent(s.writer.header.TransportCC, s.peer.engine.now(), size, probe)
+		s.peer.media.Number(&sender.History, s.writer.header.TransportCC, size, probe)
 	}
 }
 

@@ -58,14 +58,28 @@ func (w *writer) head(c *pathToClient, b *binding, in *relay.Packet, f *frames, 
 	}
 }
 
-// pad makes b, which is a header, a packet of n bytes of padding, and returns them (RFC 3550 section 5.1).
-func pad(b []byte, n int) []byte {
+// pad returns the payload with n bytes of padding, behind the header in its array (RFC 3550 section 5.1).
+func pad(head, payload []byte, n int) []byte {
 	const flag = 0x20
-	b[0] |= flag
-	p := b[len(b) : len(b)+n]
-	clear(p)
-	p[n-1] = byte(n)
+	head[0] |= flag
+	p := head[len(head) : len(head)+len(payload)+n]
+	clear(p[copy(p, payload):])
+	p[len(p)-1] = byte(n)
 	return p
+}
+
+// The kernel takes packets of one size together, but browsers cut a picture into packets that differ by a byte. So
+// those are padded to a multiple of sizeStep bytes, for less than 1 % more traffic. A picture of several packets has
+// none below leastAligned, and no packet grows beyond the mostAligned that browsers send themselves.
+const sizeStep, leastAligned, mostAligned = 16, 560, 1200
+
+// alignment returns the padding for a packet of video. It depends on the size alone, because a packet that is sent
+// again under its own number must have the same bytes.
+func alignment(size int) int {
+	if size < leastAligned || size > mostAligned {
+		return 0
+	}
+	return -size & (sizeStep - 1)
 }
 
 // Push is called by the track with each packet of the layers that are wanted.
@@ -181,9 +195,13 @@ func (s *Subscriber) write(out *paced) bool {
 	case out.silence:
 		payload = append(append(head, silences[s.out.codec]...), s.down.Trailer...)[len(head):]
 	case !ok:
-		payload = pad(head, max(out.padding, 1))
+		payload = pad(head, nil, max(out.padding, 1))
 	case again:
 		payload = append(body, payload...)[len(head):]
+	}
+	size := len(payload)
+	if n := alignment(len(head) + size); n > 0 && s.down.Kind == relay.Video {
+		payload = pad(head, payload, n)
 	}
 	s.countSent(b, len(payload), out.padding > 0)
 	s.peer.media.Send(head, payload, counter)
@@ -196,7 +214,7 @@ func (s *Subscriber) write(out *paced) bool {
 			s.begun = out.out.Seq
 			s.peer.reached(StepSent)
 		}
-		s.bytes.Add(uint64(len(payload)))
+		s.bytes.Add(uint64(size))
 	}
 	return true
 }

@@ -1,0 +1,33 @@
+package rtc
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/pion/rtp"
+)
+
+// Packets of a picture that differ by a byte get one size, nearly always. Receivers find the payload as it was.
+func TestAlignment(t *testing.T) {
+	const header = 12
+	sizes := make(map[int]bool)
+	for size := header + 1; size < 1400; size++ {
+		n := alignment(size)
+		if n == 0 {
+			continue
+		}
+		head, payload := make([]byte, header, 1500), bytes.Repeat([]byte{7}, size-header)
+		head[0] = 0x80
+		b := head[:header+len(pad(head, payload, n))]
+		var got rtp.Packet
+		if err := got.Unmarshal(b); err != nil || !bytes.Equal(got.Payload, payload) {
+			t.Fatalf("%d bytes arrive as %d: %v", len(payload), len(got.Payload), err)
+		}
+		if sizes[len(b)] = true; len(b) > 1200 || len(b) > size*103/100 {
+			t.Errorf("%d bytes grow to %d", size, len(b))
+		}
+	}
+	if len(sizes) != 40 {
+		t.Errorf("packets have %d sizes", len(sizes))
+	}
+}
