@@ -33,13 +33,13 @@ func (c Change) Identity() string {
 	return c.Old.Info.Identity
 }
 
-// Roster is the participants of a room on all nodes. A change costs as much as the members it names.
+// Roster is the participants of a room on all nodes. A change looks only at the members that it names.
 type Roster struct {
 	nodes      map[string]*report
 	byIdentity map[string]*Member
 	bySid      map[string]*Member
 	byTrack    map[string]*Member // by the ids of their relay tracks
-	sorted     []*Member          // by identity; nil after a change
+	sorted     []*Member          // by identity
 }
 
 type report struct {
@@ -125,6 +125,7 @@ func (r *Roster) update(lists ...iter.Seq[string]) (out []Change) {
 		identities = slices.AppendSeq(identities, list)
 	}
 	slices.Sort(identities)
+	r.sorted = slices.Clone(r.sorted) // callers of Members may still read the old one
 	for _, id := range slices.Compact(identities) {
 		old, now := r.byIdentity[id], r.latest(id)
 		if old == now {
@@ -149,7 +150,15 @@ func (r *Roster) latest(identity string) (last *Member) {
 }
 
 func (r *Roster) index(identity string, old, now *Member) {
-	r.sorted = nil
+	at, _ := slices.BinarySearchFunc(r.sorted, identity, func(m *Member, id string) int { return cmp.Compare(m.Info.Identity, id) })
+	switch {
+	case old == nil:
+		r.sorted = slices.Insert(r.sorted, at, now)
+	case now == nil:
+		r.sorted = slices.Delete(r.sorted, at, at+1)
+	default:
+		r.sorted[at] = now
+	}
 	if old != nil {
 		delete(r.byIdentity, identity)
 		forget(r.bySid, old.Info.Sid, old)
@@ -214,14 +223,7 @@ func (r *Roster) Track(id string) (*Member, *livekit.TrackInfo) {
 }
 
 // Members returns all participants, sorted by identity. The slice is read-only.
-func (r *Roster) Members() []*Member {
-	if r.sorted == nil {
-		r.sorted = slices.SortedFunc(maps.Values(r.byIdentity), func(a, b *Member) int {
-			return cmp.Compare(a.Info.Identity, b.Info.Identity)
-		})
-	}
-	return r.sorted
-}
+func (r *Roster) Members() []*Member { return r.sorted }
 
 // Member is one participant, as its own node reports it.
 type Member struct {
