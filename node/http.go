@@ -70,6 +70,7 @@ func (n *Node) openOps() error {
 	mux.HandleFunc("/readyz", n.readyz)
 	mux.Handle("/metrics", n.Metrics())
 	mux.Handle("GET /snapshot", console.Guard(n.snapshot))
+	mux.Handle("GET /debug/pprof/profile", console.Guard(n.profile))
 	mux.Handle("/", console.Handler(&admin{n: n}, n.meetingPage()))
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
@@ -139,25 +140,32 @@ func (n *Node) devToken(r web.TokenRequest) (string, error) {
 
 // readyz answers load balancers with 200 if this node can take new clients. It does not need a
 // Raft quorum, because without one a node still serves the rooms that exist.
-func (n *Node) readyz(w http.ResponseWriter, _ *http.Request) {
+//
+// With ?unready=404 the status is that instead of 503. HAProxy then tells a node that takes no new clients from one
+// that does not answer, whose connections it closes.
+func (n *Node) readyz(w http.ResponseWriter, r *http.Request) {
+	unready := http.StatusServiceUnavailable
+	if r.URL.RawQuery == "unready=404" {
+		unready = http.StatusNotFound
+	}
 	if n.life.Err() != nil {
-		http.Error(w, "shutting down", http.StatusServiceUnavailable)
+		http.Error(w, "shutting down", unready)
 		return
 	}
 	if n.drain.active() {
-		http.Error(w, "draining: this node takes no new clients", http.StatusServiceUnavailable)
+		http.Error(w, "draining: this node takes no new clients", unready)
 		return
 	}
 	if !n.raft.Initialised() {
-		http.Error(w, "not yet part of a cluster", http.StatusServiceUnavailable)
+		http.Error(w, "not yet part of a cluster", unready)
 		return
 	}
 	if n.meters.stuck() {
-		http.Error(w, "a room does not answer", http.StatusServiceUnavailable)
+		http.Error(w, "a room does not answer", unready)
 		return
 	}
 	if _, fails := n.disk.last(); fails != "" {
-		http.Error(w, "this node cannot write its data", http.StatusServiceUnavailable)
+		http.Error(w, "this node cannot write its data", unready)
 		return
 	}
 	fmt.Fprintln(w, "ok")

@@ -1,6 +1,7 @@
 # HTTPS in front of the nodes of one region: a file for Traefik's file provider. meet.example.org resolves to the nearest
 # region, paris.example.org always to this one; set public_url: wss://paris.example.org on its nodes. Media does not pass
 # here. websecure and letsencrypt are the names of an entry point and a certificate resolver of your static configuration.
+# Save it as /etc/traefik/dynamic/maille.yaml, for example: Traefik takes a traefik.yaml for that static configuration.
 http:
   routers:
     maille:
@@ -8,6 +9,10 @@ http:
       entryPoints: [websecure]
       tls: {certResolver: letsencrypt}
       service: maille
+      middlewares: [maille]
+  middlewares:
+    maille:
+      retry: {attempts: 4} # at another node, until the check has noticed that one has failed
   services:
     maille:
       loadBalancer:
