@@ -16,7 +16,9 @@ import { Cluster } from "./lib/cluster.mjs";
 import { site } from "./lib/site.mjs";
 import agent from "./cases/agent.mjs";
 import again from "./cases/again.mjs";
+import alerts from "./cases/alerts.mjs";
 import backend from "./cases/backend.mjs";
+import broadcast from "./cases/broadcast.mjs";
 import codecs from "./cases/codecs.mjs";
 import components from "./cases/components.mjs";
 import doors, { early } from "./cases/doors.mjs";
@@ -29,9 +31,12 @@ import ffmpeg from "./cases/ffmpeg.mjs";
 import firefox from "./cases/firefox.mjs";
 import gestures from "./cases/gestures.mjs";
 import joining from "./cases/join.mjs";
+import live from "./cases/live.mjs";
 import mesh from "./cases/mesh.mjs";
 import narrow from "./cases/narrow.mjs";
 import pages, { parting } from "./cases/pages.mjs";
+import phones from "./cases/phones.mjs";
+import proxies from "./cases/proxies.mjs";
 import record from "./cases/record.mjs";
 import rights from "./cases/rights.mjs";
 import sdk from "./cases/sdk.mjs";
@@ -43,7 +48,7 @@ import watch from "./cases/watch.mjs";
 import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
 
-const TOTAL_S = 2800;
+const TOTAL_S = 3300;
 
 const acts = [
   { name: "meeting", cases: [...joining, ...mesh, ...talk, ...words, ...watch, ...rights, ...early, ...doors] },
@@ -61,6 +66,7 @@ const acts = [
   { name: "whip", cases: [...whip, ...ffmpeg] },
   { name: "firefox", cases: firefox },
   { name: "newcomers", cases: joins },
+  { name: "live", cases: live },
   { name: "sharp", cases: sharp },
   { name: "sharp-busy", cases: busy },
   { name: "demo", cases: demo }, // stops a node, so it comes last
@@ -71,6 +77,10 @@ const after = [
   { name: "idle", cases: idle },
   { name: "narrow", cases: narrow },
   { name: "turn", cases: turn },
+  { name: "broadcast", cases: broadcast },
+  { name: "phones", cases: phones },
+  ...proxies,
+  { name: "alerts", cases: alerts },
   { name: "sdk", cases: sdk },
 ];
 

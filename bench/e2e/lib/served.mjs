@@ -9,13 +9,16 @@ import path from "node:path";
 import { Failure, Hopeless, until } from "./check.mjs";
 import { cli, nodesAt, STOP_MS } from "./cluster.mjs";
 
+const all = [];
+process.on("exit", () => all.forEach((served) => served.kill()));
+
 export class Served {
   /** more returns further settings of a region's node; it gets the folder of its certificate. */
   constructor(binary, out, address, regions, more = () => ({})) {
     Object.assign(this, { binary, out, address, regions, more, children: [] });
     this.nodes = nodesAt(address);
     this.key = { name: "APIe2e", secret: randomBytes(24).toString("hex") };
-    process.on("exit", () => this.kill());
+    all.push(this);
   }
 
   async start(seconds) {
@@ -38,23 +41,46 @@ export class Served {
       };
       // YAML reads JSON.
       await writeFile(path.join(home, "node.yaml"), JSON.stringify(config, null, 1), { mode: 0o600 });
-      this.spawn(region, path.join(home, "node.yaml"));
+      this.spawn(region);
     }
-    await until(`${this.regions} answer /readyz with 200`, seconds, async () => {
+    await this.ready(this.regions, seconds);
+  }
+
+  async ready(regions, seconds) {
+    await until(`${regions} answer /readyz with 200`, seconds, async () => {
       const dead = this.children.find((c) => c.exitCode !== null);
       if (dead) throw new Hopeless(`maille serve ended with ${dead.exitCode}: see ${this.out}/maille-*.log`);
-      const answers = await Promise.all(this.regions.map((r) => fetch(`${this.nodes[r].http}/readyz`, { signal: AbortSignal.timeout(2000) }).then((res) => res.status, String)));
+      const answers = await Promise.all(regions.map((r) => fetch(`${this.nodes[r].http}/readyz`, { signal: AbortSignal.timeout(2000) }).then((res) => res.status, String)));
       return answers.every((s) => s === 200) || answers;
     });
   }
 
-  spawn(region, config) {
-    const log = createWriteStream(path.join(this.out, `maille-${region}.log`));
+  spawn(region) {
+    const config = path.join(this.dir, region, "node.yaml");
+    const log = createWriteStream(path.join(this.out, `maille-${region}.log`), { flags: "a" });
     const child = spawn(this.binary, ["serve", "--config", config], { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, NO_COLOR: "1" } });
     child.stdout.pipe(log);
     child.stderr.pipe(log);
     child.ended = new Promise((resolve) => child.once("exit", resolve));
-    this.children.push(child);
+    this.children.push(Object.assign(child, { region }));
+  }
+
+  child(region) {
+    return this.children.find((c) => c.region === region);
+  }
+
+  /** Ends the node of a region as kill -9 does. */
+  async crash(region) {
+    const child = this.child(region);
+    this.children = this.children.filter((c) => c !== child);
+    child.kill("SIGKILL");
+    await child.ended;
+  }
+
+  /** Starts a node again after crash. */
+  async restart(region) {
+    this.spawn(region);
+    await this.ready([region], 20);
   }
 
   async stop() {
