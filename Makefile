@@ -1,20 +1,26 @@
 # The verbs of this repository. `make lint test e2e` is what CI runs (.ci/run).
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build package test race explore e2e picture store-test bench-link bench-forward bench-peer bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint generate generated clean
+.PHONY: all build profile package test race explore e2e picture store-test bench-link bench-forward bench-peer bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint generate generated clean
 
 # Linters live in their own module file, so that they never raise a version in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
 
+# Builds for servers are guided by a profile. As default.pgo it would have go run and go test compile everything twice.
+PROFILE := cmd/maille/node.pgo
+
 all: build
 
 build: ## bin/maille
-	go build -trimpath -o bin/maille ./cmd/maille
+	go build -trimpath -pgo=$(PROFILE) -o bin/maille ./cmd/maille
+
+profile: build ## renews the profile that guides the builds, in 2 minutes; commit it before a release
+	bench/profile.sh $(PROFILE)
 
 ARCHES ?= amd64 arm64
 package: ## a static tarball and a Debian package for each of ARCHES, in bin; VERSION=v1.2.3 names another version
 	@for arch in $(ARCHES); do \
-		CGO_ENABLED=0 GOOS=linux GOARCH=$$arch go build -trimpath -buildvcs=true -ldflags=-s -o bin/maille-$$arch ./cmd/maille && \
+		CGO_ENABLED=0 GOOS=linux GOARCH=$$arch go build -trimpath -pgo=$(PROFILE) -buildvcs=true -ldflags=-s -o bin/maille-$$arch ./cmd/maille && \
 		go run ./deploy/pack -binary bin/maille-$$arch -arch $$arch -out bin -version "$${VERSION:-$$(go version -m bin/maille-$$arch | \
 			awk '$$1 == "mod" { print $$3 }')}" || exit 1; \
 	done
@@ -58,8 +64,12 @@ bench-link: ## what arrives in time over a link, UDP and one QUIC connection on 
 bench-forward: ## forwarding a packet to subscribers in one process: time, allocations and, if the machine counts them, instructions
 	go test -run '^$$' -bench Forward -count 3 ./node/rtc
 
-bench-peer: build ## packets to clients per second of processor time, beside PEER=/path/to/livekit-server; ARGS='5:0:20 --rounds 1' for one meeting
+bench-peer: build ## packets to clients per second of processor time, beside PEER=/path/to/livekit-server and the kernel alone; ARGS='5:0:20 --rounds 1' for one meeting
 	PEER='$(PEER)' bench/peer.sh $(ARGS)
+	go test -run '^$$' -bench Kernel -count 5 ./relay/udp
+
+bench-joins: build ## the processor time of a join, while a room fills with 1,000 people
+	bench/joins.sh
 
 bench-placement: ## placement against the nearest node, the first joiner's and any, on a working day of 200,000 people
 	go test -count=1 -v -run '^TestPlacementIsBetterThanSimpleOnes$$' ./placement/policy -people 200000
@@ -77,13 +87,13 @@ bench-smoke: build ## two scenarios with 30 people each, in under 2 minutes; ski
 # What holds on a busy machine as well. The scenarios have goals for an idle one.
 SMOKE := joined>=100%,join.p95<15s,gap.p50<15s,loss<20%
 
-RESULTS := meeting-30 meeting-150 kill-node lossy-wan lose-quorum drain flash-crowd scale-out webinar-1000 hour-start
-bench-results: build ## the table of bench/RESULTS.md, in about 12 minutes on a machine without other work; RESULTS=drain for some
+RESULTS := meeting-30 meeting-150 kill-node lossy-wan lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
+bench-results: build ## the table of bench/RESULTS.md, in about 15 minutes on a machine without other work; RESULTS=drain for some
 	@for scenario in $(RESULTS); do bin/maille bench run $$scenario --fit --out bench/out/results/$$scenario; done; \
 		bin/maille bench table $(RESULTS:%=bench/out/results/%)
 
-CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut drain restart
-chaos: build ## kill, stop, cut and fill what a meeting runs on, for 7 minutes; CHAOS=chaos-kill for one; prints what people missed
+CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut drain restart restart-spare
+chaos: build ## kill, stop, cut and fill what a meeting runs on, for 8 minutes; CHAOS=chaos-kill for one; prints what people missed
 	@for scenario in $(CHAOS); do bin/maille bench run $$scenario --out bench/out/chaos/$$scenario; done; \
 		bin/maille bench table --faults $(CHAOS:%=bench/out/chaos/%)
 

@@ -3,14 +3,8 @@
 # in a network namespace of their own, without a way out, and get the same meetings in turn.
 # Arguments such as 5:0:20 choose other meetings: cameras, microphones, people who watch, and if wanted :--no-simulcast.
 # All others are for maille bench versus.
-set -euo pipefail
-if [ "${1:-}" != inside ]; then
-	[ -x "${PEER:-}" ] || { echo "PEER=/path/to/livekit-server names the server to compare with"; exit 1; }
-	[ "$(id -u)" = 0 ] && user=() || user=(--user --map-root-user) # root may have larger buffers
-	exec unshare "${user[@]}" --net --pid --fork --kill-child --mount-proc "$0" inside "$@"
-fi
-shift
-ip link set lo up
+[ -x "${PEER:-}" ] || { echo "PEER=/path/to/livekit-server names the server to compare with"; exit 1; }
+source "$(dirname "$0")/alone.sh"
 key=bench secret=a-secret-of-this-namespace-alone-0123456789
 "$PEER" --config-body "
 port: 7980
@@ -28,17 +22,15 @@ rtc:
   batch_io: {batch_size: 128, max_flush_interval: 2ms} # as its documentation advises for high load
 " > /dev/null &
 bin/maille dev --regions paris > /dev/null &
-for port in 7980 7880; do
-	timeout 30 bash -c "until (exec 3<>/dev/tcp/127.0.0.1/$port) 2>/dev/null; do sleep 0.1; done"
-done
+listening 7980
+listening 7880
 meetings=() flags=()
 for arg in "$@"; do
 	case $arg in [0-9]*:*:*) meetings+=("$arg") ;; *) flags+=("$arg") ;; esac
 done
-[ ${#meetings[@]} != 0 ] || meetings=(5:0:20 5:0:20:--no-simulcast 10:0:60:--no-simulcast 0:10:80 0:5:50)
+[ ${#meetings[@]} != 0 ] || meetings=("${usual[@]}")
 for meeting in "${meetings[@]}"; do
-	IFS=: read -r cameras microphones people more <<< "$meeting"
-	printf '\n== %s cameras, %s microphones, %s people who watch %s\n' "$cameras" "$microphones" "$people" "$more"
+	printf '\n== %s\n' "$(flags_of "$meeting")"
 	bin/maille bench versus "ws://$key:$secret@127.0.0.1:7980" ws://127.0.0.1:7880 --metrics 127.0.0.1:7989,127.0.0.1:6789 --scenario cost \
-		--video-publishers "$cameras" --audio-publishers "$microphones" --subscribers "$people" $more "${flags[@]}"
+		$(flags_of "$meeting") "${flags[@]}"
 done

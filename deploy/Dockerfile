@@ -4,7 +4,7 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -o /maille ./cmd/maille
+RUN CGO_ENABLED=0 go build -trimpath -pgo=cmd/maille/node.pgo -o /maille ./cmd/maille
 
 FROM debian:bookworm-slim
 # ffmpeg records whole rooms; ca-certificates are for webhooks and S3; libcap2-bin has setcap.

@@ -12,7 +12,7 @@ trap 'git worktree remove --force "$old/tree" 2>/dev/null; rm -rf "$old"' EXIT
 trap 'exit 1' INT TERM
 git worktree add --quiet --detach "$old/tree" "$released"
 (cd "$old/tree" && go build -trimpath -o "$old/maille" ./cmd/maille)
-go build -trimpath -o bin/maille ./cmd/maille
+make --no-print-directory build
 
 code=0
 bin/maille bench run upgrade --older "$old/maille" --out bench/out/upgrade || code=$?

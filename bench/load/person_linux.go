@@ -203,6 +203,8 @@ func (p *person) meet(ctx context.Context, c *client.Client) (back time.Duration
 	timeout := max(time.Duration(c.Join().PingTimeout)*time.Second, 2*interval)
 	ping := time.NewTicker(interval)
 	defer ping.Stop()
+	silent := time.NewTimer(timeout)
+	defer silent.Stop()
 	var quiet <-chan time.Time
 	changed := p.changed
 	leave, page, mute, chat := p.later(p.run.plan.Return), p.later(p.run.plan.Page), p.later(p.run.plan.Mute), p.later(p.run.plan.Chat)
@@ -214,8 +216,14 @@ func (p *person) meet(ctx context.Context, c *client.Client) (back time.Duration
 			return 0
 		case <-leave:
 			return awayTime
+		case <-silent.C: // like livekit-client, which does not wait for its next ping
+			left := timeout - time.Since(time.Unix(0, p.pong.Load()))
+			if left <= 0 {
+				return 0
+			}
+			silent.Reset(left)
 		case <-ping.C:
-			if time.Since(time.Unix(0, p.pong.Load())) > timeout || c.Subscriber().ConnectionState() >= webrtc.PeerConnectionStateFailed {
+			if c.Subscriber().ConnectionState() >= webrtc.PeerConnectionStateFailed {
 				return 0
 			}
 			_ = c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_PingReq{PingReq: &livekit.Ping{Timestamp: time.Now().UnixMilli()}}})

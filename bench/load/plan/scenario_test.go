@@ -32,7 +32,7 @@ func TestParseFillsInWhatIsLeftOut(t *testing.T) {
 // Each mistake is one line that names the file and says what is right.
 func TestMistakesInScenarios(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                       "1 to 8",
+		"":                       "1 to 10",
 		"regions: [":             "a.yaml",
 		"pepole: 5":              `a.yaml:1: unknown field "pepole"; maille bench sample`,
 		"duration: soon" + valid: `"soon" is no time; write for example 30s`,

@@ -12,7 +12,7 @@ import (
 
 // MaxRegions is how many regions a network may have. Calibrate sends 500 packets a second over each
 // path, and with more regions that would fill a processor.
-const MaxRegions = 8
+const MaxRegions = 10
 
 // ErrUnavailable is returned by Open on machines that cannot have such a network. The rest of the
 // error says why and what to do.

@@ -1,0 +1,10 @@
+about: 1,000 people watch one speaker in a small picture
+cores: 2
+layout: 5x5
+ramp: 60s
+duration: 30s
+regions:
+  - {name: paris, people: 335, cameras: 1, microphones: 1}
+  - {name: lyon, people: 333}
+  - {name: marseille, people: 333}
+goals: [joined>=100%, join.p95<5s, e2e.p99<300ms, loss<1%]

@@ -1,0 +1,81 @@
+package udp
+
+import (
+	"fmt"
+	"net/netip"
+	"runtime"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// BenchmarkKernel is the limit for the meetings of bench/peer.sh: sendmmsg with segmentation and nothing else, with their
+// sizes, to as many sockets, on which nobody waits. Once at their pace, and once without pauses, which keeps the
+// processor's caches warm.
+func BenchmarkKernel(b *testing.B) {
+	const picture, round = time.Second / 30, 4 * time.Millisecond
+	for _, m := range []struct {
+		name                    string
+		people, size, inMessage int
+		every                   time.Duration
+	}{
+		{"5:0:20", 20, 1120, 6, picture / 5},
+		{"10:0:60", 60, 1120, 6, picture / 10},
+		{"0:10:80", 80, 108, 2, round},
+		{"0:5:50", 50, 108, 1, round},
+	} {
+		for _, pause := range []time.Duration{m.every, 0} {
+			b.Run(fmt.Sprintf("%s/paced=%t", m.name, pause > 0), func(b *testing.B) {
+				from, buf := open(b, "udp4", "127.0.0.1:0"), make([]byte, m.size)
+				fds, messages := make([]int, m.people), make([]Message, m.people)
+				for i := range messages {
+					messages[i] = Message{B: make([]byte, m.size*m.inMessage), Size: m.size}
+					fds[i], messages[i].To = receiver(b)
+				}
+				runtime.LockOSThread()
+				defer runtime.UnlockOSThread()
+				var spent, arrived int64
+				for b.Loop() {
+					next := time.After(pause)
+					spent -= threadTime()
+					from.Write(messages)
+					spent += threadTime()
+					for _, fd := range fds {
+						for n, _ := unix.Read(fd, buf); n > 0; n, _ = unix.Read(fd, buf) {
+							arrived++
+						}
+					}
+					<-next
+				}
+				b.ReportMetric(0, "ns/op")
+				b.ReportMetric(float64(arrived)/time.Duration(spent).Seconds(), "packets/cpu-second")
+			})
+		}
+	}
+}
+
+// receiver opens a socket that Go's runtime does not know, as the people of the load test have.
+func receiver(b *testing.B) (fd int, at netip.AddrPort) {
+	loopback := [4]byte{127, 0, 0, 1}
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(func() { _ = unix.Close(fd) })
+	if err := unix.Bind(fd, &unix.SockaddrInet4{Addr: loopback}); err != nil {
+		b.Fatal(err)
+	}
+	name, err := unix.Getsockname(fd)
+	if err != nil {
+		b.Fatal(err)
+	}
+	return fd, netip.AddrPortFrom(netip.AddrFrom4(loopback), uint16(name.(*unix.SockaddrInet4).Port))
+}
+
+// threadTime returns the processor time of this thread, in nanoseconds.
+func threadTime() int64 {
+	var t unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // every Linux has this clock
+	return t.Nano()
+}
