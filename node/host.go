@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 
+	"maille/mesh/view"
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/signal"
@@ -132,7 +133,7 @@ func (n *Node) place(ctx context.Context, j *signal.Join, avoid []string) (a pla
 
 func (n *Node) request(j *signal.Join, avoid []string) placement.Request {
 	return placement.Request{
-		Room: j.Room, Region: n.regionOf(j), Settings: roomSettings(n.cfg.Room, ofToken(j.Claims)), Entry: n.self.Name, Avoid: avoid,
+		Room: j.Room, Region: n.regionOf(j, avoid), Settings: roomSettings(n.cfg.Room, ofToken(j.Claims)), Entry: n.self.Name, Avoid: avoid,
 		Provisional: n.cfg.WithoutQuorum == config.Serve,
 	}
 }
@@ -148,13 +149,20 @@ func (n *Node) unrecorded(name string) *meshpb.Room {
 }
 
 // regionOf returns the region for a client: the one that it asks for if a node serves it, else
-// the one that the configuration gives its address, else the region of this node.
-func (n *Node) regionOf(j *signal.Join) string {
-	if slices.Contains(n.gossip.Snapshot().Regions(), j.Region) {
+// the one that the configuration gives its address, else that of the draining node from which it comes, else
+// the region of this node.
+func (n *Node) regionOf(j *signal.Join, avoid []string) string {
+	all := n.gossip.Snapshot()
+	if slices.Contains(all.Regions(), j.Region) {
 		return j.Region
 	}
 	if region := n.cfg.RegionOf(j.RemoteAddr); region != "" {
 		return region
+	}
+	for _, name := range avoid {
+		if from, ok := all.Node(name); ok && from.State == view.Draining {
+			return from.Region
+		}
 	}
 	return n.self.Region
 }

@@ -61,15 +61,17 @@ func (s *Service) join(ctx context.Context, req Request) (Assignment, error) {
 }
 
 // joinLocally answers a join without the leader, if a node in the participant's region already
-// serves the room. If that node is busy, the leader may choose another one of the region.
+// serves the room. If that node is busy, or may restart next, the leader may choose another one of the region.
 func (s *Service) joinLocally(req Request) (Assignment, bool) {
 	room := s.log.State().Room(req.Room)
 	if room == nil {
 		return Assignment{}, false
 	}
 	alone := s.log.Leaderless() > 0 // joins to this room do not wait for an election
-	for i, row := range policy.Explain(s.view(), room, s.policyRequest(req)) {
-		if row.Eligible() && row.Serves && (i == 0 || row.Near() && (!row.Busy() || alone && !row.Full())) {
+	rows := policy.Explain(s.view(), room, s.policyRequest(req))
+	for i, row := range rows {
+		good := !row.Busy() && row.Again <= rows[0].Again
+		if row.Eligible() && row.Serves && (i == 0 || row.Near() && (good || alone && !row.Full())) {
 			return s.assign(room, row.Node, row.Region), true
 		}
 	}

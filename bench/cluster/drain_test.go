@@ -127,3 +127,23 @@ func TestDrainWaitsForThoseWhoMove(t *testing.T) {
 		<-ended
 	})
 }
+
+// Who comes back from a draining node through one of another region stays in their own region.
+func TestDrainKeepsTheRegion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 66, 5*time.Millisecond, "paris/1", "paris/2", "lyon")
+		bob, ann := c.Join("lyon", "standup", "bob"), c.mover("paris-1", "ann")
+		from := livekit.NodeOf(ann.Join().Participant)
+		pass(2 * time.Second) // her newest token names her
+		go func() {
+			ann.Ends("MIGRATION RESUME")
+			c.goOn("lyon", ann)
+			ann.Drop()
+		}()
+		c.Nodes[from].Node.Drain(t.Context())
+		pass(5 * time.Second)
+		if at := livekit.NodeOf(bob.Participants()["ann"]); at == from || c.Nodes[at].Region != "paris" {
+			t.Errorf("ann has moved from %s to %s", from, at)
+		}
+	})
+}

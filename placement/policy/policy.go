@@ -62,9 +62,9 @@ const (
 	// track first. It is lower than crossing: a participant gets a node in the own region even
 	// if another region already serves the room.
 	newNode = 20.0
-	// again is added for a participant whose node drains, if the node has run for longer than restarted: where
-	// nodes restart one after the other, it may be the next, and would move the participant again. It is higher
-	// than newNode, because nobody is left on a node that has just restarted.
+	// again is added for a participant whose node drains, if the node has run for longer than restarted, or more
+	// than half as long as the one that drains: where nodes restart one after the other, it may be the next, and would
+	// move the participant again. It is higher than newNode, because nobody is left on a node that has just restarted.
 	again     = 25.0
 	restarted = 30 * time.Minute
 	// unknownRTT is assumed between regions without a measurement.
@@ -94,10 +94,12 @@ func Join(v view.Snapshot, room *meshpb.Room, req Request) (Plan, error) {
 func Explain(v view.Snapshot, room *meshpb.Room, req Request) []Row {
 	c := locate(v, req)
 	serving := serving(v, room)
-	moves := slices.ContainsFunc(req.Avoid, func(name string) bool {
-		n, ok := v.Node(name)
-		return ok && n.State == view.Draining
-	})
+	var young time.Duration // up to this age a node has restarted already; 0 unless the participant's own drains
+	for _, name := range req.Avoid {
+		if n, ok := v.Node(name); ok && n.State == view.Draining {
+			young = min(restarted, v.At.Sub(n.Started)/2)
+		}
+	}
 	rows := make([]Row, 0, len(v.Nodes))
 	for _, n := range v.Nodes {
 		row := Row{Node: n.Name, Region: n.Region, tie: tie(req.Room, n.Name)}
@@ -111,7 +113,7 @@ func Explain(v view.Snapshot, room *meshpb.Room, req Request) []Row {
 			row.Refused = RefusedAvoid
 		default:
 			row.score(v, n, c, serving, req)
-			if moves && v.At.Sub(n.Started) > restarted {
+			if young > 0 && v.At.Sub(n.Started) > young {
 				row.Again = again
 			}
 		}

@@ -12,16 +12,17 @@ import (
 // When the nodes of a region restart one after the other, only the people of the first one move twice: at that time
 // there is no node that has restarted already. With a node that was added before, nobody moves twice.
 func TestRollingRestart(t *testing.T) {
-	t.Run("without a spare node", func(t *testing.T) { restartAll(t, false) })
-	t.Run("with one", func(t *testing.T) { restartAll(t, true) })
+	t.Run("without a spare node", func(t *testing.T) { restartAll(t, 240*time.Hour, false) })
+	t.Run("soon after the last one", func(t *testing.T) { restartAll(t, 10*time.Minute, false) })
+	t.Run("with a spare node", func(t *testing.T) { restartAll(t, 240*time.Hour, true) })
 }
 
-func restartAll(t *testing.T, spare bool) {
+func restartAll(t *testing.T, uptime time.Duration, spare bool) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	nodes := []string{"a", "b", "c", "d"}
 	v := view.Snapshot{At: now}
 	for _, name := range nodes {
-		v.Nodes = append(v.Nodes, view.Node{Name: name, Region: "paris", Started: now.Add(-240 * time.Hour)})
+		v.Nodes = append(v.Nodes, view.Node{Name: name, Region: "paris", Started: now.Add(-uptime)})
 	}
 	if spare {
 		v.Nodes = append(v.Nodes, view.Node{Name: "spare", Region: "paris", Started: now})
