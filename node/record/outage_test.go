@@ -78,7 +78,7 @@ func TestStoreAwayAtTheEnd(t *testing.T) {
 			return a.service.List(&livekit.ListEgressRequest{EgressId: info.EgressId}).Items[0]
 		}
 		for range 2 {
-			<-time.After(4 * time.Minute)
+			<-time.After(5 * time.Minute)
 			if got := list(); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waits for its storage") {
 				t.Errorf("without the store: %s, %q", got.Status, got.Error)
 			}
