@@ -26,7 +26,7 @@
 //
 //  9. node/rtc/send.go: Subscriber.Push drops the packet if the client gets another layer (package
 //     layer). Else it writes a header with the numbers of this client (package rewrite).
-//  10. node/media/outbox.go: Client.Send encrypts it. Server.Flush sends what waits for all clients.
+//  10. node/media/outbox.go: Client.Send encrypts it. It leaves together with what waits for other clients.
 //
 // The header keeps the publisher's sequence numbers and timestamps up to step 9, so every node can
 // answer a NACK from the packets that it has stored.
