@@ -143,8 +143,8 @@ func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reade
 	return info.VersionID, err
 }
 
-// Check returns an error if the bucket cannot be written to. It reports whether pieces can be there, too: other
-// nodes have to find and to read them, and they have to be gone in the end.
+// Check returns an error if the bucket cannot be written to, or is away. It reports whether pieces can be there, too:
+// other nodes have to find and to read them, and they have to be gone in the end.
 func (s *S3) Check(ctx context.Context) (shared bool, err error) {
 	name := path.Join(s.cfg.Folder, pieces, "check") // of all recordings, as it may have to stay
 	version, err := s.write(ctx, s.once, name, bytes.NewReader(nil), 0)
@@ -164,6 +164,10 @@ func (s *S3) Check(ctx context.Context) (shared bool, err error) {
 		err = errors.Join(err, o.Err)
 	}
 	err = errors.Join(err, s.once.RemoveObject(ctx, s.to.Bucket, name, minio.RemoveObjectOptions{VersionID: version}))
+	lacking := errors.As(err, &answer) && answer.StatusCode == http.StatusNotImplemented
+	if away(err) && !lacking { // that says nothing about the rights of the key
+		return false, err
+	}
 	return err == nil, nil
 }
 

@@ -318,3 +318,30 @@ func TestDraftsAreReplaced(t *testing.T) {
 		t.Errorf("the bucket has the draft, of %d bytes", n)
 	}
 }
+
+// A store that is busy in the middle of the check is asked again, and not taken for one whose key may only write.
+func TestBusyDuringTheCheck(t *testing.T) {
+	for status, again := range map[int]bool{http.StatusServiceUnavailable: true, http.StatusForbidden: false, http.StatusNotImplemented: false} {
+		deletes := 0
+		server := httptest.NewServer(newFake(func(r *http.Request) (int, string) {
+			if r.Method == http.MethodDelete {
+				if deletes++; deletes == 1 {
+					return status, "Error"
+				}
+			}
+			return 0, ""
+		}))
+		c, err := begin(t, Bucket{
+			To: &livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: server.URL, Bucket: "meetings"},
+			ID: "EG_1", Dial: new(net.Dialer).DialContext, Waits: func(error) {},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := c.Settle(t.Context()); got != again {
+			t.Errorf("after status %d the piece is in the bucket: %v", status, got)
+		}
+		_ = c.Close()
+		server.Close()
+	}
+}
