@@ -19,8 +19,12 @@ func (noSocket) WriteTo(b []byte, _ net.Addr) (int, error) { return len(b), nil 
 
 var random = rand.New(rand.NewPCG(1, 2))
 
-// noise is speech for codecs: they must work for it.
-func noise(f *sound.Frame) {
+// noise is speech for codecs: they must work for it. It has pauses, or it would be taken for background and not be encoded.
+func noise(f *sound.Frame, frame int) {
+	if frame%10 >= 8 {
+		*f = sound.Frame{}
+		return
+	}
 	last := float32(0)
 	for i := range f {
 		last = 0.9*last + 0.05*(random.Float32()*2-1)
@@ -61,10 +65,10 @@ func BenchmarkCall(b *testing.B) {
 		b.StopTimer()
 		var f, out sound.Frame
 		for _, o := range others {
-			noise(&f)
+			noise(&f, i)
 			o.speak(&f, true, time.Unix(0, at), at)
 		}
-		noise(&f)
+		noise(&f, i)
 		payload, _ := phone.Encode(nil, &f)
 		b.StartTimer()
 		l.voice.Push(sound.Packet{Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: at})
