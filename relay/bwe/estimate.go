@@ -13,8 +13,8 @@ type Sample struct {
 	Sent    int64 // by the sender's clock
 	Arrived int64 // by the receiver's clock, of which only differences matter
 	Size    int   // bytes, with headers
-	// Held is true if the datagram may have waited on the sender after Sent. Then its delay is
-	// not used.
+	// Held is true if the datagram may have waited on the sender after Sent. Then its delay
+	// does not show the queue of the path.
 	Held bool
 }
 
@@ -72,7 +72,7 @@ const (
 	queueLimitMax = 300e6
 	// overReports is how many consecutive reports mean overuse. A single one can be a burst.
 	overReports = 2
-	// With a queue longer than congestedAt, more QUIC connections would not help.
+	// A queue longer than congestedAt is more than probes and bursts cause.
 	congestedAt = 50e6
 	// A queue of drainWithin/2 halves the rate. The new rate is between cutMost and cutLeast of the
 	// capacity.
@@ -169,11 +169,12 @@ func (e *Estimator) take(now int64, samples []Sample) (least, newest int64, ok b
 	for _, s := range samples {
 		e.rate.add(s.Arrived, s.Size)
 		e.pace.add(s.Sent, s.Size)
+		delay := s.Arrived - s.Sent
+		// Held datagrams count here, or the time in which only they arrive would be a silence.
+		e.silence.came(s.Arrived, float64(delay-e.base.least()), s.Size)
 		if !s.Held {
-			delay := s.Arrived - s.Sent
-			e.silence.came(s.Arrived, float64(delay-e.base.least()), s.Size)
 			e.train.came(s.Arrived, delay, s.Size)
-			least = min(least, s.Arrived-s.Sent)
+			least = min(least, delay)
 			newest, oldest = max(newest, s.Sent), min(oldest, s.Sent)
 		}
 	}
@@ -405,9 +406,6 @@ func (e *Estimator) Queue() time.Duration { return time.Duration(e.queue) }
 
 // Delivered returns the rate of arrival in bytes per second.
 func (e *Estimator) Delivered() float64 { return e.rate.mean() }
-
-// Congested reports whether the queue is so long that nothing should be added.
-func (e *Estimator) Congested() bool { return e.queue > congestedAt }
 
 // Limit sets the cap to the current rate of arrival. It is for congestion that causes no delay,
 // such as loss by a policer.

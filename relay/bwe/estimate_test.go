@@ -20,6 +20,7 @@ type trace struct {
 	jitter   float64
 	standing float64 // bytes queued
 	frozen   int64   // nothing arrives before
+	held     bool    // datagrams wait in QUIC before they leave
 	rx       stalls  // of the receiver, reading is what a datagram takes it
 	reading  int64
 	latest   int64
@@ -66,7 +67,7 @@ func (t *trace) run(d time.Duration) {
 				at = max(t.latest+t.reading, t.rx.at(at))
 				t.latest = at
 			}
-			t.pending = append(t.pending, Sample{Sent: t.now, Arrived: at + 1e15, Size: datagram})
+			t.pending = append(t.pending, Sample{Sent: t.now, Arrived: at + 1e15, Size: datagram, Held: t.held})
 		}
 		t.worst = max(t.worst, time.Duration(t.standing/t.rate*1e9))
 		if t.now%reportNS == 0 {
@@ -172,6 +173,22 @@ func TestFreezeIsForgiven(t *testing.T) {
 	tr.run(2 * time.Second)
 	if got := tr.arrived / (2 * tr.offered); got < .9 {
 		t.Errorf("%.0f%% passed five seconds after a freeze", got*100)
+	}
+}
+
+// Datagrams that waited in QUIC say nothing about the delay, but they do arrive. A queue that has
+// grown meanwhile is not taken for a time in which the path carried nothing.
+func TestHeldDatagramsAreNoSilence(t *testing.T) {
+	tr := newTrace(1.25e6, 1.75e6)
+	tr.run(30 * time.Millisecond)
+	tr.held = true
+	tr.run(500 * time.Millisecond)
+	tr.held = false
+	for i := 0; i < 40 && tr.e.Cap() == 0; i++ {
+		tr.run(25 * time.Millisecond)
+	}
+	if tr.e.Cap() < .3*tr.rate {
+		t.Errorf("the first cap is %.0f%% of what the path carries", tr.e.Cap()/tr.rate*100)
 	}
 }
 

@@ -86,7 +86,7 @@ func TestRecordedBottleneckIsFoundAtOnce(t *testing.T) {
 		if at > 600*time.Millisecond && (e.Cap() == 0 || e.Cap() > 8.2*mbit) {
 			t.Fatalf("%v: cap %.1f Mbit/s on a path of 8", at, e.Cap()/mbit)
 		}
-		if at > 600*time.Millisecond && !e.Congested() {
+		if at > 600*time.Millisecond && e.Queue() <= congestedAt {
 			t.Fatalf("%v: not congested with a queue of %v", at, e.Queue())
 		}
 	})
@@ -120,7 +120,7 @@ func TestRecordedTransferDoesNotPushUsOff(t *testing.T) {
 			t.Fatalf("%v: capped to %.1f Mbit/s alone on the path", at, e.Cap()/mbit)
 		case at > 3*time.Second && at < 6*time.Second && e.Cap() > 0:
 			least = min(least, e.Cap())
-		case at > 6500*time.Millisecond && e.Congested():
+		case at > 6500*time.Millisecond && e.Queue() > congestedAt:
 			t.Fatalf("%v: congested after the transfer", at)
 		}
 	})
@@ -132,7 +132,7 @@ func TestRecordedTransferDoesNotPushUsOff(t *testing.T) {
 
 func TestRecordedRandomLossIsNotCongestion(t *testing.T) {
 	load(t, "random-loss").replay(func(at time.Duration, e *Estimator) {
-		if e.Cap() != 0 || e.Congested() {
+		if e.Cap() != 0 || e.Queue() > congestedAt {
 			t.Fatalf("%v: cap %.1f Mbit/s, queue %v", at, e.Cap()/mbit, e.Queue())
 		}
 	})

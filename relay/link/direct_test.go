@@ -302,8 +302,9 @@ func TestLinksShareAPath(t *testing.T) {
 				<-done[0]
 				<-done[1]
 				t.Logf("%.1f and %.1f Mbit/s, queue of %v", rates[0], rates[1], queue)
-				// How even the shares are depends on which link starts first: 1.6 to 9 Mbit/s.
-				if least := min(rates[0], rates[1]); least < .5 || rates[0]+rates[1] < 12 || queue > 100*ms {
+				// Runs differ by which link starts first. In 60 of them the smaller share was at least
+				// 3 Mbit/s, and the sum at least 16.8.
+				if least := min(rates[0], rates[1]); least < .5 || rates[0]+rates[1] < 14 || queue > 100*ms {
 					t.Errorf("%.1f and %.1f Mbit/s of 20, queue of %v", rates[0], rates[1], queue)
 				}
 			})
