@@ -2,6 +2,7 @@ package phone
 
 import (
 	"maps"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,6 +18,8 @@ const (
 	// A trunk may try perTrunk at once, and then one every 3 s: 30,000 a day, of 10 billion.
 	perTrunk     = 500
 	perTrunkRate = 1.0 / 3
+	// All callers of a trunk who hide their number may try hiddenShare of that together.
+	hiddenShare = 0.2
 	// maxNumbers bounds how many numbers are counted.
 	maxNumbers = 100_000
 )
@@ -28,12 +31,22 @@ type guesses struct {
 	trunks  map[string]leaky.Bucket
 }
 
+// guessLimit returns the key under which the codes of a caller are counted, and how many may be tried at once and
+// per second. In place of a hidden number, trunks send a word such as "anonymous" (RFC 3323, section 4.1.1.3).
+func (c caller) guessLimit() (key string, most, rate float64) {
+	if strings.ContainsAny(c.calling, "0123456789") {
+		return c.calling, perNumber, perNumberRate
+	}
+	return "\x00" + c.trunk, hiddenShare * perTrunk, hiddenShare * perTrunkRate
+}
+
 // allowed reports whether a code of this caller may be checked.
 func (g *guesses) allowed(c caller, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	number, trunk := g.numbers[c.calling], g.trunks[c.trunk]
-	return number.Level(now.UnixNano(), perNumberRate) <= perNumber-1 && trunk.Level(now.UnixNano(), perTrunkRate) <= perTrunk-1
+	key, most, rate := c.guessLimit()
+	number, trunk := g.numbers[key], g.trunks[c.trunk]
+	return number.Level(now.UnixNano(), rate) <= most-1 && trunk.Level(now.UnixNano(), perTrunkRate) <= perTrunk-1
 }
 
 // wrong counts a code that fits no meeting.
@@ -47,11 +60,12 @@ func (g *guesses) wrong(c caller, now time.Time) {
 	if len(g.numbers) >= maxNumbers {
 		maps.DeleteFunc(g.numbers, func(_ string, b leaky.Bucket) bool { return b.Level(at, perNumberRate) < 1 })
 	}
-	number, trunk := g.numbers[c.calling], g.trunks[c.trunk]
-	number.AddUpTo(perNumber, 1, at, perNumberRate)
+	key, most, rate := c.guessLimit()
+	number, trunk := g.numbers[key], g.trunks[c.trunk]
+	number.AddUpTo(most, 1, at, rate)
 	trunk.AddUpTo(perTrunk, 1, at, perTrunkRate)
 	if len(g.numbers) < maxNumbers {
-		g.numbers[c.calling] = number
+		g.numbers[key] = number
 	}
 	g.trunks[c.trunk] = trunk
 }

@@ -174,3 +174,20 @@ func TestGuessesOfNumber(t *testing.T) {
 		t.Errorf("%d codes of one trunk in a day", spoofed)
 	}
 }
+
+// Callers who hide their number are many people: a few mistakes do not lock them all out, and they cannot use up
+// what the trunk may try.
+func TestGuessesOfHiddenNumbers(t *testing.T) {
+	var g guesses
+	now, hidden, n := time.Unix(1e9, 0), ann, 0
+	for ; g.allowed(hidden, now); n++ {
+		hidden.calling = []string{"anonymous", "Restricted", ""}[n%3]
+		g.wrong(hidden, now)
+	}
+	if n != perTrunk/5 || !g.allowed(ann, now) {
+		t.Errorf("after %d codes of hidden numbers, one that is shown may try: %v", n, g.allowed(ann, now))
+	}
+	if hidden.trunk += "2"; !g.allowed(hidden, now) {
+		t.Error("hidden numbers of another trunk are blocked")
+	}
+}
