@@ -31,8 +31,9 @@ test: ## every Go test, no browser
 race: ## the same under the race detector
 	go test -race ./...
 
-store-test: ## recordings on a real S3 server that is killed while they are uploaded; WEED=/path/to/weed is SeaweedFS
-	go test -count=1 -v -run '^TestRealStore' ./node/record
+AWAY ?= 0
+store-test: ## recordings on a real S3 server that is killed while they are uploaded, for AWAY=10m; WEED=/path/to/weed is SeaweedFS
+	go test -count=1 -v -timeout 1h -run '^TestRealStore' ./node/record -away $(AWAY)
 
 CASES ?= 10000
 explore: ## property tests on CASES new cases each; a failure prints the seed that repeats it

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"maps"
 	"net"
 	"net/http"
@@ -37,6 +38,8 @@ func pictures() (out []encoded.Packet) {
 	}
 	return out
 }
+
+var away = flag.Duration("away", 0, "how long the S3 server of TestRealStoreDies stays away")
 
 // A store is killed at each moment of an upload, together with the node that uploads: every file is whole in the end, once,
 // and nothing else is left.
@@ -75,6 +78,7 @@ func TestRealStoreDies(t *testing.T) {
 				m.stop("paris", id)
 			}
 			again := <-restart
+			<-time.After(*away)
 			s.start()
 			again()
 			var info *livekit.EgressInfo
