@@ -2,6 +2,7 @@ package record
 
 import (
 	"log/slog"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"maille/docs"
 	"maille/node/record/compose"
 	"maille/node/record/file"
 	"maille/proto/livekit"
@@ -135,8 +137,26 @@ func TestRedacted(t *testing.T) {
 	}
 }
 
-// The request of docs/recording.md, as lk sends it.
-func TestRequestOfTheReadme(t *testing.T) {
+// The requests that docs/recording.md gives to lk are of the type that it names, and can be recorded.
+func TestRequestsOfTheManual(t *testing.T) {
+	page := docs.Page("recording", func(string, string) string { return "" })
+	found := regexp.MustCompile(`echo '([^']+)' > \S+\nlk egress start --type room-composite`).FindAllStringSubmatch(page, -1)
+	if n := strings.Count(page, "lk egress start"); n == 0 || n != len(found) {
+		t.Fatalf("%d of %d commands have a request in a file", len(found), n)
+	}
+	for _, m := range found {
+		r := new(livekit.RoomCompositeEgressRequest)
+		if err := protojson.Unmarshal([]byte(m[1]), r); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := planOf(&livekit.EgressInfo{RoomName: r.RoomName, Request: &livekit.EgressInfo_RoomComposite{RoomComposite: r}}); err != nil {
+			t.Errorf("%s: %v", m[1], err)
+		}
+	}
+}
+
+// The request of StartEgress, which newer clients use for all kinds.
+func TestRequestWithTemplate(t *testing.T) {
 	r := new(livekit.StartEgressRequest)
 	const text = `{"room_name": "demo", "template": {"layout": "speaker-light"}, "outputs": [{"file": {"filepath": "demo.mp4"}}]}`
 	if err := protojson.Unmarshal([]byte(text), r); err != nil {
