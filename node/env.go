@@ -140,7 +140,7 @@ func (n *Node) restoreOmitted(ctx context.Context, r *room.Room, j *signal.Join)
 		return
 	}
 	if j.Reconnect && r.Knows(j.Identity, c.Session.Sid) {
-		return // the roster has it, and a node that was killed has left no entry to wait for
+		return // the roster has it
 	}
 	ctx, cancel := context.WithTimeout(ctx, omittedWithin)
 	defer cancel()

@@ -147,6 +147,19 @@ func (p *Participant) askToResume(reason livekit.DisconnectReason) {
 	p.session.Lost(p.room.env.Now())
 }
 
+// keepForReturn keeps what the participants of a node without a link need on the next one, which may never have served
+// the room. A node that is killed cannot do that itself.
+func (r *Room) keepForReturn(node string) {
+	if r.env.Linked(node) {
+		return
+	}
+	for _, m := range r.roster.Members() {
+		if m.Node == node {
+			r.env.Left(m.Info)
+		}
+	}
+}
+
 // socketLost keeps the participant, which can resume.
 func (p *Participant) socketLost(c signal.Conn) {
 	if p.conn == c {

@@ -34,6 +34,7 @@ type Env interface {
 	Engine() *rtc.Engine
 	// Token signs a new token for a participant (LiveKit's refresh_token).
 	Token(c *auth.Claims) string
+	// Left keeps what a participant needs to come back and its token lacks.
 	Left(p *livekit.ParticipantInfo)
 	RemoteUnmute() bool
 	// NodeAttribute reports whether participants have the attribute maille.node.
@@ -329,6 +330,9 @@ func (r *Room) handleEvents() {
 	}
 	if e.record != nil {
 		r.place(e.record)
+	}
+	for _, node := range slices.Concat(e.lost, e.links) {
+		r.keepForReturn(node)
 	}
 	for _, node := range e.lost {
 		r.exchange.Lost(node)
