@@ -72,6 +72,9 @@ const maxAvoid = 2
 // does not have the participant. takeOver prevents this: the node then continues a participant
 // whose own node failed or sent it away.
 func (n *Node) openSession(ctx context.Context, j *signal.Join, a placement.Assignment, takeOver bool) (signal.Session, error) {
+	if j.Reconnect {
+		n.suspectQuiet(a.Record)
+	}
 	if a.Node == n.self.Name {
 		r, err := n.rooms.get(a.Record)
 		if err != nil {
@@ -134,7 +137,7 @@ func (n *Node) place(ctx context.Context, j *signal.Join, avoid []string) (a pla
 func (n *Node) request(j *signal.Join, avoid []string) placement.Request {
 	return placement.Request{
 		Room: j.Room, Region: n.regionOf(j, avoid), Settings: roomSettings(n.cfg.Room, ofToken(j.Claims)), Entry: n.self.Name, Avoid: avoid,
-		Provisional: n.cfg.WithoutQuorum == config.Serve,
+		Provisional: n.cfg.WithoutQuorum == config.Serve, SkipLeader: j.Reconnect && !n.hears(n.raft.Leader()),
 	}
 }
 

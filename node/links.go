@@ -40,7 +40,7 @@ func (l *links) Down(s *link.Session, err error) {
 	}
 	l.n.log.Log(l.n.life, level, "link down", "peer", s.Peer(), "err", err)
 	if errors.Is(err, link.ErrSilent) {
-		l.n.wg.Go(func() { l.n.suspect(s.Peer(), s.RTT()) })
+		l.n.wg.Go(func() { l.n.suspect(s) })
 	}
 	for _, r := range l.n.rooms.all() {
 		r.LinkChanged(s.Peer())

@@ -35,6 +35,11 @@ func (s *Service) join(ctx context.Context, req Request) (Assignment, error) {
 	if a, ok := s.joinLocally(req); ok {
 		return a, nil
 	}
+	if req.SkipLeader {
+		if a, ok := s.joinWithoutQuorum(req); ok {
+			return a, nil
+		}
+	}
 	var a Assignment
 	err := s.withLeader(ctx, func(ctx context.Context, to route) (err error) {
 		// Another join may have created the room in the meantime.

@@ -42,6 +42,9 @@ type Request struct {
 	Sid      string   // of a room that does not exist yet; usually "", for a random one
 	// Provisional lets Entry open the room without a quorum. The caller has to open it there.
 	Provisional bool
+	// SkipLeader decides a join to an existing room on this node, and records it later. It is for a participant
+	// whose node has failed while the leader does not answer: that may be the same node, and an election takes 2 s.
+	SkipLeader bool
 }
 
 // Assignment is the answer to a Request. Record is shared and must not be modified. Epoch is 0 if the

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maille/bench/load/client"
+	"maille/proto/livekit"
 )
 
 // If the node of the Raft leader fails, participants on other nodes lose no packet of each other.
@@ -103,6 +104,54 @@ func TestLongMetadataDelaysNoResume(t *testing.T) {
 		began := time.Now()
 		if ann.Resume(); time.Since(began) > 900*time.Millisecond {
 			t.Errorf("ann is back after %v", time.Since(began))
+		}
+	})
+}
+
+// A proxy has closed the connections of a node that stands still. The first resume through another node waits neither
+// until the link is given up nor for an election, and it ends the wait of those whose signalling passes there.
+func TestResumeFindsASilentNode(t *testing.T) {
+	for _, role := range []string{"leader", "follower"} {
+		t.Run(role, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := Start(t, 26, 5*time.Millisecond, "paris", "lyon", "brest")
+				silent, others := c.Leader()
+				if role == "follower" {
+					silent, others[0] = others[0], silent
+				}
+				entry := others[1]
+				ann, amy := c.mover(silent, "ann"), c.Join(entry, "standup", "amy", silent)
+				voice := c.Join(others[0], "standup", "bob").PublishAudio(20)
+				ann.WaitPackets(voice.Info.Sid, 10)
+				pass(2 * time.Second) // her newest token names her
+				c.Kill(silent)
+				began := time.Now()
+				pass(550 * time.Millisecond) // the least that deploy/proxy/haproxy.cfg takes
+				c.goOn(entry, ann).WaitPackets(voice.Info.Sid, 1)
+				if took := time.Since(began); took > 1100*time.Millisecond || amy.Err() == nil {
+					t.Errorf("ann hears again after %v; the end of amy's socket: %v", took, amy.Err())
+				}
+			})
+		})
+	}
+}
+
+// A node that has never served the room continues the session of a killed one, with metadata that is too long for a token.
+func TestLongMetadataSurvivesItsNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 27, 20*time.Millisecond, "paris", "lyon", "brest")
+		claims := claimsOf("ann", "standup")
+		claims.Metadata = strings.Repeat("x", 20_000)
+		ann := c.join("paris", "paris", "", client.Options{Token: c.Token(claims), SDK: livekit.ClientInfo_JS})
+		c.Join("brest", "standup", "bob")
+		pass(2 * time.Second) // her newest token names her
+		c.Crash("paris")
+		pass(300 * time.Millisecond)
+		c.goOn("lyon", ann)
+		eve := c.Join("lyon", "standup", "eve")
+		eve.Wait("ann", func() bool { return eve.Participants()["ann"] != nil })
+		if got := len(eve.Participants()["ann"].Metadata); got != len(claims.Metadata) {
+			t.Errorf("ann has %d bytes of metadata", got)
 		}
 	})
 }

@@ -54,6 +54,13 @@ func (s *Session) Suspect() {
 	s.wake()
 }
 
+// Quiet reports whether nothing has come from the peer for longer than random loss explains. The
+// session goes on until downAfter.
+func (s *Session) Quiet() bool { return relay.Now()-s.liveness.lastReceived.Load() > outageAfter }
+
+// GiveUp ends the session with ErrSilent, for a caller that has another sign of the peer's failure.
+func (s *Session) GiveUp() { s.fail(ErrSilent) }
+
 // suspectTimeout returns how long a suspected peer has to answer, in nanoseconds.
 func (l *liveness) suspectTimeout() int64 {
 	answer := min(max(l.smoothedAnswer.Load(), l.slowestAnswer.Load()), int64(downAfter/2))
