@@ -105,12 +105,19 @@ func nearest(v view.Snapshot, from []view.Node, n view.Node) time.Duration {
 	return best
 }
 
+// rtt returns the round trip between two nodes. One that has just started has no coordinates yet, but this node has
+// measured its link. The way through this node is then an upper bound.
 func rtt(v view.Snapshot, a, b view.Node) time.Duration {
 	if d, ok := v.RTT[view.Pair(a.Name, b.Name)]; ok && d >= 0 {
 		return d
 	}
 	if a.Region == b.Region {
 		return localRTT
+	}
+	toA, knowsA := v.RTT[view.Pair(v.Self, a.Name)]
+	toB, knowsB := v.RTT[view.Pair(v.Self, b.Name)]
+	if knowsA && knowsB && toA >= 0 && toB >= 0 {
+		return min(toA+toB, unknownRTT)
 	}
 	return unknownRTT
 }

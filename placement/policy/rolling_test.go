@@ -67,3 +67,29 @@ func restartAll(t *testing.T, uptime time.Duration, spare bool) {
 		}
 	}
 }
+
+// A node that has just started has no coordinates yet, so only its own peers know how far it is. It still gets the people
+// of a draining node in another region.
+func TestRestartedNodeWithoutCoordinates(t *testing.T) {
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	old := now.Add(-240 * time.Hour)
+	v := view.Snapshot{
+		Self: "marseille", At: now,
+		Nodes: []view.Node{
+			{Name: "lyon", Region: "lyon", Started: old, State: view.Draining},
+			{Name: "marseille", Region: "marseille", Started: old},
+			{Name: "paris", Region: "paris", Started: now.Add(-5 * time.Second)},
+		},
+		RTT: map[[2]string]time.Duration{
+			view.Pair("marseille", "lyon"): 5 * time.Millisecond, view.Pair("marseille", "paris"): 10 * time.Millisecond,
+		},
+	}
+	room := &meshpb.Room{Name: "standup", Serving: map[string]*meshpb.NodeList{}}
+	for _, n := range v.Nodes {
+		room.Serving[n.Region] = &meshpb.NodeList{Nodes: []string{n.Name}}
+	}
+	req := Request{Room: "standup", Region: "lyon", Entry: "marseille", Avoid: []string{"lyon"}}
+	if plan, err := Join(v, room, req); err != nil || plan.Node != "paris" {
+		t.Errorf("%v in %+v", err, Explain(v, room, req))
+	}
+}
