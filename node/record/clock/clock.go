@@ -124,7 +124,13 @@ func (t *Track) Report(c relay.Clock) {
 	if off := media + s.delay() - c.Arrived; off > plausible || off < -plausible {
 		return
 	}
-	s.ntp, s.known = nanoseconds(c.NTP)-media, true
+	ntp := nanoseconds(c.NTP) - media
+	if behind := ntp - s.ntp; s.known && behind > step {
+		// An overloaded sender has lost samples. Its frames seem to arrive later by as much, and the least delay from
+		// before would date them too early.
+		s.least[0], s.least[1] = s.least[0]+behind, s.least[1]+behind
+	}
+	s.ntp, s.known = ntp, true
 }
 
 // nanoseconds converts 32.32 fixed point seconds.

@@ -124,3 +124,28 @@ func TestOldReport(t *testing.T) {
 		}
 	}
 }
+
+// An overloaded sender loses samples, and its timestamps fall behind its own clock. From the next report on, sound and
+// picture are where they were captured again: a live mix leaves out what is dated before the time that it has sent.
+func TestSenderLosesSamples(t *testing.T) {
+	s := &sender{clock: new(Participant), start: 5e9}
+	sound, picture := s.clock.Track(48000), s.clock.Track(90000)
+	lost := int64(0)
+	for at := s.start; at < s.start+50*second; at += 20 * ms {
+		if at%(5*second) == second {
+			lost += 200 * ms
+		}
+		stamps := []Stamp{sound.Add(0, 1, s.rtp(at-lost, 48000), at+30*ms), picture.Add(0, 2, s.rtp(at, 90000), at+30*ms)}
+		if at%(5*second) != 0 {
+			continue
+		}
+		sound.Report(relay.Clock{NTP: s.ntp(at), RTP: s.rtp(at-lost, 48000), Arrived: at + 30*ms})
+		picture.Report(relay.Clock{NTP: s.ntp(at), RTP: s.rtp(at, 90000), Arrived: at + 30*ms})
+		s.clock.Settle()
+		for i, stamp := range stamps {
+			if off := s.clock.Time(stamp) - at - 30*ms; off < -ms || off > ms {
+				t.Fatalf("after %d ms were lost, track %d is off by %d ms", lost/ms, i, off/ms)
+			}
+		}
+	}
+}
