@@ -101,7 +101,9 @@ func TestFirstJoinOnANode(t *testing.T) {
 		c.Net.Cut("node-"+home, "node-"+late)
 		cut, after := join(late, "retro", "bob"), join(late, "retro", "ben")
 		t.Logf("answers after %v and %v; with a node out of reach %v and %v", first, second, cut, after)
-		if first > 200*time.Millisecond || second > 10*time.Millisecond || cut > 1200*time.Millisecond || after > 10*time.Millisecond {
+		// A first join on a node also waits until that has applied the leader's decision. Raft announces it up to
+		// 100 ms later if no other entry follows.
+		if first > 300*time.Millisecond || second > 10*time.Millisecond || cut > 1350*time.Millisecond || after > 10*time.Millisecond {
 			t.Errorf("answers after %v and %v; with a node out of reach %v and %v", first, second, cut, after)
 		}
 	})
