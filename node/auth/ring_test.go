@@ -68,7 +68,10 @@ func TestTokensOfTheMesh(t *testing.T) {
 			t.Errorf("a TURN password with state %d of its key: valid %t", state, !want)
 		}
 	}
-	if v.Signer(key) != "other" || v.Signer("other") != "other" {
-		t.Error("events must be signed with a valid key")
+	for state, want := range map[KeyState]string{Valid: key, Closed: "other", Ended: "other"} {
+		v.Use(ring(state, true))
+		if got := v.Signer(key); got != want || v.Signer("other") != "other" {
+			t.Errorf("with state %d of their key, events are signed with %q, want %q", state, got, want)
+		}
 	}
 }
