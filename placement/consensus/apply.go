@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -48,7 +49,7 @@ func (c *Consensus) Apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Res
 	var res *meshpb.Result
 	err = c.runOp(ctx, func(enqueue time.Duration) error {
 		f := c.raft.Apply(b, enqueue)
-		err := f.Error()
+		err := c.await(f)
 		if err == nil {
 			done := f.Response().(outcome)
 			res = done.Result
@@ -94,6 +95,16 @@ func (c *Consensus) runOp(ctx context.Context, op func(enqueue time.Duration) er
 	case <-c.raftDown:
 		return ErrStopped
 	}
+}
+
+// await waits for the outcome of an operation, or for the end of Raft. Raft 1.7.3 never answers what
+// is still in one of its queues when it shuts down. Its futures have an exported field ShutdownCh
+// for that, which it leaves empty in those of callers; their types are not exported.
+func (c *Consensus) await(f raft.Future) error {
+	if down := reflect.Indirect(reflect.ValueOf(f)).FieldByName("ShutdownCh"); down.CanSet() { // one that failed at once has none
+		down.Set(reflect.ValueOf(c.raftDown))
+	}
+	return f.Error()
 }
 
 func mapError(err error) error {

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -15,6 +16,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	meshpb "maille/proto/mesh"
 )
 
 // A server whose disk refuses the write that replaces the end of its log gets the entries with the
@@ -244,5 +247,30 @@ func TestRaftEndsAfterCorruptReadWhileSending(t *testing.T) {
 		}
 		delete(c.up, l.Name())
 		c.commit(c.leader(), "c")
+	})
+}
+
+// A leader that shuts down does not answer for what is committed and not yet applied. Nothing may go on waiting for that.
+func TestNoOperationOutlivesItsServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var first sync.Once // is slow, and the others queue behind it
+		c := newCluster(t, 1, func(cfg *Config) {
+			cfg.OnApply = func(*meshpb.Command) { first.Do(func() { <-time.After(time.Second) }) }
+		})
+		defer c.close()
+		c.bootstrap()
+		leader := c.leader()
+		// Raft chooses by chance between its end and the next of these.
+		for i := range 30 {
+			go func() { _, _ = leader.Apply(t.Context(), openRoom(fmt.Sprint(i))) }()
+			synctest.Wait()
+		}
+		if err := leader.Close(); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if n := len(leader.inFlight); n > 0 {
+			t.Errorf("%d operations still wait", n)
+		}
 	})
 }

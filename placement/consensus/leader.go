@@ -82,14 +82,14 @@ func (c *Consensus) observeLeadership() {
 // Transfer asks the named server to become the leader.
 func (c *Consensus) Transfer(ctx context.Context, name, incarnation string) error {
 	return c.runOp(ctx, func(time.Duration) error {
-		return c.raft.LeadershipTransferToServer(serverID(name, incarnation), serverAddress(name, incarnation)).Error()
+		return c.await(c.raft.LeadershipTransferToServer(serverID(name, incarnation), serverAddress(name, incarnation)))
 	})
 }
 
 // Barrier waits until everything that was committed before is applied on this server. Only the
 // leader can call it. State is linearizable after it.
 func (c *Consensus) Barrier(ctx context.Context) error {
-	return c.runOp(ctx, func(enqueue time.Duration) error { return c.raft.Barrier(enqueue).Error() })
+	return c.runOp(ctx, func(enqueue time.Duration) error { return c.await(c.raft.Barrier(enqueue)) })
 }
 
 type watcher struct{ fn func(*state.State) }

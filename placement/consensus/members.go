@@ -70,27 +70,27 @@ func (c *Consensus) Bootstrap(servers []Server) error {
 // change the membership.
 func (c *Consensus) AddVoter(ctx context.Context, name, incarnation string) error {
 	return c.runOp(ctx, func(d time.Duration) error {
-		return c.raft.AddVoter(serverID(name, incarnation), serverAddress(name, incarnation), 0, d).Error()
+		return c.await(c.raft.AddVoter(serverID(name, incarnation), serverAddress(name, incarnation), 0, d))
 	})
 }
 
 // AddNonvoter adds a server that receives the log but does not vote.
 func (c *Consensus) AddNonvoter(ctx context.Context, name, incarnation string) error {
 	return c.runOp(ctx, func(d time.Duration) error {
-		return c.raft.AddNonvoter(serverID(name, incarnation), serverAddress(name, incarnation), 0, d).Error()
+		return c.await(c.raft.AddNonvoter(serverID(name, incarnation), serverAddress(name, incarnation), 0, d))
 	})
 }
 
 // Demote makes a voter a non-voter.
 func (c *Consensus) Demote(ctx context.Context, name, incarnation string) error {
 	return c.runOp(ctx, func(d time.Duration) error {
-		return c.raft.DemoteVoter(serverID(name, incarnation), 0, d).Error()
+		return c.await(c.raft.DemoteVoter(serverID(name, incarnation), 0, d))
 	})
 }
 
 // RemoveServer removes a server from the configuration.
 func (c *Consensus) RemoveServer(ctx context.Context, name, incarnation string) error {
 	return c.runOp(ctx, func(d time.Duration) error {
-		return c.raft.RemoveServer(serverID(name, incarnation), 0, d).Error()
+		return c.await(c.raft.RemoveServer(serverID(name, incarnation), 0, d))
 	})
 }
