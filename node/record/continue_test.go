@@ -88,14 +88,17 @@ func TestStoreAwayAfterFailures(t *testing.T) {
 	}, "brest", "lyon", "nantes", "paris")
 }
 
-// The pieces of a recording without a file are in the bucket for a week.
+// The pieces of a recording without a file are in the bucket for a week, also the last one, which is on its way when the
+// file is refused.
 func TestPiecesAreDeletedAfterAWeek(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(12*time.Second))
 		m.full.Store(true)
+		m.busy.Store(true)
 		m.stop("paris", id)
 		<-time.After(10 * time.Second)
+		m.busy.Store(false)
 		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_FAILED || !strings.Contains(got.Error, "QuotaExceeded") {
 			t.Errorf("in a full bucket: %v", got)
 		}

@@ -22,22 +22,25 @@ const (
 	// copyWithin is how old a piece may be that other nodes cannot read, while the recording goes on: the newest is
 	// always on its way.
 	copyWithin = 5 * time.Second
-	// cleanWithin is how long pieces may take to be deleted before that is left to purge.
+	// cleanWithin is how long pieces may take to be deleted before that is left to purge, or to be copied if they stay.
 	cleanWithin = time.Minute
 )
 
 // clean deletes the pieces, unless they are to be kept because there is no file. What cannot be deleted, or may be
 // later, is left to purge.
 func (j *job) clean(ctx context.Context, keep bool) {
-	if !keep {
-		ctx, cancel := context.WithTimeout(ctx, cleanWithin)
-		defer cancel()
-		if err := j.store.Discard(ctx); err != nil {
-			j.log.Warn("pieces of a recording not deleted yet", "err", err)
-			keep = true
-		}
+	ctx, cancel := context.WithTimeout(ctx, cleanWithin)
+	defer cancel()
+	if keep {
+		j.service.leave(j.record, j.info)
+		j.store.Settle(ctx) // the last piece may not be in the bucket yet
+		return
 	}
-	if keep || missing(j.info) {
+	err := j.store.Discard(ctx)
+	if err != nil {
+		j.log.Warn("pieces of a recording not deleted yet", "err", err)
+	}
+	if err != nil || missing(j.info) {
 		j.service.leave(j.record, j.info)
 	}
 }

@@ -25,6 +25,7 @@ type virtual struct {
 	backend gofakes3.Backend
 	store   http.Handler
 	full    atomic.Bool // the bucket takes pieces, and no more files
+	busy    atomic.Bool // it takes no pieces for now
 }
 
 // inMesh runs a test with some nodes.
@@ -64,11 +65,15 @@ func inMesh(t *testing.T, f func(m *virtual), names ...string) {
 
 // ServeHTTP implements http.Handler.
 func (m *virtual) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if m.full.Load() && r.Method != http.MethodGet && !strings.Contains(r.URL.Path, ".unfinished/") {
+	writes, piece := r.Method != http.MethodGet, strings.Contains(r.URL.Path, ".unfinished/")
+	switch {
+	case writes && !piece && m.full.Load():
 		http.Error(w, "<Error><Code>QuotaExceeded</Code></Error>", http.StatusForbidden)
-		return
+	case writes && piece && m.busy.Load():
+		http.Error(w, "<Error><Code>SlowDown</Code></Error>", http.StatusServiceUnavailable)
+	default:
+		m.store.ServeHTTP(w, r)
 	}
-	m.store.ServeHTTP(w, r)
 }
 
 // files lists the objects in the bucket that are no pieces, and those that are.
