@@ -378,6 +378,7 @@ func TestEndOfReplacedTrack(t *testing.T) {
 					if s := ended.Load(); s != nil {
 						s.Close()
 					}
+					runtime.Gosched() // on one processor, each turn would otherwise last until it is preempted
 				}
 			})
 		}
