@@ -1,7 +1,7 @@
 # The verbs of this repository. `make lint test e2e` is what CI runs (.ci/run).
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race explore e2e picture store-test bench-link bench-forward bench-peer bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint generate generated clean
+.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint generate generated clean
 
 # Linters live in their own module file, so that they never raise a version in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -30,6 +30,9 @@ test: ## every Go test, no browser
 
 race: ## the same under the race detector
 	go test -race ./...
+
+steady: ## each Go test 500 times, or for 4 s, to find those that fail now and then; ARGS='--seconds 60 ./node/room' for more of fewer
+	.ci/steady.py $(ARGS)
 
 AWAY ?= 0
 store-test: ## recordings on a real S3 server that is killed while they are uploaded, for AWAY=10m; WEED=/path/to/weed is SeaweedFS
