@@ -106,6 +106,7 @@ func (c cluster) Offer(ctx context.Context, node string, o *meshpb.AgentOffer) (
 	return meshrpc.NewAgentsClient(cc).Offer(ctx, o)
 }
 
+func (c cluster) Epoch() uint64                 { return c.n.raft.State().Epoch() }
 func (c cluster) Linked(node string) bool       { return (&env{c.n}).Linked(node) }
 func (c cluster) Event(e *livekit.WebhookEvent) { c.n.event(e) }
 func (c cluster) Now() time.Time                { return c.n.now() }

@@ -88,6 +88,28 @@ func TestStoreAwayAfterFailures(t *testing.T) {
 	}, "brest", "lyon", "nantes", "paris")
 }
 
+// A node that has just restarted hears of recordings before Raft tells it of their rooms. It does not end them for that.
+func TestNodeThatIsBehindEndsNothing(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("lyon", "ann", "1", m.upload)
+		m.speak("ann", speech(6*time.Second))
+		m.mu.Lock()
+		m.behind, m.serving = "brest", []string{"lyon", "paris"}
+		m.mu.Unlock()
+		m.fail("lyon")
+		<-time.After(20 * time.Second)
+		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE || m.node("paris").service.job(id) == nil {
+			t.Fatalf("paris does not go on with %v", got)
+		}
+		// One that never hears of the room, because Raft's state is lost, makes the file in the end.
+		m.fail("paris")
+		<-time.After(behindFor + 20*time.Second)
+		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_COMPLETE {
+			t.Errorf("of a room that nobody knows: %v", got)
+		}
+	}, "brest", "lyon", "paris")
+}
+
 // The pieces of a recording without a file are in the bucket for a week, also the last one, which is on its way when the
 // file is refused.
 func TestPiecesAreDeletedAfterAWeek(t *testing.T) {

@@ -24,6 +24,9 @@ const (
 	// turnEvery is how much longer the second candidate waits, and the third after that.
 	turnEvery  = 4 * time.Second
 	watchEvery = 250 * time.Millisecond
+	// behindFor is how long a node waits to hear of the room of a recording before it takes that room for ended. Raft's
+	// leader may need 10 s to send its log to a node that has restarted.
+	behindFor = time.Minute
 )
 
 // beat is when a node last shared that it makes a recording, and since when it is this node's turn to continue it.
@@ -58,7 +61,11 @@ func (s *Service) watch(ctx context.Context) {
 			if !ok || last.ns != rec.BeatNs {
 				last.ns, last.at = rec.BeatNs, now
 			}
-			if turn := s.turn(rec, info); !ok || last.turn != turn { // also long after the node has failed, one goes first
+			turn := -1
+			if s.cfg.Node.Epoch() >= rec.RoomEpoch || now.Sub(last.at) >= behindFor {
+				turn = s.turn(rec, info)
+			}
+			if !ok || last.turn != turn { // also long after the node has failed, one goes first
 				last.turn, last.since = turn, now
 			}
 			beats[info.EgressId] = last

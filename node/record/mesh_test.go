@@ -35,6 +35,7 @@ type mesh struct {
 	mu      sync.Mutex    // guards all below
 	later   time.Duration // what clocks are ahead
 	serving []string
+	behind  string             // the node that has not heard of the room yet
 	nodes   map[string]*member // those that have not failed
 	all     []*member
 }
@@ -160,10 +161,15 @@ func (n *member) Peers() (out []string) {
 func (n *member) Room(name string) *meshpb.Room {
 	n.m.mu.Lock()
 	defer n.m.mu.Unlock()
+	if n.m.behind == n.name {
+		return nil
+	}
 	out := n.alone.Room(name)
 	out.Serving["fr"].Nodes = n.m.serving
 	return out
 }
+
+func (n *member) Epoch() uint64 { return n.Room("").GetEpoch() }
 
 func (n *member) Begin(ctx context.Context, node string, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
 	return n.m.node(node).service.Begin(ctx, info)

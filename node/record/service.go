@@ -23,6 +23,8 @@ type Node interface {
 	Self() string
 	// Room returns the record of a room, nil if it does not exist.
 	Room(name string) *meshpb.Room
+	// Epoch returns that of the newest room that this node knows, or knew.
+	Epoch() uint64
 	// Enter opens a room on this node, if it is not open, and lets a recorder take part.
 	Enter(record *meshpb.Room, rec room.Recorder) (leave func(), err error)
 	// Begin has a node begin a recording, which may be this node.

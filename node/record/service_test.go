@@ -36,6 +36,7 @@ func (a *alone) Self() string { return "paris" }
 func (a *alone) Room(string) *meshpb.Room {
 	return &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Serving: map[string]*meshpb.NodeList{"fr": {Nodes: []string{"paris"}}}}
 }
+func (a *alone) Epoch() uint64      { return 1 }
 func (a *alone) Linked(string) bool { return false }
 func (a *alone) Peers() []string    { return nil }
 func (a *alone) Now() time.Time     { return time.Now() }
