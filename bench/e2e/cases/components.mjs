@@ -50,7 +50,6 @@ const tiles = (guest) =>
 const all = ["lea", "otto", "rosa"];
 
 async function shown(ctx) {
-  await ctx.people.lea.ask(5, "hum", 440);
   for (const guest of ctx.guests) {
     const before = new Map();
     await until(`${guest.name} has three tiles with moving pictures`, 15, async () => {
@@ -67,6 +66,10 @@ async function shown(ctx) {
       const list = await tiles(guest);
       return list.every((t) => ["excellent", "good"].includes(t.quality)) || list;
     });
+  }
+  // Only now: a tile misses what happens between its first rendering and its effects, and an even hum begins only once.
+  await ctx.people.lea.ask(5, "hum", 440);
+  for (const guest of ctx.guests) {
     // The others' microphones beep a fifth of the time: clicks, by the rules of speech.
     await until(`${guest.name} sees that lea speaks, and nobody else`, 10, async () => {
       const list = await tiles(guest);

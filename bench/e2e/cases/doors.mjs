@@ -96,18 +96,20 @@ async function reasons(ctx) {
 async function leave(ctx) {
   const { cleo } = ctx.people;
   const rest = others(ctx, cleo);
+  // When she joined again on another node, the end of her old session may have come first, as a leave.
+  const marks = await Promise.all(rest.map((p) => p.mark()));
   const t0 = Date.now();
   await cleo.ask(8, "leave");
-  for (const p of rest) {
+  delete ctx.people.cleo;
+  ctx.undo.push(() => cleo.close());
+  for (const [i, p] of rest.entries()) {
     await until(`${p.name} notices that cleo left`, 5, async () => {
-      const got = await p.seen({ type: "left", from: "cleo" });
+      const got = await p.seen({ type: "left", from: "cleo" }, marks[i]);
       const roster = await p.ask(5, "roster");
       return (got.length === 1 && !roster.includes("cleo")) || { got, roster };
     });
   }
   ctx.report.figure("leave noticed by all", `${Date.now() - t0} ms`);
-  await cleo.close();
-  delete ctx.people.cleo;
   await until("room show no longer has cleo", 5, async () => {
     const show = await ctx.cluster.room(ctx.room);
     const at = show.nodes.filter((n) => n.participants?.some((p) => p.identity === "cleo"));
