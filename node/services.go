@@ -146,7 +146,7 @@ func (n *Node) checkStaying(ctx context.Context, j *signal.Join) error {
 	}
 	err := n.requireRoom(ctx, j.Room, s.Room, auth.WithdrawnKey)
 	if n.raft.Applied() < index {
-		return nil // a node that has just started hears from the leader some seconds before it gets the rooms
+		return nil // a node that has just started can hear from the leader before it gets the rooms
 	}
 	return err
 }

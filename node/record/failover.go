@@ -24,8 +24,8 @@ const (
 	// turnEvery is how much longer the second candidate waits, and the third after that.
 	turnEvery  = 4 * time.Second
 	watchEvery = 250 * time.Millisecond
-	// behindFor is how long a node waits to hear of the room of a recording before it takes that room for ended. Raft's
-	// leader may need 10 s to send its log to a node that has restarted.
+	// behindFor is how long a node waits to hear of the room of a recording before it takes that room for ended. After
+	// a restart, recordings come by the links, and rooms only once Raft has a leader.
 	behindFor = time.Minute
 )
 

@@ -184,10 +184,12 @@ func (c *Consensus) startRaft(files *files) (err error) {
 			err = fmt.Errorf("raft: %v", p)
 		}
 	}()
-	c.raft, err = raft.NewRaft(conf, c.fsm, files.store, files.store, files.snapshots, c.trans)
+	trans := &persistent{NetworkTransport: c.trans, stop: c.ctx.Done()}
+	c.raft, err = raft.NewRaft(conf, c.fsm, files.store, files.store, files.snapshots, trans)
 	if err != nil {
 		return err
 	}
+	trans.raft.Store(c.raft)
 	files.store.setOnFatal(c.abandonRaft)
 	return nil
 }

@@ -274,3 +274,27 @@ func TestNoOperationOutlivesItsServer(t *testing.T) {
 		}
 	})
 }
+
+// A server that was away has what it missed at once, and so counts for the quorum again, however long that was.
+func TestServerCatchesUpAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3, nil)
+		defer c.close()
+		c.bootstrap()
+		leader := c.leader()
+		away := c.names[0]
+		if away == leader.Name() {
+			away = c.names[1]
+		}
+		for _, d := range []time.Duration{12 * time.Second, 25 * time.Second, 3 * time.Minute} {
+			c.up[away].layer.setIsolated(true)
+			room := d.String()
+			c.commit(leader, room)
+			<-time.After(d)
+			c.up[away].layer.setIsolated(false)
+			if took := c.wait("the room", time.Minute, func() bool { return c.up[away].State().Room(room) != nil }); took > time.Second {
+				t.Errorf("after %v away, it has the room in %v", d, took)
+			}
+		}
+	})
+}
