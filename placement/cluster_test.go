@@ -291,13 +291,16 @@ func (n *node) people(a Assignment, people uint32) {
 // pool has the gRPC client connections over the virtual network.
 type pool struct {
 	mu    sync.Mutex
-	conns map[string]*grpc.ClientConn // under mu
+	conns map[string]*grpc.ClientConn // under mu; nil after close
 	dial  func(context.Context, string) (net.Conn, error)
 }
 
 func (p *pool) get(node string) (grpc.ClientConnInterface, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.conns == nil {
+		return nil, net.ErrClosed
+	}
 	if c, ok := p.conns[node]; ok {
 		return c, nil
 	}
@@ -314,6 +317,7 @@ func (p *pool) close() {
 	for _, c := range p.conns {
 		c.Close()
 	}
+	p.conns = nil
 }
 
 // Another node creates a new room within 5 s after the leader died, and never assigns it to the
