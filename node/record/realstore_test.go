@@ -82,9 +82,10 @@ func TestRealStoreDies(t *testing.T) {
 			s.start()
 			again()
 			var info *livekit.EgressInfo
+			var left []string
 			defer func() {
 				if t.Failed() {
-					t.Logf("%v", info)
+					t.Logf("%v, left in the bucket: %q", info, left)
 				}
 			}()
 			until(t, "all files are there", func() bool {
@@ -104,7 +105,6 @@ func TestRealStoreDies(t *testing.T) {
 				t.Errorf("%v in %v", length, info.FileResults)
 			}
 			var files map[string]int64
-			var left []string
 			until(t, "the pieces are gone", func() bool {
 				files, left = s.objects("meetings")
 				return len(left) == 0

@@ -15,7 +15,8 @@ import (
 type Copied struct {
 	*S3
 	disk   *Disk
-	cancel context.CancelFunc // ends the copying
+	cancel context.CancelFunc // ends the copying, but for a piece that is on its way
+	abort  context.CancelFunc // ends that, too
 	done   chan struct{}      // closed when it has ended
 	wake   chan struct{}      // of capacity 1
 
@@ -26,6 +27,9 @@ type Copied struct {
 	busy    queued        // the piece that is being copied
 	idle    chan struct{} // closed when there is nothing to copy any more; nil if nobody waits for that
 }
+
+// landWithin is how long Discard waits for a piece that is on its way. A store that has just started can hold one for long.
+const landWithin = 40 * time.Second
 
 // sharing is whether pieces can be in the bucket.
 type sharing int
@@ -71,7 +75,7 @@ func Continue(s *S3, d *Disk, goesOn bool) *Copied {
 }
 
 func newCopied(s *S3, d *Disk) *Copied {
-	c := &Copied{S3: s, disk: d, cancel: func() {}, done: make(chan struct{}), wake: make(chan struct{}, 1)}
+	c := &Copied{S3: s, disk: d, cancel: func() {}, abort: func() {}, done: make(chan struct{}), wake: make(chan struct{}, 1)}
 	close(c.done)
 	return c
 }
@@ -109,13 +113,14 @@ func (c *Copied) enqueue(name string) {
 
 // copy begins to copy pieces.
 func (c *Copied) copy() {
-	var ctx context.Context
-	ctx, c.cancel = context.WithCancel(context.Background())
+	requests, abort := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(requests)
+	c.cancel, c.abort = cancel, abort
 	c.done = make(chan struct{})
 	go func() {
 		defer close(c.done)
 		if c.learn(ctx) {
-			c.run(ctx)
+			c.run(ctx, requests)
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -166,9 +171,9 @@ func (c *Copied) learn(ctx context.Context) bool {
 	return true
 }
 
-// run copies pieces until ctx ends, or the bucket refuses one.
-func (c *Copied) run(ctx context.Context) {
-	for {
+// run copies pieces until ctx ends, or the bucket refuses one. A piece on its way is given up when requests ends.
+func (c *Copied) run(ctx, requests context.Context) {
+	for ctx.Err() == nil {
 		name := c.next()
 		if name == "" {
 			select {
@@ -180,7 +185,7 @@ func (c *Copied) run(ctx context.Context) {
 		}
 		data, err := c.disk.root.ReadFile(c.disk.at(name))
 		if err == nil {
-			err = c.S3.Put(ctx, name, data)
+			err = c.again(ctx, func(error) {}, func() error { return c.piece(requests, name, data) })
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return
@@ -271,13 +276,23 @@ func (c *Copied) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return c.S3.Get(ctx, name)
 }
 
-// Discard implements Store.
+// Discard implements Store. It waits for a piece that is on its way, because a store may finish a request that its client
+// has given up, and the piece would then stay for ever.
 func (c *Copied) Discard(ctx context.Context) error {
+	c.cancel()
+	landing, cancel := context.WithTimeout(ctx, landWithin)
+	defer cancel()
+	var err error
+	select {
+	case <-c.done:
+	case <-landing.Done():
+		err = errors.New("a piece is still on its way to the bucket")
+	}
 	c.stop()
 	c.mu.Lock()
 	there := c.sharing != unshared
 	c.mu.Unlock()
-	err := c.disk.Discard(ctx)
+	err = errors.Join(err, c.disk.Discard(ctx))
 	if there {
 		err = errors.Join(err, c.S3.Discard(ctx))
 	}
@@ -291,7 +306,7 @@ func (c *Copied) Forget(ctx context.Context) error {
 }
 
 func (c *Copied) stop() {
-	c.cancel()
+	c.abort()
 	<-c.done
 }
 

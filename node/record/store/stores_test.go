@@ -345,3 +345,44 @@ func TestBusyDuringTheCheck(t *testing.T) {
 		server.Close()
 	}
 }
+
+// A store may finish a request that its client has given up. A piece on its way is therefore waited for before the pieces
+// are listed, and if that takes too long, they do not count as deleted.
+func TestPieceOnItsWayIsDiscarded(t *testing.T) {
+	for _, slow := range []time.Duration{10 * time.Second, 2 * landWithin} {
+		synctest.Test(t, func(t *testing.T) {
+			network := sim.New(1)
+			defer network.Close()
+			host, node := network.Host("store", "eu", "10.0.0.1"), network.Host("node", "eu", "10.0.0.2")
+			ln, err := host.Listen("tcp", ":9000")
+			if err != nil {
+				t.Fatal(err)
+			}
+			f := newFake(func(*http.Request) (int, string) { return 0, "" })
+			server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if strings.HasSuffix(r.URL.Path, ".mkv") {
+					<-time.After(slow)
+				}
+				f.ServeHTTP(w, r)
+			})}
+			go func() { _ = server.Serve(ln) }()
+			defer server.Close()
+			c, err := begin(t, Bucket{
+				To: &livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: "http://10.0.0.1:9000", Bucket: "meetings"},
+				ID: "EG_1", Dial: node.DialContext, Waits: func(error) {},
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			<-time.After(time.Second)
+			err = c.Discard(t.Context())
+			<-time.After(slow)
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			if late := strings.HasSuffix(f.asked[len(f.asked)-1], ".mkv"); late != (slow > landWithin) || late != (err != nil) {
+				t.Errorf("a piece that takes %v: %v, after the requests %q", slow, err, f.asked)
+			}
+		})
+	}
+}
