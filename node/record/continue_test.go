@@ -88,7 +88,7 @@ func TestStoreAwayAfterFailures(t *testing.T) {
 	}, "brest", "lyon", "nantes", "paris")
 }
 
-// A node that has just restarted hears of recordings before Raft tells it of their rooms. It does not end them for that.
+// A restarted node does not end a recording whose room Raft has not replicated to it yet.
 func TestNodeThatIsBehindEndsNothing(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
@@ -101,7 +101,7 @@ func TestNodeThatIsBehindEndsNothing(t *testing.T) {
 		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE || m.node("paris").service.job(id) == nil {
 			t.Fatalf("paris does not go on with %v", got)
 		}
-		// One that never hears of the room, because Raft's state is lost, makes the file in the end.
+		// If the room never replicates, because Raft's state is lost, brest finishes the file after behindFor.
 		m.fail("paris")
 		<-time.After(behindFor + 20*time.Second)
 		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_COMPLETE {
@@ -110,8 +110,7 @@ func TestNodeThatIsBehindEndsNothing(t *testing.T) {
 	}, "brest", "lyon", "paris")
 }
 
-// The pieces of a recording without a file are in the bucket for a week, also the last one, which is on its way when the
-// file is refused.
+// When the bucket refuses the file, it keeps all pieces for a week, including one that was still being uploaded.
 func TestPiecesAreDeletedAfterAWeek(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)

@@ -24,8 +24,8 @@ const (
 	// turnEvery is how much longer the second candidate waits, and the third after that.
 	turnEvery  = 4 * time.Second
 	watchEvery = 250 * time.Millisecond
-	// behindFor is how long a node waits to hear of the room of a recording before it takes that room for ended. After
-	// a restart, recordings come by the links, and rooms only once Raft has a leader.
+	// behindFor is how long a node waits for Raft to replicate the room of a recording; then it treats the room as closed.
+	// A restarted node gets recordings over its links at once, but rooms only when Raft has a leader.
 	behindFor = time.Minute
 )
 

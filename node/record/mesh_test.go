@@ -35,7 +35,7 @@ type mesh struct {
 	mu      sync.Mutex    // guards all below
 	later   time.Duration // what clocks are ahead
 	serving []string
-	behind  string             // the node that has not heard of the room yet
+	behind  string             // the node to which Raft has not replicated the room yet
 	nodes   map[string]*member // those that have not failed
 	all     []*member
 }

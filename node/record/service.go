@@ -23,7 +23,7 @@ type Node interface {
 	Self() string
 	// Room returns the record of a room, nil if it does not exist.
 	Room(name string) *meshpb.Room
-	// Epoch returns that of the newest room that this node knows, or knew.
+	// Epoch returns the highest room epoch in this node's Raft state. A room with a higher one has not replicated here yet.
 	Epoch() uint64
 	// Enter opens a room on this node, if it is not open, and lets a recorder take part.
 	Enter(record *meshpb.Room, rec room.Recorder) (leave func(), err error)

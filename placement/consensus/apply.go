@@ -97,11 +97,11 @@ func (c *Consensus) runOp(ctx context.Context, op func(enqueue time.Duration) er
 	}
 }
 
-// await waits for the outcome of an operation, or for the end of Raft. Raft 1.7.3 never answers what
-// is still in one of its queues when it shuts down. Its futures have an exported field ShutdownCh
-// for that, which it leaves empty in those of callers; their types are not exported.
+// await waits until a future resolves or Raft has shut down. Raft 1.7.3 never resolves a future that
+// is still queued at shutdown, unless the future's field ShutdownCh is set, and it sets that only on
+// internal ones. The field is exported but its struct is not, so setting it takes reflection.
 func (c *Consensus) await(f raft.Future) error {
-	if down := reflect.Indirect(reflect.ValueOf(f)).FieldByName("ShutdownCh"); down.CanSet() { // one that failed at once has none
+	if down := reflect.Indirect(reflect.ValueOf(f)).FieldByName("ShutdownCh"); down.CanSet() { // a future that failed at once lacks it
 		down.Set(reflect.ValueOf(c.raftDown))
 	}
 	return f.Error()

@@ -184,7 +184,7 @@ func (c *Consensus) startRaft(files *files) (err error) {
 			err = fmt.Errorf("raft: %v", p)
 		}
 	}()
-	trans := &persistent{NetworkTransport: c.trans, stop: c.ctx.Done()}
+	trans := &retryTransport{NetworkTransport: c.trans, stop: c.ctx.Done()}
 	c.raft, err = raft.NewRaft(conf, c.fsm, files.store, files.store, files.snapshots, trans)
 	if err != nil {
 		return err

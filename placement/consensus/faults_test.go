@@ -250,17 +250,17 @@ func TestRaftEndsAfterCorruptReadWhileSending(t *testing.T) {
 	})
 }
 
-// A leader that shuts down does not answer for what is committed and not yet applied. Nothing may go on waiting for that.
+// Close leaks no goroutine that waits for a command which is committed but not yet applied.
 func TestNoOperationOutlivesItsServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var first sync.Once // is slow, and the others queue behind it
+		var first sync.Once // the first command is slow to apply, so the others queue
 		c := newCluster(t, 1, func(cfg *Config) {
 			cfg.OnApply = func(*meshpb.Command) { first.Do(func() { <-time.After(time.Second) }) }
 		})
 		defer c.close()
 		c.bootstrap()
 		leader := c.leader()
-		// Raft chooses by chance between its end and the next of these.
+		// At shutdown Raft applies each queued command with a chance of one half, so 30 make sure that some are left.
 		for i := range 30 {
 			go func() { _, _ = leader.Apply(t.Context(), openRoom(fmt.Sprint(i))) }()
 			synctest.Wait()
@@ -275,7 +275,7 @@ func TestNoOperationOutlivesItsServer(t *testing.T) {
 	})
 }
 
-// A server that was away has what it missed at once, and so counts for the quorum again, however long that was.
+// A follower catches up within a second after an outage of any length.
 func TestServerCatchesUpAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3, nil)

@@ -67,7 +67,7 @@ async function shown(ctx) {
       return list.every((t) => ["excellent", "good"].includes(t.quality)) || list;
     });
   }
-  // Only now: a tile misses what happens between its first rendering and its effects, and an even hum begins only once.
+  // Lea starts only now: a tile misses a speaker event that comes while it mounts, and a constant tone causes no second one.
   await ctx.people.lea.ask(5, "hum", 440);
   for (const guest of ctx.guests) {
     // The others' microphones beep a fifth of the time: clicks, by the rules of speech.

@@ -96,7 +96,7 @@ async function reasons(ctx) {
 async function leave(ctx) {
   const { cleo } = ctx.people;
   const rest = others(ctx, cleo);
-  // When she joined again on another node, the end of her old session may have come first, as a leave.
+  // Count from here: when cleo rejoined on another node, the others may have seen her old session leave.
   const marks = await Promise.all(rest.map((p) => p.mark()));
   const t0 = Date.now();
   await cleo.ask(8, "leave");

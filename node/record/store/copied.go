@@ -15,8 +15,8 @@ import (
 type Copied struct {
 	*S3
 	disk   *Disk
-	cancel context.CancelFunc // ends the copying, but for a piece that is on its way
-	abort  context.CancelFunc // ends that, too
+	cancel context.CancelFunc // stops the copying after the upload in flight
+	abort  context.CancelFunc // cancels that upload, too
 	done   chan struct{}      // closed when it has ended
 	wake   chan struct{}      // of capacity 1
 
@@ -28,8 +28,8 @@ type Copied struct {
 	idle    chan struct{} // closed when there is nothing to copy any more; nil if nobody waits for that
 }
 
-// landWithin is how long Discard waits for a piece that is on its way. A store that has just started can hold one for long.
-const landWithin = 40 * time.Second
+// uploadWithin is how long Discard waits for an upload in flight. A store that has just restarted can delay one.
+const uploadWithin = 40 * time.Second
 
 // sharing is whether pieces can be in the bucket.
 type sharing int
@@ -171,7 +171,7 @@ func (c *Copied) learn(ctx context.Context) bool {
 	return true
 }
 
-// run copies pieces until ctx ends, or the bucket refuses one. A piece on its way is given up when requests ends.
+// run copies pieces until ctx ends, or the bucket refuses one. Only requests cancels an upload in flight.
 func (c *Copied) run(ctx, requests context.Context) {
 	for ctx.Err() == nil {
 		name := c.next()
@@ -185,7 +185,7 @@ func (c *Copied) run(ctx, requests context.Context) {
 		}
 		data, err := c.disk.root.ReadFile(c.disk.at(name))
 		if err == nil {
-			err = c.again(ctx, func(error) {}, func() error { return c.piece(requests, name, data) })
+			err = c.again(ctx, func(error) {}, func() error { return c.putPiece(requests, name, data) })
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return
@@ -276,17 +276,17 @@ func (c *Copied) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return c.S3.Get(ctx, name)
 }
 
-// Discard implements Store. It waits for a piece that is on its way, because a store may finish a request that its client
-// has given up, and the piece would then stay for ever.
+// Discard implements Store. It first waits for the upload in flight: a store may complete a cancelled upload after the
+// pieces were listed, and nothing would ever delete that piece.
 func (c *Copied) Discard(ctx context.Context) error {
 	c.cancel()
-	landing, cancel := context.WithTimeout(ctx, landWithin)
+	waiting, cancel := context.WithTimeout(ctx, uploadWithin)
 	defer cancel()
 	var err error
 	select {
 	case <-c.done:
-	case <-landing.Done():
-		err = errors.New("a piece is still on its way to the bucket")
+	case <-waiting.Done():
+		err = errors.New("the upload of a piece has not ended")
 	}
 	c.stop()
 	c.mu.Lock()

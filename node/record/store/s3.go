@@ -173,10 +173,10 @@ func (s *S3) Check(ctx context.Context) (shared bool, err error) {
 
 // Put implements Store.
 func (s *S3) Put(ctx context.Context, name string, data []byte) error {
-	return s.again(ctx, func(error) {}, func() error { return s.piece(ctx, name, data) })
+	return s.again(ctx, func(error) {}, func() error { return s.putPiece(ctx, name, data) })
 }
 
-func (s *S3) piece(ctx context.Context, name string, data []byte) error {
+func (s *S3) putPiece(ctx context.Context, name string, data []byte) error {
 	_, err := s.write(ctx, s.client, s.prefix+name, bytes.NewReader(data), int64(len(data)))
 	return err
 }

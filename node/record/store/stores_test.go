@@ -59,6 +59,24 @@ func newFake(answer func(r *http.Request) (int, string)) *fake {
 	return &fake{answer: answer, objects: make(map[string]int)}
 }
 
+// simulated serves a bucket from the host "store" of a simulated network, until the test ends.
+func simulated(t *testing.T, h http.Handler) (*sim.Network, Bucket) {
+	t.Helper()
+	network := sim.New(1)
+	t.Cleanup(func() { network.Close() })
+	ln, err := network.Host("store", "eu", "10.0.0.1").Listen("tcp", ":9000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: h}
+	go func() { _ = server.Serve(ln) }()
+	t.Cleanup(func() { _ = server.Close() })
+	return network, Bucket{
+		To: &livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: "http://10.0.0.1:9000", Bucket: "meetings"},
+		ID: "EG_1", Dial: network.Host("node", "eu", "10.0.0.2").DialContext, Waits: func(error) {},
+	}
+}
+
 // begin begins a recording with one piece.
 func begin(t *testing.T, b Bucket) (*Copied, error) {
 	t.Helper()
@@ -84,13 +102,6 @@ func TestLongOutage(t *testing.T) {
 	for _, when := range []string{"busy", "gone", "busy from the start"} {
 		t.Run(when, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				network := sim.New(1)
-				defer network.Close()
-				host, node := network.Host("store", "eu", "10.0.0.1"), network.Host("node", "eu", "10.0.0.2")
-				ln, err := host.Listen("tcp", ":9000")
-				if err != nil {
-					t.Fatal(err)
-				}
 				var out sync.Mutex
 				busy := when == "busy from the start"
 				f := newFake(func(*http.Request) (int, string) {
@@ -101,21 +112,10 @@ func TestLongOutage(t *testing.T) {
 					}
 					return 0, ""
 				})
-				server := &http.Server{Handler: f}
-				done := make(chan struct{})
-				go func() {
-					defer close(done)
-					_ = server.Serve(ln)
-				}()
-				defer func() {
-					_ = server.Close()
-					<-done
-				}()
+				network, bucket := simulated(t, f)
 				var reasons []error
-				c, err := begin(t, Bucket{
-					To: &livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: "http://10.0.0.1:9000", Bucket: "meetings"},
-					ID: "EG_1", Dial: node.DialContext, Waits: func(err error) { reasons = append(reasons, err) },
-				})
+				bucket.Waits = func(err error) { reasons = append(reasons, err) }
+				c, err := begin(t, bucket)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -346,31 +346,18 @@ func TestBusyDuringTheCheck(t *testing.T) {
 	}
 }
 
-// A store may finish a request that its client has given up. A piece on its way is therefore waited for before the pieces
-// are listed, and if that takes too long, they do not count as deleted.
-func TestPieceOnItsWayIsDiscarded(t *testing.T) {
-	for _, slow := range []time.Duration{10 * time.Second, 2 * landWithin} {
+// Discard waits for an upload in flight before it lists the pieces, and returns an error if that upload takes too long.
+func TestDiscardWaitsForAnUpload(t *testing.T) {
+	for _, slow := range []time.Duration{10 * time.Second, 2 * uploadWithin} {
 		synctest.Test(t, func(t *testing.T) {
-			network := sim.New(1)
-			defer network.Close()
-			host, node := network.Host("store", "eu", "10.0.0.1"), network.Host("node", "eu", "10.0.0.2")
-			ln, err := host.Listen("tcp", ":9000")
-			if err != nil {
-				t.Fatal(err)
-			}
 			f := newFake(func(*http.Request) (int, string) { return 0, "" })
-			server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			_, bucket := simulated(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if strings.HasSuffix(r.URL.Path, ".mkv") {
 					<-time.After(slow)
 				}
 				f.ServeHTTP(w, r)
-			})}
-			go func() { _ = server.Serve(ln) }()
-			defer server.Close()
-			c, err := begin(t, Bucket{
-				To: &livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: "http://10.0.0.1:9000", Bucket: "meetings"},
-				ID: "EG_1", Dial: node.DialContext, Waits: func(error) {},
-			})
+			}))
+			c, err := begin(t, bucket)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -380,7 +367,7 @@ func TestPieceOnItsWayIsDiscarded(t *testing.T) {
 			<-time.After(slow)
 			f.mu.Lock()
 			defer f.mu.Unlock()
-			if late := strings.HasSuffix(f.asked[len(f.asked)-1], ".mkv"); late != (slow > landWithin) || late != (err != nil) {
+			if late := strings.HasSuffix(f.asked[len(f.asked)-1], ".mkv"); late != (slow > uploadWithin) || late != (err != nil) {
 				t.Errorf("a piece that takes %v: %v, after the requests %q", slow, err, f.asked)
 			}
 		})
