@@ -83,6 +83,7 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	o := rtc.Options{
 		Name: p.identity, Resumed: resumed, Reached: j.Reached, IdleOpen: p.quirks.Has(quirks.NoInactiveSections),
 		AwaitAnswer: p.quirks.Has(quirks.AnswerBeforeMedia), SilentPackets: p.quirks.Has(quirks.TrackByPacket), OneOffer: p.quirks.Has(quirks.OneOffer),
+		PadVideo: quirks.AcceptsPadding(p.join.Client),
 	}
 	_ = r.call(func() { p.protocol, o.Playout = r.switchedTo(p.identity), playout(r.exchange.Record().GetSettings()) })
 	o.TCPOnly = p.protocol == livekit.CandidateProtocol_TCP

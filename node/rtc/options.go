@@ -22,6 +22,8 @@ type Options struct {
 	// It can be called again for a step, must not block, and may not call the peer.
 	Reached func(role, step string)
 	Playout Playout
+	// PadVideo allows RTP padding on video packets, which makes them cheaper to send (see alignment).
+	PadVideo bool
 
 	// What follows is for clients that need more than the protocol says, as Chromium and Safari do not.
 

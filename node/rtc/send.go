@@ -200,7 +200,7 @@ func (s *Subscriber) write(out *paced) bool {
 		payload = append(body, payload...)[len(head):]
 	}
 	size := len(payload)
-	if n := alignment(len(head) + size); n > 0 && s.down.Kind == relay.Video {
+	if n := alignment(len(head) + size); n > 0 && s.down.Kind == relay.Video && s.peer.options.PadVideo {
 		payload = pad(head, payload, n)
 	}
 	s.countSent(b, len(payload), out.padding > 0)

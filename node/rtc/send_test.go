@@ -3,8 +3,14 @@ package rtc
 import (
 	"bytes"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/pion/rtp"
+	"github.com/pion/webrtc/v4"
+
+	"maille/relay"
+	"maille/relay/track"
 )
 
 // Packets of a picture that differ by a byte get one size, nearly always. Receivers find the payload as it was.
@@ -29,5 +35,23 @@ func TestAlignment(t *testing.T) {
 	}
 	if len(sizes) != 40 {
 		t.Errorf("packets have %d sizes", len(sizes))
+	}
+}
+
+func TestVideoIsPaddedOnlyWhenAllowed(t *testing.T) {
+	for _, allowed := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8)
+			defer tr.Close()
+			s, k := watch(t, tr, Down{}, relay.Now)
+			s.peer.options.PadVideo = allowed
+			p := (&camera{now: relay.Now}).next()
+			p.Payload = p.Buffer()[:1001]
+			tr.Push(p)
+			tick(20 * time.Millisecond)
+			if got := k.got(); len(got) != 1 || got[0].Padding != allowed {
+				t.Errorf("padding allowed %t: got %v", allowed, got)
+			}
+		})
 	}
 }

@@ -92,6 +92,18 @@ func isFirefox(c *livekit.ClientInfo) bool {
 	return strings.EqualFold(c.GetBrowser(), "firefox") && !strings.EqualFold(c.GetOs(), "ios")
 }
 
+// AcceptsPadding reports whether a client is known to accept RTP padding on packets that carry media.
+// Browsers and the SDKs built on libwebrtc do. The jitter buffer of the Go SDK discards such packets.
+func AcceptsPadding(c *livekit.ClientInfo) bool {
+	switch c.GetSdk() {
+	case livekit.ClientInfo_JS, livekit.ClientInfo_UNITY_WEB,
+		livekit.ClientInfo_SWIFT, livekit.ClientInfo_ANDROID, livekit.ClientInfo_FLUTTER, livekit.ClientInfo_REACT_NATIVE,
+		livekit.ClientInfo_RUST, livekit.ClientInfo_PYTHON, livekit.ClientInfo_NODE, livekit.ClientInfo_CPP, livekit.ClientInfo_UNITY:
+		return true
+	}
+	return false
+}
+
 // lastSafariVP9 is the last version of Safari whose VP9 others can decode.
 const lastSafariVP9 = 18.3
 

@@ -36,6 +36,17 @@ func TestQuirks(t *testing.T) {
 	}
 }
 
+func TestPaddingOnlyForKnownReceivers(t *testing.T) {
+	for sdk, want := range map[livekit.ClientInfo_SDK]bool{
+		livekit.ClientInfo_JS: true, livekit.ClientInfo_PYTHON: true,
+		livekit.ClientInfo_GO: false, livekit.ClientInfo_ESP32: false, livekit.ClientInfo_UNKNOWN: false, 99: false,
+	} {
+		if got := AcceptsPadding(&livekit.ClientInfo{Sdk: sdk}); got != want {
+			t.Errorf("%v: padding %t, want %t", sdk, got, want)
+		}
+	}
+}
+
 func TestPublishableCodecs(t *testing.T) {
 	var all []*livekit.Codec
 	for _, mime := range []string{"video/VP8", "video/H264", "video/VP9", "video/AV1", "video/H265", "audio/opus"} {
