@@ -1,7 +1,7 @@
-# The verbs of this repository. `make lint test e2e` is what CI runs (.ci/run).
+# The verbs of this repository. `make lint lint-js test e2e` is what CI runs (.ci/run).
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint generate generated clean
+.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js generate generated clean
 
 # Linters live in their own module file, so that they never raise a version in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -44,14 +44,16 @@ explore: ## property tests on CASES new cases each; a failure prints the seed th
 		awk '/^func/ { sub(/\(.*/, ""); name = $$2; next } { print name }' | sort -u | paste -sd '|'))$$" \
 		$$(git grep -l 'rapid\.Check(' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 
-e2e: build ## real Chromium and Firefox, the unmodified livekit-client, three nodes; root adds a narrow path
+NODE_MODULES := bench/e2e/node_modules/.package-lock.json
+$(NODE_MODULES): bench/e2e/package-lock.json
 	cd bench/e2e && npm ci --no-audit --no-fund --loglevel=error
+
+e2e: build $(NODE_MODULES) ## real Chromium and Firefox, the unmodified livekit-client, three nodes; root adds a narrow path
 	@if python3 -c 'import ensurepip, sys; assert sys.version_info >= (3, 11)' 2>/dev/null; then $(MAKE) --no-print-directory $(VENV)/ready; \
 		else echo 'no Python 3.11 with ensurepip (Debian: python3-venv), so the SDKs for Python are not tested'; fi
 	node bench/e2e/run.mjs --maille bin/maille --out bench/out/e2e
 
-picture: build ## docs/meeting.jpg, the picture of the README, from Chromium and three nodes
-	cd bench/e2e && npm ci --no-audit --no-fund --loglevel=error
+picture: build $(NODE_MODULES) ## docs/meeting.jpg, the picture of the README, from Chromium and three nodes
 	node bench/e2e/picture.mjs --maille bin/maille --out docs/meeting.jpg
 
 VENV := bench/e2e/venv
@@ -117,6 +119,9 @@ lint: ## formatting, vet, staticcheck, generated code up to date
 		if [ -n "$$out" ]; then printf 'gofumpt -w these:\n%s\n' "$$out"; exit 1; fi
 	go vet ./...
 	$(TOOL) staticcheck ./...
+
+lint-js: $(NODE_MODULES) ## ESLint on every JavaScript file that bench/e2e/eslint.config.mjs does not exempt
+	bench/e2e/node_modules/.bin/eslint --config bench/e2e/eslint.config.mjs --max-warnings 0 .
 
 generate: ## every .pb.go from its .proto (needs protoc)
 	sh proto/generate.sh

@@ -1,0 +1,51 @@
+// ESLint's recommended rules for the JavaScript of the whole repository. Run `make lint-js`:
+// paths are relative to the repository root.
+import js from "@eslint/js";
+import globals from "globals";
+
+/** Files that predate the linter, by directory. Do not add to this list. */
+const exempt = {
+  "bench/e2e": ["picture.mjs", "run.mjs"],
+  "bench/e2e/cases": [
+    "again.mjs", "agent.mjs", "alerts.mjs", "backend.mjs", "broadcast.mjs", "codecs.mjs", "components.mjs", "console.mjs",
+    "demo.mjs", "doors.mjs", "drain.mjs", "ffmpeg.mjs", "figures.mjs", "firefox.mjs", "gestures.mjs", "haste.mjs", "join.mjs",
+    "live.mjs", "mesh.mjs", "narrow.mjs", "pages.mjs", "phones.mjs", "proxies.mjs", "record.mjs", "rights.mjs", "sdk.mjs",
+    "secret.mjs", "sharp.mjs", "talk.mjs", "turn.mjs", "watch.mjs", "whip.mjs", "words.mjs",
+  ],
+  "bench/e2e/lib": [
+    "act.mjs", "baresip.mjs", "browser.mjs", "check.mjs", "cluster.mjs", "namespace.mjs", "people.mjs", "program.mjs",
+    "served.mjs", "sipp.mjs", "site.mjs", "token.mjs", "waveform.mjs",
+  ],
+  "bench/e2e/page": ["client.mjs", "drawn.mjs", "http.mjs", "media.mjs", "meet.jsx"],
+  "bench/e2e/sdk": ["calls.mjs"],
+  "bench/load/report": ["page.js"],
+  "bench/load/report/uplot": ["uPlot.iife.min.js"],
+  "node/console/page": ["dom.js", "main.js", "map.js", "mesh.js", "room.js", "text.js", "travel.js"],
+  "node/web/page": [
+    "app.js", "chat.js", "chatpanel.js", "controls.js", "data.js", "demo.js", "devices.js", "floor.js", "grid.js", "i18n.js",
+    "lobby.js", "local.js", "media.js", "meeting.js", "messages.js", "names.js", "network.js", "outage.js", "peers.js",
+    "preview.js", "proto.js", "regions.js", "roster.js", "session.js", "socket.js", "sounds.js", "stage.js", "stats.js",
+    "strings.js", "tile.js", "weblinks.js",
+  ],
+};
+
+export default [
+  {
+    ignores: [
+      "bench/e2e/venv/",
+      "bench/out/",
+      ...Object.entries(exempt).flatMap(([directory, names]) => names.map((name) => `${directory}/${name}`)),
+    ],
+  },
+  {
+    ...js.configs.recommended,
+    files: ["**/*.{js,mjs,jsx}"],
+    // Test drivers also need the browser's globals, for the functions that they evaluate in a page.
+    languageOptions: { globals: globals.browser, parserOptions: { ecmaFeatures: { jsx: true } } },
+  },
+  {
+    files: ["**/*.{js,mjs}"],
+    ignores: ["**/page/**"],
+    languageOptions: { globals: globals.nodeBuiltin },
+  },
+];
