@@ -171,7 +171,7 @@ title "the released version by hand"
 copy "$dir"/released/bin/maille_*.deb
 all 'dpkg -i maille_0.1.0_*.deb'
 for at in "${!names[@]}"; do
-	eval "$(block '**By hand.**' | sed "s/192.0.2.10/${names[$at]}/; s/paris-1/$at/g; s/paris/${at%-1}/g")"
+	eval "$(block '### Manual enrolment' | sed "s/192.0.2.10/${names[$at]}/; s/paris-1/$at/g; s/paris/${at%-1}/g")"
 done
 serving
 
