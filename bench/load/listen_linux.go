@@ -192,8 +192,11 @@ func (h *hall) take(l *listener, f *wire.Format, packet []byte, came int64) {
 		Video: !f.Audio[kind], Repair: f.RTX[kind],
 	}
 	payload, err := l.keys.Open(h.plain, packet, &h.header)
-	if p.Damaged = err != nil; err == nil && p.Repair && len(payload) >= 2 {
-		p.Seq, payload = binary.BigEndian.Uint16(payload), payload[2:] // RFC 4588 section 4
+	if p.Damaged = err != nil; err == nil && p.Repair {
+		if len(payload) < 2 {
+			return // padding
+		}
+		p.SSRC, p.Seq, payload = f.Repaired[ssrc], binary.BigEndian.Uint16(payload), payload[2:] // RFC 4588 section 4
 	}
 	p.Marked, p.Bare = h.header.Marker, len(payload)+rtpHeader
 	if found, intact := clip.Stamp(&h.stamp, payload); found {

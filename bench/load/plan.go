@@ -9,8 +9,6 @@ import (
 	"net/url"
 	"slices"
 	"time"
-
-	"maille/bench/load/clip"
 )
 
 // Plan is what one generator process does. It travels as JSON.
@@ -86,8 +84,8 @@ func (p *Plan) check() error {
 	if err := checkLayout(p.Layout); err != nil {
 		return err
 	}
-	if _, err := clip.NewVideo(p.Codec, 0, 0, 0); err != nil {
-		return err
+	if mimes[p.Codec] == "" {
+		return fmt.Errorf("codec %q; there are vp8, vp9, h264", p.Codec)
 	}
 	if p.Key.ID == "" || p.Key.Secret == "" {
 		return errors.New("no API key and secret; the servers' configuration has them under keys")

@@ -43,9 +43,9 @@ type source struct {
 	speaker  int           // this participant in talk
 	spoke    time.Time     // newest packet of sound
 	sound    *clip.Sound
-	video    []*clip.Video
-	layered  bool  // the encodings are layers of one stream
-	sizes    []int // mean bytes of a picture by encoding
+	video    []*clip.Video // by simulcast encoding
+	svc      *clip.SVC     // instead of video
+	sizes    []int         // mean bytes of a picture by encoding
 	muted    atomic.Bool
 	away     atomic.Bool            // the participant has left to return later, which is no gap for others
 	onAir    atomic.Pointer[output] // nil while not connected
@@ -78,9 +78,13 @@ func newMicrophone(identity string, region uint8, talk *conversation) (s *source
 func newCamera(kind livekit.TrackSource, identity string, region uint8, p *Plan) (*source, error) {
 	s := &source{kind: kind, interval: pictureInterval}
 	track := stamp.Track(identity, int32(kind))
+	if clip.Layered(p.Codec) {
+		var err error
+		s.svc, err = clip.NewSVC(track, region)
+		return s, err
+	}
 	encodings := len(bitrates)
-	s.layered = clip.Layered(p.Codec)
-	if p.NoSimulcast && !s.layered {
+	if p.NoSimulcast {
 		encodings = 1
 	}
 	for i := range encodings {
@@ -90,9 +94,6 @@ func newCamera(kind livekit.TrackSource, identity string, region uint8, p *Plan)
 			return nil, err
 		}
 		s.video, s.sizes = append(s.video, v), append(s.sizes, bitrates[e]/8*int(pictureInterval)/int(time.Second))
-	}
-	if s.layered {
-		clip.Join(s.video)
 	}
 	return s, nil
 }
@@ -104,17 +105,16 @@ var mimes = map[string]string{"vp8": webrtc.MimeTypeVP8, "vp9": webrtc.MimeTypeV
 func (s *source) publish(ctx context.Context, c *client.Client, codec string) error {
 	cid := fmt.Sprintf("%s-%d", s.kind, rand.Uint64())
 	req := &livekit.AddTrackRequest{Cid: cid, Source: s.kind, Muted: s.muted.Load()}
-	mime, encodings, streams := webrtc.MimeTypeOpus, len(s.video), 1
+	mime, streams := webrtc.MimeTypeOpus, max(len(s.video), 1)
 	if s.isVideo() {
 		mime = mimes[codec]
-		req.Type, req.Width, req.Height = livekit.TrackType_VIDEO, uint32(clip.Sizes[2][0]), uint32(clip.Sizes[2][1])
+		req.Type, req.Layers = livekit.TrackType_VIDEO, s.layers()
+		largest := req.Layers[len(req.Layers)-1]
+		req.Width, req.Height = largest.Width, largest.Height
 		req.SimulcastCodecs = []*livekit.SimulcastCodec{{Codec: codec, Cid: cid}}
 	}
-	if s.isVideo() && !s.layered {
-		streams = encodings
-	}
-	o := &output{packets: make([]rtp.Packet, streams), sending: make([]bool, encodings)}
-	o.wanted.Store(1<<encodings - 1)
+	o := &output{packets: make([]rtp.Packet, streams), sending: make([]bool, streams)}
+	o.wanted.Store(1<<streams - 1)
 	for i := range streams {
 		var opts []func(*webrtc.TrackLocalStaticRTP)
 		if streams > 1 {
@@ -126,22 +126,30 @@ func (s *source) publish(ctx context.Context, c *client.Client, codec string) er
 		}
 		o.tracks = append(o.tracks, t)
 	}
-	for i := range encodings {
-		e := i + len(bitrates) - encodings
-		l := &livekit.VideoLayer{
-			Quality: livekit.VideoQuality(e), Width: uint32(clip.Sizes[e][0]), Height: uint32(clip.Sizes[e][1]),
-			Bitrate: uint32(bitrates[e]), SpatialLayer: int32(i),
-		}
-		if streams > 1 {
-			l.Rid = encodingNames[i]
-		}
-		req.Layers = append(req.Layers, l)
-	}
 	var err error
 	if o.Published, err = c.PublishEncodings(ctx, o.tracks, req); err != nil {
 		return err
 	}
 	return s.begin(o)
+}
+
+// layers describes the spatial layers or simulcast encodings of a camera, smallest first.
+func (s *source) layers() (out []*livekit.VideoLayer) {
+	sizes, rates, count := clip.Sizes, bitrates, len(s.video)
+	if s.svc != nil {
+		sizes, rates, count = clip.SVCSizes, clip.SVCBitrates, len(clip.SVCSizes)
+	}
+	for i := range count {
+		e := i + len(sizes) - count
+		l := &livekit.VideoLayer{
+			Quality: livekit.VideoQuality(e), Width: uint32(sizes[e][0]), Height: uint32(sizes[e][1]), Bitrate: uint32(rates[e]), SpatialLayer: int32(i),
+		}
+		if len(s.video) > 1 {
+			l.Rid = encodingNames[i]
+		}
+		out = append(out, l)
+	}
+	return out
 }
 
 // begin sends on a connection from now on.
@@ -193,14 +201,11 @@ func (s *source) subscribed(u *livekit.SubscribedQualityUpdate, codec string) {
 	if i < 0 {
 		return
 	}
-	wanted := uint32(0)
+	wanted, streams := uint32(0), len(o.tracks) // SVC is one stream: livekit-client does not stop single layers
 	for _, q := range u.SubscribedCodecs[i].Qualities {
-		if e := int(q.Quality) - (len(bitrates) - len(s.video)); q.Enabled && e < len(s.video) {
+		if e := int(q.Quality) - (len(bitrates) - streams); q.Enabled && e < streams {
 			wanted |= 1 << max(e, 0)
 		}
-	}
-	if s.layered && wanted != 0 { // livekit-client does not end single layers
-		wanted = 1<<len(s.video) - 1
 	}
 	o.wanted.Store(wanted)
 }
@@ -245,34 +250,33 @@ func (s *source) tick(now, began time.Time, r *rand.Rand, buf []byte) {
 	for i := range o.packets {
 		o.packets[i].Timestamp += uint32(pictureInterval * 90000 / time.Second)
 	}
-	for i, v := range s.video {
-		was := o.sending[i]
-		if o.sending[i] = wanted>>i&1 == 1; o.sending[i] {
-			v.Next(s.number, key || !was, int(float64(s.sizes[i])*spread))
-			s.send(o, i, buf)
+	for i, was := range o.sending {
+		o.sending[i] = wanted>>i&1 == 1
+		switch {
+		case !o.sending[i]:
+		case s.svc != nil:
+			s.svc.Picture(s.number, key || !was, time.Now, func(p clip.SVCPacket) {
+				if o.SetDescriptor(&o.packets[i], p.Dependencies) == nil { // its ID comes from the server's answer and is valid
+					s.send(o, i, p.Payload, p.Marker)
+				}
+			})
+		default:
+			for range s.video[i].Next(s.number, key || !was, int(float64(s.sizes[i])*spread)) {
+				payload, last := s.video[i].Packet(buf, time.Now())
+				s.send(o, i, payload, last)
+			}
 		}
 	}
 }
 
-// send sends a picture of one encoding.
-func (s *source) send(o *output, encoding int, buf []byte) {
-	v, stream, top := s.video[encoding], encoding, true
-	if s.layered {
-		stream, top = 0, encoding == len(s.video)-1
-	}
+// send sends the next packet of a stream.
+func (s *source) send(o *output, stream int, payload []byte, marker bool) {
 	p := &o.packets[stream]
-	var descriptor [clip.DescriptorSize]byte
-	for last := false; !last; {
-		p.Payload, last = v.Packet(buf, time.Now())
-		p.Marker = last && top
-		if s.layered && o.SetDescriptor(p, v.Descriptor(descriptor[:0])) != nil {
-			return // the IDs come from the server's answer and are valid
-		}
-		if o.tracks[stream].WriteRTP(p) == nil {
-			s.sent.Add(1)
-		}
-		p.SequenceNumber++
+	p.Payload, p.Marker = payload, marker
+	if o.tracks[stream].WriteRTP(p) == nil {
+		s.sent.Add(1)
 	}
+	p.SequenceNumber++
 }
 
 // speak sends 20 ms of sound, or in silence a packet now and then.
@@ -295,58 +299,7 @@ func (s *source) speak(now, began time.Time, buf []byte) {
 	if voice {
 		level = speechLevel
 	}
-	p.Payload = s.sound.Packet(buf, s.number, voice, time.Now())
-	if o.SetPacketLevel(p, level, voice) == nil && o.tracks[0].WriteRTP(p) == nil {
-		s.sent.Add(1)
-	}
-	p.SequenceNumber++
-}
-
-// studio sends the media of all sources from one goroutine.
-type studio struct {
-	began    time.Time
-	interval time.Duration // how often it looks for what is due
-	sources  []*source
-	ticks    atomic.Int64
-	late     atomic.Int64 // more than one interval
-}
-
-const (
-	// studioInterval delays media by half of it on average, before it is stamped, and saves waking up for each
-	// packet.
-	studioInterval = 10 * time.Millisecond
-	// promptInterval replaces studioInterval if Plan.Steady is set.
-	promptInterval = time.Millisecond
-)
-
-// beat is when a process began. Its loops wake up together at multiples of their intervals after it, because waking up
-// costs a small meeting more processor time than its media.
-type beat time.Time
-
-// next returns the next time after now to wake up at.
-func (b beat) next(now time.Time, interval time.Duration) time.Time {
-	return now.Add(interval - now.Sub(time.Time(b))%interval)
-}
-
-func (d *studio) add(s *source, r *rand.Rand) {
-	s.due = d.began.Add(time.Duration(r.Int64N(int64(s.interval))))
-	d.sources = append(d.sources, s)
-}
-
-// run sends until ctx ends.
-func (d *studio) run(ctx context.Context, r *rand.Rand) {
-	buf := make([]byte, clip.MaxPayload)
-	for ctx.Err() == nil {
-		now := time.Now()
-		time.Sleep(beat(d.began).next(now, d.interval).Sub(now))
-		for _, s := range d.sources {
-			for now := time.Now(); !s.due.After(now); s.due = s.due.Add(s.interval) {
-				d.ticks.Add(1)
-				if now.Sub(s.due) > s.interval+d.interval {
-					d.late.Add(1)
-				}
-				s.tick(s.due, d.began, r, buf)
-			}
-		}
+	if o.SetPacketLevel(p, level, voice) == nil {
+		s.send(o, 0, s.sound.Packet(buf, s.number, voice, time.Now()), false)
 	}
 }

@@ -1,13 +1,13 @@
-// Package clip writes RTP payloads with real encoded pictures and sound. Decoders can play them: a box moves
-// through the picture, so that a viewer sees each freeze.
+// Package clip writes RTP payloads with real encoded video and audio, which decoders can play.
 //
-// The clips are small, because the pictures are simple, and the packets have the sizes that a browser's camera
-// makes. The rest of a packet is noise and a stamp (package stamp) that no decoder reads: VP8 ends where its
-// last partition is complete, VP9 at the sizes in the superframe index, H264 puts it into a filler NAL unit, and
-// Opus into its padding.
+// Packets carry a stamp (package stamp) that no decoder reads: VP8 ends where its last partition is complete, VP9 at the
+// sizes in the superframe index, H264 puts it into a filler NAL unit, and Opus into its padding.
 //
-// The last picture of a clip looks like the first one, so it can go on with the second, as a camera that never
-// sends a keyframe without being asked.
+// VP9 is a recording of Chromium with a noisy camera (svc.go). The VP8 and H264 clips are small: a box moves through the
+// frame, and noise fills the packets to the sizes that a browser's camera makes.
+//
+// The last frame of a clip looks like an earlier one, so it can loop like a camera that never sends a keyframe without being
+// asked.
 package clip
 
 import (
@@ -21,7 +21,7 @@ import (
 //go:embed data
 var data embed.FS
 
-// Sizes are the widths and heights of a camera's encodings. Keyframes of larger VP8 pictures do not fit into one
+// Sizes are the widths and heights of a camera's simulcast encodings. Keyframes of larger VP8 pictures do not fit into one
 // packet.
 var Sizes = [...][2]int{{320, 180}, {640, 360}, {960, 540}}
 

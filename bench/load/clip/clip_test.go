@@ -17,43 +17,35 @@ import (
 	"maille/bench/encoded"
 	"maille/bench/load/stamp"
 	"maille/bench/short"
-	"maille/relay"
 	"maille/relay/codec"
 )
 
 func TestMain(m *testing.M) {
-	short.Skip("TestDecodersPlayTheClips")
+	short.Skip("TestDecodersPlayTheClips", "TestDecoderPlaysEachSpatialLayer")
 	m.Run()
 }
 
-// A real decoder plays each codec without complaint, past the end of the clip and past a keyframe on request. VP9 plays
-// with all spatial layers, and with those that a server forwards.
+// A real decoder plays each codec without complaint, past the end of the clip and past a keyframe on request.
 func TestDecodersPlayTheClips(t *testing.T) {
 	encoded.Need(t)
 	const pictures, asked, thumbnail = loop + 30, loop + 15, 16 * 9
-	for name, fourcc := range map[string]string{"vp8": "VP80", "vp9": "VP90", "h264": ""} {
+	for name, fourcc := range map[string]string{"vp8": "VP80", "h264": ""} {
 		t.Run(name, func(t *testing.T) {
 			for encoding := range Sizes {
-				camera := newCamera(t, name, encoding)
+				v, err := NewVideo(name, uint8(encoding), 1, 0)
+				if err != nil {
+					t.Fatal(err)
+				}
 				var file bytes.Buffer
 				args := []string{"-f", name}
 				if fourcc != "" {
 					args[1] = "ivf"
 					file.Write(ivf(fourcc, Sizes[encoding]))
 				}
-				if name == "vp9" {
-					args = append(args, "-c:v", "libvpx-vp9") // as in browsers; ffmpeg's own shows each layer
-				}
 				for n := range pictures {
-					var picture []byte
-					for _, v := range camera {
-						picture = append(picture, assemble(t, name, v, uint32(n), n == 0 || n == asked)...)
-					}
+					picture := assemble(t, name, v, uint32(n), n == 0 || n == asked)
 					if fourcc != "" {
-						var head [12]byte
-						binary.LittleEndian.PutUint32(head[:], uint32(len(picture)))
-						binary.LittleEndian.PutUint32(head[4:], uint32(n))
-						file.Write(head[:])
+						file.Write(ivfFrameHeader(len(picture), n))
 					}
 					file.Write(picture)
 				}
@@ -66,28 +58,11 @@ func TestDecodersPlayTheClips(t *testing.T) {
 	}
 }
 
-// newCamera returns what a decoder gets of an encoding: with spatial layers, those below it too.
-func newCamera(t *testing.T, name string, encoding int) (camera []*Video) {
-	t.Helper()
-	for i := range encoding + 1 {
-		v, err := NewVideo(name, uint8(i), 1, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		camera = append(camera, v)
-	}
-	if !Layered(name) {
-		return camera[encoding:]
-	}
-	Join(camera)
-	return camera
-}
-
 // assemble returns a picture of one encoding as a receiver puts it together.
 func assemble(t *testing.T, name string, v *Video, number uint32, key bool) (picture []byte) {
 	t.Helper()
 	const size = 3000
-	depacketizer := map[string]rtp.Depacketizer{"vp8": new(codecs.VP8Packet), "vp9": new(codecs.VP9Packet), "h264": new(codecs.H264Packet)}[name]
+	depacketizer := map[string]rtp.Depacketizer{"vp8": new(codecs.VP8Packet), "h264": new(codecs.H264Packet)}[name]
 	count := v.Next(number, key, size)
 	for i := range count {
 		payload, last := v.Packet(make([]byte, MaxPayload), time.Unix(5, 0))
@@ -95,7 +70,7 @@ func assemble(t *testing.T, name string, v *Video, number uint32, key bool) (pic
 			t.Fatalf("%d bytes, last %t", len(payload), last)
 		}
 		var s stamp.Stamp
-		if found, intact := Stamp(&s, payload); !found || !intact || s.Number != number || s.Key != key || int(s.Part) != i || int(s.Parts) != count || s.Layered != Layered(name) {
+		if found, intact := Stamp(&s, payload); !found || !intact || s.Number != number || s.Key != key || int(s.Part) != i || int(s.Parts) != count {
 			t.Fatalf("stamp %+v %t %t", s, found, intact)
 		}
 		part, err := depacketizer.Unmarshal(payload)
@@ -114,6 +89,10 @@ func ivf(fourcc string, size [2]int) []byte {
 	h = binary.LittleEndian.AppendUint32(h, 30)
 	h = binary.LittleEndian.AppendUint32(h, 1)
 	return append(h, make([]byte, 8)...)
+}
+
+func ivfFrameHeader(size, number int) []byte {
+	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32(nil, uint32(size)), uint64(number))
 }
 
 func decode(t *testing.T, in io.Reader, args ...string) []byte {
@@ -195,41 +174,6 @@ func TestServersReadTheDescriptors(t *testing.T) {
 	}
 	if _, err := NewVideo("av1", 0, 1, 0); err == nil || !strings.Contains(err.Error(), "vp8, vp9, h264") {
 		t.Errorf("a wrong codec does not tell the right ones: %v", err)
-	}
-}
-
-// The two descriptors of VP9 say the same about each packet, and what they say of the layers is what a decoder needs.
-func TestBothDescriptorsOfLayersAgree(t *testing.T) {
-	const pictures, asked = 30, 13
-	camera := newCamera(t, "vp9", len(Sizes)-1)
-	byPayload, byHeader := codec.NewInspector("video/VP9"), codec.NewInspector("video/VP9")
-	for n := range pictures {
-		for spatial, v := range camera {
-			key := n == 0 || n == asked
-			v.Next(uint32(n), key, 3000)
-			for last := false; !last; {
-				var payload []byte
-				payload, last = v.Packet(make([]byte, MaxPayload), time.Unix(5, 0))
-				p, q := relay.NewPacket(), relay.NewPacket()
-				p.Payload, q.Payload, q.Descriptor = payload, payload, v.Descriptor(nil)
-				byPayload.Inspect(p)
-				byHeader.Inspect(q)
-				first, of := v.queued == 1, [...]uint8{uint8(spatial), v.stamp.Temporal}
-				if (p.Spatial != q.Spatial || p.Temporal != q.Temporal || of != [...]uint8{p.Spatial, p.Temporal}) ||
-					p.FrameStart != (first && spatial == 0) || q.FrameStart != p.FrameStart || first && q.SwitchPoint != p.SwitchPoint {
-					t.Errorf("picture %d, layer %d, first %t: layers %d/%d and %d/%d, start %t and %t, a decoder can switch %t and %t",
-						n, of, first, p.Spatial, p.Temporal, q.Spatial, q.Temporal, p.FrameStart, q.FrameStart, p.SwitchPoint, q.SwitchPoint)
-				}
-				if p.Keyframe != (key && first) || q.Keyframe != (key && first && spatial == 0) || codec.VP9.FrameEnd(q) != last {
-					t.Errorf("picture %d, layer %d: keyframe %t and %t", n, of, p.Keyframe, q.Keyframe)
-				}
-				if len(q.Descriptor) > DescriptorSize {
-					t.Fatalf("a descriptor of %d bytes", len(q.Descriptor))
-				}
-				p.Release()
-				q.Release()
-			}
-		}
 	}
 }
 

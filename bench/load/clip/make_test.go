@@ -5,19 +5,18 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"testing"
 
 	"maille/bench/encoded"
 )
 
-var makeClips = flag.Bool("make", false, "write data/*.bin anew with ffmpeg")
+var makeClips = flag.Bool("make", false, "write data/*.bin anew with ffmpeg and Chromium")
 
 // loop is the number of pictures after which a clip begins again: a multiple of the four pictures of the VP8
 // layers and of the 16 frame numbers of H264. Each clip has one more.
 const loop = 144
 
-// With -make, TestMake writes the clips that the package embeds.
+// With -make, TestMake writes the clips that the package embeds, except for VP9.
 func TestMake(t *testing.T) {
 	if !*makeClips {
 		t.Skip("only with -make")
@@ -50,41 +49,12 @@ func TestMake(t *testing.T) {
 		}
 		write(t, codec, clips)
 	}
-	write(t, "vp9", layers(t))
 	var sound clip
 	for _, f := range encoded.Frames(t, "audio/opus", "aevalsrc='0.4*sin(2*PI*150*t)*(1+sin(2*PI*450*t))*max(0,sin(2*PI*2.5*t))':s=48000",
 		"-t", "4", "-b:a", "16k", "-vbr", "off") {
 		sound = append(sound, [][]byte{f.Data})
 	}
 	write(t, "opus", []clip{sound})
-}
-
-// layers returns a clip for each spatial layer of VP9.
-func layers(t *testing.T) []clip {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "run", "-tags", "libvpx", "./vp9svc", fmt.Sprint(loop+1)) // needs libvpx-dev
-	cmd.Stderr = os.Stderr
-	b, err := cmd.Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	clips := make([]clip, len(Sizes))
-	const fileHeader, frameHeader = 32, 12 // of IVF
-	for b = b[fileHeader:]; len(b) > 0; {
-		n := int(binary.LittleEndian.Uint32(b))
-		picture := b[frameHeader:][:n]
-		b = b[frameHeader+n:]
-		index := picture[n-indexAt(picture):]
-		width := int(picture[n-1]>>3&3) + 1
-		for i := range clips {
-			size := 0
-			for k := range width {
-				size |= int(index[1+i*width+k]) << (8 * k)
-			}
-			clips[i], picture = append(clips[i], [][]byte{picture[:size]}), picture[size:]
-		}
-	}
-	return clips
 }
 
 func write(t *testing.T, codec string, clips []clip) {

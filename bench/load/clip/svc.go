@@ -2,91 +2,201 @@ package clip
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/pion/rtp"
+	"github.com/pion/rtp/codecs"
 
 	"maille/bench/load/stamp"
 )
 
+// SVCSizes are the widths and heights of the spatial layers of the VP9 recording.
+var SVCSizes = [...][2]int{{320, 180}, {640, 360}, {1280, 720}}
+
+// SVCBitrates are the bitrates that livekit-client announces for those layers, in bits per second.
+var SVCBitrates = [...]int{132_223, 396_667, 1_190_000}
+
 // Layered reports whether a codec has all encodings of a camera in one stream (SVC), as browsers send it.
 func Layered(codec string) bool { return codec == "vp9" }
 
-// Join makes the encodings of a camera, smallest first, the spatial layers of one stream. In keyframes each is predicted from
-// the one below, and in other pictures from its own earlier ones (L3T3_KEY).
-func Join(layers []*Video) {
-	for i, v := range layers {
-		v.lower, v.stamp.Layered = layers[:i], true
-	}
+// descriptorID is the header extension ID of the dependency descriptor in the recording.
+const descriptorID = 1
+
+// layerFrame is one spatial layer of a recorded picture.
+type layerFrame struct {
+	codecs.VP9Packet        // the payload descriptor as parsed, and the whole frame
+	head             []byte // the payload descriptor of the first packet (RFC 9628 section 4.2)
+	dependencies     []byte // the dependency descriptor of the first packet (AV1 RTP specification, appendix A)
+	// marker is set on the highest spatial layer only. A picture whose highest layer was dropped has none.
+	marker bool
 }
 
-// appendVP9 writes the payload descriptor (RFC 9628 section 4.2). Keyframes have the scalability structure.
-func (v *Video) appendVP9(b []byte, first, last bool) []byte {
-	const (
-		picture, inter, layers, start, end, structure, notUpward = 0x80, 0x40, 0x20, 0x08, 0x04, 0x02, 0x01
+// recording is VP9 L3T3_KEY as Chromium sent it. After the last picture it continues at loopStart.
+type recording struct {
+	pictures  [][]layerFrame
+	loopStart int
+}
 
-		switchUp, interLayer = 0x10, 0x01
-	)
-	flags, spatial := uint8(picture|layers), v.stamp.Encoding
-	if !v.stamp.Key {
-		flags |= inter | notUpward
+// loadRecording reads two clips, the pictures before the loop and those in it. Each part is a layer frame as one RTP packet.
+var loadRecording = sync.OnceValues(func() (*recording, error) {
+	clips, err := load("vp9")
+	if err != nil {
+		return nil, err
 	}
-	if first {
-		flags |= start
-	}
-	if last {
-		flags |= end
-	}
-	described := first && v.stamp.Key && spatial == 0
-	if described {
-		flags |= structure
-	}
-	layer := v.stamp.Temporal<<5 | spatial<<1
-	if v.sync {
-		layer |= switchUp
-	}
-	if v.stamp.Key && spatial > 0 {
-		layer |= interLayer
-	}
-	b = append(b, flags, 0x80|uint8(v.id>>8), uint8(v.id), layer, v.tl0)
-	if described {
-		const sizes, group = 0x10, 0x08
-		b = append(b, uint8(len(Sizes)-1)<<5|sizes|group)
-		for _, s := range Sizes {
-			b = binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16(b, uint16(s[0])), uint16(s[1]))
-		}
-		// Each picture of a group has its temporal layer, and how far back the one is that it is predicted from.
-		b = append(b, uint8(len(temporals)))
-		for i, back := range [...]uint8{4, 1, 2, 1} {
-			const one = 1 << 2
-			head := temporals[i]<<5 | one
-			if i == 1 || i == 2 {
-				head |= switchUp
+	r := &recording{loopStart: len(clips[0])}
+	for _, c := range clips {
+		for _, parts := range c {
+			picture := make([]layerFrame, len(parts))
+			for i, part := range parts {
+				if err := picture[i].parse(part); err != nil {
+					return nil, fmt.Errorf("clip for vp9: %w", err)
+				}
 			}
-			b = append(b, head, back)
+			r.pictures = append(r.pictures, picture)
 		}
 	}
-	return b
+	return r, nil
+})
+
+func (f *layerFrame) parse(b []byte) error {
+	var p rtp.Packet
+	if err := p.Unmarshal(b); err != nil {
+		return err
+	}
+	frame, err := f.Unmarshal(p.Payload)
+	if err != nil {
+		return err
+	}
+	if !f.I || !f.L || !f.F || p.Payload[1]&0x80 == 0 || len(f.PDiff) > 1 || f.D && f.P {
+		return errors.New("it is not K-SVC in flexible mode with a 15-bit picture ID and one reference per frame")
+	}
+	f.head, f.dependencies, f.marker = p.Payload[:len(p.Payload)-len(frame)], p.GetExtension(descriptorID), p.Marker
+	return nil
 }
 
-// appendIndex writes the index that ends a superframe (VP9 bitstream specification, annex B). It has a frame for each spatial
-// layer up to this one, so that a decoder finds them whether or not the server forwards the layers above.
-func (v *Video) appendIndex(b []byte) []byte {
-	marker := 0xc0 | 1<<3 | uint8(len(v.lower)) // sizes have two bytes
+// SVC replays a VP9 camera that was recorded from Chromium under rate pressure, so some pictures lack their upper spatial
+// layers. Only the last packet of each layer frame has a stamp, because the others end in the middle of encoded data.
+type SVC struct {
+	*recording
+	at        int    // next picture
+	pictureID uint16 // of which 15 bits are sent
+	frameID   uint16 // of the dependency descriptor
+	stamp     stamp.Stamp
+	packets   [len(SVCSizes)]uint16 // sent so far, by spatial layer
+
+	payload      [MaxPayload]byte
+	dependencies []byte
+}
+
+// SVCPacket is a packet of an SVC. Its slices are valid until the next one.
+type SVCPacket struct {
+	Payload      []byte
+	Dependencies []byte // the dependency descriptor
+	Marker       bool
+}
+
+// NewSVC returns a camera. Track and region are those of the stamp.
+func NewSVC(track uint32, region uint8) (*SVC, error) {
+	r, err := loadRecording()
+	if err != nil {
+		return nil, err
+	}
+	return &SVC{recording: r, stamp: stamp.Stamp{Track: track, Region: region, Video: true, Layered: true}}, nil
+}
+
+// Picture calls send for each packet of the next picture. The first picture has to be a keyframe, and number has to grow by
+// one between keyframes.
+func (c *SVC) Picture(number uint32, key bool, now func() time.Time, send func(SVCPacket)) {
+	if key {
+		c.at = 0
+	}
+	if c.at == len(c.pictures) {
+		c.at = c.loopStart
+	}
+	picture := c.pictures[c.at]
+	c.at++
+	c.pictureID++
+	c.stamp.Number, c.stamp.Key = number, key
+	lengths := make([]int, 0, len(SVCSizes))
+	for i := range picture {
+		f := &picture[i]
+		if !f.D { // a server forwards lower layers only to those who need them
+			lengths = lengths[:0]
+		}
+		c.stamp.Sent = time.Duration(now().UnixNano())
+		lengths = append(lengths, c.frame(f, lengths, send))
+	}
+}
+
+// Bits of the first byte of the two descriptors.
+const (
+	vp9Start, vp9End, vp9Structure = 0x08, 0x04, 0x02
+	frameStart, frameEnd           = 0x80, 0x40
+)
+
+// frame sends a layer frame, and returns how many bytes of it a decoder gets. below has that for the layers it depends on.
+func (c *SVC) frame(f *layerFrame, below []int, send func(SVCPacket)) (length int) {
+	const (
+		room = MaxPayload - stamp.Size - maxHead
+		// The sizes of the descriptors without a scalability structure and without extended fields.
+		shortHead, shortDependencies = 4, 3
+	)
+	c.frameID++
+	data := f.Payload
+	parts := (len(data) + room - 1) / room
+	for i := range parts {
+		first, last := i == 0, i == parts-1
+		head, dependencies := f.head, f.dependencies
+		if f.V && !first {
+			head, dependencies = head[:shortHead], dependencies[:shortDependencies]
+		}
+		b := append(c.payload[:0], head...)
+		d := append(c.dependencies[:0], dependencies...)
+		c.dependencies = d
+		binary.BigEndian.PutUint16(b[1:], 0x8000|c.pictureID)
+		binary.BigEndian.PutUint16(d[1:], c.frameID)
+		b[0], d[0] = b[0]&^vp9End, d[0]&^frameEnd
+		if !first {
+			b[0], d[0] = b[0]&^(vp9Start|vp9Structure), d[0]&^frameStart
+		}
+		size := len(data) / (parts - i)
+		b, data = append(b, data[:size]...), data[size:]
+		if last {
+			b[0], d[0] = b[0]|vp9End, d[0]|frameEnd
+			b = b[:len(b)+stamp.Size]
+			c.stampFrame(f, parts, b[len(head):])
+			b = appendIndex(b, below, len(f.Payload))
+		}
+		length += len(b) - len(head)
+		send(SVCPacket{Payload: b, Dependencies: d, Marker: last && f.marker})
+	}
+	return length
+}
+
+// stampFrame writes the stamp of a layer frame to the end of its last packet.
+func (c *SVC) stampFrame(f *layerFrame, parts int, b []byte) {
+	s := &c.stamp
+	c.packets[f.SID] += uint16(parts)
+	s.Encoding, s.Temporal, s.Packet, s.Part, s.Parts = f.SID, f.TID, c.packets[f.SID]-1, uint8(parts-1), uint8(parts)
+	s.Base = 0
+	if f.P {
+		s.Base = uint16(f.PDiff[0])
+	}
+	s.Put(b)
+}
+
+// appendIndex writes the index that ends a superframe (VP9 bitstream specification, annex B). A decoder reads the index at
+// the end of a picture and so skips the stamps.
+func appendIndex(b []byte, below []int, size int) []byte {
+	marker := 0xc0 | 1<<3 | uint8(len(below)) // sizes have two bytes
 	b = append(b, marker)
-	for _, l := range v.lower {
-		b = binary.LittleEndian.AppendUint16(b, uint16(l.length()))
+	for _, length := range below {
+		b = binary.LittleEndian.AppendUint16(b, uint16(length))
 	}
-	b = binary.LittleEndian.AppendUint16(b, uint16(len(v.frame[0]))) // a decoder reads no further
-	return append(b, marker)
-}
-
-// length is how many bytes a receiver gets of the picture in this layer, without payload descriptors.
-func (v *Video) length() (n int) {
-	for i, size := range v.sizes {
-		if i == 0 {
-			size = max(size, len(v.frame[0]))
-		}
-		n += size + stamp.Size
-	}
-	return n + 2 + 2*(len(v.lower)+1)
+	return append(binary.LittleEndian.AppendUint16(b, uint16(size)), marker)
 }
 
 // indexAt returns the size of the superframe index at the end of a payload, or 0.

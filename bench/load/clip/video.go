@@ -16,7 +16,7 @@ const (
 	maxPart = 1000
 )
 
-// temporals are the temporal layers of successive VP8 and VP9 pictures, as in Chromium.
+// temporals are the temporal layers of successive VP8 pictures, as in Chromium.
 var temporals = [...]uint8{0, 2, 1, 2}
 
 // noise fills packets up to their size.
@@ -40,11 +40,10 @@ type Video struct {
 	sync   bool
 	frame  [][]byte
 	sizes  []int
-	queued int      // packets of the picture that are written
-	lower  []*Video // spatial layers below in the same stream
+	queued int // packets of the picture that are written
 }
 
-// NewVideo returns a writer for a codec: vp8, vp9 or h264. Track and region are those of the stamp.
+// NewVideo returns a writer for a codec without spatial layers: vp8 or h264. Track and region are those of the stamp.
 func NewVideo(codec string, encoding uint8, track uint32, region uint8) (*Video, error) {
 	clips, err := load(codec)
 	if err != nil {
@@ -116,10 +115,6 @@ func (v *Video) Packet(buf []byte, now time.Time) (payload []byte, last bool) {
 		b = v.vp8(b, i == 0)
 		covered = len(b) // from here on
 		b = append(b, part...)
-	case "vp9":
-		b = v.appendVP9(b, i == 0, last)
-		covered = len(b)
-		b = append(b, part...)
 	case "h264":
 		const aggregate, filler = 0x78, 12 // RFC 6184 section 5.7.1, ITU-T H.264 table 7-1
 		if part != nil {
@@ -133,9 +128,6 @@ func (v *Video) Packet(buf []byte, now time.Time) (payload []byte, last bool) {
 	v.stamp.Sent, v.stamp.Part = time.Duration(now.UnixNano()), uint8(i)
 	v.stamp.Put(b[covered:])
 	v.stamp.Packet++
-	if v.codec == "vp9" && last {
-		b = v.appendIndex(b)
-	}
 	return b, last
 }
 

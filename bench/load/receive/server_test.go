@@ -81,7 +81,7 @@ func (f server) run(t *testing.T, length time.Duration) (*Subscriber, *Totals) {
 				for _, pair := range nack.Nacks {
 					for _, seq := range pair.PacketList() {
 						again := sent[nack.MediaSSRC][seq-65000]
-						again.At, again.Repair, again.SSRC = tick+int64(40*time.Millisecond), true, 99
+						again.At, again.Repair = tick+int64(40*time.Millisecond), true
 						at, _ := slices.BinarySearchFunc(wire, again.At, func(w forwarded, at int64) int { return cmp.Compare(w.At, at) })
 						wire = slices.Insert(wire, at, again)
 					}
@@ -91,7 +91,7 @@ func (f server) run(t *testing.T, length time.Duration) (*Subscriber, *Totals) {
 		var m stamp.Stamp
 		found, intact := clip.Stamp(&m, p.payload)
 		if p.Damaged = !intact; found {
-			p.Stamp = &m
+			p.Stamp, p.Marked = &m, m.Part == m.Parts-1
 		}
 		s.Take(p.Packet)
 	}
@@ -267,7 +267,7 @@ func TestLeavingIsNoGap(t *testing.T) {
 			if video {
 				m.Track = 2
 			}
-			s.Take(Packet{At: int64(begun + at), SSRC: m.Track, Seq: uint16(number), Video: video, Stamp: &m})
+			s.Take(Packet{At: int64(begun + at), SSRC: m.Track, Seq: uint16(number), Video: video, Marked: video, Stamp: &m})
 		}
 		both := func(at time.Duration) {
 			packet(at, 1+uint32(at/soundInterval), false)

@@ -22,6 +22,9 @@ type stream struct {
 	ssrc  uint32
 	count *result.Count // of all streams of this kind
 
+	track     *track     // of its newest stamp
+	unstamped *unstamped // nil until a packet of video needs it
+
 	arrivals
 	received, missing int64
 	// Packets up to begun that arrive late were not counted as lost, because the counts begin after them.

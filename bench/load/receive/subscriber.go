@@ -55,11 +55,11 @@ type Packet struct {
 	Marked bool
 	// Video is known from the payload type.
 	Video bool
-	// Repair says that it is a retransmission (RFC 4588). Seq is then the original sequence number.
+	// Repair says that it is a retransmission (RFC 4588). SSRC and Seq are then those of the original.
 	Repair bool
 	// Damaged says that it failed the authentication, or the checksum of its stamp.
 	Damaged bool
-	// Stamp is nil for packets without media and for other people's media. Take does not keep it.
+	// Stamp is nil for packets without media, for media of real clients, and in SVC except at the end of a frame. Take does not keep it.
 	Stamp *stamp.Stamp
 }
 
@@ -70,28 +70,43 @@ func (s *Subscriber) Take(p Packet) {
 		count.Corrupted++
 		return // a browser drops it, so the sequence number stays missing
 	}
-	var t *track
-	if p.Stamp != nil {
-		t = s.track(p.Stamp.Track, p.At)
-		t.came = p.At
-		if t.away {
-			t.hidden, t.away, t.since = false, false, p.At
-		}
-	}
 	from := s.streams[p.SSRC]
-	switch {
-	case !p.Repair && from == nil:
+	if from == nil {
+		if p.Repair {
+			return
+		}
 		from = &stream{ssrc: p.SSRC, count: count}
 		s.streams[p.SSRC] = from
-	case p.Repair && (t == nil || t.stream == nil):
-		return
-	case p.Repair:
-		from = t.stream
 	}
 	fresh := from.take(p.Seq, p.At, p.Repair)
 	s.wanting = s.wanting || len(from.wanted) > 0
-	if !fresh || t == nil {
+	if !fresh {
 		return
+	}
+	if p.Video && (p.Stamp == nil || p.Stamp.Layered) {
+		if from.unstamped == nil {
+			from.unstamped = new(unstamped)
+		}
+		if p.Stamp == nil {
+			p.Stamp = from.unstamped.hold(p)
+		} else {
+			from.unstamped.release(p, func(p Packet) { s.takeMedia(from, p) })
+		}
+	}
+	if p.Stamp != nil {
+		s.takeMedia(from, p)
+	}
+}
+
+// takeMedia accounts for a packet with a stamp that is new in its stream.
+func (s *Subscriber) takeMedia(from *stream, p Packet) {
+	if from.track == nil || from.track.id != p.Stamp.Track {
+		from.track = s.track(p.Stamp.Track, p.At)
+	}
+	t, count := from.track, from.count
+	t.came = max(t.came, p.At)
+	if t.away {
+		t.hidden, t.away, t.since = false, false, p.At
 	}
 	if !p.Repair {
 		t.stream = from
@@ -177,7 +192,7 @@ func (s *Subscriber) Expect(id uint32, expected bool, at int64) {
 func (s *Subscriber) Disconnected() {
 	clear(s.streams)
 	for _, t := range s.tracks {
-		t.stream, t.started, t.layers, t.waiting, t.packets = nil, false, [4]*layer{}, 0, history{}
+		t.stream, t.started, t.svc, t.layers, t.waiting, t.packets = nil, false, nil, [4]*layer{}, 0, history{}
 	}
 }
 

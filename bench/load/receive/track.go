@@ -34,6 +34,7 @@ type track struct {
 	passed  [4]*arrivals // see Totals.pass
 
 	// The rest is for video.
+	svc      *svcDecoder
 	layers   [4]*layer
 	waiting  int   // frames that are complete and not decoded
 	started  bool  // a keyframe was shown
@@ -42,7 +43,7 @@ type track struct {
 	asked    int64 // when a keyframe was requested last
 }
 
-// layer is one encoding of simulcast, or one spatial layer of SVC.
+// layer is one encoding of simulcast.
 type layer struct {
 	frames  [unfinished]frame
 	started bool   // a keyframe was decoded
@@ -53,10 +54,10 @@ type layer struct {
 // frame is a picture of one layer.
 type frame struct {
 	stamp.Stamp
-	parts [4]uint64 // that have arrived
-	left  int
-	top   bool // no higher layer of this picture is sent
-	done  bool // decoded
+	parts  [4]uint64 // that have arrived
+	left   int
+	marked bool // its last packet has the marker bit
+	done   bool // decoded
 }
 
 // history remembers which of the last 64 packets of an encoding have arrived.
@@ -111,9 +112,18 @@ func (t *track) show(s *stamp.Stamp, at int64) (gap time.Duration) {
 	return gap
 }
 
-// picture adds a packet to its picture. Top says that it is the last packet of the picture, with all layers that the
-// server sends. It returns the newest picture that a decoder can show now and could not before, or nil.
-func (t *track) picture(s *stamp.Stamp, top bool) (newest *stamp.Stamp) {
+// picture adds a packet to its picture. It returns the newest picture that a decoder can show now and could not before, or
+// nil.
+func (t *track) picture(s *stamp.Stamp, marked bool) (newest *stamp.Stamp) {
+	if s.Layered {
+		if t.svc == nil {
+			t.svc = new(svcDecoder)
+		}
+		if newest = t.svc.take(s, marked); newest != nil {
+			t.started, t.encoding = true, newest.Encoding
+		}
+		return newest
+	}
 	l := t.layers[s.Encoding]
 	if l == nil {
 		l = new(layer)
@@ -126,12 +136,12 @@ func (t *track) picture(s *stamp.Stamp, top bool) (newest *stamp.Stamp) {
 		}
 		*f = frame{Stamp: *s, left: int(s.Parts)}
 	}
-	f.top = f.top || top
+	f.marked = f.marked || marked
 	if bit := uint64(1) << (s.Part % 64); f.parts[s.Part/64]&bit == 0 {
 		f.parts[s.Part/64] |= bit
 		f.left--
 	}
-	if f.left > 0 || f.done {
+	if !f.waits() {
 		return nil
 	}
 	t.waiting++
@@ -142,9 +152,7 @@ func (t *track) picture(s *stamp.Stamp, top bool) (newest *stamp.Stamp) {
 	// Later pictures may have waited for this one.
 	for ; next != nil; next = t.decodable() {
 		t.decode(next)
-		if next.top || !next.Layered {
-			t.started, t.encoding, newest = true, next.Encoding, &next.Stamp
-		}
+		t.started, t.encoding, newest = true, next.Encoding, &next.Stamp
 	}
 	return newest
 }
@@ -157,7 +165,7 @@ func (t *track) decode(f *frame) {
 	}
 }
 
-func (f *frame) waits() bool { return f.Parts > 0 && f.left == 0 && !f.done }
+func (f *frame) waits() bool { return f.Parts > 0 && f.left == 0 && f.marked && !f.done }
 
 // decodable returns the oldest complete picture that was not decoded and whose references were, or nil.
 func (t *track) decodable() (oldest *frame) {
@@ -181,25 +189,12 @@ func (t *track) decodable() (oldest *frame) {
 // follows reports whether all that a picture is predicted from has been decoded.
 func (t *track) follows(s *stamp.Stamp) bool {
 	l := t.layers[s.Encoding]
-	// A server can begin with pictures that were shown on an earlier connection.
-	newer := l.started && int32(s.Number-l.number) > 0
-	switch {
-	case s.Layered && s.Key && s.Encoding > 0: // predicted from the layer below
-		if below := t.layers[s.Encoding-1]; below != nil {
-			f := &below.frames[s.Number%unfinished]
-			return f.Number == s.Number && f.done
-		}
-		return false
-	case s.Layered && s.Key:
-		return !l.started || int32(s.Number-l.number) > 0
-	case s.Layered:
-	case s.Key:
+	if s.Key {
 		// After a switch, a larger encoding may begin with a picture that was shown already.
 		return !t.started || int32(s.Number-t.number) > 0 || s.Encoding != t.encoding && t.number-s.Number < unfinished
-	default:
-		newer = newer && t.started && s.Encoding == t.encoding
 	}
-	if !newer {
+	// A server can begin with pictures that were shown on an earlier connection.
+	if !l.started || int32(s.Number-l.number) <= 0 || !t.started || s.Encoding != t.encoding {
 		return false
 	}
 	if s.Temporal == 0 {

@@ -25,7 +25,8 @@ type Stamp struct {
 	// on while nobody subscribes or the publisher reconnects, but not while it is muted.
 	Number uint32
 	Packet uint16 // counts the packets of one encoding
-	// Encoding is 0 for the smallest of a camera. Base counts its pictures in temporal layer 0.
+	// Encoding is 0 for the smallest of a camera. Base counts its pictures in temporal layer 0. If Layered is set, Base is
+	// how many pictures back the frame is that this one refers to, and Key is about the whole picture.
 	Encoding, Temporal uint8
 	Base               uint16
 	// The packet is number Part (from 0) of Parts of a picture.

@@ -40,29 +40,39 @@ type Format struct {
 	Audio     [128]bool
 	Transport uint8 // ID of the header extension with transport-wide sequence numbers, or 0
 	REMB      bool  // the server wants REMB
+	// Repaired has the SSRC of the media for each SSRC of retransmissions.
+	Repaired map[uint32]uint32
 }
 
 // ParseFormat parses an SDP. It relies on the IDs being the same in all m-lines, as servers
 // make them.
 func ParseFormat(text string) *Format {
-	f := new(Format)
+	f := &Format{Repaired: make(map[uint32]uint32)}
 	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(line)
-		if rest, ok := strings.CutPrefix(line, "a=rtpmap:"); ok {
-			number, name, _ := strings.Cut(rest, " ")
+		name, rest, _ := strings.Cut(strings.TrimRight(line, "\r\n"), ":")
+		switch name {
+		case "a=rtpmap":
+			number, codec, _ := strings.Cut(rest, " ")
 			if n, err := strconv.ParseUint(number, 10, 7); err == nil {
-				name = strings.ToLower(name)
-				f.RTX[n], f.Audio[n] = strings.HasPrefix(name, "rtx/"), strings.HasPrefix(name, "opus/")
+				codec, _, _ = strings.Cut(codec, "/")
+				f.RTX[n], f.Audio[n] = strings.EqualFold(codec, "rtx"), strings.Contains(rest, "/48000") // Opus, also in RED
 			}
-		}
-		if rest, ok := strings.CutPrefix(line, "a=extmap:"); ok {
+		case "a=extmap":
 			number, uri, _ := strings.Cut(rest, " ")
 			number, _, _ = strings.Cut(number, "/")
 			if n, err := strconv.ParseUint(number, 10, 8); err == nil && uri == sdp.TransportCCURI {
 				f.Transport = uint8(n)
 			}
+		case "a=rtcp-fb":
+			f.REMB = f.REMB || strings.HasSuffix(rest, " goog-remb")
+		case "a=ssrc-group":
+			pair, ok := strings.CutPrefix(rest, "FID ")
+			first, second, _ := strings.Cut(pair, " ")
+			media, _ := strconv.ParseUint(first, 10, 32)
+			if repair, err := strconv.ParseUint(second, 10, 32); ok && err == nil {
+				f.Repaired[uint32(repair)] = uint32(media)
+			}
 		}
-		f.REMB = f.REMB || strings.HasPrefix(line, "a=rtcp-fb:") && strings.HasSuffix(line, " goog-remb")
 	}
 	return f
 }

@@ -30,8 +30,9 @@ func TestMediaIsToldFromOtherPackets(t *testing.T) {
 
 func TestFormatIsReadFromOffer(t *testing.T) {
 	f := ParseFormat("v=0\r\na=rtpmap:96 VP8/90000\r\na=rtpmap:97 rtx/90000\r\na=rtpmap:x rtx/90000\r\n" +
-		"a=extmap:3/sendonly http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01\r\na=rtcp-fb:96 goog-remb\r\n")
-	if f.RTX[96] || !f.RTX[97] || f.Transport != 3 || !f.REMB {
+		"a=extmap:3/sendonly http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01\r\na=rtcp-fb:96 goog-remb\r\n" +
+		"a=ssrc-group:FID 7 8\r\na=ssrc-group:FEC-FR 7 9\r\na=rtpmap:63 red/48000/2\r\n")
+	if f.RTX[96] || !f.RTX[97] || f.Transport != 3 || !f.REMB || len(f.Repaired) != 1 || f.Repaired[8] != 7 || !f.Audio[63] || f.Audio[96] {
 		t.Errorf("%+v", f)
 	}
 	if f = ParseFormat("a=rtcp-fb:96 nack pli\n"); f.REMB || f.Transport != 0 {

@@ -1,0 +1,119 @@
+package clip
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/pion/rtp/codecs"
+
+	"maille/bench/encoded"
+	"maille/bench/load/stamp"
+	"maille/relay/codec"
+)
+
+// replayed is a packet of the recording with its payload descriptor parsed.
+type replayed struct {
+	SVCPacket
+	codecs.VP9Packet
+}
+
+// replay returns three rounds of the recording by picture, with a keyframe on request in the last.
+func replay(t *testing.T) (pictures [][]replayed) {
+	t.Helper()
+	c, err := NewSVC(1, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for n := range c.loopStart + 3*recordedLoop {
+		var packets []replayed
+		c.Picture(uint32(n+1), n == 0 || n == c.loopStart+2*recordedLoop+13, time.Now, func(p SVCPacket) {
+			r := replayed{SVCPacket: SVCPacket{slices.Clone(p.Payload), slices.Clone(p.Dependencies), p.Marker}}
+			if _, err := r.Unmarshal(r.SVCPacket.Payload); err != nil || len(p.Payload) > MaxPayload {
+				t.Fatalf("a payload of %d bytes: %v", len(p.Payload), err)
+			}
+			packets = append(packets, r)
+		})
+		pictures = append(pictures, packets)
+	}
+	return pictures
+}
+
+// The loop has what freezes a careless server: pictures in the base temporal layer or the next that end without a marker bit.
+func TestRecordingHasDroppedLayers(t *testing.T) {
+	r, err := loadRecording()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dropped := 0
+	for _, picture := range r.pictures[r.loopStart:] {
+		if last := picture[len(picture)-1]; !last.marker && last.TID < 2 && int(last.SID) < len(SVCSizes)-1 {
+			dropped++
+		}
+	}
+	if dropped < 3 {
+		t.Errorf("%d reference pictures of the loop lack their highest layer, want at least 3", dropped)
+	}
+}
+
+// libvpx plays each spatial layer as a server forwards it, with lower layers only in key pictures, past the end of the loop.
+func TestDecoderPlaysEachSpatialLayer(t *testing.T) {
+	encoded.Need(t)
+	pictures := replay(t)
+	for layer, size := range SVCSizes {
+		file, want := bytes.NewBuffer(ivf("VP90", size)), 0
+		for n, packets := range pictures {
+			var picture []byte
+			for _, p := range packets {
+				if int(p.SID) == layer || int(p.SID) < layer && !p.Z {
+					picture = append(picture, p.VP9Packet.Payload...)
+				}
+			}
+			if len(picture) > 0 {
+				file.Write(ivfFrameHeader(len(picture), n))
+				file.Write(picture)
+				want++
+			}
+		}
+		const thumbnail = 16 * 9
+		out := decode(t, file, "-f", "ivf", "-c:v", "libvpx-vp9", "-i", "-", "-fps_mode", "passthrough", "-s", "16x9", "-pix_fmt", "gray", "-f", "rawvideo", "-")
+		if got := len(out) / thumbnail; got != want || want < len(pictures)/2 {
+			t.Errorf("layer %d: %d of %d frames decoded, in %d pictures", layer, got, want, len(pictures))
+		}
+	}
+}
+
+// The stamp and both descriptors agree on each packet, and each reference is to a frame that was sent.
+func TestReplayIsConsistent(t *testing.T) {
+	type frameID struct {
+		picture uint16
+		layer   uint8
+	}
+	sent := make(map[frameID]bool)
+	var structure, fresh codec.Structure
+	frames := uint16(0)
+	for n, packets := range replay(t) {
+		for _, p := range packets {
+			d, err := codec.ParseDescriptor(p.Dependencies, &structure, &fresh)
+			if d.Structured {
+				structure = fresh
+			}
+			if p.B {
+				frames++
+			}
+			if err != nil || d.Start != p.B || d.End != p.E || d.Spatial != p.SID || d.Temporal != p.TID || d.Structured != p.V || d.Frame != frames {
+				t.Fatalf("picture %d, layer %d: dependency descriptor %+v: %v", n, p.SID, d, err)
+			}
+			if p.P && !sent[frameID{p.PictureID - uint16(p.PDiff[0]), p.SID}] {
+				t.Fatalf("picture %d, layer %d refers to a frame %d pictures back that was not sent", n, p.SID, p.PDiff[0])
+			}
+			sent[frameID{p.PictureID, p.SID}] = true
+			var s stamp.Stamp
+			found, intact := Stamp(&s, p.SVCPacket.Payload)
+			if found != p.E || found && (!intact || s.Encoding != p.SID || s.Key == p.P || p.P && s.Base != uint16(p.PDiff[0])) {
+				t.Fatalf("picture %d, layer %d: stamp %+v, found %t, intact %t", n, p.SID, s, found, intact)
+			}
+		}
+	}
+}
