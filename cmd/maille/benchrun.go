@@ -208,7 +208,7 @@ func commandLine() string {
 	return strings.Join(args, " ")
 }
 
-// judge writes the report, prints the verdict and returns its exit code.
+// judge writes the report, prints the figures and the verdict, and returns its exit code.
 func judge(cmd *cobra.Command, s *plan.Scenario, r *result.Result, out string) error {
 	goals, err := s.ParsedGoals()
 	if err != nil {
@@ -222,6 +222,10 @@ func judge(cmd *cobra.Command, s *plan.Scenario, r *result.Result, out string) e
 		fmt.Fprintf(w, "\nwritten to %s; open %s/report.html\n", out, out)
 	}
 	v := r.Verdict(goals)
+	fmt.Fprintln(w)
+	if err := printResult(w, r); err != nil {
+		return err
+	}
 	fmt.Fprintln(w)
 	for _, t := range r.Tainted {
 		fmt.Fprintf(w, "TAINTED  %s\n", t)

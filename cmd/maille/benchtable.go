@@ -60,6 +60,30 @@ func printMarkdown(w io.Writer, all []*result.Result) {
 	}
 }
 
+// printResult prints the figures of one run, whether or not it is tainted.
+func printResult(w io.Writer, r *result.Result) error {
+	times := r.Times()
+	err := table(w, "FIGURE P50 P95 P99 MAX", func(row func(...any)) {
+		for _, figure := range [][2]string{
+			{"join", "join"},
+			{"picture", "first frame"},
+			{"e2e", "latency"},
+			{"added", "added latency"},
+			{"sound_gap", "longest audio gap"},
+			{"picture_gap", "longest video gap"},
+		} {
+			if h := times[figure[0]]; h.Count() > 0 {
+				row(figure[1], rounded(h.At(50)), rounded(h.At(95)), rounded(h.At(99)), rounded(h.Max()))
+			}
+		}
+	})
+	fmt.Fprintf(w, "\njoined   %d of %d, %d disconnected\n", r.People.Joined, r.People.Planned, r.People.Dropped)
+	fmt.Fprintf(w, "lost     %.2f%% of audio, %.2f%% of video\n", 100*r.Sound.Loss(), 100*r.Video.Loss())
+	fmt.Fprintf(w, "freezes  %d, %s in total; %d keyframe requests\n", r.Events.Freezes, rounded(r.Events.Frozen), r.Events.PLI)
+	fmt.Fprintf(w, "cores    %s (nodes, participants, other processes)\n", cores(r))
+	return err
+}
+
 // rounded is a time as people read it.
 func rounded(d time.Duration) string {
 	if d < time.Second {
