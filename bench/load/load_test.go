@@ -155,3 +155,35 @@ func TestJudgeFindsWhyFiguresAreTainted(t *testing.T) {
 		}
 	}
 }
+
+// A microphone that is published muted asks to be unmuted for each turn, and speaks only after that.
+func TestMutedMicrophonesUnmuteForTheirTurns(t *testing.T) {
+	talk := &conversation{rand: rand.New(rand.NewPCG(1, 2)), share: .5, speaker: -1}
+	s, err := newMicrophone("a", 0, talk)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := make(chan struct{}, 1)
+	s.turnChanged = changed
+	s.muted.Store(true)
+	began, turns := time.Unix(0, 0), 0
+	var unmuted time.Duration
+	for at := time.Duration(0); at < 2*time.Minute; at += soundInterval {
+		before := s.number
+		s.tick(began.Add(at), began, nil, nil)
+		if s.number != before && (s.muted.Load() || at-unmuted < unmuteLead) {
+			t.Fatalf("speech at %s; muted %t, unmuted at %s", at, s.muted.Load(), unmuted)
+		}
+		select {
+		case <-changed:
+			if s.mute(nil, !s.hasTurn.Load()); !s.muted.Load() {
+				unmuted = at
+				turns++
+			}
+		default:
+		}
+	}
+	if turns < 5 || s.number < 1000 {
+		t.Errorf("%d turns with %d packets of speech", turns, s.number)
+	}
+}

@@ -59,6 +59,8 @@ type person struct {
 	moved atomic.Bool
 	// resumed has a value if the server has accepted to continue the session.
 	resumed chan struct{}
+	// turn has a value if a muted microphone's turn of speech has started or ended.
+	turn    chan struct{}
 	cameras atomic.Bool // a camera was on at the join
 	joined  bool        // guarded by the run
 
@@ -184,7 +186,8 @@ func (p *person) connect(ctx context.Context, attempt int, token string, after *
 	}
 	p.mu.Unlock()
 	c, err := client.Connect(ctx, client.Options{
-		URL: to, Token: token, API: api, Single: p.single, SDK: livekit.ClientInfo_JS, Forget: true, OnSignal: p.signal,
+		URL: to, Token: token, API: api, Single: p.single, Chromium: p.run.plan.Chromium,
+		SDK: livekit.ClientInfo_JS, Forget: true, OnSignal: p.signal,
 		NoAutoSubscribe: p.run.plan.Steady && len(p.sources) > 0, After: after, Eager: true, DTLSClient: true,
 	})
 	if err != nil {
@@ -233,13 +236,12 @@ func (p *person) meet(ctx context.Context, c *client.Client) (back time.Duration
 			page = p.later(p.run.plan.Page)
 		case <-mute:
 			for _, s := range p.sources {
-				muted := !s.muted.Load()
-				s.muted.Store(muted)
-				if o := s.onAir.Load(); o != nil {
-					_ = c.Mute(o.Info.Sid, muted)
-				}
+				s.mute(c, !s.muted.Load())
 			}
 			mute = p.later(p.run.plan.Mute)
+		case <-p.turn:
+			microphone := p.sources[0]
+			microphone.mute(c, !microphone.hasTurn.Load())
 		case <-chat:
 			_ = c.SendData(true, []byte("hello from "+p.identity))
 			chat = p.later(p.run.plan.Chat)
@@ -252,14 +254,6 @@ func (p *person) meet(ctx context.Context, c *client.Client) (back time.Duration
 			changed, quiet = p.changed, nil
 			p.arrange(c)
 		}
-	}
-}
-
-// notify puts a value into a channel that has room for one.
-func notify(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }
 

@@ -39,6 +39,10 @@ type Plan struct {
 	// which takes less processor time here and on the servers. The kernel splits what a server sends with one system call
 	// (UDP_SEGMENT) in the time of the server, as for a network card that cannot.
 	Steady bool `json:"steady"`
+	// Chromium makes every participant signal like livekit-client in Chromium: one peer connection, offers with Chromium's
+	// codec lists in each m-line, and WebSocket compression. Otherwise every other one has two peer connections, and offers
+	// list four codecs.
+	Chromium bool `json:"chromium"`
 	// Return is how often somebody leaves and comes back, 0 for never. Page is how often each person turns the
 	// page of a layout, Mute how often somebody mutes or unmutes, Chat how often somebody writes.
 	Return time.Duration `json:"return"`
@@ -66,6 +70,9 @@ type Group struct {
 	Cameras     int `json:"cameras"`     // how many of them have one
 	Microphones int `json:"microphones"` // how many of them have one
 	Screens     int `json:"screens"`     // how many of them share one
+	// The last ones of the cameras and microphones are published muted. Such a microphone is unmuted for its turns of speech.
+	MutedCameras     int `json:"muted_cameras"`
+	MutedMicrophones int `json:"muted_microphones"`
 }
 
 // limits of a plan

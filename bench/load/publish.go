@@ -24,6 +24,11 @@ const (
 	soundInterval   = 20 * time.Millisecond
 	// silenceInterval is how often Opus sends a packet in silence with DTX.
 	silenceInterval = 400 * time.Millisecond
+	// unmuteLead is how long a participant waits between unmuting and speaking.
+	unmuteLead = 500 * time.Millisecond
+	// mutedPictures is how many pictures a camera sends that is published muted. LiveKit's server announces a track only
+	// when it has received media.
+	mutedPictures = 10
 	// speechLevel and silenceLevel are audio levels in -dBov.
 	speechLevel, silenceLevel = 25, 127
 )
@@ -51,6 +56,11 @@ type source struct {
 	onAir    atomic.Pointer[output] // nil while not connected
 	sent     atomic.Int64
 	requests atomic.Int64 // keyframe requests of earlier connections
+
+	// For a microphone that is muted outside its turns of speech, turnChanged gets a value when hasTurn changes.
+	turnChanged chan<- struct{}
+	hasTurn     atomic.Bool
+	turnStart   time.Time
 }
 
 // output is where a source sends: a published track of one connection.
@@ -59,9 +69,10 @@ type output struct {
 	tracks  []*webrtc.TrackLocalStaticRTP
 	packets []rtp.Packet // the next one of each track
 	// wanted has a bit for each encoding that somebody subscribes to.
-	wanted  atomic.Uint32
-	asked   uint64 // keyframe requests at the last picture
-	sending []bool // encodings of the last picture
+	wanted   atomic.Uint32
+	asked    uint64 // keyframe requests at the last picture
+	sending  []bool // encodings of the last picture
+	pictures int    // so far
 }
 
 func (s *source) isVideo() bool { return s.talk == nil }
@@ -219,6 +230,13 @@ func (s *source) end() *output {
 	return o
 }
 
+// mute mutes or unmutes the source, and notifies the server.
+func (s *source) mute(c *client.Client, muted bool) {
+	if o := s.onAir.Load(); s.muted.Swap(muted) != muted && o != nil {
+		_ = c.Mute(o.Info.Sid, muted) // a connection that ended is noticed elsewhere
+	}
+}
+
 // keyframes returns how many keyframe requests have arrived.
 func (s *source) keyframes() int64 {
 	n := s.requests.Load()
@@ -230,18 +248,22 @@ func (s *source) keyframes() int64 {
 
 // tick sends what is due at a time.
 func (s *source) tick(now, began time.Time, r *rand.Rand, buf []byte) {
-	if s.muted.Load() || s.away.Load() {
+	if s.away.Load() {
 		return
 	}
 	if !s.isVideo() {
 		s.speak(now, began, buf)
 		return
 	}
-	s.number++
 	o := s.onAir.Load()
+	if s.muted.Load() && (o == nil || o.pictures >= mutedPictures) {
+		return
+	}
+	s.number++
 	if o == nil {
 		return
 	}
+	o.pictures++
 	requests := o.Keyframes.Load()
 	key := requests != o.asked
 	o.asked = requests
@@ -279,9 +301,17 @@ func (s *source) send(o *output, stream int, payload []byte, marker bool) {
 	p.SequenceNumber++
 }
 
-// speak sends 20 ms of sound, or in silence a packet now and then.
+// speak sends 20 ms of sound, or in silence a packet now and then. A browser sends those while muted too.
 func (s *source) speak(now, began time.Time, buf []byte) {
 	voice := s.talk.speaks(s.speaker, now.Sub(began))
+	if s.turnChanged != nil {
+		if s.hasTurn.Swap(voice) != voice {
+			s.turnStart = now
+			notify(s.turnChanged)
+		}
+		voice = voice && now.Sub(s.turnStart) >= unmuteLead
+	}
+	voice = voice && !s.muted.Load()
 	if voice {
 		s.number++
 	}
@@ -301,5 +331,13 @@ func (s *source) speak(now, began time.Time, buf []byte) {
 	}
 	if o.SetPacketLevel(p, level, voice) == nil {
 		s.send(o, 0, s.sound.Packet(buf, s.number, voice, time.Now()), false)
+	}
+}
+
+// notify puts a value into a channel that has room for one.
+func notify(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
 	}
 }

@@ -106,7 +106,7 @@ func (r *run) cast() error {
 	}
 }
 
-// person makes participant n of a group. Every other one joins with a single peer connection.
+// person makes participant n of a group. Every other one joins with a single peer connection, or all with Plan.Chromium.
 func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, error) {
 	p := &r.plan
 	region := 0
@@ -116,17 +116,22 @@ func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, 
 		}
 	}
 	one := &person{
-		run: r, group: g, room: g.Room, identity: fmt.Sprintf("%s%s-%d", p.Prefix, g.Region, n), single: n%2 == 1,
+		run: r, group: g, room: g.Room, identity: fmt.Sprintf("%s%s-%d", p.Prefix, g.Region, n), single: p.Chromium || n%2 == 1,
 		rand: rand.New(rand.NewPCG(p.Seed, uint64(region)<<32|uint64(n))), changed: make(chan struct{}, 1), resumed: make(chan struct{}, 1),
+		turn: make(chan struct{}, 1),
 	}
 	if g.Rooms > 1 {
 		one.room = fmt.Sprintf("%s-%d", g.Room, n/g.People+1)
 	}
 	one.ear = r.hall.add(region, one.rand.Uint32())
 	for _, k := range []struct {
-		kind livekit.TrackSource
-		have int
-	}{{livekit.TrackSource_MICROPHONE, g.Microphones}, {livekit.TrackSource_CAMERA, g.Cameras}, {livekit.TrackSource_SCREEN_SHARE, g.Screens}} {
+		kind        livekit.TrackSource
+		have, muted int
+	}{
+		{livekit.TrackSource_MICROPHONE, g.Microphones, g.MutedMicrophones},
+		{livekit.TrackSource_CAMERA, g.Cameras, g.MutedCameras},
+		{livekit.TrackSource_SCREEN_SHARE, g.Screens, 0},
+	} {
 		if n%g.People >= k.have {
 			continue
 		}
@@ -142,6 +147,10 @@ func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, 
 		}
 		if err != nil {
 			return nil, err
+		}
+		if n%g.People >= k.have-k.muted {
+			s.muted.Store(true)
+			s.turnChanged = one.turn
 		}
 		r.studio.add(s, one.rand)
 		one.sources = append(one.sources, s)

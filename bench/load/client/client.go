@@ -49,6 +49,9 @@ type Options struct {
 	// (/rtc/v1). LateOffer sends the first offer after the join request and not in it, as
 	// Firefox does.
 	Single, LateOffer bool
+	// Chromium makes the signalling as large as that of Chromium: offers have its m-lines, and the WebSocket offers
+	// compression. It needs Single. pion does not see the receiving m-lines, so the caller reads media from the socket.
+	Chromium bool
 	// After is an earlier client whose session this one resumes, on any node. See Republish.
 	After *Client
 	// SDK is the SDK that the client reports; Go if unset.
@@ -127,6 +130,9 @@ func newClient(o Options) *Client {
 		announced: make(map[string]*livekit.TrackInfo),
 		changed:   make(chan struct{}), nego: negotiation{turn: make(chan struct{}, 1)},
 	}
+	if o.Chromium {
+		c.nego.chromium = new(chromiumOffers)
+	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
 }
@@ -178,9 +184,14 @@ func (c *Client) dial(ctx context.Context, resume bool) error {
 	}
 	tr := &http.Transport{DialContext: c.opts.Dial, DisableKeepAlives: true}
 	defer tr.CloseIdleConnections()
+	compression := websocket.CompressionDisabled
+	if c.opts.Chromium {
+		compression = websocket.CompressionContextTakeover
+	}
 	ws, res, err := websocket.Dial(ctx, u.String(), &websocket.DialOptions{
-		HTTPClient: &http.Client{Transport: tr},
-		HTTPHeader: http.Header{"Authorization": {"Bearer " + token}},
+		CompressionMode: compression,
+		HTTPClient:      &http.Client{Transport: tr},
+		HTTPHeader:      http.Header{"Authorization": {"Bearer " + token}},
 	})
 	if err != nil {
 		if res != nil {

@@ -37,6 +37,8 @@ type negotiation struct {
 	asked   int                        // number of calls of offer
 	covers  int                        // number of calls that the open offer includes
 	settled atomic.Int64               // number of calls that are answered
+
+	chromium *chromiumOffers // nil without Options.Chromium
 }
 
 func (n *negotiation) lock()   { n.turn <- struct{}{} }
@@ -99,6 +101,12 @@ func (c *Client) firstOffer() error {
 
 // addSections adds m-lines to receive on.
 func (c *Client) addSections(audio, video int) error {
+	if n := &c.nego; n.chromium != nil {
+		n.lock()
+		defer n.unlock()
+		n.chromium.addReceiving(audio, video)
+		return nil
+	}
 	for i := range audio + video {
 		kind := webrtc.RTPCodecTypeAudio
 		if i >= audio {
@@ -109,6 +117,24 @@ func (c *Client) addSections(audio, video int) error {
 		}
 	}
 	return nil
+}
+
+// offerSections adds m-lines to receive on, and offers them.
+func (c *Client) offerSections(audio, video int) error {
+	if err := c.addSections(audio, video); err != nil {
+		return err
+	}
+	n := &c.nego
+	if n.chromium == nil {
+		return c.offer(false)
+	}
+	n.lock()
+	defer n.unlock()
+	if n.open {
+		n.again = true
+		return nil
+	}
+	return c.offerNow()
 }
 
 // offer sends an offer, or does so when the current one is answered.
@@ -134,7 +160,10 @@ func (c *Client) offerNumber(restart bool) (number int, err error) {
 // replaces an offer whose answer was lost with the socket.
 func (c *Client) offerNow() error {
 	n := &c.nego
-	if n.open && c.pub.RemoteDescription() != nil {
+	if n.chromium != nil && n.id > 0 && n.asked == n.covers { // only receiving m-lines were added
+		return c.sendOffer(n.chromium.latest)
+	}
+	if c.pub.PendingLocalDescription() != nil && c.pub.RemoteDescription() != nil {
 		back := webrtc.SessionDescription{Type: webrtc.SDPTypeRollback, SDP: c.pub.PendingLocalDescription().SDP}
 		if err := c.pub.SetLocalDescription(back); err != nil {
 			return fmt.Errorf("roll back: %w", err)
@@ -148,6 +177,12 @@ func (c *Client) offerNow() error {
 	if err := c.pub.SetLocalDescription(o); err != nil {
 		return err
 	}
+	return c.sendOffer(o)
+}
+
+// sendOffer sends an offer that pion has made. The caller holds nego.
+func (c *Client) sendOffer(o webrtc.SessionDescription) error {
+	n := &c.nego
 	n.id++
 	n.open, n.again, n.restart, n.covers = true, false, false, n.asked
 	return c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{
@@ -160,6 +195,9 @@ func (c *Client) described(o webrtc.SessionDescription) *livekit.SessionDescript
 	if c.opts.DTLSClient {
 		o.SDP = strings.ReplaceAll(o.SDP, "a=setup:actpass", "a=setup:active") // pion has no option for that
 	}
+	if c.nego.chromium != nil {
+		o.SDP = c.nego.chromium.expand(o)
+	}
 	return &livekit.SessionDescription{Type: "offer", Sdp: o.SDP, Id: c.nego.id}
 }
 
@@ -171,10 +209,9 @@ func (c *Client) answered(a *livekit.SessionDescription) error {
 	if !n.open || a.Id != n.id {
 		return nil
 	}
-	if err := c.pub.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: a.Sdp}); err != nil {
+	if err := c.setAnswer(a.Sdp); err != nil {
 		return fmt.Errorf("answer: %w", err)
 	}
-	c.nominate(c.pub)
 	n.open = false
 	n.settled.Store(int64(n.covers))
 	c.mu.Lock()
@@ -187,6 +224,21 @@ func (c *Client) answered(a *livekit.SessionDescription) error {
 	if n.again {
 		return c.offerNow()
 	}
+	return nil
+}
+
+// setAnswer gives pion the part of an answer that concerns it. The caller holds nego.
+func (c *Client) setAnswer(sdp string) error {
+	if c.nego.chromium != nil {
+		if c.pub.SignalingState() == webrtc.SignalingStateStable {
+			return nil // the offer only added receiving m-lines
+		}
+		sdp = c.nego.chromium.reduce(sdp)
+	}
+	if err := c.pub.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: sdp}); err != nil {
+		return err
+	}
+	c.nominate(c.pub)
 	return nil
 }
 

@@ -52,10 +52,7 @@ func (c *Client) handle(m *livekit.SignalResponse) error {
 		}
 	case *livekit.SignalResponse_MediaSectionsRequirement:
 		r := m.MediaSectionsRequirement
-		if err := c.addSections(int(r.NumAudios), int(r.NumVideos)); err != nil {
-			return err
-		}
-		return c.offer(false)
+		return c.offerSections(int(r.NumAudios), int(r.NumVideos))
 	case *livekit.SignalResponse_Offer:
 		return c.answer(m.Offer)
 	case *livekit.SignalResponse_Answer:

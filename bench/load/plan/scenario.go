@@ -42,7 +42,8 @@ type Scenario struct {
 	Rooms       int      `yaml:"rooms"`
 	Room        string   `yaml:"-"`
 	NoSimulcast bool     `yaml:"no_simulcast"`
-	Steady      bool     `yaml:"steady"` // see load.Plan
+	Steady      bool     `yaml:"steady"`   // see load.Plan
+	Chromium    bool     `yaml:"chromium"` // see load.Plan
 	Regions     []Region `yaml:"regions"`
 	// Return, Mute and Chat are how often anybody leaves and comes back, mutes and writes, and Page
 	// is how often each person turns a page; 0 is never.
@@ -67,6 +68,9 @@ type Region struct {
 	Cameras     int `yaml:"cameras"`
 	Microphones int `yaml:"microphones"`
 	Screens     int `yaml:"screens"`
+	// So many of the cameras and microphones are published muted.
+	MutedCameras     int `yaml:"muted_cameras"`
+	MutedMicrophones int `yaml:"muted_microphones"`
 }
 
 // NodeCount is how many nodes the region has at the start.
@@ -109,7 +113,7 @@ func (s *Scenario) Spread(cameras, microphones, subscribers int) {
 	var where []*Region
 	for i := range s.Regions {
 		if r := &s.Regions[i]; r.People > 0 {
-			r.People, r.Cameras, r.Microphones, r.Screens = 0, 0, 0, 0
+			*r = Region{Name: r.Name, Nodes: r.Nodes}
 			where = append(where, r)
 		}
 	}
@@ -254,10 +258,12 @@ func (s *Scenario) checkRegions() error {
 			return fmt.Errorf("regions: the name %q is not small letters and digits, such as paris", r.Name)
 		case seen[r.Name]:
 			return fmt.Errorf("regions: there are two of %s", r.Name)
-		case r.NodeCount() < 0 || r.People < 0 || r.Cameras < 0 || r.Microphones < 0 || r.Screens < 0:
+		case r.NodeCount() < 0 || r.People < 0 || r.Cameras < 0 || r.Microphones < 0 || r.Screens < 0 || r.MutedCameras < 0 || r.MutedMicrophones < 0:
 			return fmt.Errorf("regions: a number of %s is negative", r.Name)
 		case max(r.Cameras, r.Microphones, r.Screens) > r.People:
 			return fmt.Errorf("regions: %s has %d people, and more cameras, microphones or screens; each person has at most one", r.Name, r.People)
+		case r.MutedCameras > r.Cameras || r.MutedMicrophones > r.Microphones:
+			return fmt.Errorf("regions: %s has more muted cameras or microphones than it has cameras or microphones", r.Name)
 		case r.People > maxPeople:
 			return fmt.Errorf("regions: %d people in %s are more than %d", r.People, r.Name, maxPeople)
 		case r.NodeCount() > maxNodes:

@@ -24,6 +24,9 @@ codec: vp8
 no_simulcast: false
 # For the processor time of servers: all microphones send speech all the time, and who publishes receives nothing.
 steady: false
+# Everybody signals like livekit-client in Chromium: one peer connection, offers with Chromium's codec lists (850 kB at 300 tracks),
+# and WebSocket compression. Otherwise every other participant has two peer connections, and offers list four codecs.
+chromium: false
 
 # About how many processors the nodes and the people need together. On a smaller machine, maille bench run says so, and --fit
 # leaves out rooms or people who only watch. 0 is not known.
@@ -33,9 +36,10 @@ cores: 1
 rooms: 1
 
 # Where nodes and people are. Up to as many people have a camera, a microphone and a screen to share as
-# these numbers say. A region without nodes is served by the others.
+# these numbers say. A region without nodes is served by the others. muted_cameras and muted_microphones say how
+# many of them are published muted; such a microphone is unmuted for its turns of speech.
 regions:
-  - {name: paris, nodes: 1, people: 8, cameras: 3, microphones: 4, screens: 0}
+  - {name: paris, nodes: 1, people: 8, cameras: 3, microphones: 4, screens: 0, muted_cameras: 0, muted_microphones: 0}
   - {name: lyon, nodes: 1, people: 4, cameras: 1, microphones: 2, screens: 0}
 
 # How often anybody leaves and comes back, each person turns the page of a layout, and anybody mutes or writes to the

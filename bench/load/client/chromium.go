@@ -1,0 +1,147 @@
+package client
+
+import (
+	"embed"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/pion/webrtc/v4"
+)
+
+// The m-lines that Chromium 156 offers, without the lines that differ between connections and tracks. They include what
+// livekit-client adds: NACK for Opus, and the dependency descriptor for sending.
+//
+//go:embed chromium
+var chromiumFiles embed.FS
+
+var (
+	chromiumAudio        = chromiumSection("audio")
+	chromiumVideoReceive = chromiumSection("video-receive")
+	chromiumVideoSend    = chromiumSection("video-send")
+)
+
+func chromiumSection(name string) string {
+	b, _ := chromiumFiles.ReadFile("chromium/" + name + ".sdp") // embedded above
+	return strings.ReplaceAll(string(b), "\n", "\r\n")
+}
+
+// firstReceivingMid is above the mids of pion, which counts the data channels and the published tracks from 0.
+const firstReceivingMid = 100
+
+// chromiumOffers writes offers of the size and shape of Chromium's. pion takes time for each m-line in each exchange, which
+// limited a load test to 45 participants with 90 tracks on two cores. So pion gets only the m-lines for data and for sending,
+// and those for receiving exist only as text.
+type chromiumOffers struct {
+	sections []offeredSection // in the order of the offer, which may only grow (RFC 8829 section 5.2.2)
+	latest   webrtc.SessionDescription
+}
+
+type offeredSection struct {
+	mid      string
+	template string // empty for an m-line of pion
+}
+
+// addReceiving adds m-lines to receive on.
+func (c *chromiumOffers) addReceiving(audio, video int) {
+	if len(c.sections) == 0 {
+		// The data channels come first, because servers put their candidates into the first m-line, and pion needs those.
+		c.sections = append(c.sections, offeredSection{mid: "0"})
+	}
+	for i := range audio + video {
+		s := offeredSection{mid: strconv.Itoa(firstReceivingMid + len(c.sections)), template: chromiumAudio}
+		if i >= audio {
+			s.template = chromiumVideoReceive
+		}
+		c.sections = append(c.sections, s)
+	}
+}
+
+// expand returns the offer for the server that corresponds to an offer of pion.
+func (c *chromiumOffers) expand(offer webrtc.SessionDescription) string {
+	c.latest = offer
+	session, own := splitSDP(offer.SDP)
+	transport := linesOf(session+own[0], "a=ice-ufrag:", "a=ice-pwd:", "a=fingerprint:", "a=setup:")
+	byMid := make(map[string]string, len(own))
+	for _, text := range own {
+		mid := midOf(text)
+		byMid[mid] = text
+		if !slices.Contains(c.sections, offeredSection{mid: mid}) {
+			c.sections = append(c.sections, offeredSection{mid: mid})
+		}
+	}
+	mids, size := make([]string, len(c.sections)), len(offer.SDP)+len(own)*len(chromiumVideoSend)
+	for i, s := range c.sections {
+		const midAndDirection = 32 // bytes, also for the BUNDLE group
+		mids[i] = s.mid
+		size += len(s.template) + len(transport) + midAndDirection
+	}
+	var out strings.Builder
+	out.Grow(size)
+	write := func(parts ...string) {
+		for _, part := range parts {
+			out.WriteString(part)
+		}
+	}
+	write(withBundle(session, mids))
+	for _, s := range c.sections {
+		text, template := byMid[s.mid], chromiumVideoSend
+		switch {
+		case s.template != "":
+			write(s.template, transport, "a=recvonly\r\na=mid:", s.mid, "\r\n")
+		case strings.HasPrefix(text, "m=application"):
+			write(text)
+		case strings.HasPrefix(text, "m=audio"):
+			template = chromiumAudio
+			fallthrough
+		default: // pion takes the payload types and extension IDs of the answer
+			write(template, transport, linesOf(text, "a=mid:", "a=send", "a=recvonly", "a=inactive", "a=msid:", "a=ssrc", "a=rid:", "a=simulcast:"))
+		}
+	}
+	return out.String()
+}
+
+// reduce returns an answer without the m-lines that pion does not know.
+func (c *chromiumOffers) reduce(answer string) string {
+	session, sections := splitSDP(answer)
+	var mids, kept []string
+	for i, s := range c.sections[:min(len(c.sections), len(sections))] {
+		if s.template == "" {
+			mids, kept = append(mids, s.mid), append(kept, sections[i])
+		}
+	}
+	return withBundle(session, mids) + strings.Join(kept, "")
+}
+
+// splitSDP returns the session part of an SDP and its media sections.
+func splitSDP(sdp string) (session string, sections []string) {
+	for {
+		end := strings.Index(sdp, "\nm=") + 1
+		if end == 0 {
+			sections = append(sections, sdp)
+			return sections[0], sections[1:]
+		}
+		sections, sdp = append(sections, sdp[:end]), sdp[end:]
+	}
+}
+
+// linesOf returns the lines that start with one of the prefixes.
+func linesOf(sdp string, prefixes ...string) string {
+	var out strings.Builder
+	for line := range strings.Lines(sdp) {
+		if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(line, prefix) }) {
+			out.WriteString(line)
+		}
+	}
+	return out.String()
+}
+
+func midOf(section string) string {
+	return strings.TrimSpace(strings.TrimPrefix(linesOf(section, "a=mid:"), "a=mid:"))
+}
+
+// withBundle replaces the BUNDLE group in the session part of an SDP.
+func withBundle(session string, mids []string) string {
+	const group = "a=group:BUNDLE "
+	return strings.Replace(session, linesOf(session, group), group+strings.Join(mids, " ")+"\r\n", 1)
+}
