@@ -33,6 +33,12 @@ type Packet struct {
 	// SwitchPoint is true where a decoder may move up to this temporal layer.
 	SwitchPoint bool
 
+	// OwnLayerOnly is true if no higher spatial layer is predicted from this frame. ActiveLayers is
+	// the number of spatial layers that the publisher encodes from this packet on, or 0 if the packet
+	// does not say. Links carry neither: each node reads them from the packet (codec.Inspector).
+	OwnLayerOnly bool
+	ActiveLayers uint8
+
 	// Omitted is how many packets right before this one were not sent on purpose (layers that
 	// nobody wants here, silence), so that they do not count as lost. A link or the track's
 	// classifier sets it. It is 0 on packets from a client.
@@ -77,7 +83,7 @@ func (p *Packet) reset() {
 	p.Seq, p.Timestamp, p.SSRC, p.PayloadType, p.Marker = 0, 0, 0, 0, false
 	p.Spatial, p.Temporal, p.Encoding = 0, 0, 0
 	p.Keyframe, p.FrameStart, p.SwitchPoint = false, false, false
-	p.Omitted = 0
+	p.OwnLayerOnly, p.ActiveLayers, p.Omitted = false, 0, 0
 	p.Level, p.Voice, p.HasLevel = 0, false, false
 	p.Descriptor, p.CaptureTime, p.Payload = nil, nil, nil
 	p.Arrived = 0

@@ -44,7 +44,7 @@ type layerCosts struct {
 	known    relay.LayerSet         // layers that rates has
 	declared []float64              // see Down.Declared
 	absent   [relay.MaxSpatial]bool // requested, and not sent
-	svc      bool
+	svc      bool                   // each layer needs those below it
 	wide     bool // the path was never too narrow: a guess that is too low is soon corrected
 }
 
@@ -74,7 +74,7 @@ func (o *layerCosts) estimate() (out allocate.Rates) {
 		}
 		for t, rate := range o.rates[s] {
 			sum += rate
-			if t > 0 && !o.known.Has(uint8(s), uint8(t)) {
+			if t > 0 && !o.known.Has(uint8(s), uint8(t)) && (temporalShare[t] > temporalShare[t-1] || !o.known.Has(uint8(s), uint8(t-1))) {
 				sum = max(sum*temporalShare[t]/temporalShare[t-1], expected*temporalShare[t])
 			}
 			out[s][t] = sum
@@ -235,7 +235,7 @@ func (s *Subscriber) wanted(now int64) (allocate.Track, bool) {
 		return allocate.Track{}, false
 	}
 	a.findAbsent(s.track.Live(), s.demanded, now)
-	costs := layerCosts{declared: s.down.Declared, absent: a.absent, svc: f.svc, wide: s.peer.path.wide}
+	costs := layerCosts{declared: s.down.Declared, absent: a.absent, svc: f.nested(), wide: s.peer.path.wide}
 	costs.rates, costs.known = s.track.Rates()
 	return allocate.Track{
 		Class: a.class, Want: allocate.Choice{On: true, Spatial: f.wish.Spatial, Temporal: f.wish.Temporal}, Has: f.granted,

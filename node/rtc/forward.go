@@ -51,7 +51,7 @@ func newForwarder(d Down, now int64) forwarder {
 // selectLayers begins to choose anew. VP9 and AV1 come as one encoding with layers inside, unless
 // packets say otherwise (see simulcast).
 func (f *forwarder) selectLayers(now int64) {
-	f.svc = f.codec == codec.VP9 || f.codec == codec.AV1
+	f.svc = f.codec.Scalable()
 	f.selector = layer.New(f.svc, f.want, now)
 }
 
@@ -70,7 +70,7 @@ var everything = allocate.Choice{On: true, Spatial: relay.MaxSpatial - 1, Tempor
 // keyframe.
 func (f *forwarder) grant(c allocate.Choice, abrupt bool, now int64) {
 	f.granted = c
-	if abrupt && c.On && f.spatial() > int(c.Spatial) && !f.svc {
+	if abrupt && c.On && f.spatial() > int(c.Spatial) && !f.nested() {
 		stop := f.want
 		stop.Paused = true
 		f.selector.Want(stop, now)
@@ -156,8 +156,12 @@ func (f *forwarder) simulcast(now int64) {
 	f.selector = layer.New(false, f.want, now)
 }
 
+// nested reports whether the forwarded stream contains all lower spatial layers.
+func (f *forwarder) nested() bool { return f.selector != nil && f.selector.Nested() }
+
+// marked returns the RTP marker of a packet that is retransmitted.
 func (f *forwarder) marked(p *relay.Packet) bool {
-	return p.Marker || f.svc && int(p.Spatial) == f.spatial() && f.codec.FrameEnd(p)
+	return p.Marker || f.svc && f.selector.Top(p) && f.codec.FrameEnd(p)
 }
 
 // payload returns what is sent: written behind head, or the packet's own; false if it cannot be read.

@@ -51,6 +51,9 @@ func (c Codec) ClockRate() uint32 {
 	return 90000
 }
 
+// Scalable reports whether one encoding of the codec can carry several spatial layers (SVC).
+func (c Codec) Scalable() bool { return c == VP9 || c == AV1 }
+
 // Inspector reads the packets of one encoding. It is not safe for concurrent use.
 type Inspector struct {
 	codec Codec
@@ -64,16 +67,22 @@ type Inspector struct {
 // NewInspector returns an inspector for a MIME type.
 func NewInspector(mime string) *Inspector { return &Inspector{codec: Of(mime)} }
 
-// Inspect sets Keyframe, FrameStart, Temporal and SwitchPoint of p, and Spatial when
-// the encoding carries spatial layers (Encoding is 0 and the codec is VP9 or AV1).
-// Payload, Descriptor and Encoding must be set.
+// Inspect sets Keyframe, FrameStart, Temporal and SwitchPoint of p. When the encoding can carry
+// spatial layers (Encoding is 0 and the codec is VP9 or AV1), it also sets Spatial, OwnLayerOnly and
+// ActiveLayers. Payload, Descriptor and Encoding must be set.
 func (i *Inspector) Inspect(p *relay.Packet) {
+	if i.codec == VP9 {
+		i.InspectRelayed(p)
+	}
 	if p.Descriptor != nil && i.codec != VP8 {
 		if d, ok := i.described(p); ok {
 			p.Keyframe = d.Structured
-			p.FrameStart = d.Start && d.Spatial == 0
+			p.FrameStart = d.Start && (d.Spatial == 0 || d.Structured)
 			p.SwitchPoint = i.lifts(&d)
 			layer(p, d.Spatial, d.Temporal)
+			if i.codec == AV1 {
+				i.dependencies(p, &d)
+			}
 			return
 		}
 	}
@@ -92,6 +101,29 @@ func (i *Inspector) Inspect(p *relay.Packet) {
 		inspectAV1(p)
 	case H265:
 		inspectH265(p)
+	}
+}
+
+// InspectRelayed sets OwnLayerOnly and ActiveLayers, the only results of Inspect that a link does not
+// carry. VP9 has both in its payload descriptor, with or without a dependency descriptor. AV1 without a
+// dependency descriptor reveals no layers, and is forwarded whole.
+func (i *Inspector) InspectRelayed(p *relay.Packet) {
+	switch {
+	case i.codec == VP9:
+		if d, ok := ParseVP9(p.Payload); ok {
+			p.OwnLayerOnly, p.ActiveLayers = d.NotUpward, min(d.SpatialLayers, relay.MaxSpatial)
+		}
+	case i.codec == AV1 && p.Descriptor != nil:
+		if d, ok := i.described(p); ok {
+			i.dependencies(p, &d)
+		}
+	}
+}
+
+func (i *Inspector) dependencies(p *relay.Packet, d *Descriptor) {
+	p.OwnLayerOnly = !d.NeededAbove
+	if d.HasActive {
+		p.ActiveLayers = min(i.deps.spatialLayers(d.Active), relay.MaxSpatial)
 	}
 }
 

@@ -55,6 +55,8 @@ type Descriptor struct {
 	Switch bool
 	// Lift is the mask of temporal layers that a decoder of this frame may start next.
 	Lift uint8
+	// NeededAbove is true if a decode target of a higher spatial layer needs this frame.
+	NeededAbove bool
 	// Active is the mask of decode targets that the sender produces. It is valid if HasActive.
 	Active    uint32
 	HasActive bool
@@ -100,15 +102,27 @@ func ParseDescriptor(b []byte, known, fresh *Structure) (Descriptor, error) {
 		if customDTIs {
 			dti = DTI(r.get(2))
 		}
-		if at := s.Layers[target]; dti == SwitchTo && at.Spatial == d.Spatial {
+		at := s.Layers[target]
+		if dti == SwitchTo && at.Spatial == d.Spatial {
 			d.Lift |= 1 << at.Temporal
 		}
+		d.NeededAbove = d.NeededAbove || dti != NotPresent && at.Spatial > d.Spatial
 	}
 	d.Switch = d.Lift&(1<<d.Temporal) != 0
 	if r.short {
 		return d, ErrDescriptor
 	}
 	return d, nil
+}
+
+// spatialLayers returns how many spatial layers a mask of decode targets spans.
+func (s *Structure) spatialLayers(active uint32) (n uint8) {
+	for target := range s.Targets {
+		if active>>target&1 != 0 {
+			n = max(n, s.Layers[target].Spatial+1)
+		}
+	}
+	return n
 }
 
 // read reads a template dependency structure. It returns false if that exceeds the limits.

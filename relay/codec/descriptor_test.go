@@ -120,6 +120,7 @@ func TestDescriptorRoundTrip(t *testing.T) {
 		want := Descriptor{
 			Start: true, End: true, Frame: frame, Structured: true, Switch: true, HasActive: true,
 			Spatial: uint8(template / temporal), Temporal: uint8(template % temporal), Active: uint32(uint64(1)<<n - 1),
+			NeededAbove: template/temporal < spatial-1,
 		}
 		for target := range n {
 			if target/temporal == template/temporal && indication(template, target, temporal) == SwitchTo {
@@ -223,5 +224,60 @@ func TestInspectorKeepsItsStructure(t *testing.T) {
 	see(w.b[:12])
 	if got := see([]byte{0x80 | 5, 0, 2}); got != (marks{Switch: true, Spatial: 1, Temporal: 2}) {
 		t.Fatalf("template 5 of 3x3: %+v", got)
+	}
+}
+
+// The publisher's node and the nodes behind links find the same dependencies between spatial layers.
+func TestLayerDependencies(t *testing.T) {
+	// descriptor is for a frame of an L2T1 structure, with the indications for its two decode targets.
+	descriptor := func(template uint32, low, high DTI, active uint32) []byte {
+		var w bitWriter
+		w.put(24, 0xc00001|template<<16)
+		if active == 0 {
+			w.put(5, 0x04)
+		} else {
+			w.put(5, 0x0c)
+			w.put(2, active)
+		}
+		w.put(4, uint32(low)<<2|uint32(high))
+		return w.b
+	}
+	var key bitWriter
+	key.put(24, 0xc00001)
+	key.put(5, 0x10)
+	key.layered(0, 2, 1, 0, false)
+	type step struct {
+		name                string
+		payload, descriptor []byte
+		ownLayerOnly        bool
+		activeLayers        uint8
+	}
+	obu := []byte{0x10, 0}
+	for mime, steps := range map[string][]step{
+		"video/AV1": {
+			{"no descriptor", obu, nil, false, 0},
+			{"keyframe", obu, key.b, false, 2},
+			{"lower layer of full SVC", obu, descriptor(0, SwitchTo, Required, 0), false, 0},
+			{"lower layer of K-SVC", obu, descriptor(0, SwitchTo, NotPresent, 0), true, 0},
+			{"top layer", obu, descriptor(1, NotPresent, SwitchTo, 0), true, 0},
+			{"top layer turned off", obu, descriptor(0, SwitchTo, NotPresent, 1), true, 1},
+		},
+		"video/VP9": {
+			{"keyframe with three layers", []byte{0x2a, 0, 0, 2 << 5, 1}, nil, false, 3},
+			{"keyframe with two layers and a descriptor", []byte{0x2a, 0, 0, 1 << 5, 1}, key.b, false, 2},
+			{"lower layer of full SVC", []byte{0x68, 0, 0, 1}, nil, false, 0},
+			{"lower layer of K-SVC", []byte{0x69, 0, 0, 1}, nil, true, 0},
+		},
+	} {
+		for _, inspect := range []func(*relay.Packet){NewInspector(mime).Inspect, NewInspector(mime).InspectRelayed} {
+			for _, s := range steps {
+				p := relay.NewPacket()
+				p.Payload, p.Descriptor = s.payload, s.descriptor
+				if inspect(p); p.OwnLayerOnly != s.ownLayerOnly || p.ActiveLayers != s.activeLayers {
+					t.Errorf("%s, %s: own layer only %t, %d active layers", mime, s.name, p.OwnLayerOnly, p.ActiveLayers)
+				}
+				p.Release()
+			}
+		}
 	}
 }

@@ -19,6 +19,8 @@ type VP9Descriptor struct {
 	InterLayer        bool // predicted from the spatial layer below
 	TL0               uint8
 
+	SpatialLayers uint8 // number of layers in the scalability structure, 0 without one
+
 	Size      int // of the descriptor, in bytes
 	pictureAt int
 	tl0From   int // 0 if there is none
@@ -56,23 +58,25 @@ func ParseVP9(b []byte) (d VP9Descriptor, ok bool) {
 		}
 	}
 	if flags&0x02 != 0 {
-		r.scalability()
+		d.SpatialLayers = r.scalability()
 	}
 	d.Size = r.at
 	return d, !r.short
 }
 
-// scalability skips the scalability structure.
-func (r *reader) scalability() {
+// scalability reads the scalability structure and returns its number of spatial layers.
+func (r *reader) scalability() (layers uint8) {
 	v := r.byte()
+	layers = v>>5 + 1
 	if v&0x10 != 0 {
-		r.skip(4 * (int(v>>5) + 1)) // width and height of each spatial layer
+		r.skip(4 * int(layers)) // width and height of each spatial layer
 	}
 	if v&0x08 != 0 {
 		for range r.byte() {
 			r.skip(int(r.byte() >> 2 & 3)) // references of a picture in the group
 		}
 	}
+	return layers
 }
 
 // reader reads bytes. Beyond their end it returns zeros and sets short.
@@ -119,7 +123,8 @@ func inspectVP9(p *relay.Packet) {
 		return
 	}
 	p.Keyframe = d.Start && !d.Inter
-	p.FrameStart = d.Start && d.Spatial == 0
+	// If the publisher has turned its lowest layers off, a keyframe starts at a higher one.
+	p.FrameStart = d.Start && (d.Spatial == 0 || !d.Inter && !d.InterLayer)
 	layer(p, d.Spatial, d.Temporal)
 	p.SwitchPoint = d.SwitchUp || !d.Inter || d.Temporal == 0
 }

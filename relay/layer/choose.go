@@ -14,6 +14,9 @@ func (s *Selector) note(p *relay.Packet) {
 // sent reports whether the publisher currently sends the spatial layer.
 func (s *Selector) sent(spatial int8) bool {
 	at := s.seen[spatial]
+	if s.svc {
+		return at != 0 && spatial < s.layered.active && (s.layered.absent[spatial] < absentLimit || s.now-at < silence)
+	}
 	return at != 0 && s.now-at < max(silence, 2*s.quiet[spatial])
 }
 
@@ -40,7 +43,7 @@ func (s *Selector) choose() {
 		s.current, s.former, s.found = none, none, 0
 		return
 	}
-	wanted := int8(s.want.Spatial)
+	wanted := min(int8(s.want.Spatial), s.layered.active-1)
 	best, any := s.best()
 	switch {
 	case !any:
@@ -100,8 +103,8 @@ func (s *Selector) required() relay.LayerSet {
 	case failing && (s.current == none || late):
 		low = 0 // any lower layer can be the substitute
 	}
-	if s.svc { // decoding an upper layer needs those below
-		return s.span(0, max(high, s.current))
+	if s.svc {
+		return s.requiredLayered(max(high, s.current))
 	}
 	set := s.span(low, high)
 	if other := max(s.current, s.offered); other != none { // nothing is offered once there is a picture

@@ -15,6 +15,7 @@ func TestDecoderCanFollow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sim := newSimulation(rapid.Bool().Draw(t, "svc"), top, 0, 1, 2)
 		sim.path, sim.exact = rapid.Int64Range(1, 200).Draw(t, "path"), rapid.Bool().Draw(t, "exact")
+		sim.keyOnly = sim.svc && rapid.Bool().Draw(t, "K-SVC")
 		check := func(m sent, v Verdict) {
 			switch {
 			case v.Switched && !(m.p.Keyframe && m.p.FrameStart):
@@ -113,7 +114,7 @@ func TestTemporalLayerBeginsWithoutReference(t *testing.T) {
 }
 
 // The same for spatial layers in one encoding. If a keyframe arrives without its upper layer,
-// later pictures of that layer cannot be decoded until the next keyframe.
+// it has no marker either, and nothing can be decoded until the next keyframe.
 func TestSpatialLayerBeginsWithoutReference(t *testing.T) {
 	f := &packets{s: New(true, Want{Spatial: 1}, 0)}
 	f.s.Keyframe(0)
@@ -123,7 +124,7 @@ func TestSpatialLayerBeginsWithoutReference(t *testing.T) {
 		return f.forwards(p)
 	}
 	equal(t, "keyframe, lower layer", picture(0, true, 0), true)
-	equal(t, "next picture, lower layer", picture(0, false, 2), true)
+	equal(t, "next picture, lower layer", picture(0, false, 2), false)
 	equal(t, "next picture, upper layer", picture(1, false, 0), false)
 	_, ask := f.s.Keyframe(f.now)
 	equal(t, "a keyframe is asked for", ask, true)

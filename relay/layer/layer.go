@@ -45,8 +45,8 @@ type Verdict struct {
 	// Skipped is true for a packet that is dropped from the current encoding. The numbers of the
 	// next packet must show no gap.
 	Skipped bool
-	// Top is true for packets of the highest forwarded spatial layer. The last one of a frame needs
-	// the RTP marker.
+	// Top is true for packets of the highest forwarded spatial layer of their picture. The last one
+	// of a frame needs the RTP marker.
 	Top bool
 }
 
@@ -66,6 +66,7 @@ type Selector struct {
 
 	temporal uint8 // highest temporal layer being forwarded
 	complete complete
+	layered  layered // only with svc
 
 	seen  [relay.MaxSpatial]int64 // time of the last packet of each spatial layer, 0 if none
 	quiet [relay.MaxSpatial]int64 // longest recent pause between two pictures
@@ -77,6 +78,7 @@ type Selector struct {
 // New returns a selector. svc is true if one encoding has all spatial layers.
 func New(svc bool, want Want, now int64) *Selector {
 	s := &Selector{svc: svc, target: none, current: none, former: none, offered: none}
+	s.layered.active = relay.MaxSpatial
 	s.Want(want, now)
 	return s
 }
@@ -100,7 +102,7 @@ func (s *Selector) Want(want Want, now int64) {
 func (s *Selector) Live(live relay.LayerSet, now int64) {
 	for spatial := range uint8(relay.MaxSpatial) {
 		if live.HasSpatial(spatial) {
-			s.seen[spatial] = now
+			s.seen[spatial], s.layered.absent[spatial] = now, 0
 		}
 	}
 	s.Tick(now)
@@ -127,10 +129,14 @@ func (s *Selector) Packet(p *relay.Packet) Verdict {
 	if p.Spatial >= relay.MaxSpatial {
 		return Verdict{Why: relay.DropMalformed}
 	}
+	if s.svc {
+		s.observe(p)
+	}
 	s.note(p)
 	s.Tick(p.Arrived)
+	before := s.current
 	v := s.judge(p)
-	if v.Switched {
+	if s.current != before {
 		s.require()
 	}
 	return v
@@ -154,7 +160,7 @@ func (s *Selector) judge(p *relay.Packet) Verdict {
 		s.switchTo(spatial)
 		return Verdict{Forward: true, Switched: true, Top: true}
 	case spatial == s.current:
-		return s.thin(p, Verdict{Forward: true, Top: true})
+		return s.thin(p, p.FrameStart, Verdict{Forward: true, Top: true})
 	case spatial == s.former && s.now-s.changed < stragglers:
 		return Verdict{Forward: true, Top: true}
 	case spatial == s.target:
@@ -173,7 +179,9 @@ func (s *Selector) takes(spatial int8) bool {
 
 // switchTo begins to forward a spatial layer instead of the current one.
 func (s *Selector) switchTo(spatial int8) {
-	s.complete.switchTo(s, spatial)
+	if !s.svc || s.current == none {
+		s.complete.temporal = 0
+	}
 	s.former, s.current, s.changed, s.offered = s.current, spatial, s.now, none
 	s.temporal = s.want.Temporal
 	s.asked[spatial] = 0
@@ -182,41 +190,15 @@ func (s *Selector) switchTo(spatial int8) {
 	}
 }
 
-// judgeLayered decides about a packet of an encoding that has several spatial layers.
-func (s *Selector) judgeLayered(p *relay.Packet) Verdict {
-	spatial := int8(p.Spatial)
-	began := s.current != none
-	switch {
-	case p.Keyframe && p.FrameStart && s.target != s.current:
-		s.switchTo(s.target)
-	case !began:
-		return Verdict{Why: relay.DropAwaitingKey}
-	case p.FrameStart && s.target < s.current:
-		s.current = s.target // lower layers are decoded without the upper ones
-	case p.Keyframe && spatial == s.current+1 && s.target > s.current && p.Temporal <= s.temporal:
-		// The picture is predicted only from the layer below (RFC 9628 section 4.2, P clear).
-		s.current, s.complete.spatial = spatial, spatial
-		s.asked[0] = 0
-	}
-	if spatial > s.current {
-		why := relay.DropNotWanted
-		if spatial <= s.target {
-			why = relay.DropAwaitingKey
-		}
-		return Verdict{Why: why, Skipped: true}
-	}
-	return s.thin(p, Verdict{Forward: true, Switched: !began, Top: spatial == s.current})
-}
-
 // thin drops temporal layers. It lowers the highest one at the start of a picture, and raises it
-// where a decoder can follow.
-func (s *Selector) thin(p *relay.Packet, v Verdict) Verdict {
+// where a decoder can follow. start is true for the first packet of a picture.
+func (s *Selector) thin(p *relay.Packet, start bool, v Verdict) Verdict {
 	switch {
-	case p.Keyframe && (!s.svc || p.Spatial == 0):
+	case p.Keyframe && !s.svc:
 		s.temporal = s.want.Temporal
-	case p.FrameStart && s.temporal > s.want.Temporal:
+	case start && s.temporal > s.want.Temporal:
 		s.temporal = s.want.Temporal
-	case p.FrameStart && p.SwitchPoint && p.Temporal > s.temporal && p.Temporal <= s.want.Temporal:
+	case start && p.SwitchPoint && p.Temporal > s.temporal && p.Temporal <= s.want.Temporal:
 		s.temporal = p.Temporal
 	}
 	if p.Temporal > s.temporal {
@@ -256,12 +238,14 @@ func (s *Selector) Demand() relay.LayerSet {
 // request as sent. Call it after Packet, Want, Live and Tick.
 func (s *Selector) Keyframe(now int64) (spatial uint8, ask bool) {
 	s.now = max(s.now, now)
-	up := s.target > s.current || !s.svc && s.target != s.current
-	if s.target == none || !up {
+	if s.target == none || s.target == s.current || s.target < s.current && s.Nested() {
 		return 0, false
 	}
 	spatial = uint8(s.target)
 	if s.svc {
+		if s.current != none && s.target > s.current && !s.sent(s.target) {
+			return 0, false // the keyframe would arrive without that layer
+		}
 		spatial = 0 // one request serves all layers of the encoding
 	}
 	if at := s.asked[spatial]; at != 0 {

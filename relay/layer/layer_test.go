@@ -251,9 +251,14 @@ func TestPaddingIsLeftOut(t *testing.T) {
 func TestLimitsFallBetweenPictures(t *testing.T) {
 	for _, svc := range []bool{false, true} {
 		s := New(svc, Want{Spatial: 1, Temporal: 2}, 0)
+		timestamp := uint32(0)
 		see := func(spatial, temporal uint8, start, key bool) bool {
 			p := relay.NewPacket()
 			defer p.Release()
+			if start {
+				timestamp += 3000
+			}
+			p.Timestamp = timestamp
 			p.Spatial, p.Temporal, p.FrameStart, p.Keyframe, p.Arrived = spatial, temporal, start, key, 1
 			if !svc {
 				p.Encoding = spatial
@@ -266,6 +271,7 @@ func TestLimitsFallBetweenPictures(t *testing.T) {
 			base = 0
 		}
 		see(base, 0, true, true)
+		see(1, 0, false, true)
 		see(base, 2, true, false)
 		s.Want(Want{Spatial: 1, Temporal: 0}, 1)
 		if !see(1, 2, false, false) {

@@ -25,6 +25,14 @@ type simulation struct {
 	live   [relay.MaxSpatial]bool
 	exact  bool // the publisher's node sends Needs, not Demand
 
+	// With svc:
+	keyOnly   bool                     // K-SVC: upper layers are predicted from lower ones only in key pictures
+	announces bool                     // key pictures and changes carry the number of layers
+	drops     func(spatial uint8) bool // whether the encoder drops a K-SVC frame; nil for never
+	dropped   [relay.MaxSpatial]int    // frames dropped in a row
+	shed      relay.LayerSet           // layers that a congested link omits
+	seq       uint16
+
 	asks     []string // "ms:layer"
 	due      [relay.MaxSpatial]int64
 	pictures [relay.MaxSpatial]int
@@ -41,6 +49,7 @@ type simulation struct {
 	shows     []string // changes of what is shown, "ms:layer"
 	switches  int
 	forwarded int
+	receiver  receiver
 	last      map[relay.Drop]int
 }
 
@@ -50,6 +59,8 @@ type coded struct {
 	start                       bool // the lowest spatial layer of the encoding
 	key                         bool // predicted from no earlier picture
 	up                          bool // predicted from the lowest temporal layer only
+	marker, ownOnly             bool // see relay.Packet
+	layers                      uint8
 	timestamp                   uint32
 	picture                     int    // counted from 1
 	from                        [2]int // the pictures that it is predicted from, 0 for none
@@ -87,7 +98,7 @@ func (sim *simulation) run(until int64) {
 			sim.publish()
 		}
 		for len(sim.wire) > 0 && sim.wire[0].at <= sim.now {
-			sim.receive(sim.wire[0].p)
+			sim.receive(sim.wire[0])
 			sim.wire = sim.wire[1:]
 		}
 		if sim.now%100 == 0 {
@@ -106,7 +117,13 @@ func (sim *simulation) feedback() {
 
 // publish encodes a picture of each live layer in two packets, and sends the requested layers.
 func (sim *simulation) publish() {
-	demand, key := sim.demand(), false
+	demand, key := sim.demand()&^sim.shed, false
+	top, added, changed := uint8(0), false, sim.live != sim.sending
+	for spatial := range uint8(relay.MaxSpatial) {
+		if sim.live[spatial] {
+			top, added = spatial, added || !sim.sending[spatial]
+		}
+	}
 	for spatial := range uint8(relay.MaxSpatial) {
 		resumed := !sim.sending[spatial]
 		sim.sending[spatial] = sim.live[spatial]
@@ -114,7 +131,7 @@ func (sim *simulation) publish() {
 			continue
 		}
 		if !sim.svc || spatial == 0 {
-			key = resumed || sim.due[spatial] != 0 && sim.due[spatial] <= sim.now
+			key = resumed || added && sim.keyOnly || sim.due[spatial] != 0 && sim.due[spatial] <= sim.now
 		}
 		if key {
 			sim.due[spatial], sim.pictures[spatial] = 0, 0
@@ -133,6 +150,15 @@ func (sim *simulation) publish() {
 		if !sim.svc {
 			c.encoding = spatial
 		}
+		c.marker, c.ownOnly = !sim.svc || spatial == top, sim.svc && (spatial == relay.MaxSpatial-1 || sim.keyOnly && !key)
+		if sim.announces && spatial == 0 && (key || changed) {
+			c.layers = top + 1
+		}
+		if c.ownOnly && !key && sim.drops != nil && sim.dropped[spatial] < 2 && sim.drops(spatial) {
+			sim.dropped[spatial]++
+			continue
+		}
+		sim.dropped[spatial] = 0
 		sim.predict(&c)
 		sim.send(c, demand)
 	}
@@ -159,6 +185,7 @@ func (sim *simulation) send(c coded, demand relay.LayerSet) {
 	for _, c := range pictures {
 		if !demand.Has(c.spatial, c.temporal) {
 			*omitted += 2
+			sim.seq += 2
 			continue
 		}
 		for i := range 2 {
@@ -167,6 +194,9 @@ func (sim *simulation) send(c coded, demand relay.LayerSet) {
 			p.FrameStart, p.Keyframe, p.SwitchPoint = i == 0 && c.start, i == 0 && c.key, c.up
 			p.Timestamp, p.Arrived = c.timestamp, (sim.now+sim.path)*ms
 			p.Payload = p.Buffer()[:100]
+			p.Marker, p.OwnLayerOnly, p.ActiveLayers = i == 1 && c.marker, c.ownOnly, c.layers
+			sim.seq++
+			p.Seq = sim.seq
 			p.Omitted, *omitted = *omitted, 0
 			sim.wire = append(sim.wire, sent{sim.now + sim.path, p, c})
 		}
@@ -201,7 +231,7 @@ func (sim *simulation) predict(c *coded) {
 	if c.temporal > 0 && !c.up {
 		c.from[0] = max(newest[0], newest[1])
 	}
-	if !c.start {
+	if !c.start && (c.key || !sim.keyOnly) {
 		c.from[1] = sim.encoded
 	}
 	sim.encoded++
@@ -220,7 +250,8 @@ func (sim *simulation) follow(m coded) int {
 	return 0
 }
 
-func (sim *simulation) receive(p *relay.Packet) {
+func (sim *simulation) receive(m sent) {
+	p := m.p
 	v := sim.s.Packet(p)
 	if v.Switched {
 		sim.switches++
@@ -230,6 +261,7 @@ func (sim *simulation) receive(p *relay.Packet) {
 		return
 	}
 	sim.forwarded++
+	sim.receiver.add(m, v)
 	current, _, _ := sim.s.Current()
 	if show := fmt.Sprint(current); len(sim.shows) == 0 || sim.shows[len(sim.shows)-1][len(sim.shows[len(sim.shows)-1])-1:] != show {
 		sim.shows = append(sim.shows, fmt.Sprintf("%d:%s", sim.now-1000, show))

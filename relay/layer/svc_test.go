@@ -1,10 +1,202 @@
 package layer
 
 import (
+	"math/rand/v2"
 	"testing"
+
+	"pgregory.net/rapid"
 
 	"maille/relay"
 )
+
+// receiver decodes as libwebrtc does: a picture counts once it has a marker and everything that its
+// frames are predicted from was decoded.
+type receiver struct {
+	decoded     map[int]bool
+	pending     []coded // frames of the picture that has no marker yet
+	shown       [relay.MaxSpatial]int
+	undecodable int   // pictures
+	lastAt      int64 // when the last picture was shown, in ms
+	longestGap  int64 // between two shown pictures, in ms
+}
+
+func (r *receiver) add(m sent, v Verdict) {
+	if len(r.pending) > 0 && r.pending[0].timestamp != m.timestamp {
+		r.undecodable, r.pending = r.undecodable+1, nil
+	}
+	if len(r.pending) == 0 || r.pending[len(r.pending)-1].picture != m.picture {
+		r.pending = append(r.pending, m.coded) // the first of the frame's two packets
+		return
+	}
+	if !v.Top && !m.p.Marker {
+		return
+	}
+	frames := r.pending
+	r.pending = nil
+	if r.decoded == nil {
+		r.decoded = map[int]bool{0: true}
+	}
+	for _, c := range frames {
+		if !r.decoded[c.from[0]] || !r.decoded[c.from[1]] {
+			r.undecodable++
+			return
+		}
+		r.decoded[c.picture] = true
+	}
+	r.shown[m.spatial]++
+	if r.lastAt != 0 {
+		r.longestGap = max(r.longestGap, m.at-r.lastAt)
+	}
+	r.lastAt = m.at
+}
+
+// newKSVC simulates Chromium's L3T3_KEY, whose encoder drops the given share of the frames of each layer.
+func newKSVC(want Want, dropShare float64, seed uint64) *simulation {
+	sim, random := newSimulation(true, want, 0, 1, 2), rand.New(rand.NewPCG(seed, 0))
+	sim.keyOnly, sim.announces = true, true
+	sim.drops = func(uint8) bool { return random.Float64() < dropShare }
+	return sim
+}
+
+func TestKSVCSurvivesDroppedFrames(t *testing.T) {
+	for spatial := range uint8(relay.MaxSpatial) {
+		for _, exact := range []bool{false, true} {
+			sim := newKSVC(Want{Spatial: spatial, Temporal: 3}, 0.4, 1)
+			sim.exact = exact
+			sim.run(11_000)
+			r := &sim.receiver
+			if r.undecodable > 0 || r.shown[spatial] < 170 || len(sim.asks) != 1 {
+				t.Errorf("layer %d: %d pictures undecodable, %v shown, keyframe requests %v", spatial, r.undecodable, r.shown, sim.asks)
+			}
+			equal(t, "packets: one frame per picture, and the lower layers of the key picture", sim.forwarded, 2*(r.shown[spatial]+int(spatial)))
+		}
+	}
+}
+
+func TestKSVCNeedsOnlyTheBaseOfLowerLayers(t *testing.T) {
+	sim := newKSVC(Want{Spatial: 2, Temporal: 2}, 0, 1)
+	sim.run(2000)
+	equal(t, "needs", sim.s.Needs(), relay.Layer(0, 0)|relay.Layer(1, 0)|relay.UpTo(2, 2))
+	equal(t, "nested", sim.s.Nested(), false)
+}
+
+// Each switch takes one keyframe, and the old layer plays until it arrives.
+func TestKSVCSwitchesAtKeyframes(t *testing.T) {
+	sim := newKSVC(top, 0, 1)
+	sim.exact = true
+	sim.run(4000)
+	for i, spatial := range []uint8{0, 1, 2, 1} {
+		sim.s.Want(Want{Spatial: spatial, Temporal: 3}, sim.now*ms)
+		sim.run(sim.now + 200)
+		sim.showing(t, int(spatial))
+		sim.run(sim.now + 3000)
+		equal(t, "keyframe requests", len(sim.asks), i+2)
+	}
+	if r := sim.receiver; r.undecodable > 0 || r.longestGap > 4*sim.period {
+		t.Errorf("%d pictures undecodable, longest gap %d ms", r.undecodable, r.longestGap)
+	}
+}
+
+func TestKSVCFollowsTheLayerCount(t *testing.T) {
+	for announces, gapLimit := range map[bool]int64{true: 150, false: 750} {
+		sim := newKSVC(top, 0, 1)
+		sim.announces = announces
+		sim.run(3000)
+		for _, layers := range []int{2, 1, 3} {
+			sim.live = [relay.MaxSpatial]bool{true, layers > 1, layers > 2}
+			sim.run(sim.now + 2000)
+			sim.showing(t, layers-1)
+		}
+		if r := sim.receiver; r.undecodable > 0 || r.longestGap > gapLimit {
+			t.Errorf("announced %t: %d pictures undecodable, longest gap %d ms", announces, r.undecodable, r.longestGap)
+		}
+		if announces {
+			equal(t, "keyframe requests: the publisher adds layers with its own", len(sim.asks), 3)
+		}
+	}
+}
+
+// A still screen or a starved camera sends about one picture per second. That is no reason to switch.
+func TestKSVCKeepsItsLayerAtLowFrameRates(t *testing.T) {
+	sim := newKSVC(top, 0, 1)
+	sim.period = 950
+	sim.run(20_000)
+	if r := sim.receiver; r.shown[0]+r.shown[1] > 0 || r.shown[2] < 17 {
+		t.Errorf("shown %v, keyframe requests %v", r.shown, sim.asks)
+	}
+}
+
+// A link that sheds the top layer also removes the marker. The selector notices that itself, long before
+// the receiver would ask for a keyframe.
+func TestRecoversFromShedLayer(t *testing.T) {
+	for _, keyOnly := range []bool{false, true} {
+		for _, fromStart := range []bool{false, true} {
+			sim := newKSVC(top, 0, 1)
+			sim.keyOnly = keyOnly
+			if !fromStart {
+				sim.run(3000)
+			}
+			sim.shed = relay.Spatial(2)
+			sim.run(sim.now + 2000)
+			if r := sim.receiver; r.shown[1] < 35 {
+				t.Errorf("K-SVC %t, from the start %t: shown %v, keyframe requests %v", keyOnly, fromStart, r.shown, sim.asks)
+			}
+			sim.shed = relay.NoLayers
+			before := sim.receiver.shown[2]
+			sim.run(sim.now + 2000)
+			if n := sim.receiver.shown[2] - before; n < 35 {
+				t.Errorf("K-SVC %t: %d pictures of the restored layer", keyOnly, n)
+			}
+		}
+	}
+}
+
+// Whatever the encoder drops and whichever layers the subscriber asks for, it can decode every picture.
+func TestKSVCIsAlwaysDecodable(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		sim := newKSVC(top, rapid.Float64Range(0, 0.6).Draw(t, "dropped"), rapid.Uint64().Draw(t, "seed"))
+		sim.path, sim.announces = rapid.Int64Range(1, 200).Draw(t, "path"), rapid.Bool().Draw(t, "announces")
+		for range rapid.IntRange(1, 20).Draw(t, "steps") {
+			sim.run(sim.now + rapid.Int64Range(500, 1500).Draw(t, "ms"))
+			if rapid.Bool().Draw(t, "subscriber") {
+				sim.s.Want(Want{Spatial: rapid.Uint8Range(0, 2).Draw(t, "spatial"), Temporal: rapid.Uint8Range(0, 2).Draw(t, "temporal")}, sim.now*ms)
+			} else {
+				layers := rapid.IntRange(1, 3).Draw(t, "layers")
+				sim.live = [relay.MaxSpatial]bool{true, layers > 1, layers > 2}
+			}
+		}
+		if n := sim.receiver.undecodable; n > 0 && sim.announces {
+			t.Fatalf("%d pictures undecodable", n)
+		}
+		sim.drops = nil
+		sim.run(sim.now + 3000)
+		if gap := sim.now - sim.receiver.lastAt; gap > 4*sim.period {
+			t.Fatalf("frozen for %d ms", gap)
+		}
+	})
+}
+
+// A late or retransmitted packet is treated like the rest of its picture, also after a switch.
+func TestLatePacketKeepsTheLayerOfItsPicture(t *testing.T) {
+	s, seq := New(true, Want{Spatial: 1}, 0), uint16(0)
+	see := func(picture uint32, spatial uint8, key bool) Verdict {
+		p := relay.NewPacket()
+		defer p.Release()
+		seq += 2 // every second packet is missing
+		p.Seq, p.Timestamp, p.Spatial, p.Payload, p.Arrived = seq, picture*3000, spatial, p.Buffer()[:10], 1
+		p.Keyframe, p.FrameStart, p.OwnLayerOnly = key, spatial == 0, !key
+		return s.Packet(p)
+	}
+	see(1, 0, true)
+	see(1, 1, true)
+	see(2, 0, false)
+	s.Want(Want{}, 1)
+	equal(t, "key picture of the new layer", see(3, 0, true), Verdict{Forward: true, Top: true})
+	equal(t, "old layer before the switch", see(2, 1, false), Verdict{Forward: true, Top: true})
+	equal(t, "new layer before the switch", see(2, 0, false), Verdict{Why: relay.DropNotWanted, Skipped: true})
+	equal(t, "old key picture", see(1, 0, true), Verdict{Forward: true})
+	equal(t, "new layer", see(4, 0, false), Verdict{Forward: true, Top: true})
+}
 
 func TestLayeredStartUpAndDown(t *testing.T) {
 	for _, exact := range []bool{false, true} {
@@ -50,11 +242,16 @@ func TestLayeredUpperLayerStops(t *testing.T) {
 // skipped, so that sequence numbers have no gap.
 func TestLayeredVerdicts(t *testing.T) {
 	s := New(true, Want{Spatial: 1, Temporal: 1}, 0)
+	seq, timestamp := uint16(0), uint32(0)
 	see := func(spatial, temporal uint8, start, key, up bool) Verdict {
 		p := relay.NewPacket()
 		defer p.Release()
 		p.Spatial, p.Temporal, p.FrameStart, p.Keyframe, p.SwitchPoint, p.Arrived = spatial, temporal, start, key, up, 1
-		p.Payload = p.Buffer()[:10]
+		if start {
+			timestamp += 3000
+		}
+		seq++
+		p.Payload, p.Seq, p.Timestamp = p.Buffer()[:10], seq, timestamp
 		return s.Packet(p)
 	}
 	for i, tt := range []struct {

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"maille/relay"
+	"maille/relay/codec"
 	"maille/relay/link/repair"
 	"maille/relay/track"
 	"maille/relay/wire"
@@ -56,7 +57,8 @@ type Upstream struct {
 	encodings [relay.MaxSpatial]struct {
 		sync.Mutex // guards the fields below and keeps the order of pushed packets
 		*repair.Chain
-		ssrc uint32
+		ssrc      uint32
+		inspector *codec.Inspector
 	}
 	bytes        atomic.Uint64
 	peerShed     atomic.Uint64
@@ -167,7 +169,7 @@ func (u *Upstream) receiveFrame(f *wire.Frame, now int64) {
 	in.Lock()
 	defer in.Unlock()
 	if in.Chain == nil {
-		in.Chain = repair.NewChain(u.track.Kind())
+		in.Chain, in.inspector = repair.NewChain(u.track.Kind()), codec.NewInspector(u.track.Mime())
 	}
 	before := in.LateRepairs
 	duplicate, gapped := in.Receive(f.Seq, f.Prev, f.HasPrev, now)
@@ -184,6 +186,7 @@ func (u *Upstream) receiveFrame(f *wire.Frame, now int64) {
 		return
 	}
 	p.SSRC = in.ssrc
+	in.inspector.InspectRelayed(p)
 	u.bytes.Add(uint64(len(p.Payload)))
 	u.track.Push(p)
 }

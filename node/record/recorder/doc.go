@@ -26,7 +26,7 @@ type Source struct {
 	Track *track.Track
 	// Muted sources are silent, whatever arrives.
 	Muted bool
-	// Spatial is the highest simulcast encoding to record.
+	// Spatial is the highest spatial layer or simulcast encoding to record.
 	Spatial uint8
 }
 

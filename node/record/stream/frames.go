@@ -35,7 +35,9 @@ type builder struct {
 	// frame is the one under way, if open.
 	frame  Frame
 	open   bool
-	layers layers // of VP9
+	starts []int // where the spatial layers of a VP9 picture start in frame.Data
+	// widths and heights are those of the spatial layers, from the scalability structure of the picture.
+	widths, heights []uint16
 	// broken is true from a loss to the next keyframe: what is between refers to the lost frame.
 	broken   bool
 	encoding uint8 // of the packets
@@ -59,7 +61,7 @@ func (b *builder) begin(encoding uint8) {
 
 // reset drops the frame under way.
 func (b *builder) reset() {
-	b.open, b.frame, b.layers.frames = false, Frame{}, b.layers.frames[:0]
+	b.clear()
 	switch b.codec {
 	case codec.VP8:
 		b.unit = new(codecs.VP8Packet)
@@ -74,19 +76,23 @@ func (b *builder) reset() {
 	}
 }
 
+func (b *builder) clear() {
+	b.open, b.frame, b.starts, b.widths, b.heights = false, Frame{}, b.starts[:0], nil, nil
+}
+
 // add takes the next packet, and passes on what it completes. lost tells that packets are missing
-// before it.
-func (b *builder) add(p *relay.Packet, lost bool, take func(Frame)) {
+// before it, last that it ends a video frame.
+func (b *builder) add(p *relay.Packet, lost, last bool, take func(Frame)) {
 	if !video(b.codec) {
 		b.sound(p, lost, take)
 		return
 	}
-	if f, ok := b.picture(p, lost); ok {
+	if f, ok := b.picture(p, lost, last); ok {
 		take(f)
 	}
 }
 
-func (b *builder) picture(p *relay.Packet, lost bool) (Frame, bool) {
+func (b *builder) picture(p *relay.Packet, lost, last bool) (Frame, bool) {
 	if lost || b.open && p.Timestamp != b.frame.Timestamp {
 		b.broken = true
 		b.reset()
@@ -109,30 +115,38 @@ func (b *builder) picture(p *relay.Packet, lost bool) (Frame, bool) {
 		return Frame{}, false
 	}
 	if v, ok := b.unit.(*codecs.VP9Packet); ok {
-		b.layers.note(v, len(b.frame.Data))
-		if n := len(v.Width); v.V && n > 0 && len(v.Height) == n {
-			b.frame.Width, b.frame.Height = int(v.Width[n-1]), int(v.Height[n-1])
-		}
+		b.noteLayer(v)
 	}
 	b.frame.Data = append(b.frame.Data, data...)
-	if !p.Marker {
+	if !last {
 		return Frame{}, false
 	}
 	return b.finish()
+}
+
+// noteLayer records where a VP9 frame starts. The picture has the size of its highest layer.
+func (b *builder) noteLayer(v *codecs.VP9Packet) {
+	if v.V {
+		b.widths, b.heights = slices.Clone(v.Width), slices.Clone(v.Height)
+	}
+	if !v.B {
+		return
+	}
+	b.starts = append(b.starts, len(b.frame.Data))
+	if at := int(v.SID); at < min(len(b.widths), len(b.heights)) {
+		b.frame.Width, b.frame.Height = int(b.widths[at]), int(b.heights[at])
+	}
 }
 
 func (b *builder) finish() (Frame, bool) {
 	f := b.frame
 	switch b.codec {
 	case codec.VP9:
-		var ok bool
-		if f.Data, ok = b.layers.pick(f.Data); !ok {
-			b.broken = true
-		}
+		f.Data = superframe(f.Data, b.starts)
 	case codec.H265:
 		f.Data = lengthPrefixed(f.Data)
 	}
-	b.open, b.frame, b.layers.frames = false, Frame{}, b.layers.frames[:0]
+	b.clear()
 	b.frames++
 	return f, len(f.Data) > 0
 }

@@ -7,49 +7,60 @@ import (
 
 	"maille/relay"
 	"maille/relay/codec"
+	"maille/relay/track"
 )
 
-// vp9 is the packet of one spatial layer of a picture: its only byte names picture and layer.
-func vp9(timestamp uint32, spatial uint8, key, below, last bool) *relay.Packet {
-	const layered, begins, ends, inter = 0x20, 0x08, 0x04, 0x40
-	head := byte(layered | begins | ends)
+// vp9 is the packet of one spatial layer of a K-SVC picture: its only byte names picture and layer.
+func vp9(timestamp uint32, spatial uint8, key, marker bool) *relay.Packet {
+	const layered, begins, ends, inter, notUpward, interLayer = 0x20, 0x08, 0x04, 0x40, 0x01, 0x01
+	head, indices := byte(layered|begins|ends), spatial<<1
 	if !key {
-		head |= inter
-	}
-	indices := spatial << 1
-	if below {
-		indices |= 1
+		head |= inter | notUpward
+	} else if spatial > 0 {
+		indices |= interLayer
 	}
 	p := relay.NewPacket()
-	p.Timestamp, p.Marker, p.Payload = timestamp, last, []byte{head, indices, 0, byte(timestamp)<<4 | spatial}
-	p.FrameStart, p.Keyframe = spatial == 0, key
+	p.Timestamp, p.Marker, p.Payload = timestamp, marker, []byte{head, indices, 0, byte(timestamp)<<4 | spatial}
+	codec.NewInspector("video/VP9").Inspect(p)
 	return p
 }
 
-// Of pictures with three layers the highest is recorded, and what it refers to; when it ends, nothing is
-// until the next keyframe.
-func TestLayersOfVP9(t *testing.T) {
-	b := newBuilder(codec.VP9)
-	var got [][]byte
-	for _, p := range []*relay.Packet{
-		vp9(1, 0, true, false, false), vp9(1, 1, true, true, false), vp9(1, 2, true, true, true),
-		vp9(2, 0, false, false, false), vp9(2, 1, false, false, false), vp9(2, 2, false, false, true),
-		vp9(3, 0, false, false, false), vp9(3, 1, false, false, true),
-		vp9(4, 0, false, false, false), vp9(4, 1, false, false, true),
-		vp9(5, 0, true, false, false), vp9(5, 1, true, true, true),
-		vp9(6, 0, false, false, false), vp9(6, 1, false, false, true),
+// keyframeCounter is a relay.Source that counts keyframe requests.
+type keyframeCounter struct{ requests int }
+
+func (*keyframeCounter) Demand(relay.LayerSet)  {}
+func (c *keyframeCounter) Keyframe(uint8)       { c.requests++ }
+func (*keyframeCounter) Resend(uint8, []uint16) {}
+
+// A recording of K-SVC holds the key pictures and the frames of one layer. Frames that the encoder
+// drops cost no keyframe, although their pictures lack the marker.
+func TestRecordsOneLayerOfKSVC(t *testing.T) {
+	for spatial, want := range map[uint8][][]byte{
+		2: {{0x10, 0x11, 0x12, 0xda, 1, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 0xda}, {0x22}, {0x42}, {0x52}},
+		1: {{0x10, 0x11, 0xd9, 1, 0, 0, 0, 1, 0, 0, 0, 0xd9}, {0x21}, {0x31}, {0x51}},
 	} {
-		b.add(p, false, func(f Frame) { got = append(got, f.Data) })
-		p.Release()
-	}
-	want := [][]byte{
-		{0x10, 0x11, 0x12, 0xda, 1, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 0xda},
-		{0x22},
-		{0x50, 0x51, 0xd9, 1, 0, 0, 0, 1, 0, 0, 0, 0xd9},
-		{0x61},
-	}
-	if !slices.EqualFunc(got, want, bytes.Equal) {
-		t.Errorf("got %x\nwant %x", got, want)
+		now := int64(1e9)
+		tr, source := track.New("TR_V", relay.Video, "video/VP9", track.WithClock(func() int64 { return now })), new(keyframeCounter)
+		tr.SetSource(source)
+		r := NewReader(tr, Options{Spatial: spatial}, now)
+		var got [][]byte
+		for seq, p := range []*relay.Packet{
+			vp9(1, 0, true, false), vp9(1, 1, true, false), vp9(1, 2, true, true),
+			vp9(2, 0, false, false), vp9(2, 1, false, false), vp9(2, 2, false, true),
+			vp9(3, 0, false, false), vp9(3, 1, false, false),
+			vp9(4, 2, false, true),
+			vp9(5, 0, false, false), vp9(5, 1, false, false), vp9(5, 2, false, true),
+		} {
+			now = 1e9 + int64(p.Timestamp)*150e6
+			p.Seq, p.Arrived = uint16(seq), now
+			tr.Push(p)
+			r.Read(now, func(f Frame) { got = append(got, f.Data) })
+		}
+		if !slices.EqualFunc(got, want, bytes.Equal) || source.requests > 0 {
+			t.Errorf("layer %d: %d keyframe requests\ngot  %x\nwant %x", spatial, source.requests, got, want)
+		}
+		r.Close()
+		tr.Close()
 	}
 }
 
@@ -58,8 +69,8 @@ func TestLossWaitsForKeyframe(t *testing.T) {
 	b := newBuilder(codec.VP9)
 	var got []uint32
 	for i, tc := range []struct{ key, lost bool }{{false, false}, {true, false}, {false, false}, {false, true}, {false, false}, {true, false}} {
-		p := vp9(uint32(i), 0, tc.key, false, true)
-		b.add(p, tc.lost, func(f Frame) { got = append(got, f.Timestamp) })
+		p := vp9(uint32(i), 0, tc.key, true)
+		b.add(p, tc.lost, true, func(f Frame) { got = append(got, f.Timestamp) })
 		p.Release()
 	}
 	if want := []uint32{1, 2, 5}; !slices.Equal(got, want) {
@@ -79,7 +90,7 @@ func TestRedundantSound(t *testing.T) {
 		p.Timestamp, p.PayloadType = tc.timestamp, redType
 		// Two older blocks of one byte each, 1920 and 960 samples back (RFC 2198 section 3).
 		p.Payload = []byte{0x80 | 111, 1920 >> 6, 1920 << 2 & 0xff, 1, 0x80 | 111, 960 >> 6, 960 << 2 & 0xff, 1, 111, 'a', 'b', 'c'}
-		b.add(p, tc.lost, func(f Frame) {
+		b.add(p, tc.lost, false, func(f Frame) {
 			got = append(got, f.Timestamp)
 			if want := map[uint32]string{2880: "b"}[f.Timestamp]; want != "" && string(f.Data) != want {
 				t.Errorf("%d has %q", f.Timestamp, f.Data)

@@ -21,9 +21,12 @@ type Reader struct {
 	codec codec.Codec
 	tap   *Tap
 	at    *track.Tap
-	// selector chooses among simulcast encodings; nil for sound, and for video whose layers are all in
-	// one encoding, which are recorded as they come.
+	// selector chooses the spatial layer; nil for audio. With svc all layers are in one encoding, and it
+	// sees the packets after they are put in order.
 	selector *layer.Selector
+	svc      bool
+	lost     bool // packets were lost since the last one that the selector passed
+	spatial  uint8
 	order    order
 	builder  *builder
 	asked    int64
@@ -33,13 +36,13 @@ type Reader struct {
 type Options struct {
 	// Loudest takes sound only while it is among the loudest of its room.
 	Loudest bool
-	// Spatial is the highest simulcast encoding to take.
+	// Spatial is the highest spatial layer or simulcast encoding to take.
 	Spatial uint8
 }
 
 // NewReader attaches to a track, of which it gets all packets from now on.
 func NewReader(t *track.Track, o Options, now int64) *Reader {
-	r := &Reader{track: t, codec: codec.Of(t.Mime()), tap: new(Tap), asked: never}
+	r := &Reader{track: t, codec: codec.Of(t.Mime()), tap: new(Tap), spatial: o.Spatial, asked: never}
 	r.builder = newBuilder(r.codec)
 	for encoding := range uint8(relay.MaxSpatial) {
 		if c, ok := t.LastClock(encoding); ok {
@@ -53,23 +56,32 @@ func NewReader(t *track.Track, o Options, now int64) *Reader {
 		if o.Loudest {
 			want = relay.Layer(0, audio.Loud)
 		}
-	case codec.VP8, codec.H264, codec.H265:
-		r.choose(o.Spatial, now)
-		want = r.selector.Needs()
+	case codec.VP8, codec.H264, codec.H265, codec.VP9, codec.AV1:
+		r.choose(r.codec.Scalable(), now)
+		want = r.needs()
 	}
 	r.at = t.Attach(r.tap, want)
 	return r
 }
 
-// choose begins to choose among encodings.
-func (r *Reader) choose(spatial uint8, now int64) {
-	r.selector = layer.New(false, layer.Want{Spatial: spatial, Temporal: relay.MaxTemporal - 1}, now)
+// choose starts a new selection of layers.
+func (r *Reader) choose(svc bool, now int64) {
+	r.svc, r.selector = svc, layer.New(svc, layer.Want{Spatial: r.spatial, Temporal: relay.MaxTemporal - 1}, now)
 	r.selector.Live(r.track.Live(), now)
 }
 
-// Limit changes the highest simulcast encoding to take.
+// needs returns the layers to request. An SVC encoding is requested whole: a link never sends a late
+// packet of an unrequested layer, and the gap would look like a loss.
+func (r *Reader) needs() relay.LayerSet {
+	if r.svc {
+		return relay.AllLayers
+	}
+	return r.selector.Needs()
+}
+
+// Limit changes Options.Spatial.
 func (r *Reader) Limit(spatial uint8, now int64) {
-	if r.selector != nil {
+	if r.spatial = spatial; r.selector != nil {
 		r.selector.Want(layer.Want{Spatial: spatial, Temporal: relay.MaxTemporal - 1}, now)
 	}
 }
@@ -118,7 +130,7 @@ func (r *Reader) Read(now int64, take func(Frame)) {
 			r.at.Keyframe(spatial)
 		}
 		r.at.Observe(r.selector.Demand())
-		r.at.Want(r.selector.Needs())
+		r.at.Want(r.needs())
 	}
 	if now-r.asked >= askEvery {
 		r.asked = now
@@ -128,11 +140,11 @@ func (r *Reader) Read(now int64, take func(Frame)) {
 
 // packet puts one packet in order, and takes over a reference to it.
 func (r *Reader) packet(p *relay.Packet) {
-	if p.Encoding > 0 && r.selector == nil && video(r.codec) {
-		r.choose(relay.MaxSpatial-1, p.Arrived) // VP9 or AV1 with simulcast
+	if p.Encoding > 0 && r.svc {
+		r.choose(false, p.Arrived) // VP9 or AV1 with simulcast
 	}
 	begins := !r.order.continues(p)
-	if r.selector != nil {
+	if r.selector != nil && !r.svc {
 		v := r.selector.Packet(p)
 		begins = v.Switched || begins && p.Keyframe && p.FrameStart && v.Forward
 		if !v.Forward && len(p.Payload) > 0 || !begins && p.Encoding != r.builder.encoding {
@@ -154,8 +166,21 @@ func (r *Reader) packet(p *relay.Packet) {
 
 func (r *Reader) drain(now int64, take func(Frame)) {
 	for p, lost := r.order.pop(now); p != nil; p, lost = r.order.pop(now) {
-		r.builder.add(p, lost, take)
+		if r.svc {
+			r.addLayered(p, lost, take)
+		} else {
+			r.builder.add(p, lost, p.Marker, take)
+		}
 		p.Release()
+	}
+}
+
+// addLayered passes on the packets that a subscriber of the same layer would get.
+func (r *Reader) addLayered(p *relay.Packet, lost bool, take func(Frame)) {
+	r.lost = r.lost || lost
+	if v := r.selector.Packet(p); v.Forward {
+		r.builder.add(p, r.lost, p.Marker || v.Top && r.codec.FrameEnd(p), take)
+		r.lost = false
 	}
 }
 
@@ -164,7 +189,7 @@ func (r *Reader) ask() {
 	if seqs := r.order.missing(); len(seqs) > 0 {
 		r.track.Resend(r.builder.encoding, seqs)
 	}
-	if r.builder.broken && (r.selector == nil || r.order.begun) {
+	if r.builder.broken && r.order.begun {
 		r.at.Keyframe(r.builder.encoding)
 	}
 }

@@ -26,8 +26,9 @@ const (
 	// TrackByPacket: pion reports a track when its first packet arrives. The node sends a silent
 	// packet on a muted or paused track.
 	TrackByPacket
-	// AV1LowestLayer: on a single connection libwebrtc does not offer the dependency descriptor,
-	// which AV1 needs for layers. It can decode only the lowest one.
+	// AV1LowestLayer: on a single connection Chromium does not offer to receive the dependency
+	// descriptor, and without it decodes no frame of an upper AV1 layer. That affects livekit-client
+	// and WHEP players in a browser. The native SDKs decode all layers.
 	AV1LowestLayer
 	// StreamIsTrack: before protocol 10 clients find a track by its stream id, which has to be unique.
 	StreamIsTrack
@@ -58,7 +59,9 @@ var table = []struct {
 	{AnswerBeforeMedia, func(c *livekit.ClientInfo, _ bool) bool { return isFirefox(c) }},
 	{NoInactiveSections, func(c *livekit.ClientInfo, single bool) bool { return single && isFirefox(c) || !single && isPion(c) }},
 	{TrackByPacket, func(c *livekit.ClientInfo, _ bool) bool { return isPion(c) }},
-	{AV1LowestLayer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetSdk() != livekit.ClientInfo_GO }},
+	{AV1LowestLayer, func(c *livekit.ClientInfo, single bool) bool {
+		return single && (c.GetSdk() == livekit.ClientInfo_JS || c.GetOtherSdks() == ViaHTTP)
+	}},
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
 	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
 	{StreamIsTrack, before(10)},

@@ -25,6 +25,7 @@ func TestQuirks(t *testing.T) {
 		{"Firefox on iOS", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "Firefox", Os: "iOS", Protocol: 17}, false, QuietAfterRejoin},
 		{"a browser without an SDK", &livekit.ClientInfo{Browser: "chrome", Protocol: 17}, false, FixedCertificate},
 		{"Rust SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST, Protocol: 17}, false, 0},
+		{"Rust SDK on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST, Protocol: 17}, true, 0},
 		{"WHIP", &livekit.ClientInfo{OtherSdks: ViaHTTP, Protocol: 17}, true, FixedCertificate | TrackByPacket | AV1LowestLayer | OneOffer},
 		{"protocol 9", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 9}, false, old | QuietAfterRejoin},
 		{"protocol 10", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 10}, false, KnowsSids | AnswersAreFailures | QuietAfterRejoin},
