@@ -44,7 +44,7 @@ func TestOffers(t *testing.T) {
 				}
 				return o
 			},
-			"4 MB":        func(o string) string { return o + strings.Repeat("a=x:"+strings.Repeat("y", 1000)+"\r\n", 4000) },
+			"5 MB":        func(o string) string { return o + strings.Repeat("a=x:"+strings.Repeat("y", 1000)+"\r\n", 5000) },
 			"1 MB line":   func(o string) string { return o + "a=x:" + strings.Repeat("y", 1<<20) + "\r\n" },
 			"10k codecs":  func(o string) string { return o + strings.Repeat("a=rtpmap:96 VP8/90000\r\n", 10000) },
 			"300 formats": func(o string) string { return o + "m=video 9 UDP/TLS/RTP/SAVPF" + strings.Repeat(" 96", 300) + "\r\n" },
@@ -67,7 +67,7 @@ func TestOffers(t *testing.T) {
 			guest := s.join(victims, name)
 			s.offer(guest, change(s.honest(guest)))
 			s.wantLeft(guest)
-			if name != "4 MB" { // which is larger than a message may be
+			if name != "5 MB" { // which is larger than a message may be
 				s.wantRefused("description", 1)
 			}
 		}

@@ -3,6 +3,7 @@ package attack
 import (
 	"bufio"
 	"bytes"
+	"compress/flate"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -156,13 +157,22 @@ func TestFramesAgainstTheRules(t *testing.T) {
 	})
 }
 
-// The node never accepts permessage-deflate, because a small message could inflate to gigabytes.
-func TestNoCompression(t *testing.T) {
+// A small compressed message can inflate to gigabytes. The node stops at the size limit.
+func TestCompressionBomb(t *testing.T) {
 	besiege(t, func(s *siege) {
 		c := s.dial()
 		res := s.upgrade(c, s.token("guest"), "Sec-WebSocket-Extensions: permessage-deflate; client_max_window_bits")
-		if got := res.Header.Get("Sec-WebSocket-Extensions"); res.StatusCode != http.StatusSwitchingProtocols || got != "" {
+		if got := res.Header.Get("Sec-WebSocket-Extensions"); res.StatusCode != http.StatusSwitchingProtocols || !strings.Contains(got, "server_no_context_takeover") {
 			t.Errorf("status %d, extensions %q", res.StatusCode, got)
+		}
+		var packed bytes.Buffer
+		w, _ := flate.NewWriter(&packed, flate.BestSpeed)
+		_, err := w.Write(make([]byte, 2*signal.MaxMessage))
+		s.check(errors.Join(err, w.Flush()))
+		const compressed = 0x40 // RSV1, RFC 7692 section 6
+		_, _ = c.Write(clientFrame(2|compressed, false, uint64(packed.Len()), packed.Bytes()))
+		if !ended(c, 8*time.Second) {
+			t.Error("the node waits for the rest of the message")
 		}
 	})
 }

@@ -58,16 +58,20 @@ func (s *socket) Read(ctx context.Context) (*livekit.SignalRequest, error) {
 // pong returns the response to a ping, and nil for other requests. livekit-client sends both
 // types of ping and computes the round-trip time from ping_req.
 func (s *socket) pong(req *livekit.SignalRequest) *livekit.SignalResponse {
-	now := s.now().UnixMilli()
 	switch m := req.GetMessage().(type) {
 	case *livekit.SignalRequest_Ping:
-		return &livekit.SignalResponse{Message: &livekit.SignalResponse_Pong{Pong: now}}
+		return s.plainPong()
 	case *livekit.SignalRequest_PingReq:
 		return &livekit.SignalResponse{Message: &livekit.SignalResponse_PongResp{PongResp: &livekit.Pong{
-			LastPingTimestamp: m.PingReq.GetTimestamp(), Timestamp: now,
+			LastPingTimestamp: m.PingReq.GetTimestamp(), Timestamp: s.now().UnixMilli(),
 		}}}
 	}
 	return nil
+}
+
+// plainPong refers to no ping, so clients also accept it unsolicited.
+func (s *socket) plainPong() *livekit.SignalResponse {
+	return &livekit.SignalResponse{Message: &livekit.SignalResponse_Pong{Pong: s.now().UnixMilli()}}
 }
 
 func (s *socket) Write(m *livekit.SignalResponse) error {

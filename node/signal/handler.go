@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/auth"
 	"maille/node/traces"
 	"maille/proto/livekit"
@@ -242,6 +244,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 		return
 	}
 	s := &socket{ws, h.cfg.Now, answered}
+	ws.heartbeat = func() proto.Message { return s.plainPong() }
 	h.track(s)
 	defer h.untrack(s)
 	err = h.run(s.ctx, session, s)

@@ -140,13 +140,17 @@ func (b *testServer) join(c *auth.Claims) *websocket.Conn {
 	return ws
 }
 
-func (b *testServer) send(ws *websocket.Conn, m *livekit.SignalRequest) {
-	b.Helper()
+func marshal(t testing.TB, m *livekit.SignalRequest) []byte {
 	raw, err := proto.Marshal(m)
 	if err != nil {
-		b.Fatal(err)
+		t.Error(err)
 	}
-	if err := ws.Write(b.Context(), websocket.MessageBinary, raw); err != nil {
+	return raw
+}
+
+func (b *testServer) send(ws *websocket.Conn, m *livekit.SignalRequest) {
+	b.Helper()
+	if err := ws.Write(b.Context(), websocket.MessageBinary, marshal(b, m)); err != nil {
 		b.Fatal(err)
 	}
 }

@@ -5,9 +5,19 @@ import "time"
 // Limits on what one client may send, keep open or leave unread. They are not configurable:
 // real clients stay far below them.
 const (
-	// MaxMessage limits one WebSocket message, in bytes, as LiveKit's server does. The largest
-	// message of a real client is an SDP offer with a few hundred m-lines of about 5 kB each.
-	MaxMessage = 2 << 20
+	// MaxMessage limits one WebSocket message after decompression, in bytes. The largest message of
+	// a real client is the sync_state of a resume, with the last offer and answer: 2.3 MB for 600
+	// tracks in Chromium. With its envelope it fits into a gRPC message to the media node.
+	MaxMessage = 4<<20 - 1<<10
+
+	// largeMessageSize, in bytes, is where the node starts to compress a message and to send a
+	// heartbeat ahead of it. Pongs, speaker updates and participant updates are smaller: they are
+	// frequent, and would be compressed once for each recipient.
+	largeMessageSize = 8 << 10
+
+	// heartbeatInterval is the minimum time between a message and a heartbeat; see Socket.keepAlive.
+	// It is a quarter of the ping timeout in the JoinResponse.
+	heartbeatInterval = time.Second
 
 	// MaxName limits room and identity, in bytes each, as LiveKit's server does.
 	MaxName = 256
@@ -45,10 +55,10 @@ const (
 	MaxConnections = 2 * DefaultMaxSessions
 
 	// ConnectionRate, in bytes a second, and ConnectionBurst, in bytes, limit what the node
-	// reads from one connection: twice the limit for messages, to leave space for WebSocket
+	// reads from one connection: more than the limits for messages, to leave space for WebSocket
 	// frame headers.
 	ConnectionRate  = 2 * byteRate
-	ConnectionBurst = 2 * byteBurst
+	ConnectionBurst = byteBurst + 1<<20
 
 	// DefaultMaxSessions limits the open sockets of one node. An idle socket costs three
 	// goroutines and a few kB.
@@ -65,20 +75,22 @@ const (
 	maxClientField = 256
 
 	// A client may send messageRate messages and byteRate bytes a second, and the bursts on
-	// top. Above that the node reads its socket more slowly. A join to a meeting of 150
-	// participants takes about 400 messages.
+	// top, counted after decompression. Above that the node reads its socket more slowly. A join to
+	// a meeting of 300 participants takes about 800 messages, and a resume 4 MB.
 	messageRate  = 100
 	messageBurst = 1000
 	byteRate     = 1 << 20
-	byteBurst    = 4 << 20
+	byteBurst    = 7 << 20
 
 	// maxQueue, in frames, and maxQueueBytes limit what waits for a slow client. A join
 	// response can have 2 MB.
 	maxQueue      = 1024
 	maxQueueBytes = 8 << 20
 
-	// writeTimeout is how long the write of one frame may block.
+	// writeTimeout is how long the write of one frame may block, in addition to the time that its
+	// bytes take at minWriteRate, in bytes a second (500 kbit/s).
 	writeTimeout = 5 * time.Second
+	minWriteRate = 62_500
 
 	// closeTimeout is how long the node waits for the client's close frame.
 	closeTimeout = 5 * time.Second

@@ -2,6 +2,7 @@ package signal
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -27,8 +28,13 @@ type Socket struct {
 
 	// text is true if the client's last frame was JSON. Responses use the same format.
 	text atomic.Bool
-	// received is true if a message arrived since the last unanswered ping.
+	// received is true if any bytes arrived since the last unanswered ping.
 	received atomic.Bool
+	// receiving is true from the first to the last byte of a message.
+	receiving atomic.Bool
+	// heartbeat returns a message that has no effect but to restart the client's ping timeout; see
+	// keepAlive. It is nil for protocols without one, and set before the socket is first used.
+	heartbeat func() proto.Message
 
 	wake    chan struct{}   // capacity 1; receives when queue or closing changed
 	ctx     context.Context // ends when the writer has closed the WebSocket
@@ -36,7 +42,8 @@ type Socket struct {
 
 	mu      sync.Mutex // guards the fields below
 	queue   []frame
-	queued  int // bytes in queue
+	queued  int       // bytes in queue
+	sentAt  time.Time // when the last frame was queued; zero before the first
 	closing bool
 	code    int
 	reason  string
@@ -49,52 +56,94 @@ type frame struct {
 
 // Upgrade accepts the WebSocket of a request. After an error it has answered the request.
 func Upgrade(w http.ResponseWriter, r *http.Request) (*Socket, error) {
-	hijacker := &connKeeper{ResponseWriter: w}
-	ws, err := websocket.Accept(hijacker, r, &websocket.AcceptOptions{
+	s := &Socket{
+		messages: rate.NewLimiter(messageRate, messageBurst),
+		bytes:    rate.NewLimiter(byteRate, byteBurst),
+		wake:     make(chan struct{}, 1),
+	}
+	ws, err := websocket.Accept(hijacker{w, s}, r, &websocket.AcceptOptions{
 		// A page of any origin may open a socket: that needs a token in the request, and no
 		// cookie counts.
 		InsecureSkipVerify: true,
-		// A small compressed message can inflate to gigabytes, and only SDP would gain from it.
-		CompressionMode: websocket.CompressionDisabled,
+		// Without context takeover the compressors are pooled. With it each socket would hold 1.2 MB.
+		CompressionMode:      websocket.CompressionNoContextTakeover,
+		CompressionThreshold: largeMessageSize,
 	})
 	if err != nil {
 		return nil, err
 	}
-	ws.SetReadLimit(MaxMessage)
+	ws.SetReadLimit(MaxMessage) // counts bytes after decompression
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &Socket{
-		ws: ws, conn: hijacker.conn,
-		messages: rate.NewLimiter(messageRate, messageBurst),
-		bytes:    rate.NewLimiter(byteRate, byteBurst),
-		wake:     make(chan struct{}, 1),
-		ctx:      ctx,
-	}
+	s.ws, s.ctx = ws, ctx
 	s.workers.Go(func() { defer cancel(); s.write() })
 	s.workers.Go(s.ping)
 	return s, nil
 }
 
-// connKeeper keeps the connection that package websocket hijacks, for Socket.closeWebSocket.
-type connKeeper struct {
+// hijacker gives a Socket access to the connection that package websocket hijacks.
+type hijacker struct {
 	http.ResponseWriter
-	conn net.Conn
+	socket *Socket
 }
 
 // Hijack is http.Hijacker.
-func (c *connKeeper) Hijack() (net.Conn, *bufio.ReadWriter, error) {
-	conn, rw, err := http.NewResponseController(c.ResponseWriter).Hijack()
-	c.conn = conn
-	return conn, rw, err
+func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	conn, rw, err := http.NewResponseController(h.ResponseWriter).Hijack()
+	h.socket.conn = conn
+	return watchedConn{conn, h.socket}, rw, err
 }
+
+// watchedConn reports progress within a message. Package websocket reports none while it
+// fills a buffer or the decompressor's window.
+type watchedConn struct {
+	net.Conn
+	socket *Socket
+}
+
+func (c watchedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 {
+		c.socket.received.Store(true)
+		if c.socket.receiving.Load() {
+			c.socket.keepAlive()
+		}
+	}
+	return n, err
+}
+
+// keepAlive sends a heartbeat if nothing was sent for heartbeatInterval. Pings and pongs queue up
+// behind a large message, and the client's ping timeout is short so that it detects a dead node
+// quickly. So the node restarts that timeout while a message is still arriving, and before it sends a
+// large one. A link that delivers nothing gets no heartbeats. Nor is a heartbeat ever the first
+// message, which must answer the join.
+func (s *Socket) keepAlive() {
+	s.mu.Lock()
+	due := !s.sentAt.IsZero() && time.Since(s.sentAt) >= heartbeatInterval
+	s.mu.Unlock()
+	if due && s.heartbeat != nil {
+		_ = s.Send(s.heartbeat()) // the reader notices a closed socket
+	}
+}
+
+// readBuffers are shared by all sockets, so that an idle one holds none.
+var readBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // Receive reads the next message. It closes the socket if the frame holds something else.
 func (s *Socket) Receive(ctx context.Context, m proto.Message) error {
-	kind, b, err := s.ws.Read(ctx)
+	kind, r, err := s.ws.Reader(ctx)
 	if err != nil {
 		return readError(err)
 	}
-	s.received.Store(true)
-	text := kind == websocket.MessageText
+	buffer := readBuffers.Get().(*bytes.Buffer)
+	defer readBuffers.Put(buffer)
+	buffer.Reset()
+	s.receiving.Store(true)
+	_, err = buffer.ReadFrom(r)
+	s.receiving.Store(false)
+	if err != nil {
+		return readError(err)
+	}
+	b, text := buffer.Bytes(), kind == websocket.MessageText
 	s.text.Store(text)
 	if err := errors.Join(s.messages.Wait(ctx), s.bytes.WaitN(ctx, len(b))); err != nil {
 		return err
@@ -128,6 +177,9 @@ func (s *Socket) Send(m proto.Message) error {
 
 // enqueue passes a frame to the writer. Several sockets may share the bytes of a frame.
 func (s *Socket) enqueue(f frame) error {
+	if len(f.b) >= largeMessageSize {
+		s.keepAlive()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing {
@@ -140,6 +192,7 @@ func (s *Socket) enqueue(f frame) error {
 	}
 	s.queue = append(s.queue, f)
 	s.queued += len(f.b)
+	s.sentAt = time.Now()
 	s.wakeWriter()
 	return nil
 }
@@ -220,7 +273,7 @@ func (s *Socket) send(f frame) bool {
 	if f.text {
 		kind = websocket.MessageText
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout+time.Duration(len(f.b))*time.Second/minWriteRate)
 	defer cancel()
 	return s.ws.Write(ctx, kind, f.b) == nil
 }
@@ -235,6 +288,10 @@ func (s *Socket) ping() {
 		case <-s.ctx.Done():
 			return
 		case <-ticker.C:
+		}
+		if s.receiving.Load() && s.received.Swap(false) {
+			missed = 0
+			continue // the client cannot answer in the middle of a frame, and some give up trying
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), pingInterval/2)
 		err := s.ws.Ping(ctx)
