@@ -82,28 +82,29 @@ func (p *Peer) answer(in, answer *sdp.Description, restarted bool) {
 		p.openSections()
 		p.assignSections()
 	}
+	ordered := memo[listKey, []sdp.Codec]{}
 	for _, s := range p.sections {
 		if s.theirs.Sends && len(s.codecs) > 0 {
 			s.codecs = lead(s.codecs, choose(s.codecs, p.requestedMime(s.theirs)))
 		} else if s.sub != nil {
-			s.codecs = lead(s.codecs, s.sub.down.Mime)
+			mime := s.sub.down.Mime
+			s.codecs = ordered.get(keyOf(s.codecs, mime), func() []sdp.Codec { return lead(s.codecs, mime) })
 		}
 	}
 	p.adopt()
 	p.addOpusParams()
-	var out []*sdp.Section
+	out, blocks := make([]*sdp.Section, 0, len(p.sections)), memo[listKey, sdp.Block]{}
 	for _, s := range p.sections {
 		if !s.theirs.Open || len(s.codecs) == 0 && s.kind != "application" {
 			out = append(out, s.theirs.Rejected())
 			continue
 		}
-		ids := s.theirs.Extensions()
-		out = append(out, p.describe(s, ids))
+		out = append(out, p.describe(s, s.ids, blocks))
 		if s.kind == "video" {
 			out[len(out)-1].AllowBitrate(sdp.UplinkBitrate + p.up.answers)
 		}
 		if s.sub != nil && s.sub.bound.Load() == nil {
-			s.sub.negotiated(s.codecs, ids)
+			s.sub.negotiated(s.codecs, s.ids)
 		}
 	}
 	p.up.answers++
@@ -115,19 +116,20 @@ func (p *Peer) answer(in, answer *sdp.Description, restarted bool) {
 
 // takeSections reads the sections of a client's offer. It may add some to those of the last one.
 func (p *Peer) takeSections(in *sdp.Description) {
-	known := make(map[string]*section)
+	known := make(map[string]*section, len(p.sections))
 	for _, s := range p.sections {
 		known[s.mid] = s
 	}
-	p.sections = nil
+	p.sections = make([]*section, 0, len(in.Sections))
+	codecs, ids := memo[*sdp.Section, []sdp.Codec]{}, memo[*sdp.Section, map[string]uint8]{}
 	for _, theirs := range in.Sections {
 		s := known[theirs.Mid]
 		if s == nil {
 			s = &section{mid: theirs.Mid, kind: theirs.Kind}
 		}
-		s.theirs, s.codecs = theirs, nil
+		s.theirs, s.codecs, s.ids = theirs, nil, ids.get(theirs.Template(), theirs.Extensions)
 		if theirs.Open && theirs.Kind != "application" {
-			s.codecs = p.role.usable(theirs)
+			s.codecs = codecs.get(theirs.Template(), func() []sdp.Codec { return p.role.usable(theirs) })
 		}
 		p.sections = append(p.sections, s)
 	}
@@ -185,22 +187,22 @@ func (p *Peer) countRestart() error {
 // means the same in all sections (RFC 8843 section 9.1), so there one set of parameters has to suit all
 // publications: DTX would cut music into pieces, and mono would lose a channel. The caller holds mu.
 func (p *Peer) addOpusParams() {
-	add := func(s *section, stereo, dtx bool) {
-		if i := indexOf(s.codecs, webrtc.MimeTypeOpus); i >= 0 {
-			s.codecs[i].Fmtp = sdp.AddParams(s.codecs[i].Fmtp, sdp.OpusParams(stereo, dtx))
-		}
+	lists := memo[listKey, []sdp.Codec]{}
+	add := func(s *section, params string) {
+		s.codecs = lists.get(keyOf(s.codecs, params), func() []sdp.Codec { return withOpusParams(s.codecs, params) })
 	}
 	allStereo, allDTX := false, true
 	for _, s := range p.sections {
 		if up := p.up.sections[s.mid]; up != nil && up.codec.opus != 0 {
 			stereo, dtx := up.pub != nil && up.pub.stereo, up.pub == nil || up.pub.dtx
 			allStereo, allDTX = allStereo || stereo, allDTX && dtx
-			add(s, stereo, dtx)
+			add(s, sdp.OpusParams(stereo, dtx))
 		}
 	}
 	if p.role == Duplex {
+		params := sdp.OpusParams(allStereo, allDTX)
 		for _, s := range p.sections {
-			add(s, allStereo, allDTX)
+			add(s, params)
 		}
 	}
 }
@@ -245,8 +247,8 @@ func (p *Peer) Resume(f Former) (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.takeSections(theirs)
-	for _, s := range theirs.Sections {
-		maps.Copy(p.down.offers.ids, s.Extensions())
+	for _, s := range p.sections {
+		maps.Copy(p.down.offers.ids, s.ids)
 	}
 	p.down.former = make(map[string]relay.TrackID)
 	for _, s := range ours.Sections {

@@ -222,8 +222,42 @@ func lead(list []sdp.Codec, mime string) []sdp.Codec {
 		}
 		return 2
 	}
-	slices.SortStableFunc(list, func(a, b sdp.Codec) int { return rank(a) - rank(b) })
+	return slices.SortedStableFunc(slices.Values(list), func(a, b sdp.Codec) int { return rank(a) - rank(b) })
+}
+
+// withOpusParams returns the list with these parameters of sdp.OpusParams.
+func withOpusParams(list []sdp.Codec, params string) []sdp.Codec {
+	if i := indexOf(list, webrtc.MimeTypeOpus); i >= 0 {
+		list = slices.Clone(list)
+		list[i].Fmtp = sdp.AddParams(list[i].Fmtp, params)
+	}
 	return list
+}
+
+// memo holds results that many sections of one description have in common.
+type memo[K comparable, V any] map[K]V
+
+func (m memo[K, V]) get(key K, compute func() V) V {
+	v, ok := m[key]
+	if !ok {
+		v = compute()
+		m[key] = v
+	}
+	return v
+}
+
+// listKey identifies a list of codecs by its address, and a variant of it. Sections share such lists,
+// so they are never modified.
+type listKey struct {
+	first   *sdp.Codec
+	variant string
+}
+
+func keyOf(list []sdp.Codec, variant string) listKey {
+	if len(list) == 0 {
+		return listKey{variant: variant}
+	}
+	return listKey{&list[0], variant}
 }
 
 // Codecs returns the mime types that clients may publish, in order of preference.

@@ -225,8 +225,7 @@ func TestDuplexSwap(t *testing.T) {
 	})
 }
 
-// A client that does not answer a request is asked again; one whose offer crosses it is
-// not asked twice.
+// A request is repeated when the second offer after it lacks the sections. The first can have crossed it.
 func TestDuplexRequestLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -250,7 +249,7 @@ func TestDuplexRequestLost(t *testing.T) {
 		}
 		d.answering(answer)
 		d.settle("the fourth", 4)
-		if got, want := d.requests(), [][2]uint32{{1, 0}, {1, 0}}; !slices.Equal(got, want) {
+		if got, want := d.requests(), [][2]uint32{{1, 0}, {0, 0}, {1, 0}}; !slices.Equal(got, want) {
 			t.Errorf("asked %v, want %v", got, want)
 		}
 	})
@@ -440,8 +439,8 @@ func TestDuplexAskedAfterSilence(t *testing.T) {
 		d.answering(answer)
 		d.negotiate()
 		before := len(d.requests())
-		tick(requestAgain + time.Second)
-		if n := len(d.requests()) - before; n != 1 {
+		tick(requestTimeout + time.Second)
+		if n := len(d.requests()) - before; n != 2 { // for an offer, then for the section
 			t.Errorf("asked %d times after the client's offer", n)
 		}
 		d.settle("the fourth", 4)

@@ -90,7 +90,7 @@ func TestDuplexRequestLostWithTheSocket(t *testing.T) {
 		tick(time.Second)
 		d.answering(answer)
 		d.exchange(&webrtc.OfferOptions{ICERestart: true})
-		tick(requestResumed + 100*time.Millisecond)
+		tick(resumedRequestTimeout + 100*time.Millisecond)
 		d.nego.Lock()
 		defer d.nego.Unlock()
 		if n := len(d.carried()); n != 4 {

@@ -79,7 +79,7 @@ func (p *Peer) Restart() error {
 // sendOffers sends an offer after each change, when the one before is answered.
 func (p *Peer) sendOffers() {
 	wait := firstOfferWithin
-	for await(p, p.down.changed) && p.collectChanges(wait) {
+	for await(p, p.down.changed) && p.collectChanges(p.batchDelay(wait)) {
 		wait = offerEvery
 		if err := p.offer(); err != nil {
 			p.startClose(fmt.Errorf("rtc: offer: %w", err))
@@ -143,6 +143,9 @@ func (p *Peer) offer() error {
 	default:
 	}
 	p.complete(d, p.offerSections())
+	if len(p.down.unassigned) > 0 { // see maxVideoWithAudio and section.resting
+		p.schedule()
+	}
 	o.id++
 	o.pending = d.String()
 	text, id := o.pending, o.id
@@ -159,27 +162,37 @@ func (p *Peer) offerSections() (out []*sdp.Section) {
 		p.sections = append(p.sections, &section{mid: itoa(len(p.sections)), kind: "application"})
 	}
 	o := &p.down.offers
+	lists, blocks := memo[offeredTrack, []sdp.Codec]{}, memo[listKey, sdp.Block]{}
 	for _, s := range p.sections {
 		if s.kind != "application" {
-			p.offerCodecs(s)
+			p.offerCodecs(s, lists)
 			for _, uri := range p.extensions(s) {
 				o.ids.add(uri)
 			}
 		}
-		out = append(out, p.describe(s, o.ids))
+		out = append(out, p.describe(s, o.ids, blocks))
 	}
 	return out
 }
 
+// offeredTrack is what the codecs of an offered section depend on.
+type offeredTrack struct {
+	mime   string
+	stereo bool
+}
+
 // offerCodecs chooses what a section offers, when it has a new track.
-func (p *Peer) offerCodecs(s *section) {
+func (p *Peer) offerCodecs(s *section, lists memo[offeredTrack, []sdp.Codec]) {
 	kind, sub := relayKind(s.kind), s.sub
 	switch {
 	case sub != nil && sub.bound.Load() == nil:
-		s.codecs = offerCodecs(kind, sub.down.Mime, !p.down.offers.answeredKinds[kind])
-		if i := indexOf(s.codecs, webrtc.MimeTypeOpus); i >= 0 && sub.down.Stereo {
-			s.codecs[i].Fmtp += sdp.OpusSendsStereo
-		}
+		s.codecs = lists.get(offeredTrack{sub.down.Mime, sub.down.Stereo}, func() []sdp.Codec {
+			list := offerCodecs(kind, sub.down.Mime, !p.down.offers.answeredKinds[kind])
+			if i := indexOf(list, webrtc.MimeTypeOpus); i >= 0 && sub.down.Stereo {
+				list[i].Fmtp += sdp.OpusSendsStereo
+			}
+			return list
+		})
 	case s.codecs == nil:
 		s.codecs = offerCodecs(kind, usualMime(kind), true)
 	}
@@ -216,7 +229,8 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 		return fmt.Errorf("%w: answer %d: %w", ErrRefused, id, err)
 	}
 	p.mu.Lock()
-	p.candidates, o.pending = 0, ""
+	p.candidates, o.pending, p.down.answeredAt = 0, "", time.Now()
+	lists, ids := memo[*sdp.Section, []sdp.Codec]{}, memo[*sdp.Section, map[string]uint8]{}
 	for i, s := range in.Sections {
 		if s.Kind != "application" {
 			o.answeredKinds[relayKind(s.Kind)] = true
@@ -224,9 +238,9 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 		if sub := p.sections[i].sub; sub != nil && sub.bound.Load() == nil {
 			var codecs []sdp.Codec
 			if s.Open {
-				codecs = s.Codecs()
+				codecs = lists.get(s.Template(), s.Codecs)
 			}
-			sub.negotiated(codecs, s.Extensions())
+			sub.negotiated(codecs, ids.get(s.Template(), s.Extensions))
 		}
 	}
 	p.mu.Unlock()

@@ -66,7 +66,6 @@ func (p *Peer) occupy(s *Subscriber) error {
 	before := p.down.vacant[i]
 	p.down.vacant = slices.Delete(p.down.vacant, i, i+1)
 	s.succeed(before)
-	p.down.subs[s.down.Sid] = s
 	p.jobs.wait.RunAt(p.engine.now())
 	return nil
 }

@@ -22,7 +22,7 @@ const (
 	maxReported = 64
 	// aboutNothing bounds reports about unknown streams a second. Honest clients report on what has just
 	// ended.
-	aboutNothing = 2 * sdp.MaxSections
+	aboutNothing = 2 * sdp.MaxSectionsPerKind
 )
 
 // ReceiverReport is what the client last reported of a subscription (RFC 3550 section 6.4.2).

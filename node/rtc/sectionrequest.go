@@ -7,15 +7,27 @@ import (
 	"maille/relay"
 )
 
+// A client adds as many m-lines as each request names, and never removes one. So a request for m-lines
+// is repeated only once it is certain that the client did not get it. A client has one offer in flight
+// at a time. The first one after a request can have crossed it, but the client creates the second after
+// our answer to the first, which follows the request on the socket. If that one lacks the m-lines too,
+// the request was lost. Until then the node only asks for an offer, with a count of zero.
+
 const (
-	// requestWithin collects subscriptions before the client is asked for sections.
-	requestWithin = 20 * time.Millisecond
-	// requestAgain: a request may be lost with its socket, or cross an offer. It doubles up to
-	// requestSeldom.
-	requestAgain  = 2 * time.Second
-	requestSeldom = 16 * time.Second
-	// requestResumed is for a client that resumed: the request went to its former socket.
-	requestResumed = 500 * time.Millisecond
+	// requestDelay collects subscriptions before the client is asked for sections.
+	requestDelay = 20 * time.Millisecond
+	// requestTimeout, plus timeoutPerSection for each m-line of the expected offer, is how long the
+	// node waits for an offer before it asks again. That doubles up to maxRequestTimeout.
+	requestTimeout    = 2 * time.Second
+	timeoutPerSection = 20 * time.Millisecond
+	maxRequestTimeout = 16 * time.Second
+	// resumedRequestTimeout is for a client that resumed: the request probably went to its former socket.
+	resumedRequestTimeout = 500 * time.Millisecond
+
+	// A request for m-lines adds one spare for every sectionsPerSpare of that kind, up to maxSpare. They
+	// take the tracks that are published while the client prepares its offer, which saves a negotiation.
+	sectionsPerSpare = 16
+	maxSpare         = 8
 )
 
 // sectionRequests is how a Duplex gets sections to send in. Guarded by Peer.mu.
@@ -28,7 +40,7 @@ type sectionRequests struct {
 // answered notes that a client's offer is answered. The caller holds mu.
 func (p *Peer) answered(resumed bool) {
 	p.down.requests.exchanges++
-	p.down.requests.resumed = resumed
+	p.down.requests.resumed, p.down.answeredAt = resumed, time.Now()
 	if len(p.down.unassigned)+len(p.down.ended) > 0 {
 		p.schedule()
 	}
@@ -69,64 +81,74 @@ func (p *Peer) missingSections() (more [2]int, ok bool) {
 	}
 	ok = len(p.down.ended) > 0
 	room := sdp.MaxSections - len(p.sections)
-	for kind := range need {
-		more[kind] = min(max(0, need[kind]-free[kind]), room)
+	for _, kind := range []relay.Kind{relay.Audio, relay.Video} {
+		if missing := need[kind] - free[kind]; missing > 0 {
+			spare := min((all[kind]+missing)/sectionsPerSpare, maxSpare)
+			more[kind] = max(0, min(missing+spare, MaxSubscriptions-all[kind], room))
+		}
 		room -= more[kind]
 		ok = ok || more[kind] > 0 || min(need[kind], free[kind]) > 0
+	}
+	if more[relay.Audio] > 0 {
+		more[relay.Video] = min(more[relay.Video], maxVideoWithAudio)
 	}
 	return more, ok
 }
 
 // requestSections asks the client for offers, one at a time.
 func (p *Peer) requestSections() {
-	for await(p, p.down.changed) && await(p, time.After(requestWithin)) {
-		for wait := requestAgain; !p.requestOnce(wait); wait = min(2*wait, requestSeldom) {
-		}
+	for await(p, p.down.changed) && await(p, time.After(p.batchDelay(requestDelay))) {
+		p.request()
 	}
 }
 
-// requestOnce asks for an offer, and waits for one that leaves nothing to request, or for the end.
-func (p *Peer) requestOnce(wait time.Duration) (done bool) {
+// request asks for the missing sections. It returns when the client has offered them, when it is certain
+// that the client will not, or when the peer closes. The answer schedules the next request if one is needed.
+func (p *Peer) request() {
 	p.mu.Lock()
-	r := &p.down.requests
 	more, needed := p.missingSections()
 	if !needed {
 		p.mu.Unlock()
-		return true
+		return
 	}
-	r.requested += more[relay.Audio] + more[relay.Video]
 	want, _, _ := p.countSections()
-	for kind := range want {
-		want[kind] += more[kind]
-	}
-	select {
-	case <-p.down.answered: // before this
-	default:
-	}
-	p.post(func() { p.h.Sections(uint32(more[relay.Audio]), uint32(more[relay.Video])) })
+	want[relay.Audio] += more[relay.Audio]
+	want[relay.Video] += more[relay.Video]
+	added := more[relay.Audio] + more[relay.Video]
+	p.down.requests.requested += added
+	initial := min(requestTimeout+time.Duration(len(p.sections)+added)*timeoutPerSection, maxRequestTimeout)
+	before := p.down.requests.exchanges
 	p.mu.Unlock()
 
-	timeout := time.After(wait)
-	for first := true; ; first = false {
+	// Offers count from when the handler has the request: an earlier answer can overtake it.
+	sent := make(chan struct{})
+	p.post(func() {
+		p.h.Sections(uint32(more[relay.Audio]), uint32(more[relay.Video]))
+		close(sent)
+	})
+	if !await(p, sent) {
+		return
+	}
+	lostAt := p.Exchanges() + 2
+	for timeout := initial; ; {
 		select {
 		case <-p.done:
-			return true
-		case <-timeout:
-			return false
+			return
+		case <-time.After(timeout):
+			p.post(func() { p.h.Sections(0, 0) })
+			timeout = min(max(2*timeout, initial), maxRequestTimeout)
 		case <-p.down.answered:
-		}
-		p.mu.Lock()
-		_, needed := p.missingSections()
-		all, _, _ := p.countSections()
-		done, resumed := !needed || all[relay.Audio] >= want[relay.Audio] && all[relay.Video] >= want[relay.Video], r.resumed
-		p.mu.Unlock()
-		switch {
-		case done:
-			return true
-		case resumed:
-			timeout = time.After(requestResumed)
-		case first:
-			timeout = time.After(requestAgain) // it crossed the request
+			p.mu.Lock()
+			all, _, _ := p.countSections()
+			r := p.down.requests
+			p.mu.Unlock()
+			offered := all[relay.Audio] >= want[relay.Audio] && all[relay.Video] >= want[relay.Video]
+			if r.exchanges > before && offered || r.exchanges >= lostAt {
+				return
+			}
+			if timeout = initial; r.resumed && r.exchanges > before {
+				timeout = resumedRequestTimeout
+			}
 		}
 	}
 }

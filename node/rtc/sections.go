@@ -6,20 +6,27 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
 	"maille/node/rtc/sdp"
 	"maille/relay"
 	"maille/relay/track"
 )
 
-// maxSubscriptions bounds what one client watches at once: its sections, less the one for data.
-const maxSubscriptions = sdp.MaxSections - 1
+// MaxSubscriptions limits the audio tracks that one client receives, and separately the video tracks.
+const MaxSubscriptions = sdp.MaxSectionsPerKind
+
+// maxVideoWithAudio limits the video m-lines that one negotiation adds together with audio m-lines; the
+// rest follow in the next one. Chromium takes three times as long for a video m-line, so a participant
+// who joins 150 cameras hears the meeting and sees the first page of it in half the time.
+const maxVideoWithAudio = 32
 
 // section is an m-line of the connection. It keeps its place and its mid.
 type section struct {
 	mid, kind string       // kind is "audio", "video" or "application"
 	theirs    *sdp.Section // as the client described it last, nil before
-	codecs    []sdp.Codec  // as the node describes it next, the one in use first; none rejects the section
+	codecs    []sdp.Codec  // as the node describes it next, the one in use first; none rejects the section. Shared, see listKey.
+	ids       extensionIDs // of theirs
 	sub       *Subscriber  // whose track is sent in it
 	// resting sections had a track until this exchange of descriptions. The client has to see them inactive
 	// before they carry another one, as that is how it notices the change.
@@ -34,11 +41,13 @@ type section struct {
 // exchange of descriptions.
 type downlink struct {
 	subs       map[relay.TrackID]*Subscriber
+	count      [2]int        // of subs, by relay.Kind
 	unassigned []*Subscriber // without a section, oldest first
 	ended      []*Subscriber // still with a section
 	vacant     []*Subscriber // ended, see openSections
 	changed    chan struct{} // there is something to negotiate
 	answered   chan struct{} // an exchange of descriptions is complete
+	answeredAt time.Time     // when the last one was
 
 	former   map[string]relay.TrackID // the tracks by mid on another node, until the first exchange
 	offers   offers
@@ -49,6 +58,25 @@ func (d *downlink) init() {
 	d.subs = make(map[relay.TrackID]*Subscriber)
 	d.changed, d.answered, d.offers.urgent = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
 	d.offers.ids = make(extensionIDs)
+}
+
+const (
+	// Each negotiation costs the client time for every m-line, changed or not: Chromium about 3 ms. So
+	// beyond those of a small meeting each m-line adds pausePerSection to the pause between two
+	// negotiations, up to maxPause. A change after a quiet period does not wait.
+	pausePerSection = 8 * time.Millisecond
+	maxPause        = 3 * time.Second
+)
+
+// batchDelay is how long changes are collected for the next negotiation, at least the given time.
+func (p *Peer) batchDelay(least time.Duration) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.down.unassigned) > maxVideoWithAudio { // the batch is large enough
+		return least
+	}
+	pause := min(time.Duration(len(p.sections)-sdp.MaxOfferSections)*pausePerSection, maxPause)
+	return max(least, time.Until(p.down.answeredAt.Add(pause)))
 }
 
 // Subscribe sends a track after the next offer and answer, until Unsubscribe or the track's end.
@@ -64,16 +92,20 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 	if p.down.subs[d.Sid] != nil {
 		return nil, refuse("track %s is subscribed already", d.Sid)
 	}
-	if n := len(p.down.subs); n >= maxSubscriptions {
-		return nil, limit("subscriptions", n+1, maxSubscriptions)
+	if n := p.down.count[d.Kind]; n >= MaxSubscriptions {
+		return nil, limit("subscriptions of one kind", n+1, MaxSubscriptions)
 	}
 	s := newSubscriber(p, d, t)
 	if p.options.OneOffer && p.down.requests.exchanges > 0 {
-		return s, p.occupy(s)
+		if err := p.occupy(s); err != nil {
+			return nil, err
+		}
+	} else {
+		p.down.unassigned = append(p.down.unassigned, s)
+		p.schedule()
 	}
 	p.down.subs[d.Sid] = s
-	p.down.unassigned = append(p.down.unassigned, s)
-	p.schedule()
+	p.down.count[d.Kind]++
 	return s, nil
 }
 
@@ -89,6 +121,7 @@ func (p *Peer) unsubscribe(sid relay.TrackID, only *Subscriber) {
 		return
 	}
 	delete(p.down.subs, sid)
+	p.down.count[s.down.Kind]--
 	if !p.down.setAssigned(s) && !p.vacate(s) {
 		p.down.ended = append(p.down.ended, s)
 		p.schedule()
@@ -179,16 +212,30 @@ func (p *Peer) assignSections() {
 		}
 	}
 	d.former = nil
+	var vacant [2][]*section // by relay.Kind
+	room := [2]int{MaxSubscriptions, MaxSubscriptions}
+	for _, s := range p.sections {
+		if kind := relayKind(s.kind); s.kind != "application" {
+			room[kind]--
+			if free(s) {
+				vacant[kind] = append(vacant[kind], s)
+			}
+		}
+	}
+	if slices.ContainsFunc(d.unassigned, func(s *Subscriber) bool { return s.down.Kind == relay.Audio }) {
+		room[relay.Video] = min(room[relay.Video], maxVideoWithAudio)
+	}
 	for _, sub := range slices.Clone(d.unassigned) {
-		i := slices.IndexFunc(p.sections, func(s *section) bool { return free(s) && relayKind(s.kind) == sub.down.Kind })
-		if i < 0 && p.role != Downlink {
-			continue
+		switch kind := sub.down.Kind; {
+		case len(vacant[kind]) > 0:
+			p.assign(sub, vacant[kind][0])
+			vacant[kind] = vacant[kind][1:]
+		case p.role == Downlink && room[kind] > 0:
+			room[kind]--
+			s := &section{mid: itoa(len(p.sections)), kind: strings.ToLower(kind.String())}
+			p.sections = append(p.sections, s)
+			p.assign(sub, s)
 		}
-		if i < 0 {
-			i = len(p.sections)
-			p.sections = append(p.sections, &section{mid: itoa(i), kind: strings.ToLower(sub.down.Kind.String())})
-		}
-		p.assign(sub, p.sections[i])
 	}
 }
 
@@ -201,21 +248,14 @@ func (p *Peer) assign(sub *Subscriber, s *section) {
 }
 
 // describe writes the node's part of a section; the caller holds mu.
-func (p *Peer) describe(s *section, ids map[string]uint8) *sdp.Section {
+func (p *Peer) describe(s *section, ids extensionIDs, blocks memo[listKey, sdp.Block]) *sdp.Section {
 	out := sdp.NewSection(s.kind, s.mid)
 	if s.kind == "application" {
 		return out
 	}
-	out.Add("a=rtcp-mux", "")
-	out.Add("a=rtcp-rsize", "")
-	for _, c := range s.codecs {
-		out.AddCodec(c)
-	}
-	for _, uri := range p.extensions(s) {
-		if id := ids[uri]; id != 0 {
-			out.Add("a=extmap", itoa(id)+" "+uri)
-		}
-	}
+	uris := p.extensions(s)
+	// Sections that share their codecs have the same extensions, except for the last one.
+	out.AddBlock(blocks.get(keyOf(s.codecs, uris[len(uris)-1]), func() sdp.Block { return formatLines(s, uris, ids) }))
 	up := p.up.sections[s.mid]
 	if up != nil && len(up.Rids) > 0 {
 		for _, rid := range up.Rids {
@@ -239,6 +279,22 @@ func (p *Peer) describe(s *section, ids map[string]uint8) *sdp.Section {
 		out.Add("a=inactive", "")
 	}
 	return out
+}
+
+// formatLines describes the codecs and header extensions of a section.
+func formatLines(s *section, uris []string, ids extensionIDs) sdp.Block {
+	out := sdp.Section{Kind: s.kind}
+	out.Add("a=rtcp-mux", "")
+	out.Add("a=rtcp-rsize", "")
+	for _, c := range s.codecs {
+		out.AddCodec(c)
+	}
+	for _, uri := range uris {
+		if id := ids[uri]; id != 0 {
+			out.Add("a=extmap", itoa(id)+" "+uri)
+		}
+	}
+	return out.Block()
 }
 
 // declare names the track and its streams.

@@ -11,16 +11,19 @@ import (
 	"maille/relay"
 )
 
-// Bounds of a client's description. One of 2 MB that reaches all of them takes a core 25 ms.
+// Bounds of a client's description. One that reaches all of them takes a core about 10 ms per MB.
 const (
 	MaxOfferSections = 32
-	// MaxSections bounds a subscriber: what it watches at once, and the answer to it.
-	MaxSections = 512
+	// MaxSectionsPerKind limits the audio tracks that a client receives, and the video tracks. An m-line
+	// never changes its kind, so with one limit for both, cameras could use up the m-lines for audio.
+	MaxSectionsPerKind = 512
+	// MaxSections adds the m-lines for the client's own tracks and for data.
+	MaxSections = 2*MaxSectionsPerKind + MaxOfferSections
 	// maxSectionBytes is four times what Chromium writes for a video section.
 	maxSectionBytes = 24 << 10
 	maxOfferBytes   = 256 << 10
-	MaxAnswerBytes  = 2 << 20
-	maxLineBytes    = 4 << 10
+	MaxAnswerBytes  = 4 << 20
+	maxLineBytes    = 8 << 10 // a=group lists all mids
 	MaxRids         = relay.MaxSpatial
 	maxRidBytes     = 16
 	// maxSources bounds a=ssrc and a=ssrc-group lines: twice those of three encodings and their repairs.
@@ -61,18 +64,30 @@ func Check(text string, most Bounds) (*Description, error) {
 	if len(text) > most.Bytes {
 		return nil, Limit("SDP bytes", len(text), most.Bytes)
 	}
-	if err := checkLines(text, most); err != nil {
+	fingerprint := ""
+	session, text := cutSession(text)
+	s, err := checkSection(strings.Clone(session), "", &fingerprint)
+	if err != nil {
 		return nil, err
 	}
-	d := Parse(text)
-	fingerprint := ""
-	for _, s := range append([]*Section{&d.Session}, d.Sections...) {
-		for _, l := range s.Lines {
-			if err := l.check(&fingerprint); err != nil {
+	d := &Description{Session: *s}
+	var known templates
+	for text != "" {
+		if len(d.Sections) == most.Sections {
+			return nil, Limit("SDP sections", most.Sections+1, most.Sections)
+		}
+		if s, text = known.cut(text); s == nil {
+			var section string
+			section, text = cutSection(text)
+			section = strings.Clone(section) // what callers keep of the result must not keep all of text
+			if s, err = checkSection(section, d.Session.direction, &fingerprint); err != nil {
 				return nil, err
 			}
+			known.add(s, section)
 		}
+		d.Sections = append(d.Sections, s)
 	}
+	d.resolve()
 	switch {
 	case len(d.Sections) == 0:
 		return nil, Refuse("SDP without sections")
@@ -85,9 +100,23 @@ func Check(text string, most Bounds) (*Description, error) {
 	return d, nil
 }
 
-// checkLines bounds what parsing costs.
-func checkLines(text string, most Bounds) error {
-	sections, size, sources := 0, 0, 0
+// checkSection parses the session's lines or one media section.
+func checkSection(text, direction string, fingerprint *string) (*Section, error) {
+	if err := checkLines(text); err != nil {
+		return nil, err
+	}
+	s := parseSection(text, direction)
+	for _, l := range s.Lines {
+		if err := l.check(fingerprint); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// checkLines bounds what parsing one section costs.
+func checkLines(text string) error {
+	size, sources := 0, 0
 	for line := range strings.SplitSeq(text, "\n") {
 		line = strings.TrimSuffix(line, "\r")
 		switch {
@@ -97,17 +126,13 @@ func checkLines(text string, most Bounds) error {
 			return Limit("SDP line bytes", len(line), maxLineBytes)
 		case len(line) < 2 || line[1] != '=':
 			return Refuse("not an SDP line")
-		case strings.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }):
+		case hasControl(line):
 			return Refuse("control character in SDP")
-		case line[0] == 'm':
-			sections, size, sources = sections+1, 0, 0
 		case strings.HasPrefix(line, "a=ssrc"):
 			sources++
 		}
 		size += len(line)
 		switch {
-		case sections > most.Sections:
-			return Limit("SDP sections", sections, most.Sections)
 		case size > maxSectionBytes:
 			return Limit("SDP section bytes", size, maxSectionBytes)
 		case sources > maxSources:
@@ -115,6 +140,10 @@ func checkLines(text string, most Bounds) error {
 		}
 	}
 	return nil
+}
+
+func hasControl(line string) bool {
+	return strings.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f })
 }
 
 // check refuses a transport that this node cannot have, and header extensions without a valid id. All

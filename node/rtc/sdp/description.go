@@ -31,6 +31,7 @@ type Section struct {
 	Sends, Takes bool // whether media is sent and received in the section
 	Open         bool // not rejected, and part of the bundle
 	direction    string
+	template     *Section // see Template
 }
 
 // Line is one line. The key of an attribute is "a=mid", that of other lines their type ("c").
@@ -43,43 +44,85 @@ type Source struct {
 
 // Parse reads a description and skips what is none. A client's goes through Check.
 func Parse(text string) *Description {
-	d := new(Description)
-	s := &d.Session
+	session, text := cutSession(text)
+	d := &Description{Session: *parseSection(session, "")}
+	for text != "" {
+		var section string
+		section, text = cutSection(text)
+		d.Sections = append(d.Sections, parseSection(section, d.Session.direction))
+	}
+	d.resolve()
+	return d
+}
+
+// cutSession returns the lines before the first m-line, and the rest.
+func cutSession(text string) (session, rest string) {
+	if strings.HasPrefix(text, "m=") {
+		return "", text
+	}
+	return cutSection(text)
+}
+
+// cutSection cuts text before the next m-line.
+func cutSection(text string) (section, rest string) {
+	if i := strings.Index(text, "\nm="); i >= 0 {
+		return text[:i+1], text[i+1:]
+	}
+	return text, ""
+}
+
+// parseSection reads the session's lines or one media section. direction is the session's default.
+func parseSection(text, direction string) *Section {
+	s := &Section{direction: direction, Lines: make([]Line, 0, strings.Count(text, "\n"))}
 	for line := range strings.SplitSeq(text, "\n") {
-		key, value, ok := strings.Cut(strings.TrimSuffix(line, "\r"), "=")
+		line = strings.TrimSuffix(line, "\r")
+		key, value, ok := strings.Cut(line, "=")
 		switch {
 		case !ok:
 			continue
 		case key == "m":
-			s = &Section{direction: d.Session.direction}
 			if f := strings.Fields(value); len(f) > 3 {
 				s.Kind, s.Port, s.Proto, s.Formats = f[0], f[1], f[2], f[3:]
 			}
-			d.Sections = append(d.Sections, s)
 			continue
 		case key == "a":
-			key, value, _ = strings.Cut(value, ":")
-			key = "a=" + key
+			key, value, _ = strings.Cut(line, ":")
 			s.read(key, value)
-			if key == "a=ice-ufrag" && d.Ufrag == "" {
-				d.Ufrag = value
-			}
 		}
 		s.Lines = append(s.Lines, Line{key, value})
 	}
-	bundle := d.Session.lines("a=group")
+	return s
+}
+
+// resolve sets the fields that depend on more than one section.
+func (d *Description) resolve() {
+	groups := d.Session.lines("a=group")
+	bundled := make(map[string]bool, len(d.Sections))
+	for _, l := range groups {
+		_, mids, _ := strings.Cut(l.Value, " ")
+		for mid := range strings.FieldsSeq(mids) {
+			bundled[mid] = true
+		}
+	}
+	d.Ufrag = d.Session.value("a=ice-ufrag")
 	for i, s := range d.Sections {
+		if d.Ufrag == "" {
+			d.Ufrag = s.value("a=ice-ufrag")
+		}
 		// Port 0 rejects a section, unless it shares the port of another (RFC 9143 section 6).
 		if s.Port == "0" && !s.has("a=bundle-only") {
 			continue
 		}
-		s.Open = i == 0 && len(bundle) == 0 || slices.ContainsFunc(bundle, func(l Line) bool { return strings.Contains(l.Value+" ", " "+s.Mid+" ") })
+		s.Open = i == 0 && len(groups) == 0 || bundled[s.Mid]
 		if s.Kind != "application" {
-			s.Sends = s.direction != "a=recvonly" && s.direction != "a=inactive"
+			s.Sends = s.directionSends()
 			s.Takes = s.direction != "a=sendonly" && s.direction != "a=inactive"
 		}
 	}
-	return d
+}
+
+func (s *Section) directionSends() bool {
+	return s.direction != "a=recvonly" && s.direction != "a=inactive"
 }
 
 func (s *Section) read(key, value string) {
@@ -135,28 +178,79 @@ func (d *Description) Section(mid string) *Section {
 
 func (s *Section) has(key string) bool { return len(s.lines(key)) > 0 }
 
-func (d *Description) String() string {
-	var out strings.Builder
-	d.Session.write(&out)
-	for _, s := range d.Sections {
-		out.WriteString("m=" + s.Kind + " " + s.Port + " " + s.Proto + " " + strings.Join(s.Formats, " ") + "\r\n")
-		s.write(&out)
+// value returns that of the first line with a key, empty if there is none.
+func (s *Section) value(key string) string {
+	if i := slices.IndexFunc(s.Lines, func(l Line) bool { return l.Key == key }); i >= 0 {
+		return s.Lines[i].Value
 	}
+	return ""
+}
+
+func (d *Description) String() string {
+	size := 0
+	d.write(func(text string) { size += len(text) })
+	var out strings.Builder
+	out.Grow(size)
+	d.write(func(text string) { out.WriteString(text) })
 	return out.String()
 }
 
-func (s *Section) write(out *strings.Builder) {
+func (d *Description) write(put func(string)) {
+	d.Session.write(put)
+	for _, s := range d.Sections {
+		for _, text := range [...]string{"m=", s.Kind, " ", s.Port, " ", s.Proto} {
+			put(text)
+		}
+		for _, format := range s.Formats {
+			put(" ")
+			put(format)
+		}
+		put("\r\n")
+		s.write(put)
+	}
+}
+
+func (s *Section) write(put func(string)) {
 	for _, l := range s.Lines {
-		out.WriteString(l.Key)
+		switch {
+		case l.Key == blockKey:
+			put(l.Value)
+			continue
+		case l.Key == "a=mid" && s.template != nil:
+			l.Value = s.Mid
+		}
+		put(l.Key)
 		switch {
 		case !strings.HasPrefix(l.Key, "a="):
-			out.WriteString("=")
+			put("=")
 		case l.Value != "":
-			out.WriteString(":")
+			put(":")
 		}
-		out.WriteString(l.Value)
-		out.WriteString("\r\n")
+		put(l.Value)
+		put("\r\n")
 	}
+}
+
+// Block is a run of formats and lines that is serialized once for many sections.
+type Block struct {
+	formats []string
+	text    string
+}
+
+// blockKey marks a Line whose value is the text of a Block. No parsed line has it.
+const blockKey = "\n"
+
+// Block serializes the section's formats and lines.
+func (s *Section) Block() Block {
+	var out strings.Builder
+	s.write(func(text string) { out.WriteString(text) })
+	return Block{s.Formats, out.String()}
+}
+
+// AddBlock gives the section the block's formats, and adds its lines.
+func (s *Section) AddBlock(b Block) {
+	s.Formats = b.formats
+	s.Add(blockKey, b.text)
 }
 
 // EncodingOf returns the encoding of a rid, 0 for the smallest picture: LiveKit clients name them q, h and

@@ -37,27 +37,28 @@ func (d *Description) Transport() *Description {
 
 // Bundle gives pion's description of the transport these sections, as NewSection and Rejected make them.
 func (d *Description) Bundle(sections []*Section) {
-	one, group := d.Sections[0], "BUNDLE"
+	one, group := d.Sections[0], []string{"BUNDLE"}
 	common, candidates := one.lines("a=setup", "a=ice-ufrag", "a=ice-pwd"), one.lines("a=candidate", "a=end-of-candidates")
 	for _, s := range sections {
 		if s.Port == "0" {
 			continue
 		}
-		group += " " + s.Mid
+		group = append(group, s.Mid)
 		if s.Kind == one.Kind {
 			s.Proto, s.Formats = one.Proto, one.Formats
 			s.Lines = append(s.Lines, one.lines("a=sendrecv", "a=sctp-port", "a=max-message-size")...)
 		}
-		s.Lines = slices.Concat(s.Lines, common, candidates)
+		s.Lines = append(append(s.Lines, common...), candidates...)
 		candidates = nil
 	}
 	d.Sections = sections
-	d.Session.set("a=group", group)
+	d.Session.set("a=group", strings.Join(group, " "))
 }
 
 // NewSection begins a section of the node's description.
 func NewSection(kind, mid string) *Section {
-	s := &Section{Kind: kind, Port: "9", Proto: "UDP/TLS/RTP/SAVPF", Mid: mid}
+	const usualLines = 14 // of a video section with a track and a Block
+	s := &Section{Kind: kind, Port: "9", Proto: "UDP/TLS/RTP/SAVPF", Mid: mid, Lines: make([]Line, 0, usualLines)}
 	s.Add("c", "IN IP4 0.0.0.0")
 	s.Add("a=mid", mid)
 	return s
