@@ -1,7 +1,7 @@
 # The verbs of this repository. `make lint lint-js test e2e` is what CI runs (.ci/run).
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js generate generated clean
+.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js generate generated clean
 
 # Linters live in their own module file, so that they never raise a version in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -73,6 +73,9 @@ bench-forward: ## forwarding a packet to subscribers in one process: time, alloc
 bench-peer: build ## packets to clients per second of processor time, beside PEER=/path/to/livekit-server and the kernel alone; ARGS='5:0:20 --rounds 1' for one meeting
 	PEER='$(PEER)' bench/peer.sh $(ARGS)
 	go test -run '^$$' -bench Kernel -count 5 ./relay/udp
+
+bench-weak: build $(NODE_MODULES) ## stalls and recovery in Chromium on congested and lossy links, in 5 minutes; ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' for another server
+	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
 
 bench-joins: build ## the processor time of a join, while a room fills with 1,000 people
 	bench/joins.sh
