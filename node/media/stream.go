@@ -32,6 +32,9 @@ type Stream struct {
 // SetClockRate tells the rate of the stream's RTP clock in Hz. Handler.Assign calls it.
 func (s *Stream) SetClockRate(hz uint32) { s.rate = int64(hz) }
 
+// ClockRate returns what SetClockRate has set. Only the stream's Taker may call it.
+func (s *Stream) ClockRate() uint32 { return uint32(s.rate) }
+
 // Reassign has the handler asked again who takes the stream. Any goroutine may call it.
 func (s *Stream) Reassign() {
 	s.changes.Add(1)

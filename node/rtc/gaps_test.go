@@ -17,18 +17,18 @@ func TestGaps(t *testing.T) {
 	if !g.Seen(2, 0) {
 		t.Fatal("no gap over the wrap")
 	}
-	if due, _ := g.Due(gapWait - 1); len(due) != 0 {
+	if due, _ := g.Due(gapWait-1, 0); len(due) != 0 {
 		t.Errorf("asked at once for %v", due)
 	}
 	g.Seen(0, 0) // was only late
-	if due, more := g.Due(gapWait); !slices.Equal(due, []uint16{65535, 1}) || !more {
+	if due, more := g.Due(gapWait, 0); !slices.Equal(due, []uint16{65535, 1}) || !more {
 		t.Errorf("due %v", due)
 	}
 	g.Seen(65535, 0)
 	now, n := int64(gapWait), 1
 	for {
 		now += gapAgain
-		due, more := g.Due(now)
+		due, more := g.Due(now, 0)
 		n += len(due)
 		if !more {
 			break
@@ -50,7 +50,7 @@ func TestGapsAsksOnlyForMissing(t *testing.T) {
 			now += int64(rapid.IntRange(0, 50).Draw(t, "ms")) * 1e6
 			g.Seen(seq, now)
 			came[seq] = true
-			due, _ := g.Due(now)
+			due, _ := g.Due(now, 0)
 			for _, m := range due {
 				if came[m] {
 					t.Fatalf("asks for %d, which came", m)
@@ -61,4 +61,21 @@ func TestGapsAsksOnlyForMissing(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestGapsFollowTheRoundTrip(t *testing.T) {
+	for _, tt := range []struct{ rtt, queue, want int64 }{{40e6, 0, 40e6}, {200e6, 0, 200e6}, {40e6, 150e6, 190e6}, {1e6, 0, gapAgainMin}} {
+		var g gapList
+		g.Seen(0, 0)
+		g.Seen(3, 0)
+		g.Due(gapWait, 0)
+		g.Retransmitted(1, gapWait+tt.rtt)
+		g.Seen(1, gapWait+tt.rtt)
+		const second = 1e9
+		g.Due(second, tt.queue)
+		early, _ := g.Due(second+tt.want-1, tt.queue)
+		if due, _ := g.Due(second+tt.want, tt.queue); len(early) != 0 || len(due) != 1 {
+			t.Errorf("%+v: requests %v early and %v in time", tt, early, due)
+		}
+	}
 }

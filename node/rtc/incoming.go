@@ -1,12 +1,6 @@
 package rtc
 
 import (
-	"encoding/binary"
-	"maps"
-	"slices"
-	"sync"
-	"time"
-
 	"maille/node/guard"
 	"maille/node/media"
 	"maille/node/rtc/sdp"
@@ -15,12 +9,8 @@ import (
 	"maille/relay/packet"
 )
 
-const (
-	// maxStreams bounds a connection's SSRCs: all encodings and retransmissions, twice while they change.
-	maxStreams = 4 * sdp.MaxOfferSections * relay.MaxSpatial
-	// nackEvery is how often missing packets are looked at while there are any.
-	nackEvery = 10 * time.Millisecond
-)
+// maxStreams bounds a connection's SSRCs: all encodings and retransmissions, twice while they change.
+const maxStreams = 4 * sdp.MaxOfferSections * relay.MaxSpatial
 
 // fromClient is media.Handler for what the client sends; its method Control is in rtcp.go.
 type fromClient struct{ *Peer }
@@ -177,93 +167,3 @@ func (p *Peer) NameStreams(mid string, streams []Stream) {
 type unwanted struct{}
 
 func (unwanted) Take(in *relay.Packet, _ int) { in.Release() }
-
-// reader brings one RTP stream of a publication into its track.
-type reader struct {
-	pub       *publication
-	section   *upSection
-	encoding  uint8
-	simulcast bool // each spatial layer is an encoding
-	rid       string
-	codec     sectionCodec
-	stream    *media.Stream
-	repair    *media.Stream // of retransmissions, guarded by Peer.mu; nil before the first
-
-	mu      sync.Mutex // guards all below: requestMissing reads gaps, too
-	inspect *codec.Inspector
-	gaps    gapList
-}
-
-func (r *reader) Take(p *relay.Packet, n int) {
-	switch {
-	case packet.Parse(p, n, r.codec.extensions) != nil:
-		r.drop(p, relay.DropMalformed)
-	case !r.codec.accept(p):
-		r.drop(p, relay.DropUnknown)
-	default:
-		r.push(p)
-	}
-}
-
-func (r *reader) drop(p *relay.Packet, why relay.Drop) {
-	r.pub.drops.Add(why)
-	p.Release()
-}
-
-// push gives a packet, first sent or repaired, to the track.
-func (r *reader) push(p *relay.Packet) {
-	p.Encoding, p.Spatial = r.encoding, r.encoding
-	r.mu.Lock()
-	opened := r.gaps.Seen(p.Seq, p.Arrived)
-	if len(p.Payload) > 0 {
-		r.inspect.Inspect(p)
-	}
-	if r.simulcast {
-		p.Spatial = r.encoding // layers inside of an encoding do not count
-	}
-	r.mu.Unlock()
-	r.pub.track.Push(p)
-	if opened {
-		r.pub.peer.jobs.nack.RunAt(p.Arrived + int64(nackEvery))
-	}
-}
-
-// repairs takes the retransmissions of a stream (RFC 4588 section 4).
-type repairs struct{ of *reader }
-
-// Take restores the packet that a retransmission repeats.
-func (t repairs) Take(p *relay.Packet, n int) {
-	r := t.of
-	if packet.Parse(p, n, r.codec.extensions) != nil {
-		r.drop(p, relay.DropMalformed)
-		return
-	}
-	if len(p.Payload) < originBytes {
-		p.Release() // padding for a bandwidth probe
-		return
-	}
-	p.Seq, p.SSRC, p.PayloadType = binary.BigEndian.Uint16(p.Payload), r.stream.SSRC, r.codec.pt
-	p.Payload = p.Payload[originBytes:]
-	r.push(p)
-}
-
-// requestMissing sends NACKs every nackEvery while anything is missing.
-func (p *Peer) requestMissing(now int64) (next int64) {
-	next = media.Never
-	p.mu.Lock()
-	readers := slices.Collect(maps.Keys(p.up.readers))
-	p.mu.Unlock()
-	for _, r := range readers {
-		r.mu.Lock()
-		due, some := r.gaps.Due(now)
-		r.mu.Unlock()
-		if some {
-			next = now + int64(nackEvery)
-		}
-		if len(due) > 0 {
-			r.pub.nacked.Add(uint64(len(due)))
-			p.sendNack(r.stream.SSRC, due)
-		}
-	}
-	return next
-}

@@ -1,6 +1,7 @@
 package rtc
 
 import (
+	"cmp"
 	"slices"
 
 	"maille/relay"
@@ -12,10 +13,11 @@ import (
 const (
 	// gapWait is how long a packet may just be late: paths reorder within a few milliseconds.
 	gapWait = 10 * 1e6 // nanoseconds
-	// gapAgain spaces requests for one packet: a round trip to a far client.
-	gapAgain = 80 * 1e6 // nanoseconds
-	// gapTries bounds them; what half a second did not bring, a keyframe must.
-	gapTries = 6
+	// Requests for one packet are a round trip apart, within these limits in nanoseconds. Until it is
+	// measured, the round trip is gapAgain.
+	gapAgain, gapAgainMin, gapAgainMax = 80 * 1e6, 30 * 1e6, 250 * 1e6
+	// gapTries limits the requests for one packet. After that it takes a keyframe.
+	gapTries = 8
 	// maxGaps bounds what is missing at once. The stream continues behind a larger hole.
 	maxGaps = 128
 )
@@ -25,6 +27,8 @@ type gapList struct {
 	begun  bool
 	newest uint16
 	list   []request // oldest first
+	rtt    int64     // from a request to its retransmission in nanoseconds, 0 if unknown
+	broken bool      // a packet since the last keyframe was given up
 }
 
 // request is for a packet that is missing.
@@ -33,6 +37,7 @@ type request struct {
 	encoding    uint8
 	tries       uint8
 	next        int64 // when to ask (again)
+	opened      int64 // when the gap was seen
 }
 
 // due calls ask for each request that is to be made now, and returns the list without those made most times.
@@ -60,10 +65,10 @@ func (g *gapList) Seen(seq uint16, now int64) (opened bool) {
 		g.begun, g.newest = true, seq
 	case ahead > 0:
 		if int(ahead)-1+len(g.list) > maxGaps {
-			g.list = g.list[:0]
+			g.GiveUp()
 		} else {
 			for missing := g.newest + 1; missing != seq; missing++ {
-				g.list = append(g.list, request{seq: missing, next: now + gapWait})
+				g.list = append(g.list, request{seq: missing, next: now + gapWait, opened: now})
 				opened = true
 			}
 		}
@@ -76,9 +81,36 @@ func (g *gapList) Seen(seq uint16, now int64) (opened bool) {
 	return opened
 }
 
-// Due returns the packets to request now; more is false when nothing is missing any more.
-func (g *gapList) Due(now int64) (seqs []uint16, more bool) {
-	g.list = due(g.list, now, gapAgain, gapTries, func(r request) { seqs = append(seqs, r.seq) })
+// Retransmitted measures the round trip; call it before Seen. The retransmission may answer a later
+// request than the first, so long times count little.
+func (g *gapList) Retransmitted(seq uint16, now int64) {
+	i := slices.IndexFunc(g.list, func(r request) bool { return r.seq == seq })
+	if i < 0 || g.list[i].tries == 0 {
+		return
+	}
+	took := now - g.list[i].opened - gapWait
+	if g.rtt == 0 || took < g.rtt {
+		g.rtt = took
+	}
+	g.rtt += (took - g.rtt) / 16
+}
+
+// Keyframe forgets the packets before the first one of a keyframe, which no decoder needs.
+func (g *gapList) Keyframe(seq uint16) {
+	g.list = slices.DeleteFunc(g.list, func(r request) bool { return int16(r.seq-seq) < 0 })
+	g.broken = false
+}
+
+// GiveUp stops asking for what is missing now.
+func (g *gapList) GiveUp() { g.list, g.broken = g.list[:0], true }
+
+// Due returns the packets to request now; more is false when nothing is missing any more. queue is the
+// present delay by congestion in nanoseconds.
+func (g *gapList) Due(now, queue int64) (seqs []uint16, more bool) {
+	again := min(max(cmp.Or(g.rtt, gapAgain)+queue, gapAgainMin), gapAgainMax)
+	before := len(g.list)
+	g.list = due(g.list, now, again, gapTries, func(r request) { seqs = append(seqs, r.seq) })
+	g.broken = g.broken || len(g.list) < before
 	return seqs, len(g.list) > 0
 }
 

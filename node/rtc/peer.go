@@ -35,6 +35,7 @@ type Peer struct {
 	filter    *dtlsFilter
 	path      pathToClient
 	jobs      jobs
+	inbound   pathFromClient
 	// subscribersBySSRC are by the SSRCs of what is sent, uint32.
 	subscribersBySSRC sync.Map
 
@@ -68,6 +69,7 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	p.down.init()
 	if o.Resumed {
 		p.path.renumberings = maxRenumberings
+		p.inbound.releases = rembRepeats // the previous node may have limited the client
 	}
 	p.data.slots = make(chan struct{}, dataInFlight)
 	p.initJobs()

@@ -269,9 +269,9 @@ func (pub *publication) Keyframe(spatial uint8) {
 	}
 }
 
-// Resend asks the client for packets that are missing here too.
+// Resend asks the client for packets that are missing here too. On a congested path only the reader asks.
 func (pub *publication) Resend(spatial uint8, seqs []uint16) {
-	if ssrc := pub.stream(spatial); ssrc != 0 && len(seqs) > 0 {
+	if ssrc := pub.stream(spatial); ssrc != 0 && len(seqs) > 0 && pub.peer.inbound.queue.Load() == 0 {
 		pub.peer.sendNack(ssrc, seqs[:min(len(seqs), maxResend)])
 	}
 }

@@ -76,6 +76,14 @@ func (t *Track) Resend(encoding uint8, seqs []uint16) {
 	}
 }
 
+// Broken is for a source that has lost packets of an encoding for good. It asks for a keyframe if a
+// sink wants the encoding, seconds before a browser would.
+func (t *Track) Broken(encoding uint8) {
+	if demand := t.Demand(); demand.HasSpatial(encoding) || demand != relay.NoLayers && t.meter.layered.Load() {
+		t.keyframe(encoding)
+	}
+}
+
 func (t *Track) keyframe(spatial uint8) {
 	if spatial >= relay.MaxSpatial || t.muted.Load() {
 		return

@@ -1,0 +1,144 @@
+package rtc
+
+import (
+	"encoding/binary"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"maille/node/media"
+	"maille/relay"
+	"maille/relay/bwe"
+	"maille/relay/codec"
+	"maille/relay/packet"
+)
+
+const (
+	// nackEvery is how often missing packets are looked at while there are any.
+	nackEvery = 10 * time.Millisecond
+	// shedGaps is how many packets an upper simulcast layer may miss on a congested path. Browsers send
+	// retransmissions before new frames, so repairing more would starve the lowest layer.
+	shedGaps = 6
+)
+
+// reader brings one RTP stream of a publication into its track.
+type reader struct {
+	pub       *publication
+	section   *upSection
+	encoding  uint8
+	simulcast bool // each spatial layer is an encoding
+	rid       string
+	codec     sectionCodec
+	stream    *media.Stream
+	repair    *media.Stream // of retransmissions, guarded by Peer.mu; nil before the first
+
+	mu      sync.Mutex // guards all below: requestMissing reads gaps, too
+	inspect *codec.Inspector
+	gaps    gapList
+	delay   bwe.StreamDelay
+	shed    bool // the layer is withheld until its next keyframe, so that subscribers fall back at once
+}
+
+func (r *reader) Take(p *relay.Packet, n int) {
+	switch {
+	case packet.Parse(p, n, r.codec.extensions) != nil:
+		r.drop(p, relay.DropMalformed)
+	case !r.codec.accept(p):
+		r.drop(p, relay.DropUnknown)
+	default:
+		r.push(p, n, false)
+	}
+}
+
+func (r *reader) drop(p *relay.Packet, why relay.Drop) {
+	r.pub.drops.Add(why)
+	p.Release()
+}
+
+// push gives a packet of n bytes, first sent or retransmitted, to the track.
+func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
+	p.Encoding, p.Spatial = r.encoding, r.encoding
+	t, now, queue := r.pub.track, p.Arrived, math.Inf(1)
+	congested := r.pub.peer.inbound.queue.Load() > 0
+	r.mu.Lock()
+	if retransmitted && !congested {
+		r.gaps.Retransmitted(p.Seq, now)
+	}
+	opened := r.gaps.Seen(p.Seq, now)
+	fresh := !retransmitted && p.Seq == r.gaps.newest && len(p.Payload) > 0
+	if len(p.Payload) > 0 {
+		r.inspect.Inspect(p)
+	}
+	if r.simulcast {
+		p.Spatial = r.encoding // layers inside of an encoding do not count
+	}
+	if fresh {
+		queue = r.delay.Queue(now, p.Timestamp, r.stream.ClockRate())
+	}
+	if p.Keyframe && p.FrameStart && p.Spatial == r.encoding {
+		r.gaps.Keyframe(p.Seq)
+		r.shed = false
+	}
+	r.shed = r.shed || congested && r.encoding > 0 && len(r.gaps.list) >= shedGaps
+	if r.shed {
+		r.gaps.GiveUp()
+	}
+	shed, broken := r.shed, r.gaps.broken && fresh && t.Kind() == relay.Video
+	r.mu.Unlock()
+
+	r.measure(now, n, queue)
+	if broken && !(shed && congested) {
+		t.Broken(r.encoding)
+	}
+	if shed {
+		r.drop(p, relay.DropShed)
+		return
+	}
+	t.Push(p)
+	if opened {
+		r.pub.peer.jobs.nack.RunAt(now + int64(nackEvery))
+	}
+}
+
+// repairs takes the retransmissions of a stream (RFC 4588 section 4).
+type repairs struct{ of *reader }
+
+// Take restores the packet that a retransmission repeats.
+func (t repairs) Take(p *relay.Packet, n int) {
+	r := t.of
+	if packet.Parse(p, n, r.codec.extensions) != nil {
+		r.drop(p, relay.DropMalformed)
+		return
+	}
+	if len(p.Payload) < originBytes {
+		r.measure(p.Arrived, n, math.Inf(1))
+		p.Release() // padding for a bandwidth probe
+		return
+	}
+	p.Seq, p.SSRC, p.PayloadType = binary.BigEndian.Uint16(p.Payload), r.stream.SSRC, r.codec.pt
+	p.Payload = p.Payload[originBytes:]
+	r.push(p, n, true)
+}
+
+// requestMissing sends NACKs every nackEvery while anything is missing.
+func (p *Peer) requestMissing(now int64) (next int64) {
+	next = media.Never
+	p.mu.Lock()
+	readers := slices.Collect(maps.Keys(p.up.readers))
+	p.mu.Unlock()
+	for _, r := range readers {
+		r.mu.Lock()
+		due, some := r.gaps.Due(now, p.inbound.queue.Load())
+		r.mu.Unlock()
+		if some {
+			next = now + int64(nackEvery)
+		}
+		if len(due) > 0 {
+			r.pub.nacked.Add(uint64(len(due)))
+			p.sendNack(r.stream.SSRC, due)
+		}
+	}
+	return next
+}

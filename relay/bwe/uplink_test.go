@@ -1,0 +1,89 @@
+package bwe
+
+import (
+	"cmp"
+	"math"
+	"testing"
+	"time"
+)
+
+// publisher sends audio and video through a bottleneck with a queue of 300 ms. Like Chromium behind
+// a full queue, it lowers its video only for a limit.
+type publisher struct {
+	Uplink
+	now          int64
+	rate         float64 // of the bottleneck, in bytes per second like the next two
+	audio, video float64
+	others       float64 // nanoseconds of queue that other traffic keeps
+	delays       [2]StreamDelay
+	busy         int64 // until when the bottleneck sends
+}
+
+func newPublisher(audio, video float64) *publisher {
+	p := &publisher{now: int64(time.Hour), rate: 20 * mbit, audio: audio, video: video}
+	p.run(3 * time.Second)
+	return p
+}
+
+// run returns the longest queue, and the lowest limit or infinity.
+func (p *publisher) run(d time.Duration) (queue time.Duration, limit float64) {
+	const frame = 20e6
+	limit = math.Inf(1)
+	for end := p.now + int64(d); p.now < end; p.now += frame {
+		limit = min(limit, cmp.Or(p.Limit(), limit))
+		for i, rate := range []float64{p.audio, min(p.video, cmp.Or(p.Limit(), p.video))} {
+			size := rate * frame / 1e9
+			if p.busy = max(p.busy, p.now); size == 0 || p.busy-p.now > 300e6 {
+				continue
+			}
+			p.busy += int64(size / p.rate * 1e9)
+			at := p.busy + int64(p.others)
+			queue = max(queue, time.Duration(at-p.now))
+			timestamp := uint32(p.now/1e6*90) + math.MaxUint32 - 324_400_000 // wraps after 4 s
+			p.Packet(at, int(size), i == 0, p.delays[i].Queue(at, timestamp, 90000))
+		}
+	}
+	return queue, limit
+}
+
+func TestUplinkQueueIsDrained(t *testing.T) {
+	p := newPublisher(.11*mbit, .34*mbit)
+	p.rate = .4 * mbit
+	p.run(5 * time.Second)
+	if queue, limit := p.run(time.Minute); queue > 250*time.Millisecond || limit < .15*mbit {
+		t.Errorf("queue up to %v, video limited to %.0f kbit/s", queue, limit*8/1e3)
+	}
+	p.rate = 20 * mbit
+	if p.run(11 * time.Second); p.Limit() != 0 || p.Queue() != 0 {
+		t.Errorf("limit %.0f and queue %d on a wide path", p.Limit(), p.Queue())
+	}
+}
+
+// Without much audio, the browser's own congestion control works.
+func TestUplinkWithLittleAudioIsNotLimited(t *testing.T) {
+	p := newPublisher(.04*mbit, 2*mbit)
+	p.rate = 1 * mbit
+	if _, limit := p.run(10 * time.Second); !math.IsInf(limit, 1) || p.Queue() == 0 {
+		t.Errorf("limit %.0f, queue %d", limit, p.Queue())
+	}
+}
+
+func TestUplinkYieldsToQueueOfOthers(t *testing.T) {
+	p := newPublisher(.11*mbit, .34*mbit)
+	p.others = 200e6
+	p.run(7 * time.Second)
+	if _, limit := p.run(time.Minute); !math.IsInf(limit, 1) {
+		t.Errorf("video limited to %.0f kbit/s", limit*8/1e3)
+	}
+}
+
+func TestStreamDelayRestartsAfterPause(t *testing.T) {
+	var d StreamDelay
+	d.Queue(1e9, 0, 48000)
+	if queue := d.Queue(1.1e9, 960, 48000); queue != 80e6 {
+		t.Errorf("queue %.0f, want 80 ms", queue)
+	}
+	if queue := d.Queue(9e9, 1920, 48000); queue != 0 {
+		t.Errorf("queue %.0f after a pause in which the timestamps stopped", queue)
+	}
+}
