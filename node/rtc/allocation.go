@@ -215,7 +215,7 @@ func (p *Peer) allocate(now int64) {
 		if choice == c.tracks[i].Want {
 			choice = everything // the client may ask for more until next time
 		}
-		s.grant(choice, abrupt, now)
+		s.grant(choice, abrupt, sender.Silent(), now)
 	}
 }
 
@@ -243,7 +243,8 @@ func (s *Subscriber) wanted(now int64) (allocate.Track, bool) {
 	}, true
 }
 
-func (s *Subscriber) grant(choice allocate.Choice, abrupt bool, now int64) {
+// grant applies a choice. One that is made while the client is silent does not delay the return of a layer.
+func (s *Subscriber) grant(choice allocate.Choice, abrupt, silent bool, now int64) {
 	s.mu.Lock()
 	old, before := s.out.granted, s.out.want
 	if choice == old || s.ended {
@@ -255,7 +256,9 @@ func (s *Subscriber) grant(choice allocate.Choice, abrupt bool, now int64) {
 	if abrupt && s.out.spatial() < 0 {
 		s.peer.path.pacer.forget(s) // it would come too late, and before what follows
 	}
-	s.allocation.changed(old, choice, w.Paused || w.Spatial < before.Spatial || w.Temporal < before.Temporal, now)
+	if !silent {
+		s.allocation.changed(old, choice, w.Paused || w.Spatial < before.Spatial || w.Temporal < before.Temporal, now)
+	}
 	s.tellHeld()
 	s.mu.Unlock()
 	s.refresh()

@@ -34,6 +34,8 @@ type pathToClient struct {
 	pacer        pacer
 	short        atomic.Bool   // some video gets less than was asked for
 	dirty        atomic.Bool   // something changed since bandwidth was divided
+	copies       atomic.Int32  // see bwe.Sender.Copies; 0 before the first report
+	protect      atomic.Bool   // the path is lossy and has bandwidth to spare, see protectFrame
 	limit        atomic.Uint64 // see Peer.Limit
 	subscribed   atomic.Uint64 // subscriptions so far
 
@@ -123,9 +125,15 @@ func (p *Peer) transportFeedback(report []byte) {
 	budget := c.allowed(sender, now)
 	c.pacer.set(sender.Pace(now))
 	changed := budget < c.spent || c.missing > 0 && budget > 1.05*c.budget
+	widened := sender.Widened()
+	c.copies.Store(int32(sender.Copies()))
+	c.protect.Store(sender.Lossy() && c.missing == 0 && c.rate < budget)
 	c.mu.Unlock()
 	if changed {
 		p.allocate(now)
+	}
+	if widened {
+		p.startProbe(now)
 	}
 }
 
@@ -251,6 +259,10 @@ func (p *Peer) startProbe(now int64) {
 	c.pacer.set(sender.Pace(now))
 	if start {
 		p.run(func() { p.probe(sender, padder, rate) })
+		return
+	}
+	for range sender.Scout(now, c.missing) {
+		padder.fill()
 	}
 }
 

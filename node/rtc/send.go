@@ -12,17 +12,6 @@ import (
 // originBytes is the original sequence number in a retransmission (RFC 4588 section 4).
 const originBytes = 2
 
-// Retransmissions may take repairShare of the bytes sent: a client that asks for more is lossy beyond what
-// they help, or lies.
-const (
-	repairShare = 0.1
-	repairRate  = repairShare * 1e9 // the bucket's clock counts bytes sent, not nanoseconds
-	// repairBurst in bytes is saved up at most: a keyframe lost in a burst.
-	repairBurst = 256 << 10
-	// repairStart in bytes is there before anything was sent.
-	repairStart = 32 << 10
-)
-
 // writer has the header and the buffers of one subscriber's packets; guarded by Subscriber.mu.
 type writer struct {
 	header packet.Header
@@ -104,6 +93,9 @@ func (s *Subscriber) Push(p *relay.Packet) {
 		}
 		s.send(&paced{s: s, b: b, p: p, out: o, marker: marker, key: key})
 		s.noteSent(p, o)
+		if marker && s.peer.path.protect.Load() {
+			s.protectFrame(b, p, o)
+		}
 	case pad: // else the client would ask for the number that stays empty
 		s.drops.Add(why)
 		s.send(&paced{s: s, b: b, out: o})
@@ -132,7 +124,7 @@ func (s *Subscriber) sendRequested(b *binding, p *relay.Packet, why relay.Drop) 
 	}
 	seq, ok := s.pending.Came(p.Encoding, p.Seq)
 	if ok {
-		s.resend(b, seq, p, p.Arrived)
+		s.resend(b, seq, p, 1, p.Arrived)
 	}
 	return ok
 }
@@ -217,52 +209,6 @@ func (s *Subscriber) write(out *paced) bool {
 		s.bytes.Add(uint64(size))
 	}
 	return true
-}
-
-// answerNacks repairs from the track's ring. What is not there is sent when it comes.
-func (s *Subscriber) answerNacks(now int64, seqs []uint16) {
-	b := s.bound.Load()
-	if b == nil {
-		return
-	}
-	narrow := s.peer.path.pacer.rate.Load() != 0
-	var rtt int64
-	if r := s.report.Load(); r != nil {
-		rtt = r.RTT
-	}
-	for _, seq := range seqs {
-		s.mu.Lock()
-		encoding, origin, ok := s.out.numbers.Origin(seq)
-		if ok && !s.ended && !(narrow && s.outdated(seq)) && !s.settled.Crossing(seq, now, rtt) {
-			if p := s.track.Lookup(encoding, origin); p != nil {
-				s.resend(b, seq, p, now)
-				p.Release()
-			} else {
-				s.pending.Add(seq, encoding, origin, now)
-			}
-		}
-		s.mu.Unlock()
-	}
-}
-
-// outdated numbers are before the newest keyframe, which a decoder can do without. The caller holds mu.
-func (s *Subscriber) outdated(seq uint16) bool { return s.keyed && int16(seq-s.key) < 0 }
-
-// resend sends p in the place of seq; the caller holds mu.
-func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, now int64) {
-	if !s.repair.Take(float64(len(p.Payload)), int64(s.bytes.Load()), repairRate, repairBurst) {
-		s.drops.Add(relay.DropShed)
-		return
-	}
-	o, ok := s.out.numbers.Again(seq, p)
-	if !ok {
-		return
-	}
-	s.settled.Add(seq, now)
-	if b.rtx == 0 && (b.ids.TransportCC != 0 || b.ids.Descriptor != 0 || b.ids.PlayoutDelay != 0 || s.out.svc) {
-		return // it might not be the very same packet: see sentExtensions
-	}
-	s.send(&paced{s: s, b: b, p: p, out: o, marker: s.out.marked(p), again: true})
 }
 
 // Clock is called by the track with each new clock pair.

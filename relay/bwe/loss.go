@@ -9,14 +9,19 @@ const (
 	// A loss above lossLimit means that the rate is too high. Radio links retransmit by
 	// themselves and lose less.
 	lossLimit = 0.1
+	// repairableLoss replaces lossLimit where queues are measured, too. Retransmissions hide this
+	// much random loss, and behind a policer they soon raise the loss above it.
+	repairableLoss = 0.2
 	// lossMost is the highest limit, for a path whose loss does not depend on the rate.
 	lossMost = 0.5
 	// Loss is measured over at least lossWindow and lossPackets.
 	lossWindow  = int64(500 * time.Millisecond)
 	lossPackets = 50
+	// recentPackets is enough to tell a loss of a few percent from none.
+	recentPackets = 150
 	// If the loss remains after lossTries decreases, it does not depend on the rate.
 	lossTries = 2
-	// A raised limit returns to lossLimit over about lossFade windows.
+	// A raised limit returns to the usual one over about lossFade windows.
 	lossFade = 60
 )
 
@@ -35,13 +40,19 @@ type lossMeter struct {
 	lost, received int
 	began          int64
 	share          float64 // loss in the last window
-	limit          float64
+	recent         float64 // loss over about recentPackets
+	limit, usual   float64
 	before         float64 // share that caused the last decrease
 	tries          int
 }
 
-func (m *lossMeter) came(late bool) {
+func newLossMeter(limit float64) lossMeter { return lossMeter{limit: limit, usual: limit} }
+
+// came counts a packet that arrived, and those lost right before it.
+func (m *lossMeter) came(late bool, lostBefore int) {
 	m.received++
+	m.lost += lostBefore
+	m.recent += (float64(lostBefore) - m.recent*float64(lostBefore+1)) / float64(recentPackets+lostBefore)
 	if late {
 		m.lost = max(m.lost-1, 0)
 	}
@@ -57,7 +68,7 @@ func (m *lossMeter) evaluate(now int64) lossVerdict {
 	few := 2 * math.Sqrt(m.limit*(1-m.limit)/float64(n)) // two standard deviations
 	m.lost, m.received, m.began = 0, 0, now
 	if m.share <= m.limit+few {
-		m.limit = max(m.limit-(m.limit-lossLimit)/lossFade, lossLimit)
+		m.limit = max(m.limit-(m.limit-m.usual)/lossFade, m.usual)
 		if m.share < m.limit/2 {
 			m.tries = 0
 		}

@@ -17,6 +17,7 @@ type client struct {
 
 	rate    float64 // bytes per second of the bottleneck
 	buffer  float64 // bytes; 0 is 200 ms
+	burst   float64 // bytes that pass without delay, as in a token bucket
 	rtt     time.Duration
 	jitter  time.Duration
 	loss    float64
@@ -124,7 +125,7 @@ func (c *client) run(d time.Duration) {
 }
 
 func (c *client) drain() {
-	c.standing = max(0, c.standing+(c.others-c.rate)*float64(tickNS)/1e9)
+	c.standing = max(-c.burst, c.standing+(c.others-c.rate)*float64(tickNS)/1e9)
 	c.standing = min(c.standing, c.size())
 }
 
@@ -161,6 +162,10 @@ func (c *client) choose() {
 		} else if rate, ok := c.s.Probe(c.now, want); ok {
 			c.probe, c.probeEnd = rate, c.now+int64(ProbeFor)
 			c.owed = 0
+		} else {
+			for range c.s.Scout(c.now, want) {
+				c.packet(ScoutPacket, true)
+			}
 		}
 	}
 }
@@ -204,7 +209,7 @@ func (c *client) packet(size int, probe bool) {
 		return
 	}
 	c.standing += float64(size)
-	queued := c.standing / c.rate * 1e9
+	queued := max(c.standing, 0) / c.rate * 1e9
 	c.delays = append(c.delays, queued/1e6)
 	at := c.now + int64(c.rtt/2) + int64(queued+c.rng.ExpFloat64()*float64(c.jitter))
 	if c.airtime > 0 {

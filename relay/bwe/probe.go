@@ -16,6 +16,8 @@ const (
 	// probeUsual times the average.
 	probeMost  = 1.5
 	probeUsual = 1.75
+	// probeClimb replaces probeMost after a scout has passed.
+	probeClimb = 2.5
 	// A probe without reports fails after probeWithin.
 	probeWithin = int64(time.Second)
 	// A probe passes if it arrives at probePace of the rate at which it was sent, with a queue
@@ -91,11 +93,16 @@ func (s *Sender) Probe(now int64, want float64) (rate float64, due bool) {
 		s.Assume(now, want)
 		return 0, false
 	}
-	if !e.ready || p.active || now < p.next || !e.queueIsShort() || want <= e.cap ||
-		e.proof.overused && now-e.cutAt < probeCalm || e.cap < 0.95*e.capacity {
+	if !e.ready || p.active || s.scout.active || now < p.next || !e.queueIsShort() || want <= e.cap {
 		return 0, false
 	}
-	rate = min(probeAbove*want, probeMost*e.cap, e.proof.most)
+	step := probeMost
+	if s.scout.wide {
+		step = probeClimb
+	} else if e.proof.overused && now-e.cutAt < probeCalm || e.cap < 0.95*e.capacity {
+		return 0, false
+	}
+	rate = min(probeAbove*want, step*e.cap, e.proof.most)
 	if !e.proof.overused { // the limit of the path is unknown
 		rate = min(rate, max(probeUsual*e.average, probeMost*e.proof.start, probeMost*p.proven))
 	}
@@ -177,6 +184,12 @@ func (s *Sender) evaluateProbe(now int64) {
 		if p.proven >= p.failed.rate {
 			p.failed = failedRate{}
 		}
+		if s.scout.wide {
+			s.scout = scout{} // the congestion is over
+		}
+	}
+	if e.cutAt > s.scout.last {
+		s.scout.contradict()
 	}
 	if p.failed.rate > 0 && e.queueIsShort() && e.average >= failedRefuted*p.failed.rate {
 		p.failed = failedRate{}
@@ -211,10 +224,13 @@ func (s *Sender) evaluateProbe(now int64) {
 func (s *Sender) pass(now int64, rate float64) {
 	s.estimate.raiseTo(rate)
 	s.probe.passed, s.probe.proven = now, rate
-	s.probe.next = now + probeFirst
+	if !s.scout.wide {
+		s.probe.next = now + probeFirst
+	}
 }
 
 func (s *Sender) fail(now int64) {
+	s.scout.contradict()
 	s.probe.passed = 0
 	s.probe.wait = min(max(2*s.probe.wait, probeWait), probeLong)
 	s.probe.next = now + s.probe.wait

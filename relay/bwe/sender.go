@@ -25,6 +25,10 @@ const (
 	silentShare = 0.7
 	// If no packet was sent for restAfter, there is no queue.
 	restAfter = int64(400 * time.Millisecond)
+	// Above heavyLoss, two copies of a retransmission are both lost every few seconds.
+	heavyLoss = 0.07
+	// Above steadyLoss, the last packet of a frame is lost every few seconds.
+	steadyLoss = 0.012
 )
 
 // Sender estimates the path to one client from its transport-wide feedback. It allows only a rate
@@ -38,7 +42,10 @@ type Sender struct {
 	reader           twcc.Reader
 	samples          []Sample
 	loss             lossMeter
+	run              lossRun
+	suspended        suspended
 	probe            probe
+	scout            scout
 	first            int64 // first call of Budget
 	lastReport       int64 // last report of a packet that arrived
 	reportDue        int64 // since when a report is expected, 0 if none is
@@ -50,7 +57,7 @@ type Sender struct {
 func NewSender() *Sender {
 	return &Sender{
 		estimate: Estimator{proof: proof{start: senderStart, least: senderLeast, most: senderMost}},
-		loss:     lossMeter{limit: lossLimit},
+		loss:     newLossMeter(repairableLoss),
 	}
 }
 
@@ -66,7 +73,7 @@ func (s *Sender) Feedback(now int64, b []byte) error {
 		if !r.Received {
 			if p, ok := s.History.Missing(r.Seq, now); ok {
 				if s.countsForLoss(p) {
-					s.loss.lost++
+					s.run.add(p)
 				}
 				s.probe.missing(p)
 			}
@@ -80,20 +87,23 @@ func (s *Sender) Feedback(now int64, b []byte) error {
 			s.unansweredProbes = 0
 		}
 		if s.countsForLoss(p) {
-			s.loss.came(p.Lost)
+			s.loss.came(p.Lost, s.run.end(p))
 		}
 		s.probe.came(p, r.At)
+		s.scout.came(p, r.At)
 		s.samples = append(s.samples, Sample{Sent: p.Sent, Arrived: r.At, Size: p.Size})
 	}
+	s.estimate.Report(now, s.loss.share, s.samples)
 	if len(s.samples) > 0 {
 		s.lastReport, s.reportDue = now, 0
+		s.resume()
 	}
-	s.estimate.Report(now, s.loss.share, s.samples)
 	if cap(s.samples) > maxSamples {
 		s.samples = nil
 	}
 	s.reactToLoss(now)
 	s.evaluateProbe(now)
+	s.evaluateScout(now)
 	return nil
 }
 
@@ -142,11 +152,31 @@ func (s *Sender) Pace(now int64) float64 {
 	if !s.estimate.ready || !s.estimate.proof.overused {
 		return 0
 	}
-	if s.Probing() && now <= s.probe.until {
-		return max(s.estimate.cap, s.probe.rate)
+	pace := s.estimate.cap
+	if copies := s.Copies(); copies > 1 {
+		pace *= 1 + float64(copies)*min(s.loss.share, repairableLoss)
 	}
-	return s.estimate.cap
+	if s.Probing() && now <= s.probe.until {
+		return max(pace, s.probe.rate)
+	}
+	return pace
 }
+
+// Copies returns how often to send each retransmission. A lost one costs another round trip, which
+// freezes the video. Copies are for random loss, and would make congestion worse.
+func (s *Sender) Copies() int {
+	e := &s.estimate
+	switch {
+	case !e.ready || !e.queueIsShort() || e.proof.overused && s.lastReport-e.cutAt < probeCalm:
+		return 1
+	case s.loss.recent < heavyLoss:
+		return 2
+	}
+	return 3
+}
+
+// Lossy reports whether the path loses packets steadily without being congested.
+func (s *Sender) Lossy() bool { return s.loss.recent > steadyLoss && s.Copies() > 1 }
 
 // Tick must be called about every 250 ms. sent is a counter of everything that was sent, in any
 // unit. If it grows but no reports arrive, Tick lowers the cap. If it does not grow, there is no
@@ -155,6 +185,7 @@ func (s *Sender) Tick(now int64, sent uint64) {
 	quiet := sent == s.sent
 	s.sent = sent
 	s.evaluateProbe(now)
+	s.evaluateScout(now)
 	switch {
 	case s.lastReport == 0:
 	case quiet && now-s.lastReport > restAfter:
@@ -163,8 +194,7 @@ func (s *Sender) Tick(now int64, sent uint64) {
 	case !quiet && s.reportDue == 0:
 		s.reportDue = now
 	case s.reportDue != 0 && now-s.reportDue > silentAfter:
-		s.estimate.cap = max(s.estimate.cap*silentShare, senderLeast)
-		s.estimate.capacity *= silentShare
+		s.backOff()
 		s.reportDue = now - silentAfter/2
 	}
 }
@@ -173,7 +203,7 @@ func (s *Sender) Tick(now int64, sent uint64) {
 // on Lost and Remb.
 func (s *Sender) Blind() {
 	if s.blind == nil {
-		s.blind = &lossOnly{loss: lossMeter{limit: lossLimit}}
+		s.blind = &lossOnly{loss: newLossMeter(lossLimit)}
 	}
 }
 

@@ -1,0 +1,73 @@
+package rtc
+
+import (
+	"testing"
+
+	"github.com/pion/webrtc/v4"
+
+	"maille/relay"
+)
+
+// keyframeCounter is a relay.Source that counts keyframe requests.
+type keyframeCounter struct{ requests int }
+
+func (*keyframeCounter) Demand(relay.LayerSet)  {}
+func (*keyframeCounter) Resend(uint8, []uint16) {}
+func (k *keyframeCounter) Keyframe(uint8)       { k.requests++ }
+
+func TestAnswerToNack(t *testing.T) {
+	for name, tt := range map[string]struct {
+		lost, ago         int // packets; they are a millisecond apart
+		keyframeSince     bool
+		resent, keyframes int
+	}{
+		"random loss":                {lost: 2, ago: 100, resent: 6},
+		"burst":                      {lost: 30, ago: 100, resent: 30},
+		"outage":                     {lost: 200, ago: 1200, keyframes: 1},
+		"outage and then a keyframe": {lost: 200, ago: 1200, keyframeSince: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
+			s.Select(0, 3)
+			f := newPacketFeed(webrtc.MimeTypeVP8, 500)
+			for i := range 2000 {
+				f.key = tt.keyframeSince && i == 1990
+				f.push(tr)
+			}
+			s.peer.engine.now = func() int64 { return f.at }
+			var source keyframeCounter
+			tr.SetSource(&source)
+			s.peer.path.copies.Store(3)
+			var seqs []uint16
+			for i := range tt.lost {
+				seqs = append(seqs, s.newest-uint16(min(tt.ago, 400)-i))
+			}
+			s.answerNacks(f.at+int64(max(tt.ago-400, 0))*1e6, seqs)
+			if got := int(s.resent.Load()); got != tt.resent || source.requests != tt.keyframes {
+				t.Errorf("%d packets resent and %d keyframes requested", got, source.requests)
+			}
+		})
+	}
+}
+
+func TestFrameEndIsProtectedOnLongLossyPaths(t *testing.T) {
+	for _, tt := range []struct {
+		lossy bool
+		rtt   int64
+		want  uint64
+	}{{true, 100e6, 20}, {true, 20e6, 0}, {false, 100e6, 0}} {
+		s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
+		s.peer.path.protect.Store(tt.lossy)
+		s.report.Store(&ReceiverReport{RTT: tt.rtt})
+		f := newPacketFeed(webrtc.MimeTypeVP8, 500)
+		for i := range 100 {
+			if f.raw[1] = 0; i%5 == 4 {
+				f.raw[1] = 0x80 // marker
+			}
+			f.push(tr)
+		}
+		if got := s.resent.Load(); got != tt.want {
+			t.Errorf("%+v: %d copies", tt, got)
+		}
+	}
+}
