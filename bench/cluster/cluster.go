@@ -130,7 +130,7 @@ func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 	id, err := ca.Issue(m.Name, m.Region, nil, 0)
 	check(c.t, err)
 	o := node.Options{
-		Config: cfg, Identity: id, Net: m.Host, HostIPs: []net.IP{m.Host.IP()}, Log: logger(),
+		Config: cfg, Identity: id, Net: process{m.Host, &m.killed}, HostIPs: []net.IP{m.Host.IP()}, Log: logger(),
 		CPU: func() float64 { return float64(m.CPU.Load()) / 100 },
 	}
 	c.change(&o)
@@ -143,6 +143,20 @@ func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 			c.t.Errorf("node %s: %v", m.Name, err)
 		}
 	})
+}
+
+// process is the network as a node's process sees it. A crashed node keeps running in the test, and must
+// not connect again: it would remain the Raft leader.
+type process struct {
+	*sim.Host
+	killed *atomic.Bool
+}
+
+func (p process) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
+	if p.killed.Load() {
+		return nil, net.ErrClosed
+	}
+	return p.Host.DialContext(ctx, network, addr)
 }
 
 // logger returns a logger that writes nothing unless SCENARIO_LOG is set.
