@@ -59,6 +59,9 @@ type Session struct {
 	Joined int64 `json:"joined"`
 	// Tracks are the sids of its published tracks.
 	Tracks []string `json:"tracks,omitempty"`
+	// Codecs describes how the client sends those tracks, which it does not repeat when it resumes: a
+	// livekit.ParticipantInfo in protobuf encoding, with only the sid and the codecs of each track.
+	Codecs []byte `json:"codecs,omitempty"`
 	// Omitted is true if the token lacks the metadata or attributes because they are long.
 	Omitted bool `json:"omitted,omitempty"`
 }

@@ -1,6 +1,7 @@
 package room
 
 import (
+	"bytes"
 	"maps"
 	"math"
 	"slices"
@@ -91,6 +92,7 @@ type Participant struct {
 	reported    leaky.Bucket  // bytes of what the others are told
 	changed     bool          // a change waits for that limit
 	tokenTracks []string      // tracks that its newest token names
+	tokenCodecs []byte        // and their codecs
 	// protocol is UDP unless the client asked to test another one.
 	protocol  livekit.CandidateProtocol
 	loudUntil time.Time // end of a simulated speaker update
@@ -231,13 +233,28 @@ func (p *Participant) Current() *auth.Claims {
 	c.Name, c.Metadata = p.info.Name, p.info.Metadata
 	c.Attributes = maps.Clone(p.info.Attributes)
 	delete(c.Attributes, nodeAttribute)
-	c.Session = &auth.Session{
-		Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs, Tracks: p.publisher.Sids(),
-	}
+	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
+	c.Session.Tracks, c.Session.Codecs = p.sessionTracks()
 	return c
 }
 
+// sessionTracks returns Tracks and Codecs of auth.Session. A client that is being taken over keeps those
+// that it came with until it has sent its own state, so that it can still resume on a third node.
+func (p *Participant) sessionTracks() (sids []string, codecs []byte) {
+	if a := p.arriving; a != nil && !a.synced {
+		return slices.Sorted(maps.Keys(a.tracks)), a.codecs
+	}
+	return p.publisher.Sids(), p.publisher.SessionCodecs()
+}
+
+// tokenOutdated reports whether the client's tracks have changed since its newest token.
+func (p *Participant) tokenOutdated() bool {
+	sids, codecs := p.sessionTracks()
+	return !slices.Equal(sids, p.tokenTracks) || !bytes.Equal(codecs, p.tokenCodecs)
+}
+
 func (p *Participant) refreshToken() {
-	p.tokenTracks = p.publisher.Sids()
-	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: p.room.env.Token(p.Current())}})
+	c := p.Current()
+	p.tokenTracks, p.tokenCodecs = c.Session.Tracks, c.Session.Codecs
+	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: p.room.env.Token(c)}})
 }

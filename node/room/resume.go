@@ -184,6 +184,7 @@ const arriveWithin = 3 * time.Second
 type arrival struct {
 	// tracks are the participant's own, by sid; nil where only the token names them.
 	tracks map[string]*livekit.TrackInfo
+	codecs []byte // from the token, see auth.Session
 	until  time.Time
 	synced bool // the client sent its sync_state
 }
@@ -264,6 +265,9 @@ func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
 	p.nextVersion()
 	p.joinedNS = max(p.joinedNS, was.JoinedNs+1)
 	p.present, p.arriving = true, &arrival{tracks: tracks, until: r.env.Now().Add(arriveWithin)}
+	if s := p.claims.Session; s != nil && s.Sid == p.info.Sid {
+		p.arriving.codecs = s.Codecs
+	}
 	r.enter(p, c)
 	p.resendState()
 	if p.join.SyncState != nil {
@@ -279,7 +283,7 @@ func (p *Participant) rebuild(s *livekit.SyncState) {
 	}
 	p.arriving.synced = true
 	for _, t := range s.GetPublishTracks() {
-		if known, own := p.arriving.tracks[t.GetTrack().GetSid()]; !own || !p.publisher.Continue(t, known) {
+		if known, own := p.arriving.tracks[t.GetTrack().GetSid()]; !own || !p.publisher.Continue(t, known, p.arriving.codecs) {
 			p.room.log.Info("resumed here with a track that is not its own", "identity", p.identity, "track", t.GetTrack().GetSid())
 			p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 			return

@@ -192,7 +192,7 @@ func (r *Room) tick() {
 			p.publisher.TellKnown()
 		}
 		p.publisher.NoteStreams()
-		if p.conn != nil && !slices.Equal(p.publisher.Sids(), p.tokenTracks) {
+		if p.conn != nil && p.tokenOutdated() {
 			p.refreshToken()
 		}
 	}

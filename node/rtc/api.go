@@ -103,6 +103,8 @@ type Expect struct {
 	Into *BackupCodec
 	// Stereo and NoDTX shape the opus parameters of the answer.
 	Stereo, NoDTX bool
+	// Streams are the simulcast streams of a track that another node received before, see Stream.
+	Streams []Stream
 }
 
 type Published struct {

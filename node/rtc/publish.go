@@ -32,6 +32,8 @@ type uplink struct {
 	answers     int                   // how many the client got
 	ids         extensionIDs          // of all sections, which agree on them (RFC 8843 section 9.1)
 	streamNames map[uint32]streamName // by SSRC, see name
+	// unidentified is by SSRC too, and has at most maxStreams entries: package media accepts no more.
+	unidentified map[uint32]*unidentifiedStream
 }
 
 // expected is an Expect that no section has met.
@@ -161,6 +163,7 @@ func (p *Peer) match() {
 
 func (p *Peer) publish(s *upSection, e Expect) {
 	s.reassign()
+	p.up.nameStreams(s.Mid, e.Streams)
 	if e.Into != nil {
 		s.pub = e.Into.pub
 	} else {

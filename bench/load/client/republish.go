@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/pion/webrtc/v4"
@@ -42,6 +43,9 @@ func (c *Client) resumeSession() error {
 	state := &livekit.SyncState{Subscription: &livekit.UpdateSubscription{}}
 	after.mu.Lock()
 	for cid, info := range after.announced {
+		if slices.IndexFunc(info.Codecs, func(c *livekit.SimulcastCodecInfo) bool { return c.Cid == cid }) > 0 {
+			continue // SDKs do not list a backup codec
+		}
 		state.PublishTracks = append(state.PublishTracks, &livekit.TrackPublishedResponse{Cid: cid, Track: info})
 	}
 	join, announced := after.join, maps.Clone(after.announced)

@@ -51,7 +51,7 @@ func (p *Publisher) requestBackup(req *livekit.AddTrackRequest) (livekit.Request
 		v = p.addBackup(pub, &livekit.SimulcastCodecInfo{MimeType: mime, VideoLayerMode: layerMode(mime)})
 	}
 	if v.info.Cid != req.Cid {
-		if err := p.expectBackup(pub, v, req.Cid); err != nil {
+		if err := p.peer.Expect(expectBackup(pub, v, req.Cid)); err != nil {
 			return livekit.RequestResponse_LIMIT_EXCEEDED, err.Error()
 		}
 		layers := req.Layers
@@ -65,10 +65,8 @@ func (p *Publisher) requestBackup(req *livekit.AddTrackRequest) (livekit.Request
 	return livekit.RequestResponse_OK, ""
 }
 
-func (p *Publisher) expectBackup(pub *publication, v *variant, cid string) error {
-	return p.peer.Expect(rtc.Expect{
-		Sid: relay.TrackID(pub.info.Sid), Cid: cid, Kind: relay.Video, Mime: v.info.MimeType, Into: v.into,
-	})
+func expectBackup(pub *publication, v *variant, cid string) rtc.Expect {
+	return rtc.Expect{Sid: relay.TrackID(pub.info.Sid), Cid: cid, Kind: relay.Video, Mime: v.info.MimeType, Into: v.into}
 }
 
 func (p *Publisher) expectBackups(pub *publication) {
@@ -76,7 +74,9 @@ func (p *Publisher) expectBackups(pub *publication) {
 		if v.info.Cid == "" {
 			continue
 		}
-		if err := p.expectBackup(pub, v, v.info.Cid); err != nil {
+		e := expectBackup(pub, v, v.info.Cid)
+		e.CodecCids, e.Streams = cidsOf(v.info), streamsOf(v.info)
+		if err := p.peer.Expect(e); err != nil {
 			p.tracks.log.Debug("backup codec of a track taken over", "track", pub.info.Sid, "err", err)
 		}
 	}

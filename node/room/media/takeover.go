@@ -1,7 +1,10 @@
 package media
 
 import (
+	"cmp"
+	"maps"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -12,8 +15,9 @@ import (
 )
 
 // Continue expects a track of a client that comes from another node, and keeps its sid. known is its
-// description in the roster, if any. It returns false for a track that cannot be the client's.
-func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.TrackInfo) bool {
+// description in the roster, if any; otherwise the client's description counts, with the codecs from its
+// token (see SessionCodecs). It returns false for a track that cannot be the client's.
+func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.TrackInfo, sessionCodecs []byte) bool {
 	said := t.GetTrack()
 	if t.GetCid() == "" || len(t.Cid) > MaxName || len(p.pending) >= maxPending {
 		return false
@@ -25,7 +29,7 @@ func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.T
 		case m != nil || !plausible(said):
 			return false
 		default:
-			known = said
+			known = withCodecs(said, sessionCodecs)
 		}
 	}
 	info := proto.Clone(known).(*livekit.TrackInfo)
@@ -36,21 +40,63 @@ func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.T
 	}
 	pub := &publication{info: info, cid: t.Cid, resumed: true, known: true}
 	e := expect(pub)
-	if info.Codecs[0].SdpCid != "" {
-		e.CodecCids = []string{info.Codecs[0].SdpCid}
-	}
+	e.CodecCids, e.Streams = cidsOf(info.Codecs[0]), streamsOf(info.Codecs[0])
 	if err := p.peer.Expect(e); err != nil {
 		return false
 	}
-	for _, c := range info.Codecs {
-		var streams []rtc.Stream
-		for _, l := range c.Layers {
-			streams = append(streams, rtc.Stream{Rid: l.Rid, SSRC: l.Ssrc, Repair: l.RepairSsrc})
-		}
-		p.peer.NameStreams(c.Mid, streams)
-	}
 	p.pending[t.Cid] = pub
 	return true
+}
+
+// cidsOf returns the track ids by which the client's offers may name a codec.
+func cidsOf(c *livekit.SimulcastCodecInfo) []string {
+	return slices.DeleteFunc([]string{c.Cid, c.SdpCid}, func(id string) bool { return id == "" })
+}
+
+func streamsOf(c *livekit.SimulcastCodecInfo) (streams []rtc.Stream) {
+	for _, l := range c.Layers {
+		streams = append(streams, rtc.Stream{Rid: l.Rid, SSRC: l.Ssrc, Repair: l.RepairSsrc})
+	}
+	return streams
+}
+
+// sessionCodecsLimit caps SessionCodecs, in bytes, because clients put their token in the URL. A simulcast
+// codec takes about 170 bytes and an audio track 70.
+const sessionCodecsLimit = 1536
+
+// SessionCodecs returns auth.Session.Codecs. livekit-client resumes with the description that it got when
+// it published a track, which lacks the layers' SSRCs and any backup codec that started later. The roster has
+// both, but is lost when the only node of a meeting fails. Tracks past the limit are left out, audio first.
+func (p *Publisher) SessionCodecs() []byte {
+	pubs := slices.AppendSeq(slices.Collect(maps.Values(p.published)), maps.Values(p.pending))
+	slices.SortFunc(pubs, func(a, b *publication) int {
+		return cmp.Or(cmp.Compare(b.info.Type, a.info.Type), strings.Compare(a.info.Sid, b.info.Sid))
+	})
+	var out []byte
+	for _, pub := range pubs {
+		// Concatenated protobuf messages decode as one, with all their tracks.
+		one := &livekit.ParticipantInfo{Tracks: []*livekit.TrackInfo{{Sid: pub.info.Sid, Codecs: pub.info.Codecs}}}
+		if more, err := (proto.MarshalOptions{}).MarshalAppend(out, one); err == nil && len(more) <= sessionCodecsLimit {
+			out = more
+		}
+	}
+	return out
+}
+
+// withCodecs returns a track with the codecs that SessionCodecs recorded for it, if any.
+func withCodecs(t *livekit.TrackInfo, sessionCodecs []byte) *livekit.TrackInfo {
+	var recorded livekit.ParticipantInfo
+	if proto.Unmarshal(sessionCodecs, &recorded) != nil {
+		return t
+	}
+	for _, r := range recorded.Tracks {
+		if r.Sid == t.Sid && len(r.Codecs) > 0 {
+			t = proto.CloneOf(t)
+			t.Codecs = r.Codecs
+			settle(t)
+		}
+	}
+	return t
 }
 
 // plausible limits a description by the client, which the whole room gets.
@@ -67,7 +113,8 @@ func plausible(t *livekit.TrackInfo) bool {
 
 func (p *Publisher) Awaits() bool { return len(p.pending) > 0 }
 
-// NoteStreams tells other nodes the RTP stream of each layer: clients name their streams only at first.
+// NoteStreams records the RTP stream of each layer, for the roster and the client's token: clients name
+// their streams only at first.
 func (p *Publisher) NoteStreams() {
 	if p.p.Quirks().Has(quirks.FixedCertificate) {
 		return // it cannot migrate

@@ -1,0 +1,189 @@
+package cluster
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/pion/ice/v4"
+	"github.com/pion/interceptor"
+	"github.com/pion/rtp"
+	"github.com/pion/webrtc/v4"
+
+	"maille/bench/load/client"
+	"maille/proto/livekit"
+)
+
+// ssrcFromPayload sends each packet with the SSRC in its last four bytes. A browser keeps its SSRCs when it
+// resumes on another node, whereas the test client needs a new peer connection, for which pion draws new ones.
+type ssrcFromPayload struct{ interceptor.NoOp }
+
+func (s *ssrcFromPayload) NewInterceptor(string) (interceptor.Interceptor, error) { return s, nil }
+
+func (*ssrcFromPayload) BindLocalStream(_ *interceptor.StreamInfo, next interceptor.RTPWriter) interceptor.RTPWriter {
+	return interceptor.RTPWriterFunc(func(h *rtp.Header, payload []byte, a interceptor.Attributes) (int, error) {
+		h.SSRC = binary.BigEndian.Uint32(payload[len(payload)-4:])
+		return next.Write(h, payload, a)
+	})
+}
+
+// browser is a simulcast publisher that treats its RTP streams as libwebrtc does: it names them only at first.
+type browser struct {
+	*Client
+	videos []*client.Published
+	tracks [][]*webrtc.TrackLocalStaticRTP // by video, then by layer
+	frame  uint16
+}
+
+// connect joins or, with o.After, resumes.
+func (b *browser) connect(c *Cluster, entry string, o client.Options) {
+	c.t.Helper()
+	engine, interceptors, settings := new(webrtc.MediaEngine), new(interceptor.Registry), webrtc.SettingEngine{}
+	check(c.t, engine.RegisterDefaultCodecs())
+	check(c.t, webrtc.ConfigureSimulcastExtensionHeaders(engine))
+	interceptors.Add(new(ssrcFromPayload))
+	settings.SetNet(c.newHost(c.Nodes[entry].Region).Pion())
+	settings.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4})
+	settings.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
+	settings.DisableCloseByDTLS(true)
+	o.SDK = livekit.ClientInfo_JS
+	o.API = webrtc.NewAPI(webrtc.WithMediaEngine(engine), webrtc.WithInterceptorRegistry(interceptors), webrtc.WithSettingEngine(settings))
+	b.Client = c.join(c.Nodes[entry].Region, entry, "", o)
+}
+
+// publishSimulcast publishes VP8 in three layers. With the sid of a track it is that track's backup codec.
+func (b *browser) publishSimulcast(source livekit.TrackSource, sid string) string {
+	b.c.t.Helper()
+	cid := fmt.Sprint("video-", len(b.videos))
+	req := &livekit.AddTrackRequest{
+		Cid: cid, Sid: sid, Type: livekit.TrackType_VIDEO, Source: source, SimulcastCodecs: []*livekit.SimulcastCodec{{Codec: "vp8", Cid: cid}},
+	}
+	var layers []*webrtc.TrackLocalStaticRTP
+	for i, rid := range []string{"q", "h", "f"} {
+		t, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: webrtc.MimeTypeVP8}, cid, "camera", webrtc.WithRTPStreamID(rid))
+		check(b.c.t, err)
+		layers = append(layers, t)
+		req.Layers = append(req.Layers, &livekit.VideoLayer{Quality: livekit.VideoQuality(i), Width: 320 << i, Height: 180 << i})
+	}
+	video := b.publish(func(ctx context.Context) (*client.Published, error) { return b.PublishEncodings(ctx, layers, req) })
+	b.videos, b.tracks = append(b.videos, video), append(b.tracks, layers)
+	return video.Info.Sid
+}
+
+// resumeOn continues the session through another node, with a token that the old one had sent.
+func (b *browser) resumeOn(entry, token string) {
+	b.c.t.Helper()
+	b.connect(b.c, entry, client.Options{Token: token, After: b.Client.Client})
+	b.videos = try(b.Client, func(ctx context.Context) ([]*client.Published, error) { return b.Continue(ctx, b.videos) })
+}
+
+// payloadSize differs for each layer of each video, so that subscribers can tell what they receive.
+func payloadSize(video, layer int) uint64 { return uint64(100 + 100*video + 10*layer) }
+
+// send sends keyframes in the lowest layers of every video for two seconds.
+func (b *browser) send(layers int, named bool) {
+	b.c.t.Helper()
+	const interval, frames = 50 * time.Millisecond, 40
+	for range frames {
+		b.frame++
+		for v, video := range b.videos {
+			for layer, track := range b.tracks[v][:layers] {
+				payload := make([]byte, payloadSize(v, layer))
+				copy(payload, "\x10\x10\x00\x00\x9d\x01\x2a\x40\x01\xb4\x00") // RFC 7741: a keyframe starts
+				binary.BigEndian.PutUint32(payload[len(payload)-4:], uint32(len(payload)))
+				p := &rtp.Packet{Header: rtp.Header{Version: 2, Marker: true, SequenceNumber: b.frame, Timestamp: 4500 * uint32(b.frame)}, Payload: payload}
+				if named {
+					check(b.c.t, video.Name(p, layer))
+				}
+				_ = track.WriteRTP(p) // fails once the node has closed the connection
+			}
+		}
+		pass(interval)
+	}
+}
+
+// delivers sends the lowest layers without their names until a subscriber gets the highest of them.
+func (b *browser) delivers(to *Client, sid string, video, layers int) {
+	b.c.t.Helper()
+	b.c.within(20*time.Second, fmt.Sprintf("layer %d of video %d", layers-1, video), func() bool {
+		b.send(layers, false)
+		return to.Packets(sid) > 0 && to.Track(sid).Size.Load() == payloadSize(video, layers-1)
+	})
+	b.Stays()
+}
+
+// The only node of a meeting is killed, and its roster with it. Camera and screen share continue, also in
+// the layers that were paused during the failover, and again when the next node is killed.
+func TestSimulcastSurvivesItsOnlyNode(t *testing.T) {
+	bothForms(t, func(t *testing.T, start starter) {
+		c := start(71, 20*time.Millisecond, "paris", "lyon", "brest", "lille", "nice")
+		ann := new(browser)
+		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
+		sids := []string{ann.publishSimulcast(livekit.TrackSource_CAMERA, ""), ann.publishSimulcast(livekit.TrackSource_SCREEN_SHARE, "")}
+		ann.send(3, true)
+		for _, move := range []struct {
+			from, to string
+			layers   int
+		}{{"paris", "lyon", 1}, {"lyon", "brest", 3}} {
+			c.Crash(move.from)
+			pass(300 * time.Millisecond)
+			ann.resumeOn(move.to, ann.Token())
+			bob := c.JoinWith(move.to, "standup", "in-"+move.to, client.Options{NoTransportCC: true})
+			for video, sid := range sids {
+				ann.delivers(bob, sid, video, move.layers)
+			}
+		}
+	})
+}
+
+// A backup codec is published after its track, so the client's own description of the track lacks it.
+func TestBackupCodecSurvivesItsOnlyNode(t *testing.T) {
+	bothForms(t, func(t *testing.T, start starter) {
+		c := start(72, 20*time.Millisecond, "paris", "lyon", "brest")
+		ann := new(browser)
+		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
+		vp9, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: webrtc.MimeTypeVP9}, "primary", "camera")
+		check(t, err)
+		primary := ann.publish(func(ctx context.Context) (*client.Published, error) {
+			return ann.PublishEncodings(ctx, []*webrtc.TrackLocalStaticRTP{vp9}, &livekit.AddTrackRequest{
+				Cid: "primary", Type: livekit.TrackType_VIDEO, Source: livekit.TrackSource_CAMERA,
+				BackupCodecPolicy: livekit.BackupCodecPolicy_SIMULCAST,
+				SimulcastCodecs:   []*livekit.SimulcastCodec{{Codec: "vp9", Cid: "primary"}, {Codec: "vp8"}},
+			})
+		})
+		sid := ann.publishSimulcast(livekit.TrackSource_CAMERA, primary.Info.Sid)
+		ann.send(3, true)
+		c.Crash("paris")
+		pass(300 * time.Millisecond)
+		ann.videos = append(ann.videos, primary)
+		ann.resumeOn("lyon", ann.Token())
+		ann.videos = ann.videos[:1] // the primary codec stays silent
+		bob := c.JoinWith("lyon", "standup", "bob", client.Options{Codecs: []string{"video/VP8"}, NoTransportCC: true})
+		ann.delivers(bob, sid, 0, 3)
+	})
+}
+
+// A token from before the first packets, or from a node of an older release, names no streams. The new node
+// has the client reconnect instead of leaving its video frozen.
+func TestUnidentifiedStreamEndsInAReconnect(t *testing.T) {
+	bothForms(t, func(t *testing.T, start starter) {
+		c := start(73, 20*time.Millisecond, "paris", "lyon", "brest")
+		ann := new(browser)
+		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
+		ann.publishSimulcast(livekit.TrackSource_CAMERA, "")
+		pass(time.Second)
+		token := ann.Token()
+		ann.send(3, false)
+		ann.Stays() // a reconnect would not help a client that never named its streams
+		c.Crash("paris")
+		pass(300 * time.Millisecond)
+		ann.resumeOn("lyon", token)
+		ann.send(3, false)
+		if ann.Err() == nil {
+			t.Error("ann was not asked to reconnect within 2 s")
+		}
+		ann.Ends("STATE_MISMATCH RECONNECT")
+	})
+}

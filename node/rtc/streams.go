@@ -1,0 +1,143 @@
+package rtc
+
+import (
+	"fmt"
+	"time"
+
+	"maille/relay"
+	"maille/relay/packet"
+)
+
+// unidentifiedTimeout is how long a stream may send media that belongs to no track. Media can overtake
+// the signalling that announces its track, but only by about a round trip.
+const unidentifiedTimeout = time.Second
+
+type streamName struct {
+	mid, rid string
+	repair   bool
+}
+
+// identify finds the place of a stream, in this order: as it was named before, here or on another node, by
+// the names in its header (RFC 8843 section 9.2, RFC 8852), by the SSRCs of the client's
+// description, by a payload type that a single section has. The caller holds mu.
+func (u *uplink) identify(ssrc uint32, b []byte) (id streamName, ok bool) {
+	if id, ok = u.streamNames[ssrc]; ok {
+		return id, true
+	}
+	n, err := packet.HeaderLen(b)
+	if err != nil {
+		return id, false
+	}
+	head, pt := b[:n], b[1]&0x7f
+	if id.mid = string(packet.Element(head, u.ids[uriMid])); id.mid != "" {
+		id.rid = string(packet.Element(head, u.ids[uriRid]))
+		if repaired := packet.Element(head, u.ids[uriRepairedRid]); repaired != nil {
+			id.rid, id.repair = string(repaired), true
+		}
+		s := u.sections[id.mid]
+		if s == nil {
+			return id, false
+		}
+		id.repair = id.repair || pt == s.codec.rtx && s.codec.rtx != 0
+		if id.rid != "" {
+			u.name(ssrc, id)
+		}
+		return id, id.rid != "" || len(s.Rids) < 2
+	}
+	found := 0
+	for mid, s := range u.sections {
+		if len(s.Rids) > 1 {
+			continue
+		}
+		for _, source := range s.Sources {
+			if source.SSRC == ssrc || source.Repair == ssrc {
+				return streamName{mid: mid, repair: source.Repair == ssrc}, true
+			}
+		}
+		repair := pt == s.codec.rtx && pt != 0
+		if len(s.Sources) == 0 && (pt == s.codec.pt || pt == s.codec.opus && pt != 0 || repair) {
+			id, found = streamName{mid: mid, repair: repair}, found+1
+		}
+	}
+	return id, found == 1
+}
+
+// name notes the place of a stream, which the client names only at first.
+func (u *uplink) name(ssrc uint32, id streamName) {
+	if u.streamNames == nil {
+		u.streamNames = make(map[uint32]streamName)
+	}
+	if len(u.streamNames) < maxStreams {
+		u.streamNames[ssrc] = id
+	}
+}
+
+// Stream is one RTP stream that a client sends. Browsers name the streams of a simulcast track in
+// header extensions, and only until they get a report of them (RFC 8852). A client that comes from
+// another node has long stopped, so that node passes the names on, from Streams to Expect.Streams.
+type Stream struct {
+	Rid          string
+	SSRC, Repair uint32 // Repair is 0 without retransmissions of their own
+}
+
+// Streams lists the streams that came of a published track so far, by encoding.
+func (p *Peer) Streams(id relay.TrackID) (out [relay.MaxSpatial]Stream) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for r := range p.up.readers {
+		if r.pub.track.ID() != id {
+			continue
+		}
+		out[r.encoding] = Stream{Rid: r.rid, SSRC: r.stream.SSRC}
+		if r.repair != nil {
+			out[r.encoding].Repair = r.repair.SSRC
+		}
+	}
+	return out
+}
+
+// nameStreams names the streams of a section that the client will not name again.
+func (u *uplink) nameStreams(mid string, streams []Stream) {
+	for _, s := range streams {
+		if s.SSRC == 0 || s.Rid == "" {
+			continue
+		}
+		u.name(s.SSRC, streamName{mid: mid, rid: s.Rid})
+		if s.Repair != 0 {
+			u.name(s.Repair, streamName{mid: mid, rid: s.Rid, repair: true})
+		}
+	}
+}
+
+// unidentifiedStream is a stream whose packets belong to no track so far.
+type unidentifiedStream struct {
+	since    int64 // arrival of its first packet
+	reported bool
+}
+
+// noteUnidentified reports a stream that stays without a track. A client that came from another node never
+// names such a stream again, so its connection is closed: it then reconnects and publishes anew. Any other
+// client would only repeat what it did. The caller holds mu.
+func (p *Peer) noteUnidentified(ssrc uint32, in *relay.Packet) {
+	const paddingBit, payloadTypeBits = 0x20, 0x7f
+	header := in.Buffer()
+	if header[0]&paddingBit != 0 {
+		return // libwebrtc probes the bandwidth with SSRC 0 while it sends no video
+	}
+	s := p.up.unidentified[ssrc]
+	if s == nil {
+		if p.up.unidentified == nil {
+			p.up.unidentified = make(map[uint32]*unidentifiedStream)
+		}
+		s = &unidentifiedStream{since: in.Arrived}
+		p.up.unidentified[ssrc] = s
+	}
+	if s.reported || in.Arrived-s.since < int64(unidentifiedTimeout) {
+		return
+	}
+	s.reported = true
+	p.log.Warn("RTP stream belongs to no known track", "ssrc", ssrc, "payload_type", header[1]&payloadTypeBits, "after_takeover", p.options.Resumed)
+	if p.options.Resumed {
+		p.startClose(fmt.Errorf("rtc: RTP stream %d cannot be identified after a takeover", ssrc))
+	}
+}
