@@ -2,11 +2,13 @@ package node
 
 import (
 	"context"
+	"errors"
 
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/api"
 	"maille/node/auth"
+	"maille/node/room"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
@@ -34,6 +36,8 @@ func (a *roomsServer) Call(ctx context.Context, c *meshpb.RoomCall) (*meshpb.Roo
 	switch c.Method {
 	case "ListRooms":
 		return a.listRooms(c.Request)
+	case hearsMethod:
+		return a.n.witness(string(c.Request)), nil
 	case beginRecording:
 		return a.n.begunRecording(ctx, c.Request)
 	case api.CallMethod:
@@ -50,6 +54,9 @@ func (a *roomsServer) Call(ctx context.Context, c *meshpb.RoomCall) (*meshpb.Roo
 		return a.n.transferPhone(ctx, r, c.Request)
 	}
 	answer, err := r.Call(ctx, c.Method, c.Request)
+	if partial, ok := errors.AsType[*room.IncompleteError](err); ok && api.ReadOnly(c.Method) && a.n.allFailed(ctx, partial.Nodes) {
+		err = partial.Otherwise
+	}
 	if err == nil && c.Method == "RemoveParticipant" {
 		err = a.n.revoked.answer(answer, c.Room, c.Request)
 	}

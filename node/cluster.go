@@ -60,16 +60,11 @@ func (c cluster) Call(ctx context.Context, node string, call *meshpb.RoomCall) (
 	if node == c.Self() {
 		return (&roomsServer{n: c.n}).Call(ctx, call)
 	}
-	cc, err := c.n.conn(node)
-	if err != nil {
-		return nil, status.Error(codes.Unavailable, err.Error())
-	}
 	// A node that is cut off would carry out the call when it is back, long after the caller was told that it
 	// failed. So first it has to answer.
-	reach, cancel := context.WithTimeout(ctx, reachWithin)
-	defer cancel()
-	if _, err := meshrpc.NewPlacementClient(cc).Status(reach, new(meshpb.StatusRequest)); err != nil {
-		return nil, status.Error(codes.Unavailable, status.Convert(err).Message())
+	cc, unreachable := c.n.reach(ctx, node)
+	if unreachable != nil {
+		return nil, unreachable
 	}
 	call.Index = c.n.raft.State().Index()
 	answer, err := meshrpc.NewRoomsClient(cc).Call(ctx, call)
@@ -79,8 +74,7 @@ func (c cluster) Call(ctx context.Context, node string, call *meshpb.RoomCall) (
 	return answer, err
 }
 
-// reachWithin is how long another node may take to answer: several of the longest round trips.
-const reachWithin = 1200 * time.Millisecond
+func (c cluster) Hears(node string) bool { return c.n.hears(node) }
 
 func (c cluster) Leads() bool                                 { return c.n.raft.IsLeader() }
 func (c cluster) Peers() []string                             { return c.n.linked() }

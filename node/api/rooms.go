@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"slices"
 	"sync"
@@ -31,8 +32,10 @@ type Mesh interface {
 	SetMetadata(ctx context.Context, record *meshpb.Room, metadata string) (*meshpb.Room, error)
 	// Describe returns a room without participants as clients see it.
 	Describe(record *meshpb.Room) *livekit.Room
-	// Call has a node carry out a method, which may be this node.
+	// Call has a node carry out a method, which may be this node. After an *UnreachableError the node has not begun.
 	Call(ctx context.Context, node string, c *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
+	// Hears reports whether a node is this one or has a live link to it.
+	Hears(node string) bool
 }
 
 type rooms struct{ mesh Mesh }
@@ -119,7 +122,7 @@ func (r rooms) list(ctx context.Context, l *livekit.ListRoomsRequest) (*livekit.
 }
 
 // describe returns rooms with the number of their participants. Any node that serves a room knows
-// it, so each is asked once for all rooms that it can answer for.
+// it, so each is asked once for all rooms that it can answer for. A failed node has no participants.
 func (r rooms) describe(ctx context.Context, records []*meshpb.Room) ([]*livekit.Room, error) {
 	out := make([]*livekit.Room, len(records))
 	nodes := make([][]string, len(records)) // that may be asked, by record
@@ -140,21 +143,21 @@ func (r rooms) describe(ctx context.Context, records []*meshpb.Room) ([]*livekit
 			return out, nil
 		}
 		var wg sync.WaitGroup
-		var failed sync.Map // error by node
+		var unanswered sync.Map // error by node
 		for node, list := range ask {
 			wg.Go(func() {
-				if err := r.describeOn(ctx, node, records, list, out); err != nil {
-					failed.Store(node, err)
+				if err := r.describeOn(ctx, node, records, list, out); err != nil && !nodeFailed(err) {
+					unanswered.Store(node, err)
 				}
 			})
 		}
 		wg.Wait()
 		for node, list := range ask {
-			_, bad := failed.Load(node)
+			_, bad := unanswered.Load(node)
 			for _, i := range list {
 				nodes[i] = nodes[i][1:]
 				if bad && len(nodes[i]) == 0 {
-					return nil, status.Errorf(codes.Unavailable, "node %s does not answer, which serves room %q; try again", node, records[i].Name)
+					return nil, status.Errorf(codes.Unavailable, "node %s, which serves room %q, does not answer; retry", node, records[i].Name)
 				}
 			}
 		}
@@ -182,13 +185,20 @@ func (r rooms) describeOn(ctx context.Context, node string, records []*meshpb.Ro
 	return nil
 }
 
-// nodesOf lists the nodes that serve a room, this one first.
+// nodesOf lists the nodes that serve a room: this one first, and last those that probably would not answer.
 func (r rooms) nodesOf(record *meshpb.Room) []string {
-	nodes := state.ServingNodes(record)
-	if i := slices.Index(nodes, r.mesh.Self()); i > 0 {
-		nodes[0], nodes[i] = nodes[i], nodes[0]
+	var heard, quiet []string
+	for _, node := range state.ServingNodes(record) {
+		switch {
+		case node == r.mesh.Self():
+			heard = slices.Insert(heard, 0, node)
+		case r.mesh.Hears(node):
+			heard = append(heard, node)
+		default:
+			quiet = append(quiet, node)
+		}
 	}
-	return nodes
+	return append(heard, quiet...)
 }
 
 // participants returns an empty list for a room that does not exist, as LiveKit's server does.
@@ -234,21 +244,32 @@ func inRoom[In, Out any, Request interface {
 // forward has a node that serves the room carry out a method. open is false if the room is not
 // open anywhere, so that it has no participants. Another node is asked only if the first one
 // cannot have begun.
+//
+// For a read, a failed node has no participants. A write that may concern one of them is refused instead:
+// they are about to resume elsewhere, and must not escape a removal or a mute.
 func (r rooms) forward(ctx context.Context, record *meshpb.Room, method string, request, answer proto.Message) (open bool, err error) {
 	nodes := r.nodesOf(record)
+	var unreachable []string
 	for moves := 0; len(nodes) > 0; {
 		node := nodes[0]
 		nodes = nodes[1:]
 		a, failed := r.ask(ctx, node, &meshpb.RoomCall{Room: record.Name, Epoch: record.Epoch, Method: method}, request, answer)
 		code := status.Code(failed)
 		silent := ctx.Err() == nil && (code == codes.DeadlineExceeded || code == codes.Canceled)
+		_, down := errors.AsType[*UnreachableError](failed)
 		switch {
-		case code == codes.Unavailable || code == codes.Unimplemented || silent && readOnly(method):
-			err = status.Errorf(codes.Unavailable, "node %s does not answer, which serves room %q: %s", node, record.Name, status.Convert(failed).Message())
+		case nodeFailed(failed) && ReadOnly(method):
+		case down:
+			err, unreachable = failed, append(unreachable, node)
+		case code == codes.Unavailable:
+			err = failed // names its own cause, which may be another node
+		case code == codes.Unimplemented || silent && ReadOnly(method):
+			err = status.Errorf(codes.Unavailable, "node %s, which serves room %q, does not answer: %s", node, record.Name, status.Convert(failed).Message())
 		case silent && method != "PerformRpc": // there the participant does not answer
 			return true, status.Errorf(codes.Unavailable, "node %s, which serves room %q, has not answered and may still carry this out: look before you try again", node, record.Name)
 		case failed != nil:
 			return true, failed
+		case slices.Contains(unreachable, a.Node):
 		case a.Node != "" && moves < len(nodes)+2: // participants can move while they are looked for
 			moves++
 			nodes = append([]string{a.Node}, slices.DeleteFunc(nodes, func(n string) bool { return n == a.Node })...)
@@ -259,7 +280,8 @@ func (r rooms) forward(ctx context.Context, record *meshpb.Room, method string, 
 	return false, err
 }
 
-func readOnly(method string) bool { return method == "ListParticipants" || method == "GetParticipant" }
+// ReadOnly reports whether a method that a room carries out changes nothing.
+func ReadOnly(method string) bool { return method == "ListParticipants" || method == "GetParticipant" }
 
 func (r rooms) ask(ctx context.Context, node string, c *meshpb.RoomCall, request, answer proto.Message) (*meshpb.RoomAnswer, error) {
 	b, err := proto.Marshal(request)

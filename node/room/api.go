@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -33,7 +34,8 @@ var apiCalls = map[string]apiCall{
 }
 
 // Call carries out a method of the server API. If the answer names a node, that one serves the
-// participant and has to be asked. Errors are gRPC status errors.
+// participant and has to be asked. Errors are gRPC status errors. With an *IncompleteError the answer has
+// the participants that this node knows.
 func (r *Room) Call(ctx context.Context, method string, request []byte) (*meshpb.RoomAnswer, error) {
 	if method == "PerformRpc" {
 		return r.performRPC(ctx, request)
@@ -50,11 +52,11 @@ func (r *Room) Call(ctx context.Context, method string, request []byte) (*meshpb
 	if r.call(func() { answer, node, err = call(r, request) }) != nil {
 		return &meshpb.RoomAnswer{Absent: true}, nil
 	}
-	if err != nil || node != "" {
+	if answer == nil {
 		return &meshpb.RoomAnswer{Node: node}, err
 	}
-	b, err := proto.Marshal(answer)
-	return &meshpb.RoomAnswer{Answer: b}, err
+	b, invalid := proto.Marshal(answer)
+	return &meshpb.RoomAnswer{Answer: b}, cmp.Or(invalid, err)
 }
 
 func (r *Room) Info() (info *livekit.Room) {
@@ -62,16 +64,29 @@ func (r *Room) Info() (info *livekit.Room) {
 	return info
 }
 
-// incomplete returns an error while another node of the room has not told who is there.
-func (r *Room) incomplete() error {
-	if missing := r.exchange.Missing(); len(missing) > 0 {
-		return r.untold(missing[0])
-	}
-	return nil
+// IncompleteError says that the roster lacks the participants of some nodes of the room.
+type IncompleteError struct {
+	Room  string
+	Nodes []string
+	// Otherwise is the error of the call, or nil, if those nodes have no participants.
+	Otherwise error
 }
 
-func (r *Room) untold(node string) error {
-	return status.Errorf(codes.Unavailable, "node %s, which serves room %q too, has not told who is there; try again", node, r.name)
+func (e *IncompleteError) Error() string {
+	return fmt.Sprintf("node %s has not synced its participants for room %q; retry", strings.Join(e.Nodes, " and "), e.Room)
+}
+
+// GRPCStatus lets package status convert the error.
+func (e *IncompleteError) GRPCStatus() *status.Status {
+	return status.New(codes.Unavailable, e.Error())
+}
+
+// ifComplete returns err, or an *IncompleteError while a node of the room is unreachable and its participants are unknown.
+func (r *Room) ifComplete(err error) error {
+	if missing := r.exchange.Missing(); len(missing) > 0 {
+		return &IncompleteError{Room: r.name, Nodes: missing, Otherwise: err}
+	}
+	return err
 }
 
 func (r *Room) listParticipants([]byte) (proto.Message, string, error) {
@@ -79,7 +94,7 @@ func (r *Room) listParticipants([]byte) (proto.Message, string, error) {
 	for _, m := range r.roster.Members() {
 		out.Participants = append(out.Participants, m.Info)
 	}
-	return out, "", r.incomplete()
+	return out, "", r.ifComplete(nil)
 }
 
 func (r *Room) getParticipant(request []byte) (proto.Message, string, error) {
@@ -94,10 +109,7 @@ func (r *Room) getParticipant(request []byte) (proto.Message, string, error) {
 }
 
 func (r *Room) nobody(identity string) error {
-	if err := r.incomplete(); err != nil {
-		return err
-	}
-	return status.Errorf(codes.NotFound, "participant does not exist: %q in room %q", identity, r.name)
+	return r.ifComplete(status.Errorf(codes.NotFound, "participant does not exist: %q in room %q", identity, r.name))
 }
 
 func (r *Room) sendData(request []byte) (proto.Message, string, error) {

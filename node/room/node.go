@@ -241,12 +241,12 @@ func (r peers) Message(node string, m *roompb.RoomMessage) {
 func (r *Room) Participants() (out []*livekit.ParticipantInfo, err error) {
 	err = r.ask(func() error {
 		if silent := r.exchange.Silent(); len(silent) > 0 && r.env.Now().Sub(r.opened) < peersWithin {
-			return r.untold(silent[0])
+			return &IncompleteError{Room: r.name, Nodes: silent}
 		}
 		for _, m := range r.roster.Members() {
 			out = append(out, m.Info)
 		}
-		return r.incomplete()
+		return r.ifComplete(nil)
 	})
 	return out, err
 }
