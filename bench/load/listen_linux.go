@@ -31,13 +31,11 @@ const (
 
 // listener receives the media of one participant.
 type listener struct {
-	hall *hall
-	// publishes says that pion needs the server's RTCP, which has requests for keyframes.
-	publishes bool
-	keys      *wire.Keys
-	format    atomic.Pointer[wire.Format] // from the newest description of the server
-	pc        atomic.Pointer[webrtc.PeerConnection]
-	heard     atomic.Int64 // when the newest packet arrived, in µs since 1970
+	hall   *hall
+	keys   *wire.Keys
+	format atomic.Pointer[wire.Format] // from the newest description of the server
+	pc     atomic.Pointer[webrtc.PeerConnection]
+	heard  atomic.Int64 // when the newest packet arrived, in µs since 1970
 
 	// The rest is guarded by the hall.
 	sockets    []*wire.Socket
@@ -161,11 +159,10 @@ func (h *hall) read(l *listener, s *wire.Socket) {
 					h.take(l, f, packet, came)
 					continue
 				}
-				if wire.IsRTCP(packet) {
-					h.report(l, packet, came)
-					if !l.publishes {
-						continue // the reports are about media that pion does not see
-					}
+				// pion needs only the requests to its senders. A report about an SSRC that it does not know can deadlock it if
+				// that arrives while the peer connection closes.
+				if wire.IsRTCP(packet) && !h.report(l, packet, came) {
+					continue
 				}
 				l.keys.Hello(packet)
 				h.batch.Pass(s, i, packet)
@@ -205,11 +202,11 @@ func (h *hall) take(l *listener, f *wire.Format, packet []byte, came int64) {
 	l.account.Take(p)
 }
 
-// report notes the sender reports in a packet that arrived at a time in microseconds.
-func (h *hall) report(l *listener, packet []byte, came int64) {
-	if plain, err := l.keys.OpenRTCP(h.plain, packet); err == nil {
-		wire.SenderReports(plain, func(ssrc, sent uint32) { l.account.SenderReport(ssrc, sent, came*1000) })
-	}
+// report notes the sender reports in a packet that arrived at a time in microseconds. It reports whether the packet
+// requests a retransmission or a keyframe.
+func (h *hall) report(l *listener, packet []byte, came int64) (requests bool) {
+	plain, err := l.keys.OpenRTCP(h.plain, packet)
+	return err == nil && wire.ReadRTCP(plain, func(ssrc, sent uint32) { l.account.SenderReport(ssrc, sent, came*1000) })
 }
 
 // answer sends the RTCP that is due.

@@ -115,7 +115,8 @@ var mimes = map[string]string{"vp8": webrtc.MimeTypeVP8, "vp9": webrtc.MimeTypeV
 // publish publishes the source on a connection.
 func (s *source) publish(ctx context.Context, c *client.Client, codec string) error {
 	cid := fmt.Sprintf("%s-%d", s.kind, rand.Uint64())
-	req := &livekit.AddTrackRequest{Cid: cid, Source: s.kind, Muted: s.muted.Load()}
+	// The clip is plain Opus. LiveKit's server would expect RED if the offer lists it.
+	req := &livekit.AddTrackRequest{Cid: cid, Source: s.kind, Muted: s.muted.Load(), DisableRed: true}
 	mime, streams := webrtc.MimeTypeOpus, max(len(s.video), 1)
 	if s.isVideo() {
 		mime = mimes[codec]

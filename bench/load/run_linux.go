@@ -155,7 +155,6 @@ func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, 
 		r.studio.add(s, one.rand)
 		one.sources = append(one.sources, s)
 	}
-	one.ear.publishes = len(one.sources) > 0
 	return one, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/pion/rtcp"
 	"github.com/pion/sdp/v3"
 )
 
@@ -18,20 +19,27 @@ func IsRTCP(b []byte) bool {
 	return len(b) >= 8 && b[0]>>6 == 2 && b[1]&0x7f >= 64 && b[1]&0x7f < 96
 }
 
-// SenderReports calls found for each sender report in a decrypted RTCP packet, with its SSRC and the middle 32 bits of
-// its time, which receivers return (RFC 3550 section 6.4).
-func SenderReports(b []byte, found func(ssrc, sent uint32)) {
-	const senderReport = 200
+// ReadRTCP calls senderReport for each sender report in a decrypted RTCP packet, with its SSRC and the middle 32 bits of
+// its time, which receivers return (RFC 3550 section 6.4). It reports whether the packet has a NACK or a PLI (RFC 4585).
+func ReadRTCP(b []byte, senderReport func(ssrc, sent uint32)) (requests bool) {
 	for len(b) >= 4 {
 		size := 4 * (int(binary.BigEndian.Uint16(b[2:])) + 1)
 		if size > len(b) {
-			return
+			break
 		}
-		if b[1] == senderReport && size >= 16 {
-			found(binary.BigEndian.Uint32(b[4:]), binary.BigEndian.Uint32(b[10:]))
+		switch format := b[0] & 0x1f; rtcp.PacketType(b[1]) {
+		case rtcp.TypeSenderReport:
+			if size >= 16 {
+				senderReport(binary.BigEndian.Uint32(b[4:]), binary.BigEndian.Uint32(b[10:]))
+			}
+		case rtcp.TypeTransportSpecificFeedback:
+			requests = requests || format == rtcp.FormatTLN
+		case rtcp.TypePayloadSpecificFeedback:
+			requests = requests || format == rtcp.FormatPLI
 		}
 		b = b[size:]
 	}
+	return requests
 }
 
 // Format is what the server's description says about its packets.

@@ -76,11 +76,31 @@ func TestSenderReportsAreFound(t *testing.T) {
 	}
 	got := make(map[uint32]uint32)
 	add := func(ssrc, sent uint32) { got[ssrc] = sent }
-	SenderReports(b, add)
+	ReadRTCP(b, add)
 	if len(got) != 2 || got[2] != 0x22223333 || got[3] != 0xbbbbcccc {
 		t.Errorf("%x", got)
 	}
 	for n := range b {
-		SenderReports(b[:n], add) // must not read beyond the end
+		ReadRTCP(b[:n], add) // must not read beyond the end
+	}
+}
+
+func TestOnlyRequestsAreForPion(t *testing.T) {
+	for _, tc := range []struct {
+		rtcp.Packet
+		request bool
+	}{
+		{&rtcp.PictureLossIndication{MediaSSRC: 1}, true},
+		{&rtcp.TransportLayerNack{MediaSSRC: 1, Nacks: []rtcp.NackPair{{PacketID: 5}}}, true},
+		{&rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: 1e6}, false},
+		{&rtcp.SenderReport{SSRC: 2}, false},
+	} {
+		b, err := rtcp.Marshal([]rtcp.Packet{&rtcp.ReceiverReport{}, tc.Packet})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := ReadRTCP(b, func(_, _ uint32) {}); got != tc.request {
+			t.Errorf("%T is a request: %t", tc.Packet, got)
+		}
 	}
 }
