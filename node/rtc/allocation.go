@@ -45,7 +45,7 @@ type layerCosts struct {
 	declared []float64              // see Down.Declared
 	absent   [relay.MaxSpatial]bool // requested, and not sent
 	svc      bool                   // each layer needs those below it
-	wide     bool // the path was never too narrow: a guess that is too low is soon corrected
+	wide     bool                   // the path was never too narrow: a guess that is too low is soon corrected
 }
 
 // estimate returns the cost of each layer: as measured while the whole layer came, else as declared by the

@@ -121,27 +121,30 @@ type Down struct {
 	Sid relay.TrackID
 	// Stream is the msid's stream id, "PA_x|TR_y" or "PA_x|camera"; its track id is Sid.
 	Stream string
-	Kind   relay.Kind
 	Mime   string
+	// Refused is called, if not nil, when the client does not take Mime. The section stays for
+	// Peer.Recode.
+	Refused func()
+	// Trailer ends frames that the node makes up for an encrypted track, so that clients tell them from
+	// others.
+	Trailer []byte
+	// Declared is the bitrate that the publisher declares up to each spatial layer, in bytes of payload
+	// per second, 0 where it declares nothing; empty if it does not say which layers there are.
+	Declared []float64
+
+	// The one-byte fields are together because each subscription keeps a copy of this struct.
+
+	Kind relay.Kind
 	// MaxSpatial and MaxTemporal: see Subscriber.Select. Of audio, 0 is what is among the loudest, 1
 	// everything.
 	MaxSpatial, MaxTemporal uint8
 	Paused                  bool // start without packets, see Subscriber.Pause
-	// Refused is called, if not nil, when the client does not take Mime. The section stays for
-	// Peer.Recode.
-	Refused func()
-	// Stereo sound is offered as such; on a single connection the client offers.
+	// Stereo audio is offered as such; on a single connection the client offers.
 	Stereo bool
-	// Trailer ends frames that the node makes up for an encrypted track, so that clients tell them from
-	// others.
-	Trailer []byte
 	// CutTrailer removes LiveKit's packet trailers: the client would decode them as part of the frame.
 	CutTrailer bool
 	Class      allocate.Class // rank while there is not enough bandwidth, see Subscriber.Rank
 	Keep       bool           // never hold the video back for lack of bandwidth
-	// Declared is what the publisher declares of pictures up to each spatial layer, in bytes of payload
-	// per second, 0 where it declares nothing; empty if it does not say which layers there are.
-	Declared []float64
 }
 
 // Errors that callers tell apart; others carry their context in their text.

@@ -7,6 +7,7 @@ import (
 	"github.com/pion/rtcp"
 
 	"maille/relay"
+	"maille/relay/track"
 )
 
 func readFeedback(b []byte) *feedbacks {
@@ -83,10 +84,10 @@ func FuzzAsked(f *testing.F) {
 }
 
 func TestRepairBudget(t *testing.T) {
-	s := newSubscriber(&Peer{engine: &Engine{now: relay.Now}}, Down{Kind: relay.Audio}, nil)
+	s := newSubscriber(&Peer{engine: &Engine{now: relay.Now}}, Down{Kind: relay.Audio}, track.New("TR_A", relay.Audio, "audio/opus"))
 	sent := int64(0)
 	drain := func() (got int) {
-		for s.repair.Take(1000, sent, repairRate, repairBurst) {
+		for s.state().repair.Take(1000, sent, repairRate, repairBurst) {
 			got += 1000
 		}
 		return got

@@ -26,8 +26,9 @@ const (
 // forwarder decides which packets one client gets, and with which numbers. Guarded by Subscriber.mu.
 type forwarder struct {
 	codec    codec.Codec
-	svc      bool            // one encoding has all spatial layers
-	selector *layer.Selector // nil for audio
+	svc      bool // one encoding has all spatial layers
+	video    bool
+	selector *layer.Selector // nil for audio, and while paused video is idle
 	numbers  *rewrite.Rewriter
 	frames   frames
 	wish     layer.Want      // what the client asks for
@@ -41,8 +42,8 @@ func newForwarder(d Down, now int64) forwarder {
 	f.want = f.wish
 	history := audioHistory
 	if d.Kind == relay.Video {
+		f.video, history = true, videoHistory
 		f.selectLayers(now)
-		history = videoHistory
 	}
 	f.numbers = rewrite.New(rewrite.Config{Codec: f.codec, Seq: firstSeq(), Timestamp: rand.Uint32(), History: history})
 	return f
@@ -51,8 +52,19 @@ func newForwarder(d Down, now int64) forwarder {
 // selectLayers begins to choose anew. VP9 and AV1 come as one encoding with layers inside, unless
 // packets say otherwise (see simulcast).
 func (f *forwarder) selectLayers(now int64) {
-	f.svc = f.codec.Scalable()
-	f.selector = layer.New(f.svc, f.want, now)
+	f.svc, f.selector = f.codec.Scalable(), nil
+	f.apply(now)
+}
+
+// idle reports whether no packet was forwarded for longPause.
+func (f *forwarder) idle(now int64) bool { return now-f.last > longPause }
+
+// release frees what an idle forwarder does not need.
+func (f *forwarder) release() {
+	f.numbers.Release()
+	if f.want.Paused {
+		f.selector = nil
+	}
 }
 
 // firstSeq is below 32768, so that a client that misses the first packets guesses SRTP's rollover right.
@@ -80,12 +92,17 @@ func (f *forwarder) grant(c allocate.Choice, abrupt bool, now int64) {
 
 func (f *forwarder) apply(now int64) {
 	f.want = f.wish
-	if f.selector == nil {
+	if !f.video {
 		return
 	}
 	f.want.Spatial, f.want.Temporal = min(f.wish.Spatial, f.granted.Spatial), min(f.wish.Temporal, f.granted.Temporal)
 	f.want.Paused = f.wish.Paused || !f.granted.On
-	f.selector.Want(f.want, now)
+	switch {
+	case f.selector != nil:
+		f.selector.Want(f.want, now)
+	case !f.want.Paused:
+		f.selector = layer.New(f.svc, f.want, now)
+	}
 }
 
 // demand is what the track is asked for. watched is what is also taken when it passes for others: whole
@@ -152,8 +169,8 @@ func (f *forwarder) recode(mime string, now int64) {
 
 // simulcast is for VP9 or AV1 whose encodings are the layers. A publisher keeps to one or the other.
 func (f *forwarder) simulcast(now int64) {
-	f.svc = false
-	f.selector = layer.New(false, f.want, now)
+	f.svc, f.selector = false, nil
+	f.apply(now)
 }
 
 // nested reports whether the forwarded stream contains all lower spatial layers.
@@ -161,7 +178,7 @@ func (f *forwarder) nested() bool { return f.selector != nil && f.selector.Neste
 
 // marked returns the RTP marker of a packet that is retransmitted.
 func (f *forwarder) marked(p *relay.Packet) bool {
-	return p.Marker || f.svc && f.selector.Top(p) && f.codec.FrameEnd(p)
+	return p.Marker || f.svc && f.selector != nil && f.selector.Top(p) && f.codec.FrameEnd(p)
 }
 
 // payload returns what is sent: written behind head, or the packet's own; false if it cannot be read.
@@ -186,11 +203,13 @@ func (f *forwarder) keyframe(now int64) (spatial uint8, ok bool) {
 
 // spatial is the layer being sent, -1 for none.
 func (f *forwarder) spatial() int {
-	if f.selector == nil {
+	if !f.video {
 		return 0
 	}
-	if n, _, ok := f.selector.Current(); ok {
-		return int(n)
+	if f.selector != nil {
+		if n, _, ok := f.selector.Current(); ok {
+			return int(n)
+		}
 	}
 	return -1
 }
@@ -229,7 +248,7 @@ type frames struct {
 	begun    bool
 	encoding uint8
 	last     uint16 // newest frame number sent
-	n        int    // shifts made so far
+	n        int32  // shifts made so far
 	shifts   [frameShifts]frameShift
 }
 

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/pion/webrtc/v4"
 
@@ -33,15 +34,48 @@ func (s *Subscriber) bind(b *binding) {
 			s.peer.post(s.down.Refused)
 		}
 	}
-	s.peer.subscribersBySSRC.Store(b.ssrc, s)
-	s.peer.subscribersBySSRC.Store(b.rtxSSRC, s)
+	s.peer.bySSRC.add(s, b.ssrc, b.rtxSSRC)
 	s.bound.Store(b)
 }
 
 func (s *Subscriber) unbind() {
 	if b := s.bound.Swap(nil); b != nil {
-		s.peer.subscribersBySSRC.CompareAndDelete(b.ssrc, s)
-		s.peer.subscribersBySSRC.CompareAndDelete(b.rtxSSRC, s)
+		s.peer.bySSRC.remove(s, b.ssrc, b.rtxSSRC)
+	}
+}
+
+// ssrcIndex finds the subscriber that a client's RTCP is about. It has its own lock, so that feedback does not
+// wait for a negotiation.
+type ssrcIndex struct {
+	mu   sync.Mutex // guards subs
+	subs map[uint32]*Subscriber
+}
+
+func (x *ssrcIndex) get(ssrc uint32) *Subscriber {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.subs[ssrc]
+}
+
+func (x *ssrcIndex) add(s *Subscriber, ssrcs ...uint32) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.subs == nil {
+		x.subs = make(map[uint32]*Subscriber)
+	}
+	for _, ssrc := range ssrcs {
+		x.subs[ssrc] = s
+	}
+}
+
+// remove leaves the SSRCs alone that another subscriber has taken over.
+func (x *ssrcIndex) remove(s *Subscriber, ssrcs ...uint32) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, ssrc := range ssrcs {
+		if x.subs[ssrc] == s {
+			delete(x.subs, ssrc)
+		}
 	}
 }
 

@@ -88,7 +88,7 @@ func (s *Subscriber) succeed(before *Subscriber) {
 	before.ended = true
 	numbers := before.out.numbers
 	before.out.numbers = rewrite.New(rewrite.Config{Codec: before.out.codec, History: 1})
-	s.writer.rtxSeq, s.newest = before.writer.rtxSeq, before.newest
+	s.rtxSeq, s.newest = before.rtxSeq, before.newest
 	before.mu.Unlock()
 	numbers.Recode(codec.Of(s.down.Mime))
 	s.out.numbers = numbers

@@ -197,6 +197,6 @@ func (s *Subscriber) endPlayoutDelay(h *ReceiverReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if h.Highest != 0 && s.sent.Load() > 0 && uint16(h.Highest)-s.begun <= s.newest-s.begun {
-		s.writer.delay = false
+		s.delay = false
 	}
 }

@@ -107,7 +107,7 @@ func (s *Subscriber) countSent(b *binding, payload int, probe bool) {
 		c.bytes.Add(uint64(size))
 	}
 	if sender := c.sender.Load(); numbered && sender != nil {
-		s.peer.media.Number(&sender.History, s.writer.header.TransportCC, size, probe)
+		s.peer.media.Number(&sender.History, s.state().writer.header.TransportCC, size, probe)
 	}
 }
 
@@ -317,5 +317,5 @@ func (s *Subscriber) fill() bool {
 	if b == nil || b.rtx == 0 || s.ended {
 		return false
 	}
-	return s.write(&paced{b: b, out: rewrite.Out{Timestamp: s.writer.header.Timestamp}, again: true, padding: probePadding})
+	return s.write(&paced{b: b, out: rewrite.Out{Timestamp: s.state().writer.header.Timestamp}, again: true, padding: probePadding})
 }

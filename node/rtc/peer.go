@@ -36,8 +36,7 @@ type Peer struct {
 	path      pathToClient
 	jobs      jobs
 	inbound   pathFromClient
-	// subscribersBySSRC are by the SSRCs of what is sent, uint32.
-	subscribersBySSRC sync.Map
+	bySSRC    ssrcIndex
 
 	exchange sync.Mutex // held during each exchange of descriptions; taken before mu
 	sctp     sync.Mutex // held while pion's SCTP state is read; finish waits for it before it closes pc

@@ -79,7 +79,7 @@ func TestLatePacketAnswersItsNack(t *testing.T) {
 		}
 		before := len(src.climbed())
 		push(40)
-		if len(src.climbed()) != before || s.pending.Len() != 0 {
+		if len(src.climbed()) != before || s.state().pending.Len() != 0 {
 			t.Error("still asked for after it came")
 		}
 		nack() // the client did not get it
@@ -118,7 +118,7 @@ func TestLostPacketIsGivenUp(t *testing.T) {
 		if n := len(src.climbed()); n == 0 || n > 3*100 {
 			t.Errorf("%d requests for 100 packets", n)
 		}
-		if n := s.pending.Len(); n != 0 {
+		if n := s.state().pending.Len(); n != 0 {
 			t.Errorf("%d packets are still waited for", n)
 		}
 	})

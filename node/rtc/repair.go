@@ -51,12 +51,12 @@ func (s *Subscriber) answerNacks(now int64, seqs []uint16) {
 	for _, seq := range seqs {
 		s.mu.Lock()
 		encoding, origin, ok := s.out.numbers.Origin(seq)
-		if ok && !s.ended && !(narrow && s.outdated(seq)) && !s.settled.Crossing(seq, now, rtt) {
+		if ok && !s.ended && !(narrow && s.outdated(seq)) && !s.state().settled.Crossing(seq, now, rtt) {
 			if p := s.track.Lookup(encoding, origin); p != nil {
 				s.resend(b, seq, p, copies, now)
 				p.Release()
 			} else {
-				s.pending.Add(seq, encoding, origin, now)
+				s.state().pending.Add(seq, encoding, origin, now)
 			}
 		}
 		s.mu.Unlock()
@@ -98,7 +98,7 @@ func (s *Subscriber) outdated(seq uint16) bool { return s.keyed && int16(seq-s.k
 // caller holds mu.
 func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int, now int64) {
 	size, sent := float64(len(p.Payload)), int64(s.bytes.Load())
-	if !s.repair.Take(size, sent, repairRate, repairBurst) {
+	if !s.state().repair.Take(size, sent, repairRate, repairBurst) {
 		s.drops.Add(relay.DropShed)
 		return
 	}
@@ -106,13 +106,13 @@ func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int,
 	if !ok {
 		return
 	}
-	s.settled.Add(seq, now)
+	s.state().settled.Add(seq, now)
 	if b.rtx == 0 && (b.ids.TransportCC != 0 || b.ids.Descriptor != 0 || b.ids.PlayoutDelay != 0 || s.out.svc) {
 		return // it might not be the very same packet: see sentExtensions
 	}
 	for n := 1; ; n++ {
 		s.send(&paced{s: s, b: b, p: p, out: o, marker: s.out.marked(p), again: true})
-		if n >= copies || b.rtx == 0 || !s.repair.Take(size, sent, repairRate, repairSpare) {
+		if n >= copies || b.rtx == 0 || !s.state().repair.Take(size, sent, repairRate, repairSpare) {
 			return
 		}
 	}
@@ -122,7 +122,7 @@ func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int,
 // this one only at the next frame, and that delay plus a round trip is a visible freeze. The caller holds mu.
 func (s *Subscriber) protectFrame(b *binding, p *relay.Packet, o rewrite.Out) {
 	r := s.report.Load()
-	if b.rtx != 0 && r != nil && r.RTT >= protectRTT && s.repair.Take(float64(len(p.Payload)), int64(s.bytes.Load()), repairRate, repairSpare) {
+	if b.rtx != 0 && r != nil && r.RTT >= protectRTT && s.state().repair.Take(float64(len(p.Payload)), int64(s.bytes.Load()), repairRate, repairSpare) {
 		s.send(&paced{s: s, b: b, p: p, out: o, marker: true, again: true})
 	}
 }

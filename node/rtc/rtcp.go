@@ -75,8 +75,8 @@ func (p fromClient) Control(b []byte, at int64) {
 		b = b[size:]
 	}
 	for i := range f.streams {
-		if s, ok := p.subscribersBySSRC.Load(f.streams[i].ssrc); ok {
-			s.(*Subscriber).feedback(&f.streams[i])
+		if s := p.bySSRC.get(f.streams[i].ssrc); s != nil {
+			s.feedback(&f.streams[i])
 		} else if !f.unknown.Take(1, at, aboutNothing, 4*aboutNothing) {
 			p.refuse(guard.Stream)
 			p.startClose(fmt.Errorf("%w: reports about unknown streams", ErrLimit))
@@ -244,7 +244,8 @@ func (s *Subscriber) senderReport(now int64) rtcp.Packet {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ended || s.reported != 0 && now-s.reported < reportEvery || s.sent.Load() == 0 {
+	a := s.active
+	if s.ended || a == nil || a.reported != 0 && now-a.reported < reportEvery || s.sent.Load() == 0 {
 		return nil
 	}
 	encoding, sending := s.out.encoding()
@@ -257,9 +258,9 @@ func (s *Subscriber) senderReport(now int64) rtcp.Packet {
 	if !ok {
 		return nil
 	}
-	s.reported = now
-	s.reports[s.reportAt%len(s.reports)] = sentReport{lsr: uint32(ntp >> 16), at: now}
-	s.reportAt++
+	a.reported = now
+	a.reports[a.reportAt%len(a.reports)] = sentReport{lsr: uint32(ntp >> 16), at: now}
+	a.reportAt++
 	return &rtcp.SenderReport{
 		SSRC: b.ssrc, NTPTime: ntp, RTPTime: stamp,
 		PacketCount: uint32(s.sent.Load()), OctetCount: uint32(s.bytes.Load()),
@@ -281,7 +282,10 @@ func (s *Subscriber) roundTrip(now int64, lsr, delay uint32) int64 {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, r := range s.reports {
+	if s.active == nil {
+		return 0
+	}
+	for _, r := range s.active.reports {
 		if r.lsr == lsr {
 			return max(0, now-r.at-int64(delay)*1e9/65536)
 		}

@@ -156,7 +156,7 @@ func (p *Peer) Recode(sid relay.TrackID, mime string, t *track.Track) error {
 	tap := s.tap
 	s.tap, s.started, s.track = nil, false, t
 	s.out.recode(mime, p.engine.now())
-	s.pending, s.settled = pendingList{}, settledList{}
+	s.active = nil
 	s.bound.Store(&b)
 	s.mu.Unlock()
 	if tap != nil {

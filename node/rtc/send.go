@@ -17,19 +17,17 @@ type writer struct {
 	header packet.Header
 	ids    packet.ExtMap
 	dd     []byte // dependency descriptor
-	delay  bool   // the client is to be told the playout delay
-	rtxSeq uint16
 }
 
 // counters are the packet counters of encryption: one for each SSRC as long as it is used.
 type counters struct{ media, rtx srtp.Outgoing }
 
 // head fills the header for a packet as o says; in is nil for padding.
-func (w *writer) head(c *pathToClient, b *binding, in *relay.Packet, f *frames, o rewrite.Out, marker bool) {
+func (w *writer) head(c *pathToClient, b *binding, in *relay.Packet, f *frames, o rewrite.Out, marker, delay bool) {
 	h := &w.header
 	h.Marker, h.PayloadType, h.SSRC, h.Seq, h.Timestamp = marker, b.pt, b.ssrc, o.Seq, o.Timestamp
 	h.Descriptor, h.CaptureTime, w.ids = nil, nil, b.ids
-	if !w.delay || in == nil {
+	if !delay || in == nil {
 		w.ids.PlayoutDelay = 0
 	}
 	if in != nil {
@@ -112,17 +110,17 @@ func (s *Subscriber) noteSent(p *relay.Packet, o rewrite.Out) {
 		s.newest = o.Seq
 		return
 	}
-	s.settled.Add(o.Seq, p.Arrived)
-	s.pending.Came(p.Encoding, p.Seq)
+	s.state().settled.Add(o.Seq, p.Arrived)
+	s.state().pending.Came(p.Encoding, p.Seq)
 }
 
 // sendRequested sends a packet that would be left out, if the client has asked for it; the caller holds
 // mu.
 func (s *Subscriber) sendRequested(b *binding, p *relay.Packet, why relay.Drop) bool {
-	if s.pending.Len() == 0 || why == relay.DropMuted {
+	if s.active == nil || s.active.pending.Len() == 0 || why == relay.DropMuted {
 		return false
 	}
-	seq, ok := s.pending.Came(p.Encoding, p.Seq)
+	seq, ok := s.state().pending.Came(p.Encoding, p.Seq)
 	if ok {
 		s.resend(b, seq, p, 1, p.Arrived)
 	}
@@ -155,18 +153,18 @@ func (s *Subscriber) sendPaced(w *paced) {
 
 // write seals a packet for the client; false when nothing can be sent. The caller holds mu.
 func (s *Subscriber) write(out *paced) bool {
-	w, b, p := &s.writer, out.b, out.p
+	w, b, p := &s.state().writer, out.b, out.p
 	room := s.peer.media.Begin()
 	if room == nil {
 		s.drops.Add(relay.DropSend)
 		return false
 	}
-	w.head(&s.peer.path, b, p, &s.out.frames, out.out, out.marker)
+	w.head(&s.peer.path, b, p, &s.out.frames, out.out, out.marker, s.delay)
 	counter := &b.counters.media
 	again := out.again && b.rtx != 0 // in the retransmission format (RFC 4588), else the very same packet
 	if again {
-		w.header.PayloadType, w.header.SSRC, w.header.Seq = b.rtx, b.rtxSSRC, w.rtxSeq
-		w.rtxSeq++
+		w.header.PayloadType, w.header.SSRC, w.header.Seq = b.rtx, b.rtxSSRC, s.rtxSeq
+		s.rtxSeq++
 		counter = &b.counters.rtx
 	}
 	head := packet.AppendHeader(room, &w.header, &w.ids)
@@ -209,11 +207,4 @@ func (s *Subscriber) write(out *paced) bool {
 		s.bytes.Add(uint64(size))
 	}
 	return true
-}
-
-// Clock is called by the track with each new clock pair.
-func (s *Subscriber) Clock(c relay.Clock) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.out.numbers.Clock(c)
 }

@@ -8,7 +8,6 @@ import (
 	"maille/relay"
 	"maille/relay/allocate"
 	"maille/relay/layer"
-	"maille/relay/leaky"
 	"maille/relay/packet"
 	"maille/relay/track"
 )
@@ -32,26 +31,22 @@ type Subscriber struct {
 	mu       sync.Mutex // guards all below
 	track    *track.Track
 	tap      *track.Tap // nil until started
-	started  bool
-	ended    bool
 	out      forwarder
+	active   *activeState   // nil while idle; use state
 	demanded relay.LayerSet // what the tap was last told to want
 	watched  relay.LayerSet // and to hear, see forwarder.demand
-	writer   writer
-	repair   leaky.Bucket // bytes sent again; leaks with the bytes sent, see resend
-	begun    uint16       // first number sent, of a packet with media
-	newest   uint16       // highest number sent
-	key      uint16       // where the newest keyframe begins, if keyed
+	rtxSeq   uint16         // next number of the retransmission stream
+	begun    uint16         // first number sent, of a packet with media
+	newest   uint16         // highest number sent
+	key      uint16         // where the newest keyframe begins, if keyed
 	keyed    bool
-	pending  pendingList
-	settled  settledList
+	started  bool
+	ended    bool
+	delay    bool // the client is to be told the playout delay
 
-	silents    int   // silent packets sent, see Options.SilentPackets
+	silents    uint8 // silent packets sent, see Options.SilentPackets
 	silentAt   int64 // when the next one is sent, 0 until the track could send
 	allocation allocation
-	reported   int64         // when the last sender report went out
-	reports    [4]sentReport // the last ones
-	reportAt   int
 }
 
 // binding is what was negotiated with the client for this track.
@@ -68,9 +63,8 @@ type binding struct {
 
 func newSubscriber(p *Peer, d Down, t *track.Track) *Subscriber {
 	s := &Subscriber{peer: p, down: d, track: t, out: newForwarder(d, p.engine.now()), nth: p.path.subscribed.Add(1)}
-	s.writer.rtxSeq = firstSeq()
-	s.writer.header.PlayoutDelay, s.writer.delay = p.options.Playout.value(d.Kind)
-	s.repair.Add(repairBurst-repairStart, 0, repairRate)
+	s.rtxSeq = firstSeq()
+	_, s.delay = p.options.Playout.value(d.Kind)
 	s.allocation.class = d.Class
 	if p.path.short.Load() && d.Kind == relay.Video {
 		s.out.grant(allocate.Choice{On: true}, false, p.engine.now()) // the lowest layer for a start
@@ -102,11 +96,6 @@ func (s *Subscriber) start() {
 	demand, watched := s.out.demand()
 	s.demanded, s.watched = demand, watched
 	s.mu.Unlock()
-	for encoding := range uint8(relay.MaxSpatial) {
-		if c, ok := t.LastClock(encoding); ok {
-			s.Clock(c)
-		}
-	}
 
 	tap := t.Attach(s, demand) // closes s at once if the track has ended
 	tap.Observe(watched)
@@ -167,7 +156,7 @@ func (s *Subscriber) replay(tap *track.Tap, wanted uint8, now int64) bool {
 func (s *Subscriber) offer(layer uint8) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.ended {
+	if !s.ended && s.out.selector != nil {
 		s.out.selector.Offer(layer)
 		s.updateDemand()
 	}
@@ -195,7 +184,10 @@ func (s *Subscriber) updateTrack(now int64) {
 	if spatial, ok := s.out.keyframe(now); ok {
 		s.tap.Keyframe(spatial)
 	}
-	for encoding, seqs := range s.pending.Due(now) {
+	if s.active == nil {
+		return
+	}
+	for encoding, seqs := range s.active.pending.Due(now) {
 		if len(seqs) > 0 {
 			s.track.Resend(uint8(encoding), seqs)
 		}
@@ -207,6 +199,7 @@ func (s *Subscriber) tick(now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.out.live(relay.NoLayers, now)
+	s.releaseIfIdle(now)
 	s.sendSilent(now)
 	s.updateTrack(now)
 }

@@ -23,32 +23,39 @@ type entry struct {
 
 // history has the last sequence numbers of the subscriber, without gaps.
 type history struct {
-	entries []entry // by sequence number modulo its length, a power of two
+	entries []entry // by sequence number modulo size; nil until a packet is sent, and after Release
+	size    uint16  // a power of two
+	count   uint16  // how many entries are filled
 	last    uint16
-	count   int // how many entries are filled
 }
 
 // add stores e for the next sequence number, and returns that.
 func (h *history) add(e entry) uint16 {
 	h.last++
-	h.entries[int(h.last)&(len(h.entries)-1)] = e
-	h.count = min(h.count+1, len(h.entries))
+	if h.entries == nil {
+		if e.state == unused {
+			return h.last
+		}
+		h.entries = make([]entry, h.size)
+	}
+	h.entries[h.last&(h.size-1)] = e
+	h.count = min(h.count+1, h.size)
 	return h.last
 }
 
 // at returns the entry of a sequence number, nil if there is none or it is too old.
 func (h *history) at(seq uint16) *entry {
-	if int(h.last-seq) >= h.count {
+	if h.last-seq >= h.count {
 		return nil
 	}
-	return &h.entries[int(seq)&(len(h.entries)-1)]
+	return &h.entries[seq&(h.size-1)]
 }
 
 // find returns the newest sequence number for a packet of the publisher, and nil if there is
 // none. It searches all entries, because only late packets need it.
 func (h *history) find(encoding uint8, origin uint16) (uint16, *entry) {
 	for i := range h.count {
-		seq := h.last - uint16(i)
+		seq := h.last - i
 		if e := h.at(seq); e.state != unused && e.origin == origin && e.encoding == encoding {
 			return seq, e
 		}

@@ -44,15 +44,15 @@ type Out struct {
 
 // Rewriter numbers the packets of one track for one subscriber. It is not safe for concurrent use.
 type Rewriter struct {
-	codec codec.Codec
-	sent  history
+	sent history
+	time timeline
 
+	codec     codec.Codec
 	started   bool
 	switching bool // the next packet of encoding begins a new epoch
 	encoding  uint8
 	ssrc      uint32
 	newest    uint16 // newest sequence number of the publisher, sent or not
-	time      timeline
 	picture   pictures
 }
 
@@ -62,7 +62,7 @@ func New(c Config) *Rewriter {
 		c.History = 512
 	}
 	size := 1 << bits.Len(uint(min(max(c.History, 2), 1<<15)-1))
-	r := &Rewriter{codec: c.Codec, sent: history{entries: make([]entry, size), last: c.Seq - 1}}
+	r := &Rewriter{codec: c.Codec, sent: history{size: uint16(size), last: c.Seq - 1}}
 	r.time = timeline{rate: c.Codec.ClockRate(), first: c.Timestamp}
 	r.picture = pictures{codec: c.Codec}
 	return r
@@ -82,6 +82,10 @@ func (r *Rewriter) Recode(c codec.Codec) {
 	r.sent.count = 0
 	r.time.encoding = relay.MaxSpatial // none, because the next timestamps are unrelated to earlier ones
 }
+
+// Release frees the memory for retransmissions and clock pairs while no packets are sent. Numbers and
+// timestamps continue with the next packet, which allocates that memory again.
+func (r *Rewriter) Release() { r.sent.entries, r.sent.count, r.time.clocks = nil, 0, nil }
 
 // Next returns the numbers for a packet. It returns false if the packet must not be sent: it is of
 // another encoding, older than the epoch, already sent or empty. For an empty one, call Skip.
@@ -169,7 +173,7 @@ func (r *Rewriter) order(p *relay.Packet) place {
 // many to be retransmitted, it leaves a gap of one number, by which the receiver detects the
 // loss.
 func (r *Rewriter) reserve(missing int) {
-	if missing > len(r.sent.entries)/2 {
+	if missing > int(r.sent.size)/2 {
 		r.sent.add(entry{state: unused})
 		return
 	}

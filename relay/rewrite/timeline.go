@@ -29,8 +29,13 @@ type timeline struct {
 	latest  uint32 // highest timestamp sent
 	arrived int64  // when that packet arrived
 
-	clocks [relay.MaxSpatial]relay.Clock
-	known  [relay.MaxSpatial]bool
+	clocks *[relay.MaxSpatial]clockPair // by encoding; nil before the first
+}
+
+type clockPair struct {
+	ntp   uint64
+	rtp   uint32
+	known bool
 }
 
 func (t *timeline) offset() uint32 { return t.shifts[t.epoch%epochs] }
@@ -105,19 +110,23 @@ func (t *timeline) next(p *relay.Packet, same bool) uint32 {
 // both (RFC 3550 section 6.4.1). It returns false if one is missing.
 func (t *timeline) align(p *relay.Packet) (uint32, bool) {
 	from, to := t.encoding, p.Encoding
-	if from == to || from >= relay.MaxSpatial || to >= relay.MaxSpatial || !t.known[from] || !t.known[to] {
+	if from == to || from >= relay.MaxSpatial || to >= relay.MaxSpatial || t.clocks == nil || !t.clocks[from].known || !t.clocks[to].known {
 		return 0, false
 	}
-	apart := int64(t.clocks[to].NTP - t.clocks[from].NTP)
+	apart := int64(t.clocks[to].ntp - t.clocks[from].ntp)
 	if apart >= tooFar || apart <= -tooFar {
 		return 0, false
 	}
 	ticks := uint32(apart * int64(t.rate) >> 32)
-	return t.clocks[from].RTP + ticks + (p.Timestamp - t.clocks[to].RTP) + t.offset(), true
+	return t.clocks[from].rtp + ticks + (p.Timestamp - t.clocks[to].rtp) + t.offset(), true
 }
 
 func (t *timeline) note(c relay.Clock) {
-	if c.Spatial < relay.MaxSpatial {
-		t.clocks[c.Spatial], t.known[c.Spatial] = c, true
+	if c.Spatial >= relay.MaxSpatial {
+		return
 	}
+	if t.clocks == nil {
+		t.clocks = new([relay.MaxSpatial]clockPair)
+	}
+	t.clocks[c.Spatial] = clockPair{c.NTP, c.RTP, true}
 }

@@ -1,0 +1,56 @@
+package rtc
+
+import (
+	"maille/relay"
+	"maille/relay/leaky"
+)
+
+// activeState is the part of a Subscriber that exists only while it sends packets. In a large meeting most
+// subscriptions are idle: paused, muted, or not among the loudest speakers.
+type activeState struct {
+	writer  writer
+	repair  leaky.Bucket // retransmitted bytes; leaks with the bytes sent, see resend
+	pending pendingList
+	settled settledList
+
+	reported int64         // when the last sender report went out
+	reports  [4]sentReport // the last ones
+	reportAt int
+}
+
+// state returns the active state, and allocates it when an idle subscriber starts to send. The caller holds mu.
+func (s *Subscriber) state() *activeState {
+	if s.active == nil {
+		s.activate()
+	}
+	return s.active
+}
+
+func (s *Subscriber) activate() {
+	s.active = new(activeState)
+	s.active.writer.header.PlayoutDelay, _ = s.peer.options.Playout.value(s.down.Kind)
+	s.active.repair.Add(repairBurst-repairStart, int64(s.bytes.Load()), repairRate)
+	for encoding := range uint8(relay.MaxSpatial) {
+		if c, ok := s.track.LastClock(encoding); ok {
+			s.out.numbers.Clock(c)
+		}
+	}
+}
+
+// releaseIfIdle frees the active state once the client can no longer ask for any packet that was sent. The
+// caller holds mu.
+func (s *Subscriber) releaseIfIdle(now int64) {
+	if s.out.idle(now) {
+		s.active = nil
+		s.out.release()
+	}
+}
+
+// Clock is called by the track with each new clock pair.
+func (s *Subscriber) Clock(c relay.Clock) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.active != nil {
+		s.out.numbers.Clock(c)
+	}
+}
