@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"syscall"
 	"testing"
 	"time"
@@ -57,5 +58,57 @@ func TestListenerIsBounded(t *testing.T) {
 	}
 	if b.total != 0 || len(b.from) != 0 {
 		t.Errorf("%d connections counted after the end", b.total)
+	}
+}
+
+// office is a listener with a number of pending connections from one IP address.
+type office struct {
+	net.Listener
+	pending int
+	last    netip.AddrPort
+}
+
+type officeConn struct {
+	net.Conn
+	remote netip.AddrPort
+}
+
+func (c officeConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.remote) }
+func (c officeConn) Close() error         { return nil }
+
+func (o *office) Accept() (net.Conn, error) {
+	if o.pending == 0 {
+		return nil, net.ErrClosed
+	}
+	o.pending--
+	o.last = netip.AddrPortFrom(netip.MustParseAddr("192.0.2.1"), o.last.Port()+1)
+	return officeConn{remote: o.last}, nil
+}
+
+func TestOnlyUnauthenticatedConnectionsCountPerAddress(t *testing.T) {
+	const each, dialed = 8, 500
+	for name, tt := range map[string]struct {
+		session func(i int) any
+		want    int
+	}{
+		"many participants": {func(i int) any { return i }, dialed},
+		"one participant":   {func(int) any { return "greedy" }, maxPerSession + each},
+	} {
+		o := &office{pending: dialed}
+		l := Listen(o, 2*dialed, each, nil)
+		var held []net.Conn
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			l.Authenticated(o.last, tt.session(len(held)))
+			held = append(held, c)
+		}
+		if len(held) != tt.want {
+			t.Errorf("%s: %d connections were accepted, want %d", name, len(held), tt.want)
+		}
+		for _, c := range held {
+			_ = c.Close()
+		}
+		if l.total+len(l.from)+len(l.anonymous) != 0 {
+			t.Errorf("%s: closed connections are still counted", name)
+		}
 	}
 }

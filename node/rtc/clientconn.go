@@ -107,8 +107,12 @@ func (c *tcpConn) ReadFrom(b []byte) (int, net.Addr, error) {
 
 func (c *tcpConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	c.peer.filter.sent(b)
-	if !media.IsMedia(b) {
-		c.peer.tcp.written(c, to)
+	if a, ok := to.(*net.TCPAddr); ok && !media.IsMedia(b) {
+		remote := netip.AddrPortFrom(a.AddrPort().Addr().Unmap(), uint16(a.Port))
+		if c.peer.tcp.written(c, remote) {
+			// An ICE-lite agent writes only to an address whose check proved the session's password.
+			c.peer.engine.tcpLimit.Authenticated(remote, c.peer)
+		}
 	}
 	n, err := c.PacketConn.WriteTo(b, to)
 	return n, asLoss(err)
@@ -157,17 +161,16 @@ type tcpPaths struct {
 }
 
 // written is called with every packet that is not media, so a path that was forgotten is soon back.
-func (t *tcpPaths) written(over net.PacketConn, to net.Addr) {
-	a, ok := to.(*net.TCPAddr)
-	if !ok {
-		return
-	}
+// It reports whether the path is new.
+func (t *tcpPaths) written(over net.PacketConn, to netip.AddrPort) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.conns == nil || len(t.conns) == maxTCPPaths {
 		t.conns = make(map[netip.AddrPort]net.PacketConn)
 	}
-	t.conns[netip.AddrPortFrom(a.AddrPort().Addr().Unmap(), uint16(a.Port))] = over
+	known := t.conns[to] != nil
+	t.conns[to] = over
+	return !known
 }
 
 func (t *tcpPaths) to(at netip.AddrPort) net.PacketConn {

@@ -74,6 +74,7 @@ type Engine struct {
 	media    *media.Server
 	udp      *mux
 	tcp      *ice.TCPMuxDefault
+	tcpLimit *guard.Listener // of tcp
 
 	mu     sync.Mutex // guards all below
 	peers  map[*Peer]struct{}
@@ -102,8 +103,9 @@ func NewEngine(cfg Config) (*Engine, error) {
 	e.settings.SetNet(n)
 	types := []webrtc.NetworkType{webrtc.NetworkTypeUDP4, webrtc.NetworkTypeUDP6}
 	if cfg.TCP != nil {
+		e.tcpLimit = guard.Listen(cfg.TCP, maxTCP, maxTCPPerIP, e.refused)
 		e.tcp = ice.NewTCPMuxDefault(ice.TCPMuxParams{
-			Listener: anyLocal{guard.Listen(cfg.TCP, maxTCP, maxTCPPerIP, e.refused)}, Logger: logger{log: e.log}, ReadBufferSize: 64,
+			Listener: anyLocal{e.tcpLimit}, Logger: logger{log: e.log}, ReadBufferSize: 64,
 			WriteBufferSize: tcpBacklog, FirstStunBindTimeout: tcpFirstWithin, AliveDurationForConnFromStun: tcpFirstWithin,
 		})
 		types = append(types, webrtc.NetworkTypeTCP4, webrtc.NetworkTypeTCP6)

@@ -189,8 +189,9 @@ func (n hostNet) Interfaces() ([]*transport.Interface, error) {
 const (
 	// maxTCP connections, for clients behind strict firewalls, are ten times what a node carries of them.
 	maxTCP = 4096
-	// maxTCPPerIP leaves room for an office behind one address.
-	maxTCPPerIP = 128
+	// maxTCPPerIP limits the connections from one address that have not passed an ICE check yet. That
+	// takes one round trip, and an office behind one NAT joins its meetings on the hour.
+	maxTCPPerIP = 512
 )
 
 // anyLocal is the listener of ICE-TCP as pion's mux is to see it: bound to no address, and so are

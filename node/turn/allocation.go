@@ -83,6 +83,7 @@ func (r relays) AllocatePacketConn(o turn.AllocateListenerConfig) (net.PacketCon
 	r.mu.Unlock()
 	if c.stream != nil {
 		c.stream.expect(false)
+		c.stream.listener.Authenticated(c.at, o.UserID)
 	}
 	// The client's relayed address is where the node's media sees it. Nobody else can send there.
 	return a, net.UDPAddrFromAddrPort(a.first.Addr()), nil

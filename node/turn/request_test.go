@@ -2,6 +2,7 @@ package turn
 
 import (
 	"encoding/binary"
+	"fmt"
 	"net"
 	"net/netip"
 	"testing"
@@ -267,6 +268,21 @@ func TestRateIsBounded(t *testing.T) {
 		st, refused := w.server.Stats(), w.refused()
 		if st.In < sendRate-size || st.In > sendRate+sendRate/50 || refused["rate"] < sendRate/size*9/10 {
 			t.Errorf("%d bytes relayed, want %d; refused %v", st.In, sendRate, refused)
+		}
+	})
+}
+
+// Connections with an allocation do not count against their address.
+func TestOfficeBehindOneAddress(t *testing.T) {
+	inWorld(t, func(w *world) {
+		office := w.client()
+		for i := range maxConnectionsPerIP + 10 {
+			conn := must(office.DialContext(w.t.Context(), "tcp", nodeIP+":3478"))(w.t)
+			defer conn.Close()
+			a := &asker{t: w.t, conn: turn.NewSTUNConn(conn), username: fmt.Sprint("participant-", i)}
+			if code := a.allocate(); code != 0 {
+				w.t.Fatalf("participant %d: code %d", i, code)
+			}
 		}
 	})
 }

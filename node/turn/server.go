@@ -17,8 +17,8 @@ import (
 const (
 	// maxConnections bounds the TCP and the TLS connections, each.
 	maxConnections = 4096
-	// maxConnectionsPerIP leaves room for a company behind one address: such a firewall is why
-	// most clients come here, and each of them tries TCP and TLS.
+	// maxConnectionsPerIP limits the connections from one address that have not made an allocation
+	// yet. Most clients come here from behind a company's firewall, and so from one address.
 	maxConnectionsPerIP = 1024
 )
 

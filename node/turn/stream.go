@@ -8,6 +8,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"maille/node/guard"
 )
 
 const (
@@ -24,16 +26,17 @@ const (
 
 // stream is a client's TCP or TLS connection.
 type stream struct {
-	conn    net.Conn
-	raw     net.Conn // conn, or what is below its TLS: to close it waits for nothing
-	refuse  func(reason)
-	wake    chan struct{} // there is something to write
-	mu      sync.Mutex    // guards backlog
-	backlog []byte
+	conn     net.Conn
+	raw      net.Conn // conn, or what is below its TLS: to close it waits for nothing
+	listener *guard.Listener
+	refuse   func(reason)
+	wake     chan struct{} // there is something to write
+	mu       sync.Mutex    // guards backlog
+	backlog  []byte
 }
 
 // openStreams serves clients on a listener, with TLS if secure is not nil.
-func (s *Server) openStreams(name string, ln net.Listener, secure *tls.Config) error {
+func (s *Server) openStreams(name string, ln *guard.Listener, secure *tls.Config) error {
 	p, err := s.open(name, ln.Addr(), ln.Close)
 	if err != nil {
 		return err
@@ -43,7 +46,7 @@ func (s *Server) openStreams(name string, ln net.Listener, secure *tls.Config) e
 			conn, err := ln.Accept()
 			switch {
 			case err == nil:
-				s.wg.Go(func() { p.serve(conn, secure) })
+				s.wg.Go(func() { p.serve(conn, ln, secure) })
 			case errors.Is(err, net.ErrClosed):
 				return
 			default:
@@ -59,12 +62,12 @@ func (s *Server) openStreams(name string, ln net.Listener, secure *tls.Config) e
 	return nil
 }
 
-func (p *port) serve(conn net.Conn, secure *tls.Config) {
+func (p *port) serve(conn net.Conn, ln *guard.Listener, secure *tls.Config) {
 	at, raw := addrPort(conn.RemoteAddr()), conn
 	if secure != nil {
 		conn = tls.Server(conn, secure)
 	}
-	st := &stream{conn: conn, raw: raw, refuse: p.server.count.refuse, wake: make(chan struct{}, 1)}
+	st := &stream{conn: conn, raw: raw, listener: ln, refuse: p.server.count.refuse, wake: make(chan struct{}, 1)}
 	c := &client{port: p, at: at, net: conn.RemoteAddr(), stream: st}
 	defer conn.Close()
 	if !p.add(c) {
