@@ -188,6 +188,7 @@ func (r *Room) tick() {
 		}
 		p.checkForwards()
 		p.endQuiet()
+		p.subscriber.AdmitWaiting()
 		if p.conn != nil {
 			p.publisher.TellKnown()
 		}

@@ -63,8 +63,9 @@ func (d *downlink) init() {
 const (
 	// Each negotiation costs the client time for every m-line, changed or not: Chromium about 3 ms. So
 	// beyond those of a small meeting each m-line adds pausePerSection to the pause between two
-	// negotiations, up to maxPause. A change after a quiet period does not wait.
-	pausePerSection = 8 * time.Millisecond
+	// negotiations, up to maxPause. A change after a quiet period does not wait. While a meeting
+	// of 150 fills, each participant negotiates every 2.5 s.
+	pausePerSection = 15 * time.Millisecond
 	maxPause        = 3 * time.Second
 )
 

@@ -36,6 +36,7 @@ type Subscriber struct {
 	choices  map[string]bool // tracks that the client subscribed to or unsubscribed from, by sid
 	settings map[string]*livekit.UpdateTrackSettings
 	subs     map[relay.TrackID]*subscription
+	slots    slots
 	missing  map[string]time.Time // tracks that it requested and nobody publishes, since when
 	refused  map[string]bool      // codecs that the client refused, in lower case
 	open     bool                 // from Open to Close
@@ -46,7 +47,7 @@ func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, told *view.Client)
 	return &Subscriber{
 		tracks: t, p: p, peer: peer, told: told, choices: make(map[string]bool), refused: make(map[string]bool),
 		settings: make(map[string]*livekit.UpdateTrackSettings), subs: make(map[relay.TrackID]*subscription),
-		missing: make(map[string]time.Time),
+		missing: make(map[string]time.Time), slots: slots{waiting: make(map[relay.TrackID]candidate)},
 	}
 }
 
@@ -125,35 +126,42 @@ func (s *Subscriber) Update() {
 		return
 	}
 	want := make(map[relay.TrackID]bool)
+	var added []candidate
 	for _, m := range s.tracks.roster.Members() {
-		s.subscribeTo(m, want)
+		added = append(added, s.review(m, want)...)
 	}
+	maps.DeleteFunc(s.slots.waiting, func(sid relay.TrackID, _ candidate) bool { return !want[sid] })
 	for sid := range s.subs {
 		if !want[sid] {
 			s.unsubscribe(sid)
 		}
 	}
+	s.admit(added)
 }
 
 // follow does the same as Update for one participant that changed.
 func (s *Subscriber) follow(c roster.Change) {
 	want := make(map[relay.TrackID]bool)
+	var added []candidate
 	if c.New != nil {
-		s.subscribeTo(c.New, want)
+		added = s.review(c.New, want)
 	}
-	if c.Old == nil {
-		return
-	}
-	for _, info := range c.Old.Info.Tracks {
-		if sid := relay.TrackID(info.Sid); s.subs[sid] != nil && !want[sid] {
-			s.unsubscribe(sid)
+	if c.Old != nil {
+		for _, info := range c.Old.Info.Tracks {
+			if sid := relay.TrackID(info.Sid); !want[sid] {
+				delete(s.slots.waiting, sid)
+				s.unsubscribe(sid)
+			}
 		}
 	}
+	s.admit(added)
 }
 
-func (s *Subscriber) subscribeTo(m *roster.Member, want map[relay.TrackID]bool) {
+// review marks the tracks of m that the client should receive in want, refreshes those that it is
+// subscribed to, and returns the others.
+func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (added []candidate) {
 	if m.Info.Identity == s.p.Info().Identity || m.Hidden {
-		return
+		return nil
 	}
 	for _, info := range m.Info.Tracks {
 		if m.Mime(info.Sid) == "" || !s.wants(info) {
@@ -178,9 +186,10 @@ func (s *Subscriber) subscribeTo(m *roster.Member, want map[relay.TrackID]bool) 
 		case sub != nil:
 			s.refresh(sub, m, info)
 		case !s.held:
-			s.subscribe(m, info)
+			added = append(added, candidate{m, info, s.tracks.priority(m.Info.Identity, info)})
 		}
 	}
+	return added
 }
 
 func (s *Subscriber) wants(info *livekit.TrackInfo) bool {

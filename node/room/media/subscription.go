@@ -30,14 +30,14 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 	t, codec := s.source(m, info)
 	sub := &subscription{publisher: m.Info.Identity, node: m.Node, info: info, codec: codec}
 	if codec == nil {
-		s.subs[sid] = sub
+		s.add(sub)
 		s.cannotDecode(info.Sid)
 		return
 	}
 	if t == nil {
 		return
 	}
-	s.subs[sid] = sub
+	s.add(sub)
 	settings := s.settings[info.Sid]
 	allowPause := s.p.Join().AllowPause
 	down := rtc.Down{
@@ -64,7 +64,11 @@ func (s *Subscriber) subscribed(sid relay.TrackID, sub *subscription, got *rtc.S
 	}
 	if err != nil {
 		s.tracks.log.Warn("subscription failed", "identity", s.p.Info().Identity, "track", sid, "err", err)
-		s.cannotDecode(string(sid))
+		if errors.Is(err, rtc.ErrCodec) {
+			s.cannotDecode(string(sid))
+		} else {
+			s.cannotDeliver(string(sid))
+		}
 		return
 	}
 	sub.sub = got
@@ -76,8 +80,19 @@ func (s *Subscriber) subscribed(sid relay.TrackID, sub *subscription, got *rtc.S
 	s.tellVideos(sid)
 }
 
+func (s *Subscriber) add(sub *subscription) {
+	s.subs[relay.TrackID(sub.info.Sid)] = sub
+	s.slots.used[kindOf(sub.info)]++
+}
+
 func (s *Subscriber) unsubscribe(sid relay.TrackID) {
+	sub := s.subs[sid]
+	if sub == nil {
+		return
+	}
 	delete(s.subs, sid)
+	s.slots.used[kindOf(sub.info)]--
+	s.slots.changed = true
 	s.p.Do(func() { s.peer.Unsubscribe(sid) })
 }
 
@@ -91,6 +106,10 @@ func (s *Subscriber) streamID(m *roster.Member, info *livekit.TrackInfo) string 
 
 // refresh takes a new description. Subscribers may have to change to a backup codec that now has layers.
 func (s *Subscriber) refresh(sub *subscription, m *roster.Member, info *livekit.TrackInfo) {
+	if kindOf(info) != kindOf(sub.info) {
+		return // only a faulty node reports this; the m-line cannot follow
+	}
+	s.slots.changed = s.slots.changed || info.Muted != sub.info.Muted
 	sub.info = info
 	if sub.codec == nil {
 		return
@@ -229,6 +248,11 @@ func (s *Subscriber) recode(sub *subscription, m *roster.Member, info *livekit.T
 
 func (s *Subscriber) cannotDecode(sid string) {
 	s.p.Tell(&livekit.SubscriptionResponse{TrackSid: sid, Err: livekit.SubscriptionError_SE_CODEC_UNSUPPORTED})
+}
+
+// cannotDeliver reports a failure for which the protocol has no code, such as a limit.
+func (s *Subscriber) cannotDeliver(sid string) {
+	s.p.Tell(&livekit.SubscriptionResponse{TrackSid: sid, Err: livekit.SubscriptionError_SE_UNKNOWN})
 }
 
 func (s *Subscriber) Paused(sid relay.TrackID, paused bool) {

@@ -170,6 +170,7 @@ func (t *Tracks) Speaking(now map[string]bool) {
 				sub.sub.Rank(t.class(sub.publisher, sub.info))
 			}
 		}
+		s.admitSpeakers()
 	}
 }
 

@@ -1,0 +1,152 @@
+package media
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"maille/node/room/roster"
+	"maille/node/rtc"
+	"maille/proto/livekit"
+	"maille/relay"
+)
+
+// Each subscription takes an m-line, and a client has rtc.MaxSubscriptions of each kind. When they are all
+// in use, a track replaces one of lower priority or waits for a free slot.
+
+const (
+	// deferMutedFrom is the number of video subscriptions from which muted cameras are not subscribed
+	// to until they are unmuted. That delays their first frame by one negotiation. In return Chromium
+	// negotiates a meeting of 150 with few active cameras in a third of the time, on every join.
+	deferMutedFrom = 32
+	// maxReported limits how many waiting tracks a client is told of, so that the reports cannot
+	// overflow its signalling queue.
+	maxReported = 64
+)
+
+type priority uint8
+
+const (
+	priorityMuted priority = iota
+	priorityActive
+	prioritySpeaker
+	priorityScreen
+)
+
+func (t *Tracks) priority(publisher string, info *livekit.TrackInfo) priority {
+	switch {
+	case info.Muted:
+		return priorityMuted
+	case info.Source == livekit.TrackSource_SCREEN_SHARE, info.Source == livekit.TrackSource_SCREEN_SHARE_AUDIO:
+		return priorityScreen
+	case t.speaking[publisher]:
+		return prioritySpeaker
+	}
+	return priorityActive
+}
+
+// candidate is a track that a client should receive and is not subscribed to.
+type candidate struct {
+	member   *roster.Member
+	info     *livekit.TrackInfo
+	priority priority
+}
+
+type slots struct {
+	used     [2]int // subscriptions by relay.Kind
+	waiting  map[relay.TrackID]candidate
+	changed  bool // a slot was freed or its track muted since AdmitWaiting
+	reported int
+}
+
+// admit subscribes to the candidates that get a slot, highest priority first. That is also the order
+// in which they are negotiated.
+func (s *Subscriber) admit(list []candidate) {
+	slices.SortStableFunc(list, func(a, b candidate) int { return cmp.Compare(b.priority, a.priority) })
+	var full [2]bool // for this priority, and so for the rest of the list
+	for _, c := range list {
+		sid, kind := relay.TrackID(c.info.Sid), kindOf(c.info)
+		if s.deferred(c.info) || s.subs[sid] != nil {
+			delete(s.slots.waiting, sid)
+			continue
+		}
+		if full[kind] = full[kind] || !s.makeRoom(kind, c.priority); full[kind] {
+			s.wait(c)
+			continue
+		}
+		delete(s.slots.waiting, sid)
+		s.subscribe(c.member, c.info)
+	}
+}
+
+// deferred reports whether a track is left out until it is unmuted. A client that asked for the track,
+// a recorder and an agent get it anyway.
+func (s *Subscriber) deferred(info *livekit.TrackInfo) bool {
+	return info.Muted && info.Source == livekit.TrackSource_CAMERA && s.slots.used[relay.Video] >= deferMutedFrom &&
+		!s.choices[info.Sid] && !hearsAll(s.p.Info())
+}
+
+// makeRoom reports whether a slot is free, if necessary by taking it from the track of the lowest
+// priority below the given one.
+func (s *Subscriber) makeRoom(kind relay.Kind, wanted priority) bool {
+	if s.slots.used[kind] < rtc.MaxSubscriptions {
+		return true
+	}
+	if wanted == priorityMuted {
+		return false
+	}
+	var lowest *subscription
+	least := wanted
+	for _, sub := range s.subs {
+		p := s.tracks.priority(sub.publisher, sub.info)
+		if kindOf(sub.info) == kind && (p < least || p == least && lowest != nil && sub.info.Sid < lowest.info.Sid) {
+			lowest, least = sub, p
+		}
+	}
+	if lowest == nil {
+		return false
+	}
+	s.unsubscribe(relay.TrackID(lowest.info.Sid))
+	if m, info := s.tracks.roster.Track(lowest.info.Sid); m != nil {
+		s.wait(candidate{m, info, least})
+	}
+	return true
+}
+
+// wait queues a track. The client is told once, unless the track is muted and so nothing is missing.
+func (s *Subscriber) wait(c candidate) {
+	sid := relay.TrackID(c.info.Sid)
+	before := s.slots.waiting[sid]
+	s.slots.waiting[sid] = c
+	if c.priority == priorityMuted || before.priority != priorityMuted || s.slots.reported == maxReported {
+		return
+	}
+	if s.slots.reported++; s.slots.reported == 1 {
+		s.tracks.log.Warn("subscription limit reached; tracks wait for a free slot",
+			"identity", s.p.Info().Identity, "kind", kindOf(c.info), "limit", rtc.MaxSubscriptions)
+	}
+	s.cannotDeliver(c.info.Sid)
+}
+
+// AdmitWaiting gives waiting tracks the slots that were freed, and those of tracks that were muted.
+func (s *Subscriber) AdmitWaiting() {
+	if !s.slots.changed || !s.open || s.held {
+		return
+	}
+	s.slots.changed = false
+	list := slices.SortedFunc(maps.Values(s.slots.waiting), func(a, b candidate) int { return cmp.Compare(a.info.Sid, b.info.Sid) })
+	for i, c := range list {
+		list[i].priority = s.tracks.priority(c.member.Info.Identity, c.info)
+	}
+	s.admit(list)
+}
+
+// admitSpeakers gives the waiting tracks of active speakers a slot immediately.
+func (s *Subscriber) admitSpeakers() {
+	if len(s.slots.waiting) == 0 {
+		return
+	}
+	for identity := range s.tracks.speaking {
+		s.follow(roster.Change{New: s.tracks.roster.Get(identity)})
+	}
+}
