@@ -143,7 +143,7 @@ func (p *Peer) offer() error {
 	default:
 	}
 	p.complete(d, p.offerSections())
-	if len(p.down.unassigned) > 0 { // see maxVideoWithAudio and section.resting
+	if len(p.down.unassigned) > 0 { // see videoInBatch and section.resting
 		p.schedule()
 	}
 	o.id++

@@ -89,9 +89,7 @@ func (p *Peer) missingSections() (more [2]int, ok bool) {
 		room -= more[kind]
 		ok = ok || more[kind] > 0 || min(need[kind], free[kind]) > 0
 	}
-	if more[relay.Audio] > 0 {
-		more[relay.Video] = min(more[relay.Video], maxVideoWithAudio)
-	}
+	more[relay.Video] = videoInBatch(more)
 	return more, ok
 }
 

@@ -93,7 +93,7 @@ func TestAudioIsNegotiatedBeforeMostVideo(t *testing.T) {
 		for _, sid := range c.peer.Mids() {
 			got[sid[len("TR_")]-'0']++
 		}
-		if want := [2]int{300, 3 + maxVideoWithAudio}; got != want {
+		if want := [2]int{300, 3 + firstVideoBatch}; got != want {
 			t.Errorf("audio and video tracks after one negotiation: %v, want %v", got, want)
 		}
 		c.run(time.Second)
@@ -109,16 +109,18 @@ func TestJoinsAreBatchedInALargeMeeting(t *testing.T) {
 		subscribeToParticipants(t, c.peer, 0, 150)
 		c.run(5 * time.Second)
 		subscribeToParticipants(t, c.peer, 150, 151)
-		c.run(200 * time.Millisecond)
-		c.wantTracks(302) // after a quiet period there is no pause
+		c.run(250 * time.Millisecond)
+		subscribeToParticipants(t, c.peer, 151, 152)
+		c.run(350 * time.Millisecond)
+		c.wantTracks(304) // after a quiet period the pause is short
 
 		c.rounds = 0
-		for i := 151; i < 171; i++ {
+		for i := 152; i < 172; i++ {
 			subscribeToParticipants(t, c.peer, i, i+1)
 			c.run(250 * time.Millisecond)
 		}
 		c.run(maxPause)
-		if c.wantTracks(342); c.rounds > 3 {
+		if c.wantTracks(344); c.rounds > 3 {
 			t.Errorf("%d negotiations for 20 joins in 5 s", c.rounds)
 		}
 	})

@@ -16,16 +16,11 @@ import (
 // MaxSubscriptions limits the audio tracks that one client receives, and separately the video tracks.
 const MaxSubscriptions = sdp.MaxSectionsPerKind
 
-// maxVideoWithAudio limits the video m-lines that one negotiation adds together with audio m-lines; the
-// rest follow in the next one. Chromium takes three times as long for a video m-line, so a participant
-// who joins 150 cameras hears the meeting and sees the first page of it in half the time.
-const maxVideoWithAudio = 32
-
 // section is an m-line of the connection. It keeps its place and its mid.
 type section struct {
 	mid, kind string       // kind is "audio", "video" or "application"
 	theirs    *sdp.Section // as the client described it last, nil before
-	codecs    []sdp.Codec  // as the node describes it next, the one in use first; none rejects the section. Shared, see listKey.
+	codecs    []sdp.Codec  // ours, shared (see listKey), the one in use first; none rejects the section
 	ids       extensionIDs // of theirs
 	sub       *Subscriber  // whose track is sent in it
 	// resting sections had a track until this exchange of descriptions. The client has to see them inactive
@@ -58,26 +53,6 @@ func (d *downlink) init() {
 	d.subs = make(map[relay.TrackID]*Subscriber)
 	d.changed, d.answered, d.offers.urgent = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
 	d.offers.ids = make(extensionIDs)
-}
-
-const (
-	// Each negotiation costs the client time for every m-line, changed or not: Chromium about 3 ms. So
-	// beyond those of a small meeting each m-line adds pausePerSection to the pause between two
-	// negotiations, up to maxPause. A change after a quiet period does not wait. While a meeting
-	// of 150 fills, each participant negotiates every 2.5 s.
-	pausePerSection = 15 * time.Millisecond
-	maxPause        = 3 * time.Second
-)
-
-// batchDelay is how long changes are collected for the next negotiation, at least the given time.
-func (p *Peer) batchDelay(least time.Duration) time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.down.unassigned) > maxVideoWithAudio { // the batch is large enough
-		return least
-	}
-	pause := min(time.Duration(len(p.sections)-sdp.MaxOfferSections)*pausePerSection, maxPause)
-	return max(least, time.Until(p.down.answeredAt.Add(pause)))
 }
 
 // Subscribe sends a track after the next offer and answer, until Unsubscribe or the track's end.
@@ -223,9 +198,11 @@ func (p *Peer) assignSections() {
 			}
 		}
 	}
-	if slices.ContainsFunc(d.unassigned, func(s *Subscriber) bool { return s.down.Kind == relay.Audio }) {
-		room[relay.Video] = min(room[relay.Video], maxVideoWithAudio)
+	missing := [2]int{-len(vacant[relay.Audio]), -len(vacant[relay.Video])}
+	for _, sub := range d.unassigned {
+		missing[sub.down.Kind]++
 	}
+	room[relay.Video] = min(room[relay.Video], videoInBatch(missing))
 	for _, sub := range slices.Clone(d.unassigned) {
 		switch kind := sub.down.Kind; {
 		case len(vacant[kind]) > 0:
