@@ -14,6 +14,7 @@ import (
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
+	"github.com/pion/rtp/codecs/av1/obu"
 
 	"maille/relay/codec"
 )
@@ -95,16 +96,27 @@ func parameters(c codec.Codec, keyframe []byte) (p codecs.Codec, width, height i
 	return nil, 0, 0, fmt.Errorf("file: codec %d has no place in MP4", c)
 }
 
+// av1Parameters reads the sequence header. It splits the keyframe itself, because mediacommon refuses the
+// extension header that the OBUs of a stream with layers have (AV1 bitstream specification, section 5.3.3).
 func av1Parameters(keyframe []byte) (codecs.Codec, int, int, error) {
-	var units av1.Bitstream
-	if err := units.Unmarshal(keyframe); err != nil {
-		return nil, 0, 0, err
-	}
-	for _, u := range units {
-		var h av1.SequenceHeader
-		if av1.OBUType(u[0]>>3&0xf) == av1.OBUTypeSequenceHeader && h.Unmarshal(u) == nil {
-			return &codecs.AV1{SequenceHeader: u}, h.Width(), h.Height(), nil
+	for rest := keyframe; len(rest) > 0; {
+		header, err := obu.ParseOBUHeader(rest)
+		if err != nil || !header.HasSizeField {
+			break
 		}
+		size, n, err := obu.ReadLeb128(rest[header.Size():])
+		if rest = rest[header.Size()+int(n):]; err != nil || size > uint(len(rest)) {
+			break
+		}
+		if header.Type == obu.OBUSequenceHeader {
+			unit := append((&obu.Header{Type: obu.OBUSequenceHeader}).Marshal(), rest[:size]...)
+			var h av1.SequenceHeader
+			if err := h.Unmarshal(unit); err != nil {
+				return nil, 0, 0, err
+			}
+			return &codecs.AV1{SequenceHeader: unit}, h.Width(), h.Height(), nil
+		}
+		rest = rest[size:]
 	}
 	return nil, 0, 0, ErrNoKeyframe
 }

@@ -112,3 +112,19 @@ func TestKindFor(t *testing.T) {
 		}
 	}
 }
+
+// livekit-client always publishes AV1 with layers, so that each frame has an OBU extension header.
+func TestDescribesLayeredAV1(t *testing.T) {
+	sequenceHeader := []byte{0x0a, 0x0b, 0x00, 0x00, 0x00, 0x04, 0x3c, 0xfe, 0xcc, 0xda, 0xf9, 0x00, 0x40} // libaom, 320x180
+	frame := []byte{0x36, 0x08, 2, 0xaa, 0xbb}                                                             // OBU_FRAME of spatial layer 1
+	keyframe := append(sequenceHeader, frame...)
+	track := Track{Codec: codec.AV1}
+	if err := track.Describe(keyframe); err != nil || track.Width != 320 || track.Height != 180 || len(track.Private) == 0 {
+		t.Errorf("%+v, %v", track, err)
+	}
+	for _, broken := range [][]byte{frame, sequenceHeader[:1], sequenceHeader[:5], frame[:1], nil} {
+		if err := (&Track{Codec: codec.AV1}).Describe(broken); err == nil {
+			t.Errorf("%x is described", broken)
+		}
+	}
+}
