@@ -86,6 +86,7 @@ func TestCodecForAViewer(t *testing.T) {
 		info.Codecs = append(info.Codecs, &livekit.SimulcastCodecInfo{MimeType: mime, Layers: layers(320, 640)})
 		m.Tracks = append(m.Tracks, &roompb.TrackFacts{Sid: id, Mime: mime})
 	}
+	browser := signal.Join{SinglePC: true, Client: &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS}}
 	for _, tt := range []struct {
 		name    string
 		refused []string
@@ -97,9 +98,9 @@ func TestCodecForAViewer(t *testing.T) {
 		{name: "the first", want: "TR_1", spatial: 2},
 		{name: "refused", refused: []string{"video/av1"}, want: "TR_1:vp8", spatial: 2},
 		{name: "both refused", refused: []string{"video/av1", "video/vp8"}},
-		{name: "layers that it cannot tell", join: signal.Join{SinglePC: true}, want: "TR_1:vp8", spatial: 2},
-		{name: "only the lowest of them", join: signal.Join{SinglePC: true}, alone: true, want: "TR_1"},
-		{name: "not a browser's library", join: signal.Join{SinglePC: true, Client: &livekit.ClientInfo{Sdk: livekit.ClientInfo_GO}}, want: "TR_1", spatial: 2},
+		{name: "layers that it cannot tell", join: browser, want: "TR_1:vp8", spatial: 2},
+		{name: "only the lowest of them", join: browser, alone: true, want: "TR_1"},
+		{name: "not a browser's library", join: signal.Join{SinglePC: true, Client: &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST}}, want: "TR_1", spatial: 2},
 	} {
 		s := &Subscriber{p: &person{join: &tt.join}, refused: make(map[string]bool)}
 		for _, mime := range tt.refused {
