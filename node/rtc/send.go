@@ -101,6 +101,11 @@ func (s *Subscriber) Push(p *relay.Packet) {
 	case !s.sendRequested(b, p, why):
 		s.drops.Add(why)
 	}
+	if p.Omitted > 0 && s.out.video {
+		for o, n := s.out.numbers.SkipOmitted(p); n > 0; n, o.Seq = n-1, o.Seq+1 {
+			s.send(&paced{s: s, b: b, out: o})
+		}
+	}
 	s.updateTrack(p.Arrived)
 }
 

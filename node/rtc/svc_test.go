@@ -344,3 +344,31 @@ func TestAV1LayersAreChosenByDescriptor(t *testing.T) {
 		check("both layers", from, 20, 1)
 	})
 }
+
+// A link loses the packet that reports two omitted ones, and repairs it later. The client must not be left
+// with gaps: it would count them as lost and ask for them again and again.
+func TestLatePacketClosesTheGapsOfOmittedOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8)
+		defer tr.Close()
+		_, k := watch(t, tr, Down{MaxTemporal: 3}, relay.Now)
+		c := &camera{now: relay.Now}
+		tr.Push(c.next())
+		tr.Push(c.next())
+		c.next().Release()
+		c.next().Release()
+		late := c.next()
+		late.Omitted = 2
+		tr.Push(c.next())
+		tr.Push(late)
+		tick(20 * time.Millisecond)
+		var numbers []uint16
+		got := k.got()
+		for _, p := range got {
+			numbers = append(numbers, p.SequenceNumber-got[0].SequenceNumber)
+		}
+		if slices.Sort(numbers); !slices.Equal(numbers, []uint16{0, 1, 2, 3, 4, 5}) {
+			t.Errorf("the client got the numbers %v", numbers)
+		}
+	})
+}

@@ -123,6 +123,22 @@ func (r *Rewriter) Skip(p *relay.Packet) (Out, bool) {
 	return Out{}, false
 }
 
+// SkipOmitted is for a packet that says how many before it were omitted (relay.Packet.Omitted). If it is
+// late, numbers were reserved for those, too, and no packet will fill them. SkipOmitted returns the first of
+// n consecutive numbers for packets that have only padding.
+func (r *Rewriter) SkipOmitted(p *relay.Packet) (first Out, n uint16) {
+	if p.Omitted == 0 || p.Encoding != r.encoding || p.Seq == r.newest {
+		return Out{}, 0
+	}
+	at, e := r.sent.find(p.Encoding, p.Seq-1)
+	for e != nil && n < p.Omitted && e.state == reserved && e.origin == p.Seq-1-n {
+		e.state = unused
+		n++
+		e = r.sent.at(at - n)
+	}
+	return Out{Seq: at + 1 - n, Timestamp: r.time.latest}, n
+}
+
 // Pad returns the numbers for a packet of the node itself, such as padding. now is the time in
 // nanoseconds of the clock of relay.Packet.Arrived. Pad may be called before the first packet of
 // the publisher, which then follows without a gap.
