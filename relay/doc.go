@@ -6,9 +6,9 @@
 // From the client that publishes it to the node of that client:
 //
 //  1. node/media/client.go: Client.Take decrypts a datagram that the media server has read (SRTP).
-//  2. node/rtc/incoming.go: fromClient.Assign finds the published track of a new SSRC. It returns
-//     the reader that gets each packet of this SSRC. That reads the RTP header (package packet),
-//     and finds the layer, keyframes and the first packet of a frame (package codec).
+//  2. node/rtc/reader.go: reader.Take gets each packet of one SSRC, once fromClient.Assign has
+//     found its published track. It reads the RTP header (package packet), and finds the layer,
+//     keyframes and the first packet of a frame (package codec).
 //  3. track/track.go: Track.Push stores the packet for retransmissions. Then it passes the packet
 //     to every Sink that wants its layer, without copying it.
 //

@@ -20,7 +20,9 @@ const (
 	nackEvery = 10 * time.Millisecond
 	// shedGaps is how many packets an upper simulcast layer may miss on a congested path. Browsers send
 	// retransmissions before new frames, so repairing more would starve the lowest layer.
-	shedGaps = 6
+	shedGaps = 4
+	// shedWait is how long such a layer's first gap waits for more, in nanoseconds.
+	shedWait = 150e6
 )
 
 // reader brings one RTP stream of a publication into its track.
@@ -122,6 +124,18 @@ func (t repairs) Take(p *relay.Packet, n int) {
 	r.push(p, n, true)
 }
 
+// due is gapList.Due without the requests that would only add to congestion; the caller holds mu.
+func (r *reader) due(now, queue int64) (seqs []uint16, more bool) {
+	switch {
+	case queue == 0 || len(r.gaps.list) == 0:
+	case r.pub.track.Kind() == relay.Audio: // it would be too late to play
+		r.gaps.GiveUp()
+	case r.encoding > 0 && now-r.gaps.list[0].opened < shedWait:
+		return nil, true
+	}
+	return r.gaps.Due(now, queue)
+}
+
 // requestMissing sends NACKs every nackEvery while anything is missing.
 func (p *Peer) requestMissing(now int64) (next int64) {
 	next = media.Never
@@ -130,7 +144,7 @@ func (p *Peer) requestMissing(now int64) (next int64) {
 	p.mu.Unlock()
 	for _, r := range readers {
 		r.mu.Lock()
-		due, some := r.gaps.Due(now, p.inbound.queue.Load())
+		due, some := r.due(now, p.inbound.queue.Load())
 		r.mu.Unlock()
 		if some {
 			next = now + int64(nackEvery)

@@ -89,8 +89,11 @@ func TestUnrepairedLossRequestsKeyframe(t *testing.T) {
 func TestCongestedUplinkRepairsOnlyLowestLayer(t *testing.T) {
 	runUplinkTest(t, func(u *uplinkTest) {
 		u.send(30, 10*time.Millisecond)
-		for _, s := range u.camera {
-			s.seq += shedGaps
+		for range shedGaps {
+			u.send(1, 0)
+			for _, s := range u.camera {
+				s.seq++
+			}
 		}
 		before := u.forwarded[1].Load()
 		u.send(25, 0)

@@ -213,3 +213,6 @@ func (s *Subscriber) write(out *paced) bool {
 	}
 	return true
 }
+
+// Stalled is called by the track while the subscriber's layer is silent; see track.StallSink.
+func (s *Subscriber) Stalled(now int64) { s.tick(now) }

@@ -14,8 +14,10 @@ const (
 	// Browsers react to a queue with 85% of the rate that arrived. That suffices unless audio takes
 	// about the rest.
 	uplinkAudioShare = 0.1
-	// Video is limited to uplinkCut of its rate, and to uplinkSteady of it once the queue is gone.
-	uplinkCut, uplinkSteady = 0.65, 0.85
+	// Video is limited to a share of its rate that falls by uplinkCut per second of queue, down to
+	// uplinkDeepest: a deep cut makes the encoder drop a layer. Once the queue is gone the share is
+	// uplinkSteady.
+	uplinkCut, uplinkDeepest, uplinkSteady = 1.1, 0.65, 0.88
 	// uplinkLeast in bytes per second keeps the lowest layer of a camera running.
 	uplinkLeast = 10_000
 	// The limit grows by uplinkGrowth per second, and ends after uplinkCalm nanoseconds without a
@@ -129,7 +131,7 @@ func (u *Uplink) congested(now int64) {
 	if u.cuts++; u.cuts == 1 {
 		u.capacity = video
 	}
-	u.limit = max(uplinkCut*video, uplinkLeast)
+	u.limit = max(max(1-uplinkCut*u.queue/1e9, uplinkDeepest)*video, uplinkLeast)
 }
 
 // Queue returns the delay by the queue on the path in nanoseconds, 0 unless it is congested.

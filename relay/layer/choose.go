@@ -2,10 +2,31 @@ package layer
 
 import "maille/relay"
 
+const (
+	// A simulcast layer with a steady frame rate counts as stopped sooner than after silence: after
+	// stopFrames frame intervals, but at least stopMin nanoseconds. Its subscribers see a frozen video
+	// until then.
+	stopFrames, stopMin = 3, 200 * 1e6
+
+	// A publisher whose bandwidth barely suffices for a simulcast layer turns it on and off every few
+	// seconds, and each stop is a freeze. So a subscriber that had to leave a layer returns only after
+	// it has run for probation nanoseconds.
+	probation = 3000 * 1e6
+)
+
 // note records when packets of each layer arrive, and how long the pauses between pictures are.
 func (s *Selector) note(p *relay.Packet) {
 	seen, quiet := &s.seen[p.Spatial], &s.quiet[p.Spatial]
-	if *seen != 0 && p.FrameStart {
+	spatial, trusted := int8(p.Spatial), &s.trusted[p.Spatial]
+	switch {
+	case *trusted == 0:
+	case spatial == s.current || s.sent(spatial) && p.Arrived >= *trusted:
+		*trusted = 0
+	case !s.sent(spatial):
+		*trusted = p.Arrived + probation
+	}
+	// A pause is not usual if the layer was stopped or not requested.
+	if *seen != 0 && p.FrameStart && *trusted == 0 && (spatial == s.current || *seen >= s.grown) {
 		*quiet = min(max(p.Arrived-*seen, *quiet-*quiet/8), quietMax)
 	}
 	*seen = max(*seen, p.Arrived, 1)
@@ -17,16 +38,28 @@ func (s *Selector) sent(spatial int8) bool {
 	if s.svc {
 		return at != 0 && spatial < s.layered.active && (s.layered.absent[spatial] < absentLimit || s.now-at < silence)
 	}
-	return at != 0 && s.now-at < max(silence, 2*s.quiet[spatial])
+	limit := int64(silence)
+	if quiet := s.quiet[spatial]; quiet > 0 {
+		limit = max(min(limit, stopFrames*quiet), 2*quiet, stopMin)
+	}
+	return at != 0 && s.now-at < limit
 }
 
 // best returns the sent spatial layer that is closest to the wanted one. Lower ones come first,
 // because they need a lower bitrate.
 func (s *Selector) best() (int8, bool) {
+	onProbation := none
 	for spatial := int8(s.want.Spatial); spatial >= 0; spatial-- {
-		if s.sent(spatial) {
+		switch {
+		case !s.sent(spatial):
+		case s.trusted[spatial] == 0:
 			return spatial, true
+		default:
+			onProbation = spatial
 		}
+	}
+	if onProbation != none {
+		return onProbation, true
 	}
 	for spatial := int8(s.want.Spatial) + 1; spatial < relay.MaxSpatial; spatial++ {
 		if s.sent(spatial) {
@@ -41,13 +74,17 @@ func (s *Selector) choose() {
 	if s.want.Paused {
 		s.aim(none)
 		s.current, s.former, s.found = none, none, 0
+		clear(s.trusted[:])
 		return
 	}
 	wanted := min(int8(s.want.Spatial), s.layered.active-1)
 	best, any := s.best()
 	switch {
 	case !any:
-		s.aim(wanted)
+		// The frames of a congested publisher come irregularly, and the next may be the substitute's keyframe.
+		if s.current == none || s.target == none {
+			s.aim(wanted)
+		}
 		s.found = 0
 		return
 	case best == wanted:
@@ -64,6 +101,10 @@ func (s *Selector) choose() {
 	// layer gets more time to arrive.
 	patient := s.current != none && s.target == wanted && s.now-s.since < silence
 	if !patient && s.now-s.found >= settle {
+		// A layer that has been gone for long was muted with the others.
+		if !s.svc && best < s.current && s.current <= wanted && s.now-s.seen[s.current] < probation {
+			s.trusted[s.current] = s.now + probation
+		}
 		s.aim(best)
 	}
 }
@@ -100,7 +141,7 @@ func (s *Selector) required() relay.LayerSet {
 	switch {
 	case failing && s.current == none && late:
 		return relay.AllLayers // no layer up to the wanted one arrives, so try those above, too
-	case failing && (s.current == none || late):
+	case failing && (s.current == none || late), s.target != wanted && !s.sent(s.target):
 		low = 0 // any lower layer can be the substitute
 	}
 	if s.svc {

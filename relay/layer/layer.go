@@ -68,11 +68,12 @@ type Selector struct {
 	complete complete
 	layered  layered // only with svc
 
-	seen  [relay.MaxSpatial]int64 // time of the last packet of each spatial layer, 0 if none
-	quiet [relay.MaxSpatial]int64 // longest recent pause between two pictures
-	asked [relay.MaxSpatial]int64 // time of the last keyframe request, 0 if none is open
-	needs relay.LayerSet
-	grown int64 // when needs last grew
+	seen    [relay.MaxSpatial]int64 // time of the last packet of each spatial layer, 0 if none
+	quiet   [relay.MaxSpatial]int64 // longest recent pause between two pictures
+	trusted [relay.MaxSpatial]int64 // when a layer that has stopped ends its probation, 0 if it has none
+	asked   [relay.MaxSpatial]int64 // time of the last keyframe request, 0 if none is open
+	needs   relay.LayerSet
+	grown   int64 // when needs last grew
 }
 
 // New returns a selector. svc is true if one encoding has all spatial layers.

@@ -128,7 +128,7 @@ func TestFallsBackAndComesBack(t *testing.T) {
 	sim.live[2] = false
 	sim.run(4000)
 	sim.showing(t, 1)
-	if at := when(t, sim.shows, 1); at > 2000+1000 {
+	if at := when(t, sim.shows, 1); at > 2000+450 {
 		t.Fatalf("a second layer was shown at %d ms, the first ended at 2000", at)
 	}
 	equal(t, "still asked for", sim.s.Needs(), relay.Spatial(1)|relay.Spatial(2))
@@ -136,9 +136,27 @@ func TestFallsBackAndComesBack(t *testing.T) {
 	sim.run(5500)
 	sim.showing(t, 0)
 	sim.live[1], sim.live[2] = true, true
-	sim.run(6000)
+	sim.run(9000)
 	sim.showing(t, 2)
 	equal(t, "needs", sim.s.Needs(), relay.Spatial(2))
+}
+
+func TestFlappingLayerIsLeftAlone(t *testing.T) {
+	sim := newSimulation(false, top, 0, 1, 2)
+	sim.run(3000)
+	for range 10 {
+		sim.live[2] = !sim.live[2]
+		sim.run(sim.now + 2000)
+		sim.showing(t, 1)
+	}
+	sim.run(sim.now + 1500)
+	sim.showing(t, 2)
+	stopped := int(sim.now - 1000)
+	sim.live[2] = false
+	sim.run(sim.now + 3000)
+	if at := when(t, sim.shows, 3); at > stopped+450 {
+		t.Fatalf("the substitute came after %d ms: earlier stops count as usual pauses", at-stopped)
+	}
 }
 
 func TestEverythingStopsAndStarts(t *testing.T) {
@@ -292,4 +310,28 @@ func TestLimitsFallBetweenPictures(t *testing.T) {
 			t.Error("the upper layer goes on")
 		}
 	}
+}
+
+func TestSubstituteSurvivesPauseBeforeItsKeyframe(t *testing.T) {
+	s := New(false, top, ms)
+	frame := func(at int64, spatial uint8, key bool) bool {
+		return s.Packet(&relay.Packet{Spatial: spatial, Encoding: spatial, Keyframe: key, FrameStart: true, Arrived: at * ms, Payload: []byte{1}}).Forward
+	}
+	frame(10, 2, true)
+	for at := int64(50); at < 1000; at += 50 {
+		frame(at, 0, false)
+	}
+	s.Tick(1600 * ms)
+	equal(t, "keyframe of the substitute", frame(1700, 0, true), true)
+}
+
+func TestSubstituteStopsBeforeItsKeyframe(t *testing.T) {
+	s := New(false, top, ms)
+	s.Packet(&relay.Packet{Spatial: 2, Encoding: 2, Keyframe: true, FrameStart: true, Arrived: 10 * ms, Payload: []byte{1}})
+	for at := int64(50); at < 1000; at += 50 {
+		s.Packet(&relay.Packet{Spatial: 1, Encoding: 1, FrameStart: true, Arrived: at * ms, Payload: []byte{1}})
+	}
+	equal(t, "needs with a substitute", s.Needs(), relay.Spatial(1)|relay.Spatial(2))
+	s.Tick(1600 * ms)
+	equal(t, "needs without one", s.Needs(), relay.AllLayers)
 }

@@ -118,6 +118,9 @@ func (t *Track) Push(p *relay.Packet) {
 	if fresh && p.Arrived >= t.keyframeDue.Load() {
 		t.sendDue(p.Arrived)
 	}
+	if fresh && p.FrameStart && p.Encoding == 0 && t.kind == relay.Video && !t.meter.layered.Load() {
+		t.notifyStalled(p.Arrived)
+	}
 	if p.Arrived >= t.lowerAt.Load() {
 		t.tellSource()
 	}
