@@ -108,9 +108,9 @@ async function meeting(setup, { codec, name, seed }) {
   const { frames } = viewer;
   const watch = async (seconds, done = () => false) => {
     for (const end = Date.now() + 1000 * seconds; Date.now() < end && !done(); ) {
-      await Promise.all([publisher.sample(), viewer.sample(), sleep(Math.min(SAMPLE_MS, end - Date.now()))]);
+      await sleep(Math.min(SAMPLE_MS, end - Date.now()));
+      await Promise.all([publisher.sample(), viewer.sample()]);
     }
-    await viewer.sample();
   };
   const id = `${codec}-${name}-${seed}`;
   let from, to;
