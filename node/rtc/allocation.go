@@ -198,6 +198,7 @@ func (p *Peer) allocate(now int64) {
 	defer c.mu.Unlock()
 	subs := slices.DeleteFunc(p.subscribers(), func(s *Subscriber) bool { return s.down.Kind != relay.Video })
 	slices.SortFunc(subs, func(a, b *Subscriber) int { return cmp.Compare(a.nth, b.nth) })
+	before := c.budget
 	c.budget, c.dividedAt, c.wide = c.allowed(sender, now), now, !sender.Narrow()
 	abrupt := sender.Queue() > urgentQueue || c.budget < c.spent*urgentShare
 	c.tracks, c.out = c.tracks[:0], c.out[:0]
@@ -208,7 +209,16 @@ func (p *Peer) allocate(now int64) {
 			c.tracks, c.out = append(c.tracks, t), append(c.out, allocate.Choice{})
 		}
 	}
+	// Each layer switch costs a keyframe, so the layers on the way are skipped while probes climb.
+	demand := allocate.Demand(c.tracks)
+	climbing := sender.Climbing(now) && c.budget < demand
+	if climbing {
+		c.budget = min(c.budget, before)
+	}
 	c.spent, c.missing = c.allocator.Divide(now, c.budget, c.tracks, c.out)
+	if climbing && c.missing > 0 {
+		c.missing = demand
+	}
 	c.short.Store(c.missing > 0)
 	for i, s := range wanting {
 		choice := c.out[i]

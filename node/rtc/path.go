@@ -125,14 +125,14 @@ func (p *Peer) transportFeedback(report []byte) {
 	budget := c.allowed(sender, now)
 	c.pacer.set(sender.Pace(now))
 	changed := budget < c.spent || c.missing > 0 && budget > 1.05*c.budget
-	widened := sender.Widened()
+	climbing := sender.Climbing(now)
 	c.copies.Store(int32(sender.Copies()))
 	c.protect.Store(sender.Lossy() && c.missing == 0 && c.rate < budget)
 	c.mu.Unlock()
 	if changed {
 		p.allocate(now)
 	}
-	if widened {
+	if climbing {
 		p.startProbe(now)
 	}
 }

@@ -62,6 +62,9 @@ const (
 	// mostTries is how many of Track.Tries count, so that a path which carries more again is used
 	// within about fifteen seconds.
 	mostTries = 2
+	// The wait is for a path that barely carries the layer. With a budget of ampleMargin times the sum,
+	// only half of raiseAfter remains of it.
+	ampleMargin = 1.5
 )
 
 // Steps in which a track is raised. Each step after small is the next spatial layer.
@@ -154,6 +157,14 @@ func (a *Allocator) Divide(now int64, budget float64, tracks []Track, out []Choi
 	return a.spent, missing
 }
 
+// Demand returns the budget with which all tracks get what they want without waiting.
+func Demand(tracks []Track) (budget float64) {
+	for i := range tracks {
+		budget += tracks[i].cost(tracks[i].top())
+	}
+	return budget * ampleMargin
+}
+
 func on(c Choice) int {
 	if c.On {
 		return 1
@@ -184,7 +195,13 @@ func (a *Allocator) raise(now int64, budget float64, tracks []Track, i, step int
 			a.short = max(more, math.SmallestNonzeroFloat64)
 		}
 		return
-	case fresh && more > 0 && t.Lowered != 0 && now-t.Lowered < wait:
+	case !fresh || more == 0 || t.Lowered == 0 || now-t.Lowered >= wait:
+	case budget < ampleMargin*(a.spent+more):
+		if a.short == 0 {
+			a.short = ampleMargin*(a.spent+more) - a.spent
+		}
+		return
+	case now-t.Lowered < raiseAfter/2:
 		return
 	}
 	a.steps[i] = step

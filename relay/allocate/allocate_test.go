@@ -98,11 +98,18 @@ func TestLoweredTracksWait(t *testing.T) {
 	tr := camera(Speaker, 2)
 	tr.Has, tr.Lowered = Choice{On: true, Temporal: relay.MaxTemporal - 1}, 10e9
 	out := make([]Choice, 1)
-	if a.Divide(11e9, 1e9, []Track{tr}, out); out[0].Spatial != 0 {
+	_, missing := a.Divide(11e9, 600*kbit, []Track{tr}, out)
+	if out[0].Spatial != 0 {
 		t.Error("raised a second after it was lowered")
 	}
-	if a.Divide(10e9+raiseAfter, 1e9, []Track{tr}, out); out[0].Spatial != 2 {
+	if a.Divide(10e9+raiseAfter, 600*kbit, []Track{tr}, out); out[0].Spatial != 1 {
 		t.Error("not raised in time")
+	}
+	if a.Divide(11e9, missing, []Track{tr}, out); out[0].Spatial != 1 {
+		t.Error("the missing budget does not shorten the wait")
+	}
+	if a.Divide(10.5e9, 1e9, []Track{tr}, out); out[0].Spatial != 0 {
+		t.Error("raised without any wait")
 	}
 }
 
@@ -113,10 +120,10 @@ func TestTriesInVainTakeLonger(t *testing.T) {
 	for tries, wait := range map[int]int64{0: raiseAfter, 1: 2 * raiseAfter, 2: 4 * raiseAfter, 100: 4 * raiseAfter} {
 		tr := camera(Speaker, 2)
 		tr.Has, tr.Lowered, tr.Tries = Choice{On: true, Temporal: relay.MaxTemporal - 1}, 10e9, tries
-		if a.Divide(10e9+wait-1, 1e9, []Track{tr}, out); out[0].Spatial != 0 {
+		if a.Divide(10e9+wait-1, 600*kbit, []Track{tr}, out); out[0].Spatial != 0 {
 			t.Errorf("after %d tries: raised too early", tries)
 		}
-		if a.Divide(10e9+wait, 1e9, []Track{tr}, out); out[0].Spatial != 2 {
+		if a.Divide(10e9+wait, 600*kbit, []Track{tr}, out); out[0].Spatial != 1 {
 			t.Errorf("after %d tries: not raised in time", tries)
 		}
 	}

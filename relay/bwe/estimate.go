@@ -59,6 +59,7 @@ type proof struct {
 	start       float64 // the first cap
 	least, most float64 // limits of the cap
 	overused    bool    // there was a decrease
+	probedUntil int64   // a queue in datagrams sent before may come from a probe or a scout
 	late        int     // datagrams from which the last queue was computed
 }
 
@@ -140,9 +141,14 @@ func (e *Estimator) Report(now int64, loss float64, samples []Sample) {
 	e.bestAverage = max(e.bestAverage*(1-dt/bestFor), e.average)
 	e.relax(dt)
 	e.lossy = loss > shortLoss
-	if !excused {
+	if !excused && !e.probed() {
 		e.decide(now, dt)
 	}
+}
+
+// probed reports whether the queue is one that a probe or a scout has left, and that drains by itself.
+func (e *Estimator) probed() bool {
+	return e.newest < e.proof.probedUntil && e.queue < probeExcused && !e.queueIsShort()
 }
 
 // updateAverage updates the average rate of arrival.

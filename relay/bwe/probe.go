@@ -25,6 +25,10 @@ const (
 	probePace  = 0.9
 	probeQueue = 20e6
 	probeLoss  = 0.1
+	// A queue of up to probeExcused within probeDrain after a probe is no overuse. Otherwise probing
+	// for the next layer would cost the present one.
+	probeExcused = 120e6
+	probeDrain   = int64(500 * time.Millisecond)
 	// After a decrease there is no probe for probeCalm.
 	probeCalm = int64(1500 * time.Millisecond)
 	// The next probe is sent probeFirst after one that passed. After one that failed it is sent
@@ -97,7 +101,7 @@ func (s *Sender) Probe(now int64, want float64) (rate float64, due bool) {
 		return 0, false
 	}
 	step := probeMost
-	if s.scout.wide {
+	if s.Climbing(now) {
 		step = probeClimb
 	} else if e.proof.overused && now-e.cutAt < probeCalm || e.cap < 0.95*e.capacity {
 		return 0, false
@@ -116,6 +120,7 @@ func (s *Sender) Probe(now int64, want float64) (rate float64, due bool) {
 		active: true, rate: rate, began: now, until: now + int64(ProbeFor), late: 1<<63 - 1,
 		before: e.queue, wait: p.wait, passed: p.passed, proven: p.proven, failed: p.failed,
 	}
+	e.proof.probedUntil = p.until + probeDrain
 	return rate, true
 }
 
@@ -184,12 +189,9 @@ func (s *Sender) evaluateProbe(now int64) {
 		if p.proven >= p.failed.rate {
 			p.failed = failedRate{}
 		}
-		if s.scout.wide {
-			s.scout = scout{} // the congestion is over
-		}
 	}
 	if e.cutAt > s.scout.last {
-		s.scout.contradict()
+		s.scout.contradict(now)
 	}
 	if p.failed.rate > 0 && e.queueIsShort() && e.average >= failedRefuted*p.failed.rate {
 		p.failed = failedRate{}
@@ -215,7 +217,8 @@ func (s *Sender) evaluateProbe(now int64) {
 		s.pass(now, min(0.95*pace, came)*sent)
 		return
 	}
-	if queue < congestedAt && lost <= probeLoss+s.loss.share {
+	// A steep probe displaces other traffic, so its rate of arrival overstates the free capacity.
+	if queue < congestedAt && !s.Climbing(p.began) && lost <= probeLoss+s.loss.share {
 		e.raiseTo(failedShare * came) // lower than the probe, but perhaps more than before
 	}
 	s.fail(now)
@@ -224,13 +227,13 @@ func (s *Sender) evaluateProbe(now int64) {
 func (s *Sender) pass(now int64, rate float64) {
 	s.estimate.raiseTo(rate)
 	s.probe.passed, s.probe.proven = now, rate
-	if !s.scout.wide {
+	if !s.Climbing(now) {
 		s.probe.next = now + probeFirst
 	}
 }
 
 func (s *Sender) fail(now int64) {
-	s.scout.contradict()
+	s.scout.contradict(now)
 	s.probe.passed = 0
 	s.probe.wait = min(max(2*s.probe.wait, probeWait), probeLong)
 	s.probe.next = now + s.probe.wait

@@ -23,6 +23,11 @@ const (
 	scoutInterval = int64(450 * time.Millisecond)
 	scoutBackoff  = 30
 	scoutShare    = 0.15
+	// climbTimeout is enough for four probes on a usual round trip.
+	climbTimeout = int64(2 * time.Second)
+	// On a path that has widened, video may leave at widePace times the cap, so that keyframes do not
+	// freeze it.
+	widePace = 2.5
 )
 
 // scout notices soon when a congested path has widened. A probe lasts long enough to prove a rate,
@@ -48,7 +53,7 @@ type scout struct {
 // above the cap.
 func (s *Sender) Scout(now int64, want float64) (packets int) {
 	e, c := &s.estimate, &s.scout
-	if !e.proof.overused || want <= e.cap || !e.queueIsShort() || now-e.cutAt < probeCalm/2 ||
+	if !e.proof.overused || want <= e.cap || e.queue > scoutPass+e.slack(e.capacity) || now-e.cutAt < probeCalm/2 ||
 		s.probe.active || s.unansweredProbes > 0 || c.wide || c.active || now < c.next {
 		return 0
 	}
@@ -62,6 +67,7 @@ func (s *Sender) Scout(now int64, want float64) (packets int) {
 	affordable := int64(size * ScoutPacket / (scoutShare * e.cap) * 1e9)
 	c.next = now + min(max((now-c.since)/scoutBackoff, scoutInterval, affordable), probeLong)
 	c.active, c.last, c.sent, c.arrived, c.over = true, now, int(size), 0, false
+	e.proof.probedUntil = now + probeDrain/2
 	return c.sent
 }
 
@@ -93,13 +99,17 @@ func (s *Sender) evaluateScout(now int64) {
 	}
 }
 
-// Widened reports whether the path seems to have widened, so that the next probe may be due at any
-// report.
-func (s *Sender) Widened() bool { return s.scout.wide }
+// Climbing reports whether a scout has just found the path wider. The next probe is then due as soon as
+// one has passed, and the budget is about to rise further.
+func (s *Sender) Climbing(now int64) bool { return s.scout.wide && now-s.scout.last < climbTimeout }
 
 // contradict is called when the path is too narrow for a probe or for the media.
-func (c *scout) contradict() {
-	if c.wide {
+func (c *scout) contradict(now int64) {
+	switch {
+	case !c.wide:
+	case now-c.last > climbTimeout+probeTrust:
+		*c = scout{} // the scout was right, and this is another congestion
+	default:
 		c.wide, c.scale = false, c.scale*scoutGrowth
 	}
 }

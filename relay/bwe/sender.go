@@ -153,7 +153,9 @@ func (s *Sender) Pace(now int64) float64 {
 		return 0
 	}
 	pace := s.estimate.cap
-	if copies := s.Copies(); copies > 1 {
+	if s.scout.wide && !s.probe.active && s.probe.began >= s.scout.last {
+		pace *= widePace
+	} else if copies := s.Copies(); copies > 1 {
 		pace *= 1 + float64(copies)*min(s.loss.share, repairableLoss)
 	}
 	if s.Probing() && now <= s.probe.until {
