@@ -137,7 +137,7 @@ func (n *Node) place(ctx context.Context, j *signal.Join, avoid []string) (a pla
 func (n *Node) request(j *signal.Join, avoid []string) placement.Request {
 	return placement.Request{
 		Room: j.Room, Region: n.regionOf(j, avoid), Settings: roomSettings(n.cfg.Room, ofToken(j.Claims)), Entry: n.self.Name, Avoid: avoid,
-		Provisional: n.cfg.WithoutQuorum == config.Serve, SkipLeader: j.Reconnect && !n.hears(n.raft.Leader()),
+		Provisional: n.cfg.WithoutQuorum == config.Serve, Resume: j.Reconnect, SkipLeader: j.Reconnect && !n.hears(n.raft.Leader()),
 	}
 }
 

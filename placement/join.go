@@ -47,7 +47,11 @@ func (s *Service) join(ctx context.Context, req Request) (Assignment, error) {
 		if a, ok = s.joinLocally(req); ok {
 			return nil
 		}
-		a, err = s.askLeader(ctx, to, req)
+		if a, err = s.askLeader(ctx, to, req); req.Resume && errors.Is(err, ErrNoQuorum) {
+			if a, ok = s.joinWithoutQuorum(req); ok {
+				return nil
+			}
+		}
 		return err
 	}, fallback{
 		early: func() bool {

@@ -45,6 +45,9 @@ type Request struct {
 	// SkipLeader decides a join to an existing room on this node, and records it later. It is for a participant
 	// whose node has failed while the leader does not answer: that may be the same node, and an election takes 2 s.
 	SkipLeader bool
+	// Resume does the same as soon as a call to the leader fails. Clients can be faster than the detection of
+	// its failure, which SkipLeader relies on.
+	Resume bool
 }
 
 // Assignment is the answer to a Request. Record is shared and must not be modified. Epoch is 0 if the

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pion/ice/v4"
@@ -185,5 +186,21 @@ func TestUnidentifiedStreamEndsInAReconnect(t *testing.T) {
 			t.Error("ann was not asked to reconnect within 2 s")
 		}
 		ann.Ends("STATE_MISMATCH RECONNECT")
+	})
+}
+
+// Clients resume sooner than the other nodes notice that a process has died. If it was the Raft leader, they
+// do not wait for the election, which takes at least a second.
+func TestResumeAfterTheLeaderIsKilled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 76, 10*time.Millisecond, "paris", "lyon", "brest")
+		leader, others := c.Leader()
+		ann := c.mover(leader, "ann")
+		pass(time.Second)
+		c.Crash(leader)
+		began := time.Now()
+		if c.goOn(others[0], ann); time.Since(began) > 800*time.Millisecond {
+			t.Errorf("ann is back after %v", time.Since(began))
+		}
 	})
 }
