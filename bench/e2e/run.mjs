@@ -32,6 +32,7 @@ import firefox from "./cases/firefox.mjs";
 import gestures from "./cases/gestures.mjs";
 import joining from "./cases/join.mjs";
 import live from "./cases/live.mjs";
+import matrix from "./cases/matrix.mjs";
 import mesh from "./cases/mesh.mjs";
 import narrow from "./cases/narrow.mjs";
 import pages, { parting } from "./cases/pages.mjs";
@@ -80,6 +81,7 @@ const after = [
   { name: "broadcast", cases: broadcast },
   { name: "phones", cases: phones },
   ...proxies,
+  ...matrix,
   { name: "alerts", cases: alerts },
   { name: "sdk", cases: sdk },
 ];

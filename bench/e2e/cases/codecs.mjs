@@ -1,6 +1,5 @@
-// Every codec the SDK publishes, through one and two peer connections: the picture is
-// right, the codec is the one that was asked for, and viewers choose their layer.
-import { assert, Skip, until } from "../lib/check.mjs";
+// Codec features that matrix.mjs does not cover, through one and two peer connections.
+import { assert, until } from "../lib/check.mjs";
 import { nodes } from "../lib/cluster.mjs";
 import { Person } from "../lib/people.mjs";
 
@@ -16,50 +15,24 @@ async function join(ctx) {
   }
 }
 
-/** A viewer asks for the layers in turn. heights: LOW and HIGH. */
-async function layers(viewer, key, heights, seconds) {
-  const [identity, source] = key.split("/");
-  for (const [quality, height] of [["LOW", heights[0]], ["HIGH", heights[1]]]) {
-    await viewer.ask(5, "quality", identity, source, quality);
-    const start = (await viewer.received())[key]?.frames ?? 0;
-    await until(`${viewer.name} gets ${key} ${height} lines high when it asks for ${quality}`, seconds, async () => {
-      const row = (await viewer.received())[key];
-      return (row?.height === height && row.frames > start + 3) || row;
-    });
-  }
-}
-
-/**
- * from publishes with a codec; both viewers see the colour, then each switches layers.
- * Chromium makes two spatial layers of 640 by 360, whatever it is asked for.
- */
-async function shown(ctx, { from, codec, single = codec, rgb, heights, options = {}, mode, seconds = 15 }) {
-  const publisher = ctx.people[from];
-  const viewers = Object.values(ctx.people).filter((p) => p !== publisher);
-  const able = await publisher.do(5, (_c, mime) => RTCRtpSender.getCapabilities("video").codecs.some((c) => c.mimeType.toLowerCase() === mime), `video/${codec}`);
-  if (!able) throw new Skip(`this Chromium cannot send ${codec}`);
-  const t0 = Date.now();
-  await publisher.ask(15, "paint", rgb, 640, 360, { videoCodec: codec, ...options });
+/** A single encoding, whose stream the offer names by its SSRC. */
+async function withoutSimulcast(ctx) {
+  const { pat, lea, max } = ctx.people;
+  const rgb = [200, 30, 200];
+  await max.ask(15, "paint", rgb, 640, 360, { videoCodec: "vp8", simulcast: false });
   try {
-    for (const p of viewers) {
-      const key = `${from}/camera`;
-      await until(`${p.name} sees the colour of ${from} by ${codec}`, seconds, async () => {
-        const row = (await p.received())[key];
-        const got = await p.ask(5, "colour", from);
-        const want = p.v0 ? codec : single;
-        return (near(got, rgb) && row?.codec?.toLowerCase() === `video/${want}`) || { want: rgb, got, row, sent: await publisher.ask(5, "sent") };
+    for (const p of [pat, lea]) {
+      await until(`${p.name} sees the colour of max by vp8`, 15, async () => {
+        const row = (await p.received())["max/camera"];
+        const got = await p.ask(5, "colour", "max");
+        return (near(got, rgb) && row?.codec === "video/VP8") || { want: rgb, got, row, sent: await max.ask(5, "sent") };
       });
     }
-    ctx.report.figure(`${codec} from ${from}: publish to picture at all`, `${Date.now() - t0} ms`);
-    const sent = (await publisher.ask(5, "sent")).filter((s) => s.kind === "video");
-    if (mode) assert(sent.some((s) => s.scalabilityMode === mode), `${from} sends ${JSON.stringify(sent)}, not ${mode}`);
-    // Two encodings of a still picture are more than a sender's first estimate of its path allows.
-    if (heights) for (const p of viewers.filter((p) => p.v0 || single === codec)) await layers(p, `${from}/camera`, heights, seconds);
   } finally {
-    await publisher.ask(8, "unpaint");
+    await max.ask(8, "unpaint");
   }
-  for (const p of viewers) {
-    await until(`${p.name} learns that the ${codec} picture is gone`, 8, async () => (await p.do(5, (c, who) => c.room.remoteParticipants.get(who).trackPublications.size, from)) === 0);
+  for (const p of [pat, lea]) {
+    await until(`${p.name} learns that the video is gone`, 8, async () => (await p.do(5, (c) => c.room.remoteParticipants.get("max").trackPublications.size)) === 0);
   }
 }
 
@@ -134,12 +107,7 @@ async function backup(ctx) {
 
 export default [
   { name: "three join", seconds: 40, run: join, vital: true },
-  { name: "VP9 SVC, one peer connection", seconds: 60, run: (ctx) => shown(ctx, { from: "pat", codec: "vp9", rgb: [220, 30, 30], heights: [180, 360], mode: "L2T3_KEY" }) },
-  { name: "VP9 SVC, two peer connections", seconds: 60, run: (ctx) => shown(ctx, { from: "lea", codec: "vp9", rgb: [30, 200, 30], heights: [180, 360], mode: "L2T3_KEY" }) },
-  // Over one connection browsers offer to receive no dependency descriptor, and cannot tell AV1's layers apart.
-  { name: "AV1 SVC, and its backup for one peer connection", seconds: 70, run: (ctx) => shown(ctx, { from: "max", codec: "av1", single: "vp8", rgb: [40, 40, 230], heights: [180, 360], options: { backupCodecPolicy: 1 }, mode: "L2T3_KEY", seconds: 20 }) },
-  { name: "H264", seconds: 60, run: (ctx) => shown(ctx, { from: "pat", codec: "h264", rgb: [230, 220, 30], heights: [180, 360] }) },
-  { name: "VP8 without simulcast", seconds: 40, run: (ctx) => shown(ctx, { from: "max", codec: "vp8", rgb: [200, 30, 200], options: { simulcast: false } }) },
+  { name: "VP8 without simulcast", seconds: 40, run: withoutSimulcast },
   { name: "a backup codec, for who needs it while they do", seconds: 60, run: backup },
   { name: "audio with redundancy", seconds: 40, run: red },
   { name: "music in stereo", seconds: 60, run: stereo },

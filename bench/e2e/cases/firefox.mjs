@@ -78,35 +78,6 @@ async function mute(ctx) {
   }
 }
 
-/** Chromium's VP9 for Firefox, and layers for each. */
-async function layers(ctx) {
-  const { chloe, fanny, felix } = ctx.people;
-  for (const [viewer, from] of [[fanny, chloe], [chloe, fanny], [chloe, felix]]) {
-    const key = `${from.name}/camera`;
-    for (const [quality, choose] of [["LOW", Math.min], ["HIGH", Math.max]]) {
-      await viewer.ask(5, "quality", from.name, "camera", quality);
-      const start = (await viewer.received())[key]?.frames ?? 0;
-      await until(`${viewer.name} gets ${key} in ${quality}`, 12, async () => {
-        const row = (await viewer.received())[key];
-        // Browsers send smaller pictures while the processor is busy, so the layers have no fixed heights.
-        const sent = (await from.ask(5, "sent")).filter((s) => s.source === "camera" && s.frameHeight);
-        return (new Set(sent.map((s) => s.frameHeight)).size > 1 && row?.height === choose(...sent.map((s) => s.frameHeight)) && row.frames > start + 2) || { row, sent };
-      });
-    }
-  }
-  await chloe.ask(8, "camera", false);
-  await chloe.ask(15, "paint", [220, 30, 30], 640, 360, { videoCodec: "vp9", name: "vp9", source: "screen_share" });
-  for (const p of [fanny, felix]) {
-    await until(`${p.name} sees chloe's VP9`, 15, async () => {
-      const row = (await p.received())["chloe/screen_share"];
-      const got = await p.ask(5, "colour", "chloe", "screen_share");
-      return (got?.every((v, i) => Math.abs(v - [220, 30, 30][i]) < 70) && row.codec === "video/VP9") || { got, row };
-    });
-  }
-  await chloe.ask(8, "unpaint");
-  await chloe.ask(8, "camera", true);
-}
-
 const red = [220, 30, 30];
 const near = (got) => got?.every((v, i) => Math.abs(v - red[i]) < 70);
 
@@ -201,7 +172,6 @@ export default [
   { name: "all see and hear each other", seconds: 60, run: media },
   { name: "data and text both ways", seconds: 40, run: words },
   { name: "mute and unmute", seconds: 60, run: mute },
-  { name: "layers, and VP9 from Chromium", seconds: 70, run: layers },
   { name: "resume and reconnection", seconds: 80, run: again },
   { name: "a backup codec from Chromium", seconds: 60, run: backup },
   { name: "resume behind a new camera", seconds: 80, run: again },
