@@ -38,6 +38,7 @@ func TestRecordVP9(t *testing.T) {
 		before := shape(t, pictures[start-group:start])
 		if strings.HasPrefix(before, "T0:012 ") && before == shape(t, pictures[end-group:end]) {
 			t.Logf("%s, then in a loop %s", shape(t, pictures[:start]), shape(t, pictures[start:end]))
+			t.Logf("kbit/s of the spatial layers in the loop: %d", bitrates(pictures[start:end]))
 			if err := os.WriteFile("data/vp9.bin", pack([]clip{pictures[:start], pictures[start:end]}), 0o644); err != nil {
 				t.Fatal(err)
 			}
@@ -80,6 +81,18 @@ func assemblePictures(t *testing.T, packets []*rtp.Packet) (pictures clip) {
 		}
 	}
 	return pictures[:max(len(pictures)-1, 0)] // the last may be incomplete
+}
+
+func bitrates(pictures clip) (kbit [len(SVCSizes)]int) {
+	for _, frames := range pictures {
+		for layer, frame := range frames {
+			kbit[layer] += len(frame)
+		}
+	}
+	for layer, bytes := range kbit {
+		kbit[layer] = bytes * 8 * 30 / len(pictures) / 1000
+	}
+	return kbit
 }
 
 // shape lists the temporal layer and the spatial layers of each picture, such as "T0:012 T2:01 ".
