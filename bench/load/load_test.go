@@ -118,6 +118,7 @@ func TestPlansAreChecked(t *testing.T) {
 	for want, change := range map[string]func(*Plan){
 		"there are speaker, 3x3, 4x4, 5x5 and all":  func(p *Plan) { p.Layout = "2x2" },
 		"there are vp8, vp9, h264":                  func(p *Plan) { p.Codec = "av1" },
+		"it has to be 15 to 30":                     func(p *Plan) { p.FrameRate = 60 },
 		"no API key and secret":                     func(p *Plan) { p.Key.Secret = "" },
 		"name a time such as 30s":                   func(p *Plan) { p.Duration = 0 },
 		"each person can have one of each":          func(p *Plan) { p.Groups[0].Cameras = 3 },

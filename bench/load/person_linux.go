@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -271,7 +269,14 @@ func (p *person) later(mean time.Duration) <-chan time.Time {
 // arrange tells the server how large each picture is shown, as livekit-client does with adaptiveStream.
 func (p *person) arrange(c *client.Client) {
 	p.mu.Lock()
-	all := slices.Concat(slices.Collect(maps.Values(p.pictures))...)
+	var all []picture
+	for _, pictures := range p.pictures {
+		for _, one := range pictures {
+			if size, known := p.asked[one.sid]; !one.muted || !known || size != (tile{}) { // most are muted and hidden already
+				all = append(all, one)
+			}
+		}
+	}
 	speaker, left := p.speaker, p.left
 	p.left = nil
 	p.mu.Unlock()

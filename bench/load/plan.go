@@ -28,6 +28,9 @@ type Plan struct {
 	// Layout is what people see: speaker, 3x3, 4x4, 5x5, or all, which is every picture in full size.
 	Layout string `json:"layout"`
 	Codec  string `json:"codec"` // vp8, vp9 or h264
+	// FrameRate is that of cameras and screens, up to 30 frames a second, which is the default. VP8 and H264 keep their bitrate.
+	// The VP9 recording plays slower, so its bitrate falls in proportion.
+	FrameRate int `json:"frame_rate"`
 	// Talk is the part of the time in which somebody of this process speaks in each room, up to 1, which is the
 	// default. People of one process take turns; with three processes, 0.33 makes them speak as much as one.
 	Talk float64 `json:"talk"`
@@ -81,12 +84,20 @@ const (
 	maxRegions = 255    // they have one byte in a stamp
 )
 
+// The range of Plan.FrameRate. Below it, receivers would request keyframes between frames.
+const MinFrameRate, MaxFrameRate = 15, 30
+
+func (p *Plan) frameInterval() time.Duration { return time.Second / time.Duration(p.FrameRate) }
+
 // check finds mistakes, and fills in what is empty.
 func (p *Plan) check() error {
 	p.Layout, p.Codec = cmp.Or(p.Layout, "speaker"), cmp.Or(p.Codec, "vp8")
 	p.Talk = cmp.Or(p.Talk, 1)
 	if !(p.Talk > 0 && p.Talk <= 1) {
 		return fmt.Errorf("people talk for %g of the time; it has to be above 0 and up to 1", p.Talk)
+	}
+	if p.FrameRate = cmp.Or(p.FrameRate, MaxFrameRate); p.FrameRate < MinFrameRate || p.FrameRate > MaxFrameRate {
+		return fmt.Errorf("a frame rate of %d; it has to be %d to %d", p.FrameRate, MinFrameRate, MaxFrameRate)
 	}
 	if err := checkLayout(p.Layout); err != nil {
 		return err

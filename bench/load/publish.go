@@ -20,8 +20,7 @@ import (
 )
 
 const (
-	pictureInterval = time.Second / 30
-	soundInterval   = 20 * time.Millisecond
+	soundInterval = 20 * time.Millisecond
 	// silenceInterval is how often Opus sends a packet in silence with DTX.
 	silenceInterval = 400 * time.Millisecond
 	// unmuteLead is how long a participant waits between unmuting and speaking.
@@ -87,7 +86,7 @@ func newMicrophone(identity string, region uint8, talk *conversation) (s *source
 
 // newCamera makes the camera or screen of a participant.
 func newCamera(kind livekit.TrackSource, identity string, region uint8, p *Plan) (*source, error) {
-	s := &source{kind: kind, interval: pictureInterval}
+	s := &source{kind: kind, interval: p.frameInterval()}
 	track := stamp.Track(identity, int32(kind))
 	if clip.Layered(p.Codec) {
 		var err error
@@ -104,7 +103,7 @@ func newCamera(kind livekit.TrackSource, identity string, region uint8, p *Plan)
 		if err != nil {
 			return nil, err
 		}
-		s.video, s.sizes = append(s.video, v), append(s.sizes, bitrates[e]/8*int(pictureInterval)/int(time.Second))
+		s.video, s.sizes = append(s.video, v), append(s.sizes, bitrates[e]/8*int(s.interval)/int(time.Second))
 	}
 	return s, nil
 }
@@ -271,7 +270,7 @@ func (s *source) tick(now, began time.Time, r *rand.Rand, buf []byte) {
 	spread := .8 + .4*r.Float64() // pictures differ in size
 	wanted := o.wanted.Load()
 	for i := range o.packets {
-		o.packets[i].Timestamp += uint32(pictureInterval * 90000 / time.Second)
+		o.packets[i].Timestamp += uint32(s.interval * 90000 / time.Second)
 	}
 	for i, was := range o.sending {
 		o.sending[i] = wanted>>i&1 == 1

@@ -124,6 +124,7 @@ func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, 
 		one.room = fmt.Sprintf("%s-%d", g.Room, n/g.People+1)
 	}
 	one.ear = r.hall.add(region, one.rand.Uint32())
+	one.ear.account.FrameInterval = p.frameInterval()
 	for _, k := range []struct {
 		kind        livekit.TrackSource
 		have, muted int

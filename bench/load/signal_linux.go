@@ -36,7 +36,7 @@ func (p *person) signal(m *livekit.SignalResponse) {
 	case *livekit.SignalResponse_SpeakersChanged:
 		p.mu.Lock()
 		for _, s := range m.SpeakersChanged.Speakers {
-			if name := p.names[s.Sid]; s.Active && name != "" {
+			if name := p.names[s.Sid]; s.Active && name != "" && p.run.plan.Layout == "speaker" {
 				p.speaker = name
 				notify(p.changed)
 			}

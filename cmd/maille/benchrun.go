@@ -31,7 +31,7 @@ type benchFlags struct {
 	wan, layout, codec, room, slo, key, secret string
 	duration, ramp                             time.Duration
 	perSecond                                  float64
-	video, audio, subscribers                  int
+	video, audio, subscribers, frameRate       int
 	noSimulcast, fit                           bool
 	agents, metrics                            []string
 	seed                                       uint64
@@ -53,6 +53,7 @@ func (f *benchFlags) register(cmd *cobra.Command) {
 	fs.IntVar(&f.video, "video-publishers", 0, "people with a camera, spread over the regions")
 	fs.IntVar(&f.audio, "audio-publishers", 0, "people with a microphone, spread over the regions")
 	fs.IntVar(&f.subscribers, "subscribers", 0, "people who publish nothing, spread over the regions")
+	fs.IntVar(&f.frameRate, "frame-rate", 0, "frames a second of each camera, 15 to 30")
 	fs.BoolVar(&f.noSimulcast, "no-simulcast", false, "cameras send one encoding")
 	fs.BoolVar(&f.fit, "fit", false, "leave out rooms or subscribers if this machine is too small for all")
 	fs.StringSliceVar(&f.agents, "agents", nil, "addresses of machines that play the people, one for each region; see maille bench agent --help")
@@ -67,7 +68,7 @@ func (f *benchFlags) apply(cmd *cobra.Command, s *plan.Scenario) error {
 		"wan": func() { s.WAN = f.wan }, "layout": func() { s.Layout = f.layout }, "video-codec": func() { s.Codec = f.codec },
 		"room": func() { s.Room = f.room }, "duration": func() { s.Last(f.duration) }, "ramp": func() { s.Ramp = f.ramp },
 		"no-simulcast": func() { s.NoSimulcast = f.noSimulcast }, "seed": func() { s.Seed = f.seed },
-		"slo": func() { s.Goals = strings.Split(f.slo, ",") },
+		"slo": func() { s.Goals = strings.Split(f.slo, ",") }, "frame-rate": func() { s.FrameRate = f.frameRate },
 	} {
 		if given(name) {
 			set()

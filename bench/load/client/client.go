@@ -301,16 +301,11 @@ func (c *Client) startReading() {
 
 func (c *Client) read(ws *websocket.Conn) {
 	for {
-		_, b, err := ws.Read(c.ctx)
+		m, err := readResponse(c.ctx, ws)
 		if err != nil && c.cut.Load() {
 			return
 		}
 		if err != nil {
-			c.end(err)
-			return
-		}
-		m := new(livekit.SignalResponse)
-		if err := proto.Unmarshal(b, m); err != nil {
 			c.end(err)
 			return
 		}

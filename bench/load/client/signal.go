@@ -1,16 +1,39 @@
 package client
 
 import (
+	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
+	"github.com/coder/websocket"
 	"github.com/pion/webrtc/v4"
+	"google.golang.org/protobuf/proto"
 
 	"maille/proto/livekit"
 )
+
+// readBuffers are shared by all clients, because an answer in a large meeting has hundreds of kB.
+var readBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+func readResponse(ctx context.Context, ws *websocket.Conn) (*livekit.SignalResponse, error) {
+	_, r, err := ws.Reader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	b := readBuffers.Get().(*bytes.Buffer)
+	defer readBuffers.Put(b)
+	b.Reset()
+	if _, err := b.ReadFrom(r); err != nil {
+		return nil, err
+	}
+	m := new(livekit.SignalResponse)
+	return m, proto.Unmarshal(b.Bytes(), m)
+}
 
 func (c *Client) handle(m *livekit.SignalResponse) error {
 	c.onDataSignal(m)

@@ -263,7 +263,7 @@ func (s *Scenario) planOf(r Region, to Target) load.Plan {
 	}
 	return load.Plan{
 		Seed: s.Seed, Key: to.Key, Regions: s.RegionNames(), Ramp: s.Ramp, Duration: s.Duration, Layout: s.Layout, Codec: s.Codec,
-		NoSimulcast: s.NoSimulcast, Steady: s.Steady, Chromium: s.Chromium,
+		FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady, Chromium: s.Chromium,
 		Return: people * s.Return, Page: s.Page, Mute: people * s.Mute, Chat: people * s.Chat,
 		// The people of a region take turns among themselves, so each region gets its part of the time.
 		Talk: float64(r.Microphones) / float64(max(microphones, 1)),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"maille/bench/load"
 	"maille/bench/load/result"
 	"maille/bench/load/wan"
 )
@@ -34,10 +35,11 @@ type Scenario struct {
 	WAN  string `yaml:"wan"`
 	Seed uint64 `yaml:"seed"`
 	// People join during Ramp. Duration is the time after it.
-	Ramp     time.Duration `yaml:"ramp"`
-	Duration time.Duration `yaml:"duration"`
-	Layout   string        `yaml:"layout"`
-	Codec    string        `yaml:"codec"`
+	Ramp      time.Duration `yaml:"ramp"`
+	Duration  time.Duration `yaml:"duration"`
+	Layout    string        `yaml:"layout"`
+	Codec     string        `yaml:"codec"`
+	FrameRate int           `yaml:"frame_rate"` // see load.Plan
 	// Rooms is how many rooms there are. Each has the people below.
 	Rooms       int      `yaml:"rooms"`
 	Room        string   `yaml:"-"`
@@ -174,7 +176,8 @@ func Parse(file string, b []byte) (*Scenario, error) {
 		return nil, fmt.Errorf("%s: longer than %d bytes", file, maxFile)
 	}
 	s := &Scenario{
-		WAN: "france", Seed: 1, Ramp: 10 * time.Second, Duration: 30 * time.Second, Layout: "speaker", Codec: "vp8", Rooms: 1, Room: "bench",
+		WAN: "france", Seed: 1, Ramp: 10 * time.Second, Duration: 30 * time.Second, Layout: "speaker", Codec: "vp8", FrameRate: load.MaxFrameRate,
+		Rooms: 1, Room: "bench",
 	}
 	if err := yaml.UnmarshalWithOptions(b, s, yaml.Strict(), yaml.CustomUnmarshaler(readDuration)); err != nil {
 		if y, ok := errors.AsType[*yaml.TypeError](err); ok && y.Token != nil {
@@ -217,6 +220,8 @@ func (s *Scenario) Check() error {
 		return fmt.Errorf("layout: no %q; there are %s", s.Layout, strings.Join(layouts, ", "))
 	case !slices.Contains(codecs, s.Codec):
 		return fmt.Errorf("codec: no %q; there are %s", s.Codec, strings.Join(codecs, ", "))
+	case s.FrameRate < load.MinFrameRate || s.FrameRate > load.MaxFrameRate:
+		return fmt.Errorf("frame_rate: %d is not %d to %d", s.FrameRate, load.MinFrameRate, load.MaxFrameRate)
 	case s.Cores < 0:
 		return fmt.Errorf("cores: %d is negative", s.Cores)
 	case s.Rooms < 1 || s.Rooms > maxPeople:

@@ -70,3 +70,18 @@ func TestWhatALinkHasToCarry(t *testing.T) {
 		t.Errorf("%v, want %d bytes from the first region to the second", totals.Needed, 750*60)
 	}
 }
+
+// Missing frames of a slower camera are a gap, and not a pause of the publisher.
+func TestGapsAtALowerFrameRate(t *testing.T) {
+	s := NewSubscriber(0, 9, NewTotals(1))
+	s.FrameInterval = time.Second / 20
+	var at time.Duration
+	for seq, number := range []uint32{1, 21} {
+		at = begun + time.Duration(number)*s.FrameInterval
+		m := stamp.Stamp{Track: 1, Sent: at, Number: number, Packet: uint16(number), Parts: 1, Video: true, Key: true}
+		s.Take(Packet{At: int64(at), SSRC: 7, Seq: uint16(seq), Video: true, Marked: true, Stamp: &m})
+	}
+	if _, gap, _, _ := s.Gaps(int64(at)); gap != time.Second {
+		t.Errorf("a gap of %s, want 1s", gap)
+	}
+}

@@ -25,6 +25,8 @@ const (
 type Subscriber struct {
 	// FirstPicture is when the first complete keyframe arrived, or 0.
 	FirstPicture int64
+	// FrameInterval is that of the cameras, by default 1/30 s. Set it before the first packet.
+	FrameInterval time.Duration
 
 	region  int
 	totals  *Totals
@@ -40,7 +42,9 @@ type Subscriber struct {
 // NewSubscriber returns a subscriber in a region, which is an index in the list of all regions. Its reports have
 // the given SSRC.
 func NewSubscriber(region int, ssrc uint32, totals *Totals) *Subscriber {
-	return &Subscriber{region: region, ssrc: ssrc, totals: totals, streams: make(map[uint32]*stream), tracks: make(map[uint32]*track)}
+	return &Subscriber{
+		FrameInterval: pictureInterval, region: region, ssrc: ssrc, totals: totals, streams: make(map[uint32]*stream), tracks: make(map[uint32]*track),
+	}
 }
 
 // Packet is an RTP packet that arrived.
@@ -171,7 +175,7 @@ func (s *Subscriber) play(t *track, m *stamp.Stamp, marked bool, at int64) {
 func (s *Subscriber) track(id uint32, at int64) *track {
 	t := s.tracks[id]
 	if t == nil {
-		t = &track{id: id, since: at}
+		t = &track{id: id, since: at, frameInterval: s.FrameInterval}
 		s.tracks[id] = t
 	}
 	return t

@@ -34,13 +34,14 @@ type track struct {
 	passed  [4]*arrivals // see Totals.pass
 
 	// The rest is for video.
-	svc      *svcDecoder
-	layers   [4]*layer
-	waiting  int   // frames that are complete and not decoded
-	started  bool  // a keyframe was shown
-	encoding uint8 // of the newest picture that was shown
-	usual    int64 // average time between pictures, in ns
-	asked    int64 // when a keyframe was requested last
+	frameInterval time.Duration
+	svc           *svcDecoder
+	layers        [4]*layer
+	waiting       int   // frames that are complete and not decoded
+	started       bool  // a keyframe was shown
+	encoding      uint8 // of the newest picture that was shown
+	usual         int64 // average time between pictures, in ns
+	asked         int64 // when a keyframe was requested last
 }
 
 // layer is one encoding of simulcast.
@@ -92,7 +93,7 @@ func (t *track) gap(s *stamp.Stamp, at int64) time.Duration {
 	}
 	interval := soundInterval
 	if t.video {
-		interval = pictureInterval
+		interval = t.frameInterval
 	}
 	gap := time.Duration(at - max(t.shown, t.since))
 	if paused := s.Sent - t.sent - time.Duration(s.Number-t.number)*interval; paused > 2*interval {
@@ -206,7 +207,7 @@ func (t *track) follows(s *stamp.Stamp) bool {
 // freezes reports whether a gap between two pictures is a freeze, as browsers define it: it is longer than three
 // times the average, and longer than that by 150 ms (W3C webrtc-stats, freezeCount).
 func (t *track) freezes(gap time.Duration) bool {
-	usual := max(t.usual, int64(pictureInterval))
+	usual := max(t.usual, int64(t.frameInterval))
 	t.usual = usual + (int64(gap)-usual)/30
 	return int64(gap) > max(3*usual, usual+int64(150*time.Millisecond))
 }

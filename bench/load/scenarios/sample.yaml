@@ -1,6 +1,6 @@
 # A load test for:  maille bench run FILE
 # Every field is here. Only regions has to be there. A number or time that is left out is 0, except seed, ramp,
-# duration, rooms and the nodes of a region: these have the values below.
+# duration, frame_rate, rooms and the nodes of a region: these have the values below.
 
 # One line for maille bench list.
 about: twelve people in two regions, and a node that fails
@@ -22,6 +22,8 @@ layout: speaker
 # spatial layers in one stream.
 codec: vp8
 no_simulcast: false
+# Frames a second, 15 to 30. VP9 is a recording that then plays slower, so its bitrate falls in proportion.
+frame_rate: 30
 # For the processor time of servers: all microphones send speech all the time, and who publishes receives nothing.
 steady: false
 # Everybody signals like livekit-client in Chromium: one peer connection, offers with Chromium's codec lists (850 kB at 300 tracks),

@@ -4,6 +4,7 @@ ramp: 60s
 duration: 60s
 layout: 3x3
 codec: vp9
+frame_rate: 20 # Meet asks for 30 (--frame-rate 30), which needs more than 2 cores
 chromium: true
 regions:
   - {name: paris, people: 60, cameras: 60, microphones: 60, muted_cameras: 55, muted_microphones: 56}
