@@ -22,8 +22,9 @@ type Plan struct {
 	Groups  []Group  `json:"groups"`
 	// Prefix begins each identity. Processes that have people of the same region need different ones.
 	Prefix string `json:"prefix"`
-	// The joins are spread over Ramp. After it, everything is measured for Duration.
+	// The joins are spread over Ramp, except for its last part, Settle. After it, everything is measured for Duration.
 	Ramp     time.Duration `json:"ramp"`
+	Settle   time.Duration `json:"settle"`
 	Duration time.Duration `json:"duration"`
 	// Layout is what people see: speaker, 3x3, 4x4, 5x5, or all, which is every picture in full size.
 	Layout string `json:"layout"`
@@ -73,7 +74,7 @@ type Group struct {
 	Cameras     int `json:"cameras"`     // how many of them have one
 	Microphones int `json:"microphones"` // how many of them have one
 	Screens     int `json:"screens"`     // how many of them share one
-	// The last ones of the cameras and microphones are published muted. Such a microphone is unmuted for its turns of speech.
+	// The first ones of the cameras and microphones are published muted. Such a microphone is unmuted for its turns of speech.
 	MutedCameras     int `json:"muted_cameras"`
 	MutedMicrophones int `json:"muted_microphones"`
 }

@@ -65,7 +65,7 @@ func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.R
 	out.Seed, out.Begun, out.Ramp, out.People.Planned = p.Seed, time.Now(), p.Ramp, len(r.people)
 	for i, one := range r.people {
 		people.Go(func() {
-			if wait(meeting, p.Ramp*time.Duration(i)/time.Duration(len(r.people))) {
+			if wait(meeting, (p.Ramp-p.Settle)*time.Duration(i)/time.Duration(len(r.people))) {
 				one.play(meeting)
 			}
 		})
@@ -149,7 +149,7 @@ func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, 
 		if err != nil {
 			return nil, err
 		}
-		if n%g.People >= k.have-k.muted {
+		if n%g.People < k.muted {
 			s.muted.Store(true)
 			s.turnChanged = one.turn
 		}

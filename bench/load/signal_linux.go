@@ -30,7 +30,7 @@ func (p *person) signal(m *livekit.SignalResponse) {
 		}
 	case *livekit.SignalResponse_Join:
 		p.meetPeople(m.Join.OtherParticipants)
-		p.cameras.Store(len(p.changed) > 0)
+		p.cameras.Store(slices.ContainsFunc(m.Join.OtherParticipants, sendsVideo))
 	case *livekit.SignalResponse_Update:
 		p.meetPeople(m.Update.Participants)
 	case *livekit.SignalResponse_SpeakersChanged:
@@ -43,6 +43,10 @@ func (p *person) signal(m *livekit.SignalResponse) {
 		}
 		p.mu.Unlock()
 	}
+}
+
+func sendsVideo(p *livekit.ParticipantInfo) bool {
+	return slices.ContainsFunc(p.Tracks, func(t *livekit.TrackInfo) bool { return t.Type == livekit.TrackType_VIDEO && !t.Muted })
 }
 
 // meetNode notices when a description comes from another node than those before.

@@ -48,7 +48,7 @@ func benchListCommand() *cobra.Command {
 			if err := table(out, "SCENARIO PEOPLE NODES CORES TIME ABOUT", func(row func(...any)) {
 				for _, name := range scenarios.Names() {
 					if s, err := loadScenario(name); err == nil {
-						row(name, s.People(), s.Nodes(), max(s.Cores, 1), s.Ramp+s.Duration, s.About)
+						row(name, s.People(), s.Nodes(), max(s.Cores, 1), s.WarmUp()+s.Duration, s.About)
 					}
 				}
 			}); err != nil {

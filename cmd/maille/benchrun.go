@@ -178,7 +178,7 @@ func runScenario(cmd *cobra.Command, s *plan.Scenario, to []plan.Target, flags b
 	if out != "" {
 		o.Logs = out + "/logs"
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s: %d people in %d regions, for %v\n", s.Name, s.People(), len(s.Regions), s.Ramp+s.Duration)
+	fmt.Fprintf(cmd.OutOrStdout(), "%s: %d people in %d regions, for %v\n", s.Name, s.People(), len(s.Regions), s.WarmUp()+s.Duration)
 	if have := runtime.NumCPU(); len(to) == 0 && s.Cores > have {
 		fmt.Fprintf(cmd.OutOrStdout(), "machine  %d processors, and this needs about %d; with --fit, fewer people join\n", have, s.Cores)
 	}

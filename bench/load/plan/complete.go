@@ -30,7 +30,7 @@ func (r *run) warn(since usage.Machine) {
 
 // complete adds to the result what only this process knows.
 func (r *run) complete(out *result.Result) {
-	out.Name, out.Seed, out.Command, out.Ramp = r.s.Name, r.s.Seed, r.o.Command, r.s.Ramp
+	out.Name, out.Seed, out.Command, out.Ramp = r.s.Name, r.s.Seed, r.o.Command, r.s.WarmUp()
 	r.mu.Lock()
 	out.RegionGaps = r.gaps
 	out.Marks = append(out.Marks, r.marks...)

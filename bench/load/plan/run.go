@@ -187,7 +187,7 @@ func (r *run) play(ctx context.Context) (*result.Result, error) {
 	// The people keep their own time. What goes with them ends when they do.
 	with, cancel := context.WithCancel(ctx)
 	defer cancel()
-	measured := time.Now().Add(r.s.Ramp)
+	measured := time.Now().Add(r.s.WarmUp())
 	var beside sync.WaitGroup
 	rooms := new(roomCheck)
 	beside.Go(func() { rooms.begin(with, r.mesh, measured) })
@@ -262,8 +262,8 @@ func (s *Scenario) planOf(r Region, to Target) load.Plan {
 		microphones += r.Microphones
 	}
 	return load.Plan{
-		Seed: s.Seed, Key: to.Key, Regions: s.RegionNames(), Ramp: s.Ramp, Duration: s.Duration, Layout: s.Layout, Codec: s.Codec,
-		FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady, Chromium: s.Chromium,
+		Seed: s.Seed, Key: to.Key, Regions: s.RegionNames(), Ramp: s.WarmUp(), Settle: s.Settle, Duration: s.Duration,
+		Layout: s.Layout, Codec: s.Codec, FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady, Chromium: s.Chromium,
 		Return: people * s.Return, Page: s.Page, Mute: people * s.Mute, Chat: people * s.Chat,
 		// The people of a region take turns among themselves, so each region gets its part of the time.
 		Talk: float64(r.Microphones) / float64(max(microphones, 1)),

@@ -34,8 +34,9 @@ type Scenario struct {
 	// WAN is the name of the network between the regions.
 	WAN  string `yaml:"wan"`
 	Seed uint64 `yaml:"seed"`
-	// People join during Ramp. Duration is the time after it.
+	// People join during Ramp, and finish negotiating with the others during Settle. Duration is the time after both.
 	Ramp      time.Duration `yaml:"ramp"`
+	Settle    time.Duration `yaml:"settle"`
 	Duration  time.Duration `yaml:"duration"`
 	Layout    string        `yaml:"layout"`
 	Codec     string        `yaml:"codec"`
@@ -99,6 +100,9 @@ func (s *Scenario) People() (n int) {
 	}
 	return n * max(s.Rooms, 1)
 }
+
+// WarmUp is the time before the measurement starts.
+func (s *Scenario) WarmUp() time.Duration { return s.Ramp + s.Settle }
 
 // Nodes is how many nodes there are at the start.
 func (s *Scenario) Nodes() (n int) {
@@ -231,7 +235,7 @@ func (s *Scenario) Check() error {
 	case s.Ramp < 0 || s.Ramp > maxTime:
 		return fmt.Errorf("ramp: %v is not between 0 and %v; write for example 30s", s.Ramp, maxTime)
 	}
-	for what, d := range map[string]time.Duration{"return": s.Return, "page": s.Page, "mute": s.Mute, "chat": s.Chat} {
+	for what, d := range map[string]time.Duration{"settle": s.Settle, "return": s.Return, "page": s.Page, "mute": s.Mute, "chat": s.Chat} {
 		if d < 0 || d > maxPause {
 			return fmt.Errorf("%s: %v is not between 0 and %v", what, d, maxPause)
 		}

@@ -128,3 +128,13 @@ func TestActions(t *testing.T) {
 		}
 	}
 }
+
+func TestMeasurementStartsAfterSettle(t *testing.T) {
+	s, err := Parse("a.yaml", []byte("ramp: 20s\nsettle: 5s\nregions: [{name: a, people: 2, cameras: 2, muted_cameras: 1}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p := s.planOf(s.Regions[0], Target{}); p.Ramp != 25*time.Second || p.Settle != 5*time.Second || p.Groups[0].MutedCameras != 1 {
+		t.Errorf("%+v", p)
+	}
+}

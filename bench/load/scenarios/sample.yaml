@@ -12,8 +12,9 @@ wan: france
 # Repeats the same losses, speakers and order of joining.
 seed: 1
 
-# People join during ramp. Everything is measured for duration after it.
+# People join during ramp. settle gives the last ones time to negotiate with the others. Everything is measured for duration after both.
 ramp: 10s
+settle: 0s
 duration: 30s
 
 # What people see: speaker (one in large, others small), 3x3, 4x4, 5x5, or all, which is everybody in full size.
@@ -39,7 +40,7 @@ rooms: 1
 
 # Where nodes and people are. Up to as many people have a camera, a microphone and a screen to share as
 # these numbers say. A region without nodes is served by the others. muted_cameras and muted_microphones say how
-# many of them are published muted; such a microphone is unmuted for its turns of speech.
+# many of them are published muted, by those who join first; such a microphone is unmuted for its turns of speech.
 regions:
   - {name: paris, nodes: 1, people: 8, cameras: 3, microphones: 4, screens: 0, muted_cameras: 0, muted_microphones: 0}
   - {name: lyon, nodes: 1, people: 4, cameras: 1, microphones: 2, screens: 0}

@@ -1,12 +1,13 @@
 about: 150 Chromium users in three regions, 300 tracks, VP9, as in La Suite Meet
 cores: 2
 ramp: 60s
+settle: 15s
 duration: 60s
 layout: 3x3
 codec: vp9
 frame_rate: 20 # Meet asks for 30 (--frame-rate 30), which needs more than 2 cores
 chromium: true
-regions:
+regions: # the 12 participants whose camera is on join last
   - {name: paris, people: 60, cameras: 60, microphones: 60, muted_cameras: 55, muted_microphones: 56}
   - {name: lyon, people: 50, cameras: 50, microphones: 50, muted_cameras: 46, muted_microphones: 47}
   - {name: marseille, people: 40, cameras: 40, microphones: 40, muted_cameras: 37, muted_microphones: 37}
