@@ -78,6 +78,7 @@ func TestLayouts(t *testing.T) {
 		"after the last": {"3x3", 2, all, "a b c e f g h i j", 426},
 		"everybody":      {"5x5", 7, all, "a b c e f g h i j k l", 256},
 		"all":            {"all", 0, all, "a b c e f g h i j k l", 1280},
+		"none":           {"none", 0, all, "", 0},
 		"nobody":         {"4x4", 0, nil, "", 0},
 	} {
 		sizes := view(tc.layout, tc.page, tc.all, "g")
@@ -116,17 +117,17 @@ func TestPlansAreChecked(t *testing.T) {
 		t.Errorf("%+v %v", p, err)
 	}
 	for want, change := range map[string]func(*Plan){
-		"there are speaker, 3x3, 4x4, 5x5 and all":  func(p *Plan) { p.Layout = "2x2" },
-		"there are vp8, vp9, h264":                  func(p *Plan) { p.Codec = "av1" },
-		"it has to be 15 to 30":                     func(p *Plan) { p.FrameRate = 60 },
-		"no API key and secret":                     func(p *Plan) { p.Key.Secret = "" },
-		"name a time such as 30s":                   func(p *Plan) { p.Duration = 0 },
-		"each person can have one of each":          func(p *Plan) { p.Groups[0].Cameras = 3 },
-		"it has to be like ws://127.0.0.1:7880":     func(p *Plan) { p.Groups[1].URL = "127.0.0.1:7880" },
-		`URL "http://x"; it has to be like ws://12`: func(p *Plan) { p.Groups[1].Others = []string{"http://x"} },
-		"one process plays 1 to 10000":              func(p *Plan) { p.Groups[0].Rooms = 1e6 },
-		"0 people; one process plays":               func(p *Plan) { p.Groups = nil },
-		"it has to be above 0 and up to 1":          func(p *Plan) { p.Talk = math.NaN() },
+		"there are speaker, 3x3, 4x4, 5x5, all and none": func(p *Plan) { p.Layout = "2x2" },
+		"there are vp8, vp9, h264":                       func(p *Plan) { p.Codec = "av1" },
+		"it has to be 15 to 30":                          func(p *Plan) { p.FrameRate = 60 },
+		"no API key and secret":                          func(p *Plan) { p.Key.Secret = "" },
+		"name a time such as 30s":                        func(p *Plan) { p.Duration = 0 },
+		"each person can have one of each":               func(p *Plan) { p.Groups[0].Cameras = 3 },
+		"it has to be like ws://127.0.0.1:7880":          func(p *Plan) { p.Groups[1].URL = "127.0.0.1:7880" },
+		`URL "http://x"; it has to be like ws://12`:      func(p *Plan) { p.Groups[1].Others = []string{"http://x"} },
+		"one process plays 1 to 10000":                   func(p *Plan) { p.Groups[0].Rooms = 1e6 },
+		"0 people; one process plays":                    func(p *Plan) { p.Groups = nil },
+		"it has to be above 0 and up to 1":               func(p *Plan) { p.Talk = math.NaN() },
 	} {
 		p := plan()
 		change(&p)

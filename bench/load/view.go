@@ -40,7 +40,7 @@ func view(layout string, page int, all []picture, speaker string) map[string]til
 	slices.SortFunc(shown, func(a, b picture) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.identity, b.identity), cmp.Compare(a.sid, b.sid))
 	})
-	if len(shown) == 0 {
+	if len(shown) == 0 || layout == "none" {
 		return sizes
 	}
 	if layout == "all" {
@@ -67,8 +67,8 @@ func view(layout string, page int, all []picture, speaker string) map[string]til
 
 func checkLayout(layout string) error {
 	switch layout {
-	case "speaker", "3x3", "4x4", "5x5", "all":
+	case "speaker", "3x3", "4x4", "5x5", "all", "none":
 		return nil
 	}
-	return fmt.Errorf("layout %q; there are speaker, 3x3, 4x4, 5x5 and all", layout)
+	return fmt.Errorf("layout %q; there are speaker, 3x3, 4x4, 5x5, all and none", layout)
 }

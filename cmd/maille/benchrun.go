@@ -41,7 +41,7 @@ type benchFlags struct {
 func (f *benchFlags) register(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&f.wan, "wan", "", "network between the regions: lan, france, europe, world, bad or awful")
-	fs.StringVar(&f.layout, "layout", "", "what people see: speaker, 3x3, 4x4, 5x5 or all, which is everybody in full size")
+	fs.StringVar(&f.layout, "layout", "", "what people see: speaker, 3x3, 4x4, 5x5, all, which is everybody in full size, or none")
 	fs.StringVar(&f.codec, "video-codec", "", "vp8, vp9 or h264")
 	fs.StringVar(&f.room, "room", "", "name of the room")
 	fs.StringVar(&f.slo, "slo", "", "goals that decide about the exit code, such as 'e2e.p99<250ms,gap.p95<3s'")

@@ -168,7 +168,7 @@ func (s *Scenario) RegionNames() (out []string) {
 }
 
 var (
-	layouts = []string{"speaker", "3x3", "4x4", "5x5", "all"}
+	layouts = []string{"speaker", "3x3", "4x4", "5x5", "all", "none"}
 	codecs  = []string{"vp8", "vp9", "h264"}
 	// regionName has no hyphen, because cut paris-lyon has two of them.
 	regionName = regexp.MustCompile(`^[a-z][a-z0-9]{0,30}$`)
