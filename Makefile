@@ -1,7 +1,7 @@
 # The verbs of this repository. `make lint lint-js test e2e` is what CI runs (.ci/run).
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js generate generated clean
+.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js generate generated clean
 
 # Linters live in their own module file, so that they never raise a version in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -77,6 +77,9 @@ bench-peer: build ## packets to clients per second of processor time, beside PEE
 bench-weak: build $(NODE_MODULES) ## stalls and recovery in Chromium on congested and lossy links, in 5 minutes; ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' for another server
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
 
+bench-browser: build $(NODE_MODULES) ## Chromium joins 150 participants in three regions through a 1 Mbit/s uplink, in 3 minutes; root; ARGS=--publish adds its own camera and microphone
+	node bench/e2e/large/run.mjs --maille bin/maille $(ARGS)
+
 bench-joins: build ## the processor time of a join, while a room fills with 1,000 people
 	bench/joins.sh
 
@@ -96,7 +99,7 @@ bench-smoke: build ## two scenarios with 30 people each, in under 2 minutes; ski
 # What holds on a busy machine as well. The scenarios have goals for an idle one.
 SMOKE := joined>=100%,join.p95<15s,gap.p50<15s,loss<20%
 
-RESULTS := meeting-30 meeting-150 kill-node lossy-wan lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
+RESULTS := visio-150 meeting-30 meeting-150 kill-node lossy-wan lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
 bench-results: build ## the table of bench/RESULTS.md, in about 15 minutes on a machine without other work; RESULTS=drain for some
 	@for scenario in $(RESULTS); do bin/maille bench run $$scenario --fit --out bench/out/results/$$scenario; done; \
 		bin/maille bench table $(RESULTS:%=bench/out/results/%)
