@@ -261,6 +261,10 @@ func (s *Subscriber) grant(choice allocate.Choice, abrupt, silent bool, now int6
 		s.mu.Unlock()
 		return
 	}
+	if abrupt && s.out.svc && !s.out.nested() && s.out.spatial() > int(choice.Spatial) {
+		// A K-SVC key picture contains all lower layers. Only the smallest passes a full queue without a freeze.
+		choice.Spatial = 0
+	}
 	s.out.grant(choice, abrupt, now)
 	w := s.out.want
 	if abrupt && s.out.spatial() < 0 {

@@ -91,7 +91,7 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 	r.mu.Unlock()
 
 	r.measure(now, n, queue)
-	if broken && !(shed && congested) {
+	if broken && (!shed || !congested) {
 		t.Broken(r.encoding)
 	}
 	if shed {

@@ -7,6 +7,7 @@ import (
 	"maille/relay"
 	"maille/relay/packet"
 	"maille/relay/rewrite"
+	"maille/relay/track"
 )
 
 // originBytes is the original sequence number in a retransmission (RFC 4588 section 4).
@@ -213,6 +214,8 @@ func (s *Subscriber) write(out *paced) bool {
 	}
 	return true
 }
+
+var _ track.StallSink = (*Subscriber)(nil)
 
 // Stalled is called by the track while the subscriber's layer is silent; see track.StallSink.
 func (s *Subscriber) Stalled(now int64) { s.tick(now) }

@@ -164,7 +164,7 @@ func (c *client) choose() {
 			c.owed = 0
 		} else {
 			for range c.s.Scout(c.now, want) {
-				c.packet(ScoutPacket, true)
+				c.packet(scoutPacket, true)
 			}
 		}
 	}

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// ScoutPacket is the size in bytes of one packet of padding, with all headers.
-	ScoutPacket = 321
+	// scoutPacket is the size in bytes of one packet of padding, with all headers.
+	scoutPacket = 321
 	// A scout starts with scoutSpan seconds of the cap, and has at least scoutLeast packets. One that
 	// would need more than scoutMost is not sent.
 	scoutSpan             = 0.06
@@ -37,9 +37,9 @@ const (
 // are larger, until they exceed the bucket.
 type scout struct {
 	since    int64   // first scout of this congestion
+	capacity float64 // at that time; one far below it is another congestion
 	last     int64   // when the last one was sent
 	next     int64   // earliest time of the next one
-	capacity float64 // at that time; one far below it is another congestion
 	scale    float64 // of the size; 0 before the first
 	wide     bool    // the last one passed, and nothing has contradicted it
 
@@ -60,11 +60,11 @@ func (s *Sender) Scout(now int64, want float64) (packets int) {
 	if c.scale == 0 || e.capacity < c.capacity/2 {
 		c.since, c.capacity, c.scale = now, e.capacity, 1
 	}
-	size := c.scale * max(scoutSpan*e.cap/ScoutPacket, scoutLeast)
+	size := c.scale * max(scoutSpan*e.cap/scoutPacket, scoutLeast)
 	if size > scoutMost {
 		return 0
 	}
-	affordable := int64(size * ScoutPacket / (scoutShare * e.cap) * 1e9)
+	affordable := int64(size * scoutPacket / (scoutShare * e.cap) * 1e9)
 	c.next = now + min(max((now-c.since)/scoutBackoff, scoutInterval, affordable), probeLong)
 	c.active, c.last, c.sent, c.arrived, c.over = true, now, int(size), 0, false
 	e.proof.probedUntil = now + probeDrain/2

@@ -147,7 +147,7 @@ func (s *Sender) Budget(now int64) float64 {
 
 // Pace returns at which rate to send video now, in bytes per second. It is 0, for no limit, until
 // the path was too narrow for the first time. It is below the Budget while there is a queue, and
-// above it during a probe.
+// above it during a probe, with room for retransmissions, and once the path has widened.
 func (s *Sender) Pace(now int64) float64 {
 	if !s.estimate.ready || !s.estimate.proof.overused {
 		return 0
