@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +37,8 @@ type browser struct {
 	videos []*client.Published
 	tracks [][]*webrtc.TrackLocalStaticRTP // by video, then by layer
 	frame  uint16
+	// answers counts those to its offers on the current node.
+	answers atomic.Int32
 }
 
 // connect joins or, with o.After, resumes.
@@ -49,6 +52,12 @@ func (b *browser) connect(c *Cluster, entry string, o client.Options) {
 	settings.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4})
 	settings.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
 	settings.DisableCloseByDTLS(true)
+	b.answers.Store(0)
+	o.OnSignal = func(m *livekit.SignalResponse) {
+		if m.GetAnswer() != nil {
+			b.answers.Add(1)
+		}
+	}
 	o.SDK = livekit.ClientInfo_JS
 	o.API = webrtc.NewAPI(webrtc.WithMediaEngine(engine), webrtc.WithInterceptorRegistry(interceptors), webrtc.WithSettingEngine(settings))
 	b.Client = c.join(c.Nodes[entry].Region, entry, "", o)
@@ -201,6 +210,25 @@ func TestResumeAfterTheLeaderIsKilled(t *testing.T) {
 		began := time.Now()
 		if c.goOn(others[0], ann); time.Since(began) > 800*time.Millisecond {
 			t.Errorf("ann is back after %v", time.Since(began))
+		}
+	})
+}
+
+// Each answer makes a browser probe its uplink, so a video publisher gets one more once it is connected to its new node.
+func TestUplinkIsProbedAfterAFailover(t *testing.T) {
+	bothForms(t, func(t *testing.T, start starter) {
+		c := start(77, 20*time.Millisecond, "paris", "lyon", "brest")
+		ann := new(browser)
+		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
+		ann.publishSimulcast(livekit.TrackSource_CAMERA, "")
+		pass(time.Second)
+		c.Crash("paris")
+		ann.resumeOn("lyon", ann.Token())
+		pass(time.Second)
+		before := ann.answers.Load()
+		pass(5 * time.Second)
+		if got := ann.answers.Load() - before; got != 1 {
+			t.Errorf("%d more answers, want 1", got)
 		}
 	})
 }

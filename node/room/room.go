@@ -191,6 +191,7 @@ func (r *Room) tick() {
 		p.subscriber.AdmitWaiting()
 		if p.conn != nil {
 			p.publisher.TellKnown()
+			p.publisher.RestartProbe()
 		}
 		p.publisher.NoteStreams()
 		if p.conn != nil && p.tokenOutdated() {

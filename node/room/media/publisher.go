@@ -3,6 +3,7 @@ package media
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -39,6 +40,7 @@ type Publisher struct {
 	published map[relay.TrackID]*publication // by sid
 	forwarded map[string]*publication        // those from another room, by their sid there
 	count     int                            // of all publications so far
+	probeAt   time.Time                      // see RestartProbe; zero if none is due
 	ended     []endedTrack                   // which the client does not know yet
 	// Permission says who may subscribe; nil means everyone.
 	Permission *livekit.SubscriptionPermission
@@ -151,6 +153,7 @@ func (p *Publisher) Started(t rtc.Published) {
 	p.addBackups(pub)
 	if pub.resumed {
 		p.expectBackups(pub)
+		p.probeAt = p.tracks.node.Now().Add(probeDelay)
 	} else {
 		pub.probing = probingFor
 	}

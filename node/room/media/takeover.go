@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -112,6 +113,25 @@ func plausible(t *livekit.TrackInfo) bool {
 }
 
 func (p *Publisher) Awaits() bool { return len(p.pending) > 0 }
+
+// probeDelay is how long after a takeover RestartProbe waits. libwebrtc starts no probe while it awaits the
+// result of another one, which it gives up after a second.
+const probeDelay = 1500 * time.Millisecond
+
+// RestartProbe makes a browser that came from another node measure its uplink again. It resets its estimate to
+// 300 kbit/s when ICE selects the new path, and the probes that it sends then are lost because DTLS is not up.
+// The estimate would grow by only 8% a second. An empty request for m-lines causes an offer, and every answer
+// causes a probe (see sdp.UplinkBitrate).
+func (p *Publisher) RestartProbe() {
+	if p.probeAt.IsZero() || p.tracks.node.Now().Before(p.probeAt) {
+		return
+	}
+	p.probeAt = time.Time{}
+	sendsVideo := func(pub *publication) bool { return pub.info.Type == livekit.TrackType_VIDEO && !pub.info.Muted }
+	if p.p.Join().Client.GetSdk() == livekit.ClientInfo_JS && slices.ContainsFunc(p.inOrder(), sendsVideo) {
+		p.p.Tell(new(livekit.MediaSectionsRequirement))
+	}
+}
 
 // NoteStreams records the RTP stream of each layer, for the roster and the client's token: clients name
 // their streams only at first.
