@@ -13,7 +13,7 @@ import (
 )
 
 // A client with Chromium's SDP receives the microphones and cameras of 300 participants through an entry
-// node, and resumes. To keep the test short, each publishing connection carries the tracks of ten.
+// node, and resumes. Firefox stays within its 128 m-lines. To keep the test short, each publishing connection carries the tracks of ten.
 func TestSixHundredTracks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 21, 10*time.Millisecond, "paris", "lyon")
@@ -40,9 +40,18 @@ func TestSixHundredTracks(t *testing.T) {
 		}
 		all := func() bool { return len(viewer.Mids()) == publishers*tracksEach }
 		c.within(5*time.Second, "all tracks", all)
+		var firefox sections
+		small := c.JoinWith("paris", "plenary", "firefox", client.Options{
+			Single: true, Chromium: true, SDK: livekit.ClientInfo_JS, Browser: "firefox", OnSignal: firefox.see,
+		})
 		viewer.Resume()
 		pass(5 * time.Second)
 		viewer.Stays()
+		firefox.mu.Lock()
+		defer firefox.mu.Unlock()
+		if n := len(small.Mids()); n != 112 || firefox.audio+firefox.video > 112 {
+			t.Errorf("Firefox has %d tracks, and was asked for %d m-lines", n, firefox.audio+firefox.video)
+		}
 		seen.mu.Lock()
 		defer seen.mu.Unlock()
 		if !all() || seen.audio+seen.video > 620 || seen.asked > 3 {

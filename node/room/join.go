@@ -82,6 +82,7 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	p := newParticipant(r, j)
 	o := rtc.Options{
 		Name: p.identity, Resumed: resumed, Reached: j.Reached, IdleOpen: p.quirks.Has(quirks.NoInactiveSections),
+		SmallBundle: p.quirks.Has(quirks.SmallBundle),
 		AwaitAnswer: p.quirks.Has(quirks.AnswerBeforeMedia), SilentPackets: p.quirks.Has(quirks.TrackByPacket), OneOffer: p.quirks.Has(quirks.OneOffer),
 		PadVideo: quirks.AcceptsPadding(p.join.Client),
 	}

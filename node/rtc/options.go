@@ -38,6 +38,8 @@ type Options struct {
 	// shows nothing, even later. So nothing is sent in a section before the answer was sent and
 	// the client had answerTime to apply it. Then the track begins with a keyframe as usual.
 	AwaitAnswer bool
+	// SmallBundle is for Firefox, which bundles at most 128 m-lines; see SubscriptionLimits.
+	SmallBundle bool
 	// SilentPackets is for pion (Go SDK), which reports a track with its first packet: a silent one will
 	// do.
 	SilentPackets bool

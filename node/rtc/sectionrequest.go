@@ -80,11 +80,11 @@ func (p *Peer) missingSections() (more [2]int, ok bool) {
 		}
 	}
 	ok = len(p.down.ended) > 0
-	room := sdp.MaxSections - len(p.sections)
+	room, limits := sdp.MaxSections-len(p.sections), SubscriptionLimits(p.options.SmallBundle)
 	for _, kind := range []relay.Kind{relay.Audio, relay.Video} {
 		if missing := need[kind] - free[kind]; missing > 0 {
 			spare := min((all[kind]+missing)/sectionsPerSpare, maxSpare)
-			more[kind] = max(0, min(missing+spare, MaxSubscriptions-all[kind], room))
+			more[kind] = max(0, min(missing+spare, limits[kind]-all[kind], room))
 		}
 		room -= more[kind]
 		ok = ok || more[kind] > 0 || min(need[kind], free[kind]) > 0

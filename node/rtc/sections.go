@@ -16,6 +16,15 @@ import (
 // MaxSubscriptions limits the audio tracks that one client receives, and separately the video tracks.
 const MaxSubscriptions = sdp.MaxSectionsPerKind
 
+// SubscriptionLimits returns how many tracks a client receives at a time, by relay.Kind. With
+// Options.SmallBundle, 16 of its 128 m-lines remain for data and the client's own tracks.
+func SubscriptionLimits(smallBundle bool) [2]int {
+	if smallBundle {
+		return [2]int{relay.Audio: 64, relay.Video: 48}
+	}
+	return [2]int{MaxSubscriptions, MaxSubscriptions}
+}
+
 // section is an m-line of the connection. It keeps its place and its mid.
 type section struct {
 	mid, kind string       // kind is "audio", "video" or "application"
@@ -68,8 +77,8 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 	if p.down.subs[d.Sid] != nil {
 		return nil, refuse("track %s is subscribed already", d.Sid)
 	}
-	if n := p.down.count[d.Kind]; n >= MaxSubscriptions {
-		return nil, limit("subscriptions of one kind", n+1, MaxSubscriptions)
+	if n, most := p.down.count[d.Kind], SubscriptionLimits(p.options.SmallBundle)[d.Kind]; n >= most {
+		return nil, limit("subscriptions of one kind", n+1, most)
 	}
 	s := newSubscriber(p, d, t)
 	if p.options.OneOffer && p.down.requests.exchanges > 0 {
@@ -189,7 +198,7 @@ func (p *Peer) assignSections() {
 	}
 	d.former = nil
 	var vacant [2][]*section // by relay.Kind
-	room := [2]int{MaxSubscriptions, MaxSubscriptions}
+	room := SubscriptionLimits(p.options.SmallBundle)
 	for _, s := range p.sections {
 		if kind := relayKind(s.kind); s.kind != "application" {
 			room[kind]--

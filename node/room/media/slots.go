@@ -5,13 +5,14 @@ import (
 	"maps"
 	"slices"
 
+	"maille/node/room/quirks"
 	"maille/node/room/roster"
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
 )
 
-// Each subscription takes an m-line, and a client has rtc.MaxSubscriptions of each kind. When they are all
+// Each subscription takes an m-line, and a client has a limited number of each kind. When they are all
 // in use, a track replaces one of lower priority or waits for a free slot.
 
 const (
@@ -59,6 +60,10 @@ type slots struct {
 	reported int
 }
 
+func (s *Subscriber) limit(kind relay.Kind) int {
+	return rtc.SubscriptionLimits(s.p.Quirks().Has(quirks.SmallBundle))[kind]
+}
+
 // admit subscribes to the candidates that get a slot, highest priority first. That is also the order
 // in which they are negotiated.
 func (s *Subscriber) admit(list []candidate) {
@@ -89,7 +94,7 @@ func (s *Subscriber) deferred(info *livekit.TrackInfo) bool {
 // makeRoom reports whether a slot is free, if necessary by taking it from the track of the lowest
 // priority below the given one.
 func (s *Subscriber) makeRoom(kind relay.Kind, wanted priority) bool {
-	if s.slots.used[kind] < rtc.MaxSubscriptions {
+	if s.slots.used[kind] < s.limit(kind) {
 		return true
 	}
 	if wanted == priorityMuted {
@@ -123,7 +128,7 @@ func (s *Subscriber) wait(c candidate) {
 	}
 	if s.slots.reported++; s.slots.reported == 1 {
 		s.tracks.log.Warn("subscription limit reached; tracks wait for a free slot",
-			"identity", s.p.Info().Identity, "kind", kindOf(c.info), "limit", rtc.MaxSubscriptions)
+			"identity", s.p.Info().Identity, "kind", kindOf(c.info), "limit", s.limit(kindOf(c.info)))
 	}
 	s.cannotDeliver(c.info.Sid)
 }

@@ -23,6 +23,9 @@ const (
 	// On two, pion stops the receiver of an m-line with each offer that has it inactive, and makes a new
 	// one only after the first. So idle m-lines are active.
 	NoInactiveSections
+	// SmallBundle: Firefox reads only the first 128 mids of a=group:BUNDLE. Further m-lines get transports of
+	// their own, which cannot connect, and after 5 s the whole peer connection fails. It receives fewer tracks.
+	SmallBundle
 	// TrackByPacket: pion reports a track when its first packet arrives. The node sends a silent
 	// packet on a muted or paused track.
 	TrackByPacket
@@ -58,6 +61,7 @@ var table = []struct {
 	}},
 	{AnswerBeforeMedia, func(c *livekit.ClientInfo, _ bool) bool { return isFirefox(c) }},
 	{NoInactiveSections, func(c *livekit.ClientInfo, single bool) bool { return single && isFirefox(c) || !single && isPion(c) }},
+	{SmallBundle, func(c *livekit.ClientInfo, _ bool) bool { return isFirefox(c) }},
 	{TrackByPacket, func(c *livekit.ClientInfo, _ bool) bool { return isPion(c) }},
 	{AV1LowestLayer, func(c *livekit.ClientInfo, single bool) bool {
 		return single && (c.GetSdk() == livekit.ClientInfo_JS || c.GetOtherSdks() == ViaHTTP)
