@@ -77,7 +77,7 @@ bench-peer: build ## packets to clients per second of processor time, beside PEE
 bench-weak: build $(NODE_MODULES) ## stalls and recovery in Chromium on congested and lossy links, in 5 minutes; ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' for another server
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
 
-bench-browser: build $(NODE_MODULES) ## Chromium joins 150 participants in three regions through a 1 Mbit/s uplink, in 3 minutes; root; ARGS=--publish adds its own camera and microphone
+bench-browser: build $(NODE_MODULES) ## Chromium joins 150 participants in three regions through a 1 Mbit/s uplink, in 2 minutes; root; ARGS=--publish adds its own camera and microphone
 	node bench/e2e/large/run.mjs --maille bin/maille $(ARGS)
 
 bench-joins: build ## the processor time of a join, while a room fills with 1,000 people

@@ -186,7 +186,8 @@ func (p *person) connect(ctx context.Context, attempt int, token string, after *
 	c, err := client.Connect(ctx, client.Options{
 		URL: to, Token: token, API: api, Single: p.single, Chromium: p.run.plan.Chromium,
 		SDK: livekit.ClientInfo_JS, Forget: true, OnSignal: p.signal,
-		NoAutoSubscribe: p.run.plan.Steady && len(p.sources) > 0, After: after, Eager: true, DTLSClient: true,
+		NoAutoSubscribe: p.run.plan.Layout == "none" || p.run.plan.Steady && len(p.sources) > 0,
+		After:           after, Eager: true, DTLSClient: true,
 	})
 	if err != nil {
 		return nil, err

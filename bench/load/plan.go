@@ -26,7 +26,7 @@ type Plan struct {
 	Ramp     time.Duration `json:"ramp"`
 	Settle   time.Duration `json:"settle"`
 	Duration time.Duration `json:"duration"`
-	// Layout is what people see: speaker, 3x3, 4x4, 5x5, all, which is every video in full size, or none.
+	// Layout is what people see: speaker, 3x3, 4x4, 5x5, all, which is every video in full size, or none, which subscribes to no track.
 	Layout string `json:"layout"`
 	Codec  string `json:"codec"` // vp8, vp9 or h264
 	// FrameRate is that of cameras and screens, up to 30 frames a second, which is the default. VP8 and H264 keep their bitrate.

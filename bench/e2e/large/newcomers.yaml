@@ -1,5 +1,5 @@
-about: 20 participants who join the meeting of visio-150 later, one every 3 s
-ramp: 60s
+about: 20 participants who join the meeting of visio-150 later, one a second
+ramp: 20s
 duration: 5m # until run.mjs stops it
 layout: none
 codec: vp9

@@ -23,8 +23,8 @@ const NEWCOMERS = 20;
 const TARGET_MS = 5000;
 const JOIN_TIMEOUT_MS = 30_000;
 const RAMP_TIMEOUT_S = 300;
-// The last bots still negotiate with the others after they have joined.
-const SETTLE_MS = 8000;
+// The tracks of the last bots reach subscribers with the next negotiation.
+const SETTLE_MS = 6000;
 
 const { values: options, positionals: benchFlags } = parseArgs({
   allowPositionals: true,
@@ -73,7 +73,7 @@ async function measure() {
   const { page } = await open(browser, "chromium", web.url, ctx.out, { viewport: { width: 1280, height: 720 } });
   await limitUplink(ns, options.uplink);
 
-  // Two cores cannot carry Chromium and nine videos for each bot, so the bots subscribe to all tracks and pause the video.
+  // Two cores cannot carry both Chromium and the subscriptions of 150 bots, so the bots only publish.
   await addBots(served, "bots", PARTICIPANTS, ["visio-150", "--duration", "10m", "--layout", "none", ...benchFlags]);
   const times = await page.evaluate((o) => globalThis.participant.join(o), {
     url: served.nodes.paris.ws,

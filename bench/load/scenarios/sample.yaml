@@ -17,7 +17,7 @@ ramp: 10s
 settle: 0s
 duration: 30s
 
-# What people see: speaker (one in large, others small), 3x3, 4x4, 5x5, all, which is everybody in full size, or none.
+# What people see: speaker (one in large, others small), 3x3, 4x4, 5x5, all, which is everybody in full size, or none, which subscribes to no track.
 layout: speaker
 # What cameras send: vp8, vp9 or h264. With no_simulcast they send one encoding instead of three. VP9 always has three
 # spatial layers in one stream.
