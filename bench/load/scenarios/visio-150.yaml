@@ -3,7 +3,7 @@ cores: 2
 ramp: 60s
 settle: 15s
 duration: 60s
-layout: 3x3
+layout: 4x4 # what the grid of components-react shows from 960 pixels of width
 codec: vp9
 frame_rate: 20 # Meet asks for 30 (--frame-rate 30), which needs more than 2 cores
 chromium: true
