@@ -31,6 +31,7 @@ type simulation struct {
 	drops     func(spatial uint8) bool // whether the encoder drops a K-SVC frame; nil for never
 	dropped   [relay.MaxSpatial]int    // frames dropped in a row
 	shed      relay.LayerSet           // layers that a congested link omits
+	spacing   int64                    // ms from one layer of a picture to the next
 	seq       uint16
 
 	asks     []string // "ms:layer"
@@ -188,17 +189,18 @@ func (sim *simulation) send(c coded, demand relay.LayerSet) {
 			sim.seq += 2
 			continue
 		}
+		arrival := sim.now + sim.path + sim.spacing*int64(c.spatial)
 		for i := range 2 {
 			p := relay.NewPacket()
 			p.Spatial, p.Temporal, p.Encoding = c.spatial, c.temporal, c.encoding
 			p.FrameStart, p.Keyframe, p.SwitchPoint = i == 0 && c.start, i == 0 && c.key, c.up
-			p.Timestamp, p.Arrived = c.timestamp, (sim.now+sim.path)*ms
+			p.Timestamp, p.Arrived = c.timestamp, arrival*ms
 			p.Payload = p.Buffer()[:100]
 			p.Marker, p.OwnLayerOnly, p.ActiveLayers = i == 1 && c.marker, c.ownOnly, c.layers
 			sim.seq++
 			p.Seq = sim.seq
 			p.Omitted, *omitted = *omitted, 0
-			sim.wire = append(sim.wire, sent{sim.now + sim.path, p, c})
+			sim.wire = append(sim.wire, sent{arrival, p, c})
 		}
 	}
 }

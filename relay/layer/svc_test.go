@@ -117,12 +117,13 @@ func TestKSVCFollowsTheLayerCount(t *testing.T) {
 	}
 }
 
-// A still screen or a starved camera sends about one picture per second. That is no reason to switch.
+// A still screen or a starved camera sends about one picture per second, and a slow uplink spreads its
+// layers out. That is no reason to switch.
 func TestKSVCKeepsItsLayerAtLowFrameRates(t *testing.T) {
 	sim := newKSVC(top, 0, 1)
-	sim.period = 950
+	sim.period, sim.spacing = 950, 150
 	sim.run(20_000)
-	if r := sim.receiver; r.shown[0]+r.shown[1] > 0 || r.shown[2] < 17 {
+	if r := sim.receiver; r.shown[0]+r.shown[1] > 0 || r.shown[2] < 17 || len(sim.asks) > 3 {
 		t.Errorf("shown %v, keyframe requests %v", r.shown, sim.asks)
 	}
 }
