@@ -3,6 +3,7 @@ package rtc
 import (
 	"fmt"
 	"runtime"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,8 +26,9 @@ func liveHeap() int {
 func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
 	const n = 5000
 	for _, wasShown := range []bool{false, true} {
-		now := int64(1e9)
-		p := &Peer{engine: &Engine{now: func() int64 { return now }}}
+		var clock atomic.Int64
+		clock.Store(1e9)
+		p := &Peer{engine: &Engine{now: clock.Load}}
 		p.down.init()
 		toNowhere(t, p)
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8, track.WithClock(p.engine.now))
@@ -41,9 +43,9 @@ func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
 			s.start()
 			subs[i] = s
 		}
-		tr.Clock(relay.Clock{NTP: 1 << 32, Arrived: now})
+		tr.Clock(relay.Clock{NTP: 1 << 32, Arrived: clock.Load()})
 		tr.Push((&camera{now: p.engine.now}).next())
-		now += 2 * longPause
+		now := clock.Add(2 * longPause)
 		for _, s := range subs {
 			if sent, _ := s.Report(); (sent > 0) != wasShown {
 				t.Fatalf("%d packets sent", sent)
