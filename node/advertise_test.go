@@ -118,7 +118,7 @@ func TestNodeFollowsItsName(t *testing.T) {
 			{"192.0.2.8 192.0.2.9", []string{"192.0.2.8", "192.0.2.9"}},
 		} {
 			d.set(step.dns)
-			<-time.After(followInterval + time.Second)
+			time.Sleep(followInterval + time.Second)
 			if got := candidates(t, n); !slices.Equal(got, step.want) {
 				t.Errorf("with %q in DNS clients get %v", step.dns, got)
 			}

@@ -57,7 +57,7 @@ func TestFindWhileARoomIsBlocked(t *testing.T) {
 	go func() {
 		defer close(found)
 		for range 2000 {
-			<-time.After(time.Microsecond)
+			time.Sleep(time.Microsecond)
 			rs.find("other")
 		}
 	}()

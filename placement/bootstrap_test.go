@@ -13,6 +13,9 @@ import (
 // Of four nodes, two do not see each other in gossip at first, and both could start a cluster with
 // three nodes. Only one does, and the others join it.
 func TestOneClusterStartsWhileNodesMissEachOther(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := range uint64(40) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		ms := func(n int) time.Duration { return time.Duration(rng.IntN(n)) * time.Millisecond }
@@ -30,7 +33,7 @@ func TestOneClusterStartsWhileNodesMissEachOther(t *testing.T) {
 			for _, h := range hosts {
 				m.start(h.Name(), h, 3)
 			}
-			<-time.After(10 * time.Second)
+			time.Sleep(10 * time.Second)
 			m.mu.Lock()
 			m.unseen = nil
 			m.mu.Unlock()

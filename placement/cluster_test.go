@@ -34,7 +34,7 @@ func TestRoomsCanBeCreatedSoonAfterLeaderDied(t *testing.T) {
 			if a.Epoch <= first.Epoch || a.Node != survivors[1].name || !a.Created {
 				t.Errorf("%+v", a)
 			}
-			<-time.After(gossipLag)
+			time.Sleep(gossipLag)
 			if b := m.join(survivors[1], "later", l.self.Region); b.Node == l.name {
 				t.Errorf("%s is dead", b.Node)
 			}
@@ -81,6 +81,9 @@ func TestConcurrentJoinsCreateOneRoom(t *testing.T) {
 // A room stays open while any node has participants, closes when all are empty, and gets a
 // higher epoch when it is created again.
 func TestRoomClosesWhenAllNodesAreEmpty(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, "", "l1", "m1", "p1")
 		defer m.close()
@@ -90,7 +93,7 @@ func TestRoomClosesWhenAllNodesAreEmpty(t *testing.T) {
 		b := m.join(p1, "a", "p")
 		l1.people(a, 2)
 		p1.people(b, 0)
-		<-time.After(10 * time.Minute)
+		time.Sleep(10 * time.Minute)
 		for _, n := range m.up() {
 			if n.raft.State().Room("a").GetEpoch() != a.Epoch {
 				t.Fatalf("%s: the room closed with two participants in it", n.name)
@@ -138,6 +141,9 @@ func TestVotersFollowClusterSize(t *testing.T) {
 // A node whose store was damaged while it was down comes back as a new server and gets its vote
 // again. It never starts a cluster of its own, though it is the first by name.
 func TestNodeWithDamagedStoreRejoins(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, dir, "l1", "m1", "p1")
@@ -149,7 +155,7 @@ func TestNodeWithDamagedStoreRejoins(t *testing.T) {
 		if err := os.Truncate(m.storeDir("l1")+"/raft.db", 0); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(gossipLag)
+		time.Sleep(gossipLag)
 		m.net.Revive("l1")
 		back := m.start("l1", old.host, 3)
 		if !back.raft.Damaged() || back.raft.Incarnation() == old.raft.Incarnation() {
@@ -171,6 +177,9 @@ func TestNodeWithDamagedStoreRejoins(t *testing.T) {
 }
 
 func TestClusterStateSurvivesRestartOfAllNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, dir, "l1", "m1", "p1")
@@ -207,7 +216,7 @@ func TestNodeWithoutQuorumServesKnownRooms(t *testing.T) {
 		m.join(p1, "a", "l")
 		m.wait("room on p1", time.Second, func() bool { return p1.raft.State().Room("a") != nil })
 		m.net.Isolate("p1")
-		<-time.After(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		began := time.Now()
 		if _, err := p1.svc.Join(t.Context(), Request{Room: "new"}); !errors.Is(err, ErrNoQuorum) {
 			t.Errorf("new room: %v", err)
@@ -230,6 +239,9 @@ func TestNodeWithoutQuorumServesKnownRooms(t *testing.T) {
 }
 
 func TestNodeMissingOnlyInGossipKeepsRooms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, "", "l1", "m1", "p1")
 		defer m.close()
@@ -253,7 +265,7 @@ func TestNodeMissingOnlyInGossipKeepsRooms(t *testing.T) {
 			}
 		}
 		setMissing(true)
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		if _, ok := state.Serving(l.raft.State().Room("a"), other.name); !ok {
 			t.Error("the node was removed from its room")
 		}
@@ -263,6 +275,9 @@ func TestNodeMissingOnlyInGossipKeepsRooms(t *testing.T) {
 
 // The voter in the middle of the network becomes the leader, and remains it.
 func TestLeadershipMovesToCentralNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, "", "l1", "m1", "p1")
 		defer m.close()
@@ -284,7 +299,7 @@ func TestLeadershipMovesToCentralNode(t *testing.T) {
 		m.mu.Lock()
 		m.rtt = rtt
 		m.mu.Unlock()
-		<-time.After(transferAfter + time.Minute)
+		time.Sleep(transferAfter + time.Minute)
 		l := m.leader(3, 3)
 		if l.name != middle {
 			t.Errorf("%s leads, want %s", l.name, middle)
@@ -292,7 +307,7 @@ func TestLeadershipMovesToCentralNode(t *testing.T) {
 		if got := l.raft.Timings().Heartbeat; got != 1500*time.Millisecond {
 			t.Errorf("heartbeat %v, want ten times the longest round trip", got)
 		}
-		<-time.After(2 * transferAfter)
+		time.Sleep(2 * transferAfter)
 		if now := m.leader(3, 3); now != l {
 			t.Errorf("the leadership moved again, to %s", now.name)
 		}

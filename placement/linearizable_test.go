@@ -109,7 +109,7 @@ func perform(ctx context.Context, n *node, in input, sid string, relay string) (
 // work is one client: it does random things with three rooms until ctx ends.
 func (m *mesh) work(ctx context.Context, client int, rng *rand.Rand, r *recorder) {
 	for i := 0; ctx.Err() == nil; i++ {
-		<-time.After(time.Duration(rng.IntN(800)) * time.Millisecond)
+		time.Sleep(time.Duration(rng.IntN(800)) * time.Millisecond)
 		up := m.up()
 		from, other := up[rng.IntN(len(up))], up[rng.IntN(len(up))]
 		in := input{kind: opKind(rng.IntN(int(opKinds))), room: string(rune('a' + rng.IntN(3))), node: []string{"l1", "m1", "p1"}[rng.IntN(3)]}
@@ -141,22 +141,22 @@ func (m *mesh) work(ctx context.Context, client int, rng *rand.Rand, r *recorder
 func (m *mesh) disturb(ctx context.Context, rng *rand.Rand, stall func(node string, d time.Duration)) {
 	names := []string{"l1", "m1", "p1"}
 	for ctx.Err() == nil {
-		<-time.After(time.Duration(1000+rng.IntN(2000)) * time.Millisecond)
+		time.Sleep(time.Duration(1000+rng.IntN(2000)) * time.Millisecond)
 		rng.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 		a, b := names[0], names[1]
 		lasts := time.Duration(500+rng.IntN(5000)) * time.Millisecond
 		switch rng.IntN(4) {
 		case 0:
 			m.net.Cut(a, b)
-			<-time.After(lasts)
+			time.Sleep(lasts)
 			m.net.Heal(a, b)
 		case 1:
 			m.net.Isolate(a)
-			<-time.After(lasts)
+			time.Sleep(lasts)
 			m.net.Rejoin(a)
 		case 2:
 			m.kill(a)
-			<-time.After(lasts)
+			time.Sleep(lasts)
 			m.net.Revive(a)
 			m.start(a, m.node(a).host, 3)
 		case 3:
@@ -168,6 +168,9 @@ func (m *mesh) disturb(ctx context.Context, rng *rand.Rand, stall func(node stri
 // What clients are told about rooms is as if everything happened one after the other, whatever fails
 // meanwhile. After the faults, all nodes work again and agree.
 func TestRoomsAreLinearizable(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	known, all, seeds := 0, 0, histories
 	if n, err := strconv.Atoi(os.Getenv("HISTORIES")); err == nil {
 		seeds = n
@@ -221,7 +224,7 @@ func run(t *testing.T, dir string, seed uint64, r *recorder) {
 		until := stalled[node]
 		mu.Unlock()
 		if d := time.Until(until); d > 0 {
-			<-time.After(d)
+			time.Sleep(d)
 		}
 	}
 	for i, name := range []string{"l1", "m1", "p1"} {
@@ -239,7 +242,7 @@ func run(t *testing.T, dir string, seed uint64, r *recorder) {
 		mu.Lock()
 		stalled[node] = time.Now().Add(d)
 		mu.Unlock()
-		<-time.After(d)
+		time.Sleep(d)
 	})
 	tasks.Wait()
 

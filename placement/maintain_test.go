@@ -12,7 +12,6 @@ import (
 	"pgregory.net/rapid"
 
 	_ "maille/bench/fixedseed"
-	"maille/bench/short"
 	"maille/mesh/view"
 	"maille/placement/consensus"
 	"maille/placement/state"
@@ -20,11 +19,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	short.Skip(
-		"TestClusterStateSurvivesRestartOfAllNodes", "TestLeadershipMovesToCentralNode",
-		"TestNodeMissingOnlyInGossipKeepsRooms", "TestNodeWithDamagedStoreRejoins",
-		"TestRoomClosesWhenAllNodesAreEmpty", "TestRoomsAreLinearizable", "TestOneClusterStartsWhileNodesMissEachOther",
-	)
 	goleak.VerifyTestMain(m)
 }
 

@@ -211,7 +211,7 @@ func (m *mesh) close() {
 
 func (m *mesh) wait(what string, within time.Duration, cond func() bool) {
 	m.t.Helper()
-	for began := time.Now(); !cond(); <-time.After(20 * time.Millisecond) {
+	for began := time.Now(); !cond(); time.Sleep(20 * time.Millisecond) {
 		if time.Since(began) > within {
 			m.t.Fatalf("no %s within %v", what, within)
 		}

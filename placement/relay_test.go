@@ -22,7 +22,7 @@ func TestNodeCutOffFromLeaderOnlyOpensRooms(t *testing.T) {
 		}
 		m.net.Cut(cut.name, l.name)
 		for i, after := range []time.Duration{0, 3 * time.Second, 10 * time.Second, time.Minute} {
-			<-time.After(after)
+			time.Sleep(after)
 			began := time.Now()
 			a, err := cut.svc.Join(t.Context(), Request{Room: string(rune('a' + i))})
 			if err != nil || a.Node != cut.name || a.Epoch == 0 || !a.Created {

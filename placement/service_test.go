@@ -63,7 +63,7 @@ func (l *fakeLog) elect(name string, leaderless time.Duration) {
 }
 
 func (l *fakeLog) Apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Result, error) {
-	<-time.After(l.delay)
+	time.Sleep(l.delay)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.applies++
@@ -244,9 +244,9 @@ func TestCallToDeadLeaderEndsWithElection(t *testing.T) {
 		s := newService(t, "p1", log, p)
 		began := time.Now()
 		go func() {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			log.elect("", 1)
-			<-time.After(200 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond)
 			log.elect("m1", 0)
 		}()
 		a, err := s.Join(t.Context(), Request{Room: "a"})

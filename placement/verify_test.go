@@ -23,7 +23,7 @@ func TestUnverifiedNodesAreNotAddedToRaft(t *testing.T) {
 		m.mu.Unlock()
 		m.start("z1", m.net.Host("z1", "z", "10.0.0.9"), 0)
 		l := m.leader(4, 3)
-		<-time.After(4 * verifyAgainMax)
+		time.Sleep(4 * verifyAgainMax)
 		for _, s := range l.raft.Servers() {
 			if s.Incarnation == "forged" {
 				t.Errorf("%s was added", s.Name)
@@ -77,13 +77,13 @@ func TestRestartedNodeIsTakenBack(t *testing.T) {
 			}
 		}
 		m.kill(old.name)
-		<-time.After(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		m.net.Revive(old.name)
 		starting := view.Node{Name: old.name, Region: old.name[:1], Incarnation: "starting", Voter: true}
 		m.mu.Lock()
 		m.unverified = append(m.unverified, starting)
 		m.mu.Unlock()
-		<-time.After(1500 * time.Millisecond) // the leader calls it once, and is refused
+		time.Sleep(1500 * time.Millisecond) // the leader calls it once, and is refused
 		m.mu.Lock()
 		m.unverified = nil
 		m.mu.Unlock()

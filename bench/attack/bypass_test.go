@@ -58,7 +58,7 @@ func TestSubscribeAcrossRooms(t *testing.T) {
 			TrackSids: sids, Quality: livekit.VideoQuality_HIGH, Priority: 1,
 		}}})
 		eve.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Mute{Mute: &livekit.MuteTrackRequest{Sid: sids[0], Muted: true}}})
-		wait(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		if n := packets(); n > 0 || len(eve.Participants()) > 0 {
 			t.Errorf("%d packets and %v of another room", n, eve.Participants())
 		}
@@ -75,7 +75,7 @@ func TestSubscribeWithoutGrant(t *testing.T) {
 		eve := s.joinAs(&auth.Claims{Identity: "eve", Video: &auth.Grants{RoomJoin: true, Room: victims, CanSubscribe: &no}})
 		packets := s.mediaTo(netip.MustParseAddr("10.1.0.4"))
 		eve.Send(subscribe(s.victimSids(), true))
-		wait(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if n := packets(); n > 0 {
 			t.Errorf("%d packets without the grant", n)
 		}
@@ -98,7 +98,7 @@ func TestSubscriptionRevoked(t *testing.T) {
 				mu.Unlock()
 			}
 		})
-		wait(time.Second)
+		time.Sleep(time.Second)
 		// bob may still subscribe, and must notice nothing.
 		s.ann.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SubscriptionPermission{
 			SubscriptionPermission: &livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{
@@ -109,7 +109,7 @@ func TestSubscriptionRevoked(t *testing.T) {
 		for range 50 {
 			eve.Send(subscribe(s.victimSids(), true))
 			s.check(eve.Subscriber().WriteRTCP(nackAll(ssrc, uint16(newest.Load()))))
-			wait(100 * time.Millisecond)
+			time.Sleep(100 * time.Millisecond)
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -126,12 +126,12 @@ func TestHiddenStaysHidden(t *testing.T) {
 		r, info := s.rogue(ghost, "audio/opus")
 		for seq := range uint16(100) {
 			r.send(r.header(seq), make([]byte, 60))
-			wait(20 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond)
 		}
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
 			c.Send(subscribe([]string{info.Sid}, true))
 		}
-		wait(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
 			if c.Participants()["ghost"] != nil || c.Track(info.Sid) != nil || c.Speaking(ghost.Join().Participant.Sid) {
 				t.Errorf("a hidden participant shows: %v", c.Participants())
@@ -146,16 +146,16 @@ func TestPeekingUnsubscribed(t *testing.T) {
 	besiege(t, func(s *siege) {
 		eve, ssrc := s.watcher("eve")
 		newest := s.newest(netip.MustParseAddr("10.1.0.4"), ssrc)
-		wait(time.Second)
+		time.Sleep(time.Second)
 		eve.Send(subscribe(s.victimSids(), false))
-		wait(time.Second)
+		time.Sleep(time.Second)
 		packets := s.mediaTo(netip.MustParseAddr("10.1.0.4"))
 		for range 50 {
 			eve.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_TrackSetting{TrackSetting: &livekit.UpdateTrackSettings{
 				TrackSids: s.victimSids(), Quality: livekit.VideoQuality_HIGH, Width: 1280, Height: 720,
 			}}})
 			s.check(eve.Subscriber().WriteRTCP(nackAll(ssrc, uint16(newest.Load()))))
-			wait(100 * time.Millisecond)
+			time.Sleep(100 * time.Millisecond)
 		}
 		if n := packets(); n > 0 {
 			t.Errorf("%d packets of tracks that were unsubscribed from", n)

@@ -112,10 +112,10 @@ func TestCodecStructures(t *testing.T) {
 					}
 					r.send(h, c.payload(i))
 					if i%5 == 0 {
-						wait(time.Millisecond)
+						time.Sleep(time.Millisecond)
 					}
 				}
-				wait(3 * time.Second) // the node updates its metrics every two seconds
+				time.Sleep(3 * time.Second) // the node updates its metrics every two seconds
 				if got := s.c.Metrics(node)[`maille_client_packets_total{direction="in",kind="video"}`]; got < 5000 {
 					t.Errorf("the node took %v packets of 6000: they are refused before anything reads them", got)
 				}

@@ -75,10 +75,10 @@ func TestDataFlood(t *testing.T) {
 			if ms%50 == 0 {
 				talk.say()
 			}
-			wait(time.Millisecond)
+			time.Sleep(time.Millisecond)
 			talk.listen()
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 		talk.listen()
 		talk.verify()
 		// The limit is 300 of each kind per second and a burst of as many, see rtc.dataRate.
@@ -107,10 +107,10 @@ func TestUnreadData(t *testing.T) {
 		for range 8 * 60 { // 7 MB, of which the deaf client's transport takes one
 			eve.SendData(true, make([]byte, 15_000))
 			talk.say()
-			wait(time.Second / 60)
+			time.Sleep(time.Second / 60)
 			talk.listen()
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 		talk.listen()
 		talk.verify()
 		s.wantTold(deaf, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)

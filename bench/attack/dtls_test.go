@@ -47,7 +47,7 @@ func TestHandshakesWithoutEnd(t *testing.T) {
 				talk := s.talk()
 				eve := s.join(victims, "eve")
 				eve.OpenData()
-				wait(time.Second)
+				time.Sleep(time.Second)
 				var answers atomic.Int64
 				s.tap(func(from, _ netip.AddrPort, b []byte) {
 					if from == s.media && len(b) > 0 && b[0] >= 20 && b[0] <= 22 {
@@ -61,7 +61,7 @@ func TestHandshakesWithoutEnd(t *testing.T) {
 						t.Fatal(err)
 					}
 					if i%10 == 0 {
-						wait(time.Millisecond)
+						time.Sleep(time.Millisecond)
 					}
 					if i%200 == 0 {
 						talk.say()
@@ -69,7 +69,7 @@ func TestHandshakesWithoutEnd(t *testing.T) {
 					}
 				}
 				for range 100 {
-					wait(10 * time.Millisecond)
+					time.Sleep(10 * time.Millisecond)
 					talk.listen()
 				}
 				talk.verify()

@@ -20,7 +20,7 @@ const (
 // dropped returns how many packets from clients the node has dropped for a reason.
 func (s *siege) dropped(reason string) float64 {
 	s.t.Helper()
-	wait(3 * time.Second) // the node updates its metrics every two seconds
+	time.Sleep(3 * time.Second) // the node updates its metrics every two seconds
 	return s.c.Metrics(node)[fmt.Sprintf("maille_packets_dropped_total{reason=%q,where=%q}", reason, "publication")]
 }
 
@@ -62,7 +62,7 @@ func TestHeaderExtensions(t *testing.T) {
 			if h.SetExtension(0, body) == nil {
 				r.send(h, make([]byte, 60))
 			}
-			wait(time.Millisecond)
+			time.Sleep(time.Millisecond)
 		}
 		if got := s.dropped("malformed"); got < 1000 {
 			t.Errorf("%v packets dropped as malformed", got)
@@ -89,7 +89,7 @@ func TestPadding(t *testing.T) {
 				h.Padding, payload[len(payload)-1] = true, 0
 			}
 			r.send(h, payload)
-			wait(time.Millisecond)
+			time.Sleep(time.Millisecond)
 		}
 	})
 }
@@ -111,7 +111,7 @@ func TestSequenceJumps(t *testing.T) {
 				if i%7 == 0 {
 					seq = uint16(rng.UintN(1 << 16))
 				}
-				wait(time.Millisecond)
+				time.Sleep(time.Millisecond)
 			}
 			if got := s.ann.Track(info.Sid); mime == webrtc.MimeTypeVP8 && got != nil && got.Packets.Load() > 3000 {
 				t.Errorf("%d packets out of 2000", got.Packets.Load())
@@ -146,7 +146,7 @@ func TestCodecGarbage(t *testing.T) {
 					}
 					r.send(h, payload)
 					if seq%4 == 0 {
-						wait(time.Millisecond)
+						time.Sleep(time.Millisecond)
 					}
 				}
 			})
@@ -168,7 +168,7 @@ func TestForeignPayloadTypes(t *testing.T) {
 			if h.PayloadType != r.pt {
 				r.send(h, make([]byte, 60))
 			}
-			wait(time.Millisecond)
+			time.Sleep(time.Millisecond)
 		}
 		if got := s.ann.Track(info.Sid).Packets.Load() - before; got > 0 {
 			t.Errorf("%d packets of other payload types came through", got)
@@ -204,7 +204,7 @@ func TestLevelAbuse(t *testing.T) {
 				}
 			}()
 		}
-		wait(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for _, l := range liars {
 			if s.ann.Speaking(l.Join().Participant.Sid) {
 				t.Errorf("%s is an active speaker after 10 s of one level", l.Join().Participant.Identity)

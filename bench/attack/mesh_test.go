@@ -30,15 +30,15 @@ func TestNACKStormAcross(t *testing.T) {
 	besiegeFrom(t, mesh, func(s *siege) {
 		guest, ssrc := s.watcher("guest")
 		newest := s.newest(netip.MustParseAddr("10.1.0.4"), ssrc)
-		wait(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		const during = 5 * time.Second
 		before := s.linked("lyon", node)
-		wait(during)
+		time.Sleep(during)
 		usual := s.linked("lyon", node) - before
 		before = s.linked("lyon", node)
 		for range 500 {
 			s.check(guest.Subscriber().WriteRTCP([]rtcp.Packet{nackBefore(ssrc, uint16(newest.Load()))}))
-			wait(during / 500)
+			time.Sleep(during / 500)
 		}
 		if got := s.linked("lyon", node) - before; got > usual+usual/5 {
 			t.Errorf("%d bytes came over the link during the storm, %d before it", got, usual)
@@ -51,11 +51,11 @@ func TestNACKStormAcross(t *testing.T) {
 func TestKeyframeStormAcross(t *testing.T) {
 	besiegeFrom(t, mesh, func(s *siege) {
 		guest, ssrc := s.watcher("guest")
-		wait(time.Second)
+		time.Sleep(time.Second)
 		before := s.video().sent.Keyframes.Load()
 		for range 3000 {
 			s.check(guest.Subscriber().WriteRTCP([]rtcp.Packet{&rtcp.PictureLossIndication{MediaSSRC: ssrc}}))
-			wait(time.Millisecond)
+			time.Sleep(time.Millisecond)
 		}
 		if got := s.video().sent.Keyframes.Load() - before; got > keyframesIn(3*time.Second) || got == 0 {
 			t.Errorf("the publisher got %d requests in 3 s, want at most %d", got, keyframesIn(3*time.Second))
@@ -77,7 +77,7 @@ func TestKeyframeCrowdAcross(t *testing.T) {
 			coming.Go(func() {
 				all[i].c = s.c.JoinWith(node, victims, fmt.Sprint("guest-", i), client.Options{NoAutoSubscribe: true})
 			})
-			wait(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond)
 		}
 		coming.Wait()
 		sid := s.video().sent.Info.Sid
@@ -88,13 +88,13 @@ func TestKeyframeCrowdAcross(t *testing.T) {
 			w.c.WaitPackets(sid, 5)
 			all[i].ssrc = s.ssrcOf(w.c, sid)
 		}
-		wait(2 * time.Second) // the keyframe requests after the joins
+		time.Sleep(2 * time.Second) // the keyframe requests after the joins
 		before := s.video().sent.Keyframes.Load()
 		for _, w := range all {
 			s.check(w.c.Subscriber().WriteRTCP([]rtcp.Packet{&rtcp.PictureLossIndication{MediaSSRC: w.ssrc}}))
-			wait(100 * time.Millisecond / crowd)
+			time.Sleep(100 * time.Millisecond / crowd)
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 		if got := s.video().sent.Keyframes.Load() - before; got > 2 || got == 0 {
 			t.Errorf("the publisher got %d requests, want one or two", got)
 		}
@@ -115,11 +115,11 @@ func TestDataFloodAcross(t *testing.T) {
 			if ms%50 == 0 {
 				talk.say()
 			}
-			wait(time.Millisecond)
+			time.Sleep(time.Millisecond)
 			talk.listen()
 		}
 		for range 100 {
-			wait(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond)
 			talk.listen()
 		}
 		talk.verify()
@@ -138,12 +138,12 @@ func TestNewsFloodAcross(t *testing.T) {
 			return s.c.Net.Stats("node-lyon", "client-1").StreamBytes + s.c.Net.Stats("node-brest", "client-2").StreamBytes
 		}
 		eve := s.talkative("eve")
-		wait(time.Second)
+		time.Sleep(time.Second)
 		before, links := told(), s.linked(node, "lyon")+s.linked(node, "brest")
 		start := time.Now()
 		for i := range 300 {
 			eve.Send(update("", fmt.Sprint(i)+strings.Repeat("m", 60<<10), nil)) // waits: signal.byteRate
-			wait(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond)
 		}
 		eve.Send(update("", "the last", nil))
 		seconds := int(time.Since(start)/time.Second) + 1
@@ -154,7 +154,7 @@ func TestNewsFloodAcross(t *testing.T) {
 		if got, most := s.linked(node, "lyon")+s.linked(node, "brest")-links, uint64(2*(seconds*64<<10+512<<10)); got > most {
 			t.Errorf("%d bytes over links in %d s, want at most %d", got, seconds, most)
 		}
-		wait(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
 			if p := c.Participants()["eve"]; p == nil || p.Metadata != "the last" {
 				t.Error("the last change was not told")
@@ -175,14 +175,14 @@ func TestTrackChurnAcross(t *testing.T) {
 			eve.PublishTrack(track, &livekit.AddTrackRequest{
 				Cid: id, Type: livekit.TrackType_AUDIO, Source: livekit.TrackSource_SCREEN_SHARE_AUDIO,
 			})
-			wait(200 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond)
 			for _, sender := range eve.Publisher().GetSenders() {
 				if sender.Track() != nil && sender.Track().ID() == id {
 					s.check(eve.Publisher().RemoveTrack(sender))
 				}
 			}
 		}
-		wait(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
 			if n := len(c.Participants()["eve"].GetTracks()); n > 1 { // the last has no offer after it
 				t.Errorf("%d tracks are left", n)

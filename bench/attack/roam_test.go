@@ -36,10 +36,10 @@ func TestAddressFlood(t *testing.T) {
 			s.check(err)
 			s.c.Net.Inject("attacker-1", netip.AddrPortFrom(ip, 1000+port), s.media, m.Raw)
 			if port%100 == 0 {
-				wait(10 * time.Millisecond)
+				time.Sleep(10 * time.Millisecond)
 			}
 		}
-		wait(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		sent.mu.Lock()
 		for a := range sent.bytes {
 			if a.Addr() == ip {

@@ -34,11 +34,11 @@ func TestNewsFlood(t *testing.T) {
 		eve := s.talkative("eve")
 		a := eve.PublishAudio(100)
 		eve.Send(update("", strings.Repeat("m", 60<<10), map[string]string{"a": strings.Repeat("a", 60<<10)}))
-		wait(time.Second)
+		time.Sleep(time.Second)
 		before := s.signalled()
 		for i := range 1000 {
 			eve.Send(mute(a.Info.Sid, i%2 == 0))
-			wait(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond)
 		}
 		eve.Send(mute(a.Info.Sid, true))
 		// The limit is 32 kB per second for each victim and a burst of 256 kB. Other messages
@@ -47,7 +47,7 @@ func TestNewsFlood(t *testing.T) {
 			t.Errorf("%d bytes of news in 10 s, want at most %d", got, most)
 		}
 		s.wantRefused("news", 500)
-		wait(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
 			if p := c.Participants()["eve"]; p == nil || !p.Tracks[0].Muted {
 				t.Errorf("the last change was not told: %v", p.GetTracks())
@@ -99,7 +99,7 @@ func TestBeyondBounds(t *testing.T) {
 		} {
 			eve.Send(m)
 		}
-		wait(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		s.wantRefused("name", 3+2*200+2)
 		if p := s.ann.Participants()["eve"]; p == nil || p.Name != "eve" || p.Metadata != "" || len(p.Attributes) > 1 {
 			t.Errorf("ann sees %v", p)
@@ -124,7 +124,7 @@ func TestPendingTrackFlood(t *testing.T) {
 		eve.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_AddTrack{AddTrack: &livekit.AddTrackRequest{
 			Cid: "huge", Type: livekit.TrackType_VIDEO, Layers: layers,
 		}}})
-		wait(2 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		s.wantRefused("track", 6600)
 	})
 }
@@ -138,13 +138,13 @@ func TestJoinFlood(t *testing.T) {
 			if s.ask("", token) == 429 {
 				refused++
 			}
-			wait(20 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond)
 		}
 		if refused < 80 {
 			t.Errorf("%d of 100 joins refused", refused)
 		}
 		s.wantRefused("session", 80)
-		wait(20 * time.Second) // the accepted sessions end
+		time.Sleep(20 * time.Second) // the accepted sessions end
 	})
 }
 
@@ -156,11 +156,11 @@ func TestResumeFlood(t *testing.T) {
 		sid := url.QueryEscape(eve.Join().Participant.Sid)
 		for range 60 {
 			s.ask("&reconnect=1&sid="+sid, token)
-			wait(time.Second)
+			time.Sleep(time.Second)
 		}
 		// Some seconds later eve, who answers nothing, has no media any more: her session ends.
 		s.wantRefused("restart", 5)
-		wait(time.Minute)
+		time.Sleep(time.Minute)
 	})
 }
 

@@ -61,7 +61,7 @@ func TestKeyframeStorm(t *testing.T) {
 				p = &rtcp.FullIntraRequest{MediaSSRC: ssrc, FIR: []rtcp.FIREntry{{SSRC: ssrc, SequenceNumber: uint8(i)}}}
 			}
 			s.check(guest.Subscriber().WriteRTCP([]rtcp.Packet{p}))
-			wait(time.Millisecond)
+			time.Sleep(time.Millisecond)
 		}
 		got := s.video().sent.Keyframes.Load() - before
 		if got > keyframesIn(3*time.Second) || got == 0 {
@@ -82,13 +82,13 @@ func TestKeyframeCrowd(t *testing.T) {
 			c, ssrc := s.watcher(fmt.Sprint("guest-", i))
 			crowd = append(crowd, one{c, ssrc})
 		}
-		wait(5 * time.Second) // the keyframe requests after the joins
+		time.Sleep(5 * time.Second) // the keyframe requests after the joins
 		before := s.video().sent.Keyframes.Load()
 		for _, w := range crowd {
 			s.check(w.c.Subscriber().WriteRTCP([]rtcp.Packet{&rtcp.PictureLossIndication{MediaSSRC: w.ssrc}}))
-			wait(3 * time.Millisecond)
+			time.Sleep(3 * time.Millisecond)
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 		if got := s.video().sent.Keyframes.Load() - before; got > 2 || got == 0 {
 			t.Errorf("the publisher got %d requests, want one or two", got)
 		}
@@ -100,7 +100,7 @@ func TestKeyframeCrowd(t *testing.T) {
 func TestNACKStorm(t *testing.T) {
 	besiege(t, func(s *siege) {
 		guest, ssrc := s.watcher("guest")
-		wait(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		known := make(map[uint32]bool)
 		for _, f := range s.flows {
 			known[s.ssrcOf(guest, f.sent.Info.Sid)] = true
@@ -129,9 +129,9 @@ func TestNACKStorm(t *testing.T) {
 			top := highest
 			mu.Unlock()
 			s.check(guest.Subscriber().WriteRTCP([]rtcp.Packet{nackBefore(ssrc, top)}))
-			wait(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond)
 		}
-		wait(3 * time.Second) // the node updates its metrics every two seconds
+		time.Sleep(3 * time.Second) // the node updates its metrics every two seconds
 		mu.Lock()
 		defer mu.Unlock()
 		// 10 % of what was sent since it came, with the 32 kB that a session begins with.
@@ -182,7 +182,7 @@ func TestFeedbackLies(t *testing.T) {
 			for _, p := range []rtcp.Packet{twcc, report, remb} {
 				_ = guest.Subscriber().WriteRTCP([]rtcp.Packet{p})
 			}
-			wait(2 * time.Millisecond)
+			time.Sleep(2 * time.Millisecond)
 		}
 	})
 }
@@ -210,7 +210,7 @@ func TestReportGarbage(t *testing.T) {
 			raw := rtcp.RawPacket(b)
 			_ = guest.Subscriber().WriteRTCP([]rtcp.Packet{&raw})
 			_ = guest.Publisher().WriteRTCP([]rtcp.Packet{&raw})
-			wait(time.Millisecond)
+			time.Sleep(time.Millisecond)
 		}
 	})
 }
@@ -229,7 +229,7 @@ func TestReportFlood(t *testing.T) {
 				break
 			}
 			if i%100 == 0 {
-				wait(10 * time.Millisecond)
+				time.Sleep(10 * time.Millisecond)
 			}
 		}
 		s.wantLeft(guest)
@@ -253,7 +253,7 @@ func TestFeedbackAboutOthersStreams(t *testing.T) {
 					&rtcp.PictureLossIndication{MediaSSRC: ssrc}, &rtcp.Goodbye{Sources: []uint32{ssrc}},
 				}))
 			}
-			wait(5 * time.Millisecond)
+			time.Sleep(5 * time.Millisecond)
 		}
 		if got := s.video().sent.Keyframes.Load() - before; got > 0 {
 			t.Errorf("%d requests reached a publisher of another room", got)

@@ -29,7 +29,7 @@ func hidden[T any](of any, name string) T {
 func (s *siege) association(c *cluster.Client) *association {
 	s.t.Helper()
 	c.OpenData()
-	wait(time.Second)
+	time.Sleep(time.Second)
 	of := c.Publisher().SCTP()
 	a := hidden[*sctp.Association](of, "sctpAssociation")
 	return &association{
@@ -138,14 +138,14 @@ func TestChunks(t *testing.T) {
 					if a.send(packet(a, i)...) != nil {
 						break
 					}
-					wait(time.Millisecond)
+					time.Sleep(time.Millisecond)
 					if i%50 == 0 {
 						talk.say()
 					}
 					talk.listen()
 				}
 				for range 100 {
-					wait(10 * time.Millisecond)
+					time.Sleep(10 * time.Millisecond)
 					talk.listen()
 				}
 				talk.verify()

@@ -100,7 +100,7 @@ func TestOfferFlood(t *testing.T) {
 		for range 200 {
 			s.offer(guest, offer.SDP)
 		}
-		wait(20 * time.Second)
+		time.Sleep(20 * time.Second)
 		s.wantRefused("backlog", 15)
 	})
 }
@@ -125,7 +125,7 @@ func TestAnswers(t *testing.T) {
 					Answer: &livekit.SessionDescription{Type: "answer", Sdp: sdp, Id: id},
 				}})
 			}
-			wait(5 * time.Second)
+			time.Sleep(5 * time.Second)
 		}
 	})
 }
@@ -141,7 +141,7 @@ func TestDescriptionTypes(t *testing.T) {
 				_ = guest.Client.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{Offer: d}})
 				_ = guest.Client.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Answer{Answer: d}})
 			}
-			wait(time.Second)
+			time.Sleep(time.Second)
 			_ = guest.Close()
 		}
 	})

@@ -2,6 +2,7 @@ package attack
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"net"
 	"net/netip"
@@ -15,16 +16,15 @@ import (
 
 	"maille/bench/cluster"
 	"maille/bench/load/client"
-	"maille/bench/short"
 	"maille/bench/sim"
 	"maille/node/auth"
 )
 
 func TestMain(m *testing.M) {
-	short.Only(
-		"TestForgedPacketsFromVictimsAddress", "TestForgedResume", "TestNothingDisturbsTheVictims",
-		"TestTableIsTrue", "TestTokens",
-	)
+	flag.Parse()
+	if testing.Short() {
+		return // every test here runs complete nodes
+	}
 	goleak.VerifyTestMain(m)
 }
 
@@ -99,14 +99,14 @@ func besiegeFrom(t *testing.T, nodes []string, attack func(s *siege)) {
 		s.bob = s.c.Join(nodes[min(2, last)], victims, "bob")
 		s.meet(s.ann, s.bob)
 		s.meet(s.bob, s.ann)
-		wait(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		before := heap()
 		for _, f := range s.flows {
 			f.mark()
 		}
 		attack(s)
 		s.c.Part(s.ann, s.bob)
-		wait(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		for _, f := range s.flows {
 			f.verify(t)
 		}
@@ -226,14 +226,11 @@ func (s *siege) wantRefused(reason string, least float64) {
 	s.counted[reason] = all
 }
 
-// wait waits in virtual time.
-func wait(d time.Duration) { <-time.After(d) }
-
 func addr(ip net.IP) netip.Addr {
 	a, _ := netip.AddrFromSlice(ip)
 	return a.Unmap()
 }
 
 func TestNothingDisturbsTheVictims(t *testing.T) {
-	besiege(t, func(*siege) { wait(5 * time.Second) })
+	besiege(t, func(*siege) { time.Sleep(5 * time.Second) })
 }

@@ -220,7 +220,7 @@ func TestSlowHeaders(t *testing.T) {
 					if _, err := c.Write([]byte{head[j]}); err != nil {
 						return
 					}
-					wait(time.Second)
+					time.Sleep(time.Second)
 				}
 			})
 		}
@@ -279,9 +279,9 @@ func TestMessageFlood(t *testing.T) {
 		}
 		// The limit is a burst of a thousand and a hundred per second, so the newest requests
 		// still wait.
-		wait(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		guest.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_PingReq{PingReq: &livekit.Ping{Timestamp: 1}}})
-		wait(30 * time.Second)
+		time.Sleep(30 * time.Second)
 	})
 }
 
@@ -312,6 +312,6 @@ func TestMessageNoise(t *testing.T) {
 			cancel()
 			_ = c.CloseNow()
 		}
-		wait(15 * time.Second)
+		time.Sleep(15 * time.Second)
 	})
 }

@@ -41,7 +41,7 @@ func (s *siege) record(d time.Duration, want func(seen) bool) []seen {
 			out = append(out, p)
 		}
 	})
-	wait(d)
+	time.Sleep(d)
 	mu.Lock()
 	defer mu.Unlock()
 	on = false
@@ -65,7 +65,7 @@ func TestMediaFromAnotherAddress(t *testing.T) {
 			}
 			_, _ = c.WriteTo(b, net.UDPAddrFromAddrPort(s.media))
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 		if n := sent.to(addr(ip)); n > 0 {
 			t.Errorf("%d bytes sent to who only sent media", n)
 		}
@@ -87,7 +87,7 @@ func TestForgedPacketsFromVictimsAddress(t *testing.T) {
 			}
 			s.c.Net.Inject("node-"+node, p.from, s.media, b)
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 		if len(captured) < 200 {
 			t.Fatalf("only %d packets to forge", len(captured))
 		}
@@ -112,11 +112,11 @@ func TestReplay(t *testing.T) {
 			t.Fatalf("%d packets and %d reports to replay", media, reports)
 		}
 		for _, after := range []time.Duration{time.Second, 9 * time.Second, 50 * time.Second} {
-			wait(after)
+			time.Sleep(after)
 			for _, p := range captured {
 				s.c.Net.Inject("node-"+node, p.from, s.media, p.b)
 			}
-			wait(time.Second)
+			time.Sleep(time.Second)
 			// What a client takes twice it shows in its counters; see flow.verify.
 			s.wantRefused("packet", float64(media+reports))
 		}
@@ -139,7 +139,7 @@ func TestFirstNumbers(t *testing.T) {
 				}
 			}
 		})
-		wait(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		mu.Lock()
 		running := len(first)
 		clear(first)
@@ -148,7 +148,7 @@ func TestFirstNumbers(t *testing.T) {
 			guest := s.join("lobby", fmt.Sprint("guest-", i))
 			guest.PublishAudio(20)
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 		old := make(map[uint32]bool) // those of the victims began long ago
 		at := s.victimIPs()
 		for _, p := range s.record(time.Second, func(p seen) bool { return p.from == s.media && p.rtp() }) {
@@ -193,7 +193,7 @@ func TestSomeoneElsesSSRC(t *testing.T) {
 				h.SSRC = ssrc
 				r.send(h, make([]byte, 80))
 			}
-			wait(2 * time.Millisecond)
+			time.Sleep(2 * time.Millisecond)
 		}
 	})
 }
@@ -214,7 +214,7 @@ func TestSSRCFlood(t *testing.T) {
 			h.SSRC = 1000 + i
 			r.send(h, []byte{1})
 			if i%1000 == 0 {
-				wait(10 * time.Millisecond)
+				time.Sleep(10 * time.Millisecond)
 			}
 		}
 		s.wantLeft(guest)
@@ -233,7 +233,7 @@ func TestUnreadStreams(t *testing.T) {
 			h.SSRC, h.PayloadType = 1000+i%100, 127
 			r.send(h, make([]byte, 1150))
 			if i%100 == 0 {
-				wait(time.Millisecond)
+				time.Sleep(time.Millisecond)
 			}
 		}
 		s.wantRefused("stream", 1000)
@@ -274,7 +274,7 @@ func TestFingerprints(t *testing.T) {
 				s.wantRefused("description", 1)
 				continue
 			}
-			wait(10 * time.Second)
+			time.Sleep(10 * time.Second)
 			if state := pc.ConnectionState(); state == webrtc.PeerConnectionStateConnected {
 				t.Error("a client with another certificate is connected")
 			}
@@ -309,12 +309,12 @@ func TestNumbersAreUsedOnce(t *testing.T) {
 		sids := s.victimSids()
 		for i := range 5 {
 			guest.Subscribe(false, sids...)
-			wait(time.Second)
+			time.Sleep(time.Second)
 			guest.Subscribe(true, sids...)
-			wait(2 * time.Second)
+			time.Sleep(2 * time.Second)
 			if i%2 == 0 {
 				guest.Resume()
-				wait(5 * time.Second)
+				time.Sleep(5 * time.Second)
 			}
 		}
 		mu.Lock()

@@ -116,7 +116,7 @@ func TestTokens(t *testing.T) {
 		if status := s.ask("&room="+victims+"&identity=ann", s.token("eve")); status != http.StatusSwitchingProtocols {
 			t.Errorf("status %d", status)
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 		if len(s.ann.Participants()) != 1 {
 			t.Errorf("ann sees %v", s.ann.Participants())
 		}
@@ -158,7 +158,7 @@ func TestForgedResume(t *testing.T) {
 		// An own token with a forged sid: the session it names is not that one.
 		c := s.ws(s.c.Token(&auth.Claims{Identity: "bob", Video: &auth.Grants{RoomJoin: true, Room: "lobby"}}))
 		_ = c.CloseNow()
-		wait(time.Second)
+		time.Sleep(time.Second)
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
 			select {
 			case <-c.Left():
@@ -192,10 +192,10 @@ func TestRemovedStaysOut(t *testing.T) {
 			t.Fatal(err)
 		}
 		ann.Wait("eve", func() bool { return ann.Participants()["eve"] != nil })
-		wait(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		c.Net.Cut("marseille", "lyon")
 		c.Net.Cut("marseille", "paris")
-		wait(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		if !c.Nodes["paris"].Node.Remove(victims, "eve") {
 			t.Fatal("nobody to remove")
 		}
@@ -207,13 +207,13 @@ func TestRemovedStaysOut(t *testing.T) {
 		if err := eve.Err(); err == nil || !strings.Contains(err.Error(), livekit.DisconnectReason_PARTICIPANT_REMOVED.String()) {
 			t.Errorf("left with %v", err)
 		}
-		wait(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		again := <-refreshed
 		for _, at := range []string{"paris", "lyon", "marseille"} {
 			if at == "marseille" { // which was away meanwhile
 				c.Net.Heal("marseille", "lyon")
 				c.Net.Heal("marseille", "paris")
-				wait(10 * time.Second)
+				time.Sleep(10 * time.Second)
 			}
 			for name, tok := range map[string]string{"its token": token, "the refreshed one": again} {
 				for _, query := range []string{"", "?reconnect=1"} {

@@ -150,10 +150,10 @@ func TestClientHelloFromNamedCandidate(t *testing.T) {
 		for _, target := range []livekit.SignalTarget{livekit.SignalTarget_PUBLISHER, livekit.SignalTarget_SUBSCRIBER} {
 			s.trickle(guest, target, fmt.Sprintf("candidate:1 1 udp 2130706431 %s %d typ host", ip, port))
 		}
-		wait(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		stop := s.spray(c, 2*time.Millisecond, func(int) []byte { return nullHello() })
 		guest.PublishAudio(20)
-		wait(time.Second)
+		time.Sleep(time.Second)
 		stop()
 		if n := sent.to(addr(ip)); n > 0 {
 			t.Errorf("%d bytes sent to a candidate that proved nothing", n)
@@ -170,7 +170,7 @@ func TestClientHelloFromVictimsAddress(t *testing.T) {
 				s.c.Net.Inject("node-"+node, from, s.media, nullHello())
 			}
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 	})
 }
 
@@ -202,7 +202,7 @@ func TestSTUNFlood(t *testing.T) {
 			func() []byte { return binding(stun.RawAttribute{Type: stun.AttrUsername, Value: make([]byte, 1200)}) },
 		}
 		stop := s.spray(c, time.Millisecond, func(n int) []byte { return kinds[n%len(kinds)]() })
-		wait(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		stop()
 		if n := sent.to(ip); n > 0 {
 			t.Errorf("%d bytes answered to STUN without the password", n)
@@ -264,7 +264,7 @@ func TestCandidateSSRF(t *testing.T) {
 			}
 		}
 		guest.PublishAudio(20)
-		wait(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for _, a := range sent.all() {
 			if !slices.Contains(known, a) {
 				t.Errorf("the node sent to %v, which only a candidate named", a)
@@ -291,7 +291,7 @@ func TestCandidateFlood(t *testing.T) {
 			s.trickle(guest, livekit.SignalTarget_PUBLISHER,
 				fmt.Sprintf("candidate:%d 1 udp 2130706431 10.%d.%d.%d 5000 typ host", i, i>>16, i>>8&0xff, i&0xff))
 		}
-		wait(time.Minute)
+		time.Sleep(time.Minute)
 		s.wantRefused("candidate", 4900)
 	})
 }
@@ -309,7 +309,7 @@ func TestICERestartFlood(t *testing.T) {
 			}
 			// The offers are never applied here: only what the node does of them matters.
 			s.offer(guest, offer.SDP)
-			wait(200 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond)
 		}
 		s.wantLeft(guest)
 		s.wantRefused("restart", 1)
@@ -356,7 +356,7 @@ func (s *siege) victimAddresses() map[netip.AddrPort]bool {
 			mu.Unlock()
 		}
 	})
-	wait(3 * time.Second)
+	time.Sleep(3 * time.Second)
 	mu.Lock()
 	defer mu.Unlock()
 	copied := make(map[netip.AddrPort]bool)
@@ -385,7 +385,7 @@ func (s *siege) stunUser() string {
 			mu.Unlock()
 		}
 	})
-	wait(10 * time.Second)
+	time.Sleep(10 * time.Second)
 	mu.Lock()
 	defer mu.Unlock()
 	if !strings.Contains(user, ":") {

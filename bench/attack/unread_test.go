@@ -49,7 +49,7 @@ func TestSocketsLeftUnread(t *testing.T) {
 			for _, eve := range eves { // more than the limit for each participant, see room.changeRate
 				eve.Send(update("", fmt.Sprint(i)+strings.Repeat("m", 60<<10), nil))
 			}
-			wait(time.Second)
+			time.Sleep(time.Second)
 		}
 		// What is on its way, in the buffers of both ends, and one message that was begun.
 		const most = 2<<20 + 64<<10

@@ -97,7 +97,7 @@ func TestAgentJob(t *testing.T) {
 		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: seen.take})
 		sound := ann.PublishAudio(20)
 		first := c.worker("lyon", "subtitles", false)
-		pass(2 * time.Second) // until all nodes know the worker
+		time.Sleep(2 * time.Second) // until all nodes know the worker
 
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup"})
 		dispatch := new(livekit.AgentDispatch)
@@ -121,7 +121,7 @@ func TestAgentJob(t *testing.T) {
 			t.Errorf("job after the failure: %v", again)
 		}
 		heir.WaitPackets(sound.Info.Sid, 10)
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		list := new(livekit.ListAgentDispatchResponse)
 		api.do("AgentDispatchService/ListDispatch", &livekit.ListAgentDispatchRequest{Room: "standup"}, list)
 		if d := list.AgentDispatches; len(d) != 1 || len(d[0].State.Jobs) != 1 || d[0].State.Jobs[0].State.Status != livekit.JobStatus_JS_RUNNING || d[0].State.Jobs[0].Id != again.Id {
@@ -144,12 +144,12 @@ func TestLateAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 93, 20*time.Millisecond, "paris", "lyon")
 		w := c.worker("lyon", "", false)
-		pass(2 * time.Second) // until all nodes know the worker
+		time.Sleep(2 * time.Second) // until all nodes know the worker
 
 		ann := c.Join("paris", "standup", "ann")
 		late := w.accept("late")
 		_ = ann.Close()
-		pass(2 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		refused := func(where string) {
 			t.Helper()
 			for entry := range c.Nodes {

@@ -73,7 +73,7 @@ func TestRoomStaysInItsRegions(t *testing.T) {
 		sound := ann.PublishAudio(20)
 		bob.WaitPackets(sound.Info.Sid, 50)
 		c.Net.Cut("paris", "brest")
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for _, x := range crossings(c.Show("paris", "cabinet-1")) {
 			if x.from == "lyon" || x.to == "lyon" {
 				t.Errorf("%d packets went from %s to %s", x.packets, x.from, x.to)
@@ -83,7 +83,7 @@ func TestRoomStaysInItsRegions(t *testing.T) {
 
 		// The client of somebody whose node failed continues through a node outside, which does not serve it.
 		c.Kill("paris")
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		again := c.goOn("lyon", ann)
 		again.Wait("bob", func() bool { return again.Participants()["bob"] != nil })
 		for _, n := range c.Show("lyon", "cabinet-1").Nodes {
@@ -120,7 +120,7 @@ func TestRoomsOfDifferentRegionsDoNotMerge(t *testing.T) {
 				c.Net.Heal(p[0], p[1])
 			}
 			for range 60 {
-				pass(time.Second)
+				time.Sleep(time.Second)
 				if ann.Participants()["bob"] != nil || bob.Participants()["ann"] != nil {
 					t.Fatal("somebody in Lyon meets somebody who may be served in Paris only")
 				}

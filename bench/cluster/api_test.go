@@ -229,7 +229,7 @@ func TestLongMetadataSurvivesARejoin(t *testing.T) {
 		if code := update(long + "m"); code != "invalid_argument" {
 			t.Errorf("longer than LiveKit takes: %q", code)
 		}
-		pass(time.Second) // until she has the token that comes with the update
+		time.Sleep(time.Second) // until she has the token that comes with the update
 		token := ann.Token()
 		check(t, ann.Drop())
 		again, err := c.Connect("lyon", client.Options{Token: token}, "")

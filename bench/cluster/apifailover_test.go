@@ -40,7 +40,7 @@ func TestServerAPIAfterANodeFails(t *testing.T) {
 				c.Join(dead, "alone", "ann")
 				c.Join(dead, "shared", "ann")
 				c.Join(healthy[0], "shared", "bob")
-				pass(time.Second)
+				time.Sleep(time.Second)
 				tt.fail(c, dead)
 				for failedAt, round := time.Now(), 0; time.Since(failedAt) < 20*time.Second; round++ {
 					for _, room := range []string{"alone", "shared"} {
@@ -70,7 +70,7 @@ func TestServerAPIAfterANodeFails(t *testing.T) {
 						expect("Egress/ListEgress", &livekit.ListEgressRequest{RoomName: room}, new(livekit.ListEgressResponse), "")
 						expect("AgentDispatchService/ListDispatch", &livekit.ListAgentDispatchRequest{Room: room}, new(livekit.ListAgentDispatchResponse), "")
 					}
-					pass(500 * time.Millisecond)
+					time.Sleep(500 * time.Millisecond)
 				}
 			})
 		})
@@ -85,7 +85,7 @@ func TestServerAPITellsAPartitionFromAFailure(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := Start(t, 75, 20*time.Millisecond, "paris", "lyon", "brest")
 				c.Join("paris", "standup", "ann")
-				pass(time.Second)
+				time.Sleep(time.Second)
 				for _, region := range cut {
 					c.Net.Cut("brest", region)
 				}

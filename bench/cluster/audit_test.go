@@ -29,14 +29,14 @@ func TestAuditLog(t *testing.T) {
 		obs, _, err := client.Publish(t.Context(), c.overHTTP("brest", "standup", "obs", "/whip/v1"), 1, 30, 800, nil)
 		check(t, err)
 		defer func() { _ = obs.Close(t.Context()) }() // the room has ended it
-		pass(time.Second)
+		time.Sleep(time.Second)
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", RoomCreate: true})
 		api.do("RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
 			Room: "standup", Identity: "ann", Permission: &livekit.ParticipantPermission{CanSubscribe: true},
 		}, new(livekit.ParticipantInfo))
-		pass(time.Second)
+		time.Sleep(time.Second)
 		api.do("RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: "standup"}, new(livekit.DeleteRoomResponse))
-		pass(time.Second)
+		time.Sleep(time.Second)
 	})
 	results, err := audit.Verify(os.DirFS(dir))
 	check(t, err)

@@ -49,7 +49,7 @@ func (v *viewer) layer(sid string) int {
 		return -1
 	}
 	before := r.Packets.Load()
-	pass(300 * time.Millisecond)
+	time.Sleep(300 * time.Millisecond)
 	if r.Packets.Load() == before {
 		return -1
 	}
@@ -71,7 +71,7 @@ func TestNarrowPathKeepsSound(t *testing.T) {
 		camera := alice.PublishVideo(3, cameraFPS, cameraSize)
 		bob := c.watch("paris", "demo", "bob")
 		bob.WaitPackets(camera.Info.Sid, 100)
-		pass(4 * time.Second)
+		time.Sleep(4 * time.Second)
 		sound := bob.Track(mic.Info.Sid)
 		sees := func(layer int) func() bool {
 			return func() bool { return bob.layer(camera.Info.Sid) == layer }
@@ -128,13 +128,13 @@ func narrowTries(t *testing.T, temporals int, declared bool, seen time.Duration)
 	})
 	bob := c.watch("paris", "demo", "bob")
 	bob.WaitPackets(camera.Info.Sid, 20)
-	pass(seen)
+	time.Sleep(seen)
 	c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 500e3, Queue: 18750})
 	narrow := time.Now()
 	c.within(3*time.Second, "the lowest layer", func() bool { return bob.layer(camera.Info.Sid) == 0 })
 	tries, before := 0, true
 	for time.Since(narrow) < 40*time.Second {
-		pass(20 * time.Millisecond)
+		time.Sleep(20 * time.Millisecond)
 		high := bob.Track(camera.Info.Sid).Size.Load() == cameraSize
 		if high && !before {
 			tries++
@@ -158,17 +158,17 @@ func TestHeldVideoCrossesNoLink(t *testing.T) {
 		camera := alice.PublishVideo(3, cameraFPS, cameraSize)
 		bob := c.watch("lyon", "demo", "bob")
 		bob.WaitPackets(camera.Info.Sid, 100)
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		sid := camera.Info.Sid
 		cross := func() uint64 { return c.crossed("paris", "demo", func(x crossing) bool { return x.track == sid }) }
 		c.Net.OneWay("node-lyon", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 120e3, Queue: 6000})
 		bob.Wait("the news that video is held back", func() bool { return bob.isPaused(sid) })
-		pass(8 * time.Second) // the publisher's node learns of a lower demand after a while
+		time.Sleep(8 * time.Second) // the publisher's node learns of a lower demand after a while
 		sound := bob.Track(mic.Info.Sid)
 		sound.Longest.Store(0)
 		held, before := 0, cross()
 		for range 10 {
-			pass(time.Second)
+			time.Sleep(time.Second)
 			if now := cross(); now == before {
 				held++
 			} else {
@@ -213,7 +213,7 @@ func TestSpeakerIsSeenBest(t *testing.T) {
 		for _, speaker := range []int{1, 0} {
 			mics[speaker].SetLevel(loud)
 			mics[1-speaker].SetLevel(quiet)
-			pass(10 * time.Second)
+			time.Sleep(10 * time.Second)
 			better, worse := 0, 0
 			for range 20 {
 				switch of, other := bob.layer(cameras[speaker]), bob.layer(cameras[1-speaker]); {
@@ -239,10 +239,10 @@ func TestVideoIsPausedOnlyIfAllowed(t *testing.T) {
 		sid := camera.Info.Sid
 		bob := c.watch("paris", "demo", "old")
 		bob.WaitPackets(sid, 100)
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 120e3, Queue: 6000})
 		for range 10 {
-			pass(time.Second)
+			time.Sleep(time.Second)
 			if bob.isPaused(sid) {
 				t.Fatal("the node paused the video")
 			}
@@ -263,18 +263,18 @@ func TestResumeTellsWhatIsHeld(t *testing.T) {
 		sid := camera.Info.Sid
 		bob := c.watch("paris", "demo", "bob")
 		bob.WaitPackets(sid, 100)
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 120e3, Queue: 6000})
 		bob.Wait("the news that video is held back", func() bool { return bob.isPaused(sid) })
 		bob.Cut()
 		c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond})
-		pass(time.Second) // packets on the way have arrived
+		time.Sleep(time.Second) // packets on the way have arrived
 		c.within(patience, "the picture", func() bool { return bob.layer(sid) >= 0 })
 		if !bob.isPaused(sid) {
 			t.Fatal("told without a socket")
 		}
 		bob.Resume()
-		pass(200 * time.Millisecond)
+		time.Sleep(200 * time.Millisecond)
 		if bob.isPaused(sid) {
 			t.Error("bob sees video that he was told is held back")
 		}
@@ -300,7 +300,7 @@ func TestOwnEstimateOfAClient(t *testing.T) {
 		}{{5e6, 2}, {300e3, 0}, {5e6, 2}} {
 			for range 20 {
 				check(t, bob.Subscriber().WriteRTCP([]rtcp.Packet{&rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: step.bits, SSRCs: streams}}))
-				pass(500 * time.Millisecond)
+				time.Sleep(500 * time.Millisecond)
 			}
 			if got := bob.layer(camera.Info.Sid); got != step.want {
 				t.Errorf("at %.0f bit/s: layer %d, want %d", step.bits, got, step.want)

@@ -107,7 +107,7 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 		_ = s.Respond(sip.StatusBusyHere, "Busy Here", nil)
 		return
 	}
-	pass(time.Second)
+	time.Sleep(time.Second)
 	check(p.c.t, s.Respond(sip.StatusRinging, "Ringing", nil))
 	answer := "v=0\r\no=- 1 1 IN IP4 " + p.address + "\r\ns=-\r\nc=IN IP4 " + p.address +
 		"\r\nt=0 0\r\nm=audio 4000 RTP/AVP 0 101\r\na=rtpmap:101 telephone-event/8000\r\n"

@@ -290,7 +290,7 @@ func (c *Cluster) Spread(room string) map[string]*Client {
 	c.t.Helper()
 	// A node that has just started assumes that a drain is from before its restart, and serves
 	// again.
-	pass(5 * time.Second)
+	time.Sleep(5 * time.Second)
 	out := make(map[string]*Client)
 	for name, m := range c.Nodes {
 		var others []*Member

@@ -259,7 +259,7 @@ func (c *Cluster) setState(nodes []*Member, s view.State) {
 	for _, m := range nodes {
 		check(c.t, m.Node.Placement().SetState(c.t.Context(), s))
 	}
-	pass(time.Second)
+	time.Sleep(time.Second)
 }
 
 // check ends the test if there is an error.
@@ -273,7 +273,7 @@ func check(t testing.TB, err error) {
 // within waits until ok returns true, and returns how long that took. It ends the test after limit.
 func (c *Cluster) within(limit time.Duration, what string, ok func() bool) time.Duration {
 	c.t.Helper()
-	for began := time.Now(); ; pass(20 * time.Millisecond) {
+	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 		if ok() {
 			return time.Since(began)
 		}
@@ -282,9 +282,6 @@ func (c *Cluster) within(limit time.Duration, what string, ok func() bool) time.
 		}
 	}
 }
-
-// pass waits in virtual time.
-func pass(d time.Duration) { <-time.After(d) }
 
 // Metrics returns the metrics of a node, by name with labels.
 func (c *Cluster) Metrics(name string) map[string]float64 {

@@ -85,7 +85,7 @@ func TestNoCodecInCommon(t *testing.T) {
 		case <-time.After(patience):
 			t.Fatal("not told")
 		}
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		if got := ann.Subscribed(v.Info.Sid, "vp9"); slices.Contains(got, true) {
 			t.Errorf("VP9 is told %v while nobody decodes it", got)
 		}

@@ -72,7 +72,7 @@ func TestDataInOrderThroughCuts(t *testing.T) {
 			for _, cl := range people {
 				cl.SendData(true, number(i, 100))
 			}
-			pass(time.Second / 30)
+			time.Sleep(time.Second / 30)
 		}
 		for at := range people {
 			for from := range people {
@@ -120,7 +120,7 @@ func TestResumeReplaysData(t *testing.T) {
 		bob.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SyncState{SyncState: sync}})
 		// What is sent while ICE restarts is lost, and repeated by SCTP once or several times.
 		bob.Wait("replay", func() bool { return len(bob.Data()) >= 9+3 })
-		pass(time.Second) // and no more than those
+		time.Sleep(time.Second) // and no more than those
 		var again []uint32
 		for _, p := range bob.Data()[9:] {
 			again = append(again, p.Sequence)

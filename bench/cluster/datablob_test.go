@@ -55,7 +55,7 @@ func TestBlobsAcrossNodes(t *testing.T) {
 			t.Errorf("got %v", a)
 		}
 		c.Net.Cut("paris", "lyon")
-		pass(time.Second / 2)
+		time.Sleep(time.Second / 2)
 		if a := get(4, "schema").GetRequestResponse(); a.GetRequestId() != 4 || a.GetReason() != livekit.RequestResponse_NOT_FOUND {
 			t.Errorf("while out of reach: %v", a)
 		}

@@ -71,7 +71,7 @@ func (s *dataScene) watch(cl *Client, fps uint32) uint32 {
 	cl.Wait("news of the track", func() bool { return len(cl.Participants()["ann"].GetDataTracks()) == 1 })
 	check(s.t, cl.WatchDataTrack(s.info.Sid, true, fps))
 	cl.Wait("a handle", func() bool { return cl.DataHandle(s.info.Sid) != 0 })
-	pass(100 * time.Millisecond) // the node asks the publisher's
+	time.Sleep(100 * time.Millisecond) // the node asks the publisher's
 	return cl.DataHandle(s.info.Sid)
 }
 
@@ -82,9 +82,9 @@ func (s *dataScene) send(n int) {
 		check(s.t, s.ann.SendRaw("_data_track", trackPacket(7, s.next, true, false)))
 		check(s.t, s.ann.SendRaw("_data_track", trackPacket(7, s.next, false, true)))
 		s.next++
-		pass(20 * time.Millisecond)
+		time.Sleep(20 * time.Millisecond)
 	}
-	pass(100 * time.Millisecond)
+	time.Sleep(100 * time.Millisecond)
 }
 
 // Only subscribers and their nodes get a data track, each subscriber with its own handle and at
@@ -113,7 +113,7 @@ func TestDataTrackReachesItsSubscribers(t *testing.T) {
 		// not count.
 		check(s.t, bob.WatchDataTrack(s.info.Sid, false, 0))
 		bob.Wait("no handle", func() bool { return bob.DataHandle(s.info.Sid) == 0 })
-		pass(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		before := len(bob.TrackPackets())
 		s.send(20)
 		if n := len(bob.TrackPackets()); n != before {
@@ -138,7 +138,7 @@ func TestDataTrackCutAndRestricted(t *testing.T) {
 			t.Errorf("bob got %d of 100 frames during the cut", n)
 		}
 		s.Net.Heal("paris", "lyon")
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		before := len(frames(t, bob, bobs))
 		s.send(50)
 		if n := len(frames(t, bob, bobs)) - before; n != 50 {
@@ -149,7 +149,7 @@ func TestDataTrackCutAndRestricted(t *testing.T) {
 				{ParticipantIdentity: "cam", TrackSids: []string{s.info.Sid}},
 			}},
 		}})
-		pass(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		before = len(bob.TrackPackets())
 		s.send(50)
 		if n := len(bob.TrackPackets()); n != before {

@@ -29,7 +29,7 @@ func TestDrain(t *testing.T) {
 				who.Drop()
 			}()
 		}
-		pass(2 * time.Second) // their newest tokens name them
+		time.Sleep(2 * time.Second) // their newest tokens name them
 		paris := c.Nodes["paris"].Node
 		began := time.Now()
 		paris.Drain(t.Context())
@@ -46,7 +46,7 @@ func TestDrain(t *testing.T) {
 		if at := livekit.NodeOf(late.Join().Participant); at == "paris" {
 			t.Error("a new client is on the draining node")
 		}
-		pass(5 * time.Second) // the other nodes report them when their connections are up
+		time.Sleep(5 * time.Second) // the other nodes report them when their connections are up
 		if first.mu.Lock(); first.ended > 0 {
 			t.Errorf("bob was told %d times that a left", first.ended)
 		}
@@ -62,7 +62,7 @@ func TestDrain(t *testing.T) {
 		if status, _ := c.get("paris", "/readyz"); status != http.StatusOK {
 			t.Errorf("after the drain the node answers load balancers with %d", status)
 		}
-		pass(time.Second) // gossip spreads it
+		time.Sleep(time.Second) // gossip spreads it
 		if at := func() string {
 			back := c.Join("paris", "another", "back")
 			return livekit.NodeOf(back.Join().Participant)
@@ -104,7 +104,7 @@ func TestDrainWaitsForThoseWhoMove(t *testing.T) {
 				asked <- name
 			}()
 		}
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		draining, stop := context.WithCancel(t.Context())
 		ended := make(chan struct{})
 		go func() {
@@ -115,7 +115,7 @@ func TestDrainWaitsForThoseWhoMove(t *testing.T) {
 			wait time.Duration
 			want int
 		}{{1100 * time.Millisecond, 1}, {800 * time.Millisecond, 2}, {800 * time.Millisecond, 3}} {
-			pass(at.wait)
+			time.Sleep(at.wait)
 			if got := len(asked); got != at.want {
 				t.Errorf("%d clients were asked, want %d", got, at.want)
 			}
@@ -134,14 +134,14 @@ func TestDrainKeepsTheRegion(t *testing.T) {
 		c := Start(t, 66, 5*time.Millisecond, "paris/1", "paris/2", "lyon")
 		bob, ann := c.Join("lyon", "standup", "bob"), c.mover("paris-1", "ann")
 		from := livekit.NodeOf(ann.Join().Participant)
-		pass(2 * time.Second) // her newest token names her
+		time.Sleep(2 * time.Second) // her newest token names her
 		go func() {
 			ann.Ends("MIGRATION RESUME")
 			c.goOn("lyon", ann)
 			ann.Drop()
 		}()
 		c.Nodes[from].Node.Drain(t.Context())
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if at := livekit.NodeOf(bob.Participants()["ann"]); at == from || c.Nodes[at].Region != "paris" {
 			t.Errorf("ann has moved from %s to %s", from, at)
 		}

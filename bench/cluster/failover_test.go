@@ -110,7 +110,7 @@ func (b *browser) send(layers int, named bool) {
 				_ = track.WriteRTP(p) // fails once the node has closed the connection
 			}
 		}
-		pass(interval)
+		time.Sleep(interval)
 	}
 }
 
@@ -138,7 +138,7 @@ func TestSimulcastSurvivesItsOnlyNode(t *testing.T) {
 			layers   int
 		}{{"paris", "lyon", 1}, {"lyon", "brest", 3}} {
 			c.Crash(move.from)
-			pass(300 * time.Millisecond)
+			time.Sleep(300 * time.Millisecond)
 			ann.resumeOn(move.to, ann.Token())
 			bob := c.JoinWith(move.to, "standup", "in-"+move.to, client.Options{NoTransportCC: true})
 			for video, sid := range sids {
@@ -166,7 +166,7 @@ func TestBackupCodecSurvivesItsOnlyNode(t *testing.T) {
 		sid := ann.publishSimulcast(livekit.TrackSource_CAMERA, primary.Info.Sid)
 		ann.send(3, true)
 		c.Crash("paris")
-		pass(300 * time.Millisecond)
+		time.Sleep(300 * time.Millisecond)
 		ann.videos = append(ann.videos, primary)
 		ann.resumeOn("lyon", ann.Token())
 		ann.videos = ann.videos[:1] // the primary codec stays silent
@@ -183,12 +183,12 @@ func TestUnidentifiedStreamEndsInAReconnect(t *testing.T) {
 		ann := new(browser)
 		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
 		ann.publishSimulcast(livekit.TrackSource_CAMERA, "")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		token := ann.Token()
 		ann.send(3, false)
 		ann.Stays() // a reconnect would not help a client that never named its streams
 		c.Crash("paris")
-		pass(300 * time.Millisecond)
+		time.Sleep(300 * time.Millisecond)
 		ann.resumeOn("lyon", token)
 		ann.send(3, false)
 		if ann.Err() == nil {
@@ -205,7 +205,7 @@ func TestResumeAfterTheLeaderIsKilled(t *testing.T) {
 		c := Start(t, 76, 10*time.Millisecond, "paris", "lyon", "brest")
 		leader, others := c.Leader()
 		ann := c.mover(leader, "ann")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		c.Crash(leader)
 		began := time.Now()
 		if c.goOn(others[0], ann); time.Since(began) > 800*time.Millisecond {
@@ -221,12 +221,12 @@ func TestUplinkIsProbedAfterAFailover(t *testing.T) {
 		ann := new(browser)
 		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
 		ann.publishSimulcast(livekit.TrackSource_CAMERA, "")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		c.Crash("paris")
 		ann.resumeOn("lyon", ann.Token())
-		pass(time.Second)
+		time.Sleep(time.Second)
 		before := ann.answers.Load()
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if got := ann.answers.Load() - before; got != 1 {
 			t.Errorf("%d more answers, want 1", got)
 		}

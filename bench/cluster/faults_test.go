@@ -28,7 +28,7 @@ func TestLeaderLostCostsNoPackets(t *testing.T) {
 		}
 		c.Kill(leader)
 		before := map[string]uint64{a: people[a].Track(sids[b]).Packets.Load(), b: people[b].Track(sids[a]).Packets.Load()}
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for to, from := range map[string]string{a: b, b: a} {
 			r := people[to].Track(sids[from])
 			if got := r.Packets.Load() - before[to]; got < 495 || r.Gaps.Load() > 0 {
@@ -123,10 +123,10 @@ func TestResumeFindsASilentNode(t *testing.T) {
 				ann, amy := c.mover(silent, "ann"), c.Join(entry, "standup", "amy", silent)
 				voice := c.Join(others[0], "standup", "bob").PublishAudio(20)
 				ann.WaitPackets(voice.Info.Sid, 10)
-				pass(2 * time.Second) // her newest token names her
+				time.Sleep(2 * time.Second) // her newest token names her
 				c.Kill(silent)
 				began := time.Now()
-				pass(550 * time.Millisecond) // the least that deploy/proxy/haproxy.cfg takes
+				time.Sleep(550 * time.Millisecond) // the least that deploy/proxy/haproxy.cfg takes
 				c.goOn(entry, ann).WaitPackets(voice.Info.Sid, 1)
 				if took := time.Since(began); took > 1100*time.Millisecond || amy.Err() == nil {
 					t.Errorf("ann hears again after %v; the end of amy's socket: %v", took, amy.Err())
@@ -144,9 +144,9 @@ func TestLongMetadataSurvivesItsNode(t *testing.T) {
 		claims.Metadata = strings.Repeat("x", 20_000)
 		ann := c.join("paris", "paris", "", client.Options{Token: c.Token(claims), SDK: livekit.ClientInfo_JS})
 		c.Join("brest", "standup", "bob")
-		pass(2 * time.Second) // her newest token names her
+		time.Sleep(2 * time.Second) // her newest token names her
 		c.Crash("paris")
-		pass(300 * time.Millisecond)
+		time.Sleep(300 * time.Millisecond)
 		c.goOn("lyon", ann)
 		eve := c.Join("lyon", "standup", "eve")
 		eve.Wait("ann", func() bool { return eve.Participants()["ann"] != nil })

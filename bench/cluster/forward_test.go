@@ -49,7 +49,7 @@ func TestForwardParticipant(t *testing.T) {
 		ann.Mute(sound.Info.Sid, true)
 		cleo.Wait("ann's mute", func() bool { return cleo.Participants()["ann"].GetTracks()[0].GetMuted() })
 
-		pass(time.Second) // her newest token names her tracks
+		time.Sleep(time.Second) // her newest token names her tracks
 		simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 		<-ann.Left()
 		again := c.goOn("paris", ann)
@@ -94,9 +94,9 @@ func TestForwardedParticipantOutlivesHerNode(t *testing.T) {
 			Room: "standup", Identity: "ann", DestinationRoom: "overflow",
 		}, new(livekit.ForwardParticipantResponse))
 		before := cleo.sidOf("ann", livekit.TrackSource_MICROPHONE)
-		pass(time.Second) // her newest token names her track
+		time.Sleep(time.Second) // her newest token names her track
 		c.Kill("paris")
-		pass(15 * time.Second) // until her client misses the answers to its pings
+		time.Sleep(15 * time.Second) // until her client misses the answers to its pings
 		again := c.goOn("lyon", ann)
 		sound.Stop()
 		again.Republish(sound)

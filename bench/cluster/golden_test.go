@@ -22,7 +22,7 @@ var update = flag.Bool("update", false, "write the golden files of this run")
 func TestSignallingGoldens(t *testing.T) {
 	bothForms(t, func(t *testing.T, start starter) {
 		c := start(31, 20*time.Millisecond, "paris", "lyon")
-		<-time.After(10 * time.Second) // a new mesh agrees on the key of its tokens, and clients get new ones then
+		time.Sleep(10 * time.Second) // a new mesh agrees on the key of its tokens, and clients get new ones then
 		g := newTranscript(t)
 		join := func(entry, who string) *Client {
 			cl := c.join(entry, entry, "", client.Options{OnSignal: g.hears(who), Token: c.Token(&auth.Claims{

@@ -56,7 +56,7 @@ func TestTelephoneCodecs(t *testing.T) {
 				}
 				packet.SequenceNumber++
 				packet.Timestamp += codec.ClockRate / 50
-				pass(20 * time.Millisecond)
+				time.Sleep(20 * time.Millisecond)
 			}
 			if r := bob.Track(info.Sid); r == nil || r.Packets.Load() < 50 || !strings.EqualFold(r.Mime, mime) {
 				t.Errorf("%s arrives as %+v", mime, r)

@@ -17,12 +17,12 @@ func TestCameraReturnsToPion(t *testing.T) {
 			camera := ann.PublishVideo(1, 30, 1000)
 			c.within(10*time.Second, "the camera", func() bool { return bob.Packets(camera.Info.Sid) >= 30 })
 			check(t, camera.Unpublish(t.Context()))
-			pass(time.Second)
+			time.Sleep(time.Second)
 			for range 2 { // other changes, which repeat that the camera's m-line is idle
 				sound := ann.PublishAudio(20)
 				bob.WaitPackets(sound.Info.Sid, 10)
 				check(t, sound.Unpublish(t.Context()))
-				pass(time.Second)
+				time.Sleep(time.Second)
 			}
 		}
 		if n := strings.Count(bob.Subscriber().RemoteDescription().SDP, "\nm="); n > 8 {

@@ -51,7 +51,7 @@ func (c *Cluster) joins(entry, identity, key, secret string) error {
 func TestWithdrawnKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 104, 20*time.Millisecond, "paris", "lyon", "brest")
-		pass(2 * time.Second) // the mesh has its own key for tokens
+		time.Sleep(2 * time.Second) // the mesh has its own key for tokens
 		ann := c.mover("paris", "ann")
 		sound := ann.PublishAudio(20)
 		bob := c.mover("lyon", "bob")
@@ -75,7 +75,7 @@ func TestWithdrawnKey(t *testing.T) {
 		bob, err := c.Connect("brest", client.Options{Token: bob.Token()}, "")
 		check(t, err)
 		bob.WaitPackets(sound.Info.Sid, 100)
-		pass(time.Second) // her newest token names her track
+		time.Sleep(time.Second) // her newest token names her track
 		simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 		ann.Ends("MIGRATION RESUME")
 		again := c.goOn("paris", ann)
@@ -116,9 +116,9 @@ func (c *Cluster) tokenIn(room string, key *adminpb.ChangeKeyResponse) string {
 func TestWithdrawnKeyEndsWithTheMeeting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 105, 20*time.Millisecond, "paris", "lyon")
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		ann := c.Join("paris", "standup", "ann")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		next := c.changeKey("paris", &adminpb.ChangeKeyRequest{Action: "add", Kind: "api"})
 		c.changeKey("paris", &adminpb.ChangeKeyRequest{Action: "withdraw", Kind: "api", Id: apiKey})
 		_, err := c.Nodes["paris"].Node.Admin().CloseRoom(t.Context(), &adminpb.CloseRoomRequest{Room: "standup"})
@@ -136,7 +136,7 @@ func TestWithdrawnKeyEndsWithTheMeeting(t *testing.T) {
 func TestRotateGossip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 106, 20*time.Millisecond, "paris", "lyon", "brest")
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		ann := c.Join("paris", "standup", "ann")
 		sound := ann.PublishAudio(20)
 		bob := c.Join("lyon", "standup", "bob")
@@ -166,7 +166,7 @@ func TestRotateGossip(t *testing.T) {
 			Self: view.Node{Name: "eve"}, Cluster: "scenario", Net: host, BindAddr: "10.0.99.1:7946", Seeds: seeds, Keys: [][]byte{[]byte(gossipKey)}, Log: logger(),
 		})
 		check(t, err)
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		if n := len(eve.Snapshot().Nodes); n != 1 {
 			t.Errorf("with the old key a stranger sees %d nodes", n)
 		}
@@ -193,7 +193,7 @@ func ofKind(n *adminpb.NodeKeys, kind string) (ids []string) {
 func TestRotateCertificates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 107, 20*time.Millisecond, "paris", "lyon")
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		lyon := c.Nodes["lyon"].Node.Admin()
 		asked, err := lyon.Certificates(t.Context(), new(adminpb.CertificatesRequest))
 		check(t, err)

@@ -28,7 +28,7 @@ func TestMessagesAboutATrackWaitForItsPublisher(t *testing.T) {
 			}
 		}})
 		ann.PublishVideo(3, 30, 600)
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if !early.IsZero() {
 			t.Errorf("%v after the answer: %s", early.Sub(answered), what)
 		}

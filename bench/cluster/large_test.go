@@ -45,7 +45,7 @@ func TestSixHundredTracks(t *testing.T) {
 			Single: true, Chromium: true, SDK: livekit.ClientInfo_JS, Browser: "firefox", OnSignal: firefox.see,
 		})
 		viewer.Resume()
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		viewer.Stays()
 		firefox.mu.Lock()
 		defer firefox.mu.Unlock()

@@ -51,7 +51,7 @@ func TestLongDescriptions(t *testing.T) {
 		if code := api.call("AgentDispatchService/CreateDispatch", dispatch, new(livekit.AgentDispatch)); code != "invalid_argument" {
 			t.Errorf("a longer dispatch: %q", code)
 		}
-		pass(time.Second)
+		time.Sleep(time.Second)
 		for _, node := range []string{"paris", "lyon"} {
 			late := c.Join(node, "standup", "late-"+node)
 			if late.Join().Room.Metadata != ofRoom || !sees(late, other)() {

@@ -55,7 +55,7 @@ func hears(d time.Duration, s *Client, hall []*speaker) (out []int) {
 	for _, other := range hall {
 		before = append(before, listener.packets(other))
 	}
-	pass(d)
+	time.Sleep(d)
 	for i, other := range hall {
 		if listener.packets(other) > before[i] {
 			out = append(out, i)
@@ -113,11 +113,11 @@ func TestLoudestAreHeard(t *testing.T) {
 		c := Start(t, 21, 20*time.Millisecond, nodes...)
 		const room = "town-hall"
 		people := hall(c, room, nodes, 20, 28, 36, 44, 52, 60, 68, 76)
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		checkHall(t, "at first", people, 0, 1, 2)
 
 		before := crossed(c, room, people)
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		for i, after := range crossed(c, room, people) {
 			n := after - before[i]
 			if i < 3 && n < 150 { // 100 packets to each of two nodes
@@ -138,7 +138,7 @@ func TestLoudestAreHeard(t *testing.T) {
 		began := time.Now()
 		for i, s := range people[:7] {
 			for s.packets(late) == had[i] && time.Since(began) < time.Second {
-				pass(time.Millisecond)
+				time.Sleep(time.Millisecond)
 			}
 		}
 		if took := time.Since(began); took > 100*time.Millisecond {
@@ -146,14 +146,14 @@ func TestLoudestAreHeard(t *testing.T) {
 		} else {
 			t.Logf("heard by all after %s, 20 ms of it between the nodes", took)
 		}
-		pass(time.Second)
+		time.Sleep(time.Second)
 		checkHall(t, "after the change", people, 0, 1, 7)
 
 		// Half of the speakers stop, and the next loudest are heard.
 		for _, i := range []int{0, 1, 7} {
 			people[i].mic.SetLevel(127)
 		}
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		checkHall(t, "after three fell silent", people, 2, 3, 4)
 	})
 }
@@ -165,7 +165,7 @@ func TestSpeakersAgree(t *testing.T) {
 		nodes := []string{"paris", "lyon", "brest"}
 		c := Start(t, 24, delay, nodes...)
 		people := hall(c, "debate", nodes, 20, 22, 24, 26, 127, 127)
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		list := func(s *speaker) (out []int) {
 			for i, other := range people {
 				if s.Speaking(other.sid) {
@@ -193,7 +193,7 @@ func TestSpeakersAgree(t *testing.T) {
 				}
 				longest = max(longest, apart)
 				sampled += 5 * time.Millisecond
-				pass(5 * time.Millisecond)
+				time.Sleep(5 * time.Millisecond)
 			}
 			if got := list(people[0]); !slices.Equal(got, turn.want) {
 				t.Errorf("%v speak, want %v", got, turn.want)
@@ -212,15 +212,15 @@ func TestHeardAfterLongSilence(t *testing.T) {
 		nodes := []string{"paris", "lyon"}
 		c := Start(t, 25, 20*time.Millisecond, nodes...)
 		people := hall(c, "retreat", nodes, 20, 127)
-		pass(time.Second)
+		time.Sleep(time.Second)
 		speaks, listens := people[0], people[1]
 		for _, silent := range []time.Duration{2 * time.Second, 7 * time.Second, 12 * time.Second, 70 * time.Second} {
 			speaks.mic.SetLevel(127)
-			pass(silent)
+			time.Sleep(silent)
 			had := listens.packets(speaks)
 			sent := speaks.mic.Sent[0].Load()
 			speaks.mic.SetLevel(30)
-			pass(500 * time.Millisecond)
+			time.Sleep(500 * time.Millisecond)
 			got, said := listens.packets(speaks)-had, speaks.mic.Sent[0].Load()-sent
 			// 80 ms is enough for two or three packets on the way, and for one until the speaker
 			// passes.
@@ -245,7 +245,7 @@ func TestAllAreHeard(t *testing.T) {
 		})
 		check(t, err)
 		people := hall(c, "choir", nodes, 20, 40, 60, 80, 100, 127)
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		checkHall(t, "choir", people, 0, 1, 2, 3, 4, 5)
 	})
 }
@@ -256,7 +256,7 @@ func TestRecorderHearsAll(t *testing.T) {
 		nodes := []string{"paris", "lyon", "brest"}
 		c := Start(t, 23, 20*time.Millisecond, nodes...)
 		people := hall(c, "hearing", nodes, 20, 28, 36, 44, 52, 60)
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		for _, tc := range []struct {
 			name   string
 			claims auth.Claims
@@ -267,7 +267,7 @@ func TestRecorderHearsAll(t *testing.T) {
 		} {
 			tc.claims.Identity = tc.name
 			cl := c.JoinAs("lyon", &tc.claims)
-			pass(2 * time.Second)
+			time.Sleep(2 * time.Second)
 			if got := hears(time.Second, cl, people); len(got) != len(people) {
 				t.Errorf("%s hears %v, want all", tc.name, got)
 			}
@@ -289,7 +289,7 @@ func TestRecorderHearsAll(t *testing.T) {
 			return to
 		}
 		before := silent()
-		pass(time.Second)
+		time.Sleep(time.Second)
 		after := silent()
 		if n := after["lyon"] - before["lyon"]; n < 40 {
 			t.Errorf("%d silent packets crossed to the recorders", n)

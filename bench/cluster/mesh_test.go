@@ -1,20 +1,19 @@
 package cluster
 
 import (
+	"flag"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
-
-	"maille/bench/short"
 )
 
 func TestMain(m *testing.M) {
-	short.Only(
-		"TestLinkCutAndHealed", "TestResumeReplaysData",
-		"TestRoomPlacedOnce", "TestVanishedClientIsRemoved",
-	)
+	flag.Parse()
+	if testing.Short() {
+		return // every test here runs complete nodes
+	}
 	goleak.VerifyTestMain(m)
 }
 
@@ -86,7 +85,7 @@ func TestLinkCutAndHealed(t *testing.T) {
 		a := ann.PublishAudio(20)
 		bob.WaitPackets(a.Info.Sid, 50)
 		c.Net.Cut("paris", "lyon")
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if _, ok := bob.Participants()["ann"]; !ok {
 			t.Error("a cut link made a living participant leave")
 		}
@@ -119,7 +118,7 @@ func TestDuplicateIdentityAcrossNodes(t *testing.T) {
 		first := c.Join("paris", "standup", "ann")
 		second := c.Join("lyon", "standup", "ann")
 		first.Ends("DUPLICATE_IDENTITY DISCONNECT")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		second.Stays()
 	})
 }

@@ -86,7 +86,7 @@ func (k *cast) check() {
 	for who, cl := range k.people {
 		cl.Wait("messages", func() bool { return len(cl.Data()) >= len(k.want[who]) })
 	}
-	pass(time.Second)
+	time.Sleep(time.Second)
 	by := func(list []*livekit.DataPacket) map[string][]*livekit.DataPacket {
 		out := make(map[string][]*livekit.DataPacket)
 		for _, p := range list {
@@ -229,7 +229,7 @@ func TestResentMessagesArriveOnce(t *testing.T) {
 			check(t, ann.SendRaw("_reliable", b))
 		}
 		bob.Wait("data", func() bool { return len(bob.Data()) >= 4 })
-		pass(time.Second)
+		time.Sleep(time.Second)
 		var got []uint32
 		for _, p := range bob.Data() {
 			got = append(got, p.Sequence)

@@ -20,7 +20,7 @@ func TestMetricsOfAMeeting(t *testing.T) {
 		speaker.PublishAudio(20)
 		v := speaker.PublishVideo(1, 30, 1000)
 		listener.WaitPackets(v.Info.Sid, 2000)
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 
 		paris, lyon := c.Metrics("paris"), c.Metrics("lyon")
 		for _, want := range []struct {
@@ -68,7 +68,7 @@ func TestMetricsOfAMeeting(t *testing.T) {
 
 		speaker.Close()
 		listener.Close()
-		pass(30 * time.Second)
+		time.Sleep(30 * time.Second)
 		for name, before := range map[string]map[string]float64{"paris": paris, "lyon": lyon} {
 			after := c.Metrics(name)
 			if after["maille_participants_active"] != 0 || after[`maille_tracks_active{kind="video",origin="link"}`] != 0 {

@@ -64,7 +64,7 @@ func TestSentToAnotherNode(t *testing.T) {
 		bob := c.JoinWith("lyon", "standup", "bob", client.Options{OnSignal: w.see})
 		sound := ann.PublishAudio(20)
 		bob.WaitPackets(sound.Info.Sid, 100)
-		pass(time.Second) // her newest token names her track
+		time.Sleep(time.Second) // her newest token names her track
 		simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 		ann.Ends("MIGRATION RESUME")
 		sid := ann.Join().Participant.Sid
@@ -77,7 +77,7 @@ func TestSentToAnotherNode(t *testing.T) {
 		if node := livekit.NodeOf(info); node == "paris" || info.Sid != sid {
 			t.Errorf("ann is %s on %s, want %s on another node than paris", info.Sid, node, sid)
 		}
-		pass(10 * time.Second) // the old node has removed the participant
+		time.Sleep(10 * time.Second) // the old node has removed the participant
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.ended > 0 || len(w.sids) != 1 {
@@ -105,12 +105,12 @@ func TestNodeOfAParticipantVanishes(t *testing.T) {
 				ann := c.mover("paris", "ann")
 				sound := ann.PublishAudio(20)
 				bob.WaitPackets(sound.Info.Sid, 100)
-				pass(time.Second)
+				time.Sleep(time.Second)
 				c.Kill("paris")
 				if forgotten {
 					bob.Wait("ann's end", func() bool { return len(bob.Participants()) == 0 })
 				} else {
-					pass(2 * time.Second) // the other nodes detect it
+					time.Sleep(2 * time.Second) // the other nodes detect it
 				}
 				again := c.goOn("lyon", ann)
 				again.Republish(sound)
@@ -144,12 +144,12 @@ func TestVoiceWithoutRedundancyAfterAMove(t *testing.T) {
 		for _, cl := range people {
 			cl.WaitPackets(voice.Info.Sid, 100)
 		}
-		pass(time.Second) // her newest token names her track
+		time.Sleep(time.Second) // her newest token names her track
 		simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 		<-ann.Left()
 		again := c.goOn("paris", ann)
 		again.Republish(voice)
-		pass(time.Second)
+		time.Sleep(time.Second)
 		for at, cl := range people {
 			r := cl.Track(voice.Info.Sid)
 			before, redundant := r.Packets.Load(), r.Redundant.Load()
@@ -169,7 +169,7 @@ func TestSentAwayTwice(t *testing.T) {
 		ann := c.mover("paris", "ann")
 		track := ann.PublishAudio(20)
 		for range 2 {
-			pass(2 * time.Second) // its newest token names the track
+			time.Sleep(2 * time.Second) // its newest token names the track
 			simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 			<-ann.Left()
 			again := c.goOn("paris", ann)
@@ -178,7 +178,7 @@ func TestSentAwayTwice(t *testing.T) {
 			ann = again
 		}
 		bob := c.Join("lyon", "standup", "bob")
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		if p := bob.Participants()["ann"]; p == nil || len(p.Tracks) != 1 || p.Tracks[0].Sid != track.Info.Sid {
 			t.Errorf("bob knows %v, want track %s", p, track.Info.Sid)
 		}

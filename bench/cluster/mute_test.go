@@ -21,10 +21,10 @@ func TestMutedIsNotHeard(t *testing.T) {
 			bob := c.Join(node, "standup", "in-"+node)
 			bob.WaitPackets(sid, 50)
 			ann.Mute(sid, true)
-			pass(time.Second)
+			time.Sleep(time.Second)
 			r := bob.Track(sid)
 			before, sent := r.Packets.Load(), voice.Sent[0].Load()
-			pass(4 * time.Second)
+			time.Sleep(4 * time.Second)
 			if n := r.Packets.Load() - before; n > 0 {
 				t.Errorf("%s: %d of %d packets came while muted", node, n, voice.Sent[0].Load()-sent)
 			}
@@ -62,14 +62,14 @@ func TestMutedIsNotSeen(t *testing.T) {
 		}
 		for _, round := range []time.Duration{4 * time.Second, 15 * time.Second} {
 			ann.Mute(sid, true)
-			pass(time.Second)
+			time.Sleep(time.Second)
 			asked, before, keys, gaps := v.Keyframes.Load()+backup.Keyframes.Load(), map[string]uint64{}, map[string]uint64{}, map[string]uint64{}
 			for where, w := range watchers {
 				r := w.Track(sid)
 				before[where], keys[where], gaps[where] = r.Packets.Load(), r.Keyframes.Load(), r.Gaps.Load()
 			}
 			late := c.Join("lyon", "standup", "late") // who asks for keyframes
-			pass(round)
+			time.Sleep(round)
 			late.Close()
 			if n := v.Keyframes.Load() + backup.Keyframes.Load() - asked; n > 0 {
 				t.Errorf("%d keyframes asked for while muted", n)

@@ -25,7 +25,7 @@ func TestNewcomersSeeManyCameras(t *testing.T) {
 			v := c.JoinWith("lyon", "standup", fmt.Sprint("viewer ", i), client.Options{NoAutoSubscribe: true})
 			viewers = append(viewers, v)
 		}
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		for i, viewer := range viewers {
 			began := time.Now()
 			for _, v := range cameras {

@@ -18,13 +18,13 @@ func TestMutedIsHeardOf(t *testing.T) {
 		for _, sid := range tracks {
 			ann.Mute(sid, true)
 		}
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		for _, node := range []string{"paris", "lyon"} {
 			bob := c.Join(node, "standup", "in-"+node)
 			for what, sid := range tracks {
 				bob.Wait("word of "+what, func() bool { return bob.Track(sid) != nil })
 			}
-			pass(3 * time.Second)
+			time.Sleep(3 * time.Second)
 			for what, sid := range tracks {
 				r := bob.Track(sid)
 				if o, n := r.Openings.Load(), r.Packets.Load(); o != 1 || n != 0 {
@@ -43,7 +43,7 @@ func TestMutedIsHeardOf(t *testing.T) {
 			if !bob.Track(face.Info.Sid).Keyed.Load() {
 				t.Errorf("%s: the picture does not begin with a keyframe", node)
 			}
-			pass(2 * time.Second)
+			time.Sleep(2 * time.Second)
 		}
 	})
 }

@@ -16,7 +16,7 @@ func TestOperatorMovesAndClosesARoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 66, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := c.mover("paris", "ann")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		c.operators("lyon")
 		operator := c.Nodes["lyon"].Node.Admin() // any node with an operator's certificate will do
 		costs, err := operator.Explain(t.Context(), &adminpb.ExplainRequest{Room: "standup", Region: "paris"})
@@ -30,7 +30,7 @@ func TestOperatorMovesAndClosesARoom(t *testing.T) {
 		<-ann.Left()
 		again := c.goOn("paris", ann)
 		ann.Drop()
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if _, err := operator.CloseRoom(t.Context(), &adminpb.CloseRoomRequest{Room: "standup"}); err != nil {
 			t.Fatal(err)
 		}

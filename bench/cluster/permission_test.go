@@ -35,9 +35,9 @@ func TestSubscriptionPermissionAcrossNodes(t *testing.T) {
 			ann.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SubscriptionPermission{SubscriptionPermission: p}})
 		}
 		permit(&livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{{ParticipantIdentity: "bob", AllTracks: true}}})
-		pass(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		heard, before := eve.Track(sid).Packets.Load(), bob.Track(sid).Packets.Load()
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		if got := eve.Track(sid).Packets.Load(); got != heard {
 			t.Errorf("%d packets for eve after she was shut out", got-heard)
 		}

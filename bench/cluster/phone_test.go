@@ -172,14 +172,14 @@ func (p *telephone) listen() {
 func (p *telephone) press(keys string) {
 	for _, k := range keys {
 		p.send(101, p.at.Load(), []byte{byte(strings.IndexRune("0123456789*#", k)), 0x8a, 1, 64})
-		pass(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 	}
 }
 
 // hears waits until the phone hears a tone, or not.
 func (p *telephone) hears(tone int, want bool) {
 	p.c.t.Helper()
-	for began := time.Now(); (p.heard[tone].Load() > 50) != want; pass(100 * time.Millisecond) {
+	for began := time.Now(); (p.heard[tone].Load() > 50) != want; time.Sleep(100 * time.Millisecond) {
 		if time.Since(began) > patience {
 			p.c.t.Fatalf("tone of %d Hz: strength %d, want it heard: %v", tones[tone], p.heard[tone].Load(), want)
 		}
@@ -229,7 +229,7 @@ func TestPhoneMovesOn(t *testing.T) {
 		check(t, sip.ParseUri(strings.Trim(*to, "<>"), &next))
 		staysOut := func(who string, to sip.Uri) {
 			p := c.dialPhone("lyon", "+33601", to)
-			if pass(3 * time.Second); len(ann.Participants()) != 1 {
+			if time.Sleep(3 * time.Second); len(ann.Participants()) != 1 {
 				t.Errorf("%s is in the meeting", who)
 			}
 			p.close()
@@ -258,10 +258,10 @@ func TestPhone(t *testing.T) {
 		api.do("SIP/CreateSIPInboundTrunk", &livekit.CreateSIPInboundTrunkRequest{Trunk: &livekit.SIPInboundTrunkInfo{
 			AllowedAddresses: []string{"10.1.0.0/16"}, Numbers: []string{"+33100"}, HeadersToAttributes: map[string]string{"X-Account": "account"},
 		}}, new(livekit.SIPInboundTrunkInfo))
-		pass(time.Second) // until the other nodes know it
+		time.Sleep(time.Second) // until the other nodes know it
 		early := c.telephone("paris", "+33601")
 		early.press("1234567890#")
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		api.open("standup", "1234567890")
 		ann.Wait("the early caller", func() bool { return ann.Participants()["sip_+33601"] != nil })
 		second := c.telephone("lyon", "+33602")
@@ -301,7 +301,7 @@ func TestPhone(t *testing.T) {
 
 		api.do("RoomService/RemoveParticipant", &livekit.RoomParticipantIdentity{Room: "standup", Identity: "sip_+33601"}, new(livekit.RemoveParticipantResponse))
 		for !early.ended.Load() {
-			pass(time.Second)
+			time.Sleep(time.Second)
 		}
 		second.close()
 		ann.Wait("nobody else", func() bool { return len(ann.Participants()) == 0 })

@@ -16,7 +16,7 @@ func TestPhoneDelay(t *testing.T) {
 		ann := c.Join("paris", "standup", "ann")
 		speaker := c.telephone("paris", "+33601")
 		defer speaker.close()
-		pass(7 * time.Millisecond) // calls are not in step
+		time.Sleep(7 * time.Millisecond) // calls are not in step
 		listener := c.telephone("paris", "+33602")
 		defer listener.close()
 		speaker.press("42#")
@@ -26,10 +26,10 @@ func TestPhoneDelay(t *testing.T) {
 		speaker.tone.Store(tones[0])
 		ann.WaitPackets(voice, 50)
 		speaker.tone.Store(0)
-		pass(8 * time.Second) // the greeting ends
+		time.Sleep(8 * time.Second) // the greeting ends
 		until := func(done func() bool) (took time.Duration) {
 			for ; !done() && took < time.Second; took += time.Millisecond {
-				pass(time.Millisecond)
+				time.Sleep(time.Millisecond)
 			}
 			return took
 		}

@@ -39,7 +39,7 @@ func TestRoomPresets(t *testing.T) {
 		if _, err := c.Connect("paris", client.Options{Token: c.Token(claims("other", "none"))}, ""); err == nil || !strings.Contains(err.Error(), "HTTP 400") {
 			t.Errorf("an unknown preset in a token: %v", err)
 		}
-		pass(time.Second) // until Raft has told Paris of the room
+		time.Sleep(time.Second) // until Raft has told Paris of the room
 		c.JoinAs("paris", claims("api", "none"))
 	})
 }

@@ -40,7 +40,7 @@ func TestConnectionQualityReachesEveryone(t *testing.T) {
 			j := &judged{sid: make(map[string]livekit.ConnectionQuality)}
 			entry := name
 			if name == "late" {
-				pass(20 * time.Second) // all was said long ago
+				time.Sleep(20 * time.Second) // all was said long ago
 				entry = "lyon"
 			}
 			cl := c.JoinWith(entry, "standup", name, client.Options{OnSignal: j.see})

@@ -41,7 +41,7 @@ func TestQuietLogs(t *testing.T) {
 		bob.WaitPackets(v.Info.Sid, 300)
 		ann.Close()
 		bob.Close()
-		pass(30 * time.Second)
+		time.Sleep(30 * time.Second)
 		c.Close()
 		if told.String() == "" {
 			t.Error("nothing is logged")

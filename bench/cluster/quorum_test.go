@@ -13,7 +13,7 @@ import (
 )
 
 // withoutQuorum waits until no node of the cluster can know a leader.
-func withoutQuorum() { pass(15 * time.Second) }
+func withoutQuorum() { time.Sleep(15 * time.Second) }
 
 // meet waits until every client sees all others.
 func meet(people map[string]*Client) {
@@ -93,7 +93,7 @@ func TestRoomsOpenedWithoutQuorumMerge(t *testing.T) {
 		}
 		meet(all)
 		hear(all, "abe")
-		pass(time.Minute)
+		time.Sleep(time.Minute)
 		stay(all)
 		meet(all)
 		oneRoom(c, "standup")
@@ -123,7 +123,7 @@ func TestPeopleMeetWithoutQuorum(t *testing.T) {
 		for _, node := range away {
 			c.Net.Rejoin(node)
 		}
-		pass(time.Minute)
+		time.Sleep(time.Minute)
 		stay(all)
 		meet(all)
 		oneRoom(c, "standup")
@@ -156,7 +156,7 @@ func TestRegionCutOffFromLeaderOpensRooms(t *testing.T) {
 		leader, others := c.Leader()
 		cut, third := others[0], others[1]
 		c.Net.Cut("node-"+cut, "node-"+leader)
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		began := time.Now()
 		all := map[string]*Client{"ann": c.Join(cut, "standup", "ann")}
 		if d := time.Since(began); d > 2*time.Second {
@@ -169,7 +169,7 @@ func TestRegionCutOffFromLeaderOpensRooms(t *testing.T) {
 		meet(all)
 		hear(all, "ann")
 		c.Net.Heal("node-"+cut, "node-"+leader)
-		pass(time.Minute)
+		time.Sleep(time.Minute)
 		stay(all)
 		oneRoom(c, "standup")
 	})
@@ -189,11 +189,11 @@ func TestMeetingSurvivesLongCut(t *testing.T) {
 				join("paris", "ann")
 				join("paris", "abe")
 				meet(all)
-				pass(5 * time.Second)
+				time.Sleep(5 * time.Second)
 				for _, node := range []string{"node-lyon", "node-brest"} {
 					c.Net.Cut("node-paris", node)
 				}
-				pass(3 * time.Minute)
+				time.Sleep(3 * time.Minute)
 				if _, err := c.Nodes["lyon"].Node.Admin().RoomShow(t.Context(), &adminpb.RoomShowRequest{Room: "standup"}); err == nil {
 					t.Error("the others did not close the room")
 				}
@@ -203,7 +203,7 @@ func TestMeetingSurvivesLongCut(t *testing.T) {
 				for _, node := range []string{"node-lyon", "node-brest"} {
 					c.Net.Heal("node-paris", node)
 				}
-				pass(time.Minute)
+				time.Sleep(time.Minute)
 				stay(all)
 				meet(all)
 				hear(all, "ann")

@@ -68,7 +68,7 @@ func (b *backend) finish(parts int, ids ...string) (out []*livekit.FileInfo) {
 	for _, id := range ids {
 		b.do("Egress/StopEgress", &livekit.StopEgressRequest{EgressId: id}, new(livekit.EgressInfo))
 	}
-	pass(5 * time.Second)
+	time.Sleep(5 * time.Second)
 	for _, id := range ids {
 		info := b.recording(id)
 		if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || len(info.FileResults) != parts || info.Error != "" {
@@ -93,9 +93,9 @@ func TestRoomRecordsItself(t *testing.T) {
 		}}, new(livekit.Room))
 		ann := c.Join("paris", "standup", "ann")
 		video := ann.PublishVideo(1, 30, 1000)
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		check(t, ann.Close())
-		pass(time.Minute)
+		time.Sleep(time.Minute)
 		list := new(livekit.ListEgressResponse)
 		api.do("Egress/ListEgress", &livekit.ListEgressRequest{RoomName: "standup"}, list)
 		var names []string
@@ -159,7 +159,7 @@ func TestRecordParticipantOfAnotherNode(t *testing.T) {
 			defer seen.mu.Unlock()
 			return seen.room.GetActiveRecording()
 		})
-		pass(30 * time.Second)
+		time.Sleep(30 * time.Second)
 		if got := brest.recording(id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE || got.StartedAt == 0 {
 			t.Errorf("while it is made: %v", got)
 		}

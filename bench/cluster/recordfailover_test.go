@@ -20,9 +20,9 @@ func TestRecordingNodeDies(t *testing.T) {
 		c.Join("lyon", "standup", "bob")
 		ann.PublishVideo(1, 30, 1000)
 		id := c.recorder("lyon").record(b.at("1.webm"))
-		pass(18 * time.Second)
+		time.Sleep(18 * time.Second)
 		c.Kill("lyon")
-		pass(15 * time.Second)
+		time.Sleep(15 * time.Second)
 		f := c.recorder("brest").finish(1, id)[0]
 		if keys := b.keys(); len(keys) != 1 {
 			t.Errorf("objects: %v", keys)
@@ -52,9 +52,9 @@ func TestRecordingOnTwoDisks(t *testing.T) {
 		c.Join("lyon", "standup", "bob")
 		ann.PublishVideo(1, 30, 1000)
 		id := c.recorder("lyon").record(&livekit.EncodedFileOutput{Filepath: "1"})
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		c.Stop(c.Nodes["lyon"])
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for i, f := range c.recorder("brest").finish(2, id) {
 			if _, length := webmFile(t, f.Location); length < 8*time.Second || !strings.HasSuffix(f.Location, "/1.webm") {
 				t.Errorf("part %d at %s has %v", i, f.Location, length)

@@ -38,7 +38,7 @@ func publish(p *Client, mime string, media []encoded.Packet) (play func()) {
 	return func() {
 		began := time.Now()
 		for _, p := range media {
-			<-time.After(time.Until(began.Add(p.At)))
+			time.Sleep(time.Until(began.Add(p.At)))
 			if err := track.WriteRTP(p.Packet.Clone()); err != nil {
 				t.Error(err)
 				return
@@ -152,9 +152,9 @@ func TestRecordingOfRoomWithPictures(t *testing.T) {
 		api.do("Egress/StartRoomCompositeEgress", &livekit.RoomCompositeEgressRequest{
 			RoomName: "standup", Layout: "grid", FileOutputs: []*livekit.EncodedFileOutput{{Filepath: "room.mp4"}},
 		}, begun)
-		pass(time.Second) // the recorder subscribes: what is sent before that is in no recording
+		time.Sleep(time.Second) // the recorder subscribes: what is sent before that is in no recording
 		wait := play(plays...)
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		api.do("Egress/UpdateLayout", &livekit.UpdateLayoutRequest{EgressId: begun.EgressId, Layout: "speaker-light"}, begun)
 		wait()
 		f := api.finish(1, begun.EgressId)[0]
@@ -189,13 +189,13 @@ func TestRecordingThroughReconnectAndFailure(t *testing.T) {
 			ann := c.Join("paris", "standup", "ann")
 			wait := play(publish(ann, webrtc.MimeTypeOpus, sound), publish(ann, webrtc.MimeTypeVP8, picture))
 			if i == 2 {
-				pass(length / 2)
+				time.Sleep(length / 2)
 				c.Kill("lyon")
 			}
 			wait()
 			if i < 2 {
 				check(t, ann.Drop())
-				pass(away)
+				time.Sleep(away)
 			}
 		}
 		f := c.recorder("brest").finish(1, id)[0]

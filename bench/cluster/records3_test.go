@@ -78,7 +78,7 @@ func TestRecordToS3(t *testing.T) {
 		ann.PublishAudio(20)
 		api := c.recorder("lyon")
 		id := api.record(b.at("recordings/1.ogg"))
-		pass(13 * time.Second)
+		time.Sleep(13 * time.Second)
 		if keys := b.keys(); len(keys) != 3 {
 			t.Errorf("after 13 s: %v", keys)
 		}

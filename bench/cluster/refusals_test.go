@@ -118,7 +118,7 @@ func TestServerAPIRefusals(t *testing.T) {
 		}
 		c.Net.Heal("paris", "lyon")
 		c.Net.Heal("paris", "brest")
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for i, after := range state() {
 			if !proto.Equal(before[i], after) {
 				t.Errorf("a call that failed was carried out later: %v\nbecame %v", before[i], after)

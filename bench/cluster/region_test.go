@@ -17,9 +17,9 @@ func TestGoesAroundACutWithinARegion(t *testing.T) {
 			people[node].WaitPackets(a.Info.Sid, 50)
 		}
 		c.Net.Cut("node-paris-1", "node-paris-2")
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		had := people["paris-2"].Track(a.Info.Sid).Packets.Load()
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if n := people["paris-2"].Track(a.Info.Sid).Packets.Load() - had; n < 240 {
 			t.Errorf("%d of 250 packets came around the cut", n)
 		}
@@ -32,7 +32,7 @@ func TestGoesAroundACutWithinARegion(t *testing.T) {
 		}
 		c.within(patience, "the direct link", func() bool {
 			before := around()
-			pass(time.Second)
+			time.Sleep(time.Second)
 			return around() == before
 		})
 	})

@@ -71,9 +71,9 @@ func TestOneCopyPerRegionPair(t *testing.T) {
 			}
 			return pairs, bytes, got
 		}
-		pass(5 * time.Second) // lower layers from the beginning are no longer sent
+		time.Sleep(5 * time.Second) // lower layers from the beginning are no longer sent
 		_, bytesBefore, gotBefore := measure()
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		pairs, bytes, got := measure()
 		for _, to := range []string{"lyon", "brest"} {
 			for _, sid := range []string{a.Info.Sid, v.Info.Sid} {
@@ -112,7 +112,7 @@ func TestGoesAroundACut(t *testing.T) {
 		c.Net.Cut("paris", "lyon")
 		cut := time.Now()
 		had := lyon.Track(a.Info.Sid).Packets.Load()
-		pass(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		had = max(had, lyon.Track(a.Info.Sid).Packets.Load())
 		lyon.WaitPackets(a.Info.Sid, had+10)
 		if gap := time.Since(cut); gap > 2500*time.Millisecond {
@@ -120,7 +120,7 @@ func TestGoesAroundACut(t *testing.T) {
 		} else {
 			t.Logf("around the cut after %s", gap)
 		}
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		sound, picture := lyon.Track(a.Info.Sid), lyon.Track(v.Info.Sid)
 		// What was sent and did not come, with what is on its way: fewer by the shorter one.
 		unheard := func() int64 { return int64(a.Sent[0].Load() - sound.Packets.Load()) }
@@ -132,7 +132,7 @@ func TestGoesAroundACut(t *testing.T) {
 		c.within(patience, "the direct path", func() bool {
 			return c.crossed("lyon", "standup", func(x crossing) bool { return x.from == "paris" && x.to == "lyon" }) > 100
 		})
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		// The old route ends after packets have arrived on the direct one.
 		if n := unheard() - heard; n > 0 {
 			t.Errorf("%d packets of sound missing after the change back", n)
@@ -147,7 +147,7 @@ func TestGoesAroundACut(t *testing.T) {
 			return c.crossed("lyon", "standup", func(x crossing) bool { return x.from == "brest" && x.to == "lyon" })
 		}
 		before := around()
-		pass(time.Second)
+		time.Sleep(time.Second)
 		if n := around(); n > before {
 			t.Errorf("%d packets still go around", n-before)
 		}
@@ -193,7 +193,7 @@ func gatewayDies(t *testing.T, dies func(c *Cluster, name string), within time.D
 		}
 		had := people["brest"].Track(a.Info.Sid).Packets.Load()
 		dies(c, gateway)
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for _, sid := range []string{a.Info.Sid, v.Info.Sid} {
 			if gap := time.Duration(people[other].Track(sid).Longest.Load()); gap > within {
 				t.Errorf("%s: nothing of %s for %s, want within %s", other, sid, gap, within)
@@ -252,7 +252,7 @@ func TestNewcomersCostNoKeyframe(t *testing.T) {
 		c := Start(t, 15, 20*time.Millisecond, "paris/1", "paris/2", "lyon/1", "lyon/2", "brest")
 		ann := c.Join("paris-1", "standup", "ann")
 		v := ann.PublishVideo(1, 60, 1000)
-		pass(3 * time.Second) // the first keyframe is too old to begin with
+		time.Sleep(3 * time.Second) // the first keyframe is too old to begin with
 		first := c.Join("lyon-1", "standup", "first")
 		first.WaitPackets(v.Info.Sid, 1)
 		asked, keys := v.Keyframes.Load(), first.Track(v.Info.Sid).Keyframes.Load()

@@ -79,7 +79,7 @@ func TestFailedTransportResumesWhole(t *testing.T) {
 		node := c.Nodes["lyon"].Host.IP().String()
 		c.Net.Drop(func(from, to netip.AddrPort, _ []byte) bool { return to.String() == node+":7882" })
 		var leave *livekit.LeaveRequest
-		for began := time.Now(); leave == nil && time.Since(began) < time.Minute; pass(100 * time.Millisecond) {
+		for began := time.Now(); leave == nil && time.Since(began) < time.Minute; time.Sleep(100 * time.Millisecond) {
 			select {
 			case leave = <-asked:
 			default:
@@ -94,7 +94,7 @@ func TestFailedTransportResumesWhole(t *testing.T) {
 		bob.Send(has(bob, ann, "ann"))
 		for range 20 {
 			say()
-			pass(50 * time.Millisecond)
+			time.Sleep(50 * time.Millisecond)
 		}
 		bob.Wait("what ann said", func() bool { return slices.Equal(heard(bob, "ann"), upTo(sent)) })
 		if n := seen.n.Load(); n > 0 {
@@ -124,7 +124,7 @@ func TestResumesInTheMiddleOfTalk(t *testing.T) {
 				for _, cl := range people {
 					cl.SendData(true, number(i, 100))
 				}
-				pass(5 * time.Millisecond)
+				time.Sleep(5 * time.Millisecond)
 			}
 		}
 		for i, of := range []string{"bob", "ann"} {

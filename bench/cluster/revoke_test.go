@@ -38,14 +38,14 @@ func TestRemovedWithATime(t *testing.T) {
 			}
 			cl, err := c.Connect("paris", client.Options{Token: old}, "")
 			check(t, err)
-			pass(2 * time.Second)
+			time.Sleep(2 * time.Second)
 			request := &livekit.RoomParticipantIdentity{Room: "standup", Identity: tt.identity}
 			if tt.revoke != 0 {
 				request.RevokeTokenTs = time.Now().Add(tt.revoke).Unix()
 			}
 			api.do("RoomService/RemoveParticipant", request, new(livekit.RemoveParticipantResponse))
 			_ = cl.Close()
-			pass(2 * time.Second)
+			time.Sleep(2 * time.Second)
 			if got := joins(old); got != tt.old {
 				t.Errorf("%s: the old token works: %t", tt.identity, got)
 			}
@@ -54,7 +54,7 @@ func TestRemovedWithATime(t *testing.T) {
 			}
 		}
 		c.Join("paris", "standup", "ann")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		wrong := &livekit.RoomParticipantIdentity{Room: "standup", Identity: "ann", RevokeTokenTs: time.Now().UnixMilli()}
 		if code := api.call("RoomService/RemoveParticipant", wrong, new(livekit.RemoveParticipantResponse)); code != "invalid_argument" {
 			t.Errorf("a time in milliseconds: %q", code)

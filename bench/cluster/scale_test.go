@@ -43,13 +43,13 @@ func TestBusyNodeSharesItsMeeting(t *testing.T) {
 			return to
 		}
 		c.Nodes[first].CPU.Store(80)
-		pass(30 * time.Second) // the load is averaged over 10 s
+		time.Sleep(30 * time.Second) // the load is averaged over 10 s
 		if third := join(); third != other {
 			t.Errorf("the third person is on %s, want %s, because %s is busy", third, other, first)
 		}
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		before, heard := crossed(), listeners[0].Track(sound.Info.Sid).Packets.Load()
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		after := crossed()
 		if after[first] != before[first] || after[other] < before[other]+490 {
 			t.Errorf("packets from lyon were %v and are %v 10 s later; want all of them to go to %s", before, after, other)
@@ -85,7 +85,7 @@ func TestTwiceTheNodesCarryALargerMeeting(t *testing.T) {
 				cl.WaitPackets(camera.Info.Sid, 30)
 				on[livekit.NodeOf(cl.Join().Participant)]++
 				if people%len(regions) == len(regions)-1 {
-					pass(4 * time.Second) // until all nodes know the load
+					time.Sleep(4 * time.Second) // until all nodes know the load
 				}
 			}
 			t.Logf("%d people: %v", people, on)

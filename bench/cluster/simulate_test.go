@@ -56,7 +56,7 @@ func rehearse(t *testing.T, f func(*rehearsal)) {
 		r.bob = c.Join("lyon", "drill", "bob")
 		r.ann.PublishAudio(127) // silence
 		r.bob.Wait("ann's track", func() bool { return len(r.bob.Participants()["ann"].GetTracks()) == 1 })
-		pass(time.Second)
+		time.Sleep(time.Second)
 		r.ann.heard()
 		f(r)
 	})
@@ -120,7 +120,7 @@ func TestSimulatedCutOfAResume(t *testing.T) {
 					s.Scenario = &livekit.SimulateScenario_DisconnectSignalOnResumeNoMessages{DisconnectSignalOnResumeNoMessages: true}
 				}
 				simulate(r.t, r.ann.Client, s)
-				pass(time.Second)
+				time.Sleep(time.Second)
 				r.ann.heard()
 				r.ann.Resume()
 				r.interrupted()
@@ -128,9 +128,9 @@ func TestSimulatedCutOfAResume(t *testing.T) {
 				if silent && messages > 0 || !silent && reconnects != 1 {
 					r.t.Errorf("%d messages before the cut, %d of them reconnect", messages, reconnects)
 				}
-				pass(time.Second)
+				time.Sleep(time.Second)
 				r.ann.Resume()
-				pass(5 * time.Second)
+				time.Sleep(5 * time.Second)
 				if _, reconnects := r.ann.heard(); reconnects != 1 {
 					r.t.Errorf("%d reconnects on the second resume", reconnects)
 				}
@@ -149,11 +149,11 @@ func TestSimulatedSpeaker(t *testing.T) {
 			r.t.Fatal("ann speaks before")
 		}
 		simulate(r.t, r.ann.Client, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_SpeakerUpdate{SpeakerUpdate: 3}})
-		pass(time.Second)
+		time.Sleep(time.Second)
 		if !r.bob.Speaking(sid) || !r.ann.Speaking(sid) {
 			r.t.Error("ann does not speak")
 		}
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		if r.bob.Speaking(sid) || r.ann.Speaking(sid) {
 			r.t.Error("ann still speaks")
 		}
@@ -173,7 +173,7 @@ func TestSimulatedBandwidth(t *testing.T) {
 			want int
 		}{{0, 2}, {400e3, 0}, {10e3, -1}, {0, 2}} {
 			simulate(t, bob.Client, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_SubscriberBandwidth{SubscriberBandwidth: step.bits}})
-			pass(15 * time.Second)
+			time.Sleep(15 * time.Second)
 			if got := bob.layer(camera.Info.Sid); got != step.want || bob.isPaused(camera.Info.Sid) != (step.want < 0) {
 				t.Errorf("at %d bit/s: layer %d, paused %v; want layer %d", step.bits, got, bob.isPaused(camera.Info.Sid), step.want)
 			}

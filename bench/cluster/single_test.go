@@ -100,9 +100,9 @@ func TestSubscribeAgain(t *testing.T) {
 		for round := range 3 {
 			bob.WaitPackets(sid, 30)
 			bob.Subscribe(false, sid)
-			pass(time.Second)
+			time.Sleep(time.Second)
 			gone := bob.Track(sid).Packets.Load()
-			pass(time.Second)
+			time.Sleep(time.Second)
 			if now := bob.Track(sid).Packets.Load(); now != gone {
 				t.Errorf("round %d: %d packets of a track that is not subscribed", round, now-gone)
 			}
@@ -137,12 +137,12 @@ func TestResumeBothForms(t *testing.T) {
 		for round := range 2 {
 			ann.WaitPackets(his.Info.Sid, uint64(50+500*round))
 			ann.Resume()
-			pass(5 * time.Second)
+			time.Sleep(5 * time.Second)
 		}
 		// The client learns of changes while it had no WebSocket.
 		ann.Cut()
 		v := bob.PublishVideo(1, 30, 500)
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		ann.Resume()
 		ann.WaitPackets(v.Info.Sid, 30)
 		bob.More(mine.Info.Sid, 50)
@@ -184,7 +184,7 @@ func TestLaterTracksOfFirefox(t *testing.T) {
 		bob.WaitPackets(first.Info.Sid, 30)
 		bob.Cut()
 		second := ann.PublishVideo(1, 30, 500)
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		bob.Resume()
 		bob.WaitPackets(second.Info.Sid, 30)
 	})

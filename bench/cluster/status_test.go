@@ -14,7 +14,7 @@ func TestStatusOfRoomsElsewhere(t *testing.T) {
 		for _, who := range []string{"ann", "bob"} {
 			c.Join("paris", "standup", who)
 		}
-		pass(15 * time.Second) // the disk was tested
+		time.Sleep(15 * time.Second) // the disk was tested
 		s := c.Status("lyon")
 		if len(s.Rooms) != 1 || s.Rooms[0].Participants != 2 {
 			t.Errorf("lyon knows rooms %v, want one with 2 people", s.Rooms)

@@ -49,7 +49,7 @@ func TestTracksNotServedAreRefused(t *testing.T) {
 				TrackPermissions: []*livekit.TrackPermission{{ParticipantIdentity: "bob", AllTracks: true}},
 			},
 		}})
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 
 		host := c.Net.Host("eve", "brest", "10.0.99.1")
 		conn, err := host.ListenPacket("udp", ":7883")
@@ -62,7 +62,7 @@ func TestTracksNotServedAreRefused(t *testing.T) {
 		defer eve.Close()
 		eve.Peer("paris", c.Nodes["paris"].Host.IP().String()+":7883")
 		for eve.Session("paris") == nil && t.Context().Err() == nil {
-			pass(100 * time.Millisecond)
+			time.Sleep(100 * time.Millisecond)
 		}
 		s := eve.Session("paris")
 		if s == nil {
@@ -78,7 +78,7 @@ func TestTracksNotServedAreRefused(t *testing.T) {
 			err = s.Send(exchange.Channel("standup"), claim)
 		}
 		check(t, err)
-		pass(time.Second)
+		time.Sleep(time.Second)
 		if n := c.Metrics("paris")[`maille_client_refused_total{reason="node"}`]; n != 1 {
 			t.Errorf("%v claims to serve the room refused, want 1", n)
 		}
@@ -145,7 +145,7 @@ func TestNameOfGossipAloneServesNobody(t *testing.T) {
 				t.Fatalf("%s does not hear of eve: %s", m.Name, line)
 			}
 		}
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		for _, entry := range []string{"paris", "lyon"} {
 			began := time.Now()
 			one := c.Join(entry, "of-"+entry, "ann", "brest")

@@ -92,12 +92,12 @@ func TestTokensAreRenewed(t *testing.T) {
 		ann := c.Join("paris", "standup", "ann")
 		for range 3 {
 			before := ann.Token()
-			pass(5*time.Minute + time.Second)
+			time.Sleep(5*time.Minute + time.Second)
 			if ann.Token() == before {
 				t.Fatal("the token is five minutes old")
 			}
 		}
-		pass(2 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		again, err := c.Connect("paris", client.Options{Token: ann.Token()}, "")
 		if err != nil {
 			t.Fatalf("joining with the newest token: %v", err)

@@ -150,7 +150,7 @@ func TestStuckCollectorDoesNotSlowJoins(t *testing.T) {
 				}
 			}, "paris", "lyon", "brest")
 			c.Join("paris", "standup", "ann", "lyon").Close()
-			pass(10 * time.Second) // the collector has the first spans
+			time.Sleep(10 * time.Second) // the collector has the first spans
 			began := time.Now()
 			c.Join("paris", "standup", "bob", "lyon")
 			took[stuck] = time.Since(began)

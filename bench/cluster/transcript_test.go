@@ -80,7 +80,7 @@ func (g *transcript) data(who string, c *Client) {
 
 // step waits for settle and writes the messages that have arrived.
 func (g *transcript) step(what string) {
-	pass(settle)
+	time.Sleep(settle)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	fmt.Fprintf(&g.out, "== %s\n", what)

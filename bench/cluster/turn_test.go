@@ -31,7 +31,7 @@ func TestRelayedClient(t *testing.T) {
 						return false
 					})
 					camera := ann.PublishVideo(3, 30, 1000)
-					pass(time.Second)
+					time.Sleep(time.Second)
 					if n := direct.Load(); n > 0 {
 						t.Errorf("%d datagrams passed a media port", n)
 					}
@@ -39,7 +39,7 @@ func TestRelayedClient(t *testing.T) {
 					voice := bob.PublishAudio(30)
 					bob.WaitPackets(camera.Info.Sid, 100)
 					ann.WaitPackets(voice.Info.Sid, 100)
-					pass(3 * time.Second) // a node gathers its metrics every 2 s
+					time.Sleep(3 * time.Second) // a node gathers its metrics every 2 s
 					m := c.Metrics("paris")
 					allocations := m[`maille_turn_allocations{transport="`+name+`"}`]
 					in, out := m[`maille_turn_bytes_total{direction="in"}`], m[`maille_turn_bytes_total{direction="out"}`]

@@ -39,7 +39,7 @@ func TestOneCopyOfEachLayerDemanded(t *testing.T) {
 				}})
 			}
 		}
-		pass(20 * time.Second) // lower layers from the beginning are no longer sent
+		time.Sleep(20 * time.Second) // lower layers from the beginning are no longer sent
 		type pair struct{ from, to, track string }
 		measure := func() (copies map[pair]int, bytes map[pair]uint64, sent map[string]uint64) {
 			copies, bytes, sent = make(map[pair]int), make(map[pair]uint64), make(map[string]uint64)
@@ -55,7 +55,7 @@ func TestOneCopyOfEachLayerDemanded(t *testing.T) {
 			return copies, bytes, sent
 		}
 		_, bytesBefore, sentBefore := measure()
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		copies, bytes, sent := measure()
 		for sid, from := range home {
 			for _, to := range []string{"paris", "lyon", "brest"} {

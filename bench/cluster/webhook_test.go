@@ -72,12 +72,12 @@ func TestWebhooksSurviveTheirNode(t *testing.T) {
 
 		ann := c.Join("paris", "standup", "ann")
 		ann.PublishAudio(20)
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		c.Kill("paris")
 		meet.mu.Lock()
 		meet.answer = func(*livekit.WebhookEvent) int { return http.StatusOK }
 		meet.mu.Unlock()
-		pass(time.Minute)
+		time.Sleep(time.Minute)
 
 		meet.mu.Lock()
 		defer meet.mu.Unlock()
@@ -111,15 +111,15 @@ func TestRefusedWebhookHoldsUpNobody(t *testing.T) {
 			return http.StatusOK
 		})
 		ann := c.Join("paris", "standup", "ann")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		bob := c.Join("lyon", "standup", "bob")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		check(t, ann.Close())
-		pass(time.Second)
+		time.Sleep(time.Second)
 		check(t, bob.Close())
-		pass(time.Second)
+		time.Sleep(time.Second)
 		c.backend("lyon", &auth.Grants{RoomCreate: true}).do("RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: "standup"}, new(livekit.DeleteRoomResponse))
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		meet.mu.Lock()
 		defer meet.mu.Unlock()
 		var got []string
@@ -173,12 +173,12 @@ func TestBackEndLearnsThatRecordingsStart(t *testing.T) {
 			if code != "" {
 				t.Fatal(code)
 			}
-			pass(time.Duration(i) * 60 * time.Millisecond)
+			time.Sleep(time.Duration(i) * 60 * time.Millisecond)
 			note(info.EgressId, "stored")
-			pass(time.Duration(i) * 60 * time.Millisecond)
+			time.Sleep(time.Duration(i) * 60 * time.Millisecond)
 			note(info.EgressId, "starting")
 		}
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		meet.mu.Lock()
 		defer meet.mu.Unlock()
 		for id, got := range status {

@@ -17,7 +17,7 @@ import (
 func TestBackEndSeesWhatItWrote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 93, 20*time.Millisecond, "paris", "lyon", "brest")
-		pass(5 * time.Second) // a node that has just started ends its drain
+		time.Sleep(5 * time.Second) // a node that has just started ends its drain
 		_, others := c.Leader()
 		entry := c.Nodes[others[0]]
 		for _, serves := range []string{"entry", "another node"} {
@@ -106,7 +106,7 @@ func TestRemovedParticipantIsRefusedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 94, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := c.Join("paris", "standup", "ann")
-		pass(time.Second)
+		time.Sleep(time.Second)
 		c.Net.Drop(func(from, to netip.AddrPort, _ []byte) bool { return from.Port() == linkPort && to.Port() == linkPort })
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup"})
 		api.do("RoomService/RemoveParticipant", &livekit.RoomParticipantIdentity{Room: "standup", Identity: "ann"}, new(livekit.RemoveParticipantResponse))

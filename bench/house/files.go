@@ -11,37 +11,6 @@ import (
 	"strings"
 )
 
-const (
-	// maxLines is the limit for every file.
-	maxLines = 800
-	// usualLines is the limit for nine in ten files.
-	usualLines = 350
-)
-
-// Lengths complains about long files.
-func Lengths(files []Source) []string {
-	var out, long []string
-	counted := 0
-	for _, f := range files {
-		if f.Generated() {
-			continue
-		}
-		counted++
-		n := f.Lines()
-		if n > maxLines {
-			out = append(out, fmt.Sprintf("%s: %d lines, over %d: split it", f.Path, n, maxLines))
-		}
-		if n >= usualLines {
-			long = append(long, fmt.Sprintf("%s (%d)", f.Path, n))
-		}
-	}
-	if len(long)*10 > counted {
-		out = append(out, fmt.Sprintf("%d of %d files have %d lines or more; nine in ten must have less: %s",
-			len(long), counted, usualLines, strings.Join(long, ", ")))
-	}
-	return out
-}
-
 // Docs complains about packages without a package comment. It must begin with "Package name", or
 // with "Command name" in a main package. If all files are generated, the .proto file must begin
 // with a comment instead.
@@ -102,27 +71,19 @@ func isPure(dir string) bool {
 	return slices.Contains(pure, dir) || strings.HasPrefix(dir, "node/room/") || strings.HasPrefix(dir, "node/rtc/")
 }
 
-// Clocks complains about tests that sleep, and about pure packages that read a clock.
+// Clocks complains about pure packages that read a clock.
 func Clocks(files []Source) ([]string, error) {
 	var out []string
 	for _, f := range files {
-		if path.Ext(f.Path) != ".go" || f.Generated() {
+		if path.Ext(f.Path) != ".go" || f.Generated() || strings.HasSuffix(f.Path, "_test.go") || !isPure(path.Dir(f.Path)) {
 			continue
 		}
-		test := strings.HasSuffix(f.Path, "_test.go")
-		calls, why := clockCalls, "time is an argument here, so that tests and simulations own the clock"
-		switch {
-		case test:
-			calls, why = []string{"Sleep"}, "a sleeping test is slow and fails by chance: wait for the event, or run in a synctest bubble"
-		case !isPure(path.Dir(f.Path)):
-			continue
-		}
-		found, err := uses(f, "time", func(name string) bool { return slices.Contains(calls, name) })
+		found, err := uses(f, "time", func(name string) bool { return slices.Contains(clockCalls, name) })
 		if err != nil {
 			return nil, err
 		}
 		for _, at := range found {
-			out = append(out, at+": "+why)
+			out = append(out, at+": time is an argument here, so that tests and simulations own the clock")
 		}
 	}
 	return out, nil

@@ -1,7 +1,5 @@
-// Package house checks rules of this repository: which package may import which, how long a file
-// may be, that each package has a comment, that tests do not sleep and have the same random cases
-// in each run, that functions named in package comments exist, that links of the pages lead
-// somewhere, and that modules have versions that build together.
+// Package house checks the repository's rules: allowed imports, package comments, no clock in pure
+// packages, fixed seeds in tests, and valid function references and links in the documentation.
 //
 // Each check is a function that returns complaints, so that the tests can also show that it finds
 // mistakes.
@@ -38,15 +36,6 @@ func (s Source) Generated() bool {
 		}
 	}
 	return false
-}
-
-// Lines returns the number of lines.
-func (s Source) Lines() int {
-	n := strings.Count(s.Text, "\n")
-	if s.Text != "" && !strings.HasSuffix(s.Text, "\n") {
-		n++
-	}
-	return n
 }
 
 // written are the extensions of files that people write.

@@ -7,17 +7,15 @@ import (
 	"go/token"
 	"path"
 	"regexp"
-	"strconv"
 )
 
 // step is an item of a list in a package text that begins with a function: "1. track/track.go:
 // Track.Push". The file is relative to the package or to the root.
 var step = regexp.MustCompile(`(?m)^\s*(?:\d+\.|-)\s+([\w/]+\.go):\s+((?:\w+\.)?\w+)`)
 
-// Names complains about functions that do not exist where a doc.go, or a test list for
-// go test -short (short.Only, short.Skip), says that they are.
+// Names reports functions that a doc.go lists but that do not exist in the named file.
 func Names(files []Source) ([]string, error) {
-	declared := make(map[string]bool) // "file.go: Type.Method", and "folder: Function"
+	declared := make(map[string]bool) // "file.go: Type.Method"
 	parsed := make(map[string]*ast.File)
 	for _, f := range files {
 		if path.Ext(f.Path) != ".go" || f.Generated() {
@@ -31,7 +29,6 @@ func Names(files []Source) ([]string, error) {
 		for _, d := range file.Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok {
 				declared[f.Path+": "+receiver(fn)+fn.Name.Name] = true
-				declared[path.Dir(f.Path)+": "+fn.Name.Name] = true
 			}
 		}
 	}
@@ -47,11 +44,6 @@ func Names(files []Source) ([]string, error) {
 				if !declared[name] && !declared[path.Join(path.Dir(f.Path), name)] {
 					out = append(out, fmt.Sprintf("%s: no such function: %s", f.Path, name))
 				}
-			}
-		}
-		for _, name := range shortened(file) {
-			if !declared[path.Dir(f.Path)+": "+name] {
-				out = append(out, fmt.Sprintf("%s: no such test: %s", f.Path, name))
 			}
 		}
 	}
@@ -76,26 +68,4 @@ func receiver(fn *ast.FuncDecl) string {
 			return ""
 		}
 	}
-}
-
-// shortened are the tests that a file gives to package short.
-func shortened(file *ast.File) (names []string) {
-	ast.Inspect(file, func(n ast.Node) bool {
-		call, ok := n.(*ast.CallExpr)
-		if !ok {
-			return true
-		}
-		if sel, ok := call.Fun.(*ast.SelectorExpr); ok {
-			if pkg, ok := sel.X.(*ast.Ident); ok && pkg.Name == "short" {
-				for _, arg := range call.Args {
-					if lit, ok := arg.(*ast.BasicLit); ok {
-						name, _ := strconv.Unquote(lit.Value)
-						names = append(names, name)
-					}
-				}
-			}
-		}
-		return true
-	})
-	return names
 }

@@ -29,8 +29,6 @@ func inBubble(t *testing.T, p Path, f func(t *testing.T, n *Network, a, b *Host)
 	})
 }
 
-func wait(d time.Duration) { <-time.After(d) }
-
 func listenUDP(t *testing.T, h *Host, addr string) *udpConn {
 	t.Helper()
 	c, err := h.ListenPacket("udp", addr)
@@ -77,10 +75,10 @@ func flood(t *testing.T, a, b *Host, count, size int, gap time.Duration) []arriv
 			t.Fatal(err)
 		}
 		if gap > 0 {
-			wait(gap)
+			time.Sleep(gap)
 		}
 	}
-	wait(5 * time.Second)
+	time.Sleep(5 * time.Second)
 	to.Close()
 	from.Close()
 	return <-got
@@ -220,7 +218,7 @@ func TestPathsOfRegionsShareRate(t *testing.T) {
 				defer from.Close()
 				for range 250 {
 					from.WriteTo(make([]byte, 972), &net.UDPAddr{IP: c.IP(), Port: 7001})
-					wait(4 * time.Millisecond)
+					time.Sleep(4 * time.Millisecond)
 				}
 			}()
 			flood(t, a, b, 250, 972, 4*time.Millisecond)
@@ -294,7 +292,7 @@ func TestCutHealIsolateAndDrop(t *testing.T) {
 
 func TestCutDropsPacketsInFlight(t *testing.T) {
 	inBubble(t, Path{Delay: time.Second}, func(t *testing.T, n *Network, a, b *Host) {
-		go func() { wait(500 * time.Millisecond); n.Cut("a", "b") }()
+		go func() { time.Sleep(500 * time.Millisecond); n.Cut("a", "b") }()
 		if all := flood(t, a, b, 1, 10, 0); len(all) != 0 {
 			t.Error("a packet crossed a cut path")
 		}

@@ -14,13 +14,13 @@ func TestReceiveBufferIsBounded(t *testing.T) {
 		for range 1000 {
 			from.WriteTo(make([]byte, 1000), &net.UDPAddr{IP: b.IP(), Port: 7000})
 		}
-		wait(time.Second)
+		time.Sleep(time.Second)
 		if s := n.Stats("a", "b"); s.Delivered != defaultBuffer/1000 || s.Overflow != 1000-s.Delivered {
 			t.Errorf("stats %+v", s)
 		}
 		to.Close()
 		from.WriteTo([]byte{1}, &net.UDPAddr{IP: b.IP(), Port: 7000})
-		wait(time.Second)
+		time.Sleep(time.Second)
 		if s := n.Stats("a", "b"); s.NoSocket != 1 {
 			t.Errorf("stats %+v", s)
 		}
@@ -72,7 +72,7 @@ func TestDeadlineAndCloseWakeReaders(t *testing.T) {
 			t.Errorf("after %v: %v", time.Since(start), err)
 		}
 		c.SetReadDeadline(time.Time{})
-		go func() { wait(time.Second); c.Close() }()
+		go func() { time.Sleep(time.Second); c.Close() }()
 		if _, _, err := c.ReadFrom(nil); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("after close: %v", err)
 		}

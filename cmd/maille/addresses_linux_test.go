@@ -41,6 +41,9 @@ const connectTimeout = 20 * time.Second
 // the host or belongs to a 1:1 NAT. The test needs real sockets, because the kernel chooses the
 // source address of the node's packets.
 func TestClientReachesAdvertisedAddress(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	if join := os.Getenv(joinEnv); join != "" {
 		joinFromNamespace(t, join)
 		return

@@ -66,6 +66,9 @@ func TestClusterCommands(t *testing.T) {
 // Three processes lose two of their disks. With the commands of docs/operate.md the cluster continues, and still
 // has its room.
 func TestTwoOfThreeDisksLost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
 	all := serveThree(ctx, t)
 	defer func() {

@@ -165,6 +165,9 @@ func composeSetup(t *testing.T, dir string) func(environ ...string) string {
 // The first container of the compose file makes configurations with which the others start, and keeps the
 // keys when it runs again.
 func TestComposeSetup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	dir := t.TempDir()
 	setup := composeSetup(t, dir)
 	out := setup("ADDRESS=192.0.2.10")
@@ -233,6 +236,9 @@ func freeFrom(t *testing.T) int {
 
 // The three regions of the compose file find each other and elect a leader.
 func TestComposeStarts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	dir, from := t.TempDir(), freeFrom(t)
 	composeSetup(t, dir)("ADDRESS=127.0.0.1", fmt.Sprintf("PORTS_FROM=%d", from))

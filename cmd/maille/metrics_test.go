@@ -12,6 +12,9 @@ import (
 // A node with one accepted and one refused join reports both in its metrics. Its log is JSON,
 // because standard error is not a terminal.
 func TestMetricsAndLogs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
 	defer cancel()
 	all := serveThree(ctx, t)

@@ -26,6 +26,9 @@ func joinCommand(log *safeBuffer, name string) string {
 
 // Nodes start a mesh, and another one joins it, with one command each and no copied file.
 func TestNodesJoinWithOneCommand(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
 	dir := t.TempDir()
 	output(t, "cert", "ca", "--dir", filepath.Join(dir, "ca"))

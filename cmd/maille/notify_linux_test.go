@@ -15,6 +15,9 @@ import (
 // A test plays systemd: a node reports when it is ready, when it is part of its cluster, and, once it is
 // told to stop, that it drains and how long that may take.
 func TestServiceManagerIsTold(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	dir := t.TempDir()

@@ -67,6 +67,9 @@ const insideEnv = "MAILLE_TEST_PAGES"
 // Commands in the pages do what they say in a mesh of maille dev, in the order in which they are there. The nodes have fixed ports, so
 // that the test needs a network namespace.
 func TestCommandsInPages(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	if os.Getenv(insideEnv) == "" {
 		if os.Geteuid() != 0 {
 			t.Skip("needs root to make a network namespace")

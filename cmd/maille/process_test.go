@@ -18,7 +18,6 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"maille/bench/load/client"
-	"maille/bench/short"
 	"maille/node/auth"
 	adminpb "maille/proto/admin"
 )
@@ -31,8 +30,6 @@ func TestMain(m *testing.M) {
 		main()
 		os.Exit(0)
 	}
-	short.Skip("TestClientReachesAdvertisedAddress", "TestLeaderKilled", "TestMetricsAndLogs", "TestComposeStarts", "TestTwoOfThreeDisksLost",
-		"TestNodesJoinWithOneCommand", "TestServiceManagerIsTold", "TestComposeSetup", "TestCommandsInPages")
 	goleak.VerifyTestMain(m)
 }
 
@@ -218,6 +215,9 @@ func join(ctx context.Context, t *testing.T, url, room, identity string) (*clien
 
 // Three processes form a cluster. After the leader is killed, the others can open a new room.
 func TestLeaderKilled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
 	all := serveThree(ctx, t)
 	defer func() {

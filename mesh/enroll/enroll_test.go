@@ -118,7 +118,7 @@ func TestTokenExpires(t *testing.T) {
 		short := w.allow("lyon-2", "lyon", time.Minute)
 		w.allow("nice-1", "nice", time.Hour)
 		w.serve(t.Context())
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		if _, err := w.ask(short); err == nil || !strings.Contains(err.Error(), "has expired") {
 			t.Errorf("after a minute: %v", err)
 		}
@@ -193,7 +193,7 @@ func TestAttemptsAreLimited(t *testing.T) {
 		if _, err := Ask(t.Context(), w.net.Host("nice-1", "b", "10.0.0.9").DialContext, other); err != nil {
 			t.Errorf("another machine has to wait, too: %v", err)
 		}
-		<-time.After(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		if _, err := w.ask(token); err != nil {
 			t.Errorf("the right one after ten seconds: %v", err)
 		}

@@ -99,7 +99,7 @@ func (c *cluster) until(what string, limit time.Duration, ok func() bool) time.D
 			}
 			c.t.Fatalf("%s: not within %v", what, limit)
 		}
-		<-time.After(10 * time.Millisecond)
+		time.Sleep(10 * time.Millisecond)
 	}
 	return time.Since(start)
 }

@@ -20,7 +20,7 @@ func TestDeadNodeIsDetectedWithinSeconds(t *testing.T) {
 		bubble(t, 15*time.Millisecond, func(t *testing.T, c *cluster) {
 			c.start(5)
 			c.until("convergence", time.Minute, func() bool { return c.sees(1, 0, 1, 2, 3, 4) && c.sees(4, 0, 1, 2, 3, 4) })
-			<-time.After(time.Duration(trial) * 333 * time.Millisecond)
+			time.Sleep(time.Duration(trial) * 333 * time.Millisecond)
 			c.net.Kill(hostName(2))
 			times = append(times, c.until("death seen by all", 10*time.Second, func() bool {
 				return c.sees(0, 0, 1, 3, 4) && c.sees(1, 0, 1, 3, 4) && c.sees(3, 0, 1, 3, 4) && c.sees(4, 0, 1, 3, 4)
@@ -39,12 +39,15 @@ func TestDeadNodeIsDetectedWithinSeconds(t *testing.T) {
 
 // When a probe by UDP gets no answer, memberlist tries a stream before it suspects the node.
 func TestPacketLossDoesNotRemoveNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	bubble(t, 0, func(t *testing.T, c *cluster) {
 		c.net.Default(sim.Path{Delay: 30 * time.Millisecond, Loss: 0.2})
 		c.start(5)
 		c.until("convergence", time.Minute, func() bool { return c.sees(0, 0, 1, 2, 3, 4) })
 		for i := range 600 {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			if !c.sees(0, 0, 1, 2, 3, 4) {
 				t.Fatalf("after %d s n0 sees %s", i, describe(c.nodes[0].Snapshot()))
 			}
@@ -55,6 +58,9 @@ func TestPacketLossDoesNotRemoveNodes(t *testing.T) {
 // After each half has declared the other dead, they find each other through the seeds or,
 // without seeds, through the addresses of dead nodes.
 func TestClusterRejoinsAfterNetworkSplit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, seeds := range []bool{true, false} {
 		t.Run(fmt.Sprintf("seeds=%v", seeds), func(t *testing.T) {
 			bubble(t, 10*time.Millisecond, func(t *testing.T, c *cluster) {
@@ -77,7 +83,7 @@ func TestClusterRejoinsAfterNetworkSplit(t *testing.T) {
 					return c.sees(0, 0, 1) && c.sees(1, 0, 1) && c.sees(2, 2, 3) && c.sees(3, 2, 3)
 				})
 				t.Logf("split seen after %v", took)
-				<-time.After(10 * time.Minute) // much longer than memberlist itself retries
+				time.Sleep(10 * time.Minute) // much longer than memberlist itself retries
 				for _, a := range []int{0, 1} {
 					for _, b := range []int{2, 3} {
 						c.net.Heal(hostName(a), hostName(b))
@@ -130,11 +136,11 @@ func TestIncomingStreamsAreBounded(t *testing.T) {
 			}
 			defer s.Close()
 		}
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		if got := c.nodes[0].Stats().Turned; got != 5 {
 			t.Errorf("%d streams turned away, want 5", got)
 		}
-		<-time.After(2 * streamTimeout)
+		time.Sleep(2 * streamTimeout)
 		c.start(1) // a member joins while the other host still has streams open
 		c.until("a node joins afterwards", 20*time.Second, func() bool { return c.sees(0, 0, 1) })
 	})
@@ -155,7 +161,7 @@ func TestGarbageDatagramsDoNoHarm(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		<-time.After(30 * time.Second)
+		time.Sleep(30 * time.Second)
 		if !c.sees(0, 0, 1) || !c.sees(1, 0, 1) {
 			t.Errorf("n0 sees %s", describe(c.nodes[0].Snapshot()))
 		}

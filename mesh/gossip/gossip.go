@@ -214,7 +214,7 @@ func (g *Gossip) Close() error {
 	err := g.list.Shutdown()
 	// memberlist does not wait for its own goroutines. The last one to end is a probe, whose
 	// interval grows with memberlist's health score.
-	<-time.After(probeInterval * time.Duration(1+g.list.GetHealthScore()))
+	time.Sleep(probeInterval * time.Duration(1+g.list.GetHealthScore()))
 	if err != nil {
 		return fmt.Errorf("gossip: %w", err)
 	}

@@ -14,14 +14,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
-	"maille/bench/short"
 	"maille/bench/sim"
 	"maille/mesh/view"
 )
 
 func TestMain(m *testing.M) {
-	short.Skip("TestClusterRejoinsAfterNetworkSplit", "TestNodeThatLeftIsShownThenForgotten",
-		"TestPacketLossDoesNotRemoveNodes", "TestRoundTripTimesAreMeasuredAndEstimated")
 	goleak.VerifyTestMain(m)
 }
 
@@ -50,6 +47,9 @@ func TestNodesFindEachOther(t *testing.T) {
 }
 
 func TestNodeThatLeftIsShownThenForgotten(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	bubble(t, 10*time.Millisecond, func(t *testing.T, c *cluster) {
 		c.start(3)
 		c.until("convergence", time.Minute, func() bool { return c.sees(0, 0, 1, 2) && c.sees(1, 0, 1, 2) && c.sees(2, 0, 1, 2) })
@@ -71,7 +71,7 @@ func TestNodeThatLeftIsShownThenForgotten(t *testing.T) {
 		}
 		c.until("n1 is left", time.Second, func() bool { return state(0) == view.Left && state(2) == view.Left })
 		for range 60 { // it must not appear as dead or alive later
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			if state(0) != view.Left || state(2) != view.Left {
 				t.Fatalf("n0 sees %s, n2 sees %s", describe(c.nodes[0].Snapshot()), describe(c.nodes[2].Snapshot()))
 			}
@@ -132,7 +132,7 @@ func TestFactsAndLoadReachOtherNodes(t *testing.T) {
 		}
 
 		// A new node gets loads that are no longer broadcast from its first full sync.
-		<-time.After(30 * time.Second)
+		time.Sleep(30 * time.Second)
 		c.start(1)
 		c.until("old load at a new node", 2*time.Second, func() bool {
 			n, _ := c.nodes[3].Snapshot().Node("n0")
@@ -141,7 +141,7 @@ func TestFactsAndLoadReachOtherNodes(t *testing.T) {
 
 		// A restarted node does not inherit the load of its last process.
 		c.nodes[0].Close()
-		<-time.After(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		again, err := Start(c.config(0, c.hosts[0]))
 		if err != nil {
 			t.Fatal(err)
@@ -179,7 +179,7 @@ func TestKeysRotateWithoutLosingNodes(t *testing.T) {
 					t.Fatal(err)
 				}
 				for range 5 { // for some seconds, nodes have different keys
-					<-time.After(time.Second)
+					time.Sleep(time.Second)
 					if !all() {
 						t.Fatalf("%d keys: n0 sees %s", len(keys), describe(c.nodes[0].Snapshot()))
 					}
@@ -193,13 +193,16 @@ func TestKeysRotateWithoutLosingNodes(t *testing.T) {
 }
 
 func TestRoundTripTimesAreMeasuredAndEstimated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	bubble(t, 0, func(t *testing.T, c *cluster) {
 		oneWay := map[[2]int]time.Duration{{0, 1}: 5 * time.Millisecond, {0, 2}: 20 * time.Millisecond, {1, 2}: 22 * time.Millisecond, {0, 3}: 40 * time.Millisecond, {1, 3}: 42 * time.Millisecond, {2, 3}: 30 * time.Millisecond}
 		c.start(4)
 		for pair, d := range oneWay {
 			c.net.Path(hostName(pair[0]), hostName(pair[1]), sim.Path{Delay: d})
 		}
-		<-time.After(5 * time.Minute)
+		time.Sleep(5 * time.Minute)
 		rtt := c.nodes[0].Snapshot().RTT
 		for pair, d := range oneWay {
 			got, ok := rtt[view.Pair(name(pair[0]), name(pair[1]))]
@@ -228,7 +231,7 @@ func TestFarRoundTripsAreKnownEverywhere(t *testing.T) {
 			c.net.Path(hostName(pair[0]), hostName(pair[1]), sim.Path{Delay: d})
 		}
 		for range 150 { // 5 minutes
-			<-time.After(2 * time.Second)
+			time.Sleep(2 * time.Second)
 			for pair, d := range oneWay {
 				c.nodes[pair[0]].Measured(map[string]time.Duration{name(pair[1]): 2 * d})
 				c.nodes[pair[1]].Measured(map[string]time.Duration{name(pair[0]): 2 * d})
@@ -271,7 +274,7 @@ func TestSeedNamesAreResolvedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.nodes = append(c.nodes, g)
-		<-time.After(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if !c.sees(1, 1) {
 			t.Fatal("found without a name")
 		}

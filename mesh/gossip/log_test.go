@@ -37,7 +37,7 @@ func TestMemberlistLinesAreLeveledAndLimited(t *testing.T) {
 		if n := strings.Count(out.String(), "flood"); n > logBurst {
 			t.Errorf("%d lines of a flood", n)
 		}
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		out.Reset()
 		l.Printf("[INFO] memberlist: later")
 		if !strings.Contains(out.String(), "skipped=9") {

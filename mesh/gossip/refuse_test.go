@@ -32,7 +32,7 @@ func TestNodesWithOtherKeysStayOut(t *testing.T) {
 			"no key":          stranger(func(cfg *Config) { cfg.Keys, cfg.Plaintext = nil, true }),
 			"another cluster": stranger(func(cfg *Config) { cfg.Cluster = "staging" }),
 		} {
-			<-time.After(20 * time.Second)
+			time.Sleep(20 * time.Second)
 			if n := len(g.Snapshot().Nodes); n != 1 {
 				t.Errorf("%s: it learned of %d nodes", what, n-1)
 			}
@@ -71,7 +71,7 @@ func TestNodeSaysWhyItIsAlone(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			<-time.After(3*time.Second - time.Since(began))
+			time.Sleep(3*time.Second - time.Since(began))
 			g.Close()
 			if n := strings.Count(log.String(), "this node is alone"); n != 1 || !strings.Contains(log.String(), tt.want) {
 				t.Errorf("%s: logged %s, want once %q", tt.what, &log, tt.want)
@@ -137,7 +137,7 @@ func TestNameOfLiveNodeCannotBeTaken(t *testing.T) {
 			t.Fatalf("second n1: %v", err)
 		}
 		for range 10 {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			if n, _ := c.nodes[0].Snapshot().Node("n1"); n.Link != ip(1)+":7883" || !c.sees(1, 0, 1, 2) {
 				t.Fatalf("the name was taken over: %+v", n)
 			}
@@ -145,7 +145,7 @@ func TestNameOfLiveNodeCannotBeTaken(t *testing.T) {
 		// A while after a node died, another address may use its name.
 		c.net.Kill(hostName(1))
 		c.until("n1 dead", 10*time.Second, func() bool { return c.sees(0, 0, 2) && c.sees(2, 0, 2) })
-		<-time.After(nameReclaimAfter)
+		time.Sleep(nameReclaimAfter)
 		g, err := Start(cfg)
 		if err != nil {
 			t.Fatal(err)

@@ -116,19 +116,19 @@ func TestRenewedCertificateIsUsedByNextHandshake(t *testing.T) {
 		if err := call(); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(2 * time.Hour)
+		time.Sleep(2 * time.Hour)
 		if err := call(); err == nil {
 			t.Fatal("an expired certificate was accepted")
 		}
 		save(DefaultTTL)
-		<-time.After(recheckInterval)
+		time.Sleep(recheckInterval)
 		if err := call(); err != nil {
 			t.Fatalf("after renewal: %v", err)
 		}
 		if err := os.WriteFile(filepath.Join(dir, nodeCert), []byte("half a f"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(recheckInterval)
+		time.Sleep(recheckInterval)
 		if err := call(); err != nil {
 			t.Fatalf("with a damaged file: %v", err)
 		}
@@ -138,7 +138,7 @@ func TestRenewedCertificateIsUsedByNextHandshake(t *testing.T) {
 		if err := mustGrant(t, ca, CertSpec{Name: "nice-1"}).SaveDir(dir); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(recheckInterval)
+		time.Sleep(recheckInterval)
 		if paris.Name() != "paris-1" {
 			t.Errorf("a running node was renamed to %q", paris.Name())
 		}
@@ -146,7 +146,7 @@ func TestRenewedCertificateIsUsedByNextHandshake(t *testing.T) {
 			t.Errorf("of another node's certificate it says: %v", err)
 		}
 		save(DefaultTTL)
-		<-time.After(recheckInterval)
+		time.Sleep(recheckInterval)
 		if err := paris.Unused(); err != nil {
 			t.Errorf("of a valid certificate it says: %v", err)
 		}

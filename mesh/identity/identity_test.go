@@ -291,11 +291,11 @@ func TestExpiredCertificateIsRejected(t *testing.T) {
 		if got := time.Until(paris.Expires()); got < DefaultTTL-time.Hour || got > DefaultTTL {
 			t.Fatalf("expires in %v", got)
 		}
-		<-time.After(DefaultTTL - time.Hour)
+		time.Sleep(DefaultTTL - time.Hour)
 		if _, cerr, serr := handshake(client, server); cerr != nil || serr != nil {
 			t.Fatalf("an hour before the end: %v, %v", cerr, serr)
 		}
-		<-time.After(2 * time.Hour)
+		time.Sleep(2 * time.Hour)
 		if _, _, serr := handshake(client, server); serr == nil {
 			t.Fatal("accepted an hour after the end")
 		}

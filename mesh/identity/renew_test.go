@@ -43,10 +43,10 @@ func TestNodeRenewsItsCertificate(t *testing.T) {
 			return id
 		}
 		id := load()
-		<-time.After(DefaultTTL - time.Hour)
+		time.Sleep(DefaultTTL - time.Hour)
 		renewed(t, ca, id)
 		until := time.Now().Add(DefaultTTL)
-		<-time.After(2 * time.Hour) // the first one has expired
+		time.Sleep(2 * time.Hour) // the first one has expired
 		again := load()
 		for _, i := range []*Identity{id, again} {
 			if leaf := i.credentials().cert.Leaf; !i.Expires().Equal(until.Truncate(time.Second)) || len(leaf.IPAddresses) != 1 || len(leaf.DNSNames) != 2 {
@@ -60,12 +60,12 @@ func TestNodeRenewsItsCertificate(t *testing.T) {
 		if _, cerr, serr := handshake(again.ClientTLS("lyon-1", alpn), lyon.ServerTLS(alpn)); cerr != nil || serr != nil {
 			t.Errorf("with the renewed certificate: %v, %v", cerr, serr)
 		}
-		<-time.After(time.Hour)
+		time.Sleep(time.Hour)
 		byHand := mustGrant(t, ca, CertSpec{Name: "paris-1", Region: "paris", TTL: time.Hour})
 		if err := byHand.SaveDir(dir); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(2 * recheckInterval)
+		time.Sleep(2 * recheckInterval)
 		if !again.Expires().Equal(byHand.Expires()) || !load().Expires().Equal(byHand.Expires()) {
 			t.Error("the certificate that was put there last does not count")
 		}

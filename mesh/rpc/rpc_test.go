@@ -272,7 +272,7 @@ func TestStalledHandshakesAreBounded(t *testing.T) {
 			defer c.Close()
 			silent = append(silent, c)
 		}
-		<-time.After(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		if got := paris.mux.Stats().Dropped; got != 10 {
 			t.Errorf("%d connections dropped at once, want 10", got)
 		}
@@ -372,7 +372,7 @@ func TestVanishedPeerEndsStreams(t *testing.T) {
 			t.Errorf("noticed after %v", got)
 		}
 		n.Rejoin("a")
-		<-time.After(maxBackoff * 2)
+		time.Sleep(maxBackoff * 2)
 		if name, err := callJoin(pool, "paris", paris.addr); err != nil || name != "lyon" {
 			t.Errorf("after it came back: %q, %v", name, err)
 		}

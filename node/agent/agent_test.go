@@ -14,12 +14,10 @@ import (
 	"pgregory.net/rapid"
 
 	_ "maille/bench/fixedseed"
-	"maille/bench/short"
 	"maille/proto/livekit"
 )
 
 func TestMain(m *testing.M) {
-	short.Skip("TestEveryJobRunsOnce")
 	goleak.VerifyTestMain(m)
 }
 
@@ -41,6 +39,9 @@ var steps = strings.Fields(`open open end join join join leave dispatch delete s
 
 // In any order of joins, deaths and reconnects, every job that is due runs exactly once in the end.
 func TestEveryJobRunsOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	drawn := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) step {
 		return step{rapid.SampledFrom(steps).Draw(t, "do"), rapid.IntRange(0, 5).Draw(t, "a"), rapid.IntRange(0, 5).Draw(t, "b")}
 	}), 1, 30)
@@ -76,7 +77,7 @@ func play(script []step) string {
 	}
 	s.take(step{Do: "subtitles"})
 	s.take(step{Do: "notes"})
-	<-time.After(5 * time.Minute)
+	time.Sleep(5 * time.Minute)
 	if got, want := fmt.Sprint(s.running()), fmt.Sprint(s.due()); got != want {
 		return fmt.Sprintf("running: %s\n    due: %s", got, want)
 	}
@@ -146,7 +147,7 @@ func (s *stage) take(do step) {
 	case "heal":
 		s.heal(node, towns[do.B%len(towns)])
 	case "pass":
-		<-time.After(time.Duration(do.A*do.A*do.B) * 200 * time.Millisecond)
+		time.Sleep(time.Duration(do.A*do.A*do.B) * 200 * time.Millisecond)
 	}
 }
 

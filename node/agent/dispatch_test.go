@@ -85,7 +85,7 @@ func TestDispatchService(t *testing.T) {
 			t.Errorf("one too many: %v", err)
 		}
 		s.close("standup")
-		<-time.After(orphanAfter + 2*passInterval)
+		time.Sleep(orphanAfter + 2*passInterval)
 		if left := m.agents.dispatches(""); len(left) != 0 {
 			t.Errorf("%d rooms have dispatches after their end", len(left))
 		}
@@ -96,16 +96,16 @@ func TestDispatchService(t *testing.T) {
 func TestJobsAreReported(t *testing.T) {
 	onStage(t, func(t *testing.T, s *stage, m *member) {
 		s.programs = []*program{s.run(&program{kind: livekit.JobType_JT_ROOM, name: "scribe"}, 0)}
-		<-time.After(2 * passInterval)
+		time.Sleep(2 * passInterval)
 		d, err := m.agents.create(t.Context(), &livekit.CreateAgentDispatchRequest{Room: "standup", AgentName: "scribe"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(5 * passInterval)
+		time.Sleep(5 * passInterval)
 		if _, err := m.agents.delete(t.Context(), &livekit.DeleteAgentDispatchRequest{Room: "standup", DispatchId: d.Id}); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(5 * passInterval)
+		time.Sleep(5 * passInterval)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		var got []string
@@ -129,31 +129,31 @@ func TestWorkersAreAskedInTurn(t *testing.T) {
 		busy := s.run(&program{kind: kind, name: "subtitles", load: 0.9}, 0)
 		next := s.run(&program{kind: kind, name: "subtitles", load: 0.5}, 1)
 		s.programs = []*program{idle, busy, next}
-		<-time.After(2 * passInterval)
+		time.Sleep(2 * passInterval)
 		s.open("standup", "paris")
 		s.take(step{Do: "dispatch"})
-		<-time.After(2 * passInterval)
+		time.Sleep(2 * passInterval)
 		if len(next.agents()) != 1 || len(busy.agents()) != 0 {
 			t.Errorf("%d jobs of the second least loaded worker, %d of the last", len(next.agents()), len(busy.agents()))
 		}
 		next.disconnect()
 		next.kill()
-		<-time.After(returnWithin)
+		time.Sleep(returnWithin)
 		if len(busy.agents()) != 1 {
 			t.Errorf("%d jobs of the last worker when the others do not work", len(busy.agents()))
 		}
 		if n := idle.offers.Load(); n != 1 {
 			t.Errorf("a worker that declines was asked %d times within a minute", n)
 		}
-		<-time.After(refusedFor)
+		time.Sleep(refusedFor)
 		busy.disconnect()
 		busy.kill()
-		<-time.After(2 * returnWithin)
+		time.Sleep(2 * returnWithin)
 		if n := idle.offers.Load(); n != 2 {
 			t.Errorf("a worker that declined a while ago was asked %d times", n)
 		}
 		s.programs = append(s.programs, s.run(&program{kind: kind, name: "subtitles"}, 0))
-		<-time.After(2 * passInterval)
+		time.Sleep(2 * passInterval)
 		list := m.agents.describe(m.Room("standup"))
 		if len(list) != 1 || len(list[0].State.Jobs) != 1 || list[0].State.Jobs[0].State.Status != livekit.JobStatus_JS_RUNNING {
 			t.Errorf("dispatches: %v", list)
@@ -173,14 +173,14 @@ func TestJobDone(t *testing.T) {
 				p := s.run(&program{kind: livekit.JobType_JT_ROOM, reports: tt.reports}, 0)
 				s.programs = []*program{p}
 				s.open("standup", "paris")
-				<-time.After(10 * time.Second)
+				time.Sleep(10 * time.Second)
 				if tt.disconnects {
 					p.disconnect()
 				}
 				for _, identity := range p.agents() {
 					s.leave("standup", identity, livekit.DisconnectReason_CLIENT_INITIATED)
 				}
-				<-time.After(5 * time.Minute)
+				time.Sleep(5 * time.Minute)
 				if p.given.Load() != 1 || len(p.agents()) != 0 {
 					t.Errorf("%d jobs given out, %d left", p.given.Load(), len(p.agents()))
 				}
@@ -196,12 +196,12 @@ func TestManyRooms(t *testing.T) {
 		for i := range 3 {
 			s.programs = append(s.programs, s.run(&program{kind: livekit.JobType_JT_ROOM}, i))
 		}
-		<-time.After(2 * passInterval)
+		time.Sleep(2 * passInterval)
 		const rooms = 90
 		for i := range rooms {
 			s.open(fmt.Sprint("room", i), []string{"lyon", "paris"}[i%2])
 		}
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		for i, p := range s.programs {
 			if p.given.Load() < rooms/6 || p.given.Load() > rooms/2 || len(p.agents()) != int(p.given.Load()) {
 				t.Errorf("worker %d got %d jobs of %d, and does %d", i, p.given.Load(), rooms, len(p.agents()))
@@ -223,13 +223,13 @@ func TestRestartPolicy(t *testing.T) {
 			}
 		}
 		first := s.run(&program{kind: livekit.JobType_JT_ROOM, name: "subtitles", reports: true}, 0)
-		<-time.After(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		if len(first.agents()) != 2 {
 			t.Fatalf("%d jobs, want 2", len(first.agents()))
 		}
 		first.kill()
 		s.programs = append(s.programs, s.run(&program{kind: livekit.JobType_JT_ROOM, name: "subtitles"}, 0))
-		<-time.After(returnWithin)
+		time.Sleep(returnWithin)
 		if len(s.programs[0].agents()) != 1 {
 			t.Errorf("%d jobs begin again, want 1", len(s.programs[0].agents()))
 		}
@@ -249,12 +249,12 @@ func TestWorkerAsksForJob(t *testing.T) {
 		s.open("standup", "paris")
 		asks, other := s.run(&program{name: "scribe"}, 0), s.run(&program{name: "scribe"}, 1)
 		s.programs = append(s.programs, asks, other)
-		<-time.After(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		asks.mu.Lock()
 		c := asks.conn
 		asks.mu.Unlock()
 		c.send(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_SimulateJob{SimulateJob: &livekit.SimulateJobRequest{Room: &livekit.Room{Name: "standup"}}}})
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		if len(asks.agents()) != 1 || asks.given.Load() != 1 || other.given.Load() != 0 {
 			t.Errorf("agents %v; jobs given: %d, to the other worker %d", asks.agents(), asks.given.Load(), other.given.Load())
 		}

@@ -91,7 +91,7 @@ func (w *world) run(p *program, n int) *program {
 				p.connect(m)
 			}
 			n++
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			p.mu.Lock()
 			dead := p.dead
 			p.mu.Unlock()
@@ -170,7 +170,7 @@ func (p *program) begin(job *livekit.Job) {
 	p.mu.Lock()
 	p.jobs[identity] = job
 	p.mu.Unlock()
-	<-time.After(time.Second)
+	time.Sleep(time.Second)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.dead || p.jobs[identity] == nil {
@@ -226,7 +226,7 @@ func (p *program) kill() {
 	p.mu.Unlock()
 	p.disconnect()
 	p.done.Wait()
-	<-time.After(10 * time.Second)
+	time.Sleep(10 * time.Second)
 	for identity, job := range jobs {
 		p.w.leave(job.Room.Name, identity, livekit.DisconnectReason_SIGNAL_CLOSE)
 	}

@@ -140,7 +140,7 @@ func TestEndOfWorkers(t *testing.T) {
 			_, _, err := stays.Read(context.Background())
 			told <- err
 		}()
-		<-time.After(30 * time.Second)
+		time.Sleep(30 * time.Second)
 		if n := len(m.agents.own()); n != 1 {
 			t.Errorf("%d workers, want the one that answers", n)
 		}

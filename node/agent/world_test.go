@@ -187,7 +187,7 @@ func (w *world) any(n int) *member {
 
 func (m *member) deliver() {
 	for l := range m.inbox {
-		<-time.After(time.Until(l.at))
+		time.Sleep(time.Until(l.at))
 		if !slices.Contains(m.Peers(), l.from) {
 			continue
 		}
@@ -210,13 +210,13 @@ func (m *member) Send(peer, channel string, msg []byte) error {
 }
 
 func (m *member) Offer(ctx context.Context, node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error) {
-	<-time.After(linkDelay)
+	time.Sleep(linkDelay)
 	to := m.w.node(node)
 	if to == nil || !slices.Contains(m.Peers(), node) {
 		return nil, errors.New("no link")
 	}
 	a, err := to.agents.Offer(ctx, proto.CloneOf(o))
-	<-time.After(linkDelay)
+	time.Sleep(linkDelay)
 	if !slices.Contains(m.Peers(), node) {
 		return nil, errors.New("no link")
 	}

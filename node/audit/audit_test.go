@@ -62,11 +62,11 @@ func TestFilesByDay(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "new")
 		l := start(t, dir, nil)
 		l.Write(Entry{Event: Join, Participant: "ann", Address: "192.0.2.7"})
-		<-time.After(flushEvery + time.Millisecond)
+		time.Sleep(flushEvery + time.Millisecond)
 		if got, _ := lines(t, dir); len(got) != 1 {
 			t.Errorf("%d lines after %s", len(got), flushEvery)
 		}
-		<-time.After(36 * time.Hour)
+		time.Sleep(36 * time.Hour)
 		l.Write(Entry{Event: Leave, Participant: "ann"})
 		l.Close()
 		l = start(t, dir, nil)
@@ -102,7 +102,7 @@ func TestCutLine(t *testing.T) {
 				if r := verify(t, dir); r.Bad != nil || r.Lines != 2 || r.Cut != (cut != "") {
 					t.Errorf("%.9q: %+v", cut, r)
 				}
-				<-time.After(later)
+				time.Sleep(later)
 				for range 2 {
 					l := start(t, dir, nil)
 					l.Write(Entry{Event: Leave})
@@ -167,7 +167,7 @@ func TestFullDisk(t *testing.T) {
 		for range 5 {
 			l.Write(Entry{Event: Join, Room: "standup"})
 		}
-		<-time.After(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		if written, dropped := l.Stats(); written != 2 || dropped != 0 {
 			t.Errorf("%d written, %d dropped while the disk is full", written, dropped)
 		}
@@ -179,7 +179,7 @@ func TestFullDisk(t *testing.T) {
 			synctest.Wait()
 		}
 		d.space.Store(1 << 30)
-		<-time.After(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		l.Write(Entry{Event: Leave})
 		l.Close()
 		written, dropped := l.Stats()

@@ -21,7 +21,7 @@ func logOf(t *testing.T, n int) string {
 		l := start(t, dir, nil)
 		for range n {
 			l.Write(Entry{Event: Join, Room: "standup"})
-			<-time.After(5 * time.Hour)
+			time.Sleep(5 * time.Hour)
 		}
 		l.Close()
 	})

@@ -224,7 +224,7 @@ func bounded(t *testing.T, interleaved bool, piece func(w *watched, i int) []byt
 					w.tsn = before // the client tries again
 				}
 			}
-			<-time.After(time.Second / 300)
+			time.Sleep(time.Second / 300)
 			synctest.Wait()
 			most = max(most, w.entries())
 		}
@@ -281,7 +281,7 @@ func TestHonestAssociation(t *testing.T) {
 						got[s.StreamIdentifier()-1]++
 						w.mu.Unlock()
 						if s.StreamIdentifier() == 1 {
-							<-time.After(time.Second / 70) // 1 MB a second
+							time.Sleep(time.Second / 70) // 1 MB a second
 						}
 					}
 				})
@@ -296,7 +296,7 @@ func TestHonestAssociation(t *testing.T) {
 			writing.Go(func() {
 				for range smalls {
 					_, _ = small.WriteSCTP(make([]byte, 80), sctp.PayloadTypeWebRTCBinary)
-					<-time.After(time.Millisecond)
+					time.Sleep(time.Millisecond)
 				}
 			})
 			writing.Wait()
@@ -308,7 +308,7 @@ func TestHonestAssociation(t *testing.T) {
 				return got[0] >= files && got[1] >= smalls/2
 			}
 			for limit := time.Now().Add(patience); !here() && time.Now().Before(limit); {
-				<-time.After(time.Second)
+				time.Sleep(time.Second)
 			}
 			w.mu.Lock()
 			if w.gone > 0 {
@@ -331,7 +331,7 @@ func TestResetFlood(t *testing.T) {
 		w := watch(t, false)
 		defer w.close()
 		w.send(w.data(first|last, 0, 10)) // with its acknowledgement numbers are known
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		for i := range uint32(500) {
 			v := make([]byte, 16)
 			binary.BigEndian.PutUint16(v, paramOutgoingReset)
@@ -339,7 +339,7 @@ func TestResetFlood(t *testing.T) {
 			binary.BigEndian.PutUint32(v[4:], i)
 			binary.BigEndian.PutUint32(v[12:], w.tsn+1<<20)
 			w.send(chunk(chunkReconfig, 0, v))
-			<-time.After(time.Millisecond)
+			time.Sleep(time.Millisecond)
 		}
 		if n := reflect.ValueOf(w.server).Elem().FieldByName("reconfigRequests").Len(); n != 1 {
 			t.Errorf("%d requests are kept, want 1", n)

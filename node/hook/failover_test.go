@@ -23,21 +23,21 @@ func TestAnotherNodeContinues(t *testing.T) {
 		}
 		w.nodes["paris"].Event(event("standup", "EV_1"))
 		w.nodes["paris"].Event(event("standup", "EV_2"))
-		pass(time.Second)
+		time.Sleep(time.Second)
 		w.stop("paris")
 		up.Store(true)
-		pass(goneAfter - time.Second)
+		time.Sleep(goneAfter - time.Second)
 		if got := b.events(); len(got) > 0 {
 			t.Errorf("%q before it was certain that paris is gone", got)
 		}
-		pass(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		lyon := w.nodes["lyon"].host.IP().String()
 		if got := b.events(); !slices.Equal(got, []string{"standup EV_1", "standup EV_2"}) || !slices.Equal(b.senders(), []string{lyon, lyon}) {
 			t.Errorf("%q from %q, lyon is %s", got, b.senders(), lyon)
 		}
 		// paris has these events on disk and learns that they have arrived.
 		w.start("paris", b.url)
-		pass(time.Minute)
+		time.Sleep(time.Minute)
 		if got := b.events(); len(got) != 2 {
 			t.Errorf("%q after paris is back", got)
 		}
@@ -50,18 +50,18 @@ func TestNodeComesBack(t *testing.T) {
 		w.start("paris", "http://meet:80/hook")
 		w.start("lyon", "http://meet:80/hook")
 		w.nodes["paris"].Event(event("standup", "EV_1"))
-		pass(time.Second)
+		time.Sleep(time.Second)
 		w.cut("paris")
 		w.net.Cut("paris", "meet")
 		w.nodes["paris"].Event(event("standup", "EV_2"))
 		b := w.backend("meet", nil)
-		pass(2 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		if got := b.events(); !slices.Equal(got, []string{"standup EV_1"}) {
 			t.Errorf("%q while paris is away", got)
 		}
 		w.connect("paris")
 		w.net.Heal("paris", "meet")
-		pass(2 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		if got := b.events(); !slices.Equal(got, []string{"standup EV_1", "standup EV_2"}) {
 			t.Errorf("%q after paris is back", got)
 		}
@@ -84,19 +84,19 @@ func TestKeyIsUsedAgain(t *testing.T) {
 		})
 		paris, lyon := w.start("paris", b.url), w.start("lyon", b.url)
 		paris.Event(event("standup", "EV_1"))
-		pass(time.Second / 4)
+		time.Sleep(time.Second / 4)
 		w.cut("paris")
 		up.Store(true)
-		pass(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		w.net.Cut("paris", "meet")
 		paris.Event(event("standup", "EV_2"))
-		pass(time.Minute)
+		time.Sleep(time.Minute)
 		w.connect("paris")
 		if left := lyon.store.List(prefix); len(left) != 1 {
 			t.Errorf("%d records, want that of EV_1", len(left))
 		}
 		w.net.Heal("paris", "meet")
-		pass(2 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		if got := b.events(); !slices.Equal(got, []string{"standup EV_1", "standup EV_1", "standup EV_2"}) {
 			t.Errorf("%q", got)
 		}
@@ -107,12 +107,12 @@ func TestRestartedNodeContinues(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		n := w.start("paris", "http://meet:80/hook", "http://removed:80")
 		n.Event(event("standup", "EV_1"))
-		pass(time.Second)
+		time.Sleep(time.Second)
 		w.stop("paris")
 		b := w.backend("meet", nil)
 		n = w.start("paris", b.url)
 		n.Event(event("standup", "EV_2"))
-		pass(goneAfter + 2*time.Second)
+		time.Sleep(goneAfter + 2*time.Second)
 		if got := b.events(); !slices.Equal(got, []string{"standup EV_1", "standup EV_2"}) {
 			t.Errorf("%q", got)
 		}

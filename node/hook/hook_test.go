@@ -47,7 +47,7 @@ func TestSlowRoomsAndDeadTargetsDelayNobody(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		good := w.backend("good", func(room, _ string) int {
 			if room == "slow" {
-				pass(3 * time.Second)
+				time.Sleep(3 * time.Second)
 			}
 			return http.StatusOK
 		})
@@ -60,11 +60,11 @@ func TestSlowRoomsAndDeadTargetsDelayNobody(t *testing.T) {
 				want = append(want, fmt.Sprint(room, " EV_", i))
 			}
 		}
-		pass(time.Second)
+		time.Sleep(time.Second)
 		if got := good.events(); len(got) != 6 {
 			t.Errorf("after a second: %q", got)
 		}
-		pass(9 * time.Second)
+		time.Sleep(9 * time.Second)
 		got := good.events()
 		for _, room := range []string{"slow", "a", "b"} {
 			other := func(e string) bool { return !strings.HasPrefix(e, room+" ") }
@@ -75,7 +75,7 @@ func TestSlowRoomsAndDeadTargetsDelayNobody(t *testing.T) {
 		for i := range 40 {
 			n.Event(event(fmt.Sprint(i), "EV"))
 		}
-		pass(time.Second)
+		time.Sleep(time.Second)
 		if n := silent.parallel(); n != maxParallel {
 			t.Errorf("%d requests at the same time", n)
 		}
@@ -86,7 +86,7 @@ func TestSlowRoomsAndDeadTargetsDelayNobody(t *testing.T) {
 func TestRecordingsDoNotWaitForTheirRoom(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		b := w.backend("meet", func(string, string) int {
-			pass(3 * time.Second)
+			time.Sleep(3 * time.Second)
 			return http.StatusOK
 		})
 		n := w.start("paris", b.url)
@@ -96,7 +96,7 @@ func TestRecordingsDoNotWaitForTheirRoom(t *testing.T) {
 		for _, id := range []string{"EV_started", "EV_active"} {
 			n.Event(&livekit.WebhookEvent{Event: "track_published", Id: id, EgressInfo: &livekit.EgressInfo{EgressId: "EG_1", RoomName: "council"}})
 		}
-		pass(7 * time.Second)
+		time.Sleep(7 * time.Second)
 		got := slices.DeleteFunc(b.events(), func(e string) bool { return !strings.HasSuffix(e, "ed") && !strings.HasSuffix(e, "ive") })
 		if len(got) != 2 || !strings.HasSuffix(got[0], "EV_started") {
 			t.Errorf("of the recording came %q, want both in order", got)
@@ -117,7 +117,7 @@ func TestWhatIsRetried(t *testing.T) {
 		n := w.start("paris", b.url)
 		for _, room := range []string{"fails", "refused", "redirected", "gone"} {
 			n.Event(event(room, "EV_1"))
-			pass(10 * time.Second)
+			time.Sleep(10 * time.Second)
 		}
 		if got, all := b.events(), b.requests(); !slices.Equal(got, []string{"fails EV_1"}) || all != 7 {
 			t.Errorf("%q after %d attempts", got, all)
@@ -136,11 +136,11 @@ func TestEventsExpire(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		n := w.start("paris", "http://meet:80/hook")
 		n.Event(event("old", "EV_1"))
-		pass(retryFor / 2)
+		time.Sleep(retryFor / 2)
 		n.Event(event("new", "EV_2"))
-		pass(retryFor/2 + time.Minute)
+		time.Sleep(retryFor/2 + time.Minute)
 		b := w.backend("meet", nil)
-		pass(2 * maxPause)
+		time.Sleep(2 * maxPause)
 		if got := b.events(); !slices.Equal(got, []string{"new EV_2"}) || n.Stats().Dropped[expired] != 1 {
 			t.Errorf("%q, %+v", got, n.Stats())
 		}
@@ -153,12 +153,12 @@ func TestBounds(t *testing.T) {
 		for i := range maxInRoom + 5 {
 			n.Event(event("standup", fmt.Sprint(i)))
 		}
-		pass(time.Second)
+		time.Sleep(time.Second)
 		large := event("large", "EV_1")
 		large.Room.Metadata = strings.Repeat("x", maxEvent)
 		n.Event(large)
 		n.Event(&livekit.WebhookEvent{Event: "not listed", Id: "EV_2"})
-		pass(time.Second)
+		time.Sleep(time.Second)
 		if s := n.Stats(); s.Waiting != maxInRoom || s.Dropped[full] != 5 || s.Dropped[tooLarge] != 1 {
 			t.Errorf("%+v", s)
 		}
@@ -196,11 +196,11 @@ func TestOrderAcrossNodes(t *testing.T) {
 		})
 		paris, lyon := w.start("paris", b.url), w.start("lyon", b.url)
 		paris.Event(event("standup", "EV_1"))
-		pass(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		lyon.Event(event("standup", "EV_2"))
-		pass(time.Second / 2)
+		time.Sleep(time.Second / 2)
 		paris.Event(event("standup", "EV_3"))
-		pass(time.Minute)
+		time.Sleep(time.Minute)
 		if got, want := b.events(), []string{"standup EV_1", "standup EV_2", "standup EV_3"}; !slices.Equal(got, want) {
 			t.Errorf("%q, want %q", got, want)
 		}

@@ -35,10 +35,10 @@ func TestWebhookOfARecording(t *testing.T) {
 		paris.Event(event("standup", "EV_1"))
 		paris.Event(recorded("egress_started", "EV_2", &livekit.WebhookConfig{Url: own.url, SigningKey: "APIb"}))
 		paris.Event(recorded("egress_ended", "EV_3", &livekit.WebhookConfig{Url: own.url, SigningKey: "APIb"}))
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		w.stop("paris")
 		up.Store(true)
-		pass(2 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		if got := all.events(); !slices.Equal(got, []string{"standup EV_1"}) {
 			t.Errorf("the configured target has %q", got)
 		}
@@ -46,7 +46,7 @@ func TestWebhookOfARecording(t *testing.T) {
 			t.Errorf("the recording's target has %q, signed by %q", got, own.keys)
 		}
 		lyon.Event(event("standup", "EV_4")) // then targets without events are forgotten
-		pass(time.Second)
+		time.Sleep(time.Second)
 		lyon.mu.Lock()
 		defer lyon.mu.Unlock()
 		if len(lyon.plan.target) != 1 {

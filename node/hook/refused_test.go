@@ -29,19 +29,19 @@ func TestRefusedEventHoldsUpNobody(t *testing.T) {
 			if i > 0 {
 				want = append(want, fmt.Sprint("standup EV_", i+1))
 			}
-			pass(200 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond)
 		}
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if got := b.events(); !slices.Equal(got, want) {
 			t.Errorf("%q, want %q", got, want)
 		}
 		before := b.requests()
 		nodes[1].Event(event("standup", "EV_13"))
-		pass(time.Second)
+		time.Sleep(time.Second)
 		if got := b.events(); len(got) != 12 || got[11] != "standup EV_13" {
 			t.Errorf("%q later", got)
 		}
-		pass(retryFor / 2)
+		time.Sleep(retryFor / 2)
 		if got, more := b.events(), b.requests()-before; len(got) != 13 || got[12] != "standup EV_1" || more > 60 {
 			t.Errorf("%q in the end, after %d more requests", got, more)
 		}
@@ -66,7 +66,7 @@ func TestUnknownYet(t *testing.T) {
 				want = append(want, fmt.Sprint(code, " EV_", i))
 			}
 		}
-		pass(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		got := b.events()
 		slices.Sort(got)
 		if !slices.Equal(got, want) {
@@ -91,9 +91,9 @@ func TestRandomFailures(t *testing.T) {
 		nodes := []*node{w.start("paris", b.url), w.start("lyon", b.url)}
 		for i := range 150 {
 			nodes[i%2].Event(event(fmt.Sprint(i%7), fmt.Sprint("EV_", i)))
-			pass(50 * time.Millisecond)
+			time.Sleep(50 * time.Millisecond)
 		}
-		pass(time.Minute)
+		time.Sleep(time.Minute)
 		got := b.events()
 		slices.Sort(got)
 		if len(slices.Compact(got)) != 150 {

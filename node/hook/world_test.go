@@ -103,7 +103,7 @@ func (w *world) start(name string, urls ...string) *node {
 	w.mu.Lock()
 	w.nodes[name] = n
 	w.mu.Unlock()
-	pass(time.Second)
+	time.Sleep(time.Second)
 	w.connect(name)
 	return n
 }
@@ -238,5 +238,3 @@ func (b *backend) senders() []string {
 	defer b.mu.Unlock()
 	return slices.Clone(b.from)
 }
-
-func pass(d time.Duration) { <-time.After(d) }

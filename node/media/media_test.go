@@ -171,9 +171,6 @@ func (c *call) packet(ssrc uint32, seq uint16) []byte {
 	return c.sealer.RTP(b, 0, []byte("media"), c.keys[ssrc])
 }
 
-// tick lets the bubble's clock run.
-func tick(d time.Duration) { <-time.After(d) }
-
 func (c *call) send(b []byte) { c.wire.in <- b; synctest.Wait() }
 
 // Congestion control hears of every packet, also of streams that nobody takes yet, and of
@@ -184,7 +181,7 @@ func TestFeedbackHasEveryPacket(t *testing.T) {
 		c.takes(1)
 		came := make(map[uint16]int64)
 		for i := range 60 {
-			tick(time.Duration(i%7) * 3 * time.Millisecond)
+			time.Sleep(time.Duration(i%7) * 3 * time.Millisecond)
 			seq := c.cc
 			b := c.packet(uint32(1+i%3), uint16(i))
 			if i%11 == 5 {
@@ -193,7 +190,7 @@ func TestFeedbackHasEveryPacket(t *testing.T) {
 			came[seq] = relay.Now()
 			c.send(b)
 		}
-		tick(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		told := make(map[uint16]int64)
 		var r twcc.Reader
 		for _, b := range c.wire.sent() {
@@ -300,12 +297,12 @@ func TestReceiverReports(t *testing.T) {
 		c := newCall(t)
 		c.takes(1)
 		for seq := range uint16(100) {
-			tick(20 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond)
 			if b := c.packet(1, 65500+seq); seq%4 != 1 {
 				c.send(b)
 			}
 		}
-		tick(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		var last []byte
 		for _, b := range c.wire.sent() {
 			plain, err := c.opener.RTCP(nil, b)

@@ -24,13 +24,13 @@ func TestRelayedClient(t *testing.T) {
 		c.client.Heard(p.from)
 		for seq := range uint16(5) {
 			c.server.Turn(func() { p.Take(c.packet(1, seq), relay.Now()) })
-			tick(100 * time.Millisecond)
+			time.Sleep(100 * time.Millisecond)
 		}
 		if got := c.takers[1].seqs; !slices.Equal(got, []uint16{0, 1, 2, 3, 4}) {
 			t.Errorf("took %v", got)
 		}
 		_, _ = c.server.Rest().WriteToAddrPort([]byte("check"), p.from)
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if sent.Load() < 6 { // a report of each packet, and the check
 			t.Errorf("%d datagrams went to the relayed client", sent.Load())
 		}

@@ -22,11 +22,11 @@ func TestSchedulerRunsJobsInTime(t *testing.T) {
 		once.RunAt(begun + 400e6)
 		once.RunAt(begun + 120e6)
 		once.RunAt(begun + 300e6) // later than it is due already
-		tick(300 * time.Millisecond)
+		time.Sleep(300 * time.Millisecond)
 		ticking.End()
-		tick(time.Second)
+		time.Sleep(time.Second)
 		ticking.RunAt(relay.Now())
-		tick(time.Second)
+		time.Sleep(time.Second)
 		for i, want := range []int64{50, -120, 150, 250} {
 			if i >= len(ran) || max(ran[i], -ran[i])-max(want, -want) > 10 || ran[i]*want < 0 {
 				t.Fatalf("ran at %v", ran)
@@ -43,9 +43,9 @@ func TestEndWaitsForTheJob(t *testing.T) {
 		a := NewScheduler(relay.Now, func(f func()) { f() })
 		defer a.Close()
 		var ended atomic.Bool
-		j := a.Add(Soon, func(int64) int64 { tick(time.Second); ended.Store(true); return 0 })
+		j := a.Add(Soon, func(int64) int64 { time.Sleep(time.Second); ended.Store(true); return 0 })
 		j.RunAt(relay.Now())
-		tick(time.Duration(Soon)) // it begins
+		time.Sleep(time.Duration(Soon)) // it begins
 		if j.End(); !ended.Load() {
 			t.Error("the job still runs")
 		}

@@ -52,7 +52,7 @@ func TestHistoryHasTheTimeOfLeaving(t *testing.T) {
 			for range 3 * chunkNumbers {
 				c.sendNumbered(history, stream, &next)
 			}
-			<-time.After(200 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond)
 		})
 		for seq := range next {
 			now := relay.Now()

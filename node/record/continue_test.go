@@ -25,23 +25,23 @@ func TestSidesStay(t *testing.T) {
 				AudioOnly: true, AudioMixing: livekit.AudioMixing_DUAL_CHANNEL_ALTERNATE,
 				FileOutputs: []*livekit.EncodedFileOutput{{Filepath: "room.ogg", Output: &livekit.EncodedFileOutput_S3{S3: m.upload}}},
 			}}})
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			m.speak("ann", tone)
 			m.speak("bob", tone)
-			<-time.After(8 * time.Second)
+			time.Sleep(8 * time.Second)
 			slices.Reverse(m.node("brest").people)
 			m.fail("lyon")
 			if away {
 				m.network.Isolate("store")
 			}
-			<-time.After(8 * time.Second)
+			time.Sleep(8 * time.Second)
 			m.network.Rejoin("store")
 			m.speak("ann", tone)
 			m.speak("bob", tone)
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			m.stop("paris", id)
 			for m.get("paris", id).Status < livekit.EgressStatus_EGRESS_COMPLETE {
-				<-time.After(time.Second)
+				time.Sleep(time.Second)
 			}
 			m.complete(id, 21*time.Second)
 			m.save("room.ogg", path)
@@ -71,7 +71,7 @@ func TestStoreAwayAfterFailures(t *testing.T) {
 		m.fail("lyon")
 		m.stop("paris", id)
 		for _, node := range []string{"brest", "nantes"} {
-			<-time.After(5 * time.Minute)
+			time.Sleep(5 * time.Minute)
 			if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waits for its storage") {
 				t.Errorf("without the store: %v, %q", got.Status, got.Error)
 			}
@@ -80,7 +80,7 @@ func TestStoreAwayAfterFailures(t *testing.T) {
 			}
 		}
 		m.network.Rejoin("store")
-		<-time.After(2 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		m.complete(id, 12*time.Second)
 		if whole, pieces := m.files(); len(whole) != 1 || len(pieces) > 0 {
 			t.Errorf("objects: %v %v", whole, pieces)
@@ -97,13 +97,13 @@ func TestNodeThatIsBehindEndsNothing(t *testing.T) {
 		m.behind, m.serving = "brest", []string{"lyon", "paris"}
 		m.mu.Unlock()
 		m.fail("lyon")
-		<-time.After(20 * time.Second)
+		time.Sleep(20 * time.Second)
 		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE || m.node("paris").service.job(id) == nil {
 			t.Fatalf("paris does not go on with %v", got)
 		}
 		// If the room never replicates, because Raft's state is lost, brest finishes the file after behindFor.
 		m.fail("paris")
-		<-time.After(behindFor + 20*time.Second)
+		time.Sleep(behindFor + 20*time.Second)
 		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_COMPLETE {
 			t.Errorf("of a room that nobody knows: %v", got)
 		}
@@ -118,7 +118,7 @@ func TestPiecesAreDeletedAfterAWeek(t *testing.T) {
 		m.full.Store(true)
 		m.busy.Store(true)
 		m.stop("paris", id)
-		<-time.After(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		m.busy.Store(false)
 		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_FAILED || !strings.Contains(got.Error, "QuotaExceeded") {
 			t.Errorf("in a full bucket: %v", got)
@@ -130,7 +130,7 @@ func TestPiecesAreDeletedAfterAWeek(t *testing.T) {
 			m.mu.Lock()
 			m.later = tc.later
 			m.mu.Unlock()
-			<-time.After(purgeEvery)
+			time.Sleep(purgeEvery)
 			if _, pieces := m.files(); len(pieces) != tc.want {
 				t.Errorf("after %v: %v", tc.later+purgeEvery, pieces)
 			}

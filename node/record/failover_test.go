@@ -16,12 +16,12 @@ func TestStoppedWithoutItsNode(t *testing.T) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(12*time.Second))
 		m.fail("lyon")
-		<-time.After(time.Minute) // all others have waited for it
+		time.Sleep(time.Minute) // all others have waited for it
 		m.stop("brest", id)
 		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE {
 			t.Errorf("before the request is there: %v", got.Status)
 		}
-		<-time.After(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		m.complete(id, 12*time.Second)
 		if whole, pieces := m.files(); len(whole) != 1 || len(pieces) > 0 {
 			t.Errorf("objects: %v %v", whole, pieces)
@@ -37,13 +37,13 @@ func TestStoppedWithoutItsDisk(t *testing.T) {
 		restart := m.fail("lyon")
 		m.stop("brest", id)
 		for range 3 {
-			<-time.After(time.Minute)
+			time.Sleep(time.Minute)
 			if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waits for node lyon") {
 				t.Errorf("while the node is away: %v, %q", got.Status, got.Error)
 			}
 		}
 		restart()
-		<-time.After(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		m.complete(id, 12*time.Second)
 	}, "brest", "lyon", "paris")
 }
@@ -55,10 +55,10 @@ func TestStoppedWhileItIsContinued(t *testing.T) {
 		m.speak("ann", speech(12*time.Second))
 		m.fail("lyon")
 		m.network.Isolate("store")
-		<-time.After(deadAfter + time.Second)
+		time.Sleep(deadAfter + time.Second)
 		m.stop("paris", id)
 		m.network.Rejoin("store")
-		<-time.After(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		m.complete(id, 15*time.Second)
 	}, "brest", "lyon", "paris")
 }

@@ -34,7 +34,7 @@ func TestLive(t *testing.T) {
 		t.Fatal(err)
 	}
 	for !ended(info) {
-		<-time.After(50 * time.Millisecond)
+		time.Sleep(50 * time.Millisecond)
 		info = a.service.List(&livekit.ListEgressRequest{EgressId: info.EgressId}).Items[0]
 	}
 	if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || len(info.FileResults) != 0 || len(info.SegmentResults) != 1 || info.SegmentResults[0].LivePlaylistName != "tv/now.m3u8" {
@@ -104,7 +104,7 @@ func TestTrackToSocket(t *testing.T) {
 		if off := 5*time.Second - time.Duration(samples)*time.Second/48000; off.Abs() > 100*time.Millisecond {
 			t.Errorf("%v are missing", off)
 		}
-		<-time.After(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		got := a.service.List(&livekit.ListEgressRequest{EgressId: info.EgressId}).Items[0]
 		if got.Status != livekit.EgressStatus_EGRESS_COMPLETE || len(got.StreamResults) != 1 || got.StreamResults[0].Url != "ws://10.0.0.1/listen?key={...}" {
 			t.Errorf("%v", got)

@@ -192,7 +192,7 @@ func (n *member) Enter(_ *meshpb.Room, rec room.Recorder) (leave func(), err err
 func (m *mesh) speak(who string, sound []encoded.Packet) {
 	began := time.Now()
 	for _, p := range sound {
-		<-time.After(time.Until(began.Add(p.At)))
+		time.Sleep(time.Until(began.Add(p.At)))
 		m.mu.Lock()
 		for _, n := range m.nodes {
 			n.players[who].Push(p, relay.Now())

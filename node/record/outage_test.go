@@ -78,7 +78,7 @@ func TestStoreAwayAtTheEnd(t *testing.T) {
 			return a.service.List(&livekit.ListEgressRequest{EgressId: info.EgressId}).Items[0]
 		}
 		for range 2 {
-			<-time.After(5 * time.Minute)
+			time.Sleep(5 * time.Minute)
 			if got := list(); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waits for its storage") {
 				t.Errorf("without the store: %s, %q", got.Status, got.Error)
 			}
@@ -87,7 +87,7 @@ func TestStoreAwayAtTheEnd(t *testing.T) {
 		}
 		defer func() { a.service.Close() }()
 		network.Rejoin("store")
-		<-time.After(2 * time.Minute)
+		time.Sleep(2 * time.Minute)
 		got := list()
 		if got.Status != livekit.EgressStatus_EGRESS_COMPLETE || got.Error != "" || len(got.FileResults) != 1 {
 			t.Fatalf("in the end: %v", got)

@@ -78,7 +78,7 @@ func TestRealStoreDies(t *testing.T) {
 				m.stop("paris", id)
 			}
 			again := <-restart
-			<-time.After(*away)
+			time.Sleep(*away)
 			s.start()
 			again()
 			var info *livekit.EgressInfo

@@ -64,7 +64,7 @@ func (a *alone) speak(d time.Duration) {
 		p.Seq, p.Timestamp, p.SSRC, p.Arrived, p.FrameStart = seq, uint32(seq)*960, 1, relay.Now(), true
 		p.Payload = append(p.Buffer()[:0], 0xf8, 0xff, 0xfe)
 		a.sound.Push(p)
-		<-time.After(20 * time.Millisecond)
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 
@@ -153,11 +153,11 @@ func TestParticipantAsMP4(t *testing.T) {
 // A recording that is stopped before anybody says anything is aborted, as with LiveKit's server.
 func TestNothingToRecord(t *testing.T) {
 	run(t, 0, func(a *alone, id string) {
-		<-time.After(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		if info, err := a.service.Stop(&livekit.StopEgressRequest{EgressId: id}); err != nil || info.Status != livekit.EgressStatus_EGRESS_ENDING {
 			t.Errorf("stopped: %v %v", info, err)
 		}
-		<-time.After(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		if info := a.service.List(&livekit.ListEgressRequest{EgressId: id}).Items[0]; info.Status != livekit.EgressStatus_EGRESS_ABORTED || info.Error == "" {
 			t.Errorf("in the end: %v", info)
 		}
@@ -177,15 +177,15 @@ func TestActiveIsAnnouncedLate(t *testing.T) {
 			}
 			return info.Status
 		}
-		<-time.After(1100 * time.Millisecond)
+		time.Sleep(1100 * time.Millisecond)
 		if got := status(); got != livekit.EgressStatus_EGRESS_STARTING || !slices.Equal(a.events, []string{"egress_started EGRESS_STARTING"}) {
 			t.Errorf("after 1.1 s: %v, %v", got, a.events)
 		}
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		if got := status(); got != livekit.EgressStatus_EGRESS_ACTIVE || !slices.Equal(a.events[1:], []string{"egress_updated EGRESS_ACTIVE"}) {
 			t.Errorf("after 2.1 s: %v, %v", got, a.events)
 		}
-		<-time.After(18 * time.Second)
+		time.Sleep(18 * time.Second)
 	})
 }
 
@@ -200,7 +200,7 @@ func TestStoppedAtOnce(t *testing.T) {
 		if len(a.events) != 1 {
 			t.Errorf("after a second: %v", a.events)
 		}
-		<-time.After(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		want := []string{"egress_started EGRESS_STARTING", "egress_updated EGRESS_ACTIVE", "egress_updated EGRESS_ENDING", "egress_ended EGRESS_COMPLETE"}
 		if !slices.Equal(a.events, want) {
 			t.Errorf("events: %v", a.events)

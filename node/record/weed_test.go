@@ -121,7 +121,7 @@ func (s *weed) make(bucket string, o minio.MakeBucketOptions) {
 // until waits for a condition, for which a busy machine may need long.
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(3 * time.Minute); !ok(); <-time.After(50 * time.Millisecond) {
+	for end := time.Now().Add(3 * time.Minute); !ok(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("not within 3 minutes: %s", what)
 		}

@@ -108,6 +108,9 @@ func TestSenderIsIntroduced(t *testing.T) {
 
 // What a client can do with data is told to the others.
 func TestCapabilitiesAreMirrored(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	s := newTestRoom(t)
 	ann := s.join("ann")
 	ann.await(t, "join", isJoin)

@@ -8,8 +8,7 @@
 // This package has the loop and the order of events. The packages below do the rest, and each owns
 // its state: roster (the participants on all nodes), view (what clients are told), session (when a
 // client's session ends), exchange (the protocol between nodes), media (tracks), data (packets,
-// blobs and data tracks) and quirks (what some clients need). Each one knows only those before it
-// in bench/house/order.go.
+// blobs and data tracks) and quirks (what some clients need).
 //
 // # Joining
 //

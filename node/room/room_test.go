@@ -11,7 +11,6 @@ import (
 	"go.uber.org/goleak"
 	"google.golang.org/protobuf/proto"
 
-	"maille/bench/short"
 	"maille/node/auth"
 	"maille/node/guard"
 	"maille/node/rtc"
@@ -24,7 +23,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	short.Skip("TestOthersHearOfJoinAndLeave", "TestResumeTellsWhatWasMissed", "TestCapabilitiesAreMirrored")
 	goleak.VerifyTestMain(m)
 }
 
@@ -248,6 +246,9 @@ func TestJoinResponseHasWhatClientsNeed(t *testing.T) {
 }
 
 func TestOthersHearOfJoinAndLeave(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	s := newTestRoom(t)
 	ann := s.join("ann")
 	ann.await(t, "join", isJoin)

@@ -24,7 +24,7 @@ func TestJoinWhileTheRoomCloses(t *testing.T) {
 	}
 	waiting := func(n int) {
 		for len(s.room.inbox) < n {
-			<-time.After(time.Millisecond)
+			time.Sleep(time.Millisecond)
 		}
 	}
 	gate, closed, admitted := make(chan struct{}), make(chan struct{}), make(chan error)

@@ -42,6 +42,9 @@ func sidAt(t *testing.T, d *clientSocket) string {
 
 // The words of a resume come in the order that clients expect.
 func TestResumeTellsWhatWasMissed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	s := newTestRoom(t)
 	sid := sidAt(t, s.join("ann"))
 	eve, bob := s.join("eve"), s.join("bob")

@@ -99,7 +99,7 @@ func TestNodesThatMayNotServeARoom(t *testing.T) {
 			t.Errorf("%d refused, want 2", n)
 		}
 		env.know("eve", "lyon")
-		<-time.After(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		if !serves("eve") || serves("far") {
 			t.Errorf("serves eve: %v, far: %v once gossip knows eve", serves("eve"), serves("far"))
 		}

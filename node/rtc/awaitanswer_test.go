@@ -80,7 +80,7 @@ func TestHoldUntilTold(t *testing.T) {
 		before := h.got("TR_A")
 		silent := func(when string, d time.Duration) {
 			t.Helper()
-			if tick(d); h.sent("TR_B") > 0 {
+			if time.Sleep(d); h.sent("TR_B") > 0 {
 				t.Fatalf("%s: %d packets", when, h.sent("TR_B"))
 			}
 		}
@@ -117,12 +117,12 @@ func TestHoldNoPadding(t *testing.T) {
 		w.wait("connected", func() bool { return h.last() == Connected })
 		h.subscribe("TR_B", relay.Video, webrtc.MimeTypeVP8)
 		w.wait("its section", func() bool { h.nego.Lock(); defer h.nego.Unlock(); return len(h.carried()) == 1 })
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if s, later := h.peer.padder(w.now()); s != nil || !later {
 			t.Errorf("padding %t, later %t, for a section that the client was not told of", s != nil, later)
 		}
 		h.peer.AnswerSent(h.peer.Exchanges())
-		tick(answerTime)
+		time.Sleep(answerTime)
 		if s, _ := h.peer.padder(w.now()); s == nil {
 			t.Error("no padding for a section that the client knows")
 		}

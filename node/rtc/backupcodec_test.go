@@ -121,7 +121,7 @@ func TestRecodeInTheSameSection(t *testing.T) {
 		offers := len(d.offers)
 		w.check(d.peer.Recode("TR_V", webrtc.MimeTypeVP8, u.find("TR_B").Track))
 		stop := every(40*time.Millisecond, func() { cam.frame(true) })
-		tick(4 * time.Second)
+		time.Sleep(4 * time.Second)
 		stop()
 		_, packets := d.got("TR_V")
 		if len(packets) < 50 {

@@ -99,7 +99,7 @@ func TestNobodyIsCalled(t *testing.T) {
 		w.check(u.peer.AddCandidate(`{"candidate":"candidate:9 1 udp 2113937151 10.0.0.78 7884 typ host"}`))
 		w.check(u.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: answer}))
 		w.wait("connected", func() bool { return u.last() == Connected })
-		tick(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if n := stray.Load(); n > 0 {
 			t.Errorf("%d packets to addresses that proved nothing", n)
 		}
@@ -154,7 +154,7 @@ func TestCandidatesAreTrickled(t *testing.T) {
 		u.negotiate()
 		u.peer.AnswerSent(0)
 		w.check(d.peer.Restart())
-		tick(time.Second)
+		time.Sleep(time.Second)
 		for name, h := range map[string]*probe{"uplink": u.probe, "downlink": d.probe} {
 			if got := addresses(h); !slices.Equal(got, want) {
 				t.Errorf("%s: trickled %q, want %q", name, got, want)

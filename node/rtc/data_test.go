@@ -129,7 +129,7 @@ func TestLossyDropsTheOldest(t *testing.T) {
 		})
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return d.last() == Connected })
-		tick(time.Second)
+		time.Sleep(time.Second)
 		w.check(w.router.Stop()) // the client hears nothing for a while
 		const n = 400
 		for i := range n {
@@ -183,10 +183,10 @@ func TestFloodIsHeldToTheRate(t *testing.T) {
 				w.check(reliable.SendText(strconv.Itoa(i)))
 			}
 			if i%10 == 9 {
-				tick(time.Millisecond)
+				time.Sleep(time.Millisecond)
 			}
 		}
-		tick(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		// What SCTP itself costs is bounded too, which draws the flood out.
 		if n := count("_lossy"); n < 500 || n > 1500 {
 			t.Errorf("%d lossy messages of a second's 10,000 passed in 4 s, want the rate and its burst", n)
@@ -226,7 +226,7 @@ func TestFileIsNotSlowed(t *testing.T) {
 		const chunks = 600 // 9 MB in 10 s: 7 Mbit/s
 		for range chunks {
 			w.check(dc.Send(make([]byte, 15_000)))
-			tick(time.Second / 60)
+			time.Sleep(time.Second / 60)
 		}
 		w.wait("the file", func() bool {
 			u.mu.Lock()
@@ -255,7 +255,7 @@ func TestChargeSlowsTheSender(t *testing.T) {
 			w.check(dc.SendText("x"))
 		}
 		for range 1000 {
-			tick(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond)
 			u.mu.Lock()
 			now := len(u.data)
 			u.mu.Unlock()
@@ -282,7 +282,7 @@ func TestMessageWithoutEnd(t *testing.T) {
 		u.forge()
 		w.wait("open", func() bool { return endless.ReadyState() == webrtc.DataChannelStateOpen })
 		w.check(endless.Send(make([]byte, 900_000)))
-		tick(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		if s := u.peer.pc.SCTP().Stats(); s.BytesReceived > 4*sctpReceive {
 			t.Errorf("%d bytes were taken of a message that nobody reads, the window is %d", s.BytesReceived, sctpReceive)
 		}
@@ -335,9 +335,9 @@ func TestMessageBeyondTheLimit(t *testing.T) {
 		})
 		w.check(large.Send(make([]byte, 100_000)))
 		w.check(other.SendText("before"))
-		tick(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		_ = other.SendText("after")
-		tick(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		if !slices.Equal(u.data, []string{"_lossy before", "_lossy after"}) {

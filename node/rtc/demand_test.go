@@ -117,7 +117,7 @@ func TestDemandIsExact(t *testing.T) {
 		cam := &camera{now: relay.Now, seq: 65000}
 		for range 1600 {
 			tr.Push(cam.next())
-			tick(5 * time.Millisecond)
+			time.Sleep(5 * time.Millisecond)
 		}
 		if n := len(k.got()); n != 400 {
 			t.Errorf("%d packets of the base layer, want 400", n)
@@ -128,7 +128,7 @@ func TestDemandIsExact(t *testing.T) {
 			t.Errorf("asked for %b after Select", got)
 		}
 		s.Pause(true)
-		tick(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		tr.Push(cam.next())
 		if got := src.layers(); got != relay.NoLayers {
 			t.Errorf("asked for %b while paused", got)
@@ -180,7 +180,7 @@ func newRelayed(t *testing.T, path sim.Path) *relayed {
 			s.Pull(link.TrackRef{Room: "r", ID: "TR_V"}, r.here)
 			return r
 		}
-		tick(5 * time.Millisecond)
+		time.Sleep(5 * time.Millisecond)
 	}
 	t.Fatal("no session")
 	return nil
@@ -208,16 +208,16 @@ func TestFewerLayersOverALink(t *testing.T) {
 		r := newRelayed(t, sim.Path{Delay: 20 * time.Millisecond})
 		defer r.close()
 		s, k := watch(t, r.here, Down{MaxSpatial: 0, MaxTemporal: 0}, relay.Now)
-		tick(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		if got := r.src.layers(); got != relay.UpTo(0, 0) {
 			t.Errorf("the origin is asked for %b", got)
 		}
 		cam := &camera{now: relay.Now, seq: 65000}
 		for range 1600 {
 			r.origin.Push(cam.next())
-			tick(5 * time.Millisecond)
+			time.Sleep(5 * time.Millisecond)
 		}
-		tick(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		if n := len(k.got()); n != 400 {
 			t.Errorf("%d packets of the base layer, want 400: %v", n, s.Stats().Drops)
 		}

@@ -137,7 +137,7 @@ func (d *duplexPair) requests() [][2]uint32 {
 func (d *duplexPair) settle(what string, n int) {
 	d.w.t.Helper()
 	d.w.wait(what, func() bool { d.nego.Lock(); defer d.nego.Unlock(); return len(d.carried()) == n })
-	tick(5 * time.Second)
+	time.Sleep(5 * time.Second)
 	d.nego.Lock()
 	defer d.nego.Unlock()
 	got := d.carried()
@@ -161,7 +161,7 @@ func TestDuplexSections(t *testing.T) {
 		defer d.pc.GracefulClose()
 		d.subscribe("TR_AA", relay.Audio, webrtc.MimeTypeOpus)
 		d.subscribe("TR_VA", relay.Video, webrtc.MimeTypeVP8)
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if got := d.requests(); len(got) > 0 {
 			t.Errorf("asked %v before the client's first offer", got)
 		}
@@ -238,12 +238,12 @@ func TestDuplexRequestLost(t *testing.T) {
 		for i := range 4 {
 			d.subscribe(relay.TrackID(fmt.Sprint("TR_A", i)), relay.Audio, webrtc.MimeTypeOpus)
 		}
-		tick(time.Second)
+		time.Sleep(time.Second)
 		d.negotiate() // it crossed the request: three of four find a section
 		if n := len(d.carried()); n != 3 {
 			t.Errorf("%d tracks, want 3", n)
 		}
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if got, want := d.requests(), [][2]uint32{{1, 0}}; !slices.Equal(got, want) {
 			t.Errorf("asked %v, want %v", got, want)
 		}
@@ -432,14 +432,14 @@ func TestDuplexAskedAfterSilence(t *testing.T) {
 		for i := range 4 {
 			d.subscribe(relay.TrackID(fmt.Sprint("TR_A", i)), relay.Audio, webrtc.MimeTypeOpus)
 		}
-		tick(40 * time.Second)
+		time.Sleep(40 * time.Second)
 		if n := len(d.requests()); n < 4 || n > 6 {
 			t.Errorf("asked %d times in 40 s", n)
 		}
 		d.answering(answer)
 		d.negotiate()
 		before := len(d.requests())
-		tick(requestTimeout + time.Second)
+		time.Sleep(requestTimeout + time.Second)
 		if n := len(d.requests()) - before; n != 2 { // for an offer, then for the section
 			t.Errorf("asked %d times after the client's offer", n)
 		}

@@ -45,7 +45,7 @@ func TestDuplexAnswerLost(t *testing.T) {
 				before := d.carried()
 				answer := d.answering(nil)
 				d.peer.Unsubscribe("TR_A")
-				tick(time.Second)
+				time.Sleep(time.Second)
 				d.unheard(nil)
 				d.subscribe("TR_B", relay.Video, webrtc.MimeTypeVP8)
 				for range lost - 1 {
@@ -87,10 +87,10 @@ func TestDuplexRequestLostWithTheSocket(t *testing.T) {
 		w.wait("connected", func() bool { return d.last() == Connected })
 		answer := d.answering(nil)
 		d.subscribe("TR_D", relay.Video, webrtc.MimeTypeVP8)
-		tick(time.Second)
+		time.Sleep(time.Second)
 		d.answering(answer)
 		d.exchange(&webrtc.OfferOptions{ICERestart: true})
-		tick(resumedRequestTimeout + 100*time.Millisecond)
+		time.Sleep(resumedRequestTimeout + 100*time.Millisecond)
 		d.nego.Lock()
 		defer d.nego.Unlock()
 		if n := len(d.carried()); n != 4 {

@@ -65,6 +65,9 @@ func firstOffer(t *testing.T, e *Engine) string {
 // Real sockets: a client on this machine reaches a node that listens everywhere, over
 // UDP and, where UDP is blocked or not told of, over TCP.
 func TestLoopback(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, tt := range []struct {
 		name  string
 		types []webrtc.NetworkType

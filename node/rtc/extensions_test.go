@@ -38,7 +38,7 @@ func TestAudioAfterSimulcastVideo(t *testing.T) {
 				s.frame(s.pic%50 == 0)
 			}
 		})
-		tick(time.Second)
+		time.Sleep(time.Second)
 		stop()
 		stats := u.find("TR_VC1").Track.Stats()
 		for i := range cam {

@@ -32,7 +32,7 @@ func TestREDIsStrippedAtTheLastHop(t *testing.T) {
 			p.Seq, p.Timestamp, p.PayloadType, p.Arrived = seq, uint32(seq)*960, pt, relay.Now()
 			p.Payload = p.Buffer()[:copy(p.Buffer(), payload)]
 			tr.Push(p)
-			tick(20 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond)
 		}
 		send(1, ptRED, red(nil, []byte("one")))
 		send(2, ptRED, red([]byte("one"), []byte("two")))

@@ -15,10 +15,10 @@ func TestPacketsBehindAGoodbye(t *testing.T) {
 		d := w.downlink()
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return d.last() == Connected })
-		tick(time.Second)
+		time.Sleep(time.Second)
 		w.check(d.pc.GracefulClose())
 		<-d.peer.done
-		tick(50 * time.Millisecond) // in most runs pion waits for 400 ms
+		time.Sleep(50 * time.Millisecond) // in most runs pion waits for 400 ms
 		d.peer.filter.mu.Lock()
 		d.peer.filter.over = true
 		d.peer.filter.mu.Unlock()

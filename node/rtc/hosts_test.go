@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/pion/webrtc/v4"
 )
@@ -55,7 +56,7 @@ func TestHostsChange(t *testing.T) {
 		if told := candidates(firstOffer(t, w.engine), "udp"); !slices.Equal(told, now) {
 			t.Errorf("a new client is told %v", told)
 		}
-		tick(2 * failedAfter)
+		time.Sleep(2 * failedAfter)
 		if s := u.last(); s != Connected {
 			t.Errorf("a client is %s after the address changed", s)
 		}

@@ -74,11 +74,11 @@ func TestIdleSubscriptionResumes(t *testing.T) {
 			for range 8 {
 				tr.Push(c.next())
 			}
-			tick(20 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond)
 		}
 		play()
 		s.Pause(true)
-		tick(2 * longPause)
+		time.Sleep(2 * longPause)
 		s.tick(relay.Now())
 		s.answerNacks(relay.Now(), []uint16{k.got()[0].SequenceNumber})
 		if s.active != nil || s.out.selector != nil {

@@ -49,7 +49,7 @@ func testHandshake(t *testing.T, change func(*webrtc.SettingEngine, *webrtc.Medi
 		f := newPacketFeed(webrtc.MimeTypeOpus, 80)
 		for range 100 {
 			f.push(tr)
-			tick(20 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond)
 		}
 		if _, packets := d.got("TR_AM"); len(packets) < 95 {
 			t.Errorf("%d packets of 100", len(packets))

@@ -75,7 +75,7 @@ func TestSendingThroughARestartOverTCP(t *testing.T) {
 		w.door.ended.Store(&number)
 		for range 3 {
 			w.check(d.peer.Restart())
-			tick(2 * time.Second)
+			time.Sleep(2 * time.Second)
 		}
 		w.door.ended.Store(nil)
 		if d.last() != Connected {
@@ -102,13 +102,13 @@ func TestFailedComesBackWhole(t *testing.T) {
 		var n atomic.Int64
 		number := func() { d.number(&n) }
 		number()
-		tick(time.Second)
+		time.Sleep(time.Second)
 		w.gate.deaf.Store(true)
 		w.door.ended.Store(&number)
 		w.wait("failed", func() bool { return d.last() == Failed || d.last() == Closed })
 		w.door.ended.Store(nil)
 		w.gate.deaf.Store(false)
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if d.last() == Closed {
 			t.Fatalf("the peer is closed: %v", d.why)
 		}
@@ -139,7 +139,7 @@ func TestFailedHandshakeEndsThePeer(t *testing.T) {
 		}
 		w.check(d.peer.Negotiate())
 		w.wait("the end", func() bool { return d.last() == Failed || d.last() == Closed })
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if d.last() != Closed || !errors.Is(d.why, ErrLost) {
 			t.Errorf("the peer is %s: %v", d.last(), d.why)
 		}
@@ -161,7 +161,7 @@ func TestGoodbyeWithoutData(t *testing.T) {
 			return u.last() == Connected && u.pc.ConnectionState() == webrtc.PeerConnectionStateConnected
 		})
 		w.check(u.pc.GracefulClose())
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if u.last() != Closed || !errors.Is(u.why, ErrLost) {
 			t.Errorf("the peer is %s: %v", u.last(), u.why)
 		}
@@ -222,7 +222,7 @@ func TestPathOverTCPEnds(t *testing.T) {
 		var n atomic.Int64
 		stop := sync.OnceFunc(every(20*time.Millisecond, func() { d.number(&n) }))
 		defer stop()
-		tick(time.Second)
+		time.Sleep(time.Second)
 		before := w.gate.dialled()
 		w.gate.cut()
 		w.wait("another connection", func() bool { return w.gate.dialled() > before })
@@ -286,7 +286,7 @@ func TestStrangersRecordsEndNothing(t *testing.T) {
 				w.check(d.peer.Negotiate())
 				w.wait("connected", func() bool { return d.last() == Connected && in.dc.Load() != nil })
 				w.gate.write(rec)
-				tick(time.Second)
+				time.Sleep(time.Second)
 				w.check(in.reply("still here"))
 				w.wait("data", func() bool { return d.last() == Closed || d.heard("_reliable still here") })
 				if d.last() != Connected {

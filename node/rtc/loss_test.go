@@ -56,11 +56,11 @@ func TestLossOnTheWayUpIsRepaired(t *testing.T) {
 						s.frame(false)
 					}
 				})
-				tick(time.Second)
+				time.Sleep(time.Second)
 				dropped := w.lose(clientIP, 10)
-				tick(5 * time.Second)
+				time.Sleep(5 * time.Second)
 				stop()
-				tick(time.Second)
+				time.Sleep(time.Second)
 				for i := range cam {
 					if e := u.find("TR_V").Track.Stats().Encodings[i]; e.Lost != 0 || e.Packets < 250 {
 						t.Errorf("encoding %d: %+v", i, e)
@@ -113,9 +113,9 @@ func TestLossOnTheWayDownIsRepaired(t *testing.T) {
 		m := newMeeting(t, watchCam)
 		defer m.close()
 		m.keyframes()
-		tick(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		dropped := m.lose(serverIP, 10)
-		tick(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		_, packets := m.down.got("TR_VC")
 		seen := make(map[uint16]bool)
 		for _, p := range packets {
@@ -150,7 +150,7 @@ func TestMediaIsEncryptedWithGCM(t *testing.T) {
 		u.negotiate()
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return u.last() == Connected && d.last() == Connected })
-		tick(time.Second)
+		time.Sleep(time.Second)
 		for _, pc := range []*webrtc.PeerConnection{u.pc, d.pc, u.peer.pc, d.peer.pc} {
 			profile := reflect.ValueOf(pc.SCTP().Transport()).Elem().FieldByName("srtpProtectionProfile").Uint()
 			if profile != uint64(dtls.SRTP_AEAD_AES_128_GCM) {
@@ -170,7 +170,7 @@ func TestOldCipherSuitesAreRefused(t *testing.T) {
 		defer u.pc.GracefulClose()
 		u.audio("a")
 		u.negotiate()
-		tick(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		if s := u.last(); s == Connected {
 			t.Errorf("state %s", s)
 		}

@@ -43,7 +43,7 @@ func (w *world) meet(watch ...Down) *meeting {
 			s.frame(s.pic%200 == 0)
 		}
 	})
-	tick(500 * time.Millisecond)
+	time.Sleep(500 * time.Millisecond)
 	for _, d := range watch {
 		sub, err := m.down.peer.Subscribe(d, m.up.find(d.Sid).Track)
 		w.check(err)
@@ -93,7 +93,7 @@ func TestForward(t *testing.T) {
 		m := newMeeting(t, watchMic, watchCam)
 		defer m.close()
 		plis := m.keyframes()
-		tick(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		for _, d := range []Down{watchMic, watchCam} {
 			in, packets := m.down.got(string(d.Sid))
 			if in == nil || len(packets) < 150 {
@@ -123,7 +123,7 @@ func TestForward(t *testing.T) {
 
 		// The lower layer on request, without a gap in numbers.
 		m.subs["TR_VC"].Select(0, 3)
-		tick(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		if n := shownLayer(m.subs["TR_VC"]); n != 0 {
 			t.Errorf("layer %d after Select(0)", n)
 		}
@@ -134,15 +134,15 @@ func TestForward(t *testing.T) {
 		contiguous(t, "after the switch", video)
 
 		m.subs["TR_VC"].Pause(true)
-		tick(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		_, before := m.down.got("TR_VC")
-		tick(time.Second)
+		time.Sleep(time.Second)
 		_, after := m.down.got("TR_VC")
 		if len(before) != len(after) {
 			t.Errorf("%d packets while paused", len(after)-len(before))
 		}
 		m.subs["TR_VC"].Pause(false)
-		tick(time.Second)
+		time.Sleep(time.Second)
 		_, after = m.down.got("TR_VC")
 		if len(after) < len(before)+30 {
 			t.Errorf("%d packets after the pause", len(after)-len(before))
@@ -173,12 +173,12 @@ func TestKeyframeRequestsCoalesce(t *testing.T) {
 		m := newMeeting(t, watchCam)
 		defer m.close()
 		plis := m.keyframes()
-		tick(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		in, _ := m.down.got("TR_VC")
 		before := plis(2)
 		for range 200 {
 			m.check(m.down.pc.WriteRTCP([]rtcp.Packet{&rtcp.PictureLossIndication{MediaSSRC: uint32(in.track.SSRC())}}))
-			tick(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond)
 		}
 		if n := plis(2) - before; n < 2 || n > 5 {
 			t.Errorf("%d keyframe requests reach the publisher for 200 in 2 s", n)
@@ -194,7 +194,7 @@ func TestNackIsAnsweredInRetransmissionFormat(t *testing.T) {
 		m := newMeeting(t, watchCam, watchMic)
 		defer m.close()
 		m.keyframes()
-		tick(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		for sid, rtx := range map[string]bool{"TR_VC": true, "TR_AM": false} {
 			in, packets := m.down.got(sid)
 			lost := packets[len(packets)-10]
@@ -203,7 +203,7 @@ func TestNackIsAnsweredInRetransmissionFormat(t *testing.T) {
 					MediaSSRC: uint32(in.track.SSRC()),
 					Nacks:     []rtcp.NackPair{{PacketID: lost.SequenceNumber}},
 				}}))
-				tick(100 * time.Millisecond)
+				time.Sleep(100 * time.Millisecond)
 			}
 			s := m.subs[relay.TrackID(sid)].Stats()
 			if s.Resent != repairTriesWanted || s.Nacked != 5 {
@@ -238,7 +238,7 @@ func TestSenderReportsLineUp(t *testing.T) {
 		m := newMeeting(t, watchCam, watchMic)
 		defer m.close()
 		m.keyframes()
-		tick(6 * time.Second)
+		time.Sleep(6 * time.Second)
 		for _, tt := range []struct {
 			sid  string
 			rate float64
@@ -278,7 +278,7 @@ func TestTrackEndFreesTheSection(t *testing.T) {
 		m := newMeeting(t, watchCam)
 		defer m.close()
 		m.keyframes()
-		tick(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		m.check(m.up.peer.Close())
 		m.wait("section freed", func() bool { return len(m.down.peer.Mids()) == 0 })
 		if m.down.last() != Connected {

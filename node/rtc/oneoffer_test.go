@@ -63,7 +63,7 @@ func TestTracksFollowEachOtherWithoutAnOffer(t *testing.T) {
 			t.Fatalf("the answer does not send in both sections:\n%s", o.text)
 		}
 		w.wait("connected", func() bool { return o.last() == Connected })
-		tick(time.Second)
+		time.Sleep(time.Second)
 
 		for i, mime := range []string{webrtc.MimeTypeVP8, webrtc.MimeTypeVP8, webrtc.MimeTypeH264} {
 			sid := relay.TrackID("TR_V" + string(rune('a'+i)))
@@ -77,7 +77,7 @@ func TestTracksFollowEachOtherWithoutAnOffer(t *testing.T) {
 			} else {
 				o.peer.Unsubscribe(sid)
 			}
-			tick(3 * time.Second)
+			time.Sleep(3 * time.Second)
 		}
 		got := o.seen()
 		for i := 1; i < len(got); i++ {
@@ -121,7 +121,7 @@ func TestPublisherLikeFFmpeg(t *testing.T) {
 		w.wait("connected", func() bool { return o.last() == Connected })
 
 		stop := every(20*time.Millisecond, mic.sound)
-		tick(time.Minute)
+		time.Sleep(time.Minute)
 		stop()
 		if got := o.last(); got != Connected {
 			t.Errorf("after a minute of sound: %v", got)
@@ -130,7 +130,7 @@ func TestPublisherLikeFFmpeg(t *testing.T) {
 			t.Errorf("%d packets in a minute", n)
 		}
 		w.router.AddChunkFilter(func(vnet.Chunk) bool { return false })
-		tick(disconnectedAfter + failedAfter + 2*aliveEvery)
+		time.Sleep(disconnectedAfter + failedAfter + 2*aliveEvery)
 		if got := o.last(); got != Failed {
 			t.Errorf("long after the last packet: %v", got)
 		}

@@ -63,7 +63,7 @@ func (m *quietMeeting) speak() {
 		m.mic.Push(p)
 		m.cam.Push(cam.next())
 		m.cam.Push(cam.next())
-		tick(20 * time.Millisecond)
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 
@@ -93,7 +93,7 @@ func TestQuietTrackIsHeardOf(t *testing.T) {
 		defer m.close()
 		m.wait("both tracks", m.both)
 		const pause = 10 * time.Second
-		tick(pause)
+		time.Sleep(pause)
 		_, sound := m.down.got("TR_AM")
 		if len(sound) != 1 || !bytes.Equal(sound[0].Payload, silences[codec.Opus]) || sound[0].Padding {
 			t.Fatalf("of sound: %v", sound)
@@ -162,7 +162,7 @@ func TestNoOpeningForBrowsers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newWorld(t).quiet(false, nil)
 		defer m.close()
-		tick(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		m.speak()
 		_, sound := m.down.got("TR_AM")
 		_, picture := m.down.got("TR_VC")

@@ -178,7 +178,7 @@ func (p *Peer) finish(why error) {
 	// An exchange makes pion create an ICE agent, even while it closes; nobody would end that one.
 	waitFor(&p.exchange)
 	waitFor(&p.sctp)
-	<-time.After(settleTime)
+	time.Sleep(settleTime)
 	if err := p.pc.GracefulClose(); err != nil {
 		p.log.Debug("closing", "err", err)
 	}

@@ -40,7 +40,7 @@ func TestLatePacketAnswersItsNack(t *testing.T) {
 		push := func(n int) {
 			for range n {
 				tr.Push(cam.next())
-				tick(5 * time.Millisecond)
+				time.Sleep(5 * time.Millisecond)
 			}
 		}
 		push(10)
@@ -109,10 +109,10 @@ func TestLostPacketIsGivenUp(t *testing.T) {
 				out := k.got()
 				s.answerNacks(relay.Now(), []uint16{out[len(out)-1].SequenceNumber - 1})
 			}
-			tick(5 * time.Millisecond)
+			time.Sleep(5 * time.Millisecond)
 		}
 		for range 4 {
-			tick(250 * time.Millisecond)
+			time.Sleep(250 * time.Millisecond)
 			s.tick(relay.Now())
 		}
 		if n := len(src.climbed()); n == 0 || n > 3*100 {
@@ -131,19 +131,19 @@ func TestLossOnALinkMakesNoStorm(t *testing.T) {
 		r := newRelayed(t, sim.Path{Delay: 50 * time.Millisecond, Loss: 0.03})
 		defer r.close()
 		s, k := watch(t, r.here, Down{MaxSpatial: 0, MaxTemporal: 3}, relay.Now)
-		tick(200 * time.Millisecond)
+		time.Sleep(200 * time.Millisecond)
 		cam := &camera{now: relay.Now, seq: 65000}
 		nacked := 0
 		for i := range 3000 {
 			r.origin.Push(cam.next())
-			tick(4 * time.Millisecond)
+			time.Sleep(4 * time.Millisecond)
 			if i%5 == 0 { // as browsers do: everything missing, every 20 ms
 				missing := holes(k.got())
 				nacked += len(missing)
 				s.answerNacks(relay.Now(), missing)
 			}
 		}
-		tick(time.Second)
+		time.Sleep(time.Second)
 		out := k.got()
 		if missing := holes(out); len(missing) > 3 || len(out) < 2990 {
 			t.Errorf("%d packets, %d missing for good", len(out), len(missing))

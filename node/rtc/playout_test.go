@@ -58,7 +58,7 @@ func TestPlayoutDelayIsToldUntilTheClientReports(t *testing.T) {
 		w.playout = Playout{Min: 200 * time.Millisecond, Max: 2 * time.Second}
 		m := w.meet(watchMic, watchCam)
 		defer m.close()
-		tick(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		answer := m.down.pc.LocalDescription().SDP
 		id := extensionID(answer, "video", uriPlayout)
 		if id == 0 || extensionID(answer, "audio", uriPlayout) != 0 {
@@ -93,7 +93,7 @@ func TestNoPlayoutDelayByDefault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMeeting(t, watchCam)
 		defer m.close()
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if sdp := m.down.pc.RemoteDescription().SDP; strings.Contains(sdp, uriPlayout) {
 			t.Errorf("offered:\n%s", sdp)
 		}

@@ -43,7 +43,7 @@ func TestPublish(t *testing.T) {
 				s.frame(s.pic%50 == 0)
 			}
 		})
-		tick(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		stop()
 		stats := c.Track.Stats()
 		for i, e := range stats.Encodings {
@@ -88,7 +88,7 @@ func TestAnswerBeginsWithItsCodecAndHasAudioTerms(t *testing.T) {
 		w.check(u.pc.SetLocalDescription(offer))
 		answer, err := u.peer.SetOffer(offer.SDP, 1)
 		w.check(err)
-		tick(time.Millisecond)
+		time.Sleep(time.Millisecond)
 		for _, want := range []string{
 			"minptime=10;useinbandfec=1;usedtx=1\r\n",
 			"minptime=10;useinbandfec=1;stereo=1;maxaveragebitrate=510000\r\n", "a=ice-lite", "typ host", "a=setup:passive",
@@ -124,14 +124,14 @@ func TestStreamOfAnEndedTrackCarriesTheNext(t *testing.T) {
 		u.negotiate()
 		w.wait("connected", func() bool { return u.last() == Connected })
 		defer every(20*time.Millisecond, func() { mic.sound() })()
-		tick(time.Second)
+		time.Sleep(time.Second)
 		u.peer.Unpublish("TR_A1")
-		tick(time.Second)
+		time.Sleep(time.Second)
 		next := &rawTrack{kind: webrtc.RTPCodecTypeAudio, mime: webrtc.MimeTypeOpus, id: "second"}
 		w.check(mic.sender.ReplaceTrack(next))
 		w.check(u.peer.Expect(Expect{Sid: "TR_A2", Cid: "second", Kind: relay.Audio}))
 		u.negotiate()
-		tick(time.Second)
+		time.Sleep(time.Second)
 		second := u.find("TR_A2")
 		if second == nil {
 			t.Fatal("the second track was not published")
@@ -158,18 +158,18 @@ func TestSimulcastOfAnEndedTrackCarriesTheNext(t *testing.T) {
 				s.frame(true)
 			}
 		})()
-		tick(time.Second)
+		time.Sleep(time.Second)
 		for _, s := range cam {
 			s.silent.Store(true)
 		}
 		u.peer.Unpublish("TR_V1")
-		tick(time.Second)
+		time.Sleep(time.Second)
 		w.check(u.peer.Expect(Expect{Sid: "TR_V2", Cid: "second", Kind: relay.Video}))
 		offer := strings.ReplaceAll(u.pc.LocalDescription().SDP, "first", "second")
 		u.next++
 		_, err := u.peer.SetOffer(offer, u.next)
 		w.check(err)
-		tick(time.Second)
+		time.Sleep(time.Second)
 		second := u.find("TR_V2")
 		if second == nil {
 			t.Fatal("the second track was not published")
@@ -196,16 +196,16 @@ func TestSectionGivenUpStaysEmpty(t *testing.T) {
 		u.negotiate()
 		w.wait("connected", func() bool { return u.last() == Connected })
 		defer every(20*time.Millisecond, func() { screen.frame(true); twin.frame(true) })()
-		tick(time.Second)
+		time.Sleep(time.Second)
 		w.check(u.peer.Expect(Expect{Sid: "TR_VC", Cid: "camera", Kind: relay.Video}))
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if c := u.find("TR_VC"); c != nil {
 			t.Fatalf("the camera is published before it is offered, in section %s", c.Mid)
 		}
 		camera := u.video("camera", "")[0]
 		u.negotiate()
 		defer every(20*time.Millisecond, func() { camera.frame(true) })()
-		tick(time.Second)
+		time.Sleep(time.Second)
 		for sid, mid := range map[relay.TrackID]string{"TR_VS": screen.mid(), "TR_VC": camera.mid()} {
 			p := u.find(sid)
 			if p == nil || p.Mid != mid {
@@ -219,7 +219,7 @@ func TestSectionGivenUpStaysEmpty(t *testing.T) {
 		w.check(u.pc.RemoveTrack(screen.sender))
 		u.negotiate()
 		w.check(u.peer.Expect(Expect{Sid: "TR_VS2", Cid: "screen", Kind: relay.Video}))
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if p := u.find("TR_VS2"); p == nil || p.Mid != twin.mid() || p.Track.Stats().Encodings[0].Packets < 40 {
 			t.Errorf("the screen is published again as %+v", p)
 		}

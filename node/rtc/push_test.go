@@ -191,7 +191,7 @@ func BenchmarkPushEncrypted(b *testing.B) {
 		if time.Now().After(deadline) {
 			b.Fatal("not connected")
 		}
-		<-time.After(10 * time.Millisecond)
+		time.Sleep(10 * time.Millisecond)
 	}
 	f := newPacketFeed(webrtc.MimeTypeVP8, 1150)
 	f.at = relay.Now()

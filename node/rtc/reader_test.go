@@ -72,7 +72,7 @@ func (u *uplinkTest) send(frames int, growth time.Duration) {
 			s.frame(false)
 		}
 		u.mic.sound()
-		tick(20*time.Millisecond + growth)
+		time.Sleep(20*time.Millisecond + growth)
 	}
 }
 

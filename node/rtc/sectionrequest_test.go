@@ -41,7 +41,7 @@ func newSlowClient(w *world, latency time.Duration) *slowClient {
 }
 
 func (c *slowClient) run(d time.Duration) {
-	for end := time.Now().Add(d); time.Now().Before(end); tick(50 * time.Millisecond) {
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		c.mu.Lock()
 		for _, r := range c.asked[c.handled:] {
 			c.kinds, c.again = append(c.kinds, sectionKinds(int(r[0]), int(r[1]))...), true
@@ -194,5 +194,5 @@ func answeringClient(w *world) (*Peer, func()) {
 			w.t.Error(err)
 		}
 	}
-	return peer, func() { tick(3 * maxPause) }
+	return peer, func() { time.Sleep(3 * maxPause) }
 }

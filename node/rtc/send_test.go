@@ -48,7 +48,7 @@ func TestVideoIsPaddedOnlyWhenAllowed(t *testing.T) {
 			p := (&camera{now: relay.Now}).next()
 			p.Payload = p.Buffer()[:1001]
 			tr.Push(p)
-			tick(20 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond)
 			if got := k.got(); len(got) != 1 || got[0].Padding != allowed {
 				t.Errorf("padding allowed %t: got %v", allowed, got)
 			}

@@ -121,9 +121,9 @@ func TestOffersAreDebouncedAndReuseSections(t *testing.T) {
 		}
 		for _, sid := range []relay.TrackID{"TR_VA", "TR_VB", "TR_VC"} {
 			subscribe(sid, relay.Video, webrtc.MimeTypeVP8)
-			tick(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond)
 		}
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if n := offers(); n != 2 {
 			t.Errorf("%d offers for three subscriptions in 30 ms, want one after the first", n)
 		}
@@ -132,9 +132,9 @@ func TestOffersAreDebouncedAndReuseSections(t *testing.T) {
 			t.Fatalf("%d video sections", n)
 		}
 		d.peer.Unsubscribe("TR_VB")
-		tick(time.Second)
+		time.Sleep(time.Second)
 		subscribe("TR_VD", relay.Video, webrtc.MimeTypeH264)
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if n := sections(); n != 3 {
 			t.Errorf("%d video sections after reuse", n)
 		}
@@ -192,14 +192,14 @@ func TestStereoIsOffered(t *testing.T) {
 		const plain, music = " minptime=10;useinbandfec=1", " minptime=10;useinbandfec=1;sprop-stereo=1"
 		subscribe("TR_VOICE", false)
 		subscribe("TR_MUSIC", true)
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if diff := cmp.Diff([]string{"TR_VOICE" + plain, "TR_MUSIC" + music}, offered()); diff != "" {
 			t.Error(diff)
 		}
 		d.peer.Unsubscribe("TR_MUSIC")
-		tick(time.Second)
+		time.Sleep(time.Second)
 		subscribe("TR_LATER", false)
-		tick(time.Second)
+		time.Sleep(time.Second)
 		if diff := cmp.Diff([]string{"TR_VOICE" + plain, "TR_LATER" + plain}, offered()); diff != "" {
 			t.Error(diff)
 		}
@@ -245,7 +245,7 @@ func TestRestart(t *testing.T) {
 		before := ufrag(d.pc.CurrentRemoteDescription().SDP)
 		w.check(d.peer.Restart())
 		w.wait("new credentials", func() bool { return ufrag(d.pc.CurrentRemoteDescription().SDP) != before })
-		tick(time.Second)
+		time.Sleep(time.Second)
 		w.wait("connected again", func() bool {
 			return d.last() == Connected && d.pc.ICEConnectionState() == webrtc.ICEConnectionStateConnected
 		})
@@ -265,7 +265,7 @@ func TestRestart(t *testing.T) {
 		if ufrag(answer) == old {
 			t.Error("answer to a restart keeps the old credentials")
 		}
-		tick(20 * time.Second)
+		time.Sleep(20 * time.Second)
 		if u.last() != Connected || u.pc.ICEConnectionState() != webrtc.ICEConnectionStateConnected {
 			t.Errorf("after the client's restart: %s, client %s", u.last(), u.pc.ICEConnectionState())
 		}
@@ -297,11 +297,11 @@ func TestData(t *testing.T) {
 		w.check(d.peer.SendData(Lossy, []byte("lost")))
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return d.last() == Connected })
-		tick(time.Second)
+		time.Sleep(time.Second)
 		w.check(d.peer.SendData(Reliable, []byte("late")))
 		w.check(d.peer.SendData(Lossy, []byte("light")))
 		w.check(d.peer.SendData(DataTrack, []byte("raw")))
-		tick(time.Second)
+		time.Sleep(time.Second)
 		mu.Lock()
 		if strings.Join(got["_reliable"], " ") != "early late" || strings.Join(got["_lossy"], " ") != "light" || strings.Join(got["_data_track"], " ") != "raw" {
 			t.Errorf("received %v", got)
@@ -361,6 +361,9 @@ func TestSlowReaderIsClosed(t *testing.T) {
 // A track that ends takes only its own subscriber along, and not the one that replaces it at that moment
 // because the publisher has moved to this node.
 func TestEndOfReplacedTrack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		defer w.close()

@@ -79,7 +79,7 @@ func (f *vp9Feed) picture() {
 		f.seq++
 	}
 	f.n++
-	tick(20 * time.Millisecond)
+	time.Sleep(20 * time.Millisecond)
 }
 
 // svcShown checks that packets are an unbroken stream with no layer above the two, and returns the
@@ -193,7 +193,7 @@ func TestVP9SimulcastIsNotSVC(t *testing.T) {
 							tr.Push(p)
 						}
 					}
-					tick(20 * time.Millisecond)
+					time.Sleep(20 * time.Millisecond)
 				}
 			}
 			push(10)
@@ -315,7 +315,7 @@ func TestAV1LayersAreChosenByDescriptor(t *testing.T) {
 					seq++
 					frame++
 				}
-				tick(20 * time.Millisecond)
+				time.Sleep(20 * time.Millisecond)
 			}
 		}
 		check := func(what string, from, want int, highest byte) {
@@ -361,7 +361,7 @@ func TestLatePacketClosesTheGapsOfOmittedOnes(t *testing.T) {
 		late.Omitted = 2
 		tr.Push(c.next())
 		tr.Push(late)
-		tick(20 * time.Millisecond)
+		time.Sleep(20 * time.Millisecond)
 		var numbers []uint16
 		got := k.got()
 		for _, p := range got {

@@ -22,12 +22,10 @@ import (
 	"github.com/pion/webrtc/v4"
 	"go.uber.org/goleak"
 
-	"maille/bench/short"
 	"maille/relay"
 )
 
 func TestMain(m *testing.M) {
-	short.Skip("TestLoopback", "TestEndOfReplacedTrack")
 	goleak.VerifyTestMain(m)
 }
 
@@ -272,13 +270,10 @@ func (w *world) wait(what string, cond func() bool) {
 		if cond() {
 			return
 		}
-		tick(5 * time.Millisecond)
+		time.Sleep(5 * time.Millisecond)
 	}
 	w.t.Fatalf("%s: not within 20 s", what)
 }
-
-// tick lets the bubble's clock run.
-func tick(d time.Duration) { <-time.After(d) }
 
 // sending is one outgoing stream of a client.
 type sending struct {

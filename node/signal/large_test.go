@@ -134,7 +134,7 @@ func TestSlowDownloadFollowsAHeartbeat(t *testing.T) {
 	large := tokenResponse(repetitive(600_000))
 	session := func(ctx context.Context, c Conn) error {
 		_ = c.Write(large) // stands for the JoinResponse
-		<-time.After(12 * time.Second)
+		time.Sleep(12 * time.Second)
 		_ = c.Write(large)
 		return echo(ctx, c)
 	}

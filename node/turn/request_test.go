@@ -263,7 +263,7 @@ func TestRateIsBounded(t *testing.T) {
 		b := append(appendHeader(nil, 0x4000, size), make([]byte, size)...)
 		for range 2 * sendRate / size {
 			a.send(b)
-			<-time.After(time.Microsecond)
+			time.Sleep(time.Microsecond)
 		}
 		st, refused := w.server.Stats(), w.refused()
 		if st.In < sendRate-size || st.In > sendRate+sendRate/50 || refused["rate"] < sendRate/size*9/10 {

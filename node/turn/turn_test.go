@@ -185,7 +185,7 @@ func TestRelays(t *testing.T) {
 					if sent[0] = '!'; err != nil || !bytes.Equal(b[:n], sent) || from.String() != mediaAddr.String() {
 						t.Fatalf("datagram %d: got %q from %v, %v", i, b[:n], from, err)
 					}
-					<-time.After(100 * time.Millisecond)
+					time.Sleep(100 * time.Millisecond)
 				}
 				w.mu.Lock()
 				from := slices.Compact(w.heard)
@@ -200,7 +200,7 @@ func TestRelays(t *testing.T) {
 					t.Errorf("%d bytes in, %d out", st.In, st.Out)
 				}
 				_ = relayed.Close()
-				<-time.After(time.Second)
+				time.Sleep(time.Second)
 				if got := w.refused(); len(got) > 0 || w.server.Stats().Allocations[transport] != 0 {
 					t.Errorf("refused %v; %d allocations are left", got, w.server.Stats().Allocations[transport])
 				}

@@ -13,19 +13,12 @@ import (
 
 	"go.uber.org/goleak"
 
-	"maille/bench/short"
 	"maille/bench/sim"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 )
 
 func TestMain(m *testing.M) {
-	short.Skip(
-		"TestFlippedBitsAreDetected", "TestFullDiskAbandonsRaftButNotTheProcess",
-		"TestLeaderReturnsAsFollowerAfterStall", "TestLeaderWithStalledDiskIsReplaced",
-		"TestNewLeaderCommitsSoonAfterLeaderDied", "TestServerWithNewStoreDoesNotVoteUnderOldID",
-		"TestServersKeepIdentityAndStateOverRestart", "TestStoreInUseIsNotTreatedAsDamaged",
-	)
 	goleak.VerifyTestMain(m)
 }
 
@@ -124,7 +117,7 @@ func (c *cluster) wait(what string, within time.Duration, cond func() bool) time
 		if time.Since(began) > within {
 			c.t.Fatalf("no %s within %v", what, within)
 		}
-		<-time.After(10 * time.Millisecond)
+		time.Sleep(10 * time.Millisecond)
 	}
 	return time.Since(began)
 }
@@ -214,6 +207,9 @@ func TestCommandsReachAllServers(t *testing.T) {
 // timeouts are random and votes may split repeatedly, so about one election in a thousand takes
 // longer.
 func TestNewLeaderCommitsSoonAfterLeaderDied(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	var took []time.Duration
 	for range 20 {
 		synctest.Test(t, func(t *testing.T) {
@@ -266,7 +262,7 @@ func TestOperationsFailInTimeWithoutQuorum(t *testing.T) {
 			t.Errorf("answered after %v", d)
 		}
 		c.wait("loss of quorum", 3*time.Second, func() bool { return !l.Quorum() })
-		<-time.After(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		if l.Leaderless() < 5*time.Second || l.State().Room("a") == nil {
 			t.Errorf("leaderless for %v, room %v", l.Leaderless(), l.State().Room("a"))
 		}

@@ -36,7 +36,7 @@ func TestFollowersApplyAtOnce(t *testing.T) {
 			if time.Since(began) > 11*time.Millisecond {
 				slow++
 			}
-			<-time.After(300 * time.Millisecond) // until Raft waits for its timer
+			time.Sleep(300 * time.Millisecond) // until Raft waits for its timer
 		}
 		if slow > 6 { // Raft opens up to three connections to each follower when it first needs them
 			t.Errorf("%d of 20 commands took the followers longer than half a round trip", slow)

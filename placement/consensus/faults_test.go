@@ -231,7 +231,7 @@ func TestRaftEndsAfterCorruptReadWhileSending(t *testing.T) {
 		c.bootstrap()
 		l := c.leader()
 		c.commit(l, "a")
-		<-time.After(5 * time.Second) // all followers have the log
+		time.Sleep(5 * time.Second) // all followers have the log
 		l.store.backend = flipped{l.store.backend}
 		l.Apply(t.Context(), openRoom("b")) // may or may not take effect
 		select {
@@ -255,7 +255,7 @@ func TestNoOperationOutlivesItsServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var first sync.Once // the first command is slow to apply, so the others queue
 		c := newCluster(t, 1, func(cfg *Config) {
-			cfg.OnApply = func(*meshpb.Command) { first.Do(func() { <-time.After(time.Second) }) }
+			cfg.OnApply = func(*meshpb.Command) { first.Do(func() { time.Sleep(time.Second) }) }
 		})
 		defer c.close()
 		c.bootstrap()
@@ -290,7 +290,7 @@ func TestServerCatchesUpAtOnce(t *testing.T) {
 			c.up[away].layer.setIsolated(true)
 			room := d.String()
 			c.commit(leader, room)
-			<-time.After(d)
+			time.Sleep(d)
 			c.up[away].layer.setIsolated(false)
 			if took := c.wait("the room", time.Minute, func() bool { return c.up[away].State().Room(room) != nil }); took > time.Second {
 				t.Errorf("after %v away, it has the room in %v", d, took)

@@ -33,7 +33,7 @@ func TestUnreachablePeerIsLoggedOnceInAWhile(t *testing.T) {
 			t.Errorf("no %s in %s", want, &out)
 		}
 		l.Error("failed to heartbeat to", "peer", raft.ServerAddress("paris@y"))
-		<-time.After(unreachableWarnEvery)
+		time.Sleep(unreachableWarnEvery)
 		silence()
 		if n := strings.Count(out.String(), "\n"); n != 3 {
 			t.Errorf("%d lines, want one more for paris and one for later:\n%s", n, &out)

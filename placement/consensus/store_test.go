@@ -26,6 +26,9 @@ func onDisk(dir string, opt func(*Config)) func(*Config) {
 
 // Restarted servers keep their ID and state, whether it comes from the log or from a snapshot.
 func TestServersKeepIdentityAndStateOverRestart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, snapshot := range []bool{false, true} {
 		t.Run(fmt.Sprintf("snapshot=%v", snapshot), func(t *testing.T) {
 			dir := t.TempDir()
@@ -174,6 +177,9 @@ func TestOldCopyOfStoreIsRejected(t *testing.T) {
 
 // A store that another process has open is not damaged, so it must not be moved aside.
 func TestStoreInUseIsNotTreatedAsDamaged(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	dir, _ := stoppedStore(t, 1)
 	held, err := openDB(dir, false)
 	must(t, err)
@@ -188,6 +194,9 @@ func TestStoreInUseIsNotTreatedAsDamaged(t *testing.T) {
 
 // Each flipped bit is either detected, or does not change any entry or value.
 func TestFlippedBitsAreDetected(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const flips = 250
 	dir, id := stoppedStore(t, 100)
 	path := filepath.Join(dir, dbFile)
@@ -246,6 +255,9 @@ func entries(t *testing.T, dir string) string {
 // A server that lost its store has forgotten its votes and must not vote under its old ID. So,
 // of three servers, the only one that still has its store has no majority.
 func TestServerWithNewStoreDoesNotVoteUnderOldID(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		opt := onDisk(dir, nil)
@@ -258,7 +270,7 @@ func TestServerWithNewStoreDoesNotVoteUnderOldID(t *testing.T) {
 		must(t, os.RemoveAll(filepath.Join(dir, "n1", dbFile)))
 		c.net.Revive("n1")
 		n1 := c.start("n1", opt)
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		if c.up["n3"].IsLeader() || n1.Initialised() {
 			t.Errorf("n3 leads: %v, n1 belongs to the cluster: %v", c.up["n3"].IsLeader(), n1.Initialised())
 		}

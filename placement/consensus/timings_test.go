@@ -18,7 +18,7 @@ func TestLeaderStaysWithLongRoundTrips(t *testing.T) {
 				c := newCluster(t, 3, func(cfg *Config) {
 					dial := cfg.Dial
 					cfg.Dial = func(ctx context.Context, node string) (net.Conn, error) {
-						<-time.After(rtt)
+						time.Sleep(rtt)
 						return dial(ctx, node)
 					}
 				})

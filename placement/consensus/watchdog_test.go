@@ -62,9 +62,9 @@ func TestLeaderSurvivesShortDiskStall(t *testing.T) {
 	withFaultyDisks(t, t.TempDir(), func(t *testing.T, c *cluster, gates map[string]*faultyDisk) {
 		l := c.leader()
 		gates[l.Name()].stall()
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		gates[l.Name()].release()
-		<-time.After(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if c.leader() != l {
 			t.Error("the leader changed after a stall of 1 s")
 		}
@@ -73,6 +73,9 @@ func TestLeaderSurvivesShortDiskStall(t *testing.T) {
 }
 
 func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	withFaultyDisks(t, t.TempDir(), func(t *testing.T, c *cluster, gates map[string]*faultyDisk) {
 		l := c.leader()
 		began := time.Now()
@@ -107,12 +110,15 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 // A leader whose disk stalls for a time between isolateAfter and abandonAfter loses the
 // leadership but stays a member. It may win the election if the votes of the others were split.
 func TestLeaderReturnsAsFollowerAfterStall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	kept := 0
 	for range 20 {
 		withFaultyDisks(t, t.TempDir(), func(t *testing.T, c *cluster, gates map[string]*faultyDisk) {
 			l := c.leader()
 			gates[l.Name()].stall()
-			<-time.After(4500 * time.Millisecond)
+			time.Sleep(4500 * time.Millisecond)
 			gates[l.Name()].release()
 			next := c.leader()
 			if next == l {
@@ -133,6 +139,9 @@ func TestLeaderReturnsAsFollowerAfterStall(t *testing.T) {
 // Raft panics if it cannot save its term. The store must abandon Raft before that, and the
 // process continues.
 func TestFullDiskAbandonsRaftButNotTheProcess(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	withFaultyDisks(t, t.TempDir(), func(t *testing.T, c *cluster, gates map[string]*faultyDisk) {
 		l := c.leader()
 		full := error(syscall.ENOSPC)

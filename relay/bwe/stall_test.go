@@ -77,6 +77,9 @@ func (c *client) starve(s stalled) {
 
 // Stalls are not taken for a narrow path: the budget stays above the rate that is sent.
 func TestStallsTakeNothingOfAWidePath(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, air := range []time.Duration{0, 20 * time.Millisecond} {
 		for _, plan := range plans() {
 			t.Run(fmt.Sprintf("%s, airtime %v", plan, air), func(t *testing.T) {
@@ -95,6 +98,9 @@ func TestStallsTakeNothingOfAWidePath(t *testing.T) {
 
 // On a narrow path, stalls cost only a part of the rate.
 func TestStallsBesideABottleneck(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for rate, least := range map[float64]float64{.5: .14, 2: .75, 10: 5.5} {
 		for _, air := range []time.Duration{0, 20 * time.Millisecond} {
 			for _, plan := range plans() {
@@ -141,6 +147,9 @@ func TestStallsBesideAPolicer(t *testing.T) {
 // Stalls of the other node do not cap a link below the rate that is sent, although its reports
 // come while it still reads waiting datagrams.
 func TestStallsDoNotCapALink(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, plan := range plans() {
 		if plan.where != "client" {
 			continue // a datagram is stamped as it leaves

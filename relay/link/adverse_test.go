@@ -9,6 +9,9 @@ import (
 
 // A path that loses a third of all packets is still alive.
 func TestHeavyLossDoesNotEndASession(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 50 * ms})
 		defer p.stop()
@@ -24,6 +27,9 @@ func TestHeavyLossDoesNotEndASession(t *testing.T) {
 // A bulk transfer on the ordered channels fills the queue of the path. Media keeps a share of
 // the path, and no audio is lost.
 func TestBulkBesideMedia(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 8, videoPPS: 125, size: 1198, audios: 3, warm: 4 * time.Second, measured: 8 * time.Second}
 		began := false
@@ -49,6 +55,9 @@ func TestBulkBesideMedia(t *testing.T) {
 
 // The path shrinks to half of the offered rate and grows again.
 func TestPathShrinksAndGrows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 16, videoPPS: 125, size: 1198, audios: 3, warm: 14 * time.Second, measured: 6 * time.Second}
 		wide := conditions{Delay: 50 * ms, Rate: 50e6, Queue: 2_500_000}
@@ -79,6 +88,9 @@ func TestPathShrinksAndGrows(t *testing.T) {
 // A bottleneck with a very short queue causes loss without delay. The link must not send
 // ever more against it.
 func TestShortQueueIsNotFlooded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 20, videoPPS: 125, size: 1198, audios: 3, warm: 4 * time.Second, measured: 10 * time.Second}
 		x := deliver(t, conditions{Delay: 50 * ms, Rate: 10e6, Queue: 25_000}, ld, nil)
@@ -94,6 +106,9 @@ func TestShortQueueIsNotFlooded(t *testing.T) {
 
 // The link uses the whole rate of a policer with almost no queue, and most packets arrive.
 func TestPolicerIsObeyed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	if raceEnabled {
 		t.Skip("a figure, not a race")
 	}

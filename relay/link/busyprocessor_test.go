@@ -39,6 +39,9 @@ func (c busy) begin(p *pair) {
 // Busy processors must not be taken for a narrow path: no layer is shed, no rate limited, and
 // the measured round trip is that of the path.
 func TestBusyProcessorsAreNoCongestion(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, c := range busyNodes {
 		if raceEnabled && c.name != busyInRace {
 			continue
@@ -74,6 +77,9 @@ func TestBusyProcessorsAreNoCongestion(t *testing.T) {
 // A bottleneck is detected although processors are busy: its queue stays short, and no audio is
 // lost. If reports are always late, so is the reaction.
 func TestBusyProcessorsHideNoBottleneck(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, c := range busyNodes {
 		if raceEnabled && c.name != busyInRace {
 			continue
@@ -109,6 +115,9 @@ func TestBusyProcessorsHideNoBottleneck(t *testing.T) {
 
 // The link carries 100 Mbit/s although every answer waits for two paused processes.
 func TestMuchMediaBetweenBusyProcessors(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	if raceEnabled {
 		t.Skip("the same code runs with less media")
 	}

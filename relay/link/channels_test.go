@@ -10,6 +10,9 @@ import (
 // A session lives longer than rooms: it can use more channel names in all than channels at a
 // time, and a channel that was idle continues in order.
 func TestIdleChannelsEnd(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 20 * ms})
 		defer p.stop()

@@ -17,24 +17,11 @@ import (
 
 	"go.uber.org/goleak"
 
-	"maille/bench/short"
 	"maille/relay"
 	"maille/relay/track"
 )
 
 func TestMain(m *testing.M) {
-	short.Skip(
-		"TestAudioDoesNotWaitBelowTheRate", "TestBulkBesideMedia", "TestBusyProcessorsAreNoCongestion",
-		"TestBusyProcessorsHideNoBottleneck", "TestClientsDoNotAskForWhatTheLinkRepairs", "TestDeliveryInQUIC", "TestDeliveryUnderLoss",
-		"TestEncryptedPayloadsCrossUnchanged", "TestGreedyRoomDoesNotStarveAnother",
-		"TestHeavyLossDoesNotEndASession", "TestIdleChannelsEnd",
-		"TestLinksShareAPath", "TestMuchMediaBetweenBusyProcessors", "TestNoFalseAlarms",
-		"TestOutageIsOverWhenThePathIsBack", "TestPathBecomesQUICOnly", "TestPathForQUICOnly",
-		"TestPathShrinksAndGrows", "TestPolicerIsObeyed", "TestReplaysDelayNobody", "TestRogueCostsOnlyItself",
-		"TestShedsUnderLossToo", "TestShedsWithin200ms", "TestShortQueueIsNotFlooded", "TestSilentMTUDrop",
-		"TestThousandCutsLeaveNothing", "TestDeliveryThroughBottleneck", "TestSessionOverNarrowPath",
-		"TestSizeStaysUnderLoss",
-	)
 	goleak.VerifyTestMain(m)
 }
 
@@ -329,13 +316,10 @@ func fill(seq uint16, size int) *relay.Packet {
 	return p
 }
 
-// pass waits in the time of the bubble.
-func pass(d time.Duration) { <-time.After(d) }
-
 // settle waits and then lets all goroutines come to rest. Only the test's own goroutine may
 // call it.
 func settle(d time.Duration) {
-	pass(d)
+	time.Sleep(d)
 	synctest.Wait()
 }
 

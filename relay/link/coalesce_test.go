@@ -62,6 +62,9 @@ func TestCoalescedAudioIsSentWithoutFurtherPackets(t *testing.T) {
 // Below the rate at which audio is coalesced no packet waits. Above it none waits longer than a
 // round.
 func TestAudioDoesNotWaitBelowTheRate(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, c := range []struct {
 		audios  int // of 50 packets a second
 		longest time.Duration

@@ -15,6 +15,9 @@ import (
 
 // After a thousand cuts of the path no goroutine and no memory is left behind.
 func TestThousandCutsLeaveNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	cuts, warm := 1000, 100
 	if raceEnabled {
 		cuts, warm = 100, 30
@@ -58,7 +61,7 @@ func TestThousandCutsLeaveNothing(t *testing.T) {
 			for range 5 {
 				seq++
 				origin.Push(fill(seq, 1000))
-				pass(5 * ms)
+				time.Sleep(5 * ms)
 			}
 			settle(50 * ms)
 			if came > before {
@@ -91,6 +94,9 @@ func TestThousandCutsLeaveNothing(t *testing.T) {
 
 // End-to-end encrypted payloads cross the link unchanged and in order, whether split or not.
 func TestEncryptedPayloadsCrossUnchanged(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, c := range []conditions{
 		{Delay: 20 * ms}, {Delay: 20 * ms, Loss: .05}, {Delay: 20 * ms, MTU: smallPacket + 28},
 	} {
@@ -127,7 +133,7 @@ func TestEncryptedPayloadsCrossUnchanged(t *testing.T) {
 						}
 						want[seq] = slices.Clone(pk.Payload)
 						origin.Push(pk)
-						pass(5 * ms)
+						time.Sleep(5 * ms)
 					}
 					settle(time.Second)
 					if len(got) < 395 || c.Loss == 0 && len(got) != 400 {

@@ -11,6 +11,9 @@ import (
 
 // During a meeting the path begins to drop full datagrams, and later carries them again.
 func TestSilentMTUDrop(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, mtu := range []int{1230, 1200, 1100} {
 		t.Run(fmt.Sprint(mtu), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -43,7 +46,12 @@ func TestSilentMTUDrop(t *testing.T) {
 }
 
 // The path has never carried more than the smallest packets of QUIC.
-func TestSessionOverNarrowPath(t *testing.T) { bothWays(t, sessionOverNarrowPath) }
+func TestSessionOverNarrowPath(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	bothWays(t, sessionOverNarrowPath)
+}
 
 func sessionOverNarrowPath(t *testing.T, way func(*Config)) {
 	synctest.Test(t, func(t *testing.T) {
@@ -58,6 +66,9 @@ func sessionOverNarrowPath(t *testing.T, way func(*Config)) {
 
 // Random loss and full queues do not reduce the datagram size while some full datagrams arrive.
 func TestSizeStaysUnderLoss(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	if raceEnabled {
 		t.Skip("a figure, not a race")
 	}

@@ -123,7 +123,7 @@ func deliver(t testing.TB, c conditions, ld load, during func(p *pair, at time.D
 	p := newPair(t, c, change...)
 	defer p.stop()
 	sa, sb := p.sessions(t)
-	pass(time.Second)
+	time.Sleep(time.Second)
 	connect := func(origin, here *track.Track) { sb.Pull(TrackRef{Room: "r", ID: origin.ID()}, here) }
 	if ld.by != nil {
 		other := ld.by(t, p, c)
@@ -174,7 +174,7 @@ func deliver(t testing.TB, c conditions, ld load, during func(p *pair, at time.D
 	for i := range ld.videos {
 		tr := add(relay.Video, i, &x.video)
 		wg.Go(func() {
-			pass(time.Duration(i) * 40 * ms / time.Duration(ld.videos))
+			time.Sleep(time.Duration(i) * 40 * ms / time.Duration(ld.videos))
 			seqs := [3]uint16{1, 1, 1}
 			for k := 0; relay.Now() < stop; k++ {
 				for enc := range top + 1 {
@@ -187,17 +187,17 @@ func deliver(t testing.TB, c conditions, ld load, during func(p *pair, at time.D
 						seqs[enc]++
 					}
 				}
-				pass(40 * ms)
+				time.Sleep(40 * ms)
 			}
 		})
 	}
 	for i := range ld.audios {
 		tr := add(relay.Audio, i, &x.audio)
 		wg.Go(func() {
-			pass(time.Duration(i) * 7 * ms)
+			time.Sleep(time.Duration(i) * 7 * ms)
 			for seq := uint16(1); relay.Now() < stop; seq++ {
 				send(tr, 0, seq, 80, &x.audio)
-				pass(20 * ms)
+				time.Sleep(20 * ms)
 			}
 		})
 	}
@@ -207,10 +207,10 @@ func deliver(t testing.TB, c conditions, ld load, during func(p *pair, at time.D
 		if during != nil {
 			during(p, at)
 		}
-		pass(100 * ms)
+		time.Sleep(100 * ms)
 	}
 	wg.Wait()
-	pass(2 * time.Second)
+	time.Sleep(2 * time.Second)
 	x.a, x.b = sa.Stats(), sb.Stats()
 	dropped, bytes := p.counts()
 	x.dropped, x.pathBytes, x.seconds = dropped, bytes-before, time.Duration(stop-start).Seconds()
@@ -241,6 +241,9 @@ func (x *experiment) log(t testing.TB) {
 
 // Delivery with 24 Mbit/s at a round trip of 100 ms. `make bench-link` prints what it measures.
 func TestDeliveryUnderLoss(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, c := range []struct {
 		name           string
 		loss           float64
@@ -293,6 +296,9 @@ func TestDeliveryUnderLoss(t *testing.T) {
 // In DATAGRAM frames the link carries what QUIC's congestion control allows. That is everything on a
 // path without loss, and little video with it, but always the audio.
 func TestDeliveryInQUIC(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, loss := range []float64{0, .01, .05} {
 		t.Run(fmt.Sprint(loss), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -310,7 +316,12 @@ func TestDeliveryInQUIC(t *testing.T) {
 }
 
 // At a bottleneck below the offered rate audio is delivered, and the queue stays short.
-func TestDeliveryThroughBottleneck(t *testing.T) { bothWays(t, deliveryThroughBottleneck) }
+func TestDeliveryThroughBottleneck(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	bothWays(t, deliveryThroughBottleneck)
+}
 
 func deliveryThroughBottleneck(t *testing.T, way func(*Config)) {
 	for _, c := range []struct {

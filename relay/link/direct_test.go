@@ -49,6 +49,9 @@ func (h quicOnlyHost) WriteTo(b []byte, to net.Addr) (int, error) {
 
 // If the path drops direct datagrams in one direction, media in that direction uses QUIC.
 func TestPathForQUICOnly(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, behind := range []string{"a", "b", "ab"} {
 		t.Run(behind, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -70,6 +73,9 @@ func TestPathForQUICOnly(t *testing.T) {
 
 // If the path begins to drop direct datagrams, media uses QUIC, and later direct datagrams again.
 func TestPathBecomesQUICOnly(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		from, until := time.Now().Add(5*time.Second), new(atomic.Int64)
 		p := newPair(t, conditions{Delay: 20 * ms}, func(c *Config) {
@@ -270,6 +276,9 @@ func FuzzDirect(f *testing.F) {
 // Two links share a narrow path, each with direct datagrams or inside QUIC. Neither starves, and
 // the queue stays short.
 func TestLinksShareAPath(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	if raceEnabled {
 		t.Skip("a figure, not a race")
 	}

@@ -17,7 +17,7 @@ func BenchmarkDirect(b *testing.B) {
 	na.Peer("b", nb.Addr().String())
 	sb := <-up
 	for na.Session("b") == nil || !na.Session("b").isDirect() {
-		<-time.After(10 * time.Millisecond)
+		time.Sleep(10 * time.Millisecond)
 	}
 	d := na.Session("b").direct
 	out := d.sealer(d.feedback.keys.tls, directBatch)

@@ -82,6 +82,9 @@ func TestAcknowledgementsAreHeard(t *testing.T) {
 // chance such a path would be silent for a second every few hours. Which packets a seed loses
 // depends on the order of goroutines.
 func TestNoFalseAlarms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := range uint64(3) {
 		for _, c := range []conditions{
 			{Delay: 150 * ms, Loss: .2},

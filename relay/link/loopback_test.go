@@ -65,7 +65,7 @@ func BenchmarkHop(b *testing.B) {
 		seq++
 	}
 	for origin.Demand() == 0 || !na.Session("b").isDirect() { // until the demand has arrived
-		<-time.After(10 * time.Millisecond)
+		time.Sleep(10 * time.Millisecond)
 	}
 	const pps = 2500
 	tick := time.NewTicker(time.Second / pps * 5)
@@ -78,7 +78,7 @@ func BenchmarkHop(b *testing.B) {
 		push()
 	}
 	b.StopTimer()
-	<-time.After(300 * time.Millisecond)
+	time.Sleep(300 * time.Millisecond)
 	delays := make([]time.Duration, 0, len(got))
 	for len(got) > 0 {
 		delays = append(delays, <-got)

@@ -14,6 +14,9 @@ import (
 // Clients send NACKs long before the link's own repair can arrive. NACKs for packets that the
 // link requests itself are not forwarded.
 func TestClientsDoNotAskForWhatTheLinkRepairs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 50 * ms, Loss: .02})
 		defer p.stop()
@@ -37,7 +40,7 @@ func TestClientsDoNotAskForWhatTheLinkRepairs(t *testing.T) {
 		const packets = 5000
 		for seq := uint16(1); seq <= packets; seq++ {
 			origin.Push(fill(seq, 1000))
-			pass(4 * ms)
+			time.Sleep(4 * ms)
 		}
 		settle(2 * time.Second)
 		lost, again := sa.Stats().Lost, sa.Stats().Answered
@@ -72,14 +75,14 @@ func TestNACKsAreForwardedWithoutAnotherGap(t *testing.T) {
 		settle(3 * time.Second)
 		origin.Push(fill(1, 1000))
 		origin.Push(fill(2, 1000))
-		pass(ms)
+		time.Sleep(ms)
 		p.set(p.a.host, p.b.host, conditions{Delay: 50 * ms, Loss: 1})
 		origin.Push(fill(3, 1000))
-		pass(ms)
+		time.Sleep(ms)
 		p.set(p.a.host, p.b.host, conditions{Delay: 50 * ms})
 		p.set(p.b.host, p.a.host, conditions{Delay: 50 * ms, Loss: 1})
 		origin.Push(fill(4, 1000))
-		pass(300 * ms) // both requests are lost
+		time.Sleep(300 * ms) // both requests are lost
 		p.set(p.b.host, p.a.host, conditions{Delay: 50 * ms})
 		settle(2 * time.Second)
 		if !slices.Equal(got, []uint16{1, 2, 4, 3}) {
@@ -108,7 +111,7 @@ func TestRequestsCountPackets(t *testing.T) {
 				p.set(p.a.host, p.b.host, conditions{Delay: 5 * ms})
 			}
 			origin.Push(fill(seq, 1000))
-			pass(ms)
+			time.Sleep(ms)
 		}
 		settle(time.Second)
 		if asked, answered := sb.Stats().Asked, sa.Stats().Answered; asked < 10 || answered < 10 {

@@ -81,7 +81,7 @@ func (h *host) waitForProcessor() {
 	wait := time.Duration(h.until - now)
 	h.mu.Unlock()
 	if wait > 0 {
-		pass(wait)
+		time.Sleep(wait)
 	}
 }
 

@@ -11,6 +11,9 @@ import (
 // A cut of a second costs only the packets of that second: the session survives, audio returns
 // at once, and video soon after.
 func TestOutageIsOverWhenThePathIsBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const cutAt, cutFor = 5 * time.Second, time.Second
 	bothWays(t, func(t *testing.T, way func(*Config)) {
 		for name, oneWay := range map[string]bool{"both ways": false, "towards the receiver": true} {

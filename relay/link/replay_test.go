@@ -48,7 +48,7 @@ func (c *camera) film(stop func() bool, key, each, size int) {
 			c.origin.Push(p)
 			seq++
 		}
-		pass(40 * ms)
+		time.Sleep(40 * ms)
 	}
 }
 
@@ -56,6 +56,9 @@ func (c *camera) film(stop func() bool, key, each, size int) {
 // are replayed complete and in order; for the others one keyframe each is requested. Packets of
 // another room are neither shed nor delayed.
 func TestReplaysDelayNobody(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, c := range []struct {
 		name   string
 		c      conditions

@@ -156,6 +156,9 @@ func heap() uint64 {
 // Whatever a peer does affects only its own session: others lose no packet, are not delayed,
 // and memory stays bounded.
 func TestRogueCostsOnlyItself(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	ask := func(gaps int) []byte {
 		var all []wire.Gap
 		for i := range gaps {
@@ -173,7 +176,7 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 			for i := range 3000 {
 				b := []byte{byte(i % 9), byte(i), byte(i >> 8), byte(i * 7), 0xff, 0xff, 0xff, byte(i)}
 				_ = s.r.send(b[:1+i%8])
-				pass(ms)
+				time.Sleep(ms)
 			}
 		}, said: func(st Stats) uint64 { return st.Drops["malformed"] }},
 		{name: "frames of no stream", do: func(s *scene) {
@@ -184,15 +187,15 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 			}
 			for i := range 3000 {
 				_ = s.r.send(b.Seal(uint16(i)))
-				pass(ms)
+				time.Sleep(ms)
 			}
 		}, said: func(st Stats) uint64 { return st.Drops["unknown"] }},
 		{name: "storm of requests", do: func(s *scene) {
 			_ = s.r.tell(wants(1, "r", "TR_v"))
-			pass(time.Second)
+			time.Sleep(time.Second)
 			for range 3000 {
 				_ = s.r.send(ask(wire.MaxGaps))
-				pass(ms)
+				time.Sleep(ms)
 			}
 		}, said: func(st Stats) uint64 { return st.Excess }},
 		{name: "reports that lie", do: func(s *scene) {
@@ -200,20 +203,20 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 			for i := range 3000 {
 				b, _ := wire.AppendReport(nil, uint16(i*97), uint16(i*31), slices.Repeat([]wire.Arrival{{Got: i%2 == 0, At: uint32(i) << 20}}, wire.MaxReport))
 				_ = s.r.send(b)
-				pass(ms)
+				time.Sleep(ms)
 			}
 		}},
 		{name: "tracks that are not there", do: func(s *scene) {
 			for i := range 5000 {
 				_ = s.r.tell(wants(i, "room of nobody", fmt.Sprint("TR_", i)))
 			}
-			pass(3 * time.Second)
+			time.Sleep(3 * time.Second)
 		}, said: func(st Stats) uint64 { return st.Refusals["unknown track"] }},
 		{name: "one track a thousand times", do: func(s *scene) {
 			for i := range 1000 {
 				_ = s.r.tell(wants(i, "r", "TR_v"))
 			}
-			pass(3 * time.Second)
+			time.Sleep(3 * time.Second)
 		}, said: func(st Stats) uint64 { return st.Refusals[errTooMany.Error()] }},
 		{name: "demand to and fro", do: func(s *scene) {
 			_ = s.r.tell(wants(1, "r", "TR_v"))
@@ -222,7 +225,7 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 				d.GetDemand().Track, d.GetDemand().Layers = nil, uint32(i%2)*uint32(relay.AllLayers)
 				_ = s.r.tell(d)
 			}
-			pass(3 * time.Second)
+			time.Sleep(3 * time.Second)
 		}},
 		{name: "reads nothing", do: func(s *scene) {
 			_ = s.r.tell(wants(1, "r", "TR_v"))
@@ -230,26 +233,26 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 			for i := range 30000 {
 				_ = s.r.tell(wants(i%60000, "x", "TR_none"))
 			}
-			pass(3 * time.Second)
+			time.Sleep(3 * time.Second)
 		}},
 		{name: "a message without end", do: func(s *scene) {
 			_, _ = s.r.stream.Write(binary.BigEndian.AppendUint32(nil, 1<<31))
-			pass(time.Second)
+			time.Sleep(time.Second)
 		}, ends: true},
 		{name: "goes silent", do: func(s *scene) {
 			s.both(s.r.host, s.m.host, cut)
-			pass(2 * time.Second)
+			time.Sleep(2 * time.Second)
 		}, ends: true},
 		{name: "sessions over and over", do: func(s *scene) {
 			var wg sync.WaitGroup
 			for range 40 {
 				wg.Go(func() {
 					if conn, _, err := s.r.dial(linkpb.Hello_KIND_CONTROL); err == nil {
-						pass(300 * ms)
+						time.Sleep(300 * ms)
 						_ = conn.CloseWithError(0, "")
 					}
 				})
-				pass(20 * ms)
+				time.Sleep(20 * ms)
 			}
 			wg.Wait()
 		}, ends: true},

@@ -49,6 +49,9 @@ func TestQueueIsFairBetweenRooms(t *testing.T) {
 // Two rooms share a link that carries a third of their media. The smaller one keeps its base
 // layers and its audio.
 func TestGreedyRoomDoesNotStarveAnother(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 30 * ms, Rate: 8e6, Queue: 400_000})
 		defer p.stop()
@@ -65,8 +68,8 @@ func TestGreedyRoomDoesNotStarveAnother(t *testing.T) {
 			here.Attach(&meter{mu: new(sync.Mutex), r: r, begin: begin, end: begin + int64(lasts)}, relay.AllLayers)
 			sb.Pull(TrackRef{Room: room, ID: id}, here)
 			wg.Go(func() {
-				pass(time.Second)
-				for seq := uint16(1); relay.Now() < begin+int64(lasts); pass(every) {
+				time.Sleep(time.Second)
+				for seq := uint16(1); relay.Now() < begin+int64(lasts); time.Sleep(every) {
 					for range burst {
 						pk := relay.NewPacket()
 						pk.Seq, pk.SSRC, pk.Arrived = seq, 7, relay.Now()

@@ -13,6 +13,9 @@ import (
 // When a path becomes too narrow, upper layers are shed within 200 ms, before the full queue
 // drops packets of all layers. Audio is never shed.
 func TestShedsWithin200ms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 10, videoPPS: 150, size: 1198, simulcast: true, audios: 3, warm: 3 * time.Second, measured: 10 * time.Second}
 		wide := conditions{Delay: 50 * ms, Rate: 100e6, Queue: 10_000_000}
@@ -62,6 +65,9 @@ func TestShedsWithin200ms(t *testing.T) {
 // On a bottleneck with random loss video is shed early enough that audio is delivered and the
 // queue stays short.
 func TestShedsUnderLossToo(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, c := range []struct{ loss, rate float64 }{
 		{0, 10e6}, {.02, 10e6}, {.05, 10e6}, {.05, 5e6}, {.05, 16e6},
 	} {

@@ -422,7 +422,7 @@ func (c *Client) Drop() error {
 	if ws := c.ws.Load(); ws != nil {
 		_ = ws.CloseNow()
 	}
-	<-time.After(settleTime)
+	time.Sleep(settleTime)
 	for _, pc := range []*webrtc.PeerConnection{c.pub, c.sub} {
 		if pc != nil {
 			errs = append(errs, pc.Close())

@@ -16,17 +16,14 @@ import (
 
 	"maille/bench/encoded"
 	"maille/bench/load/stamp"
-	"maille/bench/short"
 	"maille/relay/codec"
 )
 
-func TestMain(m *testing.M) {
-	short.Skip("TestDecodersPlayTheClips", "TestDecoderPlaysEachSpatialLayer")
-	m.Run()
-}
-
 // A real decoder plays each codec without complaint, past the end of the clip and past a keyframe on request.
 func TestDecodersPlayTheClips(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	encoded.Need(t)
 	const pictures, asked, thumbnail = loop + 30, loop + 15, 16 * 9
 	for name, fourcc := range map[string]string{"vp8": "VP80", "h264": ""} {

@@ -59,6 +59,9 @@ func TestRecordingHasDroppedLayers(t *testing.T) {
 
 // libvpx plays each spatial layer as a server forwards it, with lower layers only in key pictures, past the end of the loop.
 func TestDecoderPlaysEachSpatialLayer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	encoded.Need(t)
 	pictures := replay(t)
 	for layer, size := range SVCSizes {

@@ -11,11 +11,9 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/bench/load/netpath"
-	"maille/bench/short"
 )
 
 func TestMain(m *testing.M) {
-	short.Skip("TestPathsGiveWhatTheyPromise", "TestACutPathCarriesNothingInOneDirection")
 	goleak.VerifyTestMain(m)
 }
 
@@ -34,6 +32,9 @@ func open(t *testing.T, regions ...string) *Network {
 }
 
 func TestPathsGiveWhatTheyPromise(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	n := open(t, "paris", "lyon", "marseille")
 	for _, name := range []string{"france", "bad"} {
 		p, err := ProfileNamed(name)
@@ -78,6 +79,9 @@ func TestProcessesOfARegionHaveItsNetwork(t *testing.T) {
 }
 
 func TestACutPathCarriesNothingInOneDirection(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	n := open(t, "paris", "lyon")
 	if err := n.Cut("paris", "lyon", true); err != nil {
 		t.Fatal(err)

@@ -124,7 +124,7 @@ func TestCast(t *testing.T) {
 		})
 		c.Sound(bytes.NewReader(sound))
 		for from := time.Duration(0); from < length; from += part {
-			<-time.After(part)
+			time.Sleep(part)
 			switch from {
 			case 6 * time.Second:
 				c.Stream([]string{main, away, other})

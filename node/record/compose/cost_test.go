@@ -74,7 +74,7 @@ func TestCost(t *testing.T) {
 				wg.Go(func() {
 					began := time.Now()
 					for _, p := range media {
-						<-time.After(time.Until(began.Add(p.At)))
+						time.Sleep(time.Until(began.Add(p.At)))
 						player.Push(p, relay.Now())
 					}
 				})

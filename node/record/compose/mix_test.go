@@ -9,18 +9,19 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/bench/encoded"
-	"maille/bench/short"
 	"maille/node/record/file"
 	"maille/relay/codec"
 )
 
 func TestMain(m *testing.M) {
-	short.Skip("TestMix", "TestSingleAsMP4", "TestSidesAreApart")
 	goleak.VerifyTestMain(m)
 }
 
 // Three people speak, two of them at once, in a recording of 20 s.
 func TestMix(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	encoded.Need(t)
 	tones := encoded.Make(t, "audio/opus", 5*time.Second)
 	var samples []file.Sample

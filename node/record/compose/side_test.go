@@ -16,6 +16,9 @@ import (
 // The agent is heard on the left from the first second on, a participant on the right from the fourth on, and
 // music on both sides from the seventh on.
 func TestSidesAreApart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	encoded.Need(t)
 	tone := encoded.Make(t, "audio/opus", time.Second)
 	p := &file.Piece{End: 9 * time.Second}

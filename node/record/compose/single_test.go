@@ -77,6 +77,9 @@ func probe(t *testing.T, path string) (out string) {
 
 // One participant, whose camera comes on after two seconds, becomes an MP4 that plays everywhere.
 func TestSingleAsMP4(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	encoded.Need(t)
 	const late, length = 2 * time.Second, 6 * time.Second
 	for _, tc := range []struct{ mime, want string }{

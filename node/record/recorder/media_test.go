@@ -14,7 +14,6 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/bench/encoded"
-	"maille/bench/short"
 	"maille/node/record/file"
 	"maille/node/record/store"
 	"maille/relay"
@@ -22,7 +21,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	short.Skip("TestRecordingOfRealMedia")
 	goleak.VerifyTestMain(m)
 }
 
@@ -75,7 +73,7 @@ func (p *publisher) play(from, to time.Duration) {
 		if r.At < from || r.At >= to {
 			continue
 		}
-		<-time.After(time.Until(began.Add(r.At - from + p.delay)))
+		time.Sleep(time.Until(began.Add(r.At - from + p.delay)))
 		p.mu.Lock()
 		p.sent[r.SequenceNumber] = r
 		lost := p.rand.Float64() < p.loss
@@ -125,6 +123,9 @@ const length = 8 * time.Second
 // A camera and a microphone are recorded with all codecs: whole, and in step, also when packets are
 // lost.
 func TestRecordingOfRealMedia(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	encoded.Need(t)
 	sound := encoded.Make(t, "audio/opus", length)
 	for _, tc := range []struct {

@@ -147,7 +147,7 @@ func (r *Recorder) finish(at time.Time) {
 	now := relay.Now()
 	end := now - int64(r.cfg.Now().Sub(at))
 	for until := now + int64(settle); now < until; now = relay.Now() {
-		<-time.After(tick)
+		time.Sleep(tick)
 		r.read(relay.Now())
 	}
 	if r.begun {

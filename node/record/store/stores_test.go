@@ -353,7 +353,7 @@ func TestDiscardWaitsForAnUpload(t *testing.T) {
 			f := newFake(func(*http.Request) (int, string) { return 0, "" })
 			_, bucket := simulated(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if strings.HasSuffix(r.URL.Path, ".mkv") {
-					<-time.After(slow)
+					time.Sleep(slow)
 				}
 				f.ServeHTTP(w, r)
 			}))
@@ -362,9 +362,9 @@ func TestDiscardWaitsForAnUpload(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer c.Close()
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			err = c.Discard(t.Context())
-			<-time.After(slow)
+			time.Sleep(slow)
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			if late := strings.HasSuffix(f.asked[len(f.asked)-1], ".mkv"); late != (slow > uploadWithin) || late != (err != nil) {

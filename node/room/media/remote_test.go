@@ -171,16 +171,16 @@ func TestBetterWayIsTakenBeforeTheOtherIsLeft(t *testing.T) {
 		l.set("l1")
 		r.linkChanged()
 		is("the gateway is cut off, its session not over yet", "l1", "p1")
-		<-time.After(handoverFor + time.Second)
+		time.Sleep(handoverFor + time.Second)
 		is("later", "p1")
 		l.set()
 		r.linkChanged()
 		is("the gateway is back", "p1", "l1")
-		<-time.After(handoverFor / 2)
+		time.Sleep(handoverFor / 2)
 		l.set("l1")
 		r.linkChanged()
 		is("and gone again: the way before is open still", "p1")
-		<-time.After(handoverFor + time.Second)
+		time.Sleep(handoverFor + time.Second)
 		is("at last", "p1")
 	})
 }
@@ -193,7 +193,7 @@ func TestRefusedWayIsLeftAtOnce(t *testing.T) {
 		is("refused", "p1")
 		l.pulls[1].Close()
 		is("by both", []string(nil)...)
-		<-time.After(avoidFor + time.Second)
+		time.Sleep(avoidFor + time.Second)
 		is("asked again", "l1")
 	})
 }
@@ -209,7 +209,7 @@ func TestRefusalsDoNotDisturbTheWayThatWorks(t *testing.T) {
 			if newest.from == "l1" {
 				newest.Close() // refused
 			}
-			<-time.After(100 * time.Millisecond)
+			time.Sleep(100 * time.Millisecond)
 		}
 		is("after five minutes", "p1")
 		asked := make(map[string]int)
@@ -231,10 +231,10 @@ func TestTrackWaitsForConnectingClient(t *testing.T) {
 			m := &roster.Member{Node: "p1", Member: &roompb.Member{Info: new(livekit.ParticipantInfo), Tracks: []*roompb.TrackFacts{{Sid: "TR_2", Mime: "video/VP8"}}}}
 			r.tracks.take(m, &livekit.TrackInfo{Sid: "TR_2", Type: livekit.TrackType_VIDEO}, "TR_2")
 		})
-		<-time.After(2 * lingerFor)
+		time.Sleep(2 * lingerFor)
 		is("while it connects", "l1", "l1")
 		r.post(func() { delete(r.tracks.subscribers, s) })
-		<-time.After(lingerFor + time.Second)
+		time.Sleep(lingerFor + time.Second)
 		is("after it left", "l1")
 	})
 }
