@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// maxAdvertised limits the addresses that a name resolves to: each becomes an ICE candidate,
-// and clients send connectivity checks to all of them.
+// maxAdvertised limits the number of addresses used when a name resolves to many. Each becomes an ICE candidate, and
+// clients send connectivity checks to all of them.
 const maxAdvertised = 8
 
-// Advertised returns those of the resolved addresses of Advertise at which nodes and clients
-// can reach this node, in the given order. If there is none, it returns an *Error that proposes
-// addresses from own, which are the addresses of this machine.
+// Advertised filters the resolved addresses of Advertise down to those at which other nodes and clients can reach this
+// node, preserving their order. If none is left, it returns an *Error that suggests addresses from own, the addresses
+// of this machine.
 func (c Config) Advertised(resolved, own []netip.Addr) ([]netip.Addr, error) {
 	if out := c.dialable(resolved); len(out) > 0 {
 		return out, nil
@@ -25,18 +25,18 @@ func (c Config) Advertised(resolved, own []netip.Addr) ([]netip.Addr, error) {
 	case slices.ContainsFunc(resolved, netip.Addr.IsLoopback):
 		why = "a loopback address that no other machine can reach (see /etc/hosts)"
 	}
-	// Behind a NAT the right address is not one of the machine's own, so only propose them.
-	own, instead := c.dialable(own), "for example 192.0.2.10"
+	// Behind a NAT the correct address is not a local one, so local addresses are only suggested.
+	own, hint := c.dialable(own), "for example 192.0.2.10"
 	if len(own) > 0 {
-		instead = "of which this machine has " + join(own)
+		hint = "for example one of this machine's: " + join(own)
 	}
 	return nil, &Error{
 		Origin: c.origin["advertise"],
-		Text:   fmt.Sprintf("advertise %q is %s on this machine, %s; write the IP address that others dial, %s", c.Advertise, join(resolved), why, instead),
+		Text:   fmt.Sprintf("advertise %q resolves to %s on this machine, %s; set it to an IP address that clients and other nodes can reach, %s", c.Advertise, join(resolved), why, hint),
 	}
 }
 
-// dialable returns those of addrs at which others can reach this node, without duplicates.
+// dialable returns the addresses in addrs at which this node can be reached, without duplicates.
 func (c Config) dialable(addrs []netip.Addr) (out []netip.Addr) {
 	for _, a := range addrs {
 		if a = a.Unmap(); c.reachable(a) && c.listens(a) && !slices.Contains(out, a) && len(out) < maxAdvertised {
@@ -46,14 +46,14 @@ func (c Config) dialable(addrs []netip.Addr) (out []netip.Addr) {
 	return out
 }
 
-// reachable reports whether other nodes and clients can dial an address. A loopback address
-// is reachable only if Bind or Advertise is one too: then all of them run on this machine.
+// reachable reports whether other nodes and clients can dial an address. A loopback address counts as reachable only if
+// Bind or Advertise is also loopback, which means that everything runs on this machine.
 func (c Config) reachable(a netip.Addr) bool {
 	return a.IsGlobalUnicast() || a.IsLoopback() && (c.Dev || loopback(c.Bind) || loopback(c.Advertise))
 }
 
-// listens reports whether a socket on Bind accepts packets to the family of an address: one
-// on an IPv4 address, 0.0.0.0 included, accepts no IPv6.
+// listens reports whether a socket bound to Bind accepts packets for the address family of a. A socket bound to an IPv4
+// address, including 0.0.0.0, does not accept IPv6.
 func (c Config) listens(a netip.Addr) bool {
 	bind, err := netip.ParseAddr(c.Bind)
 	return err != nil || bind == netip.IPv6Unspecified() || bind.Unmap().Is4() == a.Unmap().Is4()

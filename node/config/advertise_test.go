@@ -19,19 +19,19 @@ func TestAdvertised(t *testing.T) {
 	const own = "127.0.0.1 10.0.0.5 fe80::1 2001:db8::5"
 	for _, c := range []struct{ name, bind, resolved, want string }{
 		{"all, in order, once", "", "2001:db8::5 192.0.2.10 ::ffff:192.0.2.10", "2001:db8::5, 192.0.2.10"},
-		{"not those of this machine alone", "", "127.0.1.1 fe80::1 192.0.2.10", "192.0.2.10"},
-		{"of an IPv4 bind", "0.0.0.0", "2001:db8::5 192.0.2.10", "192.0.2.10"},
-		{"of an IPv6 bind", "2001:db8::5", "2001:db8::5 192.0.2.10", "2001:db8::5"},
-		{"of any bind", "::", "2001:db8::5 192.0.2.10", "2001:db8::5, 192.0.2.10"},
+		{"skips loopback and link-local", "", "127.0.1.1 fe80::1 192.0.2.10", "192.0.2.10"},
+		{"IPv4 bind", "0.0.0.0", "2001:db8::5 192.0.2.10", "192.0.2.10"},
+		{"IPv6 bind", "2001:db8::5", "2001:db8::5 192.0.2.10", "2001:db8::5"},
+		{"dual-stack bind", "::", "2001:db8::5 192.0.2.10", "2001:db8::5, 192.0.2.10"},
 		{"on loopback", "127.0.0.1", "127.0.1.1", "127.0.1.1"},
 		{"bounded", "", "10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4 10.0.0.5 10.0.0.6 10.0.0.7 10.0.0.8 10.0.0.9", "10.0.0.1, 10.0.0.2, 10.0.0.3, 10.0.0.4, 10.0.0.5, 10.0.0.6, 10.0.0.7, 10.0.0.8"},
 		{
-			"as Debian names a host", "", "127.0.1.1",
-			`node.yaml:3: advertise "paris" is 127.0.1.1 on this machine, a loopback address that no other machine can reach (see /etc/hosts); write the IP address that others dial, of which this machine has 10.0.0.5, 2001:db8::5`,
+			"Debian host name in /etc/hosts", "", "127.0.1.1",
+			`node.yaml:3: advertise "paris" resolves to 127.0.1.1 on this machine, a loopback address that no other machine can reach (see /etc/hosts); set it to an IP address that clients and other nodes can reach, for example one of this machine's: 10.0.0.5, 2001:db8::5`,
 		},
 		{
-			"of another family", "10.0.0.5", "2001:db8::5",
-			`node.yaml:3: advertise "paris" is 2001:db8::5 on this machine, which bind 10.0.0.5 does not listen on; write the IP address that others dial, of which this machine has 10.0.0.5`,
+			"other address family", "10.0.0.5", "2001:db8::5",
+			`node.yaml:3: advertise "paris" resolves to 2001:db8::5 on this machine, which bind 10.0.0.5 does not listen on; set it to an IP address that clients and other nodes can reach, for example one of this machine's: 10.0.0.5`,
 		},
 	} {
 		cfg := valid()

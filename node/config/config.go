@@ -16,8 +16,7 @@ import (
 	"maille/relay/audio"
 )
 
-// Config is everything an operator sets on one node. Start from Default. The table fields says what
-// each setting means.
+// Config holds the configuration of one node. Start from Default. Each setting is documented in the fields table.
 type Config struct {
 	Name            string            `yaml:"name"`
 	Cluster         string            `yaml:"cluster"`
@@ -49,12 +48,12 @@ type Config struct {
 	SIP             SIP               `yaml:"sip"`
 	LogLevel        string            `yaml:"log_level"`
 
-	// origin maps the key of a setting to its source, for errors: file and line, or the name
-	// of a variable or flag. Defaults have no entry.
+	// origin maps each setting's key to its source, for error messages: a file and line, or the name of an environment
+	// variable or flag. Defaults have no entry.
 	origin map[string]string
 }
 
-// Ports are the node's ports, all on the address Bind.
+// Ports holds the ports that the node listens on, all on the Bind address.
 type Ports struct {
 	Signal   int `yaml:"signal"`
 	MediaTCP int `yaml:"ice_tcp"`
@@ -64,7 +63,7 @@ type Ports struct {
 	Gossip   int `yaml:"gossip"`
 }
 
-// Room holds the settings of a new room that the token of its first participant does not set.
+// Room holds the defaults for new rooms. The first participant's token can override them.
 type Room struct {
 	EmptyTimeoutS     uint32      `yaml:"empty_timeout_s"`
 	DepartureTimeoutS uint32      `yaml:"departure_timeout_s"`
@@ -77,13 +76,13 @@ type Room struct {
 	Presets           RoomPresets `yaml:"room_configurations"`
 }
 
-// Record holds the settings of recordings.
+// Record configures recordings.
 type Record struct {
 	Dir      string `yaml:"dir"`
 	LongestS uint32 `yaml:"longest_s"`
 }
 
-// Audit says where the audit log is written.
+// Audit configures the audit log.
 type Audit struct {
 	Dir       string `yaml:"dir"`
 	Addresses string `yaml:"addresses"` // Masked or Full
@@ -127,17 +126,17 @@ func Default() Config {
 		SIP:           SIP{MediaPorts: "10000-19999", Language: "en", WaitS: 900},
 		WithoutQuorum: Serve,
 		Links:         Links{Media: Auto},
-		DrainS:        25, // Kubernetes kills a container 30 s after it was told to stop
+		DrainS:        25, // Kubernetes kills a container 30 s after SIGTERM
 		LogLevel:      "info",
 	}
 }
 
-// maxFile limits a configuration file, in bytes.
-const maxFile = 1 << 20
+// maxFileSize is the maximum size of a configuration file, in bytes.
+const maxFileSize = 1 << 20
 
-// Load starts from Default, and sets what the file at path and then the MAILLE_* variables of
-// the process contain. An empty path means no file. Relative paths in the file are relative to its folder.
-// The caller sets flags and calls Validate.
+// Load returns the defaults, overridden by the file at path and then by the MAILLE_* environment variables. An empty
+// path means no file. Relative paths in the file are resolved against its directory. The caller applies flags and calls
+// Validate.
 func Load(path string) (Config, error) {
 	c := Default()
 	if path != "" {
@@ -150,21 +149,21 @@ func Load(path string) (Config, error) {
 	return c, c.SetEnv(os.Environ())
 }
 
-// Read returns what the file at path contains, and the defaults. Relative paths stay as they are.
+// Read returns the defaults, overridden by the file at path. Relative paths are left unresolved.
 func Read(path string) (Config, error) {
 	b, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return Default(), fmt.Errorf("%s: no such file; name an existing one, or none to use MAILLE_* variables alone", path)
+		return Default(), fmt.Errorf("%s: no such file; specify an existing file, or omit it to use only MAILLE_* environment variables", path)
 	case err != nil:
 		return Default(), err
-	case len(b) > maxFile:
-		return Default(), fmt.Errorf("%s: longer than %d bytes", path, maxFile)
+	case len(b) > maxFileSize:
+		return Default(), fmt.Errorf("%s: file is larger than %d bytes", path, maxFileSize)
 	}
 	return Parse(path, b)
 }
 
-// APIKeys returns Keys and, with Dev, the development pair.
+// APIKeys returns Keys, plus the development key pair if Dev is set.
 func (c Config) APIKeys() map[string]string {
 	if _, own := c.Keys[auth.DevKey]; !c.Dev || own {
 		return c.Keys
@@ -182,8 +181,8 @@ func (c Config) AdvertiseAddr(port int) string {
 	return net.JoinHostPort(c.Advertise, strconv.Itoa(port))
 }
 
-// ClusterAt returns the address of the cluster port of another node, whose gossip address is known: as far from that as
-// here. All nodes have the same ports, or several are on one machine.
+// ClusterAt derives another node's cluster address from its gossip address, assuming the same offset between the two
+// ports as on this node. This works both when all nodes use the same ports and when several nodes share a machine.
 func (p Ports) ClusterAt(gossip string) (string, error) {
 	host, port, err := net.SplitHostPort(gossip)
 	if err != nil {
@@ -193,7 +192,8 @@ func (p Ports) ClusterAt(gossip string) (string, error) {
 	return net.JoinHostPort(host, strconv.Itoa(n+p.Cluster-p.Gossip)), err
 }
 
-// RenewedCert returns the file in which a node keeps the certificate that it has renewed by itself: it cannot write CertsDir.
+// RenewedCert returns the path where a node stores its automatically renewed certificate, since it cannot write to
+// CertsDir.
 func (c Config) RenewedCert() string { return filepath.Join(c.DataDir, "certificate.pem") }
 
 // Level returns LogLevel as a slog.Level.
@@ -226,7 +226,7 @@ func (c Config) RegionOf(addr string) string {
 	best, bits := "", -1
 	for region, networks := range c.RegionCIDRs {
 		for _, n := range networks {
-			// Two regions cannot tie, because Validate refuses a network that two of them have.
+			// There are no ties, because Validate rejects a network that is assigned to two regions.
 			if n.Contains(ip) && n.Bits() > bits {
 				best, bits = region, n.Bits()
 			}

@@ -55,7 +55,7 @@ func valid() Config {
 	return c
 }
 
-func same(t *testing.T, want, got Config) {
+func assertEqual(t *testing.T, want, got Config) {
 	t.Helper()
 	if diff := cmp.Diff(want, got, ignoreOrigin, cmpopts.EquateComparable(netip.Prefix{})); diff != "" {
 		t.Error(diff)
@@ -67,13 +67,13 @@ func TestParse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	same(t, valid(), c)
+	assertEqual(t, valid(), c)
 	if err := c.Validate(); err != nil {
 		t.Error(err)
 	}
 }
 
-// A secret can be a block of its own, which ends with a line break.
+// A secret may be written as a YAML block scalar, which ends with a newline.
 func TestParseBlock(t *testing.T) {
 	c, err := Parse("maille.yaml", []byte("keys:\n  API: |\n    secret\n"))
 	if err != nil || c.Keys["API"] != "secret" {
@@ -81,8 +81,8 @@ func TestParseBlock(t *testing.T) {
 	}
 }
 
-// Editors on Windows save files with a byte order mark, as UTF-16, and with other line ends.
-func TestParseAsSaved(t *testing.T) {
+// Windows editors may save files with a byte order mark, as UTF-16, or with CRLF line endings.
+func TestParseWindowsEncodings(t *testing.T) {
 	crlf := strings.ReplaceAll(full, "\n", "\r\n")
 	for name, b := range map[string][]byte{
 		"byte order mark": []byte("\ufeff" + full), "CRLF": []byte(crlf),
@@ -93,7 +93,7 @@ func TestParseAsSaved(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		same(t, valid(), c)
+		assertEqual(t, valid(), c)
 	}
 	_, err := Parse("maille.yaml", utf16File(binary.LittleEndian, full))
 	if want := "maille.yaml: is not UTF-8 text; save it as UTF-8"; err == nil || err.Error() != want {
@@ -114,7 +114,7 @@ func TestEmptyFiles(t *testing.T) {
 		if err != nil {
 			t.Errorf("%q: %v", s, err)
 		}
-		same(t, Default(), c)
+		assertEqual(t, Default(), c)
 	}
 }
 
@@ -134,68 +134,68 @@ func TestParseErrors(t *testing.T) {
 		},
 		"no-break space": {
 			"region\u00a0: paris\n",
-			"maille.yaml:1: unknown key \"region\\u00a0\"; did you mean \"region\"? (\\u00a0 is a no-break space: type that place again)\n    region\u00a0:",
+			"maille.yaml:1: unknown key \"region\\u00a0\"; did you mean \"region\"? (\\u00a0 is a no-break space; retype that part of the line)\n    region\u00a0:",
 		},
 		"unknown key like no other": {
 			"room:\n  xxxxxxxxxxxxxxxx: 1\n",
-			"maille.yaml:2: unknown key \"room.xxxxxxxxxxxxxxxx\"; known are room.empty_timeout_s, room.departure_timeout_s, room.max_participants, room.loudest, room.min_playout_delay_ms, room.max_playout_delay_ms, room.remote_unmute, room.node_attribute, room.room_configurations\n    xxxxxxxxxxxxxxxx:",
+			"maille.yaml:2: unknown key \"room.xxxxxxxxxxxxxxxx\"; expected one of room.empty_timeout_s, room.departure_timeout_s, room.max_participants, room.loudest, room.min_playout_delay_ms, room.max_playout_delay_ms, room.remote_unmute, room.node_attribute, room.room_configurations\n    xxxxxxxxxxxxxxxx:",
 		},
 		"number": {
 			"ports:\n  link: quic\n",
-			"maille.yaml:2: ports.link: \"quic\" is not a number; write for example 7883\n    link: quic",
+			"maille.yaml:2: ports.link: \"quic\" is not a number; for example: 7883\n    link: quic",
 		},
 		"unsigned": {
 			"room:\n  empty_timeout_s: -1\n",
-			"maille.yaml:2: room.empty_timeout_s: \"-1\" is not a number from 0 to 4294967295; write for example 300\n    empty_timeout_s: -1",
+			"maille.yaml:2: room.empty_timeout_s: \"-1\" must be an integer between 0 and 4294967295; for example: 300\n    empty_timeout_s: -1",
 		},
 		"bool": {
 			"dev: yes\n",
-			"maille.yaml:1: dev: \"yes\" is neither true nor false; write for example true\n    dev: yes",
+			"maille.yaml:1: dev: \"yes\" must be true or false; for example: true\n    dev: yes",
 		},
 		"map for a text": {
 			"region: {a: b}\n",
-			"maille.yaml:1: region must be a single value; write for example paris\n    region: {a: b}",
+			"maille.yaml:1: region must be a single value; for example: paris\n    region: {a: b}",
 		},
 		"text for a map": {
 			"keys: APIa=hunter2\n",
-			"maille.yaml:1: keys must be a map; write for example\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters\n    keys:",
+			"maille.yaml:1: keys must be a map; for example:\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters\n    keys:",
 		},
 		"text for a section": {
 			"ports: 7880\n",
-			"maille.yaml:1: expected settings, each as a line \"key: value\"\n    ports:",
+			"maille.yaml:1: expected settings in the form \"key: value\"\n    ports:",
 		},
 		"list of lists": {
 			"seeds: [[a:1]]\n",
-			"maille.yaml:1: seeds must be a list of single values; write for example\n        seeds:\n          - 192.0.2.20:7946\n          - lyon-1.example.org:7946\n    seeds: [[a:1]]",
+			"maille.yaml:1: seeds must be a list of single values; for example:\n        seeds:\n          - 192.0.2.20:7946\n          - lyon-1.example.org:7946\n    seeds: [[a:1]]",
 		},
 		"gossip key": {
 			"gossip_keys: [hunter2]\n",
-			"maille.yaml:1: gossip_keys holds at place 1 no base64 of 32 bytes; write for example\n        gossip_keys:\n          - the output of: head -c 32 /dev/urandom | base64\n    gossip_keys:",
+			"maille.yaml:1: gossip_keys entry 1 must be 32 bytes encoded in base64; for example:\n        gossip_keys:\n          - the output of: head -c 32 /dev/urandom | base64\n    gossip_keys:",
 		},
 		"network": {
 			"region_cidrs:\n  paris: [10.0.0.300/8]\n",
-			"maille.yaml:1: region_cidrs holds \"10.0.0.300/8\", which is no network; write for example\n        region_cidrs:\n          paris: [10.1.0.0/16, 2001:db8:1::/48]\n          lyon: [10.2.0.0/16]\n    region_cidrs:",
+			"maille.yaml:1: region_cidrs contains \"10.0.0.300/8\", which is not a CIDR prefix; for example:\n        region_cidrs:\n          paris: [10.1.0.0/16, 2001:db8:1::/48]\n          lyon: [10.2.0.0/16]\n    region_cidrs:",
 		},
 		"list at the top": {
 			"- name\n",
-			"maille.yaml:1: expected settings, each as a line \"key: value\"",
+			"maille.yaml:1: expected settings in the form \"key: value\"",
 		},
 		"two documents": {
 			"name: a\n---\nname: b\n",
-			"maille.yaml:3: a second document begins; keep everything in one\n    name:",
+			"maille.yaml:3: found a second YAML document; put all settings in one document\n    name:",
 		},
 		"key twice": {
 			"name: a\nname: b\n",
-			"maille.yaml:2: is not YAML: mapping key \"name\" already defined at [1:1]\n    name:",
+			"maille.yaml:2: invalid YAML: mapping key \"name\" already defined at [1:1]\n    name:",
 		},
 		"anchor": {
 			"name: &a b\n",
-			"maille.yaml:1: YAML's references (&, * and <<) are not read; write the value out in each place\n    name:",
+			"maille.yaml:1: YAML anchors, aliases and merge keys (&, * and <<) are not supported; repeat the value instead\n    name:",
 		},
 		"two mistakes": {
 			"nam: a\ndev: 1\n",
 			"maille.yaml:1: unknown key \"nam\"; did you mean \"name\"?\n    nam:\n" +
-				"maille.yaml:2: dev: \"1\" is neither true nor false; write for example true\n    dev: 1",
+				"maille.yaml:2: dev: \"1\" must be true or false; for example: true\n    dev: 1",
 		},
 	} {
 		_, err := Parse("/etc/maille/maille.yaml", []byte(c.in))
@@ -231,16 +231,16 @@ func TestEnv(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	same(t, valid(), c)
+	assertEqual(t, valid(), c)
 
 	if err := c.SetEnv([]string{"MAILLE_SIP_PORT=5060"}); err != nil || c.SIP.Port != 5060 {
 		t.Errorf("sip.port is %d, %v", c.SIP.Port, err)
 	}
 	err = c.SetEnv([]string{"MAILLE_REGOIN=x", "MAILLE_PORTS_SIGNAL=a", "MAILLE_KEYS=hunter2"})
-	const want = `MAILLE_KEYS: keys must be a map; write for example
+	const want = `MAILLE_KEYS: keys must be a map; for example:
         keys:
           APIq8mD2: a-secret-of-at-least-32-characters
-MAILLE_PORTS_SIGNAL: ports.signal: "a" is not a number; write for example 7880
+MAILLE_PORTS_SIGNAL: ports.signal: "a" is not a number; for example: 7880
 MAILLE_REGOIN: unknown variable; did you mean "MAILLE_REGION"?`
 	if diff := cmp.Diff(want, err.Error()); diff != "" {
 		t.Error(diff)
@@ -263,7 +263,7 @@ func TestFlags(t *testing.T) {
 	for flag, want := range map[string]string{
 		"":     "--: unknown flag",
 		"keys": "--keys: unknown flag",
-		"dev":  `--dev: dev: "no" is neither true nor false; write for example true`,
+		"dev":  `--dev: dev: "no" must be true or false; for example: true`,
 	} {
 		if err := c.SetFlag(flag, "no"); err == nil || err.Error() != want {
 			t.Errorf("%s: %v, want %s", flag, err, want)
@@ -271,8 +271,8 @@ func TestFlags(t *testing.T) {
 	}
 }
 
-// Flags override variables, variables the file, and the file the defaults. An error names the
-// source of the wrong value.
+// Flags override environment variables, which override the file, which overrides the defaults. Errors name the source
+// of the invalid value.
 func TestPrecedence(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "maille.yaml")
 	if err := os.WriteFile(path, []byte("region: file\nname: a/b\nadvertise: file\n"), 0o600); err != nil {
@@ -292,7 +292,7 @@ func TestPrecedence(t *testing.T) {
 	}
 	got := c.Validate().Error()
 	for _, want := range []string{
-		`maille.yaml:2: name "a/b" may have`, `--region: region "Flag" may have`, `MAILLE_ADVERTISE: advertise "0.0.0.0" is not`,
+		`maille.yaml:2: name "a/b" must be`, `--region: region "Flag" must be`, `MAILLE_ADVERTISE: advertise "0.0.0.0" is not`,
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%s\nlacks %s", got, want)
@@ -305,9 +305,9 @@ func TestLoadWithoutFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	same(t, Default(), c)
+	assertEqual(t, Default(), c)
 	_, err = Load("/nowhere/maille.yaml")
-	if err == nil || err.Error() != "/nowhere/maille.yaml: no such file; name an existing one, or none to use MAILLE_* variables alone" {
+	if err == nil || err.Error() != "/nowhere/maille.yaml: no such file; specify an existing file, or omit it to use only MAILLE_* environment variables" {
 		t.Error(err)
 	}
 }

@@ -5,33 +5,33 @@ import (
 	"strings"
 )
 
-// devChooses are the settings that `maille dev` chooses for each of its nodes, with the reason. A key that ends
-// with a dot stands for its section.
-var devChooses = []struct{ key, why string }{
-	{"name", "each node of maille dev is named after its region; name those with --regions"},
-	{"cluster", "maille dev makes a cluster of its own"},
-	{"region", "maille dev runs one node for each region; name them with --regions"},
-	{"data_dir", "maille dev starts without rooms and deletes its data at the end"},
-	{"certs_dir", "maille dev makes its own certificates"},
-	{"bind", "maille dev listens on this machine only, because anybody can sign tokens with its keys"},
-	{"advertise", "maille dev is reached on this machine only"},
-	{"public_url", "each node of maille dev has a URL of its own"},
-	{"ports.", "maille dev has several nodes, and each needs ports of its own"},
-	{"admin", "maille dev has several nodes, and each needs a port of its own"},
-	{"seeds", "the nodes of maille dev know each other"},
-	{"bootstrap_expect", "maille dev starts as many nodes as --regions names"},
-	{"bandwidth_mbit", "the nodes of maille dev share the network of this machine"},
+// devManaged lists the settings that `maille dev` chooses for each of its nodes, with the reason. A key that ends with
+// a dot matches its whole section.
+var devManaged = []struct{ key, why string }{
+	{"name", "maille dev names each node after its region; set the regions with --regions"},
+	{"cluster", "maille dev creates its own cluster"},
+	{"region", "maille dev runs one node per region; set the regions with --regions"},
+	{"data_dir", "maille dev starts without rooms and deletes its data on exit"},
+	{"certs_dir", "maille dev generates its own certificates"},
+	{"bind", "maille dev only listens on loopback, because anyone can sign tokens with its keys"},
+	{"advertise", "maille dev is only reachable from this machine"},
+	{"public_url", "each maille dev node has its own URL"},
+	{"ports.", "maille dev runs several nodes, and each needs its own ports"},
+	{"admin", "maille dev runs several nodes, and each needs its own port"},
+	{"seeds", "maille dev connects its nodes automatically"},
+	{"bootstrap_expect", "maille dev starts one node for each region in --regions"},
+	{"bandwidth_mbit", "all maille dev nodes share this machine's network"},
 }
 
-// CheckDev returns an *Error for each setting of c that `maille dev` cannot take, because it belongs to one node.
-// Those that have their default, as in the sample file, are ignored.
+// CheckDev returns an *Error for each setting in c that `maille dev` does not support because it is specific to one
+// node. Settings left at their default, as in the sample file, are ignored.
 func (c Config) CheckDev() error {
 	var errs []error
 	d := Default()
-	for _, s := range devChooses {
+	for _, s := range devManaged {
 		for _, f := range fields {
 			if (f.Key == s.key || strings.HasSuffix(s.key, ".") && strings.HasPrefix(f.Key, s.key)) && !equalIn(f, &c, &d) {
-				errs = append(errs, &Error{Origin: c.origin[f.Key], Text: f.Key + " is for maille serve: " + s.why})
+				errs = append(errs, &Error{Origin: c.origin[f.Key], Text: f.Key + " only applies to maille serve: " + s.why})
 			}
 		}
 	}

@@ -1,7 +1,7 @@
-// Package config reads the configuration of a node into one struct: from defaults, a YAML
-// file, MAILLE_* variables and flags. Each source overrides those before it.
+// Package config loads a node's configuration from defaults, a YAML file, MAILLE_* environment variables and flags.
+// Each source overrides the previous ones.
 //
-// The table fields lists every setting. The file, the variables, the flags, their help and
-// the sample file are all derived from it. An error names the file and line, quotes the line,
-// and gives an example of a correct value. It never contains a secret.
+// The fields table lists every setting. The file keys, environment variables, flags, flag help and sample file are all
+// derived from it. Error messages name the file and line, quote the line, and give an example of a valid value. They
+// never contain secrets.
 package config

@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// Error is one mistake in the configuration.
+// Error describes one problem in the configuration.
 type Error struct {
 	// Origin is the source of the setting: "maille.yaml:12", "MAILLE_REGION" or "--region". It
 	// is empty if the setting is missing.
 	Origin string
-	// Text describes the mistake and gives a correct example.
+	// Text describes the problem and gives a valid example.
 	Text string
-	// Line is the quoted line of the file, without secrets; it can be empty.
+	// Line is the offending line of the file, with secrets removed. It may be empty.
 	Line string
 }
 
-// invisible are characters that look like a space or like nothing, as errors quote them. They come from
-// web pages and word processors.
+// invisible lists blank and zero-width characters in the escaped form in which errors quote them. They typically come
+// from text pasted from web pages and word processors.
 var invisible = []struct{ quoted, name string }{
 	{`\u00a0`, "a no-break space"},
 	{`\u202f`, "a narrow no-break space"},
-	{`\u200b`, "a space without width"},
+	{`\u200b`, "a zero-width space"},
 	{`\ufeff`, "a byte order mark"},
 }
 
@@ -30,7 +30,7 @@ func (e *Error) Error() string {
 	s := e.Text
 	for _, c := range invisible {
 		if strings.Contains(s, c.quoted) {
-			s += fmt.Sprintf(" (%s is %s: type that place again)", c.quoted, c.name)
+			s += fmt.Sprintf(" (%s is %s; retype that part of the line)", c.quoted, c.name)
 		}
 	}
 	if e.Origin != "" {
@@ -54,8 +54,8 @@ func nearest(s string, names []string) (string, bool) {
 	return best, best != ""
 }
 
-// distance returns the optimal string alignment distance of a and b: how many characters to
-// insert, delete, replace or swap with their neighbour.
+// distance returns the optimal string alignment distance between a and b: the number of insertions, deletions,
+// substitutions and adjacent transpositions that turn one into the other.
 func distance(a, b string) int {
 	var last, prev, cur []int
 	for i := range len(a) + 1 {
@@ -85,5 +85,5 @@ func didYouMean(s string, names []string) string {
 	if n, ok := nearest(s, names); ok {
 		return `; did you mean "` + n + `"?`
 	}
-	return "; known are " + strings.Join(names, ", ")
+	return "; expected one of " + strings.Join(names, ", ")
 }

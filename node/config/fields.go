@@ -2,19 +2,19 @@ package config
 
 import "strings"
 
-// sampleSecret is the secret of the sample file.
+// sampleSecret is the placeholder API secret in the sample file.
 const sampleSecret = "a-secret-of-at-least-32-characters"
 
 // Field describes one setting.
 type Field struct {
 	// Key is the path in the YAML file, such as ports.signal.
 	Key string
-	// Doc is the comment in the sample file, broken into lines, and the help of the flag.
+	// Doc describes the setting, wrapped into lines. It is used in the sample file and as the flag's help text.
 	Doc string
-	// Example is YAML, for errors and the sample file.
+	// Example is an example value in YAML, shown in errors and in the sample file.
 	Example string
-	// Secret settings have no flag, because every user of a host can read the arguments of its
-	// processes, and errors do not contain their values.
+	// Secret marks a setting that has no flag, because every user on a host can read process arguments. Its value never
+	// appears in errors.
 	Secret bool
 
 	ptr func(*Config) any
@@ -40,11 +40,11 @@ func Fields() []Field { return fields }
 var fields = []Field{
 	{
 		Key: "name", Example: "paris-1", ptr: func(c *Config) any { return &c.Name },
-		Doc: "Unique in the cluster, and the name in this node's certificate.",
+		Doc: "Node name. It must be unique in the cluster and match the name in the node's\ncertificate.",
 	},
 	{
 		Key: "cluster", Example: "maille", ptr: func(c *Config) any { return &c.Cluster },
-		Doc: "The same on all nodes of one mesh. Nodes of another cluster are refused.",
+		Doc: "Cluster name, identical on all nodes of a mesh. Nodes of other clusters are rejected.",
 	},
 	{
 		Key: "region", Example: "paris", ptr: func(c *Config) any { return &c.Region },
@@ -52,148 +52,148 @@ var fields = []Field{
 	},
 	{
 		Key: "data_dir", Example: "/var/lib/maille", ptr: func(c *Config) any { return &c.DataDir },
-		Doc: "Holds the Raft log. It must be on a local disk and survive restarts.",
+		Doc: "Directory for the Raft log. It must be on a local disk and survive restarts.",
 	},
 	{
 		Key: "certs_dir", Example: "/etc/maille/certs", ptr: func(c *Config) any { return &c.CertsDir },
-		Doc: "Holds ca.crt, node.crt and node.key; see maille cert.",
+		Doc: "Directory that contains ca.crt, node.crt and node.key; see maille cert.",
 	},
 	{
 		Key: "bind", Example: "192.0.2.10", ptr: func(c *Config) any { return &c.Bind },
-		Doc: "IP address to listen on. Empty means every address.",
+		Doc: "IP address to listen on. Empty means all addresses.",
 	},
 	{
 		Key: "advertise", Example: "192.0.2.10", ptr: func(c *Config) any { return &c.Advertise },
-		Doc: "IP address or host name by which nodes and clients reach this node. With a name, the\nnode starts when the name resolves, and clients get all of its addresses.",
+		Doc: "IP address or host name at which other nodes and clients reach this node. With a host\nname, the node waits until it resolves, and gives clients all of its addresses.",
 	},
 	{
 		Key: "public_url", Example: "wss://meet.example.org", ptr: func(c *Config) any { return &c.PublicURL },
-		Doc: "Base URL that clients get when a load balancer terminates TLS. Empty means ws://\nwith the advertised address.",
+		Doc: "Base URL given to clients when a load balancer terminates TLS. Empty means ws:// with\nthe advertised address.",
 	},
 	{
 		Key: "ice_servers", Secret: true, ptr: func(c *Config) any { return &c.ICEServers },
 		Example: "ice_servers:\n  - urls: [\"turn:turn.example.org:3478?transport=udp\", \"turns:turn.example.org:443?transport=tcp\"]\n    username: maille\n    credential: every-client-gets-this",
-		Doc:     "STUN and TURN servers that clients get. They are needed only where clients cannot\nreach the media ports.",
+		Doc:     "STUN and TURN servers given to clients. They are only needed if clients cannot reach the\nmedia ports.",
 	},
 	{
 		Key: "ports.signal", Example: "7880", ptr: func(c *Config) any { return &c.Ports.Signal },
-		Doc: "TCP, clients: signalling WebSocket and meeting page.",
+		Doc: "TCP port for clients: the signalling WebSocket and the meeting page.",
 	},
 	{
 		Key: "ports.ice_tcp", Example: "7881", ptr: func(c *Config) any { return &c.Ports.MediaTCP },
-		Doc: "TCP, clients: media where UDP is blocked.",
+		Doc: "TCP port for clients: media over ICE-TCP, used when UDP is blocked.",
 	},
 	{
 		Key: "ports.media_udp", Example: "7882", ptr: func(c *Config) any { return &c.Ports.MediaUDP },
-		Doc: "UDP, clients: all media on one port.",
+		Doc: "UDP port for clients: all media is multiplexed on this port.",
 	},
 	{
 		Key: "ports.link", Example: "7883", ptr: func(c *Config) any { return &c.Ports.Link },
-		Doc: "UDP, nodes: links that carry media and data.",
+		Doc: "UDP port for other nodes: the links that carry media and data.",
 	},
 	{
 		Key: "ports.cluster", Example: "7884", ptr: func(c *Config) any { return &c.Ports.Cluster },
-		Doc: "TCP, nodes: gRPC and Raft.",
+		Doc: "TCP port for other nodes: gRPC and Raft.",
 	},
 	{
 		Key: "ports.gossip", Example: "7946", ptr: func(c *Config) any { return &c.Ports.Gossip },
-		Doc: "TCP and UDP, nodes: membership by gossip.",
+		Doc: "TCP and UDP port for other nodes: gossip-based cluster membership.",
 	},
 	{
 		Key: "turn.udp_port", Example: "3478", ptr: func(c *Config) any { return &c.TURN.UDP },
-		Doc: "UDP, clients. 0 means none.",
+		Doc: "Port for TURN over UDP. 0 disables it.",
 	},
 	{
 		Key: "turn.tcp_port", Example: "3478", ptr: func(c *Config) any { return &c.TURN.TCP },
-		Doc: "TCP, clients. 0 means none.",
+		Doc: "Port for TURN over TCP. 0 disables it.",
 	},
 	{
 		Key: "turn.tls_port", Example: "5349", ptr: func(c *Config) any { return &c.TURN.TLS },
-		Doc: "TCP with TLS, clients: use 443, which nearly every firewall lets pass. 0 means none.",
+		Doc: "Port for TURN over TLS. Use 443, which almost every firewall allows. 0 disables it.",
 	},
 	{
 		Key: "turn.domain", Example: "turn.example.org", ptr: func(c *Config) any { return &c.TURN.Domain },
-		Doc: "Host name by which clients reach these ports of this node, and which the certificate\nhas. Empty means the advertised address, without TLS.",
+		Doc: "Host name at which clients reach this node's TURN ports. It must match the certificate.\nEmpty means the advertised address, without TLS.",
 	},
 	{
 		Key: "turn.cert", Example: "/etc/maille/turn.crt", ptr: func(c *Config) any { return &c.TURN.Cert },
-		Doc: "PEM file of the certificate for TLS, with its chain, from an authority that browsers\ntrust. It is read again when it changes.",
+		Doc: "PEM file with the TLS certificate and its chain, issued by a CA that browsers trust. It\nis reloaded when it changes.",
 	},
 	{
 		Key: "turn.key", Example: "/etc/maille/turn.key", ptr: func(c *Config) any { return &c.TURN.Key },
-		Doc: "PEM file of the certificate's private key.",
+		Doc: "PEM file with the certificate's private key.",
 	},
 	{
 		Key: "admin", Example: "127.0.0.1:6789", ptr: func(c *Config) any { return &c.Admin },
-		Doc: "Health checks, metrics and maille status. Loopback only.",
+		Doc: "Listen address for health checks, metrics and maille status. It must be a loopback\naddress.",
 	},
 	{
 		Key: "keys", Secret: true, Example: "keys:\n  APIq8mD2: " + sampleSecret, ptr: func(c *Config) any { return &c.Keys },
-		Doc: "API keys and the secrets that sign their access tokens, the same on every node.\nA secret has at least 32 bytes.",
+		Doc: "API keys and the secrets that sign their access tokens, identical on all nodes. Each\nsecret must be at least 32 bytes long.",
 	},
 	{
 		Key: "dev", Example: "true", ptr: func(c *Config) any { return &c.Dev },
-		Doc: "Accept the key pair devkey: secret too, so that keys can be left out. Only with bind\non loopback.",
+		Doc: "Also accept the development API key devkey with the secret \"secret\", so that keys can be\nomitted. Requires bind to be a loopback address.",
 	},
 	{
 		Key: "seeds", Example: "seeds:\n  - 192.0.2.20:7946\n  - lyon-1.example.org:7946", ptr: func(c *Config) any { return &c.Seeds },
-		Doc: "Gossip addresses of some other nodes, through which this node finds the cluster.\nName nodes of several regions.",
+		Doc: "Gossip addresses of some other nodes, which this node uses to discover the cluster. List\nnodes from several regions.",
 	},
 	{
 		Key: "gossip_keys", Secret: true, Example: "gossip_keys:\n  - the output of: head -c 32 /dev/urandom | base64", ptr: func(c *Config) any { return &c.GossipKeys },
-		Doc: "Keys that encrypt gossip, each the base64 of 32 random bytes. The first encrypts, all\ndecrypt, so that keys can be changed while the cluster runs.",
+		Doc: "Gossip encryption keys, each 32 random bytes in base64. The first key encrypts and all\nkeys decrypt, so that keys can be rotated while the cluster is running.",
 	},
 	{
 		Key: "bootstrap_expect", Example: "3", ptr: func(c *Config) any { return &c.BootstrapExpect },
-		Doc: "How many nodes start a new cluster, the same on each of them. A node with 0 only\njoins an existing cluster.",
+		Doc: "Number of nodes that bootstrap a new cluster, identical on each of them. With 0, the\nnode only joins an existing cluster.",
 	},
 	{
 		Key: "without_quorum", Example: "serve", ptr: func(c *Config) any { return &c.WithoutQuorum },
-		Doc: "What happens to new rooms while the cluster has no leader, because most nodes fail or\nare cut off. serve: the node opens them, and rooms of one name merge when the nodes meet\nagain. refuse: clients are told to try again.",
+		Doc: "How to handle new rooms while the cluster has no leader because a majority of the nodes\nis down or unreachable. serve: the node opens the room, and rooms with the same name are\nmerged when the nodes reconnect. refuse: clients are asked to retry.",
 	},
 	{
 		Key: "drain_s", Example: "25", ptr: func(c *Config) any { return &c.DrainS },
-		Doc: "How many seconds a node that is told to stop may take to move its clients to other\nnodes. With 0 they lose their connections and join again.",
+		Doc: "Drain timeout in seconds: how long a stopping node may take to migrate its clients to\nother nodes. With 0, clients are disconnected and rejoin.",
 	},
 	{
 		Key: "bandwidth_mbit", Example: "1000", ptr: func(c *Config) any { return &c.BandwidthMbit },
-		Doc: "How many Mbit/s this node can send, and as many receive. Near 85 % of that, or of its\nprocessors, new people get another node. 0 means the speed of the network card, which\nvirtual machines often do not know: then only the processors count.",
+		Doc: "Network capacity of this node in Mbit/s, in each direction. At about 85% of its\nbandwidth or CPU capacity, new participants are placed on another node. 0 means the link\nspeed of the network interface. Virtual machines often report none, in which case only\nCPU load counts.",
 	},
 	{
 		Key: "region_cidrs", Example: "region_cidrs:\n  paris: [10.1.0.0/16, 2001:db8:1::/48]\n  lyon: [10.2.0.0/16]", ptr: func(c *Config) any { return &c.RegionCIDRs },
-		Doc: "Networks of the clients of each region. The longest prefix wins. A client of no\nlisted network is served by the region of the node that it connects to.",
+		Doc: "Client networks of each region. The longest prefix wins. A client outside all listed\nnetworks is served by the region of the node that it connects to.",
 	},
 	{
 		Key: "room_regions", Example: "room_regions:\n  \"cabinet-*\": [paris]\n  \"*\": [paris, lyon, marseille]", ptr: func(c *Config) any { return &c.RoomRegions },
-		Doc: "Regions outside which a room is never served, by pattern of its name, where * is any\ntext. If several patterns match, all of them hold. A token can limit its room further.\nThe same on every node.",
+		Doc: "Restricts rooms to regions, by room name pattern (* matches any text). If several\npatterns match, all of them apply. An access token can restrict its room further. Must\nbe identical on all nodes.",
 	},
 	{
 		Key: "links.media", Example: "auto", ptr: func(c *Config) any { return &c.Links.Media },
-		Doc: "auto: media travels between nodes in encrypted UDP datagrams, and inside QUIC where a\npath drops those. quic: always inside QUIC, for networks that let nothing else pass.\nIt takes twice the processor time, and much less video passes a path with loss.",
+		Doc: "Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to\nQUIC on paths that drop them. quic: always use QUIC, for networks that allow nothing\nelse. QUIC takes twice the CPU time and carries much less video over a lossy path.",
 	},
 	{
 		Key: "room.empty_timeout_s", Example: "300", ptr: func(c *Config) any { return &c.Room.EmptyTimeoutS },
-		Doc: "After how many seconds a room that nobody joined is closed.",
+		Doc: "Seconds after which a room is closed if no participant has joined it.",
 	},
 	{
 		Key: "room.departure_timeout_s", Example: "20", ptr: func(c *Config) any { return &c.Room.DepartureTimeoutS },
-		Doc: "How many seconds after the last participant left a room is closed.",
+		Doc: "Seconds after which a room is closed once its last participant has left.",
 	},
 	{
 		Key: "room.max_participants", Example: "0", ptr: func(c *Config) any { return &c.Room.MaxParticipants },
-		Doc: "How many participants a room may have. 0 means no limit.",
+		Doc: "Maximum number of participants in a room. 0 means no limit.",
 	},
 	{
 		Key: "room.loudest", Example: "3", ptr: func(c *Config) any { return &c.Room.Loudest },
-		Doc: "How many speakers are heard at once: only the loudest are sent to the others, and\nthe choice follows the sound. At most 32. 0 sends every microphone to every listener.",
+		Doc: "Number of simultaneous speakers whose audio is forwarded, at most 32. The loudest are\nselected continuously by audio level. 0 forwards every microphone to every subscriber.",
 	},
 	{
 		Key: "room.min_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MinPlayoutDelayMS },
-		Doc: "How long clients buffer video at least, in milliseconds, at most 40950. More delay\nmakes playback smoother. With 0 here and below clients choose.",
+		Doc: "Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer\ndelay makes playback smoother. If the minimum and maximum are both 0, clients choose.",
 	},
 	{
 		Key: "room.max_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MaxPlayoutDelayMS },
-		Doc: "How long clients buffer video at most, in milliseconds, at most 40950. 0 means no\nlimit.",
+		Doc: "Maximum playout delay for video on clients, in milliseconds, at most 40950. 0 means no\nlimit.",
 	},
 	{
 		Key: "room.remote_unmute", Example: "false", ptr: func(c *Config) any { return &c.Room.RemoteUnmute },
@@ -201,94 +201,94 @@ var fields = []Field{
 	},
 	{
 		Key: "room.node_attribute", Example: "false", ptr: func(c *Config) any { return &c.Room.NodeAttribute },
-		Doc: "Whether participants have the attribute maille.node, the name of their node, as in\nolder versions, for programs that read it. Apps that list all attributes show it.",
+		Doc: "Whether to set the participant attribute maille.node to the name of the participant's\nnode, as older versions did, for programs that read it. It is visible in apps that list\nall attributes.",
 	},
 	{
 		Key: "room.room_configurations", Secret: true, ptr: func(c *Config) any { return &c.Room.Presets },
 		Example: "room_configurations:\n  webinar:\n    max_participants: 500\n    empty_timeout: 3600\n    metadata: '{\"kind\": \"webinar\"}'\n    agents: [{agent_name: subtitles}]\n    egress: {room: {file_outputs: [{filepath: \"{room_name}-{time}.mp4\"}]}}\n    tags: {maille.regions: \"paris,lyon\"} # the only regions that may serve the room",
-		Doc:     "Presets: settings that a room gets if CreateRoom names them as room_preset, or the token\nof its first participant as roomPreset. They have the fields of CreateRoom, whose own\nvalues win. The same on every node.",
+		Doc:     "Named room presets, selected by room_preset in CreateRoom or by roomPreset in the first\nparticipant's token. A preset has the same fields as CreateRoom, and values in the\nrequest take precedence. Must be identical on all nodes.",
 	},
 	{
 		Key: "webhook.urls", Example: "https://meet.example.org/api/v1.0/rooms/webhooks-livekit/", ptr: func(c *Config) any { return &c.Webhook.URLs },
-		Doc: "Back ends that get the events of rooms, separated by commas. Redirects are not followed.",
+		Doc: "Comma-separated backend URLs that receive room events. Redirects are not followed.",
 	},
 	{
 		Key: "webhook.api_key", Example: "APIq8mD2", ptr: func(c *Config) any { return &c.Webhook.APIKey },
-		Doc: "The one of keys that signs. Empty means the first by name.",
+		Doc: "The API key from keys that signs webhooks. Empty means the first in alphabetical order.",
 	},
 	{
 		Key: "webhook.events", Example: "room_started, room_finished, egress_updated, egress_ended", ptr: func(c *Config) any { return &c.Webhook.Events },
-		Doc: "The only events that are sent, for back ends that refuse those they do not know.\nEmpty means all that LiveKit's server sends.",
+		Doc: "Events to send, for backends that reject unknown events. Empty means all events that\nLiveKit's server sends.",
 	},
 	{
 		Key: "audit.dir", Example: "/var/log/maille/audit", ptr: func(c *Config) any { return &c.Audit.Dir },
-		Doc: "Directory of the audit log: who joined and left, and what the server API changed.\nEmpty means that there is none.",
+		Doc: "Directory for the audit log, which records joins, leaves and changes made through the\nserver API. Empty disables the audit log.",
 	},
 	{
 		Key: "audit.addresses", Example: "masked", ptr: func(c *Config) any { return &c.Audit.Addresses },
-		Doc: "masked or full. Masked IP addresses are networks, /24 for IPv4 and /48 for IPv6.",
+		Doc: "How IP addresses are logged: masked or full. Masked addresses are truncated to /24 for\nIPv4 and /48 for IPv6.",
 	},
 	{
 		Key: "record.dir", Example: "/var/lib/maille/recordings", ptr: func(c *Config) any { return &c.Record.Dir },
-		Doc: "Folder of the recordings that do not go to S3. Empty means recordings in data_dir. While\na recording is made it needs room for it twice.",
+		Doc: "Directory for recordings that are not uploaded to S3. Empty means the recordings\nsubdirectory of data_dir. A recording in progress needs twice its size in disk space.",
 	},
 	{
 		Key: "record.longest_s", Example: "0", ptr: func(c *Config) any { return &c.Record.LongestS },
-		Doc: "How many seconds a recording may last. 0 means any time.",
+		Doc: "Maximum duration of a recording in seconds. 0 means no limit.",
 	},
 	{
 		Key: "sip.port", Example: "5060", ptr: func(c *Config) any { return &c.SIP.Port },
-		Doc: "UDP and TCP, phone companies and phone systems. 0 means none.",
+		Doc: "UDP and TCP port for SIP from carriers and PBXs. 0 disables it.",
 	},
 	{
 		Key: "sip.tls_port", Example: "5061", ptr: func(c *Config) any { return &c.SIP.TLS },
-		Doc: "TCP with TLS, the same. 0 means none.",
+		Doc: "Port for SIP over TLS. 0 disables it.",
 	},
 	{
 		Key: "sip.cert", Example: "/etc/maille/sip.crt", ptr: func(c *Config) any { return &c.SIP.Cert },
-		Doc: "PEM file of the certificate for TLS, with its chain. It is read again when it changes.",
+		Doc: "PEM file with the TLS certificate and its chain. It is reloaded when it changes.",
 	},
 	{
 		Key: "sip.key", Example: "/etc/maille/sip.key", ptr: func(c *Config) any { return &c.SIP.Key },
-		Doc: "PEM file of the certificate's private key.",
+		Doc: "PEM file with the certificate's private key.",
 	},
 	{
 		Key: "sip.media_ports", Example: "10000-19999", ptr: func(c *Config) any { return &c.SIP.MediaPorts },
-		Doc: "UDP, the sound of phone calls: one port for each.",
+		Doc: "UDP port range for the RTP audio of phone calls. Each call uses one port.",
 	},
 	{
 		Key: "sip.trunks", Secret: true, ptr: func(c *Config) any { return &c.SIP.Trunks },
-		Example: "trunks:\n  - name: operator\n    addresses: [198.51.100.0/28]  # from where its calls come\n    numbers: [\"+33123456789\"]      # the only ones that it may call; empty means all\n  - name: asterisk\n    username: maille              # as well as addresses, or instead with TCP or TLS\n    password: a-long-password",
-		Doc:     "Who may call. Nobody else gets an answer. The server API can add more\n(CreateSIPInboundTrunk).",
+		Example: "trunks:\n  - name: operator\n    addresses: [198.51.100.0/28]  # source addresses of its calls\n    numbers: [\"+33123456789\"]      # numbers that it may call; empty means all\n  - name: asterisk\n    username: maille              # in addition to addresses, or alone over TCP or TLS\n    password: a-long-password",
+		Doc:     "Inbound trunks that may call. Calls from other sources get no response. The server API\ncan add more trunks (CreateSIPInboundTrunk).",
 	},
 	{
 		Key: "sip.language", Example: "en", ptr: func(c *Config) any { return &c.SIP.Language },
-		Doc: "In which language callers are spoken to: en or fr.",
+		Doc: "Language of the voice prompts: en or fr.",
 	},
 	{
 		Key: "sip.sentences", Example: "/etc/maille/sentences", ptr: func(c *Config) any { return &c.SIP.Sentences },
-		Doc: "Folder of your own recordings of what callers hear: code.wav, early.wav and so on, see\ndocs/phones.md.",
+		Doc: "Directory with custom voice prompts: code.wav, early.wav and so on; see docs/phones.md.",
 	},
 	{
 		Key: "sip.wait_s", Example: "900", ptr: func(c *Config) any { return &c.SIP.WaitS },
-		Doc: "How many seconds a caller may wait for a meeting that has not begun. With 0 its code\ncounts as a wrong one.",
+		Doc: "Seconds for which a caller who dials in early is held until the meeting starts. With 0,\nthe PIN of a meeting that has not started is rejected as incorrect.",
 	},
 	{
 		Key: "log_level", Example: "info", ptr: func(c *Config) any { return &c.LogLevel },
-		Doc: "The lowest level that is logged: debug, info, warn or error.",
+		Doc: "Minimum log level: debug, info, warn or error.",
 	},
 }
 
 // sections documents the keys that group other keys.
 var sections = map[string]string{
-	"ports":   "Ports, all on the bind address.",
-	"turn":    "TURN server for clients behind strict firewalls. It relays to this node only.",
+	"ports":   "Ports to listen on, all on the bind address.",
+	"turn":    "Built-in TURN server for clients behind strict firewalls. It only relays to this node.",
 	"links":   "Links to the other nodes.",
-	"room":    "Settings of new rooms, unless the token of the first participant has others.",
-	"webhook": "Events for back ends, as LiveKit's webhooks. The same on every node.",
-	"audit":   "A log of who did what, with a hash in each line; see maille audit verify.",
-	"sip":     "Phone calls to meetings, by the codes of their dispatch rules.",
-	"record":  "Recordings. Those of several participants in one file need ffmpeg on this node.",
+	"room":    "Defaults for new rooms. The first participant's token can override them.",
+	"webhook": "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
+	"audit":   "Audit log of who did what, with a hash on each line; see maille audit verify.",
+	"sip":     "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
+	"record":  "Recordings. Composite recordings of several participants require ffmpeg on this node.",
 }
 
 func field(key string) (Field, bool) {

@@ -11,10 +11,9 @@ import (
 )
 
 const (
-	// maxICEServers limits the list for clients; browsers warn that more than a few servers
-	// slow down ICE.
+	// maxICEServers limits the number of servers given to clients. Browsers warn that more than a few slow down ICE.
 	maxICEServers = 16
-	// maxICEURLs limits the URLs of one server.
+	// maxICEURLs limits the number of URLs per server.
 	maxICEURLs = 8
 )
 
@@ -22,18 +21,18 @@ const (
 type ICEServer struct {
 	// URLs are stun:, stuns:, turn: or turns: URLs (RFC 7064, RFC 7065).
 	URLs []string `yaml:"urls"`
-	// Username and Credential are for TURN. Every client gets them.
+	// Username and Credential are for TURN. They are sent to every client.
 	Username   string `yaml:"username"`
 	Credential string `yaml:"credential"`
 }
 
-// String omits the credential, so that it does not get into logs.
+// String omits the credential to keep it out of logs.
 func (s ICEServer) String() string { return strings.Join(s.URLs, " ") }
 
 // ICEServers is a list of servers.
 type ICEServers []ICEServer
 
-// set reads a sequence of mappings. Its errors contain no values, because each can be secret.
+// set parses a sequence of mappings. Its errors never include values, which may be secret.
 func (l *ICEServers) set(n ast.Node) error {
 	*l = nil
 	seq, ok := n.(*ast.SequenceNode)
@@ -51,72 +50,72 @@ func (l *ICEServers) set(n ast.Node) error {
 			case "credential":
 				s.Credential, err = scalar(value)
 			default:
-				err = errors.New("a key is unknown; known are urls, username, credential")
+				err = errors.New("unknown key; expected one of urls, username, credential")
 			}
 			return err
 		})
 		if err != nil {
-			return fmt.Errorf("at place %d: %w", i+1, err)
+			return fmt.Errorf("entry %d: %w", i+1, err)
 		}
 		*l = append(*l, s)
 	}
 	return nil
 }
 
-// iceServers checks the servers as strictly as browsers do: they throw an error for the whole
-// peer connection if one server is invalid.
+// iceServers validates the servers as strictly as browsers do, because a single invalid server makes a browser reject
+// the whole peer connection.
 func (v *validation) iceServers() {
 	const key = "ice_servers"
 	if n := len(v.c.ICEServers); n > maxICEServers {
-		v.wrong(key, "has %d servers, more than %d", n, maxICEServers)
+		v.invalid(key, "has %d servers; the maximum is %d", n, maxICEServers)
 	}
 	for i, s := range v.c.ICEServers {
 		if n := len(s.URLs); n == 0 || n > maxICEURLs {
-			v.wrong(key, "has %d urls at place %d, not 1 to %d", n, i+1, maxICEURLs)
+			v.invalid(key, "entry %d has %d urls, but must have 1 to %d", i+1, n, maxICEURLs)
 		}
 		turn := false
 		for _, u := range s.URLs {
-			// The error does not contain the URL, because some people put the password into it.
+			// Leave the URL out of the error, because users sometimes put the password in it.
 			if err := checkICEURL(u); err != nil {
-				v.wrong(key, "has at place %d a URL that %v", i+1, err)
+				v.invalid(key, "entry %d has a URL that %v", i+1, err)
 			}
 			turn = turn || strings.HasPrefix(u, "turn")
 		}
 		if turn && (s.Username == "" || s.Credential == "") {
-			v.wrong(key, "has a TURN server without username or credential at place %d", i+1)
+			v.invalid(key, "entry %d is a TURN server and requires a username and a credential", i+1)
 		}
 	}
 }
 
-// checkICEURL checks the form scheme:host[:port][?transport=udp|tcp]. Only TURN has the query
-// (RFC 7064, RFC 7065).
+// checkICEURL checks that s has the form scheme:host[:port][?transport=udp|tcp]. Only TURN URLs may have the query (RFC
+// 7064, RFC 7065).
 func checkICEURL(s string) error {
 	scheme, rest, ok := strings.Cut(s, ":")
 	if !ok || !slices.Contains([]string{"stun", "stuns", "turn", "turns"}, scheme) {
-		return errors.New("is not of scheme stun, stuns, turn or turns")
+		return errors.New("does not start with stun:, stuns:, turn: or turns:")
 	}
-	addr, query, asks := strings.Cut(rest, "?")
-	if asks && (strings.HasPrefix(scheme, "stun") || query != "transport=udp" && query != "transport=tcp") {
-		return errors.New("ends with something else than ?transport=udp or ?transport=tcp, which only turn: and turns: take")
+	addr, query, hasQuery := strings.Cut(rest, "?")
+	if hasQuery && (strings.HasPrefix(scheme, "stun") || query != "transport=udp" && query != "transport=tcp") {
+		return errors.New("has an invalid query: only ?transport=udp and ?transport=tcp are allowed, and only with turn: and turns:")
 	}
 	host := addr
 	if h, port, ok := cutPort(addr); ok {
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-			return errors.New("has no port from 1 to 65535")
+			return errors.New("does not have a port between 1 and 65535")
 		}
 		host = h
 	}
 	if inner, ok := strings.CutPrefix(host, "["); ok {
 		inner, ok = strings.CutSuffix(inner, "]")
 		if !ok || !isIP(inner) {
-			return errors.New("names no host")
+			return errors.New("does not have a valid host")
 		}
 		return nil
 	}
 	if unspecified(host) || strings.ContainsFunc(host, func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '.')
 	}) {
-		return errors.New("names no host")
+		return errors.New("does not have a valid host")
 	}
 	return nil
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// insteadOf returns the end of an error about key.
-func insteadOf(key string) string {
+// exampleHintFor returns the suffix of an error message about key.
+func exampleHintFor(key string) string {
 	f, _ := field(key)
-	return instead(f)
+	return exampleHint(f)
 }
 
 var servers = ICEServers{
@@ -40,14 +40,14 @@ func TestICEServersInTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestICEServersThatCannotBeRead(t *testing.T) {
+func TestICEServersParseErrors(t *testing.T) {
 	for in, want := range map[string]string{
 		"hunter2":                          "must be a list of servers",
 		"{urls: hunter2}":                  "must be a list of servers",
-		"[hunter2]":                        "at place 1: must be a map",
-		"[{urls: a}, {password: hunter2}]": "at place 2: a key is unknown; known are urls, username, credential",
-		"[{credential: [hunter2]}]":        "at place 1: must be a single value",
-		"[{urls: {a: hunter2}}]":           "at place 1: must be a list",
+		"[hunter2]":                        "entry 1: must be a map",
+		"[{urls: a}, {password: hunter2}]": "entry 2: unknown key; expected one of urls, username, credential",
+		"[{credential: [hunter2]}]":        "entry 1: must be a single value",
+		"[{urls: {a: hunter2}}]":           "entry 1: must be a list",
 	} {
 		_, fromFile := Parse("x", []byte("ice_servers: "+in+"\n"))
 		c := Default()

@@ -15,9 +15,9 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Parse starts from Default and sets what a YAML file contains. path is used in errors. It
-// reports all mistakes together, each as an *Error. The file may have a byte order mark, and be UTF-16
-// then, as Windows editors save it.
+// Parse returns the defaults, overridden by the YAML file b. path is used in error messages. All problems are reported
+// together, each as an *Error. The file may start with a byte order mark, in which case it may also be UTF-16, as saved
+// by Windows editors.
 func Parse(path string, b []byte) (Config, error) {
 	b, _, err := transform.Bytes(unicode.BOMOverride(encoding.Nop.NewDecoder()), b)
 	if err == nil && bytes.IndexByte(b, 0) >= 0 {
@@ -26,13 +26,13 @@ func Parse(path string, b []byte) (Config, error) {
 	if err != nil {
 		return Default(), &Error{Origin: filepath.Base(path), Text: err.Error()}
 	}
-	p := &parsing{file: filepath.Base(path), lines: strings.Split(string(b), "\n"), c: Default()}
+	p := &fileParser{file: filepath.Base(path), lines: strings.Split(string(b), "\n"), c: Default()}
 	p.c.origin = make(map[string]string)
 	f, err := parser.ParseBytes(b, 0)
 	if err != nil {
-		e := &Error{Origin: p.file, Text: "is not YAML: " + err.Error()}
+		e := &Error{Origin: p.file, Text: "invalid YAML: " + err.Error()}
 		if y, ok := errors.AsType[yaml.Error](err); ok {
-			e.Text = "is not YAML: " + y.GetMessage()
+			e.Text = "invalid YAML: " + y.GetMessage()
 			if t := y.GetToken(); t != nil && t.Position != nil {
 				e.Origin, e.Line = p.at(t.Position.Line), p.line(t.Position.Line, true)
 			}
@@ -45,11 +45,11 @@ func Parse(path string, b []byte) (Config, error) {
 			continue
 		}
 		if bodies++; bodies > 1 {
-			p.fail(doc.Body, true, "a second document begins; keep everything in one")
+			p.fail(doc.Body, true, "found a second YAML document; put all settings in one document")
 			break
 		}
 		if ref := reference(doc.Body); ref != nil {
-			p.fail(ref, true, "YAML's references (&, * and <<) are not read; write the value out in each place")
+			p.fail(ref, true, "YAML anchors, aliases and merge keys (&, * and <<) are not supported; repeat the value instead")
 			break
 		}
 		p.mapping("", doc.Body)
@@ -69,17 +69,17 @@ func reference(n ast.Node) (found ast.Node) {
 
 func line(n ast.Node) int { return n.GetToken().Position.Line }
 
-type parsing struct {
+type fileParser struct {
 	file  string
 	lines []string
 	c     Config
 	errs  []error
 }
 
-func (p *parsing) at(line int) string { return fmt.Sprintf("%s:%d", p.file, line) }
+func (p *fileParser) at(line int) string { return fmt.Sprintf("%s:%d", p.file, line) }
 
 // line returns a line of the file for an error. keyOnly omits the value, which can be secret.
-func (p *parsing) line(n int, keyOnly bool) string {
+func (p *fileParser) line(n int, keyOnly bool) string {
 	if n < 1 || n > len(p.lines) {
 		return ""
 	}
@@ -94,18 +94,18 @@ func (p *parsing) line(n int, keyOnly bool) string {
 	return s
 }
 
-// fail records a mistake at n. keyOnly omits the value from the quoted line.
-func (p *parsing) fail(n ast.Node, keyOnly bool, text string) {
+// fail records an error at n. keyOnly omits the value from the quoted line.
+func (p *fileParser) fail(n ast.Node, keyOnly bool, text string) {
 	line := n.GetToken().Position.Line
 	p.errs = append(p.errs, &Error{Origin: p.at(line), Text: text, Line: p.line(line, keyOnly)})
 }
 
-// mapping reads a group of settings below prefix.
-func (p *parsing) mapping(prefix string, n ast.Node) {
+// mapping parses the group of settings under prefix.
+func (p *fileParser) mapping(prefix string, n ast.Node) {
 	kvs := entries(n)
 	if kvs == nil {
 		if m, ok := n.(*ast.MappingNode); !ok || len(m.Values) > 0 {
-			p.fail(n, true, `expected settings, each as a line "key: value"`)
+			p.fail(n, true, `expected settings in the form "key: value"`)
 		}
 		return
 	}
@@ -116,14 +116,14 @@ func (p *parsing) mapping(prefix string, n ast.Node) {
 		_, section := sections[key]
 		switch {
 		case !known && !section:
-			p.fail(kv.Key, true, fmt.Sprintf("unknown key %q%s", key, didYouMean(key, below(prefix))))
+			p.fail(kv.Key, true, fmt.Sprintf("unknown key %q%s", key, didYouMean(key, keysUnder(prefix))))
 		case kv.Value == nil || kv.Value.Type() == ast.NullType:
 			// A key without a value keeps its default.
 		case section:
 			p.mapping(key+".", kv.Value)
 		default:
 			if err := setNode(f.ptr(&p.c), kv.Value); err != nil {
-				p.fail(kv.Key, f.Secret, mistake(f, kv.Value, err))
+				p.fail(kv.Key, f.Secret, invalidValueText(f, kv.Value, err))
 				continue
 			}
 			p.c.origin[key] = p.at(kv.Key.GetToken().Position.Line)
@@ -131,25 +131,25 @@ func (p *parsing) mapping(prefix string, n ast.Node) {
 	}
 }
 
-// mistake returns the text of the error for a wrong value.
-func mistake(f Field, value ast.Node, err error) string {
+// invalidValueText returns the error message for an invalid value.
+func invalidValueText(f Field, value ast.Node, err error) string {
 	what := f.Key
 	if s, e := scalar(value); e == nil && !f.Secret {
 		what += fmt.Sprintf(": %q", s)
 	}
-	return what + " " + err.Error() + instead(f)
+	return what + " " + err.Error() + exampleHint(f)
 }
 
-// instead returns the end of an error: an example of a correct value.
-func instead(f Field) string {
+// exampleHint returns the suffix of an error message, which shows a valid value.
+func exampleHint(f Field) string {
 	if strings.Contains(f.Example, "\n") {
-		return "; write for example\n        " + strings.ReplaceAll(f.Example, "\n", "\n        ")
+		return "; for example:\n        " + strings.ReplaceAll(f.Example, "\n", "\n        ")
 	}
-	return "; write for example " + f.Example
+	return "; for example: " + f.Example
 }
 
-// below returns the full keys that are allowed directly under prefix.
-func below(prefix string) []string {
+// keysUnder returns the full keys that are allowed directly under prefix.
+func keysUnder(prefix string) []string {
 	var out []string
 	for _, f := range fields {
 		rest, ok := strings.CutPrefix(f.Key, prefix)

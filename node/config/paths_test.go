@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Relative paths in a file are relative to its folder, from wherever the node is started. One that exists
-// only in the working directory is found there.
+// Relative paths in a file are resolved against its directory, regardless of where the node is started. A path that
+// only exists in the working directory is resolved there.
 func TestRelativePaths(t *testing.T) {
 	home, elsewhere := t.TempDir(), t.TempDir()
 	t.Chdir(elsewhere)
@@ -48,7 +48,7 @@ audit: {dir: both}
 	}
 }
 
-// Every setting that the sample shows with an absolute path is one of those that can be relative.
+// Config.paths lists exactly the settings whose example is an absolute path.
 func TestPathsAreComplete(t *testing.T) {
 	var c Config
 	known := make(map[any]bool)

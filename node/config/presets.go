@@ -17,10 +17,11 @@ import (
 	"maille/proto/livekit"
 )
 
-// RoomPresets are settings of rooms by the name that tokens (roomPreset) and CreateRoom (room_preset) give.
+// RoomPresets maps preset names to room settings. Tokens (roomPreset) and CreateRoom (room_preset) select a preset by
+// name.
 type RoomPresets map[string]*livekit.RoomConfiguration
 
-// set reads a mapping. Its errors contain no values, because an egress can have secrets.
+// set parses a mapping. Its errors never include values, because egress settings may contain secrets.
 func (r *RoomPresets) set(n ast.Node) error {
 	*r = nil
 	return pairs(n, func(name string, value ast.Node) error {
@@ -34,7 +35,7 @@ func (r *RoomPresets) set(n ast.Node) error {
 			err = protojson.Unmarshal(b, preset)
 		}
 		if err != nil {
-			return fmt.Errorf("has a wrong value in %q", name)
+			return fmt.Errorf("has an invalid value in %q", name)
 		}
 		if *r == nil {
 			*r = make(RoomPresets)
@@ -44,7 +45,7 @@ func (r *RoomPresets) set(n ast.Node) error {
 	})
 }
 
-// MarshalJSON writes the names and values that set reads.
+// MarshalJSON encodes the presets in the format that set parses.
 func (r RoomPresets) MarshalJSON() ([]byte, error) {
 	out := make(map[string]json.RawMessage)
 	for name, preset := range r {
@@ -57,7 +58,8 @@ func (r RoomPresets) MarshalJSON() ([]byte, error) {
 	return json.Marshal(out)
 }
 
-// message returns a mapping as the JSON of a protobuf message. at is where it is, for errors.
+// message converts a YAML mapping to the JSON form of a protobuf message. at is the path of the mapping, for error
+// messages.
 func message(n ast.Node, d protoreflect.MessageDescriptor, at string) (map[string]any, error) {
 	out := make(map[string]any)
 	err := pairs(n, func(key string, value ast.Node) error {
@@ -69,13 +71,13 @@ func message(n ast.Node, d protoreflect.MessageDescriptor, at string) (map[strin
 		return err
 	})
 	if err != nil && len(entries(n)) == 0 {
-		err = fmt.Errorf("has no settings in %q", at)
+		err = fmt.Errorf("must have a map of settings in %q", at)
 	}
 	return out, err
 }
 
-// fieldOf finds a field by the name that it has in the API, in JSON, or in the file of LiveKit's server:
-// empty_timeout, emptyTimeout or emptytimeout.
+// fieldOf looks up a field by its name in the API, in JSON, or in LiveKit's configuration file: empty_timeout,
+// emptyTimeout or emptytimeout.
 func fieldOf(d protoreflect.MessageDescriptor, key string) (protoreflect.FieldDescriptor, error) {
 	plain := func(s string) string { return strings.ToLower(strings.ReplaceAll(s, "_", "")) }
 	var names []string
@@ -86,7 +88,7 @@ func fieldOf(d protoreflect.MessageDescriptor, key string) (protoreflect.FieldDe
 		}
 		names = append(names, string(f.Name()))
 	}
-	return nil, fmt.Errorf("has the unknown key %q%s", key, didYouMean(key, names))
+	return nil, fmt.Errorf("has an unknown key %q%s", key, didYouMean(key, names))
 }
 
 func fieldValue(n ast.Node, f protoreflect.FieldDescriptor, at string) (any, error) {
@@ -101,7 +103,7 @@ func fieldValue(n ast.Node, f protoreflect.FieldDescriptor, at string) (any, err
 	case f.IsList():
 		seq, ok := n.(*ast.SequenceNode)
 		if !ok {
-			return nil, fmt.Errorf("has no list in %q", at)
+			return nil, fmt.Errorf("must have a list in %q", at)
 		}
 		var out []any
 		for _, v := range seq.Values {
@@ -116,29 +118,29 @@ func fieldValue(n ast.Node, f protoreflect.FieldDescriptor, at string) (any, err
 	return single(n, f, at)
 }
 
-// single returns one value of a field as protojson reads it.
+// single converts one value of a field to the form that protojson expects.
 func single(n ast.Node, f protoreflect.FieldDescriptor, at string) (any, error) {
 	if f.Message() != nil {
 		return message(n, f.Message(), at)
 	}
 	s, err := scalar(n)
 	if err != nil {
-		return nil, fmt.Errorf("has no single value in %q", at)
+		return nil, fmt.Errorf("must have a single value in %q", at)
 	}
 	switch f.Kind() {
 	case protoreflect.StringKind, protoreflect.BytesKind:
 	case protoreflect.BoolKind:
 		if s != "true" && s != "false" {
-			return nil, fmt.Errorf("has neither true nor false in %q", at)
+			return nil, fmt.Errorf("must have true or false in %q", at)
 		}
 		return s == "true", nil
 	case protoreflect.EnumKind:
 		if f.Enum().Values().ByName(protoreflect.Name(s)) == nil {
-			return nil, fmt.Errorf("has in %q none of the values that the API knows", at)
+			return nil, fmt.Errorf("has an unknown enum value in %q", at)
 		}
 	default:
 		if _, err := strconv.ParseFloat(s, 64); err != nil {
-			return nil, fmt.Errorf("has no number in %q", at)
+			return nil, fmt.Errorf("must have a number in %q", at)
 		}
 	}
 	return s, nil
@@ -149,25 +151,25 @@ func (v *validation) presets() {
 	for _, name := range slices.Sorted(maps.Keys(v.c.Room.Presets)) {
 		p := v.c.Room.Presets[name]
 		if name == "" {
-			v.wrong(key, "has a preset without a name")
+			v.invalid(key, "has a preset without a name")
 		}
-		if err := playout(p.MinPlayoutDelay, p.MaxPlayoutDelay); err != nil {
-			v.wrong(key, "has in %q a playout delay that %v", name, err)
+		if err := checkPlayoutDelay(p.MinPlayoutDelay, p.MaxPlayoutDelay); err != nil {
+			v.invalid(key, "preset %q has a playout delay that %v", name, err)
 		}
 		for _, region := range auth.Regions(p) {
 			if !validRegion(region) {
-				v.wrong(key, "has in %q the region %q, which %s", name, region, regionRule)
+				v.invalid(key, "preset %q contains region %q, which %s", name, region, regionRule)
 			}
 		}
 	}
 }
 
-// playout checks the limits of a playout delay, in milliseconds.
-func playout(least, most uint32) error {
+// checkPlayoutDelay validates the minimum and maximum playout delay, in milliseconds.
+func checkPlayoutDelay(minMS, maxMS uint32) error {
 	switch {
-	case max(least, most) > maxPlayoutMS:
-		return fmt.Errorf("is not from 0 to %d", maxPlayoutMS)
-	case most > 0 && most < least:
+	case max(minMS, maxMS) > maxPlayoutMS:
+		return fmt.Errorf("must be between 0 and %d", maxPlayoutMS)
+	case maxMS > 0 && maxMS < minMS:
 		return errors.New("has a maximum below its minimum")
 	}
 	return nil

@@ -44,20 +44,20 @@ room:
 	}
 }
 
-// Errors name the place and never the value, which can be a secret.
-func TestWrongPresets(t *testing.T) {
+// Errors name the location but never the value, which may be secret.
+func TestInvalidPresets(t *testing.T) {
 	for preset, want := range map[string]string{
 		"{max_participant: 5}":                             `unknown key "max_participant"; did you mean "max_participants"?`,
-		"{max_participants: hush}":                         `no number in "webinar.max_participants"`,
-		"{max_participants: -1}":                           `wrong value in "webinar"`,
-		"{sync_streams: hush}":                             `neither true nor false in "webinar.sync_streams"`,
-		"{agents: hush}":                                   `no list in "webinar.agents"`,
-		"{agents: [hush]}":                                 `no settings in "webinar.agents"`,
-		"{metadata: [hush]}":                               `no single value in "webinar.metadata"`,
-		"{tags: {a: [hush]}}":                              `no single value in "webinar.tags.a"`,
-		"{egress: {room: {layout: []}}}":                   `no single value in "webinar.egress.room.layout"`,
-		"{egress: {participant: {preset: hush}}}":          `"webinar.egress.participant.preset" none`,
-		"{max_playout_delay: 50000}":                       "playout delay that is not from 0 to 40950",
+		"{max_participants: hush}":                         `must have a number in "webinar.max_participants"`,
+		"{max_participants: -1}":                           `invalid value in "webinar"`,
+		"{sync_streams: hush}":                             `must have true or false in "webinar.sync_streams"`,
+		"{agents: hush}":                                   `must have a list in "webinar.agents"`,
+		"{agents: [hush]}":                                 `must have a map of settings in "webinar.agents"`,
+		"{metadata: [hush]}":                               `must have a single value in "webinar.metadata"`,
+		"{tags: {a: [hush]}}":                              `must have a single value in "webinar.tags.a"`,
+		"{egress: {room: {layout: []}}}":                   `must have a single value in "webinar.egress.room.layout"`,
+		"{egress: {participant: {preset: hush}}}":          `unknown enum value in "webinar.egress.participant.preset"`,
+		"{max_playout_delay: 50000}":                       "playout delay that must be between 0 and 40950",
 		"{min_playout_delay: 200, max_playout_delay: 100}": "maximum below its minimum",
 		`{tags: {maille.regions: "Paris"}}`:                `region "Paris"`,
 	} {
@@ -102,7 +102,7 @@ func TestCheckDev(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = c.CheckDev()
-	for _, want := range []string{"x.yaml:1: name is for maille serve: each node", "x.yaml:3: ports.signal is for maille serve"} {
+	for _, want := range []string{"x.yaml:1: name only applies to maille serve: maille dev names each node", "x.yaml:3: ports.signal only applies to maille serve"} {
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Count(err.Error(), "\n") != 1 {
 			t.Errorf("%v, want %q", err, want)
 		}

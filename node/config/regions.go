@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// RoomRegions maps patterns of room names to regions. In a pattern, * stands for any text.
+// RoomRegions maps room name patterns to regions. In a pattern, * matches any text.
 type RoomRegions map[string][]string
 
-// AllowedRegions returns the only regions in which a room may be served, sorted: those that all patterns that
-// match its name have in common. Without such a pattern it returns nil, which allows all. If the patterns have no
-// region in common, it returns one that does not exist.
+// AllowedRegions returns the sorted regions in which a room may be served: the intersection of the regions of all
+// patterns that match its name. If no pattern matches, it returns nil, which allows all regions. If the intersection is
+// empty, it returns a single nonexistent region.
 func (c Config) AllowedRegions(room string) []string {
 	var allowed []string
 	matched := false
@@ -32,10 +32,10 @@ func (c Config) AllowedRegions(room string) []string {
 	return allowed
 }
 
-// noRegion is no name that a region can have.
+// noRegion is a placeholder that is not a valid region name.
 const noRegion = "(none)"
 
-// matches reports whether a name matches a pattern, in which * stands for any text.
+// matches reports whether name matches pattern, in which * matches any text.
 func matches(pattern, name string) bool {
 	parts := strings.Split(pattern, "*")
 	rest, ok := strings.CutPrefix(name, parts[0])

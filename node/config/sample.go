@@ -8,10 +8,10 @@ import (
 // Sample returns Default as a commented YAML file. A test keeps deploy/maille.yaml equal to it.
 func Sample() []byte {
 	var b strings.Builder
-	b.WriteString(`# maille: configuration of one node. Every setting is here with its default. Variables
-# override this file (MAILLE_PORTS_SIGNAL for ports.signal), and flags override variables
-# (--ports-signal). Secrets have no flag. Unknown keys are refused. Relative paths are
-# relative to the folder of this file.
+	b.WriteString(`# maille node configuration. Every setting is listed with its default. Environment
+# variables (MAILLE_PORTS_SIGNAL for ports.signal) override this file, and flags
+# (--ports-signal) override environment variables. Secrets have no flag. Unknown keys are
+# rejected. Relative paths are resolved against the directory of this file.
 `)
 	d := Default()
 	current := ""
@@ -31,7 +31,7 @@ func Sample() []byte {
 		for line := range strings.SplitSeq(f.Doc, "\n") {
 			fmt.Fprintf(&b, "%s# %s\n", indent, line)
 		}
-		if value := text(f.ptr(&d)); value != "" {
+		if value := defaultText(f.ptr(&d)); value != "" {
 			fmt.Fprintf(&b, "%s%s: %s\n", indent, name, value)
 			continue
 		}
@@ -46,8 +46,8 @@ func Sample() []byte {
 	return []byte(b.String())
 }
 
-// text returns a default value as YAML, or "" if there is none.
-func text(p any) string {
+// defaultText returns a default value as YAML, or "" if there is none.
+func defaultText(p any) string {
 	switch p := p.(type) {
 	case *string:
 		return *p

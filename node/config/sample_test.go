@@ -84,7 +84,7 @@ func TestExamplesWork(t *testing.T) {
 	for _, f := range Fields() {
 		example := f.Example
 		if f.Key == "gossip_keys" {
-			continue // it is a command
+			continue // the example is a shell command
 		}
 		if !strings.Contains(example, "\n") {
 			example = f.Key[strings.LastIndex(f.Key, ".")+1:] + ": " + example

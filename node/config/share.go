@@ -12,31 +12,32 @@ import (
 	"strings"
 )
 
-// own are the settings that each node has for itself. A new node starts with their defaults.
-var own = []string{
+// perNodeKeys lists the settings that are specific to each node. A new node starts with their defaults.
+var perNodeKeys = []string{
 	"name", "region", "certs_dir", "bind", "advertise", "public_url", "turn.", "sip.tls_port", "sip.cert", "sip.key", "admin", "dev", "seeds", "bootstrap_expect",
 	"bandwidth_mbit",
 }
 
-// agreed are the settings that a new node has from its token and its mesh, whatever its file says.
-var agreed = []string{
+// meshKeys lists the settings that a new node takes from its join token and from the mesh, regardless of its
+// configuration file.
+var meshKeys = []string{
 	"name", "region", "cluster", "seeds", "bootstrap_expect", "gossip_keys", "keys", "room_regions", "webhook.",
 }
 
-// among reports whether a list has a key, or its section.
-func among(list []string, key string) bool {
+// containsKey reports whether list contains key or its section.
+func containsKey(list []string, key string) bool {
 	return slices.ContainsFunc(list, func(s string) bool { return key == s || strings.HasSuffix(s, ".") && strings.HasPrefix(key, s) })
 }
 
-// Complete returns c, which a mesh has given to a new node, with what somebody had written into the node's file
-// before. ignored are settings of the file that the mesh decides about. The defaults in the file do not count:
-// the sample has them all.
+// Complete merges the settings from a new node's existing configuration file (written) into c, the configuration that
+// the node received from the mesh. ignored lists the file's settings that the mesh overrides. Default values in the
+// file are skipped, because the sample file spells them all out.
 func (c Config) Complete(written Config) (out Config, ignored []string) {
 	d := Default()
 	for _, f := range fields {
 		switch {
 		case equalIn(f, &written, &d) || equalIn(f, &written, &c):
-		case among(agreed, f.Key):
+		case containsKey(meshKeys, f.Key):
 			ignored = append(ignored, f.Key)
 		default:
 			reflect.ValueOf(f.ptr(&c)).Elem().Set(reflect.ValueOf(f.ptr(&written)).Elem())
@@ -45,12 +46,13 @@ func (c Config) Complete(written Config) (out Config, ignored []string) {
 	return c, ignored
 }
 
-// Share returns the configuration of a new node of the mesh to which c belongs, without its addresses. Relative paths
-// must still be as Parse has read them. The node joins the running mesh, or with first helps to start it.
+// Share returns the configuration for a new node in c's mesh, without the new node's addresses. Relative paths in c
+// must still be unresolved, as Parse returns them. The new node joins the running mesh or, if first is set, takes part
+// in bootstrapping it.
 func (c Config) Share(name, region string, first bool) Config {
 	out := Default()
 	for _, f := range fields {
-		if !among(own, f.Key) {
+		if !containsKey(perNodeKeys, f.Key) {
 			reflect.ValueOf(f.ptr(&out)).Elem().Set(reflect.ValueOf(f.ptr(&c)).Elem())
 		}
 	}
@@ -65,12 +67,12 @@ func (c Config) Share(name, region string, first bool) Config {
 	return out
 }
 
-// Fingerprints returns a short hash of each setting that all nodes must have in common, by which an operator learns
-// that they differ.
+// Fingerprints returns a short hash of each setting that must be identical on all nodes, so that mismatches can be
+// reported to the operator.
 func (c Config) Fingerprints() map[string]string {
 	out := make(map[string]string)
 	for _, f := range fields {
-		if among([]string{"keys", "gossip_keys", "room_regions", "webhook."}, f.Key) {
+		if containsKey([]string{"keys", "gossip_keys", "room_regions", "webhook."}, f.Key) {
 			sum := sha256.Sum256([]byte(inline(f.ptr(&c))))
 			out[f.Key] = hex.EncodeToString(sum[:8])
 		}
@@ -78,11 +80,11 @@ func (c Config) Fingerprints() map[string]string {
 	return out
 }
 
-// Unshared returns the keys that c sets and Share leaves out although a new node may need them.
+// Unshared returns the keys that are set in c and omitted by Share, but that a new node may need.
 func (c Config) Unshared() (keys []string) {
 	d := Default()
 	for _, f := range fields {
-		if among([]string{"public_url", "turn.", "sip.tls_port", "sip.cert", "sip.key"}, f.Key) && !equalIn(f, &c, &d) {
+		if containsKey([]string{"public_url", "turn.", "sip.tls_port", "sip.cert", "sip.key"}, f.Key) && !equalIn(f, &c, &d) {
 			keys = append(keys, f.Key)
 		}
 	}
@@ -91,7 +93,7 @@ func (c Config) Unshared() (keys []string) {
 
 func equalIn(f Field, a, b *Config) bool { return reflect.DeepEqual(f.ptr(a), f.ptr(b)) }
 
-// Text returns a file from which Parse reads c. It has only what differs from the defaults.
+// Text encodes c as a file that Parse can read. It contains only the settings that differ from the defaults.
 func (c Config) Text() []byte {
 	var b bytes.Buffer
 	d, current := Default(), ""
@@ -139,7 +141,7 @@ func inline(p any) string {
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(value); err != nil {
-		panic(err) // no setting has a type that JSON lacks
+		panic(err) // every setting type can be encoded as JSON
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }

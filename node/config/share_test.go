@@ -47,7 +47,7 @@ func everySetting(t *testing.T) Config {
 	return c
 }
 
-func TestTextIsReadAgain(t *testing.T) {
+func TestTextRoundTrip(t *testing.T) {
 	c := everySetting(t)
 	got, err := Parse("node.yaml", c.Text())
 	if err != nil {
@@ -73,7 +73,7 @@ func TestShare(t *testing.T) {
 	for _, f := range fields {
 		switch want := &c; {
 		case slices.Contains([]string{"name", "region", "seeds"}, f.Key):
-		case among(own, f.Key):
+		case containsKey(perNodeKeys, f.Key):
 			want = &d
 			fallthrough
 		default:
@@ -90,7 +90,7 @@ func TestShare(t *testing.T) {
 	}
 }
 
-// Who completes the sample by hand and joins then keeps what is the node's own.
+// A user who fills in the sample file by hand before joining keeps the node-specific settings.
 func TestComplete(t *testing.T) {
 	mesh := Default()
 	mesh.Name, mesh.Region, mesh.Keys, mesh.Seeds = "lyon-2", "lyon", map[string]string{"API": "secret"}, []string{"192.0.2.10:7946"}

@@ -11,7 +11,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// SIP configures phone calls. Without a port, or without a trunk, nothing listens for them.
+// SIP configures phone calls. The node only listens for calls if it has both a port and a trunk.
 type SIP struct {
 	Port       int       `yaml:"port"`
 	TLS        int       `yaml:"tls_port"`
@@ -24,27 +24,27 @@ type SIP struct {
 	WaitS      uint32    `yaml:"wait_s"`
 }
 
-// Languages are those in which callers are spoken to.
+// Languages lists the languages in which voice prompts are available.
 var Languages = []string{"en", "fr"}
 
-// SIPTrunk is from where calls come: a phone company, or a phone system of one's own.
+// SIPTrunk is a source of inbound calls: a carrier or the operator's own PBX.
 type SIPTrunk struct {
 	Name string `yaml:"name"`
 	// Addresses are IP addresses and networks.
 	Addresses []string `yaml:"addresses"`
-	// Numbers are the only ones that may be called; empty means all.
+	// Numbers lists the numbers that may be called. Empty means all.
 	Numbers  []string `yaml:"numbers"`
 	Username string   `yaml:"username"`
 	Password string   `yaml:"password"`
 }
 
-// String omits the password, so that it does not get into logs.
+// String omits the password to keep it out of logs.
 func (t SIPTrunk) String() string { return t.Name }
 
 // SIPTrunks is a list of trunks.
 type SIPTrunks []SIPTrunk
 
-// set reads a sequence of mappings. Its errors contain no values, because each can be secret.
+// set parses a sequence of mappings. Its errors never include values, which may be secret.
 func (l *SIPTrunks) set(n ast.Node) error {
 	*l = nil
 	seq, ok := n.(*ast.SequenceNode)
@@ -66,25 +66,25 @@ func (l *SIPTrunks) set(n ast.Node) error {
 			case "password":
 				t.Password, err = scalar(value)
 			default:
-				err = errors.New("a key is unknown; known are name, addresses, numbers, username, password")
+				err = errors.New("unknown key; expected one of name, addresses, numbers, username, password")
 			}
 			return err
 		})
 		if err != nil {
-			return fmt.Errorf("at place %d: %w", i+1, err)
+			return fmt.Errorf("entry %d: %w", i+1, err)
 		}
 		*l = append(*l, t)
 	}
 	return nil
 }
 
-// MediaRange returns the first and the last port for the sound of calls.
+// MediaRange returns the first and last port of the RTP port range.
 func (s SIP) MediaRange() (first, last int, err error) {
 	a, b, _ := strings.Cut(s.MediaPorts, "-")
 	first, errFirst := strconv.Atoi(a)
 	last, errLast := strconv.Atoi(b)
 	if errFirst != nil || errLast != nil || first < 1024 || last > 65535 || first > last {
-		return 0, 0, errors.New("is no range of ports from 1024 to 65535")
+		return 0, 0, errors.New("is not a port range between 1024 and 65535")
 	}
 	return first, last, nil
 }
@@ -95,37 +95,37 @@ func (v *validation) sip() {
 		return
 	}
 	if _, _, err := s.MediaRange(); err != nil {
-		v.wrong("sip.media_ports", "%q %v", s.MediaPorts, err)
+		v.invalid("sip.media_ports", "%q %v", s.MediaPorts, err)
 	}
 	if !slices.Contains(Languages, s.Language) {
-		v.wrong("sip.language", "%q is none of %s", s.Language, strings.Join(Languages, ", "))
+		v.invalid("sip.language", "%q must be one of %s", s.Language, strings.Join(Languages, ", "))
 	}
 	for _, f := range []struct{ key, value string }{{"sip.cert", s.Cert}, {"sip.key", s.Key}} {
 		if s.TLS != 0 && f.value == "" {
-			v.wrong(f.key, "is not set, and sip.tls_port needs it")
+			v.invalid(f.key, "is not set, but sip.tls_port requires it")
 		}
 	}
 	names := make(map[string]bool)
 	for i, t := range s.Trunks {
 		if t.Name == "" || names[t.Name] {
-			v.wrong("sip.trunks", "has at place %d no name, or that of another trunk", i+1)
+			v.invalid("sip.trunks", "entry %d must have a unique name", i+1)
 		}
 		names[t.Name] = true
 		switch {
 		case (t.Username == "") != (t.Password == ""):
-			v.wrong("sip.trunks", "has at place %d only one of username and password", i+1)
+			v.invalid("sip.trunks", "entry %d must have both a username and a password, or neither", i+1)
 		case len(t.Addresses) == 0 && t.Username == "":
-			v.wrong("sip.trunks", "has at place %d neither addresses nor username and password, so anybody could call", i+1)
+			v.invalid("sip.trunks", "entry %d has neither addresses nor a username and password, so anyone could call", i+1)
 		}
 		for _, a := range t.Addresses {
 			if _, err := ParseNetwork(a); err != nil {
-				v.wrong("sip.trunks", "has at place %d %q, which is no IP address or network", i+1, a)
+				v.invalid("sip.trunks", "entry %d contains %q, which is not an IP address or CIDR prefix", i+1, a)
 			}
 		}
 	}
 }
 
-// ParseNetwork reads a network, or an IP address as the network that has only it.
+// ParseNetwork parses a CIDR prefix, or a single IP address as a full-length prefix.
 func ParseNetwork(s string) (netip.Prefix, error) {
 	if a, err := netip.ParseAddr(s); err == nil {
 		return netip.PrefixFrom(a, a.BitLen()), nil

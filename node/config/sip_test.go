@@ -9,13 +9,13 @@ func TestTrunks(t *testing.T) {
 	for trunks, want := range map[string]string{
 		"[{name: a, addresses: [192.0.2.1, '2001:db8::/32']}]":               "",
 		"[{name: a, username: u, password: p}]":                              "",
-		"[{name: a}]":                                                        "anybody could call",
-		"[{name: a, numbers: ['+331']}]":                                     "anybody could call",
-		"[{name: a, username: u}]":                                           "only one of username and password",
-		"[{addresses: [192.0.2.1]}]":                                         "no name",
-		"[{name: a, addresses: 192.0.2.1}, {name: a, addresses: 192.0.2.2}]": "that of another trunk",
-		"[{name: a, addresses: [sip.example.org]}]":                          "no IP address or network",
-		"[{name: a, adress: 192.0.2.1}]":                                     "a key is unknown",
+		"[{name: a}]":                                                        "anyone could call",
+		"[{name: a, numbers: ['+331']}]":                                     "anyone could call",
+		"[{name: a, username: u}]":                                           "both a username and a password",
+		"[{addresses: [192.0.2.1]}]":                                         "unique name",
+		"[{name: a, addresses: 192.0.2.1}, {name: a, addresses: 192.0.2.2}]": "unique name",
+		"[{name: a, addresses: [sip.example.org]}]":                          "not an IP address or CIDR prefix",
+		"[{name: a, adress: 192.0.2.1}]":                                     "unknown key",
 		"{name: a}":                                                          "must be a list of trunks",
 	} {
 		c := valid()

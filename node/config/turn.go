@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// TURN is the node's own TURN server. A port of 0 is off.
+// TURN configures the node's built-in TURN server. A port of 0 disables that listener.
 type TURN struct {
 	UDP    int    `yaml:"udp_port"`
 	TCP    int    `yaml:"tcp_port"`
@@ -15,7 +15,7 @@ type TURN struct {
 	Key    string `yaml:"key"`
 }
 
-// TURNURLs returns the URLs of the node's TURN server (RFC 7065), none if it is off.
+// TURNURLs returns the URLs of the node's TURN server (RFC 7065), or nil if it is disabled.
 func (c Config) TURNURLs() (urls []string) {
 	host := c.TURN.Domain
 	if host == "" {
@@ -32,17 +32,18 @@ func (c Config) TURNURLs() (urls []string) {
 	return urls
 }
 
-// turn checks what TLS needs. Browsers refuse a certificate that does not have the host's name.
+// turn validates the settings that TURN over TLS requires. Browsers reject a certificate that does not match the host
+// name.
 func (v *validation) turn() {
 	t := v.c.TURN
 	if t.Domain != "" {
 		if err := checkICEURL("turn:" + t.Domain + ":443"); err != nil || isIP(t.Domain) {
-			v.wrong("turn.domain", "%q is no host name", t.Domain)
+			v.invalid("turn.domain", "%q is not a host name", t.Domain)
 		}
 	}
 	for _, s := range []struct{ key, value string }{{"turn.domain", t.Domain}, {"turn.cert", t.Cert}, {"turn.key", t.Key}} {
 		if t.TLS != 0 && s.value == "" {
-			v.wrong(s.key, "is not set, and turn.tls_port needs it")
+			v.invalid(s.key, "is not set, but turn.tls_port requires it")
 		}
 	}
 }

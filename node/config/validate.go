@@ -23,8 +23,8 @@ const MaxBootstrap = 5
 // units of 10 ms.
 const maxPlayoutMS = 40_950
 
-// Validate checks each setting, and whether they contradict each other. It reports all mistakes
-// together, each as an *Error.
+// Validate checks that each setting is valid and that the settings are consistent with each other. All problems are
+// reported together, each as an *Error.
 func (c Config) Validate() error {
 	v := &validation{c: c}
 	v.names()
@@ -48,19 +48,19 @@ type validation struct {
 	errs []error
 }
 
-// wrong records a mistake in a setting.
-func (v *validation) wrong(key, format string, a ...any) {
+// invalid records an error for a setting.
+func (v *validation) invalid(key, format string, a ...any) {
 	f, _ := field(key)
 	v.errs = append(v.errs, &Error{
 		Origin: v.c.origin[key],
-		Text:   key + " " + fmt.Sprintf(format, a...) + instead(f),
+		Text:   key + " " + fmt.Sprintf(format, a...) + exampleHint(f),
 	})
 }
 
 // missing records that a required setting is absent.
 func (v *validation) missing(key string) {
 	f, _ := field(key)
-	v.wrong(key, "is not set, in the file or as %s", f.Env())
+	v.invalid(key, "is not set in the file or in %s", f.Env())
 }
 
 func (v *validation) names() {
@@ -68,13 +68,13 @@ func (v *validation) names() {
 		if n.value == "" {
 			v.missing(n.key)
 		} else if err := identity.ValidName(n.value); err != nil {
-			v.wrong(n.key, "%q may have 1 to 63 of a-z, 0-9, \"-\", \"_\" and \".\", and begins and ends with a letter or digit", n.value)
+			v.invalid(n.key, "%q must be 1 to 63 characters from a-z, 0-9, \"-\", \"_\" and \".\", and must start and end with a letter or digit", n.value)
 		}
 	}
 	if v.c.Region == "" {
 		v.missing("region")
 	} else if !validRegion(v.c.Region) {
-		v.wrong("region", "%q %s", v.c.Region, regionRule)
+		v.invalid("region", "%q %s", v.c.Region, regionRule)
 	}
 	for _, d := range []struct{ key, value string }{{"data_dir", v.c.DataDir}, {"certs_dir", v.c.CertsDir}} {
 		if d.value == "" {
@@ -83,34 +83,34 @@ func (v *validation) names() {
 	}
 }
 
-const regionRule = `may have 1 to 63 of a-z, 0-9 and "-"`
+const regionRule = `must be 1 to 63 characters from a-z, 0-9 and "-"`
 
 func (v *validation) rooms() {
 	for _, pattern := range slices.Sorted(maps.Keys(v.c.RoomRegions)) {
 		if len(v.c.RoomRegions[pattern]) == 0 {
-			v.wrong("room_regions", "has no region for %q; name some, or leave it out to allow all", pattern)
+			v.invalid("room_regions", "lists no regions for %q; add at least one, or remove the pattern to allow all regions", pattern)
 		}
 		for _, region := range v.c.RoomRegions[pattern] {
 			if !validRegion(region) {
-				v.wrong("room_regions", "names region %q, which %s", region, regionRule)
+				v.invalid("room_regions", "contains region %q, which %s", region, regionRule)
 			}
 		}
 	}
 	if n := v.c.Room.Loudest; n > audio.MaxLoudest {
-		v.wrong("room.loudest", "%d is not from 0 to %d", n, audio.MaxLoudest)
+		v.invalid("room.loudest", "%d must be between 0 and %d", n, audio.MaxLoudest)
 	}
-	least, most := v.c.Room.MinPlayoutDelayMS, v.c.Room.MaxPlayoutDelayMS
-	if least > maxPlayoutMS {
-		v.wrong("room.min_playout_delay_ms", "%d is not from 0 to %d", least, maxPlayoutMS)
+	minMS, maxMS := v.c.Room.MinPlayoutDelayMS, v.c.Room.MaxPlayoutDelayMS
+	if minMS > maxPlayoutMS {
+		v.invalid("room.min_playout_delay_ms", "%d must be between 0 and %d", minMS, maxPlayoutMS)
 	}
-	if most > maxPlayoutMS {
-		v.wrong("room.max_playout_delay_ms", "%d is not from 0 to %d", most, maxPlayoutMS)
-	} else if most > 0 && most < least {
-		v.wrong("room.max_playout_delay_ms", "%d is below room.min_playout_delay_ms, %d", most, least)
+	if maxMS > maxPlayoutMS {
+		v.invalid("room.max_playout_delay_ms", "%d must be between 0 and %d", maxMS, maxPlayoutMS)
+	} else if maxMS > 0 && maxMS < minMS {
+		v.invalid("room.max_playout_delay_ms", "%d is less than room.min_playout_delay_ms (%d)", maxMS, minMS)
 	}
 }
 
-// validRegion allows the names that node/signal accepts in the region parameter of clients.
+// validRegion reports whether s is a name that node/signal accepts in a client's region parameter.
 func validRegion(s string) bool {
 	return s != "" && len(s) <= 63 && !strings.ContainsFunc(s, func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '-')
@@ -120,39 +120,39 @@ func validRegion(s string) bool {
 func (v *validation) addresses() {
 	if v.c.Bind != "" {
 		if _, err := netip.ParseAddr(v.c.Bind); err != nil {
-			v.wrong("bind", "%q is no IP address", v.c.Bind)
+			v.invalid("bind", "%q is not an IP address", v.c.Bind)
 		}
 	}
 	switch a := v.c.Advertise; {
 	case a == "":
 		v.missing("advertise")
 	case unspecified(a) || strings.ContainsAny(a, "/ ") || strings.Contains(a, ":") && !isIP(a):
-		v.wrong("advertise", "%q is not an address others can dial, an IP address or a host name without port", a)
-	case loopback(a) && !loopback(v.c.Bind) && !v.c.alone():
-		v.wrong("advertise", "%q is a loopback address, which the other nodes cannot reach", a)
+		v.invalid("advertise", "%q is not a reachable IP address or host name without a port", a)
+	case loopback(a) && !loopback(v.c.Bind) && !v.c.singleNode():
+		v.invalid("advertise", "%q is a loopback address, which the other nodes cannot reach", a)
 	}
 	if v.c.PublicURL != "" {
 		u, err := url.Parse(v.c.PublicURL)
 		if err != nil || u.Host == "" || u.Scheme != "ws" && u.Scheme != "wss" {
-			v.wrong("public_url", "%q is not a ws:// or wss:// URL", v.c.PublicURL)
+			v.invalid("public_url", "%q is not a ws:// or wss:// URL", v.c.PublicURL)
 		}
 	}
 	if host, err := hostPort(v.c.Admin); err != nil {
-		v.wrong("admin", "%q %v", v.c.Admin, err)
+		v.invalid("admin", "%q %v", v.c.Admin, err)
 	} else if !loopback(host) {
-		v.wrong("admin", "%q is not on loopback; whoever reaches this port runs the node", v.c.Admin)
+		v.invalid("admin", "%q must be a loopback address, because anyone who can reach this port controls the node", v.c.Admin)
 	}
 	for _, s := range v.c.Seeds {
 		if host, err := hostPort(s); err != nil {
-			v.wrong("seeds", "%q %v", s, err)
+			v.invalid("seeds", "%q %v", s, err)
 		} else if unspecified(host) {
-			v.wrong("seeds", "%q names no host", s)
+			v.invalid("seeds", "%q does not have a valid host", s)
 		}
 	}
 }
 
-// alone reports whether the cluster has only this node.
-func (c Config) alone() bool { return c.BootstrapExpect == 1 && len(c.Seeds) == 0 }
+// singleNode reports whether this node is the only one in the cluster.
+func (c Config) singleNode() bool { return c.BootstrapExpect == 1 && len(c.Seeds) == 0 }
 
 func isIP(s string) bool { _, err := netip.ParseAddr(s); return err == nil }
 func unspecified(s string) bool {
@@ -165,14 +165,14 @@ func loopback(host string) bool {
 	return host == "localhost" || err == nil && a.IsLoopback()
 }
 
-// private reports whether only this machine or a private network reaches an address.
+// private reports whether host is a loopback or private network address.
 func private(host string) bool {
 	a, err := netip.ParseAddr(host)
 	return loopback(host) || err == nil && a.IsPrivate()
 }
 
-// Check returns what Validate returns and, if that is nothing, mistakes with which a node starts and is of
-// no use, or of use for strangers.
+// Check runs Validate and, if that succeeds, reports problems that would let the node start but leave it useless or
+// open to unauthorized use.
 func (c Config) Check() error {
 	if err := c.Validate(); err != nil {
 		return err
@@ -180,22 +180,22 @@ func (c Config) Check() error {
 	v := &validation{c: c}
 	for _, key := range slices.Sorted(maps.Keys(c.Keys)) {
 		if c.Keys[key] == sampleSecret {
-			v.wrong("keys", "has the secret of the sample file, which everybody knows; make one with:  openssl rand -hex 32")
+			v.invalid("keys", "contains the sample file's secret, which is public; generate one with:  openssl rand -hex 32")
 		}
 	}
 	if c.BootstrapExpect == 0 && len(c.Seeds) == 0 {
-		v.wrong("seeds", "is empty and bootstrap_expect is 0, so this node finds no cluster and starts none; set bootstrap_expect: 1 for a node that is alone, or seeds")
+		v.invalid("seeds", "is empty and bootstrap_expect is 0, so this node can neither join nor bootstrap a cluster; set bootstrap_expect: 1 for a single node, or set seeds")
 	}
 	return errors.Join(v.errs...)
 }
 
-// Warnings returns what is accepted but should be changed.
+// Warnings returns messages about settings that are accepted but should be changed.
 func (c Config) Warnings() (out []string) {
 	if err := c.Check(); err != nil {
 		out = append(out, err.Error())
 	}
 	if err := auth.CheckKeys(c.APIKeys(), c.Dev); err != nil {
-		out = append(out, fmt.Sprintf("keys: %v. It is accepted because only this machine or a private network reaches %s", err, c.Bind))
+		out = append(out, fmt.Sprintf("keys: %v. This is allowed because %s is a loopback or private address", err, c.Bind))
 	}
 	return out
 }
@@ -206,12 +206,12 @@ func hostPort(s string) (host string, err error) {
 		return "", errors.New("is not host:port")
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 {
-		return "", errors.New("has no port from 1 to 65535")
+		return "", errors.New("does not have a port between 1 and 65535")
 	}
 	return host, nil
 }
 
-// ports checks the range, and that no two settings use the same port of one protocol.
+// ports checks that each port is in range and that no two settings use the same port and protocol.
 func (v *validation) ports() {
 	p := v.c.Ports
 	used := make(map[string]string)
@@ -233,16 +233,16 @@ func (v *validation) ports() {
 		{"sip.tls_port", v.c.SIP.TLS, "tcp"},
 	} {
 		if s.port == 0 && !strings.HasPrefix(s.key, "ports.") {
-			continue // off
+			continue // disabled
 		}
 		if s.port < 1 || s.port > 65535 {
-			v.wrong(s.key, "%d is no port from 1 to 65535", s.port)
+			v.invalid(s.key, "%d is not a port between 1 and 65535", s.port)
 			continue
 		}
 		for proto := range strings.SplitSeq(s.protocols, " ") {
 			at := fmt.Sprintf("%s port %d", proto, s.port)
 			if other, taken := used[at]; taken {
-				v.wrong(s.key, "takes %s, which %s has", at, other)
+				v.invalid(s.key, "uses %s, which is already used by %s", at, other)
 			}
 			used[at] = s.key
 		}
@@ -253,7 +253,7 @@ func (v *validation) secrets() {
 	if v.c.Dev && !loopback(v.c.Bind) {
 		v.errs = append(v.errs, &Error{
 			Origin: v.c.origin["dev"],
-			Text:   "dev needs bind: 127.0.0.1, since anybody can sign tokens with the development keys",
+			Text:   "dev requires bind: 127.0.0.1, because anyone can sign tokens with the development keys",
 		})
 	}
 	if len(v.c.APIKeys()) == 0 {
@@ -262,7 +262,7 @@ func (v *validation) secrets() {
 		for _, key := range slices.Sorted(maps.Keys(v.c.Keys)) {
 			one := map[string]string{key: v.c.Keys[key]}
 			if err := auth.CheckKeys(one, v.c.Dev); err != nil && !private(v.c.Bind) {
-				v.wrong("keys", "cannot be used: %v", err)
+				v.invalid("keys", "cannot be used: %v", err)
 			}
 		}
 	}
@@ -271,29 +271,29 @@ func (v *validation) secrets() {
 	}
 	for i, k := range v.c.GossipKeys {
 		if len(k) != gossipKeyLen {
-			v.wrong("gossip_keys", "has %d bytes at place %d, not %d", len(k), i+1, gossipKeyLen)
+			v.invalid("gossip_keys", "entry %d is %d bytes long, but must be %d", i+1, len(k), gossipKeyLen)
 		}
 	}
 }
 
 func (v *validation) cluster() {
 	if n := v.c.BootstrapExpect; n < 0 || n > MaxBootstrap {
-		v.wrong("bootstrap_expect", "%d is not from 0 to %d", n, MaxBootstrap)
+		v.invalid("bootstrap_expect", "%d must be between 0 and %d", n, MaxBootstrap)
 	}
 	if w := v.c.WithoutQuorum; w != Serve && w != Refuse {
-		v.wrong("without_quorum", "%q is neither serve nor refuse", w)
+		v.invalid("without_quorum", "%q must be serve or refuse", w)
 	}
 	if m := v.c.Links.Media; m != Auto && m != QUIC {
-		v.wrong("links.media", "%q is neither auto nor quic", m)
+		v.invalid("links.media", "%q must be auto or quic", m)
 	}
 }
 
 func (v *validation) logging() {
 	if a := v.c.Audit.Addresses; a != Masked && a != Full {
-		v.wrong("audit.addresses", "%q is neither masked nor full", a)
+		v.invalid("audit.addresses", "%q must be masked or full", a)
 	}
 	if _, ok := logLevels[v.c.LogLevel]; !ok {
-		v.wrong("log_level", "%q is none of debug, info, warn and error", v.c.LogLevel)
+		v.invalid("log_level", "%q must be debug, info, warn or error", v.c.LogLevel)
 	}
 }
 
@@ -301,11 +301,11 @@ func (v *validation) networks() {
 	owner := make(map[netip.Prefix]string)
 	for _, region := range slices.Sorted(maps.Keys(v.c.RegionCIDRs)) {
 		if !validRegion(region) {
-			v.wrong("region_cidrs", "names region %q, which %s", region, regionRule)
+			v.invalid("region_cidrs", "contains region %q, which %s", region, regionRule)
 		}
 		for _, n := range v.c.RegionCIDRs[region] {
 			if other, taken := owner[n]; taken && other != region {
-				v.wrong("region_cidrs", "gives %s to both %s and %s", n, other, region)
+				v.invalid("region_cidrs", "assigns %s to both %s and %s", n, other, region)
 			}
 			owner[n] = region
 		}

@@ -17,35 +17,35 @@ func TestValidate(t *testing.T) {
 		"fine": {func(c *Config) {}, ""},
 		"name missing": {
 			func(c *Config) { c.Name = "" },
-			"name is not set, in the file or as MAILLE_NAME; write for example paris-1",
+			"name is not set in the file or in MAILLE_NAME; for example: paris-1",
 		},
 		"name": {
 			func(c *Config) { c.Name = "Paris 1" },
-			`name "Paris 1" may have 1 to 63 of a-z, 0-9, "-", "_" and ".", and begins and ends with a letter or digit; write for example paris-1`,
+			`name "Paris 1" must be 1 to 63 characters from a-z, 0-9, "-", "_" and ".", and must start and end with a letter or digit; for example: paris-1`,
 		},
 		"region": {
 			func(c *Config) { c.Region = "île" },
-			`region "île" may have 1 to 63 of a-z, 0-9 and "-"; write for example paris`,
+			`region "île" must be 1 to 63 characters from a-z, 0-9 and "-"; for example: paris`,
 		},
 		"data dir": {
 			func(c *Config) { c.DataDir = "" },
-			"data_dir is not set, in the file or as MAILLE_DATA_DIR; write for example /var/lib/maille",
+			"data_dir is not set in the file or in MAILLE_DATA_DIR; for example: /var/lib/maille",
 		},
 		"certs dir": {
 			func(c *Config) { c.CertsDir = "" },
-			"certs_dir is not set, in the file or as MAILLE_CERTS_DIR; write for example /etc/maille/certs",
+			"certs_dir is not set in the file or in MAILLE_CERTS_DIR; for example: /etc/maille/certs",
 		},
 		"bind": {
 			func(c *Config) { c.Bind = "eth0" },
-			`bind "eth0" is no IP address; write for example 192.0.2.10`,
+			`bind "eth0" is not an IP address; for example: 192.0.2.10`,
 		},
 		"advertise missing": {
 			func(c *Config) { c.Advertise = "" },
-			"advertise is not set, in the file or as MAILLE_ADVERTISE; write for example 192.0.2.10",
+			"advertise is not set in the file or in MAILLE_ADVERTISE; for example: 192.0.2.10",
 		},
 		"advertise loopback": {
 			func(c *Config) { c.Advertise = "127.0.0.1" },
-			`advertise "127.0.0.1" is a loopback address, which the other nodes cannot reach; write for example 192.0.2.10`,
+			`advertise "127.0.0.1" is a loopback address, which the other nodes cannot reach; for example: 192.0.2.10`,
 		},
 		"advertise loopback, all on one machine": {
 			func(c *Config) { c.Advertise, c.Bind = "localhost", "127.0.0.1" }, "",
@@ -55,63 +55,63 @@ func TestValidate(t *testing.T) {
 		},
 		"advertise with port": {
 			func(c *Config) { c.Advertise = "a:7880" },
-			`advertise "a:7880" is not an address others can dial, an IP address or a host name without port; write for example 192.0.2.10`,
+			`advertise "a:7880" is not a reachable IP address or host name without a port; for example: 192.0.2.10`,
 		},
 		"public URL": {
 			func(c *Config) { c.PublicURL = "https://meet.example.org" },
-			`public_url "https://meet.example.org" is not a ws:// or wss:// URL; write for example wss://meet.example.org`,
+			`public_url "https://meet.example.org" is not a ws:// or wss:// URL; for example: wss://meet.example.org`,
 		},
 		"admin": {
 			func(c *Config) { c.Admin = "6789" },
-			`admin "6789" is not host:port; write for example 127.0.0.1:6789`,
+			`admin "6789" is not host:port; for example: 127.0.0.1:6789`,
 		},
 		"admin public": {
 			func(c *Config) { c.Admin = "0.0.0.0:6789" },
-			`admin "0.0.0.0:6789" is not on loopback; whoever reaches this port runs the node; write for example 127.0.0.1:6789`,
+			`admin "0.0.0.0:6789" must be a loopback address, because anyone who can reach this port controls the node; for example: 127.0.0.1:6789`,
 		},
 		"seed": {
 			func(c *Config) { c.Seeds = []string{"lyon-1"} },
-			"seeds \"lyon-1\" is not host:port; write for example\n        seeds:\n          - 192.0.2.20:7946\n          - lyon-1.example.org:7946",
+			"seeds \"lyon-1\" is not host:port; for example:\n        seeds:\n          - 192.0.2.20:7946\n          - lyon-1.example.org:7946",
 		},
 		"port": {
 			func(c *Config) { c.Ports.Link = 70000 },
-			"ports.link 70000 is no port from 1 to 65535; write for example 7883",
+			"ports.link 70000 is not a port between 1 and 65535; for example: 7883",
 		},
 		"port taken": {
 			func(c *Config) { c.Ports.Link = c.Ports.MediaUDP },
-			"ports.link takes udp port 7882, which ports.media_udp has; write for example 7883",
+			"ports.link uses udp port 7882, which is already used by ports.media_udp; for example: 7883",
 		},
 		"same number, other protocol": {func(c *Config) { c.Ports.Link = c.Ports.MediaTCP }, ""},
 		"no keys": {
 			func(c *Config) { c.Keys = nil },
-			"keys is not set, in the file or as MAILLE_KEYS; write for example\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
+			"keys is not set in the file or in MAILLE_KEYS; for example:\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
 		},
 		"short secret": {
 			func(c *Config) { c.Keys = map[string]string{"APIa": "hunter2"} },
-			"keys cannot be used: the secret of API key \"APIa\" has 7 bytes, at least 32 are needed; write for example\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
+			"keys cannot be used: the secret of API key \"APIa\" has 7 bytes, at least 32 are needed; for example:\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
 		},
 		"dev keys": {
 			func(c *Config) { c.Keys = map[string]string{"devkey": "secret"} },
-			"keys cannot be used: API key \"devkey\" is the public development pair: it works in development on loopback only; write for example\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
+			"keys cannot be used: API key \"devkey\" is the public development pair: it works in development on loopback only; for example:\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
 		},
 		"dev keys on a private address": {func(c *Config) { c.Bind, c.Keys = "10.0.0.1", map[string]string{"devkey": "secret"} }, ""},
 		"dev keys in dev":               {func(c *Config) { c.Dev, c.Bind, c.Keys = true, "127.0.0.1", map[string]string{"devkey": "secret"} }, ""},
 		"dev in public": {
 			func(c *Config) { c.Dev = true },
-			"dev needs bind: 127.0.0.1, since anybody can sign tokens with the development keys",
+			"dev requires bind: 127.0.0.1, because anyone can sign tokens with the development keys",
 		},
 		"gossip key": {
 			func(c *Config) { c.GossipKeys = Keyring{make([]byte, 16)} },
-			"gossip_keys has 16 bytes at place 1, not 32; write for example\n        gossip_keys:\n          - the output of: head -c 32 /dev/urandom | base64",
+			"gossip_keys entry 1 is 16 bytes long, but must be 32; for example:\n        gossip_keys:\n          - the output of: head -c 32 /dev/urandom | base64",
 		},
 		"bootstrap": {
 			func(c *Config) { c.BootstrapExpect = 7 },
-			"bootstrap_expect 7 is not from 0 to 5; write for example 3",
+			"bootstrap_expect 7 must be between 0 and 5; for example: 3",
 		},
 		"first node has no seeds": {func(c *Config) { c.Seeds = nil }, ""},
 		"loudest": {
 			func(c *Config) { c.Room.Loudest = 33 },
-			"room.loudest 33 is not from 0 to 32; write for example 3",
+			"room.loudest 33 must be between 0 and 32; for example: 3",
 		},
 		"ICE servers": {
 			func(c *Config) {
@@ -123,46 +123,46 @@ func TestValidate(t *testing.T) {
 		},
 		"TURN server without credential": {
 			func(c *Config) { c.ICEServers = ICEServers{{URLs: []string{"turn:a"}, Username: "u"}} },
-			"ice_servers has a TURN server without username or credential at place 1" + insteadOf("ice_servers"),
+			"ice_servers entry 1 is a TURN server and requires a username and a credential" + exampleHintFor("ice_servers"),
 		},
 		"ICE server without URL": {
 			func(c *Config) { c.ICEServers = ICEServers{{URLs: []string{"stun:a"}}, {Credential: "hunter2"}} },
-			"ice_servers has 0 urls at place 2, not 1 to 8" + insteadOf("ice_servers"),
+			"ice_servers entry 2 has 0 urls, but must have 1 to 8" + exampleHintFor("ice_servers"),
 		},
 		"too many ICE servers": {
 			func(c *Config) { c.ICEServers = slices.Repeat(ICEServers{{URLs: []string{"stun:a"}}}, 17) },
-			"ice_servers has 17 servers, more than 16" + insteadOf("ice_servers"),
+			"ice_servers has 17 servers; the maximum is 16" + exampleHintFor("ice_servers"),
 		},
 		"TURN over UDP and TCP": {func(c *Config) { c.TURN = TURN{UDP: 3478, TCP: 3478} }, ""},
 		"TURN over TLS":         {func(c *Config) { c.TURN = TURN{TLS: 5349, Domain: "turn.example.org", Cert: "a", Key: "b"} }, ""},
 		"TURN over TLS without certificate": {
 			func(c *Config) { c.TURN = TURN{TLS: 5349} },
-			"turn.domain is not set, and turn.tls_port needs it; write for example turn.example.org\n" +
-				"turn.cert is not set, and turn.tls_port needs it; write for example /etc/maille/turn.crt\n" +
-				"turn.key is not set, and turn.tls_port needs it; write for example /etc/maille/turn.key",
+			"turn.domain is not set, but turn.tls_port requires it; for example: turn.example.org\n" +
+				"turn.cert is not set, but turn.tls_port requires it; for example: /etc/maille/turn.crt\n" +
+				"turn.key is not set, but turn.tls_port requires it; for example: /etc/maille/turn.key",
 		},
 		"TURN on a port taken": {
 			func(c *Config) { c.TURN = TURN{TLS: 443, Domain: "turn.example.org:443", Cert: "a", Key: "b"} },
-			"turn.tls_port takes tcp port 443, which ports.ice_tcp has; write for example 5349\n" +
-				"turn.domain \"turn.example.org:443\" is no host name; write for example turn.example.org",
+			"turn.tls_port uses tcp port 443, which is already used by ports.ice_tcp; for example: 5349\n" +
+				"turn.domain \"turn.example.org:443\" is not a host name; for example: turn.example.org",
 		},
 		"playout delay":               {func(c *Config) { c.Room.MinPlayoutDelayMS, c.Room.MaxPlayoutDelayMS = 40950, 40950 }, ""},
 		"playout delay without bound": {func(c *Config) { c.Room.MinPlayoutDelayMS = 100 }, ""},
-		"playout delay of at most less than at least": {
+		"maximum playout delay below minimum": {
 			func(c *Config) { c.Room.MinPlayoutDelayMS, c.Room.MaxPlayoutDelayMS = 200, 100 },
-			"room.max_playout_delay_ms 100 is below room.min_playout_delay_ms, 200; write for example 0",
+			"room.max_playout_delay_ms 100 is less than room.min_playout_delay_ms (200); for example: 0",
 		},
 		"playout delay too long": {
 			func(c *Config) { c.Room.MinPlayoutDelayMS, c.Room.MaxPlayoutDelayMS = 40951, 40951 },
-			"room.min_playout_delay_ms 40951 is not from 0 to 40950; write for example 0\nroom.max_playout_delay_ms 40951 is not from 0 to 40950; write for example 0",
+			"room.min_playout_delay_ms 40951 must be between 0 and 40950; for example: 0\nroom.max_playout_delay_ms 40951 must be between 0 and 40950; for example: 0",
 		},
 		"media of links": {
 			func(c *Config) { c.Links.Media = "udp" },
-			`links.media "udp" is neither auto nor quic; write for example auto`,
+			`links.media "udp" must be auto or quic; for example: auto`,
 		},
 		"without quorum": {
 			func(c *Config) { c.WithoutQuorum = "wait" },
-			`without_quorum "wait" is neither serve nor refuse; write for example serve`,
+			`without_quorum "wait" must be serve or refuse; for example: serve`,
 		},
 		"webhooks": {
 			func(c *Config) {
@@ -171,39 +171,39 @@ func TestValidate(t *testing.T) {
 		},
 		"webhook URL": {
 			func(c *Config) { c.Webhook.URLs = []string{"meet.example.org"} },
-			`webhook.urls "meet.example.org" is not a http:// or https:// URL; write for example https://meet.example.org/api/v1.0/rooms/webhooks-livekit/`,
+			`webhook.urls "meet.example.org" is not an http:// or https:// URL; for example: https://meet.example.org/api/v1.0/rooms/webhooks-livekit/`,
 		},
 		"webhook URL with password": {
 			func(c *Config) { c.Webhook.URLs = []string{"https://a", "https://ann:hunter2@a"} },
-			"webhook.urls has a user at place 2, which is not sent: the signature takes its header; write for example https://meet.example.org/api/v1.0/rooms/webhooks-livekit/",
+			"webhook.urls entry 2 contains credentials, which cannot be sent because the signature uses the Authorization header; for example: https://meet.example.org/api/v1.0/rooms/webhooks-livekit/",
 		},
 		"webhook URL twice": {
 			func(c *Config) { c.Webhook.URLs = []string{"https://a", "https://a"} },
-			`webhook.urls has "https://a" twice; write for example https://meet.example.org/api/v1.0/rooms/webhooks-livekit/`,
+			`webhook.urls contains "https://a" twice; for example: https://meet.example.org/api/v1.0/rooms/webhooks-livekit/`,
 		},
 		"webhook key": {
 			func(c *Config) { c.Webhook.APIKey = "APIb" },
-			`webhook.api_key "APIb" is not in keys; write for example APIq8mD2`,
+			`webhook.api_key "APIb" is not in keys; for example: APIq8mD2`,
 		},
 		"webhook event": {
 			func(c *Config) { c.Webhook.Events = []string{"room_stared"} },
-			`webhook.events "room_stared" is no event; did you mean "room_started"?; write for example room_started, room_finished, egress_updated, egress_ended`,
+			`webhook.events "room_stared" is not a known event; did you mean "room_started"?; for example: room_started, room_finished, egress_updated, egress_ended`,
 		},
 		"audit addresses": {
 			func(c *Config) { c.Audit.Addresses = "none" },
-			`audit.addresses "none" is neither masked nor full; write for example masked`,
+			`audit.addresses "none" must be masked or full; for example: masked`,
 		},
 		"log level": {
 			func(c *Config) { c.LogLevel = "loud" },
-			`log_level "loud" is none of debug, info, warn and error; write for example info`,
+			`log_level "loud" must be debug, info, warn or error; for example: info`,
 		},
 		"network twice": {
 			func(c *Config) { c.RegionCIDRs["rennes"] = []netip.Prefix{netip.MustParsePrefix("10.1.7.0/24")} },
-			"region_cidrs gives 10.1.7.0/24 to both lyon and rennes; write for example\n        region_cidrs:\n          paris: [10.1.0.0/16, 2001:db8:1::/48]\n          lyon: [10.2.0.0/16]",
+			"region_cidrs assigns 10.1.7.0/24 to both lyon and rennes; for example:\n        region_cidrs:\n          paris: [10.1.0.0/16, 2001:db8:1::/48]\n          lyon: [10.2.0.0/16]",
 		},
 		"two mistakes": {
 			func(c *Config) { c.Region, c.WithoutQuorum = "", "" },
-			"region is not set, in the file or as MAILLE_REGION; write for example paris\nwithout_quorum \"\" is neither serve nor refuse; write for example serve",
+			"region is not set in the file or in MAILLE_REGION; for example: paris\nwithout_quorum \"\" must be serve or refuse; for example: serve",
 		},
 	} {
 		cfg := valid()
@@ -221,7 +221,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// A node starts with these, but nobody wants it to.
+// These configurations let a node start, but are almost certainly mistakes.
 func TestCheck(t *testing.T) {
 	if err := valid().Check(); err != nil {
 		t.Errorf("a good configuration: %v", err)
@@ -231,8 +231,8 @@ func TestCheck(t *testing.T) {
 		change func(*Config)
 		want   string
 	}{
-		{"the sample's secret", func(c *Config) { c.Keys = map[string]string{"APIa": sampleSecret} }, "keys has the secret of the sample file"},
-		{"no way into a cluster", func(c *Config) { c.Seeds, c.BootstrapExpect = nil, 0 }, "finds no cluster and starts none"},
+		{"the sample's secret", func(c *Config) { c.Keys = map[string]string{"APIa": sampleSecret} }, "keys contains the sample file's secret"},
+		{"no way into a cluster", func(c *Config) { c.Seeds, c.BootstrapExpect = nil, 0 }, "can neither join nor bootstrap a cluster"},
 	} {
 		c := valid()
 		tt.change(&c)
@@ -248,7 +248,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestDefaultLacksOnlyWhatTheOperatorKnows(t *testing.T) {
+func TestDefaultRequiredSettings(t *testing.T) {
 	var missing []string
 	for line := range strings.SplitSeq(Default().Validate().Error(), "\n") {
 		if key, _, ok := strings.Cut(line, " is not set"); ok {

@@ -10,7 +10,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// Keyring is a list of keys. The file has them as base64.
+// Keyring is a list of keys. They are base64-encoded in the file.
 type Keyring [][]byte
 
 // gossipKeyLen is the key length of AES-256, in bytes.
@@ -19,8 +19,8 @@ const gossipKeyLen = 32
 // Networks maps region names to networks.
 type Networks map[string][]netip.Prefix
 
-// setText sets the field that p points to from text: a YAML scalar, a variable or a flag. The
-// text of a list is separated by commas.
+// setText sets the field that p points to from the text of a YAML scalar, an environment variable or a flag. Lists are
+// comma-separated.
 func setText(p any, s string) error {
 	switch p := p.(type) {
 	case *string:
@@ -34,12 +34,12 @@ func setText(p any, s string) error {
 	case *uint32:
 		n, err := strconv.ParseUint(s, 10, 32)
 		if err != nil {
-			return fmt.Errorf("is not a number from 0 to 4294967295")
+			return fmt.Errorf("must be an integer between 0 and 4294967295")
 		}
 		*p = uint32(n)
 	case *bool:
 		if s != "true" && s != "false" {
-			return fmt.Errorf("is neither true nor false")
+			return fmt.Errorf("must be true or false")
 		}
 		*p = s == "true"
 	case *[]string:
@@ -101,7 +101,7 @@ func (k *Keyring) set(list []string) error {
 	for i, s := range list {
 		b, err := base64.StdEncoding.DecodeString(s)
 		if err != nil || len(b) != gossipKeyLen {
-			return fmt.Errorf("holds at place %d no base64 of %d bytes", i+1, gossipKeyLen)
+			return fmt.Errorf("entry %d must be %d bytes encoded in base64", i+1, gossipKeyLen)
 		}
 		*k = append(*k, b)
 	}
@@ -113,7 +113,7 @@ func prefixes(n ast.Node) (out []netip.Prefix, err error) {
 	for _, s := range texts {
 		p, err := netip.ParsePrefix(s)
 		if err != nil {
-			return nil, fmt.Errorf("holds %q, which is no network", s)
+			return nil, fmt.Errorf("contains %q, which is not a CIDR prefix", s)
 		}
 		out = append(out, p.Masked())
 	}
@@ -125,14 +125,14 @@ func scalar(n ast.Node) (string, error) {
 	switch n := n.(type) {
 	case *ast.StringNode:
 		return n.Value, nil
-	case *ast.LiteralNode: // "|" keeps the line break at the end, which no setting has
+	case *ast.LiteralNode: // "|" keeps the trailing newline, which no setting wants
 		return strings.TrimRight(n.Value.Value, "\r\n"), nil
 	case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode:
 		return n.GetToken().Value, nil
 	case *ast.MappingNode, *ast.MappingValueNode, *ast.SequenceNode:
 		return "", fmt.Errorf("must be a single value")
 	default:
-		return "", fmt.Errorf("uses a part of YAML that is not supported here")
+		return "", fmt.Errorf("uses an unsupported YAML feature")
 	}
 }
 

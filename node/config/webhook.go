@@ -7,14 +7,14 @@ import (
 	"slices"
 )
 
-// Webhook says which back ends get the events of rooms.
+// Webhook configures the backends that receive room events.
 type Webhook struct {
 	URLs   []string `yaml:"urls"`
 	APIKey string   `yaml:"api_key"`
 	Events []string `yaml:"events"`
 }
 
-// maxWebhookURLs bounds the targets: each event is kept once for each of them.
+// maxWebhookURLs limits the number of targets, because each event is stored once per target.
 const maxWebhookURLs = 8
 
 // WebhookEvents are the events that LiveKit's server sends.
@@ -32,25 +32,25 @@ func (c Config) WebhookKey() string {
 func (v *validation) webhook() {
 	w := v.c.Webhook
 	if len(w.URLs) > maxWebhookURLs {
-		v.wrong("webhook.urls", "has %d URLs, more than %d", len(w.URLs), maxWebhookURLs)
+		v.invalid("webhook.urls", "has %d URLs; the maximum is %d", len(w.URLs), maxWebhookURLs)
 	}
 	for i, s := range w.URLs {
 		u, err := url.Parse(s)
 		switch {
 		case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
-			v.wrong("webhook.urls", "%q is not a http:// or https:// URL", s)
+			v.invalid("webhook.urls", "%q is not an http:// or https:// URL", s)
 		case u.User != nil:
-			v.wrong("webhook.urls", "has a user at place %d, which is not sent: the signature takes its header", i+1)
+			v.invalid("webhook.urls", "entry %d contains credentials, which cannot be sent because the signature uses the Authorization header", i+1)
 		case slices.Contains(w.URLs[:i], s):
-			v.wrong("webhook.urls", "has %q twice", s)
+			v.invalid("webhook.urls", "contains %q twice", s)
 		}
 	}
 	if _, ok := v.c.APIKeys()[w.APIKey]; !ok && w.APIKey != "" {
-		v.wrong("webhook.api_key", "%q is not in keys", w.APIKey)
+		v.invalid("webhook.api_key", "%q is not in keys", w.APIKey)
 	}
 	for _, name := range w.Events {
 		if !slices.Contains(WebhookEvents, name) {
-			v.wrong("webhook.events", "%q is no event%s", name, didYouMean(name, WebhookEvents))
+			v.invalid("webhook.events", "%q is not a known event%s", name, didYouMean(name, WebhookEvents))
 		}
 	}
 }

@@ -10,19 +10,18 @@ import (
 	"github.com/goccy/go-yaml/parser"
 )
 
-// FileEnv is the variable that holds the path of the configuration file.
+// FileEnv is the environment variable that holds the path of the configuration file.
 const FileEnv = "MAILLE_CONFIG"
 
-// JoinEnv is the variable that holds the token of a new node. It is no setting.
+// JoinEnv is the environment variable that holds a new node's join token. It is not a setting.
 const JoinEnv = "MAILLE_JOIN"
 
-// kubernetes matches the variables that Kubernetes sets in a container for each service whose
-// name begins with maille, with their values. They are not settings.
+// kubernetes matches the NAME=value entries that Kubernetes adds to a container's environment for each service whose
+// name starts with maille. They are not settings.
 var kubernetes = regexp.MustCompile(`^[A-Z0-9_]*(_SERVICE_(HOST|PORT)|_PORT_[0-9]+_(TCP|UDP)|_PORT=[a-z]+://)`)
 
-// SetEnv sets the fields of c that have a MAILLE_* variable in environ ("NAME=value"). Commas
-// separate the elements of a list. Maps and lists of maps are YAML: MAILLE_KEYS="{key: secret}".
-// An empty value counts as unset.
+// SetEnv applies the MAILLE_* variables in environ ("NAME=value") to c. Lists are comma-separated. Maps and lists of
+// maps are written in YAML: MAILLE_KEYS="{key: secret}". An empty value counts as unset.
 func (c *Config) SetEnv(environ []string) error {
 	var errs []error
 	for _, kv := range slices.Sorted(slices.Values(environ)) {
@@ -44,7 +43,7 @@ func (c *Config) SetEnv(environ []string) error {
 	return errors.Join(errs...)
 }
 
-// SetFlag sets the field of c that belongs to a flag. name has no leading dashes.
+// SetFlag applies a flag to c. name has no leading dashes.
 func (c *Config) SetFlag(name, value string) error {
 	i := slices.IndexFunc(fields, func(f Field) bool { return f.Flag() == name && name != "" })
 	if i < 0 {
@@ -60,7 +59,7 @@ func (c *Config) set(f Field, origin, value string) error {
 	case *map[string]string, *Networks, *RoomRegions, *RoomPresets, *ICEServers:
 		file, perr := parser.ParseBytes([]byte(value), 0)
 		if perr != nil || len(file.Docs) != 1 || file.Docs[0].Body == nil {
-			err = errors.New("must be a map or list as in the file")
+			err = errors.New("must be a YAML map or list, as in the configuration file")
 			break
 		}
 		err = setNode(p, file.Docs[0].Body)
@@ -72,7 +71,7 @@ func (c *Config) set(f Field, origin, value string) error {
 		if !f.Secret {
 			what += fmt.Sprintf(": %q", value)
 		}
-		return &Error{Origin: origin, Text: what + " " + err.Error() + instead(f)}
+		return &Error{Origin: origin, Text: what + " " + err.Error() + exampleHint(f)}
 	}
 	if c.origin == nil {
 		c.origin = make(map[string]string)
