@@ -30,31 +30,31 @@ func Apply(s *State, cmd *meshpb.Command) (*State, *meshpb.Result) {
 	case *meshpb.Command_ForgetNode:
 		return forgetNode(s, b.ForgetNode)
 	default:
-		// From a newer version. Every server with this version ignores it.
-		return refuse(s, meshpb.Error_INVALID, "unknown command")
+		// The command is from a newer version. Every server running this version ignores it.
+		return reject(s, meshpb.Error_INVALID, "unknown command")
 	}
 }
 
-func refuse(s *State, kind meshpb.Error_Kind, format string, args ...any) (*State, *meshpb.Result) {
+func reject(s *State, kind meshpb.Error_Kind, format string, args ...any) (*State, *meshpb.Result) {
 	return s, &meshpb.Result{Error: &meshpb.Error{Kind: kind, Message: fmt.Sprintf(format, args...)}}
 }
 
-// openRoom creates a room. If it already exists, because two nodes opened it at once, the
-// second node is added to those that serve it.
+// openRoom creates a room. If the room already exists, because two nodes opened it concurrently, the second node is
+// added to its serving nodes.
 func openRoom(s *State, nowMs int64, c *meshpb.OpenRoom) (*State, *meshpb.Result) {
 	if r := s.Room(c.GetName()); r != nil {
 		return serve(s, r, c.GetRegion(), c.GetNode())
 	}
 	switch {
 	case !validName(c.GetName()) || !validName(c.GetSid()):
-		return refuse(s, meshpb.Error_INVALID, "room name and sid must be 1 to %d bytes", MaxName)
+		return reject(s, meshpb.Error_INVALID, "room name and sid must be 1 to %d bytes", MaxName)
 	case len(s.rooms) >= MaxRooms:
-		return refuse(s, meshpb.Error_FULL, "%d rooms exist", MaxRooms)
+		return reject(s, meshpb.Error_FULL, "the cluster has reached its limit of %d rooms", MaxRooms)
 	case s.bytes+proto.Size(c.GetSettings()) > MaxBytes:
-		return refuse(s, meshpb.Error_FULL, "rooms hold %d bytes", s.bytes)
+		return reject(s, meshpb.Error_FULL, "the cluster's room records would exceed their size limit (%d bytes in use)", s.bytes)
 	}
 	if msg := checkSettings(c.GetSettings()); msg != "" {
-		return refuse(s, meshpb.Error_INVALID, "room %q: %s", c.GetName(), msg)
+		return reject(s, meshpb.Error_INVALID, "room %q: %s", c.GetName(), msg)
 	}
 	r := &meshpb.Room{
 		Name:      c.GetName(),
@@ -89,24 +89,24 @@ func serveRoom(s *State, c *meshpb.ServeRoom) (*State, *meshpb.Result) {
 	return serve(s, r, c.GetRegion(), c.GetNode())
 }
 
-// serve adds node to r. A node serves a room in one region only: the one it is in.
+// serve adds node to the serving nodes of r. A node is listed under one region only, its own.
 func serve(s *State, r *meshpb.Room, region, node string) (*State, *meshpb.Result) {
 	switch {
 	case !validName(node) || !validName(region):
-		return refuse(s, meshpb.Error_INVALID, "room %q: node and region must be 1 to %d bytes", r.GetName(), MaxName)
+		return reject(s, meshpb.Error_INVALID, "room %q: node and region must be 1 to %d bytes", r.GetName(), MaxName)
 	case !Allowed(r.GetSettings(), region):
-		return refuse(s, meshpb.Error_REGION_NOT_ALLOWED, "room %q may not be served in region %q", r.GetName(), region)
+		return reject(s, meshpb.Error_REGION_NOT_ALLOWED, "room %q may not be served in region %q", r.GetName(), region)
 	}
 	if n := s.Node(node); n != nil && n.GetState() == meshpb.NodeState_NODE_STATE_LEFT {
-		return refuse(s, meshpb.Error_NO_NODE, "node %q has left", node)
+		return reject(s, meshpb.Error_NO_NODE, "node %q has left", node)
 	}
 	if at, ok := Serving(r, node); ok && at == region {
 		return s, &meshpb.Result{Room: r}
 	}
 	if len(ServingNodes(r)) >= MaxServing {
-		return refuse(s, meshpb.Error_FULL, "room %q is served by %d nodes", r.GetName(), MaxServing)
+		return reject(s, meshpb.Error_FULL, "room %q has reached its limit of %d serving nodes", r.GetName(), MaxServing)
 	}
-	r = without(r, node)
+	r = withoutServingNode(r, node)
 	if r.Serving == nil {
 		r.Serving = map[string]*meshpb.NodeList{}
 	}
@@ -128,7 +128,7 @@ func unserveRoom(s *State, c *meshpb.UnserveRoom) (*State, *meshpb.Result) {
 	if _, ok := Serving(r, c.GetNode()); !ok {
 		return s, &meshpb.Result{Room: r}
 	}
-	r = without(r, c.GetNode())
+	r = withoutServingNode(r, c.GetNode())
 	return s.withRoom(r), &meshpb.Result{Room: r}
 }
 
@@ -138,15 +138,15 @@ func updateRoom(s *State, c *meshpb.UpdateRoom) (*State, *meshpb.Result) {
 		return s, bad
 	}
 	if msg := checkSettings(c.GetSettings()); msg != "" {
-		return refuse(s, meshpb.Error_INVALID, "room %q: %s", c.GetName(), msg)
+		return reject(s, meshpb.Error_INVALID, "room %q: %s", c.GetName(), msg)
 	}
 	for region := range r.GetServing() {
 		if !Allowed(c.GetSettings(), region) {
-			return refuse(s, meshpb.Error_REGION_NOT_ALLOWED, "room %q is served in region %q", c.GetName(), region)
+			return reject(s, meshpb.Error_REGION_NOT_ALLOWED, "room %q is already being served in region %q", c.GetName(), region)
 		}
 	}
 	if s.bytes+proto.Size(c.GetSettings()) > MaxBytes {
-		return refuse(s, meshpb.Error_FULL, "rooms hold %d bytes", s.bytes)
+		return reject(s, meshpb.Error_FULL, "the cluster's room records would exceed their size limit (%d bytes in use)", s.bytes)
 	}
 	r = proto.CloneOf(r)
 	r.Settings = proto.CloneOf(c.GetSettings())
@@ -169,11 +169,11 @@ func setNode(s *State, nowMs int64, c *meshpb.SetNode) (*State, *meshpb.Result) 
 	old := s.Node(c.GetNode())
 	switch {
 	case !validName(c.GetNode()) || !validName(c.GetRegion()) || !validName(c.GetIncarnation()):
-		return refuse(s, meshpb.Error_INVALID, "node name, region and incarnation must be 1 to %d bytes", MaxName)
+		return reject(s, meshpb.Error_INVALID, "node name, region and incarnation must be 1 to %d bytes", MaxName)
 	case c.GetState() < meshpb.NodeState_NODE_STATE_SERVING || c.GetState() > meshpb.NodeState_NODE_STATE_LEFT:
-		return refuse(s, meshpb.Error_INVALID, "node state %d", c.GetState())
+		return reject(s, meshpb.Error_INVALID, "invalid node state %d", c.GetState())
 	case old == nil && len(s.nodes) >= MaxNodes:
-		return refuse(s, meshpb.Error_FULL, "%d nodes recorded", MaxNodes)
+		return reject(s, meshpb.Error_FULL, "the cluster has reached its limit of %d nodes", MaxNodes)
 	case old != nil && old.GetState() == c.GetState() && old.GetIncarnation() == c.GetIncarnation() && old.GetRegion() == c.GetRegion():
 		return s, &meshpb.Result{}
 	case c.GetMirrored() && old != nil && old.GetIncarnation() == c.GetIncarnation() && old.GetState() > c.GetState():
@@ -190,7 +190,7 @@ func setNode(s *State, nowMs int64, c *meshpb.SetNode) (*State, *meshpb.Result) 
 		next.rooms = slices.Clone(next.rooms)
 		for i, r := range next.rooms {
 			if _, ok := Serving(r, c.GetNode()); ok {
-				next.rooms[i] = without(r, c.GetNode())
+				next.rooms[i] = withoutServingNode(r, c.GetNode())
 				next.bytes += proto.Size(next.rooms[i]) - proto.Size(r)
 			}
 		}
@@ -201,31 +201,31 @@ func setNode(s *State, nowMs int64, c *meshpb.SetNode) (*State, *meshpb.Result) 
 func forgetNode(s *State, c *meshpb.ForgetNode) (*State, *meshpb.Result) {
 	switch n := s.Node(c.GetNode()); {
 	case n == nil:
-		return refuse(s, meshpb.Error_NOT_FOUND, "node %q is not recorded", c.GetNode())
+		return reject(s, meshpb.Error_NOT_FOUND, "node %q is not in the cluster state", c.GetNode())
 	case n.GetState() != meshpb.NodeState_NODE_STATE_LEFT:
-		return refuse(s, meshpb.Error_INVALID, "node %q has not left", c.GetNode())
+		return reject(s, meshpb.Error_INVALID, "node %q has not left", c.GetNode())
 	}
 	return s.withoutNode(c.GetNode()), &meshpb.Result{}
 }
 
-// current returns the named room if epoch is its epoch. Commands for an earlier epoch are
-// rejected, because they are about a room that was closed.
+// current returns the named room if its epoch matches. Commands for an earlier epoch are rejected, because they refer
+// to a room that has since been closed.
 func (s *State) current(name string, epoch uint64) (*meshpb.Room, *meshpb.Result) {
 	r := s.Room(name)
 	if r == nil {
-		_, res := refuse(s, meshpb.Error_NOT_FOUND, "room %q does not exist", name)
+		_, res := reject(s, meshpb.Error_NOT_FOUND, "room %q does not exist", name)
 		return nil, res
 	}
 	if r.GetEpoch() != epoch {
-		_, res := refuse(s, meshpb.Error_STALE_EPOCH, "room %q is at epoch %d, not %d", name, r.GetEpoch(), epoch)
+		_, res := reject(s, meshpb.Error_STALE_EPOCH, "room %q is at epoch %d, not %d", name, r.GetEpoch(), epoch)
 		res.Room = r
 		return nil, res
 	}
 	return r, nil
 }
 
-// without returns a copy of r without node.
-func without(r *meshpb.Room, node string) *meshpb.Room {
+// withoutServingNode returns a copy of r with node removed from its serving nodes.
+func withoutServingNode(r *meshpb.Room, node string) *meshpb.Room {
 	r = proto.CloneOf(r)
 	for region, l := range r.GetServing() {
 		if i, ok := slices.BinarySearch(l.GetNodes(), node); ok {
@@ -243,13 +243,13 @@ func validName(s string) bool { return s != "" && len(s) <= MaxName && utf8.Vali
 func checkSettings(c *meshpb.RoomSettings) string {
 	switch {
 	case len(c.GetMetadata()) > MaxMetadata || !utf8.ValidString(c.GetMetadata()):
-		return fmt.Sprintf("metadata over %d bytes or not UTF-8", MaxMetadata)
+		return fmt.Sprintf("metadata exceeds %d bytes or is not valid UTF-8", MaxMetadata)
 	case len(c.GetAllowedRegions()) > MaxRegions:
 		return fmt.Sprintf("more than %d allowed regions", MaxRegions)
 	}
 	for _, r := range c.GetAllowedRegions() {
 		if !validName(r) {
-			return "empty or oversized allowed region"
+			return "the name of an allowed region is empty or too long"
 		}
 	}
 	return ""

@@ -13,55 +13,54 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// An encoded state has a magic number (4 bytes), the CRC32C of the body (4 bytes, big endian),
-// and the body: a StateSnapshot in deterministic encoding.
-const header = 8
+// An encoded state consists of a magic number (4 bytes), the CRC32C of the body (4 bytes, big endian), and the body,
+// which is a deterministically encoded StateSnapshot.
+const headerSize = 8
 
 var magic = [4]byte{'m', 'l', 's', '1'}
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// ErrCorrupt says that the bytes are not a valid encoded state.
+// ErrCorrupt indicates that the data is not a valid encoded state.
 var ErrCorrupt = errors.New("state: corrupt snapshot")
 
 // Encode encodes s. Equal states have equal encodings.
 func (s *State) Encode() []byte {
-	body, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(make([]byte, header), &meshpb.StateSnapshot{
+	body, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(make([]byte, headerSize), &meshpb.StateSnapshot{
 		Epoch: s.epoch,
 		Index: s.index,
 		Rooms: s.rooms,
 		Nodes: s.nodes,
 	})
 	if err != nil {
-		// Encoding only fails for strings that are not UTF-8, and validName rejects these.
+		// Encoding only fails for strings that are not valid UTF-8, which validName rejects.
 		panic(fmt.Sprintf("state: encode: %v", err))
 	}
 	copy(body, magic[:])
-	binary.BigEndian.PutUint32(body[4:], crc32.Checksum(body[header:], castagnoli))
+	binary.BigEndian.PutUint32(body[4:], crc32.Checksum(body[headerSize:], castagnoli))
 	return body
 }
 
-// Decode decodes the result of Encode. It returns ErrCorrupt if the checksum, the order or an
-// epoch is wrong.
+// Decode decodes the result of Encode. It returns ErrCorrupt if the checksum, the sort order or an epoch is invalid.
 func Decode(b []byte) (*State, error) {
-	if len(b) < header || [4]byte(b[:4]) != magic {
-		return nil, fmt.Errorf("%w: no header", ErrCorrupt)
+	if len(b) < headerSize || [4]byte(b[:4]) != magic {
+		return nil, fmt.Errorf("%w: missing header", ErrCorrupt)
 	}
-	if binary.BigEndian.Uint32(b[4:]) != crc32.Checksum(b[header:], castagnoli) {
-		return nil, fmt.Errorf("%w: checksum", ErrCorrupt)
+	if binary.BigEndian.Uint32(b[4:]) != crc32.Checksum(b[headerSize:], castagnoli) {
+		return nil, fmt.Errorf("%w: checksum mismatch", ErrCorrupt)
 	}
 	var snap meshpb.StateSnapshot
-	if err := proto.Unmarshal(b[header:], &snap); err != nil {
+	if err := proto.Unmarshal(b[headerSize:], &snap); err != nil {
 		return nil, fmt.Errorf("%w: %v", ErrCorrupt, err)
 	}
 	s := &State{epoch: snap.GetEpoch(), index: snap.GetIndex(), rooms: snap.GetRooms(), nodes: snap.GetNodes()}
 	if !ordered(s.rooms, (*meshpb.Room).GetName) || !ordered(s.nodes, (*meshpb.NodeRecord).GetName) {
-		return nil, fmt.Errorf("%w: order", ErrCorrupt)
+		return nil, fmt.Errorf("%w: rooms or nodes are not sorted", ErrCorrupt)
 	}
 	for _, r := range s.rooms {
 		s.bytes += proto.Size(r)
 		if r.GetEpoch() == 0 || r.GetEpoch() > s.epoch {
-			return nil, fmt.Errorf("%w: room %q at epoch %d of %d", ErrCorrupt, r.GetName(), r.GetEpoch(), s.epoch)
+			return nil, fmt.Errorf("%w: room %q has epoch %d, want 1 to %d", ErrCorrupt, r.GetName(), r.GetEpoch(), s.epoch)
 		}
 	}
 	return s, nil

@@ -1,19 +1,20 @@
-// Package state is the state that Raft replicates: which rooms exist, under which epoch, which
-// nodes serve them, and the state of each node. It has no participants, tracks or load.
+// Package state defines the state that Raft replicates: the existing rooms with their epochs and serving nodes, and the
+// state of each node. It does not include participants, tracks or load.
 //
-// A State is immutable. Apply returns a new one that shares everything that did not change, so
-// goroutines can read a State without a lock. Commands contain everything that Apply needs,
-// including times and random IDs, so servers that apply the same commands have identical
-// states.
+// A State is immutable. Apply returns a new State that shares all unchanged data with the old one, so goroutines can
+// read a State without locking. Commands contain everything that Apply needs, including timestamps and random IDs, so
+// servers that apply the same commands have identical states.
 //
 // # Upgrades
 //
-// Nodes of several versions apply the same commands during an upgrade. An older one ignores a command or
-// a field that it does not know, and its state would differ from then on. So every version applies the
-// commands of the first release exactly as that did. There is no other command yet. The first one needs a
-// version in meshpb.ReportRequest, and the leader may propose it only when every server of the Raft
-// configuration reports that version. The same goes for a field by which Apply decides. Fields that Apply
-// only stores, as those of the settings of a room, may come at any time: older versions keep them.
+// During an upgrade, nodes running different versions apply the same commands. An older node ignores commands and
+// fields that it does not know, which would make its state diverge. Every version must therefore apply the commands of
+// the first release exactly as that release did.
+//
+// No commands have been added since. Adding one requires a version field in meshpb.ReportRequest, and the leader may
+// propose the new command only after every server in the Raft configuration has reported that version. The same applies
+// to any new field that affects Apply's decisions. Fields that Apply only stores, such as room settings, can be added
+// at any time, because older versions preserve them.
 package state
 
 import (
@@ -26,24 +27,24 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Limits that keep snapshots small enough to send them over a WAN link in seconds.
+// These limits keep snapshots small enough to be sent over a WAN link in seconds.
 const (
 	MaxRooms    = 100_000
 	MaxNodes    = 1024
 	MaxServing  = 256       // nodes serving one room
-	MaxName     = 256       // bytes of a room, node, region or sid
-	MaxMetadata = 64 * 1024 // bytes; part of every answer to a join
-	MaxRegions  = 64        // entries of a room's allow-list
-	MaxBytes    = 64 << 20  // all rooms together, encoded
+	MaxName     = 256       // bytes in a room, node or region name, or a SID
+	MaxMetadata = 64 * 1024 // bytes; included in every join response
+	MaxRegions  = 64        // entries in a room's allow-list
+	MaxBytes    = 64 << 20  // total encoded size of all rooms
 )
 
 // State is one version of the replicated state. The zero State is empty and usable. The Rooms
 // and NodeRecords that it returns are shared and must not be modified.
 type State struct {
-	// epoch is that of the newest room. It only grows, so two rooms never have the same one,
-	// even if one replaces the other under the same name.
+	// epoch is the epoch of the newest room. It only increases, so no two rooms share an epoch, even if one replaces
+	// the other under the same name.
 	epoch uint64
-	index uint64               // of the last command in the log
+	index uint64               // log index of the last applied command
 	rooms []*meshpb.Room       // sorted by name
 	nodes []*meshpb.NodeRecord // sorted by name
 	bytes int                  // encoded size of rooms, without framing
@@ -52,20 +53,20 @@ type State struct {
 // New returns the empty state.
 func New() *State { return &State{} }
 
-// Epoch returns the epoch of the newest room, 0 if there never was one.
+// Epoch returns the epoch of the newest room, or 0 if no room was ever created.
 func (s *State) Epoch() uint64 { return s.epoch }
 
-// AtEpoch returns s, whose next room gets an epoch above the given one.
+// AtEpoch returns a copy of s in which the next room gets an epoch greater than the given one.
 func (s *State) AtEpoch(epoch uint64) *State {
 	next := *s
 	next.epoch = max(s.epoch, epoch)
 	return &next
 }
 
-// Index returns the log index of the last command that s has, 0 if that is not known.
+// Index returns the log index of the last command applied to s, or 0 if it is unknown.
 func (s *State) Index() uint64 { return s.index }
 
-// AtIndex returns s after the command at a log index.
+// AtIndex returns a copy of s with its log index set to index.
 func (s *State) AtIndex(index uint64) *State {
 	next := *s
 	next.index = index
@@ -80,7 +81,7 @@ func (s *State) Room(name string) *meshpb.Room {
 	return nil
 }
 
-// NumRooms returns how many rooms exist.
+// NumRooms returns the number of rooms.
 func (s *State) NumRooms() int { return len(s.rooms) }
 
 // Rooms yields all rooms in name order.
@@ -109,7 +110,7 @@ func (s *State) findNode(name string) (int, bool) {
 	})
 }
 
-// withRoom returns s with r, which replaces the room of the same name.
+// withRoom returns a copy of s that contains r, replacing any room of the same name.
 func (s *State) withRoom(r *meshpb.Room) *State {
 	next := *s
 	next.rooms = put(s.rooms, r, (*meshpb.Room).GetName)
@@ -138,8 +139,8 @@ func (s *State) withoutNode(name string) *State {
 	return &next
 }
 
-// put returns a copy of sorted with v, which replaces the item of the same name. With 10,000
-// rooms it copies 80 kB of pointers for each command.
+// put returns a copy of sorted with v inserted, replacing any item of the same name. With 10,000 rooms it copies 80 kB
+// of pointers per command.
 func put[T any](sorted []*T, v *T, name func(*T) string) []*T {
 	i, ok := slices.BinarySearchFunc(sorted, name(v), func(t *T, n string) int {
 		return strings.Compare(name(t), n)

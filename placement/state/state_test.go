@@ -68,14 +68,14 @@ func TestApplyRules(t *testing.T) {
 		cmd     *meshpb.Command
 		kind    meshpb.Error_Kind
 		created bool
-		serving string // of room "a" afterwards
+		serving string // epoch and serving nodes of room "a" after the step
 	}{
 		{"open", open("a", "paris", "p1"), ok, true, "1: p1"},
 		{"opening again returns the same room", open("a", "paris", "p1"), ok, false, "1: p1"},
 		{"opening on another node adds that node", open("a", "lyon", "l1"), ok, false, "1: l1 p1"},
 		{"serve", serveCmd("a", 1, "paris", "p2"), ok, false, "1: l1 p1 p2"},
 		{"serving with another epoch fails", serveCmd("a", 2, "paris", "p3"), stale, false, "1: l1 p1 p2"},
-		{"epoch 0 is that of rooms not recorded yet", serveCmd("a", 0, "paris", "p3"), stale, false, "1: l1 p1 p2"},
+		{"epoch 0 is reserved for provisional rooms", serveCmd("a", 0, "paris", "p3"), stale, false, "1: l1 p1 p2"},
 		{"a node serves in one region only", serveCmd("a", 1, "lyon", "p2"), ok, false, "1: l1 p1 p2"},
 		{"unserve", unserveCmd("a", 1, "p2"), ok, false, "1: l1 p1"},
 		{"removing a node twice changes nothing", unserveCmd("a", 1, "p2"), ok, false, "1: l1 p1"},
@@ -128,7 +128,7 @@ func TestApplyRules(t *testing.T) {
 	}
 }
 
-// randomCommand returns a command with few different names, so that commands affect each other.
+// randomCommand returns a random command. It draws from a small set of names so that commands interact.
 func randomCommand(t *rapid.T) *meshpb.Command {
 	room := rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(t, "room")
 	name := rapid.SampledFrom([]string{"p1", "p2", "l1", "m1"}).Draw(t, "node")
@@ -207,7 +207,7 @@ func TestApplyIsDeterministicAndPure(t *testing.T) {
 	})
 }
 
-// checkState checks what every state must fulfil.
+// checkState checks the invariants of a State.
 func checkState(t *rapid.T, s *State, instances map[uint64]string) {
 	size := 0
 	for r := range s.Rooms() {
@@ -235,7 +235,7 @@ func checkState(t *rapid.T, s *State, instances map[uint64]string) {
 	}
 }
 
-func TestDecodeDetectsDamage(t *testing.T) {
+func TestDecodeDetectsCorruption(t *testing.T) {
 	s := New()
 	for i := range 50 {
 		s, _ = Apply(s, open(fmt.Sprintf("room-%d", i), "paris", fmt.Sprintf("n%d", i%3)))
@@ -306,7 +306,7 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// BenchmarkOpen measures the copying of the room list with 10,000 rooms.
+// BenchmarkOpen measures the cost of copying the room list with 10,000 rooms.
 func BenchmarkOpen(b *testing.B) {
 	s := New()
 	for i := range 10_000 {
@@ -318,8 +318,8 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// The leader copies states from gossip into the replicated state. Such a copy may be older than
-// the operator's command.
+// The leader mirrors node states from gossip into the replicated state. A mirrored state may be older than an
+// operator's drain command and must not override it.
 func TestGossipDoesNotUndoDrain(t *testing.T) {
 	set := func(incarnation string, st meshpb.NodeState, mirrored bool) *meshpb.Command {
 		return &meshpb.Command{Body: &meshpb.Command_SetNode{SetNode: &meshpb.SetNode{
@@ -335,7 +335,7 @@ func TestGossipDoesNotUndoDrain(t *testing.T) {
 	}{
 		{"drained", set("i", draining, false), draining},
 		{"an old state from gossip", set("i", serving, true), draining},
-		{"the node says that it serves", set("i", serving, false), serving},
+		{"the node reports itself as serving", set("i", serving, false), serving},
 		{"drained again", set("i", draining, false), draining},
 		{"a new incarnation", set("j", serving, true), serving},
 	} {
@@ -346,9 +346,9 @@ func TestGossipDoesNotUndoDrain(t *testing.T) {
 	}
 }
 
-// During an upgrade an older node stores rooms with settings that it does not know. They are there again after its
-// own upgrade, and in the snapshots that it sends to others.
-func TestSettingsOfLaterVersionsAreKept(t *testing.T) {
+// During an upgrade, an older node stores rooms with settings fields that it does not know. It must preserve them, both
+// for use after its own upgrade and in the snapshots that it sends to other nodes.
+func TestUnknownSettingsArePreserved(t *testing.T) {
 	later := protowire.AppendTag(nil, 1000, protowire.BytesType)
 	later = protowire.AppendString(later, "new")
 	cmd := open("a", "paris", "p1")
