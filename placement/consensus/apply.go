@@ -13,26 +13,27 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Errors of Apply and of membership changes.
+// Errors returned by Apply and by membership changes.
 var (
-	// ErrNotLeader says that nothing was proposed, because only the leader takes commands.
+	// ErrNotLeader indicates that nothing was proposed, because only the leader accepts commands.
 	ErrNotLeader = errors.New("consensus: not the leader")
-	// ErrUncertain says that the command was proposed and may or may not take effect. All
-	// commands of package state can be repeated safely.
+	// ErrUncertain indicates that the command was proposed and may or may not take effect. All commands in package
+	// state are safe to retry.
 	ErrUncertain = errors.New("consensus: outcome unknown")
-	// ErrBusy says that nothing was proposed, because too many commands are in flight.
+	// ErrBusy indicates that nothing was proposed, because too many commands are in flight.
 	ErrBusy = errors.New("consensus: too many commands in flight")
-	// ErrStopped says that the server was closed or has abandoned Raft (see Failed).
+	// ErrStopped indicates that the server was closed or has abandoned Raft (see Failed).
 	ErrStopped = errors.New("consensus: stopped")
 )
 
 const (
-	// maxApplies bounds the operations in flight, which is enough for some seconds over a WAN.
-	maxApplies = 256
-	// defaultTimeout bounds an operation whose context has no deadline.
+	// maxInFlight limits the number of operations in flight. It covers a few seconds' worth over a WAN.
+	maxInFlight = 256
+	// defaultTimeout is the timeout for an operation whose context has no deadline.
 	defaultTimeout = 2 * time.Second
-	// maxCommand bounds an encoded command, in bytes. Most of it can be metadata of a room and of its agents.
-	maxCommand = 3 << 20
+	// maxCommandSize is the maximum size of an encoded command, in bytes. Most of it is allowance for room and agent
+	// metadata.
+	maxCommandSize = 3 << 20
 )
 
 // Apply commits cmd and returns the result of state.Apply, which is the same on every server.
@@ -43,8 +44,8 @@ func (c *Consensus) Apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Res
 	if err != nil {
 		return nil, fmt.Errorf("consensus: encode command: %w", err)
 	}
-	if len(b) > maxCommand {
-		return nil, fmt.Errorf("consensus: command of %d bytes", len(b))
+	if len(b) > maxCommandSize {
+		return nil, fmt.Errorf("consensus: command too large (%d bytes)", len(b))
 	}
 	var res *meshpb.Result
 	err = c.runOp(ctx, func(enqueue time.Duration) error {
@@ -63,9 +64,8 @@ func (c *Consensus) Apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Res
 	return res, nil
 }
 
-// runOp runs one Raft operation and returns by the caller's deadline. Raft's own timeouts only
-// cover the time until it takes the operation. After that a stalled disk blocks the operation,
-// and its goroutine, until Raft is shut down.
+// runOp runs one Raft operation and returns by the caller's deadline. Raft's own timeouts only cover enqueueing the
+// operation. After that, a stalled disk blocks the operation and its goroutine until Raft is shut down.
 func (c *Consensus) runOp(ctx context.Context, op func(enqueue time.Duration) error) error {
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
@@ -84,7 +84,7 @@ func (c *Consensus) runOp(ctx context.Context, op func(enqueue time.Duration) er
 	done := make(chan error, 1)
 	go func() {
 		defer func() { <-c.inFlight }()
-		// to Raft, 0 means no timeout
+		// Raft treats 0 as no timeout.
 		done <- op(max(time.Until(deadline), time.Millisecond))
 	}()
 	select {
@@ -101,7 +101,7 @@ func (c *Consensus) runOp(ctx context.Context, op func(enqueue time.Duration) er
 // is still queued at shutdown, unless the future's field ShutdownCh is set, and it sets that only on
 // internal ones. The field is exported but its struct is not, so setting it takes reflection.
 func (c *Consensus) await(f raft.Future) error {
-	if down := reflect.Indirect(reflect.ValueOf(f)).FieldByName("ShutdownCh"); down.CanSet() { // a future that failed at once lacks it
+	if down := reflect.Indirect(reflect.ValueOf(f)).FieldByName("ShutdownCh"); down.CanSet() { // absent if the future failed immediately
 		down.Set(reflect.ValueOf(c.raftDown))
 	}
 	return f.Error()

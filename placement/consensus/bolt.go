@@ -14,8 +14,8 @@ import (
 	bbolterrors "go.etcd.io/bbolt/errors"
 )
 
-// boltStore keeps Raft's log and values in bbolt. Its format is that of raft-boltdb v2, which
-// cannot replace the end of a log in one transaction.
+// boltStore stores Raft's log and stable values in bbolt. It uses the same format as raft-boltdb v2, which is not used
+// because it cannot replace the tail of the log in one transaction.
 type boltStore struct{ db *bbolt.DB }
 
 var (
@@ -87,7 +87,7 @@ func (b *boltStore) StoreLogs(logs []*raft.Log) error {
 	return b.db.Update(func(tx *bbolt.Tx) error { return putLogs(tx, logs) })
 }
 
-// replaceFrom deletes all entries from the given index and stores logs, or does neither.
+// replaceFrom atomically deletes all entries from index onward and stores logs.
 func (b *boltStore) replaceFrom(index uint64, logs []*raft.Log) error {
 	return b.db.Update(func(tx *bbolt.Tx) error {
 		if err := deleteLogs(tx, index, ^uint64(0)); err != nil {
@@ -116,7 +116,7 @@ func putLogs(tx *bbolt.Tx, logs []*raft.Log) error {
 
 func deleteLogs(tx *bbolt.Tx, lo, hi uint64) error {
 	c := tx.Bucket(logBucket).Cursor()
-	// Next could skip an entry after Delete, so each step seeks.
+	// Cursor.Next can skip an entry after Delete, so seek again on every iteration.
 	for k, _ := c.Seek(indexKey(lo)); k != nil && binary.BigEndian.Uint64(k) <= hi; k, _ = c.Seek(indexKey(lo)) {
 		if err := c.Delete(); err != nil {
 			return err
@@ -139,7 +139,7 @@ func (b *boltStore) Get(key []byte) (val []byte, err error) {
 
 func indexKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }
 
-// memoryStore is Raft's store in memory, whose writes do not fail.
+// memoryStore is an in-memory Raft store. Its writes never fail.
 type memoryStore struct{ *raft.InmemStore }
 
 func (m memoryStore) replaceFrom(index uint64, logs []*raft.Log) error {

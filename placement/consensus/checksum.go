@@ -12,38 +12,37 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// errCorrupt says that the store returned something else than was written.
+// errCorrupt indicates that the data read from the store differs from what was written.
 var errCorrupt = errors.New("consensus: corrupt store")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// backend is the store below.
+// backend is the underlying store.
 type backend interface {
 	raft.LogStore
 	Set(key, val []byte) error
 	Get(key []byte) ([]byte, error)
-	// replaceFrom deletes all entries from the given index and stores logs, or does neither.
+	// replaceFrom atomically deletes all entries from index onward and stores logs.
 	replaceFrom(index uint64, logs []*raft.Log) error
 }
 
-// checksumStore adds a CRC32C to every log entry and value, and verifies it on each read,
-// because bbolt has no checksums on its data pages.
+// checksumStore adds a CRC32C to every log entry and value, and verifies it on each read, because bbolt has no
+// checksums on its data pages.
 //
-// It also protects the process from a failing disk. Raft panics when it cannot save its term or
-// read a log entry. In these cases checksumStore abandons Raft and ends the calling goroutine,
-// which is one of Raft's.
+// It also protects the process from a failing disk. Raft panics when it cannot save its term or read a log entry. In
+// those cases checksumStore abandons Raft and terminates the calling Raft goroutine instead.
 type checksumStore struct {
 	backend
 	snapshots   raft.SnapshotStore
 	beforeWrite func(op string) error // called before each write so that tests can stall or fail it; may be nil
 	progress    *progress             // nil for the in-memory store
 
-	// cut is the index from which Raft deleted the end of its log, until it stores the entries
-	// that replace it (see DeleteRange); usually 0.
-	cut atomic.Uint64
+	// truncateFrom is the first index of a pending log truncation, or 0 if there is none. The truncation is deferred
+	// until Raft stores the replacement entries (see DeleteRange).
+	truncateFrom atomic.Uint64
 
-	writing *stopwatch // runs during a write
-	// onFatal is set once Raft uses the store. Before that, errors are returned.
+	writing *stopwatch // times the write in progress
+	// onFatal is set once Raft is using the store. Until then, fatal errors are returned to the caller.
 	onFatal atomic.Pointer[func(error)]
 }
 
@@ -51,10 +50,11 @@ func newChecksumStore(b backend, snapshots raft.SnapshotStore, p *progress, disk
 	return &checksumStore{backend: b, snapshots: snapshots, progress: p, beforeWrite: disk, writing: newStopwatch()}
 }
 
-// setOnFatal makes errors on which Raft would panic call f and end Raft's goroutine.
-func (s *checksumStore) setOnFatal(giveUp func(error)) { s.onFatal.Store(&giveUp) }
+// setOnFatal registers a callback for errors that would make Raft panic. Such errors invoke the callback and terminate
+// the calling Raft goroutine.
+func (s *checksumStore) setOnFatal(f func(error)) { s.onFatal.Store(&f) }
 
-// fatal calls onFatal and ends the calling goroutine, or returns err if onFatal is not set.
+// fatal calls onFatal and terminates the calling goroutine, or returns err if onFatal is not set.
 func (s *checksumStore) fatal(err error) error {
 	if f := s.onFatal.Load(); f != nil {
 		(*f)(err)
@@ -63,8 +63,8 @@ func (s *checksumStore) fatal(err error) error {
 	return err
 }
 
-// write runs one write under the watchdog's stopwatch. Panics in bbolt and faults in its
-// memory-mapped file become errors.
+// write performs one write and times it for the watchdog. Panics in bbolt and faults in its memory-mapped file are
+// converted to errors.
 func (s *checksumStore) write(op string, f func() error) (err error) {
 	s.writing.start()
 	defer s.writing.stop()
@@ -90,8 +90,8 @@ func recoverFault(err *error) func() {
 	}
 }
 
-// IsMonotonic makes Raft delete the old log when it restores a snapshot. So the log never has
-// gaps, and a missing entry means damage.
+// IsMonotonic makes Raft delete the old log when it restores a snapshot. The log therefore never has gaps, and a
+// missing entry indicates corruption.
 func (s *checksumStore) IsMonotonic() bool { return true }
 
 func (s *checksumStore) GetLog(index uint64, l *raft.Log) error {
@@ -119,8 +119,8 @@ func (s *checksumStore) getLog(index uint64, l *raft.Log) (err error) {
 
 func (s *checksumStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs adds the checksums to copies, because Raft also sends the entries to other servers,
-// which add their own.
+// StoreLogs adds checksums to copies of the entries, because Raft also sends the originals to other servers, which add
+// their own checksums.
 func (s *checksumStore) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return nil
@@ -151,23 +151,23 @@ func (s *checksumStore) StoreLogs(logs []*raft.Log) error {
 	return err
 }
 
-// replacedBy returns the index from which entries must go before one with index next is stored,
-// 0 if all stay.
+// replacedBy returns the first index to delete before the entry at index next is stored, or 0 if nothing needs to be
+// deleted.
 func (s *checksumStore) replacedBy(next uint64) (from uint64, err error) {
 	defer recoverFault(&err)()
-	if s.cut.Swap(0) == next {
+	if s.truncateFrom.Swap(0) == next {
 		return next, nil
 	}
 	last, err := s.backend.LastIndex()
 	if last > 0 && last+1 < next {
-		return 1, err // a snapshot has the entries between, and could not delete these
+		return 1, err // a snapshot covers the gap, but deleting the old entries failed
 	}
 	return 0, err
 }
 
-// DeleteRange deletes entries. Raft calls it for the end of the log just before it stores the
-// entries of a new leader there, and continues with the old end if it cannot store them. So
-// these are deleted with that write.
+// DeleteRange deletes entries. Raft truncates the tail of the log just before it stores a new leader's entries there,
+// and assumes that the old tail still exists if that write fails. Truncation of the tail is therefore deferred and made
+// part of that write.
 func (s *checksumStore) DeleteRange(lo, hi uint64) error {
 	last, err := s.backend.LastIndex()
 	if err != nil {
@@ -175,7 +175,7 @@ func (s *checksumStore) DeleteRange(lo, hi uint64) error {
 	}
 	if hi >= last {
 		if lo > newestSnapshot(s.snapshots).Index {
-			s.cut.Store(lo)
+			s.truncateFrom.Store(lo)
 			return nil
 		}
 		if err := s.lowerProgress(lo - 1); err != nil {
@@ -185,8 +185,8 @@ func (s *checksumStore) DeleteRange(lo, hi uint64) error {
 	return s.write("delete", func() error { return s.backend.DeleteRange(lo, hi) })
 }
 
-// lowerProgress lowers the record of the last index, if it is higher, before the log becomes
-// shorter: the record must never be ahead of the log.
+// lowerProgress lowers the last index in the progress file to index, if it is higher. It is called before the log is
+// truncated, because the progress file must never be ahead of the log.
 func (s *checksumStore) lowerProgress(index uint64) error {
 	if s.progress == nil {
 		return nil
@@ -246,7 +246,7 @@ func (s *checksumStore) get(key []byte) (val []byte, err error) {
 	return val, nil
 }
 
-// errNotFound has the text that Raft compares errors with.
+// errNotFound must keep this exact text, because Raft matches on it.
 var errNotFound = errors.New("not found")
 
 func (s *checksumStore) SetUint64(key []byte, val uint64) error {

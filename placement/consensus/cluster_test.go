@@ -33,8 +33,7 @@ type cluster struct {
 	names []string
 }
 
-// newCluster starts n servers with 20 ms round trips between them. It must be called inside a
-// synctest bubble.
+// newCluster starts n servers with a 20 ms RTT between them. It must be called inside a synctest bubble.
 func newCluster(t *testing.T, n int, opt func(*Config)) *cluster {
 	c := &cluster{t: t, net: sim.New(1), hosts: map[string]*sim.Host{}, up: map[string]*Consensus{}}
 	c.net.Default(sim.Path{Delay: 10 * time.Millisecond})
@@ -110,20 +109,19 @@ func (c *cluster) leader() *Consensus {
 	return l
 }
 
-func (c *cluster) wait(what string, within time.Duration, cond func() bool) time.Duration {
+func (c *cluster) wait(what string, timeout time.Duration, cond func() bool) time.Duration {
 	c.t.Helper()
-	began := time.Now()
+	start := time.Now()
 	for !cond() {
-		if time.Since(began) > within {
-			c.t.Fatalf("no %s within %v", what, within)
+		if time.Since(start) > timeout {
+			c.t.Fatalf("no %s within %v", what, timeout)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	return time.Since(began)
+	return time.Since(start)
 }
 
-// kill disconnects a server's host and then closes the server, so that it cannot tell the
-// others.
+// kill disconnects a server's host before closing the server, so that it cannot notify its peers.
 func (c *cluster) kill(name string) {
 	c.t.Helper()
 	c.net.Kill(name)
@@ -203,9 +201,8 @@ func TestCommandsReachAllServers(t *testing.T) {
 	})
 }
 
-// With 20 ms round trips, the survivors commit again within 5 s after the leader died. Raft's
-// timeouts are random and votes may split repeatedly, so about one election in a thousand takes
-// longer.
+// With a 20 ms RTT, the surviving servers commit again within 5 s of the leader's death. Raft's timeouts are random and
+// votes may split repeatedly, so about one election in a thousand takes longer.
 func TestNewLeaderCommitsSoonAfterLeaderDied(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -254,11 +251,11 @@ func TestOperationsFailInTimeWithoutQuorum(t *testing.T) {
 				c.net.Isolate(n)
 			}
 		}
-		began := time.Now()
+		start := time.Now()
 		if _, err := l.Apply(t.Context(), openRoom("b")); err == nil {
 			t.Error("committed without a quorum")
 		}
-		if d := time.Since(began); d > defaultTimeout {
+		if d := time.Since(start); d > defaultTimeout {
 			t.Errorf("answered after %v", d)
 		}
 		c.wait("loss of quorum", 3*time.Second, func() bool { return !l.Quorum() })

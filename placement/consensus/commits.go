@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Await waits until State has the command at a log index. It returns false if ctx ends or Raft shuts down
-// before.
+// Await waits until State includes the command at the given log index. It returns false if ctx is done or Raft shuts
+// down first.
 func (c *Consensus) Await(ctx context.Context, index uint64) bool {
 	for {
 		next := c.fsm.next()
@@ -25,10 +25,10 @@ func (c *Consensus) Await(ctx context.Context, index uint64) bool {
 	}
 }
 
-// commit is a log entry that this server committed as the leader of its term.
+// commit identifies a log entry that this server committed as leader in the given term.
 type commit struct{ index, term uint64 }
 
-// commits has the newest commit of this server, for announceCommits.
+// commits passes this server's latest commit to announceCommits.
 type commits struct {
 	mu     sync.Mutex // guards newest
 	newest commit
@@ -53,14 +53,14 @@ func (n *commits) get() commit {
 	return n.newest
 }
 
-// announceCommits tells the followers what this server has committed, so that they apply it when the caller
-// gets its answer. By itself Raft tells them with the next command, or else after one to two times
-// Timings.Commit. Each follower gets one request at a time, and the newest commit with it. What does not
-// reach a follower is not repeated, because Raft tells it anyway.
+// announceCommits notifies followers of this server's commits, so that they apply a command at about the time the
+// caller gets its response. On its own, Raft only sends the commit index with the next command, or after one to two
+// times Timings.Commit. Each follower has at most one request in flight, which carries the latest commit. Failed
+// requests are not retried, because Raft sends the commit index eventually anyway.
 func (c *Consensus) announceCommits() {
 	var requests sync.WaitGroup
 	defer requests.Wait()
-	told := make(map[raft.ServerID]uint64) // index, by follower
+	announced := make(map[raft.ServerID]uint64) // last announced index, by follower
 	busy := make(map[raft.ServerID]bool)
 	done := make(chan raft.ServerID)
 	for {
@@ -73,10 +73,10 @@ func (c *Consensus) announceCommits() {
 		}
 		newest := c.commits.get()
 		for _, s := range c.raft.GetConfiguration().Configuration().Servers {
-			if s.ID == serverID(c.cfg.Name, c.id) || busy[s.ID] || told[s.ID] >= newest.index {
+			if s.ID == serverID(c.cfg.Name, c.id) || busy[s.ID] || announced[s.ID] >= newest.index {
 				continue
 			}
-			busy[s.ID], told[s.ID] = true, newest.index
+			busy[s.ID], announced[s.ID] = true, newest.index
 			requests.Go(func() {
 				c.announce(s, newest)
 				select {
@@ -88,8 +88,8 @@ func (c *Consensus) announceCommits() {
 	}
 }
 
-// announce sends the request that Raft sends later: no entries, and the new commit index. A follower that
-// lacks the entry, or knows a newer term, refuses it.
+// announce sends early the AppendEntries request that Raft would send later, with no entries and the new commit index.
+// A follower rejects it if it lacks the entry or has seen a newer term.
 func (c *Consensus) announce(to raft.Server, n commit) {
 	self := []byte(serverAddress(c.cfg.Name, c.id))
 	err := c.trans.AppendEntries(to.ID, to.Address, &raft.AppendEntriesRequest{
@@ -98,6 +98,6 @@ func (c *Consensus) announce(to raft.Server, n commit) {
 	}, new(raft.AppendEntriesResponse))
 	if err != nil {
 		name, _ := splitID(to.ID)
-		c.cfg.Log.Debug("commit not announced", "peer", name, "err", err)
+		c.cfg.Log.Debug("failed to announce commit", "peer", name, "err", err)
 	}
 }

@@ -10,9 +10,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Followers apply a command half a round trip after the leader, and not with Raft's next request, which can take
-// another 100 ms.
-func TestFollowersApplyAtOnce(t *testing.T) {
+// Followers apply a command half an RTT after the leader, instead of waiting up to 100 ms for Raft's next request.
+func TestFollowersApplyImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3, nil)
 		defer c.close()
@@ -25,7 +24,7 @@ func TestFollowersApplyAtOnce(t *testing.T) {
 			if err != nil || res.Index != l.State().Index() {
 				t.Fatalf("%v, %v, state at index %d", res, err, l.State().Index())
 			}
-			began := time.Now()
+			start := time.Now()
 			for name, s := range c.up {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 				if !s.Await(ctx, res.Index) || s.State().Room(room) == nil {
@@ -33,12 +32,12 @@ func TestFollowersApplyAtOnce(t *testing.T) {
 				}
 				cancel()
 			}
-			if time.Since(began) > 11*time.Millisecond {
+			if time.Since(start) > 11*time.Millisecond {
 				slow++
 			}
-			time.Sleep(300 * time.Millisecond) // until Raft waits for its timer
+			time.Sleep(300 * time.Millisecond) // let Raft go idle
 		}
-		if slow > 6 { // Raft opens up to three connections to each follower when it first needs them
+		if slow > 6 { // allow for Raft lazily opening up to three connections per follower
 			t.Errorf("%d of 20 commands took the followers longer than half a round trip", slow)
 		}
 	})

@@ -1,16 +1,16 @@
-// Package consensus replicates the state of package placement/state with hashicorp/raft, which
-// stores its log in bbolt. It adds what a media node on a WAN needs:
+// Package consensus replicates the state of package placement/state using hashicorp/raft, with the log stored in bbolt.
+// It adds the features that a media node on a WAN needs:
 //
-//   - checksums on everything that is stored;
-//   - a new server ID when the store was lost, and with it the votes that the server gave;
+//   - checksums on all stored data;
+//   - a new server ID whenever the store, and with it the server's voting record, is lost;
 //   - a deadline for every operation;
 //   - a watchdog that abandons Raft when the disk stalls.
 //
-// An error of the store never ends the process. The node abandons Raft instead, continues to
-// serve media, and State returns the last state.
+// A storage error never terminates the process. Instead the node abandons Raft and keeps serving media, and State
+// returns the last known state.
 //
-// Raft identifies and addresses servers as name@incarnation, where the incarnation belongs to
-// the store. Config.Dial resolves the name, so nodes may change their IP address.
+// Raft identifies and addresses servers as name@incarnation, where the incarnation identifies the store. Config.Dial
+// resolves the name, so nodes may change their IP address.
 package consensus
 
 import (
@@ -29,11 +29,11 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Config configures a server. Listener and Dial carry Raft between nodes and must authenticate
-// them, because whoever can connect can vote.
+// Config configures a server. Listener and Dial carry Raft traffic between nodes and must authenticate peers, because
+// any peer that can connect can vote.
 type Config struct {
 	Name string // name of this node
-	Dir  string // empty keeps everything in memory, with a new incarnation after each start
+	Dir  string // data directory; if empty, state is kept in memory and each start gets a new incarnation
 
 	Listener net.Listener
 	// Dial connects to the Raft listener of the named node and verifies its name.
@@ -42,9 +42,9 @@ type Config struct {
 	Timings Timings // zero values mean defaults
 	Log     *slog.Logger
 
-	// OnApply, if set, is called with each command before it changes State, in order. State alone does
-	// not tell why something changed. It must return quickly. A snapshot from another server replaces
-	// commands, which are then never seen.
+	// OnApply, if set, is called with each command in log order, before the command changes State. It lets the caller
+	// see why the state changed, which State alone does not show. It must return quickly. It is not called for commands
+	// covered by a snapshot received from another server.
 	OnApply func(*meshpb.Command)
 
 	// Disk, if set, is called before each write, so that tests can stall or fail it.
@@ -64,38 +64,37 @@ type Consensus struct {
 	store *checksumStore
 	close func() error // closes the files
 
-	inFlight     chan struct{} // has one element for each operation in flight
+	inFlight     chan struct{} // semaphore with one element per operation in flight
 	ctx          context.Context
 	stop         context.CancelFunc
-	tasks        sync.WaitGroup // goroutines of this package
+	tasks        sync.WaitGroup // goroutines started by this package
 	raftDown     chan struct{}  // closed when Raft has shut down
 	shutDownOnce sync.Once
 
 	mu                sync.Mutex
-	leadershipChanged chan struct{} // under mu: closed and replaced when leadership changes
-	failure           error         // under mu: why Raft was abandoned
-	timings           Timings       // under mu: currently in use
-	watchers          []*watcher    // under mu
+	leadershipChanged chan struct{} // guarded by mu; closed and replaced when leadership changes
+	failure           error         // guarded by mu; why Raft was abandoned
+	timings           Timings       // guarded by mu; the timings currently in use
+	watchers          []*watcher    // guarded by mu
 
-	leaderless *stopwatch // runs while no leader is known
+	leaderless *stopwatch // measures how long no leader has been known
 	commits    commits
 }
 
-// maxName keeps a server ID, which is the name and the incarnation, below 256 bytes: its length
-// is sent as one byte.
-const maxName = 200
+// maxNameLength keeps a server ID (name and incarnation) below 256 bytes, because its length is sent as a single byte.
+const maxNameLength = 200
 
-// maxRPCsInFlight turns pipelining off. With it, Raft 1.7.3 stops sending its log to a follower for
-// ever, and cannot shut down, if the follower refuses a request while another one is on its way, for
-// example because its disk is full. Without it, a command may wait for the answer to the one before.
+// maxRPCsInFlight disables pipelining. With pipelining, if a follower rejects a request while another is in flight, for
+// example because its disk is full, Raft 1.7.3 permanently stops replicating to that follower and cannot shut down. The
+// cost of disabling it is that a command may have to wait for the response to the previous one.
 const maxRPCsInFlight = 1
 
-// Open starts a server. It fails if the directory cannot be used, for example because another
-// process uses it. If the directory has a damaged store, Open moves that store aside and starts
-// with a new, empty one that belongs to no cluster (see Damaged).
+// Open starts a server. It fails if the directory cannot be used, for example because another process is using it. If
+// the directory contains a damaged store, Open moves it aside and starts with a new, empty store that is not part of
+// any cluster (see Damaged).
 func Open(cfg Config) (*Consensus, error) {
-	if cfg.Name == "" || len(cfg.Name) > maxName || strings.Contains(cfg.Name, "@") || cfg.Listener == nil || cfg.Dial == nil {
-		return nil, errors.New("consensus: a name without @ of at most 200 bytes, a listener and a dialer are needed")
+	if cfg.Name == "" || len(cfg.Name) > maxNameLength || strings.Contains(cfg.Name, "@") || cfg.Listener == nil || cfg.Dial == nil {
+		return nil, errors.New("consensus: a name (at most 200 bytes, without @), a listener and a dialer are required")
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -105,7 +104,7 @@ func Open(cfg Config) (*Consensus, error) {
 		cfg:               cfg,
 		timings:           cfg.Timings,
 		fsm:               newFSM(cfg.OnApply),
-		inFlight:          make(chan struct{}, maxApplies),
+		inFlight:          make(chan struct{}, maxInFlight),
 		raftDown:          make(chan struct{}),
 		leadershipChanged: make(chan struct{}),
 
@@ -132,8 +131,8 @@ func Open(cfg Config) (*Consensus, error) {
 	return c, nil
 }
 
-// start opens the store and runs Raft on it. If Raft cannot start, it moves the store aside and
-// tries once more with a new one.
+// start opens the store and runs Raft on it. If Raft fails to start, it moves the store aside and retries once with a
+// new one.
 func (c *Consensus) start() error {
 	files, err := openFiles(c.cfg)
 	for try := 0; ; try++ {
@@ -197,11 +196,11 @@ func (c *Consensus) startRaft(files *files) (err error) {
 // Name returns this node's name.
 func (c *Consensus) Name() string { return c.cfg.Name }
 
-// Incarnation returns the ID of the store. It changes when the store is new.
+// Incarnation returns the ID of the store. It changes whenever the store is recreated.
 func (c *Consensus) Incarnation() string { return c.id }
 
-// Damaged reports whether Open found a damaged store and started a new one. Such a server must
-// wait until the others add it, and never bootstrap a cluster.
+// Damaged reports whether Open found a damaged store and replaced it. Such a server must wait for the cluster to add
+// it, and must never bootstrap a cluster.
 func (c *Consensus) Damaged() bool { return c.damaged }
 
 // State returns the replicated state as applied on this server. It never blocks.
@@ -210,15 +209,15 @@ func (c *Consensus) State() *state.State { return c.fsm.state.Load() }
 // Applied returns the index of the last log entry applied on this server.
 func (c *Consensus) Applied() uint64 { return c.raft.AppliedIndex() }
 
-// Failed returns why Raft was abandoned, or nil while it runs.
+// Failed returns the reason why Raft was abandoned, or nil while Raft is running.
 func (c *Consensus) Failed() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.failure
 }
 
-// abandonRaft shuts Raft down for good on this node. The process continues, and State still
-// works. It does not wait, because goroutines of Raft may call it.
+// abandonRaft permanently shuts down Raft on this node. The process keeps running, and State still works. It does not
+// block, because it may be called from Raft's own goroutines.
 func (c *Consensus) abandonRaft(why error) {
 	c.mu.Lock()
 	first := c.failure == nil && c.ctx.Err() == nil
@@ -227,7 +226,7 @@ func (c *Consensus) abandonRaft(why error) {
 	}
 	c.mu.Unlock()
 	if first {
-		c.cfg.Log.Error("raft abandoned, running without it", "err", why)
+		c.cfg.Log.Error("raft was shut down after a fatal error; continuing without it", "err", why)
 		c.shutDownOnce.Do(c.shutDownRaft)
 	}
 }
@@ -247,7 +246,7 @@ func (c *Consensus) shutDownRaft() {
 	}()
 }
 
-// closeTimeout is how long Close waits for a disk that does not respond.
+// closeTimeout is how long Close waits for an unresponsive disk.
 const closeTimeout = 10 * time.Second
 
 // Close stops the server and waits for its goroutines. It returns an error if a stalled disk
@@ -258,7 +257,7 @@ func (c *Consensus) Close() error {
 	select {
 	case <-c.raftDown:
 	case <-time.After(closeTimeout):
-		return errors.New("consensus: the disk still blocks the store")
+		return errors.New("consensus: timed out closing the store: the disk is still stalled")
 	}
 	c.tasks.Wait()
 	return nil

@@ -20,8 +20,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// A server whose disk refuses the write that replaces the end of its log gets the entries with the
-// next write.
+// If the write that replaces the tail of a server's log fails, the server stores the entries on the next write.
 func TestFollowerContinuesAfterFailedWrite(t *testing.T) {
 	for _, inMemory := range []bool{true, false} {
 		t.Run(fmt.Sprintf("memory=%v", inMemory), func(t *testing.T) {
@@ -92,12 +91,12 @@ func addSnapshot(t *testing.T, f *files, index, term uint64) {
 	must(t, sink.Close())
 }
 
-// None of these leaves a store that looks damaged at the next start.
+// None of these scenarios may make the store look damaged at the next start.
 func TestHealthyStoreIsKept(t *testing.T) {
 	cases := []struct {
 		name        string
 		change      func(t *testing.T, f *files, dir string)
-		first, last uint64 // log after the next start
+		first, last uint64 // expected log range after restart
 	}{
 		{"snapshot installed", func(t *testing.T, f *files, _ string) {
 			addSnapshot(t, f, 200, 3)
@@ -135,7 +134,7 @@ func TestHealthyStoreIsKept(t *testing.T) {
 			}
 			must(t, f.store.DeleteRange(108, 110))
 			must(t, f.store.StoreLogs(logEntries(108, 108, 3)))
-			// What was written without fsync is lost.
+			// Data written without fsync is lost.
 			must(t, os.WriteFile(filepath.Join(dir, progressFile), written, 0o600))
 		}, 101, 108},
 		{"end deleted, not replaced", func(t *testing.T, f *files, _ string) {
@@ -170,7 +169,7 @@ func TestHealthyStoreIsKept(t *testing.T) {
 }
 
 // The first release stored its log with raft-boltdb.
-func TestStoreOfRaftBoltDBOpens(t *testing.T) {
+func TestRaftBoltDBCompatibility(t *testing.T) {
 	dir := t.TempDir()
 	old, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, dbFile), MsgpackUseNewTimeFormat: true})
 	must(t, err)
@@ -192,7 +191,7 @@ func TestStoreOfRaftBoltDBOpens(t *testing.T) {
 	want = append(want, logEntries(6, 6, 8)...)
 	must(t, f.close())
 
-	// That version also reads what this one writes, in case the node goes back to it.
+	// The first release must also be able to read what this version writes, in case the node is rolled back.
 	old, err = raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, dbFile)})
 	must(t, err)
 	defer old.Close()
@@ -210,10 +209,10 @@ type olderStore struct{ *raftboltdb.BoltStore }
 
 func (olderStore) replaceFrom(uint64, []*raft.Log) error { return errors.ErrUnsupported }
 
-// flipped is a store whose commands have a flipped bit.
-type flipped struct{ backend }
+// bitFlipStore is a store that flips one bit in every command it reads.
+type bitFlipStore struct{ backend }
 
-func (f flipped) GetLog(i uint64, l *raft.Log) error {
+func (f bitFlipStore) GetLog(i uint64, l *raft.Log) error {
 	err := f.backend.GetLog(i, l)
 	if err == nil && l.Type == raft.LogCommand {
 		l.Data = bytes.Clone(l.Data)
@@ -222,17 +221,17 @@ func (f flipped) GetLog(i uint64, l *raft.Log) error {
 	return err
 }
 
-// A leader that reads a corrupt entry while it sends its log ends Raft completely, and the others
-// elect another leader.
-func TestRaftEndsAfterCorruptReadWhileSending(t *testing.T) {
+// A leader that reads a corrupt entry during replication shuts Raft down completely, and the other servers elect a new
+// leader.
+func TestRaftStopsAfterCorruptReadDuringReplication(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3, nil)
 		defer c.close()
 		c.bootstrap()
 		l := c.leader()
 		c.commit(l, "a")
-		time.Sleep(5 * time.Second) // all followers have the log
-		l.store.backend = flipped{l.store.backend}
+		time.Sleep(5 * time.Second) // let all followers catch up
+		l.store.backend = bitFlipStore{l.store.backend}
 		l.Apply(t.Context(), openRoom("b")) // may or may not take effect
 		select {
 		case <-l.raftDown:
@@ -250,7 +249,7 @@ func TestRaftEndsAfterCorruptReadWhileSending(t *testing.T) {
 	})
 }
 
-// Close leaks no goroutine that waits for a command which is committed but not yet applied.
+// Close does not leak goroutines that are waiting for a committed command to be applied.
 func TestNoOperationOutlivesItsServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var first sync.Once // the first command is slow to apply, so the others queue
@@ -260,7 +259,8 @@ func TestNoOperationOutlivesItsServer(t *testing.T) {
 		defer c.close()
 		c.bootstrap()
 		leader := c.leader()
-		// At shutdown Raft applies each queued command with a chance of one half, so 30 make sure that some are left.
+		// At shutdown Raft applies each queued command with probability 1/2, so 30 commands ensure that some remain
+		// unapplied.
 		for i := range 30 {
 			go func() { _, _ = leader.Apply(t.Context(), openRoom(fmt.Sprint(i))) }()
 			synctest.Wait()
@@ -276,7 +276,7 @@ func TestNoOperationOutlivesItsServer(t *testing.T) {
 }
 
 // A follower catches up within a second after an outage of any length.
-func TestServerCatchesUpAtOnce(t *testing.T) {
+func TestServerCatchesUpQuickly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3, nil)
 		defer c.close()

@@ -14,13 +14,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The files of a store:
+// A store consists of these files:
 //
 //	raft.db      Raft's log and votes
 //	snapshots/   Raft's snapshots
 //	incarnation  ID of the store; exists if raft.db was initialised
 //	progress     last log index and term, see progress
-//	damaged/     the last store that was found damaged
+//	damaged/     the most recent store that was found to be damaged
 const (
 	dbFile          = "raft.db"
 	snapshotDir     = "snapshots" // name chosen by Raft
@@ -29,22 +29,21 @@ const (
 	damagedDir      = "damaged"
 )
 
-// keyIncarnation is the key in raft.db that has the same ID as the incarnation file. If raft.db
-// was emptied, or replaced by that of another store, they differ.
+// keyIncarnation is the key under which raft.db stores the same ID as the incarnation file. The two differ if raft.db
+// was emptied or replaced with another store's file.
 var keyIncarnation = []byte("Incarnation")
 
 // lockTimeout is how long Open waits for another process to close the store.
 const lockTimeout = time.Second
 
-// keepSnapshots is how many snapshots are kept: the newest, and an older one in case it is
-// damaged.
+// keepSnapshots is the number of snapshots to retain: the newest, and an older one in case the newest is corrupt.
 const keepSnapshots = 2
 
 type files struct {
 	store       *checksumStore
 	snapshots   raft.SnapshotStore
 	incarnation string
-	damaged     bool // a new store that replaces a damaged one
+	damaged     bool // true if this store replaced a damaged one
 	close       func() error
 }
 
@@ -64,13 +63,13 @@ func openFiles(cfg Config) (*files, error) {
 	}
 	f, err := reopenFiles(cfg)
 	if errors.Is(err, errCorrupt) {
-		cfg.Log.Error("store is damaged, beginning a new one", "dir", cfg.Dir, "err", err)
+		cfg.Log.Error("store is damaged; creating a new one", "dir", cfg.Dir, "err", err)
 		return replaceFiles(cfg)
 	}
 	return f, err
 }
 
-// memoryFiles returns a store in memory.
+// memoryFiles returns an in-memory store.
 func memoryFiles(cfg Config) *files {
 	snapshots := raft.NewInmemSnapshotStore()
 	return &files{
@@ -83,8 +82,8 @@ func memoryFiles(cfg Config) *files {
 
 func newIncarnation() string { return strings.ToLower(rand.Text()[:13]) }
 
-// replaceFiles moves the store in cfg.Dir to the folder damaged, deletes what was there before,
-// and creates a new store.
+// replaceFiles moves the store in cfg.Dir to the "damaged" subdirectory, replacing that directory's contents, and
+// creates a new store.
 func replaceFiles(cfg Config) (*files, error) {
 	aside := filepath.Join(cfg.Dir, damagedDir)
 	if err := os.RemoveAll(aside); err != nil {
@@ -93,8 +92,8 @@ func replaceFiles(cfg Config) (*files, error) {
 	if err := os.Mkdir(aside, 0o700); err != nil {
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
-	// The incarnation file goes last. If this is interrupted, the next start finds it without a
-	// store and knows that the store is damaged.
+	// Move the incarnation file last. If the move is interrupted, the next start finds that file without a database and
+	// treats the store as damaged.
 	for _, name := range []string{dbFile, snapshotDir, progressFile, incarnationFile} {
 		err := os.Rename(filepath.Join(cfg.Dir, name), filepath.Join(aside, name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -118,7 +117,7 @@ func createFiles(cfg Config) (*files, error) {
 		f.close()
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
-	// Raft starts only after this file is durable, so a store without it has given no votes.
+	// Raft starts only after this file is durable, so a store without it has never cast a vote.
 	if err := writeFile(cfg.Dir, incarnationFile, f.incarnation+"\n"); err != nil {
 		f.close()
 		return nil, fmt.Errorf("consensus: %w", err)
@@ -126,8 +125,7 @@ func createFiles(cfg Config) (*files, error) {
 	return f, nil
 }
 
-// reopenFiles opens an existing store after verifying all of it. errCorrupt says that it must
-// not be used.
+// reopenFiles fully verifies and then opens an existing store. It returns errCorrupt if the store must not be used.
 func reopenFiles(cfg Config) (*files, error) {
 	marker, err := os.ReadFile(filepath.Join(cfg.Dir, incarnationFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -151,8 +149,8 @@ func reopenFiles(cfg Config) (*files, error) {
 	return f, nil
 }
 
-// deleteObsoleteLog deletes the log if it does not lead to the newest snapshot: another server sent
-// that, and this one stopped before it deleted the log.
+// deleteObsoleteLog deletes the log if it is not contiguous with the newest snapshot. This happens when the server
+// received the snapshot from another server and stopped before deleting its log.
 func (f *files) deleteObsoleteLog() error {
 	s := newestSnapshot(f.snapshots)
 	first, err := f.store.FirstIndex()
@@ -199,15 +197,15 @@ func openStore(cfg Config) (_ *files, err error) {
 // bbolt modifies its free list when it opens a file for writing, and that list may be damaged.
 func verify(dir, incarnation string) (err error) {
 	if st, err := os.Stat(filepath.Join(dir, dbFile)); err != nil || st.Size() == 0 {
-		return fmt.Errorf("%w: no or empty %s", errCorrupt, dbFile)
+		return fmt.Errorf("%w: %s is missing or empty", errCorrupt, dbFile)
 	}
 	defer recoverFault(&err)()
 	db, err := openDB(dir, true)
 	if err != nil {
 		return err
 	}
-	// After a panic inside bbolt, Close may wait for a transaction that never ends. Then the
-	// file stays open, and is moved aside.
+	// After a panic inside bbolt, Close may wait forever for an unfinished transaction. In that case the file is left
+	// open, and is later moved aside.
 	clean := false
 	defer func() {
 		if clean {
@@ -222,7 +220,7 @@ func verify(dir, incarnation string) (err error) {
 func verifyDB(s *checksumStore, dir, incarnation string) error {
 	id, err := s.get(keyIncarnation)
 	if err != nil || string(id) != incarnation {
-		return fmt.Errorf("%w: store is of incarnation %q, not %q", errCorrupt, id, incarnation)
+		return fmt.Errorf("%w: store has incarnation %q, expected %q", errCorrupt, id, incarnation)
 	}
 	term, err := s.GetUint64([]byte(keyTerm))
 	if err != nil && !errors.Is(err, errNotFound) {

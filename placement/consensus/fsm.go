@@ -14,8 +14,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// MaxSnapshot bounds the snapshots that this node reads, in bytes: the limit of the state, and
-// room for framing, settings and node records.
+// MaxSnapshot is the maximum size in bytes of a snapshot that this node reads. It is the state size limit plus headroom
+// for framing, settings and node records.
 const MaxSnapshot = 2*state.MaxBytes + 16<<20
 
 // fsm is Raft's state machine. Raft calls Apply and Restore from one goroutine.
@@ -25,7 +25,7 @@ type fsm struct {
 	onApply func(*meshpb.Command)
 
 	mu      sync.Mutex    // guards applied
-	applied chan struct{} // closed and replaced with each new state
+	applied chan struct{} // closed and replaced on every state update
 }
 
 // outcome is what Apply returns to the server that proposed the command.
@@ -43,7 +43,7 @@ func newFSM(onApply func(*meshpb.Command)) *fsm {
 func (f *fsm) Apply(l *raft.Log) any {
 	var cmd meshpb.Command
 	if err := proto.Unmarshal(l.Data, &cmd); err != nil {
-		return outcome{&meshpb.Result{Error: &meshpb.Error{Kind: meshpb.Error_INVALID, Message: "command does not decode"}}, l.Term}
+		return outcome{&meshpb.Result{Error: &meshpb.Error{Kind: meshpb.Error_INVALID, Message: "cannot decode command"}}, l.Term}
 	}
 	if f.onApply != nil {
 		f.onApply(&cmd)
@@ -66,7 +66,7 @@ func (f *fsm) set(s *state.State) {
 	f.applied = make(chan struct{})
 }
 
-// next returns a channel that is closed with the next state.
+// next returns a channel that is closed on the next state update.
 func (f *fsm) next() <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()

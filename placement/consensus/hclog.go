@@ -15,11 +15,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// slogAdapter passes Raft's log lines to slog. It changes them so that operators can use them:
+// slogAdapter forwards Raft's log messages to slog, adjusting them to be useful to operators:
 //
-//   - lines that belong to any election or replication have level debug;
-//   - a peer that does not answer causes one warning every 30 s and not one with each heartbeat;
-//   - servers appear under the names of their nodes.
+//   - routine election and replication messages are logged at debug level;
+//   - an unresponsive peer causes one warning every 30 s instead of one per heartbeat;
+//   - servers are identified by their node names.
 type slogAdapter struct {
 	log     *slog.Logger
 	name    string
@@ -31,40 +31,40 @@ func raftLogger(l *slog.Logger) hclog.Logger {
 	return &slogAdapter{log: l, limiter: &warnLimiter{lastWarning: make(map[string]time.Time)}}
 }
 
-// debugPrefixes start the lines that every start, election and replication causes.
+// debugPrefixes lists the prefixes of routine startup, election and replication messages.
 var debugPrefixes = []string{
 	"no known peers", "initial configuration", "heartbeat timeout reached", "Election timeout reached",
 	"pre-vote", "entering ", "election won", "duplicate requestVote", "rejecting ", "added peer", "removed peer", "updating peer",
 	"appendEntries rejected",
 	"failed to get previous log", "previous log term mis-match", "clearing log suffix", "skipping application of old log",
-	// The peer closed the connection. Its own log says why.
+	// The peer closed the connection. The reason is in the peer's own log.
 	"failed to decode incoming command", "failed to flush response",
 	"compacting logs", "no logs to truncate", "starting snapshot", "creating new snapshot", "reaping snapshot",
 	"snapshot complete", "opening snapshot",
 }
 
-// unreachablePrefixes start the lines that say that a peer cannot be reached.
+// unreachablePrefixes lists the prefixes of messages about an unreachable peer.
 var unreachablePrefixes = []string{
 	"failed to heartbeat to", "failed to appendEntries to", "failed to contact", "failed to make requestVote RPC",
 	"failed to send snapshot to",
 }
 
-// unreachableWarnEvery is how often there is a warning about the same peer.
-const unreachableWarnEvery = 30 * time.Second
+// unreachableWarnInterval is the minimum interval between warnings about the same peer.
+const unreachableWarnInterval = 30 * time.Second
 
-// maxWarnedPeers bounds the peers that warnLimiter remembers. It is more than a cluster has.
+// maxWarnedPeers limits the number of peers that warnLimiter tracks. It exceeds the size of any cluster.
 const maxWarnedPeers = 256
 
-// warnLimiter limits the warnings about each peer that cannot be reached.
+// warnLimiter rate-limits warnings about each unreachable peer.
 type warnLimiter struct {
-	mu          sync.Mutex // guards told
+	mu          sync.Mutex // guards lastWarning
 	lastWarning map[string]time.Time
 }
 
 func (t *warnLimiter) allow(peer string, now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if last, ok := t.lastWarning[peer]; ok && now.Sub(last) < unreachableWarnEvery {
+	if last, ok := t.lastWarning[peer]; ok && now.Sub(last) < unreachableWarnInterval {
 		return false
 	}
 	if len(t.lastWarning) >= maxWarnedPeers {
@@ -78,7 +78,7 @@ func hasAnyPrefix(msg string, list []string) bool {
 	return slices.ContainsFunc(list, func(prefix string) bool { return strings.HasPrefix(msg, prefix) })
 }
 
-// level returns the level for slog.
+// level returns the slog level for a Raft log message.
 func (b *slogAdapter) level(l hclog.Level, msg string, args []any) slog.Level {
 	switch {
 	case l < hclog.Info || hasAnyPrefix(msg, debugPrefixes):
@@ -91,7 +91,7 @@ func (b *slogAdapter) level(l hclog.Level, msg string, args []any) slog.Level {
 				return slog.LevelDebug
 			}
 		}
-		return slog.LevelWarn // a problem of the peer, not an error of this node
+		return slog.LevelWarn // the fault is with the peer, not this node
 	}
 	return slogLevel(l)
 }
@@ -140,13 +140,13 @@ func (b *slogAdapter) Log(l hclog.Level, msg string, args ...any) {
 	b.log.Log(context.Background(), level, "raft: "+msg, attributes(args)...)
 }
 
-// attributes renames Raft's keys to those that this project logs with.
+// attributes renames Raft's attribute keys to the ones this project uses.
 func attributes(args []any) []any {
 	out := make([]any, len(args))
 	copy(out, args)
 	for i, a := range out {
 		if f, ok := a.(hclog.Format); ok && len(f) > 0 {
-			// hclog formats hclog.Fmt values when it writes the line, slog does not know them
+			// hclog expands hclog.Fmt values when it writes a line, but slog does not support them.
 			out[i] = fmt.Sprintf(f[0].(string), f[1:]...)
 		}
 	}
@@ -159,7 +159,7 @@ func attributes(args []any) []any {
 		case "error":
 			out[i] = "err"
 		case "node":
-			out[i] = "server" // the key node already means the node that writes the log
+			out[i] = "server" // the "node" key is already used for the local node
 		}
 	}
 	return out

@@ -12,20 +12,21 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft reports a peer that cannot be reached in several ways and with each heartbeat.
-func TestUnreachablePeerIsLoggedOnceInAWhile(t *testing.T) {
+// Raft logs an unreachable peer with several different messages and on every heartbeat. The adapter rate-limits them
+// all together.
+func TestUnreachablePeerWarningsAreRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		l := raftLogger(slog.New(slog.NewTextHandler(&out, nil)))
 		lyon := raft.Server{ID: "lyon@x", Address: "lyon@x"}
-		silence := func() {
+		logFailures := func() {
 			for range 50 {
 				l.Error("failed to heartbeat to", "peer", raft.ServerAddress("lyon@x"), "backoff time", time.Second, "error", errors.New("EOF"))
 				l.Error("failed to appendEntries to", "peer", lyon, "error", errors.New("EOF"))
 				l.With("id", "x").Warn("failed to contact", "server-id", lyon.ID, "time", time.Second)
 			}
 		}
-		silence()
+		logFailures()
 		if n := strings.Count(out.String(), "\n"); n != 1 {
 			t.Errorf("%d lines, want 1:\n%s", n, &out)
 		}
@@ -33,8 +34,8 @@ func TestUnreachablePeerIsLoggedOnceInAWhile(t *testing.T) {
 			t.Errorf("no %s in %s", want, &out)
 		}
 		l.Error("failed to heartbeat to", "peer", raft.ServerAddress("paris@y"))
-		time.Sleep(unreachableWarnEvery)
-		silence()
+		time.Sleep(unreachableWarnInterval)
+		logFailures()
 		if n := strings.Count(out.String(), "\n"); n != 3 {
 			t.Errorf("%d lines, want one more for paris and one for later:\n%s", n, &out)
 		}

@@ -9,19 +9,19 @@ import (
 	"maille/placement/state"
 )
 
-// Leader returns the name of the leader that this server knows, or "".
+// Leader returns the name of the leader as known to this server, or "" if there is none.
 func (c *Consensus) Leader() string {
 	_, id := c.raft.LeaderWithID()
 	name, _ := splitID(id)
 	return name
 }
 
-// IsLeader reports whether this server is the leader. After it lost its followers it may
-// believe so for one more lease. Only a successful commit proves leadership.
+// IsLeader reports whether this server is the leader. After the server loses contact with its followers, it may keep
+// returning true for one more lease period. Only a successful commit proves leadership.
 func (c *Consensus) IsLeader() bool { return c.raft.State() == raft.Leader }
 
-// Quorum reports whether commits will probably succeed: this server leads, or heard from a
-// leader within twice the heartbeat timeout.
+// Quorum reports whether commits are likely to succeed: this server is the leader, or has heard from a leader within
+// twice the heartbeat timeout.
 func (c *Consensus) Quorum() bool {
 	if c.IsLeader() {
 		return true
@@ -29,7 +29,7 @@ func (c *Consensus) Quorum() bool {
 	return c.Leader() != "" && time.Since(c.raft.LastContact()) < 2*c.Timings().Heartbeat
 }
 
-// Leaderless returns for how long this server has known no leader, 0 if it knows one.
+// Leaderless returns how long this server has been without a known leader, or 0 if there is one.
 func (c *Consensus) Leaderless() time.Duration {
 	if c.Leader() != "" {
 		return 0
@@ -51,8 +51,8 @@ func (c *Consensus) signalLeadership() {
 	c.leadershipChanged = make(chan struct{})
 }
 
-// observeLeadership signals leadership changes. Raft drops observations if the channel is full,
-// so each one only causes a look at the current leader.
+// observeLeadership signals leadership changes. Raft drops observations when the channel is full, so an observation is
+// only used as a trigger to read the current leader.
 func (c *Consensus) observeLeadership() {
 	ch := make(chan raft.Observation, 16)
 	o := raft.NewObserver(ch, false, func(o *raft.Observation) bool {
@@ -86,17 +86,16 @@ func (c *Consensus) Transfer(ctx context.Context, name, incarnation string) erro
 	})
 }
 
-// Barrier waits until everything that was committed before is applied on this server. Only the
-// leader can call it. State is linearizable after it.
+// Barrier waits until all previously committed commands have been applied on this server. It can only be called on the
+// leader. Reading State after it returns is linearizable.
 func (c *Consensus) Barrier(ctx context.Context) error {
 	return c.runOp(ctx, func(enqueue time.Duration) error { return c.await(c.raft.Barrier(enqueue)) })
 }
 
 type watcher struct{ fn func(*state.State) }
 
-// Watch calls fn with the state now and after changes. If several changes come fast, it passes
-// only the newest state. All watchers share one goroutine, so fn must return quickly. The
-// returned function stops the calls.
+// Watch calls fn with the current state, and again after each change. Rapid changes are coalesced, so fn sees only the
+// latest state. All watchers share one goroutine, so fn must return quickly. The returned function cancels the watch.
 func (c *Consensus) Watch(fn func(*state.State)) (cancel func()) {
 	w := &watcher{fn: fn}
 	c.mu.Lock()

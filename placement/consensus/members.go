@@ -16,7 +16,7 @@ type Server struct {
 	Voter       bool
 }
 
-// Servers returns the newest configuration that this server knows, in Raft's order.
+// Servers returns the latest configuration known to this server, in Raft's order.
 func (c *Consensus) Servers() []Server {
 	f := c.raft.GetConfiguration()
 	if f.Error() != nil {
@@ -37,9 +37,9 @@ func serversOf(c raft.Configuration) (out []Server) {
 // must not bootstrap.
 func (c *Consensus) Initialised() bool { return len(c.Servers()) > 0 || c.raft.LastIndex() > 0 }
 
-// Bootstrap starts a new cluster with these servers. One of them must call it, and the others
-// receive the configuration from it. If several call it, all must pass the same list. On an
-// initialised server it does nothing.
+// Bootstrap starts a new cluster with the given servers. One of them must call it, and the others receive the
+// configuration from that server. If several call it, all must pass the same list. It does nothing on an initialised
+// server.
 func (c *Consensus) Bootstrap(servers []Server) error {
 	if c.Initialised() {
 		return nil
@@ -66,8 +66,7 @@ func (c *Consensus) Bootstrap(servers []Server) error {
 	return nil
 }
 
-// AddVoter adds a server that votes, or gives a vote to an existing one. Only the leader can
-// change the membership.
+// AddVoter adds a voting server, or promotes an existing server to voter. Only the leader can change the membership.
 func (c *Consensus) AddVoter(ctx context.Context, name, incarnation string) error {
 	return c.runOp(ctx, func(d time.Duration) error {
 		return c.await(c.raft.AddVoter(serverID(name, incarnation), serverAddress(name, incarnation), 0, d))

@@ -10,23 +10,23 @@ import (
 	"sync"
 )
 
-// progress stores the last log index and the highest term in a file beside raft.db. If raft.db
-// has less than that at the next start, it is an old copy, or a bad sector destroyed its newest
-// page and bbolt silently went back to the page before. Such a server has forgotten votes it
-// gave or entries it acknowledged, and must not go on with its old ID.
+// progress stores the last log index and the highest term in a file next to raft.db. If raft.db is behind those values
+// at the next start, either it is an old copy, or a bad sector destroyed its newest page and bbolt silently fell back
+// to the previous one. Such a server has lost votes it cast or entries it acknowledged, and must not keep using its old
+// ID.
 //
-// The file is written after raft.db and without fsync, but before raft.db and with fsync if the log
-// becomes shorter. So after a power cut it may be behind raft.db, but never ahead.
+// The file is normally written after raft.db, without fsync. When the log is truncated, it is written before raft.db,
+// with fsync. After a power failure it may therefore be behind raft.db, but never ahead.
 type progress struct {
 	mu      sync.Mutex
-	f       *os.File // under mu
-	index   uint64   // under mu
-	maxTerm uint64   // under mu: highest term
+	f       *os.File // guarded by mu
+	index   uint64   // guarded by mu
+	maxTerm uint64   // guarded by mu; highest term seen
 
 	sync func() error // fsyncs f
 }
 
-// The file has the index and the term (8 bytes each), and a CRC32C of both, big endian.
+// The file contains the index and the term (8 bytes each), followed by a CRC32C of both, all big endian.
 const progressSize = 20
 
 func openProgress(path string) (*progress, error) {
@@ -91,8 +91,8 @@ func readProgress(path string) (index, term uint64, ok bool) {
 	return binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), true
 }
 
-// checkProgress returns errCorrupt if the store has less than the file says. last is the last index
-// of the log or of a newer snapshot.
+// checkProgress returns errCorrupt if the store is behind the progress file. last is the last index in the log, or the
+// index of the newest snapshot if that is higher.
 func checkProgress(path string, last, term uint64) error {
 	index, high, ok := readProgress(path)
 	if !ok {
@@ -102,7 +102,7 @@ func checkProgress(path string, last, term uint64) error {
 		return nil
 	}
 	if last < index || term < high {
-		return fmt.Errorf("%w: store at index %d, term %d, on record %d, %d", errCorrupt, last, term, index, high)
+		return fmt.Errorf("%w: store is at index %d, term %d, but had reached index %d, term %d", errCorrupt, last, term, index, high)
 	}
 	return nil
 }

@@ -13,24 +13,23 @@ import (
 	"maille/placement/state"
 )
 
-// The functions of this file work on the store of a server that is stopped, for a cluster that has
-// lost the majority of its voters for good.
+// The functions in this file operate on the store of a stopped server. They are used to recover a cluster that has
+// permanently lost a majority of its voters.
 
-// ErrInUse says that another process has the store open.
+// ErrInUse indicates that another process has the store open.
 var ErrInUse = errors.New("consensus: the store is in use")
 
-// ErrNoStore says that a directory has no store, or one that belongs to no cluster.
-var ErrNoStore = errors.New("consensus: no store of a cluster")
+// ErrNoStore indicates that a directory contains no store, or a store that is not part of a cluster.
+var ErrNoStore = errors.New("consensus: no cluster store found")
 
-// Stored is what a stopped server has stored.
+// Stored describes the contents of a stopped server's store.
 type Stored struct {
-	Index   uint64 // of the last log entry; of several servers, the highest one knows most
+	Index   uint64 // last log index; the server with the highest one is the most up to date
 	Servers []Server
 	State   *state.State
 }
 
-// Inspect reads the store in dir. It fails with ErrNoStore, ErrInUse, or an error that says what is
-// damaged.
+// Inspect reads the store in dir. It fails with ErrNoStore, ErrInUse, or an error that describes the corruption.
 func Inspect(dir string) (Stored, error) {
 	f, err := openStopped(dir)
 	if err != nil {
@@ -40,8 +39,8 @@ func Inspect(dir string) (Stored, error) {
 	return s, errors.Join(err, f.close())
 }
 
-// Recover makes the stopped server name the only one of its cluster, with everything that it has
-// stored. When it runs again, it leads and adds the others. See Restore about now.
+// Recover makes the named stopped server the only member of its cluster, keeping all its stored state. When restarted,
+// it becomes the leader and adds the other nodes. See Restore for the meaning of now.
 func Recover(name, dir string, now time.Time) (Stored, error) {
 	f, err := openStopped(dir)
 	if err != nil {
@@ -49,21 +48,21 @@ func Recover(name, dir string, now time.Time) (Stored, error) {
 	}
 	s, term, err := f.load()
 	if err == nil {
-		err = f.begin(name, s.State, max(uint64(now.UnixMilli()), s.Index+1), term+1)
+		err = f.reset(name, s.State, max(uint64(now.UnixMilli()), s.Index+1), term+1)
 	}
 	return s, errors.Join(err, f.close())
 }
 
-// Restore creates a store in dir for the stopped server name, as the only one of a cluster with the
-// state s. An existing store is moved to the folder damaged.
+// Restore creates a store in dir that makes the named stopped server the only member of a cluster with state s. Any
+// existing store is moved to the "damaged" subdirectory.
 //
-// The log index and the epochs of new rooms continue from now, in milliseconds, which is more than any
-// cluster has used. So other servers and nodes give up what they had after s.
+// The log index and the epochs of new rooms continue from now in Unix milliseconds, which is higher than any value a
+// cluster has used. Other servers and nodes therefore discard any state that is newer than s.
 func Restore(name, dir string, s *state.State, now time.Time) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("consensus: %w", err)
 	}
-	// Whoever has the store open would continue to write to it after the move.
+	// A process that has the store open would keep writing to it after the move.
 	if old, err := openDB(dir, true); err == nil {
 		old.Close()
 	} else if errors.Is(err, ErrInUse) {
@@ -73,7 +72,7 @@ func Restore(name, dir string, s *state.State, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.begin(name, s, uint64(now.UnixMilli()), 1), f.close())
+	return errors.Join(f.reset(name, s, uint64(now.UnixMilli()), 1), f.close())
 }
 
 func stoppedConfig(dir string) Config { return Config{Dir: dir, Log: slog.New(slog.DiscardHandler)} }
@@ -85,7 +84,7 @@ func openStopped(dir string) (*files, error) {
 	return reopenFiles(stoppedConfig(dir))
 }
 
-// load returns the state after the whole log, as if all of it was committed, and the last term.
+// load replays the whole log as if all of it were committed, and returns the resulting state and the last term.
 func (f *files) load() (s Stored, term uint64, err error) {
 	var conf raft.Configuration
 	machine := newFSM(nil)
@@ -127,15 +126,15 @@ func (f *files) load() (s Stored, term uint64, err error) {
 	return s, max(term, current), err
 }
 
-// begin replaces the log by a snapshot of s at index, with this server as the only one.
-func (f *files) begin(name string, s *state.State, index, term uint64) error {
+// reset replaces the log with a snapshot of s at index, in which this server is the only member.
+func (f *files) reset(name string, s *state.State, index, term uint64) error {
 	if err := f.store.SetUint64([]byte(keyTerm), term); err != nil {
 		return err
 	}
 	conf := raft.Configuration{Servers: []raft.Server{{
 		Suffrage: raft.Voter, ID: serverID(name, f.incarnation), Address: serverAddress(name, f.incarnation),
 	}}}
-	_, addresses := raft.NewInmemTransport("") // encodes the server's address
+	_, addresses := raft.NewInmemTransport("") // only used to encode the server's address
 	sink, err := f.snapshots.Create(raft.SnapshotVersionMax, index, term, conf, index, addresses)
 	if err != nil {
 		return fmt.Errorf("consensus: %w", err)

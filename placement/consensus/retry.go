@@ -8,10 +8,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The backoff between retries doubles from firstRetry up to maxRetry.
+// The retry backoff doubles from minBackoff up to maxBackoff.
 const (
-	firstRetry = 10 * time.Millisecond
-	maxRetry   = 250 * time.Millisecond
+	minBackoff = 10 * time.Millisecond
+	maxBackoff = 250 * time.Millisecond
 )
 
 // retryTransport retries log replication until the follower answers. When Raft 1.7.3 sees the
@@ -27,7 +27,7 @@ type retryTransport struct {
 // are not retried: Raft repeats them itself, and logs their failures.
 func (t *retryTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, res *raft.AppendEntriesResponse) error {
 	heartbeat := req.PrevLogEntry == 0 && len(req.Entries) == 0 && req.LeaderCommitIndex == 0
-	for pause := firstRetry; ; pause = min(2*pause, maxRetry) {
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
 		err := t.NetworkTransport.AppendEntries(id, to, req, res)
 		if err == nil || heartbeat {
 			return err
@@ -37,14 +37,14 @@ func (t *retryTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, 
 			return err
 		case <-time.After(pause):
 		}
-		if !t.leads(id, req.Term) {
+		if !t.isLeaderOf(id, req.Term) {
 			return err
 		}
 	}
 }
 
-// leads reports whether this server is still the leader in term, and id is still in the configuration.
-func (t *retryTransport) leads(id raft.ServerID, term uint64) bool {
+// isLeaderOf reports whether this server is still the leader in term, and id is still in the configuration.
+func (t *retryTransport) isLeaderOf(id raft.ServerID, term uint64) bool {
 	r := t.raft.Load()
 	return r != nil && r.State() == raft.Leader && r.CurrentTerm() == term &&
 		slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == id })

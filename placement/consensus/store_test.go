@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// onDisk stores each server in its own folder of dir.
+// onDisk gives each server its own subdirectory of dir.
 func onDisk(dir string, opt func(*Config)) func(*Config) {
 	return func(cfg *Config) {
 		cfg.Dir = filepath.Join(dir, cfg.Name)
@@ -104,8 +104,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// A store that is not what this server last wrote is replaced by a new one with a new server
-// ID.
+// A store that differs from what this server last wrote is replaced with a new one that has a new server ID.
 func TestDamagedStoreIsReplaced(t *testing.T) {
 	good, id := stoppedStore(t, 5)
 	other, _ := stoppedStore(t, 5)
@@ -155,7 +154,7 @@ func TestDamagedStoreIsReplaced(t *testing.T) {
 	}
 }
 
-// The copy lacks entries that the server acknowledged later. The progress file shows that.
+// An old copy of the store lacks entries that the server acknowledged later, which the progress file reveals.
 func TestOldCopyOfStoreIsRejected(t *testing.T) {
 	dir, id := stoppedStore(t, 3)
 	old, err := os.ReadFile(filepath.Join(dir, dbFile))
@@ -252,8 +251,8 @@ func entries(t *testing.T, dir string) string {
 	return b.String()
 }
 
-// A server that lost its store has forgotten its votes and must not vote under its old ID. So,
-// of three servers, the only one that still has its store has no majority.
+// A server that lost its store has lost its voting record and must not vote under its old ID. In a three-server
+// cluster, it therefore cannot form a majority with the only other running server.
 func TestServerWithNewStoreDoesNotVoteUnderOldID(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -276,7 +275,7 @@ func TestServerWithNewStoreDoesNotVoteUnderOldID(t *testing.T) {
 		}
 		c.net.Revive("n2")
 		c.start("n2", opt)
-		c.wait("a leader of the two that remember", time.Minute, func() bool {
+		c.wait("leader among the two servers with intact stores", time.Minute, func() bool {
 			return c.up["n2"].IsLeader() || c.up["n3"].IsLeader()
 		})
 	})

@@ -14,20 +14,19 @@ import (
 
 var errIsolated = errors.New("consensus: server is isolated")
 
-// maxConns bounds the open connections. Each peer needs three pooled ones in each direction and one
-// for a snapshot, so this is enough for more than 60 peers.
+// maxConns limits the number of open connections. Each peer needs three pooled connections in each direction and one
+// for snapshots, so this is enough for more than 60 peers.
 const maxConns = 512
 
-// prefaceTimeout bounds how long a new connection may take to send its preface.
+// prefaceTimeout is the timeout for reading the preface of a new connection.
 const prefaceTimeout = 5 * time.Second
 
-// streamLayer is Raft's StreamLayer on top of Config.Listener and Config.Dial. It knows every
-// open connection, so that setIsolated and Close can close all of them.
+// streamLayer implements raft.StreamLayer on top of Config.Listener and Config.Dial. It tracks every open connection,
+// so that setIsolated and Close can close them all.
 //
-// Raft's requests do not say for which server they are. So each connection starts with a
-// preface: the ID of that server, name@incarnation, after one byte with its length. A node that
-// came back with a new store rejects connections for its old ID, because it has forgotten the
-// votes it gave under that ID.
+// Raft's requests do not identify their target server, so each connection starts with a preface: one length byte
+// followed by the target's ID, name@incarnation. A node that restarted with a new store rejects connections for its old
+// ID, because it has lost the votes it cast under that ID.
 type streamLayer struct {
 	net.Listener
 	dial func(ctx context.Context, node string) (net.Conn, error)
@@ -36,9 +35,9 @@ type streamLayer struct {
 	cancel context.CancelFunc
 
 	mu       sync.Mutex
-	id       raft.ServerID      // under mu: ID of this server
-	isolated bool               // under mu
-	conns    map[*conn]struct{} // under mu
+	id       raft.ServerID      // guarded by mu; this server's ID
+	isolated bool               // guarded by mu
+	conns    map[*conn]struct{} // guarded by mu
 	accepted sync.WaitGroup     // accepted connections that Raft has not closed
 }
 
@@ -71,9 +70,9 @@ func (l *streamLayer) Addr() net.Addr { return address(l.ownID()) }
 
 func (l *streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	l.mu.Lock()
-	muted := l.isolated
+	isolated := l.isolated
 	l.mu.Unlock()
-	if muted {
+	if isolated {
 		return nil, errIsolated
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, timeout)
@@ -166,11 +165,11 @@ type conn struct {
 	accepted bool
 	once     sync.Once
 
-	prefaceRead bool // used only by the goroutine that reads
+	prefaceRead bool // accessed only by the reading goroutine
 }
 
-// Read reads the preface of an accepted connection first. Accept does not do it, because a slow
-// peer would keep others from connecting.
+// Read first consumes the preface of an accepted connection. This is not done in Accept, where a slow peer would block
+// other peers from connecting.
 func (c *conn) Read(b []byte) (int, error) {
 	if c.accepted && !c.prefaceRead {
 		if err := c.layer.readPreface(c.Conn); err != nil {

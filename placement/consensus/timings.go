@@ -2,32 +2,30 @@ package consensus
 
 import "time"
 
-// Timings are Raft's timeouts. Followers notice a dead leader after one to two times Heartbeat.
-// The election takes a round trip, and one to two times Election more if the votes are split.
+// Timings holds Raft's timeouts. Followers detect a dead leader after one to two times Heartbeat. An election takes one
+// round trip, plus one to two times Election if the vote is split.
 type Timings struct {
 	Heartbeat time.Duration // a follower that hears nothing for this long starts an election
 	Election  time.Duration // a candidate starts a new election after this time; >= Heartbeat
 	Lease     time.Duration // a leader that cannot reach a quorum for this long steps down; <= Heartbeat
-	Commit    time.Duration // without new entries, followers learn the commit index this often
-	RPC       time.Duration // timeout of one request between servers
+	Commit    time.Duration // how often followers are sent the commit index when there are no new entries
+	RPC       time.Duration // timeout for a single RPC between servers
 }
 
-// DefaultTimings is for round trips of up to 100 ms. Measured with 30 ms links, it takes 2.2 s
-// at the median and 2.9 s at the 95th percentile from the death of a leader to the next commit.
+// DefaultTimings suits RTTs of up to 100 ms. With 30 ms links, the measured time from a leader's death to the next
+// commit is 2.2 s at the median and 2.9 s at the 95th percentile.
 var DefaultTimings = Timings{
 	Heartbeat: time.Second,
 	Election:  time.Second,
-	Lease:     time.Second, // the longest that Raft allows; see SetRTT
+	Lease:     time.Second, // the maximum that Raft allows; see SetRTT
 	Commit:    50 * time.Millisecond,
 	RPC:       3 * time.Second,
 }
 
-// electionRTTs is how many round trips an election timeout has. Ongaro's Raft thesis recommends
-// ten to twenty.
+// electionRTTs is the election timeout as a multiple of the RTT. Ongaro's Raft thesis recommends ten to twenty.
 const electionRTTs = 10
 
-// ForRTT returns DefaultTimings, with longer timeouts if the longest round trip between voters
-// needs them.
+// ForRTT returns DefaultTimings, with the timeouts increased as needed for the given maximum RTT between voters.
 func ForRTT(rtt time.Duration) Timings {
 	t := DefaultTimings
 	if h := electionRTTs * rtt; h > t.Heartbeat {
@@ -56,14 +54,13 @@ func (t Timings) withDefaults() Timings {
 	return t
 }
 
-// ElectionBudget returns how long a cluster with a quorum may have no leader: the time to
-// notice that the leader died, and one split vote.
+// ElectionBudget returns how long a cluster with a quorum can be expected to be without a leader: the time to detect
+// the leader's failure, plus one split vote.
 func (t Timings) ElectionBudget() time.Duration { return 2*t.Heartbeat + 2*t.Election }
 
-// SetRTT adapts the timeouts to the longest round trip between voters, but never below those in
-// Config. The lease does not change, because Raft cannot change it while it runs. A leader first
-// hears from its followers after it has connected to them and waited for an answer, so the default
-// lease is long enough for the longest round trips.
+// SetRTT adapts the timeouts to the maximum RTT between voters, but never lowers them below the values in Config. The
+// lease is not adapted, because Raft cannot change it at runtime. A new leader must connect to its followers and wait
+// for a response before it first hears from them, so the default lease is sized for the highest RTTs.
 func (c *Consensus) SetRTT(rtt time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,12 +70,12 @@ func (c *Consensus) SetRTT(rtt time.Duration) {
 	}
 	was := c.timings
 	if change := (t.Heartbeat - was.Heartbeat).Abs(); change*5 <= was.Heartbeat && t.Heartbeat != c.cfg.Timings.Heartbeat || change == 0 {
-		return // ignore changes of up to a fifth, which are noise in the measurement
+		return // ignore changes of up to 20% as measurement noise
 	}
 	conf := c.raft.ReloadableConfig()
 	conf.HeartbeatTimeout, conf.ElectionTimeout = t.Heartbeat, t.Election
 	if err := c.raft.ReloadConfig(conf); err != nil {
-		c.cfg.Log.Warn("raft timings", "err", err)
+		c.cfg.Log.Warn("failed to change raft timings", "err", err)
 		return
 	}
 	c.timings = t

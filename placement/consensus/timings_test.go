@@ -10,7 +10,7 @@ import (
 	"maille/bench/sim"
 )
 
-// Voters on two sides of the earth keep their leader. Connections take two round trips, as with TLS.
+// Voters on opposite sides of the globe keep a stable leader. Connecting takes two round trips, as with TLS.
 func TestLeaderStaysWithLongRoundTrips(t *testing.T) {
 	for _, rtt := range []time.Duration{300 * time.Millisecond, 500 * time.Millisecond, 600 * time.Millisecond} {
 		t.Run(rtt.String(), func(t *testing.T) {
@@ -29,15 +29,15 @@ func TestLeaderStaysWithLongRoundTrips(t *testing.T) {
 				}
 				c.bootstrap()
 				l := c.leader()
-				began := time.Now()
-				for time.Since(began) < 10*time.Minute {
+				start := time.Now()
+				for time.Since(start) < 10*time.Minute {
 					select {
 					case <-l.Changes():
-						t.Fatalf("the leadership changed after %v", time.Since(began))
+						t.Fatalf("the leadership changed after %v", time.Since(start))
 					case <-time.After(10 * time.Second):
 					}
 					if !l.IsLeader() {
-						t.Fatalf("no longer leads after %v", time.Since(began))
+						t.Fatalf("no longer leads after %v", time.Since(start))
 					}
 				}
 			})

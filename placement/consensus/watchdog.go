@@ -11,45 +11,44 @@ import (
 // stopwatch measures how long an operation has been running. It uses the monotonic clock, so
 // that setting the host's clock does not look like a stall.
 type stopwatch struct {
-	base  time.Time
-	began atomic.Int64 // start of the operation in ns after base, 0 if none runs
+	base      time.Time
+	startedAt atomic.Int64 // start time in ns since base, or 0 if no operation is running
 }
 
 func newStopwatch() *stopwatch { return &stopwatch{base: time.Now()} }
 
-func (w *stopwatch) start() { w.began.Store(max(int64(time.Since(w.base)), 1)) }
-func (w *stopwatch) stop()  { w.began.Store(0) }
+func (w *stopwatch) start() { w.startedAt.Store(max(int64(time.Since(w.base)), 1)) }
+func (w *stopwatch) stop()  { w.startedAt.Store(0) }
 
 func (w *stopwatch) elapsed() time.Duration {
-	if at := w.began.Load(); at != 0 {
+	if at := w.startedAt.Load(); at != 0 {
 		return time.Since(w.base) - time.Duration(at)
 	}
 	return 0
 }
 
-// While an fsync stalls, a leader still sends heartbeats but commits nothing, and its followers
-// see no reason to elect another one. So a watchdog measures how long writes take.
+// While an fsync is stalled, a leader still sends heartbeats but commits nothing, so its followers see no reason to
+// elect a new one. A watchdog therefore monitors how long writes take.
 const (
-	// canaryEvery is how often the watchdog tests the disk with a small write and fsync.
-	canaryEvery = 500 * time.Millisecond
-	// isolateAfter is how long a write may stall before this server closes its connections to
-	// the others, so that they elect a new leader. It cannot transfer the leadership, because
-	// Raft would first wait for the stalled write.
+	// canaryInterval is how often the watchdog probes the disk with a small write and fsync.
+	canaryInterval = 500 * time.Millisecond
+	// isolateAfter is how long a write may stall before this server closes its peer connections to force the election
+	// of a new leader. It cannot transfer leadership instead, because Raft would first wait for the stalled write.
 	isolateAfter = 2 * time.Second
-	// abandonAfter is how long a write may stall before this node abandons Raft for good.
+	// abandonAfter is how long a write may stall before this node permanently abandons Raft.
 	abandonAfter = 5 * time.Second
 )
 
-// watchDisk runs until Raft shuts down. It checks both Raft's own writes and the test writes.
+// watchDisk runs until Raft shuts down. It monitors both Raft's own writes and the canary writes.
 func (c *Consensus) watchDisk() {
 	canary := newStopwatch()
 	trigger := make(chan struct{})
 	defer close(trigger)
 	// Close does not wait for this goroutine, because it may be blocked in a stalled fsync.
 	go runCanary(c.cfg, trigger, canary)
-	tick := time.NewTicker(canaryEvery / 2)
+	tick := time.NewTicker(canaryInterval / 2)
 	defer tick.Stop()
-	muted := false
+	isolated := false
 	for {
 		select {
 		case <-c.raftDown:
@@ -58,20 +57,20 @@ func (c *Consensus) watchDisk() {
 		}
 		select {
 		case trigger <- struct{}{}:
-		default: // the last test write still runs
+		default: // the previous canary write is still in progress
 		}
 		stalled := max(c.store.writing.elapsed(), canary.elapsed())
 		switch {
 		case stalled >= abandonAfter:
 			c.abandonRaft(fmt.Errorf("consensus: disk stalled for %v", stalled.Round(time.Second)))
 			return
-		case stalled >= isolateAfter && !muted:
-			muted = true
-			c.cfg.Log.Warn("disk stalls, letting others elect a leader", "stalled", stalled)
+		case stalled >= isolateAfter && !isolated:
+			isolated = true
+			c.cfg.Log.Warn("disk is stalled; disconnecting so that the other nodes can elect a leader", "stalled", stalled)
 			c.layer.setIsolated(true)
-		case stalled == 0 && muted:
-			muted = false
-			c.cfg.Log.Info("disk works again")
+		case stalled == 0 && isolated:
+			isolated = false
+			c.cfg.Log.Info("disk has recovered")
 			c.layer.setIsolated(false)
 		}
 	}
@@ -80,7 +79,7 @@ func (c *Consensus) watchDisk() {
 func runCanary(cfg Config, trigger <-chan struct{}, busy *stopwatch) {
 	f, err := os.OpenFile(filepath.Join(cfg.Dir, "canary"), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
-		cfg.Log.Warn("disk watchdog sees only raft's own writes", "err", err)
+		cfg.Log.Warn("cannot open the canary file; the disk watchdog will only monitor raft's own writes", "err", err)
 		for range trigger {
 		}
 		return

@@ -78,7 +78,7 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 	}
 	withFaultyDisks(t, t.TempDir(), func(t *testing.T, c *cluster, gates map[string]*faultyDisk) {
 		l := c.leader()
-		began := time.Now()
+		start := time.Now()
 		gates[l.Name()].stall()
 		if _, err := l.Apply(t.Context(), openRoom("b")); !errors.Is(err, ErrUncertain) {
 			t.Errorf("apply on a stalled disk: %v, want ErrUncertain", err)
@@ -93,7 +93,7 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 			}
 			return false
 		})
-		t.Logf("commits again after %v", time.Since(began))
+		t.Logf("commits again after %v", time.Since(start))
 		c.wait("abandoned Raft", 10*time.Second, func() bool { return l.Failed() != nil })
 		if l.State().Room("a") == nil {
 			t.Error("the state is gone")
@@ -107,8 +107,8 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 	})
 }
 
-// A leader whose disk stalls for a time between isolateAfter and abandonAfter loses the
-// leadership but stays a member. It may win the election if the votes of the others were split.
+// A leader whose disk stalls for longer than isolateAfter but less than abandonAfter loses leadership but remains a
+// member. It may be re-elected if the other servers split their votes.
 func TestLeaderReturnsAsFollowerAfterStall(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -125,7 +125,7 @@ func TestLeaderReturnsAsFollowerAfterStall(t *testing.T) {
 				kept++
 			}
 			c.commit(next, "b")
-			c.waitForRoom("b") // also on the server that stalled
+			c.waitForRoom("b") // including the server that stalled
 			if err := l.Failed(); err != nil {
 				t.Errorf("Raft was abandoned: %v", err)
 			}
@@ -136,8 +136,7 @@ func TestLeaderReturnsAsFollowerAfterStall(t *testing.T) {
 	}
 }
 
-// Raft panics if it cannot save its term. The store must abandon Raft before that, and the
-// process continues.
+// Raft panics if it cannot save its term. The store must abandon Raft first, so that the process keeps running.
 func TestFullDiskAbandonsRaftButNotTheProcess(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -172,7 +171,7 @@ func TestCorruptEntryIsNeverReturned(t *testing.T) {
 		}
 		done := make(chan struct{})
 		go func() {
-			defer close(done) // GetLog ends the calling goroutine, which usually is Raft's
+			defer close(done) // GetLog terminates the calling goroutine, which is normally one of Raft's
 			l.store.GetLog(last, new(raft.Log))
 			t.Error("a corrupt entry was returned")
 		}()
