@@ -15,45 +15,44 @@ import (
 )
 
 const (
-	// bootstrapEvery is how often a node that belongs to no cluster tries to start or join one.
-	bootstrapEvery = 500 * time.Millisecond
-	// statusTimeout bounds one Status call to one node.
+	// bootstrapInterval is how often a node that is not in a cluster tries to bootstrap or join one.
+	bootstrapInterval = 500 * time.Millisecond
+	// statusTimeout is the timeout for a single Status call.
 	statusTimeout = 2 * time.Second
-	// notJoinedWarnEvery is how often a node that belongs to no cluster warns its operator and
-	// says what to check.
-	notJoinedWarnEvery = 30 * time.Second
+	// notJoinedWarnInterval is how often a node that is not in a cluster logs a warning with troubleshooting hints.
+	notJoinedWarnInterval = 30 * time.Second
 )
 
-// initialServers returns the Raft servers of a new cluster: the first expect nodes, by name,
-// that are willing to vote. It returns nil while gossip knows fewer.
+// initialServers returns the Raft servers of a new cluster: the first expect voter-eligible nodes in name order. It
+// returns nil if gossip has not discovered that many yet.
 func initialServers(v view.Snapshot, expect int) []consensus.Server {
-	var willing []voter
+	var eligible []voter
 	incarnations := map[string]string{}
 	for _, n := range v.Nodes {
-		if n.Voter && n.State == view.Serving && n.Incarnation != "" && len(willing) < expect {
-			willing = append(willing, voter{name: n.Name, region: n.Region})
+		if n.Voter && n.State == view.Serving && n.Incarnation != "" && len(eligible) < expect {
+			eligible = append(eligible, voter{name: n.Name, region: n.Region})
 			incarnations[n.Name] = n.Incarnation
 		}
 	}
-	if len(willing) < expect {
+	if len(eligible) < expect {
 		return nil
 	}
-	voting := spreadVoters(willing, oddVoterCount(expect))
+	voting := spreadVoters(eligible, oddVoterCount(expect))
 	var out []consensus.Server
-	for _, w := range willing {
+	for _, w := range eligible {
 		out = append(out, consensus.Server{Name: w.name, Incarnation: incarnations[w.name], Voter: slices.Contains(voting, w.name)})
 	}
 	slices.SortFunc(out, func(a, b consensus.Server) int { return cmp.Compare(a.Name, b.Name) })
 	return out
 }
 
-// bootstrap returns when this node belongs to a cluster. Exactly one node starts a new cluster:
-// the first voter among the initial servers, after every node that gossip knows has answered
-// that it belongs to none, and promised to start none with another node. The others get their
-// configuration from it. So nodes that see different parts of the network cannot start two
-// clusters with common servers, and a node that lost its store does not start a second one.
+// bootstrap blocks until this node is part of a cluster. Exactly one node bootstraps a new cluster: the first voter
+// among the initial servers. It does so only after every node known through gossip has confirmed that it is not in a
+// cluster and has promised not to form one with another node. The other nodes receive their configuration from it. As a
+// result, nodes with different views of the network cannot bootstrap two clusters with overlapping servers, and a node
+// that lost its store does not bootstrap a second cluster.
 func (s *Service) bootstrap(ctx context.Context) {
-	tick := time.NewTicker(bootstrapEvery)
+	tick := time.NewTicker(bootstrapInterval)
 	defer tick.Stop()
 	defer s.waiting.Store(nil)
 	var reason string
@@ -65,7 +64,7 @@ func (s *Service) bootstrap(ctx context.Context) {
 			s.waiting.Store(new(reason))
 			s.logger.Info("not starting a cluster yet", "why", err)
 		}
-		if now := s.now(); now.Sub(since) >= notJoinedWarnEvery {
+		if now := s.now(); now.Sub(since) >= notJoinedWarnInterval {
 			since = now
 			s.logger.Warn("still not part of a cluster", "why", reason, "hint", notJoinedHint(s.cfg.View()))
 		}
@@ -77,7 +76,8 @@ func (s *Service) bootstrap(ctx context.Context) {
 	}
 }
 
-// Waiting returns why this node belongs to no cluster yet, and what to check; both are empty once it does.
+// Waiting returns the reason why this node is not in a cluster yet, and a troubleshooting hint. Both are empty once it
+// has joined.
 func (s *Service) Waiting() (why, hint string) {
 	if reason := s.waiting.Load(); reason != nil && !s.log.Initialised() {
 		return *reason, notJoinedHint(s.cfg.View())
@@ -85,13 +85,12 @@ func (s *Service) Waiting() (why, hint string) {
 	return "", ""
 }
 
-// notJoinedHint returns what an operator should check, which depends on whether gossip finds
-// other nodes.
+// notJoinedHint returns a troubleshooting hint, which depends on whether gossip has discovered other nodes.
 func notJoinedHint(v view.Snapshot) string {
 	if len(v.Nodes) < 2 {
-		return "no other node is found; check seeds, gossip_keys, cluster, and that the gossip port is open, TCP and UDP"
+		return "no other nodes discovered; check the seeds, gossip_keys and cluster settings, and that the gossip port is open for both TCP and UDP"
 	}
-	return "other nodes are found but have not added this one; if that lasts, check that its certificate is from their authority, that the cluster port is open, and bootstrap_expect if the cluster is new"
+	return "other nodes were discovered but have not added this node; if this persists, check that its certificate was issued by the same CA, that the cluster port is open and, for a new cluster, the bootstrap_expect setting"
 }
 
 func (s *Service) tryBootstrap(ctx context.Context) error {
@@ -105,74 +104,74 @@ func (s *Service) tryBootstrap(ctx context.Context) error {
 	}
 	first := servers[slices.IndexFunc(servers, func(c consensus.Server) bool { return c.Voter })]
 	if first.Name != s.cfg.Self || first.Incarnation != s.log.Incarnation() {
-		return fmt.Errorf("%s starts the cluster", first.Name)
+		return fmt.Errorf("waiting for %s to bootstrap the cluster", first.Name)
 	}
-	if err := s.askAll(ctx, v, ""); err != nil {
+	if err := s.checkAllNodes(ctx, v, ""); err != nil {
 		return err
 	}
-	// Only now, so that a node that cannot start the cluster does not delay others.
-	ctx, cancel := context.WithTimeout(ctx, promiseLife/2)
+	// Promises are requested only after the check above, so that a node that cannot bootstrap the cluster does not
+	// delay others.
+	ctx, cancel := context.WithTimeout(ctx, promiseTTL/2)
 	defer cancel()
-	if err := s.askAll(ctx, v, s.cfg.Self); err != nil {
+	if err := s.checkAllNodes(ctx, v, s.cfg.Self); err != nil {
 		return err
 	}
 	s.logger.Info("starting a cluster", "servers", servers, "damaged", s.log.Damaged())
 	return s.log.Bootstrap(servers)
 }
 
-// askAll returns nil if all nodes belong to no cluster, and promised to start none with another node
-// than starter, if that is set. Nodes are asked in the order of their names, also this one, so that
-// of two nodes that ask for promises at once, one gets them all.
-func (s *Service) askAll(ctx context.Context, v view.Snapshot, starter string) error {
+// checkAllNodes returns nil if no node is in a cluster and, when starter is set, every node has promised to form a
+// cluster only with starter. All nodes, including this one, are queried in name order, so that when two nodes request
+// promises concurrently, one of them gets them all.
+func (s *Service) checkAllNodes(ctx context.Context, v view.Snapshot, starter string) error {
 	for _, n := range v.Nodes {
 		if n.State == view.Left {
 			continue
 		}
 		var promised string
 		if n.Name == s.cfg.Self {
-			promised = s.promise.ask(starter, s.now())
+			promised = s.promise.request(starter, s.now())
 		} else {
 			res, err := s.status(ctx, n.Name, starter)
 			switch {
 			case err != nil:
-				return fmt.Errorf("%s does not answer: %w", n.Name, err)
+				return fmt.Errorf("%s is not responding: %w", n.Name, err)
 			case res.GetInitialised():
-				return fmt.Errorf("%s belongs to a cluster, waiting for its leader to add this node", n.Name)
+				return fmt.Errorf("%s is already in a cluster; waiting for its leader to add this node", n.Name)
 			case res.GetIncarnation() != n.Incarnation:
 				return fmt.Errorf("%s has just restarted", n.Name)
 			}
 			promised = res.GetPromised()
 		}
-		if promised != starter && promised != "" { // older versions promise nothing
-			return fmt.Errorf("%s starts a cluster with %s", n.Name, promised)
+		if promised != starter && promised != "" { // older versions make no promises
+			return fmt.Errorf("%s is bootstrapping a cluster with %s", n.Name, promised)
 		}
 	}
 	return nil
 }
 
-// promiseLife is how long a node keeps its promise. It gives a new cluster time to elect its leader,
-// who then sends the others the configuration.
-const promiseLife = 30 * time.Second
+// promiseTTL is how long a promise is binding. It gives a new cluster time to elect a leader, which then sends the
+// configuration to the other nodes.
+const promiseTTL = 30 * time.Second
 
-// promise is the node with which this one starts a new cluster.
+// promise records which node this node has agreed to bootstrap a cluster with.
 type promise struct {
-	mu sync.Mutex
-	to string    // under mu
-	at time.Time // under mu
+	mu     sync.Mutex
+	holder string    // guarded by mu
+	at     time.Time // guarded by mu
 }
 
-// ask promises starter to start no cluster with another node, unless another one has the promise. It
-// returns who has it.
-func (p *promise) ask(starter string, now time.Time) string {
+// request grants the promise to starter unless another node holds an unexpired one. It returns the current holder.
+func (p *promise) request(starter string, now time.Time) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if starter == "" {
 		return ""
 	}
-	if p.to == starter || now.Sub(p.at) >= promiseLife {
-		p.to, p.at = starter, now
+	if p.holder == starter || now.Sub(p.at) >= promiseTTL {
+		p.holder, p.at = starter, now
 	}
-	return p.to
+	return p.holder
 }
 
 func (s *Service) status(ctx context.Context, node, starter string) (*meshpb.StatusResponse, error) {

@@ -10,9 +10,9 @@ import (
 	"maille/bench/sim"
 )
 
-// Of four nodes, two do not see each other in gossip at first, and both could start a cluster with
-// three nodes. Only one does, and the others join it.
-func TestOneClusterStartsWhileNodesMissEachOther(t *testing.T) {
+// Two of four nodes initially cannot see each other in gossip, so each of them could bootstrap a three-node cluster.
+// Only one does, and the other nodes join it.
+func TestSingleBootstrapWithPartialGossipViews(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -48,7 +48,7 @@ func TestOneClusterStartsWhileNodesMissEachOther(t *testing.T) {
 	}
 }
 
-// A node keeps its promise to start a cluster with one other node only, until that had enough time.
+// A node honours its promise to bootstrap with one specific node until the promise expires.
 func TestPromiseIsKept(t *testing.T) {
 	var p promise
 	now := time.Unix(1000, 0)
@@ -59,14 +59,14 @@ func TestPromiseIsKept(t *testing.T) {
 	}{
 		{0, "", ""},
 		{0, "a", "a"},
-		{promiseLife - time.Second, "b", "a"},
+		{promiseTTL - time.Second, "b", "a"},
 		{0, "a", "a"},
-		{promiseLife - time.Second, "b", "a"},
+		{promiseTTL - time.Second, "b", "a"},
 		{time.Second, "b", "b"},
 		{0, "a", "b"},
 	} {
 		now = now.Add(step.after)
-		if got := p.ask(step.starter, now); got != step.want {
+		if got := p.request(step.starter, now); got != step.want {
 			t.Errorf("%q at %v: %q, want %q", step.starter, now, got, step.want)
 		}
 	}

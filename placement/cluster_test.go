@@ -15,9 +15,9 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Another node creates a new room within 5 s after the leader died, and never assigns it to the
-// dead node once gossip has noticed. Raft's timeouts are random and votes may split repeatedly,
-// so about one election in a thousand takes longer.
+// Within 5 s of the leader's death, another node can create a room, and it never assigns one to the dead node once
+// gossip has detected the failure. Raft's timeouts are random and votes may split repeatedly, so about one election in
+// a thousand takes longer.
 func TestRoomsCanBeCreatedSoonAfterLeaderDied(t *testing.T) {
 	var took []time.Duration
 	for range 10 {
@@ -27,10 +27,10 @@ func TestRoomsCanBeCreatedSoonAfterLeaderDied(t *testing.T) {
 			l := m.leader(3, 3)
 			first := m.join(m.up()[0], "before", "l")
 			m.kill(l.name)
-			began := time.Now()
+			start := time.Now()
 			survivors := m.up()
-			a := m.joinAgain(survivors[0], "after", survivors[1].self.Region)
-			took = append(took, time.Since(began))
+			a := m.joinWithRetry(survivors[0], "after", survivors[1].self.Region)
+			took = append(took, time.Since(start))
 			if a.Epoch <= first.Epoch || a.Node != survivors[1].name || !a.Created {
 				t.Errorf("%+v", a)
 			}
@@ -78,8 +78,8 @@ func TestConcurrentJoinsCreateOneRoom(t *testing.T) {
 	})
 }
 
-// A room stays open while any node has participants, closes when all are empty, and gets a
-// higher epoch when it is created again.
+// A room stays open while any node has participants, closes when it is empty on all nodes, and gets a higher epoch when
+// it is recreated.
 func TestRoomClosesWhenAllNodesAreEmpty(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -91,8 +91,8 @@ func TestRoomClosesWhenAllNodesAreEmpty(t *testing.T) {
 		l1, p1 := m.node("l1"), m.node("p1")
 		a := m.join(l1, "a", "l")
 		b := m.join(p1, "a", "p")
-		l1.people(a, 2)
-		p1.people(b, 0)
+		l1.setParticipants(a, 2)
+		p1.setParticipants(b, 0)
 		time.Sleep(10 * time.Minute)
 		for _, n := range m.up() {
 			if n.raft.State().Room("a").GetEpoch() != a.Epoch {
@@ -101,7 +101,7 @@ func TestRoomClosesWhenAllNodesAreEmpty(t *testing.T) {
 		}
 		for _, n := range []*node{l1, p1} {
 			n.mu.Lock()
-			delete(n.rooms, "a") // all have left: the service reports the room as empty from now on
+			delete(n.rooms, "a") // all participants have left, so the service now reports the room as empty
 			n.mu.Unlock()
 		}
 		m.wait("closing", defaultEmptyTimeout+time.Minute, func() bool { return p1.raft.State().Room("a") == nil })
@@ -111,14 +111,13 @@ func TestRoomClosesWhenAllNodesAreEmpty(t *testing.T) {
 	})
 }
 
-// The configuration grows to five voters in all regions, and shrinks again when a node leaves
-// for good.
+// The Raft configuration grows to five voters across all regions, and shrinks again when a node leaves permanently.
 func TestVotersFollowClusterSize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, "", "l1", "m1", "p1")
 		defer m.close()
 		m.leader(3, 3)
-		for i, name := range []string{"a1", "p2"} { // a1 comes before the initial servers in the order of names
+		for i, name := range []string{"a1", "p2"} { // a1 sorts before the initial servers
 			m.start(name, m.net.Host(name, name[:1], fmt.Sprintf("10.0.1.%d", i+1)), 3)
 		}
 		m.leader(5, 5)
@@ -138,8 +137,8 @@ func TestVotersFollowClusterSize(t *testing.T) {
 	})
 }
 
-// A node whose store was damaged while it was down comes back as a new server and gets its vote
-// again. It never starts a cluster of its own, though it is the first by name.
+// A node whose store was corrupted while it was down rejoins as a new server and becomes a voter again. It never
+// bootstraps its own cluster, even though its name sorts first.
 func TestNodeWithDamagedStoreRejoins(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -205,8 +204,8 @@ func TestClusterStateSurvivesRestartOfAllNodes(t *testing.T) {
 	})
 }
 
-// A node without a connection to the others rejects new rooms but still accepts joins to
-// existing ones. When it is connected again, these joins are recorded in Raft.
+// A partitioned node rejects new rooms but still accepts joins to existing ones. After the partition heals, those joins
+// are committed to Raft.
 func TestNodeWithoutQuorumServesKnownRooms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, "", "l1", "m1", "p1")
@@ -217,11 +216,11 @@ func TestNodeWithoutQuorumServesKnownRooms(t *testing.T) {
 		m.wait("room on p1", time.Second, func() bool { return p1.raft.State().Room("a") != nil })
 		m.net.Isolate("p1")
 		time.Sleep(10 * time.Second)
-		began := time.Now()
+		start := time.Now()
 		if _, err := p1.svc.Join(t.Context(), Request{Room: "new"}); !errors.Is(err, ErrNoQuorum) {
 			t.Errorf("new room: %v", err)
 		}
-		if d := time.Since(began); d > noQuorumAfter+2*retryPause {
+		if d := time.Since(start); d > noQuorumTimeout+2*retryDelay {
 			t.Errorf("refused after %v", d)
 		}
 		if a := m.join(p1, "a", "l"); a.Node != "l1" || a.Unrecorded {
@@ -273,7 +272,7 @@ func TestNodeMissingOnlyInGossipKeepsRooms(t *testing.T) {
 	})
 }
 
-// The voter in the middle of the network becomes the leader, and remains it.
+// The most central voter becomes the leader and stays the leader.
 func TestLeadershipMovesToCentralNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

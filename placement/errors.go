@@ -14,12 +14,12 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Error is a failed placement request. errors.Is compares only the Kind, on which callers
-// decide what to do.
+// Error describes a failed placement request. errors.Is compares only the Kind, which callers use to decide how to
+// react.
 type Error struct {
 	Kind    meshpb.Error_Kind
 	Message string
-	Leader  string // with NOT_LEADER: the leader, if known
+	Leader  string // for NOT_LEADER: the current leader, if known
 }
 
 // Errors for use with errors.Is.
@@ -48,9 +48,9 @@ func (e *Error) Is(target error) bool {
 	return ok && t.Kind == e.Kind
 }
 
-// code maps each kind to a gRPC status code. Unavailable means that another node may succeed,
-// or the same one later.
-var code = map[meshpb.Error_Kind]codes.Code{
+// grpcCodes maps each error kind to a gRPC status code. Unavailable means that the request may succeed on another node,
+// or later on the same node.
+var grpcCodes = map[meshpb.Error_Kind]codes.Code{
 	meshpb.Error_NOT_FOUND:          codes.NotFound,
 	meshpb.Error_STALE_EPOCH:        codes.FailedPrecondition,
 	meshpb.Error_NOT_LEADER:         codes.Unavailable,
@@ -62,8 +62,8 @@ var code = map[meshpb.Error_Kind]codes.Code{
 	meshpb.Error_REGION_CONFLICT:    codes.FailedPrecondition,
 }
 
-// toError converts the errors of other packages to *Error. Expired deadlines and failed
-// connections become NO_QUORUM, because a node that was needed did not answer.
+// toError converts errors from other packages to *Error. Timeouts and connection failures become NO_QUORUM, because
+// they mean that a required node did not respond.
 func toError(err error) *Error {
 	var e *Error
 	switch {
@@ -91,23 +91,23 @@ func resultError(r *meshpb.Result) error {
 	return nil
 }
 
-// Status converts err to a gRPC status error that has the Error in its details.
+// Status converts err to a gRPC status error that carries the Error in its details.
 func Status(err error) error {
 	if err == nil {
 		return nil
 	}
 	e := toError(err)
-	st, detailErr := status.New(code[e.Kind], e.Message).WithDetails(&meshpb.Error{
+	st, detailErr := status.New(grpcCodes[e.Kind], e.Message).WithDetails(&meshpb.Error{
 		Kind: e.Kind, Message: e.Message, Leader: e.Leader,
 	})
 	if detailErr != nil {
-		return status.Error(code[e.Kind], e.Message)
+		return status.Error(grpcCodes[e.Kind], e.Message)
 	}
 	return st.Err()
 }
 
-// FromStatus is the inverse of Status. gRPC errors without an Error in their details, such as
-// those of a node that does not answer, become NO_QUORUM.
+// FromStatus is the inverse of Status. gRPC errors without an Error in their details, such as those caused by an
+// unresponsive node, become NO_QUORUM.
 func FromStatus(err error) error {
 	if err == nil {
 		return nil

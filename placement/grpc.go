@@ -9,8 +9,8 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// GRPC returns a Forwarder that uses the connections of conn. conn must return at once, even if
-// the connection is not established yet.
+// GRPC returns a Forwarder that gets its connections from conn. conn must not block, even if the connection is not
+// established yet.
 func GRPC(conn func(node string) (grpc.ClientConnInterface, error)) Forwarder { return clients(conn) }
 
 type clients func(node string) (grpc.ClientConnInterface, error)
@@ -55,10 +55,11 @@ type server struct {
 }
 
 func (v *server) notLeader() error {
-	return Status(&Error{Kind: meshpb.Error_NOT_LEADER, Message: v.s.cfg.Self + " does not lead", Leader: v.s.log.Leader()})
+	return Status(&Error{Kind: meshpb.Error_NOT_LEADER, Message: v.s.cfg.Self + " is not the leader", Leader: v.s.log.Leader()})
 }
 
-// relayTo returns the leader if a call that asks for that has to be relayed, or "".
+// relayTo returns the leader's name if the call requested relaying and this node is not the leader. Otherwise it
+// returns "".
 func (v *server) relayTo(relay bool) string {
 	if leader := v.s.log.Leader(); relay && !v.s.log.IsLeader() && leader != v.s.cfg.Self {
 		return leader
@@ -95,13 +96,13 @@ func (v *server) Join(ctx context.Context, r *meshpb.JoinRequest) (*meshpb.JoinR
 
 func (v *server) Report(ctx context.Context, r *meshpb.ReportRequest) (*meshpb.ReportResponse, error) {
 	if peer := v.s.cfg.Peer; peer != nil && peer(ctx) != r.GetNode() {
-		return nil, Status(&Error{Kind: meshpb.Error_INVALID, Message: "a node reports for itself only"})
+		return nil, Status(&Error{Kind: meshpb.Error_INVALID, Message: "a node may only send its own report"})
 	}
 	if !v.s.log.IsLeader() {
 		return nil, v.notLeader()
 	}
 	if _, ok := v.s.cfg.View().Node(r.GetNode()); !ok {
-		return nil, Status(&Error{Kind: meshpb.Error_NOT_FOUND, Message: "gossip does not know this node yet"})
+		return nil, Status(&Error{Kind: meshpb.Error_NOT_FOUND, Message: "this node has not been discovered through gossip yet"})
 	}
 	v.s.observations.addReport(r, v.s.now())
 	return &meshpb.ReportResponse{}, nil
@@ -125,7 +126,7 @@ func (v *server) Submit(ctx context.Context, r *meshpb.SubmitRequest) (*meshpb.S
 
 func (v *server) Status(ctx context.Context, r *meshpb.StatusRequest) (*meshpb.StatusResponse, error) {
 	if peer := v.s.cfg.Peer; peer != nil && r.GetStarter() != "" && peer(ctx) != r.GetStarter() {
-		return nil, Status(&Error{Kind: meshpb.Error_INVALID, Message: "a node asks for itself only"})
+		return nil, Status(&Error{Kind: meshpb.Error_INVALID, Message: "a node may only request a bootstrap promise for itself"})
 	}
 	l := v.s.log
 	res := &meshpb.StatusResponse{
@@ -134,7 +135,7 @@ func (v *server) Status(ctx context.Context, r *meshpb.StatusRequest) (*meshpb.S
 		Initialised: l.Initialised(),
 		Leader:      l.Leader(),
 		Applied:     l.Applied(),
-		Promised:    v.s.promise.ask(r.GetStarter(), v.s.now()),
+		Promised:    v.s.promise.request(r.GetStarter(), v.s.now()),
 	}
 	for _, m := range l.Servers() {
 		res.Servers = append(res.Servers, &meshpb.Server{Node: m.Name, Incarnation: m.Incarnation, Voter: m.Voter})

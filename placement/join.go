@@ -15,10 +15,9 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Join returns the node that serves a participant and creates the room if it does not exist. It
-// returns within 5 s. If the leader is needed and there is none, it opens a provisional room if the
-// request allows that, and otherwise returns an *Error of kind NO_QUORUM, after 2 s if it is clear that
-// no leader will be elected.
+// Join selects the node that will serve a participant, and creates the room if it does not exist. It returns within 5
+// s. If it needs the leader and there is none, it opens a provisional room if the request allows that. Otherwise it
+// returns an *Error of kind NO_QUORUM, after only 2 s if it is clear that no leader will be elected.
 func (s *Service) Join(ctx context.Context, req Request) (Assignment, error) {
 	req, err := s.withDefaults(req)
 	if err != nil {
@@ -28,7 +27,7 @@ func (s *Service) Join(ctx context.Context, req Request) (Assignment, error) {
 	if err != nil {
 		return Assignment{}, err
 	}
-	return s.confine(ctx, a, req)
+	return s.enforceRegions(ctx, a, req)
 }
 
 func (s *Service) join(ctx context.Context, req Request) (Assignment, error) {
@@ -69,25 +68,26 @@ func (s *Service) join(ctx context.Context, req Request) (Assignment, error) {
 	return a, err
 }
 
-// joinLocally answers a join without the leader, if a node in the participant's region already
-// serves the room. If that node is busy, or may restart next, the leader may choose another one of the region.
+// joinLocally handles a join without the leader if a node in the participant's region already serves the room. If that
+// node is busy or may be the next to restart, the join is left to the leader, which may choose another node in the
+// region.
 func (s *Service) joinLocally(req Request) (Assignment, bool) {
 	room := s.log.State().Room(req.Room)
 	if room == nil {
 		return Assignment{}, false
 	}
-	alone := s.log.Leaderless() > 0 // joins to this room do not wait for an election
+	leaderless := s.log.Leaderless() > 0 // joins to an existing room do not wait for an election
 	rows := policy.Explain(s.view(), room, s.policyRequest(req))
 	for i, row := range rows {
 		good := !row.Busy() && row.Again <= rows[0].Again
-		if row.Eligible() && row.Serves && (i == 0 || row.Near() && (good || alone && !row.Full())) {
+		if row.Eligible() && row.Serves && (i == 0 || row.Near() && (good || leaderless && !row.Full())) {
 			return s.assign(room, row.Node, row.Region), true
 		}
 	}
 	return Assignment{}, false
 }
 
-// joinWithoutQuorum selects a node for an existing room while there is no leader to record it.
+// joinWithoutQuorum selects a node for an existing room while there is no leader to commit the assignment.
 func (s *Service) joinWithoutQuorum(req Request) (Assignment, bool) {
 	room := s.log.State().Room(req.Room)
 	if room == nil {
@@ -103,14 +103,14 @@ func (s *Service) joinWithoutQuorum(req Request) (Assignment, bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if len(s.pending) < maxPending {
-			s.pending[req.Room] = unrecorded{epoch: a.Epoch, region: a.Region, node: a.Node}
+			s.pending[req.Room] = pendingAssignment{epoch: a.Epoch, region: a.Region, node: a.Node}
 		}
 	}
 	return a, true
 }
 
-// openProvisional opens a new room on the entry node without recording it. Every node can do that,
-// because the node layer merges rooms of one name when their nodes meet.
+// openProvisional opens a new room on the entry node without committing it to Raft. Any node may do this, because the
+// node layer merges rooms with the same name once their nodes can reach each other.
 func (s *Service) openProvisional(req Request) (Assignment, bool) {
 	self, ok := s.view().Node(s.cfg.Self)
 	if !req.Provisional || req.Entry != s.cfg.Self || s.log.State().Room(req.Room) != nil || !ok ||
@@ -126,7 +126,7 @@ func (s *Service) openProvisional(req Request) (Assignment, bool) {
 	return a, true
 }
 
-// askLeader decides the join if this node is the leader, or else forwards it to the leader.
+// askLeader handles the join locally if this node is the leader, and otherwise forwards it to the leader.
 func (s *Service) askLeader(ctx context.Context, to route, req Request) (Assignment, error) {
 	if to.node == s.cfg.Self {
 		return s.joinAsLeader(ctx, req)
@@ -149,8 +149,8 @@ func (s *Service) askLeader(ctx context.Context, to route, req Request) (Assignm
 	return a, nil
 }
 
-// joinAsLeader decides a join on the leader. Concurrent joins to the same room from the same
-// region and node share one decision, if they allow the same regions.
+// joinAsLeader handles a join on the leader. Concurrent joins with the same room, region, entry node and allowed
+// regions share one placement decision.
 func (s *Service) joinAsLeader(ctx context.Context, req Request) (Assignment, error) {
 	s.observations.addJoin(req.Room, s.now())
 	if len(req.Avoid) > 0 {
@@ -158,7 +158,7 @@ func (s *Service) joinAsLeader(ctx context.Context, req Request) (Assignment, er
 	}
 	key := slices.Concat([]string{req.Room, req.Region, req.Entry}, req.Settings.GetAllowedRegions())
 	res := s.decisions.DoChan(strings.Join(key, "\x00"), func() (any, error) {
-		// The first caller's context must not end a decision that others wait for.
+		// Cancelling the first caller's context must not abort a decision that other callers are waiting for.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), attemptTimeout)
 		defer cancel()
 		a, err := s.decide(ctx, req)
@@ -178,18 +178,18 @@ func (s *Service) joinAsLeader(ctx context.Context, req Request) (Assignment, er
 	}
 }
 
-// sharedDecision is an Assignment that several joins get. Only one of them is told that it
-// created the room.
+// sharedDecision is an Assignment shared by several joins. Only one of them gets Created set to true.
 type sharedDecision struct {
 	Assignment
 	createdReported atomic.Bool
 }
 
-// decideTries is how often a decision is repeated if the replicated state changed meanwhile.
-const decideTries = 3
+// maxDecideAttempts limits the attempts at a placement decision, which is retried if the replicated state changes
+// concurrently.
+const maxDecideAttempts = 3
 
 func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err error) {
-	for range decideTries {
+	for range maxDecideAttempts {
 		st := s.log.State()
 		room := st.Room(req.Room)
 		plan, planErr := policy.Join(s.view(), room, s.policyRequest(req))

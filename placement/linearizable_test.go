@@ -20,23 +20,23 @@ import (
 )
 
 const (
-	historyTime = 30 * time.Second // how long clients work while there are faults
-	// histories is how many are checked; HISTORIES=1000 in the environment checks more.
+	historyDuration = 30 * time.Second // how long clients run while faults are injected
+	// histories is the number of histories to check. Set HISTORIES=1000 in the environment to check more.
 	histories = 12
-	// checkTime bounds the check of one history, in real time. It takes milliseconds.
-	checkTime = 30 * time.Second
+	// checkTimeout limits the wall-clock time spent checking one history. A check normally takes milliseconds.
+	checkTimeout = 30 * time.Second
 )
 
-// recorder has what clients did, and which epochs they know.
+// recorder records the clients' operations and the epochs they have observed.
 type recorder struct {
-	began time.Time
+	start time.Time
 
 	mu     sync.Mutex
-	ops    []porcupine.Operation // under mu
-	epochs map[string]uint64     // under mu, by room
+	ops    []porcupine.Operation // guarded by mu
+	epochs map[string]uint64     // guarded by mu; by room
 }
 
-func (r *recorder) now() int64 { return int64(time.Since(r.began)) }
+func (r *recorder) now() int64 { return int64(time.Since(r.start)) }
 
 func (r *recorder) known(room string) uint64 {
 	r.mu.Lock()
@@ -49,18 +49,18 @@ func (r *recorder) add(client int, in input, called int64, out output) {
 	defer r.mu.Unlock()
 	end := r.now()
 	if !out.known {
-		end = 1 << 62 // it may still take effect
+		end = 1 << 62 // the operation may still take effect
 	}
 	r.ops = append(r.ops, porcupine.Operation{ClientId: client, Input: in, Output: out, Call: called, Return: end})
 	r.epochs[in.room] = max(r.epochs[in.room], out.room.epoch)
 }
 
-// command returns what a client sends for an operation.
+// command returns the command that a client sends for an operation.
 func (in input) command(sid string) *meshpb.Command {
 	region := in.node[:1]
 	switch in.kind {
 	case create:
-		// The leader must not close rooms because they are empty: that is no operation of a client.
+		// Keep the leader from closing empty rooms, because the model only covers client operations.
 		settings := &meshpb.RoomSettings{EmptyTimeoutS: 3600, DepartureTimeoutS: 3600}
 		return &meshpb.Command{Body: &meshpb.Command_OpenRoom{OpenRoom: &meshpb.OpenRoom{Name: in.room, Sid: sid, Settings: settings, Region: region, Node: in.node}}}
 	case place:
@@ -72,8 +72,7 @@ func (in input) command(sid string) *meshpb.Command {
 	}
 }
 
-// perform carries out one operation through a node, without repeating it. It returns false if nothing was
-// sent.
+// perform runs one operation through a node, without retries. It returns false if nothing was sent.
 func perform(ctx context.Context, n *node, in input, sid string, relay string) (output, bool) {
 	if in.kind == read {
 		if !n.raft.IsLeader() || n.raft.Barrier(ctx) != nil {
@@ -106,8 +105,8 @@ func perform(ctx context.Context, n *node, in input, sid string, relay string) (
 	return output{}, true
 }
 
-// work is one client: it does random things with three rooms until ctx ends.
-func (m *mesh) work(ctx context.Context, client int, rng *rand.Rand, r *recorder) {
+// runClient runs one client, which performs random operations on three rooms until ctx is done.
+func (m *mesh) runClient(ctx context.Context, client int, rng *rand.Rand, r *recorder) {
 	for i := 0; ctx.Err() == nil; i++ {
 		time.Sleep(time.Duration(rng.IntN(800)) * time.Millisecond)
 		up := m.up()
@@ -121,7 +120,7 @@ func (m *mesh) work(ctx context.Context, client int, rng *rand.Rand, r *recorder
 		if in.kind == read {
 			for _, n := range up {
 				if n.raft.IsLeader() {
-					from = n // also one that only believes so
+					from = n // may be a deposed leader that has not noticed yet
 				}
 			}
 		}
@@ -135,10 +134,10 @@ func (m *mesh) work(ctx context.Context, client int, rng *rand.Rand, r *recorder
 	}
 }
 
-// disturb cuts links, isolates, crashes and restarts nodes, and stalls disks until ctx ends. Then it
-// heals everything. No fault lasts so long that the leader gives a node up (holdDown) or that a node
-// gives up Raft.
-func (m *mesh) disturb(ctx context.Context, rng *rand.Rand, stall func(node string, d time.Duration)) {
+// injectFaults cuts links, isolates, crashes and restarts nodes, and stalls disks until ctx is done. All faults are
+// healed by the time it returns. No fault lasts long enough for the leader to remove a node from its rooms (holdDown)
+// or for a node to abandon Raft.
+func (m *mesh) injectFaults(ctx context.Context, rng *rand.Rand, stall func(node string, d time.Duration)) {
 	names := []string{"l1", "m1", "p1"}
 	for ctx.Err() == nil {
 		time.Sleep(time.Duration(1000+rng.IntN(2000)) * time.Millisecond)
@@ -165,8 +164,8 @@ func (m *mesh) disturb(ctx context.Context, rng *rand.Rand, stall func(node stri
 	}
 }
 
-// What clients are told about rooms is as if everything happened one after the other, whatever fails
-// meanwhile. After the faults, all nodes work again and agree.
+// Room operations are linearizable regardless of which faults occur. After the faults, all nodes recover and converge
+// on the same state.
 func TestRoomsAreLinearizable(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -177,9 +176,9 @@ func TestRoomsAreLinearizable(t *testing.T) {
 	}
 	for seed := range uint64(seeds) {
 		r := &recorder{epochs: map[string]uint64{}}
-		dir := quickDir(t)
+		dir := memTempDir(t)
 		synctest.Test(t, func(t *testing.T) { run(t, dir, seed, r) })
-		switch porcupine.CheckOperationsTimeout(roomModel, r.ops, checkTime) {
+		switch porcupine.CheckOperationsTimeout(roomModel, r.ops, checkTimeout) {
 		case porcupine.Illegal:
 			slices.SortFunc(r.ops, func(a, b porcupine.Operation) int { return int(a.Call - b.Call) })
 			for _, op := range r.ops {
@@ -187,7 +186,7 @@ func TestRoomsAreLinearizable(t *testing.T) {
 			}
 			t.Fatalf("seed %d: not linearizable", seed)
 		case porcupine.Unknown:
-			t.Logf("seed %d: not decided within %v", seed, checkTime)
+			t.Logf("seed %d: not decided within %v", seed, checkTimeout)
 		}
 		for _, op := range r.ops {
 			all++
@@ -202,9 +201,9 @@ func TestRoomsAreLinearizable(t *testing.T) {
 	}
 }
 
-// quickDir returns a folder in memory where the host has one: processes crash here, not hosts, so that
-// fsync only costs time.
-func quickDir(t *testing.T) string {
+// memTempDir returns a temporary directory on tmpfs if the host has one. The test simulates process crashes, not host
+// crashes, so fsync would only waste time.
+func memTempDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "maille-")
 	if err != nil {
@@ -231,14 +230,14 @@ func run(t *testing.T, dir string, seed uint64, r *recorder) {
 		m.start(name, m.net.Host(name, name[:1], fmt.Sprintf("10.0.0.%d", i+1)), 3)
 	}
 	m.leader(3, 3)
-	r.began = time.Now()
-	ctx, cancel := context.WithTimeout(t.Context(), historyTime)
+	r.start = time.Now()
+	ctx, cancel := context.WithTimeout(t.Context(), historyDuration)
 	defer cancel()
 	var tasks sync.WaitGroup
 	for client := range 4 {
-		tasks.Go(func() { m.work(ctx, client, rand.New(rand.NewPCG(seed, uint64(client))), r) })
+		tasks.Go(func() { m.runClient(ctx, client, rand.New(rand.NewPCG(seed, uint64(client))), r) })
 	}
-	m.disturb(ctx, rand.New(rand.NewPCG(seed, 99)), func(node string, d time.Duration) {
+	m.injectFaults(ctx, rand.New(rand.NewPCG(seed, 99)), func(node string, d time.Duration) {
 		mu.Lock()
 		stalled[node] = time.Now().Add(d)
 		mu.Unlock()
@@ -248,7 +247,7 @@ func run(t *testing.T, dir string, seed uint64, r *recorder) {
 
 	m.leader(3, 3)
 	for _, n := range m.up() {
-		a := m.joinAgain(n, "after-"+n.name, n.self.Region)
+		a := m.joinWithRetry(n, "after-"+n.name, n.self.Region)
 		m.wait(a.Room+" everywhere", 10*time.Second, func() bool {
 			for _, o := range m.up() {
 				if o.raft.State().Room(a.Room) == nil {

@@ -24,27 +24,27 @@ func TestMain(m *testing.M) {
 
 var t0 = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// roomReport is what a node reports about room a.
+// roomReport is a node's report on room "a".
 type roomReport struct {
-	node    string
-	age     time.Duration
-	epoch   uint64
-	people  uint32
-	empty   time.Duration
-	visited bool
+	node         string
+	age          time.Duration
+	epoch        uint64
+	participants uint32
+	empty        time.Duration
+	visited      bool
 }
 
 func observedFrom(now time.Time, reports ...roomReport) observed {
 	b := newObservations()
 	for _, r := range reports {
 		b.addReport(&meshpb.ReportRequest{Node: r.node, Rooms: []*meshpb.RoomReport{{
-			Room: "a", Epoch: r.epoch, Participants: r.people, EmptyForMs: r.empty.Milliseconds(), Visited: r.visited,
+			Room: "a", Epoch: r.epoch, Participants: r.participants, EmptyForMs: r.empty.Milliseconds(), Visited: r.visited,
 		}}}, now.Add(-r.age))
 	}
 	return b.snapshot(now)
 }
 
-// describe returns the commands as text, one in each line.
+// describe formats the commands as text, one per line.
 func describe(cmds []*meshpb.Command) string {
 	var out []string
 	for _, c := range cmds {
@@ -64,8 +64,7 @@ func describe(cmds []*meshpb.Command) string {
 	return strings.Join(out, "\n")
 }
 
-// twoNodeRoom returns a state with room a, which has epoch 1, default timeouts, and the nodes
-// p1 and l1.
+// twoNodeRoom returns a state containing room "a", with epoch 1, default timeouts, and serving nodes p1 and l1.
 func twoNodeRoom() *state.State {
 	s := state.New()
 	for _, n := range []string{"p1", "l1"} {
@@ -103,7 +102,7 @@ func TestRoomCommands(t *testing.T) {
 			reports: []roomReport{{"p1", 0, 1, 0, 4 * min, false}, {"l1", 0, 1, 0, 4 * min, false}},
 		},
 		{
-			name: "nobody came within the longer timeout", want: "close a@1",
+			name: "no participant joined within the longer timeout", want: "close a@1",
 			reports: []roomReport{{"p1", 0, 1, 0, 5 * min, false}, {"l1", 0, 1, 0, 5 * min, false}},
 		},
 		{
@@ -164,7 +163,8 @@ func TestRoomCommands(t *testing.T) {
 	}
 }
 
-// Participants of a room whose nodes all died may reconnect, so it closes only after a while.
+// When all of a room's nodes die, its participants may still reconnect, so the room is closed only after a grace
+// period.
 func TestRoomWithoutNodesClosesAfterGrace(t *testing.T) {
 	st := twoNodeRoom()
 	for _, n := range []string{"p1", "l1"} {
@@ -190,14 +190,14 @@ func TestRoomWithParticipantsNeverCloses(t *testing.T) {
 				continue
 			}
 			r := roomReport{
-				node:    n,
-				age:     time.Duration(rapid.IntRange(0, 20).Draw(t, "age")) * time.Second,
-				epoch:   rapid.Uint64Range(0, 2).Draw(t, "epoch"),
-				people:  rapid.Uint32Range(0, 1).Draw(t, "people"),
-				empty:   time.Duration(rapid.IntRange(0, 1000).Draw(t, "empty")) * time.Second,
-				visited: rapid.Bool().Draw(t, "visited"),
+				node:         n,
+				age:          time.Duration(rapid.IntRange(0, 20).Draw(t, "age")) * time.Second,
+				epoch:        rapid.Uint64Range(0, 2).Draw(t, "epoch"),
+				participants: rapid.Uint32Range(0, 1).Draw(t, "participants"),
+				empty:        time.Duration(rapid.IntRange(0, 1000).Draw(t, "empty")) * time.Second,
+				visited:      rapid.Bool().Draw(t, "visited"),
 			}
-			safe = safe && r.age <= reportLife && r.epoch == 1 && r.people == 0 && r.empty+r.age >= defaultDepartureTimeout
+			safe = safe && r.age <= reportTTL && r.epoch == 1 && r.participants == 0 && r.empty+r.age >= defaultDepartureTimeout
 			reports = append(reports, r)
 		}
 		if canClose(twoNodeRoom().Room("a"), observedFrom(t0, reports...)) && !safe {
@@ -214,8 +214,8 @@ func TestNodeCommands(t *testing.T) {
 		}}})
 	}
 	v := view.Snapshot{Nodes: []view.Node{
-		{Name: "drained", Incarnation: "i1", Region: "r"},                     // gossip does not know it yet
-		{Name: "known", Incarnation: "i1", Region: "r", State: view.Draining}, // nor that this drain has ended
+		{Name: "drained", Incarnation: "i1", Region: "r"},                     // gossip does not reflect the drain yet
+		{Name: "known", Incarnation: "i1", Region: "r", State: view.Draining}, // gossip does not reflect the end of the drain yet
 		{Name: "leaves", Incarnation: "i1", Region: "r", State: view.Left},
 		{Name: "new", Incarnation: "i1", Region: "r"},
 		{Name: "reborn", Incarnation: "i2", Region: "r"},
@@ -232,10 +232,9 @@ func TestNodeCommands(t *testing.T) {
 	}
 }
 
-// Servers are written as "name[/incarnation][*]", where * means voter. The view is written as
-// "name:region[/incarnation][!][-]", where ! means that the node is not willing to vote and -
-// that it left. Unless the case says otherwise, all nodes have been alive for an hour and have
-// the whole log.
+// Servers are written as "name[/incarnation][*]", where * marks a voter. The view is written as
+// "name:region[/incarnation][!][-]", where ! marks a node that is not eligible to vote and - marks a node that left.
+// Unless a case specifies otherwise, all nodes have been alive for an hour and have the full log.
 func TestNextMembershipChange(t *testing.T) {
 	cases := []struct {
 		name, servers, view string
@@ -250,7 +249,7 @@ func TestNextMembershipChange(t *testing.T) {
 		{name: "six: five vote", servers: "a* b* c* d* e* f", view: "a:p b:l c:m d:p e:l f:m"},
 		{name: "a node that has just appeared does not vote yet", servers: "a* b* c* d e", view: "a:p b:l c:m d:p e:l", young: "d", want: "promote e"},
 		{name: "nor does one without the log", servers: "a* b* c* d e", view: "a:p b:l c:m d:p e:l", behind: "d", want: "promote e"},
-		{name: "unwilling nodes do not count", servers: "a* b* c* d e", view: "a:p b:l c:m d:p! e:l"},
+		{name: "ineligible nodes do not count", servers: "a* b* c* d e", view: "a:p b:l c:m d:p! e:l"},
 		{
 			name: "regions come before names", servers: "a* b* c* d e f", view: "a:p b:p c:p d:l e:l f:m",
 			want: "promote d",
@@ -308,7 +307,7 @@ func TestNextMembershipChange(t *testing.T) {
 			m.observed = b.snapshot(t0)
 			got := ""
 			if s, ok := m.next(); ok {
-				got = s.what + " " + s.server.Name
+				got = s.action + " " + s.server.Name
 			}
 			if got != tc.want {
 				t.Errorf("%q, want %q", got, tc.want)
@@ -317,7 +316,7 @@ func TestNextMembershipChange(t *testing.T) {
 	}
 }
 
-// No region has two voters more than another region that has a server left.
+// No region has two more voters than another region that still has a non-voting server.
 func TestVotersAreSpreadOverRegions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var from []voter
@@ -368,7 +367,7 @@ func TestBetterLeaderHasLowerMedianRTT(t *testing.T) {
 	if s, ok := m.betterLeader(); ok {
 		t.Errorf("%s: its median is no lower", s.Name)
 	}
-	v.RTT[view.Pair("a", "c")] = 20 * time.Millisecond // c is in the middle now
+	v.RTT[view.Pair("a", "c")] = 20 * time.Millisecond // c is now the most central node
 	if s, ok := m.betterLeader(); !ok || s.Name != "c" {
 		t.Errorf("%v %v, want c", s, ok)
 	}
@@ -378,7 +377,7 @@ func TestBetterLeaderHasLowerMedianRTT(t *testing.T) {
 	}
 }
 
-func TestInitialServersAreFirstWillingNodes(t *testing.T) {
+func TestInitialServersAreFirstEligibleNodes(t *testing.T) {
 	v := view.Snapshot{Nodes: []view.Node{
 		{Name: "a", Region: "p", Incarnation: "i", Voter: true},
 		{Name: "b", Region: "p", Incarnation: "i", Voter: true},
@@ -387,7 +386,7 @@ func TestInitialServersAreFirstWillingNodes(t *testing.T) {
 		{Name: "e", Region: "m", Incarnation: "i", Voter: true},
 	}}
 	if got := initialServers(v, 5); got != nil {
-		t.Errorf("four willing nodes started a cluster of five: %v", got)
+		t.Errorf("four eligible nodes started a cluster of five: %v", got)
 	}
 	want := []consensus.Server{
 		{Name: "a", Incarnation: "i", Voter: true},

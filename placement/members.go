@@ -13,46 +13,45 @@ import (
 )
 
 const (
-	// maxVoters limits the voters, because every commit waits for a majority. With five that is
-	// the third fastest server, with seven it would be the fourth.
+	// maxVoters limits the number of voters, because every commit waits for a majority. With five voters a commit waits
+	// for the third-fastest server; with seven it would wait for the fourth-fastest.
 	maxVoters = 5
-	// settleTime is how long gossip must have seen a node before it may vote.
+	// settleTime is how long a node must have been visible in gossip before it may become a voter.
 	settleTime = 10 * time.Second
-	// maxLag is how many log entries a server may be behind the leader when it becomes a voter.
+	// maxLag is the maximum number of log entries by which a server may trail the leader when it is promoted to voter.
 	maxLag = 250
-	// replaceVoterAfter is how long a voter must be missing before another server gets its
-	// vote.
+	// replaceVoterAfter is how long a voter must be missing before another server is promoted in its place.
 	replaceVoterAfter = 30 * time.Second
 	// removeAfter is how long a server must be missing before it is removed from Raft.
 	removeAfter = 24 * time.Hour
 )
 
-// membershipChange is one change of Raft's configuration. They are made one at a time.
+// membershipChange is a single change to the Raft configuration. Changes are applied one at a time.
 type membershipChange struct {
-	do     func(Log, context.Context, string, string) error
-	what   string
+	apply  func(Log, context.Context, string, string) error
+	action string
 	server consensus.Server
-	why    string
+	reason string
 }
 
-// membership is the input for the next change.
+// membership holds the inputs from which the next membership change is computed.
 type membership struct {
 	self     string
 	applied  uint64 // last log index that the leader applied
 	servers  []consensus.Server
 	view     view.Snapshot
 	observed observed
-	recorded *state.State // nil in tests without records
+	recorded *state.State // nil in tests that have no node records
 }
 
-// removed reports whether an operator removed a node that is missing.
+// removed reports whether an operator has removed the named node, which is missing from gossip.
 func (m membership) removed(name string) bool {
 	return m.recorded != nil && m.recorded.Node(name).GetState() == meshpb.NodeState_NODE_STATE_LEFT
 }
 
-// next returns the most urgent change, if any. It is pure. Servers whose store was replaced are
-// removed first, because their ID will never come back. New servers first join without a vote,
-// and become voters once they have the log.
+// next returns the most urgent change, if any. It has no side effects. Servers whose store was replaced are removed
+// first, because their ID will never be used again. New servers join as non-voters and are promoted once they have
+// caught up with the log.
 func (m membership) next() (membershipChange, bool) {
 	for _, s := range m.servers {
 		if s.Name == m.self {
@@ -63,11 +62,11 @@ func (m membership) next() (membershipChange, bool) {
 		case ok && n.State == view.Left:
 			return membershipChange{Log.RemoveServer, "remove", s, "left"}, true
 		case ok && n.Incarnation != "" && n.Incarnation != s.Incarnation:
-			return membershipChange{Log.RemoveServer, "remove", s, "came back with a new store"}, true
+			return membershipChange{Log.RemoveServer, "remove", s, "restarted with a new store"}, true
 		case !ok && m.removed(s.Name) && m.quorumWithout(s):
 			return membershipChange{Log.RemoveServer, "remove", s, "removed by an operator"}, true
 		case !ok && m.observed.missingFor(s.Name) >= removeAfter && m.quorumWithout(s):
-			return membershipChange{Log.RemoveServer, "remove", s, "gone"}, true
+			return membershipChange{Log.RemoveServer, "remove", s, "missing for too long"}, true
 		}
 	}
 	for _, n := range m.view.Nodes {
@@ -87,7 +86,7 @@ func (m membership) nextVoter() (membershipChange, bool) {
 		}
 		complete = false
 		if m.ready(s) {
-			return membershipChange{Log.AddVoter, "promote", s, "spreads the voters over the regions"}, true
+			return membershipChange{Log.AddVoter, "promote", s, "spreads the voters across regions"}, true
 		}
 	}
 	if !complete {
@@ -95,7 +94,7 @@ func (m membership) nextVoter() (membershipChange, bool) {
 	}
 	for _, s := range m.servers {
 		if s.Voter && s.Name != m.self && !slices.Contains(want, s.Name) {
-			return membershipChange{Log.Demote, "demote", s, "others spread the voters better"}, true
+			return membershipChange{Log.Demote, "demote", s, "other servers spread the voters better across regions"}, true
 		}
 	}
 	return membershipChange{}, false
@@ -108,11 +107,11 @@ func (m membership) has(name string) bool {
 // ready reports whether a server may become a voter now.
 func (m membership) ready(s consensus.Server) bool {
 	rep, ok := m.observed.nodeReports[s.Name]
-	return ok && fresh(rep.at, m.observed.now, reportLife) && rep.incarnation == s.Incarnation &&
+	return ok && fresh(rep.at, m.observed.now, reportTTL) && rep.incarnation == s.Incarnation &&
 		rep.applied+maxLag >= m.applied && m.observed.presentFor(s.Name) >= settleTime
 }
 
-// quorumWithout reports whether the voters other than s still have a majority alive.
+// quorumWithout reports whether a majority of the voters other than s is alive.
 func (m membership) quorumWithout(s consensus.Server) bool {
 	voters, alive := 0, 0
 	for _, o := range m.servers {
@@ -126,10 +125,9 @@ func (m membership) quorumWithout(s consensus.Server) bool {
 	return alive > voters/2
 }
 
-// wantedVoters returns who should vote: an odd number of servers, at most maxVoters, spread
-// over the regions. Servers that are alive come first, and among them those that already vote.
-// Missing voters still count for the number, so that a cluster that lost a node does not
-// continue with fewer voters, which could lose fewer nodes.
+// wantedVoters returns the desired set of voters: an odd number of servers, at most maxVoters, spread across the
+// regions. It prefers live servers and, among those, current voters. Missing voters still count toward the size of the
+// set, so that losing a node does not leave the cluster with fewer voters and lower fault tolerance.
 func (m membership) wantedVoters() []string {
 	var in, out []voter
 	for _, s := range m.servers {
@@ -167,7 +165,7 @@ type voter struct {
 	votes        bool
 }
 
-// spreadVoters selects up to count names, taking one from each region in turn.
+// spreadVoters selects up to count names, round-robin across the regions.
 func spreadVoters(from []voter, count int) []string {
 	slices.SortFunc(from, func(a, b voter) int {
 		if a.votes != b.votes {
@@ -194,23 +192,22 @@ func spreadVoters(from []voter, count int) []string {
 }
 
 const (
-	// leaderGain is how good another leader must be to transfer the leadership: its median
-	// round trip must be below this fraction of the current one's.
-	leaderGain = 0.7
-	// leaderMinRTT is the median round trip below which another leader would make no noticeable
-	// difference.
+	// leaderRTTRatio is the threshold for a leadership transfer: the candidate's median RTT must be below this fraction
+	// of the current leader's.
+	leaderRTTRatio = 0.7
+	// leaderMinRTT is the median RTT below which a leadership transfer would make no noticeable difference.
 	leaderMinRTT = 10 * time.Millisecond
 )
 
-// betterLeader returns the voter with the lowest median round trip to all nodes, if it is
-// clearly better than this leader.
+// betterLeader returns the voter with the lowest median RTT to all nodes, if that RTT is significantly lower than the
+// current leader's.
 func (m membership) betterLeader() (consensus.Server, bool) {
 	mine, ok := medianRTT(m.view, m.self)
 	if !ok || mine < leaderMinRTT {
 		return consensus.Server{}, false
 	}
 	best, found := consensus.Server{}, false
-	limit := time.Duration(float64(mine) * leaderGain)
+	limit := time.Duration(float64(mine) * leaderRTTRatio)
 	for _, s := range m.servers {
 		n, ok := m.view.Node(s.Name)
 		if !s.Voter || s.Name == m.self || !ok || n.State != view.Serving || !m.ready(s) {
@@ -223,7 +220,7 @@ func (m membership) betterLeader() (consensus.Server, bool) {
 	return best, found
 }
 
-// longestVoterRTT returns the longest known round trip between voters, at most maxRTT.
+// longestVoterRTT returns the highest known RTT between any two voters, capped at maxRTT.
 func longestVoterRTT(v view.Snapshot, servers []consensus.Server) time.Duration {
 	var d time.Duration
 	for i, a := range servers {
@@ -236,12 +233,12 @@ func longestVoterRTT(v view.Snapshot, servers []consensus.Server) time.Duration 
 	return min(d, maxRTT)
 }
 
-// maxRTT is the longest round trip that Raft's timeouts follow: twice around the globe. It
-// keeps a wrong value from gossip from making elections take for ever.
+// maxRTT is the highest RTT that Raft's timeouts adapt to, about twice around the globe. It prevents a bogus value from
+// gossip from making elections arbitrarily slow.
 const maxRTT = 600 * time.Millisecond
 
-// medianRTT returns the median round trip from a node to the others. It returns false if fewer
-// than half of them are known.
+// medianRTT returns the median RTT from a node to the other nodes. It returns false if fewer than half of those RTTs
+// are known.
 func medianRTT(v view.Snapshot, node string) (time.Duration, bool) {
 	var all []time.Duration
 	for _, n := range v.Nodes {

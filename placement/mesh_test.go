@@ -27,28 +27,28 @@ import (
 const (
 	raftPort = ":7884"
 	grpcPort = ":7885"
-	// gossipLag is how long gossip takes to notice that a node vanished.
+	// gossipLag is how long gossip takes to detect a node failure.
 	gossipLag = 3 * time.Second
 )
 
-// mesh is a cluster of placement nodes on a virtual network with 20 ms round trips. Raft and
-// gRPC are real, gossip is simulated by view.
+// mesh is a cluster of placement nodes on a virtual network with a 20 ms RTT. Raft and gRPC are real; the view method
+// simulates gossip.
 type mesh struct {
 	t   *testing.T
 	net *sim.Network
 	dir string
 
 	mu    sync.Mutex
-	nodes map[string]*node     // under mu: all nodes ever started, by name
-	gone  map[string]time.Time // under mu: when a node vanished, or gossip lost it
+	nodes map[string]*node     // guarded by mu; all nodes ever started, by name
+	gone  map[string]time.Time // guarded by mu; when each node died or dropped out of gossip
 	rtt   map[[2]string]time.Duration
-	// under mu: pairs of nodes of which the first does not see the second in gossip
+	// unseen holds pairs of nodes in which the first cannot see the second in gossip. Guarded by mu.
 	unseen map[[2]string]bool
 
-	started atomic.Int32 // how many nodes started a cluster
-	// disk, if set, is called before each write of a node.
+	started atomic.Int32 // number of nodes that bootstrapped a cluster
+	// disk, if set, is called before each disk write on any node.
 	disk func(node string)
-	// under mu: nodes that only gossip knows and that do not answer
+	// unverified holds nodes that appear in gossip but do not respond to RPCs. Guarded by mu.
 	unverified []view.Node
 }
 
@@ -60,8 +60,8 @@ type node struct {
 	stop func()
 
 	mu    sync.Mutex
-	self  view.Node                     // under mu
-	rooms map[string]*meshpb.RoomReport // under mu
+	self  view.Node                     // guarded by mu
+	rooms map[string]*meshpb.RoomReport // guarded by mu
 }
 
 func newMesh(t *testing.T, dir string, names ...string) *mesh {
@@ -73,7 +73,7 @@ func newMesh(t *testing.T, dir string, names ...string) *mesh {
 	return m
 }
 
-// view returns what gossip reports on every node that runs.
+// view returns the simulated gossip view of the node named self.
 func (m *mesh) view(self string) view.Snapshot {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -156,7 +156,7 @@ func (m *mesh) start(name string, host *sim.Host, expect int) *node {
 	return n
 }
 
-// starterLog counts the nodes that start a cluster.
+// starterLog counts the nodes that bootstrap a cluster.
 type starterLog struct {
 	*consensus.Consensus
 	started *atomic.Int32
@@ -180,7 +180,7 @@ func (m *mesh) node(name string) *node {
 	return m.nodes[name]
 }
 
-// kill stops a node without warning to the others. Gossip notices it after gossipLag.
+// kill stops a node without notifying the others. Gossip detects the failure after gossipLag.
 func (m *mesh) kill(name string) {
 	m.net.Kill(name)
 	m.mu.Lock()
@@ -209,17 +209,16 @@ func (m *mesh) close() {
 	m.net.Close()
 }
 
-func (m *mesh) wait(what string, within time.Duration, cond func() bool) {
+func (m *mesh) wait(what string, timeout time.Duration, cond func() bool) {
 	m.t.Helper()
-	for began := time.Now(); !cond(); time.Sleep(20 * time.Millisecond) {
-		if time.Since(began) > within {
-			m.t.Fatalf("no %s within %v", what, within)
+	for start := time.Now(); !cond(); time.Sleep(20 * time.Millisecond) {
+		if time.Since(start) > timeout {
+			m.t.Fatalf("no %s within %v", what, timeout)
 		}
 	}
 }
 
-// leader waits until all nodes agree on a leader, whose configuration has the given numbers of
-// servers and voters.
+// leader waits until all nodes agree on a leader whose configuration has the given number of servers and voters.
 func (m *mesh) leader(servers, voters int) *node {
 	m.t.Helper()
 	var l *node
@@ -257,8 +256,8 @@ func (m *mesh) join(from *node, room, region string) Assignment {
 	return a
 }
 
-// joinAgain repeats a join until there is a leader.
-func (m *mesh) joinAgain(from *node, room, region string) (a Assignment) {
+// joinWithRetry retries a join until there is a leader.
+func (m *mesh) joinWithRetry(from *node, room, region string) (a Assignment) {
 	m.t.Helper()
 	m.wait(room, time.Minute, func() bool {
 		var err error
@@ -278,17 +277,17 @@ func (n *node) report() []*meshpb.RoomReport {
 	return out
 }
 
-// people sets how many participants the room has on node n.
-func (n *node) people(a Assignment, people uint32) {
+// setParticipants sets the number of participants in the room on node n.
+func (n *node) setParticipants(a Assignment, count uint32) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.rooms[a.Room] = &meshpb.RoomReport{Room: a.Room, Epoch: a.Epoch, Participants: people, Visited: true}
+	n.rooms[a.Room] = &meshpb.RoomReport{Room: a.Room, Epoch: a.Epoch, Participants: count, Visited: true}
 }
 
-// pool has the gRPC client connections over the virtual network.
+// pool caches gRPC client connections over the virtual network.
 type pool struct {
 	mu    sync.Mutex
-	conns map[string]*grpc.ClientConn // under mu; nil after close
+	conns map[string]*grpc.ClientConn // guarded by mu; nil after close
 	dial  func(context.Context, string) (net.Conn, error)
 }
 

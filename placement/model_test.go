@@ -12,7 +12,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// opKind is what a client does with a room.
+// opKind is the kind of operation that a client performs on a room.
 type opKind int
 
 const (
@@ -29,19 +29,19 @@ func (k opKind) String() string { return [...]string{"create", "place", "move", 
 type input struct {
 	kind  opKind
 	room  string
-	epoch uint64 // of the instance that the client means
+	epoch uint64 // epoch of the room instance that the client targets
 	node  string
 }
 
-// output is the answer. If it is not known, the operation takes effect at any time after its call, or
-// never.
+// output is the result of an operation. If the result is unknown, the operation may take effect at any time after its
+// call, or never.
 type output struct {
 	known bool
 	err   meshpb.Error_Kind
 	room  instance
 }
 
-// instance is what a client sees of a room; the zero value is no room.
+// instance is a room as seen by a client. The zero value means that the room does not exist.
 type instance struct {
 	epoch uint64
 	nodes string // sorted
@@ -62,31 +62,32 @@ func (i instance) with(node string) instance {
 	return instance{i.epoch, strings.Join(nodes, " ")}
 }
 
-// unseen is the epoch of a room that was created without an answer, until somebody sees it.
-const unseen = ^uint64(0)
+// unknownEpoch is the placeholder epoch of a room whose creation returned no result, until a client observes the real
+// epoch.
+const unknownEpoch = ^uint64(0)
 
-// roomState is a room in the model: the instance that exists, and the highest epoch that was seen.
+// roomState models a room: its current instance and the highest epoch observed.
 type roomState struct {
 	now  instance
 	last uint64
 }
 
-// resolve returns s with the epoch that somebody saw, if s did not know it.
+// resolve returns s with the placeholder epoch, if any, replaced by an epoch that a client observed.
 func (s roomState) resolve(epoch uint64) roomState {
-	if s.now.epoch == unseen && epoch > s.last && epoch != unseen {
+	if s.now.epoch == unknownEpoch && epoch > s.last && epoch != unknownEpoch {
 		s.now.epoch, s.last = epoch, epoch
 	}
 	return s
 }
 
-// step returns the answer to an operation and the next state.
+// step returns the result of an operation and the next state.
 func (s roomState) step(in input) (output, roomState) {
 	answer := func(err meshpb.Error_Kind) output { return output{true, err, s.now} }
 	switch {
 	case in.kind == read:
 		return answer(0), s
 	case in.kind == create && s.now.epoch == 0:
-		s.now = instance{unseen, in.node}
+		s.now = instance{unknownEpoch, in.node}
 		return answer(0), s
 	case in.kind == create:
 		s.now = s.now.with(in.node)
@@ -107,7 +108,7 @@ func (s roomState) step(in input) (output, roomState) {
 	return answer(0), s
 }
 
-// roomModel says how rooms behave if all operations happen one after the other.
+// roomModel is the sequential specification of room operations.
 var roomModel = (&porcupine.NondeterministicModel{
 	Partition: func(ops []porcupine.Operation) (out [][]porcupine.Operation) {
 		rooms := map[string][]porcupine.Operation{}
@@ -122,12 +123,12 @@ var roomModel = (&porcupine.NondeterministicModel{
 	Init: func() []any { return []any{roomState{}} },
 	Step: func(before, i, o any) []any {
 		s, in, out := before.(roomState), i.(input), o.(output)
-		s = s.resolve(in.epoch) // the client knows it from somebody who saw it
+		s = s.resolve(in.epoch) // the client learned this epoch from an earlier result
 		want, next := s.step(in)
 		if !out.known {
 			return []any{s, next}
 		}
-		if want.room.epoch == unseen && out.room.epoch > s.last {
+		if want.room.epoch == unknownEpoch && out.room.epoch > s.last {
 			want.room.epoch, next = out.room.epoch, next.resolve(out.room.epoch)
 		}
 		if out.err != want.err || out.err == 0 && out.room != want.room {
@@ -138,30 +139,30 @@ var roomModel = (&porcupine.NondeterministicModel{
 	DescribeOperation: func(i, o any) string { return fmt.Sprintf("%+v -> %+v", i, o) },
 }).ToModel()
 
-// The model finds what must not happen.
+// The model rejects histories that are not linearizable.
 func TestRoomModel(t *testing.T) {
 	op := func(call, end int64, in input, out output) porcupine.Operation {
 		in.room = "a"
 		return porcupine.Operation{Input: in, Output: out, Call: call, Return: end}
 	}
-	said := func(epoch uint64, nodes string) output { return output{true, 0, instance{epoch, nodes}} }
-	made := op(1, 2, input{kind: create, node: "x"}, said(3, "x"))
+	result := func(epoch uint64, nodes string) output { return output{true, 0, instance{epoch, nodes}} }
+	created := op(1, 2, input{kind: create, node: "x"}, result(3, "x"))
 	for name, tt := range map[string]struct {
 		ops []porcupine.Operation
 		ok  bool
 	}{
-		"read after create": {[]porcupine.Operation{made, op(3, 4, input{kind: read}, said(3, "x"))}, true},
-		"stale read":        {[]porcupine.Operation{made, op(3, 4, input{kind: read}, said(0, ""))}, false},
-		"concurrent read":   {[]porcupine.Operation{made, op(1, 4, input{kind: read}, said(0, ""))}, true},
+		"read after create": {[]porcupine.Operation{created, op(3, 4, input{kind: read}, result(3, "x"))}, true},
+		"stale read":        {[]porcupine.Operation{created, op(3, 4, input{kind: read}, result(0, ""))}, false},
+		"concurrent read":   {[]porcupine.Operation{created, op(1, 4, input{kind: read}, result(0, ""))}, true},
 		"epoch goes back": {[]porcupine.Operation{
-			made, op(3, 4, input{kind: remove, epoch: 3}, said(3, "x")), op(5, 6, input{kind: create, node: "x"}, said(2, "x")),
+			created, op(3, 4, input{kind: remove, epoch: 3}, result(3, "x")), op(5, 6, input{kind: create, node: "x"}, result(2, "x")),
 		}, false},
-		"lost write": {[]porcupine.Operation{made, op(3, 4, input{kind: place, epoch: 3, node: "y"}, said(3, "x y")), op(5, 6, input{kind: read}, said(3, "x"))}, false},
+		"lost write": {[]porcupine.Operation{created, op(3, 4, input{kind: place, epoch: 3, node: "y"}, result(3, "x y")), op(5, 6, input{kind: read}, result(3, "x"))}, false},
 		"late write": {[]porcupine.Operation{
-			op(1, 99, input{kind: create, node: "x"}, output{}), op(3, 4, input{kind: read}, said(0, "")), op(5, 6, input{kind: read}, said(7, "x")),
+			op(1, 99, input{kind: create, node: "x"}, output{}), op(3, 4, input{kind: read}, result(0, "")), op(5, 6, input{kind: read}, result(7, "x")),
 		}, true},
 		"write comes and goes": {[]porcupine.Operation{
-			op(1, 99, input{kind: create, node: "x"}, output{}), op(3, 4, input{kind: read}, said(7, "x")), op(5, 6, input{kind: read}, said(0, "")),
+			op(1, 99, input{kind: create, node: "x"}, output{}), op(3, 4, input{kind: read}, result(7, "x")), op(5, 6, input{kind: read}, result(0, "")),
 		}, false},
 	} {
 		if got := porcupine.CheckOperations(roomModel, tt.ops); got != tt.ok {

@@ -10,24 +10,24 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// observations is what the leader knows about nodes and rooms from gossip and from their
-// reports. It is not replicated: a new leader starts without it, and closes or removes nothing
-// before nodes have reported to it.
+// observations holds what the leader has learned about nodes and rooms from gossip and node reports. It is not
+// replicated: a new leader starts with no observations, and does not close or remove anything until nodes have reported
+// to it.
 type observations struct {
-	mu sync.Mutex // guards the rest
+	mu sync.Mutex // guards observed
 	observed
 }
 
-// observed is the data of observations, and also the copy of it from which the leader decides.
+// observed holds the data of observations. The leader bases its decisions on a snapshot of it.
 type observed struct {
-	now           time.Time             // set in copies only
+	now           time.Time             // set only in snapshots
 	nodeReports   map[string]nodeReport // by node
-	lastJoins     map[string]time.Time  // by room: when a join was last answered
+	lastJoins     map[string]time.Time  // by room: time of the last handled join
 	presences     map[string]presence   // by node
-	unservedSince map[uint64]time.Time  // by room epoch: since when no node serves the room
+	unservedSince map[uint64]time.Time  // by room epoch: when the room lost its last serving node
 }
 
-// nodeReport is the latest report of a node about its rooms.
+// nodeReport is a node's latest report on its rooms.
 type nodeReport struct {
 	at          time.Time
 	incarnation string
@@ -35,11 +35,11 @@ type nodeReport struct {
 	rooms       map[string]*meshpb.RoomReport
 }
 
-// presence says since when gossip has known a node as alive, or as missing.
+// presence records when a node appeared in or disappeared from gossip.
 type presence struct {
 	incarnation  string
-	presentSince time.Time // when gossip first saw this incarnation; a node that was missing starts anew
-	missingSince time.Time // when gossip first missed the node; zero while it is alive
+	presentSince time.Time // when this incarnation appeared; reset when a missing node returns
+	missingSince time.Time // when the node disappeared; zero while it is alive
 }
 
 func newObservations() observations {
@@ -51,7 +51,7 @@ func newObservations() observations {
 	}}
 }
 
-// reset forgets everything, when this node becomes leader.
+// reset clears all observations. It is called when this node becomes the leader.
 func (o *observations) reset() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -80,8 +80,8 @@ func (o *observations) addJoin(room string, now time.Time) {
 // forgetAfter is how long a node must be missing before its observations are deleted.
 const forgetAfter = 48 * time.Hour
 
-// update records which nodes gossip sees and which rooms have no node. A node in known that the
-// view lacks counts as missing even if gossip never saw it.
+// update records which nodes are visible in gossip and which rooms have no serving node. A node that is in known but
+// not in the view counts as missing, even if gossip never saw it.
 func (o *observations) update(v view.Snapshot, st *state.State, known []string, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -137,7 +137,7 @@ func (o *observations) snapshot(now time.Time) observed {
 	return observed{now: now, nodeReports: maps.Clone(o.nodeReports), lastJoins: maps.Clone(o.lastJoins), presences: maps.Clone(o.presences), unservedSince: maps.Clone(o.unservedSince)}
 }
 
-// missingFor returns for how long gossip has missed a node, 0 if it is alive.
+// missingFor returns how long a node has been missing from gossip, or 0 if it is alive.
 func (o observed) missingFor(node string) time.Duration {
 	if s, ok := o.presences[node]; ok && !s.missingSince.IsZero() {
 		return o.now.Sub(s.missingSince)
@@ -145,8 +145,7 @@ func (o observed) missingFor(node string) time.Duration {
 	return 0
 }
 
-// presentFor returns for how long gossip has seen the node's current incarnation, 0 if it is
-// missing.
+// presentFor returns how long the node's current incarnation has been visible in gossip, or 0 if the node is missing.
 func (o observed) presentFor(node string) time.Duration {
 	if s, ok := o.presences[node]; ok && s.missingSince.IsZero() {
 		return o.now.Sub(s.presentSince)

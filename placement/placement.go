@@ -1,13 +1,12 @@
-// Package placement decides which node serves each participant. If the room is already served
-// in the participant's region, any node answers from the replicated state. Everything else goes
-// to the Raft leader, if necessary through another node. While there is no leader, the node that a
-// participant connected to opens a new room provisionally, and records it later.
+// Package placement decides which node serves each participant. If the room is already served in the participant's
+// region, any node can answer from the replicated state. All other requests go to the Raft leader, relayed through
+// another node if necessary. While there is no leader, the node that a participant connected to opens new rooms
+// provisionally and commits them later.
 //
-// A node answers what it sent to the leader when it has applied the result itself. So a back end that goes on at
-// once through the same node finds there what it has written.
+// A node that forwards a request to the leader responds only after it has applied the result locally. This gives
+// read-your-writes consistency to a backend that sends its next request to the same node.
 //
-// The leader also maintains the cluster: it decides which nodes vote in Raft, closes rooms that
-// are empty, and removes nodes that are gone.
+// The leader also maintains the cluster: it chooses the Raft voters, closes empty rooms, and removes dead nodes.
 package placement
 
 import (
@@ -30,44 +29,46 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Request asks for a node for one participant.
+// Request is a request to assign a participant to a node.
 type Request struct {
 	Room   string
-	Region string // the participant's region; "" means that of Entry
-	// Settings are those of a room that does not exist yet, and may be nil. Their allowed regions also hold for a
-	// room that exists.
+	Region string // the participant's region; "" means the region of Entry
+	// Settings apply if the room has to be created, and may be nil. Their allowed regions are enforced for an existing
+	// room too.
 	Settings *meshpb.RoomSettings
 	Entry    string   // node that the participant connected to; "" means this node
 	Avoid    []string // nodes that just failed to serve the participant
-	Sid      string   // of a room that does not exist yet; usually "", for a random one
-	// Provisional lets Entry open the room without a quorum. The caller has to open it there.
+	Sid      string   // SID to use if the room is created; usually "", which generates a random one
+	// Provisional allows the room to be opened on Entry without a quorum. The caller is responsible for opening it
+	// there.
 	Provisional bool
-	// SkipLeader decides a join to an existing room on this node, and records it later. It is for a participant
-	// whose node has failed while the leader does not answer: that may be the same node, and an election takes 2 s.
+	// SkipLeader handles a join to an existing room on this node and commits the assignment later. It is used when a
+	// participant's node has failed and the leader is unresponsive: they may be the same node, and an election takes 2
+	// s.
 	SkipLeader bool
-	// Resume does the same as soon as a call to the leader fails. Clients can be faster than the detection of
-	// its failure, which SkipLeader relies on.
+	// Resume falls back to the SkipLeader behaviour as soon as a call to the leader fails. Clients can reconnect before
+	// the leader's failure is detected, in which case SkipLeader is not set.
 	Resume bool
 }
 
-// Assignment is the answer to a Request. Record is shared and must not be modified. Epoch is 0 if the
-// room is provisional: there is no quorum to create it.
+// Assignment is the result of a Request. Record is shared and must not be modified. Epoch is 0 if the room is
+// provisional, meaning that there was no quorum to create it.
 type Assignment struct {
 	Room    string
 	Sid     string
 	Epoch   uint64
-	Node    string // serves the participant
-	Region  string // of Node
-	Created bool   // this request created the room
-	// Unrecorded says that there is no quorum at the moment, so that Raft does not know yet
-	// that Node serves the room. It is recorded later.
+	Node    string // node that serves the participant
+	Region  string // region of Node
+	Created bool   // whether this request created the room
+	// Unrecorded is true if there is currently no quorum, so the fact that Node serves the room is not in the
+	// replicated state yet. It is committed later.
 	Unrecorded bool
 	Record     *meshpb.Room
 
-	index uint64 // in the log, at which the leader has Record; 0 if this node has it
+	index uint64 // log index at which the leader read Record; 0 if Record was read locally
 }
 
-// Log is the part of consensus.Consensus that a Service uses.
+// Log is the subset of consensus.Consensus that a Service uses.
 type Log interface {
 	Incarnation() string
 	State() *state.State
@@ -94,8 +95,8 @@ type Log interface {
 	Transfer(ctx context.Context, name, incarnation string) error
 }
 
-// Forwarder sends requests to the Placement service of another node. Its errors must be those
-// of FromStatus. GRPC returns an implementation.
+// Forwarder sends requests to the Placement service of another node. It must convert its errors with FromStatus. GRPC
+// returns an implementation.
 type Forwarder interface {
 	Join(ctx context.Context, node string, req *meshpb.JoinRequest) (*meshpb.JoinResponse, error)
 	Report(ctx context.Context, node string, req *meshpb.ReportRequest) (*meshpb.ReportResponse, error)
@@ -110,24 +111,24 @@ type Config struct {
 	View    func() view.Snapshot
 	Forward Forwarder
 
-	// Rooms returns the number of participants in each room on this node. Rooms that this node
-	// should serve, but that are missing in the result, are reported as empty.
+	// Rooms returns the number of participants in each room on this node. Rooms that are assigned to this node but
+	// missing from the result are reported as empty.
 	Rooms func() []*meshpb.RoomReport
-	// Provisional returns the records of the rooms on this node that were opened without a quorum.
-	// They are recorded as soon as there is a leader. nil means that there are none.
+	// Provisional returns the records of the rooms on this node that were opened without a quorum. They are committed
+	// as soon as there is a leader. A nil func means that there are none.
 	Provisional func() []*meshpb.Room
-	// Regions returns the only regions in which the configuration allows a room to be served, nil for all. It may
-	// be nil.
+	// Regions returns the regions to which the configuration restricts a room, or nil if all regions are allowed. The
+	// func itself may be nil.
 	Regions func(room string) []string
-	// Peer returns the authenticated name of a gRPC caller, with which the leader checks that a
-	// node reports only for itself. nil skips the check.
+	// Peer returns the authenticated name of a gRPC caller. The leader uses it to check that a node reports only for
+	// itself. If Peer is nil, the check is skipped.
 	Peer func(ctx context.Context) string
-	// BootstrapExpect is the number of nodes with which a new cluster starts. With 0 this node
-	// never starts one.
+	// BootstrapExpect is the number of nodes required to bootstrap a new cluster. If it is 0, this node never
+	// bootstraps one.
 	BootstrapExpect int
 
-	Now    func() time.Time // default time.Now
-	NewSid func() string    // default random
+	Now    func() time.Time // defaults to time.Now
+	NewSid func() string    // defaults to a random SID
 	Logger *slog.Logger
 }
 
@@ -140,38 +141,37 @@ type Service struct {
 	decisions    singleflight.Group
 	observations observations
 	promise      promise
-	// waiting is why this node belongs to no cluster yet; nil once it does.
+	// waiting holds the reason why this node is not in a cluster yet. It is nil once the node has joined.
 	waiting atomic.Pointer[string]
-	// unverified has the new nodes that failed to prove their name. Only leadLoop uses it.
-	unverified map[string]attempt
+	// unverified tracks new nodes that failed identity verification. Only leadLoop uses it.
+	unverified map[string]failedAttempt
 
 	mu      sync.Mutex
-	recent  placementCounts       // under mu: participants recently placed by this node
-	pending map[string]unrecorded // under mu, by room: to be recorded when there is a quorum
+	recent  placementCounts              // guarded by mu; participants recently placed by this node
+	pending map[string]pendingAssignment // guarded by mu; by room: assignments to commit once there is a quorum
 	// unreachable is the last leader that this node could not reach.
-	unreachable string // under mu
+	unreachable string // guarded by mu
 }
 
-// unrecorded is a node that serves a room, which Raft does not know yet.
-type unrecorded struct {
+// pendingAssignment is an assignment of a room to a node that has not been committed to Raft yet.
+type pendingAssignment struct {
 	epoch        uint64
 	region, node string
 }
 
-// maxPending bounds the nodes that wait to be recorded. Those beyond are recorded after their
-// next report.
+// maxPending limits the number of queued assignments. Any excess is committed when the serving node next reports.
 const maxPending = 4096
 
-// New returns a Service, which works while Run runs.
+// New returns a Service. The caller must call Run for it to operate.
 func New(cfg Config) (*Service, error) {
 	if cfg.Self == "" || cfg.Log == nil || cfg.View == nil || cfg.Forward == nil {
-		return nil, errors.New("placement: Self, Log, View and Forward are needed")
+		return nil, errors.New("placement: Self, Log, View and Forward are required")
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
 	if cfg.NewSid == nil {
-		// Clients do not parse room sids. This format is LiveKit's.
+		// Clients do not parse room SIDs. This format matches LiveKit's.
 		cfg.NewSid = func() string { return "RM_" + rand.Text()[:12] }
 	}
 	if cfg.Logger == nil {
@@ -183,28 +183,26 @@ func New(cfg Config) (*Service, error) {
 		now:          cfg.Now,
 		logger:       cfg.Logger,
 		observations: newObservations(),
-		unverified:   map[string]attempt{},
-		pending:      map[string]unrecorded{},
+		unverified:   map[string]failedAttempt{},
+		pending:      map[string]pendingAssignment{},
 	}, nil
 }
 
-// Explain returns the cost of every node for a request, as seen by this node.
+// Explain returns each node's placement cost for a request, as seen by this node.
 func (s *Service) Explain(req Request) []policy.Row {
-	req, _ = s.limited(req) // without a token there are no other regions
+	req, _ = s.applyRegionLimits(req) // regions cannot conflict, because no token is involved
 	return policy.Explain(s.view(), s.log.State().Room(req.Room), s.policyRequest(req))
 }
 
-// view returns gossip's view without unverified nodes. If an operator drained a node, that
-// state replaces the one from gossip, unless the node itself says it takes even fewer
-// participants.
+// view returns the gossip view without unverified nodes. If an operator drained a node, the drained state overrides the
+// state from gossip, unless the node itself advertises a more restrictive one.
 func (s *Service) view() view.Snapshot {
 	return withRecordedStates(verifiedNodes(s.cfg.View(), s.cfg.Self, s.log.Servers()), s.log.State())
 }
 
-// verifiedNodes removes nodes that only gossip knows. Anyone with the gossip key can announce
-// nodes in any region and without load, and a participant who is sent to one has to wait until
-// the connection to it fails. The members of the Raft configuration have proved their identity
-// (see nextChange). Before there is a configuration, all nodes are kept.
+// verifiedNodes filters out nodes that are known only through gossip. Anyone with the gossip key can announce idle
+// nodes in any region, and a participant sent to such a node has to wait for the connection to fail. Members of the
+// Raft configuration have proved their identity (see nextChange). If there is no configuration yet, all nodes are kept.
 func verifiedNodes(v view.Snapshot, self string, servers []consensus.Server) view.Snapshot {
 	if len(servers) == 0 {
 		return v
@@ -221,11 +219,11 @@ func withRecordedStates(v view.Snapshot, st *state.State) view.Snapshot {
 		if rec == nil || rec.GetIncarnation() != n.Incarnation {
 			continue // recorded by an earlier incarnation
 		}
-		if said := view.State(rec.GetState()); said > n.State {
+		if recorded := view.State(rec.GetState()); recorded > n.State {
 			if nodes == nil {
 				nodes = append(nodes, v.Nodes...)
 			}
-			nodes[i].State = said
+			nodes[i].State = recorded
 		}
 	}
 	if nodes != nil {
@@ -252,5 +250,5 @@ func (s *Service) withDefaults(req Request) (Request, error) {
 	if req.Entry == "" {
 		req.Entry = s.cfg.Self
 	}
-	return s.limited(req)
+	return s.applyRegionLimits(req)
 }

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// placementCounts counts the participants that this node recently placed on each node. Their
-// load is not yet in the load that gossip reports.
+// placementCounts counts the participants that this node recently placed on each node. The load reported through gossip
+// does not include them yet.
 type placementCounts struct {
 	since    time.Time
 	current  map[string]int
 	previous map[string]int
 }
 
-// maxLoadAge is how old the load from gossip may be. Counts are kept for one to two times that
-// long.
+// maxLoadAge is the maximum expected age of the load reported through gossip. Counts are kept for between one and two
+// times this duration.
 const maxLoadAge = 3 * time.Second
 
 func (b *placementCounts) rotate(now time.Time) {

@@ -12,8 +12,8 @@ import (
 	"maille/placement/state"
 )
 
-// stoppedMesh returns the folder of three stopped nodes, which recorded the rooms a and b. l1 and p1 also
-// recorded c, which m1 missed.
+// stoppedMesh returns the data directory of three stopped nodes that have committed rooms a and b. l1 and p1 have also
+// committed room c, which m1 missed.
 func stoppedMesh(t *testing.T) (dir string) {
 	dir = t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -24,7 +24,7 @@ func stoppedMesh(t *testing.T) (dir string) {
 		m.join(m.node("l1"), "b", "p")
 		m.wait("b on m1", time.Minute, func() bool { return m.node("m1").raft.State().Room("b") != nil })
 		m.kill("m1")
-		m.joinAgain(m.node("l1"), "c", "l")
+		m.joinWithRetry(m.node("l1"), "c", "l")
 		m.wait("c on p1", time.Minute, func() bool { return m.node("p1").raft.State().Room("c") != nil })
 		m.kill("l1")
 		m.kill("p1")
@@ -32,7 +32,7 @@ func stoppedMesh(t *testing.T) (dir string) {
 	return dir
 }
 
-func lose(t *testing.T, dir string, nodes ...string) {
+func deleteStores(t *testing.T, dir string, nodes ...string) {
 	t.Helper()
 	for _, name := range nodes {
 		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
@@ -41,8 +41,8 @@ func lose(t *testing.T, dir string, nodes ...string) {
 	}
 }
 
-// checkOneCluster starts the three nodes. They become one cluster with three voters and the rooms of want,
-// and open new rooms.
+// checkOneCluster starts the three nodes and checks that they form a single cluster with three voters, contain the
+// rooms in want, and can open new rooms.
 func checkOneCluster(t *testing.T, dir string, want *state.State) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -65,14 +65,14 @@ func checkOneCluster(t *testing.T, dir string, want *state.State) {
 	})
 }
 
-// Two of three disks are lost. The cluster continues with what the third one has, also if another server
-// comes back that had recorded more.
+// Two of three disks are lost. The cluster recovers from the third one, even if another server with a longer log comes
+// back.
 func TestClusterRecoversFromOneStore(t *testing.T) {
 	for name, lost := range map[string][]string{"two lost": {"l1", "p1"}, "one comes back": {"l1"}} {
 		t.Run(name, func(t *testing.T) {
 			dir := stoppedMesh(t)
-			lose(t, dir, lost...)
-			for range 2 { // an operator may do it twice
+			deleteStores(t, dir, lost...)
+			for range 2 { // an operator may run the recovery twice
 				before, err := consensus.Recover("m1", filepath.Join(dir, "m1"), time.Now())
 				if err != nil || before.State.NumRooms() != 2 {
 					t.Fatalf("recovered %+v, %v", before, err)
@@ -87,26 +87,26 @@ func TestClusterRecoversFromOneStore(t *testing.T) {
 	}
 }
 
-// All disks are lost, or one node is left, and the cluster continues with a saved state.
-func TestClusterContinuesWithSavedState(t *testing.T) {
+// The cluster is restored from a saved state, both when all disks are lost and when one node remains.
+func TestClusterRestoresSavedState(t *testing.T) {
 	dir := stoppedMesh(t)
 	saved, err := consensus.Inspect(filepath.Join(dir, "p1"))
 	if err != nil || saved.State.NumRooms() != 3 {
 		t.Fatalf("%+v, %v", saved, err)
 	}
-	lose(t, dir, "l1", "p1")
+	deleteStores(t, dir, "l1", "p1")
 	for _, on := range []string{"l1", "m1"} {
 		if err := consensus.Restore(on, filepath.Join(dir, on), saved.State, time.Now()); err != nil {
 			t.Fatal(err)
 		}
 		checkOneCluster(t, dir, saved.State)
-		lose(t, dir, "l1", "p1")
+		deleteStores(t, dir, "l1", "p1")
 	}
 }
 
 func TestRecoverNeedsAStoppedServer(t *testing.T) {
 	if _, err := consensus.Recover("m1", t.TempDir(), time.Now()); !errors.Is(err, consensus.ErrNoStore) {
-		t.Errorf("empty folder: %v", err)
+		t.Errorf("empty directory: %v", err)
 	}
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()

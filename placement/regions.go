@@ -13,8 +13,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// limited adds to a request the regions to which the configuration limits its room.
-func (s *Service) limited(req Request) (Request, error) {
+// applyRegionLimits restricts req to the regions that the configuration allows for its room.
+func (s *Service) applyRegionLimits(req Request) (Request, error) {
 	asked := req.Settings.GetAllowedRegions()
 	if s.cfg.Regions != nil {
 		configured := s.cfg.Regions(req.Room)
@@ -37,7 +37,7 @@ func (s *Service) limited(req Request) (Request, error) {
 	return req, nil
 }
 
-// Check returns the error with which Join would refuse a participant, as far as this node can tell.
+// Check returns the error with which Join would reject a participant, based on this node's local state.
 func (s *Service) Check(req Request) error {
 	req, err := s.withDefaults(req)
 	if err == nil {
@@ -49,9 +49,10 @@ func (s *Service) Check(req Request) error {
 	return nil
 }
 
-// confine makes sure that the room of an assignment is served only where the request allows it. A room that was
-// opened without these regions gets them now, unless it is already served elsewhere.
-func (s *Service) confine(ctx context.Context, a Assignment, req Request) (Assignment, error) {
+// enforceRegions ensures that the assigned room is served only in regions that the request allows. If the room was
+// opened without that restriction, the restriction is added now, unless the room is already being served in another
+// region.
+func (s *Service) enforceRegions(ctx context.Context, a Assignment, req Request) (Assignment, error) {
 	asked := req.Settings.GetAllowedRegions()
 	if state.Within(a.Record.GetSettings(), asked) {
 		return a, nil
@@ -77,7 +78,8 @@ func (s *Service) confine(ctx context.Context, a Assignment, req Request) (Assig
 	return a, nil
 }
 
-// Elsewhere returns the error for a request that allows a room only in some regions, while it is served in others.
+// Elsewhere returns the error for a request that restricts a room to certain regions while the room is being served in
+// others.
 func Elsewhere(room string, allowed []string) *Error {
 	return &Error{Kind: meshpb.Error_REGION_CONFLICT, Message: fmt.Sprintf("room %q is open in other regions than %s; close it first",
 		room, strings.Join(allowed, ", "))}

@@ -10,12 +10,11 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// reportLoop sends reports to the leader, and records in Raft what it does not know yet about
-// this node.
+// reportLoop periodically reports to the leader, and commits any state of this node that is missing from Raft.
 func (s *Service) reportLoop(ctx context.Context) {
-	tick := time.NewTicker(reportEvery)
+	tick := time.NewTicker(reportInterval)
 	defer tick.Stop()
-	empty := map[uint64]time.Time{} // by room epoch: since when an assigned room has had no participants here
+	empty := map[uint64]time.Time{} // by room epoch: when an assigned room was first seen empty on this node
 	synced := false
 	for {
 		changes := s.log.Changes()
@@ -83,22 +82,23 @@ func (s *Service) report(ctx context.Context, leader string, empty map[uint64]ti
 		return err
 	})
 	if err != nil {
-		s.logger.Debug("report", "leader", leader, "err", err)
+		s.logger.Debug("failed to report to the leader", "leader", leader, "err", err)
 	}
 	s.flushPending(ctx)
 }
 
-// maxRecording is how many provisional rooms are recorded at once, so that thousands take seconds.
-const maxRecording = 32
+// maxConcurrentCommits is the number of provisional rooms that are committed concurrently, so that thousands of rooms
+// take only seconds.
+const maxConcurrentCommits = 32
 
-// recordProvisional creates the rooms that were opened without a quorum, with their sids. If another
-// node was faster, this one is added to those that serve its room, and the node layer merges both.
+// recordProvisional commits the rooms that were opened without a quorum, keeping their SIDs. If another node committed
+// the same room first, this node is added to its serving nodes and the node layer merges the two instances.
 func (s *Service) recordProvisional(ctx context.Context, rooms []*meshpb.Room) {
 	self, ok := s.cfg.View().Node(s.cfg.Self)
 	if !ok {
 		return
 	}
-	slots := make(chan struct{}, maxRecording)
+	slots := make(chan struct{}, maxConcurrentCommits)
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	for _, room := range rooms {
@@ -111,13 +111,13 @@ func (s *Service) recordProvisional(ctx context.Context, rooms []*meshpb.Room) {
 				}}})
 				return err
 			})
-			s.logger.Info("recording a provisional room", "room", room.GetName(), "err", err)
+			s.logger.Info("committing a provisional room", "room", room.GetName(), "err", err)
 		})
 	}
 }
 
-// recordServing records that this node serves a room, if it has participants in the room's
-// current epoch, or records it, and Raft does not know that.
+// recordServing adds this node to a room's serving nodes in Raft if it is not listed there although it has participants
+// in the room's current epoch or is running a recording of the room.
 func (s *Service) recordServing(ctx context.Context, st *state.State, r *meshpb.RoomReport) {
 	room := st.Room(r.GetRoom())
 	if r.GetParticipants() == 0 && !r.GetRecorded() || room == nil || room.GetEpoch() != r.GetEpoch() {
@@ -130,21 +130,21 @@ func (s *Service) recordServing(ctx context.Context, st *state.State, r *meshpb.
 	if !ok {
 		return
 	}
-	s.record(ctx, room.GetName(), unrecorded{epoch: room.GetEpoch(), region: self.Region, node: s.cfg.Self})
+	s.record(ctx, room.GetName(), pendingAssignment{epoch: room.GetEpoch(), region: self.Region, node: s.cfg.Self})
 }
 
-// flushPending records joins that were answered while there was no quorum.
+// flushPending commits the assignments that were made while there was no quorum.
 func (s *Service) flushPending(ctx context.Context) {
 	s.mu.Lock()
 	pending := s.pending
-	s.pending = map[string]unrecorded{}
+	s.pending = map[string]pendingAssignment{}
 	s.mu.Unlock()
 	for room, u := range pending {
 		s.record(ctx, room, u)
 	}
 }
 
-func (s *Service) record(ctx context.Context, room string, u unrecorded) {
+func (s *Service) record(ctx context.Context, room string, u pendingAssignment) {
 	err := s.withCommitTimeout(ctx, func(ctx context.Context) error {
 		_, err := s.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_ServeRoom{ServeRoom: &meshpb.ServeRoom{
 			Name: room, Epoch: u.epoch, Region: u.region, Node: u.node,
@@ -160,10 +160,9 @@ func (s *Service) record(ctx context.Context, room string, u unrecorded) {
 	}
 }
 
-// syncOwnState compares this node's state with its record in Raft. After a start, or after the
-// cluster had declared it gone, the node first records itself as serving. From then on, if the
-// record changes to draining, an operator has drained the node. The result says whether the
-// record has been seen as serving.
+// syncOwnState reconciles this node's state with its record in Raft. After startup, or after the cluster has marked it
+// as left, the node first commits its state as serving. If the record later changes to draining, an operator has
+// drained the node. The result reports whether the record has been seen in the serving state.
 func (s *Service) syncOwnState(ctx context.Context, synced bool) bool {
 	self, ok := s.cfg.View().Node(s.cfg.Self)
 	rec := s.log.State().Node(s.cfg.Self)
@@ -179,7 +178,7 @@ func (s *Service) syncOwnState(ctx context.Context, synced bool) bool {
 		}
 	}
 	if err := s.withCommitTimeout(ctx, func(ctx context.Context) error { return s.SetState(ctx, view.Serving) }); err != nil {
-		s.logger.Warn("node state", "err", err)
+		s.logger.Warn("failed to commit the node state", "err", err)
 	}
 	return synced
 }

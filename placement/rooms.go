@@ -8,21 +8,20 @@ import (
 )
 
 const (
-	// reportEvery is how often nodes report to the leader. Reports older than reportLife are
-	// ignored.
-	reportEvery = 2 * time.Second
-	reportLife  = 4 * reportEvery
-	// joinGrace is how long a room stays open after a join was answered, because the
-	// participant may not have connected yet.
+	// reportInterval is how often nodes report to the leader. Reports older than reportTTL are ignored.
+	reportInterval = 2 * time.Second
+	reportTTL      = 4 * reportInterval
+	// joinGrace is how long a room is kept open after a join was handled, because the participant may not have
+	// connected yet.
 	joinGrace = 30 * time.Second
-	// holdDown is how long a node must be missing before it is removed from its rooms, so that
-	// a node that gossip loses for a moment keeps them.
+	// holdDown is how long a node must be missing before it is removed from its rooms, so that a node that briefly
+	// drops out of gossip keeps them.
 	holdDown = 10 * time.Second
-	// idleAfter is how long a node stays assigned to a room in which only other nodes have
-	// participants. One that records the room stays.
-	idleAfter = time.Minute
-	// maxCommands bounds the commands that the leader commits in one round of maintenance. The
-	// rest follows in the next.
+	// idleTimeout is how long a node stays assigned to a room whose participants are all on other nodes. A node that is
+	// running a recording of the room stays assigned.
+	idleTimeout = time.Minute
+	// maxCommands limits the number of commands that the leader commits in one maintenance round. Any remaining
+	// commands are committed in the next round.
 	maxCommands = 64
 
 	// LiveKit's defaults, for rooms whose settings have no timeouts.
@@ -30,8 +29,8 @@ const (
 	defaultDepartureTimeout = 20 * time.Second
 )
 
-// roomCommands returns what the leader should commit about rooms: it closes rooms that are
-// over, and removes nodes from rooms if they are gone or idle. It is pure.
+// roomCommands returns the room maintenance commands that the leader should commit. They close rooms that have timed
+// out and remove dead or idle nodes from rooms. It has no side effects.
 func roomCommands(st *state.State, o observed) []*meshpb.Command {
 	var out []*meshpb.Command
 	for room := range st.Rooms() {
@@ -55,9 +54,9 @@ func roomCommands(st *state.State, o observed) []*meshpb.Command {
 	return out
 }
 
-// canClose reports whether a room is over. Every node that serves it must have reported
-// recently, under the current epoch, that it has been empty for the room's timeout. So a room
-// stays open if a single node has participants or has not reported.
+// canClose reports whether a room can be closed. Every serving node must have reported recently, for the current epoch,
+// that the room has been empty for its timeout. The room therefore stays open if any node has participants or has not
+// reported.
 func canClose(room *meshpb.Room, o observed) bool {
 	if fresh(o.lastJoins[room.GetName()], o.now, joinGrace) {
 		return false
@@ -85,11 +84,11 @@ func canClose(room *meshpb.Room, o observed) bool {
 	return empty >= emptyTimeout(room)
 }
 
-// emptyFor returns for how long node has had no participants in room other than machines, and whether
-// it ever had any. ok is false if it has some, or has no valid report.
+// emptyFor returns how long node has had no human participants in room, and whether it ever had any. ok is false if the
+// node has human participants or no valid report.
 func (o observed) emptyFor(room *meshpb.Room, node string) (d time.Duration, visited, ok bool) {
 	rep, found := o.nodeReports[node]
-	if !found || !fresh(rep.at, o.now, reportLife) || o.missingFor(node) > 0 {
+	if !found || !fresh(rep.at, o.now, reportTTL) || o.missingFor(node) > 0 {
 		return 0, false, false
 	}
 	r := rep.rooms[room.GetName()]
@@ -102,7 +101,7 @@ func (o observed) emptyFor(room *meshpb.Room, node string) (d time.Duration, vis
 func idle(room *meshpb.Room, node string, o observed) bool {
 	d, _, ok := o.emptyFor(room, node)
 	r := o.nodeReports[node].rooms[room.GetName()]
-	return ok && d >= idleAfter && r.GetParticipants() == 0 && !r.GetRecorded() && !fresh(o.lastJoins[room.GetName()], o.now, joinGrace) && hasParticipants(room, o)
+	return ok && d >= idleTimeout && r.GetParticipants() == 0 && !r.GetRecorded() && !fresh(o.lastJoins[room.GetName()], o.now, joinGrace) && hasParticipants(room, o)
 }
 
 // hasParticipants reports whether any node has participants in room.
@@ -110,14 +109,14 @@ func hasParticipants(room *meshpb.Room, o observed) bool {
 	for _, node := range state.ServingNodes(room) {
 		rep := o.nodeReports[node]
 		r := rep.rooms[room.GetName()]
-		if fresh(rep.at, o.now, reportLife) && r.GetEpoch() == room.GetEpoch() && r.GetParticipants() > 0 {
+		if fresh(rep.at, o.now, reportTTL) && r.GetEpoch() == room.GetEpoch() && r.GetParticipants() > 0 {
 			return true
 		}
 	}
 	return false
 }
 
-func fresh(at, now time.Time, life time.Duration) bool { return !at.IsZero() && now.Sub(at) <= life }
+func fresh(at, now time.Time, ttl time.Duration) bool { return !at.IsZero() && now.Sub(at) <= ttl }
 
 func emptyTimeout(r *meshpb.Room) time.Duration {
 	if s := r.GetSettings().GetEmptyTimeoutS(); s > 0 {

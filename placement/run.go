@@ -12,17 +12,17 @@ import (
 )
 
 const (
-	// maintainEvery is how often the leader checks nodes and rooms.
-	maintainEvery = time.Second
-	// commitTimeout bounds one commit or call during maintenance.
+	// maintenanceInterval is how often the leader checks nodes and rooms.
+	maintenanceInterval = time.Second
+	// commitTimeout is the timeout for a single commit or RPC during maintenance.
 	commitTimeout = 2 * time.Second
-	// transferAfter is how long another leader must look better before the leadership moves. A
-	// new leader keeps it at least as long.
+	// transferAfter is how long another voter must be a better candidate before leadership is transferred to it. A new
+	// leader keeps the leadership for at least this long.
 	transferAfter = 5 * time.Minute
 )
 
-// Run starts or joins a cluster, reports to the leader, and maintains the cluster while this
-// node is the leader. It returns when ctx ends and all its goroutines have ended.
+// Run bootstraps or joins a cluster, reports to the leader, and maintains the cluster while this node is the leader. It
+// returns after ctx is done and all its goroutines have exited.
 func (s *Service) Run(ctx context.Context) error {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { s.bootstrap(ctx) })
@@ -34,10 +34,10 @@ func (s *Service) Run(ctx context.Context) error {
 
 // leadLoop runs maintain every second while this node is the leader.
 func (s *Service) leadLoop(ctx context.Context) {
-	tick := time.NewTicker(maintainEvery)
+	tick := time.NewTicker(maintenanceInterval)
 	defer tick.Stop()
 	wasLeader := false
-	var since time.Time // since when another leader looks better, or this node leads
+	var since time.Time // when a better leader candidate appeared, or when this node became leader
 	for {
 		isLeader := s.log.IsLeader()
 		if isLeader {
@@ -59,8 +59,8 @@ func (s *Service) leadLoop(ctx context.Context) {
 	}
 }
 
-// maintain makes the changes that are due: one to Raft's servers, and several to nodes and
-// rooms. betterSince is since when another leader looks better; maintain returns its new value.
+// maintain runs one maintenance round. It makes at most one Raft membership change, and any node and room changes that
+// are due. betterSince is the time at which a better leader candidate appeared; maintain returns its updated value.
 func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time {
 	v, st, now := s.cfg.View(), s.log.State(), s.now()
 	servers := s.log.Servers()
@@ -78,7 +78,7 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 	m := membership{self: s.cfg.Self, applied: s.log.Applied(), servers: servers, view: v, observed: o, recorded: st}
 	for _, cmd := range nodeCommands(v, st, o) {
 		if left := cmd.GetForgetNode(); left != nil && m.has(left.Node) {
-			continue // it is still one of Raft's servers, and its record says that it is to be removed
+			continue // keep the record: it marks a Raft server that has yet to be removed
 		}
 		s.commit(ctx, cmd)
 	}
@@ -88,9 +88,9 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 	}
 	if step, ok := s.nextChange(ctx, m); ok {
 		err := s.withCommitTimeout(ctx, func(ctx context.Context) error {
-			return step.do(s.log, ctx, step.server.Name, step.server.Incarnation)
+			return step.apply(s.log, ctx, step.server.Name, step.server.Incarnation)
 		})
-		s.logger.Info("raft server", "do", step.what, "peer", step.server.Name, "why", step.why, "err", err)
+		s.logger.Info("changing raft membership", "do", step.action, "peer", step.server.Name, "why", step.reason, "err", err)
 		return now
 	}
 	better, ok := m.betterLeader()
@@ -99,14 +99,14 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 	}
 	if now.Sub(betterSince) >= transferAfter {
 		err := s.withCommitTimeout(ctx, func(ctx context.Context) error { return s.log.Transfer(ctx, better.Name, better.Incarnation) })
-		s.logger.Info("moving the raft leadership closer to the other nodes", "to", better.Name, "err", err)
+		s.logger.Info("transferring raft leadership to a more central node", "to", better.Name, "err", err)
 		return now
 	}
 	return betterSince
 }
 
-// checkMissing calls nodes that gossip has missed for holdDown, before they are removed from
-// their rooms. If a node answers, it counts as alive, because then only gossip cannot reach it.
+// checkMissing probes nodes that have been missing from gossip for holdDown before they are removed from their rooms. A
+// node that responds is treated as alive, since only gossip fails to reach it.
 func (s *Service) checkMissing(ctx context.Context, st *state.State, o *observed) {
 	serving := map[string]bool{}
 	for room := range st.Rooms() {
@@ -119,15 +119,15 @@ func (s *Service) checkMissing(ctx context.Context, st *state.State, o *observed
 			continue
 		}
 		if _, err := s.status(ctx, node, ""); err == nil {
-			s.logger.Info("gossip misses a node that still answers", "peer", node)
+			s.logger.Info("node is missing from gossip but still responds to RPCs", "peer", node)
 			delete(o.presences, node)
 		}
 	}
 }
 
-// nodeCommands returns what the leader should commit about nodes: it records new nodes, new
-// incarnations, and nodes that left. Drains and their ends are recorded by the nodes themselves
-// (SetState), because what the leader knows by gossip may be older. It is pure.
+// nodeCommands returns the node maintenance commands that the leader should commit. They record new nodes, new
+// incarnations, and nodes that left. Nodes commit the start and end of a drain themselves (see SetState), because the
+// leader's gossip view may be stale. It has no side effects.
 func nodeCommands(v view.Snapshot, st *state.State, o observed) []*meshpb.Command {
 	var out []*meshpb.Command
 	set := func(name, incarnation, region string, state meshpb.NodeState) {
@@ -138,7 +138,7 @@ func nodeCommands(v view.Snapshot, st *state.State, o observed) []*meshpb.Comman
 	for _, n := range v.Nodes {
 		rec := st.Node(n.Name)
 		switch known := rec.GetIncarnation() == n.Incarnation; {
-		case n.Incarnation == "": // not known yet
+		case n.Incarnation == "": // incarnation not known yet
 		case n.State == view.Left:
 			if rec != nil && (!known || rec.GetState() != meshpb.NodeState_NODE_STATE_LEFT) {
 				set(n.Name, n.Incarnation, n.Region, meshpb.NodeState_NODE_STATE_LEFT)
@@ -167,7 +167,7 @@ func (s *Service) commit(ctx context.Context, cmd *meshpb.Command) {
 		return err
 	})
 	if err != nil {
-		s.logger.Warn("placement maintenance", "err", err)
+		s.logger.Warn("placement maintenance failed", "err", err)
 	}
 }
 

@@ -20,8 +20,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// fakeLog is a Log whose leader and errors the test sets. Methods that it does not implement
-// panic.
+// fakeLog is a Log whose leader and errors are controlled by the test. Unimplemented methods panic.
 type fakeLog struct {
 	Log
 	mu         sync.Mutex
@@ -75,17 +74,17 @@ func (l *fakeLog) Apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Resul
 	return res, nil
 }
 
-// peers is a Forwarder that records the nodes that were called.
-type peers struct {
+// fakeForwarder is a Forwarder that records which nodes were called.
+type fakeForwarder struct {
 	Forwarder
 	mu    sync.Mutex
 	calls []string
-	// relayed is true if the last call asked to be relayed.
+	// relayed is true if the last call requested relaying.
 	relayed bool
 	join    func(ctx context.Context, node string) (*meshpb.JoinResponse, error)
 }
 
-func (p *peers) Join(ctx context.Context, node string, req *meshpb.JoinRequest) (*meshpb.JoinResponse, error) {
+func (p *fakeForwarder) Join(ctx context.Context, node string, req *meshpb.JoinRequest) (*meshpb.JoinResponse, error) {
 	p.mu.Lock()
 	p.calls = append(p.calls, node)
 	p.relayed = req.GetRelay()
@@ -96,11 +95,11 @@ func (p *peers) Join(ctx context.Context, node string, req *meshpb.JoinRequest) 
 	return p.join(ctx, node)
 }
 
-func (p *peers) Submit(context.Context, string, *meshpb.SubmitRequest) (*meshpb.SubmitResponse, error) {
+func (p *fakeForwarder) Submit(context.Context, string, *meshpb.SubmitRequest) (*meshpb.SubmitResponse, error) {
 	return nil, ErrNoQuorum
 }
 
-func (p *peers) asked() string {
+func (p *fakeForwarder) asked() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return strings.Join(p.calls, " ")
@@ -112,7 +111,7 @@ var threeRegions = view.Snapshot{Nodes: []view.Node{
 	{Name: "p1", Region: "paris", Incarnation: "i-p1"},
 }}
 
-func newService(t *testing.T, self string, log *fakeLog, p *peers) *Service {
+func newService(t *testing.T, self string, log *fakeLog, p *fakeForwarder) *Service {
 	t.Helper()
 	s, err := New(Config{
 		Self:    self,
@@ -136,15 +135,14 @@ func answer(node string) func(context.Context, string) (*meshpb.JoinResponse, er
 	}
 }
 
-// A room that is already served in the participant's region needs neither the leader nor a
-// commit.
+// Joining a room that is already served in the participant's region requires neither the leader nor a commit.
 func TestKnownRoomIsJoinedWithoutLeader(t *testing.T) {
 	for _, leader := range []string{"p1", "l1", ""} {
 		log := newFakeLog("p1", leader)
 		log.st, _ = state.Apply(log.st, &meshpb.Command{Body: &meshpb.Command_OpenRoom{OpenRoom: &meshpb.OpenRoom{
 			Name: "a", Sid: "RM_a", Region: "lyon", Node: "l1",
 		}}})
-		p := &peers{}
+		p := &fakeForwarder{}
 		a, err := newService(t, "p1", log, p).Join(t.Context(), Request{Room: "a", Region: "lyon"})
 		if err != nil || a.Node != "l1" || a.Region != "lyon" || a.Sid != "RM_a" || a.Epoch != 1 || a.Created || a.Unrecorded {
 			t.Errorf("leader %q: %+v, %v", leader, a, err)
@@ -155,13 +153,12 @@ func TestKnownRoomIsJoinedWithoutLeader(t *testing.T) {
 	}
 }
 
-// Concurrent joins to a new room create it with a single command, and only one of them is told
-// that it was created.
+// Concurrent joins to a new room create it with a single command, and only one of them gets Created set.
 func TestConcurrentJoinsShareOneDecision(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := newFakeLog("p1", "p1")
 		log.delay = 30 * time.Millisecond
-		s := newService(t, "p1", log, &peers{})
+		s := newService(t, "p1", log, &fakeForwarder{})
 		created := make(chan bool, 20)
 		for range 20 {
 			go func() {
@@ -179,9 +176,9 @@ func TestConcurrentJoinsShareOneDecision(t *testing.T) {
 			}
 		}
 		if n != 1 || log.applies != 1 {
-			t.Errorf("%d joins were told that the room was created, %d commands; want 1 and 1", n, log.applies)
+			t.Errorf("%d joins reported creating the room, %d commands; want 1 and 1", n, log.applies)
 		}
-		// A participant in another region gets another node.
+		// A participant in a different region is assigned to a different node.
 		if a, err := s.Join(t.Context(), Request{Room: "a", Region: "lyon"}); err != nil || a.Node != "l1" || a.Created || a.Epoch != 1 {
 			t.Errorf("%+v, %v", a, err)
 		}
@@ -189,7 +186,7 @@ func TestConcurrentJoinsShareOneDecision(t *testing.T) {
 }
 
 func TestJoinIsForwardedToLeader(t *testing.T) {
-	p := &peers{join: answer("p1")}
+	p := &fakeForwarder{join: answer("p1")}
 	a, err := newService(t, "p1", newFakeLog("p1", "l1"), p).Join(t.Context(), Request{Room: "a", Region: "paris"})
 	if err != nil || a.Node != "p1" || a.Region != "paris" || a.Sid != "RM_far" || a.Epoch != 9 || !a.Created {
 		t.Errorf("%+v, %v", a, err)
@@ -200,7 +197,7 @@ func TestJoinIsForwardedToLeader(t *testing.T) {
 }
 
 func TestFinalErrorsAreNotRetried(t *testing.T) {
-	p := &peers{join: func(context.Context, string) (*meshpb.JoinResponse, error) {
+	p := &fakeForwarder{join: func(context.Context, string) (*meshpb.JoinResponse, error) {
 		return nil, &Error{Kind: meshpb.Error_REGION_NOT_ALLOWED}
 	}}
 	_, err := newService(t, "p1", newFakeLog("p1", "l1"), p).Join(t.Context(), Request{Room: "a"})
@@ -214,7 +211,7 @@ func TestFinalErrorsAreNotRetried(t *testing.T) {
 
 func TestJoinFollowsLeaderHint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &peers{}
+		p := &fakeForwarder{}
 		p.join = func(ctx context.Context, node string) (*meshpb.JoinResponse, error) {
 			if node == "l1" {
 				return nil, &Error{Kind: meshpb.Error_NOT_LEADER, Leader: "m1"}
@@ -233,7 +230,7 @@ func TestJoinFollowsLeaderHint(t *testing.T) {
 func TestCallToDeadLeaderEndsWithElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := newFakeLog("p1", "l1")
-		p := &peers{}
+		p := &fakeForwarder{}
 		p.join = func(ctx context.Context, node string) (*meshpb.JoinResponse, error) {
 			if node == "l1" {
 				<-ctx.Done()
@@ -242,7 +239,7 @@ func TestCallToDeadLeaderEndsWithElection(t *testing.T) {
 			return answer("p1")(ctx, node)
 		}
 		s := newService(t, "p1", log, p)
-		began := time.Now()
+		start := time.Now()
 		go func() {
 			time.Sleep(time.Second)
 			log.elect("", 1)
@@ -253,32 +250,32 @@ func TestCallToDeadLeaderEndsWithElection(t *testing.T) {
 		if err != nil || a.Node != "p1" || p.asked() != "l1 m1" {
 			t.Errorf("%+v, %v, asked %q", a, err, p.asked())
 		}
-		if d := time.Since(began); d > 1400*time.Millisecond {
+		if d := time.Since(start); d > 1400*time.Millisecond {
 			t.Errorf("took %v, the new leader was there after 1.2 s", d)
 		}
 	})
 }
 
-// Without a quorum, a new room is rejected after 2 s if that is already clear, and after 5 s at
-// the latest. An existing room can be joined at once, and is recorded later.
+// Without a quorum, a join to a new room is rejected after 2 s if the loss of quorum is already evident, and after at
+// most 5 s otherwise. A join to an existing room succeeds immediately and is committed later.
 func TestJoinWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := newFakeLog("p1", "")
 		log.leaderless = time.Minute
-		s := newService(t, "p1", log, &peers{})
+		s := newService(t, "p1", log, &fakeForwarder{})
 		refused := func(limit time.Duration) {
 			t.Helper()
-			began := time.Now()
+			start := time.Now()
 			_, err := s.Join(t.Context(), Request{Room: "new"})
-			if d := time.Since(began); !errors.Is(err, ErrNoQuorum) || d > limit {
+			if d := time.Since(start); !errors.Is(err, ErrNoQuorum) || d > limit {
 				t.Errorf("%v after %v", err, d)
 			}
 		}
-		refused(2*time.Second + 2*retryPause)
+		refused(2*time.Second + 2*retryDelay)
 		log.leaderless = 1
 		refused(requestTimeout)
 		log.leader, log.leaderless = "l1", 0
-		s.cfg.Forward.(*peers).join = func(ctx context.Context, _ string) (*meshpb.JoinResponse, error) {
+		s.cfg.Forward.(*fakeForwarder).join = func(ctx context.Context, _ string) (*meshpb.JoinResponse, error) {
 			return nil, &Error{Kind: meshpb.Error_NO_QUORUM}
 		}
 		refused(requestTimeout)
@@ -287,12 +284,12 @@ func TestJoinWithoutQuorum(t *testing.T) {
 			Name: "a", Sid: "RM_a", Region: "lyon", Node: "l1",
 		}}})
 		log.elect("", time.Minute)
-		began := time.Now()
+		start := time.Now()
 		a, err := s.Join(t.Context(), Request{Room: "a", Region: "marseille"})
 		if err != nil || a.Node != "m1" || a.Epoch != 1 || !a.Unrecorded {
 			t.Errorf("%+v, %v", a, err)
 		}
-		if d := time.Since(began); d > 0 {
+		if d := time.Since(start); d > 0 {
 			t.Errorf("a known room took %v", d)
 		}
 		s.flushPending(t.Context()) // still no leader
@@ -304,18 +301,18 @@ func TestJoinWithoutQuorum(t *testing.T) {
 	})
 }
 
-// The join is decided again if the state changed before the command was applied.
-func TestJoinIsDecidedAgainAfterStateChange(t *testing.T) {
+// The placement decision is retried if the state changed before the command was applied.
+func TestJoinIsRetriedAfterStateChange(t *testing.T) {
 	log := newFakeLog("p1", "p1")
 	log.st, _ = state.Apply(log.st, &meshpb.Command{Body: &meshpb.Command_SetNode{SetNode: &meshpb.SetNode{
 		Node: "p1", Incarnation: "i-p1", Region: "paris", State: meshpb.NodeState_NODE_STATE_DRAINING,
 	}}})
-	a, err := newService(t, "p1", log, &peers{}).Join(t.Context(), Request{Room: "a", Region: "paris"})
+	a, err := newService(t, "p1", log, &fakeForwarder{}).Join(t.Context(), Request{Room: "a", Region: "paris"})
 	if err != nil || a.Node == "p1" {
 		t.Errorf("%+v, %v: the operator drained p1", a, err)
 	}
 	log.applyErr = consensus.ErrUncertain
-	s := newService(t, "p1", log, &peers{})
+	s := newService(t, "p1", log, &fakeForwarder{})
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := s.Join(ctx, Request{Room: "b"}); !errors.Is(err, ErrNoQuorum) {
@@ -323,7 +320,7 @@ func TestJoinIsDecidedAgainAfterStateChange(t *testing.T) {
 	}
 }
 
-// Errors keep their kind and the name of the leader when they travel over gRPC.
+// Errors keep their kind and leader name across gRPC.
 func TestErrorKindsSurviveGRPC(t *testing.T) {
 	for _, e := range []*Error{ErrNotFound, ErrStaleEpoch, ErrNotLeader, ErrNoQuorum, ErrInvalid, ErrRegionNotAllowed, ErrNoNode, ErrFull} {
 		got := FromStatus(Status(fmt.Errorf("wrapped: %w", &Error{Kind: e.Kind, Message: "m", Leader: "l"})))
@@ -345,7 +342,7 @@ func TestErrorKindsSurviveGRPC(t *testing.T) {
 		}
 	}
 	if FromStatus(nil) != nil || Status(nil) != nil {
-		t.Error("no error became one")
+		t.Error("a nil error was converted to a non-nil error")
 	}
 	if err := FromStatus(status.Error(codes.Unavailable, "connection refused")); !errors.Is(err, ErrNoQuorum) {
 		t.Errorf("a node that does not answer: %v", err)
@@ -354,7 +351,7 @@ func TestErrorKindsSurviveGRPC(t *testing.T) {
 
 func TestFollowerNamesLeaderAndRejectsForeignReports(t *testing.T) {
 	log := newFakeLog("p1", "l1")
-	s := newService(t, "p1", log, &peers{})
+	s := newService(t, "p1", log, &fakeForwarder{})
 	s.cfg.Peer = func(context.Context) string { return "m1" }
 	srv := s.Server()
 	_, err := srv.Join(t.Context(), &meshpb.JoinRequest{Room: "a"})
@@ -382,7 +379,7 @@ func TestFollowerNamesLeaderAndRejectsForeignReports(t *testing.T) {
 }
 
 func TestRecentPlacementsAreCounted(t *testing.T) {
-	s := newService(t, "p1", newFakeLog("p1", "p1"), &peers{})
+	s := newService(t, "p1", newFakeLog("p1", "p1"), &fakeForwarder{})
 	now := t0
 	s.now = func() time.Time { return now }
 	for range 3 {

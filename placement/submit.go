@@ -11,28 +11,28 @@ import (
 )
 
 const (
-	// noQuorumAfter is how long a request waits after it is clear that there is no quorum.
-	noQuorumAfter = 2 * time.Second
-	// requestTimeout bounds a request. It takes up to two heartbeats to notice a dead leader,
-	// as long again to elect one, and then the commit has to follow.
+	// noQuorumTimeout is how long a request waits before failing when there is clearly no quorum.
+	noQuorumTimeout = 2 * time.Second
+	// requestTimeout is the overall timeout for a request. Detecting a dead leader takes up to two heartbeat timeouts,
+	// electing a new one takes as long again, and then the command has to be committed.
 	requestTimeout = 5 * time.Second
-	// attemptTimeout bounds one call to one leader, which has to commit with round trips of 300
-	// ms and slow disks.
+	// attemptTimeout is the timeout for a single call to the leader. It allows for a commit with a 300 ms RTT and slow
+	// disks.
 	attemptTimeout = 2 * time.Second
-	// relayTimeout bounds one call through another node: two hops and a commit with round trips of
-	// 300 ms each.
+	// relayTimeout is the timeout for a call relayed through another node. It allows for two hops and a commit, each
+	// with a 300 ms RTT.
 	relayTimeout = time.Second
-	// retryPause is the pause between attempts, unless the leadership changes before.
-	retryPause = 100 * time.Millisecond
-	// catchUpWithin bounds how long an answer waits until this node has applied what the leader has. A node that
-	// hears from the leader takes a write to its disk for that, or 100 ms and half a round trip if an
-	// announcement is lost. With a disk that is slower, an old view is better than no answer.
-	catchUpWithin = 500 * time.Millisecond
+	// retryDelay is the delay between attempts. A leadership change cuts it short.
+	retryDelay = 100 * time.Millisecond
+	// catchUpTimeout limits how long a response waits for this node to catch up with the leader. A node in contact with
+	// the leader needs one disk write to catch up, or 100 ms plus half an RTT if the commit announcement is lost. If
+	// the disk is slower than the timeout, a stale view is better than no response.
+	catchUpTimeout = 500 * time.Millisecond
 )
 
-// Submit commits a command through the leader and returns its result. If the command is
-// rejected, the error is an *Error. The leader sets the command's time. It returns within 5 s, when this node
-// has applied the command too, or cannot do so soon.
+// Submit commits a command through the leader and returns its result. If the command is rejected, the error is an
+// *Error. The leader sets the command's timestamp. Submit returns within 5 s, after this node has also applied the
+// command or has given up waiting for it.
 func (s *Service) Submit(ctx context.Context, cmd *meshpb.Command) (*meshpb.Result, error) {
 	var res *meshpb.Result
 	err := s.withLeader(ctx, func(ctx context.Context, to route) (err error) {
@@ -43,13 +43,13 @@ func (s *Service) Submit(ctx context.Context, cmd *meshpb.Command) (*meshpb.Resu
 	return res, err
 }
 
-// CatchUp waits until this node has applied the log up to an index that another node has applied. It returns
-// before that after catchUpWithin, and at once if this node does not hear from the leader.
+// CatchUp waits until this node has applied the log up to an index that another node has applied. It gives up after
+// catchUpTimeout, and returns immediately if this node has no contact with the leader.
 func (s *Service) CatchUp(ctx context.Context, index uint64) {
 	if s.log.State().Index() >= index || !s.log.Quorum() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, catchUpWithin)
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	if !s.log.Await(ctx, index) {
 		s.logger.Debug("this node is behind the leader", "index", index, "applied", s.log.State().Index())
@@ -67,18 +67,18 @@ func (s *Service) submitTo(ctx context.Context, to route, cmd *meshpb.Command) (
 	return r.GetResult(), resultError(r.GetResult())
 }
 
-// fallback answers a request without a leader. Its functions report whether they did, and may be nil.
+// fallback holds functions that handle a request without a leader. Each reports whether it succeeded, and may be nil.
 type fallback struct {
 	early func() bool // called as soon as it is clear that this node has no leader
-	late  func() bool // called if other nodes do not reach one either
+	late  func() bool // called if other nodes cannot reach a leader either
 }
 
-// withLeader calls try with a route to the leader, and repeats that while try returns a
-// retryable error, until a fallback succeeds or it is clear that there is no leader. Errors are *Error.
+// withLeader calls try with a route to the leader. It retries on retryable errors until a fallback succeeds or it is
+// clear that there is no leader. All errors are of type *Error.
 func (s *Service) withLeader(ctx context.Context, try func(context.Context, route) error, otherwise fallback) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	began := s.now()
+	start := s.now()
 	hint := ""
 	for attempt := 0; ; attempt++ {
 		changes := s.log.Changes()
@@ -102,7 +102,7 @@ func (s *Service) withLeader(ctx context.Context, try func(context.Context, rout
 				return err
 			}
 		}
-		late := ctx.Err() != nil || noLeader && s.now().Sub(began) >= noQuorumAfter
+		late := ctx.Err() != nil || noLeader && s.now().Sub(start) >= noQuorumTimeout
 		if (late || noLeader && attempt+1 >= len(s.relays())) && otherwise.late != nil && otherwise.late() {
 			return nil
 		}
@@ -118,20 +118,20 @@ func (s *Service) withLeader(ctx context.Context, try func(context.Context, rout
 		select {
 		case <-changes:
 			hint = ""
-		case <-time.After(retryPause):
+		case <-time.After(retryDelay):
 		case <-ctx.Done():
 		}
 	}
 }
 
-// route is where a request for the leader goes: to the leader, or to a node that relays it.
+// route is the next hop of a request for the leader: either the leader itself or a node that relays the request.
 type route struct {
 	node  string
 	relay bool
 }
 
-// tryLeader calls try with the leader, or with hint if that is set. It also returns which node that
-// was, "" if none is known.
+// tryLeader calls try with a route to the leader, or to hint if it is set. It also returns the node it tried, or "" if
+// no leader is known.
 func (s *Service) tryLeader(ctx context.Context, hint string, try func(context.Context, route) error) (string, error) {
 	if s.log.IsLeader() {
 		return s.cfg.Self, try(ctx, route{node: s.cfg.Self})
@@ -143,19 +143,19 @@ func (s *Service) tryLeader(ctx context.Context, hint string, try func(context.C
 	if leader == "" || leader == s.cfg.Self {
 		return "", &Error{Kind: meshpb.Error_NO_QUORUM, Message: "no leader"}
 	}
-	ctx, cancel := s.whileLeads(ctx, leader, attemptTimeout)
+	ctx, cancel := s.leaderContext(ctx, leader, attemptTimeout)
 	defer cancel()
 	return leader, try(ctx, route{node: leader})
 }
 
-// tryRelay sends the request through another node, because this one may be cut off from the leader
-// only. Each attempt asks one node, the nearest first.
+// tryRelay sends the request through another node, because only this node's link to the leader may be down. Each
+// attempt tries one node, starting with the nearest.
 func (s *Service) tryRelay(ctx context.Context, leader string, attempt int, try func(context.Context, route) error) error {
 	relays := s.relays()
 	if len(relays) == 0 {
 		return ErrNoQuorum
 	}
-	ctx, cancel := s.whileLeads(ctx, leader, relayTimeout)
+	ctx, cancel := s.leaderContext(ctx, leader, relayTimeout)
 	defer cancel()
 	if err := try(ctx, route{node: relays[attempt%len(relays)], relay: true}); err != nil {
 		return toError(err)
@@ -169,7 +169,7 @@ func (s *Service) setUnreachable(leader string) {
 	s.unreachable = leader
 }
 
-// relays returns the nodes that may reach a leader that this one does not reach, the nearest first.
+// relays returns the nodes that might reach the leader when this node cannot, nearest first.
 func (s *Service) relays() []string {
 	s.mu.Lock()
 	unreachable := s.unreachable
@@ -191,9 +191,9 @@ func (s *Service) relays() []string {
 	return relays
 }
 
-// whileLeads returns a context that is cancelled when another node becomes the leader, so that
-// a call to a dead leader does not last longer than the election.
-func (s *Service) whileLeads(ctx context.Context, leader string, timeout time.Duration) (context.Context, context.CancelFunc) {
+// leaderContext returns a context that is cancelled when another node becomes the leader, so that a call to a dead
+// leader does not outlast the election.
+func (s *Service) leaderContext(ctx context.Context, leader string, timeout time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	before := s.log.Leader()
 	go func() {
@@ -212,7 +212,7 @@ func (s *Service) whileLeads(ctx context.Context, leader string, timeout time.Du
 	return ctx, cancel
 }
 
-// apply commits cmd with the time of this leader.
+// apply stamps cmd with this leader's clock and commits it.
 func (s *Service) apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Result, error) {
 	if cmd.GetBody() == nil {
 		return nil, &Error{Kind: meshpb.Error_INVALID, Message: "empty command"}

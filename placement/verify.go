@@ -10,28 +10,28 @@ import (
 	"maille/placement/consensus"
 )
 
-// A node that has just started may not answer yet, so the leader calls one that failed to prove its name
-// again after verifyAgainMin, and then waits twice as long each time, up to verifyAgainMax: each attempt may
-// block it for statusTimeout.
+// A node that has just started may not respond yet, so the leader retries a failed identity verification with
+// exponential backoff from verifyBackoffMin to verifyBackoffMax. The backoff matters because each attempt can block the
+// leader for statusTimeout.
 const (
-	verifyAgainMin = time.Second
-	verifyAgainMax = 16 * time.Second
+	verifyBackoffMin = time.Second
+	verifyBackoffMax = 16 * time.Second
 )
 
-// attempt is a failed one to verify a node.
-type attempt struct {
+// failedAttempt records a failed attempt to verify a node.
+type failedAttempt struct {
 	at   time.Time
-	wait time.Duration // until the next one
+	wait time.Duration // delay before the next attempt
 }
 
-// nextChange returns the most urgent change to Raft's servers, if any. Anyone with the gossip
-// key can announce nodes, so before the leader adds a node it calls it over a connection that
-// verifies its certificate. It calls at most one new node each time.
+// nextChange returns the most urgent Raft membership change, if any. Anyone with the gossip key can announce nodes, so
+// before adding a node the leader calls it over a connection that verifies its certificate. Each call to nextChange
+// verifies at most one new node.
 func (s *Service) nextChange(ctx context.Context, m membership) (membershipChange, bool) {
 	asked := false
 	for {
 		next, ok := m.next()
-		if !ok || next.what != "add" {
+		if !ok || next.action != "add" {
 			return next, ok
 		}
 		last := s.unverified[next.server.Name]
@@ -41,7 +41,7 @@ func (s *Service) nextChange(ctx context.Context, m membership) (membershipChang
 				delete(s.unverified, next.server.Name)
 				return next, true
 			}
-			s.unverified[next.server.Name] = attempt{m.observed.now, min(max(2*last.wait, verifyAgainMin), verifyAgainMax)}
+			s.unverified[next.server.Name] = failedAttempt{m.observed.now, min(max(2*last.wait, verifyBackoffMin), verifyBackoffMax)}
 		}
 		m.view.Nodes = slices.DeleteFunc(slices.Clone(m.view.Nodes), func(n view.Node) bool { return n.Name == next.server.Name })
 	}
@@ -50,7 +50,7 @@ func (s *Service) nextChange(ctx context.Context, m membership) (membershipChang
 func (s *Service) verify(ctx context.Context, c consensus.Server) bool {
 	res, err := s.status(ctx, c.Name, "")
 	if err == nil && res.GetIncarnation() != c.Incarnation {
-		err = errors.New("it has another incarnation")
+		err = errors.New("its incarnation differs from the one in gossip")
 	}
 	if err != nil {
 		s.logger.Warn("not adding a node known from gossip: its identity could not be verified", "peer", c.Name, "err", err)

@@ -9,7 +9,7 @@ import (
 	"maille/placement/state"
 )
 
-// Nodes that only gossip knows are not added to Raft, and do not keep others from being added.
+// Nodes that are known only through gossip are not added to Raft, and do not block other nodes from being added.
 func TestUnverifiedNodesAreNotAddedToRaft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, "", "l1", "m1", "p1")
@@ -23,7 +23,7 @@ func TestUnverifiedNodesAreNotAddedToRaft(t *testing.T) {
 		m.mu.Unlock()
 		m.start("z1", m.net.Host("z1", "z", "10.0.0.9"), 0)
 		l := m.leader(4, 3)
-		time.Sleep(4 * verifyAgainMax)
+		time.Sleep(4 * verifyBackoffMax)
 		for _, s := range l.raft.Servers() {
 			if s.Incarnation == "forged" {
 				t.Errorf("%s was added", s.Name)
@@ -35,8 +35,7 @@ func TestUnverifiedNodesAreNotAddedToRaft(t *testing.T) {
 	})
 }
 
-// Participants are not sent to a node that only gossip knows, even if it seems to be the
-// nearest.
+// Participants are not sent to a node that is known only through gossip, even if it appears to be the nearest.
 func TestUnverifiedNodesGetNoParticipants(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, "", "l1", "m1", "p1")
@@ -64,8 +63,9 @@ func TestUnverifiedNodesGetNoParticipants(t *testing.T) {
 	})
 }
 
-// A node that restarts is in gossip before it answers the leader. It is taken back soon after it does.
-func TestRestartedNodeIsTakenBack(t *testing.T) {
+// A restarting node appears in gossip before it can respond to the leader. It is re-added soon after it starts
+// responding.
+func TestRestartedNodeIsReadded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMesh(t, "", "l1", "m1", "p1", "p2")
 		defer m.close()
@@ -83,12 +83,12 @@ func TestRestartedNodeIsTakenBack(t *testing.T) {
 		m.mu.Lock()
 		m.unverified = append(m.unverified, starting)
 		m.mu.Unlock()
-		time.Sleep(1500 * time.Millisecond) // the leader calls it once, and is refused
+		time.Sleep(1500 * time.Millisecond) // the leader's first call to it is refused
 		m.mu.Lock()
 		m.unverified = nil
 		m.mu.Unlock()
 		again := m.start(old.name, old.host, 3)
-		began := time.Now()
+		start := time.Now()
 		m.wait("restarted node among Raft's servers", 2*time.Minute, func() bool {
 			for _, s := range l.raft.Servers() {
 				if s.Name == again.name && s.Incarnation == again.raft.Incarnation() {
@@ -97,8 +97,8 @@ func TestRestartedNodeIsTakenBack(t *testing.T) {
 			}
 			return false
 		})
-		if took := time.Since(began); took > 3*time.Second {
-			t.Errorf("taken back after %v", took)
+		if took := time.Since(start); took > 3*time.Second {
+			t.Errorf("re-added after %v", took)
 		}
 	})
 }
