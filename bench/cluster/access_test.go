@@ -16,17 +16,17 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// operators gives a node an operator's certificate, as maille cert operator does.
-func (c *Cluster) operators(node string) {
+// installOperatorCert installs an operator certificate on a node, like "maille cert operator".
+func (c *Cluster) installOperatorCert(node string) {
 	c.t.Helper()
 	id, err := c.ca.IssueSpec(identity.CertSpec{Name: "ann", Role: identity.Operator})
 	check(c.t, err)
 	check(c.t, id.SaveDir(c.Nodes[node].CertsDir))
 }
 
-// Nodes answer the questions of other nodes and obey only their own machine and operators, who in turn cannot
-// act as nodes.
-func TestNodesObeyOperatorsOnly(t *testing.T) {
+// Nodes answer queries from other nodes, but accept commands only from the local machine and from operators. Operators,
+// in turn, cannot act as nodes.
+func TestAdminCommandsRequireOperator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 67, 20*time.Millisecond, "paris", "lyon")
 		lyon := c.Nodes["lyon"].Node.Admin()
@@ -52,11 +52,11 @@ func TestNodesObeyOperatorsOnly(t *testing.T) {
 				_, err := a.CloseRoom(t.Context(), &adminpb.CloseRoomRequest{Room: "standup"})
 				return err
 			}, codes.PermissionDenied},
-			{"a node has another ask the whole mesh", node, func(a meshrpc.AdminClient, _ meshrpc.PlacementClient) error {
+			{"a node requests the cluster-wide status", node, func(a meshrpc.AdminClient, _ meshrpc.PlacementClient) error {
 				_, err := a.Status(t.Context(), &adminpb.StatusRequest{})
 				return err
 			}, codes.PermissionDenied},
-			{"a node asks for what another knows", node, func(a meshrpc.AdminClient, _ meshrpc.PlacementClient) error {
+			{"a node requests the local status", node, func(a meshrpc.AdminClient, _ meshrpc.PlacementClient) error {
 				_, err := a.Status(t.Context(), &adminpb.StatusRequest{LocalOnly: true})
 				return err
 			}, codes.OK},
@@ -77,7 +77,7 @@ func TestNodesObeyOperatorsOnly(t *testing.T) {
 			}
 			check(t, pool.Close())
 		}
-		c.operators("lyon")
+		c.installOperatorCert("lyon")
 		if res, err := lyon.Drain(t.Context(), drain); err != nil || res.Node != "paris" {
 			t.Errorf("with an operator's certificate: %v, %v", res, err)
 		}

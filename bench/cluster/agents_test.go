@@ -17,7 +17,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// worker is an agent worker that is connected to one node, and speaks protobuf or JSON.
+// worker is an agent worker that is connected to one node and uses either protobuf or JSON.
 type worker struct {
 	c     *Cluster
 	entry string
@@ -28,7 +28,7 @@ type worker struct {
 func (c *Cluster) worker(entry, name string, json bool) *worker {
 	c.t.Helper()
 	ws, _, err := websocket.Dial(c.t.Context(), fmt.Sprintf("ws://%s:7880/agent", c.Nodes[entry].Host.IP()), &websocket.DialOptions{
-		HTTPClient: &http.Client{Transport: c.web(entry)}, HTTPHeader: http.Header{"Authorization": {"Bearer " + c.Token(&auth.Claims{Video: &auth.Grants{Agent: true}})}},
+		HTTPClient: &http.Client{Transport: c.httpTransport(entry)}, HTTPHeader: http.Header{"Authorization": {"Bearer " + c.Token(&auth.Claims{Video: &auth.Grants{Agent: true}})}},
 	})
 	check(c.t, err)
 	c.t.Cleanup(func() { _ = ws.CloseNow() })
@@ -68,7 +68,7 @@ func (w *worker) read() *livekit.ServerMessage {
 func (w *worker) accept(identity string) *livekit.JobAssignment {
 	w.c.t.Helper()
 	var job *livekit.Job
-	for job == nil { // a worker is told several times that an earlier job is over
+	for job == nil { // skip repeated termination messages for earlier jobs
 		job = w.read().GetAvailability().GetJob()
 	}
 	w.send(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_Availability{Availability: &livekit.AvailabilityResponse{
@@ -88,16 +88,17 @@ func (w *worker) takeJob(identity string) (*livekit.Job, *Client) {
 	return a.Job, w.c.join(w.c.Nodes[w.entry].Region, w.entry, "", client.Options{Token: a.Token})
 }
 
-// A room in Paris gets subtitles that a back end asks for in Brest, from a worker in Lyon. When Lyon
-// fails, another worker goes on. Both hear the room, and the second one ends with the dispatch.
+// A backend calls the API in Brest to dispatch a subtitle agent to a room in Paris, and a worker in Lyon takes the job.
+// When Lyon fails, a second worker takes over. Both agents receive the room's audio, and deleting the dispatch
+// terminates the second job.
 func TestAgentJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 92, 20*time.Millisecond, "paris", "lyon", "brest")
-		var seen told
-		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: seen.take})
-		sound := ann.PublishAudio(20)
+		var seen roomObserver
+		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: seen.onSignal})
+		audio := ann.PublishAudio(20)
 		first := c.worker("lyon", "subtitles", false)
-		time.Sleep(2 * time.Second) // until all nodes know the worker
+		time.Sleep(2 * time.Second) // let the worker's registration reach all nodes
 
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup"})
 		dispatch := new(livekit.AgentDispatch)
@@ -106,7 +107,7 @@ func TestAgentJob(t *testing.T) {
 		if job.DispatchId != dispatch.Id || job.Metadata != "fr" || job.Room.GetName() != "standup" {
 			t.Errorf("job: %v", job)
 		}
-		agent.WaitPackets(sound.Info.Sid, 10)
+		agent.WaitPackets(audio.Info.Sid, 10)
 		ann.Wait("the agent", func() bool { return seen.participant("scribe-1") != nil })
 		if p := seen.participant("scribe-1"); p.Kind != livekit.ParticipantInfo_AGENT || p.Name != "Subtitles" || p.Metadata != "m" || p.Attributes["lang"] != "fr" || !p.Permission.Agent {
 			t.Errorf("the agent is %v", p)
@@ -114,13 +115,13 @@ func TestAgentJob(t *testing.T) {
 
 		second := c.worker("paris", "subtitles", true)
 		c.Kill("lyon")
-		began := time.Now()
-		again, heir := second.takeJob("scribe-2")
-		t.Logf("given to the second worker after %v", time.Since(began))
+		startedAt := time.Now()
+		again, successor := second.takeJob("scribe-2")
+		t.Logf("given to the second worker after %v", time.Since(startedAt))
 		if again.DispatchId != dispatch.Id || again.Id == job.Id {
 			t.Errorf("job after the failure: %v", again)
 		}
-		heir.WaitPackets(sound.Info.Sid, 10)
+		successor.WaitPackets(audio.Info.Sid, 10)
 		time.Sleep(2 * time.Second)
 		list := new(livekit.ListAgentDispatchResponse)
 		api.do("AgentDispatchService/ListDispatch", &livekit.ListAgentDispatchRequest{Room: "standup"}, list)
@@ -130,7 +131,7 @@ func TestAgentJob(t *testing.T) {
 
 		api.do("AgentDispatchService/DeleteDispatch", &livekit.DeleteAgentDispatchRequest{Room: "standup", DispatchId: dispatch.Id}, dispatch)
 		if got := second.read().GetTermination().GetJobId(); got != again.Id {
-			t.Errorf("%q has to end, not %q", got, again.Id)
+			t.Errorf("terminated job %q, want %q", got, again.Id)
 		}
 		if code := api.call("AgentDispatchService/DeleteDispatch", &livekit.DeleteAgentDispatchRequest{Room: "standup", DispatchId: dispatch.Id}, dispatch); code != "not_found" {
 			t.Errorf("deleted twice: %q", code)
@@ -138,13 +139,13 @@ func TestAgentJob(t *testing.T) {
 	})
 }
 
-// An agent that is ready only after its room has ended is refused, so that the room stays ended. It is also refused
-// in the next room of that name, which gets an agent of its own.
+// An agent that connects after its room has ended is rejected, so it does not reopen the room. It is also rejected by
+// the next room with the same name, which gets its own agent.
 func TestLateAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 93, 20*time.Millisecond, "paris", "lyon")
 		w := c.worker("lyon", "", false)
-		time.Sleep(2 * time.Second) // until all nodes know the worker
+		time.Sleep(2 * time.Second) // let the worker's registration reach all nodes
 
 		ann := c.Join("paris", "standup", "ann")
 		late := w.accept("late")
@@ -170,7 +171,7 @@ func TestLateAgent(t *testing.T) {
 		}
 
 		c.Join("paris", "standup", "ben")
-		w = c.worker("lyon", "", false) // the first one has answered no pings
+		w = c.worker("lyon", "", false) // the first worker did not answer pings
 		next := w.accept("next")
 		refused("the next room")
 		agent, err := c.Connect("paris", client.Options{Token: next.Token}, "")
@@ -179,8 +180,8 @@ func TestLateAgent(t *testing.T) {
 	})
 }
 
-// The agents that a token names join the room that it creates, but not one that exists.
-func TestAgentsOfToken(t *testing.T) {
+// Agents listed in a token are dispatched if the token creates the room, but not if the room already exists.
+func TestAgentDispatchFromToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 94, 20*time.Millisecond, "paris")
 		api := c.backend("paris", &auth.Grants{RoomCreate: true, RoomAdmin: true, Room: "standup"})
@@ -196,7 +197,7 @@ func TestAgentsOfToken(t *testing.T) {
 					api.do(call.method, call.m, call.out)
 				}
 			}
-			claims := claimsOf("ann", "standup")
+			claims := defaultClaims("ann", "standup")
 			claims.RoomConfig = []byte(`{"agents": [{"agentName": "subtitles"}]}`)
 			ann := c.JoinAs("paris", claims)
 			list := new(livekit.ListAgentDispatchResponse)

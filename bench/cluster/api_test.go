@@ -19,25 +19,25 @@ import (
 	"maille/proto/livekit"
 )
 
-// backend calls the server API of one node, as the back end of a meeting service does.
+// backend is a client of one node's server API, like the backend of a meeting application.
 type backend struct {
-	c     *Cluster
-	url   string
-	token string
-	http  http.Client
-	said  string // with the last error
-	meta  map[string]string
+	c           *Cluster
+	url         string
+	token       string
+	http        http.Client
+	lastMessage string // message of the last error
+	meta        map[string]string
 }
 
 func (c *Cluster) backend(node string, grants *auth.Grants) *backend {
 	return &backend{
 		c: c, url: fmt.Sprintf("http://%s:7880/twirp/livekit.", c.Nodes[node].Host.IP()), token: c.Token(&auth.Claims{Video: grants}),
-		http: http.Client{Transport: c.web(node)},
+		http: http.Client{Transport: c.httpTransport(node)},
 	}
 }
 
-// call returns the Twirp code of a failed call, or "".
-func (b *backend) call(method string, request, answer proto.Message) (code string) {
+// call invokes an API method and returns the Twirp error code, or "" on success.
+func (b *backend) call(method string, request, response proto.Message) (code string) {
 	b.c.t.Helper()
 	body, err := proto.Marshal(request)
 	check(b.c.t, err)
@@ -51,7 +51,7 @@ func (b *backend) call(method string, request, answer proto.Message) (code strin
 	body, err = io.ReadAll(res.Body)
 	check(b.c.t, err)
 	if res.StatusCode == http.StatusOK {
-		check(b.c.t, proto.Unmarshal(body, answer))
+		check(b.c.t, proto.Unmarshal(body, response))
 		return ""
 	}
 	var e struct {
@@ -62,65 +62,65 @@ func (b *backend) call(method string, request, answer proto.Message) (code strin
 		b.c.t.Fatalf("%s: %q: %v", method, body, err)
 	}
 	b.c.t.Logf("%s: %s: %s", method, e.Code, e.Msg)
-	b.said, b.meta = e.Msg, e.Meta
+	b.lastMessage, b.meta = e.Msg, e.Meta
 	return e.Code
 }
 
-// do makes a call that must work.
-func (b *backend) do(method string, request, answer proto.Message) {
+// do is like call but fails the test on error.
+func (b *backend) do(method string, request, response proto.Message) {
 	b.c.t.Helper()
-	if code := b.call(method, request, answer); code != "" {
-		b.c.t.Fatalf("%s: %s: %s", method, code, b.said)
+	if code := b.call(method, request, response); code != "" {
+		b.c.t.Fatalf("%s: %s: %s", method, code, b.lastMessage)
 	}
 }
 
-// told is what a client was told of its room.
-type told struct {
-	mu     sync.Mutex // guards all below
-	people map[string]*livekit.ParticipantInfo
-	room   *livekit.Room
+// roomObserver records the room and participant updates that a client receives.
+type roomObserver struct {
+	mu           sync.Mutex // guards all below
+	participants map[string]*livekit.ParticipantInfo
+	room         *livekit.Room
 }
 
-func (k *told) take(m *livekit.SignalResponse) {
+func (k *roomObserver) onSignal(m *livekit.SignalResponse) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if u := m.GetRoomUpdate(); u != nil {
 		k.room = u.Room
 	}
 	for _, p := range m.GetUpdate().GetParticipants() {
-		if k.people == nil {
-			k.people = make(map[string]*livekit.ParticipantInfo)
+		if k.participants == nil {
+			k.participants = make(map[string]*livekit.ParticipantInfo)
 		}
-		k.people[p.Identity] = p
+		k.participants[p.Identity] = p
 	}
 }
 
-func (k *told) participant(identity string) *livekit.ParticipantInfo {
+func (k *roomObserver) participant(identity string) *livekit.ParticipantInfo {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.people[identity]
+	return k.participants[identity]
 }
 
-func (k *told) metadata() string {
+func (k *roomObserver) metadata() string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.room.GetMetadata()
 }
 
-// A back end manages a meeting through a node that does not serve it: ann is in Paris, bob in
-// Lyon, and every call goes to Brest.
+// A backend manages a room through a node that does not serve it: ann is in Paris, bob is in Lyon, and every API call
+// goes to Brest.
 func TestServerAPI(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 91, 20*time.Millisecond, "paris", "lyon", "brest")
-		var seen told
-		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: seen.take})
+		var seen roomObserver
+		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: seen.onSignal})
 		bob := c.Join("lyon", "standup", "bob")
-		sound := ann.PublishAudio(20)
-		bob.WaitPackets(sound.Info.Sid, 10)
+		audio := ann.PublishAudio(20)
+		bob.WaitPackets(audio.Info.Sid, 10)
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", RoomList: true, RoomCreate: true})
-		ok := func(method string, request, answer proto.Message) {
+		ok := func(method string, request, response proto.Message) {
 			t.Helper()
-			api.do("RoomService/"+method, request, answer)
+			api.do("RoomService/"+method, request, response)
 		}
 
 		list := new(livekit.ListRoomsResponse)
@@ -128,10 +128,10 @@ func TestServerAPI(t *testing.T) {
 		if len(list.Rooms) != 1 || list.Rooms[0].Name != "standup" || list.Rooms[0].NumParticipants != 2 || list.Rooms[0].NumPublishers != 1 {
 			t.Errorf("rooms: %v", list.Rooms)
 		}
-		people := new(livekit.ListParticipantsResponse)
-		ok("ListParticipants", &livekit.ListParticipantsRequest{Room: "standup"}, people)
-		if len(people.Participants) != 2 {
-			t.Errorf("participants: %v", people.Participants)
+		participants := new(livekit.ListParticipantsResponse)
+		ok("ListParticipants", &livekit.ListParticipantsRequest{Room: "standup"}, participants)
+		if len(participants.Participants) != 2 {
+			t.Errorf("participants: %v", participants.Participants)
 		}
 
 		updated := new(livekit.ParticipantInfo)
@@ -144,11 +144,11 @@ func TestServerAPI(t *testing.T) {
 		ann.Wait("bob's hand", func() bool { return seen.participant("bob").GetAttributes()["handRaisedAt"] != "" })
 
 		muted := new(livekit.MuteRoomTrackResponse)
-		ok("MutePublishedTrack", &livekit.MuteRoomTrackRequest{Room: "standup", Identity: "ann", TrackSid: sound.Info.Sid, Muted: true}, muted)
+		ok("MutePublishedTrack", &livekit.MuteRoomTrackRequest{Room: "standup", Identity: "ann", TrackSid: audio.Info.Sid, Muted: true}, muted)
 		if !muted.Track.GetMuted() {
 			t.Errorf("muted: %v", muted)
 		}
-		if code := api.call("RoomService/MutePublishedTrack", &livekit.MuteRoomTrackRequest{Room: "standup", Identity: "ann", TrackSid: sound.Info.Sid}, muted); code != "failed_precondition" {
+		if code := api.call("RoomService/MutePublishedTrack", &livekit.MuteRoomTrackRequest{Room: "standup", Identity: "ann", TrackSid: audio.Info.Sid}, muted); code != "failed_precondition" {
 			t.Errorf("unmute: %q", code)
 		}
 
@@ -160,7 +160,7 @@ func TestServerAPI(t *testing.T) {
 		ann.Wait("metadata of the room", func() bool { return seen.metadata() == "recording" })
 
 		bob.OpenData()
-		go func() { // bob's client knows the method "greet"
+		go func() { // bob's client implements the RPC method "greet"
 			if bob.Client.Wait(t.Context(), "a request", func() bool { return len(bob.Data()) > 0 }) != nil {
 				return
 			}
@@ -181,8 +181,8 @@ func TestServerAPI(t *testing.T) {
 			{"nobody", "", "not_found", "nobody"},
 		} {
 			request := &livekit.PerformRpcRequest{Room: "standup", DestinationIdentity: tt.to, Method: "greet", Payload: tt.payload}
-			if code := api.call("RoomService/PerformRpc", request, greeting); code != tt.code || !strings.Contains(api.said, tt.says) {
-				t.Errorf("RPC to %q: %q, %s", tt.to, code, api.said)
+			if code := api.call("RoomService/PerformRpc", request, greeting); code != tt.code || !strings.Contains(api.lastMessage, tt.says) {
+				t.Errorf("RPC to %q: %q, %s", tt.to, code, api.lastMessage)
 			}
 		}
 
@@ -197,12 +197,12 @@ func TestServerAPI(t *testing.T) {
 				t.Errorf("%s of what does not exist: %q", method, code)
 			}
 		}
-		if code := api.call("RoomService/ListParticipants", &livekit.ListParticipantsRequest{Room: "other"}, people); code != "unauthenticated" {
+		if code := api.call("RoomService/ListParticipants", &livekit.ListParticipantsRequest{Room: "other"}, participants); code != "unauthenticated" {
 			t.Errorf("another room: %q", code)
 		}
 
 		ok("RemoveParticipant", &livekit.RoomParticipantIdentity{Room: "standup", Identity: "bob"}, new(livekit.RemoveParticipantResponse))
-		ann.Wait("bob's end", func() bool { return seen.participant("bob").GetState() == livekit.ParticipantInfo_DISCONNECTED })
+		ann.Wait("bob to leave", func() bool { return seen.participant("bob").GetState() == livekit.ParticipantInfo_DISCONNECTED })
 		ok("DeleteRoom", &livekit.DeleteRoomRequest{Room: "standup"}, new(livekit.DeleteRoomResponse))
 		ok("ListRooms", &livekit.ListRoomsRequest{Names: []string{"standup"}}, list)
 		if len(list.Rooms) != 0 {
@@ -211,8 +211,8 @@ func TestServerAPI(t *testing.T) {
 	})
 }
 
-// Metadata that is too long for a token is still there when its participant joins again with the
-// token that the node gave it, here through another node.
+// Metadata that is too large for a token is preserved when the participant rejoins, here through another node, with the
+// refreshed token that it received.
 func TestLongMetadataSurvivesARejoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 92, 20*time.Millisecond, "paris", "lyon")
@@ -229,7 +229,7 @@ func TestLongMetadataSurvivesARejoin(t *testing.T) {
 		if code := update(long + "m"); code != "invalid_argument" {
 			t.Errorf("longer than LiveKit takes: %q", code)
 		}
-		time.Sleep(time.Second) // until she has the token that comes with the update
+		time.Sleep(time.Second) // wait for the refreshed token that follows the update
 		token := ann.Token()
 		check(t, ann.Drop())
 		again, err := c.Connect("lyon", client.Options{Token: token}, "")

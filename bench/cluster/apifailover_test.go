@@ -17,8 +17,8 @@ func (c *Cluster) adminOf(entry, room string) *backend {
 	return c.backend(entry, &auth.Grants{RoomAdmin: true, Room: room, RoomList: true, RoomRecord: true})
 }
 
-// From the moment a node fails until placement has removed it, reads are answered within 3 s, by the
-// node that shares a room with it and by one that does not. Writes that need it are refused in its name.
+// Between a node's failure and its removal by placement, reads are answered within 3 s, both by a node that shares a
+// room with it and by one that does not. Writes that need the failed node return an error that names it.
 func TestServerAPIAfterANodeFails(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -47,11 +47,11 @@ func TestServerAPIAfterANodeFails(t *testing.T) {
 						api := c.adminOf(healthy[round%2], room)
 						expect := func(method string, request, answer proto.Message, codes ...string) {
 							t.Helper()
-							began := time.Now()
+							startedAt := time.Now()
 							code := api.call(method, request, answer)
-							blamed := code != "unavailable" || strings.HasPrefix(api.said, "node "+dead+" ")
-							if took := time.Since(began); took > 3*time.Second || !slices.Contains(codes, code) || !blamed {
-								t.Fatalf("%s of %q, %v after %s failed: %q after %v: %s", method, room, began.Sub(failedAt), dead, code, took, api.said)
+							blamed := code != "unavailable" || strings.HasPrefix(api.lastMessage, "node "+dead+" ")
+							if took := time.Since(startedAt); took > 3*time.Second || !slices.Contains(codes, code) || !blamed {
+								t.Fatalf("%s of %q, %v after %s failed: %q after %v: %s", method, room, startedAt.Sub(failedAt), dead, code, took, api.lastMessage)
 							}
 						}
 						list, rooms := new(livekit.ListParticipantsResponse), new(livekit.ListRoomsResponse)
@@ -64,7 +64,7 @@ func TestServerAPIAfterANodeFails(t *testing.T) {
 						}
 						expect("RoomService/GetParticipant", &livekit.RoomParticipantIdentity{Room: room, Identity: "eve"}, new(livekit.ParticipantInfo), "not_found")
 						expect("RoomService/RemoveParticipant", &livekit.RoomParticipantIdentity{Room: room, Identity: "ann"}, new(livekit.RemoveParticipantResponse), "unavailable", "not_found")
-						if !tt.leader || time.Since(failedAt) > 10*time.Second { // it needs a leader, and elections take a random time
+						if !tt.leader || time.Since(failedAt) > 10*time.Second { // this call needs a leader, and election time is random
 							expect("RoomService/UpdateRoomMetadata", &livekit.UpdateRoomMetadataRequest{Room: room, Metadata: "m"}, new(livekit.Room), "")
 						}
 						expect("Egress/ListEgress", &livekit.ListEgressRequest{RoomName: room}, new(livekit.ListEgressResponse), "")
@@ -77,9 +77,9 @@ func TestServerAPIAfterANodeFails(t *testing.T) {
 	}
 }
 
-// A node that is only cut off from the one that answers still has its participants, so its room is not
-// reported as empty.
-func TestServerAPITellsAPartitionFromAFailure(t *testing.T) {
+// A node that is merely partitioned from the node handling the API call still has its participants, so its room must
+// not be reported as empty.
+func TestServerAPIDistinguishesPartitionFromFailure(t *testing.T) {
 	for name, cut := range map[string][]string{"one path": {"paris"}, "isolated": {"paris", "lyon"}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -18,17 +18,17 @@ import (
 	"maille/proto/livekit"
 )
 
-// The logs of all nodes together have each thing once: ann connects to Lyon, which knows her address,
-// and is served by Paris. An encoder joins over WHIP. A back end takes a right from ann and ends the
-// meeting through Brest.
+// Each event appears exactly once across the audit logs of all nodes. ann connects to Lyon, which knows her address,
+// and is served by Paris. An encoder joins over WHIP. A backend calls Brest to revoke one of ann's permissions and then
+// to delete the room.
 func TestAuditLog(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 96, 20*time.Millisecond, func(cfg *config.Config) { cfg.Audit.Dir = dir }, "paris", "lyon", "brest")
 		c.Join("lyon", "standup", "ann", "paris")
-		obs, _, err := client.Publish(t.Context(), c.overHTTP("brest", "standup", "obs", "/whip/v1"), 1, 30, 800, nil)
+		obs, _, err := client.Publish(t.Context(), c.whipOptions("brest", "standup", "obs", "/whip/v1"), 1, 30, 800, nil)
 		check(t, err)
-		defer func() { _ = obs.Close(t.Context()) }() // the room has ended it
+		defer func() { _ = obs.Close(t.Context()) }() // deleting the room already closed the session
 		time.Sleep(time.Second)
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", RoomCreate: true})
 		api.do("RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
@@ -57,7 +57,7 @@ func TestAuditLog(t *testing.T) {
 			check(t, json.Unmarshal(lines.Bytes(), &e))
 			what := []string{e.Event, e.Room, e.Participant, e.Address, e.Reason, e.Method, e.Result}
 			if e.Event == audit.Join || e.Event == audit.Leave || e.Event == audit.APICall {
-				what = append(what, "by "+node) // rooms are reported by the leader, which can be any
+				what = append(what, "by "+node) // omitted for room events, which whichever node is the leader logs
 			}
 			if e.Event == audit.GrantsChanged && *e.Grants.CanPublish {
 				t.Errorf("grants: %s", lines.Bytes())

@@ -15,22 +15,23 @@ import (
 	"maille/proto/livekit"
 )
 
-// Sizes of the pictures of each layer, by which a receiver recognises the layer. With 100
-// pictures per second they are about 290, 530 and 1,000 kbit/s.
+// Frame rate and frame size of the test camera. A receiver identifies the layer by its frame size. At 100 frames per
+// second, the layers are about 290, 530 and 1,000 kbit/s.
 const (
 	cameraFPS  = 100
 	cameraSize = 1200
 )
 
-// viewer is a subscriber with a narrow path.
+// viewer is a subscriber with limited bandwidth.
 type viewer struct {
 	*Client
 	mu     sync.Mutex // guards paused
 	paused map[string]bool
 }
 
-// watch joins a client that lets the node pause streams, unless its name is "old", and records which ones it pauses.
-func (c *Cluster) watch(entry, room, identity string) *viewer {
+// joinViewer joins a client and records which streams the node pauses. The client allows pausing unless its identity is
+// "old".
+func (c *Cluster) joinViewer(entry, room, identity string) *viewer {
 	v := &viewer{paused: make(map[string]bool)}
 	v.Client = c.JoinWith(entry, room, identity, client.Options{AllowPause: identity != "old", OnSignal: func(m *livekit.SignalResponse) {
 		v.mu.Lock()
@@ -42,7 +43,7 @@ func (c *Cluster) watch(entry, room, identity string) *viewer {
 	return v
 }
 
-// layer returns the layer that the viewer gets of a camera, -1 if nothing arrives for 300 ms.
+// layer returns the layer of a camera track that the viewer is receiving, or -1 if nothing arrives for 300 ms.
 func (v *viewer) layer(sid string) int {
 	r := v.Track(sid)
 	if r == nil {
@@ -61,79 +62,79 @@ func (v *viewer) layer(sid string) int {
 	return -1
 }
 
-// A subscriber's path shrinks to 0.5 Mbit/s and recovers. Audio never stops. The video gets smaller
-// within three seconds, and larger again within fifteen.
-func TestNarrowPathKeepsSound(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// A subscriber's bandwidth drops to 0.5 Mbit/s and then recovers. Audio is never interrupted. Video switches to a lower
+// layer within 3 s of the drop, and back up within 15 s of the recovery.
+func TestLimitedBandwidthKeepsAudio(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(31, 20*time.Millisecond, "paris")
 		alice := c.Join("paris", "demo", "alice")
 		mic := alice.PublishAudio(30)
 		camera := alice.PublishVideo(3, cameraFPS, cameraSize)
-		bob := c.watch("paris", "demo", "bob")
+		bob := c.joinViewer("paris", "demo", "bob")
 		bob.WaitPackets(camera.Info.Sid, 100)
 		time.Sleep(4 * time.Second)
-		sound := bob.Track(mic.Info.Sid)
+		audio := bob.Track(mic.Info.Sid)
 		sees := func(layer int) func() bool {
 			return func() bool { return bob.layer(camera.Info.Sid) == layer }
 		}
 		if !sees(2)() {
-			t.Fatal("not the largest picture on a path without limit")
+			t.Fatal("not receiving the highest layer with unlimited bandwidth")
 		}
-		sound.Longest.Store(0)
+		audio.Longest.Store(0)
 
-		narrow := time.Now()
+		limitedAt := time.Now()
 		c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 500e3, Queue: 12500})
-		c.within(3*time.Second, "the smallest picture", sees(0))
+		c.waitFor(3*time.Second, "the lowest layer", sees(0))
 		steady := 0
-		for time.Since(narrow) < 20*time.Second {
+		for time.Since(limitedAt) < 20*time.Second {
 			if sees(0)() {
 				steady++
 			}
 		}
 		if steady < 40 {
-			t.Errorf("the small picture was seen in %d of some 56 looks", steady)
+			t.Errorf("the lowest layer was received in %d of about 56 samples", steady)
 		}
 		c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond})
-		c.within(15*time.Second, "the largest picture", sees(2))
-		if gap := time.Duration(sound.Longest.Load()); gap > 200*time.Millisecond {
-			t.Errorf("sound stopped for %v", gap)
+		c.waitFor(15*time.Second, "the highest layer", sees(2))
+		if gap := time.Duration(audio.Longest.Load()); gap > 200*time.Millisecond {
+			t.Errorf("audio stopped for %v", gap)
 		}
-		if sound.Gaps.Load() > 10 {
-			t.Errorf("%d packets of sound lost", sound.Gaps.Load())
+		if audio.Gaps.Load() > 10 {
+			t.Errorf("%d audio packets lost", audio.Gaps.Load())
 		}
 	})
 }
 
-// On a path of 0.5 Mbit/s, layers above that rate are never sent, whether their rate is known or
-// not, and with any number of temporal layers. The publisher is on another node, so the
-// subscriber's node gets only layers that it asks for.
-func TestNarrowPathTriesNoMore(t *testing.T) {
+// On a 0.5 Mbit/s link, the node never tries a layer above that bitrate, whether or not the layer's bitrate is known
+// and for any number of temporal layers. The publisher is on another node, so the subscriber's node receives only the
+// layers that it requests.
+func TestLimitedBandwidthSkipsHigherLayers(t *testing.T) {
 	const long = 8 * time.Second
-	for _, tt := range []struct { // every pair of values once
+	for _, tt := range []struct { // pairwise combinations of the parameters
 		temporals int
 		declared  bool
 		seen      time.Duration
 	}{{1, false, 0}, {1, true, long}, {2, false, long}, {2, true, 0}, {3, false, 0}, {3, true, long}} {
 		t.Run(fmt.Sprintf("%+v", tt), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { narrowTries(t, tt.temporals, tt.declared, tt.seen) })
+			synctest.Test(t, func(t *testing.T) { testLayerAttempts(t, tt.temporals, tt.declared, tt.seen) })
 		})
 	}
 }
 
-func narrowTries(t *testing.T, temporals int, declared bool, seen time.Duration) {
+func testLayerAttempts(t *testing.T, temporals int, declared bool, seen time.Duration) {
 	c := Start(t, 32, 20*time.Millisecond, "paris", "lyon")
 	alice := c.Join("lyon", "demo", "alice")
 	camera := alice.publish(func(ctx context.Context) (*client.Published, error) {
 		return alice.Client.PublishScaled(ctx, 3, temporals, cameraFPS, cameraSize, declared)
 	})
-	bob := c.watch("paris", "demo", "bob")
+	bob := c.joinViewer("paris", "demo", "bob")
 	bob.WaitPackets(camera.Info.Sid, 20)
 	time.Sleep(seen)
 	c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 500e3, Queue: 18750})
-	narrow := time.Now()
-	c.within(3*time.Second, "the lowest layer", func() bool { return bob.layer(camera.Info.Sid) == 0 })
+	limitedAt := time.Now()
+	c.waitFor(3*time.Second, "the lowest layer", func() bool { return bob.layer(camera.Info.Sid) == 0 })
 	tries, before := 0, true
-	for time.Since(narrow) < 40*time.Second {
+	for time.Since(limitedAt) < 40*time.Second {
 		time.Sleep(20 * time.Millisecond)
 		high := bob.Track(camera.Info.Sid).Size.Load() == cameraSize
 		if high && !before {
@@ -145,27 +146,27 @@ func narrowTries(t *testing.T, temporals int, declared bool, seen time.Duration)
 		t.Errorf("the highest layer was tried %d times", tries)
 	}
 	c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond})
-	c.within(15*time.Second, "the highest layer", func() bool { return bob.layer(camera.Info.Sid) == 2 })
+	c.waitFor(15*time.Second, "the highest layer", func() bool { return bob.layer(camera.Info.Sid) == 2 })
 }
 
-// On a path that only carries audio, the node pauses video and tells the subscriber. Then no video
-// crosses the link. It returns when the path is wide again.
-func TestHeldVideoCrossesNoLink(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// When there is only enough bandwidth for audio, the node pauses video and notifies the subscriber. The paused video is
+// no longer sent between nodes. It resumes when the bandwidth recovers.
+func TestPausedVideoIsNotRelayed(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(32, 20*time.Millisecond, "paris", "lyon")
 		alice := c.Join("paris", "demo", "alice")
 		mic := alice.PublishAudio(30)
 		camera := alice.PublishVideo(3, cameraFPS, cameraSize)
-		bob := c.watch("lyon", "demo", "bob")
+		bob := c.joinViewer("lyon", "demo", "bob")
 		bob.WaitPackets(camera.Info.Sid, 100)
 		time.Sleep(3 * time.Second)
 		sid := camera.Info.Sid
 		cross := func() uint64 { return c.crossed("paris", "demo", func(x crossing) bool { return x.track == sid }) }
 		c.Net.OneWay("node-lyon", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 120e3, Queue: 6000})
-		bob.Wait("the news that video is held back", func() bool { return bob.isPaused(sid) })
-		time.Sleep(8 * time.Second) // the publisher's node learns of a lower demand after a while
-		sound := bob.Track(mic.Info.Sid)
-		sound.Longest.Store(0)
+		bob.Wait("the pause notification", func() bool { return bob.isPaused(sid) })
+		time.Sleep(8 * time.Second) // the lower demand takes a while to reach the publisher's node
+		audio := bob.Track(mic.Info.Sid)
+		audio.Longest.Store(0)
 		held, before := 0, cross()
 		for range 10 {
 			time.Sleep(time.Second)
@@ -178,11 +179,11 @@ func TestHeldVideoCrossesNoLink(t *testing.T) {
 		if held < 7 {
 			t.Errorf("video crossed the link in %d of 10 seconds", 10-held)
 		}
-		if gap := time.Duration(sound.Longest.Load()); gap > 200*time.Millisecond {
-			t.Errorf("sound stopped for %v", gap)
+		if gap := time.Duration(audio.Longest.Load()); gap > 200*time.Millisecond {
+			t.Errorf("audio stopped for %v", gap)
 		}
 		c.Net.OneWay("node-lyon", "client-2", sim.Path{Delay: 10 * time.Millisecond})
-		c.within(20*time.Second, "the picture", func() bool { return !bob.isPaused(sid) && bob.layer(sid) > 0 })
+		c.waitFor(20*time.Second, "video", func() bool { return !bob.isPaused(sid) && bob.layer(sid) > 0 })
 	})
 }
 
@@ -192,9 +193,9 @@ func (v *viewer) isPaused(sid string) bool {
 	return v.paused[sid]
 }
 
-// If two cameras do not both fit in full size, the one of the speaker is larger.
-func TestSpeakerIsSeenBest(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// If there is not enough bandwidth for two cameras at full resolution, the active speaker gets the higher layer.
+func TestActiveSpeakerGetsHigherLayer(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(33, 20*time.Millisecond, "paris")
 		const quiet, loud = 80, 20
 		var mics [2]*client.Published
@@ -205,7 +206,7 @@ func TestSpeakerIsSeenBest(t *testing.T) {
 			camera := p.PublishVideo(3, cameraFPS, cameraSize)
 			cameras[i] = camera.Info.Sid
 		}
-		bob := c.watch("paris", "demo", "bob")
+		bob := c.joinViewer("paris", "demo", "bob")
 		for _, sid := range cameras {
 			bob.WaitPackets(sid, 100)
 		}
@@ -223,21 +224,21 @@ func TestSpeakerIsSeenBest(t *testing.T) {
 					worse++
 				}
 			}
-			if t.Logf("speaker %d is seen better in %d of 20 looks, worse in %d", speaker, better, worse); better < 5 || worse > 2 {
-				t.Errorf("speaker %d is not seen best", speaker)
+			if t.Logf("speaker %d has the higher layer in %d of 20 samples, the lower one in %d", speaker, better, worse); better < 5 || worse > 2 {
+				t.Errorf("speaker %d does not have the higher layer", speaker)
 			}
 		}
 	})
 }
 
-// A client that does not allow it keeps its video on a narrow path, in the lowest layer.
+// A client that does not allow pausing keeps receiving the lowest video layer on a congested link.
 func TestVideoIsPausedOnlyIfAllowed(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(35, 20*time.Millisecond, "paris")
 		alice := c.Join("paris", "demo", "alice")
 		camera := alice.PublishVideo(3, cameraFPS, cameraSize)
 		sid := camera.Info.Sid
-		bob := c.watch("paris", "demo", "old")
+		bob := c.joinViewer("paris", "demo", "old")
 		bob.WaitPackets(sid, 100)
 		time.Sleep(3 * time.Second)
 		c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 120e3, Queue: 6000})
@@ -253,37 +254,37 @@ func TestVideoIsPausedOnlyIfAllowed(t *testing.T) {
 	})
 }
 
-// If the node pauses a video or resumes it while the client has no WebSocket, the client learns
-// it after it has resumed.
-func TestResumeTellsWhatIsHeld(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// If the node pauses or unpauses a video while the client's WebSocket is disconnected, the client is notified after it
+// resumes its session.
+func TestResumeSendsStreamState(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(34, 20*time.Millisecond, "paris")
 		alice := c.Join("paris", "demo", "alice")
 		camera := alice.PublishVideo(3, cameraFPS, cameraSize)
 		sid := camera.Info.Sid
-		bob := c.watch("paris", "demo", "bob")
+		bob := c.joinViewer("paris", "demo", "bob")
 		bob.WaitPackets(sid, 100)
 		time.Sleep(3 * time.Second)
 		c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 120e3, Queue: 6000})
-		bob.Wait("the news that video is held back", func() bool { return bob.isPaused(sid) })
+		bob.Wait("the pause notification", func() bool { return bob.isPaused(sid) })
 		bob.Cut()
 		c.Net.OneWay("node-paris", "client-2", sim.Path{Delay: 10 * time.Millisecond})
-		time.Sleep(time.Second) // packets on the way have arrived
-		c.within(patience, "the picture", func() bool { return bob.layer(sid) >= 0 })
+		time.Sleep(time.Second) // let in-flight packets arrive
+		c.waitFor(waitTimeout, "video", func() bool { return bob.layer(sid) >= 0 })
 		if !bob.isPaused(sid) {
-			t.Fatal("told without a socket")
+			t.Fatal("notified while the WebSocket was disconnected")
 		}
 		bob.Resume()
 		time.Sleep(200 * time.Millisecond)
 		if bob.isPaused(sid) {
-			t.Error("bob sees video that he was told is held back")
+			t.Error("bob receives video that is still reported as paused")
 		}
 	})
 }
 
-// For a client without transport-wide feedback, its own estimate (REMB) is a limit if it is below
-// the rate that is sent.
-func TestOwnEstimateOfAClient(t *testing.T) {
+// For a client without transport-wide congestion feedback, the client's REMB estimate acts as a limit if it is below
+// the current send rate.
+func TestClientREMBLimitsBitrate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 35, 20*time.Millisecond, "paris")
 		alice := c.Join("paris", "demo", "alice")

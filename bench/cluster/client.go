@@ -17,20 +17,20 @@ import (
 	"maille/proto/livekit"
 )
 
-// patience is how long a client waits for what a test expects.
-const patience = 2 * time.Minute
+// waitTimeout limits how long a client waits for an expected event.
+const waitTimeout = 2 * time.Minute
 
-// Client is a participant. If one of its methods fails, the test ends. The embedded client has the same
-// methods with a context and an error.
+// Client is a test participant. Its methods fail the test on error. The embedded client provides the same methods with
+// a context parameter and an error result.
 type Client struct {
 	*client.Client
 	c *Cluster
 }
 
-// try calls f with a time limit.
+// try calls f with a timeout and fails the test if f returns an error.
 func try[T any](p *Client, f func(context.Context) (T, error)) T {
 	p.c.t.Helper()
-	ctx, cancel := context.WithTimeout(p.c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(p.c.t.Context(), waitTimeout)
 	defer cancel()
 	out, err := f(ctx)
 	if err != nil {
@@ -50,13 +50,14 @@ func (p *Client) publish(f func(context.Context) (*client.Published, error)) *cl
 	return try(p, f)
 }
 
-// PublishAudio sends speech with an audio level in -dBov.
+// PublishAudio publishes an audio track with the given audio level in -dBov.
 func (p *Client) PublishAudio(level uint8) *client.Published {
 	p.c.t.Helper()
 	return p.publish(func(ctx context.Context) (*client.Published, error) { return p.Client.PublishAudio(ctx, level) })
 }
 
-// PublishVideo sends VP8 in up to three encodings. size is the payload of the largest one's packets.
+// PublishVideo publishes VP8 with up to three simulcast encodings. size is the packet payload size of the largest
+// encoding.
 func (p *Client) PublishVideo(encodings, fps, size int) *client.Published {
 	p.c.t.Helper()
 	return p.publish(func(ctx context.Context) (*client.Published, error) {
@@ -64,7 +65,7 @@ func (p *Client) PublishVideo(encodings, fps, size int) *client.Published {
 	})
 }
 
-// PublishLayered sends video of any codec in one stream.
+// PublishLayered publishes video in any codec as a single RTP stream.
 func (p *Client) PublishLayered(mime, backup string, fps, size int, change ...func(*livekit.AddTrackRequest)) *client.Published {
 	p.c.t.Helper()
 	return p.publish(func(ctx context.Context) (*client.Published, error) {
@@ -72,25 +73,25 @@ func (p *Client) PublishLayered(mime, backup string, fps, size int, change ...fu
 	})
 }
 
-// PublishBackup also sends a published track in VP8, in three encodings.
+// PublishBackup adds a VP8 backup codec with three encodings to a published track.
 func (p *Client) PublishBackup(of *client.Published) *client.Published {
 	p.c.t.Helper()
 	return p.publish(func(ctx context.Context) (*client.Published, error) { return of.PublishBackup(ctx, 3, 25, 600) })
 }
 
-// PublishRED sends speech with redundancy.
+// PublishRED publishes an audio track with RED redundancy.
 func (p *Client) PublishRED(level uint8) *client.Published {
 	p.c.t.Helper()
 	return p.publish(func(ctx context.Context) (*client.Published, error) { return p.Client.PublishRED(ctx, level) })
 }
 
-// PublishTrack publishes any track. The caller sends its packets.
+// PublishTrack publishes an arbitrary track. The caller is responsible for sending its packets.
 func (p *Client) PublishTrack(t webrtc.TrackLocal, req *livekit.AddTrackRequest) *livekit.TrackInfo {
 	p.c.t.Helper()
 	return try(p, func(ctx context.Context) (*livekit.TrackInfo, error) { return p.Client.PublishTrack(ctx, t, req) })
 }
 
-// Republish continues to send a track of the earlier client of a session.
+// Republish continues sending a track that the session's previous client published.
 func (p *Client) Republish(old *client.Published) *client.Published {
 	p.c.t.Helper()
 	return p.publish(func(ctx context.Context) (*client.Published, error) { return p.Client.Republish(ctx, old) })
@@ -128,7 +129,7 @@ func (p *Client) OpenData() {
 	p.do(p.Client.OpenData)
 }
 
-// Resume opens another signalling socket and restarts ICE.
+// Resume opens a new signalling connection and restarts ICE.
 func (p *Client) Resume() {
 	p.c.t.Helper()
 	p.do(p.Client.Resume)
@@ -152,13 +153,13 @@ func (p *Client) Subscribe(yes bool, sids ...string) {
 	check(p.c.t, p.Client.Subscribe(yes, sids...))
 }
 
-// Mute reports a published track as muted or not. The client continues to send it.
+// Mute signals the mute state of a published track. The client keeps sending media either way.
 func (p *Client) Mute(sid string, muted bool) {
 	p.c.t.Helper()
 	check(p.c.t, p.Client.Mute(sid, muted))
 }
 
-// Stays reports an error if the node has ended the session.
+// Stays fails the test if the node has ended the session.
 func (p *Client) Stays() {
 	p.c.t.Helper()
 	select {
@@ -168,73 +169,75 @@ func (p *Client) Stays() {
 	}
 }
 
-// Ends waits until the node ends the session, and checks the reason and what the client has to do then:
+// Ends waits until the node ends the session and checks the leave reason and action against want, for example
 // "STATE_MISMATCH RECONNECT".
 func (p *Client) Ends(want string) {
 	p.c.t.Helper()
 	select {
 	case <-p.Left():
-	case <-time.After(patience):
-		p.c.t.Fatalf("the session of %s goes on", p.Join().Participant.Identity)
+	case <-time.After(waitTimeout):
+		p.c.t.Fatalf("the session of %s is still open", p.Join().Participant.Identity)
 	}
 	if err := p.Err(); err == nil || err.Error() != "leave: "+want {
 		p.c.t.Errorf("the session of %s ended with %v, want %s", p.Join().Participant.Identity, err, want)
 	}
 }
 
-// claimsOf returns the claims of a participant's usual token.
-func claimsOf(identity, room string) *auth.Claims {
+// defaultClaims returns the default token claims for a participant.
+func defaultClaims(identity, room string) *auth.Claims {
 	return &auth.Claims{Identity: identity, Name: identity, Video: &auth.Grants{RoomJoin: true, Room: room}}
 }
 
-// Join connects a client to the node entry. The client is in the same region. A hint can ask for another one.
+// Join connects a client to the given entry node, from that node's region. The optional hint requests a media node in a
+// different region.
 func (c *Cluster) Join(entry, room, identity string, hint ...string) *Client {
 	c.t.Helper()
 	query := ""
 	if len(hint) > 0 {
 		query = "?region=" + hint[0]
 	}
-	return c.join(c.Nodes[entry].Region, entry, query, client.Options{Token: c.Token(claimsOf(identity, room))})
+	return c.join(c.Nodes[entry].Region, entry, query, client.Options{Token: c.Token(defaultClaims(identity, room))})
 }
 
-// JoinAs is like Join, with other claims in the token.
+// JoinAs is like Join but uses the given token claims.
 func (c *Cluster) JoinAs(entry string, claims *auth.Claims) *Client {
 	c.t.Helper()
 	return c.join(c.Nodes[entry].Region, entry, "", client.Options{Token: c.Token(claims)})
 }
 
-// JoinWith is like Join, with other options of the client.
+// JoinWith is like Join but uses the given client options.
 func (c *Cluster) JoinWith(entry, room, identity string, o client.Options) *Client {
 	c.t.Helper()
-	o.Token = c.Token(claimsOf(identity, room))
+	o.Token = c.Token(defaultClaims(identity, room))
 	return c.join(c.Nodes[entry].Region, entry, "", o)
 }
 
-// JoinFrom is like Join, for a client on another host.
-func (c *Cluster) JoinFrom(place, entry, room, identity string) *Client {
+// JoinFrom is like Join but places the client in the given region.
+func (c *Cluster) JoinFrom(region, entry, room, identity string) *Client {
 	c.t.Helper()
-	return c.join(place, entry, "", client.Options{Token: c.Token(claimsOf(identity, room))})
+	return c.join(region, entry, "", client.Options{Token: c.Token(defaultClaims(identity, room))})
 }
 
-func (c *Cluster) join(place, entry, query string, o client.Options) *Client {
+func (c *Cluster) join(region, entry, query string, o client.Options) *Client {
 	c.t.Helper()
-	cl, err := c.connect(place, entry, o, query)
+	cl, err := c.connect(region, entry, o, query)
 	if err != nil {
 		c.t.Fatalf("joining through %s: %v", entry, err)
 	}
 	return cl
 }
 
-// Connect connects a client with a token of the options, and returns errors. The query follows the URL.
+// Connect connects a client using the token in o, and returns any error instead of failing the test. query is appended
+// to the URL.
 func (c *Cluster) Connect(entry string, o client.Options, query string) (*Client, error) {
 	c.t.Helper()
 	return c.connect(c.Nodes[entry].Region, entry, o, query)
 }
 
-func (c *Cluster) connect(place, entry string, o client.Options, query string) (*Client, error) {
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+func (c *Cluster) connect(region, entry string, o client.Options, query string) (*Client, error) {
+	ctx, cancel := context.WithTimeout(c.t.Context(), waitTimeout)
 	defer cancel()
-	host := c.newHost(place)
+	host := c.newHost(region)
 	o.URL = fmt.Sprintf("ws://%s:7880%s", c.Nodes[entry].Host.IP(), query)
 	o.Dial, o.Net, o.Single = host.DialContext, host.Pion(), o.Single || c.Single
 	cl, err := client.Connect(ctx, o)
@@ -248,21 +251,21 @@ func (c *Cluster) connect(place, entry string, o client.Options, query string) (
 	return p, nil
 }
 
-// newHost returns a host for another client.
+// newHost creates a simulated host for a new client.
 func (c *Cluster) newHost(region string) *sim.Host {
 	n := c.hosts.Add(1)
 	return c.Net.Host(fmt.Sprintf("client-%d", n), region, fmt.Sprintf("10.1.%d.%d", n/250, n%250+1))
 }
 
-// web sends HTTP requests from another host in the region of a node.
-func (c *Cluster) web(node string) *http.Transport {
+// httpTransport returns a transport that sends requests from a new host in the node's region.
+func (c *Cluster) httpTransport(node string) *http.Transport {
 	return &http.Transport{DialContext: c.newHost(c.Nodes[node].Region).DialContext, DisableKeepAlives: true}
 }
 
-// get requests a page from the client port of a node.
+// get sends an HTTP GET request to a node's client port.
 func (c *Cluster) get(node, path string) (status int, body string) {
 	c.t.Helper()
-	res, err := (&http.Client{Transport: c.web(node)}).Get("http://" + c.Nodes[node].Host.IP().String() + ":7880" + path)
+	res, err := (&http.Client{Transport: c.httpTransport(node)}).Get("http://" + c.Nodes[node].Host.IP().String() + ":7880" + path)
 	check(c.t, err)
 	defer res.Body.Close()
 	b, err := io.ReadAll(res.Body)
@@ -270,7 +273,7 @@ func (c *Cluster) get(node, path string) (status int, body string) {
 	return res.StatusCode, string(b)
 }
 
-// sidOf waits for a track of another participant.
+// sidOf waits until another participant publishes a track with the given source, and returns its SID.
 func (p *Client) sidOf(identity string, source livekit.TrackSource) (sid string) {
 	p.c.t.Helper()
 	p.Wait(source.String()+" of "+identity, func() bool {
@@ -284,12 +287,12 @@ func (p *Client) sidOf(identity string, source livekit.TrackSource) (sid string)
 	return sid
 }
 
-// Spread joins one participant, "on-NODE", on every node. Placement prefers the node in a region
-// that already serves the room, so Spread sets that one to draining meanwhile.
+// Spread joins one participant, named "on-NODE", on every node. Within a region, placement prefers the node that
+// already serves the room, so Spread marks the region's other nodes as draining during each join.
 func (c *Cluster) Spread(room string) map[string]*Client {
 	c.t.Helper()
-	// A node that has just started assumes that a drain is from before its restart, and serves
-	// again.
+	// A node that has just started assumes that a drain predates its restart and goes back to serving, so wait until
+	// that period is over.
 	time.Sleep(5 * time.Second)
 	out := make(map[string]*Client)
 	for name, m := range c.Nodes {

@@ -26,7 +26,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// Key pair for access tokens of the simulated cluster.
+// API key, API secret and gossip key of the simulated cluster.
 const (
 	apiKey    = "APIscenario"
 	apiSecret = "a-secret-for-scenarios-of-32-bytes-or-more"
@@ -43,7 +43,7 @@ type Cluster struct {
 
 	ca     *identity.CA
 	change func(*node.Options)
-	hosts  atomic.Int32 // of clients
+	hosts  atomic.Int32 // number of client hosts created
 	closed sync.Once
 
 	mu      sync.Mutex // guards clients
@@ -55,24 +55,24 @@ type Member struct {
 	Name, Region string
 	Host         *sim.Host
 	Node         *node.Node
-	CertsDir     string // the one of its configuration, which is empty
-	// CPU is the share of its processors that the node seems to use, in percent: virtual time passes at
-	// another speed than theirs.
+	CertsDir     string // the configured certificate directory, initially empty
+	// CPU is the CPU usage that the node reports, in percent. It is simulated because real CPU time is unrelated to
+	// virtual time.
 	CPU    atomic.Int32
 	killed atomic.Bool
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 }
 
-// Start starts a node for every name ("paris", or "paris/2" for a second node in a region), with
-// the given one-way delay between regions. It waits until there are a leader and all links. The nodes
-// and all clients end with the test.
+// Start starts a node for each name ("paris", or "paris/2" for a second node in a region), with the given one-way
+// latency between regions. It waits until a leader is elected and all links are up. The nodes and all clients are
+// closed when the test ends.
 func Start(t testing.TB, seed uint64, delay time.Duration, names ...string) *Cluster {
 	t.Helper()
 	return start(t, seed, delay, func(*node.Options) {}, names...)
 }
 
-// StartWith is Start of nodes whose configuration change has changed.
+// StartWith is like Start but applies change to each node's configuration.
 func StartWith(t testing.TB, seed uint64, delay time.Duration, change func(*config.Config), names ...string) *Cluster {
 	t.Helper()
 	return start(t, seed, delay, func(o *node.Options) { change(&o.Config) }, names...)
@@ -81,7 +81,7 @@ func StartWith(t testing.TB, seed uint64, delay time.Duration, change func(*conf
 func start(t testing.TB, seed uint64, delay time.Duration, change func(*node.Options), names ...string) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, Net: sim.New(seed), Nodes: make(map[string]*Member), change: change}
-	t.TempDir() // is removed after Close
+	t.TempDir() // called first so that it is removed after Close
 	t.Cleanup(c.Close)
 	ca, err := identity.NewCA("scenario", 0)
 	check(c.t, err)
@@ -145,8 +145,8 @@ func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 	})
 }
 
-// process is the network as a node's process sees it. A crashed node keeps running in the test, and must
-// not connect again: it would remain the Raft leader.
+// process is the network as seen by a node's process. A crashed node keeps running inside the test and must not be able
+// to reconnect, or it would remain the Raft leader.
 type process struct {
 	*sim.Host
 	killed *atomic.Bool
@@ -180,7 +180,7 @@ func (c *Cluster) ready(n int) {
 	}
 }
 
-// Close ends all clients, all nodes and the network.
+// Close shuts down all clients, all nodes and the network.
 func (c *Cluster) Close() {
 	c.closed.Do(func() {
 		c.Part()
@@ -193,7 +193,7 @@ func (c *Cluster) Close() {
 	})
 }
 
-// Part ends all clients except some, the newest first.
+// Part closes all clients except the given ones, newest first.
 func (c *Cluster) Part(except ...*Client) {
 	c.mu.Lock()
 	all := c.clients
@@ -206,7 +206,8 @@ func (c *Cluster) Part(except ...*Client) {
 	}
 }
 
-// Stop shuts down one node gracefully, and frees what a killed one has in the test's process.
+// Stop shuts down one node gracefully. For a killed node, it frees the resources that the node still holds in the test
+// process.
 func (c *Cluster) Stop(m *Member) {
 	if m.Node == nil {
 		return
@@ -219,7 +220,7 @@ func (c *Cluster) Stop(m *Member) {
 	m.Node = nil
 }
 
-// Status returns the same as maille status on a node.
+// Status returns what "maille status" reports on the named node.
 func (c *Cluster) Status(name string) *adminpb.StatusResponse {
 	c.t.Helper()
 	s, err := c.Nodes[name].Node.Admin().Status(c.t.Context(), &adminpb.StatusRequest{})
@@ -227,7 +228,7 @@ func (c *Cluster) Status(name string) *adminpb.StatusResponse {
 	return s
 }
 
-// Leader returns the name of the Raft leader, and those of the other nodes.
+// Leader returns the name of the Raft leader and the names of the other nodes.
 func (c *Cluster) Leader() (leader string, others []string) {
 	c.t.Helper()
 	for _, name := range slices.Sorted(maps.Keys(c.Nodes)) {
@@ -241,7 +242,7 @@ func (c *Cluster) Leader() (leader string, others []string) {
 	return leader, others
 }
 
-// Kill disconnects a node's host. The others get no message and no reset.
+// Kill disconnects a node's host from the network. Its peers receive no notification and no TCP reset.
 func (c *Cluster) Kill(name string) {
 	c.Nodes[name].killed.Store(true)
 	c.Net.Kill("node-" + name)
@@ -253,7 +254,7 @@ func (c *Cluster) Crash(name string) {
 	c.Net.Crash("node-" + name)
 }
 
-// setState changes the state of nodes and waits until all nodes know it.
+// setState sets the state of the given nodes and waits for the change to propagate.
 func (c *Cluster) setState(nodes []*Member, s view.State) {
 	c.t.Helper()
 	for _, m := range nodes {
@@ -262,7 +263,7 @@ func (c *Cluster) setState(nodes []*Member, s view.State) {
 	time.Sleep(time.Second)
 }
 
-// check ends the test if there is an error.
+// check fails the test immediately if err is not nil.
 func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -270,20 +271,20 @@ func check(t testing.TB, err error) {
 	}
 }
 
-// within waits until ok returns true, and returns how long that took. It ends the test after limit.
-func (c *Cluster) within(limit time.Duration, what string, ok func() bool) time.Duration {
+// waitFor polls until ok returns true and returns the elapsed time. It fails the test after limit.
+func (c *Cluster) waitFor(limit time.Duration, what string, ok func() bool) time.Duration {
 	c.t.Helper()
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+	for startedAt := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 		if ok() {
-			return time.Since(began)
+			return time.Since(startedAt)
 		}
-		if time.Since(began) > limit {
+		if time.Since(startedAt) > limit {
 			c.t.Fatalf("%s: not within %v", what, limit)
 		}
 	}
 }
 
-// Metrics returns the metrics of a node, by name with labels.
+// Metrics returns a node's metrics, keyed by metric name including labels.
 func (c *Cluster) Metrics(name string) map[string]float64 {
 	c.t.Helper()
 	w := httptest.NewRecorder()
@@ -306,10 +307,10 @@ func (c *Cluster) Token(claims *auth.Claims) string {
 	return token
 }
 
-// Key returns the key pair that signs tokens of the cluster.
+// Key returns the API key and secret that sign the cluster's tokens.
 func (c *Cluster) Key() (key, secret string) { return apiKey, apiSecret }
 
-// Show returns the same as maille room show on a node.
+// Show returns what "maille room show" reports on the named node.
 func (c *Cluster) Show(name, room string) *adminpb.RoomShowResponse {
 	c.t.Helper()
 	s, err := c.Nodes[name].Node.Admin().RoomShow(c.t.Context(), &adminpb.RoomShowRequest{Room: room})

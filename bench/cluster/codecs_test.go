@@ -13,12 +13,12 @@ import (
 )
 
 var (
-	off = []bool{false, false, false}
-	all = []bool{true, true, true}
+	noLayers  = []bool{false, false, false}
+	allLayers = []bool{true, true, true}
 )
 
-// While a subscriber on another node can decode only VP8, the publisher of VP9 also sends its
-// backup codec. Only that subscriber gets it.
+// A VP9 publisher also sends its backup codec for as long as a subscriber on another node can decode only VP8. Only
+// that subscriber receives the backup codec.
 func TestBackupCodecIsSentWhileNeeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 21, 20*time.Millisecond, "paris", "lyon")
@@ -33,14 +33,14 @@ func TestBackupCodecIsSentWhileNeeded(t *testing.T) {
 			t.Errorf("bob gets %s", got)
 		}
 		if got := ann.Subscribed(sid, "vp8"); slices.Contains(got, true) {
-			t.Errorf("the backup is told %v while everyone decodes VP9", got)
+			t.Errorf("subscribed backup layers are %v while everyone decodes VP9", got)
 		}
 		if got := ann.Subscribed(sid, "vp9"); slices.Contains(got, false) {
-			t.Errorf("VP9 is told %v", got)
+			t.Errorf("subscribed VP9 layers are %v", got)
 		}
 
 		old := c.JoinWith("lyon", "standup", "old", client.Options{Codecs: []string{"video/VP8"}})
-		ann.Wait("the backup's turn", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), all) })
+		ann.Wait("a request for the backup codec", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), allLayers) })
 		backup := ann.PublishBackup(v)
 		if backup.Info.Sid != sid || len(backup.Info.Codecs) != 2 {
 			t.Errorf("the backup is published as %v", backup.Info)
@@ -54,46 +54,46 @@ func TestBackupCodecIsSentWhileNeeded(t *testing.T) {
 		}
 
 		old.Close()
-		ann.Wait("the backup's end", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), off) })
-		if got := ann.Subscribed(sid, "vp9"); !slices.Equal(got, all) {
-			t.Errorf("VP9 is told %v afterwards", got)
+		ann.Wait("the backup codec to be disabled", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), noLayers) })
+		if got := ann.Subscribed(sid, "vp9"); !slices.Equal(got, allLayers) {
+			t.Errorf("subscribed VP9 layers are %v afterwards", got)
 		}
 	})
 }
 
-// A client that supports none of a track's codecs gets an error, and the publisher sends nothing
-// for it.
+// A client that supports none of a track's codecs gets a subscription error, and the publisher is not asked to send
+// anything for it.
 func TestNoCodecInCommon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 22, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
 		v := ann.PublishLayered("video/VP9", "", 25, 1000)
-		told := make(chan *livekit.SubscriptionResponse, 8)
+		responses := make(chan *livekit.SubscriptionResponse, 8)
 		c.JoinWith("lyon", "standup", "old", client.Options{
 			Codecs: []string{"video/VP8"},
 			OnSignal: func(m *livekit.SignalResponse) {
 				if r := m.GetSubscriptionResponse(); r != nil {
-					told <- r
+					responses <- r
 				}
 			},
 		})
 		select {
-		case r := <-told:
+		case r := <-responses:
 			if r.TrackSid != v.Info.Sid || r.Err != livekit.SubscriptionError_SE_CODEC_UNSUPPORTED {
-				t.Errorf("told %v", r)
+				t.Errorf("got %v", r)
 			}
-		case <-time.After(patience):
-			t.Fatal("not told")
+		case <-time.After(waitTimeout):
+			t.Fatal("no subscription response")
 		}
 		time.Sleep(10 * time.Second)
 		if got := ann.Subscribed(v.Info.Sid, "vp9"); slices.Contains(got, true) {
-			t.Errorf("VP9 is told %v while nobody decodes it", got)
+			t.Errorf("subscribed VP9 layers are %v while nobody decodes it", got)
 		}
 	})
 }
 
 // Subscribers that support RED get it, on any node. Others get plain Opus.
-func TestRedundancyForThoseWhoTakeIt(t *testing.T) {
+func TestREDOnlyForSupportingSubscribers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 23, 20*time.Millisecond, "paris", "lyon")
 		with := client.Options{Codecs: []string{"audio/red", "video/VP8"}}
@@ -118,8 +118,7 @@ func TestRedundancyForThoseWhoTakeIt(t *testing.T) {
 	})
 }
 
-// For every codec, end-to-end encrypted payloads arrive unchanged over a path with loss, except
-// for the picture IDs of VP9.
+// For every codec, end-to-end encrypted payloads arrive unchanged over a lossy link, except for VP9 picture IDs.
 func TestPayloadOfEveryCodecIsOpaque(t *testing.T) {
 	codecs := []string{"video/VP9", "video/AV1", "video/H265", "video/H264"}
 	synctest.Test(t, func(t *testing.T) {
@@ -139,15 +138,15 @@ func TestPayloadOfEveryCodecIsOpaque(t *testing.T) {
 	})
 }
 
-// With the policies REGRESSION and PREFER_REGRESSION, everybody gets the backup codec as soon as
-// one subscriber needs it, in the same stream. The publisher can then stop the first codec.
-func TestRegressionToTheBackup(t *testing.T) {
+// With the REGRESSION and PREFER_REGRESSION policies, all subscribers switch to the backup codec, on the same RTP
+// stream, as soon as one of them needs it. The publisher can then stop sending the primary codec.
+func TestRegressionToBackupCodec(t *testing.T) {
 	for _, policy := range []livekit.BackupCodecPolicy{livekit.BackupCodecPolicy_REGRESSION, livekit.BackupCodecPolicy_PREFER_REGRESSION} {
-		t.Run(policy.String(), func(t *testing.T) { regression(t, policy) })
+		t.Run(policy.String(), func(t *testing.T) { testCodecRegression(t, policy) })
 	}
 }
 
-func regression(t *testing.T, policy livekit.BackupCodecPolicy) {
+func testCodecRegression(t *testing.T, policy livekit.BackupCodecPolicy) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 25, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
@@ -158,7 +157,7 @@ func regression(t *testing.T, policy livekit.BackupCodecPolicy) {
 		sid := v.Info.Sid
 		bob.WaitPackets(sid, 100)
 		c.JoinWith("paris", "standup", "old", client.Options{Codecs: []string{"video/VP8"}})
-		ann.Wait("the backup's turn", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), all) })
+		ann.Wait("a request for the backup codec", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), allLayers) })
 		ann.PublishBackup(v)
 		r := bob.Track(sid)
 		bob.Wait("VP8 instead of VP9", func() bool { return r.Codec() == codec.VP8 })
@@ -167,6 +166,6 @@ func regression(t *testing.T, policy livekit.BackupCodecPolicy) {
 		if keys == 0 || r.Corrupt.Load() > 0 || r.Gaps.Load() > 5 {
 			t.Errorf("bob gets %d keyframes, %d corrupt, %d gaps", keys, r.Corrupt.Load(), r.Gaps.Load())
 		}
-		ann.Wait("VP9's end", func() bool { return slices.Equal(ann.Subscribed(sid, "vp9"), off) })
+		ann.Wait("VP9 to be disabled", func() bool { return slices.Equal(ann.Subscribed(sid, "vp9"), noLayers) })
 	})
 }

@@ -13,8 +13,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// numbers returns the numbers in the user packets of a sender, and fails if they are out of order.
-func numbers(t *testing.T, cl *Client, from string) (got []int) {
+// receivedNumbers returns the counter values in the user packets received from a sender. It fails the test if they are
+// out of order.
+func receivedNumbers(t *testing.T, cl *Client, from string) (got []int) {
 	t.Helper()
 	last := -1
 	for _, p := range cl.Data() {
@@ -31,26 +32,26 @@ func numbers(t *testing.T, cl *Client, from string) (got []int) {
 	return got
 }
 
-func number(n, size int) []byte {
+func numberedPayload(n, size int) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(n)), make([]byte, size)...)
 }
 
-// Reliable messages arrive once and in order, with loss, with a cut link while a third node can
-// forward, and with all links cut for a while.
-func TestDataInOrderThroughCuts(t *testing.T) {
+// Reliable messages arrive exactly once and in order under packet loss, while one link is down and a third node can
+// relay, and after a node is temporarily cut off completely.
+func TestDataStaysInOrderDuringPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 31, 20*time.Millisecond, "paris", "lyon", "brest")
-		people := map[string]*Client{}
+		clients := map[string]*Client{}
 		for _, name := range []string{"paris", "lyon", "brest"} {
-			people[name] = c.Join(name, "standup", name)
-			people[name].OpenData()
+			clients[name] = c.Join(name, "standup", name)
+			clients[name].OpenData()
 		}
 		const n = 30 * 40 // 40 s
 		var slowest time.Duration
 		waits := func(at, from string, sent int) time.Duration {
-			began := time.Now()
-			people[at].Wait(fmt.Sprintf("message %d of %s", sent, from), func() bool { return len(numbers(t, people[at], from)) > sent })
-			return time.Since(began)
+			startedAt := time.Now()
+			clients[at].Wait(fmt.Sprintf("message %d of %s", sent, from), func() bool { return len(receivedNumbers(t, clients[at], from)) > sent })
+			return time.Since(startedAt)
 		}
 		for i := range n {
 			switch i {
@@ -59,7 +60,7 @@ func TestDataInOrderThroughCuts(t *testing.T) {
 			case 30 * 8:
 				c.Net.Cut("paris", "lyon")
 			case 30*12 + 1:
-				slowest = waits("lyon", "paris", i-30) // at most a second late: the third node forwards
+				slowest = waits("lyon", "paris", i-30) // at most one second late, because the third node relays
 			case 30 * 16:
 				c.Net.Heal("paris", "lyon")
 			case 30 * 24:
@@ -69,16 +70,16 @@ func TestDataInOrderThroughCuts(t *testing.T) {
 				c.Net.Heal("paris", "lyon")
 				c.Net.Heal("paris", "brest")
 			}
-			for _, cl := range people {
-				cl.SendData(true, number(i, 100))
+			for _, cl := range clients {
+				cl.SendData(true, numberedPayload(i, 100))
 			}
 			time.Sleep(time.Second / 30)
 		}
-		for at := range people {
-			for from := range people {
+		for at := range clients {
+			for from := range clients {
 				if at != from {
 					waits(at, from, n-1)
-					if got := len(numbers(t, people[at], from)); got != n {
+					if got := len(receivedNumbers(t, clients[at], from)); got != n {
 						t.Errorf("%s has %d of %d from %s", at, got, n, from)
 					}
 				}
@@ -90,8 +91,8 @@ func TestDataInOrderThroughCuts(t *testing.T) {
 	})
 }
 
-// A client that resumes learns which of its messages arrived. It gets the messages that it has
-// missed, but no others, and none for other participants.
+// A resuming client is told which of its messages arrived. The node replays only the messages that the client missed,
+// excluding those addressed to other participants.
 func TestResumeReplaysData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 33, 20*time.Millisecond, "paris", "lyon")
@@ -108,7 +109,7 @@ func TestResumeReplaysData(t *testing.T) {
 			if i == 8 {
 				to = []string{"eve"}
 			}
-			ann.SendData(true, number(i, 10), to...)
+			ann.SendData(true, numberedPayload(i, 10), to...)
 		}
 		bob.Wait("data", func() bool { return len(bob.Data()) == 9 })
 		ann.Resume()
@@ -118,9 +119,9 @@ func TestResumeReplaysData(t *testing.T) {
 		bob.Resume()
 		sync := &livekit.SyncState{DatachannelReceiveStates: []*livekit.DataChannelReceiveState{{PublisherSid: ann.Join().Participant.Sid, LastSeq: 6}}}
 		bob.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SyncState{SyncState: sync}})
-		// What is sent while ICE restarts is lost, and repeated by SCTP once or several times.
+		// Data sent during the ICE restart is lost, and SCTP retransmits it one or more times.
 		bob.Wait("replay", func() bool { return len(bob.Data()) >= 9+3 })
-		time.Sleep(time.Second) // and no more than those
+		time.Sleep(time.Second) // give any unexpected extra messages time to arrive
 		var again []uint32
 		for _, p := range bob.Data()[9:] {
 			again = append(again, p.Sequence)

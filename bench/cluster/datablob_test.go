@@ -9,15 +9,15 @@ import (
 	"maille/proto/livekit"
 )
 
-// A blob that a participant has stored can be fetched from another region. A request for an
-// unknown blob, or for one on an unreachable node, gets an error.
+// A blob stored by a participant can be fetched from another region. Requesting an unknown blob, or one on an
+// unreachable node, returns an error.
 func TestBlobsAcrossNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 44, 20*time.Millisecond, "paris", "lyon")
-		said := make(chan *livekit.SignalResponse, 16)
+		responses := make(chan *livekit.SignalResponse, 16)
 		listen := client.Options{OnSignal: func(m *livekit.SignalResponse) {
 			if m.GetStoreDataBlobResponse() != nil || m.GetGetDataBlobResponse() != nil || m.GetRequestResponse() != nil {
-				said <- m
+				responses <- m
 			}
 		}}
 		ann := c.JoinWith("paris", "standup", "ann", listen)
@@ -30,9 +30,9 @@ func TestBlobsAcrossNodes(t *testing.T) {
 			t.Helper()
 			cl.Send(m)
 			select {
-			case a := <-said:
+			case a := <-responses:
 				return a
-			case <-time.After(patience):
+			case <-time.After(waitTimeout):
 				t.Fatal("no answer")
 				return nil
 			}

@@ -11,7 +11,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// trackPacket returns a packet of a data track. Its payload is the number of the frame.
+// trackPacket builds a data track packet whose payload is the frame number.
 func trackPacket(handle, frame uint16, first, last bool) []byte {
 	b := make([]byte, 12, 16)
 	if first {
@@ -25,8 +25,8 @@ func trackPacket(handle, frame uint16, first, last bool) []byte {
 	return binary.BigEndian.AppendUint16(b, frame)
 }
 
-// frames returns how many packets of each frame a client has received for a handle. It fails if
-// one was changed.
+// frames returns the number of packets that a client has received for each frame of a handle. It fails the test if a
+// packet was modified.
 func frames(t *testing.T, cl *Client, handle uint32) map[int]int {
 	t.Helper()
 	out := make(map[int]int)
@@ -43,16 +43,16 @@ func frames(t *testing.T, cl *Client, handle uint32) map[int]int {
 	return out
 }
 
-// dataScene has a data track that is published in paris, and participants on all nodes.
-type dataScene struct {
+// dataTrackFixture is a cluster in which ann publishes a data track in paris. Subscribers can join on any node.
+type dataTrackFixture struct {
 	*Cluster
 	ann  *Client
 	info *livekit.DataTrackInfo
 	next uint16
 }
 
-func newDataScene(c *Cluster) *dataScene {
-	s := &dataScene{Cluster: c}
+func newDataTrackFixture(c *Cluster) *dataTrackFixture {
+	s := &dataTrackFixture{Cluster: c}
 	s.ann = s.join("paris", "ann")
 	s.ann.OpenData()
 	var err error
@@ -61,22 +61,22 @@ func newDataScene(c *Cluster) *dataScene {
 	return s
 }
 
-func (s *dataScene) join(node, identity string) *Client {
+func (s *dataTrackFixture) join(node, identity string) *Client {
 	return s.Join(node, "standup", identity)
 }
 
-// watch subscribes and returns the handle.
-func (s *dataScene) watch(cl *Client, fps uint32) uint32 {
+// subscribe subscribes cl to the data track and returns its handle.
+func (s *dataTrackFixture) subscribe(cl *Client, fps uint32) uint32 {
 	s.t.Helper()
 	cl.Wait("news of the track", func() bool { return len(cl.Participants()["ann"].GetDataTracks()) == 1 })
 	check(s.t, cl.WatchDataTrack(s.info.Sid, true, fps))
 	cl.Wait("a handle", func() bool { return cl.DataHandle(s.info.Sid) != 0 })
-	time.Sleep(100 * time.Millisecond) // the node asks the publisher's
+	time.Sleep(100 * time.Millisecond) // let the subscription reach the publisher's node
 	return cl.DataHandle(s.info.Sid)
 }
 
-// send sends frames of two packets, 50 per second.
-func (s *dataScene) send(n int) {
+// send sends n frames of two packets each, at 50 frames per second.
+func (s *dataTrackFixture) send(n int) {
 	s.t.Helper()
 	for range n {
 		check(s.t, s.ann.SendRaw("_data_track", trackPacket(7, s.next, true, false)))
@@ -87,13 +87,13 @@ func (s *dataScene) send(n int) {
 	time.Sleep(100 * time.Millisecond)
 }
 
-// Only subscribers and their nodes get a data track, each subscriber with its own handle and at
-// the rate that it wants.
+// A data track is delivered only to its subscribers and their nodes. Each subscriber has its own handle and receives
+// the frame rate that it requested.
 func TestDataTrackReachesItsSubscribers(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
-		s := newDataScene(start(41, 20*time.Millisecond, "paris", "lyon", "brest"))
+	inBothModes(t, func(t *testing.T, start starter) {
+		s := newDataTrackFixture(start(41, 20*time.Millisecond, "paris", "lyon", "brest"))
 		bob, cam, dan, eve := s.join("lyon", "bob"), s.join("brest", "cam"), s.join("paris", "dan"), s.join("lyon", "eve")
-		handles := map[*Client]uint32{bob: s.watch(bob, 0), cam: s.watch(cam, 0), dan: s.watch(dan, 10)}
+		handles := map[*Client]uint32{bob: s.subscribe(bob, 0), cam: s.subscribe(cam, 0), dan: s.subscribe(dan, 10)}
 		s.send(100)
 		for cl, want := range map[*Client]int{bob: 100, cam: 100, dan: 20} {
 			got := frames(t, cl, handles[cl])
@@ -109,8 +109,7 @@ func TestDataTrackReachesItsSubscribers(t *testing.T) {
 		if n := len(eve.TrackPackets()); n != 0 {
 			t.Errorf("eve got %d packets she did not ask for", n)
 		}
-		// After he unsubscribes and subscribes again, the handle differs, so that late packets do
-		// not count.
+		// Resubscribing assigns a new handle, so that late packets of the old subscription are ignored.
 		check(s.t, bob.WatchDataTrack(s.info.Sid, false, 0))
 		bob.Wait("no handle", func() bool { return bob.DataHandle(s.info.Sid) == 0 })
 		time.Sleep(100 * time.Millisecond)
@@ -119,21 +118,21 @@ func TestDataTrackReachesItsSubscribers(t *testing.T) {
 		if n := len(bob.TrackPackets()); n != before {
 			t.Errorf("%d packets after unsubscribing", n-before)
 		}
-		if h := s.watch(bob, 0); h == handles[bob] {
+		if h := s.subscribe(bob, 0); h == handles[bob] {
 			t.Errorf("handle %d again", h)
 		}
 	})
 }
 
-// After a link is cut, a data track takes another route. Changed permissions of the publisher are
-// effective at once.
-func TestDataTrackCutAndRestricted(t *testing.T) {
+// A data track is rerouted when a link goes down. Changes to the publisher's subscription permissions take effect
+// immediately.
+func TestDataTrackReroutingAndPermissions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newDataScene(Start(t, 42, 20*time.Millisecond, "paris", "lyon", "brest"))
+		s := newDataTrackFixture(Start(t, 42, 20*time.Millisecond, "paris", "lyon", "brest"))
 		bob, cam := s.join("lyon", "bob"), s.join("brest", "cam")
-		bobs, cams := s.watch(bob, 0), s.watch(cam, 0)
+		bobs, cams := s.subscribe(bob, 0), s.subscribe(cam, 0)
 		s.Net.Cut("paris", "lyon")
-		s.send(100) // 2 s, of which the first until the cut is noticed
+		s.send(100) // 2 s; detecting the link failure takes the first second
 		if n := len(frames(t, bob, bobs)); n < 40 || n > 60 {
 			t.Errorf("bob got %d of 100 frames during the cut", n)
 		}
@@ -167,10 +166,10 @@ func TestDataTrackCutAndRestricted(t *testing.T) {
 	})
 }
 
-// Each refusal of a data track has its own reason.
+// Each kind of invalid data track request is rejected with its own reason.
 func TestDataTrackRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newDataScene(Start(t, 43, 20*time.Millisecond, "paris", "lyon", "brest"))
+		s := newDataTrackFixture(Start(t, 43, 20*time.Millisecond, "paris", "lyon", "brest"))
 		mute := s.JoinAs("lyon", &auth.Claims{Identity: "mute", Video: &auth.Grants{RoomJoin: true, Room: "standup", CanPublishData: new(false)}})
 		for _, tt := range []struct {
 			cl     *Client

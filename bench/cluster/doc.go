@@ -1,3 +1,3 @@
-// Package cluster tests several nodes together in virtual time (testing/synctest): real nodes on a
-// simulated network, with clients that publish and subscribe.
+// Package cluster contains multi-node integration tests that run in virtual time (testing/synctest). They use real
+// nodes on a simulated network, with clients that publish and subscribe.
 package cluster

@@ -11,42 +11,43 @@ import (
 	"maille/proto/livekit"
 )
 
-// Clients of a draining node continue on others with their sessions, and new ones are not placed there.
+// The clients of a draining node migrate to other nodes and keep their sessions. New clients are not placed on the
+// draining node.
 func TestDrain(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(63, 20*time.Millisecond, "paris", "lyon", "brest")
-		first := watching("a")
-		bob := c.JoinWith("lyon", "standup", "bob", client.Options{OnSignal: first.see})
-		const people = 8
+		first := newParticipantObserver("a")
+		bob := c.JoinWith("lyon", "standup", "bob", client.Options{OnSignal: first.onSignal})
+		const numClients = 8
 		var sids []string
-		moved := make(chan *Client, people)
-		for i := range people {
-			who := c.mover("paris", string(rune('a'+i)))
+		moved := make(chan *Client, numClients)
+		for i := range numClients {
+			who := c.joinMigratable("paris", string(rune('a'+i)))
 			sids = append(sids, who.Join().Participant.Sid)
 			go func() {
 				who.Ends("MIGRATION RESUME")
-				moved <- c.goOn("paris", who)
+				moved <- c.resumeVia("paris", who)
 				who.Drop()
 			}()
 		}
-		time.Sleep(2 * time.Second) // their newest tokens name them
+		time.Sleep(2 * time.Second) // wait for refreshed tokens that identify the sessions
 		paris := c.Nodes["paris"].Node
-		began := time.Now()
+		startedAt := time.Now()
 		paris.Drain(t.Context())
-		if d := time.Since(began); d > 15*time.Second {
+		if d := time.Since(startedAt); d > 15*time.Second {
 			t.Errorf("drained after %v", d)
 		}
 		if status, _ := c.get("paris", "/readyz"); status != http.StatusServiceUnavailable {
 			t.Errorf("a draining node answers load balancers with %d", status)
 		}
-		for range people {
+		for range numClients {
 			<-moved
 		}
 		late := c.Join("paris", "standup", "late")
 		if at := livekit.NodeOf(late.Join().Participant); at == "paris" {
 			t.Error("a new client is on the draining node")
 		}
-		time.Sleep(5 * time.Second) // the other nodes report them when their connections are up
+		time.Sleep(5 * time.Second) // the new nodes announce the clients once they are connected
 		if first.mu.Lock(); first.ended > 0 {
 			t.Errorf("bob was told %d times that a left", first.ended)
 		}
@@ -62,7 +63,7 @@ func TestDrain(t *testing.T) {
 		if status, _ := c.get("paris", "/readyz"); status != http.StatusOK {
 			t.Errorf("after the drain the node answers load balancers with %d", status)
 		}
-		time.Sleep(time.Second) // gossip spreads it
+		time.Sleep(time.Second) // let gossip propagate the new state
 		if at := func() string {
 			back := c.Join("paris", "another", "back")
 			return livekit.NodeOf(back.Join().Participant)
@@ -72,29 +73,29 @@ func TestDrain(t *testing.T) {
 	})
 }
 
-// A node that is alone keeps its clients until it stops.
-func TestDrainWithoutOthers(t *testing.T) {
+// When the only node of a cluster is drained, it keeps its clients until it stops.
+func TestDrainSingleNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 64, 20*time.Millisecond, "paris")
 		ann := c.Join("paris", "standup", "ann")
-		began := time.Now()
+		startedAt := time.Now()
 		c.Nodes["paris"].Node.Drain(t.Context())
-		if d := time.Since(began); d > 3*time.Second {
+		if d := time.Since(startedAt); d > 3*time.Second {
 			t.Errorf("drained after %v", d)
 		}
 		ann.Stays()
 	})
 }
 
-// While clients are slow to move, as on busy machines, a draining node sends away one after the other, those first whom
-// the others watch.
-func TestDrainWaitsForThoseWhoMove(t *testing.T) {
+// If clients are slow to migrate, as they are on busy machines, a draining node migrates them one at a time, starting
+// with publishers that have subscribers.
+func TestDrainPacesMigrations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 65, 20*time.Millisecond, "paris", "lyon")
 		asked := make(chan string, 11)
 		for i := range cap(asked) {
 			name := string(rune('a' + i))
-			who := c.mover("paris", name)
+			who := c.joinMigratable("paris", name)
 			defer who.Drop()
 			if i == cap(asked)-1 {
 				who.PublishAudio(20)
@@ -128,16 +129,17 @@ func TestDrainWaitsForThoseWhoMove(t *testing.T) {
 	})
 }
 
-// Who comes back from a draining node through one of another region stays in their own region.
+// A client that migrates off a draining node stays in its own region, even if it reconnects through a node in another
+// region.
 func TestDrainKeepsTheRegion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 66, 5*time.Millisecond, "paris/1", "paris/2", "lyon")
-		bob, ann := c.Join("lyon", "standup", "bob"), c.mover("paris-1", "ann")
+		bob, ann := c.Join("lyon", "standup", "bob"), c.joinMigratable("paris-1", "ann")
 		from := livekit.NodeOf(ann.Join().Participant)
-		time.Sleep(2 * time.Second) // her newest token names her
+		time.Sleep(2 * time.Second) // wait for a refreshed token that identifies the session
 		go func() {
 			ann.Ends("MIGRATION RESUME")
-			c.goOn("lyon", ann)
+			c.resumeVia("lyon", ann)
 			ann.Drop()
 		}()
 		c.Nodes[from].Node.Drain(t.Context())

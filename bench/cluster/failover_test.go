@@ -18,8 +18,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// ssrcFromPayload sends each packet with the SSRC in its last four bytes. A browser keeps its SSRCs when it
-// resumes on another node, whereas the test client needs a new peer connection, for which pion draws new ones.
+// ssrcFromPayload is an interceptor that sets each packet's SSRC to the last four bytes of its payload. A browser keeps
+// its SSRCs when it resumes on another node, whereas the test client needs a new peer connection, for which pion picks
+// new random SSRCs.
 type ssrcFromPayload struct{ interceptor.NoOp }
 
 func (s *ssrcFromPayload) NewInterceptor(string) (interceptor.Interceptor, error) { return s, nil }
@@ -31,17 +32,18 @@ func (*ssrcFromPayload) BindLocalStream(_ *interceptor.StreamInfo, next intercep
 	})
 }
 
-// browser is a simulcast publisher that treats its RTP streams as libwebrtc does: it names them only at first.
+// browser is a simulcast publisher that mimics libwebrtc: it sends the header extensions that identify an RTP stream
+// only in the first packets.
 type browser struct {
 	*Client
 	videos []*client.Published
-	tracks [][]*webrtc.TrackLocalStaticRTP // by video, then by layer
+	tracks [][]*webrtc.TrackLocalStaticRTP // indexed by video, then by layer
 	frame  uint16
-	// answers counts those to its offers on the current node.
+	// answers is the number of SDP answers received from the current node.
 	answers atomic.Int32
 }
 
-// connect joins or, with o.After, resumes.
+// connect joins the room, or resumes the session if o.After is set.
 func (b *browser) connect(c *Cluster, entry string, o client.Options) {
 	c.t.Helper()
 	engine, interceptors, settings := new(webrtc.MediaEngine), new(interceptor.Registry), webrtc.SettingEngine{}
@@ -63,7 +65,8 @@ func (b *browser) connect(c *Cluster, entry string, o client.Options) {
 	b.Client = c.join(c.Nodes[entry].Region, entry, "", o)
 }
 
-// publishSimulcast publishes VP8 in three layers. With the sid of a track it is that track's backup codec.
+// publishSimulcast publishes VP8 with three layers. If sid is not empty, the video is published as the backup codec of
+// that track.
 func (b *browser) publishSimulcast(source livekit.TrackSource, sid string) string {
 	b.c.t.Helper()
 	cid := fmt.Sprint("video-", len(b.videos))
@@ -82,7 +85,7 @@ func (b *browser) publishSimulcast(source livekit.TrackSource, sid string) strin
 	return video.Info.Sid
 }
 
-// resumeOn continues the session through another node, with a token that the old one had sent.
+// resumeOn resumes the session through another node, using a token issued by the previous node.
 func (b *browser) resumeOn(entry, token string) {
 	b.c.t.Helper()
 	b.connect(b.c, entry, client.Options{Token: token, After: b.Client.Client})
@@ -92,7 +95,7 @@ func (b *browser) resumeOn(entry, token string) {
 // payloadSize differs for each layer of each video, so that subscribers can tell what they receive.
 func payloadSize(video, layer int) uint64 { return uint64(100 + 100*video + 10*layer) }
 
-// send sends keyframes in the lowest layers of every video for two seconds.
+// send sends keyframes on the given number of layers of every video, lowest first, for two seconds.
 func (b *browser) send(layers int, named bool) {
 	b.c.t.Helper()
 	const interval, frames = 50 * time.Millisecond, 40
@@ -101,7 +104,7 @@ func (b *browser) send(layers int, named bool) {
 		for v, video := range b.videos {
 			for layer, track := range b.tracks[v][:layers] {
 				payload := make([]byte, payloadSize(v, layer))
-				copy(payload, "\x10\x10\x00\x00\x9d\x01\x2a\x40\x01\xb4\x00") // RFC 7741: a keyframe starts
+				copy(payload, "\x10\x10\x00\x00\x9d\x01\x2a\x40\x01\xb4\x00") // start of a VP8 keyframe (RFC 7741)
 				binary.BigEndian.PutUint32(payload[len(payload)-4:], uint32(len(payload)))
 				p := &rtp.Packet{Header: rtp.Header{Version: 2, Marker: true, SequenceNumber: b.frame, Timestamp: 4500 * uint32(b.frame)}, Payload: payload}
 				if named {
@@ -114,23 +117,24 @@ func (b *browser) send(layers int, named bool) {
 	}
 }
 
-// delivers sends the lowest layers without their names until a subscriber gets the highest of them.
-func (b *browser) delivers(to *Client, sid string, video, layers int) {
+// checkDelivery sends the given number of layers without stream identifiers until the subscriber receives the highest
+// of them.
+func (b *browser) checkDelivery(to *Client, sid string, video, layers int) {
 	b.c.t.Helper()
-	b.c.within(20*time.Second, fmt.Sprintf("layer %d of video %d", layers-1, video), func() bool {
+	b.c.waitFor(20*time.Second, fmt.Sprintf("layer %d of video %d", layers-1, video), func() bool {
 		b.send(layers, false)
 		return to.Packets(sid) > 0 && to.Track(sid).Size.Load() == payloadSize(video, layers-1)
 	})
 	b.Stays()
 }
 
-// The only node of a meeting is killed, and its roster with it. Camera and screen share continue, also in
-// the layers that were paused during the failover, and again when the next node is killed.
-func TestSimulcastSurvivesItsOnlyNode(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// The only node serving a room is killed, so its roster is lost. The camera and screen share continue on another node,
+// including layers that were paused during the failover. They also survive when that node is killed.
+func TestSimulcastSurvivesFailover(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(71, 20*time.Millisecond, "paris", "lyon", "brest", "lille", "nice")
 		ann := new(browser)
-		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
+		ann.connect(c, "paris", client.Options{Token: c.Token(defaultClaims("ann", "standup"))})
 		sids := []string{ann.publishSimulcast(livekit.TrackSource_CAMERA, ""), ann.publishSimulcast(livekit.TrackSource_SCREEN_SHARE, "")}
 		ann.send(3, true)
 		for _, move := range []struct {
@@ -142,18 +146,19 @@ func TestSimulcastSurvivesItsOnlyNode(t *testing.T) {
 			ann.resumeOn(move.to, ann.Token())
 			bob := c.JoinWith(move.to, "standup", "in-"+move.to, client.Options{NoTransportCC: true})
 			for video, sid := range sids {
-				ann.delivers(bob, sid, video, move.layers)
+				ann.checkDelivery(bob, sid, video, move.layers)
 			}
 		}
 	})
 }
 
-// A backup codec is published after its track, so the client's own description of the track lacks it.
-func TestBackupCodecSurvivesItsOnlyNode(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// A backup codec survives a failover even though it is published after its track, and is therefore missing from the
+// client's own track info.
+func TestBackupCodecSurvivesFailover(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(72, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := new(browser)
-		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
+		ann.connect(c, "paris", client.Options{Token: c.Token(defaultClaims("ann", "standup"))})
 		vp9, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: webrtc.MimeTypeVP9}, "primary", "camera")
 		check(t, err)
 		primary := ann.publish(func(ctx context.Context) (*client.Published, error) {
@@ -169,24 +174,24 @@ func TestBackupCodecSurvivesItsOnlyNode(t *testing.T) {
 		time.Sleep(300 * time.Millisecond)
 		ann.videos = append(ann.videos, primary)
 		ann.resumeOn("lyon", ann.Token())
-		ann.videos = ann.videos[:1] // the primary codec stays silent
+		ann.videos = ann.videos[:1] // send nothing in the primary codec
 		bob := c.JoinWith("lyon", "standup", "bob", client.Options{Codecs: []string{"video/VP8"}, NoTransportCC: true})
-		ann.delivers(bob, sid, 0, 3)
+		ann.checkDelivery(bob, sid, 0, 3)
 	})
 }
 
-// A token from before the first packets, or from a node of an older release, names no streams. The new node
-// has the client reconnect instead of leaving its video frozen.
+// A token issued before the first packets, or by a node running an older release, lists no RTP streams. The new node
+// then asks the client to reconnect instead of leaving its video frozen.
 func TestUnidentifiedStreamEndsInAReconnect(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(73, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := new(browser)
-		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
+		ann.connect(c, "paris", client.Options{Token: c.Token(defaultClaims("ann", "standup"))})
 		ann.publishSimulcast(livekit.TrackSource_CAMERA, "")
 		time.Sleep(time.Second)
 		token := ann.Token()
 		ann.send(3, false)
-		ann.Stays() // a reconnect would not help a client that never named its streams
+		ann.Stays() // a reconnect would not help a client that never identified its streams
 		c.Crash("paris")
 		time.Sleep(300 * time.Millisecond)
 		ann.resumeOn("lyon", token)
@@ -198,28 +203,29 @@ func TestUnidentifiedStreamEndsInAReconnect(t *testing.T) {
 	})
 }
 
-// Clients resume sooner than the other nodes notice that a process has died. If it was the Raft leader, they
-// do not wait for the election, which takes at least a second.
+// Clients resume before the other nodes notice that a process has died. If that process was the Raft leader, the resume
+// does not wait for the election, which takes at least a second.
 func TestResumeAfterTheLeaderIsKilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 76, 10*time.Millisecond, "paris", "lyon", "brest")
 		leader, others := c.Leader()
-		ann := c.mover(leader, "ann")
+		ann := c.joinMigratable(leader, "ann")
 		time.Sleep(time.Second)
 		c.Crash(leader)
-		began := time.Now()
-		if c.goOn(others[0], ann); time.Since(began) > 800*time.Millisecond {
-			t.Errorf("ann is back after %v", time.Since(began))
+		startedAt := time.Now()
+		if c.resumeVia(others[0], ann); time.Since(startedAt) > 800*time.Millisecond {
+			t.Errorf("ann is back after %v", time.Since(startedAt))
 		}
 	})
 }
 
-// Each answer makes a browser probe its uplink, so a video publisher gets one more once it is connected to its new node.
+// A browser probes its uplink after each SDP answer, so a video publisher is sent one extra answer once it is connected
+// to its new node.
 func TestUplinkIsProbedAfterAFailover(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(77, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := new(browser)
-		ann.connect(c, "paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))})
+		ann.connect(c, "paris", client.Options{Token: c.Token(defaultClaims("ann", "standup"))})
 		ann.publishSimulcast(livekit.TrackSource_CAMERA, "")
 		time.Sleep(time.Second)
 		c.Crash("paris")

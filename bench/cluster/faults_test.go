@@ -10,27 +10,27 @@ import (
 	"maille/proto/livekit"
 )
 
-// If the node of the Raft leader fails, participants on other nodes lose no packet of each other.
-func TestLeaderLostCostsNoPackets(t *testing.T) {
+// When the Raft leader fails, no packets are lost between participants on other nodes.
+func TestLeaderFailureLosesNoPackets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 21, 20*time.Millisecond, "paris", "lyon", "brest")
 		leader, names := c.Leader()
-		people := make(map[string]*Client)
+		clients := make(map[string]*Client)
 		sids := make(map[string]string)
 		for _, name := range names {
-			people[name] = c.Join(name, "standup", "in-"+name)
-			a := people[name].PublishAudio(20)
+			clients[name] = c.Join(name, "standup", "in-"+name)
+			a := clients[name].PublishAudio(20)
 			sids[name] = a.Info.Sid
 		}
 		a, b := names[0], names[1]
 		for from, to := range map[string]string{a: b, b: a} {
-			people[to].WaitPackets(sids[from], 50)
+			clients[to].WaitPackets(sids[from], 50)
 		}
 		c.Kill(leader)
-		before := map[string]uint64{a: people[a].Track(sids[b]).Packets.Load(), b: people[b].Track(sids[a]).Packets.Load()}
+		before := map[string]uint64{a: clients[a].Track(sids[b]).Packets.Load(), b: clients[b].Track(sids[a]).Packets.Load()}
 		time.Sleep(10 * time.Second)
 		for to, from := range map[string]string{a: b, b: a} {
-			r := people[to].Track(sids[from])
+			r := clients[to].Track(sids[from])
 			if got := r.Packets.Load() - before[to]; got < 495 || r.Gaps.Load() > 0 {
 				t.Errorf("%s heard %d of 500 packets, %d gaps", to, got, r.Gaps.Load())
 			}
@@ -40,7 +40,7 @@ func TestLeaderLostCostsNoPackets(t *testing.T) {
 	})
 }
 
-// A client that disappears without a message is removed after a timeout.
+// A client that disappears without sending a leave request is removed after a timeout.
 func TestVanishedClientIsRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 22, 20*time.Millisecond, "paris", "lyon")
@@ -48,12 +48,12 @@ func TestVanishedClientIsRemoved(t *testing.T) {
 		bob := c.Join("lyon", "standup", "bob")
 		bob.Wait("ann", func() bool { return len(bob.Participants()) == 1 })
 		check(t, ann.Drop())
-		bob.Wait("ann's end", func() bool { return len(bob.Participants()) == 0 })
+		bob.Wait("ann to leave", func() bool { return len(bob.Participants()) == 0 })
 	})
 }
 
-// A node that shuts down tells its clients to join again. Others learn that they have left.
-func TestStoppedNodeSendsItsPeopleElsewhere(t *testing.T) {
+// A node that shuts down asks its clients to reconnect. The other participants see them leave.
+func TestShutdownAsksClientsToReconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 23, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := c.Join("paris", "standup", "ann")
@@ -62,55 +62,56 @@ func TestStoppedNodeSendsItsPeopleElsewhere(t *testing.T) {
 		c.Stop(c.Nodes["paris"])
 		ann.Ends("SERVER_SHUTDOWN RECONNECT")
 		bob.Wait("ann's departure", func() bool { return len(bob.Participants()) == 0 })
-		// She joins again through another node and meets bob.
+		// ann rejoins through another node and sees bob.
 		again := c.Join("brest", "standup", "ann")
 		again.Wait("bob", func() bool { return len(again.Participants()) == 1 })
 	})
 }
 
-// A media node stands still, or has vanished. A client whose signalling passes through another node is told within
-// about 1.5 s, and continues its session on a node that answers.
-func TestSilentMediaNode(t *testing.T) {
+// A media node hangs or becomes unreachable. A client whose signalling is proxied by another node is notified within
+// about 1.5 s and resumes its session on a healthy node.
+func TestUnresponsiveMediaNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 24, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := c.Join("lyon", "standup", "ann", "paris")
 		bob := c.Join("brest", "standup", "bob")
 		voice := ann.PublishAudio(20)
 		bob.WaitPackets(voice.Info.Sid, 10)
-		began := time.Now()
+		startedAt := time.Now()
 		c.Kill("paris")
-		if took := c.within(5*time.Second, "the end of ann's socket", func() bool { return ann.Err() != nil }); took > 1550*time.Millisecond {
-			t.Errorf("ann heard it after %v", took)
+		if took := c.waitFor(5*time.Second, "the end of ann's socket", func() bool { return ann.Err() != nil }); took > 1550*time.Millisecond {
+			t.Errorf("ann was notified after %v", took)
 		}
 		ann.Resume()
-		if took := time.Since(began); took > 3*time.Second {
+		if took := time.Since(startedAt); took > 3*time.Second {
 			t.Errorf("ann is back after %v", took)
 		}
 		bob.WaitPackets(voice.Info.Sid, 10)
 	})
 }
 
-// A node that is killed leaves no entry with metadata that is too long for a token. A resume does not wait for one.
-func TestLongMetadataDelaysNoResume(t *testing.T) {
+// A killed node leaves behind no roster entry from which to recover metadata that is too large for a token. A resume
+// must not wait for such an entry.
+func TestLongMetadataDoesNotDelayResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 25, 20*time.Millisecond, "paris", "lyon", "brest")
-		claims := claimsOf("ann", "standup")
+		claims := defaultClaims("ann", "standup")
 		claims.Metadata = strings.Repeat("x", 20_000)
 		ann := c.join("lyon", "lyon", "?region=paris", client.Options{Token: c.Token(claims)})
 		bob := c.Join("lyon", "standup", "bob")
 		bob.Wait("ann", func() bool { return len(bob.Participants()) == 1 })
 		c.Kill("paris")
-		c.within(5*time.Second, "the end of ann's socket", func() bool { return ann.Err() != nil })
-		began := time.Now()
-		if ann.Resume(); time.Since(began) > 900*time.Millisecond {
-			t.Errorf("ann is back after %v", time.Since(began))
+		c.waitFor(5*time.Second, "the end of ann's socket", func() bool { return ann.Err() != nil })
+		startedAt := time.Now()
+		if ann.Resume(); time.Since(startedAt) > 900*time.Millisecond {
+			t.Errorf("ann is back after %v", time.Since(startedAt))
 		}
 	})
 }
 
-// A proxy has closed the connections of a node that stands still. The first resume through another node waits neither
-// until the link is given up nor for an election, and it ends the wait of those whose signalling passes there.
-func TestResumeFindsASilentNode(t *testing.T) {
+// A proxy has closed the connections to a hung node. The first resume through another node waits for neither the link
+// timeout nor an election. It also unblocks the clients whose signalling that node proxies to the hung one.
+func TestResumeDetectsUnresponsiveNode(t *testing.T) {
 	for _, role := range []string{"leader", "follower"} {
 		t.Run(role, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -120,15 +121,15 @@ func TestResumeFindsASilentNode(t *testing.T) {
 					silent, others[0] = others[0], silent
 				}
 				entry := others[1]
-				ann, amy := c.mover(silent, "ann"), c.Join(entry, "standup", "amy", silent)
+				ann, amy := c.joinMigratable(silent, "ann"), c.Join(entry, "standup", "amy", silent)
 				voice := c.Join(others[0], "standup", "bob").PublishAudio(20)
 				ann.WaitPackets(voice.Info.Sid, 10)
-				time.Sleep(2 * time.Second) // her newest token names her
+				time.Sleep(2 * time.Second) // wait for a refreshed token that identifies the session
 				c.Kill(silent)
-				began := time.Now()
-				time.Sleep(550 * time.Millisecond) // the least that deploy/proxy/haproxy.cfg takes
-				c.goOn(entry, ann).WaitPackets(voice.Info.Sid, 1)
-				if took := time.Since(began); took > 1100*time.Millisecond || amy.Err() == nil {
+				startedAt := time.Now()
+				time.Sleep(550 * time.Millisecond) // minimum detection time of deploy/proxy/haproxy.cfg
+				c.resumeVia(entry, ann).WaitPackets(voice.Info.Sid, 1)
+				if took := time.Since(startedAt); took > 1100*time.Millisecond || amy.Err() == nil {
 					t.Errorf("ann hears again after %v; the end of amy's socket: %v", took, amy.Err())
 				}
 			})
@@ -136,18 +137,19 @@ func TestResumeFindsASilentNode(t *testing.T) {
 	}
 }
 
-// A node that has never served the room continues the session of a killed one, with metadata that is too long for a token.
-func TestLongMetadataSurvivesItsNode(t *testing.T) {
+// A node that has never served the room resumes a session from a killed node, including metadata that is too large for
+// a token.
+func TestLongMetadataSurvivesFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 27, 20*time.Millisecond, "paris", "lyon", "brest")
-		claims := claimsOf("ann", "standup")
+		claims := defaultClaims("ann", "standup")
 		claims.Metadata = strings.Repeat("x", 20_000)
 		ann := c.join("paris", "paris", "", client.Options{Token: c.Token(claims), SDK: livekit.ClientInfo_JS})
 		c.Join("brest", "standup", "bob")
-		time.Sleep(2 * time.Second) // her newest token names her
+		time.Sleep(2 * time.Second) // wait for a refreshed token that identifies the session
 		c.Crash("paris")
 		time.Sleep(300 * time.Millisecond)
-		c.goOn("lyon", ann)
+		c.resumeVia("lyon", ann)
 		eve := c.Join("lyon", "standup", "eve")
 		eve.Wait("ann", func() bool { return eve.Participants()["ann"] != nil })
 		if got := len(eve.Participants()["ann"].Metadata); got != len(claims.Metadata) {

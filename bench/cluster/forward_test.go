@@ -11,18 +11,18 @@ import (
 	"maille/proto/livekit"
 )
 
-// A speaker appears in a second room, whose only viewer is in another region, and still does after the
-// speaker's node has sent her to another one.
+// A speaker is forwarded to a second room whose only viewer is in another region. Forwarding continues after the
+// speaker migrates to another node.
 func TestForwardParticipant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 95, 20*time.Millisecond, "paris", "lyon", "brest")
-		ann := c.mover("paris", "ann")
+		ann := c.joinMigratable("paris", "ann")
 		cleo := c.Join("lyon", "overflow", "cleo")
-		sound := ann.PublishAudio(20)
-		picture := ann.PublishVideo(2, 20, 800)
+		audio := ann.PublishAudio(20)
+		video := ann.PublishVideo(2, 20, 800)
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", DestinationRoom: "overflow"})
 		forward := &livekit.ForwardParticipantRequest{Room: "standup", Identity: "ann", DestinationRoom: "overflow"}
-		for range 2 { // again changes nothing
+		for range 2 { // the call is idempotent
 			api.do("RoomService/ForwardParticipant", forward, new(livekit.ForwardParticipantResponse))
 		}
 		c.Join("paris", "standup", "cleo")
@@ -46,15 +46,15 @@ func TestForwardParticipant(t *testing.T) {
 
 		api.do("RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{Room: "standup", Identity: "ann", Name: "Ann"}, new(livekit.ParticipantInfo))
 		cleo.Wait("ann's name", func() bool { return cleo.Participants()["ann"].GetName() == "Ann" })
-		ann.Mute(sound.Info.Sid, true)
+		ann.Mute(audio.Info.Sid, true)
 		cleo.Wait("ann's mute", func() bool { return cleo.Participants()["ann"].GetTracks()[0].GetMuted() })
 
-		time.Sleep(time.Second) // her newest token names her tracks
+		time.Sleep(time.Second) // wait for a refreshed token that lists her tracks
 		simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 		<-ann.Left()
-		again := c.goOn("paris", ann)
-		for _, p := range []*client.Published{sound, picture} {
-			p.Stop() // both clients would send on the same track
+		again := c.resumeVia("paris", ann)
+		for _, p := range []*client.Published{audio, video} {
+			p.Stop() // otherwise both clients would send on the same track
 			again.Republish(p)
 		}
 		cleo.Wait("ann from another node", func() bool {
@@ -69,7 +69,7 @@ func TestForwardParticipant(t *testing.T) {
 			t.Errorf("another name in the second room: %q", code)
 		}
 		overflow.do("RoomService/RemoveParticipant", about, new(livekit.RemoveParticipantResponse))
-		cleo.Wait("ann's end", func() bool { return cleo.Participants()["ann"] == nil })
+		cleo.Wait("ann to leave", func() bool { return cleo.Participants()["ann"] == nil })
 		if err := again.Err(); err != nil {
 			t.Errorf("ann in her own room: %v", err)
 		}
@@ -77,29 +77,29 @@ func TestForwardParticipant(t *testing.T) {
 		api.do("RoomService/ForwardParticipant", forward, new(livekit.ForwardParticipantResponse))
 		sees(livekit.TrackSource_CAMERA, 50)
 		again.Close()
-		cleo.Wait("ann's end", func() bool { return cleo.Participants()["ann"] == nil })
+		cleo.Wait("ann to leave", func() bool { return cleo.Participants()["ann"] == nil })
 	})
 }
 
-// The node of a speaker vanishes. When she continues on another one, the second room sees her again.
-func TestForwardedParticipantOutlivesHerNode(t *testing.T) {
+// The node of a forwarded speaker fails. Once she resumes on another node, she reappears in the second room.
+func TestForwardedParticipantSurvivesFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 96, 20*time.Millisecond, "paris", "lyon", "brest")
-		ann := c.mover("paris", "ann")
+		ann := c.joinMigratable("paris", "ann")
 		c.Join("lyon", "standup", "bob")
 		cleo := c.Join("brest", "overflow", "cleo")
-		sound := ann.PublishAudio(20)
+		audio := ann.PublishAudio(20)
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", DestinationRoom: "overflow"})
 		api.do("RoomService/ForwardParticipant", &livekit.ForwardParticipantRequest{
 			Room: "standup", Identity: "ann", DestinationRoom: "overflow",
 		}, new(livekit.ForwardParticipantResponse))
 		before := cleo.sidOf("ann", livekit.TrackSource_MICROPHONE)
-		time.Sleep(time.Second) // her newest token names her track
+		time.Sleep(time.Second) // wait for a refreshed token that lists her track
 		c.Kill("paris")
-		time.Sleep(15 * time.Second) // until her client misses the answers to its pings
-		again := c.goOn("lyon", ann)
-		sound.Stop()
-		again.Republish(sound)
+		time.Sleep(15 * time.Second) // wait for her client's ping timeout
+		again := c.resumeVia("lyon", ann)
+		audio.Stop()
+		again.Republish(audio)
 		cleo.Wait("ann from another node", func() bool {
 			tracks := cleo.Participants()["ann"].GetTracks()
 			return len(tracks) == 1 && tracks[0].Sid != before && cleo.Packets(tracks[0].Sid) >= 50

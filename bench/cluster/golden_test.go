@@ -15,17 +15,17 @@ import (
 	"maille/proto/livekit"
 )
 
-var update = flag.Bool("update", false, "write the golden files of this run")
+var update = flag.Bool("update", false, "update the golden files")
 
-// All messages that two clients on two nodes get in a fixed sequence of events. A difference is a
-// change of the protocol for clients.
+// TestSignallingGoldens compares all messages that two clients on two nodes receive during a fixed scenario with golden
+// files. Any difference is a client-visible protocol change.
 func TestSignallingGoldens(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(31, 20*time.Millisecond, "paris", "lyon")
-		time.Sleep(10 * time.Second) // a new mesh agrees on the key of its tokens, and clients get new ones then
+		time.Sleep(10 * time.Second) // let the new cluster agree on its token key, which triggers a token refresh
 		g := newTranscript(t)
 		join := func(entry, who string) *Client {
-			cl := c.join(entry, entry, "", client.Options{OnSignal: g.hears(who), Token: c.Token(&auth.Claims{
+			cl := c.join(entry, entry, "", client.Options{OnSignal: g.onSignal(who), Token: c.Token(&auth.Claims{
 				Identity: who, Name: strings.ToUpper(who[:1]) + who[1:], Metadata: who + " of " + entry,
 				Video: &auth.Grants{RoomJoin: true, Room: "plan", CanUpdateOwnMetadata: new(true)},
 			})})
@@ -38,7 +38,7 @@ func TestSignallingGoldens(t *testing.T) {
 		bob := join("lyon", "bob")
 		g.step("bob joins in lyon")
 
-		// Silence, so that nobody becomes a speaker.
+		// Publish silence, so that there are no active speaker updates.
 		voice := ann.PublishAudio(127)
 		g.step("ann publishes a microphone")
 		camera := ann.PublishVideo(3, 30, 1000)

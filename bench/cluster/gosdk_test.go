@@ -12,10 +12,10 @@ import (
 	"maille/proto/livekit"
 )
 
-// The Go SDK names no codec when it publishes a track in one encoding. It puts the track's codec
-// first in the offer.
-func TestCodecThatNobodyNames(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// The Go SDK does not specify a codec when it publishes a track with a single encoding. Instead, it lists the track's
+// codec first in the offer.
+func TestCodecInferredFromOffer(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(81, 20*time.Millisecond, "paris")
 		options := client.Options{Codecs: []string{"video/VP8", "video/H264", "video/VP9", "video/AV1", "video/H265"}}
 		ann := c.JoinWith("paris", "standup", "ann", options)
@@ -24,7 +24,7 @@ func TestCodecThatNobodyNames(t *testing.T) {
 			v := ann.PublishLayered(mime, "", 25, 1000, func(r *livekit.AddTrackRequest) {
 				r.SimulcastCodecs, r.Layers = nil, r.Layers[:1]
 			})
-			c.within(10*time.Second, mime, func() bool { return bob.Packets(v.Info.Sid) >= 100 })
+			c.waitFor(10*time.Second, mime, func() bool { return bob.Packets(v.Info.Sid) >= 100 })
 			if r := bob.Track(v.Info.Sid); r.Mime != mime || r.Corrupt.Load() > 0 {
 				t.Errorf("%s comes as %s, %d corrupt", mime, r.Mime, r.Corrupt.Load())
 			}
@@ -33,9 +33,9 @@ func TestCodecThatNobodyNames(t *testing.T) {
 	})
 }
 
-// A track in a codec of telephones reaches the others, and so does what is published after it.
+// Subscribers receive tracks in telephony codecs, as well as tracks that are published afterwards.
 func TestTelephoneCodecs(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(82, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
 		bob := c.Join("lyon", "standup", "bob")

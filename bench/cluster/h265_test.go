@@ -9,10 +9,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// A track in H265 goes to a subscriber on another node that supports it. Another that does not
-// gets the backup codec.
+// A subscriber on another node receives an H.265 track if it supports the codec, and the backup codec otherwise.
 func TestH265(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(75, 20*time.Millisecond, "paris", "lyon")
 		modern, old := client.Options{Codecs: []string{"video/H265", "video/VP8"}}, client.Options{Codecs: []string{"video/VP8"}}
 		ann := c.JoinWith("paris", "standup", "ann", modern)
@@ -29,10 +28,10 @@ func TestH265(t *testing.T) {
 		bob := c.JoinWith("lyon", "standup", "bob", modern)
 		bob.WaitPackets(sid, 100)
 		if got := ann.Subscribed(sid, "vp8"); slices.Contains(got, true) {
-			t.Errorf("the backup is told %v while everyone decodes H265", got)
+			t.Errorf("subscribed backup layers are %v while everyone decodes H265", got)
 		}
 		eve := c.JoinWith("lyon", "standup", "eve", old)
-		ann.Wait("the backup's turn", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), all) })
+		ann.Wait("a request for the backup codec", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), allLayers) })
 		ann.PublishBackup(v)
 		eve.WaitPackets(sid, 100)
 		bob.More(sid, 100)

@@ -19,12 +19,12 @@ import (
 	"maille/proto/livekit"
 )
 
-// changeKey does what maille keys does on a node: it waits until all nodes have the change.
+// changeKey applies a key change like "maille keys" does, and waits until it has reached all nodes.
 func (c *Cluster) changeKey(node string, req *adminpb.ChangeKeyRequest) *adminpb.ChangeKeyResponse {
 	c.t.Helper()
 	out, err := c.Nodes[node].Node.Admin().ChangeKey(c.t.Context(), req)
 	check(c.t, err)
-	c.within(10*time.Second, "all nodes have the key", func() bool { return c.keys(node).Agreed })
+	c.waitFor(10*time.Second, "all nodes have the key", func() bool { return c.keys(node).Agreed })
 	return out
 }
 
@@ -35,9 +35,9 @@ func (c *Cluster) keys(node string) *adminpb.KeysResponse {
 	return out
 }
 
-// joins tries to join the meeting with a new token of an API key.
-func (c *Cluster) joins(entry, identity, key, secret string) error {
-	token, err := auth.Mint(key, secret, claimsOf(identity, "standup"), time.Hour)
+// joinWithKey tries to join the room with a new token signed with the given API key.
+func (c *Cluster) joinWithKey(entry, identity, key, secret string) error {
+	token, err := auth.Mint(key, secret, defaultClaims(identity, "standup"), time.Hour)
 	check(c.t, err)
 	cl, err := c.Connect(entry, client.Options{Token: token}, "")
 	if err == nil {
@@ -46,16 +46,16 @@ func (c *Cluster) joins(entry, identity, key, secret string) error {
 	return err
 }
 
-// A withdrawn API key lets nobody in. Who is in a meeting stays, also when the client reconnects or moves to another node,
-// until the meeting or the key ends.
+// A withdrawn API key admits no new participants. Existing participants stay, even if they reconnect or migrate to
+// another node, until the room closes or the key is revoked with immediate effect.
 func TestWithdrawnKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 104, 20*time.Millisecond, "paris", "lyon", "brest")
-		time.Sleep(2 * time.Second) // the mesh has its own key for tokens
-		ann := c.mover("paris", "ann")
-		sound := ann.PublishAudio(20)
-		bob := c.mover("lyon", "bob")
-		bob.WaitPackets(sound.Info.Sid, 100)
+		time.Sleep(2 * time.Second) // let the cluster agree on its own token key
+		ann := c.joinMigratable("paris", "ann")
+		audio := ann.PublishAudio(20)
+		bob := c.joinMigratable("lyon", "bob")
+		bob.WaitPackets(audio.Info.Sid, 100)
 
 		lyon := c.Nodes["lyon"].Node.Admin()
 		withdraw := &adminpb.ChangeKeyRequest{Action: "withdraw", Kind: "api", Id: apiKey}
@@ -64,26 +64,26 @@ func TestWithdrawnKey(t *testing.T) {
 		}
 		next := c.changeKey("lyon", &adminpb.ChangeKeyRequest{Action: "add", Kind: "api"})
 		c.changeKey("lyon", withdraw)
-		if err := c.joins("paris", "eve", apiKey, apiSecret); err == nil || !strings.Contains(err.Error(), "HTTP 401") {
-			t.Errorf("somebody new with the withdrawn key: %v", err)
+		if err := c.joinWithKey("paris", "eve", apiKey, apiSecret); err == nil || !strings.Contains(err.Error(), "HTTP 401") {
+			t.Errorf("a new participant with the withdrawn key: %v", err)
 		}
-		check(t, c.joins("paris", "dan", next.Id, next.Secret))
+		check(t, c.joinWithKey("paris", "dan", next.Id, next.Secret))
 
 		bob.Resume()
-		bob.More(sound.Info.Sid, 100)
-		check(t, bob.Drop()) // and joins again, with his newest token
+		bob.More(audio.Info.Sid, 100)
+		check(t, bob.Drop()) // then rejoin with the latest refreshed token
 		bob, err := c.Connect("brest", client.Options{Token: bob.Token()}, "")
 		check(t, err)
-		bob.WaitPackets(sound.Info.Sid, 100)
-		time.Sleep(time.Second) // her newest token names her track
+		bob.WaitPackets(audio.Info.Sid, 100)
+		time.Sleep(time.Second) // wait for a refreshed token that lists her track
 		simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 		ann.Ends("MIGRATION RESUME")
-		again := c.goOn("paris", ann)
-		again.Republish(sound)
-		bob.More(sound.Info.Sid, 100)
+		again := c.resumeVia("paris", ann)
+		again.Republish(audio)
+		bob.More(audio.Info.Sid, 100)
 		ann.Drop()
 		if conflicts := c.Status("brest").Nodes[0].KeyConflicts; len(conflicts) != 1 || !strings.Contains(conflicts[0], apiKey) {
-			t.Errorf("contradictions of the configuration: %v", conflicts)
+			t.Errorf("conflicts with the configuration: %v", conflicts)
 		}
 		token := bob.Token()
 		cleo, err := c.Connect("brest", client.Options{Token: c.tokenIn("retro", next)}, "")
@@ -98,21 +98,21 @@ func TestWithdrawnKey(t *testing.T) {
 		}
 		cleo.Stays()
 
-		// A key that was withdrawn by mistake.
+		// A key that was withdrawn by mistake can be restored.
 		if back := c.changeKey("paris", &adminpb.ChangeKeyRequest{Action: "add", Kind: "api", Id: apiKey}); !back.Restored || back.Secret != "" {
 			t.Errorf("made valid again: %v", back)
 		}
-		check(t, c.joins("lyon", "eve", apiKey, apiSecret))
+		check(t, c.joinWithKey("lyon", "eve", apiKey, apiSecret))
 	})
 }
 
 func (c *Cluster) tokenIn(room string, key *adminpb.ChangeKeyResponse) string {
-	token, err := auth.Mint(key.Id, key.Secret, claimsOf("cleo", room), time.Hour)
+	token, err := auth.Mint(key.Id, key.Secret, defaultClaims("cleo", room), time.Hour)
 	check(c.t, err)
 	return token
 }
 
-// The token of somebody whose API key was withdrawn is good for no later meeting in the same room.
+// After an API key is withdrawn, its participants' tokens are not valid for a later meeting in the same room.
 func TestWithdrawnKeyEndsWithTheMeeting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 105, 20*time.Millisecond, "paris", "lyon")
@@ -124,29 +124,29 @@ func TestWithdrawnKeyEndsWithTheMeeting(t *testing.T) {
 		_, err := c.Nodes["paris"].Node.Admin().CloseRoom(t.Context(), &adminpb.CloseRoomRequest{Room: "standup"})
 		check(t, err)
 		ann.Ends("ROOM_DELETED DISCONNECT")
-		check(t, c.joins("paris", "bob", next.Id, next.Secret))
+		check(t, c.joinWithKey("paris", "bob", next.Id, next.Secret))
 		if _, err := c.Connect("paris", client.Options{Token: ann.Token()}, ""); err == nil {
 			t.Error("ann joined the next meeting with a withdrawn key")
 		}
 	})
 }
 
-// The key of gossip changes while a meeting goes on, and nobody loses a packet. Then the old key opens nothing, and a node
-// that has no other gets the new one for its certificate.
-func TestRotateGossip(t *testing.T) {
+// Rotating the gossip key during a meeting causes no packet loss. Afterwards the old key is rejected, but a node that
+// has only the old key can obtain the new one by presenting its certificate.
+func TestRotateGossipKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 106, 20*time.Millisecond, "paris", "lyon", "brest")
 		time.Sleep(2 * time.Second)
 		ann := c.Join("paris", "standup", "ann")
-		sound := ann.PublishAudio(20)
+		audio := ann.PublishAudio(20)
 		bob := c.Join("lyon", "standup", "bob")
-		bob.WaitPackets(sound.Info.Sid, 100)
+		bob.WaitPackets(audio.Info.Sid, 100)
 		before := c.keys("paris")
 		for range 2 {
 			c.changeKey("paris", &adminpb.ChangeKeyRequest{Action: "rotate", Kind: "gossip"})
 		}
-		bob.More(sound.Info.Sid, 500)
-		if n := bob.Track(sound.Info.Sid).Gaps.Load(); n > 0 {
+		bob.More(audio.Info.Sid, 500)
+		if n := bob.Track(audio.Info.Sid).Gaps.Load(); n > 0 {
 			t.Errorf("bob misses %d packets", n)
 		}
 		after := c.keys("brest")
@@ -176,7 +176,7 @@ func TestRotateGossip(t *testing.T) {
 		c.Nodes["nice"] = late
 		c.open(late, c.ca, seeds, 0)
 		c.ready(4)
-		c.within(10*time.Second, "the new node has all keys", func() bool { return c.keys("nice").Agreed && len(c.keys("nice").Nodes) == 4 })
+		c.waitFor(10*time.Second, "the new node has all keys", func() bool { return c.keys("nice").Agreed && len(c.keys("nice").Nodes) == 4 })
 	})
 }
 
@@ -189,7 +189,7 @@ func ofKind(n *adminpb.NodeKeys, kind string) (ids []string) {
 	return ids
 }
 
-// All nodes get new certificates through one of them, and links and meetings go on.
+// The certificates of all nodes are renewed through one node, without interrupting links or meetings.
 func TestRotateCertificates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 107, 20*time.Millisecond, "paris", "lyon")
@@ -203,7 +203,7 @@ func TestRotateCertificates(t *testing.T) {
 			check(t, err)
 			issued = append(issued, &adminpb.Issued{Node: of.Name, Certificate: cert})
 		}
-		for try := range 2 { // the second time nobody has asked for them
+		for try := range 2 { // the second attempt fails because no renewal is pending
 			taken, err := lyon.Certificates(t.Context(), &adminpb.CertificatesRequest{Issued: issued})
 			check(t, err)
 			if len(taken.Nodes) != 2 {

@@ -12,8 +12,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// A client with Chromium's SDP receives the microphones and cameras of 300 participants through an entry
-// node, and resumes. Firefox stays within its 128 m-lines. To keep the test short, each publishing connection carries the tracks of ten.
+// A client with Chromium's SDP receives the microphones and cameras of 300 participants through an entry node, and then
+// resumes. Firefox stays within its limit of 128 m-lines. To keep the test short, each publishing connection carries
+// the tracks of ten participants.
 func TestSixHundredTracks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 21, 10*time.Millisecond, "paris", "lyon")
@@ -30,19 +31,19 @@ func TestSixHundredTracks(t *testing.T) {
 				p.PublishTrack(local, req)
 			}
 		}
-		var seen sections
+		var seen mediaSectionCounter
 		viewer, err := c.Connect("lyon", client.Options{
-			Token: c.Token(claimsOf("viewer", "plenary")), Single: true, Chromium: true, OnSignal: seen.see,
+			Token: c.Token(defaultClaims("viewer", "plenary")), Single: true, Chromium: true, OnSignal: seen.onSignal,
 		}, "?region=paris")
 		check(t, err)
 		if node := livekit.NodeOf(viewer.Join().Participant); node != "paris" {
 			t.Fatalf("the viewer is on %s, so its signalling is not proxied", node)
 		}
 		all := func() bool { return len(viewer.Mids()) == publishers*tracksEach }
-		c.within(5*time.Second, "all tracks", all)
-		var firefox sections
+		c.waitFor(5*time.Second, "all tracks", all)
+		var firefox mediaSectionCounter
 		small := c.JoinWith("paris", "plenary", "firefox", client.Options{
-			Single: true, Chromium: true, SDK: livekit.ClientInfo_JS, Browser: "firefox", OnSignal: firefox.see,
+			Single: true, Chromium: true, SDK: livekit.ClientInfo_JS, Browser: "firefox", OnSignal: firefox.onSignal,
 		})
 		viewer.Resume()
 		time.Sleep(5 * time.Second)

@@ -11,9 +11,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// Names, metadata and attributes as long as LiveKit's server takes them reach people on other nodes, and those who
-// join later. What is longer is refused.
-func TestLongDescriptions(t *testing.T) {
+// Names, metadata and attributes of the maximum size that LiveKit's server accepts reach participants on other nodes,
+// including late joiners. Larger values are rejected.
+func TestMetadataSizeLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 102, 20*time.Millisecond, "paris", "lyon")
 		long, name := strings.Repeat("m", 512<<10), strings.Repeat("n", 1000)
@@ -55,7 +55,7 @@ func TestLongDescriptions(t *testing.T) {
 		for _, node := range []string{"paris", "lyon"} {
 			late := c.Join(node, "standup", "late-"+node)
 			if late.Join().Room.Metadata != ofRoom || !sees(late, other)() {
-				t.Errorf("who joins %s later gets %d bytes of the room's metadata, and of ann %d", node, len(late.Join().Room.Metadata), len(late.Participants()["ann"].GetMetadata()))
+				t.Errorf("a late joiner on %s gets %d bytes of room metadata and %d bytes of ann's", node, len(late.Join().Room.Metadata), len(late.Participants()["ann"].GetMetadata()))
 			}
 		}
 	})

@@ -15,18 +15,18 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// speaker is a participant with an open microphone.
+// speaker is a participant that publishes a microphone track.
 type speaker struct {
 	*Client
 	node  string
-	sid   string // of the participant
+	sid   string // participant SID
 	mic   *client.Published
 	level uint8
 }
 
-// hall joins one speaker for each level, distributed over the nodes, and opens their microphones,
-// the quietest first.
-func hall(c *Cluster, room string, nodes []string, levels ...uint8) []*speaker {
+// joinSpeakers joins one speaker per audio level, distributed across the nodes, and publishes their microphones,
+// quietest first.
+func joinSpeakers(c *Cluster, room string, nodes []string, levels ...uint8) []*speaker {
 	c.t.Helper()
 	var out []*speaker
 	for i, level := range levels {
@@ -48,15 +48,15 @@ func (s *speaker) packets(of *speaker) uint64 {
 	return 0
 }
 
-// hears returns the indexes of the speakers that s hears during a time.
-func hears(d time.Duration, s *Client, hall []*speaker) (out []int) {
+// audibleSpeakers returns the indexes of the speakers from which s receives packets during d.
+func audibleSpeakers(d time.Duration, s *Client, speakers []*speaker) (out []int) {
 	listener := &speaker{Client: s}
 	var before []uint64
-	for _, other := range hall {
+	for _, other := range speakers {
 		before = append(before, listener.packets(other))
 	}
 	time.Sleep(d)
-	for i, other := range hall {
+	for i, other := range speakers {
 		if listener.packets(other) > before[i] {
 			out = append(out, i)
 		}
@@ -64,27 +64,27 @@ func hears(d time.Duration, s *Client, hall []*speaker) (out []int) {
 	return out
 }
 
-// checkHall checks that everybody hears exactly the loud speakers, except themselves, and that no
-// sequence number is missing.
-func checkHall(t *testing.T, when string, hall []*speaker, loud ...int) {
+// checkAudible checks that each participant hears exactly the speakers in loud, other than itself, with no sequence
+// number gaps.
+func checkAudible(t *testing.T, when string, speakers []*speaker, loud ...int) {
 	t.Helper()
-	got := make([][]int, len(hall))
+	got := make([][]int, len(speakers))
 	done := make(chan struct{})
-	for i, s := range hall {
+	for i, s := range speakers {
 		go func() {
-			got[i] = hears(time.Second, s.Client, hall)
+			got[i] = audibleSpeakers(time.Second, s.Client, speakers)
 			done <- struct{}{}
 		}()
 	}
-	for range hall {
+	for range speakers {
 		<-done
 	}
-	for i, s := range hall {
+	for i, s := range speakers {
 		want := slices.DeleteFunc(slices.Clone(loud), func(j int) bool { return j == i })
 		if !slices.Equal(got[i], want) {
 			t.Errorf("%s: speaker %d at %s hears %v, want %v", when, i, s.node, got[i], want)
 		}
-		for j, other := range hall {
+		for j, other := range speakers {
 			if r := s.Track(other.mic.Info.Sid); r != nil && r.Gaps.Load() > 0 {
 				t.Errorf("%s: speaker %d misses %d packets of %d", when, i, r.Gaps.Load(), j)
 			}
@@ -92,11 +92,11 @@ func checkHall(t *testing.T, when string, hall []*speaker, loud ...int) {
 	}
 }
 
-// crossed returns how many packets of each speaker have crossed links.
-func crossed(c *Cluster, room string, hall []*speaker) []uint64 {
-	out := make([]uint64, len(hall))
-	for _, x := range crossings(c.Show(hall[0].node, room)) {
-		for i, s := range hall {
+// crossed returns, for each speaker, the number of packets sent over inter-node links.
+func crossed(c *Cluster, room string, speakers []*speaker) []uint64 {
+	out := make([]uint64, len(speakers))
+	for _, x := range crossings(c.Show(speakers[0].node, room)) {
+		for i, s := range speakers {
 			if s.mic.Info.Sid == x.track {
 				out[i] += x.packets
 			}
@@ -105,20 +105,20 @@ func crossed(c *Cluster, room string, hall []*speaker) []uint64 {
 	return out
 }
 
-// Eight people on three nodes have open microphones. Everybody hears the three loudest, and no
-// packet of the others crosses a link. Somebody who gets louder is heard at once.
+// Eight participants on three nodes publish audio. Everyone hears the three loudest, and no packets of the others are
+// sent between nodes. A participant who gets louder is heard immediately.
 func TestLoudestAreHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := []string{"paris", "lyon", "brest"}
 		c := Start(t, 21, 20*time.Millisecond, nodes...)
 		const room = "town-hall"
-		people := hall(c, room, nodes, 20, 28, 36, 44, 52, 60, 68, 76)
+		speakers := joinSpeakers(c, room, nodes, 20, 28, 36, 44, 52, 60, 68, 76)
 		time.Sleep(3 * time.Second)
-		checkHall(t, "at first", people, 0, 1, 2)
+		checkAudible(t, "at first", speakers, 0, 1, 2)
 
-		before := crossed(c, room, people)
+		before := crossed(c, room, speakers)
 		time.Sleep(2 * time.Second)
-		for i, after := range crossed(c, room, people) {
+		for i, after := range crossed(c, room, speakers) {
 			n := after - before[i]
 			if i < 3 && n < 150 { // 100 packets to each of two nodes
 				t.Errorf("%d packets of speaker %d crossed in two seconds", n, i)
@@ -128,46 +128,46 @@ func TestLoudestAreHeard(t *testing.T) {
 			}
 		}
 
-		// The quietest one gets louder.
-		late := people[7]
-		had := make([]uint64, len(people))
-		for i, s := range people[:7] {
+		// The quietest speaker gets louder.
+		late := speakers[7]
+		had := make([]uint64, len(speakers))
+		for i, s := range speakers[:7] {
 			had[i] = s.packets(late)
 		}
 		late.mic.SetLevel(18)
-		began := time.Now()
-		for i, s := range people[:7] {
-			for s.packets(late) == had[i] && time.Since(began) < time.Second {
+		startedAt := time.Now()
+		for i, s := range speakers[:7] {
+			for s.packets(late) == had[i] && time.Since(startedAt) < time.Second {
 				time.Sleep(time.Millisecond)
 			}
 		}
-		if took := time.Since(began); took > 100*time.Millisecond {
+		if took := time.Since(startedAt); took > 100*time.Millisecond {
 			t.Errorf("heard by all after %s, want within 100 ms", took)
 		} else {
 			t.Logf("heard by all after %s, 20 ms of it between the nodes", took)
 		}
 		time.Sleep(time.Second)
-		checkHall(t, "after the change", people, 0, 1, 7)
+		checkAudible(t, "after the change", speakers, 0, 1, 7)
 
-		// Half of the speakers stop, and the next loudest are heard.
+		// The three loudest speakers fall silent, and the next loudest are heard.
 		for _, i := range []int{0, 1, 7} {
-			people[i].mic.SetLevel(127)
+			speakers[i].mic.SetLevel(127)
 		}
 		time.Sleep(2 * time.Second)
-		checkHall(t, "after three fell silent", people, 2, 3, 4)
+		checkAudible(t, "after three fell silent", speakers, 2, 3, 4)
 	})
 }
 
-// All nodes report the same active speakers, with the delay of a message.
+// All nodes report the same active speakers, apart from the propagation delay between them.
 func TestSpeakersAgree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const delay = 20 * time.Millisecond
 		nodes := []string{"paris", "lyon", "brest"}
 		c := Start(t, 24, delay, nodes...)
-		people := hall(c, "debate", nodes, 20, 22, 24, 26, 127, 127)
+		speakers := joinSpeakers(c, "debate", nodes, 20, 22, 24, 26, 127, 127)
 		time.Sleep(2 * time.Second)
 		list := func(s *speaker) (out []int) {
-			for i, other := range people {
+			for i, other := range speakers {
 				if s.Speaking(other.sid) {
 					out = append(out, i)
 				}
@@ -182,11 +182,11 @@ func TestSpeakersAgree(t *testing.T) {
 		}{
 			{0, 20, []int{0, 1, 2, 3}}, {4, 18, []int{0, 1, 2, 3, 4}}, {1, 127, []int{0, 2, 3, 4}}, {0, 60, []int{2, 3, 4}},
 		} {
-			people[turn.who].mic.SetLevel(turn.level)
+			speakers[turn.who].mic.SetLevel(turn.level)
 			for range 600 {
 				same := true
-				for _, s := range people[1:] {
-					same = same && slices.Equal(list(s), list(people[0]))
+				for _, s := range speakers[1:] {
+					same = same && slices.Equal(list(s), list(speakers[0]))
 				}
 				if apart += 5 * time.Millisecond; same {
 					apart = 0
@@ -195,7 +195,7 @@ func TestSpeakersAgree(t *testing.T) {
 				sampled += 5 * time.Millisecond
 				time.Sleep(5 * time.Millisecond)
 			}
-			if got := list(people[0]); !slices.Equal(got, turn.want) {
+			if got := list(speakers[0]); !slices.Equal(got, turn.want) {
 				t.Errorf("%v speak, want %v", got, turn.want)
 			}
 		}
@@ -206,14 +206,14 @@ func TestSpeakersAgree(t *testing.T) {
 	})
 }
 
-// The first word after a long silence is heard at once, and no sequence number is missing.
+// The first word after a long silence is forwarded immediately, with no sequence number gaps.
 func TestHeardAfterLongSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := []string{"paris", "lyon"}
 		c := Start(t, 25, 20*time.Millisecond, nodes...)
-		people := hall(c, "retreat", nodes, 20, 127)
+		speakers := joinSpeakers(c, "retreat", nodes, 20, 127)
 		time.Sleep(time.Second)
-		speaks, listens := people[0], people[1]
+		speaks, listens := speakers[0], speakers[1]
 		for _, silent := range []time.Duration{2 * time.Second, 7 * time.Second, 12 * time.Second, 70 * time.Second} {
 			speaks.mic.SetLevel(127)
 			time.Sleep(silent)
@@ -222,8 +222,8 @@ func TestHeardAfterLongSilence(t *testing.T) {
 			speaks.mic.SetLevel(30)
 			time.Sleep(500 * time.Millisecond)
 			got, said := listens.packets(speaks)-had, speaks.mic.Sent[0].Load()-sent
-			// 80 ms is enough for two or three packets on the way, and for one until the speaker
-			// passes.
+			// Allow for 80 ms of missing audio: two or three packets in flight, plus one before the speaker is
+			// selected.
 			if got+4 < said {
 				t.Errorf("after %s of silence %d packets of %d came", silent, got, said)
 			}
@@ -234,8 +234,8 @@ func TestHeardAfterLongSilence(t *testing.T) {
 	})
 }
 
-// A room without a limit of speakers hears everybody.
-func TestAllAreHeard(t *testing.T) {
+// In a room without a speaker limit, all audio tracks are forwarded.
+func TestNoSpeakerLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := []string{"paris", "lyon"}
 		c := Start(t, 22, 20*time.Millisecond, nodes...)
@@ -244,18 +244,19 @@ func TestAllAreHeard(t *testing.T) {
 			Settings: &meshpb.RoomSettings{EmptyTimeoutS: 60, Loudest: proto.Uint32(0)},
 		})
 		check(t, err)
-		people := hall(c, "choir", nodes, 20, 40, 60, 80, 100, 127)
+		speakers := joinSpeakers(c, "choir", nodes, 20, 40, 60, 80, 100, 127)
 		time.Sleep(2 * time.Second)
-		checkHall(t, "choir", people, 0, 1, 2, 3, 4, 5)
+		checkAudible(t, "choir", speakers, 0, 1, 2, 3, 4, 5)
 	})
 }
 
-// A recorder gets all audio, also over links. Others do not get more because of it.
+// A recorder receives all audio tracks, including those on other nodes. This does not increase what other participants
+// receive.
 func TestRecorderHearsAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := []string{"paris", "lyon", "brest"}
 		c := Start(t, 23, 20*time.Millisecond, nodes...)
-		people := hall(c, "hearing", nodes, 20, 28, 36, 44, 52, 60)
+		speakers := joinSpeakers(c, "hearing", nodes, 20, 28, 36, 44, 52, 60)
 		time.Sleep(2 * time.Second)
 		for _, tc := range []struct {
 			name   string
@@ -268,21 +269,21 @@ func TestRecorderHearsAll(t *testing.T) {
 			tc.claims.Identity = tc.name
 			cl := c.JoinAs("lyon", &tc.claims)
 			time.Sleep(2 * time.Second)
-			if got := hears(time.Second, cl, people); len(got) != len(people) {
+			if got := audibleSpeakers(time.Second, cl, speakers); len(got) != len(speakers) {
 				t.Errorf("%s hears %v, want all", tc.name, got)
 			}
-			for i, s := range people {
+			for i, s := range speakers {
 				if r := cl.Track(s.mic.Info.Sid); r != nil && r.Gaps.Load() > 0 {
 					t.Errorf("%s misses %d packets of %d", tc.name, r.Gaps.Load(), i)
 				}
 			}
-			checkHall(t, "beside a "+tc.name, people, 0, 1, 2)
+			checkAudible(t, "beside a "+tc.name, speakers, 0, 1, 2)
 		}
-		// Silent packets cross only the links to nodes with a recorder. Speaker 3 is in paris.
+		// Audio of unselected speakers is relayed only to nodes with a recorder. Speaker 3 is in paris.
 		silent := func() map[string]uint64 {
 			to := make(map[string]uint64)
 			for _, x := range crossings(c.Show("paris", "hearing")) {
-				if x.track == people[3].mic.Info.Sid {
+				if x.track == speakers[3].mic.Info.Sid {
 					to[x.to] += x.packets
 				}
 			}

@@ -17,22 +17,22 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// In three regions, 20 ms apart, three participants see and hear each other.
+// Three participants in three regions, 20 ms apart, receive each other's audio and video.
 func TestThreeRegionsOneMeeting(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(1, 20*time.Millisecond, "paris", "lyon", "marseille")
 
-		people := map[string]*Client{}
+		clients := map[string]*Client{}
 		audio, video := map[string]string{}, map[string]string{}
 		for _, name := range []string{"paris", "lyon", "marseille"} {
 			cl := c.Join(name, "standup", "in-"+name)
-			people[name] = cl
+			clients[name] = cl
 			a := cl.PublishAudio(20)
 			v := cl.PublishVideo(3, 30, 1000)
 			audio[name], video[name] = a.Info.Sid, v.Info.Sid
 		}
-		for at, cl := range people {
-			for from := range people {
+		for at, cl := range clients {
+			for from := range clients {
 				if at == from {
 					continue
 				}
@@ -40,7 +40,7 @@ func TestThreeRegionsOneMeeting(t *testing.T) {
 				cl.WaitPackets(video[from], 100)
 				r := cl.Track(video[from])
 				if r.Keyframes.Load() == 0 || r.Disorder.Load() > 0 {
-					t.Errorf("%s sees %s: %d keyframes, %d pictures out of order", at, from, r.Keyframes.Load(), r.Disorder.Load())
+					t.Errorf("%s sees %s: %d keyframes, %d frames out of order", at, from, r.Keyframes.Load(), r.Disorder.Load())
 				}
 				sid := cl.Participants()["in-"+from].Sid
 				cl.Wait(from+" speaking", func() bool { return cl.Speaking(sid) })
@@ -56,9 +56,9 @@ func TestThreeRegionsOneMeeting(t *testing.T) {
 	})
 }
 
-// A client has its WebSocket in one region and its media in another.
+// A client's WebSocket terminates in one region while its media is served in another.
 func TestSignallingIsProxied(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(2, 20*time.Millisecond, "paris", "lyon", "marseille")
 		ann := c.Join("paris", "standup", "ann", "lyon")
 		if got := ann.Join().Participant.Region; got != "lyon" {
@@ -76,7 +76,7 @@ func TestSignallingIsProxied(t *testing.T) {
 	})
 }
 
-// While a link is cut, the meeting continues on both sides. Afterwards it is complete again.
+// While a link is down, the meeting continues on both sides. Media flows between them again once the link is restored.
 func TestLinkCutAndHealed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 3, 20*time.Millisecond, "paris", "lyon", "marseille")
@@ -87,14 +87,14 @@ func TestLinkCutAndHealed(t *testing.T) {
 		c.Net.Cut("paris", "lyon")
 		time.Sleep(5 * time.Second)
 		if _, ok := bob.Participants()["ann"]; !ok {
-			t.Error("a cut link made a living participant leave")
+			t.Error("a link failure removed a connected participant")
 		}
 		c.Net.Heal("paris", "lyon")
 		bob.More(a.Info.Sid, 100)
 	})
 }
 
-// Two participants join a new room at the same time in two regions. It is created once.
+// Participants in different regions join a new room concurrently. The room is created only once.
 func TestRoomPlacedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 4, 20*time.Millisecond, "paris", "lyon", "marseille")
@@ -111,9 +111,9 @@ func TestRoomPlacedOnce(t *testing.T) {
 	})
 }
 
-// If an identity joins again on another node, its earlier session ends once.
+// If the same identity joins on another node, only its earlier session is closed.
 func TestDuplicateIdentityAcrossNodes(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(6, 20*time.Millisecond, "paris", "lyon")
 		first := c.Join("paris", "standup", "ann")
 		second := c.Join("lyon", "standup", "ann")

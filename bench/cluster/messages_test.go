@@ -16,19 +16,19 @@ import (
 	"maille/proto/livekit"
 )
 
-// cast has the participants who exchange messages.
-type cast struct {
-	t      testing.TB
-	people map[string]*Client
-	sent   map[string]uint32
-	want   map[string][]*livekit.DataPacket
+// messageFixture holds the participants who exchange messages, and the messages that each should receive.
+type messageFixture struct {
+	t       testing.TB
+	clients map[string]*Client
+	sent    map[string]uint32
+	want    map[string][]*livekit.DataPacket
 }
 
-// newCast joins ann, a transcriber and a client that may read metrics in paris, and bob and cam
+// newMessageFixture joins ann and a transcription agent in paris, and bob, cam and a client with the metrics permission
 // in lyon.
-func newCast(c *Cluster) *cast {
+func newMessageFixture(c *Cluster) *messageFixture {
 	c.t.Helper()
-	k := &cast{t: c.t, people: make(map[string]*Client), sent: make(map[string]uint32), want: make(map[string][]*livekit.DataPacket)}
+	k := &messageFixture{t: c.t, clients: make(map[string]*Client), sent: make(map[string]uint32), want: make(map[string][]*livekit.DataPacket)}
 	grant := func() *auth.Grants { return &auth.Grants{RoomJoin: true, Room: "standup"} }
 	watcher := grant()
 	watcher.CanSubscribeMetrics = new(true)
@@ -44,46 +44,46 @@ func newCast(c *Cluster) *cast {
 	} {
 		cl := c.JoinAs(p.node, p.claims)
 		cl.OpenData()
-		k.people[p.claims.Identity] = cl
+		k.clients[p.claims.Identity] = cl
 	}
-	for _, cl := range k.people {
-		cl.Wait("the others", func() bool { return len(cl.Participants()) == len(k.people)-1 })
+	for _, cl := range k.clients {
+		cl.Wait("the others", func() bool { return len(cl.Participants()) == len(k.clients)-1 })
 	}
 	return k
 }
 
-// say sends a packet for some recipients, or for everybody else if none are given.
-func (k *cast) say(from string, p *livekit.DataPacket, to ...string) {
+// send sends a packet and expects it at the given recipients, or at all other participants if none are given.
+func (k *messageFixture) send(from string, p *livekit.DataPacket, to ...string) {
 	k.t.Helper()
-	check(k.t, k.people[from].SendPacket(true, p))
+	check(k.t, k.clients[from].SendPacket(true, p))
 	k.sent[from]++
 	want := proto.Clone(p).(*livekit.DataPacket)
-	sid := k.people[from].Join().Participant.Sid
+	sid := k.clients[from].Join().Participant.Sid
 	want.ParticipantIdentity, want.ParticipantSid, want.Sequence = from, sid, k.sent[from]
 	if p.ParticipantIdentity != "" {
-		want.ParticipantIdentity = p.ParticipantIdentity // only agents may, see below
+		want.ParticipantIdentity = p.ParticipantIdentity // only agents may set the identity; see below
 	}
 	if u := want.GetUser(); u != nil {
 		u.ParticipantIdentity, u.ParticipantSid = from, sid
 	}
-	for who := range k.people {
+	for who := range k.clients {
 		if who != from && (slices.Contains(to, who) || len(to) == 0 && who != from) {
 			k.want[who] = append(k.want[who], want)
 		}
 	}
 }
 
-// mute sends a packet that nobody must get.
-func (k *cast) mute(from string, p *livekit.DataPacket) {
+// sendDropped sends a packet that must not be delivered to anyone.
+func (k *messageFixture) sendDropped(from string, p *livekit.DataPacket) {
 	k.t.Helper()
-	check(k.t, k.people[from].SendPacket(true, p))
+	check(k.t, k.clients[from].SendPacket(true, p))
 	k.sent[from]++
 }
 
 // check compares the packets that each participant got from each sender with the expected ones.
-func (k *cast) check() {
+func (k *messageFixture) check() {
 	k.t.Helper()
-	for who, cl := range k.people {
+	for who, cl := range k.clients {
 		cl.Wait("messages", func() bool { return len(cl.Data()) >= len(k.want[who]) })
 	}
 	time.Sleep(time.Second)
@@ -94,7 +94,7 @@ func (k *cast) check() {
 		}
 		return out
 	}
-	for who, cl := range k.people {
+	for who, cl := range k.clients {
 		if diff := cmp.Diff(by(k.want[who]), by(cl.Data()), protocmp.Transform()); diff != "" {
 			k.t.Errorf("%s (-want +got):\n%s", who, diff)
 		}
@@ -135,9 +135,9 @@ func stream(header *livekit.DataPacket, content []byte, to ...string) []*livekit
 // Chat messages, RPC calls of both versions, text and byte streams, subtitles and encrypted
 // packets reach their recipients unchanged and in order.
 func TestEveryMessageArrivesAsItWasSent(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(51, 20*time.Millisecond, "paris", "lyon")
-		k := newCast(c)
+		k := newMessageFixture(c)
 
 		user := func(topic, payload string, to ...string) *livekit.DataPacket {
 			u := &livekit.UserPacket{Payload: []byte(payload)}
@@ -146,29 +146,29 @@ func TestEveryMessageArrivesAsItWasSent(t *testing.T) {
 			}
 			return &livekit.DataPacket{DestinationIdentities: to, Value: &livekit.DataPacket_User{User: u}}
 		}
-		// Chat goes both ways, as a text stream and as the packet older clients read.
+		// Chat is sent in both formats: as a text stream and as the packet that older clients read.
 		for _, who := range []string{"ann", "bob"} {
 			for _, p := range stream(textHeader("chat-"+who, "lk.chat", nil, 5), []byte("héllo")) {
-				k.say(who, p)
+				k.send(who, p)
 			}
-			k.say(who, user("lk-chat-topic", `{"id":"1","timestamp":1700000000000,"message":"héllo","ignoreLegacy":true}`))
-			k.say(who, &livekit.DataPacket{Value: &livekit.DataPacket_ChatMessage{ChatMessage: &livekit.ChatMessage{Id: "1", Timestamp: 1700000000000, Message: "héllo"}}})
+			k.send(who, user("lk-chat-topic", `{"id":"1","timestamp":1700000000000,"message":"héllo","ignoreLegacy":true}`))
+			k.send(who, &livekit.DataPacket{Value: &livekit.DataPacket_ChatMessage{ChatMessage: &livekit.ChatMessage{Id: "1", Timestamp: 1700000000000, Message: "héllo"}}})
 		}
-		k.say("ann", user("", `{"type":"reaction","data":"👍"}`))
-		k.say("bob", user("", `{"type":"lowerHand"}`, "ann"), "ann")
+		k.send("ann", user("", `{"type":"reaction","data":"👍"}`))
+		k.send("bob", user("", `{"type":"lowerHand"}`, "ann"), "ann")
 
-		// A file for one, a note inline, one compressed.
+		// Send a file to one recipient, an inline note and a compressed stream.
 		file := bytes.Repeat([]byte("maille "), 20_000) // 140 kB
 		header := &livekit.DataPacket{Value: &livekit.DataPacket_StreamHeader{StreamHeader: &livekit.DataStream_Header{
 			StreamId: "file", Topic: "files", MimeType: "application/pdf", TotalLength: new(uint64(len(file))), Attributes: map[string]string{"a": "b"},
 			ContentHeader: &livekit.DataStream_Header_ByteHeader{ByteHeader: &livekit.DataStream_ByteHeader{Name: "notes.pdf"}},
 		}}}
 		for _, p := range stream(header, file, "bob") {
-			k.say("ann", p, "bob")
+			k.send("ann", p, "bob")
 		}
 		inline := textHeader("inline", "notes", nil, 5)
 		inline.GetStreamHeader().InlineContent = []byte("short")
-		k.say("ann", inline)
+		k.send("ann", inline)
 		var small bytes.Buffer
 		w, _ := flate.NewWriter(&small, flate.BestCompression)
 		w.Write(file)
@@ -176,25 +176,25 @@ func TestEveryMessageArrivesAsItWasSent(t *testing.T) {
 		packed := textHeader("packed", "notes", nil, len(file))
 		packed.GetStreamHeader().Compression = livekit.DataStream_DEFLATE_RAW
 		for _, p := range stream(packed, small.Bytes(), "bob", "cam") {
-			k.say("ann", p, "bob", "cam")
+			k.send("ann", p, "bob", "cam")
 		}
 
-		// Calls, as packets and as streams; only those concerned see them.
-		k.say("ann", &livekit.DataPacket{DestinationIdentities: []string{"bob"}, Value: &livekit.DataPacket_RpcRequest{RpcRequest: &livekit.RpcRequest{
+		// Send RPCs as packets and as streams. Only the caller and the callee see them.
+		k.send("ann", &livekit.DataPacket{DestinationIdentities: []string{"bob"}, Value: &livekit.DataPacket_RpcRequest{RpcRequest: &livekit.RpcRequest{
 			Id: "r1", Method: "greet", Payload: "{}", ResponseTimeoutMs: 10000, Version: 1,
 		}}}, "bob")
-		k.say("bob", &livekit.DataPacket{DestinationIdentities: []string{"ann"}, Value: &livekit.DataPacket_RpcAck{RpcAck: &livekit.RpcAck{RequestId: "r1"}}}, "ann")
-		k.say("bob", &livekit.DataPacket{DestinationIdentities: []string{"ann"}, Value: &livekit.DataPacket_RpcResponse{RpcResponse: &livekit.RpcResponse{
+		k.send("bob", &livekit.DataPacket{DestinationIdentities: []string{"ann"}, Value: &livekit.DataPacket_RpcAck{RpcAck: &livekit.RpcAck{RequestId: "r1"}}}, "ann")
+		k.send("bob", &livekit.DataPacket{DestinationIdentities: []string{"ann"}, Value: &livekit.DataPacket_RpcResponse{RpcResponse: &livekit.RpcResponse{
 			RequestId: "r1", Value: &livekit.RpcResponse_Error{Error: &livekit.RpcError{Code: 1500, Message: "no", Data: "d"}},
 		}}}, "ann")
 		call := textHeader("call", "lk.rpc_request", map[string]string{
 			"lk.rpc_request_id": "r2", "lk.rpc_request_method": "greet", "lk.rpc_request_response_timeout_ms": "10000", "lk.rpc_request_version": "2",
 		}, 2)
 		for _, p := range stream(call, []byte("{}"), "cam") {
-			k.say("ann", p, "cam")
+			k.send("ann", p, "cam")
 		}
 		for _, p := range stream(textHeader("answer", "lk.rpc_response", map[string]string{"lk.rpc_request_id": "r2"}, 2), []byte("ok"), "ann") {
-			k.say("cam", p, "ann")
+			k.send("cam", p, "ann")
 		}
 
 		// Only agents may send subtitles for other participants. Only clients with permission get
@@ -202,14 +202,14 @@ func TestEveryMessageArrivesAsItWasSent(t *testing.T) {
 		words := &livekit.DataPacket_Transcription{Transcription: &livekit.Transcription{
 			TranscribedParticipantIdentity: "ann", TrackId: "TR_1", Segments: []*livekit.TranscriptionSegment{{Id: "1", Text: "bonjour", Final: true}},
 		}}
-		k.say("scribe", &livekit.DataPacket{Value: words})
-		k.mute("ann", &livekit.DataPacket{Value: words})
-		k.mute("ann", &livekit.DataPacket{Value: &livekit.DataPacket_Speaker{Speaker: &livekit.ActiveSpeakerUpdate{}}})
-		k.say("ann", &livekit.DataPacket{Value: &livekit.DataPacket_Metrics{Metrics: &livekit.MetricsBatch{TimestampMs: 5}}}, "watcher")
-		k.mute("ann", &livekit.DataPacket{DestinationIdentities: []string{"nobody"}, Value: words})
+		k.send("scribe", &livekit.DataPacket{Value: words})
+		k.sendDropped("ann", &livekit.DataPacket{Value: words})
+		k.sendDropped("ann", &livekit.DataPacket{Value: &livekit.DataPacket_Speaker{Speaker: &livekit.ActiveSpeakerUpdate{}}})
+		k.send("ann", &livekit.DataPacket{Value: &livekit.DataPacket_Metrics{Metrics: &livekit.MetricsBatch{TimestampMs: 5}}}, "watcher")
+		k.sendDropped("ann", &livekit.DataPacket{DestinationIdentities: []string{"nobody"}, Value: words})
 
-		k.say("ann", &livekit.DataPacket{Value: &livekit.DataPacket_SipDtmf{SipDtmf: &livekit.SipDTMF{Code: 5, Digit: "5"}}})
-		k.say("cam", &livekit.DataPacket{DestinationIdentities: []string{"ann", "bob"}, Value: &livekit.DataPacket_EncryptedPacket{
+		k.send("ann", &livekit.DataPacket{Value: &livekit.DataPacket_SipDtmf{SipDtmf: &livekit.SipDTMF{Code: 5, Digit: "5"}}})
+		k.send("cam", &livekit.DataPacket{DestinationIdentities: []string{"ann", "bob"}, Value: &livekit.DataPacket_EncryptedPacket{
 			EncryptedPacket: &livekit.EncryptedPacket{EncryptionType: livekit.Encryption_GCM, Iv: []byte("123456789012"), KeyIndex: 3, EncryptedValue: []byte{0, 255, 1}},
 		}}, "ann", "bob")
 		k.check()

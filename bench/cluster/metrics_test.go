@@ -10,8 +10,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// The metrics of both nodes show what crosses a link with loss. No counter falls when
-// participants leave.
+// The metrics of both nodes reflect the traffic on a lossy link. No counter decreases when participants leave.
 func TestMetricsOfAMeeting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 31, 20*time.Millisecond, "paris", "lyon")
@@ -36,7 +35,7 @@ func TestMetricsOfAMeeting(t *testing.T) {
 			{"paris", paris, `maille_link_rtt_seconds{peer="lyon"}`, 0.04, 0.05},
 			{"paris", paris, `maille_link_loss_ratio{peer="lyon"}`, 0.01, 0.06},
 			{"paris", paris, `maille_link_packets_total{direction="out",peer="lyon"}`, 2000, 1e6},
-			{"paris", paris, `maille_link_demand_bytes_per_second{peer="lyon"}`, 1e4, 3e4}, // 8 KB/s of video, 4 of sound, with headers
+			{"paris", paris, `maille_link_demand_bytes_per_second{peer="lyon"}`, 1e4, 3e4}, // 8 KB/s of video and 4 KB/s of audio, plus headers
 			{"paris", paris, `maille_link_tracks_refused_total{peer="lyon"}`, 0, 0},
 			{"lyon", lyon, `maille_link_repairs_late_total{peer="paris"}`, 0, 100},
 			{"paris", paris, `maille_link_streams{direction="out",peer="lyon"}`, 2, 2},
@@ -45,7 +44,7 @@ func TestMetricsOfAMeeting(t *testing.T) {
 			{"lyon", lyon, `maille_tracks_active{kind="video",origin="link"}`, 1, 1},
 			{"lyon", lyon, `maille_client_estimates`, 1, 1},
 			{"lyon", lyon, `maille_client_estimate_bytes_per_second{of="least"}`, 1e4, 1e9},
-			{"paris", paris, `maille_client_estimates`, 0, 0}, // nobody there watches anything
+			{"paris", paris, `maille_client_estimates`, 0, 0}, // paris has no subscribers
 			{"lyon", lyon, `maille_subscriptions_active{kind="video"}`, 1, 1},
 			{"lyon", lyon, `maille_link_repairs_asked_total{peer="paris"}`, 10, 1e4},
 			{"lyon", lyon, `maille_link_repairs_filled_total{peer="paris"}`, 10, 1e4},

@@ -9,10 +9,10 @@ import (
 	"maille/proto/livekit"
 )
 
-// Nobody hears a muted client that continues to send, on any node. After it is unmuted its audio
-// continues, and no sequence number is missing.
+// Audio from a muted client that keeps sending is not forwarded on any node. After unmuting, the audio resumes with no
+// sequence number gaps.
 func TestMutedIsNotHeard(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(73, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
 		voice := ann.PublishAudio(20)
@@ -40,10 +40,9 @@ func TestMutedIsNotHeard(t *testing.T) {
 	})
 }
 
-// The same for video, in the first codec and in the backup codec. After it is unmuted it
-// continues with a keyframe.
+// Muted video is not forwarded, in either the primary or the backup codec. After unmuting, it resumes with a keyframe.
 func TestMutedIsNotSeen(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(74, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
 		v := ann.PublishLayered("video/VP9", "video/VP8", 25, 1000, func(r *livekit.AddTrackRequest) {
@@ -55,7 +54,7 @@ func TestMutedIsNotSeen(t *testing.T) {
 			"there": c.Join("lyon", "standup", "eve"),
 			"old":   c.JoinWith("lyon", "standup", "old", client.Options{Codecs: []string{"video/VP8"}}),
 		}
-		ann.Wait("the backup's turn", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), all) })
+		ann.Wait("a request for the backup codec", func() bool { return slices.Equal(ann.Subscribed(sid, "vp8"), allLayers) })
 		backup := ann.PublishBackup(v)
 		for _, w := range watchers {
 			w.WaitPackets(sid, 50)
@@ -68,7 +67,7 @@ func TestMutedIsNotSeen(t *testing.T) {
 				r := w.Track(sid)
 				before[where], keys[where], gaps[where] = r.Packets.Load(), r.Keyframes.Load(), r.Gaps.Load()
 			}
-			late := c.Join("lyon", "standup", "late") // who asks for keyframes
+			late := c.Join("lyon", "standup", "late") // a new subscriber normally triggers keyframe requests
 			time.Sleep(round)
 			late.Close()
 			if n := v.Keyframes.Load() + backup.Keyframes.Load() - asked; n > 0 {
@@ -84,7 +83,7 @@ func TestMutedIsNotSeen(t *testing.T) {
 				r := w.Track(sid)
 				w.WaitPackets(sid, before[where]+100)
 				if r.Keyframes.Load() == keys[where] {
-					t.Errorf("%s: goes on without a keyframe", where)
+					t.Errorf("%s: resumed without a keyframe", where)
 				}
 				if g, d := r.Gaps.Load()-gaps[where], r.Disorder.Load(); g > 0 || d > 0 {
 					t.Errorf("%s: %d numbers missing, %d out of order", where, g, d)

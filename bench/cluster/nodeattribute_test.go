@@ -10,9 +10,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// Apps list the attributes of participants, so the node is there only if the operator wants it, and always in a field that
-// they ignore.
-func TestNodeOfAParticipant(t *testing.T) {
+// Applications display participant attributes, so the node name is added as an attribute only if the operator enables
+// it. It is always available in a field that applications ignore.
+func TestNodeAttribute(t *testing.T) {
 	for asked, want := range map[bool]map[string]string{false: nil, true: {"maille.node": "lyon"}} {
 		synctest.Test(t, func(t *testing.T) {
 			c := StartWith(t, 431, 20*time.Millisecond, func(c *config.Config) { c.Room.NodeAttribute = asked }, "paris", "lyon")

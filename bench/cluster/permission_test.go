@@ -9,10 +9,10 @@ import (
 	"maille/proto/livekit"
 )
 
-// A publisher forbids one of two subscribers on another node to subscribe, and allows it again.
-// The subscriber learns both, and packets stop at once.
+// A publisher revokes and then restores the subscription permission of one of two subscribers on another node. The
+// subscriber is notified of both changes, and forwarding stops immediately.
 func TestSubscriptionPermissionAcrossNodes(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(63, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
 		bob := c.Join("lyon", "standup", "bob")
@@ -26,8 +26,8 @@ func TestSubscriptionPermissionAcrossNodes(t *testing.T) {
 				denied.Add(1)
 			}
 		}})
-		sound := ann.PublishAudio(20)
-		sid := sound.Info.Sid
+		audio := ann.PublishAudio(20)
+		sid := audio.Info.Sid
 		for _, cl := range []*Client{bob, eve} {
 			cl.WaitPackets(sid, 50)
 		}
@@ -48,7 +48,7 @@ func TestSubscriptionPermissionAcrossNodes(t *testing.T) {
 			t.Errorf("eve was told %d times that she may not hear", denied.Load())
 		}
 		permit(&livekit.SubscriptionPermission{AllParticipants: true})
-		eve.Wait("leave to hear", func() bool { return allowed.Load() == 1 })
+		eve.Wait("permission to subscribe", func() bool { return allowed.Load() == 1 })
 		eve.Wait("packets again", func() bool { return eve.Track(sid).Packets.Load() > heard })
 	})
 }

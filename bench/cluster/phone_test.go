@@ -23,27 +23,27 @@ import (
 	"maille/proto/livekit"
 )
 
-// telephone calls a node with G.711 and sends a tone.
+// telephone is a mock SIP phone that calls a node and sends a tone in G.711.
 type telephone struct {
-	c      *Cluster
-	sip    net.PacketConn
-	rtp    net.PacketConn
-	dialog *sipgo.DialogClientSession
-	agent  *sipgo.UserAgent
-	node   netip.AddrPort // of its sound
-	tone   atomic.Int64   // in Hz; 0 for silence
-	mu     sync.Mutex     // guards packet
-	packet rtp.Packet
-	at     atomic.Uint32   // timestamp of the sound
-	heard  [2]atomic.Int64 // how loud the tones were in the last second, of which one phone sends the first
-	loud   atomic.Bool     // the last packet that it got
-	ended  atomic.Bool
-	sentTo atomic.Pointer[string] // where the node transferred the call
-	stop   chan struct{}
-	keys   atomic.Pointer[string] // that it got as events
+	c             *Cluster
+	sip           net.PacketConn
+	rtp           net.PacketConn
+	dialog        *sipgo.DialogClientSession
+	agent         *sipgo.UserAgent
+	node          netip.AddrPort // the node's RTP address
+	tone          atomic.Int64   // in Hz; 0 for silence
+	mu            sync.Mutex     // guards packet
+	packet        rtp.Packet
+	timestamp     atomic.Uint32   // current RTP timestamp
+	heard         [2]atomic.Int64 // received amplitude of each of tones over the last second
+	loud          atomic.Bool     // whether the last received packet was loud
+	ended         atomic.Bool
+	transferredTo atomic.Pointer[string] // target of the node's call transfer
+	stop          chan struct{}
+	digits        atomic.Pointer[string] // DTMF digits received
 }
 
-// The tones that are sent.
+// tones lists the frequencies of the test tones, in Hz.
 var tones = [2]int64{440, 1000}
 
 func (c *Cluster) telephone(node, number string) *telephone {
@@ -55,7 +55,7 @@ func (c *Cluster) dialPhone(region, number string, to sip.Uri) *telephone {
 	c.t.Helper()
 	host := c.newHost(region)
 	p := &telephone{c: c, stop: make(chan struct{})}
-	p.keys.Store(new(""))
+	p.digits.Store(new(""))
 	var err error
 	p.sip, err = host.ListenPacket("udp", host.IP().String()+":5060")
 	check(c.t, err)
@@ -70,11 +70,11 @@ func (c *Cluster) dialPhone(region, number string, to sip.Uri) *telephone {
 		_ = p.dialog.ReadBye(req, tx)
 	})
 	server.OnRefer(func(req *sip.Request, tx sip.ServerTransaction) {
-		p.sentTo.Store(new(req.GetHeader("Refer-To").Value()))
+		p.transferredTo.Store(new(req.GetHeader("Refer-To").Value()))
 		_ = tx.Respond(sip.NewResponseFromRequest(req, sip.StatusAccepted, "Accepted", nil))
 	})
 	go server.ServeUDP(p.sip)
-	synctest.Wait() // until the client knows that socket
+	synctest.Wait() // wait until the SIP client can use this socket
 	client, err := sipgo.NewClient(p.agent, sipgo.WithClientConnectionAddr(host.IP().String()+":5060"), sipgo.WithClientHostname(host.IP().String()))
 	check(c.t, err)
 	ua := sipgo.DialogUA{Client: client, ContactHDR: sip.ContactHeader{Address: sip.Uri{User: "p", Host: host.IP().String(), Port: 5060}}}
@@ -85,7 +85,7 @@ func (c *Cluster) dialPhone(region, number string, to sip.Uri) *telephone {
 	check(c.t, err)
 	check(c.t, p.dialog.WaitAnswer(c.t.Context(), sipgo.AnswerOptions{}))
 	check(c.t, p.dialog.Ack(c.t.Context()))
-	p.listenTo(p.dialog.InviteResponse.Body())
+	p.startMedia(p.dialog.InviteResponse.Body())
 	return p
 }
 
@@ -114,14 +114,14 @@ func (p *telephone) speak() {
 		f := sine(p.tone.Load(), at)
 		payload, err := encoder.Encode(nil, &f)
 		check(p.c.t, err)
-		p.at.Store(uint32(at / 6))
+		p.timestamp.Store(uint32(at / 6))
 		p.send(0, uint32(at/6), payload)
 	}
 }
 
 func sine(hz int64, at int) (f sound.Frame) {
 	for i := range f {
-		if hz > 0 { // speech is louder and softer in turn, which a constant tone is not
+		if hz > 0 { // modulate the amplitude to resemble speech rather than a constant tone
 			loud := 0.3 + 0.2*math.Sin(2*math.Pi*3*float64(at+i)/sound.Rate)
 			f[i] = float32(loud * math.Sin(2*math.Pi*float64(hz)*float64(at+i)/sound.Rate))
 		}
@@ -129,7 +129,7 @@ func sine(hz int64, at int) (f sound.Frame) {
 	return f
 }
 
-// listen measures the tones in what it hears.
+// listen receives audio and measures the amplitude of each test tone.
 func (p *telephone) listen() {
 	player, err := sound.NewPlayer(sound.PCMU)
 	check(p.c.t, err)
@@ -143,12 +143,12 @@ func (p *telephone) listen() {
 		var in rtp.Packet
 		check(p.c.t, in.Unmarshal(buf[:n]))
 		if in.PayloadType == 101 {
-			if got := *p.keys.Load(); in.Marker {
-				p.keys.Store(new(got + string("0123456789*#"[in.Payload[0]])))
+			if got := *p.digits.Load(); in.Marker {
+				p.digits.Store(new(got + string("0123456789*#"[in.Payload[0]])))
 			}
 			continue
 		}
-		p.loud.Store(slices.ContainsFunc(in.Payload, func(b byte) bool { return b&0x7f < 0x40 })) // in mu-law: above -24 dB
+		p.loud.Store(slices.ContainsFunc(in.Payload, func(b byte) bool { return b&0x7f < 0x40 })) // above -24 dB in mu-law
 		now := time.Now().UnixNano()
 		player.Push(sound.Packet{Seq: in.SequenceNumber, Timestamp: in.Timestamp, Payload: in.Payload, Arrived: now})
 		var f sound.Frame
@@ -168,19 +168,19 @@ func (p *telephone) listen() {
 	}
 }
 
-// press sends keys as events (RFC 4733).
-func (p *telephone) press(keys string) {
-	for _, k := range keys {
-		p.send(101, p.at.Load(), []byte{byte(strings.IndexRune("0123456789*#", k)), 0x8a, 1, 64})
+// press sends DTMF digits as RFC 4733 events.
+func (p *telephone) press(digits string) {
+	for _, k := range digits {
+		p.send(101, p.timestamp.Load(), []byte{byte(strings.IndexRune("0123456789*#", k)), 0x8a, 1, 64})
 		time.Sleep(100 * time.Millisecond)
 	}
 }
 
-// hears waits until the phone hears a tone, or not.
-func (p *telephone) hears(tone int, want bool) {
+// waitTone waits until the given tone is audible, or inaudible if want is false.
+func (p *telephone) waitTone(tone int, want bool) {
 	p.c.t.Helper()
-	for began := time.Now(); (p.heard[tone].Load() > 50) != want; time.Sleep(100 * time.Millisecond) {
-		if time.Since(began) > patience {
+	for startedAt := time.Now(); (p.heard[tone].Load() > 50) != want; time.Sleep(100 * time.Millisecond) {
+		if time.Since(startedAt) > waitTimeout {
 			p.c.t.Fatalf("tone of %d Hz: strength %d, want it heard: %v", tones[tone], p.heard[tone].Load(), want)
 		}
 	}
@@ -195,33 +195,33 @@ func (p *telephone) close() {
 	_, _ = p.sip.Close(), p.rtp.Close()
 }
 
-func phones(cfg *config.Config) {
+func enableInboundSIP(cfg *config.Config) {
 	cfg.SIP.Port, cfg.SIP.Trunks, cfg.DrainS = 5060, config.SIPTrunks{{Name: "lab", Addresses: []string{"10.1.0.0/16"}}}, 20
 }
 
-// open makes the dispatch rule of a meeting, as back ends do when it begins.
-func (b *backend) open(room, code string) {
+// createDispatchRule creates the SIP dispatch rule for a room, as a backend does when a meeting starts.
+func (b *backend) createDispatchRule(room, pin string) {
 	b.c.t.Helper()
 	b.do("SIP/CreateSIPDispatchRule", &livekit.CreateSIPDispatchRuleRequest{DispatchRule: &livekit.SIPDispatchRuleInfo{
 		Rule: &livekit.SIPDispatchRule{Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{
-			DispatchRuleDirect: &livekit.SIPDispatchRuleDirect{RoomName: room, Pin: code},
+			DispatchRuleDirect: &livekit.SIPDispatchRuleDirect{RoomName: room, Pin: pin},
 		}},
 	}}, new(livekit.SIPDispatchRuleInfo))
 }
 
-// A node that is drained sends its callers to another one, which knows their meeting, and that they are muted.
-// Somebody else with the same number does not get in in their place.
-func TestPhoneMovesOn(t *testing.T) {
+// A draining node transfers its callers to another node, which restores their room and mute state. Another caller with
+// the same number cannot take their place.
+func TestDrainTransfersCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := StartWith(t, 202, 20*time.Millisecond, phones, "paris", "lyon", "brest")
-		c.backend("brest", &auth.Grants{SIPAdmin: true}).open("standup", "42")
+		c := StartWith(t, 202, 20*time.Millisecond, enableInboundSIP, "paris", "lyon", "brest")
+		c.backend("brest", &auth.Grants{SIPAdmin: true}).createDispatchRule("standup", "42")
 		ann := c.Join("brest", "standup", "ann")
 		first := c.telephone("paris", "+33601")
 		first.press("42#")
 		ann.Wait("the caller", func() bool { return ann.Participants()["sip_+33601"] != nil })
 		first.press("*6")
 		c.Nodes["paris"].Node.Drain(t.Context())
-		to := first.sentTo.Load()
+		to := first.transferredTo.Load()
 		if to == nil {
 			t.Fatal("the call was not transferred")
 		}
@@ -249,20 +249,20 @@ func TestPhoneMovesOn(t *testing.T) {
 	})
 }
 
-// Two people call two nodes, one before the meeting has begun, and are in the meeting like everybody else.
-func TestPhone(t *testing.T) {
+// Two callers dial in to different nodes, one of them before the meeting has started. Both become regular participants.
+func TestInboundCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := StartWith(t, 201, 20*time.Millisecond, phones, "paris", "lyon", "brest")
+		c := StartWith(t, 201, 20*time.Millisecond, enableInboundSIP, "paris", "lyon", "brest")
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", SIPAdmin: true})
 		ann := c.Join("brest", "standup", "ann")
 		api.do("SIP/CreateSIPInboundTrunk", &livekit.CreateSIPInboundTrunkRequest{Trunk: &livekit.SIPInboundTrunkInfo{
 			AllowedAddresses: []string{"10.1.0.0/16"}, Numbers: []string{"+33100"}, HeadersToAttributes: map[string]string{"X-Account": "account"},
 		}}, new(livekit.SIPInboundTrunkInfo))
-		time.Sleep(time.Second) // until the other nodes know it
+		time.Sleep(time.Second) // let the trunk reach the other nodes
 		early := c.telephone("paris", "+33601")
 		early.press("1234567890#")
 		time.Sleep(10 * time.Second)
-		api.open("standup", "1234567890")
+		api.createDispatchRule("standup", "1234567890")
 		ann.Wait("the early caller", func() bool { return ann.Participants()["sip_+33601"] != nil })
 		second := c.telephone("lyon", "+33602")
 		second.press("1234567890")
@@ -275,15 +275,15 @@ func TestPhone(t *testing.T) {
 		}
 		ann.WaitPackets(who.Tracks[0].Sid, 50)
 		ann.Wait("the voice of the early caller", func() bool { return ann.Speaking(who.Sid) })
-		second.hears(0, true)
-		early.hears(0, false)
+		second.waitTone(0, true)
+		early.waitTone(0, false)
 
 		out, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: webrtc.MimeTypeOpus}, "mic", "camera")
 		check(t, err)
 		ann.PublishTrack(out, &livekit.AddTrackRequest{Cid: "mic", Type: livekit.TrackType_AUDIO, Source: livekit.TrackSource_MICROPHONE, DisableRed: true})
 		stop := sendTone(t, out, tones[1])
-		early.hears(1, true)
-		second.hears(1, true)
+		early.waitTone(1, true)
+		second.waitTone(1, true)
 
 		mute := func(muted bool) {
 			api.do("RoomService/MutePublishedTrack", &livekit.MuteRoomTrackRequest{
@@ -292,10 +292,10 @@ func TestPhone(t *testing.T) {
 		}
 		muted := func() bool { return ann.Participants()["sip_+33601"].GetTracks()[0].GetMuted() }
 		mute(true)
-		second.hears(0, false)
+		second.waitTone(0, false)
 		early.press("*6")
 		ann.Wait("the end of the mute", func() bool { return !muted() })
-		second.hears(0, true)
+		second.waitTone(0, true)
 		early.press("*6")
 		ann.Wait("a mute", muted)
 

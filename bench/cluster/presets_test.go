@@ -12,8 +12,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// A room gets the settings of the preset that CreateRoom or the token of its first participant names. An unknown
-// preset is refused, but keeps nobody out of a room that exists.
+// A room takes its settings from the preset named in CreateRoom or in its first participant's token. An unknown preset
+// is rejected, but does not prevent joining an existing room.
 func TestRoomPresets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 101, 20*time.Millisecond, func(cfg *config.Config) {
@@ -33,13 +33,13 @@ func TestRoomPresets(t *testing.T) {
 		if r.MaxParticipants != 500 || r.Metadata != "own" || r.EmptyTimeout != 60 {
 			t.Errorf("the room of the server API: %v", r)
 		}
-		if code := api.call("RoomService/CreateRoom", &livekit.CreateRoomRequest{Name: "other", RoomPreset: "none"}, r); code != "invalid_argument" || !strings.Contains(api.said, `"none"`) {
-			t.Errorf("an unknown preset in the server API: %q, %s", code, api.said)
+		if code := api.call("RoomService/CreateRoom", &livekit.CreateRoomRequest{Name: "other", RoomPreset: "none"}, r); code != "invalid_argument" || !strings.Contains(api.lastMessage, `"none"`) {
+			t.Errorf("an unknown preset in the server API: %q, %s", code, api.lastMessage)
 		}
 		if _, err := c.Connect("paris", client.Options{Token: c.Token(claims("other", "none"))}, ""); err == nil || !strings.Contains(err.Error(), "HTTP 400") {
 			t.Errorf("an unknown preset in a token: %v", err)
 		}
-		time.Sleep(time.Second) // until Raft has told Paris of the room
+		time.Sleep(time.Second) // let Raft replicate the room to Paris
 		c.JoinAs("paris", claims("api", "none"))
 	})
 }

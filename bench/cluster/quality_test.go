@@ -9,13 +9,13 @@ import (
 	"maille/proto/livekit"
 )
 
-// judged records the last connection quality that a client got for each participant.
-type judged struct {
+// qualityObserver records the latest connection quality that a client received for each participant.
+type qualityObserver struct {
 	mu  sync.Mutex // guards all below
 	sid map[string]livekit.ConnectionQuality
 }
 
-func (j *judged) see(m *livekit.SignalResponse) {
+func (j *qualityObserver) onSignal(m *livekit.SignalResponse) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, u := range m.GetConnectionQuality().GetUpdates() {
@@ -23,38 +23,38 @@ func (j *judged) see(m *livekit.SignalResponse) {
 	}
 }
 
-func (j *judged) of(sid string) (livekit.ConnectionQuality, bool) {
+func (j *qualityObserver) of(sid string) (livekit.ConnectionQuality, bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	q, ok := j.sid[sid]
 	return q, ok
 }
 
-// Everybody gets the connection quality of everybody, on all nodes, also after a late join.
+// Every participant receives the connection quality of all participants on all nodes, even after joining late.
 func TestConnectionQualityReachesEveryone(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(31, 20*time.Millisecond, "paris", "lyon")
-		told := map[string]*judged{}
-		people := map[string]*Client{}
+		observers := map[string]*qualityObserver{}
+		clients := map[string]*Client{}
 		for _, name := range []string{"paris", "lyon", "late"} {
-			j := &judged{sid: make(map[string]livekit.ConnectionQuality)}
+			j := &qualityObserver{sid: make(map[string]livekit.ConnectionQuality)}
 			entry := name
 			if name == "late" {
-				time.Sleep(20 * time.Second) // all was said long ago
+				time.Sleep(20 * time.Second) // join long after the initial quality updates
 				entry = "lyon"
 			}
-			cl := c.JoinWith(entry, "standup", name, client.Options{OnSignal: j.see})
-			people[name], told[name] = cl, j
+			cl := c.JoinWith(entry, "standup", name, client.Options{OnSignal: j.onSignal})
+			clients[name], observers[name] = cl, j
 			cl.PublishAudio(20)
 		}
-		for name, cl := range people {
-			for other := range people {
+		for name, cl := range clients {
+			for other := range clients {
 				sid := cl.Join().Participant.Sid
 				if other != name {
 					sid = cl.Participants()[other].Sid
 				}
-				c.within(12*time.Second, "news of how "+other+" is connected", func() bool { _, ok := told[name].of(sid); return ok })
-				if q, _ := told[name].of(sid); q != livekit.ConnectionQuality_EXCELLENT {
+				c.waitFor(12*time.Second, "the connection quality of "+other, func() bool { _, ok := observers[name].of(sid); return ok })
+				if q, _ := observers[name].of(sid); q != livekit.ConnectionQuality_EXCELLENT {
 					t.Errorf("%s is told that %s is connected %v, want EXCELLENT", name, other, q)
 				}
 			}

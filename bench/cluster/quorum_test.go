@@ -12,43 +12,43 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// withoutQuorum waits until no node of the cluster can know a leader.
-func withoutQuorum() { time.Sleep(15 * time.Second) }
+// waitQuorumLoss waits long enough for every node to notice that there is no leader.
+func waitQuorumLoss() { time.Sleep(15 * time.Second) }
 
-// meet waits until every client sees all others.
-func meet(people map[string]*Client) {
-	for _, c := range people {
-		c.Wait("the others", func() bool { return len(c.Participants()) == len(people)-1 })
+// waitAllVisible waits until every client sees all the others.
+func waitAllVisible(clients map[string]*Client) {
+	for _, c := range clients {
+		c.Wait("the others", func() bool { return len(c.Participants()) == len(clients)-1 })
 	}
 }
 
-// stay checks that everybody is still connected.
-func stay(people map[string]*Client) {
-	for _, c := range people {
+// checkConnected checks that all clients are still connected.
+func checkConnected(clients map[string]*Client) {
+	for _, c := range clients {
 		c.Stays()
 	}
 }
 
-// hear checks that everybody hears a new track of one of them.
-func hear(people map[string]*Client, speaker string) {
-	a := people[speaker].PublishAudio(20)
-	for name, c := range people {
+// checkAllHear publishes audio from speaker and checks that all other clients receive it.
+func checkAllHear(clients map[string]*Client, speaker string) {
+	a := clients[speaker].PublishAudio(20)
+	for name, c := range clients {
 		if name != speaker {
 			c.WaitPackets(a.Info.Sid, 50)
 		}
 	}
 }
 
-// provisional checks that a node has opened a room without Raft.
-func provisional(c *Cluster, node, room string) {
+// checkProvisional checks that a node has opened a room without committing it to Raft.
+func checkProvisional(c *Cluster, node, room string) {
 	c.t.Helper()
 	if r := c.Show(node, room).GetRoom(); r.GetEpoch() != 0 || !r.GetUnrecorded() {
 		c.t.Errorf("%s already has %v", node, r)
 	}
 }
 
-// oneRoom checks that all nodes have the same instance of a room and that Raft has recorded it.
-func oneRoom(c *Cluster, room string) {
+// checkSingleRoom checks that all nodes have the same instance of a room and that it is committed to Raft.
+func checkSingleRoom(c *Cluster, room string) {
 	c.t.Helper()
 	sids := make(map[string]bool)
 	for name := range c.Nodes {
@@ -63,8 +63,8 @@ func oneRoom(c *Cluster, room string) {
 	}
 }
 
-// Three nodes lose each other. Two of them open the same new room. When they find each other again,
-// everybody is in one room, and nobody was thrown out.
+// Three nodes are partitioned from each other, and two of them open the same new room. When the partition heals, the
+// rooms merge without disconnecting anyone.
 func TestRoomsOpenedWithoutQuorumMerge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 31, 20*time.Millisecond, "paris", "lyon", "brest")
@@ -72,84 +72,85 @@ func TestRoomsOpenedWithoutQuorumMerge(t *testing.T) {
 		for _, p := range pairs {
 			c.Net.Cut(p[0], p[1])
 		}
-		withoutQuorum()
+		waitQuorumLoss()
 		all := make(map[string]*Client)
 		for node, names := range map[string][]string{"paris": {"ann", "abe"}, "lyon": {"bob", "ben"}} {
 			here := make(map[string]*Client)
 			for _, name := range names {
-				began := time.Now()
+				startedAt := time.Now()
 				here[name] = c.Join(node, "standup", name)
 				all[name] = here[name]
-				if d := time.Since(began); d > 4*time.Second {
+				if d := time.Since(startedAt); d > 4*time.Second {
 					t.Errorf("%s joined after %v", name, d)
 				}
 			}
-			meet(here)
-			hear(here, names[0])
-			provisional(c, node, "standup")
+			waitAllVisible(here)
+			checkAllHear(here, names[0])
+			checkProvisional(c, node, "standup")
 		}
 		for _, p := range pairs {
 			c.Net.Heal(p[0], p[1])
 		}
-		meet(all)
-		hear(all, "abe")
+		waitAllVisible(all)
+		checkAllHear(all, "abe")
 		time.Sleep(time.Minute)
-		stay(all)
-		meet(all)
-		oneRoom(c, "standup")
+		checkConnected(all)
+		waitAllVisible(all)
+		checkSingleRoom(c, "standup")
 	})
 }
 
-// Two of five nodes have no quorum. People who open the same new room on both meet at once.
-func TestPeopleMeetWithoutQuorum(t *testing.T) {
+// Two of five nodes are left without a quorum. Participants who open the same new room on both nodes see each other
+// immediately.
+func TestParticipantsMeetWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 32, 20*time.Millisecond, "paris", "lyon", "brest", "lille", "nice")
 		away := []string{"node-brest", "node-lille", "node-nice"}
 		for _, node := range away {
 			c.Net.Isolate(node)
 		}
-		withoutQuorum()
+		waitQuorumLoss()
 		all := make(map[string]*Client)
 		for _, name := range []string{"ann", "bob"} {
 			all[name] = c.Join(map[string]string{"ann": "paris", "bob": "lyon"}[name], "standup", name)
 		}
-		began := time.Now()
-		meet(all)
-		if d := time.Since(began); d > time.Second {
+		startedAt := time.Now()
+		waitAllVisible(all)
+		if d := time.Since(startedAt); d > time.Second {
 			t.Errorf("met after %v", d)
 		}
-		hear(all, "ann")
-		provisional(c, "lyon", "standup")
+		checkAllHear(all, "ann")
+		checkProvisional(c, "lyon", "standup")
 		for _, node := range away {
 			c.Net.Rejoin(node)
 		}
 		time.Sleep(time.Minute)
-		stay(all)
-		meet(all)
-		oneRoom(c, "standup")
+		checkConnected(all)
+		waitAllVisible(all)
+		checkSingleRoom(c, "standup")
 	})
 }
 
-// With without_quorum: refuse, a new room is refused within 2 s.
+// With "without_quorum: refuse", joining a new room is rejected within 2 s.
 func TestNewRoomIsRefusedWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 33, 20*time.Millisecond, func(c *config.Config) { c.WithoutQuorum = config.Refuse }, "paris", "lyon", "brest")
 		c.Net.Isolate("node-lyon")
 		c.Net.Isolate("node-brest")
-		withoutQuorum()
-		began := time.Now()
-		_, err := c.Connect("paris", client.Options{Token: c.Token(claimsOf("ann", "standup"))}, "")
+		waitQuorumLoss()
+		startedAt := time.Now()
+		_, err := c.Connect("paris", client.Options{Token: c.Token(defaultClaims("ann", "standup"))}, "")
 		if err == nil || !strings.Contains(err.Error(), "HTTP 503") {
 			t.Errorf("%v, want a refusal", err)
 		}
-		if d := time.Since(began); d > 2200*time.Millisecond {
+		if d := time.Since(startedAt); d > 2200*time.Millisecond {
 			t.Errorf("refused after %v", d)
 		}
 	})
 }
 
-// A region whose only broken link is the one to the leader's region opens rooms, and people of the third
-// region meet there.
+// A region that has lost only its link to the leader's region can still open rooms, and participants from the third
+// region can join them.
 func TestRegionCutOffFromLeaderOpensRooms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 34, 20*time.Millisecond, "paris", "lyon", "brest")
@@ -157,27 +158,27 @@ func TestRegionCutOffFromLeaderOpensRooms(t *testing.T) {
 		cut, third := others[0], others[1]
 		c.Net.Cut("node-"+cut, "node-"+leader)
 		time.Sleep(10 * time.Second)
-		began := time.Now()
+		startedAt := time.Now()
 		all := map[string]*Client{"ann": c.Join(cut, "standup", "ann")}
-		if d := time.Since(began); d > 2*time.Second {
+		if d := time.Since(startedAt); d > 2*time.Second {
 			t.Errorf("opened after %v", d)
 		}
 		if r := c.Show(third, "standup").GetRoom(); r.GetEpoch() == 0 {
 			t.Errorf("not recorded: %v", r)
 		}
 		all["bob"] = c.Join(third, "standup", "bob")
-		meet(all)
-		hear(all, "ann")
+		waitAllVisible(all)
+		checkAllHear(all, "ann")
 		c.Net.Heal("node-"+cut, "node-"+leader)
 		time.Sleep(time.Minute)
-		stay(all)
-		oneRoom(c, "standup")
+		checkConnected(all)
+		checkSingleRoom(c, "standup")
 	})
 }
 
-// A region with a meeting is cut off for so long that the others close its room, and open another one of
-// the same name. When the region is back, nobody was thrown out, and everybody is in one room.
-func TestMeetingSurvivesLongCut(t *testing.T) {
+// A region with an active meeting is partitioned for so long that the other nodes close its room and may open a new one
+// with the same name. When the partition heals, all participants end up in one room, and none is disconnected.
+func TestMeetingSurvivesLongPartition(t *testing.T) {
 	for _, reopened := range []bool{false, true} {
 		t.Run(fmt.Sprintf("reopened=%v", reopened), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -188,7 +189,7 @@ func TestMeetingSurvivesLongCut(t *testing.T) {
 				}
 				join("paris", "ann")
 				join("paris", "abe")
-				meet(all)
+				waitAllVisible(all)
 				time.Sleep(5 * time.Second)
 				for _, node := range []string{"node-lyon", "node-brest"} {
 					c.Net.Cut("node-paris", node)
@@ -204,10 +205,10 @@ func TestMeetingSurvivesLongCut(t *testing.T) {
 					c.Net.Heal("node-paris", node)
 				}
 				time.Sleep(time.Minute)
-				stay(all)
-				meet(all)
-				hear(all, "ann")
-				oneRoom(c, "standup")
+				checkConnected(all)
+				waitAllVisible(all)
+				checkAllHear(all, "ann")
+				checkSingleRoom(c, "standup")
 			})
 		})
 	}

@@ -17,7 +17,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// webmFile reads a recording: when the samples of each track are, and how long it says that it is.
+// webmFile parses a WebM recording and returns each track's sample timestamps and the duration declared in the file.
 func webmFile(t *testing.T, path string) (samples map[uint64][]time.Duration, length time.Duration) {
 	t.Helper()
 	f, err := os.Open(path)
@@ -37,22 +37,22 @@ func webmFile(t *testing.T, path string) (samples map[uint64][]time.Duration, le
 	return samples, time.Duration(file.Segment.Info.Duration) * time.Millisecond
 }
 
-// recorder is a back end that may record, and talks to a node.
+// recorder returns a backend with the recording grant that calls the given node.
 func (c *Cluster) recorder(node string) *backend {
 	return c.backend(node, &auth.Grants{RoomRecord: true})
 }
 
-// record begins to record ann, and returns the id.
+// record starts recording ann and returns the egress ID.
 func (b *backend) record(to *livekit.EncodedFileOutput) string {
 	b.c.t.Helper()
-	begun := new(livekit.EgressInfo)
+	started := new(livekit.EgressInfo)
 	b.do("Egress/StartParticipantEgress", &livekit.ParticipantEgressRequest{
 		RoomName: "standup", Identity: "ann", FileOutputs: []*livekit.EncodedFileOutput{to},
-	}, begun)
-	return begun.EgressId
+	}, started)
+	return started.EgressId
 }
 
-// recording returns what a recording is at.
+// recording returns the current state of a recording.
 func (b *backend) recording(id string) *livekit.EgressInfo {
 	b.c.t.Helper()
 	list := new(livekit.ListEgressResponse)
@@ -62,7 +62,8 @@ func (b *backend) recording(id string) *livekit.EgressInfo {
 	return list.Items[0]
 }
 
-// finish ends recordings and returns their files. There are as many of each as nodes had a part in it.
+// finish stops the recordings and returns their files. Each recording must have parts files, one for each node that
+// worked on it.
 func (b *backend) finish(parts int, ids ...string) (out []*livekit.FileInfo) {
 	b.c.t.Helper()
 	for _, id := range ids {
@@ -79,11 +80,13 @@ func (b *backend) finish(parts int, ids ...string) (out []*livekit.FileInfo) {
 	return out
 }
 
-// madeIn is how long a file was recorded.
-func madeIn(f *livekit.FileInfo) time.Duration { return time.Duration(f.EndedAt - f.StartedAt) }
+// recordedDuration returns the time between the start and the end of a file's recording.
+func recordedDuration(f *livekit.FileInfo) time.Duration {
+	return time.Duration(f.EndedAt - f.StartedAt)
+}
 
-// A room is created with recordings of its own: of each participant, and of each track.
-func TestRoomRecordsItself(t *testing.T) {
+// A room is created with auto egress, which records each participant and each track.
+func TestAutoEgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 98, 20*time.Millisecond, "paris", "lyon")
 		api := c.backend("lyon", &auth.Grants{RoomRecord: true, RoomCreate: true})
@@ -116,7 +119,7 @@ func TestRoomRecordsItself(t *testing.T) {
 	})
 }
 
-// What cannot be recorded is refused with the reason.
+// Recording requests that cannot be fulfilled are rejected with the appropriate error code.
 func TestRecordingsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 99, 20*time.Millisecond, "paris", "lyon")
@@ -144,24 +147,25 @@ func TestRecordingsRefused(t *testing.T) {
 	})
 }
 
-// A back end records ann, who is in Paris, on the node in Lyon, and asks the one in Brest how it goes.
+// A backend starts recording ann, who is in Paris, on the node in Lyon, and queries the status through the node in
+// Brest.
 func TestRecordParticipantOfAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 92, 20*time.Millisecond, "paris", "lyon", "brest")
-		var seen told
-		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: seen.take})
+		var seen roomObserver
+		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: seen.onSignal})
 		c.Join("lyon", "standup", "bob")
 		ann.PublishAudio(20)
 		ann.PublishVideo(3, 30, 1000)
 		id, brest := c.recorder("lyon").record(&livekit.EncodedFileOutput{Filepath: "ann/{room_name}"}), c.recorder("brest")
-		ann.Wait("the sign of a recording", func() bool {
+		ann.Wait("the active recording flag", func() bool {
 			seen.mu.Lock()
 			defer seen.mu.Unlock()
 			return seen.room.GetActiveRecording()
 		})
 		time.Sleep(30 * time.Second)
 		if got := brest.recording(id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE || got.StartedAt == 0 {
-			t.Errorf("while it is made: %v", got)
+			t.Errorf("while recording: %v", got)
 		}
 		f := brest.finish(1, id)[0]
 		if code := brest.call("Egress/StopEgress", &livekit.StopEgressRequest{EgressId: id}, new(livekit.EgressInfo)); code != "failed_precondition" {
@@ -171,11 +175,11 @@ func TestRecordParticipantOfAnotherNode(t *testing.T) {
 			t.Errorf("the file is at %s", f.Location)
 		}
 		samples, length := webmFile(t, f.Location)
-		took := madeIn(f)
+		took := recordedDuration(f)
 		if off := length - took; took < 29*time.Second || off.Abs() > 100*time.Millisecond {
 			t.Errorf("the file has %v, and was made in %v", length, took)
 		}
-		most := 0
+		maxSamples := 0
 		for track, at := range samples {
 			if at[0] > 200*time.Millisecond || at[len(at)-1] < took-200*time.Millisecond {
 				t.Errorf("track %d is from %v to %v, of %v", track, at[0], at[len(at)-1], took)
@@ -185,10 +189,10 @@ func TestRecordParticipantOfAnotherNode(t *testing.T) {
 					t.Errorf("track %d: %v without a sample at %v", track, gap, at[i])
 				}
 			}
-			most = max(most, len(at))
+			maxSamples = max(maxSamples, len(at))
 		}
-		if want := int(took.Seconds() * 30); len(samples) != 2 || most < want-15 {
-			t.Errorf("%d tracks, with up to %d samples, want 2 with %d", len(samples), most, want)
+		if want := int(took.Seconds() * 30); len(samples) != 2 || maxSamples < want-15 {
+			t.Errorf("%d tracks, with up to %d samples, want 2 with %d", len(samples), maxSamples, want)
 		}
 	})
 }

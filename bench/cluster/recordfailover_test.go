@@ -10,8 +10,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// The node that records dies. Another one that serves the room goes on, and the file in the bucket
-// lacks less than 5 s.
+// The recording node fails and another node that serves the room takes over. Less than 5 s is missing from the file in
+// the bucket.
 func TestRecordingNodeDies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 96, 20*time.Millisecond, "paris", "lyon", "brest")
@@ -19,7 +19,7 @@ func TestRecordingNodeDies(t *testing.T) {
 		ann := c.Join("paris", "standup", "ann")
 		c.Join("lyon", "standup", "bob")
 		ann.PublishVideo(1, 30, 1000)
-		id := c.recorder("lyon").record(b.at("1.webm"))
+		id := c.recorder("lyon").record(b.output("1.webm"))
 		time.Sleep(18 * time.Second)
 		c.Kill("lyon")
 		time.Sleep(15 * time.Second)
@@ -30,7 +30,7 @@ func TestRecordingNodeDies(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "1.webm")
 		b.save(f.Filename, path)
 		samples, length := webmFile(t, path)
-		if off := length - madeIn(f); off.Abs() > 100*time.Millisecond {
+		if off := length - recordedDuration(f); off.Abs() > 100*time.Millisecond {
 			t.Errorf("the file is off by %v", off)
 		}
 		longest, at := time.Duration(0), samples[1]
@@ -44,7 +44,8 @@ func TestRecordingNodeDies(t *testing.T) {
 	})
 }
 
-// On disks of their own, both nodes have a part, also that of the one that was away.
+// When recording to local disks, each of the two nodes holds one part. The result includes the part on the node that
+// was stopped.
 func TestRecordingOnTwoDisks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 97, 20*time.Millisecond, "paris", "lyon", "brest")

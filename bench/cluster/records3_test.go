@@ -16,7 +16,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// bucket is an S3 server with one bucket on a machine of its own.
+// bucket is a fake S3 server with one bucket, running on its own simulated host.
 type bucket struct {
 	t       testing.TB
 	backend gofakes3.Backend
@@ -41,12 +41,12 @@ func (c *Cluster) bucket() *bucket {
 	return b
 }
 
-// at is a file in the bucket.
-func (b *bucket) at(path string) *livekit.EncodedFileOutput {
+// output returns a file output for the given path in the bucket.
+func (b *bucket) output(path string) *livekit.EncodedFileOutput {
 	return &livekit.EncodedFileOutput{Filepath: path, Output: &livekit.EncodedFileOutput_S3{S3: b.upload}}
 }
 
-// keys lists the objects.
+// keys returns the keys of all objects in the bucket.
 func (b *bucket) keys() (out []string) {
 	list, err := b.backend.ListBucket("meetings", &gofakes3.Prefix{}, gofakes3.ListBucketPage{})
 	check(b.t, err)
@@ -69,7 +69,7 @@ func (b *bucket) save(key, path string) {
 	check(b.t, err)
 }
 
-// The pieces of a recording are in the bucket while it is made, and the whole file in the end.
+// The bucket holds the chunks of a recording while it is in progress, and only the complete file afterwards.
 func TestRecordToS3(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 94, 20*time.Millisecond, "paris", "lyon")
@@ -77,7 +77,7 @@ func TestRecordToS3(t *testing.T) {
 		ann := c.Join("paris", "standup", "ann")
 		ann.PublishAudio(20)
 		api := c.recorder("lyon")
-		id := api.record(b.at("recordings/1.ogg"))
+		id := api.record(b.output("recordings/1.ogg"))
 		time.Sleep(13 * time.Second)
 		if keys := b.keys(); len(keys) != 3 {
 			t.Errorf("after 13 s: %v", keys)

@@ -6,21 +6,21 @@ import (
 	"time"
 )
 
-// If the link between two nodes of a region is cut, and no other region serves the room, media
-// goes through the third node of the region.
-func TestGoesAroundACutWithinARegion(t *testing.T) {
+// If the link between two nodes of a region is down and no other region serves the room, media is relayed through the
+// region's third node.
+func TestReroutesWithinRegion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 18, 2*time.Millisecond, "paris/1", "paris/2", "paris/3")
-		people := c.Spread("standup")
-		a := people["paris-1"].PublishAudio(20)
+		clients := c.Spread("standup")
+		a := clients["paris-1"].PublishAudio(20)
 		for _, node := range []string{"paris-2", "paris-3"} {
-			people[node].WaitPackets(a.Info.Sid, 50)
+			clients[node].WaitPackets(a.Info.Sid, 50)
 		}
 		c.Net.Cut("node-paris-1", "node-paris-2")
 		time.Sleep(3 * time.Second)
-		had := people["paris-2"].Track(a.Info.Sid).Packets.Load()
+		had := clients["paris-2"].Track(a.Info.Sid).Packets.Load()
 		time.Sleep(5 * time.Second)
-		if n := people["paris-2"].Track(a.Info.Sid).Packets.Load() - had; n < 240 {
+		if n := clients["paris-2"].Track(a.Info.Sid).Packets.Load() - had; n < 240 {
 			t.Errorf("%d of 250 packets came around the cut", n)
 		}
 		c.Net.Heal("node-paris-1", "node-paris-2")
@@ -30,7 +30,7 @@ func TestGoesAroundACutWithinARegion(t *testing.T) {
 		if around() == 0 {
 			t.Error("nothing is shown to go around")
 		}
-		c.within(patience, "the direct link", func() bool {
+		c.waitFor(waitTimeout, "the direct link", func() bool {
 			before := around()
 			time.Sleep(time.Second)
 			return around() == before

@@ -10,7 +10,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// crossing has the counters of one track on one link.
+// crossing holds the traffic counters of one track on one inter-node link.
 type crossing struct {
 	from, to, track string
 	packets, bytes  uint64
@@ -30,11 +30,11 @@ func crossings(shown *adminpb.RoomShowResponse) []crossing {
 	return out
 }
 
-// crossed counts the packets of some tracks and links.
-func (c *Cluster) crossed(node, room string, of func(crossing) bool) (n uint64) {
+// crossed returns the total packet count of the crossings that match the filter.
+func (c *Cluster) crossed(node, room string, match func(crossing) bool) (n uint64) {
 	c.t.Helper()
 	for _, x := range crossings(c.Show(node, room)) {
-		if of(x) {
+		if match(x) {
 			n += x.packets
 		}
 	}
@@ -46,11 +46,11 @@ func (c *Cluster) crossed(node, room string, of func(crossing) bool) (n uint64) 
 func TestOneCopyPerRegionPair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 11, 20*time.Millisecond, "paris/1", "paris/2", "lyon/1", "lyon/2", "brest/1", "brest/2")
-		people := c.Spread("standup")
-		speaker := people["paris-2"]
+		clients := c.Spread("standup")
+		speaker := clients["paris-2"]
 		a := speaker.PublishAudio(20)
 		v := speaker.PublishVideo(3, 30, 1000)
-		for node, cl := range people {
+		for node, cl := range clients {
 			if node == "paris-2" {
 				continue
 			}
@@ -66,12 +66,12 @@ func TestOneCopyPerRegionPair(t *testing.T) {
 					key := region(x.from) + "->" + region(x.to) + " " + x.track
 					pairs[key]++
 					bytes[key] += x.bytes
-					got[key] = people[region(x.to)+"-1"].Track(x.track).Bytes.Load()
+					got[key] = clients[region(x.to)+"-1"].Track(x.track).Bytes.Load()
 				}
 			}
 			return pairs, bytes, got
 		}
-		time.Sleep(5 * time.Second) // lower layers from the beginning are no longer sent
+		time.Sleep(5 * time.Second) // wait until the lower layers used at startup are no longer sent
 		_, bytesBefore, gotBefore := measure()
 		time.Sleep(10 * time.Second)
 		pairs, bytes, got := measure()
@@ -81,7 +81,8 @@ func TestOneCopyPerRegionPair(t *testing.T) {
 				if pairs[key] != 1 {
 					t.Errorf("%s crosses %d times, want once", key, pairs[key])
 				}
-				// What a client watches is one copy of the layers demanded.
+				// The inter-region traffic should equal what one client receives: a single copy of the subscribed
+				// layers.
 				ratio := float64(bytes[key]-bytesBefore[key]) / float64(got[key]-gotBefore[key])
 				if ratio < 0.98 || ratio > 1.02 {
 					t.Errorf("%s: bytes that cross are %.3f times what a client there gets", key, ratio)
@@ -95,18 +96,18 @@ func TestOneCopyPerRegionPair(t *testing.T) {
 	})
 }
 
-// While the path between two regions is cut, media goes through the third region. Then it uses
-// the direct path again.
-func TestGoesAroundACut(t *testing.T) {
+// While the link between two regions is down, media is relayed through the third region. It returns to the direct path
+// when the link recovers.
+func TestReroutesAroundLinkFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 12, 20*time.Millisecond, "paris", "lyon", "brest")
-		people := make(map[string]*Client)
+		clients := make(map[string]*Client)
 		for name := range c.Nodes {
-			people[name] = c.Join(name, "standup", "in-"+name)
+			clients[name] = c.Join(name, "standup", "in-"+name)
 		}
-		a := people["paris"].PublishAudio(20)
-		v := people["paris"].PublishVideo(1, 30, 1000)
-		lyon := people["lyon"]
+		a := clients["paris"].PublishAudio(20)
+		v := clients["paris"].PublishVideo(1, 30, 1000)
+		lyon := clients["lyon"]
 		lyon.WaitPackets(v.Info.Sid, 50)
 		lyon.WaitPackets(a.Info.Sid, 50)
 		c.Net.Cut("paris", "lyon")
@@ -121,26 +122,27 @@ func TestGoesAroundACut(t *testing.T) {
 			t.Logf("around the cut after %s", gap)
 		}
 		time.Sleep(5 * time.Second)
-		sound, picture := lyon.Track(a.Info.Sid), lyon.Track(v.Info.Sid)
-		// What was sent and did not come, with what is on its way: fewer by the shorter one.
-		unheard := func() int64 { return int64(a.Sent[0].Load() - sound.Packets.Load()) }
-		unseen := func() int64 { return int64(v.Sent[0].Load() - picture.Packets.Load()) }
+		audio, video := lyon.Track(a.Info.Sid), lyon.Track(v.Info.Sid)
+		// Count the packets sent but not received. This includes packets in flight, of which the shorter path has
+		// fewer.
+		unheard := func() int64 { return int64(a.Sent[0].Load() - audio.Packets.Load()) }
+		unseen := func() int64 { return int64(v.Sent[0].Load() - video.Packets.Load()) }
 		heard, seen := unheard(), unseen()
-		sound.Longest.Store(0)
-		picture.Longest.Store(0)
+		audio.Longest.Store(0)
+		video.Longest.Store(0)
 		c.Net.Heal("paris", "lyon")
-		c.within(patience, "the direct path", func() bool {
+		c.waitFor(waitTimeout, "the direct path", func() bool {
 			return c.crossed("lyon", "standup", func(x crossing) bool { return x.from == "paris" && x.to == "lyon" }) > 100
 		})
 		time.Sleep(2 * time.Second)
-		// The old route ends after packets have arrived on the direct one.
+		// The old route is torn down only after packets arrive on the direct one, so nothing is lost.
 		if n := unheard() - heard; n > 0 {
-			t.Errorf("%d packets of sound missing after the change back", n)
+			t.Errorf("%d audio packets missing after switching back", n)
 		}
 		if n := unseen() - seen; n > 0 {
-			t.Errorf("%d packets of video missing after the change back", n)
+			t.Errorf("%d video packets missing after switching back", n)
 		}
-		if gap := time.Duration(max(sound.Longest.Load(), picture.Longest.Load())); gap > 100*time.Millisecond {
+		if gap := time.Duration(max(audio.Longest.Load(), video.Longest.Load())); gap > 100*time.Millisecond {
 			t.Errorf("nothing for %s on the way back", gap)
 		}
 		around := func() uint64 {
@@ -154,21 +156,20 @@ func TestGoesAroundACut(t *testing.T) {
 	})
 }
 
-// The gateway node of a region fails. The other nodes of the region then get tracks directly from
-// the publisher's node, and other participants notice nothing. If only the process dies, the
-// reset connections show it at once.
-func TestGatewayDies(t *testing.T) {
-	t.Run("the host vanishes", func(t *testing.T) { gatewayDies(t, (*Cluster).Kill, 1500*time.Millisecond) })
-	t.Run("the process dies", func(t *testing.T) { gatewayDies(t, (*Cluster).Crash, 500*time.Millisecond) })
+// A region's gateway node fails. The region's other nodes then receive tracks directly from the publisher's node, and
+// participants elsewhere are unaffected. If only the process dies, the TCP resets reveal the failure immediately.
+func TestGatewayFailure(t *testing.T) {
+	t.Run("the host vanishes", func(t *testing.T) { testGatewayFailure(t, (*Cluster).Kill, 1500*time.Millisecond) })
+	t.Run("the process dies", func(t *testing.T) { testGatewayFailure(t, (*Cluster).Crash, 500*time.Millisecond) })
 }
 
-func gatewayDies(t *testing.T, dies func(c *Cluster, name string), within time.Duration) {
+func testGatewayFailure(t *testing.T, dies func(c *Cluster, name string), maxGap time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 14, 20*time.Millisecond, "paris", "lyon/1", "lyon/2", "brest")
-		people := c.Spread("standup")
-		a := people["paris"].PublishAudio(20)
-		v := people["paris"].PublishVideo(1, 30, 1000)
-		for node, cl := range people {
+		clients := c.Spread("standup")
+		a := clients["paris"].PublishAudio(20)
+		v := clients["paris"].PublishVideo(1, 30, 1000)
+		for node, cl := range clients {
 			for _, sid := range []string{a.Info.Sid, v.Info.Sid} {
 				if node == "paris" {
 					continue
@@ -188,23 +189,23 @@ func gatewayDies(t *testing.T, dies func(c *Cluster, name string), within time.D
 		}
 		for _, node := range []string{other, "brest"} {
 			for _, sid := range []string{a.Info.Sid, v.Info.Sid} {
-				people[node].Track(sid).Longest.Store(0)
+				clients[node].Track(sid).Longest.Store(0)
 			}
 		}
-		had := people["brest"].Track(a.Info.Sid).Packets.Load()
+		had := clients["brest"].Track(a.Info.Sid).Packets.Load()
 		dies(c, gateway)
 		time.Sleep(10 * time.Second)
 		for _, sid := range []string{a.Info.Sid, v.Info.Sid} {
-			if gap := time.Duration(people[other].Track(sid).Longest.Load()); gap > within {
-				t.Errorf("%s: nothing of %s for %s, want within %s", other, sid, gap, within)
+			if gap := time.Duration(clients[other].Track(sid).Longest.Load()); gap > maxGap {
+				t.Errorf("%s: nothing of %s for %s, want within %s", other, sid, gap, maxGap)
 			} else {
 				t.Logf("%s: nothing of %s for %s", other, sid, gap)
 			}
-			if gap := time.Duration(people["brest"].Track(sid).Longest.Load()); gap > 100*time.Millisecond {
+			if gap := time.Duration(clients["brest"].Track(sid).Longest.Load()); gap > 100*time.Millisecond {
 				t.Errorf("brest: nothing of %s for %s", sid, gap)
 			}
 		}
-		if n := people["brest"].Track(a.Info.Sid).Packets.Load() - had; n < 495 {
+		if n := clients["brest"].Track(a.Info.Sid).Packets.Load() - had; n < 495 {
 			t.Errorf("brest heard %d of 500 packets", n)
 		}
 		straight := make(map[string]int)
@@ -225,19 +226,19 @@ func gatewayDies(t *testing.T, dies func(c *Cluster, name string), within time.D
 	})
 }
 
-// End-to-end encrypted payloads arrive unchanged through three nodes and a path with loss, except
-// for the picture IDs that the last node rewrites.
+// End-to-end encrypted payloads arrive unchanged through three nodes and a lossy link, except for the picture IDs,
+// which the last node rewrites.
 func TestPayloadIsOpaque(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 13, 20*time.Millisecond, "paris", "lyon/1", "lyon/2")
 		c.Net.Path("paris", "lyon", sim.Path{Delay: 20 * time.Millisecond, Loss: 0.03, Reorder: 0.02, Duplicate: 0.01})
-		people := c.Spread("standup")
-		a := people["paris"].PublishAudio(20)
-		v := people["paris"].PublishVideo(3, 30, 1150)
+		clients := c.Spread("standup")
+		a := clients["paris"].PublishAudio(20)
+		v := clients["paris"].PublishVideo(3, 30, 1150)
 		for _, node := range []string{"lyon-1", "lyon-2"} {
 			for _, sid := range []string{a.Info.Sid, v.Info.Sid} {
-				people[node].WaitPackets(sid, 400)
-				if n := people[node].Track(sid).Corrupt.Load(); n > 0 {
+				clients[node].WaitPackets(sid, 400)
+				if n := clients[node].Track(sid).Corrupt.Load(); n > 0 {
 					t.Errorf("%s: %d payloads of %s were changed", node, n, sid)
 				}
 			}
@@ -245,18 +246,18 @@ func TestPayloadIsOpaque(t *testing.T) {
 	})
 }
 
-// New subscribers get the packets since the last keyframe from their own node or the one before
-// it, also if the wanted layer is not sent. The publisher gets no keyframe request.
-func TestNewcomersCostNoKeyframe(t *testing.T) {
+// New subscribers receive the packets cached since the last keyframe from their own node or its upstream node, even if
+// the layer they want is not being sent. The publisher receives no keyframe request.
+func TestNewSubscribersNeedNoKeyframeRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 15, 20*time.Millisecond, "paris/1", "paris/2", "lyon/1", "lyon/2", "brest")
 		ann := c.Join("paris-1", "standup", "ann")
 		v := ann.PublishVideo(1, 60, 1000)
-		time.Sleep(3 * time.Second) // the first keyframe is too old to begin with
+		time.Sleep(3 * time.Second) // let the first keyframe become too old to start from
 		first := c.Join("lyon-1", "standup", "first")
 		first.WaitPackets(v.Info.Sid, 1)
 		asked, keys := v.Keyframes.Load(), first.Track(v.Info.Sid).Keyframes.Load()
-		began := time.Now()
+		startedAt := time.Now()
 		for _, node := range []string{"lyon-1", "lyon-2", "brest", "paris-1", "paris-2"} {
 			cl := c.Join(node, "standup", "late-"+node)
 			cl.WaitPackets(v.Info.Sid, 3)
@@ -265,7 +266,7 @@ func TestNewcomersCostNoKeyframe(t *testing.T) {
 				t.Errorf("%s: %d keyframes, %d packets missing", node, r.Keyframes.Load(), r.Gaps.Load())
 			}
 		}
-		t.Logf("all see a picture %s after the first", time.Since(began))
+		t.Logf("all receive video %s after the first", time.Since(startedAt))
 		if n := v.Keyframes.Load() - asked; n > 0 {
 			t.Errorf("the publisher was asked for %d keyframes more", n)
 		}

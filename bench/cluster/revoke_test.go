@@ -10,16 +10,16 @@ import (
 	"maille/proto/livekit"
 )
 
-// revoke_token_ts says which tokens of a removed participant are void: those that were issued before it, on any
-// node. Without it, those that were issued until now.
-func TestRemovedWithATime(t *testing.T) {
+// Removing a participant revokes, on all nodes, its tokens that were issued before revoke_token_ts. The field defaults
+// to the current time.
+func TestRevokeTokenTimestamp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 103, 20*time.Millisecond, "paris", "lyon")
 		api := c.backend("lyon", &auth.Grants{RoomAdmin: true, Room: "standup"})
 		for _, tt := range []struct {
 			identity string
-			revoke   time.Duration // from the time of the removal; 0 means that the call has none
-			old, new bool          // whether a token works that was issued before the removal, and one after it
+			revoke   time.Duration // offset from the removal time; 0 leaves the field unset
+			old, new bool          // whether tokens issued before and after the removal work
 		}{
 			{"default", 0, false, true},
 			{"past", -time.Hour, true, true},

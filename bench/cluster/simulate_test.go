@@ -13,15 +13,15 @@ import (
 	"maille/proto/livekit"
 )
 
-// rehearser is a client that requests simulated faults from the node.
-type rehearser struct {
+// faultClient is a client that requests simulated faults from the node.
+type faultClient struct {
 	*Client
 	mu         sync.Mutex // guards all below
 	messages   int
 	reconnects int
 }
 
-func (r *rehearser) see(m *livekit.SignalResponse) {
+func (r *faultClient) onSignal(m *livekit.SignalResponse) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.messages++
@@ -30,8 +30,8 @@ func (r *rehearser) see(m *livekit.SignalResponse) {
 	}
 }
 
-// heard returns how many packets have arrived since the last call.
-func (r *rehearser) heard() (messages, reconnects int) {
+// takeCounts returns the number of signalling messages and reconnect responses received since the last call.
+func (r *faultClient) takeCounts() (messages, reconnects int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	messages, reconnects = r.messages, r.reconnects
@@ -39,31 +39,31 @@ func (r *rehearser) heard() (messages, reconnects int) {
 	return messages, reconnects
 }
 
-// rehearsal has ann in paris, who publishes and requests faults, and bob in lyon.
-type rehearsal struct {
+// faultFixture is a cluster with two participants: ann in paris, who publishes and requests faults, and bob in lyon.
+type faultFixture struct {
 	t   *testing.T
 	c   *Cluster
-	ann *rehearser
+	ann *faultClient
 	bob *Client
 }
 
-// rehearse runs f with one and with two peer connections.
-func rehearse(t *testing.T, f func(*rehearsal)) {
-	bothForms(t, func(t *testing.T, start starter) {
+// runFaultTest runs f in both single and dual peer connection mode.
+func runFaultTest(t *testing.T, f func(*faultFixture)) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(71, 20*time.Millisecond, "paris", "lyon")
-		r := &rehearsal{t: t, c: c, ann: new(rehearser)}
-		r.ann.Client = c.JoinWith("paris", "drill", "ann", client.Options{OnSignal: r.ann.see})
+		r := &faultFixture{t: t, c: c, ann: new(faultClient)}
+		r.ann.Client = c.JoinWith("paris", "drill", "ann", client.Options{OnSignal: r.ann.onSignal})
 		r.bob = c.Join("lyon", "drill", "bob")
 		r.ann.PublishAudio(127) // silence
 		r.bob.Wait("ann's track", func() bool { return len(r.bob.Participants()["ann"].GetTracks()) == 1 })
 		time.Sleep(time.Second)
-		r.ann.heard()
+		r.ann.takeCounts()
 		f(r)
 	})
 }
 
-// interrupted waits until ann's WebSocket closes, and nothing else.
-func (r *rehearsal) interrupted() {
+// waitInterrupted waits until ann's WebSocket closes, and checks that it closed without a leave request.
+func (r *faultFixture) waitInterrupted() {
 	r.t.Helper()
 	<-r.ann.Left()
 	var closed websocket.CloseError
@@ -72,37 +72,37 @@ func (r *rehearsal) interrupted() {
 	}
 }
 
-func (r *rehearsal) gone() {
+func (r *faultFixture) waitLeft() {
 	r.t.Helper()
-	r.bob.Wait("ann's end", func() bool { return len(r.bob.Participants()) == 0 })
+	r.bob.Wait("ann to leave", func() bool { return len(r.bob.Participants()) == 0 })
 }
 
 func TestSimulatedServerLeave(t *testing.T) {
-	rehearse(t, func(r *rehearsal) {
+	runFaultTest(t, func(r *faultFixture) {
 		simulate(r.t, r.ann.Client, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_ServerLeave{ServerLeave: true}})
 		r.ann.Ends("SERVER_SHUTDOWN DISCONNECT")
-		r.gone()
+		r.waitLeft()
 	})
 }
 
 func TestSimulatedFullReconnect(t *testing.T) {
-	rehearse(t, func(r *rehearsal) {
+	runFaultTest(t, func(r *faultFixture) {
 		simulate(r.t, r.ann.Client, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_LeaveRequestFullReconnect{LeaveRequestFullReconnect: true}})
 		r.ann.Ends("STATE_MISMATCH RECONNECT")
-		r.gone()
+		r.waitLeft()
 	})
 }
 
-// A node that fails sends no message. A client that then tries to resume must join again.
+// A failing node sends no leave request. A client that then tries to resume is told to reconnect.
 func TestSimulatedNodeFailure(t *testing.T) {
-	rehearse(t, func(r *rehearsal) {
+	runFaultTest(t, func(r *faultFixture) {
 		simulate(r.t, r.ann.Client, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_NodeFailure{NodeFailure: true}})
-		r.interrupted()
-		r.gone()
+		r.waitInterrupted()
+		r.waitLeft()
 		again, err := r.c.Connect("lyon", client.Options{Token: r.ann.Token(), After: r.ann.Client.Client}, "")
 		if err == nil {
 			again.Close()
-			r.t.Fatal("the session goes on")
+			r.t.Fatal("the resume succeeded")
 		}
 		if want := "client: not admitted: leave: STATE_MISMATCH RECONNECT"; err.Error() != want {
 			r.t.Errorf("the resume ended with %q, want %q", err, want)
@@ -110,32 +110,32 @@ func TestSimulatedNodeFailure(t *testing.T) {
 	})
 }
 
-// The first resume is interrupted, before or after its first messages. The next one works.
-func TestSimulatedCutOfAResume(t *testing.T) {
+// The first resume is interrupted, either before or after its first messages. The second resume succeeds.
+func TestSimulatedResumeInterruption(t *testing.T) {
 	for name, silent := range map[string]bool{"after the first messages": false, "before any": true} {
 		t.Run(name, func(t *testing.T) {
-			rehearse(t, func(r *rehearsal) {
+			runFaultTest(t, func(r *faultFixture) {
 				s := &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_DisconnectSignalOnResume{DisconnectSignalOnResume: true}}
 				if silent {
 					s.Scenario = &livekit.SimulateScenario_DisconnectSignalOnResumeNoMessages{DisconnectSignalOnResumeNoMessages: true}
 				}
 				simulate(r.t, r.ann.Client, s)
 				time.Sleep(time.Second)
-				r.ann.heard()
+				r.ann.takeCounts()
 				r.ann.Resume()
-				r.interrupted()
-				messages, reconnects := r.ann.heard()
+				r.waitInterrupted()
+				messages, reconnects := r.ann.takeCounts()
 				if silent && messages > 0 || !silent && reconnects != 1 {
 					r.t.Errorf("%d messages before the cut, %d of them reconnect", messages, reconnects)
 				}
 				time.Sleep(time.Second)
 				r.ann.Resume()
 				time.Sleep(5 * time.Second)
-				if _, reconnects := r.ann.heard(); reconnects != 1 {
+				if _, reconnects := r.ann.takeCounts(); reconnects != 1 {
 					r.t.Errorf("%d reconnects on the second resume", reconnects)
 				}
 				if r.bob.Participants()["ann"].GetSid() != r.ann.Join().Participant.Sid {
-					r.t.Error("ann is another, or gone")
+					r.t.Error("ann has a new SID or has left")
 				}
 			})
 		})
@@ -143,7 +143,7 @@ func TestSimulatedCutOfAResume(t *testing.T) {
 }
 
 func TestSimulatedSpeaker(t *testing.T) {
-	rehearse(t, func(r *rehearsal) {
+	runFaultTest(t, func(r *faultFixture) {
 		sid := r.ann.Join().Participant.Sid
 		if r.bob.Speaking(sid) {
 			r.t.Fatal("ann speaks before")
@@ -160,13 +160,13 @@ func TestSimulatedSpeaker(t *testing.T) {
 	})
 }
 
-// With a simulated narrow path a client gets small pictures until the simulation ends.
+// A client with a simulated bandwidth limit receives lower video layers until the limit is removed.
 func TestSimulatedBandwidth(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(72, 20*time.Millisecond, "paris")
 		alice := c.Join("paris", "drill", "alice")
 		camera := alice.PublishVideo(3, cameraFPS, cameraSize)
-		bob := c.watch("paris", "drill", "bob")
+		bob := c.joinViewer("paris", "drill", "bob")
 		bob.WaitPackets(camera.Info.Sid, 100)
 		for _, step := range []struct {
 			bits int64

@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// The status of a node knows how many people are in rooms that it does not serve, and what the other nodes
-// say about themselves.
+// A node's status includes the participant counts of rooms that it does not serve, and the health that the other nodes
+// report.
 func TestStatusOfRoomsElsewhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 65, 20*time.Millisecond, "paris", "lyon", "brest")
 		for _, who := range []string{"ann", "bob"} {
 			c.Join("paris", "standup", who)
 		}
-		time.Sleep(15 * time.Second) // the disk was tested
+		time.Sleep(15 * time.Second) // wait for the disk check to run
 		s := c.Status("lyon")
 		if len(s.Rooms) != 1 || s.Rooms[0].Participants != 2 {
-			t.Errorf("lyon knows rooms %v, want one with 2 people", s.Rooms)
+			t.Errorf("lyon knows rooms %v, want one with 2 participants", s.Rooms)
 		}
 		for _, n := range s.Nodes {
 			if n.CertExpiresMs <= s.AtMs || n.DiskFree == 0 || n.DiskError != "" {
@@ -33,7 +33,7 @@ func TestStatusOfRoomsElsewhere(t *testing.T) {
 		c.Kill("paris")
 		s = c.Status("lyon")
 		if len(s.Problems) == 0 || s.Problems[0].Node != "paris" || s.Problems[0].Text != "does not answer" {
-			t.Errorf("at once after paris has failed: %v", s.Problems)
+			t.Errorf("immediately after paris has failed: %v", s.Problems)
 		}
 	})
 }

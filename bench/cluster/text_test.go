@@ -18,8 +18,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// A client that sends JSON gets JSON, on its node and through another. Unknown messages are
-// ignored.
+// A client that sends JSON receives JSON, whether it is connected directly or proxied through another node. Unknown
+// messages are ignored.
 func TestClientThatSpeaksJSON(t *testing.T) {
 	for name, region := range map[string]string{"here": "", "by another node": "lyon"} {
 		t.Run(name, func(t *testing.T) {
@@ -34,7 +34,7 @@ func speakJSON(t *testing.T, region string) {
 	yes := true
 	claims := &auth.Claims{Identity: "ann", Video: &auth.Grants{RoomJoin: true, Room: "standup", CanUpdateOwnMetadata: &yes}}
 	q := url.Values{"access_token": {c.Token(claims)}, "protocol": {"17"}, "region": {region}}
-	ws, _, err := websocket.Dial(t.Context(), fmt.Sprintf("ws://%s:7880/rtc?%s", c.Nodes["paris"].Host.IP(), q.Encode()), &websocket.DialOptions{HTTPClient: &http.Client{Transport: c.web("paris")}})
+	ws, _, err := websocket.Dial(t.Context(), fmt.Sprintf("ws://%s:7880/rtc?%s", c.Nodes["paris"].Host.IP(), q.Encode()), &websocket.DialOptions{HTTPClient: &http.Client{Transport: c.httpTransport("paris")}})
 	check(t, err)
 	defer ws.CloseNow()
 	ws.SetReadLimit(1 << 20)
@@ -79,7 +79,7 @@ func speakJSON(t *testing.T, region string) {
 		return p.GetName() == "Ann" && p.GetAttributes()["hand"] == "up"
 	})
 	say(map[string]any{"leave": map[string]any{}})
-	bob.Wait("ann's end", func() bool { return bob.Participants()["ann"] == nil })
+	bob.Wait("ann to leave", func() bool { return bob.Participants()["ann"] == nil })
 	if texts == 0 {
 		t.Error("nothing in JSON")
 	}

@@ -20,7 +20,7 @@ import (
 	"maille/node"
 )
 
-// collector has the spans of all nodes.
+// collector gathers the spans of all nodes.
 type collector struct {
 	mu    sync.Mutex // guards spans
 	spans tracetest.SpanStubs
@@ -44,8 +44,8 @@ func attribute(of tracetest.SpanStub, name string) string {
 	return ""
 }
 
-// join returns the trace of a person's join as lines, indented below the steps that they belong to. Steps of one
-// connection follow each other.
+// join formats the trace of a participant's join as one line per span, indented under its parent. Spans of the same
+// connection are grouped together.
 func (c *collector) join(identity string) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -74,7 +74,7 @@ func (c *collector) join(identity string) []string {
 	return out
 }
 
-// id returns the id of the trace of a person's join.
+// id returns the trace ID of a participant's join.
 func (c *collector) id(identity string) string {
 	for _, s := range c.spans {
 		if attribute(s, "identity") == identity {
@@ -84,7 +84,7 @@ func (c *collector) id(identity string) string {
 	return ""
 }
 
-// A join through another node than that of its media is one trace, from the request to the first packets.
+// A join whose entry node differs from its media node produces a single trace, from the request to the first packets.
 func TestJoinIsOneTrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spans := new(collector)
@@ -100,7 +100,7 @@ func TestJoinIsOneTrace(t *testing.T) {
 		ann.WaitPackets(b.Info.Sid, 5)
 		ann.Close()
 		bob.Close()
-		c.Close() // the last spans are exported
+		c.Close() // flushes the remaining spans
 		got := spans.join("ann")
 		want := []string{
 			entry + ": join",
@@ -129,7 +129,7 @@ func TestJoinIsOneTrace(t *testing.T) {
 	})
 }
 
-// stuckCollector takes no span until the node gives up.
+// stuckCollector blocks every export until the node cancels it.
 type stuckCollector struct{}
 
 func (stuckCollector) ExportSpans(ctx context.Context, _ []sdktrace.ReadOnlySpan) error {
@@ -150,7 +150,7 @@ func TestStuckCollectorDoesNotSlowJoins(t *testing.T) {
 				}
 			}, "paris", "lyon", "brest")
 			c.Join("paris", "standup", "ann", "lyon").Close()
-			time.Sleep(10 * time.Second) // the collector has the first spans
+			time.Sleep(10 * time.Second) // let the first export start and block
 			began := time.Now()
 			c.Join("paris", "standup", "bob", "lyon")
 			took[stuck] = time.Since(began)
@@ -159,7 +159,7 @@ func TestStuckCollectorDoesNotSlowJoins(t *testing.T) {
 			}
 		})
 	}
-	const roundTrips = 100 * time.Millisecond // clients begin some retransmissions at random times
+	const roundTrips = 100 * time.Millisecond // clients randomize some retransmission timers
 	if took[true] > took[false]+roundTrips {
 		t.Errorf("a join takes %v with a collector that hangs, and %v without one", took[true], took[false])
 	}

@@ -7,10 +7,10 @@ import (
 	"maille/bench/load/client"
 )
 
-// Packet trailers reach those who read them, on any node, and nobody else: a decoder would take them for a part of the
-// frame.
+// Packet trailers are forwarded, on any node, only to subscribers that support them. Other subscribers' decoders would
+// treat a trailer as part of the frame.
 func TestPacketTrailers(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(421, 20*time.Millisecond, "paris", "lyon")
 		ann := c.JoinWith("paris", "standup", "ann", client.Options{Trailers: true})
 		const size = 600

@@ -18,56 +18,56 @@ import (
 	"maille/proto/livekit"
 )
 
-// settle is the time after each step. It contains one of the room's five-second intervals, which
-// never end between two steps.
-const settle = 7 * time.Second
+// settleTime is the wait after each step. It is chosen so that each step includes a tick of the room's five-second
+// timer, and no tick falls between two steps.
+const settleTime = 7 * time.Second
 
-// transcript records the messages that clients get, with one line for each field. It replaces
-// values that differ in every run by names.
+// transcript records the messages that clients receive, one line per field. It replaces values that change from run to
+// run with stable placeholders.
 type transcript struct {
 	t     *testing.T
 	names map[string]string
 	count map[string]int
 	out   strings.Builder
-	// versions lists those of each session in the order heard, session is the one being
-	// written.
+	// versions lists the participant versions of each session in the order received. session is the SID of the
+	// participant being written.
 	versions map[string][]uint64
 	session  string
 
-	mu     sync.Mutex // guards all below
-	people []*listener
+	mu        sync.Mutex // guards all below
+	listeners []*listener
 }
 
-// listener has the messages of one client since the last step.
+// listener holds the messages that one client has received since the last step.
 type listener struct {
-	who    string
-	client *Client
-	read   int // data packets taken so far
-	heard  []*livekit.SignalResponse
+	who      string
+	client   *Client
+	read     int // number of data packets already written
+	received []*livekit.SignalResponse
 }
 
 func newTranscript(t *testing.T) *transcript {
 	return &transcript{t: t, names: make(map[string]string), count: make(map[string]int), versions: make(map[string][]uint64)}
 }
 
-func (g *transcript) person(who string) *listener {
-	for _, l := range g.people {
+func (g *transcript) listenerFor(who string) *listener {
+	for _, l := range g.listeners {
 		if l.who == who {
 			return l
 		}
 	}
 	l := &listener{who: who}
-	g.people = append(g.people, l)
+	g.listeners = append(g.listeners, l)
 	return l
 }
 
-// hears returns the OnSignal callback for a client.
-func (g *transcript) hears(who string) func(*livekit.SignalResponse) {
+// onSignal returns the OnSignal callback for a client.
+func (g *transcript) onSignal(who string) func(*livekit.SignalResponse) {
 	return func(m *livekit.SignalResponse) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		l := g.person(who)
-		l.heard = append(l.heard, proto.Clone(m).(*livekit.SignalResponse))
+		l := g.listenerFor(who)
+		l.received = append(l.received, proto.Clone(m).(*livekit.SignalResponse))
 	}
 }
 
@@ -75,22 +75,22 @@ func (g *transcript) hears(who string) func(*livekit.SignalResponse) {
 func (g *transcript) data(who string, c *Client) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.person(who).client = c
+	g.listenerFor(who).client = c
 }
 
-// step waits for settle and writes the messages that have arrived.
+// step waits for settleTime and writes the messages that have arrived.
 func (g *transcript) step(what string) {
-	time.Sleep(settle)
+	time.Sleep(settleTime)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	fmt.Fprintf(&g.out, "== %s\n", what)
-	for _, l := range g.people {
+	for _, l := range g.listeners {
 		// Messages from other goroutines can arrive before or after those of the room.
-		slices.SortStableFunc(l.heard, func(a, b *livekit.SignalResponse) int { return lane(a) - lane(b) })
-		for _, m := range l.heard {
+		slices.SortStableFunc(l.received, func(a, b *livekit.SignalResponse) int { return orderGroup(a) - orderGroup(b) })
+		for _, m := range l.received {
 			g.message(l.who, m.ProtoReflect())
 		}
-		l.heard = nil
+		l.received = nil
 		if l.client == nil {
 			continue
 		}
@@ -103,8 +103,8 @@ func (g *transcript) step(what string) {
 	}
 }
 
-// lane returns the group of a message. Only messages within a group have a fixed order.
-func lane(m *livekit.SignalResponse) int {
+// orderGroup returns the group of a message. Message order is deterministic only within a group.
+func orderGroup(m *livekit.SignalResponse) int {
 	switch m.Message.(type) {
 	case *livekit.SignalResponse_Offer, *livekit.SignalResponse_Answer, *livekit.SignalResponse_Trickle, *livekit.SignalResponse_MediaSectionsRequirement:
 		return 1
@@ -121,7 +121,7 @@ func (g *transcript) message(who string, m protoreflect.Message) {
 	g.fields(" ", m)
 }
 
-// fields writes the fields that are set, by number, each with its path.
+// fields writes the populated fields in field number order, each with its path.
 func (g *transcript) fields(path string, m protoreflect.Message) {
 	list := m.Descriptor().Fields()
 	numbers := make([]protoreflect.FieldDescriptor, 0, list.Len())
@@ -164,7 +164,7 @@ func (g *transcript) mapped(path string, f protoreflect.FieldDescriptor, m proto
 	}
 }
 
-// volatile fields are times, or made of random bytes.
+// volatile lists the fields that contain timestamps or random bytes.
 var volatile = map[protoreflect.Name]bool{
 	"joined_at": true, "joined_at_ms": true, "creation_time": true, "creation_time_ms": true, "refresh_token": true,
 	"unix_micro": true, "timestamp": true, "server_version": true, "score": true, "sif_trailer": true, "nonce": true,
@@ -180,7 +180,7 @@ func (g *transcript) value(path string, f protoreflect.FieldDescriptor, v protor
 	case volatile[f.Name()] || f.FullName() == "livekit.ServerInfo.version":
 		text = "..."
 	case f.FullName() == "livekit.ParticipantInfo.version":
-		// Versions tell the time, and how many there were of the session is what matters.
+		// Versions are time-based, so print each one's position within the session instead.
 		all := g.versions[g.session]
 		if !slices.Contains(all, v.Uint()) {
 			all = append(all, v.Uint())
@@ -208,10 +208,11 @@ func (g *transcript) value(path string, f protoreflect.FieldDescriptor, v protor
 
 var random = regexp.MustCompile(`\b(PA|TR|RM)_\w+|\b(audio|video)-0x[0-9a-f]+`)
 
-// ufrag is the random name of an ICE session in a candidate.
+// ufrag matches the random ICE username fragment in a candidate.
 var ufrag = regexp.MustCompile(` ufrag \w+`)
 
-// name replaces ids by names in order of appearance; a track's says its kind and source.
+// name replaces random IDs with placeholders numbered in order of appearance. A track's placeholder keeps the prefix
+// that encodes its kind and source.
 func (g *transcript) name(s string) string {
 	return random.ReplaceAllStringFunc(s, func(id string) string {
 		if g.names[id] == "" {
@@ -229,8 +230,8 @@ func (g *transcript) name(s string) string {
 	})
 }
 
-// summary is a description, a line for each of its sections: kind, mid, direction,
-// track, the codec in use and the others on offer, header extensions, encodings.
+// summary condenses an SDP to one line per media section: kind, MID, direction, track, selected codec, other offered
+// codecs, header extensions and encodings.
 func (g *transcript) summary(text string) (out []string) {
 	var d sdp.SessionDescription
 	if err := d.UnmarshalString(text); err != nil {

@@ -11,8 +11,8 @@ import (
 	"maille/node/config"
 )
 
-// A client whose firewall lets it reach the TURN port alone meets the others, on its node and on
-// another one.
+// A client whose firewall allows only the TURN port can exchange media with participants on its own node and on other
+// nodes.
 func TestRelayedClient(t *testing.T) {
 	for name, of := range map[string]config.TURN{"udp": {UDP: 3478}, "tcp": {TCP: 3478}} {
 		t.Run(name, func(t *testing.T) {

@@ -18,23 +18,23 @@ import (
 	"maille/proto/livekit"
 )
 
-// receiver is a back end that gets webhooks.
+// receiver is a mock backend that receives webhooks.
 type receiver struct {
-	mu     sync.Mutex // guards all below
-	answer func(*livekit.WebhookEvent) (code int)
-	tries  map[string]int // by the event's id
-	took   []*livekit.WebhookEvent
-	from   []string // addresses of the nodes
+	mu       sync.Mutex // guards all below
+	answer   func(*livekit.WebhookEvent) (code int)
+	attempts map[string]int // delivery attempts by event ID
+	accepted []*livekit.WebhookEvent
+	from     []string // sender address of each accepted event
 }
 
 const webhooksURL = "http://meet:8000/webhooks"
 
-// receive starts the back end behind webhooksURL.
-func (c *Cluster) receive(t *testing.T, answer func(*livekit.WebhookEvent) int) *receiver {
+// startReceiver starts a mock backend at webhooksURL.
+func (c *Cluster) startReceiver(t *testing.T, answer func(*livekit.WebhookEvent) int) *receiver {
 	t.Helper()
 	ln, err := c.Net.Host("meet", "paris", "10.2.0.1").Listen("tcp", ":8000")
 	check(t, err)
-	r := &receiver{answer: answer, tries: make(map[string]int)}
+	r := &receiver{answer: answer, attempts: make(map[string]int)}
 	server := &httptest.Server{Listener: ln, Config: &http.Server{Handler: r}}
 	server.Start()
 	t.Cleanup(server.Close)
@@ -49,7 +49,7 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.tries[e.Id]++
+	r.attempts[e.Id]++
 	code := r.answer(e)
 	if err != nil {
 		code = http.StatusBadRequest
@@ -58,17 +58,17 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		return
 	}
 	from, _, _ := net.SplitHostPort(request.RemoteAddr)
-	r.took, r.from = append(r.took, e), append(r.from, from)
+	r.accepted, r.from = append(r.accepted, e), append(r.from, from)
 }
 
-// A node dies while its events wait for the back end: another one delivers them, once, in order and
-// with the same ids.
-func TestWebhooksSurviveTheirNode(t *testing.T) {
+// A node fails while it has undelivered webhook events. Another node delivers them exactly once, in order and with the
+// same IDs.
+func TestWebhooksSurviveFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 95, 20*time.Millisecond, func(cfg *config.Config) {
 			cfg.Webhook = config.Webhook{URLs: []string{webhooksURL}, Events: []string{"participant_joined", "track_published"}}
 		}, "paris", "lyon", "brest")
-		meet := c.receive(t, func(*livekit.WebhookEvent) int { return http.StatusServiceUnavailable })
+		meet := c.startReceiver(t, func(*livekit.WebhookEvent) int { return http.StatusServiceUnavailable })
 
 		ann := c.Join("paris", "standup", "ann")
 		ann.PublishAudio(20)
@@ -82,29 +82,29 @@ func TestWebhooksSurviveTheirNode(t *testing.T) {
 		meet.mu.Lock()
 		defer meet.mu.Unlock()
 		var names []string
-		for i, e := range meet.took {
+		for i, e := range meet.accepted {
 			names = append(names, e.Event)
 			if e.Participant.Identity != "ann" || e.Room.Name != "standup" || meet.from[i] != c.Nodes["brest"].Host.IP().String() {
 				t.Errorf("%v from %s", e, meet.from[i])
 			}
 		}
 		if !slices.Equal(names, []string{"participant_joined", "track_published"}) {
-			t.Errorf("the back end got %q", names)
+			t.Errorf("the backend got %q", names)
 		}
-		if meet.tries[meet.took[0].Id] < 2 {
-			t.Errorf("paris tried nothing before it died: %v", meet.tries)
+		if meet.attempts[meet.accepted[0].Id] < 2 {
+			t.Errorf("paris tried nothing before it died: %v", meet.attempts)
 		}
 	})
 }
 
-// The back end fails whenever it hears that ann has joined. It learns all else about the room soon and in
-// order.
-func TestRefusedWebhookHoldsUpNobody(t *testing.T) {
+// The backend always fails on ann's participant_joined event. It still receives all other events of the room promptly
+// and in order.
+func TestFailingWebhookDoesNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 96, 20*time.Millisecond, func(cfg *config.Config) {
 			cfg.Webhook = config.Webhook{URLs: []string{webhooksURL}, Events: []string{"room_finished", "participant_joined", "participant_left"}}
 		}, "paris", "lyon")
-		meet := c.receive(t, func(e *livekit.WebhookEvent) int {
+		meet := c.startReceiver(t, func(e *livekit.WebhookEvent) int {
 			if e.Event == "participant_joined" && e.Participant.Identity == "ann" {
 				return http.StatusInternalServerError
 			}
@@ -123,7 +123,7 @@ func TestRefusedWebhookHoldsUpNobody(t *testing.T) {
 		meet.mu.Lock()
 		defer meet.mu.Unlock()
 		var got []string
-		for _, e := range meet.took {
+		for _, e := range meet.accepted {
 			got = append(got, e.Event+" "+e.GetParticipant().GetIdentity())
 		}
 		if want := []string{"participant_joined bob", "participant_left ann", "participant_left bob", "room_finished "}; !slices.Equal(got, want) {
@@ -132,16 +132,16 @@ func TestRefusedWebhookHoldsUpNobody(t *testing.T) {
 	})
 }
 
-// As La Suite Meet does, the back end stores the id of a recording only after the answer to its request, and
-// notes then that it is starting.
-func TestBackEndLearnsThatRecordingsStart(t *testing.T) {
+// Like La Suite Meet, the backend stores a recording's ID only after its API call returns, and then marks the recording
+// as starting. It must still find out that the recording has started.
+func TestBackendLearnsThatRecordingsStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 97, 20*time.Millisecond, func(cfg *config.Config) {
 			cfg.Webhook = config.Webhook{URLs: []string{webhooksURL}, Events: []string{"egress_started", "egress_updated"}}
 		}, "paris", "lyon")
-		status := make(map[string]string) // of recordings, guarded by the receiver's mu
+		status := make(map[string]string) // by egress ID; guarded by the receiver's mu
 		asked := 0
-		meet := c.receive(t, func(e *livekit.WebhookEvent) int {
+		meet := c.startReceiver(t, func(e *livekit.WebhookEvent) int {
 			id := e.EgressInfo.EgressId
 			if asked++; status[id] == "" {
 				return []int{http.StatusNotFound, http.StatusUnprocessableEntity}[asked%2]

@@ -15,9 +15,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// overHTTP are the options of a WHIP or WHEP client in the region of a node, with the URL of an
-// endpoint there.
-func (c *Cluster) overHTTP(node, room, identity, path string) client.Options {
+// whipOptions returns the options for a WHIP or WHEP client that runs in a node's region and connects to the given path
+// on that node.
+func (c *Cluster) whipOptions(node, room, identity, path string) client.Options {
 	c.t.Helper()
 	host := c.newHost(c.Nodes[node].Region)
 	return client.Options{
@@ -26,17 +26,17 @@ func (c *Cluster) overHTTP(node, room, identity, path string) client.Options {
 	}
 }
 
-// An encoder publishes over WHIP in Paris and is seen in Lyon. Its session is restarted and ended
-// through Brest, which has nothing to do with the room.
+// An encoder publishes over WHIP in Paris, and a participant in Lyon subscribes. The encoder's ICE restart and DELETE
+// requests go through Brest, which does not serve the room.
 func TestWhip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 101, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := c.Join("lyon", "standup", "ann")
-		obs, sent, err := client.Publish(t.Context(), c.overHTTP("paris", "standup", "obs", "/whip/v1"), 3, 30, 800, nil)
+		obs, sent, err := client.Publish(t.Context(), c.whipOptions("paris", "standup", "obs", "/whip/v1"), 3, 30, 800, nil)
 		check(t, err)
 		video := ann.sidOf("obs", livekit.TrackSource_CAMERA)
-		sound := ann.sidOf("obs", livekit.TrackSource_MICROPHONE)
-		for _, sid := range []string{video, sound} {
+		audio := ann.sidOf("obs", livekit.TrackSource_MICROPHONE)
+		for _, sid := range []string{video, audio} {
 			ann.WaitPackets(sid, 50)
 			if n := ann.Track(sid).Corrupt.Load(); n > 0 {
 				t.Errorf("%d packets of %s are damaged", n, sid)
@@ -50,7 +50,7 @@ func TestWhip(t *testing.T) {
 		}
 
 		check(t, obs.Restart(t.Context()))
-		ann.More(video, 900) // 30 s, twice as long as the old path would live
+		ann.More(video, 900) // 30 s, twice the timeout of the old ICE path
 
 		there := obs.On(c.Nodes["brest"].Host.IP().String() + ":7880")
 		const kind, restart = "application/trickle-ice-sdpfrag", "a=ice-ufrag:ysXw\r\na=ice-pwd:vw5LmwG4y/e6dPP/zAP9Gp5k\r\n"
@@ -85,19 +85,19 @@ func TestWhip(t *testing.T) {
 	})
 }
 
-// A viewer over WHEP offers once, before anybody publishes. It then sees who speaks, and somebody
-// else when that one leaves, all as one stream.
+// A WHEP viewer sends a single offer before anyone publishes. It then receives the active speaker, and another
+// participant once the speaker leaves, all on one continuous stream.
 func TestWhep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 102, 20*time.Millisecond, "paris", "lyon")
-		viewer, err := client.Watch(t.Context(), c.overHTTP("paris", "standup", "viewer", "/whep/v1"))
+		viewer, err := client.Watch(t.Context(), c.whipOptions("paris", "standup", "viewer", "/whep/v1"))
 		check(t, err)
 		defer viewer.Close(t.Context())
-		bobOnly, err := client.Watch(t.Context(), c.overHTTP("lyon", "standup", "fan", "/whep/v1?participant=bob"))
+		bobOnly, err := client.Watch(t.Context(), c.whipOptions("lyon", "standup", "fan", "/whep/v1?participant=bob"))
 		check(t, err)
 		defer bobOnly.Close(t.Context())
 
-		// Whom a viewer sees is told by the size of the packets.
+		// The packet size identifies which publisher a viewer is receiving.
 		const annSize, bobSize = 600, 900
 		publish := func(who *Client, size int) *client.Published {
 			who.PublishVideo(1, 30, 4*size)
@@ -105,25 +105,25 @@ func TestWhep(t *testing.T) {
 		}
 		sees := func(what string, v *client.HTTP, size uint64) {
 			t.Helper()
-			c.within(patience, what, func() bool {
+			c.waitFor(waitTimeout, what, func() bool {
 				video := v.Any("video/")
 				return video != nil && video.Size.Load() == size
 			})
 		}
 		ann := c.Join("lyon", "standup", "ann")
-		annSound := publish(ann, annSize)
+		annAudio := publish(ann, annSize)
 		sees("ann, who is alone", viewer, annSize)
 		bob := c.Join("paris", "standup", "bob")
-		bobSound := publish(bob, bobSize)
+		bobAudio := publish(bob, bobSize)
 		sees("bob by name", bobOnly, bobSize)
 		time.Sleep(3 * time.Second)
 		sees("ann, as nobody speaks", viewer, annSize)
-		bobSound.SetLevel(20)
+		bobAudio.SetLevel(20)
 		sees("bob, who speaks", viewer, bobSize)
-		annSound.SetLevel(15)
+		annAudio.SetLevel(15)
 		time.Sleep(3 * time.Second)
 		sees("bob, who speaks on", viewer, bobSize)
-		bobSound.SetLevel(127)
+		bobAudio.SetLevel(127)
 		sees("ann, who speaks now", viewer, annSize)
 		check(t, ann.Close())
 		sees("bob, who is left", viewer, bobSize)
@@ -139,8 +139,9 @@ func TestWhep(t *testing.T) {
 	})
 }
 
-// Somebody whom players show comes back with the same identity while the last session has not ended, as after a page is
-// reloaded or an encoder is killed: on the same node, then on another one, and there in another codec and in layers.
+// A publisher that WHEP players are showing rejoins with the same identity while its previous session is still open, as
+// happens after a page reload or an encoder crash. It rejoins on the same node, then on another node with simulcast,
+// and then with a different codec.
 func TestWhepAfterRejoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 104, 20*time.Millisecond, "paris", "lyon")
@@ -148,37 +149,38 @@ func TestWhepAfterRejoin(t *testing.T) {
 		for _, path := range []string{"/whep/v1", "/whep/v1?participant=studio"} {
 			for _, node := range []string{"paris", "lyon"} {
 				name := node + path
-				player, err := client.Watch(t.Context(), c.overHTTP(node, "standup", name, path))
+				player, err := client.Watch(t.Context(), c.whipOptions(node, "standup", name, path))
 				check(t, err)
 				defer player.Close(t.Context())
 				players[name] = player
 			}
 		}
-		// A session is told by the size of its packets.
+		// The packet size identifies the session.
 		sees := func(what string, size uint64) {
 			t.Helper()
 			for name, player := range players {
-				sound := uint64(0)
+				audioPackets := uint64(0)
 				if a := player.Any("audio/"); a != nil {
-					sound = a.Packets.Load()
+					audioPackets = a.Packets.Load()
 				}
-				c.within(patience, name+" with "+what, func() bool {
+				c.waitFor(waitTimeout, name+" with "+what, func() bool {
 					video, audio := player.Any("video/"), player.Any("audio/")
-					return video != nil && video.Size.Load() == size && audio != nil && audio.Packets.Load() > sound+50
+					return video != nil && video.Size.Load() == size && audio != nil && audio.Packets.Load() > audioPackets+50
 				})
 			}
 		}
-		// Like OBS, the encoder sends no audio levels: the players are not led back by who speaks.
+		// Like OBS, the encoder sends no audio levels, so active speaker detection cannot switch the players back to
+		// it.
 		level := regexp.MustCompile(`a=extmap:.*ssrc-audio-level\r\n`)
 		encoder := func(node string, encodings, size int) {
 			t.Helper()
-			studio, _, err := client.Publish(t.Context(), c.overHTTP(node, "standup", "studio", "/whip/v1"), encodings, 30, size, func(sdp string) string {
+			studio, _, err := client.Publish(t.Context(), c.whipOptions(node, "standup", "studio", "/whip/v1"), encodings, 30, size, func(sdp string) string {
 				return level.ReplaceAllString(sdp, "")
 			})
 			check(t, err)
 			t.Cleanup(func() { _ = studio.Drop() })
 		}
-		encoder("paris", 1, 4*600) // the lowest of three encodings has a quarter of the size
+		encoder("paris", 1, 4*600) // the lowest of three encodings uses a quarter of the size
 		sees("the first session", 600)
 		other := c.Join("lyon", "standup", "other")
 		other.PublishVideo(1, 30, 4*500)
@@ -200,14 +202,14 @@ func TestWhepAfterRejoin(t *testing.T) {
 	})
 }
 
-// Offers as encoders write them are answered, and the room hears of tracks in their codecs.
-func TestOffersOfEncoders(t *testing.T) {
+// The node answers offers from real encoders and announces their tracks to the room with the right codecs.
+func TestEncoderOffers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 103, 20*time.Millisecond, "paris")
 		ann := c.Join("paris", "standup", "ann")
 		for name, video := range map[string]struct {
 			mime   string
-			layers string // the rids from the smallest picture
+			layers string // RIDs, lowest resolution first
 			setup  string
 		}{
 			"obs-30":           {"video/H264", "", "passive"},
@@ -218,7 +220,7 @@ func TestOffersOfEncoders(t *testing.T) {
 		} {
 			offer, err := os.ReadFile("../../node/whip/testdata/" + name + ".sdp")
 			check(t, err)
-			o := c.overHTTP("paris", "standup", name, "/whip")
+			o := c.whipOptions("paris", "standup", name, "/whip")
 			h := client.OverHTTP(o)
 			res, answer, err := h.Do(t.Context(), http.MethodPost, o.URL, "application/sdp", strings.ReplaceAll(string(offer), "\n", "\r\n"), "")
 			check(t, err)

@@ -5,11 +5,10 @@ import (
 	"time"
 )
 
-// Some clients know a track only after its first packet. They get one of a muted track before it
-// is unmuted, on any node. Then the track begins with a keyframe, and no sequence number is
-// missing.
-func TestMutedIsHeardOf(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// Some clients only learn about a track from its first packet. On any node, they therefore receive one packet of a
+// muted track before it is unmuted. The track then starts with a keyframe and has no sequence number gaps.
+func TestMutedTrackSendsInitialPacket(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(75, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
 		voice := ann.PublishAudio(20)
@@ -22,7 +21,7 @@ func TestMutedIsHeardOf(t *testing.T) {
 		for _, node := range []string{"paris", "lyon"} {
 			bob := c.Join(node, "standup", "in-"+node)
 			for what, sid := range tracks {
-				bob.Wait("word of "+what, func() bool { return bob.Track(sid) != nil })
+				bob.Wait("the first packet of "+what, func() bool { return bob.Track(sid) != nil })
 			}
 			time.Sleep(3 * time.Second)
 			for what, sid := range tracks {
@@ -41,7 +40,7 @@ func TestMutedIsHeardOf(t *testing.T) {
 				ann.Mute(sid, true)
 			}
 			if !bob.Track(face.Info.Sid).Keyed.Load() {
-				t.Errorf("%s: the picture does not begin with a keyframe", node)
+				t.Errorf("%s: the video does not start with a keyframe", node)
 			}
 			time.Sleep(2 * time.Second)
 		}

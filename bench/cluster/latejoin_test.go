@@ -9,9 +9,9 @@ import (
 	"maille/bench/load/client"
 )
 
-// Who joins a meeting with several cameras soon after somebody else sees all of them at once, although a path that
-// nothing is known of may be too narrow for all layers, and the publishers were just asked for keyframes.
-func TestNewcomersSeeManyCameras(t *testing.T) {
+// A participant who joins shortly after another one receives all of the room's cameras immediately, even though its
+// bandwidth is still unknown and may be too low for all layers, and keyframes were just requested from the publishers.
+func TestLateJoinersSeeAllCamerasQuickly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 16, 5*time.Millisecond, "paris", "lyon")
 		var cameras []*client.Published
@@ -27,14 +27,14 @@ func TestNewcomersSeeManyCameras(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		for i, viewer := range viewers {
-			began := time.Now()
+			startedAt := time.Now()
 			for _, v := range cameras {
 				viewer.Subscribe(true, v.Info.Sid)
 			}
 			for _, v := range cameras {
 				viewer.WaitPackets(v.Info.Sid, 1)
 			}
-			took := time.Since(began)
+			took := time.Since(startedAt)
 			t.Logf("viewer %d sees all after %v", i, took)
 			if took > 150*time.Millisecond {
 				t.Errorf("viewer %d waits %v for a keyframe", i, took)

@@ -8,14 +8,15 @@ import (
 	"maille/proto/livekit"
 )
 
-// livekit-client warns of messages about a track that it does not know, which it does some time after the answer. Somebody
-// already watches here, and so the node has something to say from the first moment.
-func TestMessagesAboutATrackWaitForItsPublisher(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// livekit-client logs a warning for messages about a track that it has not registered yet, and it registers a track
+// only some time after the SDP answer. The room already has subscribers here, so the node has updates to send from the
+// start.
+func TestTrackUpdatesWaitForPublisher(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(411, 20*time.Millisecond, "paris", "lyon")
 		c.Join("paris", "standup", "bob")
 		c.Join("lyon", "standup", "cleo")
-		var answered, early time.Time // the last answer, and the first message that came soon after it
+		var answered, early time.Time // times of the last answer and of the first premature message
 		what, updates := "", 0
 		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: func(m *livekit.SignalResponse) {
 			switch m.Message.(type) {
@@ -33,7 +34,7 @@ func TestMessagesAboutATrackWaitForItsPublisher(t *testing.T) {
 			t.Errorf("%v after the answer: %s", early.Sub(answered), what)
 		}
 		if updates == 0 {
-			t.Error("the publisher hears nothing of who watches")
+			t.Error("the publisher received no subscription updates")
 		}
 	})
 }

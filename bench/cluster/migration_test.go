@@ -10,22 +10,24 @@ import (
 	"maille/proto/livekit"
 )
 
-// witness records what a client learns of another participant.
-type witness struct {
+// participantObserver records the updates that a client receives about one other participant.
+type participantObserver struct {
 	mu       sync.Mutex // guards all below
-	of       string
+	identity string
 	ended    int
 	versions []uint32
 	sids     map[string]bool
 }
 
-func watching(of string) *witness { return &witness{of: of, sids: make(map[string]bool)} }
+func newParticipantObserver(of string) *participantObserver {
+	return &participantObserver{identity: of, sids: make(map[string]bool)}
+}
 
-func (w *witness) see(m *livekit.SignalResponse) {
+func (w *participantObserver) onSignal(m *livekit.SignalResponse) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, p := range m.GetUpdate().GetParticipants() {
-		if p.Identity != w.of {
+		if p.Identity != w.identity {
 			continue
 		}
 		if p.State == livekit.ParticipantInfo_DISCONNECTED {
@@ -36,52 +38,52 @@ func (w *witness) see(m *livekit.SignalResponse) {
 	}
 }
 
-// mover joins a client that can move to another node.
-func (c *Cluster) mover(entry, who string) *Client {
+// joinMigratable joins a client that supports migration to another node.
+func (c *Cluster) joinMigratable(entry, who string) *Client {
 	c.t.Helper()
 	return c.JoinWith(entry, "standup", who, client.Options{SDK: livekit.ClientInfo_JS})
 }
 
-// goOn continues a session through another node.
-func (c *Cluster) goOn(entry string, from *Client) *Client {
+// resumeVia resumes the session of from through the given entry node.
+func (c *Cluster) resumeVia(entry string, from *Client) *Client {
 	c.t.Helper()
 	return c.join(c.Nodes[entry].Region, entry, "", client.Options{Token: from.Token(), SDK: livekit.ClientInfo_JS, After: from.Client})
 }
 
-// simulate requests one of the faults that clients can simulate.
+// simulate sends a SimulateScenario request, which asks the node to simulate a fault.
 func simulate(t *testing.T, c *Client, s *livekit.SimulateScenario) {
 	t.Helper()
 	c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Simulate{Simulate: s}})
 }
 
-// A participant moves to another node with the same sid and tracks. The others only miss packets
-// for a moment.
-func TestSentToAnotherNode(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// A participant migrates to another node and keeps its SID and tracks. The other participants see only a brief gap in
+// its media.
+func TestMigration(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(61, 20*time.Millisecond, "paris", "lyon", "brest")
-		ann := c.mover("paris", "ann")
-		w := watching("ann")
-		bob := c.JoinWith("lyon", "standup", "bob", client.Options{OnSignal: w.see})
-		sound := ann.PublishAudio(20)
-		bob.WaitPackets(sound.Info.Sid, 100)
-		time.Sleep(time.Second) // her newest token names her track
+		ann := c.joinMigratable("paris", "ann")
+		w := newParticipantObserver("ann")
+		bob := c.JoinWith("lyon", "standup", "bob", client.Options{OnSignal: w.onSignal})
+		audio := ann.PublishAudio(20)
+		bob.WaitPackets(audio.Info.Sid, 100)
+		time.Sleep(time.Second) // wait for a refreshed token that lists her track
 		simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 		ann.Ends("MIGRATION RESUME")
 		sid := ann.Join().Participant.Sid
-		again := c.goOn("paris", ann)
-		again.Republish(sound)
-		bob.More(sound.Info.Sid, 100)
-		again.Resume() // her socket is cut there, too
-		bob.More(sound.Info.Sid, 100)
+		again := c.resumeVia("paris", ann)
+		again.Republish(audio)
+		bob.More(audio.Info.Sid, 100)
+		again.Resume() // a plain resume also works on the new node
+		bob.More(audio.Info.Sid, 100)
 		info := bob.Participants()["ann"]
 		if node := livekit.NodeOf(info); node == "paris" || info.Sid != sid {
 			t.Errorf("ann is %s on %s, want %s on another node than paris", info.Sid, node, sid)
 		}
-		time.Sleep(10 * time.Second) // the old node has removed the participant
+		time.Sleep(10 * time.Second) // wait until the old node has removed the participant
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.ended > 0 || len(w.sids) != 1 {
-			t.Errorf("bob was told of %d ends, sids %v", w.ended, w.sids)
+			t.Errorf("bob saw %d disconnects, SIDs %v", w.ended, w.sids)
 		}
 		for i := 1; i < len(w.versions); i++ {
 			if w.versions[i] < w.versions[i-1] {
@@ -93,64 +95,64 @@ func TestSentToAnotherNode(t *testing.T) {
 	})
 }
 
-// After a node has failed, its participants resume on other nodes with the same sid, even if the
-// room has already removed them.
-func TestNodeOfAParticipantVanishes(t *testing.T) {
-	for name, forgotten := range map[string]bool{"at once": false, "when all have forgotten": true} {
+// After a node fails, its participants resume on other nodes with the same SID, even if the room has already removed
+// them.
+func TestResumeAfterNodeFailure(t *testing.T) {
+	for name, forgotten := range map[string]bool{"immediately": false, "after removal from the room": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := Start(t, 62, 20*time.Millisecond, "paris", "lyon", "brest")
 				c.Single = true
 				bob := c.Join("lyon", "standup", "bob")
-				ann := c.mover("paris", "ann")
-				sound := ann.PublishAudio(20)
-				bob.WaitPackets(sound.Info.Sid, 100)
+				ann := c.joinMigratable("paris", "ann")
+				audio := ann.PublishAudio(20)
+				bob.WaitPackets(audio.Info.Sid, 100)
 				time.Sleep(time.Second)
 				c.Kill("paris")
 				if forgotten {
-					bob.Wait("ann's end", func() bool { return len(bob.Participants()) == 0 })
+					bob.Wait("ann to leave", func() bool { return len(bob.Participants()) == 0 })
 				} else {
-					time.Sleep(2 * time.Second) // the other nodes detect it
+					time.Sleep(2 * time.Second) // let the other nodes detect the failure
 				}
-				again := c.goOn("lyon", ann)
-				again.Republish(sound)
+				again := c.resumeVia("lyon", ann)
+				again.Republish(audio)
 				bob.Wait("ann", func() bool {
 					return bob.Participants()["ann"].GetSid() == ann.Join().Participant.Sid
 				})
-				bob.More(sound.Info.Sid, 100)
+				bob.More(audio.Info.Sid, 100)
 				ann.Drop()
 			})
 		})
 	}
 }
 
-// A participant whose audio had RED moves to another node, where it has none. Subscribers
-// continue with the same m-line.
-func TestVoiceWithoutRedundancyAfterAMove(t *testing.T) {
+// A participant who publishes RED audio migrates to another node and continues without RED. Subscribers keep using the
+// same m-line.
+func TestAudioWithoutREDAfterMigration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 64, 20*time.Millisecond, "paris", "lyon", "brest")
 		with := []string{"audio/red", "video/VP8"}
 		ann := c.JoinWith("paris", "standup", "ann", client.Options{SDK: livekit.ClientInfo_JS, Codecs: with})
-		// She goes to the node of one of them; for the other she moves between two far ones.
-		people := make(map[string]*Client)
+		// ann migrates to the node of one subscriber. For the other subscriber, she moves between two remote nodes.
+		clients := make(map[string]*Client)
 		for _, at := range []string{"lyon", "brest"} {
-			people[at] = c.JoinWith(at, "standup", "in-"+at, client.Options{Codecs: with, OnSignal: func(m *livekit.SignalResponse) {
+			clients[at] = c.JoinWith(at, "standup", "in-"+at, client.Options{Codecs: with, OnSignal: func(m *livekit.SignalResponse) {
 				if m.GetSubscriptionResponse() != nil {
-					t.Errorf("in %s they are told %v", at, m)
+					t.Errorf("the subscriber in %s received %v", at, m)
 				}
 			}})
 		}
 		voice := ann.PublishRED(20)
-		for _, cl := range people {
+		for _, cl := range clients {
 			cl.WaitPackets(voice.Info.Sid, 100)
 		}
-		time.Sleep(time.Second) // her newest token names her track
+		time.Sleep(time.Second) // wait for a refreshed token that lists her track
 		simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 		<-ann.Left()
-		again := c.goOn("paris", ann)
+		again := c.resumeVia("paris", ann)
 		again.Republish(voice)
 		time.Sleep(time.Second)
-		for at, cl := range people {
+		for at, cl := range clients {
 			r := cl.Track(voice.Info.Sid)
 			before, redundant := r.Packets.Load(), r.Redundant.Load()
 			cl.WaitPackets(voice.Info.Sid, before+100)
@@ -162,17 +164,17 @@ func TestVoiceWithoutRedundancyAfterAMove(t *testing.T) {
 	})
 }
 
-// In a rolling restart a participant can move several times, and keeps its tracks each time.
-func TestSentAwayTwice(t *testing.T) {
+// During a rolling restart, a participant can migrate several times and keeps its tracks each time.
+func TestRepeatedMigration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 68, 20*time.Millisecond, "paris", "lyon", "brest")
-		ann := c.mover("paris", "ann")
+		ann := c.joinMigratable("paris", "ann")
 		track := ann.PublishAudio(20)
 		for range 2 {
-			time.Sleep(2 * time.Second) // its newest token names the track
+			time.Sleep(2 * time.Second) // wait for a refreshed token that lists the track
 			simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
 			<-ann.Left()
-			again := c.goOn("paris", ann)
+			again := c.resumeVia("paris", ann)
 			track = again.Republish(track)
 			ann.Drop()
 			ann = again

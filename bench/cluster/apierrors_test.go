@@ -14,42 +14,42 @@ import (
 	"maille/proto/livekit"
 )
 
-// answerWithin is how long a back end may have to wait for a refusal.
-const answerWithin = 3 * time.Second
+// rejectionTimeout is the maximum time that the server API may take to reject a call.
+const rejectionTimeout = 3 * time.Second
 
-// Calls that must be refused get their code in time, and change nothing: neither for who is in the room,
-// nor for the rooms that there are.
+// Invalid calls promptly return the expected error code and change neither the room's participants nor the list of
+// rooms.
 func TestServerAPIRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 96, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := c.Join("paris", "standup", "ann")
 		bob := c.Join("lyon", "standup", "bob")
-		sound := ann.PublishAudio(20)
-		bob.WaitPackets(sound.Info.Sid, 10)
+		audio := ann.PublishAudio(20)
+		bob.WaitPackets(audio.Info.Sid, 10)
 		full := auth.Grants{RoomAdmin: true, Room: "standup", RoomCreate: true, RoomList: true, RoomRecord: true}
 		admin := c.backend("lyon", &full)
 		state := func() (out []proto.Message) {
 			t.Helper()
-			people, rooms := new(livekit.ListParticipantsResponse), new(livekit.ListRoomsResponse)
+			participants, rooms := new(livekit.ListParticipantsResponse), new(livekit.ListRoomsResponse)
 			for method, call := range map[string][2]proto.Message{
-				"ListParticipants": {&livekit.ListParticipantsRequest{Room: "standup"}, people},
+				"ListParticipants": {&livekit.ListParticipantsRequest{Room: "standup"}, participants},
 				"ListRooms":        {new(livekit.ListRoomsRequest), rooms},
 			} {
 				admin.do("RoomService/"+method, call[0], call[1])
 			}
-			return []proto.Message{people, rooms}
+			return []proto.Message{participants, rooms}
 		}
 		before := state()
 		refused := func(b *backend, about, method string, request proto.Message, want string) {
 			t.Helper()
 			at := time.Now()
 			code := b.call(method, request, new(livekit.Room))
-			if took := time.Since(at); code != want || took > answerWithin {
+			if took := time.Since(at); code != want || took > rejectionTimeout {
 				t.Errorf("%s, %s: %q after %v, want %q", method, about, code, took, want)
 			}
 		}
 
-		// What would change the room, with everything that it needs.
+		// These requests are valid and would modify the room if they were authorized.
 		calls := map[string]proto.Message{
 			"AgentDispatchService/CreateDispatch": &livekit.CreateAgentDispatchRequest{Room: "standup", AgentName: "subtitles"},
 			"Egress/StartRoomCompositeEgress":     &livekit.RoomCompositeEgressRequest{RoomName: "standup", AudioOnly: true},
@@ -57,7 +57,7 @@ func TestServerAPIRefusals(t *testing.T) {
 			"RoomService/DeleteRoom":              &livekit.DeleteRoomRequest{Room: "standup"},
 			"RoomService/ForwardParticipant":      &livekit.ForwardParticipantRequest{Room: "standup", Identity: "ann", DestinationRoom: "another"},
 			"RoomService/MoveParticipant":         &livekit.MoveParticipantRequest{Room: "standup", Identity: "ann", DestinationRoom: "another"},
-			"RoomService/MutePublishedTrack":      &livekit.MuteRoomTrackRequest{Room: "standup", Identity: "ann", TrackSid: sound.Info.Sid, Muted: true},
+			"RoomService/MutePublishedTrack":      &livekit.MuteRoomTrackRequest{Room: "standup", Identity: "ann", TrackSid: audio.Info.Sid, Muted: true},
 			"RoomService/RemoveParticipant":       &livekit.RoomParticipantIdentity{Room: "standup", Identity: "ann"},
 			"RoomService/SendData":                &livekit.SendDataRequest{Room: "standup", Data: []byte("a")},
 			"RoomService/UpdateParticipant":       &livekit.UpdateParticipantRequest{Room: "standup", Identity: "ann", Name: "A"},
@@ -82,8 +82,8 @@ func TestServerAPIRefusals(t *testing.T) {
 			"RoomService/CreateRoom":         &livekit.CreateRoomRequest{Name: "another", Metadata: long},
 			"RoomService/UpdateRoomMetadata": &livekit.UpdateRoomMetadataRequest{Room: "standup", Metadata: long},
 		} {
-			if refused(admin, "with long metadata", method, request, "invalid_argument"); !strings.Contains(admin.said, "524288 bytes") {
-				t.Errorf("%s does not name the limit of metadata: %s", method, admin.said)
+			if refused(admin, "with long metadata", method, request, "invalid_argument"); !strings.Contains(admin.lastMessage, "524288 bytes") {
+				t.Errorf("%s does not name the limit of metadata: %s", method, admin.lastMessage)
 			}
 		}
 
@@ -100,7 +100,7 @@ func TestServerAPIRefusals(t *testing.T) {
 			"RoomService/RemoveParticipant":  &livekit.RoomParticipantIdentity{Room: "standup"},
 			"RoomService/UpdateParticipant":  &livekit.UpdateParticipantRequest{Room: "standup", Name: "A"},
 		} {
-			refused(admin, "without whom", method, request, "not_found")
+			refused(admin, "without a target", method, request, "not_found")
 		}
 
 		for i, after := range state() {
@@ -109,8 +109,8 @@ func TestServerAPIRefusals(t *testing.T) {
 			}
 		}
 
-		// Nobody but Paris can act on ann. It has to answer before it is asked to, so nothing waits on the way there
-		// until the network is back.
+		// Only Paris can act on ann. The API node checks that Paris responds before sending it the request, so no
+		// request stays queued and runs once the network recovers.
 		c.Net.Cut("paris", "lyon")
 		c.Net.Cut("paris", "brest")
 		for _, method := range []string{"MutePublishedTrack", "RemoveParticipant", "UpdateParticipant"} {

@@ -11,30 +11,30 @@ import (
 	"maille/node"
 )
 
-// lines keeps what is written to it.
-type lines struct {
-	mu  sync.Mutex // guards all
-	all strings.Builder
+// logBuffer is a buffer that is safe for concurrent use.
+type logBuffer struct {
+	mu  sync.Mutex // guards buf
+	buf strings.Builder
 }
 
-func (l *lines) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.all.Write(p)
+	return l.buf.Write(p)
 }
 
-func (l *lines) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.all.String()
+	return l.buf.String()
 }
 
-// Nodes that start, serve a meeting and stop log no warning.
+// Nodes log no warnings while they start, serve a meeting and stop.
 func TestQuietLogs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var told, warned lines
-		info := slog.NewTextHandler(&told, nil)
-		warn := slog.NewTextHandler(&warned, &slog.HandlerOptions{Level: slog.LevelWarn})
+		var infoLog, warnLog logBuffer
+		info := slog.NewTextHandler(&infoLog, nil)
+		warn := slog.NewTextHandler(&warnLog, &slog.HandlerOptions{Level: slog.LevelWarn})
 		c := start(t, 47, 20*time.Millisecond, func(o *node.Options) { o.Log = slog.New(slog.NewMultiHandler(info, warn)) }, "paris", "lyon", "marseille")
 		ann, bob := c.Join("paris", "standup", "ann"), c.Join("lyon", "standup", "bob")
 		v := ann.PublishVideo(1, 30, 1000)
@@ -43,10 +43,10 @@ func TestQuietLogs(t *testing.T) {
 		bob.Close()
 		time.Sleep(30 * time.Second)
 		c.Close()
-		if told.String() == "" {
+		if infoLog.String() == "" {
 			t.Error("nothing is logged")
 		}
-		if w := warned.String(); w != "" {
+		if w := warnLog.String(); w != "" {
 			t.Errorf("warnings:\n%s", w)
 		}
 	})

@@ -21,7 +21,7 @@ import (
 	"maille/relay/track"
 )
 
-// noRooms is a node that serves nothing.
+// noRooms is a link handler that serves no tracks.
 type noRooms struct{}
 
 func (noRooms) Up(*link.Session)                      {}
@@ -31,19 +31,18 @@ func (noRooms) Serve(*link.Session, link.TrackRef) (*track.Track, error) {
 	return nil, errors.New("nothing here")
 }
 
-// A node with a valid certificate requests tracks that it may not have. Each request is refused,
-// and the status of the other node shows how many and why, although the requesting node is not in
-// gossip.
+// A node with a valid certificate requests tracks that it is not entitled to. Every request is refused, and the
+// refusing node's status shows the count and the reasons, even though the requesting node is not a gossip member.
 func TestTracksNotServedAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 21, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
-		sound := ann.PublishAudio(20)
+		audio := ann.PublishAudio(20)
 		cleo := c.Join("paris", "standup", "cleo")
 		open := cleo.PublishAudio(20)
 		bob := c.Join("lyon", "retro", "bob")
 		far := bob.PublishAudio(20)
-		// Only bob may subscribe to ann, and he is in another room. So no node may get her audio.
+		// Only bob may subscribe to ann, and he is in another room, so no node is entitled to her audio.
 		ann.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SubscriptionPermission{
 			SubscriptionPermission: &livekit.SubscriptionPermission{
 				TrackPermissions: []*livekit.TrackPermission{{ParticipantIdentity: "bob", AllTracks: true}},
@@ -68,8 +67,8 @@ func TestTracksNotServedAreRefused(t *testing.T) {
 		if s == nil {
 			t.Fatal("no link to paris")
 		}
-		// It knows the room's instance, which placement tells any node that asks, and says that
-		// it serves it; a node that gossip does not know is not believed.
+		// eve knows the room's SID and epoch, which placement reveals to any node, and claims to serve the room. The
+		// claim is rejected because eve is not a gossip member.
 		shown := c.Show("paris", "standup")
 		claim, err := proto.Marshal(&roompb.RoomMessage{
 			RoomSid: shown.Room.Sid, Epoch: shown.Room.Epoch, Body: &roompb.RoomMessage_Want{Want: &roompb.SnapshotRequest{}},
@@ -83,11 +82,11 @@ func TestTracksNotServedAreRefused(t *testing.T) {
 			t.Errorf("%v claims to serve the room refused, want 1", n)
 		}
 		asked := []struct{ name, room, id string }{
-			{"a room that nobody serves", "nowhere", sound.Info.Sid},
+			{"a room that nobody serves", "nowhere", audio.Info.Sid},
 			{"a room served elsewhere", "retro", far.Info.Sid},
 			{"a track of another room", "standup", far.Info.Sid},
 			{"a track that does not exist", "standup", "TR_none"},
-			{"a track that nobody may have", "standup", sound.Info.Sid},
+			{"a track that nobody may have", "standup", audio.Info.Sid},
 			{"a track for all, of a room that it does not serve", "standup", open.Info.Sid},
 		}
 		for _, a := range asked {
@@ -123,10 +122,9 @@ func TestTracksNotServedAreRefused(t *testing.T) {
 	})
 }
 
-// With the gossip key but without a certificate, a node can only announce itself. It gets no
-// participants, the meeting page does not list it, and joins are not slower. The status shows
-// that it is not part of Raft.
-func TestNameOfGossipAloneServesNobody(t *testing.T) {
+// A node that has the gossip key but no certificate can only announce itself. It is assigned no participants, is not
+// listed on the meeting page and does not slow down joins. The status shows that it is not a Raft member.
+func TestGossipOnlyNodeGetsNoParticipants(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 22, 20*time.Millisecond, "paris", "lyon")
 		host := c.Net.Host("eve", "brest", "10.0.99.1")
@@ -147,9 +145,9 @@ func TestNameOfGossipAloneServesNobody(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		for _, entry := range []string{"paris", "lyon"} {
-			began := time.Now()
+			startedAt := time.Now()
 			one := c.Join(entry, "of-"+entry, "ann", "brest")
-			if d := time.Since(began); d > time.Second {
+			if d := time.Since(startedAt); d > time.Second {
 				t.Errorf("the join through %s took %v", entry, d)
 			}
 			if at := livekit.NodeOf(one.Join().Participant); at == "eve" || at == "" {

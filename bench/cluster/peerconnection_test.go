@@ -11,9 +11,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// bothForms runs a test with clients that have two peer connections, and with clients that have
-// one.
-func bothForms(t *testing.T, f func(t *testing.T, start starter)) {
+// inBothModes runs a test twice: with clients that use two peer connections, and with clients that use a single one.
+func inBothModes(t *testing.T, f func(t *testing.T, start starter)) {
 	for name, single := range map[string]bool{"two connections": false, "one connection": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -27,17 +26,17 @@ func bothForms(t *testing.T, f func(t *testing.T, start starter)) {
 	}
 }
 
-// starter is Start, with the form of the clients.
+// starter is like Start, but also sets the clients' peer connection mode.
 type starter func(seed uint64, delay time.Duration, names ...string) *Cluster
 
-// sections counts the m-lines that the node has requested from a client.
-type sections struct {
+// mediaSectionCounter counts the m-lines that the node has requested from a client.
+type mediaSectionCounter struct {
 	mu            sync.Mutex // guards all below
 	audio, video  uint32
 	asked, leaves int
 }
 
-func (s *sections) see(m *livekit.SignalResponse) {
+func (s *mediaSectionCounter) onSignal(m *livekit.SignalResponse) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if r := m.GetMediaSectionsRequirement(); r != nil {
@@ -49,22 +48,22 @@ func (s *sections) see(m *livekit.SignalResponse) {
 	}
 }
 
-// Twelve participants publish on two nodes. A client with one peer connection subscribes to all
-// of them. The node requests the missing m-lines with few messages.
+// Twelve participants publish on two nodes, and a client with a single peer connection subscribes to all of them. The
+// node batches its requests for the missing m-lines into a few messages.
 func TestManyPublishersOneConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 21, 20*time.Millisecond, "paris", "lyon")
 		c.Single = true
-		const people = 12
+		const publishers = 12
 		sids := make(map[string]bool)
-		for i := range people {
+		for i := range publishers {
 			cl := c.Join([]string{"paris", "lyon"}[i%2], "plenary", fmt.Sprint("p", i))
 			a := cl.PublishAudio(20)
 			v := cl.PublishVideo(1, 10, 300)
 			sids[a.Info.Sid], sids[v.Info.Sid] = false, true
 		}
-		var seen sections
-		late := c.JoinWith("paris", "plenary", "late", client.Options{Single: true, OnSignal: seen.see})
+		var seen mediaSectionCounter
+		late := c.JoinWith("paris", "plenary", "late", client.Options{Single: true, OnSignal: seen.onSignal})
 		for sid, video := range sids {
 			if !video {
 				continue // only the loudest audio tracks are sent
@@ -82,16 +81,16 @@ func TestManyPublishersOneConnection(t *testing.T) {
 		}
 		seen.mu.Lock()
 		defer seen.mu.Unlock()
-		if seen.audio != people-3 || seen.video != people-3 || seen.asked > 3 {
-			t.Errorf("asked %d times for %d and %d sections, want %d of each in at most 3", seen.asked, seen.audio, seen.video, people-3)
+		if seen.audio != publishers-3 || seen.video != publishers-3 || seen.asked > 3 {
+			t.Errorf("asked %d times for %d and %d sections, want %d of each in at most 3", seen.asked, seen.audio, seen.video, publishers-3)
 		}
 	})
 }
 
-// A client unsubscribes and subscribes again, and the track uses a free m-line. When others mute
-// or leave, its other tracks continue.
+// When a client unsubscribes and subscribes again, the track reuses a free m-line. The client's other tracks continue
+// when other participants mute or leave.
 func TestSubscribeAgain(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(22, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
 		bob := c.Join("lyon", "standup", "bob")
@@ -125,10 +124,10 @@ func TestSubscribeAgain(t *testing.T) {
 	})
 }
 
-// After a client has lost its WebSocket, it resumes on another one and restarts ICE. Media is
-// interrupted for one or two round trips.
-func TestResumeBothForms(t *testing.T) {
-	bothForms(t, func(t *testing.T, start starter) {
+// A client that has lost its WebSocket resumes on a new one and restarts ICE. Media is interrupted for one or two round
+// trips.
+func TestResumeInBothModes(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(23, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann", "lyon")
 		bob := c.Join("lyon", "standup", "bob")
@@ -139,14 +138,14 @@ func TestResumeBothForms(t *testing.T) {
 			ann.Resume()
 			time.Sleep(5 * time.Second)
 		}
-		// The client learns of changes while it had no WebSocket.
+		// The client catches up on changes that happened while its WebSocket was disconnected.
 		ann.Cut()
 		v := bob.PublishVideo(1, 30, 500)
 		time.Sleep(2 * time.Second)
 		ann.Resume()
 		ann.WaitPackets(v.Info.Sid, 30)
 		bob.More(mine.Info.Sid, 50)
-		// 100 ms of each of the three restarts.
+		// Allow 100 ms of loss for each of the three ICE restarts.
 		if gaps := bob.Track(mine.Info.Sid).Gaps.Load(); gaps > 15 {
 			t.Errorf("bob missed %d packets of ann", gaps)
 		}
@@ -161,8 +160,8 @@ func TestOfferAfterJoin(t *testing.T) {
 		c.Single = true
 		ann := c.Join("paris", "standup", "ann")
 		a := ann.PublishAudio(20)
-		var seen sections
-		bob := c.JoinWith("lyon", "standup", "bob", client.Options{Single: true, LateOffer: true, OnSignal: seen.see})
+		var seen mediaSectionCounter
+		bob := c.JoinWith("lyon", "standup", "bob", client.Options{Single: true, LateOffer: true, OnSignal: seen.onSignal})
 		bob.WaitPackets(a.Info.Sid, 50)
 		seen.mu.Lock()
 		defer seen.mu.Unlock()
@@ -172,8 +171,8 @@ func TestOfferAfterJoin(t *testing.T) {
 	})
 }
 
-// Firefox gets a later track only after it has the SDP answer for its m-line, also if the track
-// began while Firefox had no WebSocket.
+// Firefox is sent a newly published track only after it has the SDP answer for the track's m-line, even if the track
+// was published while its WebSocket was disconnected.
 func TestLaterTracksOfFirefox(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 27, 20*time.Millisecond, "paris", "lyon")

@@ -14,8 +14,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// within returns claims for a room that may be served only in some regions.
-func within(room, who, regions string) *auth.Claims {
+// regionClaims returns claims that restrict a room to the given regions.
+func regionClaims(room, who, regions string) *auth.Claims {
 	c := &auth.Claims{Identity: who, Name: who, Video: &auth.Grants{RoomJoin: true, Room: room}}
 	if regions != "" {
 		c.LimitRegions(regions)
@@ -23,8 +23,8 @@ func within(room, who, regions string) *auth.Claims {
 	return c
 }
 
-// A room is served in the regions that the configuration or its token allow, and nowhere else: not for people in
-// another region, nor around a cut, nor without a quorum, nor after its nodes have failed.
+// A room is served only in the regions that the configuration or the token allows. This also holds for participants in
+// other regions, during a partition, without a quorum, and after the room's nodes have failed.
 func TestRoomStaysInItsRegions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 22, 5*time.Millisecond, func(c *config.Config) {
@@ -47,7 +47,7 @@ func TestRoomStaysInItsRegions(t *testing.T) {
 			}
 			return cl
 		}
-		// livekit-client asks validate for the reason after a refusal.
+		// After a rejected join, livekit-client fetches the reason from /rtc/validate.
 		refused := func(entry string, claims *auth.Claims, want string) {
 			t.Helper()
 			if _, node, err := join(entry, claims); err == nil {
@@ -59,19 +59,19 @@ func TestRoomStaysInItsRegions(t *testing.T) {
 				t.Errorf("%s in %s: HTTP %d %s, want %q", claims.Identity, claims.Video.Room, status, text, want)
 			}
 		}
-		ann := on("paris", within("cabinet-1", "ann", ""), "paris")
-		bob := on("brest", within("cabinet-1", "bob", ""), "brest")
-		on("lyon", within("cabinet-1", "cleo", ""), "paris", "brest")
-		on("lyon", within("cabinet-2", "dora", "brest, lyon"), "brest")
-		refused("lyon", within("cabinet-3", "emil", "lyon"), "the configuration only in brest, paris")
-		on("paris", within("planning", "ann", "lyon"), "lyon")
-		on("paris", within("standup", "ann", ""), "paris")
-		on("lyon", within("standup", "bob", "paris"), "paris")
-		on("lyon", within("standup", "cleo", ""), "paris") // because of bob
-		refused("lyon", within("standup", "dora", "lyon"), "is open in other regions than lyon")
+		ann := on("paris", regionClaims("cabinet-1", "ann", ""), "paris")
+		bob := on("brest", regionClaims("cabinet-1", "bob", ""), "brest")
+		on("lyon", regionClaims("cabinet-1", "cleo", ""), "paris", "brest")
+		on("lyon", regionClaims("cabinet-2", "dora", "brest, lyon"), "brest")
+		refused("lyon", regionClaims("cabinet-3", "emil", "lyon"), "the configuration only in brest, paris")
+		on("paris", regionClaims("planning", "ann", "lyon"), "lyon")
+		on("paris", regionClaims("standup", "ann", ""), "paris")
+		on("lyon", regionClaims("standup", "bob", "paris"), "paris")
+		on("lyon", regionClaims("standup", "cleo", ""), "paris") // bob's token restricted the room to paris
+		refused("lyon", regionClaims("standup", "dora", "lyon"), "is open in other regions than lyon")
 
-		sound := ann.PublishAudio(20)
-		bob.WaitPackets(sound.Info.Sid, 50)
+		audio := ann.PublishAudio(20)
+		bob.WaitPackets(audio.Info.Sid, 50)
 		c.Net.Cut("paris", "brest")
 		time.Sleep(10 * time.Second)
 		for _, x := range crossings(c.Show("paris", "cabinet-1")) {
@@ -81,10 +81,10 @@ func TestRoomStaysInItsRegions(t *testing.T) {
 		}
 		c.Net.Heal("paris", "brest")
 
-		// The client of somebody whose node failed continues through a node outside, which does not serve it.
+		// After her node fails, ann resumes through a node outside the allowed regions. That node must not serve her.
 		c.Kill("paris")
 		time.Sleep(3 * time.Second)
-		again := c.goOn("lyon", ann)
+		again := c.resumeVia("lyon", ann)
 		again.Wait("bob", func() bool { return again.Participants()["bob"] != nil })
 		for _, n := range c.Show("lyon", "cabinet-1").Nodes {
 			for _, p := range n.Participants {
@@ -94,17 +94,17 @@ func TestRoomStaysInItsRegions(t *testing.T) {
 			}
 		}
 		c.Kill("brest")
-		withoutQuorum()
-		refused("lyon", within("cabinet-1", "emil", ""), "try again")
-		refused("lyon", within("cabinet-4", "emil", ""), "try again")
-		refused("lyon", within("new", "emil", "paris"), "try again")
-		on("lyon", within("new", "emil", "lyon"), "lyon")
-		refused("lyon", within("new", "fay", "paris"), "try again")
+		waitQuorumLoss()
+		refused("lyon", regionClaims("cabinet-1", "emil", ""), "try again")
+		refused("lyon", regionClaims("cabinet-4", "emil", ""), "try again")
+		refused("lyon", regionClaims("new", "emil", "paris"), "try again")
+		on("lyon", regionClaims("new", "emil", "lyon"), "lyon")
+		refused("lyon", regionClaims("new", "fay", "paris"), "try again")
 	})
 }
 
-// Without a quorum, a room opens in Paris for a token that allows only Paris, and another one of its name in Lyon. They
-// never merge, whichever is recorded first: somebody has to join again.
+// Without a quorum, a room opens in Paris with a token that allows only Paris, and a room with the same name opens in
+// Lyon. The two never merge, whichever Raft commits first, so one participant has to rejoin.
 func TestRoomsOfDifferentRegionsDoNotMerge(t *testing.T) {
 	for seed := range uint64(3) {
 		synctest.Test(t, func(t *testing.T) {
@@ -113,16 +113,16 @@ func TestRoomsOfDifferentRegionsDoNotMerge(t *testing.T) {
 			for _, p := range pairs {
 				c.Net.Cut(p[0], p[1])
 			}
-			withoutQuorum()
-			ann := c.JoinAs("paris", within("standup", "ann", "paris"))
-			bob := c.JoinAs("lyon", within("standup", "bob", ""))
+			waitQuorumLoss()
+			ann := c.JoinAs("paris", regionClaims("standup", "ann", "paris"))
+			bob := c.JoinAs("lyon", regionClaims("standup", "bob", ""))
 			for _, p := range pairs {
 				c.Net.Heal(p[0], p[1])
 			}
 			for range 60 {
 				time.Sleep(time.Second)
 				if ann.Participants()["bob"] != nil || bob.Participants()["ann"] != nil {
-					t.Fatal("somebody in Lyon meets somebody who may be served in Paris only")
+					t.Fatal("a participant in Lyon shares a room with one who is restricted to Paris")
 				}
 			}
 			gone := 0
@@ -135,7 +135,7 @@ func TestRoomsOfDifferentRegionsDoNotMerge(t *testing.T) {
 			}
 			t.Logf("%d had to join again", gone)
 			if gone != 1 {
-				t.Errorf("%d people had to join again, want 1", gone)
+				t.Errorf("%d participants had to join again, want 1", gone)
 			}
 		})
 	}

@@ -24,13 +24,13 @@ import (
 	"maille/proto/livekit"
 )
 
-// carrier is a phone company with one phone. What the phone does depends on the number.
+// carrier is a mock SIP carrier with a single phone. The dialled number selects the phone's behaviour.
 type carrier struct {
 	*telephone
 	address  string
-	silent   bool                        // it takes several calls, without sound
-	invite   atomic.Pointer[sip.Request] // the last one with the password
-	refused  atomic.Int64                // INVITEs with a wrong one
+	silent   bool                        // accept several calls and send no audio
+	invite   atomic.Pointer[sip.Request] // last authenticated INVITE
+	refused  atomic.Int64                // number of INVITEs with a wrong password
 	canceled atomic.Bool
 	call     atomic.Pointer[sipgo.DialogServerSession]
 	bye      atomic.Pointer[sip.Request]
@@ -43,7 +43,7 @@ func (c *Cluster) carrier(region string) *carrier {
 	host := c.newHost(region)
 	ip := host.IP().String()
 	p := &carrier{telephone: &telephone{c: c, stop: make(chan struct{})}, address: ip}
-	p.keys.Store(new(""))
+	p.digits.Store(new(""))
 	var err error
 	p.sip, err = host.ListenPacket("udp", ip+":5060")
 	check(c.t, err)
@@ -68,14 +68,14 @@ func (c *Cluster) carrier(region string) *carrier {
 		_ = p.call.Load().ReadBye(req, tx)
 	})
 	server.OnRefer(func(req *sip.Request, tx sip.ServerTransaction) {
-		p.sentTo.Store(new(req.GetHeader("Refer-To").Value()))
+		p.transferredTo.Store(new(req.GetHeader("Refer-To").Value()))
 		_ = tx.Respond(sip.NewResponseFromRequest(req, sip.StatusAccepted, "Accepted", nil))
 		notify := sip.NewRequest(sip.NOTIFY, p.call.Load().InviteRequest.Contact().Address)
 		notify.SetBody([]byte("SIP/2.0 200 OK"))
 		_, _ = p.call.Load().Do(c.t.Context(), notify)
 	})
 	go server.ServeUDP(p.sip)
-	synctest.Wait() // until the client knows that socket
+	synctest.Wait() // wait until the SIP client can use this socket
 	return p
 }
 
@@ -113,7 +113,7 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 		"\r\nt=0 0\r\nm=audio 4000 RTP/AVP 0 101\r\na=rtpmap:101 telephone-event/8000\r\n"
 	if number == "announcement" {
 		check(p.c.t, s.Respond(sip.StatusSessionInProgress, "Session Progress", []byte(answer+"a=sendonly\r\n")))
-		p.listenTo(req.Body())
+		p.startMedia(req.Body())
 	}
 	rings := 3 * time.Second
 	if number == "away" || number == "announcement" {
@@ -126,7 +126,7 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 	case <-time.After(rings):
 	}
 	if !p.silent {
-		p.listenTo(req.Body())
+		p.startMedia(req.Body())
 	}
 	res := sip.NewSDPResponseFromRequest(s.InviteRequest, []byte(answer))
 	res.AppendHeader(sip.NewHeader("X-Account", "7"))
@@ -134,8 +134,8 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 	check(p.c.t, s.WriteResponse(res))
 }
 
-// listenTo begins to send sound to a node, and to hear what it sends.
-func (p *telephone) listenTo(description []byte) {
+// startMedia starts sending and receiving RTP with the node in the given SDP.
+func (p *telephone) startMedia(description []byte) {
 	var d sdp.SessionDescription
 	check(p.c.t, d.Unmarshal(description))
 	p.node = netip.AddrPortFrom(netip.MustParseAddr(d.ConnectionInformation.Address.Address), uint16(d.MediaDescriptions[0].MediaName.Port.Value))
@@ -153,17 +153,17 @@ func (b *backend) trunk(address, password string) string {
 	return out.SipTrunkId
 }
 
-func callsOut(cfg *config.Config) { cfg.SIP.Port = 5060 }
+func enableSIP(cfg *config.Config) { cfg.SIP.Port = 5060 }
 
-// Someone in a meeting has the server call a phone. Whoever answers is a participant, who hears the others and is heard.
-func TestCallOut(t *testing.T) {
+// The server dials out to a phone from a meeting. The callee becomes a participant with two-way audio.
+func TestOutboundCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := StartWith(t, 203, 20*time.Millisecond, callsOut, "paris", "lyon", "brest")
+		c := StartWith(t, 203, 20*time.Millisecond, enableSIP, "paris", "lyon", "brest")
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", SIPAdmin: true, SIPCall: true})
 		phone := c.carrier("lyon")
 		trunk := api.trunk(phone.address, carrierPassword)
 		var mu sync.Mutex
-		var statuses []string // that ann saw
+		var statuses []string // call statuses that ann observed
 		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: func(m *livekit.SignalResponse) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -206,20 +206,20 @@ func TestCallOut(t *testing.T) {
 		check(t, err)
 		ann.PublishTrack(out, &livekit.AddTrackRequest{Cid: "mic", Type: livekit.TrackType_AUDIO, Source: livekit.TrackSource_MICROPHONE, DisableRed: true})
 		stop := sendTone(t, out, tones[1])
-		phone.hears(1, true)
+		phone.waitTone(1, true)
 		stop()
 
 		check(t, ann.SendPacket(true, &livekit.DataPacket{Value: &livekit.DataPacket_SipDtmf{SipDtmf: &livekit.SipDTMF{Code: 5, Digit: "5"}}}))
-		ann.Wait("keys at the phone", func() bool { return *phone.keys.Load() == "12#5" })
+		ann.Wait("DTMF digits at the phone", func() bool { return *phone.digits.Load() == "12#5" })
 		phone.press("9")
-		ann.Wait("a key of the phone", func() bool {
+		ann.Wait("a DTMF digit from the phone", func() bool {
 			return slices.ContainsFunc(ann.Data(), func(p *livekit.DataPacket) bool {
 				return p.GetSipDtmf().GetDigit() == "9" && p.ParticipantIdentity == "guest"
 			})
 		})
 
 		api.do("SIP/TransferSIPParticipant", &livekit.TransferSIPParticipantRequest{RoomName: "standup", ParticipantIdentity: "guest", TransferTo: "tel:+33602"}, new(emptypb.Empty))
-		if to := phone.sentTo.Load(); to == nil || *to != "<tel:+33602>" {
+		if to := phone.transferredTo.Load(); to == nil || *to != "<tel:+33602>" {
 			t.Errorf("transferred to %v", to)
 		}
 		ann.Wait("the end of the call", func() bool { return len(ann.Participants()) == 0 && phone.ended.Load() })
@@ -235,10 +235,10 @@ func TestCallOut(t *testing.T) {
 	})
 }
 
-// The meeting hears what a phone company says instead of an answer, such as that a number does not exist.
+// The room hears early media from the carrier, such as an announcement that the number does not exist.
 func TestEarlyMedia(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := StartWith(t, 205, 20*time.Millisecond, callsOut, "paris")
+		c := StartWith(t, 205, 20*time.Millisecond, enableSIP, "paris")
 		api := c.backend("paris", &auth.Grants{RoomAdmin: true, Room: "standup", SIPAdmin: true, SIPCall: true})
 		phone := c.carrier("paris")
 		phone.tone.Store(tones[0])
@@ -258,15 +258,15 @@ func TestEarlyMedia(t *testing.T) {
 	})
 }
 
-// Whoever asks for a call learns why nobody answered, and the participant leaves.
-func TestCallOutFails(t *testing.T) {
+// When an outbound call is not answered, the API returns the reason and the SIP participant leaves the room.
+func TestOutboundCallFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := StartWith(t, 204, 20*time.Millisecond, callsOut, "paris", "lyon", "brest")
+		c := StartWith(t, 204, 20*time.Millisecond, enableSIP, "paris", "lyon", "brest")
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", SIPAdmin: true, SIPCall: true})
 		phone := c.carrier("lyon")
 		phone.silent = true
 		trunk, wrong := api.trunk(phone.address, carrierPassword), api.trunk(phone.address, "wrong")
-		var ends atomic.Int64 // of calls, that ann saw
+		var ends atomic.Int64 // number of hangups that ann observed
 		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: func(m *livekit.SignalResponse) {
 			for _, p := range m.GetUpdate().GetParticipants() {
 				if p.Attributes["sip.callStatus"] == "hangup" && p.State == livekit.ParticipantInfo_ACTIVE {

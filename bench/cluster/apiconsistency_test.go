@@ -12,12 +12,12 @@ import (
 	"maille/proto/livekit"
 )
 
-// A back end that goes on at once through the same node gets what it has just written, also where that node is
-// neither the Raft leader nor one that serves the room.
-func TestBackEndSeesWhatItWrote(t *testing.T) {
+// A backend reads its own writes immediately if it calls the same node, even if that node is not the Raft leader and
+// does not serve the room.
+func TestServerAPIReadsOwnWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 93, 20*time.Millisecond, "paris", "lyon", "brest")
-		time.Sleep(5 * time.Second) // a node that has just started ends its drain
+		time.Sleep(5 * time.Second) // a node that has just started would cancel the drain
 		_, others := c.Leader()
 		entry := c.Nodes[others[0]]
 		for _, serves := range []string{"entry", "another node"} {
@@ -31,7 +31,7 @@ func TestBackEndSeesWhatItWrote(t *testing.T) {
 				ok("RoomService/ListRooms", new(livekit.ListRoomsRequest), list)
 				return list.Rooms
 			}
-			// Each step ends with the deletion of the room, and the next one begins with a new one of its name.
+			// Each step runs in a new room with the same name, which is deleted afterwards.
 			for _, step := range []func(){
 				func() {
 					if got := rooms(); len(got) != 1 {
@@ -62,7 +62,7 @@ func TestBackEndSeesWhatItWrote(t *testing.T) {
 				},
 				func() {
 					info, until := new(livekit.EgressInfo), time.Now().Add(300*time.Millisecond)
-					c.Net.Drop(func(from, to netip.AddrPort, _ []byte) bool { // the link brings the new recording late
+					c.Net.Drop(func(from, to netip.AddrPort, _ []byte) bool { // delay the new recording's announcement on the inter-node link
 						return from.Port() == linkPort && to.Port() == linkPort && time.Now().Before(until)
 					})
 					ok("Egress/StartTrackCompositeEgress", &livekit.TrackCompositeEgressRequest{
@@ -100,9 +100,9 @@ func TestBackEndSeesWhatItWrote(t *testing.T) {
 	})
 }
 
-// A participant whom a back end removed cannot come back with the same token through the node that it asked,
-// although the link on which nodes tell each other about revocations has just failed.
-func TestRemovedParticipantIsRefusedAtOnce(t *testing.T) {
+// A participant removed by a backend cannot rejoin with the same token through the node that handled the API call, even
+// if the link that propagates revocations has just failed.
+func TestRemovedParticipantIsRejectedImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 94, 20*time.Millisecond, "paris", "lyon", "brest")
 		ann := c.Join("paris", "standup", "ann")
@@ -118,5 +118,5 @@ func TestRemovedParticipantIsRefusedAtOnce(t *testing.T) {
 	})
 }
 
-// linkPort is where nodes take the links of others.
+// linkPort is the port on which nodes accept inter-node links.
 const linkPort = 7883

@@ -11,13 +11,13 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// An operator moves the people of one room from a node, and closes the room.
+// An operator moves a room's participants off a node and then closes the room.
 func TestOperatorMovesAndClosesARoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 66, 20*time.Millisecond, "paris", "lyon", "brest")
-		ann := c.mover("paris", "ann")
+		ann := c.joinMigratable("paris", "ann")
 		time.Sleep(time.Second)
-		c.operators("lyon")
+		c.installOperatorCert("lyon")
 		operator := c.Nodes["lyon"].Node.Admin() // any node with an operator's certificate will do
 		costs, err := operator.Explain(t.Context(), &adminpb.ExplainRequest{Room: "standup", Region: "paris"})
 		if err != nil || len(costs.Nodes) != 3 || costs.Nodes[0].Node != "paris" || !costs.Nodes[0].Serves || costs.Nodes[0].Cost >= costs.Nodes[1].Cost {
@@ -28,7 +28,7 @@ func TestOperatorMovesAndClosesARoom(t *testing.T) {
 			t.Fatalf("moved %v, %v", moved, err)
 		}
 		<-ann.Left()
-		again := c.goOn("paris", ann)
+		again := c.resumeVia("paris", ann)
 		ann.Drop()
 		time.Sleep(5 * time.Second)
 		if _, err := operator.CloseRoom(t.Context(), &adminpb.CloseRoomRequest{Room: "standup"}); err != nil {
