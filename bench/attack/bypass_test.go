@@ -12,12 +12,12 @@ import (
 	"maille/proto/livekit"
 )
 
-// bytesTo counts the bytes of media that are sent to a client.
-func (s *siege) mediaTo(ip netip.Addr) func() int {
+// countMediaTo returns a function that reports how many RTP packets the node has sent to ip since the previous call.
+func (s *fixture) countMediaTo(ip netip.Addr) func() int {
 	var mu sync.Mutex
 	packets := 0
 	s.tap(func(from, to netip.AddrPort, b []byte) {
-		if p := (seen{from, to, b}); from == s.media && to.Addr() == ip && p.rtp() {
+		if p := (datagram{from, to, b}); from == s.media && to.Addr() == ip && p.rtp() {
 			mu.Lock()
 			packets++
 			mu.Unlock()
@@ -36,19 +36,19 @@ func subscribe(sids []string, on bool) *livekit.SignalRequest {
 	return &livekit.SignalRequest{Message: &livekit.SignalRequest_Subscription{Subscription: &livekit.UpdateSubscription{TrackSids: sids, Subscribe: on}}}
 }
 
-func (s *siege) victimSids() (out []string) {
+func (s *fixture) victimSids() (out []string) {
 	for _, f := range s.flows {
 		out = append(out, f.sent.Info.Sid)
 	}
 	return out
 }
 
-// A client subscribes to tracks of another room by their sid, with every request that has one. It
-// gets no packet and no information.
+// A client names the track SIDs of another room in every request type that takes one. It receives no media and no
+// information about that room.
 func TestSubscribeAcrossRooms(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		eve := s.join("lobby", "eve")
-		packets := s.mediaTo(netip.MustParseAddr("10.1.0.4"))
+		packets := s.countMediaTo(netip.MustParseAddr("10.1.0.4"))
 		sids := s.victimSids()
 		eve.Send(subscribe(sids, true))
 		eve.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Subscription{Subscription: &livekit.UpdateSubscription{
@@ -68,12 +68,12 @@ func TestSubscribeAcrossRooms(t *testing.T) {
 	})
 }
 
-// A client without the right to subscribe gets no media, whatever it requests.
+// A client without the subscribe grant receives no media, whatever it requests.
 func TestSubscribeWithoutGrant(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		no := false
 		eve := s.joinAs(&auth.Claims{Identity: "eve", Video: &auth.Grants{RoomJoin: true, Room: victims, CanSubscribe: &no}})
-		packets := s.mediaTo(netip.MustParseAddr("10.1.0.4"))
+		packets := s.countMediaTo(netip.MustParseAddr("10.1.0.4"))
 		eve.Send(subscribe(s.victimSids(), true))
 		time.Sleep(5 * time.Second)
 		if n := packets(); n > 0 {
@@ -82,24 +82,24 @@ func TestSubscribeWithoutGrant(t *testing.T) {
 	})
 }
 
-// After a publisher has forbidden a subscription, packets stop within 100 ms. Another request and
-// NACKs do not bring any.
+// After a publisher revokes a subscription permission, packets stop within 100 ms. Neither resubscribing nor NACKs
+// yield any more.
 func TestSubscriptionRevoked(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		eve, ssrc := s.watcher("eve")
 		at := netip.MustParseAddr("10.1.0.4")
 		newest := s.newest(at, ssrc)
 		var mu sync.Mutex
 		var last time.Time
 		s.tap(func(from, to netip.AddrPort, b []byte) {
-			if p := (seen{from, to, b}); from == s.media && to.Addr() == at && p.rtp() && binary.BigEndian.Uint32(b[8:]) == ssrc {
+			if p := (datagram{from, to, b}); from == s.media && to.Addr() == at && p.rtp() && binary.BigEndian.Uint32(b[8:]) == ssrc {
 				mu.Lock()
 				last = time.Now()
 				mu.Unlock()
 			}
 		})
 		time.Sleep(time.Second)
-		// bob may still subscribe, and must notice nothing.
+		// bob keeps his permission and must be unaffected.
 		s.ann.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SubscriptionPermission{
 			SubscriptionPermission: &livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{
 				{ParticipantIdentity: "bob", AllTracks: true},
@@ -119,9 +119,9 @@ func TestSubscriptionRevoked(t *testing.T) {
 	})
 }
 
-// A hidden participant is in no list, and nobody can subscribe to its tracks.
+// A hidden participant appears in no participant list, and its tracks cannot be subscribed to.
 func TestHiddenStaysHidden(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		ghost := s.joinAs(&auth.Claims{Identity: "ghost", Video: &auth.Grants{RoomJoin: true, Room: victims, Hidden: true}})
 		r, info := s.rogue(ghost, "audio/opus")
 		for seq := range uint16(100) {
@@ -140,16 +140,16 @@ func TestHiddenStaysHidden(t *testing.T) {
 	})
 }
 
-// After a client has unsubscribed from a track, neither feedback nor track settings bring packets
-// of it.
+// After a client unsubscribes from a track, it cannot obtain the track's packets through RTCP feedback or track
+// settings.
 func TestPeekingUnsubscribed(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		eve, ssrc := s.watcher("eve")
 		newest := s.newest(netip.MustParseAddr("10.1.0.4"), ssrc)
 		time.Sleep(time.Second)
 		eve.Send(subscribe(s.victimSids(), false))
 		time.Sleep(time.Second)
-		packets := s.mediaTo(netip.MustParseAddr("10.1.0.4"))
+		packets := s.countMediaTo(netip.MustParseAddr("10.1.0.4"))
 		for range 50 {
 			eve.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_TrackSetting{TrackSetting: &livekit.UpdateTrackSettings{
 				TrackSids: s.victimSids(), Quality: livekit.VideoQuality_HIGH, Width: 1280, Height: 720,

@@ -11,60 +11,60 @@ import (
 	"maille/proto/livekit"
 )
 
-// maxLate is the highest allowed delay of a victim's message.
-const maxLate = 60 * time.Millisecond
+// maxLatency is the maximum allowed latency of a victim's data message.
+const maxLatency = 60 * time.Millisecond
 
-// talk has the messages from ann to bob during an attack.
-type talk struct {
-	s           *siege
-	sent        []time.Time
-	read, heard int // of bob's messages; of ann's among them
-	worst       time.Duration
+// dataProbe tracks the data messages that ann sends to bob during an attack.
+type dataProbe struct {
+	s             *fixture
+	sent          []time.Time
+	read, fromAnn int // messages that bob received: in total, and from ann
+	worst         time.Duration
 }
 
-func (s *siege) talk() *talk {
+func (s *fixture) newDataProbe() *dataProbe {
 	s.t.Helper()
 	s.ann.OpenData()
-	return &talk{s: s}
+	return &dataProbe{s: s}
 }
 
-// say sends the next message.
-func (k *talk) say() {
+// send sends the next message.
+func (k *dataProbe) send() {
 	k.s.t.Helper()
 	k.sent = append(k.sent, time.Now())
 	k.s.ann.SendData(true, binary.BigEndian.AppendUint32(nil, uint32(len(k.sent)-1)))
 }
 
-// listen reads the messages that bob has received.
-func (k *talk) listen() {
+// receive processes the messages that bob has received since the last call.
+func (k *dataProbe) receive() {
 	k.s.t.Helper()
 	all := k.s.bob.Data()
 	for _, p := range all[k.read:] {
 		if p.ParticipantIdentity != "ann" {
 			continue
 		}
-		if n := int(binary.BigEndian.Uint32(p.GetUser().GetPayload())); n != k.heard {
-			k.s.t.Fatalf("message %d of ann's after %d others", n, k.heard)
+		if n := int(binary.BigEndian.Uint32(p.GetUser().GetPayload())); n != k.fromAnn {
+			k.s.t.Fatalf("message %d of ann's after %d others", n, k.fromAnn)
 		}
-		k.worst = max(k.worst, time.Since(k.sent[k.heard]))
-		k.heard++
+		k.worst = max(k.worst, time.Since(k.sent[k.fromAnn]))
+		k.fromAnn++
 	}
 	k.read = len(all)
 }
 
 // verify checks that every message arrived once, in order and in time.
-func (k *talk) verify() {
+func (k *dataProbe) verify() {
 	k.s.t.Helper()
-	if k.heard != len(k.sent) || k.worst > maxLate {
-		k.s.t.Errorf("bob has %d of %d of ann's messages, one of them %v late", k.heard, len(k.sent), k.worst)
+	if k.fromAnn != len(k.sent) || k.worst > maxLatency {
+		k.s.t.Errorf("bob has %d of %d of ann's messages, one of them %v late", k.fromAnn, len(k.sent), k.worst)
 	}
 }
 
-// A client sends 10,000 small messages per second to everybody, half of them reliable. The node
-// limits the rate before it forwards them.
+// A client broadcasts 10,000 small messages per second, half of them reliable. The node rate-limits them before
+// forwarding.
 func TestDataFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
-		talk := s.talk()
+	runAttack(t, func(s *fixture) {
+		probe := s.newDataProbe()
 		eve := s.join(victims, "eve")
 		eve.OpenData()
 		const seconds, each = 3, 10
@@ -73,58 +73,58 @@ func TestDataFlood(t *testing.T) {
 				eve.SendData(ms%2 == 0, []byte("spam"))
 			}
 			if ms%50 == 0 {
-				talk.say()
+				probe.send()
 			}
 			time.Sleep(time.Millisecond)
-			talk.listen()
+			probe.receive()
 		}
 		time.Sleep(time.Second)
-		talk.listen()
-		talk.verify()
-		// The limit is 300 of each kind per second and a burst of as many, see rtc.dataRate.
-		if spam, most := talk.read-talk.heard, 2*(300+(seconds+1)*300); spam > most {
-			t.Errorf("%d of %d messages of the flood came to bob, want at most %d", spam, seconds*1000*each, most)
+		probe.receive()
+		probe.verify()
+		// The limit is 300 messages of each kind per second, with a burst of 300; see rtc.dataRate.
+		if spam, limit := probe.read-probe.fromAnn, 2*(300+(seconds+1)*300); spam > limit {
+			t.Errorf("%d of %d messages of the flood came to bob, want at most %d", spam, seconds*1000*each, limit)
 		}
 		s.wantRefused("data", 1000)
-		s.wantRefused("chunk", 100) // as many wait for their reader as may
+		s.wantRefused("chunk", 100) // the queue of unread messages is full
 		s.wantRefused("backlog", 300)
 	})
 }
 
-// A client does not read its data channel while another sends at the highest allowed rate. The
-// node stores a limited number of messages for it and then ends its session.
+// A client does not read its data channel while another sends at the maximum allowed rate. The node queues a limited
+// number of messages for it and then closes its session.
 func TestUnreadData(t *testing.T) {
-	besiege(t, func(s *siege) {
-		talk := s.talk()
-		deaf := s.join(victims, "deaf")
+	runAttack(t, func(s *fixture) {
+		probe := s.newDataProbe()
+		stalled := s.join(victims, "deaf")
 		stop := make(chan struct{})
 		defer close(stop)
-		deaf.Subscriber().OnDataChannel(func(dc *webrtc.DataChannel) {
+		stalled.Subscriber().OnDataChannel(func(dc *webrtc.DataChannel) {
 			dc.OnMessage(func(webrtc.DataChannelMessage) { <-stop })
 		})
 		eve := s.join(victims, "eve")
 		eve.OpenData()
-		for range 8 * 60 { // 7 MB, of which the deaf client's transport takes one
+		for range 8 * 60 { // 7 MB, of which the stalled client's transport buffers 1 MB
 			eve.SendData(true, make([]byte, 15_000))
-			talk.say()
+			probe.send()
 			time.Sleep(time.Second / 60)
-			talk.listen()
+			probe.receive()
 		}
 		time.Sleep(time.Second)
-		talk.listen()
-		talk.verify()
-		s.wantTold(deaf, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
+		probe.receive()
+		probe.verify()
+		s.wantLeaveReason(stalled, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 		s.wantRefused("reader", 1)
 	})
 }
 
-// wantTold checks that a client's session ended with a reason and an action.
-func (s *siege) wantTold(c *cluster.Client, why livekit.DisconnectReason, then livekit.LeaveRequest_Action) {
+// wantLeaveReason checks that a client's session ended with the given reason and action.
+func (s *fixture) wantLeaveReason(c *cluster.Client, why livekit.DisconnectReason, then livekit.LeaveRequest_Action) {
 	s.t.Helper()
 	select {
 	case <-c.Left():
 	default:
-		s.t.Fatal("the session goes on")
+		s.t.Fatal("the session is still open")
 	}
 	if err, want := c.Err(), "leave: "+why.String()+" "+then.String(); err == nil || err.Error() != want {
 		s.t.Errorf("left with %v, want %q", err, want)

@@ -1,3 +1,3 @@
-// Package attack tests what malicious clients can do to a running node. During each attack there
-// is a meeting on the node, which must not be disturbed.
+// Package attack tests a running node against malicious clients. Each attack runs alongside a meeting on the same node,
+// which must be unaffected.
 package attack

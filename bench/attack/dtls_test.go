@@ -10,7 +10,7 @@ import (
 	"github.com/pion/ice/v4"
 )
 
-// record returns a DTLS record of the first epoch, which is not encrypted.
+// record returns an unencrypted DTLS record of epoch 0.
 func record(kind byte, seq uint64, body []byte) []byte {
 	b := append([]byte{kind, 0xfe, 0xfd, 10: 0}, 0, 0)
 	binary.BigEndian.PutUint64(b[3:], seq)
@@ -18,7 +18,8 @@ func record(kind byte, seq uint64, body []byte) []byte {
 	return append(b, body...)
 }
 
-// handshake is a message of one, or a piece of it: at from, of size bytes.
+// handshake returns a DTLS record with one handshake fragment: n bytes at offset from of a message that is size bytes
+// long.
 func handshake(seq uint64, message uint16, size, from, n int) []byte {
 	b := make([]byte, 12+n)
 	b[0] = 16 // ClientKeyExchange
@@ -30,9 +31,9 @@ func handshake(seq uint64, message uint16, size, from, n int) []byte {
 	return record(22, seq, b)
 }
 
-// After the DTLS handshake a client sends more handshake messages and fragments, repeats of the
-// last flight, changes of the cipher, and alerts. The node answers and stores almost nothing, and
-// the client's own session continues.
+// After the DTLS handshake, a client sends further handshake messages and fragments, repeats of the last flight,
+// ChangeCipherSpec records and alerts. The node answers and buffers almost none of them, and the client's own session
+// continues.
 func TestHandshakesWithoutEnd(t *testing.T) {
 	const flood = 20_000
 	for name, records := range map[string]func(i int) []byte{
@@ -43,8 +44,8 @@ func TestHandshakesWithoutEnd(t *testing.T) {
 		"alerts":               func(i int) []byte { return record(21, uint64(1000+i), []byte{1, 100}) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			besiege(t, func(s *siege) {
-				talk := s.talk()
+			runAttack(t, func(s *fixture) {
+				probe := s.newDataProbe()
 				eve := s.join(victims, "eve")
 				eve.OpenData()
 				time.Sleep(time.Second)
@@ -55,7 +56,7 @@ func TestHandshakesWithoutEnd(t *testing.T) {
 					}
 				})
 				before := s.refused("record") + s.refused("packet")
-				path := hidden[*ice.Conn](eve.Publisher().SCTP().Transport().ICETransport(), "conn")
+				path := unexportedField[*ice.Conn](eve.Publisher().SCTP().Transport().ICETransport(), "conn")
 				for i := range flood {
 					if _, err := path.Write(records(i)); err != nil {
 						t.Fatal(err)
@@ -64,15 +65,15 @@ func TestHandshakesWithoutEnd(t *testing.T) {
 						time.Sleep(time.Millisecond)
 					}
 					if i%200 == 0 {
-						talk.say()
-						talk.listen()
+						probe.send()
+						probe.receive()
 					}
 				}
 				for range 100 {
 					time.Sleep(10 * time.Millisecond)
-					talk.listen()
+					probe.receive()
 				}
-				talk.verify()
+				probe.verify()
 				if n := answers.Load(); n > 300 {
 					t.Errorf("%d records of a handshake were answered to %d", n, flood)
 				}

@@ -17,16 +17,16 @@ const (
 	descriptorURI = "https://aomediacodec.github.io/av1-rtp-spec/#dependency-descriptor-rtp-header-extension"
 )
 
-// dropped returns how many packets from clients the node has dropped for a reason.
-func (s *siege) dropped(reason string) float64 {
+// dropped returns the number of client packets that the node has dropped for the given reason.
+func (s *fixture) dropped(reason string) float64 {
 	s.t.Helper()
 	time.Sleep(3 * time.Second) // the node updates its metrics every two seconds
 	return s.c.Metrics(node)[fmt.Sprintf("maille_packets_dropped_total{reason=%q,where=%q}", reason, "publication")]
 }
 
-// Header extensions with every error that the format of RFC 8285 allows.
+// A publisher sends header extensions that are malformed in every way that the RFC 8285 format allows.
 func TestHeaderExtensions(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join(victims, "guest")
 		r, _ := s.rogue(guest, webrtc.MimeTypeOpus)
 		rng := rand.New(rand.NewPCG(7, 8))
@@ -41,20 +41,20 @@ func TestHeaderExtensions(t *testing.T) {
 			for i := range body {
 				body[i] = byte(rng.UintN(256))
 			}
-			// A profile of the two-byte family but the one that pion writes element by element:
-			// the bytes are taken as they are.
+			// Use a two-byte header profile other than the one that pion serializes element by element, so that the
+			// bytes are written verbatim.
 			h.ExtensionProfile = 0x1001 + uint16(seq%15)
 			switch seq % 5 {
-			case 0: // one element that claims to go past the end
+			case 0: // an element whose length exceeds the extension block
 				body[0], body[1] = level, 255
-			case 1: // the same one twice
+			case 1: // a duplicate element
 				copy(body, []byte{level, 1, 0, level})
 			case 2: // as many elements as fit
 				clear(body)
 				for i := 0; i+1 < len(body); i += 2 {
 					body[i] = byte(1 + i%255)
 				}
-			case 3: // a level of another length
+			case 3: // an audio level with the wrong length
 				clear(body)
 				copy(body, []byte{level, 0})
 			}
@@ -70,10 +70,9 @@ func TestHeaderExtensions(t *testing.T) {
 	})
 }
 
-// Padding with a length of 0, with more than the packet, and with the whole packet
-// (CVE-2025-49140).
+// A publisher sends padding lengths of 0, of more than the packet, and of the whole packet (CVE-2025-49140).
 func TestPadding(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join(victims, "guest")
 		r, _ := s.rogue(guest, webrtc.MimeTypeOpus)
 		for seq := range uint16(2000) {
@@ -94,10 +93,9 @@ func TestPadding(t *testing.T) {
 	})
 }
 
-// Sequence numbers jump by half of their range, and timestamps by any value. The work for each
-// packet does not grow.
+// Sequence numbers jump by half their range, and timestamps by random amounts. The cost per packet does not increase.
 func TestSequenceJumps(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join(victims, "guest")
 		for _, mime := range []string{webrtc.MimeTypeOpus, webrtc.MimeTypeVP8} {
 			r, info := s.rogue(guest, mime)
@@ -120,12 +118,12 @@ func TestSequenceJumps(t *testing.T) {
 	})
 }
 
-// Random payloads, truncated payload descriptors and too high counts for every codec, with random
-// dependency descriptors.
+// For every codec, a publisher sends random payloads, truncated payload descriptors and excessive counts, along with
+// random dependency descriptors.
 func TestCodecGarbage(t *testing.T) {
 	for _, mime := range []string{webrtc.MimeTypeVP8, webrtc.MimeTypeVP9, webrtc.MimeTypeH264, webrtc.MimeTypeH265, webrtc.MimeTypeAV1, webrtc.MimeTypeOpus} {
 		t.Run(strings.ReplaceAll(mime, "/", "-"), func(t *testing.T) {
-			besiege(t, func(s *siege) {
+			runAttack(t, func(s *fixture) {
 				guest := s.join(victims, "guest")
 				s.wantEnabled(guest, mime)
 				r, _ := s.rogue(guest, mime)
@@ -154,9 +152,9 @@ func TestCodecGarbage(t *testing.T) {
 	}
 }
 
-// Packets with a payload type that was not negotiated reach nobody.
+// Packets with a payload type that was not negotiated are not forwarded.
 func TestForeignPayloadTypes(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join(victims, "guest")
 		r, info := s.rogue(guest, webrtc.MimeTypeOpus)
 		r.send(r.header(1), make([]byte, 60))
@@ -176,10 +174,10 @@ func TestForeignPayloadTypes(t *testing.T) {
 	})
 }
 
-// A client always claims the highest audio level. It is heard, but it is not reported as the
-// speaker all the time, and others are heard, too.
+// Clients constantly claim the maximum audio level. They are not permanently reported as active speakers, and the other
+// participants are still heard.
 func TestLevelAbuse(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		var liars []*cluster.Client
 		for i := range 5 {
 			guest := s.join(victims, fmt.Sprint("liar-", i))

@@ -16,40 +16,39 @@ import (
 	"maille/proto/livekit"
 )
 
-// The attackers of this file are on one node, and the meeting is on two others in other regions.
+// In this file, the attackers connect to one node, and the meeting runs on two other nodes in different regions.
 var mesh = []string{node, "lyon", "brest"}
 
-// linked counts the bytes between two nodes.
-func (s *siege) linked(from, to string) uint64 {
+// linkBytes returns the number of bytes that one node has sent to another.
+func (s *fixture) linkBytes(from, to string) uint64 {
 	return s.c.Net.Stats("node-"+from, "node-"+to).SentBytes
 }
 
-// The nearest node answers NACKs. Endless NACKs of a client cause no traffic to the publisher's
-// node.
-func TestNACKStormAcross(t *testing.T) {
-	besiegeFrom(t, mesh, func(s *siege) {
+// NACKs are answered by the subscriber's own node, so a NACK flood causes no extra traffic from the publisher's node.
+func TestNACKStormAcrossNodes(t *testing.T) {
+	runAttackOn(t, mesh, func(s *fixture) {
 		guest, ssrc := s.watcher("guest")
 		newest := s.newest(netip.MustParseAddr("10.1.0.4"), ssrc)
 		time.Sleep(5 * time.Second)
 		const during = 5 * time.Second
-		before := s.linked("lyon", node)
+		before := s.linkBytes("lyon", node)
 		time.Sleep(during)
-		usual := s.linked("lyon", node) - before
-		before = s.linked("lyon", node)
+		usual := s.linkBytes("lyon", node) - before
+		before = s.linkBytes("lyon", node)
 		for range 500 {
 			s.check(guest.Subscriber().WriteRTCP([]rtcp.Packet{nackBefore(ssrc, uint16(newest.Load()))}))
 			time.Sleep(during / 500)
 		}
-		if got := s.linked("lyon", node) - before; got > usual+usual/5 {
+		if got := s.linkBytes("lyon", node) - before; got > usual+usual/5 {
 			t.Errorf("%d bytes came over the link during the storm, %d before it", got, usual)
 		}
 	})
 }
 
-// Of thousands of keyframe requests, the attacker's node forwards one for each layer in half a
-// second, and the publisher gets no more.
-func TestKeyframeStormAcross(t *testing.T) {
-	besiegeFrom(t, mesh, func(s *siege) {
+// Out of thousands of keyframe requests, the attacker's node forwards at most one per layer every 500 ms, and the
+// publisher receives no more than that.
+func TestKeyframeStormAcrossNodes(t *testing.T) {
+	runAttackOn(t, mesh, func(s *fixture) {
 		guest, ssrc := s.watcher("guest")
 		time.Sleep(time.Second)
 		before := s.video().sent.Keyframes.Load()
@@ -63,9 +62,9 @@ func TestKeyframeStormAcross(t *testing.T) {
 	})
 }
 
-// 149 subscribers on one node request a keyframe of a publisher on another node at the same time.
-func TestKeyframeCrowdAcross(t *testing.T) {
-	besiegeFrom(t, mesh, func(s *siege) {
+// 149 subscribers on one node simultaneously request a keyframe from a publisher on another node.
+func TestKeyframeCrowdAcrossNodes(t *testing.T) {
+	runAttackOn(t, mesh, func(s *fixture) {
 		const crowd = 149
 		type one struct {
 			c    *cluster.Client
@@ -88,7 +87,7 @@ func TestKeyframeCrowdAcross(t *testing.T) {
 			w.c.WaitPackets(sid, 5)
 			all[i].ssrc = s.ssrcOf(w.c, sid)
 		}
-		time.Sleep(2 * time.Second) // the keyframe requests after the joins
+		time.Sleep(2 * time.Second) // let the keyframe requests caused by the joins finish
 		before := s.video().sent.Keyframes.Load()
 		for _, w := range all {
 			s.check(w.c.Subscriber().WriteRTCP([]rtcp.Packet{&rtcp.PictureLossIndication{MediaSSRC: w.ssrc}}))
@@ -101,10 +100,10 @@ func TestKeyframeCrowdAcross(t *testing.T) {
 	})
 }
 
-// A node limits the rate of a flood of data messages before it sends them to other nodes.
-func TestDataFloodAcross(t *testing.T) {
-	besiegeFrom(t, mesh, func(s *siege) {
-		talk := s.talk()
+// A node rate-limits a flood of data messages before relaying them to other nodes.
+func TestDataFloodAcrossNodes(t *testing.T) {
+	runAttackOn(t, mesh, func(s *fixture) {
+		probe := s.newDataProbe()
 		eve := s.join(victims, "eve")
 		eve.OpenData()
 		const seconds, each = 3, 10
@@ -113,60 +112,60 @@ func TestDataFloodAcross(t *testing.T) {
 				eve.SendData(ms%2 == 0, []byte("spam"))
 			}
 			if ms%50 == 0 {
-				talk.say()
+				probe.send()
 			}
 			time.Sleep(time.Millisecond)
-			talk.listen()
+			probe.receive()
 		}
 		for range 100 {
 			time.Sleep(10 * time.Millisecond)
-			talk.listen()
+			probe.receive()
 		}
-		talk.verify()
-		if spam, most := talk.read-talk.heard, 2*(300+(seconds+1)*300); spam > most || spam == 0 {
-			t.Errorf("%d of %d messages of the flood came to bob, want at most %d", spam, seconds*1000*each, most)
+		probe.verify()
+		if spam, limit := probe.read-probe.fromAnn, 2*(300+(seconds+1)*300); spam > limit || spam == 0 {
+			t.Errorf("%d of %d messages of the flood came to bob, want at most %d", spam, seconds*1000*each, limit)
 		}
 		s.wantRefused("backlog", 300)
 	})
 }
 
-// A client changes its metadata all the time. Other nodes and their clients get only some of the
-// changes, and the last one.
-func TestNewsFloodAcross(t *testing.T) {
-	besiegeFrom(t, mesh, func(s *siege) {
-		told := func() uint64 {
+// A client changes its metadata continuously. Other nodes and their clients receive only some of the updates, always
+// including the last one.
+func TestUpdateFloodAcrossNodes(t *testing.T) {
+	runAttackOn(t, mesh, func(s *fixture) {
+		signalledBytes := func() uint64 {
 			return s.c.Net.Stats("node-lyon", "client-1").StreamBytes + s.c.Net.Stats("node-brest", "client-2").StreamBytes
 		}
-		eve := s.talkative("eve")
+		eve := s.joinWithMetadataGrant("eve")
 		time.Sleep(time.Second)
-		before, links := told(), s.linked(node, "lyon")+s.linked(node, "brest")
+		before, links := signalledBytes(), s.linkBytes(node, "lyon")+s.linkBytes(node, "brest")
 		start := time.Now()
 		for i := range 300 {
-			eve.Send(update("", fmt.Sprint(i)+strings.Repeat("m", 60<<10), nil)) // waits: signal.byteRate
+			eve.Send(update("", fmt.Sprint(i)+strings.Repeat("m", 60<<10), nil)) // throttled by signal.byteRate
 			time.Sleep(10 * time.Millisecond)
 		}
 		eve.Send(update("", "the last", nil))
 		seconds := int(time.Since(start)/time.Second) + 1
-		// As TestNewsFlood for clients; between nodes as much for each.
-		if got, most := told()-before, uint64(2*(seconds*32<<10+256<<10+128<<10+64<<10)); got > most {
-			t.Errorf("%d bytes of news in %d s, want at most %d", got, seconds, most)
+		// The limit towards clients is the same as in TestUpdateFlood. Each inter-node link has a similar limit.
+		if got, limit := signalledBytes()-before, uint64(2*(seconds*32<<10+256<<10+128<<10+64<<10)); got > limit {
+			t.Errorf("%d bytes of updates in %d s, want at most %d", got, seconds, limit)
 		}
-		if got, most := s.linked(node, "lyon")+s.linked(node, "brest")-links, uint64(2*(seconds*64<<10+512<<10)); got > most {
-			t.Errorf("%d bytes over links in %d s, want at most %d", got, seconds, most)
+		if got, limit := s.linkBytes(node, "lyon")+s.linkBytes(node, "brest")-links, uint64(2*(seconds*64<<10+512<<10)); got > limit {
+			t.Errorf("%d bytes over links in %d s, want at most %d", got, seconds, limit)
 		}
 		time.Sleep(10 * time.Second)
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
 			if p := c.Participants()["eve"]; p == nil || p.Metadata != "the last" {
-				t.Error("the last change was not told")
+				t.Error("the last change was not delivered")
 			}
 		}
 	})
 }
 
-// A client publishes and unpublishes tracks all the time, which all nodes and clients must learn
-// and negotiate.
-func TestTrackChurnAcross(t *testing.T) {
-	besiegeFrom(t, mesh, func(s *siege) {
+// A client repeatedly publishes and unpublishes tracks, each of which must be announced to all nodes and negotiated
+// with all clients.
+func TestTrackChurnAcrossNodes(t *testing.T) {
+	runAttackOn(t, mesh, func(s *fixture) {
 		eve := s.join(victims, "eve")
 		for i := range 20 {
 			id := fmt.Sprint("churn-", i)
@@ -184,7 +183,7 @@ func TestTrackChurnAcross(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
-			if n := len(c.Participants()["eve"].GetTracks()); n > 1 { // the last has no offer after it
+			if n := len(c.Participants()["eve"].GetTracks()); n > 1 { // no offer follows the last removal
 				t.Errorf("%d tracks are left", n)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/pion/stun/v4"
 )
 
-// attribute is the value of an SDP attribute.
+// attribute returns the value of an SDP attribute.
 func attribute(sdp, name string) string {
 	_, rest, _ := strings.Cut(sdp, "a="+name+":")
 	value, _, _ := strings.Cut(rest, "\r\n")
@@ -19,7 +19,7 @@ func attribute(sdp, name string) string {
 // A client sends valid ICE checks from thousands of addresses, each of which would become a
 // candidate. The node accepts a limited number, and the client's first address continues to work.
 func TestAddressFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join("lobby", "guest")
 		guest.PublishAudio(20)
 		pc := guest.Publisher()

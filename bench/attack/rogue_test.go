@@ -14,8 +14,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// rogue sends packets with any SSRC, sequence number, extensions and payload, encrypted with the
-// keys of a valid session.
+// rogue is a track that sends packets with arbitrary SSRCs, sequence numbers, extensions and payloads, encrypted with
+// the keys of a valid session.
 type rogue struct {
 	kind   webrtc.RTPCodecType
 	mime   string
@@ -23,7 +23,7 @@ type rogue struct {
 	writer webrtc.TrackLocalWriter
 	pt     uint8
 	ssrc   uint32
-	ids    map[string]uint8 // header extensions by URI
+	ids    map[string]uint8 // header extension IDs by URI
 	once   sync.Once
 }
 
@@ -56,19 +56,19 @@ func (r *rogue) header(seq uint16) *rtp.Header {
 
 func (r *rogue) send(h *rtp.Header, payload []byte) { _, _ = r.writer.WriteRTP(h, payload) }
 
-// rogue publishes a track of a client for its packets. Its source is one that is always heard.
-func (s *siege) rogue(c *cluster.Client, mime string) (*rogue, *livekit.TrackInfo) {
+// rogue publishes a rogue track from c. It uses a screen share source, which is exempt from loudest-speaker selection.
+func (s *fixture) rogue(c *cluster.Client, mime string) (*rogue, *livekit.TrackInfo) {
 	s.t.Helper()
 	return s.rogueOf(c, mime, livekit.TrackSource_SCREEN_SHARE)
 }
 
-// rogueMicrophone publishes audio that is ranked by its level.
-func (s *siege) rogueMicrophone(c *cluster.Client) (*rogue, *livekit.TrackInfo) {
+// rogueMicrophone publishes a rogue audio track that is subject to loudest-speaker selection.
+func (s *fixture) rogueMicrophone(c *cluster.Client) (*rogue, *livekit.TrackInfo) {
 	s.t.Helper()
 	return s.rogueOf(c, webrtc.MimeTypeOpus, livekit.TrackSource_MICROPHONE)
 }
 
-func (s *siege) rogueOf(c *cluster.Client, mime string, source livekit.TrackSource) (*rogue, *livekit.TrackInfo) {
+func (s *fixture) rogueOf(c *cluster.Client, mime string, source livekit.TrackSource) (*rogue, *livekit.TrackInfo) {
 	s.t.Helper()
 	r := &rogue{kind: webrtc.RTPCodecTypeVideo, mime: mime, bound: make(chan struct{})}
 	if mime == webrtc.MimeTypeOpus {

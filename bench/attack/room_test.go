@@ -13,25 +13,24 @@ import (
 	"maille/proto/livekit"
 )
 
-// talkative joins a client to the victims' room that may change its own metadata.
-func (s *siege) talkative(identity string) *cluster.Client {
+// joinWithMetadataGrant joins a client to the victims' room with permission to update its own metadata.
+func (s *fixture) joinWithMetadataGrant(identity string) *cluster.Client {
 	yes := true
 	return s.joinAs(&auth.Claims{Identity: identity, Name: identity, Video: &auth.Grants{
 		RoomJoin: true, Room: victims, CanUpdateOwnMetadata: &yes,
 	}})
 }
 
-// signalled counts the bytes of signalling that the node writes to the victims.
-func (s *siege) signalled() uint64 {
+// signalled returns the number of signalling bytes that the node has sent to the victims.
+func (s *fixture) signalled() uint64 {
 	return s.c.Net.Stats("node-"+node, "client-1").StreamBytes + s.c.Net.Stats("node-"+node, "client-2").StreamBytes
 }
 
-// A participant with the largest allowed metadata mutes and unmutes as fast as it can. Each
-// change would send all metadata to everybody. The others get the last change, and only a few of
-// those before.
-func TestNewsFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
-		eve := s.talkative("eve")
+// A participant with very large metadata mutes and unmutes as fast as it can. Without a limit, each change would
+// broadcast all of the metadata. The others receive the last change and only a few of the earlier ones.
+func TestUpdateFlood(t *testing.T) {
+	runAttack(t, func(s *fixture) {
+		eve := s.joinWithMetadataGrant("eve")
 		a := eve.PublishAudio(100)
 		eve.Send(update("", strings.Repeat("m", 60<<10), map[string]string{"a": strings.Repeat("a", 60<<10)}))
 		time.Sleep(time.Second)
@@ -41,16 +40,15 @@ func TestNewsFlood(t *testing.T) {
 			time.Sleep(10 * time.Millisecond)
 		}
 		eve.Send(mute(a.Info.Sid, true))
-		// The limit is 32 kB per second for each victim and a burst of 256 kB. Other messages
-		// come on top.
-		if got, most := s.signalled()-before, uint64(2*(10*32<<10+256<<10+128<<10+64<<10)); got > most {
-			t.Errorf("%d bytes of news in 10 s, want at most %d", got, most)
+		// The limit is 32 kB per second per victim, with a burst of 256 kB. The remainder allows for other messages.
+		if got, limit := s.signalled()-before, uint64(2*(10*32<<10+256<<10+128<<10+64<<10)); got > limit {
+			t.Errorf("%d bytes of updates in 10 s, want at most %d", got, limit)
 		}
 		s.wantRefused("news", 500)
 		time.Sleep(10 * time.Second)
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
 			if p := c.Participants()["eve"]; p == nil || !p.Tracks[0].Muted {
-				t.Errorf("the last change was not told: %v", p.GetTracks())
+				t.Errorf("the last change was not delivered: %v", p.GetTracks())
 			}
 		}
 	})
@@ -66,11 +64,10 @@ func update(name, metadata string, attributes map[string]string) *livekit.Signal
 	}}
 }
 
-// Names, metadata, attributes, track settings and permissions that exceed their limits are
-// refused, and nobody gets them.
-func TestBeyondBounds(t *testing.T) {
-	besiege(t, func(s *siege) {
-		eve := s.talkative("eve")
+// Names, metadata, attributes, track settings and permissions that exceed their limits are rejected and not forwarded.
+func TestOversizedFields(t *testing.T) {
+	runAttack(t, func(s *fixture) {
+		eve := s.joinWithMetadataGrant("eve")
 		long := strings.Repeat("x", 300)
 		many := make([]string, 5000)
 		for i := range many {
@@ -90,7 +87,7 @@ func TestBeyondBounds(t *testing.T) {
 			update("", "", map[string]string{"k": strings.Repeat("v", 65<<10)}),
 			{Message: &livekit.SignalRequest_Subscription{Subscription: &livekit.UpdateSubscription{TrackSids: huge, Subscribe: true}}},
 			{Message: &livekit.SignalRequest_TrackSetting{TrackSetting: &livekit.UpdateTrackSettings{TrackSids: huge}}},
-			// Thousands of wishes in one message: kept, at the cost of their names only.
+			// Settings for thousands of tracks in one message are accepted, and cost only the memory for their SIDs.
 			{Message: &livekit.SignalRequest_TrackSetting{TrackSetting: &livekit.UpdateTrackSettings{TrackSids: many}}},
 			{Message: &livekit.SignalRequest_SubscriptionPermission{SubscriptionPermission: permission}},
 			{Message: &livekit.SignalRequest_SubscriptionPermission{SubscriptionPermission: &livekit.SubscriptionPermission{
@@ -107,10 +104,9 @@ func TestBeyondBounds(t *testing.T) {
 	})
 }
 
-// A client announces 10,000 tracks without sending any, one with a description of a megabyte, and
-// tracks of an unknown kind.
+// A client announces 10,000 tracks without sending media. Some have an unknown kind, and one has a 1 MB description.
 func TestPendingTrackFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		eve := s.join(victims, "eve")
 		for i := range 10000 {
 			eve.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_AddTrack{AddTrack: &livekit.AddTrackRequest{
@@ -129,13 +125,13 @@ func TestPendingTrackFlood(t *testing.T) {
 	})
 }
 
-// One participant joins again and again with its token, each time as a new session.
+// A participant joins repeatedly with the same token, starting a new session each time.
 func TestJoinFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		token := s.c.Token(&auth.Claims{Identity: "eve", Video: &auth.Grants{RoomJoin: true, Room: victims}})
 		refused := 0
 		for range 100 {
-			if s.ask("", token) == 429 {
+			if s.upgradeStatus("", token) == 429 {
 				refused++
 			}
 			time.Sleep(20 * time.Millisecond)
@@ -144,30 +140,30 @@ func TestJoinFlood(t *testing.T) {
 			t.Errorf("%d of 100 joins refused", refused)
 		}
 		s.wantRefused("session", 80)
-		time.Sleep(20 * time.Second) // the accepted sessions end
+		time.Sleep(20 * time.Second) // let the accepted sessions time out
 	})
 }
 
 // A client resumes its own session as fast as it can. Each resume would restart ICE.
 func TestResumeFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		eve := s.join(victims, "eve")
 		token := s.c.Token(&auth.Claims{Identity: "eve", Video: &auth.Grants{RoomJoin: true, Room: victims}})
 		sid := url.QueryEscape(eve.Join().Participant.Sid)
 		for range 60 {
-			s.ask("&reconnect=1&sid="+sid, token)
+			s.upgradeStatus("&reconnect=1&sid="+sid, token)
 			time.Sleep(time.Second)
 		}
-		// Some seconds later eve, who answers nothing, has no media any more: her session ends.
+		// eve answers none of the restarts, so her media fails after a few seconds and her session ends.
 		s.wantRefused("restart", 5)
 		time.Sleep(time.Minute)
 	})
 }
 
-// Names with characters that have a special meaning in paths, queries, logs or HTML. Others get
-// them unchanged, and no label of a metric has them. The logger quotes them.
+// Names may contain characters that are special in paths, queries, logs or HTML. They are passed on unchanged and never
+// appear in a metric label. The logger quotes them.
 func TestNames(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		for _, name := range []string{
 			"../../etc/passwd", "a/b", "a%2fb", "..", "nul\x00byte", "line\r\nbreak: forged", "\u202etxt.exe", "é", "e\u0301",
 			"🦊🦊🦊", "'; DROP TABLE rooms;--", `{job="x"} or vector(1)`, "<script>alert(1)</script>", "*", " ", "%s%n%d", "\x1b[31mred",
@@ -191,7 +187,7 @@ func TestNames(t *testing.T) {
 			{Identity: strings.Repeat("n", signal.MaxName+1), Video: &auth.Grants{RoomJoin: true, Room: "lobby"}},
 			{Identity: "eve", Video: &auth.Grants{RoomJoin: true, Room: strings.Repeat("é", signal.MaxName/2+1)}},
 		} {
-			if status := s.ask("", s.c.Token(long)); status != 400 {
+			if status := s.upgradeStatus("", s.c.Token(long)); status != 400 {
 				t.Errorf("a name that is too long: status %d", status)
 			}
 		}

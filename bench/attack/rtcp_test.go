@@ -15,12 +15,12 @@ import (
 	"github.com/pion/rtcp"
 )
 
-// keyframesIn returns how many keyframe requests a publisher may get in d: one at once, and then
-// one for each layer in half a second.
+// keyframesIn returns the maximum number of keyframe requests that a publisher may receive in d: one immediately, and
+// then one per layer every 500 ms.
 func keyframesIn(d time.Duration) uint64 { return 1 + uint64(d/(500*time.Millisecond)) }
 
 // ssrcOf returns the SSRC with which a client receives a track.
-func (s *siege) ssrcOf(c *cluster.Client, sid string) uint32 {
+func (s *fixture) ssrcOf(c *cluster.Client, sid string) uint32 {
 	s.t.Helper()
 	for _, t := range c.Subscriber().GetReceivers() {
 		if t.Track() != nil && t.Track().ID() == sid {
@@ -31,8 +31,8 @@ func (s *siege) ssrcOf(c *cluster.Client, sid string) uint32 {
 	return 0
 }
 
-// video is a victim's video flow.
-func (s *siege) video() *flow {
+// video returns ann's video flow.
+func (s *fixture) video() *flow {
 	for _, f := range s.flows {
 		if f.name == "video of ann" {
 			return f
@@ -41,8 +41,9 @@ func (s *siege) video() *flow {
 	return nil
 }
 
-// watcher joins a client to the victims' meeting that subscribes to ann.
-func (s *siege) watcher(identity string) (*cluster.Client, uint32) {
+// watcher joins a client to the victims' room and waits until it receives ann's video. It returns the client and the
+// video's SSRC.
+func (s *fixture) watcher(identity string) (*cluster.Client, uint32) {
 	s.t.Helper()
 	guest := s.join(victims, identity)
 	sid := s.video().sent.Info.Sid
@@ -50,9 +51,9 @@ func (s *siege) watcher(identity string) (*cluster.Client, uint32) {
 	return guest, s.ssrcOf(guest, sid)
 }
 
-// One subscriber requests 1,000 keyframes per second, by PLI and by FIR with new numbers.
+// One subscriber requests 1,000 keyframes per second, alternating between PLI and FIR with new sequence numbers.
 func TestKeyframeStorm(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest, ssrc := s.watcher("guest")
 		before := s.video().sent.Keyframes.Load()
 		for i := range 3000 {
@@ -72,7 +73,7 @@ func TestKeyframeStorm(t *testing.T) {
 
 // Many subscribers request a keyframe at the same time. The publisher gets one request.
 func TestKeyframeCrowd(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		type one struct {
 			c    *cluster.Client
 			ssrc uint32
@@ -82,7 +83,7 @@ func TestKeyframeCrowd(t *testing.T) {
 			c, ssrc := s.watcher(fmt.Sprint("guest-", i))
 			crowd = append(crowd, one{c, ssrc})
 		}
-		time.Sleep(5 * time.Second) // the keyframe requests after the joins
+		time.Sleep(5 * time.Second) // let the keyframe requests caused by the joins finish
 		before := s.video().sent.Keyframes.Load()
 		for _, w := range crowd {
 			s.check(w.c.Subscriber().WriteRTCP([]rtcp.Packet{&rtcp.PictureLossIndication{MediaSSRC: w.ssrc}}))
@@ -98,7 +99,7 @@ func TestKeyframeCrowd(t *testing.T) {
 // A subscriber repeatedly sends NACKs for all packets. Retransmissions take at most a tenth of
 // the bytes that it gets, and no packet is retransmitted more than three times.
 func TestNACKStorm(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest, ssrc := s.watcher("guest")
 		time.Sleep(5 * time.Second)
 		known := make(map[uint32]bool)
@@ -109,7 +110,7 @@ func TestNACKStorm(t *testing.T) {
 		var mu sync.Mutex
 		highest := uint16(0)
 		s.tap(func(from, to netip.AddrPort, b []byte) {
-			p := seen{from, to, b}
+			p := datagram{from, to, b}
 			if from != s.media || !p.rtp() || to.Addr() != netip.MustParseAddr("10.1.0.4") {
 				return
 			}
@@ -120,7 +121,7 @@ func TestNACKStorm(t *testing.T) {
 				highest = max(highest, binary.BigEndian.Uint16(b[2:]))
 				first += size
 				times[binary.BigEndian.Uint16(b[2:])]++
-			case !known[binary.BigEndian.Uint32(b[8:])]: // in the retransmission format
+			case !known[binary.BigEndian.Uint32(b[8:])]: // an RTX packet
 				again += size
 			}
 		})
@@ -134,9 +135,9 @@ func TestNACKStorm(t *testing.T) {
 		time.Sleep(3 * time.Second) // the node updates its metrics every two seconds
 		mu.Lock()
 		defer mu.Unlock()
-		// 10 % of what was sent since it came, with the 32 kB that a session begins with.
-		if most := first/10 + videoBytes*30*5/10 + 33<<10; again > most || again == 0 {
-			t.Errorf("%d bytes sent again beside %d, want at most %d", again, first, most)
+		// The budget is 10% of the bytes sent since the guest joined, plus a session's initial burst of 32 kB.
+		if limit := first/10 + videoBytes*30*5/10 + 33<<10; again > limit || again == 0 {
+			t.Errorf("%d bytes sent again beside %d, want at most %d", again, first, limit)
 		}
 		for seq, n := range times {
 			if n > 4 {
@@ -149,10 +150,10 @@ func TestNACKStorm(t *testing.T) {
 	})
 }
 
-// False feedback: transport-wide reports of packets that were never sent, with jumping times,
-// REMB with very low and very high rates, and receiver reports of total loss.
-func TestFeedbackLies(t *testing.T) {
-	besiege(t, func(s *siege) {
+// A subscriber sends false feedback: transport-wide reports with erratic timestamps for packets that were never sent,
+// REMB with extremely low and high bitrates, and receiver reports of total loss.
+func TestFalseFeedback(t *testing.T) {
+	runAttack(t, func(s *fixture) {
 		guest, ssrc := s.watcher("guest")
 		rng := rand.New(rand.NewPCG(3, 4))
 		for i := range 1000 {
@@ -187,9 +188,9 @@ func TestFeedbackLies(t *testing.T) {
 	})
 }
 
-// Invalid RTCP: too large lengths and counts, and unknown types.
+// A client sends malformed RTCP with oversized lengths and counts, and with unknown packet types.
 func TestReportGarbage(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest, ssrc := s.watcher("guest")
 		guest.PublishAudio(20)
 		rng := rand.New(rand.NewPCG(5, 6))
@@ -204,7 +205,7 @@ func TestReportGarbage(t *testing.T) {
 			if len(b) >= 12 {
 				binary.BigEndian.PutUint32(b[8:], ssrc)
 			}
-			if i%4 == 0 { // one that lies about its length, in a datagram of two
+			if i%4 == 0 { // use a wrong length field
 				binary.BigEndian.PutUint16(b[2:], uint16(rng.UintN(1<<16)))
 			}
 			raw := rtcp.RawPacket(b)
@@ -215,10 +216,10 @@ func TestReportGarbage(t *testing.T) {
 	})
 }
 
-// Reports about 2^16 streams that do not exist. Each takes memory of the node until the session
-// ends, so the node soon ends it.
+// A client sends reports about 2^16 nonexistent streams. Each stream uses memory on the node until the session ends, so
+// the node quickly closes the session.
 func TestReportFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join("lobby", "guest")
 		for i := range uint32(1 << 12) {
 			b := &rtcp.ReceiverReport{SSRC: 1}
@@ -237,12 +238,12 @@ func TestReportFlood(t *testing.T) {
 	})
 }
 
-// A client without subscriptions sends keyframe requests and reports about streams of others. No
-// publisher gets them.
+// A client without subscriptions sends keyframe requests and reports about other participants' streams. None of them
+// reaches a publisher.
 func TestFeedbackAboutOthersStreams(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		at := make(map[uint32]bool)
-		for _, p := range s.record(time.Second, func(p seen) bool { return p.from == s.media && p.rtp() }) {
+		for _, p := range s.record(time.Second, func(p datagram) bool { return p.from == s.media && p.rtp() }) {
 			at[binary.BigEndian.Uint32(p.b[8:])] = true
 		}
 		guest := s.join("lobby", "guest")
@@ -261,7 +262,7 @@ func TestFeedbackAboutOthersStreams(t *testing.T) {
 	})
 }
 
-// nackBefore asks for the 272 packets before one.
+// nackBefore returns a NACK for the 272 packets before top.
 func nackBefore(ssrc uint32, top uint16) *rtcp.TransportLayerNack {
 	n := &rtcp.TransportLayerNack{MediaSSRC: ssrc}
 	for seq := top - 16*17; seq != top; seq += 17 {
@@ -270,18 +271,18 @@ func nackBefore(ssrc uint32, top uint16) *rtcp.TransportLayerNack {
 	return n
 }
 
-// newest follows the number of the newest packet of a stream that the node sends.
-func (s *siege) newest(at netip.Addr, ssrc uint32) *atomic.Uint32 {
+// newest tracks the latest sequence number that the node has sent on a stream.
+func (s *fixture) newest(at netip.Addr, ssrc uint32) *atomic.Uint32 {
 	top := new(atomic.Uint32)
 	s.tap(func(from, to netip.AddrPort, b []byte) {
-		if p := (seen{from, to, b}); from == s.media && to.Addr() == at && p.rtp() && binary.BigEndian.Uint32(b[8:]) == ssrc {
+		if p := (datagram{from, to, b}); from == s.media && to.Addr() == at && p.rtp() && binary.BigEndian.Uint32(b[8:]) == ssrc {
 			top.Store(uint32(binary.BigEndian.Uint16(b[2:])))
 		}
 	})
 	return top
 }
 
-// nackAll asks for the last of what a stream has sent, and for a keyframe.
+// nackAll returns a NACK for the most recent packets of a stream, and a keyframe request.
 func nackAll(ssrc uint32, top uint16) []rtcp.Packet {
 	return []rtcp.Packet{nackBefore(ssrc, top), &rtcp.PictureLossIndication{MediaSSRC: ssrc}}
 }

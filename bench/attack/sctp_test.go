@@ -14,31 +14,31 @@ import (
 	"github.com/pion/sctp"
 )
 
-// association is a client's SCTP association, through which it sends invalid packets.
+// association is a client's SCTP association, used to send invalid packets.
 type association struct {
 	conn     *dtls.Conn
 	tag, tsn uint32
 }
 
-// hidden returns an unexported field of pion.
-func hidden[T any](of any, name string) T {
+// unexportedField returns an unexported field of a pion struct.
+func unexportedField[T any](of any, name string) T {
 	f := reflect.ValueOf(of).Elem().FieldByName(name)
 	return reflect.NewAt(f.Type(), unsafe.Pointer(f.UnsafeAddr())).Elem().Interface().(T)
 }
 
-func (s *siege) association(c *cluster.Client) *association {
+func (s *fixture) association(c *cluster.Client) *association {
 	s.t.Helper()
 	c.OpenData()
 	time.Sleep(time.Second)
 	of := c.Publisher().SCTP()
-	a := hidden[*sctp.Association](of, "sctpAssociation")
+	a := unexportedField[*sctp.Association](of, "sctpAssociation")
 	return &association{
-		conn: hidden[*dtls.Conn](of.Transport(), "conn"),
-		tag:  hidden[uint32](a, "peerVerificationTag"), tsn: hidden[uint32](a, "myNextTSN"),
+		conn: unexportedField[*dtls.Conn](of.Transport(), "conn"),
+		tag:  unexportedField[uint32](a, "peerVerificationTag"), tsn: unexportedField[uint32](a, "myNextTSN"),
 	}
 }
 
-// send puts chunks into one packet.
+// send sends the chunks in one SCTP packet.
 func (a *association) send(chunks ...[]byte) error {
 	p := make([]byte, 12, 1200)
 	binary.BigEndian.PutUint16(p, 5000)
@@ -53,7 +53,7 @@ func (a *association) send(chunks ...[]byte) error {
 	return err
 }
 
-// Chunks (RFC 9260, RFC 8260, RFC 6525) and the flags of those that carry messages.
+// Chunk types (RFC 9260, RFC 8260, RFC 6525) and the flags of data chunks.
 const (
 	iData, iForward, reconfig, sack = 64, 194, 130, 3
 
@@ -66,8 +66,8 @@ func chunkOf(kind, flags byte, value []byte) []byte {
 	return c
 }
 
-// piece is a part of a message, as clients that interleave send them.
-func (a *association) piece(flags byte, stream uint16, message, part uint32, n int) []byte {
+// fragment returns an I-DATA chunk, which is a message fragment as sent by clients that use interleaving.
+func (a *association) fragment(flags byte, stream uint16, message, part uint32, n int) []byte {
 	v := make([]byte, 16+n)
 	binary.BigEndian.PutUint32(v, a.tsn)
 	binary.BigEndian.PutUint16(v[4:], stream)
@@ -77,35 +77,35 @@ func (a *association) piece(flags byte, stream uint16, message, part uint32, n i
 	return chunkOf(iData, flags, v)
 }
 
-// Message fragments, lists and requests in SCTP that cause much work. The node limits the work,
-// and ends the session of a client that continues.
+// A client sends SCTP fragments, lists and requests that are expensive to process. The node limits the cost, and closes
+// the session if the client persists.
 func TestChunks(t *testing.T) {
 	for name, packet := range map[string]func(a *association, i uint32) [][]byte{
-		"one message in crumbs": func(a *association, i uint32) (out [][]byte) {
+		"one-byte fragments": func(a *association, i uint32) (out [][]byte) {
 			for j := range uint32(45) {
-				out = append(out, a.piece(0, 1, 0, 1+45*i+j, 1))
+				out = append(out, a.fragment(0, 1, 0, 1+45*i+j, 1))
 			}
 			return out
 		},
-		"messages begun and never ended": func(a *association, i uint32) (out [][]byte) {
+		"incomplete messages": func(a *association, i uint32) (out [][]byte) {
 			for j := range uint32(45) {
-				out = append(out, a.piece(first|byte(i%2)*unordered, 1, 45*i+j, 0, 1))
+				out = append(out, a.fragment(first|byte(i%2)*unordered, 1, 45*i+j, 0, 1))
 			}
 			return out
 		},
-		"nothing in chunks": func(a *association, i uint32) (out [][]byte) {
+		"empty chunks": func(a *association, i uint32) (out [][]byte) {
 			for j := range uint32(45) {
-				out = append(out, a.piece(first, 1, 45*i+j, 0, 0))
+				out = append(out, a.fragment(first, 1, 45*i+j, 0, 0))
 			}
 			return out
 		},
-		"every stream there is": func(a *association, i uint32) (out [][]byte) {
+		"all streams": func(a *association, i uint32) (out [][]byte) {
 			for j := range uint32(45) {
-				out = append(out, a.piece(first|last, uint16(45*i+j), 0, 0, 1))
+				out = append(out, a.fragment(first|last, uint16(45*i+j), 0, 0, 1))
 			}
 			return out
 		},
-		"requests to reset that wait": func(a *association, i uint32) (out [][]byte) {
+		"pending reset requests": func(a *association, i uint32) (out [][]byte) {
 			for j := range uint32(10) {
 				v := []byte{0, 13, 0, 16, 15: 0}
 				binary.BigEndian.PutUint32(v[4:], 10*i+j)
@@ -114,7 +114,7 @@ func TestChunks(t *testing.T) {
 			}
 			return out
 		},
-		"long lists of what is skipped": func(a *association, i uint32) [][]byte {
+		"long I-FORWARD-TSN lists": func(a *association, i uint32) [][]byte {
 			v := make([]byte, 1100)
 			binary.BigEndian.PutUint32(v, a.tsn)
 			a.tsn += 2
@@ -130,8 +130,8 @@ func TestChunks(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			besiege(t, func(s *siege) {
-				talk := s.talk()
+			runAttack(t, func(s *fixture) {
+				probe := s.newDataProbe()
 				eve := s.join(victims, "eve")
 				a := s.association(eve)
 				for i := range uint32(5000) {
@@ -140,17 +140,17 @@ func TestChunks(t *testing.T) {
 					}
 					time.Sleep(time.Millisecond)
 					if i%50 == 0 {
-						talk.say()
+						probe.send()
 					}
-					talk.listen()
+					probe.receive()
 				}
 				for range 100 {
 					time.Sleep(10 * time.Millisecond)
-					talk.listen()
+					probe.receive()
 				}
-				talk.verify()
+				probe.verify()
 				s.wantLeft(eve)
-				if name != "every stream there is" { // rtc.maxClientChannels, at once
+				if name != "all streams" { // that case hits rtc.maxClientChannels immediately
 					s.wantRefused("chunk", 100)
 				}
 			})

@@ -12,8 +12,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// honest returns a usual offer with a microphone and a camera.
-func (s *siege) honest(c *cluster.Client) string {
+// validOffer returns a normal offer with a microphone and a camera.
+func (s *fixture) validOffer(c *cluster.Client) string {
 	s.t.Helper()
 	pc := c.Publisher()
 	for _, k := range []webrtc.RTPCodecType{webrtc.RTPCodecTypeAudio, webrtc.RTPCodecTypeVideo} {
@@ -25,7 +25,7 @@ func (s *siege) honest(c *cluster.Client) string {
 	return offer.SDP
 }
 
-// section is the video m-line of an offer.
+// section returns the video media section of an offer.
 func section(offer string) string { return offer[strings.Index(offer, "m=video"):] }
 
 func indexed(s string, mid int) string {
@@ -34,9 +34,9 @@ func indexed(s string, mid int) string {
 	return s[:i] + fmt.Sprint("a=mid:x", mid) + s[j:]
 }
 
-// Offers that exceed limits or contradict themselves. Each ends only the client's own session.
+// Clients send offers that exceed limits or are inconsistent. Each offer ends only its sender's session.
 func TestOffers(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		for name, change := range map[string]func(offer string) string{
 			"1000 m-lines": func(o string) string {
 				for i := range 1000 {
@@ -65,9 +65,9 @@ func TestOffers(t *testing.T) {
 			"no sections":  func(o string) string { return o[:strings.Index(o, "m=")] },
 		} {
 			guest := s.join(victims, name)
-			s.offer(guest, change(s.honest(guest)))
+			s.offer(guest, change(s.validOffer(guest)))
 			s.wantLeft(guest)
-			if name != "5 MB" { // which is larger than a message may be
+			if name != "5 MB" { // rejected earlier, by the message size limit
 				s.wantRefused("description", 1)
 			}
 		}
@@ -84,7 +84,7 @@ func rids(n int) string {
 
 // A client sends the largest allowed offers as fast as it can.
 func TestOfferFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join(victims, "guest")
 		pc := guest.Publisher()
 		for i := range 31 {
@@ -105,17 +105,17 @@ func TestOfferFlood(t *testing.T) {
 	})
 }
 
-// Answers without an offer, answers that do not match the offer, and empty ones.
+// Clients send unsolicited answers, answers that do not match the offer, and empty answers.
 func TestAnswers(t *testing.T) {
-	besiege(t, func(s *siege) {
-		for name, answer := range map[string]func(s *siege, c *cluster.Client) string{
-			"empty":    func(*siege, *cluster.Client) string { return "" },
-			"an offer": func(s *siege, c *cluster.Client) string { return s.honest(c) },
-			"other mids": func(s *siege, c *cluster.Client) string {
-				return strings.ReplaceAll(s.honest(c), "a=mid:", "a=mid:other")
+	runAttack(t, func(s *fixture) {
+		for name, answer := range map[string]func(s *fixture, c *cluster.Client) string{
+			"empty":    func(*fixture, *cluster.Client) string { return "" },
+			"an offer": func(s *fixture, c *cluster.Client) string { return s.validOffer(c) },
+			"other mids": func(s *fixture, c *cluster.Client) string {
+				return strings.ReplaceAll(s.validOffer(c), "a=mid:", "a=mid:other")
 			},
-			"1000 m-line": func(s *siege, c *cluster.Client) string {
-				return s.honest(c) + strings.Repeat("m=video 9 X 96\r\n", 1000)
+			"1000 m-line": func(s *fixture, c *cluster.Client) string {
+				return s.validOffer(c) + strings.Repeat("m=video 9 X 96\r\n", 1000)
 			},
 		} {
 			guest := s.join(victims, name)
@@ -130,12 +130,12 @@ func TestAnswers(t *testing.T) {
 	})
 }
 
-// Descriptions of the wrong type, rollbacks, and offers on top of each other.
+// Clients send descriptions of the wrong type, rollbacks and overlapping offers.
 func TestDescriptionTypes(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		for i, kind := range []string{"rollback", "pranswer", "answer", "", "offer", "\x00"} {
 			guest := s.join(victims, fmt.Sprint("guest-", i))
-			sdp := s.honest(guest)
+			sdp := s.validOffer(guest)
 			for range 10 {
 				d := &livekit.SessionDescription{Type: kind, Sdp: sdp}
 				_ = guest.Client.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{Offer: d}})

@@ -26,7 +26,7 @@ import (
 )
 
 // dial opens a TCP connection to the client port from a new host.
-func (s *siege) dial() net.Conn {
+func (s *fixture) dial() net.Conn {
 	s.t.Helper()
 	c, err := s.host().DialContext(s.ctx, "tcp", s.c.Nodes[node].Host.IP().String()+":7880")
 	s.check(err)
@@ -35,12 +35,12 @@ func (s *siege) dial() net.Conn {
 }
 
 // token returns a valid token for a room without other participants.
-func (s *siege) token(identity string) string {
+func (s *fixture) token(identity string) string {
 	return s.c.Token(&auth.Claims{Identity: identity, Video: &auth.Grants{RoomJoin: true, Room: "lobby"}})
 }
 
-// upgrade sends a WebSocket request and returns the answer.
-func (s *siege) upgrade(c net.Conn, token string, header ...string) *http.Response {
+// upgrade sends a WebSocket upgrade request and returns the response.
+func (s *fixture) upgrade(c net.Conn, token string, header ...string) *http.Response {
 	s.t.Helper()
 	lines := append([]string{
 		"GET /rtc?protocol=17&access_token=" + token + " HTTP/1.1", "Host: paris", "Connection: Upgrade", "Upgrade: websocket",
@@ -53,8 +53,8 @@ func (s *siege) upgrade(c net.Conn, token string, header ...string) *http.Respon
 	return res
 }
 
-// clientFrame returns a WebSocket frame of a client, masked with zeros. length is the length in
-// its header.
+// clientFrame returns a client WebSocket frame with an all-zero mask. length is the payload length declared in the
+// header.
 func clientFrame(opcode byte, final bool, length uint64, payload []byte) []byte {
 	b := []byte{opcode}
 	if final {
@@ -71,38 +71,39 @@ func clientFrame(opcode byte, final bool, length uint64, payload []byte) []byte 
 	return append(append(b, 0, 0, 0, 0), payload...)
 }
 
-// ended reads from a connection until the node closes it.
-func ended(c net.Conn, within time.Duration) bool {
-	_ = c.SetReadDeadline(time.Now().Add(within))
+// closedWithin drains a connection and reports whether the node closes it before the timeout.
+func closedWithin(c net.Conn, timeout time.Duration) bool {
+	_ = c.SetReadDeadline(time.Now().Add(timeout))
 	_, err := io.Copy(io.Discard, c)
 	var late net.Error
 	return !errors.As(err, &late) || !late.Timeout()
 }
 
-// Frames with a length above the limit. The node closes the socket without waiting for the payload.
+// A client sends frames whose declared length exceeds the limit. The node closes the socket without waiting for the
+// payload.
 func TestFrameLengths(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		for i, length := range []uint64{signal.MaxMessage + 1, 10 << 30, 1<<63 - 1, 1 << 63, 1<<64 - 1} {
 			c := s.dial()
 			if res := s.upgrade(c, s.token(fmt.Sprint("guest-", i))); res.StatusCode != http.StatusSwitchingProtocols {
 				t.Fatalf("status %d", res.StatusCode)
 			}
-			for range signal.MaxMessage>>14 + 2 { // more than the bound in all, should the length not be looked at
+			for range signal.MaxMessage>>14 + 2 { // exceed the limit in total, in case the declared length is ignored
 				if _, err := c.Write(clientFrame(2, true, length, make([]byte, 16<<10))); err != nil {
 					break
 				}
 			}
-			if !ended(c, 20*time.Second) {
+			if !closedWithin(c, 20*time.Second) {
 				t.Errorf("a frame of %d bytes is waited for", length)
 			}
 		}
 	})
 }
 
-// An endless message in fragments of one byte, and endless pings. Neither is a complete message,
-// so the node also limits the bytes that it reads.
+// A client sends an endless message in one-byte fragments, or endless pings. Neither ever forms a complete message, so
+// the node must also limit the rate at which it reads bytes.
 func TestFrameFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		for name, frame := range map[string][]byte{
 			"fragments": clientFrame(0, false, 1, []byte{0}),
 			"pings":     clientFrame(9, true, 100, make([]byte, 100)),
@@ -122,9 +123,9 @@ func TestFrameFlood(t *testing.T) {
 					break
 				}
 			}
-			// A megabyte and a half is on its way, in the buffers of both ends.
-			if most := signal.ConnectionBurst + seconds*signal.ConnectionRate + 3<<19; taken > most {
-				t.Errorf("%s: %d bytes were read in %d s, want at most %d", name, taken, seconds, most)
+			// Allow 1.5 MB for the socket buffers on both ends.
+			if limit := signal.ConnectionBurst + seconds*signal.ConnectionRate + 3<<19; taken > limit {
+				t.Errorf("%s: %d bytes were read in %d s, want at most %d", name, taken, seconds, limit)
 			}
 			_ = c.Close()
 			wg.Wait()
@@ -132,25 +133,25 @@ func TestFrameFlood(t *testing.T) {
 	})
 }
 
-// Frames that RFC 6455 forbids: control frames that are too long or fragmented, and unmasked data.
-func TestFramesAgainstTheRules(t *testing.T) {
-	besiege(t, func(s *siege) {
+// A client sends frames that RFC 6455 forbids, such as oversized or fragmented control frames and unmasked data.
+func TestInvalidFrames(t *testing.T) {
+	runAttack(t, func(s *fixture) {
 		for name, b := range map[string][]byte{
-			"long ping":        clientFrame(9, true, 1000, make([]byte, 1000)),
-			"fragmented ping":  clientFrame(9, false, 4, make([]byte, 4)),
-			"reserved opcode":  clientFrame(3, true, 4, make([]byte, 4)),
-			"reserved bits":    append([]byte{0xf2, 0x84}, make([]byte, 8)...),
-			"not masked":       {0x82, 0x02, 0, 0},
-			"continues naught": clientFrame(0, true, 4, make([]byte, 4)),
-			"no message":       clientFrame(2, true, 4, []byte{0xff, 0xff, 0xff, 0xff}),
-			"no JSON":          clientFrame(1, true, 4, []byte("{]}{")),
-			"no UTF-8":         clientFrame(1, true, 2, []byte{0xc3, 0x28}),
+			"long ping":          clientFrame(9, true, 1000, make([]byte, 1000)),
+			"fragmented ping":    clientFrame(9, false, 4, make([]byte, 4)),
+			"reserved opcode":    clientFrame(3, true, 4, make([]byte, 4)),
+			"reserved bits":      append([]byte{0xf2, 0x84}, make([]byte, 8)...),
+			"not masked":         {0x82, 0x02, 0, 0},
+			"stray continuation": clientFrame(0, true, 4, make([]byte, 4)),
+			"no message":         clientFrame(2, true, 4, []byte{0xff, 0xff, 0xff, 0xff}),
+			"no JSON":            clientFrame(1, true, 4, []byte("{]}{")),
+			"no UTF-8":           clientFrame(1, true, 2, []byte{0xc3, 0x28}),
 		} {
 			c := s.dial()
 			s.upgrade(c, s.token("guest"))
 			_, err := c.Write(b)
 			s.check(err)
-			if !ended(c, 20*time.Second) {
+			if !closedWithin(c, 20*time.Second) {
 				t.Errorf("%s: the socket is still open", name)
 			}
 		}
@@ -159,7 +160,7 @@ func TestFramesAgainstTheRules(t *testing.T) {
 
 // A small compressed message can inflate to gigabytes. The node stops at the size limit.
 func TestCompressionBomb(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		c := s.dial()
 		res := s.upgrade(c, s.token("guest"), "Sec-WebSocket-Extensions: permessage-deflate; client_max_window_bits")
 		if got := res.Header.Get("Sec-WebSocket-Extensions"); res.StatusCode != http.StatusSwitchingProtocols || !strings.Contains(got, "server_no_context_takeover") {
@@ -171,18 +172,18 @@ func TestCompressionBomb(t *testing.T) {
 		s.check(errors.Join(err, w.Flush()))
 		const compressed = 0x40 // RSV1, RFC 7692 section 6
 		_, _ = c.Write(clientFrame(2|compressed, false, uint64(packed.Len()), packed.Bytes()))
-		if !ended(c, 8*time.Second) {
+		if !closedWithin(c, 8*time.Second) {
 			t.Error("the node waits for the rest of the message")
 		}
 	})
 }
 
-// The node disconnects a client that never reads, and nobody waits for it.
+// The node disconnects a client that never reads, without blocking other clients.
 func TestNeverReading(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		c := s.dial()
 		s.upgrade(c, s.token("guest"))
-		// Each of these is answered with itself.
+		// The node echoes each of these requests back to the client.
 		big, err := proto.Marshal(&livekit.SignalRequest{Message: &livekit.SignalRequest_UpdateMetadata{
 			UpdateMetadata: &livekit.UpdateParticipantMetadata{Metadata: strings.Repeat("x", 400<<10)},
 		}})
@@ -196,26 +197,26 @@ func TestNeverReading(t *testing.T) {
 			}
 		}
 		if !closed {
-			t.Error("80 MB were taken and answered into nowhere")
+			t.Error("the node accepted 80 MB from a client that reads no responses")
 		}
 	})
 }
 
-// Many connections send the HTTP header byte by byte, or never.
+// Many connections send their HTTP headers one byte at a time, or not at all.
 func TestSlowHeaders(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		var conns []net.Conn
 		for range 100 {
 			conns = append(conns, s.dial())
 		}
-		began := time.Now()
+		startedAt := time.Now()
 		var wg sync.WaitGroup
 		for i, c := range conns {
 			wg.Go(func() {
 				head := "GET /rtc HTTP/1.1\r\nHost: paris\r\nX-Slow: " + strings.Repeat("a", 100)
 				for j := range head {
 					if i%2 == 1 {
-						break // says nothing at all
+						break // this connection sends nothing
 					}
 					if _, err := c.Write([]byte{head[j]}); err != nil {
 						return
@@ -225,17 +226,17 @@ func TestSlowHeaders(t *testing.T) {
 			})
 		}
 		for _, c := range conns {
-			if !ended(c, signal.HeaderTimeout+2*time.Second-time.Since(began)+time.Second) {
-				t.Fatalf("a request without end is waited for after %v", time.Since(began))
+			if !closedWithin(c, signal.HeaderTimeout+2*time.Second-time.Since(startedAt)+time.Second) {
+				t.Fatalf("an incomplete request is still open after %v", time.Since(startedAt))
 			}
 		}
 		wg.Wait()
 	})
 }
 
-// An endless HTTP header.
+// A client sends an endless HTTP header.
 func TestHugeHeader(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		c := s.dial()
 		_, err := io.WriteString(c, "GET /rtc HTTP/1.1\r\nHost: paris\r\n")
 		s.check(err)
@@ -244,25 +245,25 @@ func TestHugeHeader(t *testing.T) {
 				break
 			}
 		}
-		if !ended(c, 10*time.Second) {
-			t.Error("1.2 MB of header are taken")
+		if !closedWithin(c, 10*time.Second) {
+			t.Error("the node accepted 1.2 MB of headers")
 		}
 	})
 }
 
-// Slow HTTP bodies, and idle connections that are kept open.
+// The node closes idle connections and connections with a slow HTTP body.
 func TestIdleConnections(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		idle, slow := s.dial(), s.dial()
 		_, err := io.WriteString(idle, "GET /readyz HTTP/1.1\r\nHost: paris\r\n\r\n")
 		s.check(err)
 		_, err = io.WriteString(slow, "POST /readyz HTTP/1.1\r\nHost: paris\r\nContent-Length: 1000000\r\n\r\nx")
 		s.check(err)
-		if !ended(idle, signal.IdleTimeout+2*time.Second) {
-			t.Error("a connection that asked once is kept for ever")
+		if !closedWithin(idle, signal.IdleTimeout+2*time.Second) {
+			t.Error("an idle connection is never closed")
 		}
-		if !ended(slow, signal.RequestTimeout+signal.IdleTimeout) {
-			t.Error("a body is waited for without end")
+		if !closedWithin(slow, signal.RequestTimeout+signal.IdleTimeout) {
+			t.Error("an incomplete body never times out")
 		}
 	})
 }
@@ -270,23 +271,22 @@ func TestIdleConnections(t *testing.T) {
 // A client sends requests as fast as it can. The node reads its socket at a limited rate and
 // continues to serve others.
 func TestMessageFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join(victims, "guest")
 		for i := range 5000 {
 			guest.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Subscription{
 				Subscription: &livekit.UpdateSubscription{TrackSids: []string{s.flows[i%4].sent.Info.Sid}, Subscribe: i%8 < 4},
 			}})
 		}
-		// The limit is a burst of a thousand and a hundred per second, so the newest requests
-		// still wait.
+		// The limit is 100 requests per second with a burst of 1,000, so the latest requests are still queued.
 		time.Sleep(5 * time.Second)
 		guest.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_PingReq{PingReq: &livekit.Ping{Timestamp: 1}}})
 		time.Sleep(30 * time.Second)
 	})
 }
 
-// ws opens a WebSocket with the usual library.
-func (s *siege) ws(token string) *websocket.Conn {
+// ws opens a WebSocket using the regular client library.
+func (s *fixture) ws(token string) *websocket.Conn {
 	s.t.Helper()
 	tr := &http.Transport{DialContext: s.host().DialContext, DisableKeepAlives: true}
 	s.t.Cleanup(tr.CloseIdleConnections)
@@ -298,9 +298,9 @@ func (s *siege) ws(token string) *websocket.Conn {
 	return c
 }
 
-// Valid frames with random content.
+// Clients send valid frames with random content.
 func TestMessageNoise(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		rng := rand.NewChaCha8([32]byte{1})
 		for i := range 200 {
 			c := s.ws(s.token(fmt.Sprint("guest-", i)))

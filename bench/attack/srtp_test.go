@@ -17,26 +17,26 @@ import (
 	"maille/proto/livekit"
 )
 
-// seen is a datagram on the network.
-type seen struct {
+// datagram is a packet captured on the network.
+type datagram struct {
 	from, to netip.AddrPort
 	b        []byte
 }
 
-func (d seen) rtp() bool {
+func (d datagram) rtp() bool {
 	return len(d.b) > 12 && d.b[0]>>6 == 2 && (d.b[1]&0x7f < 64 || d.b[1]&0x7f >= 96)
 }
-func (d seen) rtcp() bool { return len(d.b) > 12 && d.b[0]>>6 == 2 && !d.rtp() }
+func (d datagram) rtcp() bool { return len(d.b) > 12 && d.b[0]>>6 == 2 && !d.rtp() }
 
-// record returns the datagrams in the time d for which want returns true.
-func (s *siege) record(d time.Duration, want func(seen) bool) []seen {
+// record captures for the duration d the datagrams for which want returns true.
+func (s *fixture) record(d time.Duration, want func(datagram) bool) []datagram {
 	var mu sync.Mutex
-	var out []seen
+	var out []datagram
 	on := true
 	s.tap(func(from, to netip.AddrPort, b []byte) {
 		mu.Lock()
 		defer mu.Unlock()
-		if p := (seen{from, to, b}); on && want(p) {
+		if p := (datagram{from, to, b}); on && want(p) {
 			p.b = bytes.Clone(b)
 			out = append(out, p)
 		}
@@ -48,40 +48,40 @@ func (s *siege) record(d time.Duration, want func(seen) bool) []seen {
 	return out
 }
 
-func (s *siege) toNode(p seen) bool { return p.to == s.media && p.b[0]>>6 == 2 }
+func (s *fixture) toNode(p datagram) bool { return p.to == s.media && p.b[0]>>6 == 2 }
 
-// Copied and invented media of the victims from another address (CVE-2017-14099, CVE-2025-53399).
-// None of it arrives, and the node sends nothing to that address.
+// An attacker sends copied and forged media of the victims from another address (CVE-2017-14099, CVE-2025-53399). None
+// of it is forwarded, and the node sends nothing to that address.
 func TestMediaFromAnotherAddress(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		captured := s.record(time.Second, s.toNode)
 		sent := s.traffic()
 		c := s.socket()
 		ip := s.lastIP()
 		for i, p := range captured {
 			b := bytes.Clone(p.b)
-			if i%2 == 1 { // made up
+			if i%2 == 1 { // forge a sequence number
 				binary.BigEndian.PutUint16(b[2:], binary.BigEndian.Uint16(b[2:])+1000)
 			}
 			_, _ = c.WriteTo(b, net.UDPAddrFromAddrPort(s.media))
 		}
 		time.Sleep(time.Second)
 		if n := sent.to(addr(ip)); n > 0 {
-			t.Errorf("%d bytes sent to who only sent media", n)
+			t.Errorf("%d bytes sent to an unauthenticated address", n)
 		}
 		s.wantRefused("address", float64(len(captured)))
 	})
 }
 
-// Packets that fail authentication, with the address of the victim. In FreeSWITCH, 100 of them
+// An attacker spoofs a victim's address and sends packets that fail authentication. In FreeSWITCH, 100 such packets
 // ended the call (CVE-2021-41105).
 func TestForgedPacketsFromVictimsAddress(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		captured := s.record(5*time.Second, s.toNode)
 		rng := rand.New(rand.NewPCG(1, 2))
 		for _, p := range captured {
 			b := bytes.Clone(p.b)
-			b[len(b)-1-rng.IntN(8)] ^= 0x55 // the tag
+			b[len(b)-1-rng.IntN(8)] ^= 0x55 // corrupt the authentication tag
 			if p.rtp() {
 				binary.BigEndian.PutUint16(b[2:], binary.BigEndian.Uint16(b[2:])+uint16(rng.UintN(5000)))
 			}
@@ -95,10 +95,10 @@ func TestForgedPacketsFromVictimsAddress(t *testing.T) {
 	})
 }
 
-// All packets of the victims are sent again after 1, 10 and 60 s: media, reports and keyframe
-// requests. None counts twice.
+// All of the victims' packets (media, reports and keyframe requests) are replayed after 1, 10 and 60 s. None is
+// accepted twice.
 func TestReplay(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		captured := s.record(2*time.Second, s.toNode)
 		media, reports := 0, 0
 		for _, p := range captured {
@@ -117,20 +117,20 @@ func TestReplay(t *testing.T) {
 				s.c.Net.Inject("node-"+node, p.from, s.media, p.b)
 			}
 			time.Sleep(time.Second)
-			// What a client takes twice it shows in its counters; see flow.verify.
+			// Any duplicates that reach a client show up in its counters; see flow.verify.
 			s.wantRefused("packet", float64(media+reports))
 		}
 	})
 }
 
-// Outgoing sequence numbers begin between 1 and 32767. So a receiver that loses the first packets
-// has the right roll-over counter.
-func TestFirstNumbers(t *testing.T) {
-	besiege(t, func(s *siege) {
+// Outgoing sequence numbers start between 1 and 32767, so that a receiver that loses the first packets still has the
+// right rollover counter.
+func TestInitialSequenceNumbers(t *testing.T) {
+	runAttack(t, func(s *fixture) {
 		var mu sync.Mutex
 		first := make(map[uint32]uint16)
 		s.tap(func(from, _ netip.AddrPort, b []byte) {
-			if p := (seen{from: from, b: b}); from == s.media && p.rtp() {
+			if p := (datagram{from: from, b: b}); from == s.media && p.rtp() {
 				mu.Lock()
 				defer mu.Unlock()
 				ssrc := binary.BigEndian.Uint32(b[8:])
@@ -149,33 +149,33 @@ func TestFirstNumbers(t *testing.T) {
 			guest.PublishAudio(20)
 		}
 		time.Sleep(time.Second)
-		old := make(map[uint32]bool) // those of the victims began long ago
+		old := make(map[uint32]bool) // the victims' streams, which started earlier
 		at := s.victimIPs()
-		for _, p := range s.record(time.Second, func(p seen) bool { return p.from == s.media && p.rtp() }) {
+		for _, p := range s.record(time.Second, func(p datagram) bool { return p.from == s.media && p.rtp() }) {
 			if at[p.to.Addr()] {
 				old[binary.BigEndian.Uint32(p.b[8:])] = true
 			}
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		began := 0
+		started := 0
 		for ssrc, seq := range first {
 			if old[ssrc] {
 				continue
 			}
-			if began++; seq == 0 || seq > 32767 {
+			if started++; seq == 0 || seq > 32767 {
 				t.Errorf("a stream began at %d, want 1 to 32767", seq)
 			}
 		}
-		if began < 20 || len(old) > running {
-			t.Errorf("%d streams began beside %d", began, running)
+		if started < 20 || len(old) > running {
+			t.Errorf("%d streams began beside %d", started, running)
 		}
 	})
 }
 
-// A client sends media with the SSRCs of the victims. It reaches nobody, and theirs continues.
+// A client sends media with the victims' SSRCs. It is not forwarded, and the victims' media continues.
 func TestSomeoneElsesSSRC(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		ssrcs := make(map[uint32]bool)
 		for _, p := range s.record(time.Second, s.toNode) {
 			if p.rtp() {
@@ -198,15 +198,15 @@ func TestSomeoneElsesSSRC(t *testing.T) {
 	})
 }
 
-// victimIPs are the first two clients of the cluster.
-func (s *siege) victimIPs() map[netip.Addr]bool {
+// victimIPs returns the addresses of the victims, who are the cluster's first two clients.
+func (s *fixture) victimIPs() map[netip.Addr]bool {
 	return map[netip.Addr]bool{netip.MustParseAddr("10.1.0.2"): true, netip.MustParseAddr("10.1.0.3"): true}
 }
 
-// A client uses 2^16 SSRCs. Each takes memory of the node until the session ends, so the node
-// soon ends it.
+// A client uses 2^16 SSRCs. Each one uses memory on the node until the session ends, so the node quickly closes the
+// session.
 func TestSSRCFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join("lobby", "guest")
 		r, _ := s.rogue(guest, webrtc.MimeTypeOpus)
 		for i := range uint32(1 << 16) {
@@ -225,7 +225,7 @@ func TestSSRCFlood(t *testing.T) {
 // A client sends streams that belong to no track. The node stores a limited number of their
 // packets.
 func TestUnreadStreams(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join("lobby", "guest")
 		r, _ := s.rogue(guest, webrtc.MimeTypeOpus)
 		for i := range uint32(12000) { // 14 MB in 100 streams
@@ -240,10 +240,11 @@ func TestUnreadStreams(t *testing.T) {
 	})
 }
 
-// Fingerprints: broken hashes, none, two, and one of another certificate.
+// Clients offer DTLS fingerprints that use a weak hash, are missing, conflict with each other, or belong to another
+// certificate.
 func TestFingerprints(t *testing.T) {
 	const hash = "AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89"
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		for name, change := range map[string]func(line string) string{
 			"md5":       func(string) string { return "a=fingerprint:md5 " + hash[:47] },
 			"sha-1":     func(string) string { return "a=fingerprint:sha-1 " + hash[:59] },
@@ -282,21 +283,21 @@ func TestFingerprints(t *testing.T) {
 	})
 }
 
-// A sequence number is never used twice with one key, also after ICE restarts and repeated
-// subscriptions. Otherwise an attacker could decrypt both packets.
-func TestNumbersAreUsedOnce(t *testing.T) {
-	besiege(t, func(s *siege) {
+// A sequence number is never reused with the same key, even after ICE restarts and resubscriptions. Otherwise an
+// attacker could decrypt both packets.
+func TestSequenceNumbersAreNotReused(t *testing.T) {
+	runAttack(t, func(s *fixture) {
 		guest, _ := s.watcher("guest")
 		at := netip.MustParseAddr("10.1.0.4")
 		var mu sync.Mutex
 		used, twice, changed := make(map[uint64][]byte), 0, 0
 		s.tap(func(from, to netip.AddrPort, b []byte) {
-			if p := (seen{from, to, b}); from != s.media || to.Addr() != at || !p.rtp() {
+			if p := (datagram{from, to, b}); from != s.media || to.Addr() != at || !p.rtp() {
 				return
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			// Less than 65,536 packets of each come here: the index is the number.
+			// Each stream has fewer than 65,536 packets here, so the SRTP index equals the sequence number.
 			key := uint64(binary.BigEndian.Uint32(b[8:]))<<16 | uint64(binary.BigEndian.Uint16(b[2:]))
 			if before, ok := used[key]; ok {
 				twice++

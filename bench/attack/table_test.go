@@ -11,8 +11,7 @@ import (
 	"testing"
 )
 
-// declared returns the top-level names of every package of the repository, by package
-// and name.
+// declared returns the top-level identifiers of this package and of the node and relay packages, as "package.name".
 func declared(t *testing.T) map[string]bool {
 	t.Helper()
 	out := make(map[string]bool)
@@ -52,8 +51,8 @@ func declared(t *testing.T) map[string]bool {
 
 var quoted = regexp.MustCompile("`([a-z]+)\\.([A-Za-z]+)`")
 
-// README.md is complete: each name in it exists, each row has a test, and each test of this
-// folder is in it.
+// README.md matches the code: every identifier in it exists, every row names a test, and every test in this directory
+// is listed.
 func TestTableIsTrue(t *testing.T) {
 	page, err := os.ReadFile("README.md")
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// ask requests a WebSocket and returns the HTTP status, 101 if it was opened.
-func (s *siege) ask(query, token string) int {
+// upgradeStatus attempts a WebSocket upgrade and returns the HTTP status, which is 101 on success.
+func (s *fixture) upgradeStatus(query, token string) int {
 	s.t.Helper()
 	tr := &http.Transport{DialContext: s.host().DialContext, DisableKeepAlives: true}
 	defer tr.CloseIdleConnections()
@@ -36,7 +36,7 @@ func (s *siege) ask(query, token string) int {
 	return res.StatusCode
 }
 
-// sign returns a token with any header and claims.
+// sign returns a signed token with arbitrary header fields and claims.
 func sign(method jwt.SigningMethod, header map[string]any, claims jwt.MapClaims, secret any) string {
 	t := jwt.NewWithClaims(method, claims)
 	for k, v := range header {
@@ -49,9 +49,9 @@ func sign(method jwt.SigningMethod, header map[string]any, claims jwt.MapClaims,
 	return out
 }
 
-// Invalid tokens that other software has accepted. None opens a WebSocket.
+// The node rejects invalid tokens that other software has been known to accept.
 func TestTokens(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		key, secret := s.c.Key()
 		now := time.Now()
 		good := func(change ...func(jwt.MapClaims)) jwt.MapClaims {
@@ -92,7 +92,7 @@ func TestTokens(t *testing.T) {
 			"no signature":    parts[0] + "." + parts[1] + ".",
 			"dots":            strings.Repeat(".", 10<<10),
 		} {
-			if status := s.ask("", token); status != http.StatusUnauthorized {
+			if status := s.upgradeStatus("", token); status != http.StatusUnauthorized {
 				t.Errorf("%s: status %d", name, status)
 			}
 		}
@@ -101,19 +101,19 @@ func TestTokens(t *testing.T) {
 			"no room":        hs(video(map[string]any{"roomJoin": true})),
 			"empty identity": hs(set("sub", "")),
 		} {
-			if status := s.ask("", token); status < 400 || status >= 500 {
+			if status := s.upgradeStatus("", token); status < 400 || status >= 500 {
 				t.Errorf("%s: status %d", name, status)
 			}
 		}
 		if len(s.ann.Participants()) != 1 {
 			t.Errorf("ann sees %v", s.ann.Participants())
 		}
-		// A room named "*" is a room of that name.
-		if status := s.ask("", hs(video(map[string]any{"roomJoin": true, "room": "*"}))); status != http.StatusSwitchingProtocols {
+		// The room name "*" is a literal name, not a wildcard.
+		if status := s.upgradeStatus("", hs(video(map[string]any{"roomJoin": true, "room": "*"}))); status != http.StatusSwitchingProtocols {
 			t.Errorf(`room "*": status %d`, status)
 		}
 		// The room in the URL has no effect.
-		if status := s.ask("&room="+victims+"&identity=ann", s.token("eve")); status != http.StatusSwitchingProtocols {
+		if status := s.upgradeStatus("&room="+victims+"&identity=ann", s.token("eve")); status != http.StatusSwitchingProtocols {
 			t.Errorf("status %d", status)
 		}
 		time.Sleep(time.Second)
@@ -127,9 +127,9 @@ func TestTokens(t *testing.T) {
 	})
 }
 
-// A token of a megabyte of dots, in the header and in the URL.
+// A client sends a 2 MB token of dots, in the header and in the URL.
 func TestHugeTokens(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		dots := strings.Repeat(".", 2<<20)
 		for name, request := range map[string]string{
 			"header": "GET /rtc HTTP/1.1\r\nHost: paris\r\nAuthorization: Bearer " + dots + "\r\n\r\n",
@@ -137,25 +137,25 @@ func TestHugeTokens(t *testing.T) {
 		} {
 			c := s.dial()
 			_, _ = c.Write([]byte(request))
-			if !ended(c, 10*time.Second) {
+			if !closedWithin(c, 10*time.Second) {
 				t.Errorf("%s: still open", name)
 			}
 		}
 	})
 }
 
-// A client tries to resume the session of somebody else. Only the token determines the session,
-// and it is valid for one room.
+// A client tries to resume another participant's session. The session is determined by the token alone, which is valid
+// for only one room.
 func TestForgedResume(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		sid := s.ann.Join().Participant.Sid
 		for _, token := range []string{
-			s.token("eve"), s.token("ann"), // rooms of their own
+			s.token("eve"), s.token("ann"), // tokens for a different room
 			s.c.Token(&auth.Claims{Identity: "eve", Video: &auth.Grants{RoomJoin: true, Room: victims}}),
 		} {
-			s.ask("&reconnect=1&sid="+url.QueryEscape(sid), token)
+			s.upgradeStatus("&reconnect=1&sid="+url.QueryEscape(sid), token)
 		}
-		// An own token with a forged sid: the session it names is not that one.
+		// A valid token with a victim's identity but another room does not match the victim's session.
 		c := s.ws(s.c.Token(&auth.Claims{Identity: "bob", Video: &auth.Grants{RoomJoin: true, Room: "lobby"}}))
 		_ = c.CloseNow()
 		time.Sleep(time.Second)
@@ -169,8 +169,8 @@ func TestForgedResume(t *testing.T) {
 	})
 }
 
-// From two seconds after a participant was removed, it cannot join with its old token or a
-// refreshed one, on any node. With a new token it can.
+// Within two seconds of a participant's removal, all nodes reject its old token and any refreshed one. A newly issued
+// token is accepted.
 func TestRemovedStaysOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := cluster.Start(t, 1, 20*time.Millisecond, "paris", "lyon", "marseille")
@@ -210,7 +210,7 @@ func TestRemovedStaysOut(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		again := <-refreshed
 		for _, at := range []string{"paris", "lyon", "marseille"} {
-			if at == "marseille" { // which was away meanwhile
+			if at == "marseille" { // this node was partitioned during the removal
 				c.Net.Heal("marseille", "lyon")
 				c.Net.Heal("marseille", "paris")
 				time.Sleep(10 * time.Second)

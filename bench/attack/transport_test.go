@@ -20,15 +20,14 @@ import (
 	"maille/proto/livekit"
 )
 
-// nullHello returns a DTLS 1.2 ClientHello that offers only TLS_NULL_WITH_NULL_NULL. It ended
-// calls in Asterisk, FreeSWITCH and RTPEngine if it arrived before the client's own one
-// (CVE-2023-49786, -51443, -51275).
+// nullHello returns a DTLS 1.2 ClientHello that offers only TLS_NULL_WITH_NULL_NULL. In Asterisk, FreeSWITCH and
+// RTPEngine, it ended the call if it arrived before the client's real ClientHello (CVE-2023-49786, -51443, -51275).
 func nullHello() []byte {
 	body := append([]byte{0xfe, 0xfd}, make([]byte, 32)...)  // version, random
 	body = append(body, 0, 0, 0, 2, 0, 0, 1, 0)              // session, cookie, suites, compression
-	head := []byte{1, 0, 0, byte(len(body)), 0, 0, 0, 0, 0}  // ClientHello, message 0, whole
+	head := []byte{1, 0, 0, byte(len(body)), 0, 0, 0, 0, 0}  // ClientHello, message 0, unfragmented
 	head = append(head, 0, 0, byte(len(body)))               // fragment length
-	record := []byte{22, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 0} // handshake, epoch 0, number 0
+	record := []byte{22, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 0} // handshake, epoch 0, sequence number 0
 	record = append(record, 0, byte(len(head)+len(body)))    // length
 	return slices.Concat(record, head, body)
 }
@@ -39,7 +38,7 @@ type traffic struct {
 	bytes map[netip.AddrPort]int
 }
 
-func (s *siege) traffic() *traffic {
+func (s *fixture) traffic() *traffic {
 	tr := &traffic{bytes: make(map[netip.AddrPort]int)}
 	s.tap(func(from, to netip.AddrPort, b []byte) {
 		if from == s.media {
@@ -51,7 +50,7 @@ func (s *siege) traffic() *traffic {
 	return tr
 }
 
-// to is what was sent to an address, whatever the port.
+// to returns the number of bytes sent to any port of ip.
 func (tr *traffic) to(ip netip.Addr) (n int) {
 	tr.mu.Lock()
 	defer tr.mu.Unlock()
@@ -73,12 +72,12 @@ func (tr *traffic) all() (out []netip.Addr) {
 }
 
 // spray sends packets made by f from a socket until stop is called.
-func (s *siege) spray(c net.PacketConn, every time.Duration, f func(n int) []byte) (stop func()) {
+func (s *fixture) spray(c net.PacketConn, interval time.Duration, f func(n int) []byte) (stop func()) {
 	to := net.UDPAddrFromAddrPort(s.media)
 	done := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		tick := time.NewTicker(every)
+		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for n := 0; ; n++ {
 			select {
@@ -92,10 +91,10 @@ func (s *siege) spray(c net.PacketConn, every time.Duration, f func(n int) []byt
 	return func() { close(done); wg.Wait() }
 }
 
-// DTLS ClientHellos and other datagrams from unverified addresses, while participants join. The
-// node answers none, and the joins work.
+// Attackers send DTLS ClientHellos and other datagrams from unverified addresses while participants join. The node
+// answers none of them, and the joins succeed.
 func TestClientHelloSpray(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		sent := s.traffic()
 		var stops []func()
 		var from []netip.Addr
@@ -108,20 +107,20 @@ func TestClientHelloSpray(t *testing.T) {
 				switch n % 4 {
 				case 1:
 					_, _ = rng.Read(b)
-					b[0] = 20 + b[0]%44 // all that DTLS may begin with
+					b[0] = 20 + b[0]%44 // first byte in the DTLS range
 				case 2:
 					_, _ = rng.Read(b)
-					b[0] = 128 + b[0]%64 // and RTP
+					b[0] = 128 + b[0]%64 // first byte in the RTP range
 				case 3:
-					b = b[:14+n%len(b[14:])] // a fragment
+					b = b[:14+n%len(b[14:])] // a truncated record
 				}
 				return b
 			}))
 		}
 		for i := range 10 {
-			began := time.Now()
+			startedAt := time.Now()
 			guest := s.join("lobby", fmt.Sprint("guest-", i))
-			if d := time.Since(began); d > time.Second {
+			if d := time.Since(startedAt); d > time.Second {
 				t.Errorf("join %d took %v", i, d)
 			}
 			s.check(guest.Close())
@@ -131,17 +130,17 @@ func TestClientHelloSpray(t *testing.T) {
 		}
 		for _, ip := range from {
 			if n := sent.to(ip); n > 0 {
-				t.Errorf("%d bytes sent to %v, which proved nothing", n, ip)
+				t.Errorf("%d bytes sent to the unauthenticated address %v", n, ip)
 			}
 		}
 		s.wantRefused("address", 1000)
 	})
 }
 
-// The same from an address that a client has signalled as its candidate, which some ICE
+// An attacker sends ClientHellos from an address that a client has signalled as a candidate, which some ICE
 // implementations trust.
 func TestClientHelloFromNamedCandidate(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		sent := s.traffic()
 		c := s.socket()
 		at := c.LocalAddr().(*net.UDPAddr)
@@ -156,15 +155,15 @@ func TestClientHelloFromNamedCandidate(t *testing.T) {
 		time.Sleep(time.Second)
 		stop()
 		if n := sent.to(addr(ip)); n > 0 {
-			t.Errorf("%d bytes sent to a candidate that proved nothing", n)
+			t.Errorf("%d bytes sent to an unauthenticated candidate", n)
 		}
 		s.wantRefused("address", 100)
 	})
 }
 
-// A ClientHello with the source address of a connected client.
+// An attacker sends ClientHellos with the spoofed source address of a connected client.
 func TestClientHelloFromVictimsAddress(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		for from := range s.victimAddresses() {
 			for range 200 {
 				s.c.Net.Inject("node-"+node, from, s.media, nullHello())
@@ -174,10 +173,10 @@ func TestClientHelloFromVictimsAddress(t *testing.T) {
 	})
 }
 
-// STUN requests without a username, with an unknown one, and with that of a victim but without
-// the password. None is answered.
+// An attacker sends STUN requests with no username, with an unknown username, and with a victim's username but not its
+// password. None is answered.
 func TestSTUNFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		user := s.stunUser()
 		sent := s.traffic()
 		c := s.socket()
@@ -189,12 +188,12 @@ func TestSTUNFlood(t *testing.T) {
 			func() []byte { return binding() },
 			func() []byte { return binding(stun.RawAttribute{Type: stun.AttrXORMappedAddress}) },
 			func() []byte { return binding(stun.RawAttribute{Type: 0x7abc, Value: []byte{1, 2, 3, 4}}) },
-			func() []byte { // an attribute that claims 64 KB
+			func() []byte { // an attribute that declares a length of 64 KB
 				b := binding(stun.RawAttribute{Type: stun.AttrUsername, Value: make([]byte, 8)})
 				binary.BigEndian.PutUint16(b[22:], 0xffff)
 				return b
 			},
-			func() []byte { // a message that claims another length
+			func() []byte { // a message with a wrong length field
 				b := binding(stun.NewUsername(user))
 				binary.BigEndian.PutUint16(b[2:], 0xfffc)
 				return b
@@ -211,7 +210,7 @@ func TestSTUNFlood(t *testing.T) {
 	})
 }
 
-// binding is a STUN binding request.
+// binding returns a STUN binding request.
 func binding(set ...stun.Setter) []byte {
 	m, err := stun.Build(append([]stun.Setter{stun.TransactionID, stun.BindingRequest}, set...)...)
 	if err != nil {
@@ -222,8 +221,8 @@ func binding(set ...stun.Setter) []byte {
 
 // The node never sends anything to a candidate that a client has signalled.
 func TestCandidateSSRF(t *testing.T) {
-	besiege(t, func(s *siege) {
-		secret := s.host() // an inner service, one of whose ports would be probed
+	runAttack(t, func(s *fixture) {
+		secret := s.host() // an internal service that the attacker wants to probe
 		ln, err := secret.Listen("tcp", ":6379")
 		s.check(err)
 		dialled := make(chan struct{}, 1)
@@ -285,7 +284,7 @@ func TestCandidateSSRF(t *testing.T) {
 
 // A client signals 5,000 candidates. The node refuses those above the limit.
 func TestCandidateFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join("lobby", "guest")
 		for i := range 5000 {
 			s.trickle(guest, livekit.SignalTarget_PUBLISHER,
@@ -298,7 +297,7 @@ func TestCandidateFlood(t *testing.T) {
 
 // The node ends the session of a client that restarts ICE too often.
 func TestICERestartFlood(t *testing.T) {
-	besiege(t, func(s *siege) {
+	runAttack(t, func(s *fixture) {
 		guest := s.join("lobby", "guest")
 		guest.PublishAudio(20)
 		pc := guest.Publisher()
@@ -307,7 +306,7 @@ func TestICERestartFlood(t *testing.T) {
 			if err != nil {
 				break
 			}
-			// The offers are never applied here: only what the node does of them matters.
+			// The client never applies these offers, because only the node's reaction matters.
 			s.offer(guest, offer.SDP)
 			time.Sleep(200 * time.Millisecond)
 		}
@@ -317,19 +316,19 @@ func TestICERestartFlood(t *testing.T) {
 }
 
 // trickle signals a candidate.
-func (s *siege) trickle(c *cluster.Client, target livekit.SignalTarget, text string) {
+func (s *fixture) trickle(c *cluster.Client, target livekit.SignalTarget, text string) {
 	_ = c.Client.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Trickle{Trickle: &livekit.TrickleRequest{
 		CandidateInit: fmt.Sprintf(`{"candidate":%q,"sdpMid":"0","sdpMLineIndex":0}`, text), Target: target,
 	}}})
 }
 
 // offer signals a publisher offer.
-func (s *siege) offer(c *cluster.Client, sdp string) {
+func (s *fixture) offer(c *cluster.Client, sdp string) {
 	_ = c.Client.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{Offer: &livekit.SessionDescription{Type: "offer", Sdp: sdp}}})
 }
 
 // wantLeft checks that the node ends a client's session.
-func (s *siege) wantLeft(c *cluster.Client) {
+func (s *fixture) wantLeft(c *cluster.Client) {
 	s.t.Helper()
 	late := time.NewTimer(10 * time.Second)
 	defer late.Stop()
@@ -341,12 +340,12 @@ func (s *siege) wantLeft(c *cluster.Client) {
 }
 
 // lastIP returns the address of the attacker's newest host.
-func (s *siege) lastIP() net.IP {
+func (s *fixture) lastIP() net.IP {
 	return net.IPv4(10, 66, byte(s.hosts/250), byte(s.hosts%250+1)).To4()
 }
 
-// victimAddresses are where the victims' media comes from.
-func (s *siege) victimAddresses() map[netip.AddrPort]bool {
+// victimAddresses returns the source addresses of the victims' media.
+func (s *fixture) victimAddresses() map[netip.AddrPort]bool {
 	out := make(map[netip.AddrPort]bool)
 	var mu sync.Mutex
 	s.tap(func(from, to netip.AddrPort, _ []byte) {
@@ -369,8 +368,8 @@ func (s *siege) victimAddresses() map[netip.AddrPort]bool {
 	return copied
 }
 
-// stunUser returns the ICE username of a victim, which anybody on the path can read.
-func (s *siege) stunUser() string {
+// stunUser returns a victim's ICE username, which any on-path observer can read.
+func (s *fixture) stunUser() string {
 	var mu sync.Mutex
 	var user string
 	s.tap(func(_, to netip.AddrPort, b []byte) {

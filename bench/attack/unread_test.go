@@ -17,18 +17,17 @@ import (
 	"maille/proto/livekit"
 )
 
-// Participants of a busy meeting send but never read, on the node of the meeting and through
-// another one. The node stores little for them and ends their sessions. The others get all
-// messages.
+// Some participants of a busy meeting send but never read, both on directly served and on proxied connections. The node
+// buffers little data for them and closes their sessions. The other participants receive all messages.
 func TestSocketsLeftUnread(t *testing.T) {
-	besiegeFrom(t, mesh, func(s *siege) {
-		const deaf, loud, seconds = 20, 6, 20
+	runAttackOn(t, mesh, func(s *fixture) {
+		const stalled, loud, seconds = 20, 6, 20
 		var unread []net.Conn
-		for i := range deaf {
+		for i := range stalled {
 			c := s.dial()
 			token := s.c.Token(&auth.Claims{Identity: fmt.Sprint("deaf-", i), Video: &auth.Grants{RoomJoin: true, Room: victims}})
 			if i%2 == 1 {
-				token += "&region=lyon" // whose node has the session; the socket is here
+				token += "&region=lyon" // proxy the session to lyon
 			}
 			if res := s.upgrade(c, token); res.StatusCode != http.StatusSwitchingProtocols {
 				t.Fatalf("status %d", res.StatusCode)
@@ -37,22 +36,22 @@ func TestSocketsLeftUnread(t *testing.T) {
 		}
 		var eves []*cluster.Client
 		for i := range loud {
-			eve := s.talkative(fmt.Sprint("eve-", i))
+			eve := s.joinWithMetadataGrant(fmt.Sprint("eve-", i))
 			eves = append(eves, eve)
 		}
 		ping, err := proto.Marshal(&livekit.SignalRequest{Message: &livekit.SignalRequest_PingReq{PingReq: &livekit.Ping{Timestamp: 1}}})
 		s.check(err)
 		for i := range seconds {
-			for _, c := range unread { // it lives: that no ping is answered ends nothing
+			for _, c := range unread { // keep the sessions alive, so that no ping timeout closes them
 				_, _ = c.Write(clientFrame(2, true, uint64(len(ping)), ping))
 			}
-			for _, eve := range eves { // more than the limit for each participant, see room.changeRate
+			for _, eve := range eves { // exceed the per-participant limit; see room.changeRate
 				eve.Send(update("", fmt.Sprint(i)+strings.Repeat("m", 60<<10), nil))
 			}
 			time.Sleep(time.Second)
 		}
-		// What is on its way, in the buffers of both ends, and one message that was begun.
-		const most = 2<<20 + 64<<10
+		// Allow for the socket buffers on both ends, plus one partially written message.
+		const limit = 2<<20 + 64<<10
 		for i, c := range unread {
 			_ = c.SetReadDeadline(time.Now().Add(time.Second))
 			n, err := io.Copy(io.Discard, c)
@@ -60,15 +59,15 @@ func TestSocketsLeftUnread(t *testing.T) {
 			if errors.As(err, &late) && late.Timeout() {
 				t.Errorf("socket %d is still open", i)
 			}
-			if n > most {
-				t.Errorf("socket %d: %d bytes were written to it, want at most %d", i, n, most)
+			if n > limit {
+				t.Errorf("socket %d: %d bytes were written to it, want at most %d", i, n, limit)
 			}
 		}
 		for _, eve := range eves {
 			eve.Send(update("", "the last", nil))
 		}
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
-			c.Wait("the last of everyone's news", func() bool {
+			c.Wait("the last update of every participant", func() bool {
 				for i := range loud {
 					if c.Participants()[fmt.Sprint("eve-", i)].GetMetadata() != "the last" {
 						return false
@@ -76,8 +75,8 @@ func TestSocketsLeftUnread(t *testing.T) {
 				}
 				return true
 			})
-			c.Wait("word that the deaf are gone", func() bool {
-				for i := range deaf {
+			c.Wait("the stalled clients to leave", func() bool {
+				for i := range stalled {
 					if c.Participants()[fmt.Sprint("deaf-", i)] != nil {
 						return false
 					}

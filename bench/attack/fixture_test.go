@@ -31,21 +31,20 @@ func TestMain(m *testing.M) {
 // maxGap is the longest allowed gap in a victim's stream.
 const maxGap = 200 * time.Millisecond
 
-// maxHeap limits by how many bytes the heap may grow during an attack. This includes the
-// attackers' clients and the records of the test. With 2 GB, a node survives dozens of attackers.
+// maxHeap is the maximum heap growth during an attack, in bytes. It includes the attackers' clients and the data that
+// the test records. At this limit, a node with 2 GB survives dozens of attackers.
 const maxHeap = 96 << 20
 
 // The victims' streams: audio every 20 ms, video at 30 frames per second.
 const (
-	victims    = "cabinet" // their room
+	victims    = "cabinet" // the victims' room
 	node       = "paris"
 	perSecond  = 50 + 30
 	videoBytes = 1000
 )
 
-// siege has a node with a meeting of two participants, which no attack may disturb, and the
-// network.
-type siege struct {
+// fixture is a simulated network with a node that hosts a two-participant meeting. No attack may disturb that meeting.
+type fixture struct {
 	t       testing.TB
 	c       *cluster.Cluster
 	ctx     context.Context
@@ -53,7 +52,7 @@ type siege struct {
 	bob     *cluster.Client
 	flows   []*flow
 	media   netip.AddrPort     // the node's media port
-	counted map[string]float64 // refusals by reason that wantRefused has seen
+	counted map[string]float64 // refusal counts by reason at the last wantRefused call
 
 	mu    sync.Mutex // guards taps
 	taps  []func(from, to netip.AddrPort, b []byte)
@@ -65,26 +64,26 @@ type flow struct {
 	name        string
 	sent        *client.Published
 	got         *client.Received
-	began       time.Time
+	startedAt   time.Time
 	sentBefore  uint64
 	gotBefore   uint64
 	gapsBefore  uint64
 	wrongBefore uint64
 }
 
-// besiege runs an attack during the meeting of the victims, and checks that the meeting was not
-// disturbed. The test also fails if a goroutine remains.
-func besiege(t *testing.T, attack func(s *siege)) {
+// runAttack runs an attack during the victims' meeting and checks that the meeting was unaffected. The test also fails
+// if a goroutine leaks.
+func runAttack(t *testing.T, attack func(s *fixture)) {
 	t.Helper()
-	besiegeFrom(t, []string{node}, attack)
+	runAttackOn(t, []string{node}, attack)
 }
 
-// besiegeFrom is like besiege with several nodes. Attackers are on the first node, ann is on the
-// second and bob on the third, or on the last one if there are fewer.
-func besiegeFrom(t *testing.T, nodes []string, attack func(s *siege)) {
+// runAttackOn is like runAttack but uses several nodes. Attackers connect to the first node, ann to the second and bob
+// to the third, or to the last one if there are fewer.
+func runAttackOn(t *testing.T, nodes []string, attack func(s *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := &siege{t: t, ctx: t.Context(), counted: make(map[string]float64), c: cluster.Start(t, 1, regionDelay, nodes...)}
+		s := &fixture{t: t, ctx: t.Context(), counted: make(map[string]float64), c: cluster.Start(t, 1, regionDelay, nodes...)}
 		s.media = netip.AddrPortFrom(addr(s.c.Nodes[node].Host.IP()), 7882)
 		s.c.Net.Drop(func(from, to netip.AddrPort, b []byte) bool {
 			s.mu.Lock()
@@ -119,7 +118,7 @@ func besiegeFrom(t *testing.T, nodes []string, attack func(s *siege)) {
 // regionDelay is the one-way delay between regions.
 const regionDelay = 10 * time.Millisecond
 
-// heap returns the used part of the heap after garbage collection, in bytes.
+// heap returns the number of heap bytes in use after garbage collection.
 func heap() int64 {
 	runtime.GC()
 	runtime.GC() // a sync.Pool is only empty after the second collection
@@ -128,7 +127,7 @@ func heap() int64 {
 	return int64(m.HeapInuse)
 }
 
-func (s *siege) meet(from, to *cluster.Client) {
+func (s *fixture) meet(from, to *cluster.Client) {
 	s.t.Helper()
 	a := from.PublishAudio(20)
 	v := from.PublishVideo(1, 30, videoBytes)
@@ -141,18 +140,18 @@ func (s *siege) meet(from, to *cluster.Client) {
 }
 
 func (f *flow) mark() {
-	f.began = time.Now()
+	f.startedAt = time.Now()
 	f.sentBefore, f.gotBefore = f.sent.Sent[0].Load(), f.got.Packets.Load()
 	f.gapsBefore, f.wrongBefore = f.got.Gaps.Load(), f.got.Corrupt.Load()+f.got.Disorder.Load()
 	f.got.Longest.Store(0)
 }
 
-// verify checks that all packets of the stream arrived in time and unchanged, and no others.
+// verify checks that all packets of the stream arrived in time and unmodified, and that none were injected.
 func (f *flow) verify(t testing.TB) {
 	t.Helper()
 	sent, got := f.sent.Sent[0].Load()-f.sentBefore, f.got.Packets.Load()-f.gotBefore
-	if d := int64(sent) - int64(got); d < -2 || d > 2 { // some are on their way
-		t.Errorf("%s: %d packets sent in %v, %d came", f.name, sent, time.Since(f.began), got)
+	if d := int64(sent) - int64(got); d < -2 || d > 2 { // allow for packets in flight
+		t.Errorf("%s: %d packets sent in %v, %d came", f.name, sent, time.Since(f.startedAt), got)
 	}
 	if n := f.got.Gaps.Load() - f.gapsBefore; n > 0 {
 		t.Errorf("%s: %d packets missing", f.name, n)
@@ -165,33 +164,33 @@ func (f *flow) verify(t testing.TB) {
 	}
 }
 
-func (s *siege) check(err error) {
+func (s *fixture) check(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-// join joins a client to a room with a usual token.
-func (s *siege) join(room, identity string) *cluster.Client {
+// join joins a client to a room with a default token.
+func (s *fixture) join(room, identity string) *cluster.Client {
 	s.t.Helper()
 	return s.c.Join(node, room, identity)
 }
 
-// joinAs is like join, with other claims in the token.
-func (s *siege) joinAs(claims *auth.Claims) *cluster.Client {
+// joinAs is like join but uses the given token claims.
+func (s *fixture) joinAs(claims *auth.Claims) *cluster.Client {
 	s.t.Helper()
 	return s.c.JoinAs(node, claims)
 }
 
-// host returns another host of the attacker.
-func (s *siege) host() *sim.Host {
+// host creates a new attacker host.
+func (s *fixture) host() *sim.Host {
 	s.hosts++
 	return s.c.Net.Host(fmt.Sprintf("attacker-%d", s.hosts), node, fmt.Sprintf("10.66.%d.%d", s.hosts/250, s.hosts%250+1))
 }
 
 // socket returns a UDP socket on a new host.
-func (s *siege) socket() net.PacketConn {
+func (s *fixture) socket() net.PacketConn {
 	s.t.Helper()
 	c, err := s.host().ListenPacket("udp", ":0")
 	s.check(err)
@@ -199,15 +198,15 @@ func (s *siege) socket() net.PacketConn {
 	return c
 }
 
-// tap passes each datagram on the network to f, which must not keep b.
-func (s *siege) tap(f func(from, to netip.AddrPort, b []byte)) {
+// tap passes each datagram on the network to f, which must not retain b.
+func (s *fixture) tap(f func(from, to netip.AddrPort, b []byte)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.taps = append(s.taps, f)
 }
 
-// refused returns from the metrics how often the node has refused something for a reason.
-func (s *siege) refused(reason string) float64 {
+// refused returns the node's refusal counter for the given reason.
+func (s *fixture) refused(reason string) float64 {
 	s.t.Helper()
 	v, ok := s.c.Metrics(node)[fmt.Sprintf("maille_client_refused_total{reason=%q}", reason)]
 	if !ok {
@@ -216,12 +215,12 @@ func (s *siege) refused(reason string) float64 {
 	return v
 }
 
-// wantRefused checks that an attack was counted, since the last call for the same reason.
-func (s *siege) wantRefused(reason string, least float64) {
+// wantRefused checks that at least minCount refusals were counted for reason since the previous call with that reason.
+func (s *fixture) wantRefused(reason string, minCount float64) {
 	s.t.Helper()
 	all := s.refused(reason)
-	if got := all - s.counted[reason]; got < least {
-		s.t.Errorf("%v refusals counted under %q, want at least %v", got, reason, least)
+	if got := all - s.counted[reason]; got < minCount {
+		s.t.Errorf("%v refusals counted under %q, want at least %v", got, reason, minCount)
 	}
 	s.counted[reason] = all
 }
@@ -232,5 +231,5 @@ func addr(ip net.IP) netip.Addr {
 }
 
 func TestNothingDisturbsTheVictims(t *testing.T) {
-	besiege(t, func(*siege) { time.Sleep(5 * time.Second) })
+	runAttack(t, func(*fixture) { time.Sleep(5 * time.Second) })
 }
