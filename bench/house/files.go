@@ -11,14 +11,13 @@ import (
 	"strings"
 )
 
-// Docs complains about packages without a package comment. It must begin with "Package name", or
-// with "Command name" in a main package. If all files are generated, the .proto file must begin
-// with a comment instead.
+// Docs reports packages without a package comment. The comment must begin with "Package name", or with "Command name"
+// in a main package. If all files are generated, the .proto file must begin with a comment instead.
 func Docs(files []Source) ([]string, error) {
 	type pkg struct {
-		name      string
-		said      bool
-		generated bool
+		name       string
+		documented bool
+		generated  bool
 	}
 	pkgs := make(map[string]*pkg)
 	protos := make(map[string]bool)
@@ -42,15 +41,15 @@ func Docs(files []Source) ([]string, error) {
 		p.generated = p.generated && f.Generated()
 		doc := parsed.Doc.Text()
 		if p.name == "main" {
-			p.said = p.said || strings.HasPrefix(doc, "Command "+path.Base(dir)+" ")
+			p.documented = p.documented || strings.HasPrefix(doc, "Command "+path.Base(dir)+" ")
 		} else {
-			p.said = p.said || strings.HasPrefix(doc, "Package "+p.name+" ")
+			p.documented = p.documented || strings.HasPrefix(doc, "Package "+p.name+" ")
 		}
 	}
 	var out []string
 	for dir, p := range pkgs {
-		if !p.said && !(p.generated && protos[dir]) {
-			out = append(out, dir+`: no package sentence: say above one package clause, "Package name ...", what the room is for`)
+		if !p.documented && !(p.generated && protos[dir]) {
+			out = append(out, dir+`: no package comment: add one that begins with "Package name" and states the package's purpose`)
 		}
 	}
 	slices.Sort(out)
@@ -60,18 +59,18 @@ func Docs(files []Source) ([]string, error) {
 // clockCalls are the functions of package time that read or wait for the real clock.
 var clockCalls = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker"}
 
-// pure are the folders of packages that get the time as an argument.
+// pure lists the directories of packages that must take the current time as an argument.
 var pure = []string{
 	"relay/packet", "relay/codec", "relay/ring", "relay/rewrite", "relay/layer", "relay/audio", "relay/bwe", "relay/twcc", "relay/allocate",
 	"relay/wire", "placement/policy", "placement/state", "mesh/view", "node/agent/plan", "node/sound", "bench/load/netpath",
 }
 
-// isPure reports whether the package in a folder must get the time as an argument.
+// isPure reports whether the package in dir must take the current time as an argument.
 func isPure(dir string) bool {
 	return slices.Contains(pure, dir) || strings.HasPrefix(dir, "node/room/") || strings.HasPrefix(dir, "node/rtc/")
 }
 
-// Clocks complains about pure packages that read a clock.
+// Clocks reports pure packages that read the clock.
 func Clocks(files []Source) ([]string, error) {
 	var out []string
 	for _, f := range files {
@@ -83,13 +82,13 @@ func Clocks(files []Source) ([]string, error) {
 			return nil, err
 		}
 		for _, at := range found {
-			out = append(out, at+": time is an argument here, so that tests and simulations own the clock")
+			out = append(out, at+": pass the time as an argument in this package, so that tests and simulations control the clock")
 		}
 	}
 	return out, nil
 }
 
-// uses returns where a file uses names of an imported package for which named returns true.
+// uses returns the positions at which a file uses identifiers of the imported package pkg for which named returns true.
 func uses(f Source, pkg string, named func(name string) bool) ([]string, error) {
 	fset := token.NewFileSet()
 	parsed, err := parser.ParseFile(fset, f.Path, f.Text, parser.SkipObjectResolution)

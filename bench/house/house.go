@@ -1,7 +1,7 @@
-// Package house checks the repository's rules: allowed imports, package comments, no clock in pure
-// packages, fixed seeds in tests, and valid function references and links in the documentation.
+// Package house checks the repository's rules: allowed imports, package comments, no clock in pure packages, fixed
+// seeds in tests, and valid function references and links in the documentation.
 //
-// Each check is a function that returns complaints, so that the tests can also show that it finds
+// Each check is a function that returns a list of violations, so that the tests can also verify that it detects
 // mistakes.
 package house
 
@@ -16,15 +16,14 @@ import (
 // Module is the module path of this repository.
 const Module = "maille"
 
-// Source is one file of the tree.
+// Source is a file in the repository.
 type Source struct {
-	// Path is relative to the root, with slashes.
+	// Path is slash-separated and relative to the repository root.
 	Path string
 	Text string
 }
 
-// Generated reports whether a tool wrote the file (the marker is Go's own:
-// https://go.dev/s/generatedcode).
+// Generated reports whether the file has Go's standard marker for generated code (https://go.dev/s/generatedcode).
 func (s Source) Generated() bool {
 	for line := range strings.Lines(s.Text) {
 		line = strings.TrimRight(line, "\r\n")
@@ -38,12 +37,12 @@ func (s Source) Generated() bool {
 	return false
 }
 
-// written are the extensions of files that people write.
-var written = map[string]bool{
+// sourceExtensions is the set of source code file extensions.
+var sourceExtensions = map[string]bool{
 	".go": true, ".proto": true, ".js": true, ".mjs": true, ".html": true, ".css": true, ".sh": true,
 }
 
-// Root finds the directory of go.mod at or above the working directory.
+// Root returns the nearest directory, at or above the working directory, that contains go.mod.
 func Root() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -61,9 +60,9 @@ func Root() (string, error) {
 	}
 }
 
-// Tree reads all code below root that people write, except what git ignores.
+// Tree reads all source files below root, except those that git ignores.
 func Tree(root string) ([]Source, error) {
-	return read(root, func(ext string) bool { return written[ext] })
+	return read(root, func(ext string) bool { return sourceExtensions[ext] })
 }
 
 // Pages reads all Markdown files below root.
@@ -102,19 +101,19 @@ func read(root string, wanted func(ext string) bool) ([]Source, error) {
 	return out, err
 }
 
-// untracked are the folders in .gitignore.
+// untracked is the set of directories listed in .gitignore.
 var untracked = map[string]bool{"bin": true, "data": true, "bench/out": true, "bench/e2e/venv": true, ".git": true}
 
-// topLevel are the files and folders that may be in the root folder, with their purpose.
+// topLevel maps the files and directories that are allowed in the repository root to their purpose.
 var topLevel = map[string]string{
-	"cmd": "the maille command", "node": "one process", "mesh": "who is there", "relay": "the media plane",
-	"placement": "who hosts which room", "proto": "messages", "bench": "tests of the whole and load", "deploy": "running it",
-	"docs":   "a page for each reader",
+	"cmd": "the maille command", "node": "the server process", "mesh": "cluster membership", "relay": "the media plane",
+	"placement": "room placement", "proto": "protocol messages", "bench": "system and load tests", "deploy": "deployment",
+	"docs":   "documentation",
 	"go.mod": "", "go.sum": "", "README.md": "", "LICENSE": "", "CONTRIBUTING.md": "", "Makefile": "",
 	".gitignore": "", ".gitattributes": "", ".ci": "",
 }
 
-// TopLevel complains about other files and folders in the root folder.
+// TopLevel reports entries of the repository root that are not listed in topLevel.
 func TopLevel(names []string) []string {
 	var out []string
 	for _, name := range names {
@@ -122,8 +121,8 @@ func TopLevel(names []string) []string {
 			strings.HasSuffix(name, ".test") || strings.HasSuffix(name, ".prof") {
 			continue
 		}
-		out = append(out, name+": not a top-level entry of this repository; put it in the folder it belongs to, "+
-			"so that the folders stay the map of the system")
+		out = append(out, name+": not a top-level entry of this repository; move it into the appropriate directory, "+
+			"so that the directory layout reflects the architecture")
 	}
 	return out
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// root is the module's directory.
+// root returns the module's root directory.
 func root(t *testing.T) string {
 	t.Helper()
 	dir, err := Root()
@@ -39,30 +39,30 @@ var packages = sync.OnceValues(func() ([]Package, error) {
 	return List(dir)
 })
 
-func report(t *testing.T, complaints []string, err error) {
+func report(t *testing.T, violations []string, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range complaints {
+	for _, c := range violations {
 		t.Error(c)
 	}
 }
 
-// expect checks that the complaints are one for each wanted fragment, in any order.
-func expect(t *testing.T, complaints []string, want ...string) {
+// expect checks that there is exactly one violation for each wanted substring, in any order.
+func expect(t *testing.T, violations []string, want ...string) {
 	t.Helper()
-	if len(complaints) != len(want) {
-		t.Errorf("%d complaints, want %d:\n%s", len(complaints), len(want), strings.Join(complaints, "\n"))
+	if len(violations) != len(want) {
+		t.Errorf("%d violations, want %d:\n%s", len(violations), len(want), strings.Join(violations, "\n"))
 	}
 	for _, w := range want {
-		if !strings.Contains(strings.Join(complaints, "\n"), w) {
-			t.Errorf("no complaint with %q in:\n%s", w, strings.Join(complaints, "\n"))
+		if !strings.Contains(strings.Join(violations, "\n"), w) {
+			t.Errorf("no violation with %q in:\n%s", w, strings.Join(violations, "\n"))
 		}
 	}
 }
 
-func TestImportsOfThisHouse(t *testing.T) {
+func TestRepositoryImports(t *testing.T) {
 	pkgs, err := packages()
 	report(t, Imports(pkgs), err)
 	seen := false
@@ -74,7 +74,7 @@ func TestImportsOfThisHouse(t *testing.T) {
 	}
 }
 
-func TestImportsComplain(t *testing.T) {
+func TestImportViolations(t *testing.T) {
 	for name, tc := range map[string]struct {
 		pkgs []Package
 		want []string
@@ -91,33 +91,33 @@ func TestImportsComplain(t *testing.T) {
 		"relay reaches node through another": {
 			pkgs: []Package{{"maille/relay/link", []string{"maille/relay/x"}}, {"maille/relay/x", []string{"maille/node/config"}}},
 			want: []string{
-				"maille/relay/link -> maille/relay/x -> maille/node/config: the media plane knows no room",
-				"maille/relay/x -> maille/node/config: the media plane knows no room",
+				"maille/relay/link -> maille/relay/x -> maille/node/config: the media plane must not depend on rooms",
+				"maille/relay/x -> maille/node/config: the media plane must not depend on rooms",
 			},
 		},
 		"relay reaches raft in a foreign module": {
 			pkgs: []Package{{"maille/relay", []string{"example.com/a"}}, {"example.com/a", []string{"github.com/hashicorp/raft"}}},
-			want: []string{"maille/relay -> example.com/a -> github.com/hashicorp/raft: no packet may depend on Raft"},
+			want: []string{"maille/relay -> example.com/a -> github.com/hashicorp/raft: the packet path must not depend on Raft"},
 		},
-		"relay uses grpc":            {pkgs: []Package{{"maille/relay/link", []string{"google.golang.org/grpc/codes"}}}, want: []string{"no packet may depend on"}},
+		"relay uses grpc":            {pkgs: []Package{{"maille/relay/link", []string{"google.golang.org/grpc/codes"}}}, want: []string{"the packet path must not depend on"}},
 		"relay uses client messages": {pkgs: []Package{{"maille/relay/link", []string{"maille/proto/livekit"}}}, want: []string{"proto/link"}},
 		"relay uses webrtc": {
 			pkgs: []Package{{"maille/relay/track", []string{"github.com/pion/webrtc/v4"}}},
-			want: []string{"a track is the same", "node/rtc is the one place"},
+			want: []string{"tracks must work the same", "only node/rtc may import"},
 		},
-		"policy uses gossip":             {pkgs: []Package{{"maille/placement/policy", []string{"maille/mesh/gossip"}}}, want: []string{"million seeded views"}},
-		"state opens files":              {pkgs: []Package{{"maille/placement/state", []string{"os"}}}, want: []string{"no socket, no file"}},
-		"placement touches media":        {pkgs: []Package{{"maille/placement", []string{"maille/relay"}}}, want: []string{"never sees media"}},
-		"mesh knows placement":           {pkgs: []Package{{"maille/mesh/rpc", []string{"maille/placement/state"}}}, want: []string{"must not know what they do"}},
-		"view depends on something":      {pkgs: []Package{{"maille/mesh/view", []string{"maille/proto/mesh"}}}, want: []string{"view is the vocabulary"}},
-		"messages depend on code":        {pkgs: []Package{{"maille/proto/mesh", []string{"maille/mesh/view"}}}, want: []string{"messages depend on messages only"}},
-		"node takes test tools":          {pkgs: []Package{{"maille/node", []string{"maille/bench/sim"}}}, want: []string{"no test tools"}},
-		"the command ships test tools":   {pkgs: []Package{{"maille/cmd/maille", []string{"maille/bench/sim"}}}, want: []string{"the rest of bench is tests"}},
-		"a room's arithmetic has a wire": {pkgs: []Package{{"maille/node/room/roster", []string{"maille/node/rtc"}}}, want: []string{"need no loop"}},
-		"a description needs ICE":        {pkgs: []Package{{"maille/node/rtc/sdp", []string{"github.com/pion/sdp/v3", "github.com/pion/ice/v4"}}}, want: []string{"pion/ice/v4: what is done before and after"}},
-		"bench imports the command":      {pkgs: []Package{{"maille/bench/x", []string{"maille/cmd/maille"}}}, want: []string{"nothing imports commands"}},
-		"webrtc outside node/rtc":        {pkgs: []Package{{"maille/node/room", []string{"github.com/pion/webrtc/v4"}}}, want: []string{"the one place that knows pion/webrtc"}},
-		"a name that only looks alike":   {pkgs: []Package{{"maille/relay", []string{"maille/nodes", "github.com/hashicorp/rafting"}}}},
+		"policy uses gossip":           {pkgs: []Package{{"maille/placement/policy", []string{"maille/mesh/gossip"}}}, want: []string{"million seeded views"}},
+		"state opens files":            {pkgs: []Package{{"maille/placement/state", []string{"os"}}}, want: []string{"no sockets, files"}},
+		"placement touches media":      {pkgs: []Package{{"maille/placement", []string{"maille/relay"}}}, want: []string{"never handles media"}},
+		"mesh knows placement":         {pkgs: []Package{{"maille/mesh/rpc", []string{"maille/placement/state"}}}, want: []string{"must not depend on its users"}},
+		"view depends on something":    {pkgs: []Package{{"maille/mesh/view", []string{"maille/proto/mesh"}}}, want: []string{"view defines types"}},
+		"messages depend on code":      {pkgs: []Package{{"maille/proto/mesh", []string{"maille/mesh/view"}}}, want: []string{"only other proto packages"}},
+		"node takes test tools":        {pkgs: []Package{{"maille/node", []string{"maille/bench/sim"}}}, want: []string{"test tools into production"}},
+		"the command ships test tools": {pkgs: []Package{{"maille/cmd/maille", []string{"maille/bench/sim"}}}, want: []string{"the rest of bench is only for tests"}},
+		"roster imports rtc":           {pkgs: []Package{{"maille/node/room/roster", []string{"maille/node/rtc"}}}, want: []string{"without an event loop"}},
+		"sdp imports ICE":              {pkgs: []Package{{"maille/node/rtc/sdp", []string{"github.com/pion/sdp/v3", "github.com/pion/ice/v4"}}}, want: []string{"pion/ice/v4: code that runs before or after"}},
+		"bench imports the command":    {pkgs: []Package{{"maille/bench/x", []string{"maille/cmd/maille"}}}, want: []string{"command packages must not be imported"}},
+		"webrtc outside node/rtc":      {pkgs: []Package{{"maille/node/room", []string{"github.com/pion/webrtc/v4"}}}, want: []string{"only node/rtc may import pion/webrtc"}},
+		"a name that only looks alike": {pkgs: []Package{{"maille/relay", []string{"maille/nodes", "github.com/hashicorp/rafting"}}}},
 	} {
 		t.Run(name, func(t *testing.T) { expect(t, Imports(tc.pkgs), tc.want...) })
 	}
@@ -137,11 +137,11 @@ func TestTopLevel(t *testing.T) {
 	expect(t, TopLevel([]string{"cmd", "pkg", "go.mod", "maille", "bin"}), "pkg: not a top-level", "maille: not a top-level")
 }
 
-func TestPackageSentences(t *testing.T) {
-	complaints, err := Docs(tree(t))
-	report(t, complaints, err)
+func TestPackageComments(t *testing.T) {
+	violations, err := Docs(tree(t))
+	report(t, violations, err)
 
-	complaints, err = Docs([]Source{
+	violations, err = Docs([]Source{
 		{"a/a.go", "// Package a is said.\npackage a\n"},
 		{"a/more.go", "package a\n"},
 		{"b/b.go", "// Not a sentence about the package.\npackage b\n"},
@@ -156,14 +156,14 @@ func TestPackageSentences(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, complaints, "b: no package sentence", "d: no package sentence", "f: no package sentence")
+	expect(t, violations, "b: no package comment", "d: no package comment", "f: no package comment")
 }
 
 func TestClocks(t *testing.T) {
-	complaints, err := Clocks(tree(t))
-	report(t, complaints, err)
+	violations, err := Clocks(tree(t))
+	report(t, violations, err)
 
-	complaints, err = Clocks([]Source{
+	violations, err = Clocks([]Source{
 		{"relay/ring/a_test.go", "package a\nimport \"time\"\nfunc f() { time.Sleep(1); _ = time.Now() }\n"},
 		{"node/a.go", "package a\nimport \"time\"\nfunc f() { time.Sleep(1) }\n"},
 		{"relay/ring/c.go", "package a\nfunc f() { time.Sleep(1) }\nvar time sleeper\n"},
@@ -175,15 +175,15 @@ func TestClocks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, complaints, "relay/ring/a.go:3:9: time.Now: time is an argument",
-		"node/room/roster/a.go:3:9: time.Now: time is an argument")
+	expect(t, violations, "relay/ring/a.go:3:9: time.Now: pass the time as an argument",
+		"node/room/roster/a.go:3:9: time.Now: pass the time as an argument")
 }
 
-func TestDraws(t *testing.T) {
-	complaints, err := Draws(tree(t))
-	report(t, complaints, err)
+func TestFixedSeeds(t *testing.T) {
+	violations, err := Draws(tree(t))
+	report(t, violations, err)
 
-	complaints, err = Draws([]Source{
+	violations, err = Draws([]Source{
 		{"a/a_test.go", "package a\nimport \"pgregory.net/rapid\"\nvar _ = rapid.Check\n"},
 		{"a/b_test.go", "package a\nimport (\n\"pgregory.net/rapid\"\n_ \"maille/bench/fixedseed\"\n)\nvar _ = rapid.Check\n"},
 		{"a/c_test.go", "package a\nimport \"math/rand/v2\"\nvar _ = rand.IntN(3)\nvar _ = rand.New(rand.NewPCG(1, 2))\n"},
@@ -193,15 +193,15 @@ func TestDraws(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, complaints, "a/a_test.go: imports pgregory.net/rapid without maille/bench/fixedseed",
+	expect(t, violations, "a/a_test.go: imports pgregory.net/rapid without maille/bench/fixedseed",
 		"a/c_test.go:3:9: rand.IntN: ", "a/d_test.go:4:12: rand.Read: ")
 }
 
 func TestNames(t *testing.T) {
-	complaints, err := Names(tree(t))
-	report(t, complaints, err)
+	violations, err := Names(tree(t))
+	report(t, violations, err)
 
-	complaints, err = Names([]Source{
+	violations, err = Names([]Source{
 		{"a/doc.go", "// Package a is run.go: text.\n//\n//  1. run.go: Loop.Run\n//  2. run.go: Loop.Gone\n//\n//   - b/b.go: Stop\n//   - b/b.go: Run\npackage a\n"},
 		{"a/run.go", "package a\nfunc (l *Loop[T]) Run() {}\n"},
 		{"b/b.go", "package b\nfunc Stop() {}\n"},
@@ -209,5 +209,5 @@ func TestNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, complaints, "a/doc.go: no such function: run.go: Loop.Gone", "a/doc.go: no such function: b/b.go: Run")
+	expect(t, violations, "a/doc.go: no such function: run.go: Loop.Gone", "a/doc.go: no such function: b/b.go: Run")
 }

@@ -17,13 +17,13 @@ type Package struct {
 	Imports []string
 }
 
-// rule forbids imports to the packages it is about. Patterns are import paths;
-// one that ends in "/..." also means everything below.
+// rule restricts the imports of a set of packages. Patterns are import paths; a pattern that ends in "/..." also
+// matches all subpackages.
 type rule struct {
 	from   []string // packages to which the rule applies
 	except []string // packages in from to which it does not apply
-	// forbid lists what they must not import. If only is set instead, they must not import other
-	// packages of this module.
+	// forbid lists the packages that must not be imported. Alternatively, only lists the only packages of this module
+	// that may be imported.
 	forbid []string
 	only   []string
 	// deep is true if indirect imports are forbidden, too.
@@ -37,13 +37,13 @@ var rules = []rule{
 		from:   []string{"maille/relay/..."},
 		forbid: []string{"maille/node/...", "maille/placement/...", "maille/mesh/...", "maille/cmd/...", "maille/bench/..."},
 		deep:   true,
-		why:    "the media plane knows no room, user or cluster, so that it builds, benchmarks and survives alone",
+		why:    "the media plane must not depend on rooms, users or the cluster, so that it can be built, benchmarked and run on its own",
 	},
 	{
 		from:   []string{"maille/relay/..."},
 		forbid: []string{"maille/proto/livekit/...", "maille/proto/mesh/...", "maille/proto/admin/..."},
 		deep:   true,
-		why:    "the only messages of the media plane are those between two ends of a link, proto/link",
+		why:    "the media plane may use only the link protocol's messages, in proto/link",
 	},
 	{
 		from: []string{"maille/relay/..."},
@@ -52,63 +52,63 @@ var rules = []rule{
 			"go.etcd.io/bbolt/...", "go.opentelemetry.io/...",
 		},
 		deep: true,
-		why:  "no packet may depend on Raft, gossip, RPC, disk or a metrics library: the data plane never waits for the control plane",
+		why:  "the packet path must not depend on Raft, gossip, RPC, disk or a metrics library: the data plane never waits for the control plane",
 	},
 	{
 		from:   []string{"maille/relay/..."},
 		forbid: []string{"github.com/pion/webrtc/..."},
 		deep:   true,
-		why:    "a track is the same whether a browser or a link feeds it; peer connections belong to node/rtc (pion/rtp and rtcp are fine)",
+		why:    "tracks must work the same whether a browser or a link feeds them; peer connections belong in node/rtc (pion/rtp and rtcp are fine)",
 	},
 	{
 		from: []string{"maille/placement/policy/...", "maille/placement/state/..."},
 		only: []string{"maille/mesh/view", "maille/proto/...", "maille/placement/policy/...", "maille/placement/state/..."},
-		why:  "decisions and the replicated state are pure: they run on a million seeded views, without a cluster",
+		why:  "placement decisions and the replicated state must be pure, so that they can be tested on a million seeded views without a cluster",
 	},
 	{
 		from:   []string{"maille/placement/policy/...", "maille/placement/state/..."},
 		forbid: []string{"net", "net/http", "os", "github.com/hashicorp/raft/...", "github.com/hashicorp/memberlist/..."},
-		why:    "decisions and the replicated state are pure: no socket, no file, no consensus library",
+		why:    "placement decisions and the replicated state must be pure: no sockets, files or consensus libraries",
 	},
 	{
 		from:   []string{"maille/placement/..."},
 		forbid: []string{"maille/node/...", "maille/relay/...", "maille/cmd/...", "maille/bench/..."},
 		deep:   true,
-		why:    "placement says where rooms live and never sees media; node connects the two",
+		why:    "placement decides which nodes serve a room and never handles media; node connects the two",
 	},
 	{
 		from:   []string{"maille/mesh/..."},
 		forbid: []string{"maille/node/...", "maille/relay/...", "maille/placement/...", "maille/cmd/...", "maille/bench/..."},
 		deep:   true,
-		why:    "mesh says who is there and serves placement and node; it must not know what they do",
+		why:    "mesh provides cluster membership to placement and node, and must not depend on its users",
 	},
 	{
 		from: []string{"maille/mesh/view"},
 		only: []string{},
-		why:  "view is the vocabulary that others share, so it depends on nothing here",
+		why:  "view defines types that other packages share, so it must not import any package of this module",
 	},
 	{
 		from: []string{"maille/proto/..."},
 		only: []string{"maille/proto/..."},
-		why:  "messages depend on messages only",
+		why:  "proto packages may import only other proto packages",
 	},
 	{
 		from:   []string{"maille/node/..."},
 		forbid: []string{"maille/cmd/...", "maille/bench/..."},
 		deep:   true,
-		why:    "a node is embeddable and carries no command line and no test tools into production",
+		why:    "node is embeddable and must not pull the command line or test tools into production",
 	},
 	{
 		from:   []string{"maille/node/room/..."},
 		except: []string{"maille/node/room", "maille/node/room/exchange", "maille/node/room/media", "maille/node/room/data"},
 		only:   []string{"maille/proto/...", "maille/relay", "maille/node/room/..."},
-		why:    "these parts of the room decide, and need no loop, no connection and no link to be right, or to be tested",
+		why:    "these room packages are pure logic and must be testable without an event loop, a connection or a link",
 	},
 	{
 		from:   []string{"maille/node/rtc/..."},
 		except: []string{"maille/node/rtc"},
 		only:   []string{"maille/relay"},
-		why:    "below rtc is what needs no peer connection: text, numbers and times",
+		why:    "subpackages of rtc only process text, numbers and times, and must not need a peer connection",
 	},
 	{
 		from:   []string{"maille/node/rtc/..."},
@@ -117,7 +117,7 @@ var rules = []rule{
 			"github.com/pion/webrtc/...", "github.com/pion/ice/...", "github.com/pion/dtls/...", "github.com/pion/sctp/...",
 			"github.com/pion/srtp/...", "github.com/pion/interceptor/...",
 		},
-		why: "what is done before and after pion does its part must not need it, apart from reading descriptions",
+		why: "code that runs before or after pion must not depend on it, except to parse SDP",
 	},
 	{
 		from: []string{"maille/cmd/...", "maille/bench/load/..."},
@@ -125,19 +125,19 @@ var rules = []rule{
 			"maille/cmd/...", "maille/node/...", "maille/relay/...", "maille/placement/...", "maille/mesh/...", "maille/proto/...",
 			"maille/bench/load/...", "maille/docs",
 		},
-		why: "the maille command has the load tester in bench/load; the rest of bench is tests",
+		why: "the maille command includes the load tester in bench/load; the rest of bench is only for tests",
 	},
 	{
 		from:   []string{"maille/..."},
 		except: []string{"maille/cmd/..."},
 		forbid: []string{"maille/cmd/..."},
-		why:    "nothing imports commands",
+		why:    "command packages must not be imported",
 	},
 	{
 		from:   []string{"maille/..."},
 		except: []string{"maille/node/rtc/...", "maille/bench/..."},
 		forbid: []string{"github.com/pion/webrtc/..."},
-		why:    "node/rtc is the one place that knows pion/webrtc, so that it can be replaced piece by piece",
+		why:    "only node/rtc may import pion/webrtc, so that it can be replaced incrementally",
 	},
 }
 
@@ -162,7 +162,7 @@ func (r rule) forbidden(path string) bool {
 	return match(Module+"/...", path) && !matchAny(r.only, path)
 }
 
-// Imports complains about imports that a rule forbids, with the chain of imports and the reason.
+// Imports reports imports that violate a rule, each with its import chain and the reason for the rule.
 func Imports(pkgs []Package) []string {
 	graph := make(map[string][]string, len(pkgs))
 	for _, p := range pkgs {
@@ -174,7 +174,7 @@ func Imports(pkgs []Package) []string {
 			if !matchAny(r.from, p.ImportPath) || matchAny(r.except, p.ImportPath) {
 				continue
 			}
-			if chain := r.breach(graph, p.ImportPath); chain != nil {
+			if chain := r.forbiddenChain(graph, p.ImportPath); chain != nil {
 				out = append(out, fmt.Sprintf("%s: %s", strings.Join(chain, " -> "), r.why))
 			}
 		}
@@ -182,8 +182,8 @@ func Imports(pkgs []Package) []string {
 	return out
 }
 
-// breach returns the shortest chain of imports from pkg to a forbidden package, or nil.
-func (r rule) breach(graph map[string][]string, pkg string) []string {
+// forbiddenChain returns the shortest import chain from pkg to a forbidden package, or nil.
+func (r rule) forbiddenChain(graph map[string][]string, pkg string) []string {
 	from := map[string]string{pkg: ""}
 	queue := []string{pkg}
 	for len(queue) > 0 {
@@ -212,7 +212,7 @@ func (r rule) breach(graph map[string][]string, pkg string) []string {
 
 // List returns the packages of the module and all packages that they import.
 func List(root string) ([]Package, error) {
-	// With -e, a package that does not compile is no error here. The compiler reports it.
+	// With -e, go list tolerates packages that do not compile. The compiler reports those.
 	out, err := goCommand(root, "list", "-e", "-deps", "-json=ImportPath,Imports", "./...")
 	if err != nil {
 		return nil, err

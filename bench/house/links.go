@@ -11,12 +11,12 @@ var (
 	heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	fenced  = regexp.MustCompile("(?ms)^```.*?^```")
 	link    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	// unslugged are the characters that forges leave out of the address of a heading.
+	// unslugged matches the characters that code hosting sites omit from a heading's anchor.
 	unslugged = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
-// Links complains about links of Markdown pages that lead to no file or heading of this repository, and about pages in docs
-// that no other page links to. exists tells whether there is a file or folder.
+// Links reports Markdown links to files or headings that do not exist in this repository, and pages in docs that no
+// other page links to. exists reports whether a file or directory exists.
 func Links(pages []Source, exists func(path string) bool) []string {
 	headings := make(map[string]bool) // "docs/page.md#heading"
 	for _, p := range pages {
@@ -47,7 +47,7 @@ func Links(pages []Source, exists func(path string) bool) []string {
 	}
 	for _, p := range pages {
 		if path.Dir(p.Path) == "docs" && !linked[p.Path] {
-			out = append(out, p.Path+": no page links to it, so that nobody finds it: add it to the table in README.md")
+			out = append(out, p.Path+": no page links to it, so readers cannot find it; add it to the table in README.md")
 		}
 	}
 	return out

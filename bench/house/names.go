@@ -9,8 +9,8 @@ import (
 	"regexp"
 )
 
-// step is an item of a list in a package text that begins with a function: "1. track/track.go:
-// Track.Push". The file is relative to the package or to the root.
+// step matches a list item in a package comment that begins with a function reference, such as "1. track/track.go:
+// Track.Push". The file path is relative to the package or to the repository root.
 var step = regexp.MustCompile(`(?m)^\s*(?:\d+\.|-)\s+([\w/]+\.go):\s+((?:\w+\.)?\w+)`)
 
 // Names reports functions that a doc.go lists but that do not exist in the named file.
@@ -50,7 +50,7 @@ func Names(files []Source) ([]string, error) {
 	return out, nil
 }
 
-// receiver is the type of a method with a dot, without pointer and type parameters.
+// receiver returns a method's receiver type followed by a dot, without any pointer or type parameters.
 func receiver(fn *ast.FuncDecl) string {
 	if fn.Recv == nil {
 		return ""

@@ -13,11 +13,11 @@ const (
 	fixedSeed = `"` + Module + `/bench/fixedseed"`
 )
 
-// seeded are the names in the random packages that tests may use: those that take a seed, and
-// rand.Reader for keys and certificates.
+// seeded lists the identifiers of the rand packages that tests may use: those that take a seed, and rand.Reader for
+// keys and certificates.
 var seeded = []string{"New", "NewPCG", "NewChaCha8", "NewSource", "NewZipf", "Rand", "Source", "PCG", "ChaCha8", "Reader"}
 
-// Draws complains about tests that have other random cases in each run.
+// Draws reports tests whose random inputs differ from run to run.
 func Draws(files []Source) ([]string, error) {
 	var out []string
 	for _, f := range files {
@@ -34,7 +34,7 @@ func Draws(files []Source) ([]string, error) {
 		}
 		if slices.Contains(imports, rapid) && !slices.Contains(imports, fixedSeed) && path.Dir(f.Path) != "bench/fixedseed" {
 			out = append(out, f.Path+": imports pgregory.net/rapid without maille/bench/fixedseed: "+
-				"its cases differ in each run, so that it fails on somebody else's change; `make explore` looks for new ones")
+				"its cases differ in each run, so it can fail on an unrelated change; add the import, and use `make explore` to try new cases")
 		}
 		for _, pkg := range []string{"math/rand", "math/rand/v2", "crypto/rand"} {
 			found, err := uses(f, pkg, func(name string) bool { return !slices.Contains(seeded, name) })
@@ -42,7 +42,7 @@ func Draws(files []Source) ([]string, error) {
 				return nil, err
 			}
 			for _, at := range found {
-				out = append(out, at+": no run can repeat this draw: use rand.New with a fixed seed")
+				out = append(out, at+": this random value is not reproducible: use rand.New with a fixed seed")
 			}
 		}
 	}
