@@ -1,6 +1,5 @@
-// Package encoded makes real encoded sound and pictures with ffmpeg, plays them into relay tracks as a
-// client does, and measures how they come out of a file. Tests that use it are skipped where ffmpeg is
-// not installed.
+// Package encoded generates real encoded audio and video with ffmpeg, plays it into relay tracks as a client would, and
+// measures its timing in recorded files. Tests that use it are skipped if ffmpeg is not installed.
 package encoded
 
 import (
@@ -19,16 +18,16 @@ import (
 	"github.com/pion/rtp/codecs"
 )
 
-// Packet is an RTP packet, and when it was captured.
+// Packet is an RTP packet with its capture time.
 type Packet struct {
 	At time.Duration
 	*rtp.Packet
 }
 
-// Every second begins with a white picture and a tone, of this length.
+// Flash is the duration of the white flash and the tone at the start of every second.
 const Flash = 200 * time.Millisecond
 
-// Need skips a test where ffmpeg is not installed.
+// Need skips the test if ffmpeg is not installed.
 func Need(t testing.TB) {
 	t.Helper()
 	if _, err := exec.LookPath("ffmpeg"); err != nil {
@@ -36,7 +35,7 @@ func Need(t testing.TB) {
 	}
 }
 
-// encoders are the arguments of ffmpeg by codec; a keyframe comes every second.
+// encoders maps each codec to its ffmpeg arguments. Video has one keyframe per second.
 var encoders = map[string]string{
 	"audio/opus": "-c:a libopus -b:a 32k -application voip",
 	"video/VP8":  "-c:v libvpx -threads 1 -deadline realtime -cpu-used -16 -b:v 300k -g 25 -lag-in-frames 0 -auto-alt-ref 0",
@@ -46,22 +45,22 @@ var encoders = map[string]string{
 	"video/H265": "-c:v libx265 -preset ultrafast -tune zerolatency -b:v 300k -g 25 -x265-params repeat-headers=1:scenecut=0:log-level=error:bframes=0",
 }
 
-// sources draw flashes and sound tones.
+// ffmpeg lavfi sources that generate the flashes and the tones.
 const (
-	picture = "color=black:s=320x240:r=25,drawbox=enable='lt(mod(t,1),0.199)':color=white:t=fill,format=yuv420p"
-	tone    = "aevalsrc='if(lt(mod(t,1),0.2),0.5*sin(2*PI*1000*t),0)':s=48000"
+	flashSource = "color=black:s=320x240:r=25,drawbox=enable='lt(mod(t,1),0.199)':color=white:t=fill,format=yuv420p"
+	toneSource  = "aevalsrc='if(lt(mod(t,1),0.2),0.5*sin(2*PI*1000*t),0)':s=48000"
 )
 
-// Make encodes a length of flashes or tones.
+// Make encodes flashes (for a video codec) or tones (for an audio codec) of the given duration.
 func Make(t testing.TB, mime string, length time.Duration) []Packet {
 	t.Helper()
 	if strings.HasPrefix(mime, "audio/") {
-		return encode(t, mime, length, tone)
+		return encode(t, mime, length, toneSource)
 	}
-	return encode(t, mime, length, picture)
+	return encode(t, mime, length, flashSource)
 }
 
-// MakeSize encodes moving pictures of a size, such as 1280x720, at a bitrate, such as 1500k.
+// MakeSize encodes a moving test pattern with the given resolution, such as 1280x720, and bitrate, such as 1500k.
 func MakeSize(t testing.TB, mime string, length time.Duration, size, bitrate string) []Packet {
 	t.Helper()
 	return encode(t, mime, length, "testsrc2=r=30:s="+size, "-b:v", bitrate)
@@ -82,13 +81,13 @@ func encode(t testing.TB, mime string, length time.Duration, source string, more
 	return packets
 }
 
-// Frame is an encoded picture, or the sound of one packet. NAL units are behind their lengths.
+// Frame is an encoded video frame or one packet's worth of audio. NAL units are length-prefixed.
 type Frame struct {
 	At   time.Duration
 	Data []byte
 }
 
-// Frames encodes a source of ffmpeg's lavfi. More are arguments after those for the codec.
+// Frames encodes an ffmpeg lavfi source. The arguments in more are appended to the codec's arguments.
 func Frames(t testing.TB, mime, source string, more ...string) []Frame {
 	t.Helper()
 	Need(t)
@@ -134,7 +133,8 @@ func packetizer(mime string) rtp.Packetizer {
 	return rtp.NewPacketizer(mtu, payloadType, ssrc, payloaders[mime], rtp.NewFixedSequencer(65_500), rate(mime))
 }
 
-// payload is a sample in the form that payloaders take: NAL units of H264 and H265 behind start codes.
+// payload converts a sample to the format that payloaders expect, in which H.264 and H.265 NAL units are prefixed with
+// start codes.
 func payload(mime string, b []byte) []byte {
 	if mime != "video/H264" && mime != "video/H265" {
 		return b

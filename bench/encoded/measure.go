@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Length returns how long ffprobe says that a file is.
+// Length returns the duration of a file as reported by ffprobe.
 func Length(t testing.TB, path string) time.Duration {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "ffprobe", "-v", "error", "-show_format", "-of", "json", path).Output()
@@ -21,12 +21,12 @@ func Length(t testing.TB, path string) time.Duration {
 	}
 	s, err := strconv.ParseFloat(probe.Format.Duration, 64)
 	if err != nil {
-		t.Fatalf("ffprobe %s tells no duration: %s", path, out)
+		t.Fatalf("ffprobe %s reports no duration: %s", path, out)
 	}
 	return time.Duration(s * float64(time.Second))
 }
 
-// Flashes returns when the pictures of a file turn white.
+// Flashes returns the times at which a file's video turns white.
 func Flashes(t testing.TB, path string) []time.Duration {
 	t.Helper()
 	const fps = 200
@@ -34,11 +34,11 @@ func Flashes(t testing.TB, path string) []time.Duration {
 	return onsets(len(out), time.Second/fps, func(i int) bool { return out[i] > 128 })
 }
 
-// Tones returns when the tones of a file begin.
+// Tones returns the times at which the tones in a file start.
 func Tones(t testing.TB, path string) []time.Duration {
 	t.Helper()
 	out := decode(t, path, "-map", "0:a:0", "-af", "aresample=8000:async=1000:first_pts=0", "-ac", "1", "-f", "s16le", "-")
-	const window = 8 // samples: 1 ms
+	const window = 8 // samples, or 1 ms
 	return onsets(len(out)/2/window, time.Millisecond, func(i int) bool {
 		loud := 0
 		for s := i * window; s < (i+1)*window; s++ {
@@ -59,7 +59,7 @@ func decode(t testing.TB, path string, args ...string) []byte {
 	return out
 }
 
-// onsets returns where something begins that was not there for 250 ms.
+// onsets returns the times at which on becomes true after being false for at least 250 ms.
 func onsets(n int, step time.Duration, on func(int) bool) (out []time.Duration) {
 	const gap = 250 * time.Millisecond
 	last := -gap

@@ -23,7 +23,7 @@ func NewPlayer(t testing.TB, into *track.Track, encoding uint8) *Player {
 	return &Player{t, into, codec.NewInspector(into.Mime()), encoding}
 }
 
-// Push pushes a packet that arrives at a time of relay.Now.
+// Push pushes a packet into the track. arrived is its arrival time on the relay.Now clock.
 func (p *Player) Push(r Packet, arrived int64) {
 	q := relay.NewPacket()
 	n, err := r.MarshalTo(q.Buffer())
@@ -38,9 +38,9 @@ func (p *Player) Push(r Packet, arrived int64) {
 	p.track.Push(q)
 }
 
-// Report passes a sender report that was written when the media time was at.
+// Report delivers a sender report that was generated at media time at.
 func (p *Player) Report(at time.Duration, timestamp uint32, ntp time.Time, arrived int64) {
-	const until1970 = 2_208_988_800 // seconds since 1900
+	const until1970 = 2_208_988_800 // seconds from the NTP epoch (1900) to the Unix epoch
 	ns := ntp.UnixNano()
 	p.track.Clock(relay.Clock{
 		Spatial: p.encoding, RTP: timestamp + uint32(int64(at)*int64(rate(p.track.Mime()))/int64(time.Second)),
