@@ -14,8 +14,8 @@ import (
 func init() {
 	for _, f := range []struct{ name, env, value string }{
 		{"rapid.seed", "RAPID_SEED", "1"}, // any value except 0
-		// rapid would write a failed case to a file, and only this machine would repeat it. The
-		// seed in the failure message works on every machine.
+		// By default rapid writes a failing case to a file, which replays it only on this machine. The seed in the
+		// failure message reproduces it on any machine.
 		{"rapid.nofailfile", "RAPID_NOFAILFILE", "true"},
 	} {
 		if _, chosen := os.LookupEnv(f.env); chosen {
