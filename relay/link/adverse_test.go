@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A path that loses a third of all packets is still alive.
+// A session survives on a path that loses a third of all packets.
 func TestHeavyLossDoesNotEndASession(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -19,23 +19,23 @@ func TestHeavyLossDoesNotEndASession(t *testing.T) {
 		p.both(p.a.host, p.b.host, conditions{Delay: 50 * ms, Loss: .3})
 		settle(5 * time.Minute)
 		if _, downs := p.a.counts(); downs != 0 {
-			t.Errorf("%d times down in five minutes", downs)
+			t.Errorf("session went down %d times in five minutes", downs)
 		}
 	})
 }
 
-// A bulk transfer on the ordered channels fills the queue of the path. Media keeps a share of
-// the path, and no audio is lost.
-func TestBulkBesideMedia(t *testing.T) {
+// When a bulk transfer on the ordered channels fills the bottleneck queue, media keeps a share of the bandwidth and no
+// audio is lost.
+func TestBulkTransferDoesNotStarveMedia(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 8, videoPPS: 125, size: 1198, audios: 3, warm: 4 * time.Second, measured: 8 * time.Second}
-		began := false
+		started := false
 		x := deliver(t, conditions{Delay: 50 * ms, Rate: 20e6, Queue: 500_000}, ld, func(p *pair, at time.Duration) {
-			if s := p.a.Session("b"); s != nil && at > 3*time.Second && !began {
-				began = true
+			if s := p.a.Session("b"); s != nil && at > 3*time.Second && !started {
+				started = true
 				for i := range 8 {
 					if err := s.Send(fmt.Sprint("bulk", i), make([]byte, 3<<20)); err != nil {
 						t.Error(err)
@@ -48,28 +48,28 @@ func TestBulkBesideMedia(t *testing.T) {
 			t.Errorf("audio %v", &x.audio)
 		}
 		if x.video.share() < .25 {
-			t.Errorf("video %v: pushed off the path", &x.video)
+			t.Errorf("video %v: starved by the bulk transfer", &x.video)
 		}
 	})
 }
 
-// The path shrinks to half of the offered rate and grows again.
-func TestPathShrinksAndGrows(t *testing.T) {
+// The link adapts when the bandwidth drops to half the offered rate and later recovers.
+func TestBandwidthDropsAndRecovers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 16, videoPPS: 125, size: 1198, audios: 3, warm: 14 * time.Second, measured: 6 * time.Second}
-		wide := conditions{Delay: 50 * ms, Rate: 50e6, Queue: 2_500_000}
-		narrow := wide
-		narrow.Rate = 8e6
+		fast := conditions{Delay: 50 * ms, Rate: 50e6, Queue: 2_500_000}
+		slow := fast
+		slow.Rate = 8e6
 		worst := time.Duration(0)
-		x := deliver(t, wide, ld, func(p *pair, at time.Duration) {
+		x := deliver(t, fast, ld, func(p *pair, at time.Duration) {
 			switch at.Truncate(100 * ms) {
 			case 3 * time.Second:
-				p.set(p.a.host, p.b.host, narrow)
+				p.set(p.a.host, p.b.host, slow)
 			case 7 * time.Second:
-				p.set(p.a.host, p.b.host, wide)
+				p.set(p.a.host, p.b.host, fast)
 			}
 			if at > 5*time.Second && at < 7*time.Second {
 				worst = max(worst, p.backlog())
@@ -77,16 +77,16 @@ func TestPathShrinksAndGrows(t *testing.T) {
 		})
 		x.log(t)
 		if worst > 150*ms {
-			t.Errorf("queue of %v two seconds after the path shrank", worst)
+			t.Errorf("queue of %v two seconds after the bandwidth dropped", worst)
 		}
 		if x.video.share() < .9 || x.audio.share() < .999 {
-			t.Errorf("seven seconds after it grew: video %v, audio %v", &x.video, &x.audio)
+			t.Errorf("seven seconds after the bandwidth recovered: video %v, audio %v", &x.video, &x.audio)
 		}
 	})
 }
 
-// A bottleneck with a very short queue causes loss without delay. The link must not send
-// ever more against it.
+// A bottleneck with a very short queue causes loss without added delay. The link must not respond by sending more and
+// more.
 func TestShortQueueIsNotFlooded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -104,21 +104,20 @@ func TestShortQueueIsNotFlooded(t *testing.T) {
 	})
 }
 
-// The link uses the whole rate of a policer with almost no queue, and most packets arrive.
-func TestPolicerIsObeyed(t *testing.T) {
+// The link uses the full rate of a traffic policer with almost no queue, and most packets arrive.
+func TestAdaptsToTrafficPolicer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	if raceEnabled {
-		t.Skip("a figure, not a race")
+		t.Skip("performance test; not useful with the race detector")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 20, videoPPS: 125, size: 1198, audios: 3, warm: 6 * time.Second, measured: 20 * time.Second}
 		x := deliver(t, conditions{Delay: 30 * ms, Rate: 15e6, Queue: 5000}, ld, nil)
 		x.log(t)
 		lost := float64(x.dropped) / float64(x.dropped+int(x.a.Arrived))
-		// Without a trial 73 % are lost, with it 21 to 27 %, depending on the order of
-		// goroutines.
+		// Loss is 73% without the loss trial and 21 to 27% with it, depending on goroutine scheduling.
 		if lost > .45 || x.video.share() < .5 || x.audio.share() < .99 {
 			t.Errorf("%.0f%% lost, video %v, audio %v", 100*lost, &x.video, &x.audio)
 		}

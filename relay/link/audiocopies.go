@@ -7,32 +7,31 @@ import (
 )
 
 const (
-	// Above a loss of copyAboveLoss audio is sent twice, until the loss falls below
-	// copyBelowLoss, and above copyTwiceAboveLoss three times. A repair arrives a round trip
-	// late and a copy does not, and 80 bytes more in a datagram cost next to nothing.
+	// Once packet loss exceeds copyAboveLoss, audio is sent twice until loss falls below copyBelowLoss. Above
+	// copyTwiceAboveLoss it is sent three times. Unlike a retransmission, a redundant copy does not cost a round trip,
+	// and 80 extra bytes in a datagram are almost free.
 	copyAboveLoss      = 0.02
 	copyBelowLoss      = 0.012
 	copyTwiceAboveLoss = 0.1
-	// Losses come in bursts. So a copy leaves at least minCopyDistance datagrams after the
-	// original, or after maxCopyPatience if fewer are sent.
+	// Packet loss is bursty, so a copy is sent at least minCopyDistance datagrams after the original, or after
+	// maxCopyDelay if the link sends fewer datagrams than that.
 	minCopyDistance = 8
-	maxCopyPatience = int64(40 * time.Millisecond)
-	// At most maxAudioCopies wait, each no longer than maxCopyAge.
+	maxCopyDelay    = int64(40 * time.Millisecond)
+	// At most maxAudioCopies copies are queued, and copies older than maxCopyAge are dropped.
 	maxAudioCopies = 128
 	maxCopyAge     = int64(80 * time.Millisecond)
-	// A copy waits for a datagram with spare room, and after copyFirstAfter takes precedence
-	// over video.
-	copyFirstAfter = int64(10 * time.Millisecond)
+	// A copy normally waits for a datagram with spare room. After copyPriorityDelay it takes priority over video.
+	copyPriorityDelay = int64(10 * time.Millisecond)
 )
 
-// audioCopies holds audio packets that are to be sent again in a later datagram.
+// audioCopies holds redundant copies of audio packets, to be sent in later datagrams.
 type audioCopies struct {
-	perPacket uint8 // in addition to the original
+	perPacket uint8 // copies per packet, not counting the original
 	waiting   packetQueue
-	datagrams uint32 // sent so far
+	datagrams uint32 // number of datagrams sent so far
 }
 
-// adapt sets the number of copies for the current loss.
+// adapt sets the number of copies per packet based on the current loss rate.
 func (d *audioCopies) adapt(loss float64) {
 	switch {
 	case loss > copyTwiceAboveLoss:
@@ -62,16 +61,16 @@ func (d *audioCopies) push(e entry, now int64) {
 	}
 }
 
-// due reports whether the oldest copy may be sent, and since when it waits.
+// due reports whether the oldest copy is ready to be sent, and when it was queued.
 func (d *audioCopies) due(now int64) (since int64, ok bool) {
 	if d.waiting.Len() == 0 {
 		return 0, false
 	}
 	e := d.waiting.At(0)
-	return e.at, d.datagrams-e.afterDatagram >= minCopyDistance || now-e.at >= maxCopyPatience
+	return e.at, d.datagrams-e.afterDatagram >= minCopyDistance || now-e.at >= maxCopyDelay
 }
 
-// pop returns a copy that may be sent; its p is nil if there is none.
+// pop returns the next copy that is ready to be sent, or an entry with a nil p if there is none.
 func (d *audioCopies) pop(now int64) entry {
 	for {
 		if _, ok := d.due(now); !ok {
@@ -85,16 +84,16 @@ func (d *audioCopies) pop(now int64) entry {
 	}
 }
 
-// putBack returns a copy that did not fit into the bundle.
+// putBack requeues a copy that did not fit into the bundle.
 func (d *audioCopies) putBack(e entry) { d.waiting.PushFront(e) }
 
 // beforeVideo reports whether copies take precedence over video in the current bundle.
 func (d *audioCopies) beforeVideo(now int64, withAudio bool) bool {
 	since, ok := d.due(now)
-	return ok && (withAudio || now-since > copyFirstAfter)
+	return ok && (withAudio || now-since > copyPriorityDelay)
 }
 
-// addAudioCopies adds the copies that are due to the bundle while they fit.
+// addAudioCopies adds as many due copies to the bundle as fit.
 func (b *bundler) addAudioCopies(bundle *wire.Bundle, now int64) {
 	for !bundle.Full() {
 		e := b.copies.pop(now)

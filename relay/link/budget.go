@@ -10,30 +10,30 @@ import (
 )
 
 const (
-	// A peer may cause lookupsPerSecond lookups of packets, a fifth of what the busiest link
-	// sends, and lookupsAtOnce in a burst. Further requests are ignored.
+	// A peer may trigger lookupsPerSecond packet lookups per second (a fifth of the packet rate of the busiest link),
+	// in bursts of up to lookupBurst. Requests beyond that are ignored.
 	lookupsPerSecond = 8000
-	lookupsAtOnce    = 16000
-	// maxReasons bounds the texts by which refused tracks are counted, because the Handler
-	// chooses them.
+	lookupBurst      = 16000
+	// maxReasons limits the number of distinct refusal reasons that are counted, because the Handler can return
+	// arbitrary error strings.
 	maxReasons = 16
 	maxReason  = 64
 )
 
-// budget bounds the work that the peer's requests cause.
+// budget limits the amount of work that the peer's requests can cause.
 type budget struct {
-	sync.Mutex // guards the rest
+	sync.Mutex // guards the fields below
 	lookups    leaky.Bucket
 	replays    path.Limiter
 }
 
-// spend takes n lookups from the peer's budget. It returns false and counts them if the budget
-// is used up.
+// spend deducts n lookups from the peer's budget. If the budget is exhausted, it counts them as excess and returns
+// false.
 func (s *Session) spend(n int) bool {
 	b := &s.budget
 	b.Lock()
 	defer b.Unlock()
-	if b.lookups.Take(float64(n), relay.Now(), lookupsPerSecond, lookupsAtOnce) {
+	if b.lookups.Take(float64(n), relay.Now(), lookupsPerSecond, lookupBurst) {
 		return true
 	}
 	s.counters.excess.Add(uint64(n))

@@ -8,33 +8,32 @@ import (
 	"maille/relay/wire"
 )
 
-// bundler is the state of the goroutine that packs waiting packets into datagrams and sends
-// them.
+// bundler is the state of the goroutine that packs queued packets into datagrams and sends them.
 type bundler struct {
 	s             *Session
-	leftover      entry // repair or video packet that did not fit into the last bundle; its p is nil if there is none
-	leftoverAudio entry // the same for audio
-	// secondHalf is the second half of a split packet and aliases secondHalfPacket, which is
-	// nil if there is none.
+	leftover      entry // repair or video packet that did not fit into the last bundle; p is nil if none
+	leftoverAudio entry // like leftover, but for audio
+	// secondHalf is the unsent second half of a split packet. It points into secondHalfPacket, which is nil if no half
+	// is pending.
 	secondHalf       wire.Frame
 	secondHalfPacket *relay.Packet
-	limiter          path.Limiter // the rate limit of the link
-	pace             path.Limiter // of direct datagrams
-	pacedAt          int64        // when pace was set
+	limiter          path.Limiter // enforces the link's rate limit
+	pace             path.Limiter // paces direct datagrams
+	pacedAt          int64        // when pace was last updated
 	copies           audioCopies
 	out              sealer // encrypts direct datagrams; its buffer is allocated on first use
 	coalescer        coalescer
-	lastSize         int // of the last datagram, in bytes
+	lastSize         int // size of the last datagram, in bytes
 	// coalescing is set while step waits for more audio.
 	coalescing bool
 	now        int64 // time of the current step
-	// heldSince is since when packets wait only because QUIC has no room, 0 if they do not.
+	// heldSince is the time since which packets have been blocked only by a full QUIC send queue, or 0 if they are not
+	// blocked.
 	heldSince int64
 }
 
-// bundle sends what is queued until the session ends. It packs all waiting packets into as few
-// datagrams as possible. It does not wait for more packets, except for audio at a high rate
-// (see coalescer).
+// bundle sends queued packets until the session ends, packing them into as few datagrams as possible. It never waits
+// for more packets to fill a datagram, except when the audio packet rate is high (see coalescer).
 func (s *Session) bundle() {
 	b := &bundler{s: s}
 	defer b.release()
@@ -59,11 +58,11 @@ func (s *Session) bundle() {
 	}
 }
 
-// idleWait is the timeout while only a new packet can give the bundler work.
+// idleWait is how long the bundler sleeps when it has nothing to do until a new packet is queued.
 const idleWait = time.Hour
 
 const (
-	// blockedWait is how long audio waits for QUIC to take it before the bundler tries again.
+	// blockedWait is the retry interval for audio that QUIC cannot accept yet.
 	blockedWait = 2 * time.Millisecond
 	// Audio that has waited for maxAudioWait is dropped: it would miss the playout buffer of
 	// any client.
@@ -74,20 +73,20 @@ const (
 func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 	s := b.s
 	b.now = now
-	waits, direct := b.moreWaits(), s.isDirect()
-	if !waits {
+	pending, direct := b.hasPending(), s.isDirect()
+	if !pending {
 		wait = b.coalesceWait(now)
 	}
 	if b.coalescing = wait > 0; b.coalescing {
 		b.heldSince = 0
 		return wait, false
 	}
-	held := b.heldFor(waits, direct, now)
+	held := b.heldFor(pending, direct, now)
 	audio := b.nextAudio()
 	switch {
-	case audio.p != nil && !direct && !s.frames.takesAudio():
+	case audio.p != nil && !direct && !s.frames.acceptsAudio():
 		return b.keepAudio(audio, now)
-	case audio.p == nil && !waits:
+	case audio.p == nil && !pending:
 		return idleWait, false
 	case audio.p == nil && held > 0:
 		return max(time.Duration(held), time.Millisecond), false
@@ -113,7 +112,7 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 	}
 	b.addAudioCopies(&bundle, now)
 	b.copies.datagrams++
-	if worthPadding(bundle.Len(), b.lastSize, limit) && s.sent.Loss() < padBelowLoss && b.moreWaits() {
+	if worthPadding(bundle.Len(), b.lastSize, limit) && s.sent.Loss() < padBelowLoss && b.hasPending() {
 		bundle.Pad(b.lastSize)
 	}
 	b.lastSize = bundle.Len()
@@ -133,24 +132,24 @@ func (b *bundler) maxDatagram(direct bool, now int64) int {
 	return size
 }
 
-// A datagram is padded by up to maxPadding bytes, 2 % of it, to the size of the one before if
-// another follows at once: the kernel sends datagrams of one size in one call (UDP_SEGMENT). At
-// a loss above padBelowLoss, repairs need those bytes.
+// If another datagram follows immediately, a datagram is padded by up to maxPadding bytes (2%) to match the size of the
+// previous one, because the kernel can send equal-sized datagrams in a single system call (UDP_SEGMENT). When loss
+// exceeds padBelowLoss, that bandwidth is needed for repairs instead.
 const (
 	maxPadding   = 24
 	padBelowLoss = 0.02
 )
 
-// worthPadding reports whether a datagram should get the size of the last one. That can be above the
-// limit if media has just moved into QUIC.
+// worthPadding reports whether a datagram should be padded to the size of the previous one. The previous size can
+// exceed the limit if media has just fallen back to QUIC.
 func worthPadding(size, last, limit int) bool { return last-size <= maxPadding && last <= limit }
 
-// moreWaits reports whether another repair or video packet is ready.
-func (b *bundler) moreWaits() bool {
+// hasPending reports whether another repair or video packet is ready to be sent.
+func (b *bundler) hasPending() bool {
 	return b.leftover.p != nil || b.secondHalfPacket != nil || b.s.queue.waiting()
 }
 
-// keepAudio keeps an audio packet until QUIC takes it, or drops it if it has waited too long.
+// keepAudio holds an audio packet until QUIC accepts it, or drops it if it has waited too long.
 func (b *bundler) keepAudio(audio entry, now int64) (wait time.Duration, more bool) {
 	if now-audio.at > maxAudioWait {
 		audio.out.drop(audio, relay.DropSend)
@@ -169,7 +168,7 @@ func (b *bundler) nextAudio() entry {
 	return e
 }
 
-// fill adds repairs and video to the bundle while they fit.
+// fill adds as many repair and video packets to the bundle as fit.
 func (b *bundler) fill(bundle *wire.Bundle, now int64) {
 	if b.secondHalfPacket != nil {
 		if !bundle.Add(&b.secondHalf) {
@@ -189,7 +188,7 @@ func (b *bundler) fill(bundle *wire.Bundle, now int64) {
 	}
 }
 
-// next returns the next repair or video packet; its p is nil if there is none.
+// next returns the next repair or video packet, or an entry with a nil p if there is none.
 func (b *bundler) next(now int64) entry {
 	if e := b.leftover; e.p != nil {
 		b.leftover = entry{}
@@ -202,9 +201,8 @@ func (b *bundler) next(now int64) entry {
 	return e
 }
 
-// add adds a packet to the bundle and releases it. Of a packet that is too large for any
-// datagram it adds the first half. It returns false if the packet does not fit into this
-// bundle.
+// add adds a packet to the bundle and releases the packet. A packet that is too large for any datagram is split, and
+// only its first half is added. add returns false if the packet does not fit into this bundle.
 func (b *bundler) add(bundle *wire.Bundle, e entry) bool {
 	var f wire.Frame
 	f.From(e.p, e.out.handle)
@@ -217,7 +215,7 @@ func (b *bundler) add(bundle *wire.Bundle, e entry) bool {
 		f.Prev, f.HasPrev, f.HasSSRC = e.out.noteSent(e.p)
 	}
 	if f.HasSSRC && f.HasPrev && !bundle.Holds(&f) {
-		f.HasSSRC = false // the SSRC is not worth splitting a packet, except for the first one of a stream
+		f.HasSSRC = false // only split a packet to fit the SSRC if it is the first of its stream
 		e.out.resendSSRC(e.p.Encoding)
 	}
 	if bundle.Holds(&f) {
@@ -241,7 +239,7 @@ func (b *bundler) add(bundle *wire.Bundle, e entry) bool {
 	return true
 }
 
-// maxChainFields is what Prev and SSRC may add to the size of a frame.
+// maxChainFields is the maximum number of bytes that Prev and SSRC add to a frame.
 const maxChainFields = 2 + 4
 
 func (o *outStream) countSent(e entry) {
@@ -267,34 +265,33 @@ func (b *bundler) release() {
 	}
 }
 
-// heldFor returns how long repairs and video have to wait, in nanoseconds: for the rate limit of
-// the link, the pace of direct datagrams, or room in QUIC. 0 is no wait.
-func (b *bundler) heldFor(waits, direct bool, now int64) int64 {
+// heldFor returns how many nanoseconds repairs and video must wait because of the link's rate limit, direct datagram
+// pacing or a full QUIC send queue. It returns 0 if they can be sent now.
+func (b *bundler) heldFor(pending, direct bool, now int64) int64 {
 	held := b.limitWait(now)
 	if held == 0 && direct {
-		if now-b.pacedAt >= paceEvery {
+		if now-b.pacedAt >= paceInterval {
 			b.pacedAt = now
 			b.pace.Set(b.directPace(), directBurst, now)
 		}
 		held = b.pace.Wait(now)
 	}
-	full := held == 0 && waits && !direct && !b.s.frames.hasRoom(now)
+	full := held == 0 && pending && !direct && !b.s.frames.hasRoom(now)
 	if b.heldSince != 0 {
 		b.s.shedding.heldByQUIC.Add(now - b.heldSince)
 	}
 	if b.heldSince = 0; full {
-		b.heldSince, held = now, framesPoll
+		b.heldSince, held = now, framesPollInterval
 	}
 	return held
 }
 
-// limitWait returns how long the rate limit of the link holds back repairs and video, 0 if it
-// does not.
+// limitWait returns how long the link's rate limit delays repairs and video, or 0 if they can be sent now.
 func (b *bundler) limitWait(now int64) int64 {
 	rate := b.s.sent.RateCap()
 	if b.s.queue.replaying.Load() > 0 {
-		if most := b.replayPace(); rate == 0 || most < rate {
-			rate = most
+		if pace := b.replayPace(); rate == 0 || pace < rate {
+			rate = pace
 		}
 	}
 	if rate == 0 {
@@ -305,7 +302,7 @@ func (b *bundler) limitWait(now int64) int64 {
 	return b.limiter.Wait(now)
 }
 
-// minBurst bytes may leave at once even at a low rate limit.
+// minBurst is the burst size, in bytes, that is allowed however low the rate limit is.
 const minBurst = 4 * wire.MaxDatagram
 
 // send sends the bundle.

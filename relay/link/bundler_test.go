@@ -7,7 +7,7 @@ import (
 	"maille/relay/track"
 )
 
-func TestAudioWaitsForQUICButNotForLong(t *testing.T) {
+func TestBlockedAudioIsDroppedAfterTimeout(t *testing.T) {
 	s := &Session{}
 	tr := track.New("TR_a", relay.Audio, "")
 	defer tr.Close()
@@ -21,7 +21,7 @@ func TestAudioWaitsForQUICButNotForLong(t *testing.T) {
 	}
 }
 
-func TestRepairsGoTwiceOnlyWhereThatHelps(t *testing.T) {
+func TestRepeatsRepairs(t *testing.T) {
 	for _, c := range []struct {
 		loss, cap float64
 		want      bool
@@ -32,7 +32,7 @@ func TestRepairsGoTwiceOnlyWhereThatHelps(t *testing.T) {
 	}
 }
 
-// A datagram never grows above the limit, which is lower once media has moved into QUIC.
+// Padding never takes a datagram over the size limit, which is lower after media falls back to QUIC.
 func TestPaddingStaysBelowTheLimit(t *testing.T) {
 	for _, c := range []struct {
 		size, last, limit int

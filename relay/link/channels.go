@@ -20,16 +20,16 @@ type channels struct {
 
 	mu     sync.Mutex // guards the fields below
 	out    map[string]*channel
-	in     map[string]chan struct{} // closed once the newest stream of that name was read to its end
-	bytes  int                      // queued or being written, of all channels together
-	closed bool                     // no further writers may start
+	in     map[string]chan struct{} // closed once the newest stream with that name has been read to EOF
+	bytes  int                      // bytes queued or being written, across all channels
+	closed bool                     // prevents new writers from starting
 }
 
 const (
-	// channelIdle is how long a channel may be unused before its QUIC stream is closed; the next
-	// message opens a new one. Rooms end during a session, and live rooms send every few seconds.
-	channelIdle = int64(time.Minute)
-	// What waits on a channel of Offer is bounded by offerBytes and offerQueue messages.
+	// channelIdleTimeout is how long a channel may be idle before its QUIC stream is closed; the next message opens a
+	// new one. This frees the streams of rooms that have closed. Active rooms send a message every few seconds.
+	channelIdleTimeout = int64(time.Minute)
+	// A channel used with Offer queues at most offerBytes bytes and offerQueue messages.
 	offerBytes = 256 << 10
 	offerQueue = 1024
 )
@@ -37,21 +37,21 @@ const (
 // channel is one ordered channel to the peer. Its first message opens the QUIC stream.
 type channel struct {
 	name         string
-	stream       *quic.SendStream // touched by its writer only
+	stream       *quic.SendStream // accessed only by the channel's writer
 	pending      [][]byte
-	bytes        int  // queued or being written
-	pendingBytes int  // of pending
-	writing      bool // writePending runs
+	bytes        int  // bytes queued or being written
+	pendingBytes int  // total size of pending
+	writing      bool // writePending is running
 	lastUsed     int64
 }
 
-// Send queues a message on a named channel. It never blocks and takes over msg. The messages of
-// one channel arrive in order and exactly once while the session lives. A new session starts
-// with empty channels, so callers send snapshots when Handler.Up is called.
+// Send queues a message on a named channel. It never blocks and takes ownership of msg. Within a session, the messages
+// on a channel are delivered in order and exactly once. A new session starts with empty channels, so callers should
+// send snapshots when Handler.Up is called.
 //
-// Send returns ErrFull and ends the session when the peer has left 8 MB or 4,096 messages of
-// one channel unread, or 64 MB of all channels. A dropped message would leave the peer with
-// wrong state for good; the snapshots of the next session repair it.
+// Send returns ErrFull and ends the session if the peer has left 8 MB or 4,096 messages unread on one channel, or 64 MB
+// across all channels. Dropping a message would leave the peer permanently inconsistent, whereas a new session
+// resynchronizes it with snapshots.
 func (s *Session) Send(name string, msg []byte) error {
 	cs := &s.channels
 	cs.mu.Lock()
@@ -68,9 +68,8 @@ func (s *Session) Send(name string, msg []byte) error {
 	return nil
 }
 
-// Offer queues a message that may get lost: if the peer reads too slowly, the oldest offered
-// messages of the channel are dropped and counted, and the session lives on. Otherwise it works
-// like Send. A channel is for either Send or Offer.
+// Offer is a best-effort version of Send: if the peer reads too slowly, the channel's oldest messages are dropped and
+// counted, and the session stays up. Send and Offer must not be mixed on the same channel.
 func (s *Session) Offer(name string, msg []byte) error {
 	cs := &s.channels
 	cs.mu.Lock()
@@ -94,11 +93,11 @@ func (s *Session) Offer(name string, msg []byte) error {
 	return nil
 }
 
-// use returns the named channel for a message of size bytes, at most the given number.
-func (cs *channels) use(name string, size, most int) (*channel, error) {
+// use returns the named channel, creating it if necessary. It fails if the message size exceeds limit.
+func (cs *channels) use(name string, size, limit int) (*channel, error) {
 	c := cs.out[name]
 	switch {
-	case size > most || name == "" || len(name) > maxName:
+	case size > limit || name == "" || len(name) > maxName:
 		return nil, ErrTooLarge
 	case cs.s.ctx.Err() != nil || cs.closed:
 		return nil, ErrClosed
@@ -129,7 +128,7 @@ func (cs *channels) account(c *channel, bytes int) { c.bytes, cs.bytes = c.bytes
 func (cs *channels) writePending(c *channel) {
 	for {
 		cs.mu.Lock()
-		cs.account(c, c.pendingBytes-c.bytes) // the others were written
+		cs.account(c, c.pendingBytes-c.bytes) // the previous batch has been written
 		batch := c.pending
 		c.pending, c.pendingBytes, c.writing = nil, 0, len(batch) > 0
 		cs.mu.Unlock()
@@ -165,12 +164,12 @@ func (cs *channels) write(c *channel, batch [][]byte) (err error) {
 	return nil
 }
 
-// closeIdle closes the QUIC streams of channels that were unused for channelIdle.
+// closeIdle closes the QUIC streams of channels that have been idle for channelIdleTimeout.
 func (cs *channels) closeIdle(now int64) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	for name, c := range cs.out {
-		if c.writing || now-c.lastUsed < channelIdle {
+		if c.writing || now-c.lastUsed < channelIdleTimeout {
 			continue
 		}
 		delete(cs.out, name)
@@ -202,8 +201,8 @@ func (cs *channels) accept() {
 	}
 }
 
-// read delivers the messages of a QUIC stream until it ends. If an older stream of the same channel is
-// still being read, it waits for its end, because those messages were sent first.
+// read delivers the messages of a QUIC stream until it ends. If an older stream of the same channel is still being
+// read, read first waits for that stream to finish, to preserve message order.
 func (cs *channels) read(stream *quic.ReceiveStream) error {
 	hello := new(linkpb.Hello)
 	if err := readMessage(stream, maxHello, hello); err != nil {
@@ -230,7 +229,7 @@ func (cs *channels) read(stream *quic.ReceiveStream) error {
 	for {
 		msg, err := readFrame(stream, maxMessage)
 		if errors.Is(err, io.EOF) {
-			close(read) // the next stream of the channel can start
+			close(read) // unblock the channel's next stream
 			cs.mu.Lock()
 			defer cs.mu.Unlock()
 			if cs.in[name] == read {

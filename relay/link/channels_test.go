@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// A session lives longer than rooms: it can use more channel names in all than channels at a
-// time, and a channel that was idle continues in order.
-func TestIdleChannelsEnd(t *testing.T) {
+// Sessions outlive rooms, so a session must be able to use more than maxChannels channel names over its lifetime. A
+// channel that has been idle resumes in order.
+func TestIdleChannelsAreClosed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -27,12 +27,12 @@ func TestIdleChannelsEnd(t *testing.T) {
 			if err := sa.Send("room/kept", []byte(strconv.Itoa(round))); err != nil {
 				t.Fatal(err)
 			}
-			settle(time.Duration(channelIdle) + 2*time.Second)
+			settle(time.Duration(channelIdleTimeout) + 2*time.Second)
 		}
 		for side, s := range []*Session{sa, sb} {
 			s.channels.mu.Lock()
 			if out, in := len(s.channels.out), len(s.channels.in); out+in > 0 {
-				t.Errorf("side %d: %d channels out and %d in after all rested", side, out, in)
+				t.Errorf("side %d: %d channels out and %d in after the idle timeout", side, out, in)
 			}
 			s.channels.mu.Unlock()
 		}
@@ -40,7 +40,7 @@ func TestIdleChannelsEnd(t *testing.T) {
 		defer p.b.mu.Unlock()
 		for i := range rounds * names {
 			if got := p.b.messages["room/"+strconv.Itoa(i)]; len(got) != 1 {
-				t.Fatalf("room %d heard %v", i, got)
+				t.Fatalf("room %d received %v", i, got)
 			}
 		}
 		kept := p.b.messages["room/kept"]

@@ -49,7 +49,7 @@ func newTestCA(t testing.TB) *testCA {
 	return &testCA{cert, key}
 }
 
-// testIdentity is a node's certificate; nil cert is a node without one.
+// testIdentity is a node's TLS identity. cert is nil for a node without a certificate.
 type testIdentity struct {
 	ca   *testCA
 	cert *tls.Certificate
@@ -114,7 +114,7 @@ type node struct {
 	downs    []error
 	messages map[string][]string
 	onUp     func(*Session)
-	gates    map[string]chan struct{} // Serve waits for the gate of its room to close
+	gates    map[string]chan struct{} // Serve blocks until its room's channel is closed
 }
 
 func startNode(t testing.TB, n *network, id Identity, name, ip string, change ...func(*Config)) *node {
@@ -186,9 +186,9 @@ func (n *node) counts() (ups, downs int) {
 // inQUIC turns direct datagrams off.
 func inQUIC(c *Config) { c.QUICOnly = true }
 
-// bothWays runs f once with direct datagrams and once with DATAGRAM frames.
-func bothWays(t *testing.T, f func(t *testing.T, way func(*Config))) {
-	t.Run("beside QUIC", func(t *testing.T) { f(t, func(*Config) {}) })
+// bothTransports runs f once with direct datagrams and once with DATAGRAM frames.
+func bothTransports(t *testing.T, f func(t *testing.T, way func(*Config))) {
+	t.Run("direct", func(t *testing.T) { f(t, func(*Config) {}) })
 	t.Run("in QUIC", func(t *testing.T) { f(t, inQUIC) })
 }
 
@@ -215,7 +215,8 @@ func (p *pair) stop() {
 	p.Close()
 }
 
-// counts returns how many packets from a to b were dropped, and the delivered bytes with headers.
+// counts returns the number of packets dropped on the way from a to b, and the number of bytes delivered, including
+// headers.
 func (p *pair) counts() (dropped, bytes int) {
 	st := p.Stats(p.a.host.ip, p.b.host.ip)
 	return int(st.Lost + st.Queue + st.TooBig + st.Dropped), int(st.DeliveredBytes + 28*st.Delivered)
@@ -224,7 +225,7 @@ func (p *pair) counts() (dropped, bytes int) {
 // backlog returns how long a new packet to b would wait at the bottleneck.
 func (p *pair) backlog() time.Duration { return p.Waiting(p.a.host.ip, p.b.host.ip) }
 
-// track returns a track that a serves, and one for it on b.
+// track returns a track that node a serves and a matching local track for node b.
 func (p *pair) track(id relay.TrackID, kind relay.Kind) (origin, here *track.Track) {
 	origin, here = track.New(id, kind, ""), track.New(id, kind, "")
 	p.a.mu.Lock()
@@ -245,7 +246,7 @@ func (p *pair) sessions(t testing.TB) (a, b *Session) {
 	return nil, nil
 }
 
-// source records the requests of a track.
+// source is a relay.Source that records the requests it receives.
 type source struct {
 	mu        sync.Mutex
 	demand    relay.LayerSet
@@ -271,7 +272,7 @@ func (s *source) Resend(_ uint8, seqs []uint16) {
 	s.resends = append(s.resends, seqs...)
 }
 
-// sink records what it gets from a track.
+// sink is a relay.Sink that records everything it receives.
 type sink struct {
 	mu      sync.Mutex
 	packets []*relay.Packet
@@ -316,15 +317,15 @@ func fill(seq uint16, size int) *relay.Packet {
 	return p
 }
 
-// settle waits and then lets all goroutines come to rest. Only the test's own goroutine may
-// call it.
+// settle sleeps for d and then waits until all other goroutines are blocked. It must be called from the test's own
+// goroutine.
 func settle(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// offer sends 24 Mbit/s of video from one node to another until stop closes, and adds the
-// received bytes to got. The returned channel closes at the end.
+// offer sends 24 Mbit/s of video from one node to another until stop is closed, and adds the received bytes to got. The
+// returned channel is closed when sending has stopped.
 func offer(t testing.TB, from, to *node, got *atomic.Int64, stop chan struct{}) chan struct{} {
 	id := relay.TrackID("TR_" + from.name)
 	var origins, heres []*track.Track

@@ -2,38 +2,38 @@ package link
 
 import "time"
 
-// At a high audio rate a datagram fills up within a millisecond, and waking the bundler for
-// each packet costs more than the packet. The bundler then sends in rounds: when the oldest
-// packet has waited for coalesceFor, which the goroutines that queue packets check, or for
-// coalesceMax if nothing more is queued. Below coalesceFrom packets a second nothing waits.
+// At high audio packet rates a datagram fills up within a millisecond, and waking the bundler for each packet costs
+// more than sending the packet. The bundler then sends in batches. A batch is sent when a goroutine that queues a
+// packet finds that the oldest one has waited for coalesceDelay, or after maxCoalesceDelay if no more packets are
+// queued. Below coalesceStartRate packets per second, packets are not delayed.
 //
-// The processor time of both nodes shows the gain, relative to a plain QUIC connection with one
-// packet per datagram: 40,000 packets a second that arrive in bursts took 1.60 times as much
-// without rounds and 1.0 to 1.25 times with them. A packet waits for at most a tenth of its 20
-// ms of audio.
+// With 40,000 packets per second arriving in bursts, the two nodes used 1.60 times the CPU time of a plain QUIC
+// connection with one packet per datagram without batching, and 1.0 to 1.25 times with it. A packet is delayed by at
+// most a tenth of the 20 ms of audio it contains.
 const (
-	// coalesceFrom packets a second are about thirty rooms with three speakers each.
-	coalesceFrom, coalesceUntil = 4000.0, 3000.0
-	// coalesceFor is slightly less than the 1 ms tick in which many sources send.
-	coalesceFor = int64(900 * time.Microsecond)
-	// coalesceMax is longer, so that the timer rarely has to wake the bundler.
-	coalesceMax    = int64(1900 * time.Microsecond)
-	coalesceWindow = int64(50 * time.Millisecond)
-	// coalescePackets packets leave at once: they fill the datagrams that QUIC takes at once.
+	// coalesceStartRate, in packets per second, corresponds to about thirty rooms with three speakers each.
+	coalesceStartRate, coalesceStopRate = 4000.0, 3000.0
+	// coalesceDelay is slightly less than 1 ms, the tick at which many sources send.
+	coalesceDelay = int64(900 * time.Microsecond)
+	// maxCoalesceDelay is longer than coalesceDelay, so that the timer rarely has to wake the bundler.
+	maxCoalesceDelay = int64(1900 * time.Microsecond)
+	coalesceWindow   = int64(50 * time.Millisecond)
+	// A batch of coalescePackets packets is sent immediately, because it fills as many datagrams as QUIC accepts in one
+	// burst.
 	coalescePackets = 128
 )
 
-// coalescer measures the rate of audio and decides how long it waits for more. It is pure.
+// coalescer measures the audio packet rate and decides how long to wait for more packets. It does no I/O.
 type coalescer struct {
 	on          bool
 	since       int64
 	count       int
 	lastSent    int64 // when audio was last sent
-	perDatagram int   // packets that filled the last full datagram
-	round       bool  // send full datagrams until fewer packets remain than fill one
+	perDatagram int   // number of packets in the last full datagram
+	draining    bool  // keep sending until too few packets remain to fill a datagram
 }
 
-// noteSent records an audio packet that is sent.
+// noteSent records that an audio packet was sent.
 func (g *coalescer) noteSent(now int64) { g.count, g.lastSent = g.count+1, now }
 
 // measure updates the rate and turns coalescing on or off.
@@ -42,31 +42,31 @@ func (g *coalescer) measure(now int64) {
 		return
 	}
 	rate := float64(g.count) * 1e9 / float64(now-g.since)
-	g.on = rate >= coalesceFrom || g.on && rate >= coalesceUntil
+	g.on = rate >= coalesceStartRate || g.on && rate >= coalesceStopRate
 	g.since, g.count = now, 0
 }
 
-// wait returns how long n packets, the oldest of which was queued at oldest, wait for more; 0
-// if they should be sent. For n = 0 it returns when to check again.
+// wait returns how long to wait for more packets, or 0 to send now. n is the number of queued packets, and oldest is
+// the time at which the first of them was queued. If n is 0, wait returns the time until the next check.
 func (g *coalescer) wait(now int64, n int, oldest int64) time.Duration {
 	switch {
 	case !g.on:
 		return 0
-	case n >= coalescePackets, n > 0 && now-oldest >= coalesceFor, n > 0 && g.round && 4*n >= 3*g.perDatagram:
-		g.round = true
+	case n >= coalescePackets, n > 0 && now-oldest >= coalesceDelay, n > 0 && g.draining && 4*n >= 3*g.perDatagram:
+		g.draining = true
 		return 0
 	case n > 0:
-		g.round = false
-		return time.Duration(coalesceMax - (now - oldest))
-	case now-g.lastSent < 2*coalesceMax:
-		return time.Duration(2 * coalesceMax)
+		g.draining = false
+		return time.Duration(maxCoalesceDelay - (now - oldest))
+	case now-g.lastSent < 2*maxCoalesceDelay:
+		return time.Duration(2 * maxCoalesceDelay)
 	}
-	*g = coalescer{since: now, perDatagram: g.perDatagram} // the high rate has ended
+	*g = coalescer{since: now, perDatagram: g.perDatagram} // the packet rate has dropped
 	return 0
 }
 
-// coalesceWait returns how long audio should wait for more packets, 0 if it should not. It is
-// called only while no video or repair waits.
+// coalesceWait returns how long audio should wait for more packets, or 0 to send it now. It is called only when no
+// video or repair packets are queued.
 func (b *bundler) coalesceWait(now int64) time.Duration {
 	q := &b.s.queue
 	q.mu.Lock()
@@ -87,10 +87,10 @@ func (b *bundler) coalesceWait(now int64) time.Duration {
 	return wait
 }
 
-// audioWakes reports whether an audio packet that was just queued should wake the bundler.
-func (q *queue) audioWakes(now int64) bool {
+// shouldWakeForAudio reports whether an audio packet that was just queued should wake the bundler.
+func (q *queue) shouldWakeForAudio(now int64) bool {
 	if q.audioSince == 0 {
 		q.audioSince = now
 	}
-	return !q.coalescing || now-q.audioSince >= coalesceFor || q.audio.Len() >= coalescePackets
+	return !q.coalescing || now-q.audioSince >= coalesceDelay || q.audio.Len() >= coalescePackets
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// play lets packets arrive at a rate for a while and asks the coalescer for each. It returns
-// the longest wait of a packet and the most packets that were sent together.
-func (g *coalescer) play(now *int64, rate float64, d time.Duration) (longest time.Duration, most int) {
+// play feeds packets to the coalescer at the given rate for duration d. It returns the longest time that a packet
+// waited and the size of the largest batch.
+func (g *coalescer) play(now *int64, rate float64, d time.Duration) (longest time.Duration, largestBatch int) {
 	var waiting []int64
 	for end := *now + int64(d); *now < end; {
 		*now += int64(1e9 / rate)
@@ -21,27 +21,27 @@ func (g *coalescer) play(now *int64, rate float64, d time.Duration) (longest tim
 			g.noteSent(*now)
 			left++
 		}
-		most = max(most, left)
+		largestBatch = max(largestBatch, left)
 	}
-	return longest, most
+	return longest, largestBatch
 }
 
 func TestAudioIsCoalescedOnlyAtHighRates(t *testing.T) {
 	now := int64(time.Hour)
 	g := coalescer{perDatagram: 10}
-	if longest, most := g.play(&now, 2500, time.Second); longest != 0 || most != 1 {
-		t.Errorf("of 2,500 packets a second one waited %v, %d left together", longest, most)
+	if longest, largestBatch := g.play(&now, 2500, time.Second); longest != 0 || largestBatch != 1 {
+		t.Errorf("at 2,500 packets/s: longest wait %v, largest batch %d", longest, largestBatch)
 	}
-	longest, most := g.play(&now, 20000, time.Second)
-	if longest == 0 || longest > time.Duration(coalesceMax) {
-		t.Errorf("of 20,000 packets a second one waited %v", longest)
+	longest, largestBatch := g.play(&now, 20000, time.Second)
+	if longest == 0 || longest > time.Duration(maxCoalesceDelay) {
+		t.Errorf("at 20,000 packets/s: longest wait %v", longest)
 	}
-	if most < 10 {
-		t.Errorf("of 20,000 packets a second %d left together", most)
+	if largestBatch < 10 {
+		t.Errorf("at 20,000 packets/s: largest batch %d", largestBatch)
 	}
 	g.measure(now + int64(time.Second))
 	if wait := g.wait(now+int64(time.Second), 1, now+int64(time.Second)); wait != 0 {
-		t.Errorf("waits %v after the rush", wait)
+		t.Errorf("waits %v after the rate dropped", wait)
 	}
 }
 
@@ -51,24 +51,24 @@ func TestCoalescedAudioIsSentWithoutFurtherPackets(t *testing.T) {
 	g := coalescer{perDatagram: 10}
 	g.play(&now, 20000, time.Second)
 	wait := g.wait(now, 1, now)
-	if wait == 0 || wait > time.Duration(coalesceMax) {
+	if wait == 0 || wait > time.Duration(maxCoalesceDelay) {
 		t.Fatalf("waits %v", wait)
 	}
 	if again := g.wait(now+int64(wait), 1, now); again != 0 {
-		t.Errorf("and then %v", again)
+		t.Errorf("still waits %v after the timeout", again)
 	}
 }
 
-// Below the rate at which audio is coalesced no packet waits. Above it none waits longer than a
-// round.
-func TestAudioDoesNotWaitBelowTheRate(t *testing.T) {
+// Packets are not delayed below the rate at which coalescing starts. Above it, no packet waits longer than
+// maxCoalesceDelay.
+func TestAudioIsNotDelayedAtLowRates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	for _, c := range []struct {
-		audios  int // of 50 packets a second
+		audios  int // tracks of 50 packets per second each
 		longest time.Duration
-	}{{10, 0}, {76, 0}, {160, time.Duration(coalesceMax)}} {
+	}{{10, 0}, {76, 0}, {160, time.Duration(maxCoalesceDelay)}} {
 		synctest.Test(t, func(t *testing.T) {
 			const delay = 50 * ms
 			x := deliver(t, conditions{Delay: delay}, load{audios: c.audios, warm: time.Second, measured: 2 * time.Second}, nil)

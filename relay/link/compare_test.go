@@ -14,10 +14,10 @@ import (
 	"maille/relay/track"
 )
 
-// carrier makes a tunnel beside the link of two nodes, with the same conditions.
+// carrier creates a tunnel parallel to the link between two nodes, under the same network conditions.
 type carrier func(t testing.TB, p *pair, c conditions) *tunnel
 
-// tunnel carries tracks to compare with the link: each packet is a datagram of its own.
+// tunnel is a baseline to compare the link against. It sends each packet in its own datagram.
 type tunnel struct {
 	send  func([]byte)
 	close func()
@@ -69,8 +69,8 @@ func overUDP(_ testing.TB, p *pair, c conditions) *tunnel {
 	return d
 }
 
-// overQUIC uses one connection. Its SendDatagram blocks while the congestion window is full, so packets wait in a
-// queue, for at most as long as video does in a link.
+// overQUIC uses a single QUIC connection. SendDatagram blocks while the congestion window is full, so packets are
+// queued, with the same maximum wait as video on a link.
 func overQUIC(t testing.TB, p *pair, c conditions) *tunnel {
 	from, to := p.host("10.0.0.3"), p.host("10.0.0.4")
 	p.both(from, to, c)
@@ -126,8 +126,8 @@ func overQUIC(t testing.TB, p *pair, c conditions) *tunnel {
 	return d
 }
 
-// inTime is the delay within which a packet is in time on the path of TestDeliveryUnderLoss: that of the path, 1.5 round
-// trips for a retransmission, and 20 ms.
+// inTime is the latency budget for a packet in TestDeliveryUnderLoss: the one-way delay, plus 1.5 round trips for a
+// retransmission, plus 20 ms.
 const inTime = 50*ms + 150*ms + 20*ms
 
 func (x *experiment) logInTime(t testing.TB, by string) {
@@ -135,8 +135,8 @@ func (x *experiment) logInTime(t testing.TB, by string) {
 	t.Logf("in time by %s: %.2f %% of video, %.2f %% of audio", by, 100*x.video.within(inTime), 100*x.audio.within(inTime))
 }
 
-// compare checks that the link brought at least as much in time as UDP, which repairs nothing, and as one QUIC connection,
-// whose congestion control takes loss for a full path.
+// compare checks that the link delivered at least as many packets on time as plain UDP, which does not retransmit, and
+// as a single QUIC connection, whose congestion control treats loss as congestion.
 func (x *experiment) compare(t *testing.T, c conditions) {
 	x.logInTime(t, "the link")
 	for _, other := range []struct {

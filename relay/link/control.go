@@ -10,9 +10,9 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// tell queues a control message. If the peer has stopped reading and the queue is full, the
-// session ends, because no control message may be lost.
-func (s *Session) tell(c *linkpb.Control) {
+// sendControl queues a control message. Control messages must not be lost, so the session ends if the queue is full
+// because the peer has stopped reading.
+func (s *Session) sendControl(c *linkpb.Control) {
 	select {
 	case s.control <- c:
 	default:

@@ -9,7 +9,7 @@ import (
 	"maille/relay/wire"
 )
 
-// During a meeting the path begins to drop full datagrams, and later carries them again.
+// The path starts dropping full-size datagrams in the middle of a meeting and later recovers.
 func TestSilentMTUDrop(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -45,15 +45,15 @@ func TestSilentMTUDrop(t *testing.T) {
 	}
 }
 
-// The path has never carried more than the smallest packets of QUIC.
-func TestSessionOverNarrowPath(t *testing.T) {
+// A session works on a path whose MTU only fits minimum-size QUIC packets from the start.
+func TestSessionWithMinimumMTU(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	bothWays(t, sessionOverNarrowPath)
+	bothTransports(t, sessionWithMinimumMTU)
 }
 
-func sessionOverNarrowPath(t *testing.T, way func(*Config)) {
+func sessionWithMinimumMTU(t *testing.T, way func(*Config)) {
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 8, videoPPS: 125, size: 1198, audios: 3, warm: 5 * time.Second, measured: 5 * time.Second}
 		x := deliver(t, conditions{Delay: 20 * ms, MTU: smallPacket + 28}, ld, nil, way)
@@ -64,13 +64,13 @@ func sessionOverNarrowPath(t *testing.T, way func(*Config)) {
 	})
 }
 
-// Random loss and full queues do not reduce the datagram size while some full datagrams arrive.
+// Random loss and full queues do not reduce the datagram size as long as some full-size datagrams arrive.
 func TestSizeStaysUnderLoss(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	if raceEnabled {
-		t.Skip("a figure, not a race")
+		t.Skip("performance test; not useful with the race detector")
 	}
 	for _, c := range []conditions{
 		{Delay: 50 * ms, Loss: .2},

@@ -9,24 +9,24 @@ import (
 	"maille/relay/wire"
 )
 
-// delay measures the delay of the path alone. On a busy machine, packets wait for the goroutines of
-// QUIC and of the session, which looks like a queue on the path. So both nodes send their time in
-// direct datagrams, stamped right before the kernel takes them, and the receiver uses the time at
-// which its kernel got them.
+// delay measures network delay, excluding scheduling delays. On a busy machine, packets wait for the QUIC and session
+// goroutines, which is indistinguishable from queueing in the network. To avoid that, both nodes send timestamps in
+// direct datagrams, taken just before the datagram is passed to the kernel, and the receiver uses its kernel's receive
+// timestamp.
 type delay struct {
 	s        *Session
 	lastSent atomic.Int64
-	transit  atomic.Int64 // of the peer's newest measurement, 0 once sent back
-	rtt      atomic.Int64 // smoothed round trip of the path, 0 while unknown
-	bytes    int          // of media since the last measurement; touched by the bundler only
+	transit  atomic.Int64 // transit time of the peer's latest measurement; 0 once echoed
+	rtt      atomic.Int64 // smoothed network RTT; 0 if unknown
+	bytes    int          // media bytes since the last measurement; accessed only by the bundler
 }
 
 const (
-	// While media is sent, a measurement leaves every delayEvery, about as often as reports do,
-	// but at most one per delayBytes of media. So they take at most 2 % of the traffic.
-	delayEvery = int64(20 * time.Millisecond)
-	delayBytes = 2400
-	// maxRTT is the longest delay that is accepted as a round trip.
+	// While media is flowing, a measurement is sent every delayInterval (about as often as reports), but at most once
+	// per delayBytes of media. This keeps measurements below 2% of the traffic.
+	delayInterval = int64(20 * time.Millisecond)
+	delayBytes    = 2400
+	// maxRTT is the largest RTT sample that is accepted.
 	maxRTT = int64(10 * time.Second)
 )
 
@@ -39,22 +39,22 @@ func (d *delay) measure() {
 	}
 }
 
-// measureWithMedia sends a measurement beside media of so many bytes if one is due.
+// measureWithMedia accounts for the given number of media bytes and sends a measurement if one is due.
 func (d *delay) measureWithMedia(bytes int, now int64) {
-	if d.bytes += bytes; d.bytes >= delayBytes && now-d.lastSent.Load() >= delayEvery {
+	if d.bytes += bytes; d.bytes >= delayBytes && now-d.lastSent.Load() >= delayInterval {
 		d.bytes = 0
 		d.measure()
 	}
 }
 
-// handle handles a measurement of the peer, which the kernel received at the given time.
+// handle processes a measurement from the peer. at is the kernel's receive timestamp.
 func (d *delay) handle(sent, ours, at, now int64) {
-	// One that waited long to be read shows busy processors before the first late answer does.
-	if slow := now - at + d.rtt.Load(); now-at > busyFrom && slow > d.s.liveness.slowestAnswer.Load() {
-		d.s.liveness.noteSlowestAnswer(slow)
+	// A measurement that sat unread for a long time reveals CPU overload earlier than a late probe reply would.
+	if slow := now - at + d.rtt.Load(); now-at > cpuBusyThreshold && slow > d.s.liveness.slowestResponse.Load() {
+		d.s.liveness.noteSlowestResponse(slow)
 	}
 	theirs := at - sent
-	d.transit.Store(cmp.Or(theirs, 1)) // 0 stands for no measurement, so a difference of 0 is sent as 1 ns
+	d.transit.Store(cmp.Or(theirs, 1)) // 0 means no measurement, so send 1 ns instead
 	if ours == 0 {
 		return
 	}

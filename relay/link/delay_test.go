@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// The round trip is that of the path, in both directions and also if the clocks differ.
-func TestRoundTripOfThePath(t *testing.T) {
+// Both nodes measure the network RTT correctly, even if their clocks differ.
+func TestRTTMeasurement(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 20 * ms})
 		defer p.stop()
@@ -16,7 +16,7 @@ func TestRoundTripOfThePath(t *testing.T) {
 		if a.RTT() != 40*ms || b.RTT() != 40*ms {
 			t.Errorf("round trips of %v and %v", a.RTT(), b.RTT())
 		}
-		const ahead = int64(time.Hour) // the clock of b
+		const ahead = int64(time.Hour) // b's clock offset
 		a.delay.rtt.Store(0)
 		now := int64(time.Minute)
 		a.delay.handle(now+ahead-int64(30*ms), ahead+int64(10*ms), now, now)

@@ -15,34 +15,32 @@ import (
 
 // load is the media that an experiment sends over a link.
 type load struct {
-	videos   int // tracks
-	videoPPS int // packets per second of each track, in 25 bursts, as cameras send them
-	size     int // bytes of an RTP packet
-	// simulcast gives each video track three encodings: one of videoPPS, and two with a third
-	// and a tenth of it.
+	videos   int // number of video tracks
+	videoPPS int // packets per second per track, sent in 25 bursts like a camera's frames
+	size     int // RTP packet size in bytes
+	// simulcast gives each video track three encodings, at videoPPS, a third of that rate, and a tenth of it.
 	simulcast bool
-	audios    int // tracks with 50 packets per second
+	audios    int // number of audio tracks, at 50 packets per second each
 	warm      time.Duration
 	measured  time.Duration
-	by        carrier // nil for the link
+	by        carrier // nil to use the link
 }
 
-// meeting is 24 Mbit/s of full packets and three speakers.
+// meeting is a load of 24 Mbit/s of full-size video packets plus three speakers.
 var meeting = load{videos: 20, videoPPS: 125, size: 1198, audios: 3, warm: 3 * time.Second, measured: 8 * time.Second}
 
-// result is what became of the packets of a kind that were sent in the measured time.
+// result holds delivery statistics for the packets of one kind that were sent during the measurement period.
 type result struct {
 	sent  int
-	delay []time.Duration // of those that arrived, sorted
-	// disorder counts the packets that arrived after one of their encoding with a higher
-	// sequence number.
+	delay []time.Duration // latencies of the packets that arrived, sorted
+	// disorder counts packets that arrived after a packet of the same encoding with a higher sequence number.
 	disorder int
 }
 
-// disordered returns the share of packets that arrived out of order.
+// disordered returns the fraction of packets that arrived out of order.
 func (r *result) disordered() float64 { return float64(r.disorder) / float64(max(len(r.delay), 1)) }
 
-// within returns the share of packets that arrived within a delay.
+// within returns the fraction of packets that arrived within d.
 func (r *result) within(d time.Duration) float64 {
 	n, _ := slices.BinarySearch(r.delay, d+1)
 	return float64(n) / float64(max(r.sent, 1))
@@ -63,7 +61,7 @@ func (r *result) String() string {
 		r.at(.99).Round(100*time.Microsecond), r.at(1).Round(100*time.Microsecond))
 }
 
-// meter is a sink that measures delays.
+// meter is a sink that measures latency.
 type meter struct {
 	mu    *sync.Mutex
 	r     *result
@@ -96,29 +94,29 @@ func (m *meter) Push(p *relay.Packet) {
 func (m *meter) Clock(relay.Clock) {}
 func (m *meter) Close()            {}
 
-// stamp writes the time of sending into the payload; sentAt reads it.
+// stamp writes the send time into the payload; sentAt reads it.
 func stamp(p *relay.Packet)        { binary.BigEndian.PutUint64(p.Payload, uint64(relay.Now())) }
 func sentAt(p *relay.Packet) int64 { return int64(binary.BigEndian.Uint64(p.Payload)) }
 
-// sinkFunc is a sink that ignores all but packets.
+// sinkFunc is a sink that only handles packets.
 type sinkFunc func(*relay.Packet)
 
 func (f sinkFunc) Push(p *relay.Packet) { f(p) }
 func (sinkFunc) Clock(relay.Clock)      {}
 func (sinkFunc) Close()                 {}
 
-// experiment is the result of one load on one path.
+// experiment holds the results of sending one load over one path.
 type experiment struct {
-	video, audio result // video: the largest encoding
-	lower        result // the two other encodings, when simulcast
+	video, audio result // video covers only the highest encoding
+	lower        result // the two lower encodings, with simulcast
 	a, b         Stats
 	dropped      int
 	pathBytes    int
 	seconds      float64
 }
 
-// deliver sends a load from a to b. It must be called in a bubble. during, if not nil, is
-// called every 100 ms with the time since the start.
+// deliver sends a load from a to b. It must be called in a synctest bubble. If during is not nil, it is called every
+// 100 ms with the elapsed time.
 func deliver(t testing.TB, c conditions, ld load, during func(p *pair, at time.Duration), change ...func(*Config)) *experiment {
 	p := newPair(t, c, change...)
 	defer p.stop()
@@ -239,7 +237,7 @@ func (x *experiment) log(t testing.TB) {
 		float64(x.pathBytes)*8/x.seconds/1e6, x.a.Lost, x.a.Drops, x.b.Asked, repaired, lost, dup, x.a.Doubled)
 }
 
-// Delivery with 24 Mbit/s at a round trip of 100 ms. `make bench-link` prints what it measures.
+// TestDeliveryUnderLoss sends 24 Mbit/s over a lossy path with a 100 ms RTT. `make bench-link` prints its measurements.
 func TestDeliveryUnderLoss(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -247,10 +245,10 @@ func TestDeliveryUnderLoss(t *testing.T) {
 	for _, c := range []struct {
 		name           string
 		loss           float64
-		within         float64 // share of all packets that must arrive in time, 0 for no demand
+		within         float64 // fraction of packets that must arrive on time; 0 disables the check
 		video, audio   float64
 		audioP95Within time.Duration
-		runs           int // the median run has to reach it, because losses are random
+		runs           int // the median run must pass, because loss is random
 	}{
 		{name: "none", within: 1, video: 1, audio: 1, audioP95Within: 55 * ms, runs: 1},
 		{name: "1 %", loss: .01, within: .999, video: .9995, audio: .9995, audioP95Within: 80 * ms, runs: 1},
@@ -258,7 +256,7 @@ func TestDeliveryUnderLoss(t *testing.T) {
 		{name: "20 %", loss: .20, audio: .98, audioP95Within: 300 * ms, runs: 3},
 	} {
 		if raceEnabled && c.loss != .05 {
-			continue // one case covers the races of all, and takes a minute
+			continue // one case exercises all the races, and each takes a minute
 		}
 		var p95 []time.Duration
 		var x *experiment
@@ -293,8 +291,8 @@ func TestDeliveryUnderLoss(t *testing.T) {
 	}
 }
 
-// In DATAGRAM frames the link carries what QUIC's congestion control allows. That is everything on a
-// path without loss, and little video with it, but always the audio.
+// With DATAGRAM frames, throughput is limited by QUIC's congestion control. On a lossless path everything is delivered.
+// On a lossy path little video gets through, but audio always does.
 func TestDeliveryInQUIC(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -315,19 +313,19 @@ func TestDeliveryInQUIC(t *testing.T) {
 	}
 }
 
-// At a bottleneck below the offered rate audio is delivered, and the queue stays short.
+// When the bottleneck rate is below the offered rate, audio is still delivered and the bottleneck queue stays short.
 func TestDeliveryThroughBottleneck(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	bothWays(t, deliveryThroughBottleneck)
+	bothTransports(t, deliveryThroughBottleneck)
 }
 
 func deliveryThroughBottleneck(t *testing.T, way func(*Config)) {
 	for _, c := range []struct {
 		name string
 		c    conditions
-		// queue bounds the 95th percentile of the queue on the path after two seconds.
+		// queue is the limit for the p95 queueing delay on the path, measured after the first two seconds.
 		queue time.Duration
 	}{
 		{"queue of 1 s", conditions{Delay: 50 * ms, Rate: 10e6, Queue: 1_250_000}, 150 * ms},
@@ -365,8 +363,8 @@ func deliveryThroughBottleneck(t *testing.T, way func(*Config)) {
 	}
 }
 
-// The path carries the lower two encodings of all cameras and a part of the largest. The lower
-// two arrive complete.
+// The path has enough bandwidth for the two lower encodings of all cameras and part of the highest one. The two lower
+// encodings must arrive intact.
 func TestUpperLayersAreShedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 10, videoPPS: 150, size: 1198, simulcast: true, audios: 3, warm: 3 * time.Second, measured: 10 * time.Second}
@@ -382,7 +380,7 @@ func TestUpperLayersAreShedFirst(t *testing.T) {
 			t.Error("nothing shed")
 		}
 		if x.video.share() < .1 {
-			t.Errorf("largest encoding %v: the room there was is not used", &x.video)
+			t.Errorf("largest encoding %v: the spare bandwidth was not used", &x.video)
 		}
 	})
 }

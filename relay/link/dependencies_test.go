@@ -8,8 +8,8 @@ import (
 	"maille/relay/track"
 )
 
-// The link format has no fields for the dependencies between spatial layers, so that nodes of earlier
-// releases can be on either end. The receiving node reads them from the packet.
+// The wire format has no fields for dependencies between spatial layers, so that it stays compatible with earlier
+// releases in both directions. The receiving node parses them from the packet.
 func TestReceiverReadsLayerDependencies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 20 * ms})

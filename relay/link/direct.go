@@ -17,50 +17,47 @@ import (
 	"maille/relay/wire"
 )
 
-// Direct datagrams carry media and feedback over the UDP socket of the links, outside QUIC, if
-// both nodes say in their hello that they can. A datagram inside QUIC costs ten times as much
-// processor time as everything else that is done for its packet, and QUIC's congestion control
-// slows down at each loss. The link limits its rate itself: see refreshDirect, relay/bwe and
-// losstrial.go.
+// Direct datagrams carry media and feedback outside QUIC, on the same UDP socket, if both nodes advertise support in
+// their hello. Sending a datagram through QUIC costs ten times as much CPU as all other processing of its packet, and
+// QUIC's congestion control backs off on every loss. The link does its own rate limiting instead: see tuneDirect,
+// relay/bwe and path.LossTrial.
 //
 //	type u8, session u32, number u48, datagram (package wire), tag 16 bytes
 //
-// session is the low half of the session's id. number starts at 1 in each direction and grows
-// by one with each datagram. The tag is AES-128-GCM's: number is the nonce, and the header
-// before the datagram is authenticated. The keys come from the TLS exporter of the control
-// connection, with the label directLabel and the upper 20 bits of number (the key epoch) as a
-// u32 context. Of its 32 bytes the dialing node encrypts with the first half, the other node
-// with the second.
+// session is the low 32 bits of the session ID. number starts at 1 in each direction and is incremented for each
+// datagram. tag is the AES-128-GCM authentication tag, with number as the nonce and the header as additional data. The
+// keys are derived with the control connection's TLS exporter, using the label directLabel and the upper 20 bits of
+// number (the key epoch) as a u32 context. The dialing node encrypts with the first half of the 32 exported bytes, and
+// the accepting node with the second half.
 const (
-	// directType has its two highest bits clear, which no QUIC packet has (RFC 9443).
+	// The two highest bits of directType are zero, which distinguishes it from any QUIC packet (RFC 9443).
 	directType   = 0x02
 	directHeader = 1 + 4 + 6
-	// With directOverhead, a full datagram and the UDP and IPv6 headers take 1,275 bytes. Every
-	// IPv6 path carries 1,280 (RFC 8200 section 5).
+	// A full datagram plus directOverhead and the UDP and IPv6 headers is 1,275 bytes, within the IPv6 minimum MTU of
+	// 1,280 (RFC 8200 section 5).
 	directOverhead = directHeader + 16
 	directLabel    = "EXPORTER-maille-link-media"
-	// 2^keyEpochBits datagrams share a key, as many packets of this size as RFC 9001 allows
-	// (appendix B.1).
+	// Each key encrypts 2^keyEpochBits datagrams, the limit that RFC 9001 appendix B.1 sets for packets of this size.
 	keyEpochBits = 28
-	// The session ends after lastNumber datagrams: at 100,000 a second that takes ninety years.
+	// The session ends after lastNumber datagrams, which takes ninety years at 100,000 per second.
 	lastNumber = 1<<48 - 1
 )
 
-// directKeys holds the keys of one direction for the two newest key epochs.
+// directKeys holds one direction's keys for the two most recent key epochs.
 type directKeys struct {
 	tls    *tls.ConnectionState
-	dialer bool // the dialing node encrypts with them
+	dialer bool // whether these are the dialing node's encryption keys
 	epochs [2]struct {
 		number uint64
 		aead   cipher.AEAD // nil before its first use
 	}
 }
 
-// key returns the key for the datagram with this number, nil if the TLS exporter fails.
+// key returns the key for the given datagram number, or nil if the TLS exporter fails.
 func (k *directKeys) key(number uint64) cipher.AEAD {
 	number >>= keyEpochBits
-	era := &k.epochs[number%2]
-	if era.aead == nil || era.number != number {
+	epoch := &k.epochs[number%2]
+	if epoch.aead == nil || epoch.number != number {
 		const size = 16
 		both, err := k.tls.ExportKeyingMaterial(directLabel, binary.BigEndian.AppendUint32(nil, uint32(number)), 2*size)
 		if err != nil {
@@ -69,9 +66,9 @@ func (k *directKeys) key(number uint64) cipher.AEAD {
 		if !k.dialer {
 			both = both[size:]
 		}
-		era.number, era.aead = number, newGCM(both[:size])
+		epoch.number, epoch.aead = number, newGCM(both[:size])
 	}
-	return era.aead
+	return epoch.aead
 }
 
 // direct sends and receives the direct datagrams of a session.
@@ -79,10 +76,10 @@ type direct struct {
 	s      *Session
 	write  func([]udp.Message)
 	to     atomic.Pointer[netip.AddrPort]
-	number atomic.Uint64 // of the newest datagram
-	// inUse is set while media and feedback leave as direct datagrams.
+	number atomic.Uint64 // number of the last datagram sent
+	// inUse is set while media and feedback are sent as direct datagrams.
 	inUse atomic.Bool
-	small atomic.Bool // the path drops full direct datagrams
+	small atomic.Bool // the path drops full-size direct datagrams
 
 	mu       sync.Mutex // guards feedback
 	feedback sealer     // sends feedback, one datagram at a time
@@ -109,8 +106,8 @@ func newDirect(s *Session) *direct {
 	return d
 }
 
-// setAddress sets the address to send to, which changes when a NAT on the path assigns a new
-// one. It returns false if addr is not a UDP address.
+// setAddress sets the destination address, which can change when a NAT rebinds. It returns false if addr is not a UDP
+// address.
 func (d *direct) setAddress(addr net.Addr) bool {
 	a, ok := addr.(*net.UDPAddr)
 	if !ok {
@@ -123,18 +120,18 @@ func (d *direct) setAddress(addr net.Addr) bool {
 	return true
 }
 
-// supportsDirect reports whether this node takes direct datagrams.
+// supportsDirect reports whether this node accepts direct datagrams.
 func (e *Endpoint) supportsDirect() bool { return !e.cfg.QUICOnly }
 
-// sealer returns a sealer with room for most datagrams.
-func (d *direct) sealer(state *tls.ConnectionState, most int) sealer {
+// sealer returns a sealer with room for capacity datagrams.
+func (d *direct) sealer(state *tls.ConnectionState, capacity int) sealer {
 	return sealer{
 		d: d, keys: directKeys{tls: state, dialer: d.s.dialer},
-		b: make([]byte, 0, most*(wire.MaxDatagram+directOverhead)), ms: make([]udp.Message, 0, most),
+		b: make([]byte, 0, capacity*(wire.MaxDatagram+directOverhead)), ms: make([]udp.Message, 0, capacity),
 	}
 }
 
-// send encrypts a datagram from newDatagram and sends it at once.
+// send encrypts and immediately sends a datagram allocated by newDatagram.
 func (d *direct) send(b []byte) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -143,13 +140,13 @@ func (d *direct) send(b []byte) {
 	freeDatagram(b)
 }
 
-// sealer encrypts datagrams into one buffer, so that they leave in one system call. It is not
-// safe for concurrent use.
+// sealer encrypts datagrams into a single buffer so that they can be sent with one system call. It is not safe for
+// concurrent use.
 type sealer struct {
 	d     *direct
 	keys  directKeys
 	nonce [12]byte
-	b     []byte // holds all messages, which alias it, so it never grows
+	b     []byte // backing array of ms; must never be reallocated
 	ms    []udp.Message
 }
 
@@ -181,8 +178,8 @@ func (w *sealer) add(datagram []byte) bool {
 	return true
 }
 
-// canJoinDirect reports whether a datagram can be sent as a further segment of the message
-// before it (UDP_SEGMENT): only the last segment may be shorter.
+// canJoinDirect reports whether a datagram can be appended to the previous message as another UDP_SEGMENT segment. All
+// segments but the last must be the same size.
 func canJoinDirect(before *udp.Message, size int, to netip.AddrPort) bool {
 	return size <= before.Size && before.To == to && len(before.B)%before.Size == 0
 }
@@ -198,30 +195,28 @@ func (w *sealer) flush() {
 }
 
 const (
-	// Without a rate limit, media leaves at minDirectPace bytes per second or at paceOverDemand
-	// times the rate that the peer wants, whichever is more. This spreads a large picture,
-	// which would otherwise fill the queue of the path's bottleneck. No packet waits longer
-	// than maxDirectWait seconds for it, even after this process was paused.
+	// Without a rate limit, media is paced at minDirectPace bytes per second or paceOverDemand times the peer's demand,
+	// whichever is higher. Pacing spreads out large video frames, which would otherwise fill the bottleneck queue. It
+	// never delays a packet by more than maxDirectWait seconds, even after the process has been paused.
 	minDirectPace  = 12.5e6
 	paceOverDemand = 2
 	maxDirectWait  = .002
-	// directBurst bytes may leave at once: the full datagrams of one system call.
+	// directBurst is the pacer's burst size in bytes: one system call's worth of full datagrams.
 	directBurst = directBatch * path.FullPacket
 	directBatch = 48
-	// paceEvery is how often the pace follows the demand.
-	paceEvery = int64(5 * time.Millisecond)
+	// paceInterval is how often the pacing rate is adjusted to the demand.
+	paceInterval = int64(5 * time.Millisecond)
 )
 
-// directPace returns how many bytes per second may leave as direct datagrams, which have no
-// congestion window.
+// directPace returns the pacing rate, in bytes per second, for direct datagrams, which have no congestion window.
 func (b *bundler) directPace() float64 {
 	demand := math.Float64frombits(b.s.counters.demand.Load())
-	waits := float64(b.s.queue.count()) * path.FullPacket
-	return max(minDirectPace, paceOverDemand*demand, waits/maxDirectWait)
+	queued := float64(b.s.queue.count()) * path.FullPacket
+	return max(minDirectPace, paceOverDemand*demand, queued/maxDirectWait)
 }
 
 func newGCM(key []byte) cipher.AEAD {
-	block, _ := aes.NewCipher(key) // fails only for keys of another length
+	block, _ := aes.NewCipher(key) // fails only if the key length is invalid
 	aead, _ := cipher.NewGCM(block)
 	return aead
 }

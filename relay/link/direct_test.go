@@ -13,8 +13,8 @@ import (
 	"maille/relay/udp"
 )
 
-// Media travels in QUIC only if one of the nodes takes no direct datagrams.
-func TestMediaTravelsDirectly(t *testing.T) {
+// Media is sent over QUIC only if at least one of the nodes has direct datagrams disabled.
+func TestMediaUsesDirectDatagrams(t *testing.T) {
 	for _, quicOnly := range []string{"", "a", "b", "ab"} {
 		t.Run(quicOnly+" in QUIC", func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -33,11 +33,11 @@ func TestMediaTravelsDirectly(t *testing.T) {
 	}
 }
 
-// quicOnlyHost is behind a firewall that from a given time on lets only QUIC packets out.
+// quicOnlyHost is a host behind a firewall that starts blocking outgoing non-QUIC packets at a given time.
 type quicOnlyHost struct {
 	*host
 	from  time.Time
-	until *atomic.Int64 // Unix nanoseconds, 0 for ever
+	until *atomic.Int64 // Unix nanoseconds; 0 means forever
 }
 
 func (h quicOnlyHost) WriteTo(b []byte, to net.Addr) (int, error) {
@@ -48,18 +48,18 @@ func (h quicOnlyHost) WriteTo(b []byte, to net.Addr) (int, error) {
 }
 
 // If the path drops direct datagrams in one direction, media in that direction uses QUIC.
-func TestPathForQUICOnly(t *testing.T) {
+func TestQUICOnlyPath(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	for _, behind := range []string{"a", "b", "ab"} {
 		t.Run(behind, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				began := time.Now()
+				start := time.Now()
 				ld := load{videos: 6, videoPPS: 125, size: 1198, audios: 3, warm: 4 * time.Second, measured: 2 * time.Second}
 				x := deliver(t, conditions{Delay: 20 * ms}, ld, nil, func(c *Config) {
 					if bytes.Contains([]byte(behind), []byte(c.Self)) {
-						c.Conn = quicOnlyHost{c.Conn.(*host), began, new(atomic.Int64)}
+						c.Conn = quicOnlyHost{c.Conn.(*host), start, new(atomic.Int64)}
 					}
 				})
 				x.log(t)
@@ -71,7 +71,7 @@ func TestPathForQUICOnly(t *testing.T) {
 	}
 }
 
-// If the path begins to drop direct datagrams, media uses QUIC, and later direct datagrams again.
+// Media falls back to QUIC when the path starts dropping direct datagrams, and switches back when the path recovers.
 func TestPathBecomesQUICOnly(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -91,13 +91,13 @@ func TestPathBecomesQUICOnly(t *testing.T) {
 		done := offer(t, p.a, p.b, &got, stop)
 		settle(3 * time.Second)
 		if got.Load() == 0 {
-			t.Error("nothing came beside QUIC")
+			t.Error("no media arrived in direct datagrams")
 		}
 		settle(10 * time.Second)
-		came := got.Load()
+		received := got.Load()
 		settle(time.Second)
-		if after, _ := p.sessions(t); after != before || after.isDirect() || got.Load() == came {
-			t.Errorf("another session is %v, direct %v, %d packets", after != before, after.isDirect(), got.Load()-came)
+		if after, _ := p.sessions(t); after != before || after.isDirect() || got.Load() == received {
+			t.Errorf("new session %v, direct %v, %d packets", after != before, after.isDirect(), got.Load()-received)
 		}
 		until.Store(time.Now().UnixNano())
 		settle(7 * time.Second)
@@ -109,7 +109,7 @@ func TestPathBecomesQUICOnly(t *testing.T) {
 	})
 }
 
-// If the path begins to drop what a node that only receives sends directly, its reports still arrive.
+// Reports from a receive-only node still arrive after the path starts dropping that node's direct datagrams.
 func TestReportsFollowMediaIntoQUIC(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from := time.Now().Add(5 * time.Second)
@@ -135,41 +135,41 @@ func TestReportsFollowMediaIntoQUIC(t *testing.T) {
 	})
 }
 
-// The first media after a quiet time is not taken for a blocked path, although the newest report is old
-// and the next one still on its way.
-func TestMediaAfterQuietTime(t *testing.T) {
+// When media resumes after an idle period, the latest report is old and the next one is still in flight. This must not
+// be mistaken for a blocked path.
+func TestIdlePathIsNotBlocked(t *testing.T) {
 	var c directCheck
 	arrived, sent := uint64(1000), uint64(1000)
-	for now := int64(0); now < int64(time.Minute); now += int64(probeEvery) {
+	for now := int64(0); now < int64(time.Minute); now += int64(probeInterval) {
 		if now > int64(30*time.Second) {
-			arrived, sent = sent, sent+200 // reports follow one probe later
+			arrived, sent = sent, sent+200 // reports lag by one probe interval
 		}
 		if c.blocked(now, arrived, sent) {
 			t.Fatalf("blocked after %v", time.Duration(now))
 		}
 	}
-	begun := int64(time.Minute)
-	for now := begun; ; now += int64(probeEvery) {
+	started := int64(time.Minute)
+	for now := started; ; now += int64(probeInterval) {
 		sent += 200
 		if c.blocked(now, arrived, sent) {
-			if now-begun > blockedAfter+3*int64(probeEvery) {
-				t.Errorf("a path that drops everything is known after %v", time.Duration(now-begun))
+			if now-started > blockedTimeout+3*int64(probeInterval) {
+				t.Errorf("a path that drops everything was detected only after %v", time.Duration(now-started))
 			}
 			return
 		}
-		if now-begun > int64(time.Minute) {
+		if now-started > int64(time.Minute) {
 			t.Fatal("a path that drops everything is not noticed")
 		}
 	}
 }
 
-// A change of keys during a meeting loses no packet.
-func TestKeysChange(t *testing.T) {
+// No packets are lost when the keys rotate during a meeting.
+func TestKeyRotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		begun := false
+		started := false
 		x := deliver(t, conditions{Delay: 20 * ms}, load{videos: 6, videoPPS: 125, size: 1198, audios: 3, warm: time.Second, measured: 4 * time.Second}, func(p *pair, at time.Duration) {
-			if at > 2*time.Second && !begun {
-				begun = true
+			if at > 2*time.Second && !started {
+				started = true
 				for _, s := range []*Session{p.a.Session("b"), p.b.Session("a")} {
 					s.direct.number.Add(1<<keyEpochBits - 500)
 				}
@@ -182,13 +182,13 @@ func TestKeysChange(t *testing.T) {
 	})
 }
 
-// directPair returns the direct datagrams of two sessions without a socket. What a writes is
-// appended to sent.
+// directPair returns two connected sessions. Direct datagrams written by session a are appended to sent instead of
+// going to the socket.
 func directPair(t testing.TB) (a, b *Session, sent *[][]byte) {
 	p := newPair(t, conditions{Delay: ms})
 	a, b = p.sessions(t)
 	t.Cleanup(p.stop)
-	settle(time.Second) // until the path has been checked
+	settle(time.Second) // wait for the connectivity checks
 	sent = new([][]byte)
 	a.direct.write = func(ms []udp.Message) {
 		for _, m := range ms {
@@ -199,7 +199,7 @@ func directPair(t testing.TB) (a, b *Session, sent *[][]byte) {
 }
 
 // Datagrams that were modified, replayed or meant for the other side are rejected.
-func TestOnlyThePeersDatagramsAreOpened(t *testing.T) {
+func TestInvalidDatagramsAreRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, sent := directPair(t)
 		in := &directReceiver{keys: b.direct.in.keys, s: b}
@@ -220,16 +220,16 @@ func TestOnlyThePeersDatagramsAreOpened(t *testing.T) {
 				t.Fatalf("datagram %d opened twice", i)
 			}
 			if (&directReceiver{keys: a.direct.in.keys, s: a}).open(again) != nil {
-				t.Fatal("its sender opened it")
+				t.Fatal("the sender accepted its own datagram")
 			}
 		}
 	})
 }
 
-func TestNumbers(t *testing.T) {
+func TestAntiReplay(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	var n antiReplay
-	came, newest := map[uint64]bool{0: true}, uint64(0)
+	received, newest := map[uint64]bool{0: true}, uint64(0)
 	for range 200_000 {
 		number := newest + rng.Uint64N(5)
 		switch rng.IntN(100) {
@@ -238,13 +238,13 @@ func TestNumbers(t *testing.T) {
 		default:
 			number -= min(number, rng.Uint64N(antiReplayWindow+200))
 		}
-		want := !came[number] && (number > newest || newest-number < antiReplayWindow)
+		want := !received[number] && (number > newest || newest-number < antiReplayWindow)
 		if got := n.isNew(number); got != want {
-			t.Fatalf("%d after %d: fresh is %v", number, newest, got)
+			t.Fatalf("%d after %d: isNew = %v", number, newest, got)
 		}
 		if want {
 			n.add(number)
-			came[number], newest = true, max(newest, number)
+			received[number], newest = true, max(newest, number)
 		}
 	}
 }
@@ -263,7 +263,7 @@ func FuzzDirect(f *testing.F) {
 		if !s.endpoint.registerDirect(s) {
 			t.Fatal("not registered")
 		}
-		s.endpoint.takeDirect(b, 0)
+		s.endpoint.dispatchDirect(b, 0)
 		for in := &s.direct.in; in.take(); {
 			if b := in.batch.b; b[5]|b[6]|b[7]&0xf0 == 0 && in.open(b) != nil {
 				t.Fatal("opened")
@@ -273,14 +273,14 @@ func FuzzDirect(f *testing.F) {
 	})
 }
 
-// Two links share a narrow path, each with direct datagrams or inside QUIC. Neither starves, and
-// the queue stays short.
+// Two links share a bottleneck, each using either direct datagrams or QUIC. Neither is starved, and the bottleneck
+// queue stays short.
 func TestLinksShareAPath(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	if raceEnabled {
-		t.Skip("a figure, not a race")
+		t.Skip("performance test; not useful with the race detector")
 	}
 	for _, ways := range [][2]bool{{false, false}, {false, true}, {true, true}} {
 		t.Run(fmt.Sprint("in QUIC: ", ways), func(t *testing.T) {
@@ -311,8 +311,8 @@ func TestLinksShareAPath(t *testing.T) {
 				<-done[0]
 				<-done[1]
 				t.Logf("%.1f and %.1f Mbit/s, queue of %v", rates[0], rates[1], queue)
-				// Runs differ by which link starts first. In 60 of them the smaller share was at least
-				// 3 Mbit/s, and the sum at least 16.8.
+				// Results vary depending on which link starts first. Over 60 runs, the smaller share was at least 3
+				// Mbit/s and the total at least 16.8 Mbit/s.
 				if least := min(rates[0], rates[1]); least < .5 || rates[0]+rates[1] < 14 || queue > 100*ms {
 					t.Errorf("%.1f and %.1f Mbit/s of 20, queue of %v", rates[0], rates[1], queue)
 				}

@@ -10,8 +10,8 @@ import (
 	"maille/relay/wire"
 )
 
-// BenchmarkDirect measures direct datagrams alone: full datagrams are encrypted, sent through
-// one loopback socket, received by another and decrypted.
+// BenchmarkDirect measures direct datagrams in isolation: full-size datagrams are encrypted, sent through one loopback
+// socket, received on another and decrypted.
 func BenchmarkDirect(b *testing.B) {
 	na, nb, up := onLoopback(b)
 	na.Peer("b", nb.Addr().String())
@@ -21,31 +21,31 @@ func BenchmarkDirect(b *testing.B) {
 	}
 	d := na.Session("b").direct
 	out := d.sealer(d.feedback.keys.tls, directBatch)
-	// Frames of unknown streams are only counted.
+	// The receiver only counts frames for unknown streams, without processing them.
 	datagram := wire.NewBundle(make([]byte, 0, wire.MaxDatagram), wire.TypeMedia, wire.MaxDatagram)
 	datagram.Add(&wire.Frame{Payload: make([]byte, 1170)})
 	full := datagram.Seal(0)
-	came := sb.counters.received.datagrams.Load
+	received := sb.counters.received.datagrams.Load
 	b.SetBytes(int64(len(full)))
 	b.ReportAllocs()
 	const ahead = 16 * directBatch // fits the socket's buffer
 	tick := time.NewTicker(200 * time.Microsecond)
 	defer tick.Stop()
-	sent, before := came(), processTime(b)
+	sent, before := received(), cpuTime(b)
 	for b.Loop() {
 		out.add(full)
 		if sent++; out.full() {
 			out.flush()
-			for began := relay.Now(); came()+ahead < sent && relay.Now()-began < int64(100*ms); {
+			for start := relay.Now(); received()+ahead < sent && relay.Now()-start < int64(100*ms); {
 				<-tick.C
 			}
 		}
 	}
-	b.ReportMetric(float64(processTime(b)-before)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
 }
 
-// processTime returns the processor time that this process has used.
-func processTime(b *testing.B) time.Duration {
+// cpuTime returns the CPU time that this process has used.
+func cpuTime(b *testing.B) time.Duration {
 	var u unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
 		b.Fatal(err)

@@ -9,38 +9,38 @@ import (
 	"maille/relay/wire"
 )
 
-// A path may drop all UDP but QUIC, or large packets. So each node sends checks as direct
-// datagrams, a large and a small one, and media uses direct datagrams only after the peer has
-// answered one of them. Until then it travels in DATAGRAM frames.
+// A network path may drop non-QUIC UDP traffic or large packets. Each node therefore sends a full-size and a small
+// connectivity check as direct datagrams, and switches media to direct datagrams only after the peer has answered one
+// of them. Until then, media is sent in QUIC DATAGRAM frames.
 const (
-	// checkEvery is the interval between the first checks. If none is answered within
-	// directTimeout, they follow every checkAgain.
-	checkEvery    = int64(50 * time.Millisecond)
-	checkAgain    = int64(5 * time.Second)
-	directTimeout = int64(2 * time.Second)
-	// If the large check is unanswered fullTimeout after the first answer to a small one, the
-	// path carries small direct datagrams only.
+	// Checks are initially sent every checkInterval. If none is answered within directTimeout, the interval increases
+	// to recheckInterval.
+	checkInterval   = int64(50 * time.Millisecond)
+	recheckInterval = int64(5 * time.Second)
+	directTimeout   = int64(2 * time.Second)
+	// If the full-size check is still unanswered fullTimeout after the first small check was answered, the path is
+	// assumed to carry only small direct datagrams.
 	fullTimeout = int64(500 * time.Millisecond)
-	// If the peer reports no direct datagram for blockedAfter, although more than blockedSent were
-	// waiting for a report all that time, and QUIC still works, the path has begun to drop them.
-	blockedAfter = int64(3 * time.Second)
-	blockedSent  = 50
-	// smallDirect is the size of a direct datagram that fits into the smallest packet of QUIC.
+	// The path is assumed to have started dropping direct datagrams if more than blockedThreshold of them stay
+	// unacknowledged for blockedTimeout, with no arrivals reported, while QUIC still works.
+	blockedTimeout   = int64(3 * time.Second)
+	blockedThreshold = 50
+	// smallDirect is the largest payload for which a direct datagram is no larger than a minimum-size QUIC packet.
 	smallDirect = smallPacket - directOverhead
 )
 
-// directCheck finds out whether the path carries direct datagrams, and of which size.
+// directCheck determines whether the path carries direct datagrams, and up to what size.
 type directCheck struct {
 	smallPassed, fullPassed atomic.Bool // the peer answered this check
 
-	// Only maintain and what it calls touch the fields below.
+	// The fields below are accessed only by the maintain goroutine.
 	startedAt, nextAt, smallPassedAt int64
-	arrived, sent                    uint64 // datagrams in all, when the newest report came
-	unansweredSince                  int64  // that long more than blockedSent wait for a report, 0 if they do not
+	arrived, sent                    uint64 // datagram totals at the time of the latest report
+	unansweredSince                  int64  // since when more than blockedThreshold have been unacknowledged, or 0
 }
 
-// checkDirect makes media use direct datagrams once the path is known to carry them, small ones only if
-// it drops full ones. It returns when to call it again.
+// checkDirect switches media to direct datagrams once the path is known to carry them, limiting their size if the path
+// drops full-size ones. It returns the time at which it should be called again.
 func (s *Session) checkDirect(now int64) (next int64) {
 	d := s.direct
 	if d == nil || d.inUse.Load() {
@@ -55,16 +55,16 @@ func (s *Session) checkDirect(now int64) (next int64) {
 	switch {
 	case full || c.smallPassedAt != 0 && now-c.smallPassedAt >= fullTimeout:
 		if !full {
-			s.endpoint.log.Info("path drops full datagrams", "peer", s.peer)
+			s.endpoint.log.Info("network path drops full-size datagrams; using smaller ones", "peer", s.peer)
 		}
 		d.small.Store(!full)
 		d.inUse.Store(true)
 		s.queue.wake()
 		return relay.Never
 	case now >= c.nextAt:
-		c.nextAt = now + checkEvery
+		c.nextAt = now + checkInterval
 		if c.smallPassedAt == 0 && now-c.startedAt >= directTimeout {
-			c.nextAt = now + checkAgain
+			c.nextAt = now + recheckInterval
 		}
 		d.send(wire.AppendCheck(newDatagram(), false))
 		d.send(wire.AppendCheck(newDatagram(), true))
@@ -72,40 +72,39 @@ func (s *Session) checkDirect(now int64) (next int64) {
 	return c.nextAt
 }
 
-// blocked reports whether the path has begun to drop direct datagrams. It takes how many were sent
-// and have arrived since the session began.
+// blocked reports whether the path has started dropping direct datagrams. arrived and sent are datagram totals since
+// the start of the session.
 func (c *directCheck) blocked(now int64, arrived, sent uint64) bool {
 	switch {
 	case arrived != c.arrived:
 		c.arrived, c.sent, c.unansweredSince = arrived, sent, 0
-	case sent-c.sent <= blockedSent:
+	case sent-c.sent <= blockedThreshold:
 	case c.unansweredSince == 0:
 		c.unansweredSince = now
 	default:
-		return now-c.unansweredSince > blockedAfter
+		return now-c.unansweredSince > blockedTimeout
 	}
 	return false
 }
 
-// stop returns media to DATAGRAM frames, and checks now and then whether the path carries
-// direct datagrams again.
+// stop switches media back to DATAGRAM frames and schedules periodic checks of whether direct datagrams work again.
 func (d *direct) stop(now int64) {
 	s := d.s
-	s.endpoint.log.Info("path drops direct datagrams; media uses QUIC", "peer", s.peer)
+	s.endpoint.log.Info("network path drops direct datagrams; sending media over QUIC instead", "peer", s.peer)
 	c := &d.check
 	c.smallPassed.Store(false)
 	c.fullPassed.Store(false)
-	c.startedAt, c.nextAt, c.smallPassedAt, c.unansweredSince = now-directTimeout, now+checkAgain, 0, 0
+	c.startedAt, c.nextAt, c.smallPassedAt, c.unansweredSince = now-directTimeout, now+recheckInterval, 0, 0
 	d.inUse.Store(false)
-	s.forgetLosses()
+	s.resetLossStats()
 	s.queue.wake()
 }
 
-// isDirect reports whether media leaves as direct datagrams.
+// isDirect reports whether media is being sent as direct datagrams.
 func (s *Session) isDirect() bool { return s.direct != nil && s.direct.inUse.Load() }
 
-// send sends feedback, which does not wait in the queue of media. A peer that gets no reports moves its
-// media into QUIC, and the feedback follows it there: it may be what the path drops.
+// send sends a feedback datagram, bypassing the media queue. A peer that receives no reports falls back to QUIC for its
+// media. Feedback then uses QUIC too, because the path may be dropping direct datagrams in this direction.
 func (s *Session) send(b []byte) {
 	if s.isDirect() && !s.mediaInQUIC.Load() {
 		s.direct.send(b)
@@ -114,7 +113,7 @@ func (s *Session) send(b []byte) {
 	}
 }
 
-// tuneDirect adapts the rate limit to the loss of direct datagrams. It runs with every probe.
+// tuneDirect adjusts the rate limit based on the loss of direct datagrams. It runs once per probe interval.
 func (s *Session) tuneDirect(now int64) {
 	if !s.isDirect() {
 		return
@@ -125,11 +124,11 @@ func (s *Session) tuneDirect(now int64) {
 		return
 	}
 	s.direct.setAddress(s.conn.RemoteAddr())
-	limit, forgive := s.trial.Decide(now, arrived, s.sent.Lost.Load())
+	limit, lift := s.trial.Decide(now, arrived, s.sent.Lost.Load())
 	switch {
 	case limit:
 		s.sent.LimitRate(now)
-	case forgive:
+	case lift:
 		s.sent.LiftLimit()
 	}
 }

@@ -9,18 +9,17 @@ import (
 )
 
 const (
-	// A session keeps a buffer of maxKeptBuffer bytes for arriving datagrams. A larger one,
-	// left from a burst, is freed after shrinkAfter batches in a row that filled less than an
-	// eighth of it.
+	// A session retains a receive buffer of up to maxKeptBuffer bytes. A larger buffer, left over from a burst, is
+	// freed after shrinkAfter consecutive batches that each used less than an eighth of it.
 	maxKeptBuffer = 64 << 10
 	shrinkAfter   = 1000
-	// antiReplayWindow is how many numbers a datagram may be late. An older one is treated as a
-	// replay.
+	// antiReplayWindow is how far a datagram's number may lag behind the newest one. Older datagrams are treated as
+	// replays.
 	antiReplayWindow = 4096
 )
 
-// directReceiver queues the direct datagrams of a session for the goroutine that processes
-// them. The goroutine that reads the socket serves all sessions, so it must not wait for one.
+// directReceiver queues a session's direct datagrams for the goroutine that processes them. The socket reader is shared
+// by all sessions, so it must never block on any one of them.
 type directReceiver struct {
 	s     *Session
 	ready chan struct{}
@@ -28,18 +27,18 @@ type directReceiver struct {
 	mu      sync.Mutex // guards waiting
 	waiting datagramBatch
 
-	// Only run and what it calls touch the fields below.
+	// The fields below are accessed only by the run goroutine.
 	batch    datagramBatch
 	keys     directKeys
 	received antiReplay
 	nonce    [12]byte
 }
 
-// datagramBatch holds datagrams as they arrived, back to back.
+// datagramBatch holds received datagrams, stored back to back in one buffer.
 type datagramBatch struct {
 	b            []byte
 	list         []arrivedDatagram
-	mostlyUnused int // batches in a row that filled less than an eighth of b
+	mostlyUnused int // consecutive batches that used less than an eighth of b
 }
 
 type arrivedDatagram struct {
@@ -51,12 +50,12 @@ func (in *directReceiver) init(s *Session, keys directKeys) {
 	in.s, in.keys, in.ready = s, keys, make(chan struct{}, 1)
 }
 
-// isDirect tells direct datagrams from QUIC packets.
+// isDirect reports whether b is a direct datagram rather than a QUIC packet.
 func isDirect(b []byte) bool { return len(b) > directOverhead && b[0] == directType }
 
-// takeDirect passes a direct datagram to its session. at is when the kernel received it. The
-// goroutine that reads the socket calls it and reuses b afterwards.
-func (e *Endpoint) takeDirect(b []byte, at int64) {
+// dispatchDirect passes a direct datagram to its session. at is the kernel's receive timestamp. It is called by the
+// socket reader, which reuses b afterwards.
+func (e *Endpoint) dispatchDirect(b []byte, at int64) {
 	if all := e.directs.Load(); all != nil {
 		if in := (*all)[binary.BigEndian.Uint32(b[1:])]; in != nil {
 			in.push(b, at)
@@ -64,8 +63,8 @@ func (e *Endpoint) takeDirect(b []byte, at int64) {
 	}
 }
 
-// registerDirect makes takeDirect pass direct datagrams to the session. It returns false if
-// another session has the same low half of the id.
+// registerDirect registers the session with dispatchDirect. It returns false if another session's ID has the same low
+// 32 bits.
 func (e *Endpoint) registerDirect(s *Session) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -91,8 +90,8 @@ func (e *Endpoint) unregisterDirect(s *Session) {
 	}
 }
 
-// push queues a datagram for the session. If maxUnprocessed wait already, it is dropped, and
-// the peer learns of the loss from the next report.
+// push queues a datagram for the session. If maxUnprocessed datagrams are already queued, it is dropped, and the next
+// report notifies the peer of the loss.
 func (in *directReceiver) push(b []byte, at int64) {
 	in.mu.Lock()
 	n := len(in.waiting.list)
@@ -109,7 +108,7 @@ func (in *directReceiver) push(b []byte, at int64) {
 	}
 }
 
-// take replaces the processed batch by the one that has arrived meanwhile.
+// take swaps the processed batch for the datagrams that have arrived in the meantime.
 func (in *directReceiver) take() bool {
 	if size := cap(in.batch.b); size <= maxKeptBuffer || len(in.batch.b) >= size/8 {
 		in.batch.mostlyUnused = 0
@@ -143,12 +142,10 @@ func (in *directReceiver) run() {
 	}
 }
 
-// open decrypts a datagram in place. It returns nil if the peer did not encrypt it or it
-// arrived before.
+// open decrypts a datagram in place. It returns nil if authentication fails or the datagram is a duplicate.
 func (in *directReceiver) open(b []byte) []byte {
 	number := uint64(binary.BigEndian.Uint16(b[5:]))<<32 | uint64(binary.BigEndian.Uint32(b[7:]))
-	// No peer skips a key epoch. The check keeps forged numbers from making this node derive
-	// keys.
+	// A legitimate peer never skips a key epoch. This check prevents forged numbers from triggering key derivation.
 	if !in.received.isNew(number) || number>>keyEpochBits > in.received.newest>>keyEpochBits+1 {
 		in.s.counters.drops.Add(relay.DropDuplicate)
 		return nil
@@ -167,14 +164,14 @@ func (in *directReceiver) open(b []byte) []byte {
 	return plain
 }
 
-// antiReplay remembers which of the newest numbers arrived, in a ring of bits (RFC 6479). The
-// zero value has received number 0.
+// antiReplay tracks which recent datagram numbers have been received, using a circular bitmap (RFC 6479). In the zero
+// value, number 0 counts as already received.
 type antiReplay struct {
 	newest uint64
 	bits   [antiReplayWindow/64 + 1]uint64
 }
 
-// isNew reports whether the number did not arrive before, false if it is older than the window.
+// isNew reports whether number is inside or ahead of the window and has not been received yet.
 func (n *antiReplay) isNew(number uint64) bool {
 	if number > n.newest {
 		return true

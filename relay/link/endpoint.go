@@ -17,31 +17,30 @@ import (
 	"maille/relay/udp"
 )
 
-// Endpoint keeps the sessions of one node. They all share one UDP socket.
+// Endpoint manages a node's sessions, which all share one UDP socket.
 type Endpoint struct {
 	cfg       Config
 	log       *slog.Logger
 	transport *quic.Transport
 	udp       *udp.Socket
-	// directs holds the receivers of direct datagrams by the low 32 bits of their session's id.
-	// It is written under mu.
+	// directs maps the low 32 bits of each session ID to the session's direct datagram receiver. Writers must hold mu.
 	directs       atomic.Pointer[map[uint32]*directReceiver]
 	listener      *quic.Listener
 	ctx           context.Context
 	cancel        context.CancelCauseFunc
 	wg            sync.WaitGroup
 	refused       reasons
-	awaitingHello atomic.Int32 // accepted connections whose hello has not arrived
+	awaitingHello atomic.Int32 // accepted connections that have not sent a hello yet
 	handshaking   atomic.Int32 // connections whose TLS handshake has not finished
 
 	mu              sync.Mutex // guards the fields below
 	peers           map[string]*peer
 	sessions        map[string]*Session
-	waitingSessions map[string]int // sessions that wait for an older one of the same peer to end
+	waitingSessions map[string]int // per peer, new sessions waiting for the old one to end
 	closed          bool
 }
 
-// peer is a node that Peer was called for.
+// peer is a node that was registered with Endpoint.Peer.
 type peer struct {
 	addr   string
 	cancel context.CancelFunc
@@ -49,12 +48,11 @@ type peer struct {
 }
 
 const (
-	// smallPacket is the size of QUIC packets in bytes, which every path for QUIC carries (RFC
-	// 9000 section 14). It stays fixed: quic-go does not notice when a path begins to drop
-	// larger ones.
+	// smallPacket is the QUIC packet size in bytes. Every path that supports QUIC must carry this size (RFC 9000
+	// section 14). It is fixed because quic-go does not detect when a path starts dropping larger packets.
 	smallPacket = 1200
-	// smallDatagram is the largest datagram that quic-go puts into a packet. It reserves 37 bytes
-	// next to it, for a connection ID of maximum length.
+	// smallDatagram is the largest datagram that quic-go fits into a packet. quic-go reserves 37 bytes of overhead,
+	// enough for a maximum-length connection ID.
 	smallDatagram = smallPacket - 37
 )
 
@@ -63,10 +61,10 @@ func quicConfig() *quic.Config {
 		EnableDatagrams:            true,
 		InitialPacketSize:          smallPacket,
 		DisablePathMTUDiscovery:    true,
-		HandshakeIdleTimeout:       handshakeAfter,
+		HandshakeIdleTimeout:       handshakeTimeout,
 		MaxIdleTimeout:             10 * time.Second,
 		KeepAlivePeriod:            2 * time.Second,
-		MaxIncomingStreams:         2, // the first stream of a connection, and a second one that is refused
+		MaxIncomingStreams:         2, // the control stream, plus a second stream that is refused
 		MaxIncomingUniStreams:      maxChannels,
 		MaxStreamReceiveWindow:     maxMessage,
 		MaxConnectionReceiveWindow: 4 * maxMessage,
@@ -76,7 +74,7 @@ func quicConfig() *quic.Config {
 // Listen starts an endpoint on cfg.Conn.
 func Listen(cfg Config) (*Endpoint, error) {
 	if cfg.Self == "" || cfg.Conn == nil || cfg.TLS == nil || cfg.Handler == nil {
-		return nil, errors.New("link: config lacks Self, Conn, TLS or Handler")
+		return nil, errors.New("link: invalid config: Self, Conn, TLS and Handler are required")
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -87,11 +85,11 @@ func Listen(cfg Config) (*Endpoint, error) {
 		waitingSessions: make(map[string]int),
 	}
 	e.ctx, e.cancel = context.WithCancelCause(context.Background())
-	socket := newSocket(cfg.Conn, e.takeDirect)
+	socket := newSocket(cfg.Conn, e.dispatchDirect)
 	e.udp = socket.udp
 	e.transport = &quic.Transport{Conn: socket.forQUIC(), ConnContext: e.watchHandshake}
-	// While many handshakes are unfinished, clients must prove their address (QUIC Retry), so
-	// that packets with forged addresses cannot keep this node busy.
+	// When many handshakes are in progress, require address validation (QUIC Retry) so that packets with spoofed source
+	// addresses cannot tie up this node.
 	e.transport.VerifySourceAddress = func(net.Addr) bool { return e.handshaking.Load() > maxHandshakes/4 }
 	var err error
 	e.listener, err = e.transport.Listen(cfg.TLS.ServerTLS(ALPN), quicConfig())
@@ -103,9 +101,9 @@ func Listen(cfg Config) (*Endpoint, error) {
 	return e, nil
 }
 
-// Peer keeps a session to the named node until Forget. The node with the lower name dials; the
-// other one waits for it and ignores addr. A second call with another address replaces the
-// address. Sessions of certified peers are accepted without a call of Peer too.
+// Peer maintains a session with the named node until Forget is called. The node whose name sorts first dials; the other
+// node waits for the connection and ignores addr. Calling Peer again with a different address replaces the address.
+// Sessions from peers with a valid certificate are accepted even if Peer was never called for them.
 func (e *Endpoint) Peer(name, addr string) {
 	if name >= "" && name <= e.cfg.Self {
 		return // the peer dials, or it is this node
@@ -134,7 +132,7 @@ func (e *Endpoint) Peer(name, addr string) {
 	})
 }
 
-// Forget ends the session to the named node, if there is one, and dials it no more.
+// Forget ends the session with the named node, if there is one, and stops dialing that node.
 func (e *Endpoint) Forget(name string) {
 	e.mu.Lock()
 	p, s := e.peers[name], e.sessions[name]
@@ -162,11 +160,11 @@ func (e *Endpoint) Sessions() []*Session {
 	return slices.Collect(maps.Values(e.sessions))
 }
 
-// Refused counts refused connections by reason.
+// Refused returns the number of refused connections by reason.
 func (e *Endpoint) Refused() map[string]uint64 { return e.refused.snapshot() }
 
-// Unsent counts packets that the kernel did not send, by reason. not_together counts batches
-// that had to be sent one packet at a time.
+// Unsent returns the number of packets that the kernel failed to send, by reason. The reason not_together counts
+// batches that had to be sent one packet at a time.
 func (e *Endpoint) Unsent() map[string]uint64 { return e.udp.Unsent() }
 
 // Addr returns the local address.
@@ -187,10 +185,10 @@ func (e *Endpoint) Close() error {
 	return errors.Join(err, e.transport.Close())
 }
 
-var errBusy = errors.New("link: too many sessions of this peer wait")
+var errBusy = errors.New("link: too many pending sessions from this peer")
 
-// admit ends the peer's older session, waits until it is down, and makes s the session of the
-// peer. It fails if the endpoint closes or maxWaitingSessions wait already.
+// admit ends the peer's previous session, waits for it to shut down, and registers s as the peer's session. It fails if
+// the endpoint is closing or if maxWaitingSessions sessions are already waiting.
 func (e *Endpoint) admit(s *Session) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()

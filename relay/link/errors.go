@@ -9,29 +9,28 @@ import (
 // Reasons why sessions and upstreams end.
 var (
 	ErrClosed    = errors.New("link: closed")
-	ErrSilent    = errors.New("link: peer silent")
-	ErrDied      = errors.New("link: peer died")
+	ErrSilent    = errors.New("link: peer timed out: no packets received")
+	ErrDied      = errors.New("link: peer is down: no reply to probes after a connection reset")
 	ErrReplaced  = errors.New("link: replaced by a newer session")
-	ErrForgotten = errors.New("link: peer forgotten")
-	// ErrFull ends a session whose peer reads too slowly. A dropped message would leave the
-	// peer with wrong state, which only the snapshots of a new session repair.
-	ErrFull      = errors.New("link: peer does not drain its channel")
+	ErrForgotten = errors.New("link: peer removed")
+	// ErrFull ends a session whose peer reads too slowly. Dropping a message instead would leave the peer inconsistent,
+	// and only the snapshots sent on a new session can fix that.
+	ErrFull      = errors.New("link: send queue full: peer is not reading fast enough")
 	ErrProtocol  = errors.New("link: protocol violation")
-	errNoNumbers = errors.New("link: no datagram numbers left")
+	errNoNumbers = errors.New("link: datagram numbers exhausted")
 	ErrTooLarge  = errors.New("link: message too large")
-	// ErrRefused ends an upstream that the peer refused. The error that wraps it has the
-	// reason.
+	// ErrRefused ends an upstream that the peer refused. It is wrapped in an error that includes the reason.
 	ErrRefused = errors.New("link: refused by peer")
 	// ErrEnded ends an upstream whose track has ended on the peer.
 	ErrEnded = errors.New("link: track ended")
 )
 
-// Orderly reports whether a session with this error of Handler.Down ended on purpose: a node
-// shut down, forgot its peer, or started a new session.
+// Orderly reports whether an error passed to Handler.Down means that the session was ended deliberately: a node shut
+// down, called Forget for its peer, or started a new session.
 func Orderly(err error) bool {
-	var told *quic.ApplicationError
-	if errors.As(err, &told) {
-		return told.ErrorCode == codeClosed
+	var appErr *quic.ApplicationError
+	if errors.As(err, &appErr) {
+		return appErr.ErrorCode == codeClosed
 	}
 	return errors.Is(err, ErrClosed) || errors.Is(err, ErrForgotten) || errors.Is(err, ErrReplaced)
 }

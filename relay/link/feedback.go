@@ -16,28 +16,27 @@ type repairRequests struct {
 	s *Session
 
 	mu       sync.Mutex  // guards withGaps
-	withGaps []*Upstream // have gaps that need repair, or NACKs to forward
+	withGaps []*Upstream // streams with gaps to repair or NACKs to forward
 
-	// Only maintain touches the fields below.
+	// The fields below are accessed only by the maintain goroutine.
 	handled  []*Upstream
-	repeated []repeatedRequest // the earliest first
+	repeated []repeatedRequest // sorted by send time
 }
 
 const (
-	// A repair request is sent again after repeatRequestAfter, because a lost one would cost
-	// another round trip, too long for most pictures. The pause avoids that both are lost in
-	// one burst. Under high loss a third one follows after thirdRequestAfter, soon enough for
-	// the peer to treat it as a repetition (minRepairInterval). At most maxRepeatedRequests
-	// wait.
-	repeatRequestAfter  = int64(5 * time.Millisecond)
-	thirdRequestAfter   = int64(8 * time.Millisecond)
+	// Every repair request is repeated after repeatRequestDelay, because losing it would cost another round trip, which
+	// is too late for most video frames. The delay keeps one burst of loss from hitting both copies. Under high loss a
+	// third copy follows after thirdRequestDelay, soon enough for the peer to treat it as a duplicate (see
+	// minRepairInterval in package repair). At most maxRepeatedRequests copies are pending.
+	repeatRequestDelay  = int64(5 * time.Millisecond)
+	thirdRequestDelay   = int64(8 * time.Millisecond)
 	maxRepeatedRequests = 32
 )
 
 // repeatedRequest is a repair request that is to be sent again.
 type repeatedRequest struct {
 	at int64
-	b  []byte // from newDatagram
+	b  []byte // allocated by newDatagram
 }
 
 // noteGap schedules the stream for requestDue and wakes maintain.
@@ -47,7 +46,7 @@ func (r *repairRequests) noteGap(u *Upstream) {
 	}
 }
 
-// markGap returns false if the stream was scheduled already.
+// markGap adds the stream to withGaps. It returns false if the stream was already listed.
 func (r *repairRequests) markGap(u *Upstream) bool {
 	if u.inGapList.Swap(true) {
 		return false
@@ -58,12 +57,12 @@ func (r *repairRequests) markGap(u *Upstream) bool {
 	return true
 }
 
-// sendFeedback sends the reports and repair requests that are due. It returns when to call it
+// sendFeedback sends the reports and repair requests that are due. It returns the time at which it should be called
 // again.
 func (s *Session) sendFeedback(now int64) (next int64) {
 	if next = s.arrivals.Due(now); next <= now {
 		if s.delay.transit.Load() != 0 {
-			s.delay.measure() // the peer then knows the delay when it reads the report
+			s.delay.measure() // so that the peer has the current delay when it reads the report
 		}
 		var buf [path.MaxReported]wire.Arrival
 		base, late, list := s.arrivals.NextReport(now, buf[:0])
@@ -77,7 +76,7 @@ func (s *Session) sendFeedback(now int64) (next int64) {
 	return min(next, s.repairs.requestDue(now), s.repairs.sendAgain(now), s.sendRepeatedRepairs(now))
 }
 
-// sendAgain sends the repair requests that are due again.
+// sendAgain sends the repeated repair requests that are due.
 func (r *repairRequests) sendAgain(now int64) (next int64) {
 	for len(r.repeated) > 0 && r.repeated[0].at <= now {
 		r.s.send(r.repeated[0].b)
@@ -92,9 +91,9 @@ func (r *repairRequests) sendAgain(now int64) (next int64) {
 // request sends a repair request and schedules its repetitions.
 func (r *repairRequests) request(gaps []wire.Gap, now int64) {
 	b := wire.AppendAsk(newDatagram(), gaps)
-	r.repeat(b, now+repeatRequestAfter)
+	r.repeat(b, now+repeatRequestDelay)
 	if r.s.sent.Loss() > copyAboveLoss {
-		r.repeat(b, now+thirdRequestAfter)
+		r.repeat(b, now+thirdRequestDelay)
 	}
 	for _, g := range gaps {
 		r.s.counters.asks.Add(uint64(bits.OnesCount32(g.Mask)))
@@ -135,7 +134,7 @@ func (r *repairRequests) requestDue(now int64) (next int64) {
 			in := &u.encodings[enc]
 			in.Lock()
 			if in.Chain != nil {
-				soonest = min(soonest, in.RequestDue(now, r.s.liveness.smoothedAnswer.Load(), func(from uint16, mask uint32) {
+				soonest = min(soonest, in.RequestDue(now, r.s.liveness.smoothedResponse.Load(), func(from uint16, mask uint32) {
 					gaps = append(gaps, wire.Gap{Handle: u.handle, Encoding: uint8(enc), From: from, Mask: mask})
 					if len(gaps) == cap(gaps) {
 						flush()

@@ -14,30 +14,30 @@ import (
 	"maille/relay/wire"
 )
 
-// datagramFrames sends datagrams in DATAGRAM frames of the session's QUIC connection: probes
-// always, and media and feedback while the path carries no direct datagrams.
+// datagramFrames sends datagrams as DATAGRAM frames on the session's QUIC connection. It always carries probes, and
+// also carries media and feedback when direct datagrams are unavailable.
 type datagramFrames struct {
 	s     *Session
 	conn  *quic.Conn
 	queue chan []byte
-	// accepted counts the bytes of all datagrams that entered queue.
+	// accepted is the total size in bytes of all datagrams added to queue.
 	accepted atomic.Int64
 
-	// Only the bundler touches the fields below.
+	// The fields below are accessed only by the bundler.
 	backlog backlog
 }
 
 const (
-	// framesQueued bounds the datagrams that wait for the goroutine which passes them to QUIC. Few
-	// do unless quic-go's own queue of 32 is full and blocks the goroutine.
-	framesQueued = 64
-	// Media may wait in QUIC while that holds less than backlogBytes, or less than the window
-	// allows to send in backlogTime seconds. A window that is never full does not grow, but what
-	// waits in QUIC can no longer be overtaken by audio.
+	// framesQueueSize limits the datagrams queued for the goroutine that passes them to QUIC. The queue stays short
+	// unless quic-go's own 32-entry queue is full and blocks that goroutine.
+	framesQueueSize = 64
+	// More media is passed to QUIC while its backlog is below backlogBytes, or below what the congestion window can
+	// send in backlogTime seconds. The window only grows if it is kept full, but audio cannot overtake packets that are
+	// already queued inside QUIC.
 	backlogBytes = 2 * path.FullPacket
 	backlogTime  = .005
-	// framesPoll is how soon the bundler asks again whether QUIC has room.
-	framesPoll = int64(1e6)
+	// framesPollInterval is how often a blocked bundler checks whether QUIC has room.
+	framesPollInterval = int64(1e6)
 )
 
 var datagrams = sync.Pool{New: func() any { return new([wire.MaxDatagram]byte) }}
@@ -48,11 +48,11 @@ func newDatagram() []byte { return datagrams.Get().(*[wire.MaxDatagram]byte)[:0]
 func freeDatagram(b []byte) { datagrams.Put((*[wire.MaxDatagram]byte)(b[:wire.MaxDatagram])) }
 
 func (f *datagramFrames) init(s *Session, conn *quic.Conn) {
-	f.s, f.conn, f.queue = s, conn, make(chan []byte, framesQueued)
+	f.s, f.conn, f.queue = s, conn, make(chan []byte, framesQueueSize)
 }
 
-// trySend sends a datagram from newDatagram without blocking. It returns false and drops the
-// datagram if QUIC takes no more.
+// trySend sends a datagram allocated by newDatagram without blocking. If the queue is full, it drops the datagram and
+// returns false.
 func (f *datagramFrames) trySend(b []byte) bool {
 	n := len(b)
 	select {
@@ -82,9 +82,9 @@ func (f *datagramFrames) write() {
 	}
 }
 
-// hasRoom reports whether QUIC will soon send another datagram of media.
+// hasRoom reports whether QUIC could send another media datagram without much delay.
 func (f *datagramFrames) hasRoom(now int64) bool {
-	if len(f.queue) >= framesQueued/4 {
+	if len(f.queue) >= framesQueueSize/4 {
 		return false
 	}
 	st := f.conn.ConnectionStats()
@@ -97,46 +97,45 @@ func windowRate(st *quic.ConnectionStats) float64 {
 	return float64(st.CongestionWindow) / max(st.SmoothedRTT.Seconds(), .001)
 }
 
-// takesAudio reports whether an audio packet can be sent now, which does not wait for hasRoom. Some
-// places are left to probes and feedback.
-func (f *datagramFrames) takesAudio() bool { return len(f.queue) < framesQueued/2 }
+// acceptsAudio reports whether an audio packet can be sent now. Audio is not subject to hasRoom, but part of the queue
+// is reserved for probes and feedback.
+func (f *datagramFrames) acceptsAudio() bool { return len(f.queue) < framesQueueSize/2 }
 
-// backlog estimates how many bytes QUIC has accepted and not yet sent. QUIC counts its own
-// headers too, so the difference of both counters drifts; its smallest value of late stands for
-// an empty queue.
+// backlog estimates how many bytes QUIC has accepted but not yet sent. QUIC's sent counter includes its own headers, so
+// the difference between the two counters drifts. The recent minimum of that difference is taken to represent an empty
+// queue.
 type backlog struct {
-	begun   bool
-	least   [2]int64 // smallest differences of the current backlogWindow and of the one before
+	started bool
+	minDiff [2]int64 // minimum differences in the current and previous backlogWindow
 	since   int64
 	waiting int64
 }
 
-// backlogWindow bounds how long datagrams that QUIC dropped are counted as waiting.
+// backlogWindow limits how long datagrams that QUIC dropped are counted as queued.
 const backlogWindow = int64(10e9)
 
-// poll takes how many bytes QUIC has accepted and sent since the connection began.
+// poll updates the estimate from the total bytes that QUIC has accepted and sent on the connection.
 func (g *backlog) poll(accepted, sent, now int64) {
-	more := accepted - sent
+	diff := accepted - sent
 	switch {
-	case !g.begun:
-		*g = backlog{begun: true, least: [2]int64{more, more}, since: now}
+	case !g.started:
+		*g = backlog{started: true, minDiff: [2]int64{diff, diff}, since: now}
 	case now-g.since > backlogWindow:
-		g.since, g.least = now, [2]int64{more, g.least[0]}
+		g.since, g.minDiff = now, [2]int64{diff, g.minDiff[0]}
 	}
-	g.least[0] = min(g.least[0], more)
-	g.waiting = more - min(g.least[0], g.least[1])
+	g.minDiff[0] = min(g.minDiff[0], diff)
+	g.waiting = diff - min(g.minDiff[0], g.minDiff[1])
 }
 
-// quic-go queues 128 received datagrams and drops any further ones silently. More may arrive at
-// once, for example when several keyframes begin, while forwarding one datagram to a large room
-// takes long. So the reader empties quic-go's queue into its own after each datagram that it
-// processes.
+// quic-go queues 128 received datagrams and silently drops any more. Bursts can be larger than that, for example when
+// several keyframes start together, and forwarding a single datagram to a large room is slow. The reader therefore
+// drains quic-go's queue into its own after processing each datagram.
 
-// maxUnprocessed bounds the datagrams that a session has read and not processed, about 2.5 MB.
-// Beyond it they are dropped, and the peer learns of the loss.
+// maxUnprocessed limits the datagrams that a session has read but not yet processed, to about 2.5 MB. Further datagrams
+// are dropped and reported to the peer as lost.
 const maxUnprocessed = 2048
 
-// read processes the DATAGRAM frames of a connection until that ends, and returns why.
+// read processes DATAGRAM frames until the connection closes, and returns the close error.
 func (f *datagramFrames) read(conn *quic.Conn) error {
 	var waiting fifo.Queue[[]byte]
 	var once noWait
@@ -152,7 +151,7 @@ func (f *datagramFrames) read(conn *quic.Conn) error {
 				once.checked = false
 				next, err := conn.ReceiveDatagram(&once)
 				if err != nil {
-					break // none waits, or the connection has ended, which the outer loop notices
+					break // queue empty, or connection closed (handled by the outer loop)
 				}
 				waiting.Push(next)
 			}
@@ -164,13 +163,12 @@ func (f *datagramFrames) read(conn *quic.Conn) error {
 	}
 }
 
-// noWait is a context for a call of ReceiveDatagram that must not block. ReceiveDatagram checks
-// its context before it looks into the queue, and again if the queue is empty. Only the second
-// check finds the context done.
+// noWait is a context that makes ReceiveDatagram non-blocking. ReceiveDatagram checks its context once before looking
+// at the queue, and again if the queue is empty. noWait reports that it is done only on the second check.
 type noWait struct{ checked bool }
 
 var (
-	errNoDatagram = errors.New("link: no datagram waits")
+	errNoDatagram = errors.New("link: no datagram available")
 	closedChannel = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
 )
 
@@ -186,5 +184,5 @@ func (a *noWait) Err() error {
 	return errNoDatagram
 }
 
-// receive processes the DATAGRAM frames of the session's connection, whose end ends the session.
+// receive processes DATAGRAM frames on the session's connection and ends the session when the connection closes.
 func (f *datagramFrames) receive() { f.s.fail(f.read(f.s.conn)) }

@@ -14,7 +14,7 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// bareSession returns a session without a network. What it sends stays in its queues.
+// bareSession returns a session without a network. Anything it sends stays in its queues.
 func bareSession(t testing.TB) *Session {
 	h := &node{t: t, tracks: map[relay.TrackID]*track.Track{
 		"TR_v": track.New("TR_v", relay.Video, ""), "TR_a": track.New("TR_a", relay.Audio, ""),
@@ -25,8 +25,7 @@ func bareSession(t testing.TB) *Session {
 	return s
 }
 
-// FuzzControl feeds control messages, each preceded by its length as on the stream, and pushes
-// a packet after each.
+// FuzzControl feeds length-prefixed control messages to a session and pushes a packet after each one.
 func FuzzControl(f *testing.F) {
 	seed := func(all ...*linkpb.Control) {
 		var b []byte
@@ -58,7 +57,7 @@ func FuzzControl(f *testing.F) {
 			m := new(linkpb.Control)
 			if proto.Unmarshal(b[1:1+n], m) == nil {
 				_ = s.handleControl(m)
-				s.wg.Wait() // until the track is open
+				s.wg.Wait() // wait for the track to open
 			}
 			b = b[1+n:]
 			for _, tr := range tracks {

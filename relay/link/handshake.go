@@ -23,20 +23,19 @@ import (
 type refusal string
 
 const (
-	refusedHandshake refusal = "handshake" // TLS failed: no certificate, or one of another cluster
-	refusedBusy      refusal = "busy"      // too many unfinished handshakes, or sessions of this peer that wait
+	refusedHandshake refusal = "handshake" // TLS failed: no certificate, or one from another cluster
+	refusedBusy      refusal = "busy"      // too many handshakes in progress, or too many pending sessions from this peer
 	refusedHello     refusal = "hello"     // the hello is missing or malformed
 	refusedName      refusal = "name"      // the name in the hello differs from the certificate's
 	refusedVersion   refusal = "version"
 	refusedDirection refusal = "direction" // the node with the higher name dialed
 	refusedSession   refusal = "session"   // a media connection for a session that does not exist
-	refusedLanes     refusal = "lanes"     // the session has a media connection
+	refusedLanes     refusal = "lanes"     // the session already has a media connection
 )
 
 type handshakeKey struct{}
 
-// watchHandshake counts TLS handshakes that fail. quic-go reports only connections that
-// completed theirs.
+// watchHandshake counts failed TLS handshakes, because quic-go only reports connections whose handshake succeeded.
 func (e *Endpoint) watchHandshake(ctx context.Context, _ *quic.ClientInfo) (context.Context, error) {
 	done := new(atomic.Bool)
 	e.handshaking.Add(1)
@@ -76,8 +75,8 @@ func (e *Endpoint) refuse(conn *quic.Conn, why refusal) {
 	_ = conn.CloseWithError(codeRefused, string(why))
 }
 
-// handshake reads the hello of an accepted connection and makes the connection a session, or the
-// media connection of one.
+// handshake reads the hello from an accepted connection, then uses the connection either for a new session or as the
+// media connection of an existing one.
 func (e *Endpoint) handshake(conn *quic.Conn) {
 	stream, hello, why := e.readHello(conn)
 	e.awaitingHello.Add(-1)
@@ -91,10 +90,10 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 		})
 	}
 	if hello.Kind == linkpb.Hello_KIND_LANE {
-		// A refusal before the answer makes the peer wait before it tries again.
+		// Refusing before the welcome is sent makes the peer back off before it retries.
 		if s := e.Session(hello.Name); s == nil || s.id != hello.Session {
 			e.refuse(conn, refusedSession)
-		} else if !s.media.take(conn, func() error { return answer(false) }) {
+		} else if !s.media.accept(conn, func() error { return answer(false) }) {
 			e.refuse(conn, refusedLanes)
 		}
 		return
@@ -117,9 +116,9 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 	s.run()
 }
 
-// readHello returns why the connection is refused, "" if it is not.
+// readHello reads and validates the hello. The returned refusal is empty if the connection is accepted.
 func (e *Endpoint) readHello(conn *quic.Conn) (*quic.Stream, *linkpb.Hello, refusal) {
-	ctx, cancel := context.WithTimeout(e.ctx, handshakeAfter)
+	ctx, cancel := context.WithTimeout(e.ctx, handshakeTimeout)
 	defer cancel()
 	peer, err := e.cfg.TLS.PeerName(conn.ConnectionState().TLS)
 	if err != nil {
@@ -129,7 +128,7 @@ func (e *Endpoint) readHello(conn *quic.Conn) (*quic.Stream, *linkpb.Hello, refu
 	if err != nil {
 		return nil, nil, refusedHello
 	}
-	_ = stream.SetReadDeadline(time.Now().Add(handshakeAfter))
+	_ = stream.SetReadDeadline(time.Now().Add(handshakeTimeout))
 	hello := new(linkpb.Hello)
 	if err := readMessage(stream, maxHello, hello); err != nil {
 		return nil, nil, refusedHello
@@ -148,22 +147,22 @@ func (e *Endpoint) readHello(conn *quic.Conn) (*quic.Stream, *linkpb.Hello, refu
 	return stream, hello, ""
 }
 
-// peerConn is a connection whose hello was answered.
+// peerConn is a connection that has completed the hello and welcome exchange.
 type peerConn struct {
 	conn   *quic.Conn
 	stream *quic.Stream
-	direct bool // the peer takes direct datagrams
-	// oneConnection is set if the peer needs no media connection (olderpeers.go).
+	direct bool // the peer accepts direct datagrams
+	// oneConnection is set if the peer does not need a separate media connection (see legacypeers.go).
 	oneConnection bool
 }
 
 // dial opens one connection and exchanges hello and welcome on it.
 func (e *Endpoint) dial(ctx context.Context, peer, addr string, kind linkpb.Hello_Kind, session uint64) (peerConn, error) {
-	ctx, cancel := context.WithTimeout(ctx, handshakeAfter)
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	to, err := resolve(ctx, addr)
 	if err != nil {
-		return peerConn{}, fmt.Errorf("link: address of %s: %w", peer, err)
+		return peerConn{}, fmt.Errorf("link: resolve address of %s: %w", peer, err)
 	}
 	conn, err := e.transport.Dial(ctx, to, e.cfg.TLS.ClientTLS(peer, ALPN), quicConfig())
 	if err != nil {
@@ -172,7 +171,7 @@ func (e *Endpoint) dial(ctx context.Context, peer, addr string, kind linkpb.Hell
 	stream, answer, err := e.sendHello(ctx, conn, peer, kind, session)
 	if err != nil {
 		_ = conn.CloseWithError(codeRefused, "")
-		return peerConn{}, fmt.Errorf("link: greet %s: %w", peer, err)
+		return peerConn{}, fmt.Errorf("link: handshake with %s: %w", peer, err)
 	}
 	return peerConn{conn, stream, answer.Direct, answer.OneConnection}, nil
 }
@@ -180,7 +179,7 @@ func (e *Endpoint) dial(ctx context.Context, peer, addr string, kind linkpb.Hell
 func (e *Endpoint) sendHello(ctx context.Context, conn *quic.Conn, peer string, kind linkpb.Hello_Kind, session uint64) (*quic.Stream, *linkpb.Welcome, error) {
 	if name, err := e.cfg.TLS.PeerName(conn.ConnectionState().TLS); err != nil || name != peer {
 		e.refused.count(string(refusedName))
-		return nil, nil, errors.Join(fmt.Errorf("certificate of %q", name), err)
+		return nil, nil, errors.Join(fmt.Errorf("unexpected peer certificate for node %q", name), err)
 	}
 	stream, err := conn.OpenStreamSync(ctx)
 	if err != nil {
@@ -208,7 +207,7 @@ func (e *Endpoint) sendHello(ctx context.Context, conn *quic.Conn, peer string, 
 	return stream, answer, nil
 }
 
-// readMessage reads one message, which follows its length in four bytes.
+// readMessage reads one message with a four-byte length prefix.
 func readMessage(r io.Reader, limit int, m proto.Message) error {
 	b, err := readFrame(r, limit)
 	if err != nil {
@@ -257,22 +256,21 @@ func writeMessage(w io.Writer, m proto.Message) error {
 	return err
 }
 
-// Application error codes with which QUIC connections and streams close.
+// Application error codes for closing QUIC connections and streams.
 const (
 	codeClosed  = 0
 	codeRefused = 1
 	codeFailed  = 2
 )
 
-// After a failed dial a node waits redialMin, and twice as long after each further one, up to
-// redialMax. Half of the wait is random, so that many nodes do not dial at the same instant.
+// Failed dials are retried with exponential backoff from redialMin to redialMax. Half of each wait is random jitter, so
+// that nodes do not all dial at the same time.
 const (
 	redialMin = 200 * time.Millisecond
 	redialMax = 5 * time.Second
 )
 
-// keepSession dials the peer until ctx ends and runs the sessions that result, one after the
-// other.
+// keepSession dials the peer and runs the resulting session, redialing whenever it ends, until ctx is done.
 func (e *Endpoint) keepSession(ctx context.Context, name, addr string) {
 	wait, warned := redialMin, false
 	for ctx.Err() == nil {
@@ -284,7 +282,7 @@ func (e *Endpoint) keepSession(ctx context.Context, name, addr string) {
 		} else {
 			if t, ok := errors.AsType[*quic.TransportError](err); ok && t.ErrorCode.IsCryptoError() && !warned {
 				warned = true
-				e.log.Warn("no link: this node and its peer refuse each other's certificate; both need one of the same authority, see: maille cert node --help",
+				e.log.Warn("cannot connect to peer: certificate verification failed; both nodes need certificates from the same CA, see: maille cert node --help",
 					"peer", name, "err", t)
 			}
 			e.log.Debug("dial failed", "peer", name, "err", err, "retry_in", wait)
@@ -305,14 +303,14 @@ func (e *Endpoint) runDialed(ctx context.Context, name string, id uint64, g peer
 		return
 	}
 	if s.direct != nil && !e.registerDirect(s) {
-		s.end(errNoNumbers) // the next session gets another id
+		s.end(errNoNumbers) // the next session gets a different ID
 	}
 	stop := context.AfterFunc(ctx, func() { s.end(ErrForgotten) })
 	defer stop()
 	s.run()
 }
 
-// resolve returns the UDP address of host:port and looks up names in DNS.
+// resolve returns the UDP address for host:port, looking up host names in DNS.
 func resolve(ctx context.Context, addr string) (*net.UDPAddr, error) {
 	if ap, err := netip.ParseAddrPort(addr); err == nil {
 		return net.UDPAddrFromAddrPort(ap), nil

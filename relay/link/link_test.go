@@ -14,7 +14,7 @@ import (
 
 const ms = time.Millisecond
 
-func TestTrackCrossesWithItsMetadata(t *testing.T) {
+func TestTrackMetadataIsRelayed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 20 * ms})
 		defer p.stop()
@@ -77,7 +77,7 @@ func TestTrackCrossesWithItsMetadata(t *testing.T) {
 			t.Errorf("stats %+v", st.Streams)
 		}
 		up.Close()
-		settle(10 * time.Second) // reduced demand is sent late, with the next packet
+		settle(10 * time.Second) // a demand reduction is delayed and sent with the next packet
 		origin.Push(fill(200, 10))
 		settle(200 * ms)
 		if src.demand != relay.NoLayers {
@@ -161,7 +161,7 @@ func TestDemandKeyframeRefusalAndEnd(t *testing.T) {
 		here.Resend(0, []uint16{5, 30})
 		settle(100 * ms)
 		if len(src.resends) != 1 || src.resends[0] != 30 {
-			t.Errorf("resends that climb: %v, want the one the ring lacks", src.resends)
+			t.Errorf("resends forwarded to the source: %v, want the one the ring lacks", src.resends)
 		}
 		tap.Want(relay.NoLayers)
 		settle(100 * ms)
@@ -192,7 +192,7 @@ func TestDemandKeyframeRefusalAndEnd(t *testing.T) {
 	})
 }
 
-func TestStatsSayWhatTheLinkDoes(t *testing.T) {
+func TestStats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 4, videoPPS: 125, size: 1198, audios: 2, warm: time.Second, measured: 5 * time.Second}
 		var demand float64
@@ -204,8 +204,8 @@ func TestStatsSayWhatTheLinkDoes(t *testing.T) {
 		if want := 500*1198.0 + 100*80; demand < .8*want || demand > 1.2*want {
 			t.Errorf("demand %.0f bytes a second, want about %.0f", demand, want)
 		}
-		// Most requests name one or two packets. A twentieth of the requests is lost, and at
-		// this loss repairs are sent twice.
+		// Most requests cover one or two packets. 5% of the requests are lost, and at this loss rate repairs are sent
+		// twice.
 		if x.b.Asked < 50 || x.a.Answered < x.b.Asked/2 || x.a.Answered > 4*x.b.Asked {
 			t.Errorf("asked %d, answered %d, late %d", x.b.Asked, x.a.Answered, x.b.RepairsLate)
 		}
@@ -247,7 +247,7 @@ func TestChannelsKeepOrder(t *testing.T) {
 	})
 }
 
-func TestCutIsSeenAndHeals(t *testing.T) {
+func TestOutageDetectionAndReconnect(t *testing.T) {
 	for _, oneWay := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			const within = 1300 * ms
@@ -263,12 +263,12 @@ func TestCutIsSeenAndHeals(t *testing.T) {
 			if !oneWay {
 				p.set(p.b.host, p.a.host, cut)
 			}
-			began := time.Now()
+			start := time.Now()
 			<-up.Done()
-			if took := time.Since(began); took > within {
+			if took := time.Since(start); took > within {
 				t.Errorf("upstream ended after %v", took)
 			}
-			settle(within - time.Since(began))
+			settle(within - time.Since(start))
 			for _, n := range []*node{p.a, p.b} {
 				if ups, downs := n.counts(); ups != 1 || downs != 1 {
 					t.Errorf("%s: %d ups, %d downs", n.name, ups, downs)
@@ -276,9 +276,9 @@ func TestCutIsSeenAndHeals(t *testing.T) {
 			}
 			settle(10 * time.Second)
 			p.both(p.a.host, p.b.host, good)
-			began = time.Now()
+			start = time.Now()
 			p.sessions(t)
-			if took := time.Since(began); took > redialMax+handshakeAfter {
+			if took := time.Since(start); took > redialMax+handshakeTimeout {
 				t.Errorf("up again after %v", took)
 			}
 			origin.Close()
@@ -287,13 +287,13 @@ func TestCutIsSeenAndHeals(t *testing.T) {
 	}
 }
 
-func TestStrangersAreRefused(t *testing.T) {
+func TestUntrustedPeersAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t, 1)
 		ca, other := newTestCA(t), newTestCA(t)
 		b := startNode(t, n, ca.issue(t, "b"), "b", "10.0.0.2")
-		// trusting returns an identity that accepts the cluster's CA but shows a certificate
-		// that the cluster does not accept.
+		// trusting returns an identity that trusts the cluster's CA but presents a certificate that the cluster does
+		// not trust.
 		trusting := func(name string, cert *testIdentity) *testIdentity {
 			return &testIdentity{ca: ca, cert: cert.cert}
 		}
@@ -313,7 +313,7 @@ func TestStrangersAreRefused(t *testing.T) {
 		if r := b.Refused(); r["handshake"] == 0 || r["name"] == 0 {
 			t.Errorf("refusals %v", r)
 		}
-		// A node with a valid certificate answers at the address of another node.
+		// The dialed address belongs to a different node than expected, although its certificate is valid.
 		c := startNode(t, n, ca.issue(t, "a"), "a", "10.0.0.7")
 		c.Peer("d", "10.0.0.2:7883")
 		settle(3 * time.Second)
@@ -355,7 +355,7 @@ func TestSecondSessionReplacesTheFirst(t *testing.T) {
 	})
 }
 
-func TestPeerThatDoesNotDrainLosesItsSession(t *testing.T) {
+func TestFullChannelEndsSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 20 * ms})
 		defer p.stop()

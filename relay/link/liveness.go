@@ -8,77 +8,75 @@ import (
 	"maille/relay/link/path"
 )
 
-// liveness knows whether the peer is alive, and how soon it answers.
+// liveness tracks whether the peer is alive and how quickly it responds.
 type liveness struct {
 	s *Session
 
-	lastReceived atomic.Int64 // relay.Now when the newest packet arrived
-	// outage is how long nothing had arrived when the first packet after an outage came, in
-	// nanoseconds; 0 once recoverFromOutage has handled it.
+	lastReceived atomic.Int64 // relay.Now when the last packet arrived
+	// outage is the duration of the outage that has just ended, in nanoseconds. recoverFromOutage resets it to 0.
 	outage atomic.Int64
-	// smoothedAnswer is the smoothed time until the peer answers a probe, in nanoseconds: the round
-	// trip and the time that both processes need. It is 0 before the first answer.
-	smoothedAnswer atomic.Int64
-	// slowestAnswer is the longest recent time of a probe's answer, in nanoseconds. It decays
-	// by an eighth with each faster answer.
-	slowestAnswer atomic.Int64
-	// suspectedSince is when a connection to the peer was reset, 0 if the peer is not suspected
-	// to be dead.
+	// smoothedResponse is the smoothed probe response time in nanoseconds: the network RTT plus the processing time on
+	// both nodes. It is 0 until the first reply arrives.
+	smoothedResponse atomic.Int64
+	// slowestResponse is the longest recent probe response time, in nanoseconds. It decays by an eighth with each
+	// faster reply.
+	slowestResponse atomic.Int64
+	// suspectedSince is the time at which a connection to the peer was reset, or 0 if the peer is not suspected of
+	// having crashed.
 	suspectedSince atomic.Int64
-	// probeSentAt is when each of the latest probes left, by id modulo 16; 0 once it was
-	// answered.
+	// probeSentAt holds the send times of recent probes, indexed by ID modulo 16. An entry is reset to 0 when the reply
+	// arrives.
 	probeSentAt [16]atomic.Int64
 
-	// Only maintain touches the fields below.
-	quicReceived  uint64 // packets that QUIC had received by quicCheckedAt
+	// The fields below are accessed only by the maintain goroutine.
+	quicReceived  uint64 // QUIC's received packet count at quicCheckedAt
 	quicCheckedAt int64
 }
 
 const (
-	// A suspected peer has suspectTrips round trips and suspectSlack to answer.
+	// A suspected peer must reply within suspectTrips round trips plus suspectSlack.
 	suspectTrips = 1.5
 	// suspectSlack leaves time for two more probes and their answers.
 	suspectSlack = 100 * time.Millisecond
-	// A silence of outageAfter is an outage of the path and no random loss.
-	outageAfter = int64(500 * time.Millisecond)
-	// Reports arrive at least every 25 ms while media flows. After a silence of mayBeCutAfter
-	// nothing is concluded about what the path carries.
-	mayBeCutAfter = int64(120 * time.Millisecond)
+	// Silence longer than outageThreshold indicates a network outage rather than random loss.
+	outageThreshold = int64(500 * time.Millisecond)
+	// While media is flowing, reports arrive at least every 25 ms. After possibleOutageThreshold of silence, no
+	// conclusions are drawn about the path's capacity.
+	possibleOutageThreshold = int64(120 * time.Millisecond)
 )
 
-// Suspect tells the session that the peer's process may have died, because a connection to it
-// was reset. The session probes the peer at once and ends within a few round trips if no answer
-// comes.
+// Suspect notifies the session that the peer's process may have crashed, because a connection to it was reset. The
+// session probes the peer immediately and ends within a few round trips if there is no reply.
 func (s *Session) Suspect() {
 	s.liveness.suspectedSince.CompareAndSwap(0, relay.Now())
 	s.wake()
 }
 
-// Quiet reports whether nothing has come from the peer for longer than random loss explains. The
-// session goes on until downAfter.
-func (s *Session) Quiet() bool { return relay.Now()-s.liveness.lastReceived.Load() > outageAfter }
+// Quiet reports whether the peer has been silent for longer than random loss can explain. The session stays up until
+// downTimeout expires.
+func (s *Session) Quiet() bool { return relay.Now()-s.liveness.lastReceived.Load() > outageThreshold }
 
-// GiveUp ends the session with ErrSilent, for a caller that has another sign of the peer's failure.
+// GiveUp ends the session with ErrSilent. It is for callers that have other evidence that the peer has failed.
 func (s *Session) GiveUp() { s.fail(ErrSilent) }
 
 // suspectTimeout returns how long a suspected peer has to answer, in nanoseconds.
 func (l *liveness) suspectTimeout() int64 {
-	answer := min(max(l.smoothedAnswer.Load(), l.slowestAnswer.Load()), int64(downAfter/2))
+	answer := min(max(l.smoothedResponse.Load(), l.slowestResponse.Load()), int64(downTimeout/2))
 	return int64(suspectSlack) + int64(suspectTrips*float64(answer))
 }
 
-// checkQUICActivity counts any QUIC packet from the peer, such as an acknowledgement, as a sign
-// of life. At 33 % loss all probes of a second may get lost, but hardly all packets. QUIC only
-// has counters, so the packet is dated to the previous check.
+// checkQUICActivity treats any QUIC packet from the peer, such as an acknowledgement, as a sign of life. At 33% loss,
+// all the probes sent in one second can be lost, but losing every packet is very unlikely. QUIC only exposes counters,
+// so the packet is assumed to have arrived at the time of the previous check.
 func (l *liveness) checkQUICActivity(now int64) {
-	if now-l.quicCheckedAt < int64(quietEvery) || now-l.lastReceived.Load() < int64(quietEvery) {
+	if now-l.quicCheckedAt < int64(quietProbeInterval) || now-l.lastReceived.Load() < int64(quietProbeInterval) {
 		return
 	}
-	came := l.s.conn.ConnectionStats().PacketsReceived
-	if before := l.lastReceived.Load(); came > l.quicReceived && l.quicCheckedAt > before && l.lastReceived.CompareAndSwap(before, l.quicCheckedAt) {
+	received := l.s.conn.ConnectionStats().PacketsReceived
+	if before := l.lastReceived.Load(); received > l.quicReceived && l.quicCheckedAt > before && l.lastReceived.CompareAndSwap(before, l.quicCheckedAt) {
 		l.noteSilence(l.quicCheckedAt - before)
 	}
-	l.quicReceived, l.quicCheckedAt = came, now
+	l.quicReceived, l.quicCheckedAt = received, now
 }
 
 // noteReceived records that a datagram arrived.
@@ -86,34 +84,35 @@ func (l *liveness) noteReceived(now int64) { l.noteSilence(now - l.lastReceived.
 
 // noteSilence starts the recovery if the silence that has just ended was an outage.
 func (l *liveness) noteSilence(silence int64) {
-	if silence > outageAfter {
+	if silence > outageThreshold {
 		l.outage.Store(silence)
 		l.s.wake()
 	}
 }
 
-// recoverFromOutage forgets the losses of an outage, which say nothing about what the path
-// carries. paused is how long this process itself did not run, which is no outage.
+// recoverFromOutage discards the loss statistics from an outage, which say nothing about the path's capacity. paused is
+// how long this process was suspended, which does not count towards the outage.
 func (s *Session) recoverFromOutage(paused int64) {
-	if s.liveness.outage.Swap(0)-paused <= outageAfter {
+	if s.liveness.outage.Swap(0)-paused <= outageThreshold {
 		return
 	}
-	s.liveness.slowestAnswer.Store(0)
+	s.liveness.slowestResponse.Store(0)
 	s.queue.allowLate.Store(false)
-	s.forgetLosses()
+	s.resetLossStats()
 }
 
-// forgetLosses makes the rate limit depend on later datagrams only.
-func (s *Session) forgetLosses() {
+// resetLossStats discards the loss statistics, so that only future datagrams affect the rate limit.
+func (s *Session) resetLossStats() {
 	s.sent.Clear()
 	s.trial = path.LossTrial{}
 }
 
-// mayBeCut reports whether the silence is so long that the path may be cut.
-func (l *liveness) mayBeCut(now int64) bool { return now-l.lastReceived.Load() > mayBeCutAfter }
+// outagePossible reports whether the peer has been silent for so long that the path may be down.
+func (l *liveness) outagePossible(now int64) bool {
+	return now-l.lastReceived.Load() > possibleOutageThreshold
+}
 
-// handleEcho handles the answer to a probe. The answer time is smoothed by an eighth, as RFC
-// 6298 smooths round trips.
+// handleEcho handles a probe reply. The response time is smoothed with a gain of 1/8, like the RTT in RFC 6298.
 func (l *liveness) handleEcho(id uint32, now int64) {
 	at := l.probeSentAt[id%uint32(len(l.probeSentAt))].Swap(0)
 	if at == 0 || now < at {
@@ -122,24 +121,24 @@ func (l *liveness) handleEcho(id uint32, now int64) {
 	if since := l.suspectedSince.Load(); since != 0 && at >= since {
 		l.suspectedSince.CompareAndSwap(since, 0)
 	}
-	sample, old := now-at, l.smoothedAnswer.Load()
-	l.noteSlowestAnswer(max(sample, l.slowestAnswer.Load()*7/8))
+	sample, old := now-at, l.smoothedResponse.Load()
+	l.noteSlowestResponse(max(sample, l.slowestResponse.Load()*7/8))
 	if old == 0 {
 		old = sample
 	}
-	l.smoothedAnswer.Store(old + (sample-old)/8)
+	l.smoothedResponse.Store(old + (sample-old)/8)
 }
 
-// noteSlowestAnswer stores the slowest answer. While answers take much longer than the path
-// alone, processors are busy, and video may wait longer in the queue.
-func (l *liveness) noteSlowestAnswer(slowest int64) {
-	l.slowestAnswer.Store(slowest)
+// noteSlowestResponse updates slowestResponse. Responses that take much longer than the network RTT indicate CPU
+// overload, in which case video is allowed to stay in the queue longer.
+func (l *liveness) noteSlowestResponse(slowest int64) {
+	l.slowestResponse.Store(slowest)
 	path := l.s.delay.rtt.Load()
-	l.s.queue.allowLate.Store(path != 0 && slowest-path > busyFrom && l.s.sent.RateCap() == 0)
+	l.s.queue.allowLate.Store(path != 0 && slowest-path > cpuBusyThreshold && l.s.sent.RateCap() == 0)
 }
 
-// ignorePause subtracts the time in which this process did not run from the peer's silence:
-// packets that arrived in that time are still unread.
+// ignorePause subtracts the time for which this process was suspended from the peer's silence, because packets that
+// arrived during that time have not been read yet.
 func (l *liveness) ignorePause(late, now int64) {
 	if heard := l.lastReceived.Load(); heard < now {
 		l.lastReceived.CompareAndSwap(heard, min(heard+late, now))

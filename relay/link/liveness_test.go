@@ -15,8 +15,8 @@ import (
 	"maille/relay/wire"
 )
 
-// loseSome drops a share of all packets at random, but at most four in a row in each direction.
-func (p *pair) loseSome(seed uint64, share float64) {
+// dropRandomly drops the given fraction of packets at random, but never more than four in a row in each direction.
+func (p *pair) dropRandomly(seed uint64, share float64) {
 	rng, row := rand.New(rand.NewPCG(seed, seed)), make(map[netip.AddrPort]int)
 	p.Drop(func(from, _ netip.AddrPort, _ []byte) bool {
 		if row[from]++; row[from] > 4 || rng.Float64() >= share {
@@ -26,8 +26,7 @@ func (p *pair) loseSome(seed uint64, share float64) {
 	})
 }
 
-// A node ends the session after a second and a probe interval of silence, whatever the round
-// trip is.
+// A node ends the session after one second plus one probe interval of silence, regardless of the RTT.
 func TestDownAfterASecondOfSilence(t *testing.T) {
 	for _, delay := range []time.Duration{5 * ms, 50 * ms, 150 * ms, 300 * ms} {
 		t.Run(fmt.Sprint(delay), func(t *testing.T) {
@@ -41,7 +40,7 @@ func TestDownAfterASecondOfSilence(t *testing.T) {
 				for _, s := range []*Session{sa, sb} {
 					wg.Go(func() {
 						<-s.Done()
-						if silent := time.Duration(relay.Now() - s.liveness.lastReceived.Load()); silent < downAfter || silent > downAfter+probeEvery+2*ms {
+						if silent := time.Duration(relay.Now() - s.liveness.lastReceived.Load()); silent < downTimeout || silent > downTimeout+probeInterval+2*ms {
 							t.Errorf("%v of silence", silent)
 						}
 					})
@@ -60,9 +59,9 @@ func TestDownAfterASecondOfSilence(t *testing.T) {
 	}
 }
 
-// All probes and their answers are lost, and QUIC's own packets show that the peer is alive.
-// Direct datagrams, which would show it too, are turned off.
-func TestAcknowledgementsAreHeard(t *testing.T) {
+// If all probes and their replies are lost, QUIC's own packets still show that the peer is alive. Direct datagrams are
+// disabled because they would also show that.
+func TestQUICPacketsKeepSessionAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 5 * ms}, inQUIC)
 		defer p.stop()
@@ -77,10 +76,9 @@ func TestAcknowledgementsAreHeard(t *testing.T) {
 	})
 }
 
-// A long path that loses a fifth of all packets is not taken for down, nor one that is cut for
-// less than a second, at high and low traffic. The length of loss bursts is bounded, because by
-// chance such a path would be silent for a second every few hours. Which packets a seed loses
-// depends on the order of goroutines.
+// Sessions must survive a high-latency path with 20% loss and outages shorter than a second, under both high and low
+// traffic. Loss bursts are capped because such a path would otherwise be silent for a full second every few hours by
+// chance. Which packets are lost for a given seed depends on goroutine scheduling.
 func TestNoFalseAlarms(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -98,7 +96,7 @@ func TestNoFalseAlarms(t *testing.T) {
 				p := newPair(t, conditions{Delay: c.Delay})
 				defer p.stop()
 				p.sessions(t)
-				p.loseSome(seed+10, c.Loss)
+				p.dropRandomly(seed+10, c.Loss)
 				p.both(p.a.host, p.b.host, conditions{Delay: c.Delay, Jitter: c.Jitter})
 				settle(2 * time.Minute)
 				if _, downs := p.a.counts(); downs != 0 {
@@ -112,10 +110,10 @@ func TestNoFalseAlarms(t *testing.T) {
 			ld := load{videos: 4, videoPPS: 100, size: 1198, audios: 3, warm: time.Second, measured: 10 * time.Second}
 			deliver(t, conditions{Delay: 150 * ms}, ld, func(p *pair, at time.Duration) {
 				if at == 0 {
-					p.loseSome(1, .2)
+					p.dropRandomly(1, .2)
 				}
 				if ups, downs := p.a.counts(); ups != 1 || downs != 0 {
-					t.Fatalf("%d sessions began and %d ended after %v", ups, downs, at)
+					t.Fatalf("%d sessions started and %d ended after %v", ups, downs, at)
 				}
 			})
 		})
@@ -145,14 +143,14 @@ func TestNoFalseAlarms(t *testing.T) {
 	}
 }
 
-// A process that was paused has not heard its peers and must not take that for their silence.
-func TestOwnPauseIsNoSilence(t *testing.T) {
-	const now, rest = int64(1e12), int64(3e9)
-	for heard, want := range map[int64]int64{now - rest - 1e8: now - 1e8, now - 1e8: now, now + 5: now + 5} {
+// A suspended process receives nothing from its peers, and must not mistake that for the peers being silent.
+func TestLocalPauseIsNotPeerSilence(t *testing.T) {
+	const now, pause = int64(1e12), int64(3e9)
+	for heard, want := range map[int64]int64{now - pause - 1e8: now - 1e8, now - 1e8: now, now + 5: now + 5} {
 		s := &Session{}
 		s.liveness.lastReceived.Store(heard)
-		if s.liveness.ignorePause(rest, now); s.liveness.lastReceived.Load() != want {
-			t.Errorf("heard %v ago, after a rest %v ago", now-heard, now-s.liveness.lastReceived.Load())
+		if s.liveness.ignorePause(pause, now); s.liveness.lastReceived.Load() != want {
+			t.Errorf("last packet %v ago; after ignoring the pause, %v ago", now-heard, now-s.liveness.lastReceived.Load())
 		}
 	}
 }

@@ -10,8 +10,7 @@ import (
 	"maille/relay/track"
 )
 
-// onLoopback returns two nodes on real sockets and a channel with the sessions of the second
-// one.
+// onLoopback returns two nodes on real sockets and a channel that receives the second node's sessions.
 func onLoopback(b *testing.B) (na, nb *node, up chan *Session) {
 	ca := newTestCA(b)
 	open := func(name string) *node {
@@ -36,8 +35,7 @@ func onLoopback(b *testing.B) (na, nb *node, up chan *Session) {
 	return na, nb, up
 }
 
-// BenchmarkHop sends full packets over a link on loopback, each after the one before has
-// arrived, and reports the delay.
+// BenchmarkHop sends full-size packets over a loopback link at a steady rate and reports their latency.
 func BenchmarkHop(b *testing.B) {
 	na, nb, up := onLoopback(b)
 	origin, here := track.New("TR", relay.Video, ""), track.New("TR", relay.Video, "")
@@ -64,7 +62,7 @@ func BenchmarkHop(b *testing.B) {
 		origin.Push(p)
 		seq++
 	}
-	for origin.Demand() == 0 || !na.Session("b").isDirect() { // until the demand has arrived
+	for origin.Demand() == 0 || !na.Session("b").isDirect() { // wait for the demand to arrive
 		time.Sleep(10 * time.Millisecond)
 	}
 	const pps = 2500

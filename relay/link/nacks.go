@@ -10,16 +10,16 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// pendingNACKs holds packets that sinks of this node have asked for and that were not requested
-// from the peer yet. Clients send NACKs within milliseconds for what the link has lost. The
-// repair of the link is then under way, and the NACKs are forwarded only if it fails.
+// pendingNACKs holds sequence numbers that local sinks have NACKed and that have not been forwarded to the peer yet.
+// Clients NACK packets lost on the link within milliseconds, when the link's own repair is already in progress, so
+// their NACKs are forwarded only if that repair fails.
 type pendingNACKs struct {
 	sync.Mutex // guards seqs
 	seqs       [relay.MaxSpatial][]uint16
 }
 
-// Resend implements relay.Source. It may be called from within a Push, which holds the lock of
-// the encoding, so it leaves the work to maintain.
+// Resend implements relay.Source. It may be called from within Push, which holds the encoding's lock, so it defers the
+// work to the maintain goroutine.
 func (u *Upstream) Resend(spatial uint8, seqs []uint16) {
 	if u.Err() != nil || spatial >= relay.MaxSpatial {
 		return
@@ -38,8 +38,8 @@ func (u *Upstream) Resend(spatial uint8, seqs []uint16) {
 	u.s.repairs.noteGap(u)
 }
 
-// forwardNACKs sends the pending NACKs of an encoding to the peer. Packets that the chain still
-// requests itself stay pending, and those that have arrived are dropped.
+// forwardNACKs sends an encoding's pending NACKs to the peer. NACKs for packets that the chain is still trying to
+// repair stay pending, and NACKs for packets that have since arrived are discarded.
 func (u *Upstream) forwardNACKs(encoding uint8, c *repair.Chain) {
 	w := &u.pendingNACKs
 	w.Lock()
@@ -59,6 +59,6 @@ func (u *Upstream) forwardNACKs(encoding uint8, c *repair.Chain) {
 	}
 	w.seqs[encoding] = keep
 	if len(m.Seqs) > 0 {
-		u.s.tell(&linkpb.Control{Body: &linkpb.Control_Resend{Resend: m}})
+		u.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Resend{Resend: m}})
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"maille/relay/track"
 )
 
-// Clients send NACKs long before the link's own repair can arrive. NACKs for packets that the
-// link requests itself are not forwarded.
-func TestClientsDoNotAskForWhatTheLinkRepairs(t *testing.T) {
+// Clients send NACKs long before the link's own repair can arrive. NACKs for packets that the link is already repairing
+// are not forwarded.
+func TestNACKsAreSuppressedDuringRepair(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -24,7 +24,7 @@ func TestClientsDoNotAskForWhatTheLinkRepairs(t *testing.T) {
 		origin, here := p.track("TR_v", relay.Video)
 		got := map[uint16]bool{}
 		var newest uint16
-		here.Attach(sinkFunc(func(p *relay.Packet) { // a client that sends NACKs for all missing packets with each packet it gets
+		here.Attach(sinkFunc(func(p *relay.Packet) { // simulates a client that NACKs all missing packets whenever it receives one
 			got[p.Seq] = true
 			newest = max(newest, p.Seq)
 			var missing []uint16
@@ -56,8 +56,8 @@ func TestClientsDoNotAskForWhatTheLinkRepairs(t *testing.T) {
 	})
 }
 
-// A NACK is forwarded when the link gives the packet up, even if no other packet is lost
-// afterwards. Here the requests for the last gap of a still picture are lost.
+// A NACK is forwarded when the link gives up on the packet, even if no further packets are lost. In this test, the
+// video is static and the repair requests for its last gap are lost.
 func TestNACKsAreForwardedWithoutAnotherGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 50 * ms})
@@ -93,7 +93,7 @@ func TestNACKsAreForwardedWithoutAnotherGap(t *testing.T) {
 	})
 }
 
-// Requests are counted in packets, as repairs are. A burst of losses is one request.
+// The request counter counts packets, like the repair counter, even though a burst of losses produces a single request.
 func TestRequestsCountPackets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 5 * ms})
@@ -122,15 +122,14 @@ func TestRequestsCountPackets(t *testing.T) {
 	})
 }
 
-// Packets that the link has given up are requested once more if a subscriber still wants them,
-// each exactly once.
+// If a subscriber still wants packets that the link has given up on, each of them is requested exactly once more.
 func TestNACKsAreForwardedWhenTheLinkGivesUp(t *testing.T) {
 	var c repair.Chain
 	const rtt = int64(100 * ms)
 	s := bareSession(t)
 	here := track.New("TR_v", relay.Video, "")
 	u := &Upstream{s: s, track: here, done: make(chan struct{})}
-	climbed := func(chain *repair.Chain) (out []uint32) {
+	forwarded := func(chain *repair.Chain) (out []uint32) {
 		u.forwardNACKs(1, chain)
 		for len(s.control) > 0 {
 			out = append(out, (<-s.control).GetResend().Seqs...)
@@ -138,34 +137,34 @@ func TestNACKsAreForwardedWhenTheLinkGivesUp(t *testing.T) {
 		return out
 	}
 	u.Resend(1, []uint16{7, 7})
-	if got := climbed(nil); !slices.Equal(got, []uint32{7}) {
-		t.Errorf("%v climbed before anything came", got)
+	if got := forwarded(nil); !slices.Equal(got, []uint32{7}) {
+		t.Errorf("%v forwarded before anything came", got)
 	}
 	c.Receive(1, 0, false, 0)
-	c.Receive(4, 3, true, 0) // 3 is lost, 2 perhaps
+	c.Receive(4, 3, true, 0) // 3 is lost, and possibly 2
 	u.Resend(1, []uint16{2, 3, 1, 9})
-	if got := climbed(&c); !slices.Equal(got, []uint32{9}) {
-		t.Errorf("%v climbed, the link asks for 2 and 3 and has 1", got)
+	if got := forwarded(&c); !slices.Equal(got, []uint32{9}) {
+		t.Errorf("%v forwarded, the link asks for 2 and 3 and has 1", got)
 	}
 	c.Receive(2, 1, true, 1)
 	for now := int64(0); now < relay.Never; {
 		now = c.RequestDue(now, rtt, func(uint16, uint32) {})
 		u.Resend(1, []uint16{3})
-		if got := climbed(&c); now < relay.Never && len(got) > 0 {
-			t.Errorf("%v climbed while the link asks for it", got)
+		if got := forwarded(&c); now < relay.Never && len(got) > 0 {
+			t.Errorf("%v forwarded while the link asks for it", got)
 		} else if now == relay.Never && !slices.Equal(got, []uint32{3}) {
-			t.Errorf("%v climbed when the link gave up", got)
+			t.Errorf("%v forwarded when the link gave up", got)
 		}
 	}
-	if got := climbed(&c); len(got) > 0 {
-		t.Errorf("%v climbed again", got)
+	if got := forwarded(&c); len(got) > 0 {
+		t.Errorf("%v forwarded again", got)
 	}
 	u.Resend(1, make([]uint16, 10))
 	for q := range uint16(3 * maxResend) {
 		u.Resend(1, []uint16{1000 + q})
 	}
-	if got := climbed(&c); len(got) != maxResend {
-		t.Errorf("%d climbed, %d at most", len(got), maxResend)
+	if got := forwarded(&c); len(got) != maxResend {
+		t.Errorf("%d forwarded, %d at most", len(got), maxResend)
 	}
 	u.Resend(relay.MaxSpatial, []uint16{1})
 }

@@ -16,10 +16,10 @@ import (
 // conditions describe one direction of a path.
 type conditions = sim.Path
 
-// cut is a path that carries nothing.
+// cut is a path that drops every packet.
 var cut = conditions{Loss: 1}
 
-// network has hosts with one socket each.
+// network is a simulated network whose hosts each have one socket.
 type network struct {
 	*sim.Network
 	t testing.TB
@@ -27,7 +27,7 @@ type network struct {
 
 func newNetwork(t testing.TB, seed uint64) *network { return &network{sim.New(seed), t} }
 
-// host is in the west if its address ends in an odd digit, else in the east.
+// host adds a host, in region "west" if its address ends in an odd digit and in "east" otherwise.
 func (n *network) host(ip string) *host {
 	region := "east"
 	if strings.Contains("13579", ip[len(ip)-1:]) {
@@ -43,16 +43,16 @@ func (n *network) host(ip string) *host {
 func (n *network) set(from, to *host, c conditions) { n.OneWay(from.ip, to.ip, c) }
 func (n *network) both(a, b *host, c conditions)    { n.Path(a.ip, b.ip, c) }
 
-// host is a socket whose process may get no processor for a while. Its reads and writes then wait.
+// host is a socket whose process can be paused to simulate CPU starvation. Reads and writes block during a pause.
 type host struct {
 	timedConn
 	ip string
 
-	mu           sync.Mutex // guards the fields below
-	rng          *rand.Rand // nil for a process that always runs
-	least, most  time.Duration
-	runs         time.Duration // between two pauses
-	began, until int64
+	mu                 sync.Mutex // guards the fields below
+	rng                *rand.Rand // nil if the process is never paused
+	minPause, maxPause time.Duration
+	runTime            time.Duration // time between pauses
+	pausedAt, until    int64
 }
 
 type timedConn interface {
@@ -62,21 +62,22 @@ type timedConn interface {
 	SetWriteBuffer(bytes int) error
 }
 
-// pause pauses the process for a random time from least to most after each time of runs.
-func (h *host) pause(seed uint64, least, most, runs time.Duration) {
+// pause makes the process alternate between running for runTime and pausing for a random time between minPause and
+// maxPause.
+func (h *host) pause(seed uint64, minPause, maxPause, runTime time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.rng, h.least, h.most, h.runs = rand.New(rand.NewPCG(seed, seed)), least, most, runs
-	h.began = relay.Now()
-	h.until = h.began
+	h.rng, h.minPause, h.maxPause, h.runTime = rand.New(rand.NewPCG(seed, seed)), minPause, maxPause, runTime
+	h.pausedAt = relay.Now()
+	h.until = h.pausedAt
 }
 
-func (h *host) waitForProcessor() {
+func (h *host) waitForCPU() {
 	h.mu.Lock()
 	now := relay.Now()
-	for h.rng != nil && now >= h.until+int64(h.runs) {
-		h.began = h.until + int64(h.runs)
-		h.until = h.began + int64(h.least) + h.rng.Int64N(int64(h.most-h.least)+1)
+	for h.rng != nil && now >= h.until+int64(h.runTime) {
+		h.pausedAt = h.until + int64(h.runTime)
+		h.until = h.pausedAt + int64(h.minPause) + h.rng.Int64N(int64(h.maxPause-h.minPause)+1)
 	}
 	wait := time.Duration(h.until - now)
 	h.mu.Unlock()
@@ -86,8 +87,8 @@ func (h *host) waitForProcessor() {
 }
 
 func (h *host) WriteTo(b []byte, to net.Addr) (int, error) {
-	if len(b) != directOverhead+wire.TimeSize { // it is stamped when the process runs, and so leaves at once
-		h.waitForProcessor()
+	if len(b) != directOverhead+wire.TimeSize { // delay measurements are timestamped just before sending, so they never wait
+		h.waitForCPU()
 	}
 	return h.timedConn.WriteTo(b, to)
 }
@@ -95,7 +96,7 @@ func (h *host) WriteTo(b []byte, to net.Addr) (int, error) {
 func (h *host) ReadFrom(b []byte) (int, net.Addr, error) {
 	n, from, err := h.timedConn.ReadFrom(b)
 	if err == nil {
-		h.waitForProcessor()
+		h.waitForCPU()
 	}
 	return n, from, err
 }

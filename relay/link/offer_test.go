@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// When a channel is full, Offer drops its oldest waiting messages and the session lives on. A
-// channel of Send loses none.
+// When a channel is full, Offer drops the oldest queued messages and the session stays up. A channel used with Send
+// loses nothing.
 func TestOffersDropTheOldest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 20 * ms})
@@ -17,7 +17,7 @@ func TestOffersDropTheOldest(t *testing.T) {
 		sa, _ := p.sessions(t)
 		const n = 6 * offerQueue
 		for i := range n {
-			// Long messages, so that the path takes only a few before time passes.
+			// Use long messages, so that only a few are sent before the clock advances.
 			if err := sa.Offer("lossy", fmt.Appendf(nil, "%0200d", i)); err != nil {
 				t.Fatal(err)
 			}
@@ -37,7 +37,7 @@ func TestOffersDropTheOldest(t *testing.T) {
 			}
 			last = i
 		}
-		// One full queue waits, one is being written, and the path has taken less than one.
+		// At most three queues' worth can arrive: one queued, one being written, and less than one already in flight.
 		if last != n-1 || len(got) < offerQueue || len(got) > 3*offerQueue {
 			t.Errorf("%d came, the last %d; want the newest %d", len(got), last, offerQueue)
 		}

@@ -8,18 +8,18 @@ import (
 	"maille/relay"
 )
 
-// A cut of a second costs only the packets of that second: the session survives, audio returns
-// at once, and video soon after.
-func TestOutageIsOverWhenThePathIsBack(t *testing.T) {
+// A one-second outage loses only the packets sent during that second: the session survives, audio resumes immediately,
+// and video soon after.
+func TestRecoveryFromShortOutage(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	const cutAt, cutFor = 5 * time.Second, time.Second
-	bothWays(t, func(t *testing.T, way func(*Config)) {
+	bothTransports(t, func(t *testing.T, way func(*Config)) {
 		for name, oneWay := range map[string]bool{"both ways": false, "towards the receiver": true} {
 			t.Run(name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					// The measurement starts half a second after the path is back.
+					// The measurement starts half a second after the path recovers.
 					ld := load{videos: 20, videoPPS: 125, size: 1198, audios: 3, warm: cutAt + cutFor + 500*ms, measured: 2 * time.Second}
 					clean := conditions{Delay: 50 * ms}
 					x := deliver(t, clean, ld, func(p *pair, at time.Duration) {
@@ -33,7 +33,7 @@ func TestOutageIsOverWhenThePathIsBack(t *testing.T) {
 							p.both(p.a.host, p.b.host, clean)
 						case cutAt + cutFor + 100*ms:
 							if ups, downs := p.a.counts(); ups != 1 || downs != 0 {
-								t.Errorf("%d sessions began and %d ended", ups, downs)
+								t.Errorf("%d sessions started and %d ended", ups, downs)
 							}
 						}
 					}, way)
@@ -61,16 +61,15 @@ func TestOutageEndsWithAnyPacket(t *testing.T) {
 		<-sa.ended // maintain no longer runs
 		now := relay.Now()
 		sa.liveness.lastReceived.Store(now - int64(time.Second))
-		sa.liveness.quicCheckedAt, sa.liveness.quicReceived = now-int64(quietEvery), 0
+		sa.liveness.quicCheckedAt, sa.liveness.quicReceived = now-int64(quietProbeInterval), 0
 		sa.liveness.checkQUICActivity(now)
-		if silence := time.Duration(sa.liveness.outage.Load()); silence != time.Second-quietEvery {
+		if silence := time.Duration(sa.liveness.outage.Load()); silence != time.Second-quietProbeInterval {
 			t.Errorf("an outage of %v", silence)
 		}
 	})
 }
 
-// A suspected peer that does not answer loses its session within a round trip and a half; one
-// that answers keeps it.
+// The session with a suspected peer ends within 1.5 round trips if the peer does not reply, and stays up if it does.
 func TestSuspectedPeer(t *testing.T) {
 	for _, dead := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -81,18 +80,18 @@ func TestSuspectedPeer(t *testing.T) {
 			if dead {
 				p.both(p.a.host, p.b.host, cut)
 			}
-			began := time.Now()
+			start := time.Now()
 			for range 3 {
 				sb.Suspect()
 			}
 			select {
 			case <-sb.Done():
-				if took := time.Since(began); !dead || took > 300*ms {
+				if took := time.Since(start); !dead || took > 300*ms {
 					t.Errorf("dead is %v: ended after %v", dead, took)
 				}
-			case <-time.After(600 * ms): // silence would take a second
+			case <-time.After(600 * ms): // shorter than the one-second silence timeout
 				if dead {
-					t.Error("a dead peer is not let go of")
+					t.Error("the session with a dead peer did not end")
 				}
 			}
 			if suspected := sb.liveness.suspectedSince.Load(); !dead && suspected != 0 {
@@ -102,8 +101,8 @@ func TestSuspectedPeer(t *testing.T) {
 	}
 }
 
-// Only datagrams that QUIC accepted and holds back count as waiting. QUIC's own packets
-// do not, and datagrams that it dropped only for a while.
+// The backlog counts only datagrams that QUIC has accepted but not sent. It excludes QUIC's own packets, and counts
+// dropped datagrams only temporarily.
 func TestBacklog(t *testing.T) {
 	var b backlog
 	now, handed, sent := int64(0), int64(0), int64(4000) // the handshake
@@ -129,7 +128,7 @@ func TestBacklog(t *testing.T) {
 	}
 	step(5000, 0) // dropped
 	if step(0, 0) < 4900 {
-		t.Error("what is dropped is not taken for waiting")
+		t.Error("dropped bytes are not counted as backlog at first")
 	}
 	for until := now + 2*backlogWindow + 2*every; now < until; {
 		step(0, 0)

@@ -14,7 +14,7 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// outStream sends one track to the peer. It is a relay.Sink of the track.
+// outStream sends one track to the peer. It is attached to the track as a relay.Sink.
 type outStream struct {
 	s      *Session
 	handle uint16
@@ -26,7 +26,7 @@ type outStream struct {
 	pending   packetQueue
 	room      *roomQueue // nil until the first video packet
 	deficit   int
-	replaying bool // the pending packets began with a replay
+	replaying bool // pending starts with replayed packets
 	closed    bool
 
 	replays replays
@@ -36,9 +36,9 @@ type outStream struct {
 	omissions [relay.MaxSpatial]*repair.Omissions
 
 	layers   atomic.Uint32
-	watchers atomic.Uint32 // behind the peer, as it reports
-	// layerBytes counts the bytes that arrived of each layer since shedding.tune last ran.
-	// shedLayers is the relay.LayerSet that is shed.
+	watchers atomic.Uint32 // downstream subscribers, as reported by the peer
+	// layerBytes counts the bytes received per layer since shedding.tune last ran. shedLayers is the relay.LayerSet of
+	// layers that are currently shed.
 	layerBytes [relay.MaxSpatial * relay.MaxTemporal]atomic.Uint64
 	shedLayers atomic.Uint32
 
@@ -56,8 +56,8 @@ func (o *outStream) Push(p *relay.Packet) {
 		o.noteOmitted(p)
 		return
 	}
-	past := o.replays.isActive(p.Encoding)
-	if !past {
+	replayed := o.replays.isActive(p.Encoding)
+	if !replayed {
 		o.layerBytes[layer].Add(uint64(len(p.Payload)) + path.Overhead)
 	}
 	if o.shedLayers.Load()>>layer&1 != 0 {
@@ -66,24 +66,24 @@ func (o *outStream) Push(p *relay.Packet) {
 		o.noteOmitted(p)
 		return
 	}
-	o.s.queue.push(entry{p: p, out: o, at: relay.Now(), replayed: past})
+	o.s.queue.push(entry{p: p, out: o, at: relay.Now(), replayed: replayed})
 }
 
 // Clock implements relay.Sink.
 func (o *outStream) Clock(c relay.Clock) {
-	o.s.tell(&linkpb.Control{Body: &linkpb.Control_Clock{Clock: &linkpb.Clock{
+	o.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Clock{Clock: &linkpb.Clock{
 		Handle: uint32(o.handle), Spatial: uint32(c.Spatial), Ntp: c.NTP, Rtp: c.RTP,
 	}}})
 }
 
-// Close implements relay.Sink. It tells the peer that the track has ended.
+// Close implements relay.Sink. It notifies the peer that the track has ended.
 func (o *outStream) Close() {
 	if o.close() {
-		o.s.tell(&linkpb.Control{Body: &linkpb.Control_Ended{Ended: &linkpb.Ended{Handle: uint32(o.handle)}}})
+		o.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Ended{Ended: &linkpb.Ended{Handle: uint32(o.handle)}}})
 	}
 }
 
-// close detaches the stream from the track. It returns false if that was done before.
+// close detaches the stream from the track. It returns false if the stream was already closed.
 func (o *outStream) close() bool {
 	if o.ended.Swap(true) {
 		return false
@@ -111,9 +111,8 @@ func (o *outStream) keyframe(spatial uint8) {
 	}
 }
 
-// answerNACK sends packets from the track's ring that a subscriber behind the peer has asked
-// for. Packets that the ring lacks are requested from the track's source and forwarded like
-// late packets when they arrive.
+// answerNACK retransmits packets from the track's ring buffer that a downstream subscriber has NACKed. Packets that are
+// not in the buffer are requested from the track's source and forwarded like late packets when they arrive.
 func (o *outStream) answerNACK(encoding uint8, seqs []uint32) {
 	var missing []uint16
 	seqs = seqs[:min(len(seqs), maxResend)]
@@ -137,10 +136,10 @@ func (o *outStream) answerNACK(encoding uint8, seqs []uint32) {
 	}
 }
 
-// maxResend bounds the packets of one request.
+// maxResend is the maximum number of packets in one resend request.
 const maxResend = 256
 
-// answerRepair sends packets again that the peer has found missing in the chain.
+// answerRepair retransmits packets that the peer's repair chain has reported missing.
 func (o *outStream) answerRepair(encoding uint8, from uint16, mask uint32) {
 	if !o.s.spend(bits.OnesCount32(mask)) {
 		return
@@ -169,7 +168,7 @@ func (o *outStream) answerRepair(encoding uint8, from uint16, mask uint32) {
 	}
 }
 
-// sendAgain queues a packet that was sent before.
+// sendAgain queues a packet for retransmission.
 func (o *outStream) sendAgain(p *relay.Packet) entry {
 	e := entry{p: p, out: o, at: relay.Now(), repair: true}
 	o.mu.Lock()
@@ -187,8 +186,8 @@ func (o *outStream) requeue(e entry) {
 	o.s.queue.push(e)
 }
 
-// omittedBefore returns how many packets right before p are not sent on purpose. An audio track
-// counts the silent ones itself; none is missing if the peer wants them.
+// omittedBefore returns how many packets immediately before p were deliberately skipped. Audio tracks count their
+// skipped silent packets themselves; none are skipped if the peer has requested silent packets too.
 func (o *outStream) omittedBefore(p *relay.Packet) uint16 {
 	if o.track.Kind() == relay.Audio && relay.LayerSet(o.layers.Load()).Has(0, audio.Silent) {
 		return 0
@@ -201,7 +200,7 @@ func (o *outStream) omittedBefore(p *relay.Packet) uint16 {
 	return p.Omitted
 }
 
-// noteOmitted records a video packet that is not sent.
+// noteOmitted records that a video packet was skipped.
 func (o *outStream) noteOmitted(p *relay.Packet) {
 	if o.track.Kind() != relay.Video {
 		return
@@ -216,8 +215,8 @@ func (o *outStream) noteOmitted(p *relay.Packet) {
 	l.Add(p.Seq, p.Omitted)
 }
 
-// noteSent records a packet that is sent. It returns the sequence number sent before it, and
-// whether the frame should carry the SSRC.
+// noteSent records that a packet was sent. It returns the previously sent sequence number and whether the frame should
+// include the SSRC.
 func (o *outStream) noteSent(p *relay.Packet) (prev uint16, hasPrev, ssrc bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

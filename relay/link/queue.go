@@ -10,28 +10,26 @@ import (
 	"maille/relay/fifo"
 )
 
-// Bounds of a session's send queue.
+// Limits of a session's send queue.
 const (
-	maxAudioQueued  = 512  // packets, more than a second of all speakers of a large room
-	maxVideoQueued  = 2048 // packets of all streams together, about 2 MB
+	maxAudioQueued  = 512  // packets; over a second of audio from all speakers in a large room
+	maxVideoQueued  = 2048 // packets across all streams, about 2 MB
 	maxRepairQueued = 512
-	// maxVideoWait is how long video may wait here. An older packet would arrive too late to be
-	// decoded, and newer ones make better use of the path.
+	// maxVideoWait is the maximum queueing time for video. An older packet would arrive too late to be decoded, so the
+	// bandwidth is better spent on newer ones.
 	maxVideoWait = int64(300 * time.Millisecond)
-	// maxVideoWaitBusy replaces maxVideoWait while processors are busy and no rate limit is
-	// known: the queue then empties as soon as possible, and a late picture is better than
-	// none.
+	// maxVideoWaitBusy replaces maxVideoWait while the CPU is overloaded and there is no rate limit. In that case the
+	// queue drains as fast as the CPU allows, and a late frame is better than none.
 	maxVideoWaitBusy = int64(time.Second)
-	// quantum is what a stream may send per turn, in bytes. No RTP packet is larger, so no turn
-	// is empty.
+	// quantum is the number of bytes that a stream may send per round-robin turn. No RTP packet is larger, so every
+	// turn sends at least one packet.
 	quantum = 1200
 )
 
-// packetQueue holds a reference to each packet that waits in it.
+// packetQueue is a FIFO queue that holds a reference to each queued packet.
 type packetQueue struct{ fifo.Queue[entry] }
 
-// pushBounded adds a packet. If the queue then holds more than limit, it removes and returns
-// the oldest one.
+// pushBounded adds a packet. If the queue would exceed limit, it removes and returns the oldest packet.
 func (q *packetQueue) pushBounded(e entry, limit int) (dropped entry) {
 	if q.Len() >= limit {
 		dropped = q.Pop()
@@ -46,28 +44,28 @@ func (q *packetQueue) release() {
 	}
 }
 
-// entry is one packet that waits to be sent. It holds a reference to the packet.
+// entry is a packet queued for sending. It holds a reference to the packet.
 type entry struct {
 	p        *relay.Packet
 	out      *outStream
 	at       int64
 	repair   bool
-	replayed bool // of a replayed group of pictures, or queued behind one
-	// prev and hasPrev say, for a repair, which packet was sent before p the first time.
+	replayed bool // part of a replayed GOP, or queued behind one
+	// For a repair, prev and hasPrev identify the packet that preceded p in the original transmission.
 	prev    uint16
 	hasPrev bool
-	// Only for copies of audio: the number of the datagram that carried the original, and how
-	// often the copy is still to be sent.
+	// These fields are used only for audio copies: the number of the datagram that carried the original, and how many
+	// more copies to send.
 	afterDatagram uint32
 	copiesLeft    uint8
 }
 
-// queue holds the packets that wait to be sent to one peer. Audio leaves first, then repairs,
-// then video. Video is served by deficit round robin, first among rooms
-// and then among the streams of a room. When the queue is full, the oldest video is dropped.
+// queue holds the packets waiting to be sent to one peer. Audio has the highest priority, then repairs, then video.
+// Video is scheduled by deficit round robin, first across rooms and then across the streams of a room. When the queue
+// is full, the oldest video is dropped.
 type queue struct {
 	ready chan struct{} // wakes the bundler
-	// allowLate is set while video may wait for maxVideoWaitBusy.
+	// allowLate is set while maxVideoWaitBusy applies instead of maxVideoWait.
 	allowLate atomic.Bool
 
 	mu         sync.Mutex // guards the fields below and the pending packets of every stream
@@ -75,13 +73,13 @@ type queue struct {
 	repair     packetQueue
 	repeated   packetQueue // repairs that are to be sent again, see repeatRepair
 	rooms      map[string]*roomQueue
-	active     []*roomQueue // rooms with pending video; turn is the index of the next
+	active     []*roomQueue // rooms with pending video; turn indexes the next one
 	turn       int
 	videoCount int          // packets pending in all rooms
-	replaying  atomic.Int64 // streams whose queue began with a replay
+	replaying  atomic.Int64 // number of streams whose queue starts with a replay
 	closed     bool
-	// coalescing is set while audio wakes the bundler only after the oldest packet has waited
-	// for a while. audioSince is when that was queued, 0 if there is none.
+	// While coalescing is set, audio wakes the bundler only once the oldest packet has waited long enough. audioSince
+	// is the time at which that packet was queued, or 0 if there is none.
 	coalescing bool
 	audioSince int64
 }
@@ -90,8 +88,8 @@ type queue struct {
 // its turn.
 type roomQueue struct {
 	name    string
-	streams int          // streams of the room in this session
-	active  []*outStream // streams with pending video; turn is the index of the next
+	streams int          // number of the room's streams in this session
+	active  []*outStream // streams with pending video; turn indexes the next one
 	turn    int
 	deficit int
 }
@@ -105,24 +103,23 @@ func (q *queue) wake() {
 	}
 }
 
-// push queues a packet and retains it. It never blocks. A packet that it displaces is dropped
-// and counted.
+// push queues and retains a packet. It never blocks. If the queue is full, an older packet is dropped and counted.
 func (q *queue) push(e entry) {
 	e.p.Retain()
 	q.mu.Lock()
-	var gone entry
+	var dropped entry
 	wake, why := true, relay.DropQueueFull
 	switch {
 	case q.closed || e.out.closed:
-		gone, why = e, relay.DropNotWanted // unlike DropQueueFull, this is not taken for overload
+		dropped, why = e, relay.DropNotWanted // unlike DropQueueFull, this does not signal overload
 	case e.repair:
-		gone = q.repair.pushBounded(e, maxRepairQueued)
+		dropped = q.repair.pushBounded(e, maxRepairQueued)
 	case e.out.track.Kind() == relay.Audio:
-		gone = q.audio.pushBounded(e, maxAudioQueued)
-		wake = q.audioWakes(e.at)
+		dropped = q.audio.pushBounded(e, maxAudioQueued)
+		wake = q.shouldWakeForAudio(e.at)
 	default:
 		if q.videoCount >= maxVideoQueued {
-			gone = q.dropOldest()
+			dropped = q.dropOldest()
 		}
 		if e.out.pending.Len() == 0 {
 			q.activate(e.out)
@@ -135,15 +132,15 @@ func (q *queue) push(e entry) {
 		q.videoCount++
 	}
 	q.mu.Unlock()
-	if gone.p != nil {
-		gone.out.drop(gone, why)
+	if dropped.p != nil {
+		dropped.out.drop(dropped, why)
 	}
 	if wake {
 		q.wake()
 	}
 }
 
-// activate adds a stream that has a packet again to the round robin.
+// activate adds a previously idle stream to the round robin.
 func (q *queue) activate(o *outStream) {
 	r := o.room
 	if r == nil {
@@ -187,9 +184,9 @@ func (q *queue) take(o *outStream) entry {
 	return e
 }
 
-// removeLayer removes and returns the waiting packets of a layer that is shed, oldest first.
-// Sending them would delay the other layers.
-func (q *queue) removeLayer(o *outStream, spatial, temporal uint8) (gone []entry) {
+// removeLayer removes and returns the queued packets of a shed layer, oldest first. Sending them would delay the other
+// layers.
+func (q *queue) removeLayer(o *outStream, spatial, temporal uint8) (removed []entry) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if o.pending.Len() == 0 || q.closed {
@@ -199,14 +196,14 @@ func (q *queue) removeLayer(o *outStream, spatial, temporal uint8) (gone []entry
 		if e.p.Spatial != spatial || e.p.Temporal != temporal {
 			return true
 		}
-		gone = append(gone, *e)
+		removed = append(removed, *e)
 		return false
 	})
-	q.videoCount -= len(gone)
+	q.videoCount -= len(removed)
 	if o.pending.Len() == 0 {
 		q.deactivate(o)
 	}
-	return gone
+	return removed
 }
 
 // deactivate removes a stream without pending video from the round robin.
@@ -223,9 +220,9 @@ func (q *queue) deactivate(o *outStream) {
 	}
 }
 
-// removeFromRound removes an element from a round and adapts the index of the next turn.
-func removeFromRound[T comparable](round []T, gone T, turn int) ([]T, int) {
-	i := slices.Index(round, gone)
+// removeFromRound removes an element from a round-robin list and adjusts the index of the next turn.
+func removeFromRound[T comparable](round []T, elem T, turn int) ([]T, int) {
+	i := slices.Index(round, elem)
 	round = slices.Delete(round, i, i+1)
 	if turn > i {
 		turn--
@@ -236,7 +233,7 @@ func removeFromRound[T comparable](round []T, gone T, turn int) ([]T, int) {
 	return round, turn
 }
 
-// popAudio removes and returns the next audio packet, false if there is none.
+// popAudio removes and returns the next audio packet. It returns false if there is none.
 func (q *queue) popAudio() (entry, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -254,9 +251,9 @@ func (q *queue) pop(now int64, late func(entry)) (entry, bool) {
 	if q.repair.Len() > 0 {
 		return q.repair.Pop(), true
 	}
-	most := maxVideoWait
+	maxWait := maxVideoWait
 	if q.allowLate.Load() {
-		most = maxVideoWaitBusy
+		maxWait = maxVideoWaitBusy
 	}
 	for len(q.active) > 0 {
 		r := q.active[q.turn]
@@ -269,7 +266,7 @@ func (q *queue) pop(now int64, late func(entry)) (entry, bool) {
 		r.deficit -= size
 		o.deficit -= size
 		e := q.take(o)
-		if now-e.at > most && (!e.replayed || now-e.at > maxReplayWait) {
+		if now-e.at > maxWait && (!e.replayed || now-e.at > maxReplayWait) {
 			late(e)
 			continue
 		}
@@ -291,8 +288,7 @@ func (r *roomQueue) next() (o *outStream, size int) {
 	}
 }
 
-// oldestWait returns how long the oldest waiting video packet has waited. Streams that are
-// being replayed do not count.
+// oldestWait returns the queueing time of the oldest video packet, ignoring streams that are being replayed.
 func (q *queue) oldestWait(now int64) (waited int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -306,17 +302,17 @@ func (q *queue) oldestWait(now int64) (waited int64) {
 	return waited
 }
 
-// waiting reports whether repairs or video wait.
+// waiting reports whether any repair or video packets are queued.
 func (q *queue) waiting() bool { return q.count() > 0 }
 
-// count returns how many repairs and video packets wait.
+// count returns the number of queued repair and video packets.
 func (q *queue) count() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.videoCount + q.repair.Len()
 }
 
-// removeStream drops the waiting packets of a stream that has ended and rejects further ones.
+// removeStream drops the queued packets of a stream that has ended and rejects further ones.
 func (q *queue) removeStream(o *outStream) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"maille/relay/wire"
 )
 
-// queueOf returns a session that has only a queue, and streams on it.
+// queueOf returns a session that has only a queue, and one stream of each given kind.
 func queueOf(kinds ...relay.Kind) (*Session, []*outStream) {
 	s := new(Session)
 	s.queue.init()
@@ -19,9 +19,9 @@ func queueOf(kinds ...relay.Kind) (*Session, []*outStream) {
 	return s, outs
 }
 
-// Packets for a stream that has just ended count as not wanted. As overload they would make the
-// link shed other layers.
-func TestEndedStreamIsNoOverload(t *testing.T) {
+// Packets for a stream that has just ended are counted as not_wanted. Counting them as overload would make the link
+// shed other layers.
+func TestEndedStreamIsNotOverload(t *testing.T) {
 	s, outs := queueOf(relay.Video)
 	s.queue.removeStream(outs[0])
 	p := fill(1, 100)
@@ -110,7 +110,7 @@ func TestQueueIsFairBetweenStreams(t *testing.T) {
 	}
 }
 
-func TestQueueDropsWhatIsTooLate(t *testing.T) {
+func TestQueueDropsLatePackets(t *testing.T) {
 	s, outs := queueOf(relay.Video)
 	p := fill(1, 100)
 	s.queue.push(entry{p: p, out: outs[0], at: 1})

@@ -5,7 +5,7 @@ import (
 	"maille/relay/wire"
 )
 
-// receive handles one datagram, which arrived at a time, either directly or in a DATAGRAM frame.
+// receive handles one datagram, received either directly or in a DATAGRAM frame. at is its arrival time.
 func (s *Session) receive(b []byte, at, now int64, direct bool) {
 	s.liveness.noteReceived(now)
 	var err error
@@ -82,7 +82,7 @@ func (s *Session) receiveBundle(b []byte, at, now int64) error {
 	return nil
 }
 
-// handleRepairRequest sends the packets again that the peer has found missing.
+// handleRepairRequest retransmits the packets that the peer has reported missing.
 func (s *Session) handleRepairRequest(b []byte) error {
 	var buf [wire.MaxGaps]wire.Gap
 	gaps, err := wire.ParseAsk(b, buf[:0])
@@ -100,7 +100,7 @@ func (s *Session) handleRepairRequest(b []byte) error {
 	return nil
 }
 
-// handleReport handles a report of the peer.
+// handleReport processes an arrival report from the peer.
 func (s *Session) handleReport(b []byte, now int64) error {
 	var buf [wire.MaxReport]wire.Arrival
 	base, late, arrivals, err := wire.ParseReport(b, buf[:0])

@@ -9,8 +9,8 @@ import (
 	"maille/relay/track"
 )
 
-// BenchmarkRelayed measures the processor time of a relayed packet on both nodes together, from the
-// track on the first one to the track on the second.
+// BenchmarkRelayed measures the combined CPU time that both nodes spend relaying a packet, from the track on the first
+// node to the track on the second.
 func BenchmarkRelayed(b *testing.B) {
 	na, nb, up := onLoopback(b)
 	origin, here := track.New("TR", relay.Video, ""), track.New("TR", relay.Video, "")
@@ -27,9 +27,9 @@ func BenchmarkRelayed(b *testing.B) {
 	for origin.Demand() == 0 || !na.Session("b").isDirect() {
 		<-tick.C
 	}
-	const inFlight = 256 // so many fit into the socket's buffer
+	const inFlight = 256 // fits into the socket buffer
 	sent := arrived.Load()
-	before := processTime(b)
+	before := cpuTime(b)
 	b.ReportAllocs()
 	for b.Loop() {
 		p := relay.NewPacket()
@@ -41,5 +41,5 @@ func BenchmarkRelayed(b *testing.B) {
 			<-tick.C
 		}
 	}
-	b.ReportMetric(float64(processTime(b)-before)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
 }

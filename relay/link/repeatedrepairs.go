@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	// At a loss between repeatAboveLoss and repeatBelowLoss, repairs of video are sent twice;
-	// at higher loss the second copy would take more bandwidth from new packets than it saves.
-	// Repairs of audio are sent twice above copyAboveLoss. The second copy follows after
-	// repeatRepairAfter, when the burst that lost the first is over.
+	// Video repairs are sent twice when the loss rate is between repeatAboveLoss and repeatBelowLoss; at higher loss,
+	// the second copy would take more bandwidth from new packets than it saves. Audio repairs are sent twice above
+	// copyAboveLoss. The second copy is sent after repeatRepairDelay, by which time a burst of loss that hit the first
+	// copy is over.
 	repeatAboveLoss   = 0.003
 	repeatBelowLoss   = 0.1
-	repeatRepairAfter = int64(6 * time.Millisecond)
-	// maxRepeatedRepairs bounds the repairs that wait to be sent again.
+	repeatRepairDelay = int64(6 * time.Millisecond)
+	// maxRepeatedRepairs limits the number of repairs waiting to be sent a second time.
 	maxRepeatedRepairs = 512
 )
 
@@ -42,13 +42,13 @@ func (s *Session) repeatRepair(e entry) {
 	}
 }
 
-// sendRepeatedRepairs queues the repairs that are due again. It returns when to call it again.
+// sendRepeatedRepairs queues the repeated repairs that are due. It returns the time at which it should be called again.
 func (s *Session) sendRepeatedRepairs(now int64) (next int64) {
 	for {
 		s.queue.mu.Lock()
 		next = relay.Never
 		if s.queue.repeated.Len() > 0 {
-			next = s.queue.repeated.At(0).at + repeatRepairAfter
+			next = s.queue.repeated.At(0).at + repeatRepairDelay
 		}
 		if next > now {
 			s.queue.mu.Unlock()

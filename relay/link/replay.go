@@ -8,36 +8,35 @@ import (
 	"maille/relay"
 )
 
-// When a peer starts to watch a spatial layer, the running group of pictures is replayed to it.
-// Its subscribers see a picture at once, and the publisher need not send a keyframe. Replays
-// must not delay live packets, least of all those of other rooms, so they are bounded in bytes.
-// Beyond the bound a keyframe is requested.
+// When a peer starts watching a spatial layer, the current group of pictures (GOP) is replayed to it. Its subscribers
+// then see video immediately, and the publisher does not have to send a keyframe. Replays must not delay live packets,
+// especially those of other rooms, so they have a byte budget. When the budget is exhausted, a keyframe is requested
+// instead.
 const (
-	// minReplayInterval is the least time between two replays of one encoding. A replay costs
-	// as much of the peer's budget as replayCost lookups.
+	// minReplayInterval is the minimum time between two replays of the same encoding. Each replay is charged to the
+	// peer's budget as replayCost lookups.
 	minReplayInterval = int64(500 * time.Millisecond)
 	replayCost        = 64
-	// A peer may get replayBurst bytes of replays at once, which is two of the largest groups,
-	// and replayRate bytes per second.
+	// Replays to a peer are limited to replayRate bytes per second, in bursts of up to replayBurst bytes (two
+	// maximum-size GOPs).
 	replayBurst, replayRate = 512 << 10, 1 << 20
-	// If the rate of the link is limited, replays get replayShare of it, and at once no more
-	// than the link sends in replayBurstTime.
+	// If the link is rate limited, replays may use replayShare of the rate, and a burst may not exceed what the link
+	// sends in replayBurstTime.
 	replayShare     = 0.1
 	replayBurstTime = 100 * time.Millisecond
-	// During a replay the link sends at most replayOverDemand times the peer's demand plus
-	// replayRateAboveDemand bytes per second. The window may allow more than the path has ever
-	// carried.
+	// During a replay, the link sends at most replayOverDemand times the peer's demand plus replayRateAboveDemand bytes
+	// per second, because the congestion window may allow a higher rate than the path has ever carried.
 	replayRateAboveDemand = 1 << 20
 	replayOverDemand      = 1.25
 	// maxReplayWait is how long replayed packets may wait in the queue.
 	maxReplayWait = int64(time.Second)
-	// A request for a keyframe may arrive a round trip and keyframeRequestSlack after a replay
-	// although it was sent before the replay arrived.
+	// A keyframe request that arrives within one round trip plus keyframeRequestSlack of a replay may have been sent
+	// before the peer received the replay.
 	keyframeRequestSlack = int64(100 * time.Millisecond)
 )
 
-// replays records the replays of a stream. Only the goroutine that opens the stream touches it,
-// and then the control reader; active is read for each packet.
+// replays holds a stream's replay state. It is accessed first by the goroutine that opens the stream and then only by
+// the control reader, except for active, which is read for every packet.
 type replays struct {
 	attemptedAt [relay.MaxSpatial]int64 // when a replay of the encoding was last considered
 	sentAt      [relay.MaxSpatial]int64 // when the encoding was last replayed
@@ -45,8 +44,8 @@ type replays struct {
 	active atomic.Uint32
 }
 
-// setLayers changes the layers that are sent. It replays the running group of pictures of each
-// encoding that the peer did not watch before.
+// setLayers changes the layers that are sent. It replays the current GOP of each encoding that the peer was not already
+// watching.
 func (o *outStream) setLayers(layers relay.LayerSet) {
 	tap := o.tap.Load()
 	if o.track.Kind() != relay.Video {
@@ -87,7 +86,7 @@ func (o *outStream) setLayers(layers relay.LayerSet) {
 // isActive reports whether the encoding is being replayed.
 func (r *replays) isActive(encoding uint8) bool { return r.active.Load()>>encoding&1 != 0 }
 
-// startReplay reports whether an encoding may be replayed now, and counts the replay.
+// startReplay reports whether an encoding may be replayed now, and charges the replay to the peer's budget.
 func (o *outStream) startReplay(enc uint8, now int64) bool {
 	r := &o.replays
 	if r.attemptedAt[enc] != 0 && now-r.attemptedAt[enc] < minReplayInterval {
@@ -97,7 +96,7 @@ func (o *outStream) startReplay(enc uint8, now int64) bool {
 	return o.s.spend(replayCost) && o.s.spendReplay(o.tap.Load().Behind(enc), now)
 }
 
-// spendReplay reports whether n bytes may be replayed to the peer now, and counts them.
+// spendReplay reports whether n bytes may be replayed to the peer now, and if so deducts them from the budget.
 func (s *Session) spendReplay(n int, now int64) bool {
 	rate, burst := float64(replayRate), float64(replayBurst)
 	if limit := s.sent.RateCap(); limit > 0 {
@@ -119,10 +118,10 @@ func (b *bundler) replayPace() float64 {
 	return replayOverDemand*math.Float64frombits(b.s.counters.demand.Load()) + replayRateAboveDemand
 }
 
-// keyframeRequested forwards the peer's request for a keyframe. A request that the peer sent
-// before a replay arrived is already served by the replay.
+// keyframeRequested forwards the peer's keyframe request. It ignores requests that the peer sent before receiving a
+// replay, because the replay already satisfies them.
 func (o *outStream) keyframeRequested(spatial uint8) {
-	if at := o.replays.sentAt[spatial]; at == 0 || relay.Now()-at > o.s.liveness.smoothedAnswer.Load()+keyframeRequestSlack {
+	if at := o.replays.sentAt[spatial]; at == 0 || relay.Now()-at > o.s.liveness.smoothedResponse.Load()+keyframeRequestSlack {
 		o.keyframe(spatial)
 	}
 }

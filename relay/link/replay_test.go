@@ -12,8 +12,7 @@ import (
 	"maille/relay/track"
 )
 
-// camera is a track whose running group of pictures is a second old and large, and the sink
-// that receives it on the peer.
+// camera is a track with a large, one-second-old GOP, together with the sink that receives it on the peer.
 type camera struct {
 	src          source
 	origin, here *track.Track
@@ -34,8 +33,8 @@ func (c *camera) Push(p *relay.Packet) {
 func (c *camera) Clock(relay.Clock) {}
 func (c *camera) Close()            {}
 
-// film sends a keyframe and then 25 pictures a second until stop returns true.
-func (c *camera) film(stop func() bool, key, each, size int) {
+// capture sends a keyframe and then 25 frames per second until stop returns true.
+func (c *camera) capture(stop func() bool, key, each, size int) {
 	seq := uint16(1)
 	for n := uint32(0); !stop(); n++ {
 		count := each
@@ -52,24 +51,24 @@ func (c *camera) film(stop func() bool, key, each, size int) {
 	}
 }
 
-// A peer begins to watch a dozen cameras at once. Those running groups that the budget allows
-// are replayed complete and in order; for the others one keyframe each is requested. Packets of
-// another room are neither shed nor delayed.
-func TestReplaysDelayNobody(t *testing.T) {
+// A peer starts watching a dozen cameras at the same time. GOPs that fit into the budget are replayed completely and in
+// order, and one keyframe is requested for each of the other cameras. Packets of another room are neither shed nor
+// delayed.
+func TestReplaysDoNotDelayLiveMedia(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	for _, c := range []struct {
 		name   string
 		c      conditions
-		groups int // minimum number of replayed groups
-		// begun is when the last replay begins at the latest. The others are delays of the other packets
-		// on the link: the 99th percentile of video, the longest of audio.
-		begun, video, audio time.Duration
+		groups int // minimum number of replayed GOPs
+		// lastStart is the deadline for the start of the last replay. video and audio limit the latency of the other
+		// packets on the link: p99 for video and the maximum for audio.
+		lastStart, video, audio time.Duration
 	}{
-		{"wide", conditions{Delay: 50 * ms}, 2, 150 * ms, 60 * ms, 55 * ms},
+		{"unlimited", conditions{Delay: 50 * ms}, 2, 150 * ms, 60 * ms, 55 * ms},
 		{"40 Mbit/s", conditions{Delay: 50 * ms, Rate: 40e6, Queue: 500_000}, 2, 150 * ms, 100 * ms, 100 * ms},
-		{"wide, 2 % loss", conditions{Delay: 50 * ms, Loss: .02}, 2, time.Second, time.Second, time.Second},
+		{"unlimited, 2 % loss", conditions{Delay: 50 * ms, Loss: .02}, 2, time.Second, time.Second, time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -91,7 +90,7 @@ func TestReplaysDelayNobody(t *testing.T) {
 							p.a.mu.Lock()
 							p.a.tracks[id] = c.origin
 							p.a.mu.Unlock()
-							wg.Go(func() { c.film(stop, 30, 6, 1100) })
+							wg.Go(func() { c.capture(stop, 30, 6, 1100) })
 						}
 					case 6 * time.Second:
 						asked = relay.Now()
@@ -117,8 +116,8 @@ func TestReplaysDelayNobody(t *testing.T) {
 						replays++
 						last = max(last, time.Duration(c.first-asked))
 						slices.Sort(c.seqs)
-						if n, most := len(c.seqs), int(c.seqs[len(c.seqs)-1]); n < most && loss == 0 || float64(n) < .99*float64(most) {
-							t.Errorf("camera %d: %d packets of %d", i, n, most)
+						if n, highest := len(c.seqs), int(c.seqs[len(c.seqs)-1]); n < highest && loss == 0 || float64(n) < .99*float64(highest) {
+							t.Errorf("camera %d: %d packets of %d", i, n, highest)
 						}
 					}
 					if (len(c.src.keyframes) == 0) != replayed {
@@ -127,12 +126,12 @@ func TestReplaysDelayNobody(t *testing.T) {
 					c.origin.Close()
 					c.here.Close()
 				}
-				t.Logf("%d of %d groups replayed, the last began after %v", replays, len(cameras), last)
-				if replays < c.groups || last > c.begun {
-					t.Errorf("%d groups replayed, the last began after %v", replays, last)
+				t.Logf("%d of %d groups replayed, the last started after %v", replays, len(cameras), last)
+				if replays < c.groups || last > c.lastStart {
+					t.Errorf("%d groups replayed, the last started after %v", replays, last)
 				}
 				if x.a.Drops["shed"]+x.a.Drops["queue_full"] > 0 || x.video.share() < 1-c.c.Loss/20 || x.video.at(.99) > c.video || x.audio.at(1) > c.audio {
-					t.Error("others notice")
+					t.Error("the replays affected other streams")
 				}
 			})
 		})

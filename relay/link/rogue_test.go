@@ -33,7 +33,7 @@ type rogue struct {
 	session uint64
 }
 
-// scene is a node "m" with sessions to a normal node "b" and to a rogue.
+// scene is a test fixture in which node "m" has sessions with a well-behaved node "b" and with a rogue peer.
 type scene struct {
 	*network
 	m, b   *node
@@ -63,8 +63,8 @@ func (r *rogue) dial(kind linkpb.Hello_Kind) (*quic.Conn, *quic.Stream, error) {
 	return conn, stream, readMessage(stream, maxHello, new(linkpb.Welcome))
 }
 
-// enter starts a session with a media connection, as older nodes do.
-func (r *rogue) enter() {
+// connect starts a session with a separate media connection, like a legacy node.
+func (r *rogue) connect() {
 	var err error
 	r.session++
 	if r.conn, r.stream, err = r.dial(linkpb.Hello_KIND_CONTROL); err != nil {
@@ -75,7 +75,7 @@ func (r *rogue) enter() {
 	}
 }
 
-func (r *rogue) tell(all ...*linkpb.Control) error {
+func (r *rogue) sendControl(all ...*linkpb.Control) error {
 	for _, c := range all {
 		if err := writeMessage(r.stream, c); err != nil {
 			return err
@@ -86,7 +86,7 @@ func (r *rogue) tell(all ...*linkpb.Control) error {
 
 func (r *rogue) send(b []byte) error { return r.media.SendDatagram(b) }
 
-func wants(handle int, room, id string) *linkpb.Control {
+func demandFor(handle int, room, id string) *linkpb.Control {
 	return &linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
 		Handle: uint32(handle), Track: &linkpb.TrackRef{Room: room, Id: id, Sender: "a"}, Layers: uint32(relay.AllLayers),
 	}}}
@@ -144,7 +144,8 @@ func newScene(t testing.TB) *scene {
 	return s
 }
 
-// heap returns the allocated memory. Pools free theirs at the second collection.
+// heap returns the size of the live heap. It runs the GC twice, because sync.Pool only frees its contents on the second
+// collection.
 func heap() uint64 {
 	runtime.GC()
 	runtime.GC()
@@ -153,9 +154,9 @@ func heap() uint64 {
 	return st.HeapAlloc
 }
 
-// Whatever a peer does affects only its own session: others lose no packet, are not delayed,
-// and memory stays bounded.
-func TestRogueCostsOnlyItself(t *testing.T) {
+// A misbehaving peer affects only its own session: other peers see no loss or added latency, and memory use stays
+// bounded.
+func TestRoguePeerIsIsolated(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -167,10 +168,10 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 		return wire.AppendAsk(nil, all)
 	}
 	for _, c := range []struct {
-		name string
-		do   func(s *scene) // runs for some seconds
-		ends bool           // its session ends
-		said func(Stats) uint64
+		name    string
+		do      func(s *scene) // runs for a few seconds
+		ends    bool           // whether the rogue's session must end
+		counter func(Stats) uint64
 	}{
 		{name: "bad datagrams", do: func(s *scene) {
 			for i := range 3000 {
@@ -178,8 +179,8 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 				_ = s.r.send(b[:1+i%8])
 				time.Sleep(ms)
 			}
-		}, said: func(st Stats) uint64 { return st.Drops["malformed"] }},
-		{name: "frames of no stream", do: func(s *scene) {
+		}, counter: func(st Stats) uint64 { return st.Drops["malformed"] }},
+		{name: "frames for an unknown stream", do: func(s *scene) {
 			f := wire.Frame{Handle: 77, Payload: make([]byte, 5)}
 			b := wire.NewBundle(make([]byte, 0, wire.MaxDatagram), wire.TypeMedia, wire.MaxDatagram)
 			for b.Len() < 1000 {
@@ -189,53 +190,53 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 				_ = s.r.send(b.Seal(uint16(i)))
 				time.Sleep(ms)
 			}
-		}, said: func(st Stats) uint64 { return st.Drops["unknown"] }},
+		}, counter: func(st Stats) uint64 { return st.Drops["unknown"] }},
 		{name: "storm of requests", do: func(s *scene) {
-			_ = s.r.tell(wants(1, "r", "TR_v"))
+			_ = s.r.sendControl(demandFor(1, "r", "TR_v"))
 			time.Sleep(time.Second)
 			for range 3000 {
 				_ = s.r.send(ask(wire.MaxGaps))
 				time.Sleep(ms)
 			}
-		}, said: func(st Stats) uint64 { return st.Excess }},
-		{name: "reports that lie", do: func(s *scene) {
-			_ = s.r.tell(wants(1, "r", "TR_v"))
+		}, counter: func(st Stats) uint64 { return st.Excess }},
+		{name: "bogus reports", do: func(s *scene) {
+			_ = s.r.sendControl(demandFor(1, "r", "TR_v"))
 			for i := range 3000 {
 				b, _ := wire.AppendReport(nil, uint16(i*97), uint16(i*31), slices.Repeat([]wire.Arrival{{Got: i%2 == 0, At: uint32(i) << 20}}, wire.MaxReport))
 				_ = s.r.send(b)
 				time.Sleep(ms)
 			}
 		}},
-		{name: "tracks that are not there", do: func(s *scene) {
+		{name: "unknown tracks", do: func(s *scene) {
 			for i := range 5000 {
-				_ = s.r.tell(wants(i, "room of nobody", fmt.Sprint("TR_", i)))
+				_ = s.r.sendControl(demandFor(i, "unknown room", fmt.Sprint("TR_", i)))
 			}
 			time.Sleep(3 * time.Second)
-		}, said: func(st Stats) uint64 { return st.Refusals["unknown track"] }},
+		}, counter: func(st Stats) uint64 { return st.Refusals["unknown track"] }},
 		{name: "one track a thousand times", do: func(s *scene) {
 			for i := range 1000 {
-				_ = s.r.tell(wants(i, "r", "TR_v"))
+				_ = s.r.sendControl(demandFor(i, "r", "TR_v"))
 			}
 			time.Sleep(3 * time.Second)
-		}, said: func(st Stats) uint64 { return st.Refusals[errTooMany.Error()] }},
-		{name: "demand to and fro", do: func(s *scene) {
-			_ = s.r.tell(wants(1, "r", "TR_v"))
+		}, counter: func(st Stats) uint64 { return st.Refusals[errTooMany.Error()] }},
+		{name: "flapping demand", do: func(s *scene) {
+			_ = s.r.sendControl(demandFor(1, "r", "TR_v"))
 			for i := range 6000 {
-				d := wants(1, "", "")
+				d := demandFor(1, "", "")
 				d.GetDemand().Track, d.GetDemand().Layers = nil, uint32(i%2)*uint32(relay.AllLayers)
-				_ = s.r.tell(d)
+				_ = s.r.sendControl(d)
 			}
 			time.Sleep(3 * time.Second)
 		}},
 		{name: "reads nothing", do: func(s *scene) {
-			_ = s.r.tell(wants(1, "r", "TR_v"))
+			_ = s.r.sendControl(demandFor(1, "r", "TR_v"))
 			s.r.stream.CancelRead(0)
 			for i := range 30000 {
-				_ = s.r.tell(wants(i%60000, "x", "TR_none"))
+				_ = s.r.sendControl(demandFor(i%60000, "x", "TR_none"))
 			}
 			time.Sleep(3 * time.Second)
 		}},
-		{name: "a message without end", do: func(s *scene) {
+		{name: "oversized message", do: func(s *scene) {
 			_, _ = s.r.stream.Write(binary.BigEndian.AppendUint32(nil, 1<<31))
 			time.Sleep(time.Second)
 		}, ends: true},
@@ -243,7 +244,7 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 			s.both(s.r.host, s.m.host, cut)
 			time.Sleep(2 * time.Second)
 		}, ends: true},
-		{name: "sessions over and over", do: func(s *scene) {
+		{name: "repeated sessions", do: func(s *scene) {
 			var wg sync.WaitGroup
 			for range 40 {
 				wg.Go(func() {
@@ -256,7 +257,7 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 			}
 			wg.Wait()
 		}, ends: true},
-		{name: "media connections over and over", do: func(s *scene) {
+		{name: "repeated media connections", do: func(s *scene) {
 			for range 100 {
 				_, _, _ = s.r.dial(linkpb.Hello_KIND_LANE)
 			}
@@ -265,11 +266,11 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newScene(t)
-				s.r.enter()
+				s.r.connect()
 				settle(100 * ms)
 				sa := s.m.Session("a")
 				before := heap()
-				// It answers probes like a correct peer.
+				// The rogue answers probes like a well-behaved peer.
 				go func() {
 					for {
 						b, err := s.r.conn.ReceiveDatagram(context.Background())
@@ -287,9 +288,9 @@ func TestRogueCostsOnlyItself(t *testing.T) {
 					t.Errorf("%d MB more in use", grown>>20)
 				}
 				if ended := sa.ctx.Err() != nil; c.ends && !ended {
-					t.Error("its session goes on")
+					t.Error("the rogue's session did not end")
 				}
-				if c.said != nil && c.said(sa.Stats()) == 0 {
+				if c.counter != nil && c.counter(sa.Stats()) == 0 {
 					t.Errorf("nothing counted: %+v", sa.Stats())
 				}
 				if _, downs := s.b.counts(); downs != 0 || s.m.Session("b") != s.sm {

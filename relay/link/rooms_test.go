@@ -46,8 +46,8 @@ func TestQueueIsFairBetweenRooms(t *testing.T) {
 	}
 }
 
-// Two rooms share a link that carries a third of their media. The smaller one keeps its base
-// layers and its audio.
+// Two rooms share a link with enough bandwidth for a third of their media. The smaller room keeps its base layers and
+// its audio.
 func TestGreedyRoomDoesNotStarveAnother(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -109,7 +109,7 @@ func TestGreedyRoomDoesNotStarveAnother(t *testing.T) {
 	})
 }
 
-func TestWatchersAreTold(t *testing.T) {
+func TestWatcherCountIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 20 * ms})
 		defer p.stop()
@@ -117,17 +117,17 @@ func TestWatchersAreTold(t *testing.T) {
 		origin, here := p.track("TR_v", relay.Video)
 		sb.Pull(TrackRef{Room: "r", ID: "TR_v"}, here)
 		var got [3]sink
-		told := func() uint32 { return sa.outgoing.all()[0].watchers.Load() }
+		reported := func() uint32 { return sa.outgoing.all()[0].watchers.Load() }
 		here.Attach(&got[0], relay.AllLayers)
 		settle(200 * ms)
-		if told() != 1 {
-			t.Errorf("one watches, %d told", told())
+		if reported() != 1 {
+			t.Errorf("peer reported %d watchers, want 1", reported())
 		}
 		here.Attach(&got[1], relay.AllLayers)
 		here.Attach(&got[2], relay.AllLayers)
 		settle(3 * time.Second)
-		if told() != 3 {
-			t.Errorf("three watch, %d told", told())
+		if reported() != 3 {
+			t.Errorf("peer reported %d watchers, want 3", reported())
 		}
 		origin.Close()
 		here.Close()

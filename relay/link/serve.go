@@ -11,28 +11,28 @@ import (
 
 // outgoingStreams holds the streams that this node sends.
 //
-// Handler.Serve may be slow because the room of the track is busy. That must not delay requests for
-// tracks of other rooms. So the control reader goes on, and a goroutine per room opens the requested
-// tracks one after the other.
+// Handler.Serve may be slow if the track's room is busy, and that must not delay requests for tracks in other rooms.
+// The control reader therefore does not call it. Instead, one goroutine per room opens the requested tracks
+// sequentially.
 type outgoingStreams struct {
 	streams[*outStream]
 	s             *Session
 	refusedTracks reasons
 
 	// Guarded by streams.mu.
-	tracks  map[relay.TrackID]int // number of streams of each track
+	tracks  map[relay.TrackID]int // number of streams per track
 	opening map[uint16]*opening
-	rooms   map[string][]*opening // queued openings of each room that has a goroutine
+	rooms   map[string][]*opening // queued open requests; a room has an entry while its goroutine runs
 }
 
-// opening is a stream that the peer has requested and that is not open yet.
+// opening is a stream that the peer has requested but that is not open yet.
 type opening struct {
 	handle  uint16
 	ref     TrackRef
 	waiting trackRequests
 }
 
-// trackRequests is what the peer has asked of a stream since that was last handled.
+// trackRequests accumulates the peer's unhandled requests for a stream.
 type trackRequests struct {
 	demand    bool // layers and watchers are set
 	layers    relay.LayerSet
@@ -46,8 +46,8 @@ func (t *outgoingStreams) init(s *Session) {
 	t.opening, t.rooms = make(map[uint16]*opening), make(map[string][]*opening)
 }
 
-// request handles a request for a stream, or notes it until the stream is open. Requests for unknown
-// handles are ignored, because both sides may close a stream at the same time.
+// request applies a request to a stream, or defers it until the stream is open. Requests for unknown handles are
+// ignored, because both sides may close a stream at the same time.
 func (t *outgoingStreams) request(handle uint32, note func(*trackRequests)) {
 	t.mu.Lock()
 	if op := t.opening[uint16(handle)]; op != nil && handle <= 0xffff {
@@ -79,7 +79,7 @@ func (o *outStream) apply(w trackRequests) {
 	}
 }
 
-// demand opens a stream or changes the layers that the peer wants of it.
+// demand opens a stream or changes the set of layers that the peer wants from it.
 func (t *outgoingStreams) demand(d *linkpb.Demand) error {
 	w := trackRequests{demand: true, layers: relay.LayerSet(d.Layers) & relay.AllLayers, watchers: d.Watchers}
 	if d.Track == nil {
@@ -139,13 +139,13 @@ func (t *outgoingStreams) openAll(room string) {
 	}
 }
 
-// refuse tells the peer that it does not get a track, and counts that.
+// refuse notifies the peer that its request for a track was refused, and counts the refusal.
 func (t *outgoingStreams) refuse(handle uint16, err error) {
 	why := err.Error()
 	why = why[:min(len(why), maxReason)]
 	t.s.counters.refusedPulls.Add(1)
 	t.refusedTracks.count(why)
-	t.s.tell(&linkpb.Control{Body: &linkpb.Control_Refused{Refused: &linkpb.Refused{Handle: uint32(handle), Reason: why}}})
+	t.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Refused{Refused: &linkpb.Refused{Handle: uint32(handle), Reason: why}}})
 }
 
 var (
@@ -170,7 +170,7 @@ func (t *outgoingStreams) open(op *opening) (*outStream, error) {
 	if full {
 		return nil, errTooMany
 	}
-	t.s.tell(&linkpb.Control{Body: &linkpb.Control_Opened{Opened: &linkpb.Opened{Handle: uint32(op.handle)}}})
+	t.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Opened{Opened: &linkpb.Opened{Handle: uint32(op.handle)}}})
 	for enc := range uint8(relay.MaxSpatial) {
 		if c, ok := track.LastClock(enc); ok {
 			o.Clock(c)
@@ -195,9 +195,9 @@ func (t *outgoingStreams) remove(o *outStream) {
 	}
 }
 
-// Revoke ends all streams of a track to the peer, as if the track had ended, and the peer looks
-// for another route. A node calls it when it now gets the track from another node, so that
-// serving the peer could form a loop.
+// Revoke ends all streams that send a track to the peer, as if the track had ended, which makes the peer look for
+// another route. A node calls it after switching to a different source node for the track, when continuing to serve the
+// peer could create a loop.
 func (s *Session) Revoke(id relay.TrackID) {
 	for _, o := range s.outgoing.all() {
 		if o.ref.ID == id {
@@ -206,17 +206,17 @@ func (s *Session) Revoke(id relay.TrackID) {
 	}
 }
 
-// tellStats tells the peer how many packets were sent and dropped, and how many sinks watch the tracks
-// that it sends.
-func (s *Session) tellStats() {
+// sendStats sends the peer the sent and dropped packet counts of each outgoing track, and the number of local sinks of
+// each incoming track.
+func (s *Session) sendStats() {
 	for _, o := range s.outgoing.all() {
 		stats := &linkpb.TrackStats{Handle: uint32(o.handle), Packets: o.packets.Load(), Bytes: o.bytes.Load(), Shed: o.dropped.Load()}
 		select {
 		case s.control <- &linkpb.Control{Body: &linkpb.Control_Stats{Stats: stats}}:
-		default: // the next ones follow soon
+		default: // skip; stats are sent again soon
 		}
 	}
 	for _, u := range s.incoming.all() {
-		u.tellWatchers()
+		u.reportWatchers()
 	}
 }

@@ -17,20 +17,20 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// Session is a live session to one peer. When it ends, a new one starts with empty state.
+// Session is a live connection to one peer. No state carries over from one session to the next.
 type Session struct {
 	endpoint *Endpoint
 	peer     string
 	id       uint64
-	dialer   bool // this node dialed, because its name is the lower one
+	dialer   bool // this node dialed, because its name sorts first
 	remote   net.Addr
 
 	conn    *quic.Conn // the control connection
 	frames  datagramFrames
 	stream  *quic.Stream
-	control chan *linkpb.Control // waits to be written to stream
+	control chan *linkpb.Control // messages waiting to be written to stream
 
-	ctx    context.Context // done when the session ends; its cause is why
+	ctx    context.Context // canceled when the session ends, with the reason as its cause
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
 	ended  chan struct{} // closed after Handler.Down has returned
@@ -40,7 +40,7 @@ type Session struct {
 	media    mediaConnection
 	repairs  repairRequests
 	shedding shedding
-	direct   *direct // nil if one of the nodes takes no direct datagrams
+	direct   *direct // nil unless both nodes accept direct datagrams
 	queue    queue
 	// mediaInQUIC is set while the peer's media arrives in DATAGRAM frames.
 	mediaInQUIC atomic.Bool
@@ -57,7 +57,7 @@ type Session struct {
 	counters counters
 	budget   budget
 
-	trial path.LossTrial // touched by maintain and what it calls only
+	trial path.LossTrial // accessed only by the maintain goroutine
 }
 
 func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *Session {
@@ -77,7 +77,7 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 	return s
 }
 
-// init prepares the parts of a session.
+// init initializes the session's components.
 func (s *Session) init() {
 	s.frames.init(s, s.conn)
 	s.control = make(chan *linkpb.Control, maxControlQueue)
@@ -91,22 +91,22 @@ func (s *Session) init() {
 // Peer returns the name of the peer node.
 func (s *Session) Peer() string { return s.peer }
 
-// RTT returns the smoothed round trip of the path, 0 before the first answer. If the peer sends
-// no direct datagrams, it includes the time that both processes need to answer.
+// RTT returns the smoothed network round-trip time, or 0 before the first reply. If the peer does not send direct
+// datagrams, the value includes the processing time on both nodes.
 func (s *Session) RTT() time.Duration {
 	if path := s.delay.rtt.Load(); path != 0 {
 		return time.Duration(path)
 	}
-	return time.Duration(s.liveness.smoothedAnswer.Load())
+	return time.Duration(s.liveness.smoothedResponse.Load())
 }
 
 // Done is closed when the session ends; Handler.Down follows.
 func (s *Session) Done() <-chan struct{} { return s.ctx.Done() }
 
-// end ends the session. The first error is the reason that Handler.Down gets.
+// end ends the session. The error from the first call is passed to Handler.Down.
 func (s *Session) end(err error) { s.cancel(err) }
 
-// run calls Handler.Up, works until the session ends, and calls Handler.Down.
+// run calls Handler.Up, runs the session until it ends, and calls Handler.Down.
 func (s *Session) run() {
 	s.endpoint.log.Debug("link up", "peer", s.peer, "addr", s.remote)
 	s.endpoint.cfg.Handler.Up(s)
@@ -181,10 +181,10 @@ func (s *Session) maintain() {
 		now := relay.Now()
 		s.liveness.checkQUICActivity(now)
 		late := max(now-due, 0)
-		if late > minLateness {
+		if late > pauseThreshold {
 			s.liveness.ignorePause(late, now)
 		}
-		silent := s.liveness.lastReceived.Load() + int64(downAfter+probeEvery)
+		silent := s.liveness.lastReceived.Load() + int64(downTimeout+probeInterval)
 		if now > silent {
 			s.end(ErrSilent)
 			return
@@ -198,20 +198,20 @@ func (s *Session) maintain() {
 			probedFor, nextProbe = suspected, now
 		}
 		s.recoverFromOutage(late)
-		quiet := suspected != 0 || now-s.liveness.lastReceived.Load() > int64(quietAfter)
-		if quiet && now < nextProbe && now-lastProbe >= int64(quietEvery) {
+		quiet := suspected != 0 || now-s.liveness.lastReceived.Load() > int64(quietThreshold)
+		if quiet && now < nextProbe && now-lastProbe >= int64(quietProbeInterval) {
 			lastProbe = now
 			s.frames.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, id))
 		}
 		if now >= nextProbe {
-			nextProbe = now + int64(probeEvery)
+			nextProbe = now + int64(probeInterval)
 			lastProbe = now
 			id++
 			s.liveness.probeSentAt[id%uint32(len(s.liveness.probeSentAt))].Store(now)
 			s.frames.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, id))
 			s.delay.measure()
-			if id%statsEvery == 0 {
-				s.tellStats()
+			if id%probesPerStats == 0 {
+				s.sendStats()
 			}
 			s.channels.closeIdle(now)
 			s.shedding.tuneSize()
@@ -220,7 +220,7 @@ func (s *Session) maintain() {
 		}
 		next := min(nextProbe, s.sendFeedback(now), s.checkDirect(now))
 		if quiet {
-			next = min(next, lastProbe+int64(quietEvery))
+			next = min(next, lastProbe+int64(quietProbeInterval))
 		}
 		wait := max(time.Duration(min(next, silent+1)-now), time.Millisecond)
 		due = now + int64(wait)
@@ -228,14 +228,15 @@ func (s *Session) maintain() {
 	}
 }
 
-// statsEvery is how many probes pass between two reports of the streams' counters: two seconds.
-const statsEvery = 10
+// probesPerStats is the number of probe intervals between stream statistics reports, which amounts to two seconds.
+const probesPerStats = 10
 
-// minLateness is more than a timer of the Go runtime is late on an idle machine.
-const minLateness = int64(20 * time.Millisecond)
+// pauseThreshold is the timer delay above which the process is assumed to have been suspended. Go timers are more
+// punctual than this on an idle machine.
+const pauseThreshold = int64(20 * time.Millisecond)
 
-// busyFrom is the extra time of an answer that shows that processors are busy.
-const busyFrom = int64(50 * time.Millisecond)
+// cpuBusyThreshold is the extra response time that indicates CPU overload.
+const cpuBusyThreshold = int64(50 * time.Millisecond)
 
 // wake makes maintain run soon.
 func (s *Session) wake() {

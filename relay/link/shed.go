@@ -10,62 +10,61 @@ import (
 	"maille/relay/wire"
 )
 
-// shedding measures what the peer wants and sheds layers while the link carries less.
+// shedding measures the peer's demand and drops (sheds) video layers while it exceeds the link's capacity.
 type shedding struct {
 	s *Session
 
 	reducedSize bool         // datagrams are smaller than wire.MaxDatagram
-	longestWait atomic.Int64 // in the queue since tune last ran, in nanoseconds
-	heldByQUIC  atomic.Int64 // nanoseconds since tune last ran in which packets waited only because QUIC had no room
+	longestWait atomic.Int64 // longest queueing time since tune last ran, in nanoseconds
+	heldByQUIC  atomic.Int64 // nanoseconds since tune last ran during which only a full QUIC queue blocked packets
 
-	// Only maintain touches the fields below.
+	// The fields below are accessed only by the maintain goroutine.
 	shedder      path.Shedder
 	layerLoads   []path.Layer
 	tunedAt      int64
 	lastDropped  uint64
-	lastWindow   float64 // bytes per second that QUIC's window allowed when that last grew, and when it grew
+	lastWindow   float64 // bytes per second that QUIC's congestion window allowed when it last grew
 	windowGrewAt int64
 }
 
 const (
-	// Waiting for overloadWait in the queue means overload, before the queue starts to drop.
+	// A queueing time above overloadWait signals overload before the queue starts dropping packets.
 	overloadWait = int64(100 * time.Millisecond)
-	// Waiting for earlyOverloadWait is enough if the layers take overloadFactor times what the
-	// path is known to carry, because the queue can then only grow.
+	// The lower threshold earlyOverloadWait applies if the layers being sent need overloadFactor times the path's known
+	// capacity, because the queue can then only grow.
 	earlyOverloadWait = int64(20 * time.Millisecond)
 	overloadFactor    = 1.1
 )
 
-// tune measures the rate of every layer and sheds or restores layers. It runs with every
-// probe.
+// tune measures the bitrate of every layer and sheds or restores layers. It runs once per probe interval.
 func (d *shedding) tune(now int64) {
 	dropped := d.s.counters.drops[relay.DropQueueFull].Load()
 	wait := max(d.longestWait.Swap(0), d.s.queue.oldestWait(now))
-	// A wait counts as overload if the rate limit or QUIC's congestion window causes it.
-	// Otherwise packets wait for a processor.
+	// Queueing counts as overload only if it is caused by the rate limit or QUIC's congestion window. Otherwise the
+	// packets are waiting for the CPU.
 	held := d.s.sent.RateCap() > 0 || d.heldByQUIC.Swap(0) >= minHeldByQUIC && !d.s.queue.allowLate.Load()
 	overloaded := wait > overloadWait && held || dropped != d.lastDropped
 	seconds := float64(now-d.tunedAt) / 1e9
 	d.lastDropped, d.tunedAt = dropped, now
 	d.layerLoads = d.layerLoads[:0]
-	demand, goes := 0.0, 0.0
+	demand, sentRate := 0.0, 0.0
 	for _, o := range d.s.outgoing.all() {
 		from := len(d.layerLoads)
 		d.layerLoads = o.layerLoads(d.layerLoads, seconds)
 		for _, l := range d.layerLoads[from:] {
 			demand += l.Rate
 		}
-		goes += path.SentRate(d.layerLoads[from:])
+		sentRate += path.SentRate(d.layerLoads[from:])
 		if o.track.Kind() == relay.Audio {
 			d.layerLoads = d.layerLoads[:from] // audio is never shed
 		}
 	}
 	d.s.counters.demand.Store(math.Float64bits(demand))
 	capacity := max(d.s.sent.RateCap(), d.s.sent.Delivered())
-	if d.s.sent.RateCap() > 0 && wait > earlyOverloadWait && goes > overloadFactor*capacity {
+	if d.s.sent.RateCap() > 0 && wait > earlyOverloadWait && sentRate > overloadFactor*capacity {
 		overloaded = true
 	}
-	overloaded = overloaded && !d.s.liveness.mayBeCut(now) && !d.s.trial.Running()
+	overloaded = overloaded && !d.s.liveness.outagePossible(now) && !d.s.trial.Running()
 	if !overloaded && d.s.sent.RateCap() == 0 {
 		capacity = 0 // the capacity is unknown and was not reached
 	}
@@ -81,7 +80,8 @@ func (d *shedding) tune(now int64) {
 	}
 }
 
-// windowGrows reports whether QUIC will soon carry more, because its window still grows.
+// windowGrows reports whether QUIC's congestion window is still growing, which means that throughput will soon
+// increase.
 func (d *shedding) windowGrows(now int64) bool {
 	st := d.s.conn.ConnectionStats()
 	window := windowRate(&st)
@@ -89,17 +89,17 @@ func (d *shedding) windowGrows(now int64) bool {
 		d.windowGrewAt, d.lastWindow = now, window
 	}
 	d.lastWindow = min(d.lastWindow, window)
-	return now-d.windowGrewAt < int64(probeEvery)+2*d.s.liveness.smoothedAnswer.Load()
+	return now-d.windowGrewAt < int64(probeInterval)+2*d.s.liveness.smoothedResponse.Load()
 }
 
 const (
-	// windowGrowth is more than a congestion window grows in two round trips after a loss.
+	// windowGrowth exceeds the factor by which a congestion window grows in the two round trips after a loss.
 	windowGrowth = 1.1
-	// minHeldByQUIC, of the 200 ms between decisions, is more than a burst causes.
+	// minHeldByQUIC is longer than a single burst can block the sender during the 200 ms between two decisions.
 	minHeldByQUIC = int64(50 * time.Millisecond)
 )
 
-// layerLoads appends the layers of the stream that arrive or are shed.
+// layerLoads appends the stream's active and shed layers to dst.
 func (o *outStream) layerLoads(dst []path.Layer, seconds float64) []path.Layer {
 	shed := relay.LayerSet(o.shedLayers.Load())
 	for sp := range uint8(relay.MaxSpatial) {
@@ -117,8 +117,8 @@ func (o *outStream) layerLoads(dst []path.Layer, seconds float64) []path.Layer {
 	return dst
 }
 
-// shedLayer sheds a layer and drops its waiting packets, or restores it and asks for the
-// keyframe that it then needs.
+// shedLayer either sheds a layer and drops its queued packets, or restores it and requests the keyframe needed to
+// resume it.
 func (o *outStream) shedLayer(spatial, temporal uint8, shed bool) {
 	bit := uint32(relay.Layer(spatial, temporal))
 	if shed {
@@ -134,11 +134,11 @@ func (o *outStream) shedLayer(spatial, temporal uint8, shed bool) {
 	}
 }
 
-// tuneSize follows changes of the datagram size. It runs with every probe.
+// tuneSize reacts to changes in the datagram size. It runs once per probe interval.
 func (d *shedding) tuneSize() {
 	small := d.s.sent.SteadySize() < wire.MaxDatagram
 	if d.reducedSize != small && small {
-		// The recent losses came from the size and say nothing about the rate.
+		// The recent losses were caused by the datagram size, not by the send rate.
 		d.s.trial = path.LossTrial{}
 		d.s.sent.LiftLimit()
 	}

@@ -10,21 +10,21 @@ import (
 	"maille/relay"
 )
 
-// When a path becomes too narrow, upper layers are shed within 200 ms, before the full queue
-// drops packets of all layers. Audio is never shed.
+// When the bandwidth drops, upper layers are shed within 200 ms, before the queue overflows and drops packets of all
+// layers. Audio is never shed.
 func TestShedsWithin200ms(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 10, videoPPS: 150, size: 1198, simulcast: true, audios: 3, warm: 3 * time.Second, measured: 10 * time.Second}
-		wide := conditions{Delay: 50 * ms, Rate: 100e6, Queue: 10_000_000}
-		narrow := wide
-		narrow.Rate, narrow.Queue = 8e6, 1_000_000
+		fast := conditions{Delay: 50 * ms, Rate: 100e6, Queue: 10_000_000}
+		slow := fast
+		slow.Rate, slow.Queue = 8e6, 1_000_000
 		var over, shed, full time.Duration
-		x := deliver(t, wide, ld, func(p *pair, at time.Duration) {
+		x := deliver(t, fast, ld, func(p *pair, at time.Duration) {
 			if at.Truncate(20*ms) == 5*time.Second {
-				p.set(p.a.host, p.b.host, narrow)
+				p.set(p.a.host, p.b.host, slow)
 			}
 			sa := p.a.Session("b")
 			if sa == nil || at < 5*time.Second {
@@ -54,7 +54,7 @@ func TestShedsWithin200ms(t *testing.T) {
 			t.Errorf("packets wait after %v, layers are shed after %v", over, shed)
 		}
 		if full != 0 && full < shed {
-			t.Errorf("the queue drops of all layers after %v, before any is shed", full)
+			t.Errorf("the queue overflowed after %v, before any layer was shed", full)
 		}
 		if x.audio.share() < 1 {
 			t.Errorf("audio %v", &x.audio)
@@ -62,8 +62,8 @@ func TestShedsWithin200ms(t *testing.T) {
 	})
 }
 
-// On a bottleneck with random loss video is shed early enough that audio is delivered and the
-// queue stays short.
+// At a bottleneck with random loss, video is shed early enough that audio is delivered and the bottleneck queue stays
+// short.
 func TestShedsUnderLossToo(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -77,14 +77,14 @@ func TestShedsUnderLossToo(t *testing.T) {
 		t.Run(fmt.Sprintf("%g %% at %g Mbit/s", 100*c.loss, c.rate/1e6), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ld := load{videos: 8, videoPPS: 210, size: 1198, simulcast: true, audios: 3, warm: 5 * time.Second, measured: 12 * time.Second}
-				wide := conditions{Delay: 50 * ms, Loss: c.loss}
-				narrow := wide
-				narrow.Rate, narrow.Queue = c.rate, int(c.rate/8)
+				fast := conditions{Delay: 50 * ms, Loss: c.loss}
+				slow := fast
+				slow.Rate, slow.Queue = c.rate, int(c.rate/8)
 				var queues []time.Duration
 				var shed, longest time.Duration
-				x := deliver(t, wide, ld, func(p *pair, at time.Duration) {
+				x := deliver(t, fast, ld, func(p *pair, at time.Duration) {
 					if at.Truncate(20*ms) == 5*time.Second {
-						p.set(p.a.host, p.b.host, narrow)
+						p.set(p.a.host, p.b.host, slow)
 					}
 					backlog := p.backlog()
 					longest = max(longest, backlog)

@@ -10,40 +10,41 @@ import (
 	"maille/relay/udp"
 )
 
-// socket lets QUIC and direct datagrams share a UDP socket, and moves several packets in one system
-// call (relay/udp), because that costs more than all else that is done for a packet. quic-go itself
-// batches only full packets of one connection.
+// socket lets QUIC and direct datagrams share a UDP socket. It batches packets (see relay/udp), because a system call
+// costs more than all other processing of a packet, and quic-go itself only batches full-size packets of a single
+// connection.
 //
-// Write errors are counted and not returned, because they may concern another peer. QUIC treats the
-// packet as lost.
+// Write errors are counted rather than returned, because they may relate to a different peer. QUIC treats the packet as
+// lost.
 type socket struct {
-	net.PacketConn // for its address and deadlines
+	net.PacketConn // provides the local address and deadlines
 	udp            *udp.Socket
 	direct         func(b []byte, at int64)
 
-	// QUIC's reading goroutine alone touches the fields below.
+	// The fields below are accessed only by QUIC's read goroutine.
 	datagrams [64]udp.Datagram
-	next, n   int // range of datagrams that were not returned yet
+	next, n   int // datagrams[next:n] have not been returned yet
 
 	mu      sync.RWMutex // guards senders
 	senders map[netip.AddrPort]sender
 }
 
-// sender is where packets come from.
+// sender is a remote address from which packets have been received.
 type sender struct {
-	addr *net.UDPAddr // kept, because a new one for each packet would be an allocation
-	to   netip.Addr   // the address of this node that it uses, from which it must be answered
+	addr *net.UDPAddr // cached to avoid an allocation per packet
+	to   netip.Addr   // local address that it sends to; replies must come from this address
 }
 
-// maxSenders bounds the addresses that are remembered. Anyone can forge them.
+// maxSenders limits the size of the address cache, because source addresses can be spoofed.
 const maxSenders = 4096
 
-// newSocket passes direct datagrams to direct, with the time at which the kernel received them.
+// newSocket returns a socket that calls direct with each direct datagram and its kernel receive timestamp.
 func newSocket(conn net.PacketConn, direct func(b []byte, at int64)) *socket {
 	return &socket{PacketConn: conn, udp: udp.New(conn, relay.Now), direct: direct, senders: make(map[netip.AddrPort]sender)}
 }
 
-// forQUIC returns the socket with the options that QUIC sets, if the system has them.
+// forQUIC returns the socket for use by quic-go, exposing the raw connection if there is one so that quic-go can set
+// socket options.
 func (s *socket) forQUIC() net.PacketConn {
 	if c, ok := s.PacketConn.(*net.UDPConn); ok {
 		return struct {
@@ -54,7 +55,7 @@ func (s *socket) forQUIC() net.PacketConn {
 	return s
 }
 
-// ReadFrom returns the next packet of QUIC.
+// ReadFrom returns the next QUIC packet.
 func (s *socket) ReadFrom(b []byte) (int, net.Addr, error) {
 	for {
 		if s.next == s.n {
@@ -90,7 +91,7 @@ func (s *socket) sender(d *udp.Datagram) *net.UDPAddr {
 	return addr
 }
 
-// WriteTo sends a packet of QUIC.
+// WriteTo sends a QUIC packet.
 func (s *socket) WriteTo(b []byte, to net.Addr) (int, error) {
 	m := udp.Message{B: b}
 	if a, ok := to.(*net.UDPAddr); ok {
@@ -103,6 +104,7 @@ func (s *socket) WriteTo(b []byte, to net.Addr) (int, error) {
 	return len(b), nil
 }
 
-// SetReadBuffer and SetWriteBuffer are called by quic-go. relay/udp has set the buffers.
+// SetReadBuffer and SetWriteBuffer are called by quic-go. They do nothing, because relay/udp has already set the buffer
+// sizes.
 func (s *socket) SetReadBuffer(int) error  { return nil }
 func (s *socket) SetWriteBuffer(int) error { return nil }

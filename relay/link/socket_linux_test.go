@@ -38,7 +38,7 @@ func TestSocketKeepsPackets(t *testing.T) {
 				for i := range b {
 					b[i] = byte(rng.Uint32())
 				}
-				b[0] |= 0x40 // as in every packet of QUIC
+				b[0] |= 0x40 // the fixed bit of a QUIC packet
 				want = append(want, b)
 				if _, err := out.WriteTo(b, dst); err != nil {
 					t.Fatal(err)
@@ -69,8 +69,8 @@ func (r reader) next() []byte {
 	return b[:n]
 }
 
-// A node with several addresses answers from the one that its peer used.
-func TestSocketAnswersFromTheAddressAsked(t *testing.T) {
+// A node with several addresses replies from the address that the peer sent to.
+func TestSocketRepliesFromDestinationAddress(t *testing.T) {
 	for _, c := range []struct{ network, asked string }{{"udp4", "127.0.0.2"}, {"udp", "127.0.0.2"}, {"udp", "::1"}} {
 		host, peer := listenLoopback(t, c.network, ":0"), listenLoopback(t, c.network, ":0")
 		s := newSocket(host, nil)
@@ -91,8 +91,8 @@ func TestSocketAnswersFromTheAddressAsked(t *testing.T) {
 	}
 }
 
-// Packets that the kernel refuses are counted by reason. The write returns no error, which QUIC
-// would attribute to another peer.
+// Packets that the kernel rejects are counted by reason. WriteTo does not return an error, because QUIC might attribute
+// it to a different peer.
 func TestUnsentIsCounted(t *testing.T) {
 	from, to := listenLoopback(t, "udp4", "127.0.0.1:0"), listenLoopback(t, "udp4", "127.0.0.1:0")
 	out := newSocket(from, nil)
@@ -108,29 +108,29 @@ func TestUnsentIsCounted(t *testing.T) {
 		t.Errorf("unsent %s, want %s", got, want)
 	}
 	if got := (reader{t, newSocket(to, nil)}).next(); len(got) != 100 {
-		t.Errorf("what could be sent came as %d bytes", len(got))
+		t.Errorf("the valid packet arrived with %d bytes", len(got))
 	}
 }
 
-// Direct datagrams are passed on with the time at which the kernel received them, however late they
-// are read. QUIC does not see them.
-func TestSocketTellsWhenDirectDatagramsCame(t *testing.T) {
+// Direct datagrams are delivered with their kernel receive timestamp, no matter how late they are read. They are not
+// passed to QUIC.
+func TestSocketTimestampsDirectDatagrams(t *testing.T) {
 	from, to := listenLoopback(t, "udp4", "127.0.0.1:0"), listenLoopback(t, "udp4", "127.0.0.1:0")
-	var came []int64
+	var arrivals []int64
 	out := newSocket(from, nil)
-	in := newSocket(to, func(_ []byte, at int64) { came = append(came, at) })
+	in := newSocket(to, func(_ []byte, at int64) { arrivals = append(arrivals, at) })
 	dst := to.LocalAddr().(*net.UDPAddr)
 	datagram := make([]byte, 100)
 	datagram[0] = directType
 	r := reader{t, in}
-	// The kernel starts to record times a moment after it is asked to, and the two clocks are
-	// read one after the other.
+	// The kernel starts timestamping packets slightly after the option is enabled, and the two clocks are not read at
+	// exactly the same time.
 	const late, slack, tries = int64(20 * time.Millisecond), int64(10 * time.Millisecond), 100
 	for try := 1; ; try++ {
 		before := relay.Now()
 		out.udp.Write([]udp.Message{{B: datagram, To: dst.AddrPort()}})
 		after := relay.Now()
-		for relay.Now() < after+late { // the process is paused
+		for relay.Now() < after+late { // simulate a paused process
 		}
 		if _, err := out.WriteTo([]byte("packet"), dst); err != nil {
 			t.Fatal(err)
@@ -138,10 +138,10 @@ func TestSocketTellsWhenDirectDatagramsCame(t *testing.T) {
 		if got := r.next(); string(got) != "packet" {
 			t.Fatalf("%q was read", got)
 		}
-		if len(came) != try {
-			t.Fatalf("%d came of %d", len(came), try)
+		if len(arrivals) != try {
+			t.Fatalf("%d came of %d", len(arrivals), try)
 		}
-		if at := came[try-1]; at >= before-slack && at <= after+slack {
+		if at := arrivals[try-1]; at >= before-slack && at <= after+slack {
 			return
 		} else if try == tries {
 			t.Fatalf("came at %d, sent between %d and %d", at, before, after)

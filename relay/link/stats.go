@@ -18,7 +18,7 @@ type counters struct {
 	refusedPulls   atomic.Uint64
 	excess         atomic.Uint64
 	offersLost     atomic.Uint64
-	demand         atomic.Uint64 // float64 bits of bytes per second
+	demand         atomic.Uint64 // bytes per second, stored as math.Float64bits
 	drops          relay.Drops
 }
 
@@ -26,42 +26,41 @@ type counters struct {
 type Stats struct {
 	Peer string
 	RTT  time.Duration
-	// Lanes is how many QUIC connections carry media: 1 or, while it uses direct datagrams, 0.
+	// Lanes is the number of QUIC connections that carry media: 0 while direct datagrams are in use, otherwise 1.
 	Lanes int
 	Sent  Traffic
 	// Received counts all packets that arrived, including duplicates and repairs.
 	Received Traffic
-	// Arrived and Lost count the sent datagrams as the peer reported them.
+	// Arrived and Lost count the sent datagrams that the peer reported as received and as lost.
 	Arrived, Lost uint64
-	// Loss is the recent share of lost datagrams, Queue the queueing delay on the path, and Cap
-	// the rate limit of the link in bytes per second, 0 for none.
+	// Loss is the recent datagram loss rate, Queue is the queueing delay on the path, and Cap is the link's rate limit
+	// in bytes per second (0 if unlimited).
 	Loss  float64
 	Queue time.Duration
 	Cap   float64
-	// Doubled counts copies of audio packets, sent to compensate for loss.
+	// Doubled counts redundant copies of audio packets, sent to compensate for loss.
 	Doubled uint64
 	// Demand is the rate of the layers that the peer wants, shed ones included, in bytes per
 	// second over the last 200 ms.
 	Demand float64
-	// Asked counts the packets whose repair was requested, once per request, and RepairsLate
-	// those that arrived after they were given up. Of the peer's requests, Answered counts the
-	// packets that were sent again, and RepairMisses those that were no longer in the ring.
+	// Asked counts packets that this node requested a repair for, once per request. RepairsLate counts repairs that
+	// arrived after this node had given up on them. Answered counts packets retransmitted at the peer's request, and
+	// RepairMisses counts requested packets that were no longer in the ring buffer.
 	Asked, RepairsLate, Answered, RepairMisses uint64
 	// Excess counts packets that the peer requested beyond its budget.
 	Excess uint64
-	// OffersLost counts messages of Offer that were dropped for newer ones.
+	// OffersLost counts messages passed to Offer that were dropped in favor of newer ones.
 	OffersLost uint64
-	// RefusedPulls counts the tracks that were refused to the peer, Refusals the same by
-	// reason.
+	// RefusedPulls counts the peer's track requests that were refused. Refusals breaks them down by reason.
 	RefusedPulls uint64
 	Refusals     map[string]uint64
-	// Drops counts packets by relay.Drop, both those that were not sent (queue_full, shed,
-	// send, too_large) and those that arrived and were dropped.
+	// Drops counts dropped packets by relay.Drop reason. It covers both outgoing packets (queue_full, shed, send,
+	// too_large) and incoming ones.
 	Drops   map[string]uint64
 	Streams []StreamStats
 }
 
-// Traffic counts one direction. Bytes are payload bytes of datagrams.
+// Traffic holds the counters for one direction. Bytes counts datagram payload only.
 type Traffic struct{ Datagrams, Packets, Bytes uint64 }
 
 // StreamStats are the counters of one track in the session.
@@ -72,9 +71,9 @@ type StreamStats struct {
 	Outgoing       bool
 	Layers         relay.LayerSet
 	Packets, Bytes uint64
-	// Of an incoming track, Lost counts packets that were never repaired, Repaired those that
-	// arrived on request, and Duplicates those that arrived again. Of an outgoing one, Repaired
-	// counts packets that were sent again.
+	// For an incoming track, Lost counts packets that were never repaired, Repaired counts packets recovered by
+	// retransmission, and Duplicates counts packets received more than once. For an outgoing track, Repaired counts
+	// retransmitted packets.
 	Lost, Repaired, Duplicates uint64
 	// Shed counts packets that the sender dropped.
 	Shed uint64

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// streams holds the streams of one direction by their handles, which the receiving node chooses.
+// streams maps handles to the streams of one direction. The receiving node assigns the handles.
 type streams[S comparable] struct {
 	mu       sync.RWMutex // guards the fields below
 	byHandle map[uint16]S
@@ -29,7 +29,7 @@ func (t *streams[S]) all() []S {
 	return slices.Collect(maps.Values(t.byHandle))
 }
 
-// remove returns false if the stream was removed before.
+// remove removes the stream. It returns false if the stream was already removed.
 func (t *streams[S]) remove(handle uint16, s S) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -40,7 +40,7 @@ func (t *streams[S]) remove(handle uint16, s S) bool {
 	return true
 }
 
-// end returns all streams, for the caller to end.
+// end prevents new streams from being added and returns the existing ones, which the caller must close.
 func (t *streams[S]) end(err error) []S {
 	t.mu.Lock()
 	t.ended = err

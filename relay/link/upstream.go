@@ -16,14 +16,14 @@ import (
 // incomingStreams holds the streams that this node receives.
 type incomingStreams struct {
 	streams[*Upstream]
-	next uint16 // the handle that is tried next; guarded by mu
+	next uint16 // last handle assigned; guarded by mu
 }
 
-// There are twice as many handles as streams, used in turn, so that late packets of an ended
+// There are twice as many handles as streams, and they are assigned round-robin, so that late packets from a closed
 // stream do not reach a new one.
 const handles = 2 * maxStreams
 
-// add gives the stream a free handle.
+// add assigns a free handle to the stream and registers it.
 func (t *incomingStreams) add(u *Upstream) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -49,13 +49,13 @@ type Upstream struct {
 
 	done chan struct{}
 
-	mu           sync.Mutex // guards the fields below
-	layers       relay.LayerSet
-	toldWatchers int   // watchers that the peer knows of
-	err          error // why the stream ended
+	mu               sync.Mutex // guards the fields below
+	layers           relay.LayerSet
+	reportedWatchers int   // watcher count last sent to the peer
+	err              error // why the stream ended
 
 	encodings [relay.MaxSpatial]struct {
-		sync.Mutex // guards the fields below and keeps the order of pushed packets
+		sync.Mutex // guards the fields below and keeps pushed packets in order
 		*repair.Chain
 		ssrc      uint32
 		inspector *codec.Inspector
@@ -66,17 +66,17 @@ type Upstream struct {
 	inGapList    atomic.Bool // in repairRequests.withGaps
 }
 
-// Pull asks the peer for a track and pushes its packets into the track into. The returned
-// Upstream becomes the source of into, which tells it the demand. Packets arrive once the
-// demand is more than relay.NoLayers. Pull never fails: if the peer refuses, the track ends or
-// the session is lost, Done closes and Err returns the reason.
+// Pull requests a track from the peer and pushes its packets into the local track into. The returned Upstream becomes
+// that track's source and receives its layer demand. Packets start to arrive once the demand is not relay.NoLayers.
+// Pull itself never fails: if the peer refuses, the track ends or the session is lost, Done is closed and Err returns
+// the reason.
 func (s *Session) Pull(ref TrackRef, into *track.Track) *Upstream {
 	u := &Upstream{s: s, ref: ref, track: into, done: make(chan struct{})}
 	if err := s.incoming.add(u); err != nil {
 		u.finish(err)
 		return u
 	}
-	s.tell(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
+	s.sendControl(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
 		Handle: uint32(u.handle), Track: ref.message(s.endpoint.cfg.Self),
 	}}})
 	into.SetSource(u)
@@ -98,30 +98,30 @@ func (u *Upstream) Err() error {
 	return u.err
 }
 
-// Demand implements relay.Source. The stream stays open at relay.NoLayers.
+// Demand implements relay.Source. The stream stays open even if layers is relay.NoLayers.
 func (u *Upstream) Demand(layers relay.LayerSet) {
 	watchers := u.track.Stats().Sinks
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.layers != layers {
-		u.tellDemand(layers, watchers)
+		u.sendDemand(layers, watchers)
 	}
 }
 
-// tellWatchers tells the peer how many sinks watch, if that number has changed.
-func (u *Upstream) tellWatchers() {
+// reportWatchers sends the number of local sinks to the peer if it has changed.
+func (u *Upstream) reportWatchers() {
 	watchers := u.track.Stats().Sinks
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.layers != relay.NoLayers && u.toldWatchers != watchers {
-		u.tellDemand(u.layers, watchers)
+	if u.layers != relay.NoLayers && u.reportedWatchers != watchers {
+		u.sendDemand(u.layers, watchers)
 	}
 }
 
-func (u *Upstream) tellDemand(layers relay.LayerSet, watchers int) {
+func (u *Upstream) sendDemand(layers relay.LayerSet, watchers int) {
 	if u.err == nil {
-		u.layers, u.toldWatchers = layers, watchers
-		u.s.tell(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
+		u.layers, u.reportedWatchers = layers, watchers
+		u.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
 			Handle: uint32(u.handle), Layers: uint32(layers), Watchers: uint32(watchers),
 		}}})
 	}
@@ -132,20 +132,20 @@ func (u *Upstream) Keyframe(spatial uint8) {
 	if u.Err() != nil {
 		return
 	}
-	u.s.tell(&linkpb.Control{Body: &linkpb.Control_Keyframe{Keyframe: &linkpb.Keyframe{
+	u.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Keyframe{Keyframe: &linkpb.Keyframe{
 		Handle: uint32(u.handle), Spatial: uint32(spatial),
 	}}})
 }
 
-// Close ends the stream. The track keeps the packets that it has. Close must not be called from
-// within a Push of the track.
+// Close ends the stream. The track keeps the packets that it has already received. Close must not be called from within
+// the track's Push.
 func (u *Upstream) Close() {
 	if u.finish(ErrClosed) {
-		u.s.tell(&linkpb.Control{Body: &linkpb.Control_Closed{Closed: &linkpb.Closed{Handle: uint32(u.handle)}}})
+		u.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Closed{Closed: &linkpb.Closed{Handle: uint32(u.handle)}}})
 	}
 }
 
-// finish returns false if the stream had ended before.
+// finish ends the stream with err. It returns false if the stream had already ended.
 func (u *Upstream) finish(err error) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -191,8 +191,7 @@ func (u *Upstream) receiveFrame(f *wire.Frame, now int64) {
 	u.track.Push(p)
 }
 
-// assemble returns the packet of a frame. For half of a split packet it returns nil until both
-// halves have arrived.
+// assemble returns the packet contained in a frame. For a split packet, it returns nil until both halves have arrived.
 func (u *Upstream) assemble(f *wire.Frame) *relay.Packet {
 	if f.Part == wire.Whole {
 		p := relay.NewPacket()

@@ -12,13 +12,13 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// An older node dials several connections for its media. One is read, the others are refused
-// before they are answered, because the node then waits before it tries again.
-func TestOlderPeerDialsMediaConnections(t *testing.T) {
+// A legacy node dials several media connections. One is accepted. The others are refused before the welcome is sent,
+// which makes the node back off before it retries.
+func TestLegacyPeerDialsMediaConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t)
 		defer s.stop()
-		s.r.enter()
+		s.r.connect()
 		if _, _, err := s.r.dial(linkpb.Hello_KIND_LANE); err == nil {
 			t.Error("a second media connection was accepted")
 		}
@@ -40,9 +40,9 @@ func TestOlderPeerDialsMediaConnections(t *testing.T) {
 	})
 }
 
-// An older node that was dialed sends video only once it has a media connection, which this node
-// opens, and opens again when it ends.
-func TestOlderPeerGetsAMediaConnection(t *testing.T) {
+// A legacy node that accepted the session sends video only once it has a media connection. This node opens that
+// connection and reopens it when it closes.
+func TestLegacyPeerGetsMediaConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, ca := newNetwork(t, 1), newTestCA(t)
 		a := startNode(t, n, ca.issue(t, "a"), "a", "10.0.0.1")
@@ -94,9 +94,9 @@ func TestOlderPeerGetsAMediaConnection(t *testing.T) {
 	})
 }
 
-// Nodes that know a list of nodes instead of the sender of a request for a track write and expect
-// these bytes: an empty list makes them refuse it.
-func TestOlderNodesReadRequestsForTracks(t *testing.T) {
+// Older nodes have a list of nodes in place of the sender field of a track request. They send and expect exactly these
+// bytes, and refuse a request whose list is empty.
+func TestTrackRequestIsBackwardCompatible(t *testing.T) {
 	b, err := proto.Marshal(TrackRef{Room: "r", ID: "TR_v"}.message("paris"))
 	if want := "\n\x01r\x12\x04TR_v\x1a\x05paris"; err != nil || string(b) != want {
 		t.Errorf("%q, %v; want %q", b, err, want)

@@ -8,8 +8,8 @@ import (
 	"maille/relay/track"
 )
 
-// A peer that wants every layer gets no packet with Omitted set.
-func TestOmittedOnlyWhereLeftOut(t *testing.T) {
+// Omitted is never set on packets sent to a peer that subscribes to every layer.
+func TestOmittedBefore(t *testing.T) {
 	o := &outStream{track: track.New("TR_A", relay.Audio, "audio/opus")}
 	p := relay.NewPacket()
 	defer p.Release()

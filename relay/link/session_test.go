@@ -13,8 +13,8 @@ import (
 	"maille/relay"
 )
 
-// After a thousand cuts of the path no goroutine and no memory is left behind.
-func TestThousandCutsLeaveNothing(t *testing.T) {
+// A thousand network outages leak no goroutines and no memory.
+func TestReconnectsDoNotLeak(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -27,8 +27,8 @@ func TestThousandCutsLeaveNothing(t *testing.T) {
 		p := newPair(t, good)
 		defer p.stop()
 		origin, here := p.track("TR_v", relay.Video)
-		came := 0
-		here.Attach(sinkFunc(func(*relay.Packet) { came++ }), relay.AllLayers)
+		received := 0
+		here.Attach(sinkFunc(func(*relay.Packet) { received++ }), relay.AllLayers)
 		p.b.mu.Lock()
 		p.b.onUp = func(s *Session) {
 			s.Pull(TrackRef{Room: "r", ID: "TR_v"}, here)
@@ -41,13 +41,13 @@ func TestThousandCutsLeaveNothing(t *testing.T) {
 		count := func() (goroutines int, bytes uint64) {
 			p.a.mu.Lock()
 			p.b.mu.Lock()
-			for _, n := range []*node{p.a, p.b} { // the test's own records do not count
+			for _, n := range []*node{p.a, p.b} { // exclude the test's own bookkeeping
 				n.ups, n.downs = nil, nil
 				clear(n.messages)
 			}
 			p.b.mu.Unlock()
 			p.a.mu.Unlock()
-			settle(15 * time.Second) // QUIC keeps state of closed connections for a while
+			settle(15 * time.Second) // QUIC retains state for closed connections for a while
 			return runtime.NumGoroutine(), heap()
 		}
 		var goroutines int
@@ -57,17 +57,17 @@ func TestThousandCutsLeaveNothing(t *testing.T) {
 				goroutines, bytes = count()
 			}
 			p.sessions(t)
-			before := came
+			before := received
 			for range 5 {
 				seq++
 				origin.Push(fill(seq, 1000))
 				time.Sleep(5 * ms)
 			}
 			settle(50 * ms)
-			if came > before {
+			if received > before {
 				served++
 			}
-			if i%10 == 0 { // most sessions are closed at once, to save time; every tenth ends by silence
+			if i%10 == 0 { // every tenth session times out; the rest are closed directly to save time
 				p.both(p.a.host, p.b.host, cut)
 				settle(1300 * ms)
 				p.both(p.a.host, p.b.host, good)
@@ -93,7 +93,7 @@ func TestThousandCutsLeaveNothing(t *testing.T) {
 }
 
 // End-to-end encrypted payloads cross the link unchanged and in order, whether split or not.
-func TestEncryptedPayloadsCrossUnchanged(t *testing.T) {
+func TestEncryptedPayloadsArriveUnchanged(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -152,12 +152,11 @@ func TestEncryptedPayloadsCrossUnchanged(t *testing.T) {
 	}
 }
 
-// A peer that reads none of its many channels loses its session before they hold too much
-// memory.
-func TestChannelsAreBoundedTogether(t *testing.T) {
+// If a peer reads none of its many channels, the session ends before their combined queues use too much memory.
+func TestTotalChannelBytesAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t)
-		s.r.enter()
+		s.r.connect()
 		settle(100 * ms)
 		sa := s.m.Session("a")
 		msg := make([]byte, maxMessage)

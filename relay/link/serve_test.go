@@ -22,9 +22,9 @@ func (s *source) asked() int {
 	return len(s.keyframes)
 }
 
-// A room whose tracks take long to open does not delay other rooms. Requests for its tracks are
-// remembered meanwhile.
-func TestSlowRoomDelaysNoOther(t *testing.T) {
+// A room whose tracks are slow to open does not delay other rooms. Requests for its tracks are deferred until they are
+// open.
+func TestSlowRoomDoesNotDelayOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 10 * ms})
 		defer p.stop()
@@ -53,7 +53,7 @@ func TestSlowRoomDelaysNoOther(t *testing.T) {
 		tap.Keyframe(1)
 		tap.Want(relay.Layer(1, 0))
 		gone.Close()
-		settle(2 * time.Second) // until the reduced demand is sent
+		settle(2 * time.Second) // wait for the reduced demand to be sent
 
 		there, _ := pull("other", "TR_fast")
 		there.Attach(sinkFunc(func(*relay.Packet) {}), relay.AllLayers)
@@ -64,19 +64,19 @@ func TestSlowRoomDelaysNoOther(t *testing.T) {
 		close(gate)
 		settle(100 * ms)
 		if got := slow.wanted(); got == relay.NoLayers {
-			t.Error("the track that took long is not asked for")
+			t.Error("the slow track is not asked for")
 		}
 		if slow.asked() == 0 {
-			t.Error("the keyframe asked for meanwhile is forgotten")
+			t.Error("the keyframe request made while opening was lost")
 		}
 		if got := origins["TR_left"].wanted(); got != relay.NoLayers {
-			t.Errorf("a track let go of meanwhile is asked for %v", got)
+			t.Errorf("a track that was closed while opening has demand %v", got)
 		}
 		if err := none.Err(); !errors.Is(err, ErrRefused) {
 			t.Errorf("a track that is not there: %v", err)
 		}
 		if err := up.Err(); err != nil {
-			t.Errorf("the track that took long has ended: %v", err)
+			t.Errorf("the slow track has ended: %v", err)
 		}
 		for _, tr := range []*track.Track{here, left, there, p.a.tracks["TR_slow"], p.a.tracks["TR_left"], p.a.tracks["TR_fast"]} {
 			tr.Close()
