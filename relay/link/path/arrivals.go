@@ -8,40 +8,39 @@ import (
 	"maille/relay/wire"
 )
 
-// Arrived datagrams are reported every ReportEvery, or as soon as reportFull have arrived. A
-// report takes some 100 bytes and wakes both nodes, so two are at least reportApart apart.
+// Received datagrams are reported every ReportEvery, or as soon as reportFull of them have arrived. A report costs
+// about 100 bytes and wakes both nodes, so reports are at least minReportInterval apart.
 const (
-	ReportEvery = int64(25 * time.Millisecond)
-	reportFull  = 768
-	reportApart = int64(5 * time.Millisecond)
-	// MaxReported bounds the datagrams that are reported at once, in several reports. So many
-	// may arrive while this process is paused.
+	ReportEvery       = int64(25 * time.Millisecond)
+	reportFull        = 768
+	minReportInterval = int64(5 * time.Millisecond)
+	// MaxReported is the maximum number of datagrams reported at one time, split across several reports. That many can
+	// arrive while this process is paused.
 	MaxReported = 4 * wire.MaxReport
-	// A datagram is repeated in all reports for at least reportAgainFor, so that lost reports
-	// do not look like lost media.
-	reportAgainFor = int64(80 * time.Millisecond)
-	// maxPastReports bounds the reports that repeat one datagram.
+	// A datagram is included in every report for at least reportRepeatTime, so that lost reports are not mistaken for
+	// lost media.
+	reportRepeatTime = int64(80 * time.Millisecond)
+	// maxPastReports limits how many reports repeat the same datagram.
 	maxPastReports = 8
 )
 
-// Arrivals holds the arrived datagrams by link sequence number until they have been reported
-// often enough.
+// Arrivals records received datagrams by link sequence number until they have been reported often enough.
 type Arrivals struct {
 	mu          sync.Mutex // guards the fields below
 	ring        [2 * MaxReported]arrival
 	newest      uint16
-	begun       bool
-	unreported  int    // datagrams that came since the last report
+	started     bool
+	unreported  int    // datagrams received since the last report
 	dueAt       int64  // when the next report is due
-	reportedAt  int64  // when the last report left
-	nextCheck   int64  // when maintain looks at the log next without being woken
-	firstSeq    uint16 // first number of the next report
+	reportedAt  int64  // when the last report was sent
+	nextCheck   int64  // when the caller will next call Due without being woken
+	firstSeq    uint16 // first sequence number of the next report
 	lateCount   uint16 // datagrams that arrived too late for any report
 	reports     [maxPastReports]pastReport
 	reportCount int
 }
 
-// pastReport is where a report that was sent ended, and when that was.
+// pastReport records the end of a sent report's sequence number range and when the report was sent.
 type pastReport struct {
 	end uint16
 	at  int64
@@ -53,16 +52,16 @@ type arrival struct {
 	at  uint32
 }
 
-// Note records a datagram that arrived at a time. It returns true if maintain must be woken
-// because a report is due before nextCheck.
+// Note records that datagram seq arrived at time at. It returns true if the reporting goroutine must be woken because a
+// report is now due before nextCheck.
 func (a *Arrivals) Note(seq uint16, at, now int64) (wake bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !a.begun {
-		a.begun, a.newest, a.firstSeq, a.dueAt = true, seq, seq, now
+	if !a.started {
+		a.started, a.newest, a.firstSeq, a.dueAt = true, seq, seq, now
 	}
 	if int16(seq-a.newest) > 0 {
-		// The slots of skipped numbers still hold those of the round before.
+		// The slots of skipped sequence numbers still hold entries from the previous pass through the ring.
 		for q := a.newest + 1; q != seq && seq-q < uint16(len(a.ring)); q++ {
 			a.ring[int(q)%len(a.ring)] = arrival{seq: q}
 		}
@@ -77,7 +76,7 @@ func (a *Arrivals) Note(seq uint16, at, now int64) (wake bool) {
 	case 1:
 		a.dueAt = now + ReportEvery
 	case reportFull:
-		a.dueAt = max(now, a.reportedAt+reportApart)
+		a.dueAt = max(now, a.reportedAt+minReportInterval)
 	default:
 		return false
 	}
@@ -88,15 +87,15 @@ func (a *Arrivals) Note(seq uint16, at, now int64) (wake bool) {
 	return true
 }
 
-// Due returns when the next report is due. While datagrams arrive, it returns a time within
-// ReportEvery, so that note rarely has to wake maintain.
+// Due returns when the next report is due. While datagrams are arriving, it returns a time within ReportEvery, so that
+// Note rarely has to wake the reporting goroutine.
 func (a *Arrivals) Due(now int64) (at int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch {
 	case a.unreported > 0:
 		at = a.dueAt
-	case a.begun && now-a.reportedAt < 2*ReportEvery:
+	case a.started && now-a.reportedAt < 2*ReportEvery:
 		at = now + ReportEvery
 	default:
 		at = relay.Never
@@ -125,7 +124,7 @@ func (a *Arrivals) NextReport(now int64, dst []wire.Arrival) (base, late uint16,
 		}
 	}
 	old := 0
-	for old < a.reportCount && (now-a.reports[old].at >= reportAgainFor || a.reportCount == maxPastReports && old == 0) {
+	for old < a.reportCount && (now-a.reports[old].at >= reportRepeatTime || a.reportCount == maxPastReports && old == 0) {
 		a.firstSeq = a.reports[old].end
 		old++
 	}

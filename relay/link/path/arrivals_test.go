@@ -35,9 +35,9 @@ func TestArrivalsAreReportedTwice(t *testing.T) {
 	}
 }
 
-// Several reports follow a burst at once, and some of its datagrams arrive after them. Those are not
-// reported as lost.
-func TestOvertakenIsNotReportedLost(t *testing.T) {
+// A burst triggers several reports in quick succession. Reordered datagrams of the burst that arrive after those
+// reports are not reported as lost.
+func TestReorderedDatagramIsNotReportedLost(t *testing.T) {
 	var a Arrivals
 	now := int64(time.Hour)
 	base := uint16(0)

@@ -1,4 +1,4 @@
-// Package path knows what a path between two nodes carries: loss, delay, rate and size of
-// datagrams, from what the peer reports of them. It decides which layers are sent where that is too
-// little. It is pure: time is an argument, and nothing is sent here.
+// Package path estimates the properties of the network path between two nodes from the peer's arrival reports: loss,
+// delay, capacity and maximum datagram size. When the capacity is insufficient, it decides which layers to send. The
+// package does no I/O and takes the current time as an argument.
 package path

@@ -2,11 +2,11 @@ package path
 
 import "maille/relay/leaky"
 
-// Limiter is a leaky bucket whose rate and size follow the path. What may not wait (audio)
-// passes without asking; what may wait then waits longer.
+// Limiter is a leaky bucket with an adjustable rate and burst size. Traffic that must not be delayed (audio) is charged
+// to it without waiting, which makes other traffic wait longer.
 type Limiter struct {
 	bucket leaky.Bucket
-	rate   float64 // bytes per second; 0 is no limit
+	rate   float64 // bytes per second; 0 means unlimited
 	burst  float64 // bytes
 }
 
@@ -18,16 +18,16 @@ func (l *Limiter) Set(rate, burst float64, now int64) {
 	l.rate, l.burst = rate, burst
 }
 
-// Room returns how many bytes may leave now; less than 0 after more left than was allowed.
+// Room returns how many bytes may be sent now. It is negative if the limit has been exceeded.
 func (l *Limiter) Room(now int64) float64 { return l.burst - l.bucket.Level(now, l.rate) }
 
-// Take counts bytes that leave.
+// Take charges n sent bytes to the limiter.
 func (l *Limiter) Take(n int, now int64) {
 	const longestDebt = 0.25 // seconds
 	l.bucket.AddUpTo(l.burst+longestDebt*l.rate, float64(n), now, l.rate)
 }
 
-// Wait returns how long it takes until there is room, in nanoseconds.
+// Wait returns the time until more bytes may be sent, in nanoseconds.
 func (l *Limiter) Wait(now int64) int64 {
 	if l.rate == 0 || l.Room(now) > 0 {
 		return 0
@@ -35,5 +35,5 @@ func (l *Limiter) Wait(now int64) int64 {
 	return int64(l.bucket.Wait(now, l.rate, l.burst-1))
 }
 
-// Limits reports whether there is a limit.
+// Limits reports whether a rate limit is set.
 func (l *Limiter) Limits() bool { return l.rate > 0 }

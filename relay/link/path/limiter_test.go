@@ -14,7 +14,7 @@ func TestLimiterPacesAndPaysBack(t *testing.T) {
 	}
 	l.Take(150, 0)
 	if l.Room(int64(50*ms)) > 0 {
-		t.Error("an overdrawn limiter gives at once")
+		t.Error("an overdrawn limiter has room too early")
 	}
 	if room := l.Room(int64(time.Hour)); room != 100 {
 		t.Errorf("room for %v bytes, more than the burst", room)

@@ -2,43 +2,43 @@ package path
 
 import "time"
 
-// LossTrial finds out whether the link causes its own loss. Direct datagrams are paced by the
-// delay of the path, but a policer drops packets without any delay. So under high loss the link
-// is limited for a while to the rate that arrives. If the loss stays, it is the path's own, and
-// the limit is lifted. It is pure.
+// LossTrial determines whether the link's send rate is the cause of its packet loss. Rate control for direct datagrams
+// is delay-based, but a traffic policer drops packets without adding delay. Under high loss, the link is therefore
+// temporarily limited to the rate at which data is delivered. If the loss persists, it is inherent to the path and the
+// limit is lifted. LossTrial does no I/O.
 type LossTrial struct {
-	recent         [trialOutcomes + 1]tally // ring of the newest decisions
+	recent         [trialOutcomes + 1]tally // ring buffer of the totals passed to recent Decide calls
 	n              int
-	lossyDecisions int     // decisions in a row with high loss
-	startedAt      int64   // when the limit was set, 0 if none is tried
-	loss           float64 // before the limit
-	notBefore      int64   // no trial starts earlier unless the loss has doubled
-	pause          int64
+	lossyDecisions int     // consecutive Decide calls with high loss
+	startedAt      int64   // when the limit was set; 0 if no trial is running
+	loss           float64 // loss rate before the limit was set
+	notBefore      int64   // earliest start of the next trial, unless loss has doubled
+	backoff        int64
 }
 
 const (
-	// Radio links and long paths seldom lose more than trialLoss themselves. Below it, repairs
-	// cost less than a limit.
+	// Wireless links and long-distance paths rarely have inherent loss above trialLoss. Below that rate, repairs cost
+	// less than a rate limit would.
 	trialLoss = 0.1
-	// trialOutcomes decisions distinguish a burst of losses from lasting loss.
+	// Loss must persist for trialOutcomes Decide calls, which distinguishes sustained loss from a burst.
 	trialOutcomes = 5
-	// trialFor is the time of those decisions and a round trip, after which the effect of the
-	// limit shows.
-	trialFor = int64(1400 * time.Millisecond)
-	// If more than ownShare of the loss remains under the limit, the loss is the path's own.
-	ownShare = 0.6
-	// After such a result no trial starts for trialMin, and twice as long each further time up
-	// to trialMax, unless the loss grows by the factor trialMore.
-	trialMin, trialMax = int64(20 * time.Second), int64(5 * time.Minute)
-	trialMore          = 2
+	// trialDuration covers trialOutcomes calls plus a round trip, after which the effect of the limit is visible.
+	trialDuration = int64(1400 * time.Millisecond)
+	// If the loss rate under the limit is still above inherentLossRatio of its previous value, the loss is inherent to
+	// the path.
+	inherentLossRatio = 0.6
+	// After loss has been found to be inherent, further trials back off exponentially from minTrialBackoff to
+	// maxTrialBackoff, unless the loss rate grows by more than retrialLossFactor.
+	minTrialBackoff, maxTrialBackoff = int64(20 * time.Second), int64(5 * time.Minute)
+	retrialLossFactor                = 2
 )
 
-// Decide takes how many datagrams have arrived and been lost since the session began. It is due
-// every 200 ms. limit asks to limit the link to the rate that arrives, forgive to lift that
+// Decide must be called every 200 ms with the total numbers of datagrams delivered and lost since the session started.
+// If limit is true, the caller should limit the link to the delivered rate. If lift is true, it should remove that
 // limit.
-func (t *LossTrial) Decide(now int64, arrived, lost uint64) (limit, forgive bool) {
+func (t *LossTrial) Decide(now int64, arrived, lost uint64) (limit, lift bool) {
 	last := tally{arrived, lost}
-	// An outage is high loss too, but it is reported all at once.
+	// An outage also shows up as high loss, but within a single interval.
 	if t.n > 0 && t.recent[(t.n-1)%len(t.recent)].until(last).loss() > trialLoss/2 {
 		t.lossyDecisions++
 	} else {
@@ -52,30 +52,30 @@ func (t *LossTrial) Decide(now int64, arrived, lost uint64) (limit, forgive bool
 	}
 	loss := window.loss()
 	switch {
-	case t.startedAt != 0 && now-t.startedAt < trialFor:
+	case t.startedAt != 0 && now-t.startedAt < trialDuration:
 	case t.startedAt != 0:
 		t.startedAt = 0
-		if loss < ownShare*t.loss {
-			t.pause, t.notBefore = 0, 0
+		if loss < inherentLossRatio*t.loss {
+			t.backoff, t.notBefore = 0, 0
 			return false, false
 		}
-		t.pause = min(max(2*t.pause, trialMin), trialMax)
-		t.notBefore = now + t.pause
+		t.backoff = min(max(2*t.backoff, minTrialBackoff), maxTrialBackoff)
+		t.notBefore = now + t.backoff
 		return false, true
-	case loss > trialLoss && t.lossyDecisions >= trialOutcomes && (now >= t.notBefore || loss > trialMore*t.loss):
+	case loss > trialLoss && t.lossyDecisions >= trialOutcomes && (now >= t.notBefore || loss > retrialLossFactor*t.loss):
 		t.startedAt, t.loss = now, loss
 		return true, false
 	}
 	return false, false
 }
 
-// Running reports whether a limit is being tried.
+// Running reports whether a trial is in progress.
 func (t *LossTrial) Running() bool { return t.startedAt != 0 }
 
-// tally is how many datagrams have arrived and been lost since the session began.
+// tally holds the total numbers of datagrams delivered and lost since the session started.
 type tally struct{ arrived, lost uint64 }
 
-// outcome is what became of the datagrams of a window.
+// outcome holds the numbers of datagrams delivered and lost within a time window.
 type outcome struct{ arrived, lost float64 }
 
 func (a tally) until(b tally) outcome {

@@ -6,14 +6,13 @@ import (
 	"time"
 )
 
-// A link sends 500 datagrams every 200 ms on a path that loses packets at random, above a rate,
-// or for a moment.
+// A link sends 500 datagrams every 200 ms over paths with random loss, a brief outage, or a traffic policer.
 func TestLossTrial(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		lost func(i, sent int) float64 // share
-		// limited is the number of the 300 decisions after which the link may be limited.
-		least, most int
+		lost func(i, sent int) float64 // fraction of datagrams lost
+		// The link must be rate limited for between minLimited and maxLimited of the 300 intervals.
+		minLimited, maxLimited int
 	}{
 		{"random", func(int, int) float64 { return .2 }, 1, 40},
 		{"little", func(int, int) float64 { return .05 }, 0, 0},
@@ -26,7 +25,7 @@ func TestLossTrial(t *testing.T) {
 			now, arrived, lost, sent, limited := int64(0), uint64(0), uint64(0), 500, 0
 			last := 0
 			for i := range 300 {
-				now += int64(probeEvery)
+				now += int64(probeInterval)
 				share := c.lost(i, sent)
 				last = 0
 				for range sent {
@@ -37,19 +36,19 @@ func TestLossTrial(t *testing.T) {
 					}
 				}
 				arrived += uint64(last)
-				limit, forgive := trial.Decide(now, arrived, lost)
+				limit, lift := trial.Decide(now, arrived, lost)
 				switch {
 				case limit:
 					sent = last
-				case forgive:
+				case lift:
 					sent = 500
 				}
 				if sent < 500 {
 					limited++
 				}
 			}
-			if limited < c.least || limited > c.most {
-				t.Errorf("limited for %v of %v", time.Duration(limited)*probeEvery, 300*probeEvery)
+			if limited < c.minLimited || limited > c.maxLimited {
+				t.Errorf("limited for %v of %v", time.Duration(limited)*probeInterval, 300*probeInterval)
 			}
 		})
 	}

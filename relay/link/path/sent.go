@@ -10,42 +10,41 @@ import (
 	"maille/relay/wire"
 )
 
-// Overhead is what QUIC adds to a datagram: header byte, connection ID, packet number, frame type
-// and tag. Direct datagrams have 2 bytes more.
+// Overhead is the number of bytes that QUIC adds to a datagram: header byte, connection ID, packet number, frame type
+// and tag. The overhead of direct datagrams is 2 bytes larger.
 const Overhead = 1 + 4 + 2 + 1 + 16
 
-// FullPacket is the size of the largest datagram with its overhead.
+// FullPacket is the size of the largest datagram, including overhead.
 const FullPacket = wire.MaxDatagram + Overhead
 
 // lossGain makes lossRate an average over about 500 datagrams.
 const lossGain = 1.0 / 500
 
-// The log starts with room for half a second at 8,000 datagrams a second and grows up to four
-// times as large. Both sizes are powers of two.
-const sentLogSize, sentLogMost = 4096, 16384
+// The ring of sent datagrams initially holds half a second at 8,000 datagrams per second, and can grow to four times
+// that size. Both sizes must be powers of two.
+const sentLogSize, maxSentLogSize = 4096, 16384
 
-// Sent holds the sent datagrams until the peer reports them, and estimates the path from the
-// reports.
+// Sent tracks sent datagrams until the peer reports on them, and estimates the path's properties from those reports.
 type Sent struct {
-	// Arrived and Lost count the datagrams as the peer reported them.
+	// Arrived and Lost count the datagrams that the peer reported as received and as lost.
 	Arrived, Lost atomic.Uint64
 
 	mu   sync.Mutex // guards the fields below
 	ring []sentDatagram
 	next uint16
-	low  uint16 // all numbers before it were reported or given up
+	low  uint16 // all earlier sequence numbers have been reported or declared lost
 	late uint16 // the peer's count of datagrams that arrived too late for any report
 
 	sizer     sizer
 	estimate  bwe.Estimator
 	samples   []bwe.Sample
 	clock     unwrapper
-	lossRate  float64       // recent share of lost datagrams
-	rateLimit atomic.Uint64 // float64 bits of the estimate's cap in bytes per second
-	lossBits  atomic.Uint64 // float64 bits of lossRate
+	lossRate  float64       // recent fraction of lost datagrams
+	rateLimit atomic.Uint64 // the estimator's cap in bytes per second, as math.Float64bits
+	lossBits  atomic.Uint64 // lossRate as math.Float64bits
 }
 
-// RateCap returns what the link may send in bytes per second, 0 for no limit.
+// RateCap returns the link's rate limit in bytes per second, or 0 if it is unlimited.
 func (g *Sent) RateCap() float64 { return math.Float64frombits(g.rateLimit.Load()) }
 
 func (g *Sent) State() (loss float64, queue time.Duration, cap float64) {
@@ -54,14 +53,14 @@ func (g *Sent) State() (loss float64, queue time.Duration, cap float64) {
 	return g.lossRate, g.estimate.Queue(), g.estimate.Cap()
 }
 
-// Delivered returns the bytes per second that arrive at the peer.
+// Delivered returns the rate at which data reaches the peer, in bytes per second.
 func (g *Sent) Delivered() float64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.estimate.Delivered()
 }
 
-// LimitRate limits the link to the rate that arrives now.
+// LimitRate limits the link to the current delivered rate.
 func (g *Sent) LimitRate(now int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -69,7 +68,7 @@ func (g *Sent) LimitRate(now int64) {
 	g.rateLimit.Store(math.Float64bits(g.estimate.Cap()))
 }
 
-// LiftLimit removes the limit of limitRate.
+// LiftLimit removes the limit set by LimitRate.
 func (g *Sent) LiftLimit() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -77,19 +76,19 @@ func (g *Sent) LiftLimit() {
 	g.rateLimit.Store(math.Float64bits(g.estimate.Cap()))
 }
 
-// Loss returns the recent share of lost datagrams.
+// Loss returns the recent fraction of lost datagrams.
 func (g *Sent) Loss() float64 { return math.Float64frombits(g.lossBits.Load()) }
 
 // unwrapper extends the peer's 32-bit ticks to nanoseconds that do not wrap.
 type unwrapper struct {
-	last  uint32
-	total int64
-	begun bool
+	last    uint32
+	total   int64
+	started bool
 }
 
 func (u *unwrapper) at(tick uint32) int64 {
-	if !u.begun {
-		u.begun, u.last, u.total = true, tick, 1<<32
+	if !u.started {
+		u.started, u.last, u.total = true, tick, 1<<32
 	}
 	d := int32(tick - u.last)
 	at := u.total + int64(d)
@@ -103,20 +102,20 @@ type sentDatagram struct {
 	at           int64
 	size         int32
 	seq          uint16
-	fate         fate
-	queuedInQUIC bool // others were waiting in QUIC when it was sent
+	state        deliveryState
+	queuedInQUIC bool // QUIC had a backlog when it was sent
 }
 
-// fate is what the reports say of a datagram.
-type fate uint8
+// deliveryState is a datagram's status according to the peer's reports.
+type deliveryState uint8
 
 const (
-	settled fate = iota // it arrived, or nothing is concluded from it
+	settled deliveryState = iota // delivered, or excluded from the statistics
 	pending
 	lost
 )
 
-// NoteSent records a datagram that is sent and returns its link sequence number.
+// NoteSent records a sent datagram and returns its link sequence number.
 func (g *Sent) NoteSent(size int, queuedInQUIC bool, now int64) (seq uint16) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -125,10 +124,10 @@ func (g *Sent) NoteSent(size int, queuedInQUIC bool, now int64) (seq uint16) {
 	}
 	seq = g.next
 	g.next++
-	if g.slot(seq).fate == pending && len(g.ring) < sentLogMost {
+	if g.slot(seq).state == pending && len(g.ring) < maxSentLogSize {
 		g.grow()
 	}
-	*g.slot(seq) = sentDatagram{at: now, size: int32(size), seq: seq, fate: pending, queuedInQUIC: queuedInQUIC}
+	*g.slot(seq) = sentDatagram{at: now, size: int32(size), seq: seq, state: pending, queuedInQUIC: queuedInQUIC}
 	g.sizer.noteSent(size-Overhead, now)
 	if size := uint16(len(g.ring)); seq-g.low >= size {
 		g.low = seq - size + 1
@@ -147,8 +146,8 @@ func (g *Sent) grow() {
 	}
 }
 
-// Report processes the arrivals of a report. Each datagram is in at least two reports, so
-// unreported ones before the first number of this report are lost.
+// Report processes an arrival report. Each datagram appears in at least two reports, so any datagram before base that
+// is still unacknowledged is considered lost.
 func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -157,10 +156,10 @@ func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 	}
 	if int16(base-g.low) > 0 && int16(g.next-base) >= 0 {
 		for ; g.low != base; g.low++ {
-			if d := g.slot(g.low); d.fate == pending && d.seq == g.low {
-				d.fate = lost
+			if d := g.slot(g.low); d.state == pending && d.seq == g.low {
+				d.state = lost
 				if g.sizer.noteLost(int(d.size)-Overhead, d.at, now) {
-					g.lossRate = 0 // datagrams that were lost for their size say nothing about others
+					g.lossRate = 0 // losses caused by datagram size do not predict further loss
 				}
 				g.Lost.Add(1)
 				g.lossRate += (1 - g.lossRate) * lossGain
@@ -168,7 +167,8 @@ func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 		}
 	}
 	if n := late - g.late; n > 0 && n < sentLogSize {
-		// They came after the last report that could mention them, and were counted as lost.
+		// These datagrams arrived after the last report that could have included them, and were wrongly counted as
+		// lost.
 		g.late = late
 		g.Lost.Add(-min(uint64(n), g.Lost.Load()))
 		g.Arrived.Add(uint64(n))
@@ -181,13 +181,13 @@ func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 		if !a.Got || d.seq != seq {
 			continue
 		}
-		if d.fate == lost {
+		if d.state == lost {
 			g.correctLost(d)
 		}
-		if d.fate != pending {
+		if d.state != pending {
 			continue
 		}
-		d.fate = settled
+		d.state = settled
 		g.sizer.noteArrived(int(d.size)-Overhead, d.at)
 		g.Arrived.Add(1)
 		g.lossRate -= g.lossRate * lossGain
@@ -198,25 +198,25 @@ func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 	g.lossBits.Store(math.Float64bits(g.lossRate))
 }
 
-// correctLost corrects the counts for a datagram that arrived after it was counted as lost. It
-// happens when reports overtake each other because several wait for a processor.
+// correctLost corrects the counters for a datagram that was counted as lost but did arrive. This happens when reports
+// are reordered while several of them wait for the CPU.
 func (g *Sent) correctLost(d *sentDatagram) {
-	d.fate = settled
+	d.state = settled
 	g.Lost.Add(-min(1, g.Lost.Load()))
 	g.Arrived.Add(1)
 	g.lossRate = max(0, g.lossRate-lossGain)
 }
 
-// Clear forgets the datagrams that were not reported yet.
+// Clear discards the datagrams that have not been reported yet.
 func (g *Sent) Clear() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for i := range g.ring {
-		g.ring[i].fate = settled
+		g.ring[i].state = settled
 	}
 }
 
-// NoteDelay passes the transit time of a datagram that waited for no process to the estimate of the path.
+// NoteDelay passes a transit time measurement that is free of scheduling delays to the estimator.
 func (g *Sent) NoteDelay(now, delay int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

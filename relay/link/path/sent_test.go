@@ -7,7 +7,7 @@ import (
 	"maille/relay/wire"
 )
 
-// A report that arrives after later ones corrects what they counted as lost.
+// A report that arrives out of order corrects the losses that were inferred from later reports.
 func TestReportsOutOfOrderLoseNothing(t *testing.T) {
 	g := new(Sent)
 	for i := range 40 {
@@ -19,7 +19,7 @@ func TestReportsOutOfOrderLoseNothing(t *testing.T) {
 	report(0, 10)
 	report(30, 40)
 	if g.Lost.Load() != 20 {
-		t.Fatalf("%d lost, want what no report told of", g.Lost.Load())
+		t.Fatalf("%d lost, want the 20 that were not reported", g.Lost.Load())
 	}
 	report(10, 30)
 	report(10, 30)

@@ -6,73 +6,72 @@ import (
 	"time"
 )
 
-// Shedder decides which layers are not sent while the link carries less than the peer wants. It
-// is pure. A full queue would drop packets of all layers alike and break every picture; without
-// its upper layers the rest arrives complete.
+// Shedder decides which layers to drop (shed) while the peer's demand exceeds the link's capacity. An overflowing queue
+// would drop packets from all layers and corrupt every frame, whereas shedding the upper layers lets the lower ones
+// arrive intact. Shedder does no I/O.
 type Shedder struct {
-	overloadedDecisions int   // decisions in a row with overload
-	overloadedSince     int64 // since when the link has been overloaded
-	calmSince           int64 // since when there was no overload
+	overloadedDecisions int   // consecutive Decide calls with overload
+	overloadedSince     int64 // when the overload started
+	calmSince           int64 // when overload was last seen
 	restoredAt          int64 // when layers were last restored
 	restoreWait         int64 // time without overload before layers are restored; doubles after each failure
-	restoreCount        int   // upper layers to restore together next; 0 for all
-	begun               bool
+	restoreCount        int   // number of upper layers to restore next; 0 means all
+	started             bool
 }
 
 // Layer is one layer of one stream.
 type Layer struct {
-	Handle            uint16 // of the stream
+	Handle            uint16 // identifies the stream
 	Spatial, Temporal uint8
 	Watchers          uint32
-	Rate              float64 // bytes per second, as it arrives at this node
+	Rate              float64 // bytes per second, as received by this node
 	Shed              bool
 }
 
 const (
-	// After baseDecisions, 200 ms each, in overload without any upper layer, whole streams are
-	// shed: some complete pictures are better than all of them broken.
+	// If the overload lasts for baseDecisions intervals of 200 ms after all upper layers have been shed, entire streams
+	// are shed, because a few intact videos are better than all of them being corrupted.
 	baseDecisions = 10
-	// Layers are shed down to shedTo of the capacity and restored up to restoreTo. The gap
-	// between them avoids oscillation.
+	// Layers are shed until the load is at most shedTo of the capacity, and restored as long as it stays within
+	// restoreTo. The hysteresis prevents oscillation.
 	shedTo, restoreTo = 0.9, 0.8
-	// restoreMin covers the round trip of most paths and a probe, so that the effect of
-	// restored layers shows before more are restored.
+	// restoreMin covers the RTT of most paths plus a probe interval, so that the effect of restoring layers is visible
+	// before more are restored.
 	restoreMin = int64(400 * time.Millisecond)
 	restoreMax = int64(15 * time.Second)
-	// Overload within tooSoon after a restoration was caused by it.
-	tooSoon = int64(2 * time.Second)
-	// waitForGrowth bounds how long nothing is shed because a growing window may solve the overload.
-	waitForGrowth = int64(3 * time.Second)
-	// growthWaitEnds is how long the overload must be gone before waitForGrowth starts anew.
-	growthWaitEnds = int64(time.Second)
-	// After settledFor without overload and with all layers restored, past failures are
-	// forgotten.
-	settledFor = int64(10 * time.Second)
+	// Overload that occurs within restoreFailureWindow of a restore is attributed to that restore.
+	restoreFailureWindow = int64(2 * time.Second)
+	// growthTimeout limits how long shedding is postponed in the hope that a growing congestion window will resolve the
+	// overload.
+	growthTimeout = int64(3 * time.Second)
+	// growthTimeout is reset after growthResetDelay without overload.
+	growthResetDelay = int64(time.Second)
+	// Past failures are forgotten after stablePeriod without overload and with all layers restored.
+	stablePeriod = int64(10 * time.Second)
 )
 
-// Decide sets the shed marks of the layers and reports whether any has changed. capacity is in
-// bytes per second, 0 if unknown. growing is true if the capacity will soon rise.
+// Decide updates the Shed field of each layer and reports whether any changed. capacity is in bytes per second, or 0 if
+// unknown. growing is true if the capacity is expected to rise soon.
 func (d *Shedder) Decide(now int64, overloaded, growing bool, capacity float64, layers []Layer) bool {
-	if !d.begun {
-		d.begun, d.calmSince, d.restoredAt, d.restoreWait, d.overloadedSince = true, now, now-tooSoon, restoreMin, now
+	if !d.started {
+		d.started, d.calmSince, d.restoredAt, d.restoreWait, d.overloadedSince = true, now, now-restoreFailureWindow, restoreMin, now
 	}
 	if !overloaded {
 		d.overloadedDecisions = 0
-		if now-d.calmSince > growthWaitEnds {
+		if now-d.calmSince > growthResetDelay {
 			d.overloadedSince = now
 		}
 		return d.restore(now, capacity, layers)
 	}
 	d.calmSince = now
-	if growing && now-d.overloadedSince < waitForGrowth {
+	if growing && now-d.overloadedSince < growthTimeout {
 		d.overloadedDecisions = 0
 		return false
 	}
 	d.overloadedDecisions++
 	d.restoreFailed(now)
 	total := SentRate(layers)
-	// The highest layers are shed first; among equal ones the least watched, then the most
-	// expensive, then the newest.
+	// Shed the highest layers first. Break ties by fewest watchers, then highest bitrate, then newest stream.
 	slices.SortFunc(layers, func(a, b Layer) int {
 		return cmp.Or(cmp.Compare(b.Spatial, a.Spatial), cmp.Compare(b.Temporal, a.Temporal),
 			cmp.Compare(a.Watchers, b.Watchers), cmp.Compare(b.Rate, a.Rate), cmp.Compare(b.Handle, a.Handle))
@@ -89,25 +88,24 @@ func (d *Shedder) Decide(now int64, overloaded, growing bool, capacity float64, 
 		}
 	}
 	if changed {
-		d.overloadedDecisions = 0 // wait for the effect
+		d.overloadedDecisions = 0 // wait for the change to take effect
 	}
 	return changed
 }
 
 func (l *Layer) base() bool { return l.Spatial == 0 && l.Temporal == 0 }
 
-// restoreFailed doubles the wait for the next restoration if the overload follows the last one
-// closely.
+// restoreFailed doubles the wait before the next restore if overload occurred soon after the last one.
 func (d *Shedder) restoreFailed(now int64) {
-	if now-d.restoredAt < tooSoon {
+	if now-d.restoredAt < restoreFailureWindow {
 		d.restoreWait, d.restoreCount = min(2*d.restoreWait, restoreMax), 1
-		d.restoredAt = now - tooSoon // count each restoration once
+		d.restoredAt = now - restoreFailureWindow // count each failed restore only once
 	}
 }
 
-// restore restores the layers that fit, the lowest first. Without a known limit it restores all
-// at once. Otherwise, and after a failure, it restores the base layers together and then one
-// upper layer, two, four and so on, because their cost can only be estimated.
+// restore restores the layers that fit, lowest first. If there is no known capacity limit and no recent failure, it
+// restores all of them together. Otherwise it restores the base layers together and then the upper layers in steps of
+// one, two, four and so on, because their cost can only be estimated.
 func (d *Shedder) restore(now int64, capacity float64, layers []Layer) bool {
 	if now-d.calmSince < d.restoreWait || now-d.restoredAt < restoreMin {
 		return false
@@ -136,7 +134,7 @@ func (d *Shedder) restore(now int64, capacity float64, layers []Layer) bool {
 	switch {
 	case changed:
 		d.restoreCount = 2 * max(d.restoreCount, 1)
-	case whole && now-d.calmSince > settledFor:
+	case whole && now-d.calmSince > stablePeriod:
 		d.restoreCount, d.restoreWait = 0, restoreMin
 	}
 	return changed

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestShedderTakesFromTheTopAndComesBackAsItFits(t *testing.T) {
+func TestShedderShedsTopLayersAndRestores(t *testing.T) {
 	var d Shedder
 	layers := []Layer{
 		{Spatial: 0, Rate: 20},
@@ -27,7 +27,7 @@ func TestShedderTakesFromTheTopAndComesBackAsItFits(t *testing.T) {
 	}
 	now := int64(0)
 	tick := func(overloaded bool, capacity float64) {
-		now += int64(probeEvery)
+		now += int64(probeInterval)
 		d.Decide(now, overloaded, false, capacity, layers)
 	}
 	tick(true, 400)
@@ -36,17 +36,17 @@ func TestShedderTakesFromTheTopAndComesBackAsItFits(t *testing.T) {
 	}
 	tick(true, 100)
 	if got := shed(); !slices.Equal(got, []float64{60, 60, 180, 200}) {
-		t.Fatalf("shed %v: base layers stay, all else goes", got)
+		t.Fatalf("shed %v, want all but the base layers", got)
 	}
 	tick(false, 1000)
 	if got := len(shed()); got != 4 {
-		t.Fatalf("%d Shed: something came back at once", got)
+		t.Fatalf("%d shed: a layer was restored too early", got)
 	}
 	for range 100 {
 		tick(false, 300)
 	}
 	if got := shed(); !slices.Equal(got, []float64{180, 200}) {
-		t.Fatalf("shed %v: what fits comes back, what does not stays", got)
+		t.Fatalf("shed %v, want only the layers that do not fit", got)
 	}
 	for range 100 {
 		tick(false, 0)
@@ -56,26 +56,26 @@ func TestShedderTakesFromTheTopAndComesBackAsItFits(t *testing.T) {
 	}
 }
 
-func TestShedderWaitsForAWindowThatGrows(t *testing.T) {
+func TestShedderWaitsForWindowGrowth(t *testing.T) {
 	var d Shedder
 	layers := []Layer{{Rate: 20}, {Spatial: 1, Rate: 60}, {Spatial: 2, Rate: 200}}
 	now := int64(0)
-	for ; now < waitForGrowth; now += int64(probeEvery) {
+	for ; now < growthTimeout; now += int64(probeInterval) {
 		if d.Decide(now, true, true, 100, layers) {
 			t.Fatalf("shed after %v although the window grows", time.Duration(now))
 		}
 	}
 	if !d.Decide(now, true, true, 100, layers) {
-		t.Error("growth that brings nothing is waited for without end")
+		t.Error("nothing was shed after growthTimeout")
 	}
 	now += int64(time.Minute)
 	d.Decide(now, false, false, 0, layers)
-	if now += int64(probeEvery); d.Decide(now, true, true, 100, layers) {
-		t.Error("growth is not waited for a second time")
+	if now += int64(probeInterval); d.Decide(now, true, true, 100, layers) {
+		t.Error("growthTimeout was not reset")
 	}
 }
 
-func TestShedderBringsBackMoreAndMore(t *testing.T) {
+func TestShedderRestoresExponentially(t *testing.T) {
 	var d Shedder
 	now, layers := int64(0), make([]Layer, 16)
 	left := func() (n int) {
@@ -90,16 +90,16 @@ func TestShedderBringsBackMoreAndMore(t *testing.T) {
 		layers[i] = Layer{Handle: uint16(i), Spatial: 1, Rate: 10}
 	}
 	layers[0].Spatial = 0
-	// calm advances the time until a decision changes something, at most for a minute.
+	// calm advances time without overload until the set of shed layers changes, for at most a minute.
 	calm := func(capacity float64) time.Duration {
-		began, before := now, left()
-		for left() == before && now-began < int64(time.Minute) {
-			now += int64(probeEvery)
+		start, before := now, left()
+		for left() == before && now-start < int64(time.Minute) {
+			now += int64(probeInterval)
 			d.Decide(now, false, false, capacity, layers)
 		}
-		return time.Duration(now - began)
+		return time.Duration(now - start)
 	}
-	now += int64(probeEvery)
+	now += int64(probeInterval)
 	d.Decide(now, true, false, 1, layers)
 	for _, want := range []int{14, 12, 8, 0} {
 		if calm(1e6); left() != want {
@@ -109,12 +109,12 @@ func TestShedderBringsBackMoreAndMore(t *testing.T) {
 	var waits []time.Duration
 	for range 3 {
 		for range 3 { // a long overload counts as one failure
-			now += int64(probeEvery)
+			now += int64(probeInterval)
 			d.Decide(now, true, false, 1, layers)
 		}
 		waits = append(waits, calm(0))
 		if left() != 14 {
-			t.Fatalf("%d Shed: after a failure one comes back first", left())
+			t.Fatalf("%d shed, want only one layer restored after a failure", left())
 		}
 	}
 	if !(waits[0] < waits[1] && waits[1] < waits[2]) || waits[2] > 4*time.Second {
@@ -125,7 +125,7 @@ func TestShedderBringsBackMoreAndMore(t *testing.T) {
 	}
 	now += int64(time.Minute)
 	d.Decide(now, false, false, 0, layers)
-	now += int64(probeEvery)
+	now += int64(probeInterval)
 	d.Decide(now, true, false, 1, layers)
 	if calm(0); left() != 0 {
 		t.Errorf("%d still shed though nothing limits the path", left())

@@ -7,59 +7,58 @@ import (
 	"maille/relay/wire"
 )
 
-// datagramSizes are the sizes to choose from, in bytes. With QUIC, UDP and IPv4 headers they
-// make packets of about 1,255, 1,155 and 1,055 bytes.
+// datagramSizes are the candidate datagram sizes in bytes. With QUIC, UDP and IPv4 headers, they produce packets of
+// about 1,255, 1,155 and 1,055 bytes.
 var datagramSizes = [...]int{wire.MaxDatagram, 1100, 1000}
 
 const (
-	// The path drops full datagrams if blackholeLosses of them are lost in a row while smaller
-	// ones that left after the first of them arrive. At a random loss of 50 % this happens once
-	// in a million.
+	// An MTU black hole is assumed if blackholeLosses consecutive full-size datagrams are lost while smaller ones, sent
+	// after the first loss, arrive. Even at 50% random loss, the chance of a false positive is one in a million.
 	blackholeLosses = 20
 	blackholeSmall  = 3
-	// blackholeFor is the least time from the first to the last of these losses. A full queue,
-	// which may drop only large packets, drains sooner.
-	blackholeFor = int64(150 * time.Millisecond)
-	// After tryMin a larger size is tried with tryDatagrams datagrams. The wait doubles with
-	// each failure, up to tryMax.
-	tryDatagrams = 3
-	tryMin       = int64(10 * time.Second)
-	tryMax       = int64(5 * time.Minute)
+	// minBlackholeDuration is the minimum time between the first and the last of those losses. A full queue can also
+	// drop only large packets, but it drains sooner than this.
+	minBlackholeDuration = int64(150 * time.Millisecond)
+	// After minSizeProbeInterval, the next larger size is probed with sizeProbeCount datagrams. The interval doubles
+	// after each failure, up to maxSizeProbeInterval.
+	sizeProbeCount       = 3
+	minSizeProbeInterval = int64(10 * time.Second)
+	maxSizeProbeInterval = int64(5 * time.Minute)
 )
 
-// sizer chooses the size of datagrams. A path may silently begin to drop full ones, for example
-// when its traffic is rerouted through a tunnel, and QUIC only sees loss. It is pure.
+// sizer chooses the datagram size. A path can silently start dropping full-size datagrams, for example when traffic is
+// rerouted through a tunnel, and QUIC sees this only as loss. sizer does no I/O.
 type sizer struct {
-	index int // of datagramSizes
+	index int // into datagramSizes
 	since int64
 
-	fullArrived  int64 // when the newest full datagram left that has arrived
-	firstLost    int64 // when the first full datagram left that was lost since
-	lostInRow    int   // full datagrams lost since
+	fullArrived  int64 // send time of the latest full-size datagram that arrived
+	firstLost    int64 // send time of the first full-size datagram lost after that
+	lostInRow    int   // consecutive full-size datagrams lost
 	smallArrived [blackholeSmall]int64
 
-	tryAt, wait int64
-	trySent     int // datagrams of the larger size that were sent in the current try
+	probeAt, wait int64
+	probesSent    int // datagrams sent in the current probe of the larger size
 }
 
-// max returns the size of the next datagram.
+// max returns the maximum size of the next datagram.
 func (z *sizer) max(now int64) int {
 	size := datagramSizes[z.index]
-	if z.index > 0 && now >= z.tryAt {
+	if z.index > 0 && now >= z.probeAt {
 		size = datagramSizes[z.index-1]
 	}
 	return size
 }
 
-// noteSent records the size of a datagram that leaves.
+// noteSent records the size of a sent datagram.
 func (z *sizer) noteSent(size int, now int64) {
 	if size <= datagramSizes[z.index] {
 		return
 	}
-	if z.trySent++; z.trySent >= tryDatagrams {
-		z.trySent = 0
-		z.wait = min(2*z.wait, tryMax)
-		z.tryAt = now + z.wait
+	if z.probesSent++; z.probesSent >= sizeProbeCount {
+		z.probesSent = 0
+		z.wait = min(2*z.wait, maxSizeProbeInterval)
+		z.probeAt = now + z.wait
 	}
 }
 
@@ -68,45 +67,45 @@ func (z *sizer) isFull(size int) bool {
 	return z.index+1 < len(datagramSizes) && size > datagramSizes[z.index+1]
 }
 
-// noteArrived records that a datagram has arrived that left at the given time.
-func (z *sizer) noteArrived(size int, left int64) {
+// noteArrived records the arrival of a datagram that was sent at sentAt.
+func (z *sizer) noteArrived(size int, sentAt int64) {
 	switch {
 	case size > datagramSizes[z.index]:
-		if left > z.since { // the larger size works
+		if sentAt > z.since { // the larger size works
 			z.index--
-			*z = sizer{index: z.index, since: left, fullArrived: left, wait: tryMin, tryAt: left + tryMin}
+			*z = sizer{index: z.index, since: sentAt, fullArrived: sentAt, wait: minSizeProbeInterval, probeAt: sentAt + minSizeProbeInterval}
 		}
 	case z.isFull(size):
-		z.fullArrived, z.lostInRow = max(z.fullArrived, left), 0
+		z.fullArrived, z.lostInRow = max(z.fullArrived, sentAt), 0
 	default:
 		copy(z.smallArrived[:], z.smallArrived[1:])
-		z.smallArrived[blackholeSmall-1] = left
+		z.smallArrived[blackholeSmall-1] = sentAt
 	}
 }
 
 // noteLost records a lost datagram and returns true if the size was reduced.
-func (z *sizer) noteLost(size int, left, now int64) bool {
-	if !z.isFull(size) || size > datagramSizes[z.index] || left < z.fullArrived || left < z.since {
+func (z *sizer) noteLost(size int, sentAt, now int64) bool {
+	if !z.isFull(size) || size > datagramSizes[z.index] || sentAt < z.fullArrived || sentAt < z.since {
 		return false
 	}
 	if z.lostInRow == 0 {
-		z.firstLost = left
+		z.firstLost = sentAt
 	}
-	z.firstLost = min(z.firstLost, left)
-	if z.lostInRow++; z.lostInRow < blackholeLosses || left-z.firstLost < blackholeFor || z.smallArrived[0] <= z.firstLost {
+	z.firstLost = min(z.firstLost, sentAt)
+	if z.lostInRow++; z.lostInRow < blackholeLosses || sentAt-z.firstLost < minBlackholeDuration || z.smallArrived[0] <= z.firstLost {
 		return false
 	}
-	*z = sizer{index: z.index + 1, since: now, wait: max(z.wait, tryMin)}
-	z.tryAt = now + z.wait
+	*z = sizer{index: z.index + 1, since: now, wait: max(z.wait, minSizeProbeInterval)}
+	z.probeAt = now + z.wait
 	return true
 }
 
-// MaxSize returns the size that the next datagram may have.
+// MaxSize returns the maximum size of the next datagram.
 func (g *Sent) MaxSize(now int64) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.sizer.max(now)
 }
 
-// SteadySize returns MaxSize without regard to tries of a larger size.
+// SteadySize is like MaxSize, but ignores probes of a larger size.
 func (g *Sent) SteadySize() int { return g.MaxSize(-relay.Never) }

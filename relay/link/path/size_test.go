@@ -32,15 +32,15 @@ func TestSizer(t *testing.T) {
 	if got := z.max(now); got != datagramSizes[1] {
 		t.Fatalf("%d bytes though only small ones arrive", got)
 	}
-	now += tryMin
+	now += minSizeProbeInterval
 	tries := 0
 	for ; z.max(now) > datagramSizes[1]; tries++ {
 		send(z.max(now), false)
 	}
-	if tries != tryDatagrams || z.max(now+3*tryMin/2) != datagramSizes[1] {
+	if tries != sizeProbeCount || z.max(now+3*minSizeProbeInterval/2) != datagramSizes[1] {
 		t.Errorf("%d tries, and again too soon", tries)
 	}
-	now += 2 * tryMin
+	now += 2 * minSizeProbeInterval
 	send(z.max(now), true)
 	if got := z.max(now); got != wire.MaxDatagram {
 		t.Errorf("%d bytes after a full one came through", got)

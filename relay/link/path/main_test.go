@@ -9,8 +9,8 @@ import (
 
 const (
 	ms = time.Millisecond
-	// probeEvery is how often package link decides.
-	probeEvery = 200 * ms
+	// probeInterval is how often package link calls the Decide methods.
+	probeInterval = 200 * ms
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
