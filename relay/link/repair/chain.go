@@ -7,35 +7,34 @@ import (
 )
 
 const (
-	// chainWindow is how many sequence numbers back duplicates are detected and gaps repaired:
-	// two seconds of the busiest layer.
+	// chainWindow is the number of recent sequence numbers for which duplicates are detected and gaps are repaired. It
+	// covers two seconds of the busiest layer.
 	chainWindow = 1024
-	// maxGaps bounds the gaps of one encoding that wait for repair. Beyond it the path is too
-	// bad for repair, and the oldest gap is given up.
+	// maxGaps limits the number of gaps awaiting repair per encoding. With more gaps than that, the path is too lossy
+	// for repair, and the oldest gap is abandoned.
 	maxGaps = 64
-	// maxUnknownRun bounds the packets that are requested although the sender may not have sent
-	// them. A longer gap is rather a layer that was left out.
+	// maxUnknownRun limits how many packets are requested speculatively, without knowing whether they were sent. A
+	// longer gap is more likely to be a layer that was omitted.
 	maxUnknownRun = 128
-	// maxRequests is how often a missing packet is requested.
+	// maxRequests is the maximum number of times that a missing packet is requested.
 	maxRequests = 2
-	// Packets may overtake each other. So a repair is requested only after a wait,
-	// which adapts to the observed reordering within these bounds.
+	// Packets can be reordered, so a repair is requested only after a short wait. The wait adapts to the observed
+	// reordering within these limits.
 	minReorderWait = int64(3 * time.Millisecond)
 	maxReorderWait = int64(15 * time.Millisecond)
-	// After chainIdle without a packet the chain starts anew. Until then sequence numbers
-	// cannot have wrapped at 3,000 packets a second.
-	chainIdle = int64(10 * time.Second)
-	// A packet is requested only while the answer can still be played: audio within the longest
-	// playout delay of clients; for video a keyframe is the better repair after a second.
+	// The chain is reset after chainIdleTimeout without a packet. At 3,000 packets per second, sequence numbers cannot
+	// wrap within that time.
+	chainIdleTimeout = int64(10 * time.Second)
+	// A packet is requested only while the retransmission would still be useful. For audio, the limit is the longest
+	// playout delay that clients use. For video, a keyframe is the better fix after one second.
 	maxAudioRepairTime = int64(400 * time.Millisecond)
 	maxVideoRepairTime = int64(time.Second)
-	// After the last request a gap has a round trip and repairDeadline until it is given up.
+	// A gap is abandoned one round trip plus repairDeadline after the last request.
 	repairDeadline = int64(150 * time.Millisecond)
 )
 
-// Chain detects the losses of one encoding. Sequence numbers may be missing on purpose, so each
-// packet names the one that was sent before it on this link, and only a break in that chain is
-// a loss.
+// Chain detects packet loss in one encoding. The sender may skip sequence numbers deliberately, so each packet carries
+// the sequence number of its predecessor on this link, and only a break in that chain counts as a loss.
 type Chain struct {
 	seen          [chainWindow]seenPacket
 	newest        uint16
@@ -43,10 +42,11 @@ type Chain struct {
 	lastAt        int64 // when the last packet arrived
 	gaps          []gap
 	reorderWait   int64 // current wait before a repair is requested
-	maxRepairTime int64 // how late an answer may be, 0 for any time
+	maxRepairTime int64 // maximum useful delay of a repair; 0 means unlimited
 
-	// Lost counts packets that were never repaired, Repaired those that arrived on request,
-	// LateRepairs those of them that had been given up, and Duplicates those that arrived again.
+	// Lost counts packets that were never repaired, and Repaired counts packets recovered by retransmission.
+	// LateRepairs counts the repaired packets that had already been abandoned. Duplicates counts packets received more
+	// than once.
 	Received, Duplicates, Repaired, LateRepairs, Lost uint64
 }
 
@@ -61,12 +61,12 @@ const (
 	seenMissing
 )
 
-// gap is a range of missing packets [from, to]. The sender has named to; those before it may
-// not have been sent.
+// gap is a range of missing packets [from, to]. The packet numbered to is known to have been sent; the earlier ones may
+// have been skipped by the sender.
 type gap struct {
 	from, to uint16
 	noticed  int64
-	due      int64 // when it is requested next, or given up
+	due      int64 // when to request it next, or abandon it
 	requests uint8
 }
 
@@ -86,12 +86,12 @@ func (c *Chain) state(seq uint16) uint8 {
 	return seenNothing
 }
 
-// Receive records a packet. duplicate packets must be dropped. gapped is true if a new gap
-// needs repair.
+// Receive records a packet. If duplicate is true, the caller must drop the packet. gapped is true if a new gap needs
+// repair.
 func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, gapped bool) {
-	if c.started && now-c.lastAt > chainIdle {
+	if c.started && now-c.lastAt > chainIdleTimeout {
 		c.seen, c.gaps, c.started = [chainWindow]seenPacket{}, c.gaps[:0], false
-		hasPrev = hasPrev && prev != c.newest && seq-prev <= maxUnknownRun // an older gap is no loss now
+		hasPrev = hasPrev && prev != c.newest && seq-prev <= maxUnknownRun // a gap from before the pause is not a loss
 	}
 	c.lastAt = now
 	if !c.started {
@@ -123,8 +123,7 @@ func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, g
 	return false, gapped
 }
 
-// notePrevious records which packet was sent before one that arrived. It returns true if that
-// reveals a new gap.
+// notePrevious records the predecessor of a received packet. It returns true if that reveals a new gap.
 func (c *Chain) notePrevious(prev uint16, hasPrev bool, now int64) (gapped bool) {
 	if !hasPrev || c.state(prev) != seenNothing {
 		return false
@@ -135,7 +134,7 @@ func (c *Chain) notePrevious(prev uint16, hasPrev bool, now int64) (gapped bool)
 	}
 	*c.at(prev) = seenPacket{seq: prev, state: seenMissing}
 	if c.gapWith(prev) >= 0 {
-		return false // a gap with a later packet requests it already
+		return false // already covered by an existing gap
 	}
 	if len(c.gaps) >= maxGaps {
 		c.giveUp(0)
@@ -144,7 +143,7 @@ func (c *Chain) notePrevious(prev uint16, hasPrev bool, now int64) (gapped bool)
 	return true
 }
 
-// gapWith returns the index of the gap that contains seq, -1 if there is none.
+// gapWith returns the index of the gap that contains seq, or -1 if there is none.
 func (c *Chain) gapWith(seq uint16) int {
 	for i := range c.gaps {
 		if g := &c.gaps[i]; seq-g.from <= g.to-g.from {
@@ -154,8 +153,8 @@ func (c *Chain) gapWith(seq uint16) int {
 	return -1
 }
 
-// unknownBefore returns the start of the run of unknown numbers right before seq. It returns
-// seq if the run is empty or longer than maxUnknownRun.
+// unknownBefore returns the start of the run of unknown sequence numbers immediately before seq. It returns seq if the
+// run is empty or longer than maxUnknownRun.
 func (c *Chain) unknownBefore(seq uint16) uint16 {
 	for n := uint16(1); n <= maxUnknownRun; n++ {
 		if c.state(seq-n) != seenNothing {
@@ -169,7 +168,7 @@ func (c *Chain) unknownBefore(seq uint16) uint16 {
 func (c *Chain) fillMissing(seq uint16, now int64) {
 	i := c.gapWith(seq)
 	if i < 0 {
-		c.Repaired++ // it was given up too early
+		c.Repaired++ // the gap was abandoned too early
 		c.LateRepairs++
 		c.Lost--
 		return
@@ -183,9 +182,9 @@ func (c *Chain) fillMissing(seq uint16, now int64) {
 	}
 }
 
-// shrink moves the end of a gap back to the last packet that is known to be missing, or removes
-// the gap if there is none. The packets of one request are sent together, so after the first
-// answer the others are requested again soon.
+// shrink moves the end of a gap back to the last packet that is known to be missing, or removes the gap if there is
+// none. The retransmissions for one request are sent together, so once the first arrives, any that are still missing
+// are soon requested again.
 func (c *Chain) shrink(i int, now int64) {
 	g := &c.gaps[i]
 	for c.state(g.to) != seenMissing {
@@ -219,8 +218,8 @@ func (c *Chain) giveUp(i int) {
 	c.remove(i)
 }
 
-// RequestDue calls ask for every gap that is due and gives up those that are too old. It
-// returns when to call it again.
+// RequestDue calls ask for every gap that is due and abandons gaps that are too old. It returns the time at which it
+// should be called again.
 func (c *Chain) RequestDue(now, rtt int64, ask func(from uint16, mask uint32)) (next int64) {
 	next = relay.Never
 	for i := 0; i < len(c.gaps); {
@@ -266,7 +265,7 @@ func (c *Chain) request(g *gap, ask func(from uint16, mask uint32)) {
 	ask(from, mask)
 }
 
-// GaveUp reports whether a packet is missing and no longer requested.
+// GaveUp reports whether a packet is missing and no longer being requested.
 func (c *Chain) GaveUp(seq uint16) bool {
 	return c.state(seq) != seenReceived && c.gapWith(seq) < 0
 }

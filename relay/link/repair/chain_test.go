@@ -23,7 +23,7 @@ func collect(c *Chain, now, rtt int64) (asked []uint16, next int64) {
 	return asked, next
 }
 
-func TestChainTellsLossFromWhatWasNotSent(t *testing.T) {
+func TestChainDistinguishesLostFromSkipped(t *testing.T) {
 	var c Chain
 	const rtt = int64(100 * ms)
 	c.Receive(65530, 0, false, 0)
@@ -31,12 +31,12 @@ func TestChainTellsLossFromWhatWasNotSent(t *testing.T) {
 	if asked, _ := collect(&c, int64(time.Second), rtt); len(asked) != 0 {
 		t.Fatalf("asked for %v, which was never sent", asked)
 	}
-	c.Receive(2, 1, true, int64(time.Second)) // 65534 to 1 are missing, some of them perhaps never sent
+	c.Receive(2, 1, true, int64(time.Second)) // 65534 to 1 are missing, though some may never have been sent
 	asked, next := collect(&c, int64(time.Second)+minReorderWait, rtt)
 	if !slices.Equal(asked, []uint16{65534, 65535, 0, 1}) {
 		t.Fatalf("asked for %v", asked)
 	}
-	c.Receive(1, 65535, true, next-1) // repaired, and names another missing one
+	c.Receive(1, 65535, true, next-1) // repaired; its predecessor is also missing
 	asked, _ = collect(&c, next+maxReorderWait, rtt)
 	if !slices.Equal(asked, []uint16{65534, 65535}) {
 		t.Fatalf("then asked for %v", asked)
@@ -50,13 +50,13 @@ func TestChainTellsLossFromWhatWasNotSent(t *testing.T) {
 	}
 }
 
-// A burst of losses is requested at once, in whatever order later packets arrive. One round
-// trip for each would be too late.
-func TestChainAsksForARunAtOnce(t *testing.T) {
+// A burst of losses is requested in a single request, regardless of the order in which later packets arrive. Taking one
+// round trip per packet would be too slow.
+func TestChainRequestsBurstTogether(t *testing.T) {
 	var c Chain
 	const rtt = int64(100 * ms)
 	c.Receive(1, 0, false, 0)
-	c.Receive(9, 8, true, 1) // overtook 8; 2 to 7 are lost
+	c.Receive(9, 8, true, 1) // arrives before 8; 2 to 7 are lost
 	c.Receive(8, 7, true, 2)
 	asked, _ := collect(&c, maxReorderWait+2, rtt)
 	if !slices.Equal(asked, []uint16{2, 3, 4, 5, 6, 7}) {
@@ -92,12 +92,12 @@ func TestChainAsksTwiceThenGivesUp(t *testing.T) {
 		t.Errorf("given up only after %v", time.Duration(now))
 	}
 	if dup, _ := c.Receive(2, 1, true, now); dup || c.Lost != 0 {
-		t.Error("a packet that came after all was taken for a duplicate or stays lost")
+		t.Error("a late packet was treated as a duplicate or is still counted as lost")
 	}
 }
 
-// A packet that would arrive too late to be played is not requested, or not again.
-func TestChainAsksOnlyInTime(t *testing.T) {
+// A packet is not requested, or re-requested, if it would arrive too late to be played.
+func TestChainSkipsLateRequests(t *testing.T) {
 	for _, tc := range []struct {
 		kind relay.Kind
 		rtt  time.Duration
@@ -124,12 +124,12 @@ func TestChainAsksOnlyInTime(t *testing.T) {
 			t.Errorf("%v at %v: asked %d times, want %d; %d lost", tc.kind, tc.rtt, asks, tc.want, c.Lost)
 		}
 		if dup, _ := c.Receive(2, 1, true, int64(time.Second)); dup || c.Lost != 0 {
-			t.Errorf("%v at %v: what came after all does not pass", tc.kind, tc.rtt)
+			t.Errorf("%v at %v: a late packet was not accepted", tc.kind, tc.rtt)
 		}
 	}
 }
 
-func TestChainWaitsForWhatIsOnlyLate(t *testing.T) {
+func TestChainToleratesReordering(t *testing.T) {
 	var c Chain
 	c.Receive(1, 0, false, 0)
 	c.Receive(3, 2, true, 0)
@@ -139,8 +139,8 @@ func TestChainWaitsForWhatIsOnlyLate(t *testing.T) {
 	}
 }
 
-// Packets arrive in any order, once or twice. Each sequence number passes once, and each packet
-// that was sent and never arrived is requested or counted as lost.
+// Packets may arrive in any order and more than once. Each sequence number is accepted only once, and each packet that
+// was sent but never arrived is requested or counted as lost.
 func TestChainPassesEachPacketOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type sent struct {
@@ -179,13 +179,13 @@ func TestChainPassesEachPacketOnce(t *testing.T) {
 func TestHistoryRepeatsAtMostTwice(t *testing.T) {
 	h := NewHistory(relay.Audio)
 	if _, has, ssrc := h.Note(5, 9, false); has || !ssrc {
-		t.Error("the first of a stream names what came before it, or no SSRC")
+		t.Error("the first packet of a stream has a predecessor or lacks the SSRC")
 	}
 	if prev, has, ssrc := h.Note(7, 9, false); prev != 5 || !has || ssrc {
 		t.Error("second packet", prev, has, ssrc)
 	}
 	if _, _, ssrc := h.Note(8, 10, false); !ssrc {
-		t.Error("a new SSRC does not travel")
+		t.Error("a changed SSRC is not sent")
 	}
 	now := int64(0)
 	for i := range 4 {
@@ -201,13 +201,12 @@ func TestHistoryRepeatsAtMostTwice(t *testing.T) {
 		t.Error("the second request is not answered")
 	}
 	if h.MayRepair(6, now) || h.MayRepair(7+audioHistory, now) {
-		t.Error("repeats what was never sent")
+		t.Error("a packet that was never sent may be repaired")
 	}
 }
 
-// An encoding continues after a pause whatever its next sequence number is, and losses are
-// repaired as before.
-func TestChainGoesOnAfterSilence(t *testing.T) {
+// After a pause, an encoding can resume at any sequence number, and losses are still detected.
+func TestChainResumesAfterPause(t *testing.T) {
 	const second = int64(1e9)
 	for _, ahead := range []uint16{1, 500, 20000, 40000, 64700, 65535} {
 		c := new(Chain)

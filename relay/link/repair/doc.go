@@ -1,4 +1,5 @@
-// Package repair finds the packets of one encoding that a link has lost. Sequence numbers may be
-// missing on purpose, so the sender names in each packet the one that it sent before (History), and
-// the receiver requests what is missing in that chain (Chain). It is pure: time is an argument.
+// Package repair detects which packets of an encoding were lost on a link. The sender may skip sequence numbers
+// deliberately, so it labels each packet with the sequence number of the previous one it sent (History), and the
+// receiver requests any packets missing from that chain (Chain). The package does no I/O and takes the current time as
+// an argument.
 package repair

@@ -7,23 +7,21 @@ import (
 )
 
 const (
-	// The sizes match the ring of the track, from which repairs are sent.
+	// These sizes match the track's ring buffer, from which repairs are sent.
 	videoHistory = 1024
 	audioHistory = 256
-	// maxRepairs is how often one packet is sent again. After that the path is too bad for
+	// maxRepairs is the maximum number of retransmissions per packet. If more are needed, the path is too lossy for
 	// repairs.
 	maxRepairs = 2
-	// minRepairInterval is the least time between two repairs of the same packet. The peer
-	// sends each request several times within 8 ms, and a new request after a round trip and 10
-	// ms.
+	// minRepairInterval is the minimum time between two repairs of the same packet. The peer sends duplicates of each
+	// request within 8 ms, and a new request only after a round trip plus 10 ms.
 	minRepairInterval = 9 * time.Millisecond
-	// Every ssrcEvery packets a frame carries the SSRC, so that a receiver that has missed it
-	// learns it soon.
-	ssrcEvery = 32
+	// The SSRC is repeated every ssrcInterval packets, so that a receiver that missed it recovers quickly.
+	ssrcInterval = 32
 )
 
-// History holds which packets of one encoding were sent on this link. The frame of each packet
-// names the one before it (wire.Frame.Prev), which lets the receiver detect losses.
+// History records which packets of one encoding were sent on this link. Each packet's frame identifies the previous
+// packet (wire.Frame.Prev), which lets the receiver detect losses.
 type History struct {
 	slots     []sentPacket
 	last      uint16
@@ -49,13 +47,13 @@ func NewHistory(kind relay.Kind) *History {
 
 func (h *History) slot(seq uint16) *sentPacket { return &h.slots[int(seq)%len(h.slots)] }
 
-// Note records a packet that is sent. It returns the sequence number sent before it, and
-// whether the frame should carry the SSRC.
+// Note records that a packet was sent. It returns the previously sent sequence number and whether the frame should
+// include the SSRC.
 func (h *History) Note(seq uint16, ssrc uint32, keyframe bool) (prev uint16, hasPrev, sendSSRC bool) {
 	prev, hasPrev = h.last, h.started
 	*h.slot(seq) = sentPacket{seq: seq, prev: prev, hasPrev: hasPrev, valid: true}
 	h.sinceSSRC++
-	sendSSRC = !h.started || ssrc != h.ssrc || keyframe || h.sinceSSRC >= ssrcEvery
+	sendSSRC = !h.started || ssrc != h.ssrc || keyframe || h.sinceSSRC >= ssrcInterval
 	if sendSSRC {
 		h.sinceSSRC = 0
 	}
@@ -63,7 +61,7 @@ func (h *History) Note(seq uint16, ssrc uint32, keyframe bool) (prev uint16, has
 	return prev, hasPrev, sendSSRC
 }
 
-// MayRepair reports whether a packet was sent and may be sent again now, and counts the repair.
+// MayRepair reports whether a packet was sent and may be retransmitted now. If so, it counts the retransmission.
 func (h *History) MayRepair(seq uint16, now int64) bool {
 	s := h.slot(seq)
 	if !s.valid || s.seq != seq || s.repairs >= maxRepairs {
@@ -88,4 +86,4 @@ func (h *History) Previous(seq uint16) (prev uint16, ok bool) {
 }
 
 // ResendSSRC makes the next packet carry the SSRC.
-func (h *History) ResendSSRC() { h.sinceSSRC = ssrcEvery }
+func (h *History) ResendSSRC() { h.sinceSSRC = ssrcInterval }
