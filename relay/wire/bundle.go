@@ -2,7 +2,7 @@ package wire
 
 import "encoding/binary"
 
-// BundleHeader is the size of a bundle's header: the type and the sequence number of the datagram.
+// BundleHeader is the size of a bundle header, which contains the datagram's type and sequence number.
 const BundleHeader = 3
 
 // Bundle builds one media datagram.
@@ -18,8 +18,8 @@ func NewBundle(buf []byte, t Type, max int) Bundle {
 	return Bundle{buf: append(buf[:0], byte(t), 0, 0), max: max}
 }
 
-// Add appends a frame. It returns false if the frame does not fit. A frame after which no other
-// fits has no length field.
+// Add appends a frame. It returns false if the frame does not fit. The length field is omitted if there is no room for
+// another frame afterwards.
 func (b *Bundle) Add(f *Frame) bool {
 	left := b.max - len(b.buf) - f.Size(false)
 	if b.closed || left < 0 {
@@ -47,15 +47,15 @@ func (b *Bundle) Left() int { return b.max - len(b.buf) }
 // Holds reports whether the frame would fit into an empty bundle of this size without Split.
 func (b *Bundle) Holds(f *Frame) bool { return f.FitsIn(b.max) }
 
-// Seal writes the sequence number of the datagram, and returns the datagram.
+// Seal writes the sequence number and returns the finished datagram.
 func (b *Bundle) Seal(seq uint16) []byte {
 	binary.BigEndian.PutUint16(b.buf[1:], seq)
 	return b.buf
 }
 
-// Pad makes the datagram at least size bytes long. size must be the limit of the bundle, or at
-// least two bytes less. If size is the limit and only one byte is missing, Pad does nothing.
-// After Pad no frame can be added.
+// Pad extends the datagram to at least size bytes. size must either equal the bundle's limit or be at least two bytes
+// below it. If size equals the limit and the datagram is only one byte short, Pad does nothing. No frames can be added
+// after padding.
 func (b *Bundle) Pad(size int) {
 	short := size - len(b.buf)
 	if short <= 0 || size == b.max && short < padTrailer {

@@ -72,7 +72,7 @@ func (f *Frame) Next(b []byte) (rest []byte, err error) {
 	return c.b, nil
 }
 
-// Fill copies the frame into a new packet, without SSRC and time of arrival.
+// Fill copies the frame into a new packet. It does not set the SSRC or the arrival time.
 func (f *Frame) Fill(p *relay.Packet) {
 	p.Seq, p.Timestamp, p.PayloadType, p.Marker = f.Seq, f.Timestamp, f.PayloadType, f.Marker
 	p.Spatial, p.Temporal, p.Encoding = f.Spatial, f.Temporal, f.Encoding
@@ -85,7 +85,7 @@ func (f *Frame) Fill(p *relay.Packet) {
 	f.fillExt(p, n)
 }
 
-// fillExt copies the extensions into the buffer of the packet, after the payload.
+// fillExt copies the extensions into the packet's buffer, after the payload.
 func (f *Frame) fillExt(p *relay.Packet, from int) {
 	buf := p.Buffer()
 	if d := len(f.Descriptor); d > 0 && from+d <= len(buf) {
@@ -102,7 +102,7 @@ func (f *Frame) fillExt(p *relay.Packet, from int) {
 	}
 }
 
-// cursor reads fields. If the data ends within a field, this and all later ones are zero.
+// cursor reads fields sequentially. If the data is truncated, the incomplete field and all later ones read as zero.
 type cursor struct {
 	b     []byte
 	short bool

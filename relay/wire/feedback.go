@@ -2,29 +2,29 @@ package wire
 
 import "encoding/binary"
 
-// Tick is the unit of times in reports, in nanoseconds. As u32 they wrap after 38 hours.
+// Tick is the unit of report timestamps, in nanoseconds. A 32-bit timestamp wraps after 38 hours.
 const Tick = 32_000
 
-// MaxReport limits the datagrams in one report.
+// MaxReport is the maximum number of datagrams covered by one report.
 const MaxReport = 512
 
-// MaxFeedback is the largest size of reports and repair requests in bytes. It is so small that they
-// pass where full datagrams do not.
+// MaxFeedback is the maximum size of reports and repair requests, in bytes. It is small enough for paths that drop
+// full-size datagrams.
 const MaxFeedback = 1000
 
-// Arrival tells in a report whether and when a datagram arrived.
+// Arrival is a report entry that records whether and when a datagram arrived.
 type Arrival struct {
 	Got bool
-	// At is the time of arrival by the receiver's clock, in units of Tick, if Got.
+	// At is the arrival time on the receiver's clock, in units of Tick. It is valid only if Got is set.
 	At uint32
 }
 
-// AppendReport encodes the arrivals of datagrams with consecutive sequence numbers from base.
-// late is a counter of datagrams that arrived too late for a report. AppendReport returns how
-// many arrivals it has written: at most MaxReport, and no more than fit.
+// AppendReport encodes the arrivals of datagrams with consecutive sequence numbers starting at base. late is a running
+// count of datagrams that arrived too late to be reported. AppendReport returns the number of arrivals written, which
+// is limited by MaxReport and MaxFeedback.
 //
-//	type u8, base u16, count u16, late u16, first arrival u32, then for each: 0 if missing,
-//	else 1 + zigzag of the difference to the arrival before it, as a varint
+//	type u8, base u16, count u16, late u16, first arrival u32, then per datagram a varint:
+//	0 if missing, else 1 + the zigzag-encoded difference from the previous arrival
 func AppendReport(b []byte, base, late uint16, arrivals []Arrival) (out []byte, n int) {
 	start := len(b)
 	b = append(b, byte(TypeReport), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)
@@ -90,8 +90,8 @@ func ParseReport(b []byte, dst []Arrival) (base, late uint16, arrivals []Arrival
 
 const reportHeader = 11
 
-// Gap requests packets of one stream and encoding, if they were sent: bit i of Mask is for the
-// publisher's sequence number From+i.
+// Gap requests the retransmission of packets of one stream and encoding. Bit i of Mask stands for the publisher's
+// sequence number From+i. Packets that were never sent are ignored.
 type Gap struct {
 	Handle   uint16
 	Encoding uint8
@@ -139,17 +139,17 @@ func AppendProbe(b []byte, t Type, id uint32) []byte {
 	return binary.BigEndian.AppendUint32(append(b, byte(t)), id)
 }
 
-// AppendTime appends a measurement of the path's delay: the sender's clock in nanoseconds, and how
-// long the newest measurement of the peer took, as the difference of both clocks, 0 if there is none.
+// AppendTime appends a path delay measurement. sent is the sender's clock in nanoseconds. transit is the transit time
+// of the peer's latest measurement (the local receive time minus the peer's send time), or 0 if there is none.
 func AppendTime(b []byte, sent, transit int64) []byte {
 	b = binary.BigEndian.AppendUint64(append(b, byte(TypeTime)), uint64(sent))
 	return binary.BigEndian.AppendUint64(b, uint64(transit))
 }
 
-// TimeSize is the size of what AppendTime appends.
+// TimeSize is the encoded size of a delay measurement.
 const TimeSize = 1 + 8 + 8
 
-// ParseTime reads what AppendTime wrote.
+// ParseTime decodes a delay measurement encoded by AppendTime.
 func ParseTime(b []byte) (sent, transit int64, err error) {
 	if len(b) != TimeSize {
 		return 0, 0, ErrShort
@@ -165,12 +165,11 @@ func ParseProbe(b []byte) (id uint32, err error) {
 	return binary.BigEndian.Uint32(b[1:]), nil
 }
 
-// AppendCheck encodes a datagram that tests whether the path carries datagrams of the full size, or
-// small ones:
+// AppendCheck encodes a connectivity check, which tests whether the path carries either full-size or small datagrams:
 //
 //	type u8, full u8 (0 or 1), padding
 //
-// The answer has no padding.
+// The reply is not padded.
 func AppendCheck(b []byte, full bool) []byte {
 	if !full {
 		return append(b, byte(TypeCheck), 0)
@@ -179,12 +178,12 @@ func AppendCheck(b []byte, full bool) []byte {
 	return append(b, make([]byte, MaxDatagram-2)...)
 }
 
-// AppendPassed encodes the answer to a check.
+// AppendPassed encodes the reply to a check.
 func AppendPassed(b []byte, full bool) []byte {
 	return append(b, byte(TypePassed), flag(full))
 }
 
-// ParseCheck returns whether a check, or the answer to one, is for the full size.
+// ParseCheck decodes a check or its reply, and reports whether it is for full-size datagrams.
 func ParseCheck(b []byte) (full bool, err error) {
 	if len(b) < 2 {
 		return false, ErrShort

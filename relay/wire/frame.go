@@ -6,13 +6,13 @@ import (
 	"maille/relay"
 )
 
-// minFrame is the smallest frame: fixed header, length, and no payload.
+// minFrame is the size of the smallest frame: the fixed header and a length field, with no payload.
 const minFrame = fixedHeader + 2
 
-// fixedHeader is the size of handle, flags, layers, type, seq and timestamp, see Frame.
+// fixedHeader is the combined size of the handle, flags, layers, type, seq and timestamp fields (see Frame).
 const fixedHeader = 2 + 1 + 1 + 1 + 2 + 4
 
-// Part is the part of a packet that is in a frame.
+// Part indicates which part of a packet a frame contains.
 type Part uint8
 
 const (
@@ -21,21 +21,21 @@ const (
 	SecondHalf
 )
 
-// Frame is one packet of a stream on a link. Its slices alias the datagram after decoding, and the
-// packet before encoding. The format is, with the number of bits after a colon:
+// Frame is one packet of a stream on a link. Its slices alias the datagram after decoding, and the packet before
+// encoding. The wire format is as follows, with bit widths after the colons:
 //
-//	handle    u16   stream; the receiver has chosen the handle when it asked for the track
+//	handle    u16   stream handle, assigned by the receiver when it requested the track
 //	flags     u8    see the flag constants
 //	layers    u8    encoding:2 spatial:2 temporal:2 prev:2
 //	type      u8    marker:1 payload type:7
-//	seq       u16   of the publisher
-//	timestamp u32   of the publisher
+//	seq       u16   publisher's RTP sequence number
+//	timestamp u32   publisher's RTP timestamp
 //	prev      0-5   see the prev constants
-//	ssrc      u32   not in every frame; the receiver stores it
+//	ssrc      u32   optional; the receiver remembers the last value
 //	level     u8    voice:1 level:7
-//	ext       2+n   lengths of descriptor and capture time, then both
+//	ext       2+n   lengths of descriptor and capture time, then their data
 //	part      u16   second half:1 offset:15
-//	length    u16   absent on the last frame of a full datagram
+//	length    u16   omitted in the last frame of a full datagram
 type Frame struct {
 	Handle                      uint16
 	Encoding, Spatial, Temporal uint8
@@ -49,13 +49,13 @@ type Frame struct {
 	Seq       uint16
 	Timestamp uint32
 
-	// Prev is the sequence number of the packet of the same stream and encoding that was sent
-	// before this one on this link, if HasPrev. If it did not arrive, it is lost.
+	// If HasPrev is set, Prev is the sequence number of the previous packet of the same stream and encoding that was
+	// sent on this link. If that packet did not arrive, it was lost.
 	Prev    uint16
 	HasPrev bool
 
-	// Omitted is how many packets right before this one were not sent on purpose, by this node or
-	// by others before it.
+	// Omitted is the number of packets immediately before this one that this node or upstream nodes deliberately
+	// skipped.
 	Omitted uint16
 
 	SSRC    uint32
@@ -69,7 +69,7 @@ type Frame struct {
 	CaptureTime []byte
 
 	Part Part
-	// Offset is where the second half begins in the payload of the packet.
+	// Offset is the position of the second half within the packet's payload.
 	Offset uint16
 
 	Payload []byte
@@ -93,8 +93,8 @@ const (
 	prevNone = 3 // no bytes: there is no Prev
 )
 
-// maxExt limits the size of each extension. The longest usual one is a dependency descriptor with a
-// template structure, of about 100 bytes.
+// maxExt limits the size of each extension. The longest common one is a dependency descriptor with a template
+// structure, at about 100 bytes.
 const maxExt = 255
 
 // From sets the fields from a packet. It drops extensions that are too long.

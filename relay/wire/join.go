@@ -6,8 +6,8 @@ import "maille/relay"
 // consecutive datagrams, so only loss makes more than a few packets wait.
 const pendingHalves = 32
 
-// Joiner joins the halves of packets. It stores at most pendingHalves and drops the oldest ones
-// first. It is not safe for concurrent use.
+// Joiner reassembles split packets. It stores at most pendingHalves halves and evicts the oldest first. It is not safe
+// for concurrent use.
 type Joiner struct {
 	slots [pendingHalves]half
 	next  int
@@ -18,13 +18,13 @@ type half struct {
 	handle uint16
 	have   Part
 	ext    int // size of the extensions, which are in the first half
-	end    int // where the half that arrived ends in the payload
-	at     int // where the second half begins
+	end    int // payload offset at which the received half ends
+	at     int // payload offset at which the second half starts
 }
 
-// Add adds a half. It returns the whole packet if the other half is there, else nil. The packet
-// has no SSRC and no time of arrival. lost is how many packets were dropped: the oldest one to
-// make room, or one whose halves do not match.
+// Add adds one half of a packet. It returns the reassembled packet if the other half has already arrived, and nil
+// otherwise. The packet's SSRC and arrival time are not set. lost is the number of packets dropped, either evicted to
+// make room or because their halves did not match.
 func (j *Joiner) Add(f *Frame) (p *relay.Packet, lost int) {
 	for i := range j.slots {
 		h := &j.slots[i]

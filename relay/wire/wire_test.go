@@ -82,8 +82,8 @@ func TestBundleRoundTrip(t *testing.T) {
 	})
 }
 
-// An RTP packet of 1,198 bytes, the largest one of Chromium, fits into one datagram, with and
-// without its four usual extensions of 16 bytes.
+// A 1,198-byte RTP packet, the largest that Chromium sends, fits into one datagram, with or without Chromium's usual
+// four header extensions (16 bytes).
 func TestFullPacketFitsOneDatagram(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -166,7 +166,7 @@ func TestJoinerIsBounded(t *testing.T) {
 		t.Errorf("gave up %d, want %d", lost, 2*pendingHalves)
 	}
 	if p, n := j.Add(&Frame{Seq: 3*pendingHalves - 1, Part: SecondHalf, Offset: 9}); p != nil || n != 1 {
-		t.Errorf("halves that do not meet: %v, %d", p, n)
+		t.Errorf("mismatched halves: %v, %d", p, n)
 	}
 }
 
