@@ -13,21 +13,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxMessages limits the messages of one system call. The calls are raw ones without notice to
-// Go's scheduler, because that would take longer than the call. The garbage collector waits until
-// they return, so they must be short.
+// maxMessages limits the number of messages per system call. These are raw system calls that bypass the Go scheduler,
+// because notifying it would take longer than the call itself. The garbage collector has to wait for them to return, so
+// they must be short.
 const maxMessages = 64
 
 // batch reads and writes several datagrams at a time.
 type batch struct {
 	raw      syscall.RawConn
-	six      bool // an IPv6 socket: IPv4 addresses are written as IPv6
-	segments bool // the kernel knows UDP_SEGMENT
+	six      bool // IPv6 socket: IPv4 addresses are written in mapped form
+	segments bool // the kernel supports UDP_SEGMENT
 	unsent   *unsent
 
 	in      reader
-	writers sync.Pool // of *writer: one for each goroutine that writes
-	apart   apart
+	writers sync.Pool // holds *writer, one per concurrent Write
+	noGSO   gsoFallback
 }
 
 // header is the kernel's struct mmsghdr.
@@ -36,7 +36,7 @@ type header struct {
 	n uint32 // bytes received
 }
 
-// newBatch returns nil if the file descriptor of c is not available.
+// newBatch returns nil if c's file descriptor is not available.
 func newBatch(c *net.UDPConn, now func() int64, lost *unsent) *batch {
 	raw, err := c.SyscallConn()
 	if err != nil {
@@ -51,16 +51,15 @@ func newBatch(c *net.UDPConn, now func() int64, lost *unsent) *batch {
 	return s
 }
 
-// options sets the socket options for batches. It ignores those that the kernel does not support:
-// without UDP_GRO datagrams are not merged, and without timestamps Datagram.At is the time of the
-// Read.
+// options sets the socket options used for batching and ignores any that the kernel does not support. Without UDP_GRO,
+// datagrams are not coalesced, and without timestamps, Datagram.At is the time of the Read.
 func (s *batch) options(fd uintptr) {
 	if name, err := unix.Getsockname(int(fd)); err == nil {
 		_, s.six = name.(*unix.SockaddrInet6)
 	}
 	for _, forced := range [][2]int{{unix.SO_RCVBUFFORCE, unix.SO_RCVBUF}, {unix.SO_SNDBUFFORCE, unix.SO_SNDBUF}} {
-		if unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, forced[0], buffer) != nil {
-			_ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, forced[1], buffer) // up to net.core.rmem_max
+		if unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, forced[0], bufferSize) != nil {
+			_ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, forced[1], bufferSize) // capped by net.core.rmem_max
 		}
 	}
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_UDP, unix.UDP_GRO, 1)
@@ -70,19 +69,19 @@ func (s *batch) options(fd uintptr) {
 	} else {
 		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_PKTINFO, 1)
 	}
-	// A kernel without this option would send merged datagrams as one large datagram.
+	// A kernel without this option would send a segmented message as one large datagram.
 	_, err := unix.GetsockoptInt(int(fd), unix.IPPROTO_UDP, unix.UDP_SEGMENT)
 	s.segments = err == nil
 }
 
 func (s *batch) read(in []Datagram) (int, error) { return s.in.read(in) }
 
-// name is a struct sockaddr_in or sockaddr_in6.
-type name [unix.SizeofSockaddrInet6]byte
+// sockaddr is a struct sockaddr_in or sockaddr_in6.
+type sockaddr [unix.SizeofSockaddrInet6]byte
 
-// put writes an address in the form that the socket needs, and returns its length. It returns 0
-// if the socket does not support the address.
-func (a *name) put(to netip.AddrPort, six bool) uint32 {
+// put encodes an address for the socket's address family and returns its length. It returns 0 if the socket does not
+// support the address.
+func (a *sockaddr) put(to netip.AddrPort, six bool) uint32 {
 	ip := to.Addr()
 	binary.BigEndian.PutUint16(a[2:], to.Port())
 	switch {
@@ -100,7 +99,7 @@ func (a *name) put(to netip.AddrPort, six bool) uint32 {
 	return 0
 }
 
-func (a *name) get() netip.AddrPort {
+func (a *sockaddr) get() netip.AddrPort {
 	port := binary.BigEndian.Uint16(a[2:])
 	if binary.NativeEndian.Uint16(a[:]) == unix.AF_INET {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte(a[4:8])), port)
@@ -108,8 +107,8 @@ func (a *name) get() netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom16([16]byte(a[8:24])).Unmap(), port)
 }
 
-// putControl writes the header of a control message to b. It returns the part of b for its data,
-// which has size bytes, and the rest of b.
+// putControl writes a control message header to b. It returns the slice of size bytes for the message's data, and the
+// remainder of b.
 func putControl(b []byte, level, kind int32, size int) (data, rest []byte) {
 	h := (*unix.Cmsghdr)(unsafe.Pointer(&b[0]))
 	h.Level, h.Type = level, kind

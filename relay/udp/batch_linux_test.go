@@ -13,8 +13,8 @@ import (
 	"maille/relay"
 )
 
-// A socket that is bound to all addresses answers from the one to which the request was sent.
-func TestAnswersFromTheAddressAsked(t *testing.T) {
+// A socket bound to the wildcard address replies from the address that the request was sent to.
+func TestRepliesFromDestinationAddress(t *testing.T) {
 	for _, c := range []struct{ network, bind, other string }{
 		{"udp4", ":0", "127.0.0.2"}, {"udp", ":0", "127.0.0.2"}, {"udp", ":0", "::1"},
 	} {
@@ -23,7 +23,7 @@ func TestAnswersFromTheAddressAsked(t *testing.T) {
 		client.Write([]Message{{B: []byte("?"), To: asked}})
 		d := collect(t, host, 1).next()
 		if d.To != asked.Addr() {
-			t.Errorf("%s: asked at %v, told %v", c.network, asked.Addr(), d.To)
+			t.Errorf("%s: sent to %v, but Datagram.To is %v", c.network, asked.Addr(), d.To)
 		}
 		host.Write([]Message{{B: []byte("12"), Size: 1, To: d.From, From: d.To}, {B: []byte("3"), To: d.From, From: d.To}})
 		r := collect(t, client, 4)
@@ -41,13 +41,13 @@ func TestBadSource(t *testing.T) {
 	good := at(to, "127.0.0.1")
 	from.Write([]Message{
 		{B: []byte("a"), To: good, From: netip.MustParseAddr("::1")},
-		{B: []byte("b"), To: good, From: netip.MustParseAddr("192.0.2.77")}, // an address of no host
+		{B: []byte("b"), To: good, From: netip.MustParseAddr("192.0.2.77")}, // not assigned to any host
 		{B: []byte("c"), To: good},
 	})
 	if d := collect(t, to, 1).next(); string(d.B) != "c" {
 		t.Errorf("got %q", d.B)
 	}
-	total := uint64(0) // kernels differ in the reason
+	total := uint64(0) // the reason varies between kernels
 	for _, n := range from.Unsent() {
 		total += n
 	}
@@ -56,8 +56,8 @@ func TestBadSource(t *testing.T) {
 	}
 }
 
-// A socket without checksums refuses merged datagrams, like some devices.
-func TestRefusedTogether(t *testing.T) {
+// With checksums disabled, a socket rejects segmentation offload, as some devices do.
+func TestGSOFallback(t *testing.T) {
 	from, to := open(t, "udp4", "127.0.0.1:0"), open(t, "udp4", "127.0.0.1:0")
 	_ = from.batch.raw.Control(func(fd uintptr) {
 		if err := unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_NO_CHECK, 1); err != nil {
@@ -67,7 +67,7 @@ func TestRefusedTogether(t *testing.T) {
 	dst := at(to, "127.0.0.1")
 	r := collect(t, to, 4)
 	train := Message{B: []byte("0123456789"), Size: 3, To: dst, From: netip.MustParseAddr("127.0.0.1")}
-	for i := range retryTogether + 2 {
+	for i := range gsoRetryMessages + 2 {
 		from.Write([]Message{{B: []byte("a"), To: dst}, train, {B: []byte("b"), To: dst}})
 		for _, want := range []string{"a", "012", "345", "678", "9", "b"} {
 			if d := r.next(); string(d.B) != want {
@@ -75,8 +75,8 @@ func TestRefusedTogether(t *testing.T) {
 			}
 		}
 		want := "map[not_together:1]"
-		if i > retryTogether {
-			want = "map[not_together:2]" // the address was tried again
+		if i > gsoRetryMessages {
+			want = "map[not_together:2]" // offload was retried
 		}
 		if got := fmt.Sprint(from.Unsent()); got != want {
 			t.Fatalf("unsent after %d: %s, want %s", i, got, want)
@@ -84,8 +84,8 @@ func TestRefusedTogether(t *testing.T) {
 	}
 }
 
-// An ICMP error does not end Read.
-func TestReadSkipsRefusals(t *testing.T) {
+// An ICMP error does not make Read fail.
+func TestReadIgnoresICMPErrors(t *testing.T) {
 	gone := open(t, "udp4", "127.0.0.1:0")
 	peer := at(gone, "127.0.0.1")
 	_ = gone.Close()

@@ -10,25 +10,26 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BenchmarkKernel is the limit for the meetings of bench/peer.sh: sendmmsg with segmentation and nothing else, with their
-// sizes, to as many sockets, on which nobody waits. Once at their pace, and once without pauses, which keeps the
-// processor's caches warm.
+// BenchmarkKernel measures the upper bound for the meeting scenarios in bench/peer.sh. It does nothing but call
+// sendmmsg with segmentation offload, using the same packet sizes and number of receiving sockets, with no reader
+// blocked on them. Each case runs once at the scenario's packet rate and once without pauses, which keeps the CPU
+// caches warm.
 func BenchmarkKernel(b *testing.B) {
-	const picture, round = time.Second / 30, 4 * time.Millisecond
+	const frame, round = time.Second / 30, 4 * time.Millisecond
 	for _, m := range []struct {
-		name                    string
-		people, size, inMessage int
-		every                   time.Duration
+		name                         string
+		subscribers, size, inMessage int
+		interval                     time.Duration
 	}{
-		{"5:0:20", 20, 1120, 6, picture / 5},
-		{"10:0:60", 60, 1120, 6, picture / 10},
+		{"5:0:20", 20, 1120, 6, frame / 5},
+		{"10:0:60", 60, 1120, 6, frame / 10},
 		{"0:10:80", 80, 108, 2, round},
 		{"0:5:50", 50, 108, 1, round},
 	} {
-		for _, pause := range []time.Duration{m.every, 0} {
+		for _, pause := range []time.Duration{m.interval, 0} {
 			b.Run(fmt.Sprintf("%s/paced=%t", m.name, pause > 0), func(b *testing.B) {
 				from, buf := open(b, "udp4", "127.0.0.1:0"), make([]byte, m.size)
-				fds, messages := make([]int, m.people), make([]Message, m.people)
+				fds, messages := make([]int, m.subscribers), make([]Message, m.subscribers)
 				for i := range messages {
 					messages[i] = Message{B: make([]byte, m.size*m.inMessage), Size: m.size}
 					fds[i], messages[i].To = receiver(b)
@@ -55,7 +56,8 @@ func BenchmarkKernel(b *testing.B) {
 	}
 }
 
-// receiver opens a socket that Go's runtime does not know, as the people of the load test have.
+// receiver opens a socket that is not registered with the Go runtime's poller, like those of the load test's
+// participants.
 func receiver(b *testing.B) (fd int, at netip.AddrPort) {
 	loopback := [4]byte{127, 0, 0, 1}
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK, 0)
@@ -73,9 +75,9 @@ func receiver(b *testing.B) (fd int, at netip.AddrPort) {
 	return fd, netip.AddrPortFrom(netip.AddrFrom4(loopback), uint16(name.(*unix.SockaddrInet4).Port))
 }
 
-// threadTime returns the processor time of this thread, in nanoseconds.
+// threadTime returns the CPU time of this thread, in nanoseconds.
 func threadTime() int64 {
 	var t unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // every Linux has this clock
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // supported by interval Linux kernel
 	return t.Nano()
 }

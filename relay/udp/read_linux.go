@@ -14,39 +14,39 @@ import (
 )
 
 const (
-	// readMessages is how many messages one call can return. Each needs a buffer for the largest
-	// merged datagrams. More messages would save no time.
+	// readMessages is the maximum number of messages per system call. Each one needs a buffer large enough for a
+	// maximum-size coalesced (GRO) message. Larger batches would not be faster.
 	readMessages = 32
-	// readStride is the distance between two buffers. If it were a power of two, the first bytes of
-	// all buffers would share a few lines of the processor's cache.
+	// readStride is the distance between two buffers. If it were a power of two, the starts of all buffers would
+	// compete for the same few CPU cache lines.
 	readStride = maxDatagram + 2048
-	// readControl is enough for all control messages: time, local address for IPv4 and IPv6,
-	// size, and the ECN bits that QUIC requests.
+	// readControl is large enough for all control messages: timestamp, IPv4 and IPv6 local address, segment size, and
+	// the ECN bits that QUIC requests.
 	readControl = 192
 )
 
-// reader is only used by the goroutine that reads.
+// reader holds the receive state. It is used only by the reading goroutine.
 type reader struct {
 	raw     syscall.RawConn
 	now     func() int64
-	receive func(uintptr) bool // recvmmsg, as a value that needs no allocation
+	receive func(uintptr) bool // recvmmsg method value, cached to avoid an allocation
 	want    int                // how many messages to read
 	got     int                // how many messages were read
 	err     error
 
-	next  int      // index of the next message
-	rest  []byte   // datagrams of the current message that Read has not returned yet
-	size  int      // of each datagram in rest except the last
-	about Datagram // the fields that are equal for all datagrams in rest
+	next   int      // index of the next message
+	rest   []byte   // datagrams of the current message that Read has not returned yet
+	size   int      // size of each datagram in rest, except the last
+	common Datagram // fields shared by all datagrams in rest
 
-	// wall and mono are the time of the last call, by the kernel's clock and by now. last is the
-	// latest Datagram.At.
+	// wall and mono are the time of the last system call according to the kernel's wall clock and to now, respectively.
+	// last is the latest Datagram.At.
 	wall, mono, last int64
 
 	buf      []byte
 	headers  [readMessages]header
 	parts    [readMessages]unix.Iovec
-	names    [readMessages]name
+	names    [readMessages]sockaddr
 	controls [readMessages][readControl]byte
 }
 
@@ -61,7 +61,7 @@ func (r *reader) init(raw syscall.RawConn, now func() int64) {
 		h.Name, h.Iov, h.Control = &r.names[i][0], &r.parts[i], &r.controls[i][0]
 		h.SetIovlen(1)
 	}
-	r.next, r.got = readMessages, readMessages // no message is left
+	r.next, r.got = readMessages, readMessages // start with no pending messages
 }
 
 func (r *reader) read(in []Datagram) (n int, err error) {
@@ -87,8 +87,8 @@ func (r *reader) call(n int) error {
 	if err := r.raw.Read(r.receive); err != nil {
 		return err
 	}
-	// Read the wall clock first. If the thread is paused between the two, datagrams then seem to
-	// have arrived later, and not to have waited in a queue on the path.
+	// Read the wall clock first. If the thread is preempted between the two reads, datagrams then appear to have
+	// arrived later, rather than to have been queued in the network.
 	r.wall, r.mono = time.Now().UnixNano(), r.now()
 	return r.err
 }
@@ -96,9 +96,9 @@ func (r *reader) call(n int) error {
 // recvmmsg reads the waiting messages. It returns false if there are none.
 func (r *reader) recvmmsg(fd uintptr) bool {
 	for failed := 0; ; {
-		n, _, no := syscall.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&r.headers[0])), uintptr(r.want),
+		n, _, errno := syscall.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&r.headers[0])), uintptr(r.want),
 			unix.MSG_DONTWAIT, 0, 0)
-		switch no {
+		switch errno {
 		case 0:
 			r.got, r.err = int(n), nil
 			return true
@@ -108,13 +108,13 @@ func (r *reader) recvmmsg(fd uintptr) bool {
 			continue
 		}
 		if failed++; failed == maxErrors {
-			r.err = os.NewSyscallError("recvmmsg", no)
+			r.err = os.NewSyscallError("recvmmsg", errno)
 			return true
 		}
 	}
 }
 
-// take returns up to len(in) datagrams of the messages that were read.
+// take fills in with datagrams from the messages already read, and returns their number.
 func (r *reader) take(in []Datagram) (n int) {
 	for n < len(in) {
 		if len(r.rest) == 0 {
@@ -126,7 +126,7 @@ func (r *reader) take(in []Datagram) (n int) {
 			continue
 		}
 		size := min(r.size, len(r.rest))
-		in[n] = r.about
+		in[n] = r.common
 		in[n].B = r.rest[:size:size]
 		r.rest = r.rest[size:]
 		n++
@@ -134,12 +134,12 @@ func (r *reader) take(in []Datagram) (n int) {
 	return n
 }
 
-// open starts with a message: it sets rest, size and about.
+// open starts processing message i by setting rest, size and common.
 func (r *reader) open(i int) {
 	h := &r.headers[i]
 	r.rest = r.buf[i*readStride:][:h.n]
 	r.size = len(r.rest)
-	r.about = Datagram{From: r.names[i].get()}
+	r.common = Datagram{From: r.names[i].get()}
 	at := r.mono
 	for control := r.controls[i][:h.Controllen]; len(control) > 0; {
 		c, data, rest, err := unix.ParseOneSocketControlMessage(control)
@@ -154,14 +154,14 @@ func (r *reader) open(i int) {
 		case c.Level == unix.IPPROTO_UDP && c.Type == unix.UDP_GRO && len(data) >= 4:
 			r.size = max(1, int(int32(binary.NativeEndian.Uint32(data))))
 		case c.Level == unix.IPPROTO_IP && c.Type == unix.IP_PKTINFO && len(data) >= unix.SizeofInet4Pktinfo:
-			// The source address for an answer. The destination in the header can be a broadcast
-			// address.
-			r.about.To = netip.AddrFrom4([4]byte(data[4:8]))
+			// Use the local address, which is the right source address for a reply. The destination in the IP header
+			// may be a broadcast address.
+			r.common.To = netip.AddrFrom4([4]byte(data[4:8]))
 		case c.Level == unix.IPPROTO_IPV6 && c.Type == unix.IPV6_PKTINFO && len(data) >= unix.SizeofInet6Pktinfo:
-			r.about.To = netip.AddrFrom16([16]byte(data[:16])).Unmap()
+			r.common.To = netip.AddrFrom16([16]byte(data[:16])).Unmap()
 		}
 	}
 	// The wall clock may have been changed since the datagram arrived.
 	r.last = min(max(at, r.last), r.mono)
-	r.about.At = r.last
+	r.common.At = r.last
 }

@@ -9,12 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Share returns c and up to n-1 more sockets with the same address, for one reader each. The
-// kernel distributes datagrams by sender, so those of one sender remain in order. Share returns
-// fewer sockets if the system does not allow more.
+// Share returns c and up to n-1 additional sockets bound to the same address, one for each reader. The kernel
+// distributes datagrams by sender, so each sender's datagrams stay in order. Share returns fewer sockets if the system
+// does not allow more.
 //
-// c must be bound without SO_REUSEPORT, so that a port in use is an error. Share sets the option
-// later, after which only processes of the same user can bind the port.
+// c must have been bound without SO_REUSEPORT, so that binding a port that is already in use fails. Share sets the
+// option afterwards, and from then on only processes of the same user can bind the port.
 func Share(c *net.UDPConn, n int) []*net.UDPConn {
 	all := []*net.UDPConn{c}
 	network, err := shareable(c)
@@ -32,7 +32,7 @@ func Share(c *net.UDPConn, n int) []*net.UDPConn {
 	return all
 }
 
-// shareable allows other sockets to bind the address of c, and returns the network for that.
+// shareable allows other sockets to bind to c's address, and returns the network name that they must use.
 func shareable(c *net.UDPConn) (network string, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {

@@ -8,26 +8,26 @@ import (
 	"maille/relay"
 )
 
-// The datagrams of one sender arrive at one socket, in order. A port in use is still an error.
+// All datagrams from one sender arrive at the same socket, in order. Binding the port again still fails.
 func TestShare(t *testing.T) {
 	for _, network := range []string{"udp4", "udp", "udp6"} {
 		t.Run(network, func(t *testing.T) {
 			at := map[string]string{"udp4": "127.0.0.1:0", "udp": ":0", "udp6": "[::1]:0"}[network]
 			first, err := net.ListenPacket(network, at)
 			if err != nil {
-				t.Skip(err) // no IPv6 here
+				t.Skip(err) // IPv6 is not available
 			}
 			all := Share(first.(*net.UDPConn), 3)
 			if len(all) != 3 {
 				t.Fatalf("%d sockets", len(all))
 			}
-			type came struct {
+			type arrival struct {
 				socket int
 				from   string
 				n      byte
 			}
 			const senders, each = 32, 8
-			seen := make(chan came, senders*each)
+			seen := make(chan arrival, senders*each)
 			for i, c := range all {
 				s := New(c, relay.Now)
 				defer s.Close()
@@ -39,7 +39,7 @@ func TestShare(t *testing.T) {
 							return
 						}
 						for _, d := range in[:n] {
-							seen <- came{i, d.From.String(), d.B[0]}
+							seen <- arrival{i, d.From.String(), d.B[0]}
 						}
 					}
 				}()

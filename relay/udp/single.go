@@ -11,23 +11,23 @@ import (
 const (
 	// maxDatagram is larger than any datagram.
 	maxDatagram = 1 << 16
-	// maxErrors is how many consecutive errors Read ignores. The system returns each ICMP error
-	// once, so an error that remains has another cause.
+	// maxErrors is the number of consecutive errors that Read tolerates. The system reports each ICMP error only once,
+	// so a persistent error must have another cause.
 	maxErrors = 16
 )
 
 // single reads and writes one datagram at a time. It works with any conn.
 type single struct {
 	conn   net.PacketConn
-	udp    *net.UDPConn // conn, if it is one; its methods need no allocation for addresses
+	udp    *net.UDPConn // conn if it is a *net.UDPConn, whose methods avoid allocating addresses
 	now    func() int64
-	timed  timed      // nil if conn does not know when datagrams arrived
+	timed  timed      // nil if conn does not provide arrival times
 	local  netip.Addr // the zero Addr if conn is bound to all addresses
 	buf    []byte
 	unsent *unsent
 }
 
-// timed is a conn that knows when the datagram that was read last arrived, as the virtual network does.
+// timed is a conn that reports the arrival time of the last datagram read. The simulated network implements it.
 type timed interface{ Arrived() time.Time }
 
 func (s *single) init(c net.PacketConn, now func() int64, lost *unsent) {
@@ -36,7 +36,7 @@ func (s *single) init(c net.PacketConn, now func() int64, lost *unsent) {
 	s.timed, _ = c.(timed)
 	s.buf = make([]byte, maxDatagram)
 	if b, ok := c.(interface{ SetReadBuffer(int) error }); ok {
-		_ = b.SetReadBuffer(buffer)
+		_ = b.SetReadBuffer(bufferSize)
 	}
 	if local := addrPort(c.LocalAddr()).Addr(); local.IsValid() && !local.IsUnspecified() {
 		s.local = local

@@ -1,9 +1,9 @@
-// Package udp reads and writes many datagrams with one system call.
+// Package udp reads and writes many datagrams per system call.
 //
-// On Linux a Socket reads all waiting datagrams with one recvmmsg, also those that the kernel has
-// merged (UDP_GRO). It writes to many addresses with one sendmmsg, and merges several datagrams
-// to one address (UDP_SEGMENT). On other systems, and on the virtual network of tests, it reads
-// and writes one datagram at a time.
+// On Linux, a Socket reads all pending datagrams with one recvmmsg call, including those that the kernel has coalesced
+// (UDP_GRO). It writes to many addresses with one sendmmsg call, and uses segmentation offload (UDP_SEGMENT) for
+// multiple datagrams to the same address. On other systems, and on the simulated network used in tests, it reads and
+// writes one datagram at a time.
 package udp
 
 import (
@@ -13,31 +13,30 @@ import (
 )
 
 const (
-	// MaxSegments is how many datagrams can be merged. Every kernel supports 64.
+	// MaxSegments is the maximum number of datagrams in one segmentation offload message. Every kernel supports 64.
 	MaxSegments = 64
-	// MaxTrain is the largest size of merged datagrams in bytes: that of an IP packet without
-	// headers.
+	// MaxTrain is the maximum total size in bytes of the datagrams in one segmentation offload message, which must fit
+	// into the payload of an IP packet.
 	MaxTrain = 65000
-	// buffer is the size of the receive buffer and of the send buffer of a socket in bytes. It is
-	// enough for a hundred pictures while the process is paused.
-	buffer = 8 << 20
+	// bufferSize is the size in bytes of a socket's receive and send buffers. It is enough to hold a hundred video
+	// frames while the process is paused.
+	bufferSize = 8 << 20
 )
 
-// Datagram is a datagram that was received.
+// Datagram is a received datagram.
 type Datagram struct {
 	B    []byte         // never empty; aliases the socket's memory until the next Read
 	From netip.AddrPort // never an IPv4-mapped IPv6 address
-	// To is the local address to which it was sent, never an IPv4-mapped one. It is the zero Addr
-	// if the system does not provide it.
+	// To is the local address that the datagram was sent to, never in IPv4-mapped form. It is the zero Addr if the
+	// system does not provide it.
 	To netip.Addr
-	// At is when the kernel received it, in nanoseconds of the clock given to New. It is never
-	// earlier than that of the previous datagram. Datagrams that the kernel has merged have the
-	// same time.
+	// At is the kernel's receive time in nanoseconds, on the clock passed to New. It never decreases from one datagram
+	// to the next. Datagrams that the kernel has coalesced share the same time.
 	At int64
 }
 
-// Message has one or several datagrams to one address. They follow each other in B and have Size
-// bytes each, except that the last one may be shorter. If Size is 0, B is one datagram.
+// Message contains one or more datagrams for one address. They are stored back to back in B and are Size bytes each,
+// except that the last one may be shorter. If Size is 0, B is a single datagram.
 type Message struct {
 	B    []byte
 	Size int
@@ -53,8 +52,8 @@ type Socket struct {
 	unsent unsent
 }
 
-// New returns a socket that owns c. It uses batches only on Linux and if c is a *net.UDPConn. now
-// is the clock of Datagram.At, such as relay.Now.
+// New returns a socket that takes ownership of c. Batching is used only on Linux, and only if c is a *net.UDPConn. now
+// is the clock used for Datagram.At, such as relay.Now.
 func New(c net.PacketConn, now func() int64) *Socket {
 	s := &Socket{conn: c}
 	if udp, ok := c.(*net.UDPConn); ok {
@@ -66,8 +65,8 @@ func New(c net.PacketConn, now func() int64) *Socket {
 	return s
 }
 
-// Read waits for datagrams and returns up to len(in) of them. Only one goroutine at a time may
-// read. Read does not return errors that routers and peers cause (ICMP).
+// Read waits for datagrams and returns up to len(in) of them. Only one goroutine may call it at a time. Read ignores
+// ICMP errors from routers and peers.
 func (s *Socket) Read(in []Datagram) (n int, err error) {
 	if len(in) == 0 {
 		return 0, nil
@@ -78,9 +77,8 @@ func (s *Socket) Read(in []Datagram) (n int, err error) {
 	return s.single.read(in)
 }
 
-// Write sends ms in order, and waits while the buffer of the socket is full. Any goroutine may
-// write. If the kernel refuses a datagram, Write counts it, see Unsent, and continues. It sends
-// nothing for an empty B.
+// Write sends ms in order, blocking while the socket buffer is full. It is safe for concurrent use. If the kernel
+// rejects a datagram, Write counts it (see Unsent) and continues. Messages with an empty B are skipped.
 func (s *Socket) Write(ms []Message) {
 	if s.batch != nil {
 		s.batch.write(ms)
@@ -89,15 +87,15 @@ func (s *Socket) Write(ms []Message) {
 	}
 }
 
-// Unsent returns how many datagrams the kernel has refused, by reason. not_together is how many
-// messages were sent datagram by datagram because the kernel refused to merge them.
+// Unsent returns the number of datagrams that the kernel has rejected, by reason. The reason not_together counts
+// messages that were sent one datagram at a time because segmentation offload failed.
 func (s *Socket) Unsent() map[string]uint64 { return s.unsent.snapshot() }
 
 // LocalAddr returns the address to which the socket is bound.
 func (s *Socket) LocalAddr() net.Addr { return s.conn.LocalAddr() }
 
-// SetReadDeadline makes a waiting Read return os.ErrDeadlineExceeded at t.
+// SetReadDeadline makes a blocked Read return os.ErrDeadlineExceeded at t.
 func (s *Socket) SetReadDeadline(t time.Time) error { return s.conn.SetReadDeadline(t) }
 
-// Close closes the conn. A waiting Read returns net.ErrClosed, and a waiting Write returns.
+// Close closes the conn. A blocked Read returns net.ErrClosed, and a blocked Write returns.
 func (s *Socket) Close() error { return s.conn.Close() }

@@ -30,7 +30,7 @@ func open(t testing.TB, network, addr string) *Socket {
 	return s
 }
 
-// oneByOne hides the type of a conn, so that a Socket does not use batches.
+// oneByOne hides the concrete type of a conn, so that a Socket does not use batching.
 type oneByOne struct{ net.PacketConn }
 
 func openSingle(t testing.TB, network, addr string) *Socket {
@@ -38,7 +38,7 @@ func openSingle(t testing.TB, network, addr string) *Socket {
 	return New(oneByOne{s.conn}, relay.Now)
 }
 
-// at returns the address with the port of s.
+// at returns the address made of ip and the port of s.
 func at(s *Socket, ip string) netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr(ip), s.LocalAddr().(*net.UDPAddr).AddrPort().Port())
 }
@@ -76,14 +76,14 @@ var networks = []struct {
 }{
 	{"IPv4", "udp4", "127.0.0.1:0", "127.0.0.1", open},
 	{"IPv6", "udp6", "[::1]:0", "::1", open},
-	{"IPv4 to a socket of both", "udp", ":0", "127.0.0.1", open},
-	{"IPv6 to a socket of both", "udp", ":0", "::1", open},
+	{"IPv4 to a dual-stack socket", "udp", ":0", "127.0.0.1", open},
+	{"IPv6 to a dual-stack socket", "udp", ":0", "::1", open},
 	{"one by one", "udp4", "127.0.0.1:0", "127.0.0.1", openSingle},
 }
 
-// Datagrams of any size, alone or several in a message, arrive unchanged, in order and with their
+// Datagrams of any size, sent individually or several per message, arrive unchanged, in order and with the correct
 // addresses.
-func TestDatagramsComeWhole(t *testing.T) {
+func TestDatagramsArriveIntact(t *testing.T) {
 	for _, c := range networks {
 		t.Run(c.name, func(t *testing.T) {
 			from, to := c.open(t, c.network, c.bind), c.open(t, c.network, c.bind)
@@ -126,7 +126,7 @@ func TestDatagramsComeWhole(t *testing.T) {
 	}
 }
 
-// Datagrams that the kernel refuses are counted, and later ones are sent.
+// Datagrams that the kernel rejects are counted, and later ones are still sent.
 func TestOneBadDestination(t *testing.T) {
 	for _, c := range networks[:1] {
 		from, to := c.open(t, c.network, c.bind), c.open(t, c.network, c.bind)
@@ -136,7 +136,7 @@ func TestOneBadDestination(t *testing.T) {
 			{B: make([]byte, 65536), To: good},
 			{B: []byte("b"), To: good},
 			{B: make([]byte, 300), Size: 100, To: netip.MustParseAddrPort("[2001:db8::1]:9")},
-			{B: []byte("xyz"), Size: 1}, // without an address
+			{B: []byte("xyz"), Size: 1}, // no destination address
 			{B: nil, To: good},
 			{B: []byte("c"), To: good},
 		})
@@ -169,7 +169,7 @@ func TestLongMessage(t *testing.T) {
 	}
 }
 
-func TestReadEnds(t *testing.T) {
+func TestReadDeadlineAndClose(t *testing.T) {
 	for _, c := range networks {
 		s := c.open(t, c.network, c.bind)
 		_ = s.SetReadDeadline(time.Unix(1, 0))

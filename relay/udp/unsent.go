@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// unsent counts datagrams that the kernel has refused, by reason. Without it, a misconfigured
-// host would look like a path with loss.
+// unsent counts the datagrams that the kernel has rejected, by reason. Without it, a misconfigured host would look like
+// a lossy network.
 type unsent [len(unsentNames)]atomic.Uint64
 
 const (
@@ -20,34 +20,34 @@ const (
 	unsentForbidden
 	unsentClosed
 	unsentOther
-	unsentTogether
+	unsentNoGSO
 )
 
-// unsentNames are the reasons. not_together counts messages whose datagrams the kernel or the
-// device refused to merge. All others count datagrams.
+// unsentNames are the names of the reasons. not_together counts messages for which the kernel or the device rejected
+// segmentation offload. All others count datagrams.
 var unsentNames = [...]string{
 	unsentAddress: "address", unsentUnreachable: "unreachable", unsentRefused: "refused", unsentTooLarge: "too_large",
 	unsentNoRoom: "no_room", unsentForbidden: "forbidden", unsentClosed: "closed", unsentOther: "other",
-	unsentTogether: "not_together",
+	unsentNoGSO: "not_together",
 }
 
 // errAddress means that the socket cannot use the source or destination address.
-var errAddress = errors.New("udp: no address for this socket")
+var errAddress = errors.New("udp: address not usable with this socket")
 
-// count counts n refused datagrams.
+// count records n datagrams that were rejected with err.
 func (u *unsent) count(err error, n int) { u[unsentFor(err)].Add(uint64(n)) }
 
 func unsentFor(err error) int {
-	var no syscall.Errno
+	var errno syscall.Errno
 	switch {
 	case errors.Is(err, errAddress):
 		return unsentAddress
 	case errors.Is(err, net.ErrClosed):
 		return unsentClosed
-	case !errors.As(err, &no):
+	case !errors.As(err, &errno):
 		return unsentOther
 	}
-	switch no {
+	switch errno {
 	case syscall.EINVAL, syscall.EADDRNOTAVAIL, syscall.EAFNOSUPPORT: // port 0, or not an address of this host
 		return unsentAddress
 	case syscall.ENETUNREACH, syscall.EHOSTUNREACH, syscall.ENETDOWN:

@@ -12,28 +12,28 @@ import (
 )
 
 const (
-	// maxCall limits the bytes of one call, so that it is short, see maxMessages.
+	// maxCall limits the bytes per system call, to keep each call short (see maxMessages).
 	maxCall = 1 << 18
-	// writeControl is enough for the control messages: source address and size.
+	// writeControl is large enough for both control messages: source address and segment size.
 	writeControl = 64
 )
 
-// writer has the buffers for one goroutine that writes.
+// writer holds the buffers for one writing goroutine.
 type writer struct {
 	*batch
-	try  func(uintptr)      // sendmmsg, as a value that needs no allocation
-	wait func(uintptr) bool // like try, repeated until the socket has room
+	try  func(uintptr)      // calls sendmmsg; cached to avoid an allocation
+	wait func(uintptr) bool // like try, but retried until the socket has room
 
-	n, bytes int // number and size of the prepared messages
-	at, end  int // messages for the next call
+	n, bytes int // count and total size of the prepared messages
+	at, end  int // range of messages for the next call
 	sent     int
 	err      syscall.Errno
 
 	headers  [maxMessages]header
 	parts    [maxMessages]unix.Iovec
-	names    [maxMessages]name
+	names    [maxMessages]sockaddr
 	controls [maxMessages][writeControl]byte
-	sizes    [maxMessages]int // of the datagrams in each
+	sizes    [maxMessages]int // segment size of each message
 }
 
 func newWriter(s *batch) *writer {
@@ -56,12 +56,12 @@ func (s *batch) write(ms []Message) {
 		if size <= 0 || size > len(m.B) {
 			size = len(m.B)
 		}
-		most := size // how many bytes may be merged
-		if size < len(m.B) && s.segments && !s.apart.skip(m.To) {
-			most = max(1, min(MaxSegments, MaxTrain/size)) * size
+		limit := size // maximum bytes per kernel message
+		if size < len(m.B) && s.segments && !s.noGSO.skip(m.To) {
+			limit = max(1, min(MaxSegments, MaxTrain/size)) * size
 		}
 		for b := m.B; len(b) > 0; {
-			n := min(most, len(b))
+			n := min(limit, len(b))
 			w.add(b[:n], size, m.To, m.From)
 			b = b[n:]
 		}
@@ -70,7 +70,7 @@ func (s *batch) write(ms []Message) {
 	s.writers.Put(w)
 }
 
-// add prepares a message. If there is no room for it, add first writes the others.
+// add prepares a message, first flushing the pending ones if there is no room for it.
 func (w *writer) add(b []byte, size int, to netip.AddrPort, from netip.Addr) {
 	if w.n == maxMessages || w.n > 0 && w.bytes+len(b) > maxCall {
 		w.flush()
@@ -122,7 +122,7 @@ func (w *writer) putFrom(b []byte, from netip.Addr) (rest []byte, ok bool) {
 	return rest, true
 }
 
-// flush writes the prepared messages. If the kernel refuses one, flush continues with the next.
+// flush writes the prepared messages. If the kernel rejects one, flush continues with the next.
 func (w *writer) flush() {
 	for at := 0; at < w.n; {
 		sent, err := w.send(at, w.n)
@@ -136,17 +136,17 @@ func (w *writer) flush() {
 	w.n, w.bytes = 0, 0
 }
 
-// refused handles an error of message i. If merging can be the cause, it sends the datagrams one
-// by one.
+// refused handles a send error for message i. If segmentation offload may be the cause, it resends the datagrams
+// individually.
 func (w *writer) refused(i int, err error) {
 	p, size := w.parts[i], w.sizes[i]
 	b := unsafe.Slice(p.Base, int(p.Len))
-	if len(b) <= size || !mayLeaveApart(err) {
+	if len(b) <= size || !isGSOError(err) {
 		w.unsent.count(err, segments(len(b), size))
 		return
 	}
 	h := &w.headers[i]
-	h.SetControllen(int(h.Controllen) - unix.CmsgSpace(2)) // without the last one, which is the size
+	h.SetControllen(int(h.Controllen) - unix.CmsgSpace(2)) // drop the last control message, the segment size
 	all := true
 	for len(b) > 0 {
 		n := min(size, len(b))
@@ -159,13 +159,13 @@ func (w *writer) refused(i int, err error) {
 		b = b[n:]
 	}
 	if all {
-		w.unsent[unsentTogether].Add(1)
-		w.apart.refused(w.names[i].get())
+		w.unsent[unsentNoGSO].Add(1)
+		w.noGSO.refused(w.names[i].get())
 	}
 }
 
-// send writes the messages from at to end with one call, which may send only some of them. An
-// error belongs to the first one that was not sent.
+// send writes the messages in the range [at, end) with one system call, which may send only some of them. A returned
+// error applies to the first unsent message.
 func (w *writer) send(at, end int) (sent int, err error) {
 	w.at, w.end = at, end
 	// raw.Write allows only one goroutine at a time, so use it only to wait for room.
@@ -185,11 +185,11 @@ func (w *writer) send(at, end int) (sent int, err error) {
 // sendmmsg returns false if the socket has no room.
 func (w *writer) sendmmsg(fd uintptr) bool {
 	for {
-		n, _, no := syscall.RawSyscall6(unix.SYS_SENDMMSG, fd, uintptr(unsafe.Pointer(&w.headers[w.at])), uintptr(w.end-w.at),
+		n, _, errno := syscall.RawSyscall6(unix.SYS_SENDMMSG, fd, uintptr(unsafe.Pointer(&w.headers[w.at])), uintptr(w.end-w.at),
 			unix.MSG_DONTWAIT, 0, 0)
-		w.sent, w.err = int(n), no
-		if no != unix.EINTR {
-			return no != unix.EAGAIN
+		w.sent, w.err = int(n), errno
+		if errno != unix.EINTR {
+			return errno != unix.EAGAIN
 		}
 	}
 }
