@@ -11,11 +11,9 @@ import (
 )
 
 const (
-	// backlog bounds the connections that wait for Accept. Beyond it, a listener does not
-	// answer.
+	// backlog limits the number of connections waiting for Accept. When it is full, the listener ignores SYNs.
 	backlog = 128
-	// firstRetry is how long a dialer waits before it sends the SYN again (RFC 6298 section 2).
-	// The time doubles with each attempt.
+	// firstRetry is the initial SYN retransmission timeout (RFC 6298 section 2). It doubles with each attempt.
 	firstRetry = time.Second
 )
 
@@ -25,7 +23,7 @@ type listener struct {
 	bound netip.AddrPort
 	addr  *net.TCPAddr
 
-	mu       sync.Mutex // guards what follows; may be taken with Network.mu held
+	mu       sync.Mutex // guards the fields below; may be locked with Network.mu held
 	ready    sync.Cond
 	queue    []*stream
 	closed   bool
@@ -75,7 +73,7 @@ func (l *listener) offer(s *stream) bool {
 	return true
 }
 
-// end closes the listener and returns the connections that nobody accepted.
+// end closes the listener and returns the connections that were never accepted.
 func (l *listener) end() []*stream {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -104,7 +102,7 @@ func (l *listener) Close() error {
 
 func (l *listener) Addr() net.Addr { return l.addr }
 
-// SetDeadline sets when Accept fails.
+// SetDeadline sets the deadline for Accept.
 func (l *listener) SetDeadline(t time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -112,17 +110,17 @@ func (l *listener) SetDeadline(t time.Time) error {
 	return nil
 }
 
-// handshake is a TCP connection being opened. As an event it first is the arrival of the SYN,
-// and then the arrival of the answer.
+// handshake is a TCP connection attempt. It is scheduled as an event first for the arrival of the SYN and then for the
+// arrival of the reply.
 type handshake struct {
-	client   *stream
-	to       netip.AddrPort
-	began    int64
-	retry    time.Duration
-	answered bool  // the next event is the arrival of the answer
-	refused  error // set if the answer is a RST
-	over     bool  // the dialer has returned
-	result   chan error
+	client    *stream
+	to        netip.AddrPort
+	startedAt int64
+	retry     time.Duration
+	answered  bool  // the next event is the arrival of the reply
+	refused   error // set if the reply is a RST
+	done      bool  // the dialer has returned
+	result    chan error
 }
 
 func (h *Host) dialTCP(ctx context.Context, network string, from, to netip.AddrPort) (*stream, error) {
@@ -152,7 +150,7 @@ func (h *Host) dialTCP(ctx context.Context, network string, from, to netip.AddrP
 	c := newStream(h, new(sync.Mutex), net.TCPAddrFromAddrPort(from), net.TCPAddrFromAddrPort(to))
 	h.addStream(c)
 	now := n.now()
-	hs := &handshake{client: c, to: to, began: now, retry: firstRetry, result: make(chan error, 1)}
+	hs := &handshake{client: c, to: to, startedAt: now, retry: firstRetry, result: make(chan error, 1)}
 	c.dialing = hs
 	n.schedule(now+hs.flight(n, h, h.find(to.Addr())), hs)
 	n.mu.Unlock()
@@ -164,7 +162,7 @@ func (h *Host) dialTCP(ctx context.Context, network string, from, to netip.AddrP
 		return c, nil
 	case <-ctx.Done():
 		c.mu.Lock()
-		hs.over = true
+		hs.done = true
 		c.mu.Unlock()
 		c.die(false)
 		return fail(ctx.Err())
@@ -184,50 +182,50 @@ func (hs *handshake) fire(n *Network) {
 	defer c.mu.Unlock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if hs.over {
+	if hs.done {
 		return
 	}
-	now, far := n.now(), c.h.find(hs.to.Addr())
+	now, remote := n.now(), c.h.find(hs.to.Addr())
 	switch {
-	case now-hs.began >= int64(giveUp):
+	case now-hs.startedAt >= int64(userTimeout):
 		hs.fail(syscall.ETIMEDOUT)
-	case far == nil || !n.link(c.h, far).open() || !n.link(far, c.h).open():
-		hs.again(n, far)
+	case remote == nil || !n.link(c.h, remote).open() || !n.link(remote, c.h).open():
+		hs.resendSYN(n, remote)
 	case hs.answered && hs.refused != nil:
 		hs.fail(hs.refused)
 	case hs.answered:
 		hs.finish(nil)
-	case c.peer == nil && !hs.arrive(far):
-		hs.again(n, far)
+	case c.peer == nil && !hs.arrive(remote):
+		hs.resendSYN(n, remote)
 	default:
 		hs.answered = true
-		n.schedule(now+hs.flight(n, far, c.h), hs)
+		n.schedule(now+hs.flight(n, remote, c.h), hs)
 	}
 }
 
-// arrive handles the SYN at the remote host. It returns false if there is no answer.
-func (hs *handshake) arrive(far *Host) bool {
-	l, ok := lookup(far.listeners, hs.to)
+// arrive handles the SYN at the remote host. It returns false if the host does not reply.
+func (hs *handshake) arrive(remote *Host) bool {
+	l, ok := lookup(remote.listeners, hs.to)
 	if !ok {
 		hs.refused = syscall.ECONNREFUSED
 		return true
 	}
 	c := hs.client
-	s := newStream(far, c.mu, c.remote, c.local)
+	s := newStream(remote, c.mu, c.remote, c.local)
 	s.peer = c
 	if !l.offer(s) {
 		return false
 	}
 	c.peer = s
-	far.addStream(s)
+	remote.addStream(s)
 	return true
 }
 
-// again sends the SYN once more after retry.
-func (hs *handshake) again(n *Network, far *Host) {
+// resendSYN schedules a SYN retransmission and doubles the retry timeout.
+func (hs *handshake) resendSYN(n *Network, remote *Host) {
 	hs.answered, hs.refused = false, nil
 	now := n.now()
-	n.schedule(min(now+int64(hs.retry)+hs.flight(n, hs.client.h, far), hs.began+int64(giveUp)), hs)
+	n.schedule(min(now+int64(hs.retry)+hs.flight(n, hs.client.h, remote), hs.startedAt+int64(userTimeout)), hs)
 	hs.retry *= 2
 }
 
@@ -236,10 +234,10 @@ func (hs *handshake) fail(err error) {
 	hs.finish(os.NewSyscallError("connect", err))
 }
 
-// finish returns the result to the dialer, once.
+// finish delivers the result to the dialer. Only the first call has an effect.
 func (hs *handshake) finish(err error) {
-	if !hs.over {
-		hs.over = true
+	if !hs.done {
+		hs.done = true
 		hs.result <- err
 	}
 }

@@ -7,12 +7,11 @@ import (
 	"time"
 )
 
-// deadline wakes the goroutines that wait on a condition when its time has come. The mutex of
-// the condition guards it.
+// deadline wakes the goroutines waiting on a sync.Cond when it expires. It is guarded by the Cond's mutex.
 type deadline struct {
 	passed bool
 	timer  *time.Timer
-	calls  uint64 // counts calls of set, so that a timer that fires late has no effect
+	calls  uint64 // number of set calls, used to ignore stale timers
 }
 
 func (d *deadline) set(t time.Time, c *sync.Cond) {
@@ -46,7 +45,7 @@ func (d *deadline) stop() {
 	}
 }
 
-// err returns the error with which a waiting call must return now, or nil.
+// err returns the error that a blocked call must return now, or nil if it should keep waiting.
 func (d *deadline) err(closed bool) error {
 	switch {
 	case closed:

@@ -11,16 +11,16 @@ import (
 	"syscall"
 )
 
-// firstEphemeral is the first port that hosts choose themselves (RFC 6335 section 6).
+// firstEphemeral is the start of the ephemeral port range (RFC 6335 section 6).
 const firstEphemeral = 49152
 
-// Host is one machine. It is a mesh.Net.
+// Host is a simulated machine. It implements mesh.Net.
 type Host struct {
 	n            *Network
 	name, region string
 
-	// Network.mu guards the fields below. The keys of the tables are the bound addresses, which
-	// are unspecified for sockets bound to all addresses.
+	// Network.mu guards the fields below. The socket tables are keyed by bound address, which is the unspecified
+	// address for wildcard sockets.
 	ips       []netip.Addr
 	down      bool
 	isolated  bool
@@ -56,14 +56,13 @@ func (h *Host) AddIP(ip string) {
 func (h *Host) addIP(ip string) {
 	a := netip.MustParseAddr(ip).Unmap()
 	if h.n.byIP[a] != nil || a.IsLoopback() || a.IsUnspecified() {
-		panic(fmt.Sprintf("sim: address %s is taken or not a host's", ip))
+		panic(fmt.Sprintf("sim: address %s is already in use or not a valid host address", ip))
 	}
 	h.ips = append(h.ips, a)
 	h.n.byIP[a] = h
 }
 
-// ListenPacket opens a UDP socket. An empty or unspecified host binds all addresses, port 0 a
-// free port.
+// ListenPacket opens a UDP socket. An empty or unspecified host binds to all addresses, and port 0 selects a free port.
 func (h *Host) ListenPacket(network, addr string) (net.PacketConn, error) {
 	at, err := h.resolve(network, addr)
 	if err != nil {
@@ -138,8 +137,8 @@ func (h *Host) resolve(network, addr string) (netip.AddrPort, error) {
 	return netip.AddrPortFrom(ip.Unmap().WithZone(""), uint16(number)), nil
 }
 
-// anyAddr returns the unspecified address that a real host reports: the IPv6 one if it has
-// IPv6.
+// anyAddr returns the unspecified address that a real host would report: the IPv6 one if the host has an IPv6 address,
+// otherwise the IPv4 one.
 func (h *Host) anyAddr(network string) netip.Addr {
 	if !strings.HasSuffix(network, "4") {
 		for _, ip := range h.ips {
@@ -156,7 +155,7 @@ func (h *Host) owns(ip netip.Addr) bool {
 	return ip.IsUnspecified() || ip.IsLoopback() || h.n.byIP[ip] == h
 }
 
-// find returns the host that an address belongs to, as seen by this host. n.mu is held.
+// find returns the host that owns an address, as seen from this host. n.mu must be held.
 func (h *Host) find(ip netip.Addr) *Host {
 	if ip.IsLoopback() || ip.IsUnspecified() {
 		return h
@@ -164,7 +163,8 @@ func (h *Host) find(ip netip.Addr) *Host {
 	return h.n.byIP[ip]
 }
 
-// source returns the source address of packets to a peer, if the socket is not bound to one.
+// source returns the source address for packets to a peer. It selects one if the socket is not bound to a specific
+// address.
 func (h *Host) source(bound, to netip.Addr) netip.Addr {
 	if !bound.IsUnspecified() && bound.IsValid() {
 		return bound
@@ -180,8 +180,7 @@ func (h *Host) source(bound, to netip.Addr) netip.Addr {
 	return h.ips[0]
 }
 
-// bind checks that a new socket can use the address, and chooses a port if it is 0. n.mu is
-// held.
+// bind checks that a new socket can use the address, and chooses a port if it is 0. n.mu must be held.
 func bind[S any](h *Host, table map[netip.AddrPort]S, at netip.AddrPort) (netip.AddrPort, error) {
 	switch {
 	case h.down || h.n.closed:
@@ -219,7 +218,7 @@ func taken[S any](table map[netip.AddrPort]S, at netip.AddrPort) bool {
 	return ok
 }
 
-// lookup returns the socket that receives packets to an address.
+// lookup returns the socket that receives packets sent to an address.
 func lookup[S any](table map[netip.AddrPort]S, at netip.AddrPort) (S, bool) {
 	if s, ok := table[at]; ok {
 		return s, true

@@ -2,11 +2,10 @@ package sim
 
 import "time"
 
-// event is called at a given time by the delivery loop, without Network.mu held.
+// An event is fired by the delivery loop at its scheduled time, without Network.mu held.
 type event interface{ fire(n *Network) }
 
-// slot is a scheduled event. seq keeps events of the same instant in the order in which they
-// were scheduled.
+// slot is a scheduled event. seq keeps simultaneous events in the order in which they were scheduled.
 type slot struct {
 	at  int64
 	seq uint64
@@ -60,7 +59,7 @@ func (c *eventQueue) pop() slot {
 // now returns the time since the network was created, in nanoseconds.
 func (n *Network) now() int64 { return int64(time.Since(n.start)) }
 
-// schedule calls ev at the given time. n.mu is held.
+// schedule arranges for ev to fire at the given time. n.mu must be held.
 func (n *Network) schedule(at int64, ev event) {
 	if n.closed {
 		return

@@ -21,8 +21,8 @@ type Network struct {
 	done  chan struct{}
 	ended chan struct{}
 
-	// mu guards the fields below and the tables and links of every host. It may be taken while
-	// a stream's mutex is held, but not the other way round.
+	// mu guards the fields below and every host's tables and links. It may be locked while a stream's mutex is held,
+	// but not the other way round.
 	mu         sync.Mutex
 	closed     bool
 	events     eventQueue
@@ -31,13 +31,13 @@ type Network struct {
 	byIP       map[netip.Addr]*Host
 	pipes      map[ends]*netpath.Pipe
 	cuts       map[ends]bool
-	generation uint64 // counts changes of paths, cuts and isolation
+	generation uint64 // incremented whenever paths, cuts or isolation change
 	lan        *netpath.Pipe
 	loopback   *netpath.Pipe
 	drop       func(from, to netip.AddrPort, payload []byte) bool
 }
 
-// New returns an empty network. Call it inside the bubble, and Close before the bubble ends.
+// New returns an empty network. Call it inside the synctest bubble, and call Close before the bubble ends.
 func New(seed uint64) *Network {
 	n := &Network{
 		seed: seed, start: time.Now(),
@@ -50,8 +50,7 @@ func New(seed uint64) *Network {
 	return n
 }
 
-// Host adds a host. It panics if the name or address is in use or invalid, because then the
-// test is wrong.
+// Host adds a host. It panics if the name or address is invalid or already in use, because that is a bug in the test.
 func (n *Network) Host(name, region, ip string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -69,10 +68,9 @@ func (n *Network) Host(name, region, ip string) *Host {
 	return h
 }
 
-// Path sets the path between a and b, each the name of a host or region, in both directions.
-// Each direction has its own bit rate. Paths between hosts override those between regions.
-// Hosts without any path have a LAN with a delay of 300 µs. Path may be called again at any
-// time.
+// Path sets the path between a and b in both directions. a and b are host or region names. The bit rate applies to each
+// direction separately. Paths between hosts override those between regions. Hosts with no configured path are connected
+// by a LAN with a delay of 300 µs. Path may be called again at any time.
 func (n *Network) Path(a, b string, p Path) {
 	n.OneWay(a, b, p)
 	n.OneWay(b, a, p)
@@ -83,14 +81,15 @@ func (n *Network) OneWay(from, to string, p Path) {
 	n.change(func() { n.pipes[ends{from, to}] = netpath.NewPipe(p) })
 }
 
-// Waiting returns how long a packet from one host to another would wait for the bit rate of the path.
+// Waiting returns the queueing delay that the path's bit rate would currently impose on a packet from one host to
+// another.
 func (n *Network) Waiting(from, to string) time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.link(n.host(from), n.host(to)).pipe.Waiting(n.now())
 }
 
-// Default sets the path between hosts for which there is no other.
+// Default sets the path used between hosts that have no explicit path.
 func (n *Network) Default(p Path) { n.change(func() { n.lan = netpath.NewPipe(p) }) }
 
 // Cut drops all packets between a and b (hosts or regions), including those in flight. UDP
@@ -105,7 +104,7 @@ func (n *Network) CutOneWay(from, to string) {
 	n.change(func() { n.cuts[ends{from, to}] = true })
 }
 
-// Heal ends Cut and CutOneWay for the same two names.
+// Heal undoes Cut and CutOneWay for the same two names.
 func (n *Network) Heal(a, b string) {
 	n.change(func() {
 		delete(n.cuts, ends{a, b})
@@ -113,26 +112,25 @@ func (n *Network) Heal(a, b string) {
 	})
 }
 
-// Isolate cuts a host from all others.
+// Isolate cuts a host off from all others.
 func (n *Network) Isolate(host string) { n.change(func() { n.host(host).isolated = true }) }
 
-// Rejoin ends Isolate.
+// Rejoin undoes Isolate.
 func (n *Network) Rejoin(host string) { n.change(func() { n.host(host).isolated = false }) }
 
-// Kill cuts the power of a host: its sockets close, without telling their peers, who notice by
-// their own timeouts. The host can open no sockets until Revive.
+// Kill simulates a power failure: the host's sockets close without notifying their peers, which only notice through
+// timeouts. The host cannot open sockets until Revive is called.
 func (n *Network) Kill(host string) { n.stop(host, true) }
 
-// Revive lets a killed host open sockets again. It answers packets of old TCP connections with
-// a reset.
+// Revive lets a killed host open sockets again. The host responds to packets from old TCP connections with a reset.
 func (n *Network) Revive(host string) { n.change(func() { n.host(host).down = false }) }
 
-// Crash closes every socket of a host as the kernel does when a process dies: TCP connections
-// are reset, and UDP packets find no socket. The host can open new sockets at once.
+// Crash closes every socket of a host, as the kernel does when a process dies: TCP connections are reset, and incoming
+// UDP packets are discarded. The host can open new sockets immediately.
 func (n *Network) Crash(host string) { n.stop(host, false) }
 
-// Drop sets a function that is called with each UDP packet, and returns true to drop it. nil
-// removes it. The function must not call the network.
+// Drop installs a filter that is called for each UDP packet and returns true to drop it. Passing nil removes the
+// filter. The filter must not call methods of the network.
 func (n *Network) Drop(f func(from, to netip.AddrPort, payload []byte) bool) {
 	n.mu.Lock()
 	n.drop = f
@@ -144,11 +142,11 @@ func (n *Network) Inject(host string, from, to netip.AddrPort, payload []byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	h := n.host(host)
-	far := h.find(to.Addr())
-	if far == nil || n.closed {
+	remote := h.find(to.Addr())
+	if remote == nil || n.closed {
 		return
 	}
-	l := n.link(h, far)
+	l := n.link(h, remote)
 	l.stats.Sent++
 	l.stats.SentBytes += uint64(len(payload))
 	if at, ok := l.carry(n.now(), len(payload)+overheadIPv4); ok {
@@ -156,7 +154,7 @@ func (n *Network) Inject(host string, from, to netip.AddrPort, payload []byte) {
 	}
 }
 
-// Close ends the delivery loop and every socket, and waits for the loop.
+// Close stops the delivery loop, closes every socket, and waits for the loop to exit.
 func (n *Network) Close() {
 	n.mu.Lock()
 	if n.closed {

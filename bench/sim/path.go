@@ -7,29 +7,29 @@ import (
 	"maille/bench/load/netpath"
 )
 
-// Path describes one direction between two places. Its loss, reordering and duplicates are those
-// of UDP packets. All UDP packets that use the same call of Network.Path share its bit rate. Each
-// TCP connection is limited to it separately and takes nothing from the others.
+// Path describes one direction between two hosts or regions. Its loss, reordering and duplication settings describe UDP
+// packets. All UDP traffic on a path set by one call to Network.Path shares its bit rate. Each TCP connection is
+// limited to that rate independently and does not compete with other traffic.
 type Path = netpath.Path
 
 const (
 	loopbackMTU  = 1 << 16
 	overheadIPv4 = 20 + 8
 	overheadIPv6 = 40 + 8
-	// segmentBytes is the payload of one TCP packet. Larger chunks can lose each of their
-	// packets.
+	// segmentBytes is the payload size of one TCP packet. A larger chunk counts as several packets, each of which can
+	// be lost.
 	segmentBytes = 1448
-	// retransmit is the minimum time before TCP retransmits (Linux: TCP_RTO_MIN).
-	retransmit = 200 * time.Millisecond
+	// minRTO is the minimum TCP retransmission timeout (TCP_RTO_MIN on Linux).
+	minRTO = 200 * time.Millisecond
 )
 
-// lan is the path between hosts without another one, loopback that from a host to itself.
+// lan is the default path between hosts, and loopback is the path from a host to itself.
 var (
 	lan      = Path{Delay: 300 * time.Microsecond}
 	loopback = Path{Delay: 20 * time.Microsecond, MTU: loopbackMTU}
 )
 
-// ends is the two ends of one direction, each a host or a region.
+// ends identifies one direction by its two endpoints, each a host or region name.
 type ends struct{ from, to string }
 
 // link is one direction between two hosts. Network.mu guards all fields.
@@ -43,7 +43,7 @@ type link struct {
 	cut        bool
 }
 
-// link returns the direction from one host to another, with its current path. n.mu is held.
+// link returns the link from one host to another, updated with the current path. n.mu must be held.
 func (n *Network) link(from, to *Host) *link {
 	l := from.links[to]
 	if l == nil {
@@ -91,11 +91,11 @@ func names(from, to *Host) [4]ends {
 // open reports whether packets can pass.
 func (l *link) open() bool { return !l.cut && !l.from.down && !l.to.down }
 
-// flight returns how long a packet travels after it has left the queue.
+// flight returns a packet's propagation delay after it has left the queue.
 func (l *link) flight() int64 { return l.flow.Flight(l.pipe) }
 
-// carry returns when a UDP packet that is sent now arrives, or false if it is dropped. size is
-// that of the IP packet.
+// carry returns the arrival time of a UDP packet that is sent now, or false if it is dropped. size is the size of the
+// IP packet.
 func (l *link) carry(now int64, size int) (int64, bool) {
 	if !l.open() {
 		l.stats.Cut++
@@ -113,13 +113,13 @@ func (l *link) carry(now int64, size int) (int64, bool) {
 	return at, fate == netpath.Arrives
 }
 
-// carryStream is carry for a chunk of a TCP connection. It always arrives, but a lost packet
-// delays it until TCP retransmits.
+// carryStream is like carry, but for a chunk of TCP data. The chunk always arrives, but packet loss delays it by a
+// retransmission.
 func (l *link) carryStream(leaves int64, size int) int64 {
 	at := leaves + l.flight()
 	for packets := 1 + size/segmentBytes; packets > 0; packets-- {
 		if l.flow.Lost(l.pipe) {
-			return at + 2*int64(l.pipe.Delay) + int64(retransmit)
+			return at + 2*int64(l.pipe.Delay) + int64(minRTO)
 		}
 	}
 	return at

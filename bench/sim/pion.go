@@ -44,7 +44,7 @@ func (p pionNet) ListenTCP(network string, at *net.TCPAddr) (transport.TCPListen
 	return pionListener{l}, nil
 }
 
-// local replaces an invalid address by the unspecified one.
+// local replaces an invalid address with the unspecified address.
 func (p pionNet) local(network string, at netip.AddrPort) netip.AddrPort {
 	ip := at.Addr().Unmap().WithZone("")
 	if !ip.IsValid() {

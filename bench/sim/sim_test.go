@@ -18,7 +18,7 @@ var _ mesh.Net = (*Host)(nil)
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// inBubble runs f in a bubble, with hosts a and b in the regions paris and lyon.
+// inBubble runs f in a synctest bubble, with hosts a and b in the regions paris and lyon.
 func inBubble(t *testing.T, p Path, f func(t *testing.T, n *Network, a, b *Host)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -38,7 +38,7 @@ func listenUDP(t *testing.T, h *Host, addr string) *udpConn {
 	return c.(*udpConn)
 }
 
-// arrival is the number of a packet and how long it took.
+// arrival holds a packet's number and its latency.
 type arrival struct {
 	number int
 	took   time.Duration
@@ -105,15 +105,15 @@ func TestDelayIsExact(t *testing.T) {
 func TestJitterKeepsOrderAndReorderDoesNot(t *testing.T) {
 	inBubble(t, Path{Delay: 10 * time.Millisecond, Jitter: 8 * time.Millisecond}, func(t *testing.T, n *Network, a, b *Host) {
 		all := flood(t, a, b, 2000, 100, time.Millisecond)
-		least, most := time.Hour, time.Duration(0)
+		fastest, slowest := time.Hour, time.Duration(0)
 		for i, x := range all {
 			if x.number != i {
 				t.Fatalf("packet %d overtaken", x.number)
 			}
-			least, most = min(least, x.took), max(most, x.took)
+			fastest, slowest = min(fastest, x.took), max(slowest, x.took)
 		}
-		if least < 10*time.Millisecond || most >= 18*time.Millisecond || most < 16*time.Millisecond {
-			t.Errorf("between %v and %v", least, most)
+		if fastest < 10*time.Millisecond || slowest >= 18*time.Millisecond || slowest < 16*time.Millisecond {
+			t.Errorf("between %v and %v", fastest, slowest)
 		}
 	})
 	inBubble(t, Path{Delay: 10 * time.Millisecond, Reorder: 0.2}, func(t *testing.T, n *Network, a, b *Host) {
@@ -189,7 +189,7 @@ func TestDuplicatedPacketsArriveTwice(t *testing.T) {
 }
 
 func TestRateAndQueueLimitPackets(t *testing.T) {
-	// 1 Mbit/s moves 125 packets of 1000 bytes a second; the queue holds 100 ms of them.
+	// 1 Mbit/s is 125 packets of 1000 bytes per second, and the queue holds 100 ms of traffic.
 	inBubble(t, Path{Rate: 1e6, Queue: 12500}, func(t *testing.T, n *Network, a, b *Host) {
 		all := flood(t, a, b, 2500, 972, 4*time.Millisecond)
 		if len(all) < 1250 || len(all) > 1266 {

@@ -1,16 +1,15 @@
 package sim
 
-// Stats counts the packets in one direction between two places. Bytes are those of the UDP and
-// TCP payload.
+// Stats counts the packets in one direction between two hosts or regions. Byte counts cover UDP and TCP payload only.
 type Stats struct {
 	Sent, SentBytes           uint64 // UDP packets sent
 	Delivered, DeliveredBytes uint64 // UDP packets that reached a socket
-	StreamBytes               uint64 // written to TCP connections
+	StreamBytes               uint64 // bytes written to TCP connections
 
 	Lost     uint64 // lost because of Path.Loss
-	Queue    uint64 // dropped because the queue of the path was full
+	Queue    uint64 // dropped because the path's queue was full
 	TooBig   uint64 // larger than the MTU
-	Cut      uint64 // path cut, or a host that was down or isolated
+	Cut      uint64 // dropped because the path was cut or a host was down or isolated
 	Dropped  uint64 // dropped by the function set with Network.Drop
 	NoSocket uint64 // no socket at the destination
 	Overflow uint64 // receive buffer full
@@ -31,8 +30,8 @@ func (s *Stats) add(o Stats) {
 	s.Overflow += o.Overflow
 }
 
-// Stats returns the sum for one direction between two places, each a host or a region. "" means
-// everywhere, without the traffic of a host to itself.
+// Stats returns the totals for traffic from one host or region to another. An empty name matches all hosts, excluding a
+// host's traffic to itself.
 func (n *Network) Stats(from, to string) Stats {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -10,22 +10,21 @@ import (
 )
 
 const (
-	// window bounds the data in one direction that was written and not yet read, in bytes.
+	// window limits the bytes written but not yet read in each direction.
 	window = 1 << 20
-	// chunkBytes is the most that one event delivers: about the size of a segment with TCP
-	// offload.
+	// chunkBytes is the maximum amount of data that one event delivers, roughly the size of a segment with TCP offload.
 	chunkBytes = 16 << 10
-	// giveUp is how long data is retransmitted before the connection fails. Services set such a
-	// TCP user timeout (RFC 5482); the default of the kernel is many minutes.
-	giveUp = 15 * time.Second
+	// userTimeout is how long data is retransmitted before the connection fails. Servers typically set a TCP user
+	// timeout (RFC 5482) like this, because the kernel's default is many minutes.
+	userTimeout = 15 * time.Second
 	// keepAlive and keepAliveTries are Go's defaults for idle connections.
 	keepAlive      = 15 * time.Second
 	keepAliveTries = 9
 	overheadTCP    = 20 + 32
 )
 
-// stream is one end of a TCP connection. It is also the event for what it sends: at most one is
-// scheduled, for the arrival of the first segment in flight, or for the next retransmission.
+// stream is one end of a TCP connection. It also acts as the event for its outgoing data. At most one such event is
+// scheduled at a time, either for the arrival of the first segment in flight or for the next retransmission.
 type stream struct {
 	h             *Host
 	id            uint64 // order in which the host opened its connections
@@ -38,19 +37,19 @@ type stream struct {
 	writable   sync.Cond
 	in         [][]byte
 	unread     int
-	eof        bool  // the FIN of the peer has arrived
+	eof        bool  // the peer's FIN has arrived
 	readClosed bool  // CloseRead was called
 	closed     bool  // Close was called, or the host died
-	gone       bool  // the connection was reset, timed out, or its host died
-	err        error // reason for gone
+	gone       bool  // the connection was reset or timed out, or its host died
+	err        error // why gone was set
 	abort      bool  // SetLinger(0) was called
 
 	flight   []segment
 	inFlight int
 	fin      bool
 	armed    bool
-	last     int64 // latest arrival of a segment
-	busy     int64 // when the last segment has been sent at the bit rate of the path
+	last     int64 // arrival time of the last segment
+	busy     int64 // when the last segment finishes transmitting at the path's bit rate
 	since    int64 // when the first unacknowledged segment was sent
 	retry    time.Duration
 	rd, wd   deadline
@@ -68,7 +67,7 @@ func newStream(h *Host, mu *sync.Mutex, local, remote *net.TCPAddr) *stream {
 	return s
 }
 
-// addStream adds a connection to the host's table. n.mu is held.
+// addStream adds a connection to the host's table. n.mu must be held.
 func (h *Host) addStream(s *stream) {
 	h.n.seq++
 	s.id = h.n.seq
@@ -142,7 +141,7 @@ func (s *stream) Write(b []byte) (int, error) {
 	}
 }
 
-// push sends a segment. s.mu is held.
+// push sends a segment. s.mu must be held.
 func (s *stream) push(data []byte) {
 	n := s.h.n
 	n.mu.Lock()
@@ -158,8 +157,8 @@ func (s *stream) push(data []byte) {
 	}
 }
 
-// arrival returns when a segment that is sent now arrives, in order and at the bit rate of the
-// path. n.mu is held.
+// arrival returns the arrival time of a segment that is sent now, respecting segment order and the path's bit rate.
+// n.mu must be held.
 func (s *stream) arrival(l *link, now int64, size int) int64 {
 	s.busy = max(s.busy, now)
 	if rate := l.pipe.Rate; rate > 0 {
@@ -206,7 +205,7 @@ func (s *stream) fire(n *Network) {
 	}
 }
 
-// deliver passes an arrived segment to the peer. Both mutexes are held.
+// deliver passes a segment that has arrived to the peer. Both mutexes must be held.
 func (s *stream) deliver(n *Network, seg segment) {
 	p := s.peer
 	switch {
@@ -225,16 +224,15 @@ func (s *stream) deliver(n *Network, seg segment) {
 	}
 }
 
-// stall schedules the next retransmission, or fails the connection after giveUp. Both mutexes
-// are held.
+// stall schedules the next retransmission, or fails the connection after userTimeout. Both mutexes must be held.
 func (s *stream) stall(n *Network, now int64) {
 	if s.retry == 0 {
 		s.since = s.flight[0].sent
-		s.retry = retransmit + 2*n.link(s.h, s.peer.h).pipe.Delay
+		s.retry = minRTO + 2*n.link(s.h, s.peer.h).pipe.Delay
 	} else {
 		s.retry *= 2
 	}
-	end := s.since + int64(giveUp)
+	end := s.since + int64(userTimeout)
 	if now >= end {
 		s.fail(syscall.ETIMEDOUT)
 		return
@@ -243,8 +241,7 @@ func (s *stream) stall(n *Network, now int64) {
 	n.schedule(min(now+int64(s.retry), end), s)
 }
 
-// fail closes this end with an error. Data that has arrived can still be read. Both mutexes are
-// held.
+// fail closes this end with an error. Data that has already arrived can still be read. Both mutexes must be held.
 func (s *stream) fail(err error) {
 	if s.gone {
 		return
@@ -256,7 +253,7 @@ func (s *stream) fail(err error) {
 	s.writable.Broadcast()
 }
 
-// die closes the connection because its host died. Without silent, the peer gets a reset.
+// die closes the connection because its host died. Unless silent is set, the peer receives a reset.
 func (s *stream) die(silent bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -274,7 +271,7 @@ func (s *stream) die(silent bool) {
 	switch {
 	case s.peer == nil:
 	case silent:
-		n.schedule(n.now()+int64(keepAlive), &idle{s: s.peer})
+		n.schedule(n.now()+int64(keepAlive), &keepAliveProbe{s: s.peer})
 	default:
 		s.sendReset(n)
 	}
@@ -286,7 +283,7 @@ func (s *stream) sendReset(n *Network) {
 	n.schedule(max(at, s.last), &reset{s.peer})
 }
 
-// reset is a RST that arrives.
+// reset is the event for the arrival of a RST.
 type reset struct{ s *stream }
 
 func (r *reset) fire(n *Network) {
@@ -299,13 +296,13 @@ func (r *reset) fire(n *Network) {
 	}
 }
 
-// idle is the keep-alive of a connection whose other host was killed.
-type idle struct {
+// keepAliveProbe is the keep-alive event of a connection whose remote host was killed.
+type keepAliveProbe struct {
 	s     *stream
 	tries int
 }
 
-func (i *idle) fire(n *Network) {
+func (i *keepAliveProbe) fire(n *Network) {
 	i.s.mu.Lock()
 	defer i.s.mu.Unlock()
 	n.mu.Lock()

@@ -55,7 +55,7 @@ func (s *stream) CloseWrite() error {
 	return nil
 }
 
-// CloseRead ends reading and discards what the peer still sends.
+// CloseRead shuts down the reading side and discards any further data from the peer.
 func (s *stream) CloseRead() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -101,7 +101,7 @@ func (s *stream) SetLinger(sec int) error {
 	return nil
 }
 
-// ReadFrom and the options below complete pion's transport.TCPConn.
+// ReadFrom and the option setters below are required by pion's transport.TCPConn.
 func (s *stream) ReadFrom(r io.Reader) (int64, error) {
 	return io.Copy(struct{ io.Writer }{s}, r)
 }

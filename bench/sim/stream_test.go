@@ -100,7 +100,7 @@ func TestStreamWriteBlocksWhenPeerDoesNotRead(t *testing.T) {
 		if k != window || !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("wrote %d, %v", k, err)
 		}
-		s.Close() // unread data: the peer is reset
+		s.Close() // closing with unread data resets the peer
 		time.Sleep(time.Second)
 		c.SetWriteDeadline(time.Time{})
 		if _, err := c.Write([]byte("x")); !errors.Is(err, syscall.ECONNRESET) {
@@ -122,7 +122,7 @@ func TestDialRefusedTimedOutCancelled(t *testing.T) {
 		if took, err := dial(t.Context(), "10.0.1.1:1"); !errors.Is(err, syscall.ECONNREFUSED) || took != 60*time.Millisecond {
 			t.Errorf("refused: %v after %v", err, took)
 		}
-		if took, err := dial(t.Context(), "10.9.9.9:1"); !errors.Is(err, syscall.ETIMEDOUT) || took != giveUp {
+		if took, err := dial(t.Context(), "10.9.9.9:1"); !errors.Is(err, syscall.ETIMEDOUT) || took != userTimeout {
 			t.Errorf("nowhere: %v after %v", err, took)
 		}
 		n.Cut("paris", "lyon")
@@ -164,7 +164,7 @@ func TestStreamFailsAfterLongCut(t *testing.T) {
 		n.CutOneWay("b", "a")
 		start := time.Now()
 		c.Write([]byte("lost"))
-		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ETIMEDOUT) || time.Since(start) != giveUp {
+		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ETIMEDOUT) || time.Since(start) != userTimeout {
 			t.Errorf("%v after %v", err, time.Since(start))
 		}
 		n.Heal("a", "b")
@@ -193,7 +193,7 @@ func TestPeersNoticeKilledAndCrashedHosts(t *testing.T) {
 		start = time.Now()
 		n.Kill("b")
 		c.Write([]byte("x"))
-		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ETIMEDOUT) || time.Since(start) != giveUp {
+		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ETIMEDOUT) || time.Since(start) != userTimeout {
 			t.Errorf("kill: %v after %v", err, time.Since(start))
 		}
 		if _, err := u.WriteTo([]byte("x"), u.LocalAddr()); !errors.Is(err, net.ErrClosed) {

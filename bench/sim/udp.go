@@ -13,16 +13,15 @@ const (
 	// maxBuffer is the largest size that SetReadBuffer accepts: the net.core.rmem_max that
 	// quic-go recommends.
 	maxBuffer = 7500 << 10
-	// pooledBytes is enough for any packet of an ordinary path. Only larger packets allocate
-	// memory.
+	// pooledBytes is the size of pooled buffers, enough for any packet on a typical path. Only larger packets allocate.
 	pooledBytes = 2048
 )
 
-// datagram is a UDP packet in flight, and then in the queue of its receiver.
+// datagram is a UDP packet that is in flight or in the receiving socket's queue.
 type datagram struct {
 	link *link
 	to   netip.AddrPort
-	from *net.UDPAddr // shared by all packets of a sender, never modified
+	from *net.UDPAddr // shared by all packets from one sender; never modified
 	buf  []byte
 	at   time.Time // when it reached the socket
 }
@@ -71,17 +70,17 @@ type udpConn struct {
 	remote netip.AddrPort // valid if the socket is connected
 	peer   *net.UDPAddr
 
-	// source address of packets, for each address of the host; guarded by Network.mu
+	// senders caches the source address for each of the host's IPs. It is guarded by Network.mu.
 	senders map[netip.Addr]*net.UDPAddr
 
-	mu       sync.Mutex // guards what follows; may be taken with Network.mu held
+	mu       sync.Mutex // guards the fields below; may be locked with Network.mu held
 	readable sync.Cond
-	queue    []*datagram // ring buffer with count elements from head
+	queue    []*datagram // ring buffer of count elements starting at head
 	head     int
 	count    int
 	bytes    int
 	limit    int
-	arrived  time.Time // when the packet that was read last came
+	arrived  time.Time // arrival time of the last packet read
 	closed   bool
 	deadline deadline
 }
@@ -118,7 +117,7 @@ func (c *udpConn) accepts(from *net.UDPAddr) bool {
 	return c.peer == nil || c.peer.Port == from.Port && c.peer.IP.Equal(from.IP)
 }
 
-// put queues a packet that arrived. It returns false if the buffer is full.
+// put queues an incoming packet. It returns false if the buffer is full.
 func (c *udpConn) put(d *datagram) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -162,7 +161,7 @@ func (c *udpConn) read(b []byte) (int, *net.UDPAddr, error) {
 	return size, from, nil
 }
 
-// Arrived returns when the packet that was read last reached the socket, as kernels report it.
+// Arrived returns the time at which the last packet read reached the socket, like a kernel receive timestamp.
 func (c *udpConn) Arrived() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// This file has the methods that pion's transport.UDPConn needs besides those in udp.go.
+// This file contains the remaining methods required by pion's transport.UDPConn.
 
 func (c *udpConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	n, from, err := c.read(b)
