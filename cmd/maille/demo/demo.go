@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// GuestIdentity is that of the guest in each meeting.
+	// GuestIdentity is the guest's participant identity in every meeting.
 	GuestIdentity = "demo-guest"
-	// mostGuests limits the meetings with a guest, because each guest takes processor time from the nodes.
-	mostGuests = 4
-	// maxBody limits a request, in bytes. It has three names of at most 256 bytes each.
+	// maxGuests limits the number of meetings with a guest, because each guest takes CPU time away from the nodes.
+	maxGuests = 4
+	// maxBody is the maximum request body size in bytes. A request holds three names of at most 256 bytes each.
 	maxBody = 4 << 10
 )
 
-// Node is where a guest can join.
+// Node is a node through which a guest can join.
 type Node struct {
 	Region, URL string
 }
@@ -29,15 +29,15 @@ type Options struct {
 	Nodes []Node
 	// Token returns the token with which the guest joins a room.
 	Token func(room string) (string, error)
-	// Stop returns a function that stops the node of a region, or says why the node has to stay.
+	// Stop returns a function that stops the node of a region, or an error if the node cannot be stopped.
 	Stop func(region string) (func(), error)
 }
 
-// Demo answers the buttons of the meeting page. Close sends all guests away.
+// Demo handles the demo buttons on the meeting page. Close disconnects all guests.
 type Demo struct {
 	opts   Options
 	voice  func() (*voice, error)
-	life   context.Context
+	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
@@ -47,24 +47,24 @@ type Demo struct {
 
 // New returns a Demo without guests.
 func New(o Options) *Demo {
-	d := &Demo{opts: o, voice: sync.OnceValues(sing), guests: make(map[string]bool)}
-	d.life, d.cancel = context.WithCancel(context.Background())
+	d := &Demo{opts: o, voice: sync.OnceValues(encodeTune), guests: make(map[string]bool)}
+	d.ctx, d.cancel = context.WithCancel(context.Background())
 	return d
 }
 
-// Close returns when all guests have left.
+// Close disconnects all guests and waits until they have left.
 func (d *Demo) Close() {
 	d.mu.Lock()
-	d.cancel() // no guest comes after this
+	d.cancel() // prevents new guests
 	d.mu.Unlock()
 	d.wg.Wait()
 }
 
-// ServeHTTP answers POST /dev/guest and POST /dev/stop.
+// ServeHTTP handles POST /dev/guest and POST /dev/stop.
 func (d *Demo) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var req struct{ Room, Visitor, Region string }
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody)).Decode(&req); err != nil {
-		http.Error(w, "the body must be JSON with the names of a room, a visitor and a region", http.StatusBadRequest)
+		http.Error(w, "the request body must be a JSON object with room, visitor and region", http.StatusBadRequest)
 		return
 	}
 	var err error
@@ -83,15 +83,15 @@ func (d *Demo) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.WriteHeader(http.StatusNoContent)
-	_ = http.NewResponseController(w).Flush() // it may be this node that stops
+	_ = http.NewResponseController(w).Flush() // respond first, since this node may be the one that stops
 	stop()
 }
 
-// invite lets a guest join through the node of a region.
+// invite starts a guest that joins through the node of a region.
 func (d *Demo) invite(room, visitor, region string) error {
 	i := slices.IndexFunc(d.opts.Nodes, func(n Node) bool { return n.Region == region })
 	if i < 0 {
-		return errors.New("there is no such region")
+		return errors.New("no such region")
 	}
 	v, err := d.voice()
 	if err != nil {
@@ -108,16 +108,16 @@ func (d *Demo) invite(room, visitor, region string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
-	case d.life.Err() != nil:
+	case d.ctx.Err() != nil:
 		return errors.New("maille dev is stopping")
 	case d.guests[room]:
-		return nil // it is there or on its way
-	case len(d.guests) == mostGuests:
-		return errors.New("there are guests in other meetings already; leave one of them first")
+		return nil // the guest has joined or is joining
+	case len(d.guests) == maxGuests:
+		return errors.New("too many meetings already have a guest; leave one of them first")
 	}
 	d.guests[room] = true
 	d.wg.Go(func() {
-		g.stay(d.life)
+		g.run(d.ctx)
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		delete(d.guests, room)

@@ -16,15 +16,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// The guest waits for a visitor who is cut off, and leaves with one who leaves.
+// The guest waits for a visitor who loses the connection, and leaves when the visitor leaves deliberately.
 func TestPresence(t *testing.T) {
-	began := time.Unix(1000, 0)
-	at := func(s int) time.Time { return began.Add(time.Duration(s) * time.Second) }
-	join := func(people ...*livekit.ParticipantInfo) *livekit.SignalResponse {
-		return &livekit.SignalResponse{Message: &livekit.SignalResponse_Join{Join: &livekit.JoinResponse{OtherParticipants: people}}}
+	start := time.Unix(1000, 0)
+	at := func(s int) time.Time { return start.Add(time.Duration(s) * time.Second) }
+	join := func(participants ...*livekit.ParticipantInfo) *livekit.SignalResponse {
+		return &livekit.SignalResponse{Message: &livekit.SignalResponse_Join{Join: &livekit.JoinResponse{OtherParticipants: participants}}}
 	}
-	update := func(people ...*livekit.ParticipantInfo) *livekit.SignalResponse {
-		return &livekit.SignalResponse{Message: &livekit.SignalResponse_Update{Update: &livekit.ParticipantUpdate{Participants: people}}}
+	update := func(participants ...*livekit.ParticipantInfo) *livekit.SignalResponse {
+		return &livekit.SignalResponse{Message: &livekit.SignalResponse_Update{Update: &livekit.ParticipantUpdate{Participants: participants}}}
 	}
 	ann := func(sid string) *livekit.ParticipantInfo {
 		return &livekit.ParticipantInfo{Identity: "ann", Sid: sid, State: livekit.ParticipantInfo_ACTIVE}
@@ -33,10 +33,10 @@ func TestPresence(t *testing.T) {
 		return &livekit.ParticipantInfo{Identity: "ann", Sid: sid, State: livekit.ParticipantInfo_DISCONNECTED, DisconnectReason: why}
 	}
 	for _, c := range []struct {
-		name  string
-		heard []*livekit.SignalResponse // one a second
-		after int                       // seconds
-		over  bool
+		name     string
+		messages []*livekit.SignalResponse // one per second
+		after    int                       // seconds
+		over     bool
 	}{
 		{"she is there", []*livekit.SignalResponse{join(ann("1"))}, 999, false},
 		{"she never comes", []*livekit.SignalResponse{join()}, 999, true},
@@ -48,11 +48,11 @@ func TestPresence(t *testing.T) {
 		{"the guest joins again without her", []*livekit.SignalResponse{join(ann("1")), join()}, 99, true},
 		{"another leaves", []*livekit.SignalResponse{join(ann("1")), update(&livekit.ParticipantInfo{Identity: "bob", State: livekit.ParticipantInfo_DISCONNECTED, DisconnectReason: 1})}, 999, false},
 	} {
-		p := presence{visitor: "ann", gone: began}
-		for i, m := range c.heard {
-			p.hear(m, at(i))
+		p := presence{visitor: "ann", gone: start}
+		for i, m := range c.messages {
+			p.observe(m, at(i))
 		}
-		if got := p.over(at(c.after)); got != c.over {
+		if got := p.shouldLeave(at(c.after)); got != c.over {
 			t.Errorf("%s: the visit is over: %v", c.name, got)
 		}
 	}
@@ -65,7 +65,7 @@ func TestRequests(t *testing.T) {
 		Token: func(string) (string, error) { return "", errors.New("no token") },
 		Stop: func(region string) (func(), error) {
 			if region != "paris" {
-				return nil, errors.New("there is no such region")
+				return nil, errors.New("no such region")
 			}
 			return func() { stopped = region }, nil
 		},
@@ -94,7 +94,7 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-// After Cut, the other side sees that connections end, and nothing can be opened.
+// After Cut, peers see their connections close and no new sockets can be opened.
 func TestCut(t *testing.T) {
 	n := NewNetwork()
 	l, err := n.Listen("tcp", "127.0.0.1:0")
@@ -123,9 +123,9 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// The tune is never silent, because Opus sends nothing then.
+// The tune is never silent, because Opus transmits nothing during silence.
 func TestTune(t *testing.T) {
-	v, err := sing()
+	v, err := encodeTune()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,6 @@
-// Package demo is what the meeting page of maille dev offers to a first visitor: a guest in another region, and a
-// node that stops in the middle of the meeting.
+// Package demo implements the two demos that the meeting page of maille dev offers to first-time visitors: a guest who
+// joins from another region, and a node failure in the middle of the meeting.
 //
-// The guest is a participant like any other, with a moving picture and a soft sound. It leaves when its visitor
-// does. A node stops as if its process were killed: its sockets close, and it tells nobody.
+// The guest is an ordinary participant that publishes video and quiet audio. It leaves when its visitor does. A node is
+// stopped as if its process had been killed: its sockets are closed without notifying any peer.
 package demo

@@ -10,34 +10,35 @@ import (
 )
 
 const (
-	// patience is how long the guest waits for a visitor whose connection is lost. Pages give up after 42 s.
-	patience = 45 * time.Second
-	// joinTimeout limits one join.
+	// visitorTimeout is how long the guest waits for a disconnected visitor to return. The meeting page stops
+	// reconnecting after 42 s.
+	visitorTimeout = 45 * time.Second
+	// joinTimeout is the timeout for one join attempt.
 	joinTimeout = 10 * time.Second
-	// retryTime is between two joins.
-	retryTime = 300 * time.Millisecond
-	// lookTime is how soon the guest leaves after its visitor.
-	lookTime = 200 * time.Millisecond
+	// retryInterval is the delay between join attempts.
+	retryInterval = 300 * time.Millisecond
+	// presenceCheckInterval is how often the guest checks whether its visitor has left.
+	presenceCheckInterval = 200 * time.Millisecond
 )
 
-// presence knows whether the visitor is in the meeting.
+// presence tracks whether the visitor is in the meeting.
 type presence struct {
-	visitor string    // identity
-	sid     string    // of the newest session
-	gone    time.Time // when the visitor was lost; zero while present
-	left    bool      // on purpose
+	visitor string    // the visitor's identity
+	sid     string    // SID of the visitor's newest session
+	gone    time.Time // when the visitor disconnected; zero while present
+	left    bool      // whether the visitor left deliberately
 }
 
-// hear follows the messages of the server.
-func (p *presence) hear(m *livekit.SignalResponse, now time.Time) {
-	people := m.GetUpdate().GetParticipants()
+// observe updates p from a signalling message.
+func (p *presence) observe(m *livekit.SignalResponse, now time.Time) {
+	participants := m.GetUpdate().GetParticipants()
 	if j := m.GetJoin(); j != nil {
-		people = j.OtherParticipants
+		participants = j.OtherParticipants
 		if p.gone.IsZero() {
-			p.gone = now // unless the visitor is on the list
+			p.gone = now // cleared below if the visitor is in the list
 		}
 	}
-	for _, one := range people {
+	for _, one := range participants {
 		switch {
 		case one.Identity != p.visitor:
 		case one.State != livekit.ParticipantInfo_DISCONNECTED:
@@ -48,42 +49,43 @@ func (p *presence) hear(m *livekit.SignalResponse, now time.Time) {
 	}
 }
 
-// over reports whether the guest should leave.
-func (p *presence) over(now time.Time) bool {
-	return p.left || !p.gone.IsZero() && now.Sub(p.gone) > patience
+// shouldLeave reports whether the guest should leave.
+func (p *presence) shouldLeave(now time.Time) bool {
+	return p.left || !p.gone.IsZero() && now.Sub(p.gone) > visitorTimeout
 }
 
-// guest is one participant that this program plays.
+// guest is a simulated participant.
 type guest struct {
-	nodes []string // URLs of the nodes, that of its region first
+	nodes []string // node URLs, starting with the guest's region
 	token string
 	voice *voice
 
-	mu       sync.Mutex // guards presence, which signalling changes
+	mu       sync.Mutex // guards presence, which the signalling callback updates
 	presence presence
 }
 
-func (g *guest) over() bool {
+func (g *guest) shouldLeave() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.presence.over(time.Now())
+	return g.presence.shouldLeave(time.Now())
 }
 
-// stay takes part in the meeting until the visitor leaves or ctx ends. If its node fails, it goes on at the next one.
-func (g *guest) stay(ctx context.Context) {
-	for attempt := 0; ctx.Err() == nil && !g.over(); attempt++ {
+// run keeps the guest in the meeting until the visitor leaves or ctx is done. If its node fails, the guest rejoins
+// through the next one.
+func (g *guest) run(ctx context.Context) {
+	for attempt := 0; ctx.Err() == nil && !g.shouldLeave(); attempt++ {
 		c, err := g.join(ctx, g.nodes[attempt%len(g.nodes)])
 		if err == nil {
-			g.meet(ctx, c)
-			if ctx.Err() != nil || g.over() {
+			g.runSession(ctx, c)
+			if ctx.Err() != nil || g.shouldLeave() {
 				_ = c.Close()
 				return
 			}
-			_ = c.Drop() // Close would wait for the answer of a node that is gone
+			_ = c.Drop() // Close would wait for a response from the dead node
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(retryTime):
+		case <-time.After(retryInterval):
 		}
 	}
 }
@@ -96,13 +98,13 @@ func (g *guest) join(ctx context.Context, node string) (*client.Client, error) {
 		OnSignal: func(m *livekit.SignalResponse) {
 			g.mu.Lock()
 			defer g.mu.Unlock()
-			g.presence.hear(m, time.Now())
+			g.presence.observe(m, time.Now())
 		},
 	})
 }
 
-// meet performs until the session or the visit ends.
-func (g *guest) meet(ctx context.Context, c *client.Client) {
+// runSession publishes media until the session ends or the guest should leave.
+func (g *guest) runSession(ctx context.Context, c *client.Client) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -110,13 +112,13 @@ func (g *guest) meet(ctx context.Context, c *client.Client) {
 	broken := make(chan struct{})
 	wg.Go(func() {
 		defer close(broken)
-		_ = perform(ctx, c, g.voice) // whatever fails, a new session is the answer
+		_ = publish(ctx, c, g.voice) // any failure is handled by starting a new session
 	})
 	ping := time.NewTicker(time.Duration(max(c.Join().PingInterval, 1)) * time.Second)
 	defer ping.Stop()
-	look := time.NewTicker(lookTime)
-	defer look.Stop()
-	for !g.over() {
+	check := time.NewTicker(presenceCheckInterval)
+	defer check.Stop()
+	for !g.shouldLeave() {
 		select {
 		case <-ctx.Done():
 			return
@@ -124,7 +126,7 @@ func (g *guest) meet(ctx context.Context, c *client.Client) {
 			return
 		case <-broken:
 			return
-		case <-look.C:
+		case <-check.C:
 		case <-ping.C:
 			_ = c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_PingReq{PingReq: &livekit.Ping{Timestamp: time.Now().UnixMilli()}}})
 		}

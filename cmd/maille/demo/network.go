@@ -8,18 +8,18 @@ import (
 	"maille/mesh"
 )
 
-// Network is the host's network for one node. Cut closes all sockets of the node at once, as the system does for a
-// process that is killed.
+// Network wraps the host network for one node. Cut closes all of the node's sockets, as the operating system does when
+// a process is killed.
 type Network struct {
 	mu   sync.Mutex // guards the fields below
 	open map[interface{ Close() error }]struct{}
 	cut  bool
 }
 
-// NewNetwork returns a network that works until Cut.
+// NewNetwork returns a network that works until Cut is called.
 func NewNetwork() *Network { return &Network{open: make(map[interface{ Close() error }]struct{})} }
 
-// ListenPacket returns the socket as it is, because media needs a *net.UDPConn to be fast.
+// ListenPacket returns the socket unwrapped, because the media fast path needs a *net.UDPConn.
 func (n *Network) ListenPacket(network, addr string) (net.PacketConn, error) {
 	c, err := mesh.OS.ListenPacket(network, addr)
 	if err != nil {
@@ -44,7 +44,7 @@ func (n *Network) DialContext(ctx context.Context, network, addr string) (net.Co
 	return &conn{c, n}, n.add(c)
 }
 
-// Cut closes all sockets. Those that the node opens afterwards are closed as well.
+// Cut closes all sockets, including any that the node opens later.
 func (n *Network) Cut() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -79,7 +79,7 @@ func (l *listener) Accept() (net.Conn, error) {
 	return &conn{c, l.n}, l.n.add(c)
 }
 
-// conn is forgotten when it closes, because a node has many in its life.
+// conn removes itself from the Network on Close, because a node opens many connections over its lifetime.
 type conn struct {
 	net.Conn
 	n *Network
