@@ -1,4 +1,4 @@
-// Package docs has the pages of the manual for places without the rest of the repository: maille help, and the packages for servers.
+// Package docs embeds the manual for use outside the repository: in maille help and in the release packages.
 package docs
 
 import (
@@ -12,27 +12,27 @@ var files embed.FS
 
 var (
 	image = regexp.MustCompile(`(?m)^!\[.*\n+`)
-	// toFile finds links to files, and not those to a heading of the same page or to a URL.
-	toFile = regexp.MustCompile(`\[([^\]]+)\]\(([\w./-]+)(?:#[^)]*)?\)`)
+	// fileLink matches links to files, but not links to URLs or to headings on the same page.
+	fileLink = regexp.MustCompile(`\[([^\]]+)\]\(([\w./-]+)(?:#[^)]*)?\)`)
 )
 
-// Names lists the pages, such as app for app.md.
+// Names returns the names of the pages, such as "app" for app.md.
 func Names() (out []string) {
-	pages, _ := files.ReadDir(".") // they are embedded
+	pages, _ := files.ReadDir(".") // cannot fail for embedded files
 	for _, p := range pages {
 		out = append(out, strings.TrimSuffix(p.Name(), ".md"))
 	}
 	return out
 }
 
-// Page returns a page without images. link gets each link to a file, relative to this folder, with its text, and returns what
-// stands there instead, or "" for the link as it is.
+// Page returns a page with its images removed. For each link to a file, it calls link with the link's text and its path
+// relative to this directory. The result replaces the link, unless it is empty.
 func Page(name string, link func(text, file string) string) string {
 	b, _ := files.ReadFile(name + ".md")
-	return toFile.ReplaceAllStringFunc(image.ReplaceAllString(string(b), ""), func(found string) string {
-		m := toFile.FindStringSubmatch(found)
-		if instead := link(m[1], m[2]); instead != "" {
-			return instead
+	return fileLink.ReplaceAllStringFunc(image.ReplaceAllString(string(b), ""), func(found string) string {
+		m := fileLink.FindStringSubmatch(found)
+		if replacement := link(m[1], m[2]); replacement != "" {
+			return replacement
 		}
 		return found
 	})
