@@ -18,20 +18,19 @@ import (
 	"maille/node/auth"
 )
 
-// Addresses for documentation (RFC 5737, RFC 3849), on a veth pair between two network
-// namespaces. By default the kernel sends from 192.0.2.1 and 2001:db8::2: the first IPv4 address
-// and the last IPv6 address of the interface.
+// Documentation addresses (RFC 5737, RFC 3849) on a veth pair between two network namespaces. By default the kernel
+// sends from 192.0.2.1 and 2001:db8::2, the interface's first IPv4 address and last IPv6 address.
 var (
 	nodeAddrs   = []string{"192.0.2.1/24", "192.0.2.2/24", "2001:db8::1/64", "2001:db8::2/64"}
 	clientAddrs = []string{"192.0.2.9/24", "2001:db8::9/64"}
 )
 
 const (
-	inside    = "192.0.2.1"
-	behindNAT = "198.51.100.7" // on no interface; a NAT translates it to inside
+	privateAddr = "192.0.2.1"
+	behindNAT   = "198.51.100.7" // not on any interface; a NAT translates it to privateAddr
 )
 
-// joinEnv makes this test binary a client. It contains "tcp" or "udp", and the node's URL.
+// joinEnv makes this test binary act as a client. It contains "tcp" or "udp", followed by the node's URL.
 const joinEnv = "MAILLE_TEST_JOIN"
 
 // connectTimeout is far longer than ICE takes between two local namespaces.
@@ -59,16 +58,16 @@ func TestClientReachesAdvertisedAddress(t *testing.T) {
 		{"1:1 NAT, TCP", behindNAT, "tcp"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			node, person := newNamespace(t), newNamespace(t)
-			node.run(t, "ip", "link", "add", "cable", "type", "veth", "peer", "name", "cable", "netns", person.pid())
+			node, clientNS := newNamespace(t), newNamespace(t)
+			node.run(t, "ip", "link", "add", "cable", "type", "veth", "peer", "name", "cable", "netns", clientNS.pid())
 			node.addresses(t, nodeAddrs)
-			person.addresses(t, clientAddrs)
+			clientNS.addresses(t, clientAddrs)
 			if tt.advertise == behindNAT {
-				person.run(t, "ip", "route", "add", behindNAT, "via", inside)
-				node.translate(t, behindNAT, inside)
+				clientNS.run(t, "ip", "route", "add", behindNAT, "via", privateAddr)
+				node.translate(t, behindNAT, privateAddr)
 			}
 			node.serve(t, tt.advertise)
-			c := person.command(t.Context(), os.Args[0], "-test.run", "^TestClientReachesAdvertisedAddress$", "-test.v")
+			c := clientNS.command(t.Context(), os.Args[0], "-test.run", "^TestClientReachesAdvertisedAddress$", "-test.v")
 			c.Env = append(os.Environ(), joinEnv+"="+tt.media+" ws://"+net.JoinHostPort(tt.advertise, "7880"))
 			if out, err := c.CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, out)
@@ -106,7 +105,7 @@ func joinFromNamespace(t *testing.T, join string) {
 	}
 }
 
-// namespace is a network namespace. It exists as long as the process holder.
+// namespace is a network namespace. It lives as long as the holder process.
 type namespace struct{ holder *exec.Cmd }
 
 func newNamespace(t *testing.T) namespace {
@@ -152,7 +151,7 @@ func (ns namespace) addresses(t *testing.T, addrs []string) {
 	}
 }
 
-// translate sets up a 1:1 NAT: packets to public arrive at private, and answers come from public.
+// translate sets up a 1:1 NAT: packets sent to public arrive at private, and replies come from public.
 func (ns namespace) translate(t *testing.T, public, private string) {
 	t.Helper()
 	if _, err := exec.LookPath("nft"); err != nil {
@@ -161,7 +160,7 @@ func (ns namespace) translate(t *testing.T, public, private string) {
 	ns.run(t, "nft", fmt.Sprintf("table ip nat { chain in { type nat hook prerouting priority dstnat; ip daddr %s dnat to %s; }; }", public, private))
 }
 
-// serve starts a node that listens on all addresses, and ends it with the test.
+// serve starts a node that listens on all addresses, and stops it when the test ends.
 func (ns namespace) serve(t *testing.T, advertise string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -184,8 +183,8 @@ keys: {%[3]s: %[4]s}
 	log := new(safeBuffer)
 	cmd := ns.command(ctx, os.Args[0], "serve", "-c", file)
 	cmd.Env = append(os.Environ(), "MAILLE_TEST_RUN=1")
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // nsenter has replaced itself by the node
-	cmd.WaitDelay = patience
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // nsenter has exec'd the node
+	cmd.WaitDelay = stepTimeout
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

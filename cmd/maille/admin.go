@@ -17,13 +17,13 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// defaultAdmin is the default address of the admin port of a node.
+// defaultAdmin is the default address of a node's admin port.
 const (
 	defaultAdmin     = "127.0.0.1:6789"
 	defaultAdminPort = 6789
 )
 
-// adminTimeout limits one call to a node.
+// adminTimeout is the timeout for one call to a node.
 const adminTimeout = 10 * time.Second
 
 // adminFlags are the flags of commands that call a node's admin port.
@@ -33,11 +33,11 @@ type adminFlags struct {
 }
 
 func (a *adminFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.addr, "admin", defaultAdmin, "admin address of any live node")
+	cmd.Flags().StringVar(&a.addr, "admin", defaultAdmin, "admin address of any running node")
 	cmd.Flags().BoolVar(&a.asJSON, "json", false, "print JSON")
 }
 
-// call runs f with a client for the admin port. Its errors say what the operator can do.
+// call runs f with a client for the admin port. The errors it returns suggest what the operator can do next.
 func (a *adminFlags) call(ctx context.Context, f func(context.Context, meshrpc.AdminClient) error) error {
 	conn, err := grpc.NewClient("passthrough:///"+a.addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
@@ -51,26 +51,26 @@ func (a *adminFlags) call(ctx context.Context, f func(context.Context, meshrpc.A
 	case codes.OK:
 		return nil
 	case codes.Unavailable, codes.DeadlineExceeded:
-		return fmt.Errorf("no node answers on %s; is it running here? Start one with `maille dev`, or name a node's admin port with --admin HOST:PORT", a.addr)
+		return fmt.Errorf("no node is responding on %s; is one running on this machine? Start one with `maille dev`, or specify a node's admin port with --admin HOST:PORT", a.addr)
 	case codes.NotFound:
 		return fmt.Errorf("%s; `maille status` lists the nodes and rooms", status.Convert(err).Message())
 	case codes.Unimplemented:
-		return fmt.Errorf("a node of an earlier version does not know this command; update it first, `maille status --json` has the versions")
+		return fmt.Errorf("a node runs an older version that does not support this command; upgrade it first (`maille status --json` lists the versions)")
 	}
 	return fmt.Errorf("%s", status.Convert(err).Message())
 }
 
-// adminCommand lets a command ask a node, and print its answer or, with --json, that as JSON.
-func adminCommand[Answer proto.Message](
+// adminCommand sets up cmd to call a node and print the response, as JSON if --json is set.
+func adminCommand[Response proto.Message](
 	cmd *cobra.Command,
-	ask func(ctx context.Context, c meshrpc.AdminClient, args []string) (Answer, error),
-	print func(w io.Writer, args []string, res Answer) error,
+	request func(ctx context.Context, c meshrpc.AdminClient, args []string) (Response, error),
+	print func(w io.Writer, args []string, res Response) error,
 ) *cobra.Command {
 	var a adminFlags
 	a.register(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return a.call(cmd.Context(), func(ctx context.Context, c meshrpc.AdminClient) error {
-			res, err := ask(ctx, c, args)
+			res, err := request(ctx, c, args)
 			switch {
 			case err != nil:
 				return err

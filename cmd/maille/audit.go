@@ -14,7 +14,7 @@ import (
 )
 
 func auditCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "audit", Short: "Check the audit logs of nodes"}
+	cmd := &cobra.Command{Use: "audit", Short: "Verify audit logs"}
 	cmd.AddCommand(auditVerifyCommand())
 	return cmd
 }
@@ -23,24 +23,25 @@ func auditVerifyCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "verify DIR",
-		Short: "Find lines that were changed, deleted or inserted",
-		Long: `Each line of an audit log has the hash of the line before it. This command checks
-all files in a directory (audit.dir of a node, or a copy) and names the first line
-that does not fit.
+		Short: "Detect modified, deleted or inserted lines in an audit log",
+		Long: `Each line of an audit log contains the hash of the previous line. This command checks
+all files in a directory (a node's audit.dir, or a copy of it) and reports the first
+line that breaks the hash chain.
 
-It cannot see that lines were removed from the end, or that all hashes were computed
-again. To detect that, keep the hash of the last line, which this command prints, on
-another machine. Later, the next line has it as "previous":
+It cannot detect that lines were removed from the end, or that all hashes were
+recomputed. To detect that, store the hash of the last line, which this command prints,
+on another machine. Later, check that the following line contains it as "previous":
+
   grep HASH DIR/*`,
 		Example: "  maille audit verify /var/log/maille/audit",
 		Args:    oneArg("a directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			results, err := audit.Verify(os.DirFS(args[0]))
 			if err != nil {
-				return fmt.Errorf("%w; name the directory that a node has as audit.dir", err)
+				return fmt.Errorf("%w; specify the directory that is configured as a node's audit.dir", err)
 			}
 			if len(results) == 0 {
-				return fmt.Errorf("%s has no audit log; its files would be called NODE-2026-01-31.jsonl", args[0])
+				return fmt.Errorf("%s contains no audit log; expected files named like NODE-2026-01-31.jsonl", args[0])
 			}
 			if asJSON {
 				out := json.NewEncoder(cmd.OutOrStdout())
@@ -65,7 +66,7 @@ another machine. Later, the next line has it as "previous":
 func printAudit(w io.Writer, results []audit.Result) error {
 	err := table(w, "NODE LINES FROM UNTIL LOST RESULT LAST-HASH", func(row func(...any)) {
 		for _, r := range results {
-			result := "fine"
+			result := "OK"
 			if r.Bad != nil {
 				result = "BAD"
 			}
@@ -74,10 +75,10 @@ func printAudit(w io.Writer, results []audit.Result) error {
 	})
 	for _, r := range results {
 		if !r.Begins {
-			fmt.Fprintf(w, "%s: the first line follows others that are not here: older files were removed\n", r.Node)
+			fmt.Fprintf(w, "%s: the log does not start at its first line; older files were removed\n", r.Node)
 		}
 		if r.Cut {
-			fmt.Fprintf(w, "%s: the last line is cut, as a power loss leaves it; the node continues after it\n", r.Node)
+			fmt.Fprintf(w, "%s: the last line is truncated, as happens after a power loss; the node will continue after it\n", r.Node)
 		}
 	}
 	return err

@@ -27,7 +27,7 @@ func TestAuditVerify(t *testing.T) {
 	}
 	l.Close()
 	out, err := run("audit", "verify", dir)
-	if err != nil || !strings.Contains(out, "paris-1  3      2026-01-31 12:00:00  2026-01-31 12:00:00  0     fine") {
+	if err != nil || !strings.Contains(out, "paris-1  3      2026-01-31 12:00:00  2026-01-31 12:00:00  0     OK") {
 		t.Errorf("%s\n%v", out, err)
 	}
 

@@ -19,16 +19,16 @@ import (
 func benchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bench",
-		Short: "Measure meetings over regions, with faults, on this machine or against running servers",
-		Long: `Measure meetings as their participants see them: delay, loss, and for how long a failure
-silences them. A scenario starts nodes, joins them by a network with the delay and loss of a WAN,
-and lets people join.
+		Short: "Run multi-region load and fault tests, on this machine or against running servers",
+		Long: `Measure meetings from the participants' point of view: latency, packet loss, and how long a failure
+interrupts their media. A scenario starts nodes, connects them through an emulated WAN with latency
+and packet loss, and adds simulated participants.
 
 Start with:  maille bench run meeting-30 --out result
 How to read the report:  maille help load`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 { // cobra would print the help and exit with 0
-				return fmt.Errorf("there is no maille bench %s; what there is:  maille bench --help", args[0])
+				return fmt.Errorf("unknown command %q for maille bench; for usage, run:  maille bench --help", args[0])
 			}
 			return nil
 		},
@@ -41,11 +41,11 @@ How to read the report:  maille help load`,
 func benchListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
-		Short: "List scenarios and networks",
+		Short: "List the built-in scenarios and WAN profiles",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out := cmd.OutOrStdout()
-			if err := table(out, "SCENARIO PEOPLE NODES CORES TIME ABOUT", func(row func(...any)) {
+			if err := table(out, "SCENARIO PARTICIPANTS NODES CORES TIME DESCRIPTION", func(row func(...any)) {
 				for _, name := range scenarios.Names() {
 					if s, err := loadScenario(name); err == nil {
 						row(name, s.People(), s.Nodes(), max(s.Cores, 1), s.WarmUp()+s.Duration, s.About)
@@ -55,7 +55,7 @@ func benchListCommand() *cobra.Command {
 				return err
 			}
 			fmt.Fprintln(out)
-			return table(out, "WAN ABOUT", func(row func(...any)) {
+			return table(out, "WAN DESCRIPTION", func(row func(...any)) {
 				for _, p := range wan.Profiles {
 					row(p.Name, p.About)
 				}
@@ -67,7 +67,7 @@ func benchListCommand() *cobra.Command {
 func benchSampleCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "sample [SCENARIO]",
-		Short: "Print a scenario file with every field explained, or one that maille has",
+		Short: "Print a commented sample scenario, or a built-in scenario",
 		Args:  cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b := scenarios.Sample()
@@ -83,15 +83,15 @@ func benchSampleCommand() *cobra.Command {
 	}
 }
 
-// benchAgentCommand is how maille bench run starts the people of each region, and how other machines
-// lend themselves.
+// benchAgentCommand returns the load generator command. maille bench run starts it to simulate each region's
+// participants, and other machines run it to generate load remotely.
 func benchAgentCommand() *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
 		Use:   "agent",
-		Short: "Play people for maille bench run --agents on another machine",
-		Long: `Play people for maille bench run --agents on another machine. Both need the same secret in
-MAILLE_BENCH_SECRET.`,
+		Short: "Simulate participants for maille bench run --agents on another machine",
+		Long: `Simulate participants for a maille bench run --agents command on another machine. Both machines
+must have the same secret in MAILLE_BENCH_SECRET.`,
 		Example: "  MAILLE_BENCH_SECRET=... maille bench agent --listen 192.0.2.7:7990",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -111,12 +111,12 @@ MAILLE_BENCH_SECRET.`,
 			return plan.Listen(cmd.Context(), l, binary, os.Getenv(plan.SecretVariable))
 		},
 	}
-	cmd.Flags().StringVar(&listen, "listen", "", "address for those who start runs")
+	cmd.Flags().StringVar(&listen, "listen", "", "address on which to accept runs")
 	return cmd
 }
 
-// needs requires a number of arguments. Its error shows the first example of the command.
-func needs(n int, what string) cobra.PositionalArgs {
+// exactArgs requires exactly n arguments. Its error shows the command's first example.
+func exactArgs(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == n {
 			return nil
@@ -128,9 +128,9 @@ func needs(n int, what string) cobra.PositionalArgs {
 
 func unknownScenario(name string) error {
 	if strings.HasSuffix(name, ".yaml") {
-		return fmt.Errorf("there is no file %s; write one with:  maille bench sample > %s", name, name)
+		return fmt.Errorf("file %s does not exist; create one with:  maille bench sample > %s", name, name)
 	}
-	return fmt.Errorf("no scenario %q; there are %s, or name a file that ends in .yaml", name, strings.Join(scenarios.Names(), ", "))
+	return fmt.Errorf("unknown scenario %q; use one of %s, or specify a .yaml file", name, strings.Join(scenarios.Names(), ", "))
 }
 
 func loadScenario(name string) (*plan.Scenario, error) {
@@ -143,7 +143,7 @@ func loadScenario(name string) (*plan.Scenario, error) {
 			return nil, unknownScenario(name)
 		}
 		if err == nil && !info.Mode().IsRegular() {
-			return nil, fmt.Errorf("%s is no file", name)
+			return nil, fmt.Errorf("%s is not a regular file", name)
 		}
 		if err == nil {
 			b, err = os.ReadFile(file)

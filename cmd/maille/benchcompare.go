@@ -14,9 +14,9 @@ import (
 func benchCompareCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "compare A B",
-		Short:   "Compare the results of two runs, each the folder of its --out",
+		Short:   "Compare two runs, given their --out directories",
 		Example: "  maille bench compare before after",
-		Args:    needs(2, "two folders"),
+		Args:    exactArgs(2, "two directories"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var both [2][]*result.Result
 			for i, dir := range args {
@@ -45,7 +45,7 @@ func printRatios(w io.Writer, a, b string, both [2][]*result.Result) error {
 		}
 	}
 	fmt.Fprintln(w)
-	return table(w, "FIGURE A B B/A SPREAD", func(row func(...any)) {
+	return table(w, "METRIC A B B/A SPREAD", func(row func(...any)) {
 		for _, r := range ratios {
 			spread := "one pair"
 			if len(both[0]) > 1 {
@@ -65,12 +65,12 @@ func benchVersusCommand() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "versus URL1 URL2",
-		Short: "Measure two running servers in turn under the same load",
-		Long: `Measure two running servers in turn (A B A B) under the same load, so that a machine that
-changes with time affects both. A URL may contain the key: ws://key:secret@host:7880`,
+		Short: "Benchmark two running servers alternately under the same load",
+		Long: `Benchmark two running servers alternately (A B A B) under the same load, so that changing machine
+conditions affect both. A URL may include the API key and secret: ws://key:secret@host:7880`,
 		Example: `  maille bench versus ws://127.0.0.1:7880 ws://key:secret@192.0.2.10:7880
-  maille bench versus ws://127.0.0.1:7880 ws://127.0.0.1:7980 --scenario cost --metrics 127.0.0.1:6789,127.0.0.1:7989    # packets per second of processor time`,
-		Args: needs(2, "two URLs"),
+  maille bench versus ws://127.0.0.1:7880 ws://127.0.0.1:7980 --scenario cost --metrics 127.0.0.1:6789,127.0.0.1:7989    # packets per CPU second`,
+		Args: exactArgs(2, "two URLs"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if rounds < 1 {
 				return errors.New("--rounds must be at least 1")
@@ -95,19 +95,19 @@ changes with time affects both. A URL may contain the key: ws://key:secret@host:
 			for round := range rounds {
 				for i, t := range to {
 					fmt.Fprintf(cmd.OutOrStdout(), "\nround %d of %d, %s\n", round+1, rounds, t.URL)
-					folder := ""
+					dir := ""
 					if out != "" {
-						folder = fmt.Sprintf("%s/%c%d", out, 'a'+i, round+1)
+						dir = fmt.Sprintf("%s/%c%d", out, 'a'+i, round+1)
 					}
-					r, err := runScenario(cmd, s, to[i:i+1], flags, folder)
+					r, err := runScenario(cmd, s, to[i:i+1], flags, dir)
 					if err != nil {
 						return err
 					}
 					if err := cmd.Context().Err(); err != nil {
-						return errors.New("stopped; two servers are compared only after all rounds")
+						return errors.New("interrupted; the servers are only compared once all rounds have finished")
 					}
-					if folder != "" {
-						if err := report.Write(folder, r, nil); err != nil {
+					if dir != "" {
+						if err := report.Write(dir, r, nil); err != nil {
 							return err
 						}
 					}
@@ -119,8 +119,8 @@ changes with time affects both. A URL may contain the key: ws://key:secret@host:
 		},
 	}
 	flags.register(cmd)
-	cmd.Flags().StringVar(&scenario, "scenario", "meeting-30", "scenario without faults, or a file")
-	cmd.Flags().IntVar(&rounds, "rounds", 2, "how often each server is measured")
-	cmd.Flags().StringVar(&out, "out", "", "folder for the results of each round")
+	cmd.Flags().StringVar(&scenario, "scenario", "meeting-30", "name or file of a scenario without faults")
+	cmd.Flags().IntVar(&rounds, "rounds", 2, "number of times to measure each server")
+	cmd.Flags().StringVar(&out, "out", "", "directory for the results of each round")
 	return cmd
 }

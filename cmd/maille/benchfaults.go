@@ -10,10 +10,10 @@ import (
 	"maille/bench/load/result"
 )
 
-// printFaults prints a row for each run with faults: for how long people of each region missed something, how many
-// connections ended, and whether the nodes have kept the rooms.
+// printFaults prints one row for each fault-injection run: the longest media gap per participant in each region, the
+// number of dropped connections, and whether the nodes preserved the rooms.
 func printFaults(w io.Writer, all []*result.Result) {
-	fmt.Fprintln(w, `| scenario | longest gap of a person, by region: p50 / p95 | connections ended | rooms lost | wrong records | new rooms refused |
+	fmt.Fprintln(w, `| scenario | longest gap per participant, by region: p50 / p95 | disconnections | rooms lost | incorrect room records | new rooms refused |
 |---|---|---|---|---|---|`)
 	for _, r := range all {
 		var gaps []string

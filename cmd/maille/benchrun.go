@@ -19,14 +19,14 @@ import (
 	"maille/node/auth"
 )
 
-// Exit codes of maille bench run besides 0, and 1 for mistakes.
+// Exit codes of maille bench run, in addition to 0 for success and 1 for other errors.
 const (
-	goalsMissed exitCode = 2
-	noNetwork   exitCode = 3 // this machine cannot have regions
-	untrusted   exitCode = 4 // the goals were met, and something made the figures doubtful
+	exitGoalsMissed exitCode = 2
+	exitNoNetwork   exitCode = 3 // this machine cannot emulate a multi-region network
+	exitTainted     exitCode = 4 // the goals were met, but the run is tainted
 )
 
-// benchFlags change a scenario. Those that lk perf load-test has have the same names.
+// benchFlags holds the flags that override a scenario. Flags shared with lk perf load-test have the same names.
 type benchFlags struct {
 	wan, layout, codec, room, slo, key, secret string
 	duration, ramp                             time.Duration
@@ -40,26 +40,26 @@ type benchFlags struct {
 
 func (f *benchFlags) register(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.wan, "wan", "", "network between the regions: lan, france, europe, world, bad or awful")
-	fs.StringVar(&f.layout, "layout", "", "what people see: speaker, 3x3, 4x4, 5x5, all, which is everybody in full size, or none")
-	fs.StringVar(&f.codec, "video-codec", "", "vp8, vp9 or h264")
-	fs.StringVar(&f.room, "room", "", "name of the room")
-	fs.StringVar(&f.slo, "slo", "", "goals that decide about the exit code, such as 'e2e.p99<250ms,gap.p95<3s'")
-	fs.StringVar(&f.key, "api-key", auth.DevKey, "API key of running servers")
-	fs.StringVar(&f.secret, "api-secret", auth.DevSecret, "secret of the key")
-	fs.DurationVar(&f.duration, "duration", 0, "measured time after everybody has joined; faults come earlier or later in proportion")
-	fs.DurationVar(&f.ramp, "ramp", 0, "time in which people join")
-	fs.Float64Var(&f.perSecond, "num-per-second", 0, "how many people join in a second, instead of --ramp")
-	fs.IntVar(&f.video, "video-publishers", 0, "people with a camera, spread over the regions")
-	fs.IntVar(&f.audio, "audio-publishers", 0, "people with a microphone, spread over the regions")
-	fs.IntVar(&f.subscribers, "subscribers", 0, "people who publish nothing, spread over the regions")
-	fs.IntVar(&f.frameRate, "frame-rate", 0, "frames a second of each camera, 15 to 30")
-	fs.BoolVar(&f.noSimulcast, "no-simulcast", false, "cameras send one encoding")
-	fs.BoolVar(&f.fit, "fit", false, "leave out rooms or subscribers if this machine is too small for all")
-	fs.StringSliceVar(&f.agents, "agents", nil, "addresses of machines that play the people, one for each region; see maille bench agent --help")
-	fs.StringSliceVar(&f.metrics, "metrics", nil, "addresses of the Prometheus metrics of running servers, one for each, for what they use of this machine")
-	fs.StringVar(&f.older, "older", "", "another version of maille, which the nodes run until the scenario upgrades them")
-	fs.Uint64Var(&f.seed, "seed", 0, "repeats the same random decisions")
+	fs.StringVar(&f.wan, "wan", "", "WAN profile between regions: lan, france, europe, world, bad or awful")
+	fs.StringVar(&f.layout, "layout", "", "video layout of each participant: speaker, 3x3, 4x4, 5x5, all (everyone at full size) or none")
+	fs.StringVar(&f.codec, "video-codec", "", "video codec: vp8, vp9 or h264")
+	fs.StringVar(&f.room, "room", "", "room name")
+	fs.StringVar(&f.slo, "slo", "", "goals that determine the exit code, such as 'e2e.p99<250ms,gap.p95<3s'")
+	fs.StringVar(&f.key, "api-key", auth.DevKey, "API key for running servers")
+	fs.StringVar(&f.secret, "api-secret", auth.DevSecret, "API secret")
+	fs.DurationVar(&f.duration, "duration", 0, "measurement time after all participants have joined; fault times are scaled to match")
+	fs.DurationVar(&f.ramp, "ramp", 0, "ramp-up time over which participants join")
+	fs.Float64Var(&f.perSecond, "num-per-second", 0, "participants that join per second; alternative to --ramp")
+	fs.IntVar(&f.video, "video-publishers", 0, "number of participants that publish video, spread across the regions")
+	fs.IntVar(&f.audio, "audio-publishers", 0, "number of participants that publish audio, spread across the regions")
+	fs.IntVar(&f.subscribers, "subscribers", 0, "number of participants that only subscribe, spread across the regions")
+	fs.IntVar(&f.frameRate, "frame-rate", 0, "video frame rate, 15 to 30")
+	fs.BoolVar(&f.noSimulcast, "no-simulcast", false, "publish a single video encoding")
+	fs.BoolVar(&f.fit, "fit", false, "reduce the number of rooms or subscribers to fit this machine")
+	fs.StringSliceVar(&f.agents, "agents", nil, "addresses of machines that simulate the participants, one per region; see maille bench agent --help")
+	fs.StringSliceVar(&f.metrics, "metrics", nil, "Prometheus metrics addresses of the running servers, one per server, to measure their resource usage")
+	fs.StringVar(&f.older, "older", "", "another maille binary, which the nodes run until the scenario upgrades them")
+	fs.Uint64Var(&f.seed, "seed", 0, "random seed, for repeatable runs")
 }
 
 func (f *benchFlags) apply(cmd *cobra.Command, s *plan.Scenario) error {
@@ -82,7 +82,7 @@ func (f *benchFlags) apply(cmd *cobra.Command, s *plan.Scenario) error {
 	}
 	if given("num-per-second") {
 		if f.perSecond <= 0 {
-			return fmt.Errorf("--num-per-second must be above 0, such as 5")
+			return fmt.Errorf("--num-per-second must be greater than 0, for example 5")
 		}
 		s.Ramp = time.Duration(float64(s.People()) / f.perSecond * float64(time.Second))
 	}
@@ -97,15 +97,20 @@ func benchRunCommand() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "run SCENARIO|FILE",
-		Short: "Run a scenario, and say whether its goals were met",
-		Long: `Run a scenario that maille has (maille bench list) or a file (maille bench sample).
+		Short: "Run a scenario and report whether its goals were met",
+		Long: `Run a built-in scenario (see maille bench list) or a scenario file (see maille bench sample).
+Without root, the run creates a user namespace.
 
-The exit code is 0 if the goals were met, 2 if not, 4 if they were but the figures cannot be trusted
-(TAINTED), 3 if this machine cannot have a network of regions, and 1 for all other errors. Without root, the run makes a user namespace.`,
+Exit codes:
+  0  the goals were met
+  1  any other error
+  2  the goals were not met
+  3  this machine cannot emulate a multi-region network
+  4  the goals were met, but the measurements are unreliable (TAINTED)`,
 		Example: `  maille bench run meeting-30 --wan world --out result
   maille bench run my.yaml --slo 'e2e.p99<250ms,gap.p95<3s'
   maille bench run meeting-30 --target ws://127.0.0.1:7880        # a running server, such as maille dev`,
-		Args: needs(1, "a scenario"),
+		Args: exactArgs(1, "a scenario"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := loadScenario(args[0])
 			if err != nil {
@@ -129,28 +134,28 @@ The exit code is 0 if the goals were met, 2 if not, 4 if they were but the figur
 			if err != nil {
 				return unavailable(cmd, err)
 			}
-			return judge(cmd, s, r, out)
+			return reportResult(cmd, s, r, out)
 		},
 	}
 	flags.register(cmd)
-	cmd.Flags().StringVar(&out, "out", "", "folder for summary.json, series.csv, report.html and logs")
-	cmd.Flags().StringSliceVar(&targets, "target", nil, "URLs of running servers, one for all regions or one for each, instead of own nodes")
+	cmd.Flags().StringVar(&out, "out", "", "directory for summary.json, series.csv, report.html and logs")
+	cmd.Flags().StringSliceVar(&targets, "target", nil, "URLs of running servers, one in total or one per region, to use instead of starting nodes")
 	return cmd
 }
 
-// unavailable gives the error of a machine that cannot have regions its own exit code, so that scripts can
-// skip the run.
+// unavailable maps wan.ErrUnavailable to its own exit code, so that scripts can skip the run on machines that cannot
+// emulate regions.
 func unavailable(cmd *cobra.Command, err error) error {
 	if errors.Is(err, wan.ErrUnavailable) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "maille:", err)
-		return noNetwork
+		return exitNoNetwork
 	}
 	return err
 }
 
 func parseTargets(urls []string, f benchFlags) (out []plan.Target, err error) {
 	if n := len(f.metrics); n > 0 && n != len(urls) {
-		return nil, fmt.Errorf("--metrics has %d addresses for %d running servers, and needs one for each, such as 127.0.0.1:6789", n, len(urls))
+		return nil, fmt.Errorf("--metrics has %d addresses for %d running servers; specify one for each server, for example 127.0.0.1:6789", n, len(urls))
 	}
 	for i, u := range urls {
 		t, err := plan.ParseTarget(u, load.Key{ID: f.key, Secret: f.secret})
@@ -165,7 +170,7 @@ func parseTargets(urls []string, f benchFlags) (out []plan.Target, err error) {
 	return out, nil
 }
 
-// runScenario runs a scenario with this binary. out is for logs, and may be empty.
+// runScenario runs a scenario using this binary. Logs are written under out, which may be empty.
 func runScenario(cmd *cobra.Command, s *plan.Scenario, to []plan.Target, flags benchFlags, out string) (*result.Result, error) {
 	binary, err := os.Executable()
 	if err != nil {
@@ -178,21 +183,21 @@ func runScenario(cmd *cobra.Command, s *plan.Scenario, to []plan.Target, flags b
 	if out != "" {
 		o.Logs = out + "/logs"
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s: %d people in %d regions, for %v\n", s.Name, s.People(), len(s.Regions), s.WarmUp()+s.Duration)
+	fmt.Fprintf(cmd.OutOrStdout(), "%s: %d participants in %d regions, for %v\n", s.Name, s.People(), len(s.Regions), s.WarmUp()+s.Duration)
 	if have := runtime.NumCPU(); len(to) == 0 && s.Cores > have {
-		fmt.Fprintf(cmd.OutOrStdout(), "machine  %d processors, and this needs about %d; with --fit, fewer people join\n", have, s.Cores)
+		fmt.Fprintf(cmd.OutOrStdout(), "machine  %d cores, but this scenario needs about %d; use --fit to reduce the number of participants\n", have, s.Cores)
 	}
 	r, err := plan.Run(cmd.Context(), o)
 	if errors.Is(err, context.Canceled) && r != nil {
-		r.Tainted = append(r.Tainted, "stopped before its end")
+		r.Tainted = append(r.Tainted, "the run was interrupted")
 		err = nil
 	} else if errors.Is(err, context.Canceled) {
-		return nil, errors.New("stopped before anything was measured")
+		return nil, errors.New("interrupted before anything was measured")
 	}
 	return r, err
 }
 
-// commandLine is how to repeat the run, without secrets.
+// commandLine returns the command that repeats this run, with secrets redacted.
 func commandLine() string {
 	args := append([]string{"maille"}, os.Args[1:]...)
 	for i, a := range args {
@@ -209,8 +214,8 @@ func commandLine() string {
 	return strings.Join(args, " ")
 }
 
-// judge writes the report, prints the figures and the verdict, and returns its exit code.
-func judge(cmd *cobra.Command, s *plan.Scenario, r *result.Result, out string) error {
+// reportResult writes the report, prints the measurements and the verdict, and returns the matching exit code.
+func reportResult(cmd *cobra.Command, s *plan.Scenario, r *result.Result, out string) error {
 	goals, err := s.ParsedGoals()
 	if err != nil {
 		return err
@@ -220,7 +225,7 @@ func judge(cmd *cobra.Command, s *plan.Scenario, r *result.Result, out string) e
 		if err := report.Write(out, r, goals); err != nil {
 			return err
 		}
-		fmt.Fprintf(w, "\nwritten to %s; open %s/report.html\n", out, out)
+		fmt.Fprintf(w, "\nresults written to %s; open %s/report.html\n", out, out)
 	}
 	v := r.Verdict(goals)
 	fmt.Fprintln(w)
@@ -241,9 +246,9 @@ func judge(cmd *cobra.Command, s *plan.Scenario, r *result.Result, out string) e
 	}
 	switch {
 	case missed:
-		return goalsMissed
+		return exitGoalsMissed
 	case !v.Passed:
-		return untrusted
+		return exitTainted
 	}
 	return nil
 }

@@ -15,13 +15,13 @@ func benchTableCommand() *cobra.Command {
 	var faults bool
 	cmd := &cobra.Command{
 		Use:     "table RESULT...",
-		Short:   "Print a Markdown table of runs, each the folder of its --out",
+		Short:   "Print a Markdown table of runs, given their --out directories",
 		Example: "  maille bench table result other-result",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return nil
 			}
-			return needs(1, "one folder or more")(cmd, args)
+			return exactArgs(1, "at least one directory")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var all []*result.Result
@@ -40,13 +40,13 @@ func benchTableCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&faults, "faults", false, "what faults cost the people of each region, and the records of rooms")
+	cmd.Flags().BoolVar(&faults, "faults", false, "show the impact of faults on each region's participants and on room records")
 	return cmd
 }
 
-// printMarkdown prints a row for each run. Times are p50, p95 and the longest, or p50 and p99.
+// printMarkdown prints one table row for each run. Durations are given as percentiles.
 func printMarkdown(w io.Writer, all []*result.Result) {
-	fmt.Fprintln(w, `| scenario | joined | join p50 / p95 | delay p50 / p99 | lost: sound, video | longest gap of a person: p50 / p95 / max | cores: nodes, people, others |
+	fmt.Fprintln(w, `| scenario | joined | join p50 / p95 | latency p50 / p99 | loss: audio, video | longest gap per participant: p50 / p95 / max | cores: nodes, participants, other |
 |---|---|---|---|---|---|---|`)
 	for _, r := range all {
 		times, name := r.Times(), r.Name
@@ -60,10 +60,10 @@ func printMarkdown(w io.Writer, all []*result.Result) {
 	}
 }
 
-// printResult prints the figures of one run, whether or not it is tainted.
+// printResult prints the measurements of one run, even if it is tainted.
 func printResult(w io.Writer, r *result.Result) error {
 	times := r.Times()
-	err := table(w, "FIGURE P50 P95 P99 MAX", func(row func(...any)) {
+	err := table(w, "METRIC P50 P95 P99 MAX", func(row func(...any)) {
 		for _, figure := range [][2]string{
 			{"join", "join"},
 			{"picture", "first frame"},
@@ -84,7 +84,7 @@ func printResult(w io.Writer, r *result.Result) error {
 	return err
 }
 
-// rounded is a time as people read it.
+// rounded formats a duration for display.
 func rounded(d time.Duration) string {
 	if d < time.Second {
 		return fmt.Sprintf("%d ms", d.Milliseconds())
@@ -92,7 +92,7 @@ func rounded(d time.Duration) string {
 	return fmt.Sprintf("%.1f s", d.Seconds())
 }
 
-// cores says how many cores were busy for whom, on average.
+// cores formats the average number of cores used by the nodes, the participants and other processes.
 func cores(r *result.Result) string {
 	shares, all := r.Shares(), 0
 	for _, m := range r.Machines {
@@ -106,7 +106,7 @@ func cores(r *result.Result) string {
 		of[s.Who] = s.Part * float64(all)
 	}
 	if len(r.Servers) == 0 {
-		return fmt.Sprintf("-, %.2f, %.2f with the nodes of %d", of["participants"], of["servers and other processes"], all)
+		return fmt.Sprintf("-, %.2f, %.2f (including the nodes) of %d", of["participants"], of["servers and other processes"], all)
 	}
 	return fmt.Sprintf("%.2f, %.2f, %.2f of %d", of["servers"], of["participants"], of["other processes"], all)
 }

@@ -13,9 +13,9 @@ import (
 func certCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cert",
-		Short: "Make the certificates by which nodes know each other",
-		Long: `Every connection between nodes is TLS with certificates from the cluster's own
-authority. Keep the authority's directory off the nodes.`,
+		Short: "Create the certificates with which nodes authenticate each other",
+		Long: `All connections between nodes use TLS with certificates from the cluster's own certificate
+authority (CA). Do not store the CA directory on any node.`,
 		Example: `  maille cert ca --cluster maille --dir ca
   maille cert node --ca ca --name paris-1 --region paris --dir paris-1/certs`,
 	}
@@ -27,7 +27,7 @@ func certCACommand() *cobra.Command {
 	var cluster, dir string
 	cmd := &cobra.Command{
 		Use:   "ca",
-		Short: "Make a cluster's authority",
+		Short: "Create a cluster's certificate authority (CA)",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ca, err := identity.NewCA(cluster, 0)
@@ -37,12 +37,12 @@ func certCACommand() *cobra.Command {
 			if err := ca.SaveDir(dir); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "authority of cluster %s written to %s (ca.crt, ca.key); keep ca.key off the nodes\n", cluster, dir)
+			fmt.Fprintf(cmd.OutOrStdout(), "CA for cluster %s written to %s (ca.crt, ca.key); do not store ca.key on any node\n", cluster, dir)
 			return nil
 		},
 	}
 	cmd.Flags().StringVar(&cluster, "cluster", "maille", "cluster name")
-	cmd.Flags().StringVar(&dir, "dir", "ca", "directory to write to")
+	cmd.Flags().StringVar(&dir, "dir", "ca", "output directory")
 	return cmd
 }
 
@@ -51,18 +51,19 @@ func certOperatorCommand() *cobra.Command {
 	var ttl time.Duration
 	cmd := &cobra.Command{
 		Use:   "operator",
-		Short: "Let the operators of one node drain and change the others",
-		Long: `Make an operator's certificate. Nodes obey their own machine and operators, and not each other. Copy the files
-to the certs_dir of a node, and commands on that machine can name all nodes, as in:  maille node drain lyon-1`,
+		Short: "Create an operator certificate, to manage all nodes from one of them",
+		Long: `Create an operator certificate. Nodes accept admin commands from their own machine and from
+operators, but not from each other. Copy the files to a node's certs_dir, and commands run on that
+machine can target any node, for example:  maille node drain lyon-1`,
 		Example: "  maille cert operator --ca ca --dir paris-1/certs",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dir == "" {
-				return fmt.Errorf("an operator's certificate needs a directory; try:  %s", strings.TrimSpace(cmd.Example))
+				return fmt.Errorf("an operator certificate needs an output directory; try:  %s", strings.TrimSpace(cmd.Example))
 			}
 			ca, err := identity.LoadCA(caDir)
 			if err != nil {
-				return fmt.Errorf("%w\nname the directory of the mesh's authority with --ca", err)
+				return fmt.Errorf("%w\nspecify the mesh's CA directory with --ca", err)
 			}
 			id, err := ca.IssueSpec(identity.CertSpec{Name: name, Role: identity.Operator, TTL: ttl})
 			if err != nil {
@@ -71,14 +72,14 @@ to the certs_dir of a node, and commands on that machine can name all nodes, as 
 			if err := id.SaveDir(dir); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "certificate of operator %s written to %s (operator.crt, operator.key), valid until %s\n", name, dir, id.Expires().Format(time.DateOnly))
+			fmt.Fprintf(cmd.OutOrStdout(), "certificate for operator %s written to %s (operator.crt, operator.key), valid until %s\n", name, dir, id.Expires().Format(time.DateOnly))
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&caDir, "ca", "ca", "directory of the authority")
-	cmd.Flags().StringVar(&name, "name", "operator", "who it is for")
-	cmd.Flags().StringVar(&dir, "dir", "", "directory to write to (a node's certs_dir)")
-	cmd.Flags().DurationVar(&ttl, "ttl", identity.DefaultTTL, "validity")
+	cmd.Flags().StringVar(&caDir, "ca", "ca", "CA directory")
+	cmd.Flags().StringVar(&name, "name", "operator", "operator name")
+	cmd.Flags().StringVar(&dir, "dir", "", "output directory (a node's certs_dir)")
+	cmd.Flags().DurationVar(&ttl, "ttl", identity.DefaultTTL, "validity period")
 	return cmd
 }
 
@@ -90,15 +91,15 @@ func certNodeCommand() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "node",
-		Short: "Make a node's certificate",
+		Short: "Create a node certificate",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if name == "" || region == "" || dir == "" {
-				return fmt.Errorf("a node's certificate needs a name, a region and a directory; try:  maille cert node --ca %s --name paris-1 --region paris --dir paris-1/certs", caDir)
+				return fmt.Errorf("a node certificate needs a name, a region and a directory; try:  maille cert node --ca %s --name paris-1 --region paris --dir paris-1/certs", caDir)
 			}
 			ca, err := identity.LoadCA(caDir)
 			if err != nil {
-				return fmt.Errorf("%w\nmake an authority first:  maille cert ca --dir %s", err, caDir)
+				return fmt.Errorf("%w\ncreate a CA first:  maille cert ca --dir %s", err, caDir)
 			}
 			id, err := ca.Issue(name, region, hosts, ttl)
 			if err != nil {
@@ -107,15 +108,15 @@ func certNodeCommand() *cobra.Command {
 			if err := id.SaveDir(dir); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "certificate of node %s written to %s, valid until %s\n", name, dir, id.Expires().Format(time.DateOnly))
+			fmt.Fprintf(cmd.OutOrStdout(), "certificate for node %s written to %s, valid until %s\n", name, dir, id.Expires().Format(time.DateOnly))
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&caDir, "ca", "ca", "directory of the authority")
+	cmd.Flags().StringVar(&caDir, "ca", "ca", "CA directory")
 	cmd.Flags().StringVar(&name, "name", "", "node name")
-	cmd.Flags().StringVar(&region, "region", "", "region the node stands in")
-	cmd.Flags().StringVar(&dir, "dir", "", "directory to write to (the node's certs_dir)")
-	cmd.Flags().StringSliceVar(&hosts, "host", nil, "further DNS names or addresses in the certificate")
-	cmd.Flags().DurationVar(&ttl, "ttl", identity.DefaultTTL, "validity")
+	cmd.Flags().StringVar(&region, "region", "", "region of the node")
+	cmd.Flags().StringVar(&dir, "dir", "", "output directory (the node's certs_dir)")
+	cmd.Flags().StringSliceVar(&hosts, "host", nil, "additional DNS names or IP addresses for the certificate")
+	cmd.Flags().DurationVar(&ttl, "ttl", identity.DefaultTTL, "validity period")
 	return cmd
 }

@@ -19,49 +19,50 @@ import (
 )
 
 func clusterCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "cluster", Short: "Save the cluster's state, and recover it after disks were lost"}
-	snapshot := &cobra.Command{Use: "snapshot", Short: "Save and restore the cluster's state: rooms, and which nodes exist"}
+	cmd := &cobra.Command{Use: "cluster", Short: "Back up the cluster state, and recover from lost disks"}
+	snapshot := &cobra.Command{Use: "snapshot", Short: "Save and restore the cluster state (rooms and node membership)"}
 	snapshot.AddCommand(snapshotSaveCommand(), snapshotRestoreCommand())
 	cmd.AddCommand(recoverCommand(), snapshot)
 	return cmd
 }
 
-// offline are the flags of commands that change the store of a stopped node.
-type offline struct {
+// offlineFlags holds the flags of commands that modify the store of a stopped node.
+type offlineFlags struct {
 	file string
 	yes  bool
 }
 
-func (o *offline) register(cmd *cobra.Command) {
+func (o *offlineFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&o.file, "config", "c", "", "configuration file of the stopped node")
-	cmd.Flags().BoolVar(&o.yes, "yes", false, "do it; without this, only say what would happen")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "apply the change; without this flag, only print what would happen")
 }
 
-// load returns the node's configuration. example is a complete command.
-func (o *offline) load(example string) (config.Config, error) {
+// load returns the node's configuration. example is a complete command line to suggest if --config is missing.
+func (o *offlineFlags) load(example string) (config.Config, error) {
 	if o.file == "" {
-		return config.Config{}, fmt.Errorf("name the node's configuration file; try:  %s", example)
+		return config.Config{}, fmt.Errorf("specify the node's configuration file; try:  %s", example)
 	}
 	cfg, err := config.Load(o.file)
 	if err == nil && (cfg.Name == "" || cfg.DataDir == "") {
-		err = fmt.Errorf("%s has no name or no data_dir; see:  maille config check %s", o.file, o.file)
+		err = fmt.Errorf("%s does not set name or data_dir; see:  maille config check %s", o.file, o.file)
 	}
 	return cfg, err
 }
 
 func recoverCommand() *cobra.Command {
-	var o offline
+	var o offlineFlags
 	const example = "maille cluster recover -c node.yaml"
 	cmd := &cobra.Command{
 		Use:   "recover",
-		Short: "Continue a cluster that lost most of its disks, from the store of one node",
-		Long: `A cluster needs the majority of its voters. If their disks are lost, it has no leader
-any more. This command makes a stopped node, whose disk is still there, the only voter.
-When the node starts again, it leads, and adds the others when they start.
+		Short: "Recover a cluster that lost most of its disks, using one node's store",
+		Long: `A cluster needs a majority of its voters. If their disks are lost, it can no longer elect a
+leader. This command makes a stopped node whose disk is intact the only voter. When that node
+restarts, it becomes the leader and adds the other nodes as they start.
 
-While most of the voters have their disks it is not needed, and would take the cluster from
-them: start those instead. The command asks the nodes that run, and refuses then.`,
-		Example: "  " + example + "          # what the node has stored\n  " + example + " --yes",
+If a majority of the voters still have their disks, start those nodes instead: recovery is
+unnecessary and would take the cluster away from them. The command checks with the running
+nodes and refuses to continue in that case.`,
+		Example: "  " + example + "          # show what the node has stored\n  " + example + " --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cfg, err := o.load(example)
@@ -73,18 +74,18 @@ them: start those instead. The command asks the nodes that run, and refuses then
 			if err != nil {
 				return explainStore(err, cfg, o.file)
 			}
-			if err := needless(cfg, o.file, s.Servers, running(cmd.Context(), cfg, s.Servers)); err != nil {
+			if err := checkRecoveryNeeded(cfg, o.file, s.Servers, queryPeers(cmd.Context(), cfg, s.Servers)); err != nil {
 				return err
 			}
 			if !o.yes {
 				printStored(out, cfg.Name, s)
-				fmt.Fprintf(out, "\nIf several disks are left, use the node with the highest log index. If the other voters are lost for good:\n  %s --yes\n", given(example, o.file))
+				fmt.Fprintf(out, "\nIf several disks survived, use the node with the highest log index. If the other voters are permanently lost, run:\n  %s --yes\n", withConfigFile(example, o.file))
 				return nil
 			}
 			if s, err = consensus.Recover(cfg.Name, cfg.DataDir, time.Now()); err != nil {
 				return explainStore(err, cfg, o.file)
 			}
-			fmt.Fprintf(out, "%s is now the only voter, with all %d rooms that it had stored.\n%s", cfg.Name, s.State.NumRooms(), startAgain(o.file))
+			fmt.Fprintf(out, "%s is now the only voter, with all %d rooms that it had stored.\n%s", cfg.Name, s.State.NumRooms(), restartHint(o.file))
 			return nil
 		},
 	}
@@ -92,10 +93,12 @@ them: start those instead. The command asks the nodes that run, and refuses then
 	return cmd
 }
 
-func given(example, file string) string { return strings.Replace(example, "node.yaml", file, 1) }
+func withConfigFile(example, file string) string {
+	return strings.Replace(example, "node.yaml", file, 1)
+}
 
-func startAgain(file string) string {
-	return fmt.Sprintf("Start it first:  maille serve -c %s\nThen start the others, those without a disk with an empty data_dir. Watch them join with:  maille status\n", file)
+func restartHint(file string) string {
+	return fmt.Sprintf("Start this node first:  maille serve -c %s\nThen start the others, using an empty data_dir on those that lost their disk. Watch them join with:  maille status\n", file)
 }
 
 func printStored(w io.Writer, name string, s consensus.Stored) {
@@ -108,44 +111,44 @@ func printStored(w io.Writer, name string, s consensus.Stored) {
 	fmt.Fprintln(w)
 }
 
-// explainStore adds to an error of a stopped node's store what to type next.
+// explainStore adds a suggested next step to an error from a stopped node's store.
 func explainStore(err error, cfg config.Config, file string) error {
 	switch {
 	case errors.Is(err, consensus.ErrInUse):
-		return fmt.Errorf("%s still runs; stop it first, for example with:  systemctl stop maille", cfg.Name)
+		return fmt.Errorf("%s is still running; stop it first, for example with:  systemctl stop maille", cfg.Name)
 	case errors.Is(err, consensus.ErrNoStore):
-		return fmt.Errorf("%s has no store of a cluster; use the configuration of a node whose disk is left, or a saved state:  maille cluster snapshot restore -c %s FILE", cfg.DataDir, file)
+		return fmt.Errorf("%s contains no store; use the configuration of a node whose disk survived, or restore a snapshot:  maille cluster snapshot restore -c %s FILE", cfg.DataDir, file)
 	case errors.Is(err, os.ErrPermission):
 		return fmt.Errorf("%w; run this as the user that the node runs as, for example:  sudo -u maille maille cluster recover -c %s", err, file)
 	}
-	return fmt.Errorf("%w\nuse the store of another node, or a saved state:  maille cluster snapshot restore -c %s FILE", err, file)
+	return fmt.Errorf("%w\nuse another node's store, or restore a snapshot:  maille cluster snapshot restore -c %s FILE", err, file)
 }
 
 func snapshotSaveCommand() *cobra.Command {
 	var addr string
 	cmd := &cobra.Command{
 		Use:     "save FILE",
-		Short:   "Save the cluster's state from a running node",
+		Short:   "Save a snapshot of the cluster state from a running node",
 		Example: "  maille cluster snapshot save cluster.snapshot",
-		Args:    oneArg("a file to write"),
+		Args:    oneArg("an output file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := fetchState(cmd.Context(), addr)
 			if err != nil {
 				return err
 			}
-			// A new name first, so that an earlier file stays whole if the disk is full.
+			// Write to a temporary file first, so that an earlier snapshot stays intact if the disk is full.
 			tmp := args[0] + ".new"
 			if err = os.WriteFile(tmp, s.Encode(), 0o600); err == nil {
 				err = os.Rename(tmp, args[0])
 			}
 			if err != nil {
-				return errors.Join(fmt.Errorf("%w; name a file in a directory where you may write and that has space", err), ignoreMissing(os.Remove(tmp)))
+				return errors.Join(fmt.Errorf("%w; specify a file in a writable directory with enough free space", err), ignoreMissing(os.Remove(tmp)))
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "saved %d rooms in %s; restore with:  maille cluster snapshot restore -c node.yaml %s\n", s.NumRooms(), args[0], args[0])
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&addr, "admin", defaultAdmin, "admin address of any live node")
+	cmd.Flags().StringVar(&addr, "admin", defaultAdmin, "admin address of any running node")
 	return cmd
 }
 
@@ -161,12 +164,12 @@ func fetchState(ctx context.Context, addr string) (*state.State, error) {
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/snapshot", nil)
 	if err != nil {
-		return nil, fmt.Errorf("admin address %q: %w; write it as HOST:PORT", addr, err)
+		return nil, fmt.Errorf("admin address %q: %w; use the form HOST:PORT", addr, err)
 	}
 	req.Header.Set(console.Header, "1")
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("no node answers on %s; is it running here? Name a node's admin port with --admin HOST:PORT", addr)
+		return nil, fmt.Errorf("no node is responding on %s; is one running on this machine? Specify a node's admin port with --admin HOST:PORT", addr)
 	}
 	defer res.Body.Close()
 	b, err := io.ReadAll(io.LimitReader(res.Body, consensus.MaxSnapshot))
@@ -178,24 +181,24 @@ func fetchState(ctx context.Context, addr string) (*state.State, error) {
 		s, err = state.Decode(b)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s did not send the state: %w; `maille status` shows if it is a node, and its version", addr, err)
+		return nil, fmt.Errorf("could not fetch a snapshot from %s: %w; use `maille status` to check that it is a node and which version it runs", addr, err)
 	}
 	return s, nil
 }
 
 func snapshotRestoreCommand() *cobra.Command {
-	var o offline
+	var o offlineFlags
 	const example = "maille cluster snapshot restore -c node.yaml cluster.snapshot"
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Start a new cluster with a saved state, on a stopped node",
-		Long: `This gives a stopped node a new store with the saved state, and makes it the only voter.
-When the node starts again, it leads, and adds the others when they start.
+		Short: "Restore a snapshot on a stopped node, to start a new cluster",
+		Long: `Replace a stopped node's store with a snapshot, and make that node the only voter. When it
+restarts, it becomes the leader and adds the other nodes as they start.
 
-Stop all nodes first, and empty data_dir on the others. What this node had is kept in the
-folder "damaged" of its data_dir.`,
+Stop all nodes first, and empty data_dir on the others. This node's previous store is kept in
+the "damaged" subdirectory of its data_dir.`,
 		Example: "  " + example + " --yes",
-		Args:    oneArg("a saved state"),
+		Args:    oneArg("a snapshot file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg, err := o.load(example)
 			if err != nil {
@@ -203,22 +206,22 @@ folder "damaged" of its data_dir.`,
 			}
 			b, err := os.ReadFile(args[0])
 			if err != nil {
-				return fmt.Errorf("%w; save one from a running node with:  maille cluster snapshot save FILE", err)
+				return fmt.Errorf("%w; save a snapshot from a running node with:  maille cluster snapshot save FILE", err)
 			}
 			s, err := state.Decode(b)
 			if err != nil {
-				return fmt.Errorf("%s: %w; use another file that `maille cluster snapshot save` wrote", args[0], err)
+				return fmt.Errorf("%s: %w; use another file written by `maille cluster snapshot save`", args[0], err)
 			}
 			out := cmd.OutOrStdout()
 			if !o.yes {
-				fmt.Fprintf(out, "%s has %d rooms. To replace what %s has stored in %s:\n  maille cluster snapshot restore -c %s %s --yes\n",
+				fmt.Fprintf(out, "%s contains %d rooms. To replace the store of %s in %s, run:\n  maille cluster snapshot restore -c %s %s --yes\n",
 					args[0], s.NumRooms(), cfg.Name, cfg.DataDir, o.file, args[0])
 				return nil
 			}
 			if err := consensus.Restore(cfg.Name, cfg.DataDir, s, time.Now()); err != nil {
 				return explainStore(err, cfg, o.file)
 			}
-			fmt.Fprintf(out, "%s is now the only voter, with %d rooms.\n%s", cfg.Name, s.NumRooms(), startAgain(o.file))
+			fmt.Fprintf(out, "%s is now the only voter, with %d rooms.\n%s", cfg.Name, s.NumRooms(), restartHint(o.file))
 			return nil
 		},
 	}

@@ -12,7 +12,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// savedState writes a state with one room, and the configuration of a node without a store.
+// savedState writes a snapshot with one room, and the configuration of a node that has no store.
 func savedState(t *testing.T) (dir, conf, saved string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -26,7 +26,7 @@ func savedState(t *testing.T) (dir, conf, saved string) {
 	return dir, conf, saved
 }
 
-// Each command, and each error, says what to type next.
+// The output of every command, including errors, suggests the next command to run.
 func TestClusterCommands(t *testing.T) {
 	dir, conf, saved := savedState(t)
 	bad := filepath.Join(dir, "bad")
@@ -47,7 +47,7 @@ func TestClusterCommands(t *testing.T) {
 		{"cluster snapshot save", true, "maille cluster snapshot save cluster.snapshot"},
 		{"cluster snapshot save --admin 127.0.0.1:1 " + dir + "/x", true, "--admin HOST:PORT"},
 		{"cluster snapshot restore -c " + conf + " " + saved, false, saved + " --yes"},
-		{"cluster recover -c " + conf, true, "no store"}, // nothing happened yet
+		{"cluster recover -c " + conf, true, "no store"}, // the dry run changed nothing
 		{"cluster snapshot restore --yes -c " + conf + " " + saved, false, "maille serve -c " + conf},
 		{"cluster recover -c " + conf, false, "maille cluster recover -c " + conf + " --yes"},
 		{"cluster recover --yes -c " + conf, false, "all 1 rooms"},
@@ -63,13 +63,12 @@ func TestClusterCommands(t *testing.T) {
 	}
 }
 
-// Three processes lose two of their disks. With the commands of docs/operate.md the cluster continues, and still
-// has its room.
+// Two of three nodes lose their disks. The commands from docs/operate.md recover the cluster, and its room survives.
 func TestTwoOfThreeDisksLost(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*stepTimeout)
 	all := serveThree(ctx, t)
 	defer func() {
 		cancel()

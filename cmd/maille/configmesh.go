@@ -17,18 +17,19 @@ import (
 
 const configMeshExample = "maille config mesh 192.0.2.10 192.0.2.20 192.0.2.30 > mesh.yaml"
 
-// configMeshCommand makes the file from which the first nodes get their settings. Random is where its keys come from.
+// configMeshCommand returns the command that generates the configuration for the first nodes of a mesh. Keys are read
+// from random.
 func configMeshCommand(random io.Reader) *cobra.Command {
 	return &cobra.Command{
 		Use:   "mesh ADDRESS...",
-		Short: "Print the settings of a new mesh, with new keys, for the addresses of its first nodes",
-		Long: `Print the settings of a new mesh: the addresses of its first nodes, by which others find it, and new keys. The
-file is for maille node token, and stays where the mesh's authority is. maille config sample explains every setting
-that can be added for all nodes.`,
+		Short: "Generate the configuration and keys for a new mesh, given its first nodes' addresses",
+		Long: `Print the configuration for a new mesh: the addresses of its first nodes, which serve as seeds, and
+newly generated keys. The file is the input to maille node token; keep it on the machine that holds
+the mesh's CA. See maille config sample for other settings that you can add for all nodes.`,
 		Example: "  " + configMeshExample,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return fmt.Errorf("name the addresses of the first nodes; try:  %s", configMeshExample)
+				return fmt.Errorf("specify the addresses of the first nodes; try:  %s", configMeshExample)
 			}
 			text, err := newMesh(args, random)
 			if err != nil {
@@ -57,7 +58,7 @@ func newMesh(addresses []string, random io.Reader) ([]byte, error) {
 	}
 	c.Keys = map[string]string{"API" + hex.EncodeToString(id): hex.EncodeToString(secret)}
 	c.GossipKeys = config.Keyring{gossip}
-	if _, err := shared(c, "name", "region", true); err != nil {
+	if _, err := sharedConfig(c, "name", "region", true); err != nil {
 		return nil, errors.Join(err, fmt.Errorf("try:  %s", configMeshExample))
 	}
 	return c.Text(), nil

@@ -10,7 +10,7 @@ import (
 	"maille/node/config"
 )
 
-// Settings of a new mesh have the addresses of its nodes, and keys that no other mesh has.
+// The configuration of a new mesh contains its nodes' addresses and freshly generated keys.
 func TestConfigMesh(t *testing.T) {
 	keys := make(map[string]bool)
 	for range 2 {
@@ -39,8 +39,8 @@ func TestConfigMesh(t *testing.T) {
 	}
 }
 
-// Who asks for the first tokens with nothing prepared is told the commands that are missing, one after the other.
-func TestFirstTokenSaysWhatIsMissing(t *testing.T) {
+// When the first tokens are requested with nothing prepared, each error names the next command to run.
+func TestFirstTokenReportsMissingSteps(t *testing.T) {
 	dir := t.TempDir()
 	file, ca := filepath.Join(dir, "mesh.yaml"), filepath.Join(dir, "ca")
 	token := []string{"node", "token", "paris-1", "--first", "-c", file, "--ca", ca, "--listen", "nowhere"}
@@ -65,7 +65,7 @@ func TestFirstTokenSaysWhatIsMissing(t *testing.T) {
 	}
 }
 
-// Who gives out tokens in an office is told that machines elsewhere do not reach its address.
+// An issuer on a private network warns that machines with public addresses cannot reach it.
 func TestNeedsForwarding(t *testing.T) {
 	public, private := []string{"lyon-1.example.org:7946", "192.0.2.10:7946"}, []string{"10.0.0.2:7946"}
 	for _, tt := range []struct {

@@ -22,12 +22,12 @@ import (
 const deploy = "../../deploy/"
 
 var (
-	// shownCommand finds command lines in pages, scripts and units.
+	// shownCommand matches command lines in docs, scripts and systemd units.
 	shownCommand = regexp.MustCompile("(?m)(?:^\\s*|[`'(;|&] ?|/usr/bin/|do |until |-- )maille ((?:[a-z-][^`;|&#>)\\n]*)?)")
 	quotedText   = regexp.MustCompile(`"[^"]*"|'[^']*'`)
 )
 
-// commandLines returns the command lines of maille in a text, as the arguments that a shell makes of them.
+// commandLines returns the maille command lines in text, split into arguments as a shell would split them.
 func commandLines(text string) (out [][]string) {
 	for _, m := range shownCommand.FindAllStringSubmatch(strings.ReplaceAll(text, "\\\n", " "), -1) {
 		out = append(out, strings.Fields(quotedText.ReplaceAllString(m[1], "x")))
@@ -35,8 +35,8 @@ func commandLines(text string) (out [][]string) {
 	return out
 }
 
-// wrongCommand returns why maille would not take a command line.
-func wrongCommand(args []string) error {
+// checkCommand returns an error if maille would reject a command line.
+func checkCommand(args []string) error {
 	cmd, rest, err := root().Find(args)
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func wrongCommand(args []string) error {
 	return cmd.ValidateArgs(cmd.Flags().Args())
 }
 
-// Every command line of maille that a page, script or unit shows is one that it takes.
+// Every maille command line that appears in the docs, scripts and systemd units is valid.
 func TestShownCommands(t *testing.T) {
 	files, err := filepath.Glob("../../docs/*.md")
 	if len(files) == 0 || err != nil {
@@ -78,12 +78,12 @@ func TestShownCommands(t *testing.T) {
 		for _, args := range commandLines(string(text)) {
 			line := strings.Join(args, " ")
 			shown[line] = true
-			if err := wrongCommand(args); err != nil {
+			if err := checkCommand(args); err != nil {
 				t.Errorf("%s: maille %s: %v", strings.TrimPrefix(file, "../../"), line, err)
 			}
 		}
 	}
-	// Some that must be among them, so that the expression is known to find them.
+	// Check that the regular expression finds some known commands.
 	for _, line := range []string{
 		"serve -c /etc/maille/node.yaml", "node drain --wait", "config check /etc/maille/node.yaml", "status",
 		"cert node --ca ca --name $n --region paris --dir $n", "cluster recover -c /etc/maille/node.yaml --yes",
@@ -93,7 +93,7 @@ func TestShownCommands(t *testing.T) {
 		}
 	}
 	for _, args := range [][]string{{"node", "explode"}, {"serve", "--nonsense"}, {"nothing"}, {"config", "check"}} {
-		if wrongCommand(args) == nil {
+		if checkCommand(args) == nil {
 			t.Errorf("maille %s is accepted", args)
 		}
 	}
@@ -107,7 +107,7 @@ type compose struct {
 	}
 }
 
-func composed(t *testing.T) compose {
+func readCompose(t *testing.T) compose {
 	t.Helper()
 	b, err := os.ReadFile(deploy + "compose/compose.yaml")
 	if err != nil {
@@ -120,9 +120,9 @@ func composed(t *testing.T) compose {
 	return c
 }
 
-// systemd and Docker give a node the time to move its clients and to close.
+// systemd and Docker give a node enough time to drain its clients and shut down.
 func TestStopTimeouts(t *testing.T) {
-	least := time.Duration(config.Default().DrainS)*time.Second + closeWithin
+	required := time.Duration(config.Default().DrainS)*time.Second + closeTimeout
 	unit, err := os.ReadFile(deploy + "maille.service")
 	if err != nil {
 		t.Fatal(err)
@@ -130,19 +130,19 @@ func TestStopTimeouts(t *testing.T) {
 	_, rest, _ := strings.Cut(string(unit), "\nTimeoutStopSec=")
 	seconds, _, _ := strings.Cut(rest, "\n")
 	given := map[string]string{"maille.service": seconds + "s"}
-	for name, s := range composed(t).Services {
+	for name, s := range readCompose(t).Services {
 		if name != "setup" {
 			given["container "+name] = s.StopGracePeriod
 		}
 	}
 	for what, text := range given {
-		if d, err := time.ParseDuration(text); err != nil || d < least {
-			t.Errorf("%s gives %q to stop, and a node needs %v", what, text, least)
+		if d, err := time.ParseDuration(text); err != nil || d < required {
+			t.Errorf("%s gives %q to stop, and a node needs %v", what, text, required)
 		}
 	}
 }
 
-// composeSetup returns a function that does what the first container of the compose file does, in dir.
+// composeSetup returns a function that runs the compose file's setup script in dir.
 func composeSetup(t *testing.T, dir string) func(environ ...string) string {
 	t.Helper()
 	bin := t.TempDir()
@@ -162,8 +162,8 @@ func composeSetup(t *testing.T, dir string) func(environ ...string) string {
 	}
 }
 
-// The first container of the compose file makes configurations with which the others start, and keeps the
-// keys when it runs again.
+// The compose file's setup container generates valid configurations for the other containers, and keeps the keys when
+// it runs again.
 func TestComposeSetup(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -176,7 +176,7 @@ func TestComposeSetup(t *testing.T) {
 			t.Errorf("no page on port %s:\n%s", port, out)
 		}
 	}
-	c := composed(t)
+	c := readCompose(t)
 	ports := make(map[config.Ports]bool)
 	var first map[string]string
 	for name, s := range c.Services {
@@ -206,8 +206,8 @@ func TestComposeSetup(t *testing.T) {
 	}
 }
 
-// freeFrom returns by how much the ports of three nodes can move up to ones that nothing listens on.
-func freeFrom(t *testing.T) int {
+// freePortOffset returns an offset from the default ports at which the ports of three nodes are all free.
+func freePortOffset(t *testing.T) int {
 	t.Helper()
 	taken := func(port int) bool {
 		addr := fmt.Sprintf("127.0.0.1:%d", port)
@@ -234,13 +234,13 @@ func freeFrom(t *testing.T) int {
 	return 0
 }
 
-// The three regions of the compose file find each other and elect a leader.
+// The three regions of the compose file discover each other and elect a leader.
 func TestComposeStarts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
-	dir, from := t.TempDir(), freeFrom(t)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*stepTimeout)
+	dir, from := t.TempDir(), freePortOffset(t)
 	composeSetup(t, dir)("ADDRESS=127.0.0.1", fmt.Sprintf("PORTS_FROM=%d", from))
 	var all []*process
 	defer func() {
@@ -252,7 +252,7 @@ func TestComposeStarts(t *testing.T) {
 			}
 		}
 	}()
-	for name, s := range composed(t).Services {
+	for name, s := range readCompose(t).Services {
 		if name == "setup" {
 			continue
 		}
@@ -268,7 +268,7 @@ func TestComposeStarts(t *testing.T) {
 		s := statusOf(all[0])
 		return s != nil && s.Leader != "" && len(s.Nodes) == 3 && linksUp(s) == 2
 	})
-	if out := output(t, "node", "drain", "lyon", "--admin", all[0].admin); !strings.Contains(out, "lyon drains") {
+	if out := output(t, "node", "drain", "lyon", "--admin", all[0].admin); !strings.Contains(out, "lyon is draining") {
 		t.Errorf("paris drains lyon: %s", out)
 	}
 }

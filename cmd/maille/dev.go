@@ -21,11 +21,10 @@ import (
 	"maille/node/config"
 )
 
-// portStep is the distance between the ports of one node and the next, so that the last digit of
-// a port is the same on all nodes.
+// portStep is the port offset between consecutive nodes. It keeps the last digit of each port the same on all nodes.
 const portStep = 10
 
-// maxDevRegions keeps the ports of all nodes below 7946, the gossip port of the first.
+// maxDevRegions keeps the ports of all nodes below 7946, the first node's gossip port.
 const maxDevRegions = 6
 
 func devCommand() *cobra.Command {
@@ -37,15 +36,17 @@ func devCommand() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "dev",
-		Short: "Run a whole mesh on this machine, one node per region, with dev keys",
-		Long: `Run a whole mesh on this machine, one node per region, which accepts the key devkey with
-the secret secret. A configuration file has the settings of maille serve that all nodes
-share: webhook, room, keys, record, turn, audit and so on; maille config sample explains
-them. Variables (MAILLE_WEBHOOK_URLS) override it.
+		Short: "Run a local mesh with one node per region and development keys",
+		Long: `Run a complete mesh on this machine, with one node per region. It accepts the API key "devkey"
+with the secret "secret".
 
-What to do with it:  maille help try, maille help app`,
+A configuration file can contain the settings that all nodes share: webhook, room, keys, record,
+turn, audit and so on (see maille config sample). Environment variables such as
+MAILLE_WEBHOOK_URLS override the file.
+
+Next steps:  maille help try, maille help app`,
 		Example: `  maille dev
-  maille dev --webhook http://127.0.0.1:3000/webhook    # your app gets the events of rooms
+  maille dev --webhook http://127.0.0.1:3000/webhook    # send room events to your app
   maille dev -c app.yaml --regions paris,lyon`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -60,10 +61,10 @@ What to do with it:  maille help try, maille help app`,
 		},
 	}
 	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (YAML) with settings that all nodes share")
-	cmd.Flags().StringArrayVar(&webhooks, "webhook", nil, "URL that gets the events of rooms, signed as LiveKit's webhooks; repeat it for more")
+	cmd.Flags().StringArrayVar(&webhooks, "webhook", nil, "URL that receives room events as signed LiveKit webhooks; can be repeated")
 	cmd.Flags().StringSliceVar(&regions, "regions", []string{"paris", "lyon", "marseille"}, "regions, one node each")
-	cmd.Flags().Uint32Var(&loudest, "loudest", config.Default().Room.Loudest, "how many people are heard at once, 0 for all")
-	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "log what the nodes do")
+	cmd.Flags().Uint32Var(&loudest, "loudest", config.Default().Room.Loudest, "number of simultaneous speakers to forward, or 0 for all")
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "log node activity")
 	return cmd
 }
 
@@ -79,7 +80,7 @@ func devConfig(file string, webhooks []string) (config.Config, error) {
 	cfg.Cluster, cfg.Dev = "dev", true
 	cfg.Bind, cfg.Advertise = "127.0.0.1", "127.0.0.1"
 	if cfg.Record.Dir == "" {
-		cfg.Record.Dir = filepath.Join(os.TempDir(), "maille-recordings") // data_dir is deleted at the end
+		cfg.Record.Dir = filepath.Join(os.TempDir(), "maille-recordings") // data_dir is deleted on exit
 	}
 	if len(cfg.GossipKeys) == 0 {
 		cfg.GossipKeys = config.Keyring{make([]byte, 32)}
@@ -88,7 +89,7 @@ func devConfig(file string, webhooks []string) (config.Config, error) {
 	return cfg, err
 }
 
-// dev runs the mesh until ctx ends.
+// dev runs the mesh until ctx is done.
 func dev(ctx context.Context, out io.Writer, common config.Config, regions []string, verbose bool) error {
 	if len(regions) == 0 || len(regions) > maxDevRegions {
 		return fmt.Errorf("--regions takes 1 to %d names, such as --regions paris,lyon,marseille", maxDevRegions)
@@ -112,12 +113,12 @@ func dev(ctx context.Context, out io.Writer, common config.Config, regions []str
 		return err
 	}
 	errs := m.run(run)
-	if err := announce(ctx, out, common, m.first()); err != nil {
+	if err := announce(ctx, out, common, m.initialNodes()); err != nil {
 		return err
 	}
 	select {
 	case <-ctx.Done():
-		fmt.Fprintln(out, "\nstopping: clients are told, nodes leave")
+		fmt.Fprintln(out, "\nstopping: notifying clients and shutting down the nodes")
 		return nil
 	case err := <-errs:
 		return err
@@ -130,13 +131,13 @@ func devNodeConfig(cfg config.Config, i int, regions []string, dir string) confi
 		&cfg.Ports.Signal, &cfg.Ports.MediaTCP, &cfg.Ports.MediaUDP, &cfg.Ports.Link, &cfg.Ports.Cluster, &cfg.Ports.Gossip,
 		&cfg.TURN.UDP, &cfg.TURN.TCP, &cfg.TURN.TLS, &cfg.SIP.Port, &cfg.SIP.TLS,
 	} {
-		if *port != 0 { // else it is off
+		if *port != 0 { // 0 means disabled
 			*port += i * portStep
 		}
 	}
 	cfg.Admin = fmt.Sprintf("127.0.0.1:%d", defaultAdminPort+i*portStep)
 	cfg.DataDir = filepath.Join(dir, regions[i])
-	if cfg.Audit.Dir != "" { // each line has the hash of the one before it, so that nodes cannot share files
+	if cfg.Audit.Dir != "" { // nodes cannot share files, because the lines form a hash chain
 		cfg.Audit.Dir = filepath.Join(cfg.Audit.Dir, regions[i])
 	}
 	cfg.BootstrapExpect = len(regions)
@@ -151,8 +152,8 @@ func devNodeConfig(cfg config.Config, i int, regions []string, dir string) confi
 // readyTimeout limits how long a new mesh may take to elect a leader and open its links.
 const readyTimeout = 30 * time.Second
 
-// announce waits until gossip, Raft and links are ready and prints a line for each. Then it
-// prints the URLs, where events go, and a token.
+// announce waits until gossip, Raft and links are ready, and prints a line for each. It then prints the page URLs, the
+// webhook URLs and a token.
 func announce(ctx context.Context, out io.Writer, cfg config.Config, nodes []*node.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
@@ -175,12 +176,12 @@ func announce(ctx context.Context, out io.Writer, cfg config.Config, nodes []*no
 		fmt.Fprintf(out, "  %s  ready: %s\n", step.what, line)
 	}
 	fmt.Fprintln(out)
-	for _, n := range nodes { // the page itself would choose the nearest region, and on one machine that is any
+	for _, n := range nodes { // name the region, since on one machine the page would pick an arbitrary one as nearest
 		fmt.Fprintf(out, "  %-12s %s/r/standup#region=%s\n", n.Region(), strings.Replace(n.SignalURL(), "ws", "http", 1), url.QueryEscape(n.Region()))
 	}
 	for i, hook := range cfg.Webhook.URLs {
 		if i == 0 {
-			fmt.Fprintf(out, "\nEvents of rooms go to these webhooks, signed with the API key %s:\n", cfg.WebhookKey())
+			fmt.Fprintf(out, "\nRoom events are sent to these webhooks, signed with the API key %s:\n", cfg.WebhookKey())
 		}
 		fmt.Fprintf(out, "  %s\n", hook)
 	}
@@ -191,12 +192,12 @@ func announce(ctx context.Context, out io.Writer, cfg config.Config, nodes []*no
 		return err
 	}
 	fmt.Fprintf(out, `
-Open one of these pages and join. It can bring a guest from another region, and stop a node under the meeting.
+Open one of these pages to join. From the page you can add a guest in another region, or stop a node mid-meeting.
 LiveKit clients: url %s, key %s, secret %s. A token for ann in room standup:
 
   %s
 
-See the mesh:  maille status        a room:  maille room show standup
+Inspect the mesh:  maille status        Inspect a room:  maille room show standup
 Stop with Ctrl-C.
 `, first.SignalURL(), auth.DevKey, cfg.APIKeys()[auth.DevKey], token)
 	return nil
@@ -205,7 +206,7 @@ Stop with Ctrl-C.
 func explainDevPort(err error) error {
 	var used *mesh.PortInUseError
 	if errors.As(err, &used) {
-		return fmt.Errorf("%w: is another `maille dev` running? Stop it, or find who holds the port with:  ss -lpn 'sport = :%s'", err, used.Port())
+		return fmt.Errorf("%w: is another `maille dev` running? Stop it, or find the process that uses the port with:  ss -lpn 'sport = :%s'", err, used.Port())
 	}
 	return err
 }

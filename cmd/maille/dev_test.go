@@ -10,7 +10,7 @@ import (
 
 func TestDevConfig(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "app.yaml")
-	// With a byte order mark and the line ends of Windows.
+	// The file has a byte order mark and Windows line endings.
 	text := "\ufeffwebhook:\r\n  urls: http://127.0.0.1:1/a\r\nroom:\r\n  max_participants: 7\r\nturn: {udp_port: 3478}\r\naudit: {dir: audit}\r\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

@@ -19,13 +19,13 @@ import (
 	"maille/node/traces/export"
 )
 
-// downTime is how long a node stays away that a visitor of the page has stopped.
+// downTime is how long a node stays down after a user stops it from the meeting page.
 const downTime = 5 * time.Second
 
-// leastToStop is how many nodes a mesh needs so that a majority is left without one.
-const leastToStop = 3
+// minNodesToStop is the smallest mesh that keeps a majority when one node stops.
+const minNodesToStop = 3
 
-// devMesh is the nodes of maille dev.
+// devMesh is the set of nodes that maille dev runs.
 type devMesh struct {
 	common  config.Config
 	regions []string
@@ -36,11 +36,11 @@ type devMesh struct {
 	operator *identity.Identity
 	demo     *demo.Demo
 	nodes    []*devNode
-	stopped  atomic.Bool // one of them
+	stopped  atomic.Bool // whether one of the nodes is stopped
 	wg       sync.WaitGroup
 }
 
-// devNode is the node of one region. It belongs to the goroutine of serve once that runs.
+// devNode is the node of one region. Once serve is running, its goroutine owns the devNode.
 type devNode struct {
 	*node.Node
 	number int
@@ -72,7 +72,7 @@ func (m *devMesh) open() (err error) {
 	return nil
 }
 
-// start opens a node, also one that has crashed.
+// start opens a node, either for the first time or after a crash.
 func (m *devMesh) start(n *devNode) error {
 	cfg := devNodeConfig(m.common, n.number, m.regions, m.dir)
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
@@ -89,7 +89,7 @@ func (m *devMesh) start(n *devNode) error {
 	network := demo.NewNetwork()
 	opened, err := node.New(node.Options{
 		Config: cfg, Identity: id, Operator: m.operator, Log: m.log, Spans: spans, Net: network, Demo: m.demo,
-		CPU: func() float64 { return 0 }, // the nodes share a process, so none is a better choice than another
+		CPU: func() float64 { return 0 }, // the nodes share a process, so CPU load must not affect placement
 	})
 	if err != nil {
 		return explainDevPort(err)
@@ -98,7 +98,7 @@ func (m *devMesh) start(n *devNode) error {
 	return nil
 }
 
-func (m *devMesh) first() []*node.Node {
+func (m *devMesh) initialNodes() []*node.Node {
 	var nodes []*node.Node
 	for _, n := range m.nodes {
 		nodes = append(nodes, n.Node)
@@ -106,7 +106,7 @@ func (m *devMesh) first() []*node.Node {
 	return nodes
 }
 
-// run serves with all nodes until ctx ends. The channel gets the reason if one of them ends earlier.
+// run runs all nodes until ctx is done. If a node exits early, its error is sent on the returned channel.
 func (m *devMesh) run(ctx context.Context) <-chan error {
 	errs := make(chan error, len(m.nodes))
 	for _, n := range m.nodes {
@@ -115,7 +115,7 @@ func (m *devMesh) run(ctx context.Context) <-chan error {
 	return errs
 }
 
-// serve runs a node, and starts it again after each crash.
+// serve runs a node and restarts it after each crash.
 func (m *devMesh) serve(ctx context.Context, n *devNode) error {
 	for {
 		run, cancel := context.WithCancel(ctx)
@@ -130,34 +130,34 @@ func (m *devMesh) serve(ctx context.Context, n *devNode) error {
 		n.net.Cut()
 		cancel()
 		<-done
-		_ = n.Close() // its errors say that the sockets are closed
+		_ = n.Close() // fails because the sockets are already closed
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(downTime):
 		}
 		if err := m.start(n); err != nil {
-			return fmt.Errorf("start %s again: %w", n.Region(), err)
+			return fmt.Errorf("restart %s: %w", n.Region(), err)
 		}
 		m.stopped.Store(false)
 	}
 }
 
-// stop returns a function that makes the node of a region crash.
+// stop returns a function that crashes the node of a region.
 func (m *devMesh) stop(region string) (crash func(), err error) {
 	i := slices.Index(m.regions, region)
 	switch {
 	case i < 0:
-		return nil, errors.New("there is no such region")
-	case len(m.regions) < leastToStop:
-		return nil, fmt.Errorf("without one of %d nodes there is no majority; run maille dev with %d regions", len(m.regions), leastToStop)
+		return nil, errors.New("no such region")
+	case len(m.regions) < minNodesToStop:
+		return nil, fmt.Errorf("stopping one of %d nodes would lose the quorum; run maille dev with %d regions", len(m.regions), minNodesToStop)
 	case !m.stopped.CompareAndSwap(false, true):
-		return nil, errors.New("a node is stopped already; wait until it is back")
+		return nil, errors.New("a node is already stopped; wait until it has restarted")
 	}
 	return func() { m.nodes[i].crash <- struct{}{} }, nil
 }
 
-// close ends the guests and then the nodes, after the context of run.
+// close stops the guests and then the nodes. The context passed to run must already be cancelled.
 func (m *devMesh) close() {
 	if m.demo != nil {
 		m.demo.Close()

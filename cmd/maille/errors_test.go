@@ -25,7 +25,7 @@ func run(args ...string) (string, error) {
 	return strings.TrimSpace(out.String()), err
 }
 
-// The error for a wrong command line contains a correct one.
+// The error for an invalid command line includes a valid example.
 func TestUsageErrors(t *testing.T) {
 	for line, want := range map[string]string{
 		"room show":             "maille room show standup",
@@ -40,21 +40,21 @@ func TestUsageErrors(t *testing.T) {
 		"token create -c /nowhere --room r --identity i": "specify an existing file",
 		"bench run":                                     "maille bench run meeting-30",
 		"bench run nothing":                             "drain, flash-crowd",
-		"bench run /":                                   "is no file",
+		"bench run /":                                   "is not a regular file",
 		"bench run drain --wan mars":                    "lan, france",
 		"bench run drain --slo fast":                    "e2e.p99<250ms",
 		"bench run drain --duration 0s":                 "is not between 0 and",
 		"bench run meeting-30 --target here":            "ws://127.0.0.1:7880",
-		"bench run meeting-30 --num-per-second 0":       "above 0",
+		"bench run meeting-30 --num-per-second 0":       "greater than 0",
 		"bench run drain --target ws://192.0.2.1":       "leave out --target",
 		"bench run meeting-30 --subscribers -1":         "nobody joins",
 		"bench versus ws://192.0.2.1":                   "two URLs",
 		"bench versus ws://a ws://b --metrics a:1":      "one for each",
 		"bench versus ws://192.0.2.1 here":              "ws://127.0.0.1:7880",
-		"bench versus ws://a ws://b --scenario nothing": "there are chaos-cut",
+		"bench versus ws://a ws://b --scenario nothing": "use one of chaos-cut",
 		"bench versus ws://a ws://b --rounds 0":         "--rounds",
 		"bench compare /nowhere /nowhere":               "maille bench run --out",
-		"bench sample nothing":                          "there are chaos-cut",
+		"bench sample nothing":                          "use one of chaos-cut",
 	} {
 		if _, err := run(strings.Fields(line)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("maille %s: %v, want it to say %q", line, err, want)
@@ -62,7 +62,7 @@ func TestUsageErrors(t *testing.T) {
 	}
 }
 
-// The help has each command in a group, and prints the pages of the manual, whose links are commands there.
+// Every command belongs to a help group. maille help prints manual pages, with links rewritten as help commands.
 func TestHelp(t *testing.T) {
 	for _, c := range root().Commands() {
 		if c.Runnable() && c.GroupID == "" && c.Name() != "version" || c.Short == "" {
@@ -76,7 +76,7 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// Errors of the host come with a hint.
+// Operating system errors come with a hint.
 func TestExplain(t *testing.T) {
 	for _, tt := range []struct {
 		err  error
@@ -93,7 +93,7 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-func TestTokenOfAConfiguredKey(t *testing.T) {
+func TestTokenUsesConfiguredKey(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "node.yaml")
 	keys := map[string]string{"APIb": strings.Repeat("b", 32), "APIa": strings.Repeat("a", 32)}
 	if err := os.WriteFile(file, []byte("keys: {APIb: "+keys["APIb"]+", APIa: "+keys["APIa"]+"}\n"), 0o600); err != nil {

@@ -8,16 +8,16 @@ import (
 	"maille/docs"
 )
 
-// addCommands adds all commands to root, in groups by who types them.
+// addCommands adds all commands to root, grouped by audience.
 func addCommands(root *cobra.Command) {
 	for _, g := range []struct {
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Try it, and write apps:", []*cobra.Command{devCommand(), tokenCommand()}},
-		{"Look at a mesh, and steer it:", []*cobra.Command{statusCommand(), roomCommand(), placeCommand(), nodeCommand()}},
-		{"Set up nodes, and keep them safe:", []*cobra.Command{serveCommand(), configCommand(), certCommand(), keysCommand(), clusterCommand(), auditCommand()}},
-		{"Measure:", []*cobra.Command{benchCommand()}},
+		{"Development:", []*cobra.Command{devCommand(), tokenCommand()}},
+		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), placeCommand(), nodeCommand()}},
+		{"Set up and secure nodes:", []*cobra.Command{serveCommand(), configCommand(), certCommand(), keysCommand(), clusterCommand(), auditCommand()}},
+		{"Performance:", []*cobra.Command{benchCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})
 		for _, c := range g.commands {
@@ -28,11 +28,11 @@ func addCommands(root *cobra.Command) {
 	root.AddCommand(versionCommand())
 	root.AddCommand(topics()...)
 	root.SetUsageTemplate(strings.NewReplacer(
-		"Additional help topics:", "Pages of the manual:", "{{rpad .CommandPath .CommandPathPadding}}", "maille help {{rpad .Name 10}}",
+		"Additional help topics:", "Manual pages:", "{{rpad .CommandPath .CommandPathPadding}}", "maille help {{rpad .Name 10}}",
 	).Replace(root.UsageTemplate()))
 }
 
-// topics returns the pages of the manual, as what cobra calls additional help topics: commands that do nothing.
+// topics returns the manual pages as cobra's "additional help topics", which are commands without a Run function.
 func topics() (out []*cobra.Command) {
 	for _, name := range docs.Names() {
 		page := docs.Page(name, func(text, file string) string {

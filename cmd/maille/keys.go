@@ -17,39 +17,39 @@ import (
 func keysCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "keys",
-		Short: "Change the keys of apps and nodes on all nodes, without a restart",
-		Long: `Change keys on all nodes at once, while meetings go on. Where node.yaml says something else, the command counts.
-Each command can be typed again if it was interrupted.`,
+		Short: "Manage API keys, gossip keys and certificates without a restart",
+		Long: `Change keys on all nodes without interrupting meetings. Changes made with these commands take
+precedence over node.yaml. Each command can be run again if it was interrupted.`,
 	}
 	cmd.AddCommand(keysListCommand(), keysAddCommand(), keysWithdrawCommand(), keysRotateCommand())
 	return cmd
 }
 
 const (
-	// spreadWithin is how long a command waits until all nodes have a key, which takes them a second.
-	spreadWithin = 15 * time.Second
-	spreadEvery  = 250 * time.Millisecond
+	// propagationTimeout limits the wait for a key to reach all nodes, which normally takes a second.
+	propagationTimeout      = 15 * time.Second
+	propagationPollInterval = 250 * time.Millisecond
 )
 
 func keysListCommand() *cobra.Command {
 	return adminCommand(&cobra.Command{
 		Use:   "list",
-		Short: "Say which node has which key, without secrets",
+		Short: "List the keys on each node, without their secrets",
 		Args:  cobra.NoArgs,
 	}, func(ctx context.Context, c meshrpc.AdminClient, _ []string) (*adminpb.KeysResponse, error) {
 		return c.Keys(ctx, new(adminpb.KeysRequest))
 	}, func(w io.Writer, _ []string, res *adminpb.KeysResponse) error { return printKeys(w, res) })
 }
 
-// knownKey is a key with the nodes that have it.
+// knownKey is a key and the nodes that hold it.
 type knownKey struct {
 	*adminpb.Key
 	nodes []string
-	// conflicts are the nodes whose node.yaml says otherwise.
+	// conflicts lists the nodes whose node.yaml disagrees with this key.
 	conflicts []string
 }
 
-// byKey returns each key once for each state and secret that a node has it with.
+// byKey groups the nodes' keys, returning one entry for each distinct combination of key, state and secret.
 func byKey(nodes []*adminpb.NodeKeys) (out []knownKey) {
 	for _, n := range nodes {
 		for _, k := range n.Keys {
@@ -74,12 +74,12 @@ func byKey(nodes []*adminpb.NodeKeys) (out []knownKey) {
 }
 
 func printKeys(w io.Writer, res *adminpb.KeysResponse) error {
-	there := slices.DeleteFunc(slices.Clone(res.Nodes), func(n *adminpb.NodeKeys) bool { return n.Missing != "" })
+	reachable := slices.DeleteFunc(slices.Clone(res.Nodes), func(n *adminpb.NodeKeys) bool { return n.Missing != "" })
 	err := table(w, "KIND KEY STATE CHANGED NODES", func(row func(...any)) {
-		for _, k := range byKey(there) {
+		for _, k := range byKey(reachable) {
 			nodes, since := strings.Join(k.nodes, ", "), "-"
-			if len(k.nodes) == len(there) {
-				nodes = fmt.Sprintf("all %d", len(there))
+			if len(k.nodes) == len(reachable) {
+				nodes = fmt.Sprintf("all %d", len(reachable))
 			}
 			if k.SinceMs > 0 {
 				since = time.UnixMilli(k.SinceMs).Format("2006-01-02 15:04")
@@ -87,49 +87,50 @@ func printKeys(w io.Writer, res *adminpb.KeysResponse) error {
 			row(k.Kind, k.Id, k.State, since, nodes)
 		}
 	})
-	for _, k := range byKey(there) {
+	for _, k := range byKey(reachable) {
 		if len(k.conflicts) > 0 {
-			fmt.Fprintf(w, "%s %s of %s; the command counts\n", k.Id, k.Conflict, strings.Join(k.conflicts, ", "))
+			fmt.Fprintf(w, "%s %s on %s; the maille keys change takes precedence\n", k.Id, k.Conflict, strings.Join(k.conflicts, ", "))
 		}
 	}
 	printMissing(w, res)
 	return err
 }
 
-// printMissing names the nodes that do not say which keys they have.
+// printMissing lists the nodes that did not report their keys.
 func printMissing(w io.Writer, res *adminpb.KeysResponse) {
 	for _, n := range res.Nodes {
 		if n.Missing != "" {
-			fmt.Fprintf(w, "%s %s; it learns the keys when it is back\n", n.Node, n.Missing)
+			fmt.Fprintf(w, "%s %s; it will receive the keys when it rejoins\n", n.Node, n.Missing)
 		}
 	}
 }
 
-// changeKey has a node change a key, and waits until all nodes that run have it. It returns what each of them has then.
+// changeKey asks a node to change a key and waits until the change has reached all running nodes. It also returns each
+// node's resulting keys.
 func changeKey(ctx context.Context, a *adminFlags, req *adminpb.ChangeKeyRequest) (out *adminpb.ChangeKeyResponse, all *adminpb.KeysResponse, err error) {
 	err = a.call(ctx, func(ctx context.Context, c meshrpc.AdminClient) (err error) {
 		out, err = c.ChangeKey(ctx, req)
 		return err
 	})
-	for late := time.Now().Add(spreadWithin); err == nil; {
+	for deadline := time.Now().Add(propagationTimeout); err == nil; {
 		err = a.call(ctx, func(ctx context.Context, c meshrpc.AdminClient) (err error) {
 			all, err = c.Keys(ctx, new(adminpb.KeysRequest))
 			return err
 		})
-		if err != nil || all.Agreed || time.Now().After(late) {
+		if err != nil || all.Agreed || time.Now().After(deadline) {
 			break
 		}
 		select {
 		case <-ctx.Done():
 			return out, all, ctx.Err()
-		case <-time.After(spreadEvery):
+		case <-time.After(propagationPollInterval):
 		}
 	}
 	return out, all, err
 }
 
-// keyCommand is a command that changes a key. say prints what it has done.
-func keyCommand(cmd *cobra.Command, request func(args []string) *adminpb.ChangeKeyRequest, say func(w io.Writer, res *adminpb.ChangeKeyResponse)) *cobra.Command {
+// keyCommand sets up cmd to change a key. report prints the result.
+func keyCommand(cmd *cobra.Command, request func(args []string) *adminpb.ChangeKeyRequest, report func(w io.Writer, res *adminpb.ChangeKeyResponse)) *cobra.Command {
 	var a adminFlags
 	a.register(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -142,16 +143,16 @@ func keyCommand(cmd *cobra.Command, request func(args []string) *adminpb.ChangeK
 			out = io.Discard
 		}
 		if res != nil {
-			say(out, res) // also after an error: a secret is told once
+			report(out, res) // even after an error, because a secret is only returned once
 		}
 		if err != nil {
 			return err
 		}
 		printMissing(out, all)
 		if !all.Agreed {
-			return fmt.Errorf("not all nodes have it yet, and go on by themselves; which ones:  maille keys list  why:  maille status")
+			return fmt.Errorf("the change has not reached all nodes yet and will keep propagating; `maille keys list` shows which nodes are behind, and `maille status` shows why")
 		}
-		fmt.Fprintln(out, "all nodes that run have it")
+		fmt.Fprintln(out, "the change has reached all running nodes")
 		return nil
 	}
 	return cmd
@@ -160,19 +161,19 @@ func keyCommand(cmd *cobra.Command, request func(args []string) *adminpb.ChangeK
 func keysAddCommand() *cobra.Command {
 	return keyCommand(&cobra.Command{
 		Use:   "add [KEY]",
-		Short: "Make an API key for an app, or one valid again that was withdrawn",
-		Long: `Make an API key, with which an app signs tokens, and print its secret: no command shows that again. With the name of
-a key that was withdrawn, make that one valid again.`,
+		Short: "Create an API key, or restore a withdrawn one",
+		Long: `Create an API key with which an app can sign tokens, and print its secret. The secret is only shown
+once. If KEY is the name of a withdrawn key, restore that key instead.`,
 		Example: "  maille keys add",
 		Args:    cobra.MaximumNArgs(1),
 	}, func(args []string) *adminpb.ChangeKeyRequest {
 		return &adminpb.ChangeKeyRequest{Action: "add", Kind: "api", Id: first(args)}
 	}, func(w io.Writer, res *adminpb.ChangeKeyResponse) {
 		if res.Restored {
-			fmt.Fprintf(w, "%s is valid again, with the secret that it had\n", res.Id)
+			fmt.Fprintf(w, "%s is valid again, with its previous secret\n", res.Id)
 			return
 		}
-		fmt.Fprintf(w, "API key  %s\nsecret   %s\n\nGive both to your app, and write them into keys of mesh.yaml, from which a lost mesh is made again.\nWhen the app uses them:  maille keys withdraw OLDKEY\n", res.Id, res.Secret)
+		fmt.Fprintf(w, "API key  %s\nsecret   %s\n\nConfigure your app with both, and add them to keys in mesh.yaml, which is used to rebuild a lost mesh.\nOnce the app uses the new key, run:  maille keys withdraw OLDKEY\n", res.Id, res.Secret)
 	})
 }
 
@@ -180,34 +181,34 @@ func keysWithdrawCommand() *cobra.Command {
 	var now bool
 	cmd := keyCommand(&cobra.Command{
 		Use:   "withdraw KEY",
-		Short: "Let nobody join with an API key any more; who is in a meeting stays",
-		Long: `Let nobody join with the tokens of an API key any more. Who is in a meeting stays until it ends, also when their
-client reconnects. With --now they have to leave.`,
+		Short: "Revoke an API key for new joins; current participants stay connected",
+		Long: `Revoke an API key, so that its tokens can no longer be used to join. Current participants can stay,
+and reconnect, until their meeting ends. With --now they are disconnected immediately.`,
 		Example: "  maille keys withdraw APIq8mD2",
-		Args:    oneArg("an API key; `maille keys list` has them"),
+		Args:    oneArg("an API key (see `maille keys list`)"),
 	}, func(args []string) *adminpb.ChangeKeyRequest {
 		return &adminpb.ChangeKeyRequest{Action: "withdraw", Kind: "api", Id: args[0], Now: now}
 	}, func(w io.Writer, res *adminpb.ChangeKeyResponse) {
 		if now {
-			fmt.Fprintf(w, "%s is withdrawn, and whoever had joined with it has left\n", res.Id)
+			fmt.Fprintf(w, "%s is withdrawn, and the participants who joined with it were disconnected\n", res.Id)
 			return
 		}
-		fmt.Fprintf(w, "%s lets nobody in any more; who is in a meeting stays until it ends. To end that too:  maille keys withdraw %s --now\nIf it was the wrong key:  maille keys add %s\n", res.Id, res.Id, res.Id)
+		fmt.Fprintf(w, "%s is withdrawn; current participants can stay until their meeting ends. To disconnect them:  maille keys withdraw %s --now\nTo undo this:  maille keys add %s\n", res.Id, res.Id, res.Id)
 	})
-	cmd.Flags().BoolVar(&now, "now", false, "remove those who are in meetings too")
+	cmd.Flags().BoolVar(&now, "now", false, "also disconnect current participants")
 	return cmd
 }
 
 func keysRotateCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "rotate", Short: "Replace the keys that nodes have among themselves"}
+	cmd := &cobra.Command{Use: "rotate", Short: "Rotate the keys that are used between nodes"}
 	cmd.AddCommand(rotateCertificatesCommand(), keyCommand(&cobra.Command{
 		Use:   "gossip",
-		Short: "Replace the key by which nodes find each other, and that of the tokens of people in meetings",
+		Short: "Rotate the gossip key, and the key that signs current participants' tokens",
 		Args:  cobra.NoArgs,
 	}, func([]string) *adminpb.ChangeKeyRequest {
 		return &adminpb.ChangeKeyRequest{Action: "rotate", Kind: "gossip"}
 	}, func(w io.Writer, res *adminpb.ChangeKeyResponse) {
-		fmt.Fprintf(w, "nodes find each other with the new key %s\n", res.Id)
+		fmt.Fprintf(w, "gossip now uses the new key %s\n", res.Id)
 	}))
 	return cmd
 }

@@ -7,7 +7,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// keys list says each key once, which nodes have it, and what is not as it should be.
+// keys list prints each key once, with the nodes that hold it and any inconsistencies.
 func TestKeysList(t *testing.T) {
 	app := func(state, conflict string) *adminpb.Key {
 		return &adminpb.Key{Kind: "api", Id: "APIa", State: state, Hash: "12", Conflict: conflict}
@@ -29,8 +29,8 @@ api     APIa  withdrawn  -        all 2
 gossip  aa    valid      -        lyon-1
 gossip  aa    old        -        paris-1
 gossip  bb    valid      -        paris-1
-APIa was withdrawn, and is still in node.yaml of paris-1; the command counts
-brest-1 is not running; it learns the keys when it is back
+APIa was withdrawn, and is still in node.yaml on paris-1; the maille keys change takes precedence
+brest-1 is not running; it will receive the keys when it rejoins
 `
 	if out.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", &out, want)

@@ -19,9 +19,12 @@ func rotateCertificatesCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "certificates",
-		Short: "Give every node a new certificate and a new private key",
-		Long: `Give every node a new certificate, valid for a year, and a new private key, which never leaves it. Links and meetings go
-on. This needs the folder of the mesh's authority, which is on no node, and the admin port of any node. From there:
+		Short: "Rotate the certificate and private key of every node",
+		Long: `Issue every node a new certificate, valid for one year. Each node generates a new private key, which
+never leaves it. Links and meetings are not interrupted.
+
+This command needs the mesh's CA directory, which is not stored on any node, and access to any node's
+admin port. To forward that port to the CA machine:
 
   ssh -N -L 6789:127.0.0.1:6789 root@paris-1 &`,
 		Example: "  maille keys rotate certificates --ca ca",
@@ -29,34 +32,34 @@ on. This needs the folder of the mesh's authority, which is on no node, and the 
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ca, err := identity.LoadCA(dir)
 			if err != nil {
-				return fmt.Errorf("%w\nname the folder of the mesh's authority with --ca", err)
+				return fmt.Errorf("%w\nspecify the mesh's CA directory with --ca", err)
 			}
-			asked, err := a.certificates(cmd.Context(), nil)
+			res, err := a.certificates(cmd.Context(), nil)
 			if err != nil {
 				return err
 			}
-			issued, left := issue(ca, asked.Nodes)
+			issued, skipped := issue(ca, res.Nodes)
 			if len(issued) > 0 {
-				if asked, err = a.certificates(cmd.Context(), issued); err != nil {
+				if res, err = a.certificates(cmd.Context(), issued); err != nil {
 					return err
 				}
 			}
 			out := cmd.OutOrStdout()
 			if a.asJSON {
-				return errors.Join(printJSON(out, asked), leftOut(left))
+				return errors.Join(printJSON(out, res), notRenewedError(skipped))
 			}
-			for _, n := range asked.Nodes {
+			for _, n := range res.Nodes {
 				if n.Error != "" {
-					left = append(left, n.Node+" "+n.Error)
+					skipped = append(skipped, n.Node+" "+n.Error)
 				} else if len(issued) > 0 {
 					fmt.Fprintf(out, "%s has a new certificate, valid until %s\n", n.Node, time.UnixMilli(n.ExpiresMs).Format(time.DateOnly))
 				}
 			}
-			return leftOut(left)
+			return notRenewedError(skipped)
 		},
 	}
 	a.register(cmd)
-	cmd.Flags().StringVar(&dir, "ca", "ca", "directory of the authority")
+	cmd.Flags().StringVar(&dir, "ca", "ca", "CA directory")
 	return cmd
 }
 
@@ -68,11 +71,11 @@ func (a *adminFlags) certificates(ctx context.Context, issued []*adminpb.Issued)
 	return out, err
 }
 
-// issue makes the certificates that nodes ask for. left says which get none, and why.
-func issue(ca *identity.CA, asked []*adminpb.Renewal) (issued []*adminpb.Issued, left []string) {
-	for _, r := range asked {
+// issue issues the certificates that the nodes requested. skipped lists the nodes that get none, with the reason.
+func issue(ca *identity.CA, requests []*adminpb.Renewal) (issued []*adminpb.Issued, skipped []string) {
+	for _, r := range requests {
 		if r.Error != "" {
-			left = append(left, r.Node+" "+r.Error)
+			skipped = append(skipped, r.Node+" "+r.Error)
 			continue
 		}
 		cert, of, err := ca.Renew(&identity.Renewal{CSR: r.Csr, Certificate: r.Certificate, Proof: r.Proof})
@@ -80,17 +83,17 @@ func issue(ca *identity.CA, asked []*adminpb.Renewal) (issued []*adminpb.Issued,
 			err = fmt.Errorf("the request is from %s", of.Name)
 		}
 		if err != nil {
-			left = append(left, fmt.Sprintf("%s: %v", r.Node, err))
+			skipped = append(skipped, fmt.Sprintf("%s: %v", r.Node, err))
 			continue
 		}
 		issued = append(issued, &adminpb.Issued{Node: r.Node, Certificate: cert})
 	}
-	return issued, left
+	return issued, skipped
 }
 
-func leftOut(left []string) error {
-	if len(left) == 0 {
+func notRenewedError(skipped []string) error {
+	if len(skipped) == 0 {
 		return nil
 	}
-	return fmt.Errorf("not renewed, and still valid as before: %s\nThen type this again", strings.Join(left, "; "))
+	return fmt.Errorf("some certificates were not renewed and keep their current validity: %s\nFix the cause and run this command again", strings.Join(skipped, "; "))
 }

@@ -1,5 +1,5 @@
-// Command maille runs and operates the nodes of a media mesh for video meetings. Each
-// subcommand has its own file; package node does the work.
+// Command maille runs and operates the nodes of a distributed WebRTC SFU for video meetings. Each subcommand has its
+// own file; the node itself is implemented in package node.
 package main
 
 import (
@@ -16,9 +16,9 @@ import (
 )
 
 func main() {
-	debug.SetTraceback("single") // Go turns it off for programs with capabilities, as in the image
+	debug.SetTraceback("single") // Go disables tracebacks for binaries with capabilities, as in the container image
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal ends the process at once
+	context.AfterFunc(ctx, stop) // a second signal terminates the process immediately
 	err := root().ExecuteContext(ctx)
 	stop()
 	exit, other := errors.AsType[exitCode](err)
@@ -29,7 +29,7 @@ func main() {
 	os.Exit(int(exit))
 }
 
-// exitCode is the error of a command that has already said what is wrong. Others exit with 1.
+// exitCode is returned by a command that has already reported its failure. All other errors exit with 1.
 type exitCode int
 
 func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
@@ -37,8 +37,8 @@ func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 func root() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "maille",
-		Short: "A self-hosted media mesh for video meetings that speaks the LiveKit protocol",
-		Long: `maille runs SFU nodes in every region. Nodes find each other by gossip, elect a
+		Short: "A self-hosted, LiveKit-compatible distributed WebRTC SFU for video meetings",
+		Long: `maille runs SFU nodes in every region. Nodes discover each other by gossip, elect a
 leader that places rooms, and relay tracks node to node over QUIC, so that one
 meeting spans regions with each participant attached to the nearest node.
 
@@ -47,13 +47,13 @@ Start with:  maille dev`,
 		SilenceUsage:  true,
 	}
 	cmd.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return fmt.Errorf("%w; what there is:  %s --help", err, c.CommandPath())
+		return fmt.Errorf("%w; for usage, run:  %s --help", err, c.CommandPath())
 	})
 	addCommands(cmd)
 	return cmd
 }
 
-// oneArg requires exactly one argument. Its error shows the example of the command.
+// oneArg requires exactly one argument. Its error shows the command's example.
 func oneArg(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 {

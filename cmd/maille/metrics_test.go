@@ -15,7 +15,7 @@ func TestMetricsAndLogs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*stepTimeout)
 	defer cancel()
 	all := serveThree(ctx, t)
 	poll(t, "a leader and all links", func() bool {

@@ -19,27 +19,27 @@ import (
 )
 
 func nodeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "node", Short: "Add nodes, drain them before work on them, remove lost ones, change what they log"}
+	cmd := &cobra.Command{Use: "node", Short: "Add, drain and remove nodes, and change their log level"}
 	cmd.AddCommand(nodeTokenCommand(), nodeJoinCommand(), drainCommand(), undrainCommand(), removeCommand(), logLevelCommand())
 	return cmd
 }
 
-// progressEvery is how often drain --wait asks how many clients are left.
-const progressEvery = time.Second
+// progressInterval is how often drain --wait polls the number of remaining clients.
+const progressInterval = time.Second
 
 func drainCommand() *cobra.Command {
 	var a adminFlags
 	var wait, yes bool
 	cmd := &cobra.Command{
 		Use:   "drain [NODE]",
-		Short: "Move a node's clients to other nodes; it takes no new ones",
-		Long: `Move the clients of a node to other nodes, a few at a time. They stay in their meetings. The node
-takes no new ones until it is undrained or restarted. Without a name it is the node that is called.`,
+		Short: "Move a node's clients to other nodes and stop accepting new ones",
+		Long: `Move a node's clients to other nodes, a few at a time, without interrupting their meetings. The node
+accepts no new clients until it is undrained or restarted. NODE defaults to the node at --admin.`,
 		Example: "  maille node drain paris-1 --wait",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := a.call(cmd.Context(), func(ctx context.Context, c meshrpc.AdminClient) error {
-				return mayDrain(ctx, c, first(args), yes, cmd.InOrStdin(), cmd.ErrOrStderr())
+				return confirmDrain(ctx, c, first(args), yes, cmd.InOrStdin(), cmd.ErrOrStderr())
 			}); err != nil {
 				return err
 			}
@@ -57,31 +57,31 @@ takes no new ones until it is undrained or restarted. Without a name it is the n
 					return printJSON(cmd.OutOrStdout(), res)
 				}
 				if !a.asJSON && (res.Participants != before || res.Ended || !wait) {
-					fmt.Fprintf(cmd.OutOrStdout(), "%s drains, %d people are on it\n", res.Node, res.Participants)
+					fmt.Fprintf(cmd.OutOrStdout(), "%s is draining, %d people remaining\n", res.Node, res.Participants)
 				}
 				switch before = res.Participants; {
 				case res.Ended && before > 0:
-					return fmt.Errorf("%d people stay on %s: no other node takes them; `maille status` shows why, `maille node undrain %s` ends the drain", before, res.Node, res.Node)
+					return fmt.Errorf("%d participants remain on %s because no other node can accept them; `maille status` shows why, and `maille node undrain %s` cancels the drain", before, res.Node, res.Node)
 				case res.Ended || !wait:
 					return nil
 				}
 				select {
 				case <-cmd.Context().Done():
 					return nil
-				case <-time.After(progressEvery):
+				case <-time.After(progressInterval):
 				}
 			}
 		},
 	}
 	a.register(cmd)
-	cmd.Flags().BoolVar(&wait, "wait", false, "return when nobody is left on the node")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask, even if it is the last node that takes people")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no participants are left on the node")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation, even if this is the last node that accepts participants")
 	return cmd
 }
 
-// mayDrain returns an error if somebody does not want to drain the last node that takes people. Only at a terminal
-// it asks: scripts are told, and go on.
-func mayDrain(ctx context.Context, c meshrpc.AdminClient, name string, yes bool, in io.Reader, out io.Writer) error {
+// confirmDrain warns before draining the last node that accepts participants, and returns an error if the user
+// declines. It only prompts on a terminal; scripts get the warning and continue.
+func confirmDrain(ctx context.Context, c meshrpc.AdminClient, name string, yes bool, in io.Reader, out io.Writer) error {
 	s, err := c.Status(ctx, new(adminpb.StatusRequest))
 	if err != nil {
 		return err
@@ -95,28 +95,28 @@ func mayDrain(ctx context.Context, c meshrpc.AdminClient, name string, yes bool,
 	if yes || open || len(s.Nodes) == 0 {
 		return nil
 	}
-	fmt.Fprintf(out, "%s is the last node that takes people. While it drains, nobody can join a meeting.\n", name)
+	fmt.Fprintf(out, "%s is the last node that accepts participants. While it is draining, no one can join a meeting.\n", name)
 	if file, ok := in.(*os.File); !ok || !isatty.IsTerminal(file.Fd()) {
 		return nil
 	}
-	fmt.Fprint(out, "Drain it all the same? [y/N] ")
+	fmt.Fprint(out, "Drain it anyway? [y/N] ")
 	answer, err := bufio.NewReader(io.LimitReader(in, 16)).ReadString('\n')
 	if err == nil && strings.EqualFold(strings.TrimSpace(answer), "y") {
 		return nil
 	}
-	return fmt.Errorf("%s is not drained; open another node first:  maille node undrain NODE", name)
+	return fmt.Errorf("%s was not drained; undrain another node first:  maille node undrain NODE", name)
 }
 
 func undrainCommand() *cobra.Command {
 	return adminCommand(&cobra.Command{
 		Use:     "undrain [NODE]",
-		Short:   "Make a drained node take new clients again",
+		Short:   "Let a drained node accept new clients again",
 		Example: "  maille node undrain paris-1",
 		Args:    cobra.MaximumNArgs(1),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.DrainResponse, error) {
 		return c.Drain(ctx, &adminpb.DrainRequest{Node: first(args), Undrain: true})
 	}, func(w io.Writer, _ []string, res *adminpb.DrainResponse) error {
-		_, err := fmt.Fprintf(w, "%s takes new people again\n", res.Node)
+		_, err := fmt.Fprintf(w, "%s is accepting new participants again\n", res.Node)
 		return err
 	})
 }
@@ -131,15 +131,15 @@ func first(args []string) string {
 func removeCommand() *cobra.Command {
 	return adminCommand(&cobra.Command{
 		Use:   "remove NODE",
-		Short: "Forget a node that will not come back",
-		Long: `Forget a node that will not come back, so that it does not count for the quorum any more. Nodes that
-are stopped leave by themselves, and lost ones are forgotten after a day.`,
+		Short: "Remove a permanently lost node from the cluster",
+		Long: `Remove a permanently lost node, so that it no longer counts towards the quorum. Nodes that are stopped
+cleanly leave on their own, and lost nodes are removed automatically after a day.`,
 		Example: "  maille node remove paris-1",
 		Args:    oneArg("the name of a node"),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.RemoveResponse, error) {
 		return c.Remove(ctx, &adminpb.RemoveRequest{Node: args[0]})
 	}, func(w io.Writer, args []string, _ *adminpb.RemoveResponse) error {
-		_, err := fmt.Fprintf(w, "%s is removed\n", args[0])
+		_, err := fmt.Fprintf(w, "removed %s\n", args[0])
 		return err
 	})
 }
@@ -147,13 +147,13 @@ are stopped leave by themselves, and lost ones are forgotten after a day.`,
 func logLevelCommand() *cobra.Command {
 	return adminCommand(&cobra.Command{
 		Use:     "log-level LEVEL [NODE]",
-		Short:   "Change what a node logs until it restarts: debug, info, warn or error",
+		Short:   "Set a node's log level until it restarts: debug, info, warn or error",
 		Example: "  maille node log-level debug paris-1",
 		Args:    cobra.RangeArgs(1, 2),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.SetLogLevelResponse, error) {
 		return c.SetLogLevel(ctx, &adminpb.SetLogLevelRequest{Level: args[0], Node: first(args[1:])})
 	}, func(w io.Writer, args []string, _ *adminpb.SetLogLevelResponse) error {
-		_, err := fmt.Fprintf(w, "log level %s\n", args[0])
+		_, err := fmt.Fprintf(w, "log level set to %s\n", args[0])
 		return err
 	})
 }

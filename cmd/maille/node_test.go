@@ -21,17 +21,17 @@ func (s statusOnly) Status(context.Context, *adminpb.StatusRequest, ...grpc.Call
 	return &adminpb.StatusResponse{Self: "paris", Nodes: s.nodes}, nil
 }
 
-// Who drains the last open node is told what that means. Without a terminal nobody is asked.
-func TestLastNodeIsDrainedWithAWord(t *testing.T) {
+// Draining the last serving node prints a warning. Without a terminal there is no prompt.
+func TestDrainLastNodeWarns(t *testing.T) {
 	paris, lyon := &adminpb.NodeStatus{Name: "paris", State: "serving"}, &adminpb.NodeStatus{Name: "lyon", State: "serving"}
 	for _, tt := range []struct {
-		lyon string
-		told bool
+		lyon   string
+		warned bool
 	}{{"serving", false}, {"draining", true}} {
 		var out bytes.Buffer
 		lyon.State = tt.lyon
-		err := mayDrain(t.Context(), statusOnly{nodes: []*adminpb.NodeStatus{paris, lyon}}, "", false, strings.NewReader(""), &out)
-		if err != nil || strings.Contains(out.String(), "paris is the last node") != tt.told {
+		err := confirmDrain(t.Context(), statusOnly{nodes: []*adminpb.NodeStatus{paris, lyon}}, "", false, strings.NewReader(""), &out)
+		if err != nil || strings.Contains(out.String(), "paris is the last node") != tt.warned {
 			t.Errorf("lyon is %s: %v, %s", tt.lyon, err, &out)
 		}
 	}

@@ -28,23 +28,27 @@ func nodeJoinCommand() *cobra.Command {
 	var run bool
 	cmd := &cobra.Command{
 		Use:   "join",
-		Short: "Make this machine a node, with the token of maille node token",
-		Long: `Write the certificate and the configuration of a new node, with the token that ` + "`maille node token`" + ` has
-printed. What its configuration has already stays, except for what all nodes have in common. On a machine that
-is a node, it renews the certificate. The token is in the variable ` + config.JoinEnv + `, because all users of a machine see the arguments of its processes.
-The private key is made here and stays here. Further flags go into the configuration.`,
+		Short: "Enrol this machine as a node, using a token from maille node token",
+		Long: `Write a new node's certificate and configuration, using the token printed by maille node token.
+Existing settings are kept, except those that must be identical on all nodes. Additional flags are
+saved in the configuration. The private key is generated on this machine and never leaves it.
+
+If this machine is already a node, the command renews its certificate.
+
+The token is passed in the ` + config.JoinEnv + ` environment variable, because process arguments are
+visible to all users of a machine.`,
 		Example: "  " + config.JoinEnv + "=... maille node join --advertise 192.0.2.40",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			file := filepath.Join(dir, configFile)
-			written, isNode, err := begun(file)
+			written, isNode, err := readExisting(file)
 			switch {
 			case err != nil:
 				return err
 			case isNode && !run && os.Getenv(config.JoinEnv) != "":
 				return renew(cmd, file)
 			case isNode && !run:
-				return fmt.Errorf("%s exists, so this machine is a node already; start it with:  maille serve -c %s  or set up another one with --dir", file, file)
+				return fmt.Errorf("%s exists, so this machine is already a node; start it with:  maille serve -c %s  or set up another node with --dir", file, file)
 			case !isNode:
 				if err := joinMesh(cmd, dir, file, written); err != nil || !run {
 					return err
@@ -58,14 +62,15 @@ The private key is made here and stays here. Further flags go into the configura
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", "/etc/maille", "directory for the configuration and the certificate")
-	cmd.Flags().BoolVar(&run, "serve", false, "run the node then; if it has joined before, only do that")
+	cmd.Flags().BoolVar(&run, "serve", false, "run the node after joining; if it has already joined, just run it")
 	configFlags(cmd.Flags())
 	return cmd
 }
 
-// begun returns what a file has, and whether it is that of a node: that has a name, and a certificate. The sample,
-// which the Debian package installs, has neither, and who completes it by hand gives it the name alone.
-func begun(file string) (written config.Config, isNode bool, err error) {
+// readExisting returns the configuration in file, and whether it belongs to an enrolled node, which has both a name and
+// a certificate. The sample that the Debian package installs has neither, and a sample filled in by hand has only the
+// name.
+func readExisting(file string) (written config.Config, isNode bool, err error) {
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 		return config.Default(), false, nil
 	}
@@ -80,8 +85,9 @@ func begun(file string) (written config.Config, isNode bool, err error) {
 	return written, !errors.Is(err, fs.ErrNotExist), nil
 }
 
-// startable returns an error if a node could not start with these settings, whatever its mesh adds to them.
-func startable(cmd *cobra.Command, written config.Config) error {
+// checkStartable returns an error if a node could not start with these settings, regardless of what the mesh adds to
+// them.
+func checkStartable(cmd *cobra.Command, written config.Config) error {
 	c, _ := config.Default().Complete(written)
 	c, err := setFlags(c, cmd)
 	if err != nil {
@@ -95,72 +101,72 @@ func startable(cmd *cobra.Command, written config.Config) error {
 	return c.Check()
 }
 
-// joinMesh redeems the token and writes what the node needs.
+// joinMesh redeems the join token and writes the node's certificate and configuration.
 func joinMesh(cmd *cobra.Command, dir, file string, written config.Config) error {
 	token, err := enroll.ParseToken(os.Getenv(config.JoinEnv))
 	if os.Getenv(config.JoinEnv) == "" {
-		return fmt.Errorf("%s is not set; `maille node token`, where the mesh's authority is, prints the command to type here", config.JoinEnv)
+		return fmt.Errorf("%s is not set; run `maille node token` on the machine that holds the mesh's CA to get the command for this machine", config.JoinEnv)
 	}
 	if err != nil {
 		return err
 	}
-	if err := startable(cmd, written); err != nil {
-		return fmt.Errorf("%w\nmend this in %s or in the command, and type it again: the token is still good", err, file)
+	if err := checkStartable(cmd, written); err != nil {
+		return fmt.Errorf("%w\nfix this in %s or on the command line and retry; the token is still valid", err, file)
 	}
 	given, err := setFlags(written, cmd)
 	if err != nil {
 		return err
 	}
-	if err := knowsAddress(given, token); err != nil {
+	if err := checkAddressKnown(given, token); err != nil {
 		return err
 	}
-	// What can fail here does so before the token is used.
+	// Do everything that can fail locally before the token is spent.
 	if err := os.MkdirAll(filepath.Join(dir, "certs"), 0o750); err != nil {
-		return fmt.Errorf("%w; type this as root, or name another directory with --dir", err)
+		return fmt.Errorf("%w; run this as root, or specify another directory with --dir", err)
 	}
 	out, err := os.CreateTemp(dir, configFile+".*")
 	if err != nil {
-		return fmt.Errorf("%w; type this as root, or name another directory with --dir", err)
+		return fmt.Errorf("%w; run this as root, or specify another directory with --dir", err)
 	}
 	cfg, ignored, err := receive(cmd, out, dir, written)
 	if err = errors.Join(err, out.Close()); err == nil {
-		err = replace(cmd.OutOrStdout(), file, out.Name(), ignored)
+		err = replaceConfig(cmd.OutOrStdout(), file, out.Name(), ignored)
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(out.Name()))
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s is node %s in region %s, at %s; its configuration is %s\n", hostName(), cfg.Name, cfg.Region, cfg.Advertise, file)
+	fmt.Fprintf(cmd.OutOrStdout(), "%s is now node %s in region %s, at %s; its configuration is in %s\n", hostName(), cfg.Name, cfg.Region, cfg.Advertise, file)
 	return nil
 }
 
-// replace puts the new configuration in the place of what somebody wrote, which is kept beside it.
-func replace(out io.Writer, file, by string, ignored []string) error {
+// replaceConfig moves the new configuration into place, keeping a backup of any file that the user had edited.
+func replaceConfig(out io.Writer, file, newFile string, ignored []string) error {
 	old, err := os.ReadFile(file)
 	if err == nil && !bytes.Equal(old, config.Sample()) {
 		before := file + ".before"
 		if err := os.Rename(file, before); err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "%s has what you had written, completed with the settings of the mesh; the old file is %s\n", file, before)
+		fmt.Fprintf(out, "%s now contains your settings merged with those of the mesh; the previous file was saved as %s\n", file, before)
 		if len(ignored) > 0 {
-			fmt.Fprintf(out, "The mesh or the token decides about %s, so these are not as you wrote them.\n", strings.Join(ignored, ", "))
+			fmt.Fprintf(out, "These settings were overridden by the mesh or the token: %s.\n", strings.Join(ignored, ", "))
 		}
 	}
-	return os.Rename(by, file)
+	return os.Rename(newFile, file)
 }
 
-// renew replaces the certificate of a node, which takes the new one without a restart.
+// renew replaces a node's certificate. The node picks up the new one without a restart.
 func renew(cmd *cobra.Command, file string) error {
 	cfg, err := config.Load(file)
 	if err != nil {
 		return err
 	}
-	a, err := ask(cmd)
+	a, err := redeemToken(cmd)
 	if err != nil {
 		return err
 	}
 	if name := a.Identity.Name(); name != cfg.Name {
-		return fmt.Errorf("the token was for %s, and this is node %s; make one with:  maille node token %s", name, cfg.Name, cfg.Name)
+		return fmt.Errorf("the token was issued for %s, but this is node %s; create a matching token with:  maille node token %s", name, cfg.Name, cfg.Name)
 	}
 	if err := a.Identity.SaveDir(cfg.CertsDir); err != nil {
 		return err
@@ -169,7 +175,7 @@ func renew(cmd *cobra.Command, file string) error {
 	return nil
 }
 
-func ask(cmd *cobra.Command) (*enroll.Answer, error) {
+func redeemToken(cmd *cobra.Command) (*enroll.Answer, error) {
 	token, err := enroll.ParseToken(os.Getenv(config.JoinEnv))
 	if err != nil {
 		return nil, err
@@ -179,12 +185,12 @@ func ask(cmd *cobra.Command) (*enroll.Answer, error) {
 
 // receive redeems the token, saves the certificate, and writes the configuration to out.
 func receive(cmd *cobra.Command, out io.Writer, dir string, written config.Config) (cfg config.Config, ignored []string, err error) {
-	a, err := ask(cmd)
+	a, err := redeemToken(cmd)
 	if err != nil {
 		return cfg, nil, err
 	}
 	if cfg, err = config.Parse(configFile, a.Settings); err != nil {
-		return cfg, nil, fmt.Errorf("the issuer has another version of maille: %w", err)
+		return cfg, nil, fmt.Errorf("the issuer runs a different version of maille: %w", err)
 	}
 	cfg.Advertise = a.Address
 	if cfg.CertsDir, err = filepath.Abs(filepath.Join(dir, "certs")); err != nil {
@@ -195,7 +201,7 @@ func receive(cmd *cobra.Command, out io.Writer, dir string, written config.Confi
 		return cfg, nil, err
 	}
 	self := a.Identity.Self()
-	cfg.Name, cfg.Region = self.Name, self.Region // the token decides about them
+	cfg.Name, cfg.Region = self.Name, self.Region // the token determines these
 	certs := cfg.CertsDir
 	if !filepath.IsAbs(certs) {
 		certs = filepath.Join(dir, certs)
@@ -203,7 +209,7 @@ func receive(cmd *cobra.Command, out io.Writer, dir string, written config.Confi
 	if err := a.Identity.SaveDir(certs); err != nil {
 		return cfg, nil, err
 	}
-	_, err = fmt.Fprintf(out, "# Every setting is explained by:  maille config sample\n%s", cfg.Text())
+	_, err = fmt.Fprintf(out, "# For a description of every setting, run:  maille config sample\n%s", cfg.Text())
 	return cfg, ignored, err
 }
 
@@ -218,15 +224,16 @@ func setFlags(c config.Config, cmd *cobra.Command) (config.Config, error) {
 	return c, nil
 }
 
-// knowsAddress returns an error if the issuer cannot tell the address of this machine, because it is on it.
-func knowsAddress(c config.Config, t enroll.Token) error {
+// checkAddressKnown returns an error if the issuer cannot determine this machine's address because it runs on this
+// machine.
+func checkAddressKnown(c config.Config, t enroll.Token) error {
 	host, _, err := net.SplitHostPort(t.Issuer)
 	if err != nil {
 		return err
 	}
 	ip, err := netip.ParseAddr(host)
 	if err == nil && ip.IsLoopback() && c.Advertise == "" && !strings.HasPrefix(c.Bind, "127.") {
-		return errors.New("the issuer is on this machine and does not see its address; add for example:  --advertise 192.0.2.40")
+		return errors.New("the issuer runs on this machine and cannot determine its external address; specify it, for example:  --advertise 192.0.2.40")
 	}
 	return nil
 }

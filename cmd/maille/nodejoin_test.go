@@ -15,7 +15,7 @@ import (
 	"maille/node/config"
 )
 
-// joinCommand finds the token for a node in the output of maille node token.
+// joinCommand extracts a node's token from the output of maille node token.
 func joinCommand(log *safeBuffer, name string) string {
 	found := regexp.MustCompile(name + `, region \w+:\n +MAILLE_JOIN=(\S+) maille node join`).FindStringSubmatch(log.String())
 	if found == nil {
@@ -24,15 +24,15 @@ func joinCommand(log *safeBuffer, name string) string {
 	return found[1]
 }
 
-// Nodes start a mesh, and another one joins it, with one command each and no copied file.
+// One node bootstraps a mesh and another joins it, each with a single command and without copying files.
 func TestNodesJoinWithOneCommand(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*stepTimeout)
 	dir := t.TempDir()
 	output(t, "cert", "ca", "--dir", filepath.Join(dir, "ca"))
-	p := free(t, 7*2+1)
+	p := freePorts(t, 7*2+1)
 	file := filepath.Join(dir, "mesh.yaml")
 	if err := os.WriteFile(file, fmt.Appendf(nil, `seeds: ["127.0.0.1:%d", "127.0.0.1:%d"]
 gossip_keys: [MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=]
@@ -72,9 +72,9 @@ keys: {%s: %s}
 		if err := os.MkdirAll(home, 0o755); err != nil {
 			t.Fatal(err)
 		}
-		written := config.Sample() // as the package does
+		written := config.Sample() // as installed by the Debian package
 		if i == 1 {
-			written = []byte("name: lyon\nregion: lyon\nroom: {max_participants: 40}\n") // begun by hand
+			written = []byte("name: lyon\nregion: lyon\nroom: {max_participants: 40}\n") // partly filled in by hand
 		}
 		if err := os.WriteFile(filepath.Join(home, "node.yaml"), written, 0o644); err != nil {
 			t.Fatal(err)
@@ -85,7 +85,7 @@ keys: {%s: %s}
 			"node", "join", "--serve", "--dir", home, "--data-dir", home+"/data", "--bind", "127.0.0.1", "--admin", fmt.Sprintf("127.0.0.1:%d", ports[6]),
 			"--ports-signal", fmt.Sprint(ports[0]), "--ports-ice-tcp", fmt.Sprint(ports[1]), "--ports-media-udp", fmt.Sprint(ports[2]),
 			"--ports-link", fmt.Sprint(ports[3]), "--ports-cluster", fmt.Sprint(ports[4]), "--ports-gossip", fmt.Sprint(ports[5]))
-		if err := issuer.cmd.Wait(); err != nil || !strings.Contains(issuer.log.String(), name+", at 127.0.0.1, has its certificate") {
+		if err := issuer.cmd.Wait(); err != nil || !strings.Contains(issuer.log.String(), name+" (127.0.0.1) has received its certificate") {
 			t.Fatalf("the issuer: %v\n%s", err, issuer.log)
 		}
 		poll(t, name+" in the mesh", func() bool {
@@ -97,7 +97,7 @@ keys: {%s: %s}
 			t.Errorf("%s is %s, its rooms take %d people, %v", name, cfg.Name, cfg.Room.MaxParticipants, err)
 		}
 	}
-	// A token for a machine that is a node renews its certificate.
+	// Redeeming a token on a machine that is already a node renews its certificate.
 	home := filepath.Join(dir, "lyon-1")
 	certificate := filepath.Join(home, "certs", "node.crt")
 	before, err := os.ReadFile(certificate)
@@ -128,13 +128,13 @@ func TestNodeJoinErrors(t *testing.T) {
 	output(t, "cert", "ca", "--dir", filepath.Join(dir, "ca"))
 	empty := filepath.Join(dir, "empty.yaml")
 	output(t, "cert", "node", "--ca", filepath.Join(dir, "ca"), "--name", "paris-1", "--region", "paris", "--dir", filepath.Join(dir, "certs"))
-	begun := filepath.Join(dir, "begun")
-	if err := os.Mkdir(begun, 0o700); err != nil {
+	partial := filepath.Join(dir, "begun")
+	if err := os.Mkdir(partial, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for file, text := range map[string]string{
 		empty: "", filepath.Join(dir, "node.yaml"): "name: paris-1\ncerts_dir: certs\n",
-		filepath.Join(begun, "node.yaml"): "name: paris-2\ncerts_dir: certs\nports: {signal: 70000}\n",
+		filepath.Join(partial, "node.yaml"): "name: paris-2\ncerts_dir: certs\nports: {signal: 70000}\n",
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -144,10 +144,10 @@ func TestNodeJoinErrors(t *testing.T) {
 		{"", "node token", "maille node token lyon-2 -c"},
 		{"", "node token lyon-2", "maille node token lyon-2 -c"},
 		{"", "node token Lyon-2 -c " + empty + " --ca " + dir + "/ca", "maille node token lyon-2 -c " + empty},
-		{enroll.Token{Issuer: "192.0.2.1:7885"}.String(), "node join --dir " + begun, "the token is still good"},
+		{enroll.Token{Issuer: "192.0.2.1:7885"}.String(), "node join --dir " + partial, "the token is still valid"},
 		{"", "node token lyon-2 -c " + empty + " --ca /nowhere", "maille cert ca"},
-		{"", "node token lyon-2 -c " + empty + " --listen 127.0.0.1:0 --ca " + dir + "/ca", "mend this in " + empty},
-		{"", "node join --dir " + dir, "is a node already"},
+		{"", "node token lyon-2 -c " + empty + " --listen 127.0.0.1:0 --ca " + dir + "/ca", "fix this in " + empty},
+		{"", "node join --dir " + dir, "is already a node"},
 		{"", "node join --dir " + dir + "/new", "`maille node token`"},
 		{"x", "node join --dir " + dir + "/new", "copy the whole command"},
 	} {
@@ -161,10 +161,10 @@ func TestNodeJoinErrors(t *testing.T) {
 	}
 }
 
-// A new mesh waits for the nodes that get a token, and not for others.
-func TestExpected(t *testing.T) {
+// A new mesh waits only for the nodes that are issued a token.
+func TestBootstrapExpect(t *testing.T) {
 	for _, tt := range []struct{ written, names, want int }{{0, 3, 3}, {5, 3, 3}, {3, 1, 3}, {0, 1, 1}, {3, 7, 5}} {
-		if got := expected(tt.written, tt.names); got != tt.want {
+		if got := bootstrapExpect(tt.written, tt.names); got != tt.want {
 			t.Errorf("bootstrap_expect: %d and %d names: %d, want %d", tt.written, tt.names, got, tt.want)
 		}
 	}

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// notify tells systemd the state of this service, as sd_notify(3) describes: lines such as READY=1. It does
-// nothing unless systemd started the process with Type=notify.
+// notify sends state lines such as READY=1 to systemd, as described in sd_notify(3). It does nothing unless systemd
+// started the process with Type=notify.
 func notify(state ...string) error {
 	path := os.Getenv("NOTIFY_SOCKET")
 	if path == "" {
 		return nil
 	}
-	// A leading @ is an abstract socket, for systemd and for package net.
+	// Both systemd and package net treat a leading @ as an abstract socket.
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
 		return err
@@ -25,5 +25,5 @@ func notify(state ...string) error {
 	return err
 }
 
-// extend asks systemd to wait this long from now, even if the unit's own timeout is shorter.
+// extend returns the state line that asks systemd to wait this much longer, even if the unit's own timeout is shorter.
 func extend(by time.Duration) string { return fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", by.Microseconds()) }

@@ -12,13 +12,13 @@ import (
 	"time"
 )
 
-// A test plays systemd: a node reports when it is ready, when it is part of its cluster, and, once it is
-// told to stop, that it drains and how long that may take.
-func TestServiceManagerIsTold(t *testing.T) {
+// The test stands in for systemd. A node reports when it is ready and when it has joined its cluster. After SIGTERM it
+// reports that it is draining and how long that may take.
+func TestSystemdNotifications(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 	defer cancel()
 	dir := t.TempDir()
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "notify"), Net: "unixgram"})
@@ -28,7 +28,7 @@ func TestServiceManagerIsTold(t *testing.T) {
 	defer socket.Close()
 	output(t, "cert", "ca", "--dir", filepath.Join(dir, "ca"))
 	output(t, "cert", "node", "--ca", filepath.Join(dir, "ca"), "--name", "paris-1", "--region", "paris", "--dir", filepath.Join(dir, "certs"))
-	p := free(t, 7)
+	p := freePorts(t, 7)
 	file := filepath.Join(dir, "node.yaml")
 	if err := os.WriteFile(file, fmt.Appendf(nil, `name: paris-1
 region: paris
@@ -47,7 +47,7 @@ keys: {%s: %s}
 	}
 	cmd := maille(ctx, "serve", "-c", file)
 	cmd.Env = append(cmd.Env, "NOTIFY_SOCKET="+socket.LocalAddr().String())
-	cmd.Dir = "/" // as services start
+	cmd.Dir = "/" // systemd starts services in /
 	log := new(safeBuffer)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
@@ -55,33 +55,33 @@ keys: {%s: %s}
 	}
 	defer func() {
 		cancel()
-		_ = cmd.Wait() // a second time if all went well
+		_ = cmd.Wait() // already called if the test passed
 		if t.Failed() {
 			t.Log(log)
 		}
 	}()
-	told := func(want ...string) {
+	expect := func(want ...string) {
 		t.Helper()
-		if err := socket.SetReadDeadline(time.Now().Add(patience)); err != nil {
+		if err := socket.SetReadDeadline(time.Now().Add(stepTimeout)); err != nil {
 			t.Fatal(err)
 		}
 		b := make([]byte, 4096)
 		n, err := socket.Read(b)
 		if err != nil {
-			t.Fatalf("not told %s: %v", want, err)
+			t.Fatalf("did not receive %s: %v", want, err)
 		}
 		for _, w := range want {
 			if !strings.Contains("\n"+string(b[:n])+"\n", "\n"+w) {
-				t.Errorf("told %q, want %s", b[:n], w)
+				t.Errorf("received %q, want %s", b[:n], w)
 			}
 		}
 	}
-	told("READY=1\n", "STATUS=waits for the other nodes")
-	told("STATUS=serves region paris in cluster maille\n")
+	expect("READY=1\n", "STATUS=waiting for the other nodes")
+	expect("STATUS=serving region paris in cluster maille\n")
 	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	told("STOPPING=1\n", "STATUS=clients move", "EXTEND_TIMEOUT_USEC=100000000\n")
+	expect("STOPPING=1\n", "STATUS=moving clients", "EXTEND_TIMEOUT_USEC=100000000\n")
 	if err := cmd.Wait(); err != nil {
 		t.Errorf("after SIGTERM: %v", err)
 	}

@@ -4,7 +4,7 @@ package main
 
 import "time"
 
-// notify is for systemd, which only Linux has.
+// notify does nothing, because systemd only exists on Linux.
 func notify(...string) error { return nil }
 
 func extend(time.Duration) string { return "" }

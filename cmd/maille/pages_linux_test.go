@@ -19,13 +19,14 @@ import (
 	"maille/node/config"
 )
 
-// block finds the parts of a page that are meant to be pasted, with their language.
+// block matches the code blocks in a page that are meant to be pasted, and captures their language.
 var block = regexp.MustCompile("(?ms)^```(sh|yaml)\n(.*?)^```")
 
-// needsMore are commands that run until they are stopped, take long, or need files or machines that a test has not.
-var needsMore = regexp.MustCompile(`^maille (dev|audit verify|node token|keys (withdraw|rotate certificates)|bench (run|versus|agent|compare))\b`)
+// skippedCommands matches commands that run until stopped, take a long time, or need files or machines that the test
+// does not have.
+var skippedCommands = regexp.MustCompile(`^maille (dev|audit verify|node token|keys (withdraw|rotate certificates)|bench (run|versus|agent|compare))\b`)
 
-// pages returns the parts to paste of each page of the manual: their languages and texts.
+// pages returns the language and text of the code blocks in each manual page.
 func pages(t *testing.T) map[string][][]string {
 	t.Helper()
 	out := make(map[string][][]string)
@@ -38,7 +39,7 @@ func pages(t *testing.T) map[string][][]string {
 	return out
 }
 
-// Settings in the pages are ones that nodes take.
+// Every configuration snippet in the manual can be loaded.
 func TestSettingsInPages(t *testing.T) {
 	found := 0
 	for name, blocks := range pages(t) {
@@ -61,11 +62,11 @@ func TestSettingsInPages(t *testing.T) {
 	}
 }
 
-// insideEnv tells this test binary that it is alone in its network namespace.
+// insideEnv is set when this test binary is running in its own network namespace.
 const insideEnv = "MAILLE_TEST_PAGES"
 
-// Commands in the pages do what they say in a mesh of maille dev, in the order in which they are there. The nodes have fixed ports, so
-// that the test needs a network namespace.
+// The commands in the manual succeed against maille dev when run in the order in which they appear. The nodes use fixed
+// ports, so the test needs a network namespace.
 func TestCommandsInPages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -83,7 +84,7 @@ func TestCommandsInPages(t *testing.T) {
 		}
 		return
 	}
-	_ = os.Unsetenv(insideEnv) // nodes refuse variables that they do not know
+	_ = os.Unsetenv(insideEnv) // nodes reject unknown variables
 	dir := t.TempDir()
 	sample := filepath.Join(dir, "app.yaml") // as in app.md
 	if err := os.WriteFile(sample, []byte(output(t, "config", "sample")), 0o600); err != nil {
@@ -104,8 +105,8 @@ func TestCommandsInPages(t *testing.T) {
 	})
 	poll(t, "the mesh is ready", func() bool { return strings.Contains(log.String(), "Stop with Ctrl-C") })
 	for _, room := range []string{"standup", "demo"} {
-		enter(t, "ws://127.0.0.1:7880", room, "ann")
-		enter(t, "ws://127.0.0.1:7890", room, "ben")
+		joinRoom(t, "ws://127.0.0.1:7880", room, "ann")
+		joinRoom(t, "ws://127.0.0.1:7890", room, "ben")
 	}
 	wrapper := "#!/bin/sh\nMAILLE_TEST_RUN=1 exec " + os.Args[0] + " \"$@\"\n"
 	if err := os.WriteFile(filepath.Join(dir, "maille"), []byte(wrapper), 0o755); err != nil {
@@ -116,7 +117,7 @@ func TestCommandsInPages(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		for _, b := range all[name] {
 			for line := range strings.Lines(b[2]) {
-				if needsMore.MatchString(line) || !strings.HasPrefix(line, "maille ") && !strings.Contains(line, "$(maille ") {
+				if skippedCommands.MatchString(line) || !strings.HasPrefix(line, "maille ") && !strings.Contains(line, "$(maille ") {
 					continue
 				}
 				ran++
@@ -133,8 +134,8 @@ func TestCommandsInPages(t *testing.T) {
 	}
 }
 
-// enter has somebody join a room until the end of the test.
-func enter(t *testing.T, url, room, name string) {
+// joinRoom adds a participant to a room for the rest of the test.
+func joinRoom(t *testing.T, url, room, name string) {
 	t.Helper()
 	token, err := auth.Mint(auth.DevKey, "secret", &auth.Claims{Identity: name, Video: &auth.Grants{RoomJoin: true, Room: room}}, time.Hour)
 	if err != nil {

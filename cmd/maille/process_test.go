@@ -33,16 +33,16 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// patience limits one step of a test with real processes. It is long, because the machine can be
-// busy; tests in virtual time check how fast things happen.
-const patience = 2 * time.Minute
+// stepTimeout limits one step of a test with real processes. It is generous because the machine may be busy; timing is
+// checked by the tests that run in virtual time.
+const stepTimeout = 2 * time.Minute
 
 // maille returns a command that runs maille with args.
 func maille(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, os.Args[0], args...)
 	cmd.Env = append(os.Environ(), "MAILLE_TEST_RUN=1")
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = patience
+	cmd.WaitDelay = stepTimeout
 	return cmd
 }
 
@@ -55,12 +55,12 @@ func output(t *testing.T, args ...string) string {
 	return string(b)
 }
 
-// Linux assigns ephemeral ports from 32768 on. Lower ports stay free between free and the start
-// of the process that uses them.
+// Linux assigns ephemeral ports from 32768 upwards. Lower ports therefore stay free between the call to freePorts and
+// the start of the process that uses them.
 const lowestPort, highestPort = 20_000, 32_000
 
-// free returns ports that nothing listens on, TCP or UDP.
-func free(t *testing.T, n int) []int {
+// freePorts returns n ports that are free for both TCP and UDP.
+func freePorts(t *testing.T, n int) []int {
 	t.Helper()
 	var out []int
 	for port := lowestPort + os.Getpid()%((highestPort-lowestPort)/2); len(out) < n; port++ {
@@ -85,7 +85,7 @@ func free(t *testing.T, n int) []int {
 
 type process struct {
 	name, admin, url string
-	file             string // its configuration
+	file             string // configuration file
 	cmd              *exec.Cmd
 	log              *safeBuffer
 }
@@ -127,7 +127,7 @@ func serveThree(ctx context.Context, t *testing.T) []*process {
 	dir := t.TempDir()
 	output(t, "cert", "ca", "--cluster", "maille", "--dir", filepath.Join(dir, "ca"))
 	regions := []string{"paris", "lyon", "marseille"}
-	ports := free(t, 7*len(regions))
+	ports := freePorts(t, 7*len(regions))
 	var seeds []string
 	for i := range regions {
 		seeds = append(seeds, fmt.Sprintf("127.0.0.1:%d", ports[7*i+5]))
@@ -164,7 +164,7 @@ room: {departure_timeout_s: 3600}
 	return all
 }
 
-// statusOf returns the output of maille status, or nil while the process does not answer.
+// statusOf returns the output of maille status, or nil if the process does not respond.
 func statusOf(p *process) *adminpb.StatusResponse {
 	b, err := maille(context.Background(), "status", "--json", "--admin", p.admin).Output()
 	if err != nil {
@@ -189,14 +189,14 @@ func linksUp(s *adminpb.StatusResponse) (n int) {
 // poll waits until ok returns true.
 func poll(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(stepTimeout)
 	defer deadline.Stop()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for !ok() {
 		select {
 		case <-deadline.C:
-			t.Fatalf("%s: not within %s", what, patience)
+			t.Fatalf("%s: not within %s", what, stepTimeout)
 		case <-tick.C:
 		}
 	}
@@ -218,7 +218,7 @@ func TestLeaderKilled(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*stepTimeout)
 	all := serveThree(ctx, t)
 	defer func() {
 		cancel()
@@ -256,7 +256,7 @@ func TestLeaderKilled(t *testing.T) {
 	}
 	killed, attempt := time.Now(), 0
 	poll(t, "a new room after the leader's death", func() bool {
-		try, stop := context.WithTimeout(ctx, patience/4)
+		try, stop := context.WithTimeout(ctx, stepTimeout/4)
 		defer stop()
 		attempt++
 		c, err := join(try, t, survivor.url, fmt.Sprintf("after-%d", attempt), "ann")

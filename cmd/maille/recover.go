@@ -16,46 +16,46 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// askOthers is how long the other nodes may take to answer before a stopped node is made the only voter.
-const askOthers = 3 * time.Second
+// peerStatusTimeout limits the wait for the other nodes to respond before a stopped node is made the only voter.
+const peerStatusTimeout = 3 * time.Second
 
-// needless returns an error if the cluster of a stopped node does not need to be recovered: it has a leader, or gets
-// one when the node starts. others are the answers of the nodes that run.
-func needless(cfg config.Config, file string, servers []consensus.Server, others []*meshpb.StatusResponse) error {
+// checkRecoveryNeeded returns an error if a stopped node's cluster does not need recovery, because it has a leader or
+// will elect one when the node starts. others holds the responses of the running nodes.
+func checkRecoveryNeeded(cfg config.Config, file string, servers []consensus.Server, others []*meshpb.StatusResponse) error {
 	voter := func(name string) bool {
 		return slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.Voter && s.Name == name })
 	}
-	voters, there := 0, 0
+	voters, intact := 0, 0
 	for _, s := range servers {
 		if s.Voter {
 			voters++
 		}
 	}
 	if voter(cfg.Name) {
-		there++
+		intact++
 	}
 	for _, o := range others {
 		if o.Leader != "" && o.Leader != cfg.Name {
-			return fmt.Errorf("the cluster runs, %s leads it: nothing is lost. Start %s, and it catches up:  maille serve -c %s", o.Leader, cfg.Name, file)
+			return fmt.Errorf("no recovery is needed: the cluster is running and %s is its leader. Start %s and it will catch up:  maille serve -c %s", o.Leader, cfg.Name, file)
 		}
 		if o.Initialised && voter(o.Node) {
-			there++
+			intact++
 		}
 	}
-	if len(others) > 0 && there > voters/2 {
-		return fmt.Errorf("%d of %d voting nodes have their disks, %s among them: that is enough. Start %s:  maille serve -c %s", there, voters, others[0].Node, cfg.Name, file)
+	if len(others) > 0 && intact > voters/2 {
+		return fmt.Errorf("no recovery is needed: %d of %d voters still have their disks, including %s. Start %s:  maille serve -c %s", intact, voters, others[0].Node, cfg.Name, file)
 	}
 	return nil
 }
 
-// running asks the other servers of a stopped node's cluster what they know. Raft stores no addresses, so each is
-// called by its name at each seed.
-func running(ctx context.Context, cfg config.Config, servers []consensus.Server) (out []*meshpb.StatusResponse) {
+// queryPeers fetches the status of the other servers in a stopped node's cluster. Raft stores no addresses, so every
+// server name is tried at every seed.
+func queryPeers(ctx context.Context, cfg config.Config, servers []consensus.Server) (out []*meshpb.StatusResponse) {
 	id, err := identity.LoadRenewed(cfg.CertsDir, cfg.RenewedCert())
 	if err != nil {
-		return nil // without a certificate nobody answers
+		return nil // no node would respond without a certificate
 	}
-	ctx, cancel := context.WithTimeout(ctx, askOthers)
+	ctx, cancel := context.WithTimeout(ctx, peerStatusTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	var mu sync.Mutex // guards out

@@ -9,8 +9,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// A stopped node of a cluster that needs no recovery does not take it over.
-func TestNeedless(t *testing.T) {
+// Recovery is refused if the stopped node's cluster does not need it.
+func TestCheckRecoveryNeeded(t *testing.T) {
 	cfg := config.Default()
 	cfg.Name = "paris"
 	servers := []consensus.Server{{Name: "lyon", Voter: true}, {Name: "nantes"}, {Name: "paris", Voter: true}, {Name: "rennes", Voter: true}}
@@ -20,12 +20,12 @@ func TestNeedless(t *testing.T) {
 		want   string
 	}{
 		{"nobody answers", nil, ""},
-		{"a leader", []*meshpb.StatusResponse{{Node: "nantes", Initialised: true, Leader: "lyon"}}, "lyon leads it"},
-		{"half of the voters, which this one completes", []*meshpb.StatusResponse{{Node: "lyon", Initialised: true}}, "2 of 3 voting nodes have their disks, lyon among them"},
+		{"a leader", []*meshpb.StatusResponse{{Node: "nantes", Initialised: true, Leader: "lyon"}}, "lyon is its leader"},
+		{"majority including this node", []*meshpb.StatusResponse{{Node: "lyon", Initialised: true}}, "2 of 3 voters still have their disks, including lyon"},
 		{"the others start with empty disks", []*meshpb.StatusResponse{{Node: "lyon"}, {Node: "rennes"}}, ""},
-		{"one that does not vote", []*meshpb.StatusResponse{{Node: "nantes", Initialised: true}}, ""},
+		{"non-voter", []*meshpb.StatusResponse{{Node: "nantes", Initialised: true}}, ""},
 	} {
-		err := needless(cfg, "node.yaml", servers, tt.others)
+		err := checkRecoveryNeeded(cfg, "node.yaml", servers, tt.others)
 		if (err == nil) != (tt.want == "") || err != nil && !(strings.Contains(err.Error(), tt.want) && strings.Contains(err.Error(), "maille serve -c node.yaml")) {
 			t.Errorf("%s: %v, want it to say %q", tt.name, err, tt.want)
 		}

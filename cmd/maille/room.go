@@ -24,7 +24,7 @@ func roomCommand() *cobra.Command {
 func roomShowCommand() *cobra.Command {
 	return adminCommand(&cobra.Command{
 		Use:     "show ROOM",
-		Short:   "Show a room's people and, per track, origin, layers and the links that carry it",
+		Short:   "Show a room's participants, and each track's origin, layers and links",
 		Example: "  maille room show standup",
 		Args:    oneArg("the name of a room"),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.RoomShowResponse, error) {
@@ -33,22 +33,22 @@ func roomShowCommand() *cobra.Command {
 }
 
 func printRoom(w io.Writer, s *adminpb.RoomShowResponse) error {
-	fmt.Fprintf(w, "room %s   %s   epoch %s   served by %s   heard at once: %s\n", s.Room.GetName(), s.Room.GetSid(), epoch(s.Room), serving(s.Room), heard(s.Room))
+	fmt.Fprintf(w, "room %s   %s   epoch %s   served by %s   speakers forwarded: %s\n", s.Room.GetName(), s.Room.GetSid(), epoch(s.Room), serving(s.Room), formatLoudest(s.Room))
 	for _, n := range s.Unreachable {
-		fmt.Fprintf(w, "node %s did not answer: its part is missing below\n", n)
+		fmt.Fprintf(w, "node %s did not respond; its data is missing below\n", n)
 	}
 	fmt.Fprintln(w)
-	if err := table(w, "PERSON NODE REGION STATE PUBLISHES RECEIVES PATH", func(row func(...any)) {
+	if err := table(w, "PARTICIPANT NODE REGION STATE PUBLISHED SUBSCRIBED BANDWIDTH", func(row func(...any)) {
 		for _, n := range s.Nodes {
 			for _, p := range n.Participants {
-				row(p.Identity, n.Node, n.Region, p.State, p.Published, p.Subscribed, path(p))
+				row(p.Identity, n.Node, n.Region, p.State, p.Published, p.Subscribed, formatBandwidth(p))
 			}
 		}
 	}); err != nil {
 		return err
 	}
 	fmt.Fprintln(w)
-	if err := table(w, "TRACK PERSON WHAT AT FROM WATCHERS DEMAND LAYER PACKETS BYTES LOST KEYFRAMES", func(row func(...any)) {
+	if err := table(w, "TRACK PUBLISHER TYPE NODE FROM SUBSCRIBERS DEMAND LAYER PACKETS BYTES LOST KEYFRAMES", func(row func(...any)) {
 		for _, n := range s.Nodes {
 			for _, t := range n.Tracks {
 				from := "client"
@@ -68,15 +68,15 @@ func printRoom(w io.Writer, s *adminpb.RoomShowResponse) error {
 		return err
 	}
 	fmt.Fprintln(w)
-	return table(w, "CROSSING TRACK PERSON LAYERS PACKETS BYTES SHED REPAIRED LOST", func(row func(...any)) {
-		arrived := arrivals(s)
+	return table(w, "LINK TRACK PUBLISHER LAYERS PACKETS BYTES SHED REPAIRED LOST", func(row func(...any)) {
+		arrived := inboundCounters(s)
 		for _, n := range s.Nodes {
 			for _, t := range n.Tracks {
 				for _, c := range t.Crossings {
 					if c.Direction != "out" {
 						continue
 					}
-					var repaired, lost any = "-", "-" // unless the receiving node answered
+					var repaired, lost any = "-", "-" // unknown unless the receiving node responded
 					if in := arrived[[3]string{n.Node, c.Peer, t.Sid}]; in != nil {
 						repaired, lost = in.Repaired, in.Lost
 					}
@@ -87,9 +87,9 @@ func printRoom(w io.Writer, s *adminpb.RoomShowResponse) error {
 	})
 }
 
-// path formats the estimated bandwidth to a participant, with "!" if it is less than the
-// participant's subscriptions need.
-func path(p *adminpb.ParticipantStatus) string {
+// formatBandwidth formats the estimated bandwidth to a participant, with "!" if it is less than the participant's
+// subscriptions need.
+func formatBandwidth(p *adminpb.ParticipantStatus) string {
 	if p.EstimateBps <= 0 {
 		return "-"
 	}
@@ -100,17 +100,17 @@ func path(p *adminpb.ParticipantStatus) string {
 	return strings.ReplaceAll(out, " ", "")
 }
 
-func heard(r *adminpb.RoomStatus) string {
+func formatLoudest(r *adminpb.RoomStatus) string {
 	switch {
 	case r == nil || r.Loudest == nil:
 		return "unknown"
 	case *r.Loudest == 0:
 		return "all"
 	}
-	return fmt.Sprintf("the loudest %d", *r.Loudest)
+	return fmt.Sprintf("loudest %d", *r.Loudest)
 }
 
-// epoch formats the epoch of a room, and says if Raft has no record of the room.
+// epoch formats a room's epoch, and flags rooms that are not recorded in Raft.
 func epoch(r *adminpb.RoomStatus) string {
 	if r.GetUnrecorded() {
 		return fmt.Sprintf("%d (unrecorded)", r.GetEpoch())
@@ -118,9 +118,9 @@ func epoch(r *adminpb.RoomStatus) string {
 	return fmt.Sprint(r.GetEpoch())
 }
 
-// arrivals returns the counters of the receiving nodes, by sender, receiver and track. Only the
-// receiver knows how many packets were lost.
-func arrivals(s *adminpb.RoomShowResponse) map[[3]string]*adminpb.CrossingStatus {
+// inboundCounters returns the receiving nodes' counters, keyed by sender, receiver and track. Only the receiver knows
+// how many packets were lost.
+func inboundCounters(s *adminpb.RoomShowResponse) map[[3]string]*adminpb.CrossingStatus {
 	out := make(map[[3]string]*adminpb.CrossingStatus)
 	for _, n := range s.Nodes {
 		for _, t := range n.Tracks {

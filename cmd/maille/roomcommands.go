@@ -14,7 +14,7 @@ import (
 func roomListCommand() *cobra.Command {
 	return adminCommand(&cobra.Command{
 		Use:     "list",
-		Short:   "List the rooms, the nodes that serve them, and how many people are in them",
+		Short:   "List rooms with their nodes and participant counts",
 		Example: "  maille room list",
 		Args:    cobra.NoArgs,
 	}, func(ctx context.Context, c meshrpc.AdminClient, _ []string) (*adminpb.StatusResponse, error) {
@@ -28,7 +28,7 @@ func printRooms(w io.Writer, rooms []*adminpb.RoomStatus) error {
 		_, err := fmt.Fprintln(w, "no rooms")
 		return err
 	}
-	return table(w, "ROOM EPOCH SERVED-BY PEOPLE", func(row func(...any)) {
+	return table(w, "ROOM EPOCH SERVED-BY PARTICIPANTS", func(row func(...any)) {
 		for _, r := range rooms {
 			row(r.Name, epoch(r), serving(r), r.Participants)
 		}
@@ -38,13 +38,13 @@ func printRooms(w io.Writer, rooms []*adminpb.RoomStatus) error {
 func roomMoveCommand() *cobra.Command {
 	return adminCommand(&cobra.Command{
 		Use:     "move ROOM NODE",
-		Short:   "Move the people of a room from a node to others",
+		Short:   "Move a room's participants off a node",
 		Example: "  maille room move standup paris-1",
 		Args:    cobra.ExactArgs(2),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.MoveRoomResponse, error) {
 		return c.MoveRoom(ctx, &adminpb.MoveRoomRequest{Room: args[0], Node: args[1]})
 	}, func(w io.Writer, args []string, _ *adminpb.MoveRoomResponse) error {
-		_, err := fmt.Fprintf(w, "the people of %s leave %s; see:  maille room show %s\n", args[0], args[1], args[0])
+		_, err := fmt.Fprintf(w, "moving the participants of %s off %s; see:  maille room show %s\n", args[0], args[1], args[0])
 		return err
 	})
 }
@@ -52,7 +52,7 @@ func roomMoveCommand() *cobra.Command {
 func roomCloseCommand() *cobra.Command {
 	return adminCommand(&cobra.Command{
 		Use:     "close ROOM",
-		Short:   "Send everybody away and end a room",
+		Short:   "Disconnect all participants and close a room",
 		Example: "  maille room close standup",
 		Args:    oneArg("the name of a room"),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.CloseRoomResponse, error) {
@@ -67,17 +67,17 @@ func placeCommand() *cobra.Command {
 	var region string
 	explain := adminCommand(&cobra.Command{
 		Use:   "explain ROOM",
-		Short: "Show what each node would cost for somebody who joins a room",
-		Long: `Show what each node would cost for somebody who joins a room now, in milliseconds of delay or what is
-worth as much. The first is chosen. LOAD follows from CPU and NETWORK, the shares of its processors and of
-its bandwidth that the node uses, whichever is higher.`,
+		Short: "Show each node's placement cost for a new participant in a room",
+		Long: `Show each node's placement cost for a participant who joins a room now, in milliseconds of latency or
+an equivalent penalty. The first node listed is chosen. CPU and NETWORK are the node's CPU and bandwidth
+utilization, and LOAD is derived from the higher of the two.`,
 		Example: "  maille place explain standup --region lyon",
 		Args:    oneArg("the name of a room"),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.ExplainResponse, error) {
 		return c.Explain(ctx, &adminpb.ExplainRequest{Room: args[0], Region: region})
 	}, func(w io.Writer, _ []string, s *adminpb.ExplainResponse) error { return printCosts(w, s) })
-	explain.Flags().StringVar(&region, "region", "", "region of the person; that of the node that answers if empty")
-	cmd := &cobra.Command{Use: "place", Short: "See how people are placed on nodes"}
+	explain.Flags().StringVar(&region, "region", "", "the participant's region; defaults to the region of the node at --admin")
+	cmd := &cobra.Command{Use: "place", Short: "Inspect how participants are placed on nodes"}
 	cmd.AddCommand(explain)
 	return cmd
 }
@@ -86,10 +86,10 @@ func printCosts(w io.Writer, s *adminpb.ExplainResponse) error {
 	return table(w, "NODE REGION SERVES COST ACCESS MESH CROSSING NEW LOAD CPU NETWORK", func(row func(...any)) {
 		for _, n := range s.Nodes {
 			if n.Refused != "" {
-				row(n.Node, n.Region, yes(n.Serves), n.Refused, "-", "-", "-", "-", "-", "-", "-")
+				row(n.Node, n.Region, yesNo(n.Serves), n.Refused, "-", "-", "-", "-", "-", "-", "-")
 				continue
 			}
-			cells := []any{n.Node, n.Region, yes(n.Serves)}
+			cells := []any{n.Node, n.Region, yesNo(n.Serves)}
 			for _, ms := range []float64{n.Cost, n.Access, n.Mesh, n.Crossing, n.New, n.Load} {
 				cells = append(cells, fmt.Sprintf("%.1f", ms))
 			}
@@ -101,7 +101,7 @@ func printCosts(w io.Writer, s *adminpb.ExplainResponse) error {
 	})
 }
 
-func yes(b bool) string {
+func yesNo(b bool) string {
 	if b {
 		return "yes"
 	}

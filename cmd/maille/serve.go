@@ -28,8 +28,8 @@ func serveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run one node",
-		Long: `Run one node of a mesh. Settings come from the file, then from MAILLE_* variables,
-then from flags. Make certificates with:  maille cert ca  and  maille cert node`,
+		Long: `Run one node of a mesh. MAILLE_* environment variables override the configuration file, and
+flags override both. Create certificates with:  maille cert ca  and  maille cert node`,
 		Example: "  maille serve -c node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -78,21 +78,21 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 	log := obs.NewLogger(os.Stderr, level)
 	id, err := identity.LoadRenewed(cfg.CertsDir, cfg.RenewedCert())
 	if err != nil {
-		return fmt.Errorf("%w\nget a certificate with `maille node token %[2]s`, where the mesh's authority is; without a mesh yet, make an authority first:  maille cert ca --dir ca",
+		return fmt.Errorf("%w\nto get a certificate, run `maille node token %[2]s` on the machine that holds the mesh's CA; for a new mesh, create a CA first:  maille cert ca --dir ca",
 			err, cfg.Name)
 	}
-	if err := valid(id, time.Now()); err != nil {
-		log.Error("the other nodes refuse this one", "why", err) // one that is alone serves all the same
+	if err := checkValidity(id, time.Now()); err != nil {
+		log.Error("certificate is not currently valid; other nodes will reject this node", "why", err) // a single node can still serve clients
 	}
 	if id.Name() != cfg.Name {
-		return fmt.Errorf("the certificate in %s is for node %q, but this node's name is %q; set name: %s or make another certificate",
+		return fmt.Errorf("the certificate in %s is for node %q, but this node's name is %q; set name: %s or create another certificate",
 			cfg.CertsDir, id.Name(), cfg.Name, id.Name())
 	}
 	if err := checkCertificate(cfg); err != nil {
 		log.Warn("configuration", "warning", err)
 	}
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
-		return fmt.Errorf("data_dir: %w; create it, or name another with --data-dir", err)
+		return fmt.Errorf("data_dir: %w; create it, or specify another directory with --data-dir", err)
 	}
 	spans, err := export.FromEnvironment(ctx)
 	if err != nil {
@@ -105,69 +105,68 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 	if err != nil {
 		return explain(err, cfg)
 	}
-	fmt.Fprintf(out, "maille %s: node %s in %s serves %s\n", node.Version(), cfg.Name, cfg.Region, n.SignalURL())
-	until, end := context.WithCancel(ctx)
+	fmt.Fprintf(out, "maille %s: node %s in %s is serving %s\n", node.Version(), cfg.Name, cfg.Region, n.SignalURL())
+	notifyCtx, stopNotify := context.WithCancel(ctx)
 	var wg sync.WaitGroup
-	wg.Go(func() { tellState(until, n, cfg, log) })
+	wg.Go(func() { notifyState(notifyCtx, n, cfg, log) })
 	err = runUntil(ctx, out, n, time.Duration(cfg.DrainS)*time.Second)
-	end()
+	stopNotify()
 	wg.Wait()
-	fmt.Fprintln(out, "stopping: the node leaves")
+	fmt.Fprintln(out, "stopping: leaving the cluster")
 	return errors.Join(err, n.Close())
 }
 
-// valid returns an error if the certificate is not valid at the time that this machine has.
-func valid(id *identity.Identity, now time.Time) error {
+// checkValidity returns an error if the certificate is not valid according to this machine's clock.
+func checkValidity(id *identity.Identity, now time.Time) error {
 	from, until := id.Begins(), id.Expires()
 	if now.After(from) && now.Before(until) {
 		return nil
 	}
-	return fmt.Errorf("this machine's clock says %s, and the certificate of %s is valid from %s to %s; if the clock is wrong, set it with timedatectl set-ntp true, and if it is right, renew the certificate where the mesh's authority is, with maille node token %s",
+	return fmt.Errorf("this machine's clock reads %s, but the certificate of %s is valid from %s to %s; if the clock is wrong, run `timedatectl set-ntp true`; otherwise renew the certificate by running `maille node token %s` on the machine that holds the mesh's CA",
 		now.Format(time.DateTime), id.Name(), from.Format(time.DateOnly), until.Format(time.DateOnly), id.Name())
 }
 
-// runUntil runs a node until ctx ends, and then until its clients have moved to other nodes, or for at most
-// the time of drain.
+// runUntil runs a node until ctx is done, and then until its clients have moved to other nodes or the drain timeout
+// expires.
 func runUntil(ctx context.Context, out io.Writer, n *node.Node, drain time.Duration) error {
-	life, end := context.WithCancel(context.WithoutCancel(ctx))
-	defer end()
+	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() {
-		defer end()
+		defer stop()
 		select {
 		case <-ctx.Done():
-		case <-life.Done():
+		case <-runCtx.Done():
 			return // the node failed
 		}
 		if drain == 0 {
 			return
 		}
-		fmt.Fprintf(out, "stopping: clients move to other nodes, for up to %v; a second signal ends the node at once\n", drain)
-		within, cancel := context.WithTimeout(life, drain)
+		fmt.Fprintf(out, "stopping: moving clients to other nodes, for up to %v; send a second signal to exit immediately\n", drain)
+		drainCtx, cancel := context.WithTimeout(runCtx, drain)
 		defer cancel()
-		n.Drain(within)
+		n.Drain(drainCtx)
 	})
-	defer end()
-	return n.Run(life)
+	defer stop()
+	return n.Run(runCtx)
 }
 
-// explain adds a hint to errors of the host: which command shows the cause, or which setting to
-// change.
+// explain adds a hint to operating system errors: a command that shows the cause, or a setting to change.
 func explain(err error, cfg config.Config) error {
 	var used *mesh.PortInUseError
 	var denied *mesh.PortDeniedError
 	switch {
 	case errors.As(err, &used):
-		return fmt.Errorf("%w\nfind who holds it with:  ss -lpn 'sport = :%s'  or set another port (maille config sample lists them)", err, used.Port())
+		return fmt.Errorf("%w\nfind the process that uses it with:  ss -lpn 'sport = :%s'  or set another port (maille config sample lists them)", err, used.Port())
 	case errors.As(err, &denied):
-		return fmt.Errorf("%w\nports below 1024 need a right, which the Debian package and the image give; without them type, as root:  setcap cap_net_bind_service=p /usr/bin/maille  and let a container have NET_BIND_SERVICE and new privileges", err)
+		return fmt.Errorf("%w\nports below 1024 require a capability that the Debian package and the container image grant; otherwise run as root:  setcap cap_net_bind_service=p /usr/bin/maille  and, in a container, allow NET_BIND_SERVICE and privilege escalation", err)
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return fmt.Errorf("%w\nthis machine does not have the address %s; list its addresses with:  ip -brief address  and set bind to one of them, or leave it empty for all", err, cfg.Bind)
+		return fmt.Errorf("%w\nthis machine does not have the address %s; list its addresses with:  ip -brief address  and set bind to one of them, or leave it empty to listen on all", err, cfg.Bind)
 	case errors.Is(err, syscall.ENOSPC):
-		return fmt.Errorf("%w\nthe disk of %s is full; see:  df -h %s  or name another directory with --data-dir", err, cfg.DataDir, cfg.DataDir)
+		return fmt.Errorf("%w\nthe disk that holds %s is full; check it with:  df -h %s  or specify another directory with --data-dir", err, cfg.DataDir, cfg.DataDir)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("%w\nrun maille as a user with the permission, or set another directory with --data-dir", err)
+		return fmt.Errorf("%w\nrun maille as a user that has permission, or specify another directory with --data-dir", err)
 	}
 	return err
 }

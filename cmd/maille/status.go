@@ -51,19 +51,19 @@ func statusCommand() *cobra.Command {
 				select {
 				case <-cmd.Context().Done():
 					return nil
-				case <-time.After(watchEvery):
+				case <-time.After(watchInterval):
 				}
 			}
 		},
 	}
 	a.register(cmd)
-	cmd.Flags().BoolVar(&watch, "watch", false, "print it again every 2 s")
+	cmd.Flags().BoolVar(&watch, "watch", false, "refresh the output every 2 seconds")
 	return cmd
 }
 
 const (
-	watchEvery  = 2 * time.Second
-	clearScreen = "\x1b[H\x1b[2J" // ANSI: to the upper left, erase
+	watchInterval = 2 * time.Second
+	clearScreen   = "\x1b[H\x1b[2J" // ANSI: cursor home, erase screen
 )
 
 // table prints aligned columns. header has the column names, separated by spaces.
@@ -89,21 +89,21 @@ func printStatus(w io.Writer, s *adminpb.StatusResponse) error {
 	}
 	quorum := "yes"
 	if !s.Quorum {
-		quorum = "NO: live meetings run on, no new room can be committed"
+		quorum = "NO: existing meetings continue, but new rooms cannot be committed"
 	}
 	if s.Closed {
-		fmt.Fprintln(w, "NOBODY CAN JOIN: all nodes that run are drained")
+		fmt.Fprintln(w, "NO ONE CAN JOIN: all running nodes are drained")
 	}
 	fmt.Fprintf(w, "as seen by %s   leader %s   quorum %s\n\n", s.Self, leader, quorum)
 	rafts := slices.ContainsFunc(s.Nodes, func(n *adminpb.NodeStatus) bool { return n.Raft != "none" })
-	err := table(w, "NODE REGION STATE RAFT ROOMS PEOPLE TRACKS RTT UP SIGNALLING", func(row func(...any)) {
+	err := table(w, "NODE REGION STATE RAFT ROOMS CLIENTS TRACKS RTT UP SIGNALLING", func(row func(...any)) {
 		for _, n := range s.Nodes {
 			state := n.State
 			switch {
 			case n.Stale:
 				state += " (unseen)"
 			case rafts && n.Raft == "none" && n.Name != s.Self && n.State == view.Serving.String():
-				state += " (unproven)" // it has not shown a certificate, so placement does not use it
+				state += " (unproven)" // has not presented a certificate, so placement ignores it
 			}
 			row(n.Name, n.Region, state, n.Raft, n.Rooms, n.Participants, n.Tracks, rtt(n.RttMs), uptime(n.UptimeMs), n.Signal)
 		}
@@ -124,7 +124,7 @@ func printStatus(w io.Writer, s *adminpb.StatusResponse) error {
 	return printLinks(w, s)
 }
 
-// printAdvice prints what an operator has to know before work on a node.
+// printAdvice prints the problems and restart risks that an operator should know about before node maintenance.
 func printAdvice(w io.Writer, s *adminpb.StatusResponse) {
 	for _, p := range s.Problems {
 		text := p.Text
@@ -156,13 +156,12 @@ func media(lanes uint32) string {
 	return "quic"
 }
 
-// printLinks prints one row for each link. Pairs are out/in. WANTED is the bitrate of the
-// requested tracks and LIMIT the estimated capacity of the path, both in Mbit/s. LATE counts
-// retransmitted packets that arrived too late. MEDIA is "quic" if the path drops direct datagrams,
-// or links.media says so.
+// printLinks prints one row for each link. Paired values are out/in. DEMAND is the bitrate of the requested tracks and
+// LIMIT is the estimated path capacity, both in Mbit/s. LATE counts retransmitted packets that arrived too late. MEDIA
+// is "quic" if the path drops direct datagrams or if links.media forces QUIC.
 func printLinks(w io.Writer, s *adminpb.StatusResponse) error {
-	fmt.Fprintf(w, "links of %s, pairs are out/in\n", s.Self)
-	err := table(w, "PEER RTT LOSS QUEUE WANTED LIMIT MEDIA STREAMS BYTES REPAIRS LATE LOST", func(row func(...any)) {
+	fmt.Fprintf(w, "links from %s (paired values are out/in)\n", s.Self)
+	err := table(w, "PEER RTT LOSS QUEUE DEMAND LIMIT MEDIA STREAMS BYTES REPAIRS LATE LOST", func(row func(...any)) {
 		for _, l := range s.Links {
 			if !l.Up {
 				row(l.Peer, "DOWN", "-", "-", "-", "-", "-", "-", "-", "-", "-", "-")
@@ -177,20 +176,20 @@ func printLinks(w io.Writer, s *adminpb.StatusResponse) error {
 	})
 	for _, l := range s.Links {
 		if len(l.Drops) > 0 {
-			fmt.Fprintf(w, "  dropped on the way to or from %s: %s\n", l.Peer, drops(l.Drops))
+			fmt.Fprintf(w, "  packets dropped on the link to %s: %s\n", l.Peer, drops(l.Drops))
 		}
 		if len(l.Refused) > 0 {
 			fmt.Fprintf(w, "  tracks refused to %s: %s\n", l.Peer, drops(l.Refused))
 		}
 		if l.Excess > 0 {
-			fmt.Fprintf(w, "  %s asked for %d packets more than a peer may\n", l.Peer, l.Excess)
+			fmt.Fprintf(w, "  %s exceeded its retransmission request limit by %d packets\n", l.Peer, l.Excess)
 		}
 	}
 	if len(s.LinksRefused) > 0 {
-		fmt.Fprintf(w, "  connections to this node's links refused: %s\n", drops(s.LinksRefused))
+		fmt.Fprintf(w, "  incoming link connections refused: %s\n", drops(s.LinksRefused))
 	}
 	if len(s.LinksUnsent) > 0 {
-		fmt.Fprintf(w, "  packets of links that the kernel did not take: %s\n", drops(s.LinksUnsent))
+		fmt.Fprintf(w, "  link packets that the kernel refused to send: %s\n", drops(s.LinksUnsent))
 	}
 	return err
 }

@@ -44,30 +44,30 @@ func TestPrintStatus(t *testing.T) {
 	want := strings.TrimLeft(`
 as seen by paris   leader lyon   quorum yes
 
-NODE       REGION     STATE               RAFT      ROOMS  PEOPLE  TRACKS  RTT    UP    SIGNALLING
-eve        lyon       serving (unproven)  none      0      0       0       -      0s    
-lyon       lyon       serving             leader    12     140     280     9.0ms  1d3h  wss://lyon.example.org
-marseille  marseille  unknown (unseen)    nonvoter  0      0       0       -      0s    
-paris      paris      serving             voter     0      0       0       -      1h6m  wss://paris.example.org
+NODE       REGION     STATE               RAFT      ROOMS  CLIENTS  TRACKS  RTT    UP    SIGNALLING
+eve        lyon       serving (unproven)  none      0      0        0       -      0s    
+lyon       lyon       serving             leader    12     140      280     9.0ms  1d3h  wss://lyon.example.org
+marseille  marseille  unknown (unseen)    nonvoter  0      0        0       -      0s    
+paris      paris      serving             voter     0      0        0       -      1h6m  wss://paris.example.org
   marseille: is missing
     start it again, or forget it with:  maille node remove marseille
   versions differ: v1 on paris; v2 on lyon
 restart: NOT safe now: marseille is missing
 
-ROOM     EPOCH           SERVED-BY         PEOPLE
+ROOM     EPOCH           SERVED-BY         PARTICIPANTS
 retro    8 (unrecorded)                    0
 standup  7               lyon:lyon+lyon-2  3
 
-links of paris, pairs are out/in
-PEER       RTT    LOSS   QUEUE   WANTED  LIMIT  MEDIA   STREAMS  BYTES         REPAIRS   LATE  LOST
+links from paris (paired values are out/in)
+PEER       RTT    LOSS   QUEUE   DEMAND  LIMIT  MEDIA   STREAMS  BYTES         REPAIRS   LATE  LOST
 lyon       9.0ms  1.23%  12.3ms  31.0M   24.3M  quic    280/120  12 GB/801 MB  1204/311  5     7
 marseille  DOWN   -      -       -       -      -       -        -             -         -     -
 rennes     5.0ms  0.00%  0.0ms   1.0M    -      direct  0/0      0 B/0 B       0/0       0     0
-  dropped on the way to or from lyon: queue_full 3, shed 12
+  packets dropped on the link to lyon: queue_full 3, shed 12
   tracks refused to lyon: loop 2
-  lyon asked for 9 packets more than a peer may
-  connections to this node's links refused: handshake 1, name 3
-  packets of links that the kernel did not take: unreachable 12
+  lyon exceeded its retransmission request limit by 9 packets
+  incoming link connections refused: handshake 1, name 3
+  link packets that the kernel refused to send: unreachable 12
 `, "\n")
 	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Error(diff)
@@ -79,15 +79,15 @@ rennes     5.0ms  0.00%  0.0ms   1.0M    -      direct  0/0      0 B/0 B       0
 	}
 }
 
-// A room without a record in Raft is printed like any other.
+// A room that is not recorded in Raft is printed like any other.
 func TestPrintUnrecordedRoom(t *testing.T) {
 	for _, tc := range []struct {
 		room *adminpb.RoomStatus
 		want string
 	}{
-		{&adminpb.RoomStatus{Name: "standup", Sid: "RM_1", Epoch: 3, Unrecorded: true, Loudest: proto.Uint32(0)}, "room standup   RM_1   epoch 3 (unrecorded)   served by    heard at once: all"},
-		{&adminpb.RoomStatus{Name: "standup", Loudest: proto.Uint32(3)}, "room standup      epoch 0   served by    heard at once: the loudest 3"},
-		{nil, "room       epoch 0   served by    heard at once: unknown"},
+		{&adminpb.RoomStatus{Name: "standup", Sid: "RM_1", Epoch: 3, Unrecorded: true, Loudest: proto.Uint32(0)}, "room standup   RM_1   epoch 3 (unrecorded)   served by    speakers forwarded: all"},
+		{&adminpb.RoomStatus{Name: "standup", Loudest: proto.Uint32(3)}, "room standup      epoch 0   served by    speakers forwarded: loudest 3"},
+		{nil, "room       epoch 0   served by    speakers forwarded: unknown"},
 	} {
 		var out bytes.Buffer
 		if err := printRoom(&out, &adminpb.RoomShowResponse{Room: tc.room}); err != nil {
@@ -113,17 +113,17 @@ func TestPrintCrossings(t *testing.T) {
 	if err := printRoom(&out, s); err != nil {
 		t.Fatal(err)
 	}
-	_, got, _ := strings.Cut(out.String(), "CROSSING")
-	want := `       TRACK  PERSON  LAYERS  PACKETS  BYTES   SHED  REPAIRED  LOST
-paris->lyon    TR_1   ann     0,1     100      1.0 kB  2     3         1
-paris->rennes  TR_1   ann     0       10       0 B     0     -         -
+	_, got, _ := strings.Cut(out.String(), "LINK")
+	want := `           TRACK  PUBLISHER  LAYERS  PACKETS  BYTES   SHED  REPAIRED  LOST
+paris->lyon    TR_1   ann        0,1     100      1.0 kB  2     3         1
+paris->rennes  TR_1   ann        0       10       0 B     0     -         -
 `
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
 }
 
-// After a drain the operator reads that this node, and no other, can be restarted.
+// After a drain, status reports that only the drained node can be restarted.
 func TestAdviceAfterDrain(t *testing.T) {
 	var out bytes.Buffer
 	printAdvice(&out, &adminpb.StatusResponse{RestartRisk: "lyon is draining", Nodes: []*adminpb.NodeStatus{

@@ -17,7 +17,7 @@ import (
 )
 
 func tokenCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "token", Short: "Make access tokens for clients"}
+	cmd := &cobra.Command{Use: "token", Short: "Create access tokens for clients"}
 	cmd.AddCommand(tokenCreateCommand())
 	return cmd
 }
@@ -36,15 +36,15 @@ func tokenCreateCommand() *cobra.Command {
 		Use:   "create",
 		Short: "Sign a token that lets one identity join one room",
 		Example: `  maille token create --room standup --identity ann                  # for maille dev
-  maille token create -c node.yaml --room standup --identity ann     # with a key of that file
-On a node, the key is that of its own configuration.`,
+  maille token create -c node.yaml --room standup --identity ann     # with a key from that file
+On a node, the key defaults to the one in the node's configuration.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if room == "" || identity == "" {
 				return fmt.Errorf("a token needs a room and an identity; try:  maille token create --room standup --identity ann")
 			}
-			if f := cmd.Flags(); file == "" && !f.Changed("key") && !f.Changed("secret") && isNode(installed) {
-				file = installed
+			if f := cmd.Flags(); file == "" && !f.Changed("key") && !f.Changed("secret") && isNode(installedConfig) {
+				file = installedConfig
 			}
 			if file != "" {
 				var err error
@@ -77,35 +77,35 @@ On a node, the key is that of its own configuration.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVarP(&file, "config", "c", "", "a node's configuration file, whose key signs")
-	f.StringVar(&key, "key", auth.DevKey, "API key that signs (the dev key works with maille dev only)")
-	f.StringVar(&secret, "secret", auth.DevSecret, "secret of the key")
+	f.StringVarP(&file, "config", "c", "", "node configuration file that contains the signing key")
+	f.StringVar(&key, "key", auth.DevKey, "API key to sign with (the default only works with maille dev)")
+	f.StringVar(&secret, "secret", auth.DevSecret, "API secret")
 	f.StringVar(&room, "room", "", "room the token is for")
-	f.StringVar(&identity, "identity", "", "who joins; unique in the room")
+	f.StringVar(&identity, "identity", "", "participant identity, unique in the room")
 	f.StringVar(&name, "name", "", "display name")
 	f.StringVar(&metadata, "metadata", "", "participant metadata")
-	f.StringVar(&regions, "regions", "", "the only regions that may serve the room, separated by commas")
+	f.StringVar(&regions, "regions", "", "comma-separated list of the regions that may serve the room")
 	f.DurationVar(&ttl, "ttl", auth.DefaultTTL, "how long the token is valid")
-	f.BoolVar(&admin, "admin", false, "may administer the room")
-	f.BoolVar(&phones, "phones", false, "may have the server call phones, and change its trunks")
-	f.BoolVar(&hidden, "hidden", false, "invisible to others")
-	f.BoolVar(&listenOnly, "listen-only", false, "may not publish")
-	f.BoolVar(&updateOwn, "update-own-metadata", false, "may change its own name, metadata and attributes")
+	f.BoolVar(&admin, "admin", false, "allow administering the room")
+	f.BoolVar(&phones, "phones", false, "allow placing SIP calls and managing SIP trunks")
+	f.BoolVar(&hidden, "hidden", false, "hide the participant from others")
+	f.BoolVar(&listenOnly, "listen-only", false, "do not allow publishing")
+	f.BoolVar(&updateOwn, "update-own-metadata", false, "allow the participant to change its own name, metadata and attributes")
 	f.BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }
 
-// installed is where the package puts a node's configuration.
-const installed = "/etc/maille/" + configFile
+// installedConfig is where the Debian package puts a node's configuration.
+const installedConfig = "/etc/maille/" + configFile
 
-// isNode reports whether a file is the configuration of a node with keys, or one that only its owner may read.
+// isNode reports whether file is a node configuration that contains API keys, or is unreadable for lack of permission.
 func isNode(file string) bool {
 	cfg, err := config.Read(file)
 	return err == nil && len(cfg.Keys) > 0 || errors.Is(err, fs.ErrPermission)
 }
 
-// keyOf returns a key and its secret from a node's configuration: the given key if named is true,
-// else the first.
+// keyOf returns an API key and its secret from a node's configuration: the given key if named is true, otherwise the
+// first key.
 func keyOf(file string, named bool, key string) (string, string, error) {
 	cfg, err := config.Load(file)
 	if errors.Is(err, fs.ErrPermission) {
@@ -116,14 +116,14 @@ func keyOf(file string, named bool, key string) (string, string, error) {
 	}
 	all := slices.Sorted(maps.Keys(cfg.Keys))
 	if len(all) == 0 {
-		return "", "", fmt.Errorf("%s has no keys; maille config check %s says how they are written", file, file)
+		return "", "", fmt.Errorf("%s contains no API keys; run `maille config check %s` to see the expected format", file, file)
 	}
 	if !named {
 		key = all[0]
 	}
 	secret, ok := cfg.Keys[key]
 	if !ok {
-		return "", "", fmt.Errorf("%s has no key %q; it has %s", file, key, strings.Join(all, ", "))
+		return "", "", fmt.Errorf("%s does not contain key %q; available keys: %s", file, key, strings.Join(all, ", "))
 	}
 	return key, secret, nil
 }
