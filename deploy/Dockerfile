@@ -7,18 +7,18 @@ COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -pgo=cmd/maille/node.pgo -o /maille ./cmd/maille
 
 FROM debian:bookworm-slim
-# ffmpeg records whole rooms; ca-certificates are for webhooks and S3; libcap2-bin has setcap.
+# ffmpeg is for composite recordings, ca-certificates for webhooks and S3, and libcap2-bin for setcap.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates ffmpeg libcap2-bin \
  && rm -rf /var/lib/apt/lists/* \
  && groupadd --gid 7880 maille \
  && useradd --uid 7880 --gid 7880 --home-dir /var/lib/maille --create-home maille
-# With turn.tls_port: 443 the program takes the right to ports below 1024, which its user does not have.
+# The file capability lets the unprivileged user bind ports below 1024, such as turn.tls_port: 443.
 RUN --mount=type=bind,from=build,source=/maille,target=/mnt/maille \
     install /mnt/maille /usr/bin/maille && setcap cap_net_bind_service=p /usr/bin/maille
 USER 7880:7880
 VOLUME /var/lib/maille
-# Run it with --network host: media needs the address that clients see, and each port as it is.
+# Run with --network host: media needs the address that clients see, and ports must not be remapped.
 EXPOSE 7880/tcp 7881/tcp 7882/udp 7883/udp 7884/tcp 7946/tcp 7946/udp
 ENTRYPOINT ["maille"]
 CMD ["serve", "-c", "/etc/maille/node.yaml"]

@@ -3,14 +3,14 @@ groups:
   - name: maille
     rules:
       - alert: MailleNodeDown
-        # Where an agent on the machine sends the metrics, a dead machine has no up: its metrics end.
+        # If an agent on the machine pushes the metrics, a dead machine never reports up == 0; its series just stop.
         expr: >-
           up{job="maille"} == 0
           or (last_over_time(maille_raft_quorum{job="maille"}[1h]) unless maille_raft_quorum{job="maille"}) * 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding"
           description: Its clients have reconnected to other nodes. Check the host, then the last log lines of the process.
 
       - alert: MailleLeaderless
@@ -18,7 +18,7 @@ groups:
         for: 20s
         labels: {severity: page}
         annotations:
-          summary: No node knows a Raft leader
+          summary: The cluster has no Raft leader
           description: >-
             Meetings continue, and new rooms open provisionally (without_quorum: serve).
             Run maille status on two nodes to see which voters are missing.
@@ -29,7 +29,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is cut off from the Raft leader"
-          description: Existing rooms work there, and new ones open provisionally. Check port 7884 between it and the leader.
+          description: Existing rooms on this node keep working, and new ones open provisionally. Check port 7884 between the node and the leader.
 
       - alert: MailleRaftGivenUp
         expr: maille_raft_failed == 1
@@ -44,7 +44,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "No link from {{ $labels.instance }} to {{ $labels.peer }}, which is alive according to gossip"
-          description: Media takes a way through a third node if there is one. Check UDP port 7883 between the two, and their certificates.
+          description: Media is routed through a third node if one is available. Check UDP port 7883 between the two nodes, and their certificates.
 
       - alert: MailleLinkLossy
         expr: maille_link_loss_ratio > 0.05 and rate(maille_link_datagrams_total{outcome="arrived"}[5m]) > 20
@@ -52,7 +52,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value | humanizePercentage }} of datagrams from {{ $labels.instance }} to {{ $labels.peer }} are lost"
-          description: Most lost packets are retransmitted. If the queue delay of the link is high too, the path is congested; else its quality is bad.
+          description: Most lost packets are retransmitted. If the link's queueing delay is also high, the path is congested; otherwise the path itself is lossy.
 
       - alert: MailleJoinFailures
         expr: >-
@@ -63,15 +63,15 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $value | humanizePercentage }} of joins fail at {{ $labels.instance }}"
-          description: The outcome failed is a fault of the node, see its log. unavailable means no node, no quorum or a full node.
+          description: The outcome "failed" means an error on the node; see its log. "unavailable" means that no node was available, there was no quorum, or the node was full.
 
       - alert: MailleJoinSlow
         expr: histogram_quantile(0.95, sum by (instance, le) (rate(maille_signal_join_duration_seconds_bucket[5m]))) > 2
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "One join in twenty takes more than 2 s at {{ $labels.instance }}"
-          description: Check the disk of the Raft leader and the round-trip time to it.
+          summary: "The 95th percentile join time exceeds 2 s at {{ $labels.instance }}"
+          description: Check the Raft leader's disk and the round-trip time to the leader.
 
       - alert: MailleDrops
         expr: >-
@@ -79,21 +79,21 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} drops {{ $value | humanize }} packets a second at {{ $labels.where }}: {{ $labels.reason }}"
-          description: With shed and late, the network path or the client is too slow. With queue_full and send, this host is.
+          summary: "{{ $labels.instance }} drops {{ $value | humanize }} packets per second at {{ $labels.where }}: {{ $labels.reason }}"
+          description: The reasons "shed" and "late" mean that the network path or the client is too slow. "queue_full" and "send" mean that this host is too slow.
 
       - alert: MailleWebhooksDropped
         expr: sum by (instance, reason) (increase(maille_webhooks_dropped_total[10m])) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has dropped events for a back end: {{ $labels.reason }}"
+          summary: "{{ $labels.instance }} has dropped webhook events: {{ $labels.reason }}"
           description: >-
-            The node's log says what the back end answered. With refused, check webhook.api_key and webhook.events; with
-            expired and full, the back end has not taken events for long.
+            The node's log shows the backend's response. If the reason is "refused", check webhook.api_key and webhook.events.
+            "expired" and "full" mean that the backend has not accepted events for a long time.
 
       - alert: MailleAuditIncomplete
         expr: increase(maille_audit_dropped_total[10m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: The audit log of {{ $labels.instance }} lacks lines
-          description: Meetings are not affected. Check whether the disk of audit.dir is full.
+          summary: The audit log of {{ $labels.instance }} is missing entries
+          description: Meetings are not affected. Check whether the disk that holds audit.dir is full.

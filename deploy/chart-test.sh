@@ -37,8 +37,8 @@ check() { # check TITLE FLAG...
 helm lint --strict --quiet deploy/helm/maille
 check "the defaults"
 check "TURN on port 443" --set config.turn.tls_port=443 --set 'turnDomain=$(HOST_NAME).nodes.example.org'
-check "beside MetalLB" --api-versions metallb.io/v1beta1 --set config.ports.gossip=7947
+check "with MetalLB" --api-versions metallb.io/v1beta1 --set config.ports.gossip=7947
 if helm template paris deploy/helm/maille --api-versions metallb.io/v1beta1 >/dev/null 2>&1; then
-	echo "chart-test: beside MetalLB the chart takes the port of its speakers"
+	echo "chart-test: the chart did not reject a gossip port that conflicts with MetalLB's speakers"
 	exit 1
 fi

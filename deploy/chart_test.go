@@ -17,7 +17,8 @@ import (
 	"maille/node/config"
 )
 
-// functions are those of Helm that the chart uses. JSON is YAML, too, and shows numbers as Helm does.
+// functions implements the Helm template functions that the chart uses. toYaml emits JSON, which is valid YAML and
+// formats numbers the way Helm does.
 var functions = template.FuncMap{
 	"toYaml": func(v any) (string, error) {
 		b, err := json.Marshal(v)
@@ -66,19 +67,19 @@ var functions = template.FuncMap{
 	},
 }
 
-// apis are those of the Kubernetes cluster.
+// apis lists the API versions that the Kubernetes cluster supports.
 type apis []string
 
 func (a apis) Has(name string) bool { return slices.Contains(a, name) }
 
 func number(v any) int {
-	if f, ok := v.(float64); ok { // as JSON has it
+	if f, ok := v.(float64); ok { // JSON numbers decode as float64
 		return int(f)
 	}
 	return v.(int)
 }
 
-// object is what the tests read of an object of Kubernetes.
+// object holds the fields of a Kubernetes object that the tests read.
 type object struct {
 	Kind     string
 	Metadata struct{ Name string }
@@ -139,7 +140,7 @@ type pod struct {
 	}
 }
 
-// decode reads YAML by the rules of JSON, which ignore case.
+// decode unmarshals YAML via JSON, which matches field names case-insensitively.
 func decode(b []byte, v any) error {
 	var tree any
 	if err := yaml.Unmarshal(b, &tree); err != nil {
@@ -152,7 +153,8 @@ func decode(b []byte, v any) error {
 	return json.Unmarshal(j, v)
 }
 
-// render returns the objects of the chart for a new release named paris, with changed values, or why Helm refuses it.
+// render renders the chart for a new release named paris, after applying change to the default values. It returns the
+// objects, or the error that Helm would report.
 func render(t *testing.T, change func(values map[string]any), in apis) (map[string]object, error) {
 	t.Helper()
 	text, err := os.ReadFile("helm/maille/values.yaml")
@@ -204,7 +206,7 @@ func configOf(t *testing.T, objects map[string]object) config.Config {
 	var environ, expand []string
 	for _, e := range objects["StatefulSet paris"].Spec.Template.Spec.Containers[0].Env {
 		value := e.Value + known[e.ValueFrom.FieldRef.FieldPath+e.ValueFrom.SecretKeyRef.Key]
-		value = strings.NewReplacer(expand...).Replace(value) // Kubernetes knows the variables above each
+		value = strings.NewReplacer(expand...).Replace(value) // Kubernetes expands references to earlier variables
 		expand = append(expand, "$("+e.Name+")", value)
 		environ = append(environ, e.Name+"="+value)
 	}
@@ -214,7 +216,7 @@ func configOf(t *testing.T, objects map[string]object) config.Config {
 	return cfg
 }
 
-// mounted returns the paths of the files that the nodes have from secrets.
+// mounted returns the paths that are mounted from secrets.
 func mounted(p pod) (paths []string) {
 	for _, v := range p.Volumes {
 		for _, m := range p.Containers[0].VolumeMounts {
@@ -232,8 +234,8 @@ func mounted(p pod) (paths []string) {
 	return paths
 }
 
-// The chart's nodes start with their configuration and variables, find each other, and have their own
-// certificates. Probes ask the ports where the node answers them, and a stop leaves time for a drain.
+// The chart's nodes get a valid configuration, can discover each other, and each have their own certificate. The probes
+// use the right ports, and the termination grace period leaves time for a drain.
 func TestChart(t *testing.T) {
 	objects, err := render(t, func(map[string]any) {}, nil)
 	if err != nil {
@@ -264,8 +266,8 @@ func TestChart(t *testing.T) {
 		}
 	}
 
-	if least := int(cfg.DrainS) + 30; p.TerminationGracePeriodSeconds < least {
-		t.Errorf("killed after %d s, and needs %d", p.TerminationGracePeriodSeconds, least)
+	if required := int(cfg.DrainS) + 30; p.TerminationGracePeriodSeconds < required {
+		t.Errorf("killed after %d s, and needs %d", p.TerminationGracePeriodSeconds, required)
 	}
 	if live := c.LivenessProbe.HTTPGet; fmt.Sprintf("%s:%v", live.Host, live.Port) != cfg.Admin || live.Path != "/livez" {
 		t.Errorf("liveness: %+v", live)
@@ -302,7 +304,7 @@ func TestChart(t *testing.T) {
 	}
 }
 
-// A TURN server on port 443 has a certificate, a name for each node, and the right to that port.
+// A TURN server on port 443 gets a certificate, a per-node host name, and the capability to bind that port.
 func TestChartWithTURN(t *testing.T) {
 	turn := func(values map[string]any) {
 		values["config"].(map[string]any)["turn"] = map[string]any{"tls_port": 443}
@@ -328,8 +330,8 @@ func TestChartWithTURN(t *testing.T) {
 	}
 }
 
-// Beside MetalLB, which has the port for gossip too, a new release needs another one.
-func TestChartBesideMetalLB(t *testing.T) {
+// MetalLB also uses the default gossip port, so a new release in the same cluster must choose another one.
+func TestChartWithMetalLB(t *testing.T) {
 	in := apis{"metallb.io/v1beta1"}
 	if _, err := render(t, func(map[string]any) {}, in); err == nil || !strings.Contains(err.Error(), "--set config.ports.gossip=7947") {
 		t.Error(err)

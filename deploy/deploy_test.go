@@ -1,4 +1,5 @@
-// Package deploy_test checks the files in this folder, and the pages about them, against the settings, ports and alerts of the program.
+// Package deploy_test checks that the files in this directory, and their documentation, match the program's settings,
+// ports and alerts.
 package deploy_test
 
 import (
@@ -23,7 +24,7 @@ func read(t *testing.T, path string) string {
 	return string(b)
 }
 
-// find returns the first groups of all matches.
+// find returns the first capture group of every match, sorted and deduplicated.
 func find(pattern, text string) (out []string) {
 	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
 		out = append(out, m[1])
@@ -32,7 +33,7 @@ func find(pattern, text string) (out []string) {
 	return slices.Compact(out)
 }
 
-// Every alert has an entry in the runbook, and every entry an alert.
+// Every alert has a runbook entry, and every runbook entry has an alert.
 func TestRunbook(t *testing.T) {
 	alerts := find(`(?m)^ *- alert: (\w+)$`, read(t, "alerts.yaml"))
 	entries := find(`(?m)^### (\w+)$`, read(t, "../docs/operate.md"))
@@ -41,7 +42,7 @@ func TestRunbook(t *testing.T) {
 	}
 }
 
-// The image and the page name the ports that a node opens.
+// The Dockerfile and docs/mesh.md list exactly the ports that a node opens.
 func TestPorts(t *testing.T) {
 	p := config.Default().Ports
 	var want []string
@@ -73,7 +74,7 @@ func TestPorts(t *testing.T) {
 	}
 }
 
-// Settings that the pages for operators name in code exist, with their sections.
+// Every setting mentioned in the operator docs exists and is written with its section prefix.
 func TestSettings(t *testing.T) {
 	keys := make(map[string]bool)
 	for _, f := range config.Fields() {
@@ -99,7 +100,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// systemd finds no mistake in the unit.
+// The unit file passes systemd-analyze verify.
 func TestService(t *testing.T) {
 	unit := read(t, "maille.service")
 	cfg := config.Default()
@@ -113,7 +114,7 @@ func TestService(t *testing.T) {
 	if err != nil {
 		t.Skip("systemd-analyze is not installed")
 	}
-	// The program is not installed here.
+	// Substitute another binary, because maille is not installed here.
 	file := filepath.Join(t.TempDir(), "maille.service")
 	if err := os.WriteFile(file, []byte(strings.ReplaceAll(unit, "/usr/bin/maille", "/bin/true")), 0o600); err != nil {
 		t.Fatal(err)

@@ -116,7 +116,7 @@ obey() { # obey COMMAND: types it, and as long as it fails, first what its messa
 		if kill -0 $issuer 2>/dev/null || wait $issuer; then return; fi
 		last=$advice
 		advice=$(sed -n 's/.*  \(maille .*\)/\1/p' said | tail -1)
-		[ -n "$advice" ] && [ "$advice" != "$last" ] || { echo "install-test: this message does not help"; exit 1; }
+		[ -n "$advice" ] && [ "$advice" != "$last" ] || { echo "install-test: this error does not suggest a new command to run"; exit 1; }
 		printf '$ %s\n' "$advice"
 		eval "$advice"
 	done
@@ -164,7 +164,7 @@ for at in "${!names[@]}"; do
 	grep -qx ActiveState=inactive said && grep -qx Result=success said
 	ssh "root@$at" "$(sed -n 's/.*to remove it: //p' said)"
 	left=$(ssh "root@$at" 'systemctl --failed --no-legend; find / -xdev -name "*maille*" -not -path "/root/*"')
-	[ -z "$left" ] || { echo "install-test: after a purge there is still $left"; exit 1; }
+	[ -z "$left" ] || { echo "install-test: the purge left behind: $left"; exit 1; }
 done
 
 title "the released version by hand"
@@ -180,4 +180,4 @@ eval "$(block '## Upgrade')"
 serving
 all 'dpkg-query --show maille; readlink /proc/$(systemctl show --property MainPID --value maille)/exe; systemctl stop maille' | tee said
 [ "$(grep -c '0\.2\.0$' said)" = 3 ] && [ "$(grep -cx '/usr/bin/maille' said)" = 3 ]
-echo "install-test: three machines are a mesh, installed and upgraded"
+echo "install-test: installed and upgraded a mesh of three machines"

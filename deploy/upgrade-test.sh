@@ -19,6 +19,6 @@ bin/maille bench run upgrade --older "$old/maille" --out bench/out/upgrade || co
 case $code in
 0) ;;
 3) echo "upgrade-test: skipped" ;;
-4) echo "upgrade-test: nobody and no room was lost; the times mean little, because this machine is busy" ;;
+4) echo "upgrade-test: no participants or rooms were lost; the timings are unreliable because this machine is busy" ;;
 *) exit $code ;;
 esac

@@ -1,6 +1,6 @@
 # Three regions on one Linux machine, as containers:  docker compose -f deploy/compose/compose.yaml up
-# The first container makes keys, certificates and configurations, and prints where to join.
-# Clients on other machines need their real address: ADDRESS=192.0.2.10 docker compose ... up
+# The setup container generates keys, certificates and configuration files, and prints the meeting URLs.
+# For clients on other machines, set the host's real address: ADDRESS=192.0.2.10 docker compose ... up
 name: maille
 
 x-node: &node
@@ -13,7 +13,7 @@ x-node: &node
   depends_on:
     setup: {condition: service_completed_successfully}
   restart: unless-stopped
-  # drain_s, 25 s, and 30 s to close
+  # drain_s (25 s) plus 30 s to shut down
   stop_grace_period: 60s
 
 services:

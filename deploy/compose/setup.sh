@@ -54,7 +54,7 @@ END
 done
 
 echo
-echo "Open one in each of two tabs, when all nodes are up:"
+echo "Once all nodes are up, open two of these URLs in separate tabs:"
 i=$from
 for region in $regions; do
 	token=$(maille token create -c "$region/node.yaml" --room demo --identity "$region")

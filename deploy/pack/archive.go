@@ -21,28 +21,28 @@ import (
 
 // file is one file of a package.
 type file struct {
-	path string // in the package, without a leading slash
-	from string // in the repository, or an absolute path; unused if text is set
+	path string // path in the package, without a leading slash
+	from string // source path, absolute or relative to the repository; unused if text is set
 	text string
 	mode int64
 }
 
-// made is the time of all files, so that packages of the same content are equal: tar has no "none".
-var made = time.Unix(0, 0)
+// modTime is the modification time of all files. Tar requires one, and a fixed value makes packages reproducible.
+var modTime = time.Unix(0, 0)
 
-// archive returns a compressed tar of files, with the folders above them. All belong to root.
+// archive returns a gzipped tar of files and their parent directories, all owned by root.
 func archive(root string, files []file) ([]byte, error) {
 	var out bytes.Buffer
 	z := gzip.NewWriter(&out)
 	t := tar.NewWriter(z)
-	folders := make(map[string]bool)
+	dirs := make(map[string]bool)
 	for _, f := range files {
 		for i := range f.path {
-			if f.path[i] != '/' || folders[f.path[:i]] {
+			if f.path[i] != '/' || dirs[f.path[:i]] {
 				continue
 			}
-			folders[f.path[:i]] = true
-			if err := t.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: f.path[:i] + "/", Mode: 0o755, ModTime: made}); err != nil {
+			dirs[f.path[:i]] = true
+			if err := t.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: f.path[:i] + "/", Mode: 0o755, ModTime: modTime}); err != nil {
 				return nil, err
 			}
 		}
@@ -56,7 +56,7 @@ func archive(root string, files []file) ([]byte, error) {
 				return nil, err
 			}
 		}
-		if err := t.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: f.path, Mode: f.mode, Size: int64(len(b)), ModTime: made}); err != nil {
+		if err := t.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: f.path, Mode: f.mode, Size: int64(len(b)), ModTime: modTime}); err != nil {
 			return nil, err
 		}
 		if _, err := t.Write(b); err != nil {
@@ -67,11 +67,11 @@ func archive(root string, files []file) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// manual has the pages of docs, and the files for operators that they name.
-func manual(folder string) []file {
+// manual returns the manual pages and the deployment files that they link to, placed under dir.
+func manual(dir string) []file {
 	var out []file
 	for _, name := range docs.Names() {
-		out = append(out, file{path: path.Join(folder, name+".md"), mode: 0o644, text: docs.Page(name, func(text, to string) string {
+		out = append(out, file{path: path.Join(dir, name+".md"), mode: 0o644, text: docs.Page(name, func(text, to string) string {
 			shipped, ok := strings.CutPrefix(to, "../deploy/")
 			switch {
 			case ok:
@@ -86,13 +86,13 @@ func manual(folder string) []file {
 		"deploy/maille.yaml", "deploy/alerts.yaml", "deploy/grafana/maille.json",
 		"deploy/proxy/Caddyfile", "deploy/proxy/nginx.conf", "deploy/proxy/haproxy.cfg", "deploy/proxy/traefik.yaml",
 	} {
-		out = append(out, file{path: path.Join(folder, strings.TrimPrefix(from, "deploy/")), from: from, mode: 0o644})
+		out = append(out, file{path: path.Join(dir, strings.TrimPrefix(from, "deploy/")), from: from, mode: 0o644})
 	}
 	return out
 }
 
-// completions are the scripts by which shells complete commands of maille. They ask the program itself, so that its
-// name is all that they need to know.
+// completions returns the shell completion scripts for maille. They query the program at run time, so generating them
+// only requires its name.
 func completions(bash, zsh, fish string) ([]file, error) {
 	maille := &cobra.Command{Use: "maille"}
 	var out []file
@@ -113,7 +113,8 @@ func completions(bash, zsh, fish string) ([]file, error) {
 	return out, nil
 }
 
-// tarball has the program and what an operator needs on any Linux, in one folder.
+// tarball returns an archive with the binary and everything an operator needs on any Linux distribution, in one
+// directory.
 func tarball(root, binary, arch, version string) ([]byte, error) {
 	top := fmt.Sprintf("maille-%s-linux-%s", version, arch)
 	files := []file{

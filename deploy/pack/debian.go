@@ -8,14 +8,14 @@ import (
 	"strings"
 )
 
-// debianVersion drops the v, and makes a version with a hyphen, which for Go is before the release, the same
-// for Debian: there a hyphen would begin the packager's own revision.
+// debianVersion converts a Go version to a Debian version. It drops the leading v and replaces hyphens with tildes,
+// Debian's marker for pre-releases; in Debian a hyphen would start the package revision.
 func debianVersion(version string) string {
 	return strings.ReplaceAll(strings.TrimPrefix(version, "v"), "-", "~")
 }
 
-// After the installation the node does not run yet, because it needs a name and certificates. An upgrade does
-// not restart it either: machines that upgrade at the same time would all throw their clients out.
+// Installing does not start the node, because it first needs a name and certificates. Upgrading does not restart it
+// either: machines that upgrade at the same time would all disconnect their clients.
 const postinst = `#!/bin/sh
 set -e
 if [ "$1" = configure ]; then
@@ -25,22 +25,22 @@ if [ "$1" = configure ]; then
 		install -d -m 750 -g maille /etc/maille
 		(umask 027 && maille config sample >/etc/maille/node.yaml)
 		chgrp maille /etc/maille/node.yaml
-		echo "maille: this machine is no node yet. Install maille on a machine that stays none, too, such as your own, and type there"
-		echo "maille: for a new mesh:     maille node token paris-1 lyon-1 marseille-1 --first -c mesh.yaml"
-		echo "maille: for one that runs:  maille node token lyon-2 -c mesh.yaml"
-		echo "maille: Then type here what that prints. In /usr/share/doc/maille/mesh.md are all steps."
+		echo "maille: this machine is not a node yet. Also install maille on a machine that will not be a node, such as your workstation, and run there"
+		echo "maille: for a new mesh:        maille node token paris-1 lyon-1 marseille-1 --first -c mesh.yaml"
+		echo "maille: for an existing mesh:  maille node token lyon-2 -c mesh.yaml"
+		echo "maille: Then run the command that it prints on this machine. See /usr/share/doc/maille/mesh.md for all the steps."
 	fi
 	if [ -d /run/systemd/system ]; then
 		systemctl daemon-reload
-		sysctl --quiet --load /usr/lib/sysctl.d/50-maille.conf 2>/dev/null || true # containers may not
+		sysctl --quiet --load /usr/lib/sysctl.d/50-maille.conf 2>/dev/null || true # not permitted in some containers
 		if systemctl --quiet is-active maille; then
-			echo "maille: the node runs the old version until: systemctl restart maille"
+			echo "maille: the node keeps running the old version until you run: systemctl restart maille"
 		fi
 	fi
 fi
 `
 
-// Stopping moves the clients to other nodes first.
+// Stopping the service first moves its clients to other nodes.
 const prerm = `#!/bin/sh
 set -e
 if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
@@ -48,17 +48,17 @@ if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
 fi
 `
 
-// What a node has of its own stays after a purge: a mesh's keys and recordings are nothing to lose by accident.
+// Purging keeps the node's own files, so that keys and recordings are not lost by accident.
 const postrm = `#!/bin/sh
 set -e
 if [ "$1" = purge ]; then
 	for dir in /etc/maille /var/lib/maille /var/log/maille; do
-		[ ! -d "$dir" ] || rmdir "$dir" 2>/dev/null || echo "maille: $dir stays, with the keys and data of the node; to remove it: rm -r $dir"
+		[ ! -d "$dir" ] || rmdir "$dir" 2>/dev/null || echo "maille: kept $dir, which contains the node's keys and data; to remove it: rm -r $dir"
 	done
 fi
 `
 
-// debianPackage returns a .deb: an ar archive of the format's version, control files and content (deb(5)).
+// debianPackage returns a .deb: an ar archive of the format version, the control files and the data (deb(5)).
 func debianPackage(root, binary, arch, version string) ([]byte, error) {
 	program, err := os.Stat(binary)
 	if err != nil {
@@ -88,11 +88,11 @@ Depends: passwd
 Recommends: ca-certificates, ffmpeg
 Section: net
 Priority: optional
-Description: media mesh for video meetings
+Description: distributed WebRTC SFU for video meetings
  Nodes in every region serve the participants near them and relay tracks to each
  other, so that one meeting spans regions. Clients speak the LiveKit protocol.
  .
- ffmpeg is needed on nodes that record whole rooms.
+ ffmpeg is required on nodes that make composite recordings of rooms.
 `, debianVersion(version), arch, program.Size()/1024)},
 		{path: "postinst", text: postinst, mode: 0o755},
 		{path: "prerm", text: prerm, mode: 0o755},
@@ -107,7 +107,7 @@ Description: media mesh for video meetings
 		name string
 		data []byte
 	}{{"debian-binary", []byte("2.0\n")}, {"control.tar.gz", control}, {"data.tar.gz", data}} {
-		// Name, time, owner, group, mode, size and an end mark; each member begins at an even place.
+		// The ar header: name, time, owner, group, mode, size and terminator. Each member starts at an even offset.
 		fmt.Fprintf(&out, "%-16s%-12d%-6d%-6d%-8o%-10d`\n", m.name, 0, 0, 0, 0o100644, len(m.data))
 		out.Write(m.data)
 		if len(m.data)%2 == 1 {

@@ -1,5 +1,5 @@
-// Command pack writes the tarball and the Debian package of a build of maille: make package. The same
-// program and version always make the same bytes.
+// Command pack builds the release tarball and Debian package from a maille binary. It is run by make package. The
+// output is reproducible: the same binary and version always produce the same bytes.
 package main
 
 import (
@@ -11,11 +11,11 @@ import (
 )
 
 func main() {
-	binary := flag.String("binary", "", "the program, built for linux and -arch")
-	arch := flag.String("arch", "", "its architecture, as Go names it, which is also Debian's name: amd64 or arm64")
-	version := flag.String("version", "", "the version that the program prints")
-	root := flag.String("root", ".", "the root of the repository")
-	out := flag.String("out", "bin", "folder to write to")
+	binary := flag.String("binary", "", "path of the maille binary, built for Linux and -arch")
+	arch := flag.String("arch", "", "architecture of the binary, named the same in Go and Debian: amd64 or arm64")
+	version := flag.String("version", "", "version that the binary reports")
+	root := flag.String("root", ".", "repository root")
+	out := flag.String("out", "bin", "output directory")
 	flag.Parse()
 	if err := pack(*root, *binary, *arch, *version, *out); err != nil {
 		fmt.Fprintln(os.Stderr, "pack:", err)
@@ -23,13 +23,14 @@ func main() {
 	}
 }
 
-// versions are those that Go gives a build: v1.2.3, with a time and a commit between releases.
-var versions = regexp.MustCompile(`^v[0-9]+\.[0-9]+\.[0-9]+[-+.0-9A-Za-z]*$`)
+// versionPattern matches the versions that Go stamps on a build: v1.2.3, followed by a timestamp and commit between
+// releases.
+var versionPattern = regexp.MustCompile(`^v[0-9]+\.[0-9]+\.[0-9]+[-+.0-9A-Za-z]*$`)
 
 // pack writes both packages and prints their paths.
 func pack(root, binary, arch, version, out string) error {
-	if !versions.MatchString(version) {
-		return fmt.Errorf("the program has no version but %q, since it was not built in a clone of the repository; name one:  make package VERSION=v1.2.3", version)
+	if !versionPattern.MatchString(version) {
+		return fmt.Errorf("the binary reports version %q because it was not built in a clone of the repository; specify a version with:  make package VERSION=v1.2.3", version)
 	}
 	for _, p := range []struct {
 		name string

@@ -20,8 +20,8 @@ const (
 	version = "v1.2.3-rc.1"
 )
 
-// program writes a file that stands for the program.
-func program(t *testing.T) string {
+// fakeBinary writes a stand-in for the maille binary and returns its path.
+func fakeBinary(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "maille")
 	if err := os.WriteFile(path, []byte("#!/bin/sh\necho an odd number\n"), 0o755); err != nil {
@@ -30,8 +30,8 @@ func program(t *testing.T) string {
 	return path
 }
 
-// completing returns a folder with a program maille that knows one command.
-func completing(t *testing.T) string {
+// completionStubDir returns a directory with a stub maille that completes one command.
+func completionStubDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "maille"), []byte("#!/bin/sh\n[ \"$1 $2\" = '__complete st' ] && printf 'status\\n:4\\n'\n"), 0o755); err != nil {
@@ -40,7 +40,7 @@ func completing(t *testing.T) string {
 	return dir
 }
 
-// contents returns the files of a compressed tar with their modes.
+// contents returns the names and modes of the files in a gzipped tar.
 func contents(t *testing.T, b []byte) map[string]int64 {
 	t.Helper()
 	z, err := gzip.NewReader(bytes.NewReader(b))
@@ -60,9 +60,9 @@ func contents(t *testing.T, b []byte) map[string]int64 {
 	}
 }
 
-// Both packages have the program and the service, and are the same bytes each time.
+// Both packages are reproducible, and the tarball contains the binary and the systemd unit.
 func TestPack(t *testing.T) {
-	binary := program(t)
+	binary := fakeBinary(t)
 	var packages [][]byte
 	for range 2 {
 		out := t.TempDir()
@@ -87,14 +87,14 @@ func TestPack(t *testing.T) {
 	}
 }
 
-// dpkg reads the package, whose files are where the service looks for them.
+// dpkg can read the package, and its files are at the paths that the systemd unit expects.
 func TestDebianPackage(t *testing.T) {
 	dpkg, err := exec.LookPath("dpkg-deb")
 	if err != nil {
 		t.Skip("dpkg-deb is not installed")
 	}
 	out := t.TempDir()
-	if err := pack(root, program(t), "amd64", version, out); err != nil {
+	if err := pack(root, fakeBinary(t), "amd64", version, out); err != nil {
 		t.Fatal(err)
 	}
 	deb := filepath.Join(out, "maille_1.2.3~rc.1_amd64.deb")
@@ -113,7 +113,7 @@ func TestDebianPackage(t *testing.T) {
 	if info, err := os.Stat(filepath.Join(out, strings.Fields(start)[0])); err != nil || info.Mode() != 0o755 {
 		t.Errorf("the service starts %s: %v", strings.Fields(start)[0], err)
 	}
-	// Links of the pages lead to what is in the package.
+	// Links in the manual point to files in the package.
 	manual := filepath.Join(out, "usr/share/doc/maille")
 	pages, err := house.Pages(manual)
 	if err != nil || len(pages) < 5 {
@@ -125,12 +125,12 @@ func TestDebianPackage(t *testing.T) {
 	}) {
 		t.Error(wrong)
 	}
-	// bash completes the commands of what it finds as maille.
+	// The bash completion script queries the maille that is on PATH.
 	bash := exec.Command("bash", "-c", `compopt() { :; }; _init_completion() { words=("${COMP_WORDS[@]}") cword=$COMP_CWORD cur=${words[cword]} prev=${words[cword-1]}; }
 . usr/share/bash-completion/completions/maille; COMP_WORDS=(maille st) COMP_CWORD=1 COMP_LINE="maille st" COMP_POINT=9 COMP_TYPE=9
 __start_maille; echo "${COMPREPLY[@]}"`)
 	bash.Dir = out
-	bash.Env = append(os.Environ(), "PATH="+completing(t)+":"+os.Getenv("PATH"))
+	bash.Env = append(os.Environ(), "PATH="+completionStubDir(t)+":"+os.Getenv("PATH"))
 	if b, err := bash.CombinedOutput(); err != nil || strings.TrimSpace(string(b)) != "status" {
 		t.Errorf("bash completes maille st: %v, %s", err, b)
 	}
@@ -149,7 +149,7 @@ __start_maille; echo "${COMPREPLY[@]}"`)
 }
 
 func TestPackNeedsVersion(t *testing.T) {
-	err := pack(root, program(t), "amd64", "(devel)", t.TempDir())
+	err := pack(root, fakeBinary(t), "amd64", "(devel)", t.TempDir())
 	if err == nil || !strings.Contains(err.Error(), "VERSION=") {
 		t.Error(err)
 	}

@@ -1,7 +1,7 @@
-# HTTPS in front of the nodes of one region: a file for Traefik's file provider. meet.example.org resolves to the nearest
-# region, paris.example.org always to this one; set public_url: wss://paris.example.org on its nodes. Media does not pass
-# here. websecure and letsencrypt are the names of an entry point and a certificate resolver of your static configuration.
-# Save it as /etc/traefik/dynamic/maille.yaml, for example: Traefik takes a traefik.yaml for that static configuration.
+# HTTPS reverse proxy for the nodes of one region, for Traefik's file provider. meet.example.org resolves to the nearest region,
+# and paris.example.org always to this one; set public_url: wss://paris.example.org on its nodes. Media bypasses the proxy.
+# websecure and letsencrypt are the names of an entry point and a certificate resolver in your static configuration.
+# Save this as /etc/traefik/dynamic/maille.yaml, for example; Traefik reads a file named traefik.yaml as static configuration.
 http:
   routers:
     maille:
@@ -12,7 +12,7 @@ http:
       middlewares: [maille]
   middlewares:
     maille:
-      retry: {attempts: 4} # at another node, until the check has noticed that one has failed
+      retry: {attempts: 4} # retry on another node until the health check detects the failure
   services:
     maille:
       loadBalancer:

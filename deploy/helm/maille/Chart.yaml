@@ -1,5 +1,5 @@
 apiVersion: v2
 name: maille
-description: The nodes of one region of a media mesh for video meetings
+description: One region of maille, a distributed WebRTC SFU for video meetings
 type: application
 version: 0.1.0

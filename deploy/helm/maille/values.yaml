@@ -1,23 +1,23 @@
-# One release is one region; its name begins the names of its nodes:  helm install paris deploy/helm/maille
-# docs/mesh.md has the commands that make the two secrets.
+# Install one release per region. Node names are prefixed with the release name:  helm install paris deploy/helm/maille
+# See docs/mesh.md for the commands that create the two secrets.
 
-# The image that deploy/Dockerfile makes.
+# The image built from deploy/Dockerfile.
 image: registry.example.org/maille:latest
 
-# Each node takes a machine of its own, because all use the same ports. A cluster needs three nodes in all.
+# Each node needs its own machine, because all nodes use the same host ports. A cluster needs three nodes in total.
 replicas: 3
 
-# Gossip addresses of nodes in other regions. The nodes of this release find each other.
+# Gossip addresses of nodes in other regions. The nodes of this release discover each other automatically.
 seeds: []
 
-# By which address clients and other nodes reach a node: $(HOST_IP) is the machine's address in Kubernetes.
-# Where clients need another one, use a name in DNS, such as $(HOST_NAME).nodes.example.org.
+# The address at which clients and other nodes reach a node. $(HOST_IP) is the machine's address in Kubernetes.
+# If clients need a different address, use a DNS name, such as $(HOST_NAME).nodes.example.org.
 advertise: $(HOST_IP)
 
 # Secret with ca.crt, and NODE.crt and NODE.key for each node.
 certsSecret: maille-certs
 
-# For config.turn.tls_port: the name by which clients reach the TURN server of a node, such as
+# Required with config.turn.tls_port: the host name at which clients reach each node's TURN server, such as
 # $(HOST_NAME).nodes.example.org, and a secret of type kubernetes.io/tls with a certificate for these names.
 turnDomain: ""
 turnSecret: maille-turn
@@ -30,7 +30,7 @@ config:
   cluster: maille
   region: paris
   bootstrap_expect: 3
-  # How many seconds the clients of a node may take to move to other nodes before it stops.
+  # Seconds that a stopping node may take to migrate its clients to other nodes.
   drain_s: 120
   admin: 127.0.0.1:6789
   ports:
@@ -39,11 +39,11 @@ config:
     media_udp: 7882
     link: 7883
     cluster: 7884
-    # gossip: 7946, which MetalLB's speakers have too. Only a region that is new can take another one.
-  # 443 passes nearly every firewall; 0 means no TURN server.
+    # gossip defaults to 7946, which MetalLB's speakers also use. It can only be changed for a new region.
+  # Almost every firewall allows port 443. 0 disables the TURN server.
   turn: {tls_port: 0}
 
-# The Raft log, and recordings that do not go to S3. Take a class of local disks.
+# Storage for the Raft log and for recordings that are not uploaded to S3. Use a storage class backed by local disks.
 storage:
   className: ""
   size: 20Gi

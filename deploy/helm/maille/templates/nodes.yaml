@@ -2,7 +2,7 @@
 {{- $turn := .Values.config.turn | default dict }}
 {{- $gossip := get $ports "gossip" | default 7946 }}
 {{- if and .Release.IsInstall (not (get $ports "gossip")) (.Capabilities.APIVersions.Has "metallb.io/v1beta1") }}
-{{- fail "MetalLB is in this cluster, and its speakers have port 7946 on their machines. Choose another one for gossip:  --set config.ports.gossip=7947  or 7946 if they run on other machines" }}
+{{- fail "MetalLB is installed in this cluster, and its speakers use port 7946 on their hosts. Choose another gossip port:  --set config.ports.gossip=7947  or set it to 7946 if the speakers run on other hosts" }}
 {{- end }}
 {{- $low := false }}
 {{- range list $ports.signal $ports.ice_tcp $ports.media_udp (get $turn "udp_port") (get $turn "tcp_port") (get $turn "tls_port") }}
@@ -15,9 +15,9 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.replicas }}
-  # The first nodes of a new cluster are ready when they have found each other, so all start at once.
+  # The first nodes of a new cluster only become ready once they have found each other, so start them in parallel.
   podManagementPolicy: Parallel
-  # An upgrade replaces one node at a time, and goes on when it has been ready for this long.
+  # An upgrade replaces one node at a time, and continues once that node has been ready for this long.
   minReadySeconds: 15
   selector:
     matchLabels: {app: maille, release: {{ .Release.Name }}}
@@ -30,8 +30,8 @@ spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       enableServiceLinks: false
-      # When Kubernetes tells a node to stop, the node moves its clients to other nodes, for at most
-      # drain_s, and closes within 30 s.
+      # On termination, a node takes up to drain_s to move its clients to other nodes, and then
+      # up to 30 s to shut down.
       terminationGracePeriodSeconds: {{ add .Values.config.drain_s 30 }}
       securityContext:
         runAsNonRoot: true
@@ -54,7 +54,7 @@ spec:
             - {name: MAILLE_KEYS, valueFrom: {secretKeyRef: {name: {{ .Values.settingsSecret }}, key: keys}}}
             - {name: MAILLE_GOSSIP_KEYS, valueFrom: {secretKeyRef: {name: {{ .Values.settingsSecret }}, key: gossip_keys}}}
 {{- if get $turn "tls_port" }}
-            - {name: MAILLE_TURN_DOMAIN, value: {{ required "turnDomain is missing, the name of each node for its TURN server, for example:  --set 'turnDomain=$(HOST_NAME).nodes.example.org'" .Values.turnDomain | quote }}}
+            - {name: MAILLE_TURN_DOMAIN, value: {{ required "turnDomain is required for TURN over TLS. Set it to the host name of each node, for example:  --set 'turnDomain=$(HOST_NAME).nodes.example.org'" .Values.turnDomain | quote }}}
             - {name: MAILLE_TURN_CERT, value: /etc/maille/turn/tls.crt}
             - {name: MAILLE_TURN_KEY, value: /etc/maille/turn/tls.key}
 {{- end }}
@@ -71,12 +71,12 @@ spec:
             - {name: turn-{{ $name }}, containerPort: {{ . }}, protocol: {{ $protocol }}}
 {{- end }}
 {{- end }}
-          # Only the process itself counts here: restarting nodes because others are missing makes it worse.
+          # Checks only the process itself: restarting a node because others are down would make an outage worse.
           livenessProbe:
             httpGet: {host: 127.0.0.1, port: {{ splitList ":" .Values.config.admin | last }}, path: /livez}
             periodSeconds: 10
             failureThreshold: 6
-          # Whether the node takes new clients.
+          # Checks whether the node accepts new clients.
           readinessProbe:
             httpGet: {port: signal, path: /readyz}
             periodSeconds: 5
@@ -84,7 +84,7 @@ spec:
           securityContext:
             readOnlyRootFilesystem: true
 {{- if $low }}
-            # The program's file in the image has the right to ports below 1024, and only such programs can take it.
+            # The binary in the image has a file capability for ports below 1024, and only binaries with it can use those ports.
             allowPrivilegeEscalation: true
             capabilities: {drop: [ALL], add: [NET_BIND_SERVICE]}
 {{- else }}

@@ -8,7 +8,7 @@ spec:
   ports:
     - {name: signal, port: {{ .Values.config.ports.signal }}, targetPort: signal}
 ---
-# By this name the nodes find each other while none of them is ready.
+# Headless service through which the nodes discover each other before any of them is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -20,7 +20,7 @@ spec:
   ports:
     - {name: gossip, port: {{ get .Values.config.ports "gossip" | default 7946 }}, targetPort: gossip}
 ---
-# Draining machines takes one node at a time.
+# Evict only one node at a time when machines are drained.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
