@@ -11,20 +11,20 @@ import (
 	roompb "maille/proto/room"
 )
 
-// A participant can store blobs for others to fetch, such as the schemas of its data tracks. They
-// stay on its node, and are dropped when it leaves. Sizes are in bytes.
+// A participant can store blobs for other participants to fetch, such as the schemas of its data tracks. Blobs are kept
+// on the participant's node and are dropped when it leaves. Sizes are in bytes.
 const (
 	maxBlobs     = 64
 	maxBlobKey   = 1 << 10
-	maxBlob      = 64_000    // as on LiveKit's server
-	maxBlobBytes = 256 << 10 // of one participant, keys and contents
-	// maxRequests limits the requests of one participant to other nodes at one time.
+	maxBlob      = 64_000    // same as LiveKit's server
+	maxBlobBytes = 256 << 10 // per participant, including keys
+	// maxRequests limits a participant's concurrent blob requests to other nodes.
 	maxRequests = 16
-	blobWithin  = 5 * time.Second
+	blobTimeout = 5 * time.Second
 )
 
 type blobs struct {
-	contents map[string][]byte // by the encoded key
+	contents map[string][]byte // by encoded key
 	bytes    int
 }
 
@@ -62,11 +62,11 @@ func (c *Client) StoreBlob(req *livekit.StoreDataBlobRequest) {
 	key, ok := blobKey(req.GetBlob().GetKey())
 	switch {
 	case !ok:
-		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, "a blob needs a key of at most 1 kB")
+		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, "a blob key is required and must be at most 1 kB")
 	case !c.p.Info().Permission.CanPublishData:
-		c.p.Answer(req, livekit.RequestResponse_NOT_ALLOWED, "the permission lacks canPublishData")
+		c.p.Answer(req, livekit.RequestResponse_NOT_ALLOWED, "the canPublishData permission is required")
 	case !c.blobs.put(key, req.Blob.Contents):
-		c.p.Answer(req, livekit.RequestResponse_LIMIT_EXCEEDED, "blobs have at most 64000 bytes each, and 64 of them 256 kB together")
+		c.p.Answer(req, livekit.RequestResponse_LIMIT_EXCEEDED, "blob limit exceeded: at most 64000 bytes per blob, 64 blobs, and 256 kB in total")
 	default:
 		c.p.Tell(&livekit.StoreDataBlobResponse{RequestId: req.RequestId, Key: req.Blob.Key})
 	}
@@ -78,7 +78,7 @@ func (c *Client) GetBlob(req *livekit.GetDataBlobRequest) {
 	m := h.roster.Get(req.GetParticipantIdentity())
 	switch {
 	case !ok:
-		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, "a blob has a key")
+		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, "a valid blob key is required")
 		return
 	case m == nil || m.Hidden || !c.p.Info().Permission.CanSubscribe:
 		c.p.Answer(req, livekit.RequestResponse_NOT_FOUND, "no such participant")
@@ -96,7 +96,7 @@ func (c *Client) GetBlob(req *livekit.GetDataBlobRequest) {
 		}
 	}
 	if waiting >= maxRequests {
-		c.p.Answer(req, livekit.RequestResponse_LIMIT_EXCEEDED, "too many requests at once")
+		c.p.Answer(req, livekit.RequestResponse_LIMIT_EXCEEDED, "too many concurrent blob requests")
 		return
 	}
 	h.lastRequest++
@@ -129,7 +129,7 @@ func (h *Hub) BlobAnswer(answer *roompb.BlobAnswer) {
 
 func (h *Hub) expireRequests(now time.Time) {
 	maps.DeleteFunc(h.requests, func(_ uint64, r blobRequest) bool {
-		late := now.Sub(r.at) > blobWithin
+		late := now.Sub(r.at) > blobTimeout
 		if late {
 			r.from.answerBlob(r.req, nil, false)
 		}

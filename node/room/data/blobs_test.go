@@ -12,7 +12,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func TestBlobsAreBounded(t *testing.T) {
 	var b blobs
 	if b.put("k", make([]byte, maxBlob+1)) || b.put(string(make([]byte, maxBlobKey+1)), nil) {
-		t.Error("took what is too large")
+		t.Error("accepted an oversized blob or key")
 	}
 	n := 0
 	for b.put(strconv.Itoa(n), make([]byte, maxBlob)) {
@@ -21,10 +21,10 @@ func TestBlobsAreBounded(t *testing.T) {
 	if n != 4 || b.bytes > maxBlobBytes {
 		t.Errorf("%d blobs, %d bytes", n, b.bytes)
 	}
-	// Another for the same key takes the place of the first.
+	// Storing a blob under an existing key replaces the old one.
 	for range 100 {
 		if !b.put("0", make([]byte, 10)) {
-			t.Fatal("no room for less")
+			t.Fatal("could not replace a blob with a smaller one")
 		}
 	}
 	if want := 3*(maxBlob+1) + 10 + 1; b.bytes != want {

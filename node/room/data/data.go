@@ -1,9 +1,9 @@
-// Package data carries packets, stored blobs and data tracks between the participants of a room.
+// Package data carries data packets, stored blobs and data tracks between the participants of a room.
 //
-// Packets pass the room's loop, as they are few. Reliable ones arrive once and in order, whatever
-// happens to the links (package delivery), and clients that resume get those that they missed.
-// Packets of data tracks do not pass the loop: it only decides their destinations. All functions
-// belong to the loop, except those that say otherwise.
+// Data packets go through the room's loop, since their rate is low. Reliable packets are delivered exactly once and in
+// order, even across link failures (see package delivery), and are replayed to clients that missed them while resuming.
+// Data track packets bypass the loop, which only computes their destinations. Unless documented otherwise, all
+// functions must be called from the room's loop.
 package data
 
 import (
@@ -27,52 +27,52 @@ import (
 	roompb "maille/proto/room"
 )
 
-// Hub is the data of a room on this node.
+// Hub routes the data packets, blobs and data tracks of one room on this node.
 type Hub struct {
 	node     exchange.Node
 	log      *slog.Logger
 	roster   *roster.Roster
 	exchange *exchange.Exchange
-	// introduce tells the clients here of a participant, before its first data arrives.
+	// introduce announces a participant to the local clients before its first data packet is delivered.
 	introduce func(identity string)
 
-	clients map[string]*Client            // by identity
-	others  map[string]func(*roompb.Data) // participants here without a client, by identity
-	recent  *delivery.Recent
-	resent  atomic.Uint64 // duplicate packets
+	clients   map[string]*Client            // by identity
+	listeners map[string]func(*roompb.Data) // local participants without a client, by identity
+	recent    *delivery.Recent
+	resent    atomic.Uint64 // count of duplicate packets
 
-	answers map[string]func(*livekit.RpcResponse) // to the server's RPC requests, by their id
+	answers map[string]func(*livekit.RpcResponse) // response handlers for server RPCs, by request ID
 
-	requests    map[uint64]blobRequest // to other nodes
+	requests    map[uint64]blobRequest // outstanding blob requests to other nodes
 	lastRequest uint64
 
-	tracksSeen bool                                  // a data track was published; other rooms skip the work
-	remote     atomic.Pointer[map[string]*dataTrack] // of other nodes, with subscribers here, by sid
-	watched    map[string]map[string]bool            // the data tracks of this node that another one wants, by node
-	asked      map[string][]string                   // the data tracks that this node told another one it wants, by node
+	tracksSeen         bool                                  // a data track has been published; routing is skipped until then
+	remote             atomic.Pointer[map[string]*dataTrack] // other nodes' tracks with local subscribers, by sid
+	requestedByPeers   map[string]map[string]bool            // local data tracks that other nodes requested, by node
+	requestedFromPeers map[string][]string                   // data tracks requested from other nodes, by node
 }
 
-// Client is the data of one participant of this node.
+// Client holds the data channel state of one local participant.
 type Client struct {
 	hub      *Hub
 	p        media.Participant
 	up, down *rtc.Peer
 
-	lastSequence uint32 // of the reliable packets from the client
+	lastSequence uint32 // sequence number of the client's last reliable packet
 	blobs        blobs
 	published    map[uint16]*dataTrack                 // by the client's handle
-	byHandle     atomic.Pointer[map[uint16]*dataTrack] // a copy for the goroutine that reads packets
+	byHandle     atomic.Pointer[map[uint16]*dataTrack] // copy of published for the goroutine that reads packets
 	subs         map[string]*subscription              // by sid
 	choices      map[string]choice                     // by sid
 	lastHandle   uint16
 }
 
-// NewHub returns the data of an empty room. keep is how long packets are kept for resuming clients.
+// NewHub returns a Hub for an empty room. keep is how long packets are retained for resuming clients.
 func NewHub(node exchange.Node, members *roster.Roster, x *exchange.Exchange, keep time.Duration, introduce func(identity string), log *slog.Logger) *Hub {
 	h := &Hub{
 		node: node, log: log, roster: members, exchange: x, introduce: introduce, recent: delivery.NewRecent(keep),
-		clients: make(map[string]*Client), others: make(map[string]func(*roompb.Data)), requests: make(map[uint64]blobRequest), answers: make(map[string]func(*livekit.RpcResponse)),
-		watched: make(map[string]map[string]bool), asked: make(map[string][]string),
+		clients: make(map[string]*Client), listeners: make(map[string]func(*roompb.Data)), requests: make(map[uint64]blobRequest), answers: make(map[string]func(*livekit.RpcResponse)),
+		requestedByPeers: make(map[string]map[string]bool), requestedFromPeers: make(map[string][]string),
 	}
 	h.remote.Store(new(map[string]*dataTrack))
 	return h
@@ -97,7 +97,8 @@ func (c *Client) Close() {
 	maps.DeleteFunc(c.hub.requests, func(_ uint64, r blobRequest) bool { return r.from == c })
 }
 
-// Drops counts the data messages that this node dropped, by reason. Any goroutine may call it.
+// Drops returns the number of data messages that this node has dropped, by reason. It is safe to call from any
+// goroutine.
 func (h *Hub) Drops() map[string]uint64 {
 	d := &h.exchange.Drops
 	return map[string]uint64{
@@ -106,7 +107,8 @@ func (h *Hub) Drops() map[string]uint64 {
 	}
 }
 
-// fullFanout is how many receivers a message has at its normal cost. More of them cost more.
+// fullFanout is the number of recipients that a message's normal rate limit cost covers. Messages with more recipients
+// cost proportionally more.
 const fullFanout = 32
 
 func (c *Client) charge(ch rtc.Channel, receivers, bytes int) {
@@ -115,10 +117,10 @@ func (c *Client) charge(ch rtc.Channel, receivers, bytes int) {
 	}
 }
 
-// Why a valid packet is dropped.
+// Reasons for dropping a well-formed packet.
 var (
-	errNobody = errors.New("data: packet for nobody here")
-	errResent = errors.New("data: packet sent before")
+	errNoRecipients = errors.New("data: none of the recipients are in the room")
+	errResent       = errors.New("data: duplicate packet")
 )
 
 func (c *Client) Publish(reliable bool, raw []byte) {
@@ -126,12 +128,12 @@ func (c *Client) Publish(reliable bool, raw []byte) {
 	switch err {
 	case nil:
 		c.charge(channelOf(d), c.hub.route(d), len(raw))
-		c.hub.answered(d)
+		c.hub.dispatchRPCReply(d)
 	case errResent:
 		c.hub.resent.Add(1)
 	default:
 		c.hub.node.Refuse(guard.Data)
-		c.hub.log.Debug("data refused", "identity", c.p.Info().Identity, "err", err)
+		c.hub.log.Debug("data packet rejected", "identity", c.p.Info().Identity, "err", err)
 	}
 }
 
@@ -156,7 +158,7 @@ func (c *Client) accept(reliable bool, raw []byte) (*roompb.Data, error) {
 	}
 	if s.Sequence != 0 {
 		if s.Sequence <= c.lastSequence {
-			return nil, errResent // clients send again what may not have arrived
+			return nil, errResent // clients retransmit packets that may have been lost
 		}
 		c.lastSequence = s.Sequence
 	}
@@ -165,12 +167,12 @@ func (c *Client) accept(reliable bool, raw []byte) (*roompb.Data, error) {
 		Sequence: s.Sequence, Destinations: c.hub.identities(s.Identities, s.Sids), Metrics: s.Metrics,
 	}
 	if len(s.Identities)+len(s.Sids) > 0 && len(d.Destinations) == 0 {
-		return nil, errNobody
+		return nil, errNoRecipients
 	}
 	return d, nil
 }
 
-// identities adds the identities of sids, which older clients name as recipients.
+// identities resolves sids, which older clients use to address recipients, and merges them into the list of identities.
 func (h *Hub) identities(identities, sids []string) []string {
 	for _, sid := range sids {
 		if m := h.roster.BySid(sid); m != nil {
@@ -181,7 +183,7 @@ func (h *Hub) identities(identities, sids []string) []string {
 	return slices.Compact(identities)
 }
 
-// Send sends a packet of the server itself to its recipients; without any, to everyone.
+// Send sends a packet from the server to the given recipients, or to all participants if there are none.
 func (h *Hub) Send(u *livekit.UserPacket, reliable bool, identities, sids []string) error {
 	packet := &livekit.DataPacket{DestinationIdentities: identities, Value: &livekit.DataPacket_User{User: u}}
 	if !reliable {
@@ -201,7 +203,7 @@ func (h *Hub) Send(u *livekit.UserPacket, reliable bool, identities, sids []stri
 	return nil
 }
 
-// SendFrom sends everyone a packet of a participant who has no client.
+// SendFrom broadcasts a packet on behalf of a participant that has no client.
 func (h *Hub) SendFrom(identity, sid string, p *livekit.DataPacket) {
 	p.ParticipantIdentity, p.ParticipantSid = identity, sid
 	if b, err := proto.Marshal(p); err == nil {
@@ -209,7 +211,8 @@ func (h *Hub) SendFrom(identity, sid string, p *livekit.DataPacket) {
 	}
 }
 
-// route delivers a packet here and to the nodes of its recipients. It returns about how many there are.
+// route delivers a packet locally and sends it to the nodes of its recipients. It returns the approximate number of
+// recipients.
 func (h *Hub) route(d *roompb.Data) (receivers int) {
 	h.Deliver(d)
 	if len(d.Destinations) == 0 {
@@ -230,7 +233,7 @@ func (h *Hub) route(d *roompb.Data) (receivers int) {
 	return len(d.Destinations)
 }
 
-// Deliver sends a packet to its recipients here, but not to its sender.
+// Deliver sends a packet to its local recipients, excluding the sender.
 func (h *Hub) Deliver(d *roompb.Data) {
 	if d.Reliable && !h.recent.Add(d, h.node.Now()) {
 		h.resent.Add(1)
@@ -241,7 +244,7 @@ func (h *Hub) Deliver(d *roompb.Data) {
 		for _, c := range h.clients {
 			c.receive(d)
 		}
-		for id, receive := range h.others {
+		for id, receive := range h.listeners {
 			if id != d.Sender {
 				receive(d)
 			}
@@ -251,22 +254,24 @@ func (h *Hub) Deliver(d *roompb.Data) {
 		if c := h.clients[id]; c != nil {
 			c.receive(d)
 		}
-		if receive := h.others[id]; receive != nil && id != d.Sender {
+		if receive := h.listeners[id]; receive != nil && id != d.Sender {
 			receive(d)
 		}
 	}
 }
 
-// Listen passes a participant who has no client what is for them, until receive is nil.
+// Listen registers a function to receive the packets for a participant that has no client. A nil function removes the
+// registration.
 func (h *Hub) Listen(identity string, receive func(*roompb.Data)) {
 	if receive == nil {
-		delete(h.others, identity)
+		delete(h.listeners, identity)
 		return
 	}
-	h.others[identity] = receive
+	h.listeners[identity] = receive
 }
 
-// The connection queues reliable packets until its channel opens, and counts what a slow client loses.
+// receive sends a packet to the client. The peer connection queues reliable packets until the data channel opens, and
+// counts the packets dropped for a slow client.
 func (c *Client) receive(d *roompb.Data) {
 	if info := c.p.Info(); info.Identity == d.Sender || d.Metrics && !info.Permission.CanSubscribeMetrics {
 		return
@@ -276,8 +281,8 @@ func (c *Client) receive(d *roompb.Data) {
 	}
 }
 
-// LastSequence returns the number of the client's last reliable packet, after which a resumed one
-// continues. If it comes from another node, that is the last packet that this node got from there.
+// LastSequence returns the sequence number of the client's last reliable packet, from which a resumed client continues.
+// For a client that migrated from another node, this is the last packet relayed by that node.
 func (c *Client) LastSequence() uint32 {
 	if c.lastSequence == 0 {
 		c.lastSequence = c.hub.recent.Last(c.p.Info().Sid)
@@ -285,38 +290,38 @@ func (c *Client) LastSequence() uint32 {
 	return c.lastSequence
 }
 
-// Replay sends a resumed client the reliable packets that its sync_state lacks.
+// Replay sends a resumed client the reliable packets that it missed according to its sync_state.
 func (c *Client) Replay(states []*livekit.DataChannelReceiveState) {
-	had := make(map[string]uint32, len(states))
+	received := make(map[string]uint32, len(states))
 	for _, s := range states {
-		had[s.PublisherSid] = s.LastSeq
+		received[s.PublisherSid] = s.LastSeq
 	}
 	info := c.p.Info()
 	c.hub.recent.Expire(c.hub.node.Now())
-	for _, d := range c.hub.recent.After(time.UnixMilli(info.JoinedAtMs), had) {
+	for _, d := range c.hub.recent.After(time.UnixMilli(info.JoinedAtMs), received) {
 		if len(d.Destinations) == 0 || slices.Contains(d.Destinations, info.Identity) {
 			c.receive(d)
 		}
 	}
 }
 
-// sendersKept is how many senders that left are remembered: they may resume on another node.
-const sendersKept = 256
+// maxDepartedSenders is how many departed senders are remembered, because they may resume on another node.
+const maxDepartedSenders = 256
 
 func (h *Hub) Tick() {
 	now := h.node.Now()
 	h.recent.Expire(now)
-	if h.recent.Senders() > len(h.roster.Members())+sendersKept {
+	if h.recent.Senders() > len(h.roster.Members())+maxDepartedSenders {
 		h.recent.Forget(func(sid string) bool { return h.roster.BySid(sid) == nil })
 	}
 	h.expireRequests(now)
 }
 
-// serverIdentity is the sender of the server's own RPC requests, to which clients send their answers.
+// serverIdentity is the sender identity of the server's own RPC requests. Clients address their responses to it.
 const serverIdentity = "maille/server"
 
-// Request sends an RPC request. answer gets nil when the client has the request, and then the response, both in the
-// room's loop, unless the caller cancels.
+// Request sends an RPC request to a client. Unless the request is canceled, answer is called on the room's loop with
+// nil when the client acknowledges it, and then with the response.
 func (h *Hub) Request(to string, q *livekit.RpcRequest, answer func(*livekit.RpcResponse)) (cancel func(), err error) {
 	q.Id = rand.Text()
 	b, err := proto.Marshal(&livekit.DataPacket{
@@ -330,8 +335,9 @@ func (h *Hub) Request(to string, q *livekit.RpcRequest, answer func(*livekit.Rpc
 	return func() { delete(h.answers, q.Id) }, nil
 }
 
-// answered passes a packet that a client sent to the server to whoever waits for it.
-func (h *Hub) answered(d *roompb.Data) {
+// dispatchRPCReply passes an RPC acknowledgement or response addressed to the server to the handler that is waiting for
+// it.
+func (h *Hub) dispatchRPCReply(d *roompb.Data) {
 	if !slices.Contains(d.Destinations, serverIdentity) {
 		return
 	}

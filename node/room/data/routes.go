@@ -12,14 +12,14 @@ import (
 	roompb "maille/proto/room"
 )
 
-// dataTrack is a data track that is published here, or on another node with subscribers here.
+// dataTrack is a data track that is either published on this node, or published on another node and subscribed to here.
 type dataTrack struct {
 	hub  *Hub
 	info *livekit.DataTrackInfo
 	to   atomic.Pointer[destinations]
 }
 
-// destinations are the receivers of a data track's packets; they are replaced, never changed.
+// destinations lists the receivers of a data track's packets. It is immutable and is replaced as a whole.
 type destinations struct {
 	clients []receiver
 	nodes   []hop
@@ -30,7 +30,7 @@ type receiver struct {
 	*subscription
 }
 
-// hop is a node with subscribers, and the next hop to it.
+// hop is a destination node with subscribers, and the next hop toward it.
 type hop struct{ to, via string }
 
 type subscription struct {
@@ -44,7 +44,7 @@ type choice struct {
 	fps       uint32
 }
 
-func (t *dataTrack) push(head trackHead, b []byte) (receivers int) {
+func (t *dataTrack) push(head trackHeader, b []byte) (receivers int) {
 	to := t.to.Load()
 	if to == nil {
 		return 0
@@ -65,10 +65,11 @@ func (t *dataTrack) push(head trackHead, b []byte) (receivers int) {
 	return len(to.nodes) + len(to.clients)
 }
 
-// maxSubs leaves most handles free, so that a handle is not soon used for another track.
+// maxSubs leaves most handles unused, so that a handle is not reused for another track too soon.
 const maxSubs = 4096
 
-// Choose takes a client's choice. If nothing changes, the client still waits for the handles.
+// Choose applies a client's subscription request. The client expects the handles in response even if nothing has
+// changed.
 func (c *Client) Choose(u *livekit.UpdateDataSubscription) {
 	for _, w := range u.GetUpdates() {
 		if media.MayChoose(c.hub.node, c.choices, w.TrackSid) {
@@ -122,13 +123,13 @@ func (c *Client) Update() (changed bool) {
 		s.gate.Set(c.choices[sid].fps)
 	}
 	if changed {
-		c.tellHandles()
+		c.sendHandles()
 		c.hub.reroute()
 	}
 	return changed
 }
 
-// nextHandle returns the free handle that was unused for the longest time.
+// nextHandle returns the least recently allocated free handle.
 func (c *Client) nextHandle() uint16 {
 	used := map[uint16]bool{0: true} // 0 is reserved
 	for _, s := range c.subs {
@@ -140,7 +141,7 @@ func (c *Client) nextHandle() uint16 {
 	return c.lastHandle
 }
 
-func (c *Client) tellHandles() {
+func (c *Client) sendHandles() {
 	handles := make(map[uint32]*livekit.DataTrackSubscriberHandles_PublishedDataTrack, len(c.subs))
 	for sid, s := range c.subs {
 		handles[uint32(s.handle)] = &livekit.DataTrackSubscriberHandles_PublishedDataTrack{
@@ -152,7 +153,7 @@ func (c *Client) tellHandles() {
 
 func (c *Client) Resumed() {
 	if len(c.subs) > 0 {
-		c.tellHandles()
+		c.sendHandles()
 	}
 }
 
@@ -167,7 +168,7 @@ func (h *Hub) Follow(changes []roster.Change) {
 	h.reroute()
 }
 
-// reroute sets the destinations of all data tracks, and requests those of other nodes.
+// reroute recomputes the destinations of all data tracks and requests remote tracks from their nodes.
 func (h *Hub) reroute() {
 	if !h.tracksSeen {
 		return
@@ -200,15 +201,15 @@ func (h *Hub) reroute() {
 	for node := range h.exchange.Nodes() {
 		sids := wanted[node]
 		slices.Sort(sids)
-		if !slices.Equal(sids, h.asked[node]) {
-			h.asked[node] = sids
+		if !slices.Equal(sids, h.requestedFromPeers[node]) {
+			h.requestedFromPeers[node] = sids
 			h.exchange.Tell(node, &roompb.DataDemand{Sids: sids})
 		}
 	}
 }
 
 func (h *Hub) hops(m *roster.Member, sid string) (out []hop) {
-	for node, sids := range h.watched {
+	for node, sids := range h.requestedByPeers {
 		if m == nil || !sids[sid] || !slices.ContainsFunc(h.roster.Members(), func(v *roster.Member) bool {
 			return v.Node == node && v.Info.GetPermission().GetCanSubscribe() && m.Permits(v.Info, sid)
 		}) {
@@ -226,11 +227,11 @@ func (h *Hub) Demand(node string, d *roompb.DataDemand) {
 	for _, sid := range d.Sids {
 		sids[sid] = true
 	}
-	h.watched[node], h.tracksSeen = sids, true
+	h.requestedByPeers[node], h.tracksSeen = sids, true
 	h.reroute()
 }
 
 func (h *Hub) Renewed(node string) {
-	delete(h.asked, node)
+	delete(h.requestedFromPeers, node)
 	h.reroute()
 }

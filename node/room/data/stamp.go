@@ -9,35 +9,35 @@ import (
 	"maille/proto/livekit"
 )
 
-// The node writes the sender into a client's data packet, because only it can say who that is. Fields that
-// this node does not know, which newer clients add, are kept.
+// The node writes the sender into each client's data packet, because the client cannot be trusted to identify itself.
+// Unknown fields, which newer clients may add, are preserved.
 
-// maxPacketBytes is LiveKit's limit for one data packet. Browsers refuse larger SCTP messages.
+// maxPacketBytes is LiveKit's size limit for one data packet. Browsers reject larger SCTP messages.
 const maxPacketBytes = 64000
 
 const maxDestinations = 1000
 
 var (
-	errSize      = errors.New("data: over 64,000 bytes or 1,000 destinations")
-	errMalformed = errors.New("data: malformed")
-	errForbidden = errors.New("data: not for clients to send")
+	errSize      = errors.New("data: packet exceeds 64,000 bytes or 1,000 destinations")
+	errMalformed = errors.New("data: malformed packet")
+	errForbidden = errors.New("data: the client is not allowed to send this packet")
 )
 
 type stamped struct {
 	Packet   []byte
-	Sequence uint32 // of a reliable packet; 0 if it has none
-	Metrics  bool   // only for participants that may see metrics
-	// Identities and Sids are the recipients; the packet is for everyone if it names none.
+	Sequence uint32 // sequence number of a reliable packet; 0 if none
+	Metrics  bool   // deliver only to participants allowed to receive metrics
+	// Identities and Sids are the recipients. If both are empty, the packet is a broadcast.
 	Identities, Sids []string
 }
 
 type sender struct {
 	Identity, Sid string
-	Hidden        bool // its packets do not name it
-	Agent         bool // it may write text in the name of others
+	Hidden        bool // omit the sender from its packets
+	Agent         bool // may send text on behalf of other participants
 }
 
-// stamp sets the sender of a client's packet, and its kind by the channel it came on.
+// stamp sets the sender of a client's packet, and sets its kind according to the channel on which it arrived.
 func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 	if len(raw) > maxPacketBytes {
 		return nil, errSize
@@ -60,7 +60,7 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 		}
 	case *livekit.DataPacket_Metrics:
 		s.Metrics = true
-	case *livekit.DataPacket_User: // older clients read the sender, and name the recipients, here
+	case *livekit.DataPacket_User: // older clients keep the sender and recipients in the user packet
 		u := v.User
 		s.Identities, s.Sids = append(s.Identities, u.DestinationIdentities...), u.DestinationSids
 		u.DestinationIdentities, u.DestinationSids = nil, nil
@@ -82,8 +82,9 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 	return s, err
 }
 
-// namesSpeaker reports whether an agent, hidden or not, writes down what somebody else said. As with LiveKit's
-// server, only a chat message or the header of a text stream can name that speaker, and is marked as generated.
+// namesSpeaker reports whether the packet is an agent's transcript of another participant's speech. The agent may be
+// hidden. As on LiveKit's server, only a chat message or a text stream header can name the speaker, and it is marked as
+// generated.
 func namesSpeaker(p *livekit.DataPacket, from sender) bool {
 	if !from.Agent || p.ParticipantIdentity == "" || p.ParticipantIdentity == from.Identity {
 		return false
@@ -101,7 +102,8 @@ func namesSpeaker(p *livekit.DataPacket, from sender) bool {
 	return false
 }
 
-// countValues counts the values of an encoded packet. Decoders disagree on which of several counts.
+// countValues counts the fields of the value oneof in an encoded packet. If there are several, decoders disagree on
+// which one takes effect.
 func countValues(raw []byte) (n int) {
 	values := new(livekit.DataPacket).ProtoReflect().Descriptor().Oneofs().ByName("value").Fields()
 	for len(raw) > 0 {
@@ -114,7 +116,8 @@ func countValues(raw []byte) (n int) {
 	return n
 }
 
-// mistyped finds known fields of the wrong wire type, which only Go accepts, as unknown ones.
+// mistyped reports whether a known field has the wrong wire type. Only Go's decoder accepts such fields, treating them
+// as unknown.
 func mistyped(message proto.Message) bool {
 	m := message.ProtoReflect()
 	for unknown := m.GetUnknown(); len(unknown) > 0; {

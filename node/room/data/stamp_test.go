@@ -33,7 +33,7 @@ func packet(identity, sid string, p *livekit.DataPacket) *livekit.DataPacket {
 	return p
 }
 
-func TestStampSaysWhoSent(t *testing.T) {
+func TestStampSetsSender(t *testing.T) {
 	user := func(u *livekit.UserPacket) *livekit.DataPacket_User { return &livekit.DataPacket_User{User: u} }
 	hidden, agent := ann, ann
 	hidden.Hidden, agent.Agent = true, true
@@ -59,7 +59,7 @@ func TestStampSaysWhoSent(t *testing.T) {
 			ParticipantIdentity: "eve", ParticipantSid: "PA_eve", Payload: []byte("hi"), Topic: new("t"), Id: new("1"), StartTime: new(uint64(5)),
 		}),
 	}
-	said := &livekit.UserPacket{Payload: []byte("hi"), Topic: new("t"), Id: new("1"), StartTime: new(uint64(5))}
+	payload := &livekit.UserPacket{Payload: []byte("hi"), Topic: new("t"), Id: new("1"), StartTime: new(uint64(5))}
 	for name, tt := range map[string]struct {
 		from     sender
 		lossy    bool
@@ -67,18 +67,18 @@ func TestStampSaysWhoSent(t *testing.T) {
 	}{
 		"reliable": {ann, false, forged, &livekit.DataPacket{
 			ParticipantIdentity: "ann", ParticipantSid: "PA_ann", Sequence: 7, DestinationIdentities: []string{"bob"},
-			Value: user(&livekit.UserPacket{ParticipantIdentity: "ann", ParticipantSid: "PA_ann", Payload: said.Payload, Topic: said.Topic, Id: said.Id, StartTime: said.StartTime}),
+			Value: user(&livekit.UserPacket{ParticipantIdentity: "ann", ParticipantSid: "PA_ann", Payload: payload.Payload, Topic: payload.Topic, Id: payload.Id, StartTime: payload.StartTime}),
 		}},
 		"lossy has no sequence": {ann, true, &livekit.DataPacket{Sequence: 7, Value: chunk()}, &livekit.DataPacket{
 			Kind: livekit.DataPacket_LOSSY, ParticipantIdentity: "ann", ParticipantSid: "PA_ann", Value: chunk(),
 		}},
-		"hidden says nothing": {hidden, false, forged, &livekit.DataPacket{
-			Sequence: 7, DestinationIdentities: []string{"bob"}, Value: user(said),
+		"hidden sender is omitted": {hidden, false, forged, &livekit.DataPacket{
+			Sequence: 7, DestinationIdentities: []string{"bob"}, Value: user(payload),
 		}},
 		"agent writes what another said":        {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: text(false)}), packet("bob", "PA_ann", &livekit.DataPacket{Value: text(true)})},
 		"agent chats for another":               {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: chat(false)}), packet("bob", "PA_ann", &livekit.DataPacket{Value: chat(true)})},
 		"agent sends a file for another":        {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: file()}), packet("ann", "PA_ann", &livekit.DataPacket{Value: file()})},
-		"agent goes on for another":             {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: chunk()}), packet("ann", "PA_ann", &livekit.DataPacket{Value: chunk()})},
+		"agent sends a chunk for another":       {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: chunk()}), packet("ann", "PA_ann", &livekit.DataPacket{Value: chunk()})},
 		"person writes for another":             {ann, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: text(false)}), packet("ann", "PA_ann", &livekit.DataPacket{Value: text(false)})},
 		"hidden agent writes what another said": {hiddenAgent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: text(false)}), &livekit.DataPacket{ParticipantIdentity: "bob", Value: text(true)}},
 		"hidden agent names itself":             {hiddenAgent, false, packet("ann", "PA_bob", &livekit.DataPacket{Value: text(false)}), &livekit.DataPacket{Value: text(false)}},
@@ -108,8 +108,8 @@ func TestStampSaysWhoSent(t *testing.T) {
 	}
 }
 
-// What a newer client adds, in the packet or in its value, arrives as it was.
-func TestStampKeepsWhatItDoesNotKnow(t *testing.T) {
+// Unknown fields added by a newer client, in the packet or in its value, are preserved.
+func TestStampPreservesUnknownFields(t *testing.T) {
 	extra := protowire.AppendTag(nil, 77, protowire.BytesType)
 	extra = protowire.AppendString(extra, "from the future")
 	user := protowire.AppendVarint(protowire.AppendTag(nil, 12, protowire.VarintType), 9)
@@ -122,7 +122,7 @@ func TestStampKeepsWhatItDoesNotKnow(t *testing.T) {
 	if !bytes.Contains(s.Packet, extra) || !bytes.Contains(s.Packet, user) {
 		t.Errorf("%x lacks %x or %x", s.Packet, extra, user)
 	}
-	// A value that this node does not know at all.
+	// A value type that is entirely unknown to this node.
 	if s, err = stamp(extra, ann, true); err != nil || !bytes.Contains(s.Packet, extra) {
 		t.Errorf("unknown value: %x, %v", s.Packet, err)
 	}
@@ -141,11 +141,11 @@ func TestStampRefuses(t *testing.T) {
 		"a transcription by an agent": {encode(t, &livekit.DataPacket{Value: &livekit.DataPacket_Transcription{Transcription: &livekit.Transcription{TrackId: "TR_1"}}}), sender{Agent: true}, nil},
 		"two values":                  {two, ann, errMalformed},
 		"too large":                   {make([]byte, maxPacketBytes+1), ann, errSize},
-		"torn":                        {[]byte{0x12, 9, 1}, ann, errMalformed},
-		"text that is none":           {encode(t, &livekit.DataPacket{}, 0x2a, 1, 0xff), ann, errMalformed},
+		"truncated":                   {[]byte{0x12, 9, 1}, ann, errMalformed},
+		"invalid UTF-8":               {encode(t, &livekit.DataPacket{}, 0x2a, 1, 0xff), ann, errMalformed},
 		"a number for an identity":    {[]byte{4 << 3, 1}, ann, errMalformed},
 		"an empty packet":             {nil, ann, nil},
-		"a letter to thousands":       {encode(t, &livekit.DataPacket{DestinationIdentities: make([]string, maxDestinations+1)}), ann, errSize},
+		"too many destinations":       {encode(t, &livekit.DataPacket{DestinationIdentities: make([]string, maxDestinations+1)}), ann, errSize},
 	} {
 		if _, err := stamp(tt.in, tt.from, true); !errors.Is(err, tt.want) {
 			t.Errorf("%s: %v, want %v", name, err, tt.want)
@@ -153,7 +153,7 @@ func TestStampRefuses(t *testing.T) {
 	}
 }
 
-// Sids of people who left address nobody: not everyone.
+// A packet addressed to the sids of departed participants must not turn into a broadcast.
 func TestAddressesOfOlderClients(t *testing.T) {
 	s, err := stamp(encode(t, &livekit.DataPacket{Value: &livekit.DataPacket_User{User: &livekit.UserPacket{
 		DestinationSids: []string{"PA_gone"}, DestinationIdentities: []string{"bob"},
@@ -166,7 +166,7 @@ func TestAddressesOfOlderClients(t *testing.T) {
 	}
 }
 
-// Whatever a client sends, what goes on decodes, is from it, and is hardly larger.
+// For any input, the stamped packet must decode, name the real sender, and be only slightly larger.
 func FuzzStamp(f *testing.F) {
 	f.Add(encode(f, &livekit.DataPacket{Value: chunk(), DestinationIdentities: []string{"bob"}, Sequence: 3}), true, false)
 	f.Add(encode(f, &livekit.DataPacket{Value: &livekit.DataPacket_User{User: &livekit.UserPacket{

@@ -6,51 +6,50 @@ import (
 	"time"
 )
 
-// A data track is a stream of frames. The publisher and each subscriber know it by handles of their own,
-// so the node replaces the handle in each packet. These functions run for every packet and allocate
-// nothing.
+// A data track is a stream of frames. The publisher and each subscriber refer to it by their own handle, so the node
+// rewrites the handle in every packet. These functions run once per packet and do not allocate.
 
 const (
-	headBytes = 12 // of a packet, before extensions and payload
-	// maxTrackPacket is in bytes; clients split frames into packets of 16,000.
+	headerSize = 12 // fixed header, excluding extensions
+	// maxTrackPacket is the maximum packet size in bytes. Clients split frames into packets of 16,000 bytes.
 	maxTrackPacket = 20_000
 	maxVersion     = 0
 )
 
-type trackHead struct {
+type trackHeader struct {
 	Handle, Frame uint16
 }
 
-func readHead(b []byte) (h trackHead, ok bool) {
-	if len(b) < headBytes || len(b) > maxTrackPacket || b[0]>>5 > maxVersion {
+func readHeader(b []byte) (h trackHeader, ok bool) {
+	if len(b) < headerSize || len(b) > maxTrackPacket || b[0]>>5 > maxVersion {
 		return h, false
 	}
 	if b[0]&(1<<2) != 0 {
-		// The length of extensions is in words of four bytes, less one, and includes itself.
-		if len(b) < headBytes+2 || headBytes+4*(int(binary.BigEndian.Uint16(b[headBytes:]))+1) > len(b) {
+		// The extension length is the number of 4-byte words minus one, and includes the length field itself.
+		if len(b) < headerSize+2 || headerSize+4*(int(binary.BigEndian.Uint16(b[headerSize:]))+1) > len(b) {
 			return h, false
 		}
 	}
-	h = trackHead{Handle: binary.BigEndian.Uint16(b[2:]), Frame: binary.BigEndian.Uint16(b[6:])}
+	h = trackHeader{Handle: binary.BigEndian.Uint16(b[2:]), Frame: binary.BigEndian.Uint16(b[6:])}
 	return h, h.Handle != 0
 }
 
 func setHandle(b []byte, handle uint16) { binary.BigEndian.PutUint16(b[2:], handle) }
 
-// frameGate limits the frame rate: it passes or drops whole frames. The zero frameGate passes all.
+// frameGate limits the frame rate by passing or dropping whole frames. The zero value passes all frames.
 type frameGate struct {
-	mu       sync.Mutex // guards the fields below: a new route can deliver while the old one still does
+	mu       sync.Mutex // guards the fields below; old and new routes can deliver concurrently
 	interval time.Duration
 	due      time.Time // when the next frame can pass
 	frame    uint16
 	started  bool
-	open     bool // the current frame passes
+	open     bool // whether the current frame is being passed
 }
 
-// lateFrames is how far behind the newest frame a late packet can be.
+// lateFrames is how many frames behind the newest one a packet can be and still be treated as late.
 const lateFrames = 64
 
-// Set sets the limit in frames per second; 0 passes all.
+// Set sets the limit in frames per second. Zero disables the limit.
 func (g *frameGate) Set(fps uint32) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

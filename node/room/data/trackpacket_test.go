@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// trackPacket makes a data-track trackPacket with a payload.
+// trackPacket returns a data track packet with the given payload.
 func trackPacket(handle, frame uint16, payload string) []byte {
 	return append([]byte{3 << 3, 0, byte(handle >> 8), byte(handle), 0, 1, byte(frame >> 8), byte(frame), 0, 0, 0, 9}, payload...)
 }
 
-func TestReadHead(t *testing.T) {
+func TestReadHeader(t *testing.T) {
 	extended := func(words byte, rest int) []byte {
 		b := trackPacket(5, 6, "")
 		b[0] |= 1 << 2
@@ -21,7 +21,7 @@ func TestReadHead(t *testing.T) {
 		in []byte
 		ok bool
 	}{
-		"a trackPacket":               {trackPacket(5, 6, "payload"), true},
+		"a packet":                    {trackPacket(5, 6, "payload"), true},
 		"no payload":                  {trackPacket(5, 6, ""), true},
 		"too short":                   {trackPacket(5, 6, "")[:11], false},
 		"handle 0 is reserved":        {trackPacket(0, 6, "x"), false},
@@ -31,16 +31,16 @@ func TestReadHead(t *testing.T) {
 		"extensions and payload":      {extended(1, 9), true},
 		"extensions beyond the end":   {extended(1, 5), false},
 		"extensions without a length": {extended(0, 0)[:13], false},
-		"as long as can be said":      {extended(255, 3), false},
+		"maximum extension length":    {extended(255, 3), false},
 	} {
-		h, ok := readHead(tt.in)
-		if ok != tt.ok || ok && h != (trackHead{5, 6}) {
+		h, ok := readHeader(tt.in)
+		if ok != tt.ok || ok && h != (trackHeader{5, 6}) {
 			t.Errorf("%s: %+v, %v", name, h, ok)
 		}
 	}
 }
 
-func TestFrameGateHoldsItsRate(t *testing.T) {
+func TestFrameGateLimitsRate(t *testing.T) {
 	var g frameGate
 	now := time.Unix(1e9, 0)
 	if !g.Pass(1, now) || !g.Pass(2, now) {
@@ -48,7 +48,7 @@ func TestFrameGateHoldsItsRate(t *testing.T) {
 	}
 	g.Set(10)
 	frames := map[uint16]int{}
-	for i := range 300 { // 3 s of 100 frames a second, three packets each
+	for i := range 300 { // 3 s at 100 frames per second, three packets per frame
 		frame := uint16(65500 + i)
 		at := now.Add(time.Duration(i) * 10 * time.Millisecond)
 		for range 3 {
@@ -57,7 +57,7 @@ func TestFrameGateHoldsItsRate(t *testing.T) {
 			}
 		}
 		if g.Pass(frame-1, at) {
-			t.Fatal("a trackPacket of the frame before passed late")
+			t.Fatal("a late packet of the previous frame was passed")
 		}
 	}
 	if len(frames) < 29 || len(frames) > 31 {
@@ -70,21 +70,21 @@ func TestFrameGateHoldsItsRate(t *testing.T) {
 	}
 }
 
-func FuzzReadHead(f *testing.F) {
+func FuzzReadHeader(f *testing.F) {
 	f.Add(trackPacket(5, 6, "payload"))
 	f.Add([]byte{1 << 2, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		before := bytes.Clone(b)
-		h, ok := readHead(b)
+		h, ok := readHeader(b)
 		if !bytes.Equal(b, before) {
-			t.Fatal("changed the trackPacket")
+			t.Fatal("modified the packet")
 		}
 		if !ok {
 			return
 		}
 		setHandle(b, 77)
-		again, ok := readHead(b)
-		if !ok || again != (trackHead{77, h.Frame}) {
+		again, ok := readHeader(b)
+		if !ok || again != (trackHeader{77, h.Frame}) {
 			t.Fatalf("%+v became %+v, %v", h, again, ok)
 		}
 		setHandle(b, h.Handle)
@@ -94,14 +94,14 @@ func FuzzReadHead(f *testing.F) {
 	})
 }
 
-// A trackPacket costs its fan-out nothing in allocation before the transport.
-func TestTrackPacketsCostNoAllocation(t *testing.T) {
+// Processing a packet must not allocate before it reaches the transport.
+func TestTrackPacketsDoNotAllocate(t *testing.T) {
 	b := trackPacket(5, 6, "payload")
 	g := new(frameGate)
 	g.Set(30)
 	now := time.Unix(1e9, 0)
 	if n := testing.AllocsPerRun(100, func() {
-		h, _ := readHead(b)
+		h, _ := readHeader(b)
 		now = now.Add(time.Millisecond)
 		g.Pass(h.Frame, now)
 		setHandle(b, 9)

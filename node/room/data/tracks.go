@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	maxTracks    = 32 // of one participant; every client is told of each
+	maxTracks    = 32 // per participant; each track is announced to every client
 	maxTrackName = 256
-	maxTrackInfo = 1024 // of the whole request, in bytes
+	maxTrackInfo = 1024 // size of the whole publish request, in bytes
 )
 
 func (c *Client) PublishTrack(req *livekit.PublishDataTrackRequest) {
@@ -35,9 +35,9 @@ func (c *Client) PublishTrack(req *livekit.PublishDataTrackRequest) {
 func (c *Client) mayPublish(req *livekit.PublishDataTrackRequest) (livekit.RequestResponse_Reason, string) {
 	switch {
 	case !c.p.Info().Permission.CanPublishData:
-		return livekit.RequestResponse_NOT_ALLOWED, "the permission lacks canPublishData"
+		return livekit.RequestResponse_NOT_ALLOWED, "the canPublishData permission is required"
 	case req.PubHandle == 0 || req.PubHandle > math.MaxUint16:
-		return livekit.RequestResponse_INVALID_HANDLE, "a handle is from 1 to 65535"
+		return livekit.RequestResponse_INVALID_HANDLE, "the handle must be between 1 and 65535"
 	case req.Name == "" || len(req.Name) > maxTrackName:
 		return livekit.RequestResponse_INVALID_NAME, "a data track needs a name of at most 256 bytes"
 	case proto.Size(req) > maxTrackInfo:
@@ -64,7 +64,7 @@ func (c *Client) add(info *livekit.DataTrackInfo) {
 func (c *Client) UnpublishTrack(req *livekit.UnpublishDataTrackRequest) {
 	t := c.published[uint16(min(req.PubHandle, math.MaxUint16))]
 	if t == nil {
-		c.p.Answer(req, livekit.RequestResponse_NOT_FOUND, "no data track of that handle")
+		c.p.Answer(req, livekit.RequestResponse_NOT_FOUND, "no data track with that handle")
 		return
 	}
 	c.remove(t)
@@ -78,14 +78,14 @@ func (c *Client) remove(t *dataTrack) {
 	c.p.Tell(&livekit.UnpublishDataTrackResponse{Info: t.info})
 }
 
-// Withdraw ends all data tracks of the client; the caller reports the change to the room.
+// Withdraw unpublishes all of the client's data tracks. The caller must report the change to the room.
 func (c *Client) Withdraw() {
 	for _, t := range c.published {
 		c.remove(t)
 	}
 }
 
-// Republish publishes a resumed client's data tracks. Those in the roster keep their sids.
+// Republish restores a resumed client's data tracks. Tracks that are in the roster keep their sids.
 func (c *Client) Republish(list []*livekit.PublishDataTrackResponse) {
 	changed, info := false, c.p.Info()
 	known := make(map[string]uint32) // handles by sid
@@ -95,14 +95,14 @@ func (c *Client) Republish(list []*livekit.PublishDataTrackResponse) {
 		}
 	}
 	for _, l := range list {
-		said := l.GetInfo()
+		claimed := l.GetInfo()
 		if why, _ := c.mayPublish(&livekit.PublishDataTrackRequest{
-			PubHandle: said.GetPubHandle(), Name: said.GetName(), Encryption: said.GetEncryption(),
-			FrameEncoding: said.GetFrameEncoding(), Schema: said.GetSchema(),
+			PubHandle: claimed.GetPubHandle(), Name: claimed.GetName(), Encryption: claimed.GetEncryption(),
+			FrameEncoding: claimed.GetFrameEncoding(), Schema: claimed.GetSchema(),
 		}); why != livekit.RequestResponse_OK {
 			continue
 		}
-		own := proto.Clone(said).(*livekit.DataTrackInfo)
+		own := proto.Clone(claimed).(*livekit.DataTrackInfo)
 		if known[own.Sid] != own.PubHandle {
 			own.Sid = sid.New(sid.DataTrack)
 		}
@@ -127,9 +127,10 @@ func (c *Client) expose() {
 	c.byHandle.Store(&now)
 }
 
-// The goroutine of the client's channel calls TrackPacket, which writes to b.
+// TrackPacket forwards a data track packet from the client, modifying b in place. It is called from the data channel's
+// goroutine.
 func (c *Client) TrackPacket(b []byte) {
-	head, ok := readHead(b)
+	head, ok := readHeader(b)
 	t := (*c.byHandle.Load())[head.Handle]
 	if !ok || t == nil {
 		c.hub.node.Refuse(guard.Data)
@@ -138,9 +139,9 @@ func (c *Client) TrackPacket(b []byte) {
 	c.charge(rtc.DataTrack, t.push(head, b), len(b))
 }
 
-// RemotePacket delivers a packet of another node's data track. Any goroutine may call it.
+// RemotePacket delivers a packet of another node's data track. It is safe to call from any goroutine.
 func (h *Hub) RemotePacket(d *roompb.TrackData) {
-	head, ok := readHead(d.Packet)
+	head, ok := readHeader(d.Packet)
 	t := (*h.remote.Load())[d.Sid]
 	if !ok || t == nil {
 		h.exchange.Drops.Unreachable.Add(1)
