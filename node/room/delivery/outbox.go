@@ -1,10 +1,9 @@
-// Package delivery delivers reliable data between two nodes once and in order, whatever happens to
-// the links between them.
+// Package delivery delivers reliable data between two nodes exactly once and in order, even across link failures.
 //
-// The sender numbers packets as parcels and keeps them in an Outbox until they are acknowledged;
-// when the route changes, it sends them again. The receiver's Inbox drops duplicates. Recent keeps
-// the packets of the last seconds for clients that resume. All of them are bounded, and none sends,
-// waits or reads a clock.
+// The sender wraps each packet in a numbered parcel and keeps it in an Outbox until it is acknowledged. When the route
+// changes, unacknowledged parcels are retransmitted. The receiver's Inbox drops duplicates. Recent retains the last few
+// seconds of packets for clients that resume. All three types use bounded memory, and none of them performs I/O, blocks
+// or reads the clock.
 package delivery
 
 import (
@@ -17,26 +16,25 @@ import (
 )
 
 const (
-	// parcelWindow (bytes) and parcelsInFlight limit what is sent and not acknowledged, so that
-	// data does not delay the roster updates on the same channel. It is 20 Mbit/s at a round trip
-	// of 200 ms.
+	// parcelWindow (in bytes) and parcelsInFlight limit the unacknowledged data, so that it does not delay roster
+	// updates on the same channel. The window allows 20 Mbit/s at a round-trip time of 200 ms.
 	parcelWindow    = 512 << 10
 	parcelsInFlight = 512
-	// parcelBytes and parcelsHeld limit the queue: several seconds of one sender's highest rate.
-	parcelBytes = 8 << 20
-	parcelsHeld = 8192
-	// parcelKept is how long a packet waits for a route. Clients give up on RPC calls sooner.
-	parcelKept = 30 * time.Second
+	// maxQueuedBytes and maxQueuedParcels limit the queue to several seconds of data at one sender's maximum rate.
+	maxQueuedBytes   = 8 << 20
+	maxQueuedParcels = 8192
+	// parcelTTL is how long a packet waits for a route. Clients time out their RPC calls sooner than this.
+	parcelTTL = 30 * time.Second
 )
 
-// Outbox keeps the reliable packets for one node until it acknowledges them.
+// Outbox holds the reliable packets for one node until that node acknowledges them.
 type Outbox struct {
-	run   uint64
-	first uint64 // number of queue[0]
-	queue []parcel
-	bytes int
-	sent  int // parcels of the queue sent on the current route
-	away  int // bytes of those
+	run       uint64
+	first     uint64 // parcel number of queue[0]
+	queue     []parcel
+	bytes     int
+	sent      int // number of queued parcels sent on the current route
+	sentBytes int // total size of those parcels
 
 	dropped *atomic.Uint64
 }
@@ -47,17 +45,17 @@ type parcel struct {
 	at   time.Time
 }
 
-// NewOutbox returns an empty Outbox. A later one for the same node needs a higher run.
+// NewOutbox returns an empty Outbox. A later Outbox for the same node must use a higher run number.
 func NewOutbox(run uint64, dropped *atomic.Uint64) *Outbox {
 	return &Outbox{run: run, first: 1, dropped: dropped}
 }
 
-// Push adds a packet. It drops the oldest ones above the limits.
+// Push queues a packet. If the queue exceeds its limits, the oldest packets are dropped.
 func (o *Outbox) Push(d *roompb.Data, now time.Time) {
 	size := proto.Size(d)
 	o.queue = append(o.queue, parcel{d, size, now})
 	o.bytes += size
-	for len(o.queue) > parcelsHeld || o.bytes > parcelBytes {
+	for len(o.queue) > maxQueuedParcels || o.bytes > maxQueuedBytes {
 		o.shift()
 		o.dropped.Add(1)
 	}
@@ -68,11 +66,11 @@ func (o *Outbox) Next() *roompb.Parcel {
 		return nil
 	}
 	p := o.queue[o.sent]
-	if o.sent > 0 && o.away+p.size > parcelWindow {
+	if o.sent > 0 && o.sentBytes+p.size > parcelWindow {
 		return nil
 	}
 	o.sent++
-	o.away += p.size
+	o.sentBytes += p.size
 	return &roompb.Parcel{Run: o.run, Number: o.first + uint64(o.sent) - 1, Oldest: o.first, Data: p.data}
 }
 
@@ -82,14 +80,14 @@ func (o *Outbox) Ack(a *roompb.ParcelAck) {
 	}
 }
 
-// Sent is how many parcels are sent and not acknowledged.
+// Sent returns the number of parcels that have been sent but not acknowledged.
 func (o *Outbox) Sent() int { return o.sent }
 
-// Rewind makes Next return everything again, for a new route.
-func (o *Outbox) Rewind() { o.sent, o.away = 0, 0 }
+// Rewind makes Next return all unacknowledged parcels again, for retransmission on a new route.
+func (o *Outbox) Rewind() { o.sent, o.sentBytes = 0, 0 }
 
 func (o *Outbox) Expire(now time.Time) {
-	for len(o.queue) > 0 && now.Sub(o.queue[0].at) > parcelKept {
+	for len(o.queue) > 0 && now.Sub(o.queue[0].at) > parcelTTL {
 		o.shift()
 		o.dropped.Add(1)
 	}
@@ -97,23 +95,23 @@ func (o *Outbox) Expire(now time.Time) {
 
 func (o *Outbox) shift() {
 	size := o.queue[0].size
-	o.queue[0] = parcel{} // frees the packet
+	o.queue[0] = parcel{} // allow the packet to be garbage collected
 	o.queue = o.queue[1:]
 	o.first++
 	o.bytes -= size
 	if o.sent > 0 {
 		o.sent--
-		o.away -= size
+		o.sentBytes -= size
 	}
 }
 
-// After ackEvery parcels or ackBytes an acknowledgement is due at once, otherwise at the next tick.
+// An acknowledgement is sent immediately after ackParcels parcels or ackBytes bytes, and otherwise on the next tick.
 const (
-	ackEvery = 32
-	ackBytes = 64 << 10
+	ackParcels = 32
+	ackBytes   = 64 << 10
 )
 
-// Inbox accepts the parcels of one node in order and once each. The zero value is ready.
+// Inbox accepts each parcel from one node exactly once and in order. The zero value is ready to use.
 type Inbox struct {
 	run, last      uint64
 	parcels, bytes int // since the last acknowledgement
@@ -135,7 +133,7 @@ func (i *Inbox) Take(p *roompb.Parcel, size int) bool {
 	return true
 }
 
-func (i *Inbox) Due() bool { return i.parcels >= ackEvery || i.bytes >= ackBytes }
+func (i *Inbox) Due() bool { return i.parcels >= ackParcels || i.bytes >= ackBytes }
 
 func (i *Inbox) Ack() *roompb.ParcelAck {
 	if i.parcels == 0 {

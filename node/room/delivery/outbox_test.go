@@ -22,20 +22,20 @@ func numbered(n int, size int) *roompb.Data {
 	return &roompb.Data{Packet: b, Reliable: true}
 }
 
-// Over any sequence of ways, each of which may end and lose what is on it, packets
-// arrive in order, each once, and all that was not given up.
+// Over any sequence of routes, each of which may fail and lose its packets in flight, every packet that the sender did
+// not drop arrives exactly once and in order.
 func TestParcelsArriveInOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Unix(1e9, 0)
 		var dropped atomic.Uint64
 		out := NewOutbox(1, &dropped)
 		var in Inbox
-		var way []*roompb.Parcel // what is on the present way
+		var inFlight []*roompb.Parcel // parcels in flight on the current route
 		pushed, last := 0, -1
 		var missed uint64
 		send := func() {
 			for p := out.Next(); p != nil; p = out.Next() {
-				way = append(way, proto.Clone(p).(*roompb.Parcel))
+				inFlight = append(inFlight, proto.Clone(p).(*roompb.Parcel))
 			}
 		}
 		receive := func(p *roompb.Parcel) {
@@ -58,18 +58,18 @@ func TestParcelsArriveInOrder(t *testing.T) {
 				}
 				send()
 			case 2:
-				for n := rapid.IntRange(0, len(way)).Draw(t, "arrive"); n > 0; n-- {
-					receive(way[0])
-					way = way[1:]
+				for n := rapid.IntRange(0, len(inFlight)).Draw(t, "arrive"); n > 0; n-- {
+					receive(inFlight[0])
+					inFlight = inFlight[1:]
 				}
 			case 3:
 				if a := in.Ack(); a != nil && rapid.Bool().Draw(t, "the ack comes") {
 					out.Ack(a)
 					send()
 				}
-			case 4: // another way; some of what is on the old one may still come, late
-				late := way
-				way = nil
+			case 4: // route change; parcels on the old route may still arrive late
+				late := inFlight
+				inFlight = nil
 				out.Rewind()
 				send()
 				if rapid.Bool().Draw(t, "late") {
@@ -82,21 +82,21 @@ func TestParcelsArriveInOrder(t *testing.T) {
 				out.Expire(now)
 				send()
 			}
-			if out.bytes > parcelBytes || len(out.queue) > parcelsHeld || out.sent > parcelsInFlight {
-				t.Fatalf("%d bytes, %d parcels, %d away", out.bytes, len(out.queue), out.sent)
+			if out.bytes > maxQueuedBytes || len(out.queue) > maxQueuedParcels || out.sent > parcelsInFlight {
+				t.Fatalf("%d bytes, %d parcels, %d in flight", out.bytes, len(out.queue), out.sent)
 			}
 		}
 		out.Rewind()
-		way = nil
+		inFlight = nil
 		for len(out.queue) > 0 {
 			send()
-			for _, p := range way {
+			for _, p := range inFlight {
 				receive(p)
 			}
-			way = nil
+			inFlight = nil
 			a := in.Ack()
 			if a == nil {
-				t.Fatalf("%d parcels wait, nothing comes", len(out.queue))
+				t.Fatalf("%d parcels are queued but none were received", len(out.queue))
 			}
 			out.Ack(a)
 		}
@@ -107,7 +107,7 @@ func TestParcelsArriveInOrder(t *testing.T) {
 	})
 }
 
-func TestParcelsOfAnEarlierRunAreOld(t *testing.T) {
+func TestInboxRejectsStaleParcels(t *testing.T) {
 	var in Inbox
 	take := func(run, number, oldest uint64) bool {
 		return in.Take(&roompb.Parcel{Run: run, Number: number, Oldest: oldest, Data: numbered(0, 0)}, 1)
@@ -116,13 +116,13 @@ func TestParcelsOfAnEarlierRunAreOld(t *testing.T) {
 		run, number, oldest uint64
 		want                bool
 	}{
-		{5, 3, 3, true},  // this node came later than the first two
-		{5, 3, 3, false}, // again
-		{5, 5, 3, false}, // the fourth is to come
+		{5, 3, 3, true},  // the receiver started after the first two parcels
+		{5, 3, 3, false}, // duplicate
+		{5, 5, 3, false}, // parcel 4 is still missing
 		{5, 4, 3, true},
-		{5, 9, 9, true}, // given up in between
+		{5, 9, 9, true}, // the sender dropped parcels 5 to 8
 		{4, 10, 1, false},
-		{6, 1, 1, true}, // the other node's room began anew
+		{6, 1, 1, true}, // the sender reopened the room
 		{5, 10, 9, false},
 	} {
 		if got := take(tt.run, tt.number, tt.oldest); got != tt.want {

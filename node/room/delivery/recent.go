@@ -12,8 +12,8 @@ const (
 	replayPackets = 1024
 )
 
-// Recent keeps the reliable packets of the last seconds for clients that resume. By the sequence numbers
-// of senders clients say what they have, so it keeps only packets that have one.
+// Recent retains the last few seconds of reliable packets for clients that resume. Clients report what they have
+// received as per-sender sequence numbers, so only packets with a sequence number are retained.
 type Recent struct {
 	keep    time.Duration
 	packets []recentPacket // oldest first
@@ -30,14 +30,15 @@ func NewRecent(keep time.Duration) *Recent {
 	return &Recent{keep: keep, last: make(map[string]uint32)}
 }
 
-// Add returns false for a duplicate: a sender that resumed on another node repeats what may be lost.
+// Add records a packet and returns false if it is a duplicate. Duplicates occur because a sender that resumes on
+// another node retransmits packets that may have been lost.
 func (r *Recent) Add(d *roompb.Data, now time.Time) bool {
 	r.Expire(now)
 	if d.Sequence == 0 || d.SenderSid == "" {
 		return true
 	}
 	if d.Sequence <= r.last[d.SenderSid] {
-		return len(d.Destinations) > 0 // this node does not get all of these
+		return len(d.Destinations) > 0 // may be new: this node sees only some addressed packets
 	}
 	r.last[d.SenderSid] = d.Sequence
 	r.packets = append(r.packets, recentPacket{d, now})
@@ -63,14 +64,15 @@ func (r *Recent) Expire(now time.Time) {
 
 func (r *Recent) shift() {
 	r.bytes -= len(r.packets[0].data.Packet)
-	r.packets[0] = recentPacket{} // frees the packet
+	r.packets[0] = recentPacket{} // allow the packet to be garbage collected
 	r.packets = r.packets[1:]
 }
 
-// After returns the packets since a time that a client lacks. had is what it has, by sender sid.
-func (r *Recent) After(since time.Time, had map[string]uint32) (out []*roompb.Data) {
+// After returns the packets since the given time that a client has not received. received holds the client's last
+// sequence number for each sender sid.
+func (r *Recent) After(since time.Time, received map[string]uint32) (out []*roompb.Data) {
 	for _, p := range r.packets {
-		if !p.at.Before(since) && p.data.Sequence > had[p.data.SenderSid] {
+		if !p.at.Before(since) && p.data.Sequence > received[p.data.SenderSid] {
 			out = append(out, p.data)
 		}
 	}

@@ -7,19 +7,19 @@ import (
 	roompb "maille/proto/room"
 )
 
-// What is replayed is bounded, recent, and what the client did not have.
+// The replay buffer is bounded, expires old packets, and returns only the packets that the client missed.
 func TestRecent(t *testing.T) {
 	r := NewRecent(10 * time.Second)
-	began := time.Unix(1e9, 0)
+	start := time.Unix(1e9, 0)
 	add := func(sid string, seq uint32, at time.Duration, size int) {
-		r.Add(&roompb.Data{SenderSid: sid, Sequence: seq, Packet: make([]byte, size)}, began.Add(at))
+		r.Add(&roompb.Data{SenderSid: sid, Sequence: seq, Packet: make([]byte, size)}, start.Add(at))
 	}
-	add("PA_a", 0, 0, 1) // unnumbered: cannot be told apart
+	add("PA_a", 0, 0, 1) // no sequence number, so not retained
 	add("PA_a", 1, 0, 1)
 	add("PA_a", 2, time.Second, 1)
 	add("PA_b", 8, 2*time.Second, 1)
 	got := func(since time.Duration, had map[string]uint32) (out []uint32) {
-		for _, d := range r.After(began.Add(since), had) {
+		for _, d := range r.After(start.Add(since), had) {
 			out = append(out, d.Sequence)
 		}
 		return out
@@ -30,7 +30,7 @@ func TestRecent(t *testing.T) {
 		want  int
 	}{
 		{0, nil, 3},
-		{time.Second, nil, 2}, // joined after the first
+		{time.Second, nil, 2}, // the client joined after the first packet
 		{0, map[string]uint32{"PA_a": 1}, 2},
 		{0, map[string]uint32{"PA_a": 2, "PA_b": 8}, 0},
 	} {
@@ -39,11 +39,11 @@ func TestRecent(t *testing.T) {
 		}
 	}
 	old := &roompb.Data{SenderSid: "PA_a", Sequence: 1}
-	if r.Add(old, began) {
-		t.Error("a broadcast that everyone had is new")
+	if r.Add(old, start) {
+		t.Error("a duplicate broadcast was accepted")
 	}
-	if old.Destinations = []string{"bob"}; !r.Add(old, began) {
-		t.Error("a packet for one, of which this node saw others, is old")
+	if old.Destinations = []string{"bob"}; !r.Add(old, start) {
+		t.Error("an addressed packet with an older sequence number was rejected")
 	}
 	if r.Last("PA_a") != 2 {
 		t.Errorf("the last of PA_a is %d", r.Last("PA_a"))
@@ -54,7 +54,7 @@ func TestRecent(t *testing.T) {
 	if r.bytes > replayBytes || len(r.packets) == 0 {
 		t.Errorf("%d bytes in %d packets", r.bytes, len(r.packets))
 	}
-	r.Expire(began.Add(time.Minute))
+	r.Expire(start.Add(time.Minute))
 	if r.bytes != 0 || len(r.packets) != 0 {
 		t.Errorf("%d bytes in %d packets after a minute", r.bytes, len(r.packets))
 	}
