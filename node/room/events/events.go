@@ -1,9 +1,8 @@
-// Package events derives the events of LiveKit's server API, which back ends get as webhooks, from
-// changes of the roster: who joined, who left, what was published.
+// Package events derives LiveKit server events, which backends receive as webhooks, from roster changes: participants
+// joining and leaving, and tracks being published.
 //
-// Every node that serves the room sees the same changes, and one of them reports each event: the
-// node that serves the participant. For participants of a node that failed it is the first of the
-// others.
+// Every node that serves the room sees the same changes, but only the node that serves the participant reports the
+// event. If that node has failed, the first of the remaining nodes reports it.
 package events
 
 import (
@@ -18,7 +17,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// Names of events, as LiveKit's.
+// Event names, matching LiveKit's.
 const (
 	RoomStarted      = "room_started"
 	RoomFinished     = "room_finished"
@@ -29,16 +28,16 @@ const (
 	TrackUnpublished = "track_unpublished"
 )
 
-// GrantsChanged is no event of LiveKit's: it is for the audit log.
+// GrantsChanged is not a LiveKit event. It is used for the audit log.
 const GrantsChanged = "grants_changed"
 
-// ReturnWithin is how long a participant whose node failed has until it is reported as left.
+// ReturnWithin is how long a participant whose node failed may take to resume before it is reported as having left.
 const ReturnWithin = 15 * time.Second
 
-// Log derives events on one node. It belongs to the room's loop.
+// Log derives events on one node. It is owned by the room's loop.
 type Log struct {
 	self string
-	lost map[string]lost // by participant sid: its node failed
+	lost map[string]lost // participants whose node failed, by sid
 }
 
 type lost struct {
@@ -74,15 +73,18 @@ func (l *Log) Changes(changes []roster.Change, now time.Time) (out []*livekit.We
 	return out
 }
 
-// Lost returns a participant without a node who may still continue on another one, or nil.
+// Lost returns the participant with the given sid if it has lost its node but may still resume on another one.
+// Otherwise it returns nil.
 func (l *Log) Lost(sid string) *roster.Member { return l.lost[sid].member }
 
-// mayReturn reports whether the participant's node failed, so that nobody gave a reason, or sent it away.
+// mayReturn reports whether the participant may resume on another node: either its node failed, in which case the
+// reason is unknown, or it was asked to migrate.
 func mayReturn(r livekit.DisconnectReason) bool {
 	return r == livekit.DisconnectReason_UNKNOWN_REASON || r == livekit.DisconnectReason_MIGRATION
 }
 
-// Due returns the events about participants who did not return, if this is the first node of the room.
+// Due returns the events for lost participants who did not resume in time. Only the room's first node, indicated by
+// first, reports them.
 func (l *Log) Due(now time.Time, first bool) (out []*livekit.WebhookEvent) {
 	for sid, was := range l.lost {
 		if now.Sub(was.at) < ReturnWithin {
@@ -102,7 +104,7 @@ func changed(before, after *roster.Member) (out []*livekit.WebhookEvent) {
 	}
 	if before != nil && !proto.Equal(before.Info.Permission, after.Info.Permission) {
 		e := event(GrantsChanged, after, nil)
-		e.Id = ID(GrantsChanged, fmt.Sprint(after.Info.Sid, after.Version)) // they can change again
+		e.Id = ID(GrantsChanged, fmt.Sprint(after.Info.Sid, after.Version)) // include the version, since grants can change repeatedly
 		out = append(out, e)
 	}
 	for _, t := range after.Info.Tracks {
@@ -150,7 +152,7 @@ func track(m *roster.Member, sid string) *livekit.TrackInfo {
 	return nil
 }
 
-// event names whom it is about: a participant in full, or a track and its publisher.
+// event builds an event about either a participant, with its full info, or a track and its publisher.
 func event(name string, m *roster.Member, t *livekit.TrackInfo) *livekit.WebhookEvent {
 	e := &livekit.WebhookEvent{Event: name, Track: t}
 	about := m.Info.Sid
@@ -164,7 +166,8 @@ func event(name string, m *roster.Member, t *livekit.TrackInfo) *livekit.Webhook
 	return e
 }
 
-// ID is the same on every node, so that a receiver recognises an event that two nodes report.
+// ID returns an event ID that is the same on every node, so that receivers can deduplicate an event reported by two
+// nodes.
 func ID(name, sid string) string {
 	sum := sha256.Sum256([]byte(name + " " + sid))
 	return "EV_" + base32.StdEncoding.EncodeToString(sum[:])[:12]

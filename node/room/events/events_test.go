@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// ann returns her as a node describes her.
+// ann returns the roster entry that the given node reports for the participant ann.
 func ann(node, sid string, state livekit.ParticipantInfo_State, tracks ...string) *roster.Member {
 	m := &roster.Member{Node: node, Member: &roompb.Member{Info: &livekit.ParticipantInfo{Identity: "ann", Sid: sid, State: state}}}
 	for _, t := range tracks {
@@ -24,8 +24,8 @@ func ann(node, sid string, state livekit.ParticipantInfo_State, tracks ...string
 	return m
 }
 
-// may returns m with the permission to publish one source.
-func may(m *roster.Member, source string) *roster.Member {
+// withSource grants m permission to publish one source, and returns m.
+func withSource(m *roster.Member, source string) *roster.Member {
 	m.Info.Permission = (&auth.Grants{CanPublishSources: []string{source}}).Permission()
 	return m
 }
@@ -50,9 +50,9 @@ func TestEvents(t *testing.T) {
 			{old: ann("lyon", "PA_1", active), reason: livekit.DisconnectReason_PARTICIPANT_REMOVED, lyon: []string{Left}},
 			{after: ReturnWithin},
 		},
-		"may share no screen any more": {
-			{old: ann("paris", "PA_1", active), new: may(ann("paris", "PA_1", active), "camera"), paris: []string{GrantsChanged}},
-			{old: may(ann("paris", "PA_1", active), "camera"), new: may(ann("lyon", "PA_1", active), "camera")},
+		"screen share permission revoked": {
+			{old: ann("paris", "PA_1", active), new: withSource(ann("paris", "PA_1", active), "camera"), paris: []string{GrantsChanged}},
+			{old: withSource(ann("paris", "PA_1", active), "camera"), new: withSource(ann("lyon", "PA_1", active), "camera")},
 		},
 		"never connected": {
 			{new: ann("paris", "PA_1", joined)},
