@@ -9,18 +9,20 @@ import (
 	roompb "maille/proto/room"
 )
 
-// resendAfter is how long a third node may take to deliver parcels: it may have no link to the receiver.
-const resendAfter = 2 * time.Second
+// resendTimeout is how long to wait for an acknowledgement of parcels sent through an intermediate node, which may
+// itself have no link to the receiver.
+const resendTimeout = 2 * time.Second
 
 type reliableData struct {
-	out   *delivery.Outbox // nil before the first packet
-	in    delivery.Inbox
-	via   string               // next hop of the parcels: the peer itself, a third node, or "" for none
-	moved time.Time            // when via was chosen, or the last acknowledgement arrived
-	avoid map[string]time.Time // third nodes that did not deliver, and until when to avoid them
+	out          *delivery.Outbox // nil before the first packet
+	in           delivery.Inbox
+	via          string               // next hop: the peer itself, an intermediate node, or "" if none
+	lastProgress time.Time            // when via was chosen or the last acknowledgement arrived
+	avoid        map[string]time.Time // intermediate nodes that failed to deliver, and until when to avoid them
 }
 
-// NextHop returns where to send data for a node: to it, to a third one while the link is down, or "".
+// NextHop returns the next hop for data addressed to node: the node itself, an intermediate node while the direct link
+// is down, or "" if there is no route.
 func (e *Exchange) NextHop(node string) string {
 	p := e.peers[node]
 	if p == nil {
@@ -38,7 +40,7 @@ func (e *Exchange) NextHop(node string) string {
 	return best
 }
 
-// Send sends a data packet to a node. Reliable packets wait for a route.
+// Send sends a data packet to a node. Reliable packets are queued until there is a route.
 func (e *Exchange) Send(node string, d *roompb.Data) {
 	p := e.peers[node]
 	switch {
@@ -63,7 +65,7 @@ func (e *Exchange) flush(p *peer) {
 		return
 	}
 	if via := e.NextHop(p.node); via != p.via {
-		p.via, p.moved = via, e.node.Now()
+		p.via, p.lastProgress = via, e.node.Now()
 		p.out.Rewind()
 	}
 	for p.via != "" {
@@ -71,15 +73,15 @@ func (e *Exchange) flush(p *peer) {
 		if parcel == nil {
 			return
 		}
-		if !e.tellVia(p.node, p.via, parcel) {
+		if !e.sendVia(p.node, p.via, parcel) {
 			p.via = ""
 		}
 	}
 }
 
-func (e *Exchange) Request(node string, body proto.Message) { e.tellVia(node, e.NextHop(node), body) }
+func (e *Exchange) Request(node string, body proto.Message) { e.sendVia(node, e.NextHop(node), body) }
 
-func (e *Exchange) tellVia(to, via string, body proto.Message) bool {
+func (e *Exchange) sendVia(to, via string, body proto.Message) bool {
 	q := e.peers[via]
 	if q == nil {
 		return false
@@ -89,7 +91,7 @@ func (e *Exchange) tellVia(to, via string, body proto.Message) bool {
 	return q.synced
 }
 
-// Offer sends a node a message that may be lost, through via. Any goroutine may call it.
+// Offer sends a best-effort message to a node, using via as the next hop. It is safe to call from any goroutine.
 func (e *Exchange) Offer(to, via string, body proto.Message) {
 	b, err := e.encodeVia(to, via, body)
 	if err == nil {
@@ -100,7 +102,7 @@ func (e *Exchange) Offer(to, via string, body proto.Message) {
 	}
 }
 
-// encodeVia encodes a message; a third node gets it wrapped, to forward it.
+// encodeVia encodes a message. If the next hop is an intermediate node, the message is wrapped for forwarding.
 func (e *Exchange) encodeVia(to, via string, body proto.Message) ([]byte, error) {
 	b, err := e.encode(body)
 	if err != nil || via == to {
@@ -109,7 +111,7 @@ func (e *Exchange) encodeVia(to, via string, body proto.Message) ([]byte, error)
 	return e.encode(&roompb.Forward{From: e.node.Self(), To: to, Message: b})
 }
 
-// receive takes the messages that can also come through third nodes.
+// receive handles the message types that may also arrive through an intermediate node.
 func (e *Exchange) receive(p *peer, m *roompb.RoomMessage) {
 	switch b := m.Body.(type) {
 	case *roompb.RoomMessage_Parcel:
@@ -125,11 +127,12 @@ func (e *Exchange) receive(p *peer, m *roompb.RoomMessage) {
 	case *roompb.RoomMessage_ParcelAck:
 		if p.out != nil {
 			p.out.Ack(b.ParcelAck)
-			p.moved = e.node.Now()
+			p.lastProgress = e.node.Now()
 			e.flush(p)
 		}
 	case *roompb.RoomMessage_Data:
-		// It can arrive before the report of its sender. Clients would not know who it is from.
+		// A lossy packet can arrive before its sender is in the roster. Drop it, because clients would not recognize
+		// the sender.
 		if b.Data.Reliable || b.Data.Sender != "" && e.roster.Get(b.Data.Sender) == nil {
 			e.Drops.UnknownSender.Add(1)
 			return
@@ -157,7 +160,8 @@ func (e *Exchange) ReceiveLossy(node string, m *roompb.RoomMessage) {
 	}
 }
 
-// forward takes a message of a node without a link to the receiver, which is this node or a third one.
+// forward handles a wrapped message from a node that has no direct link to the receiver. This node is either the
+// receiver or the intermediate hop.
 func (e *Exchange) forward(f *roompb.Forward, lossy bool) {
 	if f.To != e.node.Self() {
 		q := e.peers[f.To]
@@ -181,17 +185,18 @@ func (e *Exchange) forward(f *roompb.Forward, lossy bool) {
 	case *roompb.RoomMessage_Parcel, *roompb.RoomMessage_ParcelAck, *roompb.RoomMessage_BlobRequest,
 		*roompb.RoomMessage_BlobAnswer, *roompb.RoomMessage_Data, *roompb.RoomMessage_TrackData:
 		e.receive(p, m)
-	default: // reports are only accepted from the node itself
+	default: // roster reports are accepted only over a direct link
 	}
 }
 
-// Tick also greets nodes that gossip lists by now.
+// Tick runs the periodic acknowledgements and retransmissions, and greets nodes that gossip has discovered since the
+// last tick.
 func (e *Exchange) Tick() {
 	now := e.node.Now()
 	e.greetUnknown()
 	for node, p := range e.peers {
 		if !p.placed && !p.synced && !e.node.Linked(node) && !e.roster.Knows(node) {
-			e.remove(node) // it left and is not expected back
+			e.remove(node) // the node left and is not expected to return
 			continue
 		}
 		e.acknowledge(p)
@@ -199,11 +204,11 @@ func (e *Exchange) Tick() {
 			continue
 		}
 		p.out.Expire(now)
-		if p.via != node && p.via != "" && p.out.Sent() > 0 && now.Sub(p.moved) > resendAfter {
+		if p.via != node && p.via != "" && p.out.Sent() > 0 && now.Sub(p.lastProgress) > resendTimeout {
 			if p.avoid == nil {
 				p.avoid = make(map[string]time.Time)
 			}
-			p.avoid[p.via] = now.Add(2 * resendAfter)
+			p.avoid[p.via] = now.Add(2 * resendTimeout)
 			p.via = ""
 		}
 		e.flush(p)

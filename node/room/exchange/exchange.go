@@ -1,9 +1,9 @@
-// Package exchange is the protocol between the nodes that serve a room.
+// Package exchange implements the protocol between the nodes that serve a room.
 //
-// Each node reports its own participants to every other node: a snapshot, then a delta for each
-// change, and digests by which a lost delta is noticed. Package roster merges the reports. Reliable
-// data is queued until the other node acknowledges it, and takes a third node while there is no
-// link (data.go). All functions belong to the room's loop, except those that say otherwise.
+// Each node reports its own participants to every other node: first a snapshot, then a delta for each change, and
+// periodic digests to detect lost deltas. Package roster merges the reports. Reliable data is queued until the other
+// node acknowledges it, and is relayed through an intermediate node while the direct link is down (data.go). Unless
+// documented otherwise, all functions must be called from the room's loop.
 package exchange
 
 import (
@@ -22,17 +22,17 @@ import (
 	roompb "maille/proto/room"
 )
 
-// Node is what the parts of a room need of their node.
+// Node is the interface through which a room's components use their node.
 type Node interface {
 	Self() string
 	// Send queues a message on the ordered channel of a link. It never blocks.
 	Send(node, channel string, msg []byte) error
-	// Offer queues a message that may be lost: newer ones replace older ones. It never blocks.
+	// Offer queues a best-effort message. Newer messages may displace older ones. It never blocks.
 	Offer(node, channel string, msg []byte) error
 	Linked(node string) bool
-	// RegionOf returns the region of a node, "" if it is unknown.
+	// RegionOf returns the region of a node, or "" if it is unknown.
 	RegionOf(node string) string
-	// Gateways orders nodes of a region: the first one that a link reaches is its gateway.
+	// Gateways sorts the nodes of a region by preference. The first reachable node is the region's gateway.
 	Gateways(nodes []string) []string
 	Refuse(why guard.Reason)
 	Now() time.Time
@@ -40,16 +40,16 @@ type Node interface {
 
 type Room interface {
 	Members() []*roompb.Member
-	// Changed takes the changes of the roster that a node's report caused.
+	// Changed is called with the roster changes caused by a node's report.
 	Changed(node string, changes []roster.Change)
 	Deliver(d *roompb.Data)
-	// Message takes the messages that are neither reports nor data packets.
+	// Message is called for messages that are neither roster reports nor data packets.
 	Message(node string, m *roompb.RoomMessage)
-	// Renewed is called when the session to a node is new, or may be.
+	// Renewed is called when the link session to a node has, or may have, been re-established.
 	Renewed(node string)
-	// Forget drops what a node reported outside the roster.
+	// Forget discards the state that a node reported, other than its roster entries.
 	Forget(node string)
-	// Merged is called when the room became part of another instance (see Instance).
+	// Merged is called after the room has merged into another instance (see Instance).
 	Merged()
 }
 
@@ -61,36 +61,36 @@ type Exchange struct {
 	name     string
 	instance atomic.Pointer[Instance]
 
-	record  *meshpb.Room // the last placement record
-	version uint64       // of this node's report
+	record  *meshpb.Room // latest placement record
+	version uint64       // version of this node's report
 	peers   map[string]*peer
-	serving sync.Map // the keys of peers, for other goroutines
+	serving sync.Map // copy of the keys of peers, for other goroutines
 	former  map[string]bool
-	// unknown are nodes that sent messages before gossip listed them.
+	// unknown is the set of nodes that sent messages before gossip listed them.
 	unknown map[string]bool
-	// asked are nodes that were asked for their participants.
+	// asked is the set of nodes from which a snapshot has been requested.
 	asked map[string]bool
 	// Drops counts data messages that were dropped.
 	Drops struct {
 		Unreachable   atomic.Uint64 // no route to the node, or no recipient there
-		Expired       atomic.Uint64 // queued too long, or too many
-		UnknownSender atomic.Uint64 // lossy, from a participant that is not in the roster yet
+		Expired       atomic.Uint64 // queued for too long, or the queue overflowed
+		UnknownSender atomic.Uint64 // lossy packet from a participant not yet in the roster
 	}
 }
 
 // peer is another node that serves the room.
 type peer struct {
 	node   string
-	synced bool // it has this node's snapshot on the current session; deltas need that
-	placed bool // it is in the placement record; other nodes announced themselves
+	synced bool // it was sent a snapshot on the current link session, so it can receive deltas
+	placed bool // listed in the placement record, rather than self-announced
 	reliableData
 }
 
-// New returns the exchange of a room without participants on this node. It starts with Place.
+// New returns the exchange for a room that has no local participants yet. Call Place to start it.
 func New(node Node, room Room, members *roster.Roster, record *meshpb.Room, log *slog.Logger) *Exchange {
 	e := &Exchange{
 		node: node, room: room, roster: members, log: log, name: record.Name, record: record,
-		// The version of a node that restarted has to be above its earlier ones.
+		// Start from the clock, so that versions keep increasing across a node restart.
 		version: uint64(node.Now().UnixNano()),
 		peers:   make(map[string]*peer), former: make(map[string]bool), unknown: make(map[string]bool), asked: make(map[string]bool),
 	}
@@ -101,17 +101,18 @@ func New(node Node, room Room, members *roster.Roster, record *meshpb.Room, log 
 	return e
 }
 
-// Reports and reliable data share a channel, so that no message arrives before the report of its sender.
+// Roster reports and reliable data share a channel, so that a message never arrives before the report that announces
+// its sender.
 const (
 	ordered = "room/"
 	lossy   = "lossy/"
 )
 
-// Channel is the ordered link channel of a room, LossyChannel the one for what may be lost.
+// Channel returns the name of a room's ordered link channel, and LossyChannel the name of its best-effort channel.
 func Channel(room string) string      { return ordered + room }
 func LossyChannel(room string) string { return lossy + room }
 
-// RoomOf returns the room of a link channel, "" if it has none, and whether it is the lossy one.
+// RoomOf returns the room that a link channel belongs to, or "" if none, and whether it is the room's lossy channel.
 func RoomOf(channel string) (room string, isLossy bool) {
 	if room, ok := strings.CutPrefix(channel, ordered); ok {
 		return room, false
@@ -122,7 +123,8 @@ func RoomOf(channel string) (room string, isLossy bool) {
 	return "", false
 }
 
-// greet starts the exchange with a node. One that has not opened the room yet greets when it does.
+// greet starts the exchange with a node. If that node has not opened the room yet, it sends its own greeting when it
+// does.
 func (e *Exchange) greet(p *peer) {
 	e.sendSnapshot(p)
 	e.requestSnapshot(p)
@@ -143,19 +145,19 @@ func (e *Exchange) requestSnapshot(p *peer) {
 	e.Tell(p.node, &roompb.SnapshotRequest{Answer: true})
 }
 
-// NotServed returns the answer of a node without the room to a message, nil if it wants none. Any
-// goroutine may call it.
+// NotServed returns the reply to msg from a node that does not serve the room, or nil if no reply was requested. It is
+// safe to call from any goroutine.
 func NotServed(msg []byte) []byte {
 	m := new(roompb.RoomMessage)
 	if proto.Unmarshal(msg, m) != nil || !m.GetWant().GetAnswer() {
 		return nil
 	}
 	m.Body = &roompb.RoomMessage_NotServed{NotServed: new(roompb.NotServed)}
-	b, _ := proto.Marshal(m) // as valid as what it was made from
+	b, _ := proto.Marshal(m) // cannot fail: m was just unmarshaled
 	return b
 }
 
-// renew sends a peer its data again on a new session.
+// renew retransmits a peer's unacknowledged data on a new link session.
 func (e *Exchange) renew(p *peer) {
 	p.via = ""
 	e.flush(p)
@@ -167,20 +169,20 @@ func (e *Exchange) Report(delta *roompb.Roster) []roster.Change {
 	delta.Version = e.version
 	changes, err := e.roster.Delta(e.node.Self(), delta)
 	if err != nil {
-		e.log.Error("own report refused", "err", err)
+		e.log.Error("local roster report rejected", "err", err)
 		return nil
 	}
 	e.TellAll(&roompb.RoomMessage{Body: &roompb.RoomMessage_Delta{Delta: delta}})
 	return changes
 }
 
-// Digests lets the other nodes notice a lost delta.
+// Digests broadcasts this node's roster digest, so that other nodes can detect a lost delta.
 func (e *Exchange) Digests() { e.TellAll(e.roster.Digest(e.node.Self())) }
 
 // Close tells the other nodes that this one no longer serves the room.
 func (e *Exchange) Close() { e.TellAll(new(roompb.Bye)) }
 
-// Tell reports whether the node serves the room.
+// Tell sends a message to a node and reports whether that node serves the room.
 func (e *Exchange) Tell(node string, body proto.Message) bool {
 	p := e.peers[node]
 	if p != nil {
@@ -190,7 +192,7 @@ func (e *Exchange) Tell(node string, body proto.Message) bool {
 	return p != nil
 }
 
-// TellAll sends a message to every node that has this one's snapshot.
+// TellAll sends a message to every node that has been sent this node's snapshot.
 func (e *Exchange) TellAll(body proto.Message) {
 	b, err := e.encode(body)
 	for _, p := range e.peers {
@@ -200,7 +202,7 @@ func (e *Exchange) TellAll(body proto.Message) {
 	}
 }
 
-// send sends an encoded message. After an error the next session starts with a snapshot again.
+// send sends an encoded message. After an error, the next link session starts with a new snapshot.
 func (e *Exchange) send(p *peer, b []byte, err error) {
 	if err == nil {
 		err = e.node.Send(p.node, Channel(e.name), b)
@@ -221,7 +223,7 @@ func (e *Exchange) encode(body proto.Message) ([]byte, error) {
 	return proto.Marshal(m)
 }
 
-// Concerns reports whether a message is for this instance of the room. Any goroutine may call it.
+// Concerns reports whether a message is for this instance of the room. It is safe to call from any goroutine.
 func (e *Exchange) Concerns(m *roompb.RoomMessage) bool { return instanceOf(m) == e.Instance() }
 
 func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
@@ -229,7 +231,7 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 		delete(e.asked, node)
 		return
 	}
-	if !e.Concerns(m) && !e.meet(node, m) {
+	if !e.Concerns(m) && !e.handleOtherInstance(node, m) {
 		return
 	}
 	p := e.admit(node)
@@ -253,7 +255,7 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 			e.requestSnapshot(p)
 		}
 	case *roompb.RoomMessage_Want:
-		p.synced = false // it may have just opened the room, without anything sent before
+		p.synced = false // the peer may have just opened the room and missed earlier messages
 		e.sendSnapshot(p)
 	case *roompb.RoomMessage_Forward:
 		e.forward(b.Forward, false)
@@ -268,7 +270,7 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 func (e *Exchange) report(node string, merge func(string, *roompb.Roster) ([]roster.Change, error), r *roompb.Roster) {
 	changes, err := merge(node, r)
 	if err != nil {
-		e.log.Warn("report refused", "peer", node, "err", err)
+		e.log.Warn("roster report rejected", "peer", node, "err", err)
 		return
 	}
 	e.room.Changed(node, changes)

@@ -7,12 +7,12 @@ import (
 	roompb "maille/proto/room"
 )
 
-// Instance tells rooms of one name apart. While there is no quorum, a node opens a provisional
-// instance with epoch 0 and a random sid. Every other epoch is from Raft.
+// Instance distinguishes rooms that have the same name. Without a quorum, a node opens a provisional instance with
+// epoch 0 and a random sid. All other epochs are assigned by Raft.
 //
-// When the nodes of two instances meet, those of the lower one join the higher one: the room keeps its
-// participants and gets the other sid. Only provisional instances do that, because Raft closes a room
-// before it opens another one of the same name.
+// When the nodes of two instances discover each other, the lower-ranked instance merges into the higher-ranked one: the
+// room keeps its participants and adopts the other sid. Only provisional instances are merged, because Raft closes a
+// room before it opens another one with the same name.
 type Instance struct {
 	Sid   string
 	Epoch uint64
@@ -20,25 +20,25 @@ type Instance struct {
 
 func instanceOf(m *roompb.RoomMessage) Instance { return Instance{Sid: m.RoomSid, Epoch: m.Epoch} }
 
-// Above reports whether the participants of o go to i. Of provisional instances the first sid remains.
+// Above reports whether o should merge into i. Between two provisional instances, the one with the lower sid wins.
 func (i Instance) Above(o Instance) bool {
 	return o.Epoch == 0 && (i.Epoch > 0 || i.Sid < o.Sid)
 }
 
-// Instance returns the current instance. Any goroutine may call it.
+// Instance returns the current instance. It is safe to call from any goroutine.
 func (e *Exchange) Instance() Instance { return *e.instance.Load() }
 
-// Detach makes the room provisional, because Raft closed it while its participants were out of reach.
+// Detach makes the room provisional, because Raft closed it while its participants' nodes were unreachable.
 func (e *Exchange) Detach() {
 	is := e.Instance()
-	e.log.Info("the room was closed while this node was cut off, and continues", "sid", is.Sid, "epoch", is.Epoch)
+	e.log.Info("room was closed while this node was unreachable; continuing as a provisional room", "sid", is.Sid, "epoch", is.Epoch)
 	is.Epoch = 0
 	e.setInstance(is)
 }
 
 func (e *Exchange) setInstance(is Instance) {
 	e.instance.Store(&is)
-	e.record = proto.CloneOf(e.record) // until placement has that of the instance
+	e.record = proto.CloneOf(e.record) // used until placement provides this instance's record
 	e.record.Sid, e.record.Epoch = is.Sid, is.Epoch
 }
 
@@ -49,7 +49,7 @@ func (e *Exchange) Merge(record *meshpb.Room) {
 }
 
 func (e *Exchange) merge(into Instance) {
-	e.log.Info("the room joins another instance", "sid", e.Instance().Sid, "into", into.Sid, "epoch", into.Epoch)
+	e.log.Info("merging room into another instance", "sid", e.Instance().Sid, "into", into.Sid, "epoch", into.Epoch)
 	e.setInstance(into)
 	for _, p := range e.peers {
 		e.greet(p)
@@ -57,25 +57,26 @@ func (e *Exchange) merge(into Instance) {
 	e.room.Merged()
 }
 
-// meet handles a message about another instance, and reports whether this node joined that one.
-func (e *Exchange) meet(node string, m *roompb.RoomMessage) bool {
+// handleOtherInstance handles a message for a different instance of the room, and reports whether this node merged into
+// that instance.
+func (e *Exchange) handleOtherInstance(node string, m *roompb.RoomMessage) bool {
 	own, theirs := e.Instance(), instanceOf(m)
 	switch {
 	case !theirs.Above(own) && !own.Above(theirs):
 		e.log.Warn("message for another instance of the room", "peer", node, "their_epoch", m.Epoch)
 	case !e.mayServe(node):
-		e.admit(node) // refuses
+		e.admit(node) // records the rejection
 	case theirs.Above(own):
 		e.add(node)
 		e.merge(theirs)
 		return true
-	case m.GetWant() != nil: // it opened the room, or its link is new
+	case m.GetWant() != nil: // the peer just opened the room or reconnected
 		e.greet(e.add(node))
 	}
 	return false
 }
 
-// announce asks a node for another instance of this provisional room.
+// announce asks a node whether it serves another instance of this provisional room.
 func (e *Exchange) announce(node string) {
 	if b, err := e.encode(&roompb.SnapshotRequest{Answer: true}); err == nil && e.node.Send(node, Channel(e.name), b) == nil {
 		e.asked[node] = true

@@ -48,7 +48,7 @@ func (e *Exchange) Linked(node string) {
 	}
 }
 
-// Lost drops the report of a node that failed. It stays a peer until placement removes it.
+// Lost discards the report of a failed node. The node remains a peer until placement removes it.
 func (e *Exchange) Lost(node string) {
 	if p := e.peers[node]; p != nil && p.placed {
 		p.synced = false
@@ -63,10 +63,10 @@ func (e *Exchange) forget(node string) {
 	e.room.Changed(node, e.roster.Forget(node))
 }
 
-// admit returns the peer of a node that sent a message, nil if it may not serve the room. A node
-// sends messages before placement lists it, and without a quorum placement never does. So it is
-// enough that gossip lists the node, in a region that the room allows. A node that gossip does not
-// list yet is greeted as soon as it does.
+// admit returns the peer for a node that sent a message, or nil if the node is not allowed to serve the room. Nodes
+// send messages before placement lists them, and without a quorum placement never does. It is therefore sufficient for
+// gossip to list the node in a region that the room allows. A node that gossip does not list yet is greeted as soon as
+// it appears.
 func (e *Exchange) admit(node string) *peer {
 	if e.peers[node] != nil || e.mayServe(node) {
 		return e.add(node)
@@ -79,7 +79,8 @@ func (e *Exchange) admit(node string) *peer {
 	return nil
 }
 
-// mayServe reports whether a node may serve without placement: gossip lists it, or it served before.
+// mayServe reports whether a node may serve the room without being listed by placement: either gossip lists it in an
+// allowed region, or it has served the room before.
 func (e *Exchange) mayServe(node string) bool {
 	region := e.node.RegionOf(node)
 	return e.former[node] || region != "" && state.Allowed(e.record.GetSettings(), region)
@@ -92,7 +93,7 @@ func (e *Exchange) greetUnknown() {
 			continue
 		}
 		delete(e.unknown, node)
-		if linked { // otherwise it greets when it comes back
+		if linked { // otherwise the node greets us when it reconnects
 			e.greet(e.add(node))
 		}
 	}
@@ -112,7 +113,7 @@ func (e *Exchange) remove(node string) {
 	e.serving.Delete(node)
 }
 
-// Serves reports whether a node serves the room. Any goroutine may call it.
+// Serves reports whether a node serves the room. It is safe to call from any goroutine.
 func (e *Exchange) Serves(node string) bool {
 	_, ok := e.serving.Load(node)
 	return ok
@@ -120,7 +121,7 @@ func (e *Exchange) Serves(node string) bool {
 
 func (e *Exchange) Nodes() iter.Seq[string] { return maps.Keys(e.peers) }
 
-// Regions returns the nodes of the room by region, the gateway of each first.
+// Regions returns the room's nodes grouped by region, with each region's gateway first.
 func (e *Exchange) Regions() map[string][]string {
 	out, listed := make(map[string][]string), make(map[string]bool)
 	for region, list := range e.record.GetServing() {
@@ -140,7 +141,7 @@ func (e *Exchange) Regions() map[string][]string {
 	return out
 }
 
-// Silent lists the nodes that a link reaches and that have not told yet whom they have, after they were asked.
+// Silent returns the reachable nodes that have not yet responded to a snapshot request.
 func (e *Exchange) Silent() (nodes []string) {
 	for node := range e.asked {
 		if !e.roster.Knows(node) && e.node.Linked(node) {
@@ -150,7 +151,7 @@ func (e *Exchange) Silent() (nodes []string) {
 	return nodes
 }
 
-// Missing lists the nodes of the room, as placement says, that no link reaches and that never reported.
+// Missing returns the nodes in the placement record that are unreachable and have never reported their participants.
 func (e *Exchange) Missing() (nodes []string) {
 	for node, p := range e.peers {
 		if p.placed && !e.roster.Knows(node) && !e.node.Linked(node) {
@@ -160,7 +161,7 @@ func (e *Exchange) Missing() (nodes []string) {
 	return nodes
 }
 
-// First reports whether this node's name is the first of those that serve the room and have a link.
+// First reports whether this node's name sorts first among the reachable nodes that serve the room.
 func (e *Exchange) First() bool {
 	for node := range e.peers {
 		if node < e.node.Self() && e.node.Linked(node) {
