@@ -10,7 +10,7 @@ import (
 	"maille/relay/track"
 )
 
-// addBackups makes the variants of the backup codecs, except one that the client sends as the first.
+// addBackups creates a variant for each backup codec, skipping any that the client sends as its primary codec.
 func (p *Publisher) addBackups(pub *publication) {
 	listed := pub.info.Codecs[1:]
 	pub.info.Codecs = pub.info.Codecs[:1:1]
@@ -36,12 +36,12 @@ func (p *Publisher) requestBackup(req *livekit.AddTrackRequest) (livekit.Request
 		return livekit.RequestResponse_NOT_FOUND, "no such track to add a codec to"
 	}
 	if req.Type != livekit.TrackType_VIDEO || len(req.SimulcastCodecs) == 0 {
-		return livekit.RequestResponse_INVALID_REQUEST, "a further codec of a video track needs its name"
+		return livekit.RequestResponse_INVALID_REQUEST, "a backup codec requires a video track and a codec name"
 	}
 	asked := req.SimulcastCodecs[0]
 	mime := enabledCodec(quirks.Publishable(Codecs, p.p.Join().Client), req.Type, asked.Codec)
 	if strings.EqualFold(mime, pub.info.MimeType) {
-		return livekit.RequestResponse_INVALID_REQUEST, "the track has that codec"
+		return livekit.RequestResponse_INVALID_REQUEST, "the track already uses that codec"
 	}
 	v := pub.variant(backupID(req.Sid, mime))
 	if v == nil {
@@ -77,7 +77,7 @@ func (p *Publisher) expectBackups(pub *publication) {
 		e := expectBackup(pub, v, v.info.Cid)
 		e.CodecCids, e.Streams = cidsOf(v.info), streamsOf(v.info)
 		if err := p.peer.Expect(e); err != nil {
-			p.tracks.log.Debug("backup codec of a track taken over", "track", pub.info.Sid, "err", err)
+			p.tracks.log.Debug("failed to restore backup codec after takeover", "track", pub.info.Sid, "err", err)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func (p *Publisher) backupStarted(pub *publication, t rtc.Published) {
 	p.tracks.log.Info("backup codec published", "identity", p.p.Info().Identity, "track", t.Sid, "mime", t.Mime, "encodings", t.Encodings)
 }
 
-// backupStopped notes that the client stopped a backup codec. It may start it again.
+// backupStopped records that the client stopped sending a backup codec. The client may restart it later.
 func (p *Publisher) backupStopped(id relay.TrackID) {
 	if pub := p.published[sidOf(id)]; pub != nil {
 		if v := pub.variant(id); v != nil {

@@ -22,23 +22,24 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// person is a participant that keeps what it is told.
-type person struct {
-	info *livekit.ParticipantInfo
-	join *signal.Join
-	told []proto.Message
+// fakeParticipant is a Participant that records the messages sent to it.
+type fakeParticipant struct {
+	info     *livekit.ParticipantInfo
+	join     *signal.Join
+	received []proto.Message
 }
 
-func (p *person) Info() *livekit.ParticipantInfo { return p.info }
-func (p *person) Join() *signal.Join             { return p.join }
-func (p *person) Quirks() quirks.Quirk           { return quirks.Of(p.join.Client, p.join.SinglePC) }
-func (p *person) Tell(m proto.Message)           { p.told = append(p.told, m) }
-func (p *person) Changed()                       {}
-func (p *person) Do(f func())                    { f() }
+func (p *fakeParticipant) Info() *livekit.ParticipantInfo { return p.info }
+func (p *fakeParticipant) Join() *signal.Join             { return p.join }
+func (p *fakeParticipant) Quirks() quirks.Quirk           { return quirks.Of(p.join.Client, p.join.SinglePC) }
+func (p *fakeParticipant) Tell(m proto.Message)           { p.received = append(p.received, m) }
+func (p *fakeParticipant) Changed()                       {}
+func (p *fakeParticipant) Do(f func())                    { f() }
 
-func (p *person) Answer(proto.Message, livekit.RequestResponse_Reason, string) {}
+func (p *fakeParticipant) Answer(proto.Message, livekit.RequestResponse_Reason, string) {}
 
-// layers are those of an AddTrackRequest: widths from small to large, in any order.
+// layers returns the layers of an AddTrackRequest for the given ascending widths. It reverses them, because requests
+// may list layers in any order.
 func layers(widths ...uint32) (out []*livekit.VideoLayer) {
 	for i, w := range widths {
 		out = append(out, &livekit.VideoLayer{Quality: livekit.VideoQuality(i), Width: w, Height: w * 9 / 16})
@@ -47,7 +48,7 @@ func layers(widths ...uint32) (out []*livekit.VideoLayer) {
 	return out
 }
 
-// What a publisher is told names every codec with every quality.
+// A dynacast update lists every quality of every codec.
 func TestSubscribedQualityUpdate(t *testing.T) {
 	info := &livekit.TrackInfo{Sid: "TR_1", Type: livekit.TrackType_VIDEO, Codecs: []*livekit.SimulcastCodecInfo{
 		{MimeType: "video/VP9", Layers: layers(320, 640, 1280)}, {MimeType: "video/VP8"},
@@ -62,7 +63,7 @@ func TestSubscribedQualityUpdate(t *testing.T) {
 		if err := protojson.Unmarshal([]byte(want), msg); err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(msg, pub.watching(), protocmp.Transform()); diff != "" {
+		if diff := cmp.Diff(msg, pub.subscribedQualities(), protocmp.Transform()); diff != "" {
 			t.Error(diff)
 		}
 	}
@@ -74,7 +75,7 @@ func TestSubscribedQualityUpdate(t *testing.T) {
 	check(`{"trackSid":"TR_1","subscribedQualities":` + off + `,"subscribedCodecs":[{"codec":"vp9","qualities":` + off + `},{"codec":"vp8","qualities":` + all + `}]}`)
 }
 
-func TestCodecForAViewer(t *testing.T) {
+func TestCodecForSubscriber(t *testing.T) {
 	sid := "TR_1"
 	m := &roster.Member{Member: new(roompb.Member)}
 	info := &livekit.TrackInfo{Sid: sid, Type: livekit.TrackType_VIDEO}
@@ -91,18 +92,18 @@ func TestCodecForAViewer(t *testing.T) {
 		name    string
 		refused []string
 		join    signal.Join
-		alone   bool // no backup is listed
+		alone   bool // the track has no backup codec
 		want    relay.TrackID
 		spatial uint8
 	}{
 		{name: "the first", want: "TR_1", spatial: 2},
 		{name: "refused", refused: []string{"video/av1"}, want: "TR_1:vp8", spatial: 2},
 		{name: "both refused", refused: []string{"video/av1", "video/vp8"}},
-		{name: "layers that it cannot tell", join: browser, want: "TR_1:vp8", spatial: 2},
-		{name: "only the lowest of them", join: browser, alone: true, want: "TR_1"},
-		{name: "not a browser's library", join: signal.Join{SinglePC: true, Client: &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST}}, want: "TR_1", spatial: 2},
+		{name: "browser cannot decode upper AV1 layers", join: browser, want: "TR_1:vp8", spatial: 2},
+		{name: "lowest layer without a backup", join: browser, alone: true, want: "TR_1"},
+		{name: "native SDK", join: signal.Join{SinglePC: true, Client: &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST}}, want: "TR_1", spatial: 2},
 	} {
-		s := &Subscriber{p: &person{join: &tt.join}, refused: make(map[string]bool)}
+		s := &Subscriber{p: &fakeParticipant{join: &tt.join}, refused: make(map[string]bool)}
 		for _, mime := range tt.refused {
 			s.refused[mime] = true
 		}
@@ -121,7 +122,7 @@ func TestCodecForAViewer(t *testing.T) {
 	}
 }
 
-// Everything that is announced can be asked for by name.
+// Every advertised codec can be requested by name.
 func TestEnabledMime(t *testing.T) {
 	if Codecs[0].Mime != "video/VP8" {
 		t.Errorf("clients fall back to %s", Codecs[0].Mime)

@@ -10,10 +10,10 @@ import (
 	"maille/relay/track"
 )
 
-// Forwardable is a publication whose packets another room on this node can have too.
+// Forwardable is a publication that can be forwarded into another room on this node.
 type Forwardable struct {
 	info   *livekit.TrackInfo
-	codecs []*track.Track // as info.Codecs
+	codecs []*track.Track // parallel to info.Codecs
 }
 
 func (p *Publisher) Forwardable() (out []Forwardable) {
@@ -27,7 +27,7 @@ func (p *Publisher) Forwardable() (out []Forwardable) {
 	return out
 }
 
-// Microphone describes sound in Opus that comes from this process.
+// Microphone wraps an Opus track produced by this process as a microphone publication.
 func Microphone(t *track.Track) Forwardable {
 	return Forwardable{codecs: []*track.Track{t}, info: newTrackInfo(string(t.ID()), &livekit.AddTrackRequest{
 		Type: livekit.TrackType_AUDIO, Source: livekit.TrackSource_MICROPHONE, DisableRed: true,
@@ -35,22 +35,22 @@ func Microphone(t *track.Track) Forwardable {
 	}, Codecs)}
 }
 
-// WithMute returns the same, muted or not.
+// WithMute returns a copy of f with the given mute state.
 func (f Forwardable) WithMute(muted bool) Forwardable {
 	f.info = proto.CloneOf(f.info)
 	f.info.Muted = muted
 	return f
 }
 
-// Forward publishes exactly these tracks, of a participant of another room.
+// Forward replaces the published tracks of a forwarded participant with the given list.
 func (p *Publisher) Forward(list []Forwardable, s *livekit.SubscriptionPermission) {
-	now := make(map[string]*publication) // by the sid in the other room
+	now := make(map[string]*publication) // by sid in the source room
 	for _, f := range list {
 		pub := p.forwarded[f.info.Sid]
 		if pub == nil || len(pub.variants) != len(f.codecs) {
 			pub = p.forward(f)
 		} else {
-			describe(pub, f.info)
+			copyInfo(pub, f.info)
 			pub.silence(f.info.Muted)
 		}
 		now[f.info.Sid] = pub
@@ -61,13 +61,13 @@ func (p *Publisher) Forward(list []Forwardable, s *livekit.SubscriptionPermissio
 		}
 	}
 	p.forwarded = now
-	if s = renamed(s, now); !proto.Equal(s, p.Permission) {
+	if s = translateSids(s, now); !proto.Equal(s, p.Permission) {
 		p.Permit(s)
 	}
 }
 
-// describe takes a description of the other room, but for the sid, by which links name tracks.
-func describe(pub *publication, info *livekit.TrackInfo) {
+// copyInfo copies the track info from the source room. It keeps the local sid, which links use to identify the track.
+func copyInfo(pub *publication, info *livekit.TrackInfo) {
 	own := pub.info.Sid
 	pub.info = proto.CloneOf(info)
 	pub.info.Sid = own
@@ -78,12 +78,12 @@ func describe(pub *publication, info *livekit.TrackInfo) {
 
 func (p *Publisher) forward(f Forwardable) *publication {
 	pub := &publication{info: &livekit.TrackInfo{Sid: sid.Track(f.info.Type, f.info.Source)}}
-	describe(pub, f.info)
+	copyInfo(pub, f.info)
 	for i, from := range f.codecs {
 		b := &bridge{from: from, into: track.New(idOf(pub.info, i), from.Kind(), from.Mime())}
 		pub.variants = append(pub.variants, &variant{info: pub.info.Codecs[i], track: b.into, bridge: b})
 	}
-	p.publish(pub) // before the first packet, which it has to classify
+	p.publish(pub) // must happen before the first packet, to install the audio classifier
 	for i, v := range pub.variants {
 		if i > 0 {
 			p.tracks.setLocal(v.track.ID(), local{v.track, p.restricted()})
@@ -101,8 +101,9 @@ func (p *Publisher) endForwarded(pub *publication) {
 	pub.variants[0].track.Close()
 }
 
-// renamed translates the sids of tracks. Participants whom s names by sid are those of the other room.
-func renamed(s *livekit.SubscriptionPermission, tracks map[string]*publication) *livekit.SubscriptionPermission {
+// translateSids maps the track sids in s to their sids in this room. Participant sids are left as they are, and refer
+// to the source room.
+func translateSids(s *livekit.SubscriptionPermission, tracks map[string]*publication) *livekit.SubscriptionPermission {
 	s = proto.CloneOf(s)
 	for _, t := range s.GetTrackPermissions() {
 		var sids []string
@@ -116,14 +117,14 @@ func renamed(s *livekit.SubscriptionPermission, tracks map[string]*publication) 
 	return s
 }
 
-// bridge is a Sink of a track in another room, and the Source of the one here.
+// bridge is a Sink of a track in the source room, and the Source of the corresponding track in this room.
 type bridge struct {
 	from, into *track.Track
 	tap        *track.Tap
 }
 
 func (b *bridge) open() {
-	want := relay.NoLayers // until someone watches the video
+	want := relay.NoLayers // until the video has a subscriber
 	if b.from.Kind() == relay.Audio {
 		want = relay.UpTo(0, audio.Silent)
 	}
@@ -136,7 +137,7 @@ func (b *bridge) open() {
 	b.into.SetSource(b)
 }
 
-// Push implements relay.Sink. Each room ranks audio itself, so it gets a packet of its own.
+// Push implements relay.Sink. Audio packets are copied, because each room ranks audio independently.
 func (b *bridge) Push(p *relay.Packet) {
 	if b.from.Kind() == relay.Video {
 		p.Retain()
@@ -157,10 +158,10 @@ func (b *bridge) Push(p *relay.Packet) {
 
 func (b *bridge) Clock(c relay.Clock) { b.into.Clock(c) }
 
-// Close does nothing: the other room says which tracks have ended.
+// Close does nothing, because the source room reports separately which tracks have ended.
 func (b *bridge) Close() {}
 
-// Demand implements relay.Source. Audio always comes in full, so that its level is known.
+// Demand implements relay.Source. Audio is always received in full, so that its level can be measured.
 func (b *bridge) Demand(want relay.LayerSet) {
 	if b.from.Kind() == relay.Video {
 		b.tap.Want(want)

@@ -8,34 +8,36 @@ import (
 	"maille/relay"
 )
 
-// livekit-client knows a track that it publishes once it has applied the answer with its m-line, and answers to
-// further offers that it made meanwhile. It ignores earlier messages about the track and logs a warning for each. So what
-// there is to say waits.
+// livekit-client only registers a track that it publishes after it has applied the answer containing the track's
+// m-line, and the answers to any further offers it made in the meantime. It ignores earlier messages about the track
+// and logs a warning for each. The node therefore delays such messages until the track is assumed to be known to the
+// client.
 
 const (
-	// knownAfter is how long after its first packet a track is known: another offer and answer can take a
-	// round trip, and the client some time to handle them.
-	knownAfter = 300 * time.Millisecond
-	// knownWithin is when a track without packets is known, because it is muted or the node refused it.
-	knownWithin = 2 * time.Second
-	// maxEnded limits the ends of tracks that wait.
+	// knownDelay is how long after its first packet a track is assumed to be known. It allows for the round trip of
+	// another offer and answer, plus processing time on the client.
+	knownDelay = 300 * time.Millisecond
+	// knownTimeout is how long after publication a track is assumed to be known even without packets, for example
+	// because it is muted or the node rejected it.
+	knownTimeout = 2 * time.Second
+	// maxEnded limits the number of delayed unpublish notifications.
 	maxEnded = maxPending + maxTracks
 )
 
-// endedTrack ended before the client knew it.
+// endedTrack is a track that ended before the client registered it.
 type endedTrack struct {
 	sid   string
-	until time.Time // when the client knows it
+	until time.Time // when to notify the client
 }
 
-// Known reports whether the client knows a track that it publishes.
+// Known reports whether the client is assumed to have registered a track that it publishes.
 func (p *Publisher) Known(sid string) bool {
 	pub := p.published[relay.TrackID(sid)]
 	return pub != nil && pub.known
 }
 
-// TellKnown tells the client, which has a socket, what waited until it knows its tracks. It is also told once of each
-// track with a first subscriber, which may be a link.
+// TellKnown sends the messages that were delayed until the client registered its tracks. It also notifies the client,
+// once per track, of the first subscriber, which may be a link to another node. The client must have a socket.
 func (p *Publisher) TellKnown() {
 	now := p.tracks.node.Now()
 	for _, pub := range p.published {
@@ -44,10 +46,10 @@ func (p *Publisher) TellKnown() {
 			if pub.mutedByOther {
 				p.p.Tell(&livekit.MuteTrackRequest{Sid: pub.info.Sid, Muted: pub.info.Muted})
 			}
-			p.tellWatched(pub)
+			p.sendQualityUpdate(pub)
 		}
-		if pub.known && !pub.seen && pub.variants[0].track.Stats().Sinks > 0 {
-			pub.seen = true
+		if pub.known && !pub.subscribedSent && pub.variants[0].track.Stats().Sinks > 0 {
+			pub.subscribedSent = true
 			p.p.Tell(&livekit.TrackSubscribed{TrackSid: pub.info.Sid})
 		}
 	}
@@ -62,18 +64,18 @@ func (p *Publisher) TellKnown() {
 
 func (pub *publication) knownBy(now time.Time) bool {
 	for _, e := range pub.variants[0].track.Stats().Encodings {
-		if pub.flowing.IsZero() && e.Packets > 0 {
-			pub.flowing = now
+		if pub.firstPacketAt.IsZero() && e.Packets > 0 {
+			pub.firstPacketAt = now
 		}
 	}
-	return !pub.flowing.IsZero() && now.Sub(pub.flowing) >= knownAfter || now.Sub(pub.since) >= knownWithin
+	return !pub.firstPacketAt.IsZero() && now.Sub(pub.firstPacketAt) >= knownDelay || now.Sub(pub.publishedAt) >= knownTimeout
 }
 
-// tellEnded tells the client that the node ended a track.
-func (p *Publisher) tellEnded(pub *publication) {
+// sendUnpublished notifies the client that the node has ended a track.
+func (p *Publisher) sendUnpublished(pub *publication) {
 	if pub.known || len(p.ended) >= maxEnded {
 		p.p.Tell(&livekit.TrackUnpublishedResponse{TrackSid: pub.info.Sid})
 		return
 	}
-	p.ended = append(p.ended, endedTrack{pub.info.Sid, p.tracks.node.Now().Add(knownWithin)})
+	p.ended = append(p.ended, endedTrack{pub.info.Sid, p.tracks.node.Now().Add(knownTimeout)})
 }

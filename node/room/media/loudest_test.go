@@ -27,7 +27,7 @@ func TestLoudestSetting(t *testing.T) {
 	}
 }
 
-func TestWhoIsRanked(t *testing.T) {
+func TestRankedSources(t *testing.T) {
 	r := &Tracks{voices: audio.NewRanking(3)}
 	for _, tc := range []struct {
 		kind   livekit.TrackType
@@ -35,7 +35,7 @@ func TestWhoIsRanked(t *testing.T) {
 		ranked bool
 	}{
 		{livekit.TrackType_AUDIO, livekit.TrackSource_MICROPHONE, true},
-		{livekit.TrackType_AUDIO, livekit.TrackSource_UNKNOWN, true}, // no way around the ranking
+		{livekit.TrackType_AUDIO, livekit.TrackSource_UNKNOWN, true}, // an unknown source must not bypass the ranking
 		{livekit.TrackType_AUDIO, livekit.TrackSource_SCREEN_SHARE_AUDIO, false},
 		{livekit.TrackType_VIDEO, livekit.TrackSource_CAMERA, false},
 	} {
@@ -45,7 +45,7 @@ func TestWhoIsRanked(t *testing.T) {
 	}
 }
 
-func TestWhoHearsAll(t *testing.T) {
+func TestReceivesAllAudio(t *testing.T) {
 	for _, tc := range []struct {
 		kind     livekit.ParticipantInfo_Kind
 		recorder bool
@@ -58,7 +58,7 @@ func TestWhoHearsAll(t *testing.T) {
 		{livekit.ParticipantInfo_AGENT, false, true},
 	} {
 		info := &livekit.ParticipantInfo{Kind: tc.kind, Permission: &livekit.ParticipantPermission{Recorder: tc.recorder}}
-		if got := hearsAll(info); got != tc.want {
+		if got := receivesAllAudio(info); got != tc.want {
 			t.Errorf("%s, recorder %v: hears all %v, want %v", tc.kind, tc.recorder, got, tc.want)
 		}
 	}

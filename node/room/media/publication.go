@@ -18,41 +18,42 @@ import (
 type publication struct {
 	info     *livekit.TrackInfo
 	cid      string
-	order    int        // how many tracks the participant published before
-	variants []*variant // as info.Codecs; none until the m-line is negotiated
-	// meter measures audio for the active speakers, voice ranks it, gate passes or drops it. All
-	// are nil for video; voice is nil for audio that always passes.
+	order    int        // position in the participant's publishing order
+	variants []*variant // parallel to info.Codecs; empty until the m-line is negotiated
+	// meter measures the audio level for active speaker detection, voice ranks the track by loudness, and gate passes
+	// or drops its packets. All are nil for video. voice is also nil for audio that is always forwarded.
 	meter *audio.Meter
 	voice *audio.Voice
 	gate  *audio.Gate
-	// watched is the last quality update for the publisher, repeats how often it is sent again.
-	watched  *livekit.SubscribedQualityUpdate
-	repeats  int
-	probing  int              // intervals in which the publisher still sends all layers
-	resumed  bool             // taken over from another node
-	known    bool             // the client knows it, see TellKnown
-	told     bool             // it was told which layers are watched, see tellWatched
-	since    time.Time        // when it was published
-	flowing  time.Time        // when its first packet was noticed
-	seen     bool             // the publisher knows that it has a subscriber
-	counters quality.Counters // at the last quality rating
-	// mutedByOther is true after someone else muted the track, until the publisher changes it.
+	// qualityUpdate is the latest dynacast update for the publisher. repeats is how many more times it will be resent.
+	qualityUpdate  *livekit.SubscribedQualityUpdate
+	repeats        int
+	probing        int              // remaining intervals during which all layers stay enabled
+	resumed        bool             // taken over from another node
+	known          bool             // the client has registered the track; see TellKnown
+	qualitySent    bool             // a dynacast update has been sent; see sendQualityUpdate
+	publishedAt    time.Time        // when it was published
+	firstPacketAt  time.Time        // when the first packet was observed
+	subscribedSent bool             // the publisher was notified of its first subscriber
+	counters       quality.Counters // values at the last quality rating
+	// mutedByOther is true from a remote mute until the publisher changes the mute state itself.
 	mutedByOther bool
-	mutedAt      time.Time // by someone else
+	mutedAt      time.Time // time of the last remote mute
 }
 
-// variant is a publication in one of its codecs, with a relay track for all nodes from the start. Clients
-// send the backup codecs, those after the first, only while someone wants them.
+// variant is one codec of a publication. Its relay track exists from the start and is available to all nodes. Clients
+// send the backup codecs (all but the first) only while they have subscribers.
 type variant struct {
 	info  *livekit.SimulcastCodecInfo
 	track *track.Track
-	into  *rtc.BackupCodec // nil for the first codec
+	into  *rtc.BackupCodec // nil for the primary codec
 	want  relay.LayerSet
-	// bridge brings the packets from another room, where they are published; nil for clients of this one.
+	// bridge feeds the track from the room where it is published. It is nil for tracks published by this room's
+	// clients.
 	bridge *bridge
 }
 
-// backupID names the relay track of a backup codec. The first codec's has the publication's sid.
+// backupID returns the relay track ID of a backup codec. The primary codec uses the publication's sid.
 func backupID(sid, mime string) relay.TrackID {
 	return relay.TrackID(sid + ":" + shortCodec(mime))
 }
@@ -76,17 +77,18 @@ func (pub *publication) variant(id relay.TrackID) *variant {
 	return nil
 }
 
-// QualityInterval is how often RepeatQualities is to be called.
+// QualityInterval is how often RepeatQualities should be called.
 const QualityInterval = 5 * time.Second
 
-// qualityRepeats: a busy client may need longer than expected to know its track, and ignores updates until then.
+// qualityRepeats is how many times a quality update is resent. A busy client may take longer than expected to register
+// its track, and ignores updates until then.
 const qualityRepeats = 2
 
-// probingFor is for how many intervals a new video is sent with all layers, watched or not. A
-// browser measures its uplink when it starts to send, up to twice the rate of its active layers;
-// later its estimate grows by only 8 % a second. With low layers at first, as adaptive streams ask
-// for, the highest one would need half a minute.
-const probingFor = 2
+// probingIntervals is the number of intervals during which a new video track is sent with all layers, whether or not
+// they have subscribers. A browser probes its uplink when it starts sending, up to twice the bitrate of its active
+// layers. After that, its estimate grows by only 8% per second. If only the low layers were enabled at first, as
+// adaptive stream requests, reaching the highest layer would take half a minute.
+const probingIntervals = 2
 
 func (pub *publication) negotiated(t rtc.Published) {
 	first := pub.info.Codecs[0]
@@ -101,24 +103,25 @@ func (pub *publication) negotiated(t rtc.Published) {
 		first.SdpCid = t.SdpCid
 	}
 	pub.variants = []*variant{{info: first, track: t.Track}}
-	settle(pub.info)
+	setLegacyFields(pub.info)
 }
 
-// silence drops what clients still send while they are muted.
+// silence drops the packets that clients keep sending while they are muted.
 func (pub *publication) silence(muted bool) {
 	if pub.gate != nil {
 		pub.gate.Mute(muted)
 		return
 	}
 	for _, v := range pub.variants {
-		if v.bridge == nil { // the other room drops them
+		if v.bridge == nil { // forwarded tracks are muted by the source room
 			v.track.Mute(muted)
 		}
 	}
 }
 
-// watching returns which qualities have subscribers. Of a backup codec clients send only what is on.
-func (pub *publication) watching() *livekit.SubscribedQualityUpdate {
+// subscribedQualities returns the qualities that have subscribers, for each codec. Clients send a backup codec only in
+// the enabled qualities.
+func (pub *publication) subscribedQualities() *livekit.SubscribedQualityUpdate {
 	out := &livekit.SubscribedQualityUpdate{TrackSid: pub.info.Sid}
 	for i, v := range pub.variants {
 		want := v.want
@@ -133,8 +136,8 @@ func (pub *publication) watching() *livekit.SubscribedQualityUpdate {
 	return out
 }
 
-// qualities returns which of LOW, MEDIUM and HIGH have subscribers. A layer needs the ones below
-// it. Clients take an encoding without rid for LOW, so with one layer all are on or off.
+// qualities returns which of LOW, MEDIUM and HIGH have subscribers. Enabling a layer also enables the layers below it.
+// Clients treat an encoding without a rid as LOW, so for a single layer all three are switched together.
 func qualities(layers int, want relay.LayerSet) (out []*livekit.SubscribedQuality) {
 	top := -1
 	for s := range relay.MaxSpatial {
@@ -148,8 +151,8 @@ func qualities(layers int, want relay.LayerSet) (out []*livekit.SubscribedQualit
 	return out
 }
 
-// Demanded tells the publisher which layers of a video have subscribers (dynacast). Of audio clients send
-// one codec only, so LiveKit's subscribed_audio_codec_update is of no use.
+// Demanded tells the publisher which layers of a video track have subscribers (dynacast). Clients send audio in only
+// one codec, so LiveKit's subscribed_audio_codec_update is not needed.
 func (p *Publisher) Demanded(id relay.TrackID, want relay.LayerSet) {
 	pub := p.published[sidOf(id)]
 	if pub == nil || pub.info.Type != livekit.TrackType_VIDEO {
@@ -158,26 +161,26 @@ func (p *Publisher) Demanded(id relay.TrackID, want relay.LayerSet) {
 	if v := pub.variant(id); v != nil {
 		v.want = want
 	}
-	now := pub.watching()
-	if proto.Equal(now, pub.watched) {
+	now := pub.subscribedQualities()
+	if proto.Equal(now, pub.qualityUpdate) {
 		return
 	}
-	if pub.watched == nil {
+	if pub.qualityUpdate == nil {
 		pub.repeats = qualityRepeats
 	}
-	pub.watched = now
-	p.tellWatched(pub)
+	pub.qualityUpdate = now
+	p.sendQualityUpdate(pub)
 }
 
-// tellWatched reports whether it told the client. A client that knows nothing sends all layers of the first codec, and
-// none of the others; as long as it is to do that, there is nothing to say.
-func (p *Publisher) tellWatched(pub *publication) bool {
+// sendQualityUpdate sends the latest dynacast update and reports whether it did so. Until its first update, a client
+// sends all layers of the primary codec and no backup codecs, so no update is sent while that is the desired state.
+func (p *Publisher) sendQualityUpdate(pub *publication) bool {
 	backup := slices.ContainsFunc(pub.variants[1:], func(v *variant) bool { return v.want != 0 })
-	if !pub.known || pub.watched == nil || !pub.told && pub.probing > 0 && !backup {
+	if !pub.known || pub.qualityUpdate == nil || !pub.qualitySent && pub.probing > 0 && !backup {
 		return false
 	}
-	pub.told = true
-	p.p.Tell(pub.watched)
+	pub.qualitySent = true
+	p.p.Tell(pub.qualityUpdate)
 	return true
 }
 
@@ -185,21 +188,23 @@ func (p *Publisher) RepeatQualities() {
 	for _, pub := range p.published {
 		if pub.probing > 0 {
 			pub.probing--
-			if now := pub.watching(); pub.watched != nil && !proto.Equal(now, pub.watched) {
-				pub.watched, pub.repeats = now, qualityRepeats
+			if now := pub.subscribedQualities(); pub.qualityUpdate != nil && !proto.Equal(now, pub.qualityUpdate) {
+				pub.qualityUpdate, pub.repeats = now, qualityRepeats
 			}
 		}
-		if pub.repeats > 0 && p.tellWatched(pub) {
+		if pub.repeats > 0 && p.sendQualityUpdate(pub) {
 			pub.repeats--
 		}
 	}
 }
 
-// revertWithin is how long after a mute by someone else livekit-client may revert it: it does so if it hears of
-// the mute in an update of itself before it has carried it out. That takes it a round trip; then it confirms the mute.
-const revertWithin = 2 * time.Second
+// muteRevertWindow is how long after a remote mute livekit-client may revert it by accident. This happens if the client
+// sees the mute in its own participant update before it has applied the mute request. The revert arrives within a round
+// trip, after which the client confirms the mute.
+const muteRevertWindow = 2 * time.Second
 
-// Mute returns false if there is no such track. byOther: someone else than the publisher asked.
+// Mute mutes or unmutes a track, and returns false if there is no such track. byOther is true if the request did not
+// come from the publisher.
 func (p *Publisher) Mute(sid string, muted, byOther bool) bool {
 	for _, pub := range p.pending {
 		if pub.info.Sid == sid {
@@ -212,7 +217,7 @@ func (p *Publisher) Mute(sid string, muted, byOther bool) bool {
 		return false
 	}
 	now := p.tracks.node.Now()
-	if !byOther && !muted && pub.mutedByOther && pub.info.Muted && now.Sub(pub.mutedAt) < revertWithin {
+	if !byOther && !muted && pub.mutedByOther && pub.info.Muted && now.Sub(pub.mutedAt) < muteRevertWindow {
 		p.p.Tell(&livekit.MuteTrackRequest{Sid: sid, Muted: true})
 		return true
 	}
@@ -222,16 +227,17 @@ func (p *Publisher) Mute(sid string, muted, byOther bool) bool {
 	if pub.info.Muted != muted {
 		pub.info.Muted = muted
 		pub.silence(muted)
-		if !muted && pub.known && pub.watched != nil {
-			pub.told = true
-			p.p.Tell(pub.watched) // clients may stop their encodings while they are muted
+		if !muted && pub.known && pub.qualityUpdate != nil {
+			pub.qualitySent = true
+			p.p.Tell(pub.qualityUpdate) // clients may have stopped their encodings while muted
 		}
 		p.p.Changed()
 	}
 	return true
 }
 
-// ResumedMutes tells of mutes by others, before all else: from an update of itself a client reverts them.
+// ResumedMutes resends remote mutes to a resumed client. It must be called before any participant update is sent, or
+// the client would revert them.
 func (p *Publisher) ResumedMutes() {
 	for sid, pub := range p.published {
 		if pub.mutedByOther {
@@ -242,14 +248,14 @@ func (p *Publisher) ResumedMutes() {
 
 func (p *Publisher) Resumed() {
 	for _, pub := range p.published {
-		if pub.known && pub.watched != nil {
-			p.p.Tell(pub.watched)
+		if pub.known && pub.qualityUpdate != nil {
+			p.p.Tell(pub.qualityUpdate)
 		}
 	}
 }
 
-// Level returns how loud the participant speaks. packets is what an unbroken stream had sent since the
-// last call.
+// Level returns the participant's audio level. packets is the number of packets that a continuous stream would have
+// sent since the last call.
 func (p *Publisher) Level(packets int) (loudest float32) {
 	for _, pub := range p.published {
 		if pub.meter == nil || pub.info.Muted {
@@ -275,7 +281,7 @@ func (p *Publisher) AddStats(to *quality.Stats) {
 	}
 }
 
-// Published is a track of a client of this node, and the connection that brings it.
+// Published is a track published by a local client, and the peer connection that carries it.
 type Published struct {
 	Track *track.Track
 	Peer  *rtc.Peer

@@ -20,14 +20,14 @@ import (
 
 // Limits for one participant.
 const (
-	maxPending = 20 // tracks requested but not sent yet (LiveKit's value)
-	maxTracks  = 32 // published at one time: camera, screen and their audio, and several more screens
-	maxQueued  = 3  // requests that wait for one cid to be free (LiveKit's value)
-	// MaxName is for names that every client of the room gets, in bytes.
+	maxPending = 20 // tracks requested but not yet negotiated (LiveKit's value)
+	maxTracks  = 32 // concurrent tracks: camera, screen, their audio, and several more screens
+	maxQueued  = 3  // requests waiting for the same cid to become free (LiveKit's value)
+	// MaxName is the maximum length in bytes of names that are sent to every client in the room.
 	MaxName = 256
-	// maxTrackBytes is for a whole AddTrackRequest, many times what clients need.
+	// maxTrackBytes is the maximum size of an AddTrackRequest. It is many times what clients need.
 	maxTrackBytes = 8 << 10
-	maxFeatures   = 32 // of audio; the protocol has 7
+	maxFeatures   = 32 // audio features; the protocol defines 7
 )
 
 type Publisher struct {
@@ -35,14 +35,14 @@ type Publisher struct {
 	p      Participant
 	peer   *rtc.Peer
 
-	pending   map[string]*publication        // requested but not sent yet, by cid
-	queued    []*livekit.AddTrackRequest     // for cids that are in use, oldest first
+	pending   map[string]*publication        // requested but not yet negotiated, by cid
+	queued    []*livekit.AddTrackRequest     // requests whose cid is in use, oldest first
 	published map[relay.TrackID]*publication // by sid
-	forwarded map[string]*publication        // those from another room, by their sid there
-	count     int                            // of all publications so far
+	forwarded map[string]*publication        // forwarded tracks, by sid in the source room
+	count     int                            // total number of tracks published so far
 	probeAt   time.Time                      // see RestartProbe; zero if none is due
-	ended     []endedTrack                   // which the client does not know yet
-	// Permission says who may subscribe; nil means everyone.
+	ended     []endedTrack                   // tracks whose unpublish notification is delayed
+	// Permission specifies who may subscribe. If it is nil, everyone may.
 	Permission *livekit.SubscriptionPermission
 }
 
@@ -50,7 +50,7 @@ func (t *Tracks) NewPublisher(p Participant, peer *rtc.Peer) *Publisher {
 	return &Publisher{tracks: t, p: p, peer: peer, pending: make(map[string]*publication), published: make(map[relay.TrackID]*publication)}
 }
 
-// Add handles an AddTrackRequest. One of the client's next offers has the track.
+// Add handles an AddTrackRequest. The track itself arrives in one of the client's next offers.
 func (p *Publisher) Add(req *livekit.AddTrackRequest) {
 	if proto.Size(req) > maxTrackBytes {
 		p.tracks.node.Refuse(guard.Track)
@@ -67,7 +67,7 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 	case req.Type != livekit.TrackType_AUDIO && req.Type != livekit.TrackType_VIDEO:
 		return livekit.RequestResponse_UNSUPPORTED_TYPE, "only audio and video tracks can be added"
 	case req.Cid == "" || len(req.Cid) > MaxName || len(req.Name) > MaxName:
-		return livekit.RequestResponse_INVALID_REQUEST, "a track needs a cid; cid and name are at most 256 bytes"
+		return livekit.RequestResponse_INVALID_REQUEST, "a cid is required, and cid and name must be at most 256 bytes"
 	case !mayPublish(p.p.Info().Permission, req.Source):
 		return livekit.RequestResponse_NOT_ALLOWED, "not allowed to publish this source"
 	case req.Sid != "":
@@ -103,7 +103,7 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 	return livekit.RequestResponse_OK, ""
 }
 
-// mayPublish reports whether a permission includes a source. Without a list it includes all.
+// mayPublish reports whether a permission allows publishing a source. An empty source list allows all sources.
 func mayPublish(p *livekit.ParticipantPermission, source livekit.TrackSource) bool {
 	return p.CanPublish && (len(p.CanPublishSources) == 0 || slices.Contains(p.CanPublishSources, source))
 }
@@ -124,7 +124,8 @@ func (p *Publisher) uses(cid string) bool {
 	return false
 }
 
-// queue keeps a request for a cid whose last track has not ended: the offer without it is on its way.
+// queue defers a request whose cid is still used by an earlier track. The offer that removes that track is still in
+// flight.
 func (p *Publisher) queue(req *livekit.AddTrackRequest) (livekit.RequestResponse_Reason, string) {
 	same := 0
 	for _, q := range p.queued {
@@ -133,10 +134,10 @@ func (p *Publisher) queue(req *livekit.AddTrackRequest) (livekit.RequestResponse
 		}
 	}
 	if same >= maxQueued || len(p.pending)+len(p.queued) >= maxPending {
-		return livekit.RequestResponse_LIMIT_EXCEEDED, "too many tracks of that cid"
+		return livekit.RequestResponse_LIMIT_EXCEEDED, "too many queued tracks with that cid"
 	}
 	p.queued = append(p.queued, proto.Clone(req).(*livekit.AddTrackRequest))
-	return livekit.RequestResponse_QUEUED, "the track before it has not ended"
+	return livekit.RequestResponse_QUEUED, "the previous track with this cid has not ended yet"
 }
 
 func (p *Publisher) Started(t rtc.Published) {
@@ -155,14 +156,14 @@ func (p *Publisher) Started(t rtc.Published) {
 		p.expectBackups(pub)
 		p.probeAt = p.tracks.node.Now().Add(probeDelay)
 	} else {
-		pub.probing = probingFor
+		pub.probing = probingIntervals
 	}
 	p.publish(pub)
 	p.tracks.log.Info("track published", "identity", p.p.Info().Identity, "track", t.Sid, "mime", t.Mime, "encodings", t.Encodings)
 }
 
 func (p *Publisher) publish(pub *publication) {
-	pub.order, p.count, pub.since = p.count, p.count+1, p.tracks.node.Now()
+	pub.order, p.count, pub.publishedAt = p.count, p.count+1, p.tracks.node.Now()
 	p.published[relay.TrackID(pub.info.Sid)] = pub
 	p.p.Info().IsPublisher = true
 	if pub.info.Type == livekit.TrackType_AUDIO {
@@ -175,12 +176,12 @@ func (p *Publisher) publish(pub *publication) {
 	p.p.Changed()
 }
 
-// Stopped handles the end of a track or backup codec, or an offer without a codec that nodes take.
+// Stopped handles the end of a track or backup codec, or an offer that contains no supported codec for the track.
 func (p *Publisher) Stopped(id relay.TrackID) {
 	for cid, pub := range p.pending {
 		if relay.TrackID(pub.info.Sid) == id {
 			delete(p.pending, cid)
-			p.tellEnded(pub)
+			p.sendUnpublished(pub)
 			return
 		}
 	}
@@ -199,7 +200,7 @@ func (p *Publisher) Stopped(id relay.TrackID) {
 	}
 }
 
-// retract makes a track unavailable. The connection closes the relay track of its first codec.
+// retract makes a track unavailable. The relay track of the primary codec is closed by the peer connection.
 func (p *Publisher) retract(pub *publication) {
 	delete(p.published, relay.TrackID(pub.info.Sid))
 	if pub.voice != nil {
@@ -219,14 +220,15 @@ func (p *Publisher) Close() {
 	}
 }
 
-// Permitted ends the tracks that are no longer permitted. The client may be slow to do so, or refuse.
+// Permitted unpublishes the tracks that are no longer permitted. The node enforces this because the client may be slow
+// to comply, or may not comply at all.
 func (p *Publisher) Permitted() {
 	end := func(pub *publication) bool {
 		if mayPublish(p.p.Info().Permission, pub.info.Source) {
 			return false
 		}
 		p.peer.Unpublish(relay.TrackID(pub.info.Sid))
-		p.tellEnded(pub)
+		p.sendUnpublished(pub)
 		return true
 	}
 	for _, pub := range p.published {
@@ -237,13 +239,14 @@ func (p *Publisher) Permitted() {
 	maps.DeleteFunc(p.pending, func(_ string, pub *publication) bool { return end(pub) })
 }
 
-// Limits for a SubscriptionPermission, which every node of the room gets: entries and bytes.
+// Limits on the entries and size of a SubscriptionPermission, which is sent to every node of the room.
 const (
 	maxPermissions     = 1000
 	maxPermissionBytes = 64 << 10
 )
 
-// Permit sets who may subscribe. Nodes that are not entitled any more lose the tracks before they know.
+// Permit sets who may subscribe. Nodes that are no longer entitled to a track are cut off immediately, before they
+// learn of the new permission.
 func (p *Publisher) Permit(s *livekit.SubscriptionPermission) {
 	n := len(s.GetTrackPermissions())
 	for _, t := range s.GetTrackPermissions() {
@@ -251,7 +254,7 @@ func (p *Publisher) Permit(s *livekit.SubscriptionPermission) {
 	}
 	if n > maxPermissions || proto.Size(s) > maxPermissionBytes {
 		p.tracks.node.Refuse(guard.Name)
-		p.tracks.log.Debug("subscription permission refused: too long", "identity", p.p.Info().Identity, "entries", n)
+		p.tracks.log.Debug("subscription permission rejected: too large", "identity", p.p.Info().Identity, "entries", n)
 		return
 	}
 	p.Permission = s
@@ -295,7 +298,7 @@ func (p *Publisher) UpdateVideo(u *livekit.UpdateLocalVideoTrack) {
 
 func (p *Publisher) Describe(m *roster.Member) {
 	m.Permission = p.Permission
-	if m.Permission != nil && proto.Size(m.Permission) == 0 { // nobody may subscribe, but older nodes would take it for everyone
+	if m.Permission != nil && proto.Size(m.Permission) == 0 { // deny all; older nodes would read an empty message as allow all
 		m.Permission = &livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{{}}}
 	}
 	for _, pub := range p.inOrder() {

@@ -14,30 +14,31 @@ import (
 )
 
 const (
-	// lingerFor keeps a track without subscribers open, so that a new one needs no request to another
-	// node.
-	lingerFor = 5 * time.Second
-	// avoidFor is how long a node that refused a track is not asked for it again. For nodes other
-	// than the origin it doubles with each refusal up to avoidMost, because there are other routes.
-	avoidFor, avoidMost = 2 * time.Second, 32 * time.Second
-	// handoverFor is how long the old upstream stays open beside the new one. The track drops duplicates.
-	handoverFor = time.Second
+	// lingerDuration is how long a track stays open without subscribers, so that a new subscriber does not require a
+	// new request to another node.
+	lingerDuration = 5 * time.Second
+	// minBackoff is how long to wait before requesting a track again from a node that refused it. For nodes other than
+	// the origin, the wait doubles with each refusal up to maxBackoff, because other routes exist.
+	minBackoff, maxBackoff = 2 * time.Second, 32 * time.Second
+	// handoverDuration is how long the old upstream stays open alongside the new one. The track drops duplicate
+	// packets.
+	handoverDuration = time.Second
 )
 
-// remote is a track of another node that clients here, or other nodes, receive from this node.
+// remote is a track published on another node, which this node relays to local clients or to other nodes.
 type remote struct {
-	track  *track.Track
-	voice  *audio.Voice // nil for tracks that are not ranked
-	origin string       // node where it is published
-	now    upstream
-	old    upstream  // the one before, until now delivers
-	until  time.Time // when old is closed
-	avoid  map[string]refusal
-	served map[string]bool // nodes that have it from here
-	idle   time.Time       // since when it has no sinks; zero while it has some
+	track      *track.Track
+	voice      *audio.Voice // nil for tracks that are not ranked
+	origin     string       // node where it is published
+	current    upstream
+	old        upstream  // previous upstream, kept open during a handover
+	closeOldAt time.Time // when old will be closed
+	avoid      map[string]refusal
+	served     map[string]bool // nodes that pull the track from this node
+	idleSince  time.Time       // when the last sink detached; zero while there are sinks
 }
 
-// upstream is a node that a track comes from. The zero upstream is none.
+// upstream is a node from which a track is pulled. The zero value means no upstream.
 type upstream struct {
 	node   string
 	source Upstream
@@ -68,15 +69,15 @@ func (u *upstream) close() {
 }
 
 func (r *remote) refusedBy(node string, now time.Time) {
-	wait := avoidFor
+	wait := minBackoff
 	if node != r.origin {
-		wait = max(min(2*r.avoid[node].wait, avoidMost), avoidFor)
+		wait = max(min(2*r.avoid[node].wait, maxBackoff), minBackoff)
 	}
 	r.avoid[node] = refusal{now.Add(wait), wait}
 }
 
 func (r *remote) close() {
-	r.now.close()
+	r.current.close()
 	r.old.close()
 	r.track.Close()
 	if r.voice != nil {
@@ -84,10 +85,10 @@ func (r *remote) close() {
 	}
 }
 
-// take returns a track of another node, in one codec, and requests it if it is not here yet.
-func (t *Tracks) take(m *roster.Member, info *livekit.TrackInfo, id relay.TrackID) *remote {
+// acquire returns one codec of another node's track, and starts pulling it if this node is not already doing so.
+func (t *Tracks) acquire(m *roster.Member, info *livekit.TrackInfo, id relay.TrackID) *remote {
 	if r := t.remote[id]; r != nil {
-		r.idle = time.Time{}
+		r.idleSince = time.Time{}
 		return r
 	}
 	r := &remote{
@@ -104,35 +105,35 @@ func (t *Tracks) take(m *roster.Member, info *livekit.TrackInfo, id relay.TrackI
 
 func (t *Tracks) route(r *remote) {
 	now := t.node.Now()
-	ended := r.now.ended()
-	if ended && r.now.node != "" {
-		if t.node.Linked(r.now.node) {
-			r.refusedBy(r.now.node, now) // or the track ended there
+	ended := r.current.ended()
+	if ended && r.current.node != "" {
+		if t.node.Linked(r.current.node) {
+			r.refusedBy(r.current.node, now) // refused, or the track ended on that node
 		}
-		r.now.node = ""
+		r.current.node = ""
 	}
 	ways := &route.Ways{
 		Self: t.node.Self(), Region: t.node.Region(), Origin: r.origin, Serving: t.exchange.Regions(),
 		Linked: t.node.Linked, Avoid: func(node string) bool { return r.avoid[node].until.After(now) },
 	}
 	via := ways.Upstream()
-	if via == r.now.node {
+	if via == r.current.node {
 		return
 	}
-	last := r.now
-	if via != "" && via == r.old.node && !r.old.ended() { // the new upstream did not deliver
-		r.now, r.old = r.old, upstream{}
-		r.track.SetSource(r.now.source)
+	last := r.current
+	if via != "" && via == r.old.node && !r.old.ended() { // the new upstream failed; switch back to the old one
+		r.current, r.old = r.old, upstream{}
+		r.track.SetSource(r.current.source)
 	} else {
-		r.now = t.pull(r, via)
+		r.current = t.pull(r, via)
 		r.old.close()
-		if r.now.source != nil && !ended {
-			r.old, r.until, last = last, now.Add(handoverFor), upstream{}
+		if r.current.source != nil && !ended {
+			r.old, r.closeOldAt, last = last, now.Add(handoverDuration), upstream{}
 		}
 	}
 	last.close()
 	t.revoke(r)
-	t.log.Debug("track taken from", "track", r.track.ID(), "origin", r.origin, "via", r.now.node)
+	t.log.Debug("track upstream changed", "track", r.track.ID(), "origin", r.origin, "via", r.current.node)
 }
 
 func (t *Tracks) pull(r *remote, node string) upstream {
@@ -146,44 +147,45 @@ func (t *Tracks) pull(r *remote, node string) upstream {
 	return upstream{}
 }
 
-// watch finds another route as soon as an upstream ends, by refusal, revocation or a lost link.
+// watch reroutes the track as soon as an upstream ends because of a refusal, a revocation or a lost link.
 func (t *Tracks) watch(r *remote, source Upstream) {
-	go func() { // ends with the upstream, which closes with the room at the latest
+	go func() { // exits when the upstream ends, at the latest when the room closes
 		<-source.Done()
 		t.post(func() {
-			if r.now.source == source && t.remote[r.track.ID()] == r {
+			if r.current.source == source && t.remote[r.track.ID()] == r {
 				t.route(r)
 			}
 		})
 	}()
 }
 
-// revoke ends what other nodes may no longer get from here: the track may come from one of them now.
+// revoke stops serving the track to nodes that may no longer pull it from here. One of them may now be upstream of this
+// node.
 func (t *Tracks) revoke(r *remote) {
 	for node := range r.served {
-		if r.now.node == "" || !route.MayServe(r.origin, r.now.node, t.near(node), t.near(r.now.node)) {
+		if r.current.node == "" || !route.MayServe(r.origin, r.current.node, t.sameRegion(node), t.sameRegion(r.current.node)) {
 			delete(r.served, node)
 			t.node.Revoke(node, r.track.ID())
 		}
 	}
 }
 
-func (t *Tracks) near(node string) bool { return t.node.RegionOf(node) == t.node.Region() }
+func (t *Tracks) sameRegion(node string) bool { return t.node.RegionOf(node) == t.node.Region() }
 
-// Route finds new routes after links changed, and closes tracks without subscribers.
+// Route recomputes routes after link changes, and closes tracks that have no subscribers.
 func (t *Tracks) Route() {
 	now := t.node.Now()
 	for id, r := range t.remote {
-		if r.old.source != nil && !now.Before(r.until) {
+		if r.old.source != nil && !now.Before(r.closeOldAt) {
 			r.old.close()
-			delete(r.avoid, r.now.node) // it delivers the track
+			delete(r.avoid, r.current.node) // the new upstream works; reset its backoff
 		}
 		switch {
 		case r.track.Stats().Sinks > 0 || t.awaited(id):
-			r.idle = time.Time{}
-		case r.idle.IsZero():
-			r.idle = now
-		case now.Sub(r.idle) >= lingerFor:
+			r.idleSince = time.Time{}
+		case r.idleSince.IsZero():
+			r.idleSince = now
+		case now.Sub(r.idleSince) >= lingerDuration:
 			delete(t.remote, id)
 			r.close()
 			continue
@@ -192,10 +194,10 @@ func (t *Tracks) Route() {
 	}
 }
 
-// awaited reports whether a subscriber still connects its media, which takes long behind a strict
-// firewall.
+// awaited reports whether a subscriber of the track is still establishing its media connection, which can be slow
+// behind a strict firewall.
 func (t *Tracks) awaited(id relay.TrackID) bool {
-	sid, _, _ := strings.Cut(string(id), ":") // the rest names one of several codecs
+	sid, _, _ := strings.Cut(string(id), ":") // the suffix identifies a backup codec
 	for s := range t.subscribers {
 		if s.subs[relay.TrackID(sid)] != nil && s.peer.State() == rtc.Connecting {
 			return true
@@ -204,7 +206,7 @@ func (t *Tracks) awaited(id relay.TrackID) bool {
 	return false
 }
 
-// follow closes tracks that ended, and finds new routes for those whose publisher migrated.
+// follow closes tracks that have ended, and reroutes tracks whose publisher has migrated.
 func (t *Tracks) follow(c roster.Change) {
 	if c.Old == nil {
 		return
@@ -222,8 +224,8 @@ func (t *Tracks) follow(c roster.Change) {
 		case m.Node != r.origin:
 			r.origin = m.Node
 			t.route(r)
-			t.revoke(r)   // even if the route is the same
-			r.old.close() // its packets have other sequence numbers
+			t.revoke(r)   // even if the route is unchanged
+			r.old.close() // its packets use different sequence numbers
 		}
 	}
 }

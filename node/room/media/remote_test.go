@@ -20,14 +20,14 @@ import (
 	"maille/relay/track"
 )
 
-// linked is a node of a region with links that come and go.
-type linked struct {
-	mu    sync.Mutex // guards all below
+// fakeNode is a Node whose links the test can bring up and down.
+type fakeNode struct {
+	mu    sync.Mutex // guards the fields below
 	down  []string
 	pulls []*pull
 }
 
-// pull is a track taken from a node.
+// pull is a fake Upstream for a track pulled from another node.
 type pull struct {
 	from   string
 	done   chan struct{}
@@ -45,23 +45,23 @@ func (p *pull) Close() {
 	}
 }
 
-func (l *linked) Self() string                       { return "l2" }
-func (l *linked) Region() string                     { return "lyon" }
-func (l *linked) RegionOf(string) string             { return "" }
-func (l *linked) Gateways(nodes []string) []string   { return nodes }
-func (l *linked) Now() time.Time                     { return time.Now() }
-func (l *linked) Refuse(guard.Reason)                {}
-func (l *linked) Revoke(string, relay.TrackID)       {}
-func (l *linked) Send(string, string, []byte) error  { return nil }
-func (l *linked) Offer(string, string, []byte) error { return nil }
+func (l *fakeNode) Self() string                       { return "l2" }
+func (l *fakeNode) Region() string                     { return "lyon" }
+func (l *fakeNode) RegionOf(string) string             { return "" }
+func (l *fakeNode) Gateways(nodes []string) []string   { return nodes }
+func (l *fakeNode) Now() time.Time                     { return time.Now() }
+func (l *fakeNode) Refuse(guard.Reason)                {}
+func (l *fakeNode) Revoke(string, relay.TrackID)       {}
+func (l *fakeNode) Send(string, string, []byte) error  { return nil }
+func (l *fakeNode) Offer(string, string, []byte) error { return nil }
 
-func (l *linked) Linked(node string) bool {
+func (l *fakeNode) Linked(node string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return !slices.Contains(l.down, node)
 }
 
-func (l *linked) Pull(from, _ string, into *track.Track) Upstream {
+func (l *fakeNode) Pull(from, _ string, into *track.Track) Upstream {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p := &pull{from: from, done: make(chan struct{})}
@@ -70,14 +70,14 @@ func (l *linked) Pull(from, _ string, into *track.Track) Upstream {
 	return p
 }
 
-func (l *linked) set(down ...string) {
+func (l *fakeNode) set(down ...string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.down = down
 }
 
-// open lists where the track is taken from now.
-func (l *linked) open() (out []string) {
+// open returns the nodes from which tracks are currently being pulled.
+func (l *fakeNode) open() (out []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, p := range l.pulls {
@@ -88,13 +88,13 @@ func (l *linked) open() (out []string) {
 	return out
 }
 
-// nobody is a room without participants.
-type nobody struct{ exchange.Room }
+// emptyRoom is a room without participants.
+type emptyRoom struct{ exchange.Room }
 
-func (nobody) Members() []*roompb.Member { return nil }
-func (nobody) Renewed(string)            {}
+func (emptyRoom) Members() []*roompb.Member { return nil }
+func (emptyRoom) Renewed(string)            {}
 
-// loop runs functions one at a time, and follows the links as a room does.
+// loop stands in for a room's loop: it runs functions one at a time and reroutes tracks on link changes.
 type loop struct {
 	mu     sync.Mutex // held while a function runs
 	tracks *Tracks
@@ -112,21 +112,20 @@ func (l *loop) post(f func()) bool {
 
 func (l *loop) linkChanged() { l.post(l.tracks.Route) }
 
-// upstreams runs a test with a track of p1 that a node of lyon takes, lyon's gateway being
-// l1.
-func upstreams(t *testing.T, f func(l *linked, r *loop, is func(when string, from ...string))) {
+// upstreams runs a test in which a node in region lyon pulls a track published on p1. The gateway of lyon is l1.
+func upstreams(t *testing.T, f func(l *fakeNode, r *loop, is func(when string, from ...string))) {
 	synctest.Test(t, func(t *testing.T) {
-		l, r, log := new(linked), new(loop), slog.New(slog.DiscardHandler)
+		l, r, log := new(fakeNode), new(loop), slog.New(slog.DiscardHandler)
 		record := &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Serving: map[string]*meshpb.NodeList{
 			"paris": {Nodes: []string{"p1"}}, "lyon": {Nodes: []string{"l1", "l2"}},
 		}, Settings: new(meshpb.RoomSettings)}
 		members := roster.New()
-		x := exchange.New(l, nobody{}, members, record, log)
+		x := exchange.New(l, emptyRoom{}, members, record, log)
 		r.tracks = NewTracks(l, record, members, x, r.post, log)
 		r.post(func() {
 			x.Place(record)
 			m := &roster.Member{Node: "p1", Member: &roompb.Member{Info: &livekit.ParticipantInfo{Identity: "ann"}, Tracks: []*roompb.TrackFacts{{Sid: "TR_1", Mime: "video/VP8"}}}}
-			r.tracks.take(m, &livekit.TrackInfo{Sid: "TR_1", Type: livekit.TrackType_VIDEO}, "TR_1").track.Attach(ignores{}, relay.AllLayers)
+			r.tracks.acquire(m, &livekit.TrackInfo{Sid: "TR_1", Type: livekit.TrackType_VIDEO}, "TR_1").track.Attach(discardSink{}, relay.AllLayers)
 		})
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() {
@@ -152,62 +151,61 @@ func upstreams(t *testing.T, f func(l *linked, r *loop, is func(when string, fro
 		r.post(func() { r.tracks.Close(); r.ended = true })
 		synctest.Wait()
 		if got := l.open(); len(got) > 0 {
-			t.Errorf("the room has ended and takes it from %v", got)
+			t.Errorf("the room has closed but still pulls from %v", got)
 		}
 	})
 }
 
-type ignores struct{}
+type discardSink struct{}
 
-func (ignores) Push(*relay.Packet) {}
-func (ignores) Clock(relay.Clock)  {}
-func (ignores) Close()             {}
+func (discardSink) Push(*relay.Packet) {}
+func (discardSink) Clock(relay.Clock)  {}
+func (discardSink) Close()             {}
 
-// A better way is taken while the one before still brings packets; of two ways that work
-// one is left.
-func TestBetterWayIsTakenBeforeTheOtherIsLeft(t *testing.T) {
-	upstreams(t, func(l *linked, r *loop, is func(string, ...string)) {
+// When a better route appears, the old upstream stays open during the handover and is closed afterwards.
+func TestRouteHandoverOverlaps(t *testing.T) {
+	upstreams(t, func(l *fakeNode, r *loop, is func(string, ...string)) {
 		is("at first", "l1")
 		l.set("l1")
 		r.linkChanged()
 		is("the gateway is cut off, its session not over yet", "l1", "p1")
-		time.Sleep(handoverFor + time.Second)
+		time.Sleep(handoverDuration + time.Second)
 		is("later", "p1")
 		l.set()
 		r.linkChanged()
 		is("the gateway is back", "p1", "l1")
-		time.Sleep(handoverFor / 2)
+		time.Sleep(handoverDuration / 2)
 		l.set("l1")
 		r.linkChanged()
-		is("and gone again: the way before is open still", "p1")
-		time.Sleep(handoverFor + time.Second)
+		is("the gateway is down again, the previous upstream is still open", "p1")
+		time.Sleep(handoverDuration + time.Second)
 		is("at last", "p1")
 	})
 }
 
-// A refusal, or the end of a session, costs no time: the next way is tried at once.
-func TestRefusedWayIsLeftAtOnce(t *testing.T) {
-	upstreams(t, func(l *linked, _ *loop, is func(string, ...string)) {
+// After a refusal or a lost link, the next route is tried immediately.
+func TestRefusalReroutesImmediately(t *testing.T) {
+	upstreams(t, func(l *fakeNode, _ *loop, is func(string, ...string)) {
 		is("at first", "l1")
-		l.pulls[0].Close() // as the gateway revokes it
+		l.pulls[0].Close() // the gateway revokes the track
 		is("refused", "p1")
 		l.pulls[1].Close()
 		is("by both", []string(nil)...)
-		time.Sleep(avoidFor + time.Second)
+		time.Sleep(minBackoff + time.Second)
 		is("asked again", "l1")
 	})
 }
 
-// A gateway that is itself cut off from the origin is asked again ever more rarely, and the
-// way around it is not given up for the question.
-func TestRefusalsDoNotDisturbTheWayThatWorks(t *testing.T) {
-	upstreams(t, func(l *linked, _ *loop, is func(string, ...string)) {
+// A gateway that cannot reach the origin is retried with exponential backoff, and the working route stays open during
+// each retry.
+func TestRetriesKeepWorkingRoute(t *testing.T) {
+	upstreams(t, func(l *fakeNode, _ *loop, is func(string, ...string)) {
 		for range 3000 {
 			l.mu.Lock()
 			newest := l.pulls[len(l.pulls)-1]
 			l.mu.Unlock()
 			if newest.from == "l1" {
-				newest.Close() // refused
+				newest.Close() // the gateway refuses the request
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -222,19 +220,19 @@ func TestRefusalsDoNotDisturbTheWayThatWorks(t *testing.T) {
 	})
 }
 
-// A client that needs long to connect its media still finds the track that it subscribed to.
+// A track stays open for a subscriber whose media connection is slow to establish.
 func TestTrackWaitsForConnectingClient(t *testing.T) {
-	upstreams(t, func(l *linked, r *loop, is func(string, ...string)) {
+	upstreams(t, func(l *fakeNode, r *loop, is func(string, ...string)) {
 		s := &Subscriber{peer: new(rtc.Peer), subs: map[relay.TrackID]*subscription{"TR_2": {}}}
 		r.post(func() {
 			r.tracks.subscribers[s] = true
 			m := &roster.Member{Node: "p1", Member: &roompb.Member{Info: new(livekit.ParticipantInfo), Tracks: []*roompb.TrackFacts{{Sid: "TR_2", Mime: "video/VP8"}}}}
-			r.tracks.take(m, &livekit.TrackInfo{Sid: "TR_2", Type: livekit.TrackType_VIDEO}, "TR_2")
+			r.tracks.acquire(m, &livekit.TrackInfo{Sid: "TR_2", Type: livekit.TrackType_VIDEO}, "TR_2")
 		})
-		time.Sleep(2 * lingerFor)
+		time.Sleep(2 * lingerDuration)
 		is("while it connects", "l1", "l1")
 		r.post(func() { delete(r.tracks.subscribers, s) })
-		time.Sleep(lingerFor + time.Second)
+		time.Sleep(lingerDuration + time.Second)
 		is("after it left", "l1")
 	})
 }

@@ -47,7 +47,7 @@ func (t *Tracks) show(m *roster.Member, info *livekit.TrackInfo) *adminpb.TrackS
 	if m.Node == t.node.Self() {
 		of = t.Local(id)
 	} else if r := t.remote[id]; r != nil {
-		of, out.Upstream = r.track, r.now.node
+		of, out.Upstream = r.track, r.current.node
 	}
 	if of == nil {
 		return nil
@@ -64,9 +64,9 @@ func (t *Tracks) show(m *roster.Member, info *livekit.TrackInfo) *adminpb.TrackS
 	return out
 }
 
-// Layers formats a layer set for operators. For video "0,1" is spatial layers 0 and 1, "2t1" is
-// layer 2 up to temporal layer 1. For audio "loud" is while it is among the loudest, "all" is
-// always. "none" is no layer.
+// Layers formats a layer set for operators. For video, "0,1" means spatial layers 0 and 1, and "2t1" means spatial
+// layer 2 up to temporal layer 1. For audio, "loud" means the track is forwarded only while it is among the loudest,
+// and "all" means it is always forwarded. The empty set is "none".
 func Layers(kind relay.Kind, set relay.LayerSet) string {
 	if kind == relay.Audio && set != relay.NoLayers {
 		if set.Has(0, audio.Silent) {

@@ -16,12 +16,12 @@ import (
 // in use, a track replaces one of lower priority or waits for a free slot.
 
 const (
-	// deferMutedFrom is the number of video subscriptions from which muted cameras are not subscribed
-	// to until they are unmuted. That delays their first frame by one negotiation. In return Chromium
-	// negotiates a meeting of 150 with few active cameras in a third of the time, on every join.
+	// deferMutedFrom is the number of video subscriptions at which a client stops subscribing to muted cameras until
+	// they are unmuted. This delays their first frame by one negotiation. In return, each join in a 150-participant
+	// room with few active cameras takes Chromium a third of the time to negotiate.
 	deferMutedFrom = 32
-	// maxReported limits how many waiting tracks a client is told of, so that the reports cannot
-	// overflow its signalling queue.
+	// maxReported limits how many waiting tracks are reported to a client, so that the reports cannot overflow its
+	// signalling queue.
 	maxReported = 64
 )
 
@@ -46,7 +46,7 @@ func (t *Tracks) priority(publisher string, info *livekit.TrackInfo) priority {
 	return priorityActive
 }
 
-// candidate is a track that a client should receive and is not subscribed to.
+// candidate is a track that a client should receive but is not yet subscribed to.
 type candidate struct {
 	member   *roster.Member
 	info     *livekit.TrackInfo
@@ -56,7 +56,7 @@ type candidate struct {
 type slots struct {
 	used     [2]int // subscriptions by relay.Kind
 	waiting  map[relay.TrackID]candidate
-	changed  bool // a slot was freed or its track muted since AdmitWaiting
+	changed  bool // a slot was freed or its track was muted since the last AdmitWaiting
 	reported int
 }
 
@@ -68,7 +68,7 @@ func (s *Subscriber) limit(kind relay.Kind) int {
 // in which they are negotiated.
 func (s *Subscriber) admit(list []candidate) {
 	slices.SortStableFunc(list, func(a, b candidate) int { return cmp.Compare(b.priority, a.priority) })
-	var full [2]bool // for this priority, and so for the rest of the list
+	var full [2]bool // no slot at this priority, and therefore none for the remaining candidates
 	for _, c := range list {
 		sid, kind := relay.TrackID(c.info.Sid), kindOf(c.info)
 		if s.deferred(c.info) || s.subs[sid] != nil {
@@ -84,15 +84,15 @@ func (s *Subscriber) admit(list []candidate) {
 	}
 }
 
-// deferred reports whether a track is left out until it is unmuted. A client that asked for the track,
-// a recorder and an agent get it anyway.
+// deferred reports whether subscribing to a track is postponed until it is unmuted. This does not apply to recorders,
+// agents, or clients that explicitly requested the track.
 func (s *Subscriber) deferred(info *livekit.TrackInfo) bool {
 	return info.Muted && info.Source == livekit.TrackSource_CAMERA && s.slots.used[relay.Video] >= deferMutedFrom &&
-		!s.choices[info.Sid] && !hearsAll(s.p.Info())
+		!s.choices[info.Sid] && !receivesAllAudio(s.p.Info())
 }
 
-// makeRoom reports whether a slot is free, if necessary by taking it from the track of the lowest
-// priority below the given one.
+// makeRoom reports whether a slot is available. If necessary, it frees one by evicting the lowest-priority track whose
+// priority is below wanted.
 func (s *Subscriber) makeRoom(kind relay.Kind, wanted priority) bool {
 	if s.slots.used[kind] < s.limit(kind) {
 		return true
@@ -118,7 +118,8 @@ func (s *Subscriber) makeRoom(kind relay.Kind, wanted priority) bool {
 	return true
 }
 
-// wait queues a track. The client is told once, unless the track is muted and so nothing is missing.
+// wait queues a track until a slot is free. The client is notified once, unless the track is muted, in which case it is
+// not missing any media.
 func (s *Subscriber) wait(c candidate) {
 	sid := relay.TrackID(c.info.Sid)
 	before := s.slots.waiting[sid]
@@ -133,7 +134,7 @@ func (s *Subscriber) wait(c candidate) {
 	s.cannotDeliver(c.info.Sid)
 }
 
-// AdmitWaiting gives waiting tracks the slots that were freed, and those of tracks that were muted.
+// AdmitWaiting assigns freed slots, and the slots of newly muted tracks, to waiting tracks.
 func (s *Subscriber) AdmitWaiting() {
 	if !s.slots.changed || !s.open || s.held {
 		return

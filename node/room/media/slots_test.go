@@ -21,26 +21,26 @@ import (
 )
 
 // offline is a participant without a peer connection.
-type offline struct{ *person }
+type offline struct{ *fakeParticipant }
 
 func (offline) Do(func()) {}
 
-// meeting is a room with one subscriber. Each track has a publisher of its own, named like the track.
+// meeting is a room with one subscriber. Each track has its own publisher, whose identity is the track's sid.
 type meeting struct {
 	t       *testing.T
 	tracks  *Tracks
 	members map[string]*roompb.Member
 	version uint64
-	client  *person
+	client  *fakeParticipant
 	*Subscriber
 }
 
 func newMeeting(t *testing.T) *meeting {
-	m := &meeting{t: t, members: make(map[string]*roompb.Member), client: &person{
+	m := &meeting{t: t, members: make(map[string]*roompb.Member), client: &fakeParticipant{
 		info: &livekit.ParticipantInfo{Identity: "viewer", Permission: &livekit.ParticipantPermission{CanSubscribe: true}},
 		join: &signal.Join{AutoSubscribe: true},
 	}}
-	m.tracks = NewTracks(new(linked), new(meshpb.Room), roster.New(), nil, nil, slog.New(slog.DiscardHandler))
+	m.tracks = NewTracks(new(fakeNode), new(meshpb.Room), roster.New(), nil, nil, slog.New(slog.DiscardHandler))
 	m.Subscriber = m.tracks.NewSubscriber(offline{m.client}, nil, new(view.Client))
 	return m
 }
@@ -125,8 +125,8 @@ func TestMutedCamerasAreDeferredInALargeMeeting(t *testing.T) {
 	m.Choose(&livekit.UpdateSubscription{TrackSids: []string{"muted138"}, Subscribe: true})
 	m.Update()
 	m.want("muted138", 1)
-	if len(m.client.told) > 0 {
-		t.Errorf("the client was told %v", m.client.told)
+	if len(m.client.received) > 0 {
+		t.Errorf("the client was told %v", m.client.received)
 	}
 }
 
@@ -139,8 +139,8 @@ func TestTracksWaitForASlot(t *testing.T) {
 	m.want("late", 0)
 	m.want("mic", 1)
 	limited := &livekit.SubscriptionResponse{TrackSid: "late", Err: livekit.SubscriptionError_SE_UNKNOWN}
-	if !slices.EqualFunc(m.client.told, []proto.Message{limited}, proto.Equal) {
-		t.Errorf("the client was told %v, want %v", m.client.told, limited)
+	if !slices.EqualFunc(m.client.received, []proto.Message{limited}, proto.Equal) {
+		t.Errorf("the client was told %v, want %v", m.client.received, limited)
 	}
 	m.leave("cam100")
 	m.want("late", 1)
@@ -164,7 +164,7 @@ func TestAudioGetsThroughAtTheLimit(t *testing.T) {
 	m.publish(microphone, true, numbered("muted", 10)...)
 	m.Open()
 	m.want("open", rtc.MaxSubscriptions-1)
-	m.publish(microphone, false, "muted008") // replaces the last muted one
+	m.publish(microphone, false, "muted008") // replaces the last muted track
 	m.want("muted008", 1)
 	m.publish(microphone, false, "muted009")
 	m.want("muted009", 0)

@@ -18,34 +18,35 @@ import (
 
 // Limits for one client.
 const (
-	maxSid = 64 // bytes of a sid that it sends; this node's have 15
-	// maxChoices is how many tracks it sends settings for: twice those of the largest meeting.
+	maxSid = 64 // maximum length in bytes of a client-supplied sid; ours are 15
+	// maxChoices limits the number of tracks for which a client can send settings. It allows two tracks per participant
+	// in the largest room.
 	maxChoices = 2 * roster.MaxMembers
-	maxMissing = 100 // requested tracks that nobody publishes
-	// missingAfter is how long a requested track can be unknown, until its node reports it.
-	missingAfter = 5 * time.Second
+	maxMissing = 100 // requested tracks that are not published
+	// missingTimeout is how long to wait for another node to report a requested track before treating it as missing.
+	missingTimeout = 5 * time.Second
 )
 
-// Subscriber is what one participant receives.
+// Subscriber manages the tracks that one participant receives.
 type Subscriber struct {
-	tracks *Tracks
-	p      Participant
-	peer   *rtc.Peer
-	told   *view.Client
+	tracks     *Tracks
+	p          Participant
+	peer       *rtc.Peer
+	clientView *view.Client
 
-	choices  map[string]bool // tracks that the client subscribed to or unsubscribed from, by sid
+	choices  map[string]bool // explicit subscribe (true) or unsubscribe (false) requests, by sid
 	settings map[string]*livekit.UpdateTrackSettings
 	subs     map[relay.TrackID]*subscription
 	slots    slots
-	missing  map[string]time.Time // tracks that it requested and nobody publishes, since when
-	refused  map[string]bool      // codecs that the client refused, in lower case
-	open     bool                 // from Open to Close
+	missing  map[string]time.Time // requested tracks that are not published, with the request time
+	refused  map[string]bool      // codecs that the client rejected, in lower case
+	open     bool                 // true between Open and Close
 	held     bool                 // see Hold
 }
 
-func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, told *view.Client) *Subscriber {
+func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *view.Client) *Subscriber {
 	return &Subscriber{
-		tracks: t, p: p, peer: peer, told: told, choices: make(map[string]bool), refused: make(map[string]bool),
+		tracks: t, p: p, peer: peer, clientView: clientView, choices: make(map[string]bool), refused: make(map[string]bool),
 		settings: make(map[string]*livekit.UpdateTrackSettings), subs: make(map[relay.TrackID]*subscription),
 		missing: make(map[string]time.Time), slots: slots{waiting: make(map[relay.TrackID]candidate)},
 	}
@@ -56,7 +57,7 @@ func (s *Subscriber) Open() {
 	s.Update()
 }
 
-// Hold makes the participant get no further tracks until Resumed.
+// Hold suspends new subscriptions until Resumed is called.
 func (s *Subscriber) Hold() { s.held = true }
 
 func (s *Subscriber) Close() {
@@ -67,7 +68,7 @@ func (s *Subscriber) Close() {
 	}
 }
 
-// MayChoose reports whether a client may send a setting for a track, besides those that it sent.
+// MayChoose reports whether a client may store a setting for a track, given the settings that it has already stored.
 func MayChoose[V any](node exchange.Node, choices map[string]V, sid string) bool {
 	_, known := choices[sid]
 	allowed := known || len(sid) <= maxSid && len(choices) < maxChoices
@@ -95,7 +96,7 @@ func (s *Subscriber) Choose(u *livekit.UpdateSubscription) {
 }
 
 func (s *Subscriber) Set(u *livekit.UpdateTrackSettings) {
-	// All tracks share one copy without the list, which can name thousands.
+	// All listed tracks share one copy of the settings. It omits the sid list, which can have thousands of entries.
 	kept := &livekit.UpdateTrackSettings{
 		Disabled: u.GetDisabled(), Quality: u.GetQuality(), Width: u.GetWidth(), Height: u.GetHeight(),
 		Fps: u.GetFps(), Priority: u.GetPriority(),
@@ -108,12 +109,12 @@ func (s *Subscriber) Set(u *livekit.UpdateTrackSettings) {
 	}
 }
 
-// Check tells the client which tracks that it requested nobody publishes.
+// Check notifies the client of requested tracks that do not exist.
 func (s *Subscriber) Check() {
-	s.told.Forget(s.tracks.published)
+	s.clientView.Forget(s.tracks.published)
 	now := s.tracks.node.Now()
 	maps.DeleteFunc(s.missing, func(sid string, since time.Time) bool {
-		found, late := s.tracks.published(sid), now.Sub(since) >= missingAfter
+		found, late := s.tracks.published(sid), now.Sub(since) >= missingTimeout
 		if !found && late {
 			s.p.Tell(&livekit.SubscriptionResponse{TrackSid: sid, Err: livekit.SubscriptionError_SE_TRACK_NOTFOUND})
 		}
@@ -139,7 +140,7 @@ func (s *Subscriber) Update() {
 	s.admit(added)
 }
 
-// follow does the same as Update for one participant that changed.
+// follow is like Update, but only considers one changed participant.
 func (s *Subscriber) follow(c roster.Change) {
 	want := make(map[relay.TrackID]bool)
 	var added []candidate
@@ -157,8 +158,8 @@ func (s *Subscriber) follow(c roster.Change) {
 	s.admit(added)
 }
 
-// review marks the tracks of m that the client should receive in want, refreshes those that it is
-// subscribed to, and returns the others.
+// review marks in want the tracks of m that the client should receive. It refreshes the existing subscriptions among
+// them and returns the remaining tracks as candidates.
 func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (added []candidate) {
 	if m.Info.Identity == s.p.Info().Identity || m.Hidden {
 		return nil
@@ -168,7 +169,7 @@ func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (adde
 			continue
 		}
 		allowed := m.Permits(s.p.Info(), info.Sid)
-		if u := s.told.Permission(m.Info.Sid, info.Sid, allowed); u != nil {
+		if u := s.clientView.Permission(m.Info.Sid, info.Sid, allowed); u != nil {
 			s.p.Tell(u)
 		}
 		if !allowed {
@@ -199,11 +200,12 @@ func (s *Subscriber) wants(info *livekit.TrackInfo) bool {
 
 func (s *Subscriber) Resumed() {
 	s.held = false
-	s.tellVideos(slices.Collect(maps.Keys(s.subs))...)
-	s.Update() // tells permissions
+	s.sendStreamStates(slices.Collect(maps.Keys(s.subs))...)
+	s.Update() // resends subscription permissions
 }
 
-// Hears reports whether the participant receives audio of m, is m, or sees who speaks (WHEP).
+// Hears reports whether the participant should get speaker updates for m: it receives m's audio, is m itself, or is a
+// WHEP client, which gets all speakers.
 func (s *Subscriber) Hears(m *roster.Member) bool {
 	return m.Info.Identity == s.p.Info().Identity || s.p.Quirks().Has(quirks.OneOffer) || slices.ContainsFunc(m.Info.Tracks, func(t *livekit.TrackInfo) bool {
 		return t.Type == livekit.TrackType_AUDIO && s.subs[relay.TrackID(t.Sid)] != nil
@@ -227,7 +229,7 @@ func (s *Subscriber) AddStats(to *quality.Stats) {
 	}
 }
 
-// Subscribed is a track sent to a client of this node.
+// Subscribed is a track that is sent to a local client.
 type Subscribed struct {
 	*rtc.Subscriber
 	Kind relay.Kind

@@ -16,13 +16,13 @@ import (
 )
 
 type subscription struct {
-	publisher string // identity
-	node      string // where the track is published
+	publisher string // publisher's identity
+	node      string // node on which the track is published
 	info      *livekit.TrackInfo
-	codec     *livekit.SimulcastCodecInfo // nil if the client can decode none
-	sub       *rtc.Subscriber             // nil until the peer connection has it
-	paused    bool                        // for lack of bandwidth
-	counters  quality.Counters            // at the last quality rating
+	codec     *livekit.SimulcastCodecInfo // nil if the client cannot decode any of the codecs
+	sub       *rtc.Subscriber             // nil until added to the peer connection
+	paused    bool                        // paused for lack of bandwidth
+	counters  quality.Counters            // values at the last quality rating
 }
 
 func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
@@ -44,7 +44,8 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 		Sid: sid, Stream: s.streamID(m, info), Kind: t.Kind(), Mime: t.Mime(),
 		Refused: func() { s.tracks.post(func() { s.codecRefused(sid, sub) }) },
 		Paused:  settings.GetDisabled(), Stereo: info.Stereo, Class: s.tracks.class(m.Info.Identity, info),
-		// Without bandwidth video is paused only for clients that allow it, which is LiveKit's default.
+		// When bandwidth is insufficient, video is paused only for clients that allow it. This matches LiveKit's
+		// default.
 		Keep: allowPause == nil || !*allowPause, Declared: declaredRates(info, codec),
 	}
 	down.CutTrailer = len(info.PacketTrailerFeatures) > 0 && !slices.Contains(s.p.Join().Client.GetCapabilities(), livekit.ClientInfo_CAP_PACKET_TRAILER)
@@ -60,7 +61,7 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 
 func (s *Subscriber) subscribed(sid relay.TrackID, sub *subscription, got *rtc.Subscriber, err error) {
 	if s.subs[sid] != sub {
-		return // it was ended meanwhile, and may be replaced
+		return // unsubscribed, and possibly replaced, in the meantime
 	}
 	if err != nil {
 		s.tracks.log.Warn("subscription failed", "identity", s.p.Info().Identity, "track", sid, "err", err)
@@ -77,7 +78,7 @@ func (s *Subscriber) subscribed(sid relay.TrackID, sub *subscription, got *rtc.S
 	}
 	got.Rank(s.tracks.class(sub.publisher, sub.info))
 	s.apply(string(sid))
-	s.tellVideos(sid)
+	s.sendStreamStates(sid)
 }
 
 func (s *Subscriber) add(sub *subscription) {
@@ -96,7 +97,7 @@ func (s *Subscriber) unsubscribe(sid relay.TrackID) {
 	s.p.Do(func() { s.peer.Unsubscribe(sid) })
 }
 
-// streamID names the media stream of a track. Browsers synchronize those that share one (sync_streams).
+// streamID returns the media stream ID for a track. Browsers synchronize tracks that share a stream (sync_streams).
 func (s *Subscriber) streamID(m *roster.Member, info *livekit.TrackInfo) string {
 	if s.tracks.syncStreams && !s.p.Quirks().Has(quirks.StreamIsTrack) && info.Stream != "" {
 		return m.Info.Sid + "|" + info.Stream
@@ -104,10 +105,11 @@ func (s *Subscriber) streamID(m *roster.Member, info *livekit.TrackInfo) string 
 	return m.Info.Sid + "|" + info.Sid
 }
 
-// refresh takes a new description. Subscribers may have to change to a backup codec that now has layers.
+// refresh applies updated track info to a subscription. The subscriber may need to switch to a backup codec that has
+// become available.
 func (s *Subscriber) refresh(sub *subscription, m *roster.Member, info *livekit.TrackInfo) {
 	if kindOf(info) != kindOf(sub.info) {
-		return // only a faulty node reports this; the m-line cannot follow
+		return // only a faulty node reports this; an m-line cannot change its kind
 	}
 	s.slots.changed = s.slots.changed || info.Muted != sub.info.Muted
 	sub.info = info
@@ -120,7 +122,7 @@ func (s *Subscriber) refresh(sub *subscription, m *roster.Member, info *livekit.
 	}
 	switch _, c := s.codecFor(m, info); {
 	case c != nil && info.Type == livekit.TrackType_AUDIO:
-		sub.codec = c // Opus or RED: any m-line takes both
+		sub.codec = c // Opus or RED; every audio m-line accepts both
 	case c != nil && sub.sub != nil && !strings.EqualFold(c.MimeType, sub.codec.MimeType):
 		s.recode(sub, m, info)
 	case len(sub.codec.Layers) != old:
@@ -128,7 +130,8 @@ func (s *Subscriber) refresh(sub *subscription, m *roster.Member, info *livekit.
 	}
 }
 
-// source returns the relay track to send and its codec; nil if it ended, or if the client decodes none.
+// source returns the relay track to send and its codec. The track is nil if it has ended, and both are nil if the
+// client cannot decode any of the codecs.
 func (s *Subscriber) source(m *roster.Member, info *livekit.TrackInfo) (t *track.Track, codec *livekit.SimulcastCodecInfo) {
 	id, codec := s.codecFor(m, info)
 	switch {
@@ -137,13 +140,13 @@ func (s *Subscriber) source(m *roster.Member, info *livekit.TrackInfo) (t *track
 	case m.Node == s.tracks.node.Self():
 		return s.tracks.Local(id), codec
 	}
-	return s.tracks.take(m, info, id).track, codec
+	return s.tracks.acquire(m, info, id).track, codec
 }
 
-// codecFor returns the first codec that the client did not refuse and that it can decode in full,
-// and the relay track of it. With the backup policies REGRESSION and PREFER_REGRESSION (the default
-// of clients) all who can take the backup codec once someone needs it, so that the publisher
-// encodes only that. With SIMULCAST it sends both.
+// codecFor returns the first codec that the client has not rejected and can fully decode, and its relay track ID. With
+// the backup policies REGRESSION and PREFER_REGRESSION (the client default), once any subscriber needs the backup
+// codec, all subscribers that support it switch too, so that the publisher only has to encode one codec. With SIMULCAST
+// the publisher sends both.
 func (s *Subscriber) codecFor(m *roster.Member, info *livekit.TrackInfo) (id relay.TrackID, codec *livekit.SimulcastCodecInfo) {
 	for i, c := range info.Codecs {
 		if info.BackupCodecPolicy != livekit.BackupCodecPolicy_SIMULCAST && i > 0 && c.Mid != "" && !s.refused[strings.ToLower(c.MimeType)] {
@@ -169,16 +172,17 @@ func (s *Subscriber) lowestOnly(c *livekit.SimulcastCodecInfo) bool {
 	return s.p.Quirks().Has(quirks.AV1LowestLayer) && strings.EqualFold(c.GetMimeType(), "video/AV1") && len(c.Layers) > 1
 }
 
-// layers returns the highest layers to send. set is how the client shows the track, nil if unknown.
+// layers returns the highest layers to send. set holds the client's display settings for the track, or nil if there are
+// none.
 func (s *Subscriber) layers(info *livekit.TrackInfo, codec *livekit.SimulcastCodecInfo, set *livekit.UpdateTrackSettings) (spatial, temporal uint8) {
 	switch {
-	case info.Type == livekit.TrackType_AUDIO && hearsAll(s.p.Info()):
+	case info.Type == livekit.TrackType_AUDIO && receivesAllAudio(s.p.Info()):
 		return 0, audio.Silent
 	case info.Type == livekit.TrackType_AUDIO:
 		return 0, audio.Loud
 	case set != nil:
 		spatial, temporal = spatialFor(info, codec.GetLayers(), set), temporalFor(set.Fps)
-	case s.p.Join().AdaptiveStream: // the client asks for more when it shows the track
+	case s.p.Join().AdaptiveStream: // the client requests higher layers once it displays the track
 		spatial, temporal = 0, relay.MaxTemporal-1
 	default:
 		spatial, temporal = relay.MaxSpatial-1, relay.MaxTemporal-1
@@ -189,8 +193,8 @@ func (s *Subscriber) layers(info *livekit.TrackInfo, codec *livekit.SimulcastCod
 	return spatial, temporal
 }
 
-// hearsAll reports whether a participant gets audio that is not among the loudest too.
-func hearsAll(info *livekit.ParticipantInfo) bool {
+// receivesAllAudio reports whether a participant receives all audio tracks rather than only the loudest.
+func receivesAllAudio(info *livekit.ParticipantInfo) bool {
 	return info.Kind == livekit.ParticipantInfo_EGRESS || info.Kind == livekit.ParticipantInfo_AGENT || info.Permission.GetRecorder()
 }
 
@@ -209,7 +213,7 @@ func (s *Subscriber) apply(sid string) {
 	})
 }
 
-// codecRefused continues in another codec. The client does not get the refused one again.
+// codecRefused switches a subscription to another codec. The rejected codec is not offered to the client again.
 func (s *Subscriber) codecRefused(sid relay.TrackID, sub *subscription) {
 	if s.subs[sid] != sub || sub.codec == nil {
 		return
@@ -230,7 +234,7 @@ func (s *Subscriber) recode(sub *subscription, m *roster.Member, info *livekit.T
 	if t == nil {
 		return
 	}
-	s.tracks.log.Info("continuing with another codec", "identity", s.p.Info().Identity, "track", sid, "mime", codec.MimeType)
+	s.tracks.log.Info("switching subscription to another codec", "identity", s.p.Info().Identity, "track", sid, "mime", codec.MimeType)
 	s.p.Do(func() {
 		err := s.peer.Recode(sid, t.Mime(), t)
 		s.tracks.post(func() {
@@ -238,7 +242,7 @@ func (s *Subscriber) recode(sub *subscription, m *roster.Member, info *livekit.T
 			case errors.Is(err, rtc.ErrCodec):
 				s.codecRefused(sid, sub)
 			case err != nil:
-				s.tracks.log.Debug("codec not changed", "identity", s.p.Info().Identity, "track", sid, "err", err)
+				s.tracks.log.Debug("failed to switch codec", "identity", s.p.Info().Identity, "track", sid, "err", err)
 			default:
 				s.apply(info.Sid)
 			}
@@ -250,7 +254,7 @@ func (s *Subscriber) cannotDecode(sid string) {
 	s.p.Tell(&livekit.SubscriptionResponse{TrackSid: sid, Err: livekit.SubscriptionError_SE_CODEC_UNSUPPORTED})
 }
 
-// cannotDeliver reports a failure for which the protocol has no code, such as a limit.
+// cannotDeliver reports a failure for which the protocol has no error code, such as reaching a limit.
 func (s *Subscriber) cannotDeliver(sid string) {
 	s.p.Tell(&livekit.SubscriptionResponse{TrackSid: sid, Err: livekit.SubscriptionError_SE_UNKNOWN})
 }
@@ -258,11 +262,11 @@ func (s *Subscriber) cannotDeliver(sid string) {
 func (s *Subscriber) Paused(sid relay.TrackID, paused bool) {
 	if sub := s.subs[sid]; sub != nil {
 		sub.paused = paused
-		s.tellVideos(sid)
+		s.sendStreamStates(sid)
 	}
 }
 
-func (s *Subscriber) tellVideos(sids ...relay.TrackID) {
+func (s *Subscriber) sendStreamStates(sids ...relay.TrackID) {
 	var states []*livekit.StreamStateInfo
 	for _, sid := range sids {
 		sub := s.subs[sid]
@@ -276,7 +280,7 @@ func (s *Subscriber) tellVideos(sids ...relay.TrackID) {
 		}
 		states = append(states, state)
 	}
-	if u := s.told.Videos(states...); u != nil {
+	if u := s.clientView.Videos(states...); u != nil {
 		s.p.Tell(u)
 	}
 }

@@ -15,26 +15,26 @@ import (
 	"maille/relay"
 )
 
-// Continue expects a track of a client that comes from another node, and keeps its sid. known is its
-// description in the roster, if any; otherwise the client's description counts, with the codecs from its
-// token (see SessionCodecs). It returns false for a track that cannot be the client's.
+// Continue restores a track of a client that is migrating from another node, keeping its sid. known is the track's info
+// from the roster, if any. Otherwise the client's own description is used, with the codecs from its token (see
+// SessionCodecs). Continue returns false if the track cannot belong to the client.
 func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.TrackInfo, sessionCodecs []byte) bool {
-	said := t.GetTrack()
+	claimed := t.GetTrack()
 	if t.GetCid() == "" || len(t.Cid) > MaxName || len(p.pending) >= maxPending {
 		return false
 	}
 	if known == nil {
-		switch m, info := p.tracks.roster.Track(said.GetSid()); {
+		switch m, info := p.tracks.roster.Track(claimed.GetSid()); {
 		case m != nil && m.Info.Sid == p.p.Info().Sid:
-			known = info // its old node has reported it meanwhile
-		case m != nil || !plausible(said):
+			known = info // the previous node has reported the track in the meantime
+		case m != nil || !plausible(claimed):
 			return false
 		default:
-			known = withCodecs(said, sessionCodecs)
+			known = withCodecs(claimed, sessionCodecs)
 		}
 	}
 	info := proto.Clone(known).(*livekit.TrackInfo)
-	info.Muted = said.Muted
+	info.Muted = claimed.Muted
 	if !mayPublish(p.p.Info().Permission, info.Source) {
 		p.p.Tell(&livekit.TrackUnpublishedResponse{TrackSid: info.Sid})
 		return true
@@ -49,7 +49,7 @@ func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.T
 	return true
 }
 
-// cidsOf returns the track ids by which the client's offers may name a codec.
+// cidsOf returns the track IDs that the client's offers may use to refer to a codec.
 func cidsOf(c *livekit.SimulcastCodecInfo) []string {
 	return slices.DeleteFunc([]string{c.Cid, c.SdpCid}, func(id string) bool { return id == "" })
 }
@@ -65,9 +65,9 @@ func streamsOf(c *livekit.SimulcastCodecInfo) (streams []rtc.Stream) {
 // codec takes about 170 bytes and an audio track 70.
 const sessionCodecsLimit = 1536
 
-// SessionCodecs returns auth.Session.Codecs. livekit-client resumes with the description that it got when
-// it published a track, which lacks the layers' SSRCs and any backup codec that started later. The roster has
-// both, but is lost when the only node of a meeting fails. Tracks past the limit are left out, audio first.
+// SessionCodecs returns the value for auth.Session.Codecs. livekit-client resumes with the track info that it received
+// at publication, which lacks the layers' SSRCs and any backup codec that started later. The roster contains both, but
+// is lost if the room's only node fails. Tracks that exceed the limit are omitted, audio first.
 func (p *Publisher) SessionCodecs() []byte {
 	pubs := slices.AppendSeq(slices.Collect(maps.Values(p.published)), maps.Values(p.pending))
 	slices.SortFunc(pubs, func(a, b *publication) int {
@@ -75,7 +75,7 @@ func (p *Publisher) SessionCodecs() []byte {
 	})
 	var out []byte
 	for _, pub := range pubs {
-		// Concatenated protobuf messages decode as one, with all their tracks.
+		// Concatenated protobuf messages decode as a single message that contains all their tracks.
 		one := &livekit.ParticipantInfo{Tracks: []*livekit.TrackInfo{{Sid: pub.info.Sid, Codecs: pub.info.Codecs}}}
 		if more, err := (proto.MarshalOptions{}).MarshalAppend(out, one); err == nil && len(more) <= sessionCodecsLimit {
 			out = more
@@ -94,13 +94,14 @@ func withCodecs(t *livekit.TrackInfo, sessionCodecs []byte) *livekit.TrackInfo {
 		if r.Sid == t.Sid && len(r.Codecs) > 0 {
 			t = proto.CloneOf(t)
 			t.Codecs = r.Codecs
-			settle(t)
+			setLegacyFields(t)
 		}
 	}
 	return t
 }
 
-// plausible limits a description by the client, which the whole room gets.
+// plausible reports whether client-supplied track info is within the size limits. The info is broadcast to the whole
+// room.
 func plausible(t *livekit.TrackInfo) bool {
 	const maxLayers, maxCodecs = 3, 4
 	if len(t.Name) > MaxName || len(t.Stream) > MaxName || len(t.MimeType) > MaxName ||
@@ -114,14 +115,14 @@ func plausible(t *livekit.TrackInfo) bool {
 
 func (p *Publisher) Awaits() bool { return len(p.pending) > 0 }
 
-// probeDelay is how long after a takeover RestartProbe waits. libwebrtc starts no probe while it awaits the
-// result of another one, which it gives up after a second.
+// probeDelay is how long after a takeover RestartProbe waits. libwebrtc does not start a probe while it is waiting for
+// the result of another one, and that wait times out after a second.
 const probeDelay = 1500 * time.Millisecond
 
-// RestartProbe makes a browser that came from another node measure its uplink again. It resets its estimate to
-// 300 kbit/s when ICE selects the new path, and the probes that it sends then are lost because DTLS is not up.
-// The estimate would grow by only 8% a second. An empty request for m-lines causes an offer, and every answer
-// causes a probe (see sdp.UplinkBitrate).
+// RestartProbe makes a browser that migrated from another node probe its uplink again. The browser resets its estimate
+// to 300 kbit/s when ICE selects the new path, and the probes it sends at that point are lost because DTLS is not up
+// yet. The estimate would then grow by only 8% per second. An empty request for m-lines triggers an offer, and every
+// answer triggers a probe (see sdp.UplinkBitrate).
 func (p *Publisher) RestartProbe() {
 	if p.probeAt.IsZero() || p.tracks.node.Now().Before(p.probeAt) {
 		return
@@ -133,11 +134,11 @@ func (p *Publisher) RestartProbe() {
 	}
 }
 
-// NoteStreams records the RTP stream of each layer, for the roster and the client's token: clients name
-// their streams only at first.
+// NoteStreams records the RTP stream of each layer for the roster and the client's token. This is needed because
+// clients identify their streams only when they start sending.
 func (p *Publisher) NoteStreams() {
 	if p.p.Quirks().Has(quirks.FixedCertificate) {
-		return // it cannot migrate
+		return // such clients cannot migrate
 	}
 	changed := false
 	for _, pub := range p.published {
@@ -156,7 +157,8 @@ func (p *Publisher) NoteStreams() {
 	}
 }
 
-// noteLayers reports whether anything changed. Codecs may share their layers, so it changes a copy.
+// noteLayers records the streams in c's layers and reports whether anything changed. It modifies a copy, because codecs
+// may share their layers.
 func noteLayers(c *livekit.SimulcastCodecInfo, streams [relay.MaxSpatial]rtc.Stream) bool {
 	layers, changed := slices.Clone(c.Layers), false
 	for i, l := range layers[:min(len(layers), len(streams))] {

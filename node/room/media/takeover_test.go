@@ -10,7 +10,7 @@ import (
 	"maille/relay"
 )
 
-// A token stays short however many tracks there are, and video is what it keeps.
+// The token stays small regardless of the number of tracks, and video tracks are kept in preference to audio.
 func TestSessionCodecsAreLimited(t *testing.T) {
 	p := &Publisher{published: make(map[relay.TrackID]*publication)}
 	add := func(sid string, kind livekit.TrackType) *livekit.TrackInfo {

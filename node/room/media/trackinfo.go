@@ -9,16 +9,17 @@ import (
 	"maille/relay"
 )
 
-// maxCodecs limits the codecs of one track: the first, a backup, and one to spare.
+// maxCodecs limits the codecs of one track: the primary, a backup, and one spare.
 const maxCodecs = 3
 
-// streamNames names the media stream of each source, for tracks that do not name their own.
+// streamNames holds the default media stream name of each source, for tracks that do not specify one.
 var streamNames = map[livekit.TrackSource]string{
 	livekit.TrackSource_CAMERA: "camera", livekit.TrackSource_MICROPHONE: "camera",
 	livekit.TrackSource_SCREEN_SHARE: "screen", livekit.TrackSource_SCREEN_SHARE_AUDIO: "screen",
 }
 
-// newTrackInfo describes a track that a client wants to publish; enabled are the codecs that it may send.
+// newTrackInfo returns the info for a track that a client wants to publish. enabled lists the codecs that the client
+// may send.
 func newTrackInfo(sid string, req *livekit.AddTrackRequest, enabled []*livekit.Codec) *livekit.TrackInfo {
 	info := &livekit.TrackInfo{
 		Sid: sid, Type: req.Type, Name: req.Name, Muted: req.Muted,
@@ -51,11 +52,12 @@ func newTrackInfo(sid string, req *livekit.AddTrackRequest, enabled []*livekit.C
 	if len(info.Codecs) == 0 {
 		info.Codecs = []*livekit.SimulcastCodecInfo{{Cid: req.Cid, Layers: layers}}
 	}
-	settle(info)
+	setLegacyFields(info)
 	return info
 }
 
-// setFeatures sets stereo and "no DTX" twice, because clients read a feature or an older field.
+// setFeatures sets the audio features. Stereo and "no DTX" are also stored in their legacy fields, because clients may
+// read either.
 func setFeatures(info *livekit.TrackInfo, features []livekit.AudioTrackFeature) {
 	if info.Type != livekit.TrackType_AUDIO {
 		return
@@ -72,8 +74,8 @@ func setFeatures(info *livekit.TrackInfo, features []livekit.AudioTrackFeature) 
 	merge(livekit.AudioTrackFeature_TF_NO_DTX, &info.DisableDtx)
 }
 
-// settle copies the first codec's fields to the track, where older clients read them.
-func settle(info *livekit.TrackInfo) {
+// setLegacyFields copies the primary codec's fields to the track, where older clients read them.
+func setLegacyFields(info *livekit.TrackInfo) {
 	first := info.Codecs[0]
 	info.MimeType, info.Mid, info.Layers = first.MimeType, first.Mid, first.Layers
 	info.Simulcast = info.Type == livekit.TrackType_VIDEO && len(info.Layers) > 1 &&
@@ -89,7 +91,8 @@ func codecOf(info *livekit.TrackInfo, mime string) *livekit.SimulcastCodecInfo {
 	return nil
 }
 
-// enabledCodec returns the enabled codec that a client names ("vp9", "video/VP8"), or the first one.
+// enabledCodec returns the enabled codec with the given name ("vp9" or "video/VP8"), falling back to the first enabled
+// codec of that kind.
 func enabledCodec(enabled []*livekit.Codec, kind livekit.TrackType, codec string) string {
 	prefix := "video/"
 	if kind == livekit.TrackType_AUDIO {
@@ -110,13 +113,13 @@ func enabledCodec(enabled []*livekit.Codec, kind livekit.TrackType, codec string
 	return first
 }
 
-// shortCodec returns the codec of a MIME type as clients name it ("vp8").
+// shortCodec converts a MIME type to the codec name that clients use, such as "vp8".
 func shortCodec(mime string) string {
 	_, codec, _ := strings.Cut(mime, "/")
 	return strings.ToLower(codec)
 }
 
-// layerMode is how clients send the layers of a codec by default.
+// layerMode returns the layer mode that clients use for a codec by default.
 func layerMode(mime string) livekit.VideoLayer_Mode {
 	if strings.EqualFold(mime, "video/VP9") || strings.EqualFold(mime, "video/AV1") {
 		return livekit.VideoLayer_MULTIPLE_SPATIAL_LAYERS_PER_STREAM
@@ -135,7 +138,8 @@ func sortedLayers(kind livekit.TrackType, layers []*livekit.VideoLayer) []*livek
 	return out
 }
 
-// declaredRates returns the bytes per second that the publisher declares for each layer, 0 for none.
+// declaredRates returns the rate that the publisher declared for each layer, in bytes per second, or 0 where it
+// declared none.
 func declaredRates(info *livekit.TrackInfo, codec *livekit.SimulcastCodecInfo) (rates []float64) {
 	layers := codec.GetLayers()
 	if len(layers) == 0 {
@@ -147,7 +151,8 @@ func declaredRates(info *livekit.TrackInfo, codec *livekit.SimulcastCodecInfo) (
 	return rates
 }
 
-// spatialFor returns the smallest layer as wide as the client shows the video, or that of the named quality.
+// spatialFor returns the smallest layer that is at least as wide as the client displays the video. If no width is set,
+// it returns the layer for the requested quality.
 func spatialFor(info *livekit.TrackInfo, layers []*livekit.VideoLayer, s *livekit.UpdateTrackSettings) uint8 {
 	n := min(len(layers), relay.MaxSpatial)
 	if n <= 1 {
@@ -168,7 +173,8 @@ func spatialFor(info *livekit.TrackInfo, layers []*livekit.VideoLayer, s *liveki
 	return uint8(best)
 }
 
-// widthOf returns the width of a layer. Backup codecs do not declare it: it halves with each layer.
+// widthOf returns the width of a layer. Backup codecs do not declare widths, so each layer is assumed to be half as
+// wide as the one above.
 func widthOf(info *livekit.TrackInfo, layers []*livekit.VideoLayer, i int) uint32 {
 	if w := layers[i].Width; w > 0 {
 		return w
@@ -176,7 +182,8 @@ func widthOf(info *livekit.TrackInfo, layers []*livekit.VideoLayer, i int) uint3
 	return info.Width >> (len(layers) - 1 - i)
 }
 
-// temporalFor returns the highest temporal layer for a frame rate (0: any). Layers halve 30 frames/s.
+// temporalFor returns the highest temporal layer for a frame rate, where 0 means unlimited. It assumes 30 fps at the
+// top layer and half the rate at each layer below.
 func temporalFor(fps uint32) uint8 {
 	switch {
 	case fps == 0 || fps > 20:

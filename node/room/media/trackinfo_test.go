@@ -8,7 +8,7 @@ import (
 	"maille/relay"
 )
 
-// all is what a node forwards.
+// all lists the codecs that a node forwards.
 var all = []*livekit.Codec{
 	{Mime: "video/VP8"},
 	{Mime: "video/H264"},
@@ -57,7 +57,7 @@ func TestTrackInfoOfCodecs(t *testing.T) {
 	}
 }
 
-// A viewer gets the smallest layer that is as wide as its picture.
+// A subscriber gets the smallest layer that is at least as wide as its video element.
 func TestLayerFollowsTheWidth(t *testing.T) {
 	info := &livekit.TrackInfo{Width: 1280, Height: 720}
 	known, unknown := sortedLayers(livekit.TrackType_VIDEO, layers(320, 640, 1280)), sortedLayers(livekit.TrackType_VIDEO, layers(0, 0, 0))

@@ -1,10 +1,10 @@
-// Package media connects the audio and video tracks of a room on one node.
+// Package media manages the audio and video tracks of a room on one node.
 //
-// A Publisher has the tracks that one participant publishes, a Subscriber those that it receives,
-// and Tracks those of other nodes. This node takes each of these once, from the node that package
-// route chooses, for all its clients and for other nodes. Packets flow between relay tracks, peer
-// connections and links, not through this package. All functions belong to the room's loop, except
-// those that say otherwise.
+// A Publisher holds the tracks that one participant publishes, a Subscriber holds the tracks that it receives, and
+// Tracks holds the tracks published on other nodes. This node pulls each remote track only once, from the node chosen
+// by package route, and shares it among its clients and other nodes. Packets flow directly between relay tracks, peer
+// connections and links, not through this package. Unless documented otherwise, all functions must be called from the
+// room's loop.
 package media
 
 import (
@@ -33,9 +33,9 @@ import (
 type Node interface {
 	exchange.Node
 	Region() string
-	// Pull makes the link to a node the source of a track; nil if there is no link.
+	// Pull starts receiving a track over the link to a node. It returns nil if there is no link.
 	Pull(node, room string, into *track.Track) Upstream
-	// Revoke ends a track that a link carries to a node.
+	// Revoke stops sending a track over the link to a node.
 	Revoke(node string, id relay.TrackID)
 }
 
@@ -45,11 +45,11 @@ type Upstream interface {
 	Close()
 }
 
-// Participant is a client of this node that publishes and receives tracks.
+// Participant is a local client that publishes and receives tracks.
 type Participant interface {
-	// Info describes the participant. Call Changed after a change to it.
+	// Info returns the participant's info. Call Changed after modifying it.
 	Info() *livekit.ParticipantInfo
-	// Join is the client's last join or resume request.
+	// Join returns the client's most recent join or resume request.
 	Join() *signal.Join
 	Quirks() quirks.Quirk
 	Tell(m proto.Message)
@@ -60,10 +60,10 @@ type Participant interface {
 	Do(f func())
 }
 
-// Errors of Serve; the other node tries another route.
+// Errors returned by Serve. The requesting node then tries another route.
 var (
-	ErrNotFromHere = errors.New("room: this node has the track from elsewhere")
-	ErrNotServing  = errors.New("room: the node that asks does not serve the room")
+	ErrNotFromHere = errors.New("room: this node cannot serve the track")
+	ErrNotServing  = errors.New("room: the requesting node does not serve the room")
 )
 
 type Tracks struct {
@@ -72,22 +72,22 @@ type Tracks struct {
 	name     string
 	roster   *roster.Roster
 	exchange *exchange.Exchange
-	post     func(f func()) bool // runs a function in the room's loop; false if the room ended
+	post     func(f func()) bool // runs a function on the room's loop; returns false if the room has closed
 	trailer  []byte              // see Trailer
 
 	syncStreams bool
 	voices      *audio.Ranking
 	remote      map[relay.TrackID]*remote
-	speaking    map[string]bool // identities of the last active speakers
+	speaking    map[string]bool // identities of the most recent active speakers
 	subscribers map[*Subscriber]bool
 
-	local sync.Map // local by relay.TrackID, also for other goroutines
+	local sync.Map // maps relay.TrackID to local; also read by other goroutines
 }
 
 // local is a track published on this node.
 type local struct {
 	track      *track.Track
-	restricted bool // not everyone may subscribe to it
+	restricted bool // only some participants may subscribe
 }
 
 // Codecs lists the codecs that nodes forward. Clients fall back to the first one for video.
@@ -118,9 +118,9 @@ func (t *Tracks) Configure(s *meshpb.RoomSettings) {
 	t.syncStreams = s.GetSyncStreams()
 }
 
-// Loudest returns how many microphones pass at one time, 0 for all. Of all that a node receives
-// only the loudest pass; the packets of the others are in a layer for which only recorders and
-// agents ask. So each node relays its loudest, and clients hear the loudest of all nodes.
+// Loudest returns how many microphones are forwarded at a time, or 0 for all. A node forwards only the loudest of the
+// microphones it receives. Packets of the others are assigned to a layer that only recorders and agents request. Each
+// node therefore relays its own loudest speakers, and clients hear the loudest across all nodes.
 func Loudest(s *meshpb.RoomSettings) int {
 	if s == nil || s.Loudest == nil {
 		return audio.Default
@@ -128,7 +128,8 @@ func Loudest(s *meshpb.RoomSettings) int {
 	return int(min(*s.Loudest, audio.MaxLoudest))
 }
 
-// voiceOf ranks a microphone. It returns nil for what always passes: video, and audio of a shared screen.
+// voiceOf adds a microphone to the loudness ranking. It returns nil for tracks that are always forwarded: video and
+// screen share audio.
 func (t *Tracks) voiceOf(info *livekit.TrackInfo, identity string, remote bool) *audio.Voice {
 	if info.Type != livekit.TrackType_AUDIO || info.Source == livekit.TrackSource_SCREEN_SHARE_AUDIO {
 		return nil
@@ -136,17 +137,17 @@ func (t *Tracks) voiceOf(info *livekit.TrackInfo, identity string, remote bool) 
 	return t.voices.Add(identity, remote)
 }
 
-// trailerBytes is long enough that no encrypted frame ends so by chance.
+// trailerBytes is long enough that an encrypted frame will not end with the trailer by chance.
 const trailerBytes = 16
 
-// Trailer returns the last bytes of silent frames in encrypted tracks, by which clients recognize them
-// (JoinResponse.sif_trailer). It is no secret, and the same on all nodes.
+// Trailer returns the suffix by which clients recognize server-injected silent frames in encrypted tracks
+// (JoinResponse.sif_trailer). It is not secret, and is the same on all nodes.
 func Trailer(roomSid string) []byte {
 	sum := sha256.Sum256([]byte("maille sif trailer\x00" + roomSid))
 	return sum[:trailerBytes]
 }
 
-// class is the priority of a track for clients without the bandwidth for all.
+// class returns a track's priority for clients that lack the bandwidth to receive every track.
 func (t *Tracks) class(publisher string, info *livekit.TrackInfo) allocate.Class {
 	switch {
 	case info.Source == livekit.TrackSource_SCREEN_SHARE:
@@ -157,7 +158,7 @@ func (t *Tracks) class(publisher string, info *livekit.TrackInfo) allocate.Class
 	return allocate.Thumbnail
 }
 
-// Speaking sets the active speakers, by identity. In a pause the last ones keep their priority.
+// Speaking sets the active speakers, by identity. During silence, the most recent speakers keep their priority.
 func (t *Tracks) Speaking(now map[string]bool) {
 	if len(now) == 0 || maps.Equal(now, t.speaking) {
 		return
@@ -180,7 +181,7 @@ func (t *Tracks) Follow(changes []roster.Change) {
 		if !has(c.Old) && !has(c.New) {
 			continue
 		}
-		c.New = t.roster.Get(c.Identity()) // an earlier change may have caused another one since
+		c.New = t.roster.Get(c.Identity()) // handling an earlier change may have updated the roster again
 		for s := range t.subscribers {
 			s.follow(c)
 		}
@@ -193,7 +194,7 @@ func (t *Tracks) published(sid string) bool {
 	return m != nil
 }
 
-// Local returns a track published on this node, or nil. Any goroutine may call it.
+// Local returns a track published on this node, or nil. It is safe to call from any goroutine.
 func (t *Tracks) Local(id relay.TrackID) *track.Track { return t.localOf(id).track }
 
 func (t *Tracks) localOf(id relay.TrackID) local {
@@ -210,17 +211,17 @@ func (t *Tracks) setLocal(id relay.TrackID, l local) {
 	}
 }
 
-// Serve returns a track that another node requests. It is published here or, if this node is the
-// gateway of a region or replaces a broken link, on a third node. Any goroutine may call it; ask
-// runs a function in the loop.
-func (t *Tracks) Serve(node string, id relay.TrackID, ask func(func()) error) (out *track.Track, err error) {
+// Serve returns a track requested by another node. The track is published either on this node or, if this node is a
+// regional gateway or is bypassing a broken link, on a third node. It is safe to call from any goroutine. call must run
+// the given function on the room's loop.
+func (t *Tracks) Serve(node string, id relay.TrackID, call func(func()) error) (out *track.Track, err error) {
 	if !t.exchange.Serves(node) {
 		return nil, ErrNotServing
 	}
 	if l := t.localOf(id); l.track != nil && !l.restricted {
 		return l.track, nil
 	}
-	err = ask(func() {
+	err = call(func() {
 		m, info := t.roster.Track(string(id))
 		if m == nil || m.Node == node || !t.entitled(node, m, info.Sid) {
 			return
@@ -229,8 +230,8 @@ func (t *Tracks) Serve(node string, id relay.TrackID, ask func(func()) error) (o
 			out = t.Local(id)
 			return
 		}
-		r := t.take(m, info, id)
-		if r.now.node != "" && route.MayServe(r.origin, r.now.node, t.near(node), t.near(r.now.node)) {
+		r := t.acquire(m, info, id)
+		if r.current.node != "" && route.MayServe(r.origin, r.current.node, t.sameRegion(node), t.sameRegion(r.current.node)) {
 			r.served[node] = true
 			out = r.track
 		}
@@ -241,8 +242,8 @@ func (t *Tracks) Serve(node string, id relay.TrackID, ask func(func()) error) (o
 	return out, err
 }
 
-// entitled reports whether a participant may subscribe who is on the node or behind it: in its region, or
-// on a node without a link to here.
+// entitled reports whether a track may be sent to a node. That requires a permitted subscriber on the node itself or on
+// a node that it may relay to: one in the same region, or one without a direct link to this node.
 func (t *Tracks) entitled(node string, m *roster.Member, sid string) bool {
 	if !m.Restricted() {
 		return true
@@ -265,14 +266,14 @@ func (t *Tracks) Close() {
 }
 
 type Recordable struct {
-	// Owner published the track. Neither may be changed.
+	// Owner is the track's publisher. Neither Owner nor Info may be modified.
 	Owner *livekit.ParticipantInfo
 	Info  *livekit.TrackInfo
 	Track *track.Track
 }
 
-// Record lists the tracks that a recorder may take and wants, in their first codec. Those of other nodes
-// are requested while something is attached to them.
+// Record returns the tracks that a recorder wants and is permitted to receive, in their primary codec. Remote tracks
+// are pulled for as long as a sink is attached to them.
 func (t *Tracks) Record(recorder *livekit.ParticipantInfo, want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool) (out []Recordable) {
 	for _, m := range t.roster.Members() {
 		if m.Hidden {
@@ -282,7 +283,7 @@ func (t *Tracks) Record(recorder *livekit.ParticipantInfo, want func(*livekit.Pa
 			if m.Mime(info.Sid) == "" || !m.Permits(recorder, info.Sid) || !want(m.Info, info) {
 				continue
 			}
-			if source := t.first(m, info); source != nil {
+			if source := t.primaryTrack(m, info); source != nil {
 				out = append(out, Recordable{m.Info, info, source})
 			}
 		}
@@ -290,10 +291,10 @@ func (t *Tracks) Record(recorder *livekit.ParticipantInfo, want func(*livekit.Pa
 	return out
 }
 
-func (t *Tracks) first(m *roster.Member, info *livekit.TrackInfo) *track.Track {
+func (t *Tracks) primaryTrack(m *roster.Member, info *livekit.TrackInfo) *track.Track {
 	id := idOf(info, 0)
 	if m.Node == t.node.Self() {
 		return t.Local(id)
 	}
-	return t.take(m, info, id).track
+	return t.acquire(m, info, id).track
 }

@@ -10,12 +10,12 @@ import (
 	roompb "maille/proto/room"
 )
 
-// Nodes of the last release take an empty permission for one that includes everyone.
-func TestNobodyIsToldToOlderNodes(t *testing.T) {
+// Nodes running the previous release interpret an empty permission as allowing everyone.
+func TestDenyAllPermissionIsNotEmpty(t *testing.T) {
 	p := &Publisher{Permission: new(livekit.SubscriptionPermission)}
 	m := &roster.Member{Member: &roompb.Member{Info: new(livekit.ParticipantInfo)}}
 	p.Describe(m)
 	if proto.Size(m.Permission) == 0 || !m.Restricted() || m.Permits(&livekit.ParticipantInfo{Identity: "bob", Sid: "PA_bob"}, "TR_1") {
-		t.Errorf("told %v", m.Permission)
+		t.Errorf("reported permission %v", m.Permission)
 	}
 }
