@@ -1,5 +1,5 @@
-// Package quality rates the connections of clients. Each node rates its own clients from the packet
-// counters of their connections and reports the result to the other nodes.
+// Package quality rates the connection quality of clients. Each node rates its own clients from the packet counters of
+// their connections and reports the result to the other nodes.
 package quality
 
 import (
@@ -12,19 +12,21 @@ import (
 )
 
 const (
-	// minPackets is how many packets a stream needs for its loss to count.
+	// minPackets is the minimum number of packets for a stream's loss to be taken into account.
 	minPackets = 20
-	// Share of packets lost from which speech suffers, and from which it is hard to understand.
-	// Retransmission hides the first, at the price of delay.
+	// Packet loss ratios at which speech degrades (lossGood) and becomes hard to understand (lossPoor). Retransmission
+	// hides the lower level of loss, at the cost of latency.
 	lossGood, lossPoor = 0.02, 0.08
-	// Round trips from which people interrupt each other (ITU-T G.114), and from which they take turns.
-	delayGood, delayPoor  = 300 * time.Millisecond, 600 * time.Millisecond
+	// Round-trip times at which speakers start to interrupt each other (rttGood, ITU-T G.114) and have to take turns
+	// explicitly (rttPoor).
+	rttGood, rttPoor      = 300 * time.Millisecond, 600 * time.Millisecond
 	scoreBest, scoreWorst = 4.5, 1.0
 )
 
 type Counters struct{ packets, lost uint64 }
 
-// Since returns the increase since the last call. Lower counters belong to a restarted stream.
+// Since returns the increase since the last call. If the counters have decreased, the stream is assumed to have
+// restarted.
 func (c *Counters) Since(packets, lost uint64) (uint64, uint64) {
 	old := *c
 	*c = Counters{packets, lost}
@@ -34,15 +36,15 @@ func (c *Counters) Since(packets, lost uint64) (uint64, uint64) {
 	return packets - old.packets, lost - old.lost
 }
 
-// Stats is how a client's connection did in one interval.
+// Stats summarizes a client's connection over one interval.
 type Stats struct {
-	packets, lost uint64        // of the stream with the highest loss
-	RTT           time.Duration // the longest
+	packets, lost uint64        // counters of the stream with the highest loss
+	RTT           time.Duration // highest round-trip time
 	Paused        bool          // video is paused for lack of bandwidth
-	Disconnected  bool          // no media passes
+	Disconnected  bool          // the media transport is down
 }
 
-// AddStream adds the counters of a stream; the worst stream counts.
+// AddStream adds the counters of a stream. Only the stream with the highest loss is kept.
 func (s *Stats) AddStream(packets, lost uint64) {
 	if packets+lost < minPackets {
 		return
@@ -52,7 +54,7 @@ func (s *Stats) AddStream(packets, lost uint64) {
 	}
 }
 
-// Quality is the quality, and a mean opinion score from 1 to 5.
+// Quality returns the connection quality and a mean opinion score from 1 to 5.
 func (s Stats) Quality() (livekit.ConnectionQuality, float32) {
 	if s.Disconnected {
 		return livekit.ConnectionQuality_LOST, scoreWorst
@@ -61,21 +63,21 @@ func (s Stats) Quality() (livekit.ConnectionQuality, float32) {
 	if s.packets > 0 {
 		loss = float64(s.lost) / float64(s.packets+s.lost)
 	}
-	worst := max(loss/lossPoor, float64(s.RTT)/float64(delayPoor))
+	worst := max(loss/lossPoor, float64(s.RTT)/float64(rttPoor))
 	score := float32(max(scoreWorst, scoreBest-2*worst))
 	switch {
-	case loss >= lossPoor || s.RTT >= delayPoor:
+	case loss >= lossPoor || s.RTT >= rttPoor:
 		return livekit.ConnectionQuality_POOR, score
-	case loss >= lossGood || s.RTT >= delayGood || s.Paused:
+	case loss >= lossGood || s.RTT >= rttGood || s.Paused:
 		return livekit.ConnectionQuality_GOOD, min(score, 4)
 	}
 	return livekit.ConnectionQuality_EXCELLENT, score
 }
 
-// Reports holds the last report of each node, and what clients know.
+// Reports holds the latest report from each node, and the qualities last sent to clients.
 type Reports struct {
 	nodes map[string]*roompb.Qualities
-	told  map[string]livekit.ConnectionQuality // by participant sid
+	sent  map[string]livekit.ConnectionQuality // by participant sid
 }
 
 func NewReports() *Reports            { return &Reports{nodes: make(map[string]*roompb.Qualities)} }
@@ -84,16 +86,16 @@ func (q *Reports) Forget(node string) { delete(q.nodes, node) }
 // Update replaces the report of a node. It returns all qualities, and those that changed.
 func (q *Reports) Update(node string, s *roompb.Qualities) (all, changed []*livekit.ConnectionQualityInfo) {
 	q.nodes[node] = s
-	told := make(map[string]livekit.ConnectionQuality)
+	sent := make(map[string]livekit.ConnectionQuality)
 	for _, name := range slices.Sorted(maps.Keys(q.nodes)) {
 		for _, info := range q.nodes[name].Qualities {
 			all = append(all, info)
-			if old, known := q.told[info.ParticipantSid]; !known || old != info.Quality {
+			if old, known := q.sent[info.ParticipantSid]; !known || old != info.Quality {
 				changed = append(changed, info)
 			}
-			told[info.ParticipantSid] = info.Quality
+			sent[info.ParticipantSid] = info.Quality
 		}
 	}
-	q.told = told
+	q.sent = sent
 	return all, changed
 }

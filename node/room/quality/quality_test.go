@@ -12,7 +12,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestVerdict(t *testing.T) {
+func TestQuality(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		s    Stats
@@ -22,8 +22,8 @@ func TestVerdict(t *testing.T) {
 		{"no loss", Stats{packets: 1000}, livekit.ConnectionQuality_EXCELLENT},
 		{"a little loss", Stats{packets: 970, lost: 30}, livekit.ConnectionQuality_GOOD},
 		{"speech suffers", Stats{packets: 900, lost: 100}, livekit.ConnectionQuality_POOR},
-		{"a long way", Stats{packets: 1000, RTT: 400 * time.Millisecond}, livekit.ConnectionQuality_GOOD},
-		{"too long", Stats{packets: 1000, RTT: time.Second}, livekit.ConnectionQuality_POOR},
+		{"high RTT", Stats{packets: 1000, RTT: 400 * time.Millisecond}, livekit.ConnectionQuality_GOOD},
+		{"very high RTT", Stats{packets: 1000, RTT: time.Second}, livekit.ConnectionQuality_POOR},
 		{"video held back", Stats{packets: 1000, Paused: true}, livekit.ConnectionQuality_GOOD},
 		{"nothing passes", Stats{packets: 1000, Disconnected: true}, livekit.ConnectionQuality_LOST},
 	} {
@@ -37,22 +37,22 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-func TestStatsAreOfTheWorstStream(t *testing.T) {
+func TestStatsUseWorstStream(t *testing.T) {
 	var s Stats
 	s.AddStream(100, 10)
 	s.AddStream(5000, 1)
-	s.AddStream(1, minPackets/2) // too few to tell
+	s.AddStream(1, minPackets/2) // too few packets to count
 	if s.packets != 100 || s.lost != 10 {
 		t.Fatalf("judged by %d packets and %d lost, want those of the worst direction", s.packets, s.lost)
 	}
 }
 
-func TestCountedSince(t *testing.T) {
+func TestCountersSince(t *testing.T) {
 	var c Counters
 	for i, step := range []struct{ packets, lost, wantPackets, wantLost uint64 }{
 		{10, 1, 10, 1},
 		{30, 1, 20, 0},
-		{5, 0, 5, 0}, // began anew
+		{5, 0, 5, 0}, // the stream restarted
 	} {
 		if p, l := c.Since(step.packets, step.lost); p != step.wantPackets || l != step.wantLost {
 			t.Errorf("step %d: %d and %d lost, want %d and %d", i, p, l, step.wantPackets, step.wantLost)
@@ -60,10 +60,10 @@ func TestCountedSince(t *testing.T) {
 	}
 }
 
-// Clients are told of what changed only, whichever node says it again.
-func TestVerdictsTellChanges(t *testing.T) {
+// Only changed qualities are returned as new, even when a node repeats its report.
+func TestReportsReturnChanges(t *testing.T) {
 	q := NewReports()
-	say := func(node string, quality livekit.ConnectionQuality) (all, fresh int) {
+	report := func(node string, quality livekit.ConnectionQuality) (all, fresh int) {
 		a, f := q.Update(node, &roompb.Qualities{Qualities: []*livekit.ConnectionQualityInfo{{ParticipantSid: "PA_" + node, Quality: quality}}})
 		return len(a), len(f)
 	}
@@ -77,12 +77,12 @@ func TestVerdictsTellChanges(t *testing.T) {
 		{"paris", livekit.ConnectionQuality_EXCELLENT, 2, 0},
 		{"paris", livekit.ConnectionQuality_POOR, 2, 1},
 	} {
-		if all, fresh := say(step.node, step.quality); all != step.all || fresh != step.fresh {
+		if all, fresh := report(step.node, step.quality); all != step.all || fresh != step.fresh {
 			t.Errorf("step %d: %d in all and %d new, want %d and %d", i, all, fresh, step.all, step.fresh)
 		}
 	}
 	q.Forget("lyon")
-	if all, fresh := say("paris", livekit.ConnectionQuality_POOR); all != 1 || fresh != 0 {
+	if all, fresh := report("paris", livekit.ConnectionQuality_POOR); all != 1 || fresh != 0 {
 		t.Errorf("without lyon: %d in all and %d new, want 1 and 0", all, fresh)
 	}
 }
