@@ -1,4 +1,4 @@
-// Package quirks lists what the node does differently for some clients, and why.
+// Package quirks lists the client-specific workarounds that the node applies, and the reasons for them.
 package quirks
 
 import (
@@ -12,44 +12,45 @@ import (
 type Quirk uint16
 
 const (
-	// FixedCertificate: pion (Go SDK) and Firefox keep to the first DTLS certificate, while
-	// libwebrtc repeats the handshake when the fingerprint changes. Such a client cannot keep its
-	// connections when it migrates to another node: it joins again.
+	// FixedCertificate: pion (Go SDK) and Firefox only accept the first DTLS certificate, whereas libwebrtc repeats the
+	// handshake when the fingerprint changes. These clients cannot keep their connections when they migrate to another
+	// node, so they rejoin instead.
 	FixedCertificate Quirk = 1 << iota
-	// AnswerBeforeMedia: Firefox gives RTP of an unknown SSRC to any active m-line of that format,
-	// and the right one stays black. RTP for a new m-line waits until Firefox has the SDP answer.
+	// AnswerBeforeMedia: Firefox routes RTP with an unknown SSRC to any active m-line with the same format, and the
+	// intended one stays black. RTP for a new m-line is therefore held until Firefox has the SDP answer.
 	AnswerBeforeMedia
-	// NoInactiveSections: on a single connection Firefox plays nothing in an m-line that was inactive.
-	// On two, pion stops the receiver of an m-line with each offer that has it inactive, and makes a new
-	// one only after the first. So idle m-lines are active.
+	// NoInactiveSections: with a single peer connection, Firefox plays nothing on an m-line that was once inactive.
+	// With two, pion stops an m-line's receiver on every offer that marks it inactive, but creates a new receiver only
+	// after the first such offer. Idle m-lines are therefore kept active.
 	NoInactiveSections
-	// SmallBundle: Firefox reads only the first 128 mids of a=group:BUNDLE. Further m-lines get transports of
-	// their own, which cannot connect, and after 5 s the whole peer connection fails. It receives fewer tracks.
+	// SmallBundle: Firefox reads only the first 128 mids of a=group:BUNDLE. Any further m-lines get their own
+	// transports, which cannot connect, and after 5 s the whole peer connection fails. Firefox therefore gets a lower
+	// subscription limit.
 	SmallBundle
 	// TrackByPacket: pion reports a track when its first packet arrives. The node sends a silent
 	// packet on a muted or paused track.
 	TrackByPacket
-	// AV1LowestLayer: on a single connection Chromium does not offer to receive the dependency
-	// descriptor, and without it decodes no frame of an upper AV1 layer. That affects livekit-client
-	// and WHEP players in a browser. The native SDKs decode all layers.
+	// AV1LowestLayer: with a single peer connection, Chromium does not offer to receive the dependency descriptor, and
+	// without it cannot decode the upper AV1 layers. This affects livekit-client and WHEP players in a browser. The
+	// native SDKs decode all layers.
 	AV1LowestLayer
-	// StreamIsTrack: before protocol 10 clients find a track by its stream id, which has to be unique.
+	// StreamIsTrack: clients older than protocol 10 identify a track by its stream ID, which must therefore be unique.
 	StreamIsTrack
-	// KnowsSids: before protocol 12 clients know participants by sid. They are told when the
-	// earlier session of an identity ended.
+	// KnowsSids: clients older than protocol 12 identify participants by sid, so they must be notified when an
+	// identity's earlier session ends.
 	KnowsSids
-	// AnswersAreFailures: before protocol 15 clients take every RequestResponse for a failure.
+	// AnswersAreFailures: clients older than protocol 15 treat every RequestResponse as a failure.
 	AnswersAreFailures
-	// OneOffer: clients of WHIP and WHEP offer once and have no data channels. Package whip
-	// chooses whom they see, so it is told of everybody who speaks.
+	// OneOffer: WHIP and WHEP clients send a single offer and have no data channels. Package whip selects the tracks
+	// they receive, so it needs updates about all active speakers.
 	OneOffer
-	// QuietAfterRejoin: for 2 s after the JoinResponse of a full reconnection livekit-client for the
-	// web keeps the events of new participants and tracks back until its next reconnection. Pages
-	// would not show them. So it is told of them after that time.
+	// QuietAfterRejoin: for 2 s after the JoinResponse of a full reconnect, livekit-client for the web buffers the
+	// events for new participants and tracks, and does not emit them until its next reconnect. The page would never
+	// show them, so the node delays these updates until that period is over.
 	QuietAfterRejoin
 )
 
-// ViaHTTP is the ClientInfo.other_sdks of clients of package whip.
+// ViaHTTP is the value of ClientInfo.other_sdks for clients that connect through package whip.
 const ViaHTTP = "whip"
 
 var table = []struct {
@@ -88,13 +89,13 @@ func Of(c *livekit.ClientInfo, singleConnection bool) (all Quirk) {
 
 func (q Quirk) Has(one Quirk) bool { return q&one != 0 }
 
-// isPion reports whether a client is made with pion, as the Go SDK is. One that names neither SDK nor
-// browser probably is.
+// isPion reports whether a client is built on pion, as the Go SDK is. A client that reports neither an SDK nor a
+// browser is assumed to be.
 func isPion(c *livekit.ClientInfo) bool {
 	return c.GetSdk() == livekit.ClientInfo_GO || c.GetSdk() == livekit.ClientInfo_UNKNOWN && c.GetBrowser() == ""
 }
 
-// isFirefox reports whether a client is Firefox with its own engine: on iOS it uses Safari's.
+// isFirefox reports whether a client is Firefox with its own engine. On iOS, Firefox uses Safari's engine.
 func isFirefox(c *livekit.ClientInfo) bool {
 	return strings.EqualFold(c.GetBrowser(), "firefox") && !strings.EqualFold(c.GetOs(), "ios")
 }
@@ -111,10 +112,11 @@ func AcceptsPadding(c *livekit.ClientInfo) bool {
 	return false
 }
 
-// lastSafariVP9 is the last version of Safari whose VP9 others can decode.
+// lastSafariVP9 is the last Safari version whose VP9 output other clients can decode.
 const lastSafariVP9 = 18.3
 
-// Publishable returns the codecs that a client may publish. Some browsers encode some of them badly.
+// Publishable returns the codecs that a client may publish. It excludes codecs that the client's browser is known to
+// encode badly.
 func Publishable(all []*livekit.Codec, c *livekit.ClientInfo) []*livekit.Codec {
 	browser, os := strings.ToLower(c.GetBrowser()), strings.ToLower(c.GetOs())
 	return slices.DeleteFunc(slices.Clone(all), func(codec *livekit.Codec) bool {
@@ -132,7 +134,7 @@ func Publishable(all []*livekit.Codec, c *livekit.ClientInfo) []*livekit.Codec {
 	})
 }
 
-// version reads "18.3.1" as 18.3; 0 when it is none.
+// version parses the major and minor version, so "18.3.1" becomes 18.3. It returns 0 if s is not a version.
 func version(s string) float64 {
 	major, rest, _ := strings.Cut(s, ".")
 	minor, _, _ := strings.Cut(rest, ".")

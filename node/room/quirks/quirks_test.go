@@ -15,7 +15,7 @@ func TestQuirks(t *testing.T) {
 		single bool
 		want   Quirk
 	}{
-		{"nothing said", nil, false, FixedCertificate | TrackByPacket | NoInactiveSections | old},
+		{"no client info", nil, false, FixedCertificate | TrackByPacket | NoInactiveSections | old},
 		{"Go SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_GO, Protocol: 17}, true, FixedCertificate | TrackByPacket},
 		{"Go SDK on two connections", &livekit.ClientInfo{Sdk: livekit.ClientInfo_GO, Protocol: 17}, false, FixedCertificate | TrackByPacket | NoInactiveSections},
 		{"Chromium", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome", Protocol: 17}, false, QuietAfterRejoin},
@@ -58,7 +58,7 @@ func TestPublishableCodecs(t *testing.T) {
 		client *livekit.ClientInfo
 		not    []string
 	}{
-		{"nothing said", nil, nil},
+		{"no client info", nil, nil},
 		{"chrome", &livekit.ClientInfo{Browser: "chrome", Os: "linux"}, nil},
 		{"safari", &livekit.ClientInfo{Browser: "Safari", BrowserVersion: "18.3"}, []string{"video/AV1"}},
 		{"a later safari", &livekit.ClientInfo{Browser: "safari", BrowserVersion: "18.4.1"}, []string{"video/AV1", "video/VP9"}},
