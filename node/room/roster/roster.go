@@ -1,9 +1,8 @@
-// Package roster merges what the nodes of a room report about their participants.
+// Package roster merges the participant reports from all nodes of a room.
 //
-// Each node reports only its own participants: a snapshot, then deltas, and digests by which the
-// others notice a lost delta (proto/room). The same reports give the same roster on every node, in
-// whatever order they arrive. If two nodes report one identity, the participant that joined last
-// has it.
+// Each node reports only its own participants: first a snapshot, then deltas, and digests that let the other nodes
+// detect a lost delta (see proto/room). The same reports produce the same roster on every node, regardless of arrival
+// order. If two nodes report the same identity, the participant that joined last wins.
 package roster
 
 import (
@@ -20,7 +19,7 @@ import (
 	roompb "maille/proto/room"
 )
 
-// Change is a participant that joined (Old is nil), changed, or left (New is nil) for a Reason.
+// Change describes a participant that joined (Old is nil), changed, or left (New is nil, and Reason says why).
 type Change struct {
 	Old, New *Member
 	Reason   livekit.DisconnectReason
@@ -33,13 +32,13 @@ func (c Change) Identity() string {
 	return c.Old.Info.Identity
 }
 
-// Roster is the participants of a room on all nodes. A change looks only at the members that it names.
+// Roster holds the participants of a room across all nodes. Applying a report only examines the members named in it.
 type Roster struct {
 	nodes      map[string]*report
 	byIdentity map[string]*Member
 	bySid      map[string]*Member
-	byTrack    map[string]*Member // by the ids of their relay tracks
-	sorted     []*Member          // by identity
+	byTrack    map[string]*Member // by relay track ID
+	sorted     []*Member          // sorted by identity
 }
 
 type report struct {
@@ -54,7 +53,7 @@ func New() *Roster {
 	}
 }
 
-// MaxMembers limits the participants of one node: many times the largest meeting.
+// MaxMembers limits the number of participants per node. It is many times the size of the largest room.
 const MaxMembers = 5000
 
 // Snapshot replaces everything that the node reported. It ignores an older snapshot.
@@ -89,7 +88,7 @@ func (r *Roster) Delta(node string, d *roompb.Roster) ([]Change, error) {
 		}
 	}
 	if total > MaxMembers {
-		return nil, fmt.Errorf("roster: over %d members from %s", MaxMembers, node)
+		return nil, fmt.Errorf("roster: more than %d members from %s", MaxMembers, node)
 	}
 	known.version = d.Version
 	maps.Copy(known.members, listed)
@@ -118,14 +117,14 @@ func (r *Roster) reported(node string) map[string]*Member {
 	return nil
 }
 
-// update returns the changes of some identities after a report, in the order of the identities.
+// update re-evaluates the given identities after a report and returns the resulting changes, sorted by identity.
 func (r *Roster) update(lists ...iter.Seq[string]) (out []Change) {
 	var identities []string
 	for _, list := range lists {
 		identities = slices.AppendSeq(identities, list)
 	}
 	slices.Sort(identities)
-	r.sorted = slices.Clone(r.sorted) // callers of Members may still read the old one
+	r.sorted = slices.Clone(r.sorted) // callers of Members may still be reading the old slice
 	for _, id := range slices.Compact(identities) {
 		old, now := r.byIdentity[id], r.latest(id)
 		if old == now {
@@ -133,7 +132,7 @@ func (r *Roster) update(lists ...iter.Seq[string]) (out []Change) {
 		}
 		r.index(id, old, now)
 		if old != nil && now != nil && old.Node == now.Node && old.Version == now.Version && old.Info.Sid == now.Info.Sid {
-			continue // reported again
+			continue // repeated report, no change
 		}
 		out = append(out, Change{Old: old, New: now})
 	}
@@ -174,7 +173,7 @@ func (r *Roster) index(identity string, old, now *Member) {
 	}
 }
 
-// forget removes a key from an index, unless another member has it by now.
+// forget removes a key from an index, unless the key now belongs to another member.
 func forget(index map[string]*Member, key string, m *Member) {
 	if index[key] == m {
 		delete(index, key)
@@ -186,7 +185,7 @@ func (r *Roster) Matches(node string, d *roompb.Digest) bool {
 	return own != nil && own.Version == d.Version && own.Hash == d.Hash
 }
 
-// Digest returns a digest of what a node reported, nil if it reported nothing.
+// Digest returns a digest of a node's report, or nil if the node has not reported.
 func (r *Roster) Digest(node string) *roompb.Digest {
 	n := r.nodes[node]
 	if n == nil {
@@ -203,17 +202,18 @@ func (r *Roster) Knows(node string) bool      { return r.nodes[node] != nil }
 func (r *Roster) Count(node string) int       { return len(r.reported(node)) }
 func (r *Roster) Get(identity string) *Member { return r.byIdentity[identity] }
 
-// Claim returns what a node reported of an identity, even if another participant has it; or nil.
+// Claim returns the member that a node reported for an identity, even if another node's member has won that identity.
+// It returns nil if there is none.
 func (r *Roster) Claim(node, identity string) *Member { return r.reported(node)[identity] }
 func (r *Roster) BySid(sid string) *Member            { return r.bySid[sid] }
 
-// Track returns the publisher of a relay track, and the publication that it belongs to, or nil.
+// Track returns the publisher and the publication of a relay track, or nil if the track is unknown.
 func (r *Roster) Track(id string) (*Member, *livekit.TrackInfo) {
 	m := r.byTrack[id]
 	if m == nil {
 		return nil, nil
 	}
-	sid, _, _ := strings.Cut(id, ":") // the rest names one of several codecs
+	sid, _, _ := strings.Cut(id, ":") // the suffix identifies a backup codec
 	for _, info := range m.Info.Tracks {
 		if info.Sid == sid {
 			return m, info
@@ -225,13 +225,13 @@ func (r *Roster) Track(id string) (*Member, *livekit.TrackInfo) {
 // Members returns all participants, sorted by identity. The slice is read-only.
 func (r *Roster) Members() []*Member { return r.sorted }
 
-// Member is one participant, as its own node reports it.
+// Member is one participant, as reported by the node that serves it.
 type Member struct {
 	Node string
 	*roompb.Member
 }
 
-// Mime returns the codec of one of m's relay tracks, "" if it has no such track.
+// Mime returns the codec of one of m's relay tracks, or "" if m has no such track.
 func (m *Member) Mime(id string) string {
 	for _, t := range m.Tracks {
 		if t.Sid == id {
@@ -243,7 +243,7 @@ func (m *Member) Mime(id string) string {
 
 func (m *Member) Restricted() bool { return m.Permission != nil && !m.Permission.AllParticipants }
 
-// Permits reports whether a subscriber may have one of m's tracks, named by its sid.
+// Permits reports whether a participant may subscribe to m's track with the given sid.
 func (m *Member) Permits(subscriber *livekit.ParticipantInfo, sid string) bool {
 	return !m.Restricted() || slices.ContainsFunc(m.Permission.TrackPermissions, func(t *livekit.TrackPermission) bool {
 		who := t.ParticipantIdentity == subscriber.Identity || t.ParticipantIdentity == "" && t.ParticipantSid == subscriber.Sid
@@ -251,15 +251,15 @@ func (m *Member) Permits(subscriber *livekit.ParticipantInfo, sid string) bool {
 	})
 }
 
-// LosesTo decides on every node alike who of two has the identity: the later join, or the greater node
-// name.
+// LosesTo reports whether o wins an identity conflict with m. The later join wins, and ties go to the greater node
+// name, so all nodes reach the same result.
 func (m *Member) LosesTo(o *Member) bool {
 	return cmp.Or(cmp.Compare(m.JoinedNs, o.JoinedNs), cmp.Compare(m.Node, o.Node)) < 0
 }
 
 func byIdentity(node string, list []*roompb.Member) (map[string]*Member, error) {
 	if len(list) > MaxMembers {
-		return nil, fmt.Errorf("roster: %d members from %s, at most %d", len(list), node, MaxMembers)
+		return nil, fmt.Errorf("roster: %d members from %s exceed the limit of %d", len(list), node, MaxMembers)
 	}
 	out := make(map[string]*Member, len(list))
 	for _, m := range list {
@@ -271,11 +271,11 @@ func byIdentity(node string, list []*roompb.Member) (map[string]*Member, error) 
 	return out, nil
 }
 
-// versionUnit is the time in which a version grows by one. As uint32 it is enough for 497 days.
+// versionUnit is the interval at which versions advance with the clock. At this rate a uint32 lasts 497 days.
 const versionUnit = 10 * time.Millisecond
 
-// NextVersion returns the version after last. Clients ignore versions older than they know, and a node
-// that takes the session over may not know the last one: so versions grow with the clock too.
-func NextVersion(last uint64, began, now time.Time) uint64 {
-	return max(last+1, uint64(max(0, now.Sub(began)/versionUnit)))
+// NextVersion returns the version that follows last. Versions also advance with the clock, because clients ignore
+// versions older than the one they have, and a node that takes over a session may not know the latest version.
+func NextVersion(last uint64, start, now time.Time) uint64 {
+	return max(last+1, uint64(max(0, now.Sub(start)/versionUnit)))
 }

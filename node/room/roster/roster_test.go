@@ -18,19 +18,19 @@ func wireMember(identity, sid string, version uint64, joined int64) *roompb.Memb
 	return &roompb.Member{Info: &livekit.ParticipantInfo{Identity: identity, Sid: sid, Version: uint32(version)}, Version: version, JoinedNs: joined}
 }
 
-// said is one message of one node.
-type said struct {
-	node  string
-	delta bool
-	facts *roompb.Roster
+// message is one snapshot or delta sent by a node.
+type message struct {
+	node   string
+	delta  bool
+	report *roompb.Roster
 }
 
-func (s said) apply(t interface{ Fatal(...any) }, r *Roster) {
+func (s message) apply(t interface{ Fatal(...any) }, r *Roster) {
 	reduce := r.Snapshot
 	if s.delta {
 		reduce = r.Delta
 	}
-	if _, err := reduce(s.node, s.facts); err != nil {
+	if _, err := reduce(s.node, s.report); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -45,14 +45,14 @@ func describe(r *Roster) string {
 
 // Any interleaving of the nodes' messages gives the same roster, as long as each
 // node's own messages keep their order.
-func TestRosterIsTheSameInEveryOrder(t *testing.T) {
+func TestRosterIsOrderIndependent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		queues := make(map[string][]said)
+		queues := make(map[string][]message)
 		nodes := []string{"a", "b", "c"}
 		clock := int64(0)
 		for _, node := range nodes {
-			facts := &roompb.Roster{Version: 1}
-			queues[node] = append(queues[node], said{node: node, facts: facts})
+			snapshot := &roompb.Roster{Version: 1}
+			queues[node] = append(queues[node], message{node: node, report: snapshot})
 			for v := range uint64(rapid.IntRange(0, 6).Draw(t, "messages")) {
 				clock++
 				id := rapid.SampledFrom([]string{"ann", "bob", "eve"}).Draw(t, "identity")
@@ -63,7 +63,7 @@ func TestRosterIsTheSameInEveryOrder(t *testing.T) {
 					joined := rapid.Int64Range(1, 3).Draw(t, "joined")
 					delta.Members = []*roompb.Member{wireMember(id, fmt.Sprintf("PA_%s%d", node, clock), v+2, joined)}
 				}
-				queues[node] = append(queues[node], said{node: node, delta: true, facts: delta})
+				queues[node] = append(queues[node], message{node: node, delta: true, report: delta})
 			}
 		}
 		want := New()
@@ -89,7 +89,7 @@ func TestRosterIsTheSameInEveryOrder(t *testing.T) {
 			heads[node]++
 			s.apply(t, got)
 			if rapid.Bool().Draw(t, "repeated") {
-				s.apply(t, got) // a repeat changes nothing
+				s.apply(t, got) // duplicates must have no effect
 			}
 		}
 		if describe(got) != describe(want) {
@@ -112,7 +112,7 @@ func TestLaterJoinWinsTheIdentity(t *testing.T) {
 	if len(changes) != 1 || changes[0].New.Info.Sid != "PA_2" {
 		t.Fatalf("changes = %+v, want the later join", changes)
 	}
-	// The earlier node lets go; nobody sees a gap.
+	// The first node drops its session, which causes no visible change.
 	if changes, err = r.Snapshot("paris", &roompb.Roster{Version: 2}); err != nil || len(changes) != 0 {
 		t.Fatalf("changes = %+v, %v; want none", changes, err)
 	}
@@ -142,27 +142,27 @@ func TestRosterNoticesALostDelta(t *testing.T) {
 	}
 }
 
-func TestRosterRefusesNonsense(t *testing.T) {
+func TestRosterRejectsInvalidMembers(t *testing.T) {
 	r := New()
-	for name, facts := range map[string]*roompb.Roster{
+	for name, snapshot := range map[string]*roompb.Roster{
 		"no identity": {Version: 1, Members: []*roompb.Member{wireMember("", "PA_1", 1, 1)}},
 		"no sid":      {Version: 1, Members: []*roompb.Member{wireMember("ann", "", 1, 1)}},
 		"no info":     {Version: 1, Members: []*roompb.Member{{}}},
 	} {
-		if _, err := r.Snapshot("paris", facts); err == nil {
+		if _, err := r.Snapshot("paris", snapshot); err == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}
 }
 
-// A permission names its viewers by identity, or by sid where older clients do.
+// A permission identifies subscribers by identity or, for older clients, by sid.
 func TestPermits(t *testing.T) {
 	bob := &livekit.ParticipantInfo{Identity: "bob", Sid: "PA_bob"}
 	for name, tt := range map[string]struct {
 		permission            *livekit.SubscriptionPermission
 		restricted, permitted bool
 	}{
-		"never said":          {nil, false, true},
+		"unset":               {nil, false, true},
 		"everyone":            {&livekit.SubscriptionPermission{AllParticipants: true}, false, true},
 		"nobody":              {&livekit.SubscriptionPermission{}, true, false},
 		"him":                 {only(&livekit.TrackPermission{ParticipantIdentity: "bob", AllTracks: true}), true, true},
