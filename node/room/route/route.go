@@ -1,24 +1,23 @@
-// Package route chooses the node from which this node takes a track of another node.
+// Package route chooses the upstream node from which this node pulls a remote track.
 //
-// That is the track's origin, the node where it is published; or the gateway of this region, so
-// that a track crosses between two regions once; or, while a link is down, a third node that has
-// the track from the origin.
+// The upstream is one of three nodes: the track's origin, where it is published; this region's gateway, so that a track
+// crosses between two regions only once; or, while a link is down, a third node that pulls the track from the origin.
 //
-// No loop can form, whatever the nodes know of links, placement and the publisher's move, because
-// regions never change: a node serves a relayed track to other regions only if it takes it from the
-// origin, and to its own region only if it takes it from outside (MayServe). When that changes, the
-// nodes served before are cut off.
+// Routing loops cannot form, even if nodes disagree about links, placement or a publisher's migration. This relies on a
+// node's region never changing: a node relays a track to other regions only if it pulls the track directly from the
+// origin, and otherwise relays it within its own region only if it pulls it from outside (see MayServe). When a node's
+// upstream changes, it cuts off the nodes that it may no longer serve.
 package route
 
 import "slices"
 
-// Ways is what the choice depends on.
+// Ways holds the inputs to the routing decision.
 type Ways struct {
-	Self, Region string // this node
+	Self, Region string // this node's name and region
 	Origin       string
 	// Serving lists the nodes by region. The first one that is reachable is the region's gateway.
 	Serving map[string][]string
-	// Linked reports whether a node has a session, Avoid whether it refused the track recently.
+	// Linked reports whether the link to a node is up. Avoid reports whether the node recently refused the track.
 	Linked, Avoid func(node string) bool
 }
 
@@ -26,7 +25,7 @@ func (w *Ways) usable(node string) bool {
 	return node != w.Self && w.Linked(node) && !w.Avoid(node)
 }
 
-// Upstream returns the node to take the track from, "" if there is none now.
+// Upstream returns the node to pull the track from, or "" if none is currently available.
 func (w *Ways) Upstream() string {
 	direct := w.usable(w.Origin)
 	if w.regionOf(w.Origin) == w.Region && direct {
@@ -38,7 +37,7 @@ func (w *Ways) Upstream() string {
 	if direct {
 		return w.Origin
 	}
-	return w.third()
+	return w.intermediate()
 }
 
 func (w *Ways) gateway() string {
@@ -49,10 +48,10 @@ func (w *Ways) gateway() string {
 	return w.Serving[w.Region][i]
 }
 
-// third returns a node to go through, preferably of the origin's region, where nodes have the track
-// from the origin. Nodes of this region take it from their gateway, which this node is, unless it
-// is the origin's region too.
-func (w *Ways) third() string {
+// intermediate returns a node to relay through. It prefers the origin's region, where nodes pull the track directly
+// from the origin. Nodes in this region are excluded, unless it is also the origin's region, because they pull the
+// track from their gateway, which is this node.
+func (w *Ways) intermediate() string {
 	origin := w.regionOf(w.Origin)
 	var near, far []string
 	for region, nodes := range w.Serving {
@@ -83,8 +82,8 @@ func (w *Ways) regionOf(node string) string {
 	return ""
 }
 
-// MayServe reports whether a node that takes a track from via may serve a requester, near or not (same
-// region).
+// MayServe reports whether a node that pulls a track from via may relay it to a requester. requesterNear and viaNear
+// indicate whether those nodes are in the same region as this one.
 func MayServe(origin, via string, requesterNear, viaNear bool) bool {
 	return via == origin || (requesterNear && !viaNear)
 }

@@ -18,7 +18,7 @@ func TestUpstream(t *testing.T) {
 	serving := map[string][]string{"paris": {"p1", "p2", "p3"}, "lyon": {"l1", "l2"}, "brest": {"b1"}}
 	for _, tc := range []struct {
 		name, self, region, origin string
-		down                       []string // nodes without a session to self
+		down                       []string // nodes that self has no link to
 		refused                    []string
 		want                       string
 	}{
@@ -46,15 +46,15 @@ func TestUpstream(t *testing.T) {
 	}
 }
 
-// Whatever links come and go, however wrong the nodes' views are, and while a publisher moves
-// and some nodes do not know it yet, following the upstreams never leads in a circle.
+// Following the chain of upstreams never leads to a loop, even when links flap, nodes have inconsistent views, and some
+// nodes have not yet learned that the publisher migrated.
 func TestUpstreamsNeverLoop(t *testing.T) {
 	regions := map[string]string{"p1": "paris", "p2": "paris", "l1": "lyon", "l2": "lyon", "b1": "brest", "b2": "brest"}
 	all := []string{"b1", "b2", "l1", "l2", "p1", "p2"}
 	near := func(a, b string) bool { return regions[a] == regions[b] }
 	rapid.Check(t, func(t *rapid.T) {
-		via := make(map[string]string)    // as established
-		origin := make(map[string]string) // as each node believes
+		via := make(map[string]string)    // current upstream of each node
+		origin := make(map[string]string) // the origin according to each node
 		for _, n := range all {
 			origin[n] = "p1"
 		}
@@ -65,7 +65,7 @@ func TestUpstreamsNeverLoop(t *testing.T) {
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			self := rapid.SampledFrom(all).Draw(t, "node")
 			if rapid.IntRange(0, 9).Draw(t, "learns") == 0 {
-				origin[moved], origin[self] = moved, moved // where it moved to knows first
+				origin[moved], origin[self] = moved, moved // the new origin always learns of the migration first
 			}
 			serving := make(map[string][]string)
 			for _, n := range rapid.Permutation(all).Draw(t, "order") {
@@ -84,10 +84,10 @@ func TestUpstreamsNeverLoop(t *testing.T) {
 				next = w.Upstream()
 			}
 			if next != "" && !serves(next, self) {
-				next = "" // refused
+				next = "" // the upstream refused the request
 			}
 			via[self] = next
-			for _, node := range []string{self, moved} { // revoke
+			for _, node := range []string{self, moved} { // cut off nodes that may no longer be served
 				for _, n := range all {
 					if via[n] == node && !serves(node, n) {
 						via[n] = ""
