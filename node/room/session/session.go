@@ -1,5 +1,5 @@
-// Package session decides when a client's session ends: clients disappear without a message, lose
-// their network for a while, or never connect.
+// Package session decides when a client's session has timed out. Clients may disappear without notice, lose their
+// network temporarily, or never connect at all.
 package session
 
 import (
@@ -11,48 +11,49 @@ import (
 type State uint8
 
 const (
-	// Present: the client is connected, or lost its socket and can resume.
+	// Present means that the client is connected, or has lost its socket and can still resume.
 	Present State = iota
-	// Failing: its transport failed, and it was asked to resume.
+	// Failing means that the client's transport has failed and it has been asked to resume.
 	Failing
-	// Moving: it was asked to resume on another node.
+	// Moving means that the client has been asked to resume on another node.
 	Moving
-	// Moved: it closed its connections here because it has new ones on that node.
+	// Moved means that the client has closed its connections to this node after connecting to the new one.
 	Moved
-	// Over: the participant left, or was removed.
+	// Over means that the participant has left or was removed.
 	Over
 )
 
 const (
-	// ResumeWithin is how long a client without socket and media can resume. Clients try at least twice.
+	// ResumeWithin is the time allowed for a client to resume after losing both its socket and its media. Clients make
+	// at least two attempts in this time.
 	ResumeWithin = 10 * time.Second
-	// FailedWithin is how long a client can resume that was asked to (LiveKit's value).
+	// FailedWithin is the time allowed for a client to resume after its transport has failed (LiveKit's value).
 	FailedWithin = 5 * time.Second
-	// ActiveWithin is how long a client has to connect its media after joining.
+	// ActiveWithin is the time allowed for a client to connect its media after joining.
 	ActiveWithin = time.Minute
-	// AnswerWithin is how long a client has to answer an offer before it has to rejoin (LiveKit's value).
+	// AnswerWithin is the time allowed for a client to answer an offer, after which it must rejoin (LiveKit's value).
 	AnswerWithin = 15 * time.Second
 )
 
 type Session struct {
 	State     State
 	Socket    bool // the client has a socket
-	Connected bool // it receives media
-	Active    bool // it received media at least once
-	// Began is when the client came to this node, LostAt when it last lost its socket or media.
+	Connected bool // its media transport is connected
+	Active    bool // its media transport has connected at least once
+	// Began is when the client connected to this node. LostAt is when it last lost its socket or media.
 	Began, LostAt time.Time
 	// Offer is the id of the last offer, sent at OfferedAt.
 	Offer     uint32
 	OfferedAt time.Time
 }
 
-// End is why a session ended, and what the client is told to do.
+// End describes why a session ended and what the client should do next.
 type End struct {
 	Reason livekit.DisconnectReason
 	Action livekit.LeaveRequest_Action
 }
 
-// Check returns the end of a session that is over. unanswered is the id of an open offer, or 0.
+// Check returns a non-nil End if the session has timed out. unanswered is the ID of the outstanding offer, or 0.
 func (s *Session) Check(now time.Time, unanswered uint32) *End {
 	lost := now.Sub(s.LostAt)
 	switch {
@@ -63,7 +64,7 @@ func (s *Session) Check(now time.Time, unanswered uint32) *End {
 	case !s.Socket && !s.Connected && lost > ResumeWithin:
 		return &End{livekit.DisconnectReason_SIGNAL_CLOSE, livekit.LeaveRequest_RECONNECT}
 	case s.Socket && unanswered != 0 && unanswered == s.Offer && now.Sub(s.OfferedAt) > AnswerWithin:
-		// A newer offer that is not sent yet has another id: its time has not begun.
+		// A newer offer that has not been sent yet has a different ID, so its timeout has not started.
 		return &End{livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT}
 	case !s.Active && now.Sub(s.Began) > ActiveWithin:
 		return &End{livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT}
@@ -73,7 +74,7 @@ func (s *Session) Check(now time.Time, unanswered uint32) *End {
 
 func (s *Session) Lost(now time.Time) { s.Socket, s.LostAt = false, now }
 
-// Resumed notes that the client has a new socket, on which the last offer is sent again.
+// Resumed records that the client has a new socket. The last offer is resent on it, so the answer timeout restarts.
 func (s *Session) Resumed(now time.Time) {
 	s.State, s.Socket, s.LostAt, s.OfferedAt = Present, true, now, now
 }

@@ -15,7 +15,7 @@ func TestCheck(t *testing.T) {
 		name       string
 		change     func(*Session)
 		unanswered uint32
-		want       livekit.DisconnectReason // UNKNOWN_REASON: it goes on
+		want       livekit.DisconnectReason // UNKNOWN_REASON means the session continues
 		action     livekit.LeaveRequest_Action
 	}{
 		{name: "all is well", change: func(*Session) {}},
@@ -37,9 +37,9 @@ func TestCheck(t *testing.T) {
 		tt.change(&s)
 		switch end := s.Check(now, tt.unanswered); {
 		case end == nil && tt.want != livekit.DisconnectReason_UNKNOWN_REASON:
-			t.Errorf("%s: goes on, want %v", tt.name, tt.want)
+			t.Errorf("%s: session continues, want %v", tt.name, tt.want)
 		case end != nil && (end.Reason != tt.want || end.Action != tt.action):
-			t.Errorf("%s: over with %v and %v, want %v and %v", tt.name, end.Reason, end.Action, tt.want, tt.action)
+			t.Errorf("%s: ended with %v and %v, want %v and %v", tt.name, end.Reason, end.Action, tt.want, tt.action)
 		}
 	}
 }
