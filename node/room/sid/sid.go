@@ -1,4 +1,4 @@
-// Package sid makes the random ids (sids) of the LiveKit protocol. Clients test some prefixes.
+// Package sid generates the random IDs (sids) used in the LiveKit protocol. Clients depend on some of the prefixes.
 package sid
 
 import (
@@ -16,7 +16,7 @@ const (
 
 const (
 	alphabet = "23456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
-	length   = 12 // 57^12 values: no collision in the life of a cluster
+	length   = 12 // 57^12 values, so collisions are negligible over a cluster's lifetime
 )
 
 func New(prefix string) string {
@@ -24,14 +24,14 @@ func New(prefix string) string {
 	for i := range b {
 		n, err := rand.Int(rand.Reader, big.NewInt(int64(len(alphabet))))
 		if err != nil {
-			panic("sid: no randomness: " + err.Error())
+			panic("sid: failed to read random bytes: " + err.Error())
 		}
 		b[i] = alphabet[n.Int64()]
 	}
 	return prefix + string(b)
 }
 
-// letters name the source of a track in its sid, which operators of LiveKit read in logs.
+// letters encodes a track's source in its sid, as LiveKit does. Operators rely on this when reading logs.
 var letters = map[livekit.TrackSource]string{
 	livekit.TrackSource_CAMERA: "C", livekit.TrackSource_MICROPHONE: "M",
 	livekit.TrackSource_SCREEN_SHARE: "S", livekit.TrackSource_SCREEN_SHARE_AUDIO: "s",
