@@ -7,14 +7,14 @@ import (
 	"maille/proto/livekit"
 )
 
-// Client is what one client knows. For the zero value, a client that has just joined, everyone is silent,
-// every video plays and every track is permitted.
+// Client tracks the state that has been sent to one client. The zero value represents a client that has just joined,
+// which assumes that no one is speaking, every video is playing and every track is permitted.
 type Client struct {
-	levels map[string]float32             // of active speakers, by participant sid
-	videos map[string]livekit.StreamState // by track sid
-	denied map[string]permission          // by track sid
-	judged bool                           // it knows everyone's connection quality
-	// unsure and levelsUnsure are true after a resume: the client may believe more than is noted here.
+	levels        map[string]float32             // audio levels of active speakers, by participant sid
+	videos        map[string]livekit.StreamState // by track sid
+	denied        map[string]permission          // by track sid
+	qualitiesSent bool                           // the full list of connection qualities has been sent
+	// unsure and levelsUnsure are true after a resume, when the client may hold state that is not recorded here.
 	unsure, levelsUnsure bool
 }
 
@@ -23,10 +23,10 @@ type permission uint8
 const (
 	allowed permission = iota
 	denied
-	unknown // a message about it may be lost
+	unknown // the last update may have been lost
 )
 
-// Resumed notes that the client may have missed earlier messages.
+// Resumed records that the client may have missed earlier messages.
 func (c *Client) Resumed() {
 	for sid := range c.denied {
 		c.denied[sid] = unknown
@@ -34,10 +34,11 @@ func (c *Client) Resumed() {
 	*c = Client{denied: c.denied, unsure: true, levelsUnsure: true}
 }
 
-// NeedsSilent reports whether the next call of Speakers has to list silent participants too.
+// NeedsSilent reports whether the next call to Speakers must also include silent participants.
 func (c *Client) NeedsSilent() bool { return c.levelsUnsure }
 
-// Speakers returns the changes since the last call, nil for none. heard are those that it receives.
+// Speakers returns the speaker changes since the last call, or nil if there are none. heard lists the speakers whose
+// audio the client receives.
 func (c *Client) Speakers(heard []*livekit.SpeakerInfo) *livekit.SpeakersChanged {
 	if len(heard)+len(c.levels) == 0 {
 		return nil
@@ -45,16 +46,16 @@ func (c *Client) Speakers(heard []*livekit.SpeakerInfo) *livekit.SpeakersChanged
 	var out []*livekit.SpeakerInfo
 	now := make(map[string]float32, len(heard))
 	for _, s := range heard {
-		before, told := c.levels[s.Sid]
+		before, sent := c.levels[s.Sid]
 		delete(c.levels, s.Sid)
-		if s.Level != before || !told && c.levelsUnsure {
+		if s.Level != before || !sent && c.levelsUnsure {
 			out = append(out, s)
 		}
 		if s.Active {
 			now[s.Sid] = s.Level
 		}
 	}
-	for sid := range c.levels { // those that are not heard any more
+	for sid := range c.levels { // speakers that are no longer active
 		out = append(out, &livekit.SpeakerInfo{Sid: sid})
 	}
 	c.levels, c.levelsUnsure = now, false
@@ -65,11 +66,11 @@ func (c *Client) Speakers(heard []*livekit.SpeakerInfo) *livekit.SpeakersChanged
 	return &livekit.SpeakersChanged{Speakers: out}
 }
 
-// Videos returns those of the stream states that the client does not know, nil if it knows all.
+// Videos returns an update with the stream states that the client does not have yet, or nil if it is up to date.
 func (c *Client) Videos(now ...*livekit.StreamStateInfo) *livekit.StreamStateUpdate {
 	var out []*livekit.StreamStateInfo
 	for _, s := range now {
-		if before, told := c.videos[s.TrackSid]; s.State == before && (told || !c.unsure) {
+		if before, sent := c.videos[s.TrackSid]; s.State == before && (sent || !c.unsure) {
 			continue
 		}
 		if c.videos == nil {
@@ -84,7 +85,8 @@ func (c *Client) Videos(now ...*livekit.StreamStateInfo) *livekit.StreamStateUpd
 	return &livekit.StreamStateUpdate{StreamStates: out}
 }
 
-// Permission returns the client's permission to a track that it wants, nil if it knows it.
+// Permission returns an update with the client's permission for a track that it wants, or nil if the client is up to
+// date.
 func (c *Client) Permission(participant, track string, may bool) *livekit.SubscriptionPermissionUpdate {
 	now := denied
 	if may {
@@ -100,15 +102,16 @@ func (c *Client) Permission(participant, track string, may bool) *livekit.Subscr
 	return &livekit.SubscriptionPermissionUpdate{ParticipantSid: participant, TrackSid: track, Allowed: may}
 }
 
-// Qualities returns the changed connection qualities, or all to a client that knows none.
+// Qualities returns an update with the changed connection qualities, or with all of them if the client has not received
+// any yet.
 func (c *Client) Qualities(all, changed []*livekit.ConnectionQualityInfo) *livekit.ConnectionQualityUpdate {
-	if !c.judged {
+	if !c.qualitiesSent {
 		changed = all
 	}
 	if len(changed) == 0 {
 		return nil
 	}
-	c.judged = true
+	c.qualitiesSent = true
 	return &livekit.ConnectionQualityUpdate{Updates: changed}
 }
 

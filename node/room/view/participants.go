@@ -1,6 +1,6 @@
-// Package view decides what clients are told of the room: the current state once, and then only
-// changes. Participants is what all clients are told alike, Client what one client knows. A client
-// that resumes may have missed messages, so it is told everything again.
+// Package view decides which room updates are sent to clients: the full state once, and then only changes. Participants
+// tracks the state that is common to all clients, and Client tracks the state sent to one client. A resuming client may
+// have missed messages, so it receives the full state again.
 package view
 
 import (
@@ -15,32 +15,35 @@ import (
 )
 
 const (
-	// QuietInterval collects joins and leaves of participants without tracks, after the first one.
-	// Otherwise each listener of a filling room would get a message for every newcomer.
+	// QuietInterval is the batching interval for joins and leaves of participants without tracks. The first such change
+	// is sent immediately. Without batching, every listener in a room that is filling up would get one message per new
+	// participant.
 	QuietInterval = time.Second
-	// leftKept is how long participants that left are kept for clients that resume, within a minute.
-	leftKept = 2 * time.Minute
-	// MaxUpdateBytes splits participant updates, as LiveKit does, so that slow clients are not blocked.
+	// leftRetention is how long departed participants are remembered for resuming clients, which return within a
+	// minute.
+	leftRetention = 2 * time.Minute
+	// MaxUpdateBytes is the size at which participant updates are split, as in LiveKit, so that slow clients are not
+	// blocked.
 	MaxUpdateBytes = 128 << 10
 )
 
-// Update is the change of one participant for clients.
+// Update is a change to one participant that is to be sent to clients.
 type Update struct {
 	info      *livekit.ParticipantInfo
 	hidden    bool
-	before    *livekit.ParticipantInfo // end of the session that info replaces; nil if none
-	vanished  *livekit.ParticipantInfo // for the others, when a participant becomes hidden
-	selfKnows bool                     // the participant itself was told already
+	before    *livekit.ParticipantInfo // final state of the session that info replaces; nil if none
+	vanished  *livekit.ParticipantInfo // sent to the others when a participant becomes hidden
+	selfKnows bool                     // already sent to the participant itself
 }
 
 func (u Update) Identity() string { return u.info.Identity }
 
 type Participants struct {
-	roster   *roster.Roster
-	waiting  map[string]Update // by identity, for the next collected message
-	toldAt   time.Time         // of the last collected message
-	left     map[string]left   // by identity
-	versions map[string]known  // by participant sid
+	roster      *roster.Roster
+	waiting     map[string]Update      // updates for the next batch, by identity
+	lastBatchAt time.Time              // when the last batch was sent
+	left        map[string]left        // by identity
+	versions    map[string]sentVersion // by participant sid
 }
 
 type left struct {
@@ -48,21 +51,22 @@ type left struct {
 	at time.Time
 }
 
-// known is the highest version of a session that clients know.
-type known struct {
+// sentVersion is the highest version of a session that has been sent to clients.
+type sentVersion struct {
 	version uint32
 	at      time.Time
 }
 
 func NewParticipants(r *roster.Roster) *Participants {
 	return &Participants{
-		roster: r, waiting: make(map[string]Update), left: make(map[string]left), versions: make(map[string]known),
+		roster: r, waiting: make(map[string]Update), left: make(map[string]left), versions: make(map[string]sentVersion),
 	}
 }
 
-// Change returns the updates for all clients, and those for the participant now and the others later.
+// Change converts roster changes to updates. Those in all must be sent to every client. Those in own must be sent to
+// the affected participant now, and reach the other clients in a later batch.
 func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own []Update) {
-	early := len(p.waiting) == 0 && now.Sub(p.toldAt) >= QuietInterval
+	early := len(p.waiting) == 0 && now.Sub(p.lastBatchAt) >= QuietInterval
 	for _, c := range changes {
 		u := p.update(c, now)
 		identity := u.info.Identity
@@ -71,7 +75,7 @@ func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own 
 			delete(p.waiting, identity)
 			all = append(all, u)
 		case early:
-			p.toldAt = now
+			p.lastBatchAt = now
 			all = append(all, u)
 		default:
 			own = append(own, u)
@@ -82,7 +86,7 @@ func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own 
 	return all, own
 }
 
-// quiet reports whether a change can wait: someone without tracks joined, became active or left.
+// quiet reports whether a change can be batched: a participant without tracks joined, became active or left.
 func (p *Participants) quiet(c roster.Change) bool {
 	if c.Old != nil && publishes(c.Old.Info) || c.New != nil && publishes(c.New.Info) {
 		return false
@@ -102,8 +106,8 @@ func (p *Participants) update(c roster.Change, now time.Time) Update {
 		p.left[u.info.Identity] = left{u, now}
 		return u
 	}
-	u := Update{info: p.numbered(c.New.Info), hidden: c.New.Hidden}
-	p.versions[u.info.Sid] = known{u.info.Version, now}
+	u := Update{info: p.withValidVersion(c.New.Info), hidden: c.New.Hidden}
+	p.versions[u.info.Sid] = sentVersion{u.info.Version, now}
 	switch {
 	case c.Old == nil:
 	case c.Old.Info.Sid != c.New.Info.Sid:
@@ -118,9 +122,9 @@ func (p *Participants) update(c roster.Change, now time.Time) Update {
 	return u
 }
 
-// numbered raises the version to one that clients accept. They may know a later one from another node,
-// which had taken the session over too.
-func (p *Participants) numbered(info *livekit.ParticipantInfo) *livekit.ParticipantInfo {
+// withValidVersion raises the version, if necessary, to one that clients will accept. They may have seen a higher
+// version from another node that also took over the session.
+func (p *Participants) withValidVersion(info *livekit.ParticipantInfo) *livekit.ParticipantInfo {
 	if v := p.versions[info.Sid].version; info.Version < v {
 		info = proto.Clone(info).(*livekit.ParticipantInfo)
 		info.Version = v
@@ -136,21 +140,24 @@ func ended(m *roster.Member, why livekit.DisconnectReason) *livekit.ParticipantI
 }
 
 func (p *Participants) Expire(now time.Time) {
-	maps.DeleteFunc(p.left, func(_ string, l left) bool { return now.Sub(l.at) > leftKept })
-	maps.DeleteFunc(p.versions, func(sid string, v known) bool { return now.Sub(v.at) > leftKept && p.roster.BySid(sid) == nil })
+	maps.DeleteFunc(p.left, func(_ string, l left) bool { return now.Sub(l.at) > leftRetention })
+	maps.DeleteFunc(p.versions, func(sid string, v sentVersion) bool {
+		return now.Sub(v.at) > leftRetention && p.roster.BySid(sid) == nil
+	})
 }
 
 func (p *Participants) Due(now time.Time) []Update {
-	if len(p.waiting) == 0 || now.Sub(p.toldAt) < QuietInterval {
+	if len(p.waiting) == 0 || now.Sub(p.lastBatchAt) < QuietInterval {
 		return nil
 	}
-	p.toldAt = now
+	p.lastBatchAt = now
 	all := slices.Collect(maps.Values(p.waiting))
 	clear(p.waiting)
 	return all
 }
 
-// Introduce returns the update of a participant that now sends data, if it waits.
+// Introduce removes a participant's update from the batch and returns it, if there is one. It is called when the
+// participant sends data.
 func (p *Participants) Introduce(identity string) []Update {
 	u, waits := p.waiting[identity]
 	if !waits {
@@ -160,17 +167,17 @@ func (p *Participants) Introduce(identity string) []Update {
 	return []Update{u}
 }
 
-// Left returns the last info of a participant that left a short time ago, nil for others.
+// Left returns the final info of a participant that left recently, or nil.
 func (p *Participants) Left(identity string) *livekit.ParticipantInfo { return p.left[identity].info }
 
-// Everything returns the updates for a client that resumes: who left recently, and who is there.
+// Everything returns the updates for a resuming client: the recently departed participants and the current ones.
 func (p *Participants) Everything(self *livekit.ParticipantInfo) (gone, here []Update) {
 	for identity, l := range p.left {
-		if identity != self.Identity { // a participant that hides has left only for the others
+		if identity != self.Identity { // a participant that became hidden must not see itself leave
 			gone = append(gone, l.Update)
 		}
 	}
-	for _, info := range append(p.Others(self.Identity), p.numbered(self)) {
+	for _, info := range append(p.Others(self.Identity), p.withValidVersion(self)) {
 		here = append(here, Update{info: info})
 	}
 	return gone, here
@@ -179,7 +186,7 @@ func (p *Participants) Everything(self *livekit.ParticipantInfo) (gone, here []U
 func (p *Participants) Others(identity string) (out []*livekit.ParticipantInfo) {
 	for _, m := range p.roster.Members() {
 		if m.Info.Identity != identity && !m.Hidden {
-			out = append(out, p.numbered(m.Info))
+			out = append(out, p.withValidVersion(m.Info))
 		}
 	}
 	return out
@@ -190,7 +197,7 @@ type Viewer struct {
 	KnowsSids bool // see quirks.KnowsSids
 }
 
-// Shared reports whether a client gets the same messages for these updates as most others.
+// Shared reports whether a client can be sent the common messages for these updates, rather than its own.
 func Shared(list []Update, to Viewer) bool {
 	for _, u := range list {
 		if (u.hidden || u.selfKnows) && u.info.Identity == to.Identity || u.before != nil && to.KnowsSids {
@@ -200,7 +207,7 @@ func Shared(list []Update, to Viewer) bool {
 	return true
 }
 
-// Messages returns the messages for a client, with all that it may see of the updates.
+// Messages returns the messages for a client, containing the updates that it is allowed to see.
 func Messages(list []Update, to Viewer) (out []*livekit.SignalResponse) {
 	var batch []*livekit.ParticipantInfo
 	size := 0

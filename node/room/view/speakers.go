@@ -8,7 +8,8 @@ import (
 	roompb "maille/proto/room"
 )
 
-// Speakers holds the last report of each node. One comes with every tick while a participant speaks.
+// Speakers holds the latest speaker report from each node. A node sends a report on every tick while one of its
+// participants is speaking.
 type Speakers struct {
 	stale time.Duration
 	nodes map[string]report

@@ -11,13 +11,13 @@ import (
 	roompb "maille/proto/room"
 )
 
-// What a node said counts until it says otherwise, or falls silent itself.
-func TestWhoSpeaks(t *testing.T) {
+// A node's report stays in effect until the node replaces it or the report expires.
+func TestSpeakerReportsMergeAndExpire(t *testing.T) {
 	u := NewSpeakers(2 * time.Second)
-	began := time.Unix(1, 0)
+	start := time.Unix(1, 0)
 	for i, step := range []struct {
 		after  time.Duration
-		node   string // says it, "" for nobody
+		node   string // the reporting node; "" for no report
 		levels []*livekit.SpeakerInfo
 		want   string
 	}{
@@ -25,10 +25,10 @@ func TestWhoSpeaks(t *testing.T) {
 		{1, "lyon", []*livekit.SpeakerInfo{level("PA_c", 0.4), {Sid: "PA_d"}}, "PA_b=0.5 PA_c=0.4 PA_a=0.3 "},
 		{1, "paris", []*livekit.SpeakerInfo{level("PA_a", 0.3), level("PA_b", 0.6)}, "PA_b=0.6 PA_c=0.4 PA_a=0.3 "},
 		{2, "paris", []*livekit.SpeakerInfo{level("PA_b", 0.6)}, "PA_b=0.6 PA_c=0.4 "},
-		{3, "", nil, "PA_b=0.6 "}, // lyon is not heard of
+		{3, "", nil, "PA_b=0.6 "}, // lyon's report has expired
 		{3, "paris", nil, ""},
 	} {
-		at := began.Add(step.after * time.Second)
+		at := start.Add(step.after * time.Second)
 		if step.node != "" {
 			u.Update(step.node, &roompb.Levels{Levels: step.levels}, at)
 		}
@@ -46,8 +46,8 @@ func level(sid string, l float32) *livekit.SpeakerInfo {
 	return &livekit.SpeakerInfo{Sid: sid, Level: l, Active: true}
 }
 
-// Equal loudness has one order on every node.
-func TestSpeakersHaveOneOrder(t *testing.T) {
+// Speakers with equal levels are sorted the same way on every node.
+func TestSpeakerOrderIsDeterministic(t *testing.T) {
 	a, b := &livekit.SpeakerInfo{Sid: "PA_a", Level: 0.5}, &livekit.SpeakerInfo{Sid: "PA_b", Level: 0.5}
 	if louder(a, b) >= 0 || louder(b, a) <= 0 {
 		t.Error("PA_a is not before PA_b")

@@ -19,14 +19,13 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// client knows participants as livekit-client does: an older version of the session that it
-// knows is refused.
+// client applies participant updates as livekit-client does, ignoring older versions of a known session.
 type client struct {
 	Viewer
 	known map[string]*livekit.ParticipantInfo
 }
 
-func (c *client) hear(messages []*livekit.SignalResponse) {
+func (c *client) receive(messages []*livekit.SignalResponse) {
 	for _, m := range messages {
 		for _, p := range m.GetUpdate().GetParticipants() {
 			old := c.known[p.Identity]
@@ -40,8 +39,8 @@ func (c *client) hear(messages []*livekit.SignalResponse) {
 	}
 }
 
-// Whatever people do on whichever nodes, however their sessions move, and whenever clients
-// are away: once nothing waits any more all clients know who is there, and as what.
+// Participants change, migrate between nodes and resume in random order. Once all batched updates have been sent, every
+// client's view must match the roster.
 func TestClientsKnowTheRoster(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members := roster.New()
@@ -50,18 +49,18 @@ func TestClientsKnowTheRoster(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		people, now := NewParticipants(members), time.Unix(1e9, 0)
+		participants, now := NewParticipants(members), time.Unix(1e9, 0)
 		clients := []*client{{Viewer: Viewer{Identity: "ann"}}, {Viewer: Viewer{Identity: "zoe"}}}
 		for _, c := range clients {
 			c.known = make(map[string]*livekit.ParticipantInfo)
 		}
-		tell := func(list []Update) {
+		broadcast := func(list []Update) {
 			shared := Messages(list, Viewer{})
 			for _, c := range clients {
 				if Shared(list, c.Viewer) {
-					c.hear(shared)
+					c.receive(shared)
 				} else {
-					c.hear(Messages(list, c.Viewer))
+					c.receive(Messages(list, c.Viewer))
 				}
 			}
 		}
@@ -89,29 +88,29 @@ func TestClientsKnowTheRoster(t *testing.T) {
 				if m := members.Get(c.Identity); m != nil {
 					self = m.Info
 				}
-				gone, here := people.Everything(self)
-				c.hear(Messages(gone, c.Viewer))
-				c.hear(Messages(here, c.Viewer))
+				gone, here := participants.Everything(self)
+				c.receive(Messages(gone, c.Viewer))
+				c.receive(Messages(here, c.Viewer))
 				continue
 			case "time":
-				tell(people.Due(now))
+				broadcast(participants.Due(now))
 				continue
 			}
 			changes, err := members.Delta(node, delta)
 			if err != nil {
 				t.Fatal(err)
 			}
-			all, own := people.Change(changes, now)
-			tell(all)
+			all, own := participants.Change(changes, now)
+			broadcast(all)
 			for _, u := range own {
 				for _, c := range clients {
 					if c.Identity == u.Identity() {
-						c.hear(Messages([]Update{u}, c.Viewer))
+						c.receive(Messages([]Update{u}, c.Viewer))
 					}
 				}
 			}
 		}
-		tell(people.Due(now.Add(QuietInterval)))
+		broadcast(participants.Due(now.Add(QuietInterval)))
 		for _, c := range clients {
 			for _, m := range members.Members() {
 				got := c.known[m.Info.Identity]
@@ -133,15 +132,15 @@ func TestMessagesAreSplit(t *testing.T) {
 	for i := range 5 {
 		list = append(list, Update{info: &livekit.ParticipantInfo{Identity: fmt.Sprint(i), Metadata: strings.Repeat("m", MaxUpdateBytes/3)}})
 	}
-	messages, people := Messages(list, Viewer{}), 0
+	messages, total := Messages(list, Viewer{}), 0
 	for _, m := range messages {
-		people += len(m.GetUpdate().Participants)
+		total += len(m.GetUpdate().Participants)
 		if n := proto.Size(m); n > MaxUpdateBytes+16 {
 			t.Errorf("a message of %d bytes", n)
 		}
 	}
-	if len(messages) != 3 || people != 5 {
-		t.Errorf("%d messages with %d participants, want 3 with 5", len(messages), people)
+	if len(messages) != 3 || total != 5 {
+		t.Errorf("%d messages with %d participants, want 3 with 5", len(messages), total)
 	}
 }
 
@@ -149,8 +148,8 @@ func speaker(sid string, level float32) *livekit.SpeakerInfo {
 	return &livekit.SpeakerInfo{Sid: sid, Level: level, Active: level > 0}
 }
 
-// A client hears of who speaks once for each change, and of everybody after a resume.
-func TestSpeakersAreToldByDifference(t *testing.T) {
+// A client receives each speaker change once, and the state of all participants after a resume.
+func TestSpeakerUpdatesAreIncremental(t *testing.T) {
 	var c Client
 	for i, step := range []struct {
 		heard   []*livekit.SpeakerInfo
@@ -181,9 +180,9 @@ func TestSpeakersAreToldByDifference(t *testing.T) {
 	}
 }
 
-// Of videos and permissions a client hears what differs from the usual, of changes, and
-// after a resume of all that it may have missed.
-func TestVideosAndPermissionsAreToldByDifference(t *testing.T) {
+// A client receives stream states and permissions only when they differ from the default or change. After a resume it
+// receives all those that it may have missed.
+func TestStreamStateAndPermissionUpdatesAreIncremental(t *testing.T) {
 	var c Client
 	video := func(sid string, paused bool) *livekit.StreamStateInfo {
 		s := &livekit.StreamStateInfo{TrackSid: sid}
