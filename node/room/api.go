@@ -18,24 +18,25 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// apiCall carries out a method of the server API in the loop, or returns the node that has to be asked.
+// apiCall executes a server API method on the room's loop. If another node serves the participant, it returns that
+// node's name instead.
 type apiCall func(r *Room, request []byte) (answer proto.Message, node string, err error)
 
-// apiCalls are by method of LiveKit's RoomService.
+// apiCalls maps the method names of LiveKit's RoomService to their handlers.
 var apiCalls = map[string]apiCall{
 	"ListParticipants":    (*Room).listParticipants,
 	"GetParticipant":      (*Room).getParticipant,
 	"SendData":            (*Room).sendData,
-	"RemoveParticipant":   onParticipant((*Participant).removed),
+	"RemoveParticipant":   onParticipant((*Participant).handleRemove),
 	"MutePublishedTrack":  onParticipant((*Participant).muteTrack),
-	"UpdateParticipant":   onParticipant((*Participant).change),
-	"UpdateSubscriptions": onParticipant((*Participant).changeSubscriptions),
+	"UpdateParticipant":   onParticipant((*Participant).update),
+	"UpdateSubscriptions": onParticipant((*Participant).updateSubscriptions),
 	"MoveParticipant":     onParticipant((*Participant).moveToRoom),
 }
 
-// Call carries out a method of the server API. If the answer names a node, that one serves the
-// participant and has to be asked. Errors are gRPC status errors. With an *IncompleteError the answer has
-// the participants that this node knows.
+// Call executes a server API method. If the answer names a node, that node serves the participant and the caller must
+// retry the request there. Errors are gRPC status errors. If the error is an *IncompleteError, the answer contains the
+// participants known to this node.
 func (r *Room) Call(ctx context.Context, method string, request []byte) (*meshpb.RoomAnswer, error) {
 	if method == "PerformRpc" {
 		return r.performRPC(ctx, request)
@@ -64,11 +65,11 @@ func (r *Room) Info() (info *livekit.Room) {
 	return info
 }
 
-// IncompleteError says that the roster lacks the participants of some nodes of the room.
+// IncompleteError indicates that the roster is missing the participants of some of the room's nodes.
 type IncompleteError struct {
 	Room  string
 	Nodes []string
-	// Otherwise is the error of the call, or nil, if those nodes have no participants.
+	// Otherwise is the error, possibly nil, that the call would return if those nodes had no participants.
 	Otherwise error
 }
 
@@ -105,10 +106,10 @@ func (r *Room) getParticipant(request []byte) (proto.Message, string, error) {
 	if m := r.roster.Get(q.Identity); m != nil {
 		return m.Info, "", nil
 	}
-	return nil, "", r.nobody(q.Identity)
+	return nil, "", r.participantNotFound(q.Identity)
 }
 
-func (r *Room) nobody(identity string) error {
+func (r *Room) participantNotFound(identity string) error {
 	return r.ifComplete(status.Errorf(codes.NotFound, "participant does not exist: %q in room %q", identity, r.name))
 }
 
@@ -124,7 +125,7 @@ func (r *Room) sendData(request []byte) (proto.Message, string, error) {
 	return new(livekit.SendDataResponse), "", nil
 }
 
-// onParticipant returns a call that the node of the participant carries out.
+// onParticipant returns an apiCall that must run on the node that serves the participant.
 func onParticipant[In any, Request interface {
 	*In
 	proto.Message
@@ -138,29 +139,29 @@ func onParticipant[In any, Request interface {
 		m := r.roster.Get(request.GetIdentity())
 		switch {
 		case m == nil:
-			return nil, "", r.nobody(request.GetIdentity())
+			return nil, "", r.participantNotFound(request.GetIdentity())
 		case m.Node != r.env.Self():
 			return nil, m.Node, nil
 		}
 		if f := r.forwarded[request.GetIdentity()]; f != nil {
-			answer, err := f.answer(request)
+			answer, err := f.handleRequest(request)
 			return answer, "", err
 		}
 		p := r.local[request.GetIdentity()]
 		if p == nil || p.session.State >= session.Moving {
-			return nil, "", status.Errorf(codes.Unavailable, "participant %q is moving to another node; try again", request.GetIdentity())
+			return nil, "", status.Errorf(codes.Unavailable, "participant %q is migrating to another node; retry", request.GetIdentity())
 		}
 		answer, err := do(p, request)
 		return answer, "", err
 	}
 }
 
-func (p *Participant) removed(q *livekit.RoomParticipantIdentity) (proto.Message, error) {
+func (p *Participant) handleRemove(q *livekit.RoomParticipantIdentity) (proto.Message, error) {
 	var before time.Time
 	if q.RevokeTokenTs != 0 {
 		before = time.Unix(q.RevokeTokenTs, 0)
 		if q.RevokeTokenTs < 0 || before.After(p.room.env.Now().Add(auth.MaxLifetime)) {
-			return nil, status.Errorf(codes.InvalidArgument, "revoke_token_ts is a Unix time in seconds, not %d", q.RevokeTokenTs)
+			return nil, status.Errorf(codes.InvalidArgument, "revoke_token_ts must be a Unix time in seconds, got %d", q.RevokeTokenTs)
 		}
 	}
 	p.expel(before)
@@ -169,10 +170,11 @@ func (p *Participant) removed(q *livekit.RoomParticipantIdentity) (proto.Message
 
 var (
 	errRemoteUnmute    = status.Error(codes.FailedPrecondition, "remote unmute is not enabled: set room.remote_unmute in the node's configuration")
-	errLongDescription = status.Error(codes.InvalidArgument, "name, metadata or attributes are too long")
+	errMetadataTooLong = status.Error(codes.InvalidArgument, "name, metadata or attributes are too long")
 )
 
-// muteTrack refuses to switch on a microphone or camera whose owner switched it off.
+// muteTrack mutes or unmutes a track. Unless remote unmute is enabled, it refuses to unmute a muted microphone or
+// camera.
 func (p *Participant) muteTrack(m *livekit.MuteRoomTrackRequest) (proto.Message, error) {
 	i := slices.IndexFunc(p.member().Info.Tracks, func(t *livekit.TrackInfo) bool { return t.Sid == m.TrackSid })
 	if i < 0 {
@@ -181,17 +183,17 @@ func (p *Participant) muteTrack(m *livekit.MuteRoomTrackRequest) (proto.Message,
 	if !m.Muted && p.member().Info.Tracks[i].Muted && !p.room.env.RemoteUnmute() {
 		return nil, errRemoteUnmute
 	}
-	if p.publisher.Known(m.TrackSid) { // first, because clients revert a mute of which they hear from an update of themselves
+	if p.publisher.Known(m.TrackSid) { // send this first: clients revert a mute that they learn of from a participant update
 		p.Tell(&livekit.MuteTrackRequest{Sid: m.TrackSid, Muted: m.Muted})
 	}
 	p.publisher.Mute(m.TrackSid, m.Muted, true)
 	return &livekit.MuteRoomTrackResponse{Track: p.member().Info.Tracks[i]}, nil
 }
 
-// change changes nothing for empty fields.
-func (p *Participant) change(u *livekit.UpdateParticipantRequest) (proto.Message, error) {
+// update applies an UpdateParticipant request. Empty fields are left unchanged.
+func (p *Participant) update(u *livekit.UpdateParticipantRequest) (proto.Message, error) {
 	if !p.describe(u.Name, u.Metadata, u.Attributes) {
-		return nil, errLongDescription
+		return nil, errMetadataTooLong
 	}
 	if u.Permission != nil {
 		p.info.Permission = proto.CloneOf(u.Permission)
@@ -208,13 +210,14 @@ func (p *Participant) change(u *livekit.UpdateParticipantRequest) (proto.Message
 	return p.member().Info, nil
 }
 
-func (p *Participant) changeSubscriptions(u *livekit.UpdateSubscriptionsRequest) (proto.Message, error) {
+func (p *Participant) updateSubscriptions(u *livekit.UpdateSubscriptionsRequest) (proto.Message, error) {
 	p.subscriber.Choose(&livekit.UpdateSubscription{TrackSids: u.TrackSids, Subscribe: u.Subscribe, ParticipantTracks: u.ParticipantTracks})
 	p.subscriber.Update()
 	return new(livekit.UpdateSubscriptionsResponse), nil
 }
 
-// moveToRoom has the client join again, which it does with its newest token: one for the other room.
+// moveToRoom sends the client a token for the destination room and tells it to reconnect. Clients always reconnect with
+// their latest token.
 func (p *Participant) moveToRoom(m *livekit.MoveParticipantRequest) (proto.Message, error) {
 	c := p.Current()
 	c.Session, c.Job, c.RoomConfig, c.RoomPreset, c.Video.Room = nil, nil, nil, "", m.DestinationRoom
@@ -224,15 +227,15 @@ func (p *Participant) moveToRoom(m *livekit.MoveParticipantRequest) (proto.Messa
 }
 
 const (
-	// rpcTimeout is how long a participant may take to answer, and rpcAckTimeout to confirm that the request has
-	// arrived, as on LiveKit's server.
+	// rpcTimeout is the default time allowed for a participant to respond to an RPC, and rpcAckTimeout the time allowed
+	// to acknowledge the request. Both match LiveKit's server.
 	rpcTimeout    = 10 * time.Second
 	rpcAckTimeout = 2 * time.Second
-	// rpcMaxPayload limits a request, in bytes. Clients refuse longer ones.
+	// rpcMaxPayload is the maximum request payload in bytes. Clients reject larger ones.
 	rpcMaxPayload = 15 << 10
 )
 
-// rpcError returns an error of LiveKit's RPC; package api knows the Twirp code for its number.
+// rpcError converts a LiveKit RPC error to a status error. Package api maps its numeric code to a Twirp code.
 func rpcError(e *livekit.RpcError) error {
 	text := fmt.Sprintf("RpcError %d: %s", e.Code, e.Message)
 	if e.Data != "" {
@@ -241,7 +244,7 @@ func rpcError(e *livekit.RpcError) error {
 	return status.Error(codes.Aborted, text)
 }
 
-// performRPC calls a method of a participant's client. It waits outside the room's loop.
+// performRPC calls an RPC method on a participant's client. It waits for the response outside the room's loop.
 func (r *Room) performRPC(ctx context.Context, request []byte) (*meshpb.RoomAnswer, error) {
 	q := new(livekit.PerformRpcRequest)
 	if err := proto.Unmarshal(request, q); err != nil {
@@ -256,7 +259,7 @@ func (r *Room) performRPC(ctx context.Context, request []byte) (*meshpb.RoomAnsw
 	timeout := cmp.Or(time.Duration(q.ResponseTimeoutMs)*time.Millisecond, rpcTimeout)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	response := make(chan *livekit.RpcResponse, 2) // nil says that the request has arrived
+	response := make(chan *livekit.RpcResponse, 2) // a nil value is the acknowledgement
 	var (
 		node   string
 		err    error
@@ -265,18 +268,18 @@ func (r *Room) performRPC(ctx context.Context, request []byte) (*meshpb.RoomAnsw
 	closed := r.call(func() {
 		switch m := r.roster.Get(q.DestinationIdentity); {
 		case m == nil:
-			err = r.nobody(q.DestinationIdentity)
+			err = r.participantNotFound(q.DestinationIdentity)
 		case m.Node != r.env.Self():
 			node = m.Node
 		case r.forwarded[q.DestinationIdentity] != nil:
-			_, err = r.forwarded[q.DestinationIdentity].answer(q)
+			_, err = r.forwarded[q.DestinationIdentity].handleRequest(q)
 		default:
 			forget, err = r.data.Request(q.DestinationIdentity, &livekit.RpcRequest{
 				Method: q.Method, Payload: q.Payload, ResponseTimeoutMs: uint32(timeout.Milliseconds()), Version: 1,
 			}, func(a *livekit.RpcResponse) {
 				select {
 				case response <- a:
-				default: // the client repeats itself
+				default: // drop duplicate responses
 				}
 			})
 		}

@@ -14,49 +14,50 @@ import (
 	"maille/relay/track"
 )
 
-// Caller is somebody at the other end of a phone call: a participant like all others, but without a client. The room
-// publishes what is pushed into Voice as their microphone, in the same way as it does for participants of other rooms.
-// The functions are called in the room's loop. They must not block, and change nothing of what they get.
+// Caller is a phone caller: a regular participant that has no LiveKit client. The room publishes the audio pushed into
+// Voice as the caller's microphone track, the same way it publishes tracks forwarded from other rooms. The callbacks
+// run on the room's loop. They must not block or modify their arguments.
 type Caller struct {
-	// Info has identity, name, kind, attributes, metadata and permission.
+	// Info holds the caller's identity, name, kind, attributes, metadata and permissions.
 	Info *livekit.ParticipantInfo
-	// Voice is Opus with audio levels. Its owner closes it.
+	// Voice is an Opus track with audio levels. The code that created it must close it.
 	Voice *track.Track
-	// Hear gets the microphones and other sound that are there, at first and whenever that may have changed.
+	// Hear receives the audio tracks that the caller can hear. It is called on joining and whenever the list may have
+	// changed.
 	Hear func(tracks []media.Recordable)
-	// Muted tells that somebody else muted the caller, or ended that.
+	// Muted is called when the caller is muted or unmuted remotely.
 	Muted func(muted bool)
 	// Move asks the caller to join another room.
 	Move func(room string)
-	// Key gets the telephone keys that others press for the caller. It may be nil.
+	// Key receives the DTMF digits that other participants send to the caller. It may be nil.
 	Key func(key string)
-	// Ended tells that the caller is in the room no more, unless they left by themselves.
+	// Ended is called when the caller is removed from the room. It is not called if the caller left voluntarily.
 	Ended func(reason livekit.DisconnectReason)
 }
 
-// Call is the part that a caller takes in a room.
+// Call is a handle to a caller who has joined a room.
 type Call struct {
 	f *forwarding
-	// Sid is that of the participant.
+	// Sid is the caller's participant sid.
 	Sid string
 }
 
-// AddCaller lets a caller take part. It fails with AlreadyExists if somebody else has the identity.
+// AddCaller adds a caller to the room. It fails with AlreadyExists if another participant is using the identity.
 func (r *Room) AddCaller(ctx context.Context, c *Caller) (*Call, error) {
-	r.knowPeers(ctx)
+	r.awaitInitialSync(ctx)
 	info := proto.CloneOf(c.Info)
 	info.State, info.Region, info.IsPublisher = livekit.ParticipantInfo_ACTIVE, r.env.Region(), true
 	r.setNodeAttribute(info.Attributes)
 	livekit.SetNode(info, r.env.Self())
-	f := &forwarding{into: r, caller: c, member: describing(info), tracks: []media.Forwardable{media.Microphone(c.Voice)}}
+	f := &forwarding{into: r, caller: c, member: newMember(info), tracks: []media.Forwardable{media.Microphone(c.Voice)}}
 	call := &Call{f: f}
-	err := r.ask(func() error {
-		if err := r.receive(f); err != nil {
+	err := r.callErr(func() error {
+		if err := r.addForwarded(f); err != nil {
 			return err
 		}
 		call.Sid = r.forwarded[info.Identity].info.Sid
 		if c.Key != nil {
-			r.data.Listen(info.Identity, func(d *roompb.Data) { pressed(d, c.Key) })
+			r.data.Listen(info.Identity, func(d *roompb.Data) { deliverDTMF(d, c.Key) })
 		}
 		return nil
 	})
@@ -66,14 +67,14 @@ func (r *Room) AddCaller(ctx context.Context, c *Caller) (*Call, error) {
 	return call, nil
 }
 
-// maxKeyPacket bounds the packets that are searched for a key, in bytes. With the names of the sender and some
-// recipients a key has less.
-const maxKeyPacket = 4 << 10
+// maxDTMFPacketSize is the size in bytes of the largest data packet that is checked for DTMF. A DTMF packet is smaller
+// than this, even with the identities of its sender and several recipients.
+const maxDTMFPacketSize = 4 << 10
 
-// pressed passes the key on that a packet has.
-func pressed(d *roompb.Data, key func(string)) {
+// deliverDTMF calls key with the DTMF digit in the packet, if there is one.
+func deliverDTMF(d *roompb.Data, key func(string)) {
 	p := new(livekit.DataPacket)
-	if len(d.Packet) > maxKeyPacket || proto.Unmarshal(d.Packet, p) != nil {
+	if len(d.Packet) > maxDTMFPacketSize || proto.Unmarshal(d.Packet, p) != nil {
 		return
 	}
 	if k := p.GetSipDtmf(); k != nil {
@@ -81,48 +82,48 @@ func pressed(d *roompb.Data, key func(string)) {
 	}
 }
 
-func describing(info *livekit.ParticipantInfo) *roster.Member {
+func newMember(info *livekit.ParticipantInfo) *roster.Member {
 	return &roster.Member{Member: &roompb.Member{Info: info}}
 }
 
-// Mute is for callers who mute themselves, or end that.
+// Mute is called when the caller mutes or unmutes themselves.
 func (c *Call) Mute(muted bool) {
-	c.f.change(func() { c.f.tracks = []media.Forwardable{c.f.tracks[0].WithMute(muted)} })
+	c.f.update(func() { c.f.tracks = []media.Forwardable{c.f.tracks[0].WithMute(muted)} })
 }
 
-// Press tells everybody in the room of a telephone key that the caller pressed. Code is its number in RFC 4733.
+// Press broadcasts a DTMF digit from the caller to the room. code is the RFC 4733 event code.
 func (c *Call) Press(code uint32, digit string) {
 	c.f.into.post(func() {
-		m, _, over := c.f.now()
+		m, _, over := c.f.state()
 		if info := m.Info; !over && info.Permission.GetCanPublishData() {
 			c.f.into.data.SendFrom(info.Identity, c.Sid, &livekit.DataPacket{Value: &livekit.DataPacket_SipDtmf{SipDtmf: &livekit.SipDTMF{Code: code, Digit: digit}}})
 		}
 	})
 }
 
-// Attributes returns those that the caller has now.
+// Attributes returns the caller's current attributes.
 func (c *Call) Attributes() map[string]string {
-	m, _, _ := c.f.now()
+	m, _, _ := c.f.state()
 	return m.Info.Attributes
 }
 
-// SetAttributes changes some attributes; "" deletes one.
+// SetAttributes updates the given attributes. An empty value deletes the attribute.
 func (c *Call) SetAttributes(changes map[string]string) {
-	_ = c.f.into.call(func() { // a closed room has no attributes to change
-		m, _, _ := c.f.now()
+	_ = c.f.into.call(func() { // nothing to update if the room is closed
+		m, _, _ := c.f.state()
 		if f := c.f.into.forwarded[m.Info.Identity]; f != nil && f.from == c.f {
-			_, _ = f.answerCaller(c.f.caller, &livekit.UpdateParticipantRequest{Attributes: changes}) // too long ones are left out
+			_, _ = f.handleCallerRequest(c.f.caller, &livekit.UpdateParticipantRequest{Attributes: changes}) // oversized updates are ignored
 		}
 	})
 }
 
-// Leave ends the caller's part. Caller.Ended is not called.
+// Leave removes the caller from the room. Caller.Ended is not called.
 func (c *Call) Leave(why livekit.DisconnectReason) {
-	c.f.change(func() { c.f.over, c.f.why = true, why })
+	c.f.update(func() { c.f.ended, c.f.endReason = true, why })
 }
 
-// answerCaller carries out a call of the server API about a caller.
-func (f *forwarded) answerCaller(c *Caller, request proto.Message) (proto.Message, error) {
+// handleCallerRequest executes a server API request that targets a caller.
+func (f *forwarded) handleCallerRequest(c *Caller, request proto.Message) (proto.Message, error) {
 	switch q := request.(type) {
 	case *livekit.MuteRoomTrackRequest:
 		info := f.member().Info.Tracks
@@ -137,34 +138,34 @@ func (f *forwarded) answerCaller(c *Caller, request proto.Message) (proto.Messag
 		info[0].Muted = q.Muted
 		return &livekit.MuteRoomTrackResponse{Track: info[0]}, nil
 	case *livekit.UpdateParticipantRequest:
-		m, _, _ := f.from.now()
+		m, _, _ := f.from.state()
 		info := proto.CloneOf(m.Info)
 		if !f.room.describe(info, q.Name, q.Metadata, q.Attributes) {
-			return nil, errLongDescription
+			return nil, errMetadataTooLong
 		}
 		if q.Permission != nil {
 			info.Permission = q.Permission
 		}
-		f.from.change(func() { f.from.member = describing(info) })
-		f.follow()
+		f.from.update(func() { f.from.member = newMember(info) })
+		f.sync()
 		return f.member().Info, nil
 	case *livekit.MoveParticipantRequest:
 		c.Move(q.DestinationRoom)
 		return new(livekit.MoveParticipantResponse), nil
 	}
-	return nil, status.Errorf(codes.FailedPrecondition, "participant %q takes part by phone, which cannot do this", f.info.Identity)
+	return nil, status.Errorf(codes.FailedPrecondition, "participant %q is a phone caller; this method is not supported for phone callers", f.info.Identity)
 }
 
-// hears reports whether a caller can hear a track: phones have no keys for encrypted ones.
-func (f *forwarded) hears(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) bool {
+// canHear reports whether a caller can hear a track. Phones cannot decrypt end-to-end encrypted tracks.
+func (f *forwarded) canHear(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) bool {
 	return t.Type == livekit.TrackType_AUDIO && t.Encryption == livekit.Encryption_NONE && owner.Identity != f.info.Identity &&
 		f.info.GetPermission().GetCanSubscribe()
 }
 
-func (r *Room) tellCallers() {
+func (r *Room) notifyCallers() {
 	for _, f := range r.forwarded {
 		if c := f.from.caller; c != nil {
-			c.Hear(r.tracks.Record(f.info, f.hears))
+			c.Hear(r.tracks.Record(f.info, f.canHear))
 		}
 	}
 }

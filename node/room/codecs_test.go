@@ -11,11 +11,11 @@ import (
 	"maille/relay/track"
 )
 
-// A new video keeps its layers until its publisher's browser knows its uplink.
+// A new video track keeps all its layers enabled until the publisher's browser has estimated its uplink bandwidth.
 func TestNewVideoKeepsItsLayers(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
-	sidAt(t, d) // she is in the room
+	sidAt(t, d) // wait until she has joined
 	var layers []*livekit.VideoLayer
 	for i, width := range []uint32{320, 640, 1280} {
 		layers = append(layers, &livekit.VideoLayer{Quality: livekit.VideoQuality(i), Width: width})
@@ -38,7 +38,7 @@ func TestNewVideoKeepsItsLayers(t *testing.T) {
 	}
 	_ = s.room.call(ann.RepeatQualities)
 	if d.count(low) > 0 {
-		t.Error("the highest layer ended early")
+		t.Error("the highest layer was disabled too early")
 	}
 	_ = s.room.call(ann.RepeatQualities)
 	d.await(t, "qualities", func(m *livekit.SignalResponse) bool {
@@ -46,7 +46,7 @@ func TestNewVideoKeepsItsLayers(t *testing.T) {
 	})
 }
 
-// The trailer is one for the whole room, whatever node tells it, and another's differs.
+// The SIF trailer is the same on every node of a room, and differs between rooms.
 func TestSifTrailer(t *testing.T) {
 	a := newTestRoom(t).join("ann").await(t, "join", isJoin).GetJoin()
 	b := newTestRoom(t).join("bob").await(t, "join", isJoin).GetJoin()

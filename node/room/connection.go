@@ -8,7 +8,7 @@ import (
 	"maille/relay"
 )
 
-// connection passes the events of one peer connection of a participant to the room's loop.
+// connection forwards the events of one of a participant's peer connections to the room's loop.
 type connection struct {
 	p      *Participant
 	target livekit.SignalTarget
@@ -16,7 +16,7 @@ type connection struct {
 
 func (c *connection) post(f func(p *Participant)) {
 	c.p.room.post(func() {
-		if !c.p.over() {
+		if !c.p.ended() {
 			c.p.room.guard(c.p, func() { f(c.p) })
 		}
 	})
@@ -75,7 +75,7 @@ func description(kind, sdp string, id uint32, of *rtc.Peer) *livekit.SessionDesc
 	return &livekit.SessionDescription{Type: kind, Sdp: sdp, Id: id, MidToTrackId: tracks}
 }
 
-func (p *Participant) offered(d *livekit.SessionDescription, c signal.Conn) {
+func (p *Participant) handleOffer(d *livekit.SessionDescription, c signal.Conn) {
 	answer, err := p.pub.SetOffer(d.GetSdp(), d.GetId())
 	if err != nil {
 		p.negotiationFailed(err)
@@ -85,13 +85,13 @@ func (p *Participant) offered(d *livekit.SessionDescription, c signal.Conn) {
 	exchange := p.pub.Exchanges()
 	p.room.post(func() {
 		p.write(reply)
-		if p.conn == c && !p.over() { // clients ignore an answer on another socket
+		if p.conn == c && !p.ended() { // clients ignore an answer that arrives on a different socket
 			p.pub.AnswerSent(exchange)
 		}
 	})
 }
 
-// negotiationFailed makes the client join again, because its state and the node's differ.
+// negotiationFailed makes the client rejoin, because its SDP state no longer matches the node's.
 func (p *Participant) negotiationFailed(err error) {
 	p.room.post(func() {
 		p.room.log.Warn("negotiation failed", "identity", p.identity, "err", err)
@@ -113,7 +113,7 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 			p.room.log.Info("participant active", "identity", p.identity, "trace_id", p.join.TraceID)
 		}
 	case rtc.Failed:
-		// The client restarts ICE on a new socket. Its other connection can still work.
+		// The client will restart ICE over a new socket. Its other peer connection may still be working.
 		p.room.log.Info("media transport lost", "identity", p.identity, "target", target, "err", why, "trace_id", p.join.TraceID)
 		p.session.Connected = p.session.Connected && !primary
 		if p.session.State == session.Present {
@@ -124,8 +124,8 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 		switch {
 		case why == nil:
 		case p.session.State >= session.Moving:
-			// When the client gets the certificate of its new node it closes its connections here.
-			// That can be before the new node reports it, so the others keep it until then.
+			// The client closes its connections to this node as soon as it receives the new node's certificate. That
+			// can happen before the new node reports the participant, so keep it in the roster until then.
 			p.session.State, p.session.Connected = session.Moved, false
 		default:
 			p.room.log.Info("peer connection ended", "identity", p.identity, "err", why)

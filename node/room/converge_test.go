@@ -24,17 +24,17 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// testNetwork is where messages between nodes wait until the test delivers them. Its clock goes
-// on only when somebody asks for the time, or when the test says so.
+// testNetwork queues messages between nodes until the test delivers them. Its clock advances only when it is read or
+// when the test advances it explicitly.
 type testNetwork struct {
-	mu     sync.Mutex // guards all below
+	mu     sync.Mutex // guards the fields below
 	queues map[[2]string][][]byte
-	cut    map[[2]string]bool // ways without a session, both of a pair
+	cut    map[[2]string]bool // disconnected node pairs, stored in both directions
 	now    time.Time
 	ahead  time.Duration
 }
 
-// future is later than whatever it was before, for what waits for its time.
+// future returns a later time on every call, far enough ahead to make batched updates due.
 func (p *testNetwork) future() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -42,14 +42,14 @@ func (p *testNetwork) future() time.Time {
 	return p.now.Add(p.ahead)
 }
 
-func (p *testNetwork) pass(d time.Duration) time.Time {
+func (p *testNetwork) advance(d time.Duration) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.now = p.now.Add(d)
 	return p.now
 }
 
-// clusterNode is one node of several in a test; its clock is wrong.
+// clusterNode is one node of a test cluster. Its clock is skewed.
 type clusterNode struct {
 	loneNode
 	name    string
@@ -70,27 +70,27 @@ func (f *clusterNode) Linked(n string) bool {
 func (f *clusterNode) ICEServers(*auth.Claims) []*livekit.ICEServer {
 	return []*livekit.ICEServer{{Urls: []string{"turn:turn.example.org:3478"}}}
 }
-func (f *clusterNode) Now() time.Time { return f.network.pass(time.Microsecond).Add(f.skew) }
+func (f *clusterNode) Now() time.Time { return f.network.advance(time.Microsecond).Add(f.skew) }
 func (f *clusterNode) Send(node, _ string, msg []byte) error {
 	f.network.mu.Lock()
 	defer f.network.mu.Unlock()
-	way := [2]string{f.name, node}
-	if f.network.cut[way] {
+	pair := [2]string{f.name, node}
+	if f.network.cut[pair] {
 		return errors.New("no session")
 	}
-	f.network.queues[way] = append(f.network.queues[way], msg)
+	f.network.queues[pair] = append(f.network.queues[pair], msg)
 	return nil
 }
 
-// testCluster is three nodes that serve a room.
+// testCluster is a cluster of three nodes that serve one room.
 type testCluster struct {
 	t         failer
 	network   *testNetwork
 	rooms     map[string]*Room
 	wg        sync.WaitGroup
-	sids      map[string]string // the newest session of each identity
+	sids      map[string]string // latest session sid by identity
 	sockets   map[string]*clientSocket
-	done      map[string]chan struct{} // closed when the session of the clientSocket has ended
+	done      map[string]chan struct{} // closed when the socket's session has ended
 	observers map[string]*clientSocket
 }
 
@@ -108,7 +108,7 @@ func newTestCluster(t failer, engine *rtc.Engine) *testCluster {
 	for i, name := range nodeNames {
 		env := &clusterNode{loneNode: loneNode{engine: engine}, name: name, skew: time.Duration(i-1) * 5 * time.Second, network: l.network}
 		l.rooms[name] = New(env, &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Serving: serving, Settings: new(meshpb.RoomSettings)}, slog.New(slog.DiscardHandler))
-		l.rooms[name].decided.Store(true) // joins do not wait for what the test delivers later
+		l.rooms[name].decided.Store(true) // so that joins do not wait for undelivered reports
 	}
 	for _, name := range nodeNames {
 		l.observers[name] = l.enter(name, "observer-"+name, nil)
@@ -117,7 +117,7 @@ func newTestCluster(t failer, engine *rtc.Engine) *testCluster {
 	return l
 }
 
-// enter runs a session and waits for its first message.
+// enter starts a session and waits for the first message to the client.
 func (l *testCluster) enter(node, identity string, change func(*signal.Join)) *clientSocket {
 	j := &signal.Join{
 		Room: "standup", Identity: identity, Name: identity, AutoSubscribe: true,
@@ -143,7 +143,7 @@ func (l *testCluster) enter(node, identity string, change func(*signal.Join)) *c
 	return d
 }
 
-// leave asks to leave, if the socket is open.
+// leave sends a leave request if the socket is open.
 func (d *clientSocket) leave() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -156,28 +156,28 @@ func (d *clientSocket) leave() {
 	}
 }
 
-// deliver hands over one waiting message of a way; false if there is none.
-func (l *testCluster) deliver(way [2]string) bool {
+// deliver delivers one queued message between a pair of nodes. It returns false if the queue is empty.
+func (l *testCluster) deliver(pair [2]string) bool {
 	l.network.mu.Lock()
-	queue := l.network.queues[way]
+	queue := l.network.queues[pair]
 	var msg []byte
 	if len(queue) > 0 {
-		msg, l.network.queues[way] = queue[0], queue[1:]
+		msg, l.network.queues[pair] = queue[0], queue[1:]
 	}
 	l.network.mu.Unlock()
 	if msg == nil {
 		return false
 	}
-	l.rooms[way[1]].Receive(way[0], msg)
+	l.rooms[pair[1]].Receive(pair[0], msg)
 	return true
 }
 
-// cut ends the session of two nodes, and loses what is on its way.
+// cut disconnects two nodes and drops the messages in flight between them.
 func (l *testCluster) cut(a, b string) {
 	l.network.mu.Lock()
-	for _, way := range [][2]string{{a, b}, {b, a}} {
-		l.network.cut[way] = true
-		delete(l.network.queues, way)
+	for _, pair := range [][2]string{{a, b}, {b, a}} {
+		l.network.cut[pair] = true
+		delete(l.network.queues, pair)
 	}
 	l.network.mu.Unlock()
 	l.rooms[a].LinkChanged(b)
@@ -185,8 +185,8 @@ func (l *testCluster) cut(a, b string) {
 	l.flush()
 }
 
-// mend makes two nodes' session anew, if they have none.
-func (l *testCluster) mend(a, b string) {
+// heal reconnects two nodes if they are disconnected.
+func (l *testCluster) heal(a, b string) {
 	l.network.mu.Lock()
 	was := l.network.cut[[2]string{a, b}]
 	delete(l.network.cut, [2]string{a, b})
@@ -199,14 +199,14 @@ func (l *testCluster) mend(a, b string) {
 	}
 }
 
-// flush waits until the rooms have done what they were told of.
+// flush waits until every room has processed its queued events.
 func (l *testCluster) flush() {
 	for _, r := range l.rooms {
 		_ = r.call(func() {})
 	}
 }
 
-// settle delivers until nothing waits any more, and all clients were told.
+// settle delivers messages until all queues are empty, then sends clients all batched updates.
 func (l *testCluster) settle() {
 	for _, r := range l.rooms {
 		_ = r.call(r.expire)
@@ -224,7 +224,7 @@ func (l *testCluster) settle() {
 	}
 	for _, r := range l.rooms {
 		_ = r.call(func() {
-			r.tellUpdates(r.people.Due(l.network.future()))
+			r.sendUpdates(r.participantView.Due(l.network.future()))
 		})
 	}
 }
@@ -236,7 +236,7 @@ func (l *testCluster) close() {
 	l.wg.Wait()
 }
 
-// describe is all that a roster says.
+// describe formats a roster as a string, for comparison.
 func describe(r *roster.Roster) (out string) {
 	for _, m := range r.Members() {
 		out += fmt.Sprintf("%s=%s@%s/%d ", m.Info.Identity, m.Info.Sid, m.Node, m.Version)
@@ -244,12 +244,12 @@ func describe(r *roster.Roster) (out string) {
 	return out
 }
 
-// check holds at rest: one live session for each identity, one roster, and clients that
-// know it.
+// check verifies the invariants of a settled cluster: each identity has one live session, all rosters are equal, and
+// clients agree with the roster.
 func (l *testCluster) check() {
 	at := make(map[string]string)
 	rosters := make(map[string]string)
-	var wrong []string // a room's loop cannot end the test
+	var wrong []string // Fatalf must not be called from a room's loop
 	for _, name := range nodeNames {
 		r := l.rooms[name]
 		_ = r.call(func() {
@@ -276,20 +276,20 @@ func (l *testCluster) check() {
 	for name, d := range l.observers {
 		r, want := l.rooms[name], make(map[string]string)
 		_ = r.call(func() {
-			for _, info := range r.people.Others("observer-" + name) {
+			for _, info := range r.participantView.Others("observer-" + name) {
 				want[info.Identity] = fmt.Sprint(info.Sid, " ", info.Version, " ", r.roster.Get(info.Identity).Node)
 			}
 		})
 		got := d.view()
 		delete(got, "observer-"+name)
 		if diff := cmp.Diff(want, got); diff != "" {
-			l.t.Fatalf("a client in %s knows others than are there:\n%s", name, diff)
+			l.t.Fatalf("the view of a client on %s differs from the roster:\n%s", name, diff)
 		}
 	}
 }
 
-// view is whom a client knows, if it takes updates as livekit-client does: an older
-// version of the session it knows is dropped.
+// view returns the participants known to a client that applies updates as livekit-client does, ignoring older versions
+// of a known session.
 func (d *clientSocket) view() map[string]string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -329,29 +329,29 @@ func testEngine(t testing.TB) *rtc.Engine {
 	return engine
 }
 
-// resume enters with the session that the identity has.
+// resume resumes the identity's current session on the given node.
 func (l *testCluster) resume(node, who string) {
 	l.enter(node, who, func(j *signal.Join) {
 		j.Reconnect, j.ParticipantSid, j.SyncState = true, l.sids[who], new(livekit.SyncState)
 	})
 }
 
-// resumeSaying enters with the session that the identity's token tells of, for nodes that
-// know of none, and with or without a word of what it had.
-func (l *testCluster) resumeSaying(node, who string, told bool) {
+// resumeWithToken resumes using the session claim in the token, which works on nodes that do not know the session.
+// withState selects whether the client sends its sync state.
+func (l *testCluster) resumeWithToken(node, who string, withState bool) {
 	if l.sids[who] == "" {
-		return // no token tells of nothing
+		return // no session to put in the token
 	}
 	l.enter(node, who, func(j *signal.Join) {
 		j.Reconnect, j.ParticipantSid = true, l.sids[who]
 		j.Claims.Session = &auth.Session{Room: "RM_1", Sid: l.sids[who], Version: l.versionKnown(who)}
-		if told {
+		if withState {
 			j.SyncState = new(livekit.SyncState)
 		}
 	})
 }
 
-// versionKnown is the newest version that a client was told of itself.
+// versionKnown returns the highest version of its own participant info that a client has received.
 func (l *testCluster) versionKnown(who string) (version uint32) {
 	d := l.sockets[who]
 	if d == nil {
@@ -370,7 +370,7 @@ func (l *testCluster) versionKnown(who string) (version uint32) {
 	return version
 }
 
-// change has a node tell of its participant anew.
+// change makes a node announce its participant again.
 func (l *testCluster) change(node, who string) {
 	r := l.rooms[node]
 	_ = r.call(func() {
@@ -380,9 +380,9 @@ func (l *testCluster) change(node, who string) {
 	})
 }
 
-// Two nodes that a client tried in turn go on with its session before they hear of each
-// other: clients of the one that lets go have heard of the later version.
-func TestVersionsOfTwoTakeovers(t *testing.T) {
+// A client tries two nodes in turn, and both take over its session before they hear from each other. The clients of the
+// node that gives up the session have already seen a higher version.
+func TestVersionsAfterConcurrentTakeovers(t *testing.T) {
 	l := newTestCluster(t, testEngine(t))
 	defer l.close()
 	l.enter("lyon", "bob", nil)
@@ -394,11 +394,11 @@ func TestVersionsOfTwoTakeovers(t *testing.T) {
 	l.check()
 }
 
-// A node that its client tried goes on with a session, says so to some, and lets go: all
-// clients know the session as the node tells it that kept it, also if they are told only
-// of what came of it, or were away meanwhile.
-func TestVersionsOfATakeoverThatEnds(t *testing.T) {
-	for name, told := range map[string]bool{"told in between": true, "told at the end": false} {
+// A node takes over a session, reports this to only some nodes, and then drops the session. All clients must end up
+// with the state from the node that kept the session, even if they only receive the final result or were disconnected
+// in the meantime.
+func TestVersionsAfterAbandonedTakeover(t *testing.T) {
+	for name, settleEarly := range map[string]bool{"intermediate updates": true, "final update only": false} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestCluster(t, testEngine(t))
 			defer l.close()
@@ -409,37 +409,36 @@ func TestVersionsOfATakeoverThatEnds(t *testing.T) {
 			l.settle()
 			l.sockets["bob"].leave()
 			<-l.done["bob"]
-			if told {
+			if settleEarly {
 				l.settle()
 			}
-			l.mend("paris", "lyon")
+			l.heal("paris", "lyon")
 			l.settle()
 			l.check()
 		})
 	}
 }
 
-// Whatever order people join, resume here or there, take each other's place and leave
-// in, and news of it travels in, and whichever nodes lose each other meanwhile: in the end each identity has one session, on one node,
-// and all nodes say the same.
+// Participants join, resume on any node, replace each other and leave in random order, while messages are delayed and
+// links fail. In the end each identity must have one session on one node, and all nodes must agree.
 func TestSessionsConverge(t *testing.T) {
 	engine := testEngine(t)
 	rapid.Check(t, func(t *rapid.T) {
 		l := newTestCluster(t, engine)
 		defer l.close()
-		left := session.AnswerWithin - arriveWithin - time.Second
+		left := session.AnswerWithin - takeoverTimeout - time.Second
 		for i := range rapid.IntRange(1, 12).Draw(t, "steps") {
 			node := rapid.SampledFrom(nodeNames).Draw(t, "node")
 			who := rapid.SampledFrom([]string{"ann", "bob"}).Draw(t, "who")
-			switch rapid.SampledFrom([]string{"join", "resume", "token", "mute", "leave", "drop", "change", "deliver", "deliver", "rest", "pass", "cut", "mend", "gone"}).Draw(t, fmt.Sprint("step", i)) {
+			switch rapid.SampledFrom([]string{"join", "resume", "token", "mute", "leave", "drop", "change", "deliver", "deliver", "rest", "pass", "cut", "heal", "gone"}).Draw(t, fmt.Sprint("step", i)) {
 			case "join":
 				l.enter(node, who, nil)
 			case "resume":
 				l.resume(node, who)
 			case "token":
-				l.resumeSaying(node, who, true)
-			case "mute": // says nothing of what it had, and is let go in time
-				l.resumeSaying(node, who, false)
+				l.resumeWithToken(node, who, true)
+			case "mute": // never sends its sync state, so the takeover times out
+				l.resumeWithToken(node, who, false)
 			case "leave":
 				if d := l.sockets[who]; d != nil {
 					d.leave()
@@ -455,10 +454,10 @@ func TestSessionsConverge(t *testing.T) {
 			case "rest":
 				l.settle()
 			case "pass":
-				// No longer in all than an answer is waited for: these clients give none.
+				// Keep the total below the SDP answer timeout, because these clients never answer.
 				d := min(left, time.Duration(rapid.IntRange(1, 12).Draw(t, "seconds"))*time.Second)
 				left -= d
-				l.network.pass(d)
+				l.network.advance(d)
 			case "cut":
 				if to := rapid.SampledFrom(nodeNames).Draw(t, "to"); to != node {
 					l.cut(node, to)
@@ -468,8 +467,8 @@ func TestSessionsConverge(t *testing.T) {
 					l.cut(node, to)
 					l.rooms[node].NodeGone(to)
 				}
-			case "mend":
-				l.mend(node, rapid.SampledFrom(nodeNames).Draw(t, "to"))
+			case "heal":
+				l.heal(node, rapid.SampledFrom(nodeNames).Draw(t, "to"))
 			case "deliver":
 				to := rapid.SampledFrom(nodeNames).Draw(t, "to")
 				for range rapid.IntRange(1, 5).Draw(t, "messages") {
@@ -479,11 +478,11 @@ func TestSessionsConverge(t *testing.T) {
 		}
 		for i, a := range nodeNames {
 			for _, b := range nodeNames[:i] {
-				l.mend(a, b)
+				l.heal(a, b)
 			}
 		}
 		l.settle()
-		l.network.pass(arriveWithin)
+		l.network.advance(takeoverTimeout)
 		l.settle()
 		l.check()
 	})

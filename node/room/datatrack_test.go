@@ -25,8 +25,8 @@ func isHandles(n int) func(*livekit.SignalResponse) bool {
 	}
 }
 
-// Whoever asked for all data tracks on joining has them; others ask for each.
-func TestDataTracksAreSubscribedAsAsked(t *testing.T) {
+// A client that joins with data auto-subscribe receives all data tracks. Other clients must subscribe to each one.
+func TestDataTrackSubscription(t *testing.T) {
 	s := newTestRoom(t)
 	ann := s.join("ann")
 	ann.await(t, "join", isJoin)
@@ -41,7 +41,7 @@ func TestDataTracksAreSubscribedAsAsked(t *testing.T) {
 			t.Errorf("handle of %v, want %s of ann", h, sid)
 		}
 	}
-	one.await(t, "news of the track", func(m *livekit.SignalResponse) bool {
+	one.await(t, "update with the track", func(m *livekit.SignalResponse) bool {
 		for _, p := range m.GetUpdate().GetParticipants() {
 			if p.Identity == "ann" && len(p.DataTracks) == 1 && p.DataTracks[0].Sid == sid {
 				return true
@@ -62,8 +62,8 @@ func TestDataTracksAreSubscribedAsAsked(t *testing.T) {
 	one.await(t, "handles", isHandles(1))
 }
 
-// A permission taken away ends the data tracks that stood on it.
-func TestDataTracksEndWithThePermission(t *testing.T) {
+// Revoking the permission to publish data unpublishes the client's data tracks.
+func TestRevokedPermissionUnpublishesDataTracks(t *testing.T) {
 	s := newTestRoom(t)
 	ann := s.join("ann")
 	ann.await(t, "join", isJoin)
@@ -73,7 +73,7 @@ func TestDataTracksEndWithThePermission(t *testing.T) {
 		p := s.room.local["ann"]
 		now := proto.Clone(p.info.Permission).(*livekit.ParticipantPermission)
 		now.CanPublishData = false
-		if _, err := p.change(&livekit.UpdateParticipantRequest{Permission: now}); err != nil {
+		if _, err := p.update(&livekit.UpdateParticipantRequest{Permission: now}); err != nil {
 			t.Error(err)
 		}
 		if n := len(s.room.roster.Get("ann").Info.DataTracks); n != 0 {
@@ -85,7 +85,7 @@ func TestDataTracksEndWithThePermission(t *testing.T) {
 	})
 }
 
-// Someone who came quietly is introduced before what it says.
+// A participant whose join update is still batched is announced before its first data packet is delivered.
 func TestSenderIsIntroduced(t *testing.T) {
 	s := newTestRoom(t)
 	s.stopClock()
@@ -97,16 +97,16 @@ func TestSenderIsIntroduced(t *testing.T) {
 	three.await(t, "join", isJoin)
 	_ = s.room.call(func() {
 		if one.count(isUpdateOf("three", livekit.ParticipantInfo_JOINED)) > 0 {
-			t.Error("this test is about updates that wait")
+			t.Error("the join update was not batched, which this test requires")
 		}
 		s.room.data.Deliver(&roompb.Data{Reliable: true, Sender: "three", SenderSid: s.room.local["three"].info.Sid})
 	})
 	if one.count(isUpdateOf("three", livekit.ParticipantInfo_JOINED)) == 0 {
-		t.Error("one gets data of somebody it does not know")
+		t.Error("a client received data from a participant it does not know")
 	}
 }
 
-// What a client can do with data is told to the others.
+// A client's data capabilities are reported to the other participants.
 func TestCapabilitiesAreMirrored(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -9,8 +9,9 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Whoever reports changes of links, nodes and placement reports them to all rooms, and waits for none.
-func TestEventsDoNotWaitForARoomThatIsBehind(t *testing.T) {
+// Link, node and placement changes are reported to all rooms from shared goroutines, so reporting must not block on a
+// busy room.
+func TestEventsDoNotBlockOnBusyRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		record := &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Settings: new(meshpb.RoomSettings)}
 		r := New(&loneNode{}, record, slog.New(slog.DiscardHandler))
@@ -20,9 +21,9 @@ func TestEventsDoNotWaitForARoomThatIsBehind(t *testing.T) {
 		for len(r.inbox) < cap(r.inbox) {
 			r.post(func() {})
 		}
-		told := make(chan struct{})
+		reported := make(chan struct{})
 		go func() {
-			defer close(told)
+			defer close(reported)
 			r.LinkChanged("lyon")
 			r.LinkChanged("lyon")
 			r.NodeGone("lyon")
@@ -30,9 +31,9 @@ func TestEventsDoNotWaitForARoomThatIsBehind(t *testing.T) {
 		}()
 		synctest.Wait()
 		select {
-		case <-told:
+		case <-reported:
 		default:
-			t.Error("who reports events waits for the room")
+			t.Error("reporting events blocked on the room's loop")
 		}
 		close(gate)
 		synctest.Wait()

@@ -18,53 +18,53 @@ import (
 	"maille/proto/livekit"
 )
 
-// A participant can appear in a second room too (LiveKit's ForwardParticipant). The node that serves it
-// opens that room as well, and publishes the participant's tracks there; the other nodes get them over
-// links, like all others. This ends when the participant leaves, or is removed from the second room. A
-// node to which the participant migrates begins again.
+// A participant can be forwarded into a second room (LiveKit's ForwardParticipant). The node that serves the
+// participant also opens the second room and publishes the participant's tracks there. Other nodes receive these tracks
+// over links like any others. Forwarding stops when the participant leaves or is removed from the second room. If the
+// participant migrates, the new node restarts the forwarding.
 
-// forwarding connects a participant with its appearance in another room. The two loops never wait for each
-// other.
+// forwarding is the state shared between a participant and its forwarded copy in another room. The loops of the two
+// rooms never wait for each other.
 type forwarding struct {
 	into   *Room
-	caller *Caller // nil for a participant of another room
+	caller *Caller // nil unless the source is a phone caller
 
-	mu     sync.Mutex // guards all below
-	member *roster.Member
-	tracks []media.Forwardable
-	over   bool // ended by either room
-	why    livekit.DisconnectReason
+	mu        sync.Mutex // guards the fields below
+	member    *roster.Member
+	tracks    []media.Forwardable
+	ended     bool // set by either room
+	endReason livekit.DisconnectReason
 }
 
-func (f *forwarding) change(change func()) {
+func (f *forwarding) update(change func()) {
 	f.mu.Lock()
 	change()
 	f.mu.Unlock()
 	f.into.notify(func(e *pendingEvents) { e.forwards = true })
 }
 
-func (f *forwarding) end() { f.change(func() { f.over = true }) }
+func (f *forwarding) end() { f.update(func() { f.ended = true }) }
 
-func (f *forwarding) now() (m *roster.Member, tracks []media.Forwardable, over bool) {
+func (f *forwarding) state() (m *roster.Member, tracks []media.Forwardable, over bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.member, f.tracks, f.over
+	return f.member, f.tracks, f.ended
 }
 
 func (f *forwarding) reason() livekit.DisconnectReason {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return cmp.Or(f.why, livekit.DisconnectReason_CLIENT_INITIATED)
+	return cmp.Or(f.endReason, livekit.DisconnectReason_CLIENT_INITIATED)
 }
 
 func (r *Room) NodeOf(identity string) (node string, err error) {
-	err = r.ask(func() error {
+	err = r.callErr(func() error {
 		m := r.roster.Get(identity)
 		switch {
 		case m == nil:
-			return r.nobody(identity)
+			return r.participantNotFound(identity)
 		case isForwarded(m.Info):
-			return status.Errorf(codes.FailedPrecondition, "participant %q is itself forwarded from another room: forward it from there", identity)
+			return status.Errorf(codes.FailedPrecondition, "participant %q is already forwarded from another room; forward it from its original room", identity)
 		}
 		node = m.Node
 		return nil
@@ -72,16 +72,16 @@ func (r *Room) NodeOf(identity string) (node string, err error) {
 	return node, err
 }
 
-// Forward lets a participant appear in another room of this node. Neither loop may call it.
+// Forward forwards a participant into another room on this node. It must not be called from either room's loop.
 func (r *Room) Forward(identity string, into *Room) error {
 	f, there := &forwarding{into: into}, false
-	err := r.ask(func() error {
+	err := r.callErr(func() error {
 		p := r.local[identity]
-		if p == nil || !p.present || p.arriving != nil {
-			return status.Errorf(codes.Unavailable, "participant %q is moving to another node; try again", identity)
+		if p == nil || !p.present || p.takeover != nil {
+			return status.Errorf(codes.Unavailable, "participant %q is migrating to another node; retry", identity)
 		}
 		if old := p.forwards[into.name]; old != nil && old.into == into {
-			_, _, over := old.now()
+			_, _, over := old.state()
 			there = !over
 		}
 		f.member, f.tracks = p.member(), p.publisher.Forwardable()
@@ -90,7 +90,7 @@ func (r *Room) Forward(identity string, into *Room) error {
 	if err != nil || there {
 		return err
 	}
-	if err := into.ask(func() error { return into.receive(f) }); err != nil {
+	if err := into.callErr(func() error { return into.addForwarded(f) }); err != nil {
 		return err
 	}
 	left := true
@@ -114,13 +114,13 @@ func (p *Participant) setForward(to string, f *forwarding) {
 	p.forwards[to] = f
 }
 
-// forwardAgain continues what another node, or the last session of the client, began.
-func (p *Participant) forwardAgain(to []string) {
+// restoreForwards restarts the forwarding that was set up by another node or by the client's previous session.
+func (p *Participant) restoreForwards(to []string) {
 	for _, name := range to {
 		p.setForward(name, nil)
 		p.room.env.Forward(p.room, p.identity, name, func() {
 			p.room.post(func() {
-				if f, known := p.forwards[name]; known && f == nil && !p.over() {
+				if f, known := p.forwards[name]; known && f == nil && !p.ended() {
 					delete(p.forwards, name)
 					p.room.announce(p)
 				}
@@ -129,10 +129,10 @@ func (p *Participant) forwardAgain(to []string) {
 	}
 }
 
-func (p *Participant) tellForwards(m *roster.Member) {
+func (p *Participant) updateForwards(m *roster.Member) {
 	for _, f := range p.forwards {
 		if f != nil {
-			f.change(func() { f.member, f.tracks = m, p.publisher.Forwardable() })
+			f.update(func() { f.member, f.tracks = m, p.publisher.Forwardable() })
 		}
 	}
 }
@@ -142,7 +142,7 @@ func (p *Participant) checkForwards() {
 		if f == nil {
 			continue
 		}
-		if _, _, over := f.now(); over {
+		if _, _, over := f.state(); over {
 			delete(p.forwards, name)
 			p.room.announce(p)
 		}
@@ -157,14 +157,14 @@ func (p *Participant) endForwards() {
 	}
 }
 
-// forwarded is a participant of another room that appears in this one. It has no client here.
+// forwarded is a participant forwarded into this room from another one. It has no client connection to this room.
 type forwarded struct {
 	localMember
 	from *forwarding
 }
 
-func (r *Room) receive(from *forwarding) error {
-	m, _, _ := from.now()
+func (r *Room) addForwarded(from *forwarding) error {
+	m, _, _ := from.state()
 	now := r.env.Now()
 	f := &forwarded{from: from, localMember: localMember{
 		room: r, joinedNS: now.UnixNano(),
@@ -172,13 +172,13 @@ func (r *Room) receive(from *forwarding) error {
 	}}
 	known := r.roster.Get(m.Info.Identity)
 	taken := known != nil && !isForwarded(known.Info)
-	if from.caller != nil { // who calls again when their node has failed has their place back
+	if from.caller != nil { // a caller who redials after a node failure can reuse the identity
 		taken = known != nil && (known.Node == r.env.Self() || r.env.Linked(known.Node))
 	}
 	switch {
 	case taken:
-		return status.Errorf(codes.AlreadyExists, "room %q has a participant %q of its own", r.name, m.Info.Identity)
-	case known != nil: // from the node that served the participant before
+		return status.Errorf(codes.AlreadyExists, "room %q already has a participant %q", r.name, m.Info.Identity)
+	case known != nil: // stale entry from the participant's previous node
 		f.joinedNS = max(f.joinedNS, known.JoinedNs+1)
 		if old := r.forwarded[m.Info.Identity]; old != nil {
 			r.endForwarded(old, livekit.DisconnectReason_CLIENT_INITIATED)
@@ -189,8 +189,8 @@ func (r *Room) receive(from *forwarding) error {
 	f.publisher = r.tracks.NewPublisher(f, nil)
 	r.forwarded[m.Info.Identity] = f
 	r.emptySince, r.visited = time.Time{}, true
-	f.follow()
-	r.log.Info("participant without a client here joined", "identity", m.Info.Identity, "sid", f.info.Sid, "phone", from.caller != nil)
+	f.sync()
+	r.log.Info("forwarded participant or phone caller joined", "identity", m.Info.Identity, "sid", f.info.Sid, "phone", from.caller != nil)
 	return nil
 }
 
@@ -198,8 +198,8 @@ func isForwarded(info *livekit.ParticipantInfo) bool {
 	return slices.Contains(info.KindDetails, livekit.ParticipantInfo_FORWARDED)
 }
 
-func (f *forwarded) follow() {
-	m, tracks, over := f.from.now()
+func (f *forwarded) sync() {
+	m, tracks, over := f.from.state()
 	if over {
 		f.room.endForwarded(f, f.from.reason())
 		return
@@ -218,7 +218,8 @@ func (f *forwarded) follow() {
 	f.room.reportMember(f.member())
 }
 
-// endForwarded ends the appearance of a participant of another room, which learns it later, or of a caller.
+// endForwarded removes a forwarded participant or a caller from the room. The source room of a forwarded participant
+// notices asynchronously.
 func (r *Room) endForwarded(f *forwarded, why livekit.DisconnectReason) {
 	identity := f.info.Identity
 	if r.forwarded[identity] != f {
@@ -226,7 +227,7 @@ func (r *Room) endForwarded(f *forwarded, why livekit.DisconnectReason) {
 	}
 	delete(r.forwarded, identity)
 	r.data.Listen(identity, nil)
-	if _, _, over := f.from.now(); !over && f.from.caller != nil {
+	if _, _, over := f.from.state(); !over && f.from.caller != nil {
 		f.from.caller.Ended(why)
 	}
 	f.from.end()
@@ -235,22 +236,22 @@ func (r *Room) endForwarded(f *forwarded, why livekit.DisconnectReason) {
 	r.noteEmpty()
 }
 
-func (f *forwarded) answer(request proto.Message) (proto.Message, error) {
+func (f *forwarded) handleRequest(request proto.Message) (proto.Message, error) {
 	if _, remove := request.(*livekit.RoomParticipantIdentity); remove {
 		f.room.endForwarded(f, livekit.DisconnectReason_PARTICIPANT_REMOVED)
 		return new(livekit.RemoveParticipantResponse), nil
 	}
 	if c := f.from.caller; c != nil {
-		return f.answerCaller(c, request)
+		return f.handleCallerRequest(c, request)
 	}
-	return nil, status.Errorf(codes.FailedPrecondition, "participant %q is forwarded from another room: call this method for that room", f.info.Identity)
+	return nil, status.Errorf(codes.FailedPrecondition, "participant %q is forwarded from another room; call this method on its original room", f.info.Identity)
 }
 
-// The rest of media.Participant: there is no client to tell anything.
+// The remaining media.Participant methods are no-ops because there is no client to notify.
 
 func (f *forwarded) Join() *signal.Join                                           { return new(signal.Join) }
 func (f *forwarded) Quirks() quirks.Quirk                                         { return 0 }
 func (f *forwarded) Tell(proto.Message)                                           {}
 func (f *forwarded) Answer(proto.Message, livekit.RequestResponse_Reason, string) {}
-func (f *forwarded) Changed()                                                     {} // follow reports all
+func (f *forwarded) Changed()                                                     {} // sync reports all changes
 func (f *forwarded) Do(func())                                                    {}

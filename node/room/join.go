@@ -18,17 +18,17 @@ import (
 )
 
 const (
-	// Clients send a ping every pingIntervalS seconds. Without an answer for pingTimeoutS they reconnect.
-	// That is how those of a node that vanished notice it, and they should be back after 6 s. A packet of
-	// a ping can be lost three times before.
+	// Clients send a ping every pingIntervalS seconds and reconnect if they get no response within pingTimeoutS. This
+	// is how they detect a node that has disappeared, so they should be reconnected within 6 s. The timeout tolerates
+	// losing a ping's packet three times.
 	pingIntervalS = 2
 	pingTimeoutS  = 4
-	// quietAfterRejoin is the time of quirks.QuietAfterRejoin, and some more for a busy page.
+	// quietAfterRejoin is the period described at quirks.QuietAfterRejoin, plus a margin for busy pages.
 	quietAfterRejoin = 2500 * time.Millisecond
 	Protocol         = 17
 )
 
-// Session is the signalling of one client: a join, or the resume of a participant.
+// Session is one client's signalling session, which either joins or resumes a participant.
 type Session struct {
 	room *Room
 	join *signal.Join
@@ -36,7 +36,7 @@ type Session struct {
 
 func (r *Room) NewSession(j *signal.Join) *Session { return &Session{room: r, join: j} }
 
-// Run runs the session until its socket ends. The participant stays, because it may resume.
+// Run runs the session until its socket closes. The participant stays in the room, because the client may resume.
 func (s *Session) Run(ctx context.Context, c signal.Conn) error {
 	r := s.room
 	if s.join.Reconnect {
@@ -47,10 +47,10 @@ func (s *Session) Run(ctx context.Context, c signal.Conn) error {
 		refuse(c, livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT)
 		return err
 	}
-	r.knowPeers(ctx)
+	r.awaitInitialSync(ctx)
 	admitted := false
 	if err := r.call(func() { admitted = r.admit(p, c) }); err != nil || !admitted {
-		action := livekit.LeaveRequest_RECONNECT // the room closed here, but another node may have it
+		action := livekit.LeaveRequest_RECONNECT // the room closed on this node, but another node may still serve it
 		if err == nil {
 			action, err = livekit.LeaveRequest_DISCONNECT, ErrFull
 		}
@@ -69,7 +69,7 @@ func (s *Session) read(ctx context.Context, p *Participant, c signal.Conn) error
 			return err
 		}
 		if first && req.GetLeave() == nil {
-			s.room.post(p.appear)
+			s.room.post(p.markPresent)
 		}
 		if done := p.handle(ctx, c, req); done {
 			return nil
@@ -77,7 +77,8 @@ func (s *Session) read(ctx context.Context, p *Participant, c signal.Conn) error
 	}
 }
 
-// connect makes a participant and its peer connections, outside the loop; resumed if it was elsewhere.
+// connect creates a participant and its peer connections, outside the loop. resumed is true if the session is being
+// taken over from another node.
 func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	p := newParticipant(r, j)
 	o := rtc.Options{
@@ -111,7 +112,7 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 		}
 	}
 	p.publisher = r.tracks.NewPublisher(p, p.pub)
-	p.subscriber = r.tracks.NewSubscriber(p, p.sub, &p.told)
+	p.subscriber = r.tracks.NewSubscriber(p, p.sub, &p.clientView)
 	p.data = r.data.NewClient(p, p.pub, p.sub)
 	return p, nil
 }
@@ -123,7 +124,8 @@ func playout(s *meshpb.RoomSettings) rtc.Playout {
 	}
 }
 
-// admit adds a participant; false if the room is full, also of metadata, or the participant was removed meanwhile.
+// admit adds a participant to the room. It returns false if the room has reached its participant or metadata limit, or
+// if the participant's token has been revoked in the meantime.
 func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	if r.env.Voided(p.claims) {
 		r.env.Refuse(guard.Token)
@@ -134,7 +136,7 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 		return false
 	}
 	if old != nil {
-		// The identity stays in the room: the others only see a new sid.
+		// Keep the identity in the roster, so that other participants only see its sid change.
 		delete(r.local, p.identity)
 		r.remove(old, livekit.DisconnectReason_DUPLICATE_IDENTITY, livekit.LeaveRequest_DISCONNECT)
 	}
@@ -147,12 +149,13 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 		r.endForwarded(f, livekit.DisconnectReason_DUPLICATE_IDENTITY)
 	}
 	if known != nil {
-		p.forwardAgain(known.Forwards)
-		// This is the later join, even if the clock of the other node is ahead.
+		p.restoreForwards(known.Forwards)
+		// Make sure this join is ordered after the previous one, even if the other node's clock is ahead.
 		p.joinedNS = max(p.joinedNS, known.JoinedNs+1)
 	}
 	p.newcomer = old == nil && known == nil
-	// The others see another sid at once. An encoder that speaks WHIP sends nothing but its tracks.
+	// Announce a replaced session immediately. Do the same for a WHIP encoder, which sends no requests after its
+	// initial tracks.
 	p.present = old != nil || known != nil || len(p.join.Tracks) > 0
 	r.enter(p, c)
 	p.Tell(r.joinResponse(p))
@@ -168,7 +171,7 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	})
 	p.subscriber.Open()
 	p.data.Update()
-	if p.claims.Session != nil && p.quirks.Has(quirks.QuietAfterRejoin) { // only its last session's token has that claim
+	if p.claims.Session != nil && p.quirks.Has(quirks.QuietAfterRejoin) { // only tokens from a previous session have this claim
 		p.quietUntil = r.env.Now().Add(quietAfterRejoin)
 		p.subscriber.Hold()
 	}
@@ -181,24 +184,24 @@ func (r *Room) enter(p *Participant, c signal.Conn) {
 	p.conn, p.session.Socket = c, true
 	p.info.State = livekit.ParticipantInfo_JOINED
 	r.local[p.identity] = p
-	if !machine(p.info) {
+	if !isAgentOrEgress(p.info) {
 		r.emptySince, r.visited = time.Time{}, true
 	}
 	p.data.Open()
 }
 
-// negotiate sends the first offer or, on a single connection, answers the one in the join request.
+// negotiate sends the first offer or, in single peer connection mode, answers the offer in the join request.
 func (p *Participant) negotiate() {
 	offer, c := p.join.Offer, p.conn
 	p.Do(func() {
 		if p.single() {
 			if offer != nil {
-				p.offered(offer, c)
+				p.handleOffer(offer, c)
 			}
 			return
 		}
 		if err := p.sub.Negotiate(); err != nil {
-			p.room.log.Warn("first offer", "identity", p.identity, "err", err)
+			p.room.log.Warn("failed to create the initial offer", "identity", p.identity, "err", err)
 		}
 	})
 }
@@ -206,7 +209,7 @@ func (p *Participant) negotiate() {
 func (r *Room) joinResponse(p *Participant) *livekit.JoinResponse {
 	info := r.serverInfo()
 	return &livekit.JoinResponse{
-		Room: r.info(), Participant: p.member().Info, OtherParticipants: r.people.Others(p.identity),
+		Room: r.info(), Participant: p.member().Info, OtherParticipants: r.participantView.Others(p.identity),
 		ServerVersion: info.Version, ServerInfo: info, ServerRegion: info.Region,
 		SubscriberPrimary: !p.single(), PingInterval: pingIntervalS, PingTimeout: pingTimeoutS,
 		IceServers: p.iceServers(), ClientConfiguration: p.configuration(),
@@ -223,7 +226,7 @@ func (r *Room) serverInfo() *livekit.ServerInfo {
 }
 
 func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
-	if p.over() {
+	if p.ended() {
 		return
 	}
 	p.session.State = session.Over
@@ -231,7 +234,7 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	if reason != livekit.DisconnectReason_CLIENT_INITIATED {
 		p.Tell(leaveRequest(reason, action))
 	}
-	p.closeSocket(signal.CloseSessionEnded, reason.String()) // clients ignore code 1000
+	p.closeSocket(signal.CloseSessionEnded, reason.String()) // clients ignore close code 1000
 	p.endForwards()
 	p.subscriber.Close()
 	p.publisher.Close()
@@ -250,11 +253,12 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	r.log.Info("participant left", "identity", p.identity, "sid", p.info.Sid, "reason", reason)
 }
 
-// lingerFor is how long a client that migrated keeps its old connections: their end would end its session.
-const lingerFor = 5 * time.Second
+// lingerDuration is how long the old peer connections of a migrated client are kept open. Closing them too early would
+// make the client end its session.
+const lingerDuration = 5 * time.Second
 
 func (r *Room) linger() {
-	late := time.NewTimer(lingerFor)
+	late := time.NewTimer(lingerDuration)
 	defer late.Stop()
 	select {
 	case <-late.C:
@@ -285,7 +289,7 @@ func leaveRequest(reason livekit.DisconnectReason, action livekit.LeaveRequest_A
 
 func (r *Room) expire() {
 	for _, p := range slices.Collect(maps.Values(r.local)) {
-		p.arrive()
+		p.finishTakeover()
 		unanswered := uint32(0)
 		if !p.single() {
 			unanswered = p.sub.Waiting()

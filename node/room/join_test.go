@@ -7,13 +7,13 @@ import (
 	"maille/proto/livekit"
 )
 
-// BenchmarkJoin is what one of 800 people who join a room costs its node until the last
-// one is in and everybody knows everybody, apart from what their connections cost.
+// BenchmarkJoin measures the node's cost per participant when 800 participants join a room, until all of them have been
+// announced to each other. It excludes the cost of their connections.
 func BenchmarkJoin(b *testing.B) {
-	const people = 800
+	const participants = 800
 	for range b.N {
 		s := newTestRoom(b)
-		sockets := make([]*clientSocket, people)
+		sockets := make([]*clientSocket, participants)
 		for i := range sockets {
 			sockets[i] = s.join(fmt.Sprint("p", i))
 		}
@@ -25,6 +25,6 @@ func BenchmarkJoin(b *testing.B) {
 				p.connectionState(livekit.SignalTarget_SUBSCRIBER, 2, nil)
 			}
 		})
-		b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N)/people/1000, "ms/person")
+		b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N)/participants/1000, "ms/person")
 	}
 }

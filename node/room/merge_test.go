@@ -9,8 +9,8 @@ import (
 	roompb "maille/proto/room"
 )
 
-// A provisional room joins the instance of another node, and then the one that Raft recorded. Its
-// participant stays and gets the new sid, also in its token.
+// A provisional room merges into another node's instance, and then into the instance recorded by Raft. Its participant
+// stays connected and receives the new room sid and a new token.
 func TestProvisionalRoomMerges(t *testing.T) {
 	s := newTestRoomFor(t, &meshpb.Room{Name: "standup", Sid: "RM_5", Settings: new(meshpb.RoomSettings)})
 	ann := s.join("ann")
@@ -28,7 +28,7 @@ func TestProvisionalRoomMerges(t *testing.T) {
 			s.room.exchange.Receive("lyon", &roompb.RoomMessage{RoomSid: sid, Epoch: epoch, Body: &roompb.RoomMessage_Want{Want: new(roompb.SnapshotRequest)}})
 		})
 	}
-	hello("RM_7", 0) // comes to this one
+	hello("RM_7", 0) // the other instance merges into this one
 	if s.room.Sid() != "RM_5" {
 		t.Errorf("joined %s", s.room.Sid())
 	}
@@ -46,8 +46,8 @@ func TestProvisionalRoomMerges(t *testing.T) {
 	}
 }
 
-// Of two different instances that meet, at most one joins the other, so that both end in the same.
-func TestInstancesAgreeWhichRemains(t *testing.T) {
+// When two different instances meet, at most one of them merges into the other, so that they end up as the same instance.
+func TestInstanceOrderIsAntisymmetric(t *testing.T) {
 	all := []exchange.Instance{{Sid: "a"}, {Sid: "b"}, {Sid: "a", Epoch: 1}, {Sid: "c", Epoch: 2}}
 	for _, x := range all {
 		for _, y := range all {

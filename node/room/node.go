@@ -20,13 +20,13 @@ import (
 	"maille/relay/track"
 )
 
-// The node calls the functions of this file from any goroutine.
+// The node may call the functions in this file from any goroutine.
 
-// Report is what placement learns of the room on this node.
+// Report returns the state of the room on this node, for the placement service.
 func (r *Room) Report() *meshpb.RoomReport {
 	out := &meshpb.RoomReport{Room: r.name, Epoch: r.Epoch()}
 	_ = r.call(func() {
-		out.Participants, out.Machines = uint32(len(r.local)+len(r.forwarded)), uint32(r.machines())
+		out.Participants, out.Machines = uint32(len(r.local)+len(r.forwarded)), uint32(r.countAgentsAndEgress())
 		out.Visited, out.Recorded = r.visited, len(r.recorders) > 0
 		if !r.emptySince.IsZero() {
 			out.EmptyForMs = r.env.Now().Sub(r.emptySince).Milliseconds()
@@ -35,8 +35,8 @@ func (r *Room) Report() *meshpb.RoomReport {
 	return out
 }
 
-// Seat returns the linked node that has a participant, for a client that resumes a session, "" for any
-// sid. moving is true if this node sent the participant away.
+// Seat returns the reachable node that hosts the participant whose session a client wants to resume. An empty sid
+// matches any session. moving is true if this node has asked the participant to migrate.
 func (r *Room) Seat(identity, sid string) (node string, moving bool) {
 	_ = r.call(func() {
 		if p := r.local[identity]; p != nil {
@@ -51,7 +51,7 @@ func (r *Room) Seat(identity, sid string) (node string, moving bool) {
 	return node, moving
 }
 
-// Knows reports whether the roster has a session, even if its node has failed.
+// Knows reports whether the roster contains the given session, even if the session's node has failed.
 func (r *Room) Knows(identity, sid string) (known bool) {
 	_ = r.call(func() {
 		m := r.roster.Get(identity)
@@ -65,16 +65,16 @@ func (r *Room) Record() (record *meshpb.Room) {
 	return record
 }
 
-// MoveSome asks up to most clients to continue elsewhere, and each once in a round. Publishers are first: whoever
-// moved at the same time as one that they watch would miss it for twice as long.
-func (r *Room) MoveSome(most int, round int64) (asked int) {
+// MoveSome asks up to limit clients to migrate to another node. Each client is asked at most once per round. Publishers
+// go first, because a subscriber that migrated at the same time as its publisher would lose media for twice as long.
+func (r *Room) MoveSome(limit int, round int64) (asked int) {
 	_ = r.call(func() {
-		waiting := slices.DeleteFunc(slices.Collect(maps.Values(r.local)), func(p *Participant) bool { return p.asked == round || p.session.State != session.Present })
+		waiting := slices.DeleteFunc(slices.Collect(maps.Values(r.local)), func(p *Participant) bool { return p.moveRound == round || p.session.State != session.Present })
 		slices.SortFunc(waiting, func(a, b *Participant) int {
 			return cmp.Or(-cmp.Compare(min(len(a.publisher.Sids()), 1), min(len(b.publisher.Sids()), 1)), cmp.Compare(a.joinedNS, b.joinedNS))
 		})
-		for _, p := range waiting[:min(most, len(waiting))] {
-			p.asked = round
+		for _, p := range waiting[:min(limit, len(waiting))] {
+			p.moveRound = round
 			r.migrate(p)
 			asked++
 		}
@@ -88,13 +88,14 @@ func (r *Room) Serve(node string, id relay.TrackID) (*track.Track, error) {
 
 func (r *Room) DataDrops() map[string]uint64 { return r.data.Drops() }
 
-// Held is what a room has on this node. The caller reads the counters outside the room's loop.
+// Held is a snapshot of a room's tracks and connections on this node. The caller reads their counters outside the
+// room's loop.
 type Held struct {
 	Participants int
 	Published    []media.Published
 	Relayed      []*track.Track
 	Subscribed   []media.Subscribed
-	Clients      []*rtc.Peer // the clients' connections, which carry their data
+	Clients      []*rtc.Peer // peer connections that carry the clients' data channels
 }
 
 func (r *Room) Held() (h Held) {
@@ -142,7 +143,7 @@ func (r *Room) Receive(node string, msg []byte) {
 	}
 }
 
-// ReceiveLossy takes a message from the lossy channel. It drops the message if the inbox is full.
+// ReceiveLossy handles a message from the lossy channel. It drops the message if the inbox is full.
 func (r *Room) ReceiveLossy(node string, msg []byte) {
 	m := r.decode(node, msg)
 	switch {
@@ -165,7 +166,7 @@ func (r *Room) ReceiveLossy(node string, msg []byte) {
 func (r *Room) decode(node string, msg []byte) *roompb.RoomMessage {
 	m := new(roompb.RoomMessage)
 	if err := proto.Unmarshal(msg, m); err != nil {
-		r.log.Warn("bad room message", "peer", node, "err", err)
+		r.log.Warn("malformed room message", "peer", node, "err", err)
 		return nil
 	}
 	return m
@@ -176,7 +177,7 @@ type peers struct{ *Room }
 
 func (r peers) Members() (out []*roompb.Member) {
 	for _, p := range r.local {
-		if p.arriving == nil { // otherwise the node from which it migrates still reports it
+		if p.takeover == nil { // during a takeover, the previous node still reports it
 			out = append(out, p.member().Member)
 		}
 	}
@@ -191,9 +192,9 @@ func (r peers) Members() (out []*roompb.Member) {
 
 func (r peers) Changed(node string, changes []roster.Change) {
 	r.apply(changes)
-	r.yield(changes)
-	// If the other node took over a session of this one, its clients know the versions of that
-	// node. The next version here has to be above them.
+	r.evictLateJoiners(changes)
+	// If the other node had taken over one of this node's sessions, clients have seen that node's version numbers. The
+	// next version announced here must be higher.
 	for id, p := range r.local {
 		if m := r.roster.Claim(node, id); m != nil && m.Info.Sid == p.info.Sid && m.Version >= p.version {
 			p.version = m.Version
@@ -210,9 +211,10 @@ func (r peers) Forget(node string) {
 	r.qualities.Forget(node)
 }
 
-// Merged tells clients the room's new sid, also in tokens: a client resumes only in that instance.
+// Merged sends clients the room's new sid and refreshes their tokens, because a token can only resume a session in the
+// room instance that it names.
 func (r peers) Merged() {
-	r.tellRoom(true)
+	r.sendRoomUpdate(true)
 	for _, p := range r.local {
 		p.refreshToken()
 	}
@@ -237,10 +239,11 @@ func (r peers) Message(node string, m *roompb.RoomMessage) {
 	}
 }
 
-// Participants lists who is in the room; read-only. It fails while a node has not told who is there.
+// Participants returns the room's participants, which must not be modified. It fails if a node has not reported its
+// participants yet.
 func (r *Room) Participants() (out []*livekit.ParticipantInfo, err error) {
-	err = r.ask(func() error {
-		if silent := r.exchange.Silent(); len(silent) > 0 && r.env.Now().Sub(r.opened) < peersWithin {
+	err = r.callErr(func() error {
+		if silent := r.exchange.Silent(); len(silent) > 0 && r.env.Now().Sub(r.opened) < peerSyncTimeout {
 			return &IncompleteError{Room: r.name, Nodes: silent}
 		}
 		for _, m := range r.roster.Members() {
@@ -251,21 +254,22 @@ func (r *Room) Participants() (out []*livekit.ParticipantInfo, err error) {
 	return out, err
 }
 
-// machine reports whether a participant serves the others. A room with only machines is empty.
-func machine(info *livekit.ParticipantInfo) bool {
+// isAgentOrEgress reports whether a participant is an agent or a recorder. A room that contains only such participants
+// counts as empty.
+func isAgentOrEgress(info *livekit.ParticipantInfo) bool {
 	return info.Kind == livekit.ParticipantInfo_AGENT || info.Kind == livekit.ParticipantInfo_EGRESS
 }
 
-// noteEmpty notes when only machines are left here.
+// noteEmpty records the time at which only agents and recorders remain on this node.
 func (r *Room) noteEmpty() {
-	if r.emptySince.IsZero() && len(r.local) == r.machines() && len(r.forwarded) == 0 {
+	if r.emptySince.IsZero() && len(r.local) == r.countAgentsAndEgress() && len(r.forwarded) == 0 {
 		r.emptySince = r.env.Now()
 	}
 }
 
-func (r *Room) machines() (n int) {
+func (r *Room) countAgentsAndEgress() (n int) {
 	for _, p := range r.local {
-		if machine(p.info) {
+		if isAgentOrEgress(p.info) {
 			n++
 		}
 	}

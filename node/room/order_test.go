@@ -10,8 +10,8 @@ import (
 	roompb "maille/proto/room"
 )
 
-// What is asked of a participant is done by its node, whichever node was asked.
-func TestOrdersReachTheNodeOfAParticipant(t *testing.T) {
+// An API request about a participant is executed by the participant's node, whichever node received it.
+func TestOrdersReachParticipantNode(t *testing.T) {
 	l := newTestCluster(t, testEngine(t))
 	defer l.close()
 	for _, asked := range []string{"lyon", "brest"} {
@@ -35,7 +35,7 @@ func TestOrdersReachTheNodeOfAParticipant(t *testing.T) {
 			l.settle()
 		}
 		if remove() {
-			t.Errorf("%s: someone who is not there was found", asked)
+			t.Errorf("%s: found a participant who has not joined", asked)
 		}
 		ann := l.enter("lyon", "ann", nil)
 		sid := "TR_" + asked
@@ -43,7 +43,7 @@ func TestOrdersReachTheNodeOfAParticipant(t *testing.T) {
 		l.settle()
 
 		call("MutePublishedTrack", &livekit.MuteRoomTrackRequest{Room: "standup", Identity: "ann", TrackSid: sid, Muted: true})
-		// livekit-client unmutes a track again of which it first hears in an update of itself that it is muted.
+		// livekit-client unmutes a track if it first learns of the mute from its own participant update.
 		ann.await(t, asked+": mute", func(m *livekit.SignalResponse) bool {
 			for _, p := range m.GetUpdate().GetParticipants() {
 				if len(p.Tracks) > 0 && p.Tracks[0].Muted {
@@ -70,7 +70,7 @@ func TestOrdersReachTheNodeOfAParticipant(t *testing.T) {
 		call("UpdateSubscriptions", &livekit.UpdateSubscriptionsRequest{
 			Identity: "ann", TrackSids: []string{"TR_a"}, ParticipantTracks: []*livekit.ParticipantTracks{{TrackSids: []string{"TR_b"}}}, Subscribe: true,
 		})
-		l.network.pass(5 * time.Second) // then it is clear that nobody publishes these
+		l.network.advance(5 * time.Second) // long enough for the tracks to be reported as missing
 		_ = l.rooms["lyon"].call(l.rooms["lyon"].local["ann"].subscriber.Check)
 		for _, sid := range []string{"TR_a", "TR_b"} {
 			ann.await(t, asked+": "+sid, func(m *livekit.SignalResponse) bool { return m.GetSubscriptionResponse().GetTrackSid() == sid })
@@ -86,8 +86,8 @@ func TestOrdersReachTheNodeOfAParticipant(t *testing.T) {
 	}
 }
 
-// livekit-client unmutes a track if an update of itself says that it is muted before it has carried out the
-// request to mute it.
+// livekit-client unmutes a track if its own participant update shows the track as muted before it has processed the
+// mute request.
 func TestClientDoesNotRevertMute(t *testing.T) {
 	l := newTestCluster(t, testEngine(t))
 	defer l.close()
@@ -101,7 +101,7 @@ func TestClientDoesNotRevertMute(t *testing.T) {
 		do    func()
 		muted bool
 	}{
-		{"back end", func() { _, _ = ann.muteTrack(&livekit.MuteRoomTrackRequest{TrackSid: "TR_a", Muted: true}) }, true},
+		{"backend", func() { _, _ = ann.muteTrack(&livekit.MuteRoomTrackRequest{TrackSid: "TR_a", Muted: true}) }, true},
 		{"update", func() { ann.request(muteRequest("TR_a", false)) }, true},
 		{"request", func() { ann.request(muteRequest("TR_a", true)) }, true},
 		{"ann", func() { ann.request(muteRequest("TR_a", false)) }, false},
@@ -111,10 +111,10 @@ func TestClientDoesNotRevertMute(t *testing.T) {
 			t.Fatalf("%s: muted is %v, want %v (%v)", step.who, muted, step.muted, err)
 		}
 	}
-	// SDKs that do not confirm a mute can unmute a little later.
+	// SDKs that do not confirm a mute can still unmute after a short delay.
 	var muted bool
 	_ = lyon.call(func() { _, _ = ann.muteTrack(&livekit.MuteRoomTrackRequest{TrackSid: "TR_a", Muted: true}) })
-	l.network.pass(5 * time.Second)
+	l.network.advance(5 * time.Second)
 	_ = lyon.call(func() { ann.request(muteRequest("TR_a", false)); muted = ann.member().Info.Tracks[0].Muted })
 	if muted {
 		t.Error("ann cannot unmute")

@@ -27,22 +27,23 @@ import (
 	"maille/relay/leaky"
 )
 
-// nodeAttribute has the node of a participant, if the configuration asks for it. See livekit.NodeOf for the usual way.
+// nodeAttribute is the participant attribute that holds the node name, if enabled in the configuration. See
+// livekit.NodeOf for the usual way to find a participant's node.
 const nodeAttribute = "maille.node"
 
 func (r *Room) setNodeAttribute(attributes map[string]string) {
-	delete(attributes, nodeAttribute) // of another node
+	delete(attributes, nodeAttribute) // may have been set by another node
 	if r.env.NodeAttribute() {
 		attributes[nodeAttribute] = r.env.Self()
 	}
 }
 
-// localMember is what this node reports of a client, or of a participant of another room.
+// localMember is a roster entry that this node reports, for either a client or a forwarded participant.
 type localMember struct {
 	room      *Room
-	info      *livekit.ParticipantInfo // without its tracks
-	version   uint64                   // of the last report to the others
-	joinedNS  int64                    // decides who has the identity, see roster.Member
+	info      *livekit.ParticipantInfo // excluding tracks
+	version   uint64                   // version last reported to other nodes
+	joinedNS  int64                    // resolves identity conflicts; see roster.Member
 	publisher *media.Publisher
 }
 
@@ -61,8 +62,8 @@ func (l *localMember) member() *roster.Member {
 	return m
 }
 
-// Participant is a client of this node. It belongs to the loop, except the connections, which never
-// change.
+// Participant is a client connected to this node. It is owned by the room's loop, except for the peer connection
+// fields, which never change.
 type Participant struct {
 	localMember
 	identity string
@@ -70,33 +71,35 @@ type Participant struct {
 	claims   *auth.Claims
 	quirks   quirks.Quirk
 
-	pub, sub *rtc.Peer   // the same for a client with a single connection
-	work     *rtc.Calls  // slow calls of its connections, for which the room's loop does not wait
+	pub, sub *rtc.Peer   // identical in single peer connection mode
+	work     *rtc.Calls  // runs slow peer connection calls off the room's loop
 	conn     signal.Conn // nil while the client has no socket
 
-	session  session.Session
-	arriving *arrival               // while it is taken over from another node
-	asked    int64                  // the last round of MoveSome that asked it
-	forwards map[string]*forwarding // to other rooms, by their names; nil while one is not open yet
-	// present is true once the others may know of the client, see appear.
+	session   session.Session
+	takeover  *takeoverState         // non-nil during a takeover from another node
+	moveRound int64                  // last MoveSome round that asked it to migrate
+	forwards  map[string]*forwarding // by destination room; nil until that room is open
+	// present is true once the client may be announced to other participants; see markPresent.
 	present bool
-	// newcomer is true for a client whose identity was not in the room; appeared is when the others heard of it.
-	newcomer bool
-	appeared time.Time
+	// newcomer is true if the client's identity was not already in the room. announcedAt is when a newcomer was first
+	// announced.
+	newcomer    bool
+	announcedAt time.Time
 
 	subscriber *media.Subscriber
 	data       *data.Client
-	told       view.Client
+	clientView view.Client
 
-	described   *rate.Limiter // bytes of SDP
-	reported    leaky.Bucket  // bytes of what the others are told
-	changed     bool          // a change waits for that limit
-	tokenTracks []string      // tracks that its newest token names
-	tokenCodecs []byte        // and their codecs
-	// protocol is UDP unless the client asked to test another one.
+	sdpLimiter    *rate.Limiter // limits SDP bytes
+	updateLimiter leaky.Bucket  // limits bytes of participant updates
+	updatePending bool          // an update is delayed by updateLimiter
+	tokenTracks   []string      // track sids in the latest token
+	tokenCodecs   []byte        // track codecs in the latest token
+	// protocol is UDP unless the client asked to simulate a switch to another protocol.
 	protocol  livekit.CandidateProtocol
 	loudUntil time.Time // end of a simulated speaker update
-	// quietUntil is when a client with quirks.QuietAfterRejoin hears of changes; zero for at once.
+	// quietUntil is the time until which updates are withheld from a client with quirks.QuietAfterRejoin. It is zero if
+	// updates are sent immediately.
 	quietUntil time.Time
 	interrupt  interruption
 }
@@ -106,7 +109,7 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 	p := &Participant{
 		localMember: localMember{room: r, joinedNS: now.UnixNano()}, identity: j.Identity, join: j, claims: j.Claims.Clone(), quirks: quirks.Of(j.Client, j.SinglePC),
 		session: session.Session{Began: now},
-		work:    rtc.NewCalls(), described: rate.NewLimiter(describeRate, describeBurst),
+		work:    rtc.NewCalls(), sdpLimiter: rate.NewLimiter(describeRate, describeBurst),
 	}
 	attributes := map[string]string{}
 	maps.Copy(attributes, j.Claims.Attributes)
@@ -122,7 +125,7 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 	return p
 }
 
-func (p *Participant) over() bool   { return p.session.State == session.Over }
+func (p *Participant) ended() bool  { return p.session.State == session.Over }
 func (p *Participant) single() bool { return p.pub == p.sub }
 
 // Info, Join, Quirks, Do, Tell, Answer and Changed implement media.Participant.
@@ -136,7 +139,7 @@ func (p *Participant) write(m *livekit.SignalResponse) {
 		return
 	}
 	if err := p.conn.Write(m); err != nil {
-		p.room.log.Debug("signal write", "identity", p.identity, "err", err)
+		p.room.log.Debug("failed to write signalling message", "identity", p.identity, "err", err)
 	}
 }
 
@@ -157,58 +160,59 @@ func (p *Participant) Answer(request proto.Message, result livekit.RequestRespon
 	p.Tell(a)
 }
 
-// A change of a participant goes to everyone in the room, with all of its description. So the
-// changes of one client are limited in bytes. Clients change a few times a minute. When one exceeds
-// the limit, the others get its newest description a little later.
+// Every participant update is broadcast to the whole room with the full participant info, so each client's updates are
+// rate-limited by size. Normal clients update a few times a minute. When a client exceeds the limit, its latest state
+// is broadcast after a short delay.
 const (
-	changeRate  = 32 << 10 // per second
+	changeRate  = 32 << 10 // bytes per second
 	changeBurst = 256 << 10
-	// changeLeast is what a small change counts: each one makes the loop check all subscriptions.
-	changeLeast = 2 << 10
+	// minChangeCost is the minimum charge for an update, because even a small one makes the loop check all
+	// subscriptions.
+	minChangeCost = 2 << 10
 )
 
 func (p *Participant) Changed() {
-	if p.over() {
+	if p.ended() {
 		return
 	}
 	m := p.member()
-	now, size := p.room.env.Now().UnixNano(), float64(max(proto.Size(m.Info)+proto.Size(m.Permission), changeLeast))
-	if p.reported.Level(now, changeRate) == 0 {
-		p.reported.Add(size, now, changeRate) // the first after a pause passes, whatever its size
-	} else if !p.reported.Take(size, now, changeRate, changeBurst) {
-		p.changed = true
+	now, size := p.room.env.Now().UnixNano(), float64(max(proto.Size(m.Info)+proto.Size(m.Permission), minChangeCost))
+	if p.updateLimiter.Level(now, changeRate) == 0 {
+		p.updateLimiter.Add(size, now, changeRate) // the first update after a pause is allowed regardless of size
+	} else if !p.updateLimiter.Take(size, now, changeRate, changeBurst) {
+		p.updatePending = true
 		p.room.env.Refuse(guard.Update)
 		return
 	}
-	p.changed = false
+	p.updatePending = false
 	p.room.announce(p)
 }
 
-// appear tells the others of a client with its first request: it could be a page that was closed as it
-// loaded.
-func (p *Participant) appear() {
-	if !p.present && !p.over() {
+// markPresent announces a client when its first request arrives. Until then, the client might be a page that was closed
+// while loading.
+func (p *Participant) markPresent() {
+	if !p.present && !p.ended() {
 		p.present = true
 		p.room.announce(p)
 	}
 }
 
-// announce reports a change to the other nodes, the clients and the parts of the room. A client that only
-// listens may send no request; it is reported when it is active.
+// announce reports a participant change to the other nodes, to clients and to the room's components. A receive-only
+// client may never send a request, so it is announced once it becomes active.
 func (r *Room) announce(p *Participant) {
 	if p.present = p.present || p.session.Active; !p.present {
 		return
 	}
-	if p.arriving != nil {
-		p.arrive() // announces it when its tracks are here
+	if p.takeover != nil {
+		p.finishTakeover() // announces the participant once its tracks have arrived
 		return
 	}
-	if !r.keepsPlace(p) {
+	if !r.confirmJoin(p) {
 		return
 	}
 	p.nextVersion()
 	now := p.member()
-	p.tellForwards(now)
+	p.updateForwards(now)
 	r.reportMember(now)
 }
 
@@ -218,7 +222,7 @@ func (p *Participant) member() *roster.Member {
 	return m
 }
 
-// reportMember tells the roster and the other nodes of a participant of this one, reportGone that it left.
+// reportMember reports a local participant to the roster and the other nodes. reportGone reports that one has left.
 func (r *Room) reportMember(m *roster.Member) {
 	r.apply(r.exchange.Report(&roompb.Roster{Members: []*roompb.Member{m.Member}}))
 }
@@ -227,7 +231,7 @@ func (r *Room) reportGone(identity string, why livekit.DisconnectReason) {
 	r.apply(r.exchange.Report(&roompb.Roster{Gone: []string{identity}, GoneReasons: []int32{int32(why)}}))
 }
 
-// Current returns the claims for a new token: those of the join, with all later changes.
+// Current returns the claims for a new token: the claims from the join, with all later changes applied.
 func (p *Participant) Current() *auth.Claims {
 	c := p.claims.Clone()
 	c.Name, c.Metadata = p.info.Name, p.info.Metadata
@@ -238,16 +242,16 @@ func (p *Participant) Current() *auth.Claims {
 	return c
 }
 
-// sessionTracks returns Tracks and Codecs of auth.Session. A client that is being taken over keeps those
-// that it came with until it has sent its own state, so that it can still resume on a third node.
+// sessionTracks returns the Tracks and Codecs fields for auth.Session. During a takeover, the client keeps the values
+// it arrived with until it has sent its own state, so that it can still resume on a third node.
 func (p *Participant) sessionTracks() (sids []string, codecs []byte) {
-	if a := p.arriving; a != nil && !a.synced {
+	if a := p.takeover; a != nil && !a.synced {
 		return slices.Sorted(maps.Keys(a.tracks)), a.codecs
 	}
 	return p.publisher.Sids(), p.publisher.SessionCodecs()
 }
 
-// tokenOutdated reports whether the client's tracks have changed since its newest token.
+// tokenOutdated reports whether the client's tracks have changed since its latest token was issued.
 func (p *Participant) tokenOutdated() bool {
 	sids, codecs := p.sessionTracks()
 	return !slices.Equal(sids, p.tokenTracks) || !bytes.Equal(codecs, p.tokenCodecs)

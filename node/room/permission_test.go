@@ -11,14 +11,14 @@ import (
 	roompb "maille/proto/room"
 )
 
-// A node gets a restricted track only for someone there who may have it.
-func TestOriginRefusesANodeOfTheUninvited(t *testing.T) {
+// A restricted track is served to another node only if a participant on that node may subscribe to it.
+func TestRestrictedTrackNeedsPermittedSubscriber(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
 	sidAt(t, d)
 	s.publish("ann", &livekit.TrackInfo{Sid: "TR_1", Type: livekit.TrackType_AUDIO, MimeType: "audio/opus"})
 	eve := &livekit.ParticipantInfo{Identity: "eve", Sid: "PA_eve", Permission: &livekit.ParticipantPermission{CanSubscribe: true}}
-	said, err := proto.Marshal(&roompb.RoomMessage{RoomSid: "RM_1", Epoch: 1, Body: &roompb.RoomMessage_Snapshot{
+	snapshot, err := proto.Marshal(&roompb.RoomMessage{RoomSid: "RM_1", Epoch: 1, Body: &roompb.RoomMessage_Snapshot{
 		Snapshot: &roompb.Roster{Version: 1, Members: []*roompb.Member{{Info: eve, Version: 1, JoinedNs: 1}}},
 	}})
 	if err != nil {
@@ -27,20 +27,20 @@ func TestOriginRefusesANodeOfTheUninvited(t *testing.T) {
 	if _, err := s.room.Serve("lyon", "TR_1"); !errors.Is(err, media.ErrNotServing) {
 		t.Errorf("served to a node that does not serve the room: %v", err)
 	}
-	s.room.Receive("lyon", said)
-	_ = s.room.call(func() {}) // what was received is done
+	s.room.Receive("lyon", snapshot)
+	_ = s.room.call(func() {}) // wait until the message has been processed
 	permit := func(p *livekit.SubscriptionPermission) {
 		_ = s.room.call(func() { s.room.local["ann"].publisher.Permit(p) })
 	}
 	if _, err := s.room.Serve("lyon", "TR_1"); err != nil {
-		t.Fatalf("open to all, yet refused: %v", err)
+		t.Fatalf("unrestricted track was refused: %v", err)
 	}
 	permit(&livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{{ParticipantIdentity: "bob", AllTracks: true}}})
 	if _, err := s.room.Serve("lyon", "TR_1"); !errors.Is(err, media.ErrNotFromHere) {
-		t.Errorf("served to a node where nobody may have it: %v", err)
+		t.Errorf("served to a node without a permitted subscriber: %v", err)
 	}
 	permit(&livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{{ParticipantSid: "PA_eve", TrackSids: []string{"TR_1"}}}})
 	if _, err := s.room.Serve("lyon", "TR_1"); err != nil {
-		t.Errorf("refused although eve may have it: %v", err)
+		t.Errorf("refused although eve is permitted to subscribe: %v", err)
 	}
 }

@@ -8,8 +8,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// A page that reconnected fully would not show participants and tracks of which it hears early.
-func TestRejoinedPageHearsOfNewcomersLater(t *testing.T) {
+// After a full reconnect, a web client does not display participants and tracks that are announced too soon, so their
+// updates are delayed.
+func TestUpdatesAreDelayedAfterWebRejoin(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		change func(*signal.Join)
@@ -39,17 +40,17 @@ func TestRejoinedPageHearsOfNewcomersLater(t *testing.T) {
 				})
 				return n
 			}
-			told := func() bool { return ann.count(isUpdateOf("bob", livekit.ParticipantInfo_JOINED)) > 0 }
+			notified := func() bool { return ann.count(isUpdateOf("bob", livekit.ParticipantInfo_JOINED)) > 0 }
 			want := 2
 			if tt.quiet {
 				want = 1
 			}
-			if n := subscribed(); n != want || told() == tt.quiet {
-				t.Errorf("at first it receives %d tracks, want %d, and was told of bob: %v", n, want, told())
+			if n := subscribed(); n != want || notified() == tt.quiet {
+				t.Errorf("at first it receives %d tracks, want %d, and was told of bob: %v", n, want, notified())
 			}
-			s.pass(quietAfterRejoin)
-			if n := subscribed(); n != 2 || !told() {
-				t.Errorf("later it receives %d tracks, want 2, and was told of bob: %v", n, told())
+			s.advance(quietAfterRejoin)
+			if n := subscribed(); n != 2 || !notified() {
+				t.Errorf("later it receives %d tracks, want 2, and was told of bob: %v", n, notified())
 			}
 		})
 	}

@@ -14,28 +14,29 @@ import (
 	roompb "maille/proto/room"
 )
 
-// Limits for the SDP of one client in bytes. 128 kB, an offer of 30 videos, take a core 2 ms (BenchmarkAnswer
-// of package rtc). Above the limit the client's requests wait.
+// Rate limits for one client's SDP, in bytes. An offer with 30 video tracks is 128 kB and takes 2 ms of CPU time (see
+// BenchmarkAnswer in package rtc). A client that exceeds the limit has its requests delayed.
 const (
-	describeRate  = 128 << 10 // per second
+	describeRate  = 128 << 10 // bytes per second
 	describeBurst = 1 << 20
-	describeLeast = 8 << 10 // what a small description counts
+	minSDPCost    = 8 << 10 // minimum charge for one SDP
 )
 
-// maxWaiting calls of a client's connections delay its requests. Joining takes a few per track.
+// maxWaiting is the number of queued peer connection calls at which a client's requests are delayed. Joining takes a
+// few calls per track.
 const maxWaiting = 64
 
-// pace waits until the client may send an SDP; false if its socket ended.
+// pace blocks until the rate limit allows the client's SDP. It returns false if the socket has closed.
 func (p *Participant) pace(ctx context.Context, sdp string) bool {
-	n := min(max(len(sdp), describeLeast), describeBurst)
-	if p.described.AllowN(p.room.env.Now(), n) {
+	n := min(max(len(sdp), minSDPCost), describeBurst)
+	if p.sdpLimiter.AllowN(p.room.env.Now(), n) {
 		return true
 	}
 	p.room.env.Refuse(guard.Backlog)
-	return p.described.WaitN(ctx, n) == nil
+	return p.sdpLimiter.WaitN(ctx, n) == nil
 }
 
-// handle blocks while too many requests wait, so that the socket is not read.
+// handle processes one request. It blocks while too many calls are queued, which applies backpressure to the socket.
 func (p *Participant) handle(ctx context.Context, c signal.Conn, req *livekit.SignalRequest) (done bool) {
 	r := p.room
 	if !complete(req) {
@@ -48,7 +49,7 @@ func (p *Participant) handle(ctx context.Context, c signal.Conn, req *livekit.Si
 	switch m := req.Message.(type) {
 	case *livekit.SignalRequest_Offer:
 		if p.pace(ctx, m.Offer.GetSdp()) { // otherwise the next read returns the error
-			p.Do(func() { p.offered(m.Offer, c) })
+			p.Do(func() { p.handleOffer(m.Offer, c) })
 		}
 	case *livekit.SignalRequest_Answer:
 		if p.pace(ctx, m.Answer.GetSdp()) {
@@ -65,8 +66,8 @@ func (p *Participant) handle(ctx context.Context, c signal.Conn, req *livekit.Si
 		}
 		p.Do(func() {
 			if err := peer.AddCandidate(m.Trickle.GetCandidateInit()); err != nil {
-				r.log.Debug("candidate refused", "identity", p.identity, "err", err)
-				r.post(func() { p.Answer(m.Trickle, livekit.RequestResponse_INVALID_REQUEST, "the candidate was refused") })
+				r.log.Debug("ICE candidate rejected", "identity", p.identity, "err", err)
+				r.post(func() { p.Answer(m.Trickle, livekit.RequestResponse_INVALID_REQUEST, "the ICE candidate was rejected") })
 			}
 		})
 	case *livekit.SignalRequest_Leave:
@@ -80,16 +81,16 @@ func (p *Participant) handle(ctx context.Context, c signal.Conn, req *livekit.Si
 	return false
 }
 
-// complete reports whether a request has its message. Requests from the wire always do.
+// complete reports whether a request's message field is set. This is always true for requests decoded from the wire.
 func complete(req *livekit.SignalRequest) bool {
 	m := req.ProtoReflect()
 	field := m.WhichOneof(m.Descriptor().Oneofs().ByName("message"))
 	return field != nil && (field.Message() == nil || m.Get(field).Message().IsValid())
 }
 
-// request handles a request in the room's loop.
+// request handles a request on the room's loop.
 func (p *Participant) request(req *livekit.SignalRequest) {
-	if p.over() {
+	if p.ended() {
 		return
 	}
 	switch m := req.Message.(type) {
@@ -107,7 +108,7 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 	case *livekit.SignalRequest_SubscriptionPermission:
 		p.publisher.Permit(m.SubscriptionPermission)
 	case *livekit.SignalRequest_SyncState:
-		p.synced(m.SyncState)
+		p.handleSyncState(m.SyncState)
 	case *livekit.SignalRequest_UpdateMetadata:
 		p.updateMetadata(m.UpdateMetadata)
 	case *livekit.SignalRequest_UpdateAudioTrack:
@@ -144,14 +145,15 @@ func (p *Participant) updateMetadata(u *livekit.UpdateParticipantMetadata) {
 	p.refreshToken()
 }
 
-// Every client gets the names and metadata of all participants. One may have signal.MaxMetadata, but what is longer
-// than shortDescription only while a join response can hold all of them. Both are in bytes.
+// Every client receives the names and metadata of all participants. A participant may use up to signal.MaxMetadata, but
+// may only exceed shortDescription if the total for the room stays within maxDescriptions, so that it fits in a join
+// response. Both constants are in bytes.
 const (
 	shortDescription = 64 << 10
 	maxDescriptions  = 2 << 20
 )
 
-// spaceFor reports whether the room has space for the name and the metadata of a participant.
+// spaceFor reports whether a participant's name and metadata fit within the room's limits.
 func (r *Room) spaceFor(identity, name, metadata string) bool {
 	size := len(name) + len(metadata)
 	if size <= shortDescription {
@@ -170,8 +172,8 @@ func (p *Participant) describe(name, metadata string, changes map[string]string)
 	return p.room.describe(p.info, name, metadata, changes)
 }
 
-// describe changes what is not empty; "" deletes an attribute. If the result is too long it changes
-// nothing.
+// describe updates the name, metadata and attributes. An empty name or metadata is left unchanged, and an empty
+// attribute value deletes the attribute. If the result would be too large, it changes nothing and returns false.
 func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, changes map[string]string) bool {
 	attributes := maps.Clone(info.Attributes)
 	if attributes == nil {
@@ -185,7 +187,7 @@ func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, ch
 		size += len(k) + len(v)
 	}
 	name, metadata = cmp.Or(name, info.Name), cmp.Or(metadata, info.Metadata)
-	// A name from the token can be longer, and clients repeat it.
+	// A name that came from the token may exceed the limit, and clients send it back unchanged.
 	if len(name) > media.MaxName && name != info.Name || size > signal.MaxAttributes || !r.spaceFor(info.Identity, name, metadata) {
 		return false
 	}
@@ -194,7 +196,8 @@ func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, ch
 	return true
 }
 
-// Order sends an order about a participant to its node; false if the room has no such participant.
+// Order sends a command about a participant to the node that serves it. It returns false if the room has no such
+// participant.
 func (r *Room) Order(o *roompb.Order) (found bool) {
 	_ = r.call(func() {
 		switch m := r.roster.Get(o.Identity); {
@@ -209,7 +212,7 @@ func (r *Room) Order(o *roompb.Order) (found bool) {
 	return found
 }
 
-// execute carries out an order about a participant of this node, or one that may join.
+// execute runs a command about a participant who is on this node or may join it later.
 func (r *Room) execute(o *roompb.Order) {
 	if o.Protocol != nil {
 		r.switchProtocol(o.Identity, livekit.CandidateProtocol(*o.Protocol))
@@ -220,14 +223,15 @@ func (r *Room) execute(o *roompb.Order) {
 	}
 }
 
-// expel removes a participant, who cannot come back with a token that was issued before a time, now if that is zero.
+// expel removes a participant and revokes its tokens issued before the given time. The zero time means now.
 func (p *Participant) expel(before time.Time) {
 	p.room.env.Void(p.claims, before)
 	p.room.remove(p, livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.LeaveRequest_DISCONNECT)
 }
 
-// Expel removes the participants whose tokens are void. The loop may call it, so it does not wait.
-func (r *Room) Expel() { go r.post(r.expel) } // ends with the room at the latest
+// Expel removes the participants whose tokens have been revoked. It is asynchronous because it may be called from the
+// loop.
+func (r *Room) Expel() { go r.post(r.expel) } // exits at the latest when the room closes
 
 func (r *Room) expel() {
 	for _, p := range slices.Collect(maps.Values(r.local)) {
@@ -237,9 +241,10 @@ func (r *Room) expel() {
 	}
 }
 
-// KeysChanged sends clients tokens that the keys of now sign, and removes those whose tokens are void.
+// KeysChanged removes the participants whose tokens have been revoked, and sends the others new tokens signed with the
+// current keys.
 func (r *Room) KeysChanged() {
-	go r.post(func() { // ends with the room at the latest
+	go r.post(func() { // exits at the latest when the room closes
 		r.expel()
 		for _, p := range r.local {
 			p.refreshToken()

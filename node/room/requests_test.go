@@ -26,8 +26,8 @@ func TestAddTrackRefusals(t *testing.T) {
 		"data":           {&livekit.AddTrackRequest{Cid: "a", Type: livekit.TrackType_DATA}, livekit.RequestResponse_UNSUPPORTED_TYPE},
 		"unknown type":   {&livekit.AddTrackRequest{Cid: "b", Type: 9}, livekit.RequestResponse_UNSUPPORTED_TYPE},
 		"no cid":         {&livekit.AddTrackRequest{Name: "c", Type: livekit.TrackType_VIDEO}, livekit.RequestResponse_INVALID_REQUEST},
-		"codec of none":  {&livekit.AddTrackRequest{Cid: "d", Sid: "TR_x", Type: livekit.TrackType_VIDEO, SimulcastCodecs: vp8}, livekit.RequestResponse_NOT_FOUND},
-		"of other type":  {&livekit.AddTrackRequest{Cid: "e", Sid: "TR_voice", Type: livekit.TrackType_VIDEO, SimulcastCodecs: vp8}, livekit.RequestResponse_NOT_FOUND},
+		"unknown track":  {&livekit.AddTrackRequest{Cid: "d", Sid: "TR_x", Type: livekit.TrackType_VIDEO, SimulcastCodecs: vp8}, livekit.RequestResponse_NOT_FOUND},
+		"type mismatch":  {&livekit.AddTrackRequest{Cid: "e", Sid: "TR_voice", Type: livekit.TrackType_VIDEO, SimulcastCodecs: vp8}, livekit.RequestResponse_NOT_FOUND},
 		"codec unnamed":  {&livekit.AddTrackRequest{Cid: "f", Sid: "TR_cam", Type: livekit.TrackType_VIDEO}, livekit.RequestResponse_INVALID_REQUEST},
 		"the same codec": {&livekit.AddTrackRequest{Cid: "g", Sid: "TR_cam", Type: livekit.TrackType_VIDEO, SimulcastCodecs: []*livekit.SimulcastCodec{{Codec: "vp9"}}}, livekit.RequestResponse_INVALID_REQUEST},
 	} {
@@ -39,9 +39,9 @@ func TestAddTrackRefusals(t *testing.T) {
 	}
 }
 
-// What is said of a sound in older words is said in newer ones too, and the reverse; what
-// clients say that a node does not use reaches the others all the same.
-func TestWordsOfATrack(t *testing.T) {
+// The legacy audio fields and the newer audio feature list are kept in sync in both directions. Fields that the node
+// does not use are still passed on to other participants.
+func TestLegacyAudioFieldsMatchFeatures(t *testing.T) {
 	const stereo, full, gain = livekit.AudioTrackFeature_TF_STEREO, livekit.AudioTrackFeature_TF_NO_DTX, livekit.AudioTrackFeature_TF_AUTO_GAIN_CONTROL
 	trailer := []livekit.PacketTrailerFeature{livekit.PacketTrailerFeature_PTF_FRAME_ID}
 	s := newTestRoom(t)
@@ -66,7 +66,7 @@ func TestWordsOfATrack(t *testing.T) {
 	}
 }
 
-// Clients of before protocol 15 take an answer for a failure: they hear of failures only.
+// Clients older than protocol 15 treat every RequestResponse as a failure, so they are only sent failures.
 func TestResultsForOldClients(t *testing.T) {
 	update := func(id uint32, name string) *livekit.SignalRequest {
 		return &livekit.SignalRequest{Message: &livekit.SignalRequest_UpdateMetadata{
@@ -86,12 +86,12 @@ func TestResultsForOldClients(t *testing.T) {
 		d.requests <- update(2, strings.Repeat("n", media.MaxName+1))
 		d.await(t, "the failure", isRefusal(livekit.RequestResponse_LIMIT_EXCEEDED))
 		if n := d.count(fine); n != want {
-			t.Errorf("protocol %d: told %d times that all is well, want %d", protocol, n, want)
+			t.Errorf("protocol %d: got %d success responses, want %d", protocol, n, want)
 		}
 	}
 }
 
-// Asked for twice, a track is one.
+// Adding the same track twice publishes it only once.
 func TestTrackAddedTwice(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
@@ -123,8 +123,8 @@ func TestTrackAddedTwice(t *testing.T) {
 	}
 }
 
-// What a client says of its own tracks reaches the others.
-func TestLocalTracksAreDescribedAnew(t *testing.T) {
+// A client's updates to its own tracks reach the other participants.
+func TestTrackUpdatesAreBroadcast(t *testing.T) {
 	s := newTestRoom(t)
 	ann, bob := s.join("ann"), s.join("bob")
 	sidAt(t, ann)

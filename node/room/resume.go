@@ -18,7 +18,7 @@ import (
 	roompb "maille/proto/room"
 )
 
-// resume continues a participant on a new socket, or tells the client to join again.
+// resume resumes a participant's session on a new socket, or tells the client to rejoin.
 func (s *Session) resume(ctx context.Context, c signal.Conn) error {
 	var p *Participant
 	if s.room.call(func() { p = s.room.resume(s.join, c) }); p == nil {
@@ -31,7 +31,8 @@ func (s *Session) resume(ctx context.Context, c signal.Conn) error {
 	return s.read(ctx, p, c)
 }
 
-// resume gives a participant its new socket, and the messages that it missed; nil if it is not here.
+// resume attaches a new socket to a participant and resends the state it may have missed. It returns nil if the
+// participant is not on this node.
 func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
 	p := r.local[j.Identity]
 	if p == nil || p.session.State == session.Moved || p.single() != j.SinglePC || j.ParticipantSid != "" && j.ParticipantSid != p.info.Sid {
@@ -50,7 +51,7 @@ func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
 	r.guard(p, func() {
 		p.resendState()
 		if j.SyncState != nil {
-			p.synced(j.SyncState)
+			p.handleSyncState(j.SyncState)
 		}
 		p.restart()
 	})
@@ -58,8 +59,8 @@ func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
 	return p
 }
 
-// restart restarts ICE with an offer; on a single connection the client offers. After too many restarts a
-// client that receives nothing has to join again.
+// restart sends an ICE restart offer. In single peer connection mode the client sends the offer instead. After too many
+// restarts, a client that is not receiving media must rejoin.
 func (p *Participant) restart() {
 	if p.single() {
 		p.negotiate()
@@ -67,7 +68,7 @@ func (p *Participant) restart() {
 	}
 	p.Do(func() {
 		if err := p.sub.Restart(); err != nil {
-			p.room.log.Debug("restart offer", "identity", p.identity, "err", err)
+			p.room.log.Debug("failed to create ICE restart offer", "identity", p.identity, "err", err)
 			p.room.post(func() {
 				if !p.session.Connected {
 					p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
@@ -77,51 +78,52 @@ func (p *Participant) restart() {
 	})
 }
 
-// resendState tells a resumed client the whole state, in the order that SDKs need.
+// resendState sends a resumed client the full state, in the order that the SDKs require.
 func (p *Participant) resendState() {
 	p.Tell(&livekit.ReconnectResponse{
 		IceServers: p.iceServers(), ClientConfiguration: p.configuration(), ServerInfo: p.room.serverInfo(), LastMessageSeq: p.data.LastSequence(),
 	})
 	p.publisher.ResumedMutes()
-	p.tellRoster()
+	p.sendRoster()
 	p.Tell(&livekit.RoomUpdate{Room: p.room.info()})
 	p.refreshToken()
-	p.tellMedia()
+	p.sendMediaState()
 	p.publisher.Resumed()
 	p.data.Resumed()
 }
 
-// tellRoster tells a client who left recently and who is there, whatever it was told before.
-func (p *Participant) tellRoster() {
-	p.told.Resumed()
+// sendRoster sends a client the recently departed and the current participants, regardless of what it was sent before.
+func (p *Participant) sendRoster() {
+	p.clientView.Resumed()
 	p.quietUntil = time.Time{}
-	gone, here := p.room.people.Everything(p.member().Info)
-	p.tellUpdates(gone)
-	p.tellUpdates(here)
+	gone, here := p.room.participantView.Everything(p.member().Info)
+	p.sendUpdates(gone)
+	p.sendUpdates(here)
 }
 
-func (p *Participant) tellMedia() {
+func (p *Participant) sendMediaState() {
 	p.subscriber.Resumed()
-	p.tellSpeakers()
+	p.sendSpeakers()
 }
 
-// endQuiet tells a client what it was not told because of quirks.QuietAfterRejoin.
+// endQuiet sends a client the updates that were withheld because of quirks.QuietAfterRejoin.
 func (p *Participant) endQuiet() {
 	if p.conn != nil && !p.quietUntil.IsZero() && !p.room.env.Now().Before(p.quietUntil) {
-		p.tellRoster()
-		p.tellMedia()
+		p.sendRoster()
+		p.sendMediaState()
 	}
 }
 
-// synced takes a resumed client's state. With a track that is unknown here it has to join again.
-func (p *Participant) synced(s *livekit.SyncState) {
-	if p.arriving != nil {
+// handleSyncState applies a resumed client's state. If the client lists a track that this node does not know, it must
+// rejoin.
+func (p *Participant) handleSyncState(s *livekit.SyncState) {
+	if p.takeover != nil {
 		p.rebuild(s)
 		return
 	}
 	for _, t := range s.GetPublishTracks() {
 		if sid := t.GetTrack().GetSid(); !slices.Contains(p.publisher.Sids(), sid) {
-			p.room.log.Info("resumed with a track unknown here", "identity", p.identity, "track", sid)
+			p.room.log.Info("client resumed with an unknown track", "identity", p.identity, "track", sid)
 			p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 			return
 		}
@@ -147,9 +149,9 @@ func (p *Participant) askToResume(reason livekit.DisconnectReason) {
 	p.session.Lost(p.room.env.Now())
 }
 
-// keepForReturn keeps what the participants of a node without a link need on the next one, which may never have served
-// the room. A node that is killed cannot do that itself.
-func (r *Room) keepForReturn(node string) {
+// saveRejoinState saves the state that the participants of an unreachable node need in order to resume on another node,
+// which may never have served the room. A node that crashes cannot save this state itself.
+func (r *Room) saveRejoinState(node string) {
 	if r.env.Linked(node) {
 		return
 	}
@@ -160,7 +162,7 @@ func (r *Room) keepForReturn(node string) {
 	}
 }
 
-// socketLost keeps the participant, which can resume.
+// socketLost handles a closed socket. The participant stays in the room so that the client can resume.
 func (p *Participant) socketLost(c signal.Conn) {
 	if p.conn == c {
 		p.conn = nil
@@ -170,72 +172,72 @@ func (p *Participant) socketLost(c signal.Conn) {
 	}
 }
 
-// A client can resume on another node, because its own died or sent it away. The new node takes
-// over the participant as the roster describes it or, without that, the client's token. The client
-// keeps its peer connections and gets a new DTLS fingerprint. Its tracks keep their sids, and the
-// others only notice a short pause.
+// A client can resume on another node if its own node has failed or asked it to migrate. The new node takes over the
+// participant using its roster entry or, if there is none, the client's token. The client keeps its peer connections
+// and receives a new DTLS fingerprint. Its tracks keep their sids, so other participants only notice a short pause.
 //
-// The new node reports the participant when it has the client's tracks. Until then the others keep
-// the report of the old node, which then removes the participant.
+// The new node reports the participant once the client's tracks have arrived. Until then, the other nodes keep using
+// the old node's report. After that, the old node removes the participant.
 
-// arriveWithin is how long to wait for the client's tracks (LiveKit's migration wait).
-const arriveWithin = 3 * time.Second
+// takeoverTimeout is how long to wait for the client's tracks (LiveKit's migration wait).
+const takeoverTimeout = 3 * time.Second
 
-type arrival struct {
-	// tracks are the participant's own, by sid; nil where only the token names them.
-	tracks map[string]*livekit.TrackInfo
-	codecs []byte // from the token, see auth.Session
-	until  time.Time
-	synced bool // the client sent its sync_state
+type takeoverState struct {
+	// tracks holds the participant's published tracks by sid. The value is nil for tracks known only from the token.
+	tracks   map[string]*livekit.TrackInfo
+	codecs   []byte // from the token, see auth.Session
+	deadline time.Time
+	synced   bool // the client sent its sync_state
 }
 
-// priorSession returns the participant of the session to resume, and its tracks as in arrival; nil if this
-// node does not know it, or ended it. JoinedNs is 0 if only the token describes it.
+// priorSession returns the roster entry of the session to resume, and its tracks in the form of takeoverState.tracks.
+// It returns nil if this node does not know the session or has already ended it. JoinedNs is 0 if the session is known
+// only from the token.
 func (r *Room) priorSession(j *signal.Join) (*roompb.Member, map[string]*livekit.TrackInfo) {
 	s := j.Claims.Session
 	if s != nil && (s.Room != r.Sid() || s.Sid == "" || j.ParticipantSid != "" && s.Sid != j.ParticipantSid) {
 		s = nil
 	}
-	was := new(roompb.Member)
+	prior := new(roompb.Member)
 	if m := r.roster.Get(j.Identity); m != nil {
 		if m.Node == r.env.Self() || j.ParticipantSid == "" || m.Info.Sid != j.ParticipantSid {
 			return nil, nil
 		}
-		was = proto.CloneOf(m.Member)
+		prior = proto.CloneOf(m.Member)
 	} else {
-		// A node that ended a session closed its connections, and the client cannot keep them.
-		left := r.people.Left(j.Identity)
+		// If this node ended the session, it also closed the peer connections, so the client cannot reuse them.
+		left := r.participantView.Left(j.Identity)
 		if s == nil || left != nil && left.Sid == s.Sid && livekit.NodeOf(left) == r.env.Self() {
 			return nil, nil
 		}
-		was.Info = &livekit.ParticipantInfo{Sid: s.Sid, JoinedAt: s.Joined / 1000, JoinedAtMs: s.Joined}
+		prior.Info = &livekit.ParticipantInfo{Sid: s.Sid, JoinedAt: s.Joined / 1000, JoinedAtMs: s.Joined}
 	}
 	tracks := make(map[string]*livekit.TrackInfo)
-	if s != nil && s.Sid == was.Info.Sid {
-		was.Version = max(was.Version, uint64(s.Version))
+	if s != nil && s.Sid == prior.Info.Sid {
+		prior.Version = max(prior.Version, uint64(s.Version))
 		for _, sid := range s.Tracks {
 			tracks[sid] = nil
 		}
 	}
-	for _, t := range was.Info.Tracks {
+	for _, t := range prior.Info.Tracks {
 		tracks[t.Sid] = t
 	}
-	return was, tracks
+	return prior, tracks
 }
 
-// takeOver continues a participant of another node; nil if that is impossible.
+// takeOver takes over a participant from another node. It returns nil if that is not possible.
 func (s *Session) takeOver(c signal.Conn) *Participant {
 	r, known := s.room, false
 	_ = r.call(func() {
-		was, _ := r.priorSession(s.join)
-		known = was != nil
+		prior, _ := r.priorSession(s.join)
+		known = prior != nil
 	})
 	if !known || quirks.Of(s.join.Client, s.join.SinglePC).Has(quirks.FixedCertificate) {
 		return nil
 	}
 	p, err := r.connect(s.join, true)
 	if err != nil {
-		r.log.Warn("take over", "identity", s.join.Identity, "err", err)
+		r.log.Warn("session takeover failed", "identity", s.join.Identity, "err", err)
 		return nil
 	}
 	taken := false
@@ -246,45 +248,45 @@ func (s *Session) takeOver(c signal.Conn) *Participant {
 	return p
 }
 
-// continueSession adds a participant of another node to this one, without reporting it yet.
+// continueSession adds a participant from another node to this one, without announcing it yet.
 func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
-	was, tracks := r.priorSession(p.join)
-	if was == nil || r.local[p.identity] != nil {
+	prior, tracks := r.priorSession(p.join)
+	if prior == nil || r.local[p.identity] != nil {
 		return false
 	}
-	p.info.Sid, p.info.JoinedAt, p.info.JoinedAtMs = was.Info.Sid, was.Info.JoinedAt, was.Info.JoinedAtMs
-	if was.JoinedNs != 0 {
-		p.info.Name, p.info.Metadata = was.Info.Name, was.Info.Metadata
-		maps.Copy(p.info.Attributes, was.Info.Attributes)
+	p.info.Sid, p.info.JoinedAt, p.info.JoinedAtMs = prior.Info.Sid, prior.Info.JoinedAt, prior.Info.JoinedAtMs
+	if prior.JoinedNs != 0 {
+		p.info.Name, p.info.Metadata = prior.Info.Name, prior.Info.Metadata
+		maps.Copy(p.info.Attributes, prior.Info.Attributes)
 		r.setNodeAttribute(p.info.Attributes)
-		p.publisher.Permission = was.Permission
-		p.info.Permission = proto.Clone(was.Info.Permission).(*livekit.ParticipantPermission)
+		p.publisher.Permission = prior.Permission
+		p.info.Permission = proto.Clone(prior.Info.Permission).(*livekit.ParticipantPermission)
 		p.claims.Video.SetPermission(p.info.Permission)
 	}
-	p.version = was.Version
+	p.version = prior.Version
 	p.nextVersion()
-	p.joinedNS = max(p.joinedNS, was.JoinedNs+1)
-	p.present, p.arriving = true, &arrival{tracks: tracks, until: r.env.Now().Add(arriveWithin)}
+	p.joinedNS = max(p.joinedNS, prior.JoinedNs+1)
+	p.present, p.takeover = true, &takeoverState{tracks: tracks, deadline: r.env.Now().Add(takeoverTimeout)}
 	if s := p.claims.Session; s != nil && s.Sid == p.info.Sid {
-		p.arriving.codecs = s.Codecs
+		p.takeover.codecs = s.Codecs
 	}
 	r.enter(p, c)
 	p.resendState()
 	if p.join.SyncState != nil {
 		p.rebuild(p.join.SyncState)
 	}
-	r.log.Info("participant taken over", "identity", p.identity, "sid", p.info.Sid, "reason", p.join.ReconnectReason)
+	r.log.Info("taking over participant from another node", "identity", p.identity, "sid", p.info.Sid, "reason", p.join.ReconnectReason)
 	return true
 }
 
 func (p *Participant) rebuild(s *livekit.SyncState) {
-	if p.arriving.synced {
+	if p.takeover.synced {
 		return
 	}
-	p.arriving.synced = true
+	p.takeover.synced = true
 	for _, t := range s.GetPublishTracks() {
-		if known, own := p.arriving.tracks[t.GetTrack().GetSid()]; !own || !p.publisher.Continue(t, known, p.arriving.codecs) {
-			p.room.log.Info("resumed here with a track that is not its own", "identity", p.identity, "track", t.GetTrack().GetSid())
+		if known, own := p.takeover.tracks[t.GetTrack().GetSid()]; !own || !p.publisher.Continue(t, known, p.takeover.codecs) {
+			p.room.log.Info("client migrated with a track that it does not own", "identity", p.identity, "track", t.GetTrack().GetSid())
 			p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 			return
 		}
@@ -292,16 +294,16 @@ func (p *Participant) rebuild(s *livekit.SyncState) {
 	p.resumePeers(s)
 	p.restore(s)
 	p.subscriber.Open()
-	p.arrive()
+	p.finishTakeover()
 }
 
-// arrive ends a takeover when the tracks are here or it is late.
-func (p *Participant) arrive() {
-	a := p.arriving
+// finishTakeover completes a takeover once the client's tracks have arrived or takeoverTimeout has expired.
+func (p *Participant) finishTakeover() {
+	a := p.takeover
 	if a == nil {
 		return
 	}
-	late := !p.room.env.Now().Before(a.until)
+	late := !p.room.env.Now().Before(a.deadline)
 	switch {
 	case !late && (!a.synced || p.publisher.Awaits()):
 		return
@@ -309,16 +311,16 @@ func (p *Participant) arrive() {
 		p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 		return
 	}
-	p.arriving = nil
-	if was := cmp.Or(p.room.roster.BySid(p.info.Sid), p.room.activity.Lost(p.info.Sid)); was != nil {
-		p.forwardAgain(was.Forwards)
+	p.takeover = nil
+	if prior := cmp.Or(p.room.roster.BySid(p.info.Sid), p.room.activity.Lost(p.info.Sid)); prior != nil {
+		p.restoreForwards(prior.Forwards)
 	}
 	p.room.announce(p)
-	p.tellSpeakers()
-	p.room.log.Info("participant arrived", "identity", p.identity, "sid", p.info.Sid, "tracks", len(p.publisher.Published()))
+	p.sendSpeakers()
+	p.room.log.Info("participant takeover complete", "identity", p.identity, "sid", p.info.Sid, "tracks", len(p.publisher.Published()))
 }
 
-// resumePeers prepares the connections of a client from another node.
+// resumePeers sets up the peer connections of a client that is migrating from another node.
 func (p *Participant) resumePeers(s *livekit.SyncState) {
 	up := rtc.Former{Channels: channelsOf(s, livekit.SignalTarget_PUBLISHER)}
 	down := rtc.Former{
@@ -336,12 +338,12 @@ func (p *Participant) resumePeers(s *livekit.SyncState) {
 			}
 		}
 		if err != nil {
-			p.negotiationFailed(fmt.Errorf("resume here: %w", err))
+			p.negotiationFailed(fmt.Errorf("resume on this node: %w", err))
 		}
 	})
 }
 
-// maxChannelID is the last stream of an SCTP association (RFC 8831, 6.6).
+// maxChannelID is the highest stream ID of an SCTP association (RFC 8831, 6.6).
 const maxChannelID = 65534
 
 func channelsOf(s *livekit.SyncState, target livekit.SignalTarget) map[rtc.Channel]uint16 {

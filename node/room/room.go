@@ -28,50 +28,52 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Env is what a room needs of its node.
+// Env is the interface through which a room uses its node.
 type Env interface {
 	media.Node
 	Engine() *rtc.Engine
 	// Token signs a new token for a participant (LiveKit's refresh_token).
 	Token(c *auth.Claims) string
-	// Left keeps what a participant needs to come back and its token lacks.
+	// Left saves the participant state that is needed to rejoin but does not fit in the token.
 	Left(p *livekit.ParticipantInfo)
 	RemoteUnmute() bool
-	// NodeAttribute reports whether participants have the attribute maille.node.
+	// NodeAttribute reports whether the maille.node attribute should be set on participants.
 	NodeAttribute() bool
-	// Event takes an event of the room. It must not block.
+	// Event receives a room event. It must not block.
 	Event(e *livekit.WebhookEvent)
-	// ICEServers are the STUN and TURN servers for the bearer of these claims.
+	// ICEServers returns the STUN and TURN servers for a client with the given claims.
 	ICEServers(c *auth.Claims) []*livekit.ICEServer
 	Version() string
-	// Void revokes the tokens of these claims on all nodes; Voided reports whether they are revoked.
+	// Void revokes the tokens with these claims on all nodes. Voided reports whether they have been revoked.
 	Void(c *auth.Claims, before time.Time)
 	Voided(c *auth.Claims) bool
-	// Forward has the room named to opened for from.Forward. failed is called if that remains impossible.
+	// Forward opens the room named by to and passes it to from.Forward. It calls failed if this keeps failing.
 	Forward(from *Room, identity, to string, failed func())
 }
 
 type Upstream = media.Upstream
 
 var (
-	// ErrClosed is returned for a room that has ended on this node.
+	// ErrClosed is returned when the room has closed on this node.
 	ErrClosed = status.Error(codes.Unavailable, "the room has ended on this node")
 	// ErrFull is returned when max_participants is reached.
 	ErrFull = errors.New("room: full")
 )
 
 const (
-	// inboxSize functions may wait for the loop. Then the readers of clients and links wait too.
+	// inboxSize is the number of functions that can be queued for the loop. When the queue is full, the goroutines that
+	// read from clients and links block.
 	inboxSize = 1024
-	// tickInterval is how often audio levels are evaluated (LiveKit's value) and timeouts checked.
+	// tickInterval is how often audio levels are evaluated (LiveKit's value) and timeouts are checked.
 	tickInterval = 400 * time.Millisecond
-	// slowInterval is how often clients get qualities (LiveKit's value), and nodes digests.
+	// slowInterval is how often connection quality is sent to clients (LiveKit's value) and roster digests are sent to
+	// other nodes.
 	slowInterval = media.QualityInterval
-	// tokenInterval is how often clients get a new token to resume with. It is valid for ten minutes.
+	// tokenInterval is how often clients receive a new token for resuming. Each token is valid for ten minutes.
 	tokenInterval = 5 * time.Minute
 )
 
-// Room is one meeting on this node. The fields below done belong to its loop.
+// Room is the part of a room that runs on this node. The fields from roster onward are owned by its loop.
 type Room struct {
 	env     Env
 	log     *slog.Logger
@@ -79,34 +81,34 @@ type Room struct {
 	trailer []byte // see media.Trailer
 
 	mu      sync.Mutex    // guards pending
-	pending pendingEvents // for the loop
-	wake    chan struct{} // of capacity 1: there are pending events
+	pending pendingEvents // events not yet handled by the loop
+	wake    chan struct{} // capacity 1; signals that events are pending
 	inbox   chan func()
-	done    chan struct{} // closed when the loop has ended
+	done    chan struct{} // closed when the loop has exited
 	opened  time.Time
-	decided atomic.Bool // it let a join in, or refused it
+	decided atomic.Bool // at least one join has been admitted or rejected
 
-	roster    *roster.Roster
-	exchange  *exchange.Exchange
-	tracks    *media.Tracks
-	data      *data.Hub
-	people    *view.Participants
-	activity  *events.Log
-	speakers  *view.Speakers
-	speaking  map[string]*livekit.SpeakerInfo // active speakers on all nodes, by participant sid
-	spoke     bool                            // the last report to the other nodes had active speakers
-	qualities *quality.Reports
+	roster          *roster.Roster
+	exchange        *exchange.Exchange
+	tracks          *media.Tracks
+	data            *data.Hub
+	participantView *view.Participants
+	activity        *events.Log
+	speakers        *view.Speakers
+	speaking        map[string]*livekit.SpeakerInfo // active speakers on all nodes, by participant sid
+	hadSpeakers     bool                            // the last report to other nodes listed active speakers
+	qualities       *quality.Reports
 
-	local      map[string]*Participant // by identity
-	recorders  map[string]*Recorder    // by identity
-	forwarded  map[string]*forwarded   // participants of other rooms, by identity
-	told       *livekit.Room           // as clients know it
-	switched   map[string]switched     // clients that are to use another protocol than UDP
-	emptySince time.Time               // when the last participant here left, machines apart; zero while there are some
-	visited    bool                    // a participant was on this node, machines apart
-	closing    *session.End            // what clients are told; nil until Close
-	ended      []*Participant          // by Close
-	awaiting   []chan struct{}         // closed when the other nodes have told whom they have, see AwaitPeers
+	local       map[string]*Participant   // by identity
+	recorders   map[string]*Recorder      // by identity
+	forwarded   map[string]*forwarded     // forwarded participants and callers, by identity
+	lastInfo    *livekit.Room             // room info last sent to clients
+	switched    map[string]protocolSwitch // clients that should use a protocol other than UDP
+	emptySince  time.Time                 // when the last local participant left, ignoring agents and egress; zero if occupied
+	visited     bool                      // a participant other than an agent or egress has joined here
+	closing     *session.End              // leave reason sent to clients; nil until Close
+	ended       []*Participant            // participants removed by Close
+	peerWaiters []chan struct{}           // closed once the other nodes have reported; see AwaitPeers
 }
 
 func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
@@ -114,23 +116,23 @@ func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
 		env: env, log: log.With("room", record.Name, "epoch", record.Epoch),
 		name: record.Name, trailer: media.Trailer(record.Sid),
 		wake: make(chan struct{}, 1), inbox: make(chan func(), inboxSize), done: make(chan struct{}), opened: env.Now(),
-		roster: roster.New(), speakers: view.NewSpeakers(speakersStale), qualities: quality.NewReports(),
-		local: make(map[string]*Participant), switched: make(map[string]switched), emptySince: env.Now(),
+		roster: roster.New(), speakers: view.NewSpeakers(speakersTTL), qualities: quality.NewReports(),
+		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
 		forwarded: make(map[string]*forwarded),
 	}
 	r.exchange = exchange.New(env, peers{r}, r.roster, record, r.log)
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
 	r.data = data.NewHub(env, r.roster, r.exchange, session.ResumeWithin, r.introduce, r.log)
-	r.people = view.NewParticipants(r.roster)
+	r.participantView = view.NewParticipants(r.roster)
 	r.activity = events.New(env.Self())
-	r.told = r.info()
+	r.lastInfo = r.info()
 	r.place(record)
 	go r.loop()
 	return r
 }
 
-// Name, Sid and Epoch identify the instance. The last two change when it joins another one.
+// Name, Sid and Epoch identify the room instance. Sid and Epoch change when it merges into another instance.
 func (r *Room) Name() string  { return r.name }
 func (r *Room) Sid() string   { return r.exchange.Instance().Sid }
 func (r *Room) Epoch() uint64 { return r.exchange.Instance().Epoch }
@@ -157,10 +159,10 @@ func (r *Room) loop() {
 				p.refreshToken()
 			}
 		}
-		r.toldByPeers()
+		r.wakePeerWaiters()
 	}
 	for range len(r.inbox) {
-		(<-r.inbox)() // a participant may be waiting to be admitted: it is told to leave too
+		(<-r.inbox)() // admit any queued participants, so that they are told to leave too
 	}
 	r.ended = slices.Collect(maps.Values(r.local))
 	for _, p := range r.ended {
@@ -180,10 +182,10 @@ func (r *Room) tick() {
 	r.data.Tick()
 	r.tracks.Route()
 	r.expire()
-	r.people.Expire(r.env.Now())
-	r.tellUpdates(r.people.Due(r.env.Now()))
+	r.participantView.Expire(r.env.Now())
+	r.sendUpdates(r.participantView.Due(r.env.Now()))
 	for _, p := range r.local {
-		if p.changed {
+		if p.updatePending {
 			p.Changed()
 		}
 		p.checkForwards()
@@ -203,7 +205,7 @@ func (r *Room) tick() {
 func (r *Room) slowTick() {
 	r.exchange.Digests()
 	r.report(r.activity.Due(r.env.Now(), r.exchange.First()))
-	r.tellRoom(true)
+	r.sendRoomUpdate(true)
 	for _, p := range r.local {
 		p.subscriber.Check()
 		p.publisher.RepeatQualities()
@@ -211,7 +213,7 @@ func (r *Room) slowTick() {
 	r.rateConnections()
 }
 
-// post runs a function in the loop; false if the room has ended.
+// post queues a function to run on the loop. It returns false if the room has closed.
 func (r *Room) post(f func()) bool {
 	select {
 	case r.inbox <- f:
@@ -221,7 +223,7 @@ func (r *Room) post(f func()) bool {
 	}
 }
 
-// call runs a function in the loop and waits for it.
+// call runs a function on the loop and waits for it to return.
 func (r *Room) call(f func()) error {
 	ran := make(chan struct{})
 	if !r.post(func() { f(); close(ran) }) {
@@ -240,27 +242,27 @@ func (r *Room) call(f func()) error {
 	}
 }
 
-// ask is call for a function that can fail.
-func (r *Room) ask(f func() error) (err error) {
+// callErr is like call, for a function that returns an error.
+func (r *Room) callErr(f func() error) (err error) {
 	if closed := r.call(func() { err = f() }); closed != nil {
 		return closed
 	}
 	return err
 }
 
-// try reports whether f panicked. That must not end the room, which serves others too.
+// try runs f and reports whether it panicked. A panic must not take down the room, which also serves other clients.
 func (r *Room) try(f func(), attrs ...any) (panicked bool) {
 	defer func() {
 		if v := recover(); v != nil {
 			panicked = true
-			r.log.With(attrs...).Error("panic in the room", "panic", v, "stack", string(debug.Stack()))
+			r.log.With(attrs...).Error("recovered from panic in room loop", "panic", v, "stack", string(debug.Stack()))
 		}
 	}()
 	f()
 	return false
 }
 
-// guard runs a function for a client, and removes the client if it panics.
+// guard runs a function on behalf of a client, and removes the client if the function panics.
 func (r *Room) guard(p *Participant, f func()) {
 	if r.try(f, "identity", p.identity) {
 		r.env.Refuse(guard.Fault)
@@ -268,7 +270,7 @@ func (r *Room) guard(p *Participant, f func()) {
 	}
 }
 
-// Close ends the room on this node. It returns when everything has stopped.
+// Close closes the room on this node. It returns once all of the room's work has stopped.
 func (r *Room) Close(reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
 	_ = r.call(func() { r.closing = &session.End{Reason: reason, Action: action} })
 	<-r.done
@@ -277,13 +279,13 @@ func (r *Room) Close(reason livekit.DisconnectReason, action livekit.LeaveReques
 	}
 }
 
-// pendingEvents come from goroutines that serve all rooms and must not wait for the loop of one.
+// pendingEvents holds events from goroutines that serve all rooms and therefore must not block on any one room's loop.
 type pendingEvents struct {
 	lost   []string     // nodes that died or left the cluster
-	links  []string     // nodes to which a session started or ended
+	links  []string     // nodes whose link went up or down
 	record *meshpb.Room // nil if placement is unchanged
 	detach bool         // see Detach
-	// forwards is true if something changed about participants of other rooms that appear here.
+	// forwards is true if a participant forwarded into this room has changed.
 	forwards bool
 }
 
@@ -304,24 +306,26 @@ func addOnce(nodes []string, node string) []string {
 	return append(nodes, node)
 }
 
-// LinkChanged reports that a session to a node started or ended.
+// LinkChanged notifies the room that the link to a node went up or down.
 func (r *Room) LinkChanged(node string) {
 	r.notify(func(e *pendingEvents) { e.links = addOnce(e.links, node) })
 }
 
-// NodeGone reports that a node died or left the cluster.
+// NodeGone notifies the room that a node died or left the cluster.
 func (r *Room) NodeGone(node string) {
 	r.notify(func(e *pendingEvents) { e.lost = addOnce(e.lost, node) })
 }
 
 func (r *Room) Place(record *meshpb.Room) { r.notify(func(e *pendingEvents) { e.record = record }) }
 
-// Detach makes a room provisional that placement closed only because it did not reach its nodes.
+// Detach makes the room provisional. It is used when placement closed the room only because the room's nodes were
+// unreachable.
 func (r *Room) Detach() {
 	r.notify(func(e *pendingEvents) { e.detach, e.record = true, nil })
 }
 
-// handleEvents handles lost nodes before links, because a node that is back has a new session.
+// handleEvents processes the pending events. Lost nodes are handled before link changes, because a node that has come
+// back has a new link session.
 func (r *Room) handleEvents() {
 	r.mu.Lock()
 	e := r.pending
@@ -334,7 +338,7 @@ func (r *Room) handleEvents() {
 		r.place(e.record)
 	}
 	for _, node := range slices.Concat(e.lost, e.links) {
-		r.keepForReturn(node)
+		r.saveRejoinState(node)
 	}
 	for _, node := range e.lost {
 		r.exchange.Lost(node)
@@ -347,7 +351,7 @@ func (r *Room) handleEvents() {
 	}
 	if e.forwards {
 		for _, f := range r.forwarded {
-			f.follow()
+			f.sync()
 		}
 	}
 }
@@ -359,5 +363,5 @@ func (r *Room) place(record *meshpb.Room) {
 	}
 	r.exchange.Place(record)
 	r.tracks.Configure(record.Settings)
-	r.tellRoom(false)
+	r.sendRoomUpdate(false)
 }

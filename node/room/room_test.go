@@ -26,14 +26,14 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// testICE is what the node's operator wants clients to use.
+// testICE is the ICE server configuration of the test node.
 var testICE = []*livekit.ICEServer{{Urls: []string{"turn:turn.example.org:3478", "turns:turn.example.org:443"}, Username: "u", Credential: "c"}}
 
 // loneNode is a node without links.
 type loneNode struct {
 	engine  *rtc.Engine
 	refused *guard.Counts
-	// stopped is when the clock stands still; nil for one that goes.
+	// stopped holds the frozen time, or nil if the clock is running.
 	stopped *atomic.Pointer[time.Time]
 }
 
@@ -65,16 +65,16 @@ func (a *loneNode) Now() time.Time {
 	return time.Now()
 }
 
-// holds reports whether a participant is on the room's node.
+// holds reports whether a participant is connected to the room on this node.
 func (r *Room) holds(identity string) (ok bool) {
 	_ = r.call(func() { ok = r.local[identity] != nil })
 	return ok
 }
 
-// clientSocket is a client's socket in a test: it keeps what the room says.
+// clientSocket is a fake client socket that records the messages sent by the room.
 type clientSocket struct {
 	requests chan *livekit.SignalRequest
-	reads    int           // of the room
+	reads    int           // number of Read calls
 	greeted  chan struct{} // closed when the room has handled the first request, or ended the session
 	greet    sync.Once
 
@@ -84,7 +84,8 @@ type clientSocket struct {
 	wake     chan struct{}
 }
 
-// newSocket returns the socket of a client that sends a ping first, so that the others learn of it.
+// newSocket returns the socket of a client that starts by sending a ping, so that it is announced to the other
+// participants.
 func newSocket() *clientSocket {
 	d := silentSocket()
 	d.greeted = make(chan struct{})
@@ -136,20 +137,20 @@ func (d *clientSocket) Close(int, string) {
 	}
 }
 
-// failer is a test of either kind.
+// failer is implemented by both testing.TB and *rapid.T.
 type failer interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// patience bounds how long a test waits for what must come, on a machine that does much else.
-const patience = 2 * time.Minute
+// waitTimeout is how long a test waits for an expected event. It is generous to allow for heavily loaded machines.
+const waitTimeout = 2 * time.Minute
 
-// await returns the first message that is what the test looks for, once the room has handled the
-// client's first request.
+// await returns the first message that matches the predicate. It also waits until the room has handled the client's
+// first request.
 func (d *clientSocket) await(t failer, what string, is func(*livekit.SignalResponse) bool) *livekit.SignalResponse {
 	t.Helper()
-	late := time.NewTimer(patience)
+	late := time.NewTimer(waitTimeout)
 	defer late.Stop()
 	for {
 		d.mu.Lock()
@@ -172,19 +173,19 @@ func (d *clientSocket) await(t failer, what string, is func(*livekit.SignalRespo
 	}
 }
 
-// testRoom is a room with helpers to put people in.
+// testRoom wraps a Room with helpers for adding participants.
 type testRoom struct {
 	t    testing.TB
 	room *Room
 	wg   sync.WaitGroup
-	// faults counts what was refused, faults of the room among it.
+	// faults counts rejections by reason, including recovered panics.
 	faults guard.Counts
 	clock  atomic.Pointer[time.Time]
 }
 
-// stopClock has no more time pass, and pass has it pass at once.
-func (s *testRoom) stopClock()           { s.clock.Store(new(time.Now())) }
-func (s *testRoom) pass(d time.Duration) { s.clock.Store(new(s.clock.Load().Add(d))) }
+// stopClock freezes the clock, and advance moves the frozen clock forward.
+func (s *testRoom) stopClock()              { s.clock.Store(new(time.Now())) }
+func (s *testRoom) advance(d time.Duration) { s.clock.Store(new(s.clock.Load().Add(d))) }
 
 func newTestRoom(t testing.TB) *testRoom {
 	t.Helper()
@@ -230,7 +231,7 @@ func isLeave(reason livekit.DisconnectReason, action livekit.LeaveRequest_Action
 	}
 }
 
-func TestJoinResponseHasWhatClientsNeed(t *testing.T) {
+func TestJoinResponseFields(t *testing.T) {
 	s := newTestRoom(t)
 	j := s.join("ann").await(t, "join", isJoin).GetJoin()
 	switch {
@@ -245,7 +246,7 @@ func TestJoinResponseHasWhatClientsNeed(t *testing.T) {
 	}
 }
 
-func TestOthersHearOfJoinAndLeave(t *testing.T) {
+func TestJoinAndLeaveAreBroadcast(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -269,13 +270,13 @@ func TestOthersHearOfJoinAndLeave(t *testing.T) {
 	ann.await(t, "bob's departure", seen(livekit.ParticipantInfo_DISCONNECTED))
 }
 
-func TestUnknownResumeIsToldToReconnect(t *testing.T) {
+func TestResumeOfUnknownSessionReconnects(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann", func(j *signal.Join) { j.Reconnect = true })
 	d.await(t, "leave", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))
 }
 
-func TestDuplicateIdentityEndsTheEarlier(t *testing.T) {
+func TestDuplicateIdentityEndsEarlierSession(t *testing.T) {
 	s := newTestRoom(t)
 	first := s.join("ann")
 	first.await(t, "join", isJoin)
@@ -294,9 +295,9 @@ func TestHiddenIsNeverListed(t *testing.T) {
 	}
 }
 
-// Who hides while it is here leaves for the others, now and when they come back, and is
-// itself still there; then it appears again.
-func TestHidingAndAppearing(t *testing.T) {
+// A participant who becomes hidden appears to the others to have left, including after they resume, but still sees
+// itself in the room. It reappears when it is unhidden.
+func TestHideAndUnhide(t *testing.T) {
 	s := newTestRoom(t)
 	ann, bob := s.join("ann"), s.join("bob")
 	sid := sidAt(t, ann)
@@ -304,8 +305,8 @@ func TestHidingAndAppearing(t *testing.T) {
 	hide := func(hidden bool) {
 		_ = s.room.call(func() {
 			may := &livekit.ParticipantPermission{CanSubscribe: true, CanPublish: true, Hidden: hidden}
-			_, _ = s.room.local["bob"].change(&livekit.UpdateParticipantRequest{Permission: may})
-			s.room.tellUpdates(s.room.people.Due(time.Now()))
+			_, _ = s.room.local["bob"].update(&livekit.UpdateParticipantRequest{Permission: may})
+			s.room.sendUpdates(s.room.participantView.Due(time.Now()))
 		})
 	}
 	gone := isUpdateOf("bob", livekit.ParticipantInfo_DISCONNECTED)
@@ -340,7 +341,7 @@ func TestPendingTracksAreBounded(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
 	d.await(t, "join", isJoin)
-	for i := range 21 { // LiveKit lets 20 wait
+	for i := range 21 { // LiveKit allows 20 pending tracks
 		d.requests <- &livekit.SignalRequest{Message: &livekit.SignalRequest_AddTrack{AddTrack: &livekit.AddTrackRequest{
 			Cid: string(rune('a' + i)), Type: livekit.TrackType_VIDEO,
 		}}}
@@ -350,8 +351,7 @@ func TestPendingTracksAreBounded(t *testing.T) {
 	})
 }
 
-// FuzzRequests lets one client send anything at all: another client of the room must
-// still be served.
+// FuzzRequests sends arbitrary requests from one client and checks that another client in the room is still served.
 func FuzzRequests(f *testing.F) {
 	for _, m := range []*livekit.SignalRequest{
 		{Message: &livekit.SignalRequest_AddTrack{AddTrack: &livekit.AddTrackRequest{Cid: "c", Type: livekit.TrackType_VIDEO, SimulcastCodecs: []*livekit.SimulcastCodec{{}}}}},
@@ -385,14 +385,14 @@ func FuzzRequests(f *testing.F) {
 		}
 		_ = s.room.call(func() {
 			if p := s.room.local["other"]; p != nil {
-				p.session.Began, p.session.OfferedAt = time.Now(), time.Now() // it answers nothing, for as long as this takes
+				p.session.Began, p.session.OfferedAt = time.Now(), time.Now() // reset its timeouts, since it never answers
 			}
 		})
 		d := s.join("fuzzer")
 		d.await(t, "join", isJoin)
 		select {
 		case d.requests <- req:
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Fatal("the room does not read")
 		}
 		if !s.room.holds("other") {
@@ -405,8 +405,8 @@ func FuzzRequests(f *testing.F) {
 	})
 }
 
-// FuzzFacts lets another node of the room send anything at all.
-func FuzzFacts(f *testing.F) {
+// FuzzRoomMessages sends arbitrary room messages from another node.
+func FuzzRoomMessages(f *testing.F) {
 	member := &roompb.Member{Info: &livekit.ParticipantInfo{Sid: "PA_1", Identity: "bob"}, Version: 1, JoinedNs: 1}
 	for _, m := range []*roompb.RoomMessage{
 		{RoomSid: "RM_1", Epoch: 1, Body: &roompb.RoomMessage_Snapshot{Snapshot: &roompb.Roster{Version: 1, Members: []*roompb.Member{member}}}},
@@ -431,7 +431,7 @@ func FuzzFacts(f *testing.F) {
 	})
 }
 
-// Every request there is, with nothing in it and with not even that.
+// Sends every request type, first with an empty message and then with a nil message.
 func TestEmptyRequests(t *testing.T) {
 	s := newTestRoom(t)
 	other := s.join("other")

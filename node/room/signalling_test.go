@@ -30,7 +30,7 @@ func isRefusal(why livekit.RequestResponse_Reason) func(*livekit.SignalResponse)
 	return func(m *livekit.SignalResponse) bool { return m.GetRequestResponse().GetReason() == why }
 }
 
-// resume is join with the sid of the session to go on with.
+// resume is like join, but resumes the session with the given sid.
 func (s *testRoom) resume(identity, sid string) *clientSocket {
 	return s.join(identity, func(j *signal.Join) { j.Reconnect, j.ParticipantSid = true, sid })
 }
@@ -40,8 +40,8 @@ func sidAt(t *testing.T, d *clientSocket) string {
 	return d.await(t, "join", isJoin).GetJoin().Participant.Sid
 }
 
-// The words of a resume come in the order that clients expect.
-func TestResumeTellsWhatWasMissed(t *testing.T) {
+// The messages sent on resume arrive in the order that clients expect.
+func TestResumeMessageOrder(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -56,16 +56,16 @@ func TestResumeTellsWhatWasMissed(t *testing.T) {
 	d := s.resume("ann", sid)
 	d.await(t, "room update", func(m *livekit.SignalResponse) bool { return m.GetRoomUpdate() != nil })
 	d.mu.Lock()
-	said := d.received
+	messages := d.received
 	d.mu.Unlock()
-	if said[0].GetReconnect().GetServerInfo().GetVersion() == "" {
-		t.Fatalf("first said %v, want reconnect with the server's info", said[0])
+	if messages[0].GetReconnect().GetServerInfo().GetVersion() == "" {
+		t.Fatalf("first message is %v, want reconnect with the server's info", messages[0])
 	}
-	if got := said[1].GetUpdate().GetParticipants(); len(got) != 1 || got[0].Identity != "eve" || got[0].DisconnectReason != livekit.DisconnectReason_CLIENT_INITIATED {
-		t.Fatalf("then said %v, want that eve left, and why", got)
+	if got := messages[1].GetUpdate().GetParticipants(); len(got) != 1 || got[0].Identity != "eve" || got[0].DisconnectReason != livekit.DisconnectReason_CLIENT_INITIATED {
+		t.Fatalf("second message has %v, want eve's departure with its reason", got)
 	}
 	all := make(map[string]bool)
-	for _, p := range said[2].GetUpdate().GetParticipants() {
+	for _, p := range messages[2].GetUpdate().GetParticipants() {
 		all[p.Identity] = true
 	}
 	if !all["ann"] || !all["bob"] || len(all) != 2 {
@@ -83,7 +83,7 @@ func TestResumeOfAnEarlierSessionIsRefused(t *testing.T) {
 	s.resume("ann", sid).await(t, "leave", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))
 }
 
-func TestResumeWhileTheOldSocketLives(t *testing.T) {
+func TestResumeClosesOldSocket(t *testing.T) {
 	s := newTestRoom(t)
 	first := s.join("ann")
 	sid := sidAt(t, first)
@@ -96,11 +96,11 @@ func TestResumeWhileTheOldSocketLives(t *testing.T) {
 		t.Error("the old socket is still open")
 	}
 	if !s.room.holds("ann") {
-		t.Error("the end of the old socket took the participant along")
+		t.Error("closing the old socket removed the participant")
 	}
 }
 
-func TestResumeWithATrackUnknownHere(t *testing.T) {
+func TestResumeWithUnknownTrack(t *testing.T) {
 	s := newTestRoom(t)
 	sid := sidAt(t, s.join("ann"))
 	d := s.resume("ann", sid)
@@ -142,8 +142,8 @@ func TestAgentsDoNotFillARoom(t *testing.T) {
 	sidAt(t, s.join("recorder", func(j *signal.Join) { j.Claims.Kind = "egress" }))
 }
 
-// A room with an agent is empty when nobody else is there.
-func TestAgentsKeepNoRoomOpen(t *testing.T) {
+// A room that contains only an agent counts as empty.
+func TestAgentsDoNotKeepRoomOpen(t *testing.T) {
 	s := newTestRoom(t)
 	check := func(when string, participants, machines uint32, empty, visited bool) {
 		t.Helper()
@@ -162,8 +162,8 @@ func TestAgentsKeepNoRoomOpen(t *testing.T) {
 		s.room.remove(s.room.local["ann"], livekit.DisconnectReason_CLIENT_INITIATED, livekit.LeaveRequest_DISCONNECT)
 	})
 	check("ann has left", 1, 1, true, true)
-	if people, err := s.room.Participants(); err != nil || len(people) != 1 || people[0].Identity != "bot" {
-		t.Errorf("left: %v, %v", people, err)
+	if participants, err := s.room.Participants(); err != nil || len(participants) != 1 || participants[0].Identity != "bot" {
+		t.Errorf("left: %v, %v", participants, err)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestPermissionChangeReachesTheClient(t *testing.T) {
 	}}}
 	sid := d.await(t, "track", func(m *livekit.SignalResponse) bool { return m.GetTrackPublished() != nil }).GetTrackPublished().Track.Sid
 	_ = s.room.call(func() {
-		_, _ = s.room.local["ann"].change(&livekit.UpdateParticipantRequest{
+		_, _ = s.room.local["ann"].update(&livekit.UpdateParticipantRequest{
 			Permission: &livekit.ParticipantPermission{CanSubscribe: true}, Name: "Ann",
 		})
 	})
@@ -193,7 +193,7 @@ func TestPermissionChangeReachesTheClient(t *testing.T) {
 	d.await(t, "refusal", isRefusal(livekit.RequestResponse_NOT_ALLOWED))
 }
 
-// A client whose media never comes up is let go.
+// A client whose media never connects is removed.
 func TestParticipantThatNeverBecomesActive(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
@@ -205,7 +205,7 @@ func TestParticipantThatNeverBecomesActive(t *testing.T) {
 	d.await(t, "leave", isLeave(livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT))
 }
 
-// A client whose transport failed is asked to resume, and let go if it does not.
+// A client whose transport has failed is asked to resume, and is removed if it does not.
 func TestTransportFailure(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
@@ -213,19 +213,19 @@ func TestTransportFailure(t *testing.T) {
 	_ = s.room.call(func() { s.room.local["ann"].connectionState(livekit.SignalTarget_SUBSCRIBER, rtc.Failed, rtc.ErrLost) })
 	d.await(t, "leave", isLeave(livekit.DisconnectReason_CONNECTION_TIMEOUT, livekit.LeaveRequest_RESUME))
 	if !s.room.holds("ann") {
-		t.Fatal("the participant is gone at once")
+		t.Fatal("the participant was removed immediately")
 	}
 	_ = s.room.call(func() {
 		s.room.local["ann"].session.LostAt = time.Now().Add(-session.FailedWithin - 1)
 		s.room.expire()
 	})
 	if s.room.holds("ann") {
-		t.Error("the participant is still there after its time")
+		t.Error("the participant is still present after the timeout")
 	}
 }
 
-// A cid that names a published track is free only when that track has ended.
-func TestTrackOfTheSameCidWaits(t *testing.T) {
+// The cid of a published track can be reused only after that track has ended.
+func TestTrackWithSameCidIsQueued(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
 	sidAt(t, d)
@@ -249,8 +249,8 @@ func TestTrackOfTheSameCidWaits(t *testing.T) {
 	})
 }
 
-// A client needs them to join and, since they may have changed, to come back.
-func TestICEServersAreTold(t *testing.T) {
+// ICE servers are sent on join, and again on resume because they may have changed.
+func TestICEServersAreSent(t *testing.T) {
 	s := newTestRoom(t)
 	join := s.join("ann").await(t, "join", isJoin).GetJoin()
 	if diff := cmp.Diff(testICE, join.IceServers, protocmp.Transform()); diff != "" {

@@ -15,9 +15,10 @@ import (
 	roompb "maille/proto/room"
 )
 
-// With LiveKit's SimulateScenario clients ask the node to simulate errors, to test themselves.
+// Clients use LiveKit's SimulateScenario request to make the node simulate failures, in order to test their own error
+// handling.
 
-// interruption is when to close the socket of a client's next resume.
+// interruption specifies at which point of the client's next resume its socket is closed.
 type interruption uint8
 
 const (
@@ -62,7 +63,7 @@ func (p *Participant) simulate(s *livekit.SimulateScenario) {
 	case *livekit.SimulateScenario_ServerLeave:
 		r.remove(p, livekit.DisconnectReason_SERVER_SHUTDOWN, livekit.LeaveRequest_DISCONNECT)
 	case *livekit.SimulateScenario_NodeFailure:
-		// A dead node sends no message.
+		// A failed node would not send a leave message, so close the socket first.
 		if p.conn != nil {
 			p.conn.Close(signal.CloseInterrupted, "simulated")
 		}
@@ -72,36 +73,36 @@ func (p *Participant) simulate(s *livekit.SimulateScenario) {
 	}
 }
 
-// switchedFor is how long a simulated protocol switch waits for the client to join again.
-const switchedFor = time.Minute
+// protocolSwitchTimeout is how long a simulated protocol switch stays in effect while waiting for the client to rejoin.
+const protocolSwitchTimeout = time.Minute
 
-type switched struct {
+type protocolSwitch struct {
 	to livekit.CandidateProtocol
 	at time.Time
 }
 
 func (r *Room) switchProtocol(identity string, to livekit.CandidateProtocol) {
 	now := r.env.Now()
-	maps.DeleteFunc(r.switched, func(_ string, s switched) bool { return now.Sub(s.at) > switchedFor })
+	maps.DeleteFunc(r.switched, func(_ string, s protocolSwitch) bool { return now.Sub(s.at) > protocolSwitchTimeout })
 	delete(r.switched, identity)
 	usual := to != livekit.CandidateProtocol_TCP && to != livekit.CandidateProtocol_TLS
 	if !usual && len(r.switched) < roster.MaxMembers {
-		r.switched[identity] = switched{to, now}
+		r.switched[identity] = protocolSwitch{to, now}
 	}
 }
 
 func (r *Room) switchedTo(identity string) livekit.CandidateProtocol {
 	s, ok := r.switched[identity]
-	if !ok || r.env.Now().Sub(s.at) > switchedFor {
+	if !ok || r.env.Now().Sub(s.at) > protocolSwitchTimeout {
 		return livekit.CandidateProtocol_UDP
 	}
 	if s.to == livekit.CandidateProtocol_TLS && len(overTLS(r.env.ICEServers(&auth.Claims{}))) == 0 {
-		return livekit.CandidateProtocol_TCP // the next best: TLS needs a TURN server
+		return livekit.CandidateProtocol_TCP // fall back to TCP, since TLS requires a TURN server
 	}
 	return s.to
 }
 
-// overTLS returns the TURN servers with TLS (turns:, RFC 7065).
+// overTLS returns the TURN servers that support TLS (turns: URIs, RFC 7065).
 func overTLS(all []*livekit.ICEServer) (out []*livekit.ICEServer) {
 	for _, s := range all {
 		urls := slices.DeleteFunc(slices.Clone(s.Urls), func(u string) bool { return !strings.HasPrefix(u, "turns:") })

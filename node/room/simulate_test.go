@@ -10,15 +10,14 @@ import (
 	"maille/proto/livekit"
 )
 
-// A client that is to come over TCP may join anew at any node, not only at the one that
-// it was moved to.
+// A client that switches to TCP may rejoin on any node, so all nodes must know about the switch.
 func TestProtocolSwitchIsKnownEverywhere(t *testing.T) {
 	l := newTestCluster(t, testEngine(t))
 	defer l.close()
 	for to, want := range map[livekit.CandidateProtocol]livekit.CandidateProtocol{
 		livekit.CandidateProtocol_TCP: livekit.CandidateProtocol_TCP,
 		livekit.CandidateProtocol_UDP: livekit.CandidateProtocol_UDP,
-		livekit.CandidateProtocol_TLS: livekit.CandidateProtocol_TCP, // these nodes know no TURN server by TLS
+		livekit.CandidateProtocol_TLS: livekit.CandidateProtocol_TCP, // these nodes have no TURN/TLS server
 		7:                             livekit.CandidateProtocol_UDP,
 	} {
 		brest := l.rooms["brest"]
@@ -31,15 +30,14 @@ func TestProtocolSwitchIsKnownEverywhere(t *testing.T) {
 		for name, r := range l.rooms {
 			_ = r.call(func() {
 				if got := r.switchedTo("observer-brest"); got != want {
-					t.Errorf("told of %v, %s: by %v, want %v", to, name, got, want)
+					t.Errorf("switch to %v, node %s: protocol is %v, want %v", to, name, got, want)
 				}
 			})
 		}
 	}
 }
 
-// A client that is to come by TLS is told of nothing but TURN servers by TLS, when it
-// joins and when it resumes.
+// A client that switches to TLS receives only TURN/TLS servers, both on join and on resume.
 func TestSwitchToTLS(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")

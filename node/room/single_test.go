@@ -21,8 +21,8 @@ var offerText = strings.Join([]string{
 
 func single(j *signal.Join) { j.SinglePC = true }
 
-// What comes with a join on a single connection is answered right after it, and the node
-// never offers.
+// In single peer connection mode, the offer and tracks in the join request are answered right after the join, and the
+// node never sends an offer.
 func TestJoinOnASingleConnection(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann", single, func(j *signal.Join) {
@@ -35,17 +35,17 @@ func TestJoinOnASingleConnection(t *testing.T) {
 		t.Errorf("answered with %v", answer)
 	}
 	d.mu.Lock()
-	said := slices.Clone(d.received)
+	messages := slices.Clone(d.received)
 	d.mu.Unlock()
-	if join := said[0].GetJoin(); join == nil || join.SubscriberPrimary {
-		t.Errorf("first said %v, want a join whose primary connection is the client's", said[0])
+	if join := messages[0].GetJoin(); join == nil || join.SubscriberPrimary {
+		t.Errorf("first message is %v, want a join whose primary connection is the client's", messages[0])
 	}
-	for i, m := range said {
+	for i, m := range messages {
 		if m.GetOffer() != nil {
 			t.Errorf("message %d is an offer", i)
 		}
 	}
-	if !slices.ContainsFunc(said, func(m *livekit.SignalResponse) bool { return m.GetTrackPublished().GetCid() == "c" }) {
+	if !slices.ContainsFunc(messages, func(m *livekit.SignalResponse) bool { return m.GetTrackPublished().GetCid() == "c" }) {
 		t.Error("the track that came with the join is not answered")
 	}
 	sidAt(t, s.join("bob"))
@@ -57,14 +57,15 @@ func TestJoinOnASingleConnection(t *testing.T) {
 	})
 }
 
-// A client that resumes in the other form of the protocol has lost its connection.
-func TestResumeInTheOtherForm(t *testing.T) {
+// A client cannot resume in a different peer connection mode than it joined with, because it no longer has its
+// connection.
+func TestResumeInDifferentConnectionMode(t *testing.T) {
 	s := newTestRoom(t)
 	sid := sidAt(t, s.join("ann", single))
 	s.resume("ann", sid).await(t, "leave", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))
 }
 
-// On a single connection the client restarts ICE: the node waits for its offer.
+// In single peer connection mode the client restarts ICE, so the node waits for the client's offer.
 func TestResumeOnASingleConnection(t *testing.T) {
 	s := newTestRoom(t)
 	sid := sidAt(t, s.join("ann", single, func(j *signal.Join) {

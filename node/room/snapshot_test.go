@@ -9,8 +9,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// A node that has not opened the room yet loses what it is sent. Once it has, and asks
-// for a snapshot, it gets the data that the others sent it meanwhile, and all after that.
+// A node drops messages for a room that it has not opened yet. Once it opens the room and requests a snapshot, it
+// receives the data sent in the meantime, followed by all later data.
 func TestDataSentBeforeTheOtherNodeOpenedTheRoom(t *testing.T) {
 	l := newTestCluster(t, testEngine(t))
 	defer l.close()
@@ -19,7 +19,7 @@ func TestDataSentBeforeTheOtherNodeOpenedTheRoom(t *testing.T) {
 		clear(l.network.queues)
 		l.network.mu.Unlock()
 	}
-	say := func(sequence uint32) {
+	send := func(sequence uint32) {
 		_ = l.rooms["lyon"].call(func() {
 			packet, err := proto.Marshal(&livekit.DataPacket{Sequence: sequence, Value: &livekit.DataPacket_User{User: new(livekit.UserPacket)}})
 			if err != nil {
@@ -28,17 +28,17 @@ func TestDataSentBeforeTheOtherNodeOpenedTheRoom(t *testing.T) {
 			l.rooms["lyon"].local["observer-lyon"].data.Publish(true, packet)
 		})
 	}
-	// Paris has the room no more, and the others have not heard.
+	// Close the room on paris without the other nodes finding out.
 	record := l.rooms["paris"].Record()
 	env := l.rooms["paris"].env
 	l.rooms["paris"].Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT)
 	lose()
-	say(1)
+	send(1)
 	_ = l.rooms["lyon"].call(func() {})
 	lose()
 	l.rooms["paris"] = New(env, record, slog.New(slog.DiscardHandler))
 	l.settle()
-	say(2)
+	send(2)
 	l.settle()
 	if err := l.rooms["paris"].call(func() {
 		paris := l.rooms["paris"]

@@ -9,9 +9,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// A node that ended a session closed its connections too: the client joins anew there,
-// even with a token that tells of the session.
-func TestResumeOfWhatEndedHereIsRefused(t *testing.T) {
+// A node that ended a session also closed its peer connections, so the client must rejoin, even if its token names the
+// session.
+func TestResumeOfEndedSessionIsRefused(t *testing.T) {
 	s := newTestRoom(t)
 	sid := sidAt(t, s.join("ann"))
 	s.join("bob").await(t, "join", isJoin)
@@ -30,13 +30,13 @@ func TestResumeOfWhatEndedHereIsRefused(t *testing.T) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.received[0].GetLeave() == nil {
-		t.Fatalf("first said %v, want leave", d.received[0])
+		t.Fatalf("first message is %v, want leave", d.received[0])
 	}
 }
 
-// A client that was sent to another node may close its connections here before that
-// node has told of it: it is not gone, but cannot resume here either.
-func TestGoodbyeOfOneThatMoves(t *testing.T) {
+// A client that was asked to migrate may close its connections to the old node before the new node has reported it. It
+// stays in the roster, but cannot resume on the old node.
+func TestMigratingClientClosesOldConnections(t *testing.T) {
 	s := newTestRoom(t)
 	chrome := func(j *signal.Join) { j.Client = &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome"} }
 	sid := sidAt(t, s.join("ann", chrome))
@@ -52,7 +52,7 @@ func TestGoodbyeOfOneThatMoves(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !held {
-		t.Error("the room forgot one who is on the way to another node")
+		t.Error("the room removed a migrating participant")
 	}
 	again := s.join("ann", chrome, func(j *signal.Join) { j.Reconnect, j.ParticipantSid = true, sid })
 	again.await(t, "leave", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))

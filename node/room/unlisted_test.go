@@ -18,29 +18,29 @@ import (
 	"maille/relay"
 )
 
-// town is a node that gossip tells of others, and what it sends to them.
-type town struct {
+// gossipNode is a fake node that learns of other nodes through gossip and records the messages it sends them.
+type gossipNode struct {
 	loneNode
 	mu      sync.Mutex        // guards the fields below
-	regions map[string]string // of the nodes that gossip knows
-	sent    []string          // kinds of messages to whom, in order
+	regions map[string]string // regions of the nodes known to gossip
+	sent    []string          // message kinds and recipients, in order
 }
 
-func (v *town) Linked(string) bool { return true }
+func (v *gossipNode) Linked(string) bool { return true }
 
-func (v *town) RegionOf(node string) string {
+func (v *gossipNode) RegionOf(node string) string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.regions[node]
 }
 
-func (v *town) know(node, region string) {
+func (v *gossipNode) setRegion(node, region string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.regions[node] = region
 }
 
-func (v *town) Send(node, _ string, msg []byte) error {
+func (v *gossipNode) Send(node, _ string, msg []byte) error {
 	m := new(roompb.RoomMessage)
 	if err := proto.Unmarshal(msg, m); err != nil {
 		return err
@@ -58,63 +58,63 @@ func (v *town) Send(node, _ string, msg []byte) error {
 	return nil
 }
 
-func (v *town) told() []string {
+func (v *gossipNode) sentMessages() []string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return slices.Clone(v.sent)
 }
 
-// A node that placement does not list takes part if gossip knows it, where the room may be;
-// one that gossip comes to know later is asked then, and one that was a peer stays known.
+// A node that placement does not list may serve the room if gossip places it in an allowed region. A node that gossip
+// discovers later is asked for a snapshot at that point, and a former peer is always accepted again.
 func TestNodesThatMayNotServeARoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := &town{loneNode: loneNode{refused: new(guard.Counts)}, regions: map[string]string{"far": "ohio", "near": "lyon"}}
+		env := &gossipNode{loneNode: loneNode{refused: new(guard.Counts)}, regions: map[string]string{"far": "ohio", "near": "lyon"}}
 		r := New(env, &meshpb.Room{
 			Name: "standup", Sid: "RM_1", Epoch: 1, Settings: &meshpb.RoomSettings{AllowedRegions: []string{"paris", "lyon"}},
 		}, slog.New(slog.DiscardHandler))
 		defer r.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT)
 		want := &roompb.RoomMessage{RoomSid: "RM_1", Epoch: 1, Body: &roompb.RoomMessage_Want{Want: &roompb.SnapshotRequest{}}}
-		hear := func(node string) {
+		receive := func(node string) {
 			b, err := proto.Marshal(want)
 			if err != nil {
 				t.Fatal(err)
 			}
 			r.Receive(node, b)
-			_ = r.call(func() {}) // what was received is done
+			_ = r.call(func() {}) // wait until the message has been processed
 		}
 		serves := func(node string) bool {
 			_, err := r.Serve(node, relay.TrackID("TR_1"))
 			return err != media.ErrNotServing
 		}
 		for _, node := range []string{"far", "eve", "near"} {
-			hear(node)
+			receive(node)
 		}
 		if serves("far") || serves("eve") || !serves("near") {
 			t.Errorf("serves far: %v, eve: %v, near: %v; want only near", serves("far"), serves("eve"), serves("near"))
 		}
-		if got := env.told(); !slices.Equal(got, []string{"snapshot to near"}) {
-			t.Errorf("told %v", got)
+		if got := env.sentMessages(); !slices.Equal(got, []string{"snapshot to near"}) {
+			t.Errorf("sent %v", got)
 		}
 		if n := env.refused.Of(guard.Node); n != 2 {
 			t.Errorf("%d refused, want 2", n)
 		}
-		env.know("eve", "lyon")
+		env.setRegion("eve", "lyon")
 		time.Sleep(2 * time.Second)
 		if !serves("eve") || serves("far") {
 			t.Errorf("serves eve: %v, far: %v once gossip knows eve", serves("eve"), serves("far"))
 		}
-		if got := env.told(); !slices.Contains(got, "want to eve") {
-			t.Errorf("told %v, nothing asked of eve", got)
+		if got := env.sentMessages(); !slices.Contains(got, "want to eve") {
+			t.Errorf("sent %v, want a snapshot request to eve", got)
 		}
-		env.know("eve", "")
+		env.setRegion("eve", "")
 		r.NodeGone("eve")
 		_ = r.call(func() {})
 		if serves("eve") {
 			t.Error("serves eve, who is gone")
 		}
-		hear("eve")
+		receive("eve")
 		if !serves("eve") {
-			t.Error("does not serve eve, who is back while gossip is not")
+			t.Error("does not serve eve, which is back but not yet listed by gossip")
 		}
 	})
 }

@@ -20,7 +20,7 @@ import (
 	roompb "maille/proto/room"
 )
 
-// apply handles changes of the roster: it tells clients, and updates subscriptions and data tracks.
+// apply handles roster changes: it notifies clients and updates subscriptions and data tracks.
 func (r *Room) apply(changes []roster.Change) {
 	if len(changes) == 0 {
 		return
@@ -29,21 +29,21 @@ func (r *Room) apply(changes []roster.Change) {
 	for _, c := range changes {
 		r.evict(c)
 	}
-	all, own := r.people.Change(changes, r.env.Now())
-	r.tellUpdates(all)
+	all, own := r.participantView.Change(changes, r.env.Now())
+	r.sendUpdates(all)
 	for _, u := range own {
 		if p := r.local[u.Identity()]; p != nil {
-			p.tellUpdates([]view.Update{u})
+			p.sendUpdates([]view.Update{u})
 		}
 	}
 	r.tracks.Follow(changes)
 	r.data.Follow(changes)
-	r.tellRecorders()
-	r.tellCallers()
-	r.tellRoom(false)
+	r.notifyRecorders()
+	r.notifyCallers()
+	r.sendRoomUpdate(false)
 }
 
-// report passes events to the node, with the room that they are about.
+// report adds the room info to each event and passes it to the node.
 func (r *Room) report(list []*livekit.WebhookEvent) {
 	if len(list) == 0 {
 		return
@@ -58,7 +58,7 @@ func (r *Room) report(list []*livekit.WebhookEvent) {
 	}
 }
 
-// evict removes a participant whose identity or session another node has now.
+// evict removes a local participant whose identity or session now belongs to another node.
 func (r *Room) evict(c roster.Change) {
 	if c.New == nil || c.New.Node == r.env.Self() {
 		return
@@ -68,7 +68,7 @@ func (r *Room) evict(c roster.Change) {
 	}
 	p := r.local[c.New.Info.Identity]
 	switch {
-	case p == nil, c.New.LosesTo(p.member()): // the report is older than the takeover by this node
+	case p == nil, c.New.LosesTo(p.member()): // the report predates this node's takeover
 	case c.New.Info.Sid == p.info.Sid:
 		p.closeSocket(signal.CloseInterrupted, "moved to another node")
 		r.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_DISCONNECT)
@@ -77,7 +77,7 @@ func (r *Room) evict(c roster.Change) {
 	}
 }
 
-func (r *Room) tellUpdates(list []view.Update) {
+func (r *Room) sendUpdates(list []view.Update) {
 	if len(list) == 0 {
 		return
 	}
@@ -88,7 +88,7 @@ func (r *Room) tellUpdates(list []view.Update) {
 		case p.quietUntil.IsZero() && view.Shared(list, p.viewer()):
 			ordinary = append(ordinary, p.conn)
 		default:
-			p.tellUpdates(list)
+			p.sendUpdates(list)
 		}
 	}
 	for _, m := range view.Messages(list, view.Viewer{}) {
@@ -100,7 +100,7 @@ func (p *Participant) viewer() view.Viewer {
 	return view.Viewer{Identity: p.identity, KnowsSids: p.quirks.Has(quirks.KnowsSids)}
 }
 
-func (p *Participant) tellUpdates(list []view.Update) {
+func (p *Participant) sendUpdates(list []view.Update) {
 	if !p.quietUntil.IsZero() {
 		list = slices.DeleteFunc(slices.Clone(list), func(u view.Update) bool { return u.Identity() != p.identity })
 	}
@@ -109,8 +109,8 @@ func (p *Participant) tellUpdates(list []view.Update) {
 	}
 }
 
-// introduce tells the clients here of a participant that joined, if that still waits.
-func (r *Room) introduce(identity string) { r.tellUpdates(r.people.Introduce(identity)) }
+// introduce immediately sends local clients a participant's join update, if it is still waiting to be batched.
+func (r *Room) introduce(identity string) { r.sendUpdates(r.participantView.Introduce(identity)) }
 
 func Describe(record *meshpb.Room) *livekit.Room {
 	s := record.GetSettings()
@@ -137,13 +137,14 @@ func (r *Room) info() *livekit.Room {
 	return out
 }
 
-// tellRoom tells clients the recording state and the metadata at once, the rest only if all is true.
-func (r *Room) tellRoom(all bool) {
+// sendRoomUpdate sends clients the room info if the recording state or the metadata has changed. Other changes trigger
+// an update only if all is true.
+func (r *Room) sendRoomUpdate(all bool) {
 	now := r.info()
-	if now.ActiveRecording == r.told.ActiveRecording && now.Metadata == r.told.Metadata && (!all || proto.Equal(now, r.told)) {
+	if now.ActiveRecording == r.lastInfo.ActiveRecording && now.Metadata == r.lastInfo.Metadata && (!all || proto.Equal(now, r.lastInfo)) {
 		return
 	}
-	r.told = now
+	r.lastInfo = now
 	var to []signal.Conn
 	for _, p := range r.local {
 		if p.conn != nil {
@@ -154,10 +155,11 @@ func (r *Room) tellRoom(all bool) {
 }
 
 const (
-	// packetsPerTick is how many packets an Opus stream with frames of 20 ms sends in a tick.
+	// packetsPerTick is the number of packets that an Opus stream with 20 ms frames sends per tick.
 	packetsPerTick = int(tickInterval / (20 * time.Millisecond))
-	// speakersStale is when a node's report expires. While someone speaks it sends one every tick.
-	speakersStale = 5 * tickInterval
+	// speakersTTL is how long a node's speaker report stays valid. A node sends a report on every tick while one of its
+	// participants is speaking.
+	speakersTTL = 5 * tickInterval
 )
 
 func (r *Room) measureLevels() {
@@ -177,10 +179,10 @@ func (r *Room) measureLevels() {
 	for _, f := range r.forwarded {
 		add(&f.localMember, f.publisher.Level(packetsPerTick))
 	}
-	if len(own.Levels) > 0 || r.spoke {
+	if len(own.Levels) > 0 || r.hadSpeakers {
 		r.exchange.TellAll(own)
 	}
-	r.spoke = len(own.Levels) > 0
+	r.hadSpeakers = len(own.Levels) > 0
 	r.receiveLevels(r.env.Self(), own)
 }
 
@@ -196,17 +198,17 @@ func (r *Room) receiveLevels(node string, l *roompb.Levels) {
 	}
 	r.tracks.Speaking(identities)
 	for _, p := range r.local {
-		p.tellSpeakers()
+		p.sendSpeakers()
 	}
 }
 
-// tellSpeakers tells a client the active speakers among those whose audio it receives, and itself.
-func (p *Participant) tellSpeakers() {
-	if p.conn == nil || p.arriving != nil {
-		return // it is told when it resumes or its takeover is complete
+// sendSpeakers sends a client the active speakers, limited to itself and the participants whose audio it receives.
+func (p *Participant) sendSpeakers() {
+	if p.conn == nil || p.takeover != nil {
+		return // sent later, when the client resumes or its takeover completes
 	}
 	now := p.room.speaking
-	if p.told.NeedsSilent() {
+	if p.clientView.NeedsSilent() {
 		now = maps.Clone(now)
 		for _, m := range p.room.roster.Members() {
 			if !m.Hidden && now[m.Info.Sid] == nil {
@@ -220,7 +222,7 @@ func (p *Participant) tellSpeakers() {
 			heard = append(heard, s)
 		}
 	}
-	if m := p.told.Speakers(heard); m != nil {
+	if m := p.clientView.Speakers(heard); m != nil {
 		p.Tell(m)
 	}
 }
@@ -239,13 +241,13 @@ func (r *Room) rateConnections() {
 	r.receiveQualities(r.env.Self(), own)
 }
 
-func (r *Room) receiveQualities(node string, said *roompb.Qualities) {
-	all, fresh := r.qualities.Update(node, said)
+func (r *Room) receiveQualities(node string, report *roompb.Qualities) {
+	all, fresh := r.qualities.Update(node, report)
 	for _, p := range r.local {
 		if p.conn == nil {
-			continue // it is told when it resumes
+			continue // sent later, when the client resumes
 		}
-		if m := p.told.Qualities(all, fresh); m != nil {
+		if m := p.clientView.Qualities(all, fresh); m != nil {
 			p.Tell(m)
 		}
 	}

@@ -16,14 +16,14 @@ import (
 	"maille/relay"
 )
 
-// nobody is a sink that takes anything.
-type nobody struct{}
+// discardSink is a sink that discards all packets.
+type discardSink struct{}
 
-func (nobody) Push(*relay.Packet) {}
-func (nobody) Clock(relay.Clock)  {}
-func (nobody) Close()             {}
+func (discardSink) Push(*relay.Packet) {}
+func (discardSink) Clock(relay.Clock)  {}
+func (discardSink) Close()             {}
 
-// cut ends a client's socket and waits until the room knows.
+// cut closes a client's socket and waits until the room has noticed.
 func (s *testRoom) cut(identity string, d *clientSocket) {
 	d.Close(0, "")
 	for lost := false; !lost; {
@@ -31,7 +31,7 @@ func (s *testRoom) cut(identity string, d *clientSocket) {
 	}
 }
 
-// count returns how many messages a client was told that are what the test looks for.
+// count returns the number of received messages that match the predicate.
 func (d *clientSocket) count(is func(*livekit.SignalResponse) bool) (n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -43,15 +43,16 @@ func (d *clientSocket) count(is func(*livekit.SignalResponse) bool) (n int) {
 	return n
 }
 
-// A publisher is told once that someone watches, if need be when it is back.
-func TestPublisherHearsOfItsFirstWatcher(t *testing.T) {
+// A publisher is notified once of a track's first subscriber. If the publisher is disconnected at the time, it is
+// notified after it resumes.
+func TestPublisherIsNotifiedOfFirstSubscriber(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
 	sid := sidAt(t, d)
 	watched := func(of string) func(*livekit.SignalResponse) bool {
 		return func(m *livekit.SignalResponse) bool { return m.GetTrackSubscribed().GetTrackSid() == of }
 	}
-	tell := func() {
+	notify := func() {
 		_ = s.room.call(func() {
 			if p := s.room.local["ann"]; p.conn != nil {
 				p.publisher.TellKnown()
@@ -59,25 +60,25 @@ func TestPublisherHearsOfItsFirstWatcher(t *testing.T) {
 		})
 	}
 	first := s.publish("ann", &livekit.TrackInfo{Sid: "TR_1", Type: livekit.TrackType_VIDEO, MimeType: "video/VP8"})
-	tell()
+	notify()
 	if n := d.count(watched("TR_1")); n != 0 {
-		t.Fatal("told before anyone watched")
+		t.Fatal("notified before the track had a subscriber")
 	}
 	for range 2 {
-		first.Attach(nobody{}, relay.AllLayers)
-		tell()
+		first.Attach(discardSink{}, relay.AllLayers)
+		notify()
 	}
 	if n := d.count(watched("TR_1")); n != 1 {
-		t.Errorf("told %d times of the first watcher", n)
+		t.Errorf("notified %d times of the first subscriber", n)
 	}
 	second := s.publish("ann", &livekit.TrackInfo{Sid: "TR_2", Type: livekit.TrackType_AUDIO, MimeType: "audio/opus"})
 	s.cut("ann", d)
-	second.Attach(nobody{}, relay.AllLayers)
-	tell()
-	s.resume("ann", sid).await(t, "news of the watcher that came meanwhile", watched("TR_2"))
+	second.Attach(discardSink{}, relay.AllLayers)
+	notify()
+	s.resume("ann", sid).await(t, "notification of the subscriber that attached in the meantime", watched("TR_2"))
 }
 
-// A track that nobody publishes is reported missing, not one whose news is on its way.
+// A track that no participant publishes is reported as missing, but not a track whose announcement is merely delayed.
 func TestMissingTrackIsReported(t *testing.T) {
 	s := newTestRoom(t)
 	s.stopClock()
@@ -91,13 +92,13 @@ func TestMissingTrackIsReported(t *testing.T) {
 		b.Choose(&livekit.UpdateSubscription{TrackSids: []string{"TR_never", "TR_late"}, Subscribe: true})
 		b.Choose(&livekit.UpdateSubscription{TrackSids: []string{"TR_unwanted"}})
 	})
-	s.pass(4 * time.Second)
+	s.advance(4 * time.Second)
 	check()
 	if n := bob.count(missing); n != 0 {
-		t.Fatal("reported at once: the news of it may be on its way")
+		t.Fatal("reported as missing too early: its announcement may still be in flight")
 	}
 	s.publish("ann", &livekit.TrackInfo{Sid: "TR_late", Type: livekit.TrackType_AUDIO, MimeType: "audio/opus"})
-	s.pass(time.Second)
+	s.advance(time.Second)
 	check()
 	check()
 	got := bob.await(t, "report", missing).GetSubscriptionResponse()
@@ -106,7 +107,7 @@ func TestMissingTrackIsReported(t *testing.T) {
 	}
 }
 
-// A client that is there, and answers no offer, has another view of what is sent.
+// A connected client that does not answer an offer must rejoin, because its SDP state differs from the node's.
 func TestOfferWithoutAnswer(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
@@ -120,32 +121,32 @@ func TestOfferWithoutAnswer(t *testing.T) {
 	}
 	later(session.AnswerWithin - time.Second)
 	if !s.room.holds("ann") {
-		t.Fatal("let go before its time")
+		t.Fatal("removed before the answer timeout")
 	}
 	later(session.AnswerWithin + time.Second)
 	d.await(t, "leave", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))
 }
 
-// An offer that is made, and on its way to the loop while that looks for those without an
-// answer, is not the one of long ago.
-func TestOfferThatIsBeingTold(t *testing.T) {
+// An offer that has been created but has not reached the loop yet must not be mistaken for an older offer that timed
+// out.
+func TestQueuedOfferDoesNotTimeOut(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
 	sidAt(t, d)
 	_ = s.room.call(func() {
 		p := s.room.local["ann"]
 		for p.sub.Waiting() == 0 {
-			runtime.Gosched() // what it posts waits for this loop
+			runtime.Gosched() // the offer event stays queued behind this call
 		}
 		p.session.Offer, p.session.OfferedAt = 0, s.room.env.Now().Add(-time.Hour)
 		s.room.expire()
-		if p.over() {
+		if p.ended() {
 			t.Error("removed for an offer that it could not know of")
 		}
 	})
 }
 
-// Without a socket a client cannot answer: its media goes on.
+// A client without a socket cannot answer an offer, so it is not timed out and its media keeps flowing.
 func TestOfferWhileTheSocketIsLost(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
@@ -158,13 +159,13 @@ func TestOfferWhileTheSocketIsLost(t *testing.T) {
 		s.room.expire()
 	})
 	if !s.room.holds("ann") {
-		t.Error("let go")
+		t.Error("the participant was removed")
 	}
 }
 
-// With sync_streams a camera and its microphone are one stream, to clients that find
-// tracks by more than that.
-func TestStreamsThatBelongTogether(t *testing.T) {
+// With sync_streams, a camera and its microphone share one media stream, except for old clients that identify tracks by
+// stream ID.
+func TestSyncStreams(t *testing.T) {
 	for name, c := range map[string]struct {
 		protocol int32
 		sync     bool
@@ -186,7 +187,7 @@ func TestStreamsThatBelongTogether(t *testing.T) {
 	}
 }
 
-// Clients hear at once of a recording and of the room's metadata.
+// Clients are notified immediately when the recording state or the room metadata changes.
 func TestRoomUpdates(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
@@ -208,13 +209,13 @@ func TestRoomUpdates(t *testing.T) {
 	}
 	bob := s.join("bob")
 	sidAt(t, bob)
-	_ = s.room.call(func() { s.room.tellRoom(true) })
+	_ = s.room.call(func() { s.room.sendRoomUpdate(true) })
 	d.await(t, "the count", func(m *livekit.SignalResponse) bool { return m.GetRoomUpdate().GetRoom().GetNumParticipants() == 2 })
 }
 
-// People who publish nothing come in few messages, those who publish at once; of oneself
-// one hears at once.
-func TestListenersComeTogether(t *testing.T) {
+// Joins of participants without tracks are batched. Updates about publishers, and a client's updates about itself, are
+// sent immediately.
+func TestListenerJoinsAreBatched(t *testing.T) {
 	s := newTestRoom(t)
 	s.stopClock()
 	ann := s.join("ann")
@@ -229,23 +230,23 @@ func TestListenersComeTogether(t *testing.T) {
 		l.await(t, "own update", isUpdateOf("l"+string(rune('a'+i)), livekit.ParticipantInfo_JOINED))
 	}
 	if n := ann.count(about); n > 0 {
-		t.Errorf("%d updates of listeners at once", n)
+		t.Errorf("%d listener updates were not batched", n)
 	}
 	s.publish("la", &livekit.TrackInfo{Sid: "TR_1", Type: livekit.TrackType_AUDIO, MimeType: "audio/opus"})
 	if n := ann.count(about); n != 1 {
-		t.Errorf("%d updates of one who publishes", n)
+		t.Errorf("%d updates about the publisher, want 1", n)
 	}
 	_ = s.room.call(func() {
-		s.pass(view.QuietInterval)
+		s.advance(view.QuietInterval)
 		s.room.tick()
 	})
 	known := ann.view()
-	if n := ann.count(about); n != 2 || len(known) != listeners+1 { // herself among them
-		t.Errorf("%d updates of %d people", n, len(known))
+	if n := ann.count(about); n != 2 || len(known) != listeners+1 { // including ann herself
+		t.Errorf("%d updates about %d participants", n, len(known))
 	}
 }
 
-// One message never holds more than clients take in at once.
+// Participant updates are split so that no message exceeds view.MaxUpdateBytes.
 func TestLongUpdatesAreSplit(t *testing.T) {
 	s := newTestRoom(t)
 	for i := range 5 {
@@ -253,14 +254,14 @@ func TestLongUpdatesAreSplit(t *testing.T) {
 	}
 	d := s.join("ann")
 	sid := sidAt(t, d)
-	for people := 0; people < 6; {
-		_ = s.room.call(func() { people = len(s.room.roster.Members()) })
+	for participants := 0; participants < 6; {
+		_ = s.room.call(func() { participants = len(s.room.roster.Members()) })
 	}
 	back := s.resume("ann", sid)
 	back.await(t, "room update", func(m *livekit.SignalResponse) bool { return m.GetRoomUpdate() != nil })
 	for _, p := range []string{"ann", "pa", "pb", "pc", "pd", "pe"} {
 		if back.view()[p] == "" {
-			t.Errorf("%s is not told of", p)
+			t.Errorf("no update about %s", p)
 		}
 	}
 	back.mu.Lock()
@@ -272,8 +273,8 @@ func TestLongUpdatesAreSplit(t *testing.T) {
 	}
 }
 
-// A client that knows people by sid hears that the earlier session ended, others only
-// the new one.
+// When a session is replaced, old clients that identify participants by sid are told that the earlier session ended.
+// Newer clients only receive the new session.
 func TestEarlierSessionEndsForOldClients(t *testing.T) {
 	for protocol, want := range map[int32]int{11: 1, 12: 0} {
 		s := newTestRoom(t)

@@ -9,9 +9,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// The others hear nothing of a client that goes before its first request. One that only listens, and
-// needs no request for that, is there once it receives media.
-func TestNobodyHearsOfAnAbandonedJoin(t *testing.T) {
+// A client that disconnects before its first request is never announced. A receive-only client that sends no requests
+// is announced once its media connects.
+func TestAbandonedJoinIsNotAnnounced(t *testing.T) {
 	s := newTestRoom(t)
 	ann := s.join("ann")
 	sidAt(t, ann)
@@ -38,14 +38,14 @@ func TestNobodyHearsOfAnAbandonedJoin(t *testing.T) {
 	silent("listener")
 	_ = s.room.call(func() {
 		s.room.local["listener"].connectionState(livekit.SignalTarget_SUBSCRIBER, rtc.Connected, nil)
-		s.room.tellUpdates(s.room.people.Due(s.room.env.Now().Add(patience)))
+		s.room.sendUpdates(s.room.participantView.Due(s.room.env.Now().Add(waitTimeout)))
 	})
 	ann.await(t, "listener", of("listener"))
 	_ = s.room.call(func() {
 		s.room.remove(s.room.local["ghost"], livekit.DisconnectReason_SIGNAL_CLOSE, livekit.LeaveRequest_RECONNECT)
-		s.room.tellUpdates(s.room.people.Due(s.room.env.Now().Add(2 * patience)))
+		s.room.sendUpdates(s.room.participantView.Due(s.room.env.Now().Add(2 * waitTimeout)))
 	})
 	if n := ann.count(of("ghost")); n > 0 {
-		t.Errorf("ann is told of the ghost in %d messages", n)
+		t.Errorf("ann received %d updates about the abandoned join, want 0", n)
 	}
 }

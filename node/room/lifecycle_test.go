@@ -14,7 +14,7 @@ import (
 	"maille/relay"
 )
 
-// Someone who is let in while the room closes here is let go like everybody else.
+// A participant admitted while the room is closing is disconnected like all the others.
 func TestJoinWhileTheRoomCloses(t *testing.T) {
 	s := newTestRoom(t)
 	j := &signal.Join{Room: "standup", Identity: "ann", Client: &livekit.ClientInfo{}, Claims: &auth.Claims{Identity: "ann", Video: &auth.Grants{RoomJoin: true, Room: "standup"}}}
@@ -39,7 +39,7 @@ func TestJoinWhileTheRoomCloses(t *testing.T) {
 	waiting(2)
 	close(gate)
 	if err := <-admitted; err != nil {
-		p.work.Close(true, p.closePeers) // it came too late
+		p.work.Close(true, p.closePeers) // the room closed before the join was processed
 	}
 	<-closed
 	p.work.Wait()
@@ -48,23 +48,22 @@ func TestJoinWhileTheRoomCloses(t *testing.T) {
 	}
 }
 
-// voiding is a node whose rooms hear at once of tokens made void.
-type voiding struct {
+// revokingEnv is an Env that notifies the room synchronously when a token is revoked.
+type revokingEnv struct {
 	Env
 	room *Room
 }
 
-func (v *voiding) Void(*auth.Claims, time.Time) { v.room.Expel() }
+func (v *revokingEnv) Void(*auth.Claims, time.Time) { v.room.Expel() }
 
-// A room that voids a token hears of that itself: it must not wait for a place among
-// what it has yet to do.
-func TestRemovalWhileMuchWaits(t *testing.T) {
+// A room that revokes a token is itself notified of the revocation. That must not deadlock when its inbox is full.
+func TestRemovalWithFullInbox(t *testing.T) {
 	s := newTestRoom(t)
 	s.join("ann").await(t, "join", isJoin)
 	done := make(chan error, 1)
 	go func() {
 		done <- s.room.call(func() {
-			s.room.env = &voiding{s.room.env, s.room}
+			s.room.env = &revokingEnv{s.room.env, s.room}
 			for full := false; !full; {
 				select {
 				case s.room.inbox <- func() {}:
@@ -81,12 +80,12 @@ func TestRemovalWhileMuchWaits(t *testing.T) {
 			t.Fatal(err)
 		}
 	case <-time.After(time.Minute):
-		panic("the room waits for itself")
+		panic("the room's loop deadlocked")
 	}
 }
 
-// Who takes a track back and asks for it again, before the first wish was done, has it.
-func TestSecondThoughts(t *testing.T) {
+// A client that unsubscribes and resubscribes before the first request has completed ends up subscribed.
+func TestQuickResubscribe(t *testing.T) {
 	s := newTestRoom(t)
 	s.join("ann").await(t, "join", isJoin)
 	sidAt(t, s.join("bob"))
@@ -99,7 +98,7 @@ func TestSecondThoughts(t *testing.T) {
 			p.subscriber.Update()
 		}
 	})
-	// What the room does about what was done, and what it has done about that.
+	// Drain the peer connection calls and the loop several times, because each can queue work for the other.
 	for range 3 {
 		done := make(chan struct{})
 		p.work.Add(func() { close(done) })
@@ -116,7 +115,7 @@ func TestSecondThoughts(t *testing.T) {
 	}
 }
 
-// The connection that a client receives by is up, whatever becomes of the other.
+// The subscriber connection still counts as connected when only the publisher connection has failed.
 func TestPublisherConnectionFails(t *testing.T) {
 	s := newTestRoom(t)
 	ann := sidAt(t, s.join("ann"))
@@ -125,7 +124,7 @@ func TestPublisherConnectionFails(t *testing.T) {
 		p.connectionState(livekit.SignalTarget_SUBSCRIBER, rtc.Connected, nil)
 		p.connectionState(livekit.SignalTarget_PUBLISHER, rtc.Failed, rtc.ErrLost)
 		if !p.stats().Disconnected {
-			t.Error("its quality is as before")
+			t.Error("the participant is not rated as disconnected")
 		}
 	})
 	d := s.resume("ann", ann)
@@ -135,14 +134,14 @@ func TestPublisherConnectionFails(t *testing.T) {
 		p := s.room.local["ann"]
 		p.session.LostAt = p.session.LostAt.Add(-session.ResumeWithin - time.Second)
 		s.room.expire()
-		if p.over() {
-			t.Error("removed, with media that flows")
+		if p.ended() {
+			t.Error("removed although its media is still connected")
 		}
 	})
 }
 
-// A fault in what a connection tells ends that client alone.
-func TestFaultOfOneConnection(t *testing.T) {
+// A panic while handling a connection event disconnects only that client.
+func TestPanicDisconnectsOnlyOneClient(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
 	sidAt(t, d)
@@ -156,13 +155,13 @@ func TestFaultOfOneConnection(t *testing.T) {
 	}
 }
 
-// What may be published no more is not expected any more either.
-func TestPermissionEndsWhatIsPending(t *testing.T) {
+// Revoking the permission to publish also discards pending tracks.
+func TestRevokedPermissionDropsPendingTracks(t *testing.T) {
 	s := newTestRoom(t)
 	s.join("ann").await(t, "join", isJoin)
 	_ = s.room.call(func() {
 		p := s.room.local["ann"]
-		for range 80 { // 20 may be pending
+		for range 80 { // well above the limit of 20 pending tracks
 			p.publisher.Add(&livekit.AddTrackRequest{Cid: "c", Type: livekit.TrackType_AUDIO})
 			if !p.publisher.Awaits() {
 				t.Error("refused, with nothing pending")
@@ -170,15 +169,14 @@ func TestPermissionEndsWhatIsPending(t *testing.T) {
 			}
 			for _, may := range []bool{false, true} {
 				now := &livekit.ParticipantPermission{CanSubscribe: true, CanPublish: may}
-				_, _ = p.change(&livekit.UpdateParticipantRequest{Permission: now})
+				_, _ = p.update(&livekit.UpdateParticipantRequest{Permission: now})
 			}
 		}
 	})
 }
 
-// Whoever takes data tracks back and publishes them anew makes no more news for the others
-// than by anything else it says of itself.
-func TestDataTracksSpendTheBudgetOfNews(t *testing.T) {
+// Repeatedly publishing and unpublishing data tracks is subject to the same rate limit as other participant updates.
+func TestDataTrackChurnIsRateLimited(t *testing.T) {
 	s := newTestRoom(t)
 	s.join("ann").await(t, "join", isJoin)
 	_ = s.room.call(func() {
@@ -189,12 +187,12 @@ func TestDataTracksSpendTheBudgetOfNews(t *testing.T) {
 		}
 	})
 	if s.faults.Of(guard.Update) == 0 {
-		t.Error("the room is told every time")
+		t.Error("the updates were not rate-limited")
 	}
 }
 
-// What a node said that has no part in the room any more is told to nobody.
-func TestByeEndsWhatANodeSaid(t *testing.T) {
+// Once a node has left the room, its connection quality reports are no longer sent to clients.
+func TestByeDropsNodeReports(t *testing.T) {
 	s := newTestRoom(t)
 	_ = s.room.call(func() {
 		r := s.room
@@ -203,13 +201,13 @@ func TestByeEndsWhatANodeSaid(t *testing.T) {
 		}})
 		r.exchange.Receive("lyon", &roompb.RoomMessage{RoomSid: r.Sid(), Epoch: r.Epoch(), Body: &roompb.RoomMessage_Bye{Bye: &roompb.Bye{}}})
 		if all, _ := r.qualities.Update("paris", &roompb.Qualities{}); len(all) > 0 {
-			t.Errorf("still told: %v", all)
+			t.Errorf("qualities still reported: %v", all)
 		}
 	})
 }
 
-// An offer that was lost with a socket has its time anew once the client is back: it is
-// about to be sent again.
+// If an offer was lost along with the socket, its answer timeout restarts when the client resumes, because the offer is
+// about to be resent.
 func TestOfferLostWithTheSocket(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
@@ -223,7 +221,7 @@ func TestOfferLostWithTheSocket(t *testing.T) {
 		j.Reconnect, j.ParticipantSid = true, sid
 		s.room.resume(&j, silentSocket())
 		s.room.expire()
-		if p.over() {
+		if p.ended() {
 			t.Error("removed for an offer that it never got")
 		}
 	})

@@ -8,22 +8,23 @@ import (
 	roompb "maille/proto/room"
 )
 
-// Recorder takes tracks on this node. Participants see that the room is recorded, and not the recorder.
+// Recorder consumes tracks on this node. Participants can see that the room is being recorded, but the recorder itself
+// is hidden.
 type Recorder struct {
 	// Identity is unique in the room.
 	Identity string
-	// Want reports whether a track is to be recorded. It is called in the room's loop.
+	// Want reports whether a track should be recorded. It is called on the room's loop.
 	Want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool
-	// Changed gets the tracks and the people that are there now, at first and whenever that may have
-	// changed. Ended is called when the room ends on this node. Both are called in the room's loop, must
-	// not block, and may change nothing of what they get.
-	Changed func(tracks []media.Recordable, people []*livekit.ParticipantInfo)
+	// Changed receives the current tracks and participants, initially and whenever they may have changed. Ended is
+	// called when the room closes on this node. Both run on the room's loop, and must not block or modify their
+	// arguments.
+	Changed func(tracks []media.Recordable, participants []*livekit.ParticipantInfo)
 	Ended   func()
 
 	member *roster.Member
 }
 
-// AddRecorder lets a recorder take part until leave is called. It does not keep the room open.
+// AddRecorder adds a recorder to the room until leave is called. A recorder does not keep the room open.
 func (r *Room) AddRecorder(rec Recorder) (leave func(), err error) {
 	now := r.env.Now()
 	rec.member = &roster.Member{Node: r.env.Self(), Member: &roompb.Member{
@@ -48,18 +49,18 @@ func (r *Room) AddRecorder(rec Recorder) (leave func(), err error) {
 	}, err
 }
 
-func (r *Room) tellRecorders() {
+func (r *Room) notifyRecorders() {
 	if len(r.recorders) == 0 {
 		return
 	}
-	var people []*livekit.ParticipantInfo
+	var participants []*livekit.ParticipantInfo
 	for _, m := range r.roster.Members() {
 		if k := m.Info.Kind; !m.Hidden && (k == livekit.ParticipantInfo_STANDARD || k == livekit.ParticipantInfo_SIP) {
-			people = append(people, m.Info)
+			participants = append(participants, m.Info)
 		}
 	}
 	for _, rec := range r.recorders {
-		rec.Changed(r.tracks.Record(rec.member.Info, rec.Want), people)
+		rec.Changed(r.tracks.Record(rec.member.Info, rec.Want), participants)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"maille/relay/track"
 )
 
-// publish makes a track one of a participant's, as if it had been negotiated.
+// publish adds a track to a participant as if it had been negotiated.
 func (s *testRoom) publish(identity string, info *livekit.TrackInfo) *track.Track {
 	s.t.Helper()
 	if len(info.Codecs) == 0 {
@@ -36,8 +36,8 @@ func (s *testRoom) publish(identity string, info *livekit.TrackInfo) *track.Trac
 	return tr
 }
 
-// What is told as changes only may have been missed by who resumes, so it is told again.
-func TestResumeIsToldAgain(t *testing.T) {
+// A resuming client may have missed incremental updates, so the full state is sent again.
+func TestResumeResendsState(t *testing.T) {
 	s := newTestRoom(t)
 	first := s.join("ann")
 	ann := sidAt(t, first)
@@ -67,7 +67,7 @@ func TestResumeIsToldAgain(t *testing.T) {
 		u := m.GetSubscriptionPermissionUpdate()
 		return u.GetTrackSid() == "TR_again" && !u.Allowed
 	})
-	// Now her socket hears nothing more.
+	// From here on, ann's socket receives nothing.
 	first.Close(0, "")
 	permit("TR_held", "TR_shown", "TR_voice", "TR_again")
 	_ = s.room.call(func() {
@@ -79,7 +79,7 @@ func TestResumeIsToldAgain(t *testing.T) {
 		}
 		p.publisher.Demanded("TR_mine", relay.UpTo(0, 3))
 		for range 2 {
-			p.publisher.RepeatQualities() // what is told now comes of the resume
+			p.publisher.RepeatQualities() // use up the repeats, so that any later update is caused by the resume
 		}
 	})
 
@@ -122,19 +122,19 @@ func TestResumeIsToldAgain(t *testing.T) {
 			own = i
 		}
 	}
-	if yes, told := allowed["TR_denied"]; yes || !told {
-		t.Errorf("TR_denied: allowed %v, told %v", yes, told)
+	if yes, sent := allowed["TR_denied"]; yes || !sent {
+		t.Errorf("TR_denied: allowed %v, told %v", yes, sent)
 	}
 	if !allowed["TR_again"] || len(allowed) != 2 {
 		t.Errorf("TR_again is allowed again, told %v", allowed)
 	}
 	if muted != 1 || own < muted {
-		t.Errorf("the mute is message %d, the first update %d: a client that hears the update first takes the mute back", muted, own)
+		t.Errorf("the mute is message %d, the first update %d: a client that receives the update first reverts the mute", muted, own)
 	}
 }
 
-// Some clients send their state with the resume itself.
-func TestSyncStateThatComesWithTheResume(t *testing.T) {
+// Some clients include their sync state in the resume request.
+func TestSyncStateInResumeRequest(t *testing.T) {
 	s := newTestRoom(t)
 	sid := sidAt(t, s.join("ann", single))
 	d := s.join("ann", single, func(j *signal.Join) {

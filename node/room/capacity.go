@@ -1,0 +1,141 @@
+package room
+
+import (
+	"context"
+	"time"
+
+	"maille/node/room/roster"
+	"maille/proto/livekit"
+)
+
+// Admitting a participant depends on the participants on all nodes, because of max_participants and because the
+// identity may already be in the room with state to inherit. The first joins on a node that has just opened the room
+// therefore wait until the other nodes have reported their participants. This takes one round trip, which overlaps with
+// creating the participant's peer connections.
+
+// peerSyncTimeout limits the wait for other nodes to report their participants. A round trip to the farthest region
+// takes 0.3 s, or twice that if a packet is lost, and a link that is silent for 1 s is considered down. After the
+// timeout, the node decides based on the roster it has.
+const peerSyncTimeout = time.Second
+
+// AwaitPeers waits until every reachable node has reported its participants, or for at most peerSyncTimeout.
+func (r *Room) AwaitPeers(ctx context.Context) { r.awaitPeers(ctx, r.env.Now().Add(peerSyncTimeout)) }
+
+func (r *Room) awaitPeers(ctx context.Context, until time.Time) {
+	ctx, cancel := context.WithTimeout(ctx, until.Sub(r.env.Now()))
+	defer cancel()
+	synced := make(chan struct{})
+	if r.call(func() { r.peerWaiters = append(r.peerWaiters, synced) }) != nil {
+		return
+	}
+	select {
+	case <-synced:
+	case <-r.done:
+	case <-ctx.Done():
+		_ = r.call(func() {
+			r.log.Info("timed out waiting for other nodes to report their participants", "peers", r.exchange.Silent())
+		})
+	}
+}
+
+// wakePeerWaiters unblocks AwaitPeers once all nodes have reported. The loop calls it after every iteration.
+func (r *Room) wakePeerWaiters() {
+	if len(r.peerWaiters) == 0 || len(r.exchange.Silent()) > 0 {
+		return
+	}
+	for _, waiter := range r.peerWaiters {
+		close(waiter)
+	}
+	r.peerWaiters = nil
+}
+
+// awaitInitialSync delays a join until the other nodes have reported their participants. It returns immediately if this
+// node has already processed a join.
+func (r *Room) awaitInitialSync(ctx context.Context) {
+	if until := r.opened.Add(peerSyncTimeout); !r.decided.Load() && r.env.Now().Before(until) {
+		r.awaitPeers(ctx, until)
+	}
+	r.decided.Store(true)
+}
+
+// countsTowardLimit reports whether a participant counts toward max_participants. Only visible standard and SIP
+// participants do.
+func countsTowardLimit(info *livekit.ParticipantInfo) bool {
+	human := info.Kind == livekit.ParticipantInfo_STANDARD || info.Kind == livekit.ParticipantInfo_SIP
+	return human && !info.GetPermission().GetHidden()
+}
+
+func (r *Room) maxParticipants() int {
+	return int(r.exchange.Record().GetSettings().GetMaxParticipants())
+}
+
+// full reports whether max_participants prevents a new participant from joining.
+func (r *Room) full(newcomer *livekit.ParticipantInfo) bool {
+	free := r.maxParticipants()
+	if free == 0 || !countsTowardLimit(newcomer) {
+		return false
+	}
+	for _, m := range r.roster.Members() {
+		if countsTowardLimit(m.Info) {
+			free--
+		}
+	}
+	for _, p := range r.local {
+		if !p.present && countsTowardLimit(p.info) {
+			free--
+		}
+	}
+	return free <= 0
+}
+
+// Two participants can take the last slot on two nodes at the same time. The nodes detect this when they exchange
+// reports, and the participant who joined later is removed. During a partition, each side admits participants up to the
+// limit independently, and no one is removed when the partition heals.
+
+// contentionWindow is how long after its announcement a new participant can still lose its slot to one who joined
+// earlier. It equals the maximum time for a report to arrive.
+const contentionWindow = peerSyncTimeout
+
+// confirmJoin records when a new participant is first announced. If the room has filled up since the participant
+// joined, it removes the participant and returns false.
+func (r *Room) confirmJoin(p *Participant) bool {
+	if !p.newcomer || !p.announcedAt.IsZero() {
+		return true
+	}
+	p.announcedAt = r.env.Now()
+	if r.full(p.info) {
+		r.removeOverLimit(p)
+		return false
+	}
+	return true
+}
+
+// evictLateJoiners removes recently joined local participants whose slots had already been taken on other nodes.
+func (r *Room) evictLateJoiners(changes []roster.Change) {
+	limit, joined := r.maxParticipants(), false
+	for _, c := range changes {
+		joined = joined || c.Old == nil
+	}
+	if limit == 0 || !joined {
+		return
+	}
+	for _, p := range r.local {
+		if p.announcedAt.IsZero() || r.env.Now().Sub(p.announcedAt) > contentionWindow || !countsTowardLimit(p.info) {
+			continue
+		}
+		earlier, own := 0, p.member()
+		for _, m := range r.roster.Members() {
+			if m.Info.Identity != p.identity && countsTowardLimit(m.Info) && m.LosesTo(own) {
+				earlier++
+			}
+		}
+		if earlier >= limit {
+			r.removeOverLimit(p)
+		}
+	}
+}
+
+func (r *Room) removeOverLimit(p *Participant) {
+	r.log.Info("removing participant: the room filled up while it was joining", "identity", p.identity, "sid", p.info.Sid)
+	r.remove(p, livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT)
+}
