@@ -1,0 +1,137 @@
+package cluster
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"maille/mesh/view"
+	meshpb "maille/proto/mesh"
+)
+
+// Transport connects a Cluster to the other nodes. It reports back through Cluster.LinkChanged, Cluster.MembersChanged,
+// Cluster.Deliver and Cluster.Dispatch.
+type Transport interface {
+	// Members returns the nodes that gossip knows.
+	Members() view.Snapshot
+	// Size returns the number of nodes in the cluster, including those that are down.
+	Size() int
+	// Peers returns the nodes to which a link is up.
+	Peers() []string
+	// Linked reports whether the link to a peer is up.
+	Linked(peer string) bool
+	// Hears reports whether the link to a peer is up and has recently carried data. It turns false before Linked does.
+	Hears(peer string) bool
+	// Send queues a message on an ordered channel of the link. It blocks while the channel is full.
+	Send(ctx context.Context, peer, channel string, msg []byte) error
+	// Ping checks that a node answers calls.
+	Ping(ctx context.Context, node string) error
+	// Call has Cluster.Dispatch handle a call on another node.
+	Call(ctx context.Context, node string, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
+}
+
+// Cluster is one node's view of the others. It is safe for concurrent use. Register methods, channels and listeners
+// before the Transport starts.
+type Cluster struct {
+	self      string
+	transport Transport
+	log       *slog.Logger
+	started   time.Time
+	ctx       context.Context // canceled by Close
+	cancel    context.CancelFunc
+	wg        sync.WaitGroup
+	recheck   chan struct{} // capacity 1: links or members have changed
+
+	mu        sync.Mutex // guards the fields below
+	closed    bool
+	methods   map[string]Handler
+	channels  map[string]*Channel
+	listeners []func(node string)
+	// downSince holds, for each node that had a link or a witness, when it was found to be down. The time is zero while
+	// the node counts as alive.
+	downSince map[string]time.Time
+}
+
+// New returns the Cluster of the node named self.
+func New(self string, t Transport, log *slog.Logger) *Cluster {
+	c := &Cluster{
+		self: self, transport: t, log: log, started: time.Now(), recheck: make(chan struct{}, 1),
+		methods: make(map[string]Handler), channels: make(map[string]*Channel), downSince: make(map[string]time.Time),
+	}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.Handle(hearsMethod, c.answerHears)
+	c.wg.Go(c.watchUnlinked)
+	return c
+}
+
+// Close drops all queued messages and waits for the Cluster's goroutines.
+func (c *Cluster) Close() {
+	c.mu.Lock()
+	c.closed = true
+	c.mu.Unlock()
+	c.cancel()
+	c.wg.Wait()
+}
+
+// Self returns the name of this node.
+func (c *Cluster) Self() string { return c.self }
+
+// Members returns the nodes that gossip knows, including this one.
+func (c *Cluster) Members() view.Snapshot { return c.transport.Members() }
+
+// Peers returns the other nodes to which a link is up.
+func (c *Cluster) Peers() []string { return c.transport.Peers() }
+
+// Linked reports whether node is this node or has a link to it. Use it to choose where to send something. To decide
+// whether a node has failed, use Alive.
+func (c *Cluster) Linked(node string) bool { return node == c.self || c.transport.Linked(node) }
+
+// Hears is like Linked, but is already false when the link has been quiet for a moment.
+func (c *Cluster) Hears(node string) bool { return node == c.self || c.transport.Hears(node) }
+
+// OnChange registers fn to be called when the link to a node goes up or down, or when Alive changes for it. fn must not
+// block.
+func (c *Cluster) OnChange(fn func(node string)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.listeners = append(c.listeners, fn)
+}
+
+func (c *Cluster) notify(node string) {
+	c.mu.Lock()
+	listeners := slices.Clone(c.listeners)
+	c.mu.Unlock()
+	for _, fn := range listeners {
+		fn(node)
+	}
+}
+
+// LinkChanged is called by the Transport when a link to a peer has opened or closed.
+func (c *Cluster) LinkChanged(peer string, up bool) {
+	c.mu.Lock()
+	if up {
+		c.downSince[peer] = time.Time{}
+	}
+	var channels []*Channel
+	for _, ch := range c.channels {
+		channels = append(channels, ch)
+	}
+	c.mu.Unlock()
+	for _, ch := range channels {
+		if up && ch.cfg.Up != nil {
+			ch.cfg.Up(peer)
+		}
+	}
+	c.MembersChanged()
+	c.notify(peer)
+}
+
+// MembersChanged is called by the Transport when gossip's list of nodes has changed.
+func (c *Cluster) MembersChanged() {
+	select {
+	case c.recheck <- struct{}{}:
+	default:
+	}
+}

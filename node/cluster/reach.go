@@ -1,0 +1,85 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+const (
+	// ReachTimeout is how long another node may take to answer a trivial call: several of the longest round trips.
+	ReachTimeout = 1200 * time.Millisecond
+	// confirmInterval is how often peers are asked again while a caller waits and one of them still hears the node.
+	confirmInterval = 100 * time.Millisecond
+)
+
+// UnreachableError means that a call was not sent because the node does not answer.
+type UnreachableError struct {
+	Node string
+	// Failed is true if at least half of the cluster confirms that the node is down. Otherwise it may still serve its
+	// participants behind a partition.
+	Failed bool
+	Cause  error
+}
+
+func (e *UnreachableError) Error() string {
+	if e.Failed {
+		return fmt.Sprintf("node %s has failed and its participants are reconnecting; retry", e.Node)
+	}
+	return fmt.Sprintf("node %s does not answer: %s; retry", e.Node, status.Convert(e.Cause).Message())
+}
+
+// GRPCStatus lets package status convert the error.
+func (e *UnreachableError) GRPCStatus() *status.Status {
+	return status.New(codes.Unavailable, e.Error())
+}
+
+// reach returns nil once the node has answered a ping. It takes at most ReachTimeout.
+func (c *Cluster) reach(ctx context.Context, node string) *UnreachableError {
+	ctx, cancel := context.WithTimeout(ctx, ReachTimeout)
+	defer cancel()
+	failed := make(chan bool, 1)
+	go func() { failed <- c.confirmFailure(ctx, node) }()
+	if err := c.transport.Ping(ctx, node); err != nil {
+		return &UnreachableError{Node: node, Failed: <-failed, Cause: err}
+	}
+	cancel()
+	<-failed
+	return nil
+}
+
+// confirmFailure waits until at least half of the cluster reports that it does not hear a node, and no node reports that
+// it does. This tells a failure from a partition seconds before gossip does. It returns false if ctx ends first.
+func (c *Cluster) confirmFailure(ctx context.Context, node string) bool {
+	for {
+		if !c.Hears(node) {
+			if heard, missed := c.askWitnesses(ctx, node); !heard && 2*missed >= c.transport.Size() {
+				return true
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(confirmInterval):
+		}
+	}
+}
+
+// AllFailed reports whether at least half of the cluster confirms that every one of the nodes is down.
+func (c *Cluster) AllFailed(ctx context.Context, nodes []string) bool {
+	var wg sync.WaitGroup
+	failed := make([]bool, len(nodes))
+	for i, node := range nodes {
+		wg.Go(func() {
+			err := c.reach(ctx, node)
+			failed[i] = err != nil && err.Failed
+		})
+	}
+	wg.Wait()
+	return !slices.Contains(failed, false)
+}
