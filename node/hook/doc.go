@@ -1,12 +1,11 @@
-// Package hook sends the events of rooms to back ends, as LiveKit's webhooks.
+// Package hook delivers room events to backends as LiveKit webhooks.
 //
-// Sender.Event takes an event and returns at once. One goroutine writes it to package shared, once
-// for each target, so that every node of the cluster has it. From there on each node knows all
-// events that wait anywhere, and plan.go decides which of them this node sends now: the first of
-// each room, if this node reported it. line.go lets later ones pass what a target refuses. duty.go lets
-// another node continue when that one is gone.
-// A recording can have webhooks of its own (own.go), which get its events in the same way.
+// Sender.Event queues an event and returns immediately. A single goroutine writes the event to the shared store, once
+// per target, which replicates it to every node. Each node therefore knows all pending events in the cluster, and
+// scheduler.go decides which of them this node sends now: the oldest event of each room, provided that this node
+// reported it. queue.go lets later events overtake one that the target keeps rejecting. failover.go lets another node
+// take over when the reporting node is gone. A recording can specify additional webhooks (egress.go), which receive its
+// events in the same way.
 //
-// After delivery the record is deleted, and the next event of the room follows on whichever node
-// has it.
+// After delivery the event's record is deleted, and the room's next event is sent by whichever node reported it.
 package hook

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// Of the nodes that are left, the first by name delivers what the failed one did not.
-func TestAnotherNodeContinues(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+// The surviving node whose name sorts first delivers the failed node's pending events.
+func TestAnotherNodeTakesOver(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		var up atomic.Bool
 		b := w.backend("meet", func(string, string) int {
 			if up.Load() {
@@ -26,7 +26,7 @@ func TestAnotherNodeContinues(t *testing.T) {
 		time.Sleep(time.Second)
 		w.stop("paris")
 		up.Store(true)
-		time.Sleep(goneAfter - time.Second)
+		time.Sleep(takeoverDelay - time.Second)
 		if got := b.events(); len(got) > 0 {
 			t.Errorf("%q before it was certain that paris is gone", got)
 		}
@@ -35,7 +35,7 @@ func TestAnotherNodeContinues(t *testing.T) {
 		if got := b.events(); !slices.Equal(got, []string{"standup EV_1", "standup EV_2"}) || !slices.Equal(b.senders(), []string{lyon, lyon}) {
 			t.Errorf("%q from %q, lyon is %s", got, b.senders(), lyon)
 		}
-		// paris has these events on disk and learns that they have arrived.
+		// paris still has these events on disk, and learns that they were delivered.
 		w.start("paris", b.url)
 		time.Sleep(time.Minute)
 		if got := b.events(); len(got) != 2 {
@@ -44,9 +44,9 @@ func TestAnotherNodeContinues(t *testing.T) {
 	})
 }
 
-// A node that was cut off does not repeat what another one delivered meanwhile, and loses nothing.
+// A node that was partitioned does not resend events that another node delivered in the meantime, and loses no events.
 func TestNodeComesBack(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		w.start("paris", "http://meet:80/hook")
 		w.start("lyon", "http://meet:80/hook")
 		w.nodes["paris"].Event(event("standup", "EV_1"))
@@ -71,10 +71,10 @@ func TestNodeComesBack(t *testing.T) {
 	})
 }
 
-// While a node is cut off, it delivers an event and uses its key for the next one. Another node, which
-// knows only the first, delivers that too: the second must not end with it.
-func TestKeyIsUsedAgain(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+// A partitioned node delivers an event and reuses its key for the next one. Another node, which has seen only the first
+// event, delivers it too. That must not mark the second event as delivered.
+func TestKeyReuse(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		var up atomic.Bool
 		b := w.backend("meet", func(string, string) int {
 			if up.Load() {
@@ -103,8 +103,8 @@ func TestKeyIsUsedAgain(t *testing.T) {
 	})
 }
 
-func TestRestartedNodeContinues(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+func TestRestartedNodeResumes(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		n := w.start("paris", "http://meet:80/hook", "http://removed:80")
 		n.Event(event("standup", "EV_1"))
 		time.Sleep(time.Second)
@@ -112,7 +112,7 @@ func TestRestartedNodeContinues(t *testing.T) {
 		b := w.backend("meet", nil)
 		n = w.start("paris", b.url)
 		n.Event(event("standup", "EV_2"))
-		time.Sleep(goneAfter + 2*time.Second)
+		time.Sleep(takeoverDelay + 2*time.Second)
 		if got := b.events(); !slices.Equal(got, []string{"standup EV_1", "standup EV_2"}) {
 			t.Errorf("%q", got)
 		}

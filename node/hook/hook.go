@@ -16,73 +16,73 @@ import (
 )
 
 const (
-	// maxEvents is how many events wait to be written to package shared.
+	// maxEvents limits the number of events waiting to be written to the shared store.
 	maxEvents = 4096
-	// checkEvery is how often it is checked whether nodes with events are still there.
-	checkEvery = time.Second
-	// closeWithin is how long Close lets deliveries end. Other nodes make those that are left.
-	closeWithin = 2 * time.Second
+	// checkInterval is how often the sender checks whether nodes with pending events are still alive.
+	checkInterval = time.Second
+	// closeTimeout is how long Close waits for deliveries to finish. Other nodes make the remaining deliveries.
+	closeTimeout = 2 * time.Second
 )
 
-// Config configures a Sender. All fields but URLs are needed.
+// Config configures a Sender. All fields except URLs are required.
 type Config struct {
 	Node string
-	// URLs get each event whose name is in Events. A recording can have webhooks of its own.
+	// URLs receive every event whose name is listed in Events. A recording can specify additional webhooks.
 	URLs, Events []string
-	// Key is the API key of Keys that signs.
+	// Key selects the API key in Keys that signs requests.
 	Key    string
 	Keys   *auth.Verifier
 	Shared *shared.Store
-	// Nodes lists the other nodes that a link reaches or that are alive according to gossip.
+	// Nodes returns the other nodes that are linked to this one or alive according to gossip.
 	Nodes func() []string
 	Dial  func(ctx context.Context, network, addr string) (net.Conn, error)
 	Now   func() time.Time
-	// Rand returns numbers from 0 to 1, which spread repeated attempts.
+	// Rand returns numbers between 0 and 1, which are used for retry jitter.
 	Rand func() float64
 	Log  *slog.Logger
 }
 
 // Sender sends events. It is safe for concurrent use.
 type Sender struct {
-	cfg     Config
-	run     string
-	urls    map[string]string // by targetID
-	client  *http.Client
-	events  chan *livekit.WebhookEvent
-	wake    chan struct{}
-	closing chan struct{}
-	written chan struct{} // closed when write has ended
-	ctx     context.Context
-	cancel  context.CancelFunc
-	wg      sync.WaitGroup
-	tally   tally
+	cfg      Config
+	run      string
+	urls     map[string]string // by targetID
+	client   *http.Client
+	events   chan *livekit.WebhookEvent
+	wake     chan struct{}
+	closing  chan struct{}
+	written  chan struct{} // closed when write returns
+	ctx      context.Context
+	cancel   context.CancelFunc
+	wg       sync.WaitGroup
+	counters counters
 
-	mu   sync.Mutex // guards all below
-	plan *plan
-	duty *duty
-	free []string // keys to use again
-	keys int      // how many there are
-	last int64    // latest record.At of all nodes
+	mu        sync.Mutex // guards the fields below
+	sched     *scheduler
+	ownership *ownership
+	free      []string // keys available for reuse
+	keys      int      // number of keys allocated so far
+	last      int64    // highest record.At seen from any node
 }
 
-// New starts a Sender, which continues with the events of the node's last run.
+// New starts a Sender. It resumes delivery of the events left over from the node's previous run.
 func New(cfg Config) *Sender {
 	run := runOf(cfg.Node, cfg.Now())
 	s := &Sender{
 		cfg: cfg, run: run, urls: make(map[string]string), client: newClient(cfg.Dial),
 		events: make(chan *livekit.WebhookEvent, maxEvents), wake: make(chan struct{}, 1),
-		closing: make(chan struct{}), written: make(chan struct{}), duty: newDuty(run, cfg.Now()),
+		closing: make(chan struct{}), written: make(chan struct{}), ownership: newOwnership(run, cfg.Now()),
 	}
 	for _, url := range cfg.URLs {
 		s.urls[targetID(url)] = url
 	}
-	s.plan = newPlan(run, slices.Collect(maps.Keys(s.urls)))
+	s.sched = newScheduler(run, slices.Collect(maps.Keys(s.urls)))
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	cfg.Shared.Watch(prefix, func(key string, _ []byte) { s.changed(key) })
 	for _, r := range cfg.Shared.List(prefix) {
 		left, err := decode(r.Value)
 		if nodeOf(runIn(r.Key)) == cfg.Node && (err != nil || s.urls[left.Target] == "" && left.URL == "") {
-			cfg.Shared.Delete(r.Key) // its URL is not configured any more
+			cfg.Shared.Delete(r.Key) // its URL is no longer configured
 			continue
 		}
 		s.changed(r.Key)
@@ -92,7 +92,7 @@ func New(cfg Config) *Sender {
 	return s
 }
 
-// Event takes an event, which must not be changed any more. It never blocks.
+// Event queues an event for delivery. The caller must not modify the event afterwards. Event never blocks.
 func (s *Sender) Event(e *livekit.WebhookEvent) {
 	if (len(s.urls) == 0 || !slices.Contains(s.cfg.Events, e.Event)) && len(webhooksOf(e.EgressInfo)) == 0 {
 		return
@@ -104,19 +104,19 @@ func (s *Sender) Event(e *livekit.WebhookEvent) {
 	}
 }
 
-// Close delivers what it can within closeWithin, and waits for all goroutines.
+// Close keeps delivering for up to closeTimeout, then waits for all goroutines to exit.
 func (s *Sender) Close() {
 	close(s.closing)
 	<-s.written
-	late := time.NewTimer(closeWithin)
-	defer late.Stop()
-	tick := time.NewTicker(closeWithin / 100)
+	deadline := time.NewTimer(closeTimeout)
+	defer deadline.Stop()
+	tick := time.NewTicker(closeTimeout / 100)
 	defer tick.Stop()
-	for over := false; !over && !s.idle(); {
+	for timedOut := false; !timedOut && !s.idle(); {
 		select {
 		case <-tick.C:
-		case <-late.C:
-			over = true
+		case <-deadline.C:
+			timedOut = true
 		}
 	}
 	s.cancel()
@@ -127,7 +127,7 @@ func (s *Sender) Close() {
 func (s *Sender) idle() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.plan.idle(s.cfg.Now())
+	return s.sched.idle(s.cfg.Now())
 }
 
 // send starts deliveries when they are due.
@@ -136,25 +136,25 @@ func (s *Sender) send() {
 	defer timer.Stop()
 	for checked := (time.Time{}); ; {
 		now := s.cfg.Now()
-		if now.Sub(checked) >= checkEvery {
+		if now.Sub(checked) >= checkInterval {
 			checked = now
 			s.check(now)
 		}
 		s.mu.Lock()
-		start, again := s.plan.next(now)
-		others, waiting := s.plan.others(), s.plan.waiting()
+		start, nextAt := s.sched.next(now)
+		others, waiting := s.sched.hasOtherRuns(), s.sched.waiting()
 		s.mu.Unlock()
 		for _, d := range start {
 			s.wg.Go(func() { s.deliver(d) })
 		}
-		again = earlier(again, s.tally.report(s.cfg.Log, now, waiting))
+		nextAt = earlier(nextAt, s.counters.report(s.cfg.Log, now, waiting))
 		if others {
-			again = earlier(again, checked.Add(checkEvery))
+			nextAt = earlier(nextAt, checked.Add(checkInterval))
 		}
-		if again.IsZero() {
+		if nextAt.IsZero() {
 			timer.Stop()
 		} else {
-			timer.Reset(again.Sub(now))
+			timer.Reset(nextAt.Sub(now))
 		}
 		select {
 		case <-s.ctx.Done():
@@ -165,7 +165,7 @@ func (s *Sender) send() {
 	}
 }
 
-// earlier returns the earlier of two times, of which zero means never.
+// earlier returns the earlier of two times. The zero time means never.
 func earlier(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
@@ -173,19 +173,19 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// check finds out whose events this node delivers.
+// check re-evaluates whose events this node delivers.
 func (s *Sender) check(now time.Time) {
-	there := s.cfg.Nodes()
+	alive := s.cfg.Nodes()
 	s.mu.Lock()
-	before, mine := s.plan.mine, s.duty.runs(slices.Collect(maps.Keys(s.plan.runs)), there, now)
+	before, mine := s.sched.mine, s.ownership.runs(slices.Collect(maps.Keys(s.sched.runs)), alive, now)
 	if !maps.Equal(before, mine) {
-		s.plan.take(mine)
+		s.sched.setRuns(mine)
 	}
-	s.plan.expire(now)
-	s.plan.forget()
+	s.sched.expire(now)
+	s.sched.pruneTargets()
 	s.mu.Unlock()
 	for _, node := range takenOver(before, mine, s.cfg.Node) {
-		s.cfg.Log.Warn("this node delivers the webhooks of one that is gone", "gone", node)
+		s.cfg.Log.Warn("taking over webhook delivery from a node that is gone", "gone", node)
 	}
 }
 

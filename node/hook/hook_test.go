@@ -13,8 +13,8 @@ import (
 	"maille/proto/livekit"
 )
 
-func TestRequestIsLiveKits(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+func TestRequestMatchesLiveKit(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		ln, err := w.net.Host("meet", "", "10.1.0.1").Listen("tcp", ":80")
 		if err != nil {
 			t.Fatal(err)
@@ -42,16 +42,16 @@ func TestRequestIsLiveKits(t *testing.T) {
 	})
 }
 
-// Rooms do not wait for each other, nor targets, and the events of each room stay in order.
+// Rooms do not block each other, nor do targets, and the events of each room stay in order.
 func TestSlowRoomsAndDeadTargetsDelayNobody(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		good := w.backend("good", func(room, _ string) int {
 			if room == "slow" {
 				time.Sleep(3 * time.Second)
 			}
 			return http.StatusOK
 		})
-		silent := w.backend("silent", func(string, string) int { return silence })
+		silent := w.backend("silent", func(string, string) int { return noResponse })
 		n := w.start("paris", "http://nowhere:80", silent.url, good.url)
 		var want []string
 		for i := range 3 {
@@ -82,9 +82,9 @@ func TestSlowRoomsAndDeadTargetsDelayNobody(t *testing.T) {
 	})
 }
 
-// A back end that is slow hears of a recording before it has heard of everybody who joined.
+// A slow backend receives a recording's events without first working through the room's backlog of events.
 func TestRecordingsDoNotWaitForTheirRoom(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		b := w.backend("meet", func(string, string) int {
 			time.Sleep(3 * time.Second)
 			return http.StatusOK
@@ -99,13 +99,13 @@ func TestRecordingsDoNotWaitForTheirRoom(t *testing.T) {
 		time.Sleep(7 * time.Second)
 		got := slices.DeleteFunc(b.events(), func(e string) bool { return !strings.HasSuffix(e, "ed") && !strings.HasSuffix(e, "ive") })
 		if len(got) != 2 || !strings.HasSuffix(got[0], "EV_started") {
-			t.Errorf("of the recording came %q, want both in order", got)
+			t.Errorf("got recording events %q, want both in order", got)
 		}
 	})
 }
 
 func TestWhatIsRetried(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		answers := map[string][]int{
 			"fails": {500, 503, 429, 200}, "refused": {401, 200}, "redirected": {307, 200}, "gone": {410, 200},
 		}
@@ -131,31 +131,31 @@ func TestWhatIsRetried(t *testing.T) {
 	})
 }
 
-// A target that is away for an hour misses what is older.
+// Events expire if the target is down for more than an hour.
 func TestEventsExpire(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		n := w.start("paris", "http://meet:80/hook")
 		n.Event(event("old", "EV_1"))
-		time.Sleep(retryFor / 2)
+		time.Sleep(retryWindow / 2)
 		n.Event(event("new", "EV_2"))
-		time.Sleep(retryFor/2 + time.Minute)
+		time.Sleep(retryWindow/2 + time.Minute)
 		b := w.backend("meet", nil)
-		time.Sleep(2 * maxPause)
+		time.Sleep(2 * maxBackoff)
 		if got := b.events(); !slices.Equal(got, []string{"new EV_2"}) || n.Stats().Dropped[expired] != 1 {
 			t.Errorf("%q, %+v", got, n.Stats())
 		}
 	})
 }
 
-func TestBounds(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+func TestLimits(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		n := w.start("paris", "http://nowhere:80")
 		for i := range maxInRoom + 5 {
 			n.Event(event("standup", fmt.Sprint(i)))
 		}
 		time.Sleep(time.Second)
 		large := event("large", "EV_1")
-		large.Room.Metadata = strings.Repeat("x", maxEvent)
+		large.Room.Metadata = strings.Repeat("x", maxEventSize)
 		n.Event(large)
 		n.Event(&livekit.WebhookEvent{Event: "not listed", Id: "EV_2"})
 		time.Sleep(time.Second)
@@ -165,9 +165,9 @@ func TestBounds(t *testing.T) {
 	})
 }
 
-// Event returns at once while nothing is written: here write has ended.
+// Event returns immediately even when nothing drains the channel. Here, the write goroutine has exited.
 func TestEventNeverBlocks(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		n := w.start("paris", "http://nowhere:80")
 		n.Close()
 		for range maxEvents + 3 {
@@ -183,10 +183,10 @@ func TestEventNeverBlocks(t *testing.T) {
 	})
 }
 
-// The next event of a room can come from another node: it waits until the first has arrived.
+// A room's next event may come from another node. It is held until the previous event has been delivered.
 func TestOrderAcrossNodes(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		failures := fewTries - 1
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		failures := triesBeforeProbe - 1
 		b := w.backend("meet", func(_, id string) int {
 			if id == "EV_1" && failures > 0 {
 				failures--

@@ -18,28 +18,28 @@ import (
 )
 
 const (
-	// copyWithin is how long the first attempt waits until another node has the event too.
-	copyWithin = 500 * time.Millisecond
+	// replicationWait is how long the first attempt waits for the event to be replicated to another node.
+	replicationWait = 500 * time.Millisecond
 	// attemptTimeout limits one request.
 	attemptTimeout = 10 * time.Second
-	// retryFor is how long after an event it is sent at most.
-	retryFor = time.Hour
-	// firstPause and maxPause are the pauses between attempts. Each is twice the one before.
-	firstPause = time.Second
-	maxPause   = time.Minute
-	// unknownFor is how long an event is sent again that the target does not know yet.
-	unknownFor = 10 * time.Second
-	// tokenLife is the validity of a signature, as in LiveKit's server.
-	tokenLife = 5 * time.Minute
-	// maxAnswer is how many bytes of an answer are read, so that the connection can be used again.
-	maxAnswer = 4 << 10
+	// retryWindow is how long after an event occurred its delivery is still retried.
+	retryWindow = time.Hour
+	// initialBackoff and maxBackoff are the range of the delay between attempts, which doubles each time.
+	initialBackoff = time.Second
+	maxBackoff     = time.Minute
+	// unknownRetryWindow is how long an event is retried if the target does not know its subject yet.
+	unknownRetryWindow = 10 * time.Second
+	// tokenTTL is how long a signature is valid, as in LiveKit's server.
+	tokenTTL = 5 * time.Minute
+	// maxResponseSize is how many bytes of a response are drained so that the connection can be reused.
+	maxResponseSize = 4 << 10
 )
 
-// pause returns the time until the next attempt after so many. random is from 0 to 1.
-func pause(tries int, random float64) time.Duration {
-	p := maxPause
+// backoff returns the delay before the next attempt, given the number of earlier tries. random is between 0 and 1.
+func backoff(tries int, random float64) time.Duration {
+	p := maxBackoff
 	if tries < 6 {
-		p = min(p, firstPause<<tries)
+		p = min(p, initialBackoff<<tries)
 	}
 	return p/2 + time.Duration(random*float64(p/2))
 }
@@ -47,7 +47,7 @@ func pause(tries int, random float64) time.Duration {
 func newClient(dial func(ctx context.Context, network, addr string) (net.Conn, error)) *http.Client {
 	return &http.Client{
 		Timeout: attemptTimeout,
-		// Without Proxy, the variables of the environment have no effect.
+		// Proxy is left nil, so proxy environment variables have no effect.
 		Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: maxParallel, IdleConnTimeout: time.Minute},
 		CheckRedirect: func(*http.Request, []*http.Request) error {
 			return http.ErrUseLastResponse
@@ -55,31 +55,31 @@ func newClient(dial func(ctx context.Context, network, addr string) (net.Conn, e
 	}
 }
 
-// deliver makes one attempt.
+// deliver makes one delivery attempt.
 func (s *Sender) deliver(d *delivery) {
-	began := s.cfg.Now()
-	if left := copyWithin - began.Sub(time.Unix(0, d.At)); d.tries == 0 && d.run == s.run && left > 0 {
+	start := s.cfg.Now()
+	if left := replicationWait - start.Sub(time.Unix(0, d.At)); d.tries == 0 && d.run == s.run && left > 0 {
 		ctx, cancel := context.WithTimeout(s.ctx, left)
 		s.cfg.Shared.Copied(ctx, d.key)
 		cancel()
 	}
 	err := s.post(cmp.Or(d.URL, s.urls[d.Target]), cmp.Or(d.Key, s.cfg.Key), d.body)
 	if err != nil && s.ctx.Err() != nil {
-		return // another node delivers it, or this one after its restart
+		return // another node delivers it, or this node after a restart
 	}
-	a := answerOf(err)
+	a := outcomeOf(err)
 	s.mu.Lock()
-	again, ended := s.plan.done(d, a, s.cfg.Now(), s.cfg.Rand())
+	retry, ended := s.sched.done(d, a, s.cfg.Now(), s.cfg.Rand())
 	s.mu.Unlock()
 	switch {
 	case err == nil:
-		s.tally.deliver()
-	case again:
-		s.tally.retry(err)
+		s.counters.deliver()
+	case retry:
+		s.counters.retry(err)
 	case a == failed:
-		s.tally.drop(expired, err)
+		s.counters.drop(expired, err)
 	default:
-		s.tally.drop(refusedEvent, err)
+		s.counters.drop(refusedEvent, err)
 	}
 	if ended {
 		s.finish(d)
@@ -87,39 +87,39 @@ func (s *Sender) deliver(d *delivery) {
 	s.wakeUp()
 }
 
-// answer is what a target says to an event.
-type answer int
+// outcome classifies a target's response to an event.
+type outcome int
 
 const (
-	taken   answer = iota
-	failed         // it has a problem, or does not answer: the event is sent again for retryFor
-	unknown        // it may know later what the event is about: sent again for unknownFor
-	refused        // another attempt is useless
+	accepted outcome = iota
+	failed           // target error or no response; retried for retryWindow
+	unknown          // subject not known to the target yet; retried for unknownRetryWindow
+	refused          // permanent rejection; not retried
 )
 
-// answerOf returns the answer behind an error of post.
-func answerOf(err error) answer {
-	if r, ok := errors.AsType[*refusal](err); ok {
-		return r.answer
+// outcomeOf classifies an error returned by post.
+func outcomeOf(err error) outcome {
+	if r, ok := errors.AsType[*rejection](err); ok {
+		return r.outcome
 	}
 	if err != nil {
 		return failed
 	}
-	return taken
+	return accepted
 }
 
-// refusal is an answer that says that something is wrong with the request.
-type refusal struct {
-	answer
+// rejection is the error for a response that indicates a problem with the request.
+type rejection struct {
+	outcome
 	status, hint string
 }
 
-func (r *refusal) Error() string { return "it answers " + r.status + r.hint }
+func (r *rejection) Error() string { return "target returned " + r.status + r.hint }
 
-// post sends a body to a target, signed with an API key. Its errors do not contain the URL, which can hold a secret.
+// post sends a body to a target, signed with an API key. Its errors omit the URL, which may contain a secret.
 func (s *Sender) post(target, key string, body []byte) error {
 	sum := sha256.Sum256(body)
-	token, err := s.cfg.Keys.Mint(s.cfg.Keys.Signer(key), &auth.Claims{SHA256: base64.StdEncoding.EncodeToString(sum[:])}, tokenLife)
+	token, err := s.cfg.Keys.Mint(s.cfg.Keys.Signer(key), &auth.Claims{SHA256: base64.StdEncoding.EncodeToString(sum[:])}, tokenTTL)
 	if err != nil {
 		return err
 	}
@@ -130,49 +130,49 @@ func (s *Sender) post(target, key string, body []byte) error {
 	r.Header.Set("Content-Type", "application/webhook+json")
 	r.Header.Set("User-Agent", "LiveKit")
 	r.Header.Set("Authorization", token) // without "Bearer", as LiveKit's server sends it
-	answer, err := s.client.Do(r)
+	resp, err := s.client.Do(r)
 	if err != nil {
 		if u, ok := errors.AsType[*url.Error](err); ok {
 			err = u.Err
 		}
 		return fmt.Errorf("%s: %w", r.URL.Host, err)
 	}
-	defer answer.Body.Close()
-	_, _ = io.CopyN(io.Discard, answer.Body, maxAnswer)
-	if err := judge(answer.StatusCode, answer.Status); err != nil {
+	defer resp.Body.Close()
+	_, _ = io.CopyN(io.Discard, resp.Body, maxResponseSize)
+	if err := statusError(resp.StatusCode, resp.Status); err != nil {
 		return fmt.Errorf("%s: %w", r.URL.Host, err)
 	}
 	return nil
 }
 
-// judge returns an error for an answer that does not accept the event, a *refusal if it is not a problem of
-// the target.
+// statusError returns an error if the status code does not accept the event. The error is a *rejection unless the
+// problem is on the target's side.
 //
-// Back ends get events about what they do not know yet: a recording, whose id they store after the answer to
-// their request, or a room that another of their processes is creating. Their frameworks say that in
-// several ways: 404 for an object that is not found, 400 or 422 for a body that names it, 409 for a state
-// that does not fit, 425 in so many words. What concerns the key (401, 403), the URL (redirects, 405) or the
-// request as such (413, 415) stays wrong until somebody changes a setting.
-func judge(code int, status string) error {
+// Backends may receive events about things they do not know yet: a recording whose ID they store only after the
+// response to their request, or a room that another of their processes is still creating. Web frameworks report this in
+// several ways: 404 for a missing object, 400 or 422 for a body that refers to it, 409 for a conflicting state, or
+// explicitly with 425. Errors about the key (401, 403), the URL (redirects, 405) or the request itself (413, 415)
+// persist until an operator changes a setting.
+func statusError(code int, status string) error {
 	switch code {
 	case http.StatusTooManyRequests, http.StatusRequestTimeout:
-		return errors.New("it answers " + status)
+		return errors.New("target returned " + status)
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return &refusal{refused, status, "; set webhook.api_key to a key that it has, with the same secret"}
+		return &rejection{refused, status, "; set webhook.api_key to a key that the target knows, with the same secret"}
 	case http.StatusBadRequest, http.StatusUnprocessableEntity:
-		return &refusal{unknown, status, "; if it does not know the event, list those that it knows in webhook.events"}
+		return &rejection{unknown, status, "; if the target does not support this event, list the events it supports in webhook.events"}
 	case http.StatusNotFound:
-		return &refusal{unknown, status, "; if it answers so to all events, correct webhook.urls"}
+		return &rejection{unknown, status, "; if this happens for all events, check webhook.urls"}
 	case http.StatusConflict, http.StatusTooEarly:
-		return &refusal{unknown, status, "; see in its log what it lacks"}
+		return &rejection{unknown, status, "; check the target's log for the cause"}
 	}
 	switch {
 	case code >= 200 && code < 300:
 		return nil
 	case code >= 500:
-		return errors.New("it answers " + status)
+		return errors.New("target returned " + status)
 	case code < 400:
-		return &refusal{refused, status, "; write in webhook.urls where it redirects to, because redirects are not followed"}
+		return &rejection{refused, status, "; redirects are not followed, so put the final URL in webhook.urls"}
 	}
-	return &refusal{refused, status, ""}
+	return &rejection{refused, status, ""}
 }

@@ -15,13 +15,12 @@ import (
 	"maille/proto/livekit"
 )
 
-// prefix begins the keys of the records. The rest is the run that reported the event and a number:
-// webhook/paris/mf3k2a9c/17. The number is used again after delivery, because package shared keeps
-// deleted keys for days.
+// prefix is the key prefix of webhook records. It is followed by the run that reported the event and a number, as in
+// webhook/paris/mf3k2a9c/17. Numbers are reused after delivery, because the shared store keeps deleted keys for days.
 const prefix = "webhook/"
 
-// run identifies one start of a node: "paris/mf3k2a9c". A node that restarts does not know which
-// numbers it used before.
+// runOf returns a run ID, such as "paris/mf3k2a9c", which identifies one start of a node. It is needed because a
+// restarted node does not know which key numbers it used before.
 func runOf(node string, started time.Time) string {
 	return node + "/" + strconv.FormatInt(started.UnixMilli(), 36)
 }
@@ -43,21 +42,21 @@ func nodeOf(run string) string {
 	return node
 }
 
-// record is an event for one target, as package shared keeps it: a line of JSON, then the body.
+// record is an event for one target as it is kept in the shared store: one line of JSON followed by the body.
 type record struct {
 	Target string `json:"target"`          // see targetID
 	Room   string `json:"room"`            // see roomOf
-	ID     string `json:"id"`              // of the event
-	Event  string `json:"event,omitempty"` // its name
-	// At orders the events of a room: Unix nanoseconds, later than all that the reporting node
+	ID     string `json:"id"`              // event ID
+	Event  string `json:"event,omitempty"` // event name
+	// At orders the events of a room. It is in Unix nanoseconds, and is greater than any value that the reporting node
 	// had seen.
 	At int64 `json:"at"`
-	// URL and Key are those of a webhook that a recording was asked for with; see webhooksOf. Without URL
-	// the target is one of the configuration.
+	// URL and Key describe a webhook from a recording's request; see webhooksOf. If URL is empty, the target comes from
+	// the node configuration.
 	URL string `json:"url,omitempty"`
 	Key string `json:"key,omitempty"`
-	// body is what the target gets. Without it the record says that another node than the one
-	// that reported the event has delivered it.
+	// body is the HTTP request body. A record without a body means that a node other than the reporting node has
+	// delivered the event.
 	body []byte
 }
 
@@ -69,23 +68,24 @@ func (r record) encode() ([]byte, error) {
 func decode(value []byte) (r record, err error) {
 	head, body, ok := bytes.Cut(value, []byte{'\n'})
 	if !ok {
-		return r, errors.New("it has no body")
+		return r, errors.New("record has no body")
 	}
 	if err := json.Unmarshal(head, &r); err != nil {
-		return r, fmt.Errorf("its first line: %w", err)
+		return r, fmt.Errorf("invalid record header: %w", err)
 	}
 	r.body = body
 	return r, nil
 }
 
-// targetID names a target in records. A URL can hold a secret, and the nodes need not all have it.
+// targetID returns the ID that identifies a target in records. The URL itself is not used, because it may contain a
+// secret that not every node needs to have.
 func targetID(url string) string {
 	sum := sha256.Sum256([]byte(url))
 	return hex.EncodeToString(sum[:8])
 }
 
-// roomOf returns the room whose events e has to stay in order with. As with LiveKit's server, those of a
-// recording stay in order among themselves only: they do not wait while hundreds of people join.
+// roomOf returns the key that e is ordered under, usually its room name. As in LiveKit's server, a recording's events
+// are ordered only among themselves, so they are not delayed while hundreds of participants join.
 func roomOf(e *livekit.WebhookEvent) string {
 	return cmp.Or(e.GetEgressInfo().GetEgressId(), e.GetRoom().GetName(), e.GetJob().GetRoom().GetName(), e.Id)
 }

@@ -11,7 +11,7 @@ import (
 	"maille/proto/livekit"
 )
 
-func TestRecordSurvivesItsEncoding(t *testing.T) {
+func TestRecordRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := record{
 			Target: targetID(rapid.String().Draw(t, "url")), Room: rapid.String().Draw(t, "room"), ID: "EV_1",

@@ -12,30 +12,30 @@ import (
 )
 
 const (
-	// maxEvent limits the body of an event, in bytes. Metadata and attributes of a participant and
-	// a room have 1.1 MiB at most, and JSON makes some characters longer.
-	maxEvent = 4 << 20
-	// keepFor is how long a record lasts: a little longer than its event is sent.
-	keepFor = retryFor + time.Minute
+	// maxEventSize limits the body of an event, in bytes. The metadata and attributes of a participant and a room total
+	// at most 1.1 MiB, and JSON escaping makes some characters longer.
+	maxEventSize = 4 << 20
+	// recordTTL is the lifetime of a record. It is slightly longer than the retry window.
+	recordTTL = retryWindow + time.Minute
 )
 
-// write writes events to package shared until Close.
+// write writes queued events to the shared store until Close is called.
 func (s *Sender) write() {
 	defer close(s.written)
 	for {
 		select {
 		case e := <-s.events:
-			s.keep(e)
+			s.storeEvent(e)
 		case <-s.closing:
 			for len(s.events) > 0 {
-				s.keep(<-s.events)
+				s.storeEvent(<-s.events)
 			}
 			return
 		}
 	}
 }
 
-func (s *Sender) keep(e *livekit.WebhookEvent) {
+func (s *Sender) storeEvent(e *livekit.WebhookEvent) {
 	targets := s.targets(e)
 	if len(targets) == 0 {
 		return
@@ -43,10 +43,10 @@ func (s *Sender) keep(e *livekit.WebhookEvent) {
 	text, err := protojson.Marshal(e)
 	body := new(bytes.Buffer)
 	if err == nil {
-		err = json.Compact(body, text) // protojson varies its spaces
+		err = json.Compact(body, text) // protojson output has unstable whitespace
 	}
-	if err == nil && body.Len() > maxEvent {
-		err = fmt.Errorf("%s has %d bytes, more than %d", e.Event, body.Len(), maxEvent)
+	if err == nil && body.Len() > maxEventSize {
+		err = fmt.Errorf("%s event is %d bytes; the maximum is %d", e.Event, body.Len(), maxEventSize)
 	}
 	if err != nil {
 		s.drop(tooLarge, err)
@@ -54,14 +54,14 @@ func (s *Sender) keep(e *livekit.WebhookEvent) {
 	}
 	for _, r := range targets {
 		r.Room, r.ID, r.Event, r.body = roomOf(e), e.Id, e.Event, body.Bytes()
-		s.keepFor(r)
+		s.storeRecord(r)
 	}
 }
 
-// keepFor writes an event for one target.
-func (s *Sender) keepFor(r record) {
+// storeRecord writes an event's record for one target.
+func (s *Sender) storeRecord(r record) {
 	s.mu.Lock()
-	if s.plan.full(line{r.Target, r.Room}, len(r.body)) {
+	if s.sched.full(queueKey{r.Target, r.Room}, len(r.body)) {
 		s.mu.Unlock()
 		s.drop(full, errFull)
 		return
@@ -72,19 +72,19 @@ func (s *Sender) keepFor(r record) {
 	s.mu.Unlock()
 	value, err := r.encode()
 	if err == nil {
-		err = s.cfg.Shared.Put(key, value, keepFor)
+		err = s.cfg.Shared.Put(key, value, recordTTL)
 	}
 	if err == nil {
-		return // changed has added it
+		return // the changed callback has scheduled it
 	}
-	s.tally.trouble(fmt.Errorf("an event is kept on this node only: %w", err))
+	s.counters.problem(fmt.Errorf("event could not be replicated and is stored only on this node: %w", err))
 	s.mu.Lock()
-	s.plan.add(&delivery{record: r, key: key, run: s.run})
+	s.sched.add(&delivery{record: r, key: key, run: s.run})
 	s.mu.Unlock()
 	s.wakeUp()
 }
 
-// newKey returns a key of this run that no event has. The caller holds mu.
+// newKey returns an unused key for this run. The caller must hold mu.
 func (s *Sender) newKey() string {
 	if last := len(s.free) - 1; last >= 0 {
 		key := s.free[last]
@@ -95,8 +95,8 @@ func (s *Sender) newKey() string {
 	return keyOf(s.run, s.keys)
 }
 
-// changed follows a change of a record, on whichever node it was made. It reads the record under
-// mu, so that of two changes the later one counts.
+// changed handles a change to a record, whichever node made it. It reads the record while holding mu, so that the later
+// of two changes wins.
 func (s *Sender) changed(key string) {
 	run := runIn(key)
 	s.mu.Lock()
@@ -105,33 +105,33 @@ func (s *Sender) changed(key string) {
 	if exists {
 		var err error
 		if r, err = decode(value); err != nil {
-			s.cfg.Log.Warn("bad webhook record", "key", key, "err", err)
+			s.cfg.Log.Warn("cannot decode webhook record", "key", key, "err", err)
 			exists = false
 		}
 	}
 	s.last = max(s.last, r.At)
-	waits := exists && len(r.body) > 0
-	old := s.plan.byKey[key]
-	over := old != nil && (!exists || r.ID != old.ID || !waits)
-	if run == s.run { // only the end of the same event counts: others may not know the newest yet
-		over = old != nil && exists && r.ID == old.ID && !waits
+	pending := exists && len(r.body) > 0
+	old := s.sched.byKey[key]
+	finished := old != nil && (!exists || r.ID != old.ID || !pending)
+	if run == s.run { // must be the same event: other nodes may not have seen the newest yet
+		finished = old != nil && exists && r.ID == old.ID && !pending
 	}
-	if over {
+	if finished {
 		now := s.cfg.Now()
-		s.plan.overtake(old, now)
-		s.plan.remove(old, now)
+		s.sched.overtake(old, now)
+		s.sched.remove(old, now)
 	}
-	if waits && s.plan.byKey[key] == nil {
-		s.plan.add(&delivery{record: r, key: key, run: run})
+	if pending && s.sched.byKey[key] == nil {
+		s.sched.add(&delivery{record: r, key: key, run: run})
 	}
 	s.mu.Unlock()
-	if over && run == s.run {
+	if finished && run == s.run {
 		s.release(key)
 	}
 	s.wakeUp()
 }
 
-// release deletes a record of this run and lets its key be used again.
+// release deletes a record of this run and makes its key available for reuse.
 func (s *Sender) release(key string) {
 	s.cfg.Shared.Delete(key)
 	s.mu.Lock()
@@ -139,8 +139,8 @@ func (s *Sender) release(key string) {
 	s.mu.Unlock()
 }
 
-// finish deletes the record of a delivery that has ended. That of another run becomes one without
-// body: its node may have used the key for another event meanwhile.
+// finish deletes the record of a completed delivery. A record of another run is instead replaced by one without a body,
+// because its node may have reused the key for another event in the meantime.
 func (s *Sender) finish(d *delivery) {
 	if d.run == s.run {
 		s.release(d.key)
@@ -149,9 +149,9 @@ func (s *Sender) finish(d *delivery) {
 	d.record.body = nil
 	value, err := d.record.encode()
 	if err == nil {
-		err = s.cfg.Shared.Put(d.key, value, d.ends().Sub(s.cfg.Now()))
+		err = s.cfg.Shared.Put(d.key, value, d.expiresAt().Sub(s.cfg.Now()))
 	}
 	if err != nil {
-		s.cfg.Log.Warn("webhook record not ended", "key", d.key, "err", err)
+		s.cfg.Log.Warn("failed to mark webhook record as finished", "key", d.key, "err", err)
 	}
 }

@@ -30,15 +30,15 @@ const secret = "a-secret-of-at-least-32-characters"
 
 var keys = map[string]string{"APIa": secret, "APIb": "another-" + secret}
 
-// world is a cluster whose nodes share records, and targets that they send to.
-type world struct {
+// testCluster is a set of nodes that share records, plus the targets that they send to.
+type testCluster struct {
 	t   *testing.T
 	net *sim.Network
 	log *slog.Logger
 
-	mu    sync.Mutex // guards all below; tests read nodes without it, because only they add some
-	nodes map[string]*node
-	off   map[string]bool // nodes that reach no other
+	mu          sync.Mutex // guards the fields below; the test goroutine, the only writer, reads nodes without it
+	nodes       map[string]*node
+	partitioned map[string]bool // partitioned nodes
 }
 
 type node struct {
@@ -48,10 +48,10 @@ type node struct {
 	path  string
 }
 
-// inWorld runs f in a bubble.
-func inWorld(t *testing.T, f func(t *testing.T, w *world)) {
+// inCluster runs f in a synctest bubble.
+func inCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, net: sim.New(1), nodes: make(map[string]*node), off: make(map[string]bool), log: slog.New(slog.DiscardHandler)}
+		w := &testCluster{t: t, net: sim.New(1), nodes: make(map[string]*node), partitioned: make(map[string]bool), log: slog.New(slog.DiscardHandler)}
 		defer w.net.Close()
 		defer func() {
 			for name := range w.nodes {
@@ -62,20 +62,20 @@ func inWorld(t *testing.T, f func(t *testing.T, w *world)) {
 	})
 }
 
-// others lists the nodes that a node reaches.
-func (w *world) others(self string) (out []string) {
+// others returns the nodes that self can reach.
+func (w *testCluster) others(self string) (out []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for name := range w.nodes {
-		if name != self && !w.off[name] && !w.off[self] {
+		if name != self && !w.partitioned[name] && !w.partitioned[self] {
 			out = append(out, name)
 		}
 	}
 	return out
 }
 
-// start starts a node, again if it had stopped. After a second it reaches the others.
-func (w *world) start(name string, urls ...string) *node {
+// start starts or restarts a node. The node connects to the others after one second.
+func (w *testCluster) start(name string, urls ...string) *node {
 	w.t.Helper()
 	w.cut(name)
 	n := w.nodes[name]
@@ -108,21 +108,21 @@ func (w *world) start(name string, urls ...string) *node {
 	return n
 }
 
-func (w *world) node(name string) *node {
+func (w *testCluster) node(name string) *node {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.nodes[name]
 }
 
-func (w *world) cut(name string) {
+func (w *testCluster) cut(name string) {
 	w.mu.Lock()
-	w.off[name] = true
+	w.partitioned[name] = true
 	w.mu.Unlock()
 }
 
-func (w *world) connect(name string) {
+func (w *testCluster) connect(name string) {
 	w.mu.Lock()
-	delete(w.off, name)
+	delete(w.partitioned, name)
 	w.mu.Unlock()
 	for _, peer := range w.others(name) {
 		w.nodes[peer].store.LinkUp(name)
@@ -130,8 +130,8 @@ func (w *world) connect(name string) {
 	}
 }
 
-// stop ends a node, which has no time to tell the others anything.
-func (w *world) stop(name string) {
+// stop stops a node without giving it a chance to notify the others.
+func (w *testCluster) stop(name string) {
 	w.cut(name)
 	if n := w.nodes[name]; n.Sender != nil {
 		n.Close()
@@ -142,29 +142,30 @@ func (w *world) stop(name string) {
 	}
 }
 
-// event is one that a room reports.
+// event returns a track_published event for a room.
 func event(room, id string) *livekit.WebhookEvent {
 	return &livekit.WebhookEvent{Event: "track_published", Id: id, Room: &livekit.Room{Name: room}, CreatedAt: 1_800_000_000}
 }
 
-// silence is an answer that does not come.
-const silence = 0
+// noResponse is a pseudo status code that makes the backend hang without responding.
+const noResponse = 0
 
-// backend is a target. It answers with what answer returns, and notes the events that it accepted.
+// backend is a webhook target. It responds with the status that answer returns, and records the events that it
+// accepted.
 type backend struct {
-	t       *testing.T
-	url     string
-	answer  func(room, id string) int
-	mu      sync.Mutex // guards all below
-	took    []string   // "room id"
-	from    []string   // the address of the node
-	keys    []string   // that signed them
-	tries   int
-	running int
-	most    int
+	t         *testing.T
+	url       string
+	answer    func(room, id string) int
+	mu        sync.Mutex // guards the fields below
+	delivered []string   // "room id"
+	from      []string   // the sending node's address
+	keys      []string   // the API key that signed each event
+	tries     int
+	running   int
+	peak      int
 }
 
-func (w *world) backend(name string, answer func(room, id string) int) *backend {
+func (w *testCluster) backend(name string, answer func(room, id string) int) *backend {
 	w.t.Helper()
 	b := &backend{t: w.t, url: "http://" + name + ":80/hook", answer: answer}
 	host := w.net.Host(name, "", "10.1.0."+string(rune('1'+len(name))))
@@ -189,24 +190,24 @@ func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.mu.Lock()
 	b.tries++
 	b.running++
-	b.most = max(b.most, b.running)
+	b.peak = max(b.peak, b.running)
 	b.mu.Unlock()
 	code := http.StatusOK
 	if b.answer != nil {
 		code = b.answer(e.GetRoom().GetName(), e.Id)
 	}
-	if code == silence {
+	if code == noResponse {
 		<-r.Context().Done()
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.running--
-	if code == silence {
+	if code == noResponse {
 		return
 	}
 	if code == http.StatusOK {
 		from, _, _ := net.SplitHostPort(r.RemoteAddr)
-		b.took, b.from, b.keys = append(b.took, e.GetRoom().GetName()+" "+e.Id), append(b.from, from), append(b.keys, claims.Key)
+		b.delivered, b.from, b.keys = append(b.delivered, e.GetRoom().GetName()+" "+e.Id), append(b.from, from), append(b.keys, claims.Key)
 	}
 	w.Header().Set("Location", "/elsewhere")
 	w.WriteHeader(code)
@@ -215,21 +216,21 @@ func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (b *backend) events() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.Clone(b.took)
+	return slices.Clone(b.delivered)
 }
 
-// requests returns how many requests came.
+// requests returns the number of requests received.
 func (b *backend) requests() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.tries
 }
 
-// parallel returns how many requests there were at the same time.
+// parallel returns the peak number of concurrent requests.
 func (b *backend) parallel() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.most
+	return b.peak
 }
 
 // senders returns the addresses of the nodes that delivered the events.

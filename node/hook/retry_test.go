@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// Meet's mail server is down: one event is refused for half an hour. All others of the room pass within
-// seconds and in order, whichever node reports them, and the refused one arrives in the end.
-func TestRefusedEventHoldsUpNobody(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		mended := time.Now().Add(retryFor / 2)
+// The Meet backend rejects one event for half an hour because its mail server is down. All other events of the room
+// arrive within seconds and in order, whichever node reports them, and the rejected event is eventually delivered.
+func TestRejectedEventDoesNotBlockRoom(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		fixedAt := time.Now().Add(retryWindow / 2)
 		b := w.backend("meet", func(_, id string) int {
-			if id == "EV_1" && time.Now().Before(mended) {
+			if id == "EV_1" && time.Now().Before(fixedAt) {
 				return http.StatusInternalServerError
 			}
 			return http.StatusOK
@@ -41,16 +41,16 @@ func TestRefusedEventHoldsUpNobody(t *testing.T) {
 		if got := b.events(); len(got) != 12 || got[11] != "standup EV_13" {
 			t.Errorf("%q later", got)
 		}
-		time.Sleep(retryFor / 2)
+		time.Sleep(retryWindow / 2)
 		if got, more := b.events(), b.requests()-before; len(got) != 13 || got[12] != "standup EV_1" || more > 60 {
 			t.Errorf("%q in the end, after %d more requests", got, more)
 		}
 	})
 }
 
-// A back end stores what an event is about a moment after it got the event.
-func TestUnknownYet(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+// A backend stores the subject of an event only shortly after it first receives the event.
+func TestUnknownSubjectIsRetried(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		stored := time.Now().Add(4 * time.Second)
 		b := w.backend("meet", func(room, _ string) int {
 			if code, _ := strconv.Atoi(room); time.Now().Before(stored) {
@@ -75,9 +75,9 @@ func TestUnknownYet(t *testing.T) {
 	})
 }
 
-// A tenth of all requests fails.
+// All events are delivered even if a tenth of the requests fail.
 func TestRandomFailures(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
 		var mu sync.Mutex
 		random := rand.New(rand.NewPCG(1, 2))
 		b := w.backend("meet", func(string, string) int {

@@ -9,10 +9,10 @@ import (
 	"maille/proto/livekit"
 )
 
-// maxOwn bounds the webhooks of one recording.
-const maxOwn = 8
+// maxEgressWebhooks limits the number of webhooks per recording.
+const maxEgressWebhooks = 8
 
-// webhooksOf returns the webhooks that a recording was asked for with. They get its events only.
+// webhooksOf returns the webhooks listed in a recording's request. They receive only that recording's events.
 func webhooksOf(info *livekit.EgressInfo) []*livekit.WebhookConfig {
 	switch r := info.GetRequest().(type) {
 	case *livekit.EgressInfo_RoomComposite:
@@ -29,33 +29,33 @@ func webhooksOf(info *livekit.EgressInfo) []*livekit.WebhookConfig {
 	return nil
 }
 
-// Check returns an error that says why the webhooks of a recording cannot get its events.
+// Check validates the webhooks listed in a recording's request.
 func (s *Sender) Check(info *livekit.EgressInfo) error {
-	own := webhooksOf(info)
-	if len(own) > maxOwn {
-		return fmt.Errorf("webhooks has %d, more than %d", len(own), maxOwn)
+	webhooks := webhooksOf(info)
+	if len(webhooks) > maxEgressWebhooks {
+		return fmt.Errorf("webhooks has %d entries; the maximum is %d", len(webhooks), maxEgressWebhooks)
 	}
-	for i, w := range own {
+	for i, w := range webhooks {
 		u, err := url.Parse(w.Url)
 		switch {
 		case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
-			return fmt.Errorf("webhooks[%d].url is not a http:// or https:// URL", i)
+			return fmt.Errorf("webhooks[%d].url is not an http:// or https:// URL", i)
 		case u.User != nil:
-			return fmt.Errorf("webhooks[%d].url has a user, which is not sent: the signature takes its header", i)
+			return fmt.Errorf("webhooks[%d].url must not contain credentials: the Authorization header carries the signature", i)
 		case w.SigningKey != "" && !s.cfg.Keys.Has(w.SigningKey):
-			return fmt.Errorf("webhooks[%d].signing_key %q is no API key of this server: name one, or leave it out", i, w.SigningKey)
+			return fmt.Errorf("webhooks[%d].signing_key %q is not an API key of this server: use an existing key or omit the field", i, w.SigningKey)
 		}
 	}
 	return nil
 }
 
-// wants reports whether a webhook of a recording gets an event.
+// wants reports whether a recording's webhook subscribes to an event.
 func wants(w *livekit.WebhookConfig, event string) bool {
 	f := w.FilterParams
 	return (len(f.GetIncludeEvents()) == 0 || slices.Contains(f.IncludeEvents, event)) && !slices.Contains(f.GetExcludeEvents(), event)
 }
 
-// targets returns a record for each target of an event, without the event.
+// targets returns one record for each target of an event. The event fields are left empty.
 func (s *Sender) targets(e *livekit.WebhookEvent) (out []record) {
 	configured := slices.Contains(s.cfg.Events, e.Event)
 	if configured {
@@ -66,7 +66,7 @@ func (s *Sender) targets(e *livekit.WebhookEvent) (out []record) {
 	for _, w := range webhooksOf(e.EgressInfo) {
 		key := cmp.Or(w.SigningKey, s.cfg.Key)
 		if configured && key == s.cfg.Key && s.urls[targetID(w.Url)] != "" || !wants(w, e.Event) {
-			continue // it has the event already, or does not want it
+			continue // already a configured target, or filtered out
 		}
 		r := record{Target: targetID(key + " " + w.Url), URL: w.Url, Key: key}
 		if !slices.ContainsFunc(out, func(o record) bool { return o.Target == r.Target }) {
