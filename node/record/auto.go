@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// startWithin is how long a recording that belongs to a room is tried to be started.
-	startWithin = 30 * time.Second
-	startAgain  = time.Second
+	// autoStartTimeout is how long the service keeps trying to start one of a room's automatic recordings.
+	autoStartTimeout       = 30 * time.Second
+	autoStartRetryInterval = time.Second
 )
 
-// Event starts the recordings that the settings of a room ask for (LiveKit's RoomEgress): of the room,
-// of each participant and of each track. It does not block.
+// Event starts the automatic recordings configured in a room's settings (LiveKit's RoomEgress): room composite, per
+// participant and per track. It does not block.
 func (s *Service) Event(e *livekit.WebhookEvent) {
 	record := s.cfg.Node.Room(e.GetRoom().GetName())
 	if len(record.GetSettings().GetEgress()) == 0 {
@@ -28,22 +28,22 @@ func (s *Service) Event(e *livekit.WebhookEvent) {
 	}
 	auto := new(livekit.RoomEgress)
 	if err := proto.Unmarshal(record.Settings.Egress, auto); err != nil {
-		s.cfg.Log.Warn("recordings in a room's settings", "room", record.Name, "err", err)
+		s.cfg.Log.Warn("cannot decode the auto egress settings of a room", "room", record.Name, "err", err)
 		return
 	}
-	info := automatic(e, auto)
+	info := autoEgress(e, auto)
 	if info == nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.closed {
-		s.wg.Go(func() { s.insist(info) })
+		s.wg.Go(func() { s.startWithRetry(info) })
 	}
 }
 
-// automatic returns what to record after an event, nil for nothing.
-func automatic(e *livekit.WebhookEvent, auto *livekit.RoomEgress) *livekit.EgressInfo {
+// autoEgress returns the egress that an event should start, or nil if there is none.
+func autoEgress(e *livekit.WebhookEvent, auto *livekit.RoomEgress) *livekit.EgressInfo {
 	out := &livekit.EgressInfo{RoomName: e.Room.Name}
 	switch p := e.Participant; {
 	case e.Event == events.RoomStarted && auto.Room != nil:
@@ -51,15 +51,15 @@ func automatic(e *livekit.WebhookEvent, auto *livekit.RoomEgress) *livekit.Egres
 		auto.Room.RoomName = out.RoomName
 	case e.Event == events.Joined && auto.Participant != nil && !p.GetPermission().GetHidden():
 		r := &livekit.ParticipantEgressRequest{RoomName: out.RoomName, Identity: p.Identity, FileOutputs: auto.Participant.FileOutputs}
-		for _, f := range r.FileOutputs { // somebody who comes back later is recorded again
-			f.Filepath = distinct(f.Filepath, "{publisher_identity}", "{time}")
+		for _, f := range r.FileOutputs { // a participant who rejoins is recorded again
+			f.Filepath = uniquePath(f.Filepath, "{publisher_identity}", "{time}")
 		}
 		if a := auto.Participant.GetAdvanced(); a != nil {
 			r.Options = &livekit.ParticipantEgressRequest_Advanced{Advanced: a}
 		}
 		out.Request = &livekit.EgressInfo_Participant{Participant: r}
 	case e.Event == events.TrackPublished && auto.Tracks != nil:
-		f := &livekit.DirectFileOutput{Filepath: distinct(auto.Tracks.Filepath, "{track_id}")}
+		f := &livekit.DirectFileOutput{Filepath: uniquePath(auto.Tracks.Filepath, "{track_id}")}
 		if s3 := auto.Tracks.GetS3(); s3 != nil {
 			f.Output = &livekit.DirectFileOutput_S3{S3: s3}
 		}
@@ -72,9 +72,10 @@ func automatic(e *livekit.WebhookEvent, auto *livekit.RoomEgress) *livekit.Egres
 	return out
 }
 
-// distinct makes sure that the automatic recordings of several people, or tracks, have names of their own: it adds the
-// placeholders that are missing in a path. Without a name the usual one has them.
-func distinct(filepath string, placeholders ...string) string {
+// uniquePath adds the placeholders that are missing from a path, so that automatic recordings of different participants
+// or tracks get different file names. A path without a file name is returned unchanged, because the default name
+// already contains them.
+func uniquePath(filepath string, placeholders ...string) string {
 	if filepath == "" || strings.HasSuffix(filepath, "/") {
 		return filepath
 	}
@@ -87,9 +88,9 @@ func distinct(filepath string, placeholders ...string) string {
 	return base + extension
 }
 
-// insist starts a recording, and tries again while no node can.
-func (s *Service) insist(info *livekit.EgressInfo) {
-	ctx, cancel := context.WithTimeout(s.watching, startWithin)
+// startWithRetry starts a recording, retrying as long as no node is available.
+func (s *Service) startWithRetry(info *livekit.EgressInfo) {
+	ctx, cancel := context.WithTimeout(s.watching, autoStartTimeout)
 	defer cancel()
 	for {
 		_, err := s.Start(ctx, proto.CloneOf(info))
@@ -97,12 +98,12 @@ func (s *Service) insist(info *livekit.EgressInfo) {
 			return
 		}
 		if status.Code(err) != codes.Unavailable || ctx.Err() != nil {
-			s.cfg.Log.Warn("a room's own recording does not start", "room", info.RoomName, "err", err)
+			s.cfg.Log.Warn("failed to start automatic recording", "room", info.RoomName, "err", err)
 			return
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(startAgain):
+		case <-time.After(autoStartRetryInterval):
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// Automatic recordings of several people, or tracks, never have one name.
+// Automatic recordings of different participants or tracks never get the same file name.
 func TestAutomaticNames(t *testing.T) {
 	event := &livekit.WebhookEvent{Room: &livekit.Room{Name: "standup"}, Participant: &livekit.ParticipantInfo{Identity: "ann"}, Track: &livekit.TrackInfo{Sid: "TR_1"}}
 	for path, want := range map[string][2]string{
@@ -22,10 +22,10 @@ func TestAutomaticNames(t *testing.T) {
 			Participant: &livekit.AutoParticipantEgress{FileOutputs: output(&livekit.EncodedFileOutput{Filepath: path})}, Tracks: &livekit.AutoTrackEgress{Filepath: path},
 		}
 		event.Event = events.Joined
-		person := automatic(event, auto).GetParticipant().FileOutputs[0].Filepath
+		participant := autoEgress(event, auto).GetParticipant().FileOutputs[0].Filepath
 		event.Event = events.TrackPublished
-		if track := automatic(event, auto).GetTrack().GetFile().Filepath; person != want[0] || track != want[1] {
-			t.Errorf("%q becomes %q and %q", path, person, track)
+		if track := autoEgress(event, auto).GetTrack().GetFile().Filepath; participant != want[0] || track != want[1] {
+			t.Errorf("%q becomes %q and %q", path, participant, track)
 		}
 	}
 }

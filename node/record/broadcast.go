@@ -17,21 +17,22 @@ import (
 	"maille/proto/livekit"
 )
 
-// broadcast is what others get of a recording while the meeting goes on.
+// broadcast manages the live outputs of a recording: streams, HLS segments and images.
 type broadcast struct {
 	*cast.Cast
 	dir string
-	// composition makes the program, and maybe the file of the recording as well.
+	// composition encodes the live output. If shared is set, it also produces the recording's file.
 	composition *composition
 	shared      bool
 	stores      []interface{ Close() error }
-	// before are the streams of the node that recorded before.
-	before []*livekit.StreamInfo
+	// previous holds the stream results of the node that ran the recording before a failover.
+	previous []*livekit.StreamInfo
 }
 
-// broadcast begins to send the recording, and composes it unless a file is made of the same program.
+// broadcast starts the live outputs. It also starts an encoder for them, unless they share the encoder that produces
+// the file.
 func (j *job) broadcast(ctx context.Context) (err error) {
-	b := &broadcast{before: j.info.StreamResults}
+	b := &broadcast{previous: j.info.StreamResults}
 	if b.dir, err = os.MkdirTemp(j.service.temp(), "live-*"); err != nil {
 		return err
 	}
@@ -43,14 +44,14 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 	if j.record.AskedNs == 0 {
 		j.record.AskedNs = j.now().UnixNano()
 	}
-	asked := time.Unix(0, j.record.AskedNs)
-	named := func(name string) string { return fill(name, j.plan, j.info, j.first(), asked) }
-	usual := named("{room_name}-{time}")
+	requestedAt := time.Unix(0, j.record.AskedNs)
+	expand := func(name string) string { return expandPlaceholders(name, j.plan, j.info, j.first(), requestedAt) }
+	defaultName := expand("{room_name}-{time}")
 	for _, s := range j.plan.live.segments {
-		n := cast.Name(named(s.FilenamePrefix), named(s.PlaylistName), named(s.LivePlaylistName), usual)
+		n := cast.Name(expand(s.FilenamePrefix), expand(s.PlaylistName), expand(s.LivePlaylistName), defaultName)
 		out := &cast.Segments{
 			Prefix: n.Prefix, Playlist: n.Playlist, Live: n.Live, Stamped: s.FilenameSuffix == livekit.SegmentedFileSuffix_TIMESTAMP,
-			Length: time.Duration(cmp.Or(s.SegmentDuration, usualSegment)) * time.Second,
+			Length: time.Duration(cmp.Or(s.SegmentDuration, defaultSegmentSeconds)) * time.Second,
 		}
 		if len(j.info.SegmentResults) > 0 {
 			out.Before = int(j.info.SegmentResults[0].SegmentCount)
@@ -60,10 +61,10 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 		}
 		cfg.Segments = out
 	}
-	size := pictureOf(j.plan)
+	size := videoOptions(j.plan)
 	for n, i := range j.plan.live.images {
 		out := cast.Images{
-			Prefix: cmp.Or(named(i.FilenamePrefix), usual), Every: time.Duration(cmp.Or(i.CaptureInterval, usualInterval)) * time.Second,
+			Prefix: cmp.Or(expand(i.FilenamePrefix), defaultName), Every: time.Duration(cmp.Or(i.CaptureInterval, defaultImageIntervalSeconds)) * time.Second,
 			Width: cmp.Or(int(i.Width), size.Width), Height: cmp.Or(int(i.Height), size.Height), Suffix: i.FilenameSuffix,
 		}
 		if n < len(j.info.ImageResults) {
@@ -76,7 +77,7 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 	}
 	b.Cast = cast.New(cfg)
 	if !j.plan.live.composed() {
-		j.hears.Store(b.Cast)
+		j.audioSink.Store(b.Cast)
 		return nil
 	}
 	if b.shared = j.plan.file && j.plan.composite() && j.record.Term == 0; b.shared {
@@ -87,23 +88,23 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 }
 
 const (
-	// usualSegment and usualInterval are those of LiveKit's server, in seconds.
-	usualSegment, usualInterval = 4, 10
+	// The default segment duration and image capture interval, in seconds. They match LiveKit's server.
+	defaultSegmentSeconds, defaultImageIntervalSeconds = 4, 10
 )
 
-// files opens the store of files of an output.
+// files opens the storage that a segment or image output writes to.
 func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, name string) (cast.Files, error) {
 	if s3 == nil {
 		f, err := store.OpenFolder(j.service.cfg.Dir)
 		if err != nil {
-			return nil, noFolder(err)
+			return nil, dirError(err)
 		}
 		b.stores = append(b.stores, f)
 		return f, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkWithin)
+	ctx, cancel := context.WithTimeout(ctx, bucketCheckTimeout)
 	defer cancel()
-	to := j.service.bucket(j.plan, "", 0, j.await)
+	to := j.service.bucket(j.plan, "", 0, j.setStorageErr)
 	to.To, to.Folder = s3, filepath.Dir(name)
 	f, err := store.OpenFiles(ctx, to)
 	if err != nil {
@@ -113,9 +114,9 @@ func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, nam
 	return f, nil
 }
 
-// streams returns the URLs that get the recording by now.
+// streams returns the URLs that the recording should currently be streamed to.
 func (j *job) streams() []string {
-	if o := j.service.ordered(j.info.EgressId); o.GetOtherStreams() {
+	if o := j.service.lastCommand(j.info.EgressId); o.GetOtherStreams() {
 		return o.Streams
 	}
 	if s := j.plan.live.socket; s != "" {
@@ -124,14 +125,14 @@ func (j *job) streams() []string {
 	return j.plan.live.urls
 }
 
-// hear gets the packets of the recorder.
-func (j *job) hear(at time.Duration, opus []byte) {
-	if l := j.hears.Load(); l != nil {
+// onAudio passes an Opus packet from the recorder to the WebSocket output.
+func (j *job) onAudio(at time.Duration, opus []byte) {
+	if l := j.audioSink.Load(); l != nil {
 		l.Hear(at, opus)
 	}
 }
 
-// close ends what is sent, after the rest of the program unless ctx has ended.
+// close stops the live outputs. It first waits for the encoder to finish, unless ctx is done.
 func (b *broadcast) close(ctx context.Context) (err error) {
 	if b == nil {
 		return nil
@@ -156,13 +157,13 @@ func (b *broadcast) close(ctx context.Context) (err error) {
 	return err
 }
 
-// describe writes what has become of the outputs into info.
+// describe writes the current results of the live outputs into info.
 func (b *broadcast) describe(info *livekit.EgressInfo) {
 	if b == nil || b.Cast == nil {
 		return
 	}
 	r := b.Results()
-	for _, old := range b.before {
+	for _, old := range b.previous {
 		i := slices.IndexFunc(r.Streams, func(s *livekit.StreamInfo) bool { return s.Url == old.Url })
 		switch {
 		case i >= 0:
@@ -175,7 +176,7 @@ func (b *broadcast) describe(info *livekit.EgressInfo) {
 	if r.Segments != nil {
 		info.SegmentResults = []*livekit.SegmentsInfo{r.Segments}
 	}
-	switch { // for clients of the past
+	switch { // for legacy clients
 	case len(info.FileResults)+len(info.ImageResults) > 0:
 	case len(info.SegmentResults) == 0:
 		info.Result = &livekit.EgressInfo_Stream{Stream: &livekit.StreamInfoList{Info: info.StreamResults}}

@@ -7,61 +7,63 @@ import (
 	"maille/node/record/store"
 )
 
-// jobStore is a store.Copied, or a store.Disk.
+// jobStore is the chunk storage of a job, such as a store.Copied or a store.Disk.
 type jobStore interface {
 	store.Store
-	Local(longer time.Duration) bool
+	Local(grace time.Duration) bool
 	Settle(ctx context.Context) bool
 	Forget(ctx context.Context) error
 	Close() error
 }
 
 const (
-	// listWithin is how long the storage may take to tell what other nodes have recorded. Later it is asked again.
-	listWithin = 2 * time.Second
-	// copyWithin is how old a piece may be that other nodes cannot read, while the recording goes on: the newest is
-	// always on its way.
-	copyWithin = 5 * time.Second
-	// cleanWithin is how long pieces may take to be deleted before that is left to purge, or to be copied if they stay.
-	cleanWithin = time.Minute
+	// listTimeout limits how long the storage may take to list the chunks that other nodes recorded. After a timeout,
+	// the listing is retried later.
+	listTimeout = 2 * time.Second
+	// uploadGracePeriod is how old a chunk of an active recording may be before it counts as available only on this
+	// node. The newest chunk is always still being uploaded.
+	uploadGracePeriod = 5 * time.Second
+	// cleanupTimeout limits the time spent deleting chunks, or uploading them if they are kept. Chunks that are not
+	// deleted in time are left to purge.
+	cleanupTimeout = time.Minute
 )
 
-// clean deletes the pieces, unless they are to be kept because there is no file. What cannot be deleted, or may be
-// later, is left to purge.
+// clean deletes the chunks, unless keep is set because no file was produced. Chunks that cannot be deleted yet are left
+// to purge.
 func (j *job) clean(ctx context.Context, keep bool) {
-	ctx, cancel := context.WithTimeout(ctx, cleanWithin)
+	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	if keep {
-		j.service.leave(j.record, j.info)
+		j.service.saveLeftover(j.record, j.info)
 		j.store.Settle(ctx) // the last piece may not be in the bucket yet
 		return
 	}
 	err := j.store.Discard(ctx)
 	if err != nil {
-		j.log.Warn("pieces of a recording not deleted yet", "err", err)
+		j.log.Warn("failed to delete recording chunks; will retry later", "err", err)
 	}
-	if err != nil || missing(j.info) {
-		j.service.leave(j.record, j.info)
+	if err != nil || missingFile(j.info) {
+		j.service.saveLeftover(j.record, j.info)
 	}
 }
 
-// only notes whether no other node can make the file.
-func (j *job) only(here bool) {
+// setLocalOnly records whether this node is the only one that can build the file.
+func (j *job) setLocalOnly(localOnly bool) {
 	for len(j.record.OnlyOn) <= j.file {
 		j.record.OnlyOn = append(j.record.OnlyOn, "")
 	}
-	if j.record.OnlyOn[j.file] = ""; here {
+	if j.record.OnlyOn[j.file] = ""; localOnly {
 		j.record.OnlyOn[j.file] = j.service.cfg.Node.Self()
 	}
 }
 
-// await gets the reason why the storage has to be waited for, nil if that is over.
-func (j *job) await(err error) {
+// setStorageErr records why the job is waiting for storage. A nil error means that the wait is over.
+func (j *job) setStorageErr(err error) {
 	if err == nil {
-		j.waits.Store(nil)
+		j.storageErr.Store(nil)
 		return
 	}
-	if j.waits.Swap(&err) == nil {
-		j.log.Warn("recording waits for its storage", "err", err)
+	if j.storageErr.Swap(&err) == nil {
+		j.log.Warn("recording is waiting for storage", "err", err)
 	}
 }

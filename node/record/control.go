@@ -14,10 +14,10 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// List returns the recordings that a request asks for, the newest first.
+// List returns the recordings that match a request, newest first.
 func (s *Service) List(q *livekit.ListEgressRequest) *livekit.ListEgressResponse {
 	out := new(livekit.ListEgressResponse)
-	for _, r := range s.cfg.Shared.List(records + q.EgressId) {
+	for _, r := range s.cfg.Shared.List(recordingPrefix + q.EgressId) {
 		rec, info := s.decode(r.Value)
 		if info == nil || q.EgressId != "" && info.EgressId != q.EgressId || q.RoomName != "" && info.RoomName != q.RoomName || q.Active && ended(info) {
 			continue
@@ -30,36 +30,36 @@ func (s *Service) List(q *livekit.ListEgressRequest) *livekit.ListEgressResponse
 	return out
 }
 
-// listed returns what back ends get to see of a recording. A node that has failed cannot tell that its recording has been
-// ended, nor what the file waits for.
+// listed returns a recording as backends see it. A failed node cannot report that its recording was stopped or what the
+// file is waiting for, so listed fills that in.
 func (s *Service) listed(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo {
 	out, node := public(rec, info), s.cfg.Node
-	away := rec.Node != node.Self() && !node.Linked(rec.Node)
-	if ended(info) || s.over(rec, info).IsZero() || !away && !s.ordered(info.EgressId).GetStop() {
+	unreachable := rec.Node != node.Self() && !node.Linked(rec.Node)
+	if ended(info) || s.endTime(rec, info).IsZero() || !unreachable && !s.lastCommand(info.EgressId).GetStop() {
 		return out
 	}
 	out.Status = livekit.EgressStatus_EGRESS_ENDING
-	if only := onlyOn(rec, current(rec, info)); only != "" && only != node.Self() && !node.Linked(only) {
-		out.Error = "the file waits for node " + only + ", which has the recording on its disk"
+	if only := onlyOn(rec, currentFile(rec, info)); only != "" && only != node.Self() && !node.Linked(only) {
+		out.Error = "the file is waiting for node " + only + ", which has the recording on its disk"
 	}
 	return out
 }
 
-// Stop ends a recording, wherever it is made.
+// Stop stops a recording, whichever node runs it.
 func (s *Service) Stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
-	info, err := s.order(q.EgressId, func(o *meshpb.RecordingOrder) { o.Stop = true })
+	info, err := s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) { o.Stop = true })
 	if err == nil {
 		info.Status = livekit.EgressStatus_EGRESS_ENDING
 	}
 	return info, err
 }
 
-// SetLayout changes how a composite shows the participants.
+// SetLayout changes the layout of a composite recording.
 func (s *Service) SetLayout(q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error) {
-	return s.order(q.EgressId, func(o *meshpb.RecordingOrder) { o.Layout = q.Layout })
+	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) { o.Layout = q.Layout })
 }
 
-// SetStreams begins and ends streams of a recording.
+// SetStreams adds and removes stream outputs of a recording.
 func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
 	_, info := s.get(q.EgressId)
 	if info == nil {
@@ -70,17 +70,17 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 		return nil, err
 	}
 	if !p.live.stream {
-		return nil, status.Errorf(codes.FailedPrecondition, "egress %q was started without stream_outputs: add one, with or without urls, to have streams later", q.EgressId)
+		return nil, status.Errorf(codes.FailedPrecondition, "egress %q was started without stream_outputs: to add streams later, start it with a stream output, with or without urls", q.EgressId)
 	}
 	urls := p.live.urls
-	if o := s.ordered(q.EgressId); o.GetOtherStreams() {
+	if o := s.lastCommand(q.EgressId); o.GetOtherStreams() {
 		urls = o.Streams
 	}
 	urls = slices.Clone(urls)
-	for _, gone := range q.RemoveOutputUrls {
-		i := slices.IndexFunc(urls, func(u string) bool { return u == gone || cast.Shown(u) == gone })
+	for _, removed := range q.RemoveOutputUrls {
+		i := slices.IndexFunc(urls, func(u string) bool { return u == removed || cast.Shown(u) == removed })
 		if i < 0 {
-			return nil, status.Errorf(codes.NotFound, "egress %q has no stream to %s", q.EgressId, cast.Shown(gone))
+			return nil, status.Errorf(codes.NotFound, "egress %q has no stream to %s", q.EgressId, cast.Shown(removed))
 		}
 		urls = slices.Delete(urls, i, i+1)
 	}
@@ -92,11 +92,11 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 	if err := checkStreams(urls); err != nil {
 		return nil, err
 	}
-	return s.order(q.EgressId, func(o *meshpb.RecordingOrder) { o.Streams, o.OtherStreams = urls, true })
+	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) { o.Streams, o.OtherStreams = urls, true })
 }
 
-// order tells the node that makes a recording what to do.
-func (s *Service) order(id string, change func(*meshpb.RecordingOrder)) (*livekit.EgressInfo, error) {
+// sendCommand sends a command to the node that runs a recording.
+func (s *Service) sendCommand(id string, change func(*meshpb.RecordingOrder)) (*livekit.EgressInfo, error) {
 	rec, info := s.get(id)
 	if info == nil {
 		return nil, status.Errorf(codes.NotFound, "egress does not exist: %q", id)
@@ -104,7 +104,7 @@ func (s *Service) order(id string, change func(*meshpb.RecordingOrder)) (*liveki
 	if info.Status >= livekit.EgressStatus_EGRESS_ENDING {
 		return nil, status.Errorf(codes.FailedPrecondition, "egress with status %s cannot be changed", info.Status)
 	}
-	o := s.ordered(id)
+	o := s.lastCommand(id)
 	if o == nil {
 		o = new(meshpb.RecordingOrder)
 	}
@@ -112,7 +112,7 @@ func (s *Service) order(id string, change func(*meshpb.RecordingOrder)) (*liveki
 	o.AtNs = s.cfg.Node.Now().UnixNano()
 	b, err := proto.Marshal(o)
 	if err == nil {
-		err = s.cfg.Shared.Put(orders+id, b, keptEnded)
+		err = s.cfg.Shared.Put(commandPrefix+id, b, endedTTL)
 	}
 	if err != nil {
 		return nil, status.Error(codes.ResourceExhausted, err.Error())
@@ -120,9 +120,9 @@ func (s *Service) order(id string, change func(*meshpb.RecordingOrder)) (*liveki
 	return public(rec, info), nil
 }
 
-// ordered returns what was last ordered of a recording, nil if nothing was.
-func (s *Service) ordered(id string) *meshpb.RecordingOrder {
-	b, ok := s.cfg.Shared.Get(orders + id)
+// lastCommand returns the latest command for a recording, or nil if there is none.
+func (s *Service) lastCommand(id string) *meshpb.RecordingOrder {
+	b, ok := s.cfg.Shared.Get(commandPrefix + id)
 	o := new(meshpb.RecordingOrder)
 	if !ok || proto.Unmarshal(b, o) != nil {
 		return nil
@@ -130,10 +130,10 @@ func (s *Service) ordered(id string) *meshpb.RecordingOrder {
 	return o
 }
 
-// superseded follows another node that has continued a recording of this one, because it did not hear of it
-// for a while.
-func (s *Service) superseded(key string, value []byte) {
-	j := s.job(strings.TrimPrefix(key, records))
+// onRecordingChanged stops a local job if another node has taken over its recording after missing this node's
+// heartbeats.
+func (s *Service) onRecordingChanged(key string, value []byte) {
+	j := s.job(strings.TrimPrefix(key, recordingPrefix))
 	if j == nil || value == nil {
 		return
 	}
@@ -144,15 +144,15 @@ func (s *Service) superseded(key string, value []byte) {
 	}
 }
 
-// obey follows what other nodes want of a recording of this one.
-func (s *Service) obey(key string, value []byte) {
-	j := s.job(strings.TrimPrefix(key, orders))
+// onCommand applies a command from the shared store to a recording that runs on this node.
+func (s *Service) onCommand(key string, value []byte) {
+	j := s.job(strings.TrimPrefix(key, commandPrefix))
 	o := new(meshpb.RecordingOrder)
 	if j == nil || proto.Unmarshal(value, o) != nil {
 		return
 	}
 	if o.Layout != "" {
-		j.arrange(o.Layout)
+		j.setLayout(o.Layout)
 	}
 	if o.OtherStreams && j.live != nil {
 		j.live.Stream(o.Streams)

@@ -1,21 +1,21 @@
-// Package record records meetings: LiveKit's Egress service.
+// Package record implements LiveKit's Egress service, which records and streams rooms.
 //
-// # A recording
+// # Life of a recording
 //
-//  1. Service.Start (start.go) reads the request on the node that a back end called, and has a node that
-//     serves the room begin (Service.Begin).
-//  2. That node keeps what the recording is in the shared entries, from which every node answers
-//     ListEgress. A job (job.go) enters the room as a hidden participant and gives package recorder the
-//     tracks that are wanted.
-//  3. Other nodes stop it, or change its layout, by a shared entry of their own (orders.go).
-//  4. What others get while the meeting goes on is composed at once, and package cast sends it (broadcast.go).
-//  5. In the end the job makes one file of what was stored: package recorder without decoding, or
-//     package compose with ffmpeg. It waits for its storage, and then deletes the pieces. What is left is
-//     deleted later (purge.go).
+//  1. Service.Start (start.go) parses the request on the node that the backend called, and asks a node that serves the
+//     room to start the recording (Service.Begin).
+//  2. That node publishes the recording's state in the shared store, so that any node can answer ListEgress. A job
+//     (job.go) joins the room as a hidden participant and passes the requested tracks to package recorder.
+//  3. Other nodes stop the recording or change its layout by writing a separate shared entry (control.go).
+//  4. Live outputs are encoded in real time and sent by package cast (broadcast.go).
+//  5. When the recording ends, the job joins the stored chunks into one file, either by remuxing (package recorder) or
+//     with ffmpeg (package compose). It waits until the storage accepts the file, then deletes the chunks. Leftover
+//     chunks are deleted later (purge.go).
 //
-// # When a node fails
+// # Failover
 //
-// Every node watches the recordings of the others (failover.go). The next one that serves the room
-// continues one whose node is silent. If it reaches all pieces, because they are on S3, the file becomes
-// one. Else it begins a second file, and the first node finishes its own when it is back (salvage.go).
+// Every node monitors the recordings of the other nodes (failover.go). When a recording's node stops sending
+// heartbeats, the next node that serves the room takes over. If all chunks are on S3, where the new node can read them,
+// the result is a single file. Otherwise the new node starts a second file, and the failed node finishes the first one
+// when it comes back (salvage.go).
 package record

@@ -15,8 +15,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// composition is the work of ffmpeg for a recording of many participants. It goes on while they are
-// recorded, so that the file is ready soon after the end.
+// composition is the ffmpeg run that encodes a composite recording. It runs while the participants are being recorded,
+// so that the file is ready soon after the recording ends.
 type composition struct {
 	dir, name string
 	end       time.Duration
@@ -25,11 +25,11 @@ type composition struct {
 	cancel    context.CancelFunc
 }
 
-// maxConversions is how many recordings of one participant are converted at a time. Each takes at most
-// one processor from what the meetings leave.
+// maxConversions limits how many single-participant recordings are transcoded concurrently. Each uses at most one core,
+// out of the CPU time that live meetings leave unused.
 const maxConversions = 2
 
-// compose begins to make the file of a composite. The pieces come from the archive and the recorder.
+// compose starts encoding the file of a composite recording. It reads chunks from the archive and from the recorder.
 func (j *job) compose(ctx context.Context, archive *recorder.Archive) (*composition, error) {
 	if j.live == nil || !j.live.shared {
 		return j.encode(ctx, archive, encoding{live: j.recorder, file: true})
@@ -39,16 +39,16 @@ func (j *job) compose(ctx context.Context, archive *recorder.Archive) (*composit
 	return c, err
 }
 
-// encoding says what ffmpeg makes.
+// encoding describes the input and outputs of an ffmpeg run.
 type encoding struct {
-	live *recorder.Recorder // nil if nothing is recorded any more
-	file bool               // there is to be one
+	live *recorder.Recorder // nil if recording has stopped
+	file bool               // whether to write a file
 	keep compose.Keep
-	to   *cast.Cast // gets the program at once, from a time on; may be nil
+	to   *cast.Cast // live output, starting at offset from; may be nil
 	from time.Duration
 }
 
-// encode begins to make a program with ffmpeg.
+// encode starts an ffmpeg run in the background.
 func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding) (*composition, error) {
 	dir, err := os.MkdirTemp(j.service.temp(), "compose-*")
 	if err != nil {
@@ -64,23 +64,23 @@ func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding)
 		o.Live = e.to
 	}
 	if !j.plan.videoOnly {
-		o.Sound = soundOf(j.plan)
+		o.Sound = audioOptions(j.plan)
 	}
 	if !j.plan.audioOnly {
-		o.Picture = pictureOf(j.plan)
+		o.Picture = videoOptions(j.plan)
 		o.Picture.Keep = e.keep
 	}
 	go func() {
 		defer close(c.done)
 		c.end, c.err = compose.Run(ctx, archive.Pieces(ctx, e.live), o)
 		if c.err = cmp.Or(archive.Err(), c.err); c.err != nil && ctx.Err() == nil && !errors.Is(c.err, file.ErrEmpty) {
-			j.log.Warn("recording not composed", "err", c.err)
+			j.log.Warn("failed to encode recording", "err", c.err)
 		}
 	}()
 	return c, nil
 }
 
-// close gives up what is not finished, and deletes temporary files.
+// close cancels any unfinished encoding and deletes the temporary files.
 func (c *composition) close() {
 	if c == nil {
 		return
@@ -90,11 +90,11 @@ func (c *composition) close() {
 	_ = os.RemoveAll(c.dir)
 }
 
-// compile makes the file of the recording, and stores it.
-func (j *job) compile(ctx context.Context) (r recorder.Result, err error) {
-	began := time.Unix(0, j.record.OriginNs)
+// finalize builds the recording's file and stores it.
+func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
+	startedAt := time.Unix(0, j.record.OriginNs)
 	if j.composition != nil {
-		return j.composed(ctx, j.composition, began)
+		return j.storeComposition(ctx, j.composition, startedAt)
 	}
 	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
 	if err != nil {
@@ -103,14 +103,14 @@ func (j *job) compile(ctx context.Context) (r recorder.Result, err error) {
 	archive.Limit(int(j.record.Term), j.resumed)
 	archive.Until(j.length())
 	if keep, ok := j.plan.converts(archive.Tracks); ok {
-		return j.convert(ctx, archive, keep, began)
+		return j.convert(ctx, archive, keep, startedAt)
 	}
-	name := func(k file.Kind) string { return fileName(j.plan, j.info, j.first(), began, string(k)) }
+	name := func(k file.Kind) string { return fileName(j.plan, j.info, j.first(), startedAt, string(k)) }
 	return archive.Finish(ctx, j.plan.kind(), name, j.service.temp())
 }
 
-// convert makes a file with other codecs than those that were sent, when it is its turn.
-func (j *job) convert(ctx context.Context, archive *recorder.Archive, keep compose.Keep, began time.Time) (r recorder.Result, err error) {
+// convert waits for a free conversion slot, then transcodes the recording from the codecs that were published.
+func (j *job) convert(ctx context.Context, archive *recorder.Archive, keep compose.Keep, startedAt time.Time) (r recorder.Result, err error) {
 	select {
 	case j.service.converting <- struct{}{}:
 	case <-ctx.Done():
@@ -124,15 +124,15 @@ func (j *job) convert(ctx context.Context, archive *recorder.Archive, keep compo
 		case <-ctx.Done():
 		}
 	}
-	<-j.service.converting // the storage may have to be waited for
+	<-j.service.converting // free the slot before the upload, which may block
 	if err != nil {
 		return r, err
 	}
-	return j.composed(ctx, c, began)
+	return j.storeComposition(ctx, c, startedAt)
 }
 
-// composed stores the file that ffmpeg makes.
-func (j *job) composed(ctx context.Context, c *composition, began time.Time) (r recorder.Result, err error) {
+// storeComposition waits for ffmpeg to finish and stores the resulting file.
+func (j *job) storeComposition(ctx context.Context, c *composition, startedAt time.Time) (r recorder.Result, err error) {
 	select {
 	case <-c.done:
 	case <-ctx.Done():
@@ -141,13 +141,13 @@ func (j *job) composed(ctx context.Context, c *composition, began time.Time) (r 
 	if r.End = c.end; c.err != nil {
 		return r, c.err
 	}
-	return j.deliver(ctx, filepath.Join(c.dir, c.name), fileName(j.plan, j.info, j.first(), began, format(j.plan)), r)
+	return j.deliver(ctx, filepath.Join(c.dir, c.name), fileName(j.plan, j.info, j.first(), startedAt, format(j.plan)), r)
 }
 
-// length is how long the recording is, once it has ended.
-func (j *job) length() time.Duration { return time.Duration(j.until.Load()) }
+// length returns the duration of the recording once it has ended.
+func (j *job) length() time.Duration { return time.Duration(j.duration.Load()) }
 
-// deliver stores a file that is whole.
+// deliver stores a finished file.
 func (j *job) deliver(ctx context.Context, path, name string, r recorder.Result) (recorder.Result, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -163,20 +163,20 @@ func (j *job) deliver(ctx context.Context, path, name string, r recorder.Result)
 	return r, err
 }
 
-// format is the extension of a file that ffmpeg makes.
+// format returns the extension of the file that ffmpeg produces.
 func format(p *plan) string {
 	switch {
-	case !p.audioOnly || p.wish == livekit.EncodedFileType_MP4:
+	case !p.audioOnly || p.fileType == livekit.EncodedFileType_MP4:
 		return "mp4"
-	case p.wish == livekit.EncodedFileType_MP3:
+	case p.fileType == livekit.EncodedFileType_MP3:
 		return "mp3"
 	}
 	return "ogg"
 }
 
-// soundOf says how mixed sound is encoded. MP4 has AAC, because QuickTime and Windows' player are silent
-// with Opus in it.
-func soundOf(p *plan) *compose.Sound {
+// audioOptions returns the encoder settings for mixed audio. MP4 files use AAC, because QuickTime and Windows Media
+// Player cannot play Opus in MP4.
+func audioOptions(p *plan) *compose.Sound {
 	out := &compose.Sound{Codec: "libopus", Bitrate: 64, Rate: 48000}
 	switch {
 	case format(p) == "mp3":
@@ -190,19 +190,19 @@ func soundOf(p *plan) *compose.Sound {
 	return out
 }
 
-// pictureOf says how composed pictures are encoded.
-func pictureOf(p *plan) *compose.Picture {
-	o, usual := p.options, preset(livekit.EncodingOptionsPreset_H264_720P_30)
-	within := func(v, usual, most int32) int {
+// videoOptions returns the encoder settings for composited video.
+func videoOptions(p *plan) *compose.Picture {
+	o, defaults := p.options, preset(livekit.EncodingOptionsPreset_H264_720P_30)
+	clamp := func(v, defaults, limit int32) int {
 		if v <= 0 {
-			v = usual
+			v = defaults
 		}
-		return int(min(v, most)) &^ 1
+		return int(min(v, limit)) &^ 1
 	}
 	out := &compose.Picture{
-		Width: within(o.GetWidth(), usual.Width, 3840), Height: within(o.GetHeight(), usual.Height, 3840),
-		FPS: within(o.GetFramerate(), usual.Framerate, 60), Bitrate: within(o.GetVideoBitrate(), usual.VideoBitrate, 50_000),
-		Profile: "main", Layout: p.layout, Single: !p.whole(), Turn: !p.sized,
+		Width: clamp(o.GetWidth(), defaults.Width, 3840), Height: clamp(o.GetHeight(), defaults.Height, 3840),
+		FPS: clamp(o.GetFramerate(), defaults.Framerate, 60), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, 50_000),
+		Profile: "main", Layout: p.layout, Single: !p.wholeRoom(), Turn: !p.sized,
 	}
 	switch o.GetVideoCodec() {
 	case livekit.VideoCodec_H264_BASELINE:

@@ -17,31 +17,33 @@ import (
 )
 
 const (
-	// beatEvery is how often a node shares that it records. One that no link reaches, and that has been
-	// silent for deadAfter, has failed; other nodes may still hear it, and pass on what it shares.
-	beatEvery = time.Second
-	deadAfter = 2 * time.Second
-	// turnEvery is how much longer the second candidate waits, and the third after that.
-	turnEvery  = 4 * time.Second
-	watchEvery = 250 * time.Millisecond
-	// behindFor is how long a node waits for Raft to replicate the room of a recording; then it treats the room as closed.
-	// A restarted node gets recordings over its links at once, but rooms only when Raft has a leader.
-	behindFor = time.Minute
+	// heartbeatInterval is how often a recording node publishes its state. A node is considered failed when this node
+	// has no link to it and has seen no heartbeat for heartbeatTimeout. The link alone is not enough, because other
+	// nodes may still reach it and relay its heartbeats.
+	heartbeatInterval = time.Second
+	heartbeatTimeout  = 2 * time.Second
+	// takeoverStagger is the additional time that each takeover candidate waits after the one ranked before it.
+	takeoverStagger = 4 * time.Second
+	watchInterval   = 250 * time.Millisecond
+	// replicationTimeout is how long a node waits for Raft to replicate a recording's room before it treats the room as
+	// closed. A restarted node receives recordings over its links immediately, but rooms only once Raft has a leader.
+	replicationTimeout = time.Minute
 )
 
-// beat is when a node last shared that it makes a recording, and since when it is this node's turn to continue it.
-type beat struct {
-	ns    int64 // by its clock
+// heartbeat tracks the latest heartbeat of a recording, this node's takeover rank, and the time at which that rank last
+// changed.
+type heartbeat struct {
+	ns    int64 // by the recording node's clock
 	at    time.Time
-	turn  int
+	rank  int
 	since time.Time
 }
 
-// watch continues recordings whose node has failed.
+// watch takes over recordings whose node has failed.
 func (s *Service) watch(ctx context.Context) {
-	tick := time.NewTicker(watchEvery)
+	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
-	beats := make(map[string]beat) // by egress id
+	beats := make(map[string]heartbeat) // by egress id
 	for {
 		select {
 		case <-ctx.Done():
@@ -50,8 +52,8 @@ func (s *Service) watch(ctx context.Context) {
 		}
 		now := s.cfg.Node.Now()
 		active := make(map[string]bool)
-		var due sync.WaitGroup // each may have to wait for its storage
-		for _, r := range s.cfg.Shared.List(records) {
+		var takeovers sync.WaitGroup // takeovers run concurrently, as each may block on storage
+		for _, r := range s.cfg.Shared.List(recordingPrefix) {
 			rec, info := s.decode(r.Value)
 			if rec == nil || ended(info) || s.job(info.EgressId) != nil {
 				continue
@@ -61,20 +63,20 @@ func (s *Service) watch(ctx context.Context) {
 			if !ok || last.ns != rec.BeatNs {
 				last.ns, last.at = rec.BeatNs, now
 			}
-			turn := -1
-			if s.cfg.Node.Epoch() >= rec.RoomEpoch || now.Sub(last.at) >= behindFor {
-				turn = s.turn(rec, info)
+			rank := -1
+			if s.cfg.Node.Epoch() >= rec.RoomEpoch || now.Sub(last.at) >= replicationTimeout {
+				rank = s.takeoverRank(rec, info)
 			}
-			if !ok || last.turn != turn { // also long after the node has failed, one goes first
-				last.turn, last.since = turn, now
+			if !ok || last.rank != rank { // keeps candidates staggered long after the failure
+				last.rank, last.since = rank, now
 			}
 			beats[info.EgressId] = last
-			wait := time.Duration(last.turn) * turnEvery
-			if last.turn >= 0 && now.Sub(last.at) >= s.silence(rec)+wait && now.Sub(last.since) >= wait {
-				due.Go(func() { s.takeOver(ctx, rec, info) })
+			wait := time.Duration(last.rank) * takeoverStagger
+			if last.rank >= 0 && now.Sub(last.at) >= s.takeoverDelay(rec)+wait && now.Sub(last.since) >= wait {
+				takeovers.Go(func() { s.takeOver(ctx, rec, info) })
 			}
 		}
-		due.Wait()
+		takeovers.Wait()
 		for id := range beats {
 			if !active[id] {
 				delete(beats, id)
@@ -83,23 +85,24 @@ func (s *Service) watch(ctx context.Context) {
 	}
 }
 
-// silence is how long the node of a recording may share nothing.
-func (s *Service) silence(rec *meshpb.Recording) time.Duration {
-	if rec.Node == "" { // it has handed the recording over
+// takeoverDelay returns how long a recording may go without a heartbeat before it is taken over.
+func (s *Service) takeoverDelay(rec *meshpb.Recording) time.Duration {
+	if rec.Node == "" { // the node has handed the recording over
 		return 0
 	}
-	return deadAfter
+	return heartbeatTimeout
 }
 
-// turn returns how many nodes are to continue a recording before this one, -1 if this one is not to.
-func (s *Service) turn(rec *meshpb.Recording, info *livekit.EgressInfo) int {
+// takeoverRank returns how many nodes are ahead of this one in line to take over a recording, or -1 if this node is not
+// a candidate.
+func (s *Service) takeoverRank(rec *meshpb.Recording, info *livekit.EgressInfo) int {
 	self := s.cfg.Node.Self()
 	if rec.Node != self && s.cfg.Node.Linked(rec.Node) {
 		return -1
 	}
-	over := !s.over(rec, info).IsZero()
-	if over && !s.lost(rec) {
-		switch onlyOn(rec, current(rec, info)) { // a file that is only to be finished waits for who has its pieces
+	hasEnded := !s.endTime(rec, info).IsZero()
+	if hasEnded && !s.lost(rec) {
+		switch onlyOn(rec, currentFile(rec, info)) { // an ended recording waits for the node with its chunks
 		case "":
 		case self:
 			return 0
@@ -108,7 +111,7 @@ func (s *Service) turn(rec *meshpb.Recording, info *livekit.EgressInfo) int {
 		}
 	}
 	nodes := append(s.cfg.Node.Peers(), self)
-	if !over {
+	if !hasEnded {
 		serving := state.ServingNodes(s.cfg.Node.Room(info.RoomName))
 		nodes = slices.DeleteFunc(nodes, func(n string) bool { return !slices.Contains(serving, n) })
 	}
@@ -116,10 +119,10 @@ func (s *Service) turn(rec *meshpb.Recording, info *livekit.EgressInfo) int {
 	return slices.Index(nodes, self)
 }
 
-// over returns when a recording ended whose node has failed, zero if it goes on.
-func (s *Service) over(rec *meshpb.Recording, info *livekit.EgressInfo) time.Time {
+// endTime returns when the recording of a failed node ended, or the zero time if it should continue.
+func (s *Service) endTime(rec *meshpb.Recording, info *livekit.EgressInfo) time.Time {
 	room := s.cfg.Node.Room(info.RoomName)
-	switch o := s.ordered(info.EgressId); {
+	switch o := s.lastCommand(info.EgressId); {
 	case info.EndedAt > 0:
 		return time.Unix(0, info.EndedAt)
 	case o.GetStop():
@@ -130,20 +133,21 @@ func (s *Service) over(rec *meshpb.Recording, info *livekit.EgressInfo) time.Tim
 	return time.Time{}
 }
 
-// lost reports whether the node of a recording has been away for longer than pieces are kept.
+// lost reports whether a recording's node has been down for longer than the chunk retention period.
 func (s *Service) lost(rec *meshpb.Recording) bool {
-	return s.cfg.Node.Now().Sub(time.Unix(0, rec.BeatNs)) > keptPieces
+	return s.cfg.Node.Now().Sub(time.Unix(0, rec.BeatNs)) > chunkRetention
 }
 
-// current returns which of info.FileResults is being made. It is not there yet before its first media.
-func current(rec *meshpb.Recording, info *livekit.EgressInfo) int {
+// currentFile returns the index in info.FileResults of the file being recorded. The entry does not exist until the
+// first media arrives.
+func currentFile(rec *meshpb.Recording, info *livekit.EgressInfo) int {
 	if rec.OriginNs == 0 {
 		return len(info.FileResults)
 	}
 	return max(len(info.FileResults)-1, 0)
 }
 
-// onlyOn returns the node on whose disk alone pieces of a file are, "" if there is none.
+// onlyOn returns the node whose disk holds the only copy of some of a file's chunks, or "" if there is no such node.
 func onlyOn(rec *meshpb.Recording, file int) string {
 	if file >= len(rec.GetOnlyOn()) {
 		return ""
@@ -151,41 +155,42 @@ func onlyOn(rec *meshpb.Recording, file int) string {
 	return rec.OnlyOn[file]
 }
 
-// takeOver continues a recording, or finishes it if it was ending, or its room has ended.
+// takeOver continues the recording of a failed node. If the recording was already ending or its room has closed,
+// takeOver only finishes the file.
 func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
 	log := s.cfg.Log.With("room", info.RoomName, "egress", info.EgressId)
 	plan, err := planOf(info)
 	if err == nil {
-		err = s.able(plan)
+		err = s.checkCapable(plan)
 	}
 	if err != nil {
-		log.Info("recording of a failed node not continued", "media_node", rec.Node, "err", status.Convert(err).Message())
+		log.Info("cannot take over recording from failed node", "media_node", rec.Node, "err", status.Convert(err).Message())
 		return
 	}
 	former, self := rec.Node, s.cfg.Node.Self()
-	only := onlyOn(rec, current(rec, info))
-	if len(rec.OnlyOn) == 0 && plan.s3 == nil { // written by a version that did not say so
+	only := onlyOn(rec, currentFile(rec, info))
+	if len(rec.OnlyOn) == 0 && plan.s3 == nil { // written by an older version that did not set OnlyOn
 		only = former
 	}
-	apart := plan.file && only != self && (only != "" || plan.s3 == nil)
+	separateFile := plan.file && only != self && (only != "" || plan.s3 == nil)
 	rec.Node, rec.Term = self, rec.Term+1
 	j := s.newJob(plan, info, rec)
 	room := s.cfg.Node.Room(info.RoomName)
-	if j.ended = s.over(rec, info); !j.ended.IsZero() {
+	if j.ended = s.endTime(rec, info); !j.ended.IsZero() {
 		room = nil
 	} else {
-		j.scene.latest.Layout = s.ordered(info.EgressId).GetLayout()
+		j.roomState.latest.Layout = s.lastCommand(info.EgressId).GetLayout()
 	}
-	if apart && room == nil {
+	if separateFile && room == nil {
 		if s.lost(rec) {
 			info.Status, info.Error = livekit.EgressStatus_EGRESS_FAILED, "node "+only+", which has the recording on its disk, did not come back"
-			j.say("egress_ended")
+			j.notify("egress_ended")
 		}
 		return
 	}
-	if apart {
-		rec.OriginNs = 0 // the file goes on in a second one
-		j.file = current(rec, info)
+	if separateFile {
+		rec.OriginNs = 0 // continue in a second file
+		j.file = currentFile(rec, info)
 	}
 	if err = s.open(ctx, j, room != nil); err == nil {
 		err = j.start(room)
@@ -194,29 +199,29 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording, info *liv
 		err = s.add(j)
 	}
 	if err != nil {
-		log.Warn("recording of a failed node not continued", "media_node", former, "err", err)
+		log.Warn("cannot take over recording from failed node", "media_node", former, "err", err)
 		return
 	}
-	log.Info("recording of a failed node continues", "media_node", former)
-	if o, ok := s.cfg.Shared.Get(orders + info.EgressId); ok { // may have come while it was opened
-		s.obey(orders+info.EgressId, o)
+	log.Info("took over recording from failed node", "media_node", former)
+	if o, ok := s.cfg.Shared.Get(commandPrefix + info.EgressId); ok { // a command may have arrived during the takeover
+		s.onCommand(commandPrefix+info.EgressId, o)
 	}
 }
 
-// able makes sure that this node can do what a recording needs.
-func (s *Service) able(p *plan) error {
+// checkCapable returns an error if this node lacks something that the recording needs.
+func (s *Service) checkCapable(p *plan) error {
 	if _, err := compose.Find(); err != nil && p.wantsFFmpeg() {
 		if p.needsFFmpeg() {
 			return status.Error(codes.FailedPrecondition, err.Error())
 		}
-		s.cfg.Log.Warn("the recording keeps the codecs that are sent, which few players know in an MP4", "err", err)
+		s.cfg.Log.Warn("recording will keep the published codecs, which few players support in MP4", "err", err)
 	}
-	return noFolder(os.MkdirAll(s.temp(), 0o750))
+	return dirError(os.MkdirAll(s.temp(), 0o750))
 }
 
-func noFolder(err error) error {
+func dirError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return status.Errorf(codes.FailedPrecondition, "recordings cannot be written on this node: %v; set record.dir to a folder that can", err)
+	return status.Errorf(codes.FailedPrecondition, "cannot write recordings on this node: %v; set record.dir to a writable directory", err)
 }

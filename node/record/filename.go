@@ -11,18 +11,18 @@ import (
 	"maille/proto/livekit"
 )
 
-// firstTrack is the first track of a recording, and whose it was, for the name of the file.
+// firstTrack holds a recording's first track and its publisher, which are used in the file name.
 type firstTrack struct {
 	info  *livekit.TrackInfo
 	owner string
 }
 
-// extensions are those that a filepath may end with although the file becomes another kind.
+// extensions lists the file extensions that are replaced if the recording ends up in a different format.
 var extensions = []string{".mp4", ".webm", ".ogg", ".mp3", ".mkv"}
 
-// fileName fills in LiveKit's placeholders in the path of a recording, and gives it the extension of
-// its format. What users chose, such as the room's name, stays one part of the path.
-func fileName(p *plan, info *livekit.EgressInfo, first *firstTrack, began time.Time, extension string) string {
+// fileName expands LiveKit's placeholders in a recording's path and appends the extension of its format. User-supplied
+// values, such as the room name, cannot add path components.
+func fileName(p *plan, info *livekit.EgressInfo, first *firstTrack, startedAt time.Time, extension string) string {
 	name := p.path
 	if name == "" || strings.HasSuffix(name, "/") {
 		switch {
@@ -34,7 +34,7 @@ func fileName(p *plan, info *livekit.EgressInfo, first *firstTrack, began time.T
 			name += "{track_id}-{time}"
 		}
 	}
-	name, _ = cutExtension(fill(name, p, info, first, began))
+	name, _ = cutExtension(expandPlaceholders(name, p, info, first, startedAt))
 	parts := strings.Split(name+"."+extension, "/")
 	for i, part := range parts {
 		parts[i] = shorten(part)
@@ -42,11 +42,11 @@ func fileName(p *plan, info *livekit.EgressInfo, first *firstTrack, began time.T
 	return strings.Join(parts, "/")
 }
 
-// fill puts in what LiveKit's placeholders stand for.
-func fill(name string, p *plan, info *livekit.EgressInfo, first *firstTrack, began time.Time) string {
-	began = began.UTC()
+// expandPlaceholders replaces LiveKit's placeholders in name with their values.
+func expandPlaceholders(name string, p *plan, info *livekit.EgressInfo, first *firstTrack, startedAt time.Time) string {
+	startedAt = startedAt.UTC()
 	separators := strings.NewReplacer("/", "_", "\\", "_", "\x00", "_")
-	part := func(s string) string {
+	sanitize := func(s string) string {
 		if s == "." || s == ".." {
 			return strings.Repeat("_", len(s))
 		}
@@ -56,14 +56,14 @@ func fill(name string, p *plan, info *livekit.EgressInfo, first *firstTrack, beg
 		first = &firstTrack{info: new(livekit.TrackInfo)}
 	}
 	return strings.NewReplacer(
-		"{room_name}", part(info.RoomName), "{room_id}", info.RoomId,
-		"{publisher_identity}", part(cmp.Or(p.identity, first.owner)), "{track_id}", max(p.video, p.audio),
+		"{room_name}", sanitize(info.RoomName), "{room_id}", info.RoomId,
+		"{publisher_identity}", sanitize(cmp.Or(p.identity, first.owner)), "{track_id}", max(p.video, p.audio),
 		"{track_type}", strings.ToLower(first.info.Type.String()), "{track_source}", strings.ToLower(first.info.Source.String()),
-		"{time}", began.Format("2006-01-02T150405"), "{utc}", began.Format("20060102150405"),
+		"{time}", startedAt.Format("2006-01-02T150405"), "{utc}", startedAt.Format("20060102150405"),
 	).Replace(name)
 }
 
-// cutExtension splits off an extension of recordings.
+// cutExtension splits off the extension of name if it is one of the known recording extensions.
 func cutExtension(name string) (base, extension string) {
 	if extension = path.Ext(name); slices.Contains(extensions, strings.ToLower(extension)) {
 		return strings.TrimSuffix(name, extension), extension
@@ -71,16 +71,17 @@ func cutExtension(name string) (base, extension string) {
 	return name, ""
 }
 
-// longestPart is how many bytes a part of a path may have: file systems take 255, of which a number may need 4 that
-// tells files of one name apart.
-const longestPart = 251
+// maxComponentLen is the maximum length of a path component in bytes. File systems allow 255, and 4 are reserved for
+// the number that disambiguates files with the same name.
+const maxComponentLen = 251
 
-// shorten leaves out the beginning of a part that is too long: the time, and who it is, are at its end.
+// shorten trims the start of a path component that is too long. It keeps the end, which holds the time and the
+// participant identity.
 func shorten(part string) string {
-	if len(part) <= longestPart {
+	if len(part) <= maxComponentLen {
 		return part
 	}
-	part = part[len(part)-longestPart:]
+	part = part[len(part)-maxComponentLen:]
 	for !utf8.RuneStart(part[0]) {
 		part = part[1:]
 	}

@@ -12,63 +12,64 @@ import (
 )
 
 const (
-	// settleWithin is how long the next node waits for the last pieces when this one shuts down. When it has gone on
-	// already, nobody waits, and they may take settleLate.
-	settleWithin = 3 * time.Second
-	settleLate   = time.Minute
+	// settleTimeout is how long the next node is kept waiting for the last chunks to upload when this node shuts down.
+	// If another node has already taken over, nothing is waiting, so the upload may take up to lateSettleTimeout.
+	settleTimeout     = 3 * time.Second
+	lateSettleTimeout = time.Minute
 )
 
-// handOver ends the work of this node on a recording that another one continues. If that cannot reach the pieces, they
-// become a file of their own.
+// handOver stops this node's work on a recording that another node continues. If the other node cannot read the chunks,
+// they are turned into a separate file.
 func (j *job) handOver(ctx context.Context, why reason, at time.Time) {
-	j.until.Store(at.UnixNano() - j.record.OriginNs)
+	j.duration.Store(at.UnixNano() - j.record.OriginNs)
 	j.recorder.Stop(ctx, at)
-	over, cancel := context.WithCancel(ctx)
-	cancel() // who goes on sends the rest
-	if err := j.live.close(over); err != nil {
+	canceled, cancel := context.WithCancel(ctx)
+	cancel() // the next node sends the remaining live output
+	if err := j.live.close(canceled); err != nil {
 		j.log.Info("live recording handed over", "err", err)
 	}
-	var apart bool
+	var separateFile bool
 	if why == reasonShutdown {
-		apart = !j.release(ctx)
+		separateFile = !j.release(ctx)
 	} else {
-		late, cancel := context.WithTimeout(ctx, settleLate)
+		late, cancel := context.WithTimeout(ctx, lateSettleTimeout)
 		defer cancel()
 		j.store.Settle(late)
 		rec, _ := j.service.get(j.info.EgressId)
-		apart = onlyOn(rec, j.file) == j.service.cfg.Node.Self()
+		separateFile = onlyOn(rec, j.file) == j.service.cfg.Node.Self()
 	}
 	var err error
 	switch {
-	case !apart:
+	case !separateFile:
 		err = j.store.Forget(ctx)
 	case j.record.OriginNs > 0:
-		err = j.part(ctx, at)
+		err = j.finishPart(ctx, at)
 	}
 	j.composition.close()
 	if err = errors.Join(err, j.store.Close()); err != nil {
-		j.log.Warn("part of a recording not finished yet", "err", err)
+		j.log.Warn("failed to finish this node's part of the recording", "err", err)
 	}
 }
 
-// release lets other nodes go on at once. It reports whether they reach all pieces.
+// release lets another node take over immediately. It reports whether other nodes can read all chunks.
 func (j *job) release(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, settleWithin)
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	shared := j.store.Settle(ctx)
 	if j.ended.IsZero() && j.record.OriginNs > 0 {
-		j.only(!shared)
+		j.setLocalOnly(!shared)
 	}
 	j.record.Node = ""
 	if err := j.service.put(j.record, j.info); err != nil {
-		j.log.Warn("recording not handed over", "err", err)
+		j.log.Warn("failed to hand over recording", "err", err)
 	}
 	return shared
 }
 
-// part makes a file of what only this node has, tells the cluster, and deletes the pieces.
-func (j *job) part(ctx context.Context, ended time.Time) error {
-	out, err := j.compile(ctx)
+// finishPart builds a file from the chunks that only this node has, publishes the result to the cluster, and deletes
+// the chunks.
+func (j *job) finishPart(ctx context.Context, ended time.Time) error {
+	out, err := j.finalize(ctx)
 	if errors.Is(err, file.ErrEmpty) {
 		return j.store.Discard(ctx)
 	}
@@ -81,7 +82,7 @@ func (j *job) part(ctx context.Context, ended time.Time) error {
 	}
 	b, err := proto.Marshal(f)
 	if err == nil {
-		err = j.service.cfg.Shared.Put(files+j.info.EgressId+"/"+j.service.cfg.Node.Self()+piecesOf("", j.file), b, keptActive)
+		err = j.service.cfg.Shared.Put(filePrefix+j.info.EgressId+"/"+j.service.cfg.Node.Self()+chunkSetName("", j.file), b, activeTTL)
 	}
 	if err != nil {
 		return err

@@ -24,76 +24,76 @@ import (
 type reason string
 
 const (
-	reasonFailed     reason = "its node has failed"
+	reasonFailed     reason = "the recording node failed"
 	reasonStopped    reason = "stopped"
-	reasonEmpty      reason = "nobody is left"
+	reasonEmpty      reason = "all participants have left"
 	reasonRoom       reason = "the room has ended"
-	reasonLimit      reason = "the longest duration is reached"
+	reasonLimit      reason = "the maximum duration was reached"
 	reasonShutdown   reason = "the node is shutting down"
-	reasonSecret     reason = "the room is end-to-end encrypted: the recording would hold noise"
-	reasonSuperseded reason = "another node has continued the recording"
-	reasonStorage    reason = "the storage does not take the recording"
+	reasonEncrypted  reason = "the room is end-to-end encrypted, so its media cannot be recorded"
+	reasonSuperseded reason = "another node has taken over the recording"
+	reasonStorage    reason = "the recording could not be written to storage"
 )
 
-// job is a recording on this node. Its info and record belong to run.
+// job is a recording that runs on this node. Its info and record fields are owned by the run goroutine.
 type job struct {
 	service *Service
 	plan    *plan
 	info    *livekit.EgressInfo
 	record  *meshpb.Recording
-	file    int // which of info.FileResults this job makes
+	file    int // index of this job's file in info.FileResults
 	store   jobStore
 	log     *slog.Logger
-	// ended is when the recording ended on a node that has failed; zero if it goes on.
+	// ended is when the recording ended on a failed node. It is zero if the recording is still in progress.
 	ended time.Time
-	// resumed is the time in the recording at which this node continued what had begun before.
+	// resumed is the offset into the recording at which this node took over.
 	resumed time.Duration
 
 	recorder    *recorder.Recorder
-	composition *composition // nil for what needs no ffmpeg
-	live        *broadcast   // nil if nobody gets the recording while it goes on
+	composition *composition // nil if ffmpeg is not needed
+	live        *broadcast   // nil if there are no live outputs
 	leave       func()
-	began       chan time.Time // of capacity 1, as are the other two
-	over        chan reason
+	started     chan time.Time // capacity 1, like the next two
+	stop        chan reason
 	failed      chan error
 
-	until  atomic.Int64              // how long the recording is, in nanoseconds; set when it ends
-	origin atomic.Int64              // record.OriginNs
-	hears  atomic.Pointer[cast.Cast] // what gets the sound of a single track, nil for nothing
-	waits  atomic.Pointer[error]     // why the storage has to be waited for, nil if it has not
+	duration   atomic.Int64              // final duration in nanoseconds; set at the end
+	origin     atomic.Int64              // copy of record.OriginNs
+	audioSink  atomic.Pointer[cast.Cast] // receives a single track's audio; may be nil
+	storageErr atomic.Pointer[error]     // why the job is waiting for storage, or nil
 
-	mu    sync.Mutex // guards all below
-	scene scene
+	mu        sync.Mutex // guards the fields below
+	roomState roomState
 }
 
-// end ends the recording, if nothing has yet.
+// end stops the recording. Only the first reason takes effect.
 func (j *job) end(why reason) {
 	select {
-	case j.over <- why:
+	case j.stop <- why:
 	default:
 	}
 }
 
-// start enters the room, if it is not nil, and continues what is stored already. Errors are gRPC status
+// start joins the room, unless room is nil, and resumes from any chunks that are already stored. Errors are gRPC status
 // errors.
 func (j *job) start(room *meshpb.Room) (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), listWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
 	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
-	later := errors.Is(err, store.ErrUnavailable) // finish reads what there is
-	if err != nil && !later {
+	unavailable := errors.Is(err, store.ErrUnavailable) // finish reads the chunks later
+	if err != nil && !unavailable {
 		return errors.Join(err, j.store.Close())
 	}
-	if later {
+	if unavailable {
 		archive = new(recorder.Archive)
 	}
 	err = nil
 	cfg := recorder.Config{
 		Store: j.store, Now: j.service.cfg.Node.Now, Log: j.log, Loudest: j.plan.composite(), Term: int(j.record.Term), Tracks: archive.Tracks,
-		Began: func(at time.Time) { j.origin.Store(at.UnixNano()); j.began <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.live.any(),
+		Began: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.live.any(),
 	}
 	if j.plan.live.socket != "" {
-		cfg.Heard = j.hear
+		cfg.Heard = j.onAudio
 	}
 	if j.record.OriginNs > 0 {
 		j.origin.Store(j.record.OriginNs)
@@ -107,23 +107,23 @@ func (j *job) start(room *meshpb.Room) (err error) {
 		if leave, err = j.enter(room); err == nil {
 			j.leave = leave
 		}
-		if err == nil && j.secret() {
-			err = refused(reasonSecret)
+		if err == nil && j.encrypted() {
+			err = refused(reasonEncrypted)
 		}
 	}
 	if err == nil && room != nil && j.plan.live.any() {
 		err = j.broadcast(ctx)
 	}
-	if err == nil && j.plan.file && j.plan.composite() && !later {
+	if err == nil && j.plan.file && j.plan.composite() && !unavailable {
 		j.composition, err = j.compose(context.Background(), archive)
 	}
 	if err != nil {
 		j.leave()
 		j.recorder.Stop(context.Background(), j.now())
 		j.composition.close()
-		over, cancel := context.WithCancel(context.Background())
+		canceled, cancel := context.WithCancel(context.Background())
 		cancel()
-		_ = j.live.close(over)
+		_ = j.live.close(canceled)
 		if j.record.Term == 0 {
 			_ = j.store.Discard(context.Background())
 		}
@@ -134,45 +134,46 @@ func (j *job) start(room *meshpb.Room) (err error) {
 
 func (j *job) now() time.Time { return j.service.cfg.Node.Now() }
 
-// knownAfter is how long after the start of a recording back ends hear how it goes on. They store its id,
-// and tell the room that it starts, after the answer to their request: one second for that, as LiveKit's
-// recorder needs more to start, and half a second for an answer that passes through another node.
-const knownAfter = 1500 * time.Millisecond
+// announceDelay is how long after a recording starts its next status update is held back. After the response to its
+// request, a backend stores the egress ID and notifies the room that recording is starting. The delay allows one second
+// for that, since LiveKit Egress takes longer to start, plus half a second for a response that is relayed through
+// another node.
+const announceDelay = 1500 * time.Millisecond
 
-// run records until the end, and makes the file.
+// run records until the recording ends, then builds the file.
 func (j *job) run(ctx context.Context) {
-	known, cancel := context.WithTimeout(ctx, knownAfter)
+	announceReady, cancel := context.WithTimeout(ctx, announceDelay)
 	defer cancel()
 	if j.record.Term == 0 {
-		j.say("egress_started")
+		j.notify("egress_started")
 	}
-	why, at := j.wait(ctx, known.Done())
+	why, at := j.wait(ctx, announceReady.Done())
 	j.leave()
-	j.log.Info("recording ends", "why", why)
+	j.log.Info("stopping recording", "why", why)
 	if why == reasonSuperseded || why == reasonShutdown && len(j.service.cfg.Node.Peers()) > 0 {
 		j.handOver(ctx, why, at)
 		return
 	}
-	j.shareUntil(known.Done())
+	j.heartbeatUntil(announceReady.Done())
 	if j.record.Unannounced {
 		j.announce()
 	}
 	started := j.info.Status != livekit.EgressStatus_EGRESS_STARTING
-	if j.info.Status, j.info.EndedAt = livekit.EgressStatus_EGRESS_ENDING, at.UnixNano(); j.info.Details == "" { // else it had ended before its node failed
+	if j.info.Status, j.info.EndedAt = livekit.EgressStatus_EGRESS_ENDING, at.UnixNano(); j.info.Details == "" { // already set if it ended before a failover
 		j.info.Details = "End reason: " + string(why)
 	}
-	j.say("egress_updated")
-	j.until.Store(at.UnixNano() - j.record.OriginNs)
+	j.notify("egress_updated")
+	j.duration.Store(at.UnixNano() - j.record.OriginNs)
 	j.recorder.Stop(ctx, at)
-	j.share()
+	j.publish()
 	err := j.finish(ctx, at)
 	j.composition.close()
-	if errors.Is(err, errSuperseded) { // salvage deletes, or finishes, what is on this disk
+	if errors.Is(err, errSuperseded) { // salvage deletes or finishes the local chunks
 		_ = j.store.Close()
 		return
 	}
 	empty := errors.Is(err, file.ErrEmpty)
-	if err != nil && !empty && j.service.watching.Err() != nil { // the node ends: it, or another, goes on with the pieces
+	if err != nil && !empty && j.service.watching.Err() != nil { // shutting down; a restart or another node finishes the file
 		j.release(ctx)
 		_ = j.store.Close()
 		return
@@ -180,33 +181,33 @@ func (j *job) run(ctx context.Context) {
 	j.info.Error = ""
 	switch {
 	case !started || empty && j.file == 0:
-		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_ABORTED, "nothing was published that could be recorded"
+		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_ABORTED, "no recordable tracks were published"
 	case err != nil && !empty:
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, err.Error()
 	case why == reasonLimit:
 		j.info.Status = livekit.EgressStatus_EGRESS_LIMIT_REACHED
-	case why == reasonSecret || why == reasonStorage:
+	case why == reasonEncrypted || why == reasonStorage:
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, string(why)
 	default:
 		j.info.Status = livekit.EgressStatus_EGRESS_COMPLETE
 	}
 	j.log.Info("recording ended", "status", j.info.Status, "err", j.info.Error)
-	j.say("egress_ended")
+	j.notify("egress_ended")
 	j.clean(ctx, err != nil && !empty)
 	_ = j.store.Close()
 }
 
-// wait returns why the recording ends, and when it did. Once known is closed, it announces that media is
-// written.
-func (j *job) wait(ctx context.Context, known <-chan struct{}) (reason, time.Time) {
+// wait blocks until the recording ends, and returns the reason and the end time. It announces that the recording is
+// active, but not before announceReady is closed.
+func (j *job) wait(ctx context.Context, announceReady <-chan struct{}) (reason, time.Time) {
 	if !j.ended.IsZero() {
 		return reasonFailed, j.ended
 	}
 	var announce <-chan struct{}
-	if j.record.Unannounced { // by the node that recorded before
-		announce = known
+	if j.record.Unannounced { // the previous node did not announce it
+		announce = announceReady
 	}
-	tick := time.NewTicker(beatEvery)
+	tick := time.NewTicker(heartbeatInterval)
 	defer tick.Stop()
 	var changed <-chan struct{}
 	if j.live != nil {
@@ -214,7 +215,7 @@ func (j *job) wait(ctx context.Context, known <-chan struct{}) (reason, time.Tim
 	}
 	for {
 		select {
-		case at := <-j.began:
+		case at := <-j.started:
 			j.record.OriginNs = at.UnixNano()
 			j.record.Unannounced = j.record.Unannounced || j.info.Status == livekit.EgressStatus_EGRESS_STARTING
 			if j.info.Status = livekit.EgressStatus_EGRESS_ACTIVE; j.info.StartedAt == 0 {
@@ -223,26 +224,26 @@ func (j *job) wait(ctx context.Context, known <-chan struct{}) (reason, time.Tim
 			if j.plan.file {
 				j.info.FileResults = append(j.info.FileResults, &livekit.FileInfo{StartedAt: at.UnixNano()})
 			}
-			j.share()
-			announce = known
+			j.publish()
+			announce = announceReady
 		case <-announce:
 			announce = nil
 			j.announce()
 		case <-changed:
 			if j.info.Status == livekit.EgressStatus_EGRESS_ACTIVE && !j.record.Unannounced {
-				j.say("egress_updated")
+				j.notify("egress_updated")
 			}
-		case why := <-j.over:
-			if left := j.left(); !left.IsZero() && why != reasonSuperseded {
-				return why, left // there was nobody any more when it was stopped
+		case why := <-j.stop:
+			if left := j.emptySince(); !left.IsZero() && why != reasonSuperseded {
+				return why, left // everyone had left before the stop
 			}
 			return why, j.now()
 		case err := <-j.failed:
-			j.log.Warn("recording not stored", "err", err)
+			j.log.Warn("failed to store recording", "err", err)
 			return reasonStorage, j.now()
 		case <-tick.C:
-			j.share()
-			if left := j.left(); !left.IsZero() && j.now().Sub(left) >= returnWithin {
+			j.publish()
+			if left := j.emptySince(); !left.IsZero() && j.now().Sub(left) >= rejoinTimeout {
 				return reasonEmpty, left
 			}
 			if limit := j.service.cfg.Longest; limit > 0 && j.record.OriginNs > 0 && j.now().UnixNano()-j.record.OriginNs >= int64(limit) {
@@ -256,7 +257,7 @@ func (j *job) wait(ctx context.Context, known <-chan struct{}) (reason, time.Tim
 
 var errSuperseded = errors.New(string(reasonSuperseded))
 
-// finish makes the file and describes it.
+// finish builds the file and stores its details in j.info.
 func (j *job) finish(ctx context.Context, ended time.Time) error {
 	if j.record.OriginNs == 0 {
 		return file.ErrEmpty
@@ -264,7 +265,7 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 	var out recorder.Result
 	var err error
 	done := make(chan struct{})
-	ctx, cancel := context.WithTimeout(ctx, ended.Add(keptPieces).Sub(j.now()))
+	ctx, cancel := context.WithTimeout(ctx, ended.Add(chunkRetention).Sub(j.now()))
 	defer cancel()
 	go func() {
 		defer close(done)
@@ -272,16 +273,16 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 		go func() { sent <- j.live.close(ctx) }()
 		if j.plan.file {
 			if err = j.composeLate(ctx); err == nil {
-				out, err = j.compile(ctx)
+				out, err = j.finalize(ctx)
 			}
 		}
 		if failed := <-sent; !j.plan.file {
 			err = failed
 		} else if failed != nil {
-			j.log.Warn("recording not sent", "err", failed)
+			j.log.Warn("failed to send live output", "err", failed)
 		}
 	}()
-	if j.shareUntil(done) {
+	if j.heartbeatUntil(done) {
 		cancel()
 		<-done
 		return errSuperseded
@@ -293,12 +294,12 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 	f.Filename, f.Location, f.Size = out.Filename, out.Location, out.Size
 	f.EndedAt, f.Duration = ended.UnixNano(), int64(out.End)
 	if j.live == nil {
-		j.info.Result = &livekit.EgressInfo_File{File: f} // for clients of the past
+		j.info.Result = &livekit.EgressInfo_File{File: f} // for legacy clients
 	}
 	return nil
 }
 
-// composeLate begins to compose what could not be read when this node continued the recording.
+// composeLate starts the composition if it could not start during the takeover because the chunks were unreadable.
 func (j *job) composeLate(ctx context.Context) error {
 	if !j.plan.composite() || j.composition != nil {
 		return nil
@@ -312,13 +313,13 @@ func (j *job) composeLate(ctx context.Context) error {
 	return err
 }
 
-// share tells the cluster how the recording is.
-func (j *job) share() {
-	ending, longer := j.info.Status == livekit.EgressStatus_EGRESS_ENDING, copyWithin
+// publish writes the recording's current state to the shared store.
+func (j *job) publish() {
+	ending, grace := j.info.Status == livekit.EgressStatus_EGRESS_ENDING, uploadGracePeriod
 	if ending {
-		longer = 0
-		if j.info.Error = ""; j.waits.Load() != nil {
-			j.info.Error = "the file waits for its storage, and is tried again: " + (*j.waits.Load()).Error()
+		grace = 0
+		if j.info.Error = ""; j.storageErr.Load() != nil {
+			j.info.Error = "the file is waiting for storage and will be retried: " + (*j.storageErr.Load()).Error()
 		}
 	}
 	j.live.describe(j.info)
@@ -327,23 +328,23 @@ func (j *job) share() {
 		j.record.FirstTrack, _ = proto.Marshal(first.info)
 	}
 	if j.record.OriginNs > 0 && j.ended.IsZero() {
-		j.only(j.store.Local(longer))
+		j.setLocalOnly(j.store.Local(grace))
 	}
 	if err := j.service.put(j.record, j.info); err != nil {
-		j.log.Warn("recording not shared", "err", err)
+		j.log.Warn("failed to publish recording state to the cluster", "err", err)
 	}
 }
 
-// shareUntil lets the other nodes know that this one works on the file, and has not failed. It returns at once, and true,
-// when another node does the same, and this one is to leave it to that.
-func (j *job) shareUntil(done <-chan struct{}) (superseded bool) {
-	tick := time.NewTicker(beatEvery)
+// heartbeatUntil sends heartbeats until done is closed, so that other nodes know that this node is still working on the
+// file. It returns true immediately if another node has taken over and this node must yield.
+func (j *job) heartbeatUntil(done <-chan struct{}) (superseded bool) {
+	tick := time.NewTicker(heartbeatInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
-			j.share()
-		case why := <-j.over:
+			j.publish()
+		case why := <-j.stop:
 			if why == reasonSuperseded {
 				return true
 			}
@@ -353,16 +354,16 @@ func (j *job) shareUntil(done <-chan struct{}) (superseded bool) {
 	}
 }
 
-// announce tells that media is written.
+// announce reports that the recording is active.
 func (j *job) announce() {
 	j.record.Unannounced = false
-	j.say("egress_updated")
+	j.notify("egress_updated")
 }
 
-// say tells the cluster, and back ends, how the recording is.
-func (j *job) say(event string) {
+// notify publishes the recording's state to the cluster and sends a webhook event to backends.
+func (j *job) notify(event string) {
 	j.info.UpdatedAt = j.now().UnixNano()
-	j.share()
+	j.publish()
 	info := redacted(j.info)
 	state := info.Status.String()
 	for _, s := range info.StreamResults {

@@ -15,8 +15,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// Ann speaks for some seconds, and a playlist grows meanwhile. This runs in real time, as the programs that encode
-// her voice do.
+// An HLS playlist grows while Ann speaks for a few seconds. The test runs in real time, because the encoder processes
+// do.
 func TestLive(t *testing.T) {
 	encoded.Need(t)
 	dir := t.TempDir()
@@ -45,7 +45,7 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// Ann's voice goes to a WebSocket at once and without gaps.
+// Ann's audio is sent to a WebSocket with low latency and without gaps.
 func TestTrackToSocket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.New(1)
@@ -57,9 +57,9 @@ func TestTrackToSocket(t *testing.T) {
 		}
 		var kind string
 		var first time.Time
-		samples, over := 0, make(chan struct{})
+		samples, closed := 0, make(chan struct{})
 		server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			defer close(over)
+			defer close(closed)
 			kind = r.Header.Get("Content-Type")
 			c, err := websocket.Accept(w, r, nil)
 			if err != nil {
@@ -92,13 +92,13 @@ func TestTrackToSocket(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		began := time.Now()
+		start := time.Now()
 		a.speak(5 * time.Second)
 		if _, err := a.service.Stop(&livekit.StopEgressRequest{EgressId: info.EgressId}); err != nil {
 			t.Fatal(err)
 		}
-		<-over
-		if late := first.Sub(began); late > 300*time.Millisecond || kind != "audio/x-raw" {
+		<-closed
+		if late := first.Sub(start); late > 300*time.Millisecond || kind != "audio/x-raw" {
 			t.Errorf("%s came after %v", kind, late)
 		}
 		if off := 5*time.Second - time.Duration(samples)*time.Second/48000; off.Abs() > 100*time.Millisecond {

@@ -24,31 +24,31 @@ import (
 	"maille/relay/track"
 )
 
-// mesh is some nodes that record a room in which ann and bob speak, and cleo shares pictures.
+// mesh is a test cluster that records a room in which Ann and Bob publish audio and Cleo publishes video.
 type mesh struct {
 	t   *testing.T
 	dir string
-	// connect returns how a node opens connections to the bucket, until cut is called.
+	// connect returns a node's dialer for the bucket, and a function that cuts the node's connections.
 	connect func(node string) (dial func(ctx context.Context, network, addr string) (net.Conn, error), cut func())
 	upload  *livekit.S3Upload
 
-	mu      sync.Mutex    // guards all below
-	later   time.Duration // what clocks are ahead
-	serving []string
-	behind  string             // the node to which Raft has not replicated the room yet
-	nodes   map[string]*member // those that have not failed
-	all     []*member
+	mu          sync.Mutex    // guards the fields below
+	clockOffset time.Duration // offset added to every node's clock
+	serving     []string
+	behind      string             // the node to which Raft has not replicated the room yet
+	nodes       map[string]*member // nodes that have not failed
+	all         []*member
 }
 
 // member is a node of a mesh.
 type member struct {
-	alone
+	singleNode
 	m       *mesh
 	name    string
 	dir     string
 	cut     func()
 	shared  *shared.Store
-	people  []media.Recordable
+	tracks  []media.Recordable
 	players map[string]*encoded.Player
 }
 
@@ -66,7 +66,7 @@ func (m *mesh) close() {
 	}
 }
 
-// start starts a node with what is in a folder.
+// start starts a node that uses dir as its recording directory.
 func (m *mesh) start(name, dir string) *member {
 	m.t.Helper()
 	n := &member{m: m, name: name, dir: dir, players: make(map[string]*encoded.Player)}
@@ -75,7 +75,7 @@ func (m *mesh) start(name, dir string) *member {
 		if who == "cleo" {
 			info.Type, sent = livekit.TrackType_VIDEO, track.New("TR_cleo", relay.Video, "video/VP8")
 		}
-		n.people = append(n.people, media.Recordable{Owner: &livekit.ParticipantInfo{Identity: who}, Info: info, Track: sent})
+		n.tracks = append(n.tracks, media.Recordable{Owner: &livekit.ParticipantInfo{Identity: who}, Info: info, Track: sent})
 		n.players[who] = encoded.NewPlayer(m.t, sent, 0)
 	}
 	log := slog.New(slog.DiscardHandler)
@@ -100,7 +100,7 @@ func (m *mesh) start(name, dir string) *member {
 
 func (n *member) close() {
 	n.service.Close()
-	for _, p := range n.people {
+	for _, p := range n.tracks {
 		p.Track.Close()
 	}
 	if err := n.shared.Close(); err != nil {
@@ -108,7 +108,7 @@ func (n *member) close() {
 	}
 }
 
-// fail ends a node without a word. Its disk stays as it is: restart starts it with that.
+// fail simulates a node crash. The node's disk is preserved, and restart starts the node again with it.
 func (m *mesh) fail(name string) (restart func()) {
 	n := m.node(name)
 	n.cut()
@@ -116,7 +116,7 @@ func (m *mesh) fail(name string) (restart func()) {
 	delete(m.nodes, name)
 	m.mu.Unlock()
 	dir := n.dir + "-again"
-	for os.CopyFS(dir, os.DirFS(n.dir)) != nil { // in real time, it still renames files
+	for os.CopyFS(dir, os.DirFS(n.dir)) != nil { // in real time, the node may still be renaming files
 		if err := os.RemoveAll(dir); err != nil {
 			m.t.Fatal(err)
 		}
@@ -124,7 +124,7 @@ func (m *mesh) fail(name string) (restart func()) {
 	return func() { m.start(name, dir) }
 }
 
-// node returns a node, nil if it has failed.
+// node returns the named node, or nil if it has failed.
 func (m *mesh) node(name string) *member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -141,7 +141,7 @@ func (n *member) send(peer string, msg []byte) error {
 func (n *member) Now() time.Time {
 	n.m.mu.Lock()
 	defer n.m.mu.Unlock()
-	return time.Now().Add(n.m.later)
+	return time.Now().Add(n.m.clockOffset)
 }
 
 func (n *member) Self() string            { return n.name }
@@ -164,7 +164,7 @@ func (n *member) Room(name string) *meshpb.Room {
 	if n.m.behind == n.name {
 		return nil
 	}
-	out := n.alone.Room(name)
+	out := n.singleNode.Room(name)
 	out.Serving["fr"].Nodes = n.m.serving
 	return out
 }
@@ -176,23 +176,23 @@ func (n *member) Begin(ctx context.Context, node string, info *livekit.EgressInf
 }
 
 func (n *member) Enter(_ *meshpb.Room, rec room.Recorder) (leave func(), err error) {
-	var people []*livekit.ParticipantInfo
+	var participants []*livekit.ParticipantInfo
 	var wanted []media.Recordable
-	for _, t := range n.people {
-		people = append(people, t.Owner)
+	for _, t := range n.tracks {
+		participants = append(participants, t.Owner)
 		if rec.Want(t.Owner, t.Info) {
 			wanted = append(wanted, t)
 		}
 	}
-	rec.Changed(wanted, people)
+	rec.Changed(wanted, participants)
 	return func() {}, nil
 }
 
-// speak sends the sound of a participant to all nodes.
-func (m *mesh) speak(who string, sound []encoded.Packet) {
-	began := time.Now()
-	for _, p := range sound {
-		time.Sleep(time.Until(began.Add(p.At)))
+// speak sends a participant's packets to all nodes.
+func (m *mesh) speak(who string, packets []encoded.Packet) {
+	start := time.Now()
+	for _, p := range packets {
+		time.Sleep(time.Until(start.Add(p.At)))
 		m.mu.Lock()
 		for _, n := range m.nodes {
 			n.players[who].Push(p, relay.Now())
@@ -201,7 +201,7 @@ func (m *mesh) speak(who string, sound []encoded.Packet) {
 	}
 }
 
-// speech is some sound that needs no encoder.
+// speech returns dummy Opus packets, so that tests need no encoder.
 func speech(d time.Duration) (out []encoded.Packet) {
 	for at := time.Duration(0); at < d; at += 20 * time.Millisecond {
 		n := at / (20 * time.Millisecond)
@@ -212,7 +212,7 @@ func speech(d time.Duration) (out []encoded.Packet) {
 	return out
 }
 
-// record begins to record somebody on a node.
+// record starts recording a participant's track through the given node.
 func (m *mesh) record(node, who, path string, to *livekit.S3Upload) (id string) {
 	m.t.Helper()
 	file := &livekit.DirectFileOutput{Filepath: path}
@@ -242,30 +242,30 @@ func (m *mesh) stop(node, id string) {
 	}
 }
 
-// get asks a node how a recording is.
+// get returns a recording's state as the given node reports it.
 func (m *mesh) get(node, id string) *livekit.EgressInfo {
 	return m.node(node).service.List(&livekit.ListEgressRequest{EgressId: id}).Items[0]
 }
 
-// complete makes sure that a recording has one file, of a length, and that only its end was told, once.
+// complete checks that a recording produced one file of the given length, and that egress_ended was sent exactly once.
 func (m *mesh) complete(id string, length time.Duration) {
 	m.t.Helper()
 	info := m.get("paris", id)
 	if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || info.Error != "" || len(info.FileResults) != 1 {
 		m.t.Fatalf("in the end: %v", info)
 	}
-	if off := time.Duration(info.FileResults[0].Duration) - length; off.Abs() > beatEvery+100*time.Millisecond { // the last beat of a node that has failed may be the end
+	if off := time.Duration(info.FileResults[0].Duration) - length; off.Abs() > heartbeatInterval+100*time.Millisecond { // it may end at a failed node's last heartbeat
 		m.t.Errorf("the file is off by %v", off)
 	}
-	told := 0
+	endedEvents := 0
 	for _, n := range m.all {
 		for _, e := range n.events {
 			if strings.HasPrefix(e, "egress_ended") {
-				told++
+				endedEvents++
 			}
 		}
 	}
-	if told != 1 {
-		m.t.Errorf("told %d times that it has ended", told)
+	if endedEvents != 1 {
+		m.t.Errorf("got %d egress_ended events, want 1", endedEvents)
 	}
 }

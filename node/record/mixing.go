@@ -5,32 +5,33 @@ import (
 	"maille/proto/livekit"
 )
 
-// maxRoutes bounds the routes of a request.
+// maxRoutes limits the number of audio routes in a request.
 const maxRoutes = 64
 
-// mixing says which sound goes into a recording of several participants, and on which side.
+// mixing selects the audio tracks of a composite recording and assigns them to stereo channels.
 type mixing struct {
 	kind   livekit.AudioMixing
-	routes []*livekit.AudioRoute // the first that fits a track counts
-	all    bool                  // sound that no route fits is heard on both sides
+	routes []*livekit.AudioRoute // the first matching route wins
+	all    bool                  // unmatched tracks go to both channels
 }
 
-// side returns where a track is heard, and false if it is not. before is how many came before it.
+// side returns the stereo channel of a track, or false if the track is not recorded. before is the number of tracks
+// that were assigned earlier.
 func (m *mixing) side(owner *livekit.ParticipantInfo, t *livekit.TrackInfo, before int) (compose.Side, bool) {
 	if m == nil {
 		return compose.Both, true
 	}
 	for _, r := range m.routes {
-		fits := false
+		matches := false
 		switch by := r.Match.(type) {
 		case *livekit.AudioRoute_TrackId:
-			fits = by.TrackId == t.Sid
+			matches = by.TrackId == t.Sid
 		case *livekit.AudioRoute_ParticipantIdentity:
-			fits = by.ParticipantIdentity == owner.Identity
+			matches = by.ParticipantIdentity == owner.Identity
 		case *livekit.AudioRoute_ParticipantKind:
-			fits = by.ParticipantKind == int32(owner.Kind)
+			matches = by.ParticipantKind == int32(owner.Kind)
 		}
-		if fits {
+		if matches {
 			return compose.Side(r.Channel), true
 		}
 	}
@@ -44,14 +45,14 @@ func (m *mixing) side(owner *livekit.ParticipantInfo, t *livekit.TrackInfo, befo
 	return compose.Both, m.all
 }
 
-// media reads which tracks are wanted.
-func (p *plan) media(m *livekit.MediaSource) error {
+// parseMedia fills in the plan from the tracks that a media source selects.
+func (p *plan) parseMedia(m *livekit.MediaSource) error {
 	routes, all := m.Audio.GetRoutes(), m.Audio.GetCaptureAll()
 	if m.RoomTracks != nil {
 		return unimplemented("data tracks")
 	}
 	if len(routes) > maxRoutes {
-		return invalid("media.audio has %d routes, more than %d", len(routes), maxRoutes)
+		return invalid("media.audio has %d routes; the maximum is %d", len(routes), maxRoutes)
 	}
 	for i, r := range routes {
 		if r.Match == nil || r.Channel < int32(compose.Both) || r.Channel > int32(compose.Right) {
@@ -63,25 +64,25 @@ func (p *plan) media(m *livekit.MediaSource) error {
 	p.audioOnly, p.videoOnly = p.video == "" && p.identity == "", !all && len(routes) == 0
 	switch {
 	case p.audioOnly && p.videoOnly:
-		return invalid("media names no track and no participant")
-	case p.videoOnly || !all && len(routes) == 1 && p.sole(routes[0]):
+		return invalid("media specifies no track or participant")
+	case p.videoOnly || !all && len(routes) == 1 && p.singleRoute(routes[0]):
 	default:
 		p.mixing = &mixing{routes: routes, all: all}
 	}
 	return nil
 }
 
-// sole reads the only route if it is for the owner of the pictures, or for a single track: then nothing is
-// mixed.
-func (p *plan) sole(r *livekit.AudioRoute) bool {
-	track, who := r.GetTrackId(), r.GetParticipantIdentity()
+// singleRoute handles a request with only one route. If the route selects the participant whose video is recorded, or a
+// single track, no mixing is needed: singleRoute then updates the plan and returns true.
+func (p *plan) singleRoute(r *livekit.AudioRoute) bool {
+	track, identity := r.GetTrackId(), r.GetParticipantIdentity()
 	switch {
 	case r.Channel != int32(compose.Both):
 		return false
 	case track != "" && p.identity == "":
 		p.audio = track
-	case who != "" && (p.audioOnly || who == p.identity):
-		p.identity = who
+	case identity != "" && (p.audioOnly || identity == p.identity):
+		p.identity = identity
 	default:
 		return false
 	}

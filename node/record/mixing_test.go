@@ -9,7 +9,7 @@ import (
 	"maille/proto/livekit"
 )
 
-func TestSides(t *testing.T) {
+func TestChannelAssignment(t *testing.T) {
 	ann, bot := &livekit.ParticipantInfo{Identity: "ann"}, &livekit.ParticipantInfo{Identity: "bot", Kind: livekit.ParticipantInfo_AGENT}
 	track := func(id string, side compose.Side) *livekit.AudioRoute {
 		return &livekit.AudioRoute{Match: &livekit.AudioRoute_TrackId{TrackId: id}, Channel: int32(side)}
@@ -21,13 +21,13 @@ func TestSides(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		m    *mixing
-		want string // of ann's microphone, her music, and the agent; - for nowhere
+		want string // channels of Ann's microphone, her music and the agent; - if omitted
 	}{
 		{"by default", nil, "000"},
 		{"agents apart", &mixing{kind: livekit.AudioMixing_DUAL_CHANNEL_AGENT, all: true}, "221"},
-		{"in turn", &mixing{kind: livekit.AudioMixing_DUAL_CHANNEL_ALTERNATE, all: true}, "121"},
+		{"alternating", &mixing{kind: livekit.AudioMixing_DUAL_CHANNEL_ALTERNATE, all: true}, "121"},
 		{"the first route counts", &mixing{routes: []*livekit.AudioRoute{track("TR_music", compose.Right), who("ann", compose.Left)}}, "12-"},
-		{"and the rest", &mixing{routes: []*livekit.AudioRoute{agents}, all: true}, "002"},
+		{"capture all", &mixing{routes: []*livekit.AudioRoute{agents}, all: true}, "002"},
 	} {
 		got := ""
 		for i, sid := range []string{"TR_voice", "TR_music", "TR_bot"} {
@@ -47,7 +47,7 @@ func TestSides(t *testing.T) {
 	}
 }
 
-// Of one participant, or of single tracks, nothing is mixed, so that it needs no ffmpeg.
+// Recording one participant or individual tracks involves no mixing, so it does not need ffmpeg.
 func TestMediaSources(t *testing.T) {
 	ann := &livekit.AudioRoute{Match: &livekit.AudioRoute_ParticipantIdentity{ParticipantIdentity: "ann"}}
 	left := &livekit.AudioRoute{Match: ann.Match, Channel: int32(compose.Left)}
@@ -60,20 +60,20 @@ func TestMediaSources(t *testing.T) {
 		mixed  bool
 	}{
 		{"ann", &livekit.MediaSource{Video: video}, []*livekit.AudioRoute{ann}, false},
-		{"her sound", new(livekit.MediaSource), []*livekit.AudioRoute{ann}, false},
+		{"her audio", new(livekit.MediaSource), []*livekit.AudioRoute{ann}, false},
 		{"two tracks", &livekit.MediaSource{Video: camera}, []*livekit.AudioRoute{voice}, false},
-		{"her picture", &livekit.MediaSource{Video: video}, nil, false},
+		{"her video", &livekit.MediaSource{Video: video}, nil, false},
 		{"on the left", new(livekit.MediaSource), []*livekit.AudioRoute{left}, true},
-		{"two people", new(livekit.MediaSource), []*livekit.AudioRoute{ann, voice}, true},
-		{"a track and her sound", &livekit.MediaSource{Video: camera}, []*livekit.AudioRoute{ann}, true},
+		{"two sources", new(livekit.MediaSource), []*livekit.AudioRoute{ann, voice}, true},
+		{"a track and her audio", &livekit.MediaSource{Video: camera}, []*livekit.AudioRoute{ann}, true},
 	} {
 		tc.m.Audio = &livekit.AudioConfig{Routes: tc.routes}
 		p := new(plan)
-		if err := p.media(tc.m); err != nil || p.composite() != tc.mixed || p.needsFFmpeg() != tc.mixed || p.audioOnly != (tc.m.Video == nil) {
+		if err := p.parseMedia(tc.m); err != nil || p.composite() != tc.mixed || p.needsFFmpeg() != tc.mixed || p.audioOnly != (tc.m.Video == nil) {
 			t.Errorf("%s: %+v %v", tc.name, p, err)
 		}
 	}
-	if err := new(plan).media(&livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: slices.Repeat([]*livekit.AudioRoute{ann}, maxRoutes+1)}}); err == nil {
-		t.Error("any number of routes is taken")
+	if err := new(plan).parseMedia(&livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: slices.Repeat([]*livekit.AudioRoute{ann}, maxRoutes+1)}}); err == nil {
+		t.Error("too many routes were accepted")
 	}
 }

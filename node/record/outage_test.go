@@ -20,9 +20,9 @@ import (
 	"maille/relay/track"
 )
 
-// The store is away for ten minutes from before the end of a recording, and its node starts again meanwhile: the file is
-// there in the end, once, and until then back ends see why it is not.
-func TestStoreAwayAtTheEnd(t *testing.T) {
+// A ten-minute storage outage starts before the recording ends, and the node restarts during it. The file is eventually
+// stored exactly once, and until then backends can see the reason for the delay.
+func TestStorageOutageAtEnd(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.New(1)
@@ -54,8 +54,8 @@ func TestStoreAwayAtTheEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer records.Close()
-		a := &alone{sound: track.New("TR_1", relay.Audio, "audio/opus")}
-		defer a.sound.Close()
+		a := &singleNode{audio: track.New("TR_1", relay.Audio, "audio/opus")}
+		defer a.audio.Close()
 		cfg := Config{Node: a, Shared: records, Dir: dir, Dial: node.DialContext, Webhooks: func(*livekit.EgressInfo) error { return nil }, Log: log}
 		a.service = New(cfg)
 		info, err := a.service.Start(t.Context(), &livekit.EgressInfo{RoomName: "standup", Request: &livekit.EgressInfo_Track{
@@ -79,7 +79,7 @@ func TestStoreAwayAtTheEnd(t *testing.T) {
 		}
 		for range 2 {
 			time.Sleep(5 * time.Minute)
-			if got := list(); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waits for its storage") {
+			if got := list(); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waiting for storage") {
 				t.Errorf("without the store: %s, %q", got.Status, got.Error)
 			}
 			a.service.Close()
@@ -96,7 +96,7 @@ func TestStoreAwayAtTheEnd(t *testing.T) {
 			t.Errorf("file: %v", f)
 		}
 		if n := len(slices.DeleteFunc(a.events, func(e string) bool { return !strings.HasPrefix(e, "egress_ended") })); n != 1 {
-			t.Errorf("told %d times that it has ended", n)
+			t.Errorf("got %d egress_ended events, want 1", n)
 		}
 		objects, err := bucket.ListBucket("meetings", &gofakes3.Prefix{}, gofakes3.ListBucketPage{})
 		if err != nil || len(objects.Contents) != 1 {

@@ -15,46 +15,46 @@ import (
 	"maille/relay/codec"
 )
 
-// plan is what a request asks for.
+// plan is a parsed and validated egress request.
 type plan struct {
-	// Of one participant, or of single tracks; a composite if all are empty.
+	// These fields select one participant or individual tracks. If all are empty, the plan is a room composite.
 	identity     string
 	screen       bool
-	audio, video string // sids
+	audio, video string // track SIDs
 
 	audioOnly, videoOnly bool
-	mixing               *mixing // nil if all sound is heard on both sides, or only one participant is recorded
+	mixing               *mixing // nil for a plain stereo mix or a single participant
 	layout               string
 	options              *livekit.EncodingOptions // nil for the default
-	sized                bool                     // the request says how large pictures are
+	sized                bool                     // the request specifies the video size
 
-	// Of the file, if there is to be one.
-	file bool
-	path string
-	wish livekit.EncodedFileType
-	s3   *livekit.S3Upload // nil for this server's disk
+	// The file output, if there is one.
+	file     bool
+	path     string
+	fileType livekit.EncodedFileType
+	s3       *livekit.S3Upload // nil for the local disk
 
 	live outputs
 }
 
-// whole reports whether the pictures of everybody are wanted.
-func (p *plan) whole() bool { return p.identity == "" && p.audio == "" && p.video == "" }
+// wholeRoom reports whether the video of all participants is recorded.
+func (p *plan) wholeRoom() bool { return p.identity == "" && p.audio == "" && p.video == "" }
 
-// composite reports whether the file is made of several participants.
-func (p *plan) composite() bool { return p.whole() || p.mixing != nil }
+// composite reports whether the recording combines several participants.
+func (p *plan) composite() bool { return p.wholeRoom() || p.mixing != nil }
 
 func invalid(format string, a ...any) error {
 	return status.Errorf(codes.InvalidArgument, format, a...)
 }
 
 func unimplemented(what string) error {
-	return status.Errorf(codes.Unimplemented, "%s are not supported: ask for files, segments or images on this server's disk or on S3, or for streams to rtmp:// or srt://", what)
+	return status.Errorf(codes.Unimplemented, "%s are not supported: use files, segments or images on the local disk or on S3, or streams to rtmp:// or srt://", what)
 }
 
 var errWebPage = status.Error(codes.Unimplemented,
-	"web pages and custom_base_url need a browser, and nodes run none: record the room with the layout grid, speaker or single-speaker")
+	"web pages and custom_base_url need a browser, which nodes do not run: record the room with the grid, speaker or single-speaker layout")
 
-// request is what the requests of the API have in common.
+// request is the set of methods that the egress request types have in common.
 type request interface {
 	GetRoomName() string
 	GetFileOutputs() []*livekit.EncodedFileOutput
@@ -65,16 +65,16 @@ type request interface {
 	GetAdvanced() *livekit.EncodingOptions
 }
 
-// older is what some of them have for clients of the past.
-type older interface {
+// legacyRequest is implemented by the request types that still have single-output fields for legacy clients.
+type legacyRequest interface {
 	GetFile() *livekit.EncodedFileOutput
 	GetStream() *livekit.StreamOutput
 	GetSegments() *livekit.SegmentedFileOutput
 }
 
-// planOf reads the request in an EgressInfo. Errors are gRPC status errors.
+// planOf parses the request in an EgressInfo. Errors are gRPC status errors.
 func planOf(info *livekit.EgressInfo) (*plan, error) {
-	if name := otherStore(info.ProtoReflect()); name != "" {
+	if name := unsupportedStore(info.ProtoReflect()); name != "" {
 		return nil, unimplemented("uploads to " + name)
 	}
 	p := new(plan)
@@ -86,25 +86,25 @@ func planOf(info *livekit.EgressInfo) (*plan, error) {
 			return nil, errWebPage
 		}
 		if c.AudioOnly && c.VideoOnly {
-			return nil, invalid("audio_only and video_only exclude each other")
+			return nil, invalid("audio_only and video_only are mutually exclusive")
 		}
 		if c.AudioMixing != livekit.AudioMixing_DEFAULT_MIXING {
 			p.mixing = &mixing{kind: c.AudioMixing, all: true}
 		}
-		return p, p.encoded(c)
+		return p, p.parseOutputs(c)
 	case *livekit.EgressInfo_Participant:
 		p.identity, p.screen = r.Participant.Identity, r.Participant.ScreenShare
 		if p.identity == "" {
-			return nil, invalid("identity of the participant is missing")
+			return nil, invalid("participant identity is missing")
 		}
-		return p, p.encoded(r.Participant)
+		return p, p.parseOutputs(r.Participant)
 	case *livekit.EgressInfo_TrackComposite:
 		p.audio, p.video = r.TrackComposite.AudioTrackId, r.TrackComposite.VideoTrackId
 		if p.audio == "" && p.video == "" {
 			return nil, invalid("audio_track_id and video_track_id are missing")
 		}
 		p.audioOnly, p.videoOnly = p.video == "", p.audio == ""
-		return p, p.encoded(r.TrackComposite)
+		return p, p.parseOutputs(r.TrackComposite)
 	case *livekit.EgressInfo_Track:
 		t := r.Track
 		if p.audio = t.TrackId; t.TrackId == "" {
@@ -124,14 +124,14 @@ func planOf(info *livekit.EgressInfo) (*plan, error) {
 		p.file, p.path, p.s3 = true, t.GetFile().Filepath, t.GetFile().GetS3()
 		return p, checkStorage(p.s3, t.GetFile().Output == nil, p.path)
 	case *livekit.EgressInfo_Egress:
-		return p, p.unified(r.Egress)
+		return p, p.parseUnified(r.Egress)
 	}
 	return nil, invalid("the request is missing")
 }
 
-func (p *plan) encoded(r request) error {
+func (p *plan) parseOutputs(r request) error {
 	files, streams, segments := r.GetFileOutputs(), r.GetStreamOutputs(), r.GetSegmentOutputs()
-	if o, ok := r.(older); ok {
+	if o, ok := r.(legacyRequest); ok {
 		if o.GetFile() != nil && len(files) == 0 {
 			files = []*livekit.EncodedFileOutput{o.GetFile()}
 		}
@@ -143,11 +143,11 @@ func (p *plan) encoded(r request) error {
 		}
 	}
 	if len(files) > 1 {
-		return invalid("a recording has one of file_outputs, not %d", len(files))
+		return invalid("file_outputs can have only one entry, got %d", len(files))
 	}
-	var wish livekit.EncodedFileType
+	var fileType livekit.EncodedFileType
 	for _, f := range files {
-		p.file, p.path, p.s3, wish = true, f.Filepath, f.GetS3(), f.FileType
+		p.file, p.path, p.s3, fileType = true, f.Filepath, f.GetS3(), f.FileType
 		if err := checkStorage(p.s3, f.Output == nil, p.path); err != nil {
 			return err
 		}
@@ -167,11 +167,11 @@ func (p *plan) encoded(r request) error {
 			return err
 		}
 	}
-	return p.encoding(wish, r)
+	return p.parseEncoding(fileType, r)
 }
 
-// encoding reads the type of the file, and how everything is encoded.
-func (p *plan) encoding(wish livekit.EncodedFileType, r interface {
+// parseEncoding fills in the file type and the encoding options.
+func (p *plan) parseEncoding(fileType livekit.EncodedFileType, r interface {
 	GetPreset() livekit.EncodingOptionsPreset
 	GetAdvanced() *livekit.EncodingOptions
 },
@@ -182,28 +182,28 @@ func (p *plan) encoding(wish livekit.EncodedFileType, r interface {
 	case !p.file && len(p.live.segments)+len(p.live.images)+len(p.live.urls) == 0:
 		return invalid("stream_outputs has no URL, and there is no other output")
 	case p.audioOnly && len(p.live.images) > 0:
-		return invalid("there are no images of a recording without pictures")
+		return invalid("an audio-only recording cannot have image outputs")
 	}
-	asSent := r.GetPreset() == livekit.EncodingOptionsPreset_PASSTHROUGH
-	if p.wish = wish; wish == livekit.EncodedFileType_DEFAULT_FILETYPE && !asSent && strings.EqualFold(path.Ext(p.path), ".mp4") {
-		p.wish = livekit.EncodedFileType_MP4
+	passthrough := r.GetPreset() == livekit.EncodingOptionsPreset_PASSTHROUGH
+	if p.fileType = fileType; fileType == livekit.EncodedFileType_DEFAULT_FILETYPE && !passthrough && strings.EqualFold(path.Ext(p.path), ".mp4") {
+		p.fileType = livekit.EncodedFileType_MP4
 	}
 	if p.options = r.GetAdvanced(); p.options == nil {
 		p.options = preset(r.GetPreset())
 	}
 	p.sized = r.GetAdvanced() != nil || r.GetPreset() != livekit.EncodingOptionsPreset_H264_720P_30
-	if p.wish == livekit.EncodedFileType_OGG || p.wish == livekit.EncodedFileType_MP3 {
+	if p.fileType == livekit.EncodedFileType_OGG || p.fileType == livekit.EncodedFileType_MP3 {
 		if p.videoOnly {
-			return invalid("a file of type %s has only sound: ask for MP4", p.wish)
+			return invalid("file type %s is audio-only; use MP4 for video", p.fileType)
 		}
 		p.audioOnly = true
 	}
 	return nil
 }
 
-// kind is the format that a recording without encoding should have.
+// kind returns the container format to use if the recording is not transcoded.
 func (p *plan) kind() file.Kind {
-	switch p.wish {
+	switch p.fileType {
 	case livekit.EncodedFileType_MP4:
 		return file.MP4
 	case livekit.EncodedFileType_OGG:
@@ -212,42 +212,42 @@ func (p *plan) kind() file.Kind {
 	return file.Any
 }
 
-// opus reports whether sound stays as browsers send it.
+// opus reports whether the audio stays in Opus, the codec that browsers send.
 func (p *plan) opus() bool { return p.options.GetAudioCodec() == livekit.AudioCodec_OPUS }
 
-// needsFFmpeg reports whether nothing can be made without ffmpeg.
+// needsFFmpeg reports whether the recording is impossible without ffmpeg.
 func (p *plan) needsFFmpeg() bool {
-	return p.composite() || p.live.composed() || p.wish == livekit.EncodedFileType_MP3
+	return p.composite() || p.live.composed() || p.fileType == livekit.EncodedFileType_MP3
 }
 
-// wantsFFmpeg reports whether the file has other codecs than participants send. Of one participant, a node without
-// ffmpeg keeps what was sent.
+// wantsFFmpeg reports whether the requested codecs differ from those that participants publish. For a single
+// participant, a node without ffmpeg falls back to the published codecs.
 func (p *plan) wantsFFmpeg() bool {
-	return p.needsFFmpeg() || p.wish == livekit.EncodedFileType_MP4 && !(p.opus() && p.audioOnly)
+	return p.needsFFmpeg() || p.fileType == livekit.EncodedFileType_MP4 && !(p.opus() && p.audioOnly)
 }
 
-// converts reports whether ffmpeg makes the file of what was recorded of one participant, and which
-// pictures stay as they are.
+// converts reports whether a single-participant recording is transcoded with ffmpeg, and which video is copied without
+// re-encoding.
 func (p *plan) converts(tracks []file.Track) (keep compose.Keep, ok bool) {
-	_, missing := compose.Find()
+	_, findErr := compose.Find()
 	switch {
 	case !p.wantsFFmpeg():
-	case missing != nil && !p.needsFFmpeg():
+	case findErr != nil && !p.needsFFmpeg():
 		return compose.KeepNone, false
 	case p.sized:
 		return compose.KeepNone, true
 	default:
 		return compose.KeepH264, true
 	}
-	// What was sent as H.264 becomes an MP4 also if nobody asked for one. Without ffmpeg its sound stays Opus.
-	sound := slices.ContainsFunc(tracks, func(t file.Track) bool { return t.Codec == codec.Opus })
-	if !sound || p.opus() || p.wish != livekit.EncodedFileType_DEFAULT_FILETYPE || file.KindFor(p.kind(), tracks) != file.MP4 {
+	// H.264 is stored as MP4 even if the request did not ask for MP4. Without ffmpeg, the audio stays in Opus.
+	hasAudio := slices.ContainsFunc(tracks, func(t file.Track) bool { return t.Codec == codec.Opus })
+	if !hasAudio || p.opus() || p.fileType != livekit.EncodedFileType_DEFAULT_FILETYPE || file.KindFor(p.kind(), tracks) != file.MP4 {
 		return compose.KeepNone, false
 	}
-	return compose.KeepAll, missing == nil
+	return compose.KeepAll, findErr == nil
 }
 
-// preset returns the encoding that LiveKit's presets stand for.
+// preset returns the encoding options of a LiveKit preset.
 func preset(p livekit.EncodingOptionsPreset) *livekit.EncodingOptions {
 	o := &livekit.EncodingOptions{Width: 1280, Height: 720, Framerate: 30, VideoBitrate: 3000}
 	switch p {

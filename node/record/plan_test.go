@@ -43,8 +43,8 @@ func output(f *livekit.EncodedFileOutput) []*livekit.EncodedFileOutput {
 	return []*livekit.EncodedFileOutput{f}
 }
 
-// What this server cannot do is refused with LiveKit's code and a sentence that says what to do instead.
-func TestRefusals(t *testing.T) {
+// Invalid and unsupported requests are rejected with LiveKit's error code and a message that says what to do instead.
+func TestRequestValidation(t *testing.T) {
 	ogg := output(&livekit.EncodedFileOutput{FileType: livekit.EncodedFileType_OGG})
 	file := output(&livekit.EncodedFileOutput{Filepath: "a"})
 	to := func(urls ...string) []*livekit.StreamOutput { return []*livekit.StreamOutput{{Urls: urls}} }
@@ -62,28 +62,28 @@ func TestRefusals(t *testing.T) {
 		{"a stream without a key", composite(&livekit.RoomCompositeEgressRequest{StreamOutputs: to("rtmp://live.example.org/key")}), codes.InvalidArgument, "rtmp://HOST/APP/KEY"},
 		{"a stream to a page", composite(&livekit.RoomCompositeEgressRequest{StreamOutputs: to("https://live.example.org/a/b")}), codes.InvalidArgument, "rtmp://"},
 		{"segments and images", composite(&livekit.RoomCompositeEgressRequest{SegmentOutputs: []*livekit.SegmentedFileOutput{{}}, ImageOutputs: []*livekit.ImageOutput{{}, {}}}), codes.OK, ""},
-		{"segments out of the folder", composite(&livekit.RoomCompositeEgressRequest{SegmentOutputs: []*livekit.SegmentedFileOutput{{PlaylistName: "../a"}}}), codes.InvalidArgument, "leads out"},
-		{"images of sound", composite(&livekit.RoomCompositeEgressRequest{AudioOnly: true, ImageOutputs: []*livekit.ImageOutput{{}}}), codes.InvalidArgument, "without pictures"},
+		{"segments outside the directory", composite(&livekit.RoomCompositeEgressRequest{SegmentOutputs: []*livekit.SegmentedFileOutput{{PlaylistName: "../a"}}}), codes.InvalidArgument, "outside the recording directory"},
+		{"images with audio only", composite(&livekit.RoomCompositeEgressRequest{AudioOnly: true, ImageOutputs: []*livekit.ImageOutput{{}}}), codes.InvalidArgument, "audio-only"},
 		{"nothing", composite(new(livekit.RoomCompositeEgressRequest)), codes.InvalidArgument, "image_outputs is missing"},
-		{"two files", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: append(file, file...)}), codes.InvalidArgument, "not 2"},
-		{"out of the folder", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{Filepath: "a/../../b"})}), codes.InvalidArgument, "leads out"},
+		{"two files", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: append(file, file...)}), codes.InvalidArgument, "got 2"},
+		{"file outside the directory", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{Filepath: "a/../../b"})}), codes.InvalidArgument, "outside the recording directory"},
 		{"no bucket", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{
 			Output: &livekit.EncodedFileOutput_S3{S3: new(livekit.S3Upload)},
 		})}), codes.InvalidArgument, "s3.bucket"},
-		{"pictures in a file for sound", composite(&livekit.RoomCompositeEgressRequest{VideoOnly: true, FileOutputs: ogg}), codes.InvalidArgument, "ask for MP4"},
+		{"video in an audio format", composite(&livekit.RoomCompositeEgressRequest{VideoOnly: true, FileOutputs: ogg}), codes.InvalidArgument, "use MP4"},
 		{"Azure", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{
 			Output: &livekit.EncodedFileOutput_Azure{Azure: new(livekit.OtherOutput)},
-		})}), codes.Unimplemented, "uploads to Azure are not supported: ask for files"},
+		})}), codes.Unimplemented, "uploads to Azure are not supported: use files"},
 		{"a room, from newer clients", unified(&livekit.StartEgressRequest_Template{Template: new(livekit.TemplateSource)}), codes.OK, ""},
 		{"a participant, from newer clients", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{
 			Video: &livekit.MediaSource_ParticipantVideo{ParticipantVideo: &livekit.ParticipantVideo{Identity: "ann"}},
 		}}), codes.OK, ""},
 		{"a page", unified(&livekit.StartEgressRequest_Web{}), codes.Unimplemented, "need a browser"},
-		{"everybody's sound", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{CaptureAll: true}}}), codes.OK, ""},
-		{"a route for nobody", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: []*livekit.AudioRoute{{}}}}}), codes.InvalidArgument, "routes[0]"},
-		{"neither sound nor pictures", unified(&livekit.StartEgressRequest_Media{Media: new(livekit.MediaSource)}), codes.InvalidArgument, "no track"},
+		{"all audio", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{CaptureAll: true}}}), codes.OK, ""},
+		{"a route without a match", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: []*livekit.AudioRoute{{}}}}}), codes.InvalidArgument, "routes[0]"},
+		{"neither audio nor video", unified(&livekit.StartEgressRequest_Media{Media: new(livekit.MediaSource)}), codes.InvalidArgument, "no track"},
 		{"no source", unified(nil), codes.InvalidArgument, "template or media"},
-		{"nobody", &livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: &livekit.ParticipantEgressRequest{FileOutputs: file}}}, codes.InvalidArgument, "identity"},
+		{"no identity", &livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: &livekit.ParticipantEgressRequest{FileOutputs: file}}}, codes.InvalidArgument, "identity"},
 	} {
 		_, err := planOf(tc.info)
 		if status.Code(err) != tc.code || !strings.Contains(status.Convert(err).Message(), tc.text) {
@@ -93,7 +93,7 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestFileNames(t *testing.T) {
-	began := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
+	start := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 	for _, tc := range []struct{ path, want string }{
 		{"", "a_.._b-2026-03-04T050607.mp4"},
 		{"meetings/", "meetings/a_.._b-2026-03-04T050607.mp4"},
@@ -101,30 +101,31 @@ func TestFileNames(t *testing.T) {
 		{"v1.2", "v1.2.mp4"},
 		{"recordings/1.mp4", "recordings/1.mp4"},
 	} {
-		if got := fileName(&plan{path: tc.path}, composite(nil), nil, began, "mp4"); got != tc.want {
+		if got := fileName(&plan{path: tc.path}, composite(nil), nil, start, "mp4"); got != tc.want {
 			t.Errorf("%q becomes %q, want %q", tc.path, got, tc.want)
 		}
 	}
 }
 
-// Single tracks are named after their owner, and what is too long for a file system loses its beginning.
-func TestNamesOfTracks(t *testing.T) {
-	began := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
+// Track recordings are named after their publisher, and names that are too long for a file system are trimmed at the
+// start.
+func TestTrackFileNames(t *testing.T) {
+	start := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 	first := &firstTrack{&livekit.TrackInfo{Source: livekit.TrackSource_MICROPHONE}, "zoe"}
 	info := &livekit.EgressInfo{RoomName: strings.Repeat("réunion-", 30)}
-	if got := fileName(&plan{audio: "TR_1", path: "people/{publisher_identity}/{track_source}"}, info, first, began, "ogg"); got != "people/zoe/microphone.ogg" {
+	if got := fileName(&plan{audio: "TR_1", path: "people/{publisher_identity}/{track_source}"}, info, first, start, "ogg"); got != "people/zoe/microphone.ogg" {
 		t.Error(got)
 	}
-	got := fileName(&plan{identity: "zoe", path: "a/"}, info, first, began, "ogg")
-	if part, ok := strings.CutPrefix(got, "a/"); !ok || len(part) > longestPart || !utf8.ValidString(part) || !strings.HasSuffix(part, "réunion--zoe-2026-03-04T050607.ogg") {
+	got := fileName(&plan{identity: "zoe", path: "a/"}, info, first, start, "ogg")
+	if part, ok := strings.CutPrefix(got, "a/"); !ok || len(part) > maxComponentLen || !utf8.ValidString(part) || !strings.HasSuffix(part, "réunion--zoe-2026-03-04T050607.ogg") {
 		t.Error(got)
 	}
-	if got := fileName(&plan{identity: "..", path: "a/{publisher_identity}/b"}, info, first, began, "ogg"); got != "a/__/b.ogg" {
+	if got := fileName(&plan{identity: "..", path: "a/{publisher_identity}/b"}, info, first, start, "ogg"); got != "a/__/b.ogg" {
 		t.Error(got)
 	}
 }
 
-// Nobody who lists recordings gets the keys of their storage.
+// Listing recordings never reveals their storage credentials.
 func TestRedacted(t *testing.T) {
 	info := composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{Output: &livekit.EncodedFileOutput_S3{
 		S3: &livekit.S3Upload{AccessKey: "hidden", Secret: "hidden", SessionToken: "hidden", Bucket: "b"},
@@ -137,8 +138,8 @@ func TestRedacted(t *testing.T) {
 	}
 }
 
-// The requests that docs/recording.md gives to lk are of the type that it names, and can be recorded.
-func TestRequestsOfTheManual(t *testing.T) {
+// The lk requests in docs/recording.md match the type given on the command line and are valid.
+func TestDocumentedRequests(t *testing.T) {
 	page := docs.Page("recording", func(string, string) string { return "" })
 	found := regexp.MustCompile(`echo '([^']+)' > \S+\nlk egress start --type room-composite`).FindAllStringSubmatch(page, -1)
 	if n := strings.Count(page, "lk egress start"); n == 0 || n != len(found) {
@@ -155,7 +156,7 @@ func TestRequestsOfTheManual(t *testing.T) {
 	}
 }
 
-// The request of StartEgress, which newer clients use for all kinds.
+// StartEgress, which newer clients use for every kind of recording, accepts a template source.
 func TestRequestWithTemplate(t *testing.T) {
 	r := new(livekit.StartEgressRequest)
 	const text = `{"room_name": "demo", "template": {"layout": "speaker-light"}, "outputs": [{"file": {"filepath": "demo.mp4"}}]}`
@@ -168,10 +169,10 @@ func TestRequestWithTemplate(t *testing.T) {
 	}
 }
 
-// What a participant sends is kept where it can be, and becomes H264 and AAC in an MP4.
+// A participant's codecs are kept where possible, and are converted to H.264 and AAC for MP4.
 func TestConversion(t *testing.T) {
 	vp8, h264, voice := []file.Track{{Codec: codec.Opus}, {Codec: codec.VP8}}, []file.Track{{Codec: codec.Opus}, {Codec: codec.H264}}, []file.Track{{Codec: codec.Opus}}
-	_, missing := compose.Find()
+	_, findErr := compose.Find()
 	type request = livekit.ParticipantEgressRequest
 	opus := &livekit.ParticipantEgressRequest_Advanced{Advanced: &livekit.EncodingOptions{AudioCodec: livekit.AudioCodec_OPUS}}
 	for _, tc := range []struct {
@@ -199,7 +200,7 @@ func TestConversion(t *testing.T) {
 			t.Errorf("%s: %v", tc.name, err)
 			continue
 		}
-		if missing != nil && tc.kind != livekit.EncodedFileType_MP3 {
+		if findErr != nil && tc.kind != livekit.EncodedFileType_MP3 {
 			tc.keep, tc.ok = compose.KeepNone, false
 		}
 		if keep, ok := p.converts(tc.tracks); p.wantsFFmpeg() != tc.wants || keep != tc.keep || ok != tc.ok {
@@ -208,18 +209,19 @@ func TestConversion(t *testing.T) {
 	}
 }
 
-// Without ffmpeg, what needs it is refused before the meeting, not after it, and one participant is kept as sent.
+// Without ffmpeg, requests that need it are rejected up front instead of after the meeting, and a single participant is
+// recorded in the published codecs.
 func TestWithoutFFmpeg(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	s := &Service{cfg: Config{Dir: t.TempDir(), Node: new(alone), Log: slog.New(slog.DiscardHandler)}}
-	for wish, want := range map[livekit.EncodedFileType]codes.Code{livekit.EncodedFileType_MP3: codes.FailedPrecondition, livekit.EncodedFileType_MP4: codes.OK} {
-		p := &plan{identity: "ann", wish: wish}
-		err := s.able(p)
+	s := &Service{cfg: Config{Dir: t.TempDir(), Node: new(singleNode), Log: slog.New(slog.DiscardHandler)}}
+	for fileType, want := range map[livekit.EncodedFileType]codes.Code{livekit.EncodedFileType_MP3: codes.FailedPrecondition, livekit.EncodedFileType_MP4: codes.OK} {
+		p := &plan{identity: "ann", fileType: fileType}
+		err := s.checkCapable(p)
 		if status.Code(err) != want || want != codes.OK && !strings.Contains(err.Error(), "apt-get install ffmpeg") {
-			t.Errorf("%v: %v", wish, err)
+			t.Errorf("%v: %v", fileType, err)
 		}
 		if _, ok := p.converts([]file.Track{{Codec: codec.VP8}}); ok && want == codes.OK {
-			t.Errorf("%v: converted", wish)
+			t.Errorf("%v: converted", fileType)
 		}
 	}
 }

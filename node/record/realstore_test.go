@@ -22,13 +22,13 @@ import (
 	"maille/proto/livekit"
 )
 
-// pictures are 9 s of a camera with 18 Mbit/s, so that the file is uploaded in parts.
-func pictures() (out []encoded.Packet) {
+// videoPackets returns 9 s of video at 18 Mbit/s, which is large enough to need a multipart upload.
+func videoPackets() (out []encoded.Packet) {
 	const fps, perFrame, size = 20, 96, 1200
 	for n := range 9 * fps {
 		for i := range perFrame {
 			b := bytes.Repeat([]byte{byte(n)}, size)
-			if b[0] = 0; i == 0 { // VP8's payload descriptor; a frame begins with its kind and size
+			if b[0] = 0; i == 0 { // VP8 payload descriptor; the first packet adds frame type and size
 				copy(b, []byte{0x10, 0x10, 0, 0, 0x9d, 0x01, 0x2a, 0x40, 0x01, 0xf0, 0})
 			}
 			out = append(out, encoded.Packet{At: time.Duration(n) * time.Second / fps, Packet: &rtp.Packet{Header: rtp.Header{
@@ -39,18 +39,18 @@ func pictures() (out []encoded.Packet) {
 	return out
 }
 
-var away = flag.Duration("away", 0, "how long the S3 server of TestRealStoreDies stays away")
+var away = flag.Duration("away", 0, "how long the S3 server of TestRealStoreDies stays down")
 
-// A store is killed at each moment of an upload, together with the node that uploads: every file is whole in the end, once,
-// and nothing else is left.
+// The S3 server and the uploading node are killed together at each stage of an upload. In the end every file must be
+// complete and stored once, with nothing else left in the bucket.
 func TestRealStoreDies(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
-		ending bool // it comes after the recording has been stopped
+		ending bool // the request is made after the recording has stopped
 		at     func(r *http.Request) bool
 	}{
-		{"first piece", false, func(r *http.Request) bool { return r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/EG_") }},
-		{"later piece", false, func(r *http.Request) bool {
+		{"first chunk", false, func(r *http.Request) bool { return r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/EG_") }},
+		{"later chunk", false, func(r *http.Request) bool {
 			return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "-000001.mkv")
 		}},
 		{"file", true, func(r *http.Request) bool { return r.URL.Query().Get("partNumber") == "2" }},
@@ -69,7 +69,7 @@ func TestRealStoreDies(t *testing.T) {
 				<-killed
 				restart <- m.fail("lyon")
 			}()
-			m.speak("cleo", pictures())
+			m.speak("cleo", videoPackets())
 			if tc.ending {
 				m.stop("paris", id)
 			}
@@ -90,7 +90,7 @@ func TestRealStoreDies(t *testing.T) {
 			}()
 			until(t, "all files are there", func() bool {
 				info = m.get("paris", id)
-				return ended(info) && !missing(info)
+				return ended(info) && !missingFile(info)
 			})
 			if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || info.Error != "" {
 				t.Fatalf("in the end: %s, %q", info.Status, info.Error)
@@ -105,7 +105,7 @@ func TestRealStoreDies(t *testing.T) {
 				t.Errorf("%v in %v", length, info.FileResults)
 			}
 			var files map[string]int64
-			until(t, "the pieces are gone", func() bool {
+			until(t, "the chunks are deleted", func() bool {
 				files, left = s.objects("meetings")
 				return len(left) == 0
 			})
@@ -116,7 +116,8 @@ func TestRealStoreDies(t *testing.T) {
 	}
 }
 
-// A key that may only write, and a bucket with Object Lock, get a recording; names of buckets can be names of hosts.
+// Recording works with a write-only key, with a bucket that has Object Lock enabled, and with virtual-hosted-style
+// bucket addressing.
 func TestRealStoreAccess(t *testing.T) {
 	s := startWeed(t)
 	s.make("locked", minio.MakeBucketOptions{ObjectLocking: true})
@@ -139,7 +140,7 @@ func TestRealStoreAccess(t *testing.T) {
 		if info := m.get("paris", id); info.Status != livekit.EgressStatus_EGRESS_COMPLETE {
 			t.Errorf("%s: %v", bucket, info)
 		}
-		until(t, "the file is there, and pieces are only where they are kept", func() bool {
+		until(t, "the file exists, and chunks remain only under a retention policy", func() bool {
 			files, left := s.objects(bucket)
 			return len(files) == 1 && files["talk.ogg"] > 0 && (len(left) == 0 || bucket == "kept")
 		})
@@ -159,11 +160,11 @@ func TestRealStoreAccess(t *testing.T) {
 	defer b.Close()
 	able, err := b.Check(t.Context())
 	err = errors.Join(err, b.Put(t.Context(), "1.mkv", []byte("piece")))
-	pieces, failed := b.List(t.Context())
+	chunks, failed := b.List(t.Context())
 	_, location, late := b.Finish(t.Context(), "host.ogg", strings.NewReader("whole"), 5)
 	err = errors.Join(err, failed, late, b.Discard(t.Context()))
-	if !able || err != nil || !slices.Equal(pieces, []string{"1.mkv"}) || location != "http://meetings.s3.test:"+port+"/host.ogg" {
-		t.Errorf("by name: able is %v, pieces %v, the file at %s: %v", able, pieces, location, err)
+	if !able || err != nil || !slices.Equal(chunks, []string{"1.mkv"}) || location != "http://meetings.s3.test:"+port+"/host.ogg" {
+		t.Errorf("by name: able is %v, pieces %v, the file at %s: %v", able, chunks, location, err)
 	}
 	if files, left := s.objects("meetings"); files["host.ogg"] != 5 || len(left) > 0 {
 		t.Errorf("by name: %v %v", files, left)

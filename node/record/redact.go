@@ -9,10 +9,11 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// secrets are the fields of S3Upload that nobody but the node that stores gets.
+// secrets lists the S3Upload fields that only the node that stores the recording may see.
 var secrets = []protoreflect.Name{"access_key", "secret", "session_token"}
 
-// public returns what back ends get to see of a recording: it is active once that is announced.
+// public returns a recording as backends see it. Its status remains EGRESS_STARTING until it has been announced as
+// active.
 func public(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo {
 	out := redacted(info)
 	if rec.Unannounced {
@@ -21,8 +22,8 @@ func public(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo
 	return out
 }
 
-// redacted returns a copy without the keys of streams and of the storage. LiveKit's server replaces the latter
-// by their names in braces.
+// redacted returns a copy of info without stream keys and storage credentials. As in LiveKit's server, each credential
+// is replaced by its field name in braces.
 func redacted(info *livekit.EgressInfo) *livekit.EgressInfo {
 	out := proto.CloneOf(info)
 	redact(out.ProtoReflect())

@@ -18,43 +18,42 @@ import (
 	"maille/relay"
 )
 
-// returnWithin is how long people may take to come back before a recording without them ends: clients
-// reconnect for 15 s.
-const returnWithin = 20 * time.Second
+// rejoinTimeout is how long a recording continues after its participants have left. Clients try to reconnect for 15 s.
+const rejoinTimeout = 20 * time.Second
 
-// scene is who and what there is to record.
-type scene struct {
-	present bool
-	seen    bool // ever
-	left    time.Time
-	secret  bool
-	muted   bool // the first track
-	first   *firstTrack
-	latest  recorder.Scene
-	sides   map[string]compose.Side // of sound, by sid
+// roomState tracks the participants and tracks that are available to record.
+type roomState struct {
+	present   bool
+	seen      bool // present was true at some point
+	left      time.Time
+	encrypted bool
+	muted     bool // whether the first track is muted
+	first     *firstTrack
+	latest    recorder.Scene
+	sides     map[string]compose.Side // stereo channel by audio track SID
 }
 
 func refused(why reason) error { return status.Error(codes.FailedPrecondition, string(why)) }
 
-// enter takes part in the room.
+// enter joins the room as a recorder.
 func (j *job) enter(record *meshpb.Room) (leave func(), err error) {
 	return j.service.cfg.Node.Enter(record, room.Recorder{
 		Identity: j.info.EgressId, Want: j.want, Changed: j.changed, Ended: func() { j.end(reasonRoom) },
 	})
 }
 
-// want reports whether a track is to be recorded.
+// want reports whether a track should be recorded.
 func (j *job) want(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) bool {
-	p, sound := j.plan, t.Type == livekit.TrackType_AUDIO
+	p, isAudio := j.plan, t.Type == livekit.TrackType_AUDIO
 	screen := t.Source == livekit.TrackSource_SCREEN_SHARE || t.Source == livekit.TrackSource_SCREEN_SHARE_AUDIO
 	switch {
-	case sound && p.videoOnly || !sound && p.audioOnly:
+	case isAudio && p.videoOnly || !isAudio && p.audioOnly:
 		return false
-	case sound && p.mixing != nil:
+	case isAudio && p.mixing != nil:
 		if _, ok := p.mixing.side(owner, t, 0); !ok {
 			return false
 		}
-	case p.whole():
+	case p.wholeRoom():
 	case p.identity != "":
 		if owner.Identity != p.identity || screen != p.screen {
 			return false
@@ -64,31 +63,31 @@ func (j *job) want(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) bool {
 	}
 	if t.Encryption != livekit.Encryption_NONE {
 		j.mu.Lock()
-		j.scene.secret = true
+		j.roomState.encrypted = true
 		j.mu.Unlock()
-		j.end(reasonSecret)
+		j.end(reasonEncrypted)
 		return false
 	}
 	return true
 }
 
-func (j *job) secret() bool {
+func (j *job) encrypted() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.scene.secret
+	return j.roomState.encrypted
 }
 
-// changed gives the recorder the tracks that are there now.
-func (j *job) changed(tracks []media.Recordable, people []*livekit.ParticipantInfo) {
+// changed passes the current set of tracks to the recorder.
+func (j *job) changed(tracks []media.Recordable, participants []*livekit.ParticipantInfo) {
 	present := len(tracks) > 0
 	switch {
 	case j.plan.composite():
-		present = len(people) > 0
+		present = len(participants) > 0
 	case j.plan.identity != "":
-		present = slices.ContainsFunc(people, func(p *livekit.ParticipantInfo) bool { return p.Identity == j.plan.identity })
+		present = slices.ContainsFunc(participants, func(p *livekit.ParticipantInfo) bool { return p.Identity == j.plan.identity })
 	}
 	j.mu.Lock()
-	s := &j.scene
+	s := &j.roomState
 	if s.present && !present {
 		s.left = j.now()
 	}
@@ -98,7 +97,7 @@ func (j *job) changed(tracks []media.Recordable, people []*livekit.ParticipantIn
 	}
 	s.latest.Sources = j.sources(tracks)
 	if j.plan.composite() {
-		s.latest.People = seats(tracks, people)
+		s.latest.People = tiles(tracks, participants)
 	}
 	latest := s.latest
 	was := s.muted
@@ -106,55 +105,57 @@ func (j *job) changed(tracks []media.Recordable, people []*livekit.ParticipantIn
 	now := s.muted
 	j.mu.Unlock()
 	j.recorder.Record(latest)
-	if l := j.hears.Load(); l != nil && now != was {
+	if l := j.audioSink.Load(); l != nil && now != was {
 		l.Mute(now)
 	}
 }
 
-// arrange changes the layout.
-func (j *job) arrange(layout string) {
+// setLayout changes the layout.
+func (j *job) setLayout(layout string) {
 	j.mu.Lock()
-	j.scene.latest.Layout = layout
-	latest := j.scene.latest
+	j.roomState.latest.Layout = layout
+	latest := j.roomState.latest
 	j.mu.Unlock()
 	j.recorder.Record(latest)
 }
 
-// left returns since when there has been nobody to record, zero while there is, or never was.
-func (j *job) left() time.Time {
+// emptySince returns when the last recorded participant left. It returns the zero time if one is present or none has
+// joined yet.
+func (j *job) emptySince() time.Time {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if s := &j.scene; s.present || !s.seen {
+	if s := &j.roomState; s.present || !s.seen {
 		return time.Time{}
 	}
-	return j.scene.left
+	return j.roomState.left
 }
 
-// fewTracks is up to how many tracks a composite takes cameras in full size. Of more each is small.
-const fewTracks = 8
+// maxFullSizeTracks is the number of tracks up to which a composite subscribes to cameras at full resolution. With more
+// tracks, each tile is small.
+const maxFullSizeTracks = 8
 
-// seats says what there is to see of each participant.
-func seats(tracks []media.Recordable, people []*livekit.ParticipantInfo) []recorder.Person {
-	out := make([]recorder.Person, 0, len(people))
-	for _, p := range people {
-		seat := recorder.Person{Identity: p.Identity, Name: cmp.Or(p.Name, p.Identity)}
+// tiles returns the name and the visible video tracks of each participant.
+func tiles(tracks []media.Recordable, participants []*livekit.ParticipantInfo) []recorder.Person {
+	out := make([]recorder.Person, 0, len(participants))
+	for _, p := range participants {
+		tile := recorder.Person{Identity: p.Identity, Name: cmp.Or(p.Name, p.Identity)}
 		for _, t := range tracks {
 			switch {
 			case t.Owner.Identity != p.Identity || t.Info.Type != livekit.TrackType_VIDEO || t.Info.Muted:
 			case t.Info.Source == livekit.TrackSource_SCREEN_SHARE:
-				seat.Screen = t.Info.Sid
+				tile.Screen = t.Info.Sid
 			default:
-				seat.Camera = t.Info.Sid
+				tile.Camera = t.Info.Sid
 			}
 		}
-		out = append(out, seat)
+		out = append(out, tile)
 	}
 	return out
 }
 
-// sources assigns tracks to those of the file. What is mixed, or arranged in a picture, has its own. Else
-// there is one for sound and one for pictures, which the next track of a participant continues. The caller
-// holds mu.
+// sources maps room tracks to tracks in the file. Each track that is mixed or composited gets its own file track.
+// Otherwise the file has one audio and one video track, which continue with the participant's next published track. The
+// caller must hold mu.
 func (j *job) sources(tracks []media.Recordable) (out []recorder.Source) {
 	taken := make(map[string]bool)
 	for _, t := range tracks {
@@ -162,13 +163,13 @@ func (j *job) sources(tracks []media.Recordable) (out []recorder.Source) {
 			Sid: t.Info.Sid, Identity: t.Owner.Identity, Track: t.Track, Muted: t.Info.Muted, Spatial: relay.MaxSpatial - 1,
 			Title: strings.TrimSpace(t.Owner.Name + " " + strings.ToLower(strings.ReplaceAll(t.Info.Source.String(), "_", " "))),
 		}
-		sound := t.Info.Type == livekit.TrackType_AUDIO
+		isAudio := t.Info.Type == livekit.TrackType_AUDIO
 		switch s.Line = t.Info.Type.String(); {
-		case sound && j.plan.composite():
+		case isAudio && j.plan.composite():
 			s.Line, s.Title = t.Info.Sid, compose.Title(t.Info.Sid, j.side(t))
-		case j.plan.whole():
+		case j.plan.wholeRoom():
 			s.Line, s.Title = t.Info.Sid, t.Info.Sid
-			if len(tracks) > fewTracks && t.Info.Source != livekit.TrackSource_SCREEN_SHARE {
+			if len(tracks) > maxFullSizeTracks && t.Info.Source != livekit.TrackSource_SCREEN_SHARE {
 				s.Spatial = relay.MaxSpatial - 2
 			}
 		case taken[s.Line]:
@@ -180,22 +181,22 @@ func (j *job) sources(tracks []media.Recordable) (out []recorder.Source) {
 	return out
 }
 
-// side returns where a track is heard as long as it lasts. The caller holds mu.
+// side returns the stereo channel of a track, which stays the same for the life of the track. The caller must hold mu.
 func (j *job) side(t media.Recordable) compose.Side {
-	s, known := j.scene.sides[t.Info.Sid]
+	s, known := j.roomState.sides[t.Info.Sid]
 	if !known {
-		if j.scene.sides == nil {
-			j.scene.sides = make(map[string]compose.Side)
+		if j.roomState.sides == nil {
+			j.roomState.sides = make(map[string]compose.Side)
 		}
-		s, _ = j.plan.mixing.side(t.Owner, t.Info, len(j.scene.sides))
-		j.scene.sides[t.Info.Sid] = s
+		s, _ = j.plan.mixing.side(t.Owner, t.Info, len(j.roomState.sides))
+		j.roomState.sides[t.Info.Sid] = s
 	}
 	return s
 }
 
-// first returns the first track of the recording, nil if there was none.
+// first returns the first track of the recording, or nil if there has been none.
 func (j *job) first() *firstTrack {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.scene.first
+	return j.roomState.first
 }

@@ -13,23 +13,23 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// salvageEvery is how often pieces on this disk are looked for that no job works on.
-const salvageEvery = 10 * time.Second
+// salvageInterval is how often the local disk is scanned for chunks that belong to no running job.
+const salvageInterval = 10 * time.Second
 
-// fate is what is to be done with pieces on the disk of this node that no job works on.
-type fate int
+// orphanAction is what to do with chunks on the local disk that belong to no running job.
+type orphanAction int
 
 const (
-	keep   fate = iota
-	finish      // only this node can make a file of them
-	forget      // there is a file of them
+	keep   orphanAction = iota
+	finish              // only this node can build their file
+	forget              // their file already exists
 )
 
-// fateOf decides about the pieces of a file of a recording.
-func fateOf(rec *meshpb.Recording, info *livekit.EgressInfo, file int, self string) fate {
+// orphanActionFor decides what to do with the local chunks of one of a recording's files.
+func orphanActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int, self string) orphanAction {
 	named := file < len(info.FileResults) && info.FileResults[file].Filename != ""
 	switch {
-	case !ended(info) && file == current(rec, info): // watch continues it, or another node does
+	case !ended(info) && file == currentFile(rec, info): // watch or another node takes it over
 		return keep
 	case named:
 		return forget
@@ -39,10 +39,10 @@ func fateOf(rec *meshpb.Recording, info *livekit.EgressInfo, file int, self stri
 	return keep
 }
 
-// salvage finishes what this node recorded to its disk before it failed, while another one has gone on without it, until
-// ctx ends.
+// salvage finishes the files that this node was recording to its disk when it failed, and that another node has since
+// continued without those chunks. It runs until ctx is done.
 func (s *Service) salvage(ctx context.Context) {
-	tick := time.NewTicker(salvageEvery)
+	tick := time.NewTicker(salvageInterval)
 	defer tick.Stop()
 	for {
 		for _, name := range store.Unfinished(s.cfg.Dir) {
@@ -58,30 +58,30 @@ func (s *Service) salvage(ctx context.Context) {
 
 func (s *Service) salvageOne(ctx context.Context, name string) {
 	id, number, _ := strings.Cut(name, ".")
-	file, _ := strconv.Atoi(number) // 0 for the first, which has none
-	rec, info := s.remembered(id)
+	file, _ := strconv.Atoi(number) // 0 for the first file, which has no suffix
+	rec, info := s.getWithCredentials(id)
 	if info == nil {
 		return
 	}
-	what := fateOf(rec, info, file, s.cfg.Node.Self())
+	action := orphanActionFor(rec, info, file, s.cfg.Node.Self())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if j := s.jobs[id]; what == keep || s.closed || s.parts[name] || j != nil && j.file == file {
+	if j := s.jobs[id]; action == keep || s.closed || s.salvaging[name] || j != nil && j.file == file {
 		return
 	}
-	s.parts[name] = true
+	s.salvaging[name] = true
 	s.wg.Go(func() {
-		if err := s.conclude(ctx, rec, info, file, what); err != nil {
-			s.cfg.Log.Warn("recording from before a failure not finished", "egress", name, "err", err)
+		if err := s.resolveOrphan(ctx, rec, info, file, action); err != nil {
+			s.cfg.Log.Warn("cannot finish recording that was interrupted by a node failure", "egress", name, "err", err)
 		}
 	})
 }
 
-// conclude makes a file of pieces of this node, or deletes them.
-func (s *Service) conclude(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, what fate) error {
+// resolveOrphan builds a file from local chunks or deletes them, depending on action.
+func (s *Service) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, action orphanAction) error {
 	plan, err := planOf(info)
 	if err == nil {
-		err = s.able(plan)
+		err = s.checkCapable(plan)
 	}
 	if err != nil {
 		return err
@@ -90,11 +90,11 @@ func (s *Service) conclude(ctx context.Context, rec *meshpb.Recording, info *liv
 	if j.file = file; file < len(info.FileResults) {
 		rec.OriginNs = info.FileResults[file].StartedAt
 	}
-	rec.Term = max(rec.Term, 1) // it does not begin
+	rec.Term = max(rec.Term, 1) // this is not a new recording
 	if err := s.open(ctx, j, false); err != nil {
 		return err
 	}
-	if what == forget {
+	if action == forget {
 		err = j.store.Forget(ctx)
 	} else {
 		err = j.salvage(ctx)
@@ -102,7 +102,7 @@ func (s *Service) conclude(ctx context.Context, rec *meshpb.Recording, info *liv
 	return cmp.Or(err, j.store.Close())
 }
 
-// salvage makes a file of what this node stored before it failed.
+// salvage builds a file from the chunks that this node stored before it failed.
 func (j *job) salvage(ctx context.Context) error {
 	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
 	if err != nil {
@@ -114,6 +114,6 @@ func (j *job) salvage(ctx context.Context) error {
 		}
 		defer j.composition.close()
 	}
-	j.until.Store(int64(archive.End))
-	return j.part(ctx, time.Time{})
+	j.duration.Store(int64(archive.End))
+	return j.finishPart(ctx, time.Time{})
 }

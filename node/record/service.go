@@ -18,92 +18,93 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Node is what recordings need of their node. Errors are gRPC status errors.
+// Node is the interface that the service needs from its node. Errors are gRPC status errors.
 type Node interface {
 	Self() string
-	// Room returns the record of a room, nil if it does not exist.
+	// Room returns the state of a room, or nil if the room does not exist.
 	Room(name string) *meshpb.Room
-	// Epoch returns the highest room epoch in this node's Raft state. A room with a higher one has not replicated here yet.
+	// Epoch returns the highest room epoch in this node's Raft state. A room with a higher epoch has not been
+	// replicated to this node yet.
 	Epoch() uint64
-	// Enter opens a room on this node, if it is not open, and lets a recorder take part.
+	// Enter opens the room on this node if necessary and adds a recorder to it as a participant.
 	Enter(record *meshpb.Room, rec room.Recorder) (leave func(), err error)
-	// Begin has a node begin a recording, which may be this node.
+	// Begin asks the given node, which may be this one, to start a recording.
 	Begin(ctx context.Context, node string, info *livekit.EgressInfo) (*livekit.EgressInfo, error)
-	// Linked reports whether a link reaches a node.
+	// Linked reports whether this node has a link to the given node.
 	Linked(node string) bool
-	// Peers lists the nodes that a link reaches.
+	// Peers returns the nodes that this node has a link to.
 	Peers() []string
-	// Event reports an event. It must not block.
+	// Event emits a webhook event. It must not block.
 	Event(e *livekit.WebhookEvent)
 	Now() time.Time
 }
 
-// Config configures a Service. All fields but Longest are needed.
+// Config configures a Service. All fields except Longest are required.
 type Config struct {
 	Node   Node
 	Shared *shared.Store
-	// Dir is where recordings are kept that do not go to S3.
+	// Dir is the directory for recordings that are not uploaded to S3.
 	Dir string
 	// Dial opens connections to S3.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
-	// Webhooks returns an error if the webhooks of a request cannot get its events.
+	// Webhooks validates the webhooks that are listed in a request.
 	Webhooks func(info *livekit.EgressInfo) error
-	// Longest is how long a recording may last; 0 means any time.
+	// Longest is the maximum duration of a recording; 0 means no limit.
 	Longest time.Duration
 	Log     *slog.Logger
 }
 
-// Service records on one node. Its methods may be called from any goroutine.
+// Service runs the recordings of one node. It is safe for concurrent use.
 type Service struct {
 	cfg    Config
-	life   context.Context // ends when Close gives up what is unfinished
+	ctx    context.Context // canceled when Close abandons unfinished work
 	cancel context.CancelFunc
-	// watching ends when Close begins.
+	// watching is canceled as soon as shutdown starts.
 	watching context.Context
 	unwatch  context.CancelFunc
 	wg       sync.WaitGroup
-	// converting has an element for each conversion that runs.
+	// converting is a semaphore that limits concurrent conversions.
 	converting chan struct{}
 
-	mu     sync.Mutex      // guards all below
-	jobs   map[string]*job // by egress id
-	closed bool
-	parts  map[string]bool // files of this node that salvage works on, or has given up, by the name of their pieces
+	mu        sync.Mutex      // guards the fields below
+	jobs      map[string]*job // by egress id
+	closed    bool
+	salvaging map[string]bool // chunk names that salvage is processing or has given up on
 }
 
-// Keys of the shared entries.
+// Key prefixes in the shared store.
 const (
-	records = "egress/"
-	orders  = "egress.order/"
-	files   = "egress.file/" // by egress id and node: what a node finished after another had continued
-	left    = "egress.left/" // recordings that have ended, with pieces that are left
+	recordingPrefix = "egress/"
+	commandPrefix   = "egress.order/"
+	filePrefix      = "egress.file/" // files finished after a takeover, by egress ID and node
+	leftoverPrefix  = "egress.left/" // ended recordings with leftover chunks
 
-	// keptActive is how long a recording can go on, and keptEnded how long it is listed after its end,
-	// as LiveKit's server does.
-	keptActive = 30 * 24 * time.Hour
-	keptEnded  = 24 * time.Hour
+	// activeTTL is the maximum lifetime of an active recording. endedTTL is how long a recording is still listed after
+	// it ends, as in LiveKit's server.
+	activeTTL = 30 * 24 * time.Hour
+	endedTTL  = 24 * time.Hour
 )
 
 // New returns a Service.
 func New(cfg Config) *Service {
-	s := &Service{cfg: cfg, jobs: make(map[string]*job), parts: make(map[string]bool), converting: make(chan struct{}, maxConversions)}
-	s.life, s.cancel = context.WithCancel(context.Background())
-	s.watching, s.unwatch = context.WithCancel(s.life)
-	if err := os.RemoveAll(s.temp()); err != nil { // of a process that has failed
-		cfg.Log.Warn("temporary files of recordings", "err", err)
+	s := &Service{cfg: cfg, jobs: make(map[string]*job), salvaging: make(map[string]bool), converting: make(chan struct{}, maxConversions)}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.watching, s.unwatch = context.WithCancel(s.ctx)
+	if err := os.RemoveAll(s.temp()); err != nil { // left behind by a crashed process
+		cfg.Log.Warn("failed to remove temporary recording files", "err", err)
 	}
-	cfg.Shared.Watch(orders, s.obey)
-	cfg.Shared.Watch(records, s.superseded)
+	cfg.Shared.Watch(commandPrefix, s.onCommand)
+	cfg.Shared.Watch(recordingPrefix, s.onRecordingChanged)
 	s.wg.Go(func() { s.watch(s.watching) })
 	s.wg.Go(func() { s.salvage(s.watching) })
 	s.wg.Go(func() { s.purge(s.watching) })
 	return s
 }
 
-// closeWithin is how long Close waits for files to be written.
-const closeWithin = 20 * time.Second
+// closeTimeout is how long Close waits for files to be written.
+const closeTimeout = 20 * time.Second
 
-// Leave begins to hand what this node records to others. It is to be called while the rooms are open.
+// Leave starts handing this node's recordings over to other nodes. It must be called while the rooms are still open.
 func (s *Service) Leave() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,10 +115,10 @@ func (s *Service) Leave() {
 	}
 }
 
-// Close ends what this node records.
+// Close stops all recordings on this node.
 func (s *Service) Close() {
 	s.Leave()
-	stop := time.AfterFunc(closeWithin, s.cancel)
+	stop := time.AfterFunc(closeTimeout, s.cancel)
 	s.wg.Wait()
 	stop.Stop()
 	s.cancel()
@@ -125,7 +126,7 @@ func (s *Service) Close() {
 
 var errClosed = errors.New("record: this node is shutting down")
 
-// add runs a job until it has ended.
+// add registers a job and runs it in the background until it ends.
 func (s *Service) add(j *job) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,7 +135,7 @@ func (s *Service) add(j *job) error {
 	}
 	s.jobs[j.info.EgressId] = j
 	s.wg.Go(func() {
-		j.run(s.life)
+		j.run(s.ctx)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		delete(s.jobs, j.info.EgressId)
@@ -148,12 +149,12 @@ func (s *Service) job(id string) *job {
 	return s.jobs[id]
 }
 
-// temp is where files are put together. Nodes may share Dir.
+// temp returns the directory in which files are assembled. It is specific to this node, because nodes may share Dir.
 func (s *Service) temp() string { return filepath.Join(s.cfg.Dir, ".temporary", s.cfg.Node.Self()) }
 
-// get returns what the cluster knows of a recording, nil if it knows none.
+// get returns a recording from the shared store, or nil if it is unknown.
 func (s *Service) get(id string) (*meshpb.Recording, *livekit.EgressInfo) {
-	b, ok := s.cfg.Shared.Get(records + id)
+	b, ok := s.cfg.Shared.Get(recordingPrefix + id)
 	if !ok {
 		return nil, nil
 	}
@@ -167,14 +168,14 @@ func (s *Service) decode(b []byte) (*meshpb.Recording, *livekit.EgressInfo) {
 		err = proto.Unmarshal(r.Info, info)
 	}
 	if err != nil {
-		s.cfg.Log.Warn("bad record of a recording", "err", err)
+		s.cfg.Log.Warn("cannot decode recording state", "err", err)
 		return nil, nil
 	}
 	for i, f := range info.FileResults {
 		if f.Filename != "" {
 			continue
 		}
-		for _, late := range s.cfg.Shared.List(files + info.EgressId + "/") {
+		for _, late := range s.cfg.Shared.List(filePrefix + info.EgressId + "/") {
 			if l := new(livekit.FileInfo); proto.Unmarshal(late.Value, l) == nil && l.StartedAt == f.StartedAt {
 				info.FileResults[i] = l
 			}
@@ -183,11 +184,11 @@ func (s *Service) decode(b []byte) (*meshpb.Recording, *livekit.EgressInfo) {
 	return r, info
 }
 
-// put tells the cluster of a recording.
+// put writes a recording to the shared store.
 func (s *Service) put(r *meshpb.Recording, info *livekit.EgressInfo) error {
-	life := keptActive
+	ttl := activeTTL
 	if ended(info) {
-		life = keptEnded
+		ttl = endedTTL
 		info = redacted(info)
 	}
 	var err error
@@ -199,7 +200,7 @@ func (s *Service) put(r *meshpb.Recording, info *livekit.EgressInfo) error {
 	if err != nil {
 		return err
 	}
-	return s.cfg.Shared.Put(records+info.EgressId, b, life)
+	return s.cfg.Shared.Put(recordingPrefix+info.EgressId, b, ttl)
 }
 
 func ended(info *livekit.EgressInfo) bool { return info.Status >= livekit.EgressStatus_EGRESS_COMPLETE }

@@ -24,56 +24,56 @@ import (
 	"maille/relay/track"
 )
 
-// alone is a cluster of one node with one room, in which ann speaks.
-type alone struct {
-	closed  bool // the room, in the last moment
+// singleNode is a one-node cluster with one room, in which Ann publishes audio.
+type singleNode struct {
+	closed  bool // the room closes just before Enter
 	service *Service
-	sound   *track.Track
+	audio   *track.Track
 	events  []string
 }
 
-func (a *alone) Self() string { return "paris" }
-func (a *alone) Room(string) *meshpb.Room {
+func (a *singleNode) Self() string { return "paris" }
+func (a *singleNode) Room(string) *meshpb.Room {
 	return &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Serving: map[string]*meshpb.NodeList{"fr": {Nodes: []string{"paris"}}}}
 }
-func (a *alone) Epoch() uint64      { return 1 }
-func (a *alone) Linked(string) bool { return false }
-func (a *alone) Peers() []string    { return nil }
-func (a *alone) Now() time.Time     { return time.Now() }
-func (a *alone) Event(e *livekit.WebhookEvent) {
+func (a *singleNode) Epoch() uint64      { return 1 }
+func (a *singleNode) Linked(string) bool { return false }
+func (a *singleNode) Peers() []string    { return nil }
+func (a *singleNode) Now() time.Time     { return time.Now() }
+func (a *singleNode) Event(e *livekit.WebhookEvent) {
 	a.events = append(a.events, e.Event+" "+e.EgressInfo.Status.String())
 }
 
-func (a *alone) Begin(ctx context.Context, _ string, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
+func (a *singleNode) Begin(ctx context.Context, _ string, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
 	return a.service.Begin(ctx, info)
 }
 
-func (a *alone) Enter(_ *meshpb.Room, rec room.Recorder) (leave func(), err error) {
+func (a *singleNode) Enter(_ *meshpb.Room, rec room.Recorder) (leave func(), err error) {
 	if a.closed {
 		return nil, status.Error(codes.Unavailable, "the room has ended on this node")
 	}
 	ann := &livekit.ParticipantInfo{Identity: "ann"}
-	rec.Changed([]media.Recordable{{Owner: ann, Info: &livekit.TrackInfo{Sid: "TR_1"}, Track: a.sound}}, []*livekit.ParticipantInfo{ann})
+	rec.Changed([]media.Recordable{{Owner: ann, Info: &livekit.TrackInfo{Sid: "TR_1"}, Track: a.audio}}, []*livekit.ParticipantInfo{ann})
 	return func() {}, nil
 }
 
-// speak sends sound for a while.
-func (a *alone) speak(d time.Duration) {
+// speak publishes audio for the duration d.
+func (a *singleNode) speak(d time.Duration) {
 	for seq := range uint16(d / (20 * time.Millisecond)) {
 		p := relay.NewPacket()
 		p.Seq, p.Timestamp, p.SSRC, p.Arrived, p.FrameStart = seq, uint32(seq)*960, 1, relay.Now(), true
 		p.Payload = append(p.Buffer()[:0], 0xf8, 0xff, 0xfe)
-		a.sound.Push(p)
+		a.audio.Push(p)
 		time.Sleep(20 * time.Millisecond)
 	}
 }
 
-func run(t *testing.T, longest time.Duration, f func(a *alone, id string)) {
-	runAs(t, "ann", longest, f)
+func run(t *testing.T, maxDuration time.Duration, f func(a *singleNode, id string)) {
+	runAs(t, "ann", maxDuration, f)
 }
 
-// open starts the node of a, with what is in dir, until the end of the test.
-func open(t *testing.T, dir string, dial func(ctx context.Context, network, addr string) (net.Conn, error), longest time.Duration) *alone {
+// open starts a singleNode that records to dir and runs until the test ends.
+func open(t *testing.T, dir string, dial func(ctx context.Context, network, addr string) (net.Conn, error), maxDuration time.Duration) *singleNode {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
 	records, err := shared.Open(shared.Config{
@@ -82,11 +82,11 @@ func open(t *testing.T, dir string, dial func(ctx context.Context, network, addr
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &alone{sound: track.New("TR_1", relay.Audio, "audio/opus")}
-	a.service = New(Config{Node: a, Shared: records, Dir: dir, Dial: dial, Longest: longest, Log: log, Webhooks: func(*livekit.EgressInfo) error { return nil }})
+	a := &singleNode{audio: track.New("TR_1", relay.Audio, "audio/opus")}
+	a.service = New(Config{Node: a, Shared: records, Dir: dir, Dial: dial, Longest: maxDuration, Log: log, Webhooks: func(*livekit.EgressInfo) error { return nil }})
 	t.Cleanup(func() {
 		a.service.Close()
-		a.sound.Close()
+		a.audio.Close()
 		if err := records.Close(); err != nil {
 			t.Error(err)
 		}
@@ -94,12 +94,12 @@ func open(t *testing.T, dir string, dial func(ctx context.Context, network, addr
 	return a
 }
 
-// runAs records ann into a file.
-func runAs(t *testing.T, name string, longest time.Duration, f func(a *alone, id string)) {
+// runAs starts recording Ann to the named file and calls f.
+func runAs(t *testing.T, name string, maxDuration time.Duration, f func(a *singleNode, id string)) {
 	t.Helper()
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		a := open(t, dir, new(net.Dialer).DialContext, longest)
+		a := open(t, dir, new(net.Dialer).DialContext, maxDuration)
 		info, err := a.service.Start(t.Context(), &livekit.EgressInfo{RoomName: "standup", Request: &livekit.EgressInfo_Participant{
 			Participant: &livekit.ParticipantEgressRequest{Identity: "ann", FileOutputs: output(&livekit.EncodedFileOutput{Filepath: name})},
 		}})
@@ -110,8 +110,8 @@ func runAs(t *testing.T, name string, longest time.Duration, f func(a *alone, id
 	})
 }
 
-func TestLongestRecording(t *testing.T) {
-	run(t, 5*time.Second, func(a *alone, id string) {
+func TestMaxDuration(t *testing.T) {
+	run(t, 5*time.Second, func(a *singleNode, id string) {
 		a.speak(10 * time.Second)
 		info := a.service.List(&livekit.ListEgressRequest{EgressId: id}).Items[0]
 		if got := time.Duration(info.FileResults[0].Duration); got < 5*time.Second || got > 6*time.Second+100*time.Millisecond {
@@ -125,11 +125,11 @@ func TestLongestRecording(t *testing.T) {
 	})
 }
 
-// What was asked for as MP4 is one, with AAC, although it was sent as Opus.
+// A request for MP4 produces an MP4 file with AAC audio, even though the participant published Opus.
 func TestParticipantAsMP4(t *testing.T) {
 	encoded.Need(t)
 	path := ""
-	runAs(t, "ann.mp4", 0, func(a *alone, id string) {
+	runAs(t, "ann.mp4", 0, func(a *singleNode, id string) {
 		a.speak(4 * time.Second)
 		if _, err := a.service.Stop(&livekit.StopEgressRequest{EgressId: id}); err != nil {
 			t.Fatal(err)
@@ -150,9 +150,9 @@ func TestParticipantAsMP4(t *testing.T) {
 	}
 }
 
-// A recording that is stopped before anybody says anything is aborted, as with LiveKit's server.
+// A recording that is stopped before any media arrives is aborted, as in LiveKit's server.
 func TestNothingToRecord(t *testing.T) {
-	run(t, 0, func(a *alone, id string) {
+	run(t, 0, func(a *singleNode, id string) {
 		time.Sleep(3 * time.Second)
 		if info, err := a.service.Stop(&livekit.StopEgressRequest{EgressId: id}); err != nil || info.Status != livekit.EgressStatus_EGRESS_ENDING {
 			t.Errorf("stopped: %v %v", info, err)
@@ -164,10 +164,10 @@ func TestNothingToRecord(t *testing.T) {
 	})
 }
 
-// Back ends store the id of a recording after the answer to their request: until then they are not told
-// that it is active.
+// Backends store the egress ID only after the response to their request, so the active status must not be announced
+// before they have had time to do so.
 func TestActiveIsAnnouncedLate(t *testing.T) {
-	run(t, 0, func(a *alone, id string) {
+	run(t, 0, func(a *singleNode, id string) {
 		go a.speak(20 * time.Second)
 		status := func() livekit.EgressStatus {
 			synctest.Wait()
@@ -189,9 +189,9 @@ func TestActiveIsAnnouncedLate(t *testing.T) {
 	})
 }
 
-// Nor are they told that it has ended, and then they learn everything in order.
-func TestStoppedAtOnce(t *testing.T) {
-	run(t, 0, func(a *alone, id string) {
+// The end of a recording that is stopped immediately is also announced late, and all events then arrive in order.
+func TestImmediateStop(t *testing.T) {
+	run(t, 0, func(a *singleNode, id string) {
 		a.speak(200 * time.Millisecond)
 		if _, err := a.service.Stop(&livekit.StopEgressRequest{EgressId: id}); err != nil {
 			t.Error(err)
@@ -211,9 +211,9 @@ func TestStoppedAtOnce(t *testing.T) {
 	})
 }
 
-// A room that ends while a recording begins costs an error, and nothing else.
-func TestRoomEndsAtTheStart(t *testing.T) {
-	run(t, 0, func(a *alone, _ string) {
+// If the room closes while a recording is starting, Start returns an error and has no other effect.
+func TestRoomClosesDuringStart(t *testing.T) {
+	run(t, 0, func(a *singleNode, _ string) {
 		a.closed = true
 		_, err := a.service.Start(t.Context(), &livekit.EgressInfo{RoomName: "standup", Request: &livekit.EgressInfo_Participant{
 			Participant: &livekit.ParticipantEgressRequest{Identity: "ann", FileOutputs: output(new(livekit.EncodedFileOutput))},

@@ -22,12 +22,12 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// knownWithin is how long Start waits until this node has the record of a recording on another one, so that the
-// caller can list and stop it here. A link that has failed brings it later.
-const knownWithin = time.Second
+// visibilityTimeout is how long Start waits for a recording started on another node to be replicated to this one, so
+// that the caller can list and stop it here. If the link has failed, the recording arrives later.
+const visibilityTimeout = time.Second
 
-// Start begins a recording on a node that serves the room, and returns it. info has the request and
-// the name of the room. Errors are gRPC status errors.
+// Start starts a recording on a node that serves the room and returns its state. info must contain the request and the
+// room name. Errors are gRPC status errors.
 func (s *Service) Start(ctx context.Context, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
 	if _, err := planOf(info); err != nil {
 		return nil, err
@@ -48,12 +48,12 @@ func (s *Service) Start(ctx context.Context, info *livekit.EgressInfo) (*livekit
 	for _, node := range s.candidates(record) {
 		out, err := s.cfg.Node.Begin(ctx, node, info)
 		if err == nil {
-			known, cancel := context.WithTimeout(ctx, knownWithin)
+			waitCtx, cancel := context.WithTimeout(ctx, visibilityTimeout)
 			defer cancel()
-			s.cfg.Shared.Await(known, records+info.EgressId)
+			s.cfg.Shared.Await(waitCtx, recordingPrefix+info.EgressId)
 			return out, nil
 		}
-		s.cfg.Log.Info("node does not record", "media_node", node, "room", info.RoomName, "err", err)
+		s.cfg.Log.Info("node failed to start recording", "media_node", node, "room", info.RoomName, "err", err)
 		if failed == nil || status.Code(failed) == codes.Unavailable {
 			failed = err
 		}
@@ -62,15 +62,15 @@ func (s *Service) Start(ctx context.Context, info *livekit.EgressInfo) (*livekit
 		}
 	}
 	if failed == nil {
-		failed = status.Errorf(codes.Unavailable, "no node serves room %q now; try again", info.RoomName)
+		failed = status.Errorf(codes.Unavailable, "no node currently serves room %q; retry", info.RoomName)
 	}
 	return nil, failed
 }
 
-// candidates lists the nodes that serve a room, those with the fewest recordings first.
+// candidates returns the nodes that serve a room, ordered by their number of recordings, fewest first.
 func (s *Service) candidates(record *meshpb.Room) []string {
 	busy := make(map[string]int)
-	for _, r := range s.cfg.Shared.List(records) {
+	for _, r := range s.cfg.Shared.List(recordingPrefix) {
 		if rec, info := s.decode(r.Value); rec != nil && !ended(info) {
 			busy[rec.Node]++
 		}
@@ -89,7 +89,7 @@ func (s *Service) candidates(record *meshpb.Room) []string {
 	return nodes
 }
 
-// Begin begins a recording on this node. It checks whatever can be checked before the answer.
+// Begin starts a recording on this node. It validates as much as possible before it returns.
 func (s *Service) Begin(ctx context.Context, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
 	plan, err := planOf(info)
 	if err != nil {
@@ -97,9 +97,9 @@ func (s *Service) Begin(ctx context.Context, info *livekit.EgressInfo) (*livekit
 	}
 	record := s.cfg.Node.Room(info.RoomName)
 	if record == nil || record.Sid != info.RoomId {
-		return nil, status.Errorf(codes.Unavailable, "this node does not know room %q yet", info.RoomName)
+		return nil, status.Errorf(codes.Unavailable, "room %q has not been replicated to this node yet", info.RoomName)
 	}
-	if err := s.able(plan); err != nil {
+	if err := s.checkCapable(plan); err != nil {
 		return nil, err
 	}
 	j := s.newJob(plan, info, &meshpb.Recording{Node: s.cfg.Node.Self(), RoomEpoch: record.Epoch})
@@ -109,45 +109,45 @@ func (s *Service) Begin(ctx context.Context, info *livekit.EgressInfo) (*livekit
 	if err := j.start(record); err != nil {
 		return nil, err
 	}
-	answer := redacted(info)
+	response := redacted(info)
 	if err := s.add(j); err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
-	return answer, nil
+	return response, nil
 }
 
 func (s *Service) newJob(p *plan, info *livekit.EgressInfo, rec *meshpb.Recording) *job {
 	j := &job{
-		file: current(rec, info), service: s, plan: p, info: info, record: rec, log: s.cfg.Log.With("room", info.RoomName, "egress", info.EgressId),
-		began: make(chan time.Time, 1), over: make(chan reason, 1), failed: make(chan error, 1), leave: func() {},
+		file: currentFile(rec, info), service: s, plan: p, info: info, record: rec, log: s.cfg.Log.With("room", info.RoomName, "egress", info.EgressId),
+		started: make(chan time.Time, 1), stop: make(chan reason, 1), failed: make(chan error, 1), leave: func() {},
 	}
 	if first := new(livekit.TrackInfo); rec.FirstTrack != nil && proto.Unmarshal(rec.FirstTrack, first) == nil {
-		j.scene.first = &firstTrack{first, rec.FirstOwner}
+		j.roomState.first = &firstTrack{first, rec.FirstOwner}
 	}
 	return j
 }
 
-// open opens the store of a job. goesOn tells whether there will be more pieces.
-func (s *Service) open(ctx context.Context, j *job, goesOn bool) error {
+// open opens a job's store. recording is true if more chunks will be written.
+func (s *Service) open(ctx context.Context, j *job, recording bool) error {
 	if !j.plan.file {
 		j.store = new(store.Passing)
 		return nil
 	}
-	name := piecesOf(j.info.EgressId, j.file)
+	name := chunkSetName(j.info.EgressId, j.file)
 	disk, err := store.OpenDisk(s.cfg.Dir, name)
 	if err != nil || j.plan.s3 == nil {
 		j.store = disk
-		return noFolder(err)
+		return dirError(err)
 	}
-	b, err := store.OpenS3(s.bucket(j.plan, name, j.file, j.await))
+	b, err := store.OpenS3(s.bucket(j.plan, name, j.file, j.setStorageErr))
 	if err != nil {
 		return invalid("%v", errors.Join(err, disk.Close()))
 	}
 	if j.record.Term > 0 {
-		j.store = store.Continue(b, disk, goesOn)
+		j.store = store.Continue(b, disk, recording)
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkWithin)
+	ctx, cancel := context.WithTimeout(ctx, bucketCheckTimeout)
 	defer cancel()
 	copied, err := store.Begin(ctx, b, disk)
 	if err != nil {
@@ -157,22 +157,23 @@ func (s *Service) open(ctx context.Context, j *job, goesOn bool) error {
 	return nil
 }
 
-// checkWithin is how long a bucket may take to answer before a recording begins without knowing whether it will.
-const checkWithin = 3 * time.Second
+// bucketCheckTimeout is how long to wait for a bucket to respond. After that, the recording starts without knowing
+// whether the bucket is usable.
+const bucketCheckTimeout = 3 * time.Second
 
-// bucket describes where the pieces of a name go, and the file that is made of them.
-func (s *Service) bucket(p *plan, pieces string, file int, waits func(error)) store.Bucket {
-	folder, _, _ := strings.Cut(strings.TrimLeft(p.path, "/"), "{") // what is in braces is known in the end
-	out := store.Bucket{To: p.s3, Folder: path.Dir(folder), ID: pieces, Dial: s.cfg.Dial, Resolve: net.DefaultResolver.LookupHost, Waits: waits, Leave: s.watching.Done()}
+// bucket returns the S3 destination for the named chunks and for the file that is built from them.
+func (s *Service) bucket(p *plan, chunks string, file int, onWait func(error)) store.Bucket {
+	dir, _, _ := strings.Cut(strings.TrimLeft(p.path, "/"), "{") // placeholders are only expanded at the end
+	out := store.Bucket{To: p.s3, Folder: path.Dir(dir), ID: chunks, Dial: s.cfg.Dial, Resolve: net.DefaultResolver.LookupHost, Waits: onWait, Leave: s.watching.Done()}
 	if file > 0 {
 		out.Suffix = fmt.Sprintf("-%d", file+1)
 	}
 	return out
 }
 
-// piecesOf names the pieces of a recording's file. There is a second one if another node continued the recording,
-// and could not reach the pieces.
-func piecesOf(id string, file int) string {
+// chunkSetName returns the name under which the chunks of one of a recording's files are stored. A recording has a
+// second file if another node took over and could not read the existing chunks.
+func chunkSetName(id string, file int) string {
 	if file == 0 {
 		return id
 	}

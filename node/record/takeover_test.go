@@ -13,12 +13,12 @@ import (
 	"maille/proto/livekit"
 )
 
-// Ann is heard on the left and bob on the right, also after another node has continued the recording which sees bob first,
-// and does not reach what was recorded before.
-func TestSidesStay(t *testing.T) {
+// Ann stays on the left channel and Bob on the right after a takeover, even if the new node sees Bob first and cannot
+// read the earlier chunks.
+func TestChannelsSurviveTakeover(t *testing.T) {
 	encoded.Need(t)
 	tone := encoded.Make(t, "audio/opus", time.Second)
-	for _, away := range []bool{false, true} {
+	for _, outage := range []bool{false, true} {
 		path := filepath.Join(t.TempDir(), "room.ogg")
 		inMesh(t, func(m *virtual) {
 			id := m.begin("lyon", &livekit.EgressInfo{Request: &livekit.EgressInfo_RoomComposite{RoomComposite: &livekit.RoomCompositeEgressRequest{
@@ -29,9 +29,9 @@ func TestSidesStay(t *testing.T) {
 			m.speak("ann", tone)
 			m.speak("bob", tone)
 			time.Sleep(8 * time.Second)
-			slices.Reverse(m.node("brest").people)
+			slices.Reverse(m.node("brest").tracks)
 			m.fail("lyon")
-			if away {
+			if outage {
 				m.network.Isolate("store")
 			}
 			time.Sleep(8 * time.Second)
@@ -62,8 +62,8 @@ func TestSidesStay(t *testing.T) {
 	}
 }
 
-// The node that records fails, and the one that makes the file as well, while the store is away for ten minutes.
-func TestStoreAwayAfterFailures(t *testing.T) {
+// The recording node fails, and so does the node that takes over to build the file, during a ten-minute storage outage.
+func TestStorageOutageAfterNodeFailures(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(12*time.Second))
@@ -72,7 +72,7 @@ func TestStoreAwayAfterFailures(t *testing.T) {
 		m.stop("paris", id)
 		for _, node := range []string{"brest", "nantes"} {
 			time.Sleep(5 * time.Minute)
-			if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waits for its storage") {
+			if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waiting for storage") {
 				t.Errorf("without the store: %v, %q", got.Status, got.Error)
 			}
 			if node == "brest" {
@@ -82,14 +82,14 @@ func TestStoreAwayAfterFailures(t *testing.T) {
 		m.network.Rejoin("store")
 		time.Sleep(2 * time.Minute)
 		m.complete(id, 12*time.Second)
-		if whole, pieces := m.files(); len(whole) != 1 || len(pieces) > 0 {
-			t.Errorf("objects: %v %v", whole, pieces)
+		if files, chunks := m.files(); len(files) != 1 || len(chunks) > 0 {
+			t.Errorf("objects: %v %v", files, chunks)
 		}
 	}, "brest", "lyon", "nantes", "paris")
 }
 
 // A restarted node does not end a recording whose room Raft has not replicated to it yet.
-func TestNodeThatIsBehindEndsNothing(t *testing.T) {
+func TestLaggingNodeDoesNotEndRecording(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(6*time.Second))
@@ -99,19 +99,20 @@ func TestNodeThatIsBehindEndsNothing(t *testing.T) {
 		m.fail("lyon")
 		time.Sleep(20 * time.Second)
 		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE || m.node("paris").service.job(id) == nil {
-			t.Fatalf("paris does not go on with %v", got)
+			t.Fatalf("paris did not take over %v", got)
 		}
-		// If the room never replicates, because Raft's state is lost, brest finishes the file after behindFor.
+		// If the room is never replicated because the Raft state was lost, brest finishes the file after
+		// replicationTimeout.
 		m.fail("paris")
-		time.Sleep(behindFor + 20*time.Second)
+		time.Sleep(replicationTimeout + 20*time.Second)
 		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_COMPLETE {
-			t.Errorf("of a room that nobody knows: %v", got)
+			t.Errorf("recording of an unknown room: %v", got)
 		}
 	}, "brest", "lyon", "paris")
 }
 
-// When the bucket refuses the file, it keeps all pieces for a week, including one that was still being uploaded.
-func TestPiecesAreDeletedAfterAWeek(t *testing.T) {
+// If the bucket rejects the file, all chunks are kept there for a week, including one that was still being uploaded.
+func TestChunksAreDeletedAfterAWeek(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(12*time.Second))
@@ -126,13 +127,13 @@ func TestPiecesAreDeletedAfterAWeek(t *testing.T) {
 		for _, tc := range []struct {
 			later time.Duration
 			want  int
-		}{{keptPieces - 3*time.Hour, 3}, {keptPieces, 0}} {
+		}{{chunkRetention - 3*time.Hour, 3}, {chunkRetention, 0}} {
 			m.mu.Lock()
-			m.later = tc.later
+			m.clockOffset = tc.later
 			m.mu.Unlock()
-			time.Sleep(purgeEvery)
-			if _, pieces := m.files(); len(pieces) != tc.want {
-				t.Errorf("after %v: %v", tc.later+purgeEvery, pieces)
+			time.Sleep(purgeInterval)
+			if _, chunks := m.files(); len(chunks) != tc.want {
+				t.Errorf("after %v: %v", tc.later+purgeInterval, chunks)
 			}
 		}
 	}, "lyon", "paris")

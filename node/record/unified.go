@@ -2,8 +2,8 @@ package record
 
 import "maille/proto/livekit"
 
-// unified reads the request that newer clients send for any kind of recording.
-func (p *plan) unified(r *livekit.StartEgressRequest) error {
+// parseUnified parses a StartEgressRequest, which newer clients use for every kind of recording.
+func (p *plan) parseUnified(r *livekit.StartEgressRequest) error {
 	switch s := r.Source.(type) {
 	case *livekit.StartEgressRequest_Template:
 		p.audioOnly, p.videoOnly, p.layout = s.Template.AudioOnly, s.Template.VideoOnly, s.Template.Layout
@@ -11,7 +11,7 @@ func (p *plan) unified(r *livekit.StartEgressRequest) error {
 			return errWebPage
 		}
 	case *livekit.StartEgressRequest_Media:
-		if err := p.media(s.Media); err != nil {
+		if err := p.parseMedia(s.Media); err != nil {
 			return err
 		}
 	case *livekit.StartEgressRequest_Web:
@@ -19,7 +19,7 @@ func (p *plan) unified(r *livekit.StartEgressRequest) error {
 	default:
 		return invalid("template or media is missing")
 	}
-	var wish livekit.EncodedFileType
+	var fileType livekit.EncodedFileType
 	for _, out := range r.Outputs {
 		to := out.Storage
 		if to == nil {
@@ -30,9 +30,9 @@ func (p *plan) unified(r *livekit.StartEgressRequest) error {
 		switch o := out.Config.(type) {
 		case *livekit.Output_File:
 			if p.file {
-				return invalid("a recording has one file")
+				return invalid("a recording can have only one file output")
 			}
-			p.file, p.path, p.s3, wish = true, o.File.Filepath, to.GetS3(), o.File.FileType
+			p.file, p.path, p.s3, fileType = true, o.File.Filepath, to.GetS3(), o.File.FileType
 			err = checkStorage(p.s3, local, p.path)
 		case *livekit.Output_Stream:
 			err = p.live.addStream(o.Stream)
@@ -45,5 +45,5 @@ func (p *plan) unified(r *livekit.StartEgressRequest) error {
 			return err
 		}
 	}
-	return p.encoding(wish, r)
+	return p.parseEncoding(fileType, r)
 }

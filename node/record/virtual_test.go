@@ -18,17 +18,17 @@ import (
 	"maille/proto/livekit"
 )
 
-// virtual is a mesh in virtual time, with a bucket on a machine named store.
+// virtual is a mesh that runs in virtual time, with an S3 bucket on a host named "store".
 type virtual struct {
 	mesh
 	network *sim.Network
 	backend gofakes3.Backend
 	store   http.Handler
-	full    atomic.Bool // the bucket takes pieces, and no more files
-	busy    atomic.Bool // it takes no pieces for now
+	full    atomic.Bool // the bucket accepts chunks but rejects files
+	busy    atomic.Bool // the bucket temporarily rejects chunks
 }
 
-// inMesh runs a test with some nodes.
+// inMesh runs f on a virtual mesh of the named nodes.
 func inMesh(t *testing.T, f func(m *virtual), names ...string) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -65,31 +65,31 @@ func inMesh(t *testing.T, f func(m *virtual), names ...string) {
 
 // ServeHTTP implements http.Handler.
 func (m *virtual) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	writes, piece := r.Method != http.MethodGet, strings.Contains(r.URL.Path, ".unfinished/")
+	writes, chunk := r.Method != http.MethodGet, strings.Contains(r.URL.Path, ".unfinished/")
 	switch {
-	case writes && !piece && m.full.Load():
+	case writes && !chunk && m.full.Load():
 		http.Error(w, "<Error><Code>QuotaExceeded</Code></Error>", http.StatusForbidden)
-	case writes && piece && m.busy.Load():
+	case writes && chunk && m.busy.Load():
 		http.Error(w, "<Error><Code>SlowDown</Code></Error>", http.StatusServiceUnavailable)
 	default:
 		m.store.ServeHTTP(w, r)
 	}
 }
 
-// files lists the objects in the bucket that are no pieces, and those that are.
-func (m *virtual) files() (whole, pieces []string) {
+// files lists the objects in the bucket, split into finished files and chunks.
+func (m *virtual) files() (finished, chunks []string) {
 	list, err := m.backend.ListBucket("meetings", &gofakes3.Prefix{}, gofakes3.ListBucketPage{})
 	if err != nil {
 		m.t.Fatal(err)
 	}
 	for _, o := range list.Contents {
 		if strings.Contains(o.Key, ".unfinished/") {
-			pieces = append(pieces, o.Key)
+			chunks = append(chunks, o.Key)
 		} else {
-			whole = append(whole, o.Key)
+			finished = append(finished, o.Key)
 		}
 	}
-	return whole, pieces
+	return finished, chunks
 }
 
 // save writes an object to a file.

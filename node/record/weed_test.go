@@ -22,7 +22,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// weed is SeaweedFS, a real S3 server, behind a proxy that can kill it at a request.
+// weed runs SeaweedFS, a real S3 server, behind a proxy that can kill it when a given request arrives.
 type weed struct {
 	t     *testing.T
 	dir   string
@@ -30,13 +30,13 @@ type weed struct {
 	proxy *httptest.Server
 	admin *minio.Client
 
-	mu     sync.Mutex // guards all below
+	mu     sync.Mutex // guards the fields below
 	cmd    *exec.Cmd  // nil while the server is stopped
 	killAt func(r *http.Request) bool
 	killed chan struct{}
 }
 
-// identities are a key that may do everything, and one that may only write.
+// identities defines one access key with full access and one that is write-only.
 const identities = `{"identities": [
 	{"name": "all", "credentials": [{"accessKey": "all", "secretKey": "secret"}], "actions": ["Admin", "Read", "Write", "List", "Tagging"]},
 	{"name": "writer", "credentials": [{"accessKey": "writer", "secretKey": "secret"}], "actions": ["Write"]}
@@ -46,16 +46,16 @@ const identities = `{"identities": [
 func startWeed(t *testing.T) *weed {
 	program := os.Getenv("WEED")
 	if program == "" {
-		t.Skip("recordings are not tested with a real S3 server: install SeaweedFS, and set WEED to its program, such as /usr/bin/weed")
+		t.Skip("needs a real S3 server: install SeaweedFS and set WEED to its binary, such as /usr/bin/weed")
 	}
-	const ip = "127.0.3.1" // its ports are free there
+	const ip = "127.0.3.1" // the default ports are free on this address
 	s := &weed{t: t, dir: t.TempDir(), ip: ip}
 	if err := os.WriteFile(filepath.Join(s.dir, "s3.json"), []byte(identities), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	to := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(&url.URL{Scheme: "http", Host: ip + ":8333"})
-		r.Out.Host = r.In.Host // is signed
+		r.Out.Host = r.In.Host // the Host header is signed
 	}, ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }}
 	s.proxy = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s.mu.Lock()
@@ -118,7 +118,7 @@ func (s *weed) make(bucket string, o minio.MakeBucketOptions) {
 	})
 }
 
-// until waits for a condition, for which a busy machine may need long.
+// until waits for a condition. The timeout is generous to allow for busy machines.
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for end := time.Now().Add(3 * time.Minute); !ok(); time.Sleep(50 * time.Millisecond) {
@@ -128,7 +128,7 @@ func until(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-// objects returns the sizes of the files in a bucket, and what is left of pieces and uploads.
+// objects returns the sizes of the files in a bucket, and any leftover chunks and incomplete uploads.
 func (s *weed) objects(bucket string) (files map[string]int64, left []string) {
 	files = make(map[string]int64)
 	for o := range s.admin.ListObjectsIter(s.t.Context(), bucket, minio.ListObjectsOptions{Recursive: true, WithVersions: true}) {
@@ -150,14 +150,14 @@ func (s *weed) objects(bucket string) (files map[string]int64, left []string) {
 	return files, left
 }
 
-// wire connects a node until it is cut.
-type wire struct {
-	mu    sync.Mutex // guards all below
+// cuttableDialer opens a node's connections until cut is called.
+type cuttableDialer struct {
+	mu    sync.Mutex // guards the fields below
 	conns []net.Conn
 	isCut bool
 }
 
-func (w *wire) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+func (w *cuttableDialer) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	c, err := new(net.Dialer).DialContext(ctx, network, addr)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -168,7 +168,7 @@ func (w *wire) dial(ctx context.Context, network, addr string) (net.Conn, error)
 	return c, err
 }
 
-func (w *wire) cut() {
+func (w *cuttableDialer) cut() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.isCut = true
@@ -184,7 +184,7 @@ func (s *weed) mesh(names ...string) *mesh {
 	m := &mesh{t: s.t, dir: s.t.TempDir(), upload: &livekit.S3Upload{
 		Endpoint: s.proxy.URL, Bucket: "meetings", AccessKey: "all", Secret: "secret", Region: "eu", ForcePathStyle: true,
 	}, connect: func(string) (func(context.Context, string, string) (net.Conn, error), func()) {
-		w := new(wire)
+		w := new(cuttableDialer)
 		return w.dial, w.cut
 	}}
 	s.t.Cleanup(m.close)
