@@ -1,8 +1,10 @@
-// Package keys decides which keys a node uses, from those in its configuration and those that commands have changed on all
-// nodes. Where both say something of a key, the command counts. The package has no clock, no network and no disk.
+// Package keys decides which keys a node uses. It combines the keys in the node's configuration with those that admin
+// commands have changed cluster-wide. If both define a key, the command takes precedence. The package does not use the
+// clock, the network or the disk.
 //
-// A new key of gossip is first known to all nodes, then encrypts on all, and then the old one is forgotten. Each node
-// takes each step by itself, when it sees in gossip that all others are ready for it, so that no command has to live that long.
+// The gossip key is rotated in three steps: every node learns the new key, every node starts encrypting with it, and
+// every node drops the old key. Each node takes each step on its own once gossip shows that all other nodes are ready
+// for it, so the command does not have to keep running until the rotation completes.
 package keys
 
 import (
@@ -24,7 +26,7 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// Names of the shared entries. The id of an API key follows API.
+// Names of the entries in the shared store. An API key's entry is named API followed by the key ID.
 const (
 	Prefix = "keys/"
 	Gossip = Prefix + "gossip"
@@ -33,22 +35,23 @@ const (
 )
 
 const (
-	// SecretLen is the length of the keys of gossip and of tokens, in bytes.
+	// SecretLen is the length in bytes of the gossip key and the token signing key.
 	SecretLen = 32
-	// previousFor is how long tokens are accepted that the previous key has signed. Clients get a new one at once; this is for those that
-	// have no connection at that moment, whose token is valid for 10 minutes.
-	previousFor = 15 * time.Minute
+	// previousKeyGracePeriod is how long tokens signed with the previous key are still accepted. Connected clients
+	// receive a new token immediately. The grace period covers clients that are disconnected during the rotation, whose
+	// tokens are valid for 10 minutes.
+	previousKeyGracePeriod = 15 * time.Minute
 )
 
-// Set has the keys that were changed on all nodes.
+// Set holds the keys that were changed cluster-wide.
 type Set struct {
-	Gossip, Token *linkpb.MeshKey // nil if there was no change
+	Gossip, Token *linkpb.MeshKey // nil if never changed
 	API           map[string]*linkpb.APIKey
-	// Digest is the same on nodes that have the same, and never 0.
+	// Digest is equal on nodes that hold the same set. It is never 0.
 	Digest uint64
 }
 
-// Read returns what shared entries say, which are in the order of their names. It leaves out what no version would write.
+// Read decodes a Set from shared store entries, which must be sorted by name. It skips malformed entries.
 func Read(records []*linkpb.SharedRecord) Set {
 	s := Set{API: make(map[string]*linkpb.APIKey)}
 	h := fnv.New64a()
@@ -75,7 +78,7 @@ func Read(records []*linkpb.SharedRecord) Set {
 	return s
 }
 
-// ID names a secret without telling it.
+// ID returns an identifier for a secret that does not reveal the secret.
 func ID(secret []byte) string { return hex.EncodeToString(hash(secret)) }
 
 func hash(secret []byte) []byte {
@@ -83,14 +86,14 @@ func hash(secret []byte) []byte {
 	return sum[:4]
 }
 
-// APIHash tells whether two nodes have the same secret of an API key, and not which.
+// APIHash returns a fingerprint that lets nodes compare the secret of an API key without revealing it.
 func APIHash(id, secret string) string { return ID([]byte(id + "\x00" + secret)) }
 
 // GossipID is ID as a number, for view.Node.GossipKey.
 func GossipID(secret []byte) uint32 { return binary.BigEndian.Uint32(hash(secret)) }
 
-// Agreed reports whether all nodes that run have the keys of s, and old whether some know no keys but those of their
-// configuration.
+// Agreed reports whether all running nodes hold the same keys as s. The result old is true if some nodes only know the
+// keys in their own configuration.
 func (s Set) Agreed(self string, nodes []view.Node) (agreed, old bool) {
 	agreed = true
 	for _, n := range nodes {
@@ -102,15 +105,16 @@ func (s Set) Agreed(self string, nodes []view.Node) (agreed, old bool) {
 	return agreed, old
 }
 
-// GossipKeys returns the keys for gossip, of which the first encrypts. using are those of now; none while the node starts.
+// GossipKeys returns the gossip keyring, whose first key is used for encryption. using is the current keyring, which is
+// empty while the node is starting.
 func (s Set) GossipKeys(configured, using [][]byte, self string, nodes []view.Node) [][]byte {
 	if s.Gossip == nil {
 		return configured
 	}
 	key := s.Gossip.Secret
 	if len(using) == 0 {
-		// The others may not know the new key, and then learn it over the cluster port.
-		return with(key, append([][]byte{s.Gossip.Previous}, configured...))
+		// Other nodes may not know the new key yet, in which case they learn it over the cluster port.
+		return keyring(key, append([][]byte{s.Gossip.Previous}, configured...))
 	}
 	if agreed, _ := s.Agreed(self, nodes); !agreed {
 		if slices.ContainsFunc(using, func(k []byte) bool { return bytes.Equal(k, key) }) {
@@ -120,14 +124,14 @@ func (s Set) GossipKeys(configured, using [][]byte, self string, nodes []view.No
 	}
 	for _, n := range nodes {
 		if n.Name != self && n.State != view.Left && n.GossipKey != GossipID(key) || !bytes.Equal(using[0], key) {
-			return with(key, using)
+			return keyring(key, using)
 		}
 	}
 	return [][]byte{key}
 }
 
-// with returns key and then the others, each once.
-func with(key []byte, others [][]byte) [][]byte {
+// keyring returns key followed by others, without duplicates.
+func keyring(key []byte, others [][]byte) [][]byte {
 	out := [][]byte{key}
 	for _, k := range others {
 		if len(k) > 0 && !slices.ContainsFunc(out, func(o []byte) bool { return bytes.Equal(o, k) }) {
@@ -137,7 +141,8 @@ func with(key []byte, others [][]byte) [][]byte {
 	return out
 }
 
-// Ring returns the keys for tokens. agreedOn is the id of the key in Token that all nodes know; empty if there is none.
+// Ring returns the keys used to sign and verify tokens. agreedOn is the ID of the key in Token that all nodes know, or
+// empty if there is no such key.
 func (s Set) Ring(configured map[string]string, agreedOn string, now time.Time) *auth.Ring {
 	r := &auth.Ring{API: s.apiKeys(configured), Mesh: make(map[string][]byte)}
 	if s.Token == nil {
@@ -145,7 +150,7 @@ func (s Set) Ring(configured map[string]string, agreedOn string, now time.Time) 
 	}
 	r.Signer = ID(s.Token.Secret)
 	r.Mesh[r.Signer] = s.Token.Secret
-	if previous := s.Token.Previous; len(previous) > 0 && now.Before(time.UnixMilli(s.Token.SinceMs).Add(previousFor)) {
+	if previous := s.Token.Previous; len(previous) > 0 && now.Before(time.UnixMilli(s.Token.SinceMs).Add(previousKeyGracePeriod)) {
 		id := ID(previous)
 		r.Mesh[id] = previous
 		if id == agreedOn {
@@ -175,7 +180,7 @@ func (s Set) apiKeys(configured map[string]string) map[string]auth.APIKey {
 	return out
 }
 
-// Valid returns the secrets of the API keys that let people in.
+// Valid returns the secrets of the API keys that currently admit participants.
 func (s Set) Valid(configured map[string]string) map[string]string {
 	out := make(map[string]string)
 	for id, k := range s.apiKeys(configured) {
@@ -186,16 +191,16 @@ func (s Set) Valid(configured map[string]string) map[string]string {
 	return out
 }
 
-// Conflicts returns what the configuration says of API keys although a command has said otherwise.
+// Conflicts describes each configured API key that a command has overridden, by key ID.
 func (s Set) Conflicts(configured map[string]string) map[string]string {
 	out := make(map[string]string)
 	for _, id := range slices.Sorted(maps.Keys(configured)) {
 		switch k := s.API[id]; {
 		case k == nil:
 		case k.State != linkpb.APIKey_VALID:
-			out[id] = "was withdrawn, and is still in node.yaml"
+			out[id] = "was revoked, but is still in node.yaml"
 		case k.Secret != "" && k.Secret != configured[id]:
-			out[id] = "has another secret in node.yaml"
+			out[id] = "has a different secret in node.yaml"
 		}
 	}
 	return out

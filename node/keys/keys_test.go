@@ -27,8 +27,8 @@ func record(t interface{ Fatal(...any) }, key string, version int64, m proto.Mes
 
 func secret(b byte) []byte { return bytes.Repeat([]byte{b}, SecretLen) }
 
-// Nodes change to a new key of gossip at any speed and in any order. Each pair can talk at any time, and in the end all have the
-// new key alone.
+// Nodes rotate to a new gossip key at any speed and in any order. Every pair of nodes must be able to communicate
+// throughout, and every node must end up with only the new key.
 func TestGossipNeverSplits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
@@ -38,8 +38,8 @@ func TestGossipNeverSplits(t *testing.T) {
 		after := Read([]*linkpb.SharedRecord{record(t, Gossip, 1, &linkpb.MeshKey{Secret: secret(2), Previous: secret(1)})})
 		var sets [nodes]Set
 		var using [nodes][][]byte
-		told := make([][]view.Node, nodes) // what each node has heard of the others
-		facts := func(i int) view.Node {
+		views := make([][]view.Node, nodes) // each node's view of the other nodes
+		nodeState := func(i int) view.Node {
 			return view.Node{Name: string(rune('a' + i)), Keys: sets[i].Digest, GossipKey: GossipID(using[i][0])}
 		}
 		for i := range nodes {
@@ -47,7 +47,7 @@ func TestGossipNeverSplits(t *testing.T) {
 		}
 		for i := range nodes {
 			for j := range nodes {
-				told[i] = append(told[i], facts(j))
+				views[i] = append(views[i], nodeState(j))
 			}
 		}
 		for step := range 400 {
@@ -55,8 +55,8 @@ func TestGossipNeverSplits(t *testing.T) {
 			if random.IntN(4) == 0 || step > 300 {
 				sets[i] = after
 			}
-			using[i] = sets[i].GossipKeys(configured, using[i], string(rune('a'+i)), told[i])
-			told[j][i] = facts(i)
+			using[i] = sets[i].GossipKeys(configured, using[i], string(rune('a'+i)), views[i])
+			views[j][i] = nodeState(i)
 			for _, from := range using {
 				for _, to := range using {
 					if !slices.ContainsFunc(to, func(k []byte) bool { return bytes.Equal(k, from[0]) }) {
@@ -67,9 +67,9 @@ func TestGossipNeverSplits(t *testing.T) {
 		}
 		for range 3 {
 			for i := range nodes {
-				using[i] = after.GossipKeys(configured, using[i], string(rune('a'+i)), told[i])
+				using[i] = after.GossipKeys(configured, using[i], string(rune('a'+i)), views[i])
 				for j := range nodes {
-					told[j][i] = facts(i)
+					views[j][i] = nodeState(i)
 				}
 			}
 		}
@@ -81,7 +81,7 @@ func TestGossipNeverSplits(t *testing.T) {
 	})
 }
 
-func TestCommandsCountOverTheConfiguration(t *testing.T) {
+func TestCommandsOverrideConfiguration(t *testing.T) {
 	configured := map[string]string{"kept": "s1", "closed": "s2", "ended": "s3", "other": "s4"}
 	set := Read([]*linkpb.SharedRecord{
 		record(t, API+"added", 1, &linkpb.APIKey{Secret: "s5"}),
@@ -99,18 +99,19 @@ func TestCommandsCountOverTheConfiguration(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 	if got := set.Valid(configured); !maps.Equal(got, map[string]string{"kept": "s1", "other": "s6", "added": "s5"}) {
-		t.Errorf("valid are %v", got)
+		t.Errorf("valid keys: %v", got)
 	}
 	if got := slices.Sorted(maps.Keys(set.Conflicts(configured))); !slices.Equal(got, []string{"closed", "ended", "other"}) {
-		t.Errorf("contradictions: %v", got)
+		t.Errorf("conflicts: %v", got)
 	}
 	if set.Gossip != nil {
-		t.Error("a key of 5 bytes was taken")
+		t.Error("a 5-byte key was accepted")
 	}
 }
 
-// The previous key signs until all nodes have the new one, and is good for those who were cut off meanwhile.
-func TestKeyOfTokensChanges(t *testing.T) {
+// The previous key keeps signing tokens until all nodes have the new one. It then remains valid for clients that were
+// disconnected during the rotation.
+func TestTokenKeyRotation(t *testing.T) {
 	now := time.Unix(1787000000, 0)
 	set := Read([]*linkpb.SharedRecord{record(t, Token, 1, &linkpb.MeshKey{Secret: secret(2), Previous: secret(1), SinceMs: now.UnixMilli()})})
 	for _, tt := range []struct {
