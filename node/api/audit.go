@@ -12,26 +12,26 @@ import (
 	"maille/proto/livekit"
 )
 
-// Call describes a call that could change something, for the audit log.
+// Call describes a state-modifying API call for the audit log.
 type Call struct {
-	Key    string // that signed the token
+	Key    string // API key that signed the token
 	Caller string // the identity in the token
 	Method string // such as RoomService/DeleteRoom
-	// Room and Participant are those that the request names.
+	// Room and Participant are the room and participant named in the request.
 	Room, Participant string
-	Recording         string // its egress id, if the request names one
+	Recording         string // egress ID, if the request has one
 	Result            string // ok, or the Twirp error code
 }
 
-// reported returns m with a report to Config.Called after each call, unless it only reads.
-func (h *Handler) reported(name string, m Method, c *auth.Claims) Method {
+// withAudit wraps m so that every call is reported to Config.Called. Read-only methods are returned unchanged.
+func (h *Handler) withAudit(name string, m Method, c *auth.Claims) Method {
 	_, verb, _ := strings.Cut(name, "/")
 	if h.cfg.Called == nil || strings.HasPrefix(verb, "List") || strings.HasPrefix(verb, "Get") {
 		return m
 	}
 	call := m.call
 	m.call = func(ctx context.Context, request proto.Message) (proto.Message, error) {
-		report := about(request)
+		report := describeRequest(request)
 		report.Key, report.Caller, report.Method = c.Key, c.Identity, name
 		report.Result = twirpCodes[codes.Internal].name // if call panics
 		defer func() { h.cfg.Called(report) }()
@@ -52,7 +52,7 @@ func result(err error) string {
 	return codeOf(err).name
 }
 
-func about(request proto.Message) (c Call) {
+func describeRequest(request proto.Message) (c Call) {
 	switch r := request.(type) {
 	case *livekit.CreateRoomRequest:
 		c.Room = r.Name

@@ -1,17 +1,18 @@
-// Package api serves LiveKit's server API: Twirp calls over HTTP, with which back ends list,
-// change and close rooms. Any node answers for any room of the cluster.
+// Package api serves LiveKit's server API: Twirp calls over HTTP that backends use to list, update and close rooms. Any
+// node can answer for any room in the cluster.
 //
-// # A call
+// # Request flow
 //
-// RemoveParticipant, for example:
+// Taking RemoveParticipant as an example:
 //
-//  1. handler.go: Handler.ServeHTTP finds the Method and checks the token. Handler.serve reads the request and
+//  1. handler.go: Handler.ServeHTTP looks up the Method and verifies the token. Handler.serve decodes the request and
 //     checks the grants.
-//  2. rooms.go: rooms.forward asks a node that serves the room, this one first.
-//  3. node/api.go: roomsServer.Call finds the room there, and room/api.go: Room.Call carries the method out in its loop.
-//     If another node serves the participant, it returns the name of that one, which is asked next.
-//  4. handler.go: Handler.serve writes the answer.
+//  2. rooms.go: rooms.forward sends the call to a node that serves the room, preferring the local node.
+//  3. node/api.go: roomsServer.Call finds the room on that node, and room/api.go: Room.Call executes the method on the
+//     room's event loop. If the participant is connected to a different node, it returns that node's name, and the call
+//     is forwarded there.
+//  4. handler.go: Handler.serve writes the response.
 //
-// Errors are gRPC status errors everywhere, because they also come from other nodes; Handler
-// writes them as Twirp errors.
+// All errors are gRPC status errors, because they can also come from other nodes. Handler converts them to Twirp
+// errors.
 package api

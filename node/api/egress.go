@@ -9,9 +9,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// Recordings is what the Egress service needs. Errors are gRPC status errors.
+// Recordings is the implementation behind the Egress service. Its methods return gRPC status errors.
 type Recordings interface {
-	// Start begins the recording that info.Request asks for.
+	// Start starts the recording described by info.Request.
 	Start(ctx context.Context, info *livekit.EgressInfo) (*livekit.EgressInfo, error)
 	Stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error)
 	SetLayout(q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error)
@@ -46,7 +46,7 @@ func Egress(r Recordings) map[string]Method {
 			return r.Start(ctx, &livekit.EgressInfo{RoomName: q.RoomName, Request: &livekit.EgressInfo_Egress{Egress: q}})
 		}),
 		"Egress/StartWebEgress": NewMethod(RoomRecord, func(context.Context, *livekit.OtherOutput) (*livekit.EgressInfo, error) {
-			return nil, status.Error(codes.Unimplemented, "web pages need a browser, and nodes run none: record a room with StartRoomCompositeEgress")
+			return nil, status.Error(codes.Unimplemented, "web egress is not supported because nodes do not run a browser; use StartRoomCompositeEgress to record a room")
 		}),
 		"Egress/UpdateStream": NewMethod(RoomRecord, func(_ context.Context, q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
 			return r.SetStreams(q)

@@ -14,8 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// twirpCode is how Twirp names a gRPC code and which HTTP status it has (Twirp specification v7,
-// "Error Codes").
+// twirpCode is the Twirp name and HTTP status that correspond to a gRPC code (Twirp specification v7, "Error Codes").
 type twirpCode struct {
 	name string
 	http int
@@ -47,16 +46,16 @@ var (
 	tooLarge  = twirpCode{"resource_exhausted", http.StatusRequestEntityTooLarge}
 )
 
-// rpcCodes are the Twirp codes of LiveKit's server for errors of RPC, by their numbers (livekit-client,
-// RpcError.ErrorCode). Others are those of applications, and internal.
+// rpcCodes maps RPC error numbers (RpcError.ErrorCode in livekit-client) to the Twirp codes that LiveKit's server
+// returns for them. Any other number is an application error and maps to "internal".
 var rpcCodes = map[int]twirpCode{
-	1400: twirpCodes[codes.InvalidArgument], // the participant does not know the method
+	1400: twirpCodes[codes.InvalidArgument], // method not supported by the participant
 	1401: twirpCodes[codes.NotFound],        // no such participant
 	1402: malformed,                         // request too large
 	1403: twirpCodes[codes.Unimplemented],   // not supported by the server
 	1404: twirpCodes[codes.Unimplemented],   // not supported in this version
-	1501: twirpCodes[codes.Canceled],        // no sign that the request has arrived
-	1502: twirpCodes[codes.Canceled],        // no response in time
+	1501: twirpCodes[codes.Canceled],        // request not acknowledged
+	1502: twirpCodes[codes.Canceled],        // response timed out
 	1503: twirpCodes[codes.Unavailable],     // the participant left
 	1504: malformed,                         // response too large
 }
@@ -72,7 +71,7 @@ func codeOf(err error) twirpCode {
 
 func writeStatus(w http.ResponseWriter, err error) {
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = status.Error(codes.DeadlineExceeded, "the call took too long")
+		err = status.Error(codes.DeadlineExceeded, "the request timed out")
 	}
 	meta := make(map[string]string)
 	for _, d := range status.Convert(err).Details() {

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Errors of RPC have the codes of LiveKit's server.
+// RPC errors map to the same Twirp codes as on LiveKit's server.
 func TestCodeOf(t *testing.T) {
 	for text, want := range map[string]string{
 		"RpcError 1400: Method not supported at destination": "invalid_argument",

@@ -22,16 +22,16 @@ import (
 )
 
 const (
-	// Prefix is where the API is served.
+	// Prefix is the URL path prefix of the API.
 	Prefix = "/twirp/"
-	// MaxBody bounds a request, in bytes, as LiveKit's server does.
+	// MaxBody is the maximum request size in bytes. LiveKit's server has the same limit.
 	MaxBody = 10 << 20
-	// callTimeout bounds a call for which the caller sets no time. The longest ones wait for a
-	// node that has just failed.
+	// callTimeout is the default timeout, used when the caller does not set one. The slowest calls are those that wait
+	// for a node that has just failed.
 	callTimeout = 10 * time.Second
-	// maxTimeout bounds the time that a caller may set.
+	// maxTimeout is the longest timeout that a caller may request.
 	maxTimeout = time.Minute
-	// maxCalls bounds how many calls run at once. Each can hold MaxBody.
+	// maxCalls limits the number of concurrent calls. Each call can hold up to MaxBody bytes in memory.
 	maxCalls = 64
 )
 
@@ -39,23 +39,23 @@ const (
 type Config struct {
 	// Verify checks a token.
 	Verify func(token string) (*auth.Claims, error)
-	// Services are the methods of each service, by "Service/Method".
+	// Services holds the methods of each service, keyed by "Service/Method".
 	Services []map[string]Method
 	Log      *slog.Logger
-	// Called gets each call that could change something, after it. It may be nil.
+	// Called is invoked after each call that can modify state. It may be nil.
 	Called func(Call)
 }
 
-// Handler serves the API below Prefix.
+// Handler serves the API under Prefix.
 type Handler struct {
-	cfg     Config
-	methods map[string]Method
-	calls   chan struct{} // has an element for each call that runs
-	waits   chan struct{} // the same, for those that wait for people
+	cfg       Config
+	methods   map[string]Method
+	calls     chan struct{} // semaphore for calls in progress
+	longCalls chan struct{} // semaphore for calls that wait for a phone to be answered
 }
 
 func New(cfg Config) *Handler {
-	h := &Handler{cfg: cfg, methods: make(map[string]Method), calls: make(chan struct{}, maxCalls), waits: make(chan struct{}, maxCalls)}
+	h := &Handler{cfg: cfg, methods: make(map[string]Method), calls: make(chan struct{}, maxCalls), longCalls: make(chan struct{}, maxCalls)}
 	for _, s := range cfg.Services {
 		maps.Copy(h.methods, s)
 	}
@@ -91,33 +91,33 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		claims.Video = new(auth.Grants)
 	}
 	running := h.calls
-	if method.waits > 0 {
-		running = h.waits
+	if method.timeout > 0 {
+		running = h.longCalls
 	}
 	select {
 	case running <- struct{}{}:
 		defer func() { <-running }()
 	default:
-		writeStatus(w, status.Errorf(codes.ResourceExhausted, "%d calls are running on this node; try again", maxCalls))
+		writeStatus(w, status.Errorf(codes.ResourceExhausted, "this node is already handling %d API calls; retry", maxCalls))
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), timeout(r.Header, method.waits))
+	ctx, cancel := context.WithTimeout(r.Context(), timeout(r.Header, method.timeout))
 	defer cancel()
-	h.serve(ctx, w, r, name, h.reported(name, method, claims), claims.Video, kind == "application/json")
+	h.serve(ctx, w, r, name, h.withAudit(name, method, claims), claims.Video, kind == "application/json")
 }
 
-func timeout(h http.Header, waits time.Duration) time.Duration {
+func timeout(h http.Header, methodTimeout time.Duration) time.Duration {
 	ms, err := strconv.ParseUint(h.Get("X-Twirp-Timeout-Ms"), 10, 31)
 	if err != nil || ms == 0 {
-		return max(callTimeout, waits)
+		return max(callTimeout, methodTimeout)
 	}
-	return min(time.Duration(ms)*time.Millisecond, max(maxTimeout, waits))
+	return min(time.Duration(ms)*time.Millisecond, max(maxTimeout, methodTimeout))
 }
 
 func (h *Handler) serve(ctx context.Context, w http.ResponseWriter, r *http.Request, name string, m Method, grants *auth.Grants, asJSON bool) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBody))
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		writeError(w, tooLarge, "the request has more than 10 MiB")
+		writeError(w, tooLarge, "the request is larger than 10 MiB")
 		return
 	}
 	request := m.request()
@@ -127,16 +127,16 @@ func (h *Handler) serve(ctx context.Context, w http.ResponseWriter, r *http.Requ
 		err = proto.Unmarshal(body, request)
 	}
 	if err != nil {
-		writeError(w, malformed, "the request is no "+string(request.ProtoReflect().Descriptor().Name())+": "+err.Error())
+		writeError(w, malformed, "the request is not a valid "+string(request.ProtoReflect().Descriptor().Name())+": "+err.Error())
 		return
 	}
-	if missing := m.missing(grants, request); missing != "" {
+	if missing := m.missingGrant(grants, request); missing != "" {
 		writeStatus(w, status.Error(codes.Unauthenticated, "the access token lacks the grant "+missing))
 		return
 	}
 	answer, err := h.call(ctx, name, m, request)
 	if err != nil {
-		h.cfg.Log.Info("api call refused", "method", name, "err", err)
+		h.cfg.Log.Info("api call failed", "method", name, "err", err)
 		writeStatus(w, err)
 		return
 	}
@@ -155,12 +155,12 @@ func (h *Handler) serve(ctx context.Context, w http.ResponseWriter, r *http.Requ
 	_, _ = w.Write(out)
 }
 
-// call runs a method. A fault in it ends this call only.
+// call runs a method. A panic in the method fails only this call.
 func (h *Handler) call(ctx context.Context, name string, m Method, request proto.Message) (answer proto.Message, err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			h.cfg.Log.Error("fault in an api call", "method", name, "panic", v, "stack", string(debug.Stack()))
-			err = status.Error(codes.Internal, "the server has a fault; its log has the cause")
+			h.cfg.Log.Error("panic in an api call", "method", name, "panic", v, "stack", string(debug.Stack()))
+			err = status.Error(codes.Internal, "internal server error; see the server log for the cause")
 		}
 	}()
 	return m.call(ctx, request)

@@ -42,7 +42,8 @@ func newRecords(t *testing.T) *shared.Store {
 	return records
 }
 
-// newHandler serves SIP and a DeleteRoom that fails as its room name says.
+// newHandler returns a Handler that serves the SIP methods and a fake DeleteRoom, in which the room name selects the
+// failure mode.
 func newHandler(t *testing.T) *Handler {
 	v := auth.Verifier{Keys: map[string]string{key: secret}}
 	records := newRecords(t)
@@ -78,14 +79,14 @@ func TestCalls(t *testing.T) {
 	for name, tt := range map[string]struct {
 		method, path, kind, token, timeout, body string
 		status                                   int
-		code                                     string // of Twirp; "" for a call that succeeds
+		code                                     string // Twirp error code, or "" on success
 	}{
 		"done":                {path: remove, body: `{"room":"a","unknown":1}`, status: 200},
 		"with a charset":      {path: remove, kind: "application/json; charset=utf-8", body: `{}`, status: 200},
 		"not found":           {path: remove, body: `{"room":"none"}`, status: 404, code: "not_found"},
 		"too slow":            {path: remove, body: `{"room":"slow"}`, timeout: "1", status: 408, code: "deadline_exceeded"},
-		"a fault":             {path: remove, body: `{"room":"fault"}`, status: 500, code: "internal"},
-		"no JSON":             {path: remove, body: `{`, status: 400, code: "malformed"},
+		"panic":               {path: remove, body: `{"room":"fault"}`, status: 500, code: "internal"},
+		"invalid JSON":        {path: remove, body: `{`, status: 400, code: "malformed"},
 		"too large":           {path: remove, body: `{"room":"` + strings.Repeat("a", MaxBody) + `"}`, status: 413, code: "resource_exhausted"},
 		"unknown method":      {path: remove + "s", body: `{}`, status: 404, code: "bad_route"},
 		"GET":                 {method: http.MethodGet, path: remove, status: 404, code: "bad_route"},
@@ -122,7 +123,7 @@ func TestCalls(t *testing.T) {
 	}
 }
 
-// La Suite Meet creates a rule with a PIN for each room, looks it up by its name and deletes it.
+// La Suite Meet creates a rule with a PIN for each room, looks it up by name and deletes it.
 func TestDispatchRules(t *testing.T) {
 	h := newHandler(t)
 	call := func(method, body string) (int, map[string]any) {
@@ -182,7 +183,7 @@ func TestDispatchRules(t *testing.T) {
 	}
 }
 
-func TestCalledReportsWhatChangesSomething(t *testing.T) {
+func TestCalledReportsMutatingCalls(t *testing.T) {
 	h := newHandler(t)
 	var got []Call
 	h.cfg.Called = func(c Call) { got = append(got, c) }
@@ -213,7 +214,7 @@ func TestCalledReportsWhatChangesSomething(t *testing.T) {
 	}
 }
 
-func TestAbout(t *testing.T) {
+func TestDescribeRequest(t *testing.T) {
 	for want, request := range map[Call]proto.Message{
 		{Room: "a"}:                     &livekit.CreateRoomRequest{Name: "a"},
 		{Room: "a", Participant: "ann"}: &livekit.MuteRoomTrackRequest{Room: "a", Identity: "ann"},
@@ -221,7 +222,7 @@ func TestAbout(t *testing.T) {
 		{Recording: "EG_1"}:             &livekit.StopEgressRequest{EgressId: "EG_1"},
 		{}:                              &livekit.ListRoomsRequest{},
 	} {
-		if got := about(request); got != want {
+		if got := describeRequest(request); got != want {
 			t.Errorf("%T is about %+v", request, got)
 		}
 	}

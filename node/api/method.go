@@ -10,40 +10,41 @@ import (
 	"maille/node/auth"
 )
 
-// Method is one call of the API.
+// Method is a single API method.
 type Method struct {
-	request func() proto.Message
-	missing Grant
-	call    func(context.Context, proto.Message) (proto.Message, error)
-	// waits is how long a call may take that waits for a person; 0 for others.
-	waits time.Duration
+	request      func() proto.Message
+	missingGrant Grant
+	call         func(context.Context, proto.Message) (proto.Message, error)
+	// timeout is the timeout of a method that waits for a phone to be answered. It is 0 for all other methods.
+	timeout time.Duration
 }
 
-func (m Method) within(d time.Duration) Method {
-	m.waits = d
+func (m Method) withTimeout(d time.Duration) Method {
+	m.timeout = d
 	return m
 }
 
-// Grant returns the grant that a call needs and the token lacks, or "".
+// Grant checks a token's grants against a request. It returns the name of the missing grant, or "" if the call is
+// allowed.
 type Grant func(g *auth.Grants, request proto.Message) string
 
-// NewMethod returns a Method that needs a grant. In is the type of its request.
+// NewMethod returns a Method that requires a grant. In is the request type.
 func NewMethod[In any, Request interface {
 	*In
 	proto.Message
 }, Response proto.Message](missing Grant, call func(context.Context, Request) (Response, error)) Method {
 	return Method{
-		request: func() proto.Message { return Request(new(In)) },
-		missing: missing,
+		request:      func() proto.Message { return Request(new(In)) },
+		missingGrant: missing,
 		call: func(ctx context.Context, m proto.Message) (proto.Message, error) {
 			return call(ctx, m.(Request))
 		},
 	}
 }
 
-// The grants of LiveKit's API.
+// requireGrant returns a check for one of the grants in LiveKit's API.
 
-func needs(have func(*auth.Grants) bool, name string) Grant {
+func requireGrant(have func(*auth.Grants) bool, name string) Grant {
 	return func(g *auth.Grants, _ proto.Message) string {
 		if have(g) {
 			return ""
@@ -53,12 +54,12 @@ func needs(have func(*auth.Grants) bool, name string) Grant {
 }
 
 var (
-	RoomCreate = needs(func(g *auth.Grants) bool { return g.RoomCreate }, "roomCreate")
-	RoomList   = needs(func(g *auth.Grants) bool { return g.RoomList }, "roomList")
-	RoomRecord = needs(func(g *auth.Grants) bool { return g.RoomRecord }, "roomRecord")
+	RoomCreate = requireGrant(func(g *auth.Grants) bool { return g.RoomCreate }, "roomCreate")
+	RoomList   = requireGrant(func(g *auth.Grants) bool { return g.RoomList }, "roomList")
+	RoomRecord = requireGrant(func(g *auth.Grants) bool { return g.RoomRecord }, "roomRecord")
 )
 
-// RoomAdmin is needed for calls about one room, and holds for that room only.
+// RoomAdmin is required for calls that target a single room. The grant is valid only for the room that it names.
 func RoomAdmin(g *auth.Grants, request proto.Message) string {
 	room := request.(interface{ GetRoom() string }).GetRoom()
 	if g.RoomAdmin && g.Room == room {
@@ -67,8 +68,8 @@ func RoomAdmin(g *auth.Grants, request proto.Message) string {
 	return fmt.Sprintf("roomAdmin for room %q", room)
 }
 
-// toOtherRoom is needed to send a participant to another room.
-func toOtherRoom(g *auth.Grants, request proto.Message) string {
+// destinationRoomGrant is required to move or forward a participant to another room.
+func destinationRoomGrant(g *auth.Grants, request proto.Message) string {
 	to := request.(interface{ GetDestinationRoom() string }).GetDestinationRoom()
 	if missing := RoomAdmin(g, request); missing != "" || g.DestinationRoom == to {
 		return missing

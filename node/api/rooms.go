@@ -17,24 +17,25 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// askTimeout bounds how long one node is asked, so that a call finds another one in time.
-const askTimeout = 2 * time.Second
+// nodeCallTimeout limits a call to a single node, which leaves time to retry on another node.
+const nodeCallTimeout = 2 * time.Second
 
-// Mesh is what RoomService needs of its node. Errors are gRPC status errors.
+// Mesh is the part of the node that RoomService depends on. Its methods return gRPC status errors.
 type Mesh interface {
 	Self() string
-	// Room returns the record of a room, nil if it does not exist. Rooms yields all records.
+	// Room returns a room's record, or nil if the room does not exist. Rooms yields all room records.
 	Room(name string) *meshpb.Room
 	Rooms() iter.Seq[*meshpb.Room]
-	// Open returns the record of a room and creates it if it does not exist, from the preset that c.Name names.
+	// Open returns a room's record. If the room does not exist, Open creates it from the preset named by c.Name.
 	Open(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error)
 	Close(ctx context.Context, record *meshpb.Room) error
 	SetMetadata(ctx context.Context, record *meshpb.Room, metadata string) (*meshpb.Room, error)
-	// Describe returns a room without participants as clients see it.
+	// Describe returns the client-facing description of a room, without participants.
 	Describe(record *meshpb.Room) *livekit.Room
-	// Call has a node carry out a method, which may be this node. After an *UnreachableError the node has not begun.
+	// Call executes a method on the given node, which may be the local node. An *UnreachableError guarantees that the
+	// node did not start executing the method.
 	Call(ctx context.Context, node string, c *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
-	// Hears reports whether a node is this one or has a live link to it.
+	// Hears reports whether node is the local node or has a live link to it.
 	Hears(node string) bool
 }
 
@@ -55,14 +56,14 @@ func RoomService(mesh Mesh) map[string]Method {
 		"RoomService/UpdateSubscriptions": inRoom[livekit.UpdateSubscriptionsRequest, livekit.UpdateSubscriptionsResponse](r, "UpdateSubscriptions", RoomAdmin),
 		"RoomService/SendData":            inRoom[livekit.SendDataRequest, livekit.SendDataResponse](r, "SendData", RoomAdmin),
 		"RoomService/PerformRpc":          inRoom[livekit.PerformRpcRequest, livekit.PerformRpcResponse](r, "PerformRpc", RoomAdmin),
-		"RoomService/MoveParticipant":     inRoom[livekit.MoveParticipantRequest, livekit.MoveParticipantResponse](r, "MoveParticipant", toOtherRoom),
-		"RoomService/ForwardParticipant":  inRoom[livekit.ForwardParticipantRequest, livekit.ForwardParticipantResponse](r, "ForwardParticipant", toOtherRoom),
+		"RoomService/MoveParticipant":     inRoom[livekit.MoveParticipantRequest, livekit.MoveParticipantResponse](r, "MoveParticipant", destinationRoomGrant),
+		"RoomService/ForwardParticipant":  inRoom[livekit.ForwardParticipantRequest, livekit.ForwardParticipantResponse](r, "ForwardParticipant", destinationRoomGrant),
 	}
 }
 
 func (r rooms) create(ctx context.Context, c *livekit.CreateRoomRequest) (*livekit.Room, error) {
 	if !validName(c.Name) {
-		return nil, status.Errorf(codes.InvalidArgument, "name must have 1 to %d bytes", state.MaxName)
+		return nil, status.Errorf(codes.InvalidArgument, "name must be 1 to %d bytes long", state.MaxName)
 	}
 	record, err := r.mesh.Open(ctx, c.Name, &livekit.RoomConfiguration{
 		Name: c.RoomPreset, EmptyTimeout: c.EmptyTimeout, DepartureTimeout: c.DepartureTimeout, MaxParticipants: c.MaxParticipants,
@@ -121,19 +122,19 @@ func (r rooms) list(ctx context.Context, l *livekit.ListRoomsRequest) (*livekit.
 	return &livekit.ListRoomsResponse{Rooms: out}, err
 }
 
-// describe returns rooms with the number of their participants. Any node that serves a room knows
-// it, so each is asked once for all rooms that it can answer for. A failed node has no participants.
+// describe returns the rooms with their participant counts. Every node that serves a room knows the count, so each node
+// is queried once for all the rooms it can answer for. A failed node is treated as having no participants.
 func (r rooms) describe(ctx context.Context, records []*meshpb.Room) ([]*livekit.Room, error) {
 	out := make([]*livekit.Room, len(records))
-	nodes := make([][]string, len(records)) // that may be asked, by record
+	nodes := make([][]string, len(records)) // nodes left to query, per record
 	for i, record := range records {
 		nodes[i] = r.nodesOf(record)
 	}
 	for {
-		ask := make(map[string][]int) // records by the node to ask
+		ask := make(map[string][]int) // record indexes, by node to query
 		for i, record := range records {
 			if out[i] == nil && len(nodes[i]) == 0 {
-				out[i] = r.mesh.Describe(record) // nobody is in the room
+				out[i] = r.mesh.Describe(record) // the room is empty
 			}
 			if out[i] == nil {
 				ask[nodes[i][0]] = append(ask[nodes[i][0]], i)
@@ -143,7 +144,7 @@ func (r rooms) describe(ctx context.Context, records []*meshpb.Room) ([]*livekit
 			return out, nil
 		}
 		var wg sync.WaitGroup
-		var unanswered sync.Map // error by node
+		var unanswered sync.Map // errors, by node
 		for node, list := range ask {
 			wg.Go(func() {
 				if err := r.describeOn(ctx, node, records, list, out); err != nil && !nodeFailed(err) {
@@ -157,27 +158,27 @@ func (r rooms) describe(ctx context.Context, records []*meshpb.Room) ([]*livekit
 			for _, i := range list {
 				nodes[i] = nodes[i][1:]
 				if bad && len(nodes[i]) == 0 {
-					return nil, status.Errorf(codes.Unavailable, "node %s, which serves room %q, does not answer; retry", node, records[i].Name)
+					return nil, status.Errorf(codes.Unavailable, "node %s, which serves room %q, is not responding; retry", node, records[i].Name)
 				}
 			}
 		}
 	}
 }
 
-// describeOn asks a node for rooms, and writes those that are open there to out.
+// describeOn queries one node for rooms and stores those that are open on that node in out.
 func (r rooms) describeOn(ctx context.Context, node string, records []*meshpb.Room, list []int, out []*livekit.Room) error {
 	request := new(livekit.ListRoomsRequest)
 	for _, i := range list {
 		request.Names = append(request.Names, records[i].Name)
 	}
 	answer := new(livekit.ListRoomsResponse)
-	if _, err := r.ask(ctx, node, &meshpb.RoomCall{Method: "ListRooms"}, request, answer); err != nil {
+	if _, err := r.callNode(ctx, node, &meshpb.RoomCall{Method: "ListRooms"}, request, answer); err != nil {
 		return err
 	}
 	for _, room := range answer.Rooms {
 		for _, i := range list {
 			if records[i].Sid == room.Sid {
-				room.Metadata = records[i].GetSettings().GetMetadata() // the node may not have told the room yet
+				room.Metadata = records[i].GetSettings().GetMetadata() // the node may not have applied the latest metadata yet
 				out[i] = room
 			}
 		}
@@ -185,20 +186,21 @@ func (r rooms) describeOn(ctx context.Context, node string, records []*meshpb.Ro
 	return nil
 }
 
-// nodesOf lists the nodes that serve a room: this one first, and last those that probably would not answer.
+// nodesOf lists the nodes that serve a room. The local node comes first, and nodes that are unlikely to respond come
+// last.
 func (r rooms) nodesOf(record *meshpb.Room) []string {
-	var heard, quiet []string
+	var reachable, unreachable []string
 	for _, node := range state.ServingNodes(record) {
 		switch {
 		case node == r.mesh.Self():
-			heard = slices.Insert(heard, 0, node)
+			reachable = slices.Insert(reachable, 0, node)
 		case r.mesh.Hears(node):
-			heard = append(heard, node)
+			reachable = append(reachable, node)
 		default:
-			quiet = append(quiet, node)
+			unreachable = append(unreachable, node)
 		}
 	}
-	return append(heard, quiet...)
+	return append(reachable, unreachable...)
 }
 
 // participants returns an empty list for a room that does not exist, as LiveKit's server does.
@@ -212,7 +214,7 @@ func (r rooms) participants(ctx context.Context, l *livekit.ListParticipantsRequ
 	return out, err
 }
 
-// inRoom returns a method that a node with the room carries out.
+// inRoom returns a method that is executed by a node that serves the room.
 func inRoom[In, Out any, Request interface {
 	*In
 	proto.Message
@@ -227,50 +229,50 @@ func inRoom[In, Out any, Request interface {
 			return nil, err
 		}
 		if to, moves := proto.Message(request).(interface{ GetDestinationRoom() string }); moves && !validName(to.GetDestinationRoom()) {
-			return nil, status.Errorf(codes.InvalidArgument, "destination_room must have 1 to %d bytes", state.MaxName)
+			return nil, status.Errorf(codes.InvalidArgument, "destination_room must be 1 to %d bytes long", state.MaxName)
 		}
 		out := Response(new(Out))
 		open, err := r.forward(ctx, record, name, request, out)
-		if err == nil && !open && name != "SendData" { // data for nobody has arrived
-			err = status.Errorf(codes.NotFound, "participant does not exist: nobody is in room %q", record.Name)
+		if err == nil && !open && name != "SendData" { // sending data to an empty room succeeds
+			err = status.Errorf(codes.NotFound, "participant does not exist: room %q is empty", record.Name)
 		}
-		if name == "PerformRpc" && status.Code(err) == codes.DeadlineExceeded { // the caller's time is over
+		if name == "PerformRpc" && status.Code(err) == codes.DeadlineExceeded { // the caller's deadline expired
 			err = status.Error(codes.Aborted, "RpcError 1502: Response timeout")
 		}
 		return out, err
 	})
 }
 
-// forward has a node that serves the room carry out a method. open is false if the room is not
-// open anywhere, so that it has no participants. Another node is asked only if the first one
-// cannot have begun.
+// forward executes a method on a node that serves the room. The result open is false if the room is not open on any
+// node and therefore has no participants. The call is retried on another node only if the previous node cannot have
+// started executing it.
 //
-// For a read, a failed node has no participants. A write that may concern one of them is refused instead:
-// they are about to resume elsewhere, and must not escape a removal or a mute.
+// Reads treat a failed node as having no participants. A write that may affect a participant of a failed node is
+// rejected instead: that participant is about to resume on another node and must not escape being removed or muted.
 func (r rooms) forward(ctx context.Context, record *meshpb.Room, method string, request, answer proto.Message) (open bool, err error) {
 	nodes := r.nodesOf(record)
 	var unreachable []string
 	for moves := 0; len(nodes) > 0; {
 		node := nodes[0]
 		nodes = nodes[1:]
-		a, failed := r.ask(ctx, node, &meshpb.RoomCall{Room: record.Name, Epoch: record.Epoch, Method: method}, request, answer)
+		a, failed := r.callNode(ctx, node, &meshpb.RoomCall{Room: record.Name, Epoch: record.Epoch, Method: method}, request, answer)
 		code := status.Code(failed)
-		silent := ctx.Err() == nil && (code == codes.DeadlineExceeded || code == codes.Canceled)
+		timedOut := ctx.Err() == nil && (code == codes.DeadlineExceeded || code == codes.Canceled)
 		_, down := errors.AsType[*UnreachableError](failed)
 		switch {
 		case nodeFailed(failed) && ReadOnly(method):
 		case down:
 			err, unreachable = failed, append(unreachable, node)
 		case code == codes.Unavailable:
-			err = failed // names its own cause, which may be another node
-		case code == codes.Unimplemented || silent && ReadOnly(method):
-			err = status.Errorf(codes.Unavailable, "node %s, which serves room %q, does not answer: %s", node, record.Name, status.Convert(failed).Message())
-		case silent && method != "PerformRpc": // there the participant does not answer
-			return true, status.Errorf(codes.Unavailable, "node %s, which serves room %q, has not answered and may still carry this out: look before you try again", node, record.Name)
+			err = failed // already describes the cause, which may be a different node
+		case code == codes.Unimplemented || timedOut && ReadOnly(method):
+			err = status.Errorf(codes.Unavailable, "node %s, which serves room %q, is not responding: %s", node, record.Name, status.Convert(failed).Message())
+		case timedOut && method != "PerformRpc": // a PerformRpc timeout is caused by the participant, not the node
+			return true, status.Errorf(codes.Unavailable, "node %s, which serves room %q, did not respond and may still execute the request; check the room's state before you retry", node, record.Name)
 		case failed != nil:
 			return true, failed
 		case slices.Contains(unreachable, a.Node):
-		case a.Node != "" && moves < len(nodes)+2: // participants can move while they are looked for
+		case a.Node != "" && moves < len(nodes)+2: // a participant can move between nodes during the lookup
 			moves++
 			nodes = append([]string{a.Node}, slices.DeleteFunc(nodes, func(n string) bool { return n == a.Node })...)
 		case !a.Absent:
@@ -280,18 +282,18 @@ func (r rooms) forward(ctx context.Context, record *meshpb.Room, method string, 
 	return false, err
 }
 
-// ReadOnly reports whether a method that a room carries out changes nothing.
+// ReadOnly reports whether a room method leaves all state unchanged.
 func ReadOnly(method string) bool { return method == "ListParticipants" || method == "GetParticipant" }
 
-func (r rooms) ask(ctx context.Context, node string, c *meshpb.RoomCall, request, answer proto.Message) (*meshpb.RoomAnswer, error) {
+func (r rooms) callNode(ctx context.Context, node string, c *meshpb.RoomCall, request, answer proto.Message) (*meshpb.RoomAnswer, error) {
 	b, err := proto.Marshal(request)
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	c.Request = b
-	if c.Method != "PerformRpc" && c.Method != TransferMethod { // which wait for a client
+	if c.Method != "PerformRpc" && c.Method != TransferMethod { // these two methods wait for a client
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, askTimeout)
+		ctx, cancel = context.WithTimeout(ctx, nodeCallTimeout)
 		defer cancel()
 	}
 	a, err := r.mesh.Call(ctx, node, c)

@@ -17,15 +17,15 @@ import (
 	"maille/proto/livekit"
 )
 
-// sipRules is where dispatch rules are in the shared entries.
+// sipRules is the key prefix of dispatch rules in the shared store.
 const sipRules = SIPEntries + "rule/"
 
-// ruleLife is how long a rule lasts that nobody updates: as long as a shared entry can.
-const ruleLife = 10 * 365 * 24 * time.Hour
+// ruleTTL is the lifetime of a rule that is never updated. It is the longest that the shared store allows.
+const ruleTTL = 10 * 365 * 24 * time.Hour
 
 var (
-	sipAdmin = needs(func(g *auth.Grants) bool { return g.SIPAdmin }, "sip.admin")
-	sipCall  = needs(func(g *auth.Grants) bool { return g.SIPCall }, "sip.call")
+	sipAdmin = requireGrant(func(g *auth.Grants) bool { return g.SIPAdmin }, "sip.admin")
+	sipCall  = requireGrant(func(g *auth.Grants) bool { return g.SIPCall }, "sip.call")
 )
 
 type sip struct {
@@ -34,8 +34,8 @@ type sip struct {
 	now     func() time.Time
 }
 
-// SIP returns the methods of livekit.SIP. Trunks and dispatch rules are kept for package phone, which takes and makes
-// the calls.
+// SIP returns the methods of the livekit.SIP service. Trunks and dispatch rules are stored for use by package phone,
+// which handles inbound and outbound calls.
 func SIP(mesh Mesh, records *shared.Store, now func() time.Time) map[string]Method {
 	s := sip{mesh, records, now}
 	return map[string]Method{
@@ -48,23 +48,23 @@ func SIP(mesh Mesh, records *shared.Store, now func() time.Time) map[string]Meth
 		"SIP/GetSIPInboundTrunk":    NewMethod(sipAdmin, s.getTrunk),
 		"SIP/ListSIPInboundTrunk":   NewMethod(sipAdmin, s.listTrunks),
 
-		"SIP/CreateSIPOutboundTrunk": NewMethod(sipAdmin, s.createOut),
-		"SIP/UpdateSIPOutboundTrunk": NewMethod(sipAdmin, s.updateOut),
-		"SIP/GetSIPOutboundTrunk":    NewMethod(sipAdmin, s.getOut),
-		"SIP/ListSIPOutboundTrunk":   NewMethod(sipAdmin, s.listOut),
+		"SIP/CreateSIPOutboundTrunk": NewMethod(sipAdmin, s.createOutbound),
+		"SIP/UpdateSIPOutboundTrunk": NewMethod(sipAdmin, s.updateOutbound),
+		"SIP/GetSIPOutboundTrunk":    NewMethod(sipAdmin, s.getOutbound),
+		"SIP/ListSIPOutboundTrunk":   NewMethod(sipAdmin, s.listOutbound),
 
-		"SIP/CreateSIPTrunk": NewMethod(sipAdmin, noOldTrunk),
-		"SIP/ListSIPTrunk":   NewMethod(sipAdmin, s.listBoth),
+		"SIP/CreateSIPTrunk": NewMethod(sipAdmin, rejectLegacyTrunk),
+		"SIP/ListSIPTrunk":   NewMethod(sipAdmin, s.listAllTrunks),
 		"SIP/DeleteSIPTrunk": NewMethod(sipAdmin, s.deleteTrunk),
 
-		"SIP/CreateSIPParticipant":   NewMethod(sipCall, s.call).within(callWithin),
-		"SIP/TransferSIPParticipant": NewMethod(sipTransfer, s.transfer).within(callWithin),
+		"SIP/CreateSIPParticipant":   NewMethod(sipCall, s.call).withTimeout(answerTimeout),
+		"SIP/TransferSIPParticipant": NewMethod(sipTransfer, s.transfer).withTimeout(answerTimeout),
 	}
 }
 
-// noOldTrunk refuses the method that LiveKit's server has removed, too.
-func noOldTrunk(context.Context, *emptypb.Empty) (*emptypb.Empty, error) {
-	return nil, status.Error(codes.Unimplemented, "a trunk has one direction: use CreateSIPInboundTrunk or CreateSIPOutboundTrunk")
+// rejectLegacyTrunk rejects CreateSIPTrunk, which LiveKit's server has also removed.
+func rejectLegacyTrunk(context.Context, *emptypb.Empty) (*emptypb.Empty, error) {
+	return nil, status.Error(codes.Unimplemented, "CreateSIPTrunk is not supported: use CreateSIPInboundTrunk or CreateSIPOutboundTrunk")
 }
 
 func (s sip) create(_ context.Context, c *livekit.CreateSIPDispatchRuleRequest) (*livekit.SIPDispatchRuleInfo, error) {
@@ -101,17 +101,17 @@ func (s sip) update(_ context.Context, u *livekit.UpdateSIPDispatchRuleRequest) 
 func (s sip) put(rule *livekit.SIPDispatchRuleInfo) (*livekit.SIPDispatchRuleInfo, error) {
 	direct, individual, callee := rule.Rule.GetDispatchRuleDirect(), rule.Rule.GetDispatchRuleIndividual(), rule.Rule.GetDispatchRuleCallee()
 	if direct == nil && individual == nil && callee == nil || direct != nil && direct.RoomName == "" {
-		return nil, status.Error(codes.InvalidArgument, "the rule names no room: set rule.dispatch_rule_direct.room_name")
+		return nil, status.Error(codes.InvalidArgument, "the rule does not specify a room: set rule.dispatch_rule_direct.room_name")
 	}
 	for _, other := range DispatchRules(s.records) {
 		if other.SipDispatchRuleId != rule.SipDispatchRuleId && conflict(other, rule) {
-			return nil, status.Errorf(codes.AlreadyExists, "rule %s exists for the same trunk, number and PIN", other.SipDispatchRuleId)
+			return nil, status.Errorf(codes.AlreadyExists, "rule %s already exists for the same trunk, number and PIN", other.SipDispatchRuleId)
 		}
 	}
 	rule.UpdatedAt = timestamppb.New(s.now())
 	b, err := proto.Marshal(rule)
 	if err == nil {
-		err = s.records.Put(sipRules+rule.SipDispatchRuleId, b, ruleLife)
+		err = s.records.Put(sipRules+rule.SipDispatchRuleId, b, ruleTTL)
 	}
 	if err != nil {
 		return nil, status.Error(codes.ResourceExhausted, err.Error())
@@ -119,7 +119,7 @@ func (s sip) put(rule *livekit.SIPDispatchRuleInfo) (*livekit.SIPDispatchRuleInf
 	return rule, nil
 }
 
-// conflict reports whether a caller could be meant by both rules.
+// conflict reports whether both rules could match the same caller.
 func conflict(a, b *livekit.SIPDispatchRuleInfo) bool {
 	return pin(a) == pin(b) && overlap(a.TrunkIds, b.TrunkIds) && overlap(a.InboundNumbers, b.InboundNumbers) && overlap(a.Numbers, b.Numbers)
 }
@@ -128,7 +128,7 @@ func pin(r *livekit.SIPDispatchRuleInfo) string {
 	return r.Rule.GetDispatchRuleDirect().GetPin() + r.Rule.GetDispatchRuleIndividual().GetPin() + r.Rule.GetDispatchRuleCallee().GetPin()
 }
 
-// overlap compares two lists, of which an empty one matches everything.
+// overlap reports whether two lists share an element. An empty list matches everything.
 func overlap(a, b []string) bool {
 	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(s string) bool { return slices.Contains(b, s) })
 }

@@ -18,16 +18,17 @@ import (
 )
 
 const (
-	// CallMethod is the method of a RoomCall that has a node call a phone, and TransferMethod one that has it transfer a call.
+	// CallMethod is the RoomCall method that makes a node place an outbound call. TransferMethod is the one that makes
+	// it transfer a call.
 	CallMethod     = "CreateSIPParticipant"
 	TransferMethod = "TransferSIPParticipant"
-	// callWithin is how long a call waits for somebody to answer, as on LiveKit's server.
-	callWithin = 80 * time.Second
-	// knownWithin is how long a node may take to learn of a new trunk.
-	knownWithin = time.Second
+	// answerTimeout is how long an API call waits for the phone to be answered. It matches LiveKit's server.
+	answerTimeout = 80 * time.Second
+	// trunkSyncTimeout is how long to wait for a new trunk to replicate to this node.
+	trunkSyncTimeout = time.Second
 )
 
-// sipTransfer is needed to connect a participant with somebody else.
+// sipTransfer is the grant required to transfer a participant's call.
 func sipTransfer(g *auth.Grants, request proto.Message) string {
 	room := request.(*livekit.TransferSIPParticipantRequest).RoomName
 	if missing := RoomAdmin(g, &livekit.RoomParticipantIdentity{Room: room}); missing != "" {
@@ -36,21 +37,22 @@ func sipTransfer(g *auth.Grants, request proto.Message) string {
 	return sipCall(g, request)
 }
 
-// OutboundTrunks returns the trunks for calls out.
+// OutboundTrunks returns all outbound trunks.
 func OutboundTrunks(records *shared.Store) []*livekit.SIPOutboundTrunkInfo {
 	return entries[livekit.SIPOutboundTrunkInfo](records, sipOut)
 }
 
-// OutboundTrunk returns one with its password. It waits for a trunk that another node has just made.
+// OutboundTrunk returns an outbound trunk, including its password. If another node has just created the trunk, it waits
+// for the trunk to replicate.
 func OutboundTrunk(ctx context.Context, records *shared.Store, id string) (*livekit.SIPOutboundTrunkInfo, error) {
-	ctx, cancel := context.WithTimeout(ctx, knownWithin)
+	ctx, cancel := context.WithTimeout(ctx, trunkSyncTimeout)
 	defer cancel()
 	records.Await(ctx, sipOut+id)
 	t := new(livekit.SIPOutboundTrunkInfo)
 	return t, sip{records: records}.load(sipOut, id, t)
 }
 
-// call has the nearest node call that serves the room, or this one.
+// call places an outbound call from the nearest node that serves the room, falling back to the local node.
 func (s sip) call(ctx context.Context, q *livekit.CreateSIPParticipantRequest) (*livekit.SIPParticipantInfo, error) {
 	if !validName(q.RoomName) {
 		return nil, status.Error(codes.InvalidArgument, "room_name is missing or too long")
@@ -66,13 +68,13 @@ func (s sip) call(ctx context.Context, q *livekit.CreateSIPParticipantRequest) (
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	failed := status.Errorf(codes.FailedPrecondition, "no phone calls go out from %s now: is sip.port set in the configuration?", strings.Join(nodes, " and "))
+	failed := status.Errorf(codes.FailedPrecondition, "%s cannot place outbound calls at the moment; check that sip.port is set in the configuration", strings.Join(nodes, " and "))
 	for _, node := range nodes {
 		a, err := s.mesh.Call(ctx, node, &meshpb.RoomCall{Room: q.RoomName, Method: CallMethod, Request: b})
 		switch code := status.Code(err); {
-		case code == codes.Unavailable: // it has not begun
+		case code == codes.Unavailable: // the node did not start the call
 			failed = err
-		case code == codes.Unimplemented: // it has an older version
+		case code == codes.Unimplemented: // the node runs an older version
 		case err != nil:
 			return nil, err
 		case !a.Absent:
@@ -91,7 +93,7 @@ func (s sip) transfer(ctx context.Context, q *livekit.TransferSIPParticipantRequ
 	}
 	open, err := r.forward(ctx, record, TransferMethod, q, out)
 	if err == nil && !open {
-		err = status.Errorf(codes.NotFound, "participant does not exist: nobody is in room %q", record.Name)
+		err = status.Errorf(codes.NotFound, "participant does not exist: room %q is empty", record.Name)
 	}
 	return out, err
 }

@@ -14,20 +14,20 @@ import (
 	"maille/proto/livekit"
 )
 
-// sipOut is where trunks for calls out are in the shared entries.
+// sipOut is the key prefix of outbound trunks in the shared store.
 const sipOut = SIPEntries + "out/"
 
-func (s sip) createOut(_ context.Context, c *livekit.CreateSIPOutboundTrunkRequest) (*livekit.SIPOutboundTrunkInfo, error) {
+func (s sip) createOutbound(_ context.Context, c *livekit.CreateSIPOutboundTrunkRequest) (*livekit.SIPOutboundTrunkInfo, error) {
 	t := c.Trunk
 	if t == nil {
 		return nil, status.Error(codes.InvalidArgument, "trunk is missing")
 	}
 	t.SipTrunkId = "ST_" + rand.Text()[:12]
 	t.CreatedAt = timestamppb.New(s.now())
-	return s.putOut(t)
+	return s.putOutbound(t)
 }
 
-func (s sip) updateOut(_ context.Context, u *livekit.UpdateSIPOutboundTrunkRequest) (*livekit.SIPOutboundTrunkInfo, error) {
+func (s sip) updateOutbound(_ context.Context, u *livekit.UpdateSIPOutboundTrunkRequest) (*livekit.SIPOutboundTrunkInfo, error) {
 	old := new(livekit.SIPOutboundTrunkInfo)
 	if err := s.load(sipOut, u.SipTrunkId, old); err != nil {
 		return nil, err
@@ -38,15 +38,15 @@ func (s sip) updateOut(_ context.Context, u *livekit.UpdateSIPOutboundTrunkReque
 			return nil, status.Error(codes.InvalidArgument, "set replace to the whole trunk, or update to the fields that change")
 		}
 		var err error
-		if t, err = updatedOut(proto.CloneOf(old), u.GetUpdate()); err != nil {
+		if t, err = updatedOutbound(proto.CloneOf(old), u.GetUpdate()); err != nil {
 			return nil, err
 		}
 	}
-	t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, kept(old, t)
-	return s.putOut(t)
+	t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, updatedPassword(old, t)
+	return s.putOutbound(t)
 }
 
-func updatedOut(t *livekit.SIPOutboundTrunkInfo, u *livekit.SIPOutboundTrunkUpdate) (_ *livekit.SIPOutboundTrunkInfo, err error) {
+func updatedOutbound(t *livekit.SIPOutboundTrunkInfo, u *livekit.SIPOutboundTrunkUpdate) (_ *livekit.SIPOutboundTrunkInfo, err error) {
 	if t.Numbers, err = updatedList(t.Numbers, u.Numbers); err != nil {
 		return nil, err
 	}
@@ -72,12 +72,12 @@ func updatedOut(t *livekit.SIPOutboundTrunkInfo, u *livekit.SIPOutboundTrunkUpda
 	return t, nil
 }
 
-func (s sip) putOut(t *livekit.SIPOutboundTrunkInfo) (*livekit.SIPOutboundTrunkInfo, error) {
+func (s sip) putOutbound(t *livekit.SIPOutboundTrunkInfo) (*livekit.SIPOutboundTrunkInfo, error) {
 	if t.Address == "" || strings.ContainsAny(t.Address, "@;/ ") || strings.HasPrefix(t.Address, "sip:") || strings.HasPrefix(t.Address, "sips:") {
-		return nil, status.Errorf(codes.InvalidArgument, "address is %q: set it to the host of the phone company, or host:port, without sip:", t.Address)
+		return nil, status.Errorf(codes.InvalidArgument, "address is %q: set it to the SIP provider's host or host:port, without the sip: scheme", t.Address)
 	}
 	if len(t.Numbers) == 0 {
-		return nil, status.Error(codes.InvalidArgument, "numbers is empty: set it to the phone numbers that calls come from")
+		return nil, status.Error(codes.InvalidArgument, "numbers is empty: set it to the phone numbers to use as caller ID")
 	}
 	t.UpdatedAt = timestamppb.New(s.now())
 	if err := s.store(sipOut+t.SipTrunkId, t); err != nil {
@@ -87,7 +87,7 @@ func (s sip) putOut(t *livekit.SIPOutboundTrunkInfo) (*livekit.SIPOutboundTrunkI
 	return t, nil
 }
 
-func (s sip) getOut(_ context.Context, q *livekit.GetSIPOutboundTrunkRequest) (*livekit.GetSIPOutboundTrunkResponse, error) {
+func (s sip) getOutbound(_ context.Context, q *livekit.GetSIPOutboundTrunkRequest) (*livekit.GetSIPOutboundTrunkResponse, error) {
 	t := new(livekit.SIPOutboundTrunkInfo)
 	if err := s.load(sipOut, q.SipTrunkId, t); err != nil {
 		return nil, err
@@ -96,51 +96,51 @@ func (s sip) getOut(_ context.Context, q *livekit.GetSIPOutboundTrunkRequest) (*
 	return &livekit.GetSIPOutboundTrunkResponse{Trunk: t}, nil
 }
 
-func (s sip) listOut(_ context.Context, l *livekit.ListSIPOutboundTrunkRequest) (*livekit.ListSIPOutboundTrunkResponse, error) {
+func (s sip) listOutbound(_ context.Context, l *livekit.ListSIPOutboundTrunkRequest) (*livekit.ListSIPOutboundTrunkResponse, error) {
 	all := entries[livekit.SIPOutboundTrunkInfo](s.records, sipOut)
-	out := &livekit.ListSIPOutboundTrunkResponse{Items: wanted(all, l.TrunkIds, l.Numbers, l.Page)}
+	out := &livekit.ListSIPOutboundTrunkResponse{Items: filterTrunks(all, l.TrunkIds, l.Numbers, l.Page)}
 	for _, t := range out.Items {
 		t.AuthPassword = ""
 	}
 	return out, nil
 }
 
-// listBoth is for clients that know only one kind of trunk.
-func (s sip) listBoth(_ context.Context, l *livekit.ListSIPTrunkRequest) (*livekit.ListSIPTrunkResponse, error) {
+// listAllTrunks serves older clients that do not distinguish inbound from outbound trunks.
+func (s sip) listAllTrunks(_ context.Context, l *livekit.ListSIPTrunkRequest) (*livekit.ListSIPTrunkResponse, error) {
 	var all []*livekit.SIPTrunkInfo
 	for _, t := range Trunks(s.records) {
-		all = append(all, infoIn(t))
+		all = append(all, inboundInfo(t))
 	}
 	for _, t := range entries[livekit.SIPOutboundTrunkInfo](s.records, sipOut) {
-		all = append(all, infoOut(t))
+		all = append(all, outboundInfo(t))
 	}
 	slices.SortFunc(all, func(a, b *livekit.SIPTrunkInfo) int { return strings.Compare(a.SipTrunkId, b.SipTrunkId) })
-	return &livekit.ListSIPTrunkResponse{Items: wanted(all, nil, nil, l.Page)}, nil
+	return &livekit.ListSIPTrunkResponse{Items: filterTrunks(all, nil, nil, l.Page)}, nil
 }
 
-// deleteTrunk deletes a trunk of either direction.
+// deleteTrunk deletes an inbound or outbound trunk.
 func (s sip) deleteTrunk(_ context.Context, d *livekit.DeleteSIPTrunkRequest) (*livekit.SIPTrunkInfo, error) {
 	out := new(livekit.SIPOutboundTrunkInfo)
 	if s.load(sipOut, d.SipTrunkId, out) == nil {
 		s.records.Delete(sipOut + d.SipTrunkId)
-		return infoOut(out), nil
+		return outboundInfo(out), nil
 	}
 	in, err := s.trunk(d.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
 	s.records.Delete(sipTrunks + d.SipTrunkId)
-	return infoIn(in), nil
+	return inboundInfo(in), nil
 }
 
-func infoIn(t *livekit.SIPInboundTrunkInfo) *livekit.SIPTrunkInfo {
+func inboundInfo(t *livekit.SIPInboundTrunkInfo) *livekit.SIPTrunkInfo {
 	return &livekit.SIPTrunkInfo{
 		SipTrunkId: t.SipTrunkId, Kind: livekit.SIPTrunkInfo_TRUNK_INBOUND, Name: t.Name, Metadata: t.Metadata,
 		InboundAddresses: t.AllowedAddresses, InboundNumbers: t.AllowedNumbers, InboundUsername: t.AuthUsername,
 	}
 }
 
-func infoOut(t *livekit.SIPOutboundTrunkInfo) *livekit.SIPTrunkInfo {
+func outboundInfo(t *livekit.SIPOutboundTrunkInfo) *livekit.SIPTrunkInfo {
 	return &livekit.SIPTrunkInfo{
 		SipTrunkId: t.SipTrunkId, Kind: livekit.SIPTrunkInfo_TRUNK_OUTBOUND, Name: t.Name, Metadata: t.Metadata,
 		OutboundAddress: t.Address, OutboundNumber: t.Numbers[0], OutboundUsername: t.AuthUsername, Transport: t.Transport,

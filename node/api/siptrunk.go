@@ -15,17 +15,17 @@ import (
 	"maille/proto/livekit"
 )
 
-// SIPEntries is where everything about phone calls is in the shared entries.
+// SIPEntries is the key prefix of all SIP entries in the shared store.
 const SIPEntries = "sip/"
 
 const sipTrunks = SIPEntries + "trunk/"
 
-// Trunks returns the trunks that the API made.
+// Trunks returns the inbound trunks that were created through the API.
 func Trunks(records *shared.Store) []*livekit.SIPInboundTrunkInfo {
 	return entries[livekit.SIPInboundTrunkInfo](records, sipTrunks)
 }
 
-// DispatchRules returns the rules that say into which room a call goes.
+// DispatchRules returns the rules that route inbound calls to rooms.
 func DispatchRules(records *shared.Store) []*livekit.SIPDispatchRuleInfo {
 	return entries[livekit.SIPDispatchRuleInfo](records, sipRules)
 }
@@ -67,7 +67,7 @@ func (s sip) updateTrunk(_ context.Context, u *livekit.UpdateSIPInboundTrunkRequ
 			return nil, err
 		}
 	}
-	t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, kept(old, t)
+	t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, updatedPassword(old, t)
 	return s.putTrunk(t)
 }
 
@@ -93,15 +93,16 @@ func updatedTrunk(t *livekit.SIPInboundTrunkInfo, u *livekit.SIPInboundTrunkUpda
 	return t, nil
 }
 
-// putTrunk refuses trunks from which anybody could call. LiveKit's server takes those that name a number.
+// putTrunk rejects trunks that would accept calls from anyone. LiveKit's server is more permissive and accepts them if
+// they list a phone number.
 func (s sip) putTrunk(t *livekit.SIPInboundTrunkInfo) (*livekit.SIPInboundTrunkInfo, error) {
 	if len(t.AllowedAddresses) == 0 && (t.AuthUsername == "" || t.AuthPassword == "") {
 		return nil, status.Error(codes.InvalidArgument,
-			"anybody could call: set allowed_addresses to the addresses of the phone company, or auth_username and auth_password")
+			"the trunk would accept calls from anyone: set allowed_addresses to the SIP provider's addresses, or set auth_username and auth_password")
 	}
 	for _, a := range t.AllowedAddresses {
 		if _, err := config.ParseNetwork(a); err != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "allowed_addresses has %q, which is no IP address or network", a)
+			return nil, status.Errorf(codes.InvalidArgument, "allowed_addresses contains %q, which is not an IP address or network", a)
 		}
 	}
 	t.UpdatedAt = timestamppb.New(s.now())
@@ -127,18 +128,18 @@ func (s sip) getTrunk(_ context.Context, q *livekit.GetSIPInboundTrunkRequest) (
 }
 
 func (s sip) listTrunks(_ context.Context, l *livekit.ListSIPInboundTrunkRequest) (*livekit.ListSIPInboundTrunkResponse, error) {
-	out := &livekit.ListSIPInboundTrunkResponse{Items: wanted(Trunks(s.records), l.TrunkIds, l.Numbers, l.Page)}
+	out := &livekit.ListSIPInboundTrunkResponse{Items: filterTrunks(Trunks(s.records), l.TrunkIds, l.Numbers, l.Page)}
 	for _, t := range out.Items {
 		t.AuthPassword = ""
 	}
 	return out, nil
 }
 
-// store writes a trunk to the shared entries.
+// store writes a trunk to the shared store.
 func (s sip) store(key string, t proto.Message) error {
 	b, err := proto.Marshal(t)
 	if err == nil {
-		err = s.records.Put(key, b, ruleLife)
+		err = s.records.Put(key, b, ruleTTL)
 	}
 	if err != nil {
 		return status.Error(codes.ResourceExhausted, err.Error())
@@ -146,7 +147,7 @@ func (s sip) store(key string, t proto.Message) error {
 	return nil
 }
 
-// load reads a trunk with its password, which no answer may have.
+// load reads a trunk including its password, which must never appear in a response.
 func (s sip) load(prefix, id string, t proto.Message) error {
 	b, ok := s.records.Get(prefix + id)
 	if !ok || proto.Unmarshal(b, t) != nil {
@@ -155,8 +156,9 @@ func (s sip) load(prefix, id string, t proto.Message) error {
 	return nil
 }
 
-// kept returns the password after a change. Clients send back what they were given, without it.
-func kept(old, t interface {
+// updatedPassword returns a trunk's password after an update. Responses omit the password, so a client that sends back
+// a trunk it received must not erase it.
+func updatedPassword(old, t interface {
 	GetAuthUsername() string
 	GetAuthPassword() string
 },
@@ -167,8 +169,8 @@ func kept(old, t interface {
 	return t.GetAuthPassword()
 }
 
-// wanted returns the trunks that a list asks for. Those without numbers are for all numbers.
-func wanted[T interface{ GetSipTrunkId() string }](all []T, ids, numbers []string, page *livekit.Pagination) (out []T) {
+// filterTrunks returns the trunks that match a list request. A trunk without numbers matches every number.
+func filterTrunks[T interface{ GetSipTrunkId() string }](all []T, ids, numbers []string, page *livekit.Pagination) (out []T) {
 	for _, t := range all {
 		own, ok := any(t).(interface{ GetNumbers() []string })
 		if len(ids) > 0 && !slices.Contains(ids, t.GetSipTrunkId()) || ok && len(numbers) > 0 && !overlap(numbers, own.GetNumbers()) ||

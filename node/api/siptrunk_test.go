@@ -12,7 +12,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// No answer has the password of a trunk, and a client that sends back what it got does not delete it.
+// Responses never contain a trunk's password, and a client that sends back a trunk it received does not erase the
+// password.
 func TestTrunksKeepTheirPasswords(t *testing.T) {
 	s, ctx := sip{nil, newRecords(t), time.Now}, context.Background()
 	var answers []proto.Message
@@ -26,7 +27,7 @@ func TestTrunksKeepTheirPasswords(t *testing.T) {
 
 	in, err := s.createTrunk(ctx, &livekit.CreateSIPInboundTrunkRequest{Trunk: &livekit.SIPInboundTrunkInfo{AuthUsername: "u", AuthPassword: "hidden"}})
 	got(in, err)
-	out, err := s.createOut(ctx, &livekit.CreateSIPOutboundTrunkRequest{Trunk: &livekit.SIPOutboundTrunkInfo{
+	out, err := s.createOutbound(ctx, &livekit.CreateSIPOutboundTrunkRequest{Trunk: &livekit.SIPOutboundTrunkInfo{
 		Address: "sip.example.com:5061", Numbers: []string{"+331"}, AuthUsername: "u", AuthPassword: "hidden",
 	}})
 	got(out, err)
@@ -35,23 +36,23 @@ func TestTrunksKeepTheirPasswords(t *testing.T) {
 	got(s.updateTrunk(ctx, &livekit.UpdateSIPInboundTrunkRequest{
 		SipTrunkId: in.SipTrunkId, Action: &livekit.UpdateSIPInboundTrunkRequest_Update{Update: &livekit.SIPInboundTrunkUpdate{Name: &name}},
 	}))
-	got(s.updateOut(ctx, &livekit.UpdateSIPOutboundTrunkRequest{SipTrunkId: out.SipTrunkId, Action: &livekit.UpdateSIPOutboundTrunkRequest_Replace{Replace: out}}))
-	got(s.updateOut(ctx, &livekit.UpdateSIPOutboundTrunkRequest{
+	got(s.updateOutbound(ctx, &livekit.UpdateSIPOutboundTrunkRequest{SipTrunkId: out.SipTrunkId, Action: &livekit.UpdateSIPOutboundTrunkRequest_Replace{Replace: out}}))
+	got(s.updateOutbound(ctx, &livekit.UpdateSIPOutboundTrunkRequest{
 		SipTrunkId: out.SipTrunkId, Action: &livekit.UpdateSIPOutboundTrunkRequest_Update{Update: &livekit.SIPOutboundTrunkUpdate{Name: &name}},
 	}))
 	got(s.getTrunk(ctx, &livekit.GetSIPInboundTrunkRequest{SipTrunkId: in.SipTrunkId}))
-	got(s.getOut(ctx, &livekit.GetSIPOutboundTrunkRequest{SipTrunkId: out.SipTrunkId}))
+	got(s.getOutbound(ctx, &livekit.GetSIPOutboundTrunkRequest{SipTrunkId: out.SipTrunkId}))
 	got(s.listTrunks(ctx, &livekit.ListSIPInboundTrunkRequest{Numbers: []string{"+339"}}))
-	got(s.listOut(ctx, &livekit.ListSIPOutboundTrunkRequest{Numbers: []string{"+331"}}))
-	both, err := s.listBoth(ctx, new(livekit.ListSIPTrunkRequest))
+	got(s.listOutbound(ctx, &livekit.ListSIPOutboundTrunkRequest{Numbers: []string{"+331"}}))
+	both, err := s.listAllTrunks(ctx, new(livekit.ListSIPTrunkRequest))
 	got(both, err)
 
 	kept := new(livekit.SIPOutboundTrunkInfo)
 	if err := s.load(sipOut, out.SipTrunkId, kept); err != nil || kept.AuthPassword != "hidden" || kept.Name != name {
-		t.Errorf("the trunk for calls out is %v, %v", kept, err)
+		t.Errorf("the outbound trunk is %v, %v", kept, err)
 	}
 	if all := Trunks(s.records); len(all) != 1 || all[0].AuthPassword != "hidden" || all[0].Name != name {
-		t.Errorf("the trunks for calls in are %v", all)
+		t.Errorf("the inbound trunks are %v", all)
 	}
 	if len(both.Items) != 2 {
 		t.Errorf("both kinds: %v", both)
@@ -69,12 +70,12 @@ func TestTrunksKeepTheirPasswords(t *testing.T) {
 	}
 }
 
-func TestTrunksForCallsOutAreChecked(t *testing.T) {
+func TestOutboundTrunkValidation(t *testing.T) {
 	s := sip{nil, newRecords(t), time.Now}
 	for _, trunk := range []*livekit.SIPOutboundTrunkInfo{
 		nil, {}, {Address: "example.com"}, {Numbers: []string{"+1"}}, {Address: "sip:example.com", Numbers: []string{"+1"}},
 	} {
-		if got, err := s.createOut(context.Background(), &livekit.CreateSIPOutboundTrunkRequest{Trunk: trunk}); err == nil {
+		if got, err := s.createOutbound(context.Background(), &livekit.CreateSIPOutboundTrunkRequest{Trunk: trunk}); err == nil {
 			t.Errorf("%v is accepted as %v", trunk, got)
 		}
 	}

@@ -31,7 +31,7 @@ func updated(rule *livekit.SIPDispatchRuleInfo, u *livekit.SIPDispatchRuleUpdate
 		maps.Copy(rule.Attributes, u.Attributes)
 		maps.DeleteFunc(rule.Attributes, func(_, value string) bool { return value == "" })
 	}
-	if u.MediaEncryption != nil { //nolint:staticcheck // deprecated, but back ends send it
+	if u.MediaEncryption != nil { //nolint:staticcheck // deprecated, but backends still send it
 		rule.MediaEncryption = *u.MediaEncryption //nolint:staticcheck // see above
 	}
 	if u.Media != nil {
@@ -40,7 +40,7 @@ func updated(rule *livekit.SIPDispatchRuleInfo, u *livekit.SIPDispatchRuleUpdate
 	return rule, nil
 }
 
-// updatedList refuses what LiveKit's server refuses: updates that change nothing or contradict themselves.
+// updatedList applies u to list. Like LiveKit's server, it rejects updates that are empty or contradictory.
 func updatedList(list []string, u *livekit.ListUpdate) ([]string, error) {
 	if u == nil {
 		return list, nil
@@ -52,7 +52,7 @@ func updatedList(list []string, u *livekit.ListUpdate) ([]string, error) {
 		}
 	}
 	if ways != 1 || slices.Contains(slices.Concat(u.Set, u.Add, u.Remove), "") {
-		return nil, status.Error(codes.InvalidArgument, "a list is either set, or cleared, or gets elements added and removed, none of which is empty")
+		return nil, status.Error(codes.InvalidArgument, "a list update must use exactly one of set, clear or add/remove, and must not contain empty elements")
 	}
 	if len(u.Set) > 0 || u.Clear {
 		return u.Set, nil

@@ -8,11 +8,11 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// UnreachableError says that a node was not asked to carry out a call, because it does not answer.
+// UnreachableError indicates that a call was not sent to a node because the node is not responding.
 type UnreachableError struct {
 	Node string
-	// Failed is true if the rest of the cluster does not hear the node either. Otherwise it may
-	// still serve its participants behind a partition.
+	// Failed is true if the rest of the cluster cannot reach the node either. Otherwise the node may still be serving
+	// its participants on the other side of a network partition.
 	Failed bool
 	Cause  error
 }
@@ -21,7 +21,7 @@ func (e *UnreachableError) Error() string {
 	if e.Failed {
 		return fmt.Sprintf("node %s has failed and its participants are reconnecting; retry", e.Node)
 	}
-	return fmt.Sprintf("node %s does not answer: %s; retry", e.Node, status.Convert(e.Cause).Message())
+	return fmt.Sprintf("node %s is not responding: %s; retry", e.Node, status.Convert(e.Cause).Message())
 }
 
 // GRPCStatus lets package status convert the error.
