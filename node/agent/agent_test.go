@@ -22,22 +22,22 @@ func TestMain(m *testing.M) {
 }
 
 var (
-	towns = []string{"brest", "lyon", "paris"}
-	names = []string{"standup", "review"}
-	folk  = []string{"ann", "bob"}
+	nodeNames  = []string{"brest", "lyon", "paris"}
+	roomNames  = []string{"standup", "review"}
+	identities = []string{"ann", "bob"}
 )
 
-// step is something that happens. A and B choose to what.
+// step is one event in a random script. A and B select its targets.
 type step struct {
 	Do   string
 	A, B int
 }
 
-// steps are what can happen, the usual things more often.
+// steps lists the possible events. Common events are repeated so that they are drawn more often.
 var steps = strings.Fields(`open open end join join join leave dispatch delete subtitles notes kill-worker disconnect disconnect
 	kill kill start start cut cut heal pass pass pass pass`)
 
-// In any order of joins, deaths and reconnects, every job that is due runs exactly once in the end.
+// After any sequence of joins, crashes and reconnects, every required job eventually runs exactly once.
 func TestEveryJobRunsOnce(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -54,57 +54,57 @@ func TestEveryJobRunsOnce(t *testing.T) {
 	})
 }
 
-// play returns what is wrong after these steps and some quiet minutes.
+// play runs the script, lets the cluster settle for a few minutes, and returns a description of any mismatch.
 func play(script []step) string {
-	s := stage{world: newWorld(towns...), dispatches: make(map[string]string)}
-	defer s.end()
-	for i := range names {
-		s.take(step{"open", i, i})
-		s.take(step{"dispatch", i, i})
-		s.take(step{"join", 2, i})
-		s.take(step{[]string{"subtitles", "notes"}[i], i, 0})
+	s := fixture{cluster: newCluster(nodeNames...), dispatches: make(map[string]string)}
+	defer s.shutdown()
+	for i := range roomNames {
+		s.apply(step{"open", i, i})
+		s.apply(step{"dispatch", i, i})
+		s.apply(step{"join", 2, i})
+		s.apply(step{[]string{"subtitles", "notes"}[i], i, 0})
 	}
 	for _, step := range script {
-		s.take(step)
+		s.apply(step)
 	}
-	for i, a := range towns {
+	for i, a := range nodeNames {
 		if s.node(a) == nil {
 			s.start(a)
 		}
-		for _, b := range towns[:i] {
+		for _, b := range nodeNames[:i] {
 			s.heal(a, b)
 		}
 	}
-	s.take(step{Do: "subtitles"})
-	s.take(step{Do: "notes"})
+	s.apply(step{Do: "subtitles"})
+	s.apply(step{Do: "notes"})
 	time.Sleep(5 * time.Minute)
-	if got, want := fmt.Sprint(s.running()), fmt.Sprint(s.due()); got != want {
+	if got, want := fmt.Sprint(s.running()), fmt.Sprint(s.expected()); got != want {
 		return fmt.Sprintf("running: %s\n    due: %s", got, want)
 	}
 	return ""
 }
 
-type stage struct {
-	*world
-	programs   []*program
-	dispatches map[string]string // room by id
+type fixture struct {
+	*cluster
+	workers    []*fakeWorker
+	dispatches map[string]string // room name, by dispatch ID
 }
 
-func (s *stage) end() {
-	for _, p := range s.programs {
+func (s *fixture) shutdown() {
+	for _, p := range s.workers {
 		p.kill()
 	}
-	for _, name := range towns {
+	for _, name := range nodeNames {
 		s.kill(name)
 		_ = s.disks[name].Close()
 	}
 }
 
-func (s *stage) take(do step) {
-	node, room, who, ctx := towns[do.A%len(towns)], names[do.B%len(names)], folk[do.A%len(folk)], context.Background()
+func (s *fixture) apply(do step) {
+	node, room, who, ctx := nodeNames[do.A%len(nodeNames)], roomNames[do.B%len(roomNames)], identities[do.A%len(identities)], context.Background()
 	switch do.Do {
 	case "open":
-		s.open(room, node, towns[do.B%len(towns)])
+		s.open(room, node, nodeNames[do.B%len(nodeNames)])
 	case "end":
 		s.close(room)
 	case "join":
@@ -124,17 +124,17 @@ func (s *stage) take(do step) {
 			}
 		}
 	case "subtitles":
-		s.programs = append(s.programs, s.run(&program{kind: livekit.JobType_JT_ROOM, name: "subtitles", reports: do.B%2 == 0}, do.A))
+		s.workers = append(s.workers, s.run(&fakeWorker{kind: livekit.JobType_JT_ROOM, name: "subtitles", reports: do.B%2 == 0}, do.A))
 	case "notes":
-		s.programs = append(s.programs, s.run(&program{kind: livekit.JobType_JT_PUBLISHER, reports: do.B%2 == 0}, do.A))
+		s.workers = append(s.workers, s.run(&fakeWorker{kind: livekit.JobType_JT_PUBLISHER, reports: do.B%2 == 0}, do.A))
 	case "kill-worker":
-		if do.A < len(s.programs) {
-			s.programs[do.A].kill()
-			s.programs = slices.Delete(s.programs, do.A, do.A+1)
+		if do.A < len(s.workers) {
+			s.workers[do.A].kill()
+			s.workers = slices.Delete(s.workers, do.A, do.A+1)
 		}
 	case "disconnect":
-		if do.A < len(s.programs) {
-			s.programs[do.A].disconnect()
+		if do.A < len(s.workers) {
+			s.workers[do.A].disconnect()
 		}
 	case "kill":
 		s.kill(node)
@@ -143,18 +143,18 @@ func (s *stage) take(do step) {
 			s.start(node)
 		}
 	case "cut":
-		s.sever(node, towns[do.B%len(towns)])
+		s.sever(node, nodeNames[do.B%len(nodeNames)])
 	case "heal":
-		s.heal(node, towns[do.B%len(towns)])
+		s.heal(node, nodeNames[do.B%len(nodeNames)])
 	case "pass":
 		time.Sleep(time.Duration(do.A*do.A*do.B) * 200 * time.Millisecond)
 	}
 }
 
-// running counts how many processes do each job.
-func (s *stage) running() map[string]int {
+// running returns the number of processes running each job.
+func (s *fixture) running() map[string]int {
 	out := make(map[string]int)
-	for _, p := range s.programs {
+	for _, p := range s.workers {
 		p.mu.Lock()
 		for _, job := range p.jobs {
 			out[fmt.Sprint(job.Room.Sid, " ", job.AgentName, " ", job.DispatchId, " ", job.Participant.GetSid())]++
@@ -164,8 +164,8 @@ func (s *stage) running() map[string]int {
 	return out
 }
 
-// due has a 1 for each job that somebody should do.
-func (s *stage) due() map[string]int {
+// expected maps each job that should be running to 1.
+func (s *fixture) expected() map[string]int {
 	out := make(map[string]int)
 	m := s.any(0)
 	for record := range m.Rooms() {
@@ -177,8 +177,8 @@ func (s *stage) due() map[string]int {
 				unnamed = d.Id
 			}
 		}
-		people, _ := m.Participants(record)
-		for _, p := range people {
+		participants, _ := m.Participants(record)
+		for _, p := range participants {
 			if p.Kind == livekit.ParticipantInfo_STANDARD && len(p.Tracks) > 0 {
 				out[fmt.Sprint(record.Sid, "  ", unnamed, " ", p.Sid)] = 1
 			}

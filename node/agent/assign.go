@@ -12,24 +12,26 @@ import (
 )
 
 const (
-	// refusedFor is how long a worker that declined a job is not asked for it again.
-	refusedFor = time.Minute
-	// maxAsked bounds the jobs for which one node looks for workers at a time. The others wait.
-	maxAsked = 64
-	// offerTimeout bounds a call of Offer on another node. The worker has answerWithin.
-	offerTimeout = answerWithin + 2*time.Second
+	// refusalBackoff is how long to wait before offering a job again to a worker that declined it.
+	refusalBackoff = time.Minute
+	// maxConcurrentOffers limits the number of jobs that one node is offering to workers at the same time. Further jobs
+	// wait.
+	maxConcurrentOffers = 64
+	// offerTimeout limits an Offer call to another node. It must exceed availabilityTimeout, the time that the worker
+	// has to respond.
+	offerTimeout = availabilityTimeout + 2*time.Second
 )
 
-func (s *Service) ask(step plan.Step) {
+func (s *Service) startAssignment(step plan.Step) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, ok := s.asked[step.Key]; ok || s.closed || len(s.asked) >= maxAsked {
+	if _, ok := s.asked[step.Key]; ok || s.closed || len(s.asked) >= maxConcurrentOffers {
 		return
 	}
 	s.asked[step.Key] = step.Ask[0].Id
 	s.running.Go(func() {
 		s.write(step.Key, step.Run)
-		s.askAll(step)
+		s.offerInTurn(step)
 		s.mu.Lock()
 		delete(s.asked, step.Key)
 		s.mu.Unlock()
@@ -37,7 +39,7 @@ func (s *Service) ask(step plan.Step) {
 	})
 }
 
-func (s *Service) askAll(step plan.Step) {
+func (s *Service) offerInTurn(step plan.Step) {
 	job := step.Run.Job
 	for _, w := range step.Ask {
 		s.mu.Lock()
@@ -50,17 +52,17 @@ func (s *Service) askAll(step plan.Step) {
 			return
 		case a.GetAccepted():
 			log.Info("agent job assigned")
-			s.assigned(step, w, a.Identity)
+			s.markAssigned(step, w, a.Identity)
 			return
 		case a.GetTerminate():
-			log.Info("worker ended a job that it was offered")
-			s.change(step.Key, job.Id, func(run *meshpb.AgentRun) { plan.End(run, livekit.JobStatus_JS_SUCCESS, s.cfg.Now()) })
+			log.Info("agent worker terminated the offered job")
+			s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { plan.End(run, livekit.JobStatus_JS_SUCCESS, s.cfg.Now()) })
 			return
 		}
-		log.Info("worker does not take a job", "err", err)
-		s.refuse(step.Key, w.Id)
+		log.Info("agent worker did not accept the job", "err", err)
+		s.recordRefusal(step.Key, w.Id)
 	}
-	s.change(step.Key, job.Id, func(run *meshpb.AgentRun) { run.Asker = "" })
+	s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { run.Asker = "" })
 }
 
 func (s *Service) offerTo(node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error) {
@@ -72,9 +74,10 @@ func (s *Service) offerTo(node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswe
 	return s.cfg.Mesh.Offer(ctx, node, o)
 }
 
-// assigned records who does the job. If the worker has said meanwhile how it ended, that stays.
-func (s *Service) assigned(step plan.Step, w plan.Worker, identity string) {
-	s.change(step.Key, step.Run.Job.Id, func(run *meshpb.AgentRun) {
+// markAssigned records which worker runs the job. If the worker has already reported that the job ended, that status is
+// kept.
+func (s *Service) markAssigned(step plan.Step, w plan.Worker, identity string) {
+	s.updateRun(step.Key, step.Run.Job.Id, func(run *meshpb.AgentRun) {
 		if state := run.Job.State; state.Status == livekit.JobStatus_JS_PENDING {
 			now := s.cfg.Now().UnixNano()
 			proto.Merge(state, &livekit.JobState{
@@ -88,21 +91,21 @@ func (s *Service) refusals(key string) (out []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for worker, at := range s.refused[key] {
-		if s.cfg.Now().Sub(at) < refusedFor {
+		if s.cfg.Now().Sub(at) < refusalBackoff {
 			out = append(out, worker)
 		}
 	}
 	return out
 }
 
-// refuse notes that a worker declined a job, and forgets what is too old.
-func (s *Service) refuse(key, worker string) {
+// recordRefusal records that a worker declined a job, and prunes expired refusals.
+func (s *Service) recordRefusal(key, worker string) {
 	now := s.cfg.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key, workers := range s.refused {
 		for worker, at := range workers {
-			if now.Sub(at) >= refusedFor {
+			if now.Sub(at) >= refusalBackoff {
 				delete(workers, worker)
 			}
 		}

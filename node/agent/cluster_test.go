@@ -20,31 +20,31 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// world is a cluster of Services whose links can be cut and whose nodes can die. Raft's state and who
-// is in the rooms is the same everywhere. It runs in a synctest bubble.
-type world struct {
-	mu     sync.Mutex // guards the fields below
-	ids    int
-	nodes  map[string]*member
-	disks  map[string]*shared.Store // by node; they survive its death
-	cut    map[string]bool          // "a b", sorted
-	rooms  map[string]*meshpb.Room
-	people map[string]map[string]*livekit.ParticipantInfo // by room and identity
-	agents map[string]*program                            // by identity
-	events []*livekit.WebhookEvent                        // about jobs
+// cluster is a simulated cluster of Services in which links can be cut and nodes can be killed. All nodes see the same
+// Raft state and room membership. It runs in a synctest bubble.
+type cluster struct {
+	mu           sync.Mutex // guards the fields below
+	ids          int
+	nodes        map[string]*member
+	disks        map[string]*shared.Store // by node; they survive a node restart
+	cut          map[string]bool          // keyed by "a b", with the names sorted
+	rooms        map[string]*meshpb.Room
+	participants map[string]map[string]*livekit.ParticipantInfo // by room and identity
+	agents       map[string]*fakeWorker                         // by identity
+	events       []*livekit.WebhookEvent                        // job events
 }
 
-// member is a node. Its inbox delivers messages in their order after the delay of the links.
+// member is a simulated node. Its inbox delivers messages in order after linkDelay.
 type member struct {
-	w      *world
+	w      *cluster
 	name   string
 	shared *shared.Store
 	agents *Service
-	inbox  chan letter
+	inbox  chan envelope
 	done   sync.WaitGroup
 }
 
-type letter struct {
+type envelope struct {
 	at      time.Time
 	from    string
 	channel string
@@ -53,10 +53,10 @@ type letter struct {
 
 const linkDelay = 20 * time.Millisecond
 
-func newWorld(names ...string) *world {
-	w := &world{
+func newCluster(names ...string) *cluster {
+	w := &cluster{
 		nodes: make(map[string]*member), disks: make(map[string]*shared.Store), cut: make(map[string]bool), rooms: make(map[string]*meshpb.Room),
-		people: make(map[string]map[string]*livekit.ParticipantInfo), agents: make(map[string]*program),
+		participants: make(map[string]map[string]*livekit.ParticipantInfo), agents: make(map[string]*fakeWorker),
 	}
 	for _, name := range names {
 		w.disks[name], _ = shared.Open(shared.Config{
@@ -70,16 +70,16 @@ func newWorld(names ...string) *world {
 
 func pair(a, b string) string { return min(a, b) + " " + max(a, b) }
 
-func (w *world) newID(prefix string) string {
+func (w *cluster) newID(prefix string) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ids++
 	return fmt.Sprintf("%s%d", prefix, w.ids)
 }
 
-// start starts a node that is new or was killed.
-func (w *world) start(name string) {
-	m := &member{w: w, name: name, shared: w.disks[name], inbox: make(chan letter, 1<<16)}
+// start starts a new node or restarts a killed one.
+func (w *cluster) start(name string) {
+	m := &member{w: w, name: name, shared: w.disks[name], inbox: make(chan envelope, 1<<16)}
 	log := slog.New(slog.DiscardHandler)
 	if os.Getenv("SCENARIO_LOG") != "" {
 		log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", name)
@@ -99,13 +99,13 @@ func (w *world) start(name string) {
 	}
 }
 
-func (w *world) report(e *livekit.WebhookEvent) {
+func (w *cluster) report(e *livekit.WebhookEvent) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.events = append(w.events, e)
 }
 
-func (w *world) linkUp(a, b string) {
+func (w *cluster) linkUp(a, b string) {
 	for _, p := range [][2]string{{a, b}, {b, a}} {
 		if m := w.node(p[0]); m != nil {
 			m.shared.LinkUp(p[1])
@@ -114,8 +114,8 @@ func (w *world) linkUp(a, b string) {
 	}
 }
 
-// kill ends a node without a word.
-func (w *world) kill(name string) {
+// kill stops a node without notifying its peers.
+func (w *cluster) kill(name string) {
 	m := w.node(name)
 	if m == nil {
 		return
@@ -128,7 +128,7 @@ func (w *world) kill(name string) {
 	m.done.Wait()
 }
 
-func (w *world) linked(self string) (out []string) {
+func (w *cluster) linked(self string) (out []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for name := range w.nodes {
@@ -139,19 +139,19 @@ func (w *world) linked(self string) (out []string) {
 	return out
 }
 
-func (w *world) send(from, to, channel string, msg []byte) error {
+func (w *cluster) send(from, to, channel string, msg []byte) error {
 	linked := slices.Contains(w.linked(from), to)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if m := w.nodes[to]; m != nil && linked {
-		m.inbox <- letter{time.Now().Add(linkDelay), from, channel, msg}
+		m.inbox <- envelope{time.Now().Add(linkDelay), from, channel, msg}
 		return nil
 	}
 	return errors.New("no link")
 }
 
 // sever cuts the link between two nodes.
-func (w *world) sever(a, b string) {
+func (w *cluster) sever(a, b string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if a != b {
@@ -159,7 +159,7 @@ func (w *world) sever(a, b string) {
 	}
 }
 
-func (w *world) heal(a, b string) {
+func (w *cluster) heal(a, b string) {
 	w.mu.Lock()
 	was := w.cut[pair(a, b)]
 	delete(w.cut, pair(a, b))
@@ -169,14 +169,14 @@ func (w *world) heal(a, b string) {
 	}
 }
 
-func (w *world) node(name string) *member {
+func (w *cluster) node(name string) *member {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.nodes[name]
 }
 
-// any returns the nth living node, or nil.
-func (w *world) any(n int) *member {
+// any returns the nth live node, or nil.
+func (w *cluster) any(n int) *member {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.nodes) == 0 {
@@ -199,7 +199,7 @@ func (m *member) deliver() {
 	}
 }
 
-// The methods of Mesh.
+// The following methods implement Mesh.
 
 func (m *member) Self() string { return m.name }
 
@@ -248,7 +248,7 @@ func (m *member) Describe(r *meshpb.Room) *livekit.Room {
 func (m *member) Participants(r *meshpb.Room) ([]*livekit.ParticipantInfo, error) {
 	m.w.mu.Lock()
 	defer m.w.mu.Unlock()
-	return slices.Collect(maps.Values(m.w.people[r.Name])), nil
+	return slices.Collect(maps.Values(m.w.participants[r.Name])), nil
 }
 
 func (m *member) Remove(room, identity string) bool {
@@ -256,45 +256,45 @@ func (m *member) Remove(room, identity string) bool {
 }
 
 // open creates a room.
-func (w *world) open(name string, nodes ...string) *meshpb.Room {
+func (w *cluster) open(name string, nodes ...string) *meshpb.Room {
 	sid := w.newID("RM_")
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.rooms[name] == nil {
 		w.rooms[name] = &meshpb.Room{Name: name, Sid: sid, Serving: map[string]*meshpb.NodeList{"here": {Nodes: nodes}}}
-		w.people[name] = make(map[string]*livekit.ParticipantInfo)
+		w.participants[name] = make(map[string]*livekit.ParticipantInfo)
 	}
 	return w.rooms[name]
 }
 
-// close ends a room, and removes all from it.
-func (w *world) close(name string) {
+// close closes a room and removes all its participants.
+func (w *cluster) close(name string) {
 	w.mu.Lock()
-	people := slices.Collect(maps.Keys(w.people[name]))
+	identities := slices.Collect(maps.Keys(w.participants[name]))
 	delete(w.rooms, name)
 	w.mu.Unlock()
-	for _, identity := range people {
+	for _, identity := range identities {
 		w.leave(name, identity, livekit.DisconnectReason_ROOM_CLOSED)
 	}
 }
 
-// join lets somebody into a room, if it is open.
-func (w *world) join(room string, p *livekit.ParticipantInfo) bool {
+// join adds a participant to a room if the room is open.
+func (w *cluster) join(room string, p *livekit.ParticipantInfo) bool {
 	p.Sid, p.State = w.newID("PA_"), livekit.ParticipantInfo_ACTIVE
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.rooms[room] == nil {
 		return false
 	}
-	w.people[room][p.Identity] = p
+	w.participants[room][p.Identity] = p
 	return true
 }
 
-// leave removes somebody from a room. One node reports it.
-func (w *world) leave(room, identity string, reason livekit.DisconnectReason) bool {
+// leave removes a participant from a room. One node receives the event.
+func (w *cluster) leave(room, identity string, reason livekit.DisconnectReason) bool {
 	w.mu.Lock()
-	p, record, agent := w.people[room][identity], w.rooms[room], w.agents[identity]
-	delete(w.people[room], identity)
+	p, record, agent := w.participants[room][identity], w.rooms[room], w.agents[identity]
+	delete(w.participants[room], identity)
 	w.mu.Unlock()
 	if p == nil {
 		return false

@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	// maxDispatches bounds the dispatches that back ends create in one room.
+	// maxDispatches limits the number of dispatches that backends can create in one room.
 	maxDispatches = 100
-	// copyWithin is how long CreateDispatch waits until another node has the dispatch too.
-	copyWithin = time.Second
+	// replicationTimeout is how long CreateDispatch waits for the dispatch to replicate to another node.
+	replicationTimeout = time.Second
 )
 
 func (s *Service) Methods() map[string]api.Method {
@@ -42,11 +42,11 @@ func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequ
 	}
 	switch {
 	case c.Room == "" || len(c.Room) > state.MaxName:
-		return nil, status.Errorf(codes.InvalidArgument, "room must have 1 to %d bytes", state.MaxName)
+		return nil, status.Errorf(codes.InvalidArgument, "room must be 1 to %d bytes long", state.MaxName)
 	case len(c.AgentName) > signal.MaxName || len(c.Deployment) > signal.MaxName:
-		return nil, status.Errorf(codes.InvalidArgument, "agent_name and deployment may have %d bytes each", signal.MaxName)
+		return nil, status.Errorf(codes.InvalidArgument, "agent_name and deployment must be at most %d bytes each", signal.MaxName)
 	case len(c.Metadata) > signal.MaxMetadata || attributes > signal.MaxAttributes:
-		return nil, status.Errorf(codes.InvalidArgument, "metadata may have %d bytes and attributes %d, not %d and %d",
+		return nil, status.Errorf(codes.InvalidArgument, "metadata is limited to %d bytes and attributes to %d bytes; got %d and %d",
 			signal.MaxMetadata, signal.MaxAttributes, len(c.Metadata), attributes)
 	}
 	record := s.cfg.Mesh.Room(c.Room)
@@ -57,7 +57,7 @@ func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequ
 		}
 	}
 	if len(s.dispatches(record.Sid)[record.Sid]) >= maxDispatches {
-		return nil, status.Errorf(codes.ResourceExhausted, "room %q had %d dispatches, which is the most that one room can have", c.Room, maxDispatches)
+		return nil, status.Errorf(codes.ResourceExhausted, "room %q has reached the limit of %d dispatches", c.Room, maxDispatches)
 	}
 	d := &livekit.AgentDispatch{
 		Id: s.cfg.NewID("AD_"), AgentName: c.AgentName, Room: c.Room, Metadata: c.Metadata, RestartPolicy: c.RestartPolicy,
@@ -66,17 +66,18 @@ func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequ
 	return d, s.putDispatch(ctx, record, d)
 }
 
-// putDispatch returns when another node has the dispatch too, so that it survives this one.
+// putDispatch stores a dispatch and waits for it to replicate to another node, so that it survives the loss of this
+// node.
 func (s *Service) putDispatch(ctx context.Context, record *meshpb.Room, d *livekit.AgentDispatch) error {
 	key := dispatchPrefix + record.Sid + "/" + d.Id
 	b, err := proto.Marshal(d)
 	if err == nil {
-		err = s.cfg.Shared.Put(key, b, entryLife)
+		err = s.cfg.Shared.Put(key, b, entryTTL)
 	}
 	if err != nil {
 		return status.Error(codes.ResourceExhausted, err.Error())
 	}
-	ctx, cancel := context.WithTimeout(ctx, copyWithin)
+	ctx, cancel := context.WithTimeout(ctx, replicationTimeout)
 	defer cancel()
 	s.cfg.Shared.Copied(ctx, key)
 	return nil
@@ -102,8 +103,8 @@ func (s *Service) list(_ context.Context, r *livekit.ListAgentDispatchRequest) (
 	})}, nil
 }
 
-// describe returns the dispatches of a room with their jobs. The one for workers without a name is
-// among them if there is such a worker.
+// describe returns a room's dispatches with their jobs. The implicit dispatch for unnamed workers is included only if
+// such a worker exists.
 func (s *Service) describe(record *meshpb.Room) (out []*livekit.AgentDispatch) {
 	if record == nil {
 		return nil

@@ -16,12 +16,12 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// onStage runs do with two nodes, and ends them.
-func onStage(t *testing.T, do func(t *testing.T, s *stage, m *member)) {
+// withFixture runs do against a two-node cluster and then shuts the cluster down.
+func withFixture(t *testing.T, do func(t *testing.T, s *fixture, m *member)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &stage{world: newWorld("lyon", "paris"), dispatches: make(map[string]string)}
+		s := &fixture{cluster: newCluster("lyon", "paris"), dispatches: make(map[string]string)}
 		defer func() {
-			for _, p := range s.programs {
+			for _, p := range s.workers {
 				p.kill()
 			}
 			for _, name := range []string{"lyon", "paris"} {
@@ -34,7 +34,7 @@ func onStage(t *testing.T, do func(t *testing.T, s *stage, m *member)) {
 }
 
 func TestDispatchService(t *testing.T) {
-	onStage(t, func(t *testing.T, s *stage, m *member) {
+	withFixture(t, func(t *testing.T, s *fixture, m *member) {
 		for name, tt := range map[string]struct {
 			request *livekit.CreateAgentDispatchRequest
 			want    codes.Code
@@ -62,7 +62,7 @@ func TestDispatchService(t *testing.T) {
 		if m.Room("standup") == nil {
 			t.Error("a dispatch does not create its room")
 		}
-		// Any node answers, for one dispatch or for all.
+		// Any node can list a single dispatch or all of them.
 		for want, q := range map[string]string{ids[1]: ids[1], ids[0] + ids[1]: "", "": "AD_none"} {
 			list, err := s.node("lyon").agents.list(t.Context(), &livekit.ListAgentDispatchRequest{Room: "standup", DispatchId: q})
 			got := ""
@@ -85,17 +85,17 @@ func TestDispatchService(t *testing.T) {
 			t.Errorf("one too many: %v", err)
 		}
 		s.close("standup")
-		time.Sleep(orphanAfter + 2*passInterval)
+		time.Sleep(orphanTimeout + 2*passInterval)
 		if left := m.agents.dispatches(""); len(left) != 0 {
 			t.Errorf("%d rooms have dispatches after their end", len(left))
 		}
 	})
 }
 
-// Back ends hear of a job when a worker takes it, and when its dispatch is deleted.
+// Backends are notified when a worker accepts a job and when the job's dispatch is deleted.
 func TestJobsAreReported(t *testing.T) {
-	onStage(t, func(t *testing.T, s *stage, m *member) {
-		s.programs = []*program{s.run(&program{kind: livekit.JobType_JT_ROOM, name: "scribe"}, 0)}
+	withFixture(t, func(t *testing.T, s *fixture, m *member) {
+		s.workers = []*fakeWorker{s.run(&fakeWorker{kind: livekit.JobType_JT_ROOM, name: "scribe"}, 0)}
 		time.Sleep(2 * passInterval)
 		d, err := m.agents.create(t.Context(), &livekit.CreateAgentDispatchRequest{Room: "standup", AgentName: "scribe"})
 		if err != nil {
@@ -120,39 +120,39 @@ func TestJobsAreReported(t *testing.T) {
 	})
 }
 
-// The least loaded worker is asked first, on whatever node it is, and then the next. A worker that
-// declined is asked again after a while.
+// A job is offered to the least loaded worker first, regardless of its node, and then to the next one. A worker that
+// declined is offered the job again after a backoff.
 func TestWorkersAreAskedInTurn(t *testing.T) {
-	onStage(t, func(t *testing.T, s *stage, m *member) {
+	withFixture(t, func(t *testing.T, s *fixture, m *member) {
 		const kind = livekit.JobType_JT_ROOM
-		idle := s.run(&program{kind: kind, name: "subtitles", refuses: true}, 0)
-		busy := s.run(&program{kind: kind, name: "subtitles", load: 0.9}, 0)
-		next := s.run(&program{kind: kind, name: "subtitles", load: 0.5}, 1)
-		s.programs = []*program{idle, busy, next}
+		idle := s.run(&fakeWorker{kind: kind, name: "subtitles", refuses: true}, 0)
+		busy := s.run(&fakeWorker{kind: kind, name: "subtitles", load: 0.9}, 0)
+		next := s.run(&fakeWorker{kind: kind, name: "subtitles", load: 0.5}, 1)
+		s.workers = []*fakeWorker{idle, busy, next}
 		time.Sleep(2 * passInterval)
 		s.open("standup", "paris")
-		s.take(step{Do: "dispatch"})
+		s.apply(step{Do: "dispatch"})
 		time.Sleep(2 * passInterval)
 		if len(next.agents()) != 1 || len(busy.agents()) != 0 {
 			t.Errorf("%d jobs of the second least loaded worker, %d of the last", len(next.agents()), len(busy.agents()))
 		}
 		next.disconnect()
 		next.kill()
-		time.Sleep(returnWithin)
+		time.Sleep(reassignDelay)
 		if len(busy.agents()) != 1 {
 			t.Errorf("%d jobs of the last worker when the others do not work", len(busy.agents()))
 		}
 		if n := idle.offers.Load(); n != 1 {
 			t.Errorf("a worker that declines was asked %d times within a minute", n)
 		}
-		time.Sleep(refusedFor)
+		time.Sleep(refusalBackoff)
 		busy.disconnect()
 		busy.kill()
-		time.Sleep(2 * returnWithin)
+		time.Sleep(2 * reassignDelay)
 		if n := idle.offers.Load(); n != 2 {
 			t.Errorf("a worker that declined a while ago was asked %d times", n)
 		}
-		s.programs = append(s.programs, s.run(&program{kind: kind, name: "subtitles"}, 0))
+		s.workers = append(s.workers, s.run(&fakeWorker{kind: kind, name: "subtitles"}, 0))
 		time.Sleep(2 * passInterval)
 		list := m.agents.describe(m.Room("standup"))
 		if len(list) != 1 || len(list[0].State.Jobs) != 1 || list[0].State.Jobs[0].State.Status != livekit.JobStatus_JS_RUNNING {
@@ -161,7 +161,7 @@ func TestWorkersAreAskedInTurn(t *testing.T) {
 	})
 }
 
-// A job that was done does not begin again, whatever happened to the connection of its worker.
+// A completed job is not restarted, regardless of what happened to its worker's connection.
 func TestJobDone(t *testing.T) {
 	for name, tt := range map[string]struct{ reports, disconnects bool }{
 		"the worker says so":       {reports: true},
@@ -169,9 +169,9 @@ func TestJobDone(t *testing.T) {
 		"only the agent shows it":  {},
 	} {
 		t.Run(name, func(t *testing.T) {
-			onStage(t, func(t *testing.T, s *stage, _ *member) {
-				p := s.run(&program{kind: livekit.JobType_JT_ROOM, reports: tt.reports}, 0)
-				s.programs = []*program{p}
+			withFixture(t, func(t *testing.T, s *fixture, _ *member) {
+				p := s.run(&fakeWorker{kind: livekit.JobType_JT_ROOM, reports: tt.reports}, 0)
+				s.workers = []*fakeWorker{p}
 				s.open("standup", "paris")
 				time.Sleep(10 * time.Second)
 				if tt.disconnects {
@@ -181,20 +181,20 @@ func TestJobDone(t *testing.T) {
 					s.leave("standup", identity, livekit.DisconnectReason_CLIENT_INITIATED)
 				}
 				time.Sleep(5 * time.Minute)
-				if p.given.Load() != 1 || len(p.agents()) != 0 {
-					t.Errorf("%d jobs given out, %d left", p.given.Load(), len(p.agents()))
+				if p.assigned.Load() != 1 || len(p.agents()) != 0 {
+					t.Errorf("%d jobs given out, %d left", p.assigned.Load(), len(p.agents()))
 				}
 			})
 		})
 	}
 }
 
-// Many rooms that open at once share the workers, and each gets its agent once. Two nodes give out the
-// jobs, and do not know at once whom the other one asked.
+// When many rooms open simultaneously, their jobs are spread across the workers and each room gets exactly one agent.
+// Two nodes assign the jobs, and each learns of the other's offers only after a delay.
 func TestManyRooms(t *testing.T) {
-	onStage(t, func(t *testing.T, s *stage, _ *member) {
+	withFixture(t, func(t *testing.T, s *fixture, _ *member) {
 		for i := range 3 {
-			s.programs = append(s.programs, s.run(&program{kind: livekit.JobType_JT_ROOM}, i))
+			s.workers = append(s.workers, s.run(&fakeWorker{kind: livekit.JobType_JT_ROOM}, i))
 		}
 		time.Sleep(2 * passInterval)
 		const rooms = 90
@@ -202,36 +202,36 @@ func TestManyRooms(t *testing.T) {
 			s.open(fmt.Sprint("room", i), []string{"lyon", "paris"}[i%2])
 		}
 		time.Sleep(time.Minute)
-		for i, p := range s.programs {
-			if p.given.Load() < rooms/6 || p.given.Load() > rooms/2 || len(p.agents()) != int(p.given.Load()) {
-				t.Errorf("worker %d got %d jobs of %d, and does %d", i, p.given.Load(), rooms, len(p.agents()))
+		for i, p := range s.workers {
+			if p.assigned.Load() < rooms/6 || p.assigned.Load() > rooms/2 || len(p.agents()) != int(p.assigned.Load()) {
+				t.Errorf("worker %d got %d jobs of %d, and does %d", i, p.assigned.Load(), rooms, len(p.agents()))
 			}
 		}
 	})
 }
 
-// returnWithin is more than what package plan needs to notice that a worker does not return.
-const returnWithin = 10 * time.Second
+// reassignDelay is longer than the time that package plan waits for a disconnected worker to return.
+const reassignDelay = 10 * time.Second
 
-// A job that its worker cannot do begins again, but not if the dispatch says so.
+// A job whose worker fails is restarted, unless the dispatch's restart policy forbids it.
 func TestRestartPolicy(t *testing.T) {
-	onStage(t, func(t *testing.T, s *stage, m *member) {
+	withFixture(t, func(t *testing.T, s *fixture, m *member) {
 		s.open("standup", "paris")
 		for _, policy := range []livekit.JobRestartPolicy{livekit.JobRestartPolicy_JRP_ON_FAILURE, livekit.JobRestartPolicy_JRP_NEVER} {
 			if _, err := m.agents.create(t.Context(), &livekit.CreateAgentDispatchRequest{Room: "standup", AgentName: "subtitles", RestartPolicy: policy}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		first := s.run(&program{kind: livekit.JobType_JT_ROOM, name: "subtitles", reports: true}, 0)
+		first := s.run(&fakeWorker{kind: livekit.JobType_JT_ROOM, name: "subtitles", reports: true}, 0)
 		time.Sleep(3 * time.Second)
 		if len(first.agents()) != 2 {
 			t.Fatalf("%d jobs, want 2", len(first.agents()))
 		}
 		first.kill()
-		s.programs = append(s.programs, s.run(&program{kind: livekit.JobType_JT_ROOM, name: "subtitles"}, 0))
-		time.Sleep(returnWithin)
-		if len(s.programs[0].agents()) != 1 {
-			t.Errorf("%d jobs begin again, want 1", len(s.programs[0].agents()))
+		s.workers = append(s.workers, s.run(&fakeWorker{kind: livekit.JobType_JT_ROOM, name: "subtitles"}, 0))
+		time.Sleep(reassignDelay)
+		if len(s.workers[0].agents()) != 1 {
+			t.Errorf("%d jobs begin again, want 1", len(s.workers[0].agents()))
 		}
 		var got []string
 		for _, d := range m.agents.describe(m.Room("standup")) {
@@ -243,27 +243,27 @@ func TestRestartPolicy(t *testing.T) {
 	})
 }
 
-// A worker gets the job that it asks for, though nothing dispatches it, and no other worker gets one.
+// A worker receives the job that it requests even though there is no dispatch for it. No other worker receives a job.
 func TestWorkerAsksForJob(t *testing.T) {
-	onStage(t, func(t *testing.T, s *stage, _ *member) {
+	withFixture(t, func(t *testing.T, s *fixture, _ *member) {
 		s.open("standup", "paris")
-		asks, other := s.run(&program{name: "scribe"}, 0), s.run(&program{name: "scribe"}, 1)
-		s.programs = append(s.programs, asks, other)
+		asks, other := s.run(&fakeWorker{name: "scribe"}, 0), s.run(&fakeWorker{name: "scribe"}, 1)
+		s.workers = append(s.workers, asks, other)
 		time.Sleep(2 * time.Second)
 		asks.mu.Lock()
 		c := asks.conn
 		asks.mu.Unlock()
 		c.send(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_SimulateJob{SimulateJob: &livekit.SimulateJobRequest{Room: &livekit.Room{Name: "standup"}}}})
 		time.Sleep(time.Minute)
-		if len(asks.agents()) != 1 || asks.given.Load() != 1 || other.given.Load() != 0 {
-			t.Errorf("agents %v; jobs given: %d, to the other worker %d", asks.agents(), asks.given.Load(), other.given.Load())
+		if len(asks.agents()) != 1 || asks.assigned.Load() != 1 || other.assigned.Load() != 0 {
+			t.Errorf("agents %v; jobs given: %d, to the other worker %d", asks.agents(), asks.assigned.Load(), other.assigned.Load())
 		}
 	})
 }
 
-// An agent may join the room of its job, and come back to the one in which it was.
+// An agent may join its job's room, and may reconnect to the room that it was already in.
 func TestRoomOf(t *testing.T) {
-	onStage(t, func(t *testing.T, _ *stage, m *member) {
+	withFixture(t, func(t *testing.T, _ *fixture, m *member) {
 		const key = "RM_1/AD_1/0/"
 		run := &meshpb.AgentRun{Number: 1, Job: &livekit.Job{Id: "AJ_1", State: &livekit.JobState{Status: livekit.JobStatus_JS_RUNNING}}}
 		first := &auth.Claims{Job: &auth.Job{Key: key, Run: 1}}

@@ -1,33 +1,34 @@
-// Package agent gives jobs to the workers of agents: programs that join rooms as participants, to
-// write subtitles or to talk. It speaks the worker protocol of LiveKit's server.
+// Package agent assigns jobs to agent workers. Agents are programs that join rooms as participants, for example to
+// produce subtitles or to talk. The package implements the worker protocol of LiveKit's server.
 //
-// # How a room gets its agents
+// # How agents are dispatched to a room
 //
-//  1. handler.go: Service.ServeHTTP gets the request of a worker for /agent, on any node. signal.Socket
-//     bounds what the worker sends.
-//  2. worker.go: Service.register adds the worker to those of the node.
-//  3. workers.go: Service.tellWorkers sends all other nodes the list of this node's workers with their
-//     load, so that every node knows all workers. The lists change every few seconds and need not
-//     survive anything. So they go over the links, and not into package shared.
-//  4. dispatch.go: Service.create writes the dispatch of a back end to package shared. The dispatches
-//     in the settings of a room are in Raft's state.
-//  5. pass.go: Service.look runs every second, and soon after each change. On each node it looks at the
-//     rooms for which plan.Asker names this node: the first one that serves the room, so that it knows
-//     the participants. plan.Steps returns the jobs that need a worker.
-//  6. ask.go: Service.askAll asks one worker after the other, the least loaded first. Before, it writes
-//     a run of the job to package shared.
-//  7. offer.go: Service.Offer asks the worker, on the node of the worker. If the worker takes the job, it
-//     gets a token for the room.
+//  1. handler.go: Service.ServeHTTP accepts a worker's connection to /agent, on any node. signal.Socket limits what
+//     the worker can send.
+//  2. worker.go: Service.register adds the worker to the node's set of workers.
+//  3. workers.go: Service.broadcastWorkers sends the list of this node's workers and their load to all other nodes, so
+//     that every node knows every worker. The lists change every few seconds and need not be durable, so they are sent
+//     over the links instead of being stored in package shared.
+//  4. dispatch.go: Service.create stores a backend's dispatch in package shared. Dispatches that are part of a room's
+//     settings are stored in the Raft state.
+//  5. pass.go: Service.reconcile runs every second, and shortly after each change. Each node handles the rooms that
+//     plan.Asker assigns to it. plan.Asker picks the first node that serves the room, because that node knows the
+//     participants. plan.Steps returns the jobs that need a worker.
+//  6. assign.go: Service.offerInTurn offers the job to one worker at a time, least loaded first. Before the first
+//     offer, a run of the job is written to package shared.
+//  7. offer.go: Service.Offer runs on the worker's node and sends the offer to the worker. If the worker accepts the
+//     job, it receives a token for the room.
 //
-// # What happens when something fails
+// # Failure handling
 //
-// The entry of a run says who does the job. If two nodes write the entry at the same time, the later
-// write wins on all nodes, so all agree in the end. A worker's node ends each run that the entry no
-// longer names.
+// A run's entry in the shared store records which worker has the job. If two nodes write the entry concurrently, the
+// later write wins on all nodes, so the nodes eventually agree. A worker's node terminates any run that the entry no
+// longer refers to.
 //
-// If a worker is gone and its agent is not in the room, another worker gets the job. An agent that is
-// still in the room goes on, because it has its own connection. Its worker can connect to another node
-// and claim the job.
+// If a worker is gone and its agent is not in the room, the job is reassigned to another worker. An agent that is still
+// in the room keeps running, because it has its own connection. Its worker can reconnect to another node and claim the
+// job.
 //
-// If the node that asks fails, plan.Asker names another one, which finds everything in the entries.
+// If the node that assigns a room's jobs fails, plan.Asker picks another node, which recovers the state from the shared
+// store.
 package agent

@@ -13,27 +13,27 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// The shared entries of this package. The sid of the room follows the prefix.
+// Key prefixes of this package's entries in the shared store. Each is followed by the room SID.
 const (
 	dispatchPrefix = "agent/dispatch/"
 	jobPrefix      = "agent/job/"
 )
 
 const (
-	// entryLife is as long as package shared keeps an entry. The leader deletes entries when their
-	// room has ended.
-	entryLife = 365 * 24 * time.Hour
-	// overLife is how long the entry of something that is over remains. A node that is cut off for
-	// longer brings the old entry back, and it ends once more.
-	overLife = 10 * time.Minute
+	// entryTTL is the lifetime of an active entry in the shared store. The leader deletes entries when their room has
+	// ended.
+	entryTTL = 365 * 24 * time.Hour
+	// tombstoneTTL is how long the entry of a finished job or dispatch is kept. A node that is partitioned for longer
+	// than this resurrects the old entry, which is then ended again.
+	tombstoneTTL = 10 * time.Minute
 )
 
-// allRuns are the runs of all rooms, by sid and key.
+// allRuns holds the runs of all rooms, by room SID and job key.
 type allRuns map[string]map[string]*meshpb.AgentRun
 
 func (r allRuns) get(key string) *meshpb.AgentRun { return r[roomOf(key)][key] }
 
-// keyOf returns the key of a job, or "".
+// keyOf returns the key of the job with the given ID, or "" if there is none.
 func (r allRuns) keyOf(job string) string {
 	for _, list := range r {
 		for key, run := range list {
@@ -76,8 +76,8 @@ func (s *Service) run(key string) *meshpb.AgentRun {
 	return run
 }
 
-// RoomOf returns the sid of the room that an agent may join with a token for a job. It returns false if the job
-// is over. An agent that was in the room may come back to it, and is removed there if its job is over.
+// RoomOf returns the SID of the room that an agent may join with a job token. It returns false if the job has ended. An
+// agent that was already in the room may always reconnect; the room then removes it if its job has ended.
 func (s *Service) RoomOf(c *auth.Claims) (sid string, ok bool) {
 	if c.Session != nil {
 		return c.Session.Room, true
@@ -85,23 +85,23 @@ func (s *Service) RoomOf(c *auth.Claims) (sid string, ok bool) {
 	return roomOf(c.Job.Key), !plan.Late(s.run(c.Job.Key), c.Job.Run)
 }
 
-// write writes a run to the entry key, and reports jobs that have begun or ended with that.
+// write stores a run under key, and reports any job that started or ended as a result.
 func (s *Service) write(key string, run *meshpb.AgentRun) {
-	begun, ended := plan.Reported(s.run(key), run, s.cfg.Now())
+	started, ended := plan.Reported(s.run(key), run, s.cfg.Now())
 	defer func() {
 		s.report("agent_job_ended", ended)
-		s.report("agent_job_started", begun)
+		s.report("agent_job_started", started)
 	}()
-	life := entryLife
+	ttl := entryTTL
 	if run.Stopped {
-		life = overLife
+		ttl = tombstoneTTL
 	}
 	b, err := proto.Marshal(run)
 	if err == nil {
-		err = s.cfg.Shared.Put(jobPrefix+key, b, life)
+		err = s.cfg.Shared.Put(jobPrefix+key, b, ttl)
 	}
 	if err != nil {
-		s.cfg.Log.Error("job of an agent not recorded", "key", key, "job", run.Job.Id, "err", err)
+		s.cfg.Log.Error("failed to store agent job", "key", key, "job", run.Job.Id, "err", err)
 	}
 }
 
@@ -111,8 +111,8 @@ func (s *Service) report(event string, job *livekit.Job) {
 	}
 }
 
-// change changes the run of a job, unless its entry names another run by now.
-func (s *Service) change(key, job string, do func(*meshpb.AgentRun)) bool {
+// updateRun applies do to the run of a job, unless the entry now refers to a different run.
+func (s *Service) updateRun(key, job string, do func(*meshpb.AgentRun)) bool {
 	run := s.run(key)
 	if run == nil || run.Job.Id != job || run.Stopped {
 		return false
@@ -122,7 +122,7 @@ func (s *Service) change(key, job string, do func(*meshpb.AgentRun)) bool {
 	return true
 }
 
-// dispatches returns the dispatches that back ends created or deleted, by sid of the room.
+// dispatches returns the dispatches that backends created or deleted, by room SID.
 func (s *Service) dispatches(sid string) map[string][]*livekit.AgentDispatch {
 	out := make(map[string][]*livekit.AgentDispatch)
 	for _, r := range s.cfg.Shared.List(dispatchPrefix + sid) {
@@ -135,13 +135,13 @@ func (s *Service) dispatches(sid string) map[string][]*livekit.AgentDispatch {
 	return out
 }
 
-func (s *Service) forget(sid string, runs map[string]*meshpb.AgentRun, dispatches []*livekit.AgentDispatch) {
+func (s *Service) cleanUpRoom(sid string, runs map[string]*meshpb.AgentRun, dispatches []*livekit.AgentDispatch) {
 	for key, run := range runs {
 		if !run.Stopped {
 			s.write(key, plan.Stop(run))
 		}
 	}
 	for _, d := range dispatches {
-		_ = s.cfg.Shared.Put(dispatchPrefix+sid+"/"+d.Id, nil, overLife) // smaller than before
+		_ = s.cfg.Shared.Put(dispatchPrefix+sid+"/"+d.Id, nil, tombstoneTTL) // cannot fail: the entry only shrinks
 	}
 }

@@ -12,28 +12,28 @@ import (
 	"maille/proto/livekit"
 )
 
-// program is a worker with the processes that do its jobs. Like LiveKit's SDK for Python it says how
-// jobs end and which ones it still does after it has connected again, or like the one for JavaScript
-// it does not.
-type program struct {
-	w       *world
-	kind    livekit.JobType
-	name    string
-	reports bool
-	refuses bool
-	load    float32
-	offers  atomic.Int32 // of jobs
-	given   atomic.Int32 // jobs
+// fakeWorker simulates a worker and the processes that run its jobs. If reports is set, it behaves like LiveKit's
+// Python SDK: it reports how jobs end and, after reconnecting, which jobs are still running. Otherwise it reports
+// neither, like the JavaScript SDK.
+type fakeWorker struct {
+	w        *cluster
+	kind     livekit.JobType
+	name     string
+	reports  bool
+	refuses  bool
+	load     float32
+	offers   atomic.Int32 // number of jobs offered
+	assigned atomic.Int32 // number of jobs assigned
 
-	mu   sync.Mutex               // guards the fields below
-	jobs map[string]*livekit.Job  // by the identity of the agent
-	news []*livekit.WorkerMessage // for the next connection
-	conn *pipe
-	dead bool
-	done sync.WaitGroup
+	mu      sync.Mutex               // guards the fields below
+	jobs    map[string]*livekit.Job  // by agent identity
+	pending []*livekit.WorkerMessage // messages queued for the next connection
+	conn    *pipe
+	dead    bool
+	done    sync.WaitGroup
 }
 
-// pipe is the conn of a program.
+// pipe is an in-memory conn to a fakeWorker.
 type pipe struct {
 	up     chan *livekit.WorkerMessage
 	down   chan *livekit.ServerMessage
@@ -67,7 +67,7 @@ func (p *pipe) Write(m *livekit.ServerMessage) {
 
 func (p *pipe) Close(int, string) { p.once.Do(func() { close(p.closed) }) }
 
-// send returns false if the connection has ended.
+// send returns false if the connection is closed.
 func (p *pipe) send(m *livekit.WorkerMessage) bool {
 	select {
 	case <-p.closed:
@@ -82,8 +82,9 @@ func (p *pipe) send(m *livekit.WorkerMessage) bool {
 	}
 }
 
-// run starts a program, which connects to the nth living node, and to the next whenever it has to.
-func (w *world) run(p *program, n int) *program {
+// run starts a fake worker. It connects to the nth live node, and moves on to the next node whenever it is
+// disconnected.
+func (w *cluster) run(p *fakeWorker, n int) *fakeWorker {
 	p.w, p.jobs = w, make(map[string]*livekit.Job)
 	p.done.Go(func() {
 		for {
@@ -103,8 +104,8 @@ func (w *world) run(p *program, n int) *program {
 	return p
 }
 
-// connect returns when the connection has ended.
-func (p *program) connect(m *member) {
+// connect blocks until the connection is closed.
+func (p *fakeWorker) connect(m *member) {
 	c := newPipe()
 	p.mu.Lock()
 	p.conn = c
@@ -115,10 +116,10 @@ func (p *program) connect(m *member) {
 	for _, job := range p.jobs {
 		still = append(still, job.Id)
 	}
-	news := p.news
-	p.news = nil
+	news := p.pending
+	p.pending = nil
 	p.mu.Unlock()
-	if !m.agents.enter() {
+	if !m.agents.admit() {
 		return
 	}
 	c.send(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_Register{Register: &livekit.RegisterWorkerRequest{Type: p.kind, AgentName: p.name}}})
@@ -137,14 +138,14 @@ func (p *program) connect(m *member) {
 	for {
 		select {
 		case s := <-c.down:
-			p.take(c, s)
+			p.handle(c, s)
 		case <-c.closed:
 			return
 		}
 	}
 }
 
-func (p *program) take(c *pipe, m *livekit.ServerMessage) {
+func (p *fakeWorker) handle(c *pipe, m *livekit.ServerMessage) {
 	switch m := m.Message.(type) {
 	case *livekit.ServerMessage_Availability:
 		p.offers.Add(1)
@@ -152,7 +153,7 @@ func (p *program) take(c *pipe, m *livekit.ServerMessage) {
 			JobId: m.Availability.Job.Id, Available: !p.refuses, ParticipantIdentity: "agent-" + m.Availability.Job.Id,
 		}}})
 	case *livekit.ServerMessage_Assignment:
-		p.done.Go(func() { p.begin(m.Assignment.Job) })
+		p.done.Go(func() { p.startJob(m.Assignment.Job) })
 	case *livekit.ServerMessage_Termination:
 		p.mu.Lock()
 		room := p.jobs["agent-"+m.Termination.JobId].GetRoom().GetName()
@@ -163,9 +164,9 @@ func (p *program) take(c *pipe, m *livekit.ServerMessage) {
 	}
 }
 
-// begin has an agent join its room, which takes a while.
-func (p *program) begin(job *livekit.Job) {
-	p.given.Add(1)
+// startJob makes an agent join its room after a delay.
+func (p *fakeWorker) startJob(job *livekit.Job) {
+	p.assigned.Add(1)
 	identity := job.State.ParticipantIdentity
 	p.mu.Lock()
 	p.jobs[identity] = job
@@ -184,8 +185,8 @@ func (p *program) begin(job *livekit.Job) {
 	}
 }
 
-// ended notes that the process of a job has ended.
-func (p *program) ended(identity string) {
+// ended records that a job's process has exited.
+func (p *fakeWorker) ended(identity string) {
 	p.mu.Lock()
 	job, c, dead := p.jobs[identity], p.conn, p.dead
 	delete(p.jobs, identity)
@@ -196,20 +197,20 @@ func (p *program) ended(identity string) {
 	m := &livekit.WorkerMessage{Message: &livekit.WorkerMessage_UpdateJob{UpdateJob: &livekit.UpdateJobStatus{JobId: job.Id, Status: livekit.JobStatus_JS_SUCCESS}}}
 	if !c.send(m) {
 		p.mu.Lock()
-		p.news = append(p.news, m)
+		p.pending = append(p.pending, m)
 		p.mu.Unlock()
 	}
 }
 
-// agents lists the identities of those who do its jobs.
-func (p *program) agents() []string {
+// agents returns the identities of the agents that run the worker's jobs.
+func (p *fakeWorker) agents() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Collect(maps.Keys(p.jobs))
 }
 
-// disconnect ends the connection, but neither the program nor its agents.
-func (p *program) disconnect() {
+// disconnect closes the connection. The worker and its agents keep running.
+func (p *fakeWorker) disconnect() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.conn != nil {
@@ -217,8 +218,8 @@ func (p *program) disconnect() {
 	}
 }
 
-// kill ends the program. Its agents are in their rooms until the nodes notice.
-func (p *program) kill() {
+// kill stops the worker. Its agents stay in their rooms until the nodes notice that they are gone.
+func (p *fakeWorker) kill() {
 	p.mu.Lock()
 	p.dead = true
 	jobs := p.jobs

@@ -10,7 +10,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// ServeHTTP serves /agent: it checks the token and follows the worker until it disconnects.
+// ServeHTTP serves /agent. It verifies the token and then serves the worker until it disconnects.
 func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	token, err := auth.FromRequest(r)
 	var claims *auth.Claims
@@ -18,13 +18,13 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		claims, err = s.cfg.Verify(token)
 	}
 	if err == nil && (claims.Video == nil || !claims.Video.Agent || claims.Job != nil) {
-		err = &auth.Error{Kind: auth.NoGrant, Detail: "it lacks the grant video.agent, or is for one job"}
+		err = &auth.Error{Kind: auth.NoGrant, Detail: "it lacks the grant video.agent, or is restricted to a single job"}
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusUnauthorized)
 		return
 	}
-	if !s.enter() {
+	if !s.admit() {
 		http.Error(w, "this node has too many agent workers, or is shutting down; connect to another one", http.StatusServiceUnavailable)
 		return
 	}
@@ -34,17 +34,17 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	err = s.serve(socket{ws}, claims.Key)
-	s.cfg.Log.Debug("agent worker's socket ended", "err", err)
+	s.cfg.Log.Debug("agent worker connection closed", "err", err)
 	if why, ok := errors.AsType[refusal](err); ok {
 		ws.Close(closeRefused, why.Error())
 	}
 	ws.Finish(signal.CloseSessionEnded, "")
 }
 
-// closeRefused is the code for a worker that may not register (RFC 6455 section 7.4.1, policy violation).
+// closeRefused is the WebSocket close code for a rejected registration (RFC 6455 section 7.4.1, policy violation).
 const closeRefused = 1008
 
-// socket is the conn of one WebSocket.
+// socket implements conn over a WebSocket.
 type socket struct{ *signal.Socket }
 
 func (s socket) Read(ctx context.Context) (*livekit.WorkerMessage, error) {
@@ -54,8 +54,8 @@ func (s socket) Read(ctx context.Context) (*livekit.WorkerMessage, error) {
 
 func (s socket) Write(m *livekit.ServerMessage) { _ = s.Send(m) }
 
-// enter counts a request in running, if the Service is not closed and has room for a worker.
-func (s *Service) enter() bool {
+// admit adds a request to s.running. It returns false if the Service is closed or has reached its worker limit.
+func (s *Service) admit() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed || len(s.workers) >= maxWorkers {

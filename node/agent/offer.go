@@ -15,15 +15,14 @@ import (
 )
 
 const (
-	// answerWithin is how long a worker may take to answer whether it takes a job, as with LiveKit's
-	// server.
-	answerWithin = 10 * time.Second
-	// nameAttribute is the participant attribute by which clients of LiveKit find an agent.
+	// availabilityTimeout is how long a worker has to accept or decline a job. It matches LiveKit's server.
+	availabilityTimeout = 10 * time.Second
+	// nameAttribute is the participant attribute that LiveKit clients use to find an agent.
 	nameAttribute = "lk.agent_name"
 )
 
-// Offer implements meshrpc.AgentsServer: it asks a worker of this node whether it takes a job, and
-// assigns it if so.
+// Offer implements meshrpc.AgentsServer. It offers a job to a worker on this node, and assigns the job if the worker
+// accepts.
 func (s *Service) Offer(ctx context.Context, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error) {
 	s.mu.Lock()
 	w := s.workers[o.Worker]
@@ -33,7 +32,7 @@ func (s *Service) Offer(ctx context.Context, o *meshpb.AgentOffer) (*meshpb.Agen
 	case w == nil || o.Run.GetJob().GetState() == nil:
 		return nil, status.Errorf(codes.NotFound, "no worker %q is connected to this node", o.Worker)
 	case full:
-		return nil, status.Errorf(codes.ResourceExhausted, "the worker has %d jobs, which is the most that one can have", maxJobs)
+		return nil, status.Errorf(codes.ResourceExhausted, "the worker has reached the limit of %d jobs", maxJobs)
 	}
 	a, assignment, err := w.offer(ctx, o.Run.Job, &auth.Job{Key: o.Key, Run: o.Run.Number})
 	if assignment == nil {
@@ -47,7 +46,7 @@ func (s *Service) Offer(ctx context.Context, o *meshpb.AgentOffer) (*meshpb.Agen
 	return a, nil
 }
 
-// offer asks the worker whether it takes a job. It returns the message that assigns the job, nil if it does not.
+// offer offers a job to the worker. It returns the assignment message, or nil if the worker declines.
 func (w *worker) offer(ctx context.Context, job *livekit.Job, claim *auth.Job) (*meshpb.AgentAnswer, *livekit.ServerMessage, error) {
 	answer, err := w.availability(ctx, job)
 	if err != nil || !answer.Available {
@@ -66,8 +65,8 @@ func (w *worker) offer(ctx context.Context, job *livekit.Job, claim *auth.Job) (
 		&livekit.ServerMessage{Message: &livekit.ServerMessage_Assignment{Assignment: &livekit.JobAssignment{Job: job, Token: token}}}, nil
 }
 
-// simulate offers a worker the job that it asks for itself, as `connect --room` of LiveKit's agents SDK for Node
-// does. As with LiveKit's server, the job belongs to no dispatch, and nobody else gets it.
+// simulate offers a worker a job that the worker requested itself, as `connect --room` in LiveKit's Node.js agents SDK
+// does. As on LiveKit's server, the job belongs to no dispatch and is never offered to another worker.
 func (w *worker) simulate(r *livekit.SimulateJobRequest) {
 	s := w.service
 	job := &livekit.Job{
@@ -81,7 +80,7 @@ func (w *worker) simulate(r *livekit.SimulateJobRequest) {
 	if assignment != nil {
 		w.conn.Write(assignment)
 	}
-	s.cfg.Log.Info("agent worker asked for a job", "worker", w.info.Id, "room", r.Room.GetName(), "assigned", assignment != nil, "err", err)
+	s.cfg.Log.Info("agent worker requested a job", "worker", w.info.Id, "room", r.Room.GetName(), "assigned", assignment != nil, "err", err)
 }
 
 func (w *worker) availability(ctx context.Context, job *livekit.Job) (*livekit.AvailabilityResponse, error) {
@@ -95,13 +94,13 @@ func (w *worker) availability(ctx context.Context, job *livekit.Job) (*livekit.A
 		w.service.mu.Unlock()
 	}()
 	w.conn.Write(&livekit.ServerMessage{Message: &livekit.ServerMessage_Availability{Availability: &livekit.AvailabilityRequest{Job: job}}})
-	late := time.NewTimer(answerWithin)
-	defer late.Stop()
+	timeout := time.NewTimer(availabilityTimeout)
+	defer timeout.Stop()
 	select {
 	case a := <-answer:
 		return a, nil
-	case <-late.C:
-		return nil, status.Errorf(codes.DeadlineExceeded, "the worker did not answer within %v", answerWithin)
+	case <-timeout.C:
+		return nil, status.Errorf(codes.DeadlineExceeded, "the worker did not respond within %v", availabilityTimeout)
 	case <-w.gone:
 		return nil, status.Error(codes.Unavailable, "the worker has disconnected")
 	case <-ctx.Done():
@@ -116,9 +115,9 @@ func (w *worker) token(room string, a *livekit.AvailabilityResponse, job *auth.J
 	}
 	switch {
 	case len(a.ParticipantIdentity) > signal.MaxName, len(a.ParticipantName) > signal.MaxName:
-		return "", status.Errorf(codes.InvalidArgument, "the worker's answer has an identity or a name of more than %d bytes", signal.MaxName)
+		return "", status.Errorf(codes.InvalidArgument, "the identity or name in the worker's response is longer than %d bytes", signal.MaxName)
 	case len(a.ParticipantMetadata) > signal.MaxMetadata, size > signal.MaxAttributes:
-		return "", status.Error(codes.InvalidArgument, "the worker's answer has too much metadata or too many attributes")
+		return "", status.Error(codes.InvalidArgument, "the metadata or attributes in the worker's response are too large")
 	}
 	attributes := map[string]string{nameAttribute: w.info.AgentName}
 	for k, v := range a.ParticipantAttributes {

@@ -11,112 +11,112 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// seen is what the node saw of a run, and since when.
-type seen struct {
+// observation is the last observed state of a run and the time when that state was first seen.
+type observation struct {
 	state string
 	since time.Time
 }
 
-// orphanAfter is how long a room must be unknown before its dispatches and jobs end: a new leader may
-// not have applied yet what created the room.
-const orphanAfter = 3 * time.Second
+// orphanTimeout is how long a room must be unknown before its dispatches and jobs are ended. A new leader may not yet
+// have applied the log entry that created the room.
+const orphanTimeout = 3 * time.Second
 
-// pass is one look at all rooms.
+// pass is a single reconciliation pass over all rooms.
 type pass struct {
 	*Service
 	now time.Time
-	// asked comes before runs: a job for which a worker was just found counts as asked for, or as
+	// asked is captured before runs, so that a job that was just assigned is seen either as being offered or as
 	// running.
 	asked      map[string]string
 	runs       allRuns
 	dispatches map[string][]*livekit.AgentDispatch
 	workers    []plan.Worker
-	reachable  []string        // nodes
-	before     map[string]seen // from the last pass
+	reachable  []string               // node names
+	before     map[string]observation // from the previous pass
 }
 
-// look does what is due now.
-func (s *Service) look() {
-	s.tellWorkers()
+// reconcile runs one reconciliation pass.
+func (s *Service) reconcile() {
+	s.broadcastWorkers()
 	s.mu.Lock()
 	asked := maps.Clone(s.asked)
 	s.mu.Unlock()
 	p := pass{
 		Service: s, now: s.cfg.Now(), asked: asked, runs: s.runs(), dispatches: s.dispatches(""), workers: s.allWorkers(),
-		reachable: append(s.cfg.Mesh.Peers(), s.cfg.Mesh.Self()), before: s.seen,
+		reachable: append(s.cfg.Mesh.Peers(), s.cfg.Mesh.Self()), before: s.observed,
 	}
-	s.seen = make(map[string]seen)
-	s.noteLeft(p.runs)
-	s.settle(p.runs)
+	s.observed = make(map[string]observation)
+	s.recordDepartures(p.runs)
+	s.syncJobs(p.runs)
 	if s.cfg.Mesh.Leads() {
-		s.forgetEnded(p.runs, p.dispatches)
+		s.cleanUpEndedRooms(p.runs, p.dispatches)
 	}
 	if len(p.runs) == 0 && len(p.workers) == 0 {
 		return
 	}
 	for record := range s.cfg.Mesh.Rooms() {
 		if plan.Asker(record, func(node string) bool { return slices.Contains(p.reachable, node) }) == s.cfg.Mesh.Self() {
-			p.room(record)
+			p.reconcileRoom(record)
 		}
 	}
 }
 
-func (p *pass) room(record *meshpb.Room) {
+func (p *pass) reconcileRoom(record *meshpb.Room) {
 	runs := p.runs[record.Sid]
 	r := plan.Room{
 		Record: record, Info: p.cfg.Mesh.Describe(record), Dispatches: p.dispatches[record.Sid], Workers: p.workers,
 		Runs: make(map[string]plan.Sight), Now: p.now, NewID: p.cfg.NewID,
 	}
-	forPeople := func(w plan.Worker) bool { return w.Type != livekit.JobType_JT_ROOM }
-	if len(runs) > 0 || slices.ContainsFunc(p.workers, forPeople) {
+	perParticipant := func(w plan.Worker) bool { return w.Type != livekit.JobType_JT_ROOM }
+	if len(runs) > 0 || slices.ContainsFunc(p.workers, perParticipant) {
 		var err error
 		if r.People, err = p.cfg.Mesh.Participants(record); err != nil {
 			for key := range runs {
-				p.seen[key] = p.before[key]
+				p.observed[key] = p.before[key]
 			}
-			return // until the next pass
+			return // retry in the next pass
 		}
 	}
 	for key, run := range runs {
-		r.Runs[key] = p.sight(key, run, plan.AgentOf(run, runs, r.People))
+		r.Runs[key] = p.observe(key, run, plan.AgentOf(run, runs, r.People))
 	}
 	for _, step := range plan.Steps(r, p.cfg.Mesh.Self()) {
-		p.take(record, step)
+		p.applyStep(record, step)
 	}
 }
 
-func (p *pass) sight(key string, run *meshpb.AgentRun, agent *livekit.ParticipantInfo) plan.Sight {
+func (p *pass) observe(key string, run *meshpb.AgentRun, agent *livekit.ParticipantInfo) plan.Sight {
 	state, asking := run.Job.State, p.asked[key] != ""
 	out := plan.Sight{
 		Run: run, Agent: agent, Refused: p.refusals(key),
 		Asker:  asking || run.Asker != p.cfg.Mesh.Self() && slices.Contains(p.reachable, run.Asker),
 		Worker: slices.ContainsFunc(p.workers, func(w plan.Worker) bool { return w.Id == state.WorkerId }),
 	}
-	now := seen{fmt.Sprint(run.Number, run.Job.Id, state.Status, state.AgentId, run.Left, run.Stopped, out.Asker, out.Worker, agent.GetSid()), p.now}
+	now := observation{fmt.Sprint(run.Number, run.Job.Id, state.Status, state.AgentId, run.Left, run.Stopped, out.Asker, out.Worker, agent.GetSid()), p.now}
 	if last := p.before[key]; last.state == now.state {
 		now = last
 	}
-	p.seen[key] = now
-	if !asking { // this node may take as long as it needs
+	p.observed[key] = now
+	if !asking { // no timeout applies while this node is offering the job
 		out.Since = p.now.Sub(now.since)
 	}
 	return out
 }
 
-func (s *Service) take(record *meshpb.Room, step plan.Step) {
+func (s *Service) applyStep(record *meshpb.Room, step plan.Step) {
 	switch {
 	case step.Remove != "":
-		s.cfg.Log.Info("agent removed from a room: its job is over, or another worker gets it", "room", record.Name, "identity", step.Remove)
+		s.cfg.Log.Info("agent removed from room: its job ended or is being reassigned", "room", record.Name, "identity", step.Remove)
 		s.cfg.Mesh.Remove(record.Name, step.Remove)
 	case len(step.Ask) > 0:
-		s.ask(step)
+		s.startAssignment(step)
 	default:
 		s.write(step.Key, step.Run)
 	}
 }
 
-// noteLeft notes in the entries why agents left, if they left of themselves: the worker may not say it.
-func (s *Service) noteLeft(runs allRuns) {
+// recordDepartures stores the disconnect reason of agents that left on their own, because the worker may not report it.
+func (s *Service) recordDepartures(runs allRuns) {
 	s.mu.Lock()
 	left := s.left
 	s.left = nil
@@ -133,8 +133,8 @@ func (s *Service) noteLeft(runs allRuns) {
 	}
 }
 
-// forgetEnded ends what belongs to rooms that have ended.
-func (s *Service) forgetEnded(runs allRuns, dispatches map[string][]*livekit.AgentDispatch) {
+// cleanUpEndedRooms ends the jobs and dispatches of rooms that no longer exist.
+func (s *Service) cleanUpEndedRooms(runs allRuns, dispatches map[string][]*livekit.AgentDispatch) {
 	rooms := make(map[string]bool)
 	for record := range s.cfg.Mesh.Rooms() {
 		rooms[record.Sid] = true
@@ -158,8 +158,8 @@ func (s *Service) forgetEnded(runs allRuns, dispatches map[string][]*livekit.Age
 		note(sid)
 	}
 	for sid, since := range s.orphans {
-		if now.Sub(since) >= orphanAfter {
-			s.forget(sid, runs[sid], dispatches[sid])
+		if now.Sub(since) >= orphanTimeout {
+			s.cleanUpRoom(sid, runs[sid], dispatches[sid])
 		}
 	}
 }

@@ -14,39 +14,38 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// Mesh is what a Service needs of its node.
+// Mesh is the part of the node that a Service depends on.
 type Mesh interface {
 	Self() string
-	// Room returns the record of a room, nil if it does not exist. Rooms yields all records.
+	// Room returns a room's record, or nil if the room does not exist. Rooms yields all room records.
 	Room(name string) *meshpb.Room
 	Rooms() iter.Seq[*meshpb.Room]
-	// Open returns the record of a room and creates it if it does not exist. Its errors are gRPC
-	// status errors.
+	// Open returns a room's record, creating the room if it does not exist. It returns gRPC status errors.
 	Open(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error)
-	// Describe returns a room without participants as clients see it.
+	// Describe returns the client-facing description of a room, without participants.
 	Describe(record *meshpb.Room) *livekit.Room
-	// Participants lists who is in a room that this node serves. It fails while the node does not
-	// know that yet.
+	// Participants lists the participants of a room that this node serves. It returns an error if the node has not
+	// synced them yet.
 	Participants(record *meshpb.Room) ([]*livekit.ParticipantInfo, error)
 	// Remove removes a participant.
 	Remove(room, identity string) bool
 	// Leads reports whether this node is the Raft leader.
 	Leads() bool
-	// Peers lists the nodes that a link reaches, and Send sends to one of them.
+	// Peers lists the nodes that are reachable over a link. Send sends a message to one of them.
 	Peers() []string
 	Send(peer, channel string, msg []byte) error
 	// Offer calls Service.Offer on another node.
 	Offer(ctx context.Context, node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error)
 }
 
-// Config configures a Service. All fields are needed.
+// Config configures a Service. All fields are required.
 type Config struct {
 	Mesh   Mesh
 	Shared *shared.Store
-	// Verify checks the token of a worker. Mint signs one for an agent with the same API key.
+	// Verify verifies a worker's token. Mint signs a token for an agent with the same API key.
 	Verify func(token string) (*auth.Claims, error)
 	Mint   func(key string, c *auth.Claims, ttl time.Duration) (string, error)
-	// Report takes the events agent_job_started and agent_job_ended. It must not block.
+	// Report receives the agent_job_started and agent_job_ended events. It must not block.
 	Report func(*livekit.WebhookEvent)
 	// Info is sent to workers.
 	Info  *livekit.ServerInfo
@@ -55,29 +54,29 @@ type Config struct {
 	Log   *slog.Logger
 }
 
-// Service serves the workers of one node, and gives out the jobs of the rooms for which plan.Asker
-// names it.
+// Service serves the workers connected to one node, and assigns the jobs of the rooms for which plan.Asker picks this
+// node.
 type Service struct {
 	meshrpc.UnimplementedAgentsServer
 	cfg     Config
-	ctx     context.Context // ends in Close, and the connections to workers with it
+	ctx     context.Context // canceled by Close, which also disconnects the workers
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-	wake    chan struct{} // of capacity 1
+	wake    chan struct{} // capacity 1
 
 	mu      sync.Mutex // guards the fields below
 	closed  bool
-	workers map[string]*worker               // of this node, by id
-	lists   map[string][]*meshpb.AgentWorker // of other nodes
-	asked   map[string]string                // by key of a job for which a worker is looked for: the worker
-	refused map[string]map[string]time.Time  // by key of a job and worker: when the worker declined it
-	left    []*livekit.WebhookEvent          // agents that left rooms, for the next pass
+	workers map[string]*worker               // local workers, by ID
+	lists   map[string][]*meshpb.AgentWorker // workers on other nodes, by node
+	asked   map[string]string                // ID of the worker being offered a job, by job key
+	refused map[string]map[string]time.Time  // time of each refusal, by job key and worker ID
+	left    []*livekit.WebhookEvent          // agent departures, queued for the next pass
 
-	// The fields below belong to the loop.
-	seen    map[string]seen      // runs, by key
-	settled time.Time            // when settle last ran
-	orphans map[string]time.Time // by sid of a room that Raft does not know: since when
-	told    []byte               // the list of workers that other nodes have
+	// The fields below are owned by the loop goroutine.
+	observed      map[string]observation // last observed state of each run, by job key
+	lastSync      time.Time              // when syncJobs last ran
+	orphans       map[string]time.Time   // when each room was first missing from the Raft state, by SID
+	lastBroadcast []byte                 // the worker list last sent to other nodes
 }
 
 // Protocol is the version of the worker protocol.
@@ -87,7 +86,7 @@ func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, wake: make(chan struct{}, 1), workers: make(map[string]*worker), lists: make(map[string][]*meshpb.AgentWorker),
 		asked: make(map[string]string), refused: make(map[string]map[string]time.Time),
-		seen: make(map[string]seen), orphans: make(map[string]time.Time),
+		observed: make(map[string]observation), orphans: make(map[string]time.Time),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	cfg.Shared.Watch(jobPrefix, func(string, []byte) { s.Wake() })
@@ -97,7 +96,7 @@ func New(cfg Config) *Service {
 
 func (s *Service) Start() { s.running.Go(s.loop) }
 
-// Wake makes the Service look at all rooms soon. It never blocks.
+// Wake schedules a reconciliation pass. It never blocks.
 func (s *Service) Wake() {
 	select {
 	case s.wake <- struct{}{}:
@@ -106,10 +105,10 @@ func (s *Service) Wake() {
 }
 
 const (
-	// passInterval is how often a node looks at its rooms without being woken: for participants of
-	// other nodes, and for what is late.
+	// passInterval is the interval between periodic passes. They pick up participants on other nodes and expired
+	// timeouts, neither of which calls Wake.
 	passInterval = time.Second
-	// passPause is how long it waits after each look, so that many changes cost little.
+	// passPause is the pause after each pass, so that a burst of changes is handled in a few passes.
 	passPause = 200 * time.Millisecond
 )
 
@@ -123,7 +122,7 @@ func (s *Service) loop() {
 		case <-s.wake:
 		case <-tick.C:
 		}
-		s.look()
+		s.reconcile()
 		select {
 		case <-s.ctx.Done():
 		case <-time.After(passPause):
@@ -131,7 +130,7 @@ func (s *Service) loop() {
 	}
 }
 
-// Event takes what happened in rooms. It never blocks.
+// Event receives a room event. It never blocks.
 func (s *Service) Event(e *livekit.WebhookEvent) {
 	if e.Participant.GetKind() == livekit.ParticipantInfo_AGENT && e.Participant.State == livekit.ParticipantInfo_DISCONNECTED {
 		s.mu.Lock()
@@ -141,7 +140,7 @@ func (s *Service) Event(e *livekit.WebhookEvent) {
 	s.Wake()
 }
 
-// Close disconnects the workers, so that they go to other nodes, and waits until everything has ended.
+// Close disconnects the workers so that they reconnect to other nodes, and waits for all goroutines to exit.
 func (s *Service) Close() {
 	s.mu.Lock()
 	s.closed = true

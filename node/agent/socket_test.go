@@ -16,10 +16,11 @@ import (
 	"maille/node/signal"
 )
 
-// served runs do with a function that connects to /agent of a node, with a token for these grants.
-func served(t *testing.T, do func(t *testing.T, m *member, dial func(*auth.Grants) (*websocket.Conn, *http.Response))) {
+// withServer starts a node and calls do with a function that dials the node's /agent endpoint, using a token with the
+// given grants.
+func withServer(t *testing.T, do func(t *testing.T, m *member, dial func(*auth.Grants) (*websocket.Conn, *http.Response))) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld("paris")
+		w := newCluster("paris")
 		m := w.node("paris")
 		conns := make(listener)
 		server := &http.Server{Handler: m.agents}
@@ -48,7 +49,7 @@ func served(t *testing.T, do func(t *testing.T, m *member, dial func(*auth.Grant
 	})
 }
 
-// listener accepts connections in memory, which synctest needs.
+// listener is an in-memory net.Listener, as required by synctest.
 type listener chan net.Conn
 
 func (l listener) Accept() (net.Conn, error) {
@@ -67,7 +68,7 @@ func (l listener) Addr() net.Addr {
 var allowed = &auth.Grants{Agent: true}
 
 func TestGrant(t *testing.T) {
-	served(t, func(t *testing.T, _ *member, dial func(*auth.Grants) (*websocket.Conn, *http.Response)) {
+	withServer(t, func(t *testing.T, _ *member, dial func(*auth.Grants) (*websocket.Conn, *http.Response)) {
 		for _, g := range []*auth.Grants{nil, {RoomAdmin: true}} {
 			if ws, res := dial(g); ws != nil || res.StatusCode != http.StatusUnauthorized {
 				t.Errorf("with %v: %v", g, res)
@@ -83,23 +84,23 @@ func TestFrames(t *testing.T) {
 	register := `{"register":{"agentName":"scribe","unknown":1}}`
 	for name, tt := range map[string]struct {
 		send  []string
-		want  string // in the last answer
+		want  string // expected substring of the last response
 		close websocket.StatusCode
-		after time.Duration // until the connection ends, rounded down
+		after time.Duration // time until the connection closes, rounded down
 	}{
 		"registers":            {send: []string{register}, want: `"workerId":"AW_`},
 		"pings":                {send: []string{register, `{"ping":{"timestamp":"7"}}`}, want: `"lastTimestamp":"7"`},
 		"pings before":         {send: []string{`{"ping":{"timestamp":"7"}}`}, want: `"lastTimestamp":"7"`},
-		"never registers":      {close: -1, after: registerWithin},
+		"never registers":      {close: -1, after: registerTimeout},
 		"long name":            {send: []string{`{"register":{"agentName":"` + strings.Repeat("x", 257) + `"}}`}, close: websocket.StatusPolicyViolation},
 		"no message":           {send: []string{register, "hello"}, close: websocket.StatusInvalidFramePayloadData},
 		"too large":            {send: []string{register, strings.Repeat("x", signal.MaxMessage+1)}, close: websocket.StatusMessageTooBig},
 		"says more after that": {send: []string{register, `{"updateJob":{"jobId":"AJ_none"}}`, `{"availability":{"jobId":"AJ_none"}}`, `{"ping":{"timestamp":"8"}}`}, want: `"lastTimestamp":"8"`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			served(t, func(t *testing.T, _ *member, dial func(*auth.Grants) (*websocket.Conn, *http.Response)) {
+			withServer(t, func(t *testing.T, _ *member, dial func(*auth.Grants) (*websocket.Conn, *http.Response)) {
 				ws, _ := dial(allowed)
-				began := time.Now()
+				start := time.Now()
 				go func() {
 					for _, text := range tt.send {
 						_ = ws.Write(t.Context(), websocket.MessageText, []byte(text))
@@ -108,8 +109,8 @@ func TestFrames(t *testing.T) {
 				for {
 					kind, b, err := ws.Read(t.Context())
 					if err != nil {
-						if tt.want != "" || websocket.CloseStatus(err) != tt.close || time.Since(began).Truncate(time.Second) != tt.after {
-							t.Errorf("after %v: %v", time.Since(began), err)
+						if tt.want != "" || websocket.CloseStatus(err) != tt.close || time.Since(start).Truncate(time.Second) != tt.after {
+							t.Errorf("after %v: %v", time.Since(start), err)
 						}
 						return
 					}
@@ -122,9 +123,9 @@ func TestFrames(t *testing.T) {
 	}
 }
 
-// A worker that does not answer pings is gone, and one that stays is told that the node closes.
-func TestEndOfWorkers(t *testing.T) {
-	served(t, func(t *testing.T, m *member, dial func(*auth.Grants) (*websocket.Conn, *http.Response)) {
+// A worker that does not answer pings is dropped. A worker that stays connected is notified when the node shuts down.
+func TestWorkerDisconnection(t *testing.T) {
+	withServer(t, func(t *testing.T, m *member, dial func(*auth.Grants) (*websocket.Conn, *http.Response)) {
 		silent, _ := dial(allowed)
 		stays, _ := dial(allowed)
 		for _, ws := range []*websocket.Conn{silent, stays} {
@@ -135,25 +136,25 @@ func TestEndOfWorkers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		told := make(chan error)
+		closeErr := make(chan error)
 		go func() {
 			_, _, err := stays.Read(context.Background())
-			told <- err
+			closeErr <- err
 		}()
 		time.Sleep(30 * time.Second)
-		if n := len(m.agents.own()); n != 1 {
+		if n := len(m.agents.localWorkers()); n != 1 {
 			t.Errorf("%d workers, want the one that answers", n)
 		}
 		go m.agents.Close()
-		if err := <-told; websocket.CloseStatus(err) != websocket.StatusGoingAway {
+		if err := <-closeErr; websocket.CloseStatus(err) != websocket.StatusGoingAway {
 			t.Errorf("when the node closes: %v", err)
 		}
 	})
 }
 
-func TestWorkersAreBounded(t *testing.T) {
+func TestWorkerLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := stage{world: newWorld("paris")}
+		s := fixture{cluster: newCluster("paris")}
 		defer func() {
 			s.kill("paris")
 			_ = s.disks["paris"].Close()
@@ -162,7 +163,7 @@ func TestWorkersAreBounded(t *testing.T) {
 		for i := range maxWorkers {
 			m.agents.workers[fmt.Sprint(i)] = &worker{info: nil}
 		}
-		if m.agents.enter() {
+		if m.agents.admit() {
 			t.Error("one worker too many")
 		}
 		clear(m.agents.workers)

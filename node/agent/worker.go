@@ -13,42 +13,42 @@ import (
 )
 
 const (
-	// registerWithin is how long a worker may take to register, as with LiveKit's server.
-	registerWithin = 10 * time.Second
-	// maxWorkers bounds the workers of one node, and maxJobs the jobs of one worker. Each job is a
-	// process or a thread of the worker.
+	// registerTimeout is how long a worker has to register. It matches LiveKit's server.
+	registerTimeout = 10 * time.Second
+	// maxWorkers limits the number of workers per node, and maxJobs the number of jobs per worker. The worker runs each
+	// job in a process or thread.
 	maxWorkers = 1000
 	maxJobs    = 1000
 )
 
 // conn is the connection to a worker. Its methods can be called from any goroutine.
 type conn interface {
-	// Read returns the next message. It fails when the connection has ended.
+	// Read returns the next message. It returns an error once the connection is closed.
 	Read(ctx context.Context) (*livekit.WorkerMessage, error)
-	// Write never blocks. A worker that leaves too much unread is disconnected.
+	// Write never blocks. A worker that falls too far behind in reading is disconnected.
 	Write(m *livekit.ServerMessage)
 	Close(code int, reason string)
 }
 
-// worker is a worker that has registered.
+// worker is a registered agent worker.
 type worker struct {
 	service    *Service
 	conn       conn
-	apiKey     string // of the worker's token
+	apiKey     string // API key that signed the worker's token
 	permission *livekit.ParticipantPermission
-	gone       chan struct{} // closed when the connection has ended
+	gone       chan struct{} // closed when the worker disconnects
 
 	// Service.mu guards the fields below.
-	info    *meshpb.AgentWorker                             // its id and name do not change
-	held    map[string]*plan.Held                           // by key
-	answers map[string]chan<- *livekit.AvailabilityResponse // by id of a job that it was offered
-	ending  map[string]time.Time                            // by id of a job that it has to end: since when
+	info        *meshpb.AgentWorker                             // the ID and name are immutable
+	held        map[string]*plan.Held                           // running jobs, by job key
+	answers     map[string]chan<- *livekit.AvailabilityResponse // pending offers, by job ID
+	terminating map[string]time.Time                            // when termination was first requested, by job ID
 }
 
 func (s *Service) serve(c conn, apiKey string) error {
 	stop := context.AfterFunc(s.ctx, func() { c.Close(signal.CloseGoingAway, "the node is shutting down") })
 	defer stop()
-	ctx, cancel := context.WithTimeout(context.Background(), registerWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), registerTimeout)
 	defer cancel()
 	var r *livekit.RegisterWorkerRequest
 	for r == nil {
@@ -70,7 +70,7 @@ func (s *Service) serve(c conn, apiKey string) error {
 		if err != nil {
 			return err
 		}
-		w.take(m)
+		w.handle(m)
 	}
 }
 
@@ -78,18 +78,18 @@ func pong(p *livekit.WorkerPing, now time.Time) *livekit.ServerMessage {
 	return &livekit.ServerMessage{Message: &livekit.ServerMessage_Pong{Pong: &livekit.WorkerPong{LastTimestamp: p.Timestamp, Timestamp: now.UnixMilli()}}}
 }
 
-// refusal is the error of a worker that may not register. The worker gets it as the reason of the close frame.
+// refusal is the error for a rejected registration. It is sent to the worker as the reason in the close frame.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
 func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerRequest) (*worker, error) {
 	if max(len(r.AgentName), len(r.Deployment)) > signal.MaxName {
-		return nil, refusal(fmt.Sprintf("agent_name and deployment may have %d bytes each", signal.MaxName))
+		return nil, refusal(fmt.Sprintf("agent_name and deployment must be at most %d bytes each", signal.MaxName))
 	}
 	w := &worker{
 		service: s, conn: c, apiKey: apiKey, permission: r.AllowedPermissions, gone: make(chan struct{}),
-		held: make(map[string]*plan.Held), answers: make(map[string]chan<- *livekit.AvailabilityResponse), ending: make(map[string]time.Time),
+		held: make(map[string]*plan.Held), answers: make(map[string]chan<- *livekit.AvailabilityResponse), terminating: make(map[string]time.Time),
 		info: &meshpb.AgentWorker{Id: s.cfg.NewID("AW_"), AgentName: r.AgentName, Deployment: r.Deployment, Type: r.Type},
 	}
 	if w.permission == nil {
@@ -117,7 +117,7 @@ func (s *Service) unregister(w *worker) {
 	s.Wake()
 }
 
-func (w *worker) take(m *livekit.WorkerMessage) {
+func (w *worker) handle(m *livekit.WorkerMessage) {
 	s := w.service
 	switch m := m.GetMessage().(type) {
 	case *livekit.WorkerMessage_Ping:
@@ -132,7 +132,7 @@ func (w *worker) take(m *livekit.WorkerMessage) {
 	case *livekit.WorkerMessage_UpdateWorker:
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if w.info.Load = 1; m.UpdateWorker.Load < 1 { // it can be infinite or no number
+		if w.info.Load = 1; m.UpdateWorker.Load < 1 { // the load may be Inf or NaN
 			w.info.Load = max(m.UpdateWorker.Load, 0)
 		}
 		if m.UpdateWorker.Status != nil {
@@ -151,28 +151,28 @@ func (w *worker) take(m *livekit.WorkerMessage) {
 	}
 }
 
-// update notes how a job goes on. The next pass writes it to the record.
+// update records a job's status. The next pass writes it to the shared store.
 func (w *worker) update(u *livekit.UpdateJobStatus) {
 	if u.Status != livekit.JobStatus_JS_SUCCESS && u.Status != livekit.JobStatus_JS_FAILED {
 		return
 	}
 	s := w.service
 	s.mu.Lock()
-	h := w.holds(u.JobId)
+	h := w.heldJob(u.JobId)
 	s.mu.Unlock()
 	if h == nil { // the job ended while the worker was not connected
 		w.claim([]string{u.JobId})
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if h = w.holds(u.JobId); h != nil {
+	if h = w.heldJob(u.JobId); h != nil {
 		h.Status, h.Error = u.Status, strings.ToValidUTF8(u.Error[:min(len(u.Error), maxError)], "")
 	}
 	s.Wake()
 }
 
-// holds returns the run of a job that the worker does, or nil. Service.mu is held.
-func (w *worker) holds(job string) *plan.Held {
+// heldJob returns the worker's run of the given job, or nil. The caller must hold Service.mu.
+func (w *worker) heldJob(job string) *plan.Held {
 	for _, h := range w.held {
 		if h.Run.Job.Id == job {
 			return h
@@ -181,11 +181,11 @@ func (w *worker) holds(job string) *plan.Held {
 	return nil
 }
 
-// maxError bounds what a worker says about a failed job, in bytes.
+// maxError limits the error message that a worker reports for a failed job, in bytes.
 const maxError = 1024
 
-// claim takes the jobs that the worker did on an earlier connection and still does. Those that others
-// do now end.
+// claim adopts jobs that the worker started on an earlier connection and is still running. Jobs that have since been
+// reassigned are terminated.
 func (w *worker) claim(jobs []string) {
 	runs := w.service.runs()
 	w.service.mu.Lock()
@@ -193,7 +193,7 @@ func (w *worker) claim(jobs []string) {
 	for _, job := range jobs[:min(len(jobs), maxJobs)] {
 		key := runs.keyOf(job)
 		if key == "" {
-			w.tellEnd(job)
+			w.sendTermination(job)
 			continue
 		}
 		w.held[key] = &plan.Held{Worker: w.info.Id, Run: runs.get(key), Status: livekit.JobStatus_JS_RUNNING, Claimed: true}
@@ -201,7 +201,7 @@ func (w *worker) claim(jobs []string) {
 	w.service.Wake()
 }
 
-// hold notes that the worker does a job. It returns false if the worker has disconnected.
+// hold records that the worker is running a job. It returns false if the worker has disconnected.
 func (w *worker) hold(key string, run *meshpb.AgentRun) bool {
 	s := w.service
 	s.mu.Lock()
@@ -216,31 +216,31 @@ func (w *worker) hold(key string, run *meshpb.AgentRun) bool {
 	return true
 }
 
-// terminateEvery is how often a worker is told to end a job, and terminateFor for how long: workers
-// ignore it while they start the process of the job, for which they take up to 10 s.
+// A termination request is resent every terminateInterval for terminateTimeout. Workers ignore the request while they
+// are starting the job's process, which can take up to 10 s.
 const (
-	terminateEvery = 5 * time.Second
-	terminateFor   = 20 * time.Second
+	terminateInterval = 5 * time.Second
+	terminateTimeout  = 20 * time.Second
 )
 
-// terminate tells the worker to end a job. Service.mu is held.
+// terminate asks the worker to end a job. The caller must hold Service.mu.
 func (w *worker) terminate(job string) {
-	w.ending[job] = w.service.cfg.Now()
-	w.tellEnd(job)
+	w.terminating[job] = w.service.cfg.Now()
+	w.sendTermination(job)
 }
 
-// repeatEnds repeats what terminate said.
-func (w *worker) repeatEnds(last, now time.Time) {
-	for job, since := range w.ending {
-		if now.Sub(since)/terminateEvery > last.Sub(since)/terminateEvery {
-			w.tellEnd(job)
+// resendTerminations resends the termination requests that are due.
+func (w *worker) resendTerminations(last, now time.Time) {
+	for job, since := range w.terminating {
+		if now.Sub(since)/terminateInterval > last.Sub(since)/terminateInterval {
+			w.sendTermination(job)
 		}
-		if now.Sub(since) >= terminateFor {
-			delete(w.ending, job)
+		if now.Sub(since) >= terminateTimeout {
+			delete(w.terminating, job)
 		}
 	}
 }
 
-func (w *worker) tellEnd(job string) {
+func (w *worker) sendTermination(job string) {
 	w.conn.Write(&livekit.ServerMessage{Message: &livekit.ServerMessage_Termination{Termination: &livekit.JobTermination{JobId: job}}})
 }

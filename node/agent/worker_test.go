@@ -11,19 +11,19 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// What a worker says is made fit for records and for comparison.
+// Values reported by a worker are sanitized so that they can be stored and compared.
 func TestWorkerMessages(t *testing.T) {
-	onStage(t, func(t *testing.T, _ *stage, m *member) {
+	withFixture(t, func(t *testing.T, _ *fixture, m *member) {
 		h := &plan.Held{Run: &meshpb.AgentRun{Job: &livekit.Job{Id: "AJ_1"}}}
 		w := &worker{service: m.agents, info: new(meshpb.AgentWorker), held: map[string]*plan.Held{"key": h}}
-		w.take(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_UpdateJob{UpdateJob: &livekit.UpdateJobStatus{
+		w.handle(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_UpdateJob{UpdateJob: &livekit.UpdateJobStatus{
 			JobId: "AJ_1", Status: livekit.JobStatus_JS_FAILED, Error: "x" + strings.Repeat("é", maxError),
 		}}})
 		if h.Status != livekit.JobStatus_JS_FAILED || len(h.Error) != maxError-1 || !utf8.ValidString(h.Error) {
 			t.Errorf("status %v, error of %d bytes, valid: %t", h.Status, len(h.Error), utf8.ValidString(h.Error))
 		}
 		for load, want := range map[float64]float32{0.5: 0.5, 7: 1, -1: 0, math.Inf(1): 1, math.NaN(): 1} {
-			w.take(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_UpdateWorker{UpdateWorker: &livekit.UpdateWorkerStatus{Load: float32(load)}}})
+			w.handle(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_UpdateWorker{UpdateWorker: &livekit.UpdateWorkerStatus{Load: float32(load)}}})
 			if w.info.Load != want {
 				t.Errorf("load %v counts as %v, want %v", load, w.info.Load, want)
 			}

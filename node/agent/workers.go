@@ -12,10 +12,10 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Channel is the link channel on which nodes tell each other their workers.
+// Channel is the link channel on which nodes exchange their worker lists.
 const Channel = "agents"
 
-func (s *Service) own() (out []*meshpb.AgentWorker) {
+func (s *Service) localWorkers() (out []*meshpb.AgentWorker) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, w := range s.workers {
@@ -28,21 +28,21 @@ func (s *Service) own() (out []*meshpb.AgentWorker) {
 	return out
 }
 
-// tellWorkers sends the list of this node's workers to all others if it has changed.
-func (s *Service) tellWorkers() {
-	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(&meshpb.AgentWorkers{Workers: s.own()})
-	if err != nil || bytes.Equal(b, s.told) {
+// broadcastWorkers sends this node's worker list to all peers if it has changed.
+func (s *Service) broadcastWorkers() {
+	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(&meshpb.AgentWorkers{Workers: s.localWorkers()})
+	if err != nil || bytes.Equal(b, s.lastBroadcast) {
 		return
 	}
-	s.told = b
+	s.lastBroadcast = b
 	for _, peer := range s.cfg.Mesh.Peers() {
 		s.send(peer, b)
 	}
 }
 
-// LinkUp sends the list to a node to which a link has opened.
+// LinkUp sends the worker list to a peer whose link has just come up.
 func (s *Service) LinkUp(peer string) {
-	b, err := proto.Marshal(&meshpb.AgentWorkers{Workers: s.own()})
+	b, err := proto.Marshal(&meshpb.AgentWorkers{Workers: s.localWorkers()})
 	if err == nil {
 		s.send(peer, b)
 	}
@@ -51,14 +51,14 @@ func (s *Service) LinkUp(peer string) {
 
 func (s *Service) send(peer string, b []byte) {
 	if err := s.cfg.Mesh.Send(peer, Channel, b); err != nil {
-		s.cfg.Log.Debug("agent workers not sent", "peer", peer, "err", err) // LinkUp sends them again
+		s.cfg.Log.Debug("failed to send agent worker list", "peer", peer, "err", err) // LinkUp resends the list
 	}
 }
 
 func (s *Service) Receive(peer string, msg []byte) {
 	m := new(meshpb.AgentWorkers)
 	if err := proto.Unmarshal(msg, m); err != nil || len(m.Workers) > maxWorkers {
-		s.cfg.Log.Warn("bad list of agent workers", "peer", peer, "workers", len(m.Workers), "err", err)
+		s.cfg.Log.Warn("invalid agent worker list", "peer", peer, "workers", len(m.Workers), "err", err)
 		return
 	}
 	s.mu.Lock()
@@ -67,9 +67,9 @@ func (s *Service) Receive(peer string, msg []byte) {
 	s.Wake()
 }
 
-// allWorkers lists the workers of all nodes that a link reaches.
+// allWorkers lists the workers on this node and on all reachable peers.
 func (s *Service) allWorkers() (out []plan.Worker) {
-	own, linked := s.own(), s.cfg.Mesh.Peers()
+	own, linked := s.localWorkers(), s.cfg.Mesh.Peers()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	asked := make(map[string]int)
@@ -88,13 +88,13 @@ func (s *Service) allWorkers() (out []plan.Worker) {
 	return out
 }
 
-// settle compares what this node's workers do with the entries.
-func (s *Service) settle(runs allRuns) {
+// syncJobs reconciles the jobs that local workers are running with the shared store.
+func (s *Service) syncJobs(runs allRuns) {
 	now := s.cfg.Now()
 	write := make(map[string]*meshpb.AgentRun)
 	s.mu.Lock()
 	for _, w := range s.workers {
-		w.repeatEnds(s.settled, now)
+		w.resendTerminations(s.lastSync, now)
 		for key, h := range w.held {
 			o := plan.Settle(*h, runs.get(key), now)
 			if o.Terminate {
@@ -112,14 +112,14 @@ func (s *Service) settle(runs allRuns) {
 		for key, run := range list {
 			w, state := s.workers[run.Job.State.WorkerId], run.Job.State
 			if w != nil && w.held[key] == nil && state.Status == livekit.JobStatus_JS_RUNNING && !run.Stopped {
-				// Two nodes gave out the job at the same time, and this run was ended too early.
+				// Two nodes assigned the job concurrently, and this run was terminated prematurely.
 				run = proto.CloneOf(run)
 				plan.End(run, livekit.JobStatus_JS_FAILED, now)
 				write[key] = run
 			}
 		}
 	}
-	s.settled = now
+	s.lastSync = now
 	s.mu.Unlock()
 	for key, run := range write {
 		s.write(key, run)
