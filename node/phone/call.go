@@ -20,56 +20,58 @@ import (
 	"maille/relay"
 )
 
-// Why calls end.
+// Reasons why a call ends.
 var (
-	errHungUp   = errors.New("the caller hung up")
-	errNoACK    = errors.New("the other side does not acknowledge the call")
-	errGone     = errors.New("the other side does not answer")
-	errOver     = errors.New("the conversation is over")
-	errShutdown = errors.New("the node is shutting down")
-	errMoved    = errors.New("another node has the call")
-	errFault    = errors.New("a fault of this node, see its log")
-	errLongest  = errors.New("the trunk allows no longer calls")
+	errHungUp      = errors.New("the caller hung up")
+	errNoACK       = errors.New("the remote party did not acknowledge the call")
+	errGone        = errors.New("the remote party is not responding")
+	errOver        = errors.New("the conversation is over")
+	errShutdown    = errors.New("the node is shutting down")
+	errTransferred = errors.New("the call was transferred")
+	errInternal    = errors.New("internal error; see this node's log")
+	errMaxDuration = errors.New("the maximum call duration was reached")
 )
 
-// quiet is after how much time without a packet the other side is asked if it is there: phones may be silent.
-const quiet = int64(30 * time.Second)
+// idleProbeDelay is how long a call may go without receiving a packet before the remote party is probed. Missing
+// packets alone do not end the call, because phones may send nothing during silence.
+const idleProbeDelay = int64(30 * time.Second)
 
-// talkWithin is how long a caller may take to get into a meeting, besides the time that meetings let them wait.
-const talkWithin = 3 * time.Minute
+// menuTimeout is how long a caller has to get into a meeting, in addition to the time allowed for waiting until the
+// meeting starts.
+const menuTimeout = 3 * time.Minute
 
-// call is one phone call. It belongs to the goroutine of its INVITE, except what says otherwise.
+// call is a single phone call. Unless noted otherwise, its fields are owned by the goroutine that handles its INVITE.
 type call struct {
-	service *Service
-	who     caller
-	trunk   *trunk
-	dialog  *dialog
-	ua      *sipgo.DialogUA
-	line    *line
-	log     *slog.Logger
-	began   time.Time
+	service   *Service
+	caller    caller
+	trunk     *trunk
+	dialog    *dialog
+	ua        *sipgo.DialogUA
+	media     *rtpSession
+	log       *slog.Logger
+	startedAt time.Time
 
-	life context.Context
-	end  context.CancelCauseFunc // for any goroutine
-	work sync.WaitGroup          // everything that the loop does not wait for
-	acks chan *sip.Request
+	ctx    context.Context
+	cancel context.CancelCauseFunc // safe to call from any goroutine
+	work   sync.WaitGroup          // background goroutines of the call
+	acks   chan *sip.Request
 
-	menu   menu
-	speech speech
-	last   bool  // the call ends after the speech
-	asked  int64 // when the other side was asked if it is there
-	keys   sentKeys
-	out    *outgoing   // nil unless this node called
-	moved  chan int    // final SIP statuses of a transfer, of capacity 1
-	muted  atomic.Bool // in whichever meeting the caller is or will be
-	refers atomic.Bool // a transfer is under way, whose ringing the phone hears
+	menu              menu
+	prompter          prompter
+	hangUpAfterPrompt bool  // hang up once the current prompt has finished
+	probedAt          int64 // when the remote party was last probed
+	dtmf              dtmfSender
+	out               *outgoing   // nil for inbound calls
+	transferStatus    chan int    // final SIP status of a transfer; capacity 1
+	muted             atomic.Bool // persists when the caller changes rooms
+	transferring      atomic.Bool // a transfer is in progress and the phone hears ringback
 
-	visit    *visit                                      // nil until the caller is in a meeting
-	present  atomic.Pointer[visit]                       // the same, once the phone is answered; for any goroutine
-	entering bool                                        // a visit is on its way
-	entered  chan *visit                                 // of capacity 1; nil in it if that failed
-	again    time.Time                                   // before that the caller does not try to enter
-	place    atomic.Pointer[livekit.SIPDispatchRuleInfo] // leads to the meeting again; for any goroutine
+	membership  *membership                                 // nil until the caller has joined a room
+	active      atomic.Pointer[membership]                  // same as membership once the call is answered; safe for any goroutine
+	joining     bool                                        // a join is in progress
+	joinResult  chan *membership                            // result of the join, nil on failure; capacity 1
+	retryJoinAt time.Time                                   // earliest time for the next join attempt
+	rejoinRule  atomic.Pointer[livekit.SIPDispatchRuleInfo] // rule that leads back to the current room; safe for any goroutine
 }
 
 func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog, from netip.Addr) (*call, error) {
@@ -77,35 +79,35 @@ func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog, f
 	if err != nil {
 		return nil, err
 	}
-	conn, port, err := openLine(func(port int) (net.PacketConn, error) {
+	conn, port, err := listenRTP(func(port int) (net.PacketConn, error) {
 		return s.cfg.Net.ListenPacket("udp", net.JoinHostPort(s.cfg.Bind, strconv.Itoa(port)))
 	}, first, last)
 	if err != nil {
 		return nil, err
 	}
 	c := &call{
-		service: s, who: who, trunk: t, dialog: d, ua: ua, began: s.cfg.Now(), log: s.cfg.Log.With("call", who.id, "trunk", t.SipTrunkId),
-		acks: make(chan *sip.Request, 4), entered: make(chan *visit, 1), moved: make(chan int, 1),
-		line: &line{conn: conn, local: netip.AddrPortFrom(s.address(from), uint16(port)), signalling: from, keys: make(chan byte, maxKeysWaiting)},
+		service: s, caller: who, trunk: t, dialog: d, ua: ua, startedAt: s.cfg.Now(), log: s.cfg.Log.With("call", who.id, "trunk", t.SipTrunkId),
+		acks: make(chan *sip.Request, 4), joinResult: make(chan *membership, 1), transferStatus: make(chan int, 1),
+		media: &rtpSession{conn: conn, local: netip.AddrPortFrom(s.address(from), uint16(port)), signalling: from, digits: make(chan byte, maxPendingDigits)},
 	}
-	c.speech.clips = s.clips
-	c.life, c.end = context.WithCancelCause(s.life)
+	c.prompter.clips = s.clips
+	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
 	c.menu = menu{
 		wait:    time.Duration(s.cfg.SIP.WaitS) * time.Second,
 		find:    func(code string) *livekit.SIPDispatchRuleInfo { return who.choose(*s.rules.Load(), code) },
 		longest: func() int { return who.longest(*s.rules.Load()) },
 		allowed: func(now time.Time) bool {
-			ok := s.guesses.allowed(who, now)
+			ok := s.pinLimiter.allowed(who, now)
 			if !ok {
-				s.counts.add(blockedCode)
-				c.log.Warn("code not checked: too many unknown ones from this number or trunk")
+				s.counts.add(blockedPIN)
+				c.log.Warn("PIN not checked: too many unknown PINs from this number or trunk")
 			}
 			return ok
 		},
 		wrong: func(now time.Time) {
-			s.guesses.wrong(who, now)
-			s.counts.add(unknownCode)
-			c.log.Info("the code fits no meeting, or one that has not begun")
+			s.pinLimiter.recordFailure(who, now)
+			s.counts.add(unknownPIN)
+			c.log.Info("unknown PIN: the meeting does not exist or has not started")
 		},
 	}
 	return c, nil
@@ -113,162 +115,162 @@ func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog, f
 
 // run answers the call and returns when it has ended.
 func (c *call) run(tx sip.ServerTransaction) {
-	c.start(c.line.read)
+	c.start(c.media.read)
 	defer c.close()
 	if err := c.confirm(tx, c.dialog.invite); err != nil {
 		c.service.counts.add(unacknowledged)
 		c.log.Info("call not acknowledged", "err", err)
-		if !errors.Is(err, errNoACK) && c.life.Err() == nil { // the ACK has no sound that this node can play
+		if !errors.Is(err, errNoACK) && c.ctx.Err() == nil { // the SDP in the ACK has no usable audio
 			c.hangUp()
 		}
 		return
 	}
-	c.log.Info("call answered", "called", c.who.called)
+	c.log.Info("call answered", "called", c.caller.called)
 	if !c.redeem() {
-		c.do(c.menu.begin(c.service.cfg.Now()))
+		c.perform(c.menu.start(c.service.cfg.Now()))
 	}
-	c.talk()
-	if c.visit == nil {
+	c.serve()
+	if c.membership == nil {
 		c.service.counts.add(left)
 	}
 }
 
-// close leaves the meeting, and returns when nothing of the call runs any more.
+// close leaves the room and waits for all of the call's goroutines to exit.
 func (c *call) close() {
-	c.end(errOver)
-	_ = c.line.conn.Close()
+	c.cancel(errOver)
+	_ = c.media.conn.Close()
 	c.work.Wait()
-	c.visit.close()
+	c.membership.close()
 	select {
-	case v := <-c.entered: // too late
+	case v := <-c.joinResult: // a join completed after the call ended
 		v.close()
 	default:
 	}
 }
 
-// talk carries the sound until the call ends.
-func (c *call) talk() {
-	c.converse()
-	why := context.Cause(c.life)
-	c.visit.status("hangup")
+// serve runs the media loop until the call ends, and then hangs up.
+func (c *call) serve() {
+	c.mediaLoop()
+	why := context.Cause(c.ctx)
+	c.membership.setStatus("hangup")
 	if !errors.Is(why, errHungUp) {
 		c.hangUp()
 	}
-	c.log.Info("call ended", "why", why, "lasted", c.service.cfg.Now().Sub(c.began).Round(time.Second))
+	c.log.Info("call ended", "why", why, "lasted", c.service.cfg.Now().Sub(c.startedAt).Round(time.Second))
 }
 
-// start runs a function beside the call. If it panics, the call ends.
+// start runs do in a background goroutine. If do panics, the call ends.
 func (c *call) start(do func()) {
 	c.work.Go(func() {
 		done := false
 		defer func() {
 			if !done {
-				c.end(errFault)
+				c.cancel(errInternal)
 			}
 		}()
-		defer c.service.recovered()
+		defer c.service.recoverPanic()
 		do()
 		done = true
 	})
 }
 
-// converse sends and takes 20 ms of sound at a time until the call ends.
-func (c *call) converse() {
+// mediaLoop sends and receives audio in 20 ms frames until the call ends.
+func (c *call) mediaLoop() {
 	next := relay.Now()
-	c.line.heard.Store(next)
+	c.media.lastPacketAt.Store(next)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for frames := 0; ; frames++ {
 		select {
-		case <-c.life.Done():
+		case <-c.ctx.Done():
 			return
 		case <-timer.C:
 		}
-		c.frame(next, frames)
-		// After a pause of the process, the sound of that time is not made up for.
+		c.processFrame(next, frames)
+		// If the process was paused, skip the missed frames instead of catching up.
 		next = max(next+int64(sound.FrameTime), relay.Now()-int64(maxBehind))
 		timer.Reset(time.Duration(next - relay.Now()))
 	}
 }
 
-// thinkEvery is how often the call looks at what takes time, in frames: every half second.
-const thinkEvery = 25
+// housekeepingFrames is the interval between housekeeping runs, in frames (500 ms).
+const housekeepingFrames = 25
 
-// maxBehind is how late a frame can be and still be sent.
+// maxBehind is the maximum lateness at which a frame is still sent.
 const maxBehind = 5 * sound.FrameTime
 
-// frame takes and sends the 20 ms that are due now.
-func (c *call) frame(now int64, frames int) {
+// processFrame receives and sends the 20 ms of audio that are now due.
+func (c *call) processFrame(now int64, frames int) {
 	var in, out sound.Frame
-	heard := c.line.play(now, &in)
-	if v := c.visit; v != nil {
+	heard := c.media.play(now, &in)
+	if v := c.membership; v != nil {
 		v.speak(&in, heard, c.service.cfg.Now(), now)
-		v.mix.hear(now, &out)
+		v.mix.render(now, &out)
 	}
-	c.speech.waits = c.visit == nil && !c.menu.early.IsZero()
-	if c.speech.mix(&out) && c.last {
-		c.end(errOver)
+	c.prompter.onHold = c.membership == nil && !c.menu.waitingSince.IsZero()
+	if c.prompter.mix(&out) && c.hangUpAfterPrompt {
+		c.cancel(errOver)
 	}
-	if c.refers.Load() {
+	if c.transferring.Load() {
 		out = sound.Frame{}
 		ringback(frames, &out)
 	}
-	if !c.line.dial(&c.keys, &out) {
-		c.line.send(&out)
+	if !c.media.sendDTMF(&c.dtmf, &out) {
+		c.media.send(&out)
 	}
 	for {
 		select {
-		case k := <-c.line.keys:
-			c.key(k)
+		case k := <-c.media.digits:
+			c.handleDigit(k)
 			continue
-		case v := <-c.entered:
-			c.arrive(v)
+		case v := <-c.joinResult:
+			c.finishJoin(v)
 			continue
 		default:
 		}
 		break
 	}
-	if frames%thinkEvery == 0 {
-		c.think(now)
+	if frames%housekeepingFrames == 0 {
+		c.housekeep(now)
 	}
 }
 
-func (c *call) key(k byte) {
+func (c *call) handleDigit(k byte) {
 	switch {
-	case c.last:
-	case c.visit != nil:
-		c.visit.key(k)
+	case c.hangUpAfterPrompt:
+	case c.membership != nil:
+		c.membership.handleDigit(k)
 	default:
-		c.do(c.menu.key(k, c.service.cfg.Now()))
+		c.perform(c.menu.digit(k, c.service.cfg.Now()))
 	}
 }
 
-func (c *call) think(now int64) {
+func (c *call) housekeep(now int64) {
 	wall := c.service.cfg.Now()
-	if longest := c.trunk.MaxCallDuration.AsDuration(); longest > 0 && wall.Sub(c.began) > longest {
-		c.end(errLongest)
+	if longest := c.trunk.MaxCallDuration.AsDuration(); longest > 0 && wall.Sub(c.startedAt) > longest {
+		c.cancel(errMaxDuration)
 	}
-	if now-max(c.line.heard.Load(), c.asked) > quiet {
-		c.asked = now
-		c.start(c.ask)
+	if now-max(c.media.lastPacketAt.Load(), c.probedAt) > idleProbeDelay {
+		c.probedAt = now
+		c.start(c.probe)
 	}
 	switch {
-	case c.last:
-	case c.visit != nil:
-		c.follow()
-	case wall.Sub(c.began) > c.menu.wait+talkWithin:
-		c.do(answer{say: prompts.Bye, end: true})
-	case !c.redeem(): // the call can be here before the entry of its ticket
-		c.do(c.menu.pass(wall))
+	case c.hangUpAfterPrompt:
+	case c.membership != nil:
+		c.handleRoomEvents()
+	case wall.Sub(c.startedAt) > c.menu.wait+menuTimeout:
+		c.perform(action{say: prompts.Bye, end: true})
+	case !c.redeem(): // the call can arrive before its transfer ticket has replicated
+		c.perform(c.menu.tick(wall))
 	}
 }
 
-// do does what the menu decided.
-func (c *call) do(a answer) {
+// perform carries out the action that the menu chose.
+func (c *call) perform(a action) {
 	if a.say != "" {
-		c.speech.say(a.say)
+		c.prompter.say(a.say)
 	}
-	if c.last = c.last || a.end; a.rule != nil {
+	if c.hangUpAfterPrompt = c.hangUpAfterPrompt || a.end; a.rule != nil {
 		c.enter(a.rule)
 	}
 }

@@ -12,14 +12,15 @@ import (
 	"maille/proto/livekit"
 )
 
-// noSocket takes everything.
+// noSocket discards all writes.
 type noSocket struct{ net.PacketConn }
 
 func (noSocket) WriteTo(b []byte, _ net.Addr) (int, error) { return len(b), nil }
 
 var random = rand.New(rand.NewPCG(1, 2))
 
-// noise is speech for codecs: they must work for it. It has pauses, or it would be taken for background and not be encoded.
+// noise generates a signal that costs codecs as much work as speech. It includes pauses, because steady noise would be
+// classified as background and not be encoded.
 func noise(f *sound.Frame, frame int) {
 	if frame%10 >= 8 {
 		*f = sound.Frame{}
@@ -32,14 +33,14 @@ func noise(f *sound.Frame, frame int) {
 	}
 }
 
-// BenchmarkCall measures 20 ms of a call with G.711 whose caller speaks and hears the three loudest of the room.
+// BenchmarkCall measures 20 ms of a G.711 call in which the caller speaks and hears the room's three loudest speakers.
 func BenchmarkCall(b *testing.B) {
-	offer, err := read([]byte(session+"m=audio 4000 RTP/AVP 8\r\n"), codecs)
+	offer, err := negotiate([]byte(session+"m=audio 4000 RTP/AVP 8\r\n"), codecs)
 	if err != nil {
 		b.Fatal(err)
 	}
-	l := &line{conn: noSocket{}, local: netip.MustParseAddrPort("192.0.2.1:5000"), keys: make(chan byte, 1)}
-	if err := l.use(offer); err != nil {
+	l := &rtpSession{conn: noSocket{}, local: netip.MustParseAddrPort("192.0.2.1:5000"), digits: make(chan byte, 1)}
+	if err := l.configure(offer); err != nil {
 		b.Fatal(err)
 	}
 	m, err := newMicrophone()
@@ -57,7 +58,7 @@ func BenchmarkCall(b *testing.B) {
 		heard = append(heard, media.Recordable{Track: o.track, Info: &livekit.TrackInfo{Sid: string(o.track.ID())}})
 	}
 	var e mix
-	e.follow(heard)
+	e.setTracks(heard)
 	phone, _ := sound.NewEncoder(sound.PCMA)
 	b.ReportAllocs()
 	for i := range b.N {
@@ -71,10 +72,10 @@ func BenchmarkCall(b *testing.B) {
 		noise(&f, i)
 		payload, _ := phone.Encode(nil, &f)
 		b.StartTimer()
-		l.voice.Push(sound.Packet{Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: at})
+		l.player.Push(sound.Packet{Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: at})
 		said := l.play(at, &f)
 		m.speak(&f, said, time.Unix(0, at), at)
-		e.hear(at, &out)
+		e.render(at, &out)
 		l.send(&out)
 	}
 	b.ReportMetric(float64(sound.FrameTime)/(float64(b.Elapsed())/float64(b.N)), "calls/core")

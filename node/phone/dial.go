@@ -19,17 +19,18 @@ import (
 	"maille/proto/livekit"
 )
 
-// route is how a trunk is reached. All requests of a call go there, whatever the answers say.
+// route describes how to reach a trunk. All requests of a call are sent along this route, regardless of the addresses
+// in the responses.
 type route struct {
 	transport string // "UDP", "TCP" or "TLS"
-	host      string // as the trunk names it
-	port      int    // 0 if the trunk names none
+	host      string // as configured in the trunk
+	port      int    // 0 if the trunk does not specify a port
 	addr      netip.AddrPort
-	local     sip.Addr // the socket for UDP; zero for others
+	local     sip.Addr // local socket address for UDP; zero for other transports
 }
 
-// ports are those without an address of their own, by transport.
-var ports = map[string]uint16{"UDP": 5060, "TCP": 5060, "TLS": 5061}
+// defaultPorts are the ports used when the trunk's address has none, by transport.
+var defaultPorts = map[string]uint16{"UDP": 5060, "TCP": 5060, "TLS": 5061}
 
 func (s *Service) route(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (route, error) {
 	r := route{host: strings.Trim(t.Address, "[]"), transport: strings.TrimPrefix(t.Transport.String(), "SIP_TRANSPORT_")}
@@ -44,7 +45,7 @@ func (s *Service) route(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (r
 			return r, status.Errorf(codes.FailedPrecondition, "the trunk's address is %q: set it to host:port", t.Address)
 		}
 	}
-	port, host := cmp.Or(uint16(r.port), ports[r.transport]), r.host
+	port, host := cmp.Or(uint16(r.port), defaultPorts[r.transport]), r.host
 	if a, err := netip.ParseAddr(host); err == nil {
 		r.addr = netip.AddrPortFrom(a, port)
 		return r, nil
@@ -60,17 +61,17 @@ func (s *Service) route(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (r
 	}
 	all, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil || len(all) == 0 {
-		return r, status.Errorf(codes.FailedPrecondition, "the trunk's address %q has no IP address: %v", t.Address, err)
+		return r, status.Errorf(codes.FailedPrecondition, "cannot resolve the trunk's address %q: %v", t.Address, err)
 	}
 	at := max(0, slices.IndexFunc(all, func(a netip.Addr) bool { return a.Unmap().Is4() == s.address(a.Unmap()).Is4() }))
 	r.addr = netip.AddrPortFrom(all[at].Unmap(), port)
 	return r, nil
 }
 
-// direct sends a request there.
-func (r route) direct(req *sip.Request) *sip.Request {
+// apply sets the transport and destination of req to those of the route.
+func (r route) apply(req *sip.Request) *sip.Request {
 	to := r.addr.String()
-	if r.transport == "TLS" { // the certificate has the name
+	if r.transport == "TLS" { // the certificate is verified against the host name
 		to = net.JoinHostPort(r.host, strconv.Itoa(int(r.addr.Port())))
 	}
 	req.SetTransport(r.transport)
@@ -79,10 +80,10 @@ func (r route) direct(req *sip.Request) *sip.Request {
 	return req
 }
 
-// dialed are the addresses that are being called, which may answer.
+// dialed tracks the addresses of outbound calls, so that responses from them are accepted.
 type dialed struct {
-	work  sync.WaitGroup // INVITEs
-	mu    sync.Mutex     // guards the next one
+	work  sync.WaitGroup // INVITE goroutines
+	mu    sync.Mutex     // guards calls
 	calls map[netip.Addr]int
 }
 
@@ -109,31 +110,31 @@ func (d *dialed) has(a netip.Addr) bool {
 	return d.calls[a] > 0
 }
 
-// invitation is an INVITE on its way.
+// invitation is an outbound INVITE in progress.
 type invitation struct {
-	rings  chan struct{} // of capacity 1
-	answer chan answered // of capacity 1
+	rings  chan struct{}     // capacity 1
+	answer chan inviteResult // capacity 1
 }
 
-// answered is how an INVITE ended.
-type answered struct {
+// inviteResult is the final result of an outbound INVITE.
+type inviteResult struct {
 	err        error
 	attributes map[string]string
 }
 
-// errBroken is for calls in which this node panicked.
-var errBroken = status.Error(codes.Internal, "the server has a fault; its log has the cause")
+// errPanicked is returned for a call whose goroutine panicked.
+var errPanicked = status.Error(codes.Internal, "internal server error; see the server log for the cause")
 
-// invite calls the phone, until ctx ends.
+// invite sends the INVITE in the background. Canceling ctx cancels the INVITE.
 func (c *call) invite(ctx context.Context) invitation {
-	i := invitation{make(chan struct{}, 1), make(chan answered, 1)}
+	i := invitation{make(chan struct{}, 1), make(chan inviteResult, 1)}
 	d, at := &c.service.dialed, c.out.to.addr.Addr()
 	d.add(at)
 	d.work.Go(func() {
 		defer d.remove(at)
-		defer close(c.out.over)
-		defer c.service.recovered()
-		a := answered{err: errBroken}
+		defer close(c.out.inviteDone)
+		defer c.service.recoverPanic()
+		a := inviteResult{err: errPanicked}
 		defer func() { i.answer <- a }()
 		a.attributes, a.err = c.handshake(ctx, func() {
 			select {
@@ -145,27 +146,27 @@ func (c *call) invite(ctx context.Context) invitation {
 	return i
 }
 
-// handshake sends the INVITE, with the trunk's password if it is asked for that, and acknowledges the answer.
+// handshake sends the INVITE, authenticates with the trunk's password if challenged, and acknowledges the answer.
 func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, error) {
 	o := c.out
 	session, err := c.ua.WriteInvite(ctx, c.inviteRequest())
 	if err != nil {
-		if failed, ok := errors.AsType[*net.OpError](err); ok { // else the text has the whole INVITE
+		if failed, ok := errors.AsType[*net.OpError](err); ok { // unwrap, because the outer error quotes the whole INVITE
 			err = failed
 		}
-		return nil, status.Errorf(codes.FailedPrecondition, "the trunk at %s is not reached: %v", o.to.addr, err)
+		return nil, status.Errorf(codes.FailedPrecondition, "the trunk at %s is unreachable: %v", o.to.addr, err)
 	}
 	err = session.WaitAnswer(ctx, sipgo.AnswerOptions{
 		Username: o.trunk.AuthUsername, Password: o.trunk.AuthPassword,
 		OnResponse: func(res *sip.Response) error {
 			if res.IsProvisional() {
-				res.RemoveHeader("Record-Route") // a CANCEL goes the way of the INVITE
+				res.RemoveHeader("Record-Route") // a CANCEL must take the same route as the INVITE
 				if res.StatusCode >= sip.StatusRinging {
 					rings()
 				}
-				if early, err := agreed(res.Body(), o.key); err == nil { // early media (RFC 3960)
-					early.held = false // it often is for one direction, and nothing is sent before the answer
-					return c.line.use(early)
+				if early, err := parseAnswer(res.Body(), o.key); err == nil { // early media (RFC 3960)
+					early.held = false // early media is often one-way, and we send nothing before the answer anyway
+					return c.media.configure(early)
 				}
 			}
 			return nil
@@ -173,10 +174,10 @@ func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, 
 	})
 	res := session.InviteResponse
 	if refusal, ok := errors.AsType[*sipgo.ErrDialogResponse](err); ok {
-		return nil, refused(refusal.Res)
+		return nil, responseError(refusal.Res)
 	}
 	if res == nil || !res.IsSuccess() {
-		return nil, status.Errorf(codes.Canceled, "the trunk at %s does not answer", o.to.addr)
+		return nil, status.Errorf(codes.Canceled, "the trunk at %s did not respond", o.to.addr)
 	}
 	remote, theirTag := session.InviteRequest.Recipient, ""
 	if contact := res.Contact(); contact != nil {
@@ -188,17 +189,17 @@ func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, 
 	c.service.established(c, &dialog{
 		id: sip.DialogIDMake(o.callID, o.tag, theirTag), remote: remote,
 		do: func(ctx context.Context, req *sip.Request) (*sip.Response, error) {
-			return session.Do(ctx, o.to.direct(req))
+			return session.Do(ctx, o.to.apply(req))
 		},
 	})
-	failed := session.WriteAck(ctx, o.to.direct(sip.NewRequest(sip.ACK, remote)))
-	terms, wrong := agreed(res.Body(), o.key)
+	failed := session.WriteAck(ctx, o.to.apply(sip.NewRequest(sip.ACK, remote)))
+	terms, wrong := parseAnswer(res.Body(), o.key)
 	if wrong == nil {
-		wrong = c.line.use(terms)
+		wrong = c.media.configure(terms)
 	}
-	if err = errors.Join(err, failed, wrong); err != nil { // too late, or useless
-		_, _ = c.request(sip.BYE) // the phone company ends it, too
-		return nil, status.Errorf(codes.FailedPrecondition, "the phone answered, but there is no call: %v", err)
+	if err = errors.Join(err, failed, wrong); err != nil { // the answer came too late or is unusable
+		_, _ = c.request(sip.BYE) // the provider also ends the call if this fails
+		return nil, status.Errorf(codes.FailedPrecondition, "the phone answered, but the call could not be set up: %v", err)
 	}
 	attributes := toAttributes(res.Headers(), o.trunk.HeadersToAttributes, max(o.request.IncludeHeaders, o.trunk.IncludeHeaders))
 	attributes["sip.callTag"], attributes["sip.callStatus"] = theirTag, "active"
@@ -211,7 +212,7 @@ func (c *call) inviteRequest() *sip.Request {
 	to := user(o.request.SipCallTo, o.to.host)
 	to.Port = o.to.port
 	req := sip.NewRequest(sip.INVITE, to)
-	from := &sip.FromHeader{DisplayName: o.from, Address: user(o.from, cmp.Or(o.trunk.FromHost, c.line.local.Addr().String()))}
+	from := &sip.FromHeader{DisplayName: o.from, Address: user(o.from, cmp.Or(o.trunk.FromHost, c.media.local.Addr().String()))}
 	if o.request.DisplayName != nil {
 		from.DisplayName = *o.request.DisplayName
 	}
@@ -225,11 +226,12 @@ func (c *call) inviteRequest() *sip.Request {
 	for _, h := range append(headers(o.trunk.Headers), headers(o.request.Headers)...) {
 		req.AppendHeader(h)
 	}
-	req.SetBody(offer(c.line.local, o.key))
-	return o.to.direct(req)
+	req.SetBody(offer(c.media.local, o.key))
+	return o.to.apply(req)
 }
 
-// established notes the dialog of a call that was answered, to which requests of the phone belong.
+// established registers the dialog of an answered call, so that in-dialog requests from the phone are routed to the
+// call.
 func (s *Service) established(c *call, d *dialog) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,50 +11,50 @@ import (
 )
 
 const (
-	// ackWithin is how long the other side may take to acknowledge the answer. Until then no sound is sent, because
-	// whoever forged the address of a trunk would choose where to.
-	ackWithin = 10 * time.Second
-	// requestWithin is how long the other side may take to answer a request.
-	requestWithin = 5 * time.Second
+	// ackTimeout is how long the remote party has to acknowledge the answer. No audio is sent until then, because an
+	// attacker who spoofs a trunk's address could otherwise direct the audio to any destination.
+	ackTimeout = 10 * time.Second
+	// requestTimeout is how long the remote party has to respond to a request.
+	requestTimeout = 5 * time.Second
 )
 
-// dialog is the signalling of a call.
+// dialog is the SIP dialog of a call.
 type dialog struct {
 	id       string
-	remote   sip.Uri // where requests are addressed to
+	remote   sip.Uri // Request-URI for in-dialog requests
 	do       func(context.Context, *sip.Request) (*sip.Response, error)
-	invite   *sip.Request // of the phone; nil if this node called
+	invite   *sip.Request // the phone's INVITE; nil for outbound calls
 	answered func(*sip.Response)
 }
 
-func taken(s *sipgo.DialogServerSession) *dialog {
+func inboundDialog(s *sipgo.DialogServerSession) *dialog {
 	return &dialog{
 		id: s.ID, remote: s.InviteRequest.Contact().Address, do: s.Do, invite: s.InviteRequest,
 		answered: func(res *sip.Response) { s.InviteResponse = res },
 	}
 }
 
-// The functions that take requests run in goroutines of their own.
+// Each request handler in this file runs in its own goroutine.
 
-var errUnencrypted = errors.New("the trunk needs SRTP, and the offer has none")
+var errUnencrypted = errors.New("the trunk requires SRTP, but the offer does not include it")
 
-// takeOffer uses the SDP offer of a request, if it has one.
-func (c *call) takeOffer(req *sip.Request) error {
+// applyOffer applies the SDP offer in req, if there is one.
+func (c *call) applyOffer(req *sip.Request) error {
 	if len(req.Body()) == 0 {
 		return nil
 	}
-	t, err := read(req.Body(), codecs)
+	t, err := negotiate(req.Body(), codecs)
 	if err != nil {
 		return err
 	}
 	if t.suite == "" && (c.trunk.needsSRTP() || c.out != nil && c.out.key != nil) {
 		return errUnencrypted
 	}
-	return c.line.use(t)
+	return c.media.configure(t)
 }
 
-// accepted returns the response to a request that begins or changes the call.
-func (c *call) accepted(req *sip.Request, sdp []byte) *sip.Response {
+// okResponse builds the 200 OK for a request that sets up or modifies the call.
+func (c *call) okResponse(req *sip.Request, sdp []byte) *sip.Response {
 	res := sip.NewSDPResponseFromRequest(req, sdp)
 	contact := c.ua.ContactHDR
 	res.AppendHeader(&contact)
@@ -64,112 +64,115 @@ func (c *call) accepted(req *sip.Request, sdp []byte) *sip.Response {
 	return res
 }
 
-// confirm accepts an INVITE. If that has no SDP, as from some phone systems, the response has the offer and the ACK
-// has the answer (RFC 3261 section 13.2.1).
+// confirm accepts an INVITE. Some phone systems send an INVITE without SDP, in which case the response carries the
+// offer and the ACK carries the answer (RFC 3261 section 13.2.1).
 func (c *call) confirm(tx sip.ServerTransaction, req *sip.Request) error {
 	if len(req.Body()) > 0 {
-		_, err := c.repeat(tx, req, c.accepted(req, c.line.answer()))
+		_, err := c.respondUntilACK(tx, req, c.okResponse(req, c.media.answer()))
 		return err
 	}
-	sdp, key := c.line.offer(c.trunk.needsSRTP())
-	ack, err := c.repeat(tx, req, c.accepted(req, sdp))
+	sdp, key := c.media.offer(c.trunk.needsSRTP())
+	ack, err := c.respondUntilACK(tx, req, c.okResponse(req, sdp))
 	if err != nil {
 		return err
 	}
-	t, err := agreed(ack.Body(), key)
+	t, err := parseAnswer(ack.Body(), key)
 	if err != nil {
 		return err
 	}
-	return c.line.use(t)
+	return c.media.configure(t)
 }
 
-// repeat sends the response to an INVITE until it is acknowledged (RFC 3261 section 13.3.1.4), and returns the ACK.
-func (c *call) repeat(tx sip.ServerTransaction, req *sip.Request, res *sip.Response) (*sip.Request, error) {
+// respondUntilACK retransmits the response to an INVITE until it is acknowledged (RFC 3261 section 13.3.1.4), and
+// returns the ACK.
+func (c *call) respondUntilACK(tx sip.ServerTransaction, req *sip.Request, res *sip.Response) (*sip.Request, error) {
 	if req == c.dialog.invite {
 		c.dialog.answered(res)
 	}
-	late := time.NewTimer(ackWithin)
-	defer late.Stop()
+	timeout := time.NewTimer(ackTimeout)
+	defer timeout.Stop()
 	for wait := sip.T1; ; wait = min(2*wait, sip.T2) {
 		if err := tx.Respond(res); err != nil {
 			return nil, err
 		}
-		again := time.NewTimer(wait)
+		retransmit := time.NewTimer(wait)
 		select {
 		case ack := <-c.acks:
-			again.Stop()
+			retransmit.Stop()
 			if ack.CSeq().SeqNo == req.CSeq().SeqNo {
 				return ack, nil
 			}
-		case <-again.C:
-		case <-late.C:
+		case <-retransmit.C:
+		case <-timeout.C:
 			return nil, errNoACK
-		case <-c.life.Done():
-			return nil, context.Cause(c.life)
+		case <-c.ctx.Done():
+			return nil, context.Cause(c.ctx)
 		}
 	}
 }
 
-func (c *call) acknowledged(req *sip.Request, _ sip.ServerTransaction) {
+func (c *call) onAck(req *sip.Request, _ sip.ServerTransaction) {
 	select {
 	case c.acks <- req:
-	default: // nobody waits for it any more
+	default: // the ACK is no longer awaited
 	}
 }
 
-func (c *call) bye(req *sip.Request, tx sip.ServerTransaction) {
+func (c *call) onBye(req *sip.Request, tx sip.ServerTransaction) {
 	respond(req, tx, sip.StatusOK, "OK")
-	c.end(errHungUp)
+	c.cancel(errHungUp)
 }
 
-// info takes keys from systems that do not send them in RTP.
-func (c *call) info(req *sip.Request, tx sip.ServerTransaction) {
-	defer respond(req, tx, sip.StatusOK, "OK") // only then the next key comes, in another goroutine
+// onInfo receives DTMF digits from systems that send them in SIP INFO instead of RTP.
+func (c *call) onInfo(req *sip.Request, tx sip.ServerTransaction) {
+	defer respond(req, tx, sip.StatusOK, "OK") // respond last to keep digits in order: the next INFO runs in another goroutine
 	kind := req.ContentType()
 	if kind == nil || len(req.Body()) > maxNumber {
 		return
 	}
-	if k, ok := infoKey(kind.Value(), string(req.Body())); ok && !c.line.hasEvents() {
-		c.line.press(k)
+	if k, ok := parseInfoDTMF(kind.Value(), string(req.Body())); ok && !c.media.hasRTPDTMF() {
+		c.media.queueDigit(k)
 	}
 }
 
-func (c *call) fine(req *sip.Request, tx sip.ServerTransaction) { respond(req, tx, sip.StatusOK, "OK") }
+func (c *call) respondOK(req *sip.Request, tx sip.ServerTransaction) {
+	respond(req, tx, sip.StatusOK, "OK")
+}
 
-// notified hears how the transfer of the call goes (RFC 3515). The body is the status line of the new call.
-func (c *call) notified(req *sip.Request, tx sip.ServerTransaction) {
+// onNotify handles a progress report for a call transfer (RFC 3515). The body is the status line of the new call.
+func (c *call) onNotify(req *sip.Request, tx sip.ServerTransaction) {
 	respond(req, tx, sip.StatusOK, "OK")
 	code := 0
 	if _, err := fmt.Sscanf(string(req.Body()), "SIP/2.0 %d", &code); err != nil || code < 200 {
 		return
 	}
 	select {
-	case c.moved <- code:
-	default: // nobody waits for it any more
+	case c.transferStatus <- code:
+	default: // the status is no longer awaited
 	}
 	if code < 300 {
-		c.end(errMoved)
+		c.cancel(errTransferred)
 	}
 }
 
-// change takes an UPDATE or another INVITE: the call is put on hold, its sound goes elsewhere, or nothing changes and the
-// other side wants to know if this one is there.
-func (c *call) change(req *sip.Request, tx sip.ServerTransaction) {
-	switch err := c.takeOffer(req); {
+// onUpdate handles an UPDATE or a re-INVITE. These put the call on hold, redirect its media, or change nothing and only
+// check that this side is still alive.
+func (c *call) onUpdate(req *sip.Request, tx sip.ServerTransaction) {
+	switch err := c.applyOffer(req); {
 	case err != nil:
-		c.log.Info("change of the call refused", "err", err)
+		c.log.Info("re-INVITE or UPDATE rejected", "err", err)
 		respond(req, tx, sip.StatusNotAcceptableHere, "Not Acceptable Here")
 	case req.IsInvite():
-		_ = c.confirm(tx, req) // otherwise the other side asks again, or ends the call
+		_ = c.confirm(tx, req) // on failure, the remote party retries or ends the call
 	case len(req.Body()) > 0:
-		_ = tx.Respond(c.accepted(req, c.line.answer())) // see above
+		_ = tx.Respond(c.okResponse(req, c.media.answer())) // see above
 	default:
-		c.fine(req, tx)
+		c.respondOK(req, tx)
 	}
 }
 
 func (c *call) request(method sip.RequestMethod, headers ...sip.Header) (*sip.Response, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), requestWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	req := sip.NewRequest(method, c.dialog.remote)
 	for _, h := range headers {
@@ -180,14 +183,14 @@ func (c *call) request(method sip.RequestMethod, headers ...sip.Header) (*sip.Re
 
 func (c *call) hangUp() {
 	if _, err := c.request(sip.BYE, c.fromAttributes()...); err != nil {
-		c.log.Info("the other side did not answer the end of the call", "err", err)
+		c.log.Info("the remote party did not respond to BYE", "err", err)
 	}
 }
 
-// ask ends the call if the other side does not know it, or does not answer at all.
-func (c *call) ask() {
+// probe sends OPTIONS and ends the call if the remote party does not recognize the call or does not respond.
+func (c *call) probe() {
 	res, err := c.request(sip.OPTIONS)
 	if err != nil || res.StatusCode == sip.StatusCallTransactionDoesNotExists || res.StatusCode == sip.StatusRequestTimeout {
-		c.end(errGone)
+		c.cancel(errGone)
 	}
 }

@@ -1,26 +1,30 @@
-// Package phone lets people take part in meetings by phone (SIP, RFC 3261).
+// Package phone lets participants join meetings by phone (SIP, RFC 3261).
 //
-// # A call in
+// # Inbound calls
 //
-//  1. server.go listens while there is a trunk, and drops what comes from addresses that no trunk has.
-//  2. invite.go finds the trunk of an INVITE, asks for its password if it has one, and answers. The sound has a port of
-//     its own (line.go), with what sdp.go chose of the offer.
-//  3. The goroutine of the INVITE runs the call (call.go): every 20 ms it takes a frame of sound and sends one.
-//  4. menu.go asks for the code of the meeting. rules.go finds the dispatch rule with that code, and guesses.go limits how
-//     many codes can be tried. Who calls before the meeting has begun waits for its rule.
-//  5. visit.go lets the caller into the room, on this node: room.Caller is a participant without a client. microphone.go publishes
-//     what the caller says as a microphone in Opus, and mix.go mixes what the loudest of the room say.
+//  1. server.go listens as long as at least one trunk exists, and drops traffic from addresses that match no trunk.
+//  2. invite.go finds the trunk for an INVITE, challenges the sender if the trunk has a password, and answers. Each
+//     call has its own media port (rtp.go) and uses the parameters that sdp.go negotiated from the offer.
+//  3. The goroutine that handles the INVITE runs the call (call.go). Every 20 ms it receives one audio frame and sends
+//     one.
+//  4. menu.go prompts for the meeting's PIN. rules.go finds the dispatch rule with that PIN, and pinlimit.go
+//     rate-limits PIN attempts. A caller who dials in before the meeting has started is held until its rule exists.
+//  5. membership.go joins the caller to the room on this node as a room.Caller, which is a participant without a
+//     client. microphone.go publishes the caller's audio as an Opus microphone track, and mix.go mixes the room's
+//     loudest speakers for the caller.
 //
-// # A call out
+// # Outbound calls
 //
-//  1. out.go makes the participant, who has the state of the call in the attribute sip.callStatus, and then runs the call.
-//  2. dial.go sends the INVITE to the trunk's own address, with the offer of offer.go. refusals.go has the errors.
-//  3. After the answer it is a call like those in, without a code. refer.go connects the phone with somebody else, and
-//     sentkeys.go presses keys for it.
+//  1. outbound.go creates the participant, whose sip.callStatus attribute reflects the call's state, and then runs the
+//     call.
+//  2. dial.go sends the INVITE to the trunk's configured address, with the SDP offer from offer.go. status.go maps SIP
+//     failures to API errors.
+//  3. Once answered, the call behaves like an inbound call, without the PIN prompt. refer.go transfers the call to
+//     another party, and dtmfsend.go sends DTMF digits to the phone.
 //
-// # When a node stops
+// # Node failure and draining
 //
-// When the caller's node fails, the call is lost, and the caller can call again at once: any node takes the call, and the same
-// number gets its place back. A node that drains takes no new calls, and transfers those that last too long (drain.go). Those
-// that the node made itself end with it.
+// If the caller's node fails, the call is lost, but the caller can redial immediately: any node accepts the call, and
+// the same number rejoins as the same participant. A draining node accepts no new calls and transfers calls that would
+// outlast the drain (drain.go). Outbound calls are not transferred, and end when the node stops.
 package phone

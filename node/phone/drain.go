@@ -15,23 +15,24 @@ import (
 )
 
 const (
-	// transfers is where callers are in the shared entries who are on their way to another node.
-	transfers = api.SIPEntries + "transfer/"
-	// ticketParameter is the parameter of the SIP address by which the other node knows them.
+	// transferPrefix is the shared store key prefix for callers who are being transferred to another node.
+	transferPrefix = api.SIPEntries + "transfer/"
+	// ticketParameter is the SIP URI parameter that identifies a transferred caller to the new node.
 	ticketParameter = "ticket"
-	// transferWithin is how long that may take.
-	transferWithin = 30 * time.Second
-	// transferTime is how long before the end of a drain the calls are transferred.
-	transferTime = 5 * time.Second
+	// ticketTTL is how long a transfer ticket stays valid.
+	ticketTTL = 30 * time.Second
+	// transferLeadTime is how long before the drain deadline the remaining calls are transferred.
+	transferLeadTime = 5 * time.Second
 )
 
-// Drain takes no more calls. It waits for those that there are, and shortly before the limit transfers the rest to other
-// nodes, if their trunks can do that. It returns when no call is left, at the limit, or when ctx ends.
+// Drain stops accepting calls and waits for active calls to end. Shortly before limit expires, it transfers the
+// remaining calls to other nodes if their trunks support transfers. It returns when no calls are left, limit expires or
+// ctx is done.
 func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 	s.mu.Lock()
-	s.drains = true
+	s.draining = true
 	s.mu.Unlock()
-	if s.empty(ctx, max(limit-transferTime, 0)) {
+	if s.waitIdle(ctx, max(limit-transferLeadTime, 0)) {
 		return
 	}
 	s.mu.Lock()
@@ -39,20 +40,20 @@ func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 		c.start(c.transfer)
 	}
 	s.mu.Unlock()
-	s.empty(ctx, transferTime)
+	s.waitIdle(ctx, transferLeadTime)
 }
 
-// Undrain takes calls again.
+// Undrain resumes accepting calls.
 func (s *Service) Undrain() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.drains = false
+	s.draining = false
 }
 
-// empty waits until there is no call; false if there still is one after some time.
-func (s *Service) empty(ctx context.Context, within time.Duration) bool {
-	late := time.NewTimer(within)
-	defer late.Stop()
+// waitIdle waits until there are no active calls. It returns false if calls remain after the timeout.
+func (s *Service) waitIdle(ctx context.Context, timeout time.Duration) bool {
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
 	for {
 		s.mu.Lock()
 		n, ended := len(s.calls), s.ended
@@ -62,7 +63,7 @@ func (s *Service) empty(ctx context.Context, within time.Duration) bool {
 		}
 		select {
 		case <-ended:
-		case <-late.C:
+		case <-timer.C:
 			return false
 		case <-ctx.Done():
 			return false
@@ -70,44 +71,46 @@ func (s *Service) empty(ctx context.Context, within time.Duration) bool {
 	}
 }
 
-// transfer has the trunk call another node, which lets the caller into the same meeting without a code. The address has a
-// ticket for that, valid once: numbers prove nothing, as many callers have the same, or none.
+// transfer asks the trunk to call another node, which admits the caller to the same meeting without a PIN. The target
+// URI carries a single-use ticket for this purpose. The calling number cannot identify the caller, because many callers
+// share a number or withhold it.
 func (c *call) transfer() {
 	s := c.service
-	others, where := s.cfg.Others(), c.place.Load()
-	if len(others) == 0 || where == nil || c.out != nil { // the trunk calls no node for a call that came from one
+	others, where := s.cfg.Others(), c.rejoinRule.Load()
+	if len(others) == 0 || where == nil || c.out != nil { // a trunk does not transfer an outbound call back to a node
 		return
 	}
-	next := caller{trunk: c.who.trunk, ticket: rand.Text()}
-	to := c.ua.ContactHDR.Address.Clone() // with the port and the transport of this call
-	to.User, to.Host = c.who.called, others[mathrand.IntN(len(others))]
+	next := caller{trunk: c.caller.trunk, ticket: rand.Text()}
+	to := c.ua.ContactHDR.Address.Clone() // keeps this call's port and transport
+	to.User, to.Host = c.caller.called, others[mathrand.IntN(len(others))]
 	to.UriParams.Add(ticketParameter, next.ticket)
 	b, err := proto.Marshal(where)
 	if err == nil {
-		err = s.cfg.Shared.Put(next.transferKey(c.muted.Load()), b, transferWithin)
+		err = s.cfg.Shared.Put(next.transferKey(c.muted.Load()), b, ticketTTL)
 	}
 	if err == nil {
 		var res *sip.Response
 		if res, err = c.request(sip.REFER, sip.NewHeader("Refer-To", "<"+to.String()+">")); err == nil && !res.IsSuccess() {
-			err = fmt.Errorf("the trunk refuses: %d %s", res.StatusCode, res.Reason)
+			err = fmt.Errorf("the trunk rejected the transfer: %d %s", res.StatusCode, res.Reason)
 		}
 	}
 	c.log.Info("call transferred", "to", to.Host, "err", err)
 }
 
 func (c caller) transferKey(muted bool) string {
-	return fmt.Sprintf("%s%s/%s/muted=%t", transfers, c.trunk, c.ticket, muted)
+	return fmt.Sprintf("%s%s/%s/muted=%t", transferPrefix, c.trunk, c.ticket, muted)
 }
 
-// redeem lets a caller in whom another node has sent here, muted if they were there. It returns false for others.
+// redeem admits a caller who was transferred from another node, and restores their mute state. It returns false if the
+// caller has no valid ticket.
 func (c *call) redeem() bool {
-	if c.who.ticket == "" {
+	if c.caller.ticket == "" {
 		return false
 	}
 	for _, muted := range []bool{false, true} {
 		rule := new(livekit.SIPDispatchRuleInfo)
-		if b, ok := c.service.cfg.Shared.Get(c.who.transferKey(muted)); ok && proto.Unmarshal(b, rule) == nil {
-			c.service.cfg.Shared.Delete(c.who.transferKey(muted))
+		if b, ok := c.service.cfg.Shared.Get(c.caller.transferKey(muted)); ok && proto.Unmarshal(b, rule) == nil {
+			c.service.cfg.Shared.Delete(c.caller.transferKey(muted))
 			c.muted.Store(muted)
 			c.enter(rule)
 			return true

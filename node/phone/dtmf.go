@@ -2,29 +2,30 @@ package phone
 
 import "strings"
 
-// Keys of a phone come as events in RTP (RFC 4733) or, from older systems, as SIP INFO.
+// DTMF digits arrive as RTP telephone events (RFC 4733) or, from older systems, in SIP INFO requests.
 
-// keys are the characters of the events 0 to 11.
-const keys = "0123456789*#"
+// dtmfDigits holds the digits for event codes 0 to 11.
+const dtmfDigits = "0123456789*#"
 
-// keyEvents finds the keys in RTP events: each comes in several packets with the same timestamp.
-type keyEvents struct {
-	begun bool
-	last  uint32 // timestamp
+// dtmfReceiver extracts digits from RTP telephone events. Each digit is sent in several packets with the same
+// timestamp.
+type dtmfReceiver struct {
+	started bool
+	last    uint32 // RTP timestamp of the last digit
 }
 
-// take returns the key of a packet's payload, if that is the first one of the key.
-func (e *keyEvents) take(timestamp uint32, payload []byte) (key byte, ok bool) {
-	if len(payload) < 4 || int(payload[0]) >= len(keys) || e.begun && int32(timestamp-e.last) <= 0 {
+// receive returns the digit in payload if this is the first packet received for that digit.
+func (e *dtmfReceiver) receive(timestamp uint32, payload []byte) (digit byte, ok bool) {
+	if len(payload) < 4 || int(payload[0]) >= len(dtmfDigits) || e.started && int32(timestamp-e.last) <= 0 {
 		return 0, false
 	}
-	e.begun, e.last = true, timestamp
-	return keys[payload[0]], true
+	e.started, e.last = true, timestamp
+	return dtmfDigits[payload[0]], true
 }
 
-// infoKey returns the key of a SIP INFO: application/dtmf has the character alone, application/dtmf-relay behind
-// "Signal=". Some systems write * and # as 10 and 11.
-func infoKey(contentType, body string) (key byte, ok bool) {
+// parseInfoDTMF returns the digit in the body of a SIP INFO request. An application/dtmf body is just the digit; in
+// application/dtmf-relay the digit follows "Signal=". Some systems encode * and # as 10 and 11.
+func parseInfoDTMF(contentType, body string) (digit byte, ok bool) {
 	switch kind, _, _ := strings.Cut(strings.ToLower(contentType), ";"); strings.TrimSpace(kind) {
 	case "application/dtmf":
 	case "application/dtmf-relay":
@@ -43,7 +44,7 @@ func infoKey(contentType, body string) (key byte, ok bool) {
 	case "11":
 		return '#', true
 	}
-	if len(body) != 1 || !strings.Contains(keys, body) {
+	if len(body) != 1 || !strings.Contains(dtmfDigits, body) {
 		return 0, false
 	}
 	return body[0], true

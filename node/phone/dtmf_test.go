@@ -2,18 +2,18 @@ package phone
 
 import "testing"
 
-func TestKeyEvents(t *testing.T) {
-	var e keyEvents
+func TestDTMFReceiver(t *testing.T) {
+	var e dtmfReceiver
 	got := ""
 	for _, p := range []struct {
 		timestamp uint32
 		payload   []byte
 	}{
-		{100, []byte{1, 10, 0, 160}}, {100, []byte{1, 10, 1, 64}}, {100, []byte{1, 0x8a, 1, 64}}, {100, []byte{1, 0x8a, 1, 64}}, // one key
-		{900, []byte{1, 10, 0, 160}}, {100, []byte{1, 0x8a, 1, 64}}, // again, and a late packet of the first
+		{100, []byte{1, 10, 0, 160}}, {100, []byte{1, 10, 1, 64}}, {100, []byte{1, 0x8a, 1, 64}}, {100, []byte{1, 0x8a, 1, 64}}, // a single digit
+		{900, []byte{1, 10, 0, 160}}, {100, []byte{1, 0x8a, 1, 64}}, // the same digit again, then a late packet of the first
 		{1700, []byte{10, 10, 0, 160}}, {2500, []byte{11, 10, 0, 160}}, {3300, []byte{16, 10, 0, 160}}, {4000, []byte{5}}, {4000, nil},
 	} {
-		if k, ok := e.take(p.timestamp, p.payload); ok {
+		if k, ok := e.receive(p.timestamp, p.payload); ok {
 			got += string(k)
 		}
 	}
@@ -22,7 +22,7 @@ func TestKeyEvents(t *testing.T) {
 	}
 }
 
-func TestInfoKey(t *testing.T) {
+func TestParseInfoDTMF(t *testing.T) {
 	for _, tc := range []struct{ kind, body, want string }{
 		{"application/dtmf-relay", "Signal=5\r\nDuration=160\r\n", "5"},
 		{"application/dtmf-relay", "Signal= #\nDuration=160", "#"},
@@ -34,7 +34,7 @@ func TestInfoKey(t *testing.T) {
 		{"application/dtmf", "", ""},
 		{"text/plain", "5", ""},
 	} {
-		if k, ok := infoKey(tc.kind, tc.body); ok != (tc.want != "") || ok && string(k) != tc.want {
+		if k, ok := parseInfoDTMF(tc.kind, tc.body); ok != (tc.want != "") || ok && string(k) != tc.want {
 			t.Errorf("%s %q: %q %v, want %q", tc.kind, tc.body, k, ok, tc.want)
 		}
 	}

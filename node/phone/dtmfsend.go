@@ -9,86 +9,87 @@ import (
 	"maille/node/sound"
 )
 
-// How long a key is heard, and how long it is silent after it, in frames of 20 ms. Phone systems need 40 ms of each.
+// Duration of a DTMF digit and of the gap after it, in 20 ms frames. Phone systems need at least 40 ms for each.
 const (
-	keyFrames  = 8
-	keyPause   = 5
-	waitFrames = 25 // of a w: half a second, as on LiveKit's server
+	digitFrames = 8
+	gapFrames   = 5
+	waitFrames  = 25 // pause for a "w": 500 ms, as on LiveKit's server
 )
 
-// maxSentKeys bounds the keys on their way.
-const maxSentKeys = 128
+// maxQueuedDigits limits the DTMF digits waiting to be sent.
+const maxQueuedDigits = 128
 
-// sentKeys are the keys that others press for the phone.
-type sentKeys struct {
-	mu    sync.Mutex // guards all below
-	queue string
-	frame int    // the next one of the first key
-	begun uint32 // timestamp of the first key
+// dtmfSender queues the DTMF digits that other participants send to the phone.
+type dtmfSender struct {
+	mu        sync.Mutex // guards the fields below
+	queue     string
+	frame     int    // next frame of the current digit
+	timestamp uint32 // RTP timestamp of the current digit
 }
 
-// add takes keys, and w for a pause. Any goroutine may call it.
-func (s *sentKeys) add(more string) {
+// add queues digits, where "w" stands for a pause. It is safe to call from any goroutine.
+func (s *dtmfSender) add(more string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, k := range more {
-		if (k == 'w' || strings.ContainsRune(keys, k)) && len(s.queue) < maxSentKeys {
+		if (k == 'w' || strings.ContainsRune(dtmfDigits, k)) && len(s.queue) < maxQueuedDigits {
 			s.queue += string(k)
 		}
 	}
 }
 
-// next returns the key that the phone hears now, and since how many frames; false if it hears none.
-func (s *sentKeys) next() (key byte, frame int, ok bool) {
+// next advances by one frame. It returns the current digit and the frame's index within it. ok is false if no digit is
+// playing.
+func (s *dtmfSender) next() (digit byte, frame int, ok bool) {
 	if s.queue == "" {
 		return 0, 0, false
 	}
-	key, frame = s.queue[0], s.frame
-	length := keyFrames + keyPause
-	if key == 'w' {
+	digit, frame = s.queue[0], s.frame
+	length := digitFrames + gapFrames
+	if digit == 'w' {
 		length = waitFrames
 	}
 	if s.frame++; s.frame == length {
 		s.queue, s.frame = s.queue[1:], 0
 	}
-	return key, frame, key != 'w' && frame < keyFrames
+	return digit, frame, digit != 'w' && frame < digitFrames
 }
 
-// dial sends 20 ms of a key, and reports whether no sound is to be sent in that time. Phones that do not take events
-// (RFC 4733) hear the key's tones, which it writes to f.
-func (l *line) dial(s *sentKeys, f *sound.Frame) bool {
+// sendDTMF sends 20 ms of the current digit and reports whether that replaces the audio frame. If the phone does not
+// support telephone events (RFC 4733), it writes in-band tones to f instead.
+func (l *rtpSession) sendDTMF(s *dtmfSender, f *sound.Frame) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key, frame, ok := s.next()
+	digit, frame, ok := s.next()
 	if !ok {
 		return false
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	e := l.terms.events
+	e := l.params.dtmf
 	if e.pt == 0 {
-		tones(key, frame, f)
+		tones(digit, frame, f)
 		return false
 	}
 	now := l.header.Timestamp
-	l.header.Timestamp += l.terms.codec.FrameTicks()
-	if l.terms.held {
+	l.header.Timestamp += l.params.codec.FrameTicks()
+	if l.params.held {
 		return true
 	}
 	if frame == 0 {
-		s.begun = now
+		s.timestamp = now
 	}
 	const volume = 10 // in -dBm0
-	payload := [4]byte{byte(strings.IndexByte(keys, key)), volume}
+	payload := [4]byte{byte(strings.IndexByte(dtmfDigits, digit)), volume}
 	binary.BigEndian.PutUint16(payload[2:], uint16((frame+1)*e.rate/50))
 	times := 1
-	if frame == keyFrames-1 { // the end is sent three times, as it can be lost
+	if frame == digitFrames-1 { // the final packet is sent three times in case of packet loss
 		payload[1] |= 0x80
 		times = 3
 	}
 	for range times {
 		h := l.header
-		h.PayloadType, h.Timestamp, h.Marker = e.pt, s.begun, frame == 0
+		h.PayloadType, h.Timestamp, h.Marker = e.pt, s.timestamp, frame == 0
 		n, err := h.MarshalTo(l.packet[:])
 		if err != nil {
 			return true
@@ -98,22 +99,21 @@ func (l *line) dial(s *sentKeys, f *sound.Frame) bool {
 	return true
 }
 
-// The frequencies of a key's row and column on the phone, in Hz (ITU-T Q.23).
+// DTMF row and column frequencies, in Hz (ITU-T Q.23).
 var (
 	rows    = [4]float64{697, 770, 852, 941}
 	columns = [3]float64{1209, 1336, 1477}
 )
 
-func tones(key byte, frame int, f *sound.Frame) {
-	i := strings.IndexByte("123456789*0#", key)
+func tones(digit byte, frame int, f *sound.Frame) {
+	i := strings.IndexByte("123456789*0#", digit)
 	for k := range f {
 		at := 2 * math.Pi * float64(frame*sound.FrameSize+k) / sound.Rate
 		f[k] = float32(0.2*math.Sin(rows[i/3]*at) + 0.2*math.Sin(columns[i%3]*at))
 	}
 }
 
-// ringback fills f with 20 ms of what the room hears while the phone rings: 425 Hz for one second of five
-// (ETSI TR 101 041).
+// ringback fills f with 20 ms of ringback tone: 425 Hz, 1 s on and 4 s off (ETSI TR 101 041).
 func ringback(frame int, f *sound.Frame) (heard bool) {
 	if frame%250 >= 50 {
 		return false

@@ -12,16 +12,17 @@ import (
 )
 
 const (
-	// maxCalls bounds the calls of one node, as its sockets and goroutines; a core mixes fewer.
+	// maxCalls limits the calls per node, and with them its sockets and goroutines. A single core cannot mix this many
+	// calls.
 	maxCalls = 2000
-	// maxNumber bounds numbers and names in an INVITE, in bytes.
+	// maxNumber limits the length of numbers and names in an INVITE, in bytes.
 	maxNumber = 128
 )
 
-// codecs are those that phones may use, the best first.
+// codecs lists the supported codecs in order of preference.
 var codecs = []sound.Codec{sound.Opus, sound.G722, sound.PCMA, sound.PCMU}
 
-// invite takes a call, and returns when it has ended.
+// invite handles an inbound call and returns when the call has ended.
 func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	s, now := v.service, v.service.cfg.Now()
 	to, from, callID := req.To(), req.From(), req.CallID()
@@ -31,7 +32,7 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 		return
 	}
 	if to.Params.Has("tag") {
-		v.inDialog((*call).change)(req, tx)
+		v.inDialog((*call).onUpdate)(req, tx)
 		return
 	}
 	source, err := netip.ParseAddrPort(req.Source())
@@ -55,8 +56,8 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	t := trunkOf(*s.trunks.Load(), address, who.calling, who.called)
 	if t == nil {
 		s.counts.add(unknownTrunk)
-		s.cfg.Log.Info("call refused: no trunk has this address and number", "address", address, "called", who.called)
-		return // without an answer
+		s.cfg.Log.Info("call refused: no trunk matches this address and number", "address", address, "called", who.called)
+		return // deliberately send no response
 	}
 	who.trunk = t.SipTrunkId
 	who.headers = toAttributes(req.Headers(), t.HeadersToAttributes, t.IncludeHeaders)
@@ -75,7 +76,8 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	}
 }
 
-// authenticated reports whether the INVITE has the trunk's password. If not, it asks for it.
+// authenticated reports whether the INVITE carries valid credentials for the trunk. If it does not, authenticated
+// challenges or rejects it.
 func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransaction, from netip.Addr, now time.Time) bool {
 	s, callID := v.service, req.CallID().Value()
 	if h := req.GetHeader("Authorization"); h != nil {
@@ -93,7 +95,7 @@ func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransact
 	return false
 }
 
-// answer takes the call of a known trunk. It fails before the first response.
+// answer runs a call from a known trunk. It returns an error only if no response has been sent yet.
 func (v *server) answer(who caller, t *trunk, req *sip.Request, tx sip.ServerTransaction, from netip.Addr) error {
 	s := v.service
 	ua := v.dialogs[req.Transport()]
@@ -101,16 +103,16 @@ func (v *server) answer(who caller, t *trunk, req *sip.Request, tx sip.ServerTra
 	if err != nil {
 		return err
 	}
-	c, err := s.newCall(who, t, ua, taken(session), from)
+	c, err := s.newCall(who, t, ua, inboundDialog(session), from)
 	if err != nil {
 		return err
 	}
-	if err := c.takeOffer(req); err != nil {
-		_ = c.line.conn.Close()
+	if err := c.applyOffer(req); err != nil {
+		_ = c.media.conn.Close()
 		return err
 	}
 	if !s.add(c) {
-		_ = c.line.conn.Close()
+		_ = c.media.conn.Close()
 		return errShutdown
 	}
 	defer s.remove(c)
@@ -121,5 +123,5 @@ func (v *server) answer(who caller, t *trunk, req *sip.Request, tx sip.ServerTra
 func (s *Service) full() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.drains || len(s.calls) >= maxCalls
+	return s.draining || len(s.calls) >= maxCalls
 }

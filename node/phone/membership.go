@@ -18,79 +18,80 @@ import (
 )
 
 const (
-	// enterWithin is how long placement may take to find a node, and some more.
-	enterWithin = 10 * time.Second
-	// enterAgain is how often a caller tries to get into a meeting that is full or not reachable.
-	enterAgain = 5 * time.Second
+	// joinTimeout is the time that placement may take to find a node, plus a margin.
+	joinTimeout = 10 * time.Second
+	// joinRetryInterval is the interval between attempts to join a meeting that is full or unreachable.
+	joinRetryInterval = 5 * time.Second
 )
 
-// visit is a caller's part in a meeting.
-type visit struct {
-	room       string
-	rule       *livekit.SIPDispatchRuleInfo
-	seat       *room.Call
-	identity   string
-	microphone *microphone
-	mix        mix
-	star       bool // the last key was one
-	lost       bool // the caller is to join again
-	// unique is true if the number alone is somebody else's identity.
+// membership is a caller's participation in one room.
+type membership struct {
+	room        string
+	rule        *livekit.SIPDispatchRuleInfo
+	participant *room.Call
+	identity    string
+	microphone  *microphone
+	mix         mix
+	star        bool // the previous digit was *
+	lost        bool // the caller must rejoin
+	// unique is true if another participant already uses the identity derived from the number.
 	unique bool
 	call   *call
-	// attributes are those that the caller had in the last room; nil at first.
-	attributes map[string]string
-	why        livekit.DisconnectReason // the visit ends
+	// attributes holds the caller's attributes from the previous room. It is nil for the first room.
+	attributes  map[string]string
+	leaveReason livekit.DisconnectReason // reason reported when leaving
 
-	mu   sync.Mutex // guards news, which the room's loop writes
-	news news
+	mu      sync.Mutex // guards pending, which the room's event loop writes
+	pending roomEvents
 }
 
-// news is what the room has said since the call looked last.
-type news struct {
+// roomEvents holds the notifications from the room that the call has not processed yet.
+type roomEvents struct {
 	muted *bool
 	move  string
 	ended *livekit.DisconnectReason
 }
 
-// enter lets the caller into the room of a rule, while the conversation goes on.
+// enter joins the caller to the room of a rule in the background, while the media loop continues.
 func (c *call) enter(rule *livekit.SIPDispatchRuleInfo) {
-	c.enterRoom(&visit{rule: rule, room: c.who.room(rule, sid.New(""))})
+	c.enterRoom(&membership{rule: rule, room: c.caller.room(rule, sid.New(""))})
 }
 
-// enterRoom begins a visit as one describes it that has not begun, or has ended.
-func (c *call) enterRoom(v *visit) {
-	if c.entering || c.service.cfg.Now().Before(c.again) {
+// enterRoom starts a new membership in the background, using v as a template. v has either not started or already
+// ended.
+func (c *call) enterRoom(v *membership) {
+	if c.joining || c.service.cfg.Now().Before(c.retryJoinAt) {
 		return
 	}
-	c.entering = true
-	next := &visit{rule: v.rule, room: v.room, microphone: v.microphone, unique: v.unique, call: c}
-	if c.visit != nil {
-		next.attributes = c.visit.seat.Attributes()
+	c.joining = true
+	next := &membership{rule: v.rule, room: v.room, microphone: v.microphone, unique: v.unique, call: c}
+	if c.membership != nil {
+		next.attributes = c.membership.participant.Attributes()
 	}
 	c.start(func() {
-		if err := next.begin(); err != nil {
-			c.log.Warn("caller not let in", "room", next.room, "err", err)
+		if err := next.join(); err != nil {
+			c.log.Warn("caller failed to join the room", "room", next.room, "err", err)
 			next = nil
 		}
-		c.entered <- next
+		c.joinResult <- next
 	})
 }
 
-func (v *visit) begin() (err error) {
+func (v *membership) join() (err error) {
 	c, rule := v.call, v.rule
 	if v.microphone == nil {
 		if v.microphone, err = newMicrophone(); err != nil {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(c.life, enterWithin)
+	ctx, cancel := context.WithTimeout(c.ctx, joinTimeout)
 	defer cancel()
 	who := &room.Caller{
-		Info: c.who.participant(rule), Voice: v.microphone.track, Hear: v.mix.follow,
-		Muted: func(muted bool) { v.tell(func(n *news) { n.muted = &muted }) },
-		Move:  func(to string) { v.tell(func(n *news) { n.move = to }) },
-		Ended: func(why livekit.DisconnectReason) { v.tell(func(n *news) { n.ended = &why }) },
-		Key:   c.keys.add,
+		Info: c.caller.participant(rule), Voice: v.microphone.track, Hear: v.mix.setTracks,
+		Muted: func(muted bool) { v.notify(func(n *roomEvents) { n.muted = &muted }) },
+		Move:  func(to string) { v.notify(func(n *roomEvents) { n.move = to }) },
+		Ended: func(why livekit.DisconnectReason) { v.notify(func(n *roomEvents) { n.ended = &why }) },
+		Key:   c.dtmf.add,
 	}
 	if c.out != nil {
 		c.out.describe(who.Info)
@@ -99,17 +100,17 @@ func (v *visit) begin() (err error) {
 		who.Info.Attributes = v.attributes
 	}
 	if v.unique {
-		who.Info.Identity = c.who.unique(rule)
+		who.Info.Identity = c.caller.uniqueIdentity(rule)
 	}
 	config := rule.RoomConfig
 	if rule.RoomPreset != "" {
 		config = &livekit.RoomConfiguration{Name: rule.RoomPreset}
 	}
-	v.seat, err = c.service.cfg.Enter(ctx, v.room, config, who)
-	if status.Code(err) == codes.AlreadyExists && (c.out == nil || c.out.request.ParticipantIdentity == "") { // a colleague calls from the same number
+	v.participant, err = c.service.cfg.Enter(ctx, v.room, config, who)
+	if status.Code(err) == codes.AlreadyExists && (c.out == nil || c.out.request.ParticipantIdentity == "") { // another caller uses the same number
 		v.unique = true
-		who.Info.Identity = c.who.unique(rule)
-		v.seat, err = c.service.cfg.Enter(ctx, v.room, config, who)
+		who.Info.Identity = c.caller.uniqueIdentity(rule)
+		v.participant, err = c.service.cfg.Enter(ctx, v.room, config, who)
 	}
 	if err != nil {
 		v.mix.close()
@@ -118,64 +119,64 @@ func (v *visit) begin() (err error) {
 	return err
 }
 
-func (v *visit) tell(change func(*news)) {
+func (v *membership) notify(change func(*roomEvents)) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	change(&v.news)
+	change(&v.pending)
 }
 
-// arrive begins a visit, and ends the one before. nil means that the caller was not let in.
-func (c *call) arrive(v *visit) {
-	c.entering = false
+// finishJoin switches to a new membership and ends the previous one. v is nil if the join failed.
+func (c *call) finishJoin(v *membership) {
+	c.joining = false
 	if v == nil {
-		c.speech.say(prompts.Wait)
-		c.again = c.service.cfg.Now().Add(enterAgain)
+		c.prompter.say(prompts.Wait)
+		c.retryJoinAt = c.service.cfg.Now().Add(joinRetryInterval)
 		return
 	}
-	if c.visit != nil {
-		c.visit.leave()
+	if c.membership != nil {
+		c.membership.leave()
 	} else {
 		c.service.counts.add(joined)
-		c.speech.say(prompts.Joined)
+		c.prompter.say(prompts.Joined)
 	}
 	if c.muted.Load() {
-		v.seat.Mute(true)
+		v.participant.Mute(true)
 	}
-	c.visit = v
-	c.present.Store(v)
+	c.membership = v
+	c.active.Store(v)
 	back := proto.CloneOf(v.rule)
 	back.Rule = &livekit.SIPDispatchRule{Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{DispatchRuleDirect: &livekit.SIPDispatchRuleDirect{RoomName: v.room}}}
-	c.place.Store(back)
+	c.rejoinRule.Store(back)
 	c.log.Info("caller joined", "room", v.room)
 }
 
-func (v *visit) leave() {
+func (v *membership) leave() {
 	if v != nil {
-		v.seat.Leave(v.why)
+		v.participant.Leave(v.leaveReason)
 		v.mix.close()
 	}
 }
 
-// close leaves for good.
-func (v *visit) close() {
+// close leaves the room and closes the caller's track.
+func (v *membership) close() {
 	if v != nil {
 		v.leave()
 		v.microphone.track.Close()
 	}
 }
 
-// follow does what the room has told since the last time: it muted the caller, moves them, or ended.
-func (c *call) follow() {
-	v := c.visit
+// handleRoomEvents processes pending notifications from the room: the caller was muted, moved or disconnected.
+func (c *call) handleRoomEvents() {
+	v := c.membership
 	v.mu.Lock()
-	n := v.news
-	v.news = news{}
+	n := v.pending
+	v.pending = roomEvents{}
 	v.mu.Unlock()
 	if n.muted != nil && c.muted.Swap(*n.muted) != *n.muted {
-		c.speech.say(muteSentence(*n.muted))
+		c.prompter.say(mutePrompt(*n.muted))
 	}
 	if n.move != "" {
-		c.enterRoom(&visit{rule: v.rule, room: n.move, microphone: v.microphone})
+		c.enterRoom(&membership{rule: v.rule, room: n.move, microphone: v.microphone})
 	}
 	if v.lost {
 		c.enterRoom(v)
@@ -185,44 +186,44 @@ func (c *call) follow() {
 	}
 	switch *n.ended {
 	case livekit.DisconnectReason_ROOM_DELETED, livekit.DisconnectReason_ROOM_CLOSED, livekit.DisconnectReason_PARTICIPANT_REMOVED:
-		if c.out != nil { // whoever called hangs up
-			c.end(errOver)
+		if c.out != nil { // on an outbound call, hang up without a prompt
+			c.cancel(errOver)
 			return
 		}
-		c.speech.say(prompts.Ended)
-		c.last = true
-	default: // the room goes on elsewhere, or a colleague called another node from the same number at the same time
+		c.prompter.say(prompts.Ended)
+		c.hangUpAfterPrompt = true
+	default: // the room continues on another node, or another caller with the same number joined through another node at the same time
 		v.lost, v.unique = true, *n.ended == livekit.DisconnectReason_DUPLICATE_IDENTITY
 	}
 }
 
-// key takes a key in the meeting: star and six mute the caller, or end that.
-func (v *visit) key(k byte) {
+// handleDigit handles a DTMF digit during the meeting. The sequence *6 toggles mute.
+func (v *membership) handleDigit(k byte) {
 	if v.star && k == '6' {
 		muted := !v.call.muted.Load()
 		v.call.muted.Store(muted)
-		v.seat.Mute(muted)
-		v.call.speech.say(muteSentence(muted))
+		v.participant.Mute(muted)
+		v.call.prompter.say(mutePrompt(muted))
 	}
 	v.star = k == '*'
-	v.seat.Press(uint32(strings.IndexByte(keys, k)), string(k))
+	v.participant.Press(uint32(strings.IndexByte(dtmfDigits, k)), string(k))
 }
 
-// status tells the room how the call stands.
-func (v *visit) status(is string) {
+// setStatus updates the participant's sip.callStatus attribute.
+func (v *membership) setStatus(value string) {
 	if v != nil {
-		v.seat.SetAttributes(map[string]string{"sip.callStatus": is})
+		v.participant.SetAttributes(map[string]string{"sip.callStatus": value})
 	}
 }
 
-func muteSentence(muted bool) prompts.Name {
+func mutePrompt(muted bool) prompts.Name {
 	if muted {
 		return prompts.Muted
 	}
 	return prompts.Unmuted
 }
 
-func (v *visit) speak(f *sound.Frame, heard bool, wall time.Time, now int64) {
+func (v *membership) speak(f *sound.Frame, heard bool, wall time.Time, now int64) {
 	if v.call.muted.Load() {
 		*f, heard = sound.Frame{}, false
 	}

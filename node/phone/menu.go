@@ -8,131 +8,133 @@ import (
 )
 
 const (
-	// maxTries is how many codes one call may type.
+	// maxTries is the number of PIN attempts allowed per call.
 	maxTries = 3
-	// A code ends with #, with the last digit that a code can have, or typed after the last key.
-	typed = 4 * time.Second
-	// maxCode is the longest code, in digits.
-	maxCode = 32
-	// askAgain is how long a caller who types nothing waits for the next request, of which there are maxTries.
-	askAgain = 12 * time.Second
-	// A wrong code costs a pause before the next one is checked, and the next one twice as much.
-	pause = 3 * time.Second
-	// remind is how often a waiting caller hears that they still wait.
-	remind = 30 * time.Second
+	// A PIN is complete when the caller presses #, when it reaches the length of the longest PIN, or interDigitTimeout
+	// after the last digit.
+	interDigitTimeout = 4 * time.Second
+	// maxPINLength is the maximum length of a PIN, in digits.
+	maxPINLength = 32
+	// repromptInterval is how long to wait for input before repeating the PIN prompt. The prompt is played at most
+	// maxTries times.
+	repromptInterval = 12 * time.Second
+	// wrongPINDelay is the delay after a wrong PIN before the next PIN is checked. It doubles with each attempt.
+	wrongPINDelay = 3 * time.Second
+	// reminderInterval is how often a waiting caller is reminded that they are still on hold.
+	reminderInterval = 30 * time.Second
 )
 
-// menu is the conversation with a caller until their meeting. It decides, and the call acts. It is pure: time and keys
-// are arguments.
+// menu is the IVR state machine that runs until the caller joins a meeting. It only makes decisions, which the call
+// carries out. It does no I/O: the time and the DTMF digits are passed in as arguments.
 type menu struct {
-	// find returns the rule of a code, or nil. longest is the length of the longest code that there is.
+	// find returns the dispatch rule for a PIN, or nil. longest returns the length of the longest PIN in use.
 	find    func(code string) *livekit.SIPDispatchRuleInfo
 	longest func() int
-	// allowed reports whether a code may be checked, and wrong counts one that fits no meeting.
+	// allowed reports whether another PIN may be tried. wrong records a PIN that matches no meeting.
 	allowed func(now time.Time) bool
 	wrong   func(now time.Time)
-	wait    time.Duration // for a meeting that has not begun; 0 to take its code for a wrong one
+	wait    time.Duration // how long to wait for a meeting to start; if 0, an unknown PIN is treated as wrong
 
-	code      string
-	last      time.Time // the last key, or the last request
-	asked     int
-	tries     int
-	notBefore time.Time // the next code is checked then
-	early     time.Time // since when the caller waits for the meeting of code; zero if not
-	reminded  time.Time
+	pin          string
+	last         time.Time // time of the last digit or prompt
+	promptCount  int
+	tries        int
+	notBefore    time.Time // earliest time to check the next PIN
+	waitingSince time.Time // when the caller started waiting for the meeting; zero if not waiting
+	reminded     time.Time
 }
 
-// answer is what happens next: the caller hears a sentence, enters the room of a rule, or the call ends after the sentence.
-type answer struct {
+// action is the menu's decision: play a prompt, join the room of a rule, or hang up after the prompt.
+type action struct {
 	say  prompts.Name
 	rule *livekit.SIPDispatchRuleInfo
 	end  bool
 }
 
-// begin greets the caller. A call for which only a rule without a code exists goes into its room at once.
-func (m *menu) begin(now time.Time) answer {
-	m.last, m.asked = now, 1
+// start greets the caller. If the only rules that match the call have no PIN, the caller joins the room immediately.
+func (m *menu) start(now time.Time) action {
+	m.last, m.promptCount = now, 1
 	if open := m.find(""); open != nil && m.longest() == 0 {
-		return answer{rule: open}
+		return action{rule: open}
 	}
-	return answer{say: prompts.Code}
+	return action{say: prompts.Code}
 }
 
-// key takes a key of the phone.
-func (m *menu) key(k byte, now time.Time) answer {
+// digit handles a DTMF digit.
+func (m *menu) digit(k byte, now time.Time) action {
 	m.last = now
 	switch {
 	case k == '*':
-		early := !m.early.IsZero()
-		m.code, m.early = "", time.Time{}
+		early := !m.waitingSince.IsZero()
+		m.pin, m.waitingSince = "", time.Time{}
 		if early && m.tries >= maxTries {
-			return answer{say: prompts.Tries, end: true}
+			return action{say: prompts.Tries, end: true}
 		}
-		return answer{say: prompts.Code}
-	case !m.early.IsZero():
+		return action{say: prompts.Code}
+	case !m.waitingSince.IsZero():
 	case k == '#':
-		if m.code == "" {
+		if m.pin == "" {
 			if open := m.find(""); open != nil {
-				return answer{rule: open}
+				return action{rule: open}
 			}
-			return answer{say: prompts.Code}
+			return action{say: prompts.Code}
 		}
 		return m.check(now)
-	case k >= '0' && k <= '9' && len(m.code) < maxCode:
-		if m.code += string(k); len(m.code) == m.longest() {
+	case k >= '0' && k <= '9' && len(m.pin) < maxPINLength:
+		if m.pin += string(k); len(m.pin) == m.longest() {
 			return m.check(now)
 		}
 	}
-	return answer{}
+	return action{}
 }
 
-func (m *menu) check(now time.Time) answer {
+func (m *menu) check(now time.Time) action {
 	if now.Before(m.notBefore) {
-		return answer{} // pass checks it later
+		return action{} // tick checks the PIN later
 	}
 	if !m.allowed(now) {
-		return answer{say: prompts.Tries, end: true}
+		return action{say: prompts.Tries, end: true}
 	}
-	if rule := m.find(m.code); rule != nil {
-		return answer{rule: rule}
+	if rule := m.find(m.pin); rule != nil {
+		return action{rule: rule}
 	}
 	m.wrong(now)
-	m.notBefore = now.Add(pause << m.tries)
+	m.notBefore = now.Add(wrongPINDelay << m.tries)
 	m.tries++
 	if m.wait == 0 {
-		m.code = ""
+		m.pin = ""
 		if m.tries >= maxTries {
-			return answer{say: prompts.Tries, end: true}
+			return action{say: prompts.Tries, end: true}
 		}
-		return answer{say: prompts.Wrong}
+		return action{say: prompts.Wrong}
 	}
-	m.early, m.reminded = now, now
-	return answer{say: prompts.Early}
+	m.waitingSince, m.reminded = now, now
+	return action{say: prompts.Early}
 }
 
-// pass lets time pass.
-func (m *menu) pass(now time.Time) answer {
-	if !m.early.IsZero() {
-		switch rule := m.find(m.code); {
+// tick handles timeouts and checks whether an awaited meeting has started.
+func (m *menu) tick(now time.Time) action {
+	if !m.waitingSince.IsZero() {
+		switch rule := m.find(m.pin); {
 		case rule != nil:
-			return answer{rule: rule}
-		case now.Sub(m.early) >= m.wait:
-			return answer{say: prompts.Bye, end: true}
-		case now.Sub(m.reminded) >= remind:
+			return action{rule: rule}
+		case now.Sub(m.waitingSince) >= m.wait:
+			return action{say: prompts.Bye, end: true}
+		case now.Sub(m.reminded) >= reminderInterval:
 			m.reminded = now
-			return answer{say: prompts.Wait}
+			return action{say: prompts.Wait}
 		}
-		return answer{}
+		return action{}
 	}
-	if m.code != "" && now.Sub(m.last) >= typed {
+	if m.pin != "" && now.Sub(m.last) >= interDigitTimeout {
 		return m.check(now)
 	}
-	if m.code == "" && now.Sub(m.last) >= askAgain {
-		if m.last = now; m.asked == maxTries {
-			return answer{say: prompts.Bye, end: true}
+	if m.pin == "" && now.Sub(m.last) >= repromptInterval {
+		if m.last = now; m.promptCount == maxTries {
+			return action{say: prompts.Bye, end: true}
 		}
-		m.asked++
-		return answer{say: prompts.Code}
+		m.promptCount++
+		return action{say: prompts.Code}
 	}
-	return answer{}
+	return action{}
 }

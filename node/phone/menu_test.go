@@ -9,30 +9,30 @@ import (
 	"maille/proto/livekit"
 )
 
-// conversation is a menu with a clock, and what it decided.
+// conversation drives a menu with a fake clock and records its actions.
 type conversation struct {
 	menu
 	now     time.Time
 	rules   []*livekit.SIPDispatchRuleInfo
-	guesses guesses
+	limiter pinLimiter
 	heard   []prompts.Name
 	room    string
 	ended   bool
 }
 
-func talk(rules ...*livekit.SIPDispatchRuleInfo) *conversation {
+func newConversation(rules ...*livekit.SIPDispatchRuleInfo) *conversation {
 	c := &conversation{now: time.Unix(1e9, 0), rules: rules}
 	c.menu = menu{
 		wait: 10 * time.Minute, longest: func() int { return ann.longest(c.rules) },
 		find:    func(code string) *livekit.SIPDispatchRuleInfo { return ann.choose(c.rules, code) },
-		allowed: func(now time.Time) bool { return c.guesses.allowed(ann, now) },
-		wrong:   func(now time.Time) { c.guesses.wrong(ann, now) },
+		allowed: func(now time.Time) bool { return c.limiter.allowed(ann, now) },
+		wrong:   func(now time.Time) { c.limiter.recordFailure(ann, now) },
 	}
-	c.take(c.begin(c.now))
+	c.record(c.start(c.now))
 	return c
 }
 
-func (c *conversation) take(a answer) {
+func (c *conversation) record(a action) {
 	if a.say != "" {
 		c.heard = append(c.heard, a.say)
 	}
@@ -44,15 +44,15 @@ func (c *conversation) take(a answer) {
 
 func (c *conversation) press(keys string) {
 	for _, k := range keys {
-		c.pass(200 * time.Millisecond)
-		c.take(c.key(byte(k), c.now))
+		c.advance(200 * time.Millisecond)
+		c.record(c.digit(byte(k), c.now))
 	}
 }
 
-func (c *conversation) pass(d time.Duration) {
+func (c *conversation) advance(d time.Duration) {
 	for end := c.now.Add(d); c.now.Before(end) && !c.ended && c.room == ""; {
 		c.now = c.now.Add(100 * time.Millisecond)
-		c.take(c.menu.pass(c.now))
+		c.record(c.menu.tick(c.now))
 	}
 }
 
@@ -63,7 +63,7 @@ func (c *conversation) expect(t *testing.T, room string, ended bool, heard ...pr
 	}
 }
 
-func TestCodes(t *testing.T) {
+func TestPINEntry(t *testing.T) {
 	standup := direct("", "standup", "1234567890")
 	for name, tc := range map[string]struct {
 		rules []*livekit.SIPDispatchRuleInfo
@@ -78,77 +78,77 @@ func TestCodes(t *testing.T) {
 		"no code is needed":        {[]*livekit.SIPDispatchRuleInfo{direct("", "lobby", "")}, "", 0, "lobby"},
 		"hash alone: no code":      {[]*livekit.SIPDispatchRuleInfo{direct("", "lobby", ""), standup}, "#", 0, "lobby"},
 	} {
-		c := talk(tc.rules...)
+		c := newConversation(tc.rules...)
 		c.press(tc.keys)
-		if c.pass(tc.wait); c.room != tc.room {
+		if c.advance(tc.wait); c.room != tc.room {
 			t.Errorf("%s: in room %q, want %q", name, c.room, tc.room)
 		}
 	}
 }
 
 func TestEarlyCallerWaits(t *testing.T) {
-	c := talk()
+	c := newConversation()
 	c.press("1234567890#")
-	c.pass(45 * time.Second)
+	c.advance(45 * time.Second)
 	c.expect(t, "", false, prompts.Code, prompts.Early, prompts.Wait)
 	c.rules = []*livekit.SIPDispatchRuleInfo{direct("", "standup", "1234567890")}
-	c.pass(time.Second)
+	c.advance(time.Second)
 	c.expect(t, "standup", false, prompts.Code, prompts.Early, prompts.Wait)
 
-	c = talk()
+	c = newConversation()
 	c.press("12#")
-	c.pass(time.Hour)
+	c.advance(time.Hour)
 	if waited := c.now.Sub(time.Unix(1e9, 0)); !c.ended || waited > 11*time.Minute {
 		t.Errorf("waited %v, ended %v", waited, c.ended)
 	}
 }
 
-// Each wrong code costs a longer pause, and after three the call ends.
+// The delay grows with each wrong PIN, and the call ends after the third.
 func TestGuessing(t *testing.T) {
-	c := talk(direct("", "standup", "1234567890"))
+	c := newConversation(direct("", "standup", "1234567890"))
 	c.press("11#*1234567890")
 	if c.room != "" {
 		t.Error("no pause after a wrong code")
 	}
-	c.pass(5 * time.Second)
+	c.advance(5 * time.Second)
 	if c.room != "standup" {
 		t.Error("the right code was never checked")
 	}
-	c = talk(direct("", "standup", "1234567890"))
+	c = newConversation(direct("", "standup", "1234567890"))
 	for range 3 {
 		c.press("11#")
-		c.pass(15 * time.Second)
+		c.advance(15 * time.Second)
 		c.press("*")
 	}
 	c.expect(t, "", true, prompts.Code, prompts.Early, prompts.Code, prompts.Early, prompts.Code, prompts.Early, prompts.Tries)
 }
 
 func TestNoWaiting(t *testing.T) {
-	c := talk()
+	c := newConversation()
 	c.wait = 0
 	c.press("11#")
-	c.pass(5 * time.Second)
+	c.advance(5 * time.Second)
 	c.press("12#")
-	c.pass(8 * time.Second)
+	c.advance(8 * time.Second)
 	c.press("13#")
-	c.pass(15 * time.Second)
+	c.advance(15 * time.Second)
 	c.expect(t, "", true, prompts.Code, prompts.Wrong, prompts.Wrong, prompts.Tries)
 }
 
 func TestSilentCallerLeaves(t *testing.T) {
-	c := talk(direct("", "standup", "1234567890"))
-	c.pass(time.Hour)
+	c := newConversation(direct("", "standup", "1234567890"))
+	c.advance(time.Hour)
 	c.expect(t, "", true, prompts.Code, prompts.Code, prompts.Code, prompts.Bye)
 }
 
-// What one number may try recovers slowly; others can still call.
-func TestGuessesOfNumber(t *testing.T) {
-	var g guesses
+// A number's budget of PIN attempts refills slowly, and other numbers are unaffected.
+func TestPINLimitPerNumber(t *testing.T) {
+	var g pinLimiter
 	now := time.Unix(1e9, 0)
 	tries := func(c caller, during time.Duration) (n int) {
 		for end := now.Add(during); now.Before(end); now = now.Add(time.Second) {
 			if g.allowed(c, now) {
-				g.wrong(c, now)
+				g.recordFailure(c, now)
 				n++
 			}
 		}
@@ -165,7 +165,7 @@ func TestGuessesOfNumber(t *testing.T) {
 	for i := 0; now.Before(day); i++ {
 		other.calling = string(rune('a' + i%100_000))
 		if g.allowed(other, now) {
-			g.wrong(other, now)
+			g.recordFailure(other, now)
 			spoofed++
 		}
 		now = now.Add(500 * time.Millisecond)
@@ -175,14 +175,14 @@ func TestGuessesOfNumber(t *testing.T) {
 	}
 }
 
-// Callers who hide their number are many people: a few mistakes do not lock them all out, and they cannot use up
-// what the trunk may try.
-func TestGuessesOfHiddenNumbers(t *testing.T) {
-	var g guesses
+// Many different callers withhold their number. A few wrong PINs must not lock them all out, and they must not be able
+// to exhaust the trunk's budget.
+func TestPINLimitForAnonymousCallers(t *testing.T) {
+	var g pinLimiter
 	now, hidden, n := time.Unix(1e9, 0), ann, 0
 	for ; g.allowed(hidden, now); n++ {
 		hidden.calling = []string{"anonymous", "Restricted", ""}[n%3]
-		g.wrong(hidden, now)
+		g.recordFailure(hidden, now)
 	}
 	if n != perTrunk/5 || !g.allowed(ann, now) {
 		t.Errorf("after %d codes of hidden numbers, one that is shown may try: %v", n, g.allowed(ann, now))

@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// opusType is the payload type of Opus. Others map it by codec.
+	// opusType is the payload type used for Opus. Consumers of the track remap it based on the codec.
 	opusType = 111
-	// clockEvery is how often a track tells at what time its sound was made, in frames: every 5 s.
-	clockEvery = 250
-	// ntpEpoch is the year 1970 in the time of NTP, in seconds.
+	// clockFrames is the interval at which the track reports its RTP-to-NTP time mapping, in frames (5 s).
+	clockFrames = 250
+	// ntpEpoch is the Unix epoch in NTP time, in seconds.
 	ntpEpoch = 2_208_988_800
 )
 
-// microphone is what a room hears of a caller: a track in Opus with audio levels.
+// microphone publishes a caller's audio to the room as an Opus track with audio levels.
 type microphone struct {
 	track    *track.Track
 	encoder  *sound.Encoder
@@ -32,7 +32,7 @@ type microphone struct {
 		ssrc      uint32
 	}
 	frames  int
-	silent  bool // the last frame was
+	silent  bool // whether the previous frame was silent
 	payload []byte
 }
 
@@ -49,10 +49,10 @@ func newMicrophone() (*microphone, error) {
 	return m, nil
 }
 
-// speak passes 20 ms on, unless nobody speaks (DTX): most callers listen most of the time, and encoding is half of the
-// work that a call takes.
+// speak encodes and publishes 20 ms of audio, unless the caller is silent (DTX). Most callers only listen most of the
+// time, and encoding accounts for half of a call's CPU time.
 func (m *microphone) speak(f *sound.Frame, heard bool, now time.Time, at int64) {
-	if m.frames%clockEvery == 0 {
+	if m.frames%clockFrames == 0 {
 		ntp := uint64(now.Unix()+ntpEpoch)<<32 | uint64(now.Nanosecond())<<32/uint64(time.Second)
 		m.track.Clock(relay.Clock{NTP: ntp, RTP: m.packet.timestamp, Arrived: at})
 	}

@@ -15,91 +15,91 @@ import (
 )
 
 const (
-	// maxVoicePackets is how many packets of a voice wait for the call, which takes them every 20 ms.
-	maxVoicePackets = 50
-	// forgetAfter is after how long a silent voice gives its decoder back, in nanoseconds.
-	forgetAfter = int64(10 * time.Second)
+	// maxSourcePackets limits the packets queued per source. The call drains the queue every 20 ms.
+	maxSourcePackets = 50
+	// decoderIdleTimeout is how long a source may be silent before its decoder is released, in nanoseconds.
+	decoderIdleTimeout = int64(10 * time.Second)
 )
 
-// mix is what a caller hears of a room: the loudest, mixed.
+// mix produces the audio that a caller hears by mixing the room's loudest speakers.
 type mix struct {
-	mu     sync.Mutex // guards closed, and follow
-	closed bool
-	voices atomic.Pointer[map[*track.Track]*voice] // replaced by the room's loop
-	mixer  sound.Mixer                             // of the call
+	mu      sync.Mutex // guards closed and serializes setTracks
+	closed  bool
+	sources atomic.Pointer[map[*track.Track]*source] // replaced by the room's event loop
+	mixer   sound.Mixer                              // owned by the call's goroutine
 }
 
-// voice is one track. It is a relay.Sink, whose packets the call takes.
-type voice struct {
+// source is one audio track in the mix. It implements relay.Sink and queues packets for the call.
+type source struct {
 	tap *track.Tap
 	red bool
 	id  string
 
-	mu      sync.Mutex // guards the next two
-	packets fifo.Queue[*relay.Packet]
-	left    bool
+	mu       sync.Mutex // guards packets and detached
+	packets  fifo.Queue[*relay.Packet]
+	detached bool
 
-	player *sound.Player // nil while nothing is heard
-	last   int64         // when it was heard
+	player *sound.Player // nil while the source is silent
+	last   int64         // when the last packet was received
 }
 
-// follow listens to exactly these tracks.
-func (m *mix) follow(tracks []media.Recordable) {
+// setTracks replaces the set of tracks in the mix.
+func (m *mix) setTracks(tracks []media.Recordable) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
 		return
 	}
-	before := m.now()
-	now := make(map[*track.Track]*voice, len(tracks))
+	before := m.current()
+	now := make(map[*track.Track]*source, len(tracks))
 	for _, t := range tracks {
 		v := before[t.Track]
 		if v == nil {
-			v = &voice{red: codec.Of(t.Track.Mime()) == codec.RED, id: t.Info.Sid}
+			v = &source{red: codec.Of(t.Track.Mime()) == codec.RED, id: t.Info.Sid}
 			v.tap = t.Track.Attach(v, relay.Layer(0, audio.Loud))
 		}
 		now[t.Track] = v
 	}
 	for t, v := range before {
 		if now[t] == nil {
-			v.leave()
+			v.detach()
 		}
 	}
-	m.voices.Store(&now)
+	m.sources.Store(&now)
 }
 
-func (m *mix) now() map[*track.Track]*voice {
-	if v := m.voices.Load(); v != nil {
+func (m *mix) current() map[*track.Track]*source {
+	if v := m.sources.Load(); v != nil {
 		return *v
 	}
 	return nil
 }
 
-func (v *voice) leave() {
+func (v *source) detach() {
 	v.tap.Detach()
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.left = true
+	v.detached = true
 	for v.packets.Len() > 0 {
 		v.packets.Pop().Release()
 	}
 }
 
 // Push implements relay.Sink.
-func (v *voice) Push(p *relay.Packet) {
+func (v *source) Push(p *relay.Packet) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if !v.left && v.packets.Len() < maxVoicePackets {
+	if !v.detached && v.packets.Len() < maxSourcePackets {
 		p.Retain()
 		v.packets.Push(p)
 	}
 }
 
 // Clock and Close implement relay.Sink.
-func (v *voice) Clock(relay.Clock) {}
-func (v *voice) Close()            {}
+func (v *source) Clock(relay.Clock) {}
+func (v *source) Close()            {}
 
-func (v *voice) take() *relay.Packet {
+func (v *source) pop() *relay.Packet {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.packets.Len() == 0 {
@@ -108,12 +108,12 @@ func (v *voice) take() *relay.Packet {
 	return v.packets.Pop()
 }
 
-// redType is the payload type of packets with redundancy, in a track of codec.RED. It is the same on every node.
+// redType is the payload type of packets that carry redundancy in a codec.RED track. It is the same on every node.
 const redType = 63
 
-// play fills f with the next 20 ms; false if the voice is silent.
-func (v *voice) play(now int64, f *sound.Frame) bool {
-	for p := v.take(); p != nil; p = v.take() {
+// play fills f with the next 20 ms of audio. It returns false if the source is silent.
+func (v *source) play(now int64, f *sound.Frame) bool {
+	for p := v.pop(); p != nil; p = v.pop() {
 		payload, ok := p.Payload, true
 		if v.red && p.PayloadType == redType {
 			_, payload, ok = codec.Primary(p.Payload)
@@ -127,16 +127,16 @@ func (v *voice) play(now int64, f *sound.Frame) bool {
 		}
 		p.Release()
 	}
-	if v.player == nil || now-v.last > forgetAfter {
+	if v.player == nil || now-v.last > decoderIdleTimeout {
 		v.player = nil
 		return false
 	}
 	return v.player.Play(now, f)
 }
 
-// hear fills f with the next 20 ms of the room; false if it is silent.
-func (m *mix) hear(now int64, f *sound.Frame) bool {
-	for _, v := range m.now() {
+// render fills f with the next 20 ms of the room's audio. It returns false if the room is silent.
+func (m *mix) render(now int64, f *sound.Frame) bool {
+	for _, v := range m.current() {
 		if v.play(now, f) {
 			m.mixer.Add(v.id, f)
 		}
@@ -144,9 +144,9 @@ func (m *mix) hear(now int64, f *sound.Frame) bool {
 	return m.mixer.Mix(f)
 }
 
-// close listens to nothing, whatever the room says later.
+// close detaches all tracks and ignores later calls to setTracks.
 func (m *mix) close() {
-	m.follow(nil)
+	m.setTracks(nil)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.closed = true

@@ -12,11 +12,11 @@ import (
 	"maille/node/sound"
 )
 
-// offered are the codecs that this node offers, the best first, with their payload types.
+// offered lists the codecs that this node offers and their payload types, in order of preference.
 var offered = []format{{sound.Opus, opusType}, {sound.G722, 9}, {sound.PCMA, 8}, {sound.PCMU, 0}}
 
-// offeredEvents are for codecs with each clock.
-var offeredEvents = []events{{101, 8000}, {102, 48000}}
+// offeredDTMF has one telephone-event format for each clock rate among the offered codecs.
+var offeredDTMF = []dtmfFormat{{101, 8000}, {102, 48000}}
 
 func (f format) describe(m *sdp.MediaDescription) {
 	m.MediaName.Formats = append(m.MediaName.Formats, strconv.Itoa(int(f.pt)))
@@ -27,7 +27,7 @@ func (f format) describe(m *sdp.MediaDescription) {
 	m.WithValueAttribute("rtpmap", name)
 }
 
-func (e events) describe(m *sdp.MediaDescription) {
+func (e dtmfFormat) describe(m *sdp.MediaDescription) {
 	if e.pt == 0 {
 		return
 	}
@@ -40,16 +40,16 @@ func describeKey(m *sdp.MediaDescription, tag, suite string, key []byte) {
 	m.WithValueAttribute("crypto", fmt.Sprintf("%s %s inline:%s", tag, suite, base64.StdEncoding.EncodeToString(key)))
 }
 
-// offer describes the sound that this node can take at an address: with SRTP if there is a key.
+// offer returns an SDP offer to receive audio at the given address. It offers SRTP if key is not nil.
 func offer(at netip.AddrPort, key []byte) []byte {
-	out := describe(at, 0)
+	out := newDescription(at, 0)
 	m := &sdp.MediaDescription{MediaName: sdp.MediaName{
 		Media: "audio", Port: sdp.RangedPort{Value: int(at.Port())}, Protos: []string{"RTP", "AVP"},
 	}}
 	for _, f := range offered {
 		f.describe(m)
 	}
-	for _, e := range offeredEvents {
+	for _, e := range offeredDTMF {
 		e.describe(m)
 	}
 	if key != nil {
@@ -62,19 +62,19 @@ func offer(at netip.AddrPort, key []byte) []byte {
 	return b
 }
 
-var errClear = errors.New("the phone answers without SRTP, which the trunk needs")
+var errUnencryptedAnswer = errors.New("the phone answered without SRTP, which the trunk requires")
 
-// agreed reads the answer to an offer with this key.
-func agreed(answer, key []byte) (*terms, error) {
-	t, err := read(answer, codecs)
+// parseAnswer parses the SDP answer to an offer that was made with the given SRTP key.
+func parseAnswer(answer, key []byte) (*mediaParams, error) {
+	t, err := negotiate(answer, codecs)
 	switch {
 	case err != nil:
 		return nil, err
 	case key != nil && t.suite == "":
-		return nil, errClear
+		return nil, errUnencryptedAnswer
 	case key == nil:
-		t.suite = "" // none was offered
+		t.suite = "" // we did not offer SRTP
 	}
-	t.ours = key
+	t.localKey = key
 	return t, nil
 }

@@ -14,7 +14,7 @@ import (
 	"maille/proto/livekit"
 )
 
-func TestCallsAreChecked(t *testing.T) {
+func TestOutboundCallValidation(t *testing.T) {
 	good := func() *livekit.CreateSIPParticipantRequest {
 		return &livekit.CreateSIPParticipantRequest{SipTrunkId: "ST_1", SipCallTo: "+33612345678", RoomName: "standup", Headers: map[string]string{"X-A": "1"}}
 	}
@@ -62,28 +62,28 @@ func TestHeadersBecomeAttributes(t *testing.T) {
 	}
 }
 
-// What this node offers it can also answer, as another node would.
+// A node can answer its own offer, as another node would.
 func TestOffer(t *testing.T) {
 	at := netip.MustParseAddrPort("192.0.2.1:4000")
 	key := bytes.Repeat([]byte{7}, keyBytes)
 	for name, key := range map[string][]byte{"RTP": nil, "SRTP": key} {
-		phone, err := read(offer(at, key), codecs)
-		if err != nil || phone.codec != sound.Opus || phone.events != offeredEvents[1] || phone.remote != at || !bytes.Equal(phone.theirs, key) {
+		phone, err := negotiate(offer(at, key), codecs)
+		if err != nil || phone.codec != sound.Opus || phone.dtmf != offeredDTMF[1] || phone.remote != at || !bytes.Equal(phone.remoteKey, key) {
 			t.Fatalf("%s: the phone reads %+v, %v", name, phone, err)
 		}
-		node, err := agreed(phone.answer(at, 1), key)
-		if err != nil || node.codec != sound.Opus || !bytes.Equal(node.ours, phone.theirs) || !bytes.Equal(node.theirs, phone.ours) {
+		node, err := parseAnswer(phone.answer(at, 1), key)
+		if err != nil || node.codec != sound.Opus || !bytes.Equal(node.localKey, phone.remoteKey) || !bytes.Equal(node.remoteKey, phone.localKey) {
 			t.Errorf("%s: the node reads %+v, %v", name, node, err)
 		}
 	}
-	clear, _ := read(offer(at, nil), codecs)
-	if _, err := agreed(clear.answer(at, 1), key); err == nil {
+	clear, _ := negotiate(offer(at, nil), codecs)
+	if _, err := parseAnswer(clear.answer(at, 1), key); err == nil {
 		t.Error("an answer without SRTP is accepted")
 	}
 }
 
-func TestSentKeys(t *testing.T) {
-	var s sentKeys
+func TestDTMFSender(t *testing.T) {
+	var s dtmfSender
 	s.add("1w#x")
 	heard, frames := "", 0
 	for s.queue != "" {
@@ -92,11 +92,11 @@ func TestSentKeys(t *testing.T) {
 		}
 		frames++
 	}
-	if want := 2*(keyFrames+keyPause) + waitFrames; heard != "1#" || frames != want {
+	if want := 2*(digitFrames+gapFrames) + waitFrames; heard != "1#" || frames != want {
 		t.Errorf("%q in %d frames, want 1# in %d", heard, frames, want)
 	}
-	s.add(strings.Repeat("1", 10*maxSentKeys))
-	if len(s.queue) > maxSentKeys {
+	s.add(strings.Repeat("1", 10*maxQueuedDigits))
+	if len(s.queue) > maxQueuedDigits {
 		t.Errorf("%d keys wait", len(s.queue))
 	}
 }

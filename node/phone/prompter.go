@@ -5,37 +5,37 @@ import (
 	"maille/node/sound"
 )
 
-// speech is what the caller hears besides the meeting: a sentence, and a melody while the caller waits.
-type speech struct {
-	clips  map[prompts.Name]sound.Clip
-	saying prompts.Name
-	frame  int // the next one of it
-	waits  bool
+// prompter plays voice prompts on top of the meeting's audio, and hold music while the caller waits.
+type prompter struct {
+	clips   map[prompts.Name]sound.Clip
+	current prompts.Name
+	frame   int // next frame of the current prompt
+	onHold  bool
 }
 
-// say begins a sentence, unless it is under way.
-func (s *speech) say(what prompts.Name) {
-	if s.saying != what {
-		s.saying, s.frame = what, 0
+// say starts a prompt, unless that prompt is already playing.
+func (s *prompter) say(what prompts.Name) {
+	if s.current != what {
+		s.current, s.frame = what, 0
 	}
 }
 
-// quieter is the part of the meeting's sound that is left while a sentence is heard.
-const quieter = 0.3
+// duckingGain is the gain applied to the meeting's audio while a prompt plays.
+const duckingGain = 0.3
 
-// mix adds 20 ms to f, and reports whether no sentence is left to say.
-func (s *speech) mix(f *sound.Frame) (silent bool) {
+// mix adds 20 ms of the current prompt to f, and reports whether there is nothing left to play.
+func (s *prompter) mix(f *sound.Frame) (silent bool) {
 	var own sound.Frame
-	for !s.clips[s.saying].Frame(s.frame, &own) {
-		again := s.waits && (s.saying != prompts.Melody || s.frame > 0)
-		if s.saying, s.frame = "", 0; !again {
+	for !s.clips[s.current].Frame(s.frame, &own) {
+		again := s.onHold && (s.current != prompts.Melody || s.frame > 0)
+		if s.current, s.frame = "", 0; !again {
 			return true
 		}
-		s.saying = prompts.Melody
+		s.current = prompts.Melody
 	}
 	s.frame++
 	for i := range f {
-		f[i] = f[i]*quieter + own[i]
+		f[i] = f[i]*duckingGain + own[i]
 	}
 	return false
 }

@@ -19,41 +19,41 @@ import (
 	"maille/relay"
 )
 
-// maxKeysWaiting bounds the keys that the call has not seen yet.
-const maxKeysWaiting = 16
+// maxPendingDigits limits the received DTMF digits that the call has not processed yet.
+const maxPendingDigits = 16
 
 const (
 	saltBytes = 14
-	// replayWindow is how many packets can come late, as phones with SRTP expect.
+	// replayWindow is the size of the SRTP replay window in packets, which tolerates the reordering that phones expect.
 	replayWindow = 128
 )
 
-// line is the sound of one call, as RTP or SRTP on a socket of its own. A goroutine reads what the phone sends; the call
-// plays it, and sends.
-type line struct {
-	conn       net.PacketConn
-	local      netip.AddrPort // as the phone knows it
-	signalling netip.Addr     // from where the call came: phones behind a NAT send from there
-	keys       chan byte
-	heard      atomic.Int64 // when the last packet came, in nanoseconds of relay.Now
+// rtpSession carries the audio of one call as RTP or SRTP on a dedicated socket. A separate goroutine reads packets
+// from the phone. The call's goroutine plays them out and sends audio to the phone.
+type rtpSession struct {
+	conn         net.PacketConn
+	local        netip.AddrPort // address advertised to the phone
+	signalling   netip.Addr     // source of the SIP signalling; phones behind a NAT also send media from it
+	digits       chan byte
+	lastPacketAt atomic.Int64 // arrival time of the last packet, in relay.Now nanoseconds
 
-	mu      sync.Mutex // guards all below
-	terms   *terms
-	answers uint64
-	voice   *sound.Player
-	from    netip.AddrPort // from where the phone sends
-	events  keyEvents
-	decrypt *srtp.Context // nil without SRTP, like encrypt
-	encoder *sound.Encoder
-	encrypt *srtp.Context
-	header  rtp.Header
-	packet  [relay.BufferSize]byte
-	sealed  [relay.BufferSize]byte
+	mu         sync.Mutex // guards the fields below
+	params     *mediaParams
+	sdpVersion uint64
+	player     *sound.Player
+	from       netip.AddrPort // source address of the phone's media
+	dtmf       dtmfReceiver
+	decrypt    *srtp.Context // decrypt and encrypt are nil without SRTP
+	encoder    *sound.Encoder
+	encrypt    *srtp.Context
+	header     rtp.Header
+	packet     [relay.BufferSize]byte
+	sealed     [relay.BufferSize]byte
 }
 
-// openLine opens an even port of the range, which begins and ends with these: phones send RTCP to the next one
-// (RFC 3550 section 11). Ports are tried from a random one on.
-func openLine(listen func(port int) (net.PacketConn, error), first, last int) (net.PacketConn, int, error) {
+// listenRTP opens an even port between first and last, inclusive. The port must be even because phones send RTCP to the
+// next higher port (RFC 3550 section 11). The search starts at a random port.
+func listenRTP(listen func(port int) (net.PacketConn, error), first, last int) (net.PacketConn, int, error) {
 	var b [2]byte
 	_, _ = rand.Read(b[:]) // never fails
 	first += first % 2
@@ -69,11 +69,11 @@ func openLine(listen func(port int) (net.PacketConn, error), first, last int) (n
 	return nil, 0, err
 }
 
-// use begins with what was agreed, or goes on with other terms. Any goroutine may call it.
-func (l *line) use(t *terms) error {
+// configure applies initial or renegotiated media parameters. It is safe to call from any goroutine.
+func (l *rtpSession) configure(t *mediaParams) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before := l.terms
+	before := l.params
 	if before == nil || before.codec != t.codec {
 		voice, err := sound.NewPlayer(t.codec)
 		if err != nil {
@@ -83,17 +83,17 @@ func (l *line) use(t *terms) error {
 		if err != nil {
 			return err
 		}
-		l.voice, l.encoder = voice, encoder
+		l.player, l.encoder = voice, encoder
 	}
-	if before != nil && t.suite == before.suite && bytes.Equal(t.theirs, before.theirs) {
-		t.ours = before.ours // a new key would begin with new counters, which the phone's key does not
+	if before != nil && t.suite == before.suite && bytes.Equal(t.remoteKey, before.remoteKey) {
+		t.localKey = before.localKey // a new local key would reset our counters, while the phone's key and counters are unchanged
 	} else if t.suite != "" {
 		var err error
-		if l.decrypt, err = srtp.CreateContext(t.theirs[:keyBytes-saltBytes], t.theirs[keyBytes-saltBytes:], t.profile, srtp.SRTPReplayProtection(replayWindow)); err != nil {
+		if l.decrypt, err = srtp.CreateContext(t.remoteKey[:keyBytes-saltBytes], t.remoteKey[keyBytes-saltBytes:], t.profile, srtp.SRTPReplayProtection(replayWindow)); err != nil {
 			return err
 		}
-		if before == nil || !bytes.Equal(t.ours, before.ours) { // one key must not count its packets from 0 again
-			if l.encrypt, err = srtp.CreateContext(t.ours[:keyBytes-saltBytes], t.ours[keyBytes-saltBytes:], t.profile); err != nil {
+		if before == nil || !bytes.Equal(t.localKey, before.localKey) { // the packet index must never restart under the same key
+			if l.encrypt, err = srtp.CreateContext(t.localKey[:keyBytes-saltBytes], t.localKey[keyBytes-saltBytes:], t.profile); err != nil {
 				return err
 			}
 		}
@@ -106,44 +106,44 @@ func (l *line) use(t *terms) error {
 		l.header = rtp.Header{Version: 2, SSRC: binary.BigEndian.Uint32(b[:]) | 1, SequenceNumber: binary.BigEndian.Uint16(b[4:]) >> 1, Marker: true}
 	}
 	l.header.PayloadType = t.format.pt
-	l.terms, l.from = t, netip.AddrPort{}
-	l.answers++
+	l.params, l.from = t, netip.AddrPort{}
+	l.sdpVersion++
 	return nil
 }
 
-// answer returns the SDP answer for the terms in use.
-func (l *line) answer() []byte {
+// answer returns the SDP answer for the current media parameters.
+func (l *rtpSession) answer() []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.terms.answer(l.local, l.answers)
+	return l.params.answer(l.local, l.sdpVersion)
 }
 
-// offer returns an SDP offer and its key for SRTP, nil without. A call that runs offers what it uses, in both directions,
-// because phone systems ask for an offer to end a hold.
-func (l *line) offer(encrypted bool) (sdp, key []byte) {
+// offer returns an SDP offer and its SRTP key, which is nil without SRTP. An established call offers its current
+// parameters with the direction sendrecv, because phone systems request an offer to take a call off hold.
+func (l *rtpSession) offer(encrypted bool) (sdp, key []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.terms == nil {
+	if l.params == nil {
 		if encrypted {
 			key = newKey()
 		}
 		return offer(l.local, key), key
 	}
-	t := *l.terms
+	t := *l.params
 	t.direction = "sendrecv"
-	l.answers++
-	return t.answer(l.local, l.answers), t.ours
+	l.sdpVersion++
+	return t.answer(l.local, l.sdpVersion), t.localKey
 }
 
-// hasEvents reports whether keys come in RTP.
-func (l *line) hasEvents() bool {
+// hasRTPDTMF reports whether the phone has sent DTMF digits over RTP.
+func (l *rtpSession) hasRTPDTMF() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.events.begun
+	return l.dtmf.started
 }
 
-// read takes what the phone sends until the socket is closed.
-func (l *line) read() {
+// read receives packets from the phone until the socket is closed.
+func (l *rtpSession) read() {
 	buf, clear := make([]byte, relay.BufferSize), make([]byte, 0, relay.BufferSize)
 	var p rtp.Packet
 	for {
@@ -151,14 +151,14 @@ func (l *line) read() {
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
-		if err == nil { // else the other side refuses what it gets
-			l.take(buf[:n], clear, &p, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), relay.Now())
+		if err == nil { // an error means that the remote party rejected a packet we sent
+			l.handlePacket(buf[:n], clear, &p, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()), relay.Now())
 		}
 	}
 }
 
-// readFrom and writeTo use the methods of the kernel's sockets that allocate nothing.
-func (l *line) readFrom(b []byte) (int, netip.AddrPort, error) {
+// readFrom and writeTo use the allocation-free methods of net.UDPConn when possible.
+func (l *rtpSession) readFrom(b []byte) (int, netip.AddrPort, error) {
 	if c, ok := l.conn.(*net.UDPConn); ok {
 		return c.ReadFromUDPAddrPort(b)
 	}
@@ -167,18 +167,18 @@ func (l *line) readFrom(b []byte) (int, netip.AddrPort, error) {
 	return n, a.AddrPort(), err
 }
 
-func (l *line) writeTo(b []byte, to netip.AddrPort) {
+func (l *rtpSession) writeTo(b []byte, to netip.AddrPort) {
 	if c, ok := l.conn.(*net.UDPConn); ok {
-		_, _ = c.WriteToUDPAddrPort(b, to) // lost like on the way
+		_, _ = c.WriteToUDPAddrPort(b, to) // treat a failed write as packet loss
 		return
 	}
 	_, _ = l.conn.WriteTo(b, net.UDPAddrFromAddrPort(to)) // see above
 }
 
-func (l *line) take(b, clear []byte, p *rtp.Packet, from netip.AddrPort, now int64) {
+func (l *rtpSession) handlePacket(b, clear []byte, p *rtp.Packet, from netip.AddrPort, now int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.terms == nil || !l.isPhone(from, now) {
+	if l.params == nil || !l.isPhone(from, now) {
 		return
 	}
 	if l.decrypt != nil {
@@ -191,56 +191,58 @@ func (l *line) take(b, clear []byte, p *rtp.Packet, from netip.AddrPort, now int
 		return
 	}
 	switch {
-	case p.PayloadType == l.terms.format.pt:
-		l.voice.Push(sound.Packet{Seq: p.SequenceNumber, Timestamp: p.Timestamp, Payload: p.Payload, Arrived: now})
-	case p.PayloadType == l.terms.events.pt && l.terms.events.pt != 0:
-		if k, ok := l.events.take(p.Timestamp, p.Payload); ok {
-			l.press(k)
+	case p.PayloadType == l.params.format.pt:
+		l.player.Push(sound.Packet{Seq: p.SequenceNumber, Timestamp: p.Timestamp, Payload: p.Payload, Arrived: now})
+	case p.PayloadType == l.params.dtmf.pt && l.params.dtmf.pt != 0:
+		if k, ok := l.dtmf.receive(p.Timestamp, p.Payload); ok {
+			l.queueDigit(k)
 		}
-	default: // RTCP, for example, which has another source port
+	default: // for example RTCP, which comes from a different source port
 		return
 	}
-	l.heard.Store(now)
+	l.lastPacketAt.Store(now)
 	l.from = from
 }
 
-// rebindAfter is how long a phone behind a NAT must be silent before another port counts as its own, in nanoseconds.
-const rebindAfter = int64(time.Second)
+// rebindDelay is how long a phone behind a NAT must be silent before a new source port is accepted as the phone's, in
+// nanoseconds.
+const rebindDelay = int64(time.Second)
 
-// isPhone reports whether a packet from an address is of this call. All calls of a trunk have the same IP address, and
-// the meeting is sent to where the phone sends from, so the port matters too. The caller holds mu.
-func (l *line) isPhone(from netip.AddrPort, now int64) bool {
-	named := l.terms.remote
+// isPhone reports whether a packet with the given source address belongs to this call. The port must be checked too,
+// because all calls on a trunk share an IP address and the meeting's audio is sent back to the phone's source address.
+// The caller must hold mu.
+func (l *rtpSession) isPhone(from netip.AddrPort, now int64) bool {
+	named := l.params.remote
 	switch {
 	case from == named || from == l.from:
 		return true
 	case l.from == named || from.Addr() != named.Addr() && from.Addr() != l.signalling:
 		return false
 	}
-	return !l.from.IsValid() || now-l.heard.Load() > rebindAfter
+	return !l.from.IsValid() || now-l.lastPacketAt.Load() > rebindDelay
 }
 
-// press notes a key for the call.
-func (l *line) press(k byte) {
+// queueDigit queues a received DTMF digit for the call.
+func (l *rtpSession) queueDigit(k byte) {
 	select {
-	case l.keys <- k:
+	case l.digits <- k:
 	default:
 	}
 }
 
-// play fills f with the next 20 ms of the phone's sound; false if it is silent.
-func (l *line) play(now int64, f *sound.Frame) bool {
+// play fills f with the next 20 ms of the phone's audio. It returns false if the phone is silent.
+func (l *rtpSession) play(now int64, f *sound.Frame) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.voice != nil && l.voice.Play(now, f) && !l.terms.held // else the meeting would hear the music of who is put on hold
+	return l.player != nil && l.player.Play(now, f) && !l.params.held // keep hold music out of the meeting
 }
 
-// send sends 20 ms of sound to where the phone sends from, or said it is.
-func (l *line) send(f *sound.Frame) {
+// send sends 20 ms of audio to the phone's source address or, if that is not known yet, to the address in its SDP.
+func (l *rtpSession) send(f *sound.Frame) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	defer func() { l.header.Timestamp += l.terms.codec.FrameTicks() }()
-	if l.terms.held {
+	defer func() { l.header.Timestamp += l.params.codec.FrameTicks() }()
+	if l.params.held {
 		return
 	}
 	n, err := l.header.MarshalTo(l.packet[:])
@@ -253,15 +255,15 @@ func (l *line) send(f *sound.Frame) {
 	}
 }
 
-// transmit sends an RTP packet that begins with the header of the line.
-func (l *line) transmit(b []byte) {
+// transmit sends an RTP packet that starts with the session's current header, and advances the sequence number.
+func (l *rtpSession) transmit(b []byte) {
 	if l.encrypt != nil {
 		var err error
 		if b, err = l.encrypt.EncryptRTP(l.sealed[:0], b, nil); err != nil {
 			return
 		}
 	}
-	l.writeTo(b, cmp.Or(l.from, l.terms.remote))
+	l.writeTo(b, cmp.Or(l.from, l.params.remote))
 	l.header.SequenceNumber++
 	l.header.Marker = false
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/pion/rtp"
 )
 
-func TestLinesHaveEvenPorts(t *testing.T) {
+func TestListenRTPUsesEvenPorts(t *testing.T) {
 	var tried []int
-	_, _, _ = openLine(func(port int) (net.PacketConn, error) {
+	_, _, _ = listenRTP(func(port int) (net.PacketConn, error) {
 		tried = append(tried, port)
 		return nil, net.ErrClosed
 	}, 10001, 10014)
@@ -21,9 +21,9 @@ func TestLinesHaveEvenPorts(t *testing.T) {
 	}
 }
 
-// Packets of a trunk's other calls do not draw the sound of a meeting to them.
-func TestWhereTheMeetingIsSent(t *testing.T) {
-	const named, sound, rtcp = 4000, 8, 200
+// Packets from other calls on the same trunk must not redirect the meeting's audio to those calls.
+func TestMediaDestination(t *testing.T) {
+	const named, audio, rtcp = 4000, 8, 200
 	type packet struct {
 		port uint16
 		kind byte
@@ -33,23 +33,23 @@ func TestWhereTheMeetingIsSent(t *testing.T) {
 		packets []packet
 		want    uint16
 	}{
-		"another call, later":     {[]packet{{named, sound, 0}, {5000, sound, time.Minute}}, named},
-		"another call, first":     {[]packet{{5000, sound, 0}, {named, sound, 0}}, named},
-		"behind a NAT":            {[]packet{{6000, sound, 0}, {5000, sound, time.Millisecond}}, 6000},
-		"the NAT has a new port":  {[]packet{{6000, sound, 0}, {6002, sound, 2 * time.Second}}, 6002},
-		"RTCP of a silent caller": {[]packet{{6000, sound, 0}, {6001, rtcp, 2 * time.Second}}, 6000},
+		"another call, later":     {[]packet{{named, audio, 0}, {5000, audio, time.Minute}}, named},
+		"another call, first":     {[]packet{{5000, audio, 0}, {named, audio, 0}}, named},
+		"behind a NAT":            {[]packet{{6000, audio, 0}, {5000, audio, time.Millisecond}}, 6000},
+		"the NAT has a new port":  {[]packet{{6000, audio, 0}, {6002, audio, 2 * time.Second}}, 6002},
+		"RTCP of a silent caller": {[]packet{{6000, audio, 0}, {6001, rtcp, 2 * time.Second}}, 6000},
 	} {
-		offer, err := read([]byte(session+"m=audio 4000 RTP/AVP 8\r\n"), codecs)
+		offer, err := negotiate([]byte(session+"m=audio 4000 RTP/AVP 8\r\n"), codecs)
 		if err != nil {
 			t.Fatal(err)
 		}
-		l := new(line)
-		if err := l.use(offer); err != nil {
+		l := new(rtpSession)
+		if err := l.configure(offer); err != nil {
 			t.Fatal(err)
 		}
 		for _, p := range tc.packets {
 			b := append([]byte{0x80, p.kind}, make([]byte, 170)...)
-			l.take(b, nil, new(rtp.Packet), netip.AddrPortFrom(offer.remote.Addr(), p.port), int64(p.at))
+			l.handlePacket(b, nil, new(rtp.Packet), netip.AddrPortFrom(offer.remote.Addr(), p.port), int64(p.at))
 		}
 		if l.from.Port() != tc.want {
 			t.Errorf("%s: to port %d, want %d", name, l.from.Port(), tc.want)

@@ -11,31 +11,31 @@ import (
 	"maille/proto/livekit"
 )
 
-// caller is what an INVITE says of who calls whom. If this node calls, calling is the number of the phone all the same,
-// and called that of the trunk.
+// caller identifies the parties of a call, as given in the INVITE. For outbound calls too, calling is the phone's
+// number and called is the trunk's number.
 type caller struct {
-	calling, called string            // numbers
-	host            string            // of the calling address
-	trunk           string            // id
-	callID, tag     string            // of SIP
-	ticket          string            // from the node that transferred the call, if one did
-	id              string            // of this call
-	headers         map[string]string // attributes from those of SIP
+	calling, called string            // phone numbers
+	host            string            // host part of the caller's URI
+	trunk           string            // trunk ID
+	callID, tag     string            // SIP Call-ID and tag
+	ticket          string            // set if another node transferred the call
+	id              string            // our ID for this call
+	headers         map[string]string // attributes derived from SIP headers
 }
 
-// matches reports whether a rule is for this call, whatever its code.
+// matches reports whether a rule applies to this call, ignoring its PIN.
 func (c caller) matches(r *livekit.SIPDispatchRuleInfo) bool {
 	return among(r.TrunkIds, c.trunk) && among(r.InboundNumbers, c.calling) && among(r.Numbers, c.called)
 }
 
-// among reports whether a list of numbers or trunks has s. An empty one has all.
+// among reports whether a list of numbers or trunk IDs contains s. An empty list matches everything.
 func among(list []string, s string) bool {
 	return len(list) == 0 || slices.ContainsFunc(list, func(l string) bool { return strings.TrimPrefix(l, "+") == strings.TrimPrefix(s, "+") })
 }
 
-// choose returns the rule of a code, "" for one without, or nil. Rules for a trunk or a calling number go before those
-// for all, and a direct one before others, as on LiveKit's server.
-func (c caller) choose(rules []*livekit.SIPDispatchRuleInfo, code string) (best *livekit.SIPDispatchRuleInfo) {
+// choose returns the best rule for a PIN, or nil. An empty PIN selects a rule without a PIN. As on LiveKit's server,
+// rules for a specific trunk or calling number take precedence over catch-all rules, and direct rules over other kinds.
+func (c caller) choose(rules []*livekit.SIPDispatchRuleInfo, pin string) (best *livekit.SIPDispatchRuleInfo) {
 	order := func(r *livekit.SIPDispatchRuleInfo) (n int) {
 		if len(r.TrunkIds) == 0 {
 			n += 4
@@ -49,22 +49,22 @@ func (c caller) choose(rules []*livekit.SIPDispatchRuleInfo, code string) (best 
 		return n
 	}
 	for _, r := range rules {
-		if c.matches(r) && codeOf(r) == code && (best == nil || order(r) < order(best)) {
+		if c.matches(r) && pinOf(r) == pin && (best == nil || order(r) < order(best)) {
 			best = r
 		}
 	}
 	return best
 }
 
-func codeOf(r *livekit.SIPDispatchRuleInfo) string {
+func pinOf(r *livekit.SIPDispatchRuleInfo) string {
 	return r.Rule.GetDispatchRuleDirect().GetPin() + r.Rule.GetDispatchRuleIndividual().GetPin() + r.Rule.GetDispatchRuleCallee().GetPin()
 }
 
-// longest returns how many digits the longest code has that this caller can type, 0 if there is none.
+// longest returns the length of the longest PIN among the rules that apply to this caller, or 0 if none has a PIN.
 func (c caller) longest(rules []*livekit.SIPDispatchRuleInfo) (n int) {
 	for _, r := range rules {
 		if c.matches(r) {
-			n = max(n, len(codeOf(r)))
+			n = max(n, len(pinOf(r)))
 		}
 	}
 	return n
@@ -90,18 +90,18 @@ func (c caller) room(r *livekit.SIPDispatchRuleInfo, random string) string {
 	return r.Rule.GetDispatchRuleDirect().GetRoomName()
 }
 
-// shown is how many digits of a hidden number the others see.
-const shown = 4
+// visibleDigits is the number of trailing digits of a hidden number that other participants see.
+const visibleDigits = 4
 
-// number returns the calling number as the others may see it.
+// number returns the calling number as shown to other participants.
 func (c caller) number(r *livekit.SIPDispatchRuleInfo) string {
-	if r.HidePhoneNumber && len(c.calling) > shown {
-		return c.calling[len(c.calling)-shown:]
+	if r.HidePhoneNumber && len(c.calling) > visibleDigits {
+		return c.calling[len(c.calling)-visibleDigits:]
 	}
 	return c.calling
 }
 
-// participant describes the caller in a room, in LiveKit's terms.
+// participant returns the LiveKit participant info for the caller.
 func (c caller) participant(r *livekit.SIPDispatchRuleInfo) *livekit.ParticipantInfo {
 	attributes := make(map[string]string)
 	maps.Copy(attributes, r.Attributes)
@@ -112,7 +112,7 @@ func (c caller) participant(r *livekit.SIPDispatchRuleInfo) *livekit.Participant
 	})
 	identity := c.calling
 	if r.HidePhoneNumber {
-		sum := sha256.Sum256([]byte(c.calling + "\x00" + c.id)) // with the call's id, or all numbers could be tried
+		sum := sha256.Sum256([]byte(c.calling + "\x00" + c.id)) // salted with the call ID so that the number cannot be brute-forced
 		identity = hex.EncodeToString(sum[:8])
 	} else {
 		attributes["sip.phoneNumber"], attributes["sip.trunkPhoneNumber"], attributes["sip.hostname"] = c.calling, c.called, c.host
@@ -125,7 +125,7 @@ func (c caller) participant(r *livekit.SIPDispatchRuleInfo) *livekit.Participant
 	}
 }
 
-// unique returns the identity of a caller whose number somebody else in the room has as well.
-func (c caller) unique(r *livekit.SIPDispatchRuleInfo) string {
+// uniqueIdentity returns the identity for a caller whose number is already in use by another participant in the room.
+func (c caller) uniqueIdentity(r *livekit.SIPDispatchRuleInfo) string {
 	return c.participant(r).Identity + "_" + c.id
 }

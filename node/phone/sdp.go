@@ -16,12 +16,12 @@ import (
 	"maille/node/sound"
 )
 
-// maxSDP bounds an offer, in bytes. Phones write 1 kB.
+// maxSDP limits the size of an offer, in bytes. A phone's offer is about 1 kB.
 const maxSDP = 16 << 10
 
 var (
-	errNoCodec = errors.New("the offer has no sound that this node can play: it takes Opus, G.722, PCMA and PCMU over RTP")
-	errKeys    = errors.New("the offer has no SRTP key that this node can use: AES_CM_128_HMAC_SHA1_80 or _32")
+	errNoCodec = errors.New("the offer has no supported audio codec: use Opus, G.722, PCMA or PCMU over RTP")
+	errKeys    = errors.New("the offer has no SRTP key with a supported crypto suite: use AES_CM_128_HMAC_SHA1_80 or _32")
 )
 
 // format is a codec with its payload type.
@@ -30,30 +30,30 @@ type format struct {
 	pt    uint8
 }
 
-// events are how the keys of the phone come: their payload type, 0 without, and clock.
-type events struct {
+// dtmfFormat is the DTMF (RFC 4733) payload type, 0 if not negotiated, and clock rate.
+type dtmfFormat struct {
 	pt   uint8
 	rate int
 }
 
-// terms are what a phone offered, and what of it is used.
-type terms struct {
+// mediaParams holds a phone's offer and the media parameters negotiated from it.
+type mediaParams struct {
 	format
-	events    events
+	dtmf      dtmfFormat
 	remote    netip.AddrPort
-	held      bool // the phone does not want to hear anything
+	held      bool // the phone does not want to receive audio
 	direction string
-	suite     string // of SRTP; "" for RTP
+	suite     string // SRTP crypto suite; "" for plain RTP
 	profile   srtp.ProtectionProfile
-	tag       string // of the crypto attribute
-	theirs    []byte // key and salt
-	ours      []byte
+	tag       string // tag of the crypto attribute
+	remoteKey []byte // key and salt
+	localKey  []byte
 
 	offer *sdp.SessionDescription
-	media int // place of the sound in it
+	media int // index of the audio m-line in offer
 }
 
-// profiles are the kinds of RTP that need no DTLS handshake.
+// profiles lists the RTP profiles that do not need a DTLS handshake.
 var profiles = []string{"RTP/AVP", "RTP/SAVP", "RTP/AVPF", "RTP/SAVPF"}
 
 // suites are the SRTP suites of RFC 4568 section 6.2.
@@ -62,7 +62,7 @@ var suites = map[string]srtp.ProtectionProfile{
 	"AES_CM_128_HMAC_SHA1_32": srtp.ProtectionProfileAes128CmHmacSha1_32,
 }
 
-// keyBytes are the 16 of the key and 14 of the salt.
+// keyBytes is the length of a 16-byte SRTP master key plus its 14-byte salt.
 const keyBytes = 30
 
 func newKey() []byte {
@@ -71,10 +71,10 @@ func newKey() []byte {
 	return key
 }
 
-// read chooses what to use of an offer.
-func read(body []byte, codecs []sound.Codec) (*terms, error) {
+// negotiate parses an SDP offer and selects the media parameters to use.
+func negotiate(body []byte, codecs []sound.Codec) (*mediaParams, error) {
 	if len(body) == 0 || len(body) > maxSDP {
-		return nil, fmt.Errorf("the INVITE has an SDP of %d bytes, not 1 to %d", len(body), maxSDP)
+		return nil, fmt.Errorf("the SDP in the INVITE is %d bytes long; it must be 1 to %d bytes", len(body), maxSDP)
 	}
 	offer := new(sdp.SessionDescription)
 	if err := offer.Unmarshal(body); err != nil {
@@ -86,7 +86,7 @@ func read(body []byte, codecs []sound.Codec) (*terms, error) {
 		if m.MediaName.Media != "audio" || m.MediaName.Port.Value == 0 || !slices.Contains(profiles, profile) {
 			continue
 		}
-		t := &terms{offer: offer, media: i}
+		t := &mediaParams{offer: offer, media: i}
 		if !t.choose(m, codecs) {
 			continue
 		}
@@ -103,7 +103,7 @@ func read(body []byte, codecs []sound.Codec) (*terms, error) {
 		}
 		ip, err := netip.ParseAddr(c.Address.Address)
 		if err != nil {
-			return nil, fmt.Errorf("the offer's address %q is no IP address", c.Address.Address)
+			return nil, fmt.Errorf("the offer's address %q is not an IP address", c.Address.Address)
 		}
 		t.remote = netip.AddrPortFrom(ip.Unmap(), uint16(m.MediaName.Port.Value))
 		t.direction = "sendrecv"
@@ -120,15 +120,15 @@ func read(body []byte, codecs []sound.Codec) (*terms, error) {
 	return nil, why
 }
 
-// choose takes the best codec, and the payload type of keys.
-func (t *terms) choose(m *sdp.MediaDescription, codecs []sound.Codec) bool {
-	best, offered := len(codecs), []events(nil)
+// choose selects the preferred codec and the DTMF payload type.
+func (t *mediaParams) choose(m *sdp.MediaDescription, codecs []sound.Codec) bool {
+	best, offered := len(codecs), []dtmfFormat(nil)
 	for _, f := range m.MediaName.Formats {
 		pt, err := strconv.ParseUint(f, 10, 7)
 		if err != nil {
 			continue
 		}
-		name, rate := static[uint8(pt)], 8000
+		name, rate := staticTypes[uint8(pt)], 8000
 		for _, a := range m.Attributes {
 			if rest, ok := strings.CutPrefix(a.Value, f+" "); ok && a.Key == "rtpmap" {
 				parts := strings.Split(rest, "/")
@@ -138,7 +138,7 @@ func (t *terms) choose(m *sdp.MediaDescription, codecs []sound.Codec) bool {
 			}
 		}
 		if strings.EqualFold(name, "telephone-event") {
-			offered = append(offered, events{uint8(pt), rate})
+			offered = append(offered, dtmfFormat{uint8(pt), rate})
 			continue
 		}
 		i := slices.IndexFunc(codecs, func(c sound.Codec) bool { return strings.EqualFold(c.String(), name) && int(c.ClockRate()) == rate })
@@ -146,22 +146,22 @@ func (t *terms) choose(m *sdp.MediaDescription, codecs []sound.Codec) bool {
 			best, t.format = i, format{codecs[i], uint8(pt)}
 		}
 	}
-	for _, e := range offered { // phones with several codecs offer events with the clock of each
-		if t.events.pt == 0 || best < len(codecs) && e.rate == int(t.codec.ClockRate()) {
-			t.events = e
+	for _, e := range offered { // phones with several codecs offer telephone-event once per clock rate
+		if t.dtmf.pt == 0 || best < len(codecs) && e.rate == int(t.codec.ClockRate()) {
+			t.dtmf = e
 		}
 	}
 	return best < len(codecs)
 }
 
-// static are the payload types that need no rtpmap (RFC 3551 section 6).
-var static = map[uint8]string{0: "PCMU", 8: "PCMA", 9: "G722"}
+// staticTypes lists the payload types that need no rtpmap (RFC 3551 section 6).
+var staticTypes = map[uint8]string{0: "PCMU", 8: "PCMA", 9: "G722"}
 
-func (t *terms) chooseKey(m *sdp.MediaDescription) bool {
+func (t *mediaParams) chooseKey(m *sdp.MediaDescription) bool {
 	for _, a := range m.Attributes {
-		// 1 AES_CM_128_HMAC_SHA1_80 inline:KEY|2^20|1:4
+		// Example: 1 AES_CM_128_HMAC_SHA1_80 inline:KEY|2^20|1:4
 		f := strings.Fields(a.Value)
-		if a.Key != "crypto" || len(f) != 3 { // with a fourth SRTP works in another way
+		if a.Key != "crypto" || len(f) != 3 { // a fourth field holds session parameters that change how SRTP works
 			continue
 		}
 		profile, known := suites[f[1]]
@@ -171,14 +171,15 @@ func (t *terms) chooseKey(m *sdp.MediaDescription) bool {
 		if !known || !inline || err != nil || len(key) != keyBytes {
 			continue
 		}
-		t.tag, t.suite, t.profile, t.theirs, t.ours = f[0], f[1], profile, key, newKey()
+		t.tag, t.suite, t.profile, t.remoteKey, t.localKey = f[0], f[1], profile, key, newKey()
 		return true
 	}
 	return false
 }
 
-// describe begins the description of a node that takes the sound at an address. version grows with each.
-func describe(at netip.AddrPort, version uint64) *sdp.SessionDescription {
+// newDescription returns the session-level SDP for receiving audio at the given address. version must increase with
+// each new description.
+func newDescription(at netip.AddrPort, version uint64) *sdp.SessionDescription {
 	kind := "IP4"
 	if at.Addr().Is6() {
 		kind = "IP6"
@@ -191,8 +192,8 @@ func describe(at netip.AddrPort, version uint64) *sdp.SessionDescription {
 	}
 }
 
-func (t *terms) answer(at netip.AddrPort, version uint64) []byte {
-	out := describe(at, version)
+func (t *mediaParams) answer(at netip.AddrPort, version uint64) []byte {
+	out := newDescription(at, version)
 	for i, m := range t.offer.MediaDescriptions {
 		if i != t.media {
 			out.MediaDescriptions = append(out.MediaDescriptions, &sdp.MediaDescription{
@@ -204,9 +205,9 @@ func (t *terms) answer(at netip.AddrPort, version uint64) []byte {
 			Media: "audio", Port: sdp.RangedPort{Value: int(at.Port())}, Protos: m.MediaName.Protos,
 		}}
 		t.format.describe(add)
-		t.events.describe(add)
+		t.dtmf.describe(add)
 		if t.suite != "" {
-			describeKey(add, t.tag, t.suite, t.ours)
+			describeKey(add, t.tag, t.suite, t.localKey)
 		}
 		add.WithValueAttribute("ptime", "20").WithPropertyAttribute(t.direction)
 		out.MediaDescriptions = append(out.MediaDescriptions, add)

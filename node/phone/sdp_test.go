@@ -13,7 +13,7 @@ const session = "v=0\r\no=- 1 1 IN IP4 192.0.2.5\r\ns=-\r\nc=IN IP4 192.0.2.5\r\
 func TestOffers(t *testing.T) {
 	key := "inline:" + strings.Repeat("AAAA", 10)
 	for name, tc := range map[string]struct{ media, answer, fails string }{
-		"of a phone company": {
+		"typical provider offer": {
 			"m=audio 4000 RTP/AVP 8 0 101\r\na=rtpmap:101 telephone-event/8000\r\n",
 			"m=audio 5000 RTP/AVP 8 101|a=rtpmap:8 PCMA/8000|a=rtpmap:101 telephone-event/8000|a=fmtp:101 0-11|a=ptime:20|a=sendrecv", "",
 		},
@@ -25,7 +25,7 @@ func TestOffers(t *testing.T) {
 			"m=audio 4000 RTP/SAVP 0\r\na=crypto:1 F8_128_HMAC_SHA1_80 " + key + "\r\na=crypto:2 AES_CM_128_HMAC_SHA1_32 " + key + "|2^20\r\n",
 			"m=audio 5000 RTP/SAVP 0|a=rtpmap:0 PCMU/8000|a=crypto:2 AES_CM_128_HMAC_SHA1_32 inline:OURS|a=ptime:20|a=sendrecv", "",
 		},
-		"SRTP if both can": {
+		"opportunistic SRTP": {
 			"m=audio 4000 RTP/AVP 0\r\na=crypto:1 AES_CM_128_HMAC_SHA1_80 " + key + "\r\n",
 			"m=audio 5000 RTP/AVP 0|a=rtpmap:0 PCMU/8000|a=crypto:1 AES_CM_128_HMAC_SHA1_80 inline:OURS|a=ptime:20|a=sendrecv", "",
 		},
@@ -33,14 +33,14 @@ func TestOffers(t *testing.T) {
 			"m=video 4002 RTP/AVP 99\r\nm=audio 4000 RTP/AVP 0\r\na=sendonly\r\n",
 			"m=video 0 RTP/AVP 99|m=audio 5000 RTP/AVP 0|a=rtpmap:0 PCMU/8000|a=ptime:20|a=recvonly", "",
 		},
-		"DTLS":            {"m=audio 4000 UDP/TLS/RTP/SAVPF 0\r\n", "", "no sound"},
-		"unknown codec":   {"m=audio 4000 RTP/AVP 18\r\n", "", "no sound"},
-		"SRTP, no key":    {"m=audio 4000 RTP/SAVP 0\r\n", "", "no SRTP key"},
-		"no IP address":   {"m=audio 4000 RTP/AVP 0\r\nc=IN IP4 phone.example.org\r\n", "", "no IP address"},
-		"text":            {"hello", "", "syntax"},
-		"longer than any": {strings.Repeat("a=x\r\n", maxSDP), "", "bytes"},
+		"DTLS":          {"m=audio 4000 UDP/TLS/RTP/SAVPF 0\r\n", "", "no supported audio"},
+		"unknown codec": {"m=audio 4000 RTP/AVP 18\r\n", "", "no supported audio"},
+		"SRTP, no key":  {"m=audio 4000 RTP/SAVP 0\r\n", "", "no SRTP key"},
+		"no IP address": {"m=audio 4000 RTP/AVP 0\r\nc=IN IP4 phone.example.org\r\n", "", "not an IP address"},
+		"text":          {"hello", "", "syntax"},
+		"too large":     {strings.Repeat("a=x\r\n", maxSDP), "", "bytes"},
 	} {
-		got, err := read([]byte(session+tc.media), codecs)
+		got, err := negotiate([]byte(session+tc.media), codecs)
 		if tc.fails != "" {
 			if err == nil || !strings.Contains(err.Error(), tc.fails) {
 				t.Errorf("%s: error %v, want %q", name, err, tc.fails)
@@ -52,7 +52,7 @@ func TestOffers(t *testing.T) {
 			continue
 		}
 		if got.remote != netip.MustParseAddrPort("192.0.2.5:4000") {
-			t.Errorf("%s: sound goes to %v", name, got.remote)
+			t.Errorf("%s: audio goes to %v", name, got.remote)
 		}
 		b := got.answer(netip.MustParseAddrPort("198.51.100.7:5000"), 1)
 		if err := new(sdp.SessionDescription).Unmarshal(b); err != nil {

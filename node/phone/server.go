@@ -16,22 +16,22 @@ import (
 )
 
 const (
-	// maxConnections bounds the TCP connections of all trunks, and trunkConnections those of one address.
+	// maxConnections limits the total number of TCP connections, and trunkConnections the number per source address.
 	maxConnections   = 1000
 	trunkConnections = 200
 )
 
 func init() {
-	sip.SetDefaultLogger(slog.New(slog.DiscardHandler)) // it logs whole messages, with numbers
-	sip.UDPMTUSize = 1 << 16                            // an answer goes where the request came from, however long the route is
+	sip.SetDefaultLogger(slog.New(slog.DiscardHandler)) // sipgo logs whole messages, including phone numbers
+	sip.UDPMTUSize = 1 << 16                            // respond over UDP to a UDP request, however long the route set is
 }
 
-// server is what listens for SIP, while there is a trunk.
+// server holds the SIP listeners. It exists only while there is at least one trunk.
 type server struct {
 	service *Service
 	agent   *sipgo.UserAgent
 	dialogs map[string]*sipgo.DialogUA // by transport
-	udp     sip.Addr                   // of the socket
+	udp     sip.Addr                   // local address of the UDP socket
 	sockets []io.Closer
 }
 
@@ -50,46 +50,46 @@ func listen(s *Service) (_ *server, err error) {
 	if err != nil {
 		return nil, err
 	}
-	requests.OnInvite(v.protected(v.invite))
-	requests.OnAck(v.inDialog((*call).acknowledged))
-	requests.OnBye(v.inDialog((*call).bye))
-	requests.OnInfo(v.inDialog((*call).info))
-	requests.OnUpdate(v.inDialog((*call).change))
-	requests.OnNotify(v.inDialog((*call).notified))
+	requests.OnInvite(v.withRecovery(v.invite))
+	requests.OnAck(v.inDialog((*call).onAck))
+	requests.OnBye(v.inDialog((*call).onBye))
+	requests.OnInfo(v.inDialog((*call).onInfo))
+	requests.OnUpdate(v.inDialog((*call).onUpdate))
+	requests.OnNotify(v.inDialog((*call).onNotify))
 	requests.OnOptions(v.options)
-	requests.OnNoRoute(v.others)
+	requests.OnNoRoute(v.unsupported)
 	serve := func(port int, network, transport string, run func() error, socket io.Closer) error {
 		v.sockets = append(v.sockets, socket)
 		go run() //nolint:errcheck // ends when close closes the socket
-		return v.speak(network, transport, port)
+		return v.addClient(network, transport, port)
 	}
 	if port := s.cfg.SIP.Port; port != 0 {
-		packets, err := s.cfg.Net.ListenPacket("udp", v.at(port))
+		packets, err := s.cfg.Net.ListenPacket("udp", v.listenAddr(port))
 		if err != nil {
 			return nil, err
 		}
-		udp := &knownPackets{packets, s.names}
+		udp := &knownPackets{packets, s.listsAddr}
 		if a, ok := packets.LocalAddr().(*net.UDPAddr); ok {
 			v.udp = sip.Addr{IP: a.IP, Port: a.Port}
 		}
 		if err := serve(port, "udp", "UDP", func() error { return requests.ServeUDP(udp) }, packets); err != nil {
 			return nil, err
 		}
-		l, err := s.cfg.Net.Listen("tcp", v.at(port))
+		l, err := s.cfg.Net.Listen("tcp", v.listenAddr(port))
 		if err != nil {
 			return nil, err
 		}
-		tcp := v.bounded(l)
+		tcp := v.guardListener(l)
 		if err := serve(port, "tcp", "TCP", func() error { return requests.ServeTCP(tcp) }, l); err != nil {
 			return nil, err
 		}
 	}
 	if port := s.cfg.SIP.TLS; port != 0 {
-		l, err := s.cfg.Net.Listen("tcp", v.at(port))
+		l, err := s.cfg.Net.Listen("tcp", v.listenAddr(port))
 		if err != nil {
 			return nil, err
 		}
-		secure := tls.NewListener(v.bounded(l), &tls.Config{GetCertificate: s.cfg.Certificate, MinVersion: tls.VersionTLS12})
+		secure := tls.NewListener(v.guardListener(l), &tls.Config{GetCertificate: s.cfg.Certificate, MinVersion: tls.VersionTLS12})
 		if err := serve(port, "tls", "TLS", func() error { return requests.ServeTLS(secure) }, l); err != nil {
 			return nil, err
 		}
@@ -97,10 +97,12 @@ func listen(s *Service) (_ *server, err error) {
 	return v, nil
 }
 
-func (v *server) at(port int) string { return net.JoinHostPort(v.service.cfg.Bind, strconv.Itoa(port)) }
+func (v *server) listenAddr(port int) string {
+	return net.JoinHostPort(v.service.cfg.Bind, strconv.Itoa(port))
+}
 
-// speak makes what sends requests in calls that came by a transport.
-func (v *server) speak(network, transport string, port int) error {
+// addClient creates the client that sends in-dialog requests for calls on the given transport.
+func (v *server) addClient(network, transport string, port int) error {
 	host := v.service.address(netip.Addr{}).String()
 	client, err := sipgo.NewClient(v.agent, sipgo.WithClientHostname(host), sipgo.WithClientPort(port), sipgo.WithClientNAT())
 	if err != nil {
@@ -110,7 +112,7 @@ func (v *server) speak(network, transport string, port int) error {
 	if network != "udp" {
 		contact.Address.UriParams = sip.HeaderParams{{K: "transport", V: network}}
 	}
-	// Requests go to where the call came from, which is the trunk, and not to where it says that it is.
+	// Send requests to the call's source address, which is the trunk, instead of the address in its Contact header.
 	v.dialogs[transport] = &sipgo.DialogUA{Client: client, ContactHDR: contact, RewriteContact: true}
 	return nil
 }
@@ -124,7 +126,7 @@ func (v *server) close() {
 	}
 }
 
-// address returns the address of this node for somebody at an address: of the same family, if there is one.
+// address returns the address of this node to advertise to a peer, preferring the peer's address family.
 func (s *Service) address(of netip.Addr) netip.Addr {
 	all := s.cfg.Addresses()
 	for _, a := range all {
@@ -135,9 +137,9 @@ func (s *Service) address(of netip.Addr) netip.Addr {
 	return all[0]
 }
 
-// inDialog returns the handler of requests that belong to a call.
+// inDialog returns a handler that dispatches in-dialog requests to their call.
 func (v *server) inDialog(do func(*call, *sip.Request, sip.ServerTransaction)) sipgo.RequestHandler {
-	return v.protected(func(req *sip.Request, tx sip.ServerTransaction) {
+	return v.withRecovery(func(req *sip.Request, tx sip.ServerTransaction) {
 		id, err := sip.DialogIDFromRequestUAS(req)
 		c := v.service.call(id)
 		switch {
@@ -149,18 +151,18 @@ func (v *server) inDialog(do func(*call, *sip.Request, sip.ServerTransaction)) s
 	})
 }
 
-// protected returns a handler whose panic costs one call only.
-func (v *server) protected(do sipgo.RequestHandler) sipgo.RequestHandler {
+// withRecovery wraps a handler so that a panic affects only one call.
+func (v *server) withRecovery(do sipgo.RequestHandler) sipgo.RequestHandler {
 	return func(req *sip.Request, tx sip.ServerTransaction) {
-		defer v.service.recovered()
+		defer v.service.recoverPanic()
 		do(req, tx)
 	}
 }
 
-// options answers those who ask if this node takes calls.
+// options answers OPTIONS requests, which trunks use to check whether this node accepts calls.
 func (v *server) options(req *sip.Request, tx sip.ServerTransaction) {
 	if to := req.To(); to != nil && to.Params.Has("tag") {
-		v.inDialog((*call).fine)(req, tx)
+		v.inDialog((*call).respondOK)(req, tx)
 		return
 	}
 	switch {
@@ -172,18 +174,18 @@ func (v *server) options(req *sip.Request, tx sip.ServerTransaction) {
 	}
 }
 
-// others refuses requests that calls do not need.
-func (v *server) others(req *sip.Request, tx sip.ServerTransaction) {
+// unsupported rejects requests with methods that calls do not need.
+func (v *server) unsupported(req *sip.Request, tx sip.ServerTransaction) {
 	if v.fromTrunk(req) && !req.IsAck() {
 		respond(req, tx, sip.StatusMethodNotAllowed, "Method Not Allowed")
 	}
 }
 
-// fromTrunk reports whether a trunk names the address of a request. Trunks with a password alone prove
-// themselves only by an INVITE, so others at their addresses get no answer.
+// fromTrunk reports whether a trunk explicitly lists the request's source address. A trunk that only has a password can
+// authenticate only with an INVITE, so its other requests get no response.
 func (v *server) fromTrunk(req *sip.Request) bool {
 	a, err := netip.ParseAddrPort(req.Source())
-	return err == nil && v.service.names(a.Addr())
+	return err == nil && v.service.listsAddr(a.Addr())
 }
 
 func respond(req *sip.Request, tx sip.ServerTransaction, status int, text string, headers ...sip.Header) {
@@ -191,11 +193,11 @@ func respond(req *sip.Request, tx sip.ServerTransaction, status int, text string
 	for _, h := range headers {
 		res.AppendHeader(h)
 	}
-	_ = tx.Respond(res) // whoever asked asks again
+	_ = tx.Respond(res) // the sender retransmits the request
 }
 
-// knownPackets drops datagrams from addresses that no trunk names. Trunks with a password alone use TCP: anybody can
-// forge the address of a datagram, and sipgo remembers each.
+// knownPackets drops datagrams from addresses that no trunk lists. Trunks that only have a password must use TCP,
+// because UDP source addresses can be spoofed and sipgo keeps state for each one.
 type knownPackets struct {
 	net.PacketConn
 	known func(netip.Addr) bool
@@ -207,7 +209,7 @@ func (k *knownPackets) ReadFrom(b []byte) (int, net.Addr, error) {
 		a, ok := from.(*net.UDPAddr)
 		switch {
 		case err != nil:
-			if failed++; errors.Is(err, net.ErrClosed) || failed == 100 { // else an ICMP error, which each comes once
+			if failed++; errors.Is(err, net.ErrClosed) || failed == 100 { // anything else is an ICMP error, which is reported only once
 				return 0, nil, err
 			}
 		case ok && k.known(a.AddrPort().Addr()):
@@ -216,10 +218,10 @@ func (k *knownPackets) ReadFrom(b []byte) (int, net.Addr, error) {
 	}
 }
 
-// bounded closes connections from addresses that no trunk has, and those beyond their number.
-func (v *server) bounded(l net.Listener) net.Listener {
+// guardListener wraps l to close connections that come from unknown addresses or exceed the connection limits.
+func (v *server) guardListener(l net.Listener) net.Listener {
 	s := v.service
-	return guard.Listen(&knownListener{l, s.knows}, maxConnections, trunkConnections, s.cfg.Refused)
+	return guard.Listen(&knownListener{l, s.allowsAddr}, maxConnections, trunkConnections, s.cfg.Refused)
 }
 
 type knownListener struct {

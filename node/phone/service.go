@@ -25,21 +25,21 @@ import (
 	"maille/proto/livekit"
 )
 
-// Config is what a Service needs.
+// Config configures a Service.
 type Config struct {
 	SIP  config.SIP
 	Bind string
 	Net  mesh.Net
-	// Addresses are those at which others reach this node.
+	// Addresses returns the addresses at which this node is reachable.
 	Addresses func() []netip.Addr
-	// Certificate is for TLS; nil without.
+	// Certificate provides the TLS certificate. It is nil if TLS is not used.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
-	// Shared has the trunks and rules that the server API made.
+	// Shared holds the trunks and dispatch rules created through the server API.
 	Shared *shared.Store
-	// Others returns the hosts of other nodes that take calls.
+	// Others returns the hosts of the other nodes that accept calls.
 	Others func() []string
-	// Enter lets a caller take part in a room, which it opens on this node. It fails with codes.AlreadyExists if somebody
-	// else has the identity.
+	// Enter joins a caller to a room, opening the room on this node. It fails with codes.AlreadyExists if another
+	// participant has the same identity.
 	Enter func(ctx context.Context, room string, settings *livekit.RoomConfiguration, c *room.Caller) (*room.Call, error)
 	// Now is the wall clock.
 	Now     func() time.Time
@@ -47,15 +47,15 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// retryEvery is how often ports are tried that could not be opened.
-const retryEvery = 10 * time.Second
+// listenRetryInterval is the interval between attempts to open ports that were unavailable.
+const listenRetryInterval = 10 * time.Second
 
-// Service takes the phone calls of one node.
+// Service handles the phone calls of one node.
 type Service struct {
 	cfg           Config
 	clips         map[prompts.Name]sound.Clip
 	authenticator authenticator
-	guesses       guesses
+	pinLimiter    pinLimiter
 	counts        counts
 	dialed        dialed
 
@@ -63,17 +63,17 @@ type Service struct {
 	rules  atomic.Pointer[[]*livekit.SIPDispatchRuleInfo]
 	wake   chan struct{} // capacity 1
 
-	life   context.Context
-	end    context.CancelCauseFunc
-	done   sync.WaitGroup // the goroutine that follows trunks, and all calls
-	mu     sync.Mutex     // guards all below
-	server *server        // nil while there is no trunk
-	calls  map[string]*call
-	drains bool
-	ended  chan struct{} // closed and replaced when a call has ended
+	ctx      context.Context
+	cancel   context.CancelCauseFunc
+	done     sync.WaitGroup // counts the goroutine that watches trunks, and all calls
+	mu       sync.Mutex     // guards the fields below
+	server   *server        // nil while there is no trunk
+	calls    map[string]*call
+	draining bool
+	ended    chan struct{} // closed and replaced when a call has ended
 }
 
-// Open starts the service. It fails if a port is taken that the configuration's trunks need.
+// Open starts the service. It fails if a port that the configured trunks need is already in use.
 func Open(cfg Config) (*Service, error) {
 	s := &Service{
 		cfg: cfg, calls: make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1),
@@ -83,8 +83,8 @@ func Open(cfg Config) (*Service, error) {
 	if s.clips, err = prompts.Load(cfg.SIP.Language, cfg.SIP.Sentences); err != nil {
 		return nil, fmt.Errorf("sip.sentences: %w", err)
 	}
-	s.life, s.end = context.WithCancelCause(context.Background())
-	if err := s.follow(); err != nil {
+	s.ctx, s.cancel = context.WithCancelCause(context.Background())
+	if err := s.reload(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	s.done.Go(s.run)
@@ -98,23 +98,24 @@ func Open(cfg Config) (*Service, error) {
 }
 
 func (s *Service) run() {
-	retry := time.NewTicker(retryEvery)
+	retry := time.NewTicker(listenRetryInterval)
 	defer retry.Stop()
 	for {
 		select {
-		case <-s.life.Done():
+		case <-s.ctx.Done():
 			return
 		case <-retry.C:
 		case <-s.wake:
 		}
-		if err := s.follow(); err != nil {
-			s.cfg.Log.Error("phone calls cannot arrive; free the port, or change sip.port", "err", err)
+		if err := s.reload(); err != nil {
+			s.cfg.Log.Error("cannot listen for phone calls; free the port or change sip.port", "err", err)
 		}
 	}
 }
 
-// follow reads the rules and the trunks. It opens the ports with the first trunk, and closes them with the last.
-func (s *Service) follow() error {
+// reload reads the dispatch rules and trunks. It opens the SIP ports when the first trunk is added, and closes them
+// when the last one is removed.
+func (s *Service) reload() error {
 	rules, all := api.DispatchRules(s.cfg.Shared), trunks(s.cfg.SIP.Trunks, api.Trunks(s.cfg.Shared))
 	n := len(all) + len(api.OutboundTrunks(s.cfg.Shared))
 	s.rules.Store(&rules)
@@ -128,36 +129,36 @@ func (s *Service) follow() error {
 			return err
 		}
 		s.server = server
-		s.cfg.Log.Info("phone calls can arrive", "port", s.cfg.SIP.Port, "tls_port", s.cfg.SIP.TLS, "trunks", n)
+		s.cfg.Log.Info("listening for phone calls", "port", s.cfg.SIP.Port, "tls_port", s.cfg.SIP.TLS, "trunks", n)
 	case n == 0 && s.server != nil:
 		s.server.close()
 		s.server = nil
-		s.cfg.Log.Info("no trunk is left: phone calls cannot arrive")
+		s.cfg.Log.Info("stopped listening for phone calls: no trunks are left")
 	}
 	return nil
 }
 
-// knows reports whether a trunk may call from an address, or is called there, and names whether one names it. Nobody else
-// gets an answer.
-func (s *Service) knows(a netip.Addr) bool {
-	return slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return t.has(a.Unmap()) }) || s.dialed.has(a.Unmap())
+// allowsAddr reports whether some trunk may call from a, or a is being dialed. listsAddr is stricter and requires the
+// trunk to list the address explicitly. Other addresses get no response.
+func (s *Service) allowsAddr(a netip.Addr) bool {
+	return slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return t.allows(a.Unmap()) }) || s.dialed.has(a.Unmap())
 }
 
-func (s *Service) names(a netip.Addr) bool {
-	return slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return len(t.networks) > 0 && t.has(a.Unmap()) }) || s.dialed.has(a.Unmap())
+func (s *Service) listsAddr(a netip.Addr) bool {
+	return slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return len(t.networks) > 0 && t.allows(a.Unmap()) }) || s.dialed.has(a.Unmap())
 }
 
-// recovered is deferred by the goroutines of calls.
-func (s *Service) recovered() {
+// recoverPanic logs and counts a panic. Every goroutine of a call defers it.
+func (s *Service) recoverPanic() {
 	if p := recover(); p != nil {
 		s.cfg.Refused.Add(guard.Fault)
 		s.cfg.Log.Error("panic in a phone call", "panic", p, "stack", string(debug.Stack()))
 	}
 }
 
-// Close hangs up.
+// Close hangs up all calls and stops the service.
 func (s *Service) Close() error {
-	s.end(errShutdown)
+	s.cancel(errShutdown)
 	s.done.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -169,11 +170,11 @@ func (s *Service) Close() error {
 	return nil
 }
 
-// add registers a call; false if the node takes none.
+// add registers a call. It returns false if the node is not accepting calls.
 func (s *Service) add(c *call) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.drains || s.life.Err() != nil || len(s.calls) >= maxCalls {
+	if s.draining || s.ctx.Err() != nil || len(s.calls) >= maxCalls {
 		return false
 	}
 	s.calls[c.dialog.id] = c

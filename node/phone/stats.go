@@ -2,46 +2,46 @@ package phone
 
 import "sync/atomic"
 
-// outcome is what became of a call or a code.
+// outcome is the result of a call or of a PIN entry.
 type outcome uint8
 
 const (
-	joined         outcome = iota // got into a meeting
-	left                          // ended before that
-	unacknowledged                // the other side fell silent after the answer
-	malformed                     // an INVITE that is none, or without sound that this node can play
-	unknownTrunk                  // from an address or to a number of no trunk
-	wrongPassword                 // of a trunk
-	busy                          // the node takes no more calls
-	unknownCode                   // a code that fits no meeting, or one that has not begun
-	blockedCode                   // too many of those before, so it was not checked
-	calledOut                     // this node called, and somebody answered
-	unanswered                    // this node called, and nobody answered
-	outcomes
+	joined           outcome = iota // the caller joined a meeting
+	left                            // the call ended before the caller joined
+	unacknowledged                  // the remote party never acknowledged the answer
+	malformed                       // invalid INVITE, or no supported audio
+	unknownTrunk                    // no trunk matches the source address and called number
+	wrongPassword                   // wrong trunk password
+	busy                            // the node is not accepting more calls
+	unknownPIN                      // the PIN matches no meeting, or the meeting has not started
+	blockedPIN                      // the PIN was not checked because of too many unknown PINs
+	outboundAnswered                // an outbound call was answered
+	unanswered                      // an outbound call was not answered
+	numOutcomes
 )
 
-// names are label values of a metric, so they stay as they are.
-var names = [outcomes]string{
+// outcomeLabels are metric label values and must not change.
+var outcomeLabels = [numOutcomes]string{
 	"joined", "left", "unacknowledged", "malformed", "unknown_trunk", "wrong_password", "busy", "unknown_code", "blocked_code",
 	"answered", "unanswered",
 }
 
-type counts [outcomes]atomic.Uint64
+type counts [numOutcomes]atomic.Uint64
 
 func (c *counts) add(o outcome) { c[o].Add(1) }
 
-// Stats are the numbers of a node's phone calls.
+// Stats holds a node's phone call statistics.
 type Stats struct {
-	Calls int // that there are
-	// Outcomes counts calls and codes by what became of them.
+	Calls int // number of active calls
+	// Outcomes counts calls and PIN entries by result.
 	Outcomes map[string]uint64
 }
 
 func (s *Service) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out := Stats{Calls: len(s.calls), Outcomes: make(map[string]uint64, outcomes)}
-	for i, name := range names {
+	out := Stats{Calls: len(s.calls), Outcomes: make(map[string]uint64, numOutcomes)}
+	for i, name := range outcomeLabels {
 		out.Outcomes[name] = s.counts[i].Load()
 	}
 	return out

@@ -14,9 +14,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// refusals are the SIP statuses of each gRPC code, as on LiveKit's server. Others from 500 to 599 are FailedPrecondition,
-// and the rest is InvalidArgument.
-var refusals = map[codes.Code][]int{
+// sipStatuses lists the SIP status codes that map to each gRPC code, as on LiveKit's server. Other 5xx codes map to
+// FailedPrecondition, and all remaining codes to InvalidArgument.
+var sipStatuses = map[codes.Code][]int{
 	codes.NotFound:           {301, 302, 404, 410, 481, 604},
 	codes.PermissionDenied:   {401, 402, 403, 433, 470, 603, 607, 608},
 	codes.Unauthenticated:    {407, 428, 436, 437, 438, 494},
@@ -29,7 +29,7 @@ var refusals = map[codes.Code][]int{
 }
 
 func codeOfStatus(sipStatus int) codes.Code {
-	for code, all := range refusals {
+	for code, all := range sipStatuses {
 		if slices.Contains(all, sipStatus) {
 			return code
 		}
@@ -40,19 +40,19 @@ func codeOfStatus(sipStatus int) codes.Code {
 	return codes.InvalidArgument
 }
 
-// The names in an error's metadata are those that LiveKit's SDKs read.
+// Error metadata keys that LiveKit's SDKs read.
 const (
 	statusCode = "sip_status_code"
 	statusText = "sip_status"
 )
 
-// refused returns the error for a response that is no success.
-func refused(res *sip.Response) error {
+// responseError converts a SIP failure response to a gRPC status error.
+func responseError(res *sip.Response) error {
 	text := strings.ToValidUTF8(res.Reason, "")
-	return refusedWith(res.StatusCode, text[:min(len(text), maxNumber)])
+	return statusError(res.StatusCode, text[:min(len(text), maxNumber)])
 }
 
-func refusedWith(sipStatus int, text string) error {
+func statusError(sipStatus int, text string) error {
 	s := status.New(codeOfStatus(sipStatus), fmt.Sprintf("sip status %d: %s", sipStatus, text))
 	if detailed, err := s.WithDetails(&errdetails.ErrorInfo{
 		Reason: "SIP", Metadata: map[string]string{statusCode: strconv.Itoa(sipStatus), statusText: strings.ToValidUTF8(text, "")},
@@ -62,8 +62,8 @@ func refusedWith(sipStatus int, text string) error {
 	return s.Err()
 }
 
-// whyUnanswered is the reason why the participant of a call without an answer leaves.
-func whyUnanswered(err error) livekit.DisconnectReason {
+// unansweredReason returns the disconnect reason for the participant of an unanswered call.
+func unansweredReason(err error) livekit.DisconnectReason {
 	for _, d := range status.Convert(err).Details() {
 		info, ok := d.(*errdetails.ErrorInfo)
 		if !ok {

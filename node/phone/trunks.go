@@ -18,13 +18,13 @@ import (
 	"maille/proto/livekit"
 )
 
-// trunk is from where calls come.
+// trunk is an inbound SIP trunk.
 type trunk struct {
 	*livekit.SIPInboundTrunkInfo
 	networks []netip.Prefix
 }
 
-// trunks returns those of the configuration, and others.
+// trunks merges the trunks from the configuration with those created through the API.
 func trunks(own config.SIPTrunks, others []*livekit.SIPInboundTrunkInfo) (out []*trunk) {
 	var all []*livekit.SIPInboundTrunkInfo
 	for _, t := range own {
@@ -39,7 +39,7 @@ func trunks(own config.SIPTrunks, others []*livekit.SIPInboundTrunkInfo) (out []
 				t.networks = append(t.networks, n)
 			}
 		}
-		if len(t.networks) > 0 || t.authenticates() { // entries of other versions may have neither
+		if len(t.networks) > 0 || t.authenticates() { // entries written by other versions may have neither
 			out = append(out, t)
 		}
 	}
@@ -48,17 +48,18 @@ func trunks(own config.SIPTrunks, others []*livekit.SIPInboundTrunkInfo) (out []
 
 func (t *trunk) authenticates() bool { return t.AuthUsername != "" && t.AuthPassword != "" }
 
-// needsSRTP reports whether the trunk allows no sound in clear.
+// needsSRTP reports whether the trunk forbids unencrypted audio.
 func (t *trunk) needsSRTP() bool {
 	return t.Media.GetEncryption() == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE
 }
 
-// has reports whether the trunk's calls may come from an address.
-func (t *trunk) has(a netip.Addr) bool {
+// allows reports whether the trunk accepts calls from the given address.
+func (t *trunk) allows(a netip.Addr) bool {
 	return len(t.networks) == 0 || slices.ContainsFunc(t.networks, func(n netip.Prefix) bool { return n.Contains(a) })
 }
 
-// trunkOf returns the trunk of a call, or nil. Those that name the address and the called number go before others.
+// trunkOf returns the trunk that matches a call, or nil. Trunks that explicitly list the source address and the called
+// number take precedence.
 func trunkOf(all []*trunk, from netip.Addr, calling, called string) (best *trunk) {
 	order := func(t *trunk) (n int) {
 		if len(t.Numbers) == 0 {
@@ -70,32 +71,32 @@ func trunkOf(all []*trunk, from netip.Addr, calling, called string) (best *trunk
 		return n
 	}
 	for _, t := range all {
-		if t.has(from) && among(t.Numbers, called) && among(t.AllowedNumbers, calling) && (best == nil || order(t) < order(best)) {
+		if t.allows(from) && among(t.Numbers, called) && among(t.AllowedNumbers, calling) && (best == nil || order(t) < order(best)) {
 			best = t
 		}
 	}
 	return best
 }
 
-// nonceLife is how long a trunk may use a nonce: once, for the call that it was made for.
-const nonceLife = 30 * time.Second
+// nonceTTL is how long a nonce stays valid. A trunk uses it once, for the call that it was issued for.
+const nonceTTL = 30 * time.Second
 
-// authenticator makes and checks nonces of digest authentication (RFC 8760). They hold for one Call-ID, so nobody else can use
-// what a trunk has sent.
+// authenticator issues and verifies nonces for digest authentication (RFC 8760). Each nonce is bound to one Call-ID, so
+// a trunk's credentials cannot be replayed for another call.
 type authenticator struct {
 	secret   []byte
 	failures *guard.Pace // by trunk and address
 }
 
 func newAuthenticator(secret string) authenticator {
-	// 20 wrong passwords at once, and then one a minute.
+	// Allow a burst of 20 wrong passwords, and then one per minute.
 	return authenticator{[]byte(secret), &guard.Pace{Rate: 1.0 / 60, Burst: 20, Most: 10_000}}
 }
 
 var (
-	errNonce    = errors.New("the nonce is not that of this call, or too old")
+	errNonce    = errors.New("the nonce has expired or was issued for another call")
 	errPassword = errors.New("wrong user name or password")
-	errGuessing = errors.New("too many wrong passwords came from this address, so this one was not checked")
+	errGuessing = errors.New("password not checked: too many wrong passwords from this address")
 )
 
 func (a authenticator) nonce(callID string, now time.Time) string {
@@ -109,7 +110,7 @@ func (a authenticator) valid(nonce, callID string, now time.Time) bool {
 	text, _, _ := strings.Cut(nonce, ".")
 	at, err := strconv.ParseInt(text, 16, 64)
 	made := time.Unix(at, 0)
-	return err == nil && !now.Before(made) && now.Sub(made) <= nonceLife && hmac.Equal([]byte(a.nonce(callID, made)), []byte(nonce))
+	return err == nil && !now.Before(made) && now.Sub(made) <= nonceTTL && hmac.Equal([]byte(a.nonce(callID, made)), []byte(nonce))
 }
 
 func (a authenticator) challenge(t *trunk, callID string, now time.Time) *digest.Challenge {
@@ -120,8 +121,8 @@ func (a authenticator) challenge(t *trunk, callID string, now time.Time) *digest
 	return &digest.Challenge{Realm: realm, Nonce: a.nonce(callID, now), Algorithm: "MD5", QOP: []string{"auth"}}
 }
 
-// verify returns nil if an Authorization header proves that an INVITE comes from the trunk. Only failures with a valid
-// nonce count against an address, because whoever forges that address gets no nonce.
+// verify returns nil if the Authorization header proves that an INVITE comes from the trunk. Only failures with a valid
+// nonce count against an address, because an attacker who spoofs that address never receives a nonce.
 func (a authenticator) verify(t *trunk, header, callID string, from netip.Addr, now time.Time) error {
 	c, err := digest.ParseCredentials(header)
 	if err != nil || !a.valid(c.Nonce, callID, now) {
@@ -133,7 +134,7 @@ func (a authenticator) verify(t *trunk, header, callID string, from netip.Addr, 
 	}
 	asked := a.challenge(t, callID, now)
 	asked.Nonce = c.Nonce
-	if c.QOP == "" { // RFC 2069, as older systems answer
+	if c.QOP == "" { // older systems respond in RFC 2069 style
 		asked.QOP = nil
 	}
 	want, err := digest.Digest(asked, digest.Options{

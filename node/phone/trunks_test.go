@@ -18,7 +18,7 @@ func TestTrunkOf(t *testing.T) {
 		{Name: "travelling", Username: "u", Password: "p", Numbers: []string{"+33900"}},
 	}, []*livekit.SIPInboundTrunkInfo{
 		{SipTrunkId: "ST_1", AllowedAddresses: []string{"2001:db8::/32"}, AllowedNumbers: []string{"+331"}},
-		{SipTrunkId: "ST_open"}, // nobody may call
+		{SipTrunkId: "ST_open"}, // ignored: it has neither addresses nor a password
 	})
 	for _, tc := range []struct{ from, calling, called, want string }{
 		{"192.0.2.1", "", "+33800", "hotline"},
