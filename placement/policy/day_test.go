@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// regions are the 18 regions of France in the order of their names, each with a data centre in its capital.
+// regions lists the 18 regions of France in name order. Each has a data centre in its capital.
 var regions = []struct {
-	name     string
-	people   float64 // inhabitants in millions, rounded
-	lat, lon float64 // of the capital, in degrees
-	zone     int     // hours ahead of Paris in winter; others than 0 are reached through Paris
+	name       string
+	population float64 // in millions, rounded
+	lat, lon   float64 // location of the capital, in degrees
+	zone       int     // hours ahead of Paris in winter; if non-zero, traffic is routed via Paris
 }{
 	{"auvergne-rhone-alpes", 8.2, 45.8, 4.8, 0},
 	{"bourgogne-franche-comte", 2.8, 47.3, 5.0, 0},
@@ -38,12 +38,12 @@ var regions = []struct {
 const (
 	lyon, paris, marseille = 0, 9, 17
 
-	perKilometre = 5 * time.Microsecond   // of fibre, one way
-	detour       = 1.5                    // of cables, against the shortest way
-	equipment    = 500 * time.Microsecond // routers at both ends, also between two nodes of a region
+	perKilometre = 5 * time.Microsecond   // one-way propagation delay in fibre
+	detour       = 1.5                    // ratio of cable length to great-circle distance
+	equipment    = 500 * time.Microsecond // router delay at both ends; also applies within a region
 )
 
-// oneWay is the delay between the data centres of two regions.
+// oneWay is the one-way latency between the data centres of two regions.
 var oneWay = func() (d [18][18]time.Duration) {
 	const radius, degree = 6371, math.Pi / 180 // in km
 	sin := func(x float64) float64 { return math.Pow(math.Sin(x*degree/2), 2) }
@@ -63,7 +63,7 @@ var oneWay = func() (d [18][18]time.Duration) {
 	return d
 }()
 
-// draw returns an index with a probability in proportion to its weight.
+// draw returns a random index, with probability proportional to its weight.
 func draw(r *rand.Rand, weights []float64) int {
 	sum := 0.0
 	for _, w := range weights {
@@ -78,21 +78,21 @@ func draw(r *rand.Rand, weights []float64) int {
 	return len(weights) - 1
 }
 
-// How meetings are distributed. These are assumptions about public administration: most are small, of one team, and
-// begin at a full hour in the morning or after lunch.
+// The meeting distributions are assumptions about public administration: most meetings are small, involve a single
+// team, and start on the hour in the morning or after lunch.
 var (
-	starts    = []float64{1, 2, 6, 5, 9, 6, 7, 3, 1, .5, 1, 3, 8, 6, 7, 4, 5, 3, 2, 1} // each half hour from 8:00, local time
-	lengths   = []float64{40, 15, 35, 10}
-	minutes   = []time.Duration{30, 45, 60, 90} // of lengths
-	sizes     = []float64{30, 35, 22, 10, 2.7, .3}
-	smallest  = []int{2, 3, 6, 11, 26, 81, 301} // of sizes, up to the next one
-	reaches   = []float64{60, 25, 15}           // people come from one region, from two, or from all
-	perPerson = 1.5                             // meetings that somebody joins in a day
-	early     = time.Minute                     // the first come so long before the beginning
-	joining   = 4 * time.Minute                 // the last come so long after the first
+	starts          = []float64{1, 2, 6, 5, 9, 6, 7, 3, 1, .5, 1, 3, 8, 6, 7, 4, 5, 3, 2, 1} // weights per half hour from 8:00 local time
+	lengths         = []float64{40, 15, 35, 10}
+	minutes         = []time.Duration{30, 45, 60, 90} // meeting duration for each weight in lengths
+	sizes           = []float64{30, 35, 22, 10, 2.7, .3}
+	smallest        = []int{2, 3, 6, 11, 26, 81, 301} // lower size bound for each weight in sizes
+	reaches         = []float64{60, 25, 15}           // weights for participants from one, two or all regions
+	meetingsPerUser = 1.5                             // meetings per user per day
+	early           = time.Minute                     // the first participants join this long before the start
+	joinWindow      = 4 * time.Minute                 // time from the first join to the last
 )
 
-// meeting is one meeting of a day. Times count from midnight in Paris.
+// meeting is a simulated meeting. Times are relative to midnight in Paris.
 type meeting struct {
 	end   time.Duration
 	from  []int // region of each participant
@@ -100,13 +100,13 @@ type meeting struct {
 }
 
 // workingDay returns the meetings of a working day.
-func workingDay(seed uint64, people int) (day []meeting) {
+func workingDay(seed uint64, users int) (day []meeting) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	var homes []float64
 	for _, region := range regions {
-		homes = append(homes, region.people)
+		homes = append(homes, region.population)
 	}
-	for joined := 0; joined < int(perPerson*float64(people)); {
+	for joined := 0; joined < int(meetingsPerUser*float64(users)); {
 		host := draw(r, homes)
 		start := time.Duration(16+draw(r, starts))*30*time.Minute - time.Duration(regions[host].zone)*time.Hour
 		m := meeting{end: start + minutes[draw(r, lengths)]*time.Minute}
@@ -114,14 +114,14 @@ func workingDay(seed uint64, people int) (day []meeting) {
 		for range smallest[size] + r.IntN(smallest[size+1]-smallest[size]) {
 			from := host
 			switch {
-			case len(m.from) == 0 || reach == 0: // the host takes part
+			case len(m.from) == 0 || reach == 0: // the first participant is the host
 			case reach == 2:
 				from = draw(r, homes)
 			case r.IntN(2) == 0:
 				from = other
 			}
 			m.from = append(m.from, from)
-			m.joins = append(m.joins, start-early+time.Duration(r.Int64N(int64(joining))))
+			m.joins = append(m.joins, start-early+time.Duration(r.Int64N(int64(joinWindow))))
 		}
 		r.Shuffle(len(m.from), func(i, j int) { m.from[i], m.from[j] = m.from[j], m.from[i] })
 		slices.Sort(m.joins)
@@ -131,22 +131,22 @@ func workingDay(seed uint64, people int) (day []meeting) {
 	return day
 }
 
-// event is somebody who joins a meeting, or its end.
+// event is a participant joining a meeting, or the end of a meeting.
 type event struct {
-	at              time.Duration
-	meeting, person int // person is -1 for the end
+	at                   time.Duration
+	meeting, participant int // participant is -1 for the end of the meeting
 }
 
-// events returns what happens in a day, in order.
+// events returns the day's events in chronological order.
 func events(day []meeting) (all []event) {
 	for i, m := range day {
-		for person, at := range m.joins {
-			all = append(all, event{at, i, person})
+		for participant, at := range m.joins {
+			all = append(all, event{at, i, participant})
 		}
 		all = append(all, event{m.end, i, -1})
 	}
 	slices.SortFunc(all, func(a, b event) int {
-		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.meeting, b.meeting), cmp.Compare(a.person, b.person))
+		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.meeting, b.meeting), cmp.Compare(a.participant, b.participant))
 	})
 	return all
 }

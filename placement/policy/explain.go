@@ -6,30 +6,30 @@ import (
 	"maille/mesh/view"
 )
 
-// Refusal says why a node cannot be chosen. It is empty if the node can.
+// Refusal is the reason why a node cannot be chosen. It is empty if the node is eligible.
 type Refusal string
 
 const (
 	RefusedRegion Refusal = "region not allowed"
 	RefusedAvoid  Refusal = "just failed"
-	// Other values are the state of a node that does not serve: "draining", "left".
+	// Any other value is the state of a node that is not serving: "draining" or "left".
 )
 
-// Row is the cost of one node, in milliseconds. The node with the lowest sum is chosen.
+// Row is the cost breakdown for one node, in milliseconds. The node with the lowest total is chosen.
 type Row struct {
 	Node    string
 	Region  string
 	Serves  bool
 	Refused Refusal
 
-	Access   float64 // one way, from the participant to the node
-	Mesh     float64 // one way, mean from the node to those that already serve the room
-	Crossing float64 // the participant connects to another region
-	New      float64 // the node does not serve the room yet
-	Again    float64 // the participant moves, and may have to move from this node soon
-	Load     float64 // use of the processors or of the bandwidth, and participants
+	Access   float64 // one-way latency from the participant to the node
+	Mesh     float64 // mean one-way latency from the node to the room's serving nodes
+	Crossing float64 // penalty for connecting to another region
+	New      float64 // penalty for a node that does not serve the room yet
+	Again    float64 // penalty for migrating to a node that may itself restart soon
+	Load     float64 // penalty for CPU or bandwidth utilisation and participant count
 
-	// CPU and Network are the shares of the processors and of the bandwidth in use.
+	// CPU and Network are the node's CPU and bandwidth utilisation, as fractions.
 	CPU, Network float64
 
 	tie uint64
@@ -41,23 +41,24 @@ func (r Row) Eligible() bool { return r.Refused == "" }
 // Near reports whether the node is in the participant's own region.
 func (r Row) Near() bool { return r.Crossing == 0 }
 
-// Full reports whether the node's use has reached the reserve for rerouted participants.
+// Full reports whether the node's utilisation has reached the headroom reserved for failover.
 func (r Row) Full() bool { return r.Load >= fullCost }
 
-// Busy reports whether a node of the region that does not serve the room yet may be cheaper.
-func (r Row) Busy() bool { return r.Load >= newNode }
+// Busy reports whether the node is so loaded that another node in the region may be cheaper, even if that node does not
+// serve the room yet.
+func (r Row) Busy() bool { return r.Load >= newNodeCost }
 
-// Cost is the sum of the parts.
+// Cost returns the total cost.
 func (r Row) Cost() float64 { return r.Access + r.Mesh + r.Crossing + r.New + r.Again + r.Load }
 
-// location is where a participant is: its region, and the nodes in it.
+// location describes where a participant is: its region and the nodes in that region.
 type location struct {
 	region string
 	near   []view.Node
 }
 
-// locate returns the participant's location: its own region if that has nodes, or else the
-// region of the node it connected to.
+// locate returns the participant's location: its own region if that region has nodes, and otherwise the region of its
+// entry node.
 func locate(v view.Snapshot, req Request) location {
 	if in := v.InRegion(req.Region); req.Region != "" && len(in) > 0 {
 		return location{region: req.Region, near: in}
@@ -70,11 +71,11 @@ func locate(v view.Snapshot, req Request) location {
 
 func (r *Row) score(v view.Snapshot, n view.Node, c location, serving []view.Node, req Request) {
 	if n.Region == c.region {
-		// All nodes of the region cost the same.
+		// The access latency is the same for all nodes in the participant's region.
 		r.Access = ms(localRTT) / 2
 	} else {
 		r.Access = ms(nearest(v, c.near, n)) / 2
-		r.Crossing = crossing
+		r.Crossing = crossRegionCost
 	}
 	var sum float64
 	others := 0
@@ -88,13 +89,13 @@ func (r *Row) score(v view.Snapshot, n view.Node, c location, serving []view.Nod
 		r.Mesh = sum / float64(others)
 	}
 	if !r.Serves {
-		r.New = newNode
+		r.New = newNodeCost
 	}
 	r.Load = loadCost(n.Load, req.Recent[n.Name])
 	r.CPU, r.Network = n.Load.CPU, network(n.Load)
 }
 
-// nearest returns the shortest round trip from any of the nodes to n.
+// nearest returns the lowest RTT from any node in from to n.
 func nearest(v view.Snapshot, from []view.Node, n view.Node) time.Duration {
 	best := unknownRTT
 	for i, f := range from {
@@ -105,8 +106,8 @@ func nearest(v view.Snapshot, from []view.Node, n view.Node) time.Duration {
 	return best
 }
 
-// rtt returns the round trip between two nodes. One that has just started has no coordinates yet, but this node has
-// measured its link. The way through this node is then an upper bound.
+// rtt returns the RTT between two nodes. A node that has just started has no network coordinates yet, but the local
+// node has measured the RTT to it. In that case the path through the local node gives an upper bound.
 func rtt(v view.Snapshot, a, b view.Node) time.Duration {
 	if d, ok := v.RTT[view.Pair(a.Name, b.Name)]; ok && d >= 0 {
 		return d

@@ -7,22 +7,23 @@ import (
 )
 
 const (
-	// Use of the processors or of the bandwidth costs nothing up to freeUse, then grows with the square
-	// up to hotCost at fullUse. The rest is a reserve for participants that come from a failed node, so
-	// above fullUse a node is chosen last.
-	freeUse, fullUse = 0.5, 0.85
-	hotCost          = 60.0
-	fullCost         = 1000.0
-	// busyUse is where the use costs as much as newNode, so that another node of the region is cheaper.
-	busyUse = 0.7
-	// perParticipant spreads participants over idle nodes: 50 of them cost 1 ms.
-	perParticipant = 0.02
-	// fewParticipants is how many a node must have before its use says what one of them takes.
-	fewParticipants = 20
+	// CPU or bandwidth utilisation is free up to freeUtilisation. Above that, the cost grows quadratically to hotCost
+	// at fullUtilisation. The remaining capacity is reserved for participants that fail over from another node, so a
+	// node above fullUtilisation is chosen last.
+	freeUtilisation, fullUtilisation = 0.5, 0.85
+	hotCost                          = 60.0
+	fullCost                         = 1000.0
+	// busyUtilisation is the point at which the load cost equals newNodeCost, so that another node in the region
+	// becomes cheaper.
+	busyUtilisation = 0.7
+	// perParticipantCost spreads participants across idle nodes: 50 participants cost 1 ms.
+	perParticipantCost = 0.02
+	// minSampleParticipants is the number of participants a node needs before its utilisation gives a reliable estimate
+	// of the load per participant.
+	minSampleParticipants = 20
 )
 
-// network returns the share of a node's bandwidth in use, in the direction that has less to spare. It
-// is 0 if the bandwidth is unknown.
+// network returns a node's bandwidth utilisation in the busier direction, or 0 if its bandwidth is unknown.
 func network(l view.Load) float64 {
 	if l.Bandwidth <= 0 {
 		return 0
@@ -30,33 +31,33 @@ func network(l view.Load) float64 {
 	return max(l.BitsIn, l.BitsOut) / l.Bandwidth
 }
 
-// loadCost returns the cost of a node's load, in milliseconds. recent participants are on their way to
-// the node, and will take as much as those that it has.
+// loadCost returns the cost of a node's load, in milliseconds. recent is the number of participants that were assigned
+// to the node but are not reflected in its load yet. Each is assumed to add as much load as an existing participant.
 func loadCost(l view.Load, recent int) float64 {
-	people := max(0, l.Participants)
+	participants := max(0, l.Participants)
 	use := max(l.CPU, network(l))
-	use += use * float64(recent) / float64(max(people, fewParticipants))
-	cost := perParticipant * float64(people+recent)
+	use += use * float64(recent) / float64(max(participants, minSampleParticipants))
+	cost := perParticipantCost * float64(participants+recent)
 	switch {
-	case use >= fullUse:
+	case use >= fullUtilisation:
 		cost += fullCost * (1 + min(use, 1))
-	case use > freeUse:
-		x := (use - freeUse) / (fullUse - freeUse)
+	case use > freeUtilisation:
+		x := (use - freeUtilisation) / (fullUtilisation - freeUtilisation)
 		cost += hotCost * x * x
 	}
 	return cost
 }
 
-// Busy reports whether a node has little to spare. before is the last result for it: a node is busy from
-// busyUse on, until its use falls below freeUse.
+// Busy reports whether a node has little spare capacity. before is the previous result for that node, which provides
+// hysteresis: a node becomes busy at busyUtilisation and stays busy until it falls below freeUtilisation.
 func Busy(l view.Load, before bool) bool {
 	use := max(l.CPU, network(l))
-	return use >= busyUse || before && use > freeUse
+	return use >= busyUtilisation || before && use > freeUtilisation
 }
 
-// Gateways orders the nodes of one region that serve a room. The first one that can be reached takes the
-// tracks of other regions and passes them to the rest. Busy nodes come last, so that they do not carry
-// this too. All nodes get the same order, because they read the same view.
+// Gateways orders a room's serving nodes in one region by their preference as gateway. The first reachable node
+// receives the tracks from other regions and forwards them to the other nodes. Busy nodes are placed last to spare them
+// that extra load. All nodes compute the same order, because they use the same view.
 func Gateways(v view.Snapshot, nodes []string) []string {
 	busy := func(name string) bool {
 		n, _ := v.Node(name)

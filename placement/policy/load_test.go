@@ -7,7 +7,7 @@ import (
 	"maille/mesh/view"
 )
 
-func TestBusyNodesPassTheGateway(t *testing.T) {
+func TestBusyNodesAreLastChoiceAsGateway(t *testing.T) {
 	v := view.Snapshot{}
 	for _, name := range []string{"a", "b", "c"} {
 		v.Nodes = append(v.Nodes, view.Node{Name: name, Region: "r"})
@@ -31,8 +31,8 @@ func TestBusyNodesPassTheGateway(t *testing.T) {
 	}
 }
 
-// A gateway that changes lets a region take every track again, so it must not follow each move of the load.
-func TestBusyLasts(t *testing.T) {
+// A gateway change makes a region fetch every track again, so the busy flag must not follow every fluctuation in load.
+func TestBusyHasHysteresis(t *testing.T) {
 	busy := false
 	for i, step := range []struct {
 		load view.Load

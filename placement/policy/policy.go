@@ -1,10 +1,9 @@
-// Package policy decides which node serves a participant. It is pure: Join takes a view of the
-// cluster, a room and a request, and returns a node. It adds up the costs of each node, in
-// milliseconds of delay or what is worth as much, and chooses the lowest sum. Explain returns
-// these costs.
+// Package policy decides which node serves a participant. It has no side effects: Join takes a view of the cluster, a
+// room and a request, and returns a node. It sums each node's costs, expressed as milliseconds of latency or an
+// equivalent penalty, and chooses the node with the lowest total. Explain returns those costs.
 //
-// Two rules have no cost because they are never broken: a room is only served in its allowed
-// regions, and nodes that drain or left get no participants.
+// Two rules are hard constraints rather than costs: a room is served only in its allowed regions, and nodes that are
+// draining or have left get no participants.
 package policy
 
 import (
@@ -21,23 +20,23 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// ErrNoNode says that no node can serve the participant: there is none, or the request excludes
-// all of them.
+// ErrNoNode indicates that no node can serve the participant, because there are no nodes or the request excludes all of
+// them.
 var ErrNoNode = errors.New("policy: no node is serving")
 
-// ErrRegionNotAllowed says that there are nodes, but none in a region that the room allows. Join adds these regions.
-var ErrRegionNotAllowed = errors.New("no node takes people in the regions that may serve the room")
+// ErrRegionNotAllowed indicates that there are nodes, but none in a region that the room allows. Join appends the
+// allowed regions to the message.
+var ErrRegionNotAllowed = errors.New("no node is accepting participants in the room's allowed regions")
 
-// Request asks for a node for one participant.
+// Request is a request to assign a participant to a node.
 type Request struct {
 	Room     string
-	Settings *meshpb.RoomSettings // of a room that does not exist yet; their allowed regions always hold
-	Region   string               // the participant's region; may be empty, or one without nodes
-	Entry    string               // node that the participant connected to; used if Region is not enough
+	Settings *meshpb.RoomSettings // for a new room; the allowed regions also apply to an existing one
+	Region   string               // the participant's region; may be empty or have no nodes
+	Entry    string               // node that the participant connected to; fallback for Region
 	Avoid    []string             // nodes that just failed to serve the participant
-	// Recent has the number of participants placed on each node since its load was measured.
-	// Without it, a burst of joins would all go to the node that had the lowest load seconds
-	// ago.
+	// Recent holds the number of participants placed on each node since its load was measured. Without it, a burst of
+	// joins would all go to the node that had the lowest load a few seconds ago.
 	Recent map[string]int
 }
 
@@ -45,31 +44,31 @@ type Request struct {
 type Plan struct {
 	Node   string
 	Region string // the node's region
-	// New says that the node does not serve the room yet.
+	// New is true if the node does not serve the room yet.
 	New  bool
 	Cost float64 // milliseconds
 }
 
-// Costs in milliseconds of one-way delay, or what is worth as much.
+// Costs are in milliseconds of one-way latency, or an equivalent penalty.
 const (
-	// crossing is added if the participant has to connect to another region. The public
-	// Internet between regions loses and delays packets, which links between nodes repair. The
-	// cost is higher than newNode and than any estimated delay between regions (unknownRTT),
-	// because estimates are rough while nodes are young. So participants get their own region,
-	// unless the measured delays are those of an ocean.
-	crossing = 150.0
-	// newNode is added if the node does not serve the room yet, because it has to fetch every
-	// track first. It is lower than crossing: a participant gets a node in the own region even
-	// if another region already serves the room.
-	newNode = 20.0
-	// again is added for a participant whose node drains, if the node has run for longer than restarted, or more
-	// than half as long as the one that drains: where nodes restart one after the other, it may be the next, and would
-	// move the participant again. It is higher than newNode, because nobody is left on a node that has just restarted.
-	again     = 25.0
-	restarted = 30 * time.Minute
-	// unknownRTT is assumed between regions without a measurement.
+	// crossRegionCost is added if the participant has to connect to another region. The public Internet between regions
+	// drops and delays packets, whereas inter-node links recover from loss. The cost exceeds newNodeCost and any
+	// estimated inter-region latency (unknownRTT), because estimates are inaccurate shortly after nodes start.
+	// Participants therefore stay in their own region unless the measured latencies are transoceanic.
+	crossRegionCost = 150.0
+	// newNodeCost is added if the node does not serve the room yet, because it would first have to fetch every track.
+	// It is lower than crossRegionCost, so a participant gets a node in its own region even if another region already
+	// serves the room.
+	newNodeCost = 20.0
+	// restartRiskCost applies when a participant's node is draining. It is added for every node whose uptime exceeds
+	// recentRestart or half the draining node's uptime: in a rolling restart such a node may be next, and the
+	// participant would have to migrate again. It is higher than newNodeCost, because a node that has just restarted
+	// serves no rooms.
+	restartRiskCost = 25.0
+	recentRestart   = 30 * time.Minute
+	// unknownRTT is the RTT assumed between regions when there is no measurement.
 	unknownRTT = 100 * time.Millisecond
-	// localRTT is assumed within a region without a measurement.
+	// localRTT is the RTT assumed within a region when there is no measurement.
 	localRTT = time.Millisecond
 )
 
@@ -89,20 +88,20 @@ func Join(v view.Snapshot, room *meshpb.Room, req Request) (Plan, error) {
 	return Plan{}, ErrNoNode
 }
 
-// Explain returns the cost of every node: first those that can be chosen, cheapest first, then
-// the others by name.
+// Explain returns the cost of every node. Eligible nodes come first, cheapest first, followed by the other nodes in
+// name order.
 func Explain(v view.Snapshot, room *meshpb.Room, req Request) []Row {
 	c := locate(v, req)
 	serving := serving(v, room)
-	var young time.Duration // up to this age a node has restarted already; 0 unless the participant's own drains
+	var maxUptime time.Duration // maximum uptime of an already restarted node; 0 unless the participant's node is draining
 	for _, name := range req.Avoid {
 		if n, ok := v.Node(name); ok && n.State == view.Draining {
-			young = min(restarted, v.At.Sub(n.Started)/2)
+			maxUptime = min(recentRestart, v.At.Sub(n.Started)/2)
 		}
 	}
 	rows := make([]Row, 0, len(v.Nodes))
 	for _, n := range v.Nodes {
-		row := Row{Node: n.Name, Region: n.Region, tie: tie(req.Room, n.Name)}
+		row := Row{Node: n.Name, Region: n.Region, tie: tiebreak(req.Room, n.Name)}
 		row.Serves = slices.ContainsFunc(serving, func(s view.Node) bool { return s.Name == n.Name })
 		switch {
 		case n.State != view.Serving:
@@ -113,8 +112,8 @@ func Explain(v view.Snapshot, room *meshpb.Room, req Request) []Row {
 			row.Refused = RefusedAvoid
 		default:
 			row.score(v, n, c, serving, req)
-			if young > 0 && v.At.Sub(n.Started) > young {
-				row.Again = again
+			if maxUptime > 0 && v.At.Sub(n.Started) > maxUptime {
+				row.Again = restartRiskCost
 			}
 		}
 		rows = append(rows, row)
@@ -134,7 +133,7 @@ func Explain(v view.Snapshot, room *meshpb.Room, req Request) []Row {
 	return rows
 }
 
-// serving returns the nodes of the view that serve room.
+// serving returns the nodes in v that serve room.
 func serving(v view.Snapshot, room *meshpb.Room) []view.Node {
 	var out []view.Node
 	for _, name := range state.ServingNodes(room) {
@@ -145,14 +144,14 @@ func serving(v view.Snapshot, room *meshpb.Room) []view.Node {
 	return out
 }
 
-// tie orders nodes of equal cost by rendezvous hashing: different rooms get different nodes,
-// and the same room always gets the same one.
-func tie(room, node string) uint64 {
+// tiebreak orders nodes of equal cost by rendezvous hashing, so that different rooms get different nodes and a given
+// room always gets the same node.
+func tiebreak(room, node string) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(room))
 	h.Write([]byte{0})
 	h.Write([]byte(node))
-	// For names that differ only at the end, FNV changes mainly the low bits.
+	// Mix the bits: for names that differ only at the end, FNV hashes differ mainly in the low bits.
 	x := h.Sum64()
 	x ^= x >> 33
 	x *= 0xff51afd7ed558ccd // constant from MurmurHash3's finalizer

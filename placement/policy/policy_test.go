@@ -21,13 +21,13 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// The scripts in testdata describe a view with lines of
+// The scripts in testdata describe a view with lines of the form
 //
-//	<node> <region> [draining|left] [cpu=0.5] [net=0.5] [people=10]
+//	<node> <region> [draining|left] [cpu=0.5] [net=0.5] [participants=10]
 //	rtt <node or region> <node or region> <duration>
 //
-// and expect, for each join, the chosen node and the table for operators.
-func TestPlansOfScripts(t *testing.T) {
+// For each join, the expected output is the chosen node and the cost table shown to operators.
+func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var v view.Snapshot
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -72,14 +72,14 @@ func parseView(t *testing.T, d *datadriven.TestData) view.Snapshot {
 				n.State = view.Left
 			case "cpu":
 				n.Load.CPU, _ = strconv.ParseFloat(val, 64)
-			case "people":
+			case "participants":
 				n.Load.Participants, _ = strconv.Atoi(val)
 			case "net":
 				n.Load.BitsOut, _ = strconv.ParseFloat(val, 64)
 				n.Load.Bandwidth = 1
 			}
 		}
-		v.Nodes = append(v.Nodes, n) // the scripts list nodes in the order of their names
+		v.Nodes = append(v.Nodes, n) // the scripts list nodes in name order
 	}
 	return v
 }
@@ -144,7 +144,7 @@ func printRows(w io.Writer, rows []Row) error {
 	return t.Flush()
 }
 
-// why returns the properties of a node in words.
+// why returns a textual summary of a row.
 func why(r Row) string {
 	if !r.Eligible() {
 		return string(r.Refused)
@@ -167,7 +167,7 @@ func why(r Row) string {
 	return strings.Join(words, ", ")
 }
 
-// Nodes in other regions and nodes that drain or left are never chosen, whatever the costs are.
+// Nodes in disallowed regions and nodes that are draining or have left are never chosen, regardless of cost.
 func TestPlanNeverBreaksRegionOrStateRules(t *testing.T) {
 	regions := []string{"a", "b", "c"}
 	rapid.Check(t, func(t *rapid.T) {
@@ -180,7 +180,7 @@ func TestPlanNeverBreaksRegionOrStateRules(t *testing.T) {
 				Name:   fmt.Sprintf("n%d", i),
 				Region: rapid.SampledFrom(regions).Draw(t, "region"),
 				State:  view.State(rapid.IntRange(0, 2).Draw(t, "state")),
-				Load:   view.Load{CPU: rapid.Float64().Draw(t, "cpu"), Participants: rapid.Int().Draw(t, "people")},
+				Load:   view.Load{CPU: rapid.Float64().Draw(t, "cpu"), Participants: rapid.Int().Draw(t, "participants")},
 			}
 			v.Nodes = append(v.Nodes, n)
 			if rapid.Bool().Draw(t, "serves") {

@@ -9,8 +9,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// When the nodes of a region restart one after the other, only the people of the first one move twice: at that time
-// there is no node that has restarted already. With a node that was added before, nobody moves twice.
+// In a rolling restart of a region, only the participants of the first node migrate twice, because no node has
+// restarted yet when it drains. If a spare node is added first, no participant migrates twice.
 func TestRollingRestart(t *testing.T) {
 	t.Run("without a spare node", func(t *testing.T) { restartAll(t, 240*time.Hour, false) })
 	t.Run("soon after the last one", func(t *testing.T) { restartAll(t, 10*time.Minute, false) })
@@ -35,7 +35,7 @@ func restartAll(t *testing.T, uptime time.Duration, spare bool) {
 	for i := range nodes {
 		v.Nodes[i].State = view.Draining
 		recent := map[string]int{}
-		for who, node := range at {
+		for participant, node := range at {
 			if node != nodes[i] {
 				continue
 			}
@@ -54,22 +54,22 @@ func restartAll(t *testing.T, uptime time.Duration, spare bool) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			at[who] = p.Node
+			at[participant] = p.Node
 			recent[p.Node]++
-			moved[who]++
+			moved[participant]++
 		}
 		v.At = v.At.Add(2 * time.Minute)
 		v.Nodes[i].State, v.Nodes[i].Started = view.Serving, v.At
 	}
-	for who, n := range moved {
-		if want := map[bool]int{true: 2, false: 1}[first[who] == "a" && !spare]; n != want {
-			t.Errorf("someone of node %s moved %d times, want %d", first[who], n, want)
+	for participant, n := range moved {
+		if want := map[bool]int{true: 2, false: 1}[first[participant] == "a" && !spare]; n != want {
+			t.Errorf("a participant from node %s moved %d times, want %d", first[participant], n, want)
 		}
 	}
 }
 
-// A node that has just started has no coordinates yet, so only its own peers know how far it is. It still gets the people
-// of a draining node in another region.
+// A node that has just started has no network coordinates yet, so only its direct peers know the RTT to it. It still
+// receives the participants of a draining node in another region.
 func TestRestartedNodeWithoutCoordinates(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	old := now.Add(-240 * time.Hour)

@@ -15,32 +15,32 @@ import (
 )
 
 const (
-	planned = 0.6  // of a node's bandwidth, at the peak of the day
-	reserve = 0.85 // where placement takes a node for full
+	planned = 0.6  // target bandwidth utilisation at the daily peak
+	reserve = 0.85 // utilisation at which placement considers a node full
 	full    = 0.9
-	loadLag = 2 * time.Second        // how old the load can be that placement knows
-	relayed = 500 * time.Microsecond // what a node adds to a packet from another one
+	loadLag = 2 * time.Second        // maximum age of the load data that placement sees
+	relayed = 500 * time.Microsecond // latency that a node adds when relaying a packet
 )
 
-// watched returns the bit/s that a participant receives in a meeting of some size: one large picture and eight small ones, and
-// three microphones.
-func watched(people int) float64 {
-	if people < 2 {
+// downlinkBitrate returns the bitrate in bit/s that a participant receives in a meeting of the given size: one large
+// video, up to eight thumbnails, and up to three audio tracks.
+func downlinkBitrate(participants int) float64 {
+	if participants < 2 {
 		return 0
 	}
-	return 1.5e6 + 0.15e6*float64(min(people-1, 9)-1) + 32e3*float64(min(people-1, 3))
+	return 1.5e6 + 0.15e6*float64(min(participants-1, 9)-1) + 32e3*float64(min(participants-1, 3))
 }
 
-// mesh is the nodes and what they carry.
+// mesh models the nodes and their load.
 type mesh struct {
-	view    view.Snapshot // as placement sees it
-	region  []int         // of each node
+	view    view.Snapshot // the cluster as placement sees it
+	region  []int         // region index of each node
 	load    []view.Load
-	recent  map[string]int // people placed since the load in the view was measured
-	changed time.Duration  // when the view was updated
+	recent  map[string]int // participants placed since the view's load was measured
+	changed time.Duration  // when the view was last updated
 }
 
-// newMesh has a number of nodes in each region, with this bandwidth in bit/s each way.
+// newMesh returns a mesh with counts[r] nodes in region r, each with the given bandwidth in bit/s in each direction.
 func newMesh(counts []int, bandwidth float64) *mesh {
 	m := &mesh{recent: make(map[string]int), view: view.Snapshot{RTT: make(map[[2]string]time.Duration)}}
 	for r, count := range counts {
@@ -55,19 +55,19 @@ func newMesh(counts []int, bandwidth float64) *mesh {
 	return m
 }
 
-// meshFor has as many nodes in each region as the people there need at the peak of the day.
+// meshFor returns a mesh with enough nodes in each region for that region's daily peak.
 func meshFor(day []meeting, bandwidth float64) *mesh {
 	need, peak, counts := make([]float64, len(regions)), make([]float64, len(regions)), make([]int, len(regions))
 	for _, e := range events(day) {
 		m := day[e.meeting]
-		if e.person >= 0 {
-			r := m.from[e.person]
-			need[r] += watched(len(m.from))
+		if e.participant >= 0 {
+			r := m.from[e.participant]
+			need[r] += downlinkBitrate(len(m.from))
 			peak[r] = max(peak[r], need[r])
 			continue
 		}
 		for _, r := range m.from {
-			need[r] -= watched(len(m.from))
+			need[r] -= downlinkBitrate(len(m.from))
 		}
 	}
 	for r := range counts {
@@ -76,8 +76,8 @@ func meshFor(day []meeting, bandwidth float64) *mesh {
 	return newMesh(counts, bandwidth)
 }
 
-// look updates the view of placement if it is old.
-func (m *mesh) look(now time.Duration) {
+// refreshView updates placement's view if it is stale.
+func (m *mesh) refreshView(now time.Duration) {
 	if now < m.changed+loadLag {
 		return
 	}
@@ -88,57 +88,57 @@ func (m *mesh) look(now time.Duration) {
 	}
 }
 
-// use returns the share of a node's bandwidth in use.
-func (m *mesh) use(node int) float64 {
+// utilisation returns the fraction of a node's bandwidth that is in use.
+func (m *mesh) utilisation(node int) float64 {
 	return max(m.load[node].BitsIn, m.load[node].BitsOut) / m.load[node].Bandwidth
 }
 
-// room is a meeting that runs.
+// room is a meeting in progress.
 type room struct {
 	name   string
-	size   int   // people who will come
-	from   []int // region of each participant who came
+	size   int   // expected number of participants
+	from   []int // region of each participant who has joined
 	at     []int // node of each participant
-	nodes  []int // that serve the room, in the order in which they began to
+	nodes  []int // serving nodes, in the order they were added
 	record *meshpb.Room
 }
 
-// join seats somebody on a node.
+// join places a participant on a node.
 func (r *room) join(m *mesh, from, node int) {
-	r.carry(m, -1)
+	r.addLoad(m, -1)
 	r.from, r.at = append(r.from, from), append(r.at, node)
 	if !slices.Contains(r.nodes, node) {
 		r.nodes = append(r.nodes, node)
 	}
-	r.carry(m, 1)
+	r.addLoad(m, 1)
 }
 
-// carry adds the load of the room to its nodes, or removes it with a sign of -1.
-func (r *room) carry(m *mesh, sign int) {
-	stream := watched(r.size) * float64(sign)
-	add := func(node, people int, in, out float64) {
+// addLoad adds the room's load to its nodes, or removes it if sign is -1.
+func (r *room) addLoad(m *mesh, sign int) {
+	stream := downlinkBitrate(r.size) * float64(sign)
+	add := func(node, participants int, in, out float64) {
 		l := &m.load[node]
-		l.Participants, l.BitsIn, l.BitsOut = l.Participants+people, l.BitsIn+in, l.BitsOut+out
+		l.Participants, l.BitsIn, l.BitsOut = l.Participants+participants, l.BitsIn+in, l.BitsOut+out
 	}
 	for _, node := range r.at {
 		add(node, sign, stream/float64(r.size), stream)
 	}
-	for _, node := range r.nodes[min(1, len(r.nodes)):] { // takes the tracks of the others, which all pass the first node here
+	for _, node := range r.nodes[min(1, len(r.nodes)):] { // each extra node receives the other tracks, modelled as coming via the first node
 		add(node, 0, stream, 0)
 		add(r.nodes[0], 0, 0, stream)
 	}
 }
 
-// chooser returns the node of somebody from a region who joins a room.
+// chooser returns the node for a participant who joins room r from the given region.
 type chooser func(m *mesh, r *room, from int) int
 
-// ways are the ways to place people. The first is that of the product, as the Raft leader uses it.
-var ways = []struct {
+// strategies lists the placement strategies to compare. The first is maille's own, as used by the Raft leader.
+var strategies = []struct {
 	name   string
 	choose func(*rand.Rand) chooser
 }{
 	{"maille", func(*rand.Rand) chooser { return ours }},
-	{"any node of the own region", nearest},
+	{"any node in the same region", nearest},
 	{"one node near the first joiner", func(r *rand.Rand) chooser {
 		return func(m *mesh, room *room, from int) int {
 			if len(room.at) > 0 {
@@ -181,42 +181,42 @@ func ours(m *mesh, r *room, from int) int {
 	return slices.IndexFunc(m.view.Nodes, func(n view.Node) bool { return n.Name == plan.Node })
 }
 
-// figures are what a way of placing people leads to.
-type figures struct {
-	delays       []time.Duration // for each participant: one way from the others, on average
-	wan          float64         // bytes between regions, of links and of clients
-	nodes, rooms int             // nodes that served each meeting, summed up
-	crowded      int             // people who joined a node above the reserve
-	busiest      float64         // highest use of a node
+// results holds the metrics of one placement strategy.
+type results struct {
+	delays       []time.Duration // per participant: mean one-way latency from the others
+	wan          float64         // inter-region bytes, from both node links and clients
+	nodes, rooms int             // serving nodes summed over all meetings; number of meetings
+	crowded      int             // participants who joined a node above the reserve threshold
+	busiest      float64         // highest utilisation of any node
 }
 
-func (f *figures) mean() (sum time.Duration) {
+func (f *results) mean() (sum time.Duration) {
 	for _, d := range f.delays {
 		sum += d
 	}
 	return sum / time.Duration(len(f.delays))
 }
 
-// play lets the people of a day join, and measures each meeting at its end.
-func play(day []meeting, m *mesh, choose chooser) *figures {
-	f, open := new(figures), make(map[int]*room)
+// simulate runs a day's joins, and measures each meeting when it ends.
+func simulate(day []meeting, m *mesh, choose chooser) *results {
+	f, open := new(results), make(map[int]*room)
 	for _, e := range events(day) {
-		m.look(e.at)
+		m.refreshView(e.at)
 		plan, r := &day[e.meeting], open[e.meeting]
-		if e.person < 0 {
+		if e.participant < 0 {
 			delete(open, e.meeting)
 			f.measure(m, r, plan.end-plan.joins[0])
-			r.carry(m, -1)
+			r.addLoad(m, -1)
 			continue
 		}
 		if r == nil {
 			r = &room{name: fmt.Sprintf("meeting-%d", e.meeting), size: len(plan.from)}
 			open[e.meeting] = r
 		}
-		node := choose(m, r, plan.from[e.person])
-		r.join(m, plan.from[e.person], node)
-		f.busiest = max(f.busiest, m.use(node))
-		if m.use(node) > reserve {
+		node := choose(m, r, plan.from[e.participant])
+		r.join(m, plan.from[e.participant], node)
+		f.busiest = max(f.busiest, m.utilisation(node))
+		if m.utilisation(node) > reserve {
 			f.crowded++
 		}
 	}
@@ -224,12 +224,12 @@ func play(day []meeting, m *mesh, choose chooser) *figures {
 	return f
 }
 
-func (f *figures) measure(m *mesh, r *room, length time.Duration) {
+func (f *results) measure(m *mesh, r *room, length time.Duration) {
 	f.rooms++
 	f.nodes += len(r.nodes)
-	// Everybody speaks, and is shown, for the same share of the time. A region gets each track once.
-	stream, n := watched(r.size)/8*length.Seconds(), len(r.at)
-	here, gateways := make([]int, len(regions)), make([]int, len(regions)) // people and the first node of the room in each region
+	// Every participant speaks and is displayed for an equal share of the time. Each track is sent to a region once.
+	stream, n := downlinkBitrate(r.size)/8*length.Seconds(), len(r.at)
+	here, gateways := make([]int, len(regions)), make([]int, len(regions)) // per region: participant count and the room's first node
 	for i, node := range r.at {
 		region := m.region[node]
 		if here[region]++; here[region] == 1 || node < gateways[region] {
@@ -239,9 +239,9 @@ func (f *figures) measure(m *mesh, r *room, length time.Duration) {
 			f.wan += stream
 		}
 	}
-	for _, people := range here {
-		if people > 0 {
-			f.wan += stream * float64(n-people) / float64(n)
+	for _, participants := range here {
+		if participants > 0 {
+			f.wan += stream * float64(n-participants) / float64(n)
 		}
 	}
 	for to := range r.at {
@@ -255,8 +255,8 @@ func (f *figures) measure(m *mesh, r *room, length time.Duration) {
 	}
 }
 
-// delay returns the one-way delay between two participants, without that of their connections to the data centres of their
-// regions.
+// delay returns the one-way latency between two participants, excluding their access links to their regional data
+// centres.
 func (m *mesh) delay(r *room, from, to int, gateways []int) time.Duration {
 	a, b := m.region[r.at[from]], m.region[r.at[to]]
 	d := oneWay[r.from[from]][a] + oneWay[b][r.from[to]]
@@ -269,19 +269,20 @@ func (m *mesh) delay(r *room, from, to int, gateways []int) time.Duration {
 	return d + oneWay[a][b] + relayed
 }
 
-var people = flag.Int("people", 10_000, "how many people work on the day of TestPlacementIsBetterThanSimpleOnes")
+var users = flag.Int("people", 10_000, "number of simulated users in TestPlacementIsBetterThanSimpleOnes")
 
-// Placement leads to less delay and less traffic between regions than one node for each meeting, and to less delay than the
-// nearest node, with the same traffic. `make bench-placement` prints the figures for more people.
+// Placement yields lower latency and less inter-region traffic than hosting each meeting on a single node, and lower
+// latency than using the nearest node, with the same traffic. `make bench-placement` prints the results for a larger
+// population.
 func TestPlacementIsBetterThanSimpleOnes(t *testing.T) {
 	const seed = 1
-	bandwidth := 10e9 * float64(*people) / 200_000 // for the same number of nodes
-	day := workingDay(seed, *people)
-	t.Logf("%d people in %d meetings", *people, len(day))
-	var got []*figures
-	for _, way := range ways {
-		f := play(day, meshFor(day, bandwidth), way.choose(rand.New(rand.NewPCG(seed, 1))))
-		t.Logf("%-30s delay %v, p95 %v; %.3g TB between regions, %.2f nodes per meeting, busiest node %.0f %%", way.name,
+	bandwidth := 10e9 * float64(*users) / 200_000 // scaled to keep the number of nodes constant
+	day := workingDay(seed, *users)
+	t.Logf("%d users in %d meetings", *users, len(day))
+	var got []*results
+	for _, strategy := range strategies {
+		f := simulate(day, meshFor(day, bandwidth), strategy.choose(rand.New(rand.NewPCG(seed, 1))))
+		t.Logf("%-30s delay %v, p95 %v; %.3g TB between regions, %.2f nodes per meeting, busiest node %.0f %%", strategy.name,
 			f.mean().Round(10*time.Microsecond), f.delays[len(f.delays)*95/100].Round(10*time.Microsecond), f.wan/1e12,
 			float64(f.nodes)/float64(f.rooms), 100*f.busiest)
 		got = append(got, f)
@@ -291,36 +292,37 @@ func TestPlacementIsBetterThanSimpleOnes(t *testing.T) {
 		t.Error("one node near the first joiner is better")
 	}
 	if us.mean() >= nearest.mean() || us.wan > 1.001*nearest.wan {
-		t.Error("any node of the own region is better")
+		t.Error("any node in the same region is better")
 	}
 	if us.crowded > 0 {
-		t.Errorf("%d people joined a full node", us.crowded)
+		t.Errorf("%d participants joined a full node", us.crowded)
 	}
 }
 
-// Three regions serve the people of all. Meetings begin every 0.1 s and nobody leaves, until a node is full.
-func TestTwiceTheNodesCarryTwiceThePeople(t *testing.T) {
-	capacity := func(nodes int) (people int) {
+// Three regions serve the participants of all regions. A meeting starts every 0.1 s and no participant leaves, until a
+// node is full.
+func TestTwiceTheNodesDoubleCapacity(t *testing.T) {
+	capacity := func(nodes int) (participants int) {
 		counts := make([]int, len(regions))
 		counts[lyon], counts[paris], counts[marseille] = nodes, nodes, nodes
 		m := newMesh(counts, 10e9)
 		for i, plan := range workingDay(1, 100_000) {
-			m.look(time.Duration(i+1) * 100 * time.Millisecond)
+			m.refreshView(time.Duration(i+1) * 100 * time.Millisecond)
 			r := &room{name: fmt.Sprintf("meeting-%d", i), size: len(plan.from)}
 			for _, from := range plan.from {
 				from = slices.MinFunc([]int{lyon, paris, marseille}, func(a, b int) int { return int(oneWay[from][a] - oneWay[from][b]) })
 				node := ours(m, r, from)
-				if r.join(m, from, node); m.use(node) > full {
-					return people
+				if r.join(m, from, node); m.utilisation(node) > full {
+					return participants
 				}
-				people++
+				participants++
 			}
 		}
-		return people
+		return participants
 	}
 	three, six := capacity(1), capacity(2)
-	t.Logf("3 nodes carry %d people, 6 nodes %d", three, six)
+	t.Logf("3 nodes carry %d participants, 6 nodes %d", three, six)
 	if float64(six) < 1.8*float64(three) {
-		t.Errorf("3 nodes carry %d people, and 6 only %d", three, six)
+		t.Errorf("3 nodes carry %d participants, and 6 only %d", three, six)
 	}
 }
