@@ -1,9 +1,9 @@
-// Package view defines the snapshot of the cluster that gossip produces and that placement and
-// the admin API read: nodes, regions, load and round-trip times.
+// Package view defines the cluster snapshot that gossip produces and that placement and the admin API read: nodes,
+// regions, load and round-trip times.
 //
-// A Snapshot is what one node believes at one moment and can be wrong. A node that it lists as
-// serving may be unreachable from here, and its name is proved only by the certificate it shows
-// when it is called.
+// A Snapshot is one node's view at one point in time, and may be inaccurate. A node listed as serving may be
+// unreachable from this node, and its name is authenticated only by the certificate it presents when a connection is
+// made.
 package view
 
 import (
@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// State is what a node says about itself.
+// State is the lifecycle state that a node advertises.
 type State uint8
 
 const (
@@ -29,40 +29,40 @@ func (s State) String() string {
 	return names[s]
 }
 
-// Node is one process as gossip describes it. Addresses are host:port.
+// Node describes one node process, as reported by gossip. Addresses are host:port.
 type Node struct {
 	// Name is unique in the cluster and is the name in the node's certificate.
 	Name string
-	// Incarnation identifies the node's Raft store and changes when the store is new. The
-	// node's Raft server ID is Name@Incarnation.
+	// Incarnation identifies the node's Raft store and changes whenever the store is recreated. The node's Raft server
+	// ID is Name@Incarnation.
 	Incarnation string
 	Region      string
-	Link        string // QUIC links between nodes, UDP
-	Cluster     string // gRPC and Raft, TCP
-	Signal      string // base URL of client signalling, as clients reach it
+	Link        string // UDP address for QUIC links between nodes
+	Cluster     string // TCP address for gRPC and Raft
+	Signal      string // client-facing base URL for signalling
 	Version     string
 	State       State
-	Voter       bool // willing to vote in Raft
+	Voter       bool // eligible to be a Raft voter
 	Started     time.Time
-	// Keys is a digest of the keys that operators and the mesh have changed since the configuration was written. It is 0 on
-	// versions without such keys.
+	// Keys is a digest of the keys that operators or the cluster itself have changed at runtime, relative to the
+	// configuration. It is 0 on versions that do not support this.
 	Keys uint64
-	// GossipKey is the start of the hash of the key that encrypts the node's gossip.
+	// GossipKey is a prefix of the hash of the key with which the node encrypts its gossip.
 	GossipKey uint32
 	Load      Load
 }
 
-// Load is what a node carries. It arrives by gossip and is some seconds old.
+// Load is a node's current load. It is distributed by gossip, so it is a few seconds old.
 type Load struct {
-	CPU          float64 // share of all cores, 0 to 1
+	CPU          float64 // utilisation across all cores, 0 to 1
 	Rooms        int
 	Participants int
 	Tracks       int
 	BitsIn       float64 // bit/s
 	BitsOut      float64
-	// Bandwidth is how many bit/s the node can send, and as many receive; 0 means unknown.
+	// Bandwidth is the node's capacity in bit/s in each direction, or 0 if unknown.
 	Bandwidth float64
-	// Busy says that the node has little to spare. It does not change back and forth with the load.
+	// Busy is true if the node has little spare capacity. It has hysteresis, so it does not flap with the load.
 	Busy bool
 }
 
@@ -76,7 +76,7 @@ type Snapshot struct {
 	RTT map[[2]string]time.Duration
 }
 
-// Pair returns the key of two nodes in Snapshot.RTT, whichever comes first.
+// Pair returns the Snapshot.RTT key for two nodes. The order of the arguments does not matter.
 func Pair(a, b string) [2]string {
 	if a > b {
 		a, b = b, a
