@@ -14,35 +14,35 @@ import (
 	"time"
 )
 
-// Default lifetimes of certificates and of the authority. The authority lives ten times as
-// long, so that it rarely has to be replaced.
+// Default lifetimes of certificates and of the CA. The CA's lifetime is ten times as long, so that it rarely has to be
+// replaced.
 const (
 	DefaultTTL = 365 * 24 * time.Hour
 	CATTL      = 10 * DefaultTTL
 )
 
-// clockSkew is how far the clocks of two hosts may differ before one of them rejects a
-// certificate that the other has just issued.
+// clockSkew is the tolerated clock difference between hosts. Beyond it, one host rejects a certificate that the other
+// has just issued.
 const clockSkew = 5 * time.Minute
 
-// CA issues the certificates of one cluster. Its key belongs on the one node that issues
-// certificates, or outside of the cluster.
+// CA issues the certificates of one cluster. Its key should be kept only on the node that issues certificates, or
+// outside the cluster.
 type CA struct {
 	cluster string
 	cert    *x509.Certificate
 	key     *ecdsa.PrivateKey
 }
 
-// CertSpec says what a certificate contains.
+// CertSpec specifies the contents of a certificate.
 type CertSpec struct {
 	Name   string
 	Role   Role // empty means Node
 	Region string
-	Hosts  []string      // more DNS names and IP addresses, for tools that check them
+	Hosts  []string      // additional DNS names and IP addresses, for tools that check them
 	TTL    time.Duration // 0 means DefaultTTL
 }
 
-// NewCA creates an authority for the cluster, in memory. A ttl of 0 means CATTL.
+// NewCA creates an in-memory CA for the cluster. A ttl of 0 means CATTL.
 func NewCA(cluster string, ttl time.Duration) (*CA, error) {
 	if err := ValidName(cluster); err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func NewCA(cluster string, ttl time.Duration) (*CA, error) {
 		BasicConstraintsValid: true,
 		IsCA:                  true,
 		MaxPathLenZero:        true,
-		// Verifiers reject certificates of this authority that name another cluster.
+		// The name constraint makes verifiers reject certificates from this CA that name another cluster.
 		PermittedDNSDomainsCritical: true,
 		PermittedURIDomains:         []string{cluster},
 	}
@@ -84,7 +84,7 @@ func (ca *CA) Issue(node, region string, hosts []string, ttl time.Duration) (*Id
 	return ca.IssueSpec(CertSpec{Name: node, Region: region, Hosts: hosts, TTL: ttl})
 }
 
-// IssueSpec creates a key and a certificate as spec says.
+// IssueSpec creates a key and a certificate according to g.
 func (ca *CA) IssueSpec(g CertSpec) (*Identity, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -142,8 +142,8 @@ func (ca *CA) Sign(pub crypto.PublicKey, g CertSpec) (*x509.Certificate, error) 
 	return cert, nil
 }
 
-// serial returns a random serial number, so that two authorities of one cluster never use the
-// same one. RFC 5280 4.1.2.2 asks for a positive number of at most 20 bytes.
+// serial returns a random serial number, so that two CAs of the same cluster never use the same one. RFC 5280 4.1.2.2
+// requires a positive number of at most 20 bytes.
 func serial() *big.Int {
 	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {

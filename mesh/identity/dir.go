@@ -19,25 +19,24 @@ const (
 	caKey    = "ca.key"
 	nodeCert = "node.crt"
 	nodeKey  = "node.key"
-	// An operator's, on nodes from which others are operated.
+	// Operator credentials, present on nodes that are used to administer other nodes.
 	operatorCert = "operator.crt"
 	operatorKey  = "operator.key"
 )
 
-// recheckInterval is the shortest time between two checks for changed files.
+// recheckInterval is the minimum interval between checks for changed files.
 const recheckInterval = 5 * time.Second
 
-// LoadDir reads ca.crt, node.crt and node.key. ca.crt may have several authorities of one
-// cluster, which allows replacing one by another. When the files change, the next handshake
-// uses them. If the new files are invalid or incomplete, or name another node, the old certificate
-// stays in use.
+// LoadDir reads ca.crt, node.crt and node.key. ca.crt may contain several CAs of the same cluster, which allows CA
+// rotation. When the files change, the next handshake uses the new ones. If the new files are invalid or incomplete, or
+// name another node, the old certificate stays in use.
 func LoadDir(dir string) (*Identity, error) { return LoadRenewed(dir, "") }
 
-// LoadRenewed is LoadDir for a node that renews its certificate by itself, and keeps the new one in the file renewed. Of
-// that and the one in dir, the one that was issued last counts.
+// LoadRenewed is like LoadDir, but for a node that renews its own certificate and stores the result in the file named
+// by renewed. It uses that certificate or the one in dir, whichever was issued later.
 func LoadRenewed(dir, renewed string) (*Identity, error) {
 	d := &certDir{dir: dir, renewed: renewed, checked: time.Now()}
-	d.stamp = d.stamps() // taken before reading, so that a change during it is noticed later
+	d.stamp = d.stamps() // taken before reading, so that a concurrent change is detected later
 	m, err := d.read()
 	if err != nil {
 		return nil, err
@@ -64,7 +63,7 @@ func (d *certDir) read() (*credentials, error) {
 	return given, nil
 }
 
-// LoadOperator reads ca.crt, operator.crt and operator.key. Without them the error is fs.ErrNotExist.
+// LoadOperator reads ca.crt, operator.crt and operator.key. If they are missing, the error wraps fs.ErrNotExist.
 func LoadOperator(dir string) (*Identity, error) {
 	m, err := readDir(dir, filepath.Join(dir, operatorCert), filepath.Join(dir, operatorKey))
 	if err != nil {
@@ -105,7 +104,7 @@ func (id *Identity) SaveDir(dir string) error {
 	)
 }
 
-// LoadCA reads an authority from ca.key and the first certificate of ca.crt.
+// LoadCA reads a CA from ca.key and the first certificate in ca.crt.
 func LoadCA(dir string) (*CA, error) {
 	certs, err := readCerts(filepath.Join(dir, caCert))
 	if err != nil {
@@ -117,15 +116,15 @@ func LoadCA(dir string) (*CA, error) {
 	}
 	cert := certs[0]
 	if !cert.IsCA || len(cert.PermittedURIDomains) != 1 {
-		return nil, fmt.Errorf("identity: %s is not the authority of a cluster", filepath.Join(dir, caCert))
+		return nil, fmt.Errorf("identity: %s is not a maille cluster CA certificate", filepath.Join(dir, caCert))
 	}
 	if pub, ok := cert.PublicKey.(*ecdsa.PublicKey); !ok || !pub.Equal(key.Public()) {
-		return nil, fmt.Errorf("identity: %s is not the key of %s", caKey, caCert)
+		return nil, fmt.Errorf("identity: %s does not match %s", caKey, caCert)
 	}
 	return &CA{cluster: cert.PermittedURIDomains[0], cert: cert, key: key}, nil
 }
 
-// SaveDir writes ca.crt and ca.key. It never overwrites an existing authority.
+// SaveDir writes ca.crt and ca.key. It never overwrites an existing CA.
 func (ca *CA) SaveDir(dir string) error {
 	der, err := x509.MarshalPKCS8PrivateKey(ca.key)
 	if err != nil {
@@ -136,7 +135,7 @@ func (ca *CA) SaveDir(dir string) error {
 	}
 	path := filepath.Join(dir, caKey)
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("identity: %s exists already: %w", path, fs.ErrExist)
+		return fmt.Errorf("identity: %s already exists: %w", path, fs.ErrExist)
 	}
 	return errors.Join(
 		writeFile(path, encodePEM("PRIVATE KEY", der), 0o600),
@@ -144,20 +143,20 @@ func (ca *CA) SaveDir(dir string) error {
 	)
 }
 
-// certDir notices changed files in a directory by checking when a handshake needs the
-// certificate. So there is no goroutine to stop and no file event to miss.
+// certDir detects changes to the files in a directory by checking them whenever a handshake needs the certificate. This
+// avoids a background goroutine and the risk of missed file events.
 type certDir struct {
 	dir     string
-	renewed string // a file with a certificate and its key; may be empty
+	renewed string // path of the renewed certificate and key; may be empty
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	stamp   fileStamps
 	checked time.Time
-	err     error // why the newest files are not used
+	err     error // why the latest files were rejected
 }
 
-// refresh replaces the credentials in loaded if the files changed and are valid.
-func (d *certDir) refresh(now *atomic.Pointer[credentials]) {
+// refresh replaces the credentials in current if the files have changed and are valid.
+func (d *certDir) refresh(current *atomic.Pointer[credentials]) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	t := time.Now()
@@ -171,17 +170,17 @@ func (d *certDir) refresh(now *atomic.Pointer[credentials]) {
 		return
 	}
 	m, err := d.read()
-	if self := now.Load().peer.Name; err == nil && m.peer.Name != self {
-		err = fmt.Errorf("identity: %s is of node %s, and this is %s", filepath.Join(d.dir, nodeCert), m.peer.Name, self)
+	if self := current.Load().peer.Name; err == nil && m.peer.Name != self {
+		err = fmt.Errorf("identity: %s was issued to node %s, but this node is %s", filepath.Join(d.dir, nodeCert), m.peer.Name, self)
 	}
 	if d.err = err; err != nil {
-		return // the files may be half replaced: read them again next time
+		return // the files may be partly replaced, so retry on the next check
 	}
 	d.stamp = s
-	now.Store(m)
+	current.Store(m)
 }
 
-// fileStamps has the size and modification time of each file, to notice changes.
+// fileStamps holds each file's size and modification time, for change detection.
 type fileStamps [4]struct {
 	size int64
 	mod  time.Time

@@ -11,27 +11,27 @@ import (
 	"time"
 )
 
-func TestIdentityAndAuthoritySurviveSaving(t *testing.T) {
+func TestSaveAndLoadIdentityAndCA(t *testing.T) {
 	ca := mustCA(t, "prod")
 	dir, caDir := t.TempDir(), t.TempDir()
 	if err := ca.SaveDir(caDir); err != nil {
 		t.Fatal(err)
 	}
 	if err := ca.SaveDir(caDir); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("a second authority was written over the first: %v", err)
+		t.Errorf("an existing CA was overwritten: %v", err)
 	}
 	again, err := LoadCA(caDir)
 	if err != nil || again.cluster != "prod" {
 		t.Fatalf("LoadCA: %v", err)
 	}
-	id := mustGrant(t, again, CertSpec{Name: "paris-1", Region: "paris"})
+	id := mustIssue(t, again, CertSpec{Name: "paris-1", Region: "paris"})
 	if err := id.SaveDir(dir); err != nil {
 		t.Fatal(err)
 	}
 	if fi, err := os.Stat(filepath.Join(dir, nodeKey)); err != nil || fi.Mode().Perm() != 0o600 {
 		t.Errorf("key file: %v %v", fi.Mode(), err)
 	}
-	// As the service makes it, for a node that is not root.
+	// Use the file mode that the service sets up for a non-root node.
 	if err := os.Chmod(filepath.Join(dir, nodeKey), 0o640); err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestIdentityAndAuthoritySurviveSaving(t *testing.T) {
 	if got.Self() != id.Self() || got.Self().Region != "paris" {
 		t.Errorf("loaded %+v, saved %+v", got.Self(), id.Self())
 	}
-	lyon := mustGrant(t, ca, CertSpec{Name: "lyon-1"})
+	lyon := mustIssue(t, ca, CertSpec{Name: "lyon-1"})
 	if _, cerr, serr := handshake(got.ClientTLS("lyon-1", alpn), lyon.ServerTLS(alpn)); cerr != nil || serr != nil {
 		t.Errorf("loaded identity: %v, %v", cerr, serr)
 	}
@@ -58,7 +58,7 @@ func TestLoadDirRejectsDamagedFiles(t *testing.T) {
 	ca := mustCA(t, "prod")
 	good := func(t *testing.T) string {
 		dir := t.TempDir()
-		if err := mustGrant(t, ca, CertSpec{Name: "paris-1"}).SaveDir(dir); err != nil {
+		if err := mustIssue(t, ca, CertSpec{Name: "paris-1"}).SaveDir(dir); err != nil {
 			t.Fatal(err)
 		}
 		return dir
@@ -68,24 +68,24 @@ func TestLoadDirRejectsDamagedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, spoil := range map[string]func(t *testing.T, dir string){
+	for name, corrupt := range map[string]func(t *testing.T, dir string){
 		"no key":      func(t *testing.T, dir string) { os.Remove(filepath.Join(dir, nodeKey)) },
 		"empty cert":  func(t *testing.T, dir string) { write(t, dir, nodeCert, nil) },
 		"garbage key": func(t *testing.T, dir string) { write(t, dir, nodeKey, []byte("no key")) },
-		"huge file":   func(t *testing.T, dir string) { write(t, dir, caCert, make([]byte, maxFile+1)) },
-		"key of another": func(t *testing.T, dir string) {
+		"huge file":   func(t *testing.T, dir string) { write(t, dir, caCert, make([]byte, maxFileSize+1)) },
+		"another node's key": func(t *testing.T, dir string) {
 			other := t.TempDir()
-			mustGrant(t, ca, CertSpec{Name: "lyon-1"}).SaveDir(other)
+			mustIssue(t, ca, CertSpec{Name: "lyon-1"}).SaveDir(other)
 			b, _ := os.ReadFile(filepath.Join(other, nodeKey))
 			write(t, dir, nodeKey, b)
 		},
-		"another authority": func(t *testing.T, dir string) {
+		"another CA": func(t *testing.T, dir string) {
 			write(t, dir, caCert, encodePEM("CERTIFICATE", mustCA(t, "prod").cert.Raw))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := good(t)
-			spoil(t, dir)
+			corrupt(t, dir)
 			if _, err := LoadDir(dir); err == nil {
 				t.Error("loaded")
 			}
@@ -98,7 +98,7 @@ func TestRenewedCertificateIsUsedByNextHandshake(t *testing.T) {
 		ca := mustCA(t, "prod")
 		dir := t.TempDir()
 		save := func(ttl time.Duration) {
-			if err := mustGrant(t, ca, CertSpec{Name: "paris-1", TTL: ttl}).SaveDir(dir); err != nil {
+			if err := mustIssue(t, ca, CertSpec{Name: "paris-1", TTL: ttl}).SaveDir(dir); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -107,7 +107,7 @@ func TestRenewedCertificateIsUsedByNextHandshake(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		lyon := mustGrant(t, ca, CertSpec{Name: "lyon-1"})
+		lyon := mustIssue(t, ca, CertSpec{Name: "lyon-1"})
 		server := paris.ServerTLS(alpn) // created once, as a listener does
 		call := func() error {
 			_, cerr, _ := handshake(lyon.ClientTLS("paris-1", alpn), server)
@@ -133,9 +133,9 @@ func TestRenewedCertificateIsUsedByNextHandshake(t *testing.T) {
 			t.Fatalf("with a damaged file: %v", err)
 		}
 		if err := paris.Unused(); err == nil || !strings.Contains(err.Error(), nodeCert) {
-			t.Errorf("of a damaged file it says: %v", err)
+			t.Errorf("Unused() with a damaged file = %v", err)
 		}
-		if err := mustGrant(t, ca, CertSpec{Name: "nice-1"}).SaveDir(dir); err != nil {
+		if err := mustIssue(t, ca, CertSpec{Name: "nice-1"}).SaveDir(dir); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(recheckInterval)
@@ -143,23 +143,23 @@ func TestRenewedCertificateIsUsedByNextHandshake(t *testing.T) {
 			t.Errorf("a running node was renamed to %q", paris.Name())
 		}
 		if err := paris.Unused(); err == nil || !strings.Contains(err.Error(), "nice-1") {
-			t.Errorf("of another node's certificate it says: %v", err)
+			t.Errorf("Unused() with another node's certificate = %v", err)
 		}
 		save(DefaultTTL)
 		time.Sleep(recheckInterval)
 		if err := paris.Unused(); err != nil {
-			t.Errorf("of a valid certificate it says: %v", err)
+			t.Errorf("Unused() with a valid certificate = %v", err)
 		}
 	})
 }
 
-// While one authority replaces another, nodes with certificates of both trust each other.
-func TestAuthorityCanBeReplacedStepByStep(t *testing.T) {
+// During a CA rotation, nodes with certificates from either CA trust each other.
+func TestCARotation(t *testing.T) {
 	old, next := mustCA(t, "prod"), mustCA(t, "prod")
 	both := append(encodePEM("CERTIFICATE", old.cert.Raw), encodePEM("CERTIFICATE", next.cert.Raw)...)
 	load := func(ca *CA, name string) *Identity {
 		dir := t.TempDir()
-		if err := mustGrant(t, ca, CertSpec{Name: name}).SaveDir(dir); err != nil {
+		if err := mustIssue(t, ca, CertSpec{Name: name}).SaveDir(dir); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.WriteFile(filepath.Join(dir, caCert), both, 0o600); err != nil {

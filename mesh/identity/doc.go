@@ -1,10 +1,8 @@
-// Package identity gives nodes and operators certificates and checks them. It has the
-// certificate authority of a cluster, the certificates it issues, and the TLS 1.3 settings of
-// every connection between nodes.
+// Package identity issues and verifies the certificates of nodes and operators. It provides the cluster's certificate
+// authority (CA) and the TLS 1.3 configuration for all connections between nodes.
 //
-// A certificate has a name, a role and a region, and binds them to one cluster by a URI,
-// maille://CLUSTER/node/NAME. The authority is constrained to URIs of its cluster. Both ends of
-// each handshake show a certificate, and a client also checks that the server has the name it
-// called. IP addresses prove nothing. To renew a certificate, replace the files: the next
-// handshake uses them.
+// A certificate contains a name, a role and a region, and binds them to one cluster with a URI of the form
+// maille://CLUSTER/node/NAME. The CA is constrained to its own cluster's URIs. Both sides of every handshake present a
+// certificate, and the client also checks that the server's name is the one it dialled. IP addresses are never used for
+// authentication. To renew a certificate, replace the files; the next handshake uses the new ones.
 package identity

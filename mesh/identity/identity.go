@@ -11,15 +11,14 @@ import (
 	"time"
 )
 
-// Identity is the certificate and key of a node or operator, with the authorities it trusts. It
-// is safe for concurrent use.
+// Identity holds the certificate and key of a node or operator, and the CAs it trusts. It is safe for concurrent use.
 type Identity struct {
 	loaded atomic.Pointer[credentials]
 	disk   *certDir // nil if created in memory
 }
 
-// credentials are a certificate with its key and the trusted authorities. They never change:
-// renewed files make new ones.
+// credentials holds a certificate, its key and the trusted CAs. It is immutable; reloading the files creates a new
+// value.
 type credentials struct {
 	cert  tls.Certificate
 	peer  Peer
@@ -44,7 +43,7 @@ func newCredentials(cert *x509.Certificate, key crypto.Signer, cas []*x509.Certi
 	}
 	pub, ok := cert.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
 	if !ok || !pub.Equal(key.Public()) {
-		return nil, fmt.Errorf("identity: the key is not that of the certificate of %q", peer.Name)
+		return nil, fmt.Errorf("identity: the private key does not match the certificate of %q", peer.Name)
 	}
 	roots := x509.NewCertPool()
 	for _, ca := range cas {
@@ -67,11 +66,11 @@ func (id *Identity) Name() string { return id.Self().Name }
 // Expires returns when the certificate expires.
 func (id *Identity) Expires() time.Time { return id.credentials().cert.Leaf.NotAfter }
 
-// Begins returns the first moment at which the certificate is valid.
+// Begins returns the start of the certificate's validity period.
 func (id *Identity) Begins() time.Time { return id.credentials().cert.Leaf.NotBefore }
 
-// Unused returns why the files of the certificate have changed but are not used, or nil. While they are being
-// replaced one by one, that is so for a moment.
+// Unused returns the reason why changed certificate files are not being used, or nil. It may briefly return an error
+// while the files are being replaced one at a time.
 func (id *Identity) Unused() error {
 	id.credentials()
 	if id.disk == nil {
@@ -94,11 +93,11 @@ func (id *Identity) credentials() *credentials {
 // cluster, role or name.
 var ErrPeer = errors.New("identity: peer refused")
 
-// ServerTLS returns settings for a server that accepts only nodes of the same cluster. Each
-// handshake uses the newest certificate and authorities.
+// ServerTLS returns a TLS configuration for a server that accepts only nodes of the same cluster. Each handshake uses
+// the latest certificate and CAs.
 func (id *Identity) ServerTLS(alpn ...string) *tls.Config { return id.ServerTLSFor("", alpn...) }
 
-// ServerTLSFor does the same, and accepts operators if they speak the protocol operators.
+// ServerTLSFor is like ServerTLS, but also accepts operators if they negotiate the ALPN protocol named by operators.
 func (id *Identity) ServerTLSFor(operators string, alpn ...string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -131,8 +130,8 @@ func (id *Identity) serverTLS(operators string, alpn []string) *tls.Config {
 	}
 }
 
-// ClientTLS returns settings to call the named node; any other that answers is rejected. The
-// trusted authorities are those of this moment, so call it for each dial.
+// ClientTLS returns a TLS configuration for dialling the named node. Any other server is rejected. The configuration
+// captures the currently trusted CAs, so call ClientTLS for each dial.
 func (id *Identity) ClientTLS(peer string, alpn ...string) *tls.Config {
 	m := id.credentials()
 	return &tls.Config{
@@ -146,15 +145,15 @@ func (id *Identity) ClientTLS(peer string, alpn ...string) *tls.Config {
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			p, err := m.check(cs, Node)
 			if err == nil && p.Name != peer {
-				err = fmt.Errorf("%w: called %q, answered %q", ErrPeer, peer, p.Name)
+				err = fmt.Errorf("%w: dialled %q but reached %q", ErrPeer, peer, p.Name)
 			}
 			return err
 		},
 	}
 }
 
-// check returns the peer at the other end and rejects those of another cluster or role.
-// crypto/tls has already verified the certificate chain.
+// check returns the remote peer, or an error if it has the wrong cluster or role. crypto/tls has already verified the
+// certificate chain.
 func (m *credentials) check(cs tls.ConnectionState, roles ...Role) (Peer, error) {
 	if len(cs.PeerCertificates) == 0 || len(cs.VerifiedChains) == 0 {
 		return Peer{}, fmt.Errorf("%w: no verified certificate", ErrPeer)
@@ -164,9 +163,9 @@ func (m *credentials) check(cs tls.ConnectionState, roles ...Role) (Peer, error)
 	case err != nil:
 		return Peer{}, fmt.Errorf("%w: %w", ErrPeer, err)
 	case p.Cluster != m.peer.Cluster:
-		return Peer{}, fmt.Errorf("%w: %q is of cluster %q, not %q", ErrPeer, p.Name, p.Cluster, m.peer.Cluster)
+		return Peer{}, fmt.Errorf("%w: %q belongs to cluster %q, not %q", ErrPeer, p.Name, p.Cluster, m.peer.Cluster)
 	case !slices.Contains(roles, p.Role):
-		return Peer{}, fmt.Errorf("%w: %q is %s, not %s", ErrPeer, p.Name, p.Role, roles[0])
+		return Peer{}, fmt.Errorf("%w: %q has role %s, not %s", ErrPeer, p.Name, p.Role, roles[0])
 	}
 	return p, nil
 }

@@ -32,7 +32,7 @@ func mustCA(t testing.TB, cluster string) *CA {
 	return ca
 }
 
-func mustGrant(t testing.TB, ca *CA, g CertSpec) *Identity {
+func mustIssue(t testing.TB, ca *CA, g CertSpec) *Identity {
 	t.Helper()
 	id, err := ca.IssueSpec(g)
 	if err != nil {
@@ -41,8 +41,7 @@ func mustGrant(t testing.TB, ca *CA, g CertSpec) *Identity {
 	return id
 }
 
-// handshake does a TLS handshake over a pipe. It returns both sides' errors and the server's
-// connection state.
+// handshake performs a TLS handshake over a pipe. It returns the server's connection state and both sides' errors.
 func handshake(client, server *tls.Config) (cs tls.ConnectionState, clientErr, serverErr error) {
 	a, b := net.Pipe()
 	defer a.Close()
@@ -62,7 +61,7 @@ func handshake(client, server *tls.Config) (cs tls.ConnectionState, clientErr, s
 	c := tls.Client(a, client)
 	clientErr = c.Handshake()
 	if clientErr == nil {
-		// In TLS 1.3 the client's handshake ends before the server has checked its certificate.
+		// In TLS 1.3 the client's handshake completes before the server has verified the client certificate.
 		_, clientErr = c.Read(make([]byte, 1))
 	}
 	a.Close()
@@ -71,16 +70,16 @@ func handshake(client, server *tls.Config) (cs tls.ConnectionState, clientErr, s
 
 func TestHandshakeAcceptsOnlyTheRightPeer(t *testing.T) {
 	ca, other := mustCA(t, "prod"), mustCA(t, "staging")
-	impostor := mustCA(t, "prod") // same cluster name, but another key
-	paris := mustGrant(t, ca, CertSpec{Name: "paris-1", Region: "paris", Hosts: []string{"10.0.0.1", "paris.example"}})
-	lyon := mustGrant(t, ca, CertSpec{Name: "lyon-1", Region: "lyon"})
+	impostor := mustCA(t, "prod") // same cluster name, different key
+	paris := mustIssue(t, ca, CertSpec{Name: "paris-1", Region: "paris", Hosts: []string{"10.0.0.1", "paris.example"}})
+	lyon := mustIssue(t, ca, CertSpec{Name: "lyon-1", Region: "lyon"})
 
 	tests := []struct {
 		name   string
 		client func() *tls.Config
 		server func() *tls.Config
 		refuse string // side that rejects the other: "client", "server", or "" for none
-		kind   error  // error that the rejection wraps, if it is one of this package
+		kind   error  // error that the rejection wraps, if it comes from this package
 	}{
 		{name: "two nodes"},
 		{
@@ -90,41 +89,41 @@ func TestHandshakeAcceptsOnlyTheRightPeer(t *testing.T) {
 		{
 			name: "client of another cluster", refuse: "server",
 			client: func() *tls.Config {
-				return trust(mustGrant(t, other, CertSpec{Name: "paris-1"}).ClientTLS("lyon-1", alpn), ca)
+				return trust(mustIssue(t, other, CertSpec{Name: "paris-1"}).ClientTLS("lyon-1", alpn), ca)
 			},
 		},
 		{
 			name: "server of another cluster", refuse: "client",
-			server: func() *tls.Config { return mustGrant(t, other, CertSpec{Name: "lyon-1"}).ServerTLS(alpn) },
+			server: func() *tls.Config { return mustIssue(t, other, CertSpec{Name: "lyon-1"}).ServerTLS(alpn) },
 		},
 		{
-			name: "authority with the same name", refuse: "client",
-			server: func() *tls.Config { return mustGrant(t, impostor, CertSpec{Name: "lyon-1"}).ServerTLS(alpn) },
+			name: "CA with the same name", refuse: "client",
+			server: func() *tls.Config { return mustIssue(t, impostor, CertSpec{Name: "lyon-1"}).ServerTLS(alpn) },
 		},
 		{
 			name: "operator as node", refuse: "server", kind: ErrPeer,
 			client: func() *tls.Config {
-				return mustGrant(t, ca, CertSpec{Name: "alice", Role: Operator}).ClientTLS("lyon-1", alpn)
+				return mustIssue(t, ca, CertSpec{Name: "alice", Role: Operator}).ClientTLS("lyon-1", alpn)
 			},
 		},
 		{
 			name: "operator where operators may call",
 			client: func() *tls.Config {
-				return mustGrant(t, ca, CertSpec{Name: "alice", Role: Operator}).ClientTLS("lyon-1", alpn)
+				return mustIssue(t, ca, CertSpec{Name: "alice", Role: Operator}).ClientTLS("lyon-1", alpn)
 			},
 			server: func() *tls.Config { return lyon.ServerTLSFor(alpn, alpn) },
 		},
 		{
 			name: "operator with another protocol", refuse: "server", kind: ErrPeer,
 			client: func() *tls.Config {
-				return mustGrant(t, ca, CertSpec{Name: "alice", Role: Operator}).ClientTLS("lyon-1", "else/1")
+				return mustIssue(t, ca, CertSpec{Name: "alice", Role: Operator}).ClientTLS("lyon-1", "else/1")
 			},
 			server: func() *tls.Config { return lyon.ServerTLSFor(alpn, alpn, "else/1") },
 		},
 		{
 			name: "issuer as node", refuse: "server",
 			client: func() *tls.Config {
-				return mustGrant(t, ca, CertSpec{Name: "issuer", Role: Issuer}).ClientTLS("lyon-1", alpn)
+				return mustIssue(t, ca, CertSpec{Name: "issuer", Role: Issuer}).ClientTLS("lyon-1", alpn)
 			},
 			server: func() *tls.Config { return lyon.ServerTLSFor(alpn, alpn) },
 		},
@@ -159,13 +158,13 @@ func TestHandshakeAcceptsOnlyTheRightPeer(t *testing.T) {
 		{
 			name: "expired client", refuse: "server",
 			client: func() *tls.Config {
-				return mustGrant(t, ca, CertSpec{Name: "paris-1", TTL: -time.Second}).ClientTLS("lyon-1", alpn)
+				return mustIssue(t, ca, CertSpec{Name: "paris-1", TTL: -time.Second}).ClientTLS("lyon-1", alpn)
 			},
 		},
 		{
 			name: "expired server", refuse: "client",
 			server: func() *tls.Config {
-				return mustGrant(t, ca, CertSpec{Name: "lyon-1", TTL: -time.Second}).ServerTLS(alpn)
+				return mustIssue(t, ca, CertSpec{Name: "lyon-1", TTL: -time.Second}).ServerTLS(alpn)
 			},
 		},
 		{
@@ -181,7 +180,7 @@ func TestHandshakeAcceptsOnlyTheRightPeer(t *testing.T) {
 			},
 		},
 		{
-			name: "authority speaks for another cluster", refuse: "server",
+			name: "CA signs for another cluster", refuse: "server",
 			client: func() *tls.Config {
 				return withURIs(t, ca, paris.ClientTLS("lyon-1", alpn), "maille://staging/node/paris-1")
 			},
@@ -229,7 +228,7 @@ func trust(c *tls.Config, ca *CA) *tls.Config {
 	return c
 }
 
-// withURIs replaces the client's certificate by one with URIs that CA.Sign would never write.
+// withURIs replaces the client's certificate with one containing URIs that CA.Sign would never produce.
 func withURIs(t *testing.T, ca *CA, c *tls.Config, uris ...string) *tls.Config {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -260,8 +259,8 @@ func withURIs(t *testing.T, ca *CA, c *tls.Config, uris ...string) *tls.Config {
 
 func TestPeerIsReadFromVerifiedCertificate(t *testing.T) {
 	ca := mustCA(t, "prod")
-	paris := mustGrant(t, ca, CertSpec{Name: "paris-1", Region: "paris"})
-	lyon := mustGrant(t, ca, CertSpec{Name: "lyon-1", Region: "lyon"})
+	paris := mustIssue(t, ca, CertSpec{Name: "paris-1", Region: "paris"})
+	lyon := mustIssue(t, ca, CertSpec{Name: "lyon-1", Region: "lyon"})
 	cs, cerr, serr := handshake(paris.ClientTLS("lyon-1", alpn), lyon.ServerTLS(alpn))
 	if cerr != nil || serr != nil {
 		t.Fatal(cerr, serr)
@@ -285,8 +284,8 @@ func TestPeerIsReadFromVerifiedCertificate(t *testing.T) {
 func TestExpiredCertificateIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ca := mustCA(t, "prod")
-		paris := mustGrant(t, ca, CertSpec{Name: "paris-1"})
-		lyon := mustGrant(t, ca, CertSpec{Name: "lyon-1", TTL: 2 * DefaultTTL})
+		paris := mustIssue(t, ca, CertSpec{Name: "paris-1"})
+		lyon := mustIssue(t, ca, CertSpec{Name: "lyon-1", TTL: 2 * DefaultTTL})
 		client, server := paris.ClientTLS("lyon-1", alpn), lyon.ServerTLS(alpn)
 		if got := time.Until(paris.Expires()); got < DefaultTTL-time.Hour || got > DefaultTTL {
 			t.Fatalf("expires in %v", got)
@@ -316,7 +315,7 @@ func TestValidName(t *testing.T) {
 		t.Error("issued a certificate for a bad name")
 	}
 	if _, err := NewCA("Bad Name", 0); err == nil {
-		t.Error("made an authority for a bad name")
+		t.Error("created a CA for a bad name")
 	}
 }
 

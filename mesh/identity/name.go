@@ -8,17 +8,16 @@ import (
 	"strings"
 )
 
-// Role says what the holder of a certificate may do.
+// Role determines what the holder of a certificate may do.
 type Role string
 
 const (
 	Node     Role = "node"     // connects to other nodes
-	Operator Role = "operator" // calls the operator service of any node, and nothing else
-	Issuer   Role = "issuer"   // gives new nodes their certificates; nodes refuse it
+	Operator Role = "operator" // may only call the operator service, on any node
+	Issuer   Role = "issuer"   // issues certificates to new nodes; not accepted as a peer by nodes
 )
 
-// usages are what TLS has to accept a certificate of the role for. Nodes are both client and server of each
-// other.
+// usages returns the extended key usages for the role's certificates. Nodes act as both TLS client and server.
 func (r Role) usages() []x509.ExtKeyUsage {
 	switch r {
 	case Operator:
@@ -29,13 +28,13 @@ func (r Role) usages() []x509.ExtKeyUsage {
 	return []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth}
 }
 
-// scheme is that of the URI in each certificate.
+// scheme is the scheme of the URI in each certificate.
 const scheme = "maille"
 
-// maxName is the longest DNS label, because TLS uses the names as server names.
-const maxName = 63
+// maxNameLength is the maximum length of a DNS label, because names are used as TLS server names.
+const maxNameLength = 63
 
-// Peer is what a certificate says about its holder.
+// Peer is the identity that a certificate asserts for its holder.
 type Peer struct {
 	Name    string
 	Cluster string
@@ -43,12 +42,12 @@ type Peer struct {
 	Region  string // empty for operators
 }
 
-// ValidName returns an error unless s can name a node, an operator or a cluster. A name has 1
-// to 63 characters of a-z, 0-9, '-', '_' and '.', and starts and ends with a letter or digit.
-// IP addresses are not allowed, because TLS checks them in another way.
+// ValidName returns an error unless s is a valid name for a node, an operator or a cluster. A name consists of 1 to 63
+// characters from a-z, 0-9, '-', '_' and '.', and starts and ends with a letter or digit. IP addresses are not allowed,
+// because TLS verifies them differently.
 func ValidName(s string) error {
-	if s == "" || len(s) > maxName {
-		return fmt.Errorf("identity: name %q must have 1 to %d characters", s, maxName)
+	if s == "" || len(s) > maxNameLength {
+		return fmt.Errorf("identity: name %q must be 1 to %d characters long", s, maxNameLength)
 	}
 	for i, c := range s {
 		inner := i > 0 && i < len(s)-1
@@ -56,11 +55,11 @@ func ValidName(s string) error {
 		case c >= 'a' && c <= 'z', c >= '0' && c <= '9':
 		case inner && (c == '-' || c == '_' || c == '.'):
 		default:
-			return fmt.Errorf("identity: name %q: use a-z, 0-9, and '-', '_' or '.' inside", s)
+			return fmt.Errorf("identity: name %q may only contain a-z, 0-9, '-', '_' and '.', and must start and end with a letter or digit", s)
 		}
 	}
 	if strings.Contains(s, "..") {
-		return fmt.Errorf("identity: name %q: two dots in a row", s)
+		return fmt.Errorf("identity: name %q contains consecutive dots", s)
 	}
 	if _, err := netip.ParseAddr(s); err == nil {
 		return fmt.Errorf("identity: name %q is an IP address", s)
@@ -85,7 +84,7 @@ func peerFromCert(c *x509.Certificate) (Peer, error) {
 		found = u
 	}
 	if found == nil {
-		return Peer{}, fmt.Errorf("identity: certificate of %q is not one of a cluster", c.Subject.CommonName)
+		return Peer{}, fmt.Errorf("identity: certificate of %q is not a maille cluster certificate", c.Subject.CommonName)
 	}
 	role, name, _ := strings.Cut(strings.TrimPrefix(found.Path, "/"), "/")
 	p := Peer{Name: name, Cluster: found.Host, Role: Role(role)}

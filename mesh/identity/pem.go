@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 )
 
-// maxFile bounds the size of a certificate or key file, in bytes.
-const maxFile = 256 << 10
+// maxFileSize is the maximum size of a certificate or key file, in bytes.
+const maxFileSize = 256 << 10
 
 func readDir(dir, certFile, keyFile string) (*credentials, error) {
 	cas, err := readCerts(filepath.Join(dir, caCert))
@@ -58,7 +58,7 @@ func readCerts(path string) ([]*x509.Certificate, error) {
 		certs = append(certs, c)
 	}
 	if len(certs) == 0 {
-		return nil, fmt.Errorf("identity: %s holds no certificate", path)
+		return nil, fmt.Errorf("identity: %s contains no certificate", path)
 	}
 	return certs, nil
 }
@@ -70,7 +70,7 @@ func readKey(path string) (*ecdsa.PrivateKey, error) {
 	}
 	block, _ := pem.Decode(b)
 	if block == nil || block.Type != "PRIVATE KEY" {
-		return nil, fmt.Errorf("identity: %s holds no PKCS #8 private key", path)
+		return nil, fmt.Errorf("identity: %s contains no PKCS #8 private key", path)
 	}
 	k, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
@@ -88,8 +88,8 @@ func readFile(path string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("identity: %w", err)
 	}
-	if fi.Size() > maxFile {
-		return nil, fmt.Errorf("identity: %s is over %d bytes", path, maxFile)
+	if fi.Size() > maxFileSize {
+		return nil, fmt.Errorf("identity: %s is larger than %d bytes", path, maxFileSize)
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -98,8 +98,8 @@ func readFile(path string) ([]byte, error) {
 	return b, nil
 }
 
-// writeFile replaces a file atomically: a reader sees either the old content or the new. A file that exists keeps its
-// owner and mode, so that a node that runs as another user can read its new key.
+// writeFile replaces a file atomically, so that a reader sees either the old or the new content. An existing file keeps
+// its owner and mode, so that a node running as a different user can read its new key.
 func writeFile(path string, b []byte, mode fs.FileMode) error {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 func TestQUICConnectionsAreAuthenticated(t *testing.T) {
 	ca := mustCA(t, "prod")
-	paris, lyon := mustGrant(t, ca, CertSpec{Name: "paris-1"}), mustGrant(t, ca, CertSpec{Name: "lyon-1"})
+	paris, lyon := mustIssue(t, ca, CertSpec{Name: "paris-1"}), mustIssue(t, ca, CertSpec{Name: "lyon-1"})
 	open := func() *quic.Transport {
 		c, err := net.ListenPacket("udp", "127.0.0.1:0")
 		if err != nil {
@@ -25,21 +25,21 @@ func TestQUICConnectionsAreAuthenticated(t *testing.T) {
 		})
 		return tr
 	}
-	// Handshakes take long on a busy machine.
-	patient := &quic.Config{HandshakeIdleTimeout: time.Minute}
+	// Handshakes can be slow on a busy machine.
+	conf := &quic.Config{HandshakeIdleTimeout: time.Minute}
 	client := open()
-	ln, err := open().Listen(lyon.ServerTLS(alpn), patient)
+	ln, err := open().Listen(lyon.ServerTLS(alpn), conf)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	dial := func(cfg *tls.Config) (*quic.Conn, error) {
-		c, err := client.Dial(ctx, ln.Addr(), cfg, patient)
+		c, err := client.Dial(ctx, ln.Addr(), cfg, conf)
 		if err != nil {
 			return nil, err
 		}
-		// In TLS 1.3 the client's handshake ends before the server has checked its certificate.
+		// In TLS 1.3 the client's handshake completes before the server has verified the client certificate.
 		if _, err := c.AcceptUniStream(ctx); err != nil {
 			return nil, err
 		}
@@ -77,11 +77,11 @@ func TestQUICConnectionsAreAuthenticated(t *testing.T) {
 	if _, err := dial(paris.ClientTLS("nice-1", alpn)); err == nil {
 		t.Error("lyon-1 answered as nice-1")
 	}
-	stranger := mustGrant(t, mustCA(t, "prod"), CertSpec{Name: "paris-1"})
+	stranger := mustIssue(t, mustCA(t, "prod"), CertSpec{Name: "paris-1"})
 	if _, err := dial(trust(stranger.ClientTLS("lyon-1", alpn), ca)); err == nil {
 		t.Error("a stranger was let in")
 	}
-	operator := mustGrant(t, ca, CertSpec{Name: "alice", Role: Operator})
+	operator := mustIssue(t, ca, CertSpec{Name: "alice", Role: Operator})
 	if _, err := dial(operator.ClientTLS("lyon-1", alpn)); err == nil {
 		t.Error("an operator was let in")
 	}

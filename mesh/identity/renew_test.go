@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// renewed has a node renew its certificate, and returns what the authority made.
-func renewed(t *testing.T, ca *CA, id *Identity) []byte {
+// mustRenew renews a node's certificate and returns the certificate that the CA issued.
+func mustRenew(t *testing.T, ca *CA, id *Identity) []byte {
 	t.Helper()
 	r, key, err := id.Renewal()
 	if err != nil {
@@ -25,13 +25,14 @@ func renewed(t *testing.T, ca *CA, id *Identity) []byte {
 	return cert
 }
 
-// A node that cannot write its folder of certificates renews its own, also after that has expired, and has the new one after a
-// restart. One that an operator puts into the folder later counts again.
+// A node with a read-only certificate directory renews its own certificate, and keeps using the new one after the
+// original expires and after a restart. A certificate that an operator installs in the directory later takes
+// precedence.
 func TestNodeRenewsItsCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ca := mustCA(t, "prod")
 		dir, file := t.TempDir(), filepath.Join(t.TempDir(), "certificate.pem")
-		if err := mustGrant(t, ca, CertSpec{Name: "paris-1", Region: "paris", Hosts: []string{"192.0.2.10", "paris.example.org"}}).SaveDir(dir); err != nil {
+		if err := mustIssue(t, ca, CertSpec{Name: "paris-1", Region: "paris", Hosts: []string{"192.0.2.10", "paris.example.org"}}).SaveDir(dir); err != nil {
 			t.Fatal(err)
 		}
 		load := func() *Identity {
@@ -44,9 +45,9 @@ func TestNodeRenewsItsCertificate(t *testing.T) {
 		}
 		id := load()
 		time.Sleep(DefaultTTL - time.Hour)
-		renewed(t, ca, id)
+		mustRenew(t, ca, id)
 		until := time.Now().Add(DefaultTTL)
-		time.Sleep(2 * time.Hour) // the first one has expired
+		time.Sleep(2 * time.Hour) // the original certificate has now expired
 		again := load()
 		for _, i := range []*Identity{id, again} {
 			if leaf := i.credentials().cert.Leaf; !i.Expires().Equal(until.Truncate(time.Second)) || len(leaf.IPAddresses) != 1 || len(leaf.DNSNames) != 2 {
@@ -56,26 +57,26 @@ func TestNodeRenewsItsCertificate(t *testing.T) {
 		if fi, err := os.Stat(file); err != nil || fi.Mode().Perm() != 0o600 {
 			t.Errorf("the new key: %v, %v", fi.Mode(), err)
 		}
-		lyon := mustGrant(t, ca, CertSpec{Name: "lyon-1"})
+		lyon := mustIssue(t, ca, CertSpec{Name: "lyon-1"})
 		if _, cerr, serr := handshake(again.ClientTLS("lyon-1", alpn), lyon.ServerTLS(alpn)); cerr != nil || serr != nil {
 			t.Errorf("with the renewed certificate: %v, %v", cerr, serr)
 		}
 		time.Sleep(time.Hour)
-		byHand := mustGrant(t, ca, CertSpec{Name: "paris-1", Region: "paris", TTL: time.Hour})
+		byHand := mustIssue(t, ca, CertSpec{Name: "paris-1", Region: "paris", TTL: time.Hour})
 		if err := byHand.SaveDir(dir); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * recheckInterval)
 		if !again.Expires().Equal(byHand.Expires()) || !load().Expires().Equal(byHand.Expires()) {
-			t.Error("the certificate that was put there last does not count")
+			t.Error("the most recently installed certificate is not in use")
 		}
 	})
 }
 
-// Who passes a request or a certificate on gets nothing for another node or key.
+// A node that forwards a renewal request or certificate cannot use it to get a certificate for another node or key.
 func TestRenewalBelongsToItsNode(t *testing.T) {
 	ca := mustCA(t, "prod")
-	paris, lyon := mustGrant(t, ca, CertSpec{Name: "paris-1"}), mustGrant(t, ca, CertSpec{Name: "lyon-1"})
+	paris, lyon := mustIssue(t, ca, CertSpec{Name: "paris-1"}), mustIssue(t, ca, CertSpec{Name: "lyon-1"})
 	ours, key, err := paris.Renewal()
 	if err != nil {
 		t.Fatal(err)
@@ -84,7 +85,7 @@ func TestRenewalBelongsToItsNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	operator, _, err := mustGrant(t, ca, CertSpec{Name: "ann", Role: Operator}).Renewal()
+	operator, _, err := mustIssue(t, ca, CertSpec{Name: "ann", Role: Operator}).Renewal()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,9 +100,9 @@ func TestRenewalBelongsToItsNode(t *testing.T) {
 		}
 	}
 	if _, _, err := mustCA(t, "prod").Renew(ours); err == nil {
-		t.Error("another authority renewed it")
+		t.Error("another CA renewed it")
 	}
-	for what, cert := range map[string][]byte{"another node": renewed(t, ca, lyon), "the old key": ours.Certificate, "nothing": nil} {
+	for what, cert := range map[string][]byte{"another node": mustRenew(t, ca, lyon), "the old key": ours.Certificate, "nothing": nil} {
 		if err := paris.Use(key, cert); err == nil {
 			t.Errorf("paris-1 took the certificate for %s", what)
 		}

@@ -14,13 +14,14 @@ import (
 	"time"
 )
 
-// Request is a new private key, and the request for its certificate. The key stays on the machine that made it.
+// Request holds a new private key and the certificate signing request (CSR) for it. The key never leaves the machine
+// that generated it.
 type Request struct {
 	key *ecdsa.PrivateKey
 	DER []byte // PKCS #10
 }
 
-// NewRequest makes a private key. The request has no name: the authority decides about it.
+// NewRequest generates a private key and a CSR. The CSR contains no name, because the CA assigns it.
 func NewRequest() (*Request, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -33,7 +34,8 @@ func NewRequest() (*Request, error) {
 	return &Request{key: key, DER: der}, nil
 }
 
-// Identity returns the private key with the certificate that the authority made for it, both in DER.
+// Identity combines the private key with the certificate issued for it. cert and authority, the CA certificate, are
+// DER-encoded.
 func (r *Request) Identity(cert, authority []byte) (*Identity, error) {
 	c, err := x509.ParseCertificate(cert)
 	if err != nil {
@@ -44,12 +46,13 @@ func (r *Request) Identity(cert, authority []byte) (*Identity, error) {
 		return nil, fmt.Errorf("identity: %w", err)
 	}
 	if err := c.CheckSignatureFrom(ca); err != nil {
-		return nil, fmt.Errorf("identity: the certificate is not from its authority: %w", err)
+		return nil, fmt.Errorf("identity: the certificate was not issued by the given CA: %w", err)
 	}
 	return newIdentity(c, r.key, []*x509.Certificate{ca})
 }
 
-// SignRequest makes the certificate for a request. It takes only the key from it; spec has all else.
+// SignRequest issues a certificate for a CSR. Only the public key is taken from the CSR; everything else comes from
+// spec.
 func (ca *CA) SignRequest(der []byte, spec CertSpec) (cert []byte, err error) {
 	req, err := x509.ParseCertificateRequest(der)
 	if err != nil {
@@ -59,7 +62,7 @@ func (ca *CA) SignRequest(der []byte, spec CertSpec) (cert []byte, err error) {
 		return nil, fmt.Errorf("identity: request: %w", err)
 	}
 	if key, ok := req.PublicKey.(*ecdsa.PublicKey); !ok || key.Curve != elliptic.P256() {
-		return nil, errors.New("identity: request: only keys of P-256 get certificates")
+		return nil, errors.New("identity: request: only P-256 keys are supported")
 	}
 	c, err := ca.Sign(req.PublicKey, spec)
 	if err != nil {
@@ -68,13 +71,15 @@ func (ca *CA) SignRequest(der []byte, spec CertSpec) (cert []byte, err error) {
 	return c.Raw, nil
 }
 
-// Certificate returns the authority's own certificate, in DER.
+// Certificate returns the CA's own certificate, in DER.
 func (ca *CA) Certificate() []byte { return ca.cert.Raw }
 
-// Fingerprint is by which somebody without the authority's certificate recognises it.
+// Fingerprint returns the SHA-256 hash of the CA certificate, which lets a client recognise the CA without having its
+// certificate.
 func (ca *CA) Fingerprint() [sha256.Size]byte { return sha256.Sum256(ca.cert.Raw) }
 
-// IssuerTLS returns settings for a server to which new nodes, without certificates, send their requests.
+// IssuerTLS returns a TLS configuration for the server that receives CSRs from new nodes, which have no certificate
+// yet.
 func (ca *CA) IssuerTLS(alpn string, ttl time.Duration) (*tls.Config, error) {
 	id, err := ca.IssueSpec(CertSpec{Name: "issuer", Role: Issuer, TTL: ttl})
 	if err != nil {
@@ -87,14 +92,14 @@ func (ca *CA) IssuerTLS(alpn string, ttl time.Duration) (*tls.Config, error) {
 	}, nil
 }
 
-// ErrNotIssuer says that another server answered than the issuer of the authority with the fingerprint.
-var ErrNotIssuer = errors.New("identity: not the issuer of this authority")
+// ErrNotIssuer indicates that the server is not the issuer for the CA with the expected fingerprint.
+var ErrNotIssuer = errors.New("identity: the server is not the issuer for this CA")
 
-// ToIssuerTLS returns settings to call the server of IssuerTLS.
+// ToIssuerTLS returns a TLS configuration for connecting to a server that uses IssuerTLS.
 func ToIssuerTLS(alpn string, fingerprint [sha256.Size]byte) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{alpn},
-		InsecureSkipVerify: true, // VerifyConnection does it, with the authority that the fingerprint names
+		InsecureSkipVerify: true, // VerifyConnection verifies the chain against the pinned CA
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			i := slices.IndexFunc(cs.PeerCertificates, func(c *x509.Certificate) bool {
 				sum := sha256.Sum256(c.Raw)
@@ -106,7 +111,7 @@ func ToIssuerTLS(alpn string, fingerprint [sha256.Size]byte) *tls.Config {
 			roots := x509.NewCertPool()
 			roots.AddCert(cs.PeerCertificates[i])
 			leaf := cs.PeerCertificates[0]
-			if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots}); err != nil { // as a server's
+			if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots}); err != nil { // requires the server auth key usage by default
 				return fmt.Errorf("%w: %w", ErrNotIssuer, err)
 			}
 			if p, err := peerFromCert(leaf); err != nil || p.Role != Issuer {

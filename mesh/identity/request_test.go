@@ -6,11 +6,12 @@ import (
 	"testing"
 )
 
-// Whoever has taken over a node cannot pose as the issuer, although the authority signed its certificate.
+// An attacker who has compromised a node cannot impersonate the issuer, even though the CA signed the node's
+// certificate.
 func TestOnlyTheIssuerGetsRequests(t *testing.T) {
 	ca, other := mustCA(t, "prod"), mustCA(t, "prod")
 	server := func(ca *CA, role Role) *tls.Config {
-		cert := mustGrant(t, ca, CertSpec{Name: "paris-1", Role: role}).loaded.Load().cert
+		cert := mustIssue(t, ca, CertSpec{Name: "paris-1", Role: role}).loaded.Load().cert
 		cert.Certificate = append(cert.Certificate, ca.cert.Raw)
 		return &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{alpn}, Certificates: []tls.Certificate{cert}}
 	}
@@ -20,11 +21,11 @@ func TestOnlyTheIssuerGetsRequests(t *testing.T) {
 		server *tls.Config
 		want   error
 	}{
-		"the issuer":                           {server(ca, Issuer), nil},
-		"a node":                               {server(ca, Node), ErrNotIssuer},
-		"an operator":                          {server(ca, Operator), ErrNotIssuer},
-		"another authority":                    {server(other, Issuer), ErrNotIssuer},
-		"another one that shows the right one": {mixed, ErrNotIssuer},
+		"the issuer":  {server(ca, Issuer), nil},
+		"a node":      {server(ca, Node), ErrNotIssuer},
+		"an operator": {server(ca, Operator), ErrNotIssuer},
+		"another CA":  {server(other, Issuer), ErrNotIssuer},
+		"another CA, presenting the right CA certificate": {mixed, ErrNotIssuer},
 	} {
 		if _, err, _ := handshake(ToIssuerTLS(alpn, ca.Fingerprint()), tt.server); !errors.Is(err, tt.want) {
 			t.Errorf("%s: %v, want %v", what, err, tt.want)
@@ -52,6 +53,6 @@ func TestRequestsForOtherKeysAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := req.Identity(cert, mustCA(t, "prod").Certificate()); err == nil {
-		t.Error("accepted a certificate of another authority")
+		t.Error("accepted a certificate from another CA")
 	}
 }
