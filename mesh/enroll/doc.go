@@ -1,37 +1,37 @@
-// Package enroll gives a new node what it needs to be part of a mesh, over the network: its certificate, and the
-// settings that are the same on all nodes. The issuer is a process where the key of the authority is, and never a
-// node that serves media. It makes a token for each new node, and the operator takes it there.
+// Package enroll provisions a new node over the network with what it needs to join a cluster: its certificate, and the
+// settings shared by all nodes. The issuer is a process that runs on the machine holding the CA key, and is never a
+// node that serves media. It creates a token for each new node, which the operator copies to that node.
 //
-// A token has the issuer's address and the fingerprint of its authority, so that the new node sends its request to
-// nobody else, and a secret, by which the issuer recognises it. The private key stays on the new node. Name and
-// region of the certificate are those for which the token was made.
+// A token contains the issuer's address, the CA fingerprint and a secret. The fingerprint ensures that the new node
+// sends its request only to the real issuer, and the secret authenticates the node to the issuer. The private key never
+// leaves the new node. The certificate gets the name and region for which the token was created.
 //
-//   - token.go: Token.String, the token as text
-//   - issuer.go: Issuer.Serve, for the machine with the authority
-//   - request.go: Ask, for the new node
+//   - token.go: Token.String encodes a token as text
+//   - issuer.go: Issuer.Serve runs on the machine holding the CA key
+//   - request.go: Ask runs on the new node
 package enroll
 
 import "time"
 
 const (
-	// alpn is the protocol in the TLS handshake.
+	// alpn is the ALPN protocol name.
 	alpn = "maille-join/1"
-	// talkTimeout limits a connection, and is long enough for a path that loses packets.
-	talkTimeout = 10 * time.Second
-	// maxRequest and maxAnswer limit the two messages, in bytes. A request has 400, and an answer the settings of
-	// a node, which are mostly networks.
-	maxRequest = 8 << 10
-	maxAnswer  = 2 << 20
+	// connTimeout limits the lifetime of a connection. It is long enough for a lossy path.
+	connTimeout = 10 * time.Second
+	// maxRequestSize and maxResponseSize limit the two messages, in bytes. A request is about 400 bytes. A response
+	// carries the node's settings, which consist mostly of network lists.
+	maxRequestSize  = 8 << 10
+	maxResponseSize = 2 << 20
 )
 
-// request is what a new node sends, as JSON.
+// request is the JSON message that a new node sends.
 type request struct {
 	Secret []byte `json:"secret"`
 	CSR    []byte `json:"csr"`
 }
 
-// answer is what it gets. With Refused the rest is empty.
-type answer struct {
+// response is the issuer's reply. If Refused is set, the other fields are empty.
+type response struct {
 	Refused     string `json:"refused,omitempty"`
 	Certificate []byte `json:"certificate,omitempty"`
 	Authority   []byte `json:"authority,omitempty"`

@@ -23,8 +23,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const issuerAddr = "10.0.0.1:7885"
 
-// world is an issuer and a machine that wants to join.
-type world struct {
+// fixture holds an issuer and a machine that wants to join.
+type fixture struct {
 	t      *testing.T
 	ca     *identity.CA
 	issuer *Issuer
@@ -33,21 +33,21 @@ type world struct {
 	served chan error
 }
 
-// bubble calls f in virtual time. The issuer serves once f has called serve.
-func bubble(t *testing.T, f func(t *testing.T, w *world)) {
+// bubble runs f in virtual time. The issuer does not start until f calls serve.
+func bubble(t *testing.T, f func(t *testing.T, w *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		ca, err := identity.NewCA("prod", 0)
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := &world{t: t, ca: ca, issuer: NewIssuer(ca, slog.New(slog.DiscardHandler)), net: sim.New(1)}
+		w := &fixture{t: t, ca: ca, issuer: NewIssuer(ca, slog.New(slog.DiscardHandler)), net: sim.New(1)}
 		defer w.net.Close()
 		w.fresh = w.net.Host("fresh", "b", "10.0.0.2")
 		f(t, w)
 	})
 }
 
-func (w *world) allow(name, region string, ttl time.Duration) Token {
+func (w *fixture) allow(name, region string, ttl time.Duration) Token {
 	w.t.Helper()
 	token, err := w.issuer.Allow(issuerAddr, name, region, []byte("cluster: prod\n"), ttl)
 	if err != nil {
@@ -60,7 +60,7 @@ func (w *world) allow(name, region string, ttl time.Duration) Token {
 	return again
 }
 
-func (w *world) serve(ctx context.Context) {
+func (w *fixture) serve(ctx context.Context) {
 	w.t.Helper()
 	l, err := w.net.Host("issuer", "a", "10.0.0.1").Listen("tcp", issuerAddr)
 	if err != nil {
@@ -70,12 +70,12 @@ func (w *world) serve(ctx context.Context) {
 	go func() { w.served <- w.issuer.Serve(ctx, l) }()
 }
 
-func (w *world) ask(t Token) (*Answer, error) {
+func (w *fixture) ask(t Token) (*Answer, error) {
 	return Ask(context.Background(), w.fresh.DialContext, t)
 }
 
 func TestTokenGivesOneNodeItsCertificate(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		lyon, nice := w.allow("lyon-2", "lyon", time.Hour), w.allow("nice-1", "nice", time.Hour)
 		joined := make(chan string, 2)
 		w.issuer.Joined = func(name, addr string) { joined <- name + " " + addr }
@@ -114,7 +114,7 @@ func TestTokenGivesOneNodeItsCertificate(t *testing.T) {
 }
 
 func TestTokenExpires(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		short := w.allow("lyon-2", "lyon", time.Minute)
 		w.allow("nice-1", "nice", time.Hour)
 		w.serve(t.Context())
@@ -129,9 +129,9 @@ func TestTokenExpires(t *testing.T) {
 	})
 }
 
-// A token for another authority, even of the same name, gets no secret out of the new node.
-func TestNewNodeTellsOnlyItsIssuer(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+// The new node does not send its secret to an issuer with a different CA, even one with the same cluster name.
+func TestSecretIsSentOnlyToIssuer(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		token := w.allow("lyon-2", "lyon", time.Hour)
 		ctx, stop := context.WithCancel(t.Context())
 		other, err := identity.NewCA("prod", 0)
@@ -141,13 +141,13 @@ func TestNewNodeTellsOnlyItsIssuer(t *testing.T) {
 		w.issuer.CA = other
 		w.serve(ctx)
 		if _, err := w.ask(token); !errors.Is(err, identity.ErrNotIssuer) {
-			t.Errorf("another authority: %v", err)
+			t.Errorf("another CA: %v", err)
 		}
 		stop()
 		if err := <-w.served; !errors.Is(err, context.Canceled) {
 			t.Errorf("stopped: %v", err)
 		}
-		// A node of the mesh is no issuer either, although it has a certificate of the authority.
+		// A cluster node is not accepted as the issuer either, even though its certificate is from the right CA.
 		node, err := w.ca.Issue("paris-1", "paris", nil, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -176,17 +176,17 @@ func TestNewNodeTellsOnlyItsIssuer(t *testing.T) {
 }
 
 func TestAttemptsAreLimited(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		token, other := w.allow("lyon-2", "lyon", time.Hour), w.allow("nice-1", "nice", time.Hour)
 		w.serve(t.Context())
 		wrong := token
 		wrong.Secret[0]++
-		for i := range wrongBurst + 1 {
+		for i := range failureBurst + 1 {
 			_, err := w.ask(wrong)
-			if want := errUnknown; i < wrongBurst && (err == nil || !strings.Contains(err.Error(), want.Error())) {
+			if want := errUnknown; i < failureBurst && (err == nil || !strings.Contains(err.Error(), want.Error())) {
 				t.Fatalf("attempt %d: %v", i, err)
 			}
-			if want := errTooMany; i == wrongBurst && (err == nil || !strings.Contains(err.Error(), want.Error())) {
+			if want := errTooMany; i == failureBurst && (err == nil || !strings.Contains(err.Error(), want.Error())) {
 				t.Fatalf("attempt %d: %v", i, err)
 			}
 		}
@@ -203,9 +203,9 @@ func TestAttemptsAreLimited(t *testing.T) {
 	})
 }
 
-// What is too long is never read whole, and the issuer works on.
-func TestIssuerBoundsRequests(t *testing.T) {
-	bubble(t, func(t *testing.T, w *world) {
+// An oversized request is never read in full, and the issuer keeps working.
+func TestIssuerLimitsRequestSize(t *testing.T) {
+	bubble(t, func(t *testing.T, w *fixture) {
 		token := w.allow("lyon-2", "lyon", time.Hour)
 		w.serve(t.Context())
 		raw, err := w.fresh.DialContext(t.Context(), "tcp", issuerAddr)
@@ -213,7 +213,7 @@ func TestIssuerBoundsRequests(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := tls.Client(raw, identity.ToIssuerTLS(alpn, token.Fingerprint))
-		b, err := json.Marshal(request{Secret: token.Secret[:], CSR: make([]byte, maxRequest)})
+		b, err := json.Marshal(request{Secret: token.Secret[:], CSR: make([]byte, maxRequestSize)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,50 +22,51 @@ import (
 )
 
 const (
-	// MaxTTL is how long a token can be valid.
+	// MaxTTL is the maximum lifetime of a token.
 	MaxTTL = 7 * 24 * time.Hour
-	// maxTalks limits the connections at once: an operator starts few nodes at a time.
-	maxTalks = 16
-	// Wrong secrets cost attempts, of which each address has wrongBurst, and one more each second. Strangers who use up
-	// theirs keep nobody else from joining.
-	wrongBurst = 10
-	// maxStrangers is how many addresses are counted. With more, all begin anew.
-	maxStrangers = 1024
+	// maxConns limits concurrent connections. An operator enrols only a few nodes at a time.
+	maxConns = 16
+	// Failed attempts are rate-limited per IP address, to a burst of failureBurst and then one per second. An attacker
+	// who exhausts this limit does not prevent nodes at other addresses from joining.
+	failureBurst = 10
+	// maxTrackedAddrs is the maximum number of addresses that are tracked. When it is reached, all rate limiters are
+	// reset.
+	maxTrackedAddrs = 1024
 )
 
-// Issuer makes tokens and redeems each of them once. Its tokens end with the process.
+// Issuer creates single-use tokens and redeems them. Tokens do not outlive the process.
 type Issuer struct {
 	CA *identity.CA
-	// Joined is called for each node that got a certificate, with the IP address from where it came.
+	// Joined is called for each node that was issued a certificate, with the node's source IP address.
 	Joined func(name, addr string)
 	Log    *slog.Logger
 
-	mu     sync.Mutex // guards the fields below
-	grants []*grant
-	wrong  map[string]*rate.Limiter // attempts left, by IP address
+	mu       sync.Mutex // guards the fields below
+	grants   []*grant
+	failures map[string]*rate.Limiter // rate limiters for failed attempts, by IP address
 }
 
-// grant is what a token allows.
+// grant describes what a token authorises.
 type grant struct {
-	hash         [sha256.Size]byte // of the secret
+	hash         [sha256.Size]byte // hash of the secret
 	name, region string
 	settings     []byte
-	until        time.Time
+	expires      time.Time
 }
 
-// NewIssuer returns an issuer without tokens.
+// NewIssuer returns an issuer with no tokens.
 func NewIssuer(ca *identity.CA, log *slog.Logger) *Issuer {
-	return &Issuer{CA: ca, Log: log, wrong: make(map[string]*rate.Limiter)}
+	return &Issuer{CA: ca, Log: log, failures: make(map[string]*rate.Limiter)}
 }
 
-// Allow makes a token for a new node, which gets a certificate for this name and region, and settings. addr is the
-// host:port where it reaches this issuer.
+// Allow creates a token that entitles a new node to a certificate with the given name and region, and to the given
+// settings. addr is the host:port at which the node can reach this issuer.
 func (i *Issuer) Allow(addr, name, region string, settings []byte, ttl time.Duration) (Token, error) {
 	if err := identity.ValidName(name); err != nil {
 		return Token{}, err
 	}
 	if ttl <= 0 || ttl > MaxTTL {
-		return Token{}, fmt.Errorf("enroll: a token is valid for up to %v, not %v", MaxTTL, ttl)
+		return Token{}, fmt.Errorf("enroll: token lifetime must be positive and at most %v, got %v", MaxTTL, ttl)
 	}
 	t := Token{Issuer: addr, Fingerprint: i.CA.Fingerprint()}
 	if _, err := rand.Read(t.Secret[:]); err != nil {
@@ -76,33 +77,33 @@ func (i *Issuer) Allow(addr, name, region string, settings []byte, ttl time.Dura
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.grants = append(i.grants, &grant{hash: sha256.Sum256(t.Secret[:]), name: name, region: region, settings: settings, until: time.Now().Add(ttl)})
+	i.grants = append(i.grants, &grant{hash: sha256.Sum256(t.Secret[:]), name: name, region: region, settings: settings, expires: time.Now().Add(ttl)})
 	return t, nil
 }
 
-// take returns the grant of a secret, which nobody can take again. from is the IP address that sent it.
+// take removes and returns the grant for a secret, so that it cannot be used again. from is the sender's IP address.
 func (i *Issuer) take(secret []byte, from string) (*grant, error) {
 	hash := sha256.Sum256(secret)
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	attempts := i.wrong[from]
+	attempts := i.failures[from]
 	if attempts == nil {
-		attempts = rate.NewLimiter(1, wrongBurst)
-		if len(i.wrong) >= maxStrangers {
-			clear(i.wrong)
+		attempts = rate.NewLimiter(1, failureBurst)
+		if len(i.failures) >= maxTrackedAddrs {
+			clear(i.failures)
 		}
-		i.wrong[from] = attempts
+		i.failures[from] = attempts
 	}
 	if attempts.Tokens() < 1 {
 		return nil, errTooMany
 	}
 	found := -1
-	for n, g := range i.grants { // all of them, so that the time says nothing
+	for n, g := range i.grants { // compare all grants to avoid a timing side channel
 		if subtle.ConstantTimeCompare(g.hash[:], hash[:]) == 1 {
 			found = n
 		}
 	}
-	if found < 0 || !time.Now().Before(i.grants[found].until) {
+	if found < 0 || !time.Now().Before(i.grants[found].expires) {
 		attempts.Allow()
 		return nil, errUnknown
 	}
@@ -111,31 +112,31 @@ func (i *Issuer) take(secret []byte, from string) (*grant, error) {
 	return g, nil
 }
 
-// unused returns the names of the tokens that nobody has redeemed, and when the last of them expires.
+// unused returns the node names of the unredeemed tokens, and the time at which the last of them expires.
 func (i *Issuer) unused() (names []string, until time.Time) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	for _, g := range i.grants {
 		names = append(names, g.name)
-		if g.until.After(until) {
-			until = g.until
+		if g.expires.After(until) {
+			until = g.expires
 		}
 	}
 	return names, until
 }
 
-// ExpiredError names the nodes that have not joined in time.
+// ExpiredError lists the nodes whose tokens expired before they joined.
 type ExpiredError struct{ Names []string }
 
 func (e *ExpiredError) Error() string {
-	return fmt.Sprintf("enroll: not used in time: the tokens of %s", strings.Join(e.Names, ", "))
+	return fmt.Sprintf("enroll: the tokens for %s expired before they were used", strings.Join(e.Names, ", "))
 }
 
-// Serve redeems the tokens that Allow has made. It returns nil when all are used, an *ExpiredError when the last one
-// has expired, and the error of ctx when that ends. It closes l.
+// Serve redeems the tokens created by Allow. It returns nil when all have been used, an *ExpiredError when the last one
+// has expired, or ctx's error when ctx is done. It closes l.
 func (i *Issuer) Serve(ctx context.Context, l net.Listener) error {
 	_, until := i.unused()
-	conf, err := i.CA.IssuerTLS(alpn, time.Until(until)+talkTimeout)
+	conf, err := i.CA.IssuerTLS(alpn, time.Until(until)+connTimeout)
 	if err != nil {
 		return errors.Join(err, l.Close())
 	}
@@ -144,7 +145,7 @@ func (i *Issuer) Serve(ctx context.Context, l net.Listener) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer context.AfterFunc(open, func() { _ = l.Close() })()
-	slots := make(chan struct{}, maxTalks)
+	slots := make(chan struct{}, maxConns)
 	for {
 		c, err := l.Accept()
 		switch names, _ := i.unused(); {
@@ -167,8 +168,8 @@ func (i *Issuer) Serve(ctx context.Context, l net.Listener) error {
 		wg.Go(func() {
 			defer func() { <-slots }()
 			defer c.Close()
-			if err := i.talk(ctx, tls.Server(c, conf)); err != nil {
-				i.Log.Warn("a request to join was refused", "from", c.RemoteAddr().String(), "err", err)
+			if err := i.handle(ctx, tls.Server(c, conf)); err != nil {
+				i.Log.Warn("rejected a join request", "from", c.RemoteAddr().String(), "err", err)
 			}
 			if names, _ := i.unused(); len(names) == 0 {
 				end()
@@ -177,16 +178,16 @@ func (i *Issuer) Serve(ctx context.Context, l net.Listener) error {
 	}
 }
 
-// talk reads one request and answers it.
-func (i *Issuer) talk(ctx context.Context, c *tls.Conn) error {
-	if err := c.SetDeadline(time.Now().Add(talkTimeout)); err != nil {
+// handle reads one request and responds to it.
+func (i *Issuer) handle(ctx context.Context, c *tls.Conn) error {
+	if err := c.SetDeadline(time.Now().Add(connTimeout)); err != nil {
 		return err
 	}
 	if err := c.HandshakeContext(ctx); err != nil {
 		return err
 	}
 	var req request
-	if err := json.NewDecoder(io.LimitReader(c, maxRequest)).Decode(&req); err != nil {
+	if err := json.NewDecoder(io.LimitReader(c, maxRequestSize)).Decode(&req); err != nil {
 		return fmt.Errorf("enroll: request: %w", err)
 	}
 	host, _, err := net.SplitHostPort(c.RemoteAddr().String())
@@ -196,7 +197,7 @@ func (i *Issuer) talk(ctx context.Context, c *tls.Conn) error {
 	out, g, refused := i.redeem(req, host)
 	out.Seen = host
 	if refused != nil {
-		out = answer{Refused: refused.Error()}
+		out = response{Refused: refused.Error()}
 	}
 	if err := errors.Join(json.NewEncoder(c).Encode(out), c.CloseWrite()); err != nil {
 		return err
@@ -208,18 +209,18 @@ func (i *Issuer) talk(ctx context.Context, c *tls.Conn) error {
 }
 
 var (
-	errTooMany = errors.New("too many wrong tokens were tried; wait ten seconds and type the command again")
-	errUnknown = errors.New("the token was used, has expired, or is not of this issuer; make another one with:  maille node token")
+	errTooMany = errors.New("too many invalid tokens; wait ten seconds and run the command again")
+	errUnknown = errors.New("the token was already used, has expired, or is from another issuer; create a new one with:  maille node token")
 )
 
-func (i *Issuer) redeem(req request, from string) (answer, *grant, error) {
+func (i *Issuer) redeem(req request, from string) (response, *grant, error) {
 	g, err := i.take(req.Secret, from)
 	if err != nil {
-		return answer{}, nil, err
+		return response{}, nil, err
 	}
 	cert, err := i.CA.SignRequest(req.CSR, identity.CertSpec{Name: g.name, Region: g.region})
 	if err != nil {
-		return answer{}, nil, err
+		return response{}, nil, err
 	}
-	return answer{Certificate: cert, Authority: i.CA.Certificate(), Settings: g.settings}, g, nil
+	return response{Certificate: cert, Authority: i.CA.Certificate(), Settings: g.settings}, g, nil
 }

@@ -13,10 +13,10 @@ import (
 	"maille/mesh/identity"
 )
 
-// Answer is what a new node gets for its token.
+// Answer is what a new node receives in exchange for its token.
 type Answer struct {
 	Identity *identity.Identity
-	// Address is that of this machine as the issuer sees it.
+	// Address is this machine's IP address as seen by the issuer.
 	Address string
 	// Settings is the node's configuration, without addresses.
 	Settings []byte
@@ -28,29 +28,29 @@ func Ask(ctx context.Context, dial func(ctx context.Context, network, addr strin
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, talkTimeout)
+	ctx, cancel := context.WithTimeout(ctx, connTimeout)
 	defer cancel()
 	raw, err := dial(ctx, "tcp", t.Issuer)
 	if err != nil {
-		return nil, fmt.Errorf("enroll: no answer from %s: %w; does `maille node token` still run there, and is its port open to this machine?", t.Issuer, err)
+		return nil, fmt.Errorf("enroll: cannot connect to %s: %w; check that `maille node token` is still running there and that its port is reachable from this machine", t.Issuer, err)
 	}
 	defer raw.Close()
-	if err := raw.SetDeadline(time.Now().Add(talkTimeout)); err != nil {
+	if err := raw.SetDeadline(time.Now().Add(connTimeout)); err != nil {
 		return nil, err
 	}
 	c := tls.Client(raw, identity.ToIssuerTLS(alpn, t.Fingerprint))
 	if err := c.HandshakeContext(ctx); err != nil {
 		if errors.Is(err, identity.ErrNotIssuer) {
-			return nil, fmt.Errorf("enroll: %s is not the issuer that made this token, so it got nothing: %w", t.Issuer, err)
+			return nil, fmt.Errorf("enroll: %s is not the issuer of this token, so the token was not sent: %w", t.Issuer, err)
 		}
 		return nil, fmt.Errorf("enroll: %s: %w", t.Issuer, err)
 	}
 	if err := json.NewEncoder(c).Encode(request{Secret: t.Secret[:], CSR: key.DER}); err != nil {
 		return nil, fmt.Errorf("enroll: %s: %w", t.Issuer, err)
 	}
-	var a answer
-	if err := json.NewDecoder(io.LimitReader(c, maxAnswer)).Decode(&a); err != nil {
-		return nil, fmt.Errorf("enroll: the answer of %s: %w; make another token with:  maille node token", t.Issuer, err)
+	var a response
+	if err := json.NewDecoder(io.LimitReader(c, maxResponseSize)).Decode(&a); err != nil {
+		return nil, fmt.Errorf("enroll: cannot read the response from %s: %w; create a new token with:  maille node token", t.Issuer, err)
 	}
 	if a.Refused != "" {
 		return nil, fmt.Errorf("enroll: %s: %s", t.Issuer, a.Refused)

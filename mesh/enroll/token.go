@@ -12,24 +12,24 @@ import (
 
 const (
 	secretLen = 16
-	// version begins each token.
-	version = 1
-	fixed   = 1 + sha256.Size + secretLen
-	// maxAddress is the length of a DNS name and a port.
-	maxAddress = 253 + 6
+	// version is the first byte of every token.
+	version  = 1
+	fixedLen = 1 + sha256.Size + secretLen
+	// maxAddressLen is the maximum length of a DNS name plus a port.
+	maxAddressLen = 253 + 6
 )
 
-// Token lets one new node join.
+// Token authorises one new node to join.
 type Token struct {
-	// Issuer is the host:port that redeems it.
+	// Issuer is the host:port at which the token can be redeemed.
 	Issuer string
-	// Fingerprint is that of the issuer's authority.
+	// Fingerprint is the fingerprint of the issuer's CA.
 	Fingerprint [sha256.Size]byte
 	Secret      [secretLen]byte
 }
 
-// ErrToken says that a text is no token.
-var ErrToken = errors.New("enroll: this is no token; copy the whole command that maille node token has printed")
+// ErrToken indicates that a string is not a valid token.
+var ErrToken = errors.New("enroll: invalid token; copy the whole command printed by maille node token")
 
 func (t Token) String() string {
 	b := append([]byte{version}, t.Fingerprint[:]...)
@@ -37,22 +37,22 @@ func (t Token) String() string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// ParseToken reads what String returns.
+// ParseToken parses the output of Token.String.
 func ParseToken(s string) (t Token, err error) {
 	s = strings.TrimSpace(s)
-	if len(s) > base64.RawURLEncoding.EncodedLen(fixed+maxAddress) {
+	if len(s) > base64.RawURLEncoding.EncodedLen(fixedLen+maxAddressLen) {
 		return t, ErrToken
 	}
 	b, err := base64.RawURLEncoding.DecodeString(s)
-	if err != nil || len(b) <= fixed {
+	if err != nil || len(b) <= fixedLen {
 		return t, ErrToken
 	}
 	if b[0] != version {
-		return t, fmt.Errorf("enroll: the token is for a later version of maille; install the one that made it")
+		return t, fmt.Errorf("enroll: the token was created by a newer version of maille; install that version")
 	}
 	copy(t.Fingerprint[:], b[1:])
 	copy(t.Secret[:], b[1+sha256.Size:])
-	t.Issuer = string(b[fixed:])
+	t.Issuer = string(b[fixedLen:])
 	host, port, err := net.SplitHostPort(t.Issuer)
 	if n, e := strconv.ParseUint(port, 10, 16); err != nil || e != nil || n == 0 || host == "" {
 		return Token{}, ErrToken
