@@ -21,17 +21,17 @@ type authInfo struct {
 
 func (authInfo) AuthType() string { return "maille-mtls" }
 
-// PeerFrom returns the name in the certificate of the node that called. It returns false
-// outside of the handlers of a server made by NewServer.
+// PeerFrom returns the name in the calling node's certificate. It returns false outside the handlers of a server
+// created by NewServer.
 func PeerFrom(ctx context.Context) (string, bool) {
 	p, ok := PeerIdentity(ctx)
 	if p.Role != identity.Node {
-		return "", false // an operator can have the name of a node
+		return "", false // an operator may have the same name as a node
 	}
 	return p.Name, ok
 }
 
-// PeerIdentity returns everything that the certificate of the calling node or operator says.
+// PeerIdentity returns the full identity in the certificate of the calling node or operator.
 func PeerIdentity(ctx context.Context) (identity.Peer, bool) {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
@@ -49,8 +49,8 @@ func authenticated(c *tls.Conn, check func(tls.ConnectionState) (identity.Peer, 
 	return c, authInfo{credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}, p}, nil
 }
 
-// serverCreds take the peer from the handshake that the Mux did, and reject connections that
-// did not come through a Mux.
+// serverCreds gets the peer's identity from the handshake that the Mux performed, and rejects connections that did not
+// come through a Mux.
 type serverCreds struct{ id *identity.Identity }
 
 func (s serverCreds) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
@@ -71,7 +71,7 @@ func (serverCreds) Info() credentials.ProtocolInfo {
 func (s serverCreds) Clone() credentials.TransportCredentials { return s }
 func (serverCreds) OverrideServerName(string) error           { return nil }
 
-// clientCreds connect to the node named peer.
+// clientCreds is the transport credentials for connecting to the node named peer.
 type clientCreds struct {
 	id   *identity.Identity
 	peer string
@@ -95,8 +95,8 @@ func (clientCreds) Info() credentials.ProtocolInfo {
 func (c clientCreds) Clone() credentials.TransportCredentials { return c }
 func (clientCreds) OverrideServerName(string) error           { return nil }
 
-// handshake does the client's side of the TLS handshake on raw. It fails, and closes raw,
-// unless the named node answers and speaks alpn.
+// handshake performs the client side of the TLS handshake on raw. It fails and closes raw unless the server is the
+// named node and negotiates alpn.
 func handshake(ctx context.Context, id *identity.Identity, peer, alpn string, raw net.Conn) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -107,7 +107,7 @@ func handshake(ctx context.Context, id *identity.Identity, peer, alpn string, ra
 	}
 	if p := t.ConnectionState().NegotiatedProtocol; p != alpn {
 		raw.Close()
-		return nil, fmt.Errorf("rpc: %s speaks %q, not %q", peer, p, alpn)
+		return nil, fmt.Errorf("rpc: %s negotiated protocol %q, expected %q", peer, p, alpn)
 	}
 	return t, nil
 }

@@ -1,9 +1,9 @@
-// Package rpc is the cluster port of a node and the client side of it. One TLS listener carries
-// gRPC and Raft between nodes and tells them apart by ALPN.
+// Package rpc implements the server and client sides of a node's cluster port. A single TLS listener carries both gRPC
+// and Raft between nodes, and distinguishes them by ALPN.
 //
-// The Mux does the TLS handshake before it passes a connection on, so gRPC and Raft only get
-// connections of nodes and, gRPC only, operators of this cluster. gRPC handlers learn the caller's name from PeerFrom. A
-// client names the node it calls and rejects any other that answers.
+// The Mux completes the TLS handshake before handing over a connection, so Raft only receives connections from this
+// cluster's nodes, and gRPC only from its nodes and operators. gRPC handlers get the caller's name from PeerFrom. A
+// client specifies the node it is dialling and rejects any other server.
 package rpc
 
 import "time"
@@ -15,36 +15,34 @@ const (
 )
 
 const (
-	// handshakeTimeout is long enough for the two round trips of a handshake between
-	// continents, with lost packets.
+	// handshakeTimeout allows for the two round trips of an intercontinental handshake with packet loss.
 	handshakeTimeout = 5 * time.Second
-	// maxHandshakes bounds the handshakes in progress. When all nodes of a cluster restart at
-	// once there are far fewer.
+	// maxHandshakes limits concurrent handshakes. Even a simultaneous restart of all nodes in a cluster causes far
+	// fewer.
 	maxHandshakes = 128
-	// maxHandshakesPerHost keeps one address from using up maxHandshakes with connections that
-	// stall.
+	// maxHandshakesPerHost prevents a single address from exhausting maxHandshakes with stalled connections.
 	maxHandshakesPerHost = 32
-	// maxQueued bounds the connections that gRPC or Raft have not accepted yet.
+	// maxQueued limits the number of connections waiting to be accepted by gRPC or Raft.
 	maxQueued = 64
 
-	// MaxMessage bounds one gRPC message, in bytes. The largest are proxied signalling
-	// messages; this is several times the largest SDP that nodes accept.
+	// MaxMessage is the maximum size of a gRPC message, in bytes. The largest messages are proxied signalling messages,
+	// and this is several times the largest SDP that nodes accept.
 	MaxMessage = 4 << 20
-	// maxStreams bounds the concurrent streams of one node. Each client whose signalling is
-	// proxied uses one, and a node serves a few thousand clients.
+	// maxStreams limits the concurrent streams from one node. Each client with proxied signalling uses one stream, and
+	// a node serves a few thousand clients.
 	maxStreams = 8192
-	// maxHeaders bounds the metadata of one call, in bytes. Nodes send next to none.
-	maxHeaders = 16 << 10
+	// maxHeaderSize is the maximum size of a call's metadata, in bytes. Nodes send almost none.
+	maxHeaderSize = 16 << 10
 
-	// A peer that vanished without closing its connection is detected after one ping interval
-	// and pingTimeout. gRPC does not let clients ping more often than every 10 s.
-	serverPing  = 5 * time.Second
-	clientPing  = 10 * time.Second
-	pingTimeout = 3 * time.Second
-	// minPing is the shortest ping interval that a server tolerates.
-	minPing = clientPing / 2
+	// A peer that disappears without closing its connection is detected after one ping interval plus pingTimeout. gRPC
+	// does not let clients ping more often than every 10 s.
+	serverPingInterval = 5 * time.Second
+	clientPingInterval = 10 * time.Second
+	pingTimeout        = 3 * time.Second
+	// minPingInterval is the shortest client ping interval that a server tolerates.
+	minPingInterval = clientPingInterval / 2
 
-	// The delay before dialling again grows from minBackoff to maxBackoff.
+	// The reconnect backoff grows from minBackoff to maxBackoff.
 	minBackoff = 100 * time.Millisecond
 	maxBackoff = 3 * time.Second
 )

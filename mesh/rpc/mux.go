@@ -17,11 +17,11 @@ import (
 	"maille/mesh/identity"
 )
 
-// distrustEvery is how often a node warns that others refuse its certificate.
-const distrustEvery = 10 * time.Minute
+// certWarnInterval is the minimum interval between warnings that peers reject this node's certificate.
+const certWarnInterval = 10 * time.Minute
 
-// Mux accepts connections on the cluster port, does the TLS handshake and passes each
-// connection to gRPC or Raft, as negotiated by ALPN.
+// Mux accepts connections on the cluster port, performs the TLS handshake, and hands each connection to gRPC or Raft
+// according to the negotiated ALPN protocol.
 type Mux struct {
 	ln   net.Listener
 	id   *identity.Identity
@@ -37,9 +37,9 @@ type Mux struct {
 	open int        // handshakes in progress
 	host map[string]int
 
-	refused  atomic.Uint64
-	dropped  atomic.Uint64
-	distrust rate.Sometimes // for the warning that others refuse this node's certificate
+	refused     atomic.Uint64
+	dropped     atomic.Uint64
+	certWarning rate.Sometimes // rate-limits the warning that peers reject this node's certificate
 }
 
 // MuxStats counts connections that reached neither gRPC nor Raft.
@@ -55,13 +55,13 @@ func Listen(ln net.Listener, id *identity.Identity, log *slog.Logger) *Mux {
 		ln: ln, id: id, log: log,
 		grpc: newConnQueue(ln.Addr()), raft: newConnQueue(ln.Addr()),
 		ctx: ctx, cancel: cancel,
-		host: map[string]int{}, distrust: rate.Sometimes{Interval: distrustEvery},
+		host: map[string]int{}, certWarning: rate.Sometimes{Interval: certWarnInterval},
 	}
 	m.done.Go(m.accept)
 	return m
 }
 
-// GRPC returns the listener for the Serve method of a server made by NewServer.
+// GRPC returns the listener to pass to the Serve method of a server created by NewServer.
 func (m *Mux) GRPC() net.Listener { return m.grpc }
 
 // Raft returns the listener for Raft. Its connections are *tls.Conn; Identity.PeerName returns
@@ -71,13 +71,13 @@ func (m *Mux) Raft() net.Listener { return m.raft }
 // Addr returns the address of the cluster port.
 func (m *Mux) Addr() net.Addr { return m.ln.Addr() }
 
-// Stats returns the counts since the start.
+// Stats returns the cumulative counters.
 func (m *Mux) Stats() MuxStats {
 	return MuxStats{Refused: m.refused.Load(), Dropped: m.dropped.Load()}
 }
 
-// Close stops accepting, and closes connections that are in their handshake or not yet accepted
-// by gRPC or Raft. Accepted connections stay open.
+// Close stops accepting connections, and closes those that are still in the handshake or have not been accepted by gRPC
+// or Raft yet. Accepted connections stay open.
 func (m *Mux) Close() error {
 	m.cancel()
 	err := m.ln.Close()
@@ -98,8 +98,8 @@ func (m *Mux) accept() {
 			if m.ctx.Err() != nil {
 				return
 			}
-			// The most likely reason is that the process has no file descriptors left: wait
-			// until some are free.
+			// The most likely cause is that the process has run out of file descriptors, so back off until some are
+			// free.
 			wait = min(max(2*wait, 5*time.Millisecond), time.Second)
 			m.log.Warn("cluster port: accept failed", "err", err, "retry", wait)
 			select {
@@ -138,7 +138,7 @@ func (m *Mux) handshake(c net.Conn) {
 	case ALPNRaft:
 		q = m.raft
 	default:
-		m.refuse(c, fmt.Errorf("rpc: protocol %q", p))
+		m.refuse(c, fmt.Errorf("rpc: unsupported protocol %q", p))
 		return
 	}
 	if !q.put(ctx, t) {
@@ -153,10 +153,10 @@ func (m *Mux) refuse(c net.Conn, err error) {
 		return
 	}
 	m.refused.Add(1)
-	// crypto/tls reports what the other side said as this operation.
+	// crypto/tls reports an alert from the peer as a "remote error" operation.
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" && strings.Contains(op.Err.Error(), "certificate") {
-		m.distrust.Do(func() {
-			m.log.Warn("another node refuses the certificate of this one; both need one of the same authority, see: maille cert node --help",
+		m.certWarning.Do(func() {
+			m.log.Warn("another node rejected this node's certificate; both nodes need certificates from the same CA, see: maille cert node --help",
 				"remote", c.RemoteAddr().String(), "err", err)
 		})
 	}

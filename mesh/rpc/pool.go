@@ -18,12 +18,12 @@ import (
 // ErrClosed is returned by a closed Pool.
 var ErrClosed = errors.New("rpc: pool closed")
 
-// Pool has one gRPC connection to each node that was called. Net and Identity must be set
-// before first use. It is safe for concurrent use.
+// Pool keeps one gRPC connection to each node that has been called. Net and Identity must be set before first use. It
+// is safe for concurrent use.
 type Pool struct {
 	Net      mesh.Net
 	Identity *identity.Identity
-	// Options are added to those of this package, such as interceptors.
+	// Options holds additional dial options, such as interceptors.
 	Options []grpc.DialOption
 
 	mu     sync.Mutex // guards conns, closed
@@ -36,10 +36,9 @@ type pooledConn struct {
 	conn *grpc.ClientConn
 }
 
-// Conn returns the connection to the named node, whose cluster port is at addr (host:port). It
-// returns at once; the first call on the connection dials, and so does the next one after it
-// broke. If the node has a new address, Conn closes the connection to the old one. Callers must
-// not close the connection.
+// Conn returns the connection to the named node, whose cluster port is at addr (host:port). It does not block: the
+// connection is established by the first RPC, and re-established by the next RPC after a failure. If the node's address
+// has changed, Conn closes the connection to the old address. Callers must not close the connection.
 func (p *Pool) Conn(peer, addr string) (*grpc.ClientConn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,9 +60,9 @@ func (p *Pool) Conn(peer, addr string) (*grpc.ClientConn, error) {
 		grpc.WithAuthority(peer),
 		grpc.WithNoProxy(),
 		grpc.WithDisableServiceConfig(),
-		grpc.WithMaxHeaderListSize(maxHeaders),
+		grpc.WithMaxHeaderListSize(maxHeaderSize),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxMessage), grpc.MaxCallSendMsgSize(MaxMessage)),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: clientPing, Timeout: pingTimeout, PermitWithoutStream: true}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: clientPingInterval, Timeout: pingTimeout, PermitWithoutStream: true}),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: minBackoff, Multiplier: 1.6, Jitter: 0.2, MaxDelay: maxBackoff},
 			MinConnectTimeout: handshakeTimeout,
@@ -93,7 +92,7 @@ func (p *Pool) Forget(peer string) {
 func (p *Pool) DialRaft(ctx context.Context, peer, addr string) (net.Conn, error) {
 	raw, err := p.Net.DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return nil, fmt.Errorf("rpc: raft to %s: %w", peer, err)
+		return nil, fmt.Errorf("rpc: dial raft on %s: %w", peer, err)
 	}
 	c, err := handshake(ctx, p.Identity, peer, ALPNRaft, raw)
 	if err != nil {

@@ -19,8 +19,7 @@ func newConnQueue(addr net.Addr) *connQueue {
 	return &connQueue{addr: addr, conns: make(chan net.Conn, maxQueued), closed: make(chan struct{})}
 }
 
-// put queues a connection. It returns false if the queue was closed or ctx ended before there
-// was room.
+// put queues a connection. It returns false if the queue is closed or ctx is done before there is room.
 func (q *connQueue) put(ctx context.Context, c net.Conn) bool {
 	select {
 	case <-q.closed:
@@ -34,7 +33,7 @@ func (q *connQueue) put(ctx context.Context, c net.Conn) bool {
 	case <-ctx.Done():
 		return false
 	}
-	// If the queue was closed meanwhile, nobody would accept the connection.
+	// If the queue was closed concurrently, the connection would never be accepted, so close it.
 	select {
 	case <-q.closed:
 		q.drain()

@@ -48,7 +48,7 @@ func issue(t testing.TB, ca *identity.CA, name string) *identity.Identity {
 	return id
 }
 
-// echoServer answers Join with the caller's name, and echoes the frames of Proxy.
+// echoServer responds to Join with the caller's name, and echoes the frames sent to Proxy.
 type echoServer struct {
 	meshrpc.UnimplementedPlacementServer
 	meshrpc.UnimplementedSignalServer
@@ -57,7 +57,7 @@ type echoServer struct {
 func (echoServer) Join(ctx context.Context, _ *meshpb.JoinRequest) (*meshpb.JoinResponse, error) {
 	name, ok := PeerFrom(ctx)
 	if !ok {
-		return nil, status.Error(codes.Unauthenticated, "nobody")
+		return nil, status.Error(codes.Unauthenticated, "no peer")
 	}
 	return &meshpb.JoinResponse{Node: name}, nil
 }
@@ -112,7 +112,7 @@ func (d *testNode) close(t testing.TB) {
 	<-d.done
 }
 
-// callTimeout bounds calls that must succeed, also over real sockets on a busy machine.
+// callTimeout is the timeout for calls that must succeed. It allows for real sockets on a busy machine.
 const callTimeout = 2 * time.Minute
 
 func callJoin(p *Pool, peer, addr string) (string, error) {
@@ -206,10 +206,10 @@ func TestMuxRejectsOtherPeersAndProtocols(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, cfg := range map[string]*tls.Config{
-			"another authority": stranger,
-			"no protocol":       lyon.ClientTLS("paris"),
-			"unknown protocol":  lyon.ClientTLS("paris", "h2"),
-			"an operator":       operator.ClientTLS("paris", ALPNRaft),
+			"another CA":       stranger,
+			"no protocol":      lyon.ClientTLS("paris"),
+			"unknown protocol": lyon.ClientTLS("paris", "h2"),
+			"an operator":      operator.ClientTLS("paris", ALPNRaft),
 		} {
 			before := paris.mux.Stats().Refused
 			err := dial(cfg)
@@ -225,7 +225,7 @@ func TestMuxRejectsOtherPeersAndProtocols(t *testing.T) {
 	})
 }
 
-// A node whose certificate the others refuse says so, once.
+// A node whose certificate is rejected by its peers logs a single warning.
 func TestRefusedCertificateIsLogged(t *testing.T) {
 	bubble(t, func(t *testing.T, _ *sim.Network, a, b *sim.Host) {
 		ln, err := a.Listen("tcp", "10.0.0.1:7884")
@@ -241,7 +241,7 @@ func TestRefusedCertificateIsLogged(t *testing.T) {
 				t.Fatal(err)
 			}
 			if tls.Client(raw, lyon.ClientTLS("paris", ALPNRaft)).Handshake() == nil {
-				t.Error("lyon trusts a certificate of another authority")
+				t.Error("lyon trusts a certificate from another CA")
 			}
 			raw.Close()
 			synctest.Wait()
@@ -249,14 +249,14 @@ func TestRefusedCertificateIsLogged(t *testing.T) {
 		if err := mux.Close(); err != nil {
 			t.Error(err)
 		}
-		if n := strings.Count(log.String(), "refuses the certificate of this one"); n != 1 {
+		if n := strings.Count(log.String(), "rejected this node's certificate"); n != 1 {
 			t.Errorf("logged %d times: %s", n, &log)
 		}
 	})
 }
 
-// Handshakes that stall end after handshakeTimeout. Meanwhile one host can hold only
-// maxHandshakesPerHost of them, and others still connect.
+// Stalled handshakes are aborted after handshakeTimeout. Until then, one host can hold at most maxHandshakesPerHost of
+// them, and other hosts can still connect.
 func TestStalledHandshakesAreBounded(t *testing.T) {
 	bubble(t, func(t *testing.T, n *sim.Network, a, b *sim.Host) {
 		ca := mustCA(t, "prod")
@@ -274,7 +274,7 @@ func TestStalledHandshakesAreBounded(t *testing.T) {
 		}
 		time.Sleep(100 * time.Millisecond)
 		if got := paris.mux.Stats().Dropped; got != 10 {
-			t.Errorf("%d connections dropped at once, want 10", got)
+			t.Errorf("%d connections dropped immediately, want 10", got)
 		}
 		third := n.Host("c", "south", "10.0.0.3")
 		pool := &Pool{Net: third, Identity: issue(t, ca, "lyon")}
@@ -314,7 +314,7 @@ func TestServerRejectsConnectionsWithoutHandshake(t *testing.T) {
 		<-done
 	})
 	if name, ok := PeerFrom(context.Background()); ok {
-		t.Errorf("nobody is %q", name)
+		t.Errorf("PeerFrom without a peer = %q", name)
 	}
 }
 
@@ -340,7 +340,7 @@ func TestMessageSizeIsLimited(t *testing.T) {
 	})
 }
 
-// The client learns from its pings that the node is gone.
+// The client detects the dead node through keepalive pings.
 func TestVanishedPeerEndsStreams(t *testing.T) {
 	bubble(t, func(t *testing.T, n *sim.Network, a, b *sim.Host) {
 		ca := mustCA(t, "prod")
@@ -368,7 +368,7 @@ func TestVanishedPeerEndsStreams(t *testing.T) {
 		if _, err := s.Recv(); status.Code(err) != codes.Unavailable {
 			t.Errorf("stream ended with %v", err)
 		}
-		if got := time.Since(start); got > clientPing+pingTimeout+time.Second {
+		if got := time.Since(start); got > clientPingInterval+pingTimeout+time.Second {
 			t.Errorf("noticed after %v", got)
 		}
 		n.Rejoin("a")
@@ -443,7 +443,7 @@ func TestMuxCloseEndsQueuedConnections(t *testing.T) {
 			t.Errorf("Accept: %v", err)
 		}
 		if _, err := queued.Read(make([]byte, 1)); err == nil {
-			t.Error("a connection nobody took is still open")
+			t.Error("an unaccepted connection is still open")
 		}
 		if err := mux.Close(); err != nil {
 			t.Error(err)
@@ -451,8 +451,8 @@ func TestMuxCloseEndsQueuedConnections(t *testing.T) {
 	})
 }
 
-// An operator can have the name of a node, and is never taken for it.
-func TestOperatorIsNoPeer(t *testing.T) {
+// An operator may have the same name as a node, but is never mistaken for that node.
+func TestOperatorIsNotTreatedAsNode(t *testing.T) {
 	bubble(t, func(t *testing.T, _ *sim.Network, a, b *sim.Host) {
 		ca := mustCA(t, "prod")
 		paris := startNode(t, a, issue(t, ca, "paris"), "10.0.0.1:7884")

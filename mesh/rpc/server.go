@@ -11,20 +11,20 @@ import (
 	"maille/mesh/identity"
 )
 
-// Allow returns why a caller may not make a call, or nil. method is the full name, and req the request, or nil for
-// calls that stream.
+// Allow authorises a call. It returns nil if the caller may make the call, and otherwise the reason for denying it.
+// method is the full method name, and req is the request, or nil for streaming calls.
 type Allow func(caller identity.Peer, method string, req any) error
 
-// NodesOnly allows nodes everything, and operators nothing.
+// NodesOnly allows all calls from nodes and denies all calls from operators.
 func NodesOnly(caller identity.Peer, method string, _ any) error {
 	if caller.Role != identity.Node {
-		return status.Errorf(codes.PermissionDenied, "%s is for nodes", method)
+		return status.Errorf(codes.PermissionDenied, "%s may only be called by nodes", method)
 	}
 	return nil
 }
 
-// NewServer returns a gRPC server for (*Mux).GRPC, with the limits of this package and without
-// reflection. Each call must be allowed. opts may lower the limits or add interceptors.
+// NewServer returns a gRPC server for (*Mux).GRPC, with this package's limits and without reflection. Every call is
+// authorised by allow. opts may lower the limits or add interceptors.
 func NewServer(id *identity.Identity, allow Allow, opts ...grpc.ServerOption) *grpc.Server {
 	check := func(ctx context.Context, method string, req any) error {
 		caller, ok := PeerIdentity(ctx)
@@ -38,10 +38,10 @@ func NewServer(id *identity.Identity, allow Allow, opts ...grpc.ServerOption) *g
 		grpc.MaxRecvMsgSize(MaxMessage),
 		grpc.MaxSendMsgSize(MaxMessage),
 		grpc.MaxConcurrentStreams(maxStreams),
-		grpc.MaxHeaderListSize(maxHeaders),
+		grpc.MaxHeaderListSize(maxHeaderSize),
 		grpc.ConnectionTimeout(handshakeTimeout),
-		grpc.KeepaliveParams(keepalive.ServerParameters{Time: serverPing, Timeout: pingTimeout}),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: minPing, PermitWithoutStream: true}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{Time: serverPingInterval, Timeout: pingTimeout}),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: minPingInterval, PermitWithoutStream: true}),
 		grpc.WaitForHandlers(true),
 		grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, call grpc.UnaryHandler) (any, error) {
 			if err := check(ctx, info.FullMethod, req); err != nil {
