@@ -10,9 +10,9 @@ import (
 	"maille/mesh"
 )
 
-// bindTries is how many ports are tried, if BindAddr has port 0, to find one that is free for
-// both TCP and UDP.
-const bindTries = 16
+// maxBindAttempts is the number of ports to try when BindAddr has port 0, in order to find one that is free for both
+// TCP and UDP.
+const maxBindAttempts = 16
 
 // bind opens the same port for TCP and UDP.
 func (t *transport) bind(addr string) error {
@@ -34,13 +34,13 @@ func (t *transport) bind(addr string) error {
 		}
 		t.streams.Close()
 		var taken *mesh.PortInUseError
-		if port != "0" || try == bindTries || !errors.As(err, &taken) {
+		if port != "0" || try == maxBindAttempts || !errors.As(err, &taken) {
 			return err
 		}
 	}
 }
 
-// advertiseAddr returns the address where other nodes reach this one.
+// advertiseAddr returns the address at which other nodes can reach this node.
 func (t *transport) advertiseAddr(ctx context.Context, cfg Config) (netip.AddrPort, error) {
 	bound, err := netip.ParseAddrPort(t.streams.Addr().String())
 	if err != nil {
@@ -74,13 +74,13 @@ func (t *transport) advertiseAddr(ctx context.Context, cfg Config) (netip.AddrPo
 		}
 	}
 	if len(cfg.Seeds) > 0 {
-		return netip.AddrPort{}, fmt.Errorf("gossip: bound to every address and no seed can be routed to: set the address to advertise")
+		return netip.AddrPort{}, fmt.Errorf("gossip: bound to all addresses and there is no route to any seed; set the address to advertise")
 	}
 	return netip.AddrPortFrom(hostAddr(), bound.Port()), nil
 }
 
-// hostAddr guesses the address of a first node that has no seeds: an address of this host that
-// is not loopback, or else loopback.
+// hostAddr guesses the address of the first node of a cluster, which has no seeds. It returns a non-loopback address of
+// this host if there is one, and otherwise the loopback address.
 func hostAddr() netip.Addr {
 	addrs, _ := net.InterfaceAddrs()
 	for _, a := range addrs {

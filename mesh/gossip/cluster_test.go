@@ -12,8 +12,7 @@ import (
 	"maille/mesh/view"
 )
 
-// cluster is a set of nodes named n0, n1, ..., each in a region of its own, in one synctest
-// bubble.
+// cluster is a set of nodes named n0, n1, ..., each in its own region, running in one synctest bubble.
 type cluster struct {
 	t     *testing.T
 	net   *sim.Network
@@ -21,7 +20,7 @@ type cluster struct {
 	hosts []*sim.Host
 }
 
-// bubble runs f in virtual time. delay is one way, between any two nodes.
+// bubble runs f in virtual time. delay is the one-way latency between any two nodes.
 func bubble(t *testing.T, delay time.Duration, f func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{t: t, net: sim.New(1)}
@@ -29,7 +28,7 @@ func bubble(t *testing.T, delay time.Duration, f func(t *testing.T, c *cluster))
 		defer func() {
 			for _, g := range c.nodes {
 				if g == nil {
-					continue // it failed to start
+					continue // the node failed to start
 				}
 				if err := g.Close(); err != nil {
 					t.Error(err)
@@ -65,7 +64,7 @@ func (c *cluster) config(i int, h *sim.Host) Config {
 	}
 }
 
-// start starts n nodes at once, as after a power cut.
+// start starts n nodes concurrently, as after a power failure.
 func (c *cluster) start(n int) {
 	c.t.Helper()
 	first := len(c.nodes)

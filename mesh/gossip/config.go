@@ -12,46 +12,45 @@ import (
 	"maille/mesh/view"
 )
 
-// Probes every 500 ms and a suspicion timeout of 3 probes detect a dead node in 2.3 s at the
-// median and 3.3 s at the 95th percentile, measured with 9 nodes and round trips of 60 ms.
-// memberlist's WAN defaults take 40 s.
+// With probes every 500 ms and a suspicion timeout of 3 probes, a dead node is detected in 2.3 s at the median and 3.3
+// s at the 95th percentile, measured with 9 nodes and a 60 ms RTT. memberlist's WAN defaults take 40 s.
 const (
 	probeInterval  = 500 * time.Millisecond
 	probeTimeout   = 250 * time.Millisecond
 	suspicionMult  = 3
 	suspicionMax   = 2
 	gossipInterval = 100 * time.Millisecond
-	// With fewer than ten nodes, memberlist's default of 4 repeats a message so rarely that a
-	// node may miss it until the next full sync.
+	// With fewer than ten nodes, memberlist's default of 4 retransmits a message so few times that a node may miss it
+	// until the next full sync.
 	retransmitMult = 12
 	syncInterval   = 15 * time.Second
 	streamTimeout  = 5 * time.Second
-	// nameReclaimAfter is how long after a node died another address may not use its name.
+	// nameReclaimAfter is how long a dead node's name stays reserved before a node at another address may use it.
 	nameReclaimAfter = 10 * time.Second
 
-	// firstJoinTimeout bounds how long Start waits for the seeds.
+	// firstJoinTimeout limits how long Start waits for the seeds.
 	firstJoinTimeout = 3 * time.Second
-	// leaveStepTimeout bounds each of the two steps of leaving: sending the state Left, and
+	// leaveStepTimeout is the timeout for each of the two steps of leaving: broadcasting the Left state, and sending
 	// memberlist's own leave message.
 	leaveStepTimeout = 3 * time.Second
-	// coalesceWindow gathers changes that arrive together into one call of OnChange.
+	// coalesceWindow is the window within which changes are coalesced into one OnChange call.
 	coalesceWindow = 20 * time.Millisecond
-	// metricsInterval is how often changes of load and round-trip times alone are broadcast and
-	// reported, because they change all the time.
+	// metricsInterval is how often changes that affect only load and RTTs are broadcast and reported. They are batched
+	// because these values change constantly.
 	metricsInterval = time.Second
 
 	// maxPacket is the largest datagram sent, in bytes. Some paths silently drop larger ones.
 	maxPacket = 1200
-	// MaxNodes bounds the members that are accepted.
+	// MaxNodes is the maximum number of cluster members.
 	MaxNodes = 256
 )
 
-// ErrNoKey says that neither Keys nor Plaintext is set: nobody sends unencrypted gossip by
-// oversight.
+// ErrNoKey indicates that neither Keys nor Plaintext is set. It prevents gossip from being sent unencrypted by
+// accident.
 var ErrNoKey = errors.New("gossip: no encryption key")
 
-// NameTakenError says that a node of this name is alive at another address, or died there less
-// than nameReclaimAfter ago.
+// NameTakenError indicates that a node with this name is alive at another address, or died there less than
+// nameReclaimAfter ago.
 type NameTakenError struct {
 	Name string
 	Addr string // gossip address of that node
@@ -61,45 +60,45 @@ func (e *NameTakenError) Error() string {
 	return fmt.Sprintf("gossip: a node named %q is already in the cluster, at %s", e.Name, e.Addr)
 }
 
-// Config of a node's gossip.
+// Config configures a node's gossip.
 type Config struct {
-	// Self is what this node tells others about itself. Started distinguishes this process from
-	// an earlier one on the same node; zero means now.
+	// Self is the description that this node advertises. Started distinguishes this process from an earlier one on the
+	// same node; if it is zero, the current time is used.
 	Self    view.Node
-	Cluster string   // name of the cluster; packets of other clusters are ignored even if the key is the same
+	Cluster string   // cluster name; packets from other clusters are ignored even if they use the same key
 	Net     mesh.Net // mesh.OS if nil
 	// BindAddr is the host:port to listen on, for both UDP and TCP. Port 0 picks a free one.
 	BindAddr string
-	// Advertise is the host:port where others reach this node. The default is the bound address
-	// or, when bound to all addresses, the one this host uses towards the first seed.
+	// Advertise is the host:port at which other nodes can reach this node. It defaults to the bound address or, when
+	// bound to all addresses, to the local address of the route to the first seed.
 	Advertise string
-	// Seeds are the host:port of nodes through which this node finds the cluster. A DNS name
-	// may have several addresses. Seeds that are not members are tried again and again.
+	// Seeds lists the host:port addresses of nodes through which this node discovers the cluster. A DNS name may
+	// resolve to several addresses. Seeds that are not members are retried indefinitely.
 	Seeds []string
-	// Keys are AES keys of 16, 24 or 32 bytes. The first encrypts, all of them decrypt.
+	// Keys are AES keys of 16, 24 or 32 bytes. The first is used for encryption, and all are tried for decryption.
 	Keys [][]byte
-	// OtherKeys is called with the gossip address of a seed or lost node that has none of the Keys. It may be nil.
+	// OtherKeys is called with the gossip address of a seed or dead node that shares no key with this node. It may be
+	// nil.
 	OtherKeys func(addr string)
 	// Plaintext allows running without Keys.
 	Plaintext bool
-	// OnChange is called after changes, with those that arrive together merged into one call,
-	// and from one goroutine. If only load or round-trip times changed, it is called at most
-	// once a second. It must not call Close.
+	// OnChange is called from a single goroutine after the cluster changes. Changes in quick succession are coalesced
+	// into one call. If only load or RTTs changed, it is called at most once per second. It must not call Close.
 	OnChange func(view.Snapshot)
 	Log      *slog.Logger // slog.Default if nil
 	// Resolve looks up the addresses of a seed's DNS name. nil uses the host's resolver.
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
 }
 
-// Stats counts what was rejected since the start.
+// Stats holds cumulative counters of rejected input.
 type Stats struct {
-	Refused   uint64 // members beyond MaxNodes, with invalid facts, or with the name of another node
-	Malformed uint64 // loads, sync states and coordinates that could not be decoded
+	Refused   uint64 // members over the MaxNodes limit, with invalid metadata, or with a duplicate name
+	Malformed uint64 // load messages, sync states and coordinates that could not be decoded
 	Dropped   uint64 // datagrams that arrived while the queue was full
-	Turned    uint64 // incoming streams beyond maxStreams
+	Turned    uint64 // incoming streams rejected because of maxStreams
 }
 
-// Stats returns the counts so far.
+// Stats returns the cumulative counters.
 func (g *Gossip) Stats() Stats {
 	return Stats{
 		Refused:   g.refused.Load(),

@@ -11,8 +11,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// delegate implements memberlist's callbacks. Most of them run under memberlist's lock, so they
-// must not block or call memberlist. Some come shortly after Close.
+// delegate implements memberlist's callbacks. Most of them run under memberlist's lock, so they must not block or call
+// memberlist. Some may still be called shortly after Close.
 type delegate struct{ g *Gossip }
 
 func (g *Gossip) delegates() (memberlist.Delegate, memberlist.EventDelegate, memberlist.ConflictDelegate, memberlist.AliveDelegate, memberlist.PingDelegate) {
@@ -20,18 +20,17 @@ func (g *Gossip) delegates() (memberlist.Delegate, memberlist.EventDelegate, mem
 	return d, d, d, d, d
 }
 
-func (d delegate) NodeMeta(int) []byte { return d.g.table.ownFacts() }
+func (d delegate) NodeMeta(int) []byte { return d.g.table.ownMeta() }
 
-// NotifyAlive decides whether a node becomes a member here. It cannot check that the node may
-// use its name, because gossip carries no certificates. That is up to those who connect to the
-// node.
+// NotifyAlive decides whether to accept a node as a member. It cannot verify that the node owns its name, because
+// gossip carries no certificates. The name is verified when a connection to the node is made.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	if n.Name == d.g.cfg.Self.Name {
 		return nil
 	}
-	_, err := decodeFacts(n.Name, n.Meta)
+	_, err := decodeMeta(n.Name, n.Meta)
 	if err == nil && !d.g.table.hasRoomFor(n.Name) {
-		err = fmt.Errorf("gossip: %d nodes already", MaxNodes)
+		err = fmt.Errorf("gossip: the cluster has reached its limit of %d nodes", MaxNodes)
 	}
 	if err != nil {
 		d.g.refused.Add(1)
@@ -46,11 +45,11 @@ func (d delegate) update(n *memberlist.Node) {
 	if n.Name == d.g.cfg.Self.Name {
 		return
 	}
-	facts, err := decodeFacts(n.Name, n.Meta)
+	node, err := decodeMeta(n.Name, n.Meta)
 	if err != nil {
 		return // unreachable: NotifyAlive rejected it
 	}
-	d.g.table.setAlive(facts, n.Address())
+	d.g.table.setAlive(node, n.Address())
 	d.g.wake(d.g.membersChanged)
 }
 
@@ -86,7 +85,7 @@ func (d delegate) NotifyMsg(b []byte) {
 		return
 	}
 	if d.g.table.mergeLoad(l) {
-		if err := d.g.rtt.locate(l.Node, l.Coordinate); err != nil {
+		if err := d.g.rtt.setCoordinate(l.Node, l.Coordinate); err != nil {
 			d.g.malformed.Add(1)
 		}
 		d.g.metricsChanged.Store(true)
@@ -126,8 +125,8 @@ func (d delegate) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, payl
 	d.g.metricsChanged.Store(true)
 }
 
-// marshal encodes a message built by this package. Encoding fails only for text that is not
-// UTF-8, and valid allows nothing but ASCII.
+// marshal encodes a message built by this package. Encoding fails only for strings that are not valid UTF-8, and
+// validate allows only ASCII.
 func marshal(m proto.Message) []byte {
 	b, err := proto.Marshal(m)
 	if err != nil {
@@ -138,7 +137,7 @@ func marshal(m proto.Message) []byte {
 
 func decodeState(b []byte) ([]*meshpb.NodeLoad, error) {
 	if len(b) > maxSyncState {
-		return nil, fmt.Errorf("gossip: state of %d bytes", len(b))
+		return nil, fmt.Errorf("gossip: sync state too large (%d bytes)", len(b))
 	}
 	var s meshpb.GossipState
 	if err := proto.Unmarshal(b, &s); err != nil {

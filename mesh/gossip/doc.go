@@ -1,11 +1,11 @@
-// Package gossip finds out which nodes are in the cluster and alive. It runs
-// hashicorp/memberlist and spreads three things about each node:
+// Package gossip tracks cluster membership and detects failed nodes. It runs hashicorp/memberlist and distributes three
+// kinds of data about each node:
 //
-//   - facts (addresses, region, state) travel in memberlist's member records;
-//   - the load, versioned by the node it belongs to, travels in broadcasts and in full syncs;
-//   - the network coordinate, from which round-trip times are estimated, travels in probe answers.
+//   - metadata (addresses, region, state; see meshpb.NodeFacts), carried in memberlist's member records;
+//   - load, versioned by the node it describes and carried in broadcasts and full syncs;
+//   - a network coordinate for estimating round-trip times, carried in probe acks.
 //
-// All of it is a hint: a node that gossip calls alive may be unreachable from here, and a
-// node's name is proved only by the certificate it shows when it is called. Gossip never
-// carries secrets, or names of rooms or participants.
+// All of this data is advisory: a node that gossip reports as alive may be unreachable from this node, and a node's
+// name is authenticated only by the certificate it presents when a connection is made. Gossip never carries secrets, or
+// the names of rooms or participants.
 package gossip

@@ -37,7 +37,7 @@ func TestDeadNodeIsDetectedWithinSeconds(t *testing.T) {
 	}
 }
 
-// When a probe by UDP gets no answer, memberlist tries a stream before it suspects the node.
+// When a UDP probe gets no response, memberlist falls back to TCP before it suspects the node.
 func TestPacketLossDoesNotRemoveNodes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -55,8 +55,8 @@ func TestPacketLossDoesNotRemoveNodes(t *testing.T) {
 	})
 }
 
-// After each half has declared the other dead, they find each other through the seeds or,
-// without seeds, through the addresses of dead nodes.
+// After each side of a partition has declared the other dead, they rejoin through the seeds or, if there are none,
+// through the addresses of the dead nodes.
 func TestClusterRejoinsAfterNetworkSplit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -83,7 +83,7 @@ func TestClusterRejoinsAfterNetworkSplit(t *testing.T) {
 					return c.sees(0, 0, 1) && c.sees(1, 0, 1) && c.sees(2, 2, 3) && c.sees(3, 2, 3)
 				})
 				t.Logf("split seen after %v", took)
-				time.Sleep(10 * time.Minute) // much longer than memberlist itself retries
+				time.Sleep(10 * time.Minute) // much longer than memberlist's own retries last
 				for _, a := range []int{0, 1} {
 					for _, b := range []int{2, 3} {
 						c.net.Heal(hostName(a), hostName(b))

@@ -14,7 +14,7 @@ import (
 	"maille/mesh/view"
 )
 
-// Gossip is this node's membership in the cluster. It is safe for concurrent use.
+// Gossip manages this node's membership in the cluster. It is safe for concurrent use.
 type Gossip struct {
 	cfg       Config
 	log       *slog.Logger
@@ -29,7 +29,7 @@ type Gossip struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	factsChanged   chan struct{} // signals that this node's facts changed
+	metaChanged    chan struct{} // signals that this node's metadata changed
 	membersChanged chan struct{} // signals that the member list changed
 	metricsChanged atomic.Bool   // load or round-trip times changed since the last OnChange
 	nameTaken      atomic.Pointer[NameTakenError]
@@ -48,9 +48,9 @@ type leaveRequest struct {
 	done chan error
 }
 
-// Start opens the sockets and tries to reach the seeds, for at most three seconds. It succeeds
-// even if no seed answers, because all nodes of a cluster may start at once. It fails with
-// ErrNoKey, *mesh.PortInUseError or *NameTakenError.
+// Start opens the sockets and tries to reach the seeds for up to three seconds. It succeeds even if no seed responds,
+// because all nodes of a cluster may be starting at the same time. It fails with ErrNoKey, *mesh.PortInUseError or
+// *NameTakenError.
 func Start(cfg Config) (*Gossip, error) {
 	if cfg.Net == nil {
 		cfg.Net = mesh.OS
@@ -65,7 +65,7 @@ func Start(cfg Config) (*Gossip, error) {
 		cfg.Self.Started = time.Now()
 	}
 	cfg.Self.Started = time.UnixMilli(cfg.Self.Started.UnixMilli())
-	if _, err := encodeFacts(cfg.Self); err != nil {
+	if _, err := encodeMeta(cfg.Self); err != nil {
 		return nil, err
 	}
 	keys, err := keyring(cfg)
@@ -76,7 +76,7 @@ func Start(cfg Config) (*Gossip, error) {
 	g := &Gossip{
 		cfg: cfg, log: cfg.Log, keys: keys,
 		ctx: ctx, cancel: cancel,
-		factsChanged: make(chan struct{}, 1), membersChanged: make(chan struct{}, 1), firstJoinDone: make(chan struct{}),
+		metaChanged: make(chan struct{}, 1), membersChanged: make(chan struct{}, 1), firstJoinDone: make(chan struct{}),
 		leaveRequests: make(chan leaveRequest),
 	}
 	g.rtt = newVivaldi()
@@ -120,7 +120,7 @@ func (g *Gossip) startMemberlist() error {
 	c.GossipInterval, c.RetransmitMult = gossipInterval, retransmitMult
 	c.PushPullInterval, c.TCPTimeout = syncInterval, streamTimeout
 	c.DeadNodeReclaimTime = nameReclaimAfter
-	c.DisableTcpPings = false // if only UDP probes counted, packet loss would make live nodes look dead
+	c.DisableTcpPings = false // with UDP probes alone, packet loss would make live nodes look dead
 	c.EnableCompression = false
 	c.RequireNodeNames = false // the node name of a seed is unknown before the first sync
 	c.UDPBufferSize = maxPacket
@@ -134,23 +134,22 @@ func (g *Gossip) startMemberlist() error {
 	return nil
 }
 
-// Addr returns the host:port where others reach this node.
+// Addr returns the host:port at which other nodes can reach this node.
 func (g *Gossip) Addr() string { return g.transport.advertise.String() }
 
-// Snapshot returns the cluster as this node sees it: itself, the nodes alive, and those that
-// left in the last ten minutes, with State Left. Nodes that died are absent.
+// Snapshot returns the cluster as this node sees it: the node itself, all live nodes, and nodes that left in the last
+// ten minutes, with State Left. Dead nodes are omitted.
 func (g *Gossip) Snapshot() view.Snapshot { return g.table.snapshot(g.rtt) }
 
-// Update changes what this node says about itself, except Name and Started. Facts spread at
-// once, the load once a second. If the facts are invalid or too large, it returns an error and
-// changes nothing.
+// Update changes what this node advertises, except Name and Started. Metadata changes are broadcast immediately, and
+// load changes once per second. If the metadata is invalid or too large, Update returns an error and changes nothing.
 func (g *Gossip) Update(f func(*view.Node)) error {
-	facts, err := g.table.update(f)
+	metaChanged, err := g.table.update(f)
 	if err != nil {
 		return err
 	}
-	if facts {
-		g.wake(g.factsChanged)
+	if metaChanged {
+		g.wake(g.metaChanged)
 		g.wake(g.membersChanged)
 	} else {
 		g.metricsChanged.Store(true)
@@ -158,8 +157,8 @@ func (g *Gossip) Update(f func(*view.Node)) error {
 	return nil
 }
 
-// Measured takes round trips that were measured elsewhere, by node. Gossip itself measures none that are
-// longer than probeTimeout.
+// Measured records externally measured RTTs, keyed by node name. Gossip's own probes cannot measure RTTs longer than
+// probeTimeout.
 func (g *Gossip) Measured(rtts map[string]time.Duration) {
 	far := false
 	for name, rtt := range rtts {
@@ -168,31 +167,31 @@ func (g *Gossip) Measured(rtts map[string]time.Duration) {
 		}
 		far = true
 		if err := g.rtt.addSample(name, rtt, nil); err != nil {
-			g.log.Debug("gossip: round trip", "peer", name, "err", err)
+			g.log.Debug("gossip: failed to record RTT sample", "peer", name, "err", err)
 		}
 	}
 	if far {
-		g.table.resend()
+		g.table.rebroadcastLoad()
 		g.metricsChanged.Store(true)
 	}
 }
 
-// Leave tells the others that this node leaves for good. It waits until some of them know, or
-// until ctx's deadline. Call Close after it. Later calls do nothing.
+// Leave notifies the other nodes that this node is leaving permanently. It waits until the message has been sent to
+// some of them, or until ctx's deadline. Call Close afterwards. Subsequent calls do nothing.
 func (g *Gossip) Leave(ctx context.Context) error {
 	if err := g.Update(func(n *view.Node) { n.State = view.Left }); err != nil {
 		return err
 	}
-	bye := leaveRequest{ctx, make(chan error, 1)}
+	req := leaveRequest{ctx, make(chan error, 1)}
 	select {
-	case g.leaveRequests <- bye:
-		return <-bye.done
+	case g.leaveRequests <- req:
+		return <-req.done
 	case <-g.ctx.Done():
 		return nil
 	}
 }
 
-// leaveTimeout returns how long one step of leaving may take.
+// leaveTimeout returns the timeout for one step of leaving.
 func leaveTimeout(ctx context.Context) time.Duration {
 	d, ok := ctx.Deadline()
 	if !ok {
@@ -201,19 +200,19 @@ func leaveTimeout(ctx context.Context) time.Duration {
 	return max(min(time.Until(d), leaveStepTimeout), time.Millisecond)
 }
 
-// Close stops without telling the others, who will detect this node as dead. It waits for
-// OnChange to return and for the current probe to end, which usually takes half a second.
+// Close stops gossip without notifying the other nodes, which will detect this node as dead. It waits for OnChange to
+// return and for the current probe to finish, which usually takes half a second.
 func (g *Gossip) Close() error {
 	if g.closed.Swap(true) {
 		g.done.Wait()
 		return nil
 	}
 	g.cancel()
-	g.transport.Shutdown() // ends every goroutine that waits on the network
+	g.transport.Shutdown() // unblocks every goroutine that is waiting on the network
 	g.done.Wait()
 	err := g.list.Shutdown()
-	// memberlist does not wait for its own goroutines. The last one to end is a probe, whose
-	// interval grows with memberlist's health score.
+	// memberlist does not wait for its own goroutines. The last one to exit is the probe, whose interval grows with
+	// memberlist's health score.
 	time.Sleep(probeInterval * time.Duration(1+g.list.GetHealthScore()))
 	if err != nil {
 		return fmt.Errorf("gossip: %w", err)

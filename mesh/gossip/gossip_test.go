@@ -70,7 +70,7 @@ func TestNodeThatLeftIsShownThenForgotten(t *testing.T) {
 			return n.State
 		}
 		c.until("n1 is left", time.Second, func() bool { return state(0) == view.Left && state(2) == view.Left })
-		for range 60 { // it must not appear as dead or alive later
+		for range 60 { // n1 must not reappear as dead or alive
 			time.Sleep(time.Second)
 			if state(0) != view.Left || state(2) != view.Left {
 				t.Fatalf("n0 sees %s, n2 sees %s", describe(c.nodes[0].Snapshot()), describe(c.nodes[2].Snapshot()))
@@ -84,20 +84,20 @@ func TestNodeThatLeftIsShownThenForgotten(t *testing.T) {
 		c.until("n1 is back", 5*time.Second, func() bool { return c.sees(0, 0, 1, 2) && c.sees(2, 0, 1, 2) && c.sees(1, 0, 1, 2) })
 		again.Leave(context.Background())
 		again.Close()
-		c.until("n1 is forgotten", leftKept+time.Minute, func() bool { return state(0) == 99 && state(2) == 99 })
+		c.until("n1 is forgotten", leftRetention+time.Minute, func() bool { return state(0) == 99 && state(2) == 99 })
 	})
 }
 
-func TestFactsAndLoadReachOtherNodes(t *testing.T) {
+func TestMetaAndLoadReachOtherNodes(t *testing.T) {
 	bubble(t, 10*time.Millisecond, func(t *testing.T, c *cluster) {
 		var mu sync.Mutex
-		var told []view.Snapshot
+		var snapshots []view.Snapshot
 		c.start(2)
 		cfg := c.config(2, c.host())
 		cfg.OnChange = func(s view.Snapshot) {
 			mu.Lock()
 			defer mu.Unlock()
-			told = append(told, s)
+			snapshots = append(snapshots, s)
 		}
 		g, err := Start(cfg)
 		if err != nil {
@@ -107,19 +107,19 @@ func TestFactsAndLoadReachOtherNodes(t *testing.T) {
 		last := func() view.Node {
 			mu.Lock()
 			defer mu.Unlock()
-			if len(told) == 0 {
+			if len(snapshots) == 0 {
 				return view.Node{}
 			}
-			n, _ := told[len(told)-1].Node("n0")
+			n, _ := snapshots[len(snapshots)-1].Node("n0")
 			return n
 		}
-		c.until("first told", 5*time.Second, func() bool { return last().Name == "n0" })
+		c.until("first OnChange", 5*time.Second, func() bool { return last().Name == "n0" })
 
 		if err := c.nodes[0].Update(func(n *view.Node) { n.State, n.Voter = view.Draining, false }); err != nil {
 			t.Fatal(err)
 		}
 		took := c.until("draining", 2*time.Second, func() bool { return last().State == view.Draining && !last().Voter })
-		t.Logf("facts arrived after %v", took)
+		t.Logf("metadata arrived after %v", took)
 
 		load := view.Load{CPU: 0.5, Rooms: 3, Participants: 40, Tracks: 80, BitsIn: 2e7, BitsOut: 9e8, Bandwidth: 1e9, Busy: true}
 		if err := c.nodes[0].Update(func(n *view.Node) { n.Load = load }); err != nil {
@@ -128,10 +128,10 @@ func TestFactsAndLoadReachOtherNodes(t *testing.T) {
 		took = c.until("load", 4*time.Second, func() bool { return last().Load == load })
 		t.Logf("load arrived after %v", took)
 		if last().State != view.Draining {
-			t.Error("the load changed the facts")
+			t.Error("the load changed the metadata")
 		}
 
-		// A new node gets loads that are no longer broadcast from its first full sync.
+		// A new node's first full sync gives it the loads that are no longer being broadcast.
 		time.Sleep(30 * time.Second)
 		c.start(1)
 		c.until("old load at a new node", 2*time.Second, func() bool {
@@ -139,7 +139,7 @@ func TestFactsAndLoadReachOtherNodes(t *testing.T) {
 			return n.Load == load && n.State == view.Draining
 		})
 
-		// A restarted node does not inherit the load of its last process.
+		// A restarted node does not inherit the load of its previous process.
 		c.nodes[0].Close()
 		time.Sleep(100 * time.Millisecond)
 		again, err := Start(c.config(0, c.hosts[0]))
@@ -157,13 +157,13 @@ func TestFactsAndLoadReachOtherNodes(t *testing.T) {
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		for _, s := range told {
+		for _, s := range snapshots {
 			if s.Self != "n2" || !slices.IsSortedFunc(s.Nodes, func(a, b view.Node) int { return strings.Compare(a.Name, b.Name) }) {
-				t.Fatalf("told %+v", s)
+				t.Fatalf("OnChange got %+v", s)
 			}
 		}
-		if len(told) > 200 {
-			t.Errorf("told %d times: not coalesced", len(told))
+		if len(snapshots) > 200 {
+			t.Errorf("OnChange called %d times: not coalesced", len(snapshots))
 		}
 	})
 }
@@ -178,7 +178,7 @@ func TestKeysRotateWithoutLosingNodes(t *testing.T) {
 				if err := g.SetKeys(keys); err != nil {
 					t.Fatal(err)
 				}
-				for range 5 { // for some seconds, nodes have different keys
+				for range 5 { // nodes have different key sets for a few seconds
 					time.Sleep(time.Second)
 					if !all() {
 						t.Fatalf("%d keys: n0 sees %s", len(keys), describe(c.nodes[0].Snapshot()))
@@ -221,9 +221,9 @@ func TestRoundTripTimesAreMeasuredAndEstimated(t *testing.T) {
 	})
 }
 
-// Probes give up before an answer comes from the other side of the world. Links measure that, and each
-// node tells its coordinate with its load.
-func TestFarRoundTripsAreKnownEverywhere(t *testing.T) {
+// Probes time out before a response arrives from the other side of the world. Those RTTs are measured by the inter-node
+// links instead, and each node broadcasts its coordinate with its load.
+func TestLongRTTsReachAllNodes(t *testing.T) {
 	bubble(t, 0, func(t *testing.T, c *cluster) {
 		c.start(3)
 		oneWay := map[[2]int]time.Duration{{0, 1}: 170 * time.Millisecond, {0, 2}: 150 * time.Millisecond, {1, 2}: 140 * time.Millisecond}

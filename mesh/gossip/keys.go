@@ -23,9 +23,9 @@ func keyring(cfg Config) (*memberlist.Keyring, error) {
 	return ring, nil
 }
 
-// SetKeys replaces the encryption keys: the first encrypts, all of them decrypt. To rotate a
-// key without losing messages, add the new one last on every node, then move it to the front on
-// every node, then remove the old one.
+// SetKeys replaces the encryption keys. The first is used for encryption, and all are tried for decryption. To rotate a
+// key without losing messages, append the new key on every node, then move it to the front on every node, then remove
+// the old key.
 func (g *Gossip) SetKeys(keys [][]byte) error {
 	if g.keys == nil {
 		return errors.New("gossip: started without keys")

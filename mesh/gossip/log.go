@@ -12,22 +12,22 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Bounds on the lines of memberlist that reach the log, per second and at once. Without them a
-// sender of garbage would write one line with each packet.
+// Rate limit (lines per second) and burst size for memberlist's log output. Without the limit, anyone sending garbage
+// could cause one log line per packet.
 const (
 	logRate  = 5
 	logBurst = 20
 )
 
-// debugPrefixes start the lines that memberlist repeats for each node that dies and on each
-// lossy path. They are logged at level debug: this package logs once that a node is gone.
+// debugPrefixes lists the prefixes of messages that memberlist repeats for every dead node and lossy path. They are
+// logged at debug level, because this package already logs once when a node is gone.
 var debugPrefixes = []string{
 	"Suspect ", "Marking ", "Refuting ", "Failed fallback TCP ping", "Failed to send", "Failed to receive", "failed to receive",
 	"Failed to read remote state", "Failed to push local state", "Push/Pull with", "Got ping for unexpected node",
 }
 
-// warnPrefixes start the lines that an operator can act on: wrong keys, names, addresses or
-// firewall rules. Other lines that memberlist logs as errors describe problems of a peer.
+// warnPrefixes lists the prefixes of messages that an operator can act on: wrong keys, names, addresses or firewall
+// rules. The other messages that memberlist logs as errors describe problems on a peer.
 var warnPrefixes = []string{
 	"Decrypt packet failed", "discarding packet", "discarding stream", "Binding to public address", "Rejected ",
 	"Conflicting address", "Was able to connect", "Remote node state size", "handler queue full",

@@ -41,7 +41,7 @@ func TestMemberlistLinesAreLeveledAndLimited(t *testing.T) {
 		out.Reset()
 		l.Printf("[INFO] memberlist: later")
 		if !strings.Contains(out.String(), "skipped=9") {
-			t.Errorf("what was skipped is not told: %s", &out)
+			t.Errorf("skipped lines are not reported: %s", &out)
 		}
 	})
 }

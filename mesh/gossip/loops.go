@@ -9,8 +9,8 @@ import (
 // noWait makes memberlist's UpdateNode return without waiting for its broadcast to be sent.
 const noWait = time.Nanosecond
 
-// broadcastLoop sends this node's facts and load. Only this goroutine updates or leaves
-// memberlist, so no update can follow the leave message and bring the node back.
+// broadcastLoop broadcasts this node's metadata and load. It is the only goroutine that calls memberlist's UpdateNode
+// or Leave, so no update can follow the leave message and resurrect the node.
 func (g *Gossip) broadcastLoop() {
 	tick := time.NewTicker(metricsInterval)
 	defer tick.Stop()
@@ -19,17 +19,17 @@ func (g *Gossip) broadcastLoop() {
 		select {
 		case <-g.ctx.Done():
 			return
-		case <-g.factsChanged:
+		case <-g.metaChanged:
 			if !left {
 				g.list.UpdateNode(noWait) // it can only fail with a timeout, which is expected
 			}
-		case bye := <-g.leaveRequests:
+		case req := <-g.leaveRequests:
 			var err error
 			if !left {
 				left = true
-				err = g.announceLeave(bye.ctx)
+				err = g.announceLeave(req.ctx)
 			}
-			bye.done <- err
+			req.done <- err
 		case now := <-tick.C:
 			if l, ok := g.table.ownLoad(); ok {
 				l.Coordinate = g.rtt.encode()
@@ -43,8 +43,7 @@ func (g *Gossip) broadcastLoop() {
 }
 
 func (g *Gossip) announceLeave(ctx context.Context) error {
-	// The state Left goes first: without it, others cannot tell a node that leaves from one
-	// that died.
+	// Broadcast the Left state first. Without it, other nodes cannot distinguish a graceful leave from a failure.
 	if err := g.list.UpdateNode(leaveTimeout(ctx)); err != nil {
 		g.log.Warn("gossip: leaving before the state could be sent to others", "err", err)
 	}

@@ -15,33 +15,32 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Limits on what a node may say about itself.
+// Limits on the data that a node may advertise.
 const (
-	maxFacts = memberlist.MetaMaxSize // bytes, encoded
+	maxMeta  = memberlist.MetaMaxSize // bytes, encoded
 	maxName  = 63
 	maxLabel = 63  // region, incarnation and version
 	maxAddr  = 200 // host:port, or the signalling URL
 	maxLoad  = 256 // bytes, encoded
-	// Facts are padded by 0 to maxPad-1 bytes, depending on the node's name, so that the
-	// records of different nodes have different lengths. memberlist 0.6 sorts pending
-	// broadcasts by (times sent, length, id) and restarts the ids whenever its queue is empty.
-	// Of two broadcasts with the same length and id one replaces the other, which is then never
-	// sent. If it was the answer to a suspicion, a live node is declared dead.
+	// Metadata is padded with 0 to maxPad-1 bytes, depending on the node's name, so that different nodes' records have
+	// different lengths. memberlist 0.6 sorts pending broadcasts by (times sent, length, id) and restarts the ids
+	// whenever its queue is empty. If two broadcasts have the same length and id, one replaces the other, which is then
+	// never sent. If the lost broadcast was refuting a suspicion, a live node is declared dead.
 	maxPad = 64
-	// maxFactsUnpadded is what remains for the facts without padding, in bytes.
-	maxFactsUnpadded = maxFacts - maxPad - 2
-	// maxSyncState bounds a full sync, in bytes: it has the load of every member.
+	// maxMetaUnpadded is the space available for metadata excluding padding, in bytes.
+	maxMetaUnpadded = maxMeta - maxPad - 2
+	// maxSyncState is the maximum size of a full sync, in bytes. A full sync contains the load of every member.
 	maxSyncState = MaxNodes * maxLoad
 
-	// Loads are clamped to more than any node can carry, so that a wrong value cannot overflow
-	// a sum.
+	// Load values are clamped to limits that exceed any real node's capacity, so that a bogus value cannot overflow a
+	// sum.
 	maxCount = 1e6
 	maxBits  = 1e12 // bit/s
 )
 
-// encodeFacts encodes everything about a node except its name and load.
-func encodeFacts(n view.Node) ([]byte, error) {
-	if err := valid(n); err != nil {
+// encodeMeta encodes everything about a node except its name and load.
+func encodeMeta(n view.Node) ([]byte, error) {
+	if err := validate(n); err != nil {
 		return nil, err
 	}
 	f := &meshpb.NodeFacts{
@@ -57,13 +56,13 @@ func encodeFacts(n view.Node) ([]byte, error) {
 		Keys:        n.Keys,
 		GossipKey:   n.GossipKey,
 	}
-	if n := proto.Size(f); n > maxFactsUnpadded {
-		return nil, fmt.Errorf("gossip: facts of %d bytes, %d are allowed: shorten the addresses", n, maxFactsUnpadded)
+	if n := proto.Size(f); n > maxMetaUnpadded {
+		return nil, fmt.Errorf("gossip: node metadata is %d bytes, but the limit is %d; use shorter addresses", n, maxMetaUnpadded)
 	}
 	f.Pad = pad(n.Name)
 	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(f)
 	if err != nil {
-		return nil, fmt.Errorf("gossip: facts of %s: %w", n.Name, err)
+		return nil, fmt.Errorf("gossip: encode metadata of %s: %w", n.Name, err)
 	}
 	return b, nil
 }
@@ -75,14 +74,14 @@ func pad(name string) []byte {
 	return make([]byte, h.Sum32()%maxPad)
 }
 
-// decodeFacts decodes and checks the facts of the named member.
-func decodeFacts(name string, b []byte) (view.Node, error) {
-	if len(b) > maxFacts {
-		return view.Node{}, fmt.Errorf("gossip: facts of %d bytes", len(b))
+// decodeMeta decodes and validates the metadata of the named member.
+func decodeMeta(name string, b []byte) (view.Node, error) {
+	if len(b) > maxMeta {
+		return view.Node{}, fmt.Errorf("gossip: node metadata too large (%d bytes)", len(b))
 	}
 	var f meshpb.NodeFacts
 	if err := proto.Unmarshal(b, &f); err != nil {
-		return view.Node{}, fmt.Errorf("gossip: facts: %w", err)
+		return view.Node{}, fmt.Errorf("gossip: decode node metadata: %w", err)
 	}
 	n := view.Node{
 		Name:        name,
@@ -103,17 +102,17 @@ func decodeFacts(name string, b []byte) (view.Node, error) {
 	case meshpb.NodeState_NODE_STATE_LEFT:
 		n.State = view.Left
 	default:
-		// A state that only a later release knows: send the node no new participants.
+		// The state is from a later release. Treat it as draining, so that the node gets no new participants.
 		n.State = view.Draining
 	}
-	return n, valid(n)
+	return n, validate(n)
 }
 
-// valid returns why facts must not be accepted: other nodes log them, show them to operators
-// and dial the addresses in them.
-func valid(n view.Node) error {
+// validate returns an error if a node's metadata is unacceptable. The checks matter because other nodes log the
+// metadata, show it to operators and dial the addresses in it.
+func validate(n view.Node) error {
 	if n.Name == "" {
-		return fmt.Errorf("gossip: a node needs a name")
+		return fmt.Errorf("gossip: node name is required")
 	}
 	for _, f := range [...]struct {
 		what, s string
@@ -128,11 +127,11 @@ func valid(n view.Node) error {
 		{"signal URL", n.Signal, maxAddr},
 	} {
 		if len(f.s) > f.max {
-			return fmt.Errorf("gossip: %s has %d bytes, %d are allowed", f.what, len(f.s), f.max)
+			return fmt.Errorf("gossip: %s is %d bytes, but the limit is %d", f.what, len(f.s), f.max)
 		}
 		for _, c := range []byte(f.s) {
 			if c <= ' ' || c > '~' {
-				return fmt.Errorf("gossip: %s %q: only printable ASCII without spaces", f.what, f.s)
+				return fmt.Errorf("gossip: %s %q must be printable ASCII without spaces", f.what, f.s)
 			}
 		}
 	}
@@ -170,14 +169,14 @@ func loadMessage(n view.Node, version uint64) *meshpb.NodeLoad {
 
 func decodeLoad(b []byte) (*meshpb.NodeLoad, error) {
 	if len(b) > maxLoad {
-		return nil, fmt.Errorf("gossip: load of %d bytes", len(b))
+		return nil, fmt.Errorf("gossip: load message too large (%d bytes)", len(b))
 	}
 	var l meshpb.NodeLoad
 	if err := proto.Unmarshal(b, &l); err != nil {
 		return nil, fmt.Errorf("gossip: load: %w", err)
 	}
 	if l.Node == "" || len(l.Node) > maxName {
-		return nil, fmt.Errorf("gossip: load of a node named %.80q", l.Node)
+		return nil, fmt.Errorf("gossip: load message has invalid node name %.80q", l.Node)
 	}
 	return &l, nil
 }
@@ -195,7 +194,8 @@ func loadFromMessage(l *meshpb.NodeLoad) view.Load {
 	}
 }
 
-// clamp turns NaN into top, so that a node with an unknown load attracts no participants.
+// clamp limits v to the range [0, top]. It maps NaN to top, so that a node with an unknown load attracts no
+// participants.
 func clamp(v, top float64) float64 {
 	if math.IsNaN(v) {
 		return top

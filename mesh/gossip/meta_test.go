@@ -23,7 +23,7 @@ func sample() view.Node {
 	}
 }
 
-func TestFactsSurviveEncoding(t *testing.T) {
+func TestMetaRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		word := rapid.StringMatching(`[!-~]{0,63}`)
 		n := sample()
@@ -32,14 +32,14 @@ func TestFactsSurviveEncoding(t *testing.T) {
 		n.State = view.State(rapid.IntRange(0, 2).Draw(t, "state"))
 		n.Voter = rapid.Bool().Draw(t, "voter")
 		n.Started = time.UnixMilli(rapid.Int64Range(0, 1<<42).Draw(t, "started"))
-		b, err := encodeFacts(n)
+		b, err := encodeMeta(n)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(b) > 512 {
 			t.Fatalf("%d bytes", len(b))
 		}
-		got, err := decodeFacts(n.Name, b)
+		got, err := decodeMeta(n.Name, b)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -49,51 +49,51 @@ func TestFactsSurviveEncoding(t *testing.T) {
 	})
 }
 
-func TestInvalidFactsAreRejected(t *testing.T) {
+func TestInvalidMetaIsRejected(t *testing.T) {
 	for what, f := range map[string]func(*view.Node){
-		"no name":           func(n *view.Node) { n.Name = "" },
-		"a long name":       func(n *view.Node) { n.Name = strings.Repeat("a", 64) },
-		"a control byte":    func(n *view.Node) { n.Region = "a\x1b[2J" },
-		"a space":           func(n *view.Node) { n.Version = "1 2" },
-		"not ASCII":         func(n *view.Node) { n.Incarnation = "é" },
-		"link without port": func(n *view.Node) { n.Link = "10.0.0.1" },
-		"a wild port":       func(n *view.Node) { n.Cluster = "10.0.0.1:99999" },
+		"no name":              func(n *view.Node) { n.Name = "" },
+		"a long name":          func(n *view.Node) { n.Name = strings.Repeat("a", 64) },
+		"a control byte":       func(n *view.Node) { n.Region = "a\x1b[2J" },
+		"a space":              func(n *view.Node) { n.Version = "1 2" },
+		"not ASCII":            func(n *view.Node) { n.Incarnation = "é" },
+		"link without port":    func(n *view.Node) { n.Link = "10.0.0.1" },
+		"an out-of-range port": func(n *view.Node) { n.Cluster = "10.0.0.1:99999" },
 		"over 512 bytes": func(n *view.Node) {
 			n.Link, n.Cluster, n.Signal = strings.Repeat("l", 190)+":1", strings.Repeat("c", 190)+":1", strings.Repeat("s", 200)
 		},
 	} {
 		n := sample()
 		f(&n)
-		if b, err := encodeFacts(n); err == nil {
+		if b, err := encodeMeta(n); err == nil {
 			t.Errorf("%s: sent in %d bytes", what, len(b))
 		}
 	}
-	// A sender may not check its own facts, so decoding must.
+	// A sender might not validate its own metadata, so the decoder must.
 	for what, f := range map[string]*meshpb.NodeFacts{
-		"a control byte": {Region: "a\nb"},
-		"a wild port":    {Link: "h:70000"},
-		"a long URL":     {Signal: strings.Repeat("s", 201)},
+		"a control byte":       {Region: "a\nb"},
+		"an out-of-range port": {Link: "h:70000"},
+		"a long URL":           {Signal: strings.Repeat("s", 201)},
 	} {
 		b, err := proto.Marshal(f)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n, err := decodeFacts("x", b); err == nil {
+		if n, err := decodeMeta("x", b); err == nil {
 			t.Errorf("%s: taken as %+v", what, n)
 		}
 	}
-	if _, err := decodeFacts("x", make([]byte, maxFacts+1)); err == nil {
+	if _, err := decodeMeta("x", make([]byte, maxMeta+1)); err == nil {
 		t.Error("513 bytes were read")
 	}
 }
 
 // memberlist can lose broadcasts of the same length, see maxPad.
-func TestFactsOfNodesDifferInLength(t *testing.T) {
+func TestMetaLengthDiffersBetweenNodes(t *testing.T) {
 	seen := map[int]string{}
 	for i := range 10 {
 		n := sample()
 		n.Name = "paris-" + string(rune('0'+i))
-		b, err := encodeFacts(n)
+		b, err := encodeMeta(n)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -112,7 +112,7 @@ func TestEveryLoadIsSentEquallyOften(t *testing.T) {
 	}
 	q.put("a", []byte("anew"))
 	for range 100 {
-		for _, m := range q.take(2, 14, 5) { // two at a time
+		for _, m := range q.take(2, 14, 5) { // room for two messages per datagram
 			sent[string(m)]++
 		}
 	}
@@ -122,13 +122,13 @@ func TestEveryLoadIsSentEquallyOften(t *testing.T) {
 	}
 }
 
-// A state that only a later release knows must not attract participants.
+// A state from a later release must not attract participants.
 func TestUnknownStateMeansDraining(t *testing.T) {
 	b, err := proto.Marshal(&meshpb.NodeFacts{State: 17})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n, err := decodeFacts("x", b); err != nil || n.State != view.Draining {
+	if n, err := decodeMeta("x", b); err != nil || n.State != view.Draining {
 		t.Errorf("state %v, %v", n.State, err)
 	}
 }
@@ -147,20 +147,19 @@ func TestLoadIsClamped(t *testing.T) {
 	}
 }
 
-// Versions count within one process: a node that restarted begins again. Loads of unknown nodes
-// are ignored.
+// Load versions are scoped to one process, so they start over when a node restarts. Loads of unknown nodes are ignored.
 func TestOnlyNewerLoadReplacesLoad(t *testing.T) {
 	tb := newTable(view.Node{Name: "self"})
 	n := sample()
 	tb.setAlive(n, "10.0.0.1:7946")
-	say := func(node string, started time.Time, version uint64, rooms uint32) bool {
+	merge := func(node string, started time.Time, version uint64, rooms uint32) bool {
 		return tb.mergeLoad(&meshpb.NodeLoad{Node: node, StartedMs: started.UnixMilli(), Version: version, Rooms: rooms})
 	}
 	for i, step := range []struct {
 		node    string
 		started time.Time
 		version uint64
-		news    bool
+		merged  bool
 	}{
 		{n.Name, n.Started, 2, true},
 		{n.Name, n.Started, 2, false},
@@ -170,8 +169,8 @@ func TestOnlyNewerLoadReplacesLoad(t *testing.T) {
 		{"self", n.Started, 9, false},
 		{n.Name, n.Started, 3, true},
 	} {
-		if got := say(step.node, step.started, step.version, uint32(i+1)); got != step.news {
-			t.Errorf("step %d: news %v, want %v", i, got, step.news)
+		if got := merge(step.node, step.started, step.version, uint32(i+1)); got != step.merged {
+			t.Errorf("step %d: merged %v, want %v", i, got, step.merged)
 		}
 	}
 	if got, _ := tb.snapshot(newVivaldi()).Node(n.Name); got.Load.Rooms != 7 {
@@ -228,8 +227,8 @@ func TestInvalidCoordinatesAreRejected(t *testing.T) {
 	}
 }
 
-func FuzzFacts(f *testing.F) {
-	good, err := encodeFacts(sample())
+func FuzzMeta(f *testing.F) {
+	good, err := encodeMeta(sample())
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -237,18 +236,18 @@ func FuzzFacts(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte{0x38, 0x7f})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		n, err := decodeFacts("x", b)
+		n, err := decodeMeta("x", b)
 		if err != nil {
 			return
 		}
-		again, err := encodeFacts(n)
+		again, err := encodeMeta(n)
 		if err != nil {
-			if valid(n) != nil {
-				t.Fatalf("accepted invalid facts: %v", err)
+			if validate(n) != nil {
+				t.Fatalf("accepted invalid metadata: %v", err)
 			}
 			return // valid, but too large to send
 		}
-		if back, err := decodeFacts("x", again); err != nil || !cmp.Equal(n, back) {
+		if back, err := decodeMeta("x", again); err != nil || !cmp.Equal(n, back) {
 			t.Fatalf("%v: %s", err, cmp.Diff(n, back))
 		}
 	})

@@ -8,13 +8,12 @@ import (
 	"sync"
 )
 
-// loadRetransmits times the number of decimal digits of the cluster's size is how often a node
-// forwards a load. It is low because the next load follows a second later, and full syncs carry
-// loads too.
+// A node forwards each load message loadRetransmits times per decimal digit of the cluster size. The count is low
+// because the next load message follows a second later, and full syncs carry loads too.
 const loadRetransmits = 3
 
-// loadQueue holds the loads to forward, at most one for each node: a newer one replaces the one
-// that still waits.
+// loadQueue holds the load messages to forward, at most one per node. A newer message replaces one that is still
+// queued.
 type loadQueue struct {
 	mu      sync.Mutex // guards waiting
 	waiting map[string]*waiting
@@ -35,8 +34,8 @@ func (q *loadQueue) put(node string, msg []byte) {
 	q.waiting[node] = &waiting{node: node, msg: msg}
 }
 
-// take returns the loads for one datagram, those sent least often first. Together, with
-// overhead added for each, they have at most limit bytes.
+// take returns the load messages for one datagram, least-transmitted first. Their total size, including overhead bytes
+// for each, is at most limit.
 func (q *loadQueue) take(overhead, limit, nodes int) [][]byte {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -50,7 +49,7 @@ func (q *loadQueue) take(overhead, limit, nodes int) [][]byte {
 	slices.SortFunc(order, func(a, b *waiting) int {
 		return cmp.Or(a.sent-b.sent, strings.Compare(a.node, b.node))
 	})
-	most := loadRetransmits * int(math.Ceil(math.Log10(float64(nodes+1))))
+	maxTransmits := loadRetransmits * int(math.Ceil(math.Log10(float64(nodes+1))))
 	var out [][]byte
 	for _, w := range order {
 		size := overhead + len(w.msg)
@@ -59,7 +58,7 @@ func (q *loadQueue) take(overhead, limit, nodes int) [][]byte {
 		}
 		limit -= size
 		out = append(out, w.msg)
-		if w.sent++; w.sent >= most {
+		if w.sent++; w.sent >= maxTransmits {
 			delete(q.waiting, w.node)
 		}
 	}

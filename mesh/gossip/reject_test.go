@@ -44,36 +44,36 @@ func TestNodesWithOtherKeysStayOut(t *testing.T) {
 	})
 }
 
-// A node that finds no other says within 3 s which setting is wrong.
-func TestNodeSaysWhyItIsAlone(t *testing.T) {
+// A node that cannot find any peers logs within 3 s which setting is wrong.
+func TestIsolatedNodeLogsReason(t *testing.T) {
 	bubble(t, 10*time.Millisecond, func(t *testing.T, c *cluster) {
 		c.start(1)
 		c.net.Host("silent", "away", "10.9.9.8")
-		c.net.Isolate("silent") // as behind a firewall that drops packets
+		c.net.Isolate("silent") // simulates a firewall that drops packets
 		for _, tt := range []struct {
 			what   string
 			change func(*Config)
 			want   string
 		}{
-			{"another key", func(cfg *Config) { cfg.Keys = [][]byte{key2} }, "has other gossip_keys"},
-			{"another cluster", func(cfg *Config) { cfg.Cluster = "staging" }, `is of another cluster than \"staging\"`},
-			{"another port", func(cfg *Config) { cfg.Seeds = []string{ip(0) + ":7999"} }, "nothing listens on the seed " + ip(0) + ":7999"},
-			{"another host", func(cfg *Config) { cfg.Seeds = []string{"10.9.9.9:7946"} }, "no answer from the seeds 10.9.9.9:7946"},
-			{"a firewall", func(cfg *Config) { cfg.Seeds = []string{"10.9.9.8:7946"} }, "no answer from the seeds 10.9.9.8:7946"},
+			{"another key", func(cfg *Config) { cfg.Keys = [][]byte{key2} }, "uses different gossip_keys"},
+			{"another cluster", func(cfg *Config) { cfg.Cluster = "staging" }, `does not belong to cluster \"staging\"`},
+			{"another port", func(cfg *Config) { cfg.Seeds = []string{ip(0) + ":7999"} }, "seed " + ip(0) + ":7999 refused the connection"},
+			{"another host", func(cfg *Config) { cfg.Seeds = []string{"10.9.9.9:7946"} }, "no response from seeds 10.9.9.9:7946"},
+			{"a firewall", func(cfg *Config) { cfg.Seeds = []string{"10.9.9.8:7946"} }, "no response from seeds 10.9.9.8:7946"},
 		} {
 			cfg := c.config(len(c.hosts), c.host())
 			cfg.Seeds = []string{ip(0) + ":7946"}
 			var log bytes.Buffer
 			cfg.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 			tt.change(&cfg)
-			began := time.Now()
+			start := time.Now()
 			g, err := Start(cfg)
 			if err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(3*time.Second - time.Since(began))
+			time.Sleep(3*time.Second - time.Since(start))
 			g.Close()
-			if n := strings.Count(log.String(), "this node is alone"); n != 1 || !strings.Contains(log.String(), tt.want) {
+			if n := strings.Count(log.String(), "this node has no peers"); n != 1 || !strings.Contains(log.String(), tt.want) {
 				t.Errorf("%s: logged %s, want once %q", tt.what, &log, tt.want)
 			}
 		}
@@ -96,12 +96,12 @@ func TestStartRejectsInvalidConfig(t *testing.T) {
 			t.Errorf("no key: %v", err)
 		}
 		for what, change := range map[string]func(*Config){
-			"a key of 5 bytes": func(cfg *Config) { cfg.Keys = [][]byte{[]byte("short")} },
-			"no name":          func(cfg *Config) { cfg.Self.Name = "" },
-			"no port":          func(cfg *Config) { cfg.BindAddr = "10.0.0.1" },
-			"not our address":  func(cfg *Config) { cfg.BindAddr = "10.9.9.9:7946" },
-			"facts too large":  func(cfg *Config) { cfg.Self.Link = string(slices.Repeat([]byte("x"), 600)) },
-			"a line break":     func(cfg *Config) { cfg.Self.Region = "paris\nlyon" },
+			"a key of 5 bytes":   func(cfg *Config) { cfg.Keys = [][]byte{[]byte("short")} },
+			"no name":            func(cfg *Config) { cfg.Self.Name = "" },
+			"no port":            func(cfg *Config) { cfg.BindAddr = "10.0.0.1" },
+			"not our address":    func(cfg *Config) { cfg.BindAddr = "10.9.9.9:7946" },
+			"metadata too large": func(cfg *Config) { cfg.Self.Link = string(slices.Repeat([]byte("x"), 600)) },
+			"a line break":       func(cfg *Config) { cfg.Self.Region = "paris\nlyon" },
 		} {
 			if err := try(change); err == nil {
 				t.Errorf("%s: started", what)
@@ -142,7 +142,7 @@ func TestNameOfLiveNodeCannotBeTaken(t *testing.T) {
 				t.Fatalf("the name was taken over: %+v", n)
 			}
 		}
-		// A while after a node died, another address may use its name.
+		// Some time after a node has died, a node at another address may use its name.
 		c.net.Kill(hostName(1))
 		c.until("n1 dead", 10*time.Second, func() bool { return c.sees(0, 0, 2) && c.sees(2, 0, 2) })
 		time.Sleep(nameReclaimAfter)

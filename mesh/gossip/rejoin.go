@@ -11,52 +11,52 @@ import (
 )
 
 const (
-	// rejoinInterval is the average pause between attempts to reach seeds and dead nodes that
-	// are not members, and aloneInterval the one while this node has no other member.
+	// rejoinInterval is the average delay between attempts to reach seeds and dead nodes that are not members.
+	// aloneInterval is used instead while this node has no peers.
 	rejoinInterval = 10 * time.Second
 	aloneInterval  = time.Second
-	// warnAgainAfter is how often a node says why it is alone.
-	warnAgainAfter = time.Minute
-	// silentAfter is how long a seed may be silent before a node that is alone says so. It is time for a lost packet
-	// of the TCP handshake to be sent again; a firewall that drops packets would take streamTimeout for each seed.
-	silentAfter = 2500 * time.Millisecond
-	// maxRejoinTargets bounds the addresses of one attempt, each of which may take
-	// streamTimeout.
+	// aloneWarnInterval is the minimum interval between warnings that this node has no peers.
+	aloneWarnInterval = time.Minute
+	// seedWarnDelay is how long a node with no peers waits for a seed to respond before it logs a warning. It allows
+	// for one retransmission during the TCP handshake. Without it, a firewall that drops packets would delay the
+	// warning by streamTimeout for each seed.
+	seedWarnDelay = 2500 * time.Millisecond
+	// maxRejoinTargets limits the number of addresses tried per attempt, since each may take up to streamTimeout.
 	maxRejoinTargets = 3
-	// resolveTimeout bounds one DNS lookup.
+	// resolveTimeout is the timeout for a DNS lookup.
 	resolveTimeout = 2 * time.Second
 )
 
-// rejoinLoop joins the cluster at the start, and again after a network split. memberlist never
-// contacts nodes it declared dead, so after a split the two halves would stay apart.
+// rejoinLoop joins the cluster at startup, and again after a network partition. memberlist never contacts nodes it has
+// declared dead, so the two sides would otherwise stay apart.
 func (g *Gossip) rejoinLoop() {
 	first := true
 	var warned time.Time
 	warn := func(why string) {
-		if time.Since(warned) > warnAgainAfter {
+		if time.Since(warned) > aloneWarnInterval {
 			warned = time.Now()
-			g.log.Warn("this node is alone: " + why)
+			g.log.Warn("this node has no peers: " + why)
 		}
 	}
 	for {
-		began := time.Now()
+		start := time.Now()
 		answer := make(chan string, 1)
 		g.done.Go(func() { answer <- g.joinMissing() })
 		var why string
-		silence := time.NewTimer(silentAfter)
+		silence := time.NewTimer(seedWarnDelay)
 		select {
 		case why = <-answer:
 		case <-silence.C:
 			if g.table.size() == 1 && g.ctx.Err() == nil {
-				warn(fmt.Sprintf("no answer from the seeds %s; can this node reach these ports by TCP and UDP?", strings.Join(g.cfg.Seeds, ", ")))
+				warn(fmt.Sprintf("no response from seeds %s; check that this node can reach those ports over TCP and UDP", strings.Join(g.cfg.Seeds, ", ")))
 			}
 			why = <-answer
 		}
 		silence.Stop()
-		// All nodes of a new cluster may start at once, so a first attempt can fail quickly.
+		// All nodes of a new cluster may start at the same time, so do not warn if the first attempt fails quickly.
 		if g.table.size() > 1 {
 			warned = time.Time{}
-		} else if (!first || time.Since(began) > aloneInterval) && why != "" {
+		} else if (!first || time.Since(start) > aloneInterval) && why != "" {
 			warn(why)
 		}
 		if first {
@@ -67,7 +67,7 @@ func (g *Gossip) rejoinLoop() {
 		if g.table.size() == 1 {
 			wait = aloneInterval
 		}
-		// A random pause keeps the nodes of a region from trying all at once.
+		// Add jitter so that the nodes of a region do not all retry at the same time.
 		wait = wait/2 + rand.N(wait)
 		t := time.NewTimer(wait)
 		select {
@@ -79,7 +79,8 @@ func (g *Gossip) rejoinLoop() {
 	}
 }
 
-// joinMissing returns why a seed cannot be joined, "" if all can.
+// joinMissing tries to join seeds and dead nodes that are not members. It returns the reason for a failure, or "" if
+// all attempts succeeded.
 func (g *Gossip) joinMissing() (why string) {
 	targets := g.table.missingAddrs(g.seeds(), g.Addr())
 	rand.Shuffle(len(targets), func(i, j int) { targets[i], targets[j] = targets[j], targets[i] })
@@ -91,9 +92,9 @@ func (g *Gossip) joinMissing() (why string) {
 			return ""
 		}
 		if _, err := g.list.Join([]string{addr}); err != nil {
-			g.log.Debug("gossip: no answer", "addr", addr, "err", err)
+			g.log.Debug("gossip: join failed", "addr", addr, "err", err)
 			why = g.explain(addr, err)
-			if g.cfg.OtherKeys != nil && otherKeys(err) {
+			if g.cfg.OtherKeys != nil && isKeyMismatch(err) {
 				g.cfg.OtherKeys(addr)
 			}
 		}
@@ -101,21 +102,22 @@ func (g *Gossip) joinMissing() (why string) {
 	return why
 }
 
-// otherKeys reports whether an error of memberlist, which returns them as text, is that of a node with other keys.
-func otherKeys(err error) bool { return strings.Contains(err.Error(), "could decrypt") }
+// isKeyMismatch reports whether err means that the peer uses different keys. memberlist only exposes this in the error
+// text.
+func isKeyMismatch(err error) bool { return strings.Contains(err.Error(), "could decrypt") }
 
-// explain says what an operator can do about a seed that cannot be joined.
+// explain returns an actionable message for a seed that could not be joined.
 func (g *Gossip) explain(addr string, err error) string {
 	text := err.Error()
 	switch {
-	case otherKeys(err):
-		return fmt.Sprintf("the seed %s has other gossip_keys than this node", addr)
+	case isKeyMismatch(err):
+		return fmt.Sprintf("seed %s uses different gossip_keys from this node", addr)
 	case strings.Contains(text, "refused"):
-		return fmt.Sprintf("nothing listens on the seed %s; is that node running, and is this its gossip port?", addr)
+		return fmt.Sprintf("seed %s refused the connection; check that the node is running and that this is its gossip port", addr)
 	case strings.Contains(text, "EOF"), strings.Contains(text, "reset"), strings.Contains(text, "broken pipe"):
-		return fmt.Sprintf("the seed %s is of another cluster than %q", addr, g.cfg.Cluster)
+		return fmt.Sprintf("seed %s does not belong to cluster %q", addr, g.cfg.Cluster)
 	}
-	return fmt.Sprintf("the seed %s does not answer; can this node reach that port by TCP and UDP?", addr)
+	return fmt.Sprintf("seed %s is not responding; check that this node can reach that port over TCP and UDP", addr)
 }
 
 // seeds returns the addresses of the seeds. It resolves their names each time, because they may

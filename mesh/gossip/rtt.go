@@ -15,21 +15,20 @@ import (
 )
 
 const (
-	// maxSamples is how many probes of a node are kept. The median of them is its round-trip
-	// time, so one late answer has no effect.
+	// maxSamples is the number of RTT samples kept per node. Their median is used, so a single late response has no
+	// effect.
 	maxSamples = 5
-	// maxCoordinate bounds an encoded coordinate, in bytes.
-	maxCoordinate = 128
-	// maxSpan bounds each component of a coordinate, in seconds. No path on earth is that long.
+	// maxCoordinateSize is the maximum size of an encoded coordinate, in bytes.
+	maxCoordinateSize = 128
+	// maxSpan limits each component of a coordinate, in seconds. No real network path is that slow.
 	maxSpan = 10
-	// maxError is the error above which a coordinate is not used. The error starts at 1.5 and
-	// is below 0.5 after some dozen probes.
+	// maxError is the error estimate above which a coordinate is not used. The error starts at 1.5 and drops below 0.5
+	// after a few dozen probes.
 	maxError = 0.8
 )
 
-// vivaldi holds the round-trip times between nodes. Those to nodes that this one probes are
-// measured. Those between two other nodes are estimated from their Vivaldi coordinates, which
-// come with the answers to probes.
+// vivaldi tracks RTTs between nodes. RTTs from this node are measured by its probes. RTTs between two other nodes are
+// estimated from their Vivaldi coordinates, which arrive in probe acks.
 type vivaldi struct {
 	client *coordinate.Client
 	dims   int
@@ -39,21 +38,21 @@ type vivaldi struct {
 }
 
 type peerDistance struct {
-	coordinate *coordinate.Coordinate // nil until the node sent one
-	rtts       []time.Duration        // measured, newest last
+	coordinate *coordinate.Coordinate // nil until the node has sent one
+	rtts       []time.Duration        // measured samples, newest last
 }
 
 func newVivaldi() *vivaldi {
 	c := coordinate.DefaultConfig()
 	client, err := coordinate.NewClient(c)
 	if err != nil {
-		panic(err) // only a dimension of 0 fails
+		panic(err) // only fails if the dimensionality is 0
 	}
 	return &vivaldi{client: client, dims: int(c.Dimensionality), peers: map[string]*peerDistance{}}
 }
 
-// locate notes a node's coordinate, which is encoded and may be empty.
-func (v *vivaldi) locate(name string, payload []byte) error {
+// setCoordinate stores a node's coordinate. payload is the encoded coordinate and may be empty.
+func (v *vivaldi) setCoordinate(name string, payload []byte) error {
 	at, err := v.decode(payload)
 	if err != nil || at == nil {
 		return err
@@ -64,7 +63,7 @@ func (v *vivaldi) locate(name string, payload []byte) error {
 	return nil
 }
 
-// peer returns what is known of a node; the caller holds mu.
+// peer returns the entry for a node, creating it if necessary. The caller must hold mu.
 func (v *vivaldi) peer(name string) *peerDistance {
 	d := v.peers[name]
 	if d == nil {
@@ -79,7 +78,7 @@ func (v *vivaldi) addSample(name string, rtt time.Duration, payload []byte) erro
 	if rtt < 0 {
 		return nil
 	}
-	if err := v.locate(name, payload); err != nil {
+	if err := v.setCoordinate(name, payload); err != nil {
 		return err
 	}
 	v.mu.Lock()
@@ -105,7 +104,7 @@ func (v *vivaldi) forget(name string) {
 	v.client.ForgetNode(name)
 }
 
-// pairs returns the round-trip time of every pair of nodes that has one.
+// pairs returns the RTT of every pair of nodes for which one is known.
 func (v *vivaldi) pairs(self string, nodes []view.Node) map[[2]string]time.Duration {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -149,15 +148,15 @@ func (v *vivaldi) decode(b []byte) (*coordinate.Coordinate, error) {
 	if len(b) == 0 {
 		return nil, nil
 	}
-	if len(b) > maxCoordinate {
-		return nil, fmt.Errorf("gossip: coordinate of %d bytes", len(b))
+	if len(b) > maxCoordinateSize {
+		return nil, fmt.Errorf("gossip: coordinate too large (%d bytes)", len(b))
 	}
 	var p meshpb.Coordinate
 	if err := proto.Unmarshal(b, &p); err != nil {
 		return nil, fmt.Errorf("gossip: coordinate: %w", err)
 	}
 	if len(p.Vec) != v.dims {
-		return nil, fmt.Errorf("gossip: coordinate of %d dimensions, not %d", len(p.Vec), v.dims)
+		return nil, fmt.Errorf("gossip: coordinate has %d dimensions, expected %d", len(p.Vec), v.dims)
 	}
 	c := &coordinate.Coordinate{Error: float64(p.Error), Adjustment: float64(p.Adjustment), Height: float64(p.Height)}
 	for _, x := range append([]float32{p.Error, p.Adjustment, p.Height}, p.Vec...) {

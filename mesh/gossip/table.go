@@ -12,36 +12,36 @@ import (
 )
 
 const (
-	// leftKept is how long a node that left stays in snapshots, so that the Raft leader has
-	// time to see it and remove it from the Raft configuration.
-	leftKept = 10 * time.Minute
-	// deadKept is how long this node tries to reach the address of a dead one. After a longer
-	// network split, only the seeds bring the halves together again.
-	deadKept = 24 * time.Hour
+	// leftRetention is how long a node that left stays in snapshots, so that the Raft leader has time to see it and
+	// remove it from the Raft configuration.
+	leftRetention = 10 * time.Minute
+	// deadRetention is how long this node keeps trying to reach a dead node's address. After a longer network
+	// partition, the two sides can only rejoin through the seeds.
+	deadRetention = 24 * time.Hour
 )
 
-// table is the member list of this node, updated by memberlist's callbacks. It never calls
-// memberlist, because callbacks run under memberlist's locks.
+// table is this node's member list, updated by memberlist's callbacks. It never calls memberlist, because the callbacks
+// run under memberlist's locks.
 type table struct {
 	name string
 
 	mu               sync.Mutex // guards everything below
 	self             view.Node
-	facts            []byte // self, encoded
-	version          uint64 // of self.Load
+	meta             []byte // encoded metadata of self
+	version          uint64 // version of self.Load
 	broadcastVersion uint64 // version of the load last broadcast
 	members          map[string]*member
 	dead             map[string]deadNode // by name
 	cached           *view.Snapshot      // nil if something changed since it was built
 }
 
-// member is another node.
+// member is a remote node.
 type member struct {
 	node    view.Node
 	addr    string // gossip host:port
 	alive   bool
 	leftAt  time.Time // when the node left; set only if it is not alive
-	version uint64    // of node.Load
+	version uint64    // version of node.Load
 }
 
 // deadNode is a node that died without leaving.
@@ -52,33 +52,33 @@ type deadNode struct {
 
 func newTable(self view.Node) *table {
 	t := &table{name: self.Name, self: self, members: map[string]*member{}, dead: map[string]deadNode{}}
-	t.facts, _ = encodeFacts(self)
+	t.meta, _ = encodeMeta(self)
 	return t
 }
 
-// update applies f to self. It reports whether facts changed, and not only the load.
-func (t *table) update(f func(*view.Node)) (facts bool, err error) {
+// update applies f to self. It reports whether the metadata changed, as opposed to only the load.
+func (t *table) update(f func(*view.Node)) (metaChanged bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	next := t.self
 	f(&next)
 	next.Name, next.Started = t.self.Name, t.self.Started
-	b, err := encodeFacts(next)
+	b, err := encodeMeta(next)
 	if err != nil {
 		return false, err
 	}
 	if next.Load != t.self.Load {
 		t.version++
 	}
-	facts = !slices.Equal(b, t.facts)
-	t.self, t.facts, t.cached = next, b, nil
-	return facts, nil
+	metaChanged = !slices.Equal(b, t.meta)
+	t.self, t.meta, t.cached = next, b, nil
+	return metaChanged, nil
 }
 
-func (t *table) ownFacts() []byte {
+func (t *table) ownMeta() []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.Clone(t.facts)
+	return slices.Clone(t.meta)
 }
 
 // ownLoad returns this node's load if it changed since the last call.
@@ -92,8 +92,9 @@ func (t *table) ownLoad() (l *meshpb.NodeLoad, fresh bool) {
 	return loadMessage(t.self, t.version), true
 }
 
-// resend has this node's load sent again, because its coordinate, which goes with it, changed.
-func (t *table) resend() {
+// rebroadcastLoad causes this node's load to be broadcast again. It is called when the node's coordinate, which is sent
+// with the load, has changed.
+func (t *table) rebroadcastLoad() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.version++
@@ -115,8 +116,8 @@ func (t *table) setAlive(n view.Node, addr string) {
 	m.node, m.addr, m.alive = n, addr, true
 }
 
-// setGone records that a node left or died, and reports which: a node that leaves has sent
-// State Left before.
+// setGone records that a node left or died, and reports which. A node that leaves gracefully advertises State Left
+// first.
 func (t *table) setGone(name, addr string, now time.Time) (left bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -133,14 +134,14 @@ func (t *table) setGone(name, addr string, now time.Time) (left bool) {
 	return false
 }
 
-// hasRoomFor reports whether the table has the named node or may take another one.
+// hasRoomFor reports whether the table already contains the named node or has room for another.
 func (t *table) hasRoomFor(name string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.members[name] != nil || len(t.members) < MaxNodes-1
 }
 
-// mergeLoad stores a load if it is newer than the one known, and reports whether it was.
+// mergeLoad stores a load if it is newer than the stored one, and reports whether it was.
 func (t *table) mergeLoad(l *meshpb.NodeLoad) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -184,7 +185,7 @@ func (t *table) size() int {
 	return n
 }
 
-// missingAddrs returns the addresses of seeds and dead nodes where no live member is.
+// missingAddrs returns the addresses of seeds and dead nodes that do not belong to a live member.
 func (t *table) missingAddrs(seeds []string, self string) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -207,9 +208,9 @@ func (t *table) missingAddrs(seeds []string, self string) []string {
 func (t *table) expire(now time.Time) (changed bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.dead, func(_ string, l deadNode) bool { return now.Sub(l.diedAt) > deadKept })
+	maps.DeleteFunc(t.dead, func(_ string, l deadNode) bool { return now.Sub(l.diedAt) > deadRetention })
 	maps.DeleteFunc(t.members, func(_ string, m *member) bool {
-		old := !m.alive && now.Sub(m.leftAt) > leftKept
+		old := !m.alive && now.Sub(m.leftAt) > leftRetention
 		changed = changed || old
 		return old
 	})

@@ -17,15 +17,15 @@ import (
 )
 
 const (
-	// maxStreams bounds the streams that others opened to this node. Each is a full sync or a
-	// probe that got no answer by UDP, and ends in less than a second.
+	// maxStreams limits the number of incoming streams. Each is a full sync or a TCP fallback for an unanswered UDP
+	// probe, and lasts less than a second.
 	maxStreams = 64
-	// packetQueue bounds the datagrams that memberlist has not yet taken. It holds one from
-	// each of MaxNodes members, twice.
-	packetQueue = 512
+	// packetQueueSize limits the number of datagrams waiting to be read by memberlist. It has room for two from each of
+	// MaxNodes members.
+	packetQueueSize = 512
 )
 
-// transport is memberlist's transport over one UDP and one TCP port of a mesh.Net.
+// transport implements memberlist's transport over one UDP and one TCP port of a mesh.Net.
 type transport struct {
 	net       mesh.Net
 	log       *slog.Logger
@@ -36,7 +36,7 @@ type transport struct {
 	packetCh       chan *memberlist.Packet
 	streamCh       chan net.Conn
 	dropped        atomic.Uint64 // datagrams dropped because packetCh was full
-	streamsRefused atomic.Uint64 // incoming streams beyond maxStreams
+	streamsRefused atomic.Uint64 // incoming streams rejected because of maxStreams
 
 	ctx    context.Context // cancelled by Shutdown
 	cancel context.CancelFunc
@@ -53,7 +53,7 @@ var _ memberlist.NodeAwareTransport = (*transport)(nil)
 func listen(ctx context.Context, cfg Config) (*transport, error) {
 	t := &transport{
 		net: cfg.Net, log: cfg.Log,
-		packetCh: make(chan *memberlist.Packet, packetQueue),
+		packetCh: make(chan *memberlist.Packet, packetQueueSize),
 		streamCh: make(chan net.Conn),
 		conns:    map[*stream]struct{}{},
 	}
@@ -109,8 +109,8 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Durati
 	return t.DialTimeout(a.Addr, timeout)
 }
 
-// Shutdown closes the sockets and every stream, so that no goroutine of memberlist keeps
-// waiting on the network. Calling it again is allowed.
+// Shutdown closes the sockets and all streams, so that no memberlist goroutine stays blocked on the network. It is safe
+// to call more than once.
 func (t *transport) Shutdown() error {
 	t.cancel()
 	t.packets.Close()
@@ -174,13 +174,13 @@ func (t *transport) acceptStreams() {
 	}
 }
 
-// pause waits 50 ms after a failed read, so that a lasting error does not spin. It returns
-// false once the transport is closed.
+// pause waits 50 ms after a failed read, so that a persistent error does not cause a busy loop. It returns false once
+// the transport is closed.
 func (t *transport) pause(err error) bool {
 	if t.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 		return false
 	}
-	t.log.Warn("gossip: socket", "err", err)
+	t.log.Warn("gossip: socket error", "err", err)
 	w := time.NewTimer(50 * time.Millisecond)
 	defer w.Stop()
 	select {
