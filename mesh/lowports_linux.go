@@ -6,19 +6,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lowPorts calls open with the right to listen on ports below 1024, if the process may take it. In containers a
-// program whose user is not root has such a right only from its file (setcap cap_net_bind_service=p), and has to
-// take it itself. With =ep the kernel would do so, but refuse to start the program where containers drop all
-// capabilities.
-func lowPorts(open func()) {
-	runtime.LockOSThread() // capabilities belong to threads
+// withLowPorts calls open with CAP_NET_BIND_SERVICE raised, if the capability is in the process's permitted set, so
+// that open can bind ports below 1024. In a container, a non-root program can only get this capability from its
+// executable (setcap cap_net_bind_service=p) and must raise it itself. With =ep the kernel would raise it
+// automatically, but would refuse to start the program in containers that drop all capabilities.
+func withLowPorts(open func()) {
+	runtime.LockOSThread() // capabilities are per thread
 	defer runtime.UnlockOSThread()
-	const right = 1 << unix.CAP_NET_BIND_SERVICE
+	const capability = 1 << unix.CAP_NET_BIND_SERVICE
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
-	var sets [2]unix.CapUserData // of 32 capabilities each
-	if unix.Capget(&header, &sets[0]) == nil && sets[0].Permitted&right != 0 && sets[0].Effective&right == 0 {
+	var sets [2]unix.CapUserData // 32 capabilities per element
+	if unix.Capget(&header, &sets[0]) == nil && sets[0].Permitted&capability != 0 && sets[0].Effective&capability == 0 {
 		before := sets
-		sets[0].Effective |= right
+		sets[0].Effective |= capability
 		if unix.Capset(&header, &sets[0]) == nil {
 			defer func() { _ = unix.Capset(&header, &before[0]) }()
 		}

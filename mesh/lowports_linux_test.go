@@ -11,16 +11,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A process that may take the right to ports below 1024, and does not have it yet, opens them.
-func TestListenTakesTheRightToLowPorts(t *testing.T) {
-	runtime.LockOSThread() // and never unlocked, so that the thread ends with its capabilities
-	const right = 1 << unix.CAP_NET_BIND_SERVICE
+// A process whose CAP_NET_BIND_SERVICE is permitted but not effective can still bind ports below 1024.
+func TestListenRaisesBindCapability(t *testing.T) {
+	runtime.LockOSThread() // never unlocked, so that the thread with modified capabilities exits
+	const capability = 1 << unix.CAP_NET_BIND_SERVICE
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	var sets [2]unix.CapUserData
-	if err := unix.Capget(&header, &sets[0]); err != nil || sets[0].Permitted&right == 0 {
-		t.Skip("this user may not have ports below 1024")
+	if err := unix.Capget(&header, &sets[0]); err != nil || sets[0].Permitted&capability == 0 {
+		t.Skip("this user may not bind ports below 1024")
 	}
-	sets[0].Effective &^= right
+	sets[0].Effective &^= capability
 	if err := unix.Capset(&header, &sets[0]); err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestListenTakesTheRightToLowPorts(t *testing.T) {
 		l, err := net.Listen("tcp", addr)
 		if err == nil {
 			l.Close()
-			t.Skip("every user may have port", port)
+			t.Skip("every user may bind port", port)
 		}
 		if !errors.Is(err, syscall.EACCES) {
 			t.Fatal(err)
@@ -49,8 +49,8 @@ func TestListenTakesTheRightToLowPorts(t *testing.T) {
 		if err == nil {
 			defer c.Close()
 		}
-		if err := unix.Capget(&header, &sets[0]); err != nil || sets[0].Effective&right != 0 {
-			t.Error("the process keeps the right")
+		if err := unix.Capget(&header, &sets[0]); err != nil || sets[0].Effective&capability != 0 {
+			t.Error("the capability is still effective")
 		}
 		return
 	}

@@ -2,5 +2,5 @@
 
 package mesh
 
-// lowPorts calls open. Only Linux gives programs the right to some ports.
-func lowPorts(open func()) { open() }
+// withLowPorts just calls open. Only Linux has a capability for binding privileged ports.
+func withLowPorts(open func()) { open() }

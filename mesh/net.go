@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// Net opens sockets. Network names and addresses are those of package net. All methods are safe
-// for concurrent use.
+// Net opens sockets. Network names and addresses follow the conventions of package net. All methods are safe for
+// concurrent use.
 type Net interface {
 	// ListenPacket opens a datagram socket ("udp").
 	ListenPacket(network, addr string) (net.PacketConn, error)
@@ -19,12 +19,11 @@ type Net interface {
 	DialContext(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
-// OS is the host's own network. Listen and ListenPacket return *PortInUseError for a port that
-// is taken and *PortDeniedError for one that needs privileges, so that callers can tell the
-// operator what to change.
+// OS is the host's real network. Listen and ListenPacket return *PortInUseError if the port is in use and
+// *PortDeniedError if it requires privileges, so that callers can give the operator an actionable message.
 var OS Net = osNet{}
 
-// PortInUseError says that another process holds an address.
+// PortInUseError indicates that another process has bound an address.
 type PortInUseError struct {
 	Network string // "udp" or "tcp"
 	Addr    string // as passed to Listen
@@ -40,8 +39,8 @@ func (e *PortInUseError) Unwrap() error { return e.Err }
 // Port returns the port number, without the host.
 func (e *PortInUseError) Port() string { return port(e.Addr) }
 
-// PortDeniedError says that this process may not listen on an address. On most systems that is
-// a port below 1024 without privileges.
+// PortDeniedError indicates that this process is not permitted to listen on an address. On most systems this means an
+// unprivileged process tried to bind a port below 1024.
 type PortDeniedError struct {
 	Network string
 	Addr    string
@@ -62,7 +61,7 @@ type osNet struct{}
 func (osNet) ListenPacket(network, addr string) (net.PacketConn, error) {
 	var c net.PacketConn
 	var err error
-	lowPorts(func() { c, err = net.ListenPacket(network, addr) })
+	withLowPorts(func() { c, err = net.ListenPacket(network, addr) })
 	if err != nil {
 		return nil, listenError(network, addr, err)
 	}
@@ -72,7 +71,7 @@ func (osNet) ListenPacket(network, addr string) (net.PacketConn, error) {
 func (osNet) Listen(network, addr string) (net.Listener, error) {
 	var l net.Listener
 	var err error
-	lowPorts(func() { l, err = net.Listen(network, addr) })
+	withLowPorts(func() { l, err = net.Listen(network, addr) })
 	if err != nil {
 		return nil, listenError(network, addr, err)
 	}

@@ -47,7 +47,7 @@ func TestListenOnTakenPortReturnsPortInUseError(t *testing.T) {
 	}
 }
 
-func TestListenErrorTellsTakenFromDeniedPorts(t *testing.T) {
+func TestListenErrorClassification(t *testing.T) {
 	var denied *PortDeniedError
 	if err := listenError("tcp", ":443", &net.OpError{Err: syscall.EACCES}); !errors.As(err, &denied) || denied.Port() != "443" {
 		t.Errorf("EACCES gave %v", err)
