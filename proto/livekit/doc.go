@@ -1,63 +1,62 @@
-// Package livekit has the messages of the LiveKit client protocol and server API, with the field
-// numbers and names that released clients use. The .proto files were written for this project and
-// are compatible on the wire.
+// Package livekit defines the messages of the LiveKit client protocol and server API, with the field numbers and names
+// that released clients use. The .proto files were written for this project and are wire-compatible with LiveKit's.
 //
-// A client sends one SignalRequest in each binary WebSocket frame, and a node one SignalResponse.
-// Both ignore messages that they do not know. The rest of this text is what nodes must respect
-// because clients, above all livekit-client 2, behave that way.
+// Each binary WebSocket frame carries one SignalRequest (from a client) or one SignalResponse (from a node). Both sides
+// ignore unknown messages. The sections below describe client behaviour, mainly that of livekit-client 2, which nodes
+// must accommodate.
 //
 // # Join
 //
-//   - The first response is a JoinResponse. Before it the client has no peer connection, and drops
-//     an offer. A LeaveRequest instead rejects the join.
-//   - With two peer connections (subscriber_primary is true) the node makes the offers for the
-//     tracks it sends, and the client those for the tracks it publishes.
-//   - With a single one the client makes all offers. The first may come with the JoinRequest. A
-//     node that needs more m-lines asks for an offer with a MediaSectionsRequirement.
+//   - The first response is a JoinResponse. Until it arrives, the client has no peer connection and discards any offer.
+//     To reject the join, the node sends a LeaveRequest instead.
+//   - With two peer connections (subscriber_primary is true), the node makes the offers for the tracks it sends, and
+//     the client makes the offers for the tracks it publishes.
+//   - With a single peer connection, the client makes all offers. The first may be included in the JoinRequest. A node
+//     that needs more m-lines requests a new offer with a MediaSectionsRequirement.
 //
 // # Resume
 //
-//   - The first response is a ReconnectResponse. It must have the server_info, because the client
-//     replaces what it had even if the field is empty.
-//   - Then come the participants that left meanwhile, all that are present, and the RoomUpdate.
-//   - The client sends a SyncState with its tracks, subscriptions and last received data packets.
-//     Then ICE restarts: the offer comes from the node if there are two peer connections, and from
-//     the client if there is one.
-//   - A LeaveRequest as first response makes the client join again. It gets a new participant sid
-//     and publishes its tracks again.
+//   - The first response is a ReconnectResponse. It must include server_info, because the client overwrites its stored
+//     value even if the field is empty.
+//   - The node then sends the participants that left in the meantime, all current participants, and a RoomUpdate.
+//   - The client sends a SyncState with its tracks, subscriptions and last received data packets. An ICE restart
+//     follows. The node makes the offer if there are two peer connections, and the client makes it if there is one.
+//   - If the first response is a LeaveRequest, the client rejoins. It receives a new participant sid and republishes
+//     its tracks.
 //
-// # End of a session
+// # Ending a session
 //
-//   - LeaveRequest.action decides what the client does: DISCONNECT ends the session for good,
-//     RESUME keeps the peer connections, RECONNECT makes it join again.
-//   - Without a LeaveRequest, any WebSocket close code but 1000 makes the client resume. During a
-//     session it ignores a close with 1000, so nodes never send that.
-//   - After HTTP status 401 or 403 it never tries again, so temporary errors need another status.
+//   - LeaveRequest.action determines what the client does: DISCONNECT ends the session permanently, RESUME keeps the
+//     peer connections, and RECONNECT makes the client rejoin.
+//   - Without a LeaveRequest, any WebSocket close code other than 1000 makes the client resume. The client ignores code
+//     1000 during a session, so nodes never send it.
+//   - The client never retries after HTTP status 401 or 403, so temporary errors must use another status.
 //
 // # Participants and tracks
 //
-//   - A client drops a ParticipantInfo whose version is lower than the one it has for the same sid.
-//     So the version must continue to grow when a participant moves to another node.
-//   - Apps list all attributes, so nodes add none of their own, unless room.node_attribute asks for
-//     "maille.node". Field 1000 has a participant's node (NodeOf), and ServerInfo.node_id the client's own.
-//   - ParticipantInfo.tracks is always the complete list: a missing track was unpublished.
-//   - The msid of a track the node sends starts with the publisher's sid. The client drops tracks of
-//     participants that it does not know, so the ParticipantUpdate has to come before the media.
-//   - mid_to_track_id replaces the earlier map, so every offer and answer has all of it.
+//   - A client discards a ParticipantInfo whose version is lower than the one it holds for the same sid, so the version
+//     must keep increasing when a participant moves to another node.
+//   - Applications list all attributes, so nodes add none of their own unless room.node_attribute enables
+//     "maille.node". Field 1000 holds the name of a participant's node (see NodeOf), and ServerInfo.node_id identifies
+//     the client's own node.
+//   - ParticipantInfo.tracks is always the complete list. A missing track has been unpublished.
+//   - The msid of a track that the node sends starts with the publisher's sid. The client discards tracks from unknown
+//     participants, so the ParticipantUpdate must arrive before the media.
+//   - mid_to_track_id replaces the previous map, so every offer and answer carries the complete map.
 //
 // # Protocol versions
 //
-// ClientInfo.protocol is the version of the client. Nodes make a difference for these:
+// ClientInfo.protocol is the client's protocol version. Nodes change their behaviour at these versions:
 //
-//   - 10 and higher: several tracks may share a stream ID, which browsers then play in sync.
-//   - 12 and higher: a participant is identified by its identity. Older clients need a
-//     DISCONNECTED update for the old sid when an identity joins again.
-//   - 15 and higher: a RequestResponse can report success. Older clients take each one for an error.
+//   - 10 and higher: several tracks may share a stream ID, and browsers then play them in sync.
+//   - 12 and higher: a participant is identified by its identity. Older clients need a DISCONNECTED update for the old
+//     sid when an identity rejoins.
+//   - 15 and higher: a RequestResponse can report success. Older clients treat every RequestResponse as an error.
 //
 // # Sids
 //
-// A sid is a prefix and random characters: RM_ is a room, PA_ a participant, TR_ a track and DTR_ a
-// data track. After TR_ come a letter for the kind (A or V) and one for the source (C camera,
-// M microphone, S screen share, s its audio). Clients look for the prefix TR to find a track's sid
-// in an msid.
+// A sid consists of a prefix and random characters. The prefix is RM_ for a room, PA_ for a participant, TR_ for a
+// track and DTR_ for a data track. TR_ is followed by one letter for the kind (A or V) and one for the source (C for
+// camera, M for microphone, S for screen share, s for screen share audio). Clients look for the prefix TR to find a
+// track's sid in an msid.
 package livekit

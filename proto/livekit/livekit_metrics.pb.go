@@ -127,7 +127,7 @@ func (MetricLabel) EnumDescriptor() ([]byte, []int) {
 	return file_livekit_livekit_metrics_proto_rawDescGZIP(), []int{0}
 }
 
-// Metrics of one participant. Str_data index base 4096.
+// Metrics of one participant. Indexes into str_data start at 4096.
 type MetricsBatch struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
 	TimestampMs         int64                  `protobuf:"varint,1,opt,name=timestamp_ms,json=timestampMs,proto3" json:"timestamp_ms,omitempty"`

@@ -2,8 +2,9 @@ package livekit
 
 import "google.golang.org/protobuf/encoding/protowire"
 
-// NodeField is the field of a ParticipantInfo with the name of the participant's node. LiveKit's clients ignore it. It is
-// not in the .proto file, so that it stays out of JSON: some SDKs refuse webhooks with fields that they do not know.
+// NodeField is the number of the ParticipantInfo field that holds the name of the participant's node. LiveKit's clients
+// ignore it. It is omitted from the .proto file to keep it out of JSON, because some SDKs reject webhooks that contain
+// unknown fields.
 const NodeField protowire.Number = 1000
 
 // SetNode sets the NodeField of p.
@@ -11,7 +12,7 @@ func SetNode(p *ParticipantInfo, name string) {
 	p.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, NodeField, protowire.BytesType), name))
 }
 
-// NodeOf returns the NodeField of p, "" if there is none: nodes of older versions do not set it.
+// NodeOf returns the NodeField of p, or "" if it is absent. Older nodes do not set it.
 func NodeOf(p *ParticipantInfo) string {
 	for b := p.ProtoReflect().GetUnknown(); len(b) > 0; {
 		number, kind, n := protowire.ConsumeTag(b)

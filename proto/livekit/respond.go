@@ -6,6 +6,6 @@ import (
 	"maille/proto/oneof"
 )
 
-// Respond wraps what a node tells a client. Offers and answers have the same type, so
-// they are wrapped by hand.
+// Respond wraps body in a SignalResponse. It cannot wrap offers and answers, which share a type, so callers must wrap
+// those by hand.
 func Respond(body proto.Message) *SignalResponse { return oneof.Set(new(SignalResponse), body) }

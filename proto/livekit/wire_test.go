@@ -14,8 +14,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// fields is what clients in the field have compiled in: number, name, Go-side type.
-// A change here breaks them.
+// fields lists the number, name and type of each field as compiled into released clients. Changing any of them breaks
+// those clients.
 var fields = map[protoreflect.ProtoMessage]string{
 	&livekit.SignalRequest{}: `1 offer SessionDescription
 2 answer SessionDescription
@@ -131,8 +131,8 @@ func TestFieldNumbers(t *testing.T) {
 	}
 }
 
-// Bytes written by hand from the wire format, so that a consistent mistake in both
-// directions cannot pass.
+// The expected bytes are written by hand from the wire format, so that the test catches a mistake that affects encoding
+// and decoding equally.
 func TestWireBytes(t *testing.T) {
 	for name, c := range map[string]struct {
 		msg  proto.Message
