@@ -1,6 +1,6 @@
-// Package roompb has the messages that the nodes of one room exchange over the channels of their links:
-// their participants (room.proto), and the data that these send (data.proto).
+// Package roompb defines the messages that the nodes serving a room exchange over link channels. They describe each
+// node's participants (room.proto) and carry the data that those participants send (data.proto).
 //
-// A receiver ignores fields and RoomMessages that it does not know, so new ones can be added while older
-// nodes run. It also ignores RoomMessages for another sid or epoch of the room.
+// A receiver ignores unknown fields and RoomMessages, so new ones can be added while older nodes are still running. It
+// also ignores RoomMessages with a different room sid or epoch.
 package roompb
