@@ -1,5 +1,5 @@
-// Package oneof fills the oneof of a message, which generated code does in two levels of
-// wrappers.
+// Package oneof sets the oneof field of a protobuf message without the two levels of wrappers that generated code
+// requires.
 package oneof
 
 import (
@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// Set puts body into the field of m's oneof that has its type, and returns m. It panics
-// when there is no such field, or more than one.
+// Set stores body in the field of m's oneof that has the same type as body, and returns m. It panics unless there is
+// exactly one such field.
 func Set[M proto.Message](m M, body proto.Message) M {
 	to, of := m.ProtoReflect(), body.ProtoReflect()
 	to.Set(field(to.Descriptor(), of.Descriptor().FullName()), protoreflect.ValueOfMessage(of))

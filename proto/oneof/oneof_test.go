@@ -14,7 +14,7 @@ func TestSet(t *testing.T) {
 	}
 }
 
-// Which of two fields is meant cannot be told, so the generated wrappers have to be used.
+// Set cannot choose between two fields of the same type, so callers must use the generated wrappers for those.
 func TestSetPanics(t *testing.T) {
 	for name, f := range map[string]func(){
 		"two such fields": func() { oneof.Set(new(livekit.SignalResponse), new(livekit.SessionDescription)) },
