@@ -12,18 +12,18 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Job is work that one agent has to do.
+// Job is a unit of work for one agent.
 type Job struct {
-	// Key is the same on every node. It is unique in the cluster.
+	// Key identifies the job. It is unique within the cluster, and every node computes the same key.
 	Key         string
 	Type        livekit.JobType
 	Dispatch    *livekit.AgentDispatch
-	Participant *livekit.ParticipantInfo // nil for a job about the whole room
+	Participant *livekit.ParticipantInfo // nil for a room-level job
 }
 
-// Dispatches returns the dispatches of a room: those of its settings, and those in changes, which back
-// ends created or deleted. As with LiveKit's server, workers without a name get a room whose settings
-// name no agent, whatever back ends dispatch later.
+// Dispatches returns a room's dispatches: those in its settings, combined with the ones in changes, which backends
+// created or deleted. As on LiveKit's server, a room whose settings name no agent is dispatched to unnamed workers,
+// regardless of what backends dispatch later.
 func Dispatches(record *meshpb.Room, changes []*livekit.AgentDispatch) (out []*livekit.AgentDispatch) {
 	settings := new(livekit.RoomAgent)
 	if proto.Unmarshal(record.GetSettings().GetAgents(), settings) != nil {
@@ -47,14 +47,14 @@ func Dispatches(record *meshpb.Room, changes []*livekit.AgentDispatch) (out []*l
 	return out
 }
 
-// dispatchID returns the id of a dispatch in the settings of a room, which is the same on every node.
+// dispatchID returns the ID of the i-th dispatch in a room's settings. Every node computes the same ID.
 func dispatchID(room string, i int) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d", room, i))
 	return "AD_" + base32.StdEncoding.EncodeToString(sum[:])[:12]
 }
 
-// Due returns the jobs that agents should do now: those for which there is a worker, and those that
-// have been given to one.
+// Due returns the jobs that should be running now: those that have a matching worker, and those that have already been
+// assigned.
 func Due(r Room) (out []Job) {
 	for _, d := range Dispatches(r.Record, r.Dispatches) {
 		for _, kind := range []livekit.JobType{livekit.JobType_JT_ROOM, livekit.JobType_JT_PUBLISHER, livekit.JobType_JT_PARTICIPANT} {
@@ -63,9 +63,9 @@ func Due(r Room) (out []Job) {
 			for _, p := range subjects(kind, r.People) {
 				job.Key, job.Participant = fmt.Sprintf("%s/%s/%d/%s", r.Record.Sid, d.Id, kind, p.GetSid()), p
 				run := r.Runs[job.Key].Run
-				// A publisher who takes all tracks back keeps the agent that has begun.
-				begins := possible && (kind != livekit.JobType_JT_PUBLISHER || len(p.Tracks) > 0)
-				if run != nil && !run.Stopped || begins {
+				// A publisher who unpublishes all tracks keeps an agent that has already started.
+				canStart := possible && (kind != livekit.JobType_JT_PUBLISHER || len(p.Tracks) > 0)
+				if run != nil && !run.Stopped || canStart {
 					out = append(out, job)
 				}
 			}
@@ -74,12 +74,13 @@ func Due(r Room) (out []Job) {
 	return out
 }
 
-// subjects returns whom jobs of a type are about: nobody in particular, or each person in the room.
-func subjects(kind livekit.JobType, people []*livekit.ParticipantInfo) (out []*livekit.ParticipantInfo) {
+// subjects returns the participants that jobs of the given type are created for. For room-level jobs it returns a
+// single nil entry. Otherwise it returns every active participant except agents and egress.
+func subjects(kind livekit.JobType, participants []*livekit.ParticipantInfo) (out []*livekit.ParticipantInfo) {
 	if kind == livekit.JobType_JT_ROOM {
 		return []*livekit.ParticipantInfo{nil}
 	}
-	for _, p := range people {
+	for _, p := range participants {
 		machine := p.Kind == livekit.ParticipantInfo_AGENT || p.Kind == livekit.ParticipantInfo_EGRESS
 		if !machine && p.State == livekit.ParticipantInfo_ACTIVE {
 			out = append(out, p)

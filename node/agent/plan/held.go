@@ -9,26 +9,26 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Held is a run that a worker has taken, as the node of the worker knows it.
+// Held is a run that a worker has accepted, as seen by the worker's node.
 type Held struct {
-	Worker string // id
+	Worker string // worker ID
 	Run    *meshpb.AgentRun
-	// Status is JS_RUNNING until the worker says how the job ended. Error is what it says then.
+	// Status is JS_RUNNING until the worker reports how the job ended. Error is the error that it reports.
 	Status livekit.JobStatus
 	Error  string
-	// Claimed says that the worker did the job on an earlier connection, and that the entry does not
-	// name the new one yet.
+	// Claimed is true if the worker started the job on an earlier connection and the shared entry does not refer to the
+	// new connection yet.
 	Claimed bool
 }
 
-// Outcome is what the node of a worker does about a run.
+// Outcome is the action that a worker's node must take for a run.
 type Outcome struct {
-	Write     *meshpb.AgentRun // to the entry; nil if it is right
-	Terminate bool             // tell the worker to end the job
-	Drop      bool             // there is nothing more to do
+	Write     *meshpb.AgentRun // new value of the shared entry; nil if it is up to date
+	Terminate bool             // ask the worker to end the job
+	Drop      bool             // stop tracking the run
 }
 
-// Settle compares a run with its entry, which is nil while it has not arrived.
+// Settle reconciles a held run with its shared entry. entry is nil if it has not replicated yet.
 func Settle(h Held, entry *meshpb.AgentRun, now time.Time) Outcome {
 	if entry == nil || entry.Number < h.Run.Number {
 		return Outcome{}
@@ -50,7 +50,7 @@ func Settle(h Held, entry *meshpb.AgentRun, now time.Time) Outcome {
 	case h.Claimed:
 		state.Status, state.WorkerId, state.EndedAt, state.UpdatedAt = livekit.JobStatus_JS_RUNNING, h.Worker, 0, now.UnixNano()
 		return Outcome{Write: run}
-	case over: // its agent left, or never came
+	case over: // the agent left or never joined
 		return Outcome{Terminate: true, Drop: true}
 	}
 	return Outcome{}

@@ -10,49 +10,49 @@ import (
 )
 
 const (
-	// askWithin is how long a node may take to find a worker. Each worker has 10 s to answer.
-	askWithin = 30 * time.Second
-	// returnWithin is how long a worker may take to connect again before its jobs are given to
-	// others. The workers of LiveKit's SDKs try at once and then after 2 s.
-	returnWithin = 5 * time.Second
-	// reportWithin is how long a worker may take to say how a job ended after its agent has left. The
-	// workers of some SDKs never do.
-	reportWithin = 10 * time.Second
-	// joinWithin is how long an agent may take to join the room: it may load models first.
-	joinWithin = 2 * time.Minute
-	// missWithin is how long an agent may be missing without a reason. Its node may have failed, and
-	// others report that after 15 s.
-	missWithin = 30 * time.Second
-	// leaveWithin is how long an agent may take to leave after the end of its job.
-	leaveWithin = 20 * time.Second
+	// assignTimeout is how long a node has to find a worker. Each worker has 10 s to respond.
+	assignTimeout = 30 * time.Second
+	// reconnectTimeout is how long a worker has to reconnect before its jobs are reassigned. Workers built on LiveKit's
+	// SDKs retry immediately and again after 2 s.
+	reconnectTimeout = 5 * time.Second
+	// reportTimeout is how long a worker has to report a job's result after the agent has left. Workers built on some
+	// SDKs never report it.
+	reportTimeout = 10 * time.Second
+	// joinTimeout is how long an agent has to join the room. It may need to load models first.
+	joinTimeout = 2 * time.Minute
+	// missingTimeout is how long an agent may be absent without a known reason. Its node may have failed, which other
+	// nodes report after 15 s.
+	missingTimeout = 30 * time.Second
+	// leaveTimeout is how long an agent has to leave the room after its job has ended.
+	leaveTimeout = 20 * time.Second
 
-	// A job that failed begins again after firstWait, and after twice the time for each further
-	// failure. If it ran for steadyAfter, the failures before do not count. firstWait is long enough for
-	// a new token after the agent was removed: a removal voids the tokens of the same second.
-	firstWait   = 2 * time.Second
-	maxWait     = time.Minute
-	steadyAfter = time.Minute
+	// A failed job is restarted after initialBackoff, which doubles with each further failure. A run that lasts for
+	// stableRunTime resets the failure count. Removing an agent revokes the tokens issued in the same second, so
+	// initialBackoff is long enough for the next token to be valid.
+	initialBackoff = 2 * time.Second
+	maxBackoff     = time.Minute
+	stableRunTime  = time.Minute
 )
 
-// Sight is a run as one node sees it.
+// Sight is one node's view of a run.
 type Sight struct {
 	Run *meshpb.AgentRun
-	// Asker says that the node that looks for a worker is reachable and does so.
+	// Asker is true if the node that is assigning the job is reachable and still looking for a worker.
 	Asker bool
-	// Worker says that the worker is connected to some node.
+	// Worker is true if the worker is connected to some node.
 	Worker bool
-	// Agent is the participant that does the job; nil if it is not in the room.
+	// Agent is the participant that runs the job, or nil if it is not in the room.
 	Agent *livekit.ParticipantInfo
-	// Since is for how long all this has been so.
+	// Since is how long the state above has been unchanged.
 	Since time.Duration
-	// Refused are the workers that declined the job.
+	// Refused lists the workers that declined the job.
 	Refused []string
 }
 
-// AgentOf returns the participant that does the job of a run, or nil. Several workers may give their
-// agents the same identity: then it is the one whose sid no other run has.
-func AgentOf(run *meshpb.AgentRun, runs map[string]*meshpb.AgentRun, people []*livekit.ParticipantInfo) *livekit.ParticipantInfo {
-	for _, p := range people {
+// AgentOf returns the participant that executes a run, or nil. Several workers may give their agents the same identity,
+// so a participant whose SID belongs to another run does not match.
+func AgentOf(run *meshpb.AgentRun, runs map[string]*meshpb.AgentRun, participants []*livekit.ParticipantInfo) *livekit.ParticipantInfo {
+	for _, p := range participants {
 		if p.Kind != livekit.ParticipantInfo_AGENT || p.Identity != run.Job.State.ParticipantIdentity {
 			continue
 		}
@@ -66,23 +66,23 @@ func AgentOf(run *meshpb.AgentRun, runs map[string]*meshpb.AgentRun, people []*l
 	return nil
 }
 
-// Verdict says how a run goes on.
+// Verdict is the decision about what happens to a run next.
 type Verdict int
 
 const (
-	// Runs means that a worker does the job or is being looked for.
+	// Runs means that the job is running or waiting to be assigned.
 	Runs Verdict = iota
-	// Ended means that the agent did its job.
+	// Ended means that the agent completed the job.
 	Ended
-	// Failed means that the run broke off.
+	// Failed means that the run ended abnormally.
 	Failed
-	// Over means that the job is not done again.
+	// Over means that the job will not be run again.
 	Over
-	// Again means that the job needs another run now.
+	// Again means that the job needs a new run now.
 	Again
 )
 
-// Judge says how a run goes on whose job is due.
+// Judge decides what happens next to a run whose job is due.
 func Judge(s Sight, policy livekit.JobRestartPolicy) Verdict {
 	status := s.Run.Job.State.GetStatus()
 	switch {
@@ -92,45 +92,45 @@ func Judge(s Sight, policy livekit.JobRestartPolicy) Verdict {
 		if policy == livekit.JobRestartPolicy_JRP_NEVER {
 			return Over
 		}
-		if s.Since < min(firstWait<<min(failures(s.Run), 10), maxWait) {
+		if s.Since < min(initialBackoff<<min(failures(s.Run), 10), maxBackoff) {
 			return Runs
 		}
 		return Again
 	case s.Run.Stopped:
-		if s.Since < firstWait {
+		if s.Since < initialBackoff {
 			return Runs
 		}
 		return Again
 	case status == livekit.JobStatus_JS_RUNNING:
 		return judgeRunning(s)
-	case s.Asker && s.Since < askWithin:
+	case s.Asker && s.Since < assignTimeout:
 		return Runs
 	}
 	return Again
 }
 
-// failures counts the runs before a failed one that count for the wait after it.
+// failures returns the number of earlier failures that count towards the backoff after a failed run.
 func failures(run *meshpb.AgentRun) uint32 {
-	if s := run.Job.State; s.EndedAt-s.StartedAt >= int64(steadyAfter) {
+	if s := run.Job.State; s.EndedAt-s.StartedAt >= int64(stableRunTime) {
 		return 0
 	}
 	return run.Failures
 }
 
 func judgeRunning(s Sight) Verdict {
-	verdict, after := Failed, joinWithin
+	verdict, after := Failed, joinTimeout
 	switch left := s.Run.Left; {
 	case s.Agent != nil:
 		return Runs
 	case !s.Worker:
-		after = returnWithin
+		after = reconnectTimeout
 	case left == livekit.DisconnectReason_CLIENT_INITIATED, left == livekit.DisconnectReason_PARTICIPANT_REMOVED,
 		left == livekit.DisconnectReason_DUPLICATE_IDENTITY:
-		verdict, after = Ended, reportWithin
+		verdict, after = Ended, reportTimeout
 	case left != livekit.DisconnectReason_UNKNOWN_REASON:
 		after = 0
-	case s.Run.Job.State.AgentId != "": // it was in the room
-		after = missWithin
+	case s.Run.Job.State.AgentId != "": // the agent joined earlier
+		after = missingTimeout
 	}
 	if s.Since < after {
 		return Runs
@@ -138,8 +138,8 @@ func judgeRunning(s Sight) Verdict {
 	return verdict
 }
 
-// noted returns the run with what the node has seen of it, or nil if the entry says so already.
-func noted(s Sight, verdict Verdict, now time.Time) *meshpb.AgentRun {
+// updatedRun returns the run updated with the node's observations, or nil if the shared entry is already up to date.
+func updatedRun(s Sight, verdict Verdict, now time.Time) *meshpb.AgentRun {
 	run := proto.CloneOf(s.Run)
 	switch {
 	case verdict == Ended:
@@ -154,8 +154,8 @@ func noted(s Sight, verdict Verdict, now time.Time) *meshpb.AgentRun {
 	return run
 }
 
-// Late reports whether the run with a number is over. entry may be nil or of an earlier run: then that of this
-// run has not arrived yet.
+// Late reports whether the run with the given number has already ended. If entry is nil or describes an earlier run,
+// this run's entry has not replicated yet, and Late returns false.
 func Late(entry *meshpb.AgentRun, number uint32) bool {
 	status := entry.GetJob().GetState().GetStatus()
 	ended := entry.GetStopped() || status == livekit.JobStatus_JS_SUCCESS || status == livekit.JobStatus_JS_FAILED

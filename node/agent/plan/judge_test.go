@@ -22,34 +22,34 @@ func TestJudge(t *testing.T) {
 	for name, tt := range map[string]struct {
 		status   livekit.JobStatus
 		left     livekit.DisconnectReason
-		joined   bool // once
+		joined   bool // the agent joined at some point
 		failures uint32
 		ran      time.Duration
 		stopped  bool
 		policy   livekit.JobRestartPolicy
 		sight    Sight
-		// after is how long it takes until the verdict is want; before, the run goes on.
+		// after is the time until the verdict becomes want. Before that, the verdict must be Runs.
 		after time.Duration
 		want  Verdict
 	}{
-		"a worker is looked for":            {status: pending, sight: Sight{Asker: true}, after: askWithin, want: Again},
-		"whoever looked is gone":            {status: pending, want: Again},
+		"being assigned":                    {status: pending, sight: Sight{Asker: true}, after: assignTimeout, want: Again},
+		"assigning node is gone":            {status: pending, want: Again},
 		"agent in the room":                 {status: running, sight: Sight{Agent: agent}, after: time.Hour, want: Runs},
-		"worker gone":                       {status: running, after: returnWithin, want: Failed},
-		"worker gone after its agent":       {status: running, left: livekit.DisconnectReason_CLIENT_INITIATED, joined: true, after: returnWithin, want: Failed},
-		"agent never comes":                 {status: running, sight: Sight{Worker: true}, after: joinWithin, want: Failed},
-		"agent finishes":                    {status: running, left: livekit.DisconnectReason_CLIENT_INITIATED, joined: true, sight: Sight{Worker: true}, after: reportWithin, want: Ended},
-		"agent removed":                     {status: running, left: livekit.DisconnectReason_PARTICIPANT_REMOVED, joined: true, sight: Sight{Worker: true}, after: reportWithin, want: Ended},
+		"worker gone":                       {status: running, after: reconnectTimeout, want: Failed},
+		"worker gone after its agent":       {status: running, left: livekit.DisconnectReason_CLIENT_INITIATED, joined: true, after: reconnectTimeout, want: Failed},
+		"agent never comes":                 {status: running, sight: Sight{Worker: true}, after: joinTimeout, want: Failed},
+		"agent finishes":                    {status: running, left: livekit.DisconnectReason_CLIENT_INITIATED, joined: true, sight: Sight{Worker: true}, after: reportTimeout, want: Ended},
+		"agent removed":                     {status: running, left: livekit.DisconnectReason_PARTICIPANT_REMOVED, joined: true, sight: Sight{Worker: true}, after: reportTimeout, want: Ended},
 		"agent crashes":                     {status: running, left: crashed, joined: true, sight: Sight{Worker: true}, want: Failed},
-		"agent missing for unknown reasons": {status: running, joined: true, sight: Sight{Worker: true}, after: missWithin, want: Failed},
+		"agent missing for unknown reasons": {status: running, joined: true, sight: Sight{Worker: true}, after: missingTimeout, want: Failed},
 		"done":                              {status: success, after: time.Hour, want: Over},
-		"failed":                            {status: failed, after: firstWait, want: Again},
-		"failed again":                      {status: failed, failures: 2, after: 4 * firstWait, want: Again},
-		"failed after a steady run":         {status: failed, failures: 2, ran: steadyAfter, after: firstWait, want: Again},
-		"failed always":                     {status: failed, failures: 1000, after: maxWait, want: Again},
+		"failed":                            {status: failed, after: initialBackoff, want: Again},
+		"failed again":                      {status: failed, failures: 2, after: 4 * initialBackoff, want: Again},
+		"failed after a steady run":         {status: failed, failures: 2, ran: stableRunTime, after: initialBackoff, want: Again},
+		"failed always":                     {status: failed, failures: 1000, after: maxBackoff, want: Again},
 		"failed, never restarted":           {status: failed, policy: never, after: time.Hour, want: Over},
 		"never restarted, but not begun":    {status: pending, policy: never, want: Again},
-		"stopped and due again":             {status: running, stopped: true, after: firstWait, want: Again},
+		"stopped and due again":             {status: running, stopped: true, after: initialBackoff, want: Again},
 		"stopped after it was done":         {status: success, stopped: true, want: Over},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -75,12 +75,12 @@ func TestAgentOf(t *testing.T) {
 	}
 	old, now := run("AJ_1", "PA_1"), run("AJ_2", "PA_scribe")
 	runs := map[string]*meshpb.AgentRun{"a": old, "b": now}
-	people := []*livekit.ParticipantInfo{person("ann", livekit.ParticipantInfo_STANDARD, 0), person("scribe", livekit.ParticipantInfo_AGENT, 0)}
-	if a, b := AgentOf(old, runs, people), AgentOf(now, runs, people); a != nil || b != people[1] {
+	participants := []*livekit.ParticipantInfo{activeParticipant("ann", livekit.ParticipantInfo_STANDARD, 0), activeParticipant("scribe", livekit.ParticipantInfo_AGENT, 0)}
+	if a, b := AgentOf(old, runs, participants), AgentOf(now, runs, participants); a != nil || b != participants[1] {
 		t.Errorf("the old run has %v, the new one %v", a, b)
 	}
-	if a := AgentOf(now, runs, people[:1]); a != nil {
-		t.Errorf("nobody is there, but %v", a)
+	if a := AgentOf(now, runs, participants[:1]); a != nil {
+		t.Errorf("the agent is not in the room, but got %v", a)
 	}
 }
 
@@ -96,20 +96,20 @@ func TestSettle(t *testing.T) {
 		held            Held
 		entry           *meshpb.AgentRun
 		terminate, drop bool
-		write           livekit.JobStatus // 0 for none
+		write           livekit.JobStatus // 0 if no write is expected
 		worker          string
 	}{
-		"entry not here yet":        {held: held(running, false)},
-		"older entry":               {held: held(running, false), entry: run(1, "AJ_0", failed)},
-		"goes on":                   {held: held(running, false), entry: run(2, "AJ_1", running)},
-		"somebody else does it now": {held: held(running, false), entry: run(3, "AJ_2", running), terminate: true, drop: true},
-		"given out twice":           {held: held(running, false), entry: run(2, "AJ_2", running), terminate: true, drop: true},
-		"over":                      {held: held(running, false), entry: Stop(run(2, "AJ_1", running)), terminate: true, drop: true},
-		"over, and ended":           {held: held(success, false), entry: Stop(run(2, "AJ_1", running)), drop: true},
-		"worker says success":       {held: held(success, false), entry: run(2, "AJ_1", running), write: success, worker: "old"},
-		"success is recorded":       {held: held(success, false), entry: run(2, "AJ_1", success), drop: true},
-		"agent left":                {held: held(running, false), entry: run(2, "AJ_1", failed), terminate: true, drop: true},
-		"claimed":                   {held: held(running, true), entry: run(2, "AJ_1", failed), write: running, worker: "new"},
+		"entry not here yet":  {held: held(running, false)},
+		"older entry":         {held: held(running, false), entry: run(1, "AJ_0", failed)},
+		"still running":       {held: held(running, false), entry: run(2, "AJ_1", running)},
+		"reassigned":          {held: held(running, false), entry: run(3, "AJ_2", running), terminate: true, drop: true},
+		"assigned twice":      {held: held(running, false), entry: run(2, "AJ_2", running), terminate: true, drop: true},
+		"over":                {held: held(running, false), entry: Stop(run(2, "AJ_1", running)), terminate: true, drop: true},
+		"over, and ended":     {held: held(success, false), entry: Stop(run(2, "AJ_1", running)), drop: true},
+		"worker says success": {held: held(success, false), entry: run(2, "AJ_1", running), write: success, worker: "old"},
+		"success is recorded": {held: held(success, false), entry: run(2, "AJ_1", success), drop: true},
+		"agent left":          {held: held(running, false), entry: run(2, "AJ_1", failed), terminate: true, drop: true},
+		"claimed":             {held: held(running, true), entry: run(2, "AJ_1", failed), write: running, worker: "new"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := Settle(tt.held, tt.entry, time.Unix(1, 0))

@@ -1,5 +1,5 @@
-// Package plan decides which jobs agents have to do in a room, which worker is asked for each, and
-// which node asks. It only calculates: time and ids are arguments.
+// Package plan decides which agent jobs a room needs, which workers each job is offered to, and which node makes the
+// offers. It does no I/O: the time and new IDs are passed in as arguments.
 package plan
 
 import (
@@ -13,32 +13,32 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Room is what one node knows of a room and its jobs.
+// Room is one node's view of a room and its jobs.
 type Room struct {
 	Record *meshpb.Room
-	Info   *livekit.Room // as workers see it
-	// Dispatches are those that back ends created or deleted.
+	Info   *livekit.Room // the room as described to workers
+	// Dispatches lists the dispatches that backends created or deleted.
 	Dispatches []*livekit.AgentDispatch
 	People     []*livekit.ParticipantInfo
-	Runs       map[string]Sight // by the key of Job
-	// Workers are those of all nodes. Steps counts in Asked whom it has asked first, so that the next
-	// job goes to another one.
+	Runs       map[string]Sight // by Job.Key
+	// Workers lists the workers on all nodes. Steps increments Asked on each job's first candidate, so that the next
+	// job goes to a different worker.
 	Workers []Worker
 	Now     time.Time
 	NewID   func(prefix string) string
 }
 
-// Step is one thing that the node has to do now: remove an agent from the room, or write a run.
+// Step is an action that the node must take now: remove an agent from the room, or write a run.
 type Step struct {
-	Remove string // identity
-	// Run is written to the entry Key. Then the workers of Ask are asked in turn whether they do the
-	// job; there may be none.
+	Remove string // identity of the agent to remove
+	// Run is written to the shared entry named Key. The job is then offered to each worker in Ask in turn. Ask may be
+	// empty.
 	Key string
 	Run *meshpb.AgentRun
 	Ask []Worker
 }
 
-// Steps returns what the node self has to do in the room, if Asker names it.
+// Steps returns the actions that node self must take in the room. Only the node returned by Asker calls it.
 func Steps(r Room, self string) (out []Step) {
 	due := make(map[string]bool)
 	for _, job := range Due(r) {
@@ -52,13 +52,13 @@ func Steps(r Room, self string) (out []Step) {
 			if step.Ask = Candidates(job, r.Workers, s.Refused); len(step.Ask) == 0 {
 				continue
 			}
-			if s.Agent != nil { // of a run that failed; another agent may get the same identity
+			if s.Agent != nil { // left over from a failed run; the next agent may get the same identity
 				step = Step{Remove: s.Agent.Identity}
 			} else {
 				step.Run = next(r, job, s.Run, self)
 				r.Workers[slices.IndexFunc(r.Workers, func(w Worker) bool { return w.Id == step.Ask[0].Id })].Asked++
 			}
-		} else if step.Run = noted(s, verdict, r.Now); step.Run == nil {
+		} else if step.Run = updatedRun(s, verdict, r.Now); step.Run == nil {
 			continue
 		}
 		out = append(out, step)
@@ -69,23 +69,23 @@ func Steps(r Room, self string) (out []Step) {
 		}
 		if !s.Run.Stopped {
 			out = append(out, Step{Key: key, Run: Stop(s.Run)})
-		} else if s.Agent != nil && s.Since >= leaveWithin {
+		} else if s.Agent != nil && s.Since >= leaveTimeout {
 			out = append(out, Step{Remove: s.Agent.Identity})
 		}
 	}
 	return out
 }
 
-// Stop returns a run after the end of its job. The status stays, because a participant who seemed to
-// have left can be back: then a job that was not done begins again.
+// Stop returns a copy of run that is marked as stopped because its job is no longer needed. The status is kept, because
+// a participant who appeared to have left can return, in which case an unfinished job is restarted.
 func Stop(run *meshpb.AgentRun) *meshpb.AgentRun {
 	run = proto.CloneOf(run)
 	run.Stopped = true
 	return run
 }
 
-// Asker names the node that gives out the jobs of a room: the first that serves it and that linked
-// accepts. It returns "" if there is none.
+// Asker returns the node that assigns a room's jobs: the first node that serves the room and for which linked returns
+// true. It returns "" if there is none.
 func Asker(record *meshpb.Room, linked func(node string) bool) string {
 	nodes := state.ServingNodes(record)
 	if i := slices.IndexFunc(nodes, linked); i >= 0 {

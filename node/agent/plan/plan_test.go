@@ -19,7 +19,7 @@ const (
 	participant = livekit.JobType_JT_PARTICIPANT
 )
 
-// worker returns a worker whose id begins with the type of its jobs.
+// worker returns a worker whose ID starts with its job type.
 func worker(kind livekit.JobType, name string, change ...func(*Worker)) Worker {
 	w := Worker{Node: "lyon", AgentWorker: &meshpb.AgentWorker{Id: strings.ToLower(kind.String()) + name, Type: kind, AgentName: name}}
 	for _, do := range change {
@@ -28,13 +28,13 @@ func worker(kind livekit.JobType, name string, change ...func(*Worker)) Worker {
 	return w
 }
 
-func person(name string, kind livekit.ParticipantInfo_Kind, tracks int) *livekit.ParticipantInfo {
+func activeParticipant(name string, kind livekit.ParticipantInfo_Kind, tracks int) *livekit.ParticipantInfo {
 	return &livekit.ParticipantInfo{
 		Sid: "PA_" + name, Identity: name, Kind: kind, State: livekit.ParticipantInfo_ACTIVE, Tracks: make([]*livekit.TrackInfo, tracks),
 	}
 }
 
-// standup is a room whose settings name an agent.
+// standup returns a room whose settings dispatch the given agents.
 func standup(agents ...string) *meshpb.Room {
 	settings := new(livekit.RoomAgent)
 	for _, name := range agents {
@@ -46,8 +46,8 @@ func standup(agents ...string) *meshpb.Room {
 
 func TestDue(t *testing.T) {
 	const human, agent = livekit.ParticipantInfo_STANDARD, livekit.ParticipantInfo_AGENT
-	people := []*livekit.ParticipantInfo{person("ann", human, 1), person("bob", human, 0), person("scribe", agent, 1)}
-	joining := person("eve", human, 0)
+	participants := []*livekit.ParticipantInfo{activeParticipant("ann", human, 1), activeParticipant("bob", human, 0), activeParticipant("scribe", agent, 1)}
+	joining := activeParticipant("eve", human, 0)
 	joining.State = livekit.ParticipantInfo_JOINED
 	created := &livekit.AgentDispatch{Id: "AD_1", AgentName: "scribe", State: new(livekit.AgentDispatchState)}
 	deleted := &livekit.AgentDispatch{Id: "AD_1", AgentName: "scribe", State: &livekit.AgentDispatchState{DeletedAt: 1}}
@@ -64,9 +64,9 @@ func TestDue(t *testing.T) {
 		"without a name, in settings":  {room: Room{Record: standup(""), Workers: []Worker{worker(room, "")}}, want: []string{" JT_ROOM "}},
 		"dispatched":                   {room: Room{Record: standup(), Workers: []Worker{worker(room, "scribe"), worker(room, "")}, Dispatches: []*livekit.AgentDispatch{created}}, want: []string{" JT_ROOM ", "scribe JT_ROOM "}},
 		"dispatch deleted":             {room: Room{Record: standup(), Workers: []Worker{worker(room, "scribe")}, Dispatches: []*livekit.AgentDispatch{deleted}}},
-		"for publishers":               {room: Room{Record: standup(), People: people, Workers: []Worker{worker(publisher, "")}}, want: []string{" JT_PUBLISHER ann"}},
-		"for participants":             {room: Room{Record: standup(), People: append(people, joining), Workers: []Worker{worker(participant, "")}}, want: []string{" JT_PARTICIPANT ann", " JT_PARTICIPANT bob"}},
-		"settings that are no message": {room: Room{Record: &meshpb.Room{Settings: &meshpb.RoomSettings{Agents: []byte{1}}}, Workers: []Worker{worker(room, "")}}, want: []string{" JT_ROOM "}},
+		"for publishers":               {room: Room{Record: standup(), People: participants, Workers: []Worker{worker(publisher, "")}}, want: []string{" JT_PUBLISHER ann"}},
+		"for participants":             {room: Room{Record: standup(), People: append(participants, joining), Workers: []Worker{worker(participant, "")}}, want: []string{" JT_PARTICIPANT ann", " JT_PARTICIPANT bob"}},
+		"malformed settings":           {room: Room{Record: &meshpb.Room{Settings: &meshpb.RoomSettings{Agents: []byte{1}}}, Workers: []Worker{worker(room, "")}}, want: []string{" JT_ROOM "}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []string
@@ -80,13 +80,13 @@ func TestDue(t *testing.T) {
 	}
 }
 
-// A dispatch in the settings of a room ends for good when a back end deletes it.
-func TestDeleteDispatchOfSettings(t *testing.T) {
+// A dispatch in a room's settings is removed permanently when a backend deletes it.
+func TestDeleteDispatchFromSettings(t *testing.T) {
 	all := Dispatches(standup("scribe"), nil)
 	gone := proto.CloneOf(all[0])
 	gone.State.DeletedAt = 1
 	if left := Dispatches(standup("scribe"), []*livekit.AgentDispatch{gone}); len(all) != 1 || len(left) != 0 {
-		t.Errorf("of %v remain %v", all, left)
+		t.Errorf("dispatches before deletion: %v, after: %v", all, left)
 	}
 }
 
@@ -128,25 +128,25 @@ func TestSteps(t *testing.T) {
 		}
 		return r
 	}
-	agent := person("agent", livekit.ParticipantInfo_AGENT, 0)
+	agent := activeParticipant("agent", livekit.ParticipantInfo_AGENT, 0)
 	const running, failed = livekit.JobStatus_JS_RUNNING, livekit.JobStatus_JS_FAILED
 	for name, tt := range map[string]struct {
-		key     string // of the run; that of the job if empty
+		key     string // key of the run; defaults to the job's key
 		sight   Sight
 		workers []Worker
 		want    string
 	}{
 		"new":                      {workers: []Worker{scribe}, want: "run 1 pending, ask 1"},
-		"fails":                    {sight: Sight{Run: run(running, nil), Since: returnWithin}, workers: []Worker{scribe}, want: "run 3 failed"},
-		"failed":                   {sight: Sight{Run: run(failed, nil), Since: firstWait}, workers: []Worker{scribe}, want: "run 4 pending, ask 1"},
-		"failed, agent still here": {sight: Sight{Run: run(failed, nil), Since: firstWait, Agent: agent}, workers: []Worker{scribe}, want: "remove agent"},
-		"failed, nobody to ask":    {sight: Sight{Run: run(failed, nil), Since: firstWait, Agent: agent}},
+		"fails":                    {sight: Sight{Run: run(running, nil), Since: reconnectTimeout}, workers: []Worker{scribe}, want: "run 3 failed"},
+		"failed":                   {sight: Sight{Run: run(failed, nil), Since: initialBackoff}, workers: []Worker{scribe}, want: "run 4 pending, ask 1"},
+		"failed, agent still here": {sight: Sight{Run: run(failed, nil), Since: initialBackoff, Agent: agent}, workers: []Worker{scribe}, want: "remove agent"},
+		"failed, nobody to ask":    {sight: Sight{Run: run(failed, nil), Since: initialBackoff, Agent: agent}},
 		"agent arrives":            {sight: Sight{Run: run(running, nil), Agent: agent, Worker: true}, want: "run 3 running"},
 		"agent is there":           {sight: Sight{Run: run(running, func(r *meshpb.AgentRun) { r.Job.State.AgentId = agent.Sid }), Agent: agent, Worker: true}},
 		"not due any more":         {key: "RM_1/AD_deleted", sight: Sight{Run: run(running, nil), Agent: agent}, want: "run 3 running stopped"},
 		"stopped":                  {key: "RM_1/AD_deleted", sight: Sight{Run: Stop(run(running, nil)), Agent: agent}},
-		"stopped, but stays":       {key: "RM_1/AD_deleted", sight: Sight{Run: Stop(run(running, nil)), Agent: agent, Since: leaveWithin}, want: "remove agent"},
-		"due again":                {sight: Sight{Run: Stop(run(running, nil)), Since: firstWait}, workers: []Worker{scribe}, want: "run 4 pending, ask 1"},
+		"stopped, but stays":       {key: "RM_1/AD_deleted", sight: Sight{Run: Stop(run(running, nil)), Agent: agent, Since: leaveTimeout}, want: "remove agent"},
+		"due again":                {sight: Sight{Run: Stop(run(running, nil)), Since: initialBackoff}, workers: []Worker{scribe}, want: "run 4 pending, ask 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := Room{Record: record, Workers: tt.workers, Runs: make(map[string]Sight), Now: now, NewID: func(p string) string { return p + "new" }}

@@ -9,25 +9,25 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Reported returns the job that has begun, and the one that has ended, when the entry of a run changes
-// from before, which may be nil, to after. Either can be nil.
-func Reported(before, after *meshpb.AgentRun, now time.Time) (begun, ended *livekit.Job) {
+// Reported returns the job that started and the job that ended when a run's entry changes from before to after. before
+// may be nil, and so may either result.
+func Reported(before, after *meshpb.AgentRun, now time.Time) (started, ended *livekit.Job) {
 	same := before != nil && before.Job.Id == after.Job.Id
 	if runs(after) && (!same || before.Job.State.Status == livekit.JobStatus_JS_PENDING) {
-		begun = proto.CloneOf(after.Job)
+		started = proto.CloneOf(after.Job)
 	}
 	if !runs(before) || same && runs(after) {
-		return begun, nil
+		return started, nil
 	}
 	last, status := after, livekit.JobStatus_JS_SUCCESS
-	if !same { // another worker has it now
+	if !same { // the job was reassigned to another worker
 		last, status = before, livekit.JobStatus_JS_FAILED
 	}
 	last = proto.CloneOf(last)
 	if last.Job.State.Status == livekit.JobStatus_JS_RUNNING {
 		End(last, status, now)
 	}
-	return begun, last.Job
+	return started, last.Job
 }
 
 func runs(run *meshpb.AgentRun) bool {

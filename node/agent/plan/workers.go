@@ -7,20 +7,20 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Worker is a worker that is connected to a node.
+// Worker is an agent worker that is connected to a node.
 type Worker struct {
 	*meshpb.AgentWorker
 	Node string
-	// Asked is how many jobs it is being asked for, which its node does not count yet.
+	// Asked is the number of pending offers to the worker, which its node does not count as jobs yet.
 	Asked int
 }
 
-// loadStep is the difference in load that counts. Workers measure theirs over a second or two, in
-// which it varies by a few percent without any reason.
+// loadStep is the granularity at which loads are compared. Workers measure their load over one or two seconds, so it
+// fluctuates by a few percent.
 const loadStep = 0.1
 
-// Candidates returns the workers that can do a job, in the order in which they are asked: the least
-// loaded first. Refused are the ids of those that declined it.
+// Candidates returns the workers that can run a job, in the order in which it is offered to them: least loaded first.
+// refused lists the IDs of workers that declined the job.
 func Candidates(job Job, workers []Worker, refused []string) (out []Worker) {
 	for _, w := range workers {
 		if job.fits(w) && !w.Full && !slices.Contains(refused, w.Id) {
@@ -37,8 +37,8 @@ func Candidates(job Job, workers []Worker, refused []string) (out []Worker) {
 	return out
 }
 
-// fits reports whether a worker is one that the dispatch means. Without a deployment it means the
-// workers that have none either.
+// fits reports whether a worker matches the job's dispatch. A dispatch without a deployment matches only workers
+// without a deployment.
 func (j Job) fits(w Worker) bool {
 	return w.Type == j.Type && w.AgentName == j.Dispatch.AgentName && w.Deployment == j.Dispatch.Deployment
 }
