@@ -6,12 +6,13 @@ import (
 	"maille/node/sound"
 )
 
-// notes of the melody, in half tones above middle C, one every 600 ms. A rest has no note.
+// notes holds the melody in semitones above middle C, one note every 600 ms. The value rest marks a pause.
 const rest = -100
 
 var notes = []int{0, 7, 12, 16, 14, 12, 7, rest, 5, 9, 12, 17, 16, 12, 9, rest, rest, rest}
 
-// melody returns soft tones, which fade like those of a music box. Phones pass their pitch well.
+// melody synthesizes the hold music: soft tones that decay like those of a music box, at pitches that phone lines carry
+// well.
 func melody() sound.Clip {
 	const (
 		apart  = sound.Rate * 6 / 10

@@ -1,8 +1,7 @@
-// Package prompts has what callers hear besides the meeting: sentences in English and French, and
-// a melody while they wait.
+// Package prompts contains the audio that is played to callers: voice prompts in English and French, and hold music.
 //
-// The sentences were spoken by a program (see speak.py and CREDITS.md). An operator's own files
-// replace them: NAME.wav or NAME.opus in a folder, for example code.wav.
+// The prompts were generated with text-to-speech (see speak.py and CREDITS.md). An operator can override them by
+// placing NAME.wav or NAME.opus in a directory, for example code.wav.
 package prompts
 
 import (
@@ -16,42 +15,42 @@ import (
 	"maille/node/sound"
 )
 
-// Name names a sentence, and the file that has it.
+// Name identifies a prompt and is the base name of its file.
 type Name string
 
-// The sentences.
+// The available prompts.
 const (
-	Code    Name = "code"    // welcome; type the code of the meeting, then hash
-	Wrong   Name = "wrong"   // the code fits no meeting; type it again
-	Early   Name = "early"   // no meeting with the code has begun; wait, or press star for another code
-	Wait    Name = "wait"    // the meeting has not begun; wait
-	Tries   Name = "tries"   // too many wrong codes; the call ends
-	Joined  Name = "joined"  // the caller is in the meeting; star six mutes
-	Muted   Name = "muted"   // the caller is muted; star six ends it
-	Unmuted Name = "unmuted" // the caller is heard again
+	Code    Name = "code"    // welcome; enter the meeting's PIN, followed by #
+	Wrong   Name = "wrong"   // the PIN matches no meeting; enter it again
+	Early   Name = "early"   // no meeting with this PIN has started; hold, or press * to enter another PIN
+	Wait    Name = "wait"    // the meeting has not started; please hold
+	Tries   Name = "tries"   // too many wrong PINs; the call ends
+	Joined  Name = "joined"  // the caller has joined the meeting; *6 mutes
+	Muted   Name = "muted"   // the caller is muted; *6 unmutes
+	Unmuted Name = "unmuted" // the caller is unmuted
 	Ended   Name = "ended"   // the meeting has ended; the call ends
 	Bye     Name = "bye"     // the call ends
-	Melody  Name = "melody"  // while the caller waits, again and again
+	Melody  Name = "melody"  // hold music, played in a loop
 )
 
-// Names are all sentences, and the melody.
+// Names lists all prompts, including the hold music.
 var Names = []Name{Code, Wrong, Early, Wait, Tries, Joined, Muted, Unmuted, Ended, Bye, Melody}
 
 //go:embed en/*.opus fr/*.opus
 var files embed.FS
 
-// maxFile is the largest file of an operator, in bytes: 3 minutes of stereo.
+// maxFile is the maximum size of a custom prompt file in bytes, enough for 3 minutes of stereo audio.
 const maxFile = 40 << 20
 
-// Load returns everything that callers hear in a language, "en" or "fr". Files in folder come first,
-// if it is not empty.
-func Load(language, folder string) (map[Name]sound.Clip, error) {
+// Load returns all prompts in the given language, "en" or "fr". If dir is not empty, files in that directory override
+// the built-in prompts.
+func Load(language, dir string) (map[Name]sound.Clip, error) {
 	if language != "en" && language != "fr" {
-		return nil, fmt.Errorf("there are no sentences for callers in the language %q: use en or fr", language)
+		return nil, fmt.Errorf("no voice prompts are available in language %q: use en or fr", language)
 	}
 	out := make(map[Name]sound.Clip, len(Names))
 	for _, name := range Names {
-		clip, err := own(folder, name)
+		clip, err := loadCustom(dir, name)
 		if err != nil {
 			return nil, err
 		}
@@ -72,13 +71,13 @@ func Load(language, folder string) (map[Name]sound.Clip, error) {
 	return out, nil
 }
 
-// own reads the operator's file, or returns nil if there is none.
-func own(folder string, name Name) (sound.Clip, error) {
-	if folder == "" {
+// loadCustom reads the operator's file for a prompt. It returns nil if there is none.
+func loadCustom(dir string, name Name) (sound.Clip, error) {
+	if dir == "" {
 		return nil, nil
 	}
-	for _, ending := range []string{".wav", ".opus"} {
-		path := filepath.Join(folder, string(name)+ending)
+	for _, ext := range []string{".wav", ".opus"} {
+		path := filepath.Join(dir, string(name)+ext)
 		info, err := os.Stat(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -87,7 +86,7 @@ func own(folder string, name Name) (sound.Clip, error) {
 			return nil, err
 		}
 		if info.Size() > maxFile {
-			return nil, fmt.Errorf("%s: larger than %d MB; cut it", path, maxFile>>20)
+			return nil, fmt.Errorf("%s: larger than %d MB; use a shorter file", path, maxFile>>20)
 		}
 		file, err := os.ReadFile(path)
 		if err != nil {

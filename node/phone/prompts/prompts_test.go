@@ -11,7 +11,7 @@ import (
 	"maille/node/sound"
 )
 
-// level returns how loud the speech of a clip is, without its pauses.
+// level returns the average speech level of a clip, ignoring pauses.
 func level(c sound.Clip) (sum int) {
 	var f sound.Frame
 	frames := 0
@@ -24,7 +24,7 @@ func level(c sound.Clip) (sum int) {
 	return sum / max(frames, 1)
 }
 
-func TestSentencesAreEvenlyLoud(t *testing.T) {
+func TestPromptsHaveEvenLoudness(t *testing.T) {
 	for _, language := range []string{"en", "fr"} {
 		clips, err := Load(language, "")
 		if err != nil {
@@ -42,10 +42,10 @@ func TestSentencesAreEvenlyLoud(t *testing.T) {
 	}
 }
 
-func TestOwnFilesReplaceSentences(t *testing.T) {
+func TestCustomFilesOverridePrompts(t *testing.T) {
 	dir := t.TempDir()
 	wav := []byte("RIFF\x00\x00\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x80\x3e\x00\x00\x02\x00\x10\x00data\x80\x3e\x00\x00")
-	for range 8000 { // a second at 8 kHz
+	for range 8000 { // one second at 8 kHz
 		wav = binary.LittleEndian.AppendUint16(wav, 8192)
 	}
 	write := func(name string, b []byte) {
@@ -60,7 +60,7 @@ func TestOwnFilesReplaceSentences(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c := clips[Code]; c.Duration() != time.Second || c[sound.Rate/2] < 8150 || c[sound.Rate/2] > 8230 {
-		t.Errorf("the own file lasts %v and has the sample %d, want 1s and 8192", c.Duration(), c[sound.Rate/2])
+		t.Errorf("the custom file lasts %v and has the sample %d, want 1s and 8192", c.Duration(), c[sound.Rate/2])
 	}
 	for name, b := range map[string][]byte{"text": []byte("hello"), "cut": wav[:30], "half an Ogg file": []byte("OggS\x00")} {
 		write("muted.wav", b)
