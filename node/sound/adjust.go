@@ -1,104 +1,106 @@
 package sound
 
 const (
-	// settled is by how much the delay may exceed the jitter, in samples, before it is reduced: 4 ms.
-	settled = Rate / 250
-	// pause is how many frames are played between two changes of the delay, unless it is far off.
-	pause  = 5
-	farOff = Rate / 20
-	// lossy is the loss from which on packets wait for the next one, which can replace a lost one.
-	lossy = 0.006
-	// tooLate is by how much the delay may exceed the jitter before sound is skipped.
-	tooLate = Rate / 4
+	// delaySlack is how far the playout delay may exceed the jitter before it is reduced, in samples (4 ms).
+	delaySlack = Rate / 250
+	// adjustPause is the minimum number of frames between two delay adjustments, unless the delay is off by farOff or
+	// more.
+	adjustPause = 5
+	farOff      = Rate / 20
+	// fecLossThreshold is the loss rate above which the delay grows by one packet, so that a lost packet can be
+	// recovered from the next one.
+	fecLossThreshold = 0.006
+	// skipThreshold is how far the playout delay may exceed the jitter before audio is dropped.
+	skipThreshold = Rate / 4
 )
 
-// adjust makes the sound that is ready shorter or longer by a period of the voice, if the delay is
-// more than packets need to arrive in time, or less.
+// adjust time-stretches the decoded audio by one pitch period if the playout delay is longer or shorter than packets
+// need to arrive in time.
 func (p *Player) adjust(now int64) {
-	coming := int(samples(p.waited(now, p.next))) // how long the next packet has waited
+	coming := int(samples(p.waited(now, p.next))) // how long the next packet has been buffered
 	delay := coming + p.ready
-	step := divisor(FrameSize, p.size)
+	step := gcd(FrameSize, p.size)
 	needed := int(samples(p.delay.jitter)) + FrameSize - step
-	if p.loss > lossy {
+	if p.loss > fecLossThreshold {
 		needed += p.size
 	}
-	// Packets are decoded at whole steps, so other delays than these would only make sound wait.
-	least := coming + up(needed-coming, step)
-	most := coming + up(needed+settled-coming, step)
-	off := max(delay-most, least-delay)
-	if off < shortPeriod || p.adjusted < pause && off < farOff {
+	// Packets are decoded at multiples of step, so any delay in between would only add latency.
+	minDelay := coming + roundUp(needed-coming, step)
+	maxDelay := coming + roundUp(needed+delaySlack-coming, step)
+	off := max(delay-maxDelay, minDelay-delay)
+	if off < shortPeriod || p.adjusted < adjustPause && off < farOff {
 		return
 	}
-	if delay < least {
+	if delay < minDelay {
 		p.lengthen(off)
 		return
 	}
-	for w := p.queue.oldest(); w != nil && delay-most > tooLate; w = p.queue.oldest() {
-		delay -= int(w.begins-p.next) + p.size
-		p.next, p.seq = w.begins+int64(p.size), w.seq
+	for w := p.queue.oldest(); w != nil && delay-maxDelay > skipThreshold; w = p.queue.oldest() {
+		delay -= int(w.start-p.next) + p.size
+		p.next, p.seq = w.start+int64(p.size), w.seq
 		w.size = 0
 	}
-	if w := p.queue.oldest(); w != nil && w.begins == p.next && p.ready < 2*FrameSize {
+	if w := p.queue.oldest(); w != nil && w.start == p.next && p.ready < 2*FrameSize {
 		p.decode(w)
 	}
-	p.shorten(min(off, p.ready-2*blend))
+	p.shorten(min(off, p.ready-2*crossfadeSize))
 }
 
-// shorten removes up to most samples.
-func (p *Player) shorten(most int) {
-	lag := p.similar(most)
+// shorten removes up to maxSamples samples.
+func (p *Player) shorten(maxSamples int) {
+	lag := p.similar(maxSamples)
 	if lag == 0 {
 		return
 	}
-	s := p.sound[past : past+p.ready]
-	cross(s[:blend], s[:blend], s[lag:lag+blend])
-	copy(s[blend:], s[lag+blend:])
+	s := p.buf[historySize : historySize+p.ready]
+	crossfade(s[:crossfadeSize], s[:crossfadeSize], s[lag:lag+crossfadeSize])
+	copy(s[crossfadeSize:], s[lag+crossfadeSize:])
 	p.ready -= lag
 	p.adjusted = 0
 }
 
-// lengthen adds up to most samples, or a little more.
-func (p *Player) lengthen(most int) {
-	lag := p.similar(min(most+blend, p.ready-2*blend))
+// lengthen inserts up to maxSamples samples, or slightly more.
+func (p *Player) lengthen(maxSamples int) {
+	lag := p.similar(min(maxSamples+crossfadeSize, p.ready-2*crossfadeSize))
 	if lag == 0 {
 		return
 	}
-	s := p.sound[past : past+p.ready+lag]
-	var turn [blend]float32
-	cross(turn[:], s[lag:lag+blend], s[:blend])
-	copy(s[lag+blend:], s[blend:p.ready])
+	s := p.buf[historySize : historySize+p.ready+lag]
+	var turn [crossfadeSize]float32
+	crossfade(turn[:], s[lag:lag+crossfadeSize], s[:crossfadeSize])
+	copy(s[lag+crossfadeSize:], s[crossfadeSize:p.ready])
 	copy(s[lag:], turn[:])
 	p.ready += lag
 	p.adjusted = 0
 }
 
-// similar returns after how many samples, up to most, the sound repeats itself, or 0 if it does not.
-func (p *Player) similar(most int) int {
-	most = min(most, longPeriod)
-	if most < shortPeriod {
+// similar returns the lag at which the audio repeats itself, up to maxLag samples, or 0 if it does not repeat.
+func (p *Player) similar(maxLag int) int {
+	maxLag = min(maxLag, longPeriod)
+	if maxLag < shortPeriod {
 		return 0
 	}
-	s := p.sound[past : past+p.ready]
-	if power(s[:FrameSize]) < quiet {
-		return most
+	s := p.buf[historySize : historySize+p.ready]
+	if power(s[:FrameSize]) < quietPower {
+		return maxLag
 	}
-	lag, correlation := period(s, 0, 2*blend, shortPeriod, most, false)
-	if correlation < alike {
+	lag, correlation := period(s, 0, 2*crossfadeSize, shortPeriod, maxLag, false)
+	if correlation < minCorrelation {
 		return 0
 	}
 	return lag
 }
 
-// up rounds up to a multiple of step.
-func up(n, step int) int {
+// roundUp rounds n up to a multiple of step.
+func roundUp(n, step int) int {
 	if n < 0 {
 		return -(-n / step * step)
 	}
 	return (n + step - 1) / step * step
 }
 
-// divisor returns the greatest common divisor.
-func divisor(a, b int) int {
+// gcd returns the greatest common divisor of a and b.
+func gcd(a, b int) int {
 	for b != 0 {
 		a, b = b, a%b
 	}

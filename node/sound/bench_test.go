@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Each operation is 20 ms of sound.
+// Each iteration processes 20 ms of audio.
 func BenchmarkEncode(b *testing.B) {
 	for _, c := range []Codec{Opus, G722, PCMA} {
 		b.Run(c.String(), func(b *testing.B) {
@@ -48,7 +48,7 @@ func BenchmarkPlay(b *testing.B) {
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				now := int64(i) * int64(FrameTime)
-				if i%20 != 0 { // one in twenty is lost
+				if i%20 != 0 { // drop one packet in twenty
 					late := int64(i*7%20) * int64(time.Millisecond)
 					p.Push(Packet{Seq: uint16(i), Timestamp: uint32(i) * c.FrameTicks(), Payload: packets[i%len(packets)], Arrived: now + late})
 				}
@@ -60,7 +60,7 @@ func BenchmarkPlay(b *testing.B) {
 	}
 }
 
-func TestPacketsAllocateNothing(t *testing.T) {
+func TestNoAllocationsPerPacket(t *testing.T) {
 	for _, c := range []Codec{Opus, G722, PCMA, PCMU} {
 		packets := payloads(t, c)
 		e, err := NewEncoder(c)

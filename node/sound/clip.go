@@ -12,15 +12,15 @@ import (
 	"github.com/thesyncim/gopus/container/ogg"
 )
 
-// maxClip is how long a clip can be, in samples: 3 minutes, which are 17 MB of memory.
+// maxClip is the maximum length of a clip in samples: 3 minutes, which takes 17 MB of memory.
 const maxClip = 180 * Rate
 
-var errClip = errors.New("not a WAV file with 16-bit PCM, nor an Ogg file with Opus; convert it: ffmpeg -i FILE -ac 1 -c:a pcm_s16le NEW.wav")
+var errClip = errors.New("not a 16-bit PCM WAV file or an Ogg Opus file; convert it with: ffmpeg -i FILE -ac 1 -c:a pcm_s16le NEW.wav")
 
-// Clip is recorded sound.
+// Clip is a recorded audio clip.
 type Clip []int16
 
-// ReadClip reads the contents of a WAV or Ogg Opus file.
+// ReadClip decodes the contents of a WAV or Ogg Opus file.
 func ReadClip(file []byte) (Clip, error) {
 	if bytes.HasPrefix(file, []byte("OggS")) {
 		return readOpus(file)
@@ -28,10 +28,11 @@ func ReadClip(file []byte) (Clip, error) {
 	return readWAV(file)
 }
 
-// Duration is how long the clip lasts.
+// Duration returns the length of the clip.
 func (c Clip) Duration() time.Duration { return time.Duration(nanoseconds(int64(len(c)))) }
 
-// Frame fills f with the clip's i-th 20 ms. After the end it returns false, and f is silent.
+// Frame fills f with the i-th 20 ms frame of the clip. Past the end of the clip, it fills f with silence and returns
+// false.
 func (c Clip) Frame(i int, f *Frame) bool {
 	*f = Frame{}
 	if i < 0 || i > len(c)/FrameSize || i*FrameSize == len(c) {
@@ -43,11 +44,11 @@ func (c Clip) Frame(i int, f *Frame) bool {
 	return true
 }
 
-func (c Clip) add(sound []float32) (Clip, error) {
-	if len(c)+len(sound) > maxClip {
-		return nil, fmt.Errorf("the file lasts longer than %v; cut it", Clip(make([]int16, maxClip)).Duration())
+func (c Clip) add(pcm []float32) (Clip, error) {
+	if len(c)+len(pcm) > maxClip {
+		return nil, fmt.Errorf("the audio is longer than %v; use a shorter file", Clip(make([]int16, maxClip)).Duration())
 	}
-	for _, v := range sound {
+	for _, v := range pcm {
 		c = append(c, int16(to16(v)))
 	}
 	return c, nil
@@ -70,11 +71,11 @@ func readOpus(file []byte) (c Clip, err error) {
 			return c, nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("a damaged Ogg file: %w", err)
+			return nil, fmt.Errorf("corrupt Ogg file: %w", err)
 		}
 		n, err := d.Decode(packet, out[:])
 		if err != nil {
-			return nil, fmt.Errorf("a damaged Ogg file: %w", err)
+			return nil, fmt.Errorf("corrupt Ogg file: %w", err)
 		}
 		from := min(skip, n)
 		skip -= from
@@ -84,7 +85,7 @@ func readOpus(file []byte) (c Clip, err error) {
 	}
 }
 
-// readWAV reads 16-bit PCM with 8 to 48 kHz. All channels are mixed.
+// readWAV reads 16-bit PCM at 8 to 48 kHz and downmixes it to mono.
 func readWAV(file []byte) (Clip, error) {
 	if len(file) < 12 || string(file[:4]) != "RIFF" || string(file[8:12]) != "WAVE" {
 		return nil, errClip

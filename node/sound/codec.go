@@ -3,21 +3,21 @@ package sound
 import "time"
 
 const (
-	// Rate is how many samples a second of sound has.
+	// Rate is the sample rate in Hz.
 	Rate = 48000
-	// FrameTime is how long a frame lasts.
+	// FrameTime is the duration of a frame.
 	FrameTime = 20 * time.Millisecond
-	// FrameSize is how many samples a frame has.
+	// FrameSize is the number of samples in a frame.
 	FrameSize = Rate / 50
 )
 
-// Frame is 20 ms of sound. Samples are from -1 to 1.
+// Frame is 20 ms of audio. Samples range from -1 to 1.
 type Frame [FrameSize]float32
 
-// Codec is an encoding of sound in RTP.
+// Codec is an RTP audio codec.
 type Codec uint8
 
-// The codecs, in the order in which a phone call should prefer them.
+// The supported codecs, in order of preference for phone calls.
 const (
 	Opus Codec = iota
 	G722
@@ -25,13 +25,12 @@ const (
 	PCMU // G.711 mu-law
 )
 
-// String returns the encoding name in SDP.
+// String returns the encoding name used in SDP.
 func (c Codec) String() string {
 	return [...]string{Opus: "opus", G722: "G722", PCMA: "PCMA", PCMU: "PCMU"}[c]
 }
 
-// ClockRate is how many units of RTP timestamps a second has. SDP names the same number. That of
-// G.722 is half its sample rate (RFC 3551, 4.5.2).
+// ClockRate returns the RTP clock rate, as written in SDP. For G.722 it is half the sample rate (RFC 3551, 4.5.2).
 func (c Codec) ClockRate() uint32 {
 	if c == Opus {
 		return Rate
@@ -39,5 +38,5 @@ func (c Codec) ClockRate() uint32 {
 	return 8000
 }
 
-// FrameTicks is by how much the RTP timestamp grows with each frame.
+// FrameTicks returns the RTP timestamp increment per frame.
 func (c Codec) FrameTicks() uint32 { return c.ClockRate() / 50 }

@@ -7,12 +7,12 @@ import (
 	"github.com/thesyncim/gopus"
 )
 
-// maxPacket is the longest packet, 120 ms, in samples.
+// maxPacket is the maximum packet duration in samples (120 ms).
 const maxPacket = 6 * FrameSize
 
 var errLength = errors.New("sound: a packet is empty or longer than 120 ms")
 
-// decoder makes sound of the payloads of one voice.
+// decoder decodes the payloads of one audio stream.
 type decoder struct {
 	codec Codec
 	opus  *gopus.Decoder
@@ -30,10 +30,10 @@ func newDecoder(c Codec) (*decoder, error) {
 	case PCMA, PCMU:
 		return &decoder{codec: c, up: newUpsampler(6)}, nil
 	}
-	return nil, fmt.Errorf("sound: no codec has the number %d", c)
+	return nil, fmt.Errorf("sound: unknown codec %d", c)
 }
 
-// decode writes the sound of a packet, and returns how many samples it has.
+// decode decodes a packet into out and returns the number of samples.
 func (d *decoder) decode(payload []byte, out []float32) (int, error) {
 	if len(payload) == 0 || d.codec != Opus && len(payload)*6 > maxPacket {
 		return 0, errLength
@@ -62,13 +62,13 @@ func (d *decoder) decode(payload []byte, out []float32) (int, error) {
 	return len(out) - len(rest), nil
 }
 
-// redundant reports whether recover can use a packet.
+// redundant reports whether a packet carries in-band FEC that recover can use.
 func (d *decoder) redundant(payload []byte) bool {
 	return d.codec == Opus && gopus.PacketHasLBRR(payload)
 }
 
-// recover fills out with the sound of a lost packet from the redundancy in the next one, or
-// guesses it. It returns false if the codec can do neither.
+// recover fills out with the audio of a lost packet, using the FEC in the next packet or the codec's packet loss
+// concealment. It returns false if the codec supports neither.
 func (d *decoder) recover(next []byte, out []float32) bool {
 	if d.codec != Opus {
 		return false
@@ -78,15 +78,15 @@ func (d *decoder) recover(next []byte, out []float32) bool {
 	return err == nil && n == len(out)
 }
 
-// limit keeps samples of damaged packets, which can be huge, from 1 to -1.
-func limit(sound []float32) {
-	for i, v := range sound {
-		if !(v >= -1 && v <= 1) { // also for what is not a number
-			sound[i] = 0
+// limit clamps samples to the range -1 to 1. Corrupt packets can decode to huge values.
+func limit(pcm []float32) {
+	for i, v := range pcm {
+		if !(v >= -1 && v <= 1) { // also true for NaN
+			pcm[i] = 0
 			if v > 1 {
-				sound[i] = 1
+				pcm[i] = 1
 			} else if v < -1 {
-				sound[i] = -1
+				pcm[i] = -1
 			}
 		}
 	}

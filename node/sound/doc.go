@@ -1,17 +1,17 @@
-// Package sound is the sound of phone calls: the codecs of phones, a jitter buffer for each voice
-// (Player), the sum of voices that a phone hears (Mixer), and the level and activity of a voice
-// that rooms need to know the loudest (Detector).
+// Package sound processes the audio of phone calls. It provides the telephony codecs, a jitter buffer for each stream
+// (Player), a mixer for the streams that a phone hears (Mixer), and the audio level and voice activity detection that
+// rooms use to find the loudest speakers (Detector).
 //
-// Sound is mono in frames of 20 ms at 48 kHz, the rate of Opus, to which the rates of phones
-// (8 and 16 kHz) are divisors. Samples are float32, because sums may exceed full scale before the
-// mixer limits them, and because the Opus codec calculates in them.
+// Audio is mono, in 20 ms frames at 48 kHz. That is the native rate of Opus and an integer multiple of the telephony
+// rates (8 and 16 kHz). Samples are float32, because sums may exceed full scale before the mixer limits them, and
+// because the Opus codec works in float32.
 //
-// Time is an argument everywhere, in nanoseconds of the node's monotonic clock, as in relay.Packet.
-// Each value belongs to one goroutine at a time.
+// The current time is always passed as an argument, in nanoseconds on the node's monotonic clock, as in relay.Packet.
+// No type in this package is safe for concurrent use.
 //
-//	voice of a phone:  RTP -> Player.Push ... Player.Play -> Detector.Measure, Encoder.Encode (Opus) -> room
-//	what a phone hears: room -> a Player for each voice ... Mixer.Add, Mixer.Mix -> Encoder.Encode -> RTP
+//	phone to room: RTP -> Player.Push ... Player.Play -> Detector.Measure, Encoder.Encode (Opus) -> room
+//	room to phone: room -> one Player per stream ... Mixer.Add, Mixer.Mix -> Encoder.Encode -> RTP
 //
-// Opus is gopus: of 400,000 damaged packets each was an error or noise, none a panic. docs/phones.md
-// has the delays, and compares it to libopus.
+// Opus is implemented by gopus. In a test with 400,000 corrupt packets, each one produced an error or noise and none
+// caused a panic. docs/phones.md lists the latencies and compares gopus with libopus.
 package sound

@@ -8,30 +8,30 @@ import (
 )
 
 const (
-	// opusBitrate is what a voice has towards rooms and phones, in bits per second.
+	// opusBitrate is the bitrate of Opus streams sent to rooms and phones, in bits per second.
 	opusBitrate = 32000
-	// opusEffort takes two thirds of the processor time of the greatest one, and sounds nearly as good.
-	opusEffort = 5
+	// opusComplexity uses two thirds of the CPU time of the highest setting and sounds nearly as good.
+	opusComplexity = 5
 
-	// Of silence, below silentPower (-60 dBov), Opus packets are made for silentFirst frames, and
-	// then one every silentEvery, as browsers do: 400 ms.
+	// Audio below silentPower (-60 dBov) counts as silence. Opus packets are sent for the first dtxHangover frames of
+	// silence, and then only once every dtxInterval frames (400 ms), as browsers do.
 	silentPower = 1e-6
-	silentFirst = 25
-	silentEvery = 20
+	dtxHangover = 25
+	dtxInterval = 20
 )
 
-// Encoder makes RTP payloads of 20 ms.
+// Encoder encodes 20 ms frames into RTP payloads.
 type Encoder struct {
 	codec  Codec
 	opus   *gopus.Encoder
 	g722   *g722
 	down   *downsampler
-	low    []float32 // a frame at the codec's rate
-	silent int       // frames
+	low    []float32 // one frame at the codec's sample rate
+	silent int       // number of consecutive silent frames
 	packet [1275]byte
 }
 
-// NewEncoder returns the encoder of one voice.
+// NewEncoder returns an encoder for one audio stream.
 func NewEncoder(c Codec) (*Encoder, error) {
 	e := &Encoder{codec: c}
 	switch c {
@@ -43,25 +43,25 @@ func NewEncoder(c Codec) (*Encoder, error) {
 		return e, nil
 	case Opus:
 	default:
-		return nil, fmt.Errorf("sound: no codec has the number %d", c)
+		return nil, fmt.Errorf("sound: unknown codec %d", c)
 	}
 	var err error
 	if e.opus, err = gopus.NewEncoder(gopus.EncoderConfig{SampleRate: Rate, Channels: 1, Application: gopus.ApplicationVoIP}); err != nil {
 		return nil, err
 	}
-	// Rooms repeat lost packets, so these carry no redundancy, which would cost quality.
-	return e, errors.Join(e.opus.SetBitrate(opusBitrate), e.opus.SetComplexity(opusEffort),
+	// Rooms retransmit lost packets, so in-band FEC stays off. It would reduce audio quality.
+	return e, errors.Join(e.opus.SetBitrate(opusBitrate), e.opus.SetComplexity(opusComplexity),
 		e.opus.SetSignal(gopus.SignalVoice), e.opus.SetFrameSize(FrameSize))
 }
 
-// Encode appends the payload of a frame to b. In long silence Opus appends nothing for most frames.
-// Then send no packet: the timestamp of the next one grows as usual, its sequence number does not.
+// Encode appends the payload for a frame to b. During prolonged silence, Opus appends nothing for most frames. The
+// caller should then send no packet, and advance the RTP timestamp but not the sequence number.
 func (e *Encoder) Encode(b []byte, f *Frame) ([]byte, error) {
 	if e.codec == Opus {
 		if e.silent++; power(f[:]) > silentPower {
 			e.silent = 0
 		}
-		if e.silent > silentFirst && e.silent%silentEvery != 0 {
+		if e.silent > dtxHangover && e.silent%dtxInterval != 0 {
 			return b, nil
 		}
 		n, err := e.opus.Encode(f[:], e.packet[:])

@@ -2,7 +2,7 @@ package sound
 
 import "math/bits"
 
-// Decoded values of all bytes of G.711, from -1 to 1.
+// Lookup tables that map each G.711 byte to a sample between -1 and 1.
 var alaw, ulaw [256]float32
 
 func init() {
@@ -12,7 +12,7 @@ func init() {
 	}
 }
 
-// fromALaw returns a 16-bit sample. Even bits are inverted on the line.
+// fromALaw decodes an A-law byte to a 16-bit sample. Even bits are inverted on the wire.
 func fromALaw(b byte) int {
 	b ^= 0x55
 	exponent, mantissa := int(b>>4&7), int(b&15)
@@ -32,17 +32,17 @@ func toALaw(v int) byte {
 		v, sign = -v-1, 0
 	}
 	v = min(v, 32767) >> 4
-	if v < 32 { // the two lowest segments have the same step
+	if v < 32 { // the two lowest segments have the same step size
 		return (sign | byte(v)) ^ 0x55
 	}
 	exponent := bits.Len(uint(v)) - 5
 	return (sign | byte(exponent+1)<<4 | byte(v>>exponent&15)) ^ 0x55
 }
 
-// ulawBias moves the borders of the segments to powers of two.
+// ulawBias shifts the segment boundaries to powers of two.
 const ulawBias = 132
 
-// fromULaw returns a 16-bit sample. All bits are inverted on the line.
+// fromULaw decodes a mu-law byte to a 16-bit sample. All bits are inverted on the wire.
 func fromULaw(b byte) int {
 	b = ^b
 	v := (int(b&15)<<3+ulawBias)<<(b>>4&7) - ulawBias

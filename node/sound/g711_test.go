@@ -22,7 +22,7 @@ func TestG711RoundTrip(t *testing.T) {
 		if got := toALaw(fromALaw(b)); got != b {
 			t.Errorf("A-law %#x becomes %#x", b, got)
 		}
-		if got := toULaw(fromULaw(b)); got != b && b != 0x7f { // two zeros
+		if got := toULaw(fromULaw(b)); got != b && b != 0x7f { // mu-law has two codes for zero
 			t.Errorf("mu-law %#x becomes %#x", b, got)
 		}
 	}

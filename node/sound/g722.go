@@ -2,23 +2,23 @@ package sound
 
 import "math"
 
-// G.722 splits sound at 16 kHz into two bands and codes in each the difference to a prediction:
-// 6 bits for the lower band and 2 for the higher one. Names of tables and steps are those of ITU-T G.722.
+// G.722 splits 16 kHz audio into two sub-bands and encodes the prediction error in each, with 6 bits for the lower band
+// and 2 bits for the higher band. Tables and steps are named as in ITU-T G.722.
 
-// band is the state of one band: a predictor with two poles and six zeros, and the quantizer's step.
+// band is the state of one sub-band: a predictor with two poles and six zeros, and the quantizer step size.
 type band struct {
-	scale int // logarithm of the step
-	step  int
-	guess int    // the predicted sample
-	zeros int    // the part of the zeros in it
-	a     [2]int // poles
-	b     [6]int // zeros
-	r     [2]int // newest reconstructed samples
-	p     [2]int // newest partly reconstructed ones
-	d     [6]int // newest differences
+	scale     int // logarithm of the step size
+	step      int
+	predicted int    // predicted sample
+	zeros     int    // contribution of the zeros to the prediction
+	a         [2]int // pole coefficients
+	b         [6]int // zero coefficients
+	r         [2]int // most recent reconstructed samples
+	p         [2]int // most recent partially reconstructed samples
+	d         [6]int // most recent difference signals
 }
 
-// The inverse quantizers with 6, 4 and 2 bits, and what each code adds to the step's logarithm.
+// Inverse quantizer tables for 6, 4 and 2 bits, and the amount that each code adds to the logarithm of the step size.
 var (
 	qm6 = [64]int{
 		-136, -136, -136, -136, -24808, -21904, -19008, -16704, -14984, -13512, -12280, -11192, -10232, -9360, -8576, -7856,
@@ -31,15 +31,15 @@ var (
 	qm2 = [4]int{-7408, -1616, 7408, 1616}
 	wh2 = [4]int{798, -214, 798, -214}
 
-	// q6 are the borders between the codes of the lower band.
+	// q6 holds the quantizer decision levels of the lower band.
 	q6 = [30]int{
 		0, 35, 72, 110, 150, 190, 233, 276, 323, 370, 422, 473, 530, 587, 650,
 		714, 786, 858, 940, 1023, 1121, 1219, 1339, 1458, 1612, 1765, 1980, 2195, 2557, 2919,
 	}
-	// ilb are the powers of 2 between 1 and 2, times 2048.
+	// ilb holds the fractional powers of 2 from 1 to 2, scaled by 2048.
 	ilb [32]int
-	// split is half of the symmetric filter that divides and joins the bands.
-	split = [12]int{3, -11, 12, 32, -210, 951, 3876, -805, 362, -156, 53, -11}
+	// qmf holds half the coefficients of the symmetric quadrature mirror filter that splits and recombines the bands.
+	qmf = [12]int{3, -11, 12, 32, -210, 951, 3876, -805, 362, -156, 53, -11}
 )
 
 func init() {
@@ -52,7 +52,7 @@ func clip16(v int) int { return max(-32768, min(v, 32767)) }
 
 func sameSign(a, b int) bool { return a < 0 == (b < 0) }
 
-// toward returns by, negative unless a and b have the same sign.
+// toward returns the argument by if a and b have the same sign, and -by otherwise.
 func toward(a, b, by int) int {
 	if sameSign(a, b) {
 		return by
@@ -60,7 +60,7 @@ func toward(a, b, by int) int {
 	return -by
 }
 
-// rescale adapts the step to the last code.
+// rescale adapts the step size to the last code.
 func (s *band) rescale(change, limit, shift int) {
 	s.scale = max(0, min(s.scale*127>>7+change, limit))
 	s.step = ilb[s.scale>>6&31] << (s.scale >> 11) >> shift << 2
@@ -68,7 +68,7 @@ func (s *band) rescale(change, limit, shift int) {
 
 // predict adapts the predictor to the difference d, and predicts the next sample.
 func (s *band) predict(d int) {
-	r, p := clip16(s.guess+d), clip16(s.zeros+d)
+	r, p := clip16(s.predicted+d), clip16(s.zeros+d)
 
 	a2 := clip16(s.a[0] << 2)
 	a2 = min(-toward(p, s.p[0], a2), 32767)>>7 + toward(p, s.p[1], 128) + s.a[1]*32512>>15
@@ -91,13 +91,13 @@ func (s *band) predict(d int) {
 		s.zeros += s.b[i] * clip16(2*s.d[i]) >> 15
 	}
 	s.zeros = clip16(s.zeros)
-	s.guess = clip16(clip16(a1*clip16(2*r)>>15+a2*clip16(2*s.r[1])>>15) + s.zeros)
+	s.predicted = clip16(clip16(a1*clip16(2*r)>>15+a2*clip16(2*s.r[1])>>15) + s.zeros)
 }
 
 // g722 is the state of an encoder or of a decoder.
 type g722 struct {
 	low, high band
-	past      [24]int // the newest samples, or sums and differences of the bands, oldest first
+	past      [24]int // filter history, oldest first: input samples, or sums and differences of the bands
 }
 
 func newG722() *g722 { return &g722{low: band{step: 32}, high: band{step: 8}} }
@@ -111,46 +111,46 @@ func (g *g722) adapt(low, high int) {
 	g.high.predict(d)
 }
 
-// filter adds two samples and returns the sums of the even and the odd ones.
+// filter pushes two samples into the QMF and returns the sums of its even and odd taps.
 func (g *g722) filter(a, b int) (even, odd int) {
 	copy(g.past[:], g.past[2:])
 	g.past[22], g.past[23] = a, b
-	for i, c := range split {
+	for i, c := range qmf {
 		even += g.past[2*i] * c
-		odd += g.past[2*i+1] * split[11-i]
+		odd += g.past[2*i+1] * qmf[11-i]
 	}
 	return even, odd
 }
 
-// decode returns the two samples of a byte.
+// decode decodes one byte into two samples.
 func (g *g722) decode(b byte) (first, second int) {
 	low, high := int(b&63), int(b>>6)
-	l := max(-16384, min(g.low.guess+g.low.step*qm6[low]>>15, 16383))
-	h := max(-16384, min(g.high.guess+g.high.step*qm2[high]>>15, 16383))
+	l := max(-16384, min(g.low.predicted+g.low.step*qm6[low]>>15, 16383))
+	h := max(-16384, min(g.high.predicted+g.high.step*qm2[high]>>15, 16383))
 	g.adapt(low, high)
 	even, odd := g.filter(l+h, l-h)
 	return clip16(odd >> 11), clip16(even >> 11)
 }
 
-// encode returns the byte of two samples.
+// encode encodes two samples into one byte.
 func (g *g722) encode(first, second int) byte {
 	even, odd := g.filter(first, second)
 	return g.code((odd+even)>>14, (odd-even)>>14)
 }
 
 func (g *g722) code(l, h int) byte {
-	d := clip16(l - g.low.guess)
+	d := clip16(l - g.low.predicted)
 	size, i := max(d, -d-1), 1
 	for i < len(q6) && size >= q6[i]*g.low.step>>12 {
 		i++
 	}
-	low := 62 - i // codes of positive differences fall from 61
+	low := 62 - i // codes for positive differences count down from 61
 	if d < 0 {
-		if low = 34 - i; i < 3 { // those of negative ones are 63, 62, and then fall from 31
+		if low = 34 - i; i < 3 { // codes for negative differences are 63, 62, and then count down from 31
 			low = 64 - i
 		}
 	}
-	d = clip16(h - g.high.guess)
+	d = clip16(h - g.high.predicted)
 	high := 3
 	if d < 0 {
 		high = 1

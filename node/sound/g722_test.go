@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The bytes and samples are the same as those of ffmpeg 5.1.
+// The encoded bytes and decoded samples match the output of ffmpeg 5.1.
 func TestG722(t *testing.T) {
 	x, sample := uint32(1), 0
 	next := func() int {

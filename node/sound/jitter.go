@@ -6,38 +6,38 @@ import (
 )
 
 const (
-	// observed is over how many packets the delay is compared: 8 s.
-	observed = 400
-	// inTime is the share of packets, in percent, that should arrive before they are played.
-	inTime = 98
-	// firstJitter is assumed until packets show another one.
-	firstJitter = int64(15 * time.Millisecond)
+	// jitterWindow is the number of packets over which jitter is estimated (8 s).
+	jitterWindow = 400
+	// jitterPercentile is the percentage of packets that should arrive before their playout time.
+	jitterPercentile = 98
+	// initialJitter is the jitter assumed until enough packets have arrived to measure it.
+	initialJitter = int64(15 * time.Millisecond)
 )
 
-// delay knows how late the packets of a voice come. The network's smallest delay cannot be known,
-// and is not needed: it is part of base.
-type delay struct {
-	late  [observed]int64 // arrival minus time in the voice, of the newest packets, in nanoseconds
-	work  [observed]int64
+// jitterEstimator measures how late the packets of a stream arrive. The minimum network delay cannot be measured and is
+// not needed, because it is included in base.
+type jitterEstimator struct {
+	late  [jitterWindow]int64 // arrival time minus media time of recent packets, in nanoseconds
+	work  [jitterWindow]int64
 	count int
 
-	base   int64 // the smallest of late
-	jitter int64 // how much later than base nearly all packets come
+	base   int64 // minimum of late
+	jitter int64 // lateness relative to base, at jitterPercentile
 }
 
-// observe adds a packet that begins at a time of the voice.
-func (d *delay) observe(arrived, begins int64) {
-	late := arrived - begins
-	d.late[d.count%observed] = late
+// observe records a packet's arrival time and the media time at which it starts.
+func (d *jitterEstimator) observe(arrived, start int64) {
+	late := arrived - start
+	d.late[d.count%jitterWindow] = late
 	if d.count++; d.count > 1 && late >= d.base && d.count%16 != 0 {
 		return
 	}
-	n := min(d.count, observed)
+	n := min(d.count, jitterWindow)
 	copy(d.work[:n], d.late[:n])
 	slices.Sort(d.work[:n])
 	d.base = d.work[0]
-	d.jitter = d.work[(n-1)*inTime/100] - d.base
+	d.jitter = d.work[(n-1)*jitterPercentile/100] - d.base
 	if n < 50 {
-		d.jitter = max(d.jitter, firstJitter)
+		d.jitter = max(d.jitter, initialJitter)
 	}
 }

@@ -1,57 +1,58 @@
 package sound
 
 const (
-	// voices is how many a mixer tells apart. More are heard, but may begin and end with a click.
-	voices = 32
-	// loudest is the level that the sum of voices does not exceed.
-	loudest = 0.9
-	// turnUp is by how much the limiter turns up in a frame, after it turned down: 9 dB a second.
-	turnUp = 1.02
-	// comfort is the amplitude of a faint noise at -66 dBov, without which a silent line seems dead.
-	comfort = 0.0009
+	// maxSources is the number of sources that a mixer tracks. Additional sources are still mixed, but may start and
+	// end with a click.
+	maxSources = 32
+	// limiterCeiling is the maximum amplitude of the mix.
+	limiterCeiling = 0.9
+	// limiterRelease is the factor by which the limiter's gain recovers per frame (9 dB per second).
+	limiterRelease = 1.02
+	// comfortNoise is the amplitude of the comfort noise (-66 dBov), without which a silent line sounds dead.
+	comfortNoise = 0.0009
 )
 
-// Mixer sums the voices that one listener hears, without his own, and limits the sum so that it
-// does not clip. Voices fade in and out.
+// Mixer sums the sources that one listener hears, excluding the listener's own audio, and limits the sum so that it
+// does not clip. Sources are faded in and out.
 type Mixer struct {
-	sum    Frame
-	heard  bool
-	gain   float32 // of the limiter, 0 before the first frame
-	noise  uint32  // state of the noise generator
-	voices [voices]mixed
+	sum     Frame
+	heard   bool
+	gain    float32 // limiter gain; 0 before the first frame
+	noise   uint32  // state of the noise generator
+	sources [maxSources]source
 }
 
-type mixed struct {
-	id   string
-	here bool // in the current frame
-	used bool
-	tail [blend]float32 // its newest samples, newest first
+type source struct {
+	id      string
+	present bool // added to the current frame
+	used    bool
+	tail    [crossfadeSize]float32 // the source's most recent samples, newest first
 }
 
-// Add adds 20 ms of a voice. The id tells it from others.
+// Add adds 20 ms of audio from the source identified by id.
 func (m *Mixer) Add(id string, f *Frame) {
 	m.heard = true
-	v := m.voice(id)
+	v := m.slot(id)
 	fades := v != nil && !v.used
 	for i, s := range f {
-		if fades && i < blend {
-			s *= float32(i) / blend
+		if fades && i < crossfadeSize {
+			s *= float32(i) / crossfadeSize
 		}
 		m.sum[i] += s
 	}
 	if v == nil {
 		return
 	}
-	v.id, v.used, v.here = id, true, true
+	v.id, v.used, v.present = id, true, true
 	for i := range v.tail {
 		v.tail[i] = f[FrameSize-1-i]
 	}
 }
 
-// voice returns that with an id, or a free one, or nil.
-func (m *Mixer) voice(id string) (free *mixed) {
-	for i := range m.voices {
-		v := &m.voices[i]
+// slot returns the slot of the source with the given ID, or else a free slot, or nil if all are in use.
+func (m *Mixer) slot(id string) (free *source) {
+	for i := range m.sources {
+		v := &m.sources[i]
 		if v.used && v.id == id {
 			return v
 		}
@@ -62,18 +63,18 @@ func (m *Mixer) voice(id string) (free *mixed) {
 	return free
 }
 
-// Mix fills f with the sum of what was added since the last call. It returns false if nobody is
-// heard. Then f has only a faint noise.
+// Mix fills f with the sum of the frames added since the last call. If no frame was added, it fills f with comfort
+// noise only and returns false.
 func (m *Mixer) Mix(f *Frame) bool {
-	for i := range m.voices {
-		v := &m.voices[i]
-		if v.used && !v.here { // it ended without a fade: its newest samples follow backwards
+	for i := range m.sources {
+		v := &m.sources[i]
+		if v.used && !v.present { // the source stopped abruptly: fade out by replaying its last samples in reverse
 			for j, s := range v.tail {
-				m.sum[j] += s * (1 - float32(j)/blend)
+				m.sum[j] += s * (1 - float32(j)/crossfadeSize)
 			}
 			v.used, v.id = false, ""
 		}
-		v.here = false
+		v.present = false
 	}
 	m.limit(f)
 	heard := m.heard
@@ -90,16 +91,16 @@ func (m *Mixer) limit(f *Frame) {
 	for _, s := range m.sum {
 		peak = max(peak, s, -s)
 	}
-	m.gain = min(1, before*turnUp)
-	if peak*m.gain > loudest {
-		m.gain = loudest / peak
+	m.gain = min(1, before*limiterRelease)
+	if peak*m.gain > limiterCeiling {
+		m.gain = limiterCeiling / peak
 	}
 	for i, s := range m.sum {
 		gain := m.gain
-		if i < blend {
-			gain = before + (m.gain-before)*float32(i)/blend
+		if i < crossfadeSize {
+			gain = before + (m.gain-before)*float32(i)/crossfadeSize
 		}
-		m.noise = m.noise*1664525 + 1013904223 // numbers of Numerical Recipes
-		f[i] = max(-1, min(s*gain+comfort*(float32(m.noise>>8)/(1<<23)-1), 1))
+		m.noise = m.noise*1664525 + 1013904223 // LCG constants from Numerical Recipes
+		f[i] = max(-1, min(s*gain+comfortNoise*(float32(m.noise>>8)/(1<<23)-1), 1))
 	}
 }

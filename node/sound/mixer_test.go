@@ -10,20 +10,20 @@ func TestMixerDoesNotClip(t *testing.T) {
 			m.Add(id, speech(i))
 		}
 		if !m.Mix(&f) {
-			t.Fatal("nobody is heard")
+			t.Fatal("the mix is silent")
 		}
 		for _, v := range f {
-			if i > 1 && max(v, -v) > loudest+0.05 {
+			if i > 1 && max(v, -v) > limiterCeiling+0.05 {
 				t.Fatalf("frame %d has a sample of %v", i, v)
 			}
 		}
 	}
 	if m.Mix(&f) {
-		t.Error("somebody is heard after all left")
+		t.Error("the mix is not silent after all sources left")
 	}
 }
 
-// A voice that begins or ends in the middle of a word makes no click.
+// A source that starts or stops in the middle of a word does not cause a click.
 func TestMixerFades(t *testing.T) {
 	var m Mixer
 	last, jump, usual := float32(0), float32(0), float32(0)

@@ -11,28 +11,28 @@ import (
 
 const ms = int64(time.Millisecond)
 
-// trip is how a voice gets to a player.
-type trip struct {
+// scenario describes the network path between a sender and a Player.
+type scenario struct {
 	codec  Codec
-	jitter int64   // greatest, in nanoseconds
-	loss   float64 // share of packets
-	clock  float64 // by how much the sender's is slower, as a ratio
+	jitter int64   // maximum, in nanoseconds
+	loss   float64 // fraction of packets
+	clock  float64 // fraction by which the sender's clock is slow
 	pause  func(frame int) bool
 }
 
-// heard is what came out.
-type heard struct {
-	delay   []int64 // of each frame, compared to a network without jitter and a player without a buffer
-	guessed int     // frames
-	silent  int
-	jump    float32 // the greatest difference between two samples
+// playout holds measurements of the Player's output.
+type playout struct {
+	delay     []int64 // per frame, relative to a jitter-free network and no buffering
+	concealed int     // number of concealed frames
+	silent    int
+	jump      float32 // largest difference between consecutive samples
 }
 
-const count = 1000 // packets, for 20 s
+const count = 1000 // packets in 20 s
 
 var encoded = make(map[Codec][][]byte)
 
-// payloads returns those of 20 s of speech.
+// payloads returns the encoded payloads for 20 s of speech.
 func payloads(t *testing.T, c Codec) [][]byte {
 	t.Helper()
 	if encoded[c] != nil {
@@ -42,7 +42,7 @@ func payloads(t *testing.T, c Codec) [][]byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c == Opus { // with redundancy, as phones and browsers do
+	if c == Opus { // enable in-band FEC, as phones and browsers do
 		e.opus.SetFEC(true)
 		if err := errors.Join(e.opus.SetPacketLoss(10), e.opus.SetComplexity(0)); err != nil {
 			t.Fatal(err)
@@ -58,8 +58,8 @@ func payloads(t *testing.T, c Codec) [][]byte {
 	return encoded[c]
 }
 
-// play sends 20 s of speech.
-func (tr trip) play(t *testing.T) (h heard) {
+// play sends 20 s of speech through the scenario.
+func (tr scenario) play(t *testing.T) (h playout) {
 	t.Helper()
 	player, err := NewPlayer(tr.codec)
 	if err != nil {
@@ -91,12 +91,12 @@ func (tr trip) play(t *testing.T) (h heard) {
 		var f Frame
 		if !player.Play(now, &f) {
 			h.silent++
-		} else if i > 100 && player.guessed == 0 && player.playing {
-			begins := player.next - int64(player.ready) - FrameSize - restart
+		} else if i > 100 && player.concealed == 0 && player.playing {
+			begins := player.next - int64(player.ready) - FrameSize - resetThreshold
 			h.delay = append(h.delay, now-int64(float64(nanoseconds(begins))*(1+tr.clock)))
 		}
-		if player.guessed > 0 || player.lag > 0 {
-			h.guessed++
+		if player.concealed > 0 || player.lag > 0 {
+			h.concealed++
 		}
 		for _, v := range f {
 			h.jump, last = max(h.jump, v-last, last-v), v
@@ -105,19 +105,19 @@ func (tr trip) play(t *testing.T) (h heard) {
 	return h
 }
 
-func TestPlayerDelaysAsLittleAsJitterAllows(t *testing.T) {
+func TestPlayerMinimizesDelay(t *testing.T) {
 	for _, tc := range []struct {
 		name       string
-		trip       trip
+		trip       scenario
 		mean, most int64 // delay in ms
-		guessed    int   // frames of 1000
+		guessed    int   // concealed frames out of 1000
 	}{
-		{"no jitter", trip{codec: PCMA}, 12, 30, 0},
-		{"20 ms of jitter", trip{codec: PCMA, jitter: 20 * ms}, 35, 60, 60},
-		{"60 ms of jitter", trip{codec: PCMA, jitter: 60 * ms}, 75, 100, 60},
-		{"Opus", trip{codec: Opus, jitter: 20 * ms}, 40, 60, 60},
-		{"a slow clock", trip{codec: PCMA, jitter: 5 * ms, clock: 3e-4}, 30, 45, 60},
-		{"a fast clock", trip{codec: PCMA, jitter: 5 * ms, clock: -3e-4}, 30, 45, 60},
+		{"no jitter", scenario{codec: PCMA}, 12, 30, 0},
+		{"20 ms of jitter", scenario{codec: PCMA, jitter: 20 * ms}, 35, 60, 60},
+		{"60 ms of jitter", scenario{codec: PCMA, jitter: 60 * ms}, 75, 100, 60},
+		{"Opus", scenario{codec: Opus, jitter: 20 * ms}, 40, 60, 60},
+		{"a slow clock", scenario{codec: PCMA, jitter: 5 * ms, clock: 3e-4}, 30, 45, 60},
+		{"a fast clock", scenario{codec: PCMA, jitter: 5 * ms, clock: -3e-4}, 30, 45, 60},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			h := tc.trip.play(t)
@@ -126,37 +126,37 @@ func TestPlayerDelaysAsLittleAsJitterAllows(t *testing.T) {
 				sum += d
 			}
 			mean, most := sum/int64(len(h.delay))/ms, slices.Max(h.delay)/ms
-			t.Logf("delay %d ms, at most %d; %d frames guessed, %d silent, jump %.2f", mean, most, h.guessed, h.silent, h.jump)
+			t.Logf("delay %d ms, at most %d; %d frames concealed, %d silent, jump %.2f", mean, most, h.concealed, h.silent, h.jump)
 			if mean > tc.mean || most > tc.most {
 				t.Errorf("delay is %d ms, at most %d; want %d and %d", mean, most, tc.mean, tc.most)
 			}
-			if h.guessed > tc.guessed || h.silent > 10 {
-				t.Errorf("%d frames guessed, %d silent", h.guessed, h.silent)
+			if h.concealed > tc.guessed || h.silent > 10 {
+				t.Errorf("%d frames concealed, %d silent", h.concealed, h.silent)
 			}
 		})
 	}
 }
 
-func TestPlayerHidesLoss(t *testing.T) {
+func TestPlayerConcealsLoss(t *testing.T) {
 	for _, c := range []Codec{Opus, G722, PCMA} {
 		t.Run(c.String(), func(t *testing.T) {
-			clean := trip{codec: c, jitter: 5 * ms}.play(t)
-			lossy := trip{codec: c, jitter: 5 * ms, loss: 0.05}.play(t)
-			t.Logf("%d frames guessed, %d silent, jump %.2f, %.2f without loss", lossy.guessed, lossy.silent, lossy.jump, clean.jump)
+			clean := scenario{codec: c, jitter: 5 * ms}.play(t)
+			lossy := scenario{codec: c, jitter: 5 * ms, loss: 0.05}.play(t)
+			t.Logf("%d frames concealed, %d silent, jump %.2f, %.2f without loss", lossy.concealed, lossy.silent, lossy.jump, clean.jump)
 			if lossy.silent > 10 {
 				t.Errorf("%d frames are silent", lossy.silent)
 			}
 			if lossy.jump > 2*clean.jump {
-				t.Errorf("the sound jumps by %.2f, without loss by %.2f", lossy.jump, clean.jump)
+				t.Errorf("the audio jumps by %.2f, without loss by %.2f", lossy.jump, clean.jump)
 			}
 		})
 	}
 }
 
-// A voice that pauses is silent, begins again without a click, and has no more delay than before.
+// A stream that pauses goes silent, and then resumes without a click or additional delay.
 func TestPlayerPauses(t *testing.T) {
 	for _, c := range []Codec{Opus, PCMA} {
-		h := trip{codec: c, jitter: 20 * ms, pause: func(i int) bool { return i%200 >= 100 }}.play(t)
+		h := scenario{codec: c, jitter: 20 * ms, pause: func(i int) bool { return i%200 >= 100 }}.play(t)
 		t.Logf("%v: delay at most %d ms, %d silent, jump %.2f", c, slices.Max(h.delay)/ms, h.silent, h.jump)
 		if h.silent < 250 || h.silent > 500 {
 			t.Errorf("%v: %d of 500 frames of pause are silent", c, h.silent)
@@ -164,7 +164,7 @@ func TestPlayerPauses(t *testing.T) {
 	}
 }
 
-func TestPlayerStartsAgain(t *testing.T) {
+func TestPlayerHandlesNewSSRC(t *testing.T) {
 	p, err := NewPlayer(PCMU)
 	if err != nil {
 		t.Fatal(err)
@@ -173,7 +173,7 @@ func TestPlayerStartsAgain(t *testing.T) {
 	heard := 0
 	for i := range 400 {
 		packet := Packet{SSRC: 1, Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: int64(i) * 20 * ms}
-		if i >= 200 { // another device goes on with the call
+		if i >= 200 { // another device takes over the call
 			packet.SSRC, packet.Seq, packet.Timestamp = 2, packet.Seq-30000, packet.Timestamp+1e9
 		}
 		p.Push(packet)
@@ -186,8 +186,8 @@ func TestPlayerStartsAgain(t *testing.T) {
 	}
 }
 
-// Damaged packets are errors or noise, and never more than full scale.
-func TestDamagedPackets(t *testing.T) {
+// Corrupt packets produce errors or noise, and never exceed full scale.
+func TestCorruptPackets(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for _, c := range []Codec{Opus, G722, PCMA, PCMU} {
 		p, err := NewPlayer(c)

@@ -1,38 +1,38 @@
 package sound
 
 const (
-	// slots is how many packets can wait: 960 ms at 20 ms a packet.
+	// slots is the queue capacity in packets, which is 960 ms of 20 ms packets.
 	slots = 48
-	// maxPayload is the largest payload, in bytes. 120 ms of G.711 have 960.
+	// maxPayload is the maximum payload size in bytes. 120 ms of G.711 takes 960 bytes.
 	maxPayload = 1280
 )
 
-// Packet is an RTP packet of one voice.
+// Packet is an RTP packet of an audio stream.
 type Packet struct {
 	SSRC      uint32
 	Seq       uint16
 	Timestamp uint32
 	Payload   []byte
-	// Arrived is when the packet came, in nanoseconds.
+	// Arrived is the packet's arrival time, in nanoseconds.
 	Arrived int64
-	// Omitted is how many packets right before this one were not sent on purpose, as in relay.Packet.
+	// Omitted is the number of packets immediately before this one that were deliberately not sent, as in relay.Packet.
 	Omitted uint16
 }
 
-// waiting is a packet that has not been played.
-type waiting struct {
+// queuedPacket is a packet that has not been played yet.
+type queuedPacket struct {
 	size    int   // 0 if the slot is free
-	begins  int64 // in samples of the voice
+	start   int64 // stream position, in samples
 	seq     uint16
 	omitted uint16
 	payload [maxPayload]byte
 }
 
-// queue has packets that have not been played, in any order.
-type queue [slots]waiting
+// queue holds the packets that have not been played yet, in no particular order.
+type queue [slots]queuedPacket
 
-// add copies a packet. If there is no room, the oldest one is lost.
-func (q *queue) add(p *Packet, begins int64) {
+// add copies a packet into the queue. If the queue is full, the oldest packet is dropped.
+func (q *queue) add(p *Packet, start int64) {
 	free := q.oldest()
 	for i := range q {
 		w := &q[i]
@@ -43,13 +43,13 @@ func (q *queue) add(p *Packet, begins int64) {
 			free = w
 		}
 	}
-	free.begins, free.seq, free.omitted, free.size = begins, p.Seq, p.Omitted, copy(free.payload[:], p.Payload)
+	free.start, free.seq, free.omitted, free.size = start, p.Seq, p.Omitted, copy(free.payload[:], p.Payload)
 }
 
-// oldest returns the packet that is played first, or nil.
-func (q *queue) oldest() (oldest *waiting) {
+// oldest returns the next packet to play, or nil.
+func (q *queue) oldest() (oldest *queuedPacket) {
 	for i := range q {
-		if w := &q[i]; w.size > 0 && (oldest == nil || w.begins < oldest.begins) {
+		if w := &q[i]; w.size > 0 && (oldest == nil || w.start < oldest.start) {
 			oldest = w
 		}
 	}

@@ -3,20 +3,19 @@ package sound
 import "math"
 
 const (
-	// taps is how many samples of the lower rate shape each output sample. The filter delays sound
-	// by half of them: 2 ms at 8 kHz.
+	// taps is the filter length, in samples at the lower rate. The filter delays audio by half that length, which is 2
+	// ms at 8 kHz.
 	taps = 32
-	// beta of the Kaiser window puts images and aliases 70 dB below the sound.
+	// beta is the Kaiser window parameter. It attenuates images and aliases by 70 dB.
 	beta = 6.8
 )
 
-// lowPass returns the coefficients of a low-pass filter for a rate that is times as high as the
-// lower one. They sum up to 1.
-func lowPass(times int) []float32 {
-	n := taps * times
+// lowPass returns the coefficients of a low-pass filter for resampling by the given factor. The coefficients sum to 1.
+func lowPass(factor int) []float32 {
+	n := taps * factor
 	h, sum := make([]float64, n), 0.0
 	for i := range h {
-		x := (float64(i) - float64(n-1)/2) / float64(times)
+		x := (float64(i) - float64(n-1)/2) / float64(factor)
 		edge := 2 * (float64(i) + 0.5) / float64(n)
 		h[i] = math.Sin(math.Pi*x) / (math.Pi * x) * bessel(beta*math.Sqrt(edge*(2-edge))) // x is never 0, because n is even
 		sum += h[i]
@@ -38,25 +37,25 @@ func bessel(x float64) float64 {
 	return sum
 }
 
-// upsampler raises the rate of sound by a whole factor.
+// upsampler raises the sample rate by an integer factor.
 type upsampler struct {
-	phases [][taps]float32 // for each of the output samples of an input sample, newest input first
+	phases [][taps]float32 // polyphase filter: one phase per output sample, newest input first
 	past   [2 * taps]float32
 	at     int
 }
 
-func newUpsampler(times int) *upsampler {
-	h, u := lowPass(times), &upsampler{phases: make([][taps]float32, times)}
+func newUpsampler(factor int) *upsampler {
+	h, u := lowPass(factor), &upsampler{phases: make([][taps]float32, factor)}
 	for i, v := range h {
-		u.phases[i%times][i/times] = v * float32(times)
+		u.phases[i%factor][i/factor] = v * float32(factor)
 	}
 	return u
 }
 
-// write puts the output samples that follow an input sample into out, and returns the rest of out.
+// write writes the output samples for one input sample to out, and returns the remainder of out.
 func (u *upsampler) write(sample float32, out []float32) []float32 {
 	u.at = (u.at + taps - 1) % taps
-	u.past[u.at], u.past[u.at+taps] = sample, sample // twice, so that the newest taps samples are in a row
+	u.past[u.at], u.past[u.at+taps] = sample, sample // stored twice, so that the newest taps samples are contiguous
 	window := u.past[u.at : u.at+taps]
 	for i := range u.phases {
 		out[i] = dot(u.phases[i][:], window)
@@ -64,14 +63,14 @@ func (u *upsampler) write(sample float32, out []float32) []float32 {
 	return out[len(u.phases):]
 }
 
-// downsampler lowers the rate of sound by a whole factor.
+// downsampler lowers the sample rate by an integer factor.
 type downsampler struct {
 	filter []float32
-	window []float32 // the newest len(filter) samples, then room for a frame
+	window []float32 // the newest len(filter) samples, followed by space for one frame
 }
 
-func newDownsampler(times int) *downsampler {
-	h := lowPass(times)
+func newDownsampler(factor int) *downsampler {
+	h := lowPass(factor)
 	return &downsampler{filter: h, window: make([]float32, len(h)+FrameSize)}
 }
 
@@ -80,9 +79,9 @@ func (d *downsampler) read(f *Frame, out []float32) {
 	n := len(d.filter)
 	copy(d.window, d.window[FrameSize:])
 	copy(d.window[n:], f[:])
-	times := n / taps
+	factor := n / taps
 	for i := range out {
-		out[i] = dot(d.filter, d.window[(i+1)*times:]) // the filter is symmetric
+		out[i] = dot(d.filter, d.window[(i+1)*factor:]) // the filter is symmetric
 	}
 }
 
@@ -98,12 +97,12 @@ func dot(a, b []float32) float32 {
 	return s0 + s1 + s2 + s3
 }
 
-// resample raises the rate of a whole recording by any factor.
+// resample upsamples a whole recording to Rate, by an arbitrary factor.
 func resample(in []float32, rate int) []float32 {
 	if rate == Rate {
 		return in
 	}
-	const steps = 512 // between two samples
+	const steps = 512 // interpolation steps between two samples
 	h := lowPass(steps)
 	out := make([]float32, len(in)*Rate/rate)
 	for i := range out {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// voice is a second of something like a voice: harmonics of a pitch around 110 Hz, and four syllables.
+// voice is one second of synthetic speech: harmonics of a pitch around 110 Hz, modulated into four syllables.
 var voice [50]Frame
 
 func init() {
@@ -15,7 +15,7 @@ func init() {
 	}
 }
 
-// speech returns a frame of the voice, which goes on for ever.
+// speech returns a frame of voice, which loops forever.
 func speech(frame int) *Frame { return &voice[frame%len(voice)] }
 
 func say(frame int) (f Frame) {
@@ -30,7 +30,7 @@ func say(frame int) (f Frame) {
 	return f
 }
 
-// What a phone says is heard by another phone as loud as it was.
+// Audio keeps its loudness on the way from one phone to another.
 func TestEndToEnd(t *testing.T) {
 	for _, c := range []Codec{Opus, G722, PCMA, PCMU} {
 		t.Run(c.String(), func(t *testing.T) {
@@ -61,14 +61,14 @@ func TestEndToEnd(t *testing.T) {
 				}
 			}
 			if ratio := heard / said; ratio < 0.8 || ratio > 1.1 {
-				t.Errorf("the sound has %.2f times the power that it had", ratio)
+				t.Errorf("the output has %.2f times the power of the input", ratio)
 			}
 		})
 	}
 }
 
-// Of a pause, Opus sends a packet every 400 ms, and a player begins to play again at once.
-func TestPauseIsCheap(t *testing.T) {
+// During silence, the Opus encoder sends one packet every 400 ms, and it resumes immediately when speech returns.
+func TestOpusDTX(t *testing.T) {
 	encoder, err := NewEncoder(Opus)
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func TestLevel(t *testing.T) {
 	}
 }
 
-func TestSpeechIsNotNoise(t *testing.T) {
+func TestVoiceActivityDetection(t *testing.T) {
 	var d Detector
 	x := uint32(1)
 	noise := func(f *Frame) *Frame {
@@ -132,7 +132,7 @@ func TestSpeechIsNotNoise(t *testing.T) {
 	if n := count(speech); n < 190 {
 		t.Errorf("%d of 200 frames of speech are speech", n)
 	}
-	if n := count(func(int) *Frame { return new(Frame) }); n > speechPause {
+	if n := count(func(int) *Frame { return new(Frame) }); n > speechHangover {
 		t.Errorf("%d of 200 frames after speech are speech", n)
 	}
 }
