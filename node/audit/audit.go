@@ -1,9 +1,9 @@
-// Package audit writes who did what on a node to files that show later changes.
+// Package audit writes a tamper-evident log of who did what on a node.
 //
-// A file has one JSON object a line and holds one day (UTC). Each line has the SHA-256 of the line
-// before it, also across files, so that Verify finds a line that was changed, deleted or inserted.
-// The hash needs no key: whoever can write the files can compute all later hashes again. To detect
-// that, and lines removed from the end, keep the hash that Verify returns on another machine.
+// Each file holds one day (UTC), with one JSON object per line. Each line contains the SHA-256 hash of the previous
+// line, even across files, so Verify can detect a line that was changed, deleted or inserted. The hash is not keyed, so
+// anyone who can write the files can recompute all later hashes. To detect that, and to detect lines removed from the
+// end, store the hash that Verify returns on another machine.
 package audit
 
 import (
@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	// maxQueue is how many entries wait while the disk is slow or full.
+	// maxQueue is the number of entries that can be queued while the disk is slow or full.
 	maxQueue = 8192
-	// maxBatch is how many entries are written at once.
+	// maxBatch is the maximum number of entries written in one batch.
 	maxBatch = 1024
-	// flushEvery is how long an entry waits to be on disk at most, if the disk is fast enough.
-	flushEvery = time.Second
-	// reportEvery is how often a failing disk is logged.
-	reportEvery = time.Minute
+	// flushInterval is the longest that an entry waits before it is written to disk, provided the disk keeps up.
+	flushInterval = time.Second
+	// errorLogInterval is the minimum interval between log messages about a failing disk.
+	errorLogInterval = time.Minute
 )
 
-// Config configures a Log. Dir, Node, Now and Log are needed.
+// Config configures a Log. Dir, Node, Now and Log are required.
 type Config struct {
 	Dir, Node string
-	// FullAddresses keeps IP addresses as they are. Otherwise they become networks.
+	// FullAddresses logs complete IP addresses. Otherwise they are masked to their network prefix.
 	FullAddresses bool
 	Now           func() time.Time
 	Log           *slog.Logger
@@ -38,21 +38,20 @@ type Config struct {
 	open func(path string) (file, error) // for tests; nil opens real files
 }
 
-// Log writes entries. It is safe for concurrent use. A nil *Log ignores them.
+// Log writes audit entries. It is safe for concurrent use. A nil *Log discards all entries.
 type Log struct {
 	cfg              Config
 	queue            chan Entry
 	stop, done       chan struct{}
 	written, dropped atomic.Uint64
-	lost             atomic.Uint64 // dropped since the last line
+	lost             atomic.Uint64 // entries dropped since the last written line
 
-	// The fields below belong to run.
+	// The fields below are owned by the run goroutine.
 	out      *writer // nil after an error
 	reported time.Time
 }
 
-// Open starts a Log. It fails if the directory cannot be used at all. If the disk is full, the Log
-// waits for space.
+// Open starts a Log. It fails if the directory is unusable. If the disk is merely full, the Log waits for space.
 func Open(cfg Config) (*Log, error) {
 	if cfg.open == nil {
 		cfg.open = openFile
@@ -67,20 +66,20 @@ func Open(cfg Config) (*Log, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("audit log: %w; let the user of maille write there, or set audit.dir to another directory", err)
+		return nil, fmt.Errorf("audit log: %w; give the user that runs maille write access to the directory, or set audit.dir to another directory", err)
 	}
 	go l.run()
 	return l, nil
 }
 
-// Write adds an entry with the current time. It never blocks: if too many wait, the entry is
-// counted as dropped.
+// Write queues an entry, stamped with the current time. It never blocks: if the queue is full, the entry is counted as
+// dropped.
 func (l *Log) Write(e Entry) {
 	if l == nil {
 		return
 	}
 	e.Time = l.cfg.Now().UTC()
-	e.bound(l.cfg.FullAddresses)
+	e.sanitize(l.cfg.FullAddresses)
 	select {
 	case l.queue <- e:
 	default:
@@ -100,7 +99,7 @@ func (l *Log) Stats() (written, dropped uint64) {
 	return l.written.Load(), l.dropped.Load()
 }
 
-// Close writes what waits. Entries that come later are lost.
+// Close flushes the queued entries. Entries written after Close are lost.
 func (l *Log) Close() {
 	if l != nil {
 		close(l.stop)
@@ -135,7 +134,7 @@ func (l *Log) run() {
 			return
 		}
 		if flush == nil && len(batch) > 0 {
-			flush = time.After(flushEvery)
+			flush = time.After(flushInterval)
 		}
 	}
 }
@@ -157,7 +156,7 @@ func (l *Log) flush(batch []Entry) []Entry {
 		err = l.out.Sync()
 	}
 	if err != nil && l.out != nil {
-		_ = l.out.close() // resume finds out what is in the file
+		_ = l.out.close() // resume will reread the file to recover its state
 		l.out = nil
 	}
 	l.report(err)
@@ -166,9 +165,9 @@ func (l *Log) flush(batch []Entry) []Entry {
 
 func (l *Log) report(err error) {
 	now := l.cfg.Now()
-	if err == nil || now.Sub(l.reported) < reportEvery {
+	if err == nil || now.Sub(l.reported) < errorLogInterval {
 		return
 	}
 	l.reported = now
-	l.cfg.Log.Error("the audit log is not written; meetings continue", "err", err, "dropped", l.dropped.Load())
+	l.cfg.Log.Error("cannot write the audit log; meetings are not affected", "err", err, "dropped", l.dropped.Load())
 }

@@ -29,7 +29,7 @@ func start(t *testing.T, dir string, open func(string) (file, error)) *Log {
 	return l
 }
 
-// lines returns all lines of a directory, and the names of its files.
+// lines returns all lines of all files in a directory, and the file names.
 func lines(t *testing.T, dir string) (out, names []string) {
 	t.Helper()
 	files, err := os.ReadDir(dir)
@@ -56,15 +56,15 @@ func verify(t *testing.T, dir string) Result {
 	return all[0]
 }
 
-// In a bubble, time begins on 2000-01-01 at 00:00 UTC.
+// In a synctest bubble, time starts on 2000-01-01 at 00:00 UTC.
 func TestFilesByDay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "new")
 		l := start(t, dir, nil)
 		l.Write(Entry{Event: Join, Participant: "ann", Address: "192.0.2.7"})
-		time.Sleep(flushEvery + time.Millisecond)
+		time.Sleep(flushInterval + time.Millisecond)
 		if got, _ := lines(t, dir); len(got) != 1 {
-			t.Errorf("%d lines after %s", len(got), flushEvery)
+			t.Errorf("%d lines after %s", len(got), flushInterval)
 		}
 		time.Sleep(36 * time.Hour)
 		l.Write(Entry{Event: Leave, Participant: "ann"})
@@ -88,14 +88,15 @@ func TestFilesByDay(t *testing.T) {
 	})
 }
 
-// A power loss can cut the last line anywhere. The node continues after it, on the same day or later.
-func TestCutLine(t *testing.T) {
+// A power loss can truncate the last line at any point. The node continues the log after it, on the same day or a later
+// one.
+func TestTruncatedLine(t *testing.T) {
 	dir := logOf(t, 2)
 	all, names := lines(t, dir)
 	path, whole := filepath.Join(dir, names[0]), strings.Join(all, "")
 	for _, cut := range []string{"", "{", whole[len(all[0]) : len(whole)-2], strings.Repeat("\x00", 3*maxLine), "\n", "x\ny"} {
 		for _, later := range []time.Duration{0, 24 * time.Hour} {
-			synctest.Test(t, func(t *testing.T) { // begins on the day of the file
+			synctest.Test(t, func(t *testing.T) { // the fake clock starts on the file's day
 				if err := os.WriteFile(path, []byte(whole+cut), 0o600); err != nil {
 					t.Fatal(err)
 				}
@@ -121,8 +122,8 @@ func TestCutLine(t *testing.T) {
 	}
 }
 
-// A line that only lacks its end is whole.
-func TestMissingLineEnd(t *testing.T) {
+// A line that lacks only its newline counts as complete.
+func TestMissingNewline(t *testing.T) {
 	dir := logOf(t, 2)
 	all, names := lines(t, dir)
 	if err := os.WriteFile(filepath.Join(dir, names[0]), []byte(strings.TrimSuffix(strings.Join(all, ""), "\n")), 0o600); err != nil {
@@ -138,7 +139,7 @@ func TestMissingLineEnd(t *testing.T) {
 	}
 }
 
-// disk is full after space bytes.
+// disk simulates a disk that is full after space more bytes have been written.
 type disk struct{ space atomic.Int64 }
 
 type fullFile struct {
@@ -155,7 +156,8 @@ func (f *fullFile) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// While the disk is full, entries wait. What does not fit is counted, in the log too.
+// Entries are queued while the disk is full. Entries that overflow the queue are counted, and the count is also
+// recorded in the log.
 func TestFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, d := t.TempDir(), new(disk)
@@ -213,9 +215,9 @@ func TestMask(t *testing.T) {
 	}
 }
 
-func TestLongNamesAreCut(t *testing.T) {
+func TestLongNamesAreTruncated(t *testing.T) {
 	e := Entry{Room: strings.Repeat("é", maxField)}
-	e.bound(false)
+	e.sanitize(false)
 	if b, err := json.Marshal(e); err != nil || len(b) > 2*maxField || !strings.HasSuffix(e.Room, "é...") {
 		t.Errorf("%s: %v", b, err)
 	}

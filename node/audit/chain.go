@@ -11,17 +11,17 @@ import (
 	"io"
 )
 
-// maxLine limits a line that is read, in bytes. Those that are written are far shorter.
+// maxLine limits the length of a line when reading, in bytes. Lines written by this package are far shorter.
 const maxLine = 64 << 10
 
-// chain is what the next line has to say of those before it.
+// chain is the state of the hash chain, which the next line must refer to.
 type chain struct {
-	previous string    // hash of the last whole line, "" if there is none
-	cut      hash.Hash // of what follows it and is no entry; nil if nothing does
+	previous string    // hash of the last complete line, or "" if there is none
+	cut      hash.Hash // hash of any invalid data after that line; nil if there is none
 }
 
-// text encodes an entry as the next line.
-func (c *chain) text(e Entry) ([]byte, error) {
+// encode encodes an entry as the next line of the chain.
+func (c *chain) encode(e Entry) ([]byte, error) {
 	e.Previous, e.Cut = c.previous, c.cutHash()
 	b, err := json.Marshal(e)
 	return append(b, '\n'), err
@@ -34,13 +34,13 @@ func (c *chain) cutHash() string {
 	return hex.EncodeToString(c.cut.Sum(nil))
 }
 
-// add continues the chain with a line, without its line end.
+// add extends the chain with a line, given without its newline.
 func (c *chain) add(line []byte) {
 	sum := sha256.Sum256(append(bytes.Clone(line), '\n'))
 	c.previous, c.cut = hex.EncodeToString(sum[:]), nil
 }
 
-// addCut continues the chain with a part of a line that is no entry.
+// addCut extends the chain with data that is not a valid entry, such as a truncated line.
 func (c *chain) addCut(part []byte) {
 	if c.cut == nil {
 		c.cut = sha256.New()
@@ -48,9 +48,9 @@ func (c *chain) addCut(part []byte) {
 	c.cut.Write(part)
 }
 
-// read calls visit for each line of a file, without its line end; the first has number 1. e is nil if
-// the line is no entry; a very long line comes in parts. ended is false if the last line has no line
-// end.
+// read calls visit for each line of a file, without the newline. Line numbers start at 1. e is nil if the line is not a
+// valid entry, and an overlong line is delivered in several parts. The result ended is false if the last line lacks a
+// newline.
 func read(r io.Reader, visit func(number int, line []byte, e *Entry)) (ended bool, err error) {
 	b, long := bufio.NewReaderSize(r, maxLine), false
 	ended = true

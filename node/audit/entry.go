@@ -8,7 +8,7 @@ import (
 	"maille/node/auth"
 )
 
-// Events.
+// Event types.
 const (
 	Join          = "join"
 	Leave         = "leave"
@@ -16,7 +16,7 @@ const (
 	APICall       = "api_call"
 	RoomStarted   = "room_started"
 	RoomFinished  = "room_finished"
-	// The API calls that start and stop recordings have lines of their own.
+	// The API calls that start and stop a recording are logged separately from these events.
 	RecordingStarted = "recording_started"
 	RecordingEnded   = "recording_ended"
 )
@@ -26,39 +26,39 @@ type Entry struct {
 	Time  time.Time `json:"time"` // set by Write
 	Event string    `json:"event"`
 	Room  string    `json:"room,omitempty"`
-	// RoomSid and ParticipantSid tell rooms of one name apart, and sessions of one identity.
+	// RoomSid distinguishes rooms with the same name. ParticipantSid distinguishes sessions with the same identity.
 	RoomSid        string `json:"room_sid,omitempty"`
-	Participant    string `json:"participant,omitempty"` // the identity
+	Participant    string `json:"participant,omitempty"` // participant identity
 	ParticipantSid string `json:"participant_sid,omitempty"`
 	// Address is the client's IP address. Write masks it.
 	Address string `json:"address,omitempty"`
-	// Reason says why a participant left, as LiveKit's DisconnectReason.
+	// Reason is the LiveKit DisconnectReason with which a participant left.
 	Reason string `json:"reason,omitempty"`
-	// Grants are what a participant may do from now on, as in a token.
+	// Grants holds the participant's new permissions, in the format used in tokens.
 	Grants *auth.Grants `json:"grants,omitempty"`
-	// Key is the API key that signed the token of a participant or of a call, Caller the identity
-	// in the token of a call.
+	// Key is the API key that signed the token of the participant or API call. Caller is the identity in the API call's
+	// token.
 	Key    string `json:"api_key,omitempty"`
 	Caller string `json:"caller,omitempty"`
 	Method string `json:"method,omitempty"`
-	// Result of a call is ok or a Twirp error code, that of a recording LiveKit's EgressStatus.
+	// Result is "ok" or a Twirp error code for an API call, and LiveKit's EgressStatus for a recording.
 	Result    string `json:"result,omitempty"`
-	Recording string `json:"recording,omitempty"` // the egress id
+	Recording string `json:"recording,omitempty"` // egress ID
 
 	// Lost counts the entries before this one that could not be written.
 	Lost uint64 `json:"lost,omitempty"`
-	// Cut is the hash of a cut line before this one, which a power loss or a full disk left.
+	// Cut is the hash of a truncated line before this one, left behind by a power loss or a full disk.
 	Cut string `json:"cut,omitempty"`
-	// Previous is the hash of the last whole line before this one, with its line end: SHA-256 in
-	// hex. It is empty in the first line.
+	// Previous is the hex-encoded SHA-256 hash of the previous complete line, including its newline. It is empty in the
+	// first line.
 	Previous string `json:"previous"`
 }
 
-// maxField limits a text that comes from outside, in bytes. Names of rooms and participants are
-// shorter, but a call can fail because of a longer one.
+// maxField limits the length of client-supplied strings, in bytes. Valid room and participant names are shorter, but a
+// rejected API call can contain a longer one.
 const maxField = 512
 
-func (e *Entry) bound(fullAddress bool) {
+func (e *Entry) sanitize(fullAddress bool) {
 	for _, s := range []*string{&e.Room, &e.Participant, &e.Caller} {
 		if len(*s) > maxField {
 			*s = strings.ToValidUTF8((*s)[:maxField], "") + "..."
@@ -67,8 +67,8 @@ func (e *Entry) bound(fullAddress bool) {
 	e.Address = mask(e.Address, fullAddress)
 }
 
-// Networks that masked addresses become, in bits. A /24 has the customers of one provider in one
-// place, a /48 is what one site gets (RFC 6177).
+// Prefix lengths of masked addresses, in bits. A /24 covers one provider's customers in one location, and a /48 is the
+// usual allocation for one site (RFC 6177).
 const (
 	maskIPv4 = 24
 	maskIPv6 = 48

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Result is what Verify found out about the log of one node.
+// Result is the outcome of verifying one node's log.
 type Result struct {
 	Node  string `json:"node"`
 	Files int    `json:"files"`
@@ -18,17 +18,18 @@ type Result struct {
 	Until time.Time `json:"until,omitzero"`
 	// Lost counts entries that the node could not write.
 	Lost uint64 `json:"lost"`
-	// Begins is false if the first line follows others that are not here: old files were removed.
+	// Begins is false if the first line refers to earlier lines that are missing, which means that old files were
+	// removed.
 	Begins bool `json:"begins"`
-	// Cut is true if the last line is cut, as a power loss leaves it.
+	// Cut is true if the last line is truncated, as can happen after a power loss.
 	Cut bool `json:"cut"`
-	// Last is the hash of the last whole line.
+	// Last is the hash of the last complete line.
 	Last string `json:"last"`
-	// Bad is the first line that is wrong; nil if there is none.
+	// Bad is the first line that failed verification, or nil if there is none.
 	Bad *Bad `json:"bad,omitempty"`
 }
 
-// Bad is a line that does not fit those around it.
+// Bad describes a line that breaks the hash chain.
 type Bad struct {
 	File   string `json:"file"`
 	Line   int    `json:"line"`
@@ -60,7 +61,7 @@ func Verify(dir fs.FS) ([]Result, error) {
 type verification struct {
 	Result
 	chain chain
-	// whole and cut are where the last whole line is, and the first part after it that is no entry.
+	// whole is the position of the last complete line, and cut the position of the first invalid data after it.
 	whole, cut Bad
 }
 
@@ -73,13 +74,13 @@ func (v *verification) file(dir fs.FS, name string) error {
 	_, err = read(f, func(number int, line []byte, e *Entry) {
 		at := Bad{File: name, Line: number}
 		switch {
-		case v.Bad != nil: // what follows says nothing
+		case v.Bad != nil: // nothing after the first bad line can be trusted
 		case e == nil:
 			if v.chain.cut == nil {
 				v.cut = at
 			}
 			v.chain.addCut(line)
-		case v.fits(e):
+		case v.check(e):
 			v.chain.add(line)
 			v.whole = at
 		}
@@ -87,14 +88,14 @@ func (v *verification) file(dir fs.FS, name string) error {
 	return err
 }
 
-// fits reports whether an entry follows the lines before it.
-func (v *verification) fits(e *Entry) bool {
+// check reports whether an entry correctly continues the chain.
+func (v *verification) check(e *Entry) bool {
 	first := v.Lines == 0
 	switch {
 	case v.chain.cut != nil && e.Cut != v.chain.cutHash():
-		return v.wrong(v.cut, "this is no entry of the log")
+		return v.fail(v.cut, "this line is not a valid log entry")
 	case !first && (e.Previous != v.chain.previous || e.Cut != v.chain.cutHash()):
-		return v.wrong(v.whole, "this line was changed, or lines after it were deleted or inserted")
+		return v.fail(v.whole, "this line was changed, or lines after it were deleted or inserted")
 	case first:
 		v.From, v.Begins = e.Time, e.Previous == ""
 	}
@@ -104,7 +105,7 @@ func (v *verification) fits(e *Entry) bool {
 	return true
 }
 
-func (v *verification) wrong(at Bad, reason string) bool {
+func (v *verification) fail(at Bad, reason string) bool {
 	at.Reason = reason
 	v.Bad = &at
 	return false

@@ -28,7 +28,7 @@ func logOf(t *testing.T, n int) string {
 	return dir
 }
 
-// Whatever line but the last is changed, deleted, copied or exchanged is found, and named.
+// Verify detects and locates any changed, corrupted, deleted or duplicated line, except for the last line.
 func TestVerifyNamesTheFirstBadLine(t *testing.T) {
 	const n = 12
 	dir := logOf(t, n)
@@ -55,7 +55,7 @@ func TestVerifyNamesTheFirstBadLine(t *testing.T) {
 				rt.Fatal(err)
 			}
 		}
-		at := rapid.IntRange(1, n-2).Draw(rt, "line") // of the whole log, from 0
+		at := rapid.IntRange(1, n-2).Draw(rt, "line") // zero-based index into the whole log
 		p := places[at]
 		all := slices.Collect(bytes.Lines(original[p.name]))
 		i, want := p.line-1, places[at]

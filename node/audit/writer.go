@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// fileName matches the files of a directory: those of the node paris are paris-2026-01-31.jsonl.
+// fileName matches log file names, such as paris-2026-01-31.jsonl for the node paris.
 var fileName = regexp.MustCompile(`^(.+)-(\d{4}-\d{2}-\d{2})\.jsonl$`)
 
-// filesOf returns the names of the files in a directory by node, the oldest first.
+// filesOf returns the names of the log files in a directory, grouped by node and sorted oldest first.
 func filesOf(dir fs.FS) (map[string][]string, error) {
 	list, err := fs.ReadDir(dir, ".")
 	out := make(map[string][]string)
@@ -35,7 +35,7 @@ func openFile(path string) (file, error) {
 	return os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 }
 
-// writer appends to the file of one day.
+// writer appends to one day's file.
 type writer struct {
 	file
 	day   string
@@ -46,7 +46,7 @@ func (w *writer) close() error { return w.Close() }
 
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
-// resume continues the newest file of the node, or begins the one of now.
+// resume reopens the node's newest file, or starts a new file for the day of now.
 func (l *Log) resume(now time.Time) (*writer, error) {
 	dir := os.DirFS(l.cfg.Dir)
 	all, err := filesOf(dir)
@@ -54,7 +54,7 @@ func (l *Log) resume(now time.Time) (*writer, error) {
 		return nil, err
 	}
 	w, ended, names := &writer{day: dayOf(now)}, true, all[l.cfg.Node]
-	for i := len(names) - 1; i >= 0 && w.chain.previous == ""; i-- { // the newest can lack a whole line
+	for i := len(names) - 1; i >= 0 && w.chain.previous == ""; i-- { // the newest file may not contain a complete line
 		w.chain = chain{}
 		for _, name := range names[i:] {
 			if ended, err = w.chain.follow(dir, name); err != nil {
@@ -69,7 +69,7 @@ func (l *Log) resume(now time.Time) (*writer, error) {
 				return nil, err
 			}
 		}
-		w.day = max(w.day, newest) // the clock can have been wrong
+		w.day = max(w.day, newest) // the clock may have been wrong
 	}
 	w.file, err = l.cfg.open(l.path(w.day))
 	return w, err
@@ -79,7 +79,7 @@ func (l *Log) path(day string) string {
 	return filepath.Join(l.cfg.Dir, l.cfg.Node+"-"+day+".jsonl")
 }
 
-// endLine ends a cut line. It stays in the file, which may allow nothing but appending.
+// endLine terminates a truncated line with a newline. The line is not removed, because the file may be append-only.
 func (l *Log) endLine(day string) error {
 	f, err := l.cfg.open(l.path(day))
 	if err != nil {
@@ -90,7 +90,7 @@ func (l *Log) endLine(day string) error {
 	return err
 }
 
-// follow continues a chain with the lines of a file.
+// follow extends the chain with the lines of a file.
 func (c *chain) follow(dir fs.FS, name string) (ended bool, err error) {
 	f, err := dir.Open(name)
 	if err != nil {
@@ -106,7 +106,7 @@ func (c *chain) follow(dir fs.FS, name string) (ended bool, err error) {
 	})
 }
 
-// append writes the entries of one day and returns how many whole lines are in the file.
+// append writes the leading entries of batch that belong to one day, and returns the number of complete lines written.
 func (l *Log) append(batch []Entry) (n int, err error) {
 	w := l.out
 	if day := dayOf(batch[0].Time); day > w.day {
@@ -129,7 +129,7 @@ func (l *Log) append(batch []Entry) (n int, err error) {
 		if i == 0 {
 			e.Lost = lost
 		}
-		line, err := w.chain.text(e)
+		line, err := w.chain.encode(e)
 		if err != nil {
 			return 0, err
 		}
