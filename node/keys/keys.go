@@ -89,7 +89,7 @@ func hash(secret []byte) []byte {
 // APIHash returns a fingerprint that lets nodes compare the secret of an API key without revealing it.
 func APIHash(id, secret string) string { return ID([]byte(id + "\x00" + secret)) }
 
-// GossipID is ID as a number, for view.Node.GossipKey.
+// GossipID returns the secret's ID as a number, for use in view.Node.GossipKey.
 func GossipID(secret []byte) uint32 { return binary.BigEndian.Uint32(hash(secret)) }
 
 // Agreed reports whether all running nodes hold the same keys as s. The result old is true if some nodes only know the
