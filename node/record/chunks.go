@@ -35,7 +35,7 @@ func (j *job) clean(ctx context.Context, keep bool) {
 	defer cancel()
 	if keep {
 		j.service.saveLeftover(j.record, j.info)
-		j.store.Settle(ctx) // the last piece may not be in the bucket yet
+		j.store.Settle(ctx) // the last chunk may not be in the bucket yet
 		return
 	}
 	err := j.store.Discard(ctx)

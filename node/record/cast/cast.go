@@ -17,50 +17,50 @@ import (
 	"maille/proto/livekit"
 )
 
-// Config configures a Cast. All fields but the outputs are needed.
+// Config configures a Cast. All fields except the outputs are required.
 type Config struct {
-	// Dir is for files that wait to be stored.
+	// Dir holds files that are waiting to be stored.
 	Dir string
-	// From is where the program begins in the recording, and Clock returns when a time of that was.
+	// From is the offset in the recording at which the program starts. Clock converts an offset to wall-clock time.
 	From  time.Duration
 	Clock func(time.Duration) time.Time
-	// Sound and Pictures are what the program has.
+	// Sound and Pictures say whether the program has audio and video.
 	Sound, Pictures bool
-	// Streams are the URLs of servers.
+	// Streams are the URLs of the streaming servers.
 	Streams  []string
-	Segments *Segments // nil for none
+	Segments *Segments // nil if there is no HLS output
 	Images   []Images
 	// Dial opens connections to servers.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	Log  *slog.Logger
 }
 
-// Cast sends a program. It is a compose.Live.
+// Cast sends a program to the live outputs. It implements compose.Live.
 type Cast struct {
-	cfg    Config
-	ctx    context.Context // ends when nobody waits for the rest any more
-	cancel context.CancelFunc
-	hls    *hls // nil for none
-	images []*images
-	stores []*files
-	air    *air
+	cfg     Config
+	ctx     context.Context // canceled to abandon pending output
+	cancel  context.CancelFunc
+	hls     *hls // nil if there is no HLS output
+	images  []*images
+	stores  []*fileQueue
+	playout *playout
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	program program
 	err     error
 	streams []*stream
 	results Results
-	changed chan struct{} // of capacity 1
+	changed chan struct{} // capacity 1
 }
 
-// Results are what has become of the outputs.
+// Results describes the state of the outputs.
 type Results struct {
 	Streams  []*livekit.StreamInfo
 	Segments *livekit.SegmentsInfo
 	Images   []*livekit.ImagesInfo
 }
 
-// Err returns an error if nobody has got anything.
+// Err returns an error if streams are the only outputs and all of them have failed.
 func (r Results) Err() (err error) {
 	if r.Segments != nil || len(r.Images) > 0 {
 		return nil
@@ -69,32 +69,32 @@ func (r Results) Err() (err error) {
 		if s.Status != livekit.StreamInfo_FAILED {
 			return nil
 		}
-		err = fmt.Errorf("no server took the stream: %s", s.Error)
+		err = fmt.Errorf("no server accepted the stream: %s", s.Error)
 	}
 	return err
 }
 
-// New begins to send. Close has to be called in the end.
+// New starts a Cast. The caller must call Close when done.
 func New(cfg Config) *Cast {
 	c := &Cast{cfg: cfg, changed: make(chan struct{}, 1)}
-	c.program = program{sound: cfg.Sound, pictures: cfg.Pictures, heard: cfg.From, seen: cfg.From}
+	c.program = program{audio: cfg.Sound, video: cfg.Pictures, audioUntil: cfg.From, videoUntil: cfg.From}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.air = newAir(c.ctx, c.give)
+	c.playout = newPlayout(c.ctx, c.send)
 	if s := cfg.Segments; s != nil {
-		store := newFiles(c.ctx, cfg.Dir, s.Files, cfg.Log)
+		store := newFileQueue(c.ctx, cfg.Dir, s.Files, cfg.Log)
 		c.stores = append(c.stores, store)
 		c.results.Segments = &livekit.SegmentsInfo{PlaylistName: s.Playlist, LivePlaylistName: s.Live, SegmentCount: int64(s.Before)}
-		c.hls = &hls{Segments: *s, clock: cfg.Clock, sound: cfg.Sound, pictures: cfg.Pictures, store: store, told: func(info *livekit.SegmentsInfo) {
+		c.hls = &hls{Segments: *s, clock: cfg.Clock, audio: cfg.Sound, video: cfg.Pictures, store: store, onUpdate: func(info *livekit.SegmentsInfo) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.results.Segments = proto.CloneOf(info)
 		}}
 	}
 	for n, i := range cfg.Images {
-		store := newFiles(c.ctx, cfg.Dir, i.Files, cfg.Log)
+		store := newFileQueue(c.ctx, cfg.Dir, i.Files, cfg.Log)
 		c.stores = append(c.stores, store)
 		c.results.Images = append(c.results.Images, &livekit.ImagesInfo{FilenamePrefix: i.Prefix, ImageCount: int64(i.Before)})
-		c.images = append(c.images, &images{Images: i, clock: cfg.Clock, next: cfg.From, store: store, told: func(info *livekit.ImagesInfo) {
+		c.images = append(c.images, &images{Images: i, clock: cfg.Clock, next: cfg.From, store: store, onUpdate: func(info *livekit.ImagesInfo) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.results.Images[n] = proto.CloneOf(info)
@@ -104,7 +104,7 @@ func New(cfg Config) *Cast {
 	return c
 }
 
-// Stream sends the program to these servers, and to no others.
+// Stream replaces the set of servers that the program is streamed to.
 func (c *Cast) Stream(urls []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -114,24 +114,24 @@ func (c *Cast) Stream(urls []string) {
 		}
 	}
 	for _, u := range urls {
-		if !slices.ContainsFunc(c.streams, func(s *stream) bool { return s.url == u && !s.over() }) {
-			c.streams = append(c.streams, newStream(c.ctx, u, c.cfg, c.stir))
+		if !slices.ContainsFunc(c.streams, func(s *stream) bool { return s.url == u && !s.stopped() }) {
+			c.streams = append(c.streams, newStream(c.ctx, u, c.cfg, c.notifyChanged))
 		}
 	}
-	c.stir()
+	c.notifyChanged()
 }
 
-// Changed gets a value when a server begins or ceases to take the program.
+// Changed returns a channel that receives a value whenever a stream connects or disconnects.
 func (c *Cast) Changed() <-chan struct{} { return c.changed }
 
-func (c *Cast) stir() {
+func (c *Cast) notifyChanged() {
 	select {
 	case c.changed <- struct{}{}:
 	default:
 	}
 }
 
-// Results returns what has become of the outputs by now.
+// Results returns the current state of the outputs.
 func (c *Cast) Results() Results {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,15 +149,15 @@ func (c *Cast) Pictures(ctx context.Context, path string, from, length time.Dura
 	if err != nil {
 		return err
 	}
-	units, err := scene(f, from, length)
+	units, err := readScene(f, from, length)
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if err := c.take(from+length, units...); err != nil {
+	if err := c.add(from+length, units...); err != nil {
 		return err
 	}
 	for _, i := range c.images {
-		if err := i.scene(ctx, path, from, length); err != nil {
+		if err := i.capture(ctx, path, from, length); err != nil {
 			return err
 		}
 	}
@@ -166,54 +166,55 @@ func (c *Cast) Pictures(ctx context.Context, path string, from, length time.Dura
 
 // Sound implements compose.Live.
 func (c *Cast) Sound(r io.Reader) {
-	err := packets(r, c.cfg.From, func(u unit) { _ = c.take(u.at+frame*time.Second/rate, u) })
+	err := readADTS(r, c.cfg.From, func(u unit) { _ = c.add(u.at+aacFrameSamples*time.Second/sampleRate, u) })
 	if err != nil {
-		c.cfg.Log.Warn("live sound of a recording", "err", err)
+		c.cfg.Log.Warn("cannot read encoded audio for live output", "err", err)
 	}
 	_, _ = io.Copy(io.Discard, r)
 }
 
-// take adds units of one kind to the program, and passes on what is ready.
-func (c *Cast) take(until time.Duration, units ...unit) error {
+// add adds audio or video units to the program and dispatches those that are ready.
+func (c *Cast) add(until time.Duration, units ...unit) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.program.add(until, units...)
-	return c.pass(c.program.ready())
+	return c.dispatch(c.program.ready())
 }
 
-// pass gives the next units to all outputs; the caller holds mu.
-func (c *Cast) pass(units []unit) error {
+// dispatch passes the next units to all outputs. The caller must hold mu.
+func (c *Cast) dispatch(units []unit) error {
 	for _, u := range units {
 		if c.hls != nil && c.err == nil {
 			c.err = c.hls.add(u)
 		}
 	}
 	if len(c.streams) > 0 {
-		c.air.put(units)
+		c.playout.put(units)
 	}
 	return c.err
 }
 
-// give sends a unit, whose time it is, to all servers.
-func (c *Cast) give(u unit) {
+// send sends a unit that is due to all streams.
+func (c *Cast) send(u unit) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, s := range c.streams {
-		s.give(u)
+		s.send(u)
 	}
 }
 
-// Close sends and stores the rest, after the last call of Pictures and Sound, until ctx ends.
+// Close sends and stores the remaining media, giving up when ctx is done. It must be called after the last call to
+// Pictures and Sound.
 func (c *Cast) Close(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, c.cancel)
 	defer stop()
 	c.mu.Lock()
-	err := c.pass(c.program.take(len(c.program.waiting)))
+	err := c.dispatch(c.program.take(len(c.program.waiting)))
 	c.mu.Unlock()
 	if c.hls != nil && ctx.Err() == nil {
 		err = errors.Join(err, c.hls.end())
 	}
-	c.air.close()
+	c.playout.close()
 	c.mu.Lock()
 	streams := c.streams
 	c.mu.Unlock()

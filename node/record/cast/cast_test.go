@@ -27,26 +27,26 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// taken is what a streaming server has got.
-type taken struct {
-	mu              sync.Mutex // guards all below
-	key             string
-	arrived         []time.Time
-	sound, pictures []time.Duration // times of the program
+// testServer is an RTMP server that records what it receives.
+type testServer struct {
+	mu           sync.Mutex // guards the fields below
+	key          string
+	arrived      []time.Time
+	audio, video []time.Duration // program timestamps
 }
 
-// serve takes RTMP until the listener closes.
-func (s *taken) serve(ln net.Listener) {
+// serve accepts RTMP connections until the listener is closed.
+func (s *testServer) serve(ln net.Listener) {
 	for {
 		conn, err := ln.Accept()
 		if err != nil {
 			return
 		}
-		s.take(conn)
+		s.handle(conn)
 	}
 }
 
-func (s *taken) take(conn net.Conn) {
+func (s *testServer) handle(conn net.Conn) {
 	defer conn.Close()
 	c := &gortmplib.ServerConn{RW: conn}
 	if c.Initialize() != nil || c.AcceptConn() != nil {
@@ -65,49 +65,49 @@ func (s *taken) take(conn net.Conn) {
 	for _, t := range r.Tracks() {
 		switch t.Codec.(type) {
 		case *codecs.H264:
-			r.OnDataH264(t, func(at, _ time.Duration, _ [][]byte) { note(&s.pictures, at) })
+			r.OnDataH264(t, func(at, _ time.Duration, _ [][]byte) { note(&s.video, at) })
 		case *codecs.MPEG4Audio:
-			r.OnDataMPEG4Audio(t, func(at time.Duration, _ []byte) { note(&s.sound, at) })
+			r.OnDataMPEG4Audio(t, func(at time.Duration, _ []byte) { note(&s.audio, at) })
 		}
 	}
 	for r.Read() == nil {
 	}
 }
 
-// ffmpeg makes a file of test signals.
+// ffmpeg generates a file from a test signal.
 func ffmpeg(t *testing.T, out string, args ...string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), out)
-	if said, err := exec.CommandContext(t.Context(), "ffmpeg", append(append([]string{"-v", "error", "-f", "lavfi"}, args...), path)...).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, said)
+	if output, err := exec.CommandContext(t.Context(), "ffmpeg", append(append([]string{"-v", "error", "-f", "lavfi"}, args...), path)...).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
 	}
 	return path
 }
 
-// A program of 20 s, whose scenes come every 2 s: a server gets it without a gap, another one only for a while, also
-// while a third is away, and segments and images are on the disk.
+// A 20 s program arrives in 2 s scenes. One server receives all of it without gaps and a second receives part of it,
+// even though a third is unreachable. Segments and images are written to disk.
 func TestCast(t *testing.T) {
 	encoded.Need(t)
 	const length, part = 20 * time.Second, 2 * time.Second
-	picture := ffmpeg(t, "scene.mkv", "-i", "testsrc=s=320x180:r=30:d=2", "-c:v", "libx264", "-bf", "0")
-	sound, err := os.ReadFile(ffmpeg(t, "sound.aac", "-i", "sine=d=20:r=48000", "-ac", "2"))
+	clip := ffmpeg(t, "scene.mkv", "-i", "testsrc=s=320x180:r=30:d=2", "-c:v", "libx264", "-bf", "0")
+	audio, err := os.ReadFile(ffmpeg(t, "sound.aac", "-i", "sine=d=20:r=48000", "-ac", "2"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	folder, err := store.OpenFolder(dir)
+	disk, err := store.OpenFolder(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer folder.Close()
-	var first, second taken
+	defer disk.Close()
+	var first, second testServer
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.New(1)
 		defer network.Close()
 		host, node := network.Host("platform", "eu", "10.0.0.1"), network.Host("node", "eu", "10.0.0.2")
 		var serving sync.WaitGroup
 		defer serving.Wait()
-		for port, to := range map[int]*taken{1935: &first, 1936: &second} {
+		for port, to := range map[int]*testServer{1935: &first, 1936: &second} {
 			ln, err := host.Listen("tcp", fmt.Sprint(":", port))
 			if err != nil {
 				t.Fatal(err)
@@ -115,30 +115,30 @@ func TestCast(t *testing.T) {
 			serving.Go(func() { to.serve(ln) })
 			defer ln.Close()
 		}
-		const main, other, away = "rtmp://10.0.0.1/live/secretkey", "rtmp://10.0.0.1:1936/live/other", "rtmp://10.0.0.3/live/away"
-		began := time.Now()
+		const main, other, unreachable = "rtmp://10.0.0.1/live/secretkey", "rtmp://10.0.0.1:1936/live/other", "rtmp://10.0.0.3/live/away"
+		start := time.Now()
 		c := New(Config{
-			Dir: t.TempDir(), Clock: began.Add, Sound: true, Pictures: true, Streams: []string{main, away}, Dial: node.DialContext, Log: slog.New(slog.DiscardHandler),
-			Segments: &Segments{Files: folder, Prefix: "tv/council", Playlist: "tv/council.m3u8", Live: "tv/now.m3u8", Length: 4 * time.Second},
-			Images:   []Images{{Files: folder, Prefix: "tv/still", Every: 5 * time.Second, Width: 160, Height: 90}},
+			Dir: t.TempDir(), Clock: start.Add, Sound: true, Pictures: true, Streams: []string{main, unreachable}, Dial: node.DialContext, Log: slog.New(slog.DiscardHandler),
+			Segments: &Segments{Files: disk, Prefix: "tv/council", Playlist: "tv/council.m3u8", Live: "tv/now.m3u8", Length: 4 * time.Second},
+			Images:   []Images{{Files: disk, Prefix: "tv/still", Every: 5 * time.Second, Width: 160, Height: 90}},
 		})
-		c.Sound(bytes.NewReader(sound))
+		c.Sound(bytes.NewReader(audio))
 		for from := time.Duration(0); from < length; from += part {
 			time.Sleep(part)
 			switch from {
 			case 6 * time.Second:
-				c.Stream([]string{main, away, other})
+				c.Stream([]string{main, unreachable, other})
 			case 14 * time.Second:
-				c.Stream([]string{main, away})
+				c.Stream([]string{main, unreachable})
 			}
-			if err := c.Pictures(t.Context(), picture, from, part); err != nil {
+			if err := c.Pictures(t.Context(), clip, from, part); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if err := c.Close(context.Background()); err != nil {
 			t.Error(err)
 		}
-		if late := time.Since(began) - length; late > 5*time.Second {
+		if late := time.Since(start) - length; late > 5*time.Second {
 			t.Errorf("the program ends %v after the recording", late)
 		}
 		got := c.Results()
@@ -160,16 +160,16 @@ func TestCast(t *testing.T) {
 		}
 		return gap
 	}
-	if len(first.sound) < 930 || len(first.pictures) < 600 || longest(first.sound) > 22*time.Millisecond || longest(first.pictures) > 34*time.Millisecond {
-		t.Errorf("the server has %d packets of sound and %d pictures, gaps of %v and %v", len(first.sound), len(first.pictures), longest(first.sound), longest(first.pictures))
+	if len(first.audio) < 930 || len(first.video) < 600 || longest(first.audio) > 22*time.Millisecond || longest(first.video) > 34*time.Millisecond {
+		t.Errorf("the server got %d audio packets and %d video frames, with gaps of %v and %v", len(first.audio), len(first.video), longest(first.audio), longest(first.video))
 	}
 	for i := range first.arrived[1:] {
 		if gap := first.arrived[i+1].Sub(first.arrived[i]); gap > 100*time.Millisecond {
 			t.Errorf("nothing came for %v", gap)
 		}
 	}
-	if n := len(second.pictures); n < 180 || n > 300 {
-		t.Errorf("the second server has %d pictures, of 8 s", n)
+	if n := len(second.video); n < 180 || n > 300 {
+		t.Errorf("the second server got %d frames in 8 s", n)
 	}
 	for _, name := range []string{"council.m3u8", "now.m3u8"} {
 		b, err := os.ReadFile(filepath.Join(dir, "tv", name))
@@ -182,7 +182,7 @@ func TestCast(t *testing.T) {
 	}
 }
 
-func TestNobodyGotAnything(t *testing.T) {
+func TestResultsErr(t *testing.T) {
 	failed, fine := &livekit.StreamInfo{Status: livekit.StreamInfo_FAILED, Error: "refused"}, new(livekit.StreamInfo)
 	for _, tc := range []struct {
 		name string
@@ -191,7 +191,7 @@ func TestNobodyGotAnything(t *testing.T) {
 	}{
 		{"no outputs yet", Results{}, false},
 		{"all servers failed", Results{Streams: []*livekit.StreamInfo{failed, failed}}, true},
-		{"one took it", Results{Streams: []*livekit.StreamInfo{failed, fine}}, false},
+		{"one succeeded", Results{Streams: []*livekit.StreamInfo{failed, fine}}, false},
 		{"there are segments", Results{Streams: []*livekit.StreamInfo{failed}, Segments: new(livekit.SegmentsInfo)}, false},
 	} {
 		if err := tc.r.Err(); (err != nil) != tc.err {

@@ -1,8 +1,9 @@
-// Package cast sends a recording while it is made: to streaming servers by RTMP and SRT, as HLS segments with
-// their playlists, and as images.
+// Package cast delivers a recording live: to streaming servers over RTMP and SRT, as HLS segments and playlists, and as
+// still images.
 //
-// Package compose gives a Cast scenes of H.264 and a stream of AAC, each as soon as it is encoded. A program
-// (program.go) puts them in order. Segments and images are stored at once (hls.go, images.go, files.go). Streams
-// get each frame when it is its time (air.go), as servers expect of a camera, some seconds after it happened.
-// Each server has a goroutine of its own (stream.go), so that none holds up another.
+// Package compose hands a Cast short H.264 clips, called scenes, and an AAC stream as soon as they are encoded. These
+// are interleaved by time into a single audio/video program (program.go). Segments and images are stored immediately
+// (hls.go, images.go, files.go). Streams are paced in real time (realtime.go), as servers expect from a live source,
+// and run a few seconds behind the room. Each stream has its own goroutine (stream.go), so that a slow server does not
+// block the others.
 package cast

@@ -10,42 +10,43 @@ import (
 	"sync"
 )
 
-// Files stores whole files. One of the same name is replaced.
+// Files stores complete files, replacing any existing file with the same name.
 type Files interface {
-	// Write returns where the file is. It waits for a store that is away.
+	// Write stores a file and returns its location. It blocks while the storage is unavailable.
 	Write(ctx context.Context, name string, data []byte) (location string, err error)
 }
 
-// files stores files one after the other. Those that wait are on the disk, as a store may be away for long.
-type files struct {
+// fileQueue stores files one at a time. Queued files are spooled to disk, because a storage outage may last a long
+// time.
+type fileQueue struct {
 	dir  string
 	to   Files
 	log  *slog.Logger
 	done chan struct{}
 
-	mu      sync.Mutex // guards all below
-	waiting []waiting
-	wake    chan struct{} // of capacity 1
+	mu      sync.Mutex // guards the fields below
+	waiting []queuedFile
+	wake    chan struct{} // capacity 1
 	ended   bool
 }
 
-type waiting struct {
+type queuedFile struct {
 	name string // "" if there is nothing to store
 	path string
 	then func(ctx context.Context, location string) error
 }
 
-func newFiles(ctx context.Context, dir string, to Files, log *slog.Logger) *files {
-	f := &files{dir: dir, to: to, log: log, done: make(chan struct{}), wake: make(chan struct{}, 1)}
+func newFileQueue(ctx context.Context, dir string, to Files, log *slog.Logger) *fileQueue {
+	f := &fileQueue{dir: dir, to: to, log: log, done: make(chan struct{}), wake: make(chan struct{}, 1)}
 	go f.run(ctx)
 	return f
 }
 
-// put stores a file when it is its turn, and then calls then.
-func (f *files) put(name string, data []byte, then func(ctx context.Context, location string) error) error {
+// put queues a file for storage. The callback then runs after the file has been stored.
+func (f *fileQueue) put(name string, data []byte, then func(ctx context.Context, location string) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	w := waiting{name: name, then: then}
+	w := queuedFile{name: name, then: then}
 	if name != "" {
 		file, err := os.CreateTemp(f.dir, "waiting-*")
 		if err != nil {
@@ -58,40 +59,40 @@ func (f *files) put(name string, data []byte, then func(ctx context.Context, loc
 		}
 	}
 	f.waiting = append(f.waiting, w)
-	f.stir()
+	f.signal()
 	return nil
 }
 
-func (f *files) stir() {
+func (f *fileQueue) signal() {
 	select {
 	case f.wake <- struct{}{}:
 	default:
 	}
 }
 
-// close waits until all is stored, or the context of newFiles ends.
-func (f *files) close() {
+// close waits until all files are stored or the context passed to newFileQueue is done.
+func (f *fileQueue) close() {
 	f.mu.Lock()
 	f.ended = true
-	f.stir()
+	f.signal()
 	f.mu.Unlock()
 	<-f.done
 }
 
-func (f *files) run(ctx context.Context) {
+func (f *fileQueue) run(ctx context.Context) {
 	defer close(f.done)
 	for {
 		f.mu.Lock()
-		var w waiting
-		some, ended := len(f.waiting) > 0, f.ended
-		if some {
+		var w queuedFile
+		ok, ended := len(f.waiting) > 0, f.ended
+		if ok {
 			w, f.waiting = f.waiting[0], f.waiting[1:]
 		}
 		f.mu.Unlock()
 		switch {
-		case some:
+		case ok:
 			if err := f.store(ctx, w); err != nil {
-				f.log.Warn("part of a recording not stored", "file", w.name, "err", err)
+				f.log.Warn("failed to store live output file", "file", w.name, "err", err)
 			}
 		case ended:
 			return
@@ -105,7 +106,7 @@ func (f *files) run(ctx context.Context) {
 	}
 }
 
-func (f *files) store(ctx context.Context, w waiting) error {
+func (f *fileQueue) store(ctx context.Context, w queuedFile) error {
 	location := ""
 	if w.name != "" {
 		data, err := os.ReadFile(w.path)
@@ -119,7 +120,7 @@ func (f *files) store(ctx context.Context, w waiting) error {
 	return w.then(ctx, location)
 }
 
-// escape writes a file's name as a relative URL.
+// escape encodes a file name as a relative URL.
 func escape(name string) string {
 	parts := strings.Split(name, "/")
 	for i, p := range parts {

@@ -12,50 +12,51 @@ import (
 	"maille/proto/livekit"
 )
 
-// Segments say how HLS is stored. Playlists are in the same folder.
+// Segments configures the HLS output. The playlists are in the same directory.
 type Segments struct {
 	Files Files
-	// Prefix begins the names of the segments. Live is the playlist of the newest ones, "" for none.
+	// Prefix is the prefix of segment names. Live names the playlist that lists only the newest segments, or is "" for
+	// none.
 	Prefix, Playlist, Live string
 	Length                 time.Duration
-	// Stamped has segments named after their time, else they are numbered.
+	// Stamped names segments by timestamp instead of by sequence number.
 	Stamped bool
-	// Before is how many segments other nodes have made.
+	// Before is the number of segments that other nodes have already written.
 	Before int
 }
 
-// newest is how many segments the live playlist has.
-const newest = 5
+// livePlaylistSize is the number of segments in the live playlist.
+const livePlaylistSize = 5
 
-// segment is a part of the program as a file.
+// segment describes one HLS segment file.
 type segment struct {
-	name   string
-	length time.Duration
-	at     time.Time
-	size   int
-	apart  bool // it does not continue the one before
+	name          string
+	length        time.Duration
+	at            time.Time
+	size          int
+	discontinuity bool // does not continue the previous segment
 }
 
-// hls divides a program into segments, and stores them.
+// hls splits a program into segments and stores them.
 type hls struct {
 	Segments
-	clock           func(time.Duration) time.Time
-	sound, pictures bool
-	store           *files
-	out             bytes.Buffer
-	to              *transport // nil before the first unit of a segment
-	began, last     time.Duration
-	count           int
+	clock        func(time.Duration) time.Time
+	audio, video bool
+	store        *fileQueue
+	out          bytes.Buffer
+	to           *tsWriter // nil before the first unit of a segment
+	start, last  time.Duration
+	count        int
 
-	// The fields below belong to the goroutine of store.
-	stored []segment
-	info   livekit.SegmentsInfo
-	told   func(*livekit.SegmentsInfo)
+	// The fields below are owned by the store goroutine.
+	stored   []segment
+	info     livekit.SegmentsInfo
+	onUpdate func(*livekit.SegmentsInfo)
 }
 
 // add adds the next unit of the program.
 func (h *hls) add(u unit) error {
-	if h.to != nil && u.key && u.picture == h.pictures && u.at-h.began >= h.Length {
+	if h.to != nil && u.key && u.video == h.video && u.at-h.start >= h.Length {
 		if err := h.cut(u.at); err != nil {
 			return err
 		}
@@ -63,22 +64,22 @@ func (h *hls) add(u unit) error {
 	if h.to == nil {
 		var err error
 		h.out.Reset()
-		if h.to, err = newTransport(&h.out, h.sound, h.pictures); err != nil {
+		if h.to, err = newTSWriter(&h.out, h.audio, h.video); err != nil {
 			return err
 		}
-		h.began = u.at
+		h.start = u.at
 	}
 	h.last = u.at
 	return h.to.write(u)
 }
 
-// cut ends a segment, and has it stored.
+// cut ends the current segment and queues it for storage.
 func (h *hls) cut(at time.Duration) error {
 	if h.to == nil {
 		return nil
 	}
 	h.to = nil
-	s := segment{length: at - h.began, at: h.clock(h.began), size: h.out.Len(), apart: h.count == 0 && h.Before > 0}
+	s := segment{length: at - h.start, at: h.clock(h.start), size: h.out.Len(), discontinuity: h.count == 0 && h.Before > 0}
 	suffix := fmt.Sprintf("%05d", h.Before+h.count)
 	if h.Stamped {
 		suffix = strings.ReplaceAll(s.at.UTC().Format("20060102150405.000"), ".", "")
@@ -88,15 +89,15 @@ func (h *hls) cut(at time.Duration) error {
 	return h.store.put(s.name, h.out.Bytes(), func(ctx context.Context, _ string) error { return h.publish(ctx, s) })
 }
 
-// end stores the last segment, and closes the playlists.
+// end stores the last segment and finalizes the playlists.
 func (h *hls) end() error {
-	if err := h.cut(h.last + frame*time.Second/rate); err != nil {
+	if err := h.cut(h.last + aacFrameSamples*time.Second/sampleRate); err != nil {
 		return err
 	}
 	return h.store.put("", nil, func(ctx context.Context, _ string) error { return h.write(ctx, true) })
 }
 
-// publish adds a segment that is stored to the playlists.
+// publish adds a stored segment to the playlists.
 func (h *hls) publish(ctx context.Context, s segment) error {
 	h.stored = append(h.stored, s)
 	if h.info.StartedAt == 0 {
@@ -112,27 +113,27 @@ func (h *hls) publish(ctx context.Context, s segment) error {
 func (h *hls) write(ctx context.Context, ended bool) (err error) {
 	h.info.PlaylistName, h.info.LivePlaylistName = h.Playlist, h.Live
 	if h.Live != "" {
-		if h.info.LivePlaylistLocation, err = h.Files.Write(ctx, h.Live, h.playlist(h.stored[max(len(h.stored)-newest, 0):], ended)); err != nil {
+		if h.info.LivePlaylistLocation, err = h.Files.Write(ctx, h.Live, h.playlist(h.stored[max(len(h.stored)-livePlaylistSize, 0):], ended)); err != nil {
 			return err
 		}
 	}
 	if h.info.PlaylistLocation, err = h.Files.Write(ctx, h.Playlist, h.playlist(h.stored, ended)); err == nil {
-		h.told(&h.info)
+		h.onUpdate(&h.info)
 	}
 	return err
 }
 
-// playlist returns a playlist of some segments (RFC 8216 section 4).
+// playlist returns a playlist of the given segments (RFC 8216 section 4).
 func (h *hls) playlist(list []segment, ended bool) []byte {
 	var b bytes.Buffer
-	longest := h.Length + 2*time.Second // segments end with a scene
+	longest := h.Length + 2*time.Second // segments are cut at scene boundaries
 	first := h.Before + len(h.stored) - len(list)
 	fmt.Fprintf(&b, "#EXTM3U\n#EXT-X-VERSION:3\n#EXT-X-TARGETDURATION:%d\n#EXT-X-MEDIA-SEQUENCE:%d\n", int(math.Ceil(longest.Seconds())), first)
 	if len(list) == len(h.stored) {
 		b.WriteString("#EXT-X-PLAYLIST-TYPE:EVENT\n")
 	}
 	for _, s := range list {
-		if s.apart {
+		if s.discontinuity {
 			b.WriteString("#EXT-X-DISCONTINUITY\n")
 		}
 		name := path.Base(s.name)

@@ -10,34 +10,34 @@ import (
 	"maille/proto/livekit"
 )
 
-// Images say how pictures are stored one by one, as JPEG.
+// Images configures an output that periodically stores a video frame as a JPEG image.
 type Images struct {
 	Files         Files
-	Prefix        string // begins their names
+	Prefix        string // file name prefix
 	Every         time.Duration
 	Width, Height int
 	Suffix        livekit.ImageFileSuffix
-	// Before is how many images other nodes have made.
+	// Before is the number of images that other nodes have already written.
 	Before int
 }
 
-// images stores pictures of a program.
+// images captures still images from a program.
 type images struct {
 	Images
 	clock func(time.Duration) time.Time
-	store *files
+	store *fileQueue
 	next  time.Duration
 	count int
 
-	// The fields below belong to the goroutine of store.
-	info livekit.ImagesInfo
-	told func(*livekit.ImagesInfo)
+	// The fields below are owned by the store goroutine.
+	info     livekit.ImagesInfo
+	onUpdate func(*livekit.ImagesInfo)
 }
 
-// scene takes the pictures that are due from a scene.
-func (i *images) scene(ctx context.Context, path string, from, length time.Duration) error {
+// capture extracts from a scene the images that are due during it.
+func (i *images) capture(ctx context.Context, path string, from, length time.Duration) error {
 	for ; i.next < from+length; i.next += i.Every {
-		at := min(max(i.next-from, 0), length*3/4) // at the end there may be no picture
+		at := min(max(i.next-from, 0), length*3/4) // there may be no frame at the very end
 		data, err := compose.Still(ctx, path, at, i.Width, i.Height)
 		if err != nil {
 			return err
@@ -57,7 +57,7 @@ func (i *images) scene(ctx context.Context, path string, from, length time.Durat
 				i.info.StartedAt = taken
 			}
 			i.info.ImageCount = int64(max(int(i.info.ImageCount), i.Before) + 1)
-			i.told(&i.info)
+			i.onUpdate(&i.info)
 			return nil
 		}); err != nil {
 			return err

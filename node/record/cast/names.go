@@ -2,37 +2,37 @@ package cast
 
 import "path"
 
-// Names are those of the files of HLS.
+// Names holds the file names of an HLS output.
 type Names struct{ Prefix, Playlist, Live string }
 
-// Name completes the names of a request: what is missing is taken from the others, and in the end is usual. All are
-// in the folder of the playlist, or below it.
-func Name(prefix, playlist, live, usual string) Names {
-	folder, list := path.Split(playlist)
-	below, first := path.Split(prefix)
-	if folder == "" {
-		folder, below = below, ""
-	} else if below == folder {
-		below = ""
+// Name completes the file names given in a request. A missing name is derived from the others, or from fallback if
+// there are none. All files are in or below the playlist's directory.
+func Name(prefix, playlist, live, fallback string) Names {
+	dir, list := path.Split(playlist)
+	subdir, first := path.Split(prefix)
+	if dir == "" {
+		dir, subdir = subdir, ""
+	} else if subdir == dir {
+		subdir = ""
 	}
 	list = stem(list)
 	if list == "" {
 		list = first
 	}
 	if list == "" {
-		list = usual
+		list = fallback
 	}
 	if first == "" {
 		first = list
 	}
-	out := Names{Prefix: folder + below + first, Playlist: folder + list + ".m3u8"}
+	out := Names{Prefix: dir + subdir + first, Playlist: dir + list + ".m3u8"}
 	if live = stem(path.Base(live)); live != "" && live != "." {
-		out.Live = folder + live + ".m3u8"
+		out.Live = dir + live + ".m3u8"
 	}
 	return out
 }
 
-// stem cuts the extension of a playlist.
+// stem removes the extension from a playlist name.
 func stem(name string) string {
 	if path.Ext(name) == ".m3u8" {
 		return name[:len(name)-len(".m3u8")]

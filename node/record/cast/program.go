@@ -13,44 +13,44 @@ import (
 	"maille/node/record/file"
 )
 
-// unit is a picture, or a packet of sound. Its data is never changed.
+// unit is a video frame or an audio packet. Its data is immutable.
 type unit struct {
-	at      time.Duration // in the recording
-	picture bool
-	key     bool     // a decoder can begin here
-	nalus   [][]byte // of a picture, in H.264
-	aac     []byte
-	// Of a single track, for WebSockets.
+	at    time.Duration // offset in the recording
+	video bool
+	key   bool     // decoding can start here
+	nalus [][]byte // H.264 NAL units of a video frame
+	aac   []byte
+	// These fields carry a single track to WebSocket outputs.
 	opus  []byte
 	muted *bool
 }
 
-// program puts pictures and sound in order, which come at their own pace. It is pure.
+// program interleaves video and audio, which arrive at different rates, in time order. It does no I/O.
 type program struct {
-	sound, pictures bool // what it has
-	heard, seen     time.Duration
-	waiting         []unit // by time
+	audio, video           bool // which kinds of media it contains
+	audioUntil, videoUntil time.Duration
+	waiting                []unit // sorted by time
 }
 
-// add adds units of one kind, which are complete up to a time.
+// add adds audio or video units. That kind of media is then complete up to the time until.
 func (p *program) add(until time.Duration, units ...unit) {
-	if len(units) > 0 && units[0].picture {
-		p.seen = until
+	if len(units) > 0 && units[0].video {
+		p.videoUntil = until
 	} else if len(units) > 0 {
-		p.heard = until
+		p.audioUntil = until
 	}
 	p.waiting = append(p.waiting, units...)
 	slices.SortStableFunc(p.waiting, func(a, b unit) int { return int(a.at - b.at) })
 }
 
-// ready returns what nothing can come before any more.
+// ready removes and returns the units that no future unit can precede.
 func (p *program) ready() []unit {
-	until := max(p.heard, p.seen)
-	if p.sound {
-		until = min(until, p.heard)
+	until := max(p.audioUntil, p.videoUntil)
+	if p.audio {
+		until = min(until, p.audioUntil)
 	}
-	if p.pictures {
-		until = min(until, p.seen)
+	if p.video {
+		until = min(until, p.videoUntil)
 	}
 	n := 0
 	for n < len(p.waiting) && p.waiting[n].at < until {
@@ -65,10 +65,10 @@ func (p *program) take(n int) []unit {
 	return out
 }
 
-var errScene = errors.New("cast: not a scene with H.264")
+var errScene = errors.New("cast: video clip is not valid H.264")
 
-// scene reads the pictures of a Matroska file that begins at a time. They are evenly spaced.
-func scene(r io.Reader, from, length time.Duration) ([]unit, error) {
+// readScene reads the video frames of a Matroska file that starts at offset from. The frames are evenly spaced.
+func readScene(r io.Reader, from, length time.Duration) ([]unit, error) {
 	p, err := file.ReadPiece(r)
 	if err != nil {
 		return nil, err
@@ -89,19 +89,19 @@ func scene(r io.Reader, from, length time.Duration) ([]unit, error) {
 		if s.Key {
 			nalus = append(slices.Clone(sets), nalus...)
 		}
-		out[i] = unit{at: from + length*time.Duration(i)/time.Duration(len(out)), picture: true, key: s.Key, nalus: nalus}
+		out[i] = unit{at: from + length*time.Duration(i)/time.Duration(len(out)), video: true, key: s.Key, nalus: nalus}
 	}
 	return out, nil
 }
 
-// parameterSets returns those of an AVCDecoderConfigurationRecord (ISO 14496-15 section 5.3.3.1).
+// parameterSets returns the parameter sets in an AVCDecoderConfigurationRecord (ISO 14496-15 section 5.3.3.1).
 func parameterSets(b []byte) (out [][]byte, err error) {
 	const head = 5
 	if len(b) < head+1 {
 		return nil, errScene
 	}
 	b = b[head:]
-	for _, mask := range []byte{0x1f, 0xff} { // sequence parameter sets, and those of pictures
+	for _, mask := range []byte{0x1f, 0xff} { // SPS count, then PPS count
 		if len(b) == 0 {
 			return nil, errScene
 		}
@@ -119,14 +119,14 @@ func parameterSets(b []byte) (out [][]byte, err error) {
 }
 
 const (
-	// rate is that of the sound, in Hz, and frame how many samples a packet of AAC has.
-	rate, frame = 48000, 1024
-	adtsHead    = 7
+	// sampleRate is the audio sample rate in Hz. aacFrameSamples is the number of samples in an AAC packet.
+	sampleRate, aacFrameSamples = 48000, 1024
+	adtsHeaderSize              = 7
 )
 
-// packets passes the packets of AAC in an ADTS stream (ISO 13818-7 section 6.2) that begins at a time.
-func packets(r io.Reader, from time.Duration, take func(unit)) error {
-	in, head := bufio.NewReader(r), make([]byte, adtsHead)
+// readADTS calls emit for each AAC packet in an ADTS stream (ISO 13818-7 section 6.2) that starts at offset from.
+func readADTS(r io.Reader, from time.Duration, emit func(unit)) error {
+	in, head := bufio.NewReader(r), make([]byte, adtsHeaderSize)
 	for n := int64(0); ; n++ {
 		if _, err := io.ReadFull(in, head); err != nil {
 			if errors.Is(err, io.EOF) {
@@ -135,13 +135,13 @@ func packets(r io.Reader, from time.Duration, take func(unit)) error {
 			return err
 		}
 		length := int(head[3]&3)<<11 | int(head[4])<<3 | int(head[5]>>5)
-		if head[0] != 0xff || head[1]&0xf0 != 0xf0 || length <= adtsHead {
-			return errors.New("cast: the sound is not AAC")
+		if head[0] != 0xff || head[1]&0xf0 != 0xf0 || length <= adtsHeaderSize {
+			return errors.New("cast: audio is not AAC")
 		}
-		data := make([]byte, length-adtsHead)
+		data := make([]byte, length-adtsHeaderSize)
 		if _, err := io.ReadFull(in, data); err != nil {
 			return err
 		}
-		take(unit{at: from + time.Duration(n*frame*int64(time.Second)/rate), aac: data, key: true})
+		emit(unit{at: from + time.Duration(n*aacFrameSamples*int64(time.Second)/sampleRate), aac: data, key: true})
 	}
 }

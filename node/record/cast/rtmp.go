@@ -9,12 +9,12 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/codecs"
 )
 
-// rtmp is a server that takes RTMP.
+// rtmp is a sink that publishes to an RTMP server.
 type rtmp struct {
-	conn            *rtmpConn
-	w               *gortmplib.Writer
-	sound, pictures *gortmplib.Track
-	cfg             Config
+	conn         *rtmpConn
+	w            *gortmplib.Writer
+	audio, video *gortmplib.Track
+	cfg          Config
 }
 
 func openRTMP(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
@@ -25,33 +25,33 @@ func openRTMP(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 	return &rtmp{conn: conn, cfg: cfg}, nil
 }
 
-// begin describes the program, whose pictures have their parameter sets in the first one.
-func (r *rtmp) begin(u unit) error {
+// start sends the track descriptions. The H.264 parameter sets are taken from the first frame.
+func (r *rtmp) start(u unit) error {
 	r.w = &gortmplib.Writer{Conn: r.conn}
 	if r.cfg.Pictures {
 		if len(u.nalus) < 2 {
-			return errors.New("cast: a keyframe without parameter sets")
+			return errors.New("cast: keyframe without parameter sets")
 		}
-		r.pictures = &gortmplib.Track{Codec: &codecs.H264{SPS: u.nalus[0], PPS: u.nalus[1]}}
-		r.w.Tracks = append(r.w.Tracks, r.pictures)
+		r.video = &gortmplib.Track{Codec: &codecs.H264{SPS: u.nalus[0], PPS: u.nalus[1]}}
+		r.w.Tracks = append(r.w.Tracks, r.video)
 	}
 	if r.cfg.Sound {
-		r.sound = &gortmplib.Track{Codec: &codecs.MPEG4Audio{Config: &stereo}}
-		r.w.Tracks = append(r.w.Tracks, r.sound)
+		r.audio = &gortmplib.Track{Codec: &codecs.MPEG4Audio{Config: &stereo}}
+		r.w.Tracks = append(r.w.Tracks, r.audio)
 	}
 	return r.w.Initialize()
 }
 
 func (r *rtmp) write(u unit) error {
 	if r.w == nil {
-		if err := r.begin(u); err != nil {
+		if err := r.start(u); err != nil {
 			return err
 		}
 	}
-	if u.picture {
-		return r.w.WriteH264(r.pictures, u.at, u.at, u.nalus)
+	if u.video {
+		return r.w.WriteH264(r.video, u.at, u.at, u.nalus)
 	}
-	return r.w.WriteMPEG4Audio(r.sound, u.at, u.aac)
+	return r.w.WriteMPEG4Audio(r.audio, u.at, u.aac)
 }
 
 func (r *rtmp) close() { r.conn.close() }

@@ -19,16 +19,18 @@ import (
 )
 
 const (
-	// rtmpChunk is the size of chunks in bytes, that of OBS.
-	rtmpChunk = 4096
-	// rtmpStream is the stream that gortmplib.Writer sends to: 1, in the library's order of bytes.
+	// rtmpChunkSize is the RTMP chunk size in bytes. It matches OBS.
+	rtmpChunkSize = 4096
+	// rtmpStream is the message stream ID that gortmplib.Writer uses: 1, in the library's byte order.
 	rtmpStream = 1 << 24
-	// maxUnreadable is how many messages in a row may be unreadable. A broken connection fails that often at once.
+	// maxUnreadable is how many consecutive messages may fail to parse. A broken connection reaches this limit
+	// immediately.
 	maxUnreadable = 8
 )
 
-// rtmpConn is a connection that publishes a stream (RTMP 1.0, section 7.3.1). It is a gortmplib.Conn. The library's own
-// client fails at commands without arguments, which ffmpeg's server sends, and cannot answer pings while it writes.
+// rtmpConn is a connection that publishes a stream (RTMP 1.0, section 7.3.1). It implements gortmplib.Conn. The
+// library's own client is not used because it fails on commands without arguments, which ffmpeg's server sends, and
+// cannot answer pings while it is writing.
 type rtmpConn struct {
 	conn    net.Conn
 	counted *bytecounter.ReadWriter
@@ -39,7 +41,8 @@ type rtmpConn struct {
 	out *message.Writer
 }
 
-// dialRTMP returns when the server waits for media. The last part of the path is the key of the stream.
+// dialRTMP connects to a server and returns once it is ready for media. The last component of the URL path is the
+// stream key.
 func dialRTMP(ctx context.Context, u *url.URL, cfg Config) (*rtmpConn, error) {
 	port := cmp.Or(u.Port(), map[string]string{"rtmp": "1935", "rtmps": "443"}[u.Scheme])
 	conn, err := cfg.Dial(ctx, "tcp", net.JoinHostPort(u.Hostname(), port))
@@ -75,14 +78,14 @@ func (c *rtmpConn) publish(u *url.URL) error {
 	if _, _, err := handshake.DoClient(c.counted, false, false); err != nil {
 		return err
 	}
-	if err := c.Write(&message.SetChunkSize{Value: rtmpChunk}); err != nil {
+	if err := c.Write(&message.SetChunkSize{Value: rtmpChunkSize}); err != nil {
 		return err
 	}
 	for i, step := range []struct {
 		name      string
 		arguments amf0.Data
 		stream    uint32
-		answer    string // "" if not all servers give one
+		answer    string // "" if some servers do not respond
 	}{
 		{"connect", amf0.Data{amf0.Object{
 			{Key: "app", Value: app},
@@ -106,7 +109,8 @@ func (c *rtmpConn) publish(u *url.URL) error {
 	return nil
 }
 
-// await reads up to the answer to a command. Of a refusal it returns only the code, as the description can have the key.
+// await reads messages until the response to a command arrives. For a rejection it returns only the code, because the
+// description may contain the stream key.
 func (c *rtmpConn) await(answer string, id int) error {
 	for {
 		m, err := c.Read()
@@ -120,13 +124,13 @@ func (c *rtmpConn) await(answer string, id int) error {
 		status, _ := got.Arguments[len(got.Arguments)-1].(amf0.Object)
 		if level, _ := status.GetString("level"); level == "error" || got.Name == "_error" {
 			code, _ := status.GetString("code")
-			return fmt.Errorf("the server refuses with %.100q: check the URL and its key", code)
+			return fmt.Errorf("server rejected the command with %.100q: check the URL and the stream key", code)
 		}
 		return nil
 	}
 }
 
-// Read returns the next message that can be read, and answers pings: servers hang up otherwise.
+// Read returns the next message that can be parsed. It also answers pings, because servers disconnect otherwise.
 func (c *rtmpConn) Read() (m message.Message, err error) {
 	for range maxUnreadable {
 		if m, err = c.in.Read(); err == nil {
@@ -142,7 +146,7 @@ func (c *rtmpConn) Read() (m message.Message, err error) {
 func (c *rtmpConn) Write(m message.Message) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err := c.conn.SetWriteDeadline(time.Now().Add(writeWithin)); err != nil {
+	if err := c.conn.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 		return err
 	}
 	return c.out.Write(m)

@@ -14,7 +14,8 @@ import (
 	"maille/bench/sim"
 )
 
-// A server sends a command without arguments, as ffmpeg does, refuses a wrong key, and pings who has the right one.
+// The test server sends a command without arguments, as ffmpeg does. It rejects a wrong stream key and pings a client
+// that has the right one.
 func TestRTMPServer(t *testing.T) {
 	for key, level := range map[string]string{"right": "status", "wrong": "error"} {
 		synctest.Test(t, func(t *testing.T) {

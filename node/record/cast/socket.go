@@ -12,21 +12,22 @@ import (
 	"github.com/thesyncim/gopus"
 )
 
-// socket takes the sound of one track by a WebSocket, as LiveKit's recorder sends it: samples of 16 bits at 48 kHz, left
-// and right by turns, in binary messages, and a text message when the track is muted.
+// socket sends the audio of one track over a WebSocket in the same format as LiveKit Egress. Binary messages carry
+// interleaved 16-bit stereo PCM at 48 kHz, and a text message reports when the track is muted.
 type socket struct {
 	conn    *websocket.Conn
-	ctx     context.Context // ends with the connection
+	ctx     context.Context // canceled when the connection closes
 	decoder *gopus.Decoder
 	pcm     []int16
 	out     []byte
-	next    time.Duration // where the next packet begins
+	next    time.Duration // expected start time of the next packet
 }
 
 const (
-	// longestPacket is that of Opus, 120 ms, in samples, and longestPause what is filled with silence.
-	longestPacket = rate * 120 / 1000
-	longestPause  = time.Second
+	// maxPacketSamples is the length of the longest Opus packet (120 ms). maxGap is the longest gap that is filled with
+	// silence.
+	maxPacketSamples = sampleRate * 120 / 1000
+	maxGap           = time.Second
 )
 
 func openSocket(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
@@ -35,14 +36,14 @@ func openSocket(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &socket{conn: conn, pcm: make([]int16, 2*longestPacket)}
-	s.ctx = conn.CloseRead(context.Background()) // it answers pings
-	s.decoder, err = gopus.NewDecoder(gopus.DefaultDecoderConfig(rate, 2))
+	s := &socket{conn: conn, pcm: make([]int16, 2*maxPacketSamples)}
+	s.ctx = conn.CloseRead(context.Background()) // answers pings in the background
+	s.decoder, err = gopus.NewDecoder(gopus.DefaultDecoderConfig(sampleRate, 2))
 	return s, err
 }
 
 func (s *socket) write(u unit) error {
-	ctx, cancel := context.WithTimeout(s.ctx, writeWithin)
+	ctx, cancel := context.WithTimeout(s.ctx, writeTimeout)
 	defer cancel()
 	if u.muted != nil {
 		text, err := json.Marshal(struct {
@@ -54,14 +55,14 @@ func (s *socket) write(u unit) error {
 		return s.conn.Write(ctx, websocket.MessageText, text)
 	}
 	s.out = s.out[:0]
-	if pause := u.at - s.next; pause > 0 && pause < longestPause {
-		s.out = append(s.out, make([]byte, 4*(pause*rate/time.Second))...)
+	if gap := u.at - s.next; gap > 0 && gap < maxGap {
+		s.out = append(s.out, make([]byte, 4*(gap*sampleRate/time.Second))...)
 	}
 	n, err := s.decoder.DecodeInt16(u.opus, s.pcm)
 	if err != nil {
-		return nil // it is damaged: the next one fills its place
+		return nil // corrupt packet; the next write fills the gap
 	}
-	s.next = u.at + time.Duration(n)*time.Second/rate
+	s.next = u.at + time.Duration(n)*time.Second/sampleRate
 	for _, sample := range s.pcm[:2*n] {
 		s.out = binary.LittleEndian.AppendUint16(s.out, uint16(sample))
 	}
@@ -70,8 +71,8 @@ func (s *socket) write(u unit) error {
 
 func (s *socket) close() { _ = s.conn.Close(websocket.StatusNormalClosure, "") }
 
-// Hear sends a packet of the only track to WebSockets at once.
-func (c *Cast) Hear(at time.Duration, opus []byte) { c.give(unit{at: at, key: true, opus: opus}) }
+// Hear immediately sends a packet of the recorded track to the WebSocket outputs.
+func (c *Cast) Hear(at time.Duration, opus []byte) { c.send(unit{at: at, key: true, opus: opus}) }
 
-// Mute tells them that the track is silent, or not any more.
-func (c *Cast) Mute(muted bool) { c.give(unit{key: true, muted: &muted}) }
+// Mute notifies the WebSocket outputs that the track was muted or unmuted.
+func (c *Cast) Mute(muted bool) { c.send(unit{key: true, muted: &muted}) }

@@ -8,21 +8,20 @@ import (
 	gosrt "github.com/datarhei/gosrt"
 )
 
-// srt is a server that takes MPEG-TS by SRT.
+// srt is a sink that sends MPEG-TS to an SRT server.
 type srt struct {
 	conn gosrt.Conn
 	out  *bufio.Writer
-	to   *transport
+	to   *tsWriter
 }
 
-// packets of SRT have 7 of MPEG-TS.
+// srtPayload is the payload size of an SRT packet, which carries 7 MPEG-TS packets.
 const srtPayload = 7 * 188
 
-// openSRT connects to a server. The query of the URL has the settings of the connection: streamid, passphrase,
-// latency and so on.
+// openSRT connects to a server. The URL's query holds the connection settings: streamid, passphrase, latency and so on.
 func openSRT(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 	options := gosrt.DefaultConfig()
-	options.ConnectionTimeout = openWithin
+	options.ConnectionTimeout = openTimeout
 	at, err := options.UnmarshalURL(u.String())
 	if err != nil {
 		return nil, err
@@ -32,14 +31,15 @@ func openSRT(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 		return nil, err
 	}
 	s := &srt{conn: conn, out: bufio.NewWriterSize(conn, srtPayload)}
-	if s.to, err = newTransport(s.out, cfg.Sound, cfg.Pictures); err != nil {
+	if s.to, err = newTSWriter(s.out, cfg.Sound, cfg.Pictures); err != nil {
 		s.close()
 		return nil, err
 	}
 	return s, nil
 }
 
-// dialSRT returns when ctx ends, which the library's Dial does not: that goes on until its ConnectionTimeout.
+// dialSRT dials a server and returns as soon as ctx is done. The library's Dial cannot be canceled and blocks until its
+// ConnectionTimeout.
 func dialSRT(ctx context.Context, at string, options gosrt.Config) (gosrt.Conn, error) {
 	var conn gosrt.Conn
 	dialed := make(chan error)

@@ -12,51 +12,52 @@ import (
 )
 
 const (
-	// held is how many units wait for a server that does not keep up: 10 s of pictures and sound.
-	held = 800
-	// A server is tried again after firstPause, then after longer times, and given up when it has taken nothing for
-	// giveUp.
-	firstPause, lastPause = time.Second, 15 * time.Second
-	giveUp                = 2 * time.Minute
-	// openWithin is how long a server may take to accept a stream, and writeWithin to take a unit.
-	openWithin, writeWithin = 10 * time.Second, 10 * time.Second
+	// queueSize is how many units are buffered for a slow server: 10 s of video and audio.
+	queueSize = 800
+	// Reconnects back off from initialBackoff to maxBackoff. A stream fails once its server has accepted nothing for
+	// giveUpTimeout.
+	initialBackoff, maxBackoff = time.Second, 15 * time.Second
+	giveUpTimeout              = 2 * time.Minute
+	// openTimeout is how long a server may take to accept a stream, and writeTimeout how long it may take to accept a
+	// unit.
+	openTimeout, writeTimeout = 10 * time.Second, 10 * time.Second
 )
 
-// stream is a server that gets the program. It has a goroutine of its own.
+// stream sends the program to one server. Each stream runs in its own goroutine.
 type stream struct {
-	url   string
-	cfg   Config
-	units chan unit
-	lost  atomic.Bool   // units were left out
-	begun chan struct{} // closed when the first unit has come
-	first sync.Once
-	ended chan struct{}
-	once  sync.Once
-	done  chan struct{}
-	told  func()
+	url      string
+	cfg      Config
+	units    chan unit
+	lost     atomic.Bool   // units were dropped
+	started  chan struct{} // closed when the first unit arrives
+	first    sync.Once
+	ended    chan struct{}
+	once     sync.Once
+	done     chan struct{}
+	onChange func()
 
 	mu   sync.Mutex // guards info
 	info *livekit.StreamInfo
 }
 
-// sink takes units, the first of which is a keyframe.
+// sink is a connection that units are written to. The first unit is always a keyframe.
 type sink interface {
 	write(u unit) error
 	close()
 }
 
-func newStream(ctx context.Context, url string, cfg Config, told func()) *stream {
+func newStream(ctx context.Context, url string, cfg Config, onChange func()) *stream {
 	s := &stream{
-		url: url, cfg: cfg, units: make(chan unit, held), begun: make(chan struct{}), ended: make(chan struct{}), done: make(chan struct{}), told: told,
+		url: url, cfg: cfg, units: make(chan unit, queueSize), started: make(chan struct{}), ended: make(chan struct{}), done: make(chan struct{}), onChange: onChange,
 		info: &livekit.StreamInfo{Url: Shown(url)},
 	}
 	go s.run(ctx)
 	return s
 }
 
-// give passes a unit on. It never waits.
-func (s *stream) give(u unit) {
-	s.first.Do(func() { close(s.begun) })
+// send queues a unit. It never blocks.
+func (s *stream) send(u unit) {
+	s.first.Do(func() { close(s.started) })
 	select {
 	case s.units <- u:
 	default:
@@ -64,10 +65,10 @@ func (s *stream) give(u unit) {
 	}
 }
 
-// end ends the stream after what it has been given.
+// end stops the stream once the queued units have been sent.
 func (s *stream) end() { s.once.Do(func() { close(s.ended) }) }
 
-func (s *stream) over() bool {
+func (s *stream) stopped() bool {
 	select {
 	case <-s.ended:
 		return true
@@ -84,52 +85,52 @@ func (s *stream) describe() *livekit.StreamInfo {
 	return proto.CloneOf(s.info)
 }
 
-// note changes what is known of the stream, and tells so.
-func (s *stream) note(change func(i *livekit.StreamInfo)) {
+// update modifies the stream's info and signals the change.
+func (s *stream) update(change func(i *livekit.StreamInfo)) {
 	s.mu.Lock()
 	change(s.info)
 	s.mu.Unlock()
-	s.told()
+	s.onChange()
 }
 
 func (s *stream) run(ctx context.Context) {
 	defer close(s.done)
-	select { // servers hang up on who is silent at first
-	case <-s.begun:
+	select { // wait for media: servers drop clients that send none
+	case <-s.started:
 	case <-s.ended:
 		s.finish(livekit.StreamInfo_FINISHED)
 		return
 	case <-ctx.Done():
 	}
-	taken := time.Now()
+	lastSent := time.Now()
 	for failures := 0; ; failures++ {
 		to, err := s.open(ctx, failures > 0)
 		if err == nil {
-			s.note(func(i *livekit.StreamInfo) {
+			s.update(func(i *livekit.StreamInfo) {
 				if i.Error = ""; i.StartedAt == 0 {
 					i.StartedAt = time.Now().UnixNano()
 				}
 			})
-			var some bool
-			some, err = s.feed(ctx, to)
-			if to.close(); some {
-				taken, failures = time.Now(), 0
+			var sent bool
+			sent, err = s.feed(ctx, to)
+			if to.close(); sent {
+				lastSent, failures = time.Now(), 0
 			}
 		}
 		if err == nil || ctx.Err() != nil {
 			s.finish(livekit.StreamInfo_FINISHED)
 			return
 		}
-		s.cfg.Log.Info("a server does not take the live recording", "url", Shown(s.url), "err", err)
-		s.note(func(i *livekit.StreamInfo) {
+		s.cfg.Log.Info("failed to stream to server", "url", Shown(s.url), "err", err)
+		s.update(func(i *livekit.StreamInfo) {
 			i.Error, i.LastRetryAt, i.Retries = err.Error(), time.Now().UnixNano(), i.Retries+1
 		})
-		if time.Since(taken) > giveUp {
+		if time.Since(lastSent) > giveUpTimeout {
 			s.finish(livekit.StreamInfo_FAILED)
 			return
 		}
 		select {
-		case <-time.After(min(firstPause<<min(failures, 10), lastPause)):
+		case <-time.After(min(initialBackoff<<min(failures, 10), maxBackoff)):
 		case <-s.ended:
 			s.finish(livekit.StreamInfo_FAILED)
 			return
@@ -139,18 +140,18 @@ func (s *stream) run(ctx context.Context) {
 }
 
 func (s *stream) finish(status livekit.StreamInfo_Status) {
-	s.note(func(i *livekit.StreamInfo) {
+	s.update(func(i *livekit.StreamInfo) {
 		if i.Status, i.EndedAt = status, time.Now().UnixNano(); i.StartedAt > 0 {
 			i.Duration = i.EndedAt - i.StartedAt
 		}
 	})
 }
 
-// open connects to the server. Nobody waits for one that has failed before when the stream ends.
-func (s *stream) open(ctx context.Context, again bool) (sink, error) {
-	ctx, cancel := context.WithTimeout(ctx, openWithin)
+// open connects to the server. A reconnect attempt is abandoned when the stream ends.
+func (s *stream) open(ctx context.Context, isRetry bool) (sink, error) {
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	if again {
+	if isRetry {
 		go func() {
 			select {
 			case <-s.ended:
@@ -172,10 +173,10 @@ func (s *stream) open(ctx context.Context, again bool) (sink, error) {
 	return openRTMP(ctx, u, s.cfg)
 }
 
-// feed sends units until the stream ends, or the server takes no more. It reports whether that took any. Each
-// connection begins with time 0 and a keyframe.
-func (s *stream) feed(ctx context.Context, to sink) (some bool, err error) {
-	var begun bool
+// feed sends units until the stream ends or a write fails. It reports whether the server accepted any. Each connection
+// starts with a keyframe at time 0.
+func (s *stream) feed(ctx context.Context, to sink) (sent bool, err error) {
+	var synced bool
 	var first time.Duration
 	for {
 		var u unit
@@ -185,25 +186,25 @@ func (s *stream) feed(ctx context.Context, to sink) (some bool, err error) {
 			select {
 			case u = <-s.units:
 			case <-s.ended:
-				return some, nil
+				return sent, nil
 			case <-ctx.Done():
-				return some, nil
+				return sent, nil
 			}
 		}
 		if s.lost.Swap(false) {
-			begun = false
+			synced = false
 		}
-		if !begun && (!u.key || u.picture != s.cfg.Pictures) {
+		if !synced && (!u.key || u.video != s.cfg.Pictures) {
 			continue
 		}
-		if !begun && !some {
+		if !synced && !sent {
 			first = u.at
 		}
-		begun = true
+		synced = true
 		u.at -= first
 		if err := to.write(u); err != nil {
-			return some, err
+			return sent, err
 		}
-		some = true
+		sent = true
 	}
 }
