@@ -1,13 +1,12 @@
-// Package clock tells when the frames of a recording were captured, on one time line for all tracks.
+// Package clock computes when the frames of a recording were captured, on a single timeline for all tracks.
 //
-// Frames carry RTP timestamps, which begin anywhere and run by the clock of the sender. Sender reports
-// tie those of all tracks of one participant to that participant's own clock, so that sound and
-// picture fit. What ties participants to each other, and to real time, is when their packets arrive:
-// the least delay that was seen lately counts as none. The package is pure; times are nanoseconds of
-// relay.Now.
+// Frames carry RTP timestamps, which start at a random value and advance with the sender's clock. RTCP sender reports
+// map the timestamps of all of a participant's tracks to that participant's clock, which keeps audio and video in sync.
+// Packet arrival times align participants with each other and with real time: the lowest recent delay is treated as
+// zero. The package does no I/O and reads no clock; times are relay.Now nanoseconds.
 //
-// Times are final when Settle has been called. Until then a late sender report moves all frames since
-// the last call, so that also the first seconds of a track are right.
+// Times become final when Settle is called. Until then, a late sender report shifts all frames since the previous call,
+// so that even the first seconds of a track are correct.
 package clock
 
 import (
@@ -18,17 +17,17 @@ import (
 
 const (
 	second = 1e9
-	// window is how long a least delay counts, so that it follows clocks that run apart.
+	// window is how long a minimum delay stays valid, so that the estimate follows clock drift.
 	window = 30 * second
-	// step is how far one Settle moves a track whose time was a little wrong: too little to be heard.
-	// An error of more than jump is put right at once.
+	// step is the largest correction that one Settle applies for a small error; it is too small to be audible. An error
+	// larger than jump is corrected all at once.
 	step, jump = 20 * 1e6, 120 * 1e6
-	// pause is a gap between arrivals after which timestamps may not have gone on with the time: a
-	// browser whose microphone is taken away counts no samples.
+	// pause is the arrival gap after which timestamps may no longer match elapsed time. A browser that loses its
+	// microphone stops counting samples.
 	pause = 300 * 1e6
-	// plausible bounds the difference between what a sender report says and when it came. One about
-	// an older stream is off by hours.
-	plausible = 2 * second
+	// maxReportSkew limits the difference between the time in a sender report and its arrival time. A report for an
+	// older stream is off by hours.
+	maxReportSkew = 2 * second
 )
 
 // Participant is the clock of one sender.
@@ -36,43 +35,43 @@ type Participant struct {
 	tracks []*Track
 }
 
-// Track is the time line of one track.
+// Track is the timeline of one track.
 type Track struct {
-	of   *Participant
-	rate int64 // Hz
-	now  *stretch
+	participant *Participant
+	rate        int64 // Hz
+	current     *span
 }
 
-// stretch is a part of a track in which timestamps run on evenly.
-type stretch struct {
+// span is a part of a track in which timestamps advance continuously.
+type span struct {
 	encoding uint8
 	ssrc     uint32
 	last     uint32 // RTP timestamp
-	ticks    int64  // last without wrapping
-	arrived  int64  // when the last frame came
+	ticks    int64  // last, unwrapped
+	arrived  int64  // arrival time of the last frame
 
-	least  [2]int64 // arrival less media time: the least in this window and in the one before
-	began  int64    // this window
-	ntp    int64    // the sender's time less media time, valid if known
-	known  bool
-	offset int64 // recording time less media time
-	set    bool
+	minDelay    [2]int64 // minimum arrival minus media time, in this window and the previous one
+	windowStart int64    // start of the current window
+	ntp         int64    // sender time minus media time; valid if known is set
+	known       bool
+	offset      int64 // recording time minus media time
+	set         bool
 }
 
-// Stamp is the time of a frame, which can still change.
+// Stamp is the provisional time of a frame.
 type Stamp struct {
-	s     *stretch
+	s     *span
 	media int64
 }
 
-// Track adds a track whose timestamps run at rate, in Hz.
+// Track adds a track with the given RTP clock rate in Hz.
 func (p *Participant) Track(rate uint32) *Track {
-	t := &Track{of: p, rate: int64(rate)}
+	t := &Track{participant: p, rate: int64(rate)}
 	p.tracks = append(p.tracks, t)
 	return t
 }
 
-// Remove forgets a track that has ended.
+// Remove removes a track that has ended.
 func (p *Participant) Remove(t *Track) {
 	for i, o := range p.tracks {
 		if o == t {
@@ -82,9 +81,9 @@ func (p *Participant) Remove(t *Track) {
 	}
 }
 
-// Add returns the time of the next frame of a track.
+// Add registers the next frame of a track and returns its stamp.
 func (t *Track) Add(encoding uint8, ssrc, timestamp uint32, arrived int64) Stamp {
-	s := t.now
+	s := t.current
 	if s != nil && s.encoding == encoding && s.ssrc == ssrc {
 		ahead := int64(int32(timestamp - s.last))
 		passed, gap := t.nanoseconds(ahead), arrived-s.arrived
@@ -94,8 +93,8 @@ func (t *Track) Add(encoding uint8, ssrc, timestamp uint32, arrived int64) Stamp
 			return Stamp{s, t.nanoseconds(s.ticks)}
 		}
 	}
-	s = &stretch{encoding: encoding, ssrc: ssrc, last: timestamp, arrived: arrived, began: arrived, least: [2]int64{arrived, arrived}}
-	t.now = s
+	s = &span{encoding: encoding, ssrc: ssrc, last: timestamp, arrived: arrived, windowStart: arrived, minDelay: [2]int64{arrived, arrived}}
+	t.current = s
 	return Stamp{s, 0}
 }
 
@@ -103,52 +102,52 @@ func (t *Track) nanoseconds(ticks int64) int64 {
 	return ticks/t.rate*second + ticks%t.rate*second/t.rate
 }
 
-func (s *stretch) note(arrived, media int64) {
+func (s *span) note(arrived, media int64) {
 	s.arrived = arrived
-	if arrived-s.began >= window {
-		s.least[1], s.least[0], s.began = s.least[0], arrived-media, arrived
+	if arrived-s.windowStart >= window {
+		s.minDelay[1], s.minDelay[0], s.windowStart = s.minDelay[0], arrived-media, arrived
 	}
-	s.least[0] = min(s.least[0], arrived-media)
+	s.minDelay[0] = min(s.minDelay[0], arrived-media)
 }
 
-// delay is arrival less media time for the fastest packets.
-func (s *stretch) delay() int64 { return min(s.least[0], s.least[1]) }
+// delay returns arrival time minus media time for the fastest packets.
+func (s *span) delay() int64 { return min(s.minDelay[0], s.minDelay[1]) }
 
-// Report takes the newest sender report of a track; reports may come again.
+// Report applies the latest sender report of a track. The same report may be passed more than once.
 func (t *Track) Report(c relay.Clock) {
-	s := t.now
+	s := t.current
 	if s == nil || c.NTP == 0 || c.Spatial != s.encoding {
 		return
 	}
 	media := t.nanoseconds(s.ticks + int64(int32(c.RTP-s.last)))
-	if off := media + s.delay() - c.Arrived; off > plausible || off < -plausible {
+	if off := media + s.delay() - c.Arrived; off > maxReportSkew || off < -maxReportSkew {
 		return
 	}
 	ntp := nanoseconds(c.NTP) - media
 	if behind := ntp - s.ntp; s.known && behind > step {
-		// An overloaded sender has lost samples. Its frames seem to arrive later by as much, and the least delay from
-		// before would date them too early.
-		s.least[0], s.least[1] = s.least[0]+behind, s.least[1]+behind
+		// An overloaded sender has dropped samples. Its frames now appear to arrive later by the same amount, so the
+		// previous minimum delay would place them too early.
+		s.minDelay[0], s.minDelay[1] = s.minDelay[0]+behind, s.minDelay[1]+behind
 	}
 	s.ntp, s.known = ntp, true
 }
 
-// nanoseconds converts 32.32 fixed point seconds.
+// nanoseconds converts a 32.32 fixed-point number of seconds to nanoseconds.
 func nanoseconds(ntp uint64) int64 {
 	return int64(ntp>>32)*second + int64(ntp&(1<<32-1)*second>>32)
 }
 
-// Settle makes the times of all frames so far final.
+// Settle finalizes the times of all frames added so far.
 func (p *Participant) Settle() {
 	for _, t := range p.tracks {
-		if t.now != nil {
-			t.now.offset, t.now.set = t.now.settled(p), true
+		if t.current != nil {
+			t.current.offset, t.current.set = t.current.settled(p), true
 		}
 	}
 }
 
-// settled is what the offset should be by what is known now.
-func (s *stretch) settled(p *Participant) int64 {
+// settled returns the offset to use, based on the information available now.
+func (s *span) settled(p *Participant) int64 {
 	want := s.delay()
 	if s.known {
 		want = s.ntp + p.delay()
@@ -159,21 +158,21 @@ func (s *stretch) settled(p *Participant) int64 {
 	return want
 }
 
-// delay is arrival less the participant's time for the fastest packets of all its tracks.
+// delay returns arrival time minus the participant's clock time, for the fastest packets across all its tracks.
 func (p *Participant) delay() int64 {
-	least := int64(1<<63 - 1)
+	lowest := int64(1<<63 - 1)
 	for _, t := range p.tracks {
-		if t.now != nil && t.now.known {
-			least = min(least, t.now.delay()-t.now.ntp)
+		if t.current != nil && t.current.known {
+			lowest = min(lowest, t.current.delay()-t.current.ntp)
 		}
 	}
-	return least
+	return lowest
 }
 
-// MediaTime returns how long a stretch of timestamps has lasted at a frame.
+// MediaTime returns the frame's time since the start of its span of continuous timestamps.
 func (s Stamp) MediaTime() time.Duration { return time.Duration(s.media) }
 
-// Time returns when a frame was captured, as far as it is known.
+// Time returns the best current estimate of when a frame was captured.
 func (p *Participant) Time(s Stamp) int64 {
 	if s.s.set {
 		return s.media + s.s.offset

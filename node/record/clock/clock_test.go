@@ -8,11 +8,11 @@ import (
 
 const ms = int64(1e6)
 
-// sender is a participant whose clock began at another time and runs a little faster.
+// sender is a participant whose clock has a different epoch and runs slightly fast.
 type sender struct {
 	clock *Participant
-	start int64   // when its clock began, in relay.Now
-	drift float64 // seconds a second
+	start int64   // its clock's epoch, in relay.Now time
+	drift float64 // seconds gained per second
 }
 
 func (s *sender) ntp(at int64) uint64 {
@@ -24,11 +24,11 @@ func (s *sender) rtp(at int64, rate int64) uint32 {
 	return uint32(int64(float64(at-s.start)*(1+s.drift)/1e3) * rate / 1e6)
 }
 
-// Sound that arrives 30 ms after it was captured and pictures that arrive 90 ms after end up at the
-// same time, for an hour, although the sender's clock gains 180 ms.
-func TestSoundAndPictureFit(t *testing.T) {
+// Audio with 30 ms of latency and video with 90 ms stay in sync for an hour, even though the sender's clock gains 180
+// ms.
+func TestAudioVideoSync(t *testing.T) {
 	s := &sender{clock: new(Participant), start: 5e9, drift: 50e-6}
-	sound, picture := s.clock.Track(48000), s.clock.Track(90000)
+	audio, video := s.clock.Track(48000), s.clock.Track(90000)
 	worst, last := int64(0), int64(0)
 	type frame struct {
 		stamp Stamp
@@ -36,11 +36,11 @@ func TestSoundAndPictureFit(t *testing.T) {
 	}
 	var frames []frame
 	for at := s.start; at < s.start+3600*second; at += 20 * ms {
-		frames = append(frames, frame{sound.Add(0, 1, s.rtp(at, 48000)+1e9, at+30*ms+at/ms%7*ms), at})
-		frames = append(frames, frame{picture.Add(2, 2, s.rtp(at, 90000)+4e9, at+90*ms+at/ms%11*ms), at})
-		if at%(5*second) == 2500*ms { // as browsers do, some time after the first packet
-			sound.Report(relay.Clock{NTP: s.ntp(at), RTP: s.rtp(at, 48000) + 1e9, Arrived: at + 30*ms})
-			picture.Report(relay.Clock{Spatial: 2, NTP: s.ntp(at), RTP: s.rtp(at, 90000) + 4e9, Arrived: at + 35*ms})
+		frames = append(frames, frame{audio.Add(0, 1, s.rtp(at, 48000)+1e9, at+30*ms+at/ms%7*ms), at})
+		frames = append(frames, frame{video.Add(2, 2, s.rtp(at, 90000)+4e9, at+90*ms+at/ms%11*ms), at})
+		if at%(5*second) == 2500*ms { // like browsers, report some time after the first packet
+			audio.Report(relay.Clock{NTP: s.ntp(at), RTP: s.rtp(at, 48000) + 1e9, Arrived: at + 30*ms})
+			video.Report(relay.Clock{Spatial: 2, NTP: s.ntp(at), RTP: s.rtp(at, 90000) + 4e9, Arrived: at + 35*ms})
 		}
 		if at%(5*second) == 0 && at > s.start {
 			s.clock.Settle()
@@ -56,7 +56,7 @@ func TestSoundAndPictureFit(t *testing.T) {
 	}
 }
 
-// Without sender reports frames are where they arrived, less the jitter.
+// Without sender reports, frames are placed at their arrival time with jitter removed.
 func TestWithoutReports(t *testing.T) {
 	p := new(Participant)
 	track := p.Track(48000)
@@ -72,15 +72,15 @@ func TestWithoutReports(t *testing.T) {
 	}
 }
 
-// A microphone that is taken away for 10 s, in which no samples are counted, leaves a gap of 10 s. A
-// network that stops for a second leaves none.
+// A microphone that is unplugged for 10 s, during which no samples are counted, leaves a 10 s gap. A one-second network
+// stall leaves no gap.
 func TestPauses(t *testing.T) {
 	for _, tc := range []struct {
 		name         string
-		counted      bool // timestamps go on meanwhile
+		counted      bool // timestamps keep advancing during the pause
 		stall, after int64
 	}{
-		{name: "taken away", after: 10 * second},
+		{name: "unplugged", after: 10 * second},
 		{name: "muted", after: 10 * second, counted: true},
 		{name: "network", stall: second},
 	} {
@@ -110,37 +110,38 @@ func TestPauses(t *testing.T) {
 	}
 }
 
-// A report about an older stream of a track does not count, and moves no other track.
+// A sender report for an older stream of a track is ignored and does not shift other tracks.
 func TestOldReport(t *testing.T) {
 	p := new(Participant)
-	picture, sound := p.Track(90000), p.Track(48000)
-	first, other := picture.Add(0, 1, 1000, 1e12), sound.Add(0, 2, 500, 1e12)
-	picture.Report(relay.Clock{NTP: 1 << 40, RTP: 3e9, Arrived: 1e12 - second})
-	sound.Report(relay.Clock{NTP: 9 << 40, RTP: 500, Arrived: 1e12})
+	video, audio := p.Track(90000), p.Track(48000)
+	first, other := video.Add(0, 1, 1000, 1e12), audio.Add(0, 2, 500, 1e12)
+	video.Report(relay.Clock{NTP: 1 << 40, RTP: 3e9, Arrived: 1e12 - second})
+	audio.Report(relay.Clock{NTP: 9 << 40, RTP: 500, Arrived: 1e12})
 	p.Settle()
-	for name, stamp := range map[string]Stamp{"picture": first, "sound": other} {
+	for name, stamp := range map[string]Stamp{"video": first, "audio": other} {
 		if got := p.Time(stamp); got != 1e12 {
 			t.Errorf("%s is off by %d ms", name, (got-1e12)/ms)
 		}
 	}
 }
 
-// An overloaded sender loses samples, and its timestamps fall behind its own clock. From the next report on, sound and
-// picture are where they were captured again: a live mix leaves out what is dated before the time that it has sent.
+// An overloaded sender drops samples, so its timestamps fall behind its own clock. From the next report on, audio and
+// video must be back at their capture times, because a live mix discards media that is dated before what it has already
+// sent.
 func TestSenderLosesSamples(t *testing.T) {
 	s := &sender{clock: new(Participant), start: 5e9}
-	sound, picture := s.clock.Track(48000), s.clock.Track(90000)
+	audio, video := s.clock.Track(48000), s.clock.Track(90000)
 	lost := int64(0)
 	for at := s.start; at < s.start+50*second; at += 20 * ms {
 		if at%(5*second) == second {
 			lost += 200 * ms
 		}
-		stamps := []Stamp{sound.Add(0, 1, s.rtp(at-lost, 48000), at+30*ms), picture.Add(0, 2, s.rtp(at, 90000), at+30*ms)}
+		stamps := []Stamp{audio.Add(0, 1, s.rtp(at-lost, 48000), at+30*ms), video.Add(0, 2, s.rtp(at, 90000), at+30*ms)}
 		if at%(5*second) != 0 {
 			continue
 		}
-		sound.Report(relay.Clock{NTP: s.ntp(at), RTP: s.rtp(at-lost, 48000), Arrived: at + 30*ms})
-		picture.Report(relay.Clock{NTP: s.ntp(at), RTP: s.rtp(at, 90000), Arrived: at + 30*ms})
+		audio.Report(relay.Clock{NTP: s.ntp(at), RTP: s.rtp(at-lost, 48000), Arrived: at + 30*ms})
+		video.Report(relay.Clock{NTP: s.ntp(at), RTP: s.rtp(at, 90000), Arrived: at + 30*ms})
 		s.clock.Settle()
 		for i, stamp := range stamps {
 			if off := s.clock.Time(stamp) - at - 30*ms; off < -ms || off > ms {
