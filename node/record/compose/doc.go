@@ -1,7 +1,6 @@
-// Package compose makes one file of many participants with ffmpeg, which the operator installs: their
-// sound mixed, their pictures side by side. Of one participant it makes a file with other codecs than the
-// browser sent.
+// Package compose uses ffmpeg, which the operator installs, to combine several participants into one file, mixing their
+// audio and tiling their video. For a single participant, it transcodes from the codecs that the browser published.
 //
-// It works on what package recorder has stored, so that a fault in ffmpeg costs no recording, and any
-// node can do it. Texts of users reach ffmpeg in files, never in its arguments.
+// It works on the chunks that package recorder has stored, so an ffmpeg failure loses no recording and any node can do
+// the work. User-supplied text is passed to ffmpeg in files, never in arguments.
 package compose

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// effort is how thoroughly pictures are encoded that somebody waits for: less if they were not ready in time
-// else. All steps give streams that one decoder takes without a break.
+// effort adapts the encoder settings for live output, lowering them when encoding would otherwise fall behind. A
+// decoder can switch between the output of any two steps without interruption.
 type effort struct {
 	live bool
 	step int
@@ -15,38 +15,38 @@ type effort struct {
 
 var efforts = []struct {
 	arguments []string
-	// every says how many frames become one.
-	every int
+	// fpsDivisor is the factor by which the frame rate is reduced.
+	fpsDivisor int
 }{
-	{nil, 1}, // as Picture.encoder says
+	{nil, 1}, // the defaults from Picture.encoder
 	{[]string{"-preset", "superfast"}, 1},
 	{[]string{"-preset", "superfast", "-x264-params", "subme=0:partitions=none"}, 1},
 	{[]string{"-preset", "superfast", "-x264-params", "subme=0:partitions=none"}, 2},
 }
 
-// usualEffort is that of the first scene which somebody waits for.
-const usualEffort = 1
+// initialEffort is the step used for the first live scene.
+const initialEffort = 1
 
-// took tells how long a scene needed.
-func (e *effort) took(needed, length time.Duration) {
+// observe adjusts the step, given how long a scene took to encode and its length.
+func (e *effort) observe(elapsed, length time.Duration) {
 	switch {
-	case needed > length*3/4 && e.step < len(efforts)-1:
+	case elapsed > length*3/4 && e.step < len(efforts)-1:
 		e.step++
-	case needed < length/4 && e.step > 0:
+	case elapsed < length/4 && e.step > 0:
 		e.step--
 	}
 }
 
-// every returns how many frames become one.
-func (e *effort) every() int { return efforts[e.step].every }
+// fpsDivisor returns the factor by which the frame rate is reduced.
+func (e *effort) fpsDivisor() int { return efforts[e.step].fpsDivisor }
 
-// mostThreads is how many processors a scene takes that somebody waits for.
-const mostThreads = 4
+// maxThreads limits the number of cores used to encode a live scene.
+const maxThreads = 4
 
-// arguments are those of ffmpeg, which take the place of earlier ones.
+// arguments returns ffmpeg arguments that override earlier ones on the command line.
 func (e *effort) arguments() []string {
 	if !e.live {
 		return nil
 	}
-	return append([]string{"-threads", fmt.Sprint(min(runtime.NumCPU(), mostThreads))}, efforts[e.step].arguments...)
+	return append([]string{"-threads", fmt.Sprint(min(runtime.NumCPU(), maxThreads))}, efforts[e.step].arguments...)
 }

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// A machine that becomes slow gets less to do, and more again when it is quick.
+// The encoder effort drops when encoding is slow and rises again when it is fast.
 func TestEffort(t *testing.T) {
-	e := effort{true, usualEffort}
+	e := effort{true, initialEffort}
 	for _, tc := range []struct {
 		needed time.Duration
 		step   int
 	}{{1900, 2}, {3000, 3}, {5000, 3}, {1000, 3}, {400, 2}, {400, 1}, {400, 0}, {400, 0}, {1600, 1}} {
-		e.took(tc.needed*time.Millisecond, 2*time.Second)
+		e.observe(tc.needed*time.Millisecond, 2*time.Second)
 		if e.step != tc.step {
 			t.Errorf("after %d ms: step %d, want %d", tc.needed, e.step, tc.step)
 		}

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// ErrMissing is returned where ffmpeg is not installed.
-var ErrMissing = errors.New("a recording as MP4 or MP3, of several participants, or while the meeting goes on, needs ffmpeg on this node: install it (Debian: apt-get install ffmpeg)")
+// ErrMissing is returned if ffmpeg is not installed.
+var ErrMissing = errors.New("MP4, MP3, composite and live outputs need ffmpeg: install it on this node (Debian: apt-get install ffmpeg)")
 
 // Find returns the path of ffmpeg.
 func Find() (string, error) {
@@ -22,14 +22,14 @@ func Find() (string, error) {
 	return path, nil
 }
 
-// sayings is the file that has what ffmpeg says.
-type sayings struct{ *os.File }
+// stderrFile is the temporary file that captures ffmpeg's stderr.
+type stderrFile struct{ *os.File }
 
-// maxOutput bounds what is told of ffmpeg's errors, in bytes.
+// maxOutput limits how many bytes of ffmpeg's output are included in an error.
 const maxOutput = 2000
 
-// explain adds what ffmpeg said to an error, and deletes the file.
-func (s sayings) explain(err error) error {
+// explain adds ffmpeg's output to an error and deletes the file.
+func (s stderrFile) explain(err error) error {
 	defer func() {
 		_ = s.Close()
 		_ = os.Remove(s.Name())
@@ -43,17 +43,17 @@ func (s sayings) explain(err error) error {
 	return fmt.Errorf("ffmpeg: %w: %s", err, strings.TrimSpace(string(text[:n])))
 }
 
-// command prepares to run ffmpeg behind everything else that wants the processor, as meetings must not wait
-// for it. On a node that is always busy niceness 10 still leaves it a tenth of a processor: 19 would leave it
-// a hundredth, and its recordings would never be ready.
-func command(ctx context.Context, dir string, args ...string) (*exec.Cmd, sayings, error) {
+// command prepares an ffmpeg command that runs at low CPU priority, so that it does not delay live meetings. On a
+// saturated node, niceness 10 still gives ffmpeg a tenth of a core. Niceness 19 would give it a hundredth, and
+// recordings would never finish.
+func command(ctx context.Context, dir string, args ...string) (*exec.Cmd, stderrFile, error) {
 	path, err := Find()
 	if err != nil {
-		return nil, sayings{}, err
+		return nil, stderrFile{}, err
 	}
 	out, err := os.CreateTemp(dir, "ffmpeg-*")
 	if err != nil {
-		return nil, sayings{}, err
+		return nil, stderrFile{}, err
 	}
 	line := append([]string{path, "-nostdin", "-hide_banner", "-v", "error", "-y"}, args...)
 	if nice, err := exec.LookPath("nice"); err == nil {
@@ -61,14 +61,14 @@ func command(ctx context.Context, dir string, args ...string) (*exec.Cmd, saying
 	}
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	cmd.Dir, cmd.Stderr = dir, out
-	return cmd, sayings{out}, nil
+	return cmd, stderrFile{out}, nil
 }
 
 // run runs ffmpeg.
 func run(ctx context.Context, dir string, args ...string) error {
-	cmd, said, err := command(ctx, dir, args...)
+	cmd, stderr, err := command(ctx, dir, args...)
 	if err != nil {
 		return err
 	}
-	return said.explain(cmd.Run())
+	return stderr.explain(cmd.Run())
 }

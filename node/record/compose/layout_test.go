@@ -11,20 +11,20 @@ import (
 	"maille/node/record/recorder"
 )
 
-// In every layout pictures are within the whole, apart from each other, and of even size.
+// In every layout, tiles stay inside the frame, do not overlap, and have even dimensions.
 func TestTilesDoNotOverlap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		people := make([]recorder.Person, rapid.IntRange(0, 40).Draw(t, "people"))
-		for i := range people {
-			people[i] = recorder.Person{Identity: fmt.Sprint(i), Camera: fmt.Sprint("c", i)}
+		participants := make([]recorder.Person, rapid.IntRange(0, 40).Draw(t, "people"))
+		for i := range participants {
+			participants[i] = recorder.Person{Identity: fmt.Sprint(i), Camera: fmt.Sprint("c", i)}
 			if rapid.IntRange(0, 5).Draw(t, "screen") == 0 {
-				people[i].Screen = fmt.Sprint("s", i)
+				participants[i].Screen = fmt.Sprint("s", i)
 			}
 		}
 		size := rapid.SampledFrom([][2]int{{1280, 720}, {1920, 1080}, {720, 1280}, {320, 180}}).Draw(t, "size")
 		layout := rapid.SampledFrom([]string{"", "grid", "grid-light", "speaker", "speaker-light", "single-speaker"}).Draw(t, "layout")
-		tiles := arrange(layout, people, fmt.Sprint(rapid.IntRange(0, 40).Draw(t, "speaker")), size[0], size[1])
-		if len(people) > 0 && len(tiles) == 0 {
+		tiles := arrange(layout, participants, fmt.Sprint(rapid.IntRange(0, 40).Draw(t, "speaker")), size[0], size[1])
+		if len(participants) > 0 && len(tiles) == 0 {
 			t.Fatal("nobody is shown")
 		}
 		for i, a := range tiles {
@@ -40,25 +40,25 @@ func TestTilesDoNotOverlap(t *testing.T) {
 	})
 }
 
-func TestWhoIsLarge(t *testing.T) {
-	people := []recorder.Person{{Identity: "ann", Camera: "a"}, {Identity: "bob", Camera: "b"}, {Identity: "cleo"}}
-	first := func(layout string) string { return arrange(layout, people, "bob", 1280, 720)[0].source }
+func TestMainTile(t *testing.T) {
+	participants := []recorder.Person{{Identity: "ann", Camera: "a"}, {Identity: "bob", Camera: "b"}, {Identity: "cleo"}}
+	first := func(layout string) string { return arrange(layout, participants, "bob", 1280, 720)[0].source }
 	if first("speaker-light") != "b" || first("grid") != "a" {
 		t.Errorf("speaker's layout: %s, grid: %s", first("speaker-light"), first("grid"))
 	}
-	people[2].Screen = "s"
+	participants[2].Screen = "s"
 	if first("speaker") != "s" || first("grid") != "s" {
 		t.Errorf("with a screen: %s, grid: %s", first("speaker"), first("grid"))
 	}
-	if tiles := arrange("grid", people, "bob", 1280, 720); tiles[0].w < 2*tiles[1].w || tiles[1].source != "b" {
+	if tiles := arrange("grid", participants, "bob", 1280, 720); tiles[0].w < 2*tiles[1].w || tiles[1].source != "b" {
 		t.Errorf("a screen in the grid: %+v", tiles)
 	}
 }
 
-func TestWhatIsCropped(t *testing.T) {
+func TestCropping(t *testing.T) {
 	wide, high := tile{w: 640, h: 360}, tile{w: 360, h: 640}
 	screen := wide
-	screen.whole = true
+	screen.noCrop = true
 	for _, tc := range []struct {
 		in            tile
 		upright, want bool

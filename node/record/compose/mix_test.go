@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// Three people speak, two of them at once, in a recording of 20 s.
+// Three participants speak during a 20 s recording, two of them at the same time.
 func TestMix(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -35,7 +35,7 @@ func TestMix(t *testing.T) {
 	for number := range 3 {
 		recording.Tracks = append(recording.Tracks, file.Track{Number: number + 1, Codec: codec.Opus})
 	}
-	pieces := func(yield func(*file.Piece) bool) { yield(recording) }
+	chunks := func(yield func(*file.Piece) bool) { yield(recording) }
 	for _, tc := range []struct {
 		name string
 		as   Sound
@@ -47,7 +47,7 @@ func TestMix(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		path := filepath.Join(dir, tc.name)
-		end, err := Run(t.Context(), pieces, Options{Dir: dir, Name: tc.name, Sound: &tc.as, End: func() time.Duration { return time.Hour }})
+		end, err := Run(t.Context(), chunks, Options{Dir: dir, Name: tc.name, Sound: &tc.as, End: func() time.Duration { return time.Hour }})
 		if err != nil {
 			t.Errorf("%s with %s: %v", tc.name, tc.as.Codec, err)
 			continue

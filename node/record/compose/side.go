@@ -2,21 +2,21 @@ package compose
 
 import "strings"
 
-// Side is where a voice is in stereo sound.
+// Side is the stereo channel that a track is mixed into.
 type Side int
 
-// The sides, with the numbers of LiveKit's AudioChannel.
+// The values match LiveKit's AudioChannel.
 const (
 	Both Side = iota
 	Left
 	Right
 )
 
-// sides are what Title writes.
+// sides holds the suffixes that Title appends.
 var sides = [...]string{Left: " (left)", Right: " (right)"}
 
-// Title returns the title of a track that is to be heard on a side. It is stored with the track, so that a
-// node that continues the recording leaves everybody where they are.
+// Title returns a track title that encodes the track's stereo channel. The title is stored with the track, so that
+// channel assignments survive a takeover by another node.
 func Title(name string, s Side) string { return name + sides[s] }
 
 func sideOf(title string) Side {

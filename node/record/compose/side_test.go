@@ -13,9 +13,9 @@ import (
 	"maille/relay/codec"
 )
 
-// The agent is heard on the left from the first second on, a participant on the right from the fourth on, and
-// music on both sides from the seventh on.
-func TestSidesAreApart(t *testing.T) {
+// The agent is on the left channel starting at 1 s, a participant on the right starting at 4 s, and music on both
+// starting at 7 s.
+func TestChannelSeparation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}

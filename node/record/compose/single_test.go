@@ -13,16 +13,16 @@ import (
 	"maille/relay/codec"
 )
 
-func TestKeptPictures(t *testing.T) {
-	reels := func(c codec.Codec, resized bool, n int) (out []*footage) {
+func TestVideoPassthrough(t *testing.T) {
+	reels := func(c codec.Codec, resized bool, n int) (out []*videoTrack) {
 		for range n {
-			out = append(out, &footage{track: file.Track{Codec: c}, resized: resized})
+			out = append(out, &videoTrack{track: file.Track{Codec: c}, resized: resized})
 		}
 		return out
 	}
 	for _, tc := range []struct {
 		keep  Keep
-		reels []*footage
+		reels []*videoTrack
 		want  bool
 	}{
 		{KeepH264, reels(codec.H264, false, 1), true},
@@ -32,17 +32,17 @@ func TestKeptPictures(t *testing.T) {
 		{KeepNone, reels(codec.H264, false, 1), false},
 		{KeepAll, reels(codec.H265, true, 2), true},
 	} {
-		s := &single{as: Picture{Keep: tc.keep}, reels: tc.reels}
+		s := &single{opts: Picture{Keep: tc.keep}, tracks: tc.reels}
 		if got := s.kept(); got != tc.want {
 			t.Errorf("%+v: kept is %v", tc, got)
 		}
 	}
 }
 
-// A participant who comes back with another codec, and then with the first again, is seen all the time.
+// A participant who rejoins with a different codec, and then with the first one again, is visible throughout.
 func TestWhenTracksAreShown(t *testing.T) {
-	a, b := new(footage), new(footage)
-	s := &single{shown: []stretch{{a, 0}, {b, 2 * time.Second}, {a, 5 * time.Second}}}
+	a, b := new(videoTrack), new(videoTrack)
+	s := &single{shown: []span{{a, 0}, {b, 2 * time.Second}, {a, 5 * time.Second}}}
 	if got, want := s.when(a), "gte(t,0.000)*lt(t,2.000)+gte(t,5.000)"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -51,7 +51,7 @@ func TestWhenTracksAreShown(t *testing.T) {
 	}
 }
 
-// probe returns the codecs of a file, and the size of its pictures.
+// probe returns the codecs and the video resolution of a file.
 func probe(t *testing.T, path string) (out string) {
 	t.Helper()
 	text, err := exec.CommandContext(t.Context(), "ffprobe", "-v", "error", "-show_streams", "-of", "json", path).Output()
@@ -75,7 +75,7 @@ func probe(t *testing.T, path string) (out string) {
 	return out
 }
 
-// One participant, whose camera comes on after two seconds, becomes an MP4 that plays everywhere.
+// A single participant whose camera turns on after two seconds is converted to a widely playable MP4.
 func TestSingleAsMP4(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -135,7 +135,7 @@ func TestSingleAsMP4(t *testing.T) {
 		}
 		for i, at := range flashes {
 			if off := at - tones[i+2]; off.Abs() > 40*time.Millisecond {
-				t.Errorf("%s: sound and picture are %v apart: %v %v", tc.mime, off, tones, flashes)
+				t.Errorf("%s: audio and video are %v apart: %v %v", tc.mime, off, tones, flashes)
 			}
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// Still returns a picture of a file as JPEG.
+// Still returns one frame of a video file as a JPEG image.
 func Still(ctx context.Context, path string, at time.Duration, width, height int) ([]byte, error) {
-	cmd, said, err := command(
+	cmd, stderr, err := command(
 		ctx, filepath.Dir(path), "-i", filepath.Base(path), "-ss", fmt.Sprintf("%.3f", at.Seconds()), "-frames:v", "1", "-vf", fmt.Sprintf("scale=%d:%d", width, height),
 		"-q:v", "4", "-f", "mjpeg", "pipe:1",
 	)
@@ -19,6 +19,6 @@ func Still(ctx context.Context, path string, at time.Duration, width, height int
 	}
 	var out bytes.Buffer
 	cmd.Stdout = &out
-	err = said.explain(cmd.Run())
+	err = stderr.explain(cmd.Run())
 	return out.Bytes(), err
 }
