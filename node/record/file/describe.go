@@ -19,13 +19,13 @@ import (
 	"maille/relay/codec"
 )
 
-// ErrNoKeyframe is returned for a sample that does not tell how to decode its track.
+// ErrNoKeyframe is returned for a sample that lacks the parameters needed to decode its track.
 var ErrNoKeyframe = errors.New("file: not a keyframe with parameters")
 
 // opusDelay is the pre-skip of libopus at 48 kHz, in samples: 6.5 ms.
 const opusDelay = 312
 
-// Describe sets the size and Private of a track from its first keyframe.
+// Describe sets a track's dimensions and Private data from its first keyframe.
 func (t *Track) Describe(keyframe []byte) error {
 	switch t.Codec {
 	case Notes:
@@ -46,7 +46,7 @@ func (t *Track) Describe(keyframe []byte) error {
 	if err != nil {
 		return err
 	}
-	if t.Width == 0 || t.Codec != codec.VP9 { // whose keyframe can be that of the lowest layer
+	if t.Width == 0 || t.Codec != codec.VP9 { // a VP9 keyframe may be that of the lowest layer
 		t.Width, t.Height = width, height
 	}
 	if name := configBox[t.Codec]; name != "" {
@@ -55,11 +55,11 @@ func (t *Track) Describe(keyframe []byte) error {
 	return err
 }
 
-// configBox is the MP4 box whose payload is also the CodecPrivate of Matroska.
+// configBox names, for each codec, the MP4 box whose payload doubles as Matroska's CodecPrivate.
 var configBox = map[codec.Codec]string{codec.H264: "avcC", codec.H265: "hvcC", codec.AV1: "av1C"}
 
-// opusHead is the identification header of RFC 7845 section 5.1: two channels, which decoders also
-// make of a packet with one.
+// opusHead returns the identification header of RFC 7845 section 5.1. It declares two channels; decoders upmix mono
+// packets.
 func opusHead() []byte {
 	b := append([]byte("OpusHead"), 1, 2)
 	b = binary.LittleEndian.AppendUint16(b, opusDelay)
@@ -67,7 +67,7 @@ func opusHead() []byte {
 	return append(b, 0, 0, 0)
 }
 
-// parameters reads what MP4 tells of a codec from a keyframe, and the size of its pictures.
+// parameters extracts the MP4 codec parameters and the frame size from a keyframe.
 func parameters(c codec.Codec, keyframe []byte) (p codecs.Codec, width, height int, err error) {
 	switch c {
 	case codec.Opus:
@@ -93,11 +93,11 @@ func parameters(c codec.Codec, keyframe []byte) (p codecs.Codec, width, height i
 		}
 		return h265Parameters(units)
 	}
-	return nil, 0, 0, fmt.Errorf("file: codec %d has no place in MP4", c)
+	return nil, 0, 0, fmt.Errorf("file: codec %d is not supported in MP4", c)
 }
 
-// av1Parameters reads the sequence header. It splits the keyframe itself, because mediacommon refuses the
-// extension header that the OBUs of a stream with layers have (AV1 bitstream specification, section 5.3.3).
+// av1Parameters reads the sequence header. It splits the keyframe into OBUs itself, because mediacommon rejects the
+// extension header that OBUs have in a layered stream (AV1 bitstream specification, section 5.3.3).
 func av1Parameters(keyframe []byte) (codecs.Codec, int, int, error) {
 	for rest := keyframe; len(rest) > 0; {
 		header, err := obu.ParseOBUHeader(rest)
@@ -157,7 +157,7 @@ func h265Parameters(units [][]byte) (codecs.Codec, int, int, error) {
 	return &out, sps.Width(), sps.Height(), nil
 }
 
-// box returns the description of a codec in MP4: the whole stsd box, or the payload of a box in it.
+// box returns the MP4 description of a codec: either the whole stsd box or the payload of a box inside it.
 func box(params codecs.Codec, name string) ([]byte, error) {
 	var b seekablebuffer.Buffer
 	err := fmp4.Init{Tracks: []*fmp4.InitTrack{{ID: 1, TimeScale: timescale, Codec: params}}}.Marshal(&b)

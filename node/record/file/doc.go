@@ -1,8 +1,8 @@
 // Package file reads and writes the files of a recording.
 //
-// While it is made, a recording is a row of pieces. Each is a Matroska file of a few seconds that plays
-// by itself, whatever codecs it holds (Piece). In the end their samples become one file that fits the
-// codecs: WebM, MP4 or Ogg (Join). Nothing is decoded.
+// A recording in progress is a sequence of chunks (Piece). Each chunk is a Matroska file a few seconds long that is
+// playable on its own, whatever codecs it contains. When the recording ends, Join remuxes the samples into one file in
+// a container that suits the codecs: WebM, MP4 or Ogg. Nothing is decoded.
 package file
 
 import (
@@ -13,30 +13,29 @@ import (
 
 // Track is one track of a file.
 type Track struct {
-	// Number is from 1 and the same in all pieces of a recording.
+	// Number starts at 1 and is the same in all chunks of a recording.
 	Number int
-	// UID tells which track of the room it was, also to a node that continues the recording.
+	// UID identifies the room track that was recorded, including to a node that takes over the recording.
 	UID uint64
-	// Name says whose track it is, for people.
+	// Name is a human-readable label that says whose track this is.
 	Name  string
 	Codec codec.Codec
-	// Width and Height are in pixels; 0 for sound.
+	// Width and Height are in pixels. They are 0 for audio.
 	Width, Height int
-	// Private is what decoders of the codec need besides samples, as Matroska holds it.
+	// Private is the decoder configuration, in the format of Matroska's CodecPrivate.
 	Private []byte
 }
 
-// Video reports whether the track has pictures.
+// Video reports whether t is a video track.
 func (t Track) Video() bool { return t.Codec != codec.Opus && t.Codec != Notes }
 
-// Notes is the codec of a track with texts about the recording, which players do not show. Only pieces
-// have it.
+// Notes is the codec of the metadata track, which players do not display. The track exists only in chunks.
 const Notes = codec.Unknown
 
-// Sample is an encoded picture or a packet of sound.
+// Sample is an encoded video frame or audio packet.
 type Sample struct {
-	Track int // its number
-	// Time is when it is shown, since the beginning of the recording.
+	Track int // track number
+	// Time is the presentation time, relative to the start of the recording.
 	Time time.Duration
 	Key  bool
 	Data []byte

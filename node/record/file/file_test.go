@@ -17,7 +17,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const ms = time.Millisecond
 
-func TestPieceReadsWhatItWrote(t *testing.T) {
+func TestPieceRoundTrip(t *testing.T) {
 	want := &Piece{
 		Tracks: []Track{
 			{Number: 1, UID: 7, Name: "Ann microphone", Codec: codec.Opus, Private: opusHead()},
@@ -36,7 +36,7 @@ func TestPieceReadsWhatItWrote(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v\ngot  %+v\nwant %+v", err, got, want)
 	}
-	for n := range len(whole) { // a piece that was cut off is an error, or shorter, and never a fault
+	for n := range len(whole) { // a truncated chunk must never cause a panic
 		_, _ = ReadPiece(bytes.NewReader(whole[:n]))
 	}
 }
@@ -61,10 +61,10 @@ func TestPacketTime(t *testing.T) {
 	}
 }
 
-// However packets come, sound has no gaps, and each packet is where it belongs.
-func TestPauses(t *testing.T) {
+// For any packet timing, the output has no gaps and each packet stays close to its timestamp.
+func TestGapFiller(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var p pauses
+		var p gapFiller
 		at, written := time.Duration(0), time.Duration(0)
 		for range rapid.IntRange(1, 50).Draw(t, "packets") {
 			at += time.Duration(rapid.IntRange(10, 100).Draw(t, "ms")) * ms
@@ -113,7 +113,7 @@ func TestKindFor(t *testing.T) {
 	}
 }
 
-// livekit-client always publishes AV1 with layers, so that each frame has an OBU extension header.
+// livekit-client always publishes AV1 with layers, so each frame has an OBU extension header.
 func TestDescribesLayeredAV1(t *testing.T) {
 	sequenceHeader := []byte{0x0a, 0x0b, 0x00, 0x00, 0x00, 0x04, 0x3c, 0xfe, 0xcc, 0xda, 0xf9, 0x00, 0x40} // libaom, 320x180
 	frame := []byte{0x36, 0x08, 2, 0xaa, 0xbb}                                                             // OBU_FRAME of spatial layer 1

@@ -14,7 +14,7 @@ import (
 // Kind is a file format.
 type Kind string
 
-// The kinds, by their usual extension. Any lets the codecs decide.
+// Each Kind is named by its usual file extension. Any selects the format based on the codecs.
 const (
 	Any  Kind = ""
 	WebM Kind = "webm"
@@ -26,8 +26,8 @@ const (
 // ErrEmpty is returned for a recording without samples.
 var ErrEmpty = errors.New("file: nothing was recorded")
 
-// KindFor returns the format that holds the tracks without encoding them anew: wish, if that does.
-func KindFor(wish Kind, tracks []Track) Kind {
+// KindFor returns a format that can hold the tracks without transcoding. It returns preferred if that format can.
+func KindFor(preferred Kind, tracks []Track) Kind {
 	video, inMP4, onlyMP4 := 0, 0, 0
 	for _, t := range tracks {
 		if t.Video() {
@@ -41,9 +41,9 @@ func KindFor(wish Kind, tracks []Track) Kind {
 		}
 	}
 	switch {
-	case wish == MP4 && inMP4 == video:
+	case preferred == MP4 && inMP4 == video:
 		return MP4
-	case video == 0 && len(tracks) == 1 && wish != WebM:
+	case video == 0 && len(tracks) == 1 && preferred != WebM:
 		return Ogg
 	case onlyMP4 == 0:
 		return WebM
@@ -53,8 +53,8 @@ func KindFor(wish Kind, tracks []Track) Kind {
 	return MKV
 }
 
-// writer is one of the formats. It writes samples as they come, by time; finish returns what goes
-// before them in the file.
+// writer is a muxer for one format. It writes samples as they arrive, in time order. Its finish method returns the
+// header that must precede them in the file.
 type writer interface {
 	add(s Sample) error
 	finish(end time.Duration) (head []byte, err error)
@@ -62,30 +62,30 @@ type writer interface {
 
 // Joined describes a file made by Join.
 type Joined struct {
-	// Head goes before what Join wrote.
+	// Head is the header that must be placed before the data that Join wrote.
 	Head []byte
 	Kind Kind
-	// End is how long the recording is.
+	// End is the duration of the recording.
 	End time.Duration
 }
 
-// Join writes samples in the format that wish asks for, or that their codecs need. tracks are those of all
-// samples, and end is the least length of the recording.
-func Join(samples iter.Seq[Sample], tracks []Track, wish Kind, end time.Duration, w io.Writer) (Joined, error) {
+// Join writes samples in the preferred format, or in another one if their codecs require it. tracks must list the
+// tracks of all samples. end is the minimum duration of the recording.
+func Join(samples iter.Seq[Sample], tracks []Track, preferred Kind, end time.Duration, w io.Writer) (Joined, error) {
 	tracks = slices.DeleteFunc(slices.Clone(tracks), func(t Track) bool { return t.Codec == Notes })
 	if len(tracks) == 0 {
 		return Joined{}, ErrEmpty
 	}
-	j := Joined{Kind: KindFor(wish, tracks), End: end}
+	j := Joined{Kind: KindFor(preferred, tracks), End: end}
 	out, err := newWriter(w, j.Kind, tracks)
 	if err != nil {
 		return j, err
 	}
-	known, voices := make(map[int]bool), make(map[int]*voice)
+	known, audio := make(map[int]bool), make(map[int]*audioWriter)
 	for _, t := range tracks {
 		known[t.Number] = true
 		if !t.Video() {
-			voices[t.Number] = &voice{track: t.Number, out: out}
+			audio[t.Number] = &audioWriter{track: t.Number, out: out}
 		}
 	}
 	empty := true
@@ -93,20 +93,20 @@ func Join(samples iter.Seq[Sample], tracks []Track, wish Kind, end time.Duration
 		if !known[s.Track] {
 			continue
 		}
-		if v := voices[s.Track]; v != nil {
+		if v := audio[s.Track]; v != nil {
 			err = v.add(s)
 		} else {
 			err = out.add(s)
 		}
 		if err != nil {
-			return j, fmt.Errorf("write a recording: %w", err)
+			return j, fmt.Errorf("write recording: %w", err)
 		}
 		empty, j.End = false, max(j.End, s.Time)
 	}
 	if empty {
 		return j, ErrEmpty
 	}
-	for _, v := range voices {
+	for _, v := range audio {
 		if err := v.finish(j.End); err != nil {
 			return j, err
 		}
@@ -115,28 +115,28 @@ func Join(samples iter.Seq[Sample], tracks []Track, wish Kind, end time.Duration
 	return j, err
 }
 
-// voice writes the sound of a track without gaps, from its first packet on. Formats that tell times do
-// not need that, but many programs that convert them do.
-type voice struct {
-	pauses
-	track int
-	out   writer
-	begun bool
+// audioWriter writes an audio track without gaps, starting at its first packet. Containers with timestamps do not
+// require that, but many conversion tools do.
+type audioWriter struct {
+	gapFiller
+	track   int
+	out     writer
+	started bool
 }
 
-func (v *voice) add(s Sample) error {
-	if !v.begun {
-		v.begun, v.at = true, s.Time
+func (v *audioWriter) add(s Sample) error {
+	if !v.started {
+		v.started, v.at = true, s.Time
 	}
-	return v.pauses.add(s.Time, s.Data, v.write)
+	return v.gapFiller.add(s.Time, s.Data, v.write)
 }
 
-func (v *voice) write(packet []byte) error {
+func (v *audioWriter) write(packet []byte) error {
 	return v.out.add(Sample{Track: v.track, Time: v.at, Key: true, Data: packet})
 }
 
-func (v *voice) finish(end time.Duration) error {
-	if !v.begun {
+func (v *audioWriter) finish(end time.Duration) error {
+	if !v.started {
 		return nil
 	}
 	return v.fill(end, v.write)

@@ -7,16 +7,15 @@ import (
 	"time"
 )
 
-// Late is how much later than sound of the same time a picture can be written whose packets had to be asked for
-// again.
+// Late is how far a video frame that needed retransmissions can lag behind audio with the same timestamp.
 const Late = 2 * time.Second
 
-// Merge returns the samples of pieces in the order of their times. Those that were written late may be
-// in the next piece.
-func Merge(pieces iter.Seq[*Piece], late time.Duration) iter.Seq[Sample] {
+// Merge returns the samples of a sequence of chunks in time order. A sample that was written late may be in the
+// following chunk.
+func Merge(chunks iter.Seq[*Piece], late time.Duration) iter.Seq[Sample] {
 	return func(yield func(Sample) bool) {
 		var held []Sample
-		for p := range pieces {
+		for p := range chunks {
 			held = append(held, p.Samples...)
 			slices.SortStableFunc(held, func(a, b Sample) int { return cmp.Compare(a.Time, b.Time) })
 			if len(held) == 0 {

@@ -5,39 +5,39 @@ import (
 	"time"
 )
 
-// timescale is what times in MP4 files are counted in, a second. It is that of Opus and a multiple of
-// milliseconds.
+// timescale is the number of MP4 time units per second. It equals the Opus clock rate, and represents milliseconds
+// exactly.
 const timescale = 48000
 
-// mp4Writer writes an MP4 file that players can start before they have all of it.
+// mp4Writer writes a fast-start MP4 file, which players can start before it is fully downloaded.
 type mp4Writer struct {
 	w       io.Writer
 	tracks  []*mp4Track
 	written uint64
 }
 
-// mp4Track is the index of one track, and the samples that are not written yet.
+// mp4Track holds the sample tables of one track and its unwritten samples.
 type mp4Track struct {
 	Track
 	entry   []byte        // the stsd box
-	began   time.Duration // when the first sample begins; valid if there is one
-	last    time.Duration // and when the newest one
+	start   time.Duration // time of the first sample, if there is one
+	last    time.Duration // time of the latest sample
 	sizes   []uint32
-	times   []uint32 // how long each but the newest lasts, in timescale
-	keys    []uint32 // from 1
+	times   []uint32 // sample durations in timescale units, except the latest
+	keys    []uint32 // keyframe sample numbers, 1-based
 	chunks  []mp4Chunk
 	pending []byte
-	waiting int // samples in pending
+	waiting int // number of samples in pending
 	since   time.Duration
 }
 
-// mp4Chunk are samples behind each other.
+// mp4Chunk is a run of contiguous samples of one track.
 type mp4Chunk struct {
-	at      uint64 // in the data
+	at      uint64 // offset in the media data
 	samples uint32
 }
 
-// chunkTime is how much of a track is written at once, so that a player reads tracks in turn.
+// chunkTime is the duration of an MP4 chunk. It determines how finely the tracks are interleaved for playback.
 const chunkTime = time.Second
 
 func newMP4(w io.Writer, tracks []Track) *mp4Writer {
@@ -69,7 +69,7 @@ func (m *mp4Writer) sample(t *mp4Track, at time.Duration, key bool, data []byte)
 		if t.entry, err = box(params, "stsd"); err != nil {
 			return err
 		}
-		t.began, t.since = at, at
+		t.start, t.since = at, at
 	} else {
 		t.times = append(t.times, uint32(max(ticks(at)-ticks(t.last), 0)))
 	}

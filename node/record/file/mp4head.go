@@ -9,14 +9,14 @@ import (
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
 )
 
-// boxes writes nested boxes; the first error stays.
+// boxes writes nested MP4 boxes. The first error is sticky.
 type boxes struct {
 	buf seekablebuffer.Buffer
 	w   *mp4.Writer
 	err error
 }
 
-// put writes a box with its fields, and then what inside writes.
+// put writes a box and its fields, then calls the inside functions to write its children.
 func (b *boxes) put(box mp4.IImmutableBox, inside ...func()) {
 	if b.err != nil {
 		return
@@ -35,14 +35,14 @@ func (b *boxes) put(box mp4.IImmutableBox, inside ...func()) {
 	}
 }
 
-// unit is the transformation that changes nothing (ISO 14496-12 section 8.2.2).
-var unit = [9]int32{0x10000, 0, 0, 0, 0x10000, 0, 0, 0, 0x40000000}
+// identityMatrix is the identity transformation (ISO 14496-12 section 8.2.2).
+var identityMatrix = [9]int32{0x10000, 0, 0, 0, 0x10000, 0, 0, 0, 0x40000000}
 
-// long is version 1 of a box, with times of 64 bits.
-var long = mp4.FullBox{Version: 1}
+// version1 selects version 1 of a box, which has 64-bit times.
+var version1 = mp4.FullBox{Version: 1}
 
-// head returns the boxes before the samples, and the beginning of the one that holds them. They name
-// the place of each chunk, so their own length counts.
+// head returns the boxes that precede the samples, followed by the mdat header. The boxes contain chunk offsets that
+// depend on their own size, so they are built twice.
 func (m *mp4Writer) head(end time.Duration) ([]byte, error) {
 	first, err := m.boxes(end, 0)
 	if err != nil {
@@ -53,7 +53,7 @@ func (m *mp4Writer) head(end time.Duration) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	out = binary.BigEndian.AppendUint32(out, 1) // the size follows
+	out = binary.BigEndian.AppendUint32(out, 1) // a 64-bit size follows
 	out = append(out, "mdat"...)
 	return binary.BigEndian.AppendUint64(out, mdatHead+m.written), nil
 }
@@ -66,7 +66,7 @@ func (m *mp4Writer) boxes(end time.Duration, data uint64) ([]byte, error) {
 	}
 	b.put(&mp4.Ftyp{MajorBrand: [4]byte{'i', 's', 'o', 'm'}, MinorVersion: 512, CompatibleBrands: []mp4.CompatibleBrandElem{brand("isom"), brand("iso2"), brand("mp41")}})
 	b.put(&mp4.Moov{}, func() {
-		b.put(&mp4.Mvhd{FullBox: long, Timescale: timescale, DurationV1: uint64(ticks(end)), Rate: 0x10000, Volume: 0x100, Matrix: unit, NextTrackID: uint32(len(m.tracks) + 1)})
+		b.put(&mp4.Mvhd{FullBox: version1, Timescale: timescale, DurationV1: uint64(ticks(end)), Rate: 0x10000, Volume: 0x100, Matrix: identityMatrix, NextTrackID: uint32(len(m.tracks) + 1)})
 		for i, t := range m.tracks {
 			if len(t.sizes) > 0 {
 				t.describe(b, uint32(i+1), end, data)
@@ -77,9 +77,9 @@ func (m *mp4Writer) boxes(end time.Duration, data uint64) ([]byte, error) {
 }
 
 func (t *mp4Track) describe(b *boxes, id uint32, end time.Duration, data uint64) {
-	const enabled = 3 // and in the movie
+	const enabled = 3 // track_enabled | track_in_movie
 	head := &mp4.Tkhd{
-		FullBox: mp4.FullBox{Version: 1, Flags: [3]byte{0, 0, enabled}}, TrackID: id, DurationV1: uint64(ticks(end)), Matrix: unit,
+		FullBox: mp4.FullBox{Version: 1, Flags: [3]byte{0, 0, enabled}}, TrackID: id, DurationV1: uint64(ticks(end)), Matrix: identityMatrix,
 		Width: uint32(t.Width) << 16, Height: uint32(t.Height) << 16,
 	}
 	handler := &mp4.Hdlr{HandlerType: [4]byte{'v', 'i', 'd', 'e'}, Name: t.Name}
@@ -96,7 +96,7 @@ func (t *mp4Track) describe(b *boxes, id uint32, end time.Duration, data uint64)
 		b.put(head)
 		b.put(new(mp4.Edts), func() { b.put(t.edits(end, skip)) })
 		b.put(new(mp4.Mdia), func() {
-			b.put(&mp4.Mdhd{FullBox: long, Timescale: timescale, DurationV1: length, Language: [3]byte{'u', 'n', 'd'}})
+			b.put(&mp4.Mdhd{FullBox: version1, Timescale: timescale, DurationV1: length, Language: [3]byte{'u', 'n', 'd'}})
 			b.put(handler)
 			b.put(new(mp4.Minf), func() {
 				b.put(media)
@@ -109,13 +109,14 @@ func (t *mp4Track) describe(b *boxes, id uint32, end time.Duration, data uint64)
 	})
 }
 
-// edits lets the track begin when its first sample does. skip is what decoders give too much.
+// edits returns an edit list that starts the track at the time of its first sample. skip is the number of leading
+// decoded samples to discard.
 func (t *mp4Track) edits(end time.Duration, skip int64) *mp4.Elst {
-	e := &mp4.Elst{FullBox: long}
-	if t.began > 0 {
-		e.Entries = append(e.Entries, mp4.ElstEntry{SegmentDurationV1: uint64(ticks(t.began)), MediaTimeV1: -1, MediaRateInteger: 1})
+	e := &mp4.Elst{FullBox: version1}
+	if t.start > 0 {
+		e.Entries = append(e.Entries, mp4.ElstEntry{SegmentDurationV1: uint64(ticks(t.start)), MediaTimeV1: -1, MediaRateInteger: 1})
 	}
-	e.Entries = append(e.Entries, mp4.ElstEntry{SegmentDurationV1: uint64(max(ticks(end-t.began), 1)), MediaTimeV1: skip, MediaRateInteger: 1})
+	e.Entries = append(e.Entries, mp4.ElstEntry{SegmentDurationV1: uint64(max(ticks(end-t.start), 1)), MediaTimeV1: skip, MediaRateInteger: 1})
 	e.EntryCount = uint32(len(e.Entries))
 	return e
 }

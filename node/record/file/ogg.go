@@ -6,25 +6,25 @@ import (
 	"time"
 )
 
-// oggWriter writes the Opus packets of a track as an Ogg file (RFC 7845), with silence where there are none.
+// oggWriter writes the Opus packets of a track as an Ogg file (RFC 7845), filling gaps with silence.
 type oggWriter struct {
 	w       io.Writer
 	track   int
-	pauses  pauses
-	page    []byte // packets of the page under way
-	lacing  []byte // their lengths
-	samples uint64 // at 48 kHz, up to the end of the page
+	gaps    gapFiller
+	page    []byte // packets of the current page
+	lacing  []byte // lacing values for those packets
+	samples uint64 // granule position at the end of the page, at 48 kHz
 	pages   uint32
 }
 
 const (
 	oggSerial = 1
-	// oggPage is about how much sound a page has. Players seek to pages.
+	// oggPage is the approximate duration of a page. Players seek to page boundaries.
 	oggPage = time.Second
-	// maxLacing is how many length bytes a page has room for.
+	// maxLacing is the maximum number of lacing values in a page.
 	maxLacing = 255
 
-	oggFirst, oggLast = 2, 4 // flags of the first page and of the last one
+	oggFirst, oggLast = 2, 4 // flags of the first and the last page
 )
 
 func newOgg(w io.Writer, track int) (*oggWriter, error) {
@@ -47,13 +47,13 @@ func (o *oggWriter) add(s Sample) error {
 	if s.Track != o.track {
 		return nil
 	}
-	return o.pauses.add(s.Time, s.Data, o.sound)
+	return o.gaps.add(s.Time, s.Data, o.writeAudio)
 }
 
-func (o *oggWriter) sound(packet []byte) error { return o.packet(packet, PacketTime(packet)) }
+func (o *oggWriter) writeAudio(packet []byte) error { return o.packet(packet, PacketTime(packet)) }
 
-// packet adds a packet to the page under way.
-func (o *oggWriter) packet(b []byte, sound time.Duration) error {
+// packet adds a packet to the current page.
+func (o *oggWriter) packet(b []byte, duration time.Duration) error {
 	need := len(b)/255 + 1
 	if len(o.lacing)+need > maxLacing {
 		if err := o.flush(0); err != nil {
@@ -66,7 +66,7 @@ func (o *oggWriter) packet(b []byte, sound time.Duration) error {
 	o.lacing = append(o.lacing, byte(len(b)%255))
 	o.page = append(o.page, b...)
 	before := o.samples
-	o.samples += uint64(sound * 48000 / time.Second)
+	o.samples += uint64(duration * 48000 / time.Second)
 	const page = uint64(oggPage * 48000 / time.Second)
 	if before/page != o.samples/page {
 		return o.flush(0)
@@ -80,7 +80,7 @@ func (o *oggWriter) flush(flags byte) error {
 	b = binary.LittleEndian.AppendUint64(b, o.samples)
 	b = binary.LittleEndian.AppendUint32(b, oggSerial)
 	b = binary.LittleEndian.AppendUint32(b, o.pages)
-	const sum = 22 // where the checksum is
+	const sum = 22 // offset of the checksum
 	b = append(b, 0, 0, 0, 0, byte(len(o.lacing)))
 	b = append(append(b, o.lacing...), o.page...)
 	binary.LittleEndian.PutUint32(b[sum:], oggChecksum(b))
@@ -90,9 +90,9 @@ func (o *oggWriter) flush(flags byte) error {
 	return err
 }
 
-// finish writes silence up to the end, and the last page.
+// finish pads with silence up to end and writes the last page.
 func (o *oggWriter) finish(end time.Duration) ([]byte, error) {
-	if err := o.pauses.fill(end, o.sound); err != nil {
+	if err := o.gaps.fill(end, o.writeAudio); err != nil {
 		return nil, err
 	}
 	return nil, o.flush(oggLast)

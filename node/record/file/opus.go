@@ -2,7 +2,7 @@ package file
 
 import "time"
 
-// PacketTime is how much sound an Opus packet has (RFC 6716 section 3.1).
+// PacketTime returns the duration of an Opus packet (RFC 6716 section 3.1).
 func PacketTime(packet []byte) time.Duration {
 	if len(packet) == 0 {
 		return 0
@@ -29,21 +29,20 @@ func PacketTime(packet []byte) time.Duration {
 	return one * time.Duration(frames)
 }
 
-// pauses makes the sound of a track continuous, for files that count samples instead of telling times:
-// it fills gaps with silence, and drops packets where there are too many. What it leaves is less than
-// tolerance off.
-type pauses struct {
-	at time.Duration // where the next packet begins
+// gapFiller makes an audio track continuous, for containers that count samples instead of storing timestamps. It fills
+// gaps with silence and drops packets that overlap. The remaining timing error is less than tolerance.
+type gapFiller struct {
+	at time.Duration // start time of the next packet
 }
 
 const tolerance = 10 * time.Millisecond
 
-// silence are packets without sound, of 2.5, 5, 10 and 20 ms, in the form that libopus gives them.
+// silence holds silent packets of 2.5, 5, 10 and 20 ms, as libopus encodes them.
 var silence = [...][]byte{{0xe0, 0xff, 0xfe}, {0xe8, 0xff, 0xfe}, {0xf0, 0xff, 0xfe}, {0xf8, 0xff, 0xfe}}
 
-// add passes what to write for a packet that begins at a time. While write runs, at is where its packet
-// begins.
-func (p *pauses) add(at time.Duration, packet []byte, write func([]byte) error) error {
+// add writes a packet that starts at the given time, preceded by silence if needed. During each call to write, p.at is
+// the start time of the packet being written.
+func (p *gapFiller) add(at time.Duration, packet []byte, write func([]byte) error) error {
 	if at-p.at >= tolerance {
 		if err := p.fill(at, write); err != nil {
 			return err
@@ -57,8 +56,8 @@ func (p *pauses) add(at time.Duration, packet []byte, write func([]byte) error) 
 	return err
 }
 
-// fill writes silence up to a time.
-func (p *pauses) fill(to time.Duration, write func([]byte) error) error {
+// fill writes silence up to the given time.
+func (p *gapFiller) fill(to time.Duration, write func([]byte) error) error {
 	for i := len(silence) - 1; i >= 0; i-- {
 		for length := PacketTime(silence[i]); to-p.at >= length; p.at += length {
 			if err := write(silence[i]); err != nil {

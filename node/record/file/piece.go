@@ -13,11 +13,11 @@ import (
 	"maille/relay/codec"
 )
 
-// Piece is a part of a recording, a few seconds long.
+// Piece is a chunk of a recording, a few seconds long.
 type Piece struct {
 	Tracks  []Track
-	Samples []Sample // by time
-	// End is when the recording ended, or went on in the next piece.
+	Samples []Sample // sorted by time
+	// End is the time at which the recording ends or the next chunk starts.
 	End time.Duration
 }
 
@@ -31,17 +31,17 @@ type matroska struct {
 	} `ebml:"Segment"`
 }
 
-// clusterSpan bounds a cluster: its samples tell their time in 16 bits of milliseconds.
+// clusterSpan limits the duration of a cluster, because block timecodes are 16-bit millisecond offsets.
 const clusterSpan = 30 * time.Second
 
-// codecIDs are the names of codecs in Matroska.
+// codecIDs maps codecs to Matroska codec IDs.
 var codecIDs = map[codec.Codec]string{
 	Notes:      "D_WEBVTT/METADATA",
 	codec.Opus: "A_OPUS", codec.VP8: "V_VP8", codec.VP9: "V_VP9", codec.AV1: "V_AV1",
 	codec.H264: "V_MPEG4/ISO/AVC", codec.H265: "V_MPEGH/ISO/HEVC",
 }
 
-// Write writes the piece as a Matroska file. It sorts the samples.
+// Write writes the chunk as a Matroska file. It sorts the samples in place.
 func (p *Piece) Write(w io.Writer) error {
 	slices.SortStableFunc(p.Samples, func(a, b Sample) int { return cmp.Compare(a.Time, b.Time) })
 	m := matroska{Header: header(p.Tracks)}
@@ -67,7 +67,7 @@ func block(s Sample, start time.Duration) ebml.Block {
 	}
 }
 
-// header names the kind of file: WebM if players of WebM know all codecs.
+// header returns the EBML header. The document type is WebM if WebM players support all of the codecs.
 func header(tracks []Track) webm.EBMLHeader {
 	kind := "webm"
 	if slices.ContainsFunc(tracks, func(t Track) bool { return t.Codec == codec.H264 || t.Codec == codec.H265 }) {
@@ -86,7 +86,7 @@ func info(duration time.Duration) webm.Info {
 	}
 }
 
-// preRoll is how much sound a decoder needs before a position that it begins at (RFC 7845 section 4.6).
+// preRoll is how much audio a decoder must process before a seek position (RFC 7845 section 4.6).
 const preRoll = 80 * time.Millisecond
 
 func entries(tracks []Track) (out webm.Tracks) {
@@ -108,11 +108,11 @@ func entries(tracks []Track) (out webm.Tracks) {
 	return out
 }
 
-// ReadPiece reads what Write wrote.
+// ReadPiece reads a chunk that was written by Write.
 func ReadPiece(r io.Reader) (*Piece, error) {
 	var m matroska
 	if err := ebml.Unmarshal(r, &m); err != nil {
-		return nil, fmt.Errorf("piece of a recording: %w", err)
+		return nil, fmt.Errorf("read recording chunk: %w", err)
 	}
 	p := &Piece{End: time.Duration(m.Segment.Info.Duration * float64(time.Millisecond))}
 	for _, e := range m.Segment.Tracks.TrackEntry {

@@ -10,19 +10,19 @@ import (
 	"github.com/at-wat/ebml-go/webm"
 )
 
-// clusterTime is how long a cluster lasts if no keyframe ends it.
+// clusterTime is the duration of a cluster, unless a keyframe ends it earlier.
 const clusterTime = 5 * time.Second
 
 // webmWriter writes WebM, or Matroska where WebM does not allow the codecs.
 type webmWriter struct {
-	w       io.Writer
-	tracks  []Track
-	cluster webm.Cluster
-	began   time.Duration
-	written uint64 // bytes of clusters
-	cues    []webm.CuePoint
-	seek    bool // the cluster begins with a keyframe, or there is only sound
-	index   int  // the track by whose samples players find their way
+	w            io.Writer
+	tracks       []Track
+	cluster      webm.Cluster
+	clusterStart time.Duration
+	written      uint64 // bytes of clusters written
+	cues         []webm.CuePoint
+	seek         bool // the cluster starts with a keyframe, or the file is audio-only
+	index        int  // the track that cue points refer to
 }
 
 func newWebM(w io.Writer, tracks []Track) *webmWriter {
@@ -38,17 +38,17 @@ func newWebM(w io.Writer, tracks []Track) *webmWriter {
 
 func (m *webmWriter) add(s Sample) error {
 	indexed := s.Track == m.index && s.Key
-	if full := s.Time - m.began; len(m.cluster.SimpleBlock) > 0 && (full >= clusterTime || indexed && m.video()) {
+	if full := s.Time - m.clusterStart; len(m.cluster.SimpleBlock) > 0 && (full >= clusterTime || indexed && m.video()) {
 		if err := m.flush(); err != nil {
 			return err
 		}
 	}
 	if len(m.cluster.SimpleBlock) == 0 {
-		m.began = s.Time.Truncate(time.Millisecond)
-		m.cluster.Timecode = uint64(m.began / time.Millisecond)
+		m.clusterStart = s.Time.Truncate(time.Millisecond)
+		m.cluster.Timecode = uint64(m.clusterStart / time.Millisecond)
 		m.seek = indexed
 	}
-	m.cluster.SimpleBlock = append(m.cluster.SimpleBlock, block(s, m.began))
+	m.cluster.SimpleBlock = append(m.cluster.SimpleBlock, block(s, m.clusterStart))
 	return nil
 }
 
@@ -80,7 +80,8 @@ func (m *webmWriter) flush() error {
 	return err
 }
 
-// finish returns what comes before the clusters. It tells where they are, so its own length counts.
+// finish returns the header that precedes the clusters. The cluster offsets in it depend on its own size, so it is
+// rebuilt until that size is stable.
 func (m *webmWriter) finish(end time.Duration) ([]byte, error) {
 	if len(m.cluster.SimpleBlock) > 0 {
 		if err := m.flush(); err != nil {
@@ -113,7 +114,7 @@ func (m *webmWriter) finish(end time.Duration) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The segment's id, and its size in the longest form (RFC 8794 section 4).
+	// The Segment element ID, followed by its size in the longest encoding (RFC 8794 section 4).
 	head.Write([]byte{0x18, 0x53, 0x80, 0x67})
 	head.Write(binary.BigEndian.AppendUint64(nil, 1<<56|(uint64(b.Len())+m.written)))
 	head.Write(b.Bytes())

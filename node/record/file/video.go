@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Pictures writes the pictures of one track as a Matroska file of any length.
+// Pictures writes one video track as a Matroska file of any length.
 type Pictures struct {
 	out *webmWriter
 }
@@ -15,8 +15,8 @@ func NewPictures(w io.Writer, t Track) *Pictures {
 	return &Pictures{newWebM(w, []Track{t})}
 }
 
-// Add writes a picture; times only grow.
+// Add writes a frame. Times must not decrease.
 func (p *Pictures) Add(s Sample) error { return p.out.add(s) }
 
-// Finish returns what comes before everything written so far.
+// Finish returns the header that must precede everything written so far.
 func (p *Pictures) Finish(end time.Duration) (head []byte, err error) { return p.out.finish(end) }
