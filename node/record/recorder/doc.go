@@ -1,9 +1,8 @@
-// Package recorder records tracks of a room on one node.
+// Package recorder records the tracks of a room on one node.
 //
-// A Recorder reads the tracks that it is given, in one goroutine, and makes pieces of some seconds; a
-// second goroutine stores them. Finish makes one file of the pieces, on any node that reaches the
-// store. So a recording whose node fails loses no more than its last piece, and another Recorder can
-// continue it.
+// A Recorder reads its tracks in one goroutine and cuts them into chunks of a few seconds; a second goroutine stores
+// the chunks. Archive.Finish joins them into one file, on any node that can reach the store. If the recording node
+// fails, at most the last chunk is lost, and another Recorder can continue the recording.
 package recorder
 
 import (
@@ -12,44 +11,44 @@ import (
 	"maille/relay/track"
 )
 
-// Source is a track of the room that is to be recorded.
+// Source is a room track to be recorded.
 type Source struct {
-	// Sid names the publication.
+	// Sid identifies the publication.
 	Sid string
-	// Identity is whose it is. The tracks of one participant have one clock.
+	// Identity is the publisher's identity. All tracks of a participant share one clock.
 	Identity string
-	// Line is the track of the file that it goes to. A participant who comes back publishes new tracks,
-	// which continue the lines of the old ones.
+	// Line identifies the track in the file that this source is written to. A participant who rejoins publishes new
+	// tracks, which continue the same lines as the old ones.
 	Line string
-	// Title describes the line to people.
+	// Title is a human-readable name for the line.
 	Title string
 	Track *track.Track
-	// Muted sources are silent, whatever arrives.
+	// Muted discards any media that arrives for the source.
 	Muted bool
 	// Spatial is the highest spatial layer or simulcast encoding to record.
 	Spatial uint8
 }
 
-// Scene is what there is to record at one time.
+// Scene describes what to record at a given moment.
 type Scene struct {
 	Sources []Source
-	// People and Layout are noted in the recording, if it is to be composed. People may be nil.
+	// People and Layout are stored as metadata in a recording that will be composited. People may be nil.
 	People []Person
 	Layout string
 }
 
 const (
-	// pieceTime is how long a piece is at most. At keyframeAfter a keyframe is asked for, so that the
-	// next piece plays by itself.
-	pieceTime     = 5 * time.Second
+	// chunkDuration is the maximum duration of a chunk. A keyframe is requested after keyframeAfter, so that the next
+	// chunk is playable on its own.
+	chunkDuration = 5 * time.Second
 	keyframeAfter = 4500 * time.Millisecond
-	// livePiece is how long a piece is that somebody waits for.
-	livePiece = 2 * time.Second
-	// drafts of the running piece are stored at this interval, so that a node that fails loses less than
-	// a piece, also while the storage is slow.
-	draftEvery = 2 * time.Second
-	// tick is how often packets are read. Nobody waits for them.
-	tick = 50 * time.Millisecond
-	// settle is how long packets are still waited for after the end.
-	settle = time.Second
+	// liveChunkDuration is the duration of a chunk when there are live outputs.
+	liveChunkDuration = 2 * time.Second
+	// draftInterval is how often a draft of the current chunk is stored, so that a node failure loses less than one
+	// chunk even when the storage is slow.
+	draftInterval = 2 * time.Second
+	// pollInterval is how often packets are read. Recording is not latency-sensitive.
+	pollInterval = 50 * time.Millisecond
+	// drainTime is how long to wait for late packets after the recording ends.
+	drainTime = time.Second
 )

@@ -24,16 +24,16 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// publisher plays real media into a relay track, over a path with loss.
+// publisher plays real media into a relay track over a lossy link.
 type publisher struct {
 	track  *track.Track
 	player *encoded.Player
 	media  []encoded.Packet
-	// delay is how long a packet takes; sound is ready sooner than pictures.
+	// delay is the latency of a packet. It is lower for audio than for video.
 	delay time.Duration
 	loss  float64
 
-	mu   sync.Mutex // guards all below
+	mu   sync.Mutex // guards the fields below
 	rand *rand.Rand
 	sent map[uint16]encoded.Packet
 }
@@ -50,9 +50,9 @@ func newPublisher(t *testing.T, sid, mime string, media []encoded.Packet) *publi
 }
 
 func (p *publisher) Demand(relay.LayerSet) {}
-func (p *publisher) Keyframe(uint8)        {} // there is one every second
+func (p *publisher) Keyframe(uint8)        {} // the test media has one every second
 
-// Resend answers after a round trip, unless the answer is lost.
+// Resend retransmits packets after one round trip, unless the retransmission is lost too.
 func (p *publisher) Resend(_ uint8, seqs []uint16) {
 	for _, seq := range seqs {
 		p.mu.Lock()
@@ -65,15 +65,15 @@ func (p *publisher) Resend(_ uint8, seqs []uint16) {
 	}
 }
 
-// play sends the media from one time to another, as they are captured.
+// play sends the media between from and to in real time.
 func (p *publisher) play(from, to time.Duration) {
-	began := time.Now()
+	start := time.Now()
 	reported := -time.Second
 	for _, r := range p.media {
 		if r.At < from || r.At >= to {
 			continue
 		}
-		time.Sleep(time.Until(began.Add(r.At - from + p.delay)))
+		time.Sleep(time.Until(start.Add(r.At - from + p.delay)))
 		p.mu.Lock()
 		p.sent[r.SequenceNumber] = r
 		lost := p.rand.Float64() < p.loss
@@ -83,7 +83,7 @@ func (p *publisher) play(from, to time.Duration) {
 		}
 		if r.At-reported >= 2*time.Second {
 			reported = r.At
-			p.player.Report(0, r.Timestamp, began.Add(r.At-from), relay.Now())
+			p.player.Report(0, r.Timestamp, start.Add(r.At-from), relay.Now())
 		}
 	}
 }
@@ -120,14 +120,13 @@ func record(t *testing.T, dir string, wish file.Kind, length time.Duration, sour
 
 const length = 8 * time.Second
 
-// A camera and a microphone are recorded with all codecs: whole, and in step, also when packets are
-// lost.
-func TestRecordingOfRealMedia(t *testing.T) {
+// A camera and a microphone are recorded completely and in sync with every codec, even under packet loss.
+func TestRecordRealMedia(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	encoded.Need(t)
-	sound := encoded.Make(t, "audio/opus", length)
+	audio := encoded.Make(t, "audio/opus", length)
 	for _, tc := range []struct {
 		mime string
 		wish file.Kind
@@ -151,16 +150,16 @@ func TestRecordingOfRealMedia(t *testing.T) {
 			name += " lossy"
 		}
 		t.Run(name, func(t *testing.T) {
-			var picture []encoded.Packet
+			var video []encoded.Packet
 			if tc.mime != "" {
-				picture = encoded.Make(t, tc.mime, length)
+				video = encoded.Make(t, tc.mime, length)
 			}
 			dir, path := t.TempDir(), ""
 			synctest.Test(t, func(t *testing.T) {
-				voice := newPublisher(t, "TR_a", "audio/opus", sound)
+				voice := newPublisher(t, "TR_a", "audio/opus", audio)
 				voice.delay, voice.loss = 30*time.Millisecond, tc.loss
 				sources := []Source{{Sid: "TR_a", Identity: "ann", Line: "sound", Track: voice.track}}
-				camera := newPublisher(t, "TR_v", tc.mime, picture)
+				camera := newPublisher(t, "TR_v", tc.mime, video)
 				camera.delay, camera.loss = 90*time.Millisecond, tc.loss
 				if tc.mime != "" {
 					sources = append(sources, Source{Sid: "TR_v", Identity: "ann", Line: "picture", Track: camera.track})
@@ -185,7 +184,7 @@ func TestRecordingOfRealMedia(t *testing.T) {
 	}
 }
 
-// check finds the tones and flashes of a file, and how far they are apart.
+// check finds the tones and flashes in a file and verifies that they are in sync.
 func check(t *testing.T, path string, video bool, count int) {
 	t.Helper()
 	tones := encoded.Tones(t, path)
@@ -213,6 +212,6 @@ func check(t *testing.T, path string, video bool, count int) {
 	}
 	t.Logf("%d tones, %d flashes, at most %v apart", len(tones), len(flashes), worst)
 	if worst.Abs() > 40*time.Millisecond {
-		t.Errorf("sound and picture are %v apart: %v %v", worst, tones, flashes)
+		t.Errorf("audio and video are %v apart: %v %v", worst, tones, flashes)
 	}
 }

@@ -9,16 +9,16 @@ import (
 	"maille/relay"
 )
 
-// Note changes what is known of a recording at one time: the fields that are set. Whoever composes the
-// tracks to one picture needs it.
+// Note is a timed update to a recording's metadata. Only the fields that are set change. The compositor uses notes to
+// lay out the tracks.
 type Note struct {
 	Layout *string   `json:"layout,omitempty"`
 	People *[]Person `json:"people,omitempty"`
-	// Speaker is the identity of the loudest, "" while nobody speaks.
+	// Speaker is the identity of the loudest participant, or "" if no one is speaking.
 	Speaker *string `json:"speaker,omitempty"`
 }
 
-// Person is a participant. Camera and Screen are the sids of what is sent, or "".
+// Person is a participant. Camera and Screen are the SIDs of the published tracks, or "".
 type Person struct {
 	Identity string `json:"identity"`
 	Name     string `json:"name"`
@@ -26,10 +26,10 @@ type Person struct {
 	Screen   string `json:"screen,omitempty"`
 }
 
-// notesUID is the UID of the track with notes; those of others are hashes.
+// notesUID is the UID of the metadata track. The UIDs of other tracks are hashes.
 const notesUID = 2
 
-// describe notes what has changed of a scene.
+// describe adds a note for any changes in the scene.
 func (r *Recorder) describe(s Scene) {
 	var n Note
 	if s.People != nil && !slices.Equal(s.People, r.scene.People) {
@@ -43,11 +43,11 @@ func (r *Recorder) describe(s Scene) {
 	}
 }
 
-// note adds a note to the running piece. Those from before the first media are of time 0.
+// note adds a note to the current chunk. Notes added before the first media get time 0.
 func (r *Recorder) note(n Note) {
 	b, err := json.Marshal(n)
 	if err != nil {
-		r.cfg.Log.Error("note of a recording", "err", err)
+		r.cfg.Log.Error("cannot encode recording metadata", "err", err)
 		return
 	}
 	number := 0
@@ -63,23 +63,24 @@ func (r *Recorder) note(n Note) {
 	r.pending = append(r.pending, pending{track: number, at: relay.Now(), data: b, key: true})
 }
 
-// loudness finds out who speaks. It is pure.
-type loudness struct {
-	began   int64
-	sum     map[string]int // of levels above the threshold, by identity
-	speaker string
-	since   int64
+// speakerDetector determines the active speaker. It does no I/O and reads no clock.
+type speakerDetector struct {
+	windowStart int64
+	sum         map[string]int // sum of levels above the threshold, by identity
+	speaker     string
+	since       int64
 }
 
 const (
-	// speechLevel is the quietest speech, in -dBov, and loudWindow the time over which it is summed.
+	// speechLevel is the quietest level that counts as speech, in -dBov. levelWindow is the interval over which levels
+	// are summed.
 	speechLevel = 45
-	loudWindow  = int64(400 * time.Millisecond)
-	// speakFor is how long a speaker stays the one to be seen, so that pictures do not flicker.
-	speakFor = int64(2 * time.Second)
+	levelWindow = int64(400 * time.Millisecond)
+	// minSpeakerTime is the minimum time between speaker changes, so that the layout does not flicker.
+	minSpeakerTime = int64(2 * time.Second)
 )
 
-func (l *loudness) hear(identity string, level uint8) {
+func (l *speakerDetector) observe(identity string, level uint8) {
 	if l.sum == nil {
 		l.sum = make(map[string]int)
 	}
@@ -88,9 +89,9 @@ func (l *loudness) hear(identity string, level uint8) {
 	}
 }
 
-// speaks returns who speaks, if that has changed.
-func (l *loudness) speaks(now int64) (identity string, changed bool) {
-	if now-l.began < loudWindow {
+// activeSpeaker returns the active speaker if it has changed.
+func (l *speakerDetector) activeSpeaker(now int64) (identity string, changed bool) {
+	if now-l.windowStart < levelWindow {
 		return "", false
 	}
 	loudest := ""
@@ -99,10 +100,10 @@ func (l *loudness) speaks(now int64) (identity string, changed bool) {
 			loudest = who
 		}
 	}
-	l.began = now
+	l.windowStart = now
 	clear(l.sum)
-	if loudest == "" || loudest == l.speaker || now-l.since < speakFor {
-		return "", false // in a pause, nobody is more worth seeing
+	if loudest == "" || loudest == l.speaker || now-l.since < minSpeakerTime {
+		return "", false // keep the current speaker during a pause
 	}
 	l.speaker, l.since = loudest, now
 	return loudest, true

@@ -6,25 +6,25 @@ import (
 	"time"
 )
 
-// Who speaks is seen, for two seconds at least, and stays in a pause.
-func TestWhoSpeaks(t *testing.T) {
-	var l loudness
+// The active speaker is shown for at least two seconds, and stays selected during a pause.
+func TestActiveSpeaker(t *testing.T) {
+	var l speakerDetector
 	var got []string
 	for at := time.Duration(0); at < 20*time.Second; at += 20 * time.Millisecond {
 		switch s := at / time.Second; {
 		case s < 5:
-			l.hear("ann", 20)
-			l.hear("bob", 40)
+			l.observe("ann", 20)
+			l.observe("bob", 40)
 		case s < 6: // a cough
-			l.hear("bob", 10)
+			l.observe("bob", 10)
 		case s < 10:
-			l.hear("ann", 20)
+			l.observe("ann", 20)
 		case s < 15: // a pause with noise
-			l.hear("cleo", 60)
+			l.observe("cleo", 60)
 		default:
-			l.hear("bob", 30)
+			l.observe("bob", 30)
 		}
-		if who, changed := l.speaks(int64(at + time.Hour)); changed {
+		if who, changed := l.activeSpeaker(int64(at + time.Hour)); changed {
 			got = append(got, who+" "+at.Truncate(time.Second).String())
 		}
 	}

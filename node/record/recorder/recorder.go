@@ -16,88 +16,88 @@ import (
 	"maille/relay"
 )
 
-// Config configures a Recorder. Store, Now and Log are needed.
+// Config configures a Recorder. Store, Now and Log are required.
 type Config struct {
 	Store store.Store
-	// Term is how many nodes recorded before this one, and Tracks are what they recorded.
+	// Term is the number of nodes that ran the recording before this one. Tracks lists the tracks they recorded.
 	Term   int
 	Tracks []file.Track
-	// Origin is when the recording began; zero if it begins with the first media.
+	// Origin is when the recording started. If it is zero, the recording starts with the first media.
 	Origin time.Time
-	// Loudest records sound only while it is among the loudest of its room.
+	// Loudest records an audio track only while it is among the loudest in its room.
 	Loudest bool
-	// Live makes short pieces, because somebody waits for them.
+	// Live produces shorter chunks, to reduce the latency of live outputs.
 	Live bool
-	// Heard gets the packets of sound when they arrive, with their time in the track; nil if nobody wants them.
+	// Heard, if not nil, receives each audio packet as it arrives, along with its media time.
 	Heard func(at time.Duration, packet []byte)
 	// Now is the wall clock.
 	Now func() time.Time
-	// Began is called with the origin when the first media arrive. Failed is called when the pieces can
-	// not be stored. Neither may wait for the Recorder.
+	// Began is called with the origin when the first media arrives. Failed is called if chunks cannot be stored.
+	// Neither may block on the Recorder.
 	Began  func(origin time.Time)
 	Failed func(error)
 	Log    *slog.Logger
 }
 
-// Recorder records some tracks. Its methods may be called from any goroutine.
+// Recorder records a set of tracks. It is safe for concurrent use.
 type Recorder struct {
 	cfg    Config
-	scenes chan Scene // of capacity 1: only the newest matters
+	scenes chan Scene // capacity 1; only the latest matters
 	stop   chan time.Time
 	done   chan struct{}
 	ended  sync.Once
 
-	// The fields below belong to run.
-	inputs  map[string]*input // by sid
-	people  map[string]*clock.Participant
-	tracks  []file.Track
-	begun   bool
-	origin  int64 // of the recording, in relay.Now
-	pending []pending
-	latest  map[int]time.Duration // the time of each track's last sample in the pieces before
-	since   int64                 // when the piece began
-	drafted int64
-	asked   int64 // when keyframes were asked for, if Live
-	index   int
-	storing *storing
-	loud    loudness
-	scene   Scene
+	// The fields below are owned by the run goroutine.
+	inputs     map[string]*input // by sid
+	clocks     map[string]*clock.Participant
+	tracks     []file.Track
+	started    bool
+	origin     int64 // start of the recording, in relay.Now time
+	pending    []pending
+	latest     map[int]time.Duration // time of each track's last sample in earlier chunks
+	since      int64                 // start of the current chunk
+	drafted    int64
+	keyframeAt int64 // time of the last keyframe request, if Live
+	index      int
+	writer     *chunkWriter
+	speakers   speakerDetector
+	scene      Scene
 }
 
 // input is a source that is being read.
 type input struct {
 	Source
-	reader *stream.Reader
-	clock  *clock.Track
-	person *clock.Participant
-	number int // of its track in the file; 0 before the first keyframe
+	reader      *stream.Reader
+	clock       *clock.Track
+	participant *clock.Participant
+	number      int // track number in the file; 0 before the first keyframe
 }
 
-// pending is a sample of the running piece.
+// pending is a sample in the current chunk.
 type pending struct {
-	track  int
-	person *clock.Participant
-	stamp  clock.Stamp
-	key    bool
-	data   []byte
-	at     int64 // in relay.Now, of a note, which has no person
+	track       int
+	participant *clock.Participant
+	stamp       clock.Stamp
+	key         bool
+	data        []byte
+	at          int64 // relay.Now time of a note, which has no participant
 }
 
-// Start begins to record.
+// Start starts a Recorder.
 func Start(cfg Config) *Recorder {
 	r := &Recorder{
 		cfg: cfg, scenes: make(chan Scene, 1), stop: make(chan time.Time, 1), done: make(chan struct{}),
-		inputs: make(map[string]*input), people: make(map[string]*clock.Participant), latest: make(map[int]time.Duration), tracks: slices.Clone(cfg.Tracks),
-		storing: newStoring(cfg.Store, cfg.Failed, cfg.Log),
+		inputs: make(map[string]*input), clocks: make(map[string]*clock.Participant), latest: make(map[int]time.Duration), tracks: slices.Clone(cfg.Tracks),
+		writer: newChunkWriter(cfg.Store, cfg.Failed, cfg.Log),
 	}
 	if !cfg.Origin.IsZero() {
-		r.begun, r.origin = true, relay.Now()-int64(cfg.Now().Sub(cfg.Origin))
+		r.started, r.origin = true, relay.Now()-int64(cfg.Now().Sub(cfg.Origin))
 	}
 	go r.run()
 	return r
 }
 
-// Record replaces what is recorded. It never waits.
+// Record replaces the scene that is being recorded. It never blocks.
 func (r *Recorder) Record(s Scene) {
 	for {
 		select {
@@ -112,22 +112,23 @@ func (r *Recorder) Record(s Scene) {
 	}
 }
 
-// Stop ends the recording at a time that has passed, and returns when all of it is stored, or ctx ends.
+// Stop ends the recording at the given time, which must not be in the future. It returns when everything is stored or
+// ctx is done.
 func (r *Recorder) Stop(ctx context.Context, at time.Time) {
 	r.ended.Do(func() { r.stop <- at })
 	<-r.done
-	r.storing.close(ctx)
+	r.writer.close(ctx)
 }
 
 func (r *Recorder) run() {
 	defer close(r.done)
-	ticks := time.NewTicker(tick)
+	ticks := time.NewTicker(pollInterval)
 	defer ticks.Stop()
 	for {
 		select {
 		case <-ticks.C:
 		case s := <-r.scenes:
-			r.follow(s.Sources)
+			r.setSources(s.Sources)
 			r.describe(s)
 		case at := <-r.stop:
 			r.finish(at)
@@ -135,22 +136,22 @@ func (r *Recorder) run() {
 		}
 		now := relay.Now()
 		r.read(now)
-		if who, changed := r.loud.speaks(now); changed && r.cfg.Loudest {
+		if who, changed := r.speakers.activeSpeaker(now); changed && r.cfg.Loudest {
 			r.note(Note{Speaker: &who})
 		}
-		r.divide(now)
+		r.maybeCut(now)
 	}
 }
 
-// finish stores the last piece. Packets that are asked for again are still waited for.
+// finish stores the last chunk, after waiting for pending retransmissions.
 func (r *Recorder) finish(at time.Time) {
 	now := relay.Now()
 	end := now - int64(r.cfg.Now().Sub(at))
-	for until := now + int64(settle); now < until; now = relay.Now() {
-		time.Sleep(tick)
+	for until := now + int64(drainTime); now < until; now = relay.Now() {
+		time.Sleep(pollInterval)
 		r.read(relay.Now())
 	}
-	if r.begun {
+	if r.started {
 		r.cut(end, true)
 	}
 	for _, in := range r.inputs {
@@ -158,8 +159,8 @@ func (r *Recorder) finish(at time.Time) {
 	}
 }
 
-// follow begins and ends to read tracks.
-func (r *Recorder) follow(sources []Source) {
+// setSources starts and stops readers to match sources.
+func (r *Recorder) setSources(sources []Source) {
 	keep := make(map[string]bool)
 	for _, s := range sources {
 		keep[s.Sid] = true
@@ -169,54 +170,54 @@ func (r *Recorder) follow(sources []Source) {
 			in.reader.Limit(s.Spatial, relay.Now())
 			continue
 		}
-		if in != nil { // it goes on on another node
-			r.leave(in)
+		if in != nil { // the track has moved to another node
+			r.closeInput(in)
 		}
-		person := r.people[s.Identity]
-		if person == nil {
-			person = new(clock.Participant)
-			r.people[s.Identity] = person
+		participant := r.clocks[s.Identity]
+		if participant == nil {
+			participant = new(clock.Participant)
+			r.clocks[s.Identity] = participant
 		}
-		in = &input{Source: s, person: person}
+		in = &input{Source: s, participant: participant}
 		in.reader = stream.NewReader(s.Track, stream.Options{Loudest: r.cfg.Loudest, Spatial: s.Spatial}, relay.Now())
-		in.clock = person.Track(in.reader.Codec().ClockRate())
+		in.clock = participant.Track(in.reader.Codec().ClockRate())
 		r.inputs[s.Sid] = in
 	}
 	for sid, in := range r.inputs {
 		if !keep[sid] {
-			r.leave(in)
+			r.closeInput(in)
 			delete(r.inputs, sid)
 		}
 	}
 }
 
-// leave ends an input. What it gave stays in the running piece.
-func (r *Recorder) leave(in *input) {
-	in.reader.Read(relay.Now(), func(f stream.Frame) { r.take(in, f) })
+// closeInput stops reading an input. Its frames stay in the current chunk.
+func (r *Recorder) closeInput(in *input) {
+	in.reader.Read(relay.Now(), func(f stream.Frame) { r.addFrame(in, f) })
 	in.reader.Close()
-	in.person.Settle()
-	in.person.Remove(in.clock)
+	in.participant.Settle()
+	in.participant.Remove(in.clock)
 }
 
 func (r *Recorder) read(now int64) {
 	for _, sid := range slices.Sorted(maps.Keys(r.inputs)) {
 		in := r.inputs[sid]
-		in.reader.Read(now, func(f stream.Frame) { r.take(in, f) })
+		in.reader.Read(now, func(f stream.Frame) { r.addFrame(in, f) })
 	}
 }
 
-// take adds a frame to the running piece.
-func (r *Recorder) take(in *input, f stream.Frame) {
+// addFrame adds a frame to the current chunk.
+func (r *Recorder) addFrame(in *input, f stream.Frame) {
 	if in.Muted {
 		return
 	}
 	if in.number == 0 {
-		if in.number = r.line(in, f); in.number == 0 {
+		if in.number = r.trackNumber(in, f); in.number == 0 {
 			return
 		}
 	}
-	if !r.begun {
-		r.begun, r.origin, r.since, r.drafted = true, f.Arrived, f.Arrived, f.Arrived
+	if !r.started {
+		r.started, r.origin, r.since, r.drafted = true, f.Arrived, f.Arrived, f.Arrived
 		r.cfg.Began(r.cfg.Now().Add(-time.Duration(relay.Now() - f.Arrived)))
 	}
 	stamp := in.clock.Add(f.Encoding, f.SSRC, f.Timestamp, f.Arrived)
@@ -224,15 +225,15 @@ func (r *Recorder) take(in *input, f stream.Frame) {
 	if r.cfg.Heard != nil && !r.video(in.number) {
 		r.cfg.Heard(stamp.MediaTime(), f.Data)
 	}
-	r.pending = append(r.pending, pending{track: in.number, person: in.person, stamp: stamp, key: f.Key, data: f.Data})
+	r.pending = append(r.pending, pending{track: in.number, participant: in.participant, stamp: stamp, key: f.Key, data: f.Data})
 	if !r.video(in.number) {
-		r.loud.hear(in.Identity, f.Level)
+		r.speakers.observe(in.Identity, f.Level)
 	}
 }
 
-// line returns the number of the file's track that an input goes to, 0 if a frame does not tell enough
-// of it.
-func (r *Recorder) line(in *input, f stream.Frame) int {
+// trackNumber returns the number of the file track that an input is written to. It returns 0 if the track is new and
+// the frame lacks the parameters to describe it.
+func (r *Recorder) trackNumber(in *input, f stream.Frame) int {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte{byte(in.reader.Codec())})
 	_, _ = h.Write([]byte(in.Line))
@@ -243,7 +244,7 @@ func (r *Recorder) line(in *input, f stream.Frame) int {
 		}
 	}
 	if err := t.Describe(f.Data); err != nil {
-		r.cfg.Log.Debug("not recorded yet", "track", in.Sid, "err", err)
+		r.cfg.Log.Debug("cannot start recording track yet", "track", in.Sid, "err", err)
 		return 0
 	}
 	r.tracks = append(r.tracks, t)

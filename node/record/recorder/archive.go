@@ -24,31 +24,31 @@ type Result struct {
 	file.Joined
 }
 
-// Archive is what is stored of a recording.
+// Archive gives access to the stored chunks of a recording.
 type Archive struct {
 	store store.Store
 	names []string
 	log   *slog.Logger
-	// Tracks are those of all pieces, and End is when the last piece ends.
+	// Tracks lists the tracks of all chunks. End is the end time of the last chunk.
 	Tracks []file.Track
 	End    time.Duration
-	// before term, samples count up to limit; see Limit.
+	// Chunks whose names sort before term are cut off at limit; see Limit.
 	term  string
 	limit time.Duration
-	until time.Duration // 0 for no end
+	until time.Duration // 0 for no limit
 
 	mu  sync.Mutex // guards err
 	err error
 }
 
-// Limit tells that the node of a term has continued the recording at a time. What the nodes before it
-// recorded later, because they did not know, is left out.
-func (a *Archive) Limit(term int, at time.Duration) { a.term, a.limit = pieceName(term, 0), at }
+// Limit records that the node of the given term took over the recording at time at. Anything that earlier nodes
+// recorded after that time, unaware of the takeover, is dropped.
+func (a *Archive) Limit(term int, at time.Duration) { a.term, a.limit = chunkName(term, 0), at }
 
-// FromNow returns an Archive without what was stored before.
+// FromNow returns an Archive that ignores previously stored chunks.
 func FromNow(s store.Store, log *slog.Logger) *Archive { return &Archive{store: s, log: log} }
 
-// OpenArchive lists the pieces of a recording.
+// OpenArchive lists the chunks of a recording.
 func OpenArchive(ctx context.Context, s store.Store, log *slog.Logger) (*Archive, error) {
 	a := &Archive{store: s, log: log}
 	var err error
@@ -59,10 +59,10 @@ func OpenArchive(ctx context.Context, s store.Store, log *slog.Logger) (*Archive
 	for _, name := range slices.Backward(a.names) {
 		term, _, _ := strings.Cut(name, "-")
 		if term == known {
-			continue // the last piece of each node has all of its tracks
+			continue // a node's last chunk lists all of its tracks
 		}
 		if p := a.get(ctx, name); p != nil {
-			a.number(p, true)
+			a.renumber(p, true)
 			if known == "" {
 				a.End = p.End
 			}
@@ -72,17 +72,17 @@ func OpenArchive(ctx context.Context, s store.Store, log *slog.Logger) (*Archive
 	return a, a.Err()
 }
 
-// Err returns an error if the store did not give a piece because it was not available. What is made of the rest has
-// a hole then, and is to be made again.
+// Err returns an error if a chunk could not be read because the store was unavailable. Output built from the other
+// chunks then has a gap and must be rebuilt.
 func (a *Archive) Err() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.err
 }
 
-// number gives the tracks of a piece the numbers, and the names, that they have in the file. A node that could not read
-// what others had recorded before chooses its own; then the names in the older pieces are right.
-func (a *Archive) number(p *file.Piece, older bool) {
+// renumber assigns a chunk's tracks the numbers and names that they have in the final file. A node that could not read
+// the earlier chunks chooses its own; in that case the names in the older chunks win.
+func (a *Archive) renumber(p *file.Piece, older bool) {
 	numbers := make(map[int]int)
 	for i := range p.Tracks {
 		t := &p.Tracks[i]
@@ -104,10 +104,10 @@ func (a *Archive) number(p *file.Piece, older bool) {
 	}
 }
 
-// Until leaves out what was recorded after the end.
+// Until drops everything that was recorded after end.
 func (a *Archive) Until(end time.Duration) { a.End, a.until = min(a.End, end), end }
 
-// get returns a piece, nil for one that cannot be read.
+// get returns a chunk, or nil if it cannot be read.
 func (a *Archive) get(ctx context.Context, name string) *file.Piece {
 	r, err := a.store.Get(ctx, name)
 	var p *file.Piece
@@ -118,7 +118,7 @@ func (a *Archive) get(ctx context.Context, name string) *file.Piece {
 	if err == nil {
 		return p
 	}
-	a.log.Warn("piece of a recording left out", "piece", name, "err", err)
+	a.log.Warn("skipping unreadable recording chunk", "piece", name, "err", err)
 	if errors.Is(err, store.ErrUnavailable) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -127,20 +127,20 @@ func (a *Archive) get(ctx context.Context, name string) *file.Piece {
 	return nil
 }
 
-// Samples returns all samples by time. Pieces that cannot be read are left out.
+// Samples returns all samples in time order. Unreadable chunks are skipped.
 func (a *Archive) Samples(ctx context.Context) iter.Seq[file.Sample] {
 	return file.Merge(func(yield func(*file.Piece) bool) {
 		for _, name := range a.names {
-			if !a.pass(ctx, name, yield) {
+			if !a.yieldChunk(ctx, name, yield) {
 				return
 			}
 		}
 	}, file.Late)
 }
 
-// Finish makes one file of a recording. name returns its name for a format.
-// Temporary files are in temp.
-func (a *Archive) Finish(ctx context.Context, wish file.Kind, name func(file.Kind) string, temp string) (r Result, err error) {
+// Finish joins the chunks into one file and stores it. name returns the file name for a given format. Temporary files
+// are created in the directory temp.
+func (a *Archive) Finish(ctx context.Context, preferred file.Kind, name func(file.Kind) string, temp string) (r Result, err error) {
 	body, err := os.CreateTemp(temp, "recording-*")
 	if err != nil {
 		return r, err
@@ -149,7 +149,7 @@ func (a *Archive) Finish(ctx context.Context, wish file.Kind, name func(file.Kin
 		_ = body.Close()
 		_ = os.Remove(body.Name())
 	}()
-	r.Joined, err = file.Join(a.Samples(ctx), a.Tracks, wish, a.End, body)
+	r.Joined, err = file.Join(a.Samples(ctx), a.Tracks, preferred, a.End, body)
 	if err = cmp.Or(a.Err(), err); err != nil {
 		return r, err
 	}
@@ -158,18 +158,18 @@ func (a *Archive) Finish(ctx context.Context, wish file.Kind, name func(file.Kin
 		return r, err
 	}
 	r.Size = length + int64(len(r.Head))
-	r.Filename, r.Location, err = a.store.Finish(ctx, name(r.Kind), whole{r.Head, body}, r.Size)
+	r.Filename, r.Location, err = a.store.Finish(ctx, name(r.Kind), splitFile{r.Head, body}, r.Size)
 	return r, err
 }
 
-// whole is a file whose head was known last.
-type whole struct {
+// splitFile presents a header and a body as one file. The header is known only after the body has been written.
+type splitFile struct {
 	head []byte
 	body io.ReaderAt
 }
 
 // ReadAt implements io.ReaderAt.
-func (w whole) ReadAt(b []byte, at int64) (n int, err error) {
+func (w splitFile) ReadAt(b []byte, at int64) (n int, err error) {
 	if at < int64(len(w.head)) {
 		if n = copy(b, w.head[at:]); n == len(b) {
 			return n, nil
@@ -179,31 +179,30 @@ func (w whole) ReadAt(b []byte, at int64) (n int, err error) {
 	return n + more, err
 }
 
-// Pieces returns the pieces of earlier nodes, and then those of r as they are stored, until it has
-// stopped.
+// Pieces yields the chunks of earlier nodes, followed by those of r as they are stored, until r has stopped.
 func (a *Archive) Pieces(ctx context.Context, r *Recorder) iter.Seq[*file.Piece] {
 	return func(yield func(*file.Piece) bool) {
 		for _, name := range a.names {
-			if !a.pass(ctx, name, yield) {
+			if !a.yieldChunk(ctx, name, yield) {
 				return
 			}
 		}
-		for i := 0; r != nil && r.storing.await(ctx, i+1); i++ {
-			name := pieceName(r.cfg.Term, i)
-			if !slices.Contains(a.names, name) && !a.pass(ctx, name, yield) {
+		for i := 0; r != nil && r.writer.await(ctx, i+1); i++ {
+			name := chunkName(r.cfg.Term, i)
+			if !slices.Contains(a.names, name) && !a.yieldChunk(ctx, name, yield) {
 				return
 			}
 		}
 	}
 }
 
-// pass reads a piece; one that cannot be read is left out.
-func (a *Archive) pass(ctx context.Context, name string, yield func(*file.Piece) bool) bool {
+// yieldChunk reads a chunk and passes it to yield. An unreadable chunk is skipped.
+func (a *Archive) yieldChunk(ctx context.Context, name string, yield func(*file.Piece) bool) bool {
 	p := a.get(ctx, name)
 	if p == nil {
 		return true
 	}
-	a.number(p, false)
+	a.renumber(p, false)
 	if name < a.term {
 		p.End = min(p.End, a.limit)
 		p.Samples = slices.DeleteFunc(p.Samples, func(s file.Sample) bool { return s.Time >= a.limit })
