@@ -10,32 +10,33 @@ import (
 	"time"
 )
 
-// Copied keeps the pieces on the disk of this node, and copies them to a bucket, from which another node can continue
-// the recording. A bucket that does not answer so holds up nothing, and one that only takes files gets no pieces.
+// Copied stores chunks on the local disk and copies them to a bucket, from which another node can continue the
+// recording. An unresponsive bucket therefore does not block the recording. A bucket that only allows writes receives
+// no chunks.
 type Copied struct {
 	*S3
 	disk   *Disk
-	cancel context.CancelFunc // stops the copying after the upload in flight
-	abort  context.CancelFunc // cancels that upload, too
-	done   chan struct{}      // closed when it has ended
-	wake   chan struct{}      // of capacity 1
+	cancel context.CancelFunc // stops copying after the upload in flight
+	abort  context.CancelFunc // also cancels that upload
+	done   chan struct{}      // closed when copying has stopped
+	wake   chan struct{}      // capacity 1
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	sharing sharing
-	partial bool          // the bucket has pieces that the disk has not
-	queue   []queued      // pieces to copy, the oldest first
-	busy    queued        // the piece that is being copied
-	idle    chan struct{} // closed when there is nothing to copy any more; nil if nobody waits for that
+	partial bool          // the bucket has chunks that are not on disk
+	queue   []queued      // chunks to copy, oldest first
+	busy    queued        // the chunk being copied
+	idle    chan struct{} // closed when the queue drains; nil if there are no waiters
 }
 
-// uploadWithin is how long Discard waits for an upload in flight. A store that has just restarted can delay one.
-const uploadWithin = 40 * time.Second
+// uploadTimeout is how long Discard waits for an upload in flight. A store that has just restarted can delay an upload.
+const uploadTimeout = 40 * time.Second
 
-// sharing is whether pieces can be in the bucket.
+// sharing records whether chunks can be stored in the bucket.
 type sharing int
 
 const (
-	unknown sharing = iota // the bucket did not answer yet
+	unknown sharing = iota // the bucket has not responded yet
 	shared
 	unshared
 )
@@ -45,17 +46,17 @@ type queued struct {
 	at   time.Time
 }
 
-// Begin returns the store of a recording that begins. It returns an error if the bucket will never take the file. One
-// that does not answer now is waited for later.
+// Begin returns the store for a new recording. It returns an error if the bucket will never accept the file. A bucket
+// that is only unresponsive is retried later.
 func Begin(ctx context.Context, s *S3, d *Disk) (*Copied, error) {
-	able, err := s.Check(ctx)
-	if err != nil && !away(err) {
+	canShare, err := s.Check(ctx)
+	if err != nil && !isOutage(err) {
 		return nil, err
 	}
 	c := newCopied(s, d)
 	switch {
 	case err != nil:
-	case able:
+	case canShare:
 		c.sharing = shared
 	default:
 		c.sharing = unshared
@@ -64,11 +65,11 @@ func Begin(ctx context.Context, s *S3, d *Disk) (*Copied, error) {
 	return c, nil
 }
 
-// Continue returns the store of a recording that began before, maybe on another node. If it goes on, its pieces are
-// copied.
-func Continue(s *S3, d *Disk, goesOn bool) *Copied {
+// Continue returns the store for an existing recording, which may have started on another node. If recording is true,
+// more chunks will follow, and chunks are copied to the bucket.
+func Continue(s *S3, d *Disk, recording bool) *Copied {
 	c := newCopied(s, d)
-	if c.partial = true; goesOn {
+	if c.partial = true; recording {
 		c.copy()
 	}
 	return c
@@ -80,17 +81,17 @@ func newCopied(s *S3, d *Disk) *Copied {
 	return c
 }
 
-// Put implements Store. Without room on the disk, the piece goes to the bucket at once.
+// Put implements Store. If the disk is full, the chunk is written directly to the bucket.
 func (c *Copied) Put(ctx context.Context, name string, data []byte) error {
 	if err := c.disk.Put(ctx, name, data); err != nil {
 		c.mu.Lock()
-		able := c.sharing == shared
+		canShare := c.sharing == shared
 		c.partial = true
 		c.mu.Unlock()
-		if !able {
+		if !canShare {
 			return err
 		}
-		_ = c.disk.root.Remove(c.disk.at(name)) // an older draft
+		_ = c.disk.root.Remove(c.disk.at(name)) // remove any older draft
 		return c.S3.Put(ctx, name, data)
 	}
 	c.mu.Lock()
@@ -99,7 +100,7 @@ func (c *Copied) Put(ctx context.Context, name string, data []byte) error {
 	return nil
 }
 
-// enqueue has a piece copied; the caller holds mu.
+// enqueue queues a chunk for copying. The caller must hold mu.
 func (c *Copied) enqueue(name string) {
 	if c.sharing == unshared || slices.ContainsFunc(c.queue, func(q queued) bool { return q.name == name }) {
 		return
@@ -111,7 +112,7 @@ func (c *Copied) enqueue(name string) {
 	}
 }
 
-// copy begins to copy pieces.
+// copy starts copying chunks in the background.
 func (c *Copied) copy() {
 	requests, abort := context.WithCancel(context.Background())
 	ctx, cancel := context.WithCancel(requests)
@@ -119,7 +120,7 @@ func (c *Copied) copy() {
 	c.done = make(chan struct{})
 	go func() {
 		defer close(c.done)
-		if c.learn(ctx) {
+		if c.probe(ctx) {
 			c.run(ctx, requests)
 		}
 		c.mu.Lock()
@@ -127,12 +128,12 @@ func (c *Copied) copy() {
 		if ctx.Err() == nil {
 			c.sharing, c.queue = unshared, nil
 		}
-		c.rest()
+		c.signalIdle()
 	}()
 }
 
-// learn finds out whether pieces can be in the bucket, and which are missing there.
-func (c *Copied) learn(ctx context.Context) bool {
+// probe determines whether the bucket can hold chunks, and queues those that it is missing.
+func (c *Copied) probe(ctx context.Context) bool {
 	c.mu.Lock()
 	known, partial := c.sharing, c.partial
 	c.mu.Unlock()
@@ -140,38 +141,38 @@ func (c *Copied) learn(ctx context.Context) bool {
 		return false
 	}
 	if known == unknown {
-		able := false
-		err := c.again(ctx, func(error) {}, func() (err error) {
-			able, err = c.Check(ctx)
+		canShare := false
+		err := c.retry(ctx, func(error) {}, func() (err error) {
+			canShare, err = c.Check(ctx)
 			return err
 		})
-		if err != nil || !able {
+		if err != nil || !canShare {
 			return false
 		}
 	}
-	var there []string
+	var remote []string
 	if partial {
 		var err error
-		if there, err = c.S3.List(ctx); err != nil {
+		if remote, err = c.S3.List(ctx); err != nil {
 			return false
 		}
 	}
-	here, err := c.disk.List(ctx)
+	local, err := c.disk.List(ctx)
 	if err != nil {
 		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sharing = shared
-	for i, name := range here {
-		if i == len(here)-1 || !slices.Contains(there, name) { // the last may be a draft there
+	for i, name := range local {
+		if i == len(local)-1 || !slices.Contains(remote, name) { // the bucket may have only a draft of the last one
 			c.enqueue(name)
 		}
 	}
 	return true
 }
 
-// run copies pieces until ctx ends, or the bucket refuses one. Only requests cancels an upload in flight.
+// run copies chunks until ctx is done or the bucket rejects one. Only the requests context cancels an upload in flight.
 func (c *Copied) run(ctx, requests context.Context) {
 	for ctx.Err() == nil {
 		name := c.next()
@@ -185,7 +186,7 @@ func (c *Copied) run(ctx, requests context.Context) {
 		}
 		data, err := c.disk.root.ReadFile(c.disk.at(name))
 		if err == nil {
-			err = c.again(ctx, func(error) {}, func() error { return c.putPiece(requests, name, data) })
+			err = c.retry(ctx, func(error) {}, func() error { return c.putChunk(requests, name, data) })
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return
@@ -193,39 +194,39 @@ func (c *Copied) run(ctx, requests context.Context) {
 	}
 }
 
-// next returns the piece to copy, "" if there is none. It may be put again meanwhile.
+// next returns the next chunk to copy, or "" if there is none. The chunk may be queued again while it is being copied.
 func (c *Copied) next() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.busy = (queued{}); len(c.queue) == 0 {
-		c.rest()
+		c.signalIdle()
 		return ""
 	}
 	c.busy, c.queue = c.queue[0], c.queue[1:]
 	return c.busy.name
 }
 
-// rest wakes who waits until there is nothing to copy; the caller holds mu.
-func (c *Copied) rest() {
+// signalIdle wakes the goroutines that are waiting for the queue to drain. The caller must hold mu.
+func (c *Copied) signalIdle() {
 	if c.idle != nil {
 		close(c.idle)
 		c.idle = nil
 	}
 }
 
-// Local reports whether pieces are only on the disk of this node, for longer than a time, so that no other one can make
-// the file.
-func (c *Copied) Local(longer time.Duration) bool {
+// Local reports whether any chunk has existed only on the local disk for longer than grace, which means that no other
+// node can build the file.
+func (c *Copied) Local(grace time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	oldest := c.busy
 	if oldest.name == "" && len(c.queue) > 0 {
 		oldest = c.queue[0]
 	}
-	return c.sharing != shared || oldest.name != "" && time.Since(oldest.at) > longer
+	return c.sharing != shared || oldest.name != "" && time.Since(oldest.at) > grace
 }
 
-// Settle waits until all pieces are in the bucket, or ctx ends. It reports whether they are.
+// Settle waits until all chunks are in the bucket or ctx is done. It reports whether they all are.
 func (c *Copied) Settle(ctx context.Context) bool {
 	c.mu.Lock()
 	if c.sharing == unshared || len(c.queue) == 0 && c.busy.name == "" {
@@ -249,7 +250,7 @@ func (c *Copied) Settle(ctx context.Context) bool {
 
 // List implements Store.
 func (c *Copied) List(ctx context.Context) ([]string, error) {
-	here, err := c.disk.List(ctx)
+	local, err := c.disk.List(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -257,13 +258,13 @@ func (c *Copied) List(ctx context.Context) ([]string, error) {
 	ask := c.partial && c.sharing != unshared
 	c.mu.Unlock()
 	if !ask {
-		return here, nil
+		return local, nil
 	}
-	there, err := c.S3.List(ctx)
-	if err != nil && (errors.Is(err, ErrUnavailable) || len(here) == 0) {
+	remote, err := c.S3.List(ctx)
+	if err != nil && (errors.Is(err, ErrUnavailable) || len(local) == 0) {
 		return nil, err
 	}
-	all := slices.Concat(here, there)
+	all := slices.Concat(local, remote)
 	slices.Sort(all)
 	return slices.Compact(all), nil
 }
@@ -277,29 +278,29 @@ func (c *Copied) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 }
 
 // Discard implements Store. It first waits for the upload in flight: a store may complete a cancelled upload after the
-// pieces were listed, and nothing would ever delete that piece.
+// chunks were listed, and nothing would ever delete that chunk.
 func (c *Copied) Discard(ctx context.Context) error {
 	c.cancel()
-	waiting, cancel := context.WithTimeout(ctx, uploadWithin)
+	waiting, cancel := context.WithTimeout(ctx, uploadTimeout)
 	defer cancel()
 	var err error
 	select {
 	case <-c.done:
 	case <-waiting.Done():
-		err = errors.New("the upload of a piece has not ended")
+		err = errors.New("a chunk upload is still in progress")
 	}
 	c.stop()
 	c.mu.Lock()
-	there := c.sharing != unshared
+	remote := c.sharing != unshared
 	c.mu.Unlock()
 	err = errors.Join(err, c.disk.Discard(ctx))
-	if there {
+	if remote {
 		err = errors.Join(err, c.S3.Discard(ctx))
 	}
 	return err
 }
 
-// Forget deletes the copies of this node, when another one continues the recording.
+// Forget deletes the local copies of the chunks. It is used when another node takes over the recording.
 func (c *Copied) Forget(ctx context.Context) error {
 	c.stop()
 	return c.disk.Discard(ctx)
@@ -310,7 +311,7 @@ func (c *Copied) stop() {
 	<-c.done
 }
 
-// Close ends the copying. The pieces stay.
+// Close stops copying. It does not delete any chunks.
 func (c *Copied) Close() error {
 	c.stop()
 	return errors.Join(c.disk.Close(), c.S3.Close())

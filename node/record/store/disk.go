@@ -13,25 +13,25 @@ import (
 	"time"
 )
 
-// pieces is the folder of recordings that are not finished, within the one of all recordings.
-const pieces = ".unfinished"
+// unfinishedDir is the subdirectory of the recording directory that holds the chunks of unfinished recordings.
+const unfinishedDir = ".unfinished"
 
-// leastFree is what recordings leave of a disk, in bytes: the node keeps its own state there, too.
-const leastFree = 512 << 20
+// minFreeBytes is the disk space that recordings leave free, because the node stores its own state on the same disk.
+const minFreeBytes = 512 << 20
 
 // ErrFull is returned when the disk is nearly full.
-var ErrFull = errors.New("less than 512 MiB are free for recordings: delete some, or set record.dir to another disk")
+var ErrFull = errors.New("less than 512 MiB of disk space is free for recordings: delete old recordings or set record.dir to another disk")
 
-// maxSame bounds how many files of one name are told apart by a number.
-const maxSame = 1000
+// maxDuplicates limits how many files with the same name are disambiguated with a number.
+const maxDuplicates = 1000
 
-// Disk keeps a recording below a folder. No name leads out of it, not even by a link.
+// Disk stores a recording under a directory. No name can escape that directory, even through a symlink.
 type Disk struct {
 	root *os.Root
 	id   string
 }
 
-// OpenDisk returns the store of a recording below dir, whose pieces are named id, which it creates if necessary.
+// OpenDisk returns a store under dir for the recording whose chunks are named id. It creates dir if necessary.
 func OpenDisk(dir, id string) (*Disk, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, err
@@ -43,37 +43,37 @@ func OpenDisk(dir, id string) (*Disk, error) {
 	return &Disk{root: root, id: id}, nil
 }
 
-// Unfinished lists the recordings below dir that have pieces.
+// Unfinished lists the recordings under dir that have chunks.
 func Unfinished(dir string) (ids []string) {
-	list, _ := os.ReadDir(filepath.Join(dir, pieces)) // there is none before the first recording
+	list, _ := os.ReadDir(filepath.Join(dir, unfinishedDir)) // does not exist before the first recording
 	for _, e := range list {
 		ids = append(ids, e.Name())
 	}
 	return ids
 }
 
-// Purge deletes the pieces of recordings below dir that have got none since a time, unless keep wants
-// them. It returns the ids of these recordings.
-func Purge(dir string, since time.Time, keep func(id string) bool) (gone []string, err error) {
-	list, _ := os.ReadDir(filepath.Join(dir, pieces))
+// Purge deletes the chunks of the recordings under dir that have had no new chunk since the given time, unless keep
+// returns true for them. It returns the IDs of the purged recordings.
+func Purge(dir string, since time.Time, keep func(id string) bool) (purged []string, err error) {
+	list, _ := os.ReadDir(filepath.Join(dir, unfinishedDir))
 	for _, e := range list {
-		info, failed := e.Info() // a new piece changes the folder
+		info, failed := e.Info() // a new chunk updates the directory's mtime
 		if failed != nil || !info.ModTime().Before(since) || keep(e.Name()) {
 			continue
 		}
-		if failed = os.RemoveAll(filepath.Join(dir, pieces, e.Name())); failed == nil {
-			gone = append(gone, e.Name())
+		if failed = os.RemoveAll(filepath.Join(dir, unfinishedDir, e.Name())); failed == nil {
+			purged = append(purged, e.Name())
 		}
 		err = errors.Join(err, failed)
 	}
-	return gone, err
+	return purged, err
 }
 
-func (d *Disk) at(name string) string { return path.Join(pieces, d.id, name) }
+func (d *Disk) at(name string) string { return path.Join(unfinishedDir, d.id, name) }
 
-// Put implements Store. A reader never sees half a piece.
+// Put implements Store. The write is atomic.
 func (d *Disk) Put(_ context.Context, name string, data []byte) error {
-	if free, ok := freeBytes(d.root.Name()); ok && free < leastFree {
+	if free, ok := freeBytes(d.root.Name()); ok && free < minFreeBytes {
 		return ErrFull
 	}
 	if err := d.root.MkdirAll(d.at(""), 0o750); err != nil {
@@ -105,8 +105,8 @@ func (d *Disk) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	return d.root.Open(d.at(name))
 }
 
-// Finish implements Store. If there is a file of that name, the new one gets a number. Nobody sees half a file, and
-// a node that fails before the pieces are deleted, and finishes again, makes no second one.
+// Finish implements Store. If a file with that name exists, a number is appended to the new name. The write is atomic.
+// If the node fails before it deletes the chunks and later calls Finish again, no second file is created.
 func (d *Disk) Finish(_ context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error) {
 	if name, err = d.reserve(name); err != nil {
 		return "", "", err
@@ -124,17 +124,17 @@ func (d *Disk) Finish(_ context.Context, name string, r io.ReaderAt, size int64)
 		err = d.root.Rename(next, name)
 	}
 	if err != nil {
-		return "", "", errors.Join(err, d.root.Remove(next), d.root.Remove(name), d.root.Remove(d.at(reserved)))
+		return "", "", errors.Join(err, d.root.Remove(next), d.root.Remove(name), d.root.Remove(d.at(reservedNameFile)))
 	}
 	return name, filepath.Join(d.root.Name(), name), nil
 }
 
-// reserved is the file beside the pieces with the name that is reserved for the whole.
-const reserved = ".name"
+// reservedNameFile is the file, stored next to the chunks, that holds the name reserved for the final file.
+const reservedNameFile = ".name"
 
-// reserve creates an empty file that no other recording takes, and returns its name.
+// reserve creates an empty file so that no other recording can take its name, and returns that name.
 func (d *Disk) reserve(name string) (string, error) {
-	if before, err := d.root.ReadFile(d.at(reserved)); err == nil {
+	if before, err := d.root.ReadFile(d.at(reservedNameFile)); err == nil {
 		return string(before), nil
 	}
 	name = path.Clean(strings.TrimLeft(name, "/"))
@@ -142,7 +142,7 @@ func (d *Disk) reserve(name string) (string, error) {
 		return "", err
 	}
 	extension := path.Ext(name)
-	for i := 1; i < maxSame; i++ {
+	for i := 1; i < maxDuplicates; i++ {
 		at := name
 		if i > 1 {
 			at = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, extension), i, extension)
@@ -152,24 +152,25 @@ func (d *Disk) reserve(name string) (string, error) {
 			continue
 		}
 		if err == nil {
-			err = errors.Join(f.Close(), d.root.WriteFile(d.at(reserved), []byte(at), 0o640))
+			err = errors.Join(f.Close(), d.root.WriteFile(d.at(reservedNameFile), []byte(at), 0o640))
 		}
 		return at, err
 	}
-	return "", fmt.Errorf("%s: there are %d files of that name; choose another filepath", name, maxSame)
+	return "", fmt.Errorf("%s: %d files with this name already exist; choose another filepath", name, maxDuplicates)
 }
 
-// Local reports that the pieces are only on this node, as Copied.Local does. So do Settle and Forget.
+// Local always returns true, because the chunks exist only on this node. Local, Settle and Forget mirror the methods of
+// Copied.
 func (*Disk) Local(time.Duration) bool { return true }
 
-// Settle returns false: no other node can read the pieces.
+// Settle returns false, because no other node can read the chunks.
 func (*Disk) Settle(context.Context) bool { return false }
 
-// Forget deletes the pieces.
+// Forget deletes the chunks.
 func (d *Disk) Forget(ctx context.Context) error { return d.Discard(ctx) }
 
 // Discard implements Store.
 func (d *Disk) Discard(context.Context) error { return d.root.RemoveAll(d.at("")) }
 
-// Close releases the folder.
+// Close closes the directory handle.
 func (d *Disk) Close() error { return d.root.Close() }

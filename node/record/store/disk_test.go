@@ -23,8 +23,8 @@ func TestDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, piece := range []string{"000-000001.mkv", "000-000000.mkv", "000-000001.mkv"} {
-			if err := d.Put(ctx, piece, []byte(piece)); err != nil {
+		for _, chunk := range []string{"000-000001.mkv", "000-000000.mkv", "000-000001.mkv"} {
+			if err := d.Put(ctx, chunk, []byte(chunk)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -33,7 +33,7 @@ func TestDisk(t *testing.T) {
 		}
 		names, err := d.List(ctx)
 		if err != nil || !slices.Equal(names, []string{"000-000000.mkv", "000-000001.mkv"}) {
-			t.Errorf("pieces: %v %v", names, err)
+			t.Errorf("chunks: %v %v", names, err)
 		}
 		r, err := d.Get(ctx, names[1])
 		if err != nil {
@@ -44,7 +44,7 @@ func TestDisk(t *testing.T) {
 		}
 		_ = r.Close()
 		name, location, err := d.Finish(ctx, "/a/b.webm", strings.NewReader("whole"), 5)
-		again, _, _ := d.Finish(ctx, "/a/b.webm", strings.NewReader("whole"), 5) // after a failure
+		again, _, _ := d.Finish(ctx, "/a/b.webm", strings.NewReader("whole"), 5) // as after a node failure
 		if err := d.Discard(ctx); err != nil || again != name {
 			t.Errorf("finished twice: %s and %s, %v", name, again, err)
 		}
@@ -55,7 +55,7 @@ func TestDisk(t *testing.T) {
 			t.Errorf("file %d: %q %v", i, b, err)
 		}
 		if ids := Unfinished(dir); len(ids) > 0 {
-			t.Errorf("pieces are left of %v", ids)
+			t.Errorf("chunks remain for %v", ids)
 		}
 		if err := d.Close(); err != nil {
 			t.Error(err)
@@ -63,7 +63,7 @@ func TestDisk(t *testing.T) {
 	}
 }
 
-// Only old pieces that nobody wants are deleted.
+// Purge deletes only old chunks that the caller does not want to keep.
 func TestPurge(t *testing.T) {
 	dir, now := t.TempDir(), time.Unix(1e9, 0)
 	for id, age := range map[string]time.Duration{"EG_old": 2 * time.Hour, "EG_wanted": 2 * time.Hour, "EG_new": 0} {
@@ -72,20 +72,20 @@ func TestPurge(t *testing.T) {
 			err = errors.Join(d.Put(t.Context(), "1.mkv", []byte("1")), d.Close())
 		}
 		if err == nil {
-			err = os.Chtimes(filepath.Join(dir, pieces, id), now.Add(-age), now.Add(-age))
+			err = os.Chtimes(filepath.Join(dir, unfinishedDir, id), now.Add(-age), now.Add(-age))
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	gone, err := Purge(dir, now.Add(-time.Hour), func(id string) bool { return id == "EG_wanted" })
-	if err != nil || !slices.Equal(gone, []string{"EG_old"}) || !slices.Equal(Unfinished(dir), []string{"EG_new", "EG_wanted"}) {
-		t.Errorf("deleted %v, left %v: %v", gone, Unfinished(dir), err)
+	purged, err := Purge(dir, now.Add(-time.Hour), func(id string) bool { return id == "EG_wanted" })
+	if err != nil || !slices.Equal(purged, []string{"EG_old"}) || !slices.Equal(Unfinished(dir), []string{"EG_new", "EG_wanted"}) {
+		t.Errorf("deleted %v, left %v: %v", purged, Unfinished(dir), err)
 	}
 }
 
-// Neither a path nor a link leads out of the folder.
-func TestDiskKeepsItsFolder(t *testing.T) {
+// Neither a relative path nor a symlink can escape the directory.
+func TestDiskConfinesPaths(t *testing.T) {
 	dir, outside := t.TempDir(), t.TempDir()
 	if err := os.Symlink(outside, filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)

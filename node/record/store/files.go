@@ -9,18 +9,18 @@ import (
 	"strings"
 )
 
-// Folder stores files below a folder. No name leads out of it, not even by a link.
+// Folder stores files under a directory. No name can escape that directory, even through a symlink.
 type Folder struct{ *Disk }
 
-// OpenFolder returns the store of files below dir, which it creates if necessary.
+// OpenFolder returns a store for files under dir. It creates dir if necessary.
 func OpenFolder(dir string) (Folder, error) {
 	d, err := OpenDisk(dir, "")
 	return Folder{d}, err
 }
 
-// Write stores a file, and replaces one of the same name. Nobody sees half a file.
+// Write atomically stores a file, replacing any existing file with the same name.
 func (f Folder) Write(_ context.Context, name string, data []byte) (location string, err error) {
-	if free, ok := freeBytes(f.root.Name()); ok && free < leastFree {
+	if free, ok := freeBytes(f.root.Name()); ok && free < minFreeBytes {
 		return "", ErrFull
 	}
 	name = path.Clean(strings.TrimLeft(name, "/"))
@@ -38,22 +38,22 @@ func (f Folder) Write(_ context.Context, name string, data []byte) (location str
 	return filepath.Join(f.root.Name(), name), nil
 }
 
-// OpenFiles returns the store of files in a bucket, or an error if the bucket will never take one.
+// OpenFiles returns a store for files in a bucket. It returns an error if the bucket will never accept a file.
 func OpenFiles(ctx context.Context, b Bucket) (*S3, error) {
 	s, err := OpenS3(b)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.Check(ctx); err != nil && !away(err) {
+	if _, err := s.Check(ctx); err != nil && !isOutage(err) {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
 }
 
-// Write stores a file, and replaces one of the same name. It waits for the bucket until ctx ends.
+// Write stores a file, replacing any existing file with the same name. It retries until ctx is done.
 func (s *S3) Write(ctx context.Context, name string, data []byte) (location string, err error) {
 	name = path.Clean(strings.TrimLeft(name, "/"))
-	err = s.again(ctx, s.cfg.Waits, func() error {
+	err = s.retry(ctx, s.cfg.Waits, func() error {
 		_, err := s.write(ctx, s.client, name, bytes.NewReader(data), int64(len(data)))
 		return err
 	})

@@ -2,7 +2,7 @@ package store
 
 import "golang.org/x/sys/unix"
 
-// freeBytes returns how much a disk has room for; false if that is unknown.
+// freeBytes returns the free space on the file system that contains path, or false if it is unknown.
 func freeBytes(path string) (uint64, bool) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(path, &s); err != nil {

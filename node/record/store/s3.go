@@ -20,53 +20,54 @@ import (
 	"maille/proto/livekit"
 )
 
-// Bucket says where a recording goes. All fields are needed.
+// Bucket describes the S3 destination of a recording. All fields are required.
 type Bucket struct {
 	To *livekit.S3Upload
-	// Folder is where the file will be. The pieces named ID are in a folder beside it.
+	// Folder is the directory of the final file. The chunks are stored in a subdirectory of it, under the name ID.
 	Folder, ID string
-	// Suffix goes between the name of the file and its extension, if a recording has several files.
+	// Suffix is inserted before the file's extension if a recording has several files.
 	Suffix string
 	// Dial opens connections.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// Resolve returns the addresses of a host.
 	Resolve func(ctx context.Context, host string) ([]string, error)
-	// Waits is called with the reason when the bucket has to be waited for, and with nil when that is over.
+	// Waits is called with the error when an operation has to wait for the bucket, and with nil when the wait is over.
 	Waits func(err error)
-	// Leave is closed when the bucket is not to be waited for any more.
+	// Leave is closed to stop waiting for the bucket.
 	Leave <-chan struct{}
 }
 
-// S3 keeps a recording in a bucket. Its pieces are objects beside the file that is to be. It waits for a bucket that
-// does not answer, or is busy, until the context ends.
+// S3 stores a recording in a bucket. The chunks are objects stored next to the final file. If the bucket is
+// unresponsive or busy, operations are retried until their context is done.
 type S3 struct {
 	cfg       Bucket
 	to        *livekit.S3Upload
 	client    *minio.Client
-	once      *minio.Client // tries a request once
+	once      *minio.Client // does not retry requests
 	transport *http.Transport
 	at        *url.URL
-	virtual   bool // the bucket is a part of the host's name
+	virtual   bool // the bucket name is part of the host name
 	tags      map[string]string
-	prefix    string // of the pieces
+	prefix    string // key prefix of the chunks
 }
 
 const (
-	// partTries is how often a request is tried, within some seconds, before the whole file is.
+	// partTries is how many times a single request is attempted, over a few seconds, before the whole upload is
+	// retried.
 	partTries = 10
-	// dialWithin is how long a store may take to accept a connection.
-	dialWithin = 10 * time.Second
-	// partBytes is how much of a file is in memory while it is uploaded, unless it would need more than maxParts:
-	// some stores take no more than 1,000.
+	// dialTimeout is how long a store may take to accept a connection.
+	dialTimeout = 10 * time.Second
+	// partBytes is the multipart upload part size, and therefore how much of a file is in memory during an upload.
+	// Larger parts are used if the file would need more than maxParts, because some stores accept at most 1,000.
 	partBytes = 16 << 20
 	maxParts  = 1000
-	// maxPiece bounds a piece, which is 5 s of media, in bytes.
-	maxPiece = 256 << 20
+	// maxChunkSize limits the size of a chunk, which holds 5 s of media, in bytes.
+	maxChunkSize = 256 << 20
 )
 
-// OpenS3 returns the store of a recording. It asks DNS, and sends nothing to the store.
+// OpenS3 returns the store for a recording. It performs a DNS lookup but sends nothing to the store.
 func OpenS3(cfg Bucket) (*S3, error) {
-	s := &S3{cfg: cfg, to: cfg.To, prefix: path.Join(cfg.Folder, pieces, cfg.ID) + "/"}
+	s := &S3{cfg: cfg, to: cfg.To, prefix: path.Join(cfg.Folder, unfinishedDir, cfg.ID) + "/"}
 	var err error
 	if s.at, err = endpoint(s.to); err != nil {
 		return nil, err
@@ -85,7 +86,7 @@ func OpenS3(cfg Bucket) (*S3, error) {
 		return nil, err
 	}
 	s.transport.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, dialWithin)
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
 		return cfg.Dial(ctx, network, addr)
 	}
@@ -96,46 +97,46 @@ func OpenS3(cfg Bucket) (*S3, error) {
 	return s, err
 }
 
-// again calls do until it works, can never work, or nobody waits for it any more.
-func (s *S3) again(ctx context.Context, waits func(error), do func() error) error {
+// retry calls do until it succeeds or fails permanently, or until ctx is done or cfg.Leave is closed.
+func (s *S3) retry(ctx context.Context, onWait func(error), do func() error) error {
 	var last error
 	for failures := 1; ; failures++ {
 		err := do()
 		switch {
 		case err == nil:
-			waits(nil)
+			onWait(nil)
 			return nil
-		case refused(err):
+		case isPermanent(err):
 			return err
 		case last == nil || ctx.Err() == nil:
 			last = err
-			waits(err)
+			onWait(err)
 		}
 		select {
 		case <-ctx.Done():
 		case <-s.cfg.Leave:
-		case <-time.After(pause(failures)):
+		case <-time.After(backoff(failures)):
 			continue
 		}
 		return fmt.Errorf("%w: %w", ErrUnavailable, last)
 	}
 }
 
-// write stores an object. The checksum is what buckets with Object Lock ask for.
+// write stores an object. It sends an MD5 checksum, which buckets with Object Lock require.
 func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reader, size int64) (version string, err error) {
 	o := minio.PutObjectOptions{
 		ContentType: contentType(path.Ext(name)), ContentDisposition: s.to.ContentDisposition, UserMetadata: s.to.Metadata, UserTags: s.tags, SendContentMd5: true,
 	}
 	if path.Ext(name) == ".m3u8" {
-		o.CacheControl = "no-cache" // it grows while people watch
+		o.CacheControl = "no-cache" // the playlist grows while viewers watch
 	}
 	if size > partBytes {
 		o.PartSize = uint64(max(partBytes, (size+maxParts-1)/maxParts))
 	}
 	info, err := c.PutObject(ctx, s.to.Bucket, name, r, size, o)
-	var answer minio.ErrorResponse
-	if errors.As(err, &answer) && answer.Code == "NoSuchKey" {
-		err = errors.New("a proxy, not the store, answers 404") // for a new object no store says so
+	var resp minio.ErrorResponse
+	if errors.As(err, &resp) && resp.Code == "NoSuchKey" {
+		err = errors.New("received a 404 from a proxy, not from the store") // no store returns this for a new object
 	}
 	if err != nil {
 		err = s.explain(err)
@@ -143,10 +144,10 @@ func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reade
 	return info.VersionID, err
 }
 
-// Check returns an error if the bucket cannot be written to, or is away. It reports whether pieces can be there, too:
-// other nodes have to find and to read them, and they have to be gone in the end.
+// Check returns an error if the bucket is not writable or is unreachable. It also reports whether the bucket can hold
+// chunks, which requires that other nodes can list and read them and that they can be deleted afterwards.
 func (s *S3) Check(ctx context.Context) (shared bool, err error) {
-	name := path.Join(s.cfg.Folder, pieces, "check") // of all recordings, as it may have to stay
+	name := path.Join(s.cfg.Folder, unfinishedDir, "check") // one name for all recordings, as it may be undeletable
 	version, err := s.write(ctx, s.once, name, bytes.NewReader(nil), 0)
 	if err != nil {
 		return false, err
@@ -156,16 +157,16 @@ func (s *S3) Check(ctx context.Context) (shared bool, err error) {
 		_, err = io.ReadAll(io.LimitReader(o, 1))
 		_ = o.Close()
 	}
-	var answer minio.ErrorResponse
-	if errors.As(err, &answer) && answer.Code == "NoSuchKey" {
-		err = nil // another recording that begins has deleted it
+	var resp minio.ErrorResponse
+	if errors.As(err, &resp) && resp.Code == "NoSuchKey" {
+		err = nil // another starting recording has deleted it
 	}
 	for o := range s.once.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
 		err = errors.Join(err, o.Err)
 	}
 	err = errors.Join(err, s.once.RemoveObject(ctx, s.to.Bucket, name, minio.RemoveObjectOptions{VersionID: version}))
-	lacking := errors.As(err, &answer) && answer.StatusCode == http.StatusNotImplemented
-	if away(err) && !lacking { // that says nothing about the rights of the key
+	unsupported := errors.As(err, &resp) && resp.StatusCode == http.StatusNotImplemented
+	if isOutage(err) && !unsupported { // an outage says nothing about the key's permissions
 		return false, err
 	}
 	return err == nil, nil
@@ -173,17 +174,17 @@ func (s *S3) Check(ctx context.Context) (shared bool, err error) {
 
 // Put implements Store.
 func (s *S3) Put(ctx context.Context, name string, data []byte) error {
-	return s.again(ctx, func(error) {}, func() error { return s.putPiece(ctx, name, data) })
+	return s.retry(ctx, func(error) {}, func() error { return s.putChunk(ctx, name, data) })
 }
 
-func (s *S3) putPiece(ctx context.Context, name string, data []byte) error {
+func (s *S3) putChunk(ctx context.Context, name string, data []byte) error {
 	_, err := s.write(ctx, s.client, s.prefix+name, bytes.NewReader(data), int64(len(data)))
 	return err
 }
 
 // List implements Store.
 func (s *S3) List(ctx context.Context) (names []string, err error) {
-	err = s.again(ctx, s.cfg.Waits, func() error {
+	err = s.retry(ctx, s.cfg.Waits, func() error {
 		names = nil
 		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
 			if o.Err != nil {
@@ -200,30 +201,30 @@ func (s *S3) List(ctx context.Context) (names []string, err error) {
 // Get implements Store.
 func (s *S3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	var data []byte
-	err := s.again(ctx, s.cfg.Waits, func() error {
+	err := s.retry(ctx, s.cfg.Waits, func() error {
 		o, err := s.client.GetObject(ctx, s.to.Bucket, s.prefix+name, minio.GetObjectOptions{})
 		if err != nil {
 			return err
 		}
 		defer o.Close()
-		data, err = io.ReadAll(io.LimitReader(o, maxPiece))
+		data, err = io.ReadAll(io.LimitReader(o, maxChunkSize))
 		return err
 	})
 	return io.NopCloser(bytes.NewReader(data)), err
 }
 
-// Finish implements Store. It replaces an object of that name, as LiveKit's egress does.
+// Finish implements Store. It replaces any existing object with the same name, as LiveKit Egress does.
 func (s *S3) Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error) {
 	name = path.Clean(strings.TrimLeft(name, "/"))
 	name = strings.TrimSuffix(name, path.Ext(name)) + s.cfg.Suffix + path.Ext(name)
-	err = s.again(ctx, s.cfg.Waits, func() error {
+	err = s.retry(ctx, s.cfg.Waits, func() error {
 		_, err := s.write(ctx, s.client, name, io.NewSectionReader(r, 0, size), size)
 		return err
 	})
 	if err != nil {
 		return "", "", err
 	}
-	if size > partBytes { // parts that a node has left which failed while it uploaded
+	if size > partBytes { // remove parts left by a node that failed mid-upload
 		_ = s.once.RemoveIncompleteUpload(ctx, s.to.Bucket, name)
 	}
 	return name, s.location(name), nil
@@ -259,10 +260,10 @@ func contentType(extension string) string {
 	return mime.TypeByExtension(extension)
 }
 
-// Discard implements Store. It does not wait for the bucket. With versions, all of them are deleted.
+// Discard implements Store. It does not wait for an unavailable bucket. In a versioned bucket, it deletes all versions.
 func (s *S3) Discard(ctx context.Context) error {
 	var all []minio.ObjectInfo
-	for _, versions := range []bool{true, false} { // not every store, and not every key, can list versions
+	for _, versions := range []bool{true, false} { // some stores and keys cannot list versions
 		var err error
 		all = nil
 		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix, WithVersions: versions, Recursive: true}) {
@@ -272,23 +273,23 @@ func (s *S3) Discard(ctx context.Context) error {
 		if err == nil {
 			break
 		}
-		if !versions && refused(err) {
-			return nil // a key that cannot list has no pieces there: see Check
+		if !versions && isPermanent(err) {
+			return nil // a key that cannot list has stored no chunks; see Check
 		}
 		if !versions {
-			return fmt.Errorf("pieces in bucket %s not listed: %w", s.to.Bucket, err)
+			return fmt.Errorf("list chunks in bucket %s: %w", s.to.Bucket, err)
 		}
 	}
 	var failed error
 	for _, o := range all {
 		version := o.VersionID
-		if version == "null" { // the bucket has none
+		if version == "null" { // the bucket is not versioned
 			version = ""
 		}
 		failed = errors.Join(failed, s.client.RemoveObject(ctx, s.to.Bucket, o.Key, minio.RemoveObjectOptions{VersionID: version}))
 	}
 	if failed != nil {
-		return fmt.Errorf("pieces in bucket %s not deleted: %w", s.to.Bucket, failed)
+		return fmt.Errorf("delete chunks in bucket %s: %w", s.to.Bucket, failed)
 	}
 	return nil
 }

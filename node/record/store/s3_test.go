@@ -23,7 +23,7 @@ func TestS3(t *testing.T) {
 		t.Fatal(err)
 	}
 	open := func(bucket string) *S3 {
-		s, err := OpenS3(to(&livekit.S3Upload{
+		s, err := OpenS3(testBucket(&livekit.S3Upload{
 			AccessKey: "key", Secret: "secret", Region: "eu-west-1", Endpoint: server.URL, Bucket: bucket, ForcePathStyle: true,
 			Metadata: map[string]string{"owner": "ann"},
 		}))
@@ -43,14 +43,14 @@ func TestS3(t *testing.T) {
 	if able, err := s.Check(ctx); err != nil || !able {
 		t.Error(able, err)
 	}
-	for _, piece := range []string{"000-000001.mkv", "000-000000.mkv", "000-000001.mkv"} {
-		if err := s.Put(ctx, piece, []byte(piece)); err != nil {
+	for _, chunk := range []string{"000-000001.mkv", "000-000000.mkv", "000-000001.mkv"} {
+		if err := s.Put(ctx, chunk, []byte(chunk)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	names, err := s.List(ctx)
 	if err != nil || !slices.Equal(names, []string{"000-000000.mkv", "000-000001.mkv"}) {
-		t.Errorf("pieces: %v %v", names, err)
+		t.Errorf("chunks: %v %v", names, err)
 	}
 	r, err := s.Get(ctx, names[1])
 	if err != nil {
@@ -61,7 +61,7 @@ func TestS3(t *testing.T) {
 	}
 	_ = r.Close()
 
-	const size = 20 << 20 // several parts
+	const size = 20 << 20 // forces a multipart upload
 	name, location, err := s.Finish(ctx, "/recordings/1.mp4", zeros{}, size)
 	if err != nil || name != "recordings/1.mp4" || location != server.URL+"/meetings/recordings/1.mp4" {
 		t.Errorf("%s at %s: %v", name, location, err)
@@ -78,7 +78,7 @@ func TestS3(t *testing.T) {
 		t.Error(err)
 	}
 	if names, err := s.List(ctx); err != nil || len(names) > 0 {
-		t.Errorf("pieces are left: %v %v", names, err)
+		t.Errorf("chunks remain: %v %v", names, err)
 	}
 }
 
@@ -86,8 +86,8 @@ type zeros struct{}
 
 func (zeros) ReadAt(b []byte, _ int64) (int, error) { clear(b); return len(b), nil }
 
-// to returns a recording in a bucket that this machine reaches.
-func to(u *livekit.S3Upload) Bucket {
+// testBucket returns a Bucket for the given upload settings, with a stub DNS resolver.
+func testBucket(u *livekit.S3Upload) Bucket {
 	return Bucket{
 		To: u, Folder: "recordings", ID: "EG_1", Dial: new(net.Dialer).DialContext, Waits: func(error) {},
 		Resolve: func(_ context.Context, host string) ([]string, error) {

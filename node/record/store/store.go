@@ -1,5 +1,5 @@
-// Package store keeps recordings: their pieces while they are made, and the file in the end. Disk is a
-// folder of this node, S3 a bucket that all nodes reach, and Copied has the pieces in both.
+// Package store stores recordings: the chunks while a recording is in progress, and the final file. Disk uses a local
+// directory, S3 uses a bucket that all nodes can reach, and Copied keeps the chunks in both.
 package store
 
 import (
@@ -8,20 +8,20 @@ import (
 	"io"
 )
 
-// Store keeps one file of a recording.
+// Store holds one file of a recording and its chunks.
 type Store interface {
-	// Put writes a piece, or replaces it.
+	// Put writes or replaces a chunk.
 	Put(ctx context.Context, name string, data []byte) error
-	// List returns the names of all pieces, in their order.
+	// List returns the names of all chunks, in order.
 	List(ctx context.Context) ([]string, error)
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
-	// Finish writes the file with size bytes, which it may read several times. The pieces stay. It returns the
-	// name that the file has, and where it is.
+	// Finish writes the final file from size bytes of r, which it may read more than once. It does not delete the
+	// chunks. It returns the file's actual name and its location.
 	Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error)
-	// Discard deletes the pieces.
+	// Discard deletes the chunks.
 	Discard(ctx context.Context) error
 }
 
-// ErrUnavailable is returned when a store did not answer for as long as it was waited for. What was asked for
-// can work later.
+// ErrUnavailable is returned when a store did not respond before the caller stopped waiting. The operation may succeed
+// later.
 var ErrUnavailable = errors.New("the storage is not available")

@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// Passing has the newest pieces of a recording of which nothing is kept. They are in memory.
+// Passing is an in-memory store for a recording that produces no file. It keeps only the newest chunks.
 type Passing struct {
-	mu    sync.Mutex // guards all below
+	mu    sync.Mutex // guards the fields below
 	names []string
 	data  map[string][]byte
 }
 
-// newest is how many pieces there are: enough for who composes them and is slow.
-const newest = 12
+// maxMemoryChunks is the number of chunks to keep. It leaves enough slack for a slow compositor.
+const maxMemoryChunks = 12
 
 // Put implements Store.
 func (p *Passing) Put(_ context.Context, name string, data []byte) error {
@@ -32,14 +32,14 @@ func (p *Passing) Put(_ context.Context, name string, data []byte) error {
 		p.names = append(p.names, name)
 	}
 	p.data[name] = data
-	if len(p.names) > newest {
+	if len(p.names) > maxMemoryChunks {
 		delete(p.data, p.names[0])
 		p.names = slices.Delete(p.names, 0, 1)
 	}
 	return nil
 }
 
-// List returns nothing: the recording goes on from now.
+// List returns no chunks, because a live-only recording always continues from the present.
 func (*Passing) List(context.Context) ([]string, error) { return nil, nil }
 
 // Get implements Store.
@@ -53,22 +53,22 @@ func (p *Passing) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	return io.NopCloser(bytes.NewReader(data)), nil
 }
 
-// Finish returns an error: there is no file.
+// Finish always returns an error, because there is no file.
 func (*Passing) Finish(context.Context, string, io.ReaderAt, int64) (filename, location string, err error) {
-	return "", "", errors.New("nothing is kept of this recording")
+	return "", "", errors.New("this recording has no file output")
 }
 
-// Discard does nothing, as do Forget and Close.
+// Discard does nothing.
 func (*Passing) Discard(context.Context) error { return nil }
 
-// Local returns false: another node can go on without the pieces. So does Settle return true.
+// Local returns false, because another node can continue without the chunks.
 func (*Passing) Local(time.Duration) bool { return false }
 
-// Settle implements what jobs need of a store.
+// Settle returns true, because another node can continue without the chunks.
 func (*Passing) Settle(context.Context) bool { return true }
 
-// Forget implements what jobs need of a store.
+// Forget does nothing.
 func (*Passing) Forget(context.Context) error { return nil }
 
-// Close implements what jobs need of a store.
+// Close does nothing.
 func (*Passing) Close() error { return nil }

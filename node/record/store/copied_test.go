@@ -21,20 +21,21 @@ import (
 	"maille/proto/livekit"
 )
 
-// fake is a store of which only the answers matter. Those of answer are errors, "" for none.
+// fake is a minimal S3 server. Its answer function returns the error response for a request, or an empty code for
+// success.
 type fake struct {
 	answer func(r *http.Request) (status int, code string)
 
-	mu      sync.Mutex // guards all below
-	asked   []string
-	objects map[string]int // bytes, by path
+	mu       sync.Mutex // guards the fields below
+	requests []string
+	objects  map[string]int // size in bytes, by path
 }
 
 func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n, _ := io.Copy(io.Discard, r.Body)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.asked = append(f.asked, r.Method+" "+r.Host+r.URL.EscapedPath())
+	f.requests = append(f.requests, r.Method+" "+r.Host+r.URL.EscapedPath())
 	if status, code := f.answer(r); code != "" {
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, "<Error><Code>"+code+"</Code></Error>")
@@ -77,7 +78,7 @@ func simulated(t *testing.T, h http.Handler) (*sim.Network, Bucket) {
 	}
 }
 
-// begin begins a recording with one piece.
+// begin starts a recording and stores one chunk.
 func begin(t *testing.T, b Bucket) (*Copied, error) {
 	t.Helper()
 	s, err := OpenS3(b)
@@ -97,7 +98,8 @@ func begin(t *testing.T, b Bucket) (*Copied, error) {
 	return c, c.Put(t.Context(), "000-000000.mkv", []byte("piece"))
 }
 
-// A store that is busy, or gone, for ten minutes while the file is uploaded, or all the time, delays it only.
+// A store that is busy or unreachable for ten minutes, either during the final upload or from the start, only delays
+// the file.
 func TestLongOutage(t *testing.T) {
 	for _, when := range []string{"busy", "gone", "busy from the start"} {
 		t.Run(when, func(t *testing.T) {
@@ -121,7 +123,7 @@ func TestLongOutage(t *testing.T) {
 				}
 				defer c.Close()
 				if c.Local(0); when != "busy from the start" && !c.Settle(t.Context()) {
-					t.Error("the piece is not in the bucket")
+					t.Error("the chunk is not in the bucket")
 				}
 				if when == "gone" {
 					network.Isolate("store")
@@ -136,11 +138,11 @@ func TestLongOutage(t *testing.T) {
 					defer out.Unlock()
 					busy = false
 				})
-				began := time.Now()
+				start := time.Now()
 				if _, _, err := c.Finish(t.Context(), "a.ogg", strings.NewReader("whole"), 5); err != nil {
 					t.Fatal(err)
 				}
-				if took := time.Since(began); took > 12*time.Minute {
+				if took := time.Since(start); took > 12*time.Minute {
 					t.Errorf("stored after %v", took)
 				}
 				if n := len(reasons); n < 2 || reasons[0] == nil || reasons[n-1] != nil {
@@ -159,8 +161,8 @@ func TestLongOutage(t *testing.T) {
 	}
 }
 
-// A key that may only write, as LiveKit's own recorder needs it, is enough. Then the pieces stay on the node.
-func TestKeyThatOnlyWrites(t *testing.T) {
+// A write-only key, which is all that LiveKit Egress needs, is sufficient. The chunks then stay on the node.
+func TestWriteOnlyKey(t *testing.T) {
 	f := newFake(func(r *http.Request) (int, string) {
 		if r.Method != http.MethodPut {
 			return http.StatusForbidden, "AccessDenied"
@@ -169,13 +171,13 @@ func TestKeyThatOnlyWrites(t *testing.T) {
 	})
 	server := httptest.NewServer(f)
 	defer server.Close()
-	c, err := begin(t, to(&livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: server.URL, Bucket: "meetings"}))
+	c, err := begin(t, testBucket(&livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: server.URL, Bucket: "meetings"}))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
 	if !c.Local(time.Hour) || c.Settle(t.Context()) {
-		t.Error("pieces are to stay on the node")
+		t.Error("chunks should stay on the node")
 	}
 	if names, err := c.List(t.Context()); err != nil || len(names) != 1 {
 		t.Errorf("pieces: %v %v", names, err)
@@ -191,13 +193,13 @@ func TestKeyThatOnlyWrites(t *testing.T) {
 	}
 }
 
-// What can never work is refused at the start, with what to do.
-func TestRefusedAtTheStart(t *testing.T) {
+// Permanent errors are reported when the recording starts, with advice on how to fix them.
+func TestPermanentErrorsAtStart(t *testing.T) {
 	for code, want := range map[string]string{
 		"AccessDenied": "s3:PutObject", "NoSuchBucket": "create it", "InvalidAccessKeyId": "s3.access_key", "SignatureDoesNotMatch": "s3.secret",
 	} {
 		server := httptest.NewServer(newFake(func(*http.Request) (int, string) { return http.StatusForbidden, code }))
-		_, err := begin(t, to(&livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: server.URL, Bucket: "meetings"}))
+		_, err := begin(t, testBucket(&livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: server.URL, Bucket: "meetings"}))
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "bucket meetings") {
 			t.Errorf("%s: %v", code, err)
 		}
@@ -205,7 +207,7 @@ func TestRefusedAtTheStart(t *testing.T) {
 	}
 }
 
-// Requests go where AWS' own libraries send them, and the location says so.
+// Requests use the same addresses as the AWS SDKs, and the returned location matches.
 func TestAddresses(t *testing.T) {
 	f := newFake(func(*http.Request) (int, string) { return 0, "" })
 	server := httptest.NewServer(f)
@@ -218,11 +220,11 @@ func TestAddresses(t *testing.T) {
 		{"http://store.example", false, "meetings.store.example/"},
 		{"http://store.example", true, "store.example/meetings/"},
 		{"http://192.0.2.1:9000", false, "192.0.2.1:9000/meetings/"},
-		{"http://minio:9000", false, "minio:9000/meetings/"}, // has no name for each bucket
+		{"http://minio:9000", false, "minio:9000/meetings/"}, // no per-bucket host names
 		{"http://store.example/storage/v1/s3/", true, "store.example/storage/v1/s3/meetings/"},
 		{"http://store.example/a%20b", false, "meetings.store.example/a%20b/"},
 	} {
-		b := to(&livekit.S3Upload{AccessKey: "k", Secret: "s", Endpoint: tc.endpoint, Region: "eu", Bucket: "meetings", ForcePathStyle: tc.path})
+		b := testBucket(&livekit.S3Upload{AccessKey: "k", Secret: "s", Endpoint: tc.endpoint, Region: "eu", Bucket: "meetings", ForcePathStyle: tc.path})
 		b.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
 		}
@@ -231,16 +233,16 @@ func TestAddresses(t *testing.T) {
 			t.Errorf("%s: %v", tc.endpoint, err)
 			continue
 		}
-		f.asked = nil
+		f.requests = nil
 		_, location, err := s.Finish(t.Context(), "réunion 1+1.ogg", strings.NewReader("whole"), 5)
 		const name = "r%C3%A9union%201%2B1.ogg"
-		if err != nil || len(f.asked) != 1 || f.asked[0] != "PUT "+tc.want+name || !strings.HasPrefix(location, "http://"+tc.want) {
-			t.Errorf("%s: %v at %s, %v", tc.endpoint, f.asked, location, err)
+		if err != nil || len(f.requests) != 1 || f.requests[0] != "PUT "+tc.want+name || !strings.HasPrefix(location, "http://"+tc.want) {
+			t.Errorf("%s: %v at %s, %v", tc.endpoint, f.requests, location, err)
 		}
 		_ = s.Close()
 	}
 	for endpoint, ok := range map[string]bool{"": true, "s3.example.org": true, "http://127.0.0.1:9000": true, "ftp://x": false, "https://": false, "https://x/?y": false} {
-		s, err := OpenS3(to(&livekit.S3Upload{Endpoint: endpoint, Bucket: "b"}))
+		s, err := OpenS3(testBucket(&livekit.S3Upload{Endpoint: endpoint, Bucket: "b"}))
 		if (err == nil) != ok {
 			t.Errorf("%q: %v", endpoint, err)
 		}
@@ -250,7 +252,7 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-func TestWhatIsTriedAgain(t *testing.T) {
+func TestRetryableErrors(t *testing.T) {
 	answer := func(status int, code string) error {
 		return fmt.Errorf("x: %w", minio.ErrorResponse{StatusCode: status, Code: code})
 	}
@@ -268,14 +270,14 @@ func TestWhatIsTriedAgain(t *testing.T) {
 		{answer(403, "RequestTimeTooSkewed"), false},
 		{io.ErrUnexpectedEOF, false},
 	} {
-		if refused(tc.err) != tc.refused {
+		if isPermanent(tc.err) != tc.refused {
 			t.Errorf("%v: refused is %v", tc.err, !tc.refused)
 		}
 	}
 	total := time.Duration(0)
 	for failures := 1; failures < 20_000; failures++ {
-		p := pause(failures)
-		if total += p; p < firstPause || p > longestPause || p < pause(max(failures-1, 1)) {
+		p := backoff(failures)
+		if total += p; p < initialBackoff || p > maxBackoff || p < backoff(max(failures-1, 1)) {
 			t.Fatalf("pause %d: %v", failures, p)
 		}
 	}
@@ -284,7 +286,7 @@ func TestWhatIsTriedAgain(t *testing.T) {
 	}
 }
 
-// A piece that is put again while it is copied is copied again.
+// A chunk that is overwritten while it is being copied is copied again.
 func TestDraftsAreReplaced(t *testing.T) {
 	var c *Copied
 	again := true
@@ -299,7 +301,7 @@ func TestDraftsAreReplaced(t *testing.T) {
 	})
 	server := httptest.NewServer(f)
 	defer server.Close()
-	s, err := OpenS3(to(&livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: server.URL, Bucket: "meetings"}))
+	s, err := OpenS3(testBucket(&livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: server.URL, Bucket: "meetings"}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -319,8 +321,9 @@ func TestDraftsAreReplaced(t *testing.T) {
 	}
 }
 
-// A store that is busy in the middle of the check is asked again, and not taken for one whose key may only write.
-func TestBusyDuringTheCheck(t *testing.T) {
+// If the store is busy partway through the check, the check is retried instead of concluding that the key is
+// write-only.
+func TestBusyDuringCheck(t *testing.T) {
 	for status, again := range map[int]bool{http.StatusServiceUnavailable: true, http.StatusForbidden: false, http.StatusNotImplemented: false} {
 		deletes := 0
 		server := httptest.NewServer(newFake(func(r *http.Request) (int, string) {
@@ -339,16 +342,16 @@ func TestBusyDuringTheCheck(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := c.Settle(t.Context()); got != again {
-			t.Errorf("after status %d the piece is in the bucket: %v", status, got)
+			t.Errorf("after status %d the chunk is in the bucket: %v", status, got)
 		}
 		_ = c.Close()
 		server.Close()
 	}
 }
 
-// Discard waits for an upload in flight before it lists the pieces, and returns an error if that upload takes too long.
+// Discard waits for an upload in flight before it lists the chunks, and returns an error if that upload takes too long.
 func TestDiscardWaitsForAnUpload(t *testing.T) {
-	for _, slow := range []time.Duration{10 * time.Second, 2 * uploadWithin} {
+	for _, slow := range []time.Duration{10 * time.Second, 2 * uploadTimeout} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFake(func(*http.Request) (int, string) { return 0, "" })
 			_, bucket := simulated(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -367,8 +370,8 @@ func TestDiscardWaitsForAnUpload(t *testing.T) {
 			time.Sleep(slow)
 			f.mu.Lock()
 			defer f.mu.Unlock()
-			if late := strings.HasSuffix(f.asked[len(f.asked)-1], ".mkv"); late != (slow > uploadWithin) || late != (err != nil) {
-				t.Errorf("a piece that takes %v: %v, after the requests %q", slow, err, f.asked)
+			if late := strings.HasSuffix(f.requests[len(f.requests)-1], ".mkv"); late != (slow > uploadTimeout) || late != (err != nil) {
+				t.Errorf("a chunk that takes %v: %v, after the requests %q", slow, err, f.requests)
 			}
 		})
 	}
