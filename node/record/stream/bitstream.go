@@ -2,11 +2,11 @@ package stream
 
 import "encoding/binary"
 
-// superframe appends the index by which decoders find the frames of several spatial layers in one
-// VP9 sample (VP9 bitstream specification, annex B). starts are where the frames begin.
+// superframe appends the index that lets decoders find the frames of several spatial layers in one VP9 sample (VP9
+// bitstream specification, annex B). starts holds the offsets of the frames.
 func superframe(data []byte, starts []int) []byte {
-	const most = 8
-	if len(starts) < 2 || len(starts) > most {
+	const maxFrames = 8
+	if len(starts) < 2 || len(starts) > maxFrames {
 		return data
 	}
 	const sizeBytes = 4
@@ -23,8 +23,8 @@ func superframe(data []byte, starts []int) []byte {
 	return append(data, marker)
 }
 
-// lengthPrefixed turns NAL units behind start codes (Annex B of H.264 and H.265) into NAL units
-// behind their length. The start codes have 4 bytes.
+// lengthPrefixed converts NAL units from start-code format (Annex B of H.264 and H.265) to length-prefixed format. The
+// start codes must be 4 bytes long.
 func lengthPrefixed(data []byte) []byte {
 	last := -1
 	close := func(end int) {

@@ -1,6 +1,6 @@
-// Package stream makes frames of one relay track, for a recording: it puts packets in order, asks for
-// lost ones again, chooses among simulcast encodings, and requests keyframes.
+// Package stream assembles the frames of one relay track for a recording. It reorders packets, requests retransmission
+// of lost ones, selects among simulcast encodings, and requests keyframes.
 //
-// A Tap takes packets on the packet path: it only keeps references to them. A Reader does the work
-// in the goroutine of the recording. Both together are what a subscriber is for a client.
+// A Tap receives packets on the packet path and only keeps references to them. A Reader does the actual work in the
+// recording's goroutine. Together they play the role that a subscriber plays for a client.
 package stream

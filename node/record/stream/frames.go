@@ -9,40 +9,40 @@ import (
 	"maille/relay/codec"
 )
 
-// maxFrame bounds a frame, in bytes: a keyframe of a 4K screen has less than 2 MiB.
-const maxFrame = 8 << 20
+// maxFrameSize limits the size of a frame in bytes. A keyframe of a 4K screen share is under 2 MiB.
+const maxFrameSize = 8 << 20
 
-// Frame is one encoded picture, or one packet of sound.
+// Frame is one encoded video frame or one audio packet.
 type Frame struct {
 	Encoding  uint8
 	SSRC      uint32
 	Timestamp uint32 // RTP
-	Arrived   int64  // when its first packet came, in nanoseconds of relay.Now
+	Arrived   int64  // arrival of the first packet, in relay.Now nanoseconds
 	Key       bool
-	// Level is the loudness of sound in -dBov, 127 for silence or if it is unknown.
+	// Level is the audio level in -dBov. It is 127 for silence or if unknown.
 	Level uint8
-	// Width and Height are the size of a VP9 picture as its keyframes tell it, in pixels, else 0.
+	// Width and Height are the size in pixels that a VP9 keyframe signals. Otherwise they are 0.
 	Width, Height int
-	// Data is as files hold it: AV1 as OBUs with sizes, H264 and H265 as NAL units behind their
-	// length in 4 bytes, VP9 with several spatial layers as a superframe.
+	// Data is in container format: OBUs with size fields for AV1, NAL units with 4-byte length prefixes for H.264 and
+	// H.265, and a superframe for VP9 with several spatial layers.
 	Data []byte
 }
 
-// builder makes frames of packets in order. It is pure.
+// builder assembles frames from in-order packets. It does no I/O.
 type builder struct {
-	codec codec.Codec
-	unit  interface{ Unmarshal([]byte) ([]byte, error) }
-	// frame is the one under way, if open.
+	codec        codec.Codec
+	depacketizer interface{ Unmarshal([]byte) ([]byte, error) }
+	// frame is the frame being assembled, if open is true.
 	frame  Frame
 	open   bool
 	starts []int // where the spatial layers of a VP9 picture start in frame.Data
-	// widths and heights are those of the spatial layers, from the scalability structure of the picture.
+	// widths and heights are the sizes of the spatial layers, from the picture's scalability structure.
 	widths, heights []uint16
-	// broken is true from a loss to the next keyframe: what is between refers to the lost frame.
+	// broken is true from a loss until the next keyframe, because the frames in between depend on the lost frame.
 	broken   bool
-	encoding uint8 // of the packets
+	encoding uint8 // encoding of the current packets
 	frames   int
-	last     uint32 // RTP timestamp of the newest packet of sound
+	last     uint32 // RTP timestamp of the latest audio packet
 }
 
 func video(c codec.Codec) bool { return c != codec.Opus && c != codec.RED }
@@ -53,26 +53,26 @@ func newBuilder(c codec.Codec) *builder {
 	return b
 }
 
-// begin starts with another encoding, or with new sequence numbers.
-func (b *builder) begin(encoding uint8) {
+// restart switches to another encoding or to a new sequence number space.
+func (b *builder) restart(encoding uint8) {
 	b.reset()
 	b.encoding, b.broken = encoding, video(b.codec)
 }
 
-// reset drops the frame under way.
+// reset drops the frame being assembled.
 func (b *builder) reset() {
 	b.clear()
 	switch b.codec {
 	case codec.VP8:
-		b.unit = new(codecs.VP8Packet)
+		b.depacketizer = new(codecs.VP8Packet)
 	case codec.VP9:
-		b.unit = new(codecs.VP9Packet)
+		b.depacketizer = new(codecs.VP9Packet)
 	case codec.H264:
-		b.unit = &codecs.H264Packet{IsAVC: true}
+		b.depacketizer = &codecs.H264Packet{IsAVC: true}
 	case codec.H265:
-		b.unit = new(codecs.H265Depacketizer)
+		b.depacketizer = new(codecs.H265Depacketizer)
 	case codec.AV1:
-		b.unit = new(codecs.AV1Depacketizer)
+		b.depacketizer = new(codecs.AV1Depacketizer)
 	}
 }
 
@@ -80,19 +80,19 @@ func (b *builder) clear() {
 	b.open, b.frame, b.starts, b.widths, b.heights = false, Frame{}, b.starts[:0], nil, nil
 }
 
-// add takes the next packet, and passes on what it completes. lost tells that packets are missing
-// before it, last that it ends a video frame.
-func (b *builder) add(p *relay.Packet, lost, last bool, take func(Frame)) {
+// add consumes the next packet and calls emit for each frame that it completes. lost indicates that packets before p
+// are missing, and last that p ends a video frame.
+func (b *builder) add(p *relay.Packet, lost, last bool, emit func(Frame)) {
 	if !video(b.codec) {
-		b.sound(p, lost, take)
+		b.addAudio(p, lost, emit)
 		return
 	}
-	if f, ok := b.picture(p, lost, last); ok {
-		take(f)
+	if f, ok := b.addVideo(p, lost, last); ok {
+		emit(f)
 	}
 }
 
-func (b *builder) picture(p *relay.Packet, lost, last bool) (Frame, bool) {
+func (b *builder) addVideo(p *relay.Packet, lost, last bool) (Frame, bool) {
 	if lost || b.open && p.Timestamp != b.frame.Timestamp {
 		b.broken = true
 		b.reset()
@@ -107,14 +107,14 @@ func (b *builder) picture(p *relay.Packet, lost, last bool) (Frame, bool) {
 		b.open, b.broken = true, false
 		b.frame = Frame{Encoding: p.Encoding, SSRC: p.SSRC, Timestamp: p.Timestamp, Arrived: p.Arrived}
 	}
-	b.frame.Key = b.frame.Key || p.Keyframe && (p.FrameStart || b.codec != codec.VP9) // an upper layer of VP9 has keyframes of its own
-	data, err := b.unit.Unmarshal(slices.Clone(p.Payload))                            // it may keep parts of its input
-	if err != nil || len(b.frame.Data)+len(data) > maxFrame {
+	b.frame.Key = b.frame.Key || p.Keyframe && (p.FrameStart || b.codec != codec.VP9) // upper VP9 layers have their own keyframes
+	data, err := b.depacketizer.Unmarshal(slices.Clone(p.Payload))                    // Unmarshal may retain its input
+	if err != nil || len(b.frame.Data)+len(data) > maxFrameSize {
 		b.broken = true
 		b.reset()
 		return Frame{}, false
 	}
-	if v, ok := b.unit.(*codecs.VP9Packet); ok {
+	if v, ok := b.depacketizer.(*codecs.VP9Packet); ok {
 		b.noteLayer(v)
 	}
 	b.frame.Data = append(b.frame.Data, data...)

@@ -10,7 +10,8 @@ import (
 	"maille/relay/track"
 )
 
-// vp9 is the packet of one spatial layer of a K-SVC picture: its only byte names picture and layer.
+// vp9 returns the packet for one spatial layer of a K-SVC picture. Its single data byte encodes the picture and the
+// layer.
 func vp9(timestamp uint32, spatial uint8, key, marker bool) *relay.Packet {
 	const layered, begins, ends, inter, notUpward, interLayer = 0x20, 0x08, 0x04, 0x40, 0x01, 0x01
 	head, indices := byte(layered|begins|ends), spatial<<1
@@ -32,8 +33,8 @@ func (*keyframeCounter) Demand(relay.LayerSet)  {}
 func (c *keyframeCounter) Keyframe(uint8)       { c.requests++ }
 func (*keyframeCounter) Resend(uint8, []uint16) {}
 
-// A recording of K-SVC holds the key pictures and the frames of one layer. Frames that the encoder
-// drops cost no keyframe, although their pictures lack the marker.
+// A K-SVC recording contains the key pictures plus the frames of one layer. Frames that the encoder drops do not
+// trigger a keyframe request, even though their pictures lack the marker bit.
 func TestRecordsOneLayerOfKSVC(t *testing.T) {
 	for spatial, want := range map[uint8][][]byte{
 		2: {{0x10, 0x11, 0x12, 0xda, 1, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 0xda}, {0x22}, {0x42}, {0x52}},
@@ -78,8 +79,8 @@ func TestLossWaitsForKeyframe(t *testing.T) {
 	}
 }
 
-// A packet with redundancy fills the gap before it, and no more.
-func TestRedundantSound(t *testing.T) {
+// A RED packet fills the gap before it without duplicating frames that were already received.
+func TestRedundantAudio(t *testing.T) {
 	b := newBuilder(codec.RED)
 	var got []uint32
 	for _, tc := range []struct {

@@ -9,40 +9,40 @@ import (
 )
 
 const (
-	// askEvery is how often lost packets and keyframes are asked for again, in nanoseconds. The track
-	// lets no more requests through than its publisher can answer.
-	askEvery = 100 * 1e6
-	never    = -1 << 62
+	// requestInterval is how often requests for lost packets and keyframes are repeated, in nanoseconds. The track
+	// rate-limits them to what its publisher can serve.
+	requestInterval = 100 * 1e6
+	never           = -1 << 62
 )
 
-// Reader turns the packets of a track into frames. It belongs to the goroutine of a recording.
+// Reader turns the packets of a track into frames. It must be used only from the recording's goroutine.
 type Reader struct {
 	track *track.Track
 	codec codec.Codec
 	tap   *Tap
 	at    *track.Tap
-	// selector chooses the spatial layer; nil for audio. With svc all layers are in one encoding, and it
-	// sees the packets after they are put in order.
-	selector *layer.Selector
-	svc      bool
-	lost     bool // packets were lost since the last one that the selector passed
-	spatial  uint8
-	order    order
-	builder  *builder
-	asked    int64
+	// selector chooses the spatial layer; it is nil for audio. If svc is set, all layers are in one encoding, and the
+	// selector sees packets after reordering.
+	selector    *layer.Selector
+	svc         bool
+	lost        bool // packets were lost since the selector last forwarded one
+	spatial     uint8
+	order       reorderBuffer
+	builder     *builder
+	lastRequest int64
 }
 
-// Options say what to take of a track.
+// Options selects which parts of a track are read.
 type Options struct {
-	// Loudest takes sound only while it is among the loudest of its room.
+	// Loudest reads audio only while the track is among the loudest in its room.
 	Loudest bool
-	// Spatial is the highest spatial layer or simulcast encoding to take.
+	// Spatial is the highest spatial layer or simulcast encoding to read.
 	Spatial uint8
 }
 
-// NewReader attaches to a track, of which it gets all packets from now on.
+// NewReader attaches to a track and receives all of its subsequent packets.
 func NewReader(t *track.Track, o Options, now int64) *Reader {
-	r := &Reader{track: t, codec: codec.Of(t.Mime()), tap: new(Tap), spatial: o.Spatial, asked: never}
+	r := &Reader{track: t, codec: codec.Of(t.Mime()), tap: new(Tap), spatial: o.Spatial, lastRequest: never}
 	r.builder = newBuilder(r.codec)
 	for encoding := range uint8(relay.MaxSpatial) {
 		if c, ok := t.LastClock(encoding); ok {
@@ -64,7 +64,7 @@ func NewReader(t *track.Track, o Options, now int64) *Reader {
 	return r
 }
 
-// choose starts a new selection of layers.
+// choose resets the layer selection.
 func (r *Reader) choose(svc bool, now int64) {
 	r.svc, r.selector = svc, layer.New(svc, layer.Want{Spatial: r.spatial, Temporal: relay.MaxTemporal - 1}, now)
 	r.selector.Live(r.track.Live(), now)
@@ -86,7 +86,7 @@ func (r *Reader) Limit(spatial uint8, now int64) {
 	}
 }
 
-// Codec returns what the frames are encoded with.
+// Codec returns the codec of the frames.
 func (r *Reader) Codec() codec.Codec {
 	if r.codec == codec.RED {
 		return codec.Opus
@@ -94,13 +94,13 @@ func (r *Reader) Codec() codec.Codec {
 	return r.codec
 }
 
-// Ended reports whether nothing more will come.
+// Ended reports whether the track has ended and all of its packets have been read.
 func (r *Reader) Ended() bool { return r.tap.isEnded() && len(r.order.held) == 0 }
 
-// Clock returns the newest clock pair of an encoding; its NTP time is 0 if there is none.
+// Clock returns the latest NTP/RTP timestamp pair of an encoding. Its NTP time is 0 if there is none.
 func (r *Reader) Clock(encoding uint8) relay.Clock { return r.tap.clock(encoding) }
 
-// Close leaves the track.
+// Close detaches from the track.
 func (r *Reader) Close() {
 	r.at.Detach()
 	r.tap.Close()
@@ -110,20 +110,20 @@ func (r *Reader) Close() {
 	r.order.clear()
 }
 
-// Keyframe asks the publisher for a keyframe of what is being recorded.
+// Keyframe asks the publisher for a keyframe of the encoding that is being recorded.
 func (r *Reader) Keyframe() {
 	if r.builder.frames > 0 {
 		r.at.Keyframe(r.builder.encoding)
 	}
 }
 
-// Read passes the frames that are complete by now to take.
-func (r *Reader) Read(now int64, take func(Frame)) {
+// Read calls emit for each frame that is complete at time now.
+func (r *Reader) Read(now int64, emit func(Frame)) {
 	for p := r.tap.take(); p != nil; p = r.tap.take() {
 		r.packet(p)
-		r.drain(now, take)
+		r.drain(now, emit)
 	}
-	r.drain(now, take)
+	r.drain(now, emit)
 	if r.selector != nil {
 		r.selector.Tick(now)
 		if spatial, ask := r.selector.Keyframe(now); ask {
@@ -132,31 +132,31 @@ func (r *Reader) Read(now int64, take func(Frame)) {
 		r.at.Observe(r.selector.Demand())
 		r.at.Want(r.needs())
 	}
-	if now-r.asked >= askEvery {
-		r.asked = now
-		r.ask()
+	if now-r.lastRequest >= requestInterval {
+		r.lastRequest = now
+		r.requestMissing()
 	}
 }
 
-// packet puts one packet in order, and takes over a reference to it.
+// packet passes one packet to the reorder buffer, taking ownership of the caller's reference.
 func (r *Reader) packet(p *relay.Packet) {
 	if p.Encoding > 0 && r.svc {
 		r.choose(false, p.Arrived) // VP9 or AV1 with simulcast
 	}
-	begins := !r.order.continues(p)
+	restarts := !r.order.continues(p)
 	if r.selector != nil && !r.svc {
 		v := r.selector.Packet(p)
-		begins = v.Switched || begins && p.Keyframe && p.FrameStart && v.Forward
-		if !v.Forward && len(p.Payload) > 0 || !begins && p.Encoding != r.builder.encoding {
+		restarts = v.Switched || restarts && p.Keyframe && p.FrameStart && v.Forward
+		if !v.Forward && len(p.Payload) > 0 || !restarts && p.Encoding != r.builder.encoding {
 			p.Release()
 			return
 		}
 	}
 	switch {
-	case begins:
-		r.order.begin(p)
-		r.builder.begin(p.Encoding)
-	case !r.order.continues(p): // and no decoder could begin here
+	case restarts:
+		r.order.restart(p)
+		r.builder.restart(p.Encoding)
+	case !r.order.continues(p): // a discontinuity at which decoding cannot start
 		r.builder.broken = true
 		p.Release()
 		return
@@ -164,32 +164,32 @@ func (r *Reader) packet(p *relay.Packet) {
 	r.order.put(p)
 }
 
-func (r *Reader) drain(now int64, take func(Frame)) {
+func (r *Reader) drain(now int64, emit func(Frame)) {
 	for p, lost := r.order.pop(now); p != nil; p, lost = r.order.pop(now) {
 		if r.svc {
-			r.addLayered(p, lost, take)
+			r.addLayered(p, lost, emit)
 		} else {
-			r.builder.add(p, lost, p.Marker, take)
+			r.builder.add(p, lost, p.Marker, emit)
 		}
 		p.Release()
 	}
 }
 
-// addLayered passes on the packets that a subscriber of the same layer would get.
-func (r *Reader) addLayered(p *relay.Packet, lost bool, take func(Frame)) {
+// addLayered forwards to the builder the packets that a subscriber to the same layer would receive.
+func (r *Reader) addLayered(p *relay.Packet, lost bool, emit func(Frame)) {
 	r.lost = r.lost || lost
 	if v := r.selector.Packet(p); v.Forward {
-		r.builder.add(p, r.lost, p.Marker || v.Top && r.codec.FrameEnd(p), take)
+		r.builder.add(p, r.lost, p.Marker || v.Top && r.codec.FrameEnd(p), emit)
 		r.lost = false
 	}
 }
 
-// ask requests what is missing: lost packets, and a keyframe if no picture can be decoded without.
-func (r *Reader) ask() {
+// requestMissing requests lost packets, and a keyframe if decoding cannot continue without one.
+func (r *Reader) requestMissing() {
 	if seqs := r.order.missing(); len(seqs) > 0 {
 		r.track.Resend(r.builder.encoding, seqs)
 	}
-	if r.builder.broken && r.order.begun {
+	if r.builder.broken && r.order.started {
 		r.at.Keyframe(r.builder.encoding)
 	}
 }

@@ -7,13 +7,13 @@ import (
 	"maille/relay/fifo"
 )
 
-// maxWaiting bounds the packets of one track that wait for the recording: about 8 s of 4 Mbit/s, or
-// 6 MiB of memory. Newer packets are dropped, so that what waits is whole.
+// maxWaiting limits the packets queued per track: about 8 s at 4 Mbit/s, or 6 MiB of memory. When the queue is full,
+// new packets are dropped, so that the queued ones stay contiguous.
 const maxWaiting = 4096
 
-// Tap is the relay.Sink of a recording. Push never waits for anything but another packet.
+// Tap is the relay.Sink of a recording. Push only ever waits briefly for the queue's lock.
 type Tap struct {
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	packets fifo.Queue[*relay.Packet]
 	clocks  [relay.MaxSpatial]relay.Clock
 	dropped uint64
@@ -50,7 +50,7 @@ func (t *Tap) Close() {
 	t.ended = true
 }
 
-// take returns the oldest packet, which the caller has to release, or nil.
+// take returns the oldest packet, which the caller must release, or nil if there is none.
 func (t *Tap) take() *relay.Packet {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -60,7 +60,7 @@ func (t *Tap) take() *relay.Packet {
 	return t.packets.Pop()
 }
 
-// clock returns the newest clock pair of an encoding; its NTP time is 0 if there is none.
+// clock returns the latest NTP/RTP timestamp pair of an encoding. Its NTP time is 0 if there is none.
 func (t *Tap) clock(encoding uint8) relay.Clock {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -9,14 +9,14 @@ import (
 
 const (
 	silent = 127 // -dBov, RFC 6464
-	// redType is the payload type of packets with redundancy, in a track of codec.RED. The others are
-	// plain Opus. It is the same on every node.
+	// redType is the payload type of RED packets in a codec.RED track; the track's other packets are plain Opus. The
+	// value is the same on every node.
 	redType = 63
 )
 
-// sound passes on the packet of an audio track. After a loss it also passes on what the packet repeats
-// of those before it.
-func (b *builder) sound(p *relay.Packet, lost bool, take func(Frame)) {
+// addAudio emits the frame in an audio packet. After a loss, it first emits the redundant copies of earlier frames that
+// the packet carries.
+func (b *builder) addAudio(p *relay.Packet, lost bool, emit func(Frame)) {
 	data := p.Payload
 	if b.codec == codec.RED && p.PayloadType == redType {
 		var ok bool
@@ -24,28 +24,28 @@ func (b *builder) sound(p *relay.Packet, lost bool, take func(Frame)) {
 			return
 		}
 		if lost && b.frames > 0 {
-			b.repeated(p, take)
+			b.emitRedundant(p, emit)
 		}
 	}
 	if len(data) == 0 {
 		return
 	}
-	b.pass(p, p.Timestamp, data, take)
+	b.emitAudio(p, p.Timestamp, data, emit)
 }
 
-func (b *builder) pass(p *relay.Packet, timestamp uint32, data []byte, take func(Frame)) {
+func (b *builder) emitAudio(p *relay.Packet, timestamp uint32, data []byte, emit func(Frame)) {
 	f := Frame{SSRC: p.SSRC, Timestamp: timestamp, Arrived: p.Arrived, Key: true, Level: silent, Data: slices.Clone(data)}
 	if p.HasLevel {
 		f.Level = p.Level
 	}
 	b.frames++
 	b.last = timestamp
-	take(f)
+	emit(f)
 }
 
-// repeated passes on the blocks of p that are newer than the last packet (RFC 2198 section 3). Their
-// headers were checked by codec.Primary.
-func (b *builder) repeated(p *relay.Packet, take func(Frame)) {
+// emitRedundant emits the redundant blocks of p that are newer than the last packet (RFC 2198 section 3). codec.Primary
+// has already validated their headers.
+func (b *builder) emitRedundant(p *relay.Packet, emit func(Frame)) {
 	const head = 4
 	blocks := 0
 	for p.Payload[blocks*head]&0x80 != 0 {
@@ -56,7 +56,7 @@ func (b *builder) repeated(p *relay.Packet, take func(Frame)) {
 		h := p.Payload[i*head:]
 		offset, length := uint32(h[1])<<6|uint32(h[2])>>2, int(h[2]&3)<<8|int(h[3])
 		if timestamp := p.Timestamp - offset; length > 0 && int32(timestamp-b.last) > 0 {
-			b.pass(p, timestamp, p.Payload[at:at+length], take)
+			b.emitAudio(p, timestamp, p.Payload[at:at+length], emit)
 		}
 		at += length
 	}

@@ -19,9 +19,9 @@ func packet(seq uint16, arrived int64) *relay.Packet {
 	return p
 }
 
-// Whatever the network does, packets come out in order, each once, and only those are given up that did
-// not come in time.
-func TestOrder(t *testing.T) {
+// Under any loss, reordering and duplication, packets come out in order and exactly once. Only packets that did not
+// arrive in time are given up on.
+func TestReorderBuffer(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const ms = int64(1e6)
 		first := uint16(65_500)
@@ -48,9 +48,9 @@ func TestOrder(t *testing.T) {
 		}
 		slices.SortStableFunc(arrivals, func(a, b arrival) int { return int(a.at - b.at) })
 		if arrivals[0].seq != first {
-			t.Skip("the first packet is where it begins")
+			t.Skip("the first packet must arrive first")
 		}
-		var o order
+		var o reorderBuffer
 		var got []uint16
 		take := func(now int64) {
 			for p, lost := o.pop(now); p != nil; p, lost = o.pop(now) {
@@ -63,8 +63,8 @@ func TestOrder(t *testing.T) {
 		}
 		for _, a := range arrivals {
 			p := packet(a.seq, a.at)
-			if !o.begun {
-				o.begin(p)
+			if !o.started {
+				o.restart(p)
 			}
 			o.put(p)
 			for _, seq := range o.missing() {
@@ -87,12 +87,12 @@ func TestOrder(t *testing.T) {
 	})
 }
 
-// What was left out on purpose is not waited for.
+// The buffer does not wait for packets that were omitted on purpose.
 func TestOmittedPackets(t *testing.T) {
-	var o order
+	var o reorderBuffer
 	for _, p := range []*relay.Packet{packet(10, 0), packet(14, 0)} {
-		if !o.begun {
-			o.begin(p)
+		if !o.started {
+			o.restart(p)
 		}
 		if p.Seq == 14 {
 			p.Omitted = 3
