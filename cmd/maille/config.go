@@ -94,7 +94,13 @@ func overriddenKeys(ctx context.Context, cfg config.Config) (out []string) {
 }
 
 func configCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "config", Short: "Validate a node's configuration, print a sample, or generate one for a new mesh"}
+	cmd := &cobra.Command{
+		Use:   "config",
+		Short: "Validate a node's configuration, print a sample, or generate one for a new mesh",
+		Long: `Validate a node's configuration, print a sample, or generate one for a new mesh.
+
+Reference of all settings:  maille help configuration`,
+	}
 	cmd.AddCommand(
 		&cobra.Command{
 			Use:     "check FILE",

@@ -64,7 +64,12 @@ func TestUsageErrors(t *testing.T) {
 
 // Every command belongs to a help group. maille help prints manual pages, with links rewritten as help commands.
 func TestHelp(t *testing.T) {
+	names := make(map[string]bool)
 	for _, c := range root().Commands() {
+		if names[c.Name()] {
+			t.Errorf("two commands or manual pages are named %s", c.Name())
+		}
+		names[c.Name()] = true
 		if c.Runnable() && c.GroupID == "" && c.Name() != "version" || c.Short == "" {
 			t.Errorf("%s is in no group, or has no description", c.Name())
 		}

@@ -28,7 +28,7 @@ func addCommands(root *cobra.Command) {
 	root.AddCommand(versionCommand())
 	root.AddCommand(topics()...)
 	root.SetUsageTemplate(strings.NewReplacer(
-		"Additional help topics:", "Manual pages:", "{{rpad .CommandPath .CommandPathPadding}}", "maille help {{rpad .Name 10}}",
+		"Additional help topics:", "Manual pages:", "{{rpad .CommandPath .CommandPathPadding}}", "maille help {{rpad .Name 14}}",
 	).Replace(root.UsageTemplate()))
 }
 
@@ -37,12 +37,20 @@ func topics() (out []*cobra.Command) {
 	for _, name := range docs.Names() {
 		page := docs.Page(name, func(text, file string) string {
 			if topic, ok := strings.CutSuffix(file, ".md"); ok && !strings.Contains(topic, "/") {
-				return text + " (maille help " + topic + ")"
+				return text + " (maille help " + topicName(topic) + ")"
 			}
 			return text
 		})
 		title, text, _ := strings.Cut(strings.TrimPrefix(page, "# "), "\n")
-		out = append(out, &cobra.Command{Use: name, Short: title, Long: title + "\n" + text})
+		out = append(out, &cobra.Command{Use: topicName(name), Short: title, Long: title + "\n" + text})
 	}
 	return out
+}
+
+// topicName returns the help topic for a manual page. Topics and commands share one namespace, and config is a command.
+func topicName(page string) string {
+	if page == "config" {
+		return "configuration"
+	}
+	return page
 }

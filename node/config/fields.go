@@ -9,7 +9,8 @@ const sampleSecret = "a-secret-of-at-least-32-characters"
 type Field struct {
 	// Key is the path in the YAML file, such as ports.signal.
 	Key string
-	// Doc describes the setting, wrapped into lines. It is used in the sample file and as the flag's help text.
+	// Doc describes the setting, wrapped into lines. It is used in the sample file, in docs/config.md and as
+	// the flag's help text.
 	Doc string
 	// Example is an example value in YAML, shown in errors and in the sample file.
 	Example string

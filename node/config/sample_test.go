@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-var write = flag.Bool("write", false, "write deploy/maille.yaml")
+var write = flag.Bool("write", false, "regenerate deploy/maille.yaml and docs/config.md")
 
 var ignoreOrigin = cmpopts.IgnoreUnexported(Config{})
 

@@ -1,0 +1,209 @@
+package config
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// TestReferencePage checks that docs/config.md matches the fields table. The -write flag regenerates the page.
+func TestReferencePage(t *testing.T) {
+	const path = "../../docs/config.md"
+	want := referencePage(t)
+	if *write {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, string(got)); diff != "" {
+		t.Errorf("docs/config.md is stale; regenerate it with: go test ./node/config -write\n%s", diff)
+	}
+}
+
+// referenceIntro and referenceEnd are the fixed parts of the page. A ´ stands for a backtick, which a raw string cannot contain.
+const referenceIntro = `# Configuration reference
+
+This page lists every setting of a node. ´maille config sample´ prints the same settings as a commented YAML file, and
+´maille config check FILE´ validates a file.
+
+## Sources and precedence
+
+A node reads its settings from four sources. Each overrides the ones before it:
+
+1. The defaults.
+2. The YAML file passed with ´-c´. A key such as ´ports.signal´ is written as ´signal´ in the ´ports´ section. Unknown keys, YAML anchors
+   and aliases are rejected. Relative paths are resolved against the directory of the file, unless they only exist relative to the working
+   directory.
+3. Environment variables. Lists of strings are comma-separated. Maps and lists of maps are inline YAML, as in
+   ´MAILLE_KEYS="{APIq8mD2: SECRET}"´. An empty variable counts as unset, and an unknown ´MAILLE_*´ variable is an error.
+4. Flags. A flag is named after its key, with dashes for dots and underscores: ´--ports-ice-tcp´ sets ´ports.ice_tcp´. Settings marked
+   *secret* have no flag, because process arguments are visible to every user of a machine.
+
+## Changes without a restart
+
+A node reads its configuration once, at startup, and has no reload signal. To apply an edit, restart the nodes one at a time, as for an
+[upgrade](operate.md#upgrade). Only the following can change while a node is running:
+
+| Key | How it changes |
+|---|---|
+`
+
+const referenceEnd = `
+## Other environment variables
+
+| Variable | Purpose |
+|---|---|
+| ´` + JoinEnv + `´ | The join token for ´maille node join´. See [Add nodes](mesh.md#add-nodes). |
+| ´OTEL_EXPORTER_OTLP_*´, ´OTEL_TRACES_*´, ´OTEL_SDK_DISABLED´ | The standard OpenTelemetry variables for trace export. See [Trace slow joins](operate.md#trace-slow-joins). |
+| ´NOTIFY_SOCKET´ | Set by systemd. The node reports readiness and shutdown progress to it. |
+
+This page is generated from ´node/config/fields.go´. To update it, run ´go test ./node/config -write´.
+`
+
+// liveSettings lists the settings that can change without a restart.
+var liveSettings = []struct {
+	keys []string
+	how  string
+}{
+	{[]string{"certs_dir"}, "The node reloads the certificate files in this directory when they change. Changing the path requires a restart."},
+	{[]string{"turn.cert", "turn.key", "sip.cert", "sip.key"}, "The node reloads these files when they change. Changing a path requires a restart."},
+	{[]string{"keys"}, "`maille keys add` and `maille keys withdraw KEY` change the API keys on all nodes, and take precedence over the file."},
+	{[]string{"gossip_keys"}, "`maille keys rotate gossip` replaces the key on all nodes, and takes precedence over the file."},
+	{[]string{"sip.trunks"}, "The server API can add trunks in addition to those in the file."},
+	{[]string{"log_level"}, "`maille node log-level LEVEL` overrides it until the node restarts."},
+}
+
+var sectionTitles = map[string]string{
+	"": "General", "ports": "Ports", "turn": "TURN", "links": "Links", "room": "Rooms",
+	"webhook": "Webhooks", "audit": "Audit log", "record": "Recording", "sip": "SIP",
+}
+
+func referencePage(t *testing.T) string {
+	t.Helper()
+	var b strings.Builder
+	b.WriteString(referenceIntro)
+	for _, s := range liveSettings {
+		for _, key := range s.keys {
+			if _, ok := field(key); !ok {
+				t.Fatalf("liveSettings contains the unknown key %s", key)
+			}
+		}
+		fmt.Fprintf(&b, "| `%s` | %s |\n", strings.Join(s.keys, "`, `"), s.how)
+	}
+	var order []string
+	bySection := make(map[string][]Field)
+	for _, f := range fields {
+		section := f.Key[:max(strings.IndexByte(f.Key, '.'), 0)]
+		if !slices.Contains(order, section) {
+			order = append(order, section)
+		}
+		bySection[section] = append(bySection[section], f)
+	}
+	for _, section := range order {
+		writeSection(t, &b, section, bySection[section])
+	}
+	b.WriteString(referenceEnd)
+	return strings.ReplaceAll(b.String(), "´", "`")
+}
+
+// writeSection writes the table of one section, followed by the examples that are too long for a table cell.
+func writeSection(t *testing.T, b *strings.Builder, section string, settings []Field) {
+	t.Helper()
+	if sectionTitles[section] == "" {
+		t.Fatalf("section %s is missing from sectionTitles", section)
+	}
+	fmt.Fprintf(b, "\n## %s\n\n", sectionTitles[section])
+	if section != "" {
+		fmt.Fprintf(b, "%s\n\n", markdown(sections[section]))
+	}
+	b.WriteString("| Key | Type | Default | Description | Environment variable |\n|---|---|---|---|---|\n")
+	var examples []string
+	for _, f := range settings {
+		value, doc := defaultCell(f), markdown(f.Doc)
+		switch {
+		case f.Key == "gossip_keys": // its example is a shell command, not YAML
+			doc += " Generate one with `" + strings.ReplaceAll(f.Example[strings.Index(f.Example, "head"):], "|", `\|`) + "`."
+		case strings.Contains(f.Example, "\n"):
+			examples = append(examples, f.Example)
+		case !strings.HasPrefix(value, "`"):
+			doc += " Example: `" + f.Example + "`."
+		}
+		fmt.Fprintf(b, "| `%s` | %s | %s | %s | %s |\n", f.Key, typeCell(t, f), value, doc, envCell(f))
+	}
+	if len(examples) == 0 {
+		return
+	}
+	text := strings.Join(examples, "\n")
+	if section != "" {
+		text = section + ":\n  " + strings.ReplaceAll(text, "\n", "\n  ")
+	}
+	fmt.Fprintf(b, "\nExample:\n\n```yaml\n%s\n```\n", text)
+}
+
+var (
+	snakeCase = regexp.MustCompile(`\b[a-z]+(_[a-z]+)+\b`)
+	pagePath  = regexp.MustCompile(`docs/(\w+)\.md`)
+)
+
+// markdown converts a plain-text description to one line of Markdown.
+func markdown(doc string) string {
+	doc = strings.NewReplacer("\n", " ", "*", "`*`").Replace(doc)
+	return pagePath.ReplaceAllString(snakeCase.ReplaceAllString(doc, "`$0`"), "[$1]($1.md)")
+}
+
+func typeCell(t *testing.T, f Field) string {
+	t.Helper()
+	var name string
+	switch p := f.ptr(new(Config)).(type) {
+	case *string:
+		name = "string"
+	case *int, *uint32:
+		name = "integer"
+	case *bool:
+		name = "boolean"
+	case *[]string, *Keyring:
+		name = "list of strings"
+	case *map[string]string:
+		name = "map of strings"
+	case *Networks, *RoomRegions:
+		name = "map of lists"
+	case *RoomPresets:
+		name = "map of maps"
+	case *ICEServers, *SIPTrunks:
+		name = "list of maps"
+	default:
+		t.Fatalf("%s: no name for type %T", f.Key, p)
+	}
+	if f.Secret {
+		name += ", *secret*"
+	}
+	return name
+}
+
+func defaultCell(f Field) string {
+	d := Default()
+	if value := defaultText(f.ptr(&d)); value != "" {
+		return "`" + value + "`"
+	}
+	if strings.Contains("\n"+d.Validate().Error(), "\n"+f.Key+" is not set") {
+		return "required"
+	}
+	return "empty"
+}
+
+func envCell(f Field) string {
+	c := Default()
+	if _, trunks := f.ptr(&c).(*SIPTrunks); trunks && c.SetEnv([]string{f.Env() + "=[]"}) != nil {
+		return "not supported"
+	}
+	return "`" + f.Env() + "`"
+}
