@@ -27,7 +27,7 @@ and packet loss, and adds simulated participants.
 Start with:  maille bench run meeting-30 --out result
 How to read the report:  maille help load`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 { // cobra would print the help and exit with 0
+			if len(args) > 0 { // otherwise cobra would print the help and exit with 0
 				return fmt.Errorf("unknown command %q for maille bench; for usage, run:  maille bench --help", args[0])
 			}
 			return nil

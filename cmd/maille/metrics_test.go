@@ -70,7 +70,7 @@ func TestMetricsAndLogs(t *testing.T) {
 		records := 0
 		for line := range strings.Lines(p.log.String()) {
 			if strings.HasPrefix(line, "maille ") || strings.HasPrefix(line, "stopping") {
-				continue // standard output
+				continue // written to standard output, not logged
 			}
 			var r struct{ Level, Msg, Node string }
 			if err := json.Unmarshal([]byte(line), &r); err != nil || r.Node != p.name {

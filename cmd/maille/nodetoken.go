@@ -203,7 +203,7 @@ func (f *nodeTokenFlags) issuerAddr(seeds []string, l net.Listener) (string, err
 		return l.Addr().String(), nil
 	}
 	for _, seed := range seeds {
-		c, err := net.Dial("udp", seed) // sends nothing
+		c, err := net.Dial("udp", seed) // dialling UDP sends no packets
 		if err != nil {
 			continue
 		}

@@ -44,7 +44,7 @@ func TestSettingsInPages(t *testing.T) {
 	found := 0
 	for name, blocks := range pages(t) {
 		for _, b := range blocks {
-			if b[1] != "yaml" || strings.HasPrefix(b[2], "scrape_configs:") { // Prometheus
+			if b[1] != "yaml" || strings.HasPrefix(b[2], "scrape_configs:") { // Prometheus configuration, not maille's
 				continue
 			}
 			found++

@@ -121,7 +121,7 @@ const (
 	processSecret = "a-secret-for-processes-of-32-bytes-or-more"
 )
 
-// serveThree creates a cluster of three processes with the commands of docs/mesh.md.
+// serveThree creates a cluster of three processes using the commands from docs/mesh.md.
 func serveThree(ctx context.Context, t *testing.T) []*process {
 	t.Helper()
 	dir := t.TempDir()
