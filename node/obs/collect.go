@@ -6,170 +6,170 @@ import (
 	"maille/relay/link"
 )
 
-// collector reads the sources for each scrape.
+// collector is a prometheus.Collector that reads the sources on every scrape.
 type collector struct{ Sources }
 
-// Describe names no metrics in advance, because most of them depend on the nodes that there are.
+// Describe declares no metrics in advance, because most of them depend on which nodes are in the cluster.
 func (c collector) Describe(chan<- *prometheus.Desc) {}
 
-// reading takes the metrics of one scrape. Labels are pairs of name and value.
-type reading chan<- prometheus.Metric
+// emitter emits the metrics of one scrape. Its methods take labels as alternating names and values.
+type emitter chan<- prometheus.Metric
 
-func (r reading) put(kind prometheus.ValueType, name string, v float64, about string, labels []string) {
+func (r emitter) emit(kind prometheus.ValueType, name string, v float64, help string, labels []string) {
 	var names, values []string
 	for i := 0; i+1 < len(labels); i += 2 {
 		names, values = append(names, labels[i]), append(values, labels[i+1])
 	}
-	m, err := prometheus.NewConstMetric(prometheus.NewDesc(namespace+"_"+name, about, names, nil), kind, v, values...)
-	if err == nil { // else the name of a node is no text
+	m, err := prometheus.NewConstMetric(prometheus.NewDesc(namespace+"_"+name, help, names, nil), kind, v, values...)
+	if err == nil { // fails only if a node name is not valid UTF-8
 		r <- m
 	}
 }
 
-func (r reading) count(name string, n uint64, about string, labels ...string) {
-	r.put(prometheus.CounterValue, name, float64(n), about, labels)
+func (r emitter) counter(name string, n uint64, help string, labels ...string) {
+	r.emit(prometheus.CounterValue, name, float64(n), help, labels)
 }
 
-func (r reading) counts(name string, by map[string]uint64, about, label string) {
+func (r emitter) counters(name string, by map[string]uint64, help, label string) {
 	for value, n := range by {
-		r.count(name, n, about, label, value)
+		r.counter(name, n, help, label, value)
 	}
 }
 
-func (r reading) level(name string, v float64, about string, labels ...string) {
-	r.put(prometheus.GaugeValue, name, v, about, labels)
+func (r emitter) gauge(name string, v float64, help string, labels ...string) {
+	r.emit(prometheus.GaugeValue, name, v, help, labels)
 }
 
-func (r reading) levels(name string, by map[string]int, about, label string) {
+func (r emitter) gauges(name string, by map[string]int, help, label string) {
 	for value, n := range by {
-		r.level(name, float64(n), about, label, value)
+		r.gauge(name, float64(n), help, label, value)
 	}
 }
 
-func (r reading) kinds(name string, k Kinds, about string, labels ...string) {
-	r.level(name, float64(k.Audio), about, append(labels, "kind", "audio")...)
-	r.level(name, float64(k.Video), about, append(labels, "kind", "video")...)
+func (r emitter) gaugesByKind(name string, k Kinds, help string, labels ...string) {
+	r.gauge(name, float64(k.Audio), help, append(labels, "kind", "audio")...)
+	r.gauge(name, float64(k.Video), help, append(labels, "kind", "video")...)
 }
 
-func (r reading) yes(name string, v bool, about string, labels ...string) {
+func (r emitter) boolGauge(name string, v bool, help string, labels ...string) {
 	n := 0.0
 	if v {
 		n = 1
 	}
-	r.level(name, n, about, labels...)
+	r.gauge(name, n, help, labels...)
 }
 
 func (c collector) Collect(ch chan<- prometheus.Metric) {
-	r := reading(ch)
+	r := emitter(ch)
 	r.rooms(c.Rooms())
-	r.level("signal_sessions", float64(c.Sessions()), "Open signalling sockets.")
-	r.counts("client_refused_total", c.Guards(), "What clients tried and were refused, and nodes in rooms that are not theirs, by reason.", "reason")
+	r.gauge("signal_sessions", float64(c.Sessions()), "Open signalling connections.")
+	r.counters("client_refused_total", c.Guards(), "Rejected client packets, messages and requests, and nodes found in rooms that they may not serve, by reason.", "reason")
 	for peer, st := range c.Links() {
 		r.link(peer, st)
 	}
-	r.counts("link_refused_total", c.Refused(), "Connections of would-be links that were turned away, by reason.", "reason")
-	r.counts("link_unsent_total", c.Unsent(), "Packets of links that the kernel did not take, by reason; as not_together, runs that left one by one.", "reason")
+	r.counters("link_refused_total", c.Refused(), "Rejected link connection attempts, by reason.", "reason")
+	r.counters("link_unsent_total", c.Unsent(), "Link packets that the kernel rejected, by reason; not_together counts batches that had to be sent packet by packet.", "reason")
 	r.totals(c.Totals())
 
 	raft := c.Raft()
-	r.yes("raft_is_leader", raft.Leader, "1 while this node leads.")
-	r.yes("raft_quorum", raft.Quorum, "1 while commits can be expected to work from here.")
-	r.yes("raft_is_voter", raft.Voter, "1 while this node votes.")
-	r.yes("raft_failed", raft.Failed, "1 once this node has given Raft up; media goes on.")
-	r.level("raft_leaderless_seconds", raft.Leaderless.Seconds(), "For how long no leader has been known here.")
-	r.count("raft_leader_changes_total", raft.Changes, "Leaders that this node has seen take over.")
-	r.count("raft_applied_total", raft.Applied, "Index of the last log entry applied here.")
+	r.boolGauge("raft_is_leader", raft.Leader, "1 if this node is the Raft leader.")
+	r.boolGauge("raft_quorum", raft.Quorum, "1 if this node sees a quorum, so that its commits are expected to succeed.")
+	r.boolGauge("raft_is_voter", raft.Voter, "1 if this node is a Raft voter.")
+	r.boolGauge("raft_failed", raft.Failed, "1 if Raft has stopped on this node because of an error; media forwarding continues.")
+	r.gauge("raft_leaderless_seconds", raft.Leaderless.Seconds(), "How long this node has been without a known Raft leader.")
+	r.counter("raft_leader_changes_total", raft.Changes, "Raft leader changes seen by this node.")
+	r.counter("raft_applied_total", raft.Applied, "Index of the last Raft log entry applied on this node.")
 
 	gossip := c.Gossip()
-	r.levels("gossip_members", gossip.Members, "Nodes in this node's view, itself included, by state.", "state")
-	r.counts("gossip_refused_total", gossip.Refused, "What gossip brought and was turned away, by reason.", "reason")
+	r.gauges("gossip_members", gossip.Members, "Cluster members known to this node, including itself, by state.", "state")
+	r.counters("gossip_refused_total", gossip.Refused, "Rejected gossip messages, by reason.", "reason")
 
 	hooks := c.Webhooks()
-	r.level("webhooks_waiting", float64(hooks.Waiting), "Events that this node has to deliver to back ends.")
-	r.count("webhooks_delivered_total", hooks.Delivered, "Events that back ends have accepted.")
-	r.count("webhooks_retried_total", hooks.Retried, "Attempts that failed and are repeated.")
-	r.counts("webhooks_dropped_total", hooks.Dropped, "Events that back ends do not get, by reason.", "reason")
+	r.gauge("webhooks_waiting", float64(hooks.Waiting), "Webhook events queued for delivery on this node.")
+	r.counter("webhooks_delivered_total", hooks.Delivered, "Webhook events accepted by backends.")
+	r.counter("webhooks_retried_total", hooks.Retried, "Failed webhook delivery attempts that are retried.")
+	r.counters("webhooks_dropped_total", hooks.Dropped, "Webhook events dropped without being delivered, by reason.", "reason")
 
 	written, dropped := c.Audit()
-	r.count("audit_written_total", written, "Lines written to the audit log.")
-	r.count("audit_dropped_total", dropped, "Lines that the audit log lacks, because its disk is full or too slow.")
+	r.counter("audit_written_total", written, "Lines written to the audit log.")
+	r.counter("audit_dropped_total", dropped, "Audit log lines dropped because the disk is full or too slow.")
 
 	if c.Traces != nil {
-		r.counts("trace_spans_total", c.Traces(), "Steps of joins for the collector of traces, by what became of them.", "outcome")
+		r.counters("trace_spans_total", c.Traces(), "Trace spans of joins, by export outcome.", "outcome")
 	}
 	if c.Phone != nil {
 		calls := c.Phone()
-		r.level("phone_calls", float64(calls.Calls), "Phone calls that this node has.")
-		r.counts("phone_outcomes_total", calls.Outcomes, "Phone calls, and codes that callers typed, by what became of them.", "outcome")
+		r.gauge("phone_calls", float64(calls.Calls), "Active phone calls on this node.")
+		r.counters("phone_outcomes_total", calls.Outcomes, "Phone calls and PIN entries, by outcome.", "outcome")
 	}
 	if c.TURN != nil {
 		turn := c.TURN()
-		r.levels("turn_allocations", turn.Allocations, "Ways that clients have through this node's TURN server, by transport.", "transport")
-		r.counts("turn_bytes_total", map[string]uint64{"in": turn.In, "out": turn.Out}, "What the TURN server relayed from clients (in) and to them.", "direction")
-		r.counts("turn_refused_total", turn.Refused, "Requests and datagrams that the TURN server did not take, by reason.", "reason")
+		r.gauges("turn_allocations", turn.Allocations, "Active allocations on this node's TURN server, by transport.", "transport")
+		r.counters("turn_bytes_total", map[string]uint64{"in": turn.In, "out": turn.Out}, "Bytes relayed by the TURN server from clients (in) and to clients (out).", "direction")
+		r.counters("turn_refused_total", turn.Refused, "Requests and datagrams rejected by the TURN server, by reason.", "reason")
 	}
 }
 
-func (r reading) rooms(v Rooms) {
-	r.level("rooms_active", float64(v.Rooms), "Rooms this node serves.")
-	r.level("participants_active", float64(v.Participants), "Participants attached to this node.")
-	const tracks = "Tracks this node holds: published by its clients, or relayed from other nodes."
-	r.kinds("tracks_active", v.Published, tracks, "origin", "client")
-	r.kinds("tracks_active", v.Relayed, tracks, "origin", "link")
-	r.kinds("subscriptions_active", v.Subscribed, "Tracks that this node sends to its clients.")
-	r.level("client_estimates", float64(v.Paths.Known), "Clients to which the path's bandwidth is known.")
-	r.level("client_short", float64(v.Paths.Short), "Clients that get less video than they asked for, for want of bandwidth.")
+func (r emitter) rooms(v Rooms) {
+	r.gauge("rooms_active", float64(v.Rooms), "Rooms this node serves.")
+	r.gauge("participants_active", float64(v.Participants), "Participants connected to this node.")
+	const tracks = "Tracks on this node, either published by its clients or relayed from other nodes."
+	r.gaugesByKind("tracks_active", v.Published, tracks, "origin", "client")
+	r.gaugesByKind("tracks_active", v.Relayed, tracks, "origin", "link")
+	r.gaugesByKind("subscriptions_active", v.Subscribed, "Tracks that this node sends to its clients.")
+	r.gauge("client_estimates", float64(v.Paths.Known), "Clients that have a downlink bandwidth estimate.")
+	r.gauge("client_short", float64(v.Paths.Short), "Clients that receive less video than they requested because of limited bandwidth.")
 	if v.Paths.Known > 0 {
-		const about = "What the paths to clients are estimated to carry: the least of them, and their mean; absent while none is known."
-		r.level("client_estimate_bytes_per_second", v.Paths.Least, about, "of", "least")
-		r.level("client_estimate_bytes_per_second", v.Paths.Mean, about, "of", "mean")
+		const help = "Minimum (least) and mean downlink bandwidth estimate across clients; absent if no client has an estimate."
+		r.gauge("client_estimate_bytes_per_second", v.Paths.Least, help, "of", "least")
+		r.gauge("client_estimate_bytes_per_second", v.Paths.Mean, help, "of", "mean")
 	}
 }
 
-func (r reading) link(name string, st *link.Stats) {
+func (r emitter) link(name string, st *link.Stats) {
 	peer := []string{"peer", name}
 	in, out := []string{"peer", name, "direction", "in"}, []string{"peer", name, "direction", "out"}
-	r.yes("link_up", st != nil, "1 while there is a session to this member of the cluster, else 0.", peer...)
+	r.boolGauge("link_up", st != nil, "1 if a link session to this peer is established, 0 otherwise.", peer...)
 	if st == nil {
 		return
 	}
-	r.level("link_rtt_seconds", st.RTT.Seconds(), "Smoothed round trip of the link's own probes.", peer...)
-	r.level("link_loss_ratio", st.Loss, "Share of sent datagrams lost lately, repairs not counted.", peer...)
-	r.level("link_queue_delay_seconds", st.Queue.Seconds(), "Delay of the queue that stands on the path.", peer...)
+	r.gauge("link_rtt_seconds", st.RTT.Seconds(), "Smoothed round-trip time, measured by the link's own probes.", peer...)
+	r.gauge("link_loss_ratio", st.Loss, "Fraction of recently sent datagrams that were lost, not counting retransmissions.", peer...)
+	r.gauge("link_queue_delay_seconds", st.Queue.Seconds(), "Standing queuing delay on the network path to the peer.", peer...)
 	if st.Cap > 0 {
-		r.level("link_estimate_bytes_per_second", st.Cap, "What the path is estimated to carry; absent without limit.", peer...)
+		r.gauge("link_estimate_bytes_per_second", st.Cap, "Estimated bandwidth to the peer; absent if no limit has been detected.", peer...)
 	}
 	if st.Demand > 0 {
-		r.level("link_demand_bytes_per_second", st.Demand, "What the link is asked to carry; absent when not known.", peer...)
+		r.gauge("link_demand_bytes_per_second", st.Demand, "Bandwidth demand on the link; absent if unknown.", peer...)
 	}
-	r.level("link_lanes", float64(st.Lanes), "1 where media travels inside QUIC, because the path drops other datagrams, else 0.", peer...)
+	r.gauge("link_lanes", float64(st.Lanes), "1 if media is sent inside QUIC because the network path drops other datagrams, 0 otherwise.", peer...)
 	sent := 0
 	for _, t := range st.Streams {
 		if t.Outgoing {
 			sent++
 		}
 	}
-	r.level("link_streams", float64(len(st.Streams)-sent), "Tracks on the link.", in...)
-	r.level("link_streams", float64(sent), "Tracks on the link.", out...)
-	r.count("link_packets_total", st.Received.Packets, "Media packets, repairs included.", in...)
-	r.count("link_packets_total", st.Sent.Packets, "Media packets, repairs included.", out...)
-	r.count("link_bytes_total", st.Received.Bytes, "Datagram payloads, headers of QUIC and below excluded.", in...)
-	r.count("link_bytes_total", st.Sent.Bytes, "Datagram payloads, headers of QUIC and below excluded.", out...)
-	r.count("link_datagrams_total", st.Arrived, "Datagrams sent, by what the peer reported of them.", "peer", name, "outcome", "arrived")
-	r.count("link_datagrams_total", st.Lost, "Datagrams sent, by what the peer reported of them.", "peer", name, "outcome", "lost")
-	r.count("link_repairs_asked_total", st.Asked, "Missing packets this node asked the peer for.", peer...)
-	r.count("link_repairs_unfilled_total", st.RepairMisses, "Packets the peer asked for that were no longer held.", peer...)
-	r.count("link_repairs_late_total", st.RepairsLate, "Missing packets that came after they were given up.", peer...)
-	r.count("link_repairs_excess_total", st.Excess, "Packets the peer asked for beyond what a peer may.", peer...)
-	r.count("link_tracks_refused_total", st.RefusedPulls, "Tracks the peer asked for and did not get.", peer...)
-	r.count("link_audio_doubled_total", st.Doubled, "Audio packets sent twice ahead of loss.", peer...)
+	r.gauge("link_streams", float64(len(st.Streams)-sent), "Tracks on the link.", in...)
+	r.gauge("link_streams", float64(sent), "Tracks on the link.", out...)
+	r.counter("link_packets_total", st.Received.Packets, "Media packets on the link, including retransmissions.", in...)
+	r.counter("link_packets_total", st.Sent.Packets, "Media packets on the link, including retransmissions.", out...)
+	r.counter("link_bytes_total", st.Received.Bytes, "Datagram payload bytes, excluding QUIC and lower-layer headers.", in...)
+	r.counter("link_bytes_total", st.Sent.Bytes, "Datagram payload bytes, excluding QUIC and lower-layer headers.", out...)
+	r.counter("link_datagrams_total", st.Arrived, "Datagrams sent, by the outcome that the peer reported.", "peer", name, "outcome", "arrived")
+	r.counter("link_datagrams_total", st.Lost, "Datagrams sent, by the outcome that the peer reported.", "peer", name, "outcome", "lost")
+	r.counter("link_repairs_asked_total", st.Asked, "Missing packets that this node asked the peer to retransmit.", peer...)
+	r.counter("link_repairs_unfilled_total", st.RepairMisses, "Packets that the peer asked to have retransmitted but that were no longer buffered.", peer...)
+	r.counter("link_repairs_late_total", st.RepairsLate, "Missing packets that arrived after they had been declared lost.", peer...)
+	r.counter("link_repairs_excess_total", st.Excess, "Packets that the peer asked to have retransmitted in excess of the per-peer limit.", peer...)
+	r.counter("link_tracks_refused_total", st.RefusedPulls, "Track requests from the peer that were rejected.", peer...)
+	r.counter("link_audio_doubled_total", st.Doubled, "Audio packets sent twice as a precaution against packet loss.", peer...)
 }
 
-func (r reading) totals(all map[Key]Counts) {
+func (r emitter) totals(all map[Key]Counts) {
 	const (
-		packets = "Media packets from and to clients, repairs excluded."
-		bytes   = "Media payload from and to clients."
-		asked   = "Packets asked for again: of a client (out), by one (in)."
+		packets = "Media packets received from and sent to clients, excluding retransmissions."
+		bytes   = "Media payload bytes received from and sent to clients."
+		asked   = "Packets requested in NACKs sent to clients (out) and received from clients (in)."
 	)
 	drops := make(map[[2]string]uint64)
 	for key, c := range all {
@@ -177,30 +177,30 @@ func (r reading) totals(all map[Key]Counts) {
 		in, out := []string{"direction", "in", "kind", key.Kind}, []string{"direction", "out", "kind", key.Kind}
 		switch key.Where {
 		case Publication:
-			r.count("client_packets_total", c.Packets, packets, in...)
-			r.count("client_bytes_total", c.Bytes, bytes, in...)
-			r.count("client_packets_lost_total", c.Lost, "Packets of clients that never came.", kind...)
-			r.count("client_nacks_total", c.Asked, asked, out...)
+			r.counter("client_packets_total", c.Packets, packets, in...)
+			r.counter("client_bytes_total", c.Bytes, bytes, in...)
+			r.counter("client_packets_lost_total", c.Lost, "Packets from clients that never arrived.", kind...)
+			r.counter("client_nacks_total", c.Asked, asked, out...)
 		case Subscription:
-			r.count("client_packets_total", c.Packets, packets, out...)
-			r.count("client_bytes_total", c.Bytes, bytes, out...)
-			r.count("client_packets_resent_total", c.Repaired, "Packets sent to clients again.", kind...)
-			r.count("client_nacks_total", c.Asked, asked, in...)
-			r.count("client_keyframe_requests_total", c.Keyframes, "Keyframes that clients asked for.", kind...)
+			r.counter("client_packets_total", c.Packets, packets, out...)
+			r.counter("client_bytes_total", c.Bytes, bytes, out...)
+			r.counter("client_packets_resent_total", c.Repaired, "Packets retransmitted to clients.", kind...)
+			r.counter("client_nacks_total", c.Asked, asked, in...)
+			r.counter("client_keyframe_requests_total", c.Keyframes, "Keyframe requests received from clients.", kind...)
 		case LinkIn:
-			r.count("link_packets_lost_total", c.Lost, "Packets that came neither at first nor on request.", peer...)
-			r.count("link_repairs_filled_total", c.Repaired, "Packets the peer sent again that closed a gap.", peer...)
+			r.counter("link_packets_lost_total", c.Lost, "Packets from the peer that were lost and not recovered by retransmission.", peer...)
+			r.counter("link_repairs_filled_total", c.Repaired, "Retransmissions from the peer that filled a sequence gap.", peer...)
 		case LinkOut:
-			r.count("link_repairs_answered_total", c.Repaired, "Packets sent to the peer again.", peer...)
+			r.counter("link_repairs_answered_total", c.Repaired, "Packets retransmitted to the peer.", peer...)
 		}
 		for why, n := range c.Drops {
 			drops[[2]string{key.Where, why}] += n
 			if key.Where == LinkSession && n > 0 {
-				r.count("link_packets_dropped_total", n, "Packets that did not go on at a link, by why; reasons without any are left out.", "peer", key.Peer, "reason", why)
+				r.counter("link_packets_dropped_total", n, "Packets dropped on a link, by reason; reasons with a zero count are omitted.", "peer", key.Peer, "reason", why)
 			}
 		}
 	}
 	for at, n := range drops {
-		r.count("packets_dropped_total", n, "Packets that did not go on, by where and why.", "where", at[0], "reason", at[1])
+		r.counter("packets_dropped_total", n, "Dropped packets, by location and reason.", "where", at[0], "reason", at[1])
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// registered maps every name that a query may use to its labels.
+// registered maps every metric name that a query may use to its labels.
 func registered(t *testing.T) map[string]map[string]bool {
 	t.Helper()
 	m := start(mesh(2))
@@ -55,7 +55,7 @@ var (
 func check(t *testing.T, where, query string, known map[string]map[string]bool) {
 	t.Helper()
 	if strings.Count(query, "(") != strings.Count(query, ")") || strings.Count(query, "{") != strings.Count(query, "}") {
-		t.Errorf("%s: brackets do not close: %s", where, query)
+		t.Errorf("%s: unbalanced brackets: %s", where, query)
 	}
 	q := ranges.ReplaceAllString(quoted.ReplaceAllString(query, `""`), "")
 	for _, m := range matchers.FindAllStringSubmatch(q, -1) {
@@ -90,7 +90,7 @@ func check(t *testing.T, where, query string, known map[string]map[string]bool) 
 	}
 	for _, label := range labels {
 		if !slices.ContainsFunc(used, func(name string) bool { return known[name][label] }) {
-			t.Errorf("%s: no metric of it has label %s", where, label)
+			t.Errorf("%s: no metric in the query has label %s", where, label)
 		}
 	}
 }
@@ -143,7 +143,7 @@ func TestDashboards(t *testing.T) {
 			for x := p.GridPos.X; x < p.GridPos.X+p.GridPos.W; x++ {
 				for y := p.GridPos.Y; y < p.GridPos.Y+p.GridPos.H; y++ {
 					if other := cells[[2]int{x, y}]; other != "" || x >= 24 {
-						t.Fatalf("panel %q lies over %q or the edge", p.Title, other)
+						t.Fatalf("panel %q overlaps %q or extends past the edge", p.Title, other)
 					}
 					cells[[2]int{x, y}] = p.Title
 				}

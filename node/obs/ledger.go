@@ -1,10 +1,10 @@
 package obs
 
-// Key identifies totals.
+// Key identifies one set of totals.
 type Key struct {
-	// Where is where the packets were counted, one of the constants below.
+	// Where is the point at which the packets were counted, one of the constants below.
 	Where string
-	// Peer is the node on the other side of a link, and empty for other counters.
+	// Peer is the node at the other end of a link. It is empty for other counters.
 	Peer string
 	// Kind is audio, video, or empty if unknown.
 	Kind string
@@ -12,64 +12,63 @@ type Key struct {
 
 // Values of Key.Where.
 const (
-	Publication  = "publication"  // a track from a client
-	Fanout       = "track"        // a track on this node, before its sinks
-	Subscription = "subscription" // a track to a client
-	Data         = "data"         // data messages of clients
-	LinkSession  = "link"         // all of a link
-	LinkIn       = "link_in"      // a track from another node
-	LinkOut      = "link_out"     // a track to another node
+	Publication  = "publication"  // a track received from a client
+	Fanout       = "track"        // a track on this node, before fan-out to its sinks
+	Subscription = "subscription" // a track sent to a client
+	Data         = "data"         // client data messages
+	LinkSession  = "link"         // a link as a whole
+	LinkIn       = "link_in"      // a track received from another node
+	LinkOut      = "link_out"     // a track sent to another node
 )
 
-// Counts are the counters of one Flow since it began.
+// Counts holds the cumulative counters of one Flow.
 type Counts struct {
 	Packets, Bytes uint64
-	Lost           uint64 // never arrived
-	Repaired       uint64 // retransmissions that were sent or received
-	Asked          uint64 // packets in NACKs from or to a client
-	Keyframes      uint64 // requests for keyframes
+	Lost           uint64 // packets that never arrived
+	Repaired       uint64 // retransmissions sent or received
+	Asked          uint64 // packets requested in NACKs from or to a client
+	Keyframes      uint64 // keyframe requests
 	Drops          map[string]uint64
 }
 
-// Flow has the counters of a track, a subscription or a link.
+// Flow holds the counters of a track, a subscription or a link.
 type Flow struct {
-	// Of identifies the flow. The ledger drops it when the flow is gone.
+	// Of identifies the flow. The ledger releases it once the flow has ended.
 	Of any
 	Key
 	Counts
 }
 
-// Ledger computes totals from the counters of flows. They never fall, although flows begin and
-// end. They do not include what a flow counts between the last Settle and its end. A Ledger is
-// not safe for concurrent use.
+// Ledger sums the counters of flows into totals that never decrease, even as flows start and end. Anything that a flow
+// counts between the last Settle and its end is not included. A Ledger is not safe for concurrent use.
 type Ledger struct {
-	turn   uint64
-	last   map[entry]*settled
-	totals map[Key]*Counts
+	generation uint64
+	last       map[flowKey]*flowState
+	totals     map[Key]*Counts
 }
 
-type entry struct {
+type flowKey struct {
 	of  any
 	key Key
 }
 
-type settled struct {
-	counts Counts
-	turn   uint64
+type flowState struct {
+	counts     Counts
+	generation uint64
 }
 
-// Settle adds what the flows have counted since the last call. It drops the totals of peers that
-// are no longer members, so that their number is limited.
+// Settle adds what the flows have counted since the previous call. It deletes the totals of peers that have left the
+// cluster, which keeps the number of totals bounded.
 func (l *Ledger) Settle(flows []Flow, member func(peer string) bool) {
 	if l.last == nil {
-		l.last, l.totals = make(map[entry]*settled), make(map[Key]*Counts)
+		l.last, l.totals = make(map[flowKey]*flowState), make(map[Key]*Counts)
 	}
-	l.turn++
+	l.generation++
 	for _, f := range flows {
-		at := entry{f.Of, f.Key}
+		at := flowKey{f.Of, f.Key}
 		s := l.last[at]
 		if s == nil {
-			s = new(settled)
+			s = new(flowState)
 			l.last[at] = s
 		}
 		t := l.totals[f.Key]
@@ -77,10 +76,10 @@ func (l *Ledger) Settle(flows []Flow, member func(peer string) bool) {
 			t = new(Counts)
 			l.totals[f.Key] = t
 		}
-		s.counts, s.turn = t.add(f.Counts, s.counts), l.turn
+		s.counts, s.generation = t.add(f.Counts, s.counts), l.generation
 	}
 	for at, s := range l.last {
-		if s.turn != l.turn {
+		if s.generation != l.generation {
 			delete(l.last, at)
 		}
 	}
@@ -104,9 +103,9 @@ func (l *Ledger) Totals() map[Key]Counts {
 	return out
 }
 
-// add adds what was counted since before, and returns the value of before for the next call. If a
-// flow has fewer packets than before, it has restarted. Other counters can fall, for example when
-// a lost packet arrives late. Then only what exceeds their highest value is added.
+// add adds the difference between now and before to c, and returns the value to pass as before in the next call. A
+// lower packet count means that the flow has restarted. Other counters can decrease, for example when a packet counted
+// as lost arrives late; for those, only growth beyond the previous maximum is added.
 func (c *Counts) add(now, before Counts) Counts {
 	if now.Packets < before.Packets {
 		before = Counts{}

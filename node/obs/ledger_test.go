@@ -37,17 +37,17 @@ func TestLedger(t *testing.T) {
 	l.Settle([]Flow{flow(1, clientIn, 20, 0)}, all)
 	check("a lost packet came after all", clientIn, 25, 1)
 	l.Settle([]Flow{flow(1, clientIn, 30, 1)}, all)
-	check("and another was lost, as often as before", clientIn, 35, 1)
+	check("the loss count is back at its previous maximum", clientIn, 35, 1)
 	l.Settle([]Flow{flow(1, clientIn, 4, 2)}, all)
-	check("it began anew", clientIn, 39, 3)
+	check("the flow restarted", clientIn, 39, 3)
 	l.Settle(nil, all)
 	check("all ended", clientIn, 39, 3)
 	if len(l.last) != 0 {
-		t.Errorf("%d flows kept that are gone", len(l.last))
+		t.Errorf("%d ended flows were retained", len(l.last))
 	}
 }
 
-// The totals of nodes that left are dropped.
+// The totals of nodes that have left the cluster are deleted.
 func TestLedgerForgetsPeers(t *testing.T) {
 	var l Ledger
 	l.Settle([]Flow{flow(1, lyon, 10, 0), flow(1, clientIn, 1, 0)}, all)
@@ -57,7 +57,7 @@ func TestLedgerForgetsPeers(t *testing.T) {
 	}
 }
 
-// Whatever flows begin and end, totals never fall, and are the sum of what was counted.
+// However flows start and end, totals never decrease and equal the sum of everything counted.
 func TestLedgerProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var l Ledger

@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// NewLogger returns a logger that writes to f: text if f is a terminal, and else JSON.
+// NewLogger returns a logger that writes to f, as text if f is a terminal and as JSON otherwise.
 func NewLogger(f *os.File, level slog.Leveler) *slog.Logger {
 	info, err := f.Stat()
 	terminal := err == nil && info.Mode()&os.ModeCharDevice != 0
@@ -22,37 +22,37 @@ func handler(w io.Writer, terminal bool, level slog.Leveler) slog.Handler {
 	return slog.NewJSONHandler(w, o)
 }
 
-// Calm logs warnings with the level of information while leaving returns true, because
-// connections always break when a node stops. It does not change errors.
-func Calm(h slog.Handler, leaving func() bool) slog.Handler { return &calm{h, leaving} }
+// Calm returns a handler that demotes warnings to info level while leaving returns true, because broken connections are
+// expected when a node shuts down. Errors keep their level.
+func Calm(h slog.Handler, leaving func() bool) slog.Handler { return &demotingHandler{h, leaving} }
 
-type calm struct {
+type demotingHandler struct {
 	slog.Handler
 	leaving func() bool
 }
 
-func (c *calm) lower(l slog.Level) slog.Level {
+func (c *demotingHandler) lower(l slog.Level) slog.Level {
 	if l == slog.LevelWarn && c.leaving() {
 		return slog.LevelInfo
 	}
 	return l
 }
 
-func (c *calm) Enabled(ctx context.Context, l slog.Level) bool {
+func (c *demotingHandler) Enabled(ctx context.Context, l slog.Level) bool {
 	return c.Handler.Enabled(ctx, c.lower(l))
 }
 
-func (c *calm) Handle(ctx context.Context, r slog.Record) error {
+func (c *demotingHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level = c.lower(r.Level); !c.Handler.Enabled(ctx, r.Level) {
 		return nil
 	}
 	return c.Handler.Handle(ctx, r)
 }
 
-func (c *calm) WithAttrs(as []slog.Attr) slog.Handler {
-	return &calm{c.Handler.WithAttrs(as), c.leaving}
+func (c *demotingHandler) WithAttrs(as []slog.Attr) slog.Handler {
+	return &demotingHandler{c.Handler.WithAttrs(as), c.leaving}
 }
 
-func (c *calm) WithGroup(name string) slog.Handler {
-	return &calm{c.Handler.WithGroup(name), c.leaving}
+func (c *demotingHandler) WithGroup(name string) slog.Handler {
+	return &demotingHandler{c.Handler.WithGroup(name), c.leaving}
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestLoggerFollowsReader(t *testing.T) {
+func TestLoggerFormat(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	f, err := os.Create(path)
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "write testdata/metrics.txt anew")
+var update = flag.Bool("update", false, "regenerate testdata/metrics.txt")
 
-// Dashboards and alerts of users depend on these names, types and labels, so they must not change.
+// Users' dashboards and alerts depend on these names, types and labels, so they must not change.
 func TestGoldenNames(t *testing.T) {
 	m := start(mesh(2))
 	m.Join(Joined, time.Second)
@@ -49,9 +49,9 @@ func TestGoldenNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := strings.Split(strings.TrimSpace(string(golden)), "\n")
-	if runtime.GOOS != "linux" { // which process_ metrics exist depends on the system
-		ofProcess := func(line string) bool { return strings.HasPrefix(line, "process_") }
-		want, lines = slices.DeleteFunc(want, ofProcess), slices.DeleteFunc(lines, ofProcess)
+	if runtime.GOOS != "linux" { // the set of process_ metrics depends on the OS
+		isProcessMetric := func(line string) bool { return strings.HasPrefix(line, "process_") }
+		want, lines = slices.DeleteFunc(want, isProcessMetric), slices.DeleteFunc(lines, isProcessMetric)
 	}
 	if diff := cmp.Diff(want, lines); diff != "" {
 		t.Error(diff)

@@ -24,7 +24,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// mesh returns sources that report everything, for a node with the given number of peers.
+// mesh returns sources that populate every metric, for a node with the given number of peers.
 func mesh(peers int) Sources {
 	links := make(map[string]*link.Stats)
 	totals := make(map[Key]Counts)
@@ -143,9 +143,9 @@ func TestScrape(t *testing.T) {
 	}
 }
 
-// The number of series depends on the number of nodes, and no label names a person or a room.
+// The number of series depends only on the number of nodes, and no label identifies a participant or a room.
 func TestCardinality(t *testing.T) {
-	allowed := map[string]int{ // how many values each label may have
+	allowed := map[string]int{ // maximum number of values per label
 		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
 		"peer": 255, "kind": 2, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
 		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3,
@@ -191,8 +191,7 @@ func TestCardinality(t *testing.T) {
 	}
 }
 
-// The linter of Prometheus accepts all metrics: base units, _total only for counters, and a help
-// text.
+// All metrics pass the Prometheus linter: base units, _total only on counters, and a help text.
 func TestNames(t *testing.T) {
 	m := start(mesh(2))
 	m.Join(Joined, time.Second)
@@ -211,7 +210,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// Two nodes in one process, as in dev, do not share counters.
+// Two nodes in one process, as in dev mode, do not share counters.
 func TestTwoNodes(t *testing.T) {
 	a, b := start(mesh(1)), start(mesh(1))
 	a.Join(Joined, time.Second)
@@ -239,7 +238,7 @@ func TestRefusedWith(t *testing.T) {
 	}
 	for _, o := range slices.Collect(maps.Values(got)) {
 		if !slices.Contains(outcomes, o) {
-			t.Errorf("%s is not announced with a zero", o)
+			t.Errorf("%s is not initialised to zero", o)
 		}
 	}
 }

@@ -9,36 +9,37 @@ import (
 	"maille/relay/link"
 )
 
-// Sources are the functions that return a node's values for each scrape. None may wait for a network, a disk or a
-// room.
+// Sources holds the functions that supply a node's values on every scrape. They must not block on the network, a disk
+// or a room.
 type Sources struct {
 	Rooms func() Rooms
-	// Links has the other nodes of the cluster; nil for one without a session.
+	// Links returns link statistics for every other node in the cluster. The value is nil for a node without a link
+	// session.
 	Links func() map[string]*link.Stats
-	// Refused counts refused connections for links, by reason.
+	// Refused counts rejected link connections, by reason.
 	Refused func() map[string]uint64
-	// Unsent counts packets of links that the socket has refused, by reason.
+	// Unsent counts link packets that the socket rejected, by reason.
 	Unsent   func() map[string]uint64
 	Totals   func() map[Key]Counts
 	Raft     func() Raft
 	Gossip   func() Gossip
-	Sessions func() int // open signalling sockets
-	// Guards counts packets, messages and requests of clients that were refused, by reason.
+	Sessions func() int // open signalling connections
+	// Guards counts rejected client packets, messages and requests, by reason.
 	Guards   func() map[string]uint64
 	Webhooks func() hook.Stats
-	Audit    func() (written, dropped uint64) // lines
-	// TURN is nil without a TURN server.
+	Audit    func() (written, dropped uint64) // audit log lines
+	// TURN is nil if the node has no TURN server.
 	TURN func() turn.Stats
-	// Phone is nil on a node that takes no phone calls.
+	// Phone is nil if the node does not handle phone calls.
 	Phone func() phone.Stats
-	// Traces counts the spans of joins by what became of them; nil if nobody takes them.
+	// Traces counts the spans of joins by export outcome. It is nil if no collector is configured.
 	Traces func() map[string]uint64
 }
 
-// Kinds counts tracks by kind of media.
+// Kinds counts tracks by media kind.
 type Kinds struct{ Audio, Video int }
 
-// Add adds n tracks of a kind, with the name from relay.Kind.String.
+// Add adds n tracks of the given kind, as named by relay.Kind.String.
 func (k *Kinds) Add(kind string, n int) {
 	if kind == "audio" {
 		k.Audio += n
@@ -47,25 +48,26 @@ func (k *Kinds) Add(kind string, n int) {
 	k.Video += n
 }
 
-// Rooms has the numbers of rooms, participants and tracks on a node.
+// Rooms holds the number of rooms, participants and tracks on a node.
 type Rooms struct {
 	Rooms, Participants int
 	// Published tracks come from this node's clients, Relayed ones from other nodes, and
 	// Subscribed ones go to this node's clients.
 	Published, Relayed, Subscribed Kinds
-	// Paths are the estimates of the paths to this node's clients.
+	// Paths summarises the downlink bandwidth estimates of this node's clients.
 	Paths Paths
 }
 
-// Paths summarises estimates of bandwidth.
+// Paths summarises bandwidth estimates.
 type Paths struct {
-	// Known is how many clients have an estimate, and Short how many get less video than they want.
+	// Known is the number of clients that have an estimate. Short is the number that receive less video than they
+	// requested.
 	Known, Short int
 	// Least and Mean are the lowest and the average estimate, in bytes per second.
 	Least, Mean float64
 }
 
-// Add adds a client with its estimate in bytes per second, 0 if there is none.
+// Add adds a client. estimate is in bytes per second, or 0 if the client has none.
 func (p *Paths) Add(estimate float64, short bool) {
 	if short {
 		p.Short++
@@ -81,18 +83,18 @@ func (p *Paths) Add(estimate float64, short bool) {
 
 // Raft is the state of Raft on a node.
 type Raft struct {
-	Leader     bool          // this node leads
-	Quorum     bool          // commits can be expected to work
-	Leaderless time.Duration // how long the node has known no leader, 0 if it knows one
+	Leader     bool          // this node is the leader
+	Quorum     bool          // commits are expected to succeed
+	Leaderless time.Duration // time without a known leader, 0 if there is one
 	Voter      bool
-	Changes    uint64 // changes of the leader that the node has seen
-	Applied    uint64 // log entries
+	Changes    uint64 // leader changes seen by this node
+	Applied    uint64 // index of the last applied log entry
 	Failed     bool   // Raft has stopped on this node because of an error
 }
 
-// Gossip is what a node knows of the others from gossip.
+// Gossip is a node's view of the other nodes, as learned through gossip.
 type Gossip struct {
-	Members map[string]int // by state
-	// Refused messages by reason.
+	Members map[string]int // node count by state
+	// Refused counts rejected messages by reason.
 	Refused map[string]uint64
 }
