@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// collector takes spans, or hangs until the node gives up.
+// collector is a fake exporter that either records spans or hangs until the export is cancelled.
 type collector struct {
 	hangs bool
 	names []string
@@ -50,7 +50,7 @@ func tracer(t *testing.T, to sdk.SpanExporter, log *bytes.Buffer) *Tracer {
 	return tr
 }
 
-// join sends a request through the handler that begins a trace, with one step in it.
+// join sends a request through the tracing handler and runs step in a child span.
 func join(tr *Tracer, step func(ctx context.Context)) {
 	r := httptest.NewRequest(http.MethodGet, "/rtc", nil)
 	r.Header.Set("Upgrade", "websocket")
@@ -61,44 +61,44 @@ func join(tr *Tracer, step func(ctx context.Context)) {
 	})).ServeHTTP(httptest.NewRecorder(), r)
 }
 
-// A collector that hangs costs a join no time, and a limited number of spans waits for it.
+// A hanging collector does not delay joins, and the number of spans queued for it is bounded.
 func TestHangingCollector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		tr := tracer(t, &collector{hangs: true}, &log)
-		began := time.Now()
-		for range maxWaiting {
+		start := time.Now()
+		for range maxQueued {
 			join(tr, func(context.Context) {})
 		}
-		if took := time.Since(began); took != 0 {
+		if took := time.Since(start); took != 0 {
 			t.Errorf("joins waited %v for the collector", took)
 		}
-		if got := tr.Stats(); got["queue_full"] != maxWaiting || got["exported"] != 0 {
-			t.Errorf("of %d spans: %v", 2*maxWaiting, got)
+		if got := tr.Stats(); got["queue_full"] != maxQueued || got["exported"] != 0 {
+			t.Errorf("of %d spans: %v", 2*maxQueued, got)
 		}
-		began = time.Now()
+		start = time.Now()
 		tr.Close()
-		if took := time.Since(began); took > lastSpans {
-			t.Errorf("the end took %v", took)
+		if took := time.Since(start); took > closeTimeout {
+			t.Errorf("Close took %v", took)
 		}
 		synctest.Wait()
-		if got := tr.Stats(); got["failed"] != maxWaiting {
-			t.Errorf("after the end: %v", got)
+		if got := tr.Stats(); got["failed"] != maxQueued {
+			t.Errorf("after Close: %v", got)
 		}
 		if n := strings.Count(log.String(), "OTEL_EXPORTER_OTLP_ENDPOINT"); n != 1 {
-			t.Errorf("%d complaints, want one:\n%s", n, log.String())
+			t.Errorf("%d warnings, want one:\n%s", n, log.String())
 		}
 	})
 }
 
-// Without a collector the logs have the id of the trace, and nothing is recorded.
-func TestLogsHaveTheTrace(t *testing.T) {
+// Without a collector, no spans are recorded but log records still carry the trace ID.
+func TestLogsIncludeTraceID(t *testing.T) {
 	var log bytes.Buffer
 	tr := tracer(t, nil, &log)
 	defer tr.Close()
 	join(tr, func(ctx context.Context) {
 		if traces.Recording(ctx) {
-			t.Error("a trace is recorded for nobody")
+			t.Error("a trace is recorded without an exporter")
 		}
 		tr := slog.New(traces.Log(slog.NewTextHandler(&log, nil))).With("node", "paris-1")
 		tr.InfoContext(ctx, "joined")
@@ -112,7 +112,7 @@ func TestLogsHaveTheTrace(t *testing.T) {
 	}
 }
 
-// Only the standard variables turn the export on.
+// Exporting is enabled only by the standard environment variables.
 func TestFromEnvironment(t *testing.T) {
 	for _, tt := range []struct {
 		name      string
@@ -143,7 +143,7 @@ func TestFromEnvironment(t *testing.T) {
 	}
 }
 
-// The collector gets the spans by the protocol of the standard (OTLP over HTTP).
+// Spans reach the collector over OTLP/HTTP.
 func TestExport(t *testing.T) {
 	got := make(chan string, 1)
 	srv := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

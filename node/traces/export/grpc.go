@@ -12,11 +12,11 @@ import (
 	"maille/node/traces"
 )
 
-// Calls between nodes carry the trace in their metadata (W3C Trace Context). Nodes of earlier versions ignore it, and
-// send none.
+// RPCs between nodes carry the trace in their metadata (W3C Trace Context). Nodes running older versions ignore it and
+// do not send it.
 var w3c propagation.TraceContext
 
-// carrier is the metadata of a call.
+// carrier adapts gRPC metadata for the OpenTelemetry propagator.
 type carrier metadata.MD
 
 func (c carrier) Get(key string) string { return strings.Join(metadata.MD(c).Get(key), ",") }
@@ -43,7 +43,7 @@ func extract(ctx context.Context) context.Context {
 	return w3c.Extract(ctx, carrier(md))
 }
 
-// DialOptions make calls to other nodes carry the trace in their context.
+// DialOptions returns options that propagate the context's trace in RPCs to other nodes.
 func DialOptions() []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, o ...grpc.CallOption) error {
@@ -55,8 +55,8 @@ func DialOptions() []grpc.DialOption {
 	}
 }
 
-// ServerOptions make calls of other nodes continue their trace. A stream can last as long as a meeting, so its handler
-// measures its steps itself.
+// ServerOptions returns options that continue the caller's trace in incoming RPCs. A stream can last as long as a
+// meeting, so stream handlers create their own spans.
 func (t *Tracer) ServerOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
@@ -74,7 +74,7 @@ func (t *Tracer) ServerOptions() []grpc.ServerOption {
 	}
 }
 
-// stream is a stream with the trace of its caller.
+// stream is a server stream whose context carries the caller's trace.
 type stream struct {
 	grpc.ServerStream
 	ctx context.Context

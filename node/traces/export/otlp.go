@@ -12,17 +12,17 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 )
 
-// FromEnvironment returns the exporter that the standard variables of OpenTelemetry describe, or nil if they name
-// no collector. The other OTEL_EXPORTER_OTLP_* variables, for headers and certificates, work as well. It does not
-// connect yet.
+// FromEnvironment returns the exporter configured by the standard OpenTelemetry environment variables, or nil if they
+// specify no collector. The other OTEL_EXPORTER_OTLP_* variables, such as those for headers and certificates, are
+// honoured too. It does not connect to the collector.
 func FromEnvironment(ctx context.Context) (sdk.SpanExporter, error) {
-	of := func(name string) string {
+	getenv := func(name string) string {
 		return cmp.Or(os.Getenv("OTEL_EXPORTER_OTLP_TRACES_"+name), os.Getenv("OTEL_EXPORTER_OTLP_"+name))
 	}
-	if of("ENDPOINT") == "" || strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") || os.Getenv("OTEL_TRACES_EXPORTER") == "none" {
+	if getenv("ENDPOINT") == "" || strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") || os.Getenv("OTEL_TRACES_EXPORTER") == "none" {
 		return nil, nil
 	}
-	switch protocol := of("PROTOCOL"); protocol {
+	switch protocol := getenv("PROTOCOL"); protocol {
 	case "", "http/protobuf":
 		return otlptracehttp.New(ctx)
 	case "grpc":

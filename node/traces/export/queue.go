@@ -11,40 +11,41 @@ import (
 )
 
 const (
-	// maxWaiting limits the spans that wait for the collector: the joins of some minutes, at about 10 spans each.
-	maxWaiting = 4096
-	// exportTimeout limits one attempt. What waits meanwhile must fit into the queue.
+	// maxQueued limits the spans queued for the collector. At about 10 spans per join, it covers several minutes of
+	// joins.
+	maxQueued = 4096
+	// exportTimeout limits one export attempt. The spans produced during an attempt must fit in the queue.
 	exportTimeout = 10 * time.Second
-	// complainEvery is how often the log says that the collector does not take spans.
-	complainEvery = 10 * time.Minute
+	// warnInterval is the minimum time between warnings about failed exports.
+	warnInterval = 10 * time.Minute
 )
 
-// queue passes spans to an exporter in batches. It counts what waits itself, because the SDK's processor does not
-// tell what it drops.
+// queue passes spans to an exporter in batches. It tracks the queue length itself, because the SDK's processor does not
+// report the spans that it drops.
 type queue struct {
 	sdk.SpanProcessor
-	life      context.Context // ends when nobody waits for the exporter any more
-	abandon   context.CancelFunc
-	log       *slog.Logger
-	complaint rate.Sometimes
+	ctx     context.Context // cancelled to abort exports in progress
+	abandon context.CancelFunc
+	log     *slog.Logger
+	warning rate.Sometimes
 
-	waiting, exported, failed, dropped atomic.Int64
+	queued, exported, failed, dropped atomic.Int64
 }
 
 func newQueue(to sdk.SpanExporter, log *slog.Logger) *queue {
-	q := &queue{log: log, complaint: rate.Sometimes{Interval: complainEvery}}
-	q.life, q.abandon = context.WithCancel(context.Background())
-	q.SpanProcessor = sdk.NewBatchSpanProcessor(&exporter{to, q}, sdk.WithMaxQueueSize(maxWaiting), sdk.WithExportTimeout(exportTimeout))
+	q := &queue{log: log, warning: rate.Sometimes{Interval: warnInterval}}
+	q.ctx, q.abandon = context.WithCancel(context.Background())
+	q.SpanProcessor = sdk.NewBatchSpanProcessor(&exporter{to, q}, sdk.WithMaxQueueSize(maxQueued), sdk.WithExportTimeout(exportTimeout))
 	return q
 }
 
-// OnEnd never waits.
+// OnEnd never blocks.
 func (q *queue) OnEnd(s sdk.ReadOnlySpan) {
 	if !s.SpanContext().IsSampled() {
 		return
 	}
-	if q.waiting.Add(1) > maxWaiting {
-		q.waiting.Add(-1)
+	if q.queued.Add(1) > maxQueued {
+		q.queued.Add(-1)
 		q.dropped.Add(1)
 		return
 	}
@@ -55,7 +56,8 @@ func (q *queue) stats() map[string]uint64 {
 	return map[string]uint64{"exported": uint64(q.exported.Load()), "failed": uint64(q.failed.Load()), "queue_full": uint64(q.dropped.Load())}
 }
 
-// exporter counts what the collector takes. It returns no errors, because the SDK prints each to standard error.
+// exporter counts exported and failed spans. It never returns an error, because the SDK would print every one to
+// standard error.
 type exporter struct {
 	sdk.SpanExporter
 	q *queue
@@ -64,17 +66,17 @@ type exporter struct {
 func (e *exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(e.q.life, cancel)()
+	defer context.AfterFunc(e.q.ctx, cancel)()
 	err := e.SpanExporter.ExportSpans(ctx, spans)
 	n := int64(len(spans))
-	e.q.waiting.Add(-n)
+	e.q.queued.Add(-n)
 	if err == nil {
 		e.q.exported.Add(n)
 		return nil
 	}
 	e.q.failed.Add(n)
-	e.q.complaint.Do(func() {
-		e.q.log.Warn("the collector of traces does not take them; check OTEL_EXPORTER_OTLP_ENDPOINT", "spans", n, "err", err)
+	e.q.warning.Do(func() {
+		e.q.log.Warn("failed to export spans to the trace collector; check OTEL_EXPORTER_OTLP_ENDPOINT", "spans", n, "err", err)
 	})
 	return nil
 }
