@@ -5,7 +5,7 @@ import (
 	"log/slog"
 )
 
-// Log adds the id of the trace to lines that are logged with its context.
+// Log returns a handler that adds the trace ID from the context to each log record.
 func Log(h slog.Handler) slog.Handler { return &handler{h} }
 
 type handler struct{ slog.Handler }

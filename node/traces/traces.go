@@ -1,6 +1,6 @@
-// Package traces measures the steps of a join with OpenTelemetry. A join is one trace, which begins with the HTTP
-// request of the client and goes on in the nodes that are asked for it. Package export begins traces, and passes them
-// to a collector.
+// Package traces instruments the steps of a join with OpenTelemetry. Each join is one trace, which starts with the
+// client's HTTP request and continues on the other nodes involved. Package export starts the traces and sends them to a
+// collector.
 package traces
 
 import (
@@ -12,16 +12,16 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// Scope is the name of this instrumentation.
+// Scope is the OpenTelemetry instrumentation scope name.
 const Scope = "maille"
 
-// Start begins a step of the trace in ctx. Without one it does nothing.
+// Start starts a child span of the trace in ctx. It does nothing if ctx has no trace.
 func Start(ctx context.Context, name string, attributes ...attribute.KeyValue) context.Context {
 	ctx, _ = trace.SpanFromContext(ctx).TracerProvider().Tracer(Scope).Start(ctx, name, trace.WithAttributes(attributes...))
 	return ctx
 }
 
-// End ends the step in ctx, and has no effect after the first call. err is why it failed, or nil.
+// End ends the span in ctx and marks it as failed if err is not nil. Later calls have no effect.
 func End(ctx context.Context, err error) {
 	span := trace.SpanFromContext(ctx)
 	if err != nil {
@@ -30,7 +30,7 @@ func End(ctx context.Context, err error) {
 	span.End()
 }
 
-// Describe adds attributes, as pairs of name and value, to the step in ctx.
+// Describe adds attributes, given as alternating names and values, to the span in ctx.
 func Describe(ctx context.Context, pairs ...string) {
 	if !Recording(ctx) {
 		return
@@ -40,15 +40,15 @@ func Describe(ctx context.Context, pairs ...string) {
 	}
 }
 
-// Step adds a step that began at the given time and ends now.
-func Step(ctx context.Context, name string, began time.Time, err error, attributes ...attribute.KeyValue) {
-	ctx, _ = trace.SpanFromContext(ctx).TracerProvider().Tracer(Scope).Start(ctx, name, trace.WithTimestamp(began), trace.WithAttributes(attributes...))
+// Step records a span that started at the given time and ends now.
+func Step(ctx context.Context, name string, start time.Time, err error, attributes ...attribute.KeyValue) {
+	ctx, _ = trace.SpanFromContext(ctx).TracerProvider().Tracer(Scope).Start(ctx, name, trace.WithTimestamp(start), trace.WithAttributes(attributes...))
 	End(ctx, err)
 }
 
 func Recording(ctx context.Context) bool { return trace.SpanFromContext(ctx).IsRecording() }
 
-// Carry returns ctx with the trace of from, for work that outlives from.
+// Carry copies the current span of from into ctx, for work that outlives the from context.
 func Carry(ctx, from context.Context) context.Context {
 	return trace.ContextWithSpan(ctx, trace.SpanFromContext(from))
 }
