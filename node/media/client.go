@@ -13,64 +13,63 @@ import (
 	"maille/relay/twcc"
 )
 
-// Handler is who the media of one connection belongs to. It is called by one goroutine at a
-// time, which the connection's media waits for. It must not call Close.
+// Handler receives the media of one connection. Its methods are called by one goroutine at a time, and the connection's
+// media is blocked while they run. They must not call Close.
 type Handler interface {
-	// Assign finds out who takes the packets of a stream; p, the newest, has n bytes in its
-	// buffer. With nil the stream waits, and is asked about again with its next packet.
+	// Assign returns the Taker for a stream. p is the stream's newest packet, with n bytes in its buffer. If Assign
+	// returns nil, the packet is buffered and Assign is called again for the next one.
 	Assign(s *Stream, p *relay.Packet, n int) Taker
-	// Control takes a compound RTCP packet that came at a time. The bytes are the caller's
-	// again when it returns.
+	// Control handles a compound RTCP packet that arrived at the given time. It must not retain b.
 	Control(b []byte, at int64)
-	// Refused counts a packet that was turned away.
+	// Refused counts a rejected packet.
 	Refused(why guard.Reason)
-	// Flooded tells that the connection has more streams than it may.
-	Flooded(streams, most int)
+	// Flooded reports that the connection has exceeded its stream limit.
+	Flooded(streams, limit int)
 }
 
-// Taker takes the packets of a stream. They are opened, not parsed: n bytes in the buffer.
-// The packet is its own from then on. Only one goroutine at a time calls it.
+// Taker consumes the packets of a stream. Each packet is decrypted but not parsed, with n bytes in its buffer, and the
+// Taker takes ownership of it. Take is called by one goroutine at a time.
 type Taker interface {
 	Take(p *relay.Packet, n int)
 }
 
-// Client is one connection's media. Methods may be called from any goroutine.
+// Client handles the media of one connection. Its methods may be called from any goroutine.
 type Client struct {
-	server  *Server
-	sender  *sender
-	handler Handler
-	most    int // streams
-	ssrc    uint32
-	sealer  atomic.Pointer[srtp.Sealer]
-	route   atomic.Pointer[Route]
-	ccID    atomic.Uint32 // header extension of transport-wide numbers, 0 for none
-	out     outbox
-	next    *Client // among sender.ready
-	job     *Job
+	server     *Server
+	sender     *sender
+	handler    Handler
+	maxStreams int
+	ssrc       uint32
+	sealer     atomic.Pointer[srtp.Sealer]
+	route      atomic.Pointer[Route]
+	ccID       atomic.Uint32 // transport-cc header extension ID, 0 if not negotiated
+	out        outbox
+	next       *Client // next in the sender.ready list
+	job        *Job
 
-	mu       sync.Mutex // guards what follows; nothing that is held while packets are sent may be locked before it
-	opener   *srtp.Opener
-	streams  map[uint32]*Stream
-	waiting  int // packets of streams that nobody takes
-	arrivals *twcc.Recorder
-	newest   uint32 // stream that arrivals heard of last: Chromium ignores feedback that names none of its own
-	reported int64  // when receiver reports went out
-	fresh    bool   // something came since
-	heard    bool   // something came since Alive
-	scratch  []byte
+	mu            sync.Mutex // guards the fields below; never lock it while holding a lock used for sending
+	opener        *srtp.Opener
+	streams       map[uint32]*Stream
+	waiting       int // packets buffered for streams without a Taker
+	arrivals      *twcc.Recorder
+	lastSSRC      uint32 // SSRC of the latest arrival; Chromium ignores feedback unless it names one of its SSRCs
+	lastReport    int64  // when receiver reports were last sent
+	reportPending bool   // RTP arrived since the last receiver reports
+	active        bool   // a packet arrived since the last call to Alive
+	scratch       []byte
 
-	addrs  []netip.AddrPort // guarded by Server.mu, as closed
+	addrs  []netip.AddrPort // addrs and closed are guarded by Server.mu
 	closed bool
 }
 
-// NewClient makes the media half of a connection, which may send up to so many streams.
+// NewClient creates the media side of a connection. streams is the maximum number of streams that the client may send.
 func (s *Server) NewClient(h Handler, streams int) *Client {
-	c := &Client{server: s, sender: s.senders[int(s.clients.Add(1))%len(s.senders)], handler: h, most: streams, ssrc: rand.Uint32(), streams: make(map[uint32]*Stream)}
-	c.job = s.scheduler.Add(feedbackEvery, c.tick)
+	c := &Client{server: s, sender: s.senders[int(s.clients.Add(1))%len(s.senders)], handler: h, maxStreams: streams, ssrc: rand.Uint32(), streams: make(map[uint32]*Stream)}
+	c.job = s.scheduler.Add(feedbackInterval, c.tick)
 	return c
 }
 
-// SetKeys sets the keys of the connection; server tells that this node is the DTLS server.
+// SetKeys sets the connection's SRTP keys. server is true if this node is the DTLS server.
 func (c *Client) SetKeys(p srtp.Profile, material []byte, server bool) error {
 	client, own, err := p.Split(material)
 	if err != nil {
@@ -94,11 +93,11 @@ func (c *Client) SetKeys(p srtp.Profile, material []byte, server bool) error {
 	return nil
 }
 
-// SetCongestionControl names the header extension by which the client numbers its packets;
-// with it, the client is told when each of them came.
+// SetCongestionControl sets the ID of the header extension that carries the client's transport-wide sequence numbers.
+// Once it is set, the client receives feedback with the arrival time of each packet.
 func (c *Client) SetCongestionControl(id uint8) { c.ccID.Store(uint32(id)) }
 
-// Close ends the connection's media and waits for its packets under way.
+// Close stops the connection's media and waits for packets that are still being processed.
 func (c *Client) Close() {
 	c.server.remove(c)
 	c.job.End()
@@ -111,8 +110,8 @@ func (c *Client) Close() {
 	clear(c.streams)
 }
 
-// Take opens a datagram that IsMedia and came at a time. It is false if the client did not
-// send it.
+// Take decrypts and handles an RTP or RTCP datagram (see IsMedia) that arrived at the given time. It returns false if
+// the datagram was not sent by this client.
 func (c *Client) Take(b []byte, at int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -123,27 +122,27 @@ func (c *Client) Take(b []byte, at int64) bool {
 	p.Arrived = at
 	var err error
 	if isControl(b) {
-		err = c.control(p, b)
+		err = c.handleRTCP(p, b)
 	} else {
-		err = c.media(p, b)
+		err = c.handleRTP(p, b)
 	}
 	switch {
 	case err == nil:
-		c.heard = true
+		c.active = true
 		return true
 	case errors.Is(err, srtp.ErrForged):
 		return false
 	}
 	c.handler.Refused(guard.Packet)
-	return true // its own, and still of no use
+	return true // from this client, but unusable
 }
 
-// Heard makes the client's packets from an address come by the short way.
+// Heard registers from as one of the client's addresses, so that media from it bypasses pion.
 func (c *Client) Heard(from netip.AddrPort) {
-	c.server.heard(c, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()))
+	c.server.addAddr(c, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()))
 }
 
-func (c *Client) control(p *relay.Packet, b []byte) error {
+func (c *Client) handleRTCP(p *relay.Packet, b []byte) error {
 	defer p.Release()
 	b, err := c.opener.RTCP(p.Buffer()[:0], b)
 	if err != nil {

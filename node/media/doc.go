@@ -1,13 +1,12 @@
-// Package media carries the media of clients: RTP and RTCP, from the sockets to packets
-// in clear text and back. ICE, DTLS and SCTP belong to pion, which shares the sockets and
-// gets all datagrams that are not media (Rest).
+// Package media moves client RTP and RTCP between the sockets and decrypted packets, in both directions. ICE, DTLS and
+// SCTP are handled by pion, which shares the sockets and receives every datagram that is not media (see Rest).
 //
-// What the kernel has is read together, opened, and handed to its tracks in one turn of a
-// goroutine. What leaves to clients meanwhile is sealed into one buffer for each of them,
-// and goes out together when the turn ends: a system call costs more than sealing a packet.
-// On a busy node it waits up to 4 ms for more (sender.go), on others for nothing.
+// A reader goroutine reads a batch of datagrams from the kernel, decrypts them and passes them to their tracks. This is
+// called a turn. Packets sent during a turn are encrypted into one buffer per client and written together when the turn
+// ends, because a system call costs more than encrypting a packet. A busy node holds packets for up to 4 ms to build
+// larger batches (see sender.go); other nodes send them immediately.
 //
-// A client's media is taken from every address from which an authentic packet came. The
-// first comes by way of pion, which knows from its connectivity checks whose it may be; the
-// next ones are found by their address.
+// A client's media is accepted from any address that has sent an authenticated packet. The first packet from an address
+// goes through pion, which identifies the likely client from its connectivity checks. Later packets are matched to the
+// client by source address.
 package media

@@ -6,14 +6,14 @@ import (
 	"maille/relay/udp"
 )
 
-// Alive reports the client to ICE if media came from it since the last call. ICE sees no media,
-// and ends a connection without checks. ffmpeg 8.0 sends none once it is connected, and older
-// versions of GStreamer one in 25 s. The report is a STUN binding indication from the client's
-// address (RFC 8445 section 11).
+// Alive tells ICE that the client is still there if media has arrived from it since the previous call. ICE never sees
+// media, and closes a connection that sends no connectivity checks. ffmpeg 8.0 sends none once it is connected, and
+// older versions of GStreamer send one every 25 s. Alive injects a STUN binding indication from the client's address
+// (RFC 8445 section 11).
 func (c *Client) Alive() {
 	c.mu.Lock()
-	heard := c.heard
-	c.heard = false
+	heard := c.active
+	c.active = false
 	c.mu.Unlock()
 	if r := c.route.Load(); heard && r != nil && r.Over == nil {
 		c.server.rest.put(&udp.Datagram{B: indication, From: r.To})

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const ccID = 3
 
-// call is a server and one client, whose end of the encryption the test has.
+// call is a server with one client. The test holds the client's SRTP keys.
 type call struct {
 	t      *testing.T
 	server *Server
@@ -32,19 +32,19 @@ type call struct {
 	sealer *srtp.Sealer
 	opener *srtp.Opener
 	keys   map[uint32]*srtp.Outgoing
-	cc     uint16 // transport-wide number
+	cc     uint16 // next transport-wide sequence number
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	takers  map[uint32]*taker
 	refused map[guard.Reason]int
 	reports [][]byte
 	flooded int
-	// change has streams reassigned before they know of their taker.
+	// change makes Assign call Reassign before it returns the Taker.
 	change   bool
 	assigned int
 }
 
-// wire is the server's socket.
+// wire is a fake socket for the server.
 type wire struct {
 	in   chan []byte
 	done chan struct{}
@@ -89,7 +89,7 @@ func (w *wire) SetDeadline(time.Time) error      { return nil }
 func (w *wire) SetReadDeadline(time.Time) error  { return nil }
 func (w *wire) SetWriteDeadline(time.Time) error { return nil }
 
-// taker remembers the sequence numbers it took.
+// taker records the sequence numbers of the packets that it receives.
 type taker struct{ seqs []uint16 }
 
 func (k *taker) Take(p *relay.Packet, _ int) {
@@ -152,7 +152,7 @@ func (c *call) check(err error) {
 	}
 }
 
-func (c *call) takes(ssrcs ...uint32) {
+func (c *call) addTakers(ssrcs ...uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, ssrc := range ssrcs {
@@ -160,7 +160,7 @@ func (c *call) takes(ssrcs ...uint32) {
 	}
 }
 
-// packet makes one that the client sends, with the next transport-wide number.
+// packet returns an encrypted packet from the client with the next transport-wide sequence number.
 func (c *call) packet(ssrc uint32, seq uint16) []byte {
 	h := packet.Header{PayloadType: 96, SSRC: ssrc, Seq: seq, TransportCC: c.cc}
 	c.cc++
@@ -173,25 +173,24 @@ func (c *call) packet(ssrc uint32, seq uint16) []byte {
 
 func (c *call) send(b []byte) { c.wire.in <- b; synctest.Wait() }
 
-// Congestion control hears of every packet, also of streams that nobody takes yet, and of
-// when it came.
-func TestFeedbackHasEveryPacket(t *testing.T) {
+// Transport-cc feedback reports the arrival time of every packet, including packets of streams that have no Taker yet.
+func TestFeedbackCoversEveryPacket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCall(t)
-		c.takes(1)
-		came := make(map[uint16]int64)
+		c.addTakers(1)
+		arrived := make(map[uint16]int64)
 		for i := range 60 {
 			time.Sleep(time.Duration(i%7) * 3 * time.Millisecond)
 			seq := c.cc
 			b := c.packet(uint32(1+i%3), uint16(i))
 			if i%11 == 5 {
-				continue // lost
+				continue // simulate packet loss
 			}
-			came[seq] = relay.Now()
+			arrived[seq] = relay.Now()
 			c.send(b)
 		}
 		time.Sleep(100 * time.Millisecond)
-		told := make(map[uint16]int64)
+		reported := make(map[uint16]int64)
 		var r twcc.Reader
 		for _, b := range c.wire.sent() {
 			plain, err := c.opener.RTCP(nil, b)
@@ -205,29 +204,29 @@ func TestFeedbackHasEveryPacket(t *testing.T) {
 			c.check(r.Reset(plain[12:]))
 			for r.Next() {
 				if r.Received {
-					told[r.Seq] = r.At
+					reported[r.Seq] = r.At
 				}
 			}
 		}
-		if len(told) != len(came) {
-			t.Errorf("%d packets told of %d", len(told), len(came))
+		if len(reported) != len(arrived) {
+			t.Errorf("feedback reports %d of %d packets", len(reported), len(arrived))
 		}
-		for seq, at := range came {
-			if off := (told[seq] - told[0]) - (at - came[0]); off < -250e3 || off > 250e3 {
+		for seq, at := range arrived {
+			if off := (reported[seq] - reported[0]) - (at - arrived[0]); off < -250e3 || off > 250e3 {
 				t.Errorf("packet %d is off by %v", seq, time.Duration(off))
 			}
 		}
 	})
 }
 
-// What comes before somebody takes it is not lost, and comes in order.
-func TestStreamsWaitForTheirTaker(t *testing.T) {
+// Packets that arrive before a Taker is assigned are buffered and delivered in order.
+func TestPacketsBufferedUntilAssigned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCall(t)
 		for seq := range uint16(20) {
 			c.send(c.packet(7, seq))
 		}
-		c.takes(7)
+		c.addTakers(7)
 		c.send(c.packet(7, 20))
 		if got := c.takers[7].seqs; len(got) != 21 || !slices.IsSorted(got) {
 			t.Errorf("%v", got)
@@ -241,11 +240,11 @@ func TestStreamsWaitForTheirTaker(t *testing.T) {
 	})
 }
 
-// A stream whose taker changed while it was asked for is asked about again.
+// If Reassign is called while Assign is running, Assign is called again for the next packet.
 func TestReassignDuringAssign(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCall(t)
-		c.takes(1)
+		c.addTakers(1)
 		for seq, change := range []bool{true, false, false} {
 			c.change = change
 			c.send(c.packet(1, uint16(seq)))
@@ -263,16 +262,16 @@ func TestStreamsAreBounded(t *testing.T) {
 			c.send(c.packet(ssrc, 1))
 		}
 		if c.flooded != 1 {
-			t.Errorf("told of %d streams beyond 8", c.flooded)
+			t.Errorf("Flooded was called %d times, want 1", c.flooded)
 		}
 	})
 }
 
-// Others' datagrams and repeated ones change nothing.
-func TestForgedAndRepeatedPackets(t *testing.T) {
+// Forged and replayed packets are not delivered.
+func TestForgedAndReplayedPackets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCall(t)
-		c.takes(1)
+		c.addTakers(1)
 		b := c.packet(1, 5)
 		forged := slices.Clone(b)
 		forged[len(forged)-1]++
@@ -282,7 +281,7 @@ func TestForgedAndRepeatedPackets(t *testing.T) {
 		if got := c.takers[1].seqs; len(got) != 1 || c.refused[guard.Packet] != 1 {
 			t.Errorf("took %v, refused %v", got, c.refused)
 		}
-		// pion is shown what is not authentic: it may be another client's.
+		// A packet that fails authentication goes to pion, because it may belong to another client.
 		buf := make([]byte, 1500)
 		n, from, err := c.server.Rest().ReadFromAddrPort(buf)
 		if err != nil || !slices.Equal(buf[:n], forged) || from != netip.AddrPortFrom(netip.MustParseAddr("10.0.0.2"), 40000) {
@@ -291,11 +290,11 @@ func TestForgedAndRepeatedPackets(t *testing.T) {
 	})
 }
 
-// The client hears of its loss.
+// Receiver reports inform the client of its packet loss.
 func TestReceiverReports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCall(t)
-		c.takes(1)
+		c.addTakers(1)
 		for seq := range uint16(100) {
 			time.Sleep(20 * time.Millisecond)
 			if b := c.packet(1, 65500+seq); seq%4 != 1 {

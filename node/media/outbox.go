@@ -13,42 +13,45 @@ import (
 )
 
 const (
-	// chunkBytes hold a train of packets to one client: ten of full size. More at once costs
-	// little less for each.
+	// chunkBytes is the size of a chunk's buffer, enough for ten full-size packets to one client. Larger batches barely
+	// reduce the cost per packet.
 	chunkBytes = 16 << 10
-	// chunkTrains bounds the trains of a chunk. Audio is small and of many sizes.
+	// chunkTrains limits the number of trains in a chunk. Audio needs many, because its packets are small and vary in
+	// size.
 	chunkTrains = 48
-	// chunkNumbers bounds its numbered packets. More fit only if they are small, as those of a probe.
+	// chunkNumbers limits the packets with transport-wide sequence numbers in a chunk. Only small packets, such as
+	// probes, reach this limit.
 	chunkNumbers = 32
-	// packetRoom is there for each packet: header and payload as they came, and what
-	// extensions, retransmission format and sealing add.
-	packetRoom = relay.BufferSize + 300
-	// maxChunks bounds what waits for one client: more leaves before the turn ends.
+	// packetReserve is the space reserved for each packet: the original header and payload, plus the overhead of header
+	// extensions, RTX and encryption.
+	packetReserve = relay.BufferSize + 300
+	// maxChunks limits the chunks queued for one client. When it is reached, they are flushed before the turn ends.
 	maxChunks = 16
 )
 
-// outbox holds sealed packets to one client until they leave together.
+// outbox holds encrypted packets for one client until they are sent as a batch.
 type outbox struct {
-	mu          sync.Mutex // guards all below
+	mu          sync.Mutex // guards the fields below
 	first, last *chunk
 	chunks      int
-	ready       bool // the client is among sender.ready
+	ready       bool // the client is in the sender.ready list
 }
 
-// chunk is packets back to back, in trains of one size: the last of a train may be shorter.
+// chunk holds packets back to back, grouped into trains. A train is a run of equal-sized packets, of which only the
+// last may be shorter.
 type chunk struct {
 	next    *chunk
 	n       int
 	packets int
 	trains  int
-	history *twcc.History // gets the numbered packets
+	history *twcc.History // records the send times of the numbered packets
 	numbers int
 	train   [chunkTrains]train
 	number  [chunkNumbers]numbered
 	b       [chunkBytes]byte
 }
 
-// numbered is a packet whose arrival the client reports.
+// numbered is a packet with a transport-wide sequence number, whose arrival the client reports.
 type numbered struct {
 	seq, size uint16
 	probe     bool
@@ -56,21 +59,21 @@ type numbered struct {
 
 type train struct {
 	from, size int
-	ended      bool // by a shorter packet
+	ended      bool // a shorter packet has ended the train
 }
 
 var chunks = sync.Pool{New: func() any { return new(chunk) }}
 
-// room returns the chunk for the next packet. The caller holds mu, which it lets go of for a
-// moment when there is no room.
-func (o *outbox) room(s *sender) *chunk {
+// reserve returns a chunk with space for the next packet. The caller must hold mu, which reserve releases temporarily
+// if the outbox is full.
+func (o *outbox) reserve(s *sender) *chunk {
 	for o.chunks >= maxChunks {
 		o.mu.Unlock()
 		s.flush()
-		runtime.Gosched() // another goroutine may be sending them
+		runtime.Gosched() // another goroutine may be flushing the outbox
 		o.mu.Lock()
 	}
-	if c := o.last; c != nil && c.n+packetRoom <= chunkBytes && c.trains < chunkTrains && c.numbers < chunkNumbers {
+	if c := o.last; c != nil && c.n+packetReserve <= chunkBytes && c.trains < chunkTrains && c.numbers < chunkNumbers {
 		return c
 	}
 	c := chunks.Get().(*chunk)
@@ -85,7 +88,7 @@ func (o *outbox) room(s *sender) *chunk {
 	return c
 }
 
-// add notes a packet of n bytes that was written behind the others.
+// add records a packet of n bytes that has been appended to the buffer.
 func (c *chunk) add(n int) {
 	t := &c.train[max(c.trains-1, 0)]
 	if full := (c.n - t.from) / max(t.size, 1); c.trains == 0 || t.ended || n > t.size || full >= udp.MaxSegments {
@@ -98,7 +101,7 @@ func (c *chunk) add(n int) {
 	c.packets++
 }
 
-// messages appends the trains as they leave.
+// messages appends one UDP message per train to out.
 func (c *chunk) messages(out []udp.Message, to netip.AddrPort, from netip.Addr) []udp.Message {
 	for i := range c.trains {
 		end := c.n
@@ -111,16 +114,16 @@ func (c *chunk) messages(out []udp.Message, to netip.AddrPort, from netip.Addr) 
 	return out
 }
 
-// Route is how packets reach a client.
+// Route describes how packets reach a client.
 type Route struct {
 	To netip.AddrPort
 	// Over is the client's TCP connection, nil for UDP.
-	Over Writer
-	own  netip.Addr
-	tcp  net.Addr
+	Over  Writer
+	local netip.Addr
+	tcp   net.Addr
 }
 
-// Writer is the part of a net.PacketConn that media leaves by.
+// Writer is the subset of net.PacketConn that is needed to send media.
 type Writer interface {
 	WriteTo(b []byte, to net.Addr) (int, error)
 }
@@ -131,47 +134,47 @@ func (c *Client) SetRoute(r Route) {
 		r.Over = path
 	}
 	if r.Over == nil {
-		r.own = c.server.rest.mediaFrom(r.To)
+		r.local = c.server.rest.mediaFrom(r.To)
 	} else {
 		r.tcp = net.TCPAddrFromAddrPort(r.To)
 	}
 	c.route.Store(&r)
 }
 
-// Begin makes room for one RTP packet and returns it, empty. The caller appends the header,
-// then calls Send soon, since others wait. It is nil when nothing can be sent; then Send must not be
-// called.
+// Begin reserves space for one RTP packet and returns it as an empty slice. The caller appends the header and must then
+// call Send promptly, because other senders are blocked until it does. Begin returns nil if nothing can be sent, in
+// which case Send must not be called.
 func (c *Client) Begin() []byte {
 	if c.sealer.Load() == nil || c.route.Load() == nil {
 		return nil
 	}
 	c.out.mu.Lock()
-	at := c.out.room(c.sender)
+	at := c.out.reserve(c.sender)
 	return at.b[at.n:at.n]
 }
 
-// Number has the packet between Begin and Send noted in the client's history, at the time when it leaves. What it waits
-// on a busy node before that would look like the queue of a narrow path.
+// Number arranges for the current packet to be recorded in h when it is actually sent. Call it between Begin and Send.
+// Recording it earlier would make the batching delay on a busy node look like queuing delay on a congested link.
 func (c *Client) Number(h *twcc.History, seq uint16, size int, probe bool) {
 	at := c.out.last
 	at.history, at.number[at.numbers] = h, numbered{seq, uint16(size), probe}
 	at.numbers++
 }
 
-// leaves notes the numbered packets, once.
-func (c *chunk) leaves(now int64) {
+// recordSent records the send time of the numbered packets. Further calls have no effect.
+func (c *chunk) recordSent(now int64) {
 	for _, p := range c.number[:c.numbers] {
 		c.history.Sent(p.seq, now, int(p.size), p.probe)
 	}
 	c.history, c.numbers = nil, 0
 }
 
-// Send seals the packet whose header is in b, and lets it leave when the turn ends. payload
-// is elsewhere, or behind the header in b's array.
+// Send encrypts the packet whose header is in b and queues it until the turn ends. payload is either in a separate
+// buffer or follows the header in b's backing array.
 func (c *Client) Send(b, payload []byte, o *srtp.Outgoing) {
 	b = c.sealer.Load().RTP(b, 0, payload, o)
 	c.out.last.add(len(b))
-	c.leave()
+	c.commit()
 }
 
 func (c *Client) Control(b []byte) {
@@ -180,13 +183,13 @@ func (c *Client) Control(b []byte) {
 		return
 	}
 	c.out.mu.Lock()
-	at := c.out.room(c.sender)
+	at := c.out.reserve(c.sender)
 	at.add(len(sealer.RTCP(at.b[at.n:at.n], b)))
-	c.leave()
+	c.commit()
 }
 
-// over writes the packets to a TCP connection, one by one: it frames them.
-func (c *chunk) over(r *Route) {
+// writeEach writes the packets to the route's TCP connection one at a time, because the connection frames each write.
+func (c *chunk) writeEach(r *Route) {
 	for i := range c.trains {
 		t, end := c.train[i], c.n
 		if i+1 < c.trains {

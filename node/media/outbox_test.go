@@ -11,15 +11,15 @@ import (
 	"maille/relay/udp"
 )
 
-// Whatever the sizes of the packets, the trains give them back, and each is one that the
-// kernel takes: all of a size but the last.
+// For any packet sizes, splitting the trains yields the original packets, and every train is valid for the kernel: all
+// of its packets except the last have the same size.
 func TestTrainsKeepPackets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		size := rapid.OneOf(rapid.IntRange(40, 1500), rapid.SampledFrom([]int{100, 1150, 1151}))
 		c := new(chunk)
 		var want, got []int
 		for _, n := range rapid.SliceOfN(size, 1, 100).Draw(t, "sizes") {
-			if c.n+packetRoom > chunkBytes || c.trains == chunkTrains {
+			if c.n+packetReserve > chunkBytes || c.trains == chunkTrains {
 				break
 			}
 			for i := range n {

@@ -9,10 +9,9 @@ import (
 	"maille/relay/udp"
 )
 
-// Clients behind this node's own TURN server reach the media without a socket: the TURN server
-// hands their datagrams over in memory. To the rest of the node they have an address like all
-// clients, but with an IP address that no host has: the dummy addresses of IANA's registries of
-// special-purpose addresses.
+// Clients that use this node's own TURN server need no socket: the TURN server passes their datagrams in memory. The
+// rest of the node still identifies them by address, so they are given IP addresses that no host can have, the dummy
+// addresses from the IANA special-purpose address registries.
 var (
 	dummy4 = netip.MustParseAddr("192.0.0.8")   // RFC 7600
 	dummy6 = netip.MustParseAddr("100:0:0:1::") // RFC 9780
@@ -20,7 +19,7 @@ var (
 
 func isDummy(a netip.Addr) bool { return a == dummy4 || a == dummy6 }
 
-// RelayedPath is the way of one relayed client to one of the node's addresses.
+// RelayedPath is the in-memory path between one relayed client and one of the node's addresses.
 type RelayedPath struct {
 	server *Server
 	from   netip.AddrPort
@@ -28,25 +27,25 @@ type RelayedPath struct {
 	known  atomic.Pointer[knownClient]
 }
 
-// knownClient is whose media comes by a path, as long as Server.moves stays.
+// knownClient caches the client whose media arrives on a path. It is valid until Server.addrVersion changes.
 type knownClient struct {
-	client *Client
-	moves  uint64
+	client  *Client
+	version uint64
 }
 
-// relayedPaths are the open ones by their address.
+// relayedPaths indexes the open paths by address.
 type relayedPaths struct {
-	mu     sync.RWMutex // guards all below
+	mu     sync.RWMutex // guards the fields below
 	last   uint16
 	byAddr map[netip.AddrPort]*RelayedPath
 }
 
-// OpenPath makes a way for a relayed client to an IPv4 or IPv6 address of the node; nil if there
-// are too many. What the client is sent goes to send, from any goroutine, which neither waits nor
-// keeps the bytes.
-func (s *Server) OpenPath(six bool, send func(b []byte)) *RelayedPath {
+// OpenPath opens a path from a relayed client to an IPv4 or IPv6 address of the node. It returns nil if too many paths
+// are open. Datagrams for the client are passed to send, which may be called from any goroutine and must not block or
+// retain b.
+func (s *Server) OpenPath(ipv6 bool, send func(b []byte)) *RelayedPath {
 	r, ip := &s.relayed, dummy4
-	if six {
+	if ipv6 {
 		ip = dummy6
 	}
 	r.mu.Lock()
@@ -55,7 +54,7 @@ func (s *Server) OpenPath(six bool, send func(b []byte)) *RelayedPath {
 		r.byAddr = make(map[netip.AddrPort]*RelayedPath)
 	}
 	for range 1 << 15 {
-		r.last += 2 // some clients of TURN ask for an even port
+		r.last += 2 // some TURN clients request an even port
 		at := netip.AddrPortFrom(ip, r.last)
 		if r.last != 0 && r.byAddr[at] == nil {
 			p := &RelayedPath{server: s, from: at, send: send}
@@ -66,10 +65,10 @@ func (s *Server) OpenPath(six bool, send func(b []byte)) *RelayedPath {
 	return nil
 }
 
-// Addr is what the rest of the node takes for the client's address.
+// Addr returns the address under which the rest of the node sees the client.
 func (p *RelayedPath) Addr() netip.AddrPort { return p.from }
 
-// Close ends the path. What is still sent to the client is dropped.
+// Close closes the path. Anything sent to the client afterwards is dropped.
 func (p *RelayedPath) Close() {
 	r := &p.server.relayed
 	r.mu.Lock()
@@ -77,25 +76,25 @@ func (p *RelayedPath) Close() {
 	delete(r.byAddr, p.from)
 }
 
-// Take takes a datagram of the client's that came at a time. Within Turn, what others are sent
-// because of it leaves together.
+// Take handles a datagram from the client that arrived at the given time. If it is called inside Turn, the resulting
+// packets to other clients are batched.
 func (p *RelayedPath) Take(b []byte, at int64) {
 	p.server.take(&udp.Datagram{B: b, From: p.from, At: at}, p.client())
 }
 
 func (p *RelayedPath) client() *Client {
-	moves := p.server.moves.Load()
+	version := p.server.addrVersion.Load()
 	k := p.known.Load()
-	if k == nil || k.moves != moves {
+	if k == nil || k.version != version {
 		p.server.mu.Lock()
-		k = &knownClient{p.server.byAddr[p.from], moves}
+		k = &knownClient{p.server.byAddr[p.from], version}
 		p.server.mu.Unlock()
 		p.known.Store(k)
 	}
 	return k.client
 }
 
-// WriteTo sends a datagram to the client; the address is not looked at.
+// WriteTo sends a datagram to the client. The address is ignored.
 func (p *RelayedPath) WriteTo(b []byte, _ net.Addr) (int, error) {
 	if p != nil {
 		p.send(b)
@@ -103,8 +102,8 @@ func (p *RelayedPath) WriteTo(b []byte, _ net.Addr) (int, error) {
 	return len(b), nil
 }
 
-// pathTo returns the path to a relayed client, nil if it was closed. It is false for clients that
-// are reached by a socket.
+// pathTo returns the path to a relayed client, or nil if the path has been closed. The second result is false for
+// clients that are reached through a socket.
 func (s *Server) pathTo(a netip.AddrPort) (*RelayedPath, bool) {
 	if !isDummy(a.Addr()) {
 		return nil, false

@@ -10,15 +10,15 @@ import (
 	"maille/relay"
 )
 
-// Media of a relayed client passes no socket: neither while its path is open nor afterwards.
+// A relayed client's media never goes through a socket, either while its path is open or after it is closed.
 func TestRelayedClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCall(t)
-		c.takes(1)
+		c.addTakers(1)
 		var sent atomic.Int32
 		p := c.server.OpenPath(false, func([]byte) { sent.Add(1) })
 		if other := c.server.OpenPath(false, nil); other.from == p.from {
-			t.Error("two paths are one")
+			t.Error("two paths have the same address")
 		}
 		c.client.SetRoute(Route{To: p.from})
 		c.client.Heard(p.from)
@@ -31,7 +31,7 @@ func TestRelayedClient(t *testing.T) {
 		}
 		_, _ = c.server.Rest().WriteToAddrPort([]byte("check"), p.from)
 		time.Sleep(time.Second)
-		if sent.Load() < 6 { // a report of each packet, and the check
+		if sent.Load() < 6 { // one feedback message per packet, plus the "check" datagram
 			t.Errorf("%d datagrams went to the relayed client", sent.Load())
 		}
 		p.Close()

@@ -12,32 +12,32 @@ import (
 	"maille/relay/udp"
 )
 
-// maxRest is how many datagrams may wait for ICE and DTLS: a hundred clients that join at
-// once, with all their candidates.
-const maxRest = 1024
+// restQueueSize is the number of datagrams that may be queued for ICE and DTLS, enough for a hundred clients joining
+// simultaneously with all their candidates.
+const restQueueSize = 1024
 
-// Rest is the node's sockets as pion sees them: a net.PacketConn of all datagrams that are
-// not media, and of media that nobody is known for.
+// Rest is pion's view of the node's sockets: a net.PacketConn that delivers all non-media datagrams, and media that
+// cannot be matched to a client.
 type Rest struct {
 	NoDeadlines
-	server *Server
-	queue  chan *datagram
-	free   sync.Pool
-	ended  chan struct{}
-	left   atomic.Int32 // readers
-	local  net.Addr
+	server  *Server
+	queue   chan *datagram
+	free    sync.Pool
+	ended   chan struct{}
+	readers atomic.Int32 // readers still running
+	local   net.Addr
 
-	// wild is set for sockets bound to no address: an answer has to leave from the one that
-	// was asked, or the client drops it.
-	wild  bool
-	mu    sync.Mutex // guards asked and before
-	asked map[netip.AddrPort]netip.Addr
-	// before is what asked was when it became full.
-	before map[netip.AddrPort]netip.Addr
+	// wildcard is set if the sockets are bound to the unspecified address. A reply must then be sent from the address
+	// that the client sent to, or the client drops it.
+	wildcard   bool
+	mu         sync.Mutex // guards localAddrs and oldLocalAddrs
+	localAddrs map[netip.AddrPort]netip.Addr
+	// oldLocalAddrs holds the contents of localAddrs from when it last filled up.
+	oldLocalAddrs map[netip.AddrPort]netip.Addr
 }
 
-// maxAsked bounds Rest.asked.
-const maxAsked = 4096
+// maxLocalAddrs limits the size of Rest.localAddrs.
+const maxLocalAddrs = 4096
 
 type datagram struct {
 	b    [relay.BufferSize]byte
@@ -46,24 +46,25 @@ type datagram struct {
 }
 
 func newRest(s *Server) *Rest {
-	r := &Rest{server: s, queue: make(chan *datagram, maxRest), ended: make(chan struct{}), local: s.sockets[0].LocalAddr()}
+	r := &Rest{server: s, queue: make(chan *datagram, restQueueSize), ended: make(chan struct{}), local: s.sockets[0].LocalAddr()}
 	r.free.New = func() any { return new(datagram) }
-	r.left.Store(int32(len(s.sockets)))
+	r.readers.Store(int32(len(s.sockets)))
 	if a, ok := r.local.(*net.UDPAddr); ok {
-		r.wild = a.IP.IsUnspecified() || len(a.IP) == 0
+		r.wildcard = a.IP.IsUnspecified() || len(a.IP) == 0
 	}
-	r.asked = make(map[netip.AddrPort]netip.Addr)
+	r.localAddrs = make(map[netip.AddrPort]netip.Addr)
 	return r
 }
 
-// put takes a datagram of a reader's. What does not fit is as if it was lost on the way.
+// put queues a datagram from a reader. If the queue is full the datagram is dropped, as if it had been lost in the
+// network.
 func (r *Rest) put(in *udp.Datagram) {
 	if len(in.B) > relay.BufferSize {
 		r.server.refused.Add(guard.Packet)
 		return
 	}
-	if r.wild && in.To.IsValid() {
-		r.answerFrom(in.From, in.To)
+	if r.wildcard && in.To.IsValid() {
+		r.setLocalAddr(in.From, in.To)
 	}
 	d := r.free.Get().(*datagram)
 	d.n, d.from = copy(d.b[:], in.B), in.From
@@ -75,61 +76,61 @@ func (r *Rest) put(in *udp.Datagram) {
 	}
 }
 
-// answerFrom notes which of this machine's addresses a client speaks to.
-func (r *Rest) answerFrom(client netip.AddrPort, own netip.Addr) {
+// setLocalAddr records which local address a client sends to.
+func (r *Rest) setLocalAddr(client netip.AddrPort, local netip.Addr) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.asked[client] == own {
+	if r.localAddrs[client] == local {
 		return
 	}
-	if len(r.asked) >= maxAsked {
-		r.before, r.asked = r.asked, make(map[netip.AddrPort]netip.Addr)
+	if len(r.localAddrs) >= maxLocalAddrs {
+		r.oldLocalAddrs, r.localAddrs = r.localAddrs, make(map[netip.AddrPort]netip.Addr)
 	}
-	r.asked[client] = own
+	r.localAddrs[client] = local
 }
 
-// own is the address that a client speaks to, the zero Addr when any will do.
-func (r *Rest) own(client netip.AddrPort) netip.Addr {
-	if !r.wild {
+// localAddrFor returns the local address that a client sends to, or the zero Addr if any source address will do.
+func (r *Rest) localAddrFor(client netip.AddrPort) netip.Addr {
+	if !r.wildcard {
 		return netip.Addr{}
 	}
-	return r.askedOf(client)
+	return r.lookupLocalAddr(client)
 }
 
-// mediaFrom is own, or the zero Addr if the system chooses that one anyway: naming it costs
-// a look-up for every packet.
+// mediaFrom is like localAddrFor, but returns the zero Addr if the kernel would choose that address anyway, because an
+// explicit source address costs a lookup for every packet.
 func (r *Rest) mediaFrom(client netip.AddrPort) netip.Addr {
-	own := r.own(client)
-	if !own.IsValid() {
-		return own
+	local := r.localAddrFor(client)
+	if !local.IsValid() {
+		return local
 	}
-	c, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(client)) // sends nothing
+	c, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(client)) // does not send any packet
 	if err != nil {
-		return own
+		return local
 	}
 	defer func() { _ = c.Close() }()
-	if a, ok := c.LocalAddr().(*net.UDPAddr); ok && a.AddrPort().Addr().Unmap() == own {
+	if a, ok := c.LocalAddr().(*net.UDPAddr); ok && a.AddrPort().Addr().Unmap() == local {
 		return netip.Addr{}
 	}
-	return own
+	return local
 }
 
-func (r *Rest) askedOf(client netip.AddrPort) netip.Addr {
+func (r *Rest) lookupLocalAddr(client netip.AddrPort) netip.Addr {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if a, ok := r.asked[client]; ok {
+	if a, ok := r.localAddrs[client]; ok {
 		return a
 	}
-	return r.before[client]
+	return r.oldLocalAddrs[client]
 }
 
-func (r *Rest) end() {
-	if r.left.Add(-1) == 0 {
+func (r *Rest) readerDone() {
+	if r.readers.Add(-1) == 0 {
 		close(r.ended)
 	}
 }
 
-// ReadFromAddrPort waits for the next datagram.
+// ReadFromAddrPort blocks until the next datagram arrives.
 func (r *Rest) ReadFromAddrPort(b []byte) (int, netip.AddrPort, error) {
 	select {
 	case d := <-r.queue:
@@ -141,17 +142,17 @@ func (r *Rest) ReadFromAddrPort(b []byte) (int, netip.AddrPort, error) {
 	}
 }
 
-// WriteToAddrPort sends a datagram at once.
+// WriteToAddrPort sends a datagram immediately, without batching.
 func (r *Rest) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	to = netip.AddrPortFrom(to.Addr().Unmap(), to.Port())
 	if path, relayed := r.server.pathTo(to); relayed {
 		return path.WriteTo(b, nil)
 	}
-	r.server.sockets[0].Write([]udp.Message{{B: b, Size: len(b), To: to, From: r.own(to)}})
+	r.server.sockets[0].Write([]udp.Message{{B: b, Size: len(b), To: to, From: r.localAddrFor(to)}})
 	return len(b), nil
 }
 
-// ReadFrom is ReadFromAddrPort for those who need a net.Addr.
+// ReadFrom is like ReadFromAddrPort but returns a net.Addr.
 func (r *Rest) ReadFrom(b []byte) (int, net.Addr, error) {
 	n, from, err := r.ReadFromAddrPort(b)
 	if err != nil {
@@ -160,7 +161,7 @@ func (r *Rest) ReadFrom(b []byte) (int, net.Addr, error) {
 	return n, net.UDPAddrFromAddrPort(from), nil
 }
 
-// WriteTo is WriteToAddrPort for those who have a net.Addr.
+// WriteTo is like WriteToAddrPort but takes a net.Addr.
 func (r *Rest) WriteTo(b []byte, to net.Addr) (int, error) {
 	a, ok := to.(*net.UDPAddr)
 	if !ok {
@@ -169,13 +170,13 @@ func (r *Rest) WriteTo(b []byte, to net.Addr) (int, error) {
 	return r.WriteToAddrPort(b, a.AddrPort())
 }
 
-// LocalAddr is the socket's.
+// LocalAddr returns the address that the sockets are bound to.
 func (r *Rest) LocalAddr() net.Addr { return r.local }
 
-// Close does nothing: the sockets are the server's.
+// Close does nothing, because the server owns the sockets.
 func (r *Rest) Close() error { return nil }
 
-// NoDeadlines is for connections in memory on which nobody sets deadlines.
+// NoDeadlines provides no-op deadline methods for in-memory connections that never use deadlines.
 type NoDeadlines struct{}
 
 func (NoDeadlines) SetDeadline(time.Time) error      { return nil }

@@ -6,45 +6,45 @@ import (
 	"time"
 )
 
-// Jobs run on a grid of times, in nanoseconds since the scheduler began, so that those of many
-// clients run together: a timer that wakes the process for each of them costs more than the
-// jobs.
+// A job's run time is rounded up to a multiple of one of these intervals (its grid), in nanoseconds since the scheduler
+// started. The jobs of many clients therefore run together: waking the process for each one would cost more than the
+// jobs themselves.
 const (
-	Soon    = int64(5 * time.Millisecond) // for packets that wait
+	Soon    = int64(5 * time.Millisecond) // for queued packets
 	Regular = int64(50 * time.Millisecond)
 )
 
-// Never is the time of a Job that waits to be scheduled.
+// Never is the run time of a Job that is not scheduled.
 const Never = 1<<63 - 1
 
-// Scheduler runs the timed work of all clients from one goroutine: a timer and a goroutine
-// for each of them would cost more than the work. Times are in nanoseconds of its clock.
+// Scheduler runs the timed work of all clients on one goroutine, because a timer and a goroutine per client would cost
+// more than the work itself. Times are in nanoseconds on the scheduler's clock.
 type Scheduler struct {
 	now  func() int64
-	base int64 // when the scheduler began
+	base int64 // when the scheduler started
 	turn func(func())
-	wake chan struct{} // the first job changed
+	wake chan struct{} // signals that the earliest job has changed
 	done chan struct{}
 	wg   sync.WaitGroup
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	jobs    jobs
 	running *Job
-	idle    sync.Cond // running ended
+	idle    sync.Cond // signalled when the running job returns
 }
 
-// Job is timed work. It must not block. The methods of a nil Job do nothing.
+// Job is a unit of timed work, which must not block. Methods on a nil Job do nothing.
 type Job struct {
-	of    *Scheduler
-	run   func(now int64) (next int64)
-	grid  int64
-	at    int64
-	place int // in the heap, -1 when it is not there
-	ended bool
+	scheduler *Scheduler
+	run       func(now int64) (next int64)
+	grid      int64
+	at        int64
+	index     int // heap index, -1 if not in the heap
+	ended     bool
 }
 
-// NewScheduler starts a scheduler; Close ends it. Jobs whose time has come together run in one call
-// of turn.
+// NewScheduler starts a scheduler, which runs until Close. Jobs that are due at the same time run within a single call
+// to turn.
 func NewScheduler(now func() int64, turn func(func())) *Scheduler {
 	a := &Scheduler{now: now, base: now(), turn: turn, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	a.idle.L = &a.mu
@@ -52,17 +52,17 @@ func NewScheduler(now func() int64, turn func(func())) *Scheduler {
 	return a
 }
 
-// Add makes a job of run, which returns when it is to run next, or Never.
+// Add creates a job that calls run. run returns the job's next run time, or Never.
 func (a *Scheduler) Add(grid int64, run func(now int64) (next int64)) *Job {
-	return &Job{of: a, run: run, grid: grid, at: Never, place: -1}
+	return &Job{scheduler: a, run: run, grid: grid, at: Never, index: -1}
 }
 
-// RunAt has the job run at a time, or on the next of its grid, unless it runs earlier anyway.
+// RunAt schedules the job for the given time, rounded up to its grid, unless it is already scheduled to run earlier.
 func (j *Job) RunAt(at int64) {
 	if j != nil {
-		j.of.mu.Lock()
-		defer j.of.mu.Unlock()
-		j.of.schedule(j, at)
+		j.scheduler.mu.Lock()
+		defer j.scheduler.mu.Unlock()
+		j.scheduler.schedule(j, at)
 	}
 }
 
@@ -74,12 +74,12 @@ func (a *Scheduler) schedule(j *Job, at int64) {
 		return
 	}
 	j.at = at
-	if j.place < 0 {
+	if j.index < 0 {
 		heap.Push(&a.jobs, j)
 	} else {
-		heap.Fix(&a.jobs, j.place)
+		heap.Fix(&a.jobs, j.index)
 	}
-	if j.place == 0 {
+	if j.index == 0 {
 		select {
 		case a.wake <- struct{}{}:
 		default:
@@ -87,24 +87,24 @@ func (a *Scheduler) schedule(j *Job, at int64) {
 	}
 }
 
-// End ends a job and waits until it does not run. The job itself must not call it.
+// End cancels the job and waits for it to return if it is running. It must not be called from the job itself.
 func (j *Job) End() {
 	if j == nil {
 		return
 	}
-	a := j.of
+	a := j.scheduler
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	j.ended = true
-	if j.place >= 0 {
-		heap.Remove(&a.jobs, j.place)
+	if j.index >= 0 {
+		heap.Remove(&a.jobs, j.index)
 	}
 	for a.running == j {
 		a.idle.Wait()
 	}
 }
 
-// Close ends the scheduler and waits for the job that runs.
+// Close stops the scheduler and waits for any running job to return.
 func (a *Scheduler) Close() {
 	close(a.done)
 	a.wg.Wait()
@@ -132,7 +132,7 @@ func (a *Scheduler) work() {
 	}
 }
 
-// runReady runs the jobs whose time has come and returns when the next job is.
+// runReady runs the jobs that are due and returns the run time of the next job.
 func (a *Scheduler) runReady() (next int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -153,19 +153,19 @@ func (a *Scheduler) runReady() (next int64) {
 	return Never
 }
 
-// jobs are a heap by time.
+// jobs is a min-heap ordered by run time.
 type jobs []*Job
 
 func (q jobs) Len() int           { return len(q) }
 func (q jobs) Less(i, j int) bool { return q[i].at < q[j].at }
 func (q jobs) Swap(i, j int) {
 	q[i], q[j] = q[j], q[i]
-	q[i].place, q[j].place = i, j
+	q[i].index, q[j].index = i, j
 }
 
 func (q *jobs) Push(x any) {
 	j := x.(*Job)
-	j.place = len(*q)
+	j.index = len(*q)
 	*q = append(*q, j)
 }
 
@@ -173,6 +173,6 @@ func (q *jobs) Pop() any {
 	last := len(*q) - 1
 	j := (*q)[last]
 	(*q)[last] = nil
-	*q, j.place = (*q)[:last], -1
+	*q, j.index = (*q)[:last], -1
 	return j
 }

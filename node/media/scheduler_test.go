@@ -13,15 +13,15 @@ func TestSchedulerRunsJobsInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := NewScheduler(relay.Now, func(f func()) { f() })
 		defer a.Close()
-		begun := relay.Now()
+		start := relay.Now()
 		var ran []int64
-		ms := func() int64 { return (relay.Now() - begun) / 1e6 }
+		ms := func() int64 { return (relay.Now() - start) / 1e6 }
 		ticking := a.Add(Soon, func(now int64) int64 { ran = append(ran, ms()); return now + 100e6 })
 		once := a.Add(Soon, func(int64) int64 { ran = append(ran, -ms()); return Never })
-		ticking.RunAt(begun + 50e6)
-		once.RunAt(begun + 400e6)
-		once.RunAt(begun + 120e6)
-		once.RunAt(begun + 300e6) // later than it is due already
+		ticking.RunAt(start + 50e6)
+		once.RunAt(start + 400e6)
+		once.RunAt(start + 120e6)
+		once.RunAt(start + 300e6) // ignored: the job is already due earlier
 		time.Sleep(300 * time.Millisecond)
 		ticking.End()
 		time.Sleep(time.Second)
@@ -45,7 +45,7 @@ func TestEndWaitsForTheJob(t *testing.T) {
 		var ended atomic.Bool
 		j := a.Add(Soon, func(int64) int64 { time.Sleep(time.Second); ended.Store(true); return 0 })
 		j.RunAt(relay.Now())
-		time.Sleep(time.Duration(Soon)) // it begins
+		time.Sleep(time.Duration(Soon)) // let the job start
 		if j.End(); !ended.Load() {
 			t.Error("the job still runs")
 		}

@@ -8,50 +8,51 @@ import (
 	"maille/relay/udp"
 )
 
-// sender sends to a share of the clients. Only one goroutine at a time sends for it, so that the packets of a client
-// keep their order.
+// sender sends packets to a subset of the clients. Only one goroutine at a time flushes a sender, which keeps each
+// client's packets in order.
 type sender struct {
 	server *Server
-	ready  atomic.Pointer[Client] // those with packets to send, linked by Client.next
-	busy   atomic.Bool            // somebody sends
-	kick   chan struct{}          // something is ready that nobody else sends
+	ready  atomic.Pointer[Client] // clients with queued packets, linked by Client.next
+	busy   atomic.Bool            // a goroutine is flushing
+	kick   chan struct{}          // wakes run when no other goroutine will flush
 
-	rounds rounds // belongs to who has busy
-	hold   atomic.Int64
-	last   atomic.Int64 // when packets left
+	tuner holdTuner // owned by the goroutine that set busy
+	hold  atomic.Int64
+	last  atomic.Int64 // time of the last flush
 }
 
 func newSender(s *Server) *sender { return &sender{server: s, kick: make(chan struct{}, 1)} }
 
-// rounds finds out how long packets wait for more to the same client, in nanoseconds: a system call for each costs a busy
-// node most of its time, and an idle one has that. It is pure.
-type rounds struct {
-	began   int64
+// holdTuner computes how long, in nanoseconds, packets are held so that they can be batched with later ones to the same
+// client. One system call per packet would take most of a busy node's CPU time, whereas an idle node can afford it.
+// holdTuner does no I/O and reads no clock.
+type holdTuner struct {
+	start   int64
 	packets int
 }
 
 const (
-	// A sender with fewer than fewPackets in a second lets all leave at once. With manyPackets, which are a twentieth of what a
-	// processor can send, they wait for longestHold.
-	fewPackets, manyPackets = 5000, 15000
-	longestHold             = int64(4 * time.Millisecond)
-	roundsEvery             = int64(100 * time.Millisecond)
+	// Below lowPacketRate packets per second, a sender sends immediately. At highPacketRate, which is a twentieth of
+	// what one core can send, it holds packets for maxHold.
+	lowPacketRate, highPacketRate = 5000, 15000
+	maxHold                       = int64(4 * time.Millisecond)
+	tuneInterval                  = int64(100 * time.Millisecond)
 )
 
-// sent counts packets that leave. It returns how long the next ones wait, false if that stays as it is.
-func (r *rounds) sent(packets int, now int64) (hold int64, changed bool) {
+// sent counts sent packets and returns the new hold time. changed is false if the previous hold time still applies.
+func (r *holdTuner) sent(packets int, now int64) (hold int64, changed bool) {
 	r.packets += packets
-	passed := now - r.began
-	if passed < roundsEvery {
+	passed := now - r.start
+	if passed < tuneInterval {
 		return 0, false
 	}
 	rate := int64(r.packets) * int64(time.Second) / passed
-	r.began, r.packets = now, 0
-	return min(max(rate-fewPackets, 0)*longestHold/(manyPackets-fewPackets), longestHold), true
+	r.start, r.packets = now, 0
+	return min(max(rate-lowPacketRate, 0)*maxHold/(highPacketRate-lowPacketRate), maxHold), true
 }
 
-// leave unlocks the outbox and sees to it that it is emptied.
-func (c *Client) leave() {
+// commit unlocks the outbox and makes sure that it will be flushed.
+func (c *Client) commit() {
 	s, first := c.sender, !c.out.ready
 	c.out.ready = true
 	c.out.mu.Unlock()
@@ -66,7 +67,7 @@ func (c *Client) leave() {
 		}
 	}
 	if s.server.turns.Load() > 0 {
-		return // its reader flushes
+		return // flushed when the current turn ends
 	}
 	s.wake()
 }
@@ -78,7 +79,7 @@ func (s *sender) wake() {
 	}
 }
 
-// run sends what became ready outside of a turn, or waits for more.
+// run flushes packets that were queued outside a turn or are being held for batching.
 func (s *sender) run() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -100,8 +101,8 @@ func (s *sender) run() {
 	}
 }
 
-// end is called when a turn ends.
-func (s *sender) end() {
+// endTurn flushes the sender at the end of a turn, or leaves that to run if packets are being held.
+func (s *sender) endTurn() {
 	switch {
 	case s.ready.Load() == nil:
 	case s.hold.Load() > 0:
@@ -111,11 +112,11 @@ func (s *sender) end() {
 	}
 }
 
-// writeChunks is how many chunks are written together: about what one system call takes, so that they leave when
-// their history says.
+// writeChunks is the number of chunks written together. It is about what fits in one system call, so that the recorded
+// send times are accurate.
 const writeChunks = 32
 
-// batch is what one call of flush needs.
+// batch is the scratch space for one flush.
 type batch struct {
 	messages []udp.Message
 	chunks   []*chunk
@@ -126,14 +127,14 @@ var batches = sync.Pool{New: func() any {
 	return &batch{messages: make([]udp.Message, 0, 4*udp.MaxSegments)}
 }}
 
-// flush sends what waits, unless another goroutine does.
+// flush sends all queued packets, unless another goroutine is already doing so.
 func (s *sender) flush() {
 	for s.ready.Load() != nil && s.busy.CompareAndSwap(false, true) {
 		b := batches.Get().(*batch)
 		s.send(b)
 		now := s.server.now()
 		s.last.Store(now)
-		if hold, changed := s.rounds.sent(b.packets, now); changed {
+		if hold, changed := s.tuner.sent(b.packets, now); changed {
 			s.hold.Store(hold)
 		}
 		b.packets = 0
@@ -144,7 +145,7 @@ func (s *sender) flush() {
 
 func (s *sender) send(b *batch) {
 	for c := s.ready.Swap(nil); c != nil; {
-		next := c.next // before it can become ready again
+		next := c.next // read before c can be queued again
 		c.out.mu.Lock()
 		at := c.out.first
 		c.out.first, c.out.last, c.out.chunks, c.out.ready = nil, nil, 0, false
@@ -152,10 +153,10 @@ func (s *sender) send(b *batch) {
 		r := c.route.Load()
 		for ; at != nil; at = at.next {
 			if r.Over == nil {
-				b.messages = at.messages(b.messages, r.To, r.own)
+				b.messages = at.messages(b.messages, r.To, r.local)
 			} else {
-				at.leaves(s.server.now())
-				at.over(r)
+				at.recordSent(s.server.now())
+				at.writeEach(r)
 			}
 			b.packets += at.packets
 			b.chunks = append(b.chunks, at)
@@ -172,7 +173,7 @@ func (s *Server) write(b *batch) {
 	if len(b.messages) > 0 {
 		now := s.now()
 		for _, c := range b.chunks {
-			c.leaves(now)
+			c.recordSent(now)
 		}
 		s.sockets[0].Write(b.messages)
 	}

@@ -12,10 +12,10 @@ import (
 	"maille/relay/twcc"
 )
 
-// An idle sender lets packets leave at once. A busy one has them wait, at most for longestHold, and not for longer than it is
-// busy.
-func TestRounds(t *testing.T) {
-	r, now, hold := new(rounds), int64(0), int64(0)
+// An idle sender sends packets immediately. A busy one holds them for at most maxHold, and stops doing so when the load
+// drops.
+func TestHoldTuner(t *testing.T) {
+	r, now, hold := new(holdTuner), int64(0), int64(0)
 	second := func(packets int) int64 {
 		for range 200 {
 			now += int64(5 * time.Millisecond)
@@ -28,14 +28,14 @@ func TestRounds(t *testing.T) {
 	for _, tc := range []struct {
 		packets int
 		want    time.Duration
-	}{{1000, 0}, {fewPackets, 0}, {(fewPackets + manyPackets) / 2, 2 * time.Millisecond}, {100_000, 4 * time.Millisecond}, {1000, 0}} {
+	}{{1000, 0}, {lowPacketRate, 0}, {(lowPacketRate + highPacketRate) / 2, 2 * time.Millisecond}, {100_000, 4 * time.Millisecond}, {1000, 0}} {
 		if got := time.Duration(second(tc.packets)); got.Round(100*time.Microsecond) != tc.want {
 			t.Errorf("%d packets in a second wait for %v, want %v", tc.packets, got, tc.want)
 		}
 	}
 }
 
-// sendNumbered sends the next packet of a stream, whose sequence number is also its transport-wide one.
+// sendNumbered sends the next packet of a stream, using the same value for its RTP and transport-wide sequence numbers.
 func (c *call) sendNumbered(h *twcc.History, o *srtp.Outgoing, next *uint16) {
 	b := binary.BigEndian.AppendUint16(append(c.client.Begin(), 0x80, 96), *next)
 	c.client.Number(h, *next, 100, false)
@@ -43,8 +43,8 @@ func (c *call) sendNumbered(h *twcc.History, o *srtp.Outgoing, next *uint16) {
 	c.client.Send(append(b, 0, 0, 0, 0, 0, 0, 0, 1), []byte{1}, o)
 }
 
-// The time that packets wait on a busy node does not count as delay of the path.
-func TestHistoryHasTheTimeOfLeaving(t *testing.T) {
+// The time that a busy node holds packets is not counted as network delay.
+func TestHistoryRecordsSendTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, history, stream, next := newCall(t), new(twcc.History), new(srtp.Outgoing), uint16(0)
 		synctest.Wait()
@@ -63,7 +63,7 @@ func TestHistoryHasTheTimeOfLeaving(t *testing.T) {
 	})
 }
 
-// The packets of a client leave in order, however many goroutines end their turns at once.
+// A client's packets are sent in order, even when many goroutines end their turns concurrently.
 func TestPacketsKeepTheirOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, history, stream, next := newCall(t), new(twcc.History), new(srtp.Outgoing), uint16(0)
@@ -79,7 +79,7 @@ func TestPacketsKeepTheirOrder(t *testing.T) {
 		sent := c.wire.sent()
 		for i := range int(next) {
 			if i >= len(sent) || int(binary.BigEndian.Uint16(sent[i][2:])) != i {
-				t.Fatalf("packet %d of %d is not at its place", i, len(sent))
+				t.Fatalf("packet %d of %d is out of order", i, len(sent))
 			}
 		}
 	})

@@ -10,31 +10,31 @@ import (
 	"maille/relay/udp"
 )
 
-// Config is what a Server stands on.
+// Config configures a Server.
 type Config struct {
 	// UDP carries all clients' media, ICE and DTLS. The server closes it.
 	UDP net.PacketConn
-	// Now is the clock of all times, in nanoseconds.
+	// Now returns the current time in nanoseconds. All timestamps use this clock.
 	Now func() int64
-	// Refused counts what clients were refused; nil when nobody wants to know.
+	// Refused counts rejected client traffic. It may be nil.
 	Refused *guard.Counts
 }
 
-// Server is the node's end of all clients' media.
+// Server sends and receives the media of all of a node's clients.
 type Server struct {
 	now       func() int64
 	refused   *guard.Counts
 	sockets   []*udp.Socket
 	rest      *Rest
 	scheduler *Scheduler
-	senders   []*sender      // one for each socket
-	clients   atomic.Uint32  // that there have been
+	senders   []*sender      // one per socket
+	clients   atomic.Uint32  // number of clients ever created
 	wg        sync.WaitGroup // readers and senders
 
-	turns atomic.Int32 // readers that will see to it that senders send
+	turns atomic.Int32 // turns in progress; each flushes the senders when it ends
 	done  chan struct{}
 
-	moves atomic.Uint64 // counts changes of byAddr, for the readers' copies
+	addrVersion atomic.Uint64 // incremented when byAddr changes, to invalidate the readers' caches
 
 	relayed relayedPaths
 
@@ -42,7 +42,7 @@ type Server struct {
 	byAddr map[netip.AddrPort]*Client
 }
 
-// NewServer starts reading.
+// NewServer returns a Server that is already reading from its sockets.
 func NewServer(cfg Config) *Server {
 	s := &Server{
 		now: cfg.Now, refused: cfg.Refused, byAddr: make(map[netip.AddrPort]*Client),
@@ -63,13 +63,13 @@ func NewServer(cfg Config) *Server {
 	return s
 }
 
-// Rest is the sockets as ICE and DTLS see them.
+// Rest returns the view of the sockets that ICE and DTLS use.
 func (s *Server) Rest() *Rest { return s.rest }
 
-// Scheduler runs timed work of clients.
+// Scheduler returns the scheduler for the clients' timed work.
 func (s *Server) Scheduler() *Scheduler { return s.scheduler }
 
-// Close closes the sockets and waits until nothing runs. Clients are closed before.
+// Close closes the sockets and waits for all goroutines to exit. All clients must be closed first.
 func (s *Server) Close() error {
 	close(s.done)
 	var err error
@@ -83,14 +83,13 @@ func (s *Server) Close() error {
 	return err
 }
 
-// atOnce is how many datagrams are taken in one turn at most. Clients that send more wait
-// for the others.
-const atOnce = 64
+// readBatchSize is the maximum number of datagrams handled in one turn. Any further datagrams wait for the next turn.
+const readBatchSize = 64
 
 func (s *Server) read(socket *udp.Socket) {
-	defer s.rest.end()
-	in := make([]udp.Datagram, atOnce)
-	known := addresses{server: s}
+	defer s.rest.readerDone()
+	in := make([]udp.Datagram, readBatchSize)
+	known := addrCache{server: s}
 	for {
 		n, err := socket.Read(in)
 		if err != nil {
@@ -100,7 +99,7 @@ func (s *Server) read(socket *udp.Socket) {
 		known.refresh()
 		for i := range in[:n] {
 			if d := &in[i]; IsMedia(d.B) {
-				s.take(d, known.of(d.From))
+				s.take(d, known.lookup(d.From))
 			} else {
 				s.rest.put(d)
 			}
@@ -109,55 +108,55 @@ func (s *Server) read(socket *udp.Socket) {
 	}
 }
 
-// take hands a datagram to c, the client that media from its address belongs to, or to pion.
+// take passes a datagram to c, the client registered for its source address, or otherwise to pion.
 func (s *Server) take(d *udp.Datagram, c *Client) {
 	if !IsMedia(d.B) || c == nil || !c.Take(d.B, d.At) {
-		s.rest.put(d) // pion knows whose it may be
+		s.rest.put(d) // pion can identify the client
 	}
 }
 
-// begin and end enclose a turn: what clients are sent meanwhile leaves when it ends.
+// begin and end delimit a turn. Packets sent to clients during a turn are flushed when it ends.
 func (s *Server) begin() { s.turns.Add(1) }
 
 func (s *Server) end() {
 	s.endTurn()
 	s.turns.Add(-1)
-	s.endTurn() // for what came after the first, from who relied on this turn
+	s.endTurn() // again, for packets queued since the first call by goroutines that relied on this turn
 }
 
 func (s *Server) endTurn() {
 	for _, sender := range s.senders {
-		sender.end()
+		sender.endTurn()
 	}
 }
 
-// Turn calls f, after which packets leave together that f sends to clients.
+// Turn calls f and then flushes, as one batch, the packets that f sent to clients.
 func (s *Server) Turn(f func()) {
 	s.begin()
 	defer s.end()
 	f()
 }
 
-// IsMedia tells RTP and RTCP from the other datagrams of a connection (RFC 7983 section 7).
+// IsMedia reports whether a datagram is RTP or RTCP (RFC 7983 section 7).
 func IsMedia(b []byte) bool { return len(b) > 1 && b[0]>>6 == 2 }
 
-// isControl tells RTCP from RTP (RFC 5761 section 4).
+// isControl reports whether a media datagram is RTCP rather than RTP (RFC 5761 section 4).
 func isControl(b []byte) bool { return b[1] >= 192 && b[1] < 224 }
 
-// addresses is a reader's copy of Server.byAddr: no lock for each packet.
-type addresses struct {
-	server *Server
-	moves  uint64
-	byAddr map[netip.AddrPort]*Client
+// addrCache is a reader's cache of Server.byAddr, which avoids taking a lock for every packet.
+type addrCache struct {
+	server  *Server
+	version uint64
+	byAddr  map[netip.AddrPort]*Client
 }
 
-func (a *addresses) refresh() {
-	if moves := a.server.moves.Load(); moves != a.moves || a.byAddr == nil {
-		a.byAddr, a.moves = make(map[netip.AddrPort]*Client), moves
+func (a *addrCache) refresh() {
+	if version := a.server.addrVersion.Load(); version != a.version || a.byAddr == nil {
+		a.byAddr, a.version = make(map[netip.AddrPort]*Client), version
 	}
 }
 
-func (a *addresses) of(from netip.AddrPort) *Client {
+func (a *addrCache) lookup(from netip.AddrPort) *Client {
 	c, ok := a.byAddr[from]
 	if !ok {
 		a.server.mu.Lock()
@@ -170,12 +169,12 @@ func (a *addresses) of(from netip.AddrPort) *Client {
 	return c
 }
 
-// maxAddresses bounds those that one client's media is taken from directly: a phone that
-// moves between networks has two. Media from further ones goes by way of pion.
+// maxAddresses limits the source addresses per client that bypass pion. A phone that moves between networks has two.
+// Media from any further address goes through pion.
 const maxAddresses = 8
 
-// heard notes that a client's media comes from an address.
-func (s *Server) heard(c *Client, from netip.AddrPort) {
+// addAddr records that a client sends media from the given address.
+func (s *Server) addAddr(c *Client, from netip.AddrPort) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byAddr[from] == c || c.closed {
@@ -184,14 +183,14 @@ func (s *Server) heard(c *Client, from netip.AddrPort) {
 	s.byAddr[from] = c
 	c.addrs = append(c.addrs, from)
 	if len(c.addrs) > maxAddresses {
-		s.forget(c, c.addrs[0])
+		s.removeAddr(c, c.addrs[0])
 		c.addrs = c.addrs[1:]
 	}
-	s.moves.Add(1)
+	s.addrVersion.Add(1)
 }
 
-// forget is called with mu held.
-func (s *Server) forget(c *Client, from netip.AddrPort) {
+// removeAddr must be called with mu held.
+func (s *Server) removeAddr(c *Client, from netip.AddrPort) {
 	if s.byAddr[from] == c {
 		delete(s.byAddr, from)
 	}
@@ -202,8 +201,8 @@ func (s *Server) remove(c *Client) {
 	defer s.mu.Unlock()
 	c.closed = true
 	for _, from := range c.addrs {
-		s.forget(c, from)
+		s.removeAddr(c, from)
 	}
 	c.addrs = nil
-	s.moves.Add(1)
+	s.addrVersion.Add(1)
 }

@@ -7,11 +7,11 @@ import (
 	"maille/relay/udp"
 )
 
-// maxReaders bounds the sockets that media is read from, one for each processor: more than
-// these fill any network card, and each takes 2 MB.
+// maxReaders limits the number of media sockets, normally one per core. This many are enough to saturate any network
+// card, and each uses 2 MB.
 const maxReaders = 16
 
-// readSockets returns the sockets that read what comes to conn's address.
+// readSockets returns the sockets that share the incoming traffic on conn's address.
 func readSockets(conn net.PacketConn) (all []net.PacketConn) {
 	c, ok := conn.(*net.UDPConn)
 	if !ok {

@@ -11,31 +11,31 @@ import (
 )
 
 const (
-	// maxWaiting bounds the packets that wait for somebody to take them, of a stream and of a
-	// connection: a second of every track that a client may send before it announces them.
+	// Limits on the packets buffered until a Taker is assigned, per stream and per connection. They cover one second of
+	// every track that a client may send before announcing it.
 	maxWaitingStream = 512
 	maxWaiting       = 4096
 )
 
-// Stream is what a client sends under one SSRC.
+// Stream is the RTP stream that a client sends under one SSRC.
 type Stream struct {
 	SSRC uint32
 
 	taker   atomic.Pointer[Taker]
-	changes atomic.Uint32 // counts Reassign
+	changes atomic.Uint32 // number of calls to Reassign
 	crypto  srtp.Incoming
 	waiting []*relay.Packet
 	sizes   []int
 	reception
 }
 
-// SetClockRate tells the rate of the stream's RTP clock in Hz. Handler.Assign calls it.
+// SetClockRate sets the stream's RTP clock rate in Hz. It is called from Handler.Assign.
 func (s *Stream) SetClockRate(hz uint32) { s.rate = int64(hz) }
 
-// ClockRate returns what SetClockRate has set. Only the stream's Taker may call it.
+// ClockRate returns the rate set by SetClockRate. Only the stream's Taker may call it.
 func (s *Stream) ClockRate() uint32 { return uint32(s.rate) }
 
-// Reassign has the handler asked again who takes the stream. Any goroutine may call it.
+// Reassign clears the stream's Taker, so that Handler.Assign is called again. It may be called from any goroutine.
 func (s *Stream) Reassign() {
 	s.changes.Add(1)
 	s.taker.Store(nil)
@@ -48,8 +48,8 @@ func (s *Stream) drop() {
 	s.waiting, s.sizes = nil, nil
 }
 
-// media takes one RTP packet; the caller holds mu.
-func (c *Client) media(p *relay.Packet, b []byte) error {
+// handleRTP decrypts and delivers one RTP packet. The caller must hold mu.
+func (c *Client) handleRTP(p *relay.Packet, b []byte) error {
 	head, err := packet.HeaderLen(b)
 	if err != nil {
 		p.Release()
@@ -66,24 +66,24 @@ func (c *Client) media(p *relay.Packet, b []byte) error {
 		return err
 	}
 	if !known {
-		if len(c.streams) == c.most {
+		if len(c.streams) == c.maxStreams {
 			p.Release()
-			c.handler.Flooded(len(c.streams)+1, c.most)
+			c.handler.Flooded(len(c.streams)+1, c.maxStreams)
 			return nil
 		}
 		c.streams[ssrc] = s
 	}
-	if c.arrived(opened, head, p.Arrived); !c.fresh {
-		c.fresh = true
-		c.job.RunAt(c.reported + reportEvery)
+	if c.recordArrival(opened, head, p.Arrived); !c.reportPending {
+		c.reportPending = true
+		c.job.RunAt(c.lastReport + reportInterval)
 	}
-	s.note(binary.BigEndian.Uint16(opened[2:]), binary.BigEndian.Uint32(opened[4:]), p.Arrived)
-	c.hand(s, p, len(opened))
+	s.record(binary.BigEndian.Uint16(opened[2:]), binary.BigEndian.Uint32(opened[4:]), p.Arrived)
+	c.deliver(s, p, len(opened))
 	return nil
 }
 
-// hand gives a packet to whoever takes the stream; the caller holds mu.
-func (c *Client) hand(s *Stream, p *relay.Packet, n int) {
+// deliver passes a packet to the stream's Taker. The caller must hold mu.
+func (c *Client) deliver(s *Stream, p *relay.Packet, n int) {
 	if t := s.taker.Load(); t != nil {
 		(*t).Take(p, n)
 		return
@@ -101,7 +101,7 @@ func (c *Client) hand(s *Stream, p *relay.Packet, n int) {
 		return
 	}
 	if s.taker.Store(&t); s.changes.Load() != changes {
-		s.taker.Store(nil) // Reassign came in between
+		s.taker.Store(nil) // Reassign was called in the meantime
 	}
 	c.waiting -= len(s.waiting)
 	for i, early := range s.waiting {
