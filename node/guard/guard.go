@@ -1,39 +1,39 @@
-// Package guard counts what clients tried and were refused, by reason. Limits live
-// with what they protect; here is only the ledger that tells operators which of them
-// hold, and against how much. Reasons never name a client, a room or an address.
+// Package guard counts rejected client traffic by reason. Most limits are defined next to the code that they protect;
+// the counters here show operators which limits are being hit, and how often. A reason never identifies a client, a
+// room or an address.
 package guard
 
 import "sync/atomic"
 
-// Reason is why something of a client was refused.
+// Reason is why a client's packet, message or request was rejected.
 type Reason uint8
 
-// Reasons, by the plane that gives them.
+// Reasons, grouped by the layer that reports them.
 const (
-	Address     Reason = iota // datagrams from where no client has proven itself
-	Packet                    // media that failed authentication, or came twice
-	Stream                    // media streams or unread bytes beyond a connection's share
-	Candidate                 // ICE candidates: too many, or none at all
-	Restart                   // ICE restarts beyond their rate
-	Description               // SDP beyond its bounds
-	Connection                // TCP connections beyond their bounds
-	Name                      // names, metadata or settings beyond their bounds
-	Track                     // tracks announced beyond what one may hold
-	Data                      // data messages beyond size or permission
-	Chunk                     // SCTP packets that cost more than an association may
-	Record                    // DTLS records that are no data, and more than a handshake takes
-	Message                   // signalling messages: too large, or none at all
-	Backlog                   // requests faster than they can be served, made to wait
-	Update                    // changes of a participant faster than others are told, merged
-	Session                   // joins and resumes of a participant beyond their rate
-	Reader                    // clients that left too much unread
-	Token                     // tokens of participants that were removed
-	Fault                     // faults of this node that a request brought to light
-	Node                      // nodes that take part in a room which they may not serve
+	Address     Reason = iota // datagrams from an address with no authenticated client
+	Packet                    // media that failed authentication or was replayed
+	Stream                    // media streams or unread bytes over the per-connection limit
+	Candidate                 // too many ICE candidates, or invalid ones
+	Restart                   // ICE restarts over the rate limit
+	Description               // SDP that exceeds a limit
+	Connection                // TCP connections over the limit
+	Name                      // names, metadata or settings that exceed a limit
+	Track                     // tracks announced over the per-participant limit
+	Data                      // data messages that are too large or not permitted
+	Chunk                     // SCTP packets over the association's processing budget
+	Record                    // non-data DTLS records beyond what a handshake needs
+	Message                   // signalling messages that are too large or malformed
+	Backlog                   // requests delayed because they arrive faster than they can be served
+	Update                    // participant updates coalesced because they arrive faster than they are broadcast
+	Session                   // joins and resumes over the per-participant rate limit
+	Reader                    // clients that fell too far behind in reading
+	Token                     // tokens of removed participants
+	Fault                     // internal errors on this node triggered by a request
+	Node                      // nodes that take part in a room that they may not serve
 	numReasons
 )
 
-// names are label values of a metric, so they stay as they are.
+// names are used as metric label values and must not change.
 var names = [numReasons]string{
 	"address", "packet", "stream", "candidate", "restart", "description", "connection", "name",
 	"track", "data", "chunk", "record", "message", "backlog", "news", "session", "reader", "token", "fault", "node",
@@ -46,10 +46,10 @@ func (r Reason) String() string {
 	return "invalid"
 }
 
-// Counts is one node's ledger. The zero value is ready, and a nil one counts nothing.
+// Counts holds one node's rejection counters. The zero value is ready to use, and a nil *Counts counts nothing.
 type Counts [numReasons]atomic.Uint64
 
-// Add counts one refusal. It neither blocks nor allocates.
+// Add counts one rejection. It neither blocks nor allocates.
 func (c *Counts) Add(r Reason) {
 	if c != nil {
 		c[r].Add(1)
@@ -63,8 +63,8 @@ func (c *Counts) Of(r Reason) uint64 {
 	return c[r].Load()
 }
 
-// Snapshot returns every count by the name of its reason, zeros too: rates need a
-// first one.
+// Snapshot returns all counts, keyed by reason name. Zero counts are included, because computing a rate needs an
+// initial sample.
 func (c *Counts) Snapshot() map[string]uint64 {
 	out := make(map[string]uint64, numReasons)
 	for r := range numReasons {

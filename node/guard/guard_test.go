@@ -22,11 +22,11 @@ func TestCounts(t *testing.T) {
 	var none *Counts
 	none.Add(Token)
 	if none.Of(Token) != 0 {
-		t.Error("a nil ledger counted")
+		t.Error("a nil Counts counted")
 	}
 }
 
-// Every reason has a name of its own: they become label values.
+// Every reason has a unique name, because the names are used as label values.
 func TestNames(t *testing.T) {
 	seen := make(map[string]bool)
 	for r := range numReasons {

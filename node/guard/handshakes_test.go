@@ -14,16 +14,16 @@ func TestHandshakes(t *testing.T) {
 	}
 	var h Handshakes
 	if n := took(&h, false, 1000, second); n != handshakeBurst {
-		t.Errorf("%d at once, want %d", n, handshakeBurst)
+		t.Errorf("burst of %d, want %d", n, handshakeBurst)
 	}
 	if n := took(&h, true, 1000, 11*second); n != 10*handshakeRate {
 		t.Errorf("%d more in ten seconds, want %d", n, 10*handshakeRate)
 	}
 	h.Done()
 	if n := took(&h, false, 1000, 100*second); n != 0 {
-		t.Errorf("%d once it was done", n)
+		t.Errorf("%d records allowed after Done", n)
 	}
 	if !h.Take(true, 100*second) {
-		t.Error("no alert once it was done")
+		t.Error("alert rejected after Done")
 	}
 }

@@ -6,34 +6,35 @@ import (
 	"sync"
 )
 
-// maxPerSession is how many connections of one session do not count against their address. A browser
-// opens one from each of its addresses to each of the node's, and again for an ICE restart.
+// maxPerSession is the number of connections per session that are exempt from the per-address limit. A browser opens
+// one from each of its addresses to each of the node's addresses, and does so again on an ICE restart.
 const maxPerSession = 32
 
-// Listener turns connections away beyond its bounds, before anybody reads from them.
+// Listener closes connections that exceed its limits before anything is read from them.
 type Listener struct {
 	net.Listener
 	refused *Counts
 
-	most, each int
+	maxTotal, maxPerAddr int
 
-	mu    sync.Mutex // guards all below, and the owner of each connection
-	total int
-	from  map[any]int // connections by owner
-	// anonymous are the connections that count against their address, by remote address.
+	mu      sync.Mutex // guards the fields below and each connection's owner
+	total   int
+	byOwner map[any]int // connection count by owner
+	// anonymous holds the unauthenticated connections, keyed by remote address. They count against the per-address
+	// limit.
 	anonymous map[netip.AddrPort]*boundedConn
 }
 
-// Listen limits l to total concurrent connections, and to each unauthenticated ones from one IP
-// address (0 for no limit). Connections are unauthenticated until a call of Authenticated.
-func Listen(l net.Listener, total, each int, refused *Counts) *Listener {
+// Listen limits l to total concurrent connections, and to perAddr unauthenticated connections per IP address (0 means
+// no limit). A connection is unauthenticated until Authenticated is called for it.
+func Listen(l net.Listener, total, perAddr int, refused *Counts) *Listener {
 	return &Listener{
-		Listener: l, most: total, each: each, refused: refused,
-		from: make(map[any]int), anonymous: make(map[netip.AddrPort]*boundedConn),
+		Listener: l, maxTotal: total, maxPerAddr: perAddr, refused: refused,
+		byOwner: make(map[any]int), anonymous: make(map[netip.AddrPort]*boundedConn),
 	}
 }
 
-// Accept returns the next connection within the bounds.
+// Accept returns the next connection that is within the limits.
 func (l *Listener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
@@ -44,7 +45,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 		if a, ok := c.RemoteAddr().(*net.TCPAddr); ok {
 			bounded.remote = netip.AddrPortFrom(a.AddrPort().Addr().Unmap(), uint16(a.Port))
 		}
-		if l.enter(bounded) {
+		if l.admit(bounded) {
 			return bounded, nil
 		}
 		l.refused.Add(Connection)
@@ -52,32 +53,32 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 }
 
-// Authenticated makes the connection from remote count against its session instead of its IP address,
-// so that any number of participants fit behind one NAT. session is any comparable value.
+// Authenticated makes the connection from remote count against its session instead of its IP address, so that any
+// number of participants can connect from behind one NAT. session is any comparable value.
 func (l *Listener) Authenticated(remote netip.AddrPort, session any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c := l.anonymous[remote]; c != nil && l.from[session] < maxPerSession {
+	if c := l.anonymous[remote]; c != nil && l.byOwner[session] < maxPerSession {
 		l.disown(c)
 		c.owner = session
-		l.from[session]++
+		l.byOwner[session]++
 	}
 }
 
-func (l *Listener) enter(c *boundedConn) bool {
+func (l *Listener) admit(c *boundedConn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	ip := c.remote.Addr()
-	if l.total >= l.most || l.each > 0 && l.from[ip] >= l.each {
+	if l.total >= l.maxTotal || l.maxPerAddr > 0 && l.byOwner[ip] >= l.maxPerAddr {
 		return false
 	}
 	l.total++
-	l.from[ip]++
+	l.byOwner[ip]++
 	c.owner, l.anonymous[c.remote] = ip, c
 	return true
 }
 
-func (l *Listener) exit(c *boundedConn) {
+func (l *Listener) release(c *boundedConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if c.owner != nil {
@@ -88,8 +89,8 @@ func (l *Listener) exit(c *boundedConn) {
 
 // disown stops counting a connection against its owner. The caller holds mu.
 func (l *Listener) disown(c *boundedConn) {
-	if l.from[c.owner]--; l.from[c.owner] == 0 {
-		delete(l.from, c.owner)
+	if l.byOwner[c.owner]--; l.byOwner[c.owner] == 0 {
+		delete(l.byOwner, c.owner)
 	}
 	if l.anonymous[c.remote] == c {
 		delete(l.anonymous, c.remote)
@@ -101,10 +102,10 @@ type boundedConn struct {
 	net.Conn
 	listener *Listener
 	remote   netip.AddrPort
-	owner    any // its IP address or its session; nil once it is closed
+	owner    any // the IP address or session that it counts against; nil once closed
 }
 
 func (c *boundedConn) Close() error {
-	c.listener.exit(c)
+	c.listener.release(c)
 	return c.Conn.Close()
 }

@@ -47,7 +47,7 @@ func TestListenerIsBounded(t *testing.T) {
 		t.Errorf("one too many: %v", err)
 	}
 	_ = held[0].Close()
-	_ = held[0].Close() // twice counts once
+	_ = held[0].Close() // closing twice releases only one slot
 	dial()
 	held = append(held, <-next)
 	for _, c := range append(held, dialed...) {
@@ -56,33 +56,33 @@ func TestListenerIsBounded(t *testing.T) {
 	if refused.Of(Connection) != 1 {
 		t.Errorf("%d connections counted as turned away", refused.Of(Connection))
 	}
-	if b.total != 0 || len(b.from) != 0 {
+	if b.total != 0 || len(b.byOwner) != 0 {
 		t.Errorf("%d connections counted after the end", b.total)
 	}
 }
 
-// office is a listener with a number of pending connections from one IP address.
-type office struct {
+// natListener is a fake listener whose pending connections all come from one IP address.
+type natListener struct {
 	net.Listener
 	pending int
 	last    netip.AddrPort
 }
 
-type officeConn struct {
+type natConn struct {
 	net.Conn
 	remote netip.AddrPort
 }
 
-func (c officeConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.remote) }
-func (c officeConn) Close() error         { return nil }
+func (c natConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.remote) }
+func (c natConn) Close() error         { return nil }
 
-func (o *office) Accept() (net.Conn, error) {
+func (o *natListener) Accept() (net.Conn, error) {
 	if o.pending == 0 {
 		return nil, net.ErrClosed
 	}
 	o.pending--
 	o.last = netip.AddrPortFrom(netip.MustParseAddr("192.0.2.1"), o.last.Port()+1)
-	return officeConn{remote: o.last}, nil
+	return natConn{remote: o.last}, nil
 }
 
 func TestOnlyUnauthenticatedConnectionsCountPerAddress(t *testing.T) {
@@ -94,7 +94,7 @@ func TestOnlyUnauthenticatedConnectionsCountPerAddress(t *testing.T) {
 		"many participants": {func(i int) any { return i }, dialed},
 		"one participant":   {func(int) any { return "greedy" }, maxPerSession + each},
 	} {
-		o := &office{pending: dialed}
+		o := &natListener{pending: dialed}
 		l := Listen(o, 2*dialed, each, nil)
 		var held []net.Conn
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
@@ -107,7 +107,7 @@ func TestOnlyUnauthenticatedConnectionsCountPerAddress(t *testing.T) {
 		for _, c := range held {
 			_ = c.Close()
 		}
-		if l.total+len(l.from)+len(l.anonymous) != 0 {
+		if l.total+len(l.byOwner)+len(l.anonymous) != 0 {
 			t.Errorf("%s: closed connections are still counted", name)
 		}
 	}

@@ -18,10 +18,10 @@ func TestPace(t *testing.T) {
 		return n
 	}
 	if n := took("eve", 10); n != 3 {
-		t.Errorf("%d at once, want 3", n)
+		t.Errorf("burst of %d, want 3", n)
 	}
 	if n := took("ann", 1); n != 1 {
-		t.Error("one pays for another")
+		t.Error("one client used up another's allowance")
 	}
 	now = now.Add(2 * time.Second)
 	if n := took("eve", 10); n != 2 {
@@ -41,15 +41,15 @@ func TestPaceIsBounded(t *testing.T) {
 			t.Fatal("a newcomer was refused")
 		}
 	}
-	if n := len(p.held); n > 100 {
-		t.Errorf("%d are told apart", n)
+	if n := len(p.buckets); n > 100 {
+		t.Errorf("%d clients are tracked", n)
 	}
 	if p.Take("0", now) {
 		t.Error("the first was forgotten")
 	}
 	now = now.Add(time.Minute)
 	p.Take("new", now)
-	if n := len(p.held); n != 1 {
+	if n := len(p.buckets); n != 1 {
 		t.Errorf("%d are held after a pause, want 1", n)
 	}
 }

@@ -8,9 +8,8 @@ import (
 	"maille/relay/leaky"
 )
 
-// Paced reads from each connection of l at most so many bytes a second, after a pause burst
-// bytes at once. Reading costs the node even when nothing comes of it, and fragments of
-// messages, pings and headers are counted nowhere else.
+// Paced limits reads on each connection of l to the given number of bytes per second, with bursts of up to burst bytes.
+// Reading costs CPU even if it yields no message, and no other limit covers message fragments, pings and headers.
 func Paced(l net.Listener, bytes, burst int) net.Listener {
 	return &pacedListener{l, float64(bytes), float64(burst)}
 }
@@ -25,17 +24,16 @@ func (l *pacedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &pacedConn{Conn: c, rate: l.rate, burst: l.burst, closed: make(chan struct{}), began: time.Now()}, nil
+	return &pacedConn{Conn: c, rate: l.rate, burst: l.burst, closed: make(chan struct{}), start: time.Now()}, nil
 }
 
-// maxPause bounds how long one Read waits, and so how late a deadline set meanwhile can
-// be.
+// maxPause limits how long one Read is delayed, and therefore how late a deadline set during the delay can take effect.
 const maxPause = 100 * time.Millisecond
 
 type pacedConn struct {
 	net.Conn
 	rate, burst float64
-	began       time.Time
+	start       time.Time
 	once        sync.Once
 	closed      chan struct{}
 
@@ -43,16 +41,16 @@ type pacedConn struct {
 	read leaky.Bucket
 }
 
-// add counts bytes that were read, and returns how long to wait before the next ones.
+// add counts bytes that were read and returns how long to wait before the next read.
 func (c *pacedConn) add(bytes int) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := int64(time.Since(c.began))
+	now := int64(time.Since(c.start))
 	c.read.Add(float64(bytes), now, c.rate)
 	return min(c.read.Wait(now, c.rate, c.burst), maxPause)
 }
 
-// Read waits until the bytes read before are within the rate.
+// Read first waits until the bytes already read are within the rate limit.
 func (c *pacedConn) Read(b []byte) (int, error) {
 	if d := c.add(0); d > 0 {
 		timer := time.NewTimer(d)

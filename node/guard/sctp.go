@@ -6,71 +6,67 @@ import (
 	"maille/relay/leaky"
 )
 
-// Bounds of one SCTP association (RFC 9260). The library behind it bounds the bytes that
-// wait for their reader, but keeps each chunk as an entry that every later chunk is
-// sorted among: a message in crumbs of one byte costs seconds of a core for a hundred
-// kilobytes.
+// Limits for one SCTP association (RFC 9260). The SCTP library limits the bytes queued for the reader, but stores each
+// chunk as an entry in a sorted queue. A 100 kB message split into one-byte chunks therefore costs seconds of CPU time.
 const (
-	// sctpRate is what the packets and chunks of an association may cost in a second, and
-	// at once: each of them one, of 3 us, so 6 % of a core. The fastest client that keeps to
-	// the rates of its channels needs a quarter, its acknowledgements included.
+	// sctpRate is an association's processing budget per second, and also its burst size. Each packet and each chunk
+	// costs one unit, about 3 µs, so the budget is 6% of a core. The fastest client that respects the data channel rate
+	// limits needs a quarter of it, including acknowledgements.
 	sctpRate = 20_000
-	// A chunk that comes while others wait costs one more for each entriesPerCost of them,
-	// measured.
+	// A chunk costs one extra unit for every entriesPerCost chunks that are already queued. The value was measured.
 	entriesPerCost = 300
-	// maxEntries bounds the chunks that wait for the rest of their message or for their
-	// reader. Whole ones are bounded by bytes, so only what a chunk lacks to fullChunk
-	// counts: seconds of what clients may send in the smallest messages.
+	// maxEntries limits the chunks queued for reassembly or for the reader. Full-size chunks are already limited by the
+	// byte limit, so a chunk counts only by how far it falls short of fullChunk. The limit allows for several seconds
+	// of the smallest messages at the permitted rate.
 	maxEntries = 4096
-	// fullChunk in bytes is less than what stacks put into the chunks of a long message.
+	// fullChunk, in bytes, is smaller than the chunks into which SCTP stacks split a large message.
 	fullChunk = 1024
-	// sctpPatience is how many packets over these bounds are dropped before the client is
-	// beyond help. Being dropped slows an honest association down; a hundred a second are
-	// forgiven.
-	sctpPatience, sctpForgiven = 2000, 100
-	// Of chunks that carry lists, one more is counted for so many of a list's entries: what
-	// is skipped in each stream, and what was acknowledged out of order.
+	// sctpPatience is the number of packets that may be dropped for exceeding these limits before the client is
+	// disconnected. Drops slow a well-behaved association down, so strikes expire at strikeDecayRate per second.
+	sctpPatience, strikeDecayRate = 2000, 100
+	// Chunks that contain lists cost one extra unit per this many entries: skipped streams in FORWARD TSN, and TSNs
+	// acknowledged out of order in SACK.
 	skipsPerCost, ackedPerCost = 1, 64
-	// maxAhead bounds how far chunks may be ahead of what was acknowledged: more than the
-	// library takes, and little enough that numbers compare.
+	// maxAhead limits how far a TSN may be ahead of the cumulative acknowledgement. It is more than the library
+	// accepts, and small enough for serial number comparison to work.
 	maxAhead = 1 << 16
 )
 
-// Verdict is what is to be done with a packet.
+// Verdict is the action to take for a packet.
 type Verdict uint8
 
-// Verdicts.
+// Values of Verdict.
 const (
 	Pass Verdict = iota
 	Drop
-	End // the client does not stop
+	End // close the connection: the client keeps exceeding the limits
 )
 
-// SCTP watches an association from outside, between its transport and the library that
-// serves it: what comes from the client, what the node acknowledges, and what has been
-// read. It is not safe for concurrent use. Times are nanoseconds.
+// SCTP monitors an association from between the transport and the SCTP library. It observes the client's packets, the
+// node's acknowledgements and the messages that have been read. It is not safe for concurrent use. Times are in
+// nanoseconds.
 type SCTP struct {
-	// Window in bytes is the receive buffer that the library was given.
+	// Window is the size of the library's receive buffer, in bytes.
 	Window int
 
 	work, strikes leaky.Bucket
-	// light is an upper bound of what the waiting entries lack to being full, in bytes.
-	light int
+	// shortfall is an upper bound on the total number of bytes by which the queued chunks fall short of fullChunk.
+	shortfall int
 
-	known      bool   // an acknowledgement has been seen
-	acked      uint32 // TSN up to which the library has everything
-	highest    uint32 // TSN that came
-	some       bool   // one came
-	reset      bool   // the library keeps a request to reset streams
-	resetSeq   uint32 // that request
-	resetUntil uint32 // TSN that it waits for
+	hasAck     bool   // an acknowledgement has been seen
+	acked      uint32 // the library's cumulative TSN acknowledgement
+	highest    uint32 // highest TSN received
+	hasTSN     bool   // highest is valid
+	reset      bool   // the library has a pending stream reset request
+	resetSeq   uint32 // sequence number of the pending request
+	resetUntil uint32 // TSN that the pending request is waiting for
 }
 
-// In judges a packet of the client.
+// In returns the verdict for a packet from the client.
 func (s *SCTP) In(b []byte, now int64) Verdict {
 	w, ok := s.weigh(b)
-	w.cost += w.chunks * (s.light / fullChunk / entriesPerCost)
-	if ok && s.light+w.light <= maxEntries*fullChunk && s.work.Take(float64(w.cost), now, sctpRate, sctpRate) {
+	w.cost += w.chunks * (s.shortfall / fullChunk / entriesPerCost)
+	if ok && s.shortfall+w.shortfall <= maxEntries*fullChunk && s.work.Take(float64(w.cost), now, sctpRate, sctpRate) {
 		s.take(&w)
 		return Pass
 	}
@@ -78,21 +74,21 @@ func (s *SCTP) In(b []byte, now int64) Verdict {
 }
 
 func (s *SCTP) strike(now int64) Verdict {
-	if s.strikes.Take(1, now, sctpForgiven, sctpPatience) {
+	if s.strikes.Take(1, now, strikeDecayRate, sctpPatience) {
 		return Drop
 	}
 	return End
 }
 
-// Read tells that a message of n bytes has been read: at least one entry is gone.
-func (s *SCTP) Read(n int) { s.light = max(0, s.light-max(0, fullChunk-n)) }
+// Read records that a message of n bytes has been read, which frees at least one queue entry.
+func (s *SCTP) Read(n int) { s.shortfall = max(0, s.shortfall-max(0, fullChunk-n)) }
 
-// Idle reports that Out has nothing to tell: nothing waits as far as is known.
+// Idle reports whether calls to Out can be skipped, because nothing is known to be queued.
 func (s *SCTP) Idle() bool {
-	return !s.reset && (!s.some || s.known && s.light == 0 && int32(s.highest-s.acked) < maxAhead/4)
+	return !s.reset && (!s.hasTSN || s.hasAck && s.shortfall == 0 && int32(s.highest-s.acked) < maxAhead/4)
 }
 
-// Types of chunks (RFC 9260 section 3.2, RFC 3758, RFC 6525, RFC 8260).
+// Chunk types (RFC 9260 section 3.2, RFC 3758, RFC 6525, RFC 8260).
 const (
 	chunkData     = 0
 	chunkSack     = 3
@@ -105,30 +101,31 @@ const (
 const (
 	sctpHeader  = 12
 	chunkHeader = 4
-	dataHeader  = 16 // of DATA, with that of the chunk
+	dataHeader  = 16 // DATA header, including the chunk header
 	iDataHeader = 20
 	sackHeader  = 16
-	// paramOutgoingReset is the parameter of RFC 6525 section 4.1.
+	// paramOutgoingReset is the Outgoing SSN Reset Request parameter (RFC 6525 section 4.1).
 	paramOutgoingReset = 13
 	resetHeader        = 16
 )
 
-// weight is what a packet brings.
+// weight holds the cost of a packet and the state changes that accepting it would cause.
 type weight struct {
-	cost, light int
-	chunks      int // of messages
-	highest     uint32
-	some        bool
-	reset       bool
-	seq, until  uint32
+	cost, shortfall int
+	chunks          int // number of DATA and I-DATA chunks
+	highest         uint32
+	hasTSN          bool
+	reset           bool
+	seq, until      uint32
 }
 
-// weigh is false for a packet that is malformed, or brings what must not come.
+// weigh computes the weight of a packet. ok is false if the packet is malformed or contains a chunk that is not
+// allowed.
 func (s *SCTP) weigh(b []byte) (w weight, ok bool) {
 	if len(b) < sctpHeader {
 		return w, false
 	}
-	w = weight{cost: 1, highest: s.highest, some: s.some}
+	w = weight{cost: 1, highest: s.highest, hasTSN: s.hasTSN}
 	for b = b[sctpHeader:]; len(b) > 0; {
 		if len(b) < chunkHeader {
 			return w, false
@@ -162,25 +159,25 @@ func (s *SCTP) weigh(b []byte) (w weight, ok bool) {
 	return w, true
 }
 
-// data weighs a chunk of a message. An empty one is an error (RFC 9260 section 3.3.1), and
-// would take no room of the window.
+// data adds a DATA or I-DATA chunk to w. An empty chunk is rejected: it is a protocol error (RFC 9260 section 3.3.1)
+// and would use no space in the receive window.
 func (s *SCTP) data(c []byte, header int, w *weight) bool {
 	if len(c) <= header {
 		return false
 	}
 	tsn := binary.BigEndian.Uint32(c[4:])
 	switch {
-	case s.known && int32(tsn-s.acked) > maxAhead, !s.known && w.some && int32(tsn-w.highest) > maxAhead:
+	case s.hasAck && int32(tsn-s.acked) > maxAhead, !s.hasAck && w.hasTSN && int32(tsn-w.highest) > maxAhead:
 		return false
-	case !w.some || after(tsn, w.highest):
-		w.highest, w.some = tsn, true
+	case !w.hasTSN || after(tsn, w.highest):
+		w.highest, w.hasTSN = tsn, true
 	}
 	w.chunks++
-	w.light += max(0, fullChunk-(len(c)-header))
+	w.shortfall += max(0, fullChunk-(len(c)-header))
 	return true
 }
 
-// sack counts what the ranges of an acknowledgement cover: the library looks at each.
+// sack charges for the TSNs covered by a SACK's gap blocks, because the library visits each of them.
 func (w *weight) sack(c []byte) bool {
 	if len(c) < sackHeader {
 		return false
@@ -198,8 +195,8 @@ func (w *weight) sack(c []byte) bool {
 	return true
 }
 
-// reconfig lets one request at a time wait for data (RFC 6525 section 5.1.1): the library
-// keeps a thousand, and answers all of them for each chunk that comes.
+// reconfig allows only one stream reset request at a time to wait for outstanding data (RFC 6525 section 5.1.1). The
+// library would keep a thousand, and respond to all of them for every incoming chunk.
 func (s *SCTP) reconfig(c []byte, w *weight) bool {
 	for p := c[chunkHeader:]; len(p) >= 4; {
 		n := int(binary.BigEndian.Uint16(p[2:]))
@@ -212,8 +209,8 @@ func (s *SCTP) reconfig(c []byte, w *weight) bool {
 				return false
 			}
 			seq, until := binary.BigEndian.Uint32(p[4:]), binary.BigEndian.Uint32(p[12:])
-			waits := !s.known || after(until, s.acked)
-			free := !s.reset || s.known && !after(s.resetUntil, s.acked)
+			waits := !s.hasAck || after(until, s.acked)
+			free := !s.reset || s.hasAck && !after(s.resetUntil, s.acked)
 			switch {
 			case waits && !free && seq != s.resetSeq, waits && w.reset:
 				return false
@@ -227,38 +224,38 @@ func (s *SCTP) reconfig(c []byte, w *weight) bool {
 }
 
 func (s *SCTP) take(w *weight) {
-	s.light += w.light
-	s.highest, s.some = w.highest, w.some
+	s.shortfall += w.shortfall
+	s.highest, s.hasTSN = w.highest, w.hasTSN
 	if w.reset {
 		s.reset, s.resetSeq, s.resetUntil = true, w.seq, w.until
 	}
 }
 
-// Out looks at a packet of the node's. An acknowledgement tells how many bytes wait, of
-// which each entry has at least one, and how far the library has come with what passed
-// here.
+// Out inspects a packet sent by the node. A SACK reveals how many bytes are queued, which bounds the number of entries
+// because each holds at least one byte. It also shows how far the library has processed the packets that In let
+// through.
 func (s *SCTP) Out(b []byte) {
 	if len(b) < sctpHeader+sackHeader || b[sctpHeader] != chunkSack {
 		return
 	}
 	c := b[sctpHeader:]
 	acked, free := binary.BigEndian.Uint32(c[4:]), int(binary.BigEndian.Uint32(c[8:]))
-	if s.known && after(s.acked, acked) {
-		return // overtaken
+	if s.hasAck && after(s.acked, acked) {
+		return // stale acknowledgement
 	}
-	onTheWay := int32(s.highest - acked)
-	if !s.some || onTheWay < 0 || onTheWay > maxAhead {
-		// What was first said was no number of this association.
-		s.highest, onTheWay = acked, 0
+	inFlight := int32(s.highest - acked)
+	if !s.hasTSN || inFlight < 0 || inFlight > maxAhead {
+		// The first TSN seen did not belong to this association.
+		s.highest, inFlight = acked, 0
 	}
-	s.acked, s.known, s.some = acked, true, true
+	s.acked, s.hasAck, s.hasTSN = acked, true, true
 	if s.reset && !after(s.resetUntil, acked) {
 		s.reset = false
 	}
 	if free <= 0 || free > s.Window {
 		return
 	}
-	s.light = min(s.light, (s.Window-free+int(onTheWay))*fullChunk)
+	s.shortfall = min(s.shortfall, (s.Window-free+int(inFlight))*fullChunk)
 }
 
 // after compares serial numbers (RFC 1982).

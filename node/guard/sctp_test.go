@@ -18,12 +18,12 @@ import (
 
 const window = 128 << 10
 
-// pipe is one end of a path for packets.
+// pipe is one end of an in-memory packet connection.
 type pipe struct {
-	net.Conn // nil: what is missing here is not used
+	net.Conn // nil; only the methods defined below are used
 	in       chan []byte
 	to       *pipe
-	through  func(b []byte) bool // whether a packet that this end sends arrives
+	through  func(b []byte) bool // reports whether a packet sent from this end is delivered
 	closed   chan struct{}
 	once     sync.Once
 }
@@ -50,21 +50,21 @@ func (p *pipe) Write(b []byte) (int, error) {
 
 func (p *pipe) Close() error { p.once.Do(func() { close(p.closed) }); return nil }
 
-// watched are two real associations with an SCTP in between.
-type watched struct {
-	t            *testing.T
-	mu           sync.Mutex // guards s and the counts
-	s            SCTP
-	passed, gone int
-	ended        bool
-	client       *sctp.Association
-	server       *sctp.Association
-	wire         *pipe // the client's
-	tag, tsn     uint32
+// guardedPair is a pair of real associations with an SCTP guard between them.
+type guardedPair struct {
+	t               *testing.T
+	mu              sync.Mutex // guards s and the counters
+	s               SCTP
+	passed, dropped int
+	ended           bool
+	client          *sctp.Association
+	server          *sctp.Association
+	wire            *pipe // the client's end
+	tag, tsn        uint32
 }
 
-func watch(t *testing.T, interleaved bool) *watched {
-	w := &watched{t: t, s: SCTP{Window: window}}
+func newGuardedPair(t *testing.T, interleaved bool) *guardedPair {
+	w := &guardedPair{t: t, s: SCTP{Window: window}}
 	a := &pipe{in: make(chan []byte, 1<<16), closed: make(chan struct{})}
 	b := &pipe{in: make(chan []byte, 1<<16), closed: make(chan struct{}), to: a}
 	a.to, w.wire = b, a
@@ -76,7 +76,7 @@ func watch(t *testing.T, interleaved bool) *watched {
 		if v == Pass {
 			w.passed++
 		} else {
-			w.gone++
+			w.dropped++
 		}
 		return v == Pass
 	}
@@ -105,13 +105,13 @@ func watch(t *testing.T, interleaved bool) *watched {
 	return w
 }
 
-func (w *watched) close() {
+func (w *guardedPair) close() {
 	_ = w.client.Close()
 	_ = w.server.Close()
 }
 
-// send forges a packet of the client's.
-func (w *watched) send(chunks ...[]byte) { _, _ = w.wire.Write(forge(w.tag, chunks...)) }
+// send injects a handcrafted packet as if the client had sent it.
+func (w *guardedPair) send(chunks ...[]byte) { _, _ = w.wire.Write(forge(w.tag, chunks...)) }
 
 func forge(tag uint32, chunks ...[]byte) []byte {
 	p := make([]byte, sctpHeader)
@@ -126,7 +126,7 @@ func forge(tag uint32, chunks ...[]byte) []byte {
 	return p
 }
 
-// Flags of DATA (RFC 9260 section 3.3.1).
+// DATA chunk flags (RFC 9260 section 3.3.1).
 const (
 	last      = 1
 	first     = 2
@@ -140,7 +140,7 @@ func chunk(kind, flags byte, value []byte) []byte {
 	return c
 }
 
-func (w *watched) data(flags byte, ssn uint16, n int) []byte {
+func (w *guardedPair) data(flags byte, ssn uint16, n int) []byte {
 	v := make([]byte, dataHeader-chunkHeader+n)
 	binary.BigEndian.PutUint32(v, w.tsn)
 	binary.BigEndian.PutUint16(v[6:], ssn)
@@ -148,7 +148,7 @@ func (w *watched) data(flags byte, ssn uint16, n int) []byte {
 	return chunk(chunkData, flags, v)
 }
 
-func (w *watched) iData(flags byte, mid, fsn uint32, n int) []byte {
+func (w *guardedPair) iData(flags byte, mid, fsn uint32, n int) []byte {
 	v := make([]byte, iDataHeader-chunkHeader+n)
 	binary.BigEndian.PutUint32(v, w.tsn)
 	binary.BigEndian.PutUint32(v[8:], mid)
@@ -157,8 +157,8 @@ func (w *watched) iData(flags byte, mid, fsn uint32, n int) []byte {
 	return chunk(chunkIData, flags, v)
 }
 
-// entries counts what the library of the server keeps.
-func (w *watched) entries() (n int) {
+// entries returns the number of chunks in the server's reassembly queues.
+func (w *guardedPair) entries() (n int) {
 	of := func(v reflect.Value, sets string) {
 		for i := range v.FieldByName(sets).Len() {
 			n += v.FieldByName(sets).Index(i).Elem().FieldByName("chunks").Len()
@@ -179,73 +179,73 @@ func (w *watched) entries() (n int) {
 	return n
 }
 
-// However a client cuts what it sends, the library keeps no more than so many pieces,
-// with the association's own numbers and real chunks.
+// However a client fragments its messages, the number of chunks that the library queues is bounded. The test sends
+// valid chunks with the association's real TSNs.
 func TestEntriesAreBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes 5 s")
 	}
-	for name, piece := range map[string]func(w *watched, i int) []byte{
-		"crumbs of one message":            func(w *watched, _ int) []byte { return w.data(0, 0, 1) },
-		"unordered crumbs":                 func(w *watched, _ int) []byte { return w.data(unordered, 0, 1) },
-		"ends of messages never begun":     func(w *watched, i int) []byte { return w.data(last, uint16(i), 1) },
-		"messages begun and never ended":   func(w *watched, i int) []byte { return w.data(first, uint16(i), 1) },
-		"messages behind one that is lost": func(w *watched, i int) []byte { return w.data(first|last, uint16(i%30000+1), 1) },
-		"messages nobody reads":            func(w *watched, i int) []byte { return w.data(first|last, uint16(i), 1) },
-		"larger crumbs":                    func(w *watched, _ int) []byte { return w.data(0, 0, 24) },
+	for name, piece := range map[string]func(w *guardedPair, i int) []byte{
+		"fragments of one message":         func(w *guardedPair, _ int) []byte { return w.data(0, 0, 1) },
+		"unordered fragments":              func(w *guardedPair, _ int) []byte { return w.data(unordered, 0, 1) },
+		"ends of messages never begun":     func(w *guardedPair, i int) []byte { return w.data(last, uint16(i), 1) },
+		"messages begun and never ended":   func(w *guardedPair, i int) []byte { return w.data(first, uint16(i), 1) },
+		"messages behind one that is lost": func(w *guardedPair, i int) []byte { return w.data(first|last, uint16(i%30000+1), 1) },
+		"messages nobody reads":            func(w *guardedPair, i int) []byte { return w.data(first|last, uint16(i), 1) },
+		"larger fragments":                 func(w *guardedPair, _ int) []byte { return w.data(0, 0, 24) },
 	} {
-		t.Run(name, func(t *testing.T) { bounded(t, false, piece) })
+		t.Run(name, func(t *testing.T) { checkEntriesBounded(t, false, piece) })
 	}
-	for name, piece := range map[string]func(w *watched, i int) []byte{
-		"interleaved crumbs":           func(w *watched, i int) []byte { return w.iData(0, 0, uint32(i), 1) },
-		"interleaved beginnings":       func(w *watched, i int) []byte { return w.iData(first, uint32(i), 0, 1) },
-		"interleaved unordered begins": func(w *watched, i int) []byte { return w.iData(first|unordered, uint32(i), 0, 1) },
-		"interleaved wholes, unread":   func(w *watched, i int) []byte { return w.iData(first|last, uint32(i), 0, 1) },
+	for name, piece := range map[string]func(w *guardedPair, i int) []byte{
+		"interleaved fragments":        func(w *guardedPair, i int) []byte { return w.iData(0, 0, uint32(i), 1) },
+		"interleaved beginnings":       func(w *guardedPair, i int) []byte { return w.iData(first, uint32(i), 0, 1) },
+		"interleaved unordered begins": func(w *guardedPair, i int) []byte { return w.iData(first|unordered, uint32(i), 0, 1) },
+		"interleaved wholes, unread":   func(w *guardedPair, i int) []byte { return w.iData(first|last, uint32(i), 0, 1) },
 	} {
-		t.Run(name, func(t *testing.T) { bounded(t, true, piece) })
+		t.Run(name, func(t *testing.T) { checkEntriesBounded(t, true, piece) })
 	}
 }
 
-func bounded(t *testing.T, interleaved bool, piece func(w *watched, i int) []byte) {
+func checkEntriesBounded(t *testing.T, interleaved bool, piece func(w *guardedPair, i int) []byte) {
 	synctest.Test(t, func(t *testing.T) {
-		w := watch(t, interleaved)
+		w := newGuardedPair(t, interleaved)
 		defer w.close()
-		most, i := 0, 0
-		for range 600 { // packets, 300 a second
+		peak, i := 0, 0
+		for range 600 { // packets, at 300 per second
 			var all [][]byte
 			for range 40 {
 				all = append(all, piece(w, i))
 				i++
 			}
 			before := w.tsn - 40
-			if n := w.gone; true {
+			if n := w.dropped; true {
 				w.send(all...)
-				if w.gone > n {
-					w.tsn = before // the client tries again
+				if w.dropped > n {
+					w.tsn = before // retransmit, as a client would
 				}
 			}
 			time.Sleep(time.Second / 300)
 			synctest.Wait()
-			most = max(most, w.entries())
+			peak = max(peak, w.entries())
 		}
-		if limit := maxEntries + window/fullChunk; most > limit {
-			t.Errorf("%d entries wait, want at most %d", most, limit)
+		if limit := maxEntries + window/fullChunk; peak > limit {
+			t.Errorf("%d entries wait, want at most %d", peak, limit)
 		}
-		if most < maxEntries/2 {
-			t.Errorf("%d entries wait at most: the attack did not reach the library", most)
+		if peak < maxEntries/2 {
+			t.Errorf("%d entries wait at most: the attack did not reach the library", peak)
 		}
-		if w.gone == 0 {
+		if w.dropped == 0 {
 			t.Error("no packet was dropped")
 		}
 	})
 }
 
-// A client that keeps to the rules is never in the way of these: a file, and everything
-// that people do at once, with packets lost.
-func TestHonestAssociation(t *testing.T) {
+// A well-behaved client never hits the limits, even when it sends a file and many small messages concurrently under
+// packet loss.
+func TestWellBehavedAssociation(t *testing.T) {
 	for _, interleaved := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			w := watch(t, interleaved)
+			w := newGuardedPair(t, interleaved)
 			defer w.close()
 			lossless, n := w.wire.through, 0
 			w.wire.through = func(b []byte) bool { n++; return n%50 != 0 && lossless(b) }
@@ -281,12 +281,12 @@ func TestHonestAssociation(t *testing.T) {
 						got[s.StreamIdentifier()-1]++
 						w.mu.Unlock()
 						if s.StreamIdentifier() == 1 {
-							time.Sleep(time.Second / 70) // 1 MB a second
+							time.Sleep(time.Second / 70) // 1 MB/s
 						}
 					}
 				})
 			}
-			const files, smalls, patience = 500, 15_000, 10 * time.Minute
+			const files, smalls, timeout = 500, 15_000, 10 * time.Minute
 			var writing sync.WaitGroup
 			writing.Go(func() {
 				for range files {
@@ -300,19 +300,19 @@ func TestHonestAssociation(t *testing.T) {
 				}
 			})
 			writing.Wait()
-			// What is lost costs the library's timer a second and more each: with no watch in
-			// between it takes as long.
-			here := func() bool {
+			// Each loss costs a retransmission timeout of a second or more. The transfer takes just as long without the
+			// guard.
+			allReceived := func() bool {
 				w.mu.Lock()
 				defer w.mu.Unlock()
 				return got[0] >= files && got[1] >= smalls/2
 			}
-			for limit := time.Now().Add(patience); !here() && time.Now().Before(limit); {
+			for limit := time.Now().Add(timeout); !allReceived() && time.Now().Before(limit); {
 				time.Sleep(time.Second)
 			}
 			w.mu.Lock()
-			if w.gone > 0 {
-				t.Errorf("%d packets were dropped, %d passed", w.gone, w.passed)
+			if w.dropped > 0 {
+				t.Errorf("%d packets were dropped, %d passed", w.dropped, w.passed)
 			}
 			if got[0] < files || got[1] < smalls/2 {
 				t.Errorf("%d of %d parts of the file and %d of %d small messages came", got[0], files, got[1], smalls)
@@ -324,13 +324,13 @@ func TestHonestAssociation(t *testing.T) {
 	}
 }
 
-// Requests to reset streams that wait for data: the library answers each of them with
-// every chunk that comes, so it keeps one.
+// The library responds to every pending stream reset request for each incoming chunk, so the guard lets only one such
+// request through.
 func TestResetFlood(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := watch(t, false)
+		w := newGuardedPair(t, false)
 		defer w.close()
-		w.send(w.data(first|last, 0, 10)) // with its acknowledgement numbers are known
+		w.send(w.data(first|last, 0, 10)) // the SACK for this gives the guard the current TSN
 		time.Sleep(time.Second)
 		for i := range uint32(500) {
 			v := make([]byte, 16)
@@ -361,17 +361,17 @@ func TestWeigh(t *testing.T) {
 		cost int
 		ok   bool
 	}{
-		"a message":               {forge(1, data(100)), 2, true},
-		"three":                   {forge(1, data(1), data(2), data(3)), 4, true},
-		"an empty chunk":          {forge(1, data(0)), 0, false},
-		"an empty I-DATA":         {forge(1, chunk(chunkIData, 3, make([]byte, 16))), 0, false},
-		"no header":               {make([]byte, 11), 0, false},
-		"a chunk of no length":    {append(make([]byte, 12), 0, 0, 0, 0), 0, false},
-		"a chunk past the end":    {append(make([]byte, 12), 0, 0, 0, 99), 0, false},
-		"a range of everything":   {forge(1, sack(1, 0xffff)), 2 + 0xffff/ackedPerCost, true},
-		"more ranges than come":   {forge(1, chunk(chunkSack, 0, []byte{0, 0, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0})), 0, false},
-		"a skip of 100 streams":   {forge(1, chunk(chunkForward, 0, make([]byte, 400))), 2 + 101, true},
-		"a reset that is too few": {forge(1, chunk(chunkReconfig, 0, []byte{0, 13, 0, 8, 0, 0, 0, 0})), 0, false},
+		"a message":             {forge(1, data(100)), 2, true},
+		"three":                 {forge(1, data(1), data(2), data(3)), 4, true},
+		"an empty chunk":        {forge(1, data(0)), 0, false},
+		"an empty I-DATA":       {forge(1, chunk(chunkIData, 3, make([]byte, 16))), 0, false},
+		"no header":             {make([]byte, 11), 0, false},
+		"a chunk of no length":  {append(make([]byte, 12), 0, 0, 0, 0), 0, false},
+		"a chunk past the end":  {append(make([]byte, 12), 0, 0, 0, 99), 0, false},
+		"a range of everything": {forge(1, sack(1, 0xffff)), 2 + 0xffff/ackedPerCost, true},
+		"truncated gap blocks":  {forge(1, chunk(chunkSack, 0, []byte{0, 0, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0})), 0, false},
+		"a skip of 100 streams": {forge(1, chunk(chunkForward, 0, make([]byte, 400))), 2 + 101, true},
+		"a truncated reset":     {forge(1, chunk(chunkReconfig, 0, []byte{0, 13, 0, 8, 0, 0, 0, 0})), 0, false},
 	} {
 		s := SCTP{Window: window}
 		if w, ok := s.weigh(c.p); ok != c.ok || ok && w.cost != c.cost {
@@ -380,8 +380,8 @@ func TestWeigh(t *testing.T) {
 	}
 }
 
-// A client that goes on against its bounds is told to leave, one that backs off is not.
-func TestPatience(t *testing.T) {
+// A client that keeps exceeding the limits is disconnected, but one that backs off is not.
+func TestStrikes(t *testing.T) {
 	s := SCTP{Window: window}
 	p := forge(1, chunk(chunkForward, 0, make([]byte, 4000)))
 	now, dropped := int64(0), 0
@@ -407,9 +407,9 @@ func TestPatience(t *testing.T) {
 	}
 }
 
-// Whatever comes, weighing it neither fails nor loses count.
+// No input makes the guard panic or pushes its counters out of range.
 func FuzzSCTP(f *testing.F) {
-	w := watched{tsn: 7}
+	w := guardedPair{tsn: 7}
 	f.Add(forge(1, w.data(3, 0, 10), w.data(0, 0, 1)), forge(1, chunk(chunkSack, 0, make([]byte, 12))))
 	f.Add(forge(1, w.iData(3, 0, 0, 10), chunk(chunkReconfig, 0, make([]byte, 20))), []byte{})
 	f.Add(forge(1, chunk(chunkForward, 0, make([]byte, 40))), forge(1))
@@ -419,7 +419,7 @@ func FuzzSCTP(f *testing.F) {
 			s.In(in, int64(i))
 			s.Out(out)
 			s.Read(len(in))
-			if work := s.work.Level(int64(i), sctpRate); s.light < 0 || s.light > maxEntries*fullChunk || work < 0 || work > sctpRate {
+			if work := s.work.Level(int64(i), sctpRate); s.shortfall < 0 || s.shortfall > maxEntries*fullChunk || work < 0 || work > sctpRate {
 				t.Fatalf("%+v", s)
 			}
 		}
