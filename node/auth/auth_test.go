@@ -35,7 +35,7 @@ func verifier() *Verifier {
 	}
 }
 
-// sign makes a token of any header and payload. A JWT library would refuse some that tests need.
+// sign builds a token from an arbitrary header and payload, including ones that a JWT library would reject.
 func sign(header, body, secret string) string {
 	enc := base64.RawURLEncoding.EncodeToString
 	text := enc([]byte(header)) + "." + enc([]byte(body))
@@ -48,7 +48,7 @@ func sign(header, body, secret string) string {
 
 const hs256 = `{"alg":"HS256","typ":"JWT"}`
 
-// valid is a payload as the backend of La Suite Meet writes it.
+// valid is a payload as issued by the La Suite Meet backend.
 const valid = `{"iss":"APIkey","sub":"alice","nbf":1787000000,"exp":1787400000,"name":"Alice",` +
 	`"video":{"room":"r","roomJoin":true,"canPublishSources":["camera","MICROPHONE"]},` +
 	`"attributes":{"color":"red","room_role":null,"is_authenticated":""}}`
@@ -69,7 +69,8 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// LiveKit's server ignores the audience, and Session tells what a refreshed token lacks.
+// The audience is ignored, as in LiveKit's server, and Session.Omitted marks a refreshed token whose metadata was
+// dropped.
 func TestAudienceAndLongMetadata(t *testing.T) {
 	v := verifier()
 	for _, aud := range []string{`"mail"`, `["mail","x"]`} {
@@ -77,8 +78,8 @@ func TestAudienceAndLongMetadata(t *testing.T) {
 			t.Errorf("audience %s: %v", aud, err)
 		}
 	}
-	c := &Claims{Key: key, Identity: "alice", Metadata: strings.Repeat("m", refreshLen), Session: &Session{Sid: "PA_1"}}
-	for _, size := range []int{refreshLen / 2, 10 * MaxTokenLen} {
+	c := &Claims{Key: key, Identity: "alice", Metadata: strings.Repeat("m", maxRefreshLen), Session: &Session{Sid: "PA_1"}}
+	for _, size := range []int{maxRefreshLen / 2, 10 * MaxTokenLen} {
 		c.Metadata = c.Metadata[:0] + strings.Repeat("m", size)
 		token, err := v.Refresh(c)
 		if err != nil {
@@ -88,7 +89,7 @@ func TestAudienceAndLongMetadata(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if omitted := size > refreshLen; got.Session.Omitted != omitted || (got.Metadata == "") != omitted || c.Session.Omitted {
+		if omitted := size > maxRefreshLen; got.Session.Omitted != omitted || (got.Metadata == "") != omitted || c.Session.Omitted {
 			t.Errorf("%d bytes of metadata: %+v", size, got.Session)
 		}
 	}
@@ -101,7 +102,7 @@ func TestIdentityFallsBackToTokenID(t *testing.T) {
 	}
 }
 
-// Verify refuses each of these tokens, with the right kind and text.
+// Verify rejects each of these tokens with the expected kind and message.
 func TestInvalidTokens(t *testing.T) {
 	with := func(old, new string) string {
 		if !strings.Contains(valid, old) {
@@ -129,7 +130,7 @@ func TestInvalidTokens(t *testing.T) {
 		"signature cut":         {parts[0] + "." + parts[1] + ".", WrongSignature, "wrong signature"},
 		"payload swapped":       {parts[0] + "." + base64.RawURLEncoding.EncodeToString([]byte(with("alice", "admin"))) + "." + parts[2], WrongSignature, "wrong signature"},
 		"fourth part":           {good + ".x", Malformed, "malformed"},
-		"crit header":           {sign(`{"alg":"HS256","crit":["b64"]}`, valid, secret), Malformed, "needs extensions"},
+		"crit header":           {sign(`{"alg":"HS256","crit":["b64"]}`, valid, secret), Malformed, "unsupported extensions"},
 		"issuer other key":      {sign(hs256, with("APIkey", "other"), secret), WrongSignature, "wrong signature"},
 		"issuer unknown":        {sign(hs256, with("APIkey", "nobody"), secret), UnknownKey, "unknown API key"},
 		"issuer missing":        {sign(hs256, with(`"iss":"APIkey",`, ""), secret), UnknownKey, "unknown API key"},
@@ -174,8 +175,8 @@ func TestInvalidTokens(t *testing.T) {
 	}
 }
 
-// Tokens may be valid for years, as on LiveKit's server. The log names their key once.
-func TestLongLife(t *testing.T) {
+// Tokens may be valid for years, as with LiveKit's server. A warning is logged once per API key.
+func TestLongLivedTokens(t *testing.T) {
 	var log strings.Builder
 	v := verifier()
 	v.Log = slog.New(slog.NewTextHandler(&log, nil))
@@ -406,7 +407,7 @@ func FuzzVerify(f *testing.F) {
 	})
 }
 
-func TestRegionsOfTheRoom(t *testing.T) {
+func TestRoomRegions(t *testing.T) {
 	for _, tc := range []struct{ config, want string }{
 		{`{"tags": {"maille.regions": "paris, lyon,paris"}}`, "lyon paris"},
 		{`{"tags": {"maille.regions": ""}}`, ""},

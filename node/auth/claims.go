@@ -11,11 +11,11 @@ import (
 	"maille/proto/livekit"
 )
 
-// Claims holds the claims of a verified token. The tags are the names in its JSON.
+// Claims holds the claims of a verified token. The struct tags are the claim names.
 type Claims struct {
 	// Key is the API key that issued the token.
 	Key string `json:"iss,omitempty"`
-	// ID is the token's own id, often empty.
+	// ID is the token's ID. It is often empty.
 	ID string `json:"jti,omitempty"`
 	// Identity is unique in the room. Name is shown to the other participants.
 	Identity string `json:"sub,omitempty"`
@@ -27,19 +27,18 @@ type Claims struct {
 	Attributes  map[string]string `json:"attributes,omitempty"`
 	// Video is nil when the token has no video claim.
 	Video *Grants `json:"video,omitempty"`
-	// RoomConfig is a livekit.RoomConfiguration as protojson, for a room that this join
-	// creates.
+	// RoomConfig is a livekit.RoomConfiguration in protojson. It applies if this join creates the room.
 	RoomConfig json.RawMessage `json:"roomConfig,omitempty"`
 	RoomPreset string          `json:"roomPreset,omitempty"`
-	// SHA256 is the standard base64 of a webhook body's hash.
+	// SHA256 is the hash of a webhook body, in standard base64.
 	SHA256 string `json:"sha256,omitempty"`
 	// Session is set in tokens that a node sends as refresh_token, and nil in the token that a
 	// client first joins with.
 	Session *Session `json:"mailleSession,omitempty"`
-	// Job is set in the token that an agent gets with its job, and in those that follow it.
+	// Job is set in the token that an agent receives with its job, and in tokens refreshed from it.
 	Job *Job `json:"mailleJob,omitempty"`
-	// Staying is true if the API key of a token was withdrawn after its bearer had joined: it is good for the meeting of
-	// its Session, and for no other.
+	// Staying is true if the token's API key was revoked after the participant joined. Such a token is valid only for
+	// the meeting identified by Session.
 	Staying bool `json:"-"`
 	// NotBefore and Issued may be zero. Expires is never zero in a verified token.
 	NotBefore time.Time `json:"-"`
@@ -47,32 +46,32 @@ type Claims struct {
 	Expires   time.Time `json:"-"`
 }
 
-// Session describes a participant's session. When the node of a participant fails, its client
-// resumes on another node, which takes the session's sids from the signed token.
+// Session describes a participant's session. If the participant's node fails, the client resumes on another node, which
+// reads the session's SIDs from the signed token.
 type Session struct {
-	// Room is the sid of the room, Sid that of the participant.
+	// Room is the room's SID, and Sid is the participant's.
 	Room string `json:"room"`
 	Sid  string `json:"sid"`
 	// Version is the version of the ParticipantInfo when the token was signed.
 	Version uint32 `json:"version"`
 	// Joined is when the participant joined, in Unix milliseconds.
 	Joined int64 `json:"joined"`
-	// Tracks are the sids of its published tracks.
+	// Tracks lists the SIDs of the participant's published tracks.
 	Tracks []string `json:"tracks,omitempty"`
-	// Codecs describes how the client sends those tracks, which it does not repeat when it resumes: a
-	// livekit.ParticipantInfo in protobuf encoding, with only the sid and the codecs of each track.
+	// Codecs describes how the client encodes those tracks, because the client does not resend this when it resumes. It
+	// is a protobuf-encoded livekit.ParticipantInfo that contains only the SID and codecs of each track.
 	Codecs []byte `json:"codecs,omitempty"`
-	// Omitted is true if the token lacks the metadata or attributes because they are long.
+	// Omitted is true if the metadata or attributes were left out of the token because they are too long.
 	Omitted bool `json:"omitted,omitempty"`
 }
 
-// Job names the run of a job for which an agent joins a room, as package agent records it.
+// Job identifies the job run for which an agent joins a room, as stored by package agent.
 type Job struct {
-	Key string `json:"key"` // begins with the sid of the room
+	Key string `json:"key"` // starts with the room's SID
 	Run uint32 `json:"run"`
 }
 
-// Clone returns a copy whose Attributes and Video can be changed.
+// Clone returns a copy whose Attributes and Video can be modified without affecting c.
 func (c *Claims) Clone() *Claims {
 	d := *c
 	d.Attributes = maps.Clone(c.Attributes)
@@ -87,7 +86,7 @@ func (c *Claims) ParticipantKind() livekit.ParticipantInfo_Kind {
 	return livekit.ParticipantInfo_Kind(livekit.ParticipantInfo_Kind_value[strings.ToUpper(c.Kind)])
 }
 
-// ParticipantKindDetails returns KindDetails as protobuf values, without unknown ones.
+// ParticipantKindDetails returns KindDetails as protobuf values, skipping unknown ones.
 func (c *Claims) ParticipantKindDetails() []livekit.ParticipantInfo_KindDetail {
 	var out []livekit.ParticipantInfo_KindDetail
 	for _, d := range c.KindDetails {

@@ -1,7 +1,7 @@
-// Package auth signs and verifies LiveKit access tokens: HS256 JWTs whose issuer is an API
-// key and whose "video" claim holds the grants of a participant.
+// Package auth signs and verifies LiveKit access tokens: HS256 JWTs whose issuer is an API key and whose "video" claim
+// holds a participant's grants.
 //
-// Verifier checks the length of a token before it parses it, accepts only HS256 whatever the
-// header names, and requires an expiry. Each error has a Kind, which determines its text for
-// users and its HTTP status. Revoked holds the tokens of removed participants.
+// Verifier checks a token's length before parsing it, accepts only HS256 regardless of the header, and requires an
+// expiry. Each error has a Kind, which determines its user-facing message and its HTTP status. Revoked tracks the
+// revoked tokens of removed participants.
 package auth

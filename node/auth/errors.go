@@ -5,7 +5,7 @@ import (
 	"net/http"
 )
 
-// Kind classifies why a token was refused.
+// Kind classifies why a token was rejected.
 type Kind uint8
 
 const (
@@ -21,19 +21,19 @@ const (
 	WithdrawnKey
 )
 
-// Error tells why a token was refused. It never contains the token or a secret, so it can be
-// logged and shown to users.
+// Error describes why a token was rejected. It never contains the token or a secret, so it can be logged and shown to
+// users.
 type Error struct {
 	Kind Kind
-	// Detail is optional. Error appends it to the sentence for the Kind.
+	// Detail is optional text that is appended to the message for the Kind.
 	Detail string
-	// Err is the cause. Error omits it.
+	// Err is the underlying cause. It is not included in the message.
 	Err error
 }
 
-// Error returns a sentence that clients show to people.
+// Error returns a message that clients can show to users.
 func (e *Error) Error() string {
-	s := sentences[e.Kind]
+	s := messages[e.Kind]
 	if e.Detail != "" {
 		s += ": " + e.Detail
 	}
@@ -42,7 +42,7 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-var sentences = map[Kind]string{
+var messages = map[Kind]string{
 	Missing:        "no access token was given",
 	Malformed:      "the access token is malformed",
 	Expired:        "the access token has expired",
@@ -51,8 +51,8 @@ var sentences = map[Kind]string{
 	UnknownKey:     "the access token was issued by an unknown API key",
 	NoGrant:        "the access token does not allow this",
 	Withdrawn:      "the access token is no longer valid: the participant was removed from the room",
-	JobOver:        "the access token is no longer valid: the job of this agent is over",
-	WithdrawnKey:   "the access token was issued by an API key that was withdrawn",
+	JobOver:        "the access token is no longer valid: this agent's job has ended",
+	WithdrawnKey:   "the access token was issued by a revoked API key",
 }
 
 // KindOf returns the Kind of an *Error, and 0 for other errors.
@@ -63,8 +63,8 @@ func KindOf(err error) Kind {
 	return 0
 }
 
-// Status returns the HTTP status for an *Error, and 0 for other errors. A missing grant is 401
-// too, as in LiveKit's server: its clients stop retrying on that.
+// Status returns the HTTP status for an *Error, and 0 for other errors. A missing grant is also 401, as in LiveKit's
+// server, because LiveKit clients stop retrying on that status.
 func Status(err error) int {
 	if KindOf(err) == 0 {
 		return 0

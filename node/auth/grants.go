@@ -6,8 +6,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// Grants is the "video" claim. A nil pointer means that the grant is absent. For some grants
-// that means true, so read them with the Get methods.
+// Grants is the "video" claim. A nil pointer means that the grant is absent. Some absent grants default to true, so
+// read them through the Get methods.
 type Grants struct {
 	RoomCreate            bool     `json:"roomCreate,omitempty"`
 	RoomList              bool     `json:"roomList,omitempty"`
@@ -86,8 +86,8 @@ func (g *Grants) Sources() []livekit.TrackSource {
 	return out
 }
 
-// SetPermission sets the grants from p. A node does this when the permissions of a participant
-// change, before it signs a new token for the client.
+// SetPermission sets the grants from p. A node calls it when a participant's permissions change, before signing a new
+// token for the client.
 func (g *Grants) SetPermission(p *livekit.ParticipantPermission) {
 	g.CanSubscribe = new(p.CanSubscribe)
 	g.CanPublish = new(p.CanPublish)

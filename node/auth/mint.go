@@ -13,22 +13,22 @@ const (
 	DevKey    = "devkey"
 	DevSecret = "secret"
 
-	// MinSecretLen is the minimum for HS256, in bytes: the size of the hash (RFC 7518, 3.2).
+	// MinSecretLen is the minimum secret length for HS256 in bytes, which is the size of the hash (RFC 7518, 3.2).
 	MinSecretLen = 32
 
 	// DefaultTTL is the default validity of tokens in LiveKit's server SDKs.
 	DefaultTTL = 6 * time.Hour
 
-	// refreshMin is the minimum validity of a refreshed token. Nodes refresh tokens every 5
-	// minutes, so a client can miss one refresh.
-	refreshMin = 10 * time.Minute
+	// minRefreshTTL is the minimum validity of a refreshed token. Nodes refresh tokens every 5 minutes, so a client can
+	// miss one refresh.
+	minRefreshTTL = 10 * time.Minute
 
-	// refreshLen limits a refreshed token, in bytes: most proxies refuse longer header lines.
-	refreshLen = 16 << 10
+	// maxRefreshLen limits the length of a refreshed token, in bytes. Most proxies reject longer header lines.
+	maxRefreshLen = 16 << 10
 )
 
-// CheckKeys returns an error if there are no keys, if a secret is short, or if the development
-// pair is used and not allowed.
+// CheckKeys returns an error if there are no keys, if a secret is too short, or if the development key pair is used
+// without allowDevKeys.
 func CheckKeys(keys map[string]string, allowDevKeys bool) error {
 	if len(keys) == 0 {
 		return errors.New("no API keys: configure at least one key and secret")
@@ -48,13 +48,13 @@ func CheckKeys(keys map[string]string, allowDevKeys bool) error {
 	return nil
 }
 
-// Mint signs a token with the claims c that is valid from now on for ttl. It ignores c.Key,
-// c.NotBefore and c.Expires.
+// Mint signs a token with the claims c that is valid for ttl, starting now. It ignores c.Key, c.NotBefore and
+// c.Expires.
 func Mint(key, secret string, c *Claims, ttl time.Duration) (string, error) {
 	return mint(key, "", []byte(secret), c, time.Now(), ttl)
 }
 
-// Mint signs with one of the verifier's keys, as the app that has it does.
+// Mint signs a token with one of the verifier's API keys, as the application that owns the key would.
 func (v *Verifier) Mint(key string, c *Claims, ttl time.Duration) (string, error) {
 	k, ok := v.keys().API[key]
 	if !ok || k.State != Valid {
@@ -63,14 +63,14 @@ func (v *Verifier) Mint(key string, c *Claims, ttl time.Duration) (string, error
 	return mint(key, "", []byte(k.Secret), c, v.now(), ttl)
 }
 
-// Refresh signs c again, for LiveKit's refresh_token message: clients
-// reconnect with the last token they got, and a meeting can last longer than the first one. It signs with
-// the key of the mesh once all nodes have that, so that the token outlives its API key. The
-// new token expires with the old one, but not within the next 10 minutes. If the token would be
-// longer than refreshLen, Refresh omits the metadata, then the attributes too, and says so in the
-// session.
+// Refresh signs c again for LiveKit's refresh_token message. Clients reconnect with the latest token that they
+// received, and a meeting can outlast the original token.
+//
+// Once all nodes have the cluster signing key, Refresh signs with that key, so that the token outlives its API key. The
+// new token expires when the old one does, but no sooner than 10 minutes from now. If it would be longer than
+// maxRefreshLen, Refresh drops the metadata, then the attributes, and sets Session.Omitted.
 func (v *Verifier) Refresh(c *Claims) (token string, err error) {
-	ttl := v.refreshed(c)
+	ttl := v.refreshTTL(c)
 	short := *c
 	sign := func() (string, error) {
 		kid, secret, err := v.keys().signer(c.Key)
@@ -84,7 +84,7 @@ func (v *Verifier) Refresh(c *Claims) (token string, err error) {
 		func() { short.Metadata = "" },
 		func() { short.Attributes = nil },
 	} {
-		if len(token) <= refreshLen && !errors.Is(err, errTooLong) {
+		if len(token) <= maxRefreshLen && !errors.Is(err, errTooLong) {
 			return token, err
 		}
 		omit()
@@ -97,22 +97,25 @@ func (v *Verifier) Refresh(c *Claims) (token string, err error) {
 	return token, err
 }
 
-// refreshed is for how long a refreshed token is valid.
-func (v *Verifier) refreshed(c *Claims) time.Duration { return max(refreshMin, c.Expires.Sub(v.now())) }
+// refreshTTL returns how long a token refreshed from c is valid.
+func (v *Verifier) refreshTTL(c *Claims) time.Duration {
+	return max(minRefreshTTL, c.Expires.Sub(v.now()))
+}
 
-// Long reports whether Refresh may omit metadata or attributes of this length. A token is a third
-// longer than its claims, and has others.
+// Long reports whether metadata and attributes are large enough that Refresh may omit them. The threshold allows for
+// the other claims and for base64, which makes a token a third longer than its claims.
 func Long(metadata string, attributes map[string]string) bool {
 	size := len(metadata)
 	for k, v := range attributes {
 		size += len(k) + len(v)
 	}
-	return size > refreshLen/2
+	return size > maxRefreshLen/2
 }
 
-var errTooLong = fmt.Errorf("longer than the %d bytes that are accepted", MaxTokenLen)
+var errTooLong = fmt.Errorf("token exceeds the maximum length of %d bytes", MaxTokenLen)
 
-// mint signs a token. kid names the secret in its header, if it is not that of the API key.
+// mint signs a token. kid identifies the signing secret in the token's header; it is empty if the secret is the API
+// key's own.
 func mint(key, kid string, secret []byte, c *Claims, now time.Time, ttl time.Duration) (string, error) {
 	p := &payload{Claims: *c, NotBefore: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(ttl))}
 	p.Key = key

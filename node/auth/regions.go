@@ -8,20 +8,20 @@ import (
 	"maille/proto/livekit"
 )
 
-// regionsTag is the tag of a room that names the only regions that may serve it, separated by commas.
-// RoomConfiguration has no field for them, and LiveKit's SDKs pass on tags in tokens and in CreateRoom.
+// regionsTag is the room tag that restricts a room to a comma-separated list of regions. RoomConfiguration has no field
+// for this, but LiveKit's SDKs pass tags through in tokens and in CreateRoom.
 const regionsTag = "maille.regions"
 
-// Regions returns the only regions that may serve a room, sorted, and none if all may.
+// Regions returns the sorted list of regions that a room is restricted to. It is empty if the room is unrestricted.
 func Regions(c *livekit.RoomConfiguration) []string {
 	names := strings.FieldsFunc(c.GetTags()[regionsTag], func(r rune) bool { return r == ',' || r == ' ' })
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
-// LimitRegions sets the configuration of the room, which has nothing but the only regions that may serve it,
-// separated by commas.
+// LimitRegions replaces the room configuration with one that only restricts the room to the given comma-separated
+// regions.
 func (c *Claims) LimitRegions(regions string) {
-	// Maps of strings can always be encoded.
+	// Marshalling a map of strings cannot fail.
 	c.RoomConfig, _ = json.Marshal(map[string]map[string]string{"tags": {regionsTag: regions}})
 }

@@ -9,30 +9,29 @@ import (
 	"time"
 )
 
-// RelayCredential returns the username and the password with which the bearer of c may use the
-// TURN servers of all nodes. They are valid as long as a token that Refresh signs now. The form
-// is that of draft-uberti-behave-turn-rest-00: the username says when the password expires and
-// for whom it is, and the password is a keyed hash of the username. Each node can compute it,
-// because the key derives from the secret of the API key that signed the token or, where that is not known any more, from
-// that of the mesh.
+// RelayCredential returns the username and password that let the holder of c use the TURN server of any node. They
+// expire when a token refreshed now would. The format follows draft-uberti-behave-turn-rest-00: the username contains
+// the expiry and the user, and the password is an HMAC of the username. Any node can compute the password, because the
+// HMAC key is derived from the secret of the token's API key or, if that key is no longer known, from the cluster
+// signing key.
 func (v *Verifier) RelayCredential(c *Claims) (username, password string) {
-	who := c.Identity
+	user := c.Identity
 	if c.Session != nil {
-		who = c.Session.Sid
+		user = c.Session.Sid
 	}
-	// The username is sent in clear text, so it tells a hash of who it is for.
-	id := sha256.Sum256([]byte(who))
-	who = base64.RawURLEncoding.EncodeToString(id[:9])
+	// The username is sent in plaintext, so it contains only a hash of the participant's ID.
+	id := sha256.Sum256([]byte(user))
+	user = base64.RawURLEncoding.EncodeToString(id[:9])
 	ring, key := v.keys(), c.Key
 	if ring.relaySecret(key) == "" {
 		key = ring.Signer
 	}
-	username = strconv.FormatInt(v.now().Add(v.refreshed(c)).Unix(), 10) + ":" + who + ":" + key
+	username = strconv.FormatInt(v.now().Add(v.refreshTTL(c)).Unix(), 10) + ":" + user + ":" + key
 	return username, relayPassword(ring.relaySecret(key), username)
 }
 
-// RelayPassword returns the password that belongs to a username of RelayCredential, and whether
-// it has expired. It returns "" for a username that no node of this cluster has made.
+// RelayPassword returns the password for a username issued by RelayCredential, and whether it has expired. It returns
+// "" for a username that this cluster did not issue.
 func (v *Verifier) RelayPassword(username string) (password string, expired bool) {
 	expires, rest, _ := strings.Cut(username, ":")
 	_, key, _ := strings.Cut(rest, ":")
@@ -45,7 +44,7 @@ func (v *Verifier) RelayPassword(username string) (password string, expired bool
 }
 
 func relayPassword(secret, username string) string {
-	// Passwords have a key of their own, so that none is ever the signature of a token.
+	// Derive a separate key for passwords, so that a password can never be a valid token signature.
 	return base64.StdEncoding.EncodeToString(sum(sum([]byte(secret), "maille TURN"), username))
 }
 

@@ -16,10 +16,10 @@ func TestRelayCredential(t *testing.T) {
 	for _, c := range []struct {
 		claims *Claims
 		valid  time.Duration
-	}{{long, 6 * time.Hour}, {short, refreshMin}} {
+	}{{long, 6 * time.Hour}, {short, minRefreshTTL}} {
 		username, password := v.RelayCredential(c.claims)
 		if strings.Contains(username, c.claims.Identity) {
-			t.Errorf("%q tells the identity", username)
+			t.Errorf("%q reveals the identity", username)
 		}
 		for late, expired := range map[time.Duration]bool{0: false, c.valid: false, c.valid + time.Second: true} {
 			now = now.Add(late)

@@ -8,26 +8,26 @@ import (
 	"time"
 )
 
-// MaxRevocations limits the set of one node: more than the participants that a cluster removes
-// while a token is valid. When the set is full, the revocation that ends first is dropped.
+// MaxRevocations limits the revocations stored on one node. It exceeds the number of participants that a cluster
+// removes within a token's lifetime. When the set is full, the revocation that expires first is evicted.
 const MaxRevocations = 10000
 
-// Revocation invalidates the tokens of one identity for one room that were issued up to
-// IssuedUntil. If a token has no time of issue, it is invalid if it expires up to ExpiresUntil.
-// A token that is issued later is valid, so a backend can readmit a removed participant.
+// Revocation invalidates the tokens for one identity and room that were issued at or before IssuedUntil. A token
+// without an issue time is invalid if it expires at or before ExpiresUntil. Tokens issued later remain valid, so a
+// backend can readmit a removed participant.
 type Revocation struct {
 	Room, Identity string
 	IssuedUntil    time.Time
-	// ExpiresUntil is the expiry of the revoked token. The revocation itself ends Leeway later.
+	// ExpiresUntil is the expiry of the revoked token. The revocation itself expires Leeway later.
 	ExpiresUntil time.Time
 }
 
-// Revoke returns the Revocation for a participant that is removed now: of its token c, of the
-// tokens that were refreshed from it, and of those issued before. LiveKit's API also names those of the
-// next minute, for clocks that differ. They are valid here, because a moderator can let somebody in
-// again at once, and c itself tells how far the clock of its backend is ahead.
+// Revoke returns the Revocation for a participant who is being removed now. It covers the participant's token c, tokens
+// refreshed from c, and earlier tokens. LiveKit's API also revokes tokens issued in the next minute, to allow for clock
+// skew. Those stay valid here, because a moderator may readmit the participant immediately, and c itself shows how far
+// ahead the backend's clock is.
 func Revoke(c *Claims, now time.Time) Revocation {
-	// Nodes send revocations to each other with times in milliseconds.
+	// Truncate to milliseconds, the precision with which nodes exchange revocations.
 	now = time.UnixMilli(now.UnixMilli())
 	v := Revocation{Identity: c.Identity, IssuedUntil: now, ExpiresUntil: c.Expires}
 	if c.Video != nil {
@@ -38,16 +38,16 @@ func Revoke(c *Claims, now time.Time) Revocation {
 		v.IssuedUntil = at
 	}
 	// A token from Refresh can expire later than c.
-	if least := now.Add(refreshMin); least.After(v.ExpiresUntil) {
+	if least := now.Add(minRefreshTTL); least.After(v.ExpiresUntil) {
 		v.ExpiresUntil = least
 	}
 	return v
 }
 
-// Before returns v for the tokens that were issued before a time, instead of those until now. LiveKit's server API
-// names it in seconds (revoke_token_ts), like tokens do.
+// Before returns a copy of v that covers the tokens issued before at, rather than those issued until now. LiveKit's
+// server API gives this time in seconds (revoke_token_ts), as tokens do.
 func (v Revocation) Before(at time.Time) Revocation {
-	v.IssuedUntil = at.Add(-time.Millisecond) // nodes send times in milliseconds
+	v.IssuedUntil = at.Add(-time.Millisecond) // nodes exchange times in milliseconds
 	v.ExpiresUntil = later(v.ExpiresUntil, at)
 	return v
 }
@@ -65,9 +65,9 @@ func (c *Claims) issued() time.Time {
 	return at
 }
 
-func (v *Revocation) ended(now time.Time) bool { return now.After(v.ExpiresUntil.Add(Leeway)) }
+func (v *Revocation) expired(now time.Time) bool { return now.After(v.ExpiresUntil.Add(Leeway)) }
 
-// covers reports whether v invalidates a token of its room and identity.
+// covers reports whether v invalidates c, which must be for the same room and identity.
 func (v *Revocation) covers(c *Claims) bool {
 	if at := c.issued(); !at.IsZero() {
 		return !at.After(v.IssuedUntil)
@@ -84,10 +84,10 @@ type Revoked struct {
 	set map[subject]Revocation
 }
 
-// Add adds a revocation and reports whether that changed the set. It ignores one that has
-// ended, that lacks room or identity, or that would last longer than any token.
+// Add adds a revocation and reports whether the set changed. It ignores a revocation that has expired, has no room or
+// identity, or would outlast any token.
 func (r *Revoked) Add(v Revocation, now time.Time) bool {
-	if v.Room == "" || v.Identity == "" || v.ended(now) || v.ExpiresUntil.After(now.Add(MaxLifetime+Leeway)) ||
+	if v.Room == "" || v.Identity == "" || v.expired(now) || v.ExpiresUntil.After(now.Add(MaxLifetime+Leeway)) ||
 		v.IssuedUntil.After(now.Add(MaxLifetime)) {
 		return false
 	}
@@ -118,10 +118,9 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// makeSpace removes the revocations that have ended, or else the one that ends first. The
-// caller holds mu.
+// makeSpace removes expired revocations or, if there are none, the one that expires first. The caller holds mu.
 func (r *Revoked) makeSpace(now time.Time) {
-	maps.DeleteFunc(r.set, func(_ subject, v Revocation) bool { return v.ended(now) })
+	maps.DeleteFunc(r.set, func(_ subject, v Revocation) bool { return v.expired(now) })
 	if len(r.set) < MaxRevocations {
 		return
 	}
@@ -138,7 +137,7 @@ func (r *Revoked) Void(c *Claims, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	v, ok := r.set[subject{c.Video.Room, c.Identity}]
-	return ok && !v.ended(now) && v.covers(c)
+	return ok && !v.expired(now) && v.covers(c)
 }
 
 func (r *Revoked) Get(room, identity string) (v Revocation, ok bool) {
@@ -148,11 +147,11 @@ func (r *Revoked) Get(room, identity string) (v Revocation, ok bool) {
 	return v, ok
 }
 
-// All returns the revocations that have not ended, sorted, and removes the others.
+// All returns the unexpired revocations in sorted order, and deletes the expired ones.
 func (r *Revoked) All(now time.Time) []Revocation {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.set, func(_ subject, v Revocation) bool { return v.ended(now) })
+	maps.DeleteFunc(r.set, func(_ subject, v Revocation) bool { return v.expired(now) })
 	return slices.SortedFunc(maps.Values(r.set), func(a, b Revocation) int {
 		return cmp.Or(cmp.Compare(a.Room, b.Room), cmp.Compare(a.Identity, b.Identity))
 	})

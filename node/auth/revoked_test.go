@@ -19,9 +19,9 @@ func TestRevocation(t *testing.T) {
 		t.Error("only the first Add must report a change")
 	}
 	for name, c := range map[string]struct {
-		token *Claims
-		at    time.Time
-		void  bool
+		token   *Claims
+		at      time.Time
+		revoked bool
 	}{
 		"the same":                     {kicked, at(time.Second), true},
 		"shortly before it expires":    {kicked, at(59 * time.Minute), true},
@@ -37,8 +37,8 @@ func TestRevocation(t *testing.T) {
 		"no video claim":               {&Claims{Identity: "eve"}, at(time.Second), false},
 		"names that look alike joined": {claims("re", "ve", epoch, time.Time{}, at(time.Hour)), at(time.Second), false},
 	} {
-		if got := r.Void(c.token, c.at); got != c.void {
-			t.Errorf("%s: void %v, want %v", name, got, c.void)
+		if got := r.Void(c.token, c.at); got != c.revoked {
+			t.Errorf("%s: revoked %v, want %v", name, got, c.revoked)
 		}
 	}
 	if n := len(r.All(at(2 * time.Hour))); n != 0 {
@@ -46,8 +46,7 @@ func TestRevocation(t *testing.T) {
 	}
 }
 
-// A token from a backend whose clock is ahead, which this node sees as issued in the future, is
-// revoked too.
+// A token is revoked even if it appears to be issued in the future because its backend's clock is ahead.
 func TestRevocationOfFutureToken(t *testing.T) {
 	now := time.Unix(1787000000, 0)
 	c := &Claims{Identity: "eve", Video: &Grants{Room: "r"}, NotBefore: now.Add(30 * time.Second), Expires: now.Add(time.Hour)}
@@ -58,7 +57,7 @@ func TestRevocationOfFutureToken(t *testing.T) {
 	}
 }
 
-// A full set keeps the revocation that ends last.
+// A full set keeps the revocation that expires last.
 func TestRevocationsAreBounded(t *testing.T) {
 	now := time.Unix(1787000000, 0)
 	var r Revoked

@@ -5,31 +5,33 @@ import (
 	"slices"
 )
 
-// Ring has all keys of a moment. It must not be changed.
+// Ring is an immutable snapshot of all keys.
 type Ring struct {
 	API map[string]APIKey
-	// Mesh has the secrets that nodes alone have, by their ids. A token that one of them signed names it in the header kid.
+	// Mesh holds the cluster signing keys, which only nodes know, by ID. A token signed with one of them carries its ID
+	// in the kid header.
 	Mesh map[string][]byte
-	// Signer is the id of the secret in Mesh that signs refreshed tokens; empty if there is none.
+	// Signer is the ID of the key in Mesh that signs refreshed tokens, or empty if there is none.
 	Signer string
-	// Agreed is true if all nodes know Signer. Until then it signs only for API keys that can not sign any more.
+	// Agreed is true once all nodes know Signer. Until then, Signer is used only for tokens whose API key can no longer
+	// sign.
 	Agreed bool
 }
 
-// APIKey is the secret of an app.
+// APIKey holds the secret and state of an application's API key.
 type APIKey struct {
 	Secret string
 	State  KeyState
 }
 
-// KeyState says for whom an API key is good.
+// KeyState determines which tokens of an API key are accepted.
 type KeyState uint8
 
 const (
 	Valid KeyState = iota
-	// Closed lets nobody in; who is in a meeting stays until it ends.
+	// Closed rejects new joins. Participants who are already in a meeting can stay until it ends.
 	Closed
-	// Ended is good for nobody.
+	// Ended rejects all tokens.
 	Ended
 )
 
@@ -43,7 +45,7 @@ func (v *Verifier) keys() *Ring {
 	return &Ring{API: Valids(v.Keys)}
 }
 
-// Valids returns API keys with their secrets.
+// Valids converts a map of secrets into API keys in the Valid state.
 func Valids(secrets map[string]string) map[string]APIKey {
 	out := make(map[string]APIKey, len(secrets))
 	for key, secret := range secrets {
@@ -52,7 +54,7 @@ func Valids(secrets map[string]string) map[string]APIKey {
 	return out
 }
 
-// Ended reports whether an API key is good for nobody, also not for those who are in a meeting.
+// Ended reports whether an API key is revoked for everyone, including participants who are already in a meeting.
 func (v *Verifier) Ended(key string) bool { return v.keys().API[key].State == Ended }
 
 // Has reports whether an API key is valid.
@@ -61,7 +63,7 @@ func (v *Verifier) Has(key string) bool {
 	return k.State == Valid && k.Secret != ""
 }
 
-// Signer returns the key itself if it is valid, or else the first one that is.
+// Signer returns key if it is valid, and otherwise the first valid API key.
 func (v *Verifier) Signer(key string) string {
 	if v.Has(key) {
 		return key
@@ -74,7 +76,7 @@ func (v *Verifier) Signer(key string) string {
 	return key
 }
 
-// secret returns what the signature of a token must be made with. staying is as in Claims.
+// secret returns the secret that a token must be signed with. For staying, see Claims.Staying.
 func (r *Ring) secret(p *payload, kid any) (secret []byte, staying bool, err error) {
 	k, known := r.API[p.Key]
 	if id, ok := kid.(string); ok && r.Mesh[id] != nil && p.Key != "" {
@@ -92,7 +94,7 @@ func (r *Ring) secret(p *payload, kid any) (secret []byte, staying bool, err err
 	return []byte(k.Secret), false, nil
 }
 
-// signer returns what signs the refreshed tokens of an API key.
+// signer returns the key ID and secret for signing the refreshed tokens of an API key.
 func (r *Ring) signer(key string) (kid string, secret []byte, err error) {
 	k, known := r.API[key]
 	valid := known && k.State == Valid
@@ -107,7 +109,7 @@ func (r *Ring) signer(key string) (kid string, secret []byte, err error) {
 	return "", []byte(k.Secret), nil
 }
 
-// relaySecret returns the secret of TURN passwords that name a key.
+// relaySecret returns the secret from which TURN passwords are derived for the given API key or cluster signing key.
 func (r *Ring) relaySecret(key string) string {
 	if k := r.API[key]; k.State != Ended && k.Secret != "" {
 		return k.Secret

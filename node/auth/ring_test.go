@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A token that the mesh has signed outlives its API key, and an app cannot make one.
-func TestTokensOfTheMesh(t *testing.T) {
+// A token signed with the cluster key outlives its API key, and an application cannot forge one.
+func TestClusterSignedTokens(t *testing.T) {
 	mesh := []byte(strings.Repeat("m", 32))
 	ring := func(state KeyState, agreed bool) *Ring {
 		return &Ring{
@@ -42,9 +42,9 @@ func TestTokensOfTheMesh(t *testing.T) {
 		{"of the app", first, ring(Valid, true), 0, false},
 		{"refreshed before the nodes agreed", byApp, ring(Valid, true), 0, false},
 		{"refreshed", byMesh, ring(Valid, true), 0, false},
-		{"of a withdrawn app", first, ring(Closed, true), WithdrawnKey, false},
-		{"refreshed with the key of a withdrawn app", byApp, ring(Closed, true), WithdrawnKey, false},
-		{"refreshed, of a withdrawn app", byMesh, ring(Closed, true), 0, true},
+		{"of a revoked app", first, ring(Closed, true), WithdrawnKey, false},
+		{"refreshed with the key of a revoked app", byApp, ring(Closed, true), WithdrawnKey, false},
+		{"refreshed, of a revoked app", byMesh, ring(Closed, true), 0, true},
 		{"refreshed, of an app that nobody knows any more", byMesh, without, 0, true},
 		{"refreshed, of an app that has ended", byMesh, ring(Ended, true), WithdrawnKey, false},
 		{"that an app signs in the name of the mesh", forged, ring(Valid, true), WrongSignature, false},
@@ -55,7 +55,7 @@ func TestTokensOfTheMesh(t *testing.T) {
 			t.Errorf("a token %s: %+v, %v", tt.name, got, err)
 		}
 	}
-	refresh(ring(Closed, false)) // its own key cannot sign any more
+	refresh(ring(Closed, false)) // the API key can no longer sign, so the cluster key is used
 	v.Use(ring(Ended, true))
 	if _, err := v.Refresh(c); KindOf(err) != WithdrawnKey {
 		t.Errorf("a token refreshed for an app that has ended: %v", err)

@@ -18,34 +18,33 @@ import (
 )
 
 const (
-	// MaxTokenLen limits a token, in bytes, before it is parsed: 512 KiB of metadata and 64 KiB of
-	// attributes, which LiveKit's server takes, as base64. That server reads 1 MiB of HTTP header.
+	// MaxTokenLen limits a token's length in bytes, and is checked before parsing. It fits the 512 KiB of metadata and
+	// 64 KiB of attributes that LiveKit's server accepts, in base64. That server reads up to 1 MiB of HTTP headers.
 	MaxTokenLen = 1 << 20
 
-	// Leeway is how far the clocks of issuer and node may differ.
+	// Leeway is the allowed clock skew between the token's issuer and the node.
 	Leeway = time.Minute
 
-	// MaxLifetime is the longest validity that counts; a token that expires later counts as valid
-	// for so long. So times stay far from what a time.Duration can hold.
+	// MaxLifetime caps a token's validity; a later expiry is clamped to it. This keeps times well within the range of
+	// time.Duration.
 	MaxLifetime = 100 * 365 * 24 * time.Hour
 
-	// longLifetime is a validity of which the log warns: a leaked token is valid until its API key
-	// is changed. Some integrators issue tokens for a year.
+	// longLifetime is the validity above which a warning is logged, because a leaked token stays valid until its API
+	// key is rotated. Some integrators issue tokens that last a year.
 	longLifetime = 400 * 24 * time.Hour
 )
 
-// Verifier verifies and signs tokens. It is safe for concurrent use while its fields do not
-// change.
+// Verifier verifies and signs tokens. It is safe for concurrent use as long as its fields are not modified.
 type Verifier struct {
-	// Keys maps an API key to its secret, until Use is called.
+	// Keys maps each API key to its secret. It is ignored once Use has been called.
 	Keys map[string]string
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
-	// Log gets a warning for each key that signs tokens for more than 400 days; it may be nil.
+	// Log receives one warning per API key that signs tokens valid for more than 400 days. It may be nil.
 	Log *slog.Logger
 
 	ring   atomic.Pointer[Ring]
-	warned sync.Map // the keys of which Log was told
+	warned sync.Map // API keys for which the warning has been logged
 }
 
 func (v *Verifier) now() time.Time {
@@ -55,13 +54,13 @@ func (v *Verifier) now() time.Time {
 	return time.Now()
 }
 
-// FromRequest returns the token of a request: from the Authorization header if there is one,
-// else from the query parameter access_token.
+// FromRequest returns a request's token, from the Authorization header if present and otherwise from the access_token
+// query parameter.
 func FromRequest(r *http.Request) (string, error) {
 	if h := r.Header.Get("Authorization"); h != "" {
 		token, ok := strings.CutPrefix(h, "Bearer ")
 		if !ok {
-			return "", &Error{Kind: Malformed, Detail: `the Authorization header must begin with "Bearer "`}
+			return "", &Error{Kind: Malformed, Detail: `the Authorization header must start with "Bearer "`}
 		}
 		return token, nil
 	}
@@ -97,7 +96,7 @@ func (v *Verifier) Verify(token string) (*Claims, error) {
 	_, err := parser.ParseWithClaims(token, &p, func(t *jwt.Token) (any, error) {
 		// A token with an unknown critical extension is invalid (RFC 7515, 4.1.11).
 		if _, ok := t.Header["crit"]; ok {
-			return nil, &Error{Kind: Malformed, Detail: "its header needs extensions"}
+			return nil, &Error{Kind: Malformed, Detail: "its header requires unsupported extensions"}
 		}
 		var err error
 		secret, staying, err = ring.secret(&p, t.Header["kid"])
@@ -108,12 +107,12 @@ func (v *Verifier) Verify(token string) (*Claims, error) {
 	}
 	c := p.claims()
 	c.Staying = staying
-	if most := now.Add(MaxLifetime); c.Expires.After(most) {
-		c.Expires = most
+	if latest := now.Add(MaxLifetime); c.Expires.After(latest) {
+		c.Expires = latest
 	}
 	if c.Expires.After(now.Add(longLifetime)) && v.Log != nil {
-		if _, told := v.warned.LoadOrStore(c.Key, true); !told {
-			v.Log.Warn("tokens of an API key are valid for more than 400 days; one that leaks is valid until the key is changed",
+		if _, warned := v.warned.LoadOrStore(c.Key, true); !warned {
+			v.Log.Warn("an API key signs tokens that are valid for more than 400 days; a leaked token stays valid until the key is rotated",
 				"key", c.Key, "identity", c.Identity, "expires", c.Expires)
 		}
 	}
@@ -126,7 +125,7 @@ func classify(err error) error {
 	}
 	switch {
 	case errors.Is(err, jwt.ErrTokenRequiredClaimMissing):
-		return &Error{Kind: Malformed, Detail: "it never expires, claim exp is required", Err: err}
+		return &Error{Kind: Malformed, Detail: "it never expires; the exp claim is required", Err: err}
 	case errors.Is(err, jwt.ErrTokenExpired):
 		return &Error{Kind: Expired, Err: err}
 	case errors.Is(err, jwt.ErrTokenNotValidYet):
@@ -138,7 +137,7 @@ func classify(err error) error {
 	}
 }
 
-// payload is the JSON of a token.
+// payload is the JSON payload of a token.
 type payload struct {
 	Claims
 	NotBefore *jwt.NumericDate `json:"nbf,omitempty"`
@@ -147,8 +146,7 @@ type payload struct {
 	SIP       *sipGrants       `json:"sip,omitempty"`
 }
 
-// UnmarshalJSON refuses an object with a duplicate name, because parsers disagree on which of
-// the two values counts (RFC 8725, 2.6).
+// UnmarshalJSON rejects an object with a duplicate name, because parsers disagree on which value wins (RFC 8725, 2.6).
 func (p *payload) UnmarshalJSON(b []byte) error {
 	if err := uniqueNames(json.NewDecoder(bytes.NewReader(b)), true); err != nil {
 		return err
@@ -157,7 +155,7 @@ func (p *payload) UnmarshalJSON(b []byte) error {
 	return json.Unmarshal(b, (*plain)(p))
 }
 
-// The five methods of jwt.Claims.
+// These methods implement jwt.Claims.
 
 func (p *payload) GetExpirationTime() (*jwt.NumericDate, error) { return p.ExpiresAt, nil }
 func (p *payload) GetIssuedAt() (*jwt.NumericDate, error)       { return nil, nil }
@@ -165,7 +163,7 @@ func (p *payload) GetNotBefore() (*jwt.NumericDate, error)      { return p.NotBe
 func (p *payload) GetIssuer() (string, error)                   { return p.Key, nil }
 func (p *payload) GetSubject() (string, error)                  { return p.Identity, nil }
 
-// GetAudience returns none: LiveKit's server ignores the audience, and some back ends set one.
+// GetAudience returns no audience. Some backends set one, and LiveKit's server ignores it.
 func (p *payload) GetAudience() (jwt.ClaimStrings, error) { return nil, nil }
 
 func (p *payload) claims() *Claims {
