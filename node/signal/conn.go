@@ -11,8 +11,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// decode reads one frame: protobuf, or protojson in a text frame. LiveKit's protocol adds fields, and
-// servers ignore those they do not know.
+// decode decodes one frame: protobuf, or protojson in a text frame. Unknown fields are ignored, because LiveKit's
+// protocol gains new fields over time.
 func decode(text bool, b []byte, m proto.Message) (err error) {
 	if text {
 		err = protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(b, m)
@@ -32,11 +32,11 @@ func encode(text bool, m proto.Message) ([]byte, error) {
 	return proto.Marshal(m)
 }
 
-// socket is the Conn of one upgraded request.
+// socket implements Conn for one upgraded request.
 type socket struct {
 	*Socket
 	now      func() time.Time
-	answered func(*livekit.SignalResponse) // Config.Answered of this session
+	answered func(*livekit.SignalResponse) // passes the session's first response to Config.Answered
 }
 
 func (s *socket) Read(ctx context.Context) (*livekit.SignalRequest, error) {
@@ -49,7 +49,7 @@ func (s *socket) Read(ctx context.Context) (*livekit.SignalRequest, error) {
 			if err := s.Write(pong); err != nil {
 				return nil, err
 			}
-		} else if req.Message != nil { // else its type is unknown here
+		} else if req.Message != nil { // nil for an unknown request type
 			return req, nil
 		}
 	}
@@ -69,7 +69,7 @@ func (s *socket) pong(req *livekit.SignalRequest) *livekit.SignalResponse {
 	return nil
 }
 
-// plainPong refers to no ping, so clients also accept it unsolicited.
+// plainPong returns a pong that does not refer to a particular ping, so clients accept it even when unsolicited.
 func (s *socket) plainPong() *livekit.SignalResponse {
 	return &livekit.SignalResponse{Message: &livekit.SignalResponse_Pong{Pong: s.now().UnixMilli()}}
 }

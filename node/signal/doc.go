@@ -1,9 +1,7 @@
-// Package signal serves LiveKit's signalling WebSocket and turns its frames into typed
-// messages.
+// Package signal serves LiveKit's signalling WebSocket and converts its frames to typed messages.
 //
-// Handler checks a request in full before the upgrade, because browsers show a page the
-// HTTP status and text of a refusal only then. Host then returns the Session that the join
-// belongs to. The Session reads requests from the socket and writes responses to it. This
-// package handles framing, JSON and protobuf, pings, and the limits on what a client may
-// send or leave unread.
+// Handler validates a request fully before the upgrade, because that is the only point at which a rejection can reach
+// the page as an HTTP status and message. Host then returns the Session that the join belongs to. The Session reads
+// requests from the socket and writes responses to it. This package handles framing, JSON and protobuf encoding, pings,
+// and the limits on what a client may send or leave unread.
 package signal

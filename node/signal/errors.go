@@ -9,11 +9,11 @@ import (
 	"maille/node/auth"
 )
 
-// Error refuses a join with an HTTP status and a sentence that clients show to people.
+// Error rejects a join with an HTTP status and a message that clients can show to users.
 type Error struct {
 	Status int
 	Text   string
-	// Err is the cause. It is logged and never sent.
+	// Err is the underlying cause. It is logged but never sent to the client.
 	Err error
 }
 
@@ -26,11 +26,11 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// ErrRoomMissing refuses a join to a room that a join does not create. livekit-client
-// compares this text.
+// ErrRoomMissing rejects a join to a room that does not exist and is not created automatically. livekit-client matches
+// on this text.
 var ErrRoomMissing = &Error{Status: http.StatusNotFound, Text: "requested room does not exist"}
 
-// Unavailable refuses with 503: the client may try again.
+// Unavailable returns a 503 error, which the client may retry.
 func Unavailable(text string, err error) *Error {
 	return &Error{Status: http.StatusServiceUnavailable, Text: text, Err: err}
 }
@@ -39,7 +39,7 @@ func badRequest(format string, a ...any) *Error {
 	return &Error{Status: http.StatusBadRequest, Text: fmt.Sprintf(format, a...)}
 }
 
-// Status returns the HTTP status and text for an error of a join; see Host.Join.
+// Status returns the HTTP status and message for a join error; see Host.Join.
 func Status(err error) (code int, text string) {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Status, e.Text
@@ -56,20 +56,19 @@ func Status(err error) (code int, text string) {
 
 // Conn.Write fails with ErrSlow or ErrClosed.
 var (
-	ErrSlow   = errors.New("signal: client leaves too much unread")
+	ErrSlow   = errors.New("signal: client is reading too slowly")
 	ErrClosed = errors.New("signal: socket is closed")
 )
 
-// Conn.Read fails with ErrBadMessage or ErrTooBig when it closed the socket because of a
-// message of the client.
+// Conn.Read fails with ErrBadMessage or ErrTooBig when it has closed the socket because of a message from the client.
 var (
-	ErrBadMessage = errors.New("signal: frame holds no message")
+	ErrBadMessage = errors.New("signal: frame is not a valid message")
 	ErrTooBig     = errors.New("signal: message is too big")
 )
 
-// Closed is the error of Conn.Read after the client closed the socket.
+// Closed is the error that Conn.Read returns after the client has closed the socket.
 type Closed struct {
-	Code   int // 1005 if the client gave none
+	Code   int // 1005 if the client sent no code
 	Reason string
 }
 

@@ -12,8 +12,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// checkJoin fails unless a request is refused with 400 or gives a Join that another node can
-// read.
+// checkJoin fails the test unless the request is rejected with 400 or yields a Join that another node can decode.
 func checkJoin(t *testing.T, req *livekit.JoinRequest, err error) {
 	var j *Join
 	if err == nil {

@@ -18,21 +18,21 @@ import (
 	"maille/proto/livekit"
 )
 
-// Config is what a Handler needs.
+// Config configures a Handler.
 type Config struct {
 	Verifier *auth.Verifier
 	Host     Host
-	// MaxSessions bounds concurrent sockets; 0 means DefaultMaxSessions.
+	// MaxSessions limits concurrent sockets; 0 means DefaultMaxSessions.
 	MaxSessions int
 	// Log may be nil.
 	Log *slog.Logger
-	// Refused is called with the HTTP status of every refused WebSocket request; may be nil.
+	// Refused is called with the HTTP status of every rejected WebSocket request. It may be nil.
 	Refused func(status int)
-	// Answered is called once for each session that Host.Join returned: with the first join,
-	// reconnect or leave response that was queued for the client, or with nil if the session
-	// ended without one. took is the time since Host.Join was called. It may be nil.
+	// Answered is called once for each session returned by Host.Join. first is the first join, reconnect or leave
+	// response queued for the client, or nil if the session ended without one. took is the time since Host.Join was
+	// called. Answered may be nil.
 	Answered func(first *livekit.SignalResponse, took time.Duration)
-	// Joined is called with each join that was accepted, before the client is told. It may be nil.
+	// Joined is called for each accepted join, before the client is notified. It may be nil.
 	Joined func(*Join, *livekit.JoinResponse)
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
@@ -44,9 +44,9 @@ type Handler struct {
 
 	mu      sync.Mutex // guards the fields below
 	closed  bool
-	pending int // requests in ServeHTTP, open sockets included
+	pending int // requests in ServeHTTP, including open sockets
 	sockets map[*socket]struct{}
-	idle    chan struct{} // closed when closed and pending is 0
+	idle    chan struct{} // closed once the handler is closed and pending reaches 0
 }
 
 func New(cfg Config) *Handler {
@@ -68,8 +68,8 @@ func (h *Handler) Sessions() int {
 	return len(h.sockets)
 }
 
-// Close refuses new clients, closes every socket with CloseGoingAway and waits for the
-// sessions to end. http.Server.Close does not close hijacked connections, so call both.
+// Close rejects new clients, closes every socket with CloseGoingAway and waits for the sessions to end.
+// http.Server.Close does not close hijacked connections, so call both.
 func (h *Handler) Close() error {
 	h.mu.Lock()
 	if !h.closed {
@@ -86,7 +86,7 @@ func (h *Handler) Close() error {
 	return nil
 }
 
-// enter counts a request, or fails when MaxSessions are open or the handler is closed.
+// enter admits and counts a request. It fails if MaxSessions is reached or the handler is closed.
 func (h *Handler) enter() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -162,7 +162,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// prepare checks the token and the parameters of a request, and makes a Join of them.
+// prepare validates a request's token and parameters, and builds a Join from them.
 func (h *Handler) prepare(r *http.Request, v1 bool) (*Join, error) {
 	token, err := auth.FromRequest(r)
 	if err != nil {
@@ -195,8 +195,8 @@ func (h *Handler) prepare(r *http.Request, v1 bool) (*Join, error) {
 	return j, nil
 }
 
-// refuse answers with the status and the text of err, and logs the cause. It does not log
-// the URL, because that can hold the token.
+// refuse responds with the status and message for err, and logs the cause. It does not log the URL, which may contain
+// the token.
 func (h *Handler) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	code, text := Status(err)
 	level := slog.LevelDebug
@@ -226,18 +226,18 @@ func (h *Handler) validate(w http.ResponseWriter, r *http.Request, j *Join) {
 // serve asks the host for the session, upgrades the request, and runs the session until it
 // ends.
 func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
-	began := h.cfg.Now()
+	start := h.cfg.Now()
 	traces.Describe(r.Context(), "room", j.Room, "identity", j.Identity)
 	session, err := h.join(r.Context(), j)
 	if err != nil {
 		h.refuse(w, r, err)
 		return
 	}
-	answered := h.firstAnswer(r.Context(), j, began)
+	answered := h.firstAnswer(r.Context(), j, start)
 	defer answered(nil)
 	ws, err := Upgrade(w, r)
 	if err != nil {
-		// The host has made a session. Run it with a closed socket, so that it ends.
+		// The host has already created a session. Run it on a closed socket so that it cleans up.
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
 		_ = h.run(ctx, session, deadConn{})
@@ -259,9 +259,9 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 	}
 }
 
-// firstAnswer returns a function that takes every response to one client and passes the
-// first that answers its join to Config.Answered; nil stands for the end of the session.
-func (h *Handler) firstAnswer(ctx context.Context, j *Join, began time.Time) func(*livekit.SignalResponse) {
+// firstAnswer returns a function to be called with every response to one client, and with nil when the session ends. It
+// passes the first response to the join to Config.Answered.
+func (h *Handler) firstAnswer(ctx context.Context, j *Join, start time.Time) func(*livekit.SignalResponse) {
 	var once sync.Once
 	return func(m *livekit.SignalResponse) {
 		switch m.GetMessage().(type) {
@@ -272,12 +272,12 @@ func (h *Handler) firstAnswer(ctx context.Context, j *Join, began time.Time) fun
 			}
 		}
 		once.Do(func() {
-			traces.End(ctx, nil) // the session goes on without the trace
+			traces.End(ctx, nil) // the trace covers only the join, not the whole session
 			if join := m.GetJoin(); join != nil && h.cfg.Joined != nil {
 				h.cfg.Joined(j, join)
 			}
 			if h.cfg.Answered != nil {
-				h.cfg.Answered(m, h.cfg.Now().Sub(began))
+				h.cfg.Answered(m, h.cfg.Now().Sub(start))
 			}
 		})
 	}
@@ -285,7 +285,7 @@ func (h *Handler) firstAnswer(ctx context.Context, j *Join, began time.Time) fun
 
 var errPanic = errors.New("signal: panic")
 
-// join calls Host.Join. A panic there becomes an error, so that it costs one client only.
+// join calls Host.Join, converting a panic into an error so that it affects only one client.
 func (h *Handler) join(ctx context.Context, j *Join) (_ Session, err error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
@@ -293,7 +293,7 @@ func (h *Handler) join(ctx context.Context, j *Join) (_ Session, err error) {
 	return h.cfg.Host.Join(ctx, j)
 }
 
-// run calls Session.Run, and turns a panic into an error like join.
+// run calls Session.Run, converting a panic into an error as join does.
 func (h *Handler) run(ctx context.Context, s Session, c Conn) (err error) {
 	defer h.recover(&err)
 	return s.Run(ctx, c)

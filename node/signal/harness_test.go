@@ -46,12 +46,12 @@ type sessionFunc func(context.Context, Conn) error
 
 func (f sessionFunc) Run(ctx context.Context, c Conn) error { return f(ctx, c) }
 
-// always returns a Host that returns f as the session of each client.
+// always returns a Host that uses f as every client's session.
 func always(f sessionFunc) Host {
 	return hostFunc(func(context.Context, *Join) (Session, error) { return f, nil })
 }
 
-// echo answers each offer with a refresh_token that holds its SDP, until the client leaves.
+// echo responds to each offer with a refresh_token that contains the offer's SDP, until the client leaves.
 func echo(ctx context.Context, c Conn) error {
 	for {
 		req, err := c.Read(ctx)
@@ -111,7 +111,7 @@ type testServer struct {
 	pipes *pipes
 }
 
-// bubble runs f with a testServer.
+// bubble runs f with a testServer inside a synctest bubble.
 func bubble(t *testing.T, cfg Config, f func(b *testServer)) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg.Verifier = &auth.Verifier{Keys: map[string]string{key: secret}}
@@ -172,8 +172,7 @@ func (b *testServer) read(ws *websocket.Conn) *livekit.SignalResponse {
 	return m
 }
 
-// closed reads until the socket is closed and compares the close code and a part of the
-// reason.
+// closed reads until the socket is closed, then checks the close code and that the error contains reason.
 func (b *testServer) closed(ws *websocket.Conn, code int, reason string) {
 	b.Helper()
 	for {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// allowOrigin sets the CORS headers, so that pages of any origin can call /rtc/validate and
-// read why a join failed. It returns true if r was a preflight request, which it answers.
+// allowOrigin sets the CORS headers, so that pages from any origin can call /rtc/validate and read why a join failed.
+// If r is a preflight request, it responds to it and returns true.
 func allowOrigin(w http.ResponseWriter, r *http.Request) bool {
 	SetOrigin(w.Header(), r)
 	if r.Method == http.MethodOptions {
@@ -15,7 +15,7 @@ func allowOrigin(w http.ResponseWriter, r *http.Request) bool {
 	return r.Method == http.MethodOptions
 }
 
-// SetOrigin sets the CORS headers of a response, with those for a preflight request if r is one.
+// SetOrigin sets the CORS headers of a response, including the preflight headers if r is a preflight request.
 func SetOrigin(h http.Header, r *http.Request) {
 	h.Set("Access-Control-Allow-Origin", "*")
 	h.Set("Access-Control-Expose-Headers", "*")
@@ -23,15 +23,15 @@ func SetOrigin(h http.Header, r *http.Request) {
 		return
 	}
 	h.Set("Access-Control-Allow-Methods", "OPTIONS, HEAD, GET, POST, PATCH, DELETE")
-	// "*" does not include Authorization (Fetch standard, CORS-preflight fetch), so repeat
-	// the names that the browser asks for.
+	// "*" does not cover Authorization (Fetch standard, CORS-preflight fetch), so echo the header names that the
+	// browser requested.
 	if names := r.Header.Get("Access-Control-Request-Headers"); names != "" {
 		h.Set("Access-Control-Allow-Headers", names)
 	}
 	h.Set("Access-Control-Max-Age", "86400")
 }
 
-// AllowOrigin lets pages of any origin call next.
+// AllowOrigin wraps next so that pages from any origin can call it.
 func AllowOrigin(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !allowOrigin(w, r) {
@@ -40,9 +40,8 @@ func AllowOrigin(next http.Handler) http.Handler {
 	})
 }
 
-// CollapseSlashes replaces several slashes in a row by one. Clients append /rtc to a base
-// URL that may end in a slash. http.ServeMux would answer with a redirect, which browsers do
-// not follow for a WebSocket.
+// CollapseSlashes replaces consecutive slashes in the path with a single one. Clients append /rtc to a base URL that
+// may end in a slash. http.ServeMux would respond with a redirect, which browsers do not follow for a WebSocket.
 func CollapseSlashes(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if path := collapse(r.URL.Path); path != r.URL.Path {

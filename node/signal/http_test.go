@@ -34,8 +34,7 @@ func handler(host Host) *Handler {
 	return New(Config{Verifier: &auth.Verifier{Keys: map[string]string{key: secret}}, Host: host})
 }
 
-// The status and text of each refused join. The same checks run
-// before the upgrade of /rtc.
+// Each rejected join gets the expected status and message. The same checks run before the upgrade on /rtc.
 func TestRefusals(t *testing.T) {
 	good := token(t, alice())
 	with := func(change func(*auth.Claims)) string {
@@ -56,8 +55,8 @@ func TestRefusals(t *testing.T) {
 		"rubbish token":   {nil, "?access_token=x", 401, "the access token is malformed"},
 		"no video claim":  {nil, "?access_token=" + with(func(c *auth.Claims) { c.Video = nil }), 401, "the access token does not allow this: it has no video claim"},
 		"no roomJoin":     {nil, "?access_token=" + with(func(c *auth.Claims) { c.Video.RoomJoin = false }), 401, "the access token does not allow this: it lacks the grant video.roomJoin"},
-		"empty room":      {nil, "?room=other&access_token=" + with(func(c *auth.Claims) { c.Video.Room = "" }), 400, "the token names no room"},
-		"empty identity":  {nil, "?access_token=" + with(func(c *auth.Claims) { c.Identity = "" }), 400, "the token names no identity"},
+		"empty room":      {nil, "?room=other&access_token=" + with(func(c *auth.Claims) { c.Video.Room = "" }), 400, "the token does not specify the room"},
+		"empty identity":  {nil, "?access_token=" + with(func(c *auth.Claims) { c.Identity = "" }), 400, "the token does not specify the identity"},
 		"long room":       {nil, "?access_token=" + with(func(c *auth.Claims) { c.Video.Room = long }), 400, "the room is longer than 256 bytes"},
 		"long identity":   {nil, "?access_token=" + with(func(c *auth.Claims) { c.Identity = long }), 400, "the identity is longer than 256 bytes"},
 		"long name":       {nil, "?access_token=" + with(func(c *auth.Claims) { c.Name = long }), 200, "success"},
@@ -142,7 +141,7 @@ func TestSessionsAreLimited(t *testing.T) {
 }
 
 // A Host that hangs or panics affects only the client it was called for.
-func TestHostTrouble(t *testing.T) {
+func TestHostHangsOrPanics(t *testing.T) {
 	handshake := http.Header{
 		"Connection": {"Upgrade"}, "Upgrade": {"websocket"},
 		"Sec-Websocket-Version": {"13"}, "Sec-Websocket-Key": {"AAAAAAAAAAAAAAAAAAAAAA=="},

@@ -13,9 +13,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// NewJoin checks a join request against the client's token. req comes from the join_request
-// parameter, from decodeQuery, or from Join.Request of another node. The caller sets Region,
-// RemoteAddr and SinglePC. Errors are *Error or *auth.Error.
+// NewJoin validates a join request against the client's token. req comes from the join_request parameter, from
+// decodeQuery, or from another node's Join.Request. The caller sets Region, RemoteAddr and SinglePC. Errors are of type
+// *Error or *auth.Error.
 func NewJoin(token string, claims *auth.Claims, req *livekit.JoinRequest) (*Join, error) {
 	if err := claims.RequireJoin(); err != nil {
 		return nil, err
@@ -23,7 +23,7 @@ func NewJoin(token string, claims *auth.Claims, req *livekit.JoinRequest) (*Join
 	room := claims.Video.Room
 	for _, n := range []struct{ what, value string }{{"room", room}, {"identity", claims.Identity}} {
 		if n.value == "" {
-			return nil, badRequest("the token names no %s", n.what)
+			return nil, badRequest("the token does not specify the %s", n.what)
 		}
 	}
 	for _, n := range []struct{ what, value string }{{"room", room}, {"identity", claims.Identity}} {
@@ -62,7 +62,7 @@ func NewJoin(token string, claims *auth.Claims, req *livekit.JoinRequest) (*Join
 	}, nil
 }
 
-// SetClient adds what an HTTP request says of the client to its join.
+// SetClient fills in the client's user agent, region and address from its HTTP request.
 func (j *Join) SetClient(r *http.Request) {
 	fillFromUserAgent(j.Client, r.UserAgent())
 	j.Region = regionHint(r.URL.Query())
@@ -78,8 +78,8 @@ func allowPause(s *livekit.ConnectionSettings) *bool {
 	return s.SubscriberAllowPause
 }
 
-// mergeMetadata returns the claims with metadata and attributes of the request, which
-// replace those of the token. An attribute with an empty value is removed.
+// mergeMetadata returns the claims with the request's metadata and attributes applied on top of the token's. An
+// attribute with an empty value is removed.
 func mergeMetadata(c *auth.Claims, req *livekit.JoinRequest) (*auth.Claims, error) {
 	if req.GetMetadata() != "" || len(req.GetParticipantAttributes()) > 0 {
 		if !c.Video.GetCanUpdateOwnMetadata() {
@@ -108,8 +108,8 @@ func mergeMetadata(c *auth.Claims, req *livekit.JoinRequest) (*auth.Claims, erro
 	return c, nil
 }
 
-// trimClient shortens texts that go to other nodes and into logs, and removes what is not
-// UTF-8: a URL can hold any bytes, a protobuf string cannot.
+// trimClient truncates strings that are sent to other nodes and logged, and strips invalid UTF-8. A URL can contain
+// arbitrary bytes, but a protobuf string cannot.
 func trimClient(c *livekit.ClientInfo) {
 	for _, s := range []*string{
 		&c.Version, &c.Os, &c.OsVersion, &c.DeviceModel, &c.Browser,
@@ -119,8 +119,7 @@ func trimClient(c *livekit.ClientInfo) {
 	}
 }
 
-// regionHint reads the region parameter. It ignores an invalid name instead of refusing the
-// join.
+// regionHint returns the region parameter. An invalid name is ignored rather than failing the join.
 func regionHint(q url.Values) string {
 	s := q.Get("region")
 	if len(s) > 63 || strings.ContainsFunc(s, func(r rune) bool {
@@ -131,9 +130,8 @@ func regionHint(q url.Values) string {
 	return s
 }
 
-// clientAddr returns the client's IP address: from the headers of proxies, in the order in
-// which LiveKit's server reads them, else from the connection. A client can forge it, so use
-// it only to choose a region.
+// clientAddr returns the client's IP address from the proxy headers, checked in the same order as in LiveKit's server,
+// or otherwise from the connection. A client can spoof it, so use it only to choose a region.
 func clientAddr(r *http.Request) string {
 	forwarded, _, _ := strings.Cut(r.Header.Get("X-Forwarded-For"), ",")
 	for _, s := range []string{r.Header.Get("CF-Connecting-IP"), forwarded, r.Header.Get("X-Real-IP")} {

@@ -26,8 +26,8 @@ func prepare(t *testing.T, claims *auth.Claims, path, ua string, v1 bool) (*Join
 	return handler(checker{}).prepare(r, v1)
 }
 
-// The query of livekit-client 2.21 against signal v0, with a region in the base URL.
-func TestQueryOfBrowser(t *testing.T) {
+// This is the query that livekit-client 2.21 sends with signalling v0 when the base URL includes a region.
+func TestBrowserQuery(t *testing.T) {
 	const ua = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"
 	claims := alice()
 	claims.Video.CanUpdateOwnMetadata = new(true)
@@ -98,7 +98,7 @@ func gzipped(b []byte) []byte {
 }
 
 func TestJoinRequest(t *testing.T) {
-	// The bytes are such that base64 needs + and / and padding.
+	// These bytes are chosen so that their base64 encoding contains +, / and padding.
 	req := &livekit.JoinRequest{
 		ClientInfo:         &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Os: "\u07ff\u07fe?>"},
 		ConnectionSettings: &livekit.ConnectionSettings{AdaptiveStream: true},
@@ -124,8 +124,8 @@ func TestJoinRequest(t *testing.T) {
 	}
 }
 
-// Another node makes the same Join of Join.Request.
-func TestRequestTravels(t *testing.T) {
+// Another node reconstructs an identical Join from Join.Request.
+func TestRequestRoundTrip(t *testing.T) {
 	j, err := prepare(t, alice(), "/rtc?auto_subscribe=0&adaptive_stream=1&os=%ff&version=%00", "Firefox/1", false)
 	if err != nil {
 		t.Fatal(err)
@@ -165,11 +165,11 @@ func TestBadJoinRequests(t *testing.T) {
 		"not base64":        {"!", "join_request is not base64"},
 		"not protobuf":      {b64([]byte("\xff")), "join_request is not a WrappedJoinRequest"},
 		"not gzip":          {raw(&livekit.WrappedJoinRequest{Compression: zip, JoinRequest: []byte("x")}), "join_request is not gzip"},
-		"cut gzip":          {raw(&livekit.WrappedJoinRequest{Compression: zip, JoinRequest: cut[:len(cut)-4]}), "join_request is damaged gzip"},
+		"cut gzip":          {raw(&livekit.WrappedJoinRequest{Compression: zip, JoinRequest: cut[:len(cut)-4]}), "join_request contains corrupt gzip data"},
 		"gzip bomb":         {raw(&livekit.WrappedJoinRequest{Compression: zip, JoinRequest: bomb}), "join_request is longer than 1048576 bytes"},
-		"dense gzip":        {raw(&livekit.WrappedJoinRequest{Compression: zip, JoinRequest: gzipped(make([]byte, 200<<10))}), "join_request is compressed more than 64 times"},
+		"dense gzip":        {raw(&livekit.WrappedJoinRequest{Compression: zip, JoinRequest: gzipped(make([]byte, 200<<10))}), "join_request exceeds the maximum compression ratio of 64"},
 		"unknown algorithm": {raw(&livekit.WrappedJoinRequest{Compression: 9}), "join_request has an unknown compression"},
-		"inner rubbish":     {raw(&livekit.WrappedJoinRequest{JoinRequest: []byte("\xff")}), "join_request holds no JoinRequest"},
+		"inner rubbish":     {raw(&livekit.WrappedJoinRequest{JoinRequest: []byte("\xff")}), "join_request does not contain a valid JoinRequest"},
 	} {
 		_, err := decodeJoinRequest(c.in)
 		if code, text := Status(err); code != 400 || text != c.want {

@@ -43,13 +43,13 @@ func decodeJoinRequest(s string) (*livekit.JoinRequest, error) {
 	}
 	req := new(livekit.JoinRequest)
 	if err := proto.Unmarshal(inner, req); err != nil {
-		return nil, badRequest("join_request holds no JoinRequest")
+		return nil, badRequest("join_request does not contain a valid JoinRequest")
 	}
 	return req, nil
 }
 
-// inflate unpacks gzip. It stops at maxJoinRequest bytes, and at maxInflation times the
-// compressed size.
+// inflate decompresses gzip data. It stops at maxJoinRequest bytes or maxInflation times the compressed size, whichever
+// is smaller.
 func inflate(b []byte) ([]byte, error) {
 	z, err := gzip.NewReader(bytes.NewReader(b))
 	if err != nil {
@@ -58,10 +58,10 @@ func inflate(b []byte) ([]byte, error) {
 	limit := min(maxJoinRequest, maxInflation*len(b))
 	out, err := io.ReadAll(io.LimitReader(z, int64(limit)+1))
 	if err != nil {
-		return nil, badRequest("join_request is damaged gzip")
+		return nil, badRequest("join_request contains corrupt gzip data")
 	}
 	if len(out) > limit && limit < maxJoinRequest {
-		return nil, badRequest("join_request is compressed more than %d times", maxInflation)
+		return nil, badRequest("join_request exceeds the maximum compression ratio of %d", maxInflation)
 	}
 	return out, nil
 }

@@ -15,7 +15,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// slowLink is a client's connection with a limited rate in both directions.
+// slowLink is a client connection that is rate-limited in both directions.
 type slowLink struct {
 	net.Conn
 	bytesPerSecond int
@@ -75,13 +75,13 @@ func (b *testServer) joinOver(link *slowLink, mode websocket.CompressionMode) *w
 	return ws
 }
 
-// repetitive stands for SDP.
+// repetitive returns size bytes of text that compresses well, like SDP.
 func repetitive(size int) string { return strings.Repeat("a=rtcp-fb:96 nack\r\n", size/19+1)[:size] }
 
 func TestOnlyLargeMessagesAreCompressed(t *testing.T) {
 	bubble(t, Config{Host: always(echo)}, func(b *testServer) {
 		link := &slowLink{bytesPerSecond: 1 << 30}
-		ws := b.joinOver(link, websocket.CompressionContextTakeover) // as browsers offer it
+		ws := b.joinOver(link, websocket.CompressionContextTakeover) // the mode that browsers offer
 		for _, size := range []int{2000, 850_000, 2_300_000} {
 			sent, received := link.sent.Load(), link.received.Load()
 			b.send(ws, offer(repetitive(size)))
@@ -133,13 +133,13 @@ func TestSlowUploadGetsHeartbeats(t *testing.T) {
 func TestSlowDownloadFollowsAHeartbeat(t *testing.T) {
 	large := tokenResponse(repetitive(600_000))
 	session := func(ctx context.Context, c Conn) error {
-		_ = c.Write(large) // stands for the JoinResponse
+		_ = c.Write(large) // stands in for the JoinResponse
 		time.Sleep(12 * time.Second)
 		_ = c.Write(large)
 		return echo(ctx, c)
 	}
 	bubble(t, Config{Host: always(session)}, func(b *testServer) {
-		ws := b.joinOver(&slowLink{bytesPerSecond: 75_000}, websocket.CompressionDisabled) // 8 s for each
+		ws := b.joinOver(&slowLink{bytesPerSecond: 75_000}, websocket.CompressionDisabled) // 8 s per large message
 		for i, pong := range []bool{false, true, false} {
 			if m := b.read(ws); m.GetPong() != 0 != pong {
 				b.Errorf("message %d is a %T", i, m.Message)
@@ -148,7 +148,7 @@ func TestSlowDownloadFollowsAHeartbeat(t *testing.T) {
 	})
 }
 
-// A client must notice that its uplink died in the middle of a message.
+// If a client's uplink dies mid-message, it gets no heartbeats, so that it notices the failure.
 func TestStalledUploadGetsNoHeartbeats(t *testing.T) {
 	bubble(t, Config{Host: always(echo)}, func(b *testServer) {
 		link := &slowLink{bytesPerSecond: 1 << 30}

@@ -10,7 +10,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// sdks maps the values of the sdk parameter. Older Swift clients send "ios".
+// sdks maps values of the sdk parameter to their protobuf enum. Older Swift clients send "ios".
 var sdks = map[string]livekit.ClientInfo_SDK{
 	"js": livekit.ClientInfo_JS, "ios": livekit.ClientInfo_SWIFT, "swift": livekit.ClientInfo_SWIFT,
 	"android": livekit.ClientInfo_ANDROID, "flutter": livekit.ClientInfo_FLUTTER, "go": livekit.ClientInfo_GO,
@@ -20,8 +20,8 @@ var sdks = map[string]livekit.ClientInfo_SDK{
 	"unreal": livekit.ClientInfo_UNREAL, "esp32": livekit.ClientInfo_ESP32,
 }
 
-// decodeQuery turns the query parameters of /rtc into the JoinRequest that clients send to
-// /rtc/v1. It ignores the room parameter of some clients, because the token names the room.
+// decodeQuery converts the query parameters of /rtc into the JoinRequest that clients send to /rtc/v1. It ignores the
+// room parameter that some clients send, because the token specifies the room.
 func decodeQuery(q url.Values) (*livekit.JoinRequest, error) {
 	p := params{q: q}
 	req := &livekit.JoinRequest{
@@ -51,14 +51,14 @@ func decodeQuery(q url.Values) (*livekit.JoinRequest, error) {
 		ParticipantSid:        q.Get("sid"),
 	}
 	if q.Has("publish") {
-		// In old LiveKit versions it joined a second participant with the same token. No current
-		// client sends it.
+		// In old LiveKit versions, this parameter joined a second participant with the same token. No current client
+		// sends it.
 		p.fail("publish", "is not supported")
 	}
 	return req, p.err
 }
 
-// params reads query parameters. err is the first error.
+// params parses query parameters. err holds the first error.
 type params struct {
 	q   url.Values
 	err error
@@ -104,7 +104,7 @@ func (p *params) optional(name string) *bool {
 	return new(p.flag(name, false))
 }
 
-// attributes reads base64url of a JSON object of strings.
+// attributes parses a base64url-encoded JSON object with string values.
 func (p *params) attributes(name string) map[string]string {
 	s := strings.TrimRight(p.q.Get(name), "=")
 	if s == "" {
@@ -117,14 +117,13 @@ func (p *params) attributes(name string) map[string]string {
 	}
 	var out map[string]string
 	if json.Unmarshal(raw, &out) != nil {
-		p.fail(name, "is not a JSON object of texts")
+		p.fail(name, "is not a JSON object of strings")
 		return nil
 	}
 	return out
 }
 
-// capabilities reads a comma-separated list and leaves out names that this node does not
-// know.
+// capabilities parses a comma-separated list, skipping names that this node does not recognise.
 func capabilities(list string) []livekit.ClientInfo_Capability {
 	var out []livekit.ClientInfo_Capability
 	for name := range strings.SplitSeq(list, ",") {

@@ -29,7 +29,7 @@ func TestBinarySession(t *testing.T) {
 	})
 }
 
-// Responses have the format of the client's last frame.
+// Responses use the same format as the client's last frame.
 func TestTextSession(t *testing.T) {
 	bubble(t, Config{Host: always(echo)}, func(b *testServer) {
 		ws := b.join(alice())
@@ -67,7 +67,7 @@ func TestPingsDoNotReachTheSession(t *testing.T) {
 		if got := b.read(ws).GetPongResp(); got.GetLastPingTimestamp() != 7 || got.GetTimestamp() != time.Now().UnixMilli() {
 			b.Error("pong_resp", got)
 		}
-		// Requests newer than this node: an unknown member, and nothing at all.
+		// Requests from a newer protocol version, one with an unknown field and one empty, are skipped.
 		for _, raw := range []string{"\xfa\x3f\x01x", ""} {
 			if err := ws.Write(b.Context(), websocket.MessageBinary, []byte(raw)); err != nil {
 				b.Fatal(err)
@@ -80,7 +80,7 @@ func TestPingsDoNotReachTheSession(t *testing.T) {
 	})
 }
 
-func TestBadFramesEndThatClientAlone(t *testing.T) {
+func TestBadFrameDisconnectsOnlyItsSender(t *testing.T) {
 	bubble(t, Config{Host: always(echo)}, func(b *testServer) {
 		other := b.join(alice())
 		for name, c := range map[string]struct {
@@ -105,7 +105,7 @@ func TestBadFramesEndThatClientAlone(t *testing.T) {
 	})
 }
 
-// A frame header can declare a length of 2^63 bytes and more.
+// A frame header can declare a length of 2^63 bytes or more.
 func TestAbsurdLength(t *testing.T) {
 	ended := make(chan error, 1)
 	session := func(ctx context.Context, c Conn) error {
@@ -234,14 +234,14 @@ func TestQueueIsBoundedInBytes(t *testing.T) {
 	bubble(t, Config{Host: always(session)}, func(b *testServer) {
 		result = make(chan int, 1)
 		b.join(alice())
-		// One may be in flight besides those queued.
+		// One message may be in flight in addition to the queued ones.
 		if n := <-result; n > maxQueueBytes>>20+1 {
 			b.Errorf("%d MiB were queued", n)
 		}
 	})
 }
 
-// Unanswered pings end the socket of a client that vanished without a TCP FIN.
+// The socket is closed after unanswered pings if the client disappears without a TCP FIN.
 func TestVanishedClient(t *testing.T) {
 	took := make(chan time.Duration, 1)
 	session := func(ctx context.Context, c Conn) error {
@@ -260,20 +260,20 @@ func TestVanishedClient(t *testing.T) {
 }
 
 // A client that only answers pings stays connected: the Go SDK sends nothing on its own.
-func TestSilentClientStays(t *testing.T) {
+func TestIdleClientStaysConnected(t *testing.T) {
 	bubble(t, Config{Host: always(echo)}, func(b *testServer) {
 		ws := b.join(alice())
 		ctx, cancel := context.WithCancel(b.Context())
 		defer cancel()
 		go func() { _, _, _ = ws.Read(ctx) }()
-		time.Sleep(10 * time.Minute) // virtual
+		time.Sleep(10 * time.Minute) // synctest's fake clock
 		if n := b.h.Sessions(); n != 1 {
 			b.Error(n, "sessions after 10 min")
 		}
 	})
 }
 
-func TestMessageBudget(t *testing.T) {
+func TestMessageRateLimit(t *testing.T) {
 	const flood = 3 * messageBurst
 	read := make(chan time.Duration, 1)
 	session := func(ctx context.Context, c Conn) error {

@@ -18,11 +18,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Socket is the WebSocket of a client. It has limits on what the client may send and leave unread. Two
-// goroutines serve it: one writes the queued frames, one sends pings.
+// Socket is a client's WebSocket. It limits what the client may send and leave unread. It runs two goroutines: one
+// writes queued frames and the other sends pings.
 type Socket struct {
 	ws       *websocket.Conn
-	conn     io.Closer // the TCP or TLS connection of ws
+	conn     io.Closer // the TCP or TLS connection underlying ws
 	messages *rate.Limiter
 	bytes    *rate.Limiter
 
@@ -30,20 +30,20 @@ type Socket struct {
 	text atomic.Bool
 	// received is true if any bytes arrived since the last unanswered ping.
 	received atomic.Bool
-	// receiving is true from the first to the last byte of a message.
+	// receiving is true while a message is partially received.
 	receiving atomic.Bool
-	// heartbeat returns a message that has no effect but to restart the client's ping timeout; see
-	// keepAlive. It is nil for protocols without one, and set before the socket is first used.
+	// heartbeat returns a message whose only effect is to reset the client's ping timeout; see keepAlive. It is nil for
+	// protocols that have no such message, and is set before the socket is first used.
 	heartbeat func() proto.Message
 
-	wake    chan struct{}   // capacity 1; receives when queue or closing changed
-	ctx     context.Context // ends when the writer has closed the WebSocket
-	workers sync.WaitGroup  // the two goroutines
+	wake    chan struct{}   // capacity 1; signals a change to queue or closing
+	ctx     context.Context // cancelled when the writer has closed the WebSocket
+	workers sync.WaitGroup  // the writer and ping goroutines
 
 	mu      sync.Mutex // guards the fields below
 	queue   []frame
 	queued  int       // bytes in queue
-	sentAt  time.Time // when the last frame was queued; zero before the first
+	sentAt  time.Time // when the last frame was queued; zero until then
 	closing bool
 	code    int
 	reason  string
@@ -54,7 +54,7 @@ type frame struct {
 	b    []byte
 }
 
-// Upgrade accepts the WebSocket of a request. After an error it has answered the request.
+// Upgrade upgrades a request to a WebSocket. If it returns an error, it has already written the HTTP response.
 func Upgrade(w http.ResponseWriter, r *http.Request) (*Socket, error) {
 	s := &Socket{
 		messages: rate.NewLimiter(messageRate, messageBurst),
@@ -62,10 +62,9 @@ func Upgrade(w http.ResponseWriter, r *http.Request) (*Socket, error) {
 		wake:     make(chan struct{}, 1),
 	}
 	ws, err := websocket.Accept(hijacker{w, s}, r, &websocket.AcceptOptions{
-		// A page of any origin may open a socket: that needs a token in the request, and no
-		// cookie counts.
+		// Allow any origin. This is safe because authentication uses a token in the request, never a cookie.
 		InsecureSkipVerify: true,
-		// Without context takeover the compressors are pooled. With it each socket would hold 1.2 MB.
+		// Without context takeover, compressors are pooled. With it, each socket would hold on to 1.2 MB.
 		CompressionMode:      websocket.CompressionNoContextTakeover,
 		CompressionThreshold: largeMessageSize,
 	})
@@ -86,15 +85,15 @@ type hijacker struct {
 	socket *Socket
 }
 
-// Hijack is http.Hijacker.
+// Hijack implements http.Hijacker.
 func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	conn, rw, err := http.NewResponseController(h.ResponseWriter).Hijack()
 	h.socket.conn = conn
 	return watchedConn{conn, h.socket}, rw, err
 }
 
-// watchedConn reports progress within a message. Package websocket reports none while it
-// fills a buffer or the decompressor's window.
+// watchedConn detects read progress within a message. Package websocket does not report any while it fills a buffer or
+// the decompressor's window.
 type watchedConn struct {
 	net.Conn
 	socket *Socket
@@ -111,24 +110,23 @@ func (c watchedConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// keepAlive sends a heartbeat if nothing was sent for heartbeatInterval. Pings and pongs queue up
-// behind a large message, and the client's ping timeout is short so that it detects a dead node
-// quickly. So the node restarts that timeout while a message is still arriving, and before it sends a
-// large one. A link that delivers nothing gets no heartbeats. Nor is a heartbeat ever the first
-// message, which must answer the join.
+// keepAlive sends a heartbeat if nothing has been sent for heartbeatInterval. Pings and pongs queue up behind a large
+// message, and the client's ping timeout is short so that it detects a dead node quickly. The node therefore resets
+// that timeout while a message is still arriving, and before sending a large one. A connection that delivers no data
+// gets no heartbeats. A heartbeat is also never the first message, which must be the response to the join.
 func (s *Socket) keepAlive() {
 	s.mu.Lock()
 	due := !s.sentAt.IsZero() && time.Since(s.sentAt) >= heartbeatInterval
 	s.mu.Unlock()
 	if due && s.heartbeat != nil {
-		_ = s.Send(s.heartbeat()) // the reader notices a closed socket
+		_ = s.Send(s.heartbeat()) // if the socket is closed, the reader will notice
 	}
 }
 
-// readBuffers are shared by all sockets, so that an idle one holds none.
+// readBuffers is shared by all sockets, so that an idle socket holds no buffer.
 var readBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// Receive reads the next message. It closes the socket if the frame holds something else.
+// Receive reads the next message into m. It closes the socket if the frame cannot be decoded.
 func (s *Socket) Receive(ctx context.Context, m proto.Message) error {
 	kind, r, err := s.ws.Reader(ctx)
 	if err != nil {
@@ -149,7 +147,7 @@ func (s *Socket) Receive(ctx context.Context, m proto.Message) error {
 		return err
 	}
 	if err := decode(text, b, m); err != nil {
-		s.Close(CloseBadMessage, "frame holds no "+string(m.ProtoReflect().Descriptor().Name()))
+		s.Close(CloseBadMessage, "frame is not a valid "+string(m.ProtoReflect().Descriptor().Name()))
 		return err
 	}
 	return nil
@@ -165,7 +163,7 @@ func readError(err error) error {
 	return err
 }
 
-// Send queues a message and never blocks. A client that leaves too much unread is disconnected.
+// Send queues a message and never blocks. If the send queue overflows, the client is disconnected.
 func (s *Socket) Send(m proto.Message) error {
 	text := s.text.Load()
 	b, err := encode(text, m)
@@ -187,7 +185,7 @@ func (s *Socket) enqueue(f frame) error {
 	}
 	if len(s.queue) == maxQueue || len(s.queue) > 0 && s.queued+len(f.b) > maxQueueBytes {
 		s.queue, s.queued = nil, 0
-		s.close(CloseTooSlow, "too much was left unread")
+		s.close(CloseTooSlow, "the client is reading too slowly")
 		return ErrSlow
 	}
 	s.queue = append(s.queue, f)
@@ -197,8 +195,7 @@ func (s *Socket) enqueue(f frame) error {
 	return nil
 }
 
-// Close closes the socket after the queued messages are sent, and does not wait for that. Only the first call has an
-// effect.
+// Close closes the socket once the queued messages have been sent, without waiting. Only the first call has an effect.
 func (s *Socket) Close(code int, reason string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -212,7 +209,7 @@ func (s *Socket) close(code int, reason string) {
 	if code == int(websocket.StatusNormalClosure) {
 		code = CloseSessionEnded
 	}
-	// A control frame has at most 125 bytes, two of which hold the code (RFC 6455, 5.5).
+	// A control frame's payload is at most 125 bytes, including two for the code (RFC 6455, 5.5).
 	s.closing, s.code, s.reason = true, code, strings.ToValidUTF8(reason[:min(len(reason), 120)], "")
 	s.wakeWriter()
 }
@@ -224,8 +221,7 @@ func (s *Socket) wakeWriter() {
 	}
 }
 
-// write sends queued frames. It returns when Close was called and the queue is empty, or when
-// a write fails.
+// write sends queued frames. It returns once Close has been called and the queue is empty, or when a write fails.
 func (s *Socket) write() {
 	for range s.wake {
 		for {
@@ -246,9 +242,8 @@ func (s *Socket) write() {
 	}
 }
 
-// closeWebSocket sends a close frame and waits for the client's. If the client has sent only a
-// part of a frame, package websocket waits for the rest without limit; after closeTimeout this
-// method closes the connection instead.
+// closeWebSocket sends a close frame and waits for the client's. If the client has sent a partial frame, package
+// websocket would wait for the remainder forever, so the connection is closed after closeTimeout.
 func (s *Socket) closeWebSocket() {
 	timer := time.AfterFunc(closeTimeout, func() { _ = s.conn.Close() })
 	defer timer.Stop()
@@ -278,8 +273,8 @@ func (s *Socket) send(f frame) bool {
 	return s.ws.Write(ctx, kind, f.b) == nil
 }
 
-// ping sends pings, so that NATs and proxies keep the connection, and closes the socket of a
-// client that vanished.
+// ping sends pings to keep NAT mappings and proxy connections alive, and closes the socket if the client stops
+// responding.
 func (s *Socket) ping() {
 	ticker := time.NewTicker(pingInterval)
 	defer ticker.Stop()
@@ -291,7 +286,7 @@ func (s *Socket) ping() {
 		}
 		if s.receiving.Load() && s.received.Swap(false) {
 			missed = 0
-			continue // the client cannot answer in the middle of a frame, and some give up trying
+			continue // a client cannot send a pong mid-frame, and some give up if they try
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), pingInterval/2)
 		err := s.ws.Ping(ctx)
@@ -302,13 +297,13 @@ func (s *Socket) ping() {
 		}
 		if missed++; missed == maxMissedPings {
 			_ = s.ws.CloseNow()
-			s.Close(CloseInterrupted, "no answer to pings")
+			s.Close(CloseInterrupted, "ping timeout")
 			return
 		}
 	}
 }
 
-// Finish calls Close and waits until the queue is sent and the socket closed.
+// Finish calls Close and waits until the queue has been flushed and the socket is closed.
 func (s *Socket) Finish(code int, reason string) {
 	s.Close(code, reason)
 	s.workers.Wait()

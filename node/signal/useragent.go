@@ -6,7 +6,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// browsers are searched in this order: Edge and others built on Chromium also name Chrome.
+// browsers is searched in order, because the User-Agent of Edge and other Chromium-based browsers also mentions Chrome.
 var browsers = []struct{ token, name string }{
 	{"Edg/", "edge"},
 	{"OPR/", "opera"},
@@ -28,8 +28,8 @@ var systems = []struct{ token, name string }{
 	{"Linux", "linux"},
 }
 
-// fillFromUserAgent sets browser and system from the User-Agent header if the client did not
-// send them. The room needs them, because some browsers offer codecs that they cannot decode.
+// fillFromUserAgent sets the browser and OS from the User-Agent header if the client did not send them. The room needs
+// them, because some browsers offer codecs that they cannot decode.
 func fillFromUserAgent(c *livekit.ClientInfo, ua string) {
 	ua = ua[:min(len(ua), 2*maxClientField)]
 	if c.Browser == "" {

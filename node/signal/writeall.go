@@ -2,10 +2,9 @@ package signal
 
 import "maille/proto/livekit"
 
-// WriteAll queues one response for many clients, as Conn.Write does for each of them, but
-// encodes it only once for binary and once for JSON clients. It never blocks. A client that
-// leaves too much unread is disconnected, and the others get the message; its session learns
-// that from Conn.Read.
+// WriteAll queues one response for many clients, like calling Conn.Write on each, but encodes it only once for binary
+// clients and once for JSON clients. It never blocks. A client whose send queue overflows is disconnected, which its
+// session learns from Conn.Read; the other clients still get the message.
 func WriteAll(m *livekit.SignalResponse, to []Conn) {
 	var encoded [2]struct { // binary, JSON
 		done bool

@@ -13,7 +13,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// unsent returns a socket whose writer does not run, so that its queue keeps every frame.
+// unsent returns a socket without a writer goroutine, so every frame stays in its queue.
 func unsent(text bool) *socket {
 	s := &socket{Socket: &Socket{wake: make(chan struct{}, 1)}, answered: func(*livekit.SignalResponse) {}}
 	s.text.Store(text)
@@ -57,7 +57,7 @@ func TestWriteAllEncodesOnceForEachFormat(t *testing.T) {
 	}
 }
 
-// A message that cannot be encoded reaches nobody and disconnects nobody.
+// A message that cannot be encoded is dropped without disconnecting any client.
 func TestWriteAllBadMessage(t *testing.T) {
 	s := unsent(false)
 	WriteAll(tokenResponse("\xff"), []Conn{s})
@@ -66,7 +66,7 @@ func TestWriteAllBadMessage(t *testing.T) {
 	}
 }
 
-func TestWriteAllDisconnectsTheSlowAlone(t *testing.T) {
+func TestWriteAllDisconnectsOnlySlowClients(t *testing.T) {
 	slow, closed, quick := unsent(false), unsent(false), unsent(false)
 	closed.Close(CloseGoingAway, "")
 	for range maxQueue {
@@ -86,7 +86,7 @@ func TestWriteAllDisconnectsTheSlowAlone(t *testing.T) {
 	}
 }
 
-// Both ways of writing reach real sockets and count as the answer to a join.
+// Write and WriteAll both reach a real socket and both trigger Config.Answered.
 func TestAnswered(t *testing.T) {
 	reconnect := &livekit.SignalResponse{Message: &livekit.SignalResponse_Reconnect{Reconnect: &livekit.ReconnectResponse{}}}
 	for name, c := range map[string]struct {
@@ -106,7 +106,7 @@ func TestAnswered(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var got []*livekit.SignalResponse
 			cfg := Config{Host: always(c.run), Answered: func(m *livekit.SignalResponse, took time.Duration) {
-				if took != 0 { // no time passes in a bubble
+				if took != 0 { // the synctest clock does not advance
 					t.Error("took", took)
 				}
 				got = append(got, m)
@@ -126,7 +126,7 @@ func TestAnswered(t *testing.T) {
 	}
 }
 
-// One participant's change, for the 800 others of a meeting.
+// BenchmarkWriteAll broadcasts one participant update to the 800 other participants of a meeting.
 func BenchmarkWriteAll(b *testing.B) {
 	m := &livekit.SignalResponse{Message: &livekit.SignalResponse_Update{Update: &livekit.ParticipantUpdate{
 		Participants: []*livekit.ParticipantInfo{{
