@@ -14,22 +14,22 @@ import (
 	"maille/relay/leaky"
 )
 
-// maxUnbound bounds the datagrams to a client that has no channel yet: answers to connectivity
-// checks and the flights of a DTLS handshake.
+// maxUnbound limits the datagrams queued for a client that has not bound a channel yet. These are responses to
+// connectivity checks and DTLS handshake flights.
 const maxUnbound = 64
 
-// allocation is what a client may relay by. To pion/turn it is the socket on the relayed address.
+// allocation is a client's TURN allocation. pion/turn sees it as the socket on the relayed address.
 type allocation struct {
 	media.NoDeadlines
 	client   *client
 	username string
-	unbound  chan datagram // for pion/turn to wrap, without a channel
+	unbound  chan datagram // datagrams without a channel, for pion/turn to wrap in Data indications
 	done     chan struct{}
 	once     sync.Once
 
-	mu       sync.Mutex // guards all below
+	mu       sync.Mutex // guards the fields below
 	closed   bool
-	first    *path // the way to the first address that the client sends to, until then
+	first    *path // opened in advance for the first peer that the client sends to; nil once used
 	paths    map[netip.AddrPort]*path
 	channels map[uint16]*path
 	in, out  leaky.Bucket
@@ -40,27 +40,27 @@ type datagram struct {
 	from net.Addr
 }
 
-// path is the way between a client and one of the node's media addresses.
+// path connects a client to one of the node's media addresses.
 type path struct {
 	*media.RelayedPath
 	peer    netip.AddrPort
-	channel atomic.Uint32 // 0 for none
+	channel atomic.Uint32 // channel number, 0 if none is bound
 }
 
-// relays makes allocations for pion/turn.
+// relays is the relay address generator that creates allocations for pion/turn.
 type relays struct{ *port }
 
 var errRefused = errors.New("turn: refused")
 
 func (relays) Validate() error { return nil }
 
-// AllocatePacketConn is called while the client's request is handled.
+// AllocatePacketConn is called by pion/turn while it handles the client's Allocate request.
 func (r relays) AllocatePacketConn(o turn.AllocateListenerConfig) (net.PacketConn, net.Addr, error) {
-	if o.UserID == "" { // pion looks for an even port before it allocates, and all are even
+	if o.UserID == "" { // pion is probing for an even port before it allocates; all our ports are even
 		return evenPort{}, new(net.UDPAddr), nil
 	}
-	s, c, six := r.server, r.handling.Load().from, o.Network == "udp6"
-	if !s.has(six) {
+	s, c, ipv6 := r.server, r.handling.Load().from, o.Network == "udp6"
+	if !s.hasFamily(ipv6) {
 		return nil, nil, errRefused
 	}
 	if !s.quota.take(o.UserID) {
@@ -71,45 +71,45 @@ func (r relays) AllocatePacketConn(o turn.AllocateListenerConfig) (net.PacketCon
 		client: c, username: o.UserID, unbound: make(chan datagram, maxUnbound), done: make(chan struct{}),
 		paths: make(map[netip.AddrPort]*path), channels: make(map[uint16]*path),
 	}
-	if a.first = a.open(six); a.first == nil {
+	if a.first = a.open(ipv6); a.first == nil {
 		s.quota.release(o.UserID)
 		return nil, nil, errRefused
 	}
-	s.wg.Add(1) // pion's reader, until ReadFrom fails
+	s.wg.Add(1) // for pion's reader goroutine; released when ReadFrom fails
 	r.allocations.Add(1)
 	r.mu.Lock()
-	r.clients[c.at] = c
+	r.clients[c.addr] = c
 	c.relay.Store(a)
 	r.mu.Unlock()
 	if c.stream != nil {
-		c.stream.expect(false)
-		c.stream.listener.Authenticated(c.at, o.UserID)
+		c.stream.awaitAllocation(false)
+		c.stream.listener.Authenticated(c.addr, o.UserID)
 	}
-	// The client's relayed address is where the node's media sees it. Nobody else can send there.
+	// The relayed address is the address under which the media server sees the client. No other host can send to it.
 	return a, net.UDPAddrFromAddrPort(a.first.Addr()), nil
 }
 
-// evenPort is a socket that pion closes at once.
+// evenPort is a dummy socket for pion's even-port probe. pion closes it immediately.
 type evenPort struct{ net.PacketConn }
 
 func (evenPort) Close() error { return nil }
 
-// AllocateListener and AllocateConn are for relaying TCP (RFC 6062), which browsers do not ask for.
+// AllocateListener and AllocateConn are for TCP relaying (RFC 6062), which browsers do not use.
 func (relays) AllocateListener(turn.AllocateListenerConfig) (net.Listener, net.Addr, error) {
 	return nil, nil, errRefused
 }
 
 func (relays) AllocateConn(turn.AllocateConnConfig) (net.Conn, error) { return nil, errRefused }
 
-// has reports whether the media has an address of a family.
-func (s *Server) has(six bool) bool {
-	return slices.ContainsFunc(s.cfg.Peers(), func(p netip.AddrPort) bool { return p.Addr().Is6() == six })
+// hasFamily reports whether the node has a media address in the given address family.
+func (s *Server) hasFamily(ipv6 bool) bool {
+	return slices.ContainsFunc(s.cfg.Peers(), func(p netip.AddrPort) bool { return p.Addr().Is6() == ipv6 })
 }
 
-// open makes a way to an address of a family; nil if there are too many.
-func (a *allocation) open(six bool) *path {
+// open opens a path for the given address family. It returns nil if too many paths are open.
+func (a *allocation) open(ipv6 bool) *path {
 	p := new(path)
-	p.RelayedPath = a.client.port.server.cfg.Media.OpenPath(six, func(b []byte) { a.toClient(p, b) })
+	p.RelayedPath = a.client.port.server.cfg.Media.OpenPath(ipv6, func(b []byte) { a.toClient(p, b) })
 	if p.RelayedPath == nil {
 		a.client.port.server.count.refuse(capacity)
 		return nil
@@ -117,7 +117,7 @@ func (a *allocation) open(six bool) *path {
 	return p
 }
 
-// pathTo returns the way to a media address, nil if the client may not send there.
+// pathTo returns the path to a media address, or nil if the client may not send to it.
 func (a *allocation) pathTo(at netip.AddrPort) *path {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -128,7 +128,7 @@ func (a *allocation) pathTo(at netip.AddrPort) *path {
 	if a.closed {
 		return nil
 	}
-	if !s.peer(at) {
+	if !s.isPeer(at) {
 		s.count.refuse(peer)
 		return nil
 	}
@@ -202,7 +202,7 @@ func (a *allocation) toClient(p *path, b []byte) {
 	}
 }
 
-// WriteTo takes a datagram of the client's that came without a channel.
+// WriteTo handles a datagram that the client sent in a Send indication rather than on a channel.
 func (a *allocation) WriteTo(b []byte, to net.Addr) (int, error) {
 	if p := a.pathTo(addrPort(to)); p != nil {
 		a.deliver(p, b, now())
@@ -210,8 +210,8 @@ func (a *allocation) WriteTo(b []byte, to net.Addr) (int, error) {
 	return len(b), nil
 }
 
-// ReadFrom returns the next datagram for the client that has no channel. When it fails, pion/turn
-// forgets the allocation.
+// ReadFrom returns the next datagram for the client that cannot be sent on a channel. When it returns an error,
+// pion/turn deletes the allocation.
 func (a *allocation) ReadFrom(b []byte) (int, net.Addr, error) {
 	select {
 	case d := <-a.unbound:
@@ -236,20 +236,20 @@ func (a *allocation) Close() error {
 		clear(a.channels)
 		a.mu.Unlock()
 		c.port.mu.Lock()
-		last := c.relay.CompareAndSwap(a, nil) // else the client has a new one
+		last := c.relay.CompareAndSwap(a, nil) // false if the client already has a newer allocation
 		if last && c.stream == nil {
-			delete(c.port.clients, c.at)
+			delete(c.port.clients, c.addr)
 		}
 		c.port.mu.Unlock()
 		if last && c.stream != nil {
-			c.stream.expect(true)
+			c.stream.awaitAllocation(true)
 		}
 		c.port.allocations.Add(-1)
 		c.port.server.quota.release(a.username)
-		close(a.done) // last, as the server may have ended then
+		close(a.done) // must come last, because it lets Server.Close return
 	})
 	return nil
 }
 
-// LocalAddr is for the logs of pion/turn.
+// LocalAddr is used only for pion/turn's logs.
 func (a *allocation) LocalAddr() net.Addr { return a.client.port.local }

@@ -8,24 +8,24 @@ import (
 	"time"
 )
 
-// Certificate is one that is read again when its files change, so that renewing it needs no
+// Certificate is a TLS certificate that is reloaded when its files change, so that renewing it does not require a
 // restart.
 type Certificate struct {
-	cert, key string // paths
+	cert, key string // file paths
 	log       *slog.Logger
 
-	mu    sync.Mutex // guards all below
-	files [2]version
-	have  *tls.Certificate
+	mu      sync.Mutex // guards the fields below
+	files   [2]version
+	current *tls.Certificate
 }
 
-// version tells whether a file has changed.
+// version holds a file's modification time and size, to detect changes.
 type version struct {
 	at   time.Time
 	size int64
 }
 
-// LoadCertificate reads a certificate with its chain, and its key, from PEM files.
+// LoadCertificate loads a certificate chain and its private key from PEM files.
 func LoadCertificate(cert, key string, log *slog.Logger) (*Certificate, error) {
 	c := &Certificate{cert: cert, key: key, log: log}
 	return c, c.load(c.versions())
@@ -41,24 +41,24 @@ func (c *Certificate) versions() (out [2]version) {
 }
 
 func (c *Certificate) load(files [2]version) error {
-	have, err := tls.LoadX509KeyPair(c.cert, c.key)
+	cert, err := tls.LoadX509KeyPair(c.cert, c.key)
 	if err != nil {
 		return err
 	}
-	c.have, c.files = &have, files
+	c.current, c.files = &cert, files
 	return nil
 }
 
-// Get returns the certificate for a handshake (tls.Config.GetCertificate). While the files cannot
-// be read, that is the one before.
+// Get returns the certificate for a handshake (tls.Config.GetCertificate). If the changed files cannot be loaded, it
+// returns the previous certificate.
 func (c *Certificate) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if files := c.versions(); files != c.files {
 		if err := c.load(files); err != nil {
-			c.log.Warn("the new certificate cannot be used; clients get the old one", "file", c.cert, "err", err)
-			c.files = files // until they change again
+			c.log.Warn("failed to reload the certificate; still serving the previous one", "file", c.cert, "err", err)
+			c.files = files // do not retry until the files change again
 		}
 	}
-	return c.have, nil
+	return c.current, nil
 }

@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// issue writes a certificate for a name and its key, and makes the files look as old as given.
+// issue writes a certificate for name and its key, and sets the files' modification time to written.
 func issue(t *testing.T, dir, name string, written time.Time) (cert, key string) {
 	t.Helper()
 	private := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
@@ -48,15 +48,16 @@ func selfSigned(t *testing.T) func(*tls.ClientHelloInfo) (*tls.Certificate, erro
 func overTLS(t *testing.T, conn net.Conn) net.Conn {
 	t.Helper()
 	c := tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
-	// At once: a Read and a Write that both want to would wait for a mutex, which stops the clock.
+	// Handshake now. Otherwise a concurrent Read and Write would both start it, and one would block on a mutex, which
+	// stalls the synctest clock.
 	if err := c.Handshake(); err != nil {
 		t.Fatal(err)
 	}
 	return c
 }
 
-// A renewed certificate is used without a restart, and one that cannot be read changes nothing.
-func TestCertificateIsReadAgain(t *testing.T) {
+// A renewed certificate is used without a restart, and an unreadable one is ignored.
+func TestCertificateReload(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := issue(t, dir, "old", time.Unix(1, 0))
 	c := must(LoadCertificate(cert, key, slog.New(slog.DiscardHandler)))(t)
@@ -77,6 +78,6 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	issue(t, dir, "newest", time.Unix(3, 0))
 	serves("newest")
 	if _, err := LoadCertificate(cert, filepath.Join(dir, "none"), nil); err == nil {
-		t.Error("a key that does not exist is fine")
+		t.Error("no error for a missing key file")
 	}
 }

@@ -12,23 +12,23 @@ import (
 	"maille/relay/udp"
 )
 
-// client is where messages come from: a UDP address, or a connection.
+// client is a TURN client, identified by its UDP address or its connection.
 type client struct {
 	port   *port
-	at     netip.AddrPort
-	net    net.Addr // at, for pion/turn
+	addr   netip.AddrPort
+	net    net.Addr // the same address as a net.Addr, for pion/turn
 	relay  atomic.Pointer[allocation]
 	stream *stream // nil for UDP
-	// socket and own are for UDP. own is the address that the client speaks to, and gets answers
-	// from; the zero Addr where there is one only.
+	// socket and local are used only for UDP. local is the address that the client sends to and that replies must come
+	// from. It is the zero Addr if the socket is bound to a single address.
 	socket *udp.Socket
-	own    netip.Addr
+	local  netip.Addr
 }
 
-// channelHeader is the size of a ChannelData header: number and length (RFC 8656 section 12.4).
+// channelHeader is the size of a ChannelData header: channel number and length (RFC 8656 section 12.4).
 const channelHeader = 4
 
-// take handles a message of the client's that came at a time.
+// take handles a message from the client that arrived at the given time.
 func (c *client) take(b []byte, at int64) {
 	s := c.port.server
 	switch {
@@ -48,13 +48,12 @@ func (c *client) take(b []byte, at int64) {
 	}
 }
 
-// isChannelData tells ChannelData from STUN (RFC 8656 section 12).
+// isChannelData reports whether b is ChannelData rather than STUN (RFC 8656 section 12).
 func isChannelData(b []byte) bool { return len(b) >= channelHeader && b[0]>>6 == 1 }
 
 var frames = sync.Pool{New: func() any { return new([channelHeader + maxMessage]byte) }}
 
-// write sends a datagram by a channel, or with 0 a control message. It does not wait for the
-// client.
+// write sends a datagram on a channel, or a control message if channel is 0. It does not block on the client.
 func (c *client) write(channel uint16, b []byte) {
 	if c.stream != nil {
 		c.stream.write(channel, b)
@@ -65,14 +64,14 @@ func (c *client) write(channel uint16, b []byte) {
 		defer frames.Put(f)
 		b = append(appendHeader(f[:0], channel, len(b)), b...)
 	}
-	c.socket.Write([]udp.Message{{B: b, To: c.at, From: c.own}})
+	c.socket.Write([]udp.Message{{B: b, To: c.addr, From: c.local}})
 }
 
 func appendHeader(b []byte, channel uint16, n int) []byte {
 	return binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16(b, channel), uint16(n))
 }
 
-// openUDP serves clients on a socket.
+// openUDP serves clients on a UDP socket.
 func (s *Server) openUDP(conn net.PacketConn) error {
 	socket := udp.New(conn, now)
 	p, err := s.open(UDP, conn.LocalAddr(), socket.Close)
@@ -80,7 +79,7 @@ func (s *Server) openUDP(conn net.PacketConn) error {
 		return err
 	}
 	local, _ := conn.LocalAddr().(*net.UDPAddr)
-	wild := local == nil || local.IP.IsUnspecified()
+	wildcard := local == nil || local.IP.IsUnspecified()
 	s.wg.Go(func() {
 		in := make([]udp.Datagram, 64)
 		for {
@@ -92,9 +91,9 @@ func (s *Server) openUDP(conn net.PacketConn) error {
 				for _, d := range in[:n] {
 					c := p.client(d.From)
 					if c == nil {
-						c = &client{port: p, at: d.From, net: net.UDPAddrFromAddrPort(d.From), socket: socket}
-						if wild {
-							c.own = d.To
+						c = &client{port: p, addr: d.From, net: net.UDPAddrFromAddrPort(d.From), socket: socket}
+						if wildcard {
+							c.local = d.To
 						}
 					}
 					c.take(d.B, d.At)

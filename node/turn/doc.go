@@ -1,10 +1,10 @@
-// Package turn is the node's TURN server (RFC 8656), for clients behind firewalls that let them
-// reach neither of the media ports. It relays to the media ports of this node and to nothing else.
+// Package turn is the node's TURN server (RFC 8656), for clients behind firewalls that block both media ports. It
+// relays only to this node's own media ports.
 //
-// github.com/pion/turn answers the control messages: allocations, permissions and channels. Media
-// passes it by. A datagram that comes on a channel goes to media.Server in memory, and what that
-// sends to the client is written to the client's TURN connection. So an allocation has no socket
-// of its own, and no port that a firewall of the node has to let through.
+// github.com/pion/turn handles the control messages: allocations, permissions and channels. Media bypasses it. A
+// datagram that arrives on a channel is passed to media.Server in memory, and datagrams for the client are written
+// directly to its TURN connection. An allocation therefore has no socket of its own, and needs no port to be opened in
+// the node's firewall.
 //
 //	client -- UDP, TCP, TLS -- port --+-- control messages -- pion/turn
 //	                                  |                           | datagrams without a channel

@@ -17,16 +17,16 @@ import (
 
 const (
 	realm = "maille"
-	// maxWaiting bounds the control messages that wait for pion/turn: a hundred clients that join
-	// at once, with all their connectivity checks. Clients repeat what is dropped.
-	maxWaiting = 1024
-	// maxMessage bounds a message of a client, in bytes: a datagram of 1500 in a Send indication
-	// (36 bytes around it), or a request with a long username.
+	// controlQueueSize limits the control messages queued for pion/turn. It allows for a hundred clients joining
+	// simultaneously with all their connectivity checks. Clients retransmit dropped messages.
+	controlQueueSize = 1024
+	// maxMessage limits a client message, in bytes. It fits a 1500-byte datagram in a Send indication (36 bytes of
+	// overhead), or a request with a long username.
 	maxMessage = 2048
 )
 
-// port is one transport. To pion/turn it is a net.PacketConn that brings the control messages of
-// all its clients, and a generator of relayed addresses.
+// port serves one transport (UDP, TCP or TLS). pion/turn sees it as a net.PacketConn that delivers the control messages
+// of all its clients, and as a relay address generator.
 type port struct {
 	media.NoDeadlines
 	server  *Server
@@ -35,8 +35,8 @@ type port struct {
 	control chan *message
 	done    chan struct{}
 	once    sync.Once
-	closer  func() error // of the socket or listener
-	// handling is the message that pion/turn got last. It handles one after the other.
+	closer  func() error // closes the socket or listener
+	// handling is the message that pion/turn is currently handling. It handles one message at a time.
 	handling    atomic.Pointer[message]
 	allocations atomic.Int32
 
@@ -44,12 +44,12 @@ type port struct {
 	clients map[netip.AddrPort]*client
 }
 
-// message is a control message of a client.
+// message is a control message from a client.
 type message struct {
 	from *client
 	b    []byte
-	// forbidden is true if it names a peer that the client may not have. Only the goroutine that handles
-	// it uses this.
+	// forbidden is true if the message refers to a peer that the client may not use. It is accessed only by the
+	// goroutine that handles the message.
 	forbidden bool
 }
 
@@ -57,14 +57,14 @@ type message struct {
 func (s *Server) open(name string, local net.Addr, closer func() error) (*port, error) {
 	p := &port{
 		server: s, name: name, local: local, closer: closer,
-		control: make(chan *message, maxWaiting), done: make(chan struct{}), clients: make(map[netip.AddrPort]*client),
+		control: make(chan *message, controlQueueSize), done: make(chan struct{}), clients: make(map[netip.AddrPort]*client),
 	}
 	quiet := logging.NewDefaultLoggerFactory()
 	quiet.DefaultLogLevel = logging.LogLevelDisabled
 	_, err := turn.NewServer(turn.ServerConfig{
 		Realm: realm, AuthHandler: p.authenticate, LoggerFactory: quiet, InboundMTU: maxMessage + 1,
-		// Clients that ask for no address family get the one that the media has.
-		StrictAddressFamily: s.has(false),
+		// Clients that do not request an address family get the one that the media server has.
+		StrictAddressFamily: s.hasFamily(false),
 		PacketConnConfigs:   []turn.PacketConnConfig{{PacketConn: p, RelayAddressGenerator: relays{p}, PermissionHandler: p.permits}},
 		QuotaHandler: func(username, _ string, _ net.Addr) bool {
 			free := s.quota.free(username)
@@ -75,23 +75,23 @@ func (s *Server) open(name string, local net.Addr, closer func() error) (*port, 
 		},
 		EventHandler: turn.EventHandler{
 			OnChannelCreated: func(from, _ net.Addr, _, _, _ string, _, peer net.Addr, number uint16) {
-				p.channel(from, peer, number, true)
+				p.onChannel(from, peer, number, true)
 			},
 			OnChannelDeleted: func(from, _ net.Addr, _, _, _ string, _, peer net.Addr, number uint16) {
-				p.channel(from, peer, number, false)
+				p.onChannel(from, peer, number, false)
 			},
 		},
 	})
 	if err != nil {
 		return nil, errors.Join(err, closer())
 	}
-	s.wg.Add(1) // pion's reader, until ReadFrom fails
+	s.wg.Add(1) // for pion's reader goroutine; released when ReadFrom fails
 	s.ports = append(s.ports, p)
 	return p, nil
 }
 
-// authenticate returns the key of a username. Whoever has an allocation keeps it when the password
-// expires, as a meeting can last longer than the token that it began with.
+// authenticate returns the long-term credential key for a username. An expired password remains valid for the client's
+// existing allocation, because a meeting can outlast the token that it was joined with.
 func (p *port) authenticate(r *turn.RequestAttributes) (string, []byte, bool) {
 	password, expired := p.server.cfg.Password(r.Username)
 	if expired && r.Method != stun.MethodAllocate {
@@ -105,8 +105,8 @@ func (p *port) authenticate(r *turn.RequestAttributes) (string, []byte, bool) {
 	return r.Username, turn.GenerateAuthKey(r.Username, realm, password), true
 }
 
-// permits reports whether the message that pion/turn handles may name a peer. A permission is for
-// an IP address, a channel for a port of it as well, which pion/turn does not tell.
+// permits reports whether the peer in the current message is allowed. A permission covers an IP address, whereas a
+// channel also specifies a port. pion/turn does not pass the port, so it is read from the message.
 func (p *port) permits(_ net.Addr, ip net.IP) bool {
 	handling := p.handling.Load()
 	m := stun.Message{Raw: handling.b}
@@ -124,12 +124,12 @@ func (p *port) permits(_ net.Addr, ip net.IP) bool {
 	return false
 }
 
-// bindError is the type of the answer to a refused ChannelBind.
+// bindError is the message type of a ChannelBind error response.
 var bindError = stun.NewType(stun.MethodChannelBind, stun.ClassErrorResponse)
 
-// denial returns an answer of pion/turn as it is to be sent: 403 for a channel to a forbidden peer (RFC
-// 8656 section 12.2). With pion's 401 clients would try again with another nonce.
-func (p *port) denial(answer []byte) []byte {
+// rewriteDenial returns the response to send in place of one from pion/turn. It turns pion's 401 for a channel to a
+// forbidden peer into 403 (RFC 8656 section 12.2), because clients would retry a 401 with a new nonce.
+func (p *port) rewriteDenial(answer []byte) []byte {
 	if binary.BigEndian.Uint16(answer) != bindError.Value() || !p.handling.Load().forbidden {
 		return answer
 	}
@@ -140,8 +140,8 @@ func (p *port) denial(answer []byte) []byte {
 	return stun.MustBuild(stun.NewTransactionIDSetter(m.TransactionID), m.Type, stun.CodeForbidden).Raw
 }
 
-// channel is told of channels that pion/turn has made or ended.
-func (p *port) channel(from, to net.Addr, number uint16, open bool) {
+// onChannel is called when pion/turn creates or deletes a channel.
+func (p *port) onChannel(from, to net.Addr, number uint16, open bool) {
 	if c := p.client(addrPort(from)); c != nil {
 		if a := c.relay.Load(); a != nil {
 			a.bind(addrPort(to), number, open)
@@ -169,11 +169,11 @@ func (p *port) ReadFrom(b []byte) (int, net.Addr, error) {
 func (p *port) WriteTo(b []byte, to net.Addr) (int, error) {
 	at := addrPort(to)
 	c := p.client(at)
-	if m := p.handling.Load(); c == nil && m != nil && m.from.at == at {
-		c = m.from // it has no allocation
+	if m := p.handling.Load(); c == nil && m != nil && m.from.addr == at {
+		c = m.from // a client without an allocation
 	}
 	if c != nil {
-		c.write(0, p.denial(b))
+		c.write(0, p.rewriteDenial(b))
 	}
 	return len(b), nil
 }

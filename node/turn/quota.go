@@ -3,46 +3,45 @@ package turn
 import "sync"
 
 const (
-	// maxAllocations bounds those of all clients: as many as maxConnections.
+	// maxAllocations limits the total number of allocations across all clients.
 	maxAllocations = maxConnections
-	// maxPerCredential is for one participant: two peer connections, each with the three
-	// transports from up to four addresses, and room for an ICE restart that overlaps.
+	// maxPerCredential limits the allocations of one participant. It allows for two peer connections, each using three
+	// transports from up to four addresses, plus an overlapping ICE restart.
 	maxPerCredential = 32
 
-	// A participant may send sendRate, in bytes per second: a screen in 4K at 25 Mbit/s and a
-	// camera in three layers. It may be sent receiveRate, the cameras of a page of 25 and a
-	// screen. The node's own congestion control keeps below both; these are for clients that have
-	// none. A second of each may pass at once.
+	// Per-participant rate limits in bytes per second, with a burst of one second. sendRate fits a 4K screen share at
+	// 25 Mbit/s plus a camera with three simulcast layers. receiveRate fits a page of 25 cameras plus a screen share.
+	// The node's own congestion control stays below both; the limits are for clients that have none.
 	sendRate    = 4 << 20
 	receiveRate = 3 * sendRate
 )
 
 // quota counts allocations.
 type quota struct {
-	mu    sync.Mutex // guards all below
-	total int
-	by    map[string]int // username
+	mu     sync.Mutex // guards the fields below
+	total  int
+	byUser map[string]int // allocations by username
 }
 
 // free reports whether the credential may have one more allocation.
 func (q *quota) free(username string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.by[username] < maxPerCredential
+	return q.byUser[username] < maxPerCredential
 }
 
-// take counts an allocation, unless there are too many.
+// take counts an allocation. It returns false if a limit has been reached.
 func (q *quota) take(username string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.total >= maxAllocations || q.by[username] >= maxPerCredential {
+	if q.total >= maxAllocations || q.byUser[username] >= maxPerCredential {
 		return false
 	}
-	if q.by == nil {
-		q.by = make(map[string]int)
+	if q.byUser == nil {
+		q.byUser = make(map[string]int)
 	}
 	q.total++
-	q.by[username]++
+	q.byUser[username]++
 	return true
 }
 
@@ -50,7 +49,7 @@ func (q *quota) release(username string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.total--
-	if q.by[username]--; q.by[username] == 0 {
-		delete(q.by, username)
+	if q.byUser[username]--; q.byUser[username] == 0 {
+		delete(q.byUser, username)
 	}
 }

@@ -14,21 +14,21 @@ import (
 	"maille/bench/sim"
 )
 
-// asker sends single requests from a UDP socket of its own.
-type asker struct {
+// rawClient sends individual TURN requests from its own UDP socket.
+type rawClient struct {
 	t        *testing.T
 	conn     net.PacketConn
 	username string
 	nonce    stun.Nonce
-	last     *stun.Message // the answer that came last
+	last     *stun.Message // the most recent response
 }
 
-func (w *world) asker(username string) *asker {
-	return &asker{t: w.t, conn: must(w.client().ListenPacket("udp", "0.0.0.0:0"))(w.t), username: username}
+func (w *fixture) rawClient(username string) *rawClient {
+	return &rawClient{t: w.t, conn: must(w.client().ListenPacket("udp", "0.0.0.0:0"))(w.t), username: username}
 }
 
-// code is the error of a request, 0 if it succeeded and -1 without an answer.
-func (a *asker) code(method stun.Method, attrs ...stun.Setter) int {
+// code sends a request and returns its error code: 0 on success, or -1 if there was no response.
+func (a *rawClient) code(method stun.Method, attrs ...stun.Setter) int {
 	for {
 		m := a.request(method, attrs...)
 		if m == nil {
@@ -45,7 +45,7 @@ func (a *asker) code(method stun.Method, attrs ...stun.Setter) int {
 	}
 }
 
-func (a *asker) request(method stun.Method, attrs ...stun.Setter) *stun.Message {
+func (a *rawClient) request(method stun.Method, attrs ...stun.Setter) *stun.Message {
 	all := append([]stun.Setter{stun.TransactionID, stun.NewType(method, stun.ClassRequest)}, attrs...)
 	if a.nonce != nil {
 		all = append(all, stun.NewUsername(a.username), stun.NewRealm(realm), a.nonce, stun.MessageIntegrity(turn.GenerateAuthKey(a.username, realm, "pass")))
@@ -63,13 +63,13 @@ func (a *asker) request(method stun.Method, attrs ...stun.Setter) *stun.Message 
 	return m
 }
 
-func (a *asker) send(b []byte) {
+func (a *rawClient) send(b []byte) {
 	if _, err := a.conn.WriteTo(b, &net.UDPAddr{IP: net.ParseIP(nodeIP), Port: 3478}); err != nil {
 		a.t.Fatal(err)
 	}
 }
 
-func (a *asker) receive() []byte {
+func (a *rawClient) receive() []byte {
 	_ = a.conn.SetReadDeadline(time.Now().Add(time.Second))
 	b := make([]byte, 1500)
 	n, _, err := a.conn.ReadFrom(b)
@@ -81,13 +81,13 @@ func (a *asker) receive() []byte {
 
 var overUDP = stun.RawAttribute{Type: stun.AttrRequestedTransport, Value: []byte{17, 0, 0, 0}}
 
-func (a *asker) allocate() int { return a.code(stun.MethodAllocate, overUDP) }
+func (a *rawClient) allocate() int { return a.code(stun.MethodAllocate, overUDP) }
 
 func lifetime(s uint32) stun.Setter {
 	return stun.RawAttribute{Type: stun.AttrLifetime, Value: binary.BigEndian.AppendUint32(nil, s)}
 }
 
-// peerAt is XOR-PEER-ADDRESS.
+// peerAt encodes an XOR-PEER-ADDRESS attribute.
 type peerAt netip.AddrPort
 
 func (p peerAt) AddTo(m *stun.Message) error {
@@ -99,9 +99,9 @@ func number(n uint16) stun.Setter {
 	return stun.RawAttribute{Type: stun.AttrChannelNumber, Value: append(binary.BigEndian.AppendUint16(nil, n), 0, 0)}
 }
 
-// Nothing but the media of the node can be named, by a permission, a channel or a datagram.
+// Permissions, channels and datagrams are allowed only for the node's own media addresses.
 func TestOtherPeersAreRefused(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withFixture(t, func(w *fixture) {
 		other := w.net.Host("other", "paris", "10.0.0.9")
 		stray := make(chan string, 10)
 		for at, host := range map[string]*sim.Host{"10.0.0.9:7882": other, nodeIP + ":7883": w.node} {
@@ -113,7 +113,7 @@ func TestOtherPeersAreRefused(t *testing.T) {
 				}
 			}()
 		}
-		a := w.asker("ann")
+		a := w.rawClient("ann")
 		defer a.conn.Close()
 		if code := a.allocate(); code != 0 {
 			t.Fatal("allocate", code)
@@ -125,7 +125,7 @@ func TestOtherPeersAreRefused(t *testing.T) {
 			{"10.0.0.9:7882", 403, 403},
 			{"127.0.0.1:7882", 403, 403},
 			{"[::1]:7882", 443, 443},
-			{nodeIP + ":7883", 0, 403}, // a permission is for all ports
+			{nodeIP + ":7883", 0, 403}, // a permission covers all ports
 			{nodeIP + ":7882", 0, 0},
 		} {
 			at := peerAt(netip.MustParseAddrPort(c.to))
@@ -162,10 +162,10 @@ func TestOtherPeersAreRefused(t *testing.T) {
 }
 
 func TestCredentials(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withFixture(t, func(w *fixture) {
 		w.expired["late"] = true
 		for who, want := range map[string]int{"nobody": 401, "late": 401, "ann": 0} {
-			a := w.asker(who)
+			a := w.rawClient(who)
 			defer a.conn.Close()
 			if code := a.allocate(); code != want {
 				t.Errorf("%s: error %d, want %d", who, code, want)
@@ -177,10 +177,10 @@ func TestCredentials(t *testing.T) {
 			w.expired["ann"] = true
 			w.mu.Unlock()
 			if code := a.code(stun.MethodRefresh, lifetime(600)); code != 0 {
-				t.Errorf("an allocation ends with the password that it began with: error %d", code)
+				t.Errorf("refresh failed after the password expired: error %d", code)
 			}
 			if code := a.code(stun.MethodRefresh, lifetime(0)); code != 0 {
-				t.Errorf("the end: error %d", code)
+				t.Errorf("deallocate: error %d", code)
 			}
 			if code := a.allocate(); code != 401 {
 				t.Errorf("an expired password makes an allocation: error %d", code)
@@ -192,11 +192,11 @@ func TestCredentials(t *testing.T) {
 	})
 }
 
-// Some clients ask for an even port (RFC 8656 section 18.6), as RTP had before it shared one.
+// Some clients request an even port (RFC 8656 section 18.6), an RTP convention from before RTP and RTCP shared a port.
 func TestEvenPort(t *testing.T) {
-	inWorld(t, func(w *world) {
-		for range 2 { // the simulated hosts give ports in turn
-			a := w.asker("ann")
+	withFixture(t, func(w *fixture) {
+		for range 2 { // twice, because simulated hosts assign ports sequentially
+			a := w.rawClient("ann")
 			defer a.conn.Close()
 			even := stun.RawAttribute{Type: stun.AttrEvenPort, Value: []byte{0}}
 			if code := a.code(stun.MethodAllocate, overUDP, even); code != 0 {
@@ -211,10 +211,10 @@ func TestEvenPort(t *testing.T) {
 }
 
 func TestAllocationsAreBounded(t *testing.T) {
-	inWorld(t, func(w *world) {
-		var all []*asker
+	withFixture(t, func(w *fixture) {
+		var all []*rawClient
 		for i := range maxPerCredential + 1 {
-			a := w.asker("ann")
+			a := w.rawClient("ann")
 			defer a.conn.Close()
 			want := 0
 			if i == maxPerCredential {
@@ -225,22 +225,22 @@ func TestAllocationsAreBounded(t *testing.T) {
 			}
 			all = append(all, a)
 		}
-		bob := w.asker("bob")
+		bob := w.rawClient("bob")
 		defer bob.conn.Close()
 		if code := bob.allocate(); code != 0 {
-			t.Errorf("bob pays for ann: error %d", code)
+			t.Errorf("ann's allocations count against bob: error %d", code)
 		}
 		if code := all[0].code(stun.MethodRefresh, lifetime(0)); code != 0 {
 			t.Fatal("refresh", code)
 		}
 		last := all[maxPerCredential]
 		if code := last.allocate(); code != 0 {
-			t.Errorf("what was given back is not free: error %d", code)
+			t.Errorf("a released allocation still counts: error %d", code)
 		}
 		w.server.quota.mu.Lock()
 		w.server.quota.total += maxAllocations
 		w.server.quota.mu.Unlock()
-		eve := w.asker("eve")
+		eve := w.rawClient("eve")
 		defer eve.conn.Close()
 		if code := eve.allocate(); code != 508 {
 			t.Errorf("beyond all allocations: error %d, want 508", code)
@@ -251,10 +251,10 @@ func TestAllocationsAreBounded(t *testing.T) {
 	})
 }
 
-// A client that sends more than a participant may loses the rest.
+// Traffic above the per-participant rate limit is dropped.
 func TestRateIsBounded(t *testing.T) {
-	inWorld(t, func(w *world) {
-		a := w.asker("ann")
+	withFixture(t, func(w *fixture) {
+		a := w.rawClient("ann")
 		defer a.conn.Close()
 		if a.allocate() != 0 || a.code(stun.MethodChannelBind, number(0x4000), peerAt(mediaAddr)) != 0 {
 			t.Fatal("no channel")
@@ -272,14 +272,14 @@ func TestRateIsBounded(t *testing.T) {
 	})
 }
 
-// Connections with an allocation do not count against their address.
-func TestOfficeBehindOneAddress(t *testing.T) {
-	inWorld(t, func(w *world) {
+// Connections that have an allocation do not count against the per-address limit.
+func TestManyClientsBehindOneAddress(t *testing.T) {
+	withFixture(t, func(w *fixture) {
 		office := w.client()
 		for i := range maxConnectionsPerIP + 10 {
 			conn := must(office.DialContext(w.t.Context(), "tcp", nodeIP+":3478"))(w.t)
 			defer conn.Close()
-			a := &asker{t: w.t, conn: turn.NewSTUNConn(conn), username: fmt.Sprint("participant-", i)}
+			a := &rawClient{t: w.t, conn: turn.NewSTUNConn(conn), username: fmt.Sprint("participant-", i)}
 			if code := a.allocate(); code != 0 {
 				w.t.Fatalf("participant %d: code %d", i, code)
 			}

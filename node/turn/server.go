@@ -15,39 +15,39 @@ import (
 )
 
 const (
-	// maxConnections bounds the TCP and the TLS connections, each.
+	// maxConnections limits TCP connections and, separately, TLS connections.
 	maxConnections = 4096
-	// maxConnectionsPerIP limits the connections from one address that have not made an allocation
-	// yet. Most clients come here from behind a company's firewall, and so from one address.
+	// maxConnectionsPerIP limits the connections from one address that have not made an allocation yet. It is high
+	// because most TURN clients are behind a corporate firewall and share one address.
 	maxConnectionsPerIP = 1024
 )
 
-// Config is what a Server stands on. The server closes the sockets.
+// Config configures a Server. The server takes ownership of the sockets.
 type Config struct {
-	// UDP, TCP and TLS are where clients come in; nil for none.
+	// UDP, TCP and TLS accept clients. A nil value disables that transport.
 	UDP      net.PacketConn
 	TCP, TLS net.Listener
-	// Certificate is the one for TLS, see Certificate.Get.
+	// Certificate returns the TLS certificate; see Certificate.Get.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
-	// Password returns the password of a username, "" if there is none, and whether it has
-	// expired. See auth.Verifier.RelayPassword.
+	// Password returns the password for a username, or "" if there is none, and whether it has expired. See
+	// auth.Verifier.RelayPassword.
 	Password func(username string) (password string, expired bool)
-	// Media takes the clients' datagrams.
+	// Media receives the clients' datagrams.
 	Media *media.Server
-	// Peers are the node's media addresses, the only ones that a client may send to.
+	// Peers returns the node's media addresses, which are the only ones that a client may send to.
 	Peers func() []netip.AddrPort
 	Log   *slog.Logger
-	// Refused counts connections beyond their bounds; nil when nobody wants to know.
+	// Refused counts connections rejected for exceeding the limits. It may be nil.
 	Refused *guard.Counts
 }
 
-// Server serves until Close.
+// Server is a TURN server. It runs until Close is called.
 type Server struct {
 	cfg   Config
 	quota quota
 	count counters
 	ports []*port
-	wg    sync.WaitGroup // everything that reads, and pion's goroutines for ports and allocations
+	wg    sync.WaitGroup // all readers, and pion's goroutines for ports and allocations
 }
 
 // New starts serving. On error it closes the sockets.
@@ -84,7 +84,7 @@ func (s *Server) Close() error {
 	return errors.Join(errs...)
 }
 
-func (s *Server) peer(at netip.AddrPort) bool { return slices.Contains(s.cfg.Peers(), at) }
+func (s *Server) isPeer(at netip.AddrPort) bool { return slices.Contains(s.cfg.Peers(), at) }
 
-// now is the clock of packets, which udp.Socket has too.
+// now returns the time on the packet clock, which udp.Socket also uses.
 func now() int64 { return relay.Now() }

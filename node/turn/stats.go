@@ -2,33 +2,33 @@ package turn
 
 import "sync/atomic"
 
-// Names of the transports.
+// Transport names.
 const (
 	UDP = "udp"
 	TCP = "tcp"
 	TLS = "tls"
 )
 
-// Stats are the server's counters.
+// Stats holds the server's counters.
 type Stats struct {
-	// Allocations are the open ones by transport, of those that are served.
+	// Allocations is the number of open allocations for each enabled transport.
 	Allocations map[string]int
 	// In and Out are bytes relayed from and to clients.
 	In, Out uint64
-	// Refused counts by reason.
+	// Refused counts rejections by reason.
 	Refused map[string]uint64
 }
 
-// reason is why something of a client was refused or dropped.
+// reason is why a client's request or datagram was rejected or dropped.
 type reason uint8
 
 const (
 	credential reason = iota // requests with an unknown or expired username
-	capacity                 // allocations beyond the quotas
-	peer                     // permissions, channels and datagrams to anything but the node's media
-	rate                     // datagrams beyond what a participant may send or be sent
-	backlog                  // datagrams and control messages that wait for a slow reader
-	malformed                // what is no message of TURN
+	capacity                 // allocations over quota
+	peer                     // permissions, channels and datagrams for anything but the node's media addresses
+	rate                     // datagrams over a participant's send or receive rate limit
+	backlog                  // datagrams and control messages dropped because a queue is full
+	malformed                // data that is not a TURN message
 	numReasons
 )
 
@@ -41,7 +41,7 @@ type counters struct {
 
 func (c *counters) refuse(why reason) { c.refused[why].Add(1) }
 
-// Stats returns the counters. It does not wait for a client.
+// Stats returns the counters. It never blocks on a client.
 func (s *Server) Stats() Stats {
 	out := Stats{Allocations: make(map[string]int), Refused: make(map[string]uint64), In: s.count.in.Load(), Out: s.count.out.Load()}
 	for _, p := range s.ports {

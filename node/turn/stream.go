@@ -13,24 +13,24 @@ import (
 )
 
 const (
-	// firstWithin is how long a connection may have no allocation, in the TLS handshake, before
-	// and after.
-	firstWithin = 10 * time.Second
-	// maxBacklog bounds what waits for a client that reads slower than its video, in bytes. More is
-	// dropped, as a router on its path would do.
+	// allocationTimeout is how long a connection may stay open without an allocation, including the time spent in the
+	// TLS handshake.
+	allocationTimeout = 10 * time.Second
+	// maxBacklog limits the bytes queued for a client that reads more slowly than its video arrives. Further data is
+	// dropped, as it would be by a router on the path.
 	maxBacklog = 512 << 10
-	// acceptAgain is the pause after an accept that failed, as it does without file descriptors.
-	acceptAgain = 100 * time.Millisecond
-	stunHeader  = 20
+	// acceptRetryDelay is the pause after a failed Accept, for example when file descriptors run out.
+	acceptRetryDelay = 100 * time.Millisecond
+	stunHeader       = 20
 )
 
 // stream is a client's TCP or TLS connection.
 type stream struct {
 	conn     net.Conn
-	raw      net.Conn // conn, or what is below its TLS: to close it waits for nothing
+	raw      net.Conn // conn without the TLS layer, if any; closing it never blocks
 	listener *guard.Listener
 	refuse   func(reason)
-	wake     chan struct{} // there is something to write
+	wake     chan struct{} // signals that backlog has data
 	mu       sync.Mutex    // guards backlog
 	backlog  []byte
 }
@@ -50,9 +50,9 @@ func (s *Server) openStreams(name string, ln *guard.Listener, secure *tls.Config
 			case errors.Is(err, net.ErrClosed):
 				return
 			default:
-				s.cfg.Log.Warn("the TURN server accepts no connection", "transport", name, "err", err)
+				s.cfg.Log.Warn("the TURN server failed to accept a connection", "transport", name, "err", err)
 				select {
-				case <-time.After(acceptAgain):
+				case <-time.After(acceptRetryDelay):
 				case <-p.done:
 					return
 				}
@@ -68,16 +68,16 @@ func (p *port) serve(conn net.Conn, ln *guard.Listener, secure *tls.Config) {
 		conn = tls.Server(conn, secure)
 	}
 	st := &stream{conn: conn, raw: raw, listener: ln, refuse: p.server.count.refuse, wake: make(chan struct{}, 1)}
-	c := &client{port: p, at: at, net: conn.RemoteAddr(), stream: st}
+	c := &client{port: p, addr: at, net: conn.RemoteAddr(), stream: st}
 	defer conn.Close()
 	if !p.add(c) {
 		return
 	}
 	defer p.remove(c)
-	st.expect(true)
+	st.awaitAllocation(true)
 	var writing sync.WaitGroup
 	ended := make(chan struct{})
-	writing.Go(func() { st.writes(ended) })
+	writing.Go(func() { st.writeLoop(ended) })
 	p.read(c)
 	close(ended)
 	_ = conn.Close()
@@ -87,7 +87,7 @@ func (p *port) serve(conn net.Conn, ln *guard.Listener, secure *tls.Config) {
 	}
 }
 
-// add notes a connection for Close and for answers. It is false if the port closes.
+// add registers a connection for Close and for responses. It returns false if the port is closing.
 func (p *port) add(c *client) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -96,19 +96,19 @@ func (p *port) add(c *client) bool {
 		return false
 	default:
 	}
-	p.clients[c.at] = c
+	p.clients[c.addr] = c
 	return true
 }
 
 func (p *port) remove(c *client) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.clients[c.at] == c {
-		delete(p.clients, c.at)
+	if p.clients[c.addr] == c {
+		delete(p.clients, c.addr)
 	}
 }
 
-// read handles the messages that come, those that came together in one turn of the media.
+// read handles incoming messages. Messages that arrive together are handled in a single media.Server.Turn call.
 func (p *port) read(c *client) {
 	r := bufio.NewReaderSize(c.stream.conn, 16<<10)
 	for {
@@ -135,9 +135,9 @@ func (p *port) read(c *client) {
 	}
 }
 
-var errMalformed = errors.New("turn: no message of TURN")
+var errMalformed = errors.New("turn: malformed message")
 
-// next waits for a whole message and returns its size.
+// next waits until a complete message is buffered and returns its size.
 func next(r *bufio.Reader) (int, error) {
 	head, err := r.Peek(channelHeader)
 	if err != nil {
@@ -151,8 +151,8 @@ func next(r *bufio.Reader) (int, error) {
 	return n, err
 }
 
-// size returns how long the message on a stream is that begins with these four bytes, with its
-// padding (RFC 8656 section 12.5); 0 if it is none or too long.
+// size returns the length, including padding, of the stream message that starts with these four bytes (RFC 8656 section
+// 12.5). It returns 0 if the message is invalid or too long.
 func size(head []byte) int {
 	n := int(binary.BigEndian.Uint16(head[2:]))
 	switch head[0] >> 6 {
@@ -169,16 +169,16 @@ func size(head []byte) int {
 	return n
 }
 
-// expect sets how long the connection may be silent: without an allocation not for long.
-func (s *stream) expect(more bool) {
+// awaitAllocation sets a read deadline of allocationTimeout if waiting is true, and clears the deadline otherwise.
+func (s *stream) awaitAllocation(waiting bool) {
 	var until time.Time
-	if more {
-		until = time.Now().Add(firstWithin)
+	if waiting {
+		until = time.Now().Add(allocationTimeout)
 	}
 	_ = s.conn.SetReadDeadline(until)
 }
 
-// write queues a datagram for a channel, or with 0 a control message.
+// write queues a datagram on a channel, or a control message if channel is 0.
 func (s *stream) write(channel uint16, b []byte) {
 	s.mu.Lock()
 	fits := len(s.backlog)+len(b) <= maxBacklog
@@ -200,8 +200,8 @@ func (s *stream) write(channel uint16, b []byte) {
 	}
 }
 
-// writes sends what waits, all of it in one call.
-func (s *stream) writes(ended <-chan struct{}) {
+// writeLoop sends the backlog, writing everything queued so far in a single call.
+func (s *stream) writeLoop(ended <-chan struct{}) {
 	var out []byte
 	for {
 		select {
@@ -213,7 +213,7 @@ func (s *stream) writes(ended <-chan struct{}) {
 		out, s.backlog = s.backlog, out[:0]
 		s.mu.Unlock()
 		if _, err := s.conn.Write(out); err != nil {
-			_ = s.conn.Close() // ends the reader
+			_ = s.conn.Close() // makes the reader exit
 			return
 		}
 	}

@@ -24,20 +24,20 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// world is a TURN server on a simulated network. The media that it relays to sends every datagram
-// back, except that its first byte becomes '!'.
-type world struct {
+// fixture is a TURN server on a simulated network. Its media server echoes every datagram with the first byte replaced
+// by '!'.
+type fixture struct {
 	t      *testing.T
 	net    *sim.Network
 	node   *sim.Host
 	server *Server
 	media  *media.Server
-	hosts  int // clients made so far
+	hosts  int // number of client hosts created
 	echo   sync.WaitGroup
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	expired map[string]bool
-	heard   []netip.AddrPort
+	sources []netip.AddrPort
 }
 
 const (
@@ -47,9 +47,9 @@ const (
 
 var mediaAddr = netip.AddrPortFrom(netip.MustParseAddr(nodeIP), mediaPort)
 
-func inWorld(t *testing.T, f func(w *world)) {
+func withFixture(t *testing.T, f func(w *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, net: sim.New(1), expired: make(map[string]bool)}
+		w := &fixture{t: t, net: sim.New(1), expired: make(map[string]bool)}
 		w.node = w.net.Host("node", "paris", nodeIP)
 		socket := must(w.node.ListenPacket("udp", mediaAddr.String()))(t)
 		w.media = media.NewServer(media.Config{UDP: socket, Now: relay.Now})
@@ -68,8 +68,8 @@ func inWorld(t *testing.T, f func(w *world)) {
 		if err := w.server.Close(); err != nil {
 			t.Error(err)
 		}
-		if n := w.server.quota.total + len(w.server.quota.by); n != 0 {
-			t.Errorf("%+v is not free", w.server.quota.by)
+		if n := w.server.quota.total + len(w.server.quota.byUser); n != 0 {
+			t.Errorf("%+v is not free", w.server.quota.byUser)
 		}
 		_ = w.media.Close()
 		w.echo.Wait()
@@ -87,7 +87,7 @@ func must[T any](v T, err error) func(t *testing.T) T {
 	}
 }
 
-func (w *world) password(username string) (string, bool) {
+func (w *fixture) password(username string) (string, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if username == "nobody" {
@@ -96,7 +96,7 @@ func (w *world) password(username string) (string, bool) {
 	return "pass", w.expired[username]
 }
 
-func (w *world) answer() {
+func (w *fixture) answer() {
 	b := make([]byte, 1500)
 	for {
 		n, from, err := w.media.Rest().ReadFromAddrPort(b)
@@ -104,15 +104,15 @@ func (w *world) answer() {
 			return
 		}
 		w.mu.Lock()
-		w.heard = append(w.heard, from)
+		w.sources = append(w.sources, from)
 		w.mu.Unlock()
 		b[0] = '!'
 		_, _ = w.media.Rest().WriteToAddrPort(b[:n], from)
 	}
 }
 
-// refused returns how often something was, by reason, without zeros.
-func (w *world) refused() map[string]uint64 {
+// refused returns the non-zero rejection counts by reason.
+func (w *fixture) refused() map[string]uint64 {
 	synctest.Wait()
 	all := w.server.Stats().Refused
 	for why, n := range all {
@@ -123,22 +123,22 @@ func (w *world) refused() map[string]uint64 {
 	return all
 }
 
-// client makes a host.
-func (w *world) client() *sim.Host {
+// client creates a simulated client host.
+func (w *fixture) client() *sim.Host {
 	w.hosts++
 	return w.net.Host("client-"+strconv.Itoa(w.hosts), "paris", "10.0.1."+strconv.Itoa(w.hosts))
 }
 
-// caller is a client of pion/turn.
-type caller struct {
+// pionClient is a pion/turn client and its connection.
+type pionClient struct {
 	*turn.Client
 	conn net.PacketConn
 }
 
-func (c *caller) close() { c.Close(); _ = c.conn.Close() }
+func (c *pionClient) close() { c.Close(); _ = c.conn.Close() }
 
-// call opens the connection of a client by a transport.
-func (w *world) call(transport, username string) *caller {
+// dial connects a client over the given transport.
+func (w *fixture) dial(transport, username string) *pionClient {
 	w.t.Helper()
 	host := w.client()
 	at := nodeIP + ":3478"
@@ -160,16 +160,16 @@ func (w *world) call(transport, username string) *caller {
 	if err := client.Listen(); err != nil {
 		w.t.Fatal(err)
 	}
-	return &caller{client, conn}
+	return &pionClient{client, conn}
 }
 
-// A client reaches the media by each transport, first without a channel and then with one, and
-// nothing else. Each allocation looks like another client.
+// A client reaches the media server over each transport, first without a channel and then with one. The media server
+// sees the client under its relayed address.
 func TestRelays(t *testing.T) {
 	for _, transport := range []string{UDP, TCP, TLS} {
 		t.Run(transport, func(t *testing.T) {
-			inWorld(t, func(w *world) {
-				c := w.call(transport, "ann")
+			withFixture(t, func(w *fixture) {
+				c := w.dial(transport, "ann")
 				defer c.close()
 				relayed := must(c.Allocate())(t)
 				if n := w.server.Stats().Allocations[transport]; n != 1 {
@@ -188,7 +188,7 @@ func TestRelays(t *testing.T) {
 					time.Sleep(100 * time.Millisecond)
 				}
 				w.mu.Lock()
-				from := slices.Compact(w.heard)
+				from := slices.Compact(w.sources)
 				w.mu.Unlock()
 				if len(from) != 1 || from[0].String() != relayed.LocalAddr().String() {
 					t.Errorf("the client seems to be at %v, and is told %v", from, relayed.LocalAddr())
@@ -209,8 +209,8 @@ func TestRelays(t *testing.T) {
 	}
 }
 
-// channels counts those of all clients.
-func (w *world) channels() (n int) {
+// channels returns the number of channels across all clients.
+func (w *fixture) channels() (n int) {
 	for _, p := range w.server.ports {
 		p.mu.RLock()
 		defer p.mu.RUnlock()
