@@ -8,12 +8,12 @@ import (
 	"maille/proto/livekit"
 )
 
-// conn is the signal.Conn of a session. The room reads requests from it that the package sends,
-// and writes its responses to receive.
+// conn is a session's signal.Conn. The room reads the requests that this package queues, and its responses are passed
+// to receive.
 type conn struct {
-	receive func(*livekit.SignalResponse) // does not block
+	receive func(*livekit.SignalResponse) // must not block
 
-	wake chan struct{} // capacity 1; receives when queue changed
+	wake chan struct{} // capacity 1; signals a change to queue
 	done chan struct{} // closed by Close
 
 	mu     sync.Mutex // guards the fields below
@@ -25,8 +25,8 @@ func newConn(receive func(*livekit.SignalResponse)) *conn {
 	return &conn{receive: receive, wake: make(chan struct{}, 1), done: make(chan struct{})}
 }
 
-// send queues requests for the room. There are few: an offer for each PATCH, and two
-// subscriptions when a viewer is to see somebody else.
+// send queues requests for the room. The queue stays small: one offer per PATCH, and two subscription updates whenever
+// a viewer switches to another participant.
 func (c *conn) send(requests ...*livekit.SignalRequest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -15,15 +15,15 @@ import (
 	"maille/proto/livekit"
 )
 
-// signalProtocol is the version of LiveKit's signalling that the package speaks for its clients.
+// signalProtocol is the LiveKit signalling protocol version that this package uses on behalf of its clients.
 const signalProtocol = 17
 
 func (h *Handler) create(w http.ResponseWriter, r *http.Request, publishes bool) error {
-	began := h.cfg.Now()
+	startedAt := h.cfg.Now()
 	s, j, err := h.prepare(w, r, publishes)
-	var of signal.Session
+	var roomSession signal.Session
 	if err == nil {
-		of, err = h.open(r.Context(), s, j)
+		roomSession, err = h.open(r.Context(), s, j)
 	}
 	if err != nil {
 		if h.cfg.Refused != nil {
@@ -32,7 +32,7 @@ func (h *Handler) create(w http.ResponseWriter, r *http.Request, publishes bool)
 		}
 		return err
 	}
-	answer, err := h.begin(r.Context(), s, of, began)
+	answer, err := h.start(r.Context(), s, roomSession, startedAt)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (h *Handler) create(w http.ResponseWriter, r *http.Request, publishes bool)
 	return nil
 }
 
-// prepare checks the token and the offer, and makes a session of them.
+// prepare validates the token and the offer, and creates a session from them.
 func (h *Handler) prepare(w http.ResponseWriter, r *http.Request, publishes bool) (*session, *signal.Join, error) {
 	if kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind != "application/sdp" {
 		return nil, nil, refuse(http.StatusUnsupportedMediaType, "Content-Type must be application/sdp, not %q", kind)
@@ -97,13 +97,13 @@ func (h *Handler) prepare(w http.ResponseWriter, r *http.Request, publishes bool
 	return newSession(h.cfg.NewID(), j.Room+"\x00"+j.Identity, o, v), j, nil
 }
 
-// allowed checks the grants for what the client wants to do. The room would answer the offer and drop
-// the media.
+// allowed checks that the grants permit what the offer asks for. Without this check, the room would answer the offer
+// and then drop the media.
 func (o *offer) allowed(g *auth.Grants) error {
-	may := g.Permission()
+	perm := g.Permission()
 	for _, t := range o.tracks {
-		if !may.CanPublish || len(may.CanPublishSources) > 0 && !slices.Contains(may.CanPublishSources, t.Source) {
-			return &auth.Error{Kind: auth.NoGrant, Detail: "it does not let its bearer publish " + strings.ToLower(t.Source.String())}
+		if !perm.CanPublish || len(perm.CanPublishSources) > 0 && !slices.Contains(perm.CanPublishSources, t.Source) {
+			return &auth.Error{Kind: auth.NoGrant, Detail: "it lacks permission to publish " + strings.ToLower(t.Source.String())}
 		}
 	}
 	if len(o.tracks) == 0 && !g.GetCanSubscribe() {
@@ -112,7 +112,7 @@ func (o *offer) allowed(g *auth.Grants) error {
 	return nil
 }
 
-// join makes the request with which the client's participant joins its room.
+// join builds the join request for the client's participant.
 func (o *offer) join(token string, claims *auth.Claims) (*signal.Join, error) {
 	j, err := signal.NewJoin(token, claims, &livekit.JoinRequest{
 		ClientInfo:         &livekit.ClientInfo{Protocol: signalProtocol, OtherSdks: quirks.ViaHTTP},
@@ -133,24 +133,24 @@ func (h *Handler) open(ctx context.Context, s *session, j *signal.Join) (signal.
 	if h.cfg.Joined != nil {
 		s.joined = func(r *livekit.JoinResponse) { h.cfg.Joined(j, r) }
 	}
-	of, err := h.cfg.Host.Join(ctx, j)
+	roomSession, err := h.cfg.Host.Join(ctx, j)
 	if err != nil {
 		h.remove(s)
 	}
-	return of, err
+	return roomSession, err
 }
 
-// begin runs the session and returns the room's answer. If there is none, or it rejects a section, the
-// session ends (RFC 9725 section 4.4.3).
-func (h *Handler) begin(ctx context.Context, s *session, of signal.Session, began time.Time) (*sdp.Description, error) {
-	go h.run(s, of)
+// start runs the session and returns the room's SDP answer. If there is no answer, or the answer rejects a media
+// section, the session is ended (RFC 9725 section 4.4.3).
+func (h *Handler) start(ctx context.Context, s *session, roomSession signal.Session, startedAt time.Time) (*sdp.Description, error) {
+	go h.run(s, roomSession)
 	answer, err := s.answer(ctx)
 	if h.cfg.Answered != nil {
 		first := livekit.Respond(&livekit.JoinResponse{})
 		if err != nil {
 			first = livekit.Respond(&livekit.LeaveRequest{})
 		}
-		h.cfg.Answered(first, h.cfg.Now().Sub(began))
+		h.cfg.Answered(first, h.cfg.Now().Sub(startedAt))
 	}
 	if err == nil {
 		s.etag = etag(answer)
@@ -167,10 +167,10 @@ func (h *Handler) begin(ctx context.Context, s *session, of signal.Session, bega
 	return answer, nil
 }
 
-// etag identifies an ICE session (RFC 9725 section 4.3.1) by the node's user name in it.
+// etag identifies an ICE session (RFC 9725 section 4.3.1) by the node's ICE username fragment.
 func etag(answer *sdp.Description) string { return `"` + answer.Ufrag + `"` }
 
-// iceLinks returns the Link headers that name STUN and TURN servers (RFC 9725 section 4.6).
+// iceLinks returns the Link headers that advertise STUN and TURN servers (RFC 9725 section 4.6).
 func (s *session) iceLinks() (out []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,15 +9,15 @@ import (
 	"maille/node/signal"
 )
 
-// retryAfter is what clients are told to wait, in seconds, when the same request can succeed later.
+// retryAfter is the Retry-After value, in seconds, for requests that may succeed later.
 const retryAfter = "5"
 
-// refuse returns an error with an HTTP status and a sentence for the client.
+// refuse returns an error with an HTTP status and a message for the client.
 func refuse(status int, format string, a ...any) error {
 	return &signal.Error{Status: status, Text: fmt.Sprintf(format, a...)}
 }
 
-// writeError answers with a problem description (RFC 9457), as RFC 9725 section 4.1 proposes.
+// writeError responds with problem details (RFC 9457), as RFC 9725 section 4.1 suggests.
 func (h *Handler) writeError(w http.ResponseWriter, r *http.Request, err error) {
 	status, text := signal.Status(err)
 	level := slog.LevelDebug

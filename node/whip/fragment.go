@@ -11,8 +11,8 @@ import (
 // section 9).
 const fragmentType = "application/trickle-ice-sdpfrag"
 
-// fragment is what a PATCH says of the client's ICE session. Candidates are checked and dropped: as
-// an ICE-lite agent the node waits for the client's checks and calls no address.
+// fragment holds the client's ICE credentials from a PATCH request. Candidates are syntax-checked and discarded: as an
+// ICE-lite agent, the node only responds to the client's connectivity checks and never initiates any.
 type fragment struct{ ufrag, pwd string }
 
 func parseFragment(text string) (f fragment, err error) {
@@ -22,22 +22,22 @@ func parseFragment(text string) (f fragment, err error) {
 		switch {
 		case line == "":
 		case len(line) < 2 || line[1] != '=' || strings.ContainsFunc(line, func(r rune) bool { return r < ' ' || r == 0x7f }):
-			return f, refuse(http.StatusBadRequest, "the body is not an SDP fragment: a line is not like a=ice-ufrag:...")
+			return f, refuse(http.StatusBadRequest, "the body is not an SDP fragment: every line must have a form like a=ice-ufrag:...")
 		case key == "a=ice-ufrag":
 			f.ufrag = value
 		case key == "a=ice-pwd":
 			f.pwd = value
 		}
 	}
-	// RFC 8839 section 5.4: at least 4 and 22 characters, at most 256.
+	// RFC 8839 section 5.4: the ufrag has 4 to 256 characters and the password 22 to 256.
 	if n, m := len(f.ufrag), len(f.pwd); f != (fragment{}) && (n < 4 || n > 256 || m < 22 || m > 256) {
-		return f, refuse(http.StatusBadRequest, "the fragment needs both a=ice-ufrag and a=ice-pwd, with 4 and 22 characters or more")
+		return f, refuse(http.StatusBadRequest, "the fragment needs both a=ice-ufrag and a=ice-pwd, of at least 4 and 22 characters respectively")
 	}
 	return f, nil
 }
 
-// restart makes the offer one that restarts ICE with the client's new credentials. What else was
-// negotiated stays (RFC 9725 section 4.3.3).
+// restart turns the offer into an ICE restart with the client's new credentials. Everything else that was negotiated is
+// unchanged (RFC 9725 section 4.3.3).
 func (o *offer) restart(f fragment) {
 	for _, s := range append([]*sdp.Section{&o.sdp.Session}, o.sdp.Sections...) {
 		for i := range s.Lines {
@@ -52,8 +52,8 @@ func (o *offer) restart(f fragment) {
 	o.sdp.Ufrag = f.ufrag
 }
 
-// answerFragment returns the part of the node's answer that answers a restart: ICE options,
-// credentials and candidates, which are the same in all sections.
+// answerFragment extracts the response to an ICE restart from the node's answer: the ICE options, credentials and
+// candidates, which are the same in every media section.
 func answerFragment(answer *sdp.Description) string {
 	var out strings.Builder
 	put := func(s *sdp.Section, keys ...string) {

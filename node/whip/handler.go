@@ -19,59 +19,58 @@ import (
 )
 
 const (
-	// maxOffer bounds an SDP offer, in bytes. Browsers write up to 10 kB with two sections.
+	// maxOffer limits an SDP offer, in bytes. Browser offers with two media sections are up to 10 kB.
 	maxOffer = 64 << 10
-	// maxFragment bounds the body of a PATCH, in bytes: the 64 candidates of a client with many
-	// addresses.
+	// maxFragment limits the body of a PATCH, in bytes. It fits 64 candidates, from a client with many addresses.
 	maxFragment = 16 << 10
-	// maxSessions bounds the sessions of one node, as signal.DefaultMaxSessions does for sockets.
+	// maxSessions limits the sessions on one node, as signal.DefaultMaxSessions does for WebSockets.
 	maxSessions = signal.DefaultMaxSessions
-	// maxOwn bounds the sessions of one identity in a room. The room ends the older ones, so more
-	// than two are those of a client that retries too fast.
+	// maxOwn limits the sessions of one identity in a room. The room ends older sessions, so more than two
+	// occur only if a client retries too quickly.
 	maxOwn = 4
-	// endedKept is how long a DELETE still succeeds after a session has ended. OBS closes its
-	// connection first.
-	endedKept = time.Minute
+	// endedRetention is how long a DELETE still succeeds after its session has ended. OBS closes its peer connection
+	// before it sends the DELETE.
+	endedRetention = time.Minute
 )
 
-// Config is what a Handler needs. Answered, Refused and Joined may be nil.
+// Config configures a Handler. Answered, Refused and Joined may be nil.
 type Config struct {
-	// Self is the name of this node. The URLs of sessions contain it.
+	// Self is this node's name. It is included in session URLs.
 	Self string
 	// Verify checks a token.
 	Verify func(token string) (*auth.Claims, error)
 	Host   signal.Host
-	// Forward passes a request for a session to the node that has it.
+	// Forward forwards a session request to the node that owns the session.
 	Forward func(ctx context.Context, node string, r *meshpb.SessionRequest) (*meshpb.SessionResponse, error)
-	// Codecs are the mime types that clients may send and receive.
+	// Codecs lists the MIME types that clients may send and receive.
 	Codecs []string
-	// Answered is called with the first response of a room to each join; see signal.Config.
+	// Answered is called with the room's first response to each join; see signal.Config.
 	Answered func(first *livekit.SignalResponse, took time.Duration)
-	// Refused is called with the HTTP status of each POST that reaches no room.
+	// Refused is called with the HTTP status of each POST that is rejected before it reaches a room.
 	Refused func(status int)
-	// Joined is called with each join that was accepted; see signal.Config.
+	// Joined is called for each accepted join; see signal.Config.
 	Joined func(*signal.Join, *livekit.JoinResponse)
-	// NewID returns an unguessable id, which is all that a PATCH or DELETE has to prove.
+	// NewID returns an unguessable session ID, which is the only credential for PATCH and DELETE.
 	NewID func() string
 	Now   func() time.Time
 	Log   *slog.Logger
 }
 
-// Handler serves /whip/v1 and /whep/v1, and the sessions below them.
+// Handler serves /whip/v1, /whep/v1 and the session URLs under them.
 type Handler struct {
 	meshrpc.UnimplementedSessionsServer
 	cfg  Config
-	runs sync.WaitGroup // sessions
+	runs sync.WaitGroup // running sessions
 
 	mu       sync.Mutex // guards the fields below
 	closed   bool
 	sessions map[string]*session
-	own      map[string]int       // how many sessions each owner has
-	ended    map[string]time.Time // when sessions ended, by id, for endedKept
+	byOwner  map[string]int       // session count by owner
+	ended    map[string]time.Time // end time by session ID, kept for endedRetention
 }
 
 func New(cfg Config) *Handler {
-	return &Handler{cfg: cfg, sessions: make(map[string]*session), own: make(map[string]int), ended: make(map[string]time.Time)}
+	return &Handler{cfg: cfg, sessions: make(map[string]*session), byOwner: make(map[string]int), ended: make(map[string]time.Time)}
 }
 
 func (h *Handler) Close() error {
@@ -93,26 +92,26 @@ func (h *Handler) add(s *session) error {
 		return signal.Unavailable("the node is shutting down", nil)
 	case len(h.sessions) >= maxSessions:
 		return signal.Unavailable("the node is full", nil)
-	case h.own[s.owner] >= maxOwn:
-		return refuse(http.StatusTooManyRequests, "this identity has %d sessions that are beginning or ending; try again in a few seconds", maxOwn)
+	case h.byOwner[s.owner] >= maxOwn:
+		return refuse(http.StatusTooManyRequests, "this identity already has %d sessions starting or closing; retry in a few seconds", maxOwn)
 	}
 	h.sessions[s.id] = s
-	h.own[s.owner]++
+	h.byOwner[s.owner]++
 	h.runs.Add(1)
 	return nil
 }
 
-// remove forgets a session, then tells those who wait for its end.
+// remove deletes a session and then wakes anything that is waiting for it to end.
 func (h *Handler) remove(s *session) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.sessions, s.id)
-	if h.own[s.owner]--; h.own[s.owner] == 0 {
-		delete(h.own, s.owner)
+	if h.byOwner[s.owner]--; h.byOwner[s.owner] == 0 {
+		delete(h.byOwner, s.owner)
 	}
 	now := h.cfg.Now()
 	for id, at := range h.ended {
-		if now.Sub(at) > endedKept {
+		if now.Sub(at) > endedRetention {
 			delete(h.ended, id)
 		}
 	}
@@ -121,21 +120,21 @@ func (h *Handler) remove(s *session) {
 	h.runs.Done()
 }
 
-// run is the session of a participant until it ends. A panic costs one client only.
-func (h *Handler) run(s *session, of signal.Session) {
+// run runs a participant's session until it ends. A panic affects only this client.
+func (h *Handler) run(s *session, roomSession signal.Session) {
 	defer h.remove(s)
 	defer func() {
 		if p := recover(); p != nil {
 			h.cfg.Log.Error("panic in a WHIP session", "panic", p, "stack", string(debug.Stack()))
 		}
 	}()
-	if err := of.Run(context.Background(), s.conn); err != nil && !errors.Is(err, signal.ErrClosed) {
+	if err := roomSession.Run(context.Background(), s.conn); err != nil && !errors.Is(err, signal.ErrClosed) {
 		h.cfg.Log.Debug("WHIP session ended", "err", err)
 	}
 	s.conn.Close(signal.CloseSessionEnded, "")
 }
 
-// ServeHTTP answers requests to the endpoints and to sessions: /whip/v1/{node}/{id}.
+// ServeHTTP serves the endpoints and the session URLs, such as /whip/v1/{node}/{id}.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	signal.SetOrigin(w.Header(), r)
 	protocol, rest, _ := strings.Cut(strings.Trim(r.URL.Path, "/"), "/")
@@ -146,7 +145,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case rest != "":
-		writeProblem(w, http.StatusNotFound, "there is nothing here: POST an SDP offer to /"+protocol+"/v1")
+		writeProblem(w, http.StatusNotFound, "not found: POST an SDP offer to /"+protocol+"/v1")
 	case r.Method == http.MethodPost:
 		if err := h.create(w, r, protocol == "whip"); err != nil {
 			h.writeError(w, r, err)
@@ -154,7 +153,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method == http.MethodOptions:
 		w.Header().Set("Accept-Post", "application/sdp") // RFC 9725 section 4.2
 	case r.Method == http.MethodGet || r.Method == http.MethodHead:
-		// Players recognise a WHEP endpoint by this (draft-ietf-wish-whep section 4.2).
+		// Players use this header to recognise a WHEP endpoint (draft-ietf-wish-whep section 4.2).
 		w.Header().Set("Content-Type", "application/sdp")
 	default:
 		w.Header().Set("Allow", "GET, HEAD, OPTIONS, POST")
@@ -162,14 +161,14 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// readBody reads a body of at most so many bytes, if it has the media type.
-func readBody(w http.ResponseWriter, r *http.Request, most int64) (string, error) {
-	b, err := io.ReadAll(http.MaxBytesReader(w, r.Body, most))
+// readBody reads a request body of at most limit bytes.
+func readBody(w http.ResponseWriter, r *http.Request, limit int64) (string, error) {
+	b, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		return "", refuse(http.StatusRequestEntityTooLarge, "the body has more than %d bytes", most)
+		return "", refuse(http.StatusRequestEntityTooLarge, "the request body contains more than %d bytes", limit)
 	}
 	if err != nil {
-		return "", refuse(http.StatusBadRequest, "the body did not arrive")
+		return "", refuse(http.StatusBadRequest, "failed to read the request body")
 	}
 	return string(b), nil
 }

@@ -50,7 +50,7 @@ func TestSession(t *testing.T) {
 		{"a candidate", "a=ice-ufrag:nxcM\r\na=ice-pwd:ezjAjgSSLLvbRhUA1zc6Se\r\na=candidate:1 1 udp 1 10.1.0.9 5000 typ host\r\n", `"node1"`, 204, ""},
 		{"a restart", restart, "*", 200, `"node2"`},
 		{"the same again", restart, `"x", "node2"`, 204, ""},
-		{"a candidate of before", "a=end-of-candidates\r\n", `"node1"`, 412, ""},
+		{"a candidate with a stale ETag", "a=end-of-candidates\r\n", `"node1"`, 412, ""},
 		{"no tag", restart, "", 428, ""},
 		{"half the credentials", "a=ice-ufrag:abcd\r\n", "*", 400, ""},
 	} {
@@ -78,7 +78,7 @@ func TestSession(t *testing.T) {
 	if w := f.do(http.MethodPatch, at, restart, "Content-Type", fragmentType, "If-Match", "*"); w.Code != 404 {
 		t.Errorf("PATCH after the end: HTTP %d", w.Code)
 	}
-	f.now = f.now.Add(2 * endedKept)
+	f.now = f.now.Add(2 * endedRetention)
 	f.post("/whip/v1", f.obs())
 	f.do(http.MethodDelete, "/whip/v1/paris/id2", "")
 	if w := f.do(http.MethodDelete, at, ""); w.Code != 404 {
@@ -86,10 +86,10 @@ func TestSession(t *testing.T) {
 	}
 }
 
-// Each refusal has the status that RFC 9725 gives it, and a sentence.
+// Each rejection has the status that RFC 9725 specifies, and an explanatory message.
 func TestRefusals(t *testing.T) {
 	f := newFixture(t)
-	counted := 0 // of the POSTs, each once
+	counted := 0 // each POST must be counted exactly once
 	f.cfg.Refused = func(int) { counted++ }
 	f.cfg.Answered = func(*livekit.SignalResponse, time.Duration) { counted++ }
 	offer := f.obs()
@@ -121,7 +121,7 @@ func TestRefusals(t *testing.T) {
 			defer func() { f.room.refuses = 0 }()
 			return f.posting("/whip/v1", offer)()
 		}},
-		{"nothing to publish with", 401, "publish microphone", func() (int, []byte) {
+		{"no publish grant", 401, "publish microphone", func() (int, []byte) {
 			f.grant.CanPublish = &no
 			defer func() { f.grant.CanPublish = nil }()
 			return f.posting("/whip/v1", offer)()
@@ -131,7 +131,7 @@ func TestRefusals(t *testing.T) {
 			defer func() { f.grant.CanPublishSources = nil }()
 			return f.posting("/whip/v1", offer)()
 		}},
-		{"nothing to watch with", 401, "canSubscribe", func() (int, []byte) {
+		{"no subscribe grant", 401, "canSubscribe", func() (int, []byte) {
 			f.grant.CanSubscribe = &no
 			defer func() { f.grant.CanSubscribe = nil }()
 			return f.posting("/whep/v1", strings.ReplaceAll(offer, "sendonly", "recvonly"))()
@@ -154,7 +154,7 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%s: HTTP %d, %v: %s", tt.what, code, err, body)
 		}
 	}
-	if f.mu.Lock(); len(f.sessions) > 0 || len(f.own) > 0 {
+	if f.mu.Lock(); len(f.sessions) > 0 || len(f.byOwner) > 0 {
 		t.Errorf("%d sessions are left", len(f.sessions))
 	}
 	f.mu.Unlock()
@@ -188,7 +188,7 @@ func TestOtherMethods(t *testing.T) {
 	}
 }
 
-// A client that repeats its request while the room is slow has a bound, and frees what it held.
+// If a client retries while the room is slow, its sessions are limited, and they are released when they time out.
 func TestSessionsOfOneIdentity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
@@ -201,13 +201,13 @@ func TestSessionsOfOneIdentity(t *testing.T) {
 		if got := <-codes; got != http.StatusTooManyRequests {
 			t.Errorf("one too many: HTTP %d", got)
 		}
-		began := time.Now()
+		start := time.Now()
 		for range maxOwn {
 			if got := <-codes; got != http.StatusServiceUnavailable {
 				t.Errorf("without an answer: HTTP %d", got)
 			}
 		}
-		if took := time.Since(began); took > 8*time.Second {
+		if took := time.Since(start); took > 8*time.Second {
 			t.Errorf("refused after %v: OBS waits 8 s", took)
 		}
 		f.room.silent = false
@@ -223,7 +223,7 @@ type faulty struct{}
 func (faulty) Join(context.Context, *signal.Join) (signal.Session, error) { return faulty{}, nil }
 func (faulty) Run(context.Context, signal.Conn) error                     { panic("bug") }
 
-func TestPanicCostsOneClient(t *testing.T) {
+func TestPanicAffectsOneClient(t *testing.T) {
 	f := newFixture(t)
 	f.cfg.Host = faulty{}
 	if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusServiceUnavailable {

@@ -30,17 +30,17 @@ type room struct {
 	mu     sync.Mutex // guards the fields below
 	joins  []*signal.Join
 	offers int
-	// ufrag is the node's in the last answer.
+	// ufrag is the node's ICE username fragment in the last answer.
 	ufrag string
-	// silent keeps it from answering, rejects has it reject the second section, and refuses end the
-	// session instead of an answer.
+	// silent suppresses the answer. rejects rejects the second media section. A non-zero refuses ends the session with
+	// that reason instead of answering.
 	silent, rejects bool
 	refuses         livekit.DisconnectReason
 }
 
 type roomSession struct {
-	of *room
-	j  *signal.Join
+	room *room
+	j    *signal.Join
 }
 
 func (r *room) Join(_ context.Context, j *signal.Join) (signal.Session, error) {
@@ -51,8 +51,8 @@ func (r *room) Join(_ context.Context, j *signal.Join) (signal.Session, error) {
 }
 
 func (s roomSession) Run(ctx context.Context, c signal.Conn) error {
-	if s.of.refuses != 0 {
-		_ = c.Write(livekit.Respond(&livekit.LeaveRequest{Reason: s.of.refuses}))
+	if s.room.refuses != 0 {
+		_ = c.Write(livekit.Respond(&livekit.LeaveRequest{Reason: s.room.refuses}))
 		return errors.New("refused")
 	}
 	_ = c.Write(livekit.Respond(&livekit.JoinResponse{
@@ -74,19 +74,19 @@ func (s roomSession) Run(ctx context.Context, c signal.Conn) error {
 }
 
 func (s roomSession) answer(c signal.Conn, o *livekit.SessionDescription) {
-	s.of.mu.Lock()
-	defer s.of.mu.Unlock()
-	if s.of.silent {
+	s.room.mu.Lock()
+	defer s.room.mu.Unlock()
+	if s.room.silent {
 		return
 	}
-	s.of.offers++
-	s.of.ufrag = fmt.Sprint("node", s.of.offers)
+	s.room.offers++
+	s.room.ufrag = fmt.Sprint("node", s.room.offers)
 	port := "9"
-	if s.of.rejects {
+	if s.room.rejects {
 		port = "0"
 	}
 	_ = c.Write(&livekit.SignalResponse{Message: &livekit.SignalResponse_Answer{Answer: &livekit.SessionDescription{Id: o.Id, Sdp: strings.Join([]string{
-		"v=0", "a=ice-lite", "m=audio 9 UDP/TLS/RTP/SAVPF 111", "a=mid:0", "a=ice-ufrag:" + s.of.ufrag, "a=ice-pwd:secret",
+		"v=0", "a=ice-lite", "m=audio 9 UDP/TLS/RTP/SAVPF 111", "a=mid:0", "a=ice-ufrag:" + s.room.ufrag, "a=ice-pwd:secret",
 		"a=candidate:1 1 udp 1 10.0.0.1 7882 typ host", "a=recvonly", "m=video " + port + " UDP/TLS/RTP/SAVPF 96", "a=mid:1", "",
 	}, "\r\n")}}})
 }
@@ -124,7 +124,7 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
-// do sends a request; headers are name and value in turn.
+// do sends a request. headers holds alternating names and values.
 func (f *fixture) do(method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	f.Helper()
 	r := httptest.NewRequest(method, path, strings.NewReader(body))
@@ -142,7 +142,7 @@ func (f *fixture) post(path, offer string, headers ...string) *httptest.Response
 	return f.do(http.MethodPost, path, offer, append([]string{"Content-Type", "application/sdp"}, headers...)...)
 }
 
-// obs is the offer of an encoder.
+// obs returns an SDP offer from OBS.
 func (f *fixture) obs() string {
 	f.Helper()
 	b, err := os.ReadFile("testdata/obs-30.sdp")

@@ -10,14 +10,14 @@ import (
 	"maille/proto/livekit"
 )
 
-// offer is a client's SDP offer, checked and changed into what the room expects.
+// offer is a client's SDP offer, validated and rewritten into the form that the room expects.
 type offer struct {
 	sdp    *sdp.Description
-	tracks []*livekit.AddTrackRequest // that a WHIP client sends
+	tracks []*livekit.AddTrackRequest // tracks that a WHIP client publishes
 }
 
-// newOffer checks the offer of a client that publishes, or of one that watches. codecs are the mime
-// types that the node takes. screen makes the tracks those of a shared screen.
+// newOffer validates the offer of a publishing (WHIP) or viewing (WHEP) client. codecs lists the MIME types that the
+// node accepts. If screen is true, the tracks are published as a screen share.
 func newOffer(text string, publishes, screen bool, codecs []string) (*offer, error) {
 	if n := strings.Count(text, "a=rid:"); n > sdp.MaxRids {
 		return nil, refuse(http.StatusUnprocessableEntity, "the offer has %d simulcast layers: choose %d at most", n, sdp.MaxRids)
@@ -85,8 +85,8 @@ func checkSection(s *sdp.Section, publishes bool, codecs []string) error {
 		s.Kind, strings.Join(offered, ", "), strings.Join(usable, ", "))
 }
 
-// setDirection makes a section one-way. RFC 9725 section 4.2 also allows sendrecv in offers, but
-// nothing flows the other way.
+// setDirection makes a media section one-way. RFC 9725 section 4.2 also allows sendrecv in offers, but media only ever
+// flows in one direction.
 func setDirection(s *sdp.Section, direction string) {
 	s.Lines = slices.DeleteFunc(s.Lines, func(l sdp.Line) bool {
 		return slices.Contains([]string{"a=sendrecv", "a=sendonly", "a=recvonly", "a=inactive"}, l.Key)
@@ -94,11 +94,11 @@ func setDirection(s *sdp.Section, direction string) {
 	s.Lines = append(s.Lines, sdp.Line{Key: direction})
 }
 
-// assumedWidth is the width of the largest encoding, in pixels, for viewers that choose one by the
-// size of their window. Offers do not tell it; 1080 lines are usual for encoders.
+// assumedWidth is the assumed width in pixels of the largest simulcast encoding, for subscribers that select a layer by
+// window size. Offers do not state the width, and encoders typically send 1080p.
 const assumedWidth = 1920
 
-// trackOf announces the track of a section. rids are those of its encodings, the smallest first.
+// trackOf returns the request that publishes a media section's track. rids lists its encodings, smallest first.
 func trackOf(s *sdp.Section, rids []string, screen bool) *livekit.AddTrackRequest {
 	t := &livekit.AddTrackRequest{Cid: s.Kind}
 	switch {
@@ -108,7 +108,7 @@ func trackOf(s *sdp.Section, rids []string, screen bool) *livekit.AddTrackReques
 			t.Source = livekit.TrackSource_SCREEN_SHARE_AUDIO
 		}
 		t.Stereo = sendsStereo(s)
-		t.DisableDtx = t.Stereo // music has no silence to leave out
+		t.DisableDtx = t.Stereo // stereo suggests music, which has no silence to suppress
 		return t
 	case screen:
 		t.Type, t.Source = livekit.TrackType_VIDEO, livekit.TrackSource_SCREEN_SHARE
@@ -122,8 +122,8 @@ func trackOf(s *sdp.Section, rids []string, screen bool) *livekit.AddTrackReques
 	return t
 }
 
-// sendsStereo reports whether the client says that it sends two channels (RFC 7587 section 6.1). OBS
-// names both parameters.
+// sendsStereo reports whether the client declares that it sends two channels (RFC 7587 section 6.1). OBS sets both
+// stereo and sprop-stereo.
 func sendsStereo(s *sdp.Section) bool {
 	return slices.ContainsFunc(s.Lines, func(l sdp.Line) bool {
 		return l.Key == "a=fmtp" && strings.Contains(l.Value, "stereo=1")

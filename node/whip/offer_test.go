@@ -11,8 +11,8 @@ import (
 	"maille/node/signal"
 )
 
-// The order of simulcast encodings decides which of them a viewer with little bandwidth gets.
-func TestOrderOfEncodings(t *testing.T) {
+// The order of simulcast encodings determines which one a subscriber with limited bandwidth receives.
+func TestEncodingOrder(t *testing.T) {
 	for _, tt := range []struct{ offered, want string }{
 		{"", ""},
 		{"0", ""},
@@ -46,7 +46,7 @@ func TestOrderOfEncodings(t *testing.T) {
 	}
 }
 
-func TestTracksOfEncoders(t *testing.T) {
+func TestEncoderTracks(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.sdp")
 	if err != nil || len(files) < 5 {
 		t.Fatal(files, err)
@@ -73,7 +73,7 @@ func TestTracksOfEncoders(t *testing.T) {
 	}
 }
 
-// sendrecv is allowed in offers, but nothing comes back.
+// An offer may use sendrecv, but it is rewritten to be one-way.
 func TestOfferIsOneWay(t *testing.T) {
 	f := &fixture{T: t}
 	both := strings.ReplaceAll(f.obs(), "a=sendonly", "a=sendrecv")

@@ -11,7 +11,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// serveSession answers a request to the URL of a session, which may be on another node.
+// serveSession serves a request to a session's URL. The session may be on another node.
 func (h *Handler) serveSession(w http.ResponseWriter, r *http.Request, node, id string) {
 	switch r.Method {
 	case http.MethodOptions:
@@ -23,7 +23,7 @@ func (h *Handler) serveSession(w http.ResponseWriter, r *http.Request, node, id 
 	case http.MethodPatch, http.MethodDelete:
 	default:
 		w.Header().Set("Allow", "GET, HEAD, OPTIONS, PATCH, DELETE")
-		writeProblem(w, http.StatusMethodNotAllowed, "a session takes PATCH and DELETE")
+		writeProblem(w, http.StatusMethodNotAllowed, "a session URL supports PATCH and DELETE")
 		return
 	}
 	body, err := readBody(w, r, maxFragment)
@@ -41,7 +41,7 @@ func (h *Handler) serveSession(w http.ResponseWriter, r *http.Request, node, id 
 		a, err = h.cfg.Forward(r.Context(), node, q)
 	}
 	if err != nil {
-		h.writeError(w, r, &signal.Error{Status: http.StatusNotFound, Text: "the node that had this session is gone; POST a new offer", Err: err})
+		h.writeError(w, r, &signal.Error{Status: http.StatusNotFound, Text: "the node that served this session is gone; POST a new offer", Err: err})
 		return
 	}
 	if a.Text != "" {
@@ -57,7 +57,7 @@ func (h *Handler) serveSession(w http.ResponseWriter, r *http.Request, node, id 
 	_, _ = w.Write(a.Body)
 }
 
-// Call implements meshrpc.SessionsServer for the sessions of this node. Its error is always nil.
+// Call implements meshrpc.SessionsServer for this node's sessions. It always returns a nil error.
 func (h *Handler) Call(ctx context.Context, q *meshpb.SessionRequest) (*meshpb.SessionResponse, error) {
 	h.mu.Lock()
 	s := h.sessions[q.Id]
@@ -82,7 +82,7 @@ func (h *Handler) Call(ctx context.Context, q *meshpb.SessionRequest) (*meshpb.S
 	return a, nil
 }
 
-// patch takes further candidates, or restarts ICE if the credentials are new (RFC 9725 section 4.3).
+// patch accepts trickled candidates, or restarts ICE if the credentials have changed (RFC 9725 section 4.3).
 func (h *Handler) patch(ctx context.Context, s *session, q *meshpb.SessionRequest) (*meshpb.SessionResponse, error) {
 	if kind, _, _ := mime.ParseMediaType(q.ContentType); kind != fragmentType {
 		return nil, refuse(http.StatusUnsupportedMediaType, "Content-Type must be %s, not %q", fragmentType, kind)
@@ -92,8 +92,8 @@ func (h *Handler) patch(ctx context.Context, s *session, q *meshpb.SessionReques
 		return nil, err
 	}
 	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
+	case s.patchLock <- struct{}{}:
+		defer func() { <-s.patchLock }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -101,7 +101,7 @@ func (h *Handler) patch(ctx context.Context, s *session, q *meshpb.SessionReques
 	case q.IfMatch == "":
 		return nil, refuse(http.StatusPreconditionRequired, "If-Match is missing: send the ETag of the session, or * to restart ICE")
 	case !slices.Contains(tags, "*") && !slices.Contains(tags, s.etag):
-		return nil, refuse(http.StatusPreconditionFailed, "ICE has restarted since: the ETag is %s now", s.etag)
+		return nil, refuse(http.StatusPreconditionFailed, "If-Match is stale because ICE has restarted: the current ETag is %s", s.etag)
 	}
 	if f.ufrag == "" || f.ufrag == s.offer.sdp.Ufrag {
 		return &meshpb.SessionResponse{Status: http.StatusNoContent}, nil

@@ -8,15 +8,15 @@ import (
 	"maille/node/rtc/sdp"
 )
 
-// ridNames are usual names of simulcast encodings, from the smallest picture.
+// ridNames lists common naming schemes for simulcast encodings, lowest resolution first.
 var ridNames = [][]string{{"q", "h", "f"}, {"l", "m", "h"}, {"low", "mid", "high"}, {"low", "medium", "high"}}
 
-// sortRids orders the simulcast encodings of a section as LiveKit's clients do: the smallest picture
-// first. It returns their rids, or nil without simulcast.
+// sortRids orders a media section's simulcast encodings as LiveKit's clients do, lowest resolution first. It returns
+// their rids, or nil if the section does not use simulcast.
 //
-// Few offers say how large the pictures are (max-width, RFC 8851 section 5). Without that, known
-// names decide, and else the order: the most preferred encoding comes first (RFC 8853 section 5.1).
-// OBS names them 0, 1 and 2, from the largest.
+// Few offers state the resolution (max-width, RFC 8851 section 5). Without it, well-known names determine the order.
+// Failing that, the offer is assumed to list the most preferred encoding first (RFC 8853 section 5.1). OBS names its
+// encodings 0, 1 and 2, largest first.
 func sortRids(s *sdp.Section) []string {
 	if len(s.Rids) < 2 {
 		return nil

@@ -13,50 +13,49 @@ import (
 )
 
 const (
-	// answerTimeout is how long the room has to answer an offer. OBS waits 8 s for the response.
+	// answerTimeout limits the wait for the room's SDP answer. OBS waits 8 s for the HTTP response.
 	answerTimeout = 7 * time.Second
-	// leaveTimeout is how long a DELETE waits until the participant has left.
+	// leaveTimeout limits how long a DELETE waits for the participant to leave.
 	leaveTimeout = 5 * time.Second
-	// A client may restart ICE maxRestarts times in restartWindow. A room ends a participant that
-	// restarts more than 8 times a minute, and a refused PATCH must not end the session (RFC 9725
-	// section 4.3.3).
+	// A client may restart ICE maxRestarts times per restartWindow. The room disconnects a participant that restarts
+	// more than 8 times a minute, and a rejected PATCH must not end the session (RFC 9725 section 4.3.3).
 	maxRestarts   = 6
 	restartWindow = time.Minute
 )
 
-// session is one WHIP or WHEP session: a participant, and the client of its signalling.
+// session is one WHIP or WHEP session. It acts as the signalling client for its participant.
 type session struct {
 	id    string
 	owner string // room and identity
 	conn  *conn
 	ended chan struct{} // closed when the room's signal.Session has ended
-	// joined is called when the room accepts the participant, in its loop. It can be nil.
+	// joined, if not nil, is called from the room's event loop when the room accepts the participant.
 	joined func(*livekit.JoinResponse)
 
-	// turn has one element, which requests that change the fields below take.
-	turn     chan struct{}
-	offer    *offer
-	offerID  uint32
-	etag     string // of the ICE session
-	restarts []time.Time
+	// patchLock is a one-slot semaphore, held by requests that modify the fields below.
+	patchLock chan struct{}
+	offer     *offer
+	offerID   uint32
+	etag      string // identifies the current ICE session
+	restarts  []time.Time
 
 	mu      sync.Mutex // guards the fields below
 	viewer  *viewer    // nil for WHIP
 	servers []*livekit.ICEServer
 	leave   *livekit.LeaveRequest
-	answers chan *livekit.SessionDescription // capacity 1: the newest answer
+	answers chan *livekit.SessionDescription // capacity 1; holds the latest answer
 }
 
 func newSession(id, owner string, o *offer, v *viewer) *session {
 	s := &session{
 		id: id, owner: owner, offer: o, offerID: 1, viewer: v, ended: make(chan struct{}),
-		turn: make(chan struct{}, 1), answers: make(chan *livekit.SessionDescription, 1),
+		patchLock: make(chan struct{}, 1), answers: make(chan *livekit.SessionDescription, 1),
 	}
 	s.conn = newConn(s.receive)
 	return s
 }
 
-// receive takes a message of the room. It runs in the room's loop, so it must not block.
+// receive handles a message from the room. It runs in the room's event loop, so it must not block.
 func (s *session) receive(m *livekit.SignalResponse) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,7 +75,7 @@ func (s *session) receive(m *livekit.SignalResponse) {
 		s.leave = &livekit.LeaveRequest{Reason: m.Leave.Reason}
 	}
 	if s.viewer != nil {
-		s.conn.send(s.viewer.take(m)...)
+		s.conn.send(s.viewer.handle(m)...)
 	}
 }
 
@@ -97,7 +96,7 @@ func (s *session) answer(ctx context.Context) (*sdp.Description, error) {
 	}
 }
 
-// refusal says why the room ended a session before its answer.
+// refusal returns the error for a session that the room ended before answering its offer.
 func (s *session) refusal() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -105,14 +104,14 @@ func (s *session) refusal() error {
 	case livekit.DisconnectReason_JOIN_FAILURE:
 		return signal.Unavailable("the room is full, or the participant was removed from it", nil)
 	case livekit.DisconnectReason_STATE_MISMATCH:
-		return refuse(http.StatusUnprocessableEntity, "the offer was refused; the log of the node that serves the room has the reason")
+		return refuse(http.StatusUnprocessableEntity, "the offer was rejected; see the log of the node that serves the room for the reason")
 	case livekit.DisconnectReason_DUPLICATE_IDENTITY:
-		return refuse(http.StatusConflict, "another session has begun with the same identity")
+		return refuse(http.StatusConflict, "another session has started with the same identity")
 	}
 	return signal.Unavailable("the room ended the session; try again", errors.New(s.leave.GetReason().String()))
 }
 
-// restartICE has the room answer the same offer with new credentials of the client.
+// restartICE resends the offer with the client's new ICE credentials and returns the room's answer.
 func (s *session) restartICE(ctx context.Context, f fragment, now time.Time) (*sdp.Description, error) {
 	if len(s.restarts) == maxRestarts {
 		if now.Sub(s.restarts[0]) < restartWindow {
@@ -131,14 +130,14 @@ func (o *offer) description(id uint32) *livekit.SessionDescription {
 	return &livekit.SessionDescription{Type: "offer", Sdp: o.sdp.String(), Id: id}
 }
 
-// end makes the participant leave. It returns when it has left, or after leaveTimeout.
+// end makes the participant leave, and waits up to leaveTimeout for it to do so.
 func (s *session) end() {
 	s.conn.send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Leave{Leave: &livekit.LeaveRequest{}}})
-	late := time.NewTimer(leaveTimeout)
-	defer late.Stop()
+	timeout := time.NewTimer(leaveTimeout)
+	defer timeout.Stop()
 	select {
 	case <-s.ended:
-	case <-late.C:
+	case <-timeout.C:
 		s.conn.Close(signal.CloseGoingAway, "")
 	}
 }

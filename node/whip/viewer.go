@@ -7,26 +7,27 @@ import (
 	"maille/proto/livekit"
 )
 
-// viewer chooses what a WHEP client sees and hears: one video and one audio track at a time.
+// viewer selects the tracks that a WHEP client receives: one video and one audio track at a time.
 type viewer struct {
-	// only is the identity of the participant to watch, "" for whoever speaks.
+	// only is the identity of the participant to watch, or "" to follow the active speaker.
 	only string
-	// screen is set if only shared screens are to be seen.
+	// screen restricts video to screen shares.
 	screen bool
 
-	people  map[string]*person // by identity, without the viewer
-	self    string             // identity
-	levels  map[string]float32 // of those who speak, by participant sid
-	speaker string             // identity of the last to speak
-	refused map[string]bool    // tracks that the viewer cannot or may not have, by sid
-	shown   map[livekit.TrackType]string
-	// back are the identities that came back while they were shown, until their new tracks are.
-	back map[livekit.TrackType]string
+	participants map[string]*participant // by identity, excluding the viewer
+	self         string                  // the viewer's own identity
+	levels       map[string]float32      // audio levels of active speakers, by participant SID
+	speaker      string                  // identity of the most recent speaker
+	refused      map[string]bool         // tracks that the viewer cannot or may not subscribe to, by SID
+	shown        map[livekit.TrackType]string
+	// rejoined holds, per track kind, the identity of a participant who rejoined while being shown. The entry is
+	// removed once the participant's new track is shown.
+	rejoined map[livekit.TrackType]string
 }
 
-// person is a participant that the viewer may be shown.
-type person struct {
-	sid     string // of the session
+// participant is a participant whose tracks the viewer may receive.
+type participant struct {
+	sid     string // SID of the participant's current session
 	joined  int64
 	version uint32
 	tracks  []shownTrack
@@ -41,22 +42,22 @@ type shownTrack struct {
 
 func newViewer(only string, screen bool) *viewer {
 	return &viewer{
-		only: only, screen: screen, people: make(map[string]*person), levels: make(map[string]float32),
-		refused: make(map[string]bool), shown: make(map[livekit.TrackType]string), back: make(map[livekit.TrackType]string),
+		only: only, screen: screen, participants: make(map[string]*participant), levels: make(map[string]float32),
+		refused: make(map[string]bool), shown: make(map[livekit.TrackType]string), rejoined: make(map[livekit.TrackType]string),
 	}
 }
 
-// take follows a message of the room, and returns the subscriptions that change with it.
-func (v *viewer) take(m *livekit.SignalResponse) []*livekit.SignalRequest {
+// handle processes a message from the room and returns the resulting subscription changes.
+func (v *viewer) handle(m *livekit.SignalResponse) []*livekit.SignalRequest {
 	switch m := m.Message.(type) {
 	case *livekit.SignalResponse_Join:
 		v.self = m.Join.GetParticipant().GetIdentity()
 		for _, p := range m.Join.OtherParticipants {
-			v.meet(p)
+			v.updateParticipant(p)
 		}
 	case *livekit.SignalResponse_Update:
 		for _, p := range m.Update.Participants {
-			v.meet(p)
+			v.updateParticipant(p)
 		}
 	case *livekit.SignalResponse_SpeakersChanged:
 		for _, s := range m.SpeakersChanged.Speakers {
@@ -64,7 +65,7 @@ func (v *viewer) take(m *livekit.SignalResponse) []*livekit.SignalRequest {
 				v.levels[s.Sid] = s.Level
 			}
 		}
-		v.follow()
+		v.updateSpeaker()
 	case *livekit.SignalResponse_SubscriptionResponse:
 		v.refused[m.SubscriptionResponse.TrackSid] = true
 	case *livekit.SignalResponse_SubscriptionPermissionUpdate:
@@ -75,21 +76,21 @@ func (v *viewer) take(m *livekit.SignalResponse) []*livekit.SignalRequest {
 	return append(v.show(livekit.TrackType_AUDIO), v.show(livekit.TrackType_VIDEO)...)
 }
 
-func (v *viewer) meet(p *livekit.ParticipantInfo) {
-	known := v.people[p.Identity]
+func (v *viewer) updateParticipant(p *livekit.ParticipantInfo) {
+	known := v.participants[p.Identity]
 	same := known != nil && known.sid == p.Sid
 	ends := p.State == livekit.ParticipantInfo_DISCONNECTED
 	if p.Identity == v.self || same && known.version > p.Version || ends && !same {
 		return
 	}
-	who := &person{sid: p.Sid, joined: p.JoinedAtMs, version: p.Version}
+	updated := &participant{sid: p.Sid, joined: p.JoinedAtMs, version: p.Version}
 	if known != nil && !same {
-		// A new session replaces one that has not ended (a reloaded page, a restarted encoder), which the
-		// room does not report as ended.
-		who.joined = known.joined
+		// A new session has replaced one that is still active (a reloaded page or a restarted encoder). The room does
+		// not report the end of the old one.
+		updated.joined = known.joined
 		for _, t := range known.tracks {
 			if v.shows(t) {
-				v.back[t.kind] = p.Identity
+				v.rejoined[t.kind] = p.Identity
 			}
 		}
 	}
@@ -100,38 +101,38 @@ func (v *viewer) meet(p *livekit.ParticipantInfo) {
 		delete(v.levels, known.sid)
 	}
 	if ends {
-		delete(v.people, p.Identity)
+		delete(v.participants, p.Identity)
 		return
 	}
 	for _, t := range p.Tracks {
-		who.tracks = append(who.tracks, shownTrack{t.Sid, t.Type, t.Source, t.Muted})
+		updated.tracks = append(updated.tracks, shownTrack{t.Sid, t.Type, t.Source, t.Muted})
 	}
-	v.people[p.Identity] = who
+	v.participants[p.Identity] = updated
 }
 
 func (v *viewer) shows(t shownTrack) bool { return t.sid == v.shown[t.kind] }
 
-// follow keeps to the one who speaks until there is silence, then goes to the loudest.
-func (v *viewer) follow() {
+// updateSpeaker stays with the current speaker until they stop speaking, then switches to the loudest participant.
+func (v *viewer) updateSpeaker() {
 	var loudest string
-	var most float32
-	for _, identity := range slices.Sorted(maps.Keys(v.people)) {
-		level, speaks := v.levels[v.people[identity].sid]
+	var maxLevel float32
+	for _, identity := range slices.Sorted(maps.Keys(v.participants)) {
+		level, speaks := v.levels[v.participants[identity].sid]
 		switch {
 		case speaks && identity == v.speaker:
 			return
-		case speaks && (loudest == "" || level > most):
-			loudest, most = identity, level
+		case speaks && (loudest == "" || level > maxLevel):
+			loudest, maxLevel = identity, level
 		}
 	}
 	if loudest != "" {
 		v.speaker = loudest
-		clear(v.back)
+		clear(v.rejoined)
 	}
 }
 
-// show subscribes to the track that is the best now, and before that unsubscribes from the one
-// before, whose section it takes.
+// show switches the subscription to the best track of the given kind. It unsubscribes from the previous track first,
+// because the new one reuses its media section.
 func (v *viewer) show(kind livekit.TrackType) (out []*livekit.SignalRequest) {
 	best := v.best(kind)
 	before := v.shown[kind]
@@ -139,8 +140,8 @@ func (v *viewer) show(kind livekit.TrackType) (out []*livekit.SignalRequest) {
 		return nil
 	}
 	v.shown[kind] = best
-	if p := v.people[v.back[kind]]; p != nil && slices.ContainsFunc(p.tracks, v.shows) {
-		delete(v.back, kind)
+	if p := v.participants[v.rejoined[kind]]; p != nil && slices.ContainsFunc(p.tracks, v.shows) {
+		delete(v.rejoined, kind)
 	}
 	if before != "" {
 		out = append(out, subscription(before, false))
@@ -157,13 +158,13 @@ func subscription(sid string, on bool) *livekit.SignalRequest {
 	}}
 }
 
-// best returns the sid of the track to show, "" if there is none. Of tracks that are not muted it is
-// one of the speaker, else of who came back, else of whom is shown already, else of the first who came.
+// best returns the SID of the track to show, or "" if there is none. It prefers unmuted tracks and then, in order: the
+// speaker, a participant who has just rejoined, the participant already shown, and the participant who joined first.
 func (v *viewer) best(kind livekit.TrackType) (sid string) {
 	var lowest [4]int64
-	for _, who := range slices.Sorted(maps.Keys(v.people)) {
-		p := v.people[who]
-		if v.only != "" && who != v.only {
+	for _, identity := range slices.Sorted(maps.Keys(v.participants)) {
+		p := v.participants[identity]
+		if v.only != "" && identity != v.only {
 			continue
 		}
 		isShown := slices.ContainsFunc(p.tracks, func(t shownTrack) bool { return t.kind == kind && v.shows(t) })
@@ -172,13 +173,14 @@ func (v *viewer) best(kind livekit.TrackType) (sid string) {
 			if t.kind != kind || v.refused[t.sid] || v.screen && kind == livekit.TrackType_VIDEO && !screen {
 				continue
 			}
-			// Who shares a screen talks about that. The microphone comes before what a screen plays.
-			second := !screen && t.source != livekit.TrackSource_MICROPHONE
-			rank := [4]int64{number(t.muted), 3, number(second), p.joined}
+			// Prefer a screen share to a camera, since it is what the participant is talking about. Prefer a microphone
+			// to screen share audio.
+			secondary := !screen && t.source != livekit.TrackSource_MICROPHONE
+			rank := [4]int64{boolToInt(t.muted), 3, boolToInt(secondary), p.joined}
 			switch {
-			case who == v.speaker:
+			case identity == v.speaker:
 				rank[1] = 0
-			case who == v.back[kind]:
+			case identity == v.rejoined[kind]:
 				rank[1] = 1
 			case isShown:
 				rank[1] = 2
@@ -191,7 +193,7 @@ func (v *viewer) best(kind livekit.TrackType) (sid string) {
 	return sid
 }
 
-func number(b bool) int64 {
+func boolToInt(b bool) int64 {
 	if b {
 		return 1
 	}

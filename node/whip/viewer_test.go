@@ -7,8 +7,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// who makes a participant that joined at a time. Its tracks are written as kind, ! if muted.
-func who(sid string, joined int64, tracks string) *livekit.ParticipantInfo {
+// info returns a participant with the given join time. tracks is a space-separated list of cam, screen and mic, each
+// with a "!" suffix if muted.
+func info(sid string, joined int64, tracks string) *livekit.ParticipantInfo {
 	p := &livekit.ParticipantInfo{Sid: sid, Identity: strings.ToLower(sid), JoinedAtMs: joined}
 	for word := range strings.FieldsSeq(tracks) {
 		kind, muted := strings.CutSuffix(word, "!")
@@ -26,18 +27,20 @@ func who(sid string, joined int64, tracks string) *livekit.ParticipantInfo {
 	return p
 }
 
-// again is who came back in a new session, before the room knew that the last one had ended. Its sid ends in a digit.
-func again(sid string, joined int64, tracks string) *livekit.ParticipantInfo {
-	p := who(sid, joined, tracks)
+// rejoin returns a participant who rejoined with a new session before the room noticed that the old one had ended. sid
+// is the old SID plus a digit.
+func rejoin(sid string, joined int64, tracks string) *livekit.ParticipantInfo {
+	p := info(sid, joined, tracks)
 	p.Identity = strings.TrimRight(p.Identity, "0123456789")
 	return p
 }
 
-func update(people ...*livekit.ParticipantInfo) *livekit.SignalResponse {
-	return livekit.Respond(&livekit.ParticipantUpdate{Participants: people})
+func update(participants ...*livekit.ParticipantInfo) *livekit.SignalResponse {
+	return livekit.Respond(&livekit.ParticipantUpdate{Participants: participants})
 }
 
-// speaking writes levels as "A:0.5 B", without a level for who fell silent.
+// speaking builds a speaker update from a string such as "A:xx B". The number of characters after the colon is the
+// level; a participant without one has stopped speaking.
 func speaking(levels string) *livekit.SignalResponse {
 	m := new(livekit.SpeakersChanged)
 	for word := range strings.FieldsSeq(levels) {
@@ -48,25 +51,25 @@ func speaking(levels string) *livekit.SignalResponse {
 }
 
 func left(sid string) *livekit.SignalResponse {
-	p := who(sid, 0, "")
+	p := info(sid, 0, "")
 	p.State = livekit.ParticipantInfo_DISCONNECTED
 	return update(p)
 }
 
-func TestWhomAViewerSees(t *testing.T) {
+func TestViewerTrackSelection(t *testing.T) {
 	join := livekit.Respond(&livekit.JoinResponse{
-		Participant: &livekit.ParticipantInfo{Identity: "me"}, OtherParticipants: []*livekit.ParticipantInfo{who("A", 1, "mic cam"), who("B", 2, "cam mic")},
+		Participant: &livekit.ParticipantInfo{Identity: "me"}, OtherParticipants: []*livekit.ParticipantInfo{info("A", 1, "mic cam"), info("B", 2, "cam mic")},
 	})
 	type step struct {
 		m    *livekit.SignalResponse
-		want string // subscriptions, - for those that end
+		want string // expected subscriptions; a "-" prefix means unsubscribe
 	}
 	for name, tt := range map[string]struct {
 		only   string
 		screen bool
 		steps  []step
 	}{
-		"who speaks": {steps: []step{
+		"follows the speaker": {steps: []step{
 			{join, "A-mic A-cam"},
 			{speaking("B:x"), "-A-mic B-mic -A-cam B-cam"},
 			{speaking("A:xx"), ""},
@@ -79,16 +82,16 @@ func TestWhomAViewerSees(t *testing.T) {
 			{join, "A-mic A-cam"}, {speaking("A:x B:xx"), "-A-mic B-mic -A-cam B-cam"},
 		}},
 		"a screen before its owner": {steps: []step{
-			{join, "A-mic A-cam"}, {update(who("A", 1, "mic cam screen")), "-A-cam A-screen"}, {update(who("A", 1, "mic cam")), "-A-screen A-cam"},
+			{join, "A-mic A-cam"}, {update(info("A", 1, "mic cam screen")), "-A-cam A-screen"}, {update(info("A", 1, "mic cam")), "-A-screen A-cam"},
 		}},
 		"another when the camera is off": {steps: []step{
-			{join, "A-mic A-cam"}, {speaking("A:x"), ""}, {update(who("A", 1, "mic cam!")), "-A-cam B-cam"},
+			{join, "A-mic A-cam"}, {speaking("A:x"), ""}, {update(info("A", 1, "mic cam!")), "-A-cam B-cam"},
 		}},
 		"one by name": {only: "b", steps: []step{
 			{join, "B-mic B-cam"}, {speaking("A:x"), ""}, {left("B"), "-B-mic -B-cam"},
 		}},
 		"screens only": {screen: true, steps: []step{
-			{join, "A-mic"}, {update(who("B", 2, "screen cam")), "B-screen"},
+			{join, "A-mic"}, {update(info("B", 2, "screen cam")), "B-screen"},
 		}},
 		"another if one cannot be decoded": {steps: []step{
 			{join, "A-mic A-cam"},
@@ -98,38 +101,38 @@ func TestWhomAViewerSees(t *testing.T) {
 		}},
 		"one by name who comes back": {only: "b", steps: []step{
 			{join, "B-mic B-cam"},
-			{update(again("B2", 3, "")), "-B-mic -B-cam"},
-			{update(again("B2", 3, "mic cam")), "B2-mic B2-cam"},
-			{update(again("B3", 4, "cam")), "-B2-mic -B2-cam B3-cam"},
-			{left("B"), ""}, // late word of a session that was replaced
+			{update(rejoin("B2", 3, "")), "-B-mic -B-cam"},
+			{update(rejoin("B2", 3, "mic cam")), "B2-mic B2-cam"},
+			{update(rejoin("B3", 4, "cam")), "-B2-mic -B2-cam B3-cam"},
+			{left("B"), ""}, // late update for a session that has been replaced
 		}},
 		"the first who comes back": {steps: []step{
 			{join, "A-mic A-cam"},
-			{update(again("A2", 3, "")), "-A-mic B-mic -A-cam B-cam"},
-			{update(again("A2", 3, "cam")), "-B-cam A2-cam"},
-			{update(again("A2", 3, "mic cam")), "-B-mic A2-mic"},
+			{update(rejoin("A2", 3, "")), "-A-mic B-mic -A-cam B-cam"},
+			{update(rejoin("A2", 3, "cam")), "-B-cam A2-cam"},
+			{update(rejoin("A2", 3, "mic cam")), "-B-mic A2-mic"},
 		}},
 		"the speaker who comes back": {steps: []step{
 			{join, "A-mic A-cam"},
 			{speaking("B:x"), "-A-mic B-mic -A-cam B-cam"},
-			{update(again("B2", 3, "")), "-B-mic A-mic -B-cam A-cam"},
-			{update(again("B2", 3, "cam mic")), "-A-mic B2-mic -A-cam B2-cam"},
+			{update(rejoin("B2", 3, "")), "-B-mic A-mic -B-cam A-cam"},
+			{update(rejoin("B2", 3, "cam mic")), "-A-mic B2-mic -A-cam B2-cam"},
 			{speaking("B A:x"), "-B2-mic A-mic -B2-cam A-cam"},
 			{speaking("B2:x A"), "-A-mic B2-mic -A-cam B2-cam"},
 		}},
 		"another speaks before the first is back": {steps: []step{
 			{join, "A-mic A-cam"},
-			{update(again("A2", 3, "")), "-A-mic B-mic -A-cam B-cam"},
+			{update(rejoin("A2", 3, "")), "-A-mic B-mic -A-cam B-cam"},
 			{speaking("B:x"), ""},
 			{speaking("B"), ""},
-			{update(again("A2", 3, "mic cam")), ""},
+			{update(rejoin("A2", 3, "mic cam")), ""},
 		}},
-		"not oneself": {steps: []step{{join, "A-mic A-cam"}, {update(who("ME", 0, "screen mic")), ""}, {speaking("ME:x"), ""}}},
+		"not oneself": {steps: []step{{join, "A-mic A-cam"}, {update(info("ME", 0, "screen mic")), ""}, {speaking("ME:x"), ""}}},
 	} {
 		v := newViewer(tt.only, tt.screen)
 		for i, s := range tt.steps {
 			var got []string
-			for _, r := range v.take(s.m) {
+			for _, r := range v.handle(s.m) {
 				word := r.GetSubscription().TrackSids[0]
 				if !r.GetSubscription().Subscribe {
 					word = "-" + word
