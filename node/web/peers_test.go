@@ -6,9 +6,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// After a browser has failed to create an offer or to apply an answer, the page still offers the
-// next change. A change during an exchange waits for the answer.
-func TestOffersGoOn(t *testing.T) {
+// After the browser fails to create an offer or to apply an answer, the page still sends an offer for the next change.
+// A change made during an offer/answer exchange waits for the answer.
+func TestNegotiationContinuesAfterFailure(t *testing.T) {
 	var got []string
 	node(t, `
 		let fails = "";

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// policy returns the Content-Security-Policy. It allows only files of this node, and connections
-// to this node and those of the regions. Icons are inside the page, so no images are allowed.
+// policy returns the Content-Security-Policy. It allows only this node's files, and connections to this node and to the
+// nodes in the region list. Icons are inlined in the page, so no external images are allowed.
 func (p *page) policy(r *http.Request) string {
 	connect := append([]string{"'self'"}, sockets(r.Host)...)
 	for _, region := range p.regions() {
@@ -41,7 +41,8 @@ func sockets(host string) []string {
 	return []string{"ws://" + host, "wss://" + host}
 }
 
-// plainHost matches hosts that cannot end the directive in the header.
+// plainHost reports whether host is safe to put in the header, that is, whether it has no characters that could end the
+// directive.
 func plainHost(host string) bool {
 	return host != "" && !strings.ContainsFunc(host, func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune(".-:[]_", r))

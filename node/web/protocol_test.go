@@ -16,7 +16,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// The page declares the fields of messages as the node does.
+// The page's message field tables match the node's protobuf definitions.
 func TestMessageTables(t *testing.T) {
 	source, err := files.ReadFile("page/messages.js")
 	if err != nil {
@@ -89,7 +89,7 @@ func find(name string) protoreflect.MessageDescriptor {
 	return nil
 }
 
-// node runs a module of the page's tests with the given input, and decodes what it prints.
+// node runs a JavaScript module under Node.js in the page directory with the given input, and decodes its JSON output.
 func node(t *testing.T, script string, input, output any) {
 	t.Helper()
 	path, err := exec.LookPath("node")
@@ -116,8 +116,8 @@ func node(t *testing.T, script string, input, output any) {
 	}
 }
 
-// The page decodes messages of the node correctly, and the node those that the page encodes.
-func TestCodecAgainstOurs(t *testing.T) {
+// Messages survive a round trip from Go through the page's protobuf codec and back.
+func TestCodecRoundTrip(t *testing.T) {
 	samples := []struct {
 		name string
 		m    proto.Message

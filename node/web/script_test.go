@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// All languages have the same keys and places, and all keys that the page uses exist.
+// All languages have the same keys and placeholders, and every key that the page uses exists.
 func TestLanguagesAreComplete(t *testing.T) {
 	var problems []string
 	node(t, `
@@ -32,7 +32,7 @@ func TestLanguagesAreComplete(t *testing.T) {
 	}
 }
 
-func TestPureParts(t *testing.T) {
+func TestPureFunctions(t *testing.T) {
 	type result struct {
 		Language []string
 		Failure  []string
@@ -67,7 +67,7 @@ func TestPureParts(t *testing.T) {
 		const wire = (p) => decodeData(encodeData({ ...p, participantIdentity: "ada" }));
 		const reader = new Reader(), texts = [];
 		const hear = (p) => { const m = reader.read(wire(p)); if (m) texts.push(m.from + ": " + m.text.length + " " + m.text.slice(0, 5)); };
-		write("é".repeat(8000), "1", 1000).forEach(hear); // chunks that part a letter
+		write("é".repeat(8000), "1", 1000).forEach(hear); // chunks that split a character
 		const json = (o) => new TextEncoder().encode(JSON.stringify(o));
 		const legacy = { id: "2", timestamp: 1, message: "old" };
 		hear({ user: { payload: json(legacy), topic: "lk-chat-topic" } });
@@ -138,9 +138,9 @@ func TestPureParts(t *testing.T) {
 	want := result{
 		Language: []string{"fr", "fr", "en", "en"},
 		Failure: []string{
-			"A moderator removed you from the meeting.", "You are not let in: token expired. Ask for a new invitation.",
-			"The meeting ended for you (reason 99). You may join again.",
-			"The camera is blocked. Allow it through the icon beside the address, then turn the camera on.",
+			"A moderator removed you from the meeting.", "Access denied: token expired. Ask for a new invitation.",
+			"You were disconnected (reason 99). You can join again.",
+			"Camera access is blocked. Allow it using the icon in the address bar, then turn the camera on.",
 		},
 		Median: []float64{3, 2.5},
 		Order:  []string{"http://b:1", "http://a:1", "http://c:1"},
@@ -156,7 +156,8 @@ func TestPureParts(t *testing.T) {
 			"https://localhost:7880/#room=x https://localhost:7880/#room=x", "",
 		},
 		Stage: []string{
-			// Bob takes the stage when Ada has held it for a while, and not because she is louder.
+			// Bob becomes the featured speaker once Ada has been featured for a while. Ada does not take over just by
+			// being louder.
 			",ada,ada,bob,bob,ada,bob", "|ada|bob/TR_s|me||me",
 			`{"tile":465,"side":false}`, `{"tile":200,"side":true,"big":776,"bigHeight":532}`,
 			`{"tile":183,"side":false,"big":374,"bigHeight":210}`, `{"tile":183,"big":374,"bigHeight":600,"side":false}`,
@@ -173,7 +174,8 @@ func TestPureParts(t *testing.T) {
 	}
 }
 
-// The longest gap counts, of whichever kind arrives last, also if a new connection counts from 0 again.
+// The outage is the longest gap, measured on whichever media kind resumes last, even if a new connection restarts its
+// counters from 0.
 func TestOutage(t *testing.T) {
 	var got []any
 	node(t, `

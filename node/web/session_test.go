@@ -6,25 +6,26 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// A node disconnects the page, and others do not accept it at first. The page continues to try
-// while a node can accept it. It does not resume a session that has ended.
-func TestComingBack(t *testing.T) {
-	got := comeBack(t, `[join, away, null, join]`, `last.say(away)`)
+// A node disconnects the page, and the first attempts to rejoin fail. The page keeps retrying until a node accepts it,
+// and does not try to resume a session that has ended.
+func TestRejoinAfterDisconnect(t *testing.T) {
+	got := reconnect(t, `[join, away, null, join]`, `last.say(away)`)
 	if diff := cmp.Diff([]string{"join", "join", "wait", "join", "wait", "join", "goes on"}, got); diff != "" {
 		t.Error(diff)
 	}
 }
 
-// A node that cannot resume a session takes a new join, for which the page does not wait.
+// If a node cannot resume the session, the page joins again without a delay.
 func TestJoinWithoutResume(t *testing.T) {
-	got := comeBack(t, `[join, away, join]`, `last.onclose()`)
+	got := reconnect(t, `[join, away, join]`, `last.onclose()`)
 	if diff := cmp.Diff([]string{"join", "resume", "join", "goes on"}, got); diff != "" {
 		t.Error(diff)
 	}
 }
 
-// comeBack lets a page lose its connection, and returns what it does. Nodes answer in order; null closes the socket.
-func comeBack(t *testing.T, answers, loss string) (got []string) {
+// reconnect makes a page lose its connection and returns the actions that it takes. answers lists the nodes' responses
+// in order; null closes the socket.
+func reconnect(t *testing.T, answers, loss string) (got []string) {
 	t.Helper()
 	node(t, `
 		globalThis.HTMLMediaElement = class {};
@@ -32,7 +33,7 @@ func comeBack(t *testing.T, answers, loss string) (got []string) {
 		const { Action } = await import("./messages.js");
 		const { encode } = await import("./proto.js");
 		const log = [], real = setTimeout, later = (f) => real(f, 0);
-		const pauses = [300, 1200, 2700]; // between attempts to come back
+		const pauses = [300, 1200, 2700]; // delays between reconnect attempts
 		globalThis.setTimeout = (f, ms) => {
 			if (!pauses.includes(ms)) return real(f, ms);
 			log.push("wait");

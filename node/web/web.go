@@ -1,8 +1,8 @@
 // Package web serves the built-in meeting page.
 //
-// It also serves the list of regions, to which the page measures the round trip, the links of the
-// node and, for development, tokens. The page uses the LiveKit protocol at /rtc like any other
-// client. It loads nothing from other servers.
+// It also serves the list of regions (to which the page measures its round-trip time), the node's links and, in
+// development mode, tokens. The page uses the LiveKit protocol at /rtc like any other client. It loads nothing from
+// other servers.
 package web
 
 import (
@@ -22,11 +22,11 @@ import (
 //go:embed page
 var files embed.FS
 
-// Region is one node that clients may join through.
+// Region describes one node that clients may join through.
 type Region struct {
 	Region string `json:"region"`
 	Node   string `json:"node"`
-	// URL is http(s)://host[:port], where the node's /rtc is.
+	// URL is the node's base URL, http(s)://host[:port], under which it serves /rtc.
 	URL string `json:"url"`
 }
 
@@ -37,7 +37,7 @@ type Link struct {
 	RTT float64 `json:"rtt"`
 }
 
-// TokenRequest is the request of the page for a token.
+// TokenRequest is the page's request for a development token.
 type TokenRequest struct {
 	Room   string `json:"room"`
 	Name   string `json:"name"`
@@ -46,31 +46,31 @@ type TokenRequest struct {
 
 // Options configure a Handler.
 type Options struct {
-	// Regions returns the nodes from which the page can choose by round-trip time. If it is nil or
-	// returns none, the node that serves the page chooses.
+	// Regions returns the nodes that the page can choose from by round-trip time. If it is nil or returns an empty
+	// list, the node that serves the page chooses.
 	Regions func() []Region
-	// Links returns the links of this node, for the network panel. If it is nil, the panel has no
-	// round-trip times between nodes.
+	// Links returns this node's links, for the network panel. If it is nil, the panel shows no round-trip times between
+	// nodes.
 	Links func() []Link
-	// Stuck returns whether new clients should not use this node. Then / answers health checks
-	// with 406, as LiveKit's server does. It may be nil.
+	// Stuck reports whether new clients should avoid this node. If so, / responds to health checks with 406, as
+	// LiveKit's server does. It may be nil.
 	Stuck func() bool
-	// DevToken returns a token for anybody who asks, and chooses the identity. It must be nil
-	// except for development. Without it the page asks for a token.
+	// DevToken issues a token to any caller and chooses the identity. It must be nil outside development mode. Without
+	// it, the page prompts the user for a token.
 	DevToken func(TokenRequest) (string, error)
-	// Demo answers POST /dev/guest and /dev/stop, for the buttons that show the mesh to a first visitor. It must be nil
-	// except for development.
+	// Demo serves POST /dev/guest and /dev/stop, used by the buttons that demonstrate the cluster to a first-time user.
+	// It must be nil outside development mode.
 	Demo http.Handler
-	// Console is the URL of the operator's console, to which the page links in a demo.
+	// Console is the URL of the operator console, which the page links to in a demo.
 	Console string
 	// Log may be nil.
 	Log *slog.Logger
 }
 
-// maxToken limits the body of POST /dev/token. Names have at most 256 bytes each.
-const maxToken = 4 << 10
+// maxTokenRequest limits the body of POST /dev/token, in bytes. Each name in it is at most 256 bytes.
+const maxTokenRequest = 4 << 10
 
-// maxName limits the names of rooms and people in bytes, like node/signal.
+// maxName limits room and participant names, in bytes, as node/signal does.
 const maxName = 256
 
 type page struct {
@@ -83,9 +83,8 @@ type asset struct {
 	tag  string
 }
 
-// Handler serves GET and HEAD of / and /r/{room} (the page), /assets/, /regions.json and
-// /links.json, and POST /dev/token. For health checks and LiveKit clients, which do not accept
-// HTML, / answers "OK".
+// Handler serves GET and HEAD for / and /r/{room} (the page), /assets/, /regions.json and /links.json, and POST
+// /dev/token. For health checks and LiveKit clients, which do not accept HTML, / responds with "OK".
 func Handler(opts Options) http.Handler {
 	if opts.Log == nil {
 		opts.Log = slog.New(slog.DiscardHandler)
@@ -98,7 +97,7 @@ func Handler(opts Options) http.Handler {
 	mux.HandleFunc("GET /regions.json", p.serveRegions)
 	mux.HandleFunc("GET /links.json", p.serveLinks)
 	if opts.DevToken != nil {
-		// Another site must not be able to get a token through the browser of a visitor.
+		// Prevent other sites from obtaining a token through a visitor's browser (CSRF).
 		mux.Handle("POST /dev/token", http.NewCrossOriginProtection().Handler(http.HandlerFunc(p.serveToken)))
 	}
 	if opts.Demo != nil {
@@ -111,7 +110,7 @@ func load(opts Options) map[string]asset {
 	out := make(map[string]asset)
 	entries, err := fs.ReadDir(files, "page")
 	if err != nil {
-		panic(err) // cannot happen: the files are in the binary
+		panic(err) // cannot happen: the files are embedded
 	}
 	for _, e := range entries {
 		body, err := files.ReadFile("page/" + e.Name())
@@ -131,8 +130,8 @@ func load(opts Options) map[string]asset {
 }
 
 func (p *page) home(w http.ResponseWriter, r *http.Request) {
-	// These requests come from other origins: the page measures the round trip to every region, and
-	// livekit-client checks whether its node is available again.
+	// These requests are cross-origin: the page measures the round-trip time to every region, and livekit-client checks
+	// whether its node is available again.
 	w.Header().Set("Access-Control-Allow-Origin", "*")
 	w.Header().Add("Vary", "Accept")
 	if !strings.Contains(r.Header.Get("Accept"), "text/html") {
@@ -152,7 +151,7 @@ func (p *page) home(w http.ResponseWriter, r *http.Request) {
 func (p *page) serveIndex(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Security-Policy", p.policy(r))
-	h.Set("Referrer-Policy", "no-referrer") // the URL has the name of the room
+	h.Set("Referrer-Policy", "no-referrer") // the URL contains the room name
 	h.Set("Permissions-Policy", "camera=(self), microphone=(self), display-capture=(self), autoplay=(self)")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	p.send(w, r, "index.html")
@@ -188,37 +187,37 @@ func (p *page) serveRegions(w http.ResponseWriter, _ *http.Request) {
 	if list == nil {
 		list = []Region{}
 	}
-	answer(w, list)
+	writeJSON(w, list)
 }
 
 func (p *page) serveLinks(w http.ResponseWriter, _ *http.Request) {
-	// The page can come from another node than the one on which its user is.
+	// The page may have been served by a different node from the one that its user is connected to.
 	w.Header().Set("Access-Control-Allow-Origin", "*")
 	list := []Link{}
 	if p.opts.Links != nil {
 		list = append(list, p.opts.Links()...)
 	}
-	answer(w, list)
+	writeJSON(w, list)
 }
 
 func (p *page) serveToken(w http.ResponseWriter, r *http.Request) {
 	var req TokenRequest
-	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxToken))
+	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxTokenRequest))
 	if err := d.Decode(&req); err != nil || req.Room == "" || req.Name == "" ||
 		max(len(req.Room), len(req.Name), len(req.Region)) > maxName {
-		http.Error(w, "room and name are required, 256 bytes each at most", http.StatusBadRequest)
+		http.Error(w, "room and name are required and must be at most 256 bytes each", http.StatusBadRequest)
 		return
 	}
 	token, err := p.opts.DevToken(req)
 	if err != nil {
-		p.opts.Log.Error("no development token", "err", err)
-		http.Error(w, "the token could not be made", http.StatusInternalServerError)
+		p.opts.Log.Error("failed to create a development token", "err", err)
+		http.Error(w, "failed to create the token", http.StatusInternalServerError)
 		return
 	}
-	answer(w, map[string]string{"token": token})
+	writeJSON(w, map[string]string{"token": token})
 }
 
-func answer(w http.ResponseWriter, v any) {
+func writeJSON(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")

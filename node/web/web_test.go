@@ -56,18 +56,18 @@ func TestRootIsHealthAndPage(t *testing.T) {
 	}
 }
 
-// A stuck node tells so to health checks, but still serves the page.
+// A stuck node fails health checks but still serves the page.
 func TestStuckNode(t *testing.T) {
 	o := Options{Stuck: func() bool { return true }}
 	if w := get(t, o, "GET", "/", "Accept", "*/*"); w.Code != http.StatusNotAcceptable || w.Header().Get("Access-Control-Allow-Origin") != "*" {
 		t.Errorf("a probe gets %d", w.Code)
 	}
 	if w := get(t, o, "GET", "/", "Accept", "text/html"); w.Code != 200 {
-		t.Errorf("a person gets %d", w.Code)
+		t.Errorf("a browser gets %d", w.Code)
 	}
 }
 
-func TestPolicyNamesNodesAndNothingElse(t *testing.T) {
+func TestPolicyAllowsOnlyNodes(t *testing.T) {
 	w := get(t, Options{Regions: func() []Region { return regions }}, "GET", "/", "Accept", "text/html")
 	want := "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " +
 		"connect-src 'self' ws://example.com wss://example.com " +
@@ -79,9 +79,8 @@ func TestPolicyNamesNodesAndNothingElse(t *testing.T) {
 	}
 }
 
-// The files comply with the Content-Security-Policy: nothing is inline, from other servers or
-// missing.
-func TestPageKeepsItsPolicy(t *testing.T) {
+// The page's files comply with the Content-Security-Policy: nothing is inline, loaded from another server, or missing.
+func TestPageCompliesWithPolicy(t *testing.T) {
 	refs := regexp.MustCompile(`(?:src|href)="([^#"]+)"|from "([^"]+)"`)
 	inline := regexp.MustCompile(`<script>|<style|\sstyle="|\son[a-z]+="|javascript:|https?://`)
 	entries, err := fs.ReadDir(files, "page")
@@ -185,11 +184,11 @@ func TestDevToken(t *testing.T) {
 	}
 	index := func(o Options) string { return get(t, o, "GET", "/", "Accept", "text/html").Body.String() }
 	if strings.Contains(index(Options{}), "data-dev") || !strings.Contains(index(opts), "<html data-dev ") {
-		t.Error("the page does not know whether there are tokens to be had")
+		t.Error("data-dev does not reflect whether development tokens are available")
 	}
 }
 
-// Only maille dev has the buttons that bring a guest and stop a node.
+// The buttons that add a guest and stop a node exist only in maille dev.
 func TestDemo(t *testing.T) {
 	post := func(o Options, header ...string) int {
 		r := httptest.NewRequest("POST", "/dev/stop", strings.NewReader(`{}`))
