@@ -1,5 +1,5 @@
-// Package console serves the page on which operators see the mesh, and drain nodes. Its data are the answers of
-// the admin service as JSON, with the same names as in maille status --json.
+// Package console serves the web page on which operators inspect the cluster and drain nodes. Its data comes from the
+// admin service as JSON, with the same field names as in maille status --json.
 package console
 
 import (
@@ -26,28 +26,28 @@ import (
 var files embed.FS
 
 const (
-	// timeout limits one request. The admin service waits 2 s for a node that does not answer.
+	// timeout limits one request. The admin service waits 2 s for an unresponsive node.
 	timeout = 10 * time.Second
-	// mostRooms limits the list of rooms. Others are found by name.
-	mostRooms = 50
-	// maxBody limits a request that changes something, in bytes. It has the name of a node.
+	// maxRooms limits the length of the room list. Other rooms can be found by searching for their name.
+	maxRooms = 50
+	// maxBody limits the body of a state-changing request, in bytes. The body contains only a node name.
 	maxBody = 4 << 10
-	// policy is the Content-Security-Policy. Nothing comes from elsewhere, and no other page can frame this one
-	// to get clicks on its buttons.
+	// policy is the Content-Security-Policy. It allows no external resources, and forbids framing to prevent
+	// clickjacking.
 	policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 )
 
-// Handler serves the page at / and its files and data below /console/. Meeting is the URL of a meeting page to which
-// the console links; empty means no link.
+// Handler serves the page at / and its assets and data under /console/. meeting is the URL of a meeting page for the
+// console to link to; empty means no link.
 func Handler(admin meshrpc.AdminServer, meeting string) http.Handler {
 	page, err := fs.Sub(files, "page")
 	if err != nil {
-		panic(err) // cannot happen: the files are in the binary
+		panic(err) // cannot happen: the files are embedded
 	}
 	mux := http.NewServeMux()
 	index, err := fs.ReadFile(page, "console.html")
 	if err != nil {
-		panic(err) // cannot happen: the files are in the binary
+		panic(err) // cannot happen: the files are embedded
 	}
 	if meeting != "" {
 		index = bytes.Replace(index, []byte("<html "), []byte(`<html data-meeting="`+html.EscapeString(meeting)+`" `), 1)
@@ -58,31 +58,31 @@ func Handler(admin meshrpc.AdminServer, meeting string) http.Handler {
 	mux.Handle("GET /console/{$}", http.RedirectHandler("/", http.StatusFound))
 	mux.Handle("GET /console/", http.StripPrefix("/console/", http.FileServerFS(page)))
 	mux.HandleFunc("GET /console/status", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, admin.Status, &adminpb.StatusRequest{FindRoom: r.FormValue("find"), MostRooms: mostRooms})
+		callAdmin(w, r, admin.Status, &adminpb.StatusRequest{FindRoom: r.FormValue("find"), MostRooms: maxRooms})
 	})
 	mux.HandleFunc("GET /console/room", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, admin.RoomShow, &adminpb.RoomShowRequest{Room: r.FormValue("room")})
+		callAdmin(w, r, admin.RoomShow, &adminpb.RoomShowRequest{Room: r.FormValue("room")})
 	})
 	mux.HandleFunc("GET /console/explain", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, admin.Explain, &adminpb.ExplainRequest{Room: r.FormValue("room"), Region: r.FormValue("region")})
+		callAdmin(w, r, admin.Explain, &adminpb.ExplainRequest{Room: r.FormValue("room"), Region: r.FormValue("region")})
 	})
-	mux.Handle("POST /console/drain", deliberate(func(w http.ResponseWriter, r *http.Request) {
+	mux.Handle("POST /console/drain", requireSameOrigin(func(w http.ResponseWriter, r *http.Request) {
 		req := new(adminpb.DrainRequest)
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 		if err == nil {
 			err = protojson.Unmarshal(body, req)
 		}
 		if err != nil || req.Node == "" {
-			refuse(w, http.StatusBadRequest, `the body must be like {"node": "paris-1"}`)
+			refuse(w, http.StatusBadRequest, `the body must have the form {"node": "paris-1"}`)
 			return
 		}
-		answer(w, r, admin.Drain, req)
+		callAdmin(w, r, admin.Drain, req)
 	}))
-	return local(mux)
+	return checkHost(mux)
 }
 
-// answer calls the admin service, and writes its answer or {"error": ...}.
-func answer[Q, A proto.Message](w http.ResponseWriter, r *http.Request, call func(context.Context, Q) (A, error), req Q) {
+// callAdmin calls the admin service and writes its response, or {"error": ...}.
+func callAdmin[Q, A proto.Message](w http.ResponseWriter, r *http.Request, call func(context.Context, Q) (A, error), req Q) {
 	ctx, cancel := context.WithTimeout(r.Context(), timeout)
 	defer cancel()
 	res, err := call(ctx, req)

@@ -16,7 +16,7 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// fakeAdmin answers like a mesh with the node paris.
+// fakeAdmin is the admin service of a cluster with a node named paris.
 type fakeAdmin struct {
 	meshrpc.UnimplementedAdminServer
 	drained []string
@@ -49,7 +49,7 @@ func ask(h http.Handler, method, target, body string, headers ...string) (code i
 	}
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
-	return w.Code, strings.ReplaceAll(w.Body.String(), `":"`, `": "`) // protojson varies its spaces
+	return w.Code, strings.ReplaceAll(w.Body.String(), `":"`, `": "`) // protojson randomises its whitespace
 }
 
 func TestData(t *testing.T) {
@@ -75,7 +75,7 @@ func TestData(t *testing.T) {
 	}
 }
 
-// A page of another site, or one whose name points to this machine, can neither read nor change anything.
+// A page from another site can neither read nor change anything, even if its domain resolves to this machine.
 func TestOtherPagesAreRefused(t *testing.T) {
 	admin := &fakeAdmin{}
 	h := Handler(admin, "")
@@ -119,9 +119,9 @@ func TestOtherPagesAreRefused(t *testing.T) {
 	}
 }
 
-// Names of rooms and people are texts of users, so the page must not parse any text as HTML. It works without
-// the internet.
-func TestPageHasOnlyTextAndItsOwnFiles(t *testing.T) {
+// Room and participant names are user input, so the page must never parse text as HTML. It must also work without
+// internet access.
+func TestPageAvoidsHTMLInjectionAndExternalResources(t *testing.T) {
 	bad := regexp.MustCompile(`innerHTML|outerHTML|insertAdjacentHTML|document\.write|eval\(|https?://[^w]|style=|\son\w+=`)
 	err := fs.WalkDir(files, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

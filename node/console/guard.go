@@ -7,34 +7,35 @@ import (
 	"strings"
 )
 
-// Any page in the operator's browser can send requests to the port of the console, and whoever has a domain can
-// point it at 127.0.0.1, so that the browser takes the console for a part of their site (DNS rebinding).
+// This file protects the console from other web sites. Any page in the operator's browser can send requests to the
+// console's port (CSRF). The owner of a domain can also point it at 127.0.0.1, so that the browser treats the console
+// as part of that site (DNS rebinding).
 
-// Header must be in requests that change something, and in those that name this node by a domain. Another site can
-// add it only after the console has allowed that in a preflight request, which it never does.
+// Header is required on state-changing requests, and on requests that address this node by a domain name. Another site
+// can set it only if the console allows that in a CORS preflight response, which it never does.
 const Header = "Maille-Console"
 
-// Guard refuses requests that another site can have made.
+// Guard rejects requests that could have been made by another site.
 func Guard(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !named(r.Host) && r.Header.Get(Header) == "" {
-			http.Error(w, "name this node by its IP address", http.StatusMisdirectedRequest)
+		if !isIPOrLocalhost(r.Host) && r.Header.Get(Header) == "" {
+			http.Error(w, "connect to this node by its IP address, not by a host name", http.StatusMisdirectedRequest)
 			return
 		}
 		next(w, r)
 	})
 }
 
-// local refuses requests for a host that somebody else can have named.
-func local(next http.Handler) http.Handler {
+// checkHost sets the security headers and rejects requests for a host name that a third party could control.
+func checkHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", policy)
 		h.Set("X-Content-Type-Options", "nosniff")
-		h.Set("Referrer-Policy", "no-referrer") // the address can have the name of a room
+		h.Set("Referrer-Policy", "no-referrer") // the URL may contain a room name
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
-		if !named(r.Host) {
+		if !isIPOrLocalhost(r.Host) {
 			refuse(w, http.StatusMisdirectedRequest, "the console answers only at localhost or an IP address; from another machine, use:  ssh -L 6789:127.0.0.1:6789 HOST")
 			return
 		}
@@ -42,8 +43,8 @@ func local(next http.Handler) http.Handler {
 	})
 }
 
-// named reports whether the host of a request is localhost or an IP address.
-func named(host string) bool {
+// isIPOrLocalhost reports whether a request's host is localhost or an IP address.
+func isIPOrLocalhost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
@@ -51,12 +52,12 @@ func named(host string) bool {
 	return err == nil || strings.EqualFold(host, "localhost")
 }
 
-// deliberate refuses requests that come from pages other than the console.
-func deliberate(next http.HandlerFunc) http.Handler {
+// requireSameOrigin rejects requests from pages other than the console.
+func requireSameOrigin(next http.HandlerFunc) http.Handler {
 	same := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := same.Check(r); err != nil || r.Header.Get(Header) == "" {
-			refuse(w, http.StatusForbidden, "only the console may send this; elsewhere, use:  maille node drain")
+			refuse(w, http.StatusForbidden, "only the console may send this request; from the command line, use:  maille node drain")
 			return
 		}
 		next(w, r)

@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// run runs a module beside those of the page, and decodes what it prints.
+// run runs a JavaScript module under Node.js in the page directory and decodes its JSON output.
 func run(t *testing.T, script string, output any) {
 	t.Helper()
 	path, err := exec.LookPath("node")
@@ -29,7 +29,7 @@ func run(t *testing.T, script string, output any) {
 	}
 }
 
-func TestTextOfNumbers(t *testing.T) {
+func TestNumberFormatting(t *testing.T) {
 	var got []string
 	run(t, `
 		import * as t from "./text.js";
@@ -44,8 +44,9 @@ func TestTextOfNumbers(t *testing.T) {
 	}
 }
 
-// Both ends of a link measure it. The page shows the worse, and rates from the second answer on.
-func TestLinksOfTheMesh(t *testing.T) {
+// Both ends measure a link, and the page shows the worse value. Bitrates appear from the second status response
+// onwards.
+func TestMeshLinks(t *testing.T) {
 	var got []string
 	run(t, `
 		import { health, links, total } from "./mesh.js";
@@ -60,8 +61,8 @@ func TestLinksOfTheMesh(t *testing.T) {
 	}
 }
 
-// A track is drawn from the node of its publisher on, also if that one does not answer.
-func TestWaysOfTracks(t *testing.T) {
+// A track's route is drawn starting from its publisher's node, even if that node does not respond.
+func TestTrackRoutes(t *testing.T) {
 	var got []string
 	run(t, `
 		import { crossings, trees } from "./travel.js";

@@ -47,13 +47,13 @@ async function refresh() {
 
 function verdict({ status: s, failure, answered }) {
   if (failure) {
-    const what = answered ? `has not answered for ${duration(Date.now() - answered)}` : "does not answer";
-    return ["down", failure.answered ? `The node has an error: ${failure.message}` : `This node ${what}. Start it, or open the console of another node.`];
+    const what = answered ? `has not responded for ${duration(Date.now() - answered)}` : "is not responding";
+    return ["down", failure.answered ? `The node returned an error: ${failure.message}` : `This node ${what}. Start it, or open the console of another node.`];
   }
-  if (s.closed) return ["down", "Nobody can join: all nodes that run are drained"];
+  if (s.closed) return ["down", "No one can join: all running nodes are drained"];
   const problems = s.problems ?? [], urgent = problems.filter((p) => p.urgent).length;
-  if (urgent > 0) return ["down", `${count(urgent, "thing needs", "things need")} you now`];
-  return problems.length > 0 ? ["poor", `${count(problems.length, "thing")} to know, nothing urgent`] : ["", "All is well"];
+  if (urgent > 0) return ["down", `${count(urgent, "problem needs", "problems need")} immediate attention`];
+  return problems.length > 0 ? ["poor", `${count(problems.length, "warning")}, nothing urgent`] : ["", "The cluster is healthy"];
 }
 
 function show() {
@@ -64,9 +64,9 @@ function show() {
   if (!s) return;
   const people = (s.nodes ?? []).reduce((sum, n) => sum + number(n.participants), 0);
   draw($("facts"), [
-    `${count(people, "person", "people")} in ${count(s.rooms_total, "room")}`, s.leader ? `leader ${s.leader}` : "no leader",
+    `${count(people, "participant")} in ${count(s.rooms_total, "room")}`, s.leader ? `leader ${s.leader}` : "no leader",
     s.restart_risk ? `do not restart another node now: ${s.restart_risk}` : "nodes can be restarted, one at a time",
-    `seen by ${s.self} at ${new Date(number(s.at_ms)).toLocaleTimeString([], { hourCycle: "h23" })}`,
+    `reported by ${s.self} at ${new Date(number(s.at_ms)).toLocaleTimeString([], { hourCycle: "h23" })}`,
   ].join(" · "));
   draw($("problems"), (s.problems ?? []).map((p) =>
     el("p", { key: `${p.node} ${p.text}`, class: p.urgent ? "urgent" : null }, p.node && [el("strong", null, p.node), " "], p.text, p.next && el("span", null, p.next))));
@@ -85,7 +85,7 @@ function choose(name) {
 }
 
 function nodeTable(s) {
-  return table(["Node", "State", "#People", "#CPU", "#Mbit/s in / out", "#Up", "Restart", "Drain"], ordered(s.nodes ?? []).map((n) => {
+  return table(["Node", "State", "#Participants", "#CPU", "#Mbit/s in / out", "#Uptime", "Restart", "Drain"], ordered(s.nodes ?? []).map((n) => {
     const there = !n.stale && !n.silent, name = condition(n);
     return {
       key: n.name, class: state.chosen === n.name ? "chosen" : null,
@@ -107,19 +107,19 @@ function nodeTable(s) {
 /** Links with a problem come first. */
 function linkTable(all) {
   const first = [...all].sort((x, y) => (health(x) === "good") - (health(y) === "good"));
-  return [table(["Link", "State", "#Round trip", "#Loss", "#Mbit/s"], first.slice(0, LINKS).map((l) => ({
+  return [table(["Link", "State", "#RTT", "#Loss", "#Mbit/s"], first.slice(0, LINKS).map((l) => ({
     key: l.key, cells: [
-      `${l.a} – ${l.b}`, el("span", { class: `tag ${health(l)}` }, !l.up ? "down" : l.short ? "too narrow" : health(l) === "poor" ? "lossy" : "up"),
+      `${l.a} – ${l.b}`, el("span", { class: `tag ${health(l)}` }, !l.up ? "down" : l.short ? "congested" : health(l) === "poor" ? "lossy" : "up"),
       milliseconds(l.rtt), percent(l.loss), [l.a, l.b].map((from) => (l.rate[from] === null ? "–" : (l.rate[from] / 1e6).toFixed(1))).join(" / "),
     ],
-  }))), first.length > LINKS && el("p", null, `${first.length - LINKS} more; choose a node to see its links.`)];
+  }))), first.length > LINKS && el("p", null, `${first.length - LINKS} more; select a node to see its links.`)];
 }
 
 function showRooms() {
   const { rooms = [], rooms_total: all = 0 } = state.status;
   draw($("rooms"), rooms.length === 0
-    ? el("p", null, all > 0 ? "No room has this in its name." : "There are no rooms.")
-    : [table(["Room", "#People", "Served by"], rooms.map((r) => ({
+    ? el("p", null, all > 0 ? "No rooms match this search." : "There are no rooms.")
+    : [table(["Room", "#Participants", "Served by"], rooms.map((r) => ({
       key: r.name, class: state.room === r.name ? "chosen" : null,
       cells: [el("button", { class: "plain", click: () => open(r.name) }, r.name), number(r.participants), (r.serving ?? []).flatMap((s) => s.nodes ?? []).join(", ") || "–"],
     }))), rooms.length < all && el("p", null, `${count(rooms.length, "room")} of ${all}`)]);
@@ -129,7 +129,7 @@ function showRoom() {
   $("room").hidden = state.room === null;
   if (state.room === null) return;
   draw($("room-title"), `Room ${state.room} `, el("button", { click: () => open(null) }, "Close"));
-  draw($("room-body"), state.roomFailure ? el("p", null, state.roomFailure.message) : state.shown ? view(state.shown, why) : el("p", null, "Asking its nodes…"));
+  draw($("room-body"), state.roomFailure ? el("p", null, state.roomFailure.message) : state.shown ? view(state.shown, why) : el("p", null, "Loading…"));
 }
 
 /** Shows a room, or none. The address names it, so that it can be sent to a colleague. */
@@ -167,7 +167,7 @@ function drain(n, undrain) {
   const act = async () => {
     try {
       await ask("drain", { method: "POST", headers: { "Maille-Console": "1" }, body: JSON.stringify({ node: n.name, undrain }) });
-      state.said = undrain ? `${n.name} takes people again.` : `${n.name} drains. Its line shows how many people are left.`;
+      state.said = undrain ? `${n.name} is accepting participants again.` : `${n.name} is draining. Its row shows how many participants remain.`;
     } catch (err) {
       state.said = `${n.name} was not ${undrain ? "undrained" : "drained"}: ${err.message}`;
     }
@@ -178,8 +178,8 @@ function drain(n, undrain) {
   const others = (state.status.nodes ?? []).filter((o) => o.name !== n.name && condition(o) === "serving");
   talk(`Drain ${n.name}?`, `Drain ${n.name}`, act,
     el("p", null, others.length === 0
-      ? `No other node takes people: the ${count(n.participants, "person", "people")} on ${n.name} stay there, and nobody can join through it.`
-      : `${count(n.participants, "person moves", "people move")} to ${others.length > 3 ? "other nodes" : others.map((o) => o.name).join(" or ")}, a few at a time, and ${number(n.participants) === 1 ? "stays" : "stay"} in their meetings. ${n.name} takes nobody new until you undrain it.`),
+      ? `No other node is accepting participants: the ${count(n.participants, "participant")} on ${n.name} will stay there, and no one will be able to join through it.`
+      : `${count(n.participants, "participant")} will move to ${others.length > 3 ? "other nodes" : others.map((o) => o.name).join(" or ")}, a few at a time, without leaving their meetings. ${n.name} will not accept new participants until you undrain it.`),
     n.restart_risk && el("p", { class: "tag poor" }, `Do not stop it afterwards: ${n.restart_risk}.`));
 }
 
@@ -193,10 +193,10 @@ async function why(person, region = person.region) {
     talk(title, null, null,
       el("p", null, best?.node === person.node
         ? `${person.node} costs least for people from ${region}.`
-        : `Now ${best?.node ?? "no node"} would cost least for people from ${region}. People stay where they joined until a node drains or fails.`),
+        : `Right now, ${best?.node ?? "no node"} would have the lowest cost for participants from ${region}. Participants stay on the node they joined until it is drained or fails.`),
       el("p", null, "From ", regions.map((r) => [el("button", { key: r, "aria-pressed": String(r === region), class: r === region ? "act" : null, click: () => why(person, r) }, r), " "])),
       scores(nodes, person.node),
-      el("p", { class: "small" }, "In milliseconds of delay, or what is worth as much."));
+      el("p", { class: "small" }, "Costs are in milliseconds of latency; penalties are expressed as equivalent latency."));
   } catch (err) {
     talk(title, null, null, el("p", null, err.message));
   }

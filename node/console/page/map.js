@@ -35,7 +35,7 @@ export function map(status, links, { chosen, crossed, choose }) {
     return chosen === link.a || chosen === link.b ? [few ? figures : milliseconds(link.rtt)] : [];
   };
   const drawn = links.filter((l) => at.has(l.a) && at.has(l.b));
-  return el("svg", { viewBox: `${-wide - side} ${top} ${2 * (wide + side)} ${Math.max(0, ...ys) + above - top}`, class: few ? "few" : "many", role: "img", "aria-label": `${count(nodes.length, "node")} and ${count(drawn.length, "link")}; the tables have the same` },
+  return el("svg", { viewBox: `${-wide - side} ${top} ${2 * (wide + side)} ${Math.max(0, ...ys) + above - top}`, class: few ? "few" : "many", role: "img", "aria-label": `${count(nodes.length, "node")} and ${count(drawn.length, "link")}; the tables contain the same information` },
     drawn.map((l) => line(l, at, crossed.some((c) => (c.from === l.a && c.to === l.b) || (c.from === l.b && c.to === l.a)), chosen)),
     nodes.map((n) => spot(n, at.get(n.name), { radius, few, chosen: chosen === n.name, choose })),
     drawn.map((l) => label(l, at, told(l), few ? null : chosen)));
@@ -60,7 +60,7 @@ function label(l, at, lines, from) {
 }
 
 function spot(n, { x, y, angle }, { radius, few, chosen, choose }) {
-  const inside = few ? [el("text", { x, y: y - 2, class: "people" }, n.participants ?? 0), el("text", { x, y: y + 14, class: "small" }, n.participants === 1 ? "person" : "people")] : null;
+  const inside = few ? [el("text", { x, y: y - 2, class: "people" }, n.participants ?? 0), el("text", { x, y: y + 14, class: "small" }, n.participants === 1 ? "user" : "users")] : null;
   const left = Math.cos(angle) < -0.01, away = radius + 8;
   const name = few
     ? el("text", { x, y: y + (Math.sin(angle) < -0.1 ? -radius - 10 : radius + 20), class: "name" }, n.name)
