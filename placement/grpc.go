@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
 )
@@ -135,6 +136,7 @@ func (v *server) Status(ctx context.Context, r *meshpb.StatusRequest) (*meshpb.S
 		Initialised: l.Initialised(),
 		Leader:      l.Leader(),
 		Applied:     l.Applied(),
+		Format:      state.Format,
 		Promised:    v.s.promise.request(r.GetStarter(), v.s.now()),
 	}
 	for _, m := range l.Servers() {

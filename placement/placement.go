@@ -123,6 +123,9 @@ type Config struct {
 	// Peer returns the authenticated name of a gRPC caller. The leader uses it to check that a node reports only for
 	// itself. If Peer is nil, the check is skipped.
 	Peer func(ctx context.Context) string
+	// ReadyFormat returns the newest store format to which this node agrees to move. A nil func keeps the cluster at its
+	// current format.
+	ReadyFormat func() uint32
 	// BootstrapExpect is the number of nodes required to bootstrap a new cluster. If it is 0, this node never
 	// bootstraps one.
 	BootstrapExpect int

@@ -73,6 +73,9 @@ func (s *Service) report(ctx context.Context, leader string, empty map[uint64]ti
 	req := &meshpb.ReportRequest{
 		Node: s.cfg.Self, Incarnation: s.log.Incarnation(), Applied: s.log.Applied(), Rooms: rooms,
 	}
+	if s.cfg.ReadyFormat != nil {
+		req.ReadyFormat = s.cfg.ReadyFormat()
+	}
 	if leader == s.cfg.Self {
 		s.observations.addReport(req, now)
 		return

@@ -93,6 +93,10 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 		s.logger.Info("changing raft membership", "do", step.action, "peer", step.server.Name, "why", step.reason, "err", err)
 		return now
 	}
+	if cmd := formatCommand(st, servers, o); cmd != nil {
+		s.logger.Info("all nodes are ready; switching the store format", "format", state.Format)
+		s.commit(ctx, cmd)
+	}
 	better, ok := m.betterLeader()
 	if !ok {
 		return now

@@ -217,6 +217,9 @@ func (s *Service) apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Resul
 	if cmd.GetBody() == nil {
 		return nil, &Error{Kind: meshpb.Error_INVALID, Message: "empty command"}
 	}
+	if cmd.GetWriteEntries() != nil && s.log.State().Format() < 2 {
+		return nil, &Error{Kind: meshpb.Error_INVALID, Message: "the cluster still uses store format 1"}
+	}
 	res, err := s.log.Apply(ctx, &meshpb.Command{NowMs: s.now().UnixMilli(), Body: cmd.GetBody()})
 	if err != nil {
 		return nil, toError(err)

@@ -52,8 +52,11 @@ func (s *Service) verify(ctx context.Context, c consensus.Server) bool {
 	if err == nil && res.GetIncarnation() != c.Incarnation {
 		err = errors.New("its incarnation differs from the one in gossip")
 	}
+	if err == nil {
+		err = checkFormat(s.log.State(), res.GetFormat())
+	}
 	if err != nil {
-		s.logger.Warn("not adding a node known from gossip: its identity could not be verified", "peer", c.Name, "err", err)
+		s.logger.Warn("not adding a node known from gossip: it could not be verified", "peer", c.Name, "err", err)
 	}
 	return err == nil
 }

@@ -56,6 +56,7 @@ type Consensus struct {
 	cfg     Config
 	id      string // incarnation
 	damaged bool
+	stored  *state.State // see Stored
 
 	raft  *raft.Raft
 	fsm   *fsm
@@ -183,6 +184,10 @@ func (c *Consensus) startRaft(files *files) (err error) {
 			err = fmt.Errorf("raft: %v", p)
 		}
 	}()
+	c.stored = state.New()
+	if stored, _, err := files.load(); err == nil {
+		c.stored = stored.State
+	}
 	trans := &retryTransport{NetworkTransport: c.trans, stop: c.ctx.Done()}
 	c.raft, err = raft.NewRaft(conf, c.fsm, files.store, files.store, files.snapshots, trans)
 	if err != nil {
@@ -205,6 +210,11 @@ func (c *Consensus) Damaged() bool { return c.damaged }
 
 // State returns the replicated state as applied on this server. It never blocks.
 func (c *Consensus) State() *state.State { return c.fsm.state.Load() }
+
+// Stored returns the state after the whole log that this server had when it started. After a restart, State begins at
+// the last snapshot and advances only once a leader has confirmed the log, so until then Stored is the better
+// knowledge. Its last commands may never be committed.
+func (c *Consensus) Stored() *state.State { return c.stored }
 
 // Applied returns the index of the last log entry applied on this server.
 func (c *Consensus) Applied() uint64 { return c.raft.AppliedIndex() }

@@ -16,7 +16,7 @@ import (
 
 // MaxSnapshot is the maximum size in bytes of a snapshot that this node reads. It is the state size limit plus headroom
 // for framing, settings and node records.
-const MaxSnapshot = 2*state.MaxBytes + 16<<20
+const MaxSnapshot = 2*state.MaxBytes + state.MaxEntriesSize + 32<<20
 
 // fsm is Raft's state machine. Raft calls Apply and Restore from one goroutine.
 type fsm struct {

@@ -29,6 +29,10 @@ func Apply(s *State, cmd *meshpb.Command) (*State, *meshpb.Result) {
 		return setNode(s, cmd.GetNowMs(), b.SetNode)
 	case *meshpb.Command_ForgetNode:
 		return forgetNode(s, b.ForgetNode)
+	case *meshpb.Command_SetFormat:
+		return setFormat(s, b.SetFormat)
+	case *meshpb.Command_WriteEntries:
+		return writeEntries(s, cmd.GetNowMs(), b.WriteEntries)
 	default:
 		// The command is from a newer version. Every server running this version ignores it.
 		return reject(s, meshpb.Error_INVALID, "unknown command")
@@ -205,7 +209,7 @@ func forgetNode(s *State, c *meshpb.ForgetNode) (*State, *meshpb.Result) {
 	case n.GetState() != meshpb.NodeState_NODE_STATE_LEFT:
 		return reject(s, meshpb.Error_INVALID, "node %q has not left", c.GetNode())
 	}
-	return s.withoutNode(c.GetNode()), &meshpb.Result{}
+	return s.withoutNode(c.GetNode()).withoutImporter(c.GetNode()), &meshpb.Result{}
 }
 
 // current returns the named room if its epoch matches. Commands for an earlier epoch are rejected, because they refer

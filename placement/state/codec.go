@@ -31,6 +31,10 @@ func (s *State) Encode() []byte {
 		Index: s.index,
 		Rooms: s.rooms,
 		Nodes: s.nodes,
+
+		Format:    s.format,
+		Importers: s.importers,
+		Entries:   slices.Collect(s.Entries()),
 	})
 	if err != nil {
 		// Encoding only fails for strings that are not valid UTF-8, which validName rejects.
@@ -56,6 +60,12 @@ func Decode(b []byte) (*State, error) {
 	s := &State{epoch: snap.GetEpoch(), index: snap.GetIndex(), rooms: snap.GetRooms(), nodes: snap.GetNodes()}
 	if !ordered(s.rooms, (*meshpb.Room).GetName) || !ordered(s.nodes, (*meshpb.NodeRecord).GetName) {
 		return nil, fmt.Errorf("%w: rooms or nodes are not sorted", ErrCorrupt)
+	}
+	if s.format, s.importers = snap.GetFormat(), snap.GetImporters(); s.format > Format {
+		return nil, fmt.Errorf("state: the snapshot has store format %d, which needs a newer release", s.format)
+	}
+	for _, e := range snap.GetEntries() {
+		s.entries = s.entries.with(e)
 	}
 	for _, r := range s.rooms {
 		s.bytes += proto.Size(r)

@@ -1,5 +1,5 @@
-// Package state defines the state that Raft replicates: the existing rooms with their epochs and serving nodes, and the
-// state of each node. It does not include participants, tracks or load.
+// Package state defines the state that Raft replicates: the existing rooms with their epochs and serving nodes, the
+// state of each node, and the entries of package node/store. It does not include participants, tracks or load.
 //
 // A State is immutable. Apply returns a new State that shares all unchanged data with the old one, so goroutines can
 // read a State without locking. Commands contain everything that Apply needs, including timestamps and random IDs, so
@@ -11,10 +11,10 @@
 // fields that it does not know, which would make its state diverge. Every version must therefore apply the commands of
 // the first release exactly as that release did.
 //
-// No commands have been added since. Adding one requires a version field in meshpb.ReportRequest, and the leader may
-// propose the new command only after every server in the Raft configuration has reported that version. The same applies
-// to any new field that affects Apply's decisions. Fields that Apply only stores, such as room settings, can be added
-// at any time, because older versions preserve them.
+// New commands, and new fields that affect Apply's decisions, belong to a new store format. The leader proposes
+// SetFormat only after every server in the Raft configuration has reported that it is ready, and until then Apply
+// rejects the new commands as an older node does. Fields that Apply only stores, such as room settings, can be added at
+// any time, because older versions preserve them.
 package state
 
 import (
@@ -48,6 +48,10 @@ type State struct {
 	rooms []*meshpb.Room       // sorted by name
 	nodes []*meshpb.NodeRecord // sorted by name
 	bytes int                  // encoded size of rooms, without framing
+
+	format    uint32   // 0 in format 1
+	importers []string // nodes that have yet to import their entries of format 1
+	entries   entries
 }
 
 // New returns the empty state.

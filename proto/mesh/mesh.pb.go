@@ -459,7 +459,8 @@ type ReportRequest struct {
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Rooms         []*RoomReport          `protobuf:"bytes,2,rep,name=rooms,proto3" json:"rooms,omitempty"`
 	Incarnation   string                 `protobuf:"bytes,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	Applied       uint64                 `protobuf:"varint,4,opt,name=applied,proto3" json:"applied,omitempty"` // index of the last log entry applied
+	Applied       uint64                 `protobuf:"varint,4,opt,name=applied,proto3" json:"applied,omitempty"`                            // index of the last log entry applied
+	ReadyFormat   uint32                 `protobuf:"varint,5,opt,name=ready_format,json=readyFormat,proto3" json:"ready_format,omitempty"` // newest store format to which the node agrees to move; 0 in releases of format 1
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -518,6 +519,13 @@ func (x *ReportRequest) GetIncarnation() string {
 func (x *ReportRequest) GetApplied() uint64 {
 	if x != nil {
 		return x.Applied
+	}
+	return 0
+}
+
+func (x *ReportRequest) GetReadyFormat() uint32 {
+	if x != nil {
+		return x.ReadyFormat
 	}
 	return 0
 }
@@ -804,6 +812,7 @@ type StatusResponse struct {
 	Servers     []*Server              `protobuf:"bytes,6,rep,name=servers,proto3" json:"servers,omitempty"`
 	// With starter: the only node with which this one starts a new cluster for now.
 	Promised      string `protobuf:"bytes,7,opt,name=promised,proto3" json:"promised,omitempty"`
+	Format        uint32 `protobuf:"varint,8,opt,name=format,proto3" json:"format,omitempty"` // newest store format that the node supports; 0 in releases of format 1
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -885,6 +894,13 @@ func (x *StatusResponse) GetPromised() string {
 		return x.Promised
 	}
 	return ""
+}
+
+func (x *StatusResponse) GetFormat() uint32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
 }
 
 // A member of the Raft configuration.
@@ -1241,6 +1257,8 @@ type Command struct {
 	//	*Command_UnserveRoom
 	//	*Command_UpdateRoom
 	//	*Command_ForgetNode
+	//	*Command_SetFormat
+	//	*Command_WriteEntries
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1353,6 +1371,24 @@ func (x *Command) GetForgetNode() *ForgetNode {
 	return nil
 }
 
+func (x *Command) GetSetFormat() *SetFormat {
+	if x != nil {
+		if x, ok := x.Body.(*Command_SetFormat); ok {
+			return x.SetFormat
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetWriteEntries() *WriteEntries {
+	if x != nil {
+		if x, ok := x.Body.(*Command_WriteEntries); ok {
+			return x.WriteEntries
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -1385,6 +1421,14 @@ type Command_ForgetNode struct {
 	ForgetNode *ForgetNode `protobuf:"bytes,8,opt,name=forget_node,json=forgetNode,proto3,oneof"`
 }
 
+type Command_SetFormat struct {
+	SetFormat *SetFormat `protobuf:"bytes,9,opt,name=set_format,json=setFormat,proto3,oneof"`
+}
+
+type Command_WriteEntries struct {
+	WriteEntries *WriteEntries `protobuf:"bytes,10,opt,name=write_entries,json=writeEntries,proto3,oneof"`
+}
+
 func (*Command_OpenRoom) isCommand_Body() {}
 
 func (*Command_ServeRoom) isCommand_Body() {}
@@ -1398,6 +1442,10 @@ func (*Command_UnserveRoom) isCommand_Body() {}
 func (*Command_UpdateRoom) isCommand_Body() {}
 
 func (*Command_ForgetNode) isCommand_Body() {}
+
+func (*Command_SetFormat) isCommand_Body() {}
+
+func (*Command_WriteEntries) isCommand_Body() {}
 
 // Creates the room if it does not exist, and adds a node that serves it.
 type OpenRoom struct {
@@ -1916,13 +1964,16 @@ func (x *NodeRecord) GetChangedMs() int64 {
 	return 0
 }
 
-// The replicated state in a snapshot. Rooms and nodes are sorted by name.
+// The replicated state in a snapshot. Rooms, nodes and entries are sorted by name.
 type StateSnapshot struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"` // epoch of the newest room
 	Rooms         []*Room                `protobuf:"bytes,2,rep,name=rooms,proto3" json:"rooms,omitempty"`
 	Nodes         []*NodeRecord          `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Index         uint64                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"` // of the last command in the log; older versions leave it 0
+	Index         uint64                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`        // of the last command in the log; older versions leave it 0
+	Format        uint32                 `protobuf:"varint,5,opt,name=format,proto3" json:"format,omitempty"`      // 0 in format 1
+	Importers     []string               `protobuf:"bytes,6,rep,name=importers,proto3" json:"importers,omitempty"` // see SetFormat
+	Entries       []*Entry               `protobuf:"bytes,7,rep,name=entries,proto3" json:"entries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1985,6 +2036,27 @@ func (x *StateSnapshot) GetIndex() uint64 {
 	return 0
 }
 
+func (x *StateSnapshot) GetFormat() uint32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
+}
+
+func (x *StateSnapshot) GetImporters() []string {
+	if x != nil {
+		return x.Importers
+	}
+	return nil
+}
+
+func (x *StateSnapshot) GetEntries() []*Entry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
 // Result of a command.
 type Result struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1994,6 +2066,7 @@ type Result struct {
 	// Of the command in the log. The node that sent the command to the leader waits until it has applied that itself.
 	// Older leaders leave it 0: nobody waits.
 	Index         uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
+	Version       int64  `protobuf:"varint,5,opt,name=version,proto3" json:"version,omitempty"` // of the last entry that WriteEntries stored
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2052,6 +2125,13 @@ func (x *Result) GetCreated() bool {
 func (x *Result) GetIndex() uint64 {
 	if x != nil {
 		return x.Index
+	}
+	return 0
+}
+
+func (x *Result) GetVersion() int64 {
+	if x != nil {
+		return x.Version
 	}
 	return 0
 }
@@ -2470,7 +2550,7 @@ var File_mesh_mesh_proto protoreflect.FileDescriptor
 
 const file_mesh_mesh_proto_rawDesc = "" +
 	"\n" +
-	"\x0fmesh/mesh.proto\x12\vmaille.mesh\"|\n" +
+	"\x0fmesh/mesh.proto\x12\vmaille.mesh\x1a\x12mesh/entries.proto\"|\n" +
 	"\bRoomCall\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x16\n" +
@@ -2495,12 +2575,13 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x04room\x18\x01 \x01(\v2\x11.maille.mesh.RoomR\x04room\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x18\n" +
 	"\acreated\x18\x03 \x01(\bR\acreated\x12\x14\n" +
-	"\x05index\x18\x04 \x01(\x04R\x05index\"\x8e\x01\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\"\xb1\x01\n" +
 	"\rReportRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12-\n" +
 	"\x05rooms\x18\x02 \x03(\v2\x17.maille.mesh.RoomReportR\x05rooms\x12 \n" +
 	"\vincarnation\x18\x03 \x01(\tR\vincarnation\x12\x18\n" +
-	"\aapplied\x18\x04 \x01(\x04R\aapplied\"\xce\x01\n" +
+	"\aapplied\x18\x04 \x01(\x04R\aapplied\x12!\n" +
+	"\fready_format\x18\x05 \x01(\rR\vreadyFormat\"\xce\x01\n" +
 	"\n" +
 	"RoomReport\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x14\n" +
@@ -2518,7 +2599,7 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x0eSubmitResponse\x12+\n" +
 	"\x06result\x18\x01 \x01(\v2\x13.maille.mesh.ResultR\x06result\")\n" +
 	"\rStatusRequest\x12\x18\n" +
-	"\astarter\x18\x01 \x01(\tR\astarter\"\xe5\x01\n" +
+	"\astarter\x18\x01 \x01(\tR\astarter\"\xfd\x01\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12 \n" +
@@ -2526,7 +2607,8 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x06leader\x18\x04 \x01(\tR\x06leader\x12\x18\n" +
 	"\aapplied\x18\x05 \x01(\x04R\aapplied\x12-\n" +
 	"\aservers\x18\x06 \x03(\v2\x13.maille.mesh.ServerR\aservers\x12\x1a\n" +
-	"\bpromised\x18\a \x01(\tR\bpromised\"T\n" +
+	"\bpromised\x18\a \x01(\tR\bpromised\x12\x16\n" +
+	"\x06format\x18\b \x01(\rR\x06format\"T\n" +
 	"\x06Server\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
@@ -2563,7 +2645,7 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12+\n" +
 	"\x05value\x18\x02 \x01(\v2\x15.maille.mesh.NodeListR\x05value:\x028\x01\" \n" +
 	"\bNodeList\x12\x14\n" +
-	"\x05nodes\x18\x01 \x03(\tR\x05nodes\"\xba\x03\n" +
+	"\x05nodes\x18\x01 \x03(\tR\x05nodes\"\xb5\x04\n" +
 	"\aCommand\x12\x15\n" +
 	"\x06now_ms\x18\x01 \x01(\x03R\x05nowMs\x124\n" +
 	"\topen_room\x18\x02 \x01(\v2\x15.maille.mesh.OpenRoomH\x00R\bopenRoom\x127\n" +
@@ -2576,7 +2658,11 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\vupdate_room\x18\a \x01(\v2\x17.maille.mesh.UpdateRoomH\x00R\n" +
 	"updateRoom\x12:\n" +
 	"\vforget_node\x18\b \x01(\v2\x17.maille.mesh.ForgetNodeH\x00R\n" +
-	"forgetNodeB\x06\n" +
+	"forgetNode\x127\n" +
+	"\n" +
+	"set_format\x18\t \x01(\v2\x16.maille.mesh.SetFormatH\x00R\tsetFormat\x12@\n" +
+	"\rwrite_entries\x18\n" +
+	" \x01(\v2\x19.maille.mesh.WriteEntriesH\x00R\fwriteEntriesB\x06\n" +
 	"\x04body\"\x93\x01\n" +
 	"\bOpenRoom\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
@@ -2617,17 +2703,21 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\x0e2\x16.maille.mesh.NodeStateR\x05state\x12\x16\n" +
 	"\x06region\x18\x04 \x01(\tR\x06region\x12\x1d\n" +
 	"\n" +
-	"changed_ms\x18\x05 \x01(\x03R\tchangedMs\"\x93\x01\n" +
+	"changed_ms\x18\x05 \x01(\x03R\tchangedMs\"\xf7\x01\n" +
 	"\rStateSnapshot\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12'\n" +
 	"\x05rooms\x18\x02 \x03(\v2\x11.maille.mesh.RoomR\x05rooms\x12-\n" +
 	"\x05nodes\x18\x03 \x03(\v2\x17.maille.mesh.NodeRecordR\x05nodes\x12\x14\n" +
-	"\x05index\x18\x04 \x01(\x04R\x05index\"\x89\x01\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x16\n" +
+	"\x06format\x18\x05 \x01(\rR\x06format\x12\x1c\n" +
+	"\timporters\x18\x06 \x03(\tR\timporters\x12,\n" +
+	"\aentries\x18\a \x03(\v2\x12.maille.mesh.EntryR\aentries\"\xa3\x01\n" +
 	"\x06Result\x12(\n" +
 	"\x05error\x18\x01 \x01(\v2\x12.maille.mesh.ErrorR\x05error\x12%\n" +
 	"\x04room\x18\x02 \x01(\v2\x11.maille.mesh.RoomR\x04room\x12\x18\n" +
 	"\acreated\x18\x03 \x01(\bR\acreated\x12\x14\n" +
-	"\x05index\x18\x04 \x01(\x04R\x05index\"\x89\x02\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x18\n" +
+	"\aversion\x18\x05 \x01(\x03R\aversion\"\x89\x02\n" +
 	"\x05Error\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.maille.mesh.Error.KindR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -2725,6 +2815,9 @@ var file_mesh_mesh_proto_goTypes = []any{
 	(*Closed)(nil),         // 32: maille.mesh.Closed
 	nil,                    // 33: maille.mesh.RoomSettings.TagsEntry
 	nil,                    // 34: maille.mesh.Room.ServingEntry
+	(*SetFormat)(nil),      // 35: maille.mesh.SetFormat
+	(*WriteEntries)(nil),   // 36: maille.mesh.WriteEntries
+	(*Entry)(nil),          // 37: maille.mesh.Entry
 }
 var file_mesh_mesh_proto_depIdxs = []int32{
 	14, // 0: maille.mesh.JoinRequest.settings:type_name -> maille.mesh.RoomSettings
@@ -2743,25 +2836,28 @@ var file_mesh_mesh_proto_depIdxs = []int32{
 	20, // 13: maille.mesh.Command.unserve_room:type_name -> maille.mesh.UnserveRoom
 	22, // 14: maille.mesh.Command.update_room:type_name -> maille.mesh.UpdateRoom
 	23, // 15: maille.mesh.Command.forget_node:type_name -> maille.mesh.ForgetNode
-	14, // 16: maille.mesh.OpenRoom.settings:type_name -> maille.mesh.RoomSettings
-	14, // 17: maille.mesh.UpdateRoom.settings:type_name -> maille.mesh.RoomSettings
-	0,  // 18: maille.mesh.SetNode.state:type_name -> maille.mesh.NodeState
-	0,  // 19: maille.mesh.NodeRecord.state:type_name -> maille.mesh.NodeState
-	15, // 20: maille.mesh.StateSnapshot.rooms:type_name -> maille.mesh.Room
-	25, // 21: maille.mesh.StateSnapshot.nodes:type_name -> maille.mesh.NodeRecord
-	28, // 22: maille.mesh.Result.error:type_name -> maille.mesh.Error
-	15, // 23: maille.mesh.Result.room:type_name -> maille.mesh.Room
-	1,  // 24: maille.mesh.Error.kind:type_name -> maille.mesh.Error.Kind
-	30, // 25: maille.mesh.Frame.open:type_name -> maille.mesh.Open
-	31, // 26: maille.mesh.Frame.opened:type_name -> maille.mesh.Opened
-	32, // 27: maille.mesh.Frame.closed:type_name -> maille.mesh.Closed
-	15, // 28: maille.mesh.Open.record:type_name -> maille.mesh.Room
-	16, // 29: maille.mesh.Room.ServingEntry.value:type_name -> maille.mesh.NodeList
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	35, // 16: maille.mesh.Command.set_format:type_name -> maille.mesh.SetFormat
+	36, // 17: maille.mesh.Command.write_entries:type_name -> maille.mesh.WriteEntries
+	14, // 18: maille.mesh.OpenRoom.settings:type_name -> maille.mesh.RoomSettings
+	14, // 19: maille.mesh.UpdateRoom.settings:type_name -> maille.mesh.RoomSettings
+	0,  // 20: maille.mesh.SetNode.state:type_name -> maille.mesh.NodeState
+	0,  // 21: maille.mesh.NodeRecord.state:type_name -> maille.mesh.NodeState
+	15, // 22: maille.mesh.StateSnapshot.rooms:type_name -> maille.mesh.Room
+	25, // 23: maille.mesh.StateSnapshot.nodes:type_name -> maille.mesh.NodeRecord
+	37, // 24: maille.mesh.StateSnapshot.entries:type_name -> maille.mesh.Entry
+	28, // 25: maille.mesh.Result.error:type_name -> maille.mesh.Error
+	15, // 26: maille.mesh.Result.room:type_name -> maille.mesh.Room
+	1,  // 27: maille.mesh.Error.kind:type_name -> maille.mesh.Error.Kind
+	30, // 28: maille.mesh.Frame.open:type_name -> maille.mesh.Open
+	31, // 29: maille.mesh.Frame.opened:type_name -> maille.mesh.Opened
+	32, // 30: maille.mesh.Frame.closed:type_name -> maille.mesh.Closed
+	15, // 31: maille.mesh.Open.record:type_name -> maille.mesh.Room
+	16, // 32: maille.mesh.Room.ServingEntry.value:type_name -> maille.mesh.NodeList
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_mesh_mesh_proto_init() }
@@ -2769,6 +2865,7 @@ func file_mesh_mesh_proto_init() {
 	if File_mesh_mesh_proto != nil {
 		return
 	}
+	file_mesh_entries_proto_init()
 	file_mesh_mesh_proto_msgTypes[12].OneofWrappers = []any{}
 	file_mesh_mesh_proto_msgTypes[15].OneofWrappers = []any{
 		(*Command_OpenRoom)(nil),
@@ -2778,6 +2875,8 @@ func file_mesh_mesh_proto_init() {
 		(*Command_UnserveRoom)(nil),
 		(*Command_UpdateRoom)(nil),
 		(*Command_ForgetNode)(nil),
+		(*Command_SetFormat)(nil),
+		(*Command_WriteEntries)(nil),
 	}
 	file_mesh_mesh_proto_msgTypes[27].OneofWrappers = []any{
 		(*Frame_Open)(nil),

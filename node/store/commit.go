@@ -1,0 +1,109 @@
+package store
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	meshpb "maille/proto/mesh"
+)
+
+const (
+	// BatchSize is the size in bytes above which a command takes no further entry. Room commands wait behind it.
+	BatchSize = 256 << 10
+	// retryInterval is the delay between attempts to commit while there is no quorum.
+	retryInterval = time.Second
+	// takeoverDelay is how long each node in the succession leaves a failed node's entries to those before it, which
+	// may not have received them.
+	takeoverDelay = 2 * time.Second
+)
+
+func (s *Store) wakeCommitter() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
+	}
+}
+
+// commitLoop commits provisional entries. One command is in flight at a time, so a burst of writes shares a few.
+func (s *Store) commitLoop() {
+	for {
+		batch, waiting := s.nextBatch()
+		wake, retry := s.wake, (<-chan time.Time)(nil)
+		if len(batch) > 0 {
+			if s.commit(batch) {
+				continue
+			}
+			wake = nil
+		}
+		if waiting {
+			retry = time.After(retryInterval)
+		}
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-wake:
+		case <-retry:
+		}
+	}
+}
+
+// nextBatch returns provisional entries that this node is due to commit, and whether any are waiting at all.
+func (s *Store) nextBatch() (batch []*overlayEntry, waiting bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	due := map[string]bool{s.cfg.Cluster.Self(): true} // by source
+	size := 0
+	for _, o := range s.overlay {
+		if !o.provisional {
+			continue
+		}
+		waiting = true
+		if _, known := due[o.source]; !known {
+			due[o.source] = s.takesOver(o.source)
+		}
+		if due[o.source] {
+			batch = append(batch, o)
+			if size += proto.Size(o.Entry); size >= BatchSize {
+				break
+			}
+		}
+	}
+	return batch, waiting
+}
+
+// takesOver reports whether this node is due to commit another node's provisional entries. A node without a quorum does
+// not, because it cannot see which of them were committed long ago.
+func (s *Store) takesOver(node string) bool {
+	c := s.cfg.Cluster
+	since, down := c.DownSince(node)
+	if !down || !s.cfg.Raft.Quorum() {
+		return false
+	}
+	return time.Since(since) >= time.Duration(slices.Index(c.Succession(c.Nodes()), c.Self()))*takeoverDelay
+}
+
+func (s *Store) commit(batch []*overlayEntry) bool {
+	write := new(meshpb.WriteEntries)
+	for _, o := range batch {
+		write.Entries = append(write.Entries, o.Entry)
+	}
+	res, err := s.submit(s.ctx, write)
+	if err != nil {
+		s.cfg.Log.Debug("provisional entries not committed yet", "entries", len(batch), "err", err)
+		return false
+	}
+	s.mu.Lock()
+	for _, o := range batch {
+		o.provisional, o.index = false, res.Index
+	}
+	s.mu.Unlock()
+	s.follow()
+	return true
+}
+
+func (s *Store) submit(ctx context.Context, write *meshpb.WriteEntries) (*meshpb.Result, error) {
+	return s.cfg.Raft.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_WriteEntries{WriteEntries: write}})
+}

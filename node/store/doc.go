@@ -1,0 +1,15 @@
+// Package store holds the cluster's durable state apart from rooms and nodes: keys, SIP trunks and rules, agent
+// dispatches, revocations and recordings. Raft replicates it. A feature declares a Table for each kind of entry, with its
+// quota and lifetime, and reads it locally without blocking.
+//
+// # Writes
+//
+//   - table.go: Table.Commit is for configuration. It returns once Raft has the entry, and fails without a quorum.
+//   - table.go: Table.Put is for what must continue without a quorum. The entry is provisional, like a room that was
+//     opened without one: it takes effect immediately, waits in the node's journal, and is committed as soon as possible.
+//   - table.go: Table.Share is for short-lived handover data, which is never committed or stored.
+//
+// The writer also announces each entry to its peers, which do not pass it on. That makes it visible while Raft is
+// unavailable, and lets a peer commit a provisional entry whose writer has failed. A write therefore costs one message
+// per node and one Raft command. If two nodes Put the same key, the later write wins.
+package store

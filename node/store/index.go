@@ -1,0 +1,141 @@
+package store
+
+import (
+	"strings"
+	"time"
+
+	iradix "github.com/hashicorp/go-immutable-radix"
+
+	meshpb "maille/proto/mesh"
+)
+
+// index holds the current entries of one Table. Store.mu guards it; its trees can be read after the lock is released.
+type index struct {
+	kind     Kind
+	labelsOf func(value []byte) []string // nil if the table has no labels
+	watchers []func(id string)
+	byKey    *iradix.Tree // of *indexed
+	byLabel  *iradix.Tree // of *indexed, by labelKey
+	bytes    int
+}
+
+type indexed struct {
+	*meshpb.Entry
+	labels []string
+}
+
+// labelKey separates with a byte that valid UTF-8 never contains.
+func labelKey(label, key string) []byte { return []byte(label + "\xff" + key) }
+
+func entrySize(e *meshpb.Entry) int { return len(e.GetKey()) + len(e.GetValue()) }
+
+func (t *index) get(key string) *indexed {
+	v, _ := t.byKey.Get([]byte(key))
+	e, _ := v.(*indexed)
+	return e
+}
+
+// set replaces the entry of a key, and reports whether that is a change.
+func (t *index) set(key string, e *meshpb.Entry) bool {
+	if e != nil && (e.Deleted || e.ExpiresMs <= time.Now().UnixMilli()) {
+		e = nil
+	}
+	old := t.get(key)
+	if old == nil && e == nil || old != nil && e != nil && old.Version == e.Version && old.Node == e.Node {
+		return false
+	}
+	if old != nil {
+		t.bytes -= entrySize(old.Entry)
+		t.byKey, _, _ = t.byKey.Delete([]byte(key))
+		for _, label := range old.labels {
+			t.byLabel, _, _ = t.byLabel.Delete(labelKey(label, key))
+		}
+	}
+	if e != nil {
+		next := &indexed{Entry: e}
+		if t.labelsOf != nil {
+			next.labels = t.labelsOf(e.Value)
+		}
+		t.bytes += entrySize(e)
+		t.byKey, _, _ = t.byKey.Insert([]byte(key), next)
+		for _, label := range next.labels {
+			t.byLabel, _, _ = t.byLabel.Insert(labelKey(label, key), next)
+		}
+	}
+	return true
+}
+
+// exceeds reports whether adding e would exceed a multiple of the quota. An existing entry can always be replaced by one
+// of similar size, so that a full table never keeps a recording from ending or a key from being revoked.
+func (t *index) exceeds(e *meshpb.Entry, times int) bool {
+	if e.Deleted {
+		return false
+	}
+	if old := t.get(e.Key); old != nil {
+		growth := entrySize(e) - entrySize(old.Entry)
+		return growth > 0 && t.bytes+growth > 2*times*t.kind.MaxBytes
+	}
+	return t.byKey.Len() >= times*t.kind.MaxEntries || t.bytes+entrySize(e) > times*t.kind.MaxBytes
+}
+
+func (t *index) removeExpired(nowMs int64) {
+	t.byKey.Root().Walk(func(key []byte, v any) bool {
+		if v.(*indexed).ExpiresMs <= nowMs {
+			t.set(string(key), nil)
+		}
+		return false
+	})
+}
+
+// collect returns the unexpired entries of a tree whose keys have a prefix, in key order.
+func collect(tree *iradix.Tree, prefix []byte) (out []*meshpb.Entry) {
+	now := time.Now().UnixMilli()
+	tree.Root().WalkPrefix(prefix, func(_ []byte, v any) bool {
+		if e := v.(*indexed).Entry; e.ExpiresMs > now {
+			out = append(out, e)
+		}
+		return false
+	})
+	return out
+}
+
+// addTable registers a kind and indexes the entries that are already known.
+func (s *Store) addTable(kind Kind, labelsOf func([]byte) []string) *index {
+	t := &index{kind: kind, labelsOf: labelsOf, byKey: iradix.New(), byLabel: iradix.New()}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, other := range s.tables {
+		if strings.HasPrefix(kind.Prefix, other.kind.Prefix) || strings.HasPrefix(other.kind.Prefix, kind.Prefix) {
+			panic("store: the tables " + kind.Prefix + " and " + other.kind.Prefix + " overlap")
+		}
+	}
+	s.tables = append(s.tables, t)
+	add := func(key string) {
+		if strings.HasPrefix(key, kind.Prefix) {
+			t.set(key, s.current(key))
+		}
+	}
+	for e := range s.base.Entries() {
+		add(e.Key)
+	}
+	for key := range s.overlay {
+		add(key)
+	}
+	return t
+}
+
+// Usage is how much of its quota a table uses.
+type Usage struct {
+	Kind
+	Entries, Bytes int
+}
+
+// Usage returns the usage of all tables.
+func (s *Store) Usage() (out []Usage) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range s.tables {
+		out = append(out, Usage{t.kind, t.byKey.Len(), t.bytes})
+	}
+	return out
+}

@@ -1,0 +1,170 @@
+// Package journal keeps a node's own key-value records in a bbolt file, so that they survive a restart. Writes return
+// immediately. One goroutine writes them out, so a burst costs one fsync and a stalled disk blocks no caller.
+package journal
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"go.etcd.io/bbolt"
+)
+
+var (
+	metaBucket    = []byte("meta")
+	recordsBucket = []byte("records")
+	formatKey     = []byte("format")
+)
+
+const (
+	// lockTimeout is how long another process may hold the file.
+	lockTimeout = 3 * time.Second
+	// retryInterval is the delay after a failed write, for example to a full disk.
+	retryInterval = 5 * time.Second
+)
+
+// Journal is an open file. It is safe for concurrent use.
+type Journal struct {
+	db      *bbolt.DB
+	wake    chan struct{} // capacity 1
+	closing chan struct{}
+	done    chan error // result of the last write
+
+	mu      sync.Mutex        // guards the fields below
+	changed map[string][]byte // nil deletes the record
+	format  string
+	stored  string // format in the file
+}
+
+// Open opens or creates a file and passes each record to visit, which must copy what it keeps. A new file gets the first
+// of the formats. A file with an unlisted format is refused, so that an older release never misreads it.
+func Open(path string, formats []string, visit func(key string, value []byte) error) (*Journal, error) {
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout})
+	if err != nil {
+		return nil, fmt.Errorf("open %s: %w", path, err)
+	}
+	j := &Journal{
+		db: db, wake: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan error, 1),
+		changed: make(map[string][]byte), format: formats[0],
+	}
+	err = db.View(func(tx *bbolt.Tx) error {
+		if meta := tx.Bucket(metaBucket); meta != nil {
+			j.format = string(meta.Get(formatKey))
+			j.stored = j.format
+		}
+		if !slices.Contains(formats, j.format) {
+			return fmt.Errorf("it has format %s, which needs a newer release of maille", j.format)
+		}
+		if records := tx.Bucket(recordsBucket); records != nil {
+			return records.ForEach(func(key, value []byte) error { return visit(string(key), value) })
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", path, errors.Join(err, db.Close()))
+	}
+	go j.run()
+	return j, nil
+}
+
+// Put stores a record. The caller must not modify value afterwards.
+func (j *Journal) Put(key string, value []byte) {
+	j.update(func() { j.changed[key] = value })
+}
+
+// Delete removes a record.
+func (j *Journal) Delete(key string) { j.Put(key, nil) }
+
+// Format returns the format of the file.
+func (j *Journal) Format() string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.format
+}
+
+// SetFormat changes the format of the file, no later than any following write.
+func (j *Journal) SetFormat(format string) {
+	j.update(func() { j.format = format })
+}
+
+func (j *Journal) update(fn func()) {
+	j.mu.Lock()
+	fn()
+	j.mu.Unlock()
+	select {
+	case j.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (j *Journal) run() {
+	var retry <-chan time.Time
+	for {
+		select {
+		case <-j.closing:
+			j.done <- j.write()
+			return
+		case <-j.wake:
+			if retry != nil {
+				continue
+			}
+		case <-retry:
+		}
+		if retry = nil; j.write() != nil {
+			retry = time.After(retryInterval)
+		}
+	}
+}
+
+// write stores all changes in one transaction. If that fails, they stay queued.
+func (j *Journal) write() error {
+	j.mu.Lock()
+	changed, format, stored := j.changed, j.format, j.stored
+	j.changed = make(map[string][]byte)
+	j.mu.Unlock()
+	if len(changed) == 0 && format == stored {
+		return nil
+	}
+	err := j.db.Update(func(tx *bbolt.Tx) error { return store(tx, format, changed) })
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if err != nil {
+		maps.Copy(changed, j.changed)
+		j.changed = changed
+		return err
+	}
+	j.stored = format
+	return nil
+}
+
+func store(tx *bbolt.Tx, format string, changed map[string][]byte) error {
+	meta, err := tx.CreateBucketIfNotExists(metaBucket)
+	if err != nil {
+		return err
+	}
+	records, err := tx.CreateBucketIfNotExists(recordsBucket)
+	if err != nil {
+		return err
+	}
+	// bbolt splits pages only at commit, so inserting many keys in random order takes quadratic time.
+	for _, key := range slices.Sorted(maps.Keys(changed)) {
+		if value := changed[key]; value != nil {
+			err = records.Put([]byte(key), value)
+		} else {
+			err = records.Delete([]byte(key))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return meta.Put(formatKey, []byte(format))
+}
+
+// Close writes all queued changes and closes the file.
+func (j *Journal) Close() error {
+	close(j.closing)
+	return errors.Join(<-j.done, j.db.Close())
+}

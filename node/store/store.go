@@ -1,0 +1,256 @@
+package store
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/cluster"
+	"maille/node/store/journal"
+	"maille/placement/state"
+	meshpb "maille/proto/mesh"
+)
+
+// Config configures a Store.
+type Config struct {
+	Cluster *cluster.Cluster
+	Raft    cluster.Log
+	// Stored is consensus.Stored. The Store reads it until Raft has caught up after a restart, so that a revoked key is
+	// not valid in the meantime. It may be nil.
+	Stored *state.State
+	// Path is the journal of provisional entries.
+	Path string
+	Log  *slog.Logger
+}
+
+// Store is one node's copy of the entries. It is safe for concurrent use.
+type Store struct {
+	cfg     Config
+	journal *journal.Journal
+	channel *cluster.Channel
+	wake    chan struct{}   // capacity 1: there may be something to commit
+	ctx     context.Context // canceled by Close
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup
+	unwatch func()
+	divert  func(*meshpb.Entry) bool // see Divert
+
+	mu          sync.Mutex   // guards the fields below, and the contents of the tables
+	base        *state.State // Raft's state, or Config.Stored while that is ahead
+	live        *state.State // Raft's state
+	overlay     map[string]*overlayEntry
+	tables      []*index
+	lastVersion int64         // the greatest version seen
+	changed     chan struct{} // closed and replaced after each change
+}
+
+// overlayEntry is an entry that this node knows of, but that is not in its copy of Raft's state.
+type overlayEntry struct {
+	*meshpb.Entry
+	// source is the node that announces the entry, which may be this one. It is empty if the entry came through Learn.
+	source      string
+	provisional bool   // source has yet to commit it
+	index       uint64 // log index, if it is committed
+	journaled   bool
+}
+
+// Open reads the journal. The Store can be read immediately, and replicates after Start.
+func Open(cfg Config) (*Store, error) {
+	s := &Store{
+		cfg: cfg, wake: make(chan struct{}, 1), overlay: make(map[string]*overlayEntry), changed: make(chan struct{}),
+		base: cfg.Raft.State(), live: state.New(), unwatch: func() {},
+	}
+	if cfg.Stored != nil && cfg.Stored.Index() > s.base.Index() {
+		s.base = cfg.Stored
+	}
+	for e := range s.base.Entries() {
+		s.lastVersion = max(s.lastVersion, e.Version)
+	}
+	var err error
+	s.journal, err = journal.Open(cfg.Path, []string{"2"}, func(_ string, value []byte) error {
+		e := new(meshpb.Entry)
+		err := proto.Unmarshal(value, e)
+		s.overlay[e.Key] = &overlayEntry{Entry: e, source: cfg.Cluster.Self(), provisional: true, journaled: true}
+		s.lastVersion = max(s.lastVersion, e.Version)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.channel = cfg.Cluster.OpenChannel(cluster.ChannelConfig{
+		Name: channelName, Up: s.announceAll, Encode: s.encodeAnnouncement, Receive: s.receive,
+	})
+	cfg.Cluster.OnChange(func(string) { s.wakeCommitter() })
+	return s, nil
+}
+
+// Start follows Raft's state and commits provisional entries until Close.
+func (s *Store) Start() {
+	s.unwatch = s.cfg.Raft.Watch(func(*state.State) { s.follow() })
+	s.wg.Go(s.commitLoop)
+	s.wg.Go(s.expireLoop)
+}
+
+// closeTimeout is how long Close waits for the last entries to reach peers.
+const closeTimeout = time.Second
+
+// Close stops the Store. Provisional entries stay in the journal, and peers commit those that they have received.
+func (s *Store) Close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	s.channel.Flush(ctx)
+	s.cancel()
+	s.unwatch()
+	s.wg.Wait()
+	return s.journal.Close()
+}
+
+// Format returns the store format of the cluster, as far as this node knows.
+func (s *Store) Format() uint32 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.base.Format()
+}
+
+// Pending returns how many entries this node has yet to commit.
+func (s *Store) Pending() (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, o := range s.overlay {
+		if o.provisional && o.source == s.cfg.Cluster.Self() {
+			n++
+		}
+	}
+	return n
+}
+
+// update runs fn with mu held, and then calls the watchers of the keys that fn has passed to refresh.
+func (s *Store) update(fn func(refresh func(key string))) {
+	var calls []func()
+	s.mu.Lock()
+	fn(func(key string) {
+		t := s.tableOf(key)
+		if t == nil || !t.set(key, s.current(key)) {
+			return
+		}
+		for _, watcher := range t.watchers {
+			calls = append(calls, func() { watcher(strings.TrimPrefix(key, t.kind.Prefix)) })
+		}
+	})
+	close(s.changed)
+	s.changed = make(chan struct{})
+	s.mu.Unlock()
+	for _, call := range calls {
+		call()
+	}
+}
+
+// tableOf must be called with mu held.
+func (s *Store) tableOf(key string) *index {
+	for _, t := range s.tables {
+		if strings.HasPrefix(key, t.kind.Prefix) {
+			return t
+		}
+	}
+	return nil
+}
+
+// current returns the newest known entry of a key, or nil. It must be called with mu held.
+func (s *Store) current(key string) *meshpb.Entry {
+	e := s.base.Entry(key)
+	if o := s.overlay[key]; o != nil && state.Newer(o.Entry, e) {
+		return o.Entry
+	}
+	return e
+}
+
+// follow takes over Raft's current state.
+func (s *Store) follow() {
+	s.update(func(refresh func(string)) {
+		before := s.base
+		s.live = s.cfg.Raft.State()
+		if s.cfg.Stored == nil || s.live.Index() >= s.cfg.Stored.Index() {
+			s.base, s.cfg.Stored = s.live, nil
+		}
+		for key := range s.base.ChangedSince(before) {
+			s.lastVersion = max(s.lastVersion, s.base.Entry(key).GetVersion())
+			refresh(key)
+		}
+		if s.base != s.live || s.live.Format() < 2 {
+			return
+		}
+		defer s.wakeCommitter()
+		for key, o := range s.overlay {
+			if s.replicated(o) {
+				s.removeOverlay(key)
+				refresh(key)
+			}
+		}
+	})
+}
+
+// replicated reports whether Raft's state has o, or has replaced it. It must be called with mu held.
+func (s *Store) replicated(o *overlayEntry) bool {
+	return !state.Newer(o.Entry, s.live.Entry(o.Key)) || o.index != 0 && o.index <= s.live.Index()
+}
+
+// addOverlay adds o unless a newer entry is known, and reports whether it did. It must be called with mu held.
+func (s *Store) addOverlay(o *overlayEntry) bool {
+	s.lastVersion = max(s.lastVersion, o.Version)
+	if old := s.overlay[o.Key]; old != nil && !state.Newer(o.Entry, old.Entry) || s.replicated(o) {
+		return false
+	}
+	s.removeOverlay(o.Key)
+	s.overlay[o.Key] = o
+	if o.provisional && o.source == s.cfg.Cluster.Self() {
+		b, _ := proto.Marshal(o.Entry) // fails only for a key that is not UTF-8, which newEntry refuses
+		s.journal.Put(o.Key, b)
+		o.journaled = true
+	}
+	return true
+}
+
+// removeOverlay must be called with mu held.
+func (s *Store) removeOverlay(key string) {
+	if o := s.overlay[key]; o != nil && o.journaled {
+		s.journal.Delete(key)
+	}
+	delete(s.overlay, key)
+}
+
+// expireInterval is how often expired entries are removed. Reads skip them in the meantime.
+const expireInterval = time.Minute
+
+func (s *Store) expireLoop() {
+	tick := time.NewTicker(expireInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-tick.C:
+		}
+		now := time.Now().UnixMilli()
+		s.update(func(func(string)) {
+			for key, o := range s.overlay {
+				if o.ExpiresMs <= now && !o.provisional {
+					s.removeOverlay(key)
+				}
+			}
+			for _, t := range s.tables {
+				t.removeExpired(now)
+			}
+		})
+		if s.cfg.Raft.IsLeader() {
+			for range s.cfg.Raft.State().Expired(now) {
+				_, _ = s.submit(s.ctx, &meshpb.WriteEntries{Expire: true}) // the next round retries
+				break
+			}
+		}
+	}
+}

@@ -1,0 +1,207 @@
+package store
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"maille/placement/state"
+	meshpb "maille/proto/mesh"
+)
+
+// Forever is the lifetime of configuration.
+const Forever = 100 * 365 * 24 * time.Hour
+
+// Kind describes a Table.
+type Kind struct {
+	// Name is what errors call the entries, such as "SIP trunks".
+	Name string
+	// Prefix starts the key of each entry. It is stored, so it must not change.
+	Prefix string
+	// MaxEntries and MaxBytes are the quota of the whole cluster. A write of a new entry beyond it fails.
+	MaxEntries, MaxBytes int
+	// Life is how long an entry lasts after its last write.
+	Life time.Duration
+}
+
+// Table holds the entries of one Kind, by ID. Reads return copies. Errors are gRPC status errors.
+type Table[M proto.Message] struct {
+	store *Store
+	index *index
+}
+
+// Row is an entry of a Table.
+type Row[M proto.Message] struct {
+	ID    string
+	Value M
+}
+
+// NewTable registers a kind. If labels is not nil, it is called once for each version of an entry, and Find looks
+// entries up by its results. It must not use the Store.
+func NewTable[M proto.Message](s *Store, kind Kind, labels func(M) []string) *Table[M] {
+	var labelsOf func([]byte) []string
+	if labels != nil {
+		labelsOf = func(value []byte) []string {
+			if m, ok := decode[M](value); ok {
+				return labels(m)
+			}
+			return nil
+		}
+	}
+	return &Table[M]{s, s.addTable(kind, labelsOf)}
+}
+
+func decode[M proto.Message](value []byte) (M, bool) {
+	var none M
+	m := none.ProtoReflect().Type().New().Interface().(M)
+	if proto.Unmarshal(value, m) != nil {
+		return none, false
+	}
+	return m, true
+}
+
+// Get returns an entry, or nil and false.
+func (t *Table[M]) Get(id string) (m M, ok bool) {
+	t.store.mu.Lock()
+	e := t.index.get(t.index.kind.Prefix + id)
+	t.store.mu.Unlock()
+	if e == nil || e.ExpiresMs <= time.Now().UnixMilli() {
+		return m, false
+	}
+	return decode[M](e.Value)
+}
+
+// Await is Get for an entry that another node may be writing. It waits for it until ctx ends.
+func (t *Table[M]) Await(ctx context.Context, id string) (M, bool) {
+	t.store.await(ctx, func() bool { return t.index.get(t.index.kind.Prefix+id) != nil })
+	return t.Get(id)
+}
+
+// List returns the entries whose IDs have a prefix, in the order of their IDs.
+func (t *Table[M]) List(prefix string) []Row[M] { return t.rows(t.entries(prefix)) }
+
+// Find returns the entries with a label, in the order of their IDs.
+func (t *Table[M]) Find(label string) []Row[M] { return t.rows(t.labelled(label)) }
+
+// Count returns how many entries have a label, without decoding them.
+func (t *Table[M]) Count(label string) int { return len(t.labelled(label)) }
+
+// Entries returns all entries with their versions, for Merge on another node. They must not be modified.
+func (t *Table[M]) Entries() []*meshpb.Entry { return t.entries("") }
+
+func (t *Table[M]) entries(prefix string) []*meshpb.Entry {
+	t.store.mu.Lock()
+	tree := t.index.byKey
+	t.store.mu.Unlock()
+	return collect(tree, []byte(t.index.kind.Prefix+prefix))
+}
+
+func (t *Table[M]) labelled(label string) []*meshpb.Entry {
+	t.store.mu.Lock()
+	tree := t.index.byLabel
+	t.store.mu.Unlock()
+	return collect(tree, labelKey(label, ""))
+}
+
+func (t *Table[M]) rows(entries []*meshpb.Entry) (out []Row[M]) {
+	for _, e := range entries {
+		if m, ok := decode[M](e.Value); ok {
+			out = append(out, Row[M]{strings.TrimPrefix(e.Key, t.index.kind.Prefix), m})
+		}
+	}
+	return out
+}
+
+// Watch calls fn after an entry was written or deleted on any node, but not when it expires. fn may use the Store and
+// must return quickly. Calls can be concurrent and changes can be merged, so fn must read the entry's current value.
+func (t *Table[M]) Watch(fn func(id string)) {
+	t.store.mu.Lock()
+	defer t.store.mu.Unlock()
+	t.index.watchers = append(t.index.watchers, fn)
+}
+
+// Commit writes an entry through Raft. Without a quorum it fails with Unavailable within 5 s.
+func (t *Table[M]) Commit(ctx context.Context, id string, m M) error {
+	e, err := t.entry(id, m, t.index.kind.Life)
+	if err != nil {
+		return err
+	}
+	return t.store.commitNow(ctx, e)
+}
+
+// CommitDelete is Commit for a deletion.
+func (t *Table[M]) CommitDelete(ctx context.Context, id string) error {
+	e, err := t.store.newEntry(t.index, id, nil, tombstoneLife)
+	if err != nil {
+		return err
+	}
+	return t.store.commitNow(ctx, e)
+}
+
+// Put writes a provisional entry. It never blocks and needs no quorum.
+func (t *Table[M]) Put(id string, m M) error { return t.PutFor(id, m, t.index.kind.Life) }
+
+// PutFor is Put with another lifetime than that of the Kind.
+func (t *Table[M]) PutFor(id string, m M, life time.Duration) error {
+	e, err := t.entry(id, m, life)
+	if err == nil {
+		t.store.put(e, true)
+	}
+	return err
+}
+
+// Delete is Put for a deletion.
+func (t *Table[M]) Delete(id string) {
+	if _, ok := t.Get(id); !ok {
+		return
+	}
+	if e, err := t.store.newEntry(t.index, id, nil, tombstoneLife); err == nil { // an existing ID is valid
+		t.store.put(e, true)
+	}
+}
+
+// AwaitCommit waits until an entry that this node has Put is committed. It returns false if ctx ends first.
+func (t *Table[M]) AwaitCommit(ctx context.Context, id string) bool {
+	return t.store.await(ctx, func() bool {
+		o := t.store.overlay[t.index.kind.Prefix+id]
+		return o == nil || !o.provisional
+	})
+}
+
+// Share sends an entry to the peers, which keep it in memory until it expires. A table uses either Share or the other
+// writes.
+func (t *Table[M]) Share(id string, m M) error {
+	e, err := t.entry(id, m, t.index.kind.Life)
+	if err == nil {
+		t.store.put(e, false)
+	}
+	return err
+}
+
+// Merge adopts those of another node's Entries that are newer than this node's, as provisional entries. It is for a
+// node that neither Raft nor a link reaches, and only for tables whose entries are never deleted.
+func (t *Table[M]) Merge(entries []*meshpb.Entry) {
+	for _, e := range entries {
+		if !strings.HasPrefix(e.GetKey(), t.index.kind.Prefix) || len(e.Key) > maxKeySize || entrySize(e) > state.MaxEntrySize {
+			continue
+		}
+		t.store.mu.Lock()
+		adopt := state.Newer(e, t.store.current(e.Key)) && !t.index.exceeds(e, 2)
+		t.store.mu.Unlock()
+		if adopt {
+			t.store.put(e, true)
+		}
+	}
+}
+
+func (t *Table[M]) entry(id string, m M, life time.Duration) (*meshpb.Entry, error) {
+	value, err := proto.MarshalOptions{}.MarshalAppend([]byte{}, m)
+	if err != nil {
+		return nil, status.Errorf(codes.InvalidArgument, "%s: %v", t.index.kind.Name, err)
+	}
+	return t.store.newEntry(t.index, id, value, life)
+}

@@ -1,0 +1,103 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"time"
+	"unicode/utf8"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/placement"
+	"maille/placement/state"
+	meshpb "maille/proto/mesh"
+)
+
+const (
+	// maxKeySize limits a key, in bytes. bbolt refuses keys above 32 KiB.
+	maxKeySize = 2048
+	// tombstoneLife is how long a deletion is kept, so that it outlives the announcements of what was deleted.
+	tombstoneLife = time.Hour
+)
+
+// newEntry returns an entry with a new version, or a gRPC status error if it does not fit its table. A nil value
+// deletes.
+func (s *Store) newEntry(t *index, id string, value []byte, life time.Duration) (*meshpb.Entry, error) {
+	now := time.Now()
+	e := &meshpb.Entry{Key: t.kind.Prefix + id, Value: value, Node: s.cfg.Cluster.Self(), Deleted: value == nil, ExpiresMs: now.Add(life).UnixMilli()}
+	if len(e.Key) > maxKeySize || !utf8.ValidString(e.Key) {
+		return nil, status.Errorf(codes.InvalidArgument, "%s: an ID must be valid UTF-8 of at most %d bytes", t.kind.Name, maxKeySize-len(t.kind.Prefix))
+	}
+	if size := len(e.Key) + len(value); size > state.MaxEntrySize {
+		return nil, status.Errorf(codes.ResourceExhausted, "%s: an entry has %d bytes, and the limit is %d", t.kind.Name, size, state.MaxEntrySize)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if t.exceeds(e, 1) {
+		return nil, status.Errorf(codes.ResourceExhausted, "the cluster's quota for %s (%d entries, %d MiB) is used up",
+			t.kind.Name, t.kind.MaxEntries, t.kind.MaxBytes>>20)
+	}
+	s.lastVersion = max(s.lastVersion+1, now.UnixNano())
+	e.Version = s.lastVersion
+	return e, nil
+}
+
+// put makes an entry take effect on this node and announces it.
+func (s *Store) put(e *meshpb.Entry, provisional bool) {
+	if s.diverted(e) {
+		return
+	}
+	s.announce(&overlayEntry{Entry: e, source: s.cfg.Cluster.Self(), provisional: provisional})
+	s.wakeCommitter()
+}
+
+func (s *Store) announce(o *overlayEntry) {
+	s.update(func(refresh func(string)) {
+		if s.addOverlay(o) {
+			refresh(o.Key)
+		}
+	})
+	s.channel.Broadcast(o.Key)
+}
+
+// commitNow returns once Raft has an entry and this node reads it.
+func (s *Store) commitNow(ctx context.Context, e *meshpb.Entry) error {
+	write := &meshpb.WriteEntries{Entries: []*meshpb.Entry{e}, Overwrite: true}
+	res, err := s.submit(ctx, write)
+	if errors.Is(err, placement.ErrInvalid) { // the leader has store format 1
+		if s.diverted(e) {
+			return nil
+		}
+		res, err = s.submit(ctx, write)
+	}
+	if errors.Is(err, placement.ErrNoQuorum) {
+		return status.Error(codes.Unavailable, "the cluster has no leader to commit this change; retry when `maille status` shows one")
+	}
+	if err != nil {
+		return placement.Status(err)
+	}
+	s.follow()
+	s.announce(&overlayEntry{
+		Entry:  &meshpb.Entry{Key: e.Key, Value: e.Value, Version: res.Version, Node: e.Node, Deleted: e.Deleted, ExpiresMs: e.ExpiresMs},
+		source: s.cfg.Cluster.Self(), index: res.Index,
+	})
+	return nil
+}
+
+// await waits until ok, which is called with mu held, returns true. It returns false if ctx ends first.
+func (s *Store) await(ctx context.Context, ok func() bool) bool {
+	for {
+		s.mu.Lock()
+		done, changed := ok(), s.changed
+		s.mu.Unlock()
+		if done {
+			return true
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return false
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package state
+
+import (
+	"cmp"
+	"encoding/binary"
+	"iter"
+	"slices"
+
+	iradix "github.com/hashicorp/go-immutable-radix"
+	"google.golang.org/protobuf/proto"
+
+	meshpb "maille/proto/mesh"
+)
+
+// Format is the newest store format. Format 1 has rooms and nodes, and format 2 adds entries.
+const Format = 2
+
+const (
+	// MaxEntrySize limits the key and value of one entry, in bytes. An agent job includes the metadata of its room and
+	// of its dispatch.
+	MaxEntrySize = 2 << 20
+	// MaxEntriesSize limits the encoded size of all entries, in bytes. It is a backstop behind the quotas of package
+	// node/store, and leaves room for the 256 MiB that a format 1 cluster can hold.
+	MaxEntriesSize = 512 << 20
+)
+
+// entries is an immutable set of entries. The zero value is empty.
+type entries struct {
+	byKey *iradix.Tree // of sequenced
+	// bySequence holds the same entries in the order in which they were written, for ChangedSince.
+	bySequence *iradix.Tree
+	sequence   uint64 // of the last write
+	// origin identifies the snapshot or empty set from which the sequence counts. It is not replicated.
+	origin *byte
+	bytes  int
+}
+
+type sequenced struct {
+	*meshpb.Entry
+	sequence uint64
+}
+
+func sequenceKey(sequence uint64) []byte { return binary.BigEndian.AppendUint64(nil, sequence) }
+
+func (es entries) get(key string) (e sequenced) {
+	if es.byKey != nil {
+		v, _ := es.byKey.Get([]byte(key))
+		e, _ = v.(sequenced)
+	}
+	return e
+}
+
+func (es entries) with(e *meshpb.Entry) entries {
+	if es.byKey == nil {
+		es = entries{byKey: iradix.New(), bySequence: iradix.New(), origin: new(byte)}
+	}
+	es = es.without(e.Key)
+	es.sequence++
+	es.bytes += proto.Size(e)
+	es.byKey, _, _ = es.byKey.Insert([]byte(e.Key), sequenced{e, es.sequence})
+	es.bySequence, _, _ = es.bySequence.Insert(sequenceKey(es.sequence), sequenced{e, es.sequence})
+	return es
+}
+
+func (es entries) without(key string) entries {
+	if old := es.get(key); old.Entry != nil {
+		es.bytes -= proto.Size(old.Entry)
+		es.byKey, _, _ = es.byKey.Delete([]byte(key))
+		es.bySequence, _, _ = es.bySequence.Delete(sequenceKey(old.sequence))
+	}
+	return es
+}
+
+// walk yields the entries of a tree from a key on.
+func walk(tree *iradix.Tree, from []byte) iter.Seq[*meshpb.Entry] {
+	return func(yield func(*meshpb.Entry) bool) {
+		if tree == nil {
+			return
+		}
+		it := tree.Root().Iterator()
+		it.SeekLowerBound(from)
+		for _, v, ok := it.Next(); ok && yield(v.(sequenced).Entry); _, v, ok = it.Next() {
+		}
+	}
+}
+
+// Format returns the store format that the cluster uses.
+func (s *State) Format() uint32 { return max(s.format, 1) }
+
+// Imports reports whether a node has yet to import its entries of format 1.
+func (s *State) Imports(node string) bool { return slices.Contains(s.importers, node) }
+
+// Entry returns the entry with a key, or nil. It can be deleted or expired, and must not be modified.
+func (s *State) Entry(key string) *meshpb.Entry { return s.entries.get(key).Entry }
+
+// Entries yields all entries in key order.
+func (s *State) Entries() iter.Seq[*meshpb.Entry] { return walk(s.entries.byKey, nil) }
+
+// ChangedSince yields the keys whose entries may differ from those of an earlier state, apart from entries that were
+// removed because they had expired. Its cost is proportional to the changes, unless s comes from another snapshot.
+func (s *State) ChangedSince(old *State) iter.Seq[string] {
+	lists := []iter.Seq[*meshpb.Entry]{old.Entries(), s.Entries()}
+	if s.entries.origin == old.entries.origin && s.entries.sequence >= old.entries.sequence {
+		lists = []iter.Seq[*meshpb.Entry]{walk(s.entries.bySequence, sequenceKey(old.entries.sequence+1))}
+	}
+	return func(yield func(string) bool) {
+		for _, list := range lists {
+			for e := range list {
+				if !yield(e.Key) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Newer reports whether a replaces b, which may be nil.
+func Newer(a, b *meshpb.Entry) bool {
+	return a != nil && (b == nil || cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.Node, b.Node)) > 0)
+}
+
+// Expired yields the entries that WriteEntries.expire removes at a time. Tombstones stay until every import is done,
+// or a late import would bring back what was deleted.
+func (s *State) Expired(nowMs int64) iter.Seq[*meshpb.Entry] {
+	return func(yield func(*meshpb.Entry) bool) {
+		for e := range s.Entries() {
+			if e.ExpiresMs <= nowMs && (!e.Deleted || len(s.importers) == 0) && !yield(e) {
+				return
+			}
+		}
+	}
+}
+
+func writeEntries(s *State, nowMs int64, c *meshpb.WriteEntries) (*State, *meshpb.Result) {
+	switch {
+	case s.Format() < 2:
+		return reject(s, meshpb.Error_INVALID, "unknown command") // as a format 1 server does
+	case c.Importer != "" && !s.Imports(c.Importer):
+		return reject(s, meshpb.Error_NOT_FOUND, "node %q has nothing left to import", c.Importer)
+	}
+	next, res := *s, new(meshpb.Result)
+	if c.Expire {
+		for e := range s.Expired(nowMs) {
+			next.entries = next.entries.without(e.Key)
+		}
+	}
+	for _, e := range c.Entries {
+		if e.Key == "" || len(e.Key)+len(e.Value) > MaxEntrySize {
+			return reject(s, meshpb.Error_INVALID, "an entry must have a key and at most %d bytes", MaxEntrySize)
+		}
+		e = proto.CloneOf(e)
+		if old := next.Entry(e.Key); !Newer(e, old) {
+			if !c.Overwrite {
+				continue
+			}
+			e.Version = old.Version + 1
+		}
+		next.entries = next.entries.with(e)
+		res.Version = e.Version
+	}
+	if next.entries.bytes > max(MaxEntriesSize, s.entries.bytes) {
+		return reject(s, meshpb.Error_FULL, "entries already use %d bytes", s.entries.bytes)
+	}
+	if c.ImportDone {
+		return next.withoutImporter(c.Importer), res
+	}
+	return &next, res
+}
+
+func (s *State) withoutImporter(node string) *State {
+	next := *s
+	next.importers = slices.DeleteFunc(slices.Clone(s.importers), func(name string) bool { return name == node })
+	return &next
+}
+
+func setFormat(s *State, c *meshpb.SetFormat) (*State, *meshpb.Result) {
+	switch {
+	case c.Format != Format || len(c.Importers) > MaxNodes:
+		return reject(s, meshpb.Error_INVALID, "unknown store format %d", c.Format)
+	case s.Format() == c.Format:
+		return s, &meshpb.Result{}
+	}
+	next := *s
+	next.format, next.importers = c.Format, slices.Clone(c.Importers)
+	return &next, &meshpb.Result{}
+}
