@@ -62,6 +62,8 @@ func receiver(fn *ast.FuncDecl) string {
 			t = x.X
 		case *ast.IndexExpr:
 			t = x.X
+		case *ast.IndexListExpr:
+			t = x.X
 		case *ast.Ident:
 			return x.Name + "."
 		default:
