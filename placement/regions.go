@@ -81,6 +81,6 @@ func (s *Service) enforceRegions(ctx context.Context, a Assignment, req Request)
 // Elsewhere returns the error for a request that restricts a room to certain regions while the room is being served in
 // others.
 func Elsewhere(room string, allowed []string) *Error {
-	return &Error{Kind: meshpb.Error_REGION_CONFLICT, Message: fmt.Sprintf("room %q is open in other regions than %s; close it first",
+	return &Error{Kind: meshpb.Error_REGION_CONFLICT, Message: fmt.Sprintf("room %q is already open in regions other than %s; close it first",
 		room, strings.Join(allowed, ", "))}
 }

@@ -68,7 +68,7 @@ func TestRoomStaysInItsRegions(t *testing.T) {
 		on("paris", regionClaims("standup", "ann", ""), "paris")
 		on("lyon", regionClaims("standup", "bob", "paris"), "paris")
 		on("lyon", regionClaims("standup", "cleo", ""), "paris") // bob's token restricted the room to paris
-		refused("lyon", regionClaims("standup", "dora", "lyon"), "is open in other regions than lyon")
+		refused("lyon", regionClaims("standup", "dora", "lyon"), "is already open in regions other than lyon")
 
 		audio := ann.PublishAudio(20)
 		bob.WaitPackets(audio.Info.Sid, 50)

@@ -19,7 +19,7 @@ func TestKeysList(t *testing.T) {
 	err := printKeys(&out, &adminpb.KeysResponse{Nodes: []*adminpb.NodeKeys{
 		{Node: "brest-1", Missing: "is not running"},
 		{Node: "lyon-1", Keys: []*adminpb.Key{app("withdrawn", ""), gossip("aa", "valid")}},
-		{Node: "paris-1", Keys: []*adminpb.Key{app("withdrawn", "was withdrawn, and is still in node.yaml"), gossip("aa", "old"), gossip("bb", "valid")}},
+		{Node: "paris-1", Keys: []*adminpb.Key{app("withdrawn", "was revoked, but is still in node.yaml"), gossip("aa", "old"), gossip("bb", "valid")}},
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ api     APIa  withdrawn  -        all 2
 gossip  aa    valid      -        lyon-1
 gossip  aa    old        -        paris-1
 gossip  bb    valid      -        paris-1
-APIa was withdrawn, and is still in node.yaml on paris-1; the maille keys change takes precedence
+APIa was revoked, but is still in node.yaml on paris-1; the maille keys change takes precedence
 brest-1 is not running; it will receive the keys when it rejoins
 `
 	if out.String() != want {

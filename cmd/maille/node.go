@@ -57,7 +57,7 @@ accepts no new clients until it is undrained or restarted. NODE defaults to the 
 					return printJSON(cmd.OutOrStdout(), res)
 				}
 				if !a.asJSON && (res.Participants != before || res.Ended || !wait) {
-					fmt.Fprintf(cmd.OutOrStdout(), "%s is draining, %d people remaining\n", res.Node, res.Participants)
+					fmt.Fprintf(cmd.OutOrStdout(), "%s is draining, %d participants remaining\n", res.Node, res.Participants)
 				}
 				switch before = res.Participants; {
 				case res.Ended && before > 0:

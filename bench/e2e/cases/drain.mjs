@@ -43,7 +43,7 @@ async function drain(ctx) {
   for (const p of all) await p.do(5, watchGaps);
   const sids = await Promise.all(all.map((p) => p.do(5, (c) => c.room.localParticipant.sid)));
   const said = await ctx.cluster.cli("node", "drain", "paris", "--wait");
-  assert(/0 people/.test(said), `drain said: ${said}`);
+  assert(/0 participants/.test(said), `drain said: ${said}`);
   assert((await fetch(`${nodes.paris.http}/readyz`)).status === 503, "a draining node tells load balancers that it is ready");
   assert((await people(ctx, "paris")) === 0, "people are left on the drained node");
   for (const p of all) {
