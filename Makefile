@@ -36,7 +36,7 @@ steady: ## each Go test 500 times, or for 4 s, to find those that fail now and t
 
 AWAY ?= 0
 store-test: ## recordings on a real S3 server that is killed while they are uploaded, for AWAY=10m; WEED=/path/to/weed is SeaweedFS
-	go test -count=1 -v -timeout 1h -run '^TestRealStore' ./node/record -away $(AWAY)
+	go test -count=1 -v -timeout 1h -run '^TestRealStore' ./node/egress -away $(AWAY)
 
 CASES ?= 10000
 explore: ## property tests on CASES new cases each; a failure prints the seed that repeats it

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"maille/node/obs"
-	"maille/node/phone"
 	"maille/node/room"
+	"maille/node/sip"
 	"maille/placement/consensus"
 	"maille/proto/livekit"
 	"maille/relay/link"
@@ -47,7 +47,7 @@ func (n *Node) openMeters() error {
 		sources.TURN = n.turn.Stats
 	}
 	if n.cfg.SIP.Port != 0 || n.cfg.SIP.TLS != 0 {
-		sources.Phone = func() phone.Stats { return n.phone.Stats() } // opened before the first scrape
+		sources.Phone = func() sip.Stats { return n.phone.Stats() } // opened before the first scrape
 	}
 	m.metrics = obs.New(obs.Config{Node: n.self.Name, Region: n.self.Region, Version: n.self.Version, Sources: sources})
 	n.meters = m

@@ -26,18 +26,18 @@ import (
 	"maille/node/audit"
 	"maille/node/auth"
 	"maille/node/config"
+	"maille/node/egress"
 	"maille/node/guard"
-	"maille/node/hook"
 	"maille/node/obs"
-	"maille/node/phone"
-	"maille/node/record"
 	"maille/node/room/sid"
 	"maille/node/rtc"
 	"maille/node/shared"
 	"maille/node/signal"
+	"maille/node/sip"
 	"maille/node/traces"
 	"maille/node/traces/export"
 	"maille/node/turn"
+	"maille/node/webhook"
 	"maille/node/whip"
 	"maille/placement"
 	"maille/placement/consensus"
@@ -122,11 +122,11 @@ type Node struct {
 	shared    *shared.Store
 	keys      keyring
 	renewal   renewal
-	webhooks  *hook.Sender
+	webhooks  *webhook.Sender
 	audit     *audit.Log // nil if there is none
 	agents    *agent.Service
-	record    *record.Service
-	phone     *phone.Service // nil if it takes no calls
+	record    *egress.Service
+	phone     *sip.Service // nil if it takes no calls
 	joins     guard.Pace
 	drain     drainer
 	disk      disk

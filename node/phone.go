@@ -11,8 +11,8 @@ import (
 
 	"maille/mesh/view"
 	"maille/node/config"
-	"maille/node/phone"
 	"maille/node/room"
+	"maille/node/sip"
 	"maille/node/turn"
 	"maille/placement"
 	"maille/placement/state"
@@ -26,7 +26,7 @@ func (n *Node) openPhone() error {
 	if c.Port == 0 && c.TLS == 0 {
 		return nil
 	}
-	cfg := phone.Config{
+	cfg := sip.Config{
 		SIP: c, Bind: n.cfg.Bind, Net: n.net, Now: n.now, Refused: &n.refused, Log: n.log, Enter: n.enter,
 		Addresses: func() []netip.Addr { return n.advertised },
 		Shared:    n.shared, Others: n.othersForCalls,
@@ -39,7 +39,7 @@ func (n *Node) openPhone() error {
 		cfg.Certificate = certificate.Get
 	}
 	var err error
-	n.phone, err = phone.Open(cfg)
+	n.phone, err = sip.Open(cfg)
 	return err
 }
 

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/phone"
 	"maille/node/room"
+	"maille/node/sip"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -24,7 +24,7 @@ func (n *Node) callPhone(ctx context.Context, request []byte) (*meshpb.RoomAnswe
 		return &meshpb.RoomAnswer{Absent: true}, nil
 	}
 	info, err := n.phone.Call(ctx, q)
-	if errors.Is(err, phone.ErrNoCalls) {
+	if errors.Is(err, sip.ErrNoCalls) {
 		return &meshpb.RoomAnswer{Absent: true}, nil
 	}
 	if err != nil {

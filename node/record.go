@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/record"
+	"maille/node/egress"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -19,7 +19,7 @@ import (
 
 // openRecord starts the recordings of this node.
 func (n *Node) openRecord() error {
-	n.record = record.New(record.Config{
+	n.record = egress.New(egress.Config{
 		Node: cluster{n}, Shared: n.shared, Log: n.log, Dial: n.net.DialContext, Dir: cmp.Or(n.cfg.Record.Dir, filepath.Join(n.cfg.DataDir, "recordings")),
 		Webhooks: n.webhooks.Check, Longest: time.Duration(n.cfg.Record.LongestS) * time.Second,
 	})

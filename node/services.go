@@ -16,12 +16,12 @@ import (
 	"maille/node/agent"
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/node/hook"
 	"maille/node/room"
 	"maille/node/room/sid"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/node/turn"
+	"maille/node/webhook"
 	"maille/node/whip"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -77,7 +77,7 @@ func (n *Node) openWebhooks() error {
 	if len(events) == 0 {
 		events = config.WebhookEvents
 	}
-	n.webhooks = hook.New(hook.Config{
+	n.webhooks = webhook.New(webhook.Config{
 		Node: n.self.Name, URLs: c.URLs, Events: events, Key: n.cfg.WebhookKey(), Keys: n.verifier, Shared: n.shared,
 		Nodes: func() []string { return n.peers(n.gossip.Snapshot()) }, Dial: n.net.DialContext,
 		Now: n.now, Rand: random.Float64, Log: n.log,

@@ -19,7 +19,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/node/sound"
+	"maille/node/sip/sound"
 	"maille/proto/livekit"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"go.uber.org/goleak"
 
-	"maille/node/hook"
-	"maille/node/phone"
+	"maille/node/sip"
 	"maille/node/turn"
+	"maille/node/webhook"
 	"maille/relay"
 	"maille/relay/link"
 )
@@ -58,7 +58,7 @@ func mesh(peers int) Sources {
 		TURN: func() turn.Stats {
 			return turn.Stats{Allocations: map[string]int{"tls": 7}, In: 8, Out: 9, Refused: map[string]uint64{"rate": 10}}
 		},
-		Phone: func() phone.Stats { return phone.Stats{Calls: 2, Outcomes: map[string]uint64{"joined": 3}} },
+		Phone: func() sip.Stats { return sip.Stats{Calls: 2, Outcomes: map[string]uint64{"joined": 3}} },
 		Links: func() map[string]*link.Stats { return links }, Refused: func() map[string]uint64 { return map[string]uint64{"name": 4} },
 		Unsent: func() map[string]uint64 { return map[string]uint64{"unreachable": 6} }, Totals: func() map[Key]Counts { return totals },
 		Raft: func() Raft {
@@ -68,8 +68,8 @@ func mesh(peers int) Sources {
 			return Gossip{Members: map[string]int{"serving": peers, "draining": 1, "left": 1}, Refused: map[string]uint64{"malformed": 5}}
 		},
 		Sessions: func() int { return 12 },
-		Webhooks: func() hook.Stats {
-			return hook.Stats{Waiting: 3, Delivered: 4, Retried: 5, Dropped: map[string]uint64{"full": 1, "too_large": 2, "refused": 3, "expired": 4}}
+		Webhooks: func() webhook.Stats {
+			return webhook.Stats{Waiting: 3, Delivered: 4, Retried: 5, Dropped: map[string]uint64{"full": 1, "too_large": 2, "refused": 3, "expired": 4}}
 		},
 		Audit:  func() (written, dropped uint64) { return 7, 8 },
 		Traces: func() map[string]uint64 { return map[string]uint64{"exported": 9} },

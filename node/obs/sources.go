@@ -3,9 +3,9 @@ package obs
 import (
 	"time"
 
-	"maille/node/hook"
-	"maille/node/phone"
+	"maille/node/sip"
 	"maille/node/turn"
+	"maille/node/webhook"
 	"maille/relay/link"
 )
 
@@ -26,12 +26,12 @@ type Sources struct {
 	Sessions func() int // open signalling connections
 	// Guards counts rejected client packets, messages and requests, by reason.
 	Guards   func() map[string]uint64
-	Webhooks func() hook.Stats
+	Webhooks func() webhook.Stats
 	Audit    func() (written, dropped uint64) // audit log lines
 	// TURN is nil if the node has no TURN server.
 	TURN func() turn.Stats
 	// Phone is nil if the node does not handle phone calls.
-	Phone func() phone.Stats
+	Phone func() sip.Stats
 	// Traces counts the spans of joins by export outcome. It is nil if no collector is configured.
 	Traces func() map[string]uint64
 }

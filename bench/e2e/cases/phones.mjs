@@ -14,7 +14,7 @@ import { likeness } from "../lib/waveform.mjs";
 const ports = { paris: 15060, lyon: 15070, marseille: 15080 };
 const [OPEN, GUARDED, CODE, PASSWORD] = ["8000", "8001", "1234567890", "a-long-password"];
 // The nodes speak English, so these two are said by nobody else.
-const [PHONE_SAYS, BROWSER_SAYS] = ["code", "tries"].map((name) => file(`../../node/phone/prompts/fr/${name}.opus`));
+const [PHONE_SAYS, BROWSER_SAYS] = ["code", "tries"].map((name) => file(`../../node/sip/prompts/fr/${name}.opus`));
 // Of waveforms; another sentence of the same voice has about 0.5.
 const ALIKE = 0.7;
 const TALK_S = 8;

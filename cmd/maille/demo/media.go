@@ -8,7 +8,7 @@ import (
 
 	"maille/bench/load/client"
 	"maille/bench/load/clip"
-	"maille/node/sound"
+	"maille/node/sip/sound"
 	"maille/proto/livekit"
 )
 

@@ -1,0 +1,186 @@
+package egress
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/egress/cast"
+	"maille/node/egress/recorder"
+	"maille/node/egress/storage"
+	"maille/proto/livekit"
+)
+
+// broadcast manages the live outputs of a recording: streams, HLS segments and images.
+type broadcast struct {
+	*cast.Cast
+	dir string
+	// composition encodes the live output. If shared is set, it also produces the recording's file.
+	composition *composition
+	shared      bool
+	stores      []interface{ Close() error }
+	// previous holds the stream results of the node that ran the recording before a failover.
+	previous []*livekit.StreamInfo
+}
+
+// broadcast starts the live outputs. It also starts an encoder for them, unless they share the encoder that produces
+// the file.
+func (j *job) broadcast(ctx context.Context) (err error) {
+	b := &broadcast{previous: j.info.StreamResults}
+	if b.dir, err = os.MkdirTemp(j.service.temp(), "live-*"); err != nil {
+		return err
+	}
+	j.live = b
+	cfg := cast.Config{
+		Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
+		Sound: !j.plan.videoOnly, Pictures: !j.plan.audioOnly, Streams: j.streams(), Dial: j.service.cfg.Dial, Log: j.log,
+	}
+	if j.record.AskedNs == 0 {
+		j.record.AskedNs = j.now().UnixNano()
+	}
+	requestedAt := time.Unix(0, j.record.AskedNs)
+	expand := func(name string) string { return expandPlaceholders(name, j.plan, j.info, j.first(), requestedAt) }
+	defaultName := expand("{room_name}-{time}")
+	for _, s := range j.plan.live.segments {
+		n := cast.Name(expand(s.FilenamePrefix), expand(s.PlaylistName), expand(s.LivePlaylistName), defaultName)
+		out := &cast.Segments{
+			Prefix: n.Prefix, Playlist: n.Playlist, Live: n.Live, Stamped: s.FilenameSuffix == livekit.SegmentedFileSuffix_TIMESTAMP,
+			Length: time.Duration(cmp.Or(s.SegmentDuration, defaultSegmentSeconds)) * time.Second,
+		}
+		if len(j.info.SegmentResults) > 0 {
+			out.Before = int(j.info.SegmentResults[0].SegmentCount)
+		}
+		if out.Files, err = b.files(ctx, j, s.s3, n.Playlist); err != nil {
+			return err
+		}
+		cfg.Segments = out
+	}
+	size := videoOptions(j.plan)
+	for n, i := range j.plan.live.images {
+		out := cast.Images{
+			Prefix: cmp.Or(expand(i.FilenamePrefix), defaultName), Every: time.Duration(cmp.Or(i.CaptureInterval, defaultImageIntervalSeconds)) * time.Second,
+			Width: cmp.Or(int(i.Width), size.Width), Height: cmp.Or(int(i.Height), size.Height), Suffix: i.FilenameSuffix,
+		}
+		if n < len(j.info.ImageResults) {
+			out.Before = int(j.info.ImageResults[n].ImageCount)
+		}
+		if out.Files, err = b.files(ctx, j, i.s3, out.Prefix); err != nil {
+			return err
+		}
+		cfg.Images = append(cfg.Images, out)
+	}
+	b.Cast = cast.New(cfg)
+	if !j.plan.live.composed() {
+		j.audioSink.Store(b.Cast)
+		return nil
+	}
+	if b.shared = j.plan.file && j.plan.composite() && j.record.Term == 0; b.shared {
+		return nil
+	}
+	b.composition, err = j.encode(context.Background(), recorder.FromNow(j.store, j.log), encoding{live: j.recorder, to: b.Cast, from: j.resumed})
+	return err
+}
+
+const (
+	// The default segment duration and image capture interval, in seconds. They match LiveKit's server.
+	defaultSegmentSeconds, defaultImageIntervalSeconds = 4, 10
+)
+
+// files opens the storage that a segment or image output writes to.
+func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, name string) (cast.Files, error) {
+	if s3 == nil {
+		f, err := storage.OpenFolder(j.service.cfg.Dir)
+		if err != nil {
+			return nil, dirError(err)
+		}
+		b.stores = append(b.stores, f)
+		return f, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, bucketCheckTimeout)
+	defer cancel()
+	to := j.service.bucket(j.plan, "", 0, j.setStorageErr)
+	to.To, to.Folder = s3, filepath.Dir(name)
+	f, err := storage.OpenFiles(ctx, to)
+	if err != nil {
+		return nil, status.Error(codes.FailedPrecondition, err.Error())
+	}
+	b.stores = append(b.stores, f)
+	return f, nil
+}
+
+// streams returns the URLs that the recording should currently be streamed to.
+func (j *job) streams() []string {
+	if o := j.service.lastCommand(j.info.EgressId); o.GetOtherStreams() {
+		return o.Streams
+	}
+	if s := j.plan.live.socket; s != "" {
+		return []string{s}
+	}
+	return j.plan.live.urls
+}
+
+// onAudio passes an Opus packet from the recorder to the WebSocket output.
+func (j *job) onAudio(at time.Duration, opus []byte) {
+	if l := j.audioSink.Load(); l != nil {
+		l.Hear(at, opus)
+	}
+}
+
+// close stops the live outputs. It first waits for the encoder to finish, unless ctx is done.
+func (b *broadcast) close(ctx context.Context) (err error) {
+	if b == nil {
+		return nil
+	}
+	if c := b.composition; c != nil {
+		select {
+		case <-c.done:
+			err = c.err
+		case <-ctx.Done():
+		}
+		if !b.shared {
+			c.close()
+		}
+	}
+	if b.Cast != nil {
+		err = cmp.Or(err, b.Cast.Close(ctx), b.Results().Err())
+	}
+	for _, s := range b.stores {
+		_ = s.Close()
+	}
+	_ = os.RemoveAll(b.dir)
+	return err
+}
+
+// describe writes the current results of the live outputs into info.
+func (b *broadcast) describe(info *livekit.EgressInfo) {
+	if b == nil || b.Cast == nil {
+		return
+	}
+	r := b.Results()
+	for _, old := range b.previous {
+		i := slices.IndexFunc(r.Streams, func(s *livekit.StreamInfo) bool { return s.Url == old.Url })
+		switch {
+		case i >= 0:
+			r.Streams[i].StartedAt, r.Streams[i].Retries = cmp.Or(old.StartedAt, r.Streams[i].StartedAt), r.Streams[i].Retries+old.Retries
+		default:
+			r.Streams = append(r.Streams, old)
+		}
+	}
+	info.StreamResults, info.ImageResults = r.Streams, r.Images
+	if r.Segments != nil {
+		info.SegmentResults = []*livekit.SegmentsInfo{r.Segments}
+	}
+	switch { // for legacy clients
+	case len(info.FileResults)+len(info.ImageResults) > 0:
+	case len(info.SegmentResults) == 0:
+		info.Result = &livekit.EgressInfo_Stream{Stream: &livekit.StreamInfoList{Info: info.StreamResults}}
+	case len(info.StreamResults) == 0:
+		info.Result = &livekit.EgressInfo_Segments{Segments: info.SegmentResults[0]}
+	}
+}

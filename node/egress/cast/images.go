@@ -1,0 +1,67 @@
+package cast
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"maille/node/egress/compose"
+	"maille/proto/livekit"
+)
+
+// Images configures an output that periodically stores a video frame as a JPEG image.
+type Images struct {
+	Files         Files
+	Prefix        string // file name prefix
+	Every         time.Duration
+	Width, Height int
+	Suffix        livekit.ImageFileSuffix
+	// Before is the number of images that other nodes have already written.
+	Before int
+}
+
+// images captures still images from a program.
+type images struct {
+	Images
+	clock func(time.Duration) time.Time
+	store *fileQueue
+	next  time.Duration
+	count int
+
+	// The fields below are owned by the store goroutine.
+	info     livekit.ImagesInfo
+	onUpdate func(*livekit.ImagesInfo)
+}
+
+// capture extracts from a scene the images that are due during it.
+func (i *images) capture(ctx context.Context, path string, from, length time.Duration) error {
+	for ; i.next < from+length; i.next += i.Every {
+		at := min(max(i.next-from, 0), length*3/4) // there may be no frame at the very end
+		data, err := compose.Still(ctx, path, at, i.Width, i.Height)
+		if err != nil {
+			return err
+		}
+		name := i.Prefix
+		switch i.Suffix {
+		case livekit.ImageFileSuffix_IMAGE_SUFFIX_TIMESTAMP:
+			name += "_" + strings.ReplaceAll(i.clock(i.next).UTC().Format("20060102150405.000"), ".", "")
+		case livekit.ImageFileSuffix_IMAGE_SUFFIX_NONE_OVERWRITE:
+		default:
+			name += fmt.Sprintf("_%05d", i.Before+i.count)
+		}
+		i.count++
+		taken := i.clock(i.next).UnixNano()
+		if err := i.store.put(name+".jpeg", data, func(context.Context, string) error {
+			if i.info.FilenamePrefix, i.info.EndedAt = i.Prefix, taken; i.info.StartedAt == 0 {
+				i.info.StartedAt = taken
+			}
+			i.info.ImageCount = int64(max(int(i.info.ImageCount), i.Before) + 1)
+			i.onUpdate(&i.info)
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,114 @@
+package compose
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os/exec"
+	"time"
+
+	"maille/node/egress/file"
+)
+
+// Sound configures the encoding of mixed audio.
+type Sound struct {
+	Codec   string // ffmpeg encoder name
+	Bitrate int    // kbit/s
+	Rate    int    // Hz
+}
+
+// soundtrack mixes audio tracks and pipes the mix to ffmpeg for encoding. It starts with the first packet, or
+// immediately if there is a live output.
+type soundtrack struct {
+	*mixer
+	ctx      context.Context
+	dir      string
+	opts     Sound
+	from     time.Duration
+	keep     bool // whether to write a file
+	live     Live // may be nil
+	cmd      *exec.Cmd
+	in       io.WriteCloser
+	stderr   stderrFile
+	liveDone chan struct{} // closed when live has read all output
+}
+
+const (
+	// audioFileName is the file that the encoded audio is written to.
+	audioFileName = "sound.mka"
+	// delayOpus is the delay of browsers' Opus encoders and delayAAC that of ffmpeg's AAC encoder, both in samples.
+	delayOpus, delayAAC = 312, 1024
+)
+
+func newSoundtrack(ctx context.Context, o Options) (*soundtrack, error) {
+	s := &soundtrack{ctx: ctx, dir: o.Dir, opts: *o.Sound, from: o.From, keep: o.Name != "", live: o.Live, liveDone: make(chan struct{})}
+	if s.live == nil {
+		close(s.liveDone)
+		return s, nil
+	}
+	return s, s.start()
+}
+
+// start starts ffmpeg, with a limiter that keeps the mix from clipping.
+func (s *soundtrack) start() (err error) {
+	args := []string{"-f", "f32le", "-ar", fmt.Sprint(rate), "-ac", "2", "-probesize", "32", "-analyzeduration", "0", "-i", "pipe:0"}
+	const limiter = "alimiter=limit=0.95:level=0"
+	if s.keep {
+		args = append(args, "-af", limiter, "-c:a", s.opts.Codec, "-b:a", fmt.Sprintf("%dk", s.opts.Bitrate), "-ar", fmt.Sprint(s.opts.Rate), audioFileName)
+	}
+	if s.live != nil {
+		args = append(args, "-af", limiter, "-c:a", "aac", "-b:a", "128k", "-flush_packets", "1", "-f", "adts", "pipe:1")
+	}
+	if s.cmd, s.stderr, err = command(s.ctx, s.dir, args...); err != nil {
+		return err
+	}
+	if s.in, err = s.cmd.StdinPipe(); err != nil {
+		return err
+	}
+	var out io.ReadCloser
+	if s.live != nil {
+		if out, err = s.cmd.StdoutPipe(); err != nil {
+			return err
+		}
+	}
+	if err := s.cmd.Start(); err != nil {
+		return s.stderr.explain(err)
+	}
+	delay := int(samples(s.from)) + delayOpus
+	if s.opts.Codec == "aac" {
+		delay += delayAAC
+	}
+	s.mixer = newMixer(s.in, delay)
+	if s.live != nil {
+		go func() {
+			defer close(s.liveDone)
+			s.live.Sound(out)
+		}()
+	}
+	return nil
+}
+
+// started reports whether ffmpeg is running.
+func (s *soundtrack) started() bool { return s.mixer != nil }
+
+// add adds an audio packet. Packets must be added in time order.
+func (s *soundtrack) add(t file.Track, p file.Sample) error {
+	if !s.started() {
+		if err := s.start(); err != nil {
+			return err
+		}
+	}
+	return s.mixer.add(p, sideOf(t.Name))
+}
+
+// close closes ffmpeg's input and waits for it to exit. The caller must have written all audio.
+func (s *soundtrack) close() error {
+	if !s.started() {
+		return nil
+	}
+	_ = s.in.Close()
+	<-s.liveDone
+	err := s.cmd.Wait()
+	s.mixer = nil
+	return s.stderr.explain(err)
+}

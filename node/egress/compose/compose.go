@@ -1,0 +1,152 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"time"
+
+	"maille/node/egress/file"
+	"maille/relay/codec"
+)
+
+// Options configures the output of Run.
+type Options struct {
+	// Dir is the directory for temporary files and the result.
+	Dir string
+	// Name is the output file, whose extension determines the format. It is "" if no file is wanted.
+	Name string
+	// End returns the duration of the recording. It is called after the last chunk has arrived; the chunks may extend
+	// past the end.
+	End func() time.Duration
+	// Sound and Picture configure audio and video. Either may be nil to omit it.
+	Sound   *Sound
+	Picture *Picture
+	// Live receives the output as it is encoded. It is nil if there are no live outputs.
+	Live Live
+	// From is the offset in the recording at which the composition starts.
+	From time.Duration
+}
+
+// Live receives a recording while it is being encoded. Times are offsets in the recording.
+type Live interface {
+	// Pictures receives a Matroska file of H.264 video that starts with a keyframe. The file is deleted afterwards.
+	Pictures(ctx context.Context, path string, from, length time.Duration) error
+	// Sound reads ADTS-framed AAC from r until EOF.
+	Sound(r io.Reader)
+}
+
+// videoOutput builds the video of a recording from samples that arrive in time order.
+type videoOutput interface {
+	note(s file.Sample) error
+	addFrame(t file.Track, s file.Sample) error
+	// until signals that all samples before the given time have arrived.
+	until(now time.Duration) error
+	// finish writes the file out, muxing in the file audio unless that is "".
+	finish(end time.Duration, audio, out string) error
+	close() error
+}
+
+const (
+	// liveReorderWindow replaces file.Late for live outputs. Samples that arrive later than this are dropped.
+	liveReorderWindow = time.Second
+	// markerTrack is an unused track number. Its samples mark the ends of chunks.
+	markerTrack = 0
+)
+
+// Run composes the chunks of a recording as they arrive and returns its duration.
+func Run(ctx context.Context, chunks iter.Seq[*file.Piece], o Options) (end time.Duration, err error) {
+	tracks := make(map[int]file.Track)
+	late := file.Late
+	if o.Live != nil {
+		late = liveReorderWindow
+	}
+	samples := file.Merge(func(yield func(*file.Piece) bool) {
+		for p := range chunks {
+			end = max(end, p.End)
+			for _, t := range p.Tracks {
+				tracks[t.Number] = t
+			}
+			p.Samples = append(p.Samples, file.Sample{Track: markerTrack, Time: p.End})
+			if !yield(p) {
+				return
+			}
+		}
+	}, late)
+	var f videoOutput
+	switch {
+	case o.Picture == nil:
+	case o.Picture.Single && o.Live == nil:
+		f = &single{ctx: ctx, dir: o.Dir, opts: *o.Picture}
+	default:
+		f = newCompositor(ctx, o)
+	}
+	if f != nil {
+		defer func() { err = errors.Join(err, f.close()) }()
+	}
+	var audio *soundtrack
+	if o.Sound != nil {
+		if audio, err = newSoundtrack(ctx, o); err != nil {
+			return 0, err
+		}
+		defer func() { err = errors.Join(err, audio.close()) }()
+	}
+	for s := range samples {
+		if audio != nil && audio.started() {
+			if err := audio.until(s.Time); err != nil {
+				return end, err
+			}
+		}
+		switch t := tracks[s.Track]; {
+		case s.Track == markerTrack:
+			if f != nil {
+				err = f.until(s.Time)
+			}
+		case t.Codec == codec.Opus && audio != nil:
+			err = audio.add(t, s)
+		case t.Codec == file.Notes && f != nil:
+			err = f.note(s)
+		case t.Video() && f != nil:
+			err = f.addFrame(t, s)
+		}
+		if err != nil {
+			return end, err
+		}
+	}
+	if end = min(end, o.End()); end <= 0 {
+		return 0, file.ErrEmpty
+	}
+	audioFile := ""
+	if audio != nil && audio.started() {
+		audioFile = audioFileName
+		if err := errors.Join(audio.until(end), audio.close()); err != nil {
+			return end, err
+		}
+	}
+	switch {
+	case f != nil:
+		err = f.finish(end, audioFile, o.Name)
+	case audioFile == "":
+		return end, file.ErrEmpty
+	case o.Name != "":
+		err = mux(ctx, o.Dir, "", audioFile, end, o.Name)
+	}
+	if err != nil {
+		return end, fmt.Errorf("mux audio and video: %w", err)
+	}
+	return end, nil
+}
+
+// mux combines already encoded video and audio into one file. Either may be "".
+func mux(ctx context.Context, dir, video, audio string, end time.Duration, out string) error {
+	var args []string
+	if video != "" {
+		args = append(args, "-f", "concat", "-i", video)
+	}
+	if audio != "" {
+		args = append(args, "-i", audio)
+	}
+	return run(ctx, dir, append(args, "-c", "copy", "-t", fmt.Sprintf("%.3f", end.Seconds()), "-movflags", "+faststart", out)...)
+}

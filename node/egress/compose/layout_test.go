@@ -1,0 +1,80 @@
+package compose
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	_ "maille/bench/fixedseed"
+	"maille/node/egress/recorder"
+)
+
+// In every layout, tiles stay inside the frame, do not overlap, and have even dimensions.
+func TestTilesDoNotOverlap(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		participants := make([]recorder.Person, rapid.IntRange(0, 40).Draw(t, "people"))
+		for i := range participants {
+			participants[i] = recorder.Person{Identity: fmt.Sprint(i), Camera: fmt.Sprint("c", i)}
+			if rapid.IntRange(0, 5).Draw(t, "screen") == 0 {
+				participants[i].Screen = fmt.Sprint("s", i)
+			}
+		}
+		size := rapid.SampledFrom([][2]int{{1280, 720}, {1920, 1080}, {720, 1280}, {320, 180}}).Draw(t, "size")
+		layout := rapid.SampledFrom([]string{"", "grid", "grid-light", "speaker", "speaker-light", "single-speaker"}).Draw(t, "layout")
+		tiles := arrange(layout, participants, fmt.Sprint(rapid.IntRange(0, 40).Draw(t, "speaker")), size[0], size[1])
+		if len(participants) > 0 && len(tiles) == 0 {
+			t.Fatal("nobody is shown")
+		}
+		for i, a := range tiles {
+			if a.x < 0 || a.y < 0 || a.x+a.w > size[0] || a.y+a.h > size[1] || a.w%2+a.h%2 > 0 || a.w < 2 || a.h < 2 {
+				t.Fatalf("%s: %+v of %v", layout, a, size)
+			}
+			for _, b := range tiles[:i] {
+				if a.x < b.x+b.w && b.x < a.x+a.w && a.y < b.y+b.h && b.y < a.y+a.h {
+					t.Fatalf("%s: %+v covers %+v", layout, a, b)
+				}
+			}
+		}
+	})
+}
+
+func TestMainTile(t *testing.T) {
+	participants := []recorder.Person{{Identity: "ann", Camera: "a"}, {Identity: "bob", Camera: "b"}, {Identity: "cleo"}}
+	first := func(layout string) string { return arrange(layout, participants, "bob", 1280, 720)[0].source }
+	if first("speaker-light") != "b" || first("grid") != "a" {
+		t.Errorf("speaker's layout: %s, grid: %s", first("speaker-light"), first("grid"))
+	}
+	participants[2].Screen = "s"
+	if first("speaker") != "s" || first("grid") != "s" {
+		t.Errorf("with a screen: %s, grid: %s", first("speaker"), first("grid"))
+	}
+	if tiles := arrange("grid", participants, "bob", 1280, 720); tiles[0].w < 2*tiles[1].w || tiles[1].source != "b" {
+		t.Errorf("a screen in the grid: %+v", tiles)
+	}
+}
+
+func TestCropping(t *testing.T) {
+	wide, high := tile{w: 640, h: 360}, tile{w: 360, h: 640}
+	screen := wide
+	screen.noCrop = true
+	for _, tc := range []struct {
+		in            tile
+		upright, want bool
+	}{{wide, false, true}, {wide, true, false}, {high, true, true}, {high, false, true}, {screen, false, false}} {
+		if got := strings.Contains(fit(tc.in, tc.upright, "black"), "crop"); got != tc.want {
+			t.Errorf("%+v, upright %v: cropped %v", tc.in, tc.upright, got)
+		}
+	}
+}
+
+func TestNamesAreOneLine(t *testing.T) {
+	for name, want := range map[string]string{
+		"Ann": "Ann", " a\n\tb\x00c ": "a b c", "%{pts}:'\\": "%{pts}:'\\", "0123456789012345678901234567890123456789x": "0123456789012345678901234567890123456789",
+	} {
+		if got := clean(name); got != want {
+			t.Errorf("%q becomes %q", name, got)
+		}
+	}
+}

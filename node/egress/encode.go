@@ -1,0 +1,214 @@
+package egress
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"maille/node/egress/cast"
+	"maille/node/egress/compose"
+	"maille/node/egress/file"
+	"maille/node/egress/recorder"
+	"maille/proto/livekit"
+)
+
+// composition is the ffmpeg run that encodes a composite recording. It runs while the participants are being recorded,
+// so that the file is ready soon after the recording ends.
+type composition struct {
+	dir, name string
+	end       time.Duration
+	err       error
+	done      chan struct{} // closed when the fields above are set
+	cancel    context.CancelFunc
+}
+
+// maxConversions limits how many single-participant recordings are transcoded concurrently. Each uses at most one core,
+// out of the CPU time that live meetings leave unused.
+const maxConversions = 2
+
+// compose starts encoding the file of a composite recording. It reads chunks from the archive and from the recorder.
+func (j *job) compose(ctx context.Context, archive *recorder.Archive) (*composition, error) {
+	if j.live == nil || !j.live.shared {
+		return j.encode(ctx, archive, encoding{live: j.recorder, file: true})
+	}
+	c, err := j.encode(ctx, archive, encoding{live: j.recorder, file: true, to: j.live.Cast})
+	j.live.composition = c
+	return c, err
+}
+
+// encoding describes the input and outputs of an ffmpeg run.
+type encoding struct {
+	live *recorder.Recorder // nil if recording has stopped
+	file bool               // whether to write a file
+	keep compose.Keep
+	to   *cast.Cast // live output, starting at offset from; may be nil
+	from time.Duration
+}
+
+// encode starts an ffmpeg run in the background.
+func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding) (*composition, error) {
+	dir, err := os.MkdirTemp(j.service.temp(), "compose-*")
+	if err != nil {
+		return nil, err
+	}
+	c := &composition{dir: dir, name: "composed." + format(j.plan), done: make(chan struct{})}
+	ctx, c.cancel = context.WithCancel(ctx)
+	o := compose.Options{Dir: dir, End: j.length, From: e.from}
+	if e.file {
+		o.Name = c.name
+	}
+	if e.to != nil {
+		o.Live = e.to
+	}
+	if !j.plan.videoOnly {
+		o.Sound = audioOptions(j.plan)
+	}
+	if !j.plan.audioOnly {
+		o.Picture = videoOptions(j.plan)
+		o.Picture.Keep = e.keep
+	}
+	go func() {
+		defer close(c.done)
+		c.end, c.err = compose.Run(ctx, archive.Pieces(ctx, e.live), o)
+		if c.err = cmp.Or(archive.Err(), c.err); c.err != nil && ctx.Err() == nil && !errors.Is(c.err, file.ErrEmpty) {
+			j.log.Warn("failed to encode recording", "err", c.err)
+		}
+	}()
+	return c, nil
+}
+
+// close cancels any unfinished encoding and deletes the temporary files.
+func (c *composition) close() {
+	if c == nil {
+		return
+	}
+	c.cancel()
+	<-c.done
+	_ = os.RemoveAll(c.dir)
+}
+
+// finalize builds the recording's file and stores it.
+func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
+	startedAt := time.Unix(0, j.record.OriginNs)
+	if j.composition != nil {
+		return j.storeComposition(ctx, j.composition, startedAt)
+	}
+	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
+	if err != nil {
+		return r, err
+	}
+	archive.Limit(int(j.record.Term), j.resumed)
+	archive.Until(j.length())
+	if keep, ok := j.plan.converts(archive.Tracks); ok {
+		return j.convert(ctx, archive, keep, startedAt)
+	}
+	name := func(k file.Kind) string { return fileName(j.plan, j.info, j.first(), startedAt, string(k)) }
+	return archive.Finish(ctx, j.plan.kind(), name, j.service.temp())
+}
+
+// convert waits for a free conversion slot, then transcodes the recording from the codecs that were published.
+func (j *job) convert(ctx context.Context, archive *recorder.Archive, keep compose.Keep, startedAt time.Time) (r recorder.Result, err error) {
+	select {
+	case j.service.converting <- struct{}{}:
+	case <-ctx.Done():
+		return r, ctx.Err()
+	}
+	c, err := j.encode(ctx, archive, encoding{file: true, keep: keep})
+	if err == nil {
+		defer c.close()
+		select {
+		case <-c.done:
+		case <-ctx.Done():
+		}
+	}
+	<-j.service.converting // free the slot before the upload, which may block
+	if err != nil {
+		return r, err
+	}
+	return j.storeComposition(ctx, c, startedAt)
+}
+
+// storeComposition waits for ffmpeg to finish and stores the resulting file.
+func (j *job) storeComposition(ctx context.Context, c *composition, startedAt time.Time) (r recorder.Result, err error) {
+	select {
+	case <-c.done:
+	case <-ctx.Done():
+		return r, ctx.Err()
+	}
+	if r.End = c.end; c.err != nil {
+		return r, c.err
+	}
+	return j.deliver(ctx, filepath.Join(c.dir, c.name), fileName(j.plan, j.info, j.first(), startedAt, format(j.plan)), r)
+}
+
+// length returns the duration of the recording once it has ended.
+func (j *job) length() time.Duration { return time.Duration(j.duration.Load()) }
+
+// deliver stores a finished file.
+func (j *job) deliver(ctx context.Context, path, name string, r recorder.Result) (recorder.Result, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return r, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return r, err
+	}
+	r.Size = info.Size()
+	r.Filename, r.Location, err = j.store.Finish(ctx, name, f, r.Size)
+	return r, err
+}
+
+// format returns the extension of the file that ffmpeg produces.
+func format(p *plan) string {
+	switch {
+	case !p.audioOnly || p.fileType == livekit.EncodedFileType_MP4:
+		return "mp4"
+	case p.fileType == livekit.EncodedFileType_MP3:
+		return "mp3"
+	}
+	return "ogg"
+}
+
+// audioOptions returns the encoder settings for mixed audio. MP4 files use AAC, because QuickTime and Windows Media
+// Player cannot play Opus in MP4.
+func audioOptions(p *plan) *compose.Sound {
+	out := &compose.Sound{Codec: "libopus", Bitrate: 64, Rate: 48000}
+	switch {
+	case format(p) == "mp3":
+		out.Codec, out.Bitrate = "libmp3lame", 128
+	case format(p) == "mp4" && p.options.GetAudioCodec() != livekit.AudioCodec_OPUS:
+		out.Codec, out.Bitrate = "aac", 128
+	}
+	if b := p.options.GetAudioBitrate(); b > 0 {
+		out.Bitrate = int(min(b, 320))
+	}
+	return out
+}
+
+// videoOptions returns the encoder settings for composited video.
+func videoOptions(p *plan) *compose.Picture {
+	o, defaults := p.options, preset(livekit.EncodingOptionsPreset_H264_720P_30)
+	clamp := func(v, defaults, limit int32) int {
+		if v <= 0 {
+			v = defaults
+		}
+		return int(min(v, limit)) &^ 1
+	}
+	out := &compose.Picture{
+		Width: clamp(o.GetWidth(), defaults.Width, 3840), Height: clamp(o.GetHeight(), defaults.Height, 3840),
+		FPS: clamp(o.GetFramerate(), defaults.Framerate, 60), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, 50_000),
+		Profile: "main", Layout: p.layout, Single: !p.wholeRoom(), Turn: !p.sized,
+	}
+	switch o.GetVideoCodec() {
+	case livekit.VideoCodec_H264_BASELINE:
+		out.Profile = "baseline"
+	case livekit.VideoCodec_H264_HIGH:
+		out.Profile = "high"
+	}
+	return out
+}

@@ -1,0 +1,91 @@
+package egress
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/egress/file"
+	"maille/proto/livekit"
+)
+
+const (
+	// settleTimeout is how long the next node is kept waiting for the last chunks to upload when this node shuts down.
+	// If another node has already taken over, nothing is waiting, so the upload may take up to lateSettleTimeout.
+	settleTimeout     = 3 * time.Second
+	lateSettleTimeout = time.Minute
+)
+
+// handOver stops this node's work on a recording that another node continues. If the other node cannot read the chunks,
+// they are turned into a separate file.
+func (j *job) handOver(ctx context.Context, why reason, at time.Time) {
+	j.duration.Store(at.UnixNano() - j.record.OriginNs)
+	j.recorder.Stop(ctx, at)
+	canceled, cancel := context.WithCancel(ctx)
+	cancel() // the next node sends the remaining live output
+	if err := j.live.close(canceled); err != nil {
+		j.log.Info("live recording handed over", "err", err)
+	}
+	var separateFile bool
+	if why == reasonShutdown {
+		separateFile = !j.release(ctx)
+	} else {
+		late, cancel := context.WithTimeout(ctx, lateSettleTimeout)
+		defer cancel()
+		j.store.Settle(late)
+		rec, _ := j.service.get(j.info.EgressId)
+		separateFile = onlyOn(rec, j.file) == j.service.cfg.Node.Self()
+	}
+	var err error
+	switch {
+	case !separateFile:
+		err = j.store.Forget(ctx)
+	case j.record.OriginNs > 0:
+		err = j.finishPart(ctx, at)
+	}
+	j.composition.close()
+	if err = errors.Join(err, j.store.Close()); err != nil {
+		j.log.Warn("failed to finish this node's part of the recording", "err", err)
+	}
+}
+
+// release lets another node take over immediately. It reports whether other nodes can read all chunks.
+func (j *job) release(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	shared := j.store.Settle(ctx)
+	if j.ended.IsZero() && j.record.OriginNs > 0 {
+		j.setLocalOnly(!shared)
+	}
+	j.record.Node = ""
+	if err := j.service.put(j.record, j.info); err != nil {
+		j.log.Warn("failed to hand over recording", "err", err)
+	}
+	return shared
+}
+
+// finishPart builds a file from the chunks that only this node has, publishes the result to the cluster, and deletes
+// the chunks.
+func (j *job) finishPart(ctx context.Context, ended time.Time) error {
+	out, err := j.finalize(ctx)
+	if errors.Is(err, file.ErrEmpty) {
+		return j.store.Discard(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	f := &livekit.FileInfo{Filename: out.Filename, Location: out.Location, Size: out.Size, Duration: int64(out.End), StartedAt: j.record.OriginNs}
+	if f.EndedAt = f.StartedAt + f.Duration; !ended.IsZero() {
+		f.EndedAt = ended.UnixNano()
+	}
+	b, err := proto.Marshal(f)
+	if err == nil {
+		err = j.service.cfg.Shared.Put(filePrefix+j.info.EgressId+"/"+j.service.cfg.Node.Self()+chunkSetName("", j.file), b, activeTTL)
+	}
+	if err != nil {
+		return err
+	}
+	return j.store.Discard(ctx)
+}

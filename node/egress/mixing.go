@@ -1,0 +1,90 @@
+package egress
+
+import (
+	"maille/node/egress/compose"
+	"maille/proto/livekit"
+)
+
+// maxRoutes limits the number of audio routes in a request.
+const maxRoutes = 64
+
+// mixing selects the audio tracks of a composite recording and assigns them to stereo channels.
+type mixing struct {
+	kind   livekit.AudioMixing
+	routes []*livekit.AudioRoute // the first matching route wins
+	all    bool                  // unmatched tracks go to both channels
+}
+
+// side returns the stereo channel of a track, or false if the track is not recorded. before is the number of tracks
+// that were assigned earlier.
+func (m *mixing) side(owner *livekit.ParticipantInfo, t *livekit.TrackInfo, before int) (compose.Side, bool) {
+	if m == nil {
+		return compose.Both, true
+	}
+	for _, r := range m.routes {
+		matches := false
+		switch by := r.Match.(type) {
+		case *livekit.AudioRoute_TrackId:
+			matches = by.TrackId == t.Sid
+		case *livekit.AudioRoute_ParticipantIdentity:
+			matches = by.ParticipantIdentity == owner.Identity
+		case *livekit.AudioRoute_ParticipantKind:
+			matches = by.ParticipantKind == int32(owner.Kind)
+		}
+		if matches {
+			return compose.Side(r.Channel), true
+		}
+	}
+	switch {
+	case m.kind == livekit.AudioMixing_DUAL_CHANNEL_AGENT && owner.Kind == livekit.ParticipantInfo_AGENT,
+		m.kind == livekit.AudioMixing_DUAL_CHANNEL_ALTERNATE && before%2 == 0:
+		return compose.Left, m.all
+	case m.kind != livekit.AudioMixing_DEFAULT_MIXING:
+		return compose.Right, m.all
+	}
+	return compose.Both, m.all
+}
+
+// parseMedia fills in the plan from the tracks that a media source selects.
+func (p *plan) parseMedia(m *livekit.MediaSource) error {
+	routes, all := m.Audio.GetRoutes(), m.Audio.GetCaptureAll()
+	if m.RoomTracks != nil {
+		return unimplemented("data tracks")
+	}
+	if len(routes) > maxRoutes {
+		return invalid("media.audio has %d routes; the maximum is %d", len(routes), maxRoutes)
+	}
+	for i, r := range routes {
+		if r.Match == nil || r.Channel < int32(compose.Both) || r.Channel > int32(compose.Right) {
+			return invalid("media.audio.routes[%d] needs track_id, participant_identity or participant_kind, and a channel from 0 to 2", i)
+		}
+	}
+	p.video = m.GetVideoTrackId()
+	p.identity, p.screen = m.GetParticipantVideo().GetIdentity(), m.GetParticipantVideo().GetPreferScreenShare()
+	p.audioOnly, p.videoOnly = p.video == "" && p.identity == "", !all && len(routes) == 0
+	switch {
+	case p.audioOnly && p.videoOnly:
+		return invalid("media specifies no track or participant")
+	case p.videoOnly || !all && len(routes) == 1 && p.singleRoute(routes[0]):
+	default:
+		p.mixing = &mixing{routes: routes, all: all}
+	}
+	return nil
+}
+
+// singleRoute handles a request with only one route. If the route selects the participant whose video is recorded, or a
+// single track, no mixing is needed: singleRoute then updates the plan and returns true.
+func (p *plan) singleRoute(r *livekit.AudioRoute) bool {
+	track, identity := r.GetTrackId(), r.GetParticipantIdentity()
+	switch {
+	case r.Channel != int32(compose.Both):
+		return false
+	case track != "" && p.identity == "":
+		p.audio = track
+	case identity != "" && (p.audioOnly || identity == p.identity):
+		p.identity = identity
+	default:
+		return false
+	}
+	return true
+}

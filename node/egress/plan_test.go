@@ -1,0 +1,227 @@
+package egress
+
+import (
+	"log/slog"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"go.uber.org/goleak"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"maille/docs"
+	"maille/node/egress/compose"
+	"maille/node/egress/file"
+	"maille/proto/livekit"
+	"maille/relay/codec"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func composite(r *livekit.RoomCompositeEgressRequest) *livekit.EgressInfo {
+	return &livekit.EgressInfo{RoomName: "a/../b", RoomId: "RM_1", Request: &livekit.EgressInfo_RoomComposite{RoomComposite: r}}
+}
+
+func unified(source interface{}) *livekit.EgressInfo {
+	r := &livekit.StartEgressRequest{Outputs: []*livekit.Output{{Config: &livekit.Output_File{File: new(livekit.FileOutput)}}}}
+	switch s := source.(type) {
+	case *livekit.StartEgressRequest_Template:
+		r.Source = s
+	case *livekit.StartEgressRequest_Media:
+		r.Source = s
+	case *livekit.StartEgressRequest_Web:
+		r.Source = s
+	}
+	return &livekit.EgressInfo{Request: &livekit.EgressInfo_Egress{Egress: r}}
+}
+
+func output(f *livekit.EncodedFileOutput) []*livekit.EncodedFileOutput {
+	return []*livekit.EncodedFileOutput{f}
+}
+
+// Invalid and unsupported requests are rejected with LiveKit's error code and a message that says what to do instead.
+func TestRequestValidation(t *testing.T) {
+	ogg := output(&livekit.EncodedFileOutput{FileType: livekit.EncodedFileType_OGG})
+	file := output(&livekit.EncodedFileOutput{Filepath: "a"})
+	to := func(urls ...string) []*livekit.StreamOutput { return []*livekit.StreamOutput{{Urls: urls}} }
+	for _, tc := range []struct {
+		name string
+		info *livekit.EgressInfo
+		code codes.Code
+		text string
+	}{
+		{"a file", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: file}), codes.OK, ""},
+		{"an old client's file", composite(&livekit.RoomCompositeEgressRequest{Output: &livekit.RoomCompositeEgressRequest_File{File: file[0]}}), codes.OK, ""},
+		{"streams", composite(&livekit.RoomCompositeEgressRequest{StreamOutputs: to("rtmp://live.example.org/app/key", "srt://live.example.org:8890?streamid=a")}), codes.OK, ""},
+		{"a stream later", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: file, StreamOutputs: to()}), codes.OK, ""},
+		{"only a stream later", composite(&livekit.RoomCompositeEgressRequest{StreamOutputs: to()}), codes.InvalidArgument, "no URL"},
+		{"a stream without a key", composite(&livekit.RoomCompositeEgressRequest{StreamOutputs: to("rtmp://live.example.org/key")}), codes.InvalidArgument, "rtmp://HOST/APP/KEY"},
+		{"a stream to a page", composite(&livekit.RoomCompositeEgressRequest{StreamOutputs: to("https://live.example.org/a/b")}), codes.InvalidArgument, "rtmp://"},
+		{"segments and images", composite(&livekit.RoomCompositeEgressRequest{SegmentOutputs: []*livekit.SegmentedFileOutput{{}}, ImageOutputs: []*livekit.ImageOutput{{}, {}}}), codes.OK, ""},
+		{"segments outside the directory", composite(&livekit.RoomCompositeEgressRequest{SegmentOutputs: []*livekit.SegmentedFileOutput{{PlaylistName: "../a"}}}), codes.InvalidArgument, "outside the recording directory"},
+		{"images with audio only", composite(&livekit.RoomCompositeEgressRequest{AudioOnly: true, ImageOutputs: []*livekit.ImageOutput{{}}}), codes.InvalidArgument, "audio-only"},
+		{"nothing", composite(new(livekit.RoomCompositeEgressRequest)), codes.InvalidArgument, "image_outputs is missing"},
+		{"two files", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: append(file, file...)}), codes.InvalidArgument, "got 2"},
+		{"file outside the directory", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{Filepath: "a/../../b"})}), codes.InvalidArgument, "outside the recording directory"},
+		{"no bucket", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{
+			Output: &livekit.EncodedFileOutput_S3{S3: new(livekit.S3Upload)},
+		})}), codes.InvalidArgument, "s3.bucket"},
+		{"video in an audio format", composite(&livekit.RoomCompositeEgressRequest{VideoOnly: true, FileOutputs: ogg}), codes.InvalidArgument, "use MP4"},
+		{"Azure", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{
+			Output: &livekit.EncodedFileOutput_Azure{Azure: new(livekit.OtherOutput)},
+		})}), codes.Unimplemented, "uploads to Azure are not supported: use files"},
+		{"a room, from newer clients", unified(&livekit.StartEgressRequest_Template{Template: new(livekit.TemplateSource)}), codes.OK, ""},
+		{"a participant, from newer clients", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{
+			Video: &livekit.MediaSource_ParticipantVideo{ParticipantVideo: &livekit.ParticipantVideo{Identity: "ann"}},
+		}}), codes.OK, ""},
+		{"a page", unified(&livekit.StartEgressRequest_Web{}), codes.Unimplemented, "need a browser"},
+		{"all audio", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{CaptureAll: true}}}), codes.OK, ""},
+		{"a route without a match", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: []*livekit.AudioRoute{{}}}}}), codes.InvalidArgument, "routes[0]"},
+		{"neither audio nor video", unified(&livekit.StartEgressRequest_Media{Media: new(livekit.MediaSource)}), codes.InvalidArgument, "no track"},
+		{"no source", unified(nil), codes.InvalidArgument, "template or media"},
+		{"no identity", &livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: &livekit.ParticipantEgressRequest{FileOutputs: file}}}, codes.InvalidArgument, "identity"},
+	} {
+		_, err := planOf(tc.info)
+		if status.Code(err) != tc.code || !strings.Contains(status.Convert(err).Message(), tc.text) {
+			t.Errorf("%s: %v, want %s with %q", tc.name, err, tc.code, tc.text)
+		}
+	}
+}
+
+func TestFileNames(t *testing.T) {
+	start := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
+	for _, tc := range []struct{ path, want string }{
+		{"", "a_.._b-2026-03-04T050607.mp4"},
+		{"meetings/", "meetings/a_.._b-2026-03-04T050607.mp4"},
+		{"{room_id}/{utc}.ogg", "RM_1/20260304050607.mp4"},
+		{"v1.2", "v1.2.mp4"},
+		{"recordings/1.mp4", "recordings/1.mp4"},
+	} {
+		if got := fileName(&plan{path: tc.path}, composite(nil), nil, start, "mp4"); got != tc.want {
+			t.Errorf("%q becomes %q, want %q", tc.path, got, tc.want)
+		}
+	}
+}
+
+// Track recordings are named after their publisher, and names that are too long for a file system are trimmed at the
+// start.
+func TestTrackFileNames(t *testing.T) {
+	start := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
+	first := &firstTrack{&livekit.TrackInfo{Source: livekit.TrackSource_MICROPHONE}, "zoe"}
+	info := &livekit.EgressInfo{RoomName: strings.Repeat("réunion-", 30)}
+	if got := fileName(&plan{audio: "TR_1", path: "people/{publisher_identity}/{track_source}"}, info, first, start, "ogg"); got != "people/zoe/microphone.ogg" {
+		t.Error(got)
+	}
+	got := fileName(&plan{identity: "zoe", path: "a/"}, info, first, start, "ogg")
+	if part, ok := strings.CutPrefix(got, "a/"); !ok || len(part) > maxComponentLen || !utf8.ValidString(part) || !strings.HasSuffix(part, "réunion--zoe-2026-03-04T050607.ogg") {
+		t.Error(got)
+	}
+	if got := fileName(&plan{identity: "..", path: "a/{publisher_identity}/b"}, info, first, start, "ogg"); got != "a/__/b.ogg" {
+		t.Error(got)
+	}
+}
+
+// Listing recordings never reveals their storage credentials.
+func TestRedacted(t *testing.T) {
+	info := composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{Output: &livekit.EncodedFileOutput_S3{
+		S3: &livekit.S3Upload{AccessKey: "hidden", Secret: "hidden", SessionToken: "hidden", Bucket: "b"},
+	}})})
+	if text := redacted(info).String(); strings.Contains(text, "hidden") || !strings.Contains(text, "{access_key}") {
+		t.Error(text)
+	}
+	if !strings.Contains(info.String(), "hidden") {
+		t.Error("the original was changed")
+	}
+}
+
+// The lk requests in docs/recording.md match the type given on the command line and are valid.
+func TestDocumentedRequests(t *testing.T) {
+	page := docs.Page("recording", func(string, string) string { return "" })
+	found := regexp.MustCompile(`echo '([^']+)' > \S+\nlk egress start --type room-composite`).FindAllStringSubmatch(page, -1)
+	if n := strings.Count(page, "lk egress start"); n == 0 || n != len(found) {
+		t.Fatalf("%d of %d commands have a request in a file", len(found), n)
+	}
+	for _, m := range found {
+		r := new(livekit.RoomCompositeEgressRequest)
+		if err := protojson.Unmarshal([]byte(m[1]), r); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := planOf(&livekit.EgressInfo{RoomName: r.RoomName, Request: &livekit.EgressInfo_RoomComposite{RoomComposite: r}}); err != nil {
+			t.Errorf("%s: %v", m[1], err)
+		}
+	}
+}
+
+// StartEgress, which newer clients use for every kind of recording, accepts a template source.
+func TestRequestWithTemplate(t *testing.T) {
+	r := new(livekit.StartEgressRequest)
+	const text = `{"room_name": "demo", "template": {"layout": "speaker-light"}, "outputs": [{"file": {"filepath": "demo.mp4"}}]}`
+	if err := protojson.Unmarshal([]byte(text), r); err != nil {
+		t.Fatal(err)
+	}
+	p, err := planOf(&livekit.EgressInfo{RoomName: r.RoomName, Request: &livekit.EgressInfo_Egress{Egress: r}})
+	if err != nil || !p.composite() || p.layout != "speaker-light" || p.path != "demo.mp4" || p.options.Width != 1280 {
+		t.Errorf("%+v: %v", p, err)
+	}
+}
+
+// A participant's codecs are kept where possible, and are converted to H.264 and AAC for MP4.
+func TestConversion(t *testing.T) {
+	vp8, h264, voice := []file.Track{{Codec: codec.Opus}, {Codec: codec.VP8}}, []file.Track{{Codec: codec.Opus}, {Codec: codec.H264}}, []file.Track{{Codec: codec.Opus}}
+	_, findErr := compose.Find()
+	type request = livekit.ParticipantEgressRequest
+	opus := &livekit.ParticipantEgressRequest_Advanced{Advanced: &livekit.EncodingOptions{AudioCodec: livekit.AudioCodec_OPUS}}
+	for _, tc := range []struct {
+		name   string
+		r      *request
+		kind   livekit.EncodedFileType
+		path   string
+		tracks []file.Track
+		wants  bool
+		keep   compose.Keep
+		ok     bool
+	}{
+		{name: "as sent", r: new(request), tracks: vp8},
+		{name: "as sent, which is an MP4", r: new(request), tracks: h264, keep: compose.KeepAll, ok: true},
+		{name: "PASSTHROUGH", r: &request{Options: &livekit.ParticipantEgressRequest_Preset{Preset: livekit.EncodingOptionsPreset_PASSTHROUGH}}, path: "a.mp4", tracks: h264},
+		{name: "MP4", r: new(request), kind: livekit.EncodedFileType_MP4, tracks: vp8, wants: true, keep: compose.KeepH264, ok: true},
+		{name: "MP4 by its name", r: new(request), path: "a.MP4", tracks: voice, wants: true, keep: compose.KeepH264, ok: true},
+		{name: "MP4 of a size", r: &request{Options: opus}, kind: livekit.EncodedFileType_MP4, tracks: h264, wants: true, keep: compose.KeepNone, ok: true},
+		{name: "MP3", r: new(request), kind: livekit.EncodedFileType_MP3, tracks: voice, wants: true, keep: compose.KeepH264, ok: true},
+		{name: "OGG", r: new(request), kind: livekit.EncodedFileType_OGG, tracks: voice},
+	} {
+		tc.r.Identity, tc.r.FileOutputs = "ann", output(&livekit.EncodedFileOutput{FileType: tc.kind, Filepath: tc.path})
+		p, err := planOf(&livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: tc.r}})
+		if err != nil {
+			t.Errorf("%s: %v", tc.name, err)
+			continue
+		}
+		if findErr != nil && tc.kind != livekit.EncodedFileType_MP3 {
+			tc.keep, tc.ok = compose.KeepNone, false
+		}
+		if keep, ok := p.converts(tc.tracks); p.wantsFFmpeg() != tc.wants || keep != tc.keep || ok != tc.ok {
+			t.Errorf("%s: wants ffmpeg %v, converts %v %v", tc.name, p.wantsFFmpeg(), ok, keep)
+		}
+	}
+}
+
+// Without ffmpeg, requests that need it are rejected up front instead of after the meeting, and a single participant is
+// recorded in the published codecs.
+func TestWithoutFFmpeg(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	s := &Service{cfg: Config{Dir: t.TempDir(), Node: new(singleNode), Log: slog.New(slog.DiscardHandler)}}
+	for fileType, want := range map[livekit.EncodedFileType]codes.Code{livekit.EncodedFileType_MP3: codes.FailedPrecondition, livekit.EncodedFileType_MP4: codes.OK} {
+		p := &plan{identity: "ann", fileType: fileType}
+		err := s.checkCapable(p)
+		if status.Code(err) != want || want != codes.OK && !strings.Contains(err.Error(), "apt-get install ffmpeg") {
+			t.Errorf("%v: %v", fileType, err)
+		}
+		if _, ok := p.converts([]file.Track{{Codec: codec.VP8}}); ok && want == codes.OK {
+			t.Errorf("%v: converted", fileType)
+		}
+	}
+}

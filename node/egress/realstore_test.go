@@ -1,0 +1,172 @@
+package egress
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/pion/rtp"
+	"google.golang.org/protobuf/proto"
+
+	"maille/bench/encoded"
+	"maille/node/egress/storage"
+	"maille/proto/livekit"
+)
+
+// videoPackets returns 9 s of video at 18 Mbit/s, which is large enough to need a multipart upload.
+func videoPackets() (out []encoded.Packet) {
+	const fps, perFrame, size = 20, 96, 1200
+	for n := range 9 * fps {
+		for i := range perFrame {
+			b := bytes.Repeat([]byte{byte(n)}, size)
+			if b[0] = 0; i == 0 { // VP8 payload descriptor; the first packet adds frame type and size
+				copy(b, []byte{0x10, 0x10, 0, 0, 0x9d, 0x01, 0x2a, 0x40, 0x01, 0xf0, 0})
+			}
+			out = append(out, encoded.Packet{At: time.Duration(n) * time.Second / fps, Packet: &rtp.Packet{Header: rtp.Header{
+				Version: 2, SequenceNumber: uint16(n*perFrame + i), Timestamp: uint32(n) * 90000 / fps, SSRC: 1, Marker: i == perFrame-1,
+			}, Payload: b}})
+		}
+	}
+	return out
+}
+
+var away = flag.Duration("away", 0, "how long the S3 server of TestRealStoreDies stays down")
+
+// The S3 server and the uploading node are killed together at each stage of an upload. In the end every file must be
+// complete and stored once, with nothing else left in the bucket.
+func TestRealStoreDies(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		ending bool // the request is made after the recording has stopped
+		at     func(r *http.Request) bool
+	}{
+		{"first chunk", false, func(r *http.Request) bool { return r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/EG_") }},
+		{"later chunk", false, func(r *http.Request) bool {
+			return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "-000001.mkv")
+		}},
+		{"file", true, func(r *http.Request) bool { return r.URL.Query().Get("partNumber") == "2" }},
+		{"completion", true, func(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Query().Has("uploadId") }},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			s := startWeed(t)
+			m := s.mesh("lyon", "paris")
+			id := m.record("lyon", "cleo", "talk", m.upload)
+			killed := make(chan struct{})
+			s.mu.Lock()
+			s.killAt, s.killed = tc.at, killed
+			s.mu.Unlock()
+			restart := make(chan func(), 1)
+			go func() {
+				<-killed
+				restart <- m.fail("lyon")
+			}()
+			m.speak("cleo", videoPackets())
+			if tc.ending {
+				m.stop("paris", id)
+			}
+			until(t, "the store is killed", func() bool { return len(restart) > 0 })
+			if !tc.ending {
+				m.stop("paris", id)
+			}
+			again := <-restart
+			time.Sleep(*away)
+			s.start()
+			again()
+			var info *livekit.EgressInfo
+			var left []string
+			defer func() {
+				if t.Failed() {
+					t.Logf("%v, left in the bucket: %q", info, left)
+				}
+			}()
+			until(t, "all files are there", func() bool {
+				info = m.get("paris", id)
+				return ended(info) && !missingFile(info)
+			})
+			if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || info.Error != "" {
+				t.Fatalf("in the end: %s, %q", info.Status, info.Error)
+			}
+			var length time.Duration
+			want := make(map[string]int64)
+			for _, f := range info.FileResults {
+				length += time.Duration(f.Duration)
+				want[f.Filename] = f.Size
+			}
+			if length < 8*time.Second || len(want) != len(info.FileResults) {
+				t.Errorf("%v in %v", length, info.FileResults)
+			}
+			var files map[string]int64
+			until(t, "the chunks are deleted", func() bool {
+				files, left = s.objects("meetings")
+				return len(left) == 0
+			})
+			if !maps.Equal(files, want) {
+				t.Errorf("files %v, want %v", files, want)
+			}
+		})
+	}
+}
+
+// Recording works with a write-only key, with a bucket that has Object Lock enabled, and with virtual-hosted-style
+// bucket addressing.
+func TestRealStoreAccess(t *testing.T) {
+	s := startWeed(t)
+	s.make("locked", minio.MakeBucketOptions{ObjectLocking: true})
+	s.make("kept", minio.MakeBucketOptions{ObjectLocking: true})
+	mode, days, unit := minio.Governance, uint(1), minio.Days
+	if err := s.admin.SetObjectLockConfig(t.Context(), "kept", &mode, &days, &unit); err != nil {
+		t.Fatal(err)
+	}
+	m := s.mesh("paris")
+	keys, ids := map[string]string{"meetings": "writer", "locked": "all", "kept": "all"}, make(map[string]string)
+	for bucket, key := range keys {
+		to := proto.CloneOf(m.upload)
+		to.Bucket, to.AccessKey = bucket, key
+		ids[bucket] = m.record("paris", "ann", "talk", to)
+	}
+	m.speak("ann", speech(time.Second))
+	for bucket, id := range ids {
+		m.stop("paris", id)
+		until(t, "the recording ends", func() bool { return ended(m.get("paris", id)) })
+		if info := m.get("paris", id); info.Status != livekit.EgressStatus_EGRESS_COMPLETE {
+			t.Errorf("%s: %v", bucket, info)
+		}
+		until(t, "the file exists, and chunks remain only under a retention policy", func() bool {
+			files, left := s.objects(bucket)
+			return len(files) == 1 && files["talk.ogg"] > 0 && (len(left) == 0 || bucket == "kept")
+		})
+	}
+	m.upload.ForcePathStyle = false
+	_, port, _ := net.SplitHostPort(s.proxy.Listener.Addr().String())
+	m.upload.Endpoint = "http://s3.test:" + port
+	b, err := storage.OpenS3(storage.Bucket{
+		To: m.upload, ID: "EG_host", Waits: func(error) {}, Resolve: func(context.Context, string) ([]string, error) { return []string{s.ip}, nil },
+		Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, s.proxy.Listener.Addr().String())
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	able, err := b.Check(t.Context())
+	err = errors.Join(err, b.Put(t.Context(), "1.mkv", []byte("piece")))
+	chunks, failed := b.List(t.Context())
+	_, location, late := b.Finish(t.Context(), "host.ogg", strings.NewReader("whole"), 5)
+	err = errors.Join(err, failed, late, b.Discard(t.Context()))
+	if !able || err != nil || !slices.Equal(chunks, []string{"1.mkv"}) || location != "http://meetings.s3.test:"+port+"/host.ogg" {
+		t.Errorf("by name: able is %v, pieces %v, the file at %s: %v", able, chunks, location, err)
+	}
+	if files, left := s.objects("meetings"); files["host.ogg"] != 5 || len(left) > 0 {
+		t.Errorf("by name: %v %v", files, left)
+	}
+}

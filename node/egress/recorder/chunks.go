@@ -1,0 +1,104 @@
+package recorder
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"time"
+
+	"maille/node/egress/file"
+)
+
+// maybeCut ends the current chunk when it is due, preferably just before a keyframe.
+func (r *Recorder) maybeCut(now int64) {
+	if !r.started {
+		return
+	}
+	if r.since == 0 { // this node is continuing another node's recording
+		r.since, r.drafted = now, now
+	}
+	age := time.Duration(now - r.since)
+	if r.cfg.Live {
+		if time.Duration(now-r.keyframeAt) >= chunkDuration { // the compositor decodes from the last keyframe
+			r.keyframeAt = now
+			for _, in := range r.inputs {
+				in.reader.Keyframe()
+			}
+		}
+		if age >= liveChunkDuration {
+			r.cut(now, true)
+		}
+		return
+	}
+	switch {
+	case age >= chunkDuration:
+		r.cut(now, true)
+	case age >= keyframeAfter:
+		r.cutAtKeyframe(now)
+	case time.Duration(now-r.drafted) >= draftInterval && r.writer.idle():
+		r.drafted = now
+		r.cut(now, false)
+	}
+}
+
+// cutAtKeyframe ends the chunk just before a keyframe that has just arrived. Until one arrives, it keeps requesting
+// one.
+func (r *Recorder) cutAtKeyframe(now int64) {
+	for _, in := range r.inputs {
+		in.reader.Keyframe()
+	}
+	for i := len(r.pending) - 1; i >= 0; i-- {
+		p := r.pending[i]
+		if !r.video(p.track) {
+			continue
+		}
+		if p.key && p.time() >= r.since+int64(keyframeAfter) {
+			next := append([]pending(nil), r.pending[i:]...)
+			r.pending = r.pending[:i]
+			r.cut(now, true)
+			r.pending = next
+		}
+		return
+	}
+}
+
+// time returns the sample's time on the relay.Now clock.
+func (p pending) time() int64 {
+	if p.participant == nil {
+		return p.at
+	}
+	return p.participant.Time(p.stamp)
+}
+
+func chunkName(term, index int) string { return fmt.Sprintf("%03d-%06d.mkv", term, index) }
+
+func (r *Recorder) video(track int) bool { return r.tracks[track-1].Video() }
+
+// cut stores the current chunk up to now. Unless final is set, this is a draft that a longer version later replaces.
+func (r *Recorder) cut(now int64, final bool) {
+	if final {
+		for _, p := range r.clocks {
+			p.Settle()
+		}
+	}
+	chunk := file.Piece{Tracks: r.tracks, End: time.Duration(now - r.origin)}
+	latest := maps.Clone(r.latest)
+	for _, p := range r.pending {
+		// Decoders need a track's frames in order, even after its clock has been corrected.
+		at := max(time.Duration(p.time()-r.origin), latest[p.track])
+		latest[p.track] = at
+		if at <= chunk.End || !final {
+			chunk.Samples = append(chunk.Samples, file.Sample{Track: p.track, Time: at, Key: p.key, Data: p.data})
+		}
+	}
+	var b bytes.Buffer
+	if err := chunk.Write(&b); err != nil {
+		r.cfg.Log.Error("failed to encode recording chunk", "err", err)
+	}
+	r.writer.put(chunkName(r.cfg.Term, r.index), b.Bytes(), final)
+	if final {
+		r.index++
+		r.latest = latest
+		r.pending, r.since, r.drafted = nil, now, now
+	}
+}

@@ -1,0 +1,110 @@
+package recorder
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"maille/node/egress/file"
+	"maille/relay"
+)
+
+// Note is a timed update to a recording's metadata. Only the fields that are set change. The compositor uses notes to
+// lay out the tracks.
+type Note struct {
+	Layout *string   `json:"layout,omitempty"`
+	People *[]Person `json:"people,omitempty"`
+	// Speaker is the identity of the loudest participant, or "" if no one is speaking.
+	Speaker *string `json:"speaker,omitempty"`
+}
+
+// Person is a participant. Camera and Screen are the SIDs of the published tracks, or "".
+type Person struct {
+	Identity string `json:"identity"`
+	Name     string `json:"name"`
+	Camera   string `json:"camera,omitempty"`
+	Screen   string `json:"screen,omitempty"`
+}
+
+// notesUID is the UID of the metadata track. The UIDs of other tracks are hashes.
+const notesUID = 2
+
+// describe adds a note for any changes in the scene.
+func (r *Recorder) describe(s Scene) {
+	var n Note
+	if s.People != nil && !slices.Equal(s.People, r.scene.People) {
+		n.People = &s.People
+	}
+	if s.Layout != r.scene.Layout {
+		n.Layout = &s.Layout
+	}
+	if r.scene = s; n != (Note{}) {
+		r.note(n)
+	}
+}
+
+// note adds a note to the current chunk. Notes added before the first media get time 0.
+func (r *Recorder) note(n Note) {
+	b, err := json.Marshal(n)
+	if err != nil {
+		r.cfg.Log.Error("cannot encode recording metadata", "err", err)
+		return
+	}
+	number := 0
+	for _, t := range r.tracks {
+		if t.UID == notesUID {
+			number = t.Number
+		}
+	}
+	if number == 0 {
+		number = len(r.tracks) + 1
+		r.tracks = append(r.tracks, file.Track{Number: number, UID: notesUID, Codec: file.Notes, Name: "notes"})
+	}
+	r.pending = append(r.pending, pending{track: number, at: relay.Now(), data: b, key: true})
+}
+
+// speakerDetector determines the active speaker. It does no I/O and reads no clock.
+type speakerDetector struct {
+	windowStart int64
+	sum         map[string]int // sum of levels above the threshold, by identity
+	speaker     string
+	since       int64
+}
+
+const (
+	// speechLevel is the quietest level that counts as speech, in -dBov. levelWindow is the interval over which levels
+	// are summed.
+	speechLevel = 45
+	levelWindow = int64(400 * time.Millisecond)
+	// minSpeakerTime is the minimum time between speaker changes, so that the layout does not flicker.
+	minSpeakerTime = int64(2 * time.Second)
+)
+
+func (l *speakerDetector) observe(identity string, level uint8) {
+	if l.sum == nil {
+		l.sum = make(map[string]int)
+	}
+	if level < speechLevel {
+		l.sum[identity] += speechLevel - int(level)
+	}
+}
+
+// activeSpeaker returns the active speaker if it has changed.
+func (l *speakerDetector) activeSpeaker(now int64) (identity string, changed bool) {
+	if now-l.windowStart < levelWindow {
+		return "", false
+	}
+	loudest := ""
+	for who, sum := range l.sum {
+		if best := l.sum[loudest]; sum > best || sum == best && who < loudest {
+			loudest = who
+		}
+	}
+	l.windowStart = now
+	clear(l.sum)
+	if loudest == "" || loudest == l.speaker || now-l.since < minSpeakerTime {
+		return "", false // keep the current speaker during a pause
+	}
+	l.speaker, l.since = loudest, now
+	return loudest, true
+}

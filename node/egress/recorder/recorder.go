@@ -1,0 +1,252 @@
+package recorder
+
+import (
+	"context"
+	"hash/fnv"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"maille/node/egress/clock"
+	"maille/node/egress/file"
+	"maille/node/egress/storage"
+	"maille/node/egress/stream"
+	"maille/relay"
+)
+
+// Config configures a Recorder. Store, Now and Log are required.
+type Config struct {
+	Store storage.Store
+	// Term is the number of nodes that ran the recording before this one. Tracks lists the tracks they recorded.
+	Term   int
+	Tracks []file.Track
+	// Origin is when the recording started. If it is zero, the recording starts with the first media.
+	Origin time.Time
+	// Loudest records an audio track only while it is among the loudest in its room.
+	Loudest bool
+	// Live produces shorter chunks, to reduce the latency of live outputs.
+	Live bool
+	// Heard, if not nil, receives each audio packet as it arrives, along with its media time.
+	Heard func(at time.Duration, packet []byte)
+	// Now is the wall clock.
+	Now func() time.Time
+	// Began is called with the origin when the first media arrives. Failed is called if chunks cannot be stored.
+	// Neither may block on the Recorder.
+	Began  func(origin time.Time)
+	Failed func(error)
+	Log    *slog.Logger
+}
+
+// Recorder records a set of tracks. It is safe for concurrent use.
+type Recorder struct {
+	cfg    Config
+	scenes chan Scene // capacity 1; only the latest matters
+	stop   chan time.Time
+	done   chan struct{}
+	ended  sync.Once
+
+	// The fields below are owned by the run goroutine.
+	inputs     map[string]*input // by sid
+	clocks     map[string]*clock.Participant
+	tracks     []file.Track
+	started    bool
+	origin     int64 // start of the recording, in relay.Now time
+	pending    []pending
+	latest     map[int]time.Duration // time of each track's last sample in earlier chunks
+	since      int64                 // start of the current chunk
+	drafted    int64
+	keyframeAt int64 // time of the last keyframe request, if Live
+	index      int
+	writer     *chunkWriter
+	speakers   speakerDetector
+	scene      Scene
+}
+
+// input is a source that is being read.
+type input struct {
+	Source
+	reader      *stream.Reader
+	clock       *clock.Track
+	participant *clock.Participant
+	number      int // track number in the file; 0 before the first keyframe
+}
+
+// pending is a sample in the current chunk.
+type pending struct {
+	track       int
+	participant *clock.Participant
+	stamp       clock.Stamp
+	key         bool
+	data        []byte
+	at          int64 // relay.Now time of a note, which has no participant
+}
+
+// Start starts a Recorder.
+func Start(cfg Config) *Recorder {
+	r := &Recorder{
+		cfg: cfg, scenes: make(chan Scene, 1), stop: make(chan time.Time, 1), done: make(chan struct{}),
+		inputs: make(map[string]*input), clocks: make(map[string]*clock.Participant), latest: make(map[int]time.Duration), tracks: slices.Clone(cfg.Tracks),
+		writer: newChunkWriter(cfg.Store, cfg.Failed, cfg.Log),
+	}
+	if !cfg.Origin.IsZero() {
+		r.started, r.origin = true, relay.Now()-int64(cfg.Now().Sub(cfg.Origin))
+	}
+	go r.run()
+	return r
+}
+
+// Record replaces the scene that is being recorded. It never blocks.
+func (r *Recorder) Record(s Scene) {
+	for {
+		select {
+		case r.scenes <- s:
+			return
+		default:
+		}
+		select {
+		case <-r.scenes:
+		default:
+		}
+	}
+}
+
+// Stop ends the recording at the given time, which must not be in the future. It returns when everything is stored or
+// ctx is done.
+func (r *Recorder) Stop(ctx context.Context, at time.Time) {
+	r.ended.Do(func() { r.stop <- at })
+	<-r.done
+	r.writer.close(ctx)
+}
+
+func (r *Recorder) run() {
+	defer close(r.done)
+	ticks := time.NewTicker(pollInterval)
+	defer ticks.Stop()
+	for {
+		select {
+		case <-ticks.C:
+		case s := <-r.scenes:
+			r.setSources(s.Sources)
+			r.describe(s)
+		case at := <-r.stop:
+			r.finish(at)
+			return
+		}
+		now := relay.Now()
+		r.read(now)
+		if who, changed := r.speakers.activeSpeaker(now); changed && r.cfg.Loudest {
+			r.note(Note{Speaker: &who})
+		}
+		r.maybeCut(now)
+	}
+}
+
+// finish stores the last chunk, after waiting for pending retransmissions.
+func (r *Recorder) finish(at time.Time) {
+	now := relay.Now()
+	end := now - int64(r.cfg.Now().Sub(at))
+	for until := now + int64(drainTime); now < until; now = relay.Now() {
+		time.Sleep(pollInterval)
+		r.read(relay.Now())
+	}
+	if r.started {
+		r.cut(end, true)
+	}
+	for _, in := range r.inputs {
+		in.reader.Close()
+	}
+}
+
+// setSources starts and stops readers to match sources.
+func (r *Recorder) setSources(sources []Source) {
+	keep := make(map[string]bool)
+	for _, s := range sources {
+		keep[s.Sid] = true
+		in := r.inputs[s.Sid]
+		if in != nil && in.Track == s.Track {
+			in.Muted = s.Muted
+			in.reader.Limit(s.Spatial, relay.Now())
+			continue
+		}
+		if in != nil { // the track has moved to another node
+			r.closeInput(in)
+		}
+		participant := r.clocks[s.Identity]
+		if participant == nil {
+			participant = new(clock.Participant)
+			r.clocks[s.Identity] = participant
+		}
+		in = &input{Source: s, participant: participant}
+		in.reader = stream.NewReader(s.Track, stream.Options{Loudest: r.cfg.Loudest, Spatial: s.Spatial}, relay.Now())
+		in.clock = participant.Track(in.reader.Codec().ClockRate())
+		r.inputs[s.Sid] = in
+	}
+	for sid, in := range r.inputs {
+		if !keep[sid] {
+			r.closeInput(in)
+			delete(r.inputs, sid)
+		}
+	}
+}
+
+// closeInput stops reading an input. Its frames stay in the current chunk.
+func (r *Recorder) closeInput(in *input) {
+	in.reader.Read(relay.Now(), func(f stream.Frame) { r.addFrame(in, f) })
+	in.reader.Close()
+	in.participant.Settle()
+	in.participant.Remove(in.clock)
+}
+
+func (r *Recorder) read(now int64) {
+	for _, sid := range slices.Sorted(maps.Keys(r.inputs)) {
+		in := r.inputs[sid]
+		in.reader.Read(now, func(f stream.Frame) { r.addFrame(in, f) })
+	}
+}
+
+// addFrame adds a frame to the current chunk.
+func (r *Recorder) addFrame(in *input, f stream.Frame) {
+	if in.Muted {
+		return
+	}
+	if in.number == 0 {
+		if in.number = r.trackNumber(in, f); in.number == 0 {
+			return
+		}
+	}
+	if !r.started {
+		r.started, r.origin, r.since, r.drafted = true, f.Arrived, f.Arrived, f.Arrived
+		r.cfg.Began(r.cfg.Now().Add(-time.Duration(relay.Now() - f.Arrived)))
+	}
+	stamp := in.clock.Add(f.Encoding, f.SSRC, f.Timestamp, f.Arrived)
+	in.clock.Report(in.reader.Clock(f.Encoding))
+	if r.cfg.Heard != nil && !r.video(in.number) {
+		r.cfg.Heard(stamp.MediaTime(), f.Data)
+	}
+	r.pending = append(r.pending, pending{track: in.number, participant: in.participant, stamp: stamp, key: f.Key, data: f.Data})
+	if !r.video(in.number) {
+		r.speakers.observe(in.Identity, f.Level)
+	}
+}
+
+// trackNumber returns the number of the file track that an input is written to. It returns 0 if the track is new and
+// the frame lacks the parameters to describe it.
+func (r *Recorder) trackNumber(in *input, f stream.Frame) int {
+	h := fnv.New64a()
+	_, _ = h.Write([]byte{byte(in.reader.Codec())})
+	_, _ = h.Write([]byte(in.Line))
+	t := file.Track{Number: len(r.tracks) + 1, UID: h.Sum64() | 1, Name: in.Title, Codec: in.reader.Codec(), Width: f.Width, Height: f.Height}
+	for _, known := range r.tracks {
+		if known.UID == t.UID {
+			return known.Number
+		}
+	}
+	if err := t.Describe(f.Data); err != nil {
+		r.cfg.Log.Debug("cannot start recording track yet", "track", in.Sid, "err", err)
+		return 0
+	}
+	r.tracks = append(r.tracks, t)
+	return t.Number
+}

@@ -1,0 +1,119 @@
+package egress
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"maille/node/egress/recorder"
+	"maille/node/egress/storage"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// salvageInterval is how often the local disk is scanned for chunks that belong to no running job.
+const salvageInterval = 10 * time.Second
+
+// orphanAction is what to do with chunks on the local disk that belong to no running job.
+type orphanAction int
+
+const (
+	keep   orphanAction = iota
+	finish              // only this node can build their file
+	forget              // their file already exists
+)
+
+// orphanActionFor decides what to do with the local chunks of one of a recording's files.
+func orphanActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int, self string) orphanAction {
+	named := file < len(info.FileResults) && info.FileResults[file].Filename != ""
+	switch {
+	case !ended(info) && file == currentFile(rec, info): // watch or another node takes it over
+		return keep
+	case named:
+		return forget
+	case onlyOn(rec, file) == self:
+		return finish
+	}
+	return keep
+}
+
+// salvage finishes the files that this node was recording to its disk when it failed, and that another node has since
+// continued without those chunks. It runs until ctx is done.
+func (s *Service) salvage(ctx context.Context) {
+	tick := time.NewTicker(salvageInterval)
+	defer tick.Stop()
+	for {
+		for _, name := range storage.Unfinished(s.cfg.Dir) {
+			s.salvageOne(ctx, name)
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (s *Service) salvageOne(ctx context.Context, name string) {
+	id, number, _ := strings.Cut(name, ".")
+	file, _ := strconv.Atoi(number) // 0 for the first file, which has no suffix
+	rec, info := s.getWithCredentials(id)
+	if info == nil {
+		return
+	}
+	action := orphanActionFor(rec, info, file, s.cfg.Node.Self())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if j := s.jobs[id]; action == keep || s.closed || s.salvaging[name] || j != nil && j.file == file {
+		return
+	}
+	s.salvaging[name] = true
+	s.wg.Go(func() {
+		if err := s.resolveOrphan(ctx, rec, info, file, action); err != nil {
+			s.cfg.Log.Warn("cannot finish recording that was interrupted by a node failure", "egress", name, "err", err)
+		}
+	})
+}
+
+// resolveOrphan builds a file from local chunks or deletes them, depending on action.
+func (s *Service) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, action orphanAction) error {
+	plan, err := planOf(info)
+	if err == nil {
+		err = s.checkCapable(plan)
+	}
+	if err != nil {
+		return err
+	}
+	j := s.newJob(plan, info, rec)
+	if j.file = file; file < len(info.FileResults) {
+		rec.OriginNs = info.FileResults[file].StartedAt
+	}
+	rec.Term = max(rec.Term, 1) // this is not a new recording
+	if err := s.open(ctx, j, false); err != nil {
+		return err
+	}
+	if action == forget {
+		err = j.store.Forget(ctx)
+	} else {
+		err = j.salvage(ctx)
+	}
+	return cmp.Or(err, j.store.Close())
+}
+
+// salvage builds a file from the chunks that this node stored before it failed.
+func (j *job) salvage(ctx context.Context) error {
+	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
+	if err != nil {
+		return err
+	}
+	if j.plan.composite() {
+		if j.composition, err = j.compose(ctx, archive); err != nil {
+			return err
+		}
+		defer j.composition.close()
+	}
+	j.duration.Store(int64(archive.End))
+	return j.finishPart(ctx, time.Time{})
+}

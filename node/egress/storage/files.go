@@ -1,0 +1,61 @@
+package storage
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"path"
+	"path/filepath"
+	"strings"
+)
+
+// Folder stores files under a directory. No name can escape that directory, even through a symlink.
+type Folder struct{ *Disk }
+
+// OpenFolder returns a store for files under dir. It creates dir if necessary.
+func OpenFolder(dir string) (Folder, error) {
+	d, err := OpenDisk(dir, "")
+	return Folder{d}, err
+}
+
+// Write atomically stores a file, replacing any existing file with the same name.
+func (f Folder) Write(_ context.Context, name string, data []byte) (location string, err error) {
+	if free, ok := freeBytes(f.root.Name()); ok && free < minFreeBytes {
+		return "", ErrFull
+	}
+	name = path.Clean(strings.TrimLeft(name, "/"))
+	if err := f.root.MkdirAll(path.Dir(name), 0o750); err != nil {
+		return "", err
+	}
+	next := path.Join(path.Dir(name), "."+path.Base(name)+".next")
+	err = f.root.WriteFile(next, data, 0o640)
+	if err == nil {
+		err = f.root.Rename(next, name)
+	}
+	if err != nil {
+		return "", errors.Join(err, f.root.Remove(next))
+	}
+	return filepath.Join(f.root.Name(), name), nil
+}
+
+// OpenFiles returns a store for files in a bucket. It returns an error if the bucket will never accept a file.
+func OpenFiles(ctx context.Context, b Bucket) (*S3, error) {
+	s, err := OpenS3(b)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := s.Check(ctx); err != nil && !isOutage(err) {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// Write stores a file, replacing any existing file with the same name. It retries until ctx is done.
+func (s *S3) Write(ctx context.Context, name string, data []byte) (location string, err error) {
+	name = path.Clean(strings.TrimLeft(name, "/"))
+	err = s.retry(ctx, s.cfg.Waits, func() error {
+		_, err := s.write(ctx, s.client, name, bytes.NewReader(data), int64(len(data)))
+		return err
+	})
+	return s.location(name), err
+}

@@ -1,0 +1,301 @@
+package storage
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"maille/proto/livekit"
+)
+
+// Bucket describes the S3 destination of a recording. All fields are required.
+type Bucket struct {
+	To *livekit.S3Upload
+	// Folder is the directory of the final file. The chunks are stored in a subdirectory of it, under the name ID.
+	Folder, ID string
+	// Suffix is inserted before the file's extension if a recording has several files.
+	Suffix string
+	// Dial opens connections.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+	// Resolve returns the addresses of a host.
+	Resolve func(ctx context.Context, host string) ([]string, error)
+	// Waits is called with the error when an operation has to wait for the bucket, and with nil when the wait is over.
+	Waits func(err error)
+	// Leave is closed to stop waiting for the bucket.
+	Leave <-chan struct{}
+}
+
+// S3 stores a recording in a bucket. The chunks are objects stored next to the final file. If the bucket is
+// unresponsive or busy, operations are retried until their context is done.
+type S3 struct {
+	cfg       Bucket
+	to        *livekit.S3Upload
+	client    *minio.Client
+	once      *minio.Client // does not retry requests
+	transport *http.Transport
+	at        *url.URL
+	virtual   bool // the bucket name is part of the host name
+	tags      map[string]string
+	prefix    string // key prefix of the chunks
+}
+
+const (
+	// partTries is how many times a single request is attempted, over a few seconds, before the whole upload is
+	// retried.
+	partTries = 10
+	// dialTimeout is how long a store may take to accept a connection.
+	dialTimeout = 10 * time.Second
+	// partBytes is the multipart upload part size, and therefore how much of a file is in memory during an upload.
+	// Larger parts are used if the file would need more than maxParts, because some stores accept at most 1,000.
+	partBytes = 16 << 20
+	maxParts  = 1000
+	// maxChunkSize limits the size of a chunk, which holds 5 s of media, in bytes.
+	maxChunkSize = 256 << 20
+)
+
+// OpenS3 returns the store for a recording. It performs a DNS lookup but sends nothing to the store.
+func OpenS3(cfg Bucket) (*S3, error) {
+	s := &S3{cfg: cfg, to: cfg.To, prefix: path.Join(cfg.Folder, unfinishedDir, cfg.ID) + "/"}
+	var err error
+	if s.at, err = endpoint(s.to); err != nil {
+		return nil, err
+	}
+	if s.to.Tagging != "" {
+		tags, err := url.ParseQuery(s.to.Tagging)
+		if err != nil {
+			return nil, fmt.Errorf("s3.tagging %q is not of the form a=b&c=d", s.to.Tagging)
+		}
+		s.tags = make(map[string]string)
+		for k := range tags {
+			s.tags[k] = tags.Get(k)
+		}
+	}
+	if s.transport, err = minio.DefaultTransport(s.at.Scheme == "https"); err != nil {
+		return nil, err
+	}
+	s.transport.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		return cfg.Dial(ctx, network, addr)
+	}
+	s.virtual = virtual(cfg, s.at)
+	if s.client, err = client(s.to, s.at, s.virtual, s.transport, partTries); err == nil {
+		s.once, err = client(s.to, s.at, s.virtual, s.transport, 1)
+	}
+	return s, err
+}
+
+// retry calls do until it succeeds or fails permanently, or until ctx is done or cfg.Leave is closed.
+func (s *S3) retry(ctx context.Context, onWait func(error), do func() error) error {
+	var last error
+	for failures := 1; ; failures++ {
+		err := do()
+		switch {
+		case err == nil:
+			onWait(nil)
+			return nil
+		case isPermanent(err):
+			return err
+		case last == nil || ctx.Err() == nil:
+			last = err
+			onWait(err)
+		}
+		select {
+		case <-ctx.Done():
+		case <-s.cfg.Leave:
+		case <-time.After(backoff(failures)):
+			continue
+		}
+		return fmt.Errorf("%w: %w", ErrUnavailable, last)
+	}
+}
+
+// write stores an object. It sends an MD5 checksum, which buckets with Object Lock require.
+func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reader, size int64) (version string, err error) {
+	o := minio.PutObjectOptions{
+		ContentType: contentType(path.Ext(name)), ContentDisposition: s.to.ContentDisposition, UserMetadata: s.to.Metadata, UserTags: s.tags, SendContentMd5: true,
+	}
+	if path.Ext(name) == ".m3u8" {
+		o.CacheControl = "no-cache" // the playlist grows while viewers watch
+	}
+	if size > partBytes {
+		o.PartSize = uint64(max(partBytes, (size+maxParts-1)/maxParts))
+	}
+	info, err := c.PutObject(ctx, s.to.Bucket, name, r, size, o)
+	var resp minio.ErrorResponse
+	if errors.As(err, &resp) && resp.Code == "NoSuchKey" {
+		err = errors.New("received a 404 from a proxy, not from the store") // no store returns this for a new object
+	}
+	if err != nil {
+		err = s.explain(err)
+	}
+	return info.VersionID, err
+}
+
+// Check returns an error if the bucket is not writable or is unreachable. It also reports whether the bucket can hold
+// chunks, which requires that other nodes can list and read them and that they can be deleted afterwards.
+func (s *S3) Check(ctx context.Context) (shared bool, err error) {
+	name := path.Join(s.cfg.Folder, unfinishedDir, "check") // one name for all recordings, as it may be undeletable
+	version, err := s.write(ctx, s.once, name, bytes.NewReader(nil), 0)
+	if err != nil {
+		return false, err
+	}
+	o, err := s.once.GetObject(ctx, s.to.Bucket, name, minio.GetObjectOptions{})
+	if err == nil {
+		_, err = io.ReadAll(io.LimitReader(o, 1))
+		_ = o.Close()
+	}
+	var resp minio.ErrorResponse
+	if errors.As(err, &resp) && resp.Code == "NoSuchKey" {
+		err = nil // another starting recording has deleted it
+	}
+	for o := range s.once.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
+		err = errors.Join(err, o.Err)
+	}
+	err = errors.Join(err, s.once.RemoveObject(ctx, s.to.Bucket, name, minio.RemoveObjectOptions{VersionID: version}))
+	unsupported := errors.As(err, &resp) && resp.StatusCode == http.StatusNotImplemented
+	if isOutage(err) && !unsupported { // an outage says nothing about the key's permissions
+		return false, err
+	}
+	return err == nil, nil
+}
+
+// Put implements Store.
+func (s *S3) Put(ctx context.Context, name string, data []byte) error {
+	return s.retry(ctx, func(error) {}, func() error { return s.putChunk(ctx, name, data) })
+}
+
+func (s *S3) putChunk(ctx context.Context, name string, data []byte) error {
+	_, err := s.write(ctx, s.client, s.prefix+name, bytes.NewReader(data), int64(len(data)))
+	return err
+}
+
+// List implements Store.
+func (s *S3) List(ctx context.Context) (names []string, err error) {
+	err = s.retry(ctx, s.cfg.Waits, func() error {
+		names = nil
+		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
+			if o.Err != nil {
+				return o.Err
+			}
+			names = append(names, strings.TrimPrefix(o.Key, s.prefix))
+		}
+		return nil
+	})
+	slices.Sort(names)
+	return names, err
+}
+
+// Get implements Store.
+func (s *S3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	var data []byte
+	err := s.retry(ctx, s.cfg.Waits, func() error {
+		o, err := s.client.GetObject(ctx, s.to.Bucket, s.prefix+name, minio.GetObjectOptions{})
+		if err != nil {
+			return err
+		}
+		defer o.Close()
+		data, err = io.ReadAll(io.LimitReader(o, maxChunkSize))
+		return err
+	})
+	return io.NopCloser(bytes.NewReader(data)), err
+}
+
+// Finish implements Store. It replaces any existing object with the same name, as LiveKit Egress does.
+func (s *S3) Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error) {
+	name = path.Clean(strings.TrimLeft(name, "/"))
+	name = strings.TrimSuffix(name, path.Ext(name)) + s.cfg.Suffix + path.Ext(name)
+	err = s.retry(ctx, s.cfg.Waits, func() error {
+		_, err := s.write(ctx, s.client, name, io.NewSectionReader(r, 0, size), size)
+		return err
+	})
+	if err != nil {
+		return "", "", err
+	}
+	if size > partBytes { // remove parts left by a node that failed mid-upload
+		_ = s.once.RemoveIncompleteUpload(ctx, s.to.Bucket, name)
+	}
+	return name, s.location(name), nil
+}
+
+// location returns the URL of an object.
+func (s *S3) location(name string) string {
+	at := *s.at
+	if s.virtual {
+		at.Host = s.to.Bucket + "." + at.Host
+		return at.JoinPath(name).String()
+	}
+	return at.JoinPath(s.to.Bucket, name).String()
+}
+
+func contentType(extension string) string {
+	switch extension {
+	case ".mp4":
+		return "video/mp4"
+	case ".webm":
+		return "video/webm"
+	case ".ogg":
+		return "audio/ogg"
+	case ".mp3":
+		return "audio/mpeg"
+	case ".mkv":
+		return "video/x-matroska"
+	case ".ts":
+		return "video/mp2t"
+	case ".m3u8":
+		return "application/vnd.apple.mpegurl"
+	}
+	return mime.TypeByExtension(extension)
+}
+
+// Discard implements Store. It does not wait for an unavailable bucket. In a versioned bucket, it deletes all versions.
+func (s *S3) Discard(ctx context.Context) error {
+	var all []minio.ObjectInfo
+	for _, versions := range []bool{true, false} { // some stores and keys cannot list versions
+		var err error
+		all = nil
+		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix, WithVersions: versions, Recursive: true}) {
+			err = errors.Join(err, o.Err)
+			all = append(all, o)
+		}
+		if err == nil {
+			break
+		}
+		if !versions && isPermanent(err) {
+			return nil // a key that cannot list has stored no chunks; see Check
+		}
+		if !versions {
+			return fmt.Errorf("list chunks in bucket %s: %w", s.to.Bucket, err)
+		}
+	}
+	var failed error
+	for _, o := range all {
+		version := o.VersionID
+		if version == "null" { // the bucket is not versioned
+			version = ""
+		}
+		failed = errors.Join(failed, s.client.RemoveObject(ctx, s.to.Bucket, o.Key, minio.RemoveObjectOptions{VersionID: version}))
+	}
+	if failed != nil {
+		return fmt.Errorf("delete chunks in bucket %s: %w", s.to.Bucket, failed)
+	}
+	return nil
+}
+
+// Close closes the connections.
+func (s *S3) Close() error {
+	s.transport.CloseIdleConnections()
+	return nil
+}

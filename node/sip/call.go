@@ -1,0 +1,276 @@
+package sip
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"net/netip"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/emiago/sipgo"
+	"github.com/emiago/sipgo/sip"
+
+	"maille/node/sip/prompts"
+	"maille/node/sip/sound"
+	"maille/proto/livekit"
+	"maille/relay"
+)
+
+// Reasons why a call ends.
+var (
+	errHungUp      = errors.New("the caller hung up")
+	errNoACK       = errors.New("the remote party did not acknowledge the call")
+	errGone        = errors.New("the remote party is not responding")
+	errOver        = errors.New("the conversation is over")
+	errShutdown    = errors.New("the node is shutting down")
+	errTransferred = errors.New("the call was transferred")
+	errInternal    = errors.New("internal error; see this node's log")
+	errMaxDuration = errors.New("the maximum call duration was reached")
+)
+
+// idleProbeDelay is how long a call may go without receiving a packet before the remote party is probed. Missing
+// packets alone do not end the call, because phones may send nothing during silence.
+const idleProbeDelay = int64(30 * time.Second)
+
+// menuTimeout is how long a caller has to get into a meeting, in addition to the time allowed for waiting until the
+// meeting starts.
+const menuTimeout = 3 * time.Minute
+
+// call is a single phone call. Unless noted otherwise, its fields are owned by the goroutine that handles its INVITE.
+type call struct {
+	service   *Service
+	caller    caller
+	trunk     *trunk
+	dialog    *dialog
+	ua        *sipgo.DialogUA
+	media     *rtpSession
+	log       *slog.Logger
+	startedAt time.Time
+
+	ctx    context.Context
+	cancel context.CancelCauseFunc // safe to call from any goroutine
+	work   sync.WaitGroup          // background goroutines of the call
+	acks   chan *sip.Request
+
+	menu              menu
+	prompter          prompter
+	hangUpAfterPrompt bool  // hang up once the current prompt has finished
+	probedAt          int64 // when the remote party was last probed
+	dtmf              dtmfSender
+	out               *outgoing   // nil for inbound calls
+	transferStatus    chan int    // final SIP status of a transfer; capacity 1
+	muted             atomic.Bool // persists when the caller changes rooms
+	transferring      atomic.Bool // a transfer is in progress and the phone hears ringback
+
+	membership  *membership                                 // nil until the caller has joined a room
+	active      atomic.Pointer[membership]                  // same as membership once the call is answered; safe for any goroutine
+	joining     bool                                        // a join is in progress
+	joinResult  chan *membership                            // result of the join, nil on failure; capacity 1
+	retryJoinAt time.Time                                   // earliest time for the next join attempt
+	rejoinRule  atomic.Pointer[livekit.SIPDispatchRuleInfo] // rule that leads back to the current room; safe for any goroutine
+}
+
+func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog, from netip.Addr) (*call, error) {
+	first, last, err := s.cfg.SIP.MediaRange()
+	if err != nil {
+		return nil, err
+	}
+	conn, port, err := listenRTP(func(port int) (net.PacketConn, error) {
+		return s.cfg.Net.ListenPacket("udp", net.JoinHostPort(s.cfg.Bind, strconv.Itoa(port)))
+	}, first, last)
+	if err != nil {
+		return nil, err
+	}
+	c := &call{
+		service: s, caller: who, trunk: t, dialog: d, ua: ua, startedAt: s.cfg.Now(), log: s.cfg.Log.With("call", who.id, "trunk", t.SipTrunkId),
+		acks: make(chan *sip.Request, 4), joinResult: make(chan *membership, 1), transferStatus: make(chan int, 1),
+		media: &rtpSession{conn: conn, local: netip.AddrPortFrom(s.address(from), uint16(port)), signalling: from, digits: make(chan byte, maxPendingDigits)},
+	}
+	c.prompter.clips = s.clips
+	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
+	c.menu = menu{
+		wait:    time.Duration(s.cfg.SIP.WaitS) * time.Second,
+		find:    func(code string) *livekit.SIPDispatchRuleInfo { return who.choose(*s.rules.Load(), code) },
+		longest: func() int { return who.longest(*s.rules.Load()) },
+		allowed: func(now time.Time) bool {
+			ok := s.pinLimiter.allowed(who, now)
+			if !ok {
+				s.counts.add(blockedPIN)
+				c.log.Warn("PIN not checked: too many unknown PINs from this number or trunk")
+			}
+			return ok
+		},
+		wrong: func(now time.Time) {
+			s.pinLimiter.recordFailure(who, now)
+			s.counts.add(unknownPIN)
+			c.log.Info("unknown PIN: the meeting does not exist or has not started")
+		},
+	}
+	return c, nil
+}
+
+// run answers the call and returns when it has ended.
+func (c *call) run(tx sip.ServerTransaction) {
+	c.start(c.media.read)
+	defer c.close()
+	if err := c.confirm(tx, c.dialog.invite); err != nil {
+		c.service.counts.add(unacknowledged)
+		c.log.Info("call not acknowledged", "err", err)
+		if !errors.Is(err, errNoACK) && c.ctx.Err() == nil { // the SDP in the ACK has no usable audio
+			c.hangUp()
+		}
+		return
+	}
+	c.log.Info("call answered", "called", c.caller.called)
+	if !c.redeem() {
+		c.perform(c.menu.start(c.service.cfg.Now()))
+	}
+	c.serve()
+	if c.membership == nil {
+		c.service.counts.add(left)
+	}
+}
+
+// close leaves the room and waits for all of the call's goroutines to exit.
+func (c *call) close() {
+	c.cancel(errOver)
+	_ = c.media.conn.Close()
+	c.work.Wait()
+	c.membership.close()
+	select {
+	case v := <-c.joinResult: // a join completed after the call ended
+		v.close()
+	default:
+	}
+}
+
+// serve runs the media loop until the call ends, and then hangs up.
+func (c *call) serve() {
+	c.mediaLoop()
+	why := context.Cause(c.ctx)
+	c.membership.setStatus("hangup")
+	if !errors.Is(why, errHungUp) {
+		c.hangUp()
+	}
+	c.log.Info("call ended", "why", why, "lasted", c.service.cfg.Now().Sub(c.startedAt).Round(time.Second))
+}
+
+// start runs do in a background goroutine. If do panics, the call ends.
+func (c *call) start(do func()) {
+	c.work.Go(func() {
+		done := false
+		defer func() {
+			if !done {
+				c.cancel(errInternal)
+			}
+		}()
+		defer c.service.recoverPanic()
+		do()
+		done = true
+	})
+}
+
+// mediaLoop sends and receives audio in 20 ms frames until the call ends.
+func (c *call) mediaLoop() {
+	next := relay.Now()
+	c.media.lastPacketAt.Store(next)
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for frames := 0; ; frames++ {
+		select {
+		case <-c.ctx.Done():
+			return
+		case <-timer.C:
+		}
+		c.processFrame(next, frames)
+		// If the process was paused, skip the missed frames instead of catching up.
+		next = max(next+int64(sound.FrameTime), relay.Now()-int64(maxBehind))
+		timer.Reset(time.Duration(next - relay.Now()))
+	}
+}
+
+// housekeepingFrames is the interval between housekeeping runs, in frames (500 ms).
+const housekeepingFrames = 25
+
+// maxBehind is the maximum lateness at which a frame is still sent.
+const maxBehind = 5 * sound.FrameTime
+
+// processFrame receives and sends the 20 ms of audio that are now due.
+func (c *call) processFrame(now int64, frames int) {
+	var in, out sound.Frame
+	heard := c.media.play(now, &in)
+	if v := c.membership; v != nil {
+		v.speak(&in, heard, c.service.cfg.Now(), now)
+		v.mix.render(now, &out)
+	}
+	c.prompter.onHold = c.membership == nil && !c.menu.waitingSince.IsZero()
+	if c.prompter.mix(&out) && c.hangUpAfterPrompt {
+		c.cancel(errOver)
+	}
+	if c.transferring.Load() {
+		out = sound.Frame{}
+		ringback(frames, &out)
+	}
+	if !c.media.sendDTMF(&c.dtmf, &out) {
+		c.media.send(&out)
+	}
+	for {
+		select {
+		case k := <-c.media.digits:
+			c.handleDigit(k)
+			continue
+		case v := <-c.joinResult:
+			c.finishJoin(v)
+			continue
+		default:
+		}
+		break
+	}
+	if frames%housekeepingFrames == 0 {
+		c.housekeep(now)
+	}
+}
+
+func (c *call) handleDigit(k byte) {
+	switch {
+	case c.hangUpAfterPrompt:
+	case c.membership != nil:
+		c.membership.handleDigit(k)
+	default:
+		c.perform(c.menu.digit(k, c.service.cfg.Now()))
+	}
+}
+
+func (c *call) housekeep(now int64) {
+	wall := c.service.cfg.Now()
+	if longest := c.trunk.MaxCallDuration.AsDuration(); longest > 0 && wall.Sub(c.startedAt) > longest {
+		c.cancel(errMaxDuration)
+	}
+	if now-max(c.media.lastPacketAt.Load(), c.probedAt) > idleProbeDelay {
+		c.probedAt = now
+		c.start(c.probe)
+	}
+	switch {
+	case c.hangUpAfterPrompt:
+	case c.membership != nil:
+		c.handleRoomEvents()
+	case wall.Sub(c.startedAt) > c.menu.wait+menuTimeout:
+		c.perform(action{say: prompts.Bye, end: true})
+	case !c.redeem(): // the call can arrive before its transfer ticket has replicated
+		c.perform(c.menu.tick(wall))
+	}
+}
+
+// perform carries out the action that the menu chose.
+func (c *call) perform(a action) {
+	if a.say != "" {
+		c.prompter.say(a.say)
+	}
+	if c.hangUpAfterPrompt = c.hangUpAfterPrompt || a.end; a.rule != nil {
+		c.enter(a.rule)
+	}
+}

@@ -1,0 +1,82 @@
+package sip
+
+import (
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"testing"
+	"time"
+
+	"maille/node/room/media"
+	"maille/node/sip/sound"
+	"maille/proto/livekit"
+)
+
+// noSocket discards all writes.
+type noSocket struct{ net.PacketConn }
+
+func (noSocket) WriteTo(b []byte, _ net.Addr) (int, error) { return len(b), nil }
+
+var random = rand.New(rand.NewPCG(1, 2))
+
+// noise generates a signal that costs codecs as much work as speech. It includes pauses, because steady noise would be
+// classified as background and not be encoded.
+func noise(f *sound.Frame, frame int) {
+	if frame%10 >= 8 {
+		*f = sound.Frame{}
+		return
+	}
+	last := float32(0)
+	for i := range f {
+		last = 0.9*last + 0.05*(random.Float32()*2-1)
+		f[i] = last
+	}
+}
+
+// BenchmarkCall measures 20 ms of a G.711 call in which the caller speaks and hears the room's three loudest speakers.
+func BenchmarkCall(b *testing.B) {
+	offer, err := negotiate([]byte(session+"m=audio 4000 RTP/AVP 8\r\n"), codecs)
+	if err != nil {
+		b.Fatal(err)
+	}
+	l := &rtpSession{conn: noSocket{}, local: netip.MustParseAddrPort("192.0.2.1:5000"), digits: make(chan byte, 1)}
+	if err := l.configure(offer); err != nil {
+		b.Fatal(err)
+	}
+	m, err := newMicrophone()
+	if err != nil {
+		b.Fatal(err)
+	}
+	var others []*microphone
+	var heard []media.Recordable
+	for range 3 {
+		o, err := newMicrophone()
+		if err != nil {
+			b.Fatal(err)
+		}
+		others = append(others, o)
+		heard = append(heard, media.Recordable{Track: o.track, Info: &livekit.TrackInfo{Sid: string(o.track.ID())}})
+	}
+	var e mix
+	e.setTracks(heard)
+	phone, _ := sound.NewEncoder(sound.PCMA)
+	b.ReportAllocs()
+	for i := range b.N {
+		at := int64(i) * int64(sound.FrameTime)
+		b.StopTimer()
+		var f, out sound.Frame
+		for _, o := range others {
+			noise(&f, i)
+			o.speak(&f, true, time.Unix(0, at), at)
+		}
+		noise(&f, i)
+		payload, _ := phone.Encode(nil, &f)
+		b.StartTimer()
+		l.player.Push(sound.Packet{Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: at})
+		said := l.play(at, &f)
+		m.speak(&f, said, time.Unix(0, at), at)
+		e.render(at, &out)
+		l.send(&out)
+	}
+	b.ReportMetric(float64(sound.FrameTime)/(float64(b.Elapsed())/float64(b.N)), "calls/core")
+}

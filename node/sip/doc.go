@@ -1,0 +1,30 @@
+// Package sip lets participants join meetings by phone (SIP, RFC 3261).
+//
+// # Inbound calls
+//
+//  1. server.go listens as long as at least one trunk exists, and drops traffic from addresses that match no trunk.
+//  2. invite.go finds the trunk for an INVITE, challenges the sender if the trunk has a password, and answers. Each
+//     call has its own media port (rtp.go) and uses the parameters that sdp.go negotiated from the offer.
+//  3. The goroutine that handles the INVITE runs the call (call.go). Every 20 ms it receives one audio frame and sends
+//     one.
+//  4. menu.go prompts for the meeting's PIN. rules.go finds the dispatch rule with that PIN, and pinlimit.go
+//     rate-limits PIN attempts. A caller who dials in before the meeting has started is held until its rule exists.
+//  5. membership.go joins the caller to the room on this node as a room.Caller, which is a participant without a
+//     client. microphone.go publishes the caller's audio as an Opus microphone track, and mix.go mixes the room's
+//     loudest speakers for the caller.
+//
+// # Outbound calls
+//
+//  1. outbound.go creates the participant, whose sip.callStatus attribute reflects the call's state, and then runs the
+//     call.
+//  2. dial.go sends the INVITE to the trunk's configured address, with the SDP offer from offer.go. status.go maps SIP
+//     failures to API errors.
+//  3. Once answered, the call behaves like an inbound call, without the PIN prompt. refer.go transfers the call to
+//     another party, and dtmfsend.go sends DTMF digits to the phone.
+//
+// # Node failure and draining
+//
+// If the caller's node fails, the call is lost, but the caller can redial immediately: any node accepts the call, and
+// the same number rejoins as the same participant. A draining node accepts no new calls and transfers calls that would
+// outlast the drain (drain.go). Outbound calls are not transferred, and end when the node stops.
+package sip

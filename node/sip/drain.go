@@ -1,0 +1,120 @@
+package sip
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	mathrand "math/rand/v2"
+	"time"
+
+	"github.com/emiago/sipgo/sip"
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/api"
+	"maille/proto/livekit"
+)
+
+const (
+	// transferPrefix is the shared store key prefix for callers who are being transferred to another node.
+	transferPrefix = api.SIPEntries + "transfer/"
+	// ticketParameter is the SIP URI parameter that identifies a transferred caller to the new node.
+	ticketParameter = "ticket"
+	// ticketTTL is how long a transfer ticket stays valid.
+	ticketTTL = 30 * time.Second
+	// transferLeadTime is how long before the drain deadline the remaining calls are transferred.
+	transferLeadTime = 5 * time.Second
+)
+
+// Drain stops accepting calls and waits for active calls to end. Shortly before limit expires, it transfers the
+// remaining calls to other nodes if their trunks support transfers. It returns when no calls are left, limit expires or
+// ctx is done.
+func (s *Service) Drain(ctx context.Context, limit time.Duration) {
+	s.mu.Lock()
+	s.draining = true
+	s.mu.Unlock()
+	if s.waitIdle(ctx, max(limit-transferLeadTime, 0)) {
+		return
+	}
+	s.mu.Lock()
+	for _, c := range s.calls {
+		c.start(c.transfer)
+	}
+	s.mu.Unlock()
+	s.waitIdle(ctx, transferLeadTime)
+}
+
+// Undrain resumes accepting calls.
+func (s *Service) Undrain() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.draining = false
+}
+
+// waitIdle waits until there are no active calls. It returns false if calls remain after the timeout.
+func (s *Service) waitIdle(ctx context.Context, timeout time.Duration) bool {
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	for {
+		s.mu.Lock()
+		n, ended := len(s.calls), s.ended
+		s.mu.Unlock()
+		if n == 0 {
+			return true
+		}
+		select {
+		case <-ended:
+		case <-timer.C:
+			return false
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// transfer asks the trunk to call another node, which admits the caller to the same meeting without a PIN. The target
+// URI carries a single-use ticket for this purpose. The calling number cannot identify the caller, because many callers
+// share a number or withhold it.
+func (c *call) transfer() {
+	s := c.service
+	others, where := s.cfg.Others(), c.rejoinRule.Load()
+	if len(others) == 0 || where == nil || c.out != nil { // a trunk does not transfer an outbound call back to a node
+		return
+	}
+	next := caller{trunk: c.caller.trunk, ticket: rand.Text()}
+	to := c.ua.ContactHDR.Address.Clone() // keeps this call's port and transport
+	to.User, to.Host = c.caller.called, others[mathrand.IntN(len(others))]
+	to.UriParams.Add(ticketParameter, next.ticket)
+	b, err := proto.Marshal(where)
+	if err == nil {
+		err = s.cfg.Shared.Put(next.transferKey(c.muted.Load()), b, ticketTTL)
+	}
+	if err == nil {
+		var res *sip.Response
+		if res, err = c.request(sip.REFER, sip.NewHeader("Refer-To", "<"+to.String()+">")); err == nil && !res.IsSuccess() {
+			err = fmt.Errorf("the trunk rejected the transfer: %d %s", res.StatusCode, res.Reason)
+		}
+	}
+	c.log.Info("call transferred", "to", to.Host, "err", err)
+}
+
+func (c caller) transferKey(muted bool) string {
+	return fmt.Sprintf("%s%s/%s/muted=%t", transferPrefix, c.trunk, c.ticket, muted)
+}
+
+// redeem admits a caller who was transferred from another node, and restores their mute state. It returns false if the
+// caller has no valid ticket.
+func (c *call) redeem() bool {
+	if c.caller.ticket == "" {
+		return false
+	}
+	for _, muted := range []bool{false, true} {
+		rule := new(livekit.SIPDispatchRuleInfo)
+		if b, ok := c.service.cfg.Shared.Get(c.caller.transferKey(muted)); ok && proto.Unmarshal(b, rule) == nil {
+			c.service.cfg.Shared.Delete(c.caller.transferKey(muted))
+			c.muted.Store(muted)
+			c.enter(rule)
+			return true
+		}
+	}
+	return false
+}

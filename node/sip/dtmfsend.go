@@ -1,0 +1,125 @@
+package sip
+
+import (
+	"encoding/binary"
+	"math"
+	"strings"
+	"sync"
+
+	"maille/node/sip/sound"
+)
+
+// Duration of a DTMF digit and of the gap after it, in 20 ms frames. Phone systems need at least 40 ms for each.
+const (
+	digitFrames = 8
+	gapFrames   = 5
+	waitFrames  = 25 // pause for a "w": 500 ms, as on LiveKit's server
+)
+
+// maxQueuedDigits limits the DTMF digits waiting to be sent.
+const maxQueuedDigits = 128
+
+// dtmfSender queues the DTMF digits that other participants send to the phone.
+type dtmfSender struct {
+	mu        sync.Mutex // guards the fields below
+	queue     string
+	frame     int    // next frame of the current digit
+	timestamp uint32 // RTP timestamp of the current digit
+}
+
+// add queues digits, where "w" stands for a pause. It is safe to call from any goroutine.
+func (s *dtmfSender) add(more string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, k := range more {
+		if (k == 'w' || strings.ContainsRune(dtmfDigits, k)) && len(s.queue) < maxQueuedDigits {
+			s.queue += string(k)
+		}
+	}
+}
+
+// next advances by one frame. It returns the current digit and the frame's index within it. ok is false if no digit is
+// playing.
+func (s *dtmfSender) next() (digit byte, frame int, ok bool) {
+	if s.queue == "" {
+		return 0, 0, false
+	}
+	digit, frame = s.queue[0], s.frame
+	length := digitFrames + gapFrames
+	if digit == 'w' {
+		length = waitFrames
+	}
+	if s.frame++; s.frame == length {
+		s.queue, s.frame = s.queue[1:], 0
+	}
+	return digit, frame, digit != 'w' && frame < digitFrames
+}
+
+// sendDTMF sends 20 ms of the current digit and reports whether that replaces the audio frame. If the phone does not
+// support telephone events (RFC 4733), it writes in-band tones to f instead.
+func (l *rtpSession) sendDTMF(s *dtmfSender, f *sound.Frame) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	digit, frame, ok := s.next()
+	if !ok {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	e := l.params.dtmf
+	if e.pt == 0 {
+		tones(digit, frame, f)
+		return false
+	}
+	now := l.header.Timestamp
+	l.header.Timestamp += l.params.codec.FrameTicks()
+	if l.params.held {
+		return true
+	}
+	if frame == 0 {
+		s.timestamp = now
+	}
+	const volume = 10 // in -dBm0
+	payload := [4]byte{byte(strings.IndexByte(dtmfDigits, digit)), volume}
+	binary.BigEndian.PutUint16(payload[2:], uint16((frame+1)*e.rate/50))
+	times := 1
+	if frame == digitFrames-1 { // the final packet is sent three times in case of packet loss
+		payload[1] |= 0x80
+		times = 3
+	}
+	for range times {
+		h := l.header
+		h.PayloadType, h.Timestamp, h.Marker = e.pt, s.timestamp, frame == 0
+		n, err := h.MarshalTo(l.packet[:])
+		if err != nil {
+			return true
+		}
+		l.transmit(append(l.packet[:n], payload[:]...))
+	}
+	return true
+}
+
+// DTMF row and column frequencies, in Hz (ITU-T Q.23).
+var (
+	rows    = [4]float64{697, 770, 852, 941}
+	columns = [3]float64{1209, 1336, 1477}
+)
+
+func tones(digit byte, frame int, f *sound.Frame) {
+	i := strings.IndexByte("123456789*0#", digit)
+	for k := range f {
+		at := 2 * math.Pi * float64(frame*sound.FrameSize+k) / sound.Rate
+		f[k] = float32(0.2*math.Sin(rows[i/3]*at) + 0.2*math.Sin(columns[i%3]*at))
+	}
+}
+
+// ringback fills f with 20 ms of ringback tone: 425 Hz, 1 s on and 4 s off (ETSI TR 101 041).
+func ringback(frame int, f *sound.Frame) (heard bool) {
+	if frame%250 >= 50 {
+		return false
+	}
+	for k := range f {
+		f[k] = 0.1 * float32(math.Sin(2*math.Pi*425*float64(frame*sound.FrameSize+k)/sound.Rate))
+	}
+	return true
+}

@@ -1,0 +1,231 @@
+package sip
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/room"
+	"maille/node/room/sid"
+	"maille/node/sip/prompts"
+	"maille/node/sip/sound"
+	"maille/proto/livekit"
+)
+
+const (
+	// joinTimeout is the time that placement may take to find a node, plus a margin.
+	joinTimeout = 10 * time.Second
+	// joinRetryInterval is the interval between attempts to join a meeting that is full or unreachable.
+	joinRetryInterval = 5 * time.Second
+)
+
+// membership is a caller's participation in one room.
+type membership struct {
+	room        string
+	rule        *livekit.SIPDispatchRuleInfo
+	participant *room.Call
+	identity    string
+	microphone  *microphone
+	mix         mix
+	star        bool // the previous digit was *
+	lost        bool // the caller must rejoin
+	// unique is true if another participant already uses the identity derived from the number.
+	unique bool
+	call   *call
+	// attributes holds the caller's attributes from the previous room. It is nil for the first room.
+	attributes  map[string]string
+	leaveReason livekit.DisconnectReason // reason reported when leaving
+
+	mu      sync.Mutex // guards pending, which the room's event loop writes
+	pending roomEvents
+}
+
+// roomEvents holds the notifications from the room that the call has not processed yet.
+type roomEvents struct {
+	muted *bool
+	move  string
+	ended *livekit.DisconnectReason
+}
+
+// enter joins the caller to the room of a rule in the background, while the media loop continues.
+func (c *call) enter(rule *livekit.SIPDispatchRuleInfo) {
+	c.enterRoom(&membership{rule: rule, room: c.caller.room(rule, sid.New(""))})
+}
+
+// enterRoom starts a new membership in the background, using v as a template. v has either not started or already
+// ended.
+func (c *call) enterRoom(v *membership) {
+	if c.joining || c.service.cfg.Now().Before(c.retryJoinAt) {
+		return
+	}
+	c.joining = true
+	next := &membership{rule: v.rule, room: v.room, microphone: v.microphone, unique: v.unique, call: c}
+	if c.membership != nil {
+		next.attributes = c.membership.participant.Attributes()
+	}
+	c.start(func() {
+		if err := next.join(); err != nil {
+			c.log.Warn("caller failed to join the room", "room", next.room, "err", err)
+			next = nil
+		}
+		c.joinResult <- next
+	})
+}
+
+func (v *membership) join() (err error) {
+	c, rule := v.call, v.rule
+	if v.microphone == nil {
+		if v.microphone, err = newMicrophone(); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, joinTimeout)
+	defer cancel()
+	who := &room.Caller{
+		Info: c.caller.participant(rule), Voice: v.microphone.track, Hear: v.mix.setTracks,
+		Muted: func(muted bool) { v.notify(func(n *roomEvents) { n.muted = &muted }) },
+		Move:  func(to string) { v.notify(func(n *roomEvents) { n.move = to }) },
+		Ended: func(why livekit.DisconnectReason) { v.notify(func(n *roomEvents) { n.ended = &why }) },
+		Key:   c.dtmf.add,
+	}
+	if c.out != nil {
+		c.out.describe(who.Info)
+	}
+	if v.attributes != nil {
+		who.Info.Attributes = v.attributes
+	}
+	if v.unique {
+		who.Info.Identity = c.caller.uniqueIdentity(rule)
+	}
+	config := rule.RoomConfig
+	if rule.RoomPreset != "" {
+		config = &livekit.RoomConfiguration{Name: rule.RoomPreset}
+	}
+	v.participant, err = c.service.cfg.Enter(ctx, v.room, config, who)
+	if status.Code(err) == codes.AlreadyExists && (c.out == nil || c.out.request.ParticipantIdentity == "") { // another caller uses the same number
+		v.unique = true
+		who.Info.Identity = c.caller.uniqueIdentity(rule)
+		v.participant, err = c.service.cfg.Enter(ctx, v.room, config, who)
+	}
+	if err != nil {
+		v.mix.close()
+	}
+	v.identity = who.Info.Identity
+	return err
+}
+
+func (v *membership) notify(change func(*roomEvents)) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	change(&v.pending)
+}
+
+// finishJoin switches to a new membership and ends the previous one. v is nil if the join failed.
+func (c *call) finishJoin(v *membership) {
+	c.joining = false
+	if v == nil {
+		c.prompter.say(prompts.Wait)
+		c.retryJoinAt = c.service.cfg.Now().Add(joinRetryInterval)
+		return
+	}
+	if c.membership != nil {
+		c.membership.leave()
+	} else {
+		c.service.counts.add(joined)
+		c.prompter.say(prompts.Joined)
+	}
+	if c.muted.Load() {
+		v.participant.Mute(true)
+	}
+	c.membership = v
+	c.active.Store(v)
+	back := proto.CloneOf(v.rule)
+	back.Rule = &livekit.SIPDispatchRule{Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{DispatchRuleDirect: &livekit.SIPDispatchRuleDirect{RoomName: v.room}}}
+	c.rejoinRule.Store(back)
+	c.log.Info("caller joined", "room", v.room)
+}
+
+func (v *membership) leave() {
+	if v != nil {
+		v.participant.Leave(v.leaveReason)
+		v.mix.close()
+	}
+}
+
+// close leaves the room and closes the caller's track.
+func (v *membership) close() {
+	if v != nil {
+		v.leave()
+		v.microphone.track.Close()
+	}
+}
+
+// handleRoomEvents processes pending notifications from the room: the caller was muted, moved or disconnected.
+func (c *call) handleRoomEvents() {
+	v := c.membership
+	v.mu.Lock()
+	n := v.pending
+	v.pending = roomEvents{}
+	v.mu.Unlock()
+	if n.muted != nil && c.muted.Swap(*n.muted) != *n.muted {
+		c.prompter.say(mutePrompt(*n.muted))
+	}
+	if n.move != "" {
+		c.enterRoom(&membership{rule: v.rule, room: n.move, microphone: v.microphone})
+	}
+	if v.lost {
+		c.enterRoom(v)
+	}
+	if n.ended == nil {
+		return
+	}
+	switch *n.ended {
+	case livekit.DisconnectReason_ROOM_DELETED, livekit.DisconnectReason_ROOM_CLOSED, livekit.DisconnectReason_PARTICIPANT_REMOVED:
+		if c.out != nil { // on an outbound call, hang up without a prompt
+			c.cancel(errOver)
+			return
+		}
+		c.prompter.say(prompts.Ended)
+		c.hangUpAfterPrompt = true
+	default: // the room continues on another node, or another caller with the same number joined through another node at the same time
+		v.lost, v.unique = true, *n.ended == livekit.DisconnectReason_DUPLICATE_IDENTITY
+	}
+}
+
+// handleDigit handles a DTMF digit during the meeting. The sequence *6 toggles mute.
+func (v *membership) handleDigit(k byte) {
+	if v.star && k == '6' {
+		muted := !v.call.muted.Load()
+		v.call.muted.Store(muted)
+		v.participant.Mute(muted)
+		v.call.prompter.say(mutePrompt(muted))
+	}
+	v.star = k == '*'
+	v.participant.Press(uint32(strings.IndexByte(dtmfDigits, k)), string(k))
+}
+
+// setStatus updates the participant's sip.callStatus attribute.
+func (v *membership) setStatus(value string) {
+	if v != nil {
+		v.participant.SetAttributes(map[string]string{"sip.callStatus": value})
+	}
+}
+
+func mutePrompt(muted bool) prompts.Name {
+	if muted {
+		return prompts.Muted
+	}
+	return prompts.Unmuted
+}
+
+func (v *membership) speak(f *sound.Frame, heard bool, wall time.Time, now int64) {
+	if v.call.muted.Load() {
+		*f, heard = sound.Frame{}, false
+	}
+	v.microphone.speak(f, heard, wall, now)
+}

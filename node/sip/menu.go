@@ -1,0 +1,140 @@
+package sip
+
+import (
+	"time"
+
+	"maille/node/sip/prompts"
+	"maille/proto/livekit"
+)
+
+const (
+	// maxTries is the number of PIN attempts allowed per call.
+	maxTries = 3
+	// A PIN is complete when the caller presses #, when it reaches the length of the longest PIN, or interDigitTimeout
+	// after the last digit.
+	interDigitTimeout = 4 * time.Second
+	// maxPINLength is the maximum length of a PIN, in digits.
+	maxPINLength = 32
+	// repromptInterval is how long to wait for input before repeating the PIN prompt. The prompt is played at most
+	// maxTries times.
+	repromptInterval = 12 * time.Second
+	// wrongPINDelay is the delay after a wrong PIN before the next PIN is checked. It doubles with each attempt.
+	wrongPINDelay = 3 * time.Second
+	// reminderInterval is how often a waiting caller is reminded that they are still on hold.
+	reminderInterval = 30 * time.Second
+)
+
+// menu is the IVR state machine that runs until the caller joins a meeting. It only makes decisions, which the call
+// carries out. It does no I/O: the time and the DTMF digits are passed in as arguments.
+type menu struct {
+	// find returns the dispatch rule for a PIN, or nil. longest returns the length of the longest PIN in use.
+	find    func(code string) *livekit.SIPDispatchRuleInfo
+	longest func() int
+	// allowed reports whether another PIN may be tried. wrong records a PIN that matches no meeting.
+	allowed func(now time.Time) bool
+	wrong   func(now time.Time)
+	wait    time.Duration // how long to wait for a meeting to start; if 0, an unknown PIN is treated as wrong
+
+	pin          string
+	last         time.Time // time of the last digit or prompt
+	promptCount  int
+	tries        int
+	notBefore    time.Time // earliest time to check the next PIN
+	waitingSince time.Time // when the caller started waiting for the meeting; zero if not waiting
+	reminded     time.Time
+}
+
+// action is the menu's decision: play a prompt, join the room of a rule, or hang up after the prompt.
+type action struct {
+	say  prompts.Name
+	rule *livekit.SIPDispatchRuleInfo
+	end  bool
+}
+
+// start greets the caller. If the only rules that match the call have no PIN, the caller joins the room immediately.
+func (m *menu) start(now time.Time) action {
+	m.last, m.promptCount = now, 1
+	if open := m.find(""); open != nil && m.longest() == 0 {
+		return action{rule: open}
+	}
+	return action{say: prompts.Code}
+}
+
+// digit handles a DTMF digit.
+func (m *menu) digit(k byte, now time.Time) action {
+	m.last = now
+	switch {
+	case k == '*':
+		early := !m.waitingSince.IsZero()
+		m.pin, m.waitingSince = "", time.Time{}
+		if early && m.tries >= maxTries {
+			return action{say: prompts.Tries, end: true}
+		}
+		return action{say: prompts.Code}
+	case !m.waitingSince.IsZero():
+	case k == '#':
+		if m.pin == "" {
+			if open := m.find(""); open != nil {
+				return action{rule: open}
+			}
+			return action{say: prompts.Code}
+		}
+		return m.check(now)
+	case k >= '0' && k <= '9' && len(m.pin) < maxPINLength:
+		if m.pin += string(k); len(m.pin) == m.longest() {
+			return m.check(now)
+		}
+	}
+	return action{}
+}
+
+func (m *menu) check(now time.Time) action {
+	if now.Before(m.notBefore) {
+		return action{} // tick checks the PIN later
+	}
+	if !m.allowed(now) {
+		return action{say: prompts.Tries, end: true}
+	}
+	if rule := m.find(m.pin); rule != nil {
+		return action{rule: rule}
+	}
+	m.wrong(now)
+	m.notBefore = now.Add(wrongPINDelay << m.tries)
+	m.tries++
+	if m.wait == 0 {
+		m.pin = ""
+		if m.tries >= maxTries {
+			return action{say: prompts.Tries, end: true}
+		}
+		return action{say: prompts.Wrong}
+	}
+	m.waitingSince, m.reminded = now, now
+	return action{say: prompts.Early}
+}
+
+// tick handles timeouts and checks whether an awaited meeting has started.
+func (m *menu) tick(now time.Time) action {
+	if !m.waitingSince.IsZero() {
+		switch rule := m.find(m.pin); {
+		case rule != nil:
+			return action{rule: rule}
+		case now.Sub(m.waitingSince) >= m.wait:
+			return action{say: prompts.Bye, end: true}
+		case now.Sub(m.reminded) >= reminderInterval:
+			m.reminded = now
+			return action{say: prompts.Wait}
+		}
+		return action{}
+	}
+	if m.pin != "" && now.Sub(m.last) >= interDigitTimeout {
+		return m.check(now)
+	}
+	if m.pin == "" && now.Sub(m.last) >= repromptInterval {
+		if m.last = now; m.promptCount == maxTries {
+			return action{say: prompts.Bye, end: true}
+		}
+		m.promptCount++
+		return action{say: prompts.Code}
+	}
+	return action{}
+}

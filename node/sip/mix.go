@@ -1,0 +1,153 @@
+package sip
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"maille/node/room/media"
+	"maille/node/sip/sound"
+	"maille/relay"
+	"maille/relay/audio"
+	"maille/relay/codec"
+	"maille/relay/fifo"
+	"maille/relay/track"
+)
+
+const (
+	// maxSourcePackets limits the packets queued per source. The call drains the queue every 20 ms.
+	maxSourcePackets = 50
+	// decoderIdleTimeout is how long a source may be silent before its decoder is released, in nanoseconds.
+	decoderIdleTimeout = int64(10 * time.Second)
+)
+
+// mix produces the audio that a caller hears by mixing the room's loudest speakers.
+type mix struct {
+	mu      sync.Mutex // guards closed and serializes setTracks
+	closed  bool
+	sources atomic.Pointer[map[*track.Track]*source] // replaced by the room's event loop
+	mixer   sound.Mixer                              // owned by the call's goroutine
+}
+
+// source is one audio track in the mix. It implements relay.Sink and queues packets for the call.
+type source struct {
+	tap *track.Tap
+	red bool
+	id  string
+
+	mu       sync.Mutex // guards packets and detached
+	packets  fifo.Queue[*relay.Packet]
+	detached bool
+
+	player *sound.Player // nil while the source is silent
+	last   int64         // when the last packet was received
+}
+
+// setTracks replaces the set of tracks in the mix.
+func (m *mix) setTracks(tracks []media.Recordable) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed {
+		return
+	}
+	before := m.current()
+	now := make(map[*track.Track]*source, len(tracks))
+	for _, t := range tracks {
+		v := before[t.Track]
+		if v == nil {
+			v = &source{red: codec.Of(t.Track.Mime()) == codec.RED, id: t.Info.Sid}
+			v.tap = t.Track.Attach(v, relay.Layer(0, audio.Loud))
+		}
+		now[t.Track] = v
+	}
+	for t, v := range before {
+		if now[t] == nil {
+			v.detach()
+		}
+	}
+	m.sources.Store(&now)
+}
+
+func (m *mix) current() map[*track.Track]*source {
+	if v := m.sources.Load(); v != nil {
+		return *v
+	}
+	return nil
+}
+
+func (v *source) detach() {
+	v.tap.Detach()
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.detached = true
+	for v.packets.Len() > 0 {
+		v.packets.Pop().Release()
+	}
+}
+
+// Push implements relay.Sink.
+func (v *source) Push(p *relay.Packet) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if !v.detached && v.packets.Len() < maxSourcePackets {
+		p.Retain()
+		v.packets.Push(p)
+	}
+}
+
+// Clock and Close implement relay.Sink.
+func (v *source) Clock(relay.Clock) {}
+func (v *source) Close()            {}
+
+func (v *source) pop() *relay.Packet {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.packets.Len() == 0 {
+		return nil
+	}
+	return v.packets.Pop()
+}
+
+// redType is the payload type of packets that carry redundancy in a codec.RED track. It is the same on every node.
+const redType = 63
+
+// play fills f with the next 20 ms of audio. It returns false if the source is silent.
+func (v *source) play(now int64, f *sound.Frame) bool {
+	for p := v.pop(); p != nil; p = v.pop() {
+		payload, ok := p.Payload, true
+		if v.red && p.PayloadType == redType {
+			_, payload, ok = codec.Primary(p.Payload)
+		}
+		if v.player == nil {
+			v.player, _ = sound.NewPlayer(sound.Opus)
+		}
+		if ok && v.player != nil {
+			v.player.Push(sound.Packet{Seq: p.Seq, Timestamp: p.Timestamp, Payload: payload, Arrived: p.Arrived, Omitted: p.Omitted})
+			v.last = now
+		}
+		p.Release()
+	}
+	if v.player == nil || now-v.last > decoderIdleTimeout {
+		v.player = nil
+		return false
+	}
+	return v.player.Play(now, f)
+}
+
+// render fills f with the next 20 ms of the room's audio. It returns false if the room is silent.
+func (m *mix) render(now int64, f *sound.Frame) bool {
+	for _, v := range m.current() {
+		if v.play(now, f) {
+			m.mixer.Add(v.id, f)
+		}
+	}
+	return m.mixer.Mix(f)
+}
+
+// close detaches all tracks and ignores later calls to setTracks.
+func (m *mix) close() {
+	m.setTracks(nil)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.closed = true
+}

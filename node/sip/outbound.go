@@ -1,0 +1,259 @@
+package sip
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"strings"
+	"time"
+
+	"github.com/emiago/sipgo/sip"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/api"
+	"maille/node/room/sid"
+	"maille/node/sip/sound"
+	"maille/proto/livekit"
+	"maille/relay"
+)
+
+// ErrNoCalls is returned when this node cannot place calls because it is draining or has reached its call limit.
+var ErrNoCalls = errors.New("this node cannot place phone calls at the moment")
+
+// maxRinging is both the default and the maximum ringing timeout, as on LiveKit's server.
+const maxRinging = 3 * time.Minute
+
+// outgoing holds the state that is specific to an outbound call.
+type outgoing struct {
+	request    *livekit.CreateSIPParticipantRequest
+	trunk      *livekit.SIPOutboundTrunkInfo
+	from       string // calling number
+	to         route
+	callID     string        // SIP Call-ID
+	tag        string        // local tag
+	key        []byte        // SRTP key; nil without SRTP
+	inviteDone chan struct{} // closed when the INVITE is answered or canceled
+}
+
+func checkCall(q *livekit.CreateSIPParticipantRequest) error {
+	invalid := func(text string, args ...any) error { return status.Errorf(codes.InvalidArgument, text, args...) }
+	switch {
+	case q.SipTrunkId == "":
+		return invalid("sip_trunk_id is missing: create a trunk with CreateSIPOutboundTrunk and pass its ID")
+	case q.SipCallTo == "":
+		return invalid("sip_call_to is missing: set it to the phone number")
+	case q.RoomName == "":
+		return invalid("room_name is missing")
+	case len(q.ParticipantIdentity)+len(q.ParticipantName) > 2*maxNumber:
+		return invalid("participant_identity and participant_name together exceed %d bytes", 2*maxNumber)
+	}
+	for field, user := range map[string]string{"sip_call_to": q.SipCallTo, "sip_number": q.SipNumber, "to_user_override": q.ToUserOverride} {
+		if len(user) > maxNumber || strings.ContainsAny(user, "@:;<>\"\\?/ ") || strings.ContainsFunc(user, isControl) {
+			return invalid("%s is %q: set it to a phone number without spaces, or a SIP user name without the host", field, user)
+		}
+	}
+	if name := q.GetDisplayName(); len(name) > maxNumber || strings.ContainsAny(name, "\"\\") || strings.ContainsFunc(name, isControl) {
+		return invalid("display_name contains quotes or line breaks, or is longer than %d bytes", maxNumber)
+	}
+	if len(q.Headers) > maxHeaders {
+		return invalid("headers has more than %d entries", maxHeaders)
+	}
+	for name, value := range q.Headers {
+		if err := checkHeader(name, value); err != nil {
+			return invalid("%v", err)
+		}
+	}
+	return nil
+}
+
+// Call places an outbound call. The phone joins the room as a participant right away, and the callee hears the room on
+// answering. Call returns once dialing has started or, if the request sets WaitUntilAnswered, once the call is
+// answered. It returns a gRPC status error or ErrNoCalls.
+func (s *Service) Call(ctx context.Context, q *livekit.CreateSIPParticipantRequest) (*livekit.SIPParticipantInfo, error) {
+	if err := checkCall(q); err != nil {
+		return nil, err
+	}
+	if s.full() {
+		return nil, ErrNoCalls
+	}
+	t, err := api.OutboundTrunk(ctx, s.cfg.Shared, q.SipTrunkId)
+	if err != nil {
+		return nil, err
+	}
+	c, err := s.newOutgoing(ctx, q, t)
+	if err != nil {
+		return nil, err
+	}
+	if !s.add(c) {
+		_ = c.media.conn.Close()
+		return nil, ErrNoCalls
+	}
+	v := &membership{room: q.RoomName, call: c, rule: &livekit.SIPDispatchRuleInfo{
+		HidePhoneNumber: q.HidePhoneNumber, Metadata: q.ParticipantMetadata, Attributes: q.ParticipantAttributes,
+	}}
+	if err := v.join(); err != nil {
+		c.close()
+		s.remove(c)
+		return nil, err
+	}
+	c.membership = v
+	info := &livekit.SIPParticipantInfo{
+		ParticipantId: v.participant.Sid, ParticipantIdentity: v.identity, RoomName: q.RoomName, SipCallId: c.caller.id,
+	}
+	answered := make(chan error, 1)
+	go c.runOutbound(answered) // already counted in s.done
+	if !q.WaitUntilAnswered {
+		return info, nil
+	}
+	select {
+	case why, ok := <-answered:
+		if err = why; !ok {
+			err = errPanicked
+		}
+	case <-ctx.Done():
+		err = status.FromContextError(ctx.Err()).Err()
+		c.cancel(err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return info, nil
+}
+
+func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipantRequest, t *livekit.SIPOutboundTrunkInfo) (*call, error) {
+	if err := s.reload(); err != nil { // the listeners may not be open yet if the trunk is new
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
+	to, err := s.route(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	server := s.server
+	s.mu.Unlock()
+	if server == nil || server.dialogs[to.transport] == nil {
+		return nil, status.Errorf(codes.FailedPrecondition, "the trunk requires %s: in the configuration, set sip.port for UDP and TCP, or sip.tls_port for TLS", to.transport)
+	}
+	o := &outgoing{request: q, trunk: t, to: to, callID: rand.Text(), tag: rand.Text(), inviteDone: make(chan struct{})}
+	if o.from = q.SipNumber; o.from == "" && len(t.Numbers) > 0 {
+		o.from = t.Numbers[mathrand.IntN(len(t.Numbers))]
+	}
+	if max(q.Media.GetEncryption(), t.Media.GetEncryption(), q.MediaEncryption, t.MediaEncryption) == //nolint:staticcheck // deprecated, but backends still send them
+		livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE {
+		o.key = newKey()
+	}
+	if to.transport == "UDP" {
+		o.to.local = server.udp
+	}
+	who := caller{
+		calling: q.SipCallTo, called: o.from, host: t.Address, trunk: t.SipTrunkId, callID: o.callID, tag: o.tag, id: sid.New("SCL_"),
+	}
+	c, err := s.newCall(who, &trunk{SIPInboundTrunkInfo: &livekit.SIPInboundTrunkInfo{
+		SipTrunkId: t.SipTrunkId, MaxCallDuration: q.MaxCallDuration, AttributesToHeaders: t.AttributesToHeaders,
+	}}, server.dialogs[to.transport], o.ringing(), to.addr.Addr())
+	if err != nil {
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
+	c.out = o
+	return c, nil
+}
+
+// describe adapts a caller's participant info for an outbound call.
+func (o *outgoing) describe(info *livekit.ParticipantInfo) {
+	info.Identity = cmp.Or(o.request.ParticipantIdentity, info.Identity)
+	info.Name = cmp.Or(o.request.ParticipantName, info.Name)
+	info.Attributes["sip.callStatus"] = "dialing"
+}
+
+// runOutbound dials and runs an outbound call. From here on, the call is owned by this goroutine.
+func (c *call) runOutbound(answered chan<- error) {
+	s := c.service
+	defer s.recoverPanic()
+	defer close(answered)
+	s.dialed.add(c.out.to.addr.Addr())
+	defer s.dialed.remove(c.out.to.addr.Addr())
+	defer s.remove(c)
+	defer c.close()
+	c.start(c.media.read)
+	err := c.ring()
+	answered <- err
+	if err != nil {
+		s.counts.add(unanswered)
+		c.log.Info("call not answered", "err", err)
+		c.membership.setStatus("hangup")
+		c.membership.leaveReason = unansweredReason(err)
+		c.membership.leave()
+		select {
+		case <-c.out.inviteDone:
+		case <-time.After(requestTimeout): // the trunk is not responding
+		}
+		return
+	}
+	s.counts.add(outboundAnswered)
+	c.log.Info("outbound call answered")
+	c.startedAt = s.cfg.Now()
+	c.active.Store(c.membership)
+	c.dtmf.add(c.out.request.Dtmf)
+	c.serve()
+}
+
+// ring dials the phone and returns once the call has been answered or has failed.
+func (c *call) ring() error {
+	q := c.out.request
+	timeout := maxRinging
+	if d := q.RingingTimeout.AsDuration(); d > 0 {
+		timeout = min(d, maxRinging)
+	}
+	ctx, cancel := context.WithTimeoutCause(c.ctx, timeout, status.Errorf(codes.Canceled, "the call was not answered within %v", timeout))
+	defer cancel()
+	invited := c.invite(ctx)
+	tick := time.NewTicker(sound.FrameTime)
+	defer tick.Stop()
+	tone := q.PlayDialtone || q.PlayRingtone || q.Dialtone != livekit.SIPDialtone_SIP_DIALTONE_DISABLED //nolint:staticcheck // deprecated, but backends still send them
+	for frames := 0; ; frames++ {
+		select {
+		case <-invited.rings:
+			c.membership.setStatus("ringing")
+		case a := <-invited.answer:
+			if a.err != nil {
+				return a.err
+			}
+			c.membership.participant.SetAttributes(a.attributes)
+			return nil
+		case v := <-c.joinResult: // the participant was moved to another room
+			c.finishJoin(v)
+		case <-ctx.Done():
+			return abortedError(context.Cause(ctx))
+		case <-tick.C:
+			var f sound.Frame
+			now := relay.Now()
+			heard := c.media.play(now, &f)
+			if tone && c.media.lastPacketAt.Load() == 0 { // until the trunk sends its own tone or announcement
+				heard = ringback(frames, &f)
+			}
+			c.membership.speak(&f, heard, c.service.cfg.Now(), now)
+			if frames%housekeepingFrames == 0 {
+				c.handleRoomEvents()
+			}
+		}
+	}
+}
+
+// abortedError returns the status error for a call that this side ended before it was answered.
+func abortedError(why error) error {
+	if _, ok := status.FromError(why); ok {
+		return why
+	}
+	return status.Error(codes.Canceled, fmt.Sprintf("the call ended before it was answered: %v", why))
+}
+
+var errRinging = errors.New("the call has not been answered yet")
+
+// ringing returns a placeholder dialog for use until the call is answered.
+func (o *outgoing) ringing() *dialog {
+	return &dialog{id: o.callID, do: func(context.Context, *sip.Request) (*sip.Response, error) { return nil, errRinging }}
+}

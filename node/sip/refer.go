@@ -1,0 +1,85 @@
+package sip
+
+import (
+	"context"
+	"strings"
+
+	"github.com/emiago/sipgo/sip"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/proto/livekit"
+)
+
+// maxTarget limits the length of a transfer target URI, in bytes.
+const maxTarget = 512
+
+// Transfer asks the trunk to transfer a participant's call to another party (REFER, RFC 3515), and returns when that
+// party has answered. The participant then leaves the room. Transfer returns gRPC status errors.
+func (s *Service) Transfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) error {
+	to := strings.TrimSuffix(strings.TrimPrefix(q.TransferTo, "<"), ">")
+	scheme, rest, _ := strings.Cut(to, ":")
+	if scheme != "sip" && scheme != "sips" && scheme != "tel" || rest == "" || len(to) > maxTarget || strings.ContainsAny(to, "<> \"") || strings.ContainsFunc(to, isControl) {
+		return status.Errorf(codes.InvalidArgument, "transfer_to is %q: set it to tel:+33123456789, or sip:user@host", q.TransferTo)
+	}
+	for name, value := range q.Headers {
+		if err := checkHeader(name, value); err != nil {
+			return status.Error(codes.InvalidArgument, err.Error())
+		}
+	}
+	c := s.findCall(q.RoomName, q.ParticipantIdentity)
+	if c == nil {
+		return status.Errorf(codes.FailedPrecondition, "participant %q is not a phone participant, or the call has not been answered yet", q.ParticipantIdentity)
+	}
+	timeout := maxRinging
+	if d := q.RingingTimeout.AsDuration(); d > 0 {
+		timeout = min(d, maxRinging)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if q.PlayDialtone || q.Dialtone != livekit.SIPDialtone_SIP_DIALTONE_DISABLED { //nolint:staticcheck // deprecated, but backends still send it
+		c.transferring.Store(true)
+		defer c.transferring.Store(false)
+	}
+	err := c.refer(ctx, "<"+to+">", headers(q.Headers))
+	c.log.Info("call transfer requested through the server API", "err", err)
+	return err
+}
+
+// findCall returns the call of a participant, or nil.
+func (s *Service) findCall(room, identity string) *call {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range s.calls {
+		if v := c.active.Load(); v != nil && v.room == room && v.identity == identity {
+			return c
+		}
+	}
+	return nil
+}
+
+func (c *call) refer(ctx context.Context, to string, more []sip.Header) error {
+	select {
+	case <-c.transferStatus: // discard the result of an earlier transfer
+	default:
+	}
+	all := append([]sip.Header{sip.NewHeader("Refer-To", to)}, more...)
+	res, err := c.request(sip.REFER, append(all, c.fromAttributes()...)...)
+	if err != nil {
+		return status.Errorf(codes.Unavailable, "the trunk did not respond: %v", err)
+	}
+	if !res.IsSuccess() {
+		return responseError(res)
+	}
+	select {
+	case code := <-c.transferStatus:
+		if code >= 300 {
+			return statusError(code, "the transfer failed")
+		}
+		return nil
+	case <-c.ctx.Done(): // the trunk may hang up once it has connected the two parties
+		return nil
+	case <-ctx.Done():
+		return status.Error(codes.DeadlineExceeded, "the transfer target did not answer in time")
+	}
+}

@@ -1,0 +1,243 @@
+package sip
+
+import (
+	"crypto/tls"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"net/netip"
+	"strconv"
+
+	"github.com/emiago/sipgo"
+	"github.com/emiago/sipgo/sip"
+
+	"maille/node/guard"
+)
+
+const (
+	// maxConnections limits the total number of TCP connections, and trunkConnections the number per source address.
+	maxConnections   = 1000
+	trunkConnections = 200
+)
+
+func init() {
+	sip.SetDefaultLogger(slog.New(slog.DiscardHandler)) // sipgo logs whole messages, including phone numbers
+	sip.UDPMTUSize = 1 << 16                            // respond over UDP to a UDP request, however long the route set is
+}
+
+// server holds the SIP listeners. It exists only while there is at least one trunk.
+type server struct {
+	service *Service
+	agent   *sipgo.UserAgent
+	dialogs map[string]*sipgo.DialogUA // by transport
+	udp     sip.Addr                   // local address of the UDP socket
+	sockets []io.Closer
+}
+
+func listen(s *Service) (_ *server, err error) {
+	v := &server{service: s, dialogs: make(map[string]*sipgo.DialogUA)}
+	defer func() {
+		if err != nil {
+			v.close()
+		}
+	}()
+	v.agent, err = sipgo.NewUA(sipgo.WithUserAgent("maille"), sipgo.WithUserAgentTransportLayerOptions(sip.WithTransportLayerConnectionReuse(true)))
+	if err != nil {
+		return nil, err
+	}
+	requests, err := sipgo.NewServer(v.agent)
+	if err != nil {
+		return nil, err
+	}
+	requests.OnInvite(v.withRecovery(v.invite))
+	requests.OnAck(v.inDialog((*call).onAck))
+	requests.OnBye(v.inDialog((*call).onBye))
+	requests.OnInfo(v.inDialog((*call).onInfo))
+	requests.OnUpdate(v.inDialog((*call).onUpdate))
+	requests.OnNotify(v.inDialog((*call).onNotify))
+	requests.OnOptions(v.options)
+	requests.OnNoRoute(v.unsupported)
+	serve := func(port int, network, transport string, run func() error, socket io.Closer) error {
+		v.sockets = append(v.sockets, socket)
+		go run() //nolint:errcheck // ends when close closes the socket
+		return v.addClient(network, transport, port)
+	}
+	if port := s.cfg.SIP.Port; port != 0 {
+		packets, err := s.cfg.Net.ListenPacket("udp", v.listenAddr(port))
+		if err != nil {
+			return nil, err
+		}
+		udp := &knownPackets{packets, s.listsAddr}
+		if a, ok := packets.LocalAddr().(*net.UDPAddr); ok {
+			v.udp = sip.Addr{IP: a.IP, Port: a.Port}
+		}
+		if err := serve(port, "udp", "UDP", func() error { return requests.ServeUDP(udp) }, packets); err != nil {
+			return nil, err
+		}
+		l, err := s.cfg.Net.Listen("tcp", v.listenAddr(port))
+		if err != nil {
+			return nil, err
+		}
+		tcp := v.guardListener(l)
+		if err := serve(port, "tcp", "TCP", func() error { return requests.ServeTCP(tcp) }, l); err != nil {
+			return nil, err
+		}
+	}
+	if port := s.cfg.SIP.TLS; port != 0 {
+		l, err := s.cfg.Net.Listen("tcp", v.listenAddr(port))
+		if err != nil {
+			return nil, err
+		}
+		secure := tls.NewListener(v.guardListener(l), &tls.Config{GetCertificate: s.cfg.Certificate, MinVersion: tls.VersionTLS12})
+		if err := serve(port, "tls", "TLS", func() error { return requests.ServeTLS(secure) }, l); err != nil {
+			return nil, err
+		}
+	}
+	return v, nil
+}
+
+func (v *server) listenAddr(port int) string {
+	return net.JoinHostPort(v.service.cfg.Bind, strconv.Itoa(port))
+}
+
+// addClient creates the client that sends in-dialog requests for calls on the given transport.
+func (v *server) addClient(network, transport string, port int) error {
+	host := v.service.address(netip.Addr{}).String()
+	client, err := sipgo.NewClient(v.agent, sipgo.WithClientHostname(host), sipgo.WithClientPort(port), sipgo.WithClientNAT())
+	if err != nil {
+		return err
+	}
+	contact := sip.ContactHeader{Address: sip.Uri{Scheme: "sip", User: "maille", Host: host, Port: port}}
+	if network != "udp" {
+		contact.Address.UriParams = sip.HeaderParams{{K: "transport", V: network}}
+	}
+	// Send requests to the call's source address, which is the trunk, instead of the address in its Contact header.
+	v.dialogs[transport] = &sipgo.DialogUA{Client: client, ContactHDR: contact, RewriteContact: true}
+	return nil
+}
+
+func (v *server) close() {
+	if v.agent != nil {
+		_ = v.agent.Close()
+	}
+	for _, s := range v.sockets {
+		_ = s.Close()
+	}
+}
+
+// address returns the address of this node to advertise to a peer, preferring the peer's address family.
+func (s *Service) address(of netip.Addr) netip.Addr {
+	all := s.cfg.Addresses()
+	for _, a := range all {
+		if a.Is4() == of.Is4() || !of.IsValid() {
+			return a
+		}
+	}
+	return all[0]
+}
+
+// inDialog returns a handler that dispatches in-dialog requests to their call.
+func (v *server) inDialog(do func(*call, *sip.Request, sip.ServerTransaction)) sipgo.RequestHandler {
+	return v.withRecovery(func(req *sip.Request, tx sip.ServerTransaction) {
+		id, err := sip.DialogIDFromRequestUAS(req)
+		c := v.service.call(id)
+		switch {
+		case err == nil && c != nil:
+			do(c, req, tx)
+		case !req.IsAck():
+			respond(req, tx, sip.StatusCallTransactionDoesNotExists, "Call Does Not Exist")
+		}
+	})
+}
+
+// withRecovery wraps a handler so that a panic affects only one call.
+func (v *server) withRecovery(do sipgo.RequestHandler) sipgo.RequestHandler {
+	return func(req *sip.Request, tx sip.ServerTransaction) {
+		defer v.service.recoverPanic()
+		do(req, tx)
+	}
+}
+
+// options answers OPTIONS requests, which trunks use to check whether this node accepts calls.
+func (v *server) options(req *sip.Request, tx sip.ServerTransaction) {
+	if to := req.To(); to != nil && to.Params.Has("tag") {
+		v.inDialog((*call).respondOK)(req, tx)
+		return
+	}
+	switch {
+	case !v.fromTrunk(req):
+	case v.service.full():
+		respond(req, tx, sip.StatusServiceUnavailable, "Service Unavailable")
+	default:
+		respond(req, tx, sip.StatusOK, "OK")
+	}
+}
+
+// unsupported rejects requests with methods that calls do not need.
+func (v *server) unsupported(req *sip.Request, tx sip.ServerTransaction) {
+	if v.fromTrunk(req) && !req.IsAck() {
+		respond(req, tx, sip.StatusMethodNotAllowed, "Method Not Allowed")
+	}
+}
+
+// fromTrunk reports whether a trunk explicitly lists the request's source address. A trunk that only has a password can
+// authenticate only with an INVITE, so its other requests get no response.
+func (v *server) fromTrunk(req *sip.Request) bool {
+	a, err := netip.ParseAddrPort(req.Source())
+	return err == nil && v.service.listsAddr(a.Addr())
+}
+
+func respond(req *sip.Request, tx sip.ServerTransaction, status int, text string, headers ...sip.Header) {
+	res := sip.NewResponseFromRequest(req, status, text, nil)
+	for _, h := range headers {
+		res.AppendHeader(h)
+	}
+	_ = tx.Respond(res) // the sender retransmits the request
+}
+
+// knownPackets drops datagrams from addresses that no trunk lists. Trunks that only have a password must use TCP,
+// because UDP source addresses can be spoofed and sipgo keeps state for each one.
+type knownPackets struct {
+	net.PacketConn
+	known func(netip.Addr) bool
+}
+
+func (k *knownPackets) ReadFrom(b []byte) (int, net.Addr, error) {
+	for failed := 0; ; {
+		n, from, err := k.PacketConn.ReadFrom(b)
+		a, ok := from.(*net.UDPAddr)
+		switch {
+		case err != nil:
+			if failed++; errors.Is(err, net.ErrClosed) || failed == 100 { // anything else is an ICMP error, which is reported only once
+				return 0, nil, err
+			}
+		case ok && k.known(a.AddrPort().Addr()):
+			return n, from, nil
+		}
+	}
+}
+
+// guardListener wraps l to close connections that come from unknown addresses or exceed the connection limits.
+func (v *server) guardListener(l net.Listener) net.Listener {
+	s := v.service
+	return guard.Listen(&knownListener{l, s.allowsAddr}, maxConnections, trunkConnections, s.cfg.Refused)
+}
+
+type knownListener struct {
+	net.Listener
+	known func(netip.Addr) bool
+}
+
+func (k *knownListener) Accept() (net.Conn, error) {
+	for {
+		c, err := k.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if a, ok := c.RemoteAddr().(*net.TCPAddr); ok && k.known(a.AddrPort().Addr()) {
+			return c, nil
+		}
+		_ = c.Close()
+	}
+}

@@ -1,0 +1,48 @@
+package sip
+
+import "sync/atomic"
+
+// outcome is the result of a call or of a PIN entry.
+type outcome uint8
+
+const (
+	joined           outcome = iota // the caller joined a meeting
+	left                            // the call ended before the caller joined
+	unacknowledged                  // the remote party never acknowledged the answer
+	malformed                       // invalid INVITE, or no supported audio
+	unknownTrunk                    // no trunk matches the source address and called number
+	wrongPassword                   // wrong trunk password
+	busy                            // the node is not accepting more calls
+	unknownPIN                      // the PIN matches no meeting, or the meeting has not started
+	blockedPIN                      // the PIN was not checked because of too many unknown PINs
+	outboundAnswered                // an outbound call was answered
+	unanswered                      // an outbound call was not answered
+	numOutcomes
+)
+
+// outcomeLabels are metric label values and must not change.
+var outcomeLabels = [numOutcomes]string{
+	"joined", "left", "unacknowledged", "malformed", "unknown_trunk", "wrong_password", "busy", "unknown_code", "blocked_code",
+	"answered", "unanswered",
+}
+
+type counts [numOutcomes]atomic.Uint64
+
+func (c *counts) add(o outcome) { c[o].Add(1) }
+
+// Stats holds a node's phone call statistics.
+type Stats struct {
+	Calls int // number of active calls
+	// Outcomes counts calls and PIN entries by result.
+	Outcomes map[string]uint64
+}
+
+func (s *Service) Stats() Stats {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	out := Stats{Calls: len(s.calls), Outcomes: make(map[string]uint64, numOutcomes)}
+	for i, name := range outcomeLabels {
+		out.Outcomes[name] = s.counts[i].Load()
+	}
+	return out
+}

@@ -1,0 +1,148 @@
+package sip
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/icholy/digest"
+
+	"maille/node/config"
+	"maille/node/guard"
+	"maille/proto/livekit"
+)
+
+// trunk is an inbound SIP trunk.
+type trunk struct {
+	*livekit.SIPInboundTrunkInfo
+	networks []netip.Prefix
+}
+
+// trunks merges the trunks from the configuration with those created through the API.
+func trunks(own config.SIPTrunks, others []*livekit.SIPInboundTrunkInfo) (out []*trunk) {
+	var all []*livekit.SIPInboundTrunkInfo
+	for _, t := range own {
+		all = append(all, &livekit.SIPInboundTrunkInfo{
+			SipTrunkId: t.Name, Name: t.Name, AllowedAddresses: t.Addresses, Numbers: t.Numbers, AuthUsername: t.Username, AuthPassword: t.Password,
+		})
+	}
+	for _, info := range append(all, others...) {
+		t := &trunk{SIPInboundTrunkInfo: info}
+		for _, a := range info.AllowedAddresses {
+			if n, err := config.ParseNetwork(a); err == nil {
+				t.networks = append(t.networks, n)
+			}
+		}
+		if len(t.networks) > 0 || t.authenticates() { // entries written by other versions may have neither
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
+func (t *trunk) authenticates() bool { return t.AuthUsername != "" && t.AuthPassword != "" }
+
+// needsSRTP reports whether the trunk forbids unencrypted audio.
+func (t *trunk) needsSRTP() bool {
+	return t.Media.GetEncryption() == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE
+}
+
+// allows reports whether the trunk accepts calls from the given address.
+func (t *trunk) allows(a netip.Addr) bool {
+	return len(t.networks) == 0 || slices.ContainsFunc(t.networks, func(n netip.Prefix) bool { return n.Contains(a) })
+}
+
+// trunkOf returns the trunk that matches a call, or nil. Trunks that explicitly list the source address and the called
+// number take precedence.
+func trunkOf(all []*trunk, from netip.Addr, calling, called string) (best *trunk) {
+	order := func(t *trunk) (n int) {
+		if len(t.Numbers) == 0 {
+			n++
+		}
+		if len(t.networks) == 0 {
+			n += 2
+		}
+		return n
+	}
+	for _, t := range all {
+		if t.allows(from) && among(t.Numbers, called) && among(t.AllowedNumbers, calling) && (best == nil || order(t) < order(best)) {
+			best = t
+		}
+	}
+	return best
+}
+
+// nonceTTL is how long a nonce stays valid. A trunk uses it once, for the call that it was issued for.
+const nonceTTL = 30 * time.Second
+
+// authenticator issues and verifies nonces for digest authentication (RFC 8760). Each nonce is bound to one Call-ID, so
+// a trunk's credentials cannot be replayed for another call.
+type authenticator struct {
+	secret   []byte
+	failures *guard.Pace // by trunk and address
+}
+
+func newAuthenticator(secret string) authenticator {
+	// Allow a burst of 20 wrong passwords, and then one per minute.
+	return authenticator{[]byte(secret), &guard.Pace{Rate: 1.0 / 60, Burst: 20, Most: 10_000}}
+}
+
+var (
+	errNonce    = errors.New("the nonce has expired or was issued for another call")
+	errPassword = errors.New("wrong user name or password")
+	errGuessing = errors.New("password not checked: too many wrong passwords from this address")
+)
+
+func (a authenticator) nonce(callID string, now time.Time) string {
+	at := strconv.FormatInt(now.Unix(), 16)
+	h := hmac.New(sha256.New, a.secret)
+	h.Write([]byte(at + " " + callID))
+	return at + "." + hex.EncodeToString(h.Sum(nil)[:16])
+}
+
+func (a authenticator) valid(nonce, callID string, now time.Time) bool {
+	text, _, _ := strings.Cut(nonce, ".")
+	at, err := strconv.ParseInt(text, 16, 64)
+	made := time.Unix(at, 0)
+	return err == nil && !now.Before(made) && now.Sub(made) <= nonceTTL && hmac.Equal([]byte(a.nonce(callID, made)), []byte(nonce))
+}
+
+func (a authenticator) challenge(t *trunk, callID string, now time.Time) *digest.Challenge {
+	realm := t.AuthRealm
+	if realm == "" {
+		realm = "maille"
+	}
+	return &digest.Challenge{Realm: realm, Nonce: a.nonce(callID, now), Algorithm: "MD5", QOP: []string{"auth"}}
+}
+
+// verify returns nil if the Authorization header proves that an INVITE comes from the trunk. Only failures with a valid
+// nonce count against an address, because an attacker who spoofs that address never receives a nonce.
+func (a authenticator) verify(t *trunk, header, callID string, from netip.Addr, now time.Time) error {
+	c, err := digest.ParseCredentials(header)
+	if err != nil || !a.valid(c.Nonce, callID, now) {
+		return errNonce
+	}
+	who := t.SipTrunkId + " " + from.String()
+	if a.failures.Exhausted(who, now) {
+		return errGuessing
+	}
+	asked := a.challenge(t, callID, now)
+	asked.Nonce = c.Nonce
+	if c.QOP == "" { // older systems respond in RFC 2069 style
+		asked.QOP = nil
+	}
+	want, err := digest.Digest(asked, digest.Options{
+		Method: "INVITE", URI: c.URI, Username: t.AuthUsername, Password: t.AuthPassword, Cnonce: c.Cnonce, Count: c.Nc,
+	})
+	if err != nil || !hmac.Equal([]byte(want.Response), []byte(c.Response)) {
+		a.failures.Take(who, now)
+		return errPassword
+	}
+	return nil
+}

@@ -1,0 +1,77 @@
+package webhook
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"maille/proto/livekit"
+)
+
+// maxEgressWebhooks limits the number of webhooks per recording.
+const maxEgressWebhooks = 8
+
+// webhooksOf returns the webhooks listed in a recording's request. They receive only that recording's events.
+func webhooksOf(info *livekit.EgressInfo) []*livekit.WebhookConfig {
+	switch r := info.GetRequest().(type) {
+	case *livekit.EgressInfo_RoomComposite:
+		return r.RoomComposite.Webhooks
+	case *livekit.EgressInfo_Participant:
+		return r.Participant.Webhooks
+	case *livekit.EgressInfo_TrackComposite:
+		return r.TrackComposite.Webhooks
+	case *livekit.EgressInfo_Track:
+		return r.Track.Webhooks
+	case *livekit.EgressInfo_Egress:
+		return r.Egress.Webhooks
+	}
+	return nil
+}
+
+// Check validates the webhooks listed in a recording's request.
+func (s *Sender) Check(info *livekit.EgressInfo) error {
+	webhooks := webhooksOf(info)
+	if len(webhooks) > maxEgressWebhooks {
+		return fmt.Errorf("webhooks has %d entries; the maximum is %d", len(webhooks), maxEgressWebhooks)
+	}
+	for i, w := range webhooks {
+		u, err := url.Parse(w.Url)
+		switch {
+		case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
+			return fmt.Errorf("webhooks[%d].url is not an http:// or https:// URL", i)
+		case u.User != nil:
+			return fmt.Errorf("webhooks[%d].url must not contain credentials: the Authorization header carries the signature", i)
+		case w.SigningKey != "" && !s.cfg.Keys.Has(w.SigningKey):
+			return fmt.Errorf("webhooks[%d].signing_key %q is not an API key of this server: use an existing key or omit the field", i, w.SigningKey)
+		}
+	}
+	return nil
+}
+
+// wants reports whether a recording's webhook subscribes to an event.
+func wants(w *livekit.WebhookConfig, event string) bool {
+	f := w.FilterParams
+	return (len(f.GetIncludeEvents()) == 0 || slices.Contains(f.IncludeEvents, event)) && !slices.Contains(f.GetExcludeEvents(), event)
+}
+
+// targets returns one record for each target of an event. The event fields are left empty.
+func (s *Sender) targets(e *livekit.WebhookEvent) (out []record) {
+	configured := slices.Contains(s.cfg.Events, e.Event)
+	if configured {
+		for id := range s.urls {
+			out = append(out, record{Target: id})
+		}
+	}
+	for _, w := range webhooksOf(e.EgressInfo) {
+		key := cmp.Or(w.SigningKey, s.cfg.Key)
+		if configured && key == s.cfg.Key && s.urls[targetID(w.Url)] != "" || !wants(w, e.Event) {
+			continue // already a configured target, or filtered out
+		}
+		r := record{Target: targetID(key + " " + w.Url), URL: w.Url, Key: key}
+		if !slices.ContainsFunc(out, func(o record) bool { return o.Target == r.Target }) {
+			out = append(out, r)
+		}
+	}
+	return out
+}

@@ -1,0 +1,208 @@
+package webhook
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"maille/proto/livekit"
+)
+
+func TestRequestMatchesLiveKit(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		ln, err := w.net.Host("meet", "", "10.1.0.1").Listen("tcp", ":80")
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := make(chan *http.Request, 1)
+		var body []byte
+		s := &httptest.Server{Listener: ln, Config: &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			body, _ = io.ReadAll(r.Body)
+			got <- r
+		})}}
+		s.Start()
+		defer s.Close()
+		w.start("paris", "http://meet:80/api/v1.0/hook?a=b").Event(&livekit.WebhookEvent{
+			Event: "track_published", Id: "EV_1", CreatedAt: 1_800_000_000, Room: &livekit.Room{Name: "standup", NumParticipants: 2},
+		})
+		r := <-got
+		const want = `{"event":"track_published","room":{"name":"standup","numParticipants":2},"id":"EV_1","createdAt":"1800000000"}`
+		if string(body) != want {
+			t.Errorf("%s\nwant %s", body, want)
+		}
+		if r.Method != http.MethodPost || r.URL.String() != "/api/v1.0/hook?a=b" || r.Header.Get("Content-Type") != "application/webhook+json" ||
+			r.UserAgent() != "LiveKit" || strings.Contains(r.Header.Get("Authorization"), " ") {
+			t.Errorf("%s %s %v", r.Method, r.URL, r.Header)
+		}
+	})
+}
+
+// Rooms do not block each other, nor do targets, and the events of each room stay in order.
+func TestSlowRoomsAndDeadTargetsDelayNobody(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		good := w.backend("good", func(room, _ string) int {
+			if room == "slow" {
+				time.Sleep(3 * time.Second)
+			}
+			return http.StatusOK
+		})
+		silent := w.backend("silent", func(string, string) int { return noResponse })
+		n := w.start("paris", "http://nowhere:80", silent.url, good.url)
+		var want []string
+		for i := range 3 {
+			for _, room := range []string{"slow", "a", "b"} {
+				n.Event(event(room, fmt.Sprint("EV_", i)))
+				want = append(want, fmt.Sprint(room, " EV_", i))
+			}
+		}
+		time.Sleep(time.Second)
+		if got := good.events(); len(got) != 6 {
+			t.Errorf("after a second: %q", got)
+		}
+		time.Sleep(9 * time.Second)
+		got := good.events()
+		for _, room := range []string{"slow", "a", "b"} {
+			other := func(e string) bool { return !strings.HasPrefix(e, room+" ") }
+			if got, want := slices.DeleteFunc(slices.Clone(got), other), slices.DeleteFunc(slices.Clone(want), other); !slices.Equal(got, want) {
+				t.Errorf("%q, want %q", got, want)
+			}
+		}
+		for i := range 40 {
+			n.Event(event(fmt.Sprint(i), "EV"))
+		}
+		time.Sleep(time.Second)
+		if n := silent.parallel(); n != maxParallel {
+			t.Errorf("%d requests at the same time", n)
+		}
+	})
+}
+
+// A slow backend receives a recording's events without first working through the room's backlog of events.
+func TestRecordingsDoNotWaitForTheirRoom(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		b := w.backend("meet", func(string, string) int {
+			time.Sleep(3 * time.Second)
+			return http.StatusOK
+		})
+		n := w.start("paris", b.url)
+		for i := range 20 {
+			n.Event(event("council", fmt.Sprint("EV_", i)))
+		}
+		for _, id := range []string{"EV_started", "EV_active"} {
+			n.Event(&livekit.WebhookEvent{Event: "track_published", Id: id, EgressInfo: &livekit.EgressInfo{EgressId: "EG_1", RoomName: "council"}})
+		}
+		time.Sleep(7 * time.Second)
+		got := slices.DeleteFunc(b.events(), func(e string) bool { return !strings.HasSuffix(e, "ed") && !strings.HasSuffix(e, "ive") })
+		if len(got) != 2 || !strings.HasSuffix(got[0], "EV_started") {
+			t.Errorf("got recording events %q, want both in order", got)
+		}
+	})
+}
+
+func TestWhatIsRetried(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		answers := map[string][]int{
+			"fails": {500, 503, 429, 200}, "refused": {401, 200}, "redirected": {307, 200}, "gone": {410, 200},
+		}
+		b := w.backend("meet", func(room, _ string) int {
+			code := answers[room][0]
+			answers[room] = answers[room][1:]
+			return code
+		})
+		n := w.start("paris", b.url)
+		for _, room := range []string{"fails", "refused", "redirected", "gone"} {
+			n.Event(event(room, "EV_1"))
+			time.Sleep(10 * time.Second)
+		}
+		if got, all := b.events(), b.requests(); !slices.Equal(got, []string{"fails EV_1"}) || all != 7 {
+			t.Errorf("%q after %d attempts", got, all)
+		}
+		if s := n.Stats(); s.Waiting != 0 || s.Delivered != 1 || s.Retried != 3 || s.Dropped[refusedEvent] != 3 {
+			t.Errorf("%+v", s)
+		}
+		if left := n.store.List(prefix); len(left) > 0 {
+			t.Errorf("%d records are left", len(left))
+		}
+	})
+}
+
+// Events expire if the target is down for more than an hour.
+func TestEventsExpire(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		n := w.start("paris", "http://meet:80/hook")
+		n.Event(event("old", "EV_1"))
+		time.Sleep(retryWindow / 2)
+		n.Event(event("new", "EV_2"))
+		time.Sleep(retryWindow/2 + time.Minute)
+		b := w.backend("meet", nil)
+		time.Sleep(2 * maxBackoff)
+		if got := b.events(); !slices.Equal(got, []string{"new EV_2"}) || n.Stats().Dropped[expired] != 1 {
+			t.Errorf("%q, %+v", got, n.Stats())
+		}
+	})
+}
+
+func TestLimits(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		n := w.start("paris", "http://nowhere:80")
+		for i := range maxInRoom + 5 {
+			n.Event(event("standup", fmt.Sprint(i)))
+		}
+		time.Sleep(time.Second)
+		large := event("large", "EV_1")
+		large.Room.Metadata = strings.Repeat("x", maxEventSize)
+		n.Event(large)
+		n.Event(&livekit.WebhookEvent{Event: "not listed", Id: "EV_2"})
+		time.Sleep(time.Second)
+		if s := n.Stats(); s.Waiting != maxInRoom || s.Dropped[full] != 5 || s.Dropped[tooLarge] != 1 {
+			t.Errorf("%+v", s)
+		}
+	})
+}
+
+// Event returns immediately even when nothing drains the channel. Here, the write goroutine has exited.
+func TestEventNeverBlocks(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		n := w.start("paris", "http://nowhere:80")
+		n.Close()
+		for range maxEvents + 3 {
+			n.Event(event("standup", "EV_1"))
+		}
+		if s := n.Stats(); s.Dropped[full] != 3 {
+			t.Errorf("%+v", s)
+		}
+		if err := n.store.Close(); err != nil {
+			t.Error(err)
+		}
+		n.Sender = nil
+	})
+}
+
+// A room's next event may come from another node. It is held until the previous event has been delivered.
+func TestOrderAcrossNodes(t *testing.T) {
+	inCluster(t, func(t *testing.T, w *testCluster) {
+		failures := triesBeforeProbe - 1
+		b := w.backend("meet", func(_, id string) int {
+			if id == "EV_1" && failures > 0 {
+				failures--
+				return http.StatusInternalServerError
+			}
+			return http.StatusOK
+		})
+		paris, lyon := w.start("paris", b.url), w.start("lyon", b.url)
+		paris.Event(event("standup", "EV_1"))
+		time.Sleep(100 * time.Millisecond)
+		lyon.Event(event("standup", "EV_2"))
+		time.Sleep(time.Second / 2)
+		paris.Event(event("standup", "EV_3"))
+		time.Sleep(time.Minute)
+		if got, want := b.events(), []string{"standup EV_1", "standup EV_2", "standup EV_3"}; !slices.Equal(got, want) {
+			t.Errorf("%q, want %q", got, want)
+		}
+	})
+}
