@@ -371,8 +371,8 @@ func TestCheckKeys(t *testing.T) {
 		"none":         {nil, true, "no API keys: configure at least one key and secret"},
 		"good":         {map[string]string{key: secret}, false, ""},
 		"dev allowed":  {map[string]string{DevKey: DevSecret}, true, ""},
-		"dev":          {map[string]string{DevKey: DevSecret}, false, `API key "devkey" is the public development pair: it works in development on loopback only`},
-		"short secret": {map[string]string{"k": "short"}, true, `the secret of API key "k" has 5 bytes, at least 32 are needed`},
+		"dev":          {map[string]string{DevKey: DevSecret}, false, `API key "devkey" is the public development key: it is allowed only in development mode on loopback`},
+		"short secret": {map[string]string{"k": "short"}, true, `the secret of API key "k" is too short: 5 bytes, need at least 32`},
 		"empty key":    {map[string]string{"": secret}, false, "an API key is empty"},
 	} {
 		got := ""

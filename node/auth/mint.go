@@ -39,10 +39,10 @@ func CheckKeys(keys map[string]string, allowDevKeys bool) error {
 			return errors.New("an API key is empty")
 		case key == DevKey && secret == DevSecret:
 			if !allowDevKeys {
-				return fmt.Errorf("API key %q is the public development pair: it works in development on loopback only", key)
+				return fmt.Errorf("API key %q is the public development key: it is allowed only in development mode on loopback", key)
 			}
 		case len(secret) < MinSecretLen:
-			return fmt.Errorf("the secret of API key %q has %d bytes, at least %d are needed", key, len(secret), MinSecretLen)
+			return fmt.Errorf("the secret of API key %q is too short: %d bytes, need at least %d", key, len(secret), MinSecretLen)
 		}
 	}
 	return nil

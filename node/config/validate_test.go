@@ -88,11 +88,11 @@ func TestValidate(t *testing.T) {
 		},
 		"short secret": {
 			func(c *Config) { c.Keys = map[string]string{"APIa": "hunter2"} },
-			"keys cannot be used: the secret of API key \"APIa\" has 7 bytes, at least 32 are needed; for example:\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
+			"keys cannot be used: the secret of API key \"APIa\" is too short: 7 bytes, need at least 32; for example:\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
 		},
 		"dev keys": {
 			func(c *Config) { c.Keys = map[string]string{"devkey": "secret"} },
-			"keys cannot be used: API key \"devkey\" is the public development pair: it works in development on loopback only; for example:\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
+			"keys cannot be used: API key \"devkey\" is the public development key: it is allowed only in development mode on loopback; for example:\n        keys:\n          APIq8mD2: a-secret-of-at-least-32-characters",
 		},
 		"dev keys on a private address": {func(c *Config) { c.Bind, c.Keys = "10.0.0.1", map[string]string{"devkey": "secret"} }, ""},
 		"dev keys in dev":               {func(c *Config) { c.Dev, c.Bind, c.Keys = true, "127.0.0.1", map[string]string{"devkey": "secret"} }, ""},

@@ -21,9 +21,9 @@ const (
 	maxEntries = 4096
 	// fullChunk, in bytes, is smaller than the chunks into which SCTP stacks split a large message.
 	fullChunk = 1024
-	// sctpPatience is the number of packets that may be dropped for exceeding these limits before the client is
+	// maxStrikes is the number of packets that may be dropped for exceeding these limits before the client is
 	// disconnected. Drops slow a well-behaved association down, so strikes expire at strikeDecayRate per second.
-	sctpPatience, strikeDecayRate = 2000, 100
+	maxStrikes, strikeDecayRate = 2000, 100
 	// Chunks that contain lists cost one extra unit per this many entries: skipped streams in FORWARD TSN, and TSNs
 	// acknowledged out of order in SACK.
 	skipsPerCost, ackedPerCost = 1, 64
@@ -74,7 +74,7 @@ func (s *SCTP) In(b []byte, now int64) Verdict {
 }
 
 func (s *SCTP) strike(now int64) Verdict {
-	if s.strikes.Take(1, now, strikeDecayRate, sctpPatience) {
+	if s.strikes.Take(1, now, strikeDecayRate, maxStrikes) {
 		return Drop
 	}
 	return End

@@ -395,7 +395,7 @@ func TestStrikes(t *testing.T) {
 		}
 		now += int64(time.Millisecond)
 	}
-	if dropped < sctpPatience || dropped > 2*sctpPatience {
+	if dropped < maxStrikes || dropped > 2*maxStrikes {
 		t.Errorf("ended after %d packets dropped", dropped)
 	}
 	s = SCTP{Window: window}

@@ -25,9 +25,9 @@ const (
 	maxFragment = 16 << 10
 	// maxSessions limits the sessions on one node, as signal.DefaultMaxSessions does for WebSockets.
 	maxSessions = signal.DefaultMaxSessions
-	// maxOwn limits the sessions of one identity in a room. The room ends older sessions, so more than two
+	// maxPerIdentity limits the sessions of one identity in a room. The room ends older sessions, so more than two
 	// occur only if a client retries too quickly.
-	maxOwn = 4
+	maxPerIdentity = 4
 	// endedRetention is how long a DELETE still succeeds after its session has ended. OBS closes its peer connection
 	// before it sends the DELETE.
 	endedRetention = time.Minute
@@ -92,8 +92,8 @@ func (h *Handler) add(s *session) error {
 		return signal.Unavailable("the node is shutting down", nil)
 	case len(h.sessions) >= maxSessions:
 		return signal.Unavailable("the node is full", nil)
-	case h.byOwner[s.owner] >= maxOwn:
-		return refuse(http.StatusTooManyRequests, "this identity already has %d sessions starting or closing; retry in a few seconds", maxOwn)
+	case h.byOwner[s.owner] >= maxPerIdentity:
+		return refuse(http.StatusTooManyRequests, "this identity already has %d sessions starting or closing; retry in a few seconds", maxPerIdentity)
 	}
 	h.sessions[s.id] = s
 	h.byOwner[s.owner]++

@@ -189,12 +189,12 @@ func TestOtherMethods(t *testing.T) {
 }
 
 // If a client retries while the room is slow, its sessions are limited, and they are released when they time out.
-func TestSessionsOfOneIdentity(t *testing.T) {
+func TestSessionLimitPerIdentity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		f.room.silent = true
 		codes := make(chan int)
-		for range maxOwn + 1 {
+		for range maxPerIdentity + 1 {
 			go func() { codes <- f.post("/whip/v1", f.obs()).Code }()
 			synctest.Wait()
 		}
@@ -202,7 +202,7 @@ func TestSessionsOfOneIdentity(t *testing.T) {
 			t.Errorf("one too many: HTTP %d", got)
 		}
 		start := time.Now()
-		for range maxOwn {
+		for range maxPerIdentity {
 			if got := <-codes; got != http.StatusServiceUnavailable {
 				t.Errorf("without an answer: HTTP %d", got)
 			}

@@ -50,7 +50,7 @@ async function look(ctx) {
   await page.getByRole("row", { name: "blaise" }).getByRole("button", { name: "Why here?" }).click();
   await until("the console says why blaise is in Lyon", 10, async () => {
     const text = await page.locator("#dialog-body").innerText();
-    return text.startsWith("lyon costs least for people from lyon") || text;
+    return text.startsWith("lyon has the lowest cost for participants from lyon") || text;
   });
   await page.keyboard.press("Escape");
   await page.screenshot({ path: path.join(ctx.out, "console-meeting.png"), fullPage: true });

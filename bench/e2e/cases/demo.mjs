@@ -34,7 +34,7 @@ async function guest(ctx) {
 
 async function stop(ctx) {
   const { page } = ctx.guests[0].view;
-  await page.getByRole("button", { name: "Stop the node of Paris" }).press("Enter");
+  await page.getByRole("button", { name: "Stop the node in Paris" }).press("Enter");
   let said;
   await until("the page says for how long nothing came", 15, async () => {
     said = await page.textContent("#demo-said");

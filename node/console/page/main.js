@@ -192,7 +192,7 @@ async function why(person, region = person.region) {
     const best = nodes.find((n) => !n.refused);
     talk(title, null, null,
       el("p", null, best?.node === person.node
-        ? `${person.node} costs least for people from ${region}.`
+        ? `${person.node} has the lowest cost for participants from ${region}.`
         : `Right now, ${best?.node ?? "no node"} would have the lowest cost for participants from ${region}. Participants stay on the node they joined until it is drained or fails.`),
       el("p", null, "From ", regions.map((r) => [el("button", { key: r, "aria-pressed": String(r === region), class: r === region ? "act" : null, click: () => why(person, r) }, r), " "])),
       scores(nodes, person.node),

@@ -48,7 +48,7 @@ export const strings = {
     linkRtt: "Round-trip time between nodes", resolution: "Resolution", frames: "Frames per second", bitrate: "Bitrate", loss: "Packets lost", buffer: "Jitter buffer",
     // What maille dev shows to a first visitor.
     demoTitle: "Try the mesh", demoGuest: "Bring a guest from {place}", demoComes: "A guest from {place} is joining…",
-    demoStop: "Stop the node of {place}", demoStops: "The node in {place} has stopped. Waiting for audio and video…",
+    demoStop: "Stop the node in {place}", demoStops: "The node in {place} has stopped. Waiting for audio and video…",
     demoBack: "Back after {n} s, on {place}.", demoLost: "No audio or video for {n} s.", demoStarts: "{place} is restarting…",
     demoOther: "Open this link as another participant in {place}", demoConsole: "Console", demoFailed: "That did not work: {text}",
     // Capture.
