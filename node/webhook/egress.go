@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 
+	"maille/node/auth"
 	"maille/proto/livekit"
 )
 
@@ -30,7 +31,10 @@ func webhooksOf(info *livekit.EgressInfo) []*livekit.WebhookConfig {
 }
 
 // Check validates the webhooks listed in a recording's request.
-func (s *Sender) Check(info *livekit.EgressInfo) error {
+func (s *Sender) Check(info *livekit.EgressInfo) error { return Check(info, s.cfg.Keys) }
+
+// Check validates the webhooks listed in a recording's request. keys are the API keys that may sign them.
+func Check(info *livekit.EgressInfo, keys *auth.Verifier) error {
 	webhooks := webhooksOf(info)
 	if len(webhooks) > maxEgressWebhooks {
 		return fmt.Errorf("webhooks has %d entries; the maximum is %d", len(webhooks), maxEgressWebhooks)
@@ -42,7 +46,7 @@ func (s *Sender) Check(info *livekit.EgressInfo) error {
 			return fmt.Errorf("webhooks[%d].url is not an http:// or https:// URL", i)
 		case u.User != nil:
 			return fmt.Errorf("webhooks[%d].url must not contain credentials: the Authorization header carries the signature", i)
-		case w.SigningKey != "" && !s.cfg.Keys.Has(w.SigningKey):
+		case w.SigningKey != "" && !keys.Has(w.SigningKey):
 			return fmt.Errorf("webhooks[%d].signing_key %q is not an API key of this server: use an existing key or omit the field", i, w.SigningKey)
 		}
 	}
