@@ -9,15 +9,15 @@ import (
 	"strings"
 )
 
-// NameHosts makes the section's candidates name all addresses of the node. hosts has the best first. pion has one
-// candidate for each transport and address family.
+// NameHosts rewrites the section's candidates to list all of the node's addresses. hosts is in order of preference.
+// pion only generates one candidate per transport and address family.
 //
-// Encoders read candidates with parsers of their own. ffmpeg uses only the first one with "udp" and "host" in it, and
-// reads the transport where it finds "udp", so foundations are numbers, and IPv4 over UDP comes first: all encoders
-// have that. To other clients the order means nothing, they go by priority. What follows the type, besides that of
-// TCP, is left out: pion adds a user name, which is in the section anyway.
+// Encoders use their own simple candidate parsers. ffmpeg only uses the first candidate that contains "udp" and "host",
+// and reads the transport from wherever it finds "udp". Foundations are therefore numeric, and UDP over IPv4, which all
+// encoders support, comes first. Other clients ignore the order and use the priority. Everything after the candidate
+// type is dropped, except tcptype: pion adds a ufrag, which the section already contains.
 func (s *Section) NameHosts(hosts []net.IP, tcpOnly bool) {
-	var named [4][]Line // UDP over IPv4, over IPv6, then TCP
+	var named [4][]Line // UDP over IPv4 and IPv6, then TCP over IPv4 and IPv6
 	var rest []Line
 	for _, l := range s.Lines {
 		// <foundation> <component> <transport> <priority> <address> <port> typ host ... (RFC 8839 section 5.1)
@@ -32,7 +32,7 @@ func (s *Section) NameHosts(hosts []net.IP, tcpOnly bool) {
 		if tcp {
 			f = append(f, "tcptype", "passive") // RFC 6544 section 4.5
 		}
-		if tcpOnly && !tcp || f[1] != "1" { // RTCP shares the component of RTP
+		if tcpOnly && !tcp || f[1] != "1" { // RTCP shares component 1 with RTP
 			continue
 		}
 		kind := 0
@@ -47,19 +47,19 @@ func (s *Section) NameHosts(hosts []net.IP, tcpOnly bool) {
 			if (ip.To4() == nil) != ipv6 {
 				continue
 			}
-			// Candidates of one transport and address share a foundation (RFC 8445 section 5.1.1.3). Bits 8 to 20
-			// of the priority tell addresses apart (section 5.1.2.1, for TCP RFC 6544 section 4.2).
+			// Candidates with the same transport and address share a foundation (RFC 8445 section 5.1.1.3). Bits 8 to
+			// 20 of the priority distinguish the addresses (section 5.1.2.1; for TCP, RFC 6544 section 4.2).
 			f[0] = strconv.Itoa(1 + 2*i + kind/2)
 			f[3] = strconv.FormatUint(priority|0x1fff<<8-uint64(i)<<8, 10)
 			f[4] = ip.String()
 			named[kind] = append(named[kind], Line{l.Key, strings.Join(f, " ")})
 		}
 	}
-	// a=end-of-candidates is among the rest.
+	// rest goes last because it includes a=end-of-candidates.
 	s.Lines = slices.Concat(append(named[:], rest)...)
 }
 
-// Candidates returns the JSON of an RTCIceCandidateInit for each candidate of the bundle, the best first.
+// Candidates returns RTCIceCandidateInit JSON for each candidate of the bundle, highest priority first.
 func (d *Description) Candidates() (out []string) {
 	// <foundation> <component> <transport> <priority> ... (RFC 8839 section 5.1)
 	priority := func(l Line) uint64 {

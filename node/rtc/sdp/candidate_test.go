@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Encoders read candidates with simple parsers. ffmpeg takes the first line with "udp" and "host" in it, and from
-// "udp" on expects the transport, a priority that fits into 31 bits, the address and the port.
+// Encoders use simple candidate parsers. ffmpeg takes the first line that contains "udp" and "host". Starting at "udp",
+// it expects the transport, a priority that fits in 31 bits, the address and the port.
 func TestNameHosts(t *testing.T) {
 	const made = "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=mid:0\r\na=ice-ufrag:abcd\r\n" +
 		"a=candidate:3180127364 1 tcp 1675624447 10.0.0.1 7881 typ host tcptype passive ufrag abcd generation 0\r\n" +

@@ -11,11 +11,11 @@ import (
 	"maille/relay"
 )
 
-// Bounds of a client's description. One that reaches all of them takes a core about 10 ms per MB.
+// Limits on a client's description. A description that reaches all of them takes about 10 ms of CPU time per MB.
 const (
 	MaxOfferSections = 32
-	// MaxSectionsPerKind limits the audio tracks that a client receives, and the video tracks. An m-line
-	// never changes its kind, so with one limit for both, cameras could use up the m-lines for audio.
+	// MaxSectionsPerKind limits the audio tracks that a client receives, and separately the video tracks.
+	// An m-line never changes its kind, so with one limit for both, cameras could use up the m-lines for audio.
 	MaxSectionsPerKind = 512
 	// MaxSections adds the m-lines for the client's own tracks and for data.
 	MaxSections = 2*MaxSectionsPerKind + MaxOfferSections
@@ -26,15 +26,15 @@ const (
 	maxLineBytes    = 8 << 10 // a=group lists all mids
 	MaxRids         = relay.MaxSpatial
 	maxRidBytes     = 16
-	// maxSources bounds a=ssrc and a=ssrc-group lines: twice those of three encodings and their repairs.
+	// maxSources limits the a=ssrc and a=ssrc-group lines to twice the number needed for three encodings with RTX.
 	maxSources     = 48
-	maxFormats     = 64  // of a section; browsers list up to 45
+	maxFormats     = 64  // per section; browsers list up to 45
 	maxCredentials = 256 // bytes of an ICE ufrag or password (RFC 8839 section 5.4)
 )
 
 type Bounds struct {
 	Bytes, Sections int
-	Sending         int // sections that the client sends in
+	Sending         int // sections in which the client sends
 }
 
 var (
@@ -42,11 +42,11 @@ var (
 	OfferBounds  = Bounds{Bytes: maxOfferBytes, Sections: MaxOfferSections, Sending: MaxOfferSections}
 )
 
-// Errors that callers tell apart; package rtc has them for its own.
+// Sentinel errors that callers can match. Package rtc re-exports them.
 var (
-	// ErrLimit: the client sent more than a documented bound.
+	// ErrLimit means that the client exceeded a documented limit.
 	ErrLimit = errors.New("rtc: over limit")
-	// ErrRefused: what came is well-formed but not acceptable.
+	// ErrRefused means that the input is well-formed but not acceptable.
 	ErrRefused = errors.New("rtc: refused")
 )
 
@@ -54,15 +54,15 @@ func Refuse(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrRefused}, args...)...)
 }
 
-// Limit returns an ErrLimit that says which bound was exceeded.
-func Limit(what string, got, most int) error {
-	return fmt.Errorf("%w: %s: %d of at most %d", ErrLimit, what, got, most)
+// Limit returns an ErrLimit that names the exceeded limit.
+func Limit(what string, got, maximum int) error {
+	return fmt.Errorf("%w: %s: got %d, maximum is %d", ErrLimit, what, got, maximum)
 }
 
 // Check parses a client's description; the error is ErrLimit or ErrRefused.
-func Check(text string, most Bounds) (*Description, error) {
-	if len(text) > most.Bytes {
-		return nil, Limit("SDP bytes", len(text), most.Bytes)
+func Check(text string, limits Bounds) (*Description, error) {
+	if len(text) > limits.Bytes {
+		return nil, Limit("SDP bytes", len(text), limits.Bytes)
 	}
 	fingerprint := ""
 	session, text := cutSession(text)
@@ -73,13 +73,13 @@ func Check(text string, most Bounds) (*Description, error) {
 	d := &Description{Session: *s}
 	var known templates
 	for text != "" {
-		if len(d.Sections) == most.Sections {
-			return nil, Limit("SDP sections", most.Sections+1, most.Sections)
+		if len(d.Sections) == limits.Sections {
+			return nil, Limit("SDP sections", limits.Sections+1, limits.Sections)
 		}
 		if s, text = known.cut(text); s == nil {
 			var section string
 			section, text = cutSection(text)
-			section = strings.Clone(section) // what callers keep of the result must not keep all of text
+			section = strings.Clone(section) // so that the result does not retain all of text
 			if s, err = checkSection(section, d.Session.direction, &fingerprint); err != nil {
 				return nil, err
 			}
@@ -90,11 +90,11 @@ func Check(text string, most Bounds) (*Description, error) {
 	d.resolve()
 	switch {
 	case len(d.Sections) == 0:
-		return nil, Refuse("SDP without sections")
+		return nil, Refuse("SDP has no m-lines")
 	case fingerprint == "":
-		return nil, Refuse("SDP without fingerprint")
+		return nil, Refuse("SDP has no fingerprint")
 	}
-	if err := d.checkSections(most); err != nil {
+	if err := d.checkSections(limits); err != nil {
 		return nil, err
 	}
 	return d, nil
@@ -114,7 +114,7 @@ func checkSection(text, direction string, fingerprint *string) (*Section, error)
 	return s, nil
 }
 
-// checkLines bounds what parsing one section costs.
+// checkLines enforces the limits that cap the cost of parsing one section.
 func checkLines(text string) error {
 	size, sources := 0, 0
 	for line := range strings.SplitSeq(text, "\n") {
@@ -125,7 +125,7 @@ func checkLines(text string) error {
 		case len(line) > maxLineBytes:
 			return Limit("SDP line bytes", len(line), maxLineBytes)
 		case len(line) < 2 || line[1] != '=':
-			return Refuse("not an SDP line")
+			return Refuse("malformed SDP line")
 		case hasControl(line):
 			return Refuse("control character in SDP")
 		case strings.HasPrefix(line, "a=ssrc"):
@@ -146,45 +146,45 @@ func hasControl(line string) bool {
 	return strings.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f })
 }
 
-// check refuses a transport that this node cannot have, and header extensions without a valid id. All
-// fingerprints of a session must be the same.
+// check rejects transport parameters that the node does not support, and header extensions without a valid ID. All
+// fingerprints in a session must be identical.
 func (l Line) check(fingerprint *string) error {
 	first, _, _ := strings.Cut(l.Value, " ")
 	switch l.Key {
 	case "a=ice-lite":
-		return Refuse("ICE-lite client")
+		return Refuse("ICE-lite clients are not supported")
 	case "a=ice-ufrag", "a=ice-pwd":
 		if len(l.Value) > maxCredentials {
 			return Limit(l.Key[2:]+" bytes", len(l.Value), maxCredentials)
 		}
 	case "a=fingerprint":
-		if !slices.Contains([]string{"sha-256", "sha-384", "sha-512"}, strings.ToLower(first)) { // the others are retired (RFC 8122 section 5)
-			return Refuse("fingerprint hash %q", first)
+		if !slices.Contains([]string{"sha-256", "sha-384", "sha-512"}, strings.ToLower(first)) { // other hashes are deprecated (RFC 8122 section 5)
+			return Refuse("unsupported fingerprint hash %q", first)
 		}
 		if *fingerprint != "" && !strings.EqualFold(*fingerprint, l.Value) {
-			return Refuse("different fingerprints")
+			return Refuse("SDP has conflicting fingerprints")
 		}
 		*fingerprint = l.Value
 	case "a=extmap":
 		id, _, _ := strings.Cut(first, "/")
 		if n, err := strconv.ParseUint(id, 10, 8); err != nil || n == 0 {
-			return Refuse("extension id %q", id)
+			return Refuse("invalid header extension ID %q", id)
 		}
 	}
 	return nil
 }
 
-func (d *Description) checkSections(most Bounds) error {
+func (d *Description) checkSections(limits Bounds) error {
 	mids := make(map[string]bool, len(d.Sections))
 	sending := 0
 	for _, s := range d.Sections {
 		switch {
 		case s.Kind != "audio" && s.Kind != "video" && s.Kind != "application":
-			return Refuse("m-line of media kind %q", s.Kind)
+			return Refuse("unsupported media kind %q in m-line", s.Kind)
 		case len(s.Formats) > maxFormats:
 			return Limit("SDP formats", len(s.Formats), maxFormats)
 		case s.Mid == "" || mids[s.Mid]:
-			return Refuse("mid %q missing or twice", s.Mid)
+			return Refuse("missing or duplicate mid %q", s.Mid)
 		case len(s.Rids) > MaxRids:
 			return Limit("rids", len(s.Rids), MaxRids)
 		}
@@ -193,7 +193,7 @@ func (d *Description) checkSections(most Bounds) error {
 				return Limit("rid bytes", len(id), maxRidBytes)
 			}
 			if slices.Contains(s.Rids[:i], id) {
-				return Refuse("rid %q twice", id)
+				return Refuse("duplicate rid %q", id)
 			}
 		}
 		mids[s.Mid] = true
@@ -201,13 +201,13 @@ func (d *Description) checkSections(most Bounds) error {
 			sending++
 		}
 	}
-	if sending > most.Sending {
-		return Limit("SDP sending sections", sending, most.Sending)
+	if sending > limits.Sending {
+		return Limit("SDP sending sections", sending, limits.Sending)
 	}
 	return nil
 }
 
-// CheckCandidate reads the JSON of an RTCIceCandidateInit. An empty one, the end of them, is fine.
+// CheckCandidate validates RTCIceCandidateInit JSON. An empty candidate, which signals the end of candidates, is valid.
 func CheckCandidate(initJSON string) error {
 	var init struct {
 		Candidate string `json:"candidate"`
@@ -222,10 +222,10 @@ func CheckCandidate(initJSON string) error {
 	// foundation component transport priority address port "typ" type (RFC 8839 5.1)
 	f := strings.Fields(text)
 	if len(f) < 8 || f[6] != "typ" {
-		return Refuse("candidate with %d fields", len(f))
+		return Refuse("malformed candidate with %d fields", len(f))
 	}
 	if _, err := strconv.ParseUint(f[5], 10, 16); err != nil {
-		return Refuse("candidate port %q", f[5])
+		return Refuse("invalid candidate port %q", f[5])
 	}
 	return nil
 }

@@ -10,28 +10,29 @@ import (
 type Codec struct {
 	PT       uint8
 	Mime     string // "video/VP8"
-	Clock    string // "90000", with channels "48000/2"
+	Clock    string // "90000", or "48000/2" with a channel count
 	Fmtp     string
-	Feedback []string // kinds of RTCP feedback: "nack pli"
+	Feedback []string // RTCP feedback types, such as "nack pli"
 }
 
-// maxFeedback is how many kinds of RTCP feedback may be named for all formats at once. Browsers list five.
+// maxFeedback limits the wildcard RTCP feedback types (a=rtcp-fb:*), which apply to all formats. Browsers list five.
 const maxFeedback = 8
 
-// Codecs returns the formats that the section describes, in its order. The first line of each kind counts.
+// Codecs returns the section's formats in their listed order. If a format has several rtpmap or fmtp lines, the first
+// is used.
 func (s *Section) Codecs() (out []Codec) {
-	places := make(map[string]int, len(s.Formats))
+	indexes := make(map[string]int, len(s.Formats))
 	for _, pt := range s.Formats {
 		n, err := strconv.ParseUint(pt, 10, 7)
-		if _, twice := places[pt]; err == nil && !twice {
-			places[pt] = len(out)
+		if _, duplicate := indexes[pt]; err == nil && !duplicate {
+			indexes[pt] = len(out)
 			out = append(out, Codec{PT: uint8(n)})
 		}
 	}
 	var all []string
 	for _, l := range s.Lines {
 		pt, rest, _ := strings.Cut(l.Value, " ")
-		i, known := places[pt]
+		i, known := indexes[pt]
 		switch {
 		case l.Key == "a=rtcp-fb" && pt == "*" && len(all) < maxFeedback:
 			all = append(all, rest)
@@ -51,7 +52,7 @@ func (s *Section) Codecs() (out []Codec) {
 	return slices.DeleteFunc(out, func(c Codec) bool { return c.Mime == "" })
 }
 
-// AddCodec adds a format, and what is to say of it.
+// AddCodec adds a format with its rtpmap, fmtp and rtcp-fb lines.
 func (s *Section) AddCodec(c Codec) {
 	pt := strconv.Itoa(int(c.PT))
 	s.Formats = append(s.Formats, pt)
@@ -64,7 +65,7 @@ func (s *Section) AddCodec(c Codec) {
 	}
 }
 
-// Repeats reports whether c is the retransmission format of another one (RFC 4588 section 8).
+// Repeats reports whether c is the RTX format for the given codec (RFC 4588 section 8).
 func (c Codec) Repeats(of Codec) bool {
 	return strings.HasSuffix(strings.ToLower(c.Mime), "/rtx") && Parameter(c.Fmtp, "apt") == strconv.Itoa(int(of.PT))
 }
@@ -81,13 +82,14 @@ func Parameter(fmtp, name string) string {
 
 const (
 	opusDTX = ";usedtx=1"
-	// opusStereo asks for music quality (RFC 7587 section 7).
+	// opusStereo requests music quality (RFC 7587 section 7).
 	opusStereo = ";stereo=1;maxaveragebitrate=510000"
-	// OpusSendsStereo (RFC 7587 section 6.1): livekit-client has a browser decode two channels only then.
+	// OpusSendsStereo announces stereo audio (RFC 7587 section 6.1). livekit-client only makes the browser decode two
+	// channels if it is present.
 	OpusSendsStereo = ";sprop-stereo=1"
 )
 
-// OpusParams are the parameters of opus (RFC 7587) that suit a publication.
+// OpusParams returns the Opus parameters (RFC 7587) for a publication.
 func OpusParams(stereo, dtx bool) (params string) {
 	if dtx {
 		params = opusDTX
@@ -98,7 +100,8 @@ func OpusParams(stereo, dtx bool) (params string) {
 	return params
 }
 
-// AddParams adds such parameters. It removes those that a client repeats from the answer before.
+// AddParams appends parameters from OpusParams to fmtp. It first removes any that the client copied from the previous
+// answer.
 func AddParams(fmtp, add string) string {
 	var keep []string
 	for p := range strings.SplitSeq(fmtp, ";") {

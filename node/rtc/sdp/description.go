@@ -1,7 +1,7 @@
 // Package sdp reads and writes session descriptions (RFC 8866).
 //
-// A client's description is bounded and checked before anything else reads it (Check). Package rtc
-// negotiates the sections for media, and pion only the transport that they share (Transport, Bundle).
+// Check limits and validates a client's description before any other code reads it. Package rtc negotiates the media
+// sections, and pion only negotiates the transport that they share (see Transport and Bundle).
 package sdp
 
 import (
@@ -10,11 +10,12 @@ import (
 	"strings"
 )
 
-// Description says what its writer does: Sends is true where the writer sends.
+// Description is a session description. Directions are from its author's point of view: Sends is true where the author
+// sends.
 type Description struct {
 	Session  Section // the lines before the first m-line
 	Sections []*Section
-	Ufrag    string // the ICE user name of the session
+	Ufrag    string // the session's ICE username fragment
 }
 
 type Section struct {
@@ -23,10 +24,10 @@ type Section struct {
 	Formats     []string
 	Lines       []Line
 
-	// What the lines said when they were parsed.
+	// The following fields are derived from Lines during parsing.
 	Mid          string
-	TrackID      string   // of the msid, empty without one
-	Rids         []string // of the simulcast encodings that are sent
+	TrackID      string   // from a=msid; empty if there is none
+	Rids         []string // rids of the simulcast encodings that are sent
 	Sources      []Source
 	Sends, Takes bool // whether media is sent and received in the section
 	Open         bool // not rejected, and part of the bundle
@@ -34,15 +35,16 @@ type Section struct {
 	template     *Section // see Template
 }
 
-// Line is one line. The key of an attribute is "a=mid", that of other lines their type ("c").
+// Line is one SDP line. The key of an attribute includes its name ("a=mid"). For other lines, the key is the type
+// ("c").
 type Line struct{ Key, Value string }
 
 // Source is an RTP stream that a section declares.
 type Source struct {
-	SSRC, Repair uint32 // Repair is the SSRC of its retransmissions, 0 for none
+	SSRC, Repair uint32 // Repair is the RTX SSRC, or 0 if there is none
 }
 
-// Parse reads a description and skips what is none. A client's goes through Check.
+// Parse parses a description and skips malformed lines. Use Check for a description from a client.
 func Parse(text string) *Description {
 	session, text := cutSession(text)
 	d := &Description{Session: *parseSection(session, "")}
@@ -63,7 +65,7 @@ func cutSession(text string) (session, rest string) {
 	return cutSection(text)
 }
 
-// cutSection cuts text before the next m-line.
+// cutSection splits text before the next m-line.
 func cutSection(text string) (section, rest string) {
 	if i := strings.Index(text, "\nm="); i >= 0 {
 		return text[:i+1], text[i+1:]
@@ -149,7 +151,7 @@ func (s *Section) read(key, value string) {
 	}
 }
 
-// source adds a stream. A group can stand before or after the lines of its two streams.
+// source adds a stream. An ssrc-group line may appear before or after the ssrc lines of its two streams.
 func (s *Section) source(id, repairID string) {
 	ssrc, err := strconv.ParseUint(id, 10, 32)
 	repair, err2 := strconv.ParseUint(repairID, 10, 32)
@@ -168,7 +170,7 @@ func (s *Section) source(id, repairID string) {
 	}
 }
 
-// Section returns the section with a mid, an empty one if there is none.
+// Section returns the section with the given mid, or an empty section if there is none.
 func (d *Description) Section(mid string) *Section {
 	if i := slices.IndexFunc(d.Sections, func(s *Section) bool { return s.Mid == mid }); i >= 0 {
 		return d.Sections[i]
@@ -178,7 +180,7 @@ func (d *Description) Section(mid string) *Section {
 
 func (s *Section) has(key string) bool { return len(s.lines(key)) > 0 }
 
-// value returns that of the first line with a key, empty if there is none.
+// value returns the value of the first line with the given key, or "" if there is none.
 func (s *Section) value(key string) string {
 	if i := slices.IndexFunc(s.Lines, func(l Line) bool { return l.Key == key }); i >= 0 {
 		return s.Lines[i].Value
@@ -237,7 +239,7 @@ type Block struct {
 	text    string
 }
 
-// blockKey marks a Line whose value is the text of a Block. No parsed line has it.
+// blockKey marks a Line whose value is the text of a Block. It cannot occur in a parsed line.
 const blockKey = "\n"
 
 // Block serializes the section's formats and lines.
@@ -247,14 +249,14 @@ func (s *Section) Block() Block {
 	return Block{s.Formats, out.String()}
 }
 
-// AddBlock gives the section the block's formats, and adds its lines.
+// AddBlock sets the section's formats to those of the block, and appends the block's lines.
 func (s *Section) AddBlock(b Block) {
 	s.Formats = b.formats
 	s.Add(blockKey, b.text)
 }
 
-// EncodingOf returns the encoding of a rid, 0 for the smallest picture: LiveKit clients name them q, h and
-// f, others list them in this order.
+// EncodingOf returns the encoding index for a rid, where 0 is the lowest resolution. LiveKit clients name the encodings
+// q, h and f. Other clients list them from lowest to highest.
 func (s *Section) EncodingOf(rid string) (encoding uint8, ok bool) {
 	names := s.Rids
 	if !slices.ContainsFunc(names, func(r string) bool { return r != "q" && r != "h" && r != "f" }) {

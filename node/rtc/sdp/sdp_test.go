@@ -13,10 +13,10 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const goodPrint = "a=fingerprint:sha-256 AA:BB:CC:DD:EE:FF:00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33:44:55:66:77:88:99"
+const validFingerprint = "a=fingerprint:sha-256 AA:BB:CC:DD:EE:FF:00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33:44:55:66:77:88:99"
 
 func sdpOf(lines ...string) string {
-	head := []string{"v=0", "o=- 1 1 IN IP4 0.0.0.0", "s=-", "t=0 0", goodPrint}
+	head := []string{"v=0", "o=- 1 1 IN IP4 0.0.0.0", "s=-", "t=0 0", validFingerprint}
 	return strings.Join(append(head, lines...), "\r\n") + "\r\n"
 }
 
@@ -24,8 +24,8 @@ func videoSection(mid string, extra ...string) []string {
 	return append([]string{"m=video 9 UDP/TLS/RTP/SAVPF 96", "a=mid:" + mid, "a=sendonly", "a=rtpmap:96 VP8/90000"}, extra...)
 }
 
-// read ignores all of a section but what Parse reads in it.
-var read = cmp.Options{
+// parsedFields compares only the Section fields that Parse derives from the lines.
+var parsedFields = cmp.Options{
 	cmpopts.IgnoreUnexported(Section{}), cmpopts.IgnoreFields(Section{}, "Port", "Proto", "Formats", "Lines", "Open"),
 }
 
@@ -82,7 +82,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestCheckReads(t *testing.T) {
+func TestCheckParsesSections(t *testing.T) {
 	text := sdpOf(append(videoSection("7", "a=msid:stream cam-1", "a=rid:q send", "a=rid:h send",
 		"a=simulcast:send q;~h", "a=candidate:1 1 udp 1 169.254.169.254 80 typ host", "a=end-of-candidates"),
 		"m=audio 0 UDP/TLS/RTP/SAVPF 111", "a=mid:8", "a=sendrecv",
@@ -96,7 +96,7 @@ func TestCheckReads(t *testing.T) {
 		{Kind: "audio", Mid: "8"},
 		{Kind: "application", Mid: "9"},
 	}
-	if d := cmp.Diff(want, got.Sections, read); d != "" {
+	if d := cmp.Diff(want, got.Sections, parsedFields); d != "" {
 		t.Error(d)
 	}
 	if seen := got.Transport().String(); strings.Contains(seen, "candidate") {
@@ -104,8 +104,7 @@ func TestCheckReads(t *testing.T) {
 	}
 }
 
-// Firefox gives only the first section of a kind a port until they are bundled
-// (RFC 9143 section 6).
+// Until sections are bundled, Firefox only assigns a port to the first section of each kind (RFC 9143 section 6).
 func TestBundledSectionsHaveNoPort(t *testing.T) {
 	text := sdpOf(videoSection("0")...) + strings.Join([]string{
 		"m=video 0 UDP/TLS/RTP/SAVPF 96", "a=mid:1", "a=bundle-only", "a=recvonly",
@@ -148,11 +147,11 @@ func FuzzCheck(f *testing.F) {
 	f.Add("m=\r\na=mid", false)
 	f.Add("a=rid:", true)
 	f.Fuzz(func(t *testing.T, text string, offer bool) {
-		most := AnswerBounds
+		limits := AnswerBounds
 		if offer {
-			most = OfferBounds
+			limits = OfferBounds
 		}
-		c, err := Check(text, most)
+		c, err := Check(text, limits)
 		if err != nil {
 			if c != nil {
 				t.Error("result beside an error")
@@ -162,11 +161,11 @@ func FuzzCheck(f *testing.F) {
 		if len(c.Sections) > MaxSections || offer && len(c.Sections) > MaxOfferSections {
 			t.Errorf("%d sections", len(c.Sections))
 		}
-		again, err := Check(c.String(), most)
+		again, err := Check(c.String(), limits)
 		if err != nil {
 			t.Fatalf("a checked SDP is refused: %v", err)
 		}
-		if d := cmp.Diff(c.Sections, again.Sections, read); d != "" {
+		if d := cmp.Diff(c.Sections, again.Sections, parsedFields); d != "" {
 			t.Error(d)
 		}
 	})

@@ -5,15 +5,16 @@ import (
 	"strings"
 )
 
-// A browser's description in a large meeting has hundreds of receive-only media sections that differ
-// only in their mid, and in Firefox in the SSRC for RTCP. Check parses the first of them and compares
-// the others with its text, which is a hundred times faster.
+// In a large meeting, a browser's description has hundreds of receive-only media sections that differ only in their mid
+// and, in Firefox, in the RTCP SSRC. Check parses the first one and compares the others with its text, which is a
+// hundred times faster.
 
 const (
-	// maxTemplates is how many distinct sections each one is compared with. Chromium has about three
-	// for each kind: new, idle and in use, the last with one codec order for each codec in the room.
+	// maxTemplates is how many templates a section is compared with. Chromium needs about three per
+	// kind: new, idle and in use. Sections in use need one template for each codec in the room.
 	maxTemplates = 16
-	// maxVariableSize limits what may differ in a line, in bytes. Longer lines are parsed.
+	// maxVariableSize limits the length of the variable part of a line, in bytes. Sections with longer values are
+	// parsed in full.
 	maxVariableSize = 128
 )
 
@@ -24,8 +25,8 @@ func (s *Section) Template() *Section { return cmp.Or(s.template, s) }
 
 type template struct {
 	section *Section
-	// literals are the section's text around the values of its a=mid line and of the a=ssrc line after
-	// that, if it has one.
+	// literals are the fixed parts of the section's text: everything except the value of its a=mid line and of the
+	// following a=ssrc line, if any.
 	literals []string
 }
 
@@ -48,7 +49,8 @@ func (t *templates) add(s *Section, text string) {
 	*t = append(*t, template{s, literals})
 }
 
-// cut returns the first section of text and the rest, if that section repeats a template; else nil and text.
+// cut returns the first section of text and the remaining text, if that section matches a template. Otherwise it
+// returns nil and text.
 func (t templates) cut(text string) (s *Section, rest string) {
 	for _, one := range t {
 		if mid, rest, ok := one.match(text); ok {
@@ -79,7 +81,7 @@ func (t template) match(text string) (mid, rest string, ok bool) {
 	return mid, text, text == "" || strings.HasPrefix(text, "m=")
 }
 
-// cutValue cuts text around what follows the first key, up to the end of that line.
+// cutValue splits text around the value that extends from the first occurrence of key to the end of that line.
 func cutValue(text, key string) (before, value, after string, ok bool) {
 	_, rest, found := strings.Cut(text, key)
 	end := strings.IndexAny(rest, "\r\n")

@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// pion negotiates only the transport: ICE, DTLS and SCTP. It reads a client's description without the
-// media sections (Transport), and its own one is completed with those that package rtc writes (Bundle).
+// pion only negotiates the transport: ICE, DTLS and SCTP. It receives a client's description without the media sections
+// (see Transport), and the sections that package rtc writes are then added to pion's own description (see Bundle).
 
-// Transport returns a description with a single section, which is for data, and rejected if the client has no
-// data channels. It has no candidates, because an ICE-lite node calls nobody. pion repeats a=extmap-allow-mixed in
-// the answer: without, a client leaves out header extensions of more than 16 bytes, and with them what receivers
-// must know of an AV1 stream in layers.
+// Transport returns a description with a single data section, which is rejected if the client has no data channels. It
+// contains no candidates, because an ICE-lite node never initiates checks. It keeps a=extmap-allow-mixed, which pion
+// echoes in the answer. Without that attribute, a client omits header extensions longer than 16 bytes, including the
+// layer information that receivers need for an AV1 SVC stream.
 func (d *Description) Transport() *Description {
 	one := &Section{Kind: "application", Port: "0", Proto: "UDP/DTLS/SCTP", Formats: []string{"webrtc-datachannel"}}
-	// What the sections of a bundle have in common is in the first of them (RFC 8843 section 7), or before them all.
+	// The attributes that bundled sections share are in the first section (RFC 8843 section 7) or at session level.
 	keys := []string{"a=ice-ufrag", "a=ice-pwd", "a=ice-options", "a=fingerprint", "a=setup"}
 	var common, data []Line
 	for _, s := range d.Sections {
@@ -27,7 +27,7 @@ func (d *Description) Transport() *Description {
 		}
 	}
 	if i := slices.Index(common, Line{"a=setup", "actpass"}); i >= 0 {
-		common[i].Value = "active" // the DTLS server chooses the SRTP profile, so let it be this node
+		common[i].Value = "active" // make the node the DTLS server, which chooses the SRTP profile
 	}
 	one.Lines = slices.Concat([]Line{{"c", "IN IP4 0.0.0.0"}, {"a=mid", "0"}}, common, data)
 	out := &Description{Session: Section{Lines: d.Session.lines("v", "o", "s", "t", "a=extmap-allow-mixed")}, Sections: []*Section{one}}
@@ -35,7 +35,8 @@ func (d *Description) Transport() *Description {
 	return out
 }
 
-// Bundle gives pion's description of the transport these sections, as NewSection and Rejected make them.
+// Bundle replaces the single section of pion's description with the given sections, which come from NewSection and
+// Rejected, and copies the transport attributes into them.
 func (d *Description) Bundle(sections []*Section) {
 	one, group := d.Sections[0], []string{"BUNDLE"}
 	common, candidates := one.lines("a=setup", "a=ice-ufrag", "a=ice-pwd"), one.lines("a=candidate", "a=end-of-candidates")
@@ -55,28 +56,28 @@ func (d *Description) Bundle(sections []*Section) {
 	d.Session.set("a=group", strings.Join(group, " "))
 }
 
-// NewSection begins a section of the node's description.
+// NewSection returns a new section for the node's description.
 func NewSection(kind, mid string) *Section {
-	const usualLines = 14 // of a video section with a track and a Block
-	s := &Section{Kind: kind, Port: "9", Proto: "UDP/TLS/RTP/SAVPF", Mid: mid, Lines: make([]Line, 0, usualLines)}
+	const typicalLines = 14 // for a video section with a track and a Block
+	s := &Section{Kind: kind, Port: "9", Proto: "UDP/TLS/RTP/SAVPF", Mid: mid, Lines: make([]Line, 0, typicalLines)}
 	s.Add("c", "IN IP4 0.0.0.0")
 	s.Add("a=mid", mid)
 	return s
 }
 
-// UplinkBitrate in kbit/s, of the first answer, is more than any browser sends.
+// UplinkBitrate is the bitrate allowed in the first answer, in kbit/s. It is more than any browser sends.
 const UplinkBitrate = 20_000
 
-// AllowBitrate sets the bitrate that an answer allows the client's video, in kbit/s (b=AS, RFC 8866 section
-// 5.8). It has to be higher in each answer: libwebrtc takes that as a reason to probe what its uplink
-// carries. Without, it raises its estimate by 8 % a second, and a screen shared after a first probe that
-// went wrong is blurred for half a minute (ProbeController::SetBitrates).
+// AllowBitrate sets the bitrate that an answer allows for the client's video, in kbit/s (b=AS, RFC 8866 section 5.8).
+// It must increase with each answer, because that makes libwebrtc probe its uplink (ProbeController::SetBitrates).
+// Otherwise libwebrtc raises its estimate by only 8% per second, and a screen share that starts after a failed initial
+// probe is blurry for half a minute.
 func (s *Section) AllowBitrate(kbits int) {
 	s.Lines = slices.Insert(s.Lines, 1, Line{"b", "AS:" + strconv.Itoa(kbits)})
 }
 
-// Rejected answers a section of an offer with port 0 (RFC 3264 section 6). It repeats the formats, since one
-// is needed.
+// Rejected returns the answer that rejects an offered section with port 0 (RFC 3264 section 6). It copies the formats,
+// because an m-line needs at least one.
 func (s *Section) Rejected() *Section {
 	out := &Section{Kind: s.Kind, Port: "0", Proto: s.Proto, Formats: s.Formats, Mid: s.Mid}
 	out.Lines = append([]Line{{"c", "IN IP4 0.0.0.0"}, {"a=mid", s.Mid}, {"a=inactive", ""}}, s.lines("a=rtpmap")...)

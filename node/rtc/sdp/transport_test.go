@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-// Of a client's offer pion sees the transport, and the answer has all sections on it.
-func TestTransportOfABundle(t *testing.T) {
+// pion sees only the transport part of a client's offer, and the answer bundles all sections on that transport.
+func TestTransportAndBundle(t *testing.T) {
 	offer := Parse(sdpOf("a=group:BUNDLE 0 2", "m=video 9 UDP/TLS/RTP/SAVPF 96", "c=IN IP4 0.0.0.0", "a=ice-ufrag:u", "a=ice-pwd:p", "a=setup:passive", "a=mid:0", "a=rtpmap:96 VP8/90000",
 		"m=video 9 UDP/TLS/RTP/SAVPF 96", "a=mid:1", "m=application 0 UDP/DTLS/SCTP webrtc-datachannel", "a=bundle-only", "a=mid:2", "a=max-message-size:9"))
 	seen := offer.Transport()
 	if got, want := seen.String(), strings.Join([]string{
 		"v=0", "o=- 1 1 IN IP4 0.0.0.0", "s=-", "t=0 0", "a=group:BUNDLE 0", "m=application 9 UDP/DTLS/SCTP webrtc-datachannel",
-		"c=IN IP4 0.0.0.0", "a=mid:0", "a=ice-ufrag:u", "a=ice-pwd:p", "a=setup:passive", goodPrint, "a=max-message-size:9", "",
+		"c=IN IP4 0.0.0.0", "a=mid:0", "a=ice-ufrag:u", "a=ice-pwd:p", "a=setup:passive", validFingerprint, "a=max-message-size:9", "",
 	}, "\r\n"); got != want {
 		t.Errorf("pion sees\n%swant\n%s", got, want)
 	}
