@@ -83,7 +83,7 @@ func BenchmarkSealPion(b *testing.B) {
 	})
 }
 
-// manySealed are packets to open in turn. Each pass over them needs a new Incoming.
+// manySealed returns packets to decrypt in order. Each pass over them needs a new Incoming.
 func manySealed(b *testing.B, p Profile, payload []byte) [][]byte {
 	s, _ := pair(b, p)
 	var out Outgoing
@@ -117,7 +117,7 @@ func BenchmarkOpenPion(b *testing.B) {
 		var h rtp.Header
 		for i := 0; b.Loop(); i++ {
 			if i%len(sealed) == 0 {
-				c = pionContext(b, p) // 1 in 1,000: it cannot forget one SSRC
+				c = pionContext(b, p) // once per 1,000 packets, as pion cannot reset a single SSRC
 			}
 			if _, err := c.DecryptRTP(opened, sealed[i%len(sealed)], &h); err != nil {
 				b.Fatal(err)

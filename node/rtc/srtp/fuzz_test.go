@@ -2,7 +2,7 @@ package srtp
 
 import "testing"
 
-// Whatever comes, an opener neither panics nor learns from what is not authentic.
+// An Opener never panics, and unauthenticated input never changes its state.
 func FuzzOpener(f *testing.F) {
 	for _, p := range profiles {
 		s, _ := pair(f, p)
@@ -24,7 +24,7 @@ func FuzzOpener(f *testing.F) {
 					t.Fatalf("%s: %d bytes, %v", name, len(opened), err)
 				}
 				if err != nil && in != (Incoming{}) {
-					t.Fatalf("%s: learnt from %v", name, err)
+					t.Fatalf("%s: state changed despite error %v", name, err)
 				}
 				in = Incoming{}
 			}

@@ -21,7 +21,7 @@ func TestNearest(t *testing.T) {
 		{65535, 0, 65536},
 		{65536, 65535, 65535},
 		{65536 + 10, 65530, 65530},
-		{3<<16 + 100, 32868, 3<<16 + 32868}, // 32,768 apart is the same rollover counter
+		{3<<16 + 100, 32868, 3<<16 + 32868}, // a distance of 32,768 keeps the rollover counter
 		{3<<16 + 100, 32869, 2<<16 + 32869},
 		{3<<16 + 40000, 7232, 3<<16 + 7232},
 		{3<<16 + 40000, 7231, 4<<16 + 7231},
@@ -33,29 +33,29 @@ func TestNearest(t *testing.T) {
 	}
 }
 
-// The window says of each packet what a list of all packets says.
+// Window agrees with a reference model that remembers every packet.
 func TestWindow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var w Window
-		came := make(map[int64]bool)
+		received := make(map[int64]bool)
 		newest := int64(0)
 		step := rapid.OneOf(rapid.Int64Range(-20, 20), rapid.Int64Range(-1100, 1100), rapid.Int64Range(0, 5000))
 		for range rapid.IntRange(1, 300).Draw(t, "packets") {
 			index := max(0, newest+step.Draw(t, "step"))
-			want := !came[index] && index > newest-replayWindow
+			want := !received[index] && index > newest-replayWindow
 			if got := w.Fresh(index); got != want {
 				t.Fatalf("%d after %d: fresh is %t", index, newest, got)
 			}
 			if want {
 				w.Add(index)
-				came[index] = true
+				received[index] = true
 				newest = max(newest, index)
 			}
 		}
 	})
 }
 
-// order draws in which order packets first to first+n-1 pass, some lost, none later than
+// order draws a delivery order for packets first to first+n-1. Some are lost, and none is delayed by more than
 // replayWindow packets.
 func order(t *rapid.T, what string, first, n int) []int {
 	late := rapid.SampledFrom([]int{0, 3, 100, replayWindow - 1}).Draw(t, what+" late by up to")
@@ -80,8 +80,7 @@ func order(t *rapid.T, what string, first, n int) []int {
 	return out
 }
 
-// Over the rollover, packets that are sent late and received late get the index that they
-// have in order, and none is taken twice.
+// Across a rollover, packets that are sent or received out of order get the correct index, and none is accepted twice.
 func TestRollover(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const first, n = 64000, 3000
@@ -104,13 +103,13 @@ func TestRollover(t *testing.T) {
 		}
 		for _, i := range received {
 			if in.window.Fresh(in.index(uint16(i))) {
-				t.Fatalf("%d is taken again", i)
+				t.Fatalf("%d was accepted twice", i)
 			}
 		}
 	})
 }
 
-// Right after a rollover, packets of before it are replays and not new ones.
+// Right after a rollover, packets from before it are detected as replays.
 func TestReplayAfterRollover(t *testing.T) {
 	for name, p := range profiles {
 		t.Run(name, func(t *testing.T) {
@@ -133,8 +132,8 @@ func TestReplayAfterRollover(t *testing.T) {
 	}
 }
 
-// A packet from before the first one shares its nonce with no packet that comes later.
-func TestBeforeFirst(t *testing.T) {
+// A packet that precedes the first one does not share a nonce with any later packet.
+func TestPacketBeforeFirstHasUniqueNonce(t *testing.T) {
 	var out Outgoing
 	seen := map[int64]bool{}
 	for _, seq := range []uint16{2, 65535, 3, 30000, 60000, 65535, 1} {
@@ -149,8 +148,8 @@ func TestBeforeFirst(t *testing.T) {
 	}
 }
 
-// The rollover counter follows the newest packet, not the last one.
-func TestLateIsNotNewest(t *testing.T) {
+// The rollover counter follows the highest packet index, not the most recently sent packet.
+func TestLatePacketKeepsRolloverCounter(t *testing.T) {
 	var out Outgoing
 	for _, seq := range []uint16{40000, 10000, 45000} {
 		if got := out.index(seq); got != int64(seq) {
@@ -159,14 +158,14 @@ func TestLateIsNotNewest(t *testing.T) {
 	}
 }
 
-// More SSRCs than fit take the place of silent ones, not of those in use.
+// When the table is full, new SSRCs evict idle ones rather than active ones.
 func TestSendersAreBounded(t *testing.T) {
 	var s senders
 	for i := range int64(3 * maxSenders) {
 		s.add(1, i)
 		s.add(uint32(i+2), 0)
 		if s.fresh(1, i) || s.fresh(uint32(i+2), 0) {
-			t.Fatalf("forgot what just came, at %d", i)
+			t.Fatalf("iteration %d: an active SSRC was evicted", i)
 		}
 	}
 	if len(s.bySSRC) != maxSenders {

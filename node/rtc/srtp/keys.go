@@ -1,10 +1,9 @@
-// Package srtp encrypts and authenticates RTP and RTCP (RFC 3711) with the keys of a DTLS
-// handshake (RFC 5764), in the two profiles that browsers and this node have in common:
-// AES-GCM (RFC 7714), and AES in counter mode with HMAC-SHA1.
+// Package srtp encrypts and authenticates RTP and RTCP (RFC 3711) with keys from a DTLS handshake (RFC 5764). It
+// implements the two profiles that browsers and this node have in common: AES-GCM (RFC 7714), and AES in counter mode
+// with HMAC-SHA1.
 //
-// There is one Sealer and one Opener for each client. What they know of a single SSRC is
-// with the caller, in an Outgoing or an Incoming: subscribers of one client seal at the same
-// time without a common lock, and no packet allocates.
+// Each client has one Sealer and one Opener. The caller keeps the per-SSRC state in an Outgoing or an Incoming, so that
+// a client's subscribers can encrypt concurrently without a shared lock. Processing a packet does not allocate.
 package srtp
 
 import (
@@ -18,17 +17,17 @@ import (
 	"hash"
 )
 
-// Profile has the number of the use_srtp extension of DTLS (RFC 5764, section 4.1.2).
+// Profile is an SRTP protection profile, numbered as in the DTLS use_srtp extension (RFC 5764, section 4.1.2).
 type Profile uint16
 
 const (
-	// AES128CMSHA1_80 is AES in counter mode with HMAC-SHA1, which every WebRTC client has (RFC 5764).
+	// AES128CMSHA1_80 is AES in counter mode with HMAC-SHA1, which every WebRTC client supports (RFC 5764).
 	AES128CMSHA1_80 Profile = 0x0001
-	// AEADAES128GCM is AES-GCM (RFC 7714), with a fraction of the other one's processor time.
+	// AEADAES128GCM is AES-GCM (RFC 7714), which needs a fraction of the CPU time of AES128CMSHA1_80.
 	AEADAES128GCM Profile = 0x0007
 )
 
-// Bytes of keys and tags, in both profiles unless the name says otherwise.
+// Key, salt and tag lengths in bytes. They apply to both profiles unless the name has a CM or GCM suffix.
 const (
 	keyLen     = 16
 	authKeyLen = 20 // HMAC-SHA1
@@ -38,7 +37,7 @@ const (
 	tagLenGCM  = 16
 )
 
-// saltLen in bytes, 0 for an unknown profile.
+// saltLen returns the salt length in bytes, or 0 for an unknown profile.
 func (p Profile) saltLen() int {
 	switch p {
 	case AES128CMSHA1_80:
@@ -49,7 +48,7 @@ func (p Profile) saltLen() int {
 	return 0
 }
 
-// KeyMaterial is how many bytes to take from the DTLS exporter; 0 for an unknown profile.
+// KeyMaterial returns how many bytes to read from the DTLS exporter, or 0 for an unknown profile.
 func (p Profile) KeyMaterial() int {
 	if p.saltLen() == 0 {
 		return 0
@@ -60,10 +59,10 @@ func (p Profile) KeyMaterial() int {
 // Keys are the master key and the master salt of one direction.
 type Keys struct{ Key, Salt []byte }
 
-// Split returns the keys of the DTLS client and server (RFC 5764, section 4.2), in the memory of material.
+// Split returns the keys of the DTLS client and server (RFC 5764, section 4.2). The results alias material.
 func (p Profile) Split(material []byte) (client, server Keys, err error) {
 	if n := p.KeyMaterial(); n == 0 || len(material) != n {
-		return client, server, fmt.Errorf("srtp: %d bytes of key material for profile %#04x", len(material), uint16(p))
+		return client, server, fmt.Errorf("srtp: invalid key material length %d for profile %#04x", len(material), uint16(p))
 	}
 	keys, salts := material[:2*keyLen], material[2*keyLen:]
 	client = Keys{keys[:keyLen:keyLen], salts[:p.saltLen():p.saltLen()]}
@@ -71,7 +70,7 @@ func (p Profile) Split(material []byte) (client, server Keys, err error) {
 	return client, server, nil
 }
 
-// Labels of the key derivation (RFC 3711, section 4.3.1). Those of RTCP are 3 higher.
+// Key derivation labels for RTP (RFC 3711, section 4.3.1). Add labelRTCP to get the RTCP labels.
 const (
 	labelKey  = 0
 	labelAuth = 1
@@ -79,9 +78,9 @@ const (
 	labelRTCP = 3
 )
 
-// session has the keys of one direction for RTP or RTCP. Any number of goroutines may use it.
+// session holds the RTP or RTCP session keys for one direction. It is safe for concurrent use.
 type session struct {
-	saltHi, saltLo uint64       // the salt where iv needs it
+	saltHi, saltLo uint64       // the salt, aligned for use in iv
 	aead           cipher.AEAD  // nil in AES128CMSHA1_80
 	block          cipher.Block // AES128CMSHA1_80 only, like authKey
 	authKey        []byte
@@ -89,7 +88,7 @@ type session struct {
 
 func newSessions(p Profile, k Keys) (rtp, rtcp *session, err error) {
 	if p.saltLen() == 0 || len(k.Key) != keyLen || len(k.Salt) != p.saltLen() {
-		return nil, nil, fmt.Errorf("srtp: master key of %d and salt of %d bytes for profile %#04x", len(k.Key), len(k.Salt), uint16(p))
+		return nil, nil, fmt.Errorf("srtp: invalid master key length %d or salt length %d for profile %#04x", len(k.Key), len(k.Salt), uint16(p))
 	}
 	master, err := aes.NewCipher(k.Key)
 	if err != nil {
@@ -146,18 +145,18 @@ func (s *session) overhead() int {
 	return tagLenCM
 }
 
-// iv writes the first counter block of AES128CMSHA1_80 (RFC 3711, section 4.1.1). Its bytes
-// 2 to 13 are the nonce of AEADAES128GCM (RFC 7714, sections 8.1 and 9.1): SSRC and index are
-// at the same place in both. Of the index, 48 bits count.
+// iv writes the first counter block for AES128CMSHA1_80 (RFC 3711, section 4.1.1). Bytes 2 to 13 are also the nonce for
+// AEADAES128GCM (RFC 7714, sections 8.1 and 9.1), because the SSRC and index are at the same position in both. Only the
+// low 48 bits of the index are used.
 func (s *session) iv(dst *[aes.BlockSize]byte, ssrc uint32, index int64) {
 	binary.BigEndian.PutUint64(dst[:], s.saltHi^uint64(ssrc))
 	binary.BigEndian.PutUint64(dst[8:], s.saltLo^uint64(index)<<16)
 }
 
-// nonce is the part of an iv that AES-GCM takes.
+// nonce returns the part of an IV that AES-GCM uses.
 func nonce(iv *[aes.BlockSize]byte) []byte { return iv[2 : 2+saltLenGCM] }
 
-// counterMode works without allocation, unlike cipher.NewCTR, for one goroutine at a time.
+// counterMode implements AES-CTR without allocating, unlike cipher.NewCTR. It is not safe for concurrent use.
 type counterMode struct {
 	session *session
 	mac     hash.Hash
@@ -196,7 +195,7 @@ func (c *counterMode) tagRTP(packet []byte, index int64) []byte {
 	return c.tag(packet, c.suffix[:])
 }
 
-// tag authenticates a packet and what follows it. It is valid until the next one.
+// tag returns the authentication tag over packet and suffix. The result is valid until the next call.
 func (c *counterMode) tag(packet, suffix []byte) []byte {
 	c.mac.Reset()
 	c.mac.Write(packet)

@@ -9,11 +9,11 @@ import (
 
 var (
 	ErrMalformed = errors.New("srtp: packet too short or not encrypted")
-	ErrReplayed  = errors.New("srtp: packet came before, or is too old to tell")
-	ErrForged    = errors.New("srtp: packet not authentic")
+	ErrReplayed  = errors.New("srtp: packet is a replay or older than the replay window")
+	ErrForged    = errors.New("srtp: packet authentication failed")
 )
 
-// Opener has the keys of what one client sends. One goroutine at a time uses it.
+// Opener decrypts and authenticates the packets from one client. It is not safe for concurrent use.
 type Opener struct {
 	rtp, rtcp     *session
 	rtpCM, rtcpCM *counterMode // nil in AEADAES128GCM
@@ -31,10 +31,11 @@ func NewOpener(p Profile, k Keys) (*Opener, error) {
 	return &Opener{rtp: rtp, rtcp: rtcp, rtpCM: newCounterMode(rtp), rtcpCM: newCounterMode(rtcp)}, nil
 }
 
-// Incoming is what is known of one SSRC that is received. Only authentic packets change it.
+// Incoming is the receive state of one SSRC. Only authenticated packets modify it.
 type Incoming struct{ window Window }
 
-// index is never negative: what seems to be before rollover counter 0 is far ahead.
+// index returns the packet index for seq. It is never negative: a packet that appears to precede rollover counter 0 is
+// treated as far ahead.
 func (in *Incoming) index(seq uint16) int64 {
 	index := nearest(in.window.newest, seq)
 	if index < 0 {
@@ -43,8 +44,8 @@ func (in *Incoming) index(seq uint16) int64 {
 	return index
 }
 
-// RTP opens a packet into dst[:0], another buffer or the packet itself, and returns header and payload.
-// headerLen in bytes includes CSRCs and extensions. After an error the bytes in dst are of no use.
+// RTP decrypts a packet into dst[:0], which may be a separate buffer or the packet itself, and returns the header and
+// payload. headerLen is in bytes and includes CSRCs and extensions. After an error, the contents of dst are undefined.
 func (o *Opener) RTP(dst, packet []byte, headerLen int, in *Incoming) ([]byte, error) {
 	if headerLen < rtpHeader || len(packet)-o.rtp.overhead() < headerLen {
 		return nil, ErrMalformed
@@ -72,14 +73,14 @@ func (o *Opener) RTP(dst, packet []byte, headerLen int, in *Incoming) ([]byte, e
 	return dst, nil
 }
 
-// RTCP opens a compound packet into dst[:0]. It must be encrypted, as WebRTC clients do.
+// RTCP decrypts a compound packet into dst[:0]. It rejects unencrypted packets, which WebRTC clients never send.
 func (o *Opener) RTCP(dst, packet []byte) ([]byte, error) {
 	if len(packet) < rtcpHeader+rtcpIndex+o.rtcp.overhead() {
 		return nil, ErrMalformed
 	}
-	end := len(packet) - rtcpIndex // where the index begins
+	end := len(packet) - rtcpIndex // offset of the SRTCP index
 	if o.rtcp.aead == nil {
-		end -= tagLenCM // which comes last in this profile
+		end -= tagLenCM // in this profile the tag follows the index
 	}
 	word := binary.BigEndian.Uint32(packet[end:])
 	if word&rtcpEncrypted == 0 {
@@ -109,8 +110,8 @@ func (o *Opener) RTCP(dst, packet []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// nearest returns the packet index that ends in seq and is nearest to newest (RFC 3711, section 3.3.1). It
-// is negative for a packet from before the rollover counter was 0.
+// nearest returns the packet index closest to newest whose low 16 bits are seq (RFC 3711, section 3.3.1). It is
+// negative for a packet that precedes rollover counter 0.
 func nearest(newest int64, seq uint16) int64 {
 	index := newest&^0xffff | int64(seq)
 	switch {
@@ -122,49 +123,51 @@ func nearest(newest int64, seq uint16) int64 {
 	return index
 }
 
-// replayWindow in packets holds 20 % reordering of a 30 Mbit/s stream over 100 ms, and Firefox's probes.
+// replayWindow is the size of the replay window in packets. It tolerates 20% reordering over 100 ms in a 30 Mbit/s
+// stream, and Firefox's probes.
 const replayWindow = 1024
 
-// Window remembers which of the newest packets came. The zero value is ready.
+// Window is a replay window that records which recent packets have been received. The zero value is ready to use.
 type Window struct {
-	newest int64
-	came   [replayWindow / 64]uint64 // a bit for each index, modulo replayWindow
+	newest   int64
+	received [replayWindow / 64]uint64 // a bit for each index, modulo replayWindow
 }
 
-// Fresh reports whether index did not come yet. What is too old to tell did.
+// Fresh reports whether index has not been received yet. An index older than the window counts as received.
 func (w *Window) Fresh(index int64) bool {
 	if index > w.newest {
 		return true
 	}
-	return w.newest-index < replayWindow && w.came[index/64%int64(len(w.came))]&(1<<(index%64)) == 0
+	return w.newest-index < replayWindow && w.received[index/64%int64(len(w.received))]&(1<<(index%64)) == 0
 }
 
-// Add notes an index that is fresh.
+// Add marks a fresh index as received.
 func (w *Window) Add(index int64) {
 	if index-w.newest >= replayWindow {
-		clear(w.came[:])
+		clear(w.received[:])
 	} else {
 		for i := w.newest + 1; i < index; i++ {
-			w.came[i/64%int64(len(w.came))] &^= 1 << (i % 64)
+			w.received[i/64%int64(len(w.received))] &^= 1 << (i % 64)
 		}
 	}
-	w.came[index/64%int64(len(w.came))] |= 1 << (index % 64)
+	w.received[index/64%int64(len(w.received))] |= 1 << (index % 64)
 	w.newest = max(w.newest, index)
 }
 
-// maxSenders bounds the SSRCs of one client whose RTCP is protected against replay, in 40 KiB. A client
-// has one or two for each track, and new ones when it publishes again.
+// maxSenders limits the SSRCs per client that have RTCP replay protection, which caps the memory at 40 KiB. A client
+// uses one or two SSRCs per track, and new ones when it republishes.
 const maxSenders = 256
 
-// senders has a window for each SSRC: clients may count each on its own (RFC 3711, section 3.2.3).
+// senders keeps a replay window per SSRC, because clients may use a separate SRTCP index for each (RFC 3711, section
+// 3.2.3).
 type senders struct {
 	bySSRC map[uint32]*sender
-	clock  uint64 // packets
+	clock  uint64 // counts packets
 }
 
 type sender struct {
 	window Window
-	last   uint64 // clock at its newest packet
+	last   uint64 // value of clock at the sender's latest packet
 }
 
 func (s *senders) fresh(ssrc uint32, index int64) bool {
@@ -172,9 +175,9 @@ func (s *senders) fresh(ssrc uint32, index int64) bool {
 	return known == nil || known.window.Fresh(index)
 }
 
-// add notes an authentic packet. A new SSRC too many takes the place of the one that was
-// silent for longest: whoever recorded its packets can send them once more. To refuse the
-// new one would cut off a client that published often.
+// add records an authenticated packet. When the table is full, a new SSRC evicts the least recently used one, whose
+// packets an attacker could then replay once. Rejecting the new SSRC instead would cut off a client that has published
+// many times.
 func (s *senders) add(ssrc uint32, index int64) {
 	s.clock++
 	known := s.bySSRC[ssrc]
@@ -193,12 +196,12 @@ func (s *senders) add(ssrc uint32, index int64) {
 }
 
 func (s *senders) evict() {
-	var silent uint32
+	var victim uint32
 	oldest := s.clock
 	for ssrc, known := range s.bySSRC {
 		if known.last < oldest {
-			silent, oldest = ssrc, known.last
+			victim, oldest = ssrc, known.last
 		}
 	}
-	delete(s.bySSRC, silent)
+	delete(s.bySSRC, victim)
 }

@@ -11,7 +11,7 @@ import (
 	_ "maille/bench/fixedseed"
 )
 
-// pionContext is pion's end with the keys of pair.
+// pionContext returns a pion SRTP context with the same keys that pair uses.
 func pionContext(t failer, p Profile) *srtp.Context {
 	t.Helper()
 	_, k, err := p.Split(material(p))
@@ -45,7 +45,7 @@ func drawHeader(t *rapid.T, ssrc uint32, seq uint16) []byte {
 	return b
 }
 
-// What this package seals, pion seals to the same bytes, and each opens the other's.
+// This package and pion produce identical ciphertext, and each decrypts the other's packets.
 func TestPionRTP(t *testing.T) {
 	for name, p := range profiles {
 		t.Run(name, func(t *testing.T) {
@@ -114,8 +114,8 @@ func TestPionRTCP(t *testing.T) {
 	}
 }
 
-// Packets pass late and get lost around the rollover, in both directions. One from before
-// the first is dropped, and what follows it opens.
+// Packets are reordered and lost around a rollover, in both directions. A packet that precedes the first one is
+// dropped, and later packets still decrypt.
 func TestPionRollover(t *testing.T) {
 	for name, p := range profiles {
 		t.Run(name, func(t *testing.T) {

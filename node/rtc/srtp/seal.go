@@ -15,18 +15,16 @@ const (
 	rtcpEncrypted = 1 << 31
 )
 
-// Sealer has the keys of what this node sends to one client. All methods may be called at
-// the same time.
+// Sealer encrypts and authenticates the packets to one client. It is safe for concurrent use.
 //
-// AES-GCM is broken by two different packets with one nonce: they give away the key that
-// authenticates. The nonce is made of SSRC and packet index, so each SSRC has a single
-// Outgoing for as long as the Sealer lives, and the caller sends a sequence number again only
-// with the very same bytes, header extensions included.
+// Encrypting two different packets with the same nonce breaks AES-GCM, because it reveals the authentication key. The
+// nonce consists of the SSRC and the packet index. Each SSRC must therefore use a single Outgoing for the lifetime of
+// the Sealer, and the caller may only reuse a sequence number for identical bytes, including header extensions.
 type Sealer struct {
 	rtp, rtcp *session
 
-	mu   sync.Mutex // guards what follows, for RTCP only
-	next uint32     // index
+	mu   sync.Mutex // guards the fields below, which only RTCP uses
+	next uint32     // next SRTCP index
 	iv   [aes.BlockSize]byte
 	aad  [rtcpHeader + rtcpIndex]byte
 	cm   *counterMode // nil in AEADAES128GCM
@@ -44,29 +42,29 @@ func NewSealer(p Profile, k Keys) (*Sealer, error) {
 // Overhead is how many bytes sealing adds to an RTP packet.
 func (s *Sealer) Overhead() int { return s.rtp.overhead() }
 
-// Outgoing is the rollover counter of one SSRC, for one goroutine at a time. The zero value is ready.
+// Outgoing is the rollover counter of one SSRC. It is not safe for concurrent use. The zero value is ready to use.
 type Outgoing struct {
-	begun  bool
-	newest int64 // packet index. 48 bits last for years, longer than a connection
-	iv     [aes.BlockSize]byte
-	cm     *counterMode // nil in AEADAES128GCM
+	started bool
+	newest  int64 // packet index; 48 bits last for years, longer than any connection
+	iv      [aes.BlockSize]byte
+	cm      *counterMode // nil in AEADAES128GCM
 }
 
-// index returns the packet index of seq, which may be up to 32,768 before or after the newest. The
-// first is sent with rollover counter 0. What should have been sent before that, across 0, gets the
-// counter 2^32-1 (RFC 3711, section 3.3.1): clients drop it, but its nonce is of no other packet.
+// index returns the packet index for seq, which may be up to 32,768 before or after the newest packet. The first packet
+// is sent with rollover counter 0. A packet that precedes it across the wraparound gets the counter 2^32-1 (RFC 3711,
+// section 3.3.1). Clients drop such a packet, but its nonce is still unique.
 func (o *Outgoing) index(seq uint16) int64 {
-	if !o.begun {
-		o.begun, o.newest = true, int64(seq)
+	if !o.started {
+		o.started, o.newest = true, int64(seq)
 	}
 	index := nearest(o.newest, seq)
 	o.newest = max(o.newest, index)
 	return index
 }
 
-// RTP appends payload, sealed, to a packet whose RTP header (extensions included) is
-// dst[at:]. payload is either memory elsewhere or exactly what follows in the array of dst,
-// to be sealed in place. Nothing is allocated if dst has room for payload and Overhead.
+// RTP encrypts payload and appends it to the packet whose RTP header, including extensions, is dst[at:]. payload must
+// either not overlap dst, or directly follow it in the same array for in-place encryption. RTP does not allocate if dst
+// has room for payload and Overhead.
 func (s *Sealer) RTP(dst []byte, at int, payload []byte, o *Outgoing) []byte {
 	header := dst[at:]
 	index := o.index(binary.BigEndian.Uint16(header[2:]))
@@ -77,15 +75,15 @@ func (s *Sealer) RTP(dst []byte, at int, payload []byte, o *Outgoing) []byte {
 	if o.cm == nil || o.cm.session != s.rtp {
 		o.cm = newCounterMode(s.rtp)
 	}
-	begin := len(dst)
-	dst = slices.Grow(dst, len(payload)+tagLenCM)[:begin+len(payload)]
-	o.cm.xor(dst[begin:], payload, &o.iv)
+	start := len(dst)
+	dst = slices.Grow(dst, len(payload)+tagLenCM)[:start+len(payload)]
+	o.cm.xor(dst[start:], payload, &o.iv)
 	return append(dst, o.cm.tagRTP(dst[at:], index)...)
 }
 
-// RTCP appends a compound packet, sealed, to dst. The index is the sealer's own, one for all
-// SSRCs, and never repeats: after 2^31 packets (RFC 3711, section 9.2) nothing is appended, and
-// neither is a packet without the 8 bytes of header and SSRC. packet is memory elsewhere.
+// RTCP encrypts a compound packet and appends it to dst. The Sealer uses one SRTCP index for all SSRCs and never reuses
+// a value, so nothing is appended after 2^31 packets (RFC 3711, section 9.2). Nothing is appended either for a packet
+// shorter than the 8 bytes of header and SSRC. packet must not overlap dst.
 func (s *Sealer) RTCP(dst, packet []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -95,7 +93,7 @@ func (s *Sealer) RTCP(dst, packet []byte) []byte {
 	index := s.next
 	s.next++
 	s.rtcp.iv(&s.iv, binary.BigEndian.Uint32(packet[4:]), int64(index))
-	begin := len(dst)
+	start := len(dst)
 	dst = append(dst, packet[:rtcpHeader]...)
 	if s.rtcp.aead != nil {
 		copy(s.aad[:], packet[:rtcpHeader])
@@ -104,7 +102,7 @@ func (s *Sealer) RTCP(dst, packet []byte) []byte {
 		return append(dst, s.aad[rtcpHeader:]...)
 	}
 	dst = append(dst, packet[rtcpHeader:]...)
-	s.cm.xor(dst[begin+rtcpHeader:], dst[begin+rtcpHeader:], &s.iv)
+	s.cm.xor(dst[start+rtcpHeader:], dst[start+rtcpHeader:], &s.iv)
 	dst = binary.BigEndian.AppendUint32(dst, index|rtcpEncrypted)
-	return append(dst, s.cm.tag(dst[begin:], nil)...)
+	return append(dst, s.cm.tag(dst[start:], nil)...)
 }

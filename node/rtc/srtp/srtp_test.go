@@ -15,7 +15,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var profiles = map[string]Profile{"GCM": AEADAES128GCM, "CM": AES128CMSHA1_80}
 
-// material is any key material for the profile.
+// material returns arbitrary key material for the profile.
 func material(p Profile) []byte {
 	b := make([]byte, p.KeyMaterial())
 	for i := range b {
@@ -24,13 +24,13 @@ func material(p Profile) []byte {
 	return b
 }
 
-// failer is any test, benchmark or property.
+// failer is implemented by tests, benchmarks and rapid properties.
 type failer interface {
 	Helper()
 	Fatal(...any)
 }
 
-// pair returns both ends of one direction.
+// pair returns a Sealer and an Opener with the same keys.
 func pair(t failer, p Profile) (*Sealer, *Opener) {
 	t.Helper()
 	_, server, err := p.Split(material(p))
@@ -48,7 +48,7 @@ func pair(t failer, p Profile) (*Sealer, *Opener) {
 	return s, o
 }
 
-// header is an RTP header without CSRCs and extensions, with room for a packet behind it.
+// header returns an RTP header without CSRCs or extensions, with spare capacity for a payload.
 func header(ssrc uint32, seq uint16) []byte {
 	b := make([]byte, rtpHeader, 1500)
 	b[0], b[1] = 0x80, 96
@@ -86,9 +86,8 @@ func TestSplit(t *testing.T) {
 	}
 }
 
-// A packet can begin anywhere in dst and be sealed from elsewhere or in place; it can be
-// opened into another buffer or in place.
-func TestPlaces(t *testing.T) {
+// A packet can start at any offset in dst. It can be encrypted and decrypted either in place or with a separate buffer.
+func TestBufferLayouts(t *testing.T) {
 	payload := bytes.Repeat([]byte("payload "), 40)
 	for name, p := range profiles {
 		t.Run(name, func(t *testing.T) {
@@ -119,7 +118,7 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// Whatever is changed in a packet, it is refused, and what is known of its SSRC stays.
+// A packet with any modification is rejected, and the state of its SSRC is unchanged.
 func TestForged(t *testing.T) {
 	for name, p := range profiles {
 		t.Run(name, func(t *testing.T) {
@@ -153,14 +152,14 @@ func TestForged(t *testing.T) {
 				}
 			}
 			if in != known {
-				t.Error("forged packets changed what is known")
+				t.Error("forged packets changed the SSRC's state")
 			}
 			open(8)
 		})
 	}
 }
 
-func TestForgedControl(t *testing.T) {
+func TestForgedRTCP(t *testing.T) {
 	packet := unhex("80c90001 00000007 81ce0002 00000007 00000001")
 	for name, p := range profiles {
 		t.Run(name, func(t *testing.T) {
@@ -198,8 +197,8 @@ func TestForgedControl(t *testing.T) {
 	}
 }
 
-// The index of RTCP packets must not repeat, so the sealer stops after the last.
-func TestControlIndexEnds(t *testing.T) {
+// The SRTCP index must not repeat, so the Sealer stops after the last value.
+func TestRTCPIndexExhaustion(t *testing.T) {
 	packet := unhex("80c90001 00000007")
 	for name, p := range profiles {
 		t.Run(name, func(t *testing.T) {
@@ -218,8 +217,8 @@ func TestControlIndexEnds(t *testing.T) {
 	}
 }
 
-// Subscribers seal at the same time, and RTCP goes between.
-func TestSealTogether(t *testing.T) {
+// Subscribers encrypt RTP concurrently, interleaved with RTCP.
+func TestConcurrentSealing(t *testing.T) {
 	for name, p := range profiles {
 		t.Run(name, func(t *testing.T) {
 			s, o := pair(t, p)

@@ -61,7 +61,7 @@ func TestCounterModeKeystream(t *testing.T) {
 	}
 }
 
-// gcmOfRFC is the session of RFC 7714, section 16: the examples give session keys.
+// gcmOfRFC returns the session from RFC 7714, section 16, whose examples specify session keys rather than master keys.
 func gcmOfRFC(t *testing.T) *session {
 	s, err := newSession(AEADAES128GCM, unhex("000102030405060708090a0b0c0d0e0f"), nil, unhex("517569642070726f2071756f"))
 	if err != nil {
@@ -87,8 +87,8 @@ func TestGCMPacket(t *testing.T) {
 	equal(t, "opened", opened, append(header, payload...))
 }
 
-// RFC 7714, section 17.1, with the plain packet of erratum 7858.
-func TestGCMControlPacket(t *testing.T) {
+// RFC 7714, section 17.1, with the plaintext corrected by erratum 7858.
+func TestGCMRTCPPacket(t *testing.T) {
 	plain := unhex(`81c8000d 4d617273 4e545031 4e545032 52545020 0000042a 0000e930 4c756e61
 		deadbeef deadbeef deadbeef deadbeef deadbeef`)
 	sealed := unhex(`81c8000d 4d617273
