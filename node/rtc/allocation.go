@@ -10,46 +10,49 @@ import (
 )
 
 const (
-	// divideEvery in nanoseconds is how often bandwidth is divided anew while there is enough.
-	divideEvery = 1e9
-	// A queue of urgentQueue nanoseconds on the path, or a path that carries no more than urgentShare
-	// of what it is given, ends layers that are too large at once: they would come too late to be seen.
+	// allocateInterval is how often bandwidth is reallocated while there is enough of it, in nanoseconds.
+	allocateInterval = 1e9
+	// Layers that exceed the budget are stopped immediately if the queueing delay exceeds urgentQueue nanoseconds, or
+	// if the budget falls below urgentShare of the allocated rate. Their frames would arrive too late to be displayed.
 	urgentQueue = 100e6
 	urgentShare = 0.5
-	// absentAfter (ns) is how long a layer is requested in vain until it counts as not sent.
-	absentAfter = 3e9
-	// stableAfter in nanoseconds is how long a larger picture has to last to count as a success.
-	stableAfter = 10e9
+	// absentTimeout is how long a requested layer may fail to arrive before it is considered absent, in nanoseconds.
+	absentTimeout = 3e9
+	// stableDuration is how long an upgrade to a higher spatial layer must last to count as a success, in nanoseconds.
+	stableDuration = 10e9
 )
 
-// usualCost in bytes per second of layers that never came: a camera's in 180, 360 and 720 lines.
-var usualCost = [relay.MaxSpatial]float64{20_000, 65_000, 220_000}
+// defaultCost is the assumed bitrate, in bytes per second, of layers that have not been received yet. The values are
+// typical of a camera at 180p, 360p and 720p.
+var defaultCost = [relay.MaxSpatial]float64{20_000, 65_000, 220_000}
 
 const (
-	// layerStep is what a picture of twice the size costs, roughly.
+	// layerStep is the approximate factor by which the bitrate grows when the resolution doubles.
 	layerStep = 3
-	// declaredMost bounds what a publisher declares, in usual costs: viewers' paths are probed for it.
-	declaredMost = 4
-	// declaredOverhead is for what packets take beyond the payload, which publishers do not count.
+	// maxDeclaredFactor caps a publisher's declared bitrate at a multiple of defaultCost, because the node probes
+	// subscribers' links for that bitrate.
+	maxDeclaredFactor = 4
+	// declaredOverhead accounts for packet headers, which publishers do not include in declared bitrates.
 	declaredOverhead = 1.1
-	// calmest bounds how far upper layers are expected below what was declared, when lower ones are.
-	calmest = 0.5
+	// When a lower layer uses less than its declared bitrate, the estimate for the layer above it is scaled down too,
+	// but not below minDeclaredShare of its declared bitrate.
+	minDeclaredShare = 0.5
 )
 
-// temporalShare is what the frames up to a temporal layer are guessed to cost, of the whole picture.
+// temporalShare is the assumed share of a spatial layer's bitrate that is used by the frames up to each temporal layer.
 var temporalShare = [relay.MaxTemporal]float64{0.5, 0.75, 1, 1}
 
 type layerCosts struct {
-	rates    track.Rates
-	known    relay.LayerSet         // layers that rates has
-	declared []float64              // see Down.Declared
-	absent   [relay.MaxSpatial]bool // requested, and not sent
-	svc      bool                   // each layer needs those below it
-	wide     bool                   // the path was never too narrow: a guess that is too low is soon corrected
+	rates       track.Rates
+	known       relay.LayerSet         // layers that have a measurement in rates
+	declared    []float64              // see Down.Declared
+	absent      [relay.MaxSpatial]bool // requested, but not sent by the publisher
+	svc         bool                   // each layer depends on the layers below it
+	uncongested bool                   // no congestion so far, so an underestimate is soon corrected
 }
 
-// estimate returns the cost of each layer: as measured while the whole layer came, else as declared by the
-// publisher, else as usual. A layer that is not sent costs nothing more than the one below it.
+// estimate returns the bitrate of each layer. It prefers a measurement of the complete layer, then the publisher's
+// declared bitrate, then the default. A layer that is not sent costs the same as the one below it.
 func (o *layerCosts) estimate() (out allocate.Rates) {
 	for s := range out {
 		var below [relay.MaxTemporal]float64
@@ -69,7 +72,7 @@ func (o *layerCosts) estimate() (out allocate.Rates) {
 			continue
 		}
 		sum, expected := 0.0, o.expected(s)
-		if o.svc { // that is of all layers up to it
+		if o.svc { // the declared bitrate includes all lower layers
 			expected = max(expected-all, 0)
 		}
 		for t, rate := range o.rates[s] {
@@ -91,20 +94,21 @@ func (o *layerCosts) missing(s int) bool {
 	return o.absent[s] || len(o.declared) > 0 && s >= len(o.declared) && !o.known.HasSpatial(uint8(s))
 }
 
-// guess is for a layer that never came: as expected, else from its neighbours, else as usual.
+// guess estimates the bitrate of a layer that has not been received yet. It prefers the declared bitrate, then an
+// extrapolation from a neighbouring layer, then the default.
 func (o *layerCosts) guess(s int, below float64) float64 {
-	rate, usual := o.expected(s), usualCost[s]
+	rate, fallback := o.expected(s), defaultCost[s]
 	switch {
-	case rate > 0 && o.wide:
-		return min(rate, usual)
+	case rate > 0 && o.uncongested:
+		return min(rate, fallback)
 	case rate > 0:
 		return rate
 	case s > 0 && o.known.Has(uint8(s-1), 0):
 		return layerStep * below
 	case s+1 < relay.MaxSpatial && o.known.Has(uint8(s+1), 0):
-		return min(usual, o.measured(s+1)/layerStep)
+		return min(fallback, o.measured(s+1)/layerStep)
 	}
-	return usual
+	return fallback
 }
 
 func (o *layerCosts) measured(s int) (rate float64) {
@@ -114,42 +118,43 @@ func (o *layerCosts) measured(s int) (rate float64) {
 	return rate
 }
 
-// expected is what the publisher declares, or less if the layer below takes less than declared; or 0.
+// expected returns the declared bitrate of a layer, scaled down if the layer below uses less than it declared. It
+// returns 0 if nothing was declared.
 func (o *layerCosts) expected(s int) float64 {
 	if s >= len(o.declared) || o.declared[s] <= 0 {
 		return 0
 	}
 	rate := o.declared[s] * declaredOverhead
 	if s > 0 && !o.svc && o.known&relay.Spatial(uint8(s-1)) == relay.Spatial(uint8(s-1)) && o.declared[s-1] > 0 {
-		rate *= min(max(o.measured(s-1)/(o.declared[s-1]*declaredOverhead), calmest), 1)
+		rate *= min(max(o.measured(s-1)/(o.declared[s-1]*declaredOverhead), minDeclaredShare), 1)
 	}
-	return min(rate, declaredMost*usualCost[s])
+	return min(rate, maxDeclaredFactor*defaultCost[s])
 }
 
-// allocation is the history of what one subscription was granted; guarded by Subscriber.mu.
+// allocation is the bandwidth allocation history of one subscription. It is guarded by Subscriber.mu.
 type allocation struct {
 	class     allocate.Class
-	lowered   int64                   // when it last got less
-	raised    int64                   // when it last got a larger picture
-	failures  int                     // how often that was taken back before stableAfter, in a row
-	requested [relay.MaxSpatial]int64 // since when, by spatial layer; 0 if it is not
-	absent    [relay.MaxSpatial]bool  // requested in vain
-	held      bool                    // as the handler knows it
-	telling   bool
+	lowered   int64                   // time of the last downgrade
+	raised    int64                   // time of the last spatial upgrade
+	failures  int                     // consecutive upgrades reverted within stableDuration
+	requested [relay.MaxSpatial]int64 // when each layer was first requested; 0 if not requested
+	absent    [relay.MaxSpatial]bool  // requested, but not received
+	held      bool                    // the state last reported to the handler
+	notifying bool
 }
 
-// findAbsent finds layers that do not come while they are requested and others do.
+// findAbsent marks requested layers as absent if they do not arrive while other layers do.
 func (a *allocation) findAbsent(live, requested relay.LayerSet, now int64) {
 	for spatial := range a.absent {
-		since, comes := &a.requested[spatial], live.HasSpatial(uint8(spatial))
+		since, arriving := &a.requested[spatial], live.HasSpatial(uint8(spatial))
 		switch {
 		case !requested.HasSpatial(uint8(spatial)):
 			*since = 0
 		case *since == 0:
 			*since = now
 		}
-		if comes || live != relay.NoLayers && *since != 0 && now-*since > absentAfter {
-			a.absent[spatial] = !comes
+		if arriving || live != relay.NoLayers && *since != 0 && now-*since > absentTimeout {
+			a.absent[spatial] = !arriving
 		}
 	}
 }
@@ -161,7 +166,7 @@ func (a *allocation) changed(before, after allocate.Choice, less bool, now int64
 	case less:
 		if a.raised != 0 {
 			a.failures++
-			if now-a.raised > stableAfter {
+			if now-a.raised > stableDuration {
 				a.failures = 0
 			}
 		}
@@ -169,8 +174,9 @@ func (a *allocation) changed(before, after allocate.Choice, less bool, now int64
 	}
 }
 
-// divide runs every reportTick. While there is too little bandwidth it probes for more.
-func (p *Peer) divide(now int64) {
+// updateAllocation runs every reportTick. It reallocates bandwidth when needed, and probes for more while there is too
+// little.
+func (p *Peer) updateAllocation(now int64) {
 	c := &p.path
 	sender := c.sender.Load()
 	if sender == nil {
@@ -180,7 +186,7 @@ func (p *Peer) divide(now int64) {
 	sender.Tick(now, c.bytes.Load())
 	c.pacer.set(sender.Pace(now))
 	c.updateRate(now)
-	again := c.dirty.Swap(false) || c.missing > 0 || c.allowed(sender, now) < c.budget || now-c.dividedAt > divideEvery
+	again := c.dirty.Swap(false) || c.missing > 0 || c.allowed(sender, now) < c.budget || now-c.allocatedAt > allocateInterval
 	c.mu.Unlock()
 	if again {
 		p.allocate(now)
@@ -199,17 +205,17 @@ func (p *Peer) allocate(now int64) {
 	subs := slices.DeleteFunc(p.subscribers(), func(s *Subscriber) bool { return s.down.Kind != relay.Video })
 	slices.SortFunc(subs, func(a, b *Subscriber) int { return cmp.Compare(a.nth, b.nth) })
 	before := c.budget
-	c.budget, c.dividedAt, c.wide = c.allowed(sender, now), now, !sender.Narrow()
+	c.budget, c.allocatedAt, c.uncongested = c.allowed(sender, now), now, !sender.Narrow()
 	abrupt := sender.Queue() > urgentQueue || c.budget < c.spent*urgentShare
 	c.tracks, c.out = c.tracks[:0], c.out[:0]
 	wanting := subs[:0]
 	for _, s := range subs {
-		if t, ok := s.wanted(now); ok {
+		if t, ok := s.allocatorTrack(now); ok {
 			wanting = append(wanting, s)
 			c.tracks, c.out = append(c.tracks, t), append(c.out, allocate.Choice{})
 		}
 	}
-	// Each layer switch costs a keyframe, so the layers on the way are skipped while probes climb.
+	// Each layer switch costs a keyframe, so intermediate layers are skipped while probes keep raising the estimate.
 	demand := allocate.Demand(c.tracks)
 	climbing := sender.Climbing(now) && c.budget < demand
 	if climbing {
@@ -223,37 +229,39 @@ func (p *Peer) allocate(now int64) {
 	for i, s := range wanting {
 		choice := c.out[i]
 		if choice == c.tracks[i].Want {
-			choice = everything // the client may ask for more until next time
+			choice = allLayers // the client may request a higher layer before the next allocation
 		}
 		s.grant(choice, abrupt, sender.Silent(), now)
 	}
 }
 
-// wanted describes the subscription to the allocator, false when the client wants nothing of it.
-func (s *Subscriber) wanted(now int64) (allocate.Track, bool) {
+// allocatorTrack describes the subscription to the allocator. It returns false if the subscription is paused or has
+// ended.
+func (s *Subscriber) allocatorTrack(now int64) (allocate.Track, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f, a := &s.out, &s.allocation
 	switch {
 	case s.ended:
 		return allocate.Track{}, false
-	case f.wish.Paused:
+	case f.requested.Paused:
 		if s.peer.path.short.Load() {
-			f.granted = allocate.Choice{On: true} // the lowest layer for a start
-			s.tellHeld()
+			f.granted = allocate.Choice{On: true} // resume with the lowest layer
+			s.notifyHeld()
 		}
 		return allocate.Track{}, false
 	}
 	a.findAbsent(s.track.Live(), s.demanded, now)
-	costs := layerCosts{declared: s.down.Declared, absent: a.absent, svc: f.nested(), wide: s.peer.path.wide}
+	costs := layerCosts{declared: s.down.Declared, absent: a.absent, svc: f.nested(), uncongested: s.peer.path.uncongested}
 	costs.rates, costs.known = s.track.Rates()
 	return allocate.Track{
-		Class: a.class, Want: allocate.Choice{On: true, Spatial: f.wish.Spatial, Temporal: f.wish.Temporal}, Has: f.granted,
+		Class: a.class, Want: allocate.Choice{On: true, Spatial: f.requested.Spatial, Temporal: f.requested.Temporal}, Has: f.granted,
 		Lowered: a.lowered, Tries: a.failures, Keep: s.down.Keep, Rates: costs.estimate(),
 	}, true
 }
 
-// grant applies a choice. One that is made while the client is silent does not delay the return of a layer.
+// grant applies the allocator's choice. A downgrade made while the client sends no feedback does not delay the next
+// upgrade.
 func (s *Subscriber) grant(choice allocate.Choice, abrupt, silent bool, now int64) {
 	s.mu.Lock()
 	old, before := s.out.granted, s.out.want
@@ -262,34 +270,34 @@ func (s *Subscriber) grant(choice allocate.Choice, abrupt, silent bool, now int6
 		return
 	}
 	if abrupt && s.out.svc && !s.out.nested() && s.out.spatial() > int(choice.Spatial) {
-		// A K-SVC key picture contains all lower layers. Only the smallest passes a full queue without a freeze.
+		// A K-SVC keyframe contains all lower layers. Only the lowest layer gets through a full queue without a freeze.
 		choice.Spatial = 0
 	}
 	s.out.grant(choice, abrupt, now)
 	w := s.out.want
 	if abrupt && s.out.spatial() < 0 {
-		s.peer.path.pacer.forget(s) // it would come too late, and before what follows
+		s.peer.path.pacer.forget(s) // queued packets would arrive too late and delay newer ones
 	}
 	if !silent {
 		s.allocation.changed(old, choice, w.Paused || w.Spatial < before.Spatial || w.Temporal < before.Temporal, now)
 	}
-	s.tellHeld()
+	s.notifyHeld()
 	s.mu.Unlock()
 	s.refresh()
 }
 
-// tellHeld tells the handler whether the video is held back now. The caller holds mu.
-func (s *Subscriber) tellHeld() {
+// notifyHeld notifies the handler when the video is paused or resumed because of bandwidth. The caller holds mu.
+func (s *Subscriber) notifyHeld() {
 	a := &s.allocation
-	if a.held == !s.out.granted.On || a.telling {
+	if a.held == !s.out.granted.On || a.notifying {
 		return
 	}
-	a.telling = true
+	a.notifying = true
 	s.peer.post(func() {
 		s.mu.Lock()
 		held := !s.out.granted.On
 		changed := held != a.held && !s.ended
-		a.held, a.telling = held, false
+		a.held, a.notifying = held, false
 		s.mu.Unlock()
 		if changed {
 			s.peer.h.Stream(s.down.Sid, held)
@@ -297,7 +305,7 @@ func (s *Subscriber) tellHeld() {
 	})
 }
 
-// Rank sets what the video is, for when there is not enough bandwidth for all.
+// Rank sets the video's priority class, which applies when there is not enough bandwidth for all videos.
 func (s *Subscriber) Rank(c allocate.Class) {
 	s.mu.Lock()
 	changed := s.allocation.class != c

@@ -12,11 +12,11 @@ import (
 func TestAbruptKSVCDownswitchTakesLowestLayer(t *testing.T) {
 	for abrupt, want := range map[bool]uint8{true: 0, false: 1} {
 		s, _ := bench(t, relay.Video, webrtc.MimeTypeVP9)
-		for picture := range uint32(2) {
+		for frame := range uint32(2) {
 			for spatial := range uint8(relay.MaxSpatial) {
 				s.out.selector.Packet(&relay.Packet{
-					Seq: uint16(3*picture) + uint16(spatial), Timestamp: 3000 * picture, Spatial: spatial, Marker: spatial == 2,
-					FrameStart: spatial == 0, Keyframe: picture == 0, OwnLayerOnly: picture > 0, Arrived: 1e9, Payload: []byte{1},
+					Seq: uint16(3*frame) + uint16(spatial), Timestamp: 3000 * frame, Spatial: spatial, Marker: spatial == 2,
+					FrameStart: spatial == 0, Keyframe: frame == 0, OwnLayerOnly: frame > 0, Arrived: 1e9, Payload: []byte{1},
 				})
 			}
 		}

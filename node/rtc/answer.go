@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	// A failing network takes a few restarts. Each builds new candidates, so more are an attack on the
-	// CPU.
+	// A failing network causes a few ICE restarts. Each restart gathers new candidates, so a higher rate is treated as
+	// an attempt to exhaust the CPU.
 	maxRestarts   = 8
 	restartWindow = int64(time.Minute)
 )
 
-// SetOffer returns the answer to a client's offer, with all candidates in it. id is for logs only. After
-// an ErrRefused or ErrLimit the tracks are as before.
+// SetOffer applies a client's offer and returns the answer, which includes all candidates. id is only used for logging.
+// If the error is ErrRefused or ErrLimit, the tracks are unchanged.
 func (p *Peer) SetOffer(text string, id uint32) (string, error) {
 	in, err := sdp.Check(text, p.offerBounds())
 	if err != nil {
@@ -36,35 +36,36 @@ func (p *Peer) SetOffer(text string, id uint32) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	made, err := p.answerTransport(in.Transport())
+	local, err := p.answerTransport(in.Transport())
 	if err != nil {
 		return "", fmt.Errorf("offer %d: %w", id, err)
 	}
 	p.mu.Lock()
-	p.answer(in, made, restarted)
+	p.answer(in, local, restarted)
 	p.mu.Unlock()
 	if p.role == Duplex {
 		p.startSubscribers()
 	}
-	return made.String(), nil
+	return local.String(), nil
 }
 
 func (p *Peer) answerTransport(offer *sdp.Description) (*sdp.Description, error) {
 	if err := p.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: offer.String()}); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	made, err := p.pc.CreateAnswer(nil)
+	local, err := p.pc.CreateAnswer(nil)
 	if err != nil {
 		return nil, fmt.Errorf("%w: answer: %w", ErrRefused, err)
 	}
-	return p.setLocal(made)
+	return p.setLocal(local)
 }
 
-// setLocal applies what pion made, and returns it with pion's candidates. The caller holds exchange.
-func (p *Peer) setLocal(made webrtc.SessionDescription) (*sdp.Description, error) {
+// setLocal applies a local description created by pion and returns it with the gathered candidates. The caller holds
+// exchange.
+func (p *Peer) setLocal(local webrtc.SessionDescription) (*sdp.Description, error) {
 	gathered := webrtc.GatheringCompletePromise(p.pc)
-	if err := p.pc.SetLocalDescription(made); err != nil {
-		return nil, fmt.Errorf("rtc: %s: %w", made.Type, err)
+	if err := p.pc.SetLocalDescription(local); err != nil {
+		return nil, fmt.Errorf("rtc: %s: %w", local.Type, err)
 	}
 	if !await(p, gathered) {
 		return nil, ErrClosed
@@ -72,10 +73,10 @@ func (p *Peer) setLocal(made webrtc.SessionDescription) (*sdp.Description, error
 	return sdp.Parse(p.pc.LocalDescription().SDP), nil
 }
 
-// answer negotiates the sections of a client's offer, and completes the answer with them. The caller holds mu.
+// answer negotiates the media sections of a client's offer and adds them to the answer. The caller holds mu.
 func (p *Peer) answer(in, answer *sdp.Description, restarted bool) {
 	p.candidates = 0
-	p.takeSections(in)
+	p.updateSections(in)
 	if p.role == Duplex {
 		p.freeSections(restarted)
 		p.leaveRejected()
@@ -85,10 +86,10 @@ func (p *Peer) answer(in, answer *sdp.Description, restarted bool) {
 	ordered := memo[listKey, []sdp.Codec]{}
 	for _, s := range p.sections {
 		if s.theirs.Sends && len(s.codecs) > 0 {
-			s.codecs = lead(s.codecs, choose(s.codecs, p.requestedMime(s.theirs)))
+			s.codecs = moveToFront(s.codecs, choose(s.codecs, p.requestedMime(s.theirs)))
 		} else if s.sub != nil {
 			mime := s.sub.down.Mime
-			s.codecs = ordered.get(keyOf(s.codecs, mime), func() []sdp.Codec { return lead(s.codecs, mime) })
+			s.codecs = ordered.get(keyOf(s.codecs, mime), func() []sdp.Codec { return moveToFront(s.codecs, mime) })
 		}
 	}
 	p.adopt()
@@ -114,8 +115,8 @@ func (p *Peer) answer(in, answer *sdp.Description, restarted bool) {
 	}
 }
 
-// takeSections reads the sections of a client's offer. It may add some to those of the last one.
-func (p *Peer) takeSections(in *sdp.Description) {
+// updateSections reads the media sections of a client's offer, which may contain more of them than the previous offer.
+func (p *Peer) updateSections(in *sdp.Description) {
 	known := make(map[string]*section, len(p.sections))
 	for _, s := range p.sections {
 		known[s.mid] = s
@@ -135,7 +136,7 @@ func (p *Peer) takeSections(in *sdp.Description) {
 	}
 }
 
-// complete adds the sections and all candidates to pion's description; the caller holds mu.
+// complete adds the media sections and all candidates to pion's description. The caller holds mu.
 func (p *Peer) complete(d *sdp.Description, sections []*sdp.Section) {
 	d.Sections[0].NameHosts(*p.engine.hosts.Load(), p.options.TCPOnly)
 	d.Bundle(sections)
@@ -144,7 +145,7 @@ func (p *Peer) complete(d *sdp.Description, sections []*sdp.Section) {
 	}
 }
 
-// offerBounds are those of the next offer. A Duplex takes the sections that it requested, too.
+// offerBounds returns the limits for the next offer. A Duplex also allows for the sections that it has requested.
 func (p *Peer) offerBounds() sdp.Bounds {
 	b := sdp.OfferBounds
 	if p.role == Duplex {
@@ -156,7 +157,7 @@ func (p *Peer) offerBounds() sdp.Bounds {
 	return b
 }
 
-// restarted counts an offer and reports whether it restarts ICE, as those of resumed clients do.
+// restarted counts an offer and reports whether it restarts ICE, as the offer of a resuming client does.
 func (p *Peer) restarted(ufrag string) (bool, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -169,7 +170,7 @@ func (p *Peer) restarted(ufrag string) (bool, error) {
 	return true, p.countRestart()
 }
 
-// countRestart returns ErrLimit after maxRestarts in restartWindow. The caller holds mu.
+// countRestart counts an ICE restart. It returns ErrLimit after maxRestarts within restartWindow. The caller holds mu.
 func (p *Peer) countRestart() error {
 	now := p.engine.now()
 	if len(p.restarts) == maxRestarts {
@@ -183,9 +184,9 @@ func (p *Peer) countRestart() error {
 	return nil
 }
 
-// addOpusParams adds what concerns only the client's encoder. In both directions of one transport a payload type
-// means the same in all sections (RFC 8843 section 9.1), so there one set of parameters has to suit all
-// publications: DTX would cut music into pieces, and mono would lose a channel. The caller holds mu.
+// addOpusParams adds the Opus parameters that configure the client's encoder. On a bidirectional transport a payload
+// type must mean the same in all sections (RFC 8843 section 9.1), so a single set of parameters has to suit all
+// publications: DTX would make music choppy, and mono would drop a channel. The caller holds mu.
 func (p *Peer) addOpusParams() {
 	lists := memo[listKey, []sdp.Codec]{}
 	add := func(s *section, params string) {
@@ -207,18 +208,18 @@ func (p *Peer) addOpusParams() {
 	}
 }
 
-// Former is a client's connection with another node. The client keeps its sections, in their
-// order, and its data channels, which it does not announce again. Only ICE and DTLS are new; to
-// a client that renews DTLS when the fingerprint changes this looks like a restart of ICE.
+// Former describes a client's previous connection to another node. The client keeps its media sections in the same
+// order, and keeps its data channels without announcing them again. Only ICE and DTLS are new. To a client that repeats
+// the DTLS handshake when the fingerprint changes, the move looks like an ICE restart.
 type Former struct {
-	// Ours is the last description of the node that sends media: its offer to a Downlink,
-	// its answer of a Duplex. Theirs is the client's answer to a Downlink.
+	// Ours is the previous node's last description for the connection on which it sent media: the offer for a Downlink,
+	// or the answer for a Duplex. Theirs is the client's answer on a Downlink.
 	Ours, Theirs string
-	// Channels are the data channels by their ids.
+	// Channels maps each data channel to its ID.
 	Channels map[Channel]uint16
 }
 
-// Resume prepares a peer made with Options.Resumed, before the first exchange.
+// Resume restores the state of a peer created with Options.Resumed. Call it before the first offer/answer exchange.
 func (p *Peer) Resume(f Former) (err error) {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
@@ -246,7 +247,7 @@ func (p *Peer) Resume(f Former) (err error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.takeSections(theirs)
+	p.updateSections(theirs)
 	for _, s := range p.sections {
 		maps.Copy(p.down.offers.ids, s.ids)
 	}

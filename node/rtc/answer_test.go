@@ -15,7 +15,7 @@ import (
 	"maille/relay/track"
 )
 
-// chromiumOffer has the session lines and a receive-only section of each kind, as Chromium writes them.
+// chromiumOffer contains the session lines and a receive-only section of each kind, as Chromium writes them.
 //
 //go:embed testdata/chromium-offer.txt
 var chromiumOffer string
@@ -61,7 +61,7 @@ func largeMeetingPeer(t testing.TB, role Role) *Peer {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = engine.Close() })
-	peer, err := engine.NewPeer(new(probe), Options{Role: role})
+	peer, err := engine.NewPeer(new(recordingHandler), Options{Role: role})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func singleConnectionExchange(t testing.TB) (exchange func(), offerSize int) {
 	}, len(offer)
 }
 
-// BenchmarkAnswer answers the offers of Chromium with 300 tracks on a single connection.
+// BenchmarkAnswer answers a Chromium offer with 300 tracks on a single connection.
 func BenchmarkAnswer(b *testing.B) {
 	exchange, size := singleConnectionExchange(b)
 	exchange()
@@ -94,8 +94,8 @@ func BenchmarkAnswer(b *testing.B) {
 	b.ReportMetric(float64(size), "bytes/offer")
 }
 
-// BenchmarkOffer makes an offer with 300 tracks for a subscriber connection, and takes the answer. That
-// lists all of Chromium's codecs, so it is three times as large as a real one.
+// BenchmarkOffer creates an offer with 300 tracks for a subscriber connection and applies the answer. The answer lists
+// all of Chromium's codecs, so it is three times as large as a real one.
 func BenchmarkOffer(b *testing.B) {
 	peer := largeMeetingPeer(b, Downlink)
 	var kinds []string
@@ -128,7 +128,7 @@ func BenchmarkOffer(b *testing.B) {
 	}
 }
 
-// Repeated sections are neither parsed nor serialized one by one, which takes 60,000 allocations.
+// Repeated sections must not be parsed or serialized individually, which would take 60,000 allocations.
 func TestLargeOfferAllocations(t *testing.T) {
 	exchange, _ := singleConnectionExchange(t)
 	if n := testing.AllocsPerRun(3, exchange); n > 10_000 {

@@ -9,35 +9,35 @@ import (
 	"maille/relay/track"
 )
 
-// Role says which way media flows through a Peer.
+// Role is the direction in which media flows through a Peer.
 type Role uint8
 
 const (
-	// Uplink is the protocol's publisher connection: the client offers and sends, the node answers.
+	// Uplink is the LiveKit publisher connection: the client offers and sends media, and the node answers.
 	Uplink Role = iota
-	// Downlink is the subscriber connection: the node offers and sends, and so with data.
+	// Downlink is the subscriber connection: the node offers and sends media and data.
 	Downlink
-	// Duplex is the single connection of newer clients: they offer, also sections to receive in, and both
-	// send.
+	// Duplex is the single connection that newer clients use. Both sides send media. The client makes all offers,
+	// including those for the sections in which it receives.
 	Duplex
 )
 
 func (r Role) String() string { return [...]string{"publisher", "subscriber", "single"}[r] }
 
-// receives and sends tell which way media flows, as seen by the node.
+// receives and sends report the direction of media from the node's point of view.
 func (r Role) receives() bool { return r != Downlink }
 func (r Role) sends() bool    { return r != Uplink }
 
 type State uint8
 
 const (
-	// Connecting: nothing from the client has been authenticated yet.
+	// Connecting means that no packet from the client has been authenticated yet.
 	Connecting State = iota
-	// Connected: ICE and DTLS are up, media flows.
+	// Connected means that ICE and DTLS are established and media can flow.
 	Connected
-	// Disconnected: nothing came for disconnectedAfter; the client may come back.
+	// Disconnected means that nothing has arrived for disconnectedTimeout. The client may still recover.
 	Disconnected
-	// Failed: the transport is lost; only an ICE restart brings it back.
+	// Failed means that the transport is lost. Only an ICE restart can restore it.
 	Failed
 	Closed
 )
@@ -50,67 +50,68 @@ func (s State) String() string {
 type Channel uint8
 
 const (
-	// Reliable is "_reliable": ordered, every message arrives.
+	// Reliable is the "_reliable" channel: ordered, with guaranteed delivery.
 	Reliable Channel = iota
-	// Lossy is "_lossy": unordered, never resent.
+	// Lossy is the "_lossy" channel: unordered, without retransmissions.
 	Lossy
-	// DataTrack is "_data_track": raw data-track packets, never resent.
+	// DataTrack is the "_data_track" channel: raw data track packets, without retransmissions.
 	DataTrack
 	numChannels
 )
 
 func (c Channel) String() string { return [...]string{"_reliable", "_lossy", "_data_track"}[c] }
 
-// Handler is called in order, from one goroutine of a Peer, with no lock held. It may call back into the
-// Peer, except Close, which waits for it. The last call is State(Closed).
+// Handler receives a Peer's events. Its methods are called in order, from one goroutine, with no lock held. They may
+// call any method of the Peer except Close, which waits for the handler. The last call is State(Closed).
 type Handler interface {
-	// Candidate has the JSON of an RTCIceCandidateInit to trickle. The description that went before has it
-	// too.
+	// Candidate delivers a candidate to trickle, as RTCIceCandidateInit JSON. The preceding description already
+	// contains it.
 	Candidate(initJSON string, final bool)
-	// Offer has an offer to send; SetAnswer takes the answer with the same id.
+	// Offer delivers an offer to send to the client. Pass the answer to SetAnswer with the same id.
 	Offer(sdp string, id uint32)
-	// Sections asks the client of a Duplex for an offer with so many more sections to receive in, or none.
+	// Sections asks the client of a Duplex for a new offer with this many additional receive sections. Both counts may
+	// be zero.
 	Sections(audio, video uint32)
-	// State has a new state; why is set for Failed, and for a Closed that the caller did not ask for.
+	// State reports a state change. why is set for Failed, and for Closed unless the caller closed the peer.
 	State(s State, why error)
-	// Published has a track whose m-line is negotiated; no packet may have come yet.
+	// Published reports a track whose m-line has been negotiated. Its first packet may not have arrived yet.
 	Published(Published)
-	// Unpublished has a track without m-line, or without a codec that the node takes. The relay track is
-	// closed, unless it is that of a backup codec.
+	// Unpublished reports a track that no longer has an m-line, or has no codec that the node supports. The relay track
+	// is closed, unless it belongs to a backup codec.
 	Unpublished(id relay.TrackID)
-	// Demand has the layers of a published track that anyone watches (dynacast). For a backup codec id
-	// is that of its relay track, not the sid. Raises come at once, reductions as relay/track decides.
+	// Demand reports which layers of a published track have subscribers (dynacast). For a backup codec, id is the ID of
+	// its relay track, not the sid. Increases are reported immediately; relay/track decides when to report decreases.
 	Demand(id relay.TrackID, want relay.LayerSet)
-	// Stream says whether a subscribed video is held back for lack of bandwidth.
+	// Stream reports whether a subscribed video is paused for lack of bandwidth.
 	Stream(sid relay.TrackID, held bool)
-	// Data has a message of the client; the handler owns the bytes. While it is slow, the client's
-	// channel is slowed down. Packets of data tracks do not wait for the rest: they come from their
-	// channel's own goroutine, the last maybe after State(Closed).
+	// Data delivers a message from the client; the handler owns the bytes. A slow handler applies backpressure to the
+	// client's channel. Data track packets bypass the event queue: they are delivered from their channel's own
+	// goroutine, and the last one may arrive after State(Closed).
 	Data(ch Channel, payload []byte)
 }
 
 // Expect is a pending AddTrack: a track that the client's next offers will carry.
 type Expect struct {
 	Sid relay.TrackID
-	// Cid is the client's own id for the track, usually the MediaStreamTrack id of its msid. CodecCids
-	// are others that it may carry (AddTrackRequest.simulcast_codecs.cid).
+	// Cid is the client's own ID for the track, usually the MediaStreamTrack ID in its msid. CodecCids are other IDs
+	// that the track may use (AddTrackRequest.simulcast_codecs.cid).
 	Cid       string
 	CodecCids []string
 	Kind      relay.Kind
-	Mime      string // wanted codec ("video/VP8"); empty for the first of its m-line that the node takes
-	// Into is for a backup codec, see Peer.BackupCodec: only a section that carries Mime is published into
-	// it.
+	Mime      string // requested codec ("video/VP8"); if empty, the first supported codec of the m-line
+	// Into is set for a backup codec (see Peer.BackupCodec). A section is published into it only if the section
+	// negotiated Mime.
 	Into *BackupCodec
-	// Stereo and NoDTX shape the opus parameters of the answer.
+	// Stereo and NoDTX control the Opus parameters in the answer.
 	Stereo, NoDTX bool
-	// Streams are the simulcast streams of a track that another node received before, see Stream.
+	// Streams are the simulcast streams of a track that was previously published to another node; see Stream.
 	Streams []Stream
 }
 
 type Published struct {
 	Sid       relay.TrackID
-	Cid       string // as expected
-	SdpCid    string // the track id of the offer; it differs from Cid for browsers that rewrite ids
+	Cid       string // from Expect
+	SdpCid    string // the track ID in the offer; differs from Cid in browsers that rewrite IDs
 	Mid       string
 	Mime      string // "video/VP8", "audio/opus"
 	Encodings int    // simulcast encodings that the offer declares, 1 without simulcast
@@ -119,47 +120,45 @@ type Published struct {
 
 type Down struct {
 	Sid relay.TrackID
-	// Stream is the msid's stream id, "PA_x|TR_y" or "PA_x|camera"; its track id is Sid.
+	// Stream is the stream ID in the msid: "PA_x|TR_y" or "PA_x|camera". The track ID in the msid is Sid.
 	Stream string
 	Mime   string
-	// Refused is called, if not nil, when the client does not take Mime. The section stays for
-	// Peer.Recode.
+	// Refused, if not nil, is called when the client does not accept Mime. The section is kept for Peer.Recode.
 	Refused func()
-	// Trailer ends frames that the node makes up for an encrypted track, so that clients tell them from
-	// others.
+	// Trailer is appended to frames that the node generates for an encrypted track, so that clients can recognize them.
 	Trailer []byte
-	// Declared is the bitrate that the publisher declares up to each spatial layer, in bytes of payload
-	// per second, 0 where it declares nothing; empty if it does not say which layers there are.
+	// Declared is the publisher's declared bitrate up to each spatial layer, in payload bytes per second, or 0 for a
+	// layer without one. It is empty if the publisher does not list its layers.
 	Declared []float64
 
-	// The one-byte fields are together because each subscription keeps a copy of this struct.
+	// The one-byte fields are grouped to save memory, because each subscription keeps a copy of this struct.
 
 	Kind relay.Kind
-	// MaxSpatial and MaxTemporal: see Subscriber.Select. Of audio, 0 is what is among the loudest, 1
-	// everything.
+	// MaxSpatial and MaxTemporal limit the layers; see Subscriber.Select. For audio, 0 forwards the track only while it
+	// is among the loudest, and 1 forwards every packet.
 	MaxSpatial, MaxTemporal uint8
-	Paused                  bool // start without packets, see Subscriber.Pause
-	// Stereo audio is offered as such; on a single connection the client offers.
+	Paused                  bool // start paused; see Subscriber.Pause
+	// Stereo marks the audio as stereo in the node's offers. On a Duplex the client makes the offers instead.
 	Stereo bool
-	// CutTrailer removes LiveKit's packet trailers: the client would decode them as part of the frame.
+	// CutTrailer strips LiveKit's packet trailers, which the client would otherwise decode as part of the frame.
 	CutTrailer bool
-	Class      allocate.Class // rank while there is not enough bandwidth, see Subscriber.Rank
-	Keep       bool           // never hold the video back for lack of bandwidth
+	Class      allocate.Class // priority under limited bandwidth; see Subscriber.Rank
+	Keep       bool           // never pause the video for lack of bandwidth
 }
 
-// Errors that callers tell apart; others carry their context in their text.
+// Sentinel errors that callers can match. Other errors only describe their context in the message.
 var (
 	ErrClosed = errors.New("rtc: closed")
-	// ErrLimit: the client sent more than a documented bound.
+	// ErrLimit means that the client exceeded a documented limit.
 	ErrLimit = sdp.ErrLimit
-	// ErrRefused: the SDP or candidate is well-formed but not acceptable.
+	// ErrRefused means that the SDP or candidate is well-formed but not acceptable.
 	ErrRefused = sdp.ErrRefused
 	ErrRole    = errors.New("rtc: wrong role")
 	ErrCodec   = errors.New("rtc: codec not supported by the client")
-	// ErrSlowReader: the client left more than maxReliableBacklog bytes unread.
-	ErrSlowReader = errors.New("rtc: reliable channel backlog over its bound")
+	// ErrSlowReader means that the client left more than maxReliableBacklog bytes unread.
+	ErrSlowReader = errors.New("rtc: reliable data channel backlog exceeds its limit")
 	ErrLost       = errors.New("rtc: transport lost")
 )
 
-// Refusals with their reasons: refuse makes an ErrRefused, limit an ErrLimit.
+// refuse wraps ErrRefused and limit wraps ErrLimit, each with a reason.
 var refuse, limit = sdp.Refuse, sdp.Limit

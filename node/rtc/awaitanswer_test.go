@@ -12,16 +12,16 @@ import (
 	"maille/relay"
 )
 
-// holding is a client that is sent one more track than it saw first, while its camera runs.
-type holding struct {
+// awaitingClient is a Duplex client with Options.AwaitAnswer that records the packets it receives.
+type awaitingClient struct {
 	*duplexPair
-	mu   sync.Mutex // guards all below
-	came map[string][]rtp.Packet
+	mu       sync.Mutex // guards all below
+	received map[string][]rtp.Packet
 }
 
-func (w *world) holding() *holding {
+func (w *testEnv) awaitingClient() *awaitingClient {
 	w.t.Helper()
-	h := &holding{duplexPair: w.duplex(func(o *Options) { o.AwaitAnswer = true }), came: make(map[string][]rtp.Packet)}
+	h := &awaitingClient{duplexPair: w.duplex(func(o *Options) { o.AwaitAnswer = true }), received: make(map[string][]rtp.Packet)}
 	h.pc.OnTrack(func(tr *webrtc.TrackRemote, _ *webrtc.RTPReceiver) {
 		for {
 			p, _, err := tr.ReadRTP()
@@ -29,35 +29,34 @@ func (w *world) holding() *holding {
 				return
 			}
 			h.mu.Lock()
-			h.came[tr.ID()] = append(h.came[tr.ID()], *p)
+			h.received[tr.ID()] = append(h.received[tr.ID()], *p)
 			h.mu.Unlock()
 		}
 	})
 	return h
 }
 
-func (h *holding) got(sid string) int {
+func (h *awaitingClient) got(sid string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return len(h.came[sid])
+	return len(h.received[sid])
 }
 
-// sent counts what left for the client of a track, whether it took it or not.
-func (h *holding) sent(sid relay.TrackID) uint64 {
+// sent returns how many packets of a track the node sent, whether or not the client received them.
+func (h *awaitingClient) sent(sid relay.TrackID) uint64 {
 	h.peer.mu.Lock()
 	s := h.peer.down.subs[sid]
 	h.peer.mu.Unlock()
 	return s.sent.Load() + s.resent.Load()
 }
 
-// Nothing is sent in a section before its client was told of it and had time to listen;
-// then it begins with a keyframe. What the client saw before goes on, and what its first
-// answer names waits for nothing.
-func TestHoldUntilTold(t *testing.T) {
+// Nothing is sent in a new section until the answer has been sent and the client has had time to apply it. The track
+// then starts with a keyframe. Existing tracks keep flowing, and tracks in the first answer are not delayed.
+func TestMediaWaitsForAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
-		h := w.holding()
+		h := w.awaitingClient()
 		defer h.pc.GracefulClose()
 		first := h.subscribe("TR_A", relay.Video, webrtc.MimeTypeVP8)
 		h.negotiate()
@@ -71,7 +70,7 @@ func TestHoldUntilTold(t *testing.T) {
 		near := &camera{now: w.now}
 		stopNear := every(10*time.Millisecond, func() {
 			if near.n == 60 {
-				near = &camera{now: w.now, seq: near.seq} // a keyframe
+				near = &camera{now: w.now, seq: near.seq} // restart with a keyframe
 			}
 			second.Push(near.next())
 		})
@@ -84,34 +83,34 @@ func TestHoldUntilTold(t *testing.T) {
 				t.Fatalf("%s: %d packets", when, h.sent("TR_B"))
 			}
 		}
-		silent("not told", answerTime*2)
+		silent("answer not sent", answerTime*2)
 		h.peer.AnswerSent(h.peer.Exchanges() - 1)
-		silent("told something else", answerTime*2)
+		silent("previous answer sent", answerTime*2)
 		h.peer.AnswerSent(h.peer.Exchanges())
-		silent("told", answerTime/2)
+		silent("answer sent", answerTime/2)
 		h.peer.SignallingLost()
-		silent("its socket ended", answerTime*2)
+		silent("signalling lost", answerTime*2)
 		h.peer.AnswerSent(h.peer.Exchanges())
-		silent("told again", answerTime-time.Millisecond)
+		silent("answer resent", answerTime-time.Millisecond)
 		w.wait("the second track", func() bool { return h.got("TR_B") > 20 })
 
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		if p := h.came["TR_B"][0].Payload; len(p) < 7 || p[0] != 0x90 || p[6] != 0 {
+		if p := h.received["TR_B"][0].Payload; len(p) < 7 || p[0] != 0x90 || p[6] != 0 {
 			t.Errorf("it begins with % x, want a keyframe's first packet", p)
 		}
-		if len(h.came["TR_A"]) <= before {
-			t.Error("the first track stood still")
+		if len(h.received["TR_A"]) <= before {
+			t.Error("the first track stalled")
 		}
 	})
 }
 
-// A probe fills no section that the client may not know of.
-func TestHoldNoPadding(t *testing.T) {
+// Probes send no padding in a section that the client may not know about yet.
+func TestPaddingWaitsForAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
-		h := w.holding()
+		h := w.awaitingClient()
 		defer h.pc.GracefulClose()
 		h.negotiate()
 		w.wait("connected", func() bool { return h.last() == Connected })
@@ -119,7 +118,7 @@ func TestHoldNoPadding(t *testing.T) {
 		w.wait("its section", func() bool { h.nego.Lock(); defer h.nego.Unlock(); return len(h.carried()) == 1 })
 		time.Sleep(time.Second)
 		if s, later := h.peer.padder(w.now()); s != nil || !later {
-			t.Errorf("padding %t, later %t, for a section that the client was not told of", s != nil, later)
+			t.Errorf("padding %t, later %t, for a section whose answer was not sent", s != nil, later)
 		}
 		h.peer.AnswerSent(h.peer.Exchanges())
 		time.Sleep(answerTime)

@@ -13,11 +13,11 @@ import (
 	"maille/relay/track"
 )
 
-// A further codec's track is there before the client sends it, and outlives its section:
-// what is wanted of it is told all along, by its own name.
-func TestFurtherCodecOutlivesItsSection(t *testing.T) {
+// A backup codec's track exists before the client sends it, and outlives its section. Demand for it is reported
+// throughout, under its own track ID.
+func TestBackupCodecOutlivesItsSection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -34,7 +34,7 @@ func TestFurtherCodecOutlivesItsSection(t *testing.T) {
 			})
 		}
 		wanted(relay.NoLayers)
-		k := &askedSink{}
+		k := &countingSink{}
 		tap := tr.Attach(k, relay.AllLayers)
 		wanted(relay.AllLayers)
 
@@ -66,15 +66,15 @@ func TestFurtherCodecOutlivesItsSection(t *testing.T) {
 	})
 }
 
-// askedSink counts what it gets.
-type askedSink struct{ n, closed counter }
+// countingSink counts the packets and Close calls that it receives.
+type countingSink struct{ n, closed counter }
 
-func (k *askedSink) Push(*relay.Packet) { k.n.add() }
-func (k *askedSink) Clock(relay.Clock)  {}
-func (k *askedSink) Close()             { k.closed.add() }
+func (k *countingSink) Push(*relay.Packet) { k.n.add() }
+func (k *countingSink) Clock(relay.Clock)  {}
+func (k *countingSink) Close()             { k.closed.add() }
 
-// downlinkOf is downlink of a client that decodes one kind of video.
-func (w *world) downlinkOf(mime string) *downlinkPair {
+// downlinkOf is like downlink, for a client that decodes only one video codec.
+func (w *testEnv) downlinkOf(mime string) *downlinkPair {
 	w.t.Helper()
 	return w.downlink(func(_ *webrtc.SettingEngine, m *webrtc.MediaEngine) {
 		*m = webrtc.MediaEngine{}
@@ -93,10 +93,10 @@ func (w *world) downlinkOf(mime string) *downlinkPair {
 	})
 }
 
-// A client that refuses VP9 is told of, and gets VP8 in the section it has.
+// When a client rejects VP9, Down.Refused is called, and Recode sends VP8 in the same section.
 func TestRecodeInTheSameSection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -131,7 +131,7 @@ func TestRecodeInTheSameSection(t *testing.T) {
 			t.Errorf("%d offers for it", n-offers)
 		}
 		if err := d.peer.Recode("TR_V", webrtc.MimeTypeH264, vp9); err == nil {
-			t.Error("a codec that was refused is taken")
+			t.Error("Recode accepted a codec that the client rejected")
 		}
 	})
 }

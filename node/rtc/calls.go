@@ -2,24 +2,24 @@ package rtc
 
 import "sync"
 
-// Calls runs functions in order, on a goroutine that exists while there are any.
+// Calls is a queue that runs functions in order. Its goroutine exists only while the queue is not empty.
 type Calls struct {
 	goroutine sync.WaitGroup
 
-	mu      sync.Mutex // guards the fields below
-	fewer   sync.Cond
-	waiting []func()
-	running bool
-	closed  bool
+	mu       sync.Mutex // guards the fields below
+	dequeued sync.Cond
+	queue    []func()
+	running  bool
+	closed   bool
 }
 
 func NewCalls() *Calls {
 	c := new(Calls)
-	c.fewer.L = &c.mu
+	c.dequeued.L = &c.mu
 	return c
 }
 
-// Add runs f after those that wait. It does nothing after Close.
+// Add appends f to the queue. It does nothing after Close.
 func (c *Calls) Add(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -29,7 +29,7 @@ func (c *Calls) Add(f func()) {
 }
 
 func (c *Calls) add(f func()) {
-	c.waiting = append(c.waiting, f)
+	c.queue = append(c.queue, f)
 	if !c.running {
 		c.running = true
 		c.goroutine.Go(func() {
@@ -43,24 +43,24 @@ func (c *Calls) add(f func()) {
 func (c *Calls) next() (f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.running = len(c.waiting) > 0; c.running {
-		f, c.waiting = c.waiting[0], c.waiting[1:]
-		c.fewer.Broadcast()
+	if c.running = len(c.queue) > 0; c.running {
+		f, c.queue = c.queue[0], c.queue[1:]
+		c.dequeued.Broadcast()
 	}
 	return f
 }
 
-// Below waits until fewer than n functions wait, and reports whether it had to.
+// Below blocks until fewer than n functions are queued, and reports whether it had to wait.
 func (c *Calls) Below(n int) (waited bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for ; len(c.waiting) >= n; waited = true {
-		c.fewer.Wait()
+	for ; len(c.queue) >= n; waited = true {
+		c.dequeued.Wait()
 	}
 	return waited
 }
 
-// Close runs a last function. With drop it replaces those that wait.
+// Close queues a final function. If drop is set, the functions that are still queued are discarded.
 func (c *Calls) Close(drop bool, last func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -68,10 +68,10 @@ func (c *Calls) Close(drop bool, last func()) {
 		return
 	}
 	if c.closed = true; drop {
-		c.waiting = nil
+		c.queue = nil
 	}
 	c.add(last)
 }
 
-// Wait waits for the last function after Close.
+// Wait blocks until the final function has returned. Call it after Close.
 func (c *Calls) Wait() { c.goroutine.Wait() }

@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	// maxCandidates is per transport and description; a browser with ten addresses sends thirty.
+	// maxCandidates limits the candidates per transport and description. A browser with ten addresses sends thirty.
 	maxCandidates     = 64
 	maxCandidateBytes = 2 << 10
 )
 
-// AddCandidate checks and counts a trickled candidate, the JSON of an RTCIceCandidateInit. As an ICE-lite
-// agent the peer calls no address, but answers those that prove the session's password. The error is
-// ErrLimit or ErrRefused.
+// AddCandidate validates and counts a trickled candidate, given as RTCIceCandidateInit JSON. As an ICE-lite agent, the
+// peer never initiates connectivity checks; it only answers checks that are authenticated with the session's password.
+// The error is ErrLimit or ErrRefused.
 func (p *Peer) AddCandidate(initJSON string) (err error) {
 	defer func() {
 		if errors.Is(err, ErrLimit) || errors.Is(err, ErrRefused) {
@@ -38,8 +38,9 @@ func (p *Peer) AddCandidate(initJSON string) (err error) {
 	return sdp.CheckCandidate(initJSON)
 }
 
-// trickle repeats the candidates of the first description, which clients ignore: LiveKit's connection test
-// looks only at trickled ones. The caller holds mu, and the client has got the description.
+// trickle sends the candidates of the first description again as trickled candidates. Clients ignore the duplicates,
+// but LiveKit's connection test only looks at trickled candidates. The caller holds mu, and the description has already
+// been sent to the client.
 func (p *Peer) trickle() {
 	for i, init := range p.untrickled {
 		final := i == len(p.untrickled)-1

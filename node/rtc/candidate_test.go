@@ -15,10 +15,10 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// A refused offer must leave the peer able to take a good one.
+// After rejecting an offer, the peer must still accept a valid one.
 func TestBadOffersChangeNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -40,7 +40,7 @@ func TestBadOffersChangeNothing(t *testing.T) {
 
 func TestCandidatesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -71,11 +71,10 @@ func TestCandidatesAreBounded(t *testing.T) {
 	})
 }
 
-// No packet leaves for an address that a client merely names, and restarts are
-// bounded.
-func TestNobodyIsCalled(t *testing.T) {
+// The node sends no packets to an address that a client merely lists as a candidate, and ICE restarts are limited.
+func TestNoPacketsToUnverifiedCandidates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -101,7 +100,7 @@ func TestNobodyIsCalled(t *testing.T) {
 		w.wait("connected", func() bool { return u.last() == Connected })
 		time.Sleep(5 * time.Second)
 		if n := stray.Load(); n > 0 {
-			t.Errorf("%d packets to addresses that proved nothing", n)
+			t.Errorf("%d packets to unauthenticated addresses", n)
 		}
 
 		var last error
@@ -121,16 +120,16 @@ func TestNobodyIsCalled(t *testing.T) {
 	})
 }
 
-// Each address of the node is trickled once, after the first description that the client got.
+// Each of the node's addresses is trickled once, after the first description has been sent to the client.
 func TestCandidatesAreTrickled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		w.engine.SetHostIPs([]net.IP{net.ParseIP(serverIP), net.ParseIP("192.0.2.1")})
 		u, d := w.uplink(), w.downlink()
 		defer u.pc.GracefulClose()
 		defer d.pc.GracefulClose()
-		addresses := func(h *probe) (out []string) {
+		addresses := func(h *recordingHandler) (out []string) {
 			h.mu.Lock()
 			defer h.mu.Unlock()
 			for _, c := range h.trickled {
@@ -145,8 +144,8 @@ func TestCandidatesAreTrickled(t *testing.T) {
 		want := []string{serverIP + " 0 false", "192.0.2.1 0 true"}
 		u.negotiate()
 		synctest.Wait()
-		if got := addresses(u.probe); got != nil {
-			t.Errorf("trickled %v before the answer was told", got)
+		if got := addresses(u.recordingHandler); got != nil {
+			t.Errorf("trickled %v before the answer was sent", got)
 		}
 		u.peer.AnswerSent(0)
 		w.check(d.peer.Negotiate())
@@ -155,7 +154,7 @@ func TestCandidatesAreTrickled(t *testing.T) {
 		u.peer.AnswerSent(0)
 		w.check(d.peer.Restart())
 		time.Sleep(time.Second)
-		for name, h := range map[string]*probe{"uplink": u.probe, "downlink": d.probe} {
+		for name, h := range map[string]*recordingHandler{"uplink": u.recordingHandler, "downlink": d.recordingHandler} {
 			if got := addresses(h); !slices.Equal(got, want) {
 				t.Errorf("%s: trickled %q, want %q", name, got, want)
 			}

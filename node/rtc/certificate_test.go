@@ -14,11 +14,11 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// ffmpeg 8.0 draws the serial number of its certificate at random, and every second one is negative. RFC 5280
-// forbids that, but the fingerprint in the SDP proves the client, not what else the certificate says.
+// ffmpeg 8.0 picks a random serial number for its certificate, which is negative half of the time. RFC 5280 forbids
+// that, but the client is authenticated by the fingerprint in the SDP, not by the certificate's contents.
 func TestNegativeSerialNumber(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 		w.check(err)

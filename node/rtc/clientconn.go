@@ -15,8 +15,8 @@ import (
 	"maille/node/media"
 )
 
-// peerUDP and peerTCP are the node's sockets as one peer's ICE agent sees them: media goes to the
-// peer, and DTLS through its filter.
+// peerUDP and peerTCP wrap the node's sockets for one peer's ICE agent. They divert media to the peer and pass DTLS
+// through the peer's filter.
 type peerUDP struct {
 	*mux
 	peer *Peer
@@ -35,7 +35,7 @@ type peerTCP struct {
 	peer *Peer
 }
 
-// GetConnByUfrag takes connections to any address, see anyLocal.
+// GetConnByUfrag accepts connections to any local address; see anyLocal.
 func (m peerTCP) GetConnByUfrag(ufrag string, ipv6 bool, _ net.IP) (net.PacketConn, error) {
 	c, err := m.TCPMuxDefault.GetConnByUfrag(ufrag, ipv6, net.IPv6unspecified)
 	if err != nil {
@@ -44,11 +44,10 @@ func (m peerTCP) GetConnByUfrag(ufrag string, ipv6 bool, _ net.IP) (net.PacketCo
 	return &tcpConn{c, m.peer}, nil
 }
 
-// errPath replaces io.ErrClosedPipe. ICE takes all other errors of sending for a loss; that one
-// it hands to DTLS and SCTP, which then end for good. But pion's muxes return it whenever they
-// have no connection: while ICE restarts or has failed, and when a client's TCP connection has
-// ended, all of which a session outlives.
-var errPath = errors.New("rtc: no path to the client")
+// errPath replaces io.ErrClosedPipe. ICE treats every other send error as packet loss, but passes that one on to DTLS
+// and SCTP, which then shut down permanently. pion's muxes return it whenever they have no connection: during an ICE
+// restart, after ICE has failed, and after a client's TCP connection has closed. A session must survive all of these.
+var errPath = errors.New("rtc: no network path to the client")
 
 func asLoss(err error) error {
 	if errors.Is(err, io.ErrClosedPipe) {
@@ -57,7 +56,7 @@ func asLoss(err error) error {
 	return err
 }
 
-// udpConn is a client's UDP traffic. pion calls the methods that allocate nothing.
+// udpConn carries one client's UDP traffic. pion uses the AddrPort methods, which do not allocate.
 type udpConn struct {
 	net.PacketConn
 	conn ice.AddrPortReaderWriter
@@ -67,7 +66,7 @@ type udpConn struct {
 func (c *udpConn) ReadFromAddrPort(b []byte) (int, netip.AddrPort, error) {
 	for {
 		n, from, err := c.conn.ReadFromAddrPort(b)
-		if err != nil || !c.peer.takes(b[:n], from) {
+		if err != nil || !c.peer.intercept(b[:n], from) {
 			return n, from, err
 		}
 	}
@@ -97,11 +96,11 @@ func (c *tcpConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	for {
 		n, from, err := c.PacketConn.ReadFrom(b)
 		switch {
-		case err == nil && !c.peer.takes(b[:n], netip.AddrPort{}),
+		case err == nil && !c.peer.intercept(b[:n], netip.AddrPort{}),
 			errors.Is(err, io.ErrClosedPipe), errors.Is(err, os.ErrDeadlineExceeded):
 			return n, from, err
 		}
-		// Any other error ends one connection only. ICE would never read the others.
+		// Any other error affects only one TCP connection. If it were returned, ICE would stop reading the others.
 	}
 }
 
@@ -109,8 +108,9 @@ func (c *tcpConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	c.peer.filter.sent(b)
 	if a, ok := to.(*net.TCPAddr); ok && !media.IsMedia(b) {
 		remote := netip.AddrPortFrom(a.AddrPort().Addr().Unmap(), uint16(a.Port))
-		if c.peer.tcp.written(c, remote) {
-			// An ICE-lite agent writes only to an address whose check proved the session's password.
+		if c.peer.tcp.record(c, remote) {
+			// An ICE-lite agent only writes to an address that has sent a check authenticated with the session's
+			// password.
 			c.peer.engine.tcpLimit.Authenticated(remote, c.peer)
 		}
 	}
@@ -118,8 +118,9 @@ func (c *tcpConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	return n, asLoss(err)
 }
 
-// takes reports whether a datagram is not for pion: media, and DTLS over its bounds. from is zero for TCP.
-func (p *Peer) takes(b []byte, from netip.AddrPort) bool {
+// intercept handles the datagrams that must not reach pion, which are media and DTLS that exceeds its limits, and
+// reports whether b was one of them. from is zero for TCP.
+func (p *Peer) intercept(b []byte, from netip.AddrPort) bool {
 	if !media.IsMedia(b) {
 		return isDTLS(b) && (p.closing() || !p.filter.passes(b)) // see settleTime
 	}
@@ -127,13 +128,13 @@ func (p *Peer) takes(b []byte, from netip.AddrPort) bool {
 	case !p.media.Take(b, p.engine.now()):
 		p.refuse(guard.Packet)
 	case from.IsValid():
-		p.media.Heard(from) // media from there skips pion from now on
+		p.media.Heard(from) // later media from this address bypasses pion
 	}
 	return true
 }
 
-// setRoute sends media over the address pair that ICE has selected: media leaves beside pion. It must ask pion for
-// nothing: a connection that closes waits for it, and holds the lock of its ICE agent.
+// setRoute routes media over the candidate pair that ICE selected, because outgoing media bypasses pion. It must not
+// call into pion: a closing connection waits for setRoute while holding the lock of its ICE agent.
 func (p *Peer) setRoute(pair *webrtc.ICECandidatePair) {
 	if pair == nil || pair.Remote == nil {
 		return
@@ -146,34 +147,34 @@ func (p *Peer) setRoute(pair *webrtc.ICECandidatePair) {
 	if pair.Local.Protocol != webrtc.ICEProtocolTCP {
 		p.media.SetRoute(media.Route{To: to})
 		p.media.Heard(to)
-	} else if over := p.tcp.to(to); over != nil {
-		p.media.SetRoute(media.Route{To: to, Over: over})
+	} else if conn := p.tcp.lookup(to); conn != nil {
+		p.media.SetRoute(media.Route{To: to, Over: conn})
 	}
 }
 
-// maxTCPPaths: browsers open a TCP connection for each pair of addresses.
+// maxTCPPaths limits the entries in tcpPaths. Browsers open one TCP connection for each pair of addresses.
 const maxTCPPaths = 16
 
-// tcpPaths are the conns by which the client's TCP connections were written to last.
+// tcpPaths maps each remote TCP address of a client to the conn that was last used to write to it.
 type tcpPaths struct {
 	mu    sync.Mutex // guards conns
 	conns map[netip.AddrPort]net.PacketConn
 }
 
-// written is called with every packet that is not media, so a path that was forgotten is soon back.
-// It reports whether the path is new.
-func (t *tcpPaths) written(over net.PacketConn, to netip.AddrPort) bool {
+// record remembers the conn for an address and reports whether the address is new. It is called for every non-media
+// packet, so an evicted entry is soon restored.
+func (t *tcpPaths) record(conn net.PacketConn, to netip.AddrPort) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.conns == nil || len(t.conns) == maxTCPPaths {
 		t.conns = make(map[netip.AddrPort]net.PacketConn)
 	}
 	known := t.conns[to] != nil
-	t.conns[to] = over
+	t.conns[to] = conn
 	return !known
 }
 
-func (t *tcpPaths) to(at netip.AddrPort) net.PacketConn {
+func (t *tcpPaths) lookup(at netip.AddrPort) net.PacketConn {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.conns[at]

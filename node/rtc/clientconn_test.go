@@ -16,7 +16,7 @@ func (discardingConn) WriteTo(b []byte, _ net.Addr) (int, error) { return len(b)
 // A TCP connection on which ICE has answered a check no longer counts against its address.
 func TestAnsweredTCPConnectionIsAuthenticated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, network := newWorld(t), sim.New(1)
+		w, network := newTestEnv(t), sim.New(1)
 		defer w.close()
 		defer network.Close()
 		ln, err := network.Host("node", "paris", serverIP).Listen("tcp", serverIP+":7881")
@@ -31,7 +31,7 @@ func TestAnsweredTCPConnectionIsAuthenticated(t *testing.T) {
 			accepted, err := w.engine.tcpLimit.Accept() // blocks forever if the connection is refused
 			w.check(err)
 			defer accepted.Close()
-			peer, err := w.engine.NewPeer(new(probe), Options{Role: Duplex})
+			peer, err := w.engine.NewPeer(new(recordingHandler), Options{Role: Duplex})
 			w.check(err)
 			bindingSuccess := []byte{0x01, 0x01, 0, 0}
 			_, err = (&tcpConn{discardingConn{}, peer}).WriteTo(bindingSuccess, accepted.RemoteAddr())

@@ -11,32 +11,32 @@ import (
 	"maille/relay/codec"
 )
 
-// format is one row of what this node negotiates, in both directions.
+// format is one entry in the table of codecs that the node negotiates, for both sending and receiving.
 type format struct {
 	kind relay.Kind
 	mime string
 	pt   uint8
-	rtx  uint8 // payload type of its retransmissions; 0 for none
+	rtx  uint8 // RTX payload type; 0 for none
 	fmtp string
-	// common formats are decoded by every client. Each section falls back to them.
+	// common marks formats that every client can decode. Every section offers them as a fallback.
 	common bool
 }
 
 const (
-	// MimeRED is opus with redundancy (RFC 2198).
+	// MimeRED is Opus with redundancy (RFC 2198).
 	MimeRED = "audio/red"
-	// ptOpus and ptRED distinguish the packets of an audio/red track on every node.
+	// ptOpus and ptRED are the payload types by which all nodes distinguish Opus from RED packets in an audio/red
+	// track.
 	ptOpus = 111
 	ptRED  = 63
 )
 
-// codecs is the table, by preference. The payload types are the ones LiveKit clients see elsewhere,
-// and only matter in this node's offers.
+// codecs lists the supported codecs in order of preference. The payload types match those that LiveKit clients see from
+// other servers, and only matter in this node's offers.
 //
-// H264 is only constrained baseline, which every receiver decodes. RED is forwarded to subscribers that
-// take it; the others get the opus in it from the node that faces them. The level of H265 is the
-// highest of its tier: it bounds nothing here. Telephones have G.711 and G.722, with the payload types
-// of RFC 3551.
+// H264 is limited to constrained baseline, which every receiver decodes. RED is forwarded to subscribers that accept
+// it; for the others, their own node extracts the Opus payload. The H265 level is the highest of its tier, so it
+// imposes no limit. G.711 and G.722 are for telephony and use the payload types of RFC 3551.
 var codecs = []format{
 	{relay.Video, webrtc.MimeTypeVP8, 96, 97, "", true},
 	{relay.Video, webrtc.MimeTypeH264, 108, 109, "level-asymmetry-allowed=1;packetization-mode=1;profile-level-id=42e01f", true},
@@ -50,7 +50,7 @@ var codecs = []format{
 	{relay.Audio, webrtc.MimeTypeG722, 9, 0, "", false},
 }
 
-func rowOf(mime string) *format {
+func formatOf(mime string) *format {
 	for i := range codecs {
 		if strings.EqualFold(codecs[i].mime, mime) {
 			return &codecs[i]
@@ -59,7 +59,7 @@ func rowOf(mime string) *format {
 	return nil
 }
 
-// Header extensions, by the URI that SDP names them with.
+// RTP header extension URIs, as they appear in SDP.
 const (
 	uriMid         = "urn:ietf:params:rtp-hdrext:sdes:mid"
 	uriRid         = "urn:ietf:params:rtp-hdrext:sdes:rtp-stream-id"
@@ -71,15 +71,15 @@ const (
 	uriPlayout     = "http://www.webrtc.org/experiments/rtp-hdrext/playout-delay"
 )
 
-// receivedExtensions are negotiated on connections that clients send on, sentExtensions on the others.
+// receivedExtensions are negotiated on connections on which the client sends media, and sentExtensions on all others.
 var (
 	receivedExtensions = map[relay.Kind][]string{
 		relay.Audio: {uriMid, uriRid, uriLevel, uriTransportCC, uriCaptureTime},
 		relay.Video: {uriMid, uriRid, uriRepairedRid, uriTransportCC, uriDescriptor, uriCaptureTime},
 	}
 	sentExtensions = map[relay.Kind][]string{
-		// No transport-cc on audio: opus has no retransmission format, so a repair is the same packet
-		// again, and under AES-GCM a number may be used twice only for the very same bytes.
+		// Audio does not use transport-cc. Opus has no RTX format, so a retransmission reuses the sequence number, and
+		// under AES-GCM a sequence number may only be reused for identical bytes.
 		relay.Audio: {uriCaptureTime},
 		relay.Video: {uriTransportCC, uriDescriptor, uriCaptureTime},
 	}
@@ -92,7 +92,7 @@ func (r Role) extensions(kind relay.Kind) []string {
 	return sentExtensions[kind]
 }
 
-// feedback is the RTCP feedback that the node sends or reads, by the names of RFC 4585 and 5104.
+// feedback returns the RTCP feedback types that the node sends or handles, named as in RFC 4585 and RFC 5104.
 func (r Role) feedback(kind relay.Kind) []string {
 	switch {
 	case kind == relay.Audio && r.receives():
@@ -100,12 +100,12 @@ func (r Role) feedback(kind relay.Kind) []string {
 	case kind == relay.Audio:
 		return []string{"nack"}
 	case r.sends():
-		return []string{"nack", "transport-cc", "ccm fir", "nack pli", "goog-remb"} // the last of who has no transport-cc
+		return []string{"nack", "transport-cc", "ccm fir", "nack pli", "goog-remb"} // REMB is for clients without transport-cc
 	}
 	return []string{"nack", "transport-cc", "ccm fir", "nack pli"}
 }
 
-// offered describes a codec in the node's offers, with its retransmissions.
+// offered returns the codec and its RTX format as they appear in the node's offers.
 func (c format) offered() []sdp.Codec {
 	clock := itoa(codec.Of(c.mime).ClockRate())
 	if c.mime == webrtc.MimeTypeOpus || c.mime == MimeRED {
@@ -118,9 +118,9 @@ func (c format) offered() []sdp.Codec {
 	return out
 }
 
-// offerCodecs returns mime, then the common codecs of its kind, so that no client has to refuse the
-// section and the track can go on in one of them. all adds the others: clients made with pion never take
-// again what they did not see in the first offer of a kind. It is nil when this node does not send mime.
+// offerCodecs returns mime followed by the common codecs of its kind, so that no client has to reject the section and
+// the track can fall back to one of them. If all is set, it also adds the remaining codecs, because pion-based clients
+// never accept a codec that was missing from the first offer of that kind. It returns nil if the node cannot send mime.
 func offerCodecs(kind relay.Kind, mime string, all bool) (out []sdp.Codec) {
 	var common, rest []sdp.Codec
 	for _, c := range codecs {
@@ -140,14 +140,15 @@ func offerCodecs(kind relay.Kind, mime string, all bool) (out []sdp.Codec) {
 	return slices.Concat(out, common, rest)
 }
 
-// profileParameters tell formats of a codec apart. Those that a client leaves out have the table's value.
+// profileParameters are the fmtp parameters that distinguish the formats of a codec. If a client omits one, the value
+// from the codec table is assumed.
 var profileParameters = []string{"profile-level-id", "packetization-mode", "profile-id", "tier-flag", "tx-mode"}
 
 func sameProfile(ours, theirs string) bool {
 	for _, name := range profileParameters {
 		a, b := sdp.Parameter(ours, name), sdp.Parameter(theirs, name)
 		if name == "profile-level-id" && len(a) == 6 && len(b) == 6 {
-			a, b = a[:4], b[:4] // the rest is the level
+			a, b = a[:4], b[:4] // ignore the level
 		}
 		if a != "" && b != "" && !strings.EqualFold(a, b) {
 			return false
@@ -156,13 +157,13 @@ func sameProfile(ours, theirs string) bool {
 	return true
 }
 
-// usable returns what the node takes of a section that a client offers, with retransmissions: one format
-// of each codec, in the client's order. Where no profile matches, other ones have to do.
+// usable returns the supported formats of a section that a client offers: one format per codec, with its RTX format, in
+// the client's order. If no profile matches, it falls back to other profiles.
 func (r Role) usable(s *sdp.Section) (out []sdp.Codec) {
 	offered := s.Codecs()
 	for _, exact := range []bool{true, false} {
 		for _, first := range offered {
-			row := rowOf(first.Mime)
+			row := formatOf(first.Mime)
 			if row == nil || indexOf(out, first.Mime) >= 0 {
 				continue
 			}
@@ -190,15 +191,15 @@ func indexOf(list []sdp.Codec, mime string) int {
 	return slices.IndexFunc(list, func(c sdp.Codec) bool { return strings.EqualFold(c.Mime, mime) })
 }
 
-// choose returns the codec that a client is to send: the one that its AddTrack named, if the client offers it,
-// else its first.
+// choose returns the codec that a client should send: the one named in its AddTrack request if the client offers it,
+// otherwise the first one offered.
 func choose(offered []sdp.Codec, named string) string {
 	first := offered[0].Mime
 	switch opus := strings.EqualFold(first, webrtc.MimeTypeOpus); {
 	case strings.EqualFold(first, MimeRED):
 		first = webrtc.MimeTypeOpus // RED is sent only on request
 	case strings.EqualFold(named, MimeRED) && !opus:
-		named = first // RED repeats only opus
+		named = first // RED is only used with Opus
 	}
 	if indexOf(offered, named) >= 0 {
 		return named
@@ -206,8 +207,9 @@ func choose(offered []sdp.Codec, named string) string {
 	return first
 }
 
-// lead puts a codec before the others, with its retransmissions; RED with the opus that it repeats.
-func lead(list []sdp.Codec, mime string) []sdp.Codec {
+// moveToFront moves a codec and its RTX format to the front of the list. RED is followed by the Opus format that it
+// wraps.
+func moveToFront(list []sdp.Codec, mime string) []sdp.Codec {
 	i := indexOf(list, mime)
 	if i < 0 {
 		return list
@@ -225,7 +227,7 @@ func lead(list []sdp.Codec, mime string) []sdp.Codec {
 	return slices.SortedStableFunc(slices.Values(list), func(a, b sdp.Codec) int { return rank(a) - rank(b) })
 }
 
-// withOpusParams returns the list with these parameters of sdp.OpusParams.
+// withOpusParams returns the list with params, a result of sdp.OpusParams, added to its Opus format.
 func withOpusParams(list []sdp.Codec, params string) []sdp.Codec {
 	if i := indexOf(list, webrtc.MimeTypeOpus); i >= 0 {
 		list = slices.Clone(list)
@@ -234,7 +236,7 @@ func withOpusParams(list []sdp.Codec, params string) []sdp.Codec {
 	return list
 }
 
-// memo holds results that many sections of one description have in common.
+// memo caches results that many sections of one description have in common.
 type memo[K comparable, V any] map[K]V
 
 func (m memo[K, V]) get(key K, compute func() V) V {
@@ -246,8 +248,8 @@ func (m memo[K, V]) get(key K, compute func() V) V {
 	return v
 }
 
-// listKey identifies a list of codecs by its address, and a variant of it. Sections share such lists,
-// so they are never modified.
+// listKey identifies a codec list by its address, plus a variant. Sections share these lists, so the lists are never
+// modified.
 type listKey struct {
 	first   *sdp.Codec
 	variant string

@@ -10,24 +10,24 @@ import (
 )
 
 const (
-	// transportOverhead in bytes: the SRTP authentication tag, UDP and IP.
+	// transportOverhead is the size of the SRTP authentication tag and the UDP and IP headers, in bytes.
 	transportOverhead = 44
-	// A browser keeps a REMB until the next one. So a limit ends with rembUnlimited bits per second,
-	// sent rembRepeats times in case of loss.
+	// A browser applies a REMB until it receives the next one. To lift a limit, the node therefore sends a REMB of
+	// rembUnlimited bits per second, and repeats it rembRepeats times in case of packet loss.
 	rembUnlimited = 1e9
 	rembRepeats   = 5
 )
 
-// pathFromClient watches the path from a publisher for congestion. Only the goroutine that takes the
-// client's packets uses it, except for queue.
+// pathFromClient detects congestion on a publisher's uplink. Except for queue, it is only used by the goroutine that
+// receives the client's packets.
 type pathFromClient struct {
 	estimate bwe.Uplink
 	queue    atomic.Int64 // see bwe.Uplink.Queue
-	releases int          // how often rembUnlimited is still to be sent
+	releases int          // how many more times to send rembUnlimited
 }
 
-// measure counts a packet of n bytes; see bwe.Uplink.Packet for queue. It sends the publisher's limit,
-// if there is one, as a REMB (draft-alvestrand-rmcat-remb), which caps the browser's own estimate.
+// measure adds a packet of n bytes to the uplink estimate; see bwe.Uplink.Packet for queue. If the publisher must be
+// limited, it sends a REMB (draft-alvestrand-rmcat-remb), which caps the browser's own estimate.
 func (r *reader) measure(now int64, n int, queue float64) {
 	peer := r.pub.peer
 	c := &peer.inbound
@@ -37,7 +37,7 @@ func (r *reader) measure(now int64, n int, queue float64) {
 	c.queue.Store(c.estimate.Queue())
 	bitrate := 8 * c.estimate.Limit()
 	switch {
-	case r.codec.extensions.TransportCC == 0: // the client might take a REMB for its target
+	case r.codec.extensions.TransportCC == 0: // the client might use a REMB as its target bitrate
 		return
 	case bitrate > 0:
 		c.releases = rembRepeats

@@ -11,18 +11,17 @@ import (
 
 const full = relay.MaxTemporal - 1
 
-// A layer of which the lowest frame rate alone came is not taken for one that costs no
-// more in full.
-func TestCostOfFramesLeftOut(t *testing.T) {
+// If only the lowest temporal layers were received, the estimate for the full frame rate is extrapolated from them.
+func TestCostOfOmittedTemporalLayers(t *testing.T) {
 	seen := track.Rates{{16_000}, {18_000}}
 	for _, c := range []struct {
 		what  string
-		known relay.LayerSet // of the second layer
-		full  float64        // what it costs
+		known relay.LayerSet // measured temporal layers of the second spatial layer
+		full  float64        // its expected cost at the full frame rate
 	}{
-		{"nothing is left out", relay.Spatial(1), 18_000},
-		{"half the frames are", relay.UpTo(1, 0), 36_000},
-		{"some frames are", relay.UpTo(1, 1), 24_000},
+		{"all frames received", relay.Spatial(1), 18_000},
+		{"half the frames omitted", relay.UpTo(1, 0), 36_000},
+		{"some frames omitted", relay.UpTo(1, 1), 24_000},
 	} {
 		got := (&layerCosts{rates: seen, known: c.known | relay.Spatial(0)}).estimate()
 		if got[1][0] != 18_000 || got[1][full] != c.full || got[2][full] != layerStep*c.full {
@@ -31,7 +30,7 @@ func TestCostOfFramesLeftOut(t *testing.T) {
 	}
 }
 
-// What was not seen is taken for what the publisher says of it, within bounds.
+// Layers that have not been measured are estimated from the publisher's declared bitrates, within limits.
 func TestCostAsDeclared(t *testing.T) {
 	seen := track.Rates{{10_000, 0, 10_000}}
 	declared := []float64{20_000, 60_000, 150_000}
@@ -42,14 +41,14 @@ func TestCostAsDeclared(t *testing.T) {
 	}{
 		{"nothing was seen", layerCosts{declared: declared}, [3]float64{22_000, 66_000, 165_000}},
 		{"the lowest was seen", layerCosts{rates: seen, known: relay.Spatial(0), declared: declared}, [3]float64{20_000, 60_000, 165_000}},
-		{"of the lowest some frames were seen", layerCosts{rates: track.Rates{{5_000}}, known: relay.UpTo(0, 0), declared: declared}, [3]float64{22_000, 66_000, 165_000}},
-		{"a calm picture", layerCosts{rates: track.Rates{{2_000}}, known: relay.Spatial(0), declared: declared}, [3]float64{2_000, 33_000, 165_000}},
+		{"the lowest was partly seen", layerCosts{rates: track.Rates{{5_000}}, known: relay.UpTo(0, 0), declared: declared}, [3]float64{22_000, 66_000, 165_000}},
+		{"static scene", layerCosts{rates: track.Rates{{2_000}}, known: relay.Spatial(0), declared: declared}, [3]float64{2_000, 33_000, 165_000}},
 		{"no such layer", layerCosts{declared: declared[:2]}, [3]float64{22_000, 66_000, 66_000}},
-		{"it says much too little", layerCosts{rates: seen, known: relay.Spatial(0), declared: []float64{1, 1, 1}}, [3]float64{20_000, 20_000, 20_000}},
-		{"it says much too much", layerCosts{declared: []float64{1e12, 1e12, 1e12}}, [3]float64{80_000, 260_000, 880_000}},
-		{"nothing speaks against the path", layerCosts{declared: []float64{1e12, 60_000, 1e12}, wide: true}, [3]float64{20_000, 65_000, 220_000}},
-		{"layers upon layers", layerCosts{rates: track.Rates{{20_000}, {10_000}}, known: relay.Spatial(0) | relay.UpTo(1, 0), declared: declared, svc: true}, [3]float64{20_000, 66_000, 165_000}},
-		{"it says nothing of some", layerCosts{declared: []float64{0, 60_000, 0}}, [3]float64{20_000, 66_000, 220_000}},
+		{"declared far too low", layerCosts{rates: seen, known: relay.Spatial(0), declared: []float64{1, 1, 1}}, [3]float64{20_000, 20_000, 20_000}},
+		{"declared far too high", layerCosts{declared: []float64{1e12, 1e12, 1e12}}, [3]float64{80_000, 260_000, 880_000}},
+		{"uncongested link", layerCosts{declared: []float64{1e12, 60_000, 1e12}, uncongested: true}, [3]float64{20_000, 65_000, 220_000}},
+		{"SVC", layerCosts{rates: track.Rates{{20_000}, {10_000}}, known: relay.Spatial(0) | relay.UpTo(1, 0), declared: declared, svc: true}, [3]float64{20_000, 66_000, 165_000}},
+		{"some layers undeclared", layerCosts{declared: []float64{0, 60_000, 0}}, [3]float64{20_000, 66_000, 220_000}},
 	} {
 		got := c.estimate()
 		for s, want := range c.want {
@@ -60,9 +59,9 @@ func TestCostAsDeclared(t *testing.T) {
 	}
 }
 
-// Only what is asked for and does not come is none: the layers below the one that is shown
-// do not come because nobody asks for them.
-func TestAbsentIsWhatIsAskedForInVain(t *testing.T) {
+// A layer is absent only if it is requested and does not arrive. Layers below the current one do not arrive simply
+// because they are not requested.
+func TestFindAbsent(t *testing.T) {
 	var h allocation
 	for now := int64(1e9); now < 20e9; now += 1e9 {
 		h.findAbsent(relay.Spatial(1), relay.Spatial(1)|relay.Spatial(2), now)
@@ -72,27 +71,27 @@ func TestAbsentIsWhatIsAskedForInVain(t *testing.T) {
 	}
 	h.findAbsent(relay.Spatial(2), relay.Spatial(2), 20e9)
 	if h.absent[2] {
-		t.Error("absent though it comes")
+		t.Error("layer is marked absent although it arrives")
 	}
 }
 
-// A larger picture that is soon taken back was tried in vain; one that lasts ends the count.
-func TestTriesInVainAreCounted(t *testing.T) {
+// An upgrade that is soon reverted counts as a failure. An upgrade that lasts resets the count.
+func TestFailedUpgradesAreCounted(t *testing.T) {
 	var h allocation
 	small, large := allocate.Choice{On: true}, allocate.Choice{On: true, Spatial: 1}
 	now := int64(1e9)
-	h.changed(everything, small, true, now)
+	h.changed(allLayers, small, true, now)
 	for i := range 3 {
 		if h.failures != i {
 			t.Fatalf("%d tries after %d", h.failures, i)
 		}
 		h.changed(small, large, false, now)
-		now += stableAfter / 2
+		now += stableDuration / 2
 		h.changed(large, small, true, now)
-		h.changed(small, allocate.Choice{}, true, now) // less still is no other try
+		h.changed(small, allocate.Choice{}, true, now) // a further downgrade is not another failure
 	}
 	h.changed(small, large, false, now)
-	now += 2 * stableAfter
+	now += 2 * stableDuration
 	if h.changed(large, small, true, now); h.failures != 0 || h.lowered != now {
 		t.Errorf("%d tries after one that lasted, lowered at %d", h.failures, h.lowered)
 	}

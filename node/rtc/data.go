@@ -18,39 +18,42 @@ import (
 )
 
 const (
-	// maxMessage in bytes is what LiveKit clients send at most.
+	// maxMessage is the size of the largest message that LiveKit clients send, in bytes.
 	maxMessage = 64000
-	// maxReliableBacklog in bytes unread by the client ends its session, because the room pays in memory.
+	// maxReliableBacklog is how many bytes a client may leave unread before its session is closed. It limits the memory
+	// that a slow reader costs the room.
 	maxReliableBacklog = 2 << 20
-	// lossyInFlight in bytes is what the transport gets, and can no longer be dropped: 5 Mbit/s at 100 ms.
+	// lossyInFlight is how many bytes of lossy messages are handed to the transport, after which they can no longer be
+	// dropped. It allows 5 Mbit/s at an RTT of 100 ms.
 	lossyInFlight = 64 << 10
-	// lossyBacklog in bytes is what waits behind that; it holds any one message.
+	// lossyBacklog is how many more bytes of lossy messages may be queued. It is large enough for any single message.
 	lossyBacklog = 64<<10 + 1<<10
-	// messageOverhead in bytes is what each message takes in a queue: empty ones count, too.
+	// messageOverhead is the number of bytes charged for each queued message, so that empty messages count too.
 	messageOverhead = 24
 
-	// dataInFlight messages may wait for the handler. Then the client's channel is slowed down.
+	// dataInFlight is how many messages may be queued for the handler before the client's channel is throttled.
 	dataInFlight      = 64
 	maxClientChannels = 8
-	// sctpReceive in bytes bounds what of a client waits in the transport: its fastest rate at 100 ms.
+	// sctpReceive is the size of the SCTP receive buffer per client, in bytes. It allows the maximum data rate at an
+	// RTT of 100 ms.
 	sctpReceive = 128 << 10
-	// fewBytes hold most messages of a client that only talks.
-	fewBytes = 512
-	// maxRead is more than a client may send in one message.
+	// minReadSize is the initial read buffer size in bytes. It fits most messages from a client that is only in a call.
+	minReadSize = 512
+	// maxRead is the maximum read buffer size. It is larger than any message that a client may send.
 	maxRead = 1 << 16
 )
 
 type dataChannels struct {
-	slots  chan struct{} // of messages that wait for the handler
-	ready  func()        // a congested channel has room again
+	slots  chan struct{} // semaphore for messages queued for the handler
+	ready  func()        // called when a congested channel has room again
 	opened atomic.Int32  // channels opened by the client
 
 	meterMu sync.Mutex // guards meters
 	meters  [numChannels]dataMeter
 
-	mu      sync.Mutex // guards all below; taken after Peer.mu, if both
+	mu      sync.Mutex // guards the fields below; lock order: Peer.mu, then mu
 	out     [numChannels]*webrtc.DataChannel
-	waiting [numChannels]messages // reliable ones for the channel to open, lossy ones for room
+	waiting [numChannels]messages // queued until the channel opens (reliable) or has room (lossy)
 
 	sent, dropped, slowed, refused atomic.Uint64 // see DataStats
 }
@@ -71,15 +74,15 @@ func (m *messages) pop() []byte {
 	return b
 }
 
-// makeRoom drops the oldest messages until there is room for n bytes of most.
-func (m *messages) makeRoom(n, most int) (dropped int) {
-	for ; m.queue.Len() > 0 && m.bytes+n+messageOverhead > most; dropped++ {
+// makeRoom drops the oldest messages until a message of n bytes fits within maxBytes.
+func (m *messages) makeRoom(n, maxBytes int) (dropped int) {
+	for ; m.queue.Len() > 0 && m.bytes+n+messageOverhead > maxBytes; dropped++ {
 		m.pop()
 	}
 	return dropped
 }
 
-// openChannels creates the channels towards the client. Those in ids it has from another node.
+// openChannels creates the data channels to the client. The channels in ids were already negotiated with another node.
 func (p *Peer) openChannels(ids map[Channel]uint16) error {
 	for ch := range numChannels {
 		init := &webrtc.DataChannelInit{}
@@ -100,7 +103,8 @@ func (p *Peer) openChannels(ids map[Channel]uint16) error {
 	return nil
 }
 
-// clientChannel takes a channel that the client opened. Unknown labels stay open, as clients expect.
+// clientChannel handles a data channel that the client opened. Channels with unknown labels are left open, as clients
+// expect.
 func (p *Peer) clientChannel(dc *webrtc.DataChannel) {
 	if n := int(p.data.opened.Add(1)); n > maxClientChannels {
 		p.startClose(limit("data channels", n, maxClientChannels))
@@ -115,7 +119,8 @@ func (p *Peer) clientChannel(dc *webrtc.DataChannel) {
 	dc.OnOpen(func() { p.readChannel(dc, func([]byte) {}) })
 }
 
-// useChannel reads a channel once it is open. The first of each label also carries the node's messages.
+// useChannel reads from a channel once it is open. The first channel with each label also carries the node's outgoing
+// messages.
 func (p *Peer) useChannel(ch Channel, dc *webrtc.DataChannel) {
 	d := &p.data
 	d.mu.Lock()
@@ -130,13 +135,13 @@ func (p *Peer) useChannel(ch Channel, dc *webrtc.DataChannel) {
 	}
 	dc.OnOpen(func() {
 		p.readChannel(dc, func(b []byte) { p.receiveData(ch, b) })
-		d.flush(0) // reliable messages waited for this
+		d.flush(0) // send the reliable messages queued before the channel opened
 	})
 }
 
-// SendData never blocks. It keeps b for a reliable message, which must not change any more. A congested
-// channel drops its oldest lossy messages. Reliable ones wait; beyond maxReliableBacklog the peer is
-// closed.
+// SendData sends a message without blocking. It retains b for a reliable message, so the caller must not modify it
+// afterwards. A congested channel drops its oldest lossy messages. Reliable messages are queued, and the peer is closed
+// if the queue exceeds maxReliableBacklog.
 func (p *Peer) SendData(ch Channel, b []byte) error {
 	switch {
 	case len(b) > maxMessage:
@@ -179,7 +184,7 @@ func (d *dataChannels) buffered(ch Channel) int {
 	return int(d.out[ch].BufferedAmount())
 }
 
-// hasRoom reports whether the transport is to get the next message of a channel.
+// hasRoom reports whether the next message of a channel can be handed to the transport.
 func (d *dataChannels) hasRoom(ch Channel) bool {
 	return d.isOpen(ch) && (ch == Reliable || d.buffered(ch) < lossyInFlight)
 }
@@ -193,7 +198,8 @@ func (d *dataChannels) send(ch Channel, b []byte) error {
 	return nil
 }
 
-// flush sends what waits. The transport says that it has room while it holds its lock, so a job does it.
+// flush sends the queued messages. It runs as a job because the transport holds its lock while it signals that there is
+// room.
 func (d *dataChannels) flush(int64) (next int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -207,7 +213,8 @@ func (d *dataChannels) flush(int64) (next int64) {
 	return media.Never
 }
 
-// readChannel reads into a buffer as large as the last message: pion's own reader keeps 64 KiB for each.
+// readChannel reads messages into a buffer sized for the previous message, whereas pion's own reader keeps 64 KiB per
+// channel.
 func (p *Peer) readChannel(dc *webrtc.DataChannel, take func(b []byte)) {
 	from, err := dc.Detach()
 	if err != nil {
@@ -215,7 +222,7 @@ func (p *Peer) readChannel(dc *webrtc.DataChannel, take func(b []byte)) {
 		return
 	}
 	p.run(func() {
-		for size := fewBytes; ; {
+		for size := minReadSize; ; {
 			b := make([]byte, size)
 			n, err := from.Read(b)
 			switch {
@@ -227,14 +234,15 @@ func (p *Peer) readChannel(dc *webrtc.DataChannel, take func(b []byte)) {
 			}
 			p.filter.read(n)
 			take(b[:n])
-			size = max(fewBytes, min(n, size))
+			size = max(minReadSize, min(n, size))
 		}
 	})
 }
 
-// receiveData refuses lossy messages over the rate. Reliable ones wait, and so the client's queue grows.
+// receiveData drops lossy messages that exceed the rate limit. It delays reliable messages instead, which applies
+// backpressure to the client.
 func (p *Peer) receiveData(ch Channel, b []byte) {
-	if !p.within(ch, len(b)) {
+	if !p.admit(ch, len(b)) {
 		return
 	}
 	if ch == DataTrack {
@@ -252,11 +260,13 @@ func (p *Peer) receiveData(ch Channel, b []byte) {
 	})
 }
 
-// dataRate bounds what a client sends a second on one channel. It may be ahead by burst, in seconds.
+// dataRate limits the messages and bytes per second that a client sends on one channel. burst is the allowed burst, in
+// seconds at that rate.
 type dataRate struct{ messages, bytes, burst float64 }
 
-// A file goes in chunks of 15 kB, 70 a second at the full rate; people type, point and drag at up
-// to 60 messages a second. A data track brings its frames in packets of 16 kB at most.
+// rateOf returns the rate limit of a channel. Files are sent in 15 kB chunks, 70 per second at the full rate. Typing,
+// pointing and dragging produce up to 60 messages per second. A data track splits its frames into packets of at most 16
+// kB.
 func rateOf(ch Channel) dataRate {
 	if ch == DataTrack {
 		return dataRate{1000, 2 << 20, 0.5}
@@ -266,15 +276,16 @@ func rateOf(ch Channel) dataRate {
 
 type dataMeter struct{ messages, bytes leaky.Bucket }
 
-// add counts messages, and returns how long it takes until the client is within its rate.
+// add counts messages and returns how long it will take until the client is within its rate limit again.
 func (m *dataMeter) add(r dataRate, now int64, messages, bytes int) time.Duration {
 	m.messages.Add(float64(messages), now, r.messages)
 	m.bytes.Add(float64(bytes), now, r.bytes)
 	return max(m.messages.Wait(now, r.messages, r.messages*r.burst), m.bytes.Wait(now, r.bytes, r.bytes*r.burst))
 }
 
-// within waits until a message is within its channel's rate; false when it is refused.
-func (p *Peer) within(ch Channel, n int) bool {
+// admit applies the channel's rate limit to a message, and waits if necessary. It returns false if the message is
+// rejected.
+func (p *Peer) admit(ch Channel, n int) bool {
 	d, r, now := &p.data, rateOf(ch), p.engine.now()
 	d.meterMu.Lock()
 	m := &d.meters[ch]
@@ -297,14 +308,16 @@ func (p *Peer) within(ch Channel, n int) bool {
 	return await(p, time.After(wait))
 }
 
-// Charge counts a message again, so many times: it costs the room more than one.
+// Charge counts a message against the rate limit the given number of additional times. It is for messages that cost the
+// room more than a single delivery.
 func (p *Peer) Charge(ch Channel, times, bytes int) {
 	p.data.meterMu.Lock()
 	defer p.data.meterMu.Unlock()
 	p.data.meters[ch].add(rateOf(ch), p.engine.now(), times, times*bytes)
 }
 
-// DataStats counts messages to the client, and those from it that waited or were refused, over the rate.
+// DataStats counts the messages to the client, and the messages from the client that the rate limit delayed or
+// rejected.
 type DataStats struct{ Sent, Dropped, Slowed, Refused uint64 }
 
 func (p *Peer) DataStats() DataStats {

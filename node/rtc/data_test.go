@@ -17,10 +17,10 @@ import (
 	_ "maille/bench/fixedseed"
 )
 
-// Of the messages that wait, the oldest go when the newest need their room.
+// When the queue is full, the oldest messages are dropped to make room for new ones.
 func TestWaitingMessagesAreBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		const most = 64 + 4*messageOverhead
+		const maxBytes = 64 + 4*messageOverhead
 		var q messages
 		var model [][]byte
 		used := 0
@@ -37,10 +37,10 @@ func TestWaitingMessagesAreBounded(t *testing.T) {
 			for j := range msg {
 				msg[j] = byte(i + j)
 			}
-			dropped := q.makeRoom(len(msg), most)
+			dropped := q.makeRoom(len(msg), maxBytes)
 			q.push(msg)
 			want := 0
-			for used += messageOverhead + len(msg); used > most; want++ {
+			for used += messageOverhead + len(msg); used > maxBytes; want++ {
 				used -= messageOverhead + len(model[0])
 				model = model[1:]
 			}
@@ -52,12 +52,12 @@ func TestWaitingMessagesAreBounded(t *testing.T) {
 	})
 }
 
-// Over any stretch of time no more is taken than the rate and one burst.
-func TestMeterHoldsItsRate(t *testing.T) {
+// Over any period, the meter admits no more than the rate plus one burst.
+func TestMeterEnforcesRate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := dataRate{100, 10_000, 1}
 		var m dataMeter
-		now, began := int64(1e18), int64(1e18)
+		now, start := int64(1e18), int64(1e18)
 		messages, bytes := 0, 0
 		for range rapid.IntRange(1, 500).Draw(t, "steps") {
 			now += rapid.Int64Range(0, 50e6).Draw(t, "ns")
@@ -68,7 +68,7 @@ func TestMeterHoldsItsRate(t *testing.T) {
 			m.add(r, now, 1, n)
 			messages++
 			bytes += n
-			seconds := float64(now-began)/1e9 + 1
+			seconds := float64(now-start)/1e9 + 1
 			if float64(messages) > 100*seconds+1 || float64(bytes) > 10_000*seconds+1000 {
 				t.Fatalf("%d messages, %d bytes in %v s", messages, bytes, seconds)
 			}
@@ -76,7 +76,7 @@ func TestMeterHoldsItsRate(t *testing.T) {
 	})
 }
 
-func TestMeterSaysHowLong(t *testing.T) {
+func TestMeterWaitTime(t *testing.T) {
 	r := dataRate{100, 10_000, 1}
 	var m dataMeter
 	for i, tt := range []struct {
@@ -117,7 +117,7 @@ func (b *inbox) take(m webrtc.DataChannelMessage) {
 // A congested client gets the newest lossy messages, not the oldest.
 func TestLossyDropsTheOldest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -130,7 +130,7 @@ func TestLossyDropsTheOldest(t *testing.T) {
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return d.last() == Connected })
 		time.Sleep(time.Second)
-		w.check(w.router.Stop()) // the client hears nothing for a while
+		w.check(w.router.Stop()) // cut off the client for a while
 		const n = 400
 		for i := range n {
 			msg := make([]byte, 1000)
@@ -151,11 +151,11 @@ func TestLossyDropsTheOldest(t *testing.T) {
 	})
 }
 
-// Ten thousand small messages a second: reliable ones are slowed to the rate, every one
-// arrives in order; lossy ones over the rate are refused.
-func TestFloodIsHeldToTheRate(t *testing.T) {
+// In a flood of ten thousand small messages per second, reliable messages are throttled to the rate limit and all
+// arrive in order. Lossy messages over the limit are dropped.
+func TestFloodIsRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -187,7 +187,7 @@ func TestFloodIsHeldToTheRate(t *testing.T) {
 			}
 		}
 		time.Sleep(3 * time.Second)
-		// What SCTP itself costs is bounded too, which draws the flood out.
+		// SCTP processing is rate-limited too, which spreads the flood over a longer time.
 		if n := count("_lossy"); n < 500 || n > 1500 {
 			t.Errorf("%d lossy messages of a second's 10,000 passed in 4 s, want the rate and its burst", n)
 		}
@@ -212,10 +212,10 @@ func TestFloodIsHeldToTheRate(t *testing.T) {
 	})
 }
 
-// A file in chunks of 15 kB, as livekit-client cuts them, is not slowed down.
+// A file sent in 15 kB chunks, as livekit-client does, is not throttled.
 func TestFileIsNotSlowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -239,10 +239,10 @@ func TestFileIsNotSlowed(t *testing.T) {
 	})
 }
 
-// A message that costs the room ten is paid ten times: its sender is ten times slower.
+// A message that is charged ten times makes its sender ten times slower.
 func TestChargeSlowsTheSender(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -269,11 +269,11 @@ func TestChargeSlowsTheSender(t *testing.T) {
 	})
 }
 
-// A message that never ends fills the window of its own connection, which goes on to
-// nobody; the node and its other clients do not notice.
-func TestMessageWithoutEnd(t *testing.T) {
+// A message that never ends only fills the receive window of its own connection, and is never delivered. The node and
+// its other clients are unaffected.
+func TestEndlessMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -301,7 +301,7 @@ func TestMessageWithoutEnd(t *testing.T) {
 	})
 }
 
-// forge negotiates and makes the client believe that the node takes large messages.
+// forge negotiates, but edits the answer so that the client believes that the node accepts large messages.
 func (u *uplinkPair) forge() {
 	t := u.w.t
 	t.Helper()
@@ -312,16 +312,15 @@ func (u *uplinkPair) forge() {
 	u.w.check(err)
 	forged := strings.Replace(answer, "a=max-message-size:64000", "a=max-message-size:1000000", 1)
 	if forged == answer {
-		t.Fatal("the answer does not say what the node takes")
+		t.Fatal("the answer has no max-message-size")
 	}
 	u.w.check(u.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: forged}))
 }
 
-// A message larger than the node said it takes is not delivered, counted, and ends no
-// other channel.
-func TestMessageBeyondTheLimit(t *testing.T) {
+// A message that exceeds the advertised maximum size is dropped and counted, and does not affect other channels.
+func TestOversizedMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()

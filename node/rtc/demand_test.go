@@ -18,31 +18,31 @@ import (
 	"maille/relay/track"
 )
 
-// askedOf is a relay.Source that remembers what it is asked for.
-type askedOf struct {
+// recordingSource is a relay.Source that records the requests it receives.
+type recordingSource struct {
 	mu      sync.Mutex // guards all below
 	demand  relay.LayerSet
 	resends []uint16
 	keys    int
 }
 
-func (s *askedOf) Demand(l relay.LayerSet) { s.mu.Lock(); defer s.mu.Unlock(); s.demand = l }
-func (s *askedOf) Keyframe(uint8)          { s.mu.Lock(); defer s.mu.Unlock(); s.keys++ }
-func (s *askedOf) Resend(_ uint8, seqs []uint16) {
+func (s *recordingSource) Demand(l relay.LayerSet) { s.mu.Lock(); defer s.mu.Unlock(); s.demand = l }
+func (s *recordingSource) Keyframe(uint8)          { s.mu.Lock(); defer s.mu.Unlock(); s.keys++ }
+func (s *recordingSource) Resend(_ uint8, seqs []uint16) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.resends = append(s.resends, seqs...)
 }
 
-func (s *askedOf) layers() relay.LayerSet { s.mu.Lock(); defer s.mu.Unlock(); return s.demand }
+func (s *recordingSource) layers() relay.LayerSet { s.mu.Lock(); defer s.mu.Unlock(); return s.demand }
 
-func (s *askedOf) climbed() []uint16 {
+func (s *recordingSource) nacks() []uint16 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.resends)
 }
 
-// watch attaches a subscriber without a connection to a track.
+// watch attaches a subscriber to a track, without a PeerConnection.
 func watch(t testing.TB, tr *track.Track, d Down, now func() int64) (*Subscriber, *wire) {
 	p := &Peer{engine: &Engine{now: now}, done: make(chan struct{})}
 	p.down.init()
@@ -54,11 +54,10 @@ func watch(t testing.TB, tr *track.Track, d Down, now func() int64) (*Subscriber
 	return s, k
 }
 
-// temporal is the layer of each of the pictures of a group of four, in two packets
-// each.
+// temporal is the temporal layer of each frame in a group of four. Each frame has two packets.
 var temporal = [4]uint8{0, 2, 1, 2}
 
-// camera makes the packets of a VP8 encoding with three temporal layers.
+// camera generates the packets of a VP8 encoding with three temporal layers.
 type camera struct {
 	now      func() int64
 	seq      uint16
@@ -67,10 +66,10 @@ type camera struct {
 }
 
 func (c *camera) next() *relay.Packet {
-	picture, layer := c.n/2, temporal[c.n/2%4]
-	key := picture == 0
+	frameNumber, layer := c.n/2, temporal[c.n/2%4]
+	key := frameNumber == 0
 	p := relay.NewPacket()
-	p.SSRC, p.Seq, p.Timestamp = 7, c.seq, uint32(picture)*3000
+	p.SSRC, p.Seq, p.Timestamp = 7, c.seq, uint32(frameNumber)*3000
 	p.Encoding, p.Spatial, p.Temporal = c.encoding, c.encoding, layer
 	p.Arrived = c.now()
 	p.Marker, p.FrameStart = c.n%2 == 1, c.n%2 == 0
@@ -83,7 +82,7 @@ func (c *camera) next() *relay.Packet {
 	if key {
 		frame = 0
 	}
-	n := copy(p.Buffer(), []byte{descriptor, 0xe0, 0x80 | byte(picture>>8), byte(picture), byte(picture / 4), layer << 6, frame, byte(c.seq)})
+	n := copy(p.Buffer(), []byte{descriptor, 0xe0, 0x80 | byte(frameNumber>>8), byte(frameNumber), byte(frameNumber / 4), layer << 6, frame, byte(c.seq)})
 	p.Payload = p.Buffer()[:n]
 	c.seq++
 	c.n++
@@ -98,14 +97,14 @@ func seamless(t *testing.T, packets []rtp.Packet) {
 			t.Fatalf("packet %d: number %d after %d", i, b.SequenceNumber, a.SequenceNumber)
 		}
 		if n := pictureID(b) - pictureID(a); n > 1 {
-			t.Fatalf("packet %d: picture %d after %d", i, pictureID(b), pictureID(a))
+			t.Fatalf("packet %d: picture ID %d after %d", i, pictureID(b), pictureID(a))
 		}
 	}
 }
 
 func TestDemandIsExact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		src := &askedOf{}
+		src := &recordingSource{}
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8)
 		defer tr.Close()
 		tr.SetSource(src)
@@ -113,7 +112,7 @@ func TestDemandIsExact(t *testing.T) {
 		if got := src.layers(); got != relay.UpTo(0, 0) {
 			t.Errorf("asked for %b", got)
 		}
-		// Others watch everything: what is not for this one is heard and left out.
+		// Other subscribers need all layers, so this one also receives packets that it must skip.
 		cam := &camera{now: relay.Now, seq: 65000}
 		for range 1600 {
 			tr.Push(cam.next())
@@ -136,13 +135,13 @@ func TestDemandIsExact(t *testing.T) {
 	})
 }
 
-// relayed is a track that crosses a link, inside a bubble.
+// relayed is a track that is forwarded over a link between two nodes, inside a synctest bubble.
 type relayed struct {
 	t            *testing.T
 	net          *sim.Network
 	a, b         *link.Endpoint
 	origin, here *track.Track
-	src          *askedOf
+	src          *recordingSource
 }
 
 type serving struct{ tr *track.Track }
@@ -155,7 +154,7 @@ func (h serving) Serve(*link.Session, link.TrackRef) (*track.Track, error) { ret
 func newRelayed(t *testing.T, path sim.Path) *relayed {
 	t.Helper()
 	r := &relayed{
-		t: t, net: sim.New(1), src: &askedOf{},
+		t: t, net: sim.New(1), src: &recordingSource{},
 		origin: track.New("TR_V", relay.Video, webrtc.MimeTypeVP8), here: track.New("TR_V", relay.Video, webrtc.MimeTypeVP8),
 	}
 	r.origin.SetSource(r.src)
@@ -201,8 +200,8 @@ func (r *relayed) close() {
 	r.net.Close()
 }
 
-// A viewer of fewer layers behind a link sees no gaps, whether they are left out here
-// or on the way.
+// A subscriber to a subset of the layers on a remote node sees no sequence gaps, whether the other layers are dropped
+// locally or upstream.
 func TestFewerLayersOverALink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRelayed(t, sim.Path{Delay: 20 * time.Millisecond})
@@ -225,8 +224,8 @@ func TestFewerLayersOverALink(t *testing.T) {
 		if n := r.here.Stats().Encodings[0].Packets; n != 400 {
 			t.Errorf("%d packets crossed the link, want 400", n)
 		}
-		if climbed := r.src.climbed(); len(climbed) > 0 {
-			t.Errorf("packets left out are asked for: %v", climbed)
+		if climbed := r.src.nacks(); len(climbed) > 0 {
+			t.Errorf("omitted packets were NACKed upstream: %v", climbed)
 		}
 	})
 }

@@ -1,21 +1,21 @@
-// Package rtc is where WebRTC meets the relay: the only package that knows pion/webrtc. An Engine
-// owns the node's media sockets; each client has Peers on them. What a client publishes becomes a
-// relay track whose Source is the peer; what a client watches is a Subscriber, a Sink of that track,
-// which chooses a layer, renumbers and encrypts.
+// Package rtc connects WebRTC clients to the relay. It is the only package that imports pion/webrtc. An Engine owns the
+// node's media sockets, and each client has one or two Peers that use them. A track that a client publishes becomes a
+// relay track with the peer as its Source. Each subscription is a Subscriber: a Sink of that track that selects a
+// layer, rewrites sequence numbers and encrypts.
 //
-// Signalling text (SDP, candidates) is bounded and checked first (package sdp). This package negotiates
-// the sections for media: codecs, header extensions, streams. pion has ICE, DTLS and SCTP, and sees
-// only their part of a description. RTP and RTCP pass beside it, through node/media, with the keys of
-// the DTLS handshake and over the address pair that ICE chose.
+// Signalling input (SDP and candidates) is size-limited and validated first, by package sdp. This package negotiates
+// the media sections: codecs, header extensions and streams. pion handles ICE, DTLS and SCTP, and sees only the parts
+// of a description that concern them. RTP and RTCP bypass pion and go through node/media, using the keys from the DTLS
+// handshake and the candidate pair that ICE selected.
 //
-// The protocol has two forms. In one, a client has two Peers: an Uplink, which the client offers, and
-// a Downlink, which the node offers. In the other it has a Duplex, which the client offers: a track
-// for the client waits for a section in the client's offer, and the node asks for the next offer when
-// one is needed. A client of WHIP or WHEP offers once (Options.OneOffer): tracks for it take turns in
-// the sections of that offer.
+// The protocol has two modes. In the first, a client has two Peers: an Uplink, on which the client makes the offers,
+// and a Downlink, on which the node makes them. In the second, it has a single Duplex, on which the client makes all
+// offers. A new subscription then waits for a section in the client's offer, and the node requests another offer when
+// it needs one. A WHIP or WHEP client offers only once (Options.OneOffer), so successive tracks reuse the sections of
+// that offer.
 //
-// A Peer outlives its path: ICE that fails, or a client's TCP connection that ends, costs packets
-// until ICE is restarted. It ends, and its handler is called, when the client ends its SCTP
-// association or DTLS, when the DTLS handshake fails, when the client exceeds a bound of a
-// connection, and when the node cannot make an offer.
+// A Peer survives the loss of its network path. If ICE fails or the client's TCP connection closes, packets are lost
+// until ICE is restarted. A Peer closes, and notifies its handler, when the client closes its SCTP association or DTLS
+// session, when the DTLS handshake fails, when the client exceeds a per-connection limit, or when the node cannot
+// create an offer.
 package rtc

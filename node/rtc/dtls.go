@@ -17,16 +17,16 @@ import (
 	"maille/node/rtc/srtp"
 )
 
-// hello is what the keys need of a ServerHello.
+// hello holds the fields of a ServerHello that are needed to derive keys.
 type hello struct {
-	came, own bool // own: the node is the DTLS server
-	random    [handshake.RandomLength]byte
-	suite     dtls.CipherSuiteID
-	profile   srtp.Profile // 0 when none was negotiated
+	received, own bool // own is true if the node is the DTLS server
+	random        [handshake.RandomLength]byte
+	suite         dtls.CipherSuiteID
+	profile       srtp.Profile // 0 when none was negotiated
 }
 
 func helloOf(m *handshake.MessageServerHello, own bool) hello {
-	h := hello{came: true, own: own, random: m.Random.MarshalFixed()}
+	h := hello{received: true, own: own, random: m.Random.MarshalFixed()}
 	if m.CipherSuiteID != nil {
 		h.suite = dtls.CipherSuiteID(*m.CipherSuiteID)
 	}
@@ -42,8 +42,8 @@ func helloOf(m *handshake.MessageServerHello, own bool) hello {
 	return h
 }
 
-// suiteParams returns the length of the keys in bytes and the hash of the pseudorandom function (RFC
-// 5246 section 5, RFC 5289) of the two cipher suites that harden allows.
+// suiteParams returns the key length in bytes and the PRF hash (RFC 5246 section 5, RFC 5289) for the two cipher suites
+// that harden allows.
 func (h *hello) suiteParams() (keyBytes int, prfHash func() hash.Hash) {
 	if h.suite == dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 {
 		return 32, sha512.New384
@@ -62,22 +62,23 @@ func (h *hello) srtpKeys(secret, clientRandom []byte) ([]byte, error) {
 // DTLS 1.2 records (RFC 6347 section 4.1) under AES-GCM (RFC 5288 section 3).
 const (
 	recordHeader     = 13
-	typeChangeCipher = 20 // the first type there is
+	typeChangeCipher = 20 // the lowest content type
 	typeAlert        = 21
 	typeHandshake    = 22
-	typeData         = 23 // the last type without extensions
+	typeData         = 23 // the highest content type without extensions
 	saltBytes        = 4
-	nonceBytes       = 8 // explicit, before what is encrypted
+	nonceBytes       = 8 // explicit nonce, which precedes the ciphertext
 	tagBytes         = 16
 )
 
 // records decrypts the records of one direction. It is not safe for concurrent use.
 type records struct {
 	aead   cipher.AEAD
-	window srtp.Window // of authentic records
+	window srtp.Window // replay window of authenticated records
 
-	// Local variables would be allocated per record, because open hands them to an interface.
-	nonce [saltBytes + nonceBytes]byte // begins with the salt
+	// These buffers are fields because open passes them to an interface method, so local variables would be
+	// heap-allocated for every record.
+	nonce [saltBytes + nonceBytes]byte // starts with the salt
 	ad    [recordHeader]byte
 	plain []byte
 }
@@ -97,8 +98,8 @@ func newRecords(key, salt []byte) *records {
 	return r
 }
 
-// open decrypts a record; the result is valid until the next call. It returns false for a record that
-// is in clear text, forged, repeated, or too old to tell, and for all while there are no keys.
+// open decrypts a record. The result is valid until the next call. It returns false if there are no keys yet, or if the
+// record is unencrypted, forged, replayed or older than the replay window.
 func (r *records) open(rec []byte) ([]byte, bool) {
 	if r == nil || len(rec) < recordHeader+nonceBytes+tagBytes || epoch(rec) != 1 {
 		return nil, false
@@ -109,7 +110,7 @@ func (r *records) open(rec []byte) ([]byte, bool) {
 	}
 	sealed := rec[recordHeader+nonceBytes:]
 	copy(r.nonce[saltBytes:], rec[recordHeader:])
-	copy(r.ad[:], rec[3:11]) // epoch and number
+	copy(r.ad[:], rec[3:11]) // epoch and sequence number
 	copy(r.ad[8:], rec[:3])  // type and version
 	binary.BigEndian.PutUint16(r.ad[11:], uint16(len(sealed)-tagBytes))
 	plain, err := r.aead.Open(r.plain[:0], r.nonce[:], sealed, r.ad[:])
@@ -121,10 +122,10 @@ func (r *records) open(rec []byte) ([]byte, bool) {
 	return plain, true
 }
 
-// isDTLS tells records from the other packets of the connection (RFC 7983 section 7).
+// isDTLS distinguishes DTLS records from the other packets on the connection (RFC 7983 section 7).
 func isDTLS(b []byte) bool { return len(b) > 0 && b[0] >= typeChangeCipher && b[0] < 64 }
 
-// split takes the first record off a datagram; false if there is none.
+// split returns the first record of a datagram and the remaining bytes. ok is false if there is no complete record.
 func split(b []byte) (rec, rest []byte, ok bool) {
 	if len(b) < recordHeader {
 		return nil, nil, false
@@ -136,5 +137,5 @@ func split(b []byte) (rec, rest []byte, ok bool) {
 	return b[:n], b[n:], true
 }
 
-// epoch is 0 for clear text and 1 ever after: nothing is negotiated twice.
+// epoch returns a record's epoch: 0 for plaintext and 1 for encrypted records, since there is no renegotiation.
 func epoch(rec []byte) uint16 { return binary.BigEndian.Uint16(rec[3:]) }

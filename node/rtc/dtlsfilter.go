@@ -12,30 +12,31 @@ import (
 	"maille/node/guard"
 )
 
-// errChunks ends a client that does not stop.
-var errChunks = errors.New("rtc: SCTP over its bounds")
+// errChunks is the reason for closing a client that keeps exceeding the SCTP limits.
+var errChunks = errors.New("rtc: client exceeded the SCTP limits")
 
-// dtlsFilter inspects the DTLS records of one peer between ICE and pion, and drops those that cost
-// more than guard.SCTP allows. pion has no place for this between DTLS and SCTP: it takes a cipher
-// suite from outside only under a number that it does not know itself. So the filter decrypts each
-// record once more, with the keys that pion writes to its key log; they stay in memory. Without keys
-// no data passes: a client may send none before there are any.
+// dtlsFilter inspects one peer's DTLS records between ICE and pion, and drops those that cost more than guard.SCTP
+// allows. pion has no hook for this between DTLS and SCTP, and it only accepts a custom cipher suite under an ID that
+// it does not implement itself. The filter therefore decrypts each record a second time, with the keys that pion writes
+// to its key log. The keys stay in memory. Application data is dropped until the keys are known, since a client may not
+// send any before then.
 type dtlsFilter struct {
 	peer *Peer
 
-	mu         sync.Mutex // guards all below
-	sctp       guard.SCTP
-	handshakes guard.Handshakes
-	hello      hello    // of the DTLS server, whoever that is
-	in, out    *records // nil before the handshake is done
-	over       bool     // the client ended the connection
+	mu           sync.Mutex // guards all below
+	sctp         guard.SCTP
+	handshakes   guard.Handshakes
+	hello        hello    // the ServerHello, from whichever side is the server
+	in, out      *records // nil before the handshake is done
+	clientClosed bool     // the client closed the connection
 }
 
 func newDTLSFilter(p *Peer) *dtlsFilter {
 	return &dtlsFilter{peer: p, sctp: guard.SCTP{Window: sctpReceive}}
 }
 
-// serverHello is called with this node's hello when it is the server; it changes nothing.
+// serverHello is called with the node's own ServerHello when the node is the DTLS server. It returns the message
+// unchanged.
 func (f *dtlsFilter) serverHello(m handshake.MessageServerHello) handshake.Message {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -43,10 +44,10 @@ func (f *dtlsFilter) serverHello(m handshake.MessageServerHello) handshake.Messa
 	return &m
 }
 
-// readHello finds the client's ServerHello in a handshake record, if it is the server. The first
-// counts, as with pion; should pion take another, no data passes.
+// readHello extracts the ServerHello from a handshake record when the client is the DTLS server. Like pion, it uses the
+// first one. If pion were to use a different one, the filter would drop all data.
 func (f *dtlsFilter) readHello(rec []byte) {
-	if f.hello.came || rec[0] != typeHandshake || epoch(rec) != 0 {
+	if f.hello.received || rec[0] != typeHandshake || epoch(rec) != 0 {
 		return
 	}
 	var h handshake.Header
@@ -60,8 +61,7 @@ func (f *dtlsFilter) readHello(rec []byte) {
 	}
 }
 
-// Write takes a line of the key log: "CLIENT_RANDOM <hex> <hex>\n". pion writes it before the client
-// can send media.
+// Write receives a line of the key log: "CLIENT_RANDOM <hex> <hex>\n". pion writes it before the client can send media.
 func (f *dtlsFilter) Write(line []byte) (int, error) {
 	words := strings.Fields(string(line))
 	if len(words) != 3 || words[0] != "CLIENT_RANDOM" {
@@ -90,21 +90,21 @@ func (f *dtlsFilter) Write(line []byte) (int, error) {
 		err = f.peer.media.SetKeys(h.profile, material, h.own)
 	}
 	if err != nil {
-		f.peer.log.Warn("no keys for media", "err", err)
+		f.peer.log.Warn("cannot set up SRTP keys", "err", err)
 	}
 	return len(line), nil
 }
 
-// passes judges a datagram of the client's that isDTLS. Only what is authentic is charged to the
-// client; of the rest no data passes, and handshakes are pion's to judge.
+// passes reports whether a DTLS datagram from the client may go to pion. Only authenticated records count against the
+// client's limits. Unauthenticated application data is dropped, and handshake records are left for pion to validate.
 func (f *dtlsFilter) passes(b []byte) bool {
 	now := f.peer.engine.now()
 	f.mu.Lock()
-	v, why := f.judge(b, now)
-	over := f.over
+	v, why := f.inspect(b, now)
+	clientClosed := f.clientClosed
 	f.mu.Unlock()
-	if over && !f.peer.associated() {
-		f.peer.startClose(ErrLost) // else the association ends with it, see NewPeer
+	if clientClosed && !f.peer.associated() {
+		f.peer.startClose(ErrLost) // with an association, its OnClose closes the peer; see NewPeer
 	}
 	if v == guard.Pass {
 		return true
@@ -116,7 +116,7 @@ func (f *dtlsFilter) passes(b []byte) bool {
 	return false
 }
 
-func (f *dtlsFilter) judge(b []byte, now int64) (guard.Verdict, guard.Reason) {
+func (f *dtlsFilter) inspect(b []byte, now int64) (guard.Verdict, guard.Reason) {
 	for len(b) > 0 {
 		rec, rest, ok := split(b)
 		if !ok || rec[0] > typeData {
@@ -131,7 +131,7 @@ func (f *dtlsFilter) judge(b []byte, now int64) (guard.Verdict, guard.Reason) {
 				return guard.Drop, guard.Record
 			}
 			f.readHello(rec)
-			f.over = f.over || f.endsConnection(rec)
+			f.clientClosed = f.clientClosed || f.endsConnection(rec)
 			continue
 		}
 		p, ok := f.in.open(rec)
@@ -139,7 +139,7 @@ func (f *dtlsFilter) judge(b []byte, now int64) (guard.Verdict, guard.Reason) {
 			return guard.Drop, guard.Packet
 		}
 		if f.hello.own {
-			f.handshakes.Done() // a client that sends data has all that a server sends
+			f.handshakes.Done() // data from the client shows that it has the server's last flight
 		}
 		if v := f.sctp.In(p, now); v != guard.Pass {
 			return v, guard.Chunk
@@ -148,15 +148,15 @@ func (f *dtlsFilter) judge(b []byte, now int64) (guard.Verdict, guard.Reason) {
 	return guard.Pass, 0
 }
 
-// stray reports whether a record in clear text has no place once there are keys. Anyone can write
-// one, and pion would end the connection for an alert, or for what it cannot parse. The last flight
-// of a handshake may come again.
+// stray reports whether a plaintext record is invalid now that there are keys. Anyone can forge such a record, and pion
+// would close the connection on an alert or on a record that it cannot parse. Handshake records are allowed because the
+// last flight may be retransmitted.
 func stray(rec []byte) bool {
 	again := rec[0] == typeHandshake || rec[0] == typeChangeCipher && len(rec) == recordHeader+1 && rec[recordHeader] == 1
 	return epoch(rec) == 0 && !again
 }
 
-// endsConnection reports whether a record is an alert after which nothing comes (RFC 5246 section 7.2).
+// endsConnection reports whether a record is an alert that closes the connection (RFC 5246 section 7.2).
 func (f *dtlsFilter) endsConnection(rec []byte) bool {
 	const fatal, closeNotify = 2, 0
 	if rec[0] != typeAlert {
@@ -166,17 +166,17 @@ func (f *dtlsFilter) endsConnection(rec []byte) bool {
 	return ok && len(p) == 2 && (p[0] == fatal || p[1] == closeNotify)
 }
 
-// sent reads SCTP acknowledgements in a datagram of the node's.
+// sent inspects an outgoing datagram for SCTP acknowledgements.
 func (f *dtlsFilter) sent(b []byte) {
-	// The longest acknowledgement has 64 ranges.
+	// The longest SACK has 64 gap blocks.
 	const longest = recordHeader + nonceBytes + tagBytes + 12 + 16 + 4*64
 	if len(b) == 0 || b[0] != typeData || len(b) > longest {
 		return
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.hello.came && !f.hello.own {
-		f.handshakes.Done() // a node that sends data has all that the client sends as a server
+	if f.hello.received && !f.hello.own {
+		f.handshakes.Done() // the node sends data only after the DTLS server's last flight
 	}
 	if f.sctp.Idle() {
 		return

@@ -6,8 +6,7 @@ import (
 	"github.com/pion/dtls/v3/pkg/protocol/handshake"
 )
 
-// What a client sends before there are keys, in the clear, or as nothing known, is no
-// data.
+// The filter drops application data that arrives before the keys or in plaintext, and records of unknown types.
 func TestNoDataWithoutKeys(t *testing.T) {
 	filter := newDTLSFilter(&Peer{engine: &Engine{now: func() int64 { return 0 }}})
 	for name, b := range map[string][]byte{
@@ -29,7 +28,7 @@ func TestNoDataWithoutKeys(t *testing.T) {
 	}
 }
 
-// The first ServerHello counts, and none of a client's once the node has said its own.
+// The first ServerHello is used, and a client's ServerHello is ignored once the node has sent its own.
 func TestServerHello(t *testing.T) {
 	hello := func(random byte) []byte {
 		b := make([]byte, recordHeader+12+2+handshake.RandomLength+1+2+1)
@@ -53,7 +52,7 @@ func TestServerHello(t *testing.T) {
 		if n >= recordHeader {
 			b[12] = byte(n - recordHeader)
 		}
-		if short.passes(b); n > 0 && short.hello.came {
+		if short.passes(b); n > 0 && short.hello.received {
 			t.Errorf("%d bytes of a hello were enough", n)
 		}
 	}
@@ -65,7 +64,7 @@ func TestServerHello(t *testing.T) {
 	}
 }
 
-// FuzzDTLSFilter judges datagrams of which none is authentic: no data goes on.
+// FuzzDTLSFilter checks that no application data passes the filter in unauthenticated datagrams.
 func FuzzDTLSFilter(f *testing.F) {
 	f.Add([]byte{typeHandshake, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 2})
 	f.Add([]byte{typeData, 0xfe, 0xfd, 0, 1, 0, 0, 0, 0, 0, 1, 0, 30, 29: 0, 42: 0})

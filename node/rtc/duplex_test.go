@@ -21,23 +21,23 @@ import (
 // duplexPair is a client with one connection for both directions.
 type duplexPair struct {
 	*uplinkPair
-	nego sync.Mutex // over an exchange
-	text string     // the newest answer
-	mids map[string]relay.TrackID
-	back []string // what came back on the client's channels
+	nego     sync.Mutex // held during an offer/answer exchange
+	text     string     // the newest answer
+	mids     map[string]relay.TrackID
+	messages []string // messages received on the client's data channels
 }
 
-// duplex makes a client as livekit-client does: three channels, three sections of each
-// kind to receive in.
-func (w *world) duplex(change ...func(*Options)) *duplexPair {
+// duplex creates a client that starts like livekit-client, with three data channels and three receive sections of each
+// kind.
+func (w *testEnv) duplex(change ...func(*Options)) *duplexPair {
 	w.t.Helper()
-	d := &duplexPair{uplinkPair: &uplinkPair{probe: &probe{}, w: w, pc: w.browser()}}
+	d := &duplexPair{uplinkPair: &uplinkPair{recordingHandler: &recordingHandler{}, w: w, pc: w.browser()}}
 	var err error
 	o := Options{Role: Duplex, Name: "client", Playout: w.playout}
 	for _, f := range change {
 		f(&o)
 	}
-	d.peer, err = w.engine.NewPeer(d.probe, o)
+	d.peer, err = w.engine.NewPeer(d.recordingHandler, o)
 	w.check(err)
 	for ch := range numChannels {
 		dc, err := d.pc.CreateDataChannel(ch.String(), nil)
@@ -45,7 +45,7 @@ func (w *world) duplex(change ...func(*Options)) *duplexPair {
 		dc.OnMessage(func(m webrtc.DataChannelMessage) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			d.back = append(d.back, ch.String()+" "+string(m.Data))
+			d.messages = append(d.messages, ch.String()+" "+string(m.Data))
 		})
 	}
 	d.sections(3, 3)
@@ -85,7 +85,7 @@ func (d *duplexPair) exchange(o *webrtc.OfferOptions) {
 	d.text, d.mids = answer, d.peer.Mids()
 }
 
-// answering changes what requests for sections do, and returns what they did.
+// answering replaces the handler for section requests and returns the previous one.
 func (d *duplexPair) answering(f func(audio, video uint32)) (was func(audio, video uint32)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -101,7 +101,7 @@ func (d *duplexPair) subscribe(sid relay.TrackID, kind relay.Kind, mime string) 
 	return tr
 }
 
-// carried reads from the newest answer which track is sent in which section.
+// carried returns the track in each section, according to the latest answer.
 func (d *duplexPair) carried() map[string]string {
 	d.w.t.Helper()
 	var s pion.SessionDescription
@@ -151,11 +151,11 @@ func (d *duplexPair) settle(what string, n int) {
 	}
 }
 
-// What is subscribed before the client's first offer is in its answer; then sections are
-// asked for, once, and given up sections used again.
+// Tracks subscribed before the client's first offer are included in the first answer. After that, missing sections are
+// requested once, and freed sections are reused.
 func TestDuplexSections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()
@@ -194,11 +194,11 @@ func TestDuplexSections(t *testing.T) {
 	})
 }
 
-// A section changes hands only through an inactive answer: clients notice a new track by
-// that alone.
+// A section must be inactive in one answer before it carries another track, because that is the only way clients detect
+// a new track.
 func TestDuplexSwap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()
@@ -225,10 +225,11 @@ func TestDuplexSwap(t *testing.T) {
 	})
 }
 
-// A request is repeated when the second offer after it lacks the sections. The first can have crossed it.
+// A request is repeated if the second offer after it still lacks the sections. The first offer may have crossed with
+// the request.
 func TestDuplexRequestLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()
@@ -239,7 +240,7 @@ func TestDuplexRequestLost(t *testing.T) {
 			d.subscribe(relay.TrackID(fmt.Sprint("TR_A", i)), relay.Audio, webrtc.MimeTypeOpus)
 		}
 		time.Sleep(time.Second)
-		d.negotiate() // it crossed the request: three of four find a section
+		d.negotiate() // crosses with the request, so only three of four tracks get a section
 		if n := len(d.carried()); n != 3 {
 			t.Errorf("%d tracks, want 3", n)
 		}
@@ -258,12 +259,12 @@ func TestDuplexRequestLost(t *testing.T) {
 // Media and data flow both ways over the one connection.
 func TestDuplexBothWays(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()
 		var rx sync.Mutex
-		came := make(map[string]int)
+		received := make(map[string]int)
 		d.pc.OnTrack(func(tr *webrtc.TrackRemote, _ *webrtc.RTPReceiver) {
 			for {
 				p, _, err := tr.ReadRTP()
@@ -272,7 +273,7 @@ func TestDuplexBothWays(t *testing.T) {
 				}
 				if len(p.Payload) > 0 {
 					rx.Lock()
-					came[tr.ID()]++
+					received[tr.ID()]++
 					rx.Unlock()
 				}
 			}
@@ -290,7 +291,7 @@ func TestDuplexBothWays(t *testing.T) {
 		far := &camera{now: w.now}
 		stop := every(10*time.Millisecond, func() {
 			tr.Push(far.next())
-			mic.sound()
+			mic.sendAudio()
 			for _, s := range cam {
 				s.frame(false)
 			}
@@ -300,7 +301,7 @@ func TestDuplexBothWays(t *testing.T) {
 			video := d.find("TR_C").Track.Stats().Encodings
 			return d.find("TR_M").Track.Stats().Encodings[0].Packets > 20 && video[0].Packets > 20 && video[1].Packets > 20
 		})
-		w.wait("media for the client", func() bool { rx.Lock(); defer rx.Unlock(); return came["TR_V"] > 20 })
+		w.wait("media for the client", func() bool { rx.Lock(); defer rx.Unlock(); return received["TR_V"] > 20 })
 		if len(d.mids) != 3 {
 			t.Errorf("map of sections %v, want all three tracks", d.mids)
 		}
@@ -310,7 +311,7 @@ func TestDuplexBothWays(t *testing.T) {
 		w.wait("data for the client", func() bool {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			return slices.Contains(d.back, "_reliable to you") && slices.Contains(d.back, "_lossy to you too")
+			return slices.Contains(d.messages, "_reliable to you") && slices.Contains(d.messages, "_lossy to you too")
 		})
 	})
 }
@@ -318,7 +319,7 @@ func TestDuplexBothWays(t *testing.T) {
 // Data sent before the client's channels are open is not lost.
 func TestDuplexEarlyData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()
@@ -328,7 +329,7 @@ func TestDuplexEarlyData(t *testing.T) {
 		w.wait("the message", func() bool {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			return slices.Contains(d.back, "_reliable early")
+			return slices.Contains(d.messages, "_reliable early")
 		})
 	})
 }
@@ -336,7 +337,7 @@ func TestDuplexEarlyData(t *testing.T) {
 // A payload type means the same in every section (RFC 8843 section 9.1).
 func TestDuplexSharedPayloadTypes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()
@@ -348,7 +349,7 @@ func TestDuplexSharedPayloadTypes(t *testing.T) {
 		d.audio("music")
 		d.negotiate()
 		w.check(d.peer.Expect(Expect{Sid: "TR_L", Cid: "late", Kind: relay.Audio, Mime: webrtc.MimeTypeOpus}))
-		d.audio("late") // offered with the parameters of the answer before
+		d.audio("late") // offered with the parameters from the previous answer
 		d.negotiate()
 		var s pion.SessionDescription
 		w.check(s.UnmarshalString(d.text))
@@ -371,20 +372,20 @@ func TestDuplexSharedPayloadTypes(t *testing.T) {
 	})
 }
 
-// A client offers no more sections than it was asked for, besides a few of its own.
+// A client may not offer more sections than were requested, apart from a few of its own.
 func TestDuplexOfferIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()
 		d.negotiate()
 		w.wait("connected", func() bool { return d.last() == Connected })
-		const people = 40
-		for i := range people {
+		const participants = 40
+		for i := range participants {
 			d.subscribe(relay.TrackID(fmt.Sprint("TR_V", i)), relay.Video, webrtc.MimeTypeVP8)
 		}
-		d.settle("more than a first offer may have", people)
+		d.settle("more than a first offer may have", participants)
 		d.sections(sdp.MaxOfferSections, 0)
 		offer, err := d.pc.CreateOffer(nil)
 		w.check(err)
@@ -394,10 +395,10 @@ func TestDuplexOfferIsBounded(t *testing.T) {
 	})
 }
 
-// An offer that crosses the request finds the section of a track that ended still taken.
+// In an offer that crosses with the request, the section of an ended track is not yet available for reuse.
 func TestDuplexSwapCrossed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()
@@ -419,10 +420,10 @@ func TestDuplexSwapCrossed(t *testing.T) {
 	})
 }
 
-// A client that was away for long is asked soon after its next offer.
-func TestDuplexAskedAfterSilence(t *testing.T) {
+// A client that was unresponsive for a long time gets a new request soon after its next offer.
+func TestDuplexRequestAfterSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()
@@ -440,18 +441,18 @@ func TestDuplexAskedAfterSilence(t *testing.T) {
 		d.negotiate()
 		before := len(d.requests())
 		time.Sleep(requestTimeout + time.Second)
-		if n := len(d.requests()) - before; n != 2 { // for an offer, then for the section
+		if n := len(d.requests()) - before; n != 2 { // one request for an offer, then one for the section
 			t.Errorf("asked %d times after the client's offer", n)
 		}
 		d.settle("the fourth", 4)
 	})
 }
 
-// Idle sections are closed to all but Firefox, and name no track to anyone.
+// Idle sections are inactive for all clients except Firefox, and never have an msid.
 func TestDuplexIdleSections(t *testing.T) {
 	for _, open := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			defer w.close()
 			d := w.duplex(func(o *Options) { o.IdleOpen = open })
 			defer d.pc.GracefulClose()

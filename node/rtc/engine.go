@@ -30,51 +30,53 @@ import (
 )
 
 const (
-	// disconnectedAfter: browsers check consent every 5 s at most (RFC 7675), so two checks were missed.
-	disconnectedAfter = 10 * time.Second
-	// failedAfter is how much longer a silent client is waited for.
-	failedAfter = 5 * time.Second
-	keepalive   = 2 * time.Second
+	// disconnectedTimeout corresponds to two missed consent checks. Browsers send one at least every 5 s (RFC 7675).
+	disconnectedTimeout = 10 * time.Second
+	// failedTimeout is how long a client may stay disconnected before its transport fails.
+	failedTimeout     = 5 * time.Second
+	keepaliveInterval = 2 * time.Second
 
-	// A TCP client that reads slower than its video loses packets once this much waits.
+	// tcpBacklog is the write buffer size in bytes. A TCP client that reads more slowly than its video is sent loses
+	// packets once the buffer is full.
 	tcpBacklog = 512 << 10
-	// tcpFirstWithin is the time an accepted TCP connection has to show who it is.
-	tcpFirstWithin = 10 * time.Second
+	// tcpFirstCheckTimeout is how long an accepted TCP connection may take to identify its session.
+	tcpFirstCheckTimeout = 10 * time.Second
 
-	certificateLife = 10 * 365 * 24 * time.Hour
+	certificateLifetime = 10 * 365 * 24 * time.Hour
 )
 
-// Config is what an Engine stands on. The engine closes both sockets.
+// Config configures an Engine. The engine takes ownership of both sockets and closes them.
 type Config struct {
-	// UDP carries all clients' media, without allocation for a *net.UDPConn. Its addresses are
-	// *net.UDPAddr.
+	// UDP carries the media of all clients. Its addresses must be *net.UDPAddr. A *net.UDPConn is used without
+	// allocations.
 	UDP net.PacketConn
 	// TCP accepts ICE-TCP connections (RFC 6544, passive); nil for none.
 	TCP net.Listener
-	// HostIPs are the addresses for the node's candidates, best first. Without, they are what UDP is bound
-	// to: one address, or the machine's own and with AllowLoopback 127.0.0.1.
+	// HostIPs are the addresses for the node's candidates, in order of preference. The default is the address that UDP
+	// is bound to. For a wildcard address, it is all of the machine's addresses, plus 127.0.0.1 if AllowLoopback is
+	// set.
 	HostIPs []net.IP
-	// AllowLoopback serves clients on this machine.
+	// AllowLoopback accepts clients that connect from a loopback address.
 	AllowLoopback bool
-	// Now is the clock of Packet.Arrived; relay.Now when nil.
+	// Now is the clock used for Packet.Arrived. It defaults to relay.Now.
 	Now func() int64
 	Log *slog.Logger
-	// Refused counts what clients were refused; nil when nobody wants to know.
+	// Refused counts rejected client input by reason. It may be nil.
 	Refused *guard.Counts
 }
 
-// Engine owns the node's media sockets and certificate; all Peers live on it.
+// Engine owns the node's media sockets and certificate, which all Peers share.
 type Engine struct {
 	hosts    hosts
 	now      func() int64
 	log      *slog.Logger
 	refused  *guard.Counts
 	cert     *webrtc.Certificate
-	settings webrtc.SettingEngine // what all connections have in common
+	settings webrtc.SettingEngine // settings shared by all connections
 	media    *media.Server
 	udp      *mux
 	tcp      *ice.TCPMuxDefault
-	tcpLimit *guard.Listener // of tcp
+	tcpLimit *guard.Listener // limits the connections to tcp
 
 	mu     sync.Mutex // guards all below
 	peers  map[*Peer]struct{}
@@ -106,7 +108,7 @@ func NewEngine(cfg Config) (*Engine, error) {
 		e.tcpLimit = guard.Listen(cfg.TCP, maxTCP, maxTCPPerIP, e.refused)
 		e.tcp = ice.NewTCPMuxDefault(ice.TCPMuxParams{
 			Listener: anyLocal{e.tcpLimit}, Logger: logger{log: e.log}, ReadBufferSize: 64,
-			WriteBufferSize: tcpBacklog, FirstStunBindTimeout: tcpFirstWithin, AliveDurationForConnFromStun: tcpFirstWithin,
+			WriteBufferSize: tcpBacklog, FirstStunBindTimeout: tcpFirstCheckTimeout, AliveDurationForConnFromStun: tcpFirstCheckTimeout,
 		})
 		types = append(types, webrtc.NetworkTypeTCP4, webrtc.NetworkTypeTCP6)
 	}
@@ -123,32 +125,34 @@ func (e *Engine) connect(p *Peer) (err error) {
 	}
 	settings.SetDTLSServerHelloMessageHook(p.filter.serverHello)
 	settings.SetDTLSKeyLogWriter(p.filter)
-	// No codecs and interceptors: pion neither negotiates media nor sees it.
+	// No codecs or interceptors are registered, because pion neither negotiates nor handles media.
 	api := webrtc.NewAPI(webrtc.WithMediaEngine(new(webrtc.MediaEngine)), webrtc.WithInterceptorRegistry(new(interceptor.Registry)), webrtc.WithSettingEngine(settings))
 	p.pc, err = api.NewPeerConnection(webrtc.Configuration{Certificates: []webrtc.Certificate{*e.cert}, AlwaysNegotiateDataChannels: true})
 	return err
 }
 
-// harden: clients make this node send only to addresses that have proven themselves.
+// harden configures pion for untrusted clients. In particular, the node only sends to addresses that have passed an ICE
+// check.
 func harden(s *webrtc.SettingEngine, loopback bool) {
 	s.SetLite(true)
 	s.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
 	s.DisableActiveTCP(true)
 	s.SetIncludeLoopbackCandidate(loopback)
 	s.SetRemoteIPFilter(func(ip net.IP) bool { return clientAddress(ip, loopback) })
-	s.SetICETimeouts(disconnectedAfter, failedAfter, keepalive)
+	s.SetICETimeouts(disconnectedTimeout, failedTimeout, keepaliveInterval)
 	s.SetDTLSCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384)
 	s.SetSRTPProtectionProfiles(dtls.SRTP_AEAD_AES_128_GCM, dtls.SRTP_AES128_CM_HMAC_SHA1_80)
 	s.SetReceiveMTU(relay.BufferSize)
 	s.SetSCTPMaxReceiveBufferSize(sctpReceive)
 	s.SetSCTPMaxMessageSize(maxMessage)
 	s.DetachDataChannels() // see Peer.readChannel
-	// A client's goodbye ends the peer through its SCTP association (see NewPeer). pion would wait 200 ms
-	// for an abort nobody reads, with a mutex that the association's reader needs.
+	// When a client disconnects, the peer is closed through its SCTP association instead (see NewPeer). Otherwise pion
+	// would wait 200 ms to send an ABORT that is never read, while holding a mutex that the association's reader needs.
 	s.DisableCloseByDTLS(true)
 }
 
-// clientAddress excludes link-local IPv4, where cloud hosts keep their metadata service.
+// clientAddress reports whether ip is acceptable as a client's address. It excludes link-local IPv4, where cloud
+// providers run their metadata service.
 func clientAddress(ip net.IP, loopback bool) bool {
 	switch {
 	case ip.IsLoopback():
@@ -161,7 +165,8 @@ func clientAddress(ip net.IP, loopback bool) bool {
 	return true
 }
 
-// ownAddresses are where clients reach a socket: its own address, or all of the machine's.
+// ownAddresses returns the addresses at which clients can reach a socket: its bound address, or all of the machine's
+// addresses for a wildcard.
 func ownAddresses(a net.Addr, loopback bool) ([]net.IP, error) {
 	bound, _ := a.(*net.UDPAddr)
 	if bound != nil && !bound.IP.IsUnspecified() && len(bound.IP) > 0 {
@@ -170,7 +175,7 @@ func ownAddresses(a net.Addr, loopback bool) ([]net.IP, error) {
 	only4 := bound != nil && bound.IP.To4() != nil
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
-		return nil, fmt.Errorf("rtc: own addresses: %w", err)
+		return nil, fmt.Errorf("rtc: list network addresses: %w", err)
 	}
 	var out []net.IP
 	for _, a := range addrs {
@@ -195,14 +200,14 @@ func newCertificate() (*webrtc.Certificate, error) {
 	now := time.Now()
 	return webrtc.NewCertificate(key, x509.Certificate{
 		SerialNumber: big.NewInt(now.UnixNano()), Subject: pkix.Name{CommonName: "maille"},
-		NotBefore: now.Add(-24 * time.Hour), NotAfter: now.Add(certificateLife),
+		NotBefore: now.Add(-24 * time.Hour), NotAfter: now.Add(certificateLifetime),
 	})
 }
 
-// Media is where a TURN server on this node hands over its clients' datagrams.
+// Media returns the media server, to which a TURN server on this node can pass its clients' datagrams directly.
 func (e *Engine) Media() *media.Server { return e.media }
 
-// Addresses are where clients reach the media by UDP, best first.
+// Addresses returns the node's UDP media addresses, in order of preference.
 func (e *Engine) Addresses() (out []netip.AddrPort) {
 	own, _ := e.media.Rest().LocalAddr().(*net.UDPAddr)
 	for _, ip := range *e.hosts.Load() {

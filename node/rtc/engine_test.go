@@ -28,7 +28,7 @@ func TestClientAddress(t *testing.T) {
 	}
 }
 
-// One ICE candidate a family, every address in the SDP, the first one preferred.
+// ICE has one candidate per address family, but the SDP lists every address and prefers the first.
 func TestAllHostsAreAdvertised(t *testing.T) {
 	udp, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
@@ -51,7 +51,7 @@ func TestAllHostsAreAdvertised(t *testing.T) {
 func firstOffer(t *testing.T, e *Engine) string {
 	t.Helper()
 	offers := make(chan string, 1)
-	h := &probe{onOffer: func(sdp string, _ uint32) { offers <- sdp }}
+	h := &recordingHandler{onOffer: func(sdp string, _ uint32) { offers <- sdp }}
 	p, err := e.NewPeer(h, Options{Role: Downlink})
 	if err != nil {
 		t.Fatal(err)
@@ -62,8 +62,8 @@ func firstOffer(t *testing.T, e *Engine) string {
 	return <-offers
 }
 
-// Real sockets: a client on this machine reaches a node that listens everywhere, over
-// UDP and, where UDP is blocked or not told of, over TCP.
+// With real sockets, a local client reaches a node that listens on all addresses. It uses UDP, or TCP if UDP is blocked
+// or not advertised.
 func TestLoopback(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -105,7 +105,7 @@ func TestLoopback(t *testing.T) {
 			client.OnDataChannel(func(dc *webrtc.DataChannel) {
 				dc.OnMessage(func(m webrtc.DataChannelMessage) { got <- string(m.Data) })
 			})
-			h := &probe{}
+			h := &recordingHandler{}
 			p, err := e.NewPeer(h, Options{Role: Downlink, TCPOnly: tt.only})
 			if err != nil {
 				t.Fatal(err)
@@ -136,7 +136,7 @@ func TestLoopback(t *testing.T) {
 	}
 }
 
-func TestClosedEngineTakesNoPeers(t *testing.T) {
+func TestClosedEngineRejectsPeers(t *testing.T) {
 	udp, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -148,13 +148,13 @@ func TestClosedEngineTakesNoPeers(t *testing.T) {
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := e.NewPeer(&probe{}, Options{}); !errors.Is(err, ErrClosed) {
+	if _, err := e.NewPeer(&recordingHandler{}, Options{}); !errors.Is(err, ErrClosed) {
 		t.Errorf("new peer: %v", err)
 	}
 }
 
-// A peer that closes in the middle of an exchange ends after it: pion would make an ICE
-// agent for the exchange, and leave it behind.
+// A peer that is closed during an offer/answer exchange waits for the exchange to finish. Otherwise pion would create
+// an ICE agent for the exchange and leak it.
 func TestClosingWaitsForTheExchange(t *testing.T) {
 	udp, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
@@ -165,14 +165,14 @@ func TestClosingWaitsForTheExchange(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	p, err := e.NewPeer(&probe{}, Options{Role: Downlink})
+	p, err := e.NewPeer(&recordingHandler{}, Options{Role: Downlink})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.exchange.Lock() // an exchange begins
+	p.exchange.Lock() // simulate an exchange in progress
 	p.startClose(nil)
 	for i := 0; i < 100_000 && p.pc.SignalingState() != webrtc.SignalingStateClosed; i++ {
-		runtime.Gosched() // time for what must not be
+		runtime.Gosched() // give a premature close time to happen
 	}
 	_, err = p.pc.CreateOffer(nil)
 	p.exchange.Unlock()

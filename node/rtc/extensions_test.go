@@ -11,11 +11,11 @@ import (
 	"maille/relay"
 )
 
-// Firefox offers fewer header extensions for audio. The streams of a video in an earlier section are
-// named by those of the video.
+// Firefox offers fewer header extensions for audio. Simulcast streams in an earlier video section must still be
+// identified by the video section's extensions.
 func TestAudioAfterSimulcastVideo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -33,7 +33,7 @@ func TestAudioAfterSimulcastVideo(t *testing.T) {
 		w.check(u.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: answer}))
 		w.wait("connected", func() bool { return u.last() == Connected })
 		stop := every(20*time.Millisecond, func() {
-			mic.sound()
+			mic.sendAudio()
 			for _, s := range cam {
 				s.frame(s.pic%50 == 0)
 			}

@@ -42,7 +42,7 @@ func TestFeedback(t *testing.T) {
 	}
 }
 
-// A client that sends on the connection it receives on reports in its sender reports.
+// A client that sends and receives on the same connection puts its report blocks in sender reports.
 func TestFeedbackInSenderReports(t *testing.T) {
 	b, err := rtcp.Marshal([]rtcp.Packet{&rtcp.SenderReport{SSRC: 1, Reports: []rtcp.ReceptionReport{{SSRC: 7, FractionLost: 64, LastSenderReport: 5, Delay: 6}}}})
 	if err != nil {
@@ -54,8 +54,8 @@ func TestFeedbackInSenderReports(t *testing.T) {
 	}
 }
 
-// A client that receives nothing says so.
-func TestEstimateOfNothing(t *testing.T) {
+// A client that receives nothing sends a zero REMB, which must not be read as a high estimate.
+func TestZeroREMB(t *testing.T) {
 	b, err := rtcp.Marshal([]rtcp.Packet{&rtcp.ReceiverEstimatedMaximumBitrate{SSRCs: []uint32{7}}})
 	if err != nil {
 		t.Fatal(err)
@@ -105,8 +105,8 @@ func TestRepairBudget(t *testing.T) {
 	}
 }
 
-func TestCarryKeepsPace(t *testing.T) {
-	ntp, rtp := carry(relay.Clock{NTP: 100 << 32, RTP: 1000, Arrived: 5e9}, 7.5e9, 90000)
+func TestExtrapolateClock(t *testing.T) {
+	ntp, rtp := extrapolate(relay.Clock{NTP: 100 << 32, RTP: 1000, Arrived: 5e9}, 7.5e9, 90000)
 	if ntp != 102<<32+1<<31 || rtp != 1000+225000 {
 		t.Errorf("%d.%d %d", ntp>>32, uint32(ntp), rtp)
 	}

@@ -15,7 +15,7 @@ import (
 	"maille/relay/track"
 )
 
-// red wraps opus as Chromium does: one older block, then the newest.
+// red wraps Opus as Chromium does: one redundant block, then the primary block.
 func red(older, newest []byte) []byte {
 	b := []byte{0x80 | 111, 0, 0, byte(len(older)), 111}
 	binary.BigEndian.PutUint16(b[1:], 960<<2)
@@ -37,7 +37,7 @@ func TestREDIsStrippedAtTheLastHop(t *testing.T) {
 		send(1, ptRED, red(nil, []byte("one")))
 		send(2, ptRED, red([]byte("one"), []byte("two")))
 		send(3, ptOpus, []byte("three"))
-		send(4, ptRED, []byte{0x80 | 111, 0, 3, 0xff}) // cut short
+		send(4, ptRED, []byte{0x80 | 111, 0, 3, 0xff}) // truncated
 		send(5, ptRED, red([]byte("four"), []byte("five")))
 		var got []string
 		out := k.got()
@@ -78,9 +78,9 @@ func TestSectionCodecAccepts(t *testing.T) {
 	}
 }
 
-// The answer begins with one codec: the one asked for, else the client's first. RED needs a request.
-func TestCodecOfTheAnswer(t *testing.T) {
-	for _, tt := range []struct{ offered, wish, want string }{
+// The answer lists the requested codec first, or else the client's first codec. RED is only used on request.
+func TestAnswerCodecOrder(t *testing.T) {
+	for _, tt := range []struct{ offered, requested, want string }{
 		{"video/VP9 video/AV1 video/H264 video/VP8", "", "video/VP9 video/rtx video/AV1 video/rtx video/H264 video/rtx video/VP8 video/rtx"},
 		{"video/VP9 video/VP8", "video/vp9", "video/VP9 video/rtx video/VP8 video/rtx"},
 		{"video/VP8 video/VP9", "video/AV1", "video/VP8 video/rtx video/VP9 video/rtx"},
@@ -93,14 +93,14 @@ func TestCodecOfTheAnswer(t *testing.T) {
 	} {
 		var offered []sdp.Codec
 		for _, mime := range strings.Fields(tt.offered) {
-			offered = append(offered, rowOf(mime).offered()...)
+			offered = append(offered, formatOf(mime).offered()...)
 		}
 		var got []string
-		for _, c := range lead(offered, choose(offered, tt.wish)) {
+		for _, c := range moveToFront(offered, choose(offered, tt.requested)) {
 			got = append(got, c.Mime)
 		}
 		if got := strings.Join(got, " "); got != tt.want {
-			t.Errorf("%s with %q: %s, want %s", tt.offered, tt.wish, got, tt.want)
+			t.Errorf("%s with %q: %s, want %s", tt.offered, tt.requested, got, tt.want)
 		}
 	}
 	if c := Codecs(); !slices.Equal(c, []string{"video/VP8", "video/H264", "video/VP9", "video/AV1", "video/H265", "audio/opus", "audio/red", "audio/PCMU", "audio/PCMA", "audio/G722"}) {
@@ -119,7 +119,7 @@ func TestCodecOfTheAnswer(t *testing.T) {
 	}
 }
 
-// Of what clients offer, one format of each codec is taken, with retransmissions, in the client's order.
+// From a client's offer, the node selects one format per codec, with its RTX format, in the client's order.
 func TestUsableFormats(t *testing.T) {
 	for _, tt := range []struct{ name, kind, want, formats string }{
 		{
@@ -142,12 +142,12 @@ func TestUsableFormats(t *testing.T) {
 				"97 H264/90000 profile-level-id=42e01f;level-asymmetry-allowed=1,98 rtx/90000 apt=97,123 ulpfec/90000",
 		},
 		{
-			"the profile that is taken comes late", "video", "125 96 97",
+			"supported profile listed last", "video", "125 96 97",
 			"102 H264/90000 packetization-mode=1;profile-level-id=42001f,96 VP8/90000,97 rtx/90000 apt=96,125 H264/90000 packetization-mode=1;profile-level-id=42e01f",
 		},
 		{"another level", "video", "102", "102 H264/90000 packetization-mode=1;profile-level-id=42E034"},
-		{"near ones only", "video", "102 103 104", "102 H264/90000 profile-level-id=640c1f,103 rtx/90000 apt=102,104 VP9/90000 profile-id=2"},
-		{"nothing of use", "video", "", "100 x/90000,101 y/90000"},
+		{"no matching profile", "video", "102 103 104", "102 H264/90000 profile-level-id=640c1f,103 rtx/90000 apt=102,104 VP9/90000 profile-id=2"},
+		{"no supported codec", "video", "", "100 x/90000,101 y/90000"},
 	} {
 		s := &sdp.Section{Kind: tt.kind}
 		for f := range strings.SplitSeq(tt.formats, ",") {

@@ -13,33 +13,35 @@ import (
 )
 
 const (
-	// Outgoing numbers known for NACKs: one second of audio, two to three of video.
+	// The number of outgoing sequence numbers that are remembered for answering NACKs: one second of audio, and two to
+	// three seconds of video.
 	audioHistory = 64
 	videoHistory = 512
 
-	// longPause is how long a track may be silent until its next packet, of video its next keyframe,
-	// continues without a gap in the numbers, which may have wrapped.
+	// After a track has been silent for longer than longPause, its sequence numbers may have wrapped. Its next packet
+	// (for video, its next keyframe) then continues the outgoing numbering without a gap.
 	longPause = 5 * 1e9 // nanoseconds
 	never     = -1 << 62
 )
 
-// forwarder decides which packets one client gets, and with which numbers. Guarded by Subscriber.mu.
+// forwarder decides which packets are sent to one client, and assigns their sequence numbers. It is guarded by
+// Subscriber.mu.
 type forwarder struct {
-	codec    codec.Codec
-	svc      bool // one encoding has all spatial layers
-	video    bool
-	selector *layer.Selector // nil for audio, and while paused video is idle
-	numbers  *rewrite.Rewriter
-	frames   frames
-	wish     layer.Want      // what the client asks for
-	granted  allocate.Choice // what of it there is bandwidth for; of video
-	want     layer.Want      // both together
-	last     int64           // when the last forwarded packet came, never before the first and while audio is paused
+	codec     codec.Codec
+	svc       bool // one encoding contains all spatial layers
+	video     bool
+	selector  *layer.Selector // nil for audio, and while paused video is idle
+	numbers   *rewrite.Rewriter
+	frames    frames
+	requested layer.Want      // the layers that the client requested
+	granted   allocate.Choice // the video layers that the bandwidth allows
+	want      layer.Want      // requested, limited by granted
+	last      int64           // arrival of the last forwarded packet; never at first and while audio is paused
 }
 
 func newForwarder(d Down, now int64) forwarder {
-	f := forwarder{codec: codec.Of(d.Mime), last: never, granted: everything, wish: clientWish(d.MaxSpatial, d.MaxTemporal, d.Paused)}
-	f.want = f.wish
+	f := forwarder{codec: codec.Of(d.Mime), last: never, granted: allLayers, requested: clientRequest(d.MaxSpatial, d.MaxTemporal, d.Paused)}
+	f.want = f.requested
 	history := audioHistory
 	if d.Kind == relay.Video {
 		f.video, history = true, videoHistory
@@ -49,8 +51,8 @@ func newForwarder(d Down, now int64) forwarder {
 	return f
 }
 
-// selectLayers begins to choose anew. VP9 and AV1 come as one encoding with layers inside, unless
-// packets say otherwise (see simulcast).
+// selectLayers resets layer selection. VP9 and AV1 are assumed to be SVC, with all layers in one encoding, until a
+// packet shows otherwise (see simulcast).
 func (f *forwarder) selectLayers(now int64) {
 	f.svc, f.selector = f.codec.Scalable(), nil
 	f.apply(now)
@@ -67,19 +69,20 @@ func (f *forwarder) release() {
 	}
 }
 
-// firstSeq is below 32768, so that a client that misses the first packets guesses SRTP's rollover right.
+// firstSeq returns a random initial sequence number below 32768, so that a client that misses the first packets still
+// infers the correct SRTP rollover counter.
 func firstSeq() uint16 { return uint16(1 + rand.IntN(1<<15-1)) }
 
-// clientWish is what a client asks for, within the layers that there are.
-func clientWish(spatial, temporal uint8, paused bool) layer.Want {
+// clientRequest clamps the layers that a client requests to the valid range.
+func clientRequest(spatial, temporal uint8, paused bool) layer.Want {
 	return layer.Want{Spatial: min(spatial, relay.MaxSpatial-1), Temporal: min(temporal, relay.MaxTemporal-1), Paused: paused}
 }
 
-// everything is granted where bandwidth is no question.
-var everything = allocate.Choice{On: true, Spatial: relay.MaxSpatial - 1, Temporal: relay.MaxTemporal - 1}
+// allLayers is the grant when bandwidth is not limited.
+var allLayers = allocate.Choice{On: true, Spatial: relay.MaxSpatial - 1, Temporal: relay.MaxTemporal - 1}
 
-// grant bounds what the client asks for. With abrupt a layer that is too much ends before the next
-// keyframe.
+// grant limits the layers that the client requested. If abrupt is set, a layer above the limit stops immediately
+// instead of at the next keyframe.
 func (f *forwarder) grant(c allocate.Choice, abrupt bool, now int64) {
 	f.granted = c
 	if abrupt && c.On && f.spatial() > int(c.Spatial) && !f.nested() {
@@ -91,12 +94,12 @@ func (f *forwarder) grant(c allocate.Choice, abrupt bool, now int64) {
 }
 
 func (f *forwarder) apply(now int64) {
-	f.want = f.wish
+	f.want = f.requested
 	if !f.video {
 		return
 	}
-	f.want.Spatial, f.want.Temporal = min(f.wish.Spatial, f.granted.Spatial), min(f.wish.Temporal, f.granted.Temporal)
-	f.want.Paused = f.wish.Paused || !f.granted.On
+	f.want.Spatial, f.want.Temporal = min(f.requested.Spatial, f.granted.Spatial), min(f.requested.Temporal, f.granted.Temporal)
+	f.want.Paused = f.requested.Paused || !f.granted.On
 	switch {
 	case f.selector != nil:
 		f.selector.Want(f.want, now)
@@ -105,8 +108,9 @@ func (f *forwarder) apply(now int64) {
 	}
 }
 
-// demand is what the track is asked for. watched is what is also taken when it passes for others: whole
-// encodings, to tell a packet left out here from a packet lost.
+// demand returns the layers to request from the track. watched are the layers that the forwarder also receives if they
+// are flowing for other subscribers. These are whole encodings, so that it can distinguish packets that it skips from
+// packets that were lost.
 func (f *forwarder) demand() (demand, watched relay.LayerSet) {
 	switch {
 	case f.selector != nil:
@@ -117,7 +121,8 @@ func (f *forwarder) demand() (demand, watched relay.LayerSet) {
 	return relay.UpTo(0, min(f.want.Temporal, audio.Silent)), relay.NoLayers
 }
 
-// pass decides on one packet. Without ok it is dropped for why; pad asks for padding in its place.
+// pass decides whether to forward a packet. If ok is false, why is the drop reason, and pad reports whether to send
+// padding in its place.
 func (f *forwarder) pass(p *relay.Packet) (o rewrite.Out, why relay.Drop, ok, pad, marker bool) {
 	marker = p.Marker
 	if f.svc && p.Encoding > 0 {
@@ -159,7 +164,7 @@ func (f *forwarder) pass(p *relay.Packet) (o rewrite.Out, why relay.Drop, ok, pa
 	return o, relay.DropLate, false, false, false
 }
 
-// recode switches to another codec: its own layers, and numbers after those sent.
+// recode switches to another codec. It resets layer selection and continues the outgoing sequence numbers.
 func (f *forwarder) recode(mime string, now int64) {
 	f.codec = codec.Of(mime)
 	f.selectLayers(now)
@@ -167,7 +172,8 @@ func (f *forwarder) recode(mime string, now int64) {
 	f.frames = frames{}
 }
 
-// simulcast is for VP9 or AV1 whose encodings are the layers. A publisher keeps to one or the other.
+// simulcast switches from SVC to simulcast, for VP9 or AV1 with one encoding per layer. A publisher never mixes the
+// two.
 func (f *forwarder) simulcast(now int64) {
 	f.svc, f.selector = false, nil
 	f.apply(now)
@@ -176,12 +182,13 @@ func (f *forwarder) simulcast(now int64) {
 // nested reports whether the forwarded stream contains all lower spatial layers.
 func (f *forwarder) nested() bool { return f.selector != nil && f.selector.Nested() }
 
-// marked returns the RTP marker of a packet that is retransmitted.
+// marked returns the RTP marker bit for a retransmitted packet.
 func (f *forwarder) marked(p *relay.Packet) bool {
 	return p.Marker || f.svc && f.selector != nil && f.selector.Top(p) && f.codec.FrameEnd(p)
 }
 
-// payload returns what is sent: written behind head, or the packet's own; false if it cannot be read.
+// payload returns the payload to send, which is either rewritten into the buffer after head or a slice of the packet's
+// own payload. It returns false if the payload is malformed.
 func (f *forwarder) payload(head []byte, b *binding, p *relay.Packet, o rewrite.Out) ([]byte, bool) {
 	switch {
 	case f.codec == codec.VP8 || f.codec == codec.VP9:
@@ -193,7 +200,7 @@ func (f *forwarder) payload(head []byte, b *binding, p *relay.Packet, o rewrite.
 	return p.Payload, true
 }
 
-// keyframe tells when a keyframe of a layer is to be asked for.
+// keyframe reports whether a keyframe should be requested now, and for which layer.
 func (f *forwarder) keyframe(now int64) (spatial uint8, ok bool) {
 	if f.selector == nil {
 		return 0, false
@@ -201,7 +208,7 @@ func (f *forwarder) keyframe(now int64) (spatial uint8, ok bool) {
 	return f.selector.Keyframe(now)
 }
 
-// spatial is the layer being sent, -1 for none.
+// spatial returns the spatial layer being sent, or -1 if there is none.
 func (f *forwarder) spatial() int {
 	if !f.video {
 		return 0
@@ -214,7 +221,7 @@ func (f *forwarder) spatial() int {
 	return -1
 }
 
-// encoding is the stream being sent, false for none.
+// encoding returns the encoding being sent, or false if there is none.
 func (f *forwarder) encoding() (uint8, bool) {
 	n := f.spatial()
 	if f.svc {
@@ -223,7 +230,8 @@ func (f *forwarder) encoding() (uint8, bool) {
 	return uint8(max(n, 0)), n >= 0
 }
 
-// live lets time pass while no packets do. layers are those that the track has before its first packet.
+// live advances the layer selector's clock while no packets arrive. layers are the track's active layers, which the
+// selector uses until its first packet.
 func (f *forwarder) live(layers relay.LayerSet, now int64) {
 	if f.selector != nil {
 		f.selector.Live(layers, now)
@@ -231,56 +239,57 @@ func (f *forwarder) live(layers relay.LayerSet, now int64) {
 }
 
 const (
-	// A dependency descriptor begins with 8 bits and the frame number (AV1 RTP spec, A.8).
-	frameNumberAt   = 1
-	frameNumberEnds = 3
+	// In a dependency descriptor, the frame number follows the first byte (AV1 RTP spec, A.8).
+	frameNumberAt  = 1
+	frameNumberEnd = 3
 
-	// frameShifts is how many changes of encoding back packets may be sent again.
+	// frameShifts is the number of encoding switches that are remembered for retransmissions.
 	frameShifts = 4
-	// longAgo in packets is beyond what may be sent again, and not ahead of now.
-	longAgo = 1 << 14
+	// maxShiftAge, in packets, is older than any packet that can be retransmitted, but small enough that sequence
+	// number comparisons do not wrap.
+	maxShiftAge = 1 << 14
 )
 
-// frames lets the frame numbers of dependency descriptors count on when the encoding
-// changes: receivers drop a keyframe whose number is below those they saw. All else in
-// a descriptor is relative to its frame. Like package rewrite it is pure.
+// frames keeps the frame numbers in dependency descriptors continuous across encoding switches, because receivers drop
+// a keyframe whose number is lower than those they have already seen. All other descriptor fields are relative to the
+// frame. Like package rewrite, it is pure.
 type frames struct {
-	begun    bool
+	started  bool
 	encoding uint8
 	last     uint16 // newest frame number sent
-	n        int32  // shifts made so far
+	n        int32  // number of encoding switches so far
 	shifts   [frameShifts]frameShift
 }
 
-// frameShift holds for the packets sent from a sequence number on.
+// frameShift is the frame number offset for the packets sent from a given sequence number onwards.
 type frameShift struct{ from, shift uint16 }
 
 func (f *frames) pass(p *relay.Packet, seq uint16) {
-	if len(p.Descriptor) < frameNumberEnds {
+	if len(p.Descriptor) < frameNumberEnd {
 		return
 	}
 	number := binary.BigEndian.Uint16(p.Descriptor[frameNumberAt:])
-	if !f.begun {
-		f.begun, f.encoding, f.last, f.shifts[0].from = true, p.Encoding, number, seq
+	if !f.started {
+		f.started, f.encoding, f.last, f.shifts[0].from = true, p.Encoding, number, seq
 	}
 	now := &f.shifts[f.n%frameShifts]
 	since := int16(seq - now.from)
 	switch {
 	case since < 0:
-		return // a straggler of the encoding before
+		return // a late packet from the previous encoding
 	case p.Encoding != f.encoding:
 		f.n++
 		f.encoding = p.Encoding
 		f.shifts[f.n%frameShifts] = frameShift{seq, f.last + 1 - number}
-	case since > longAgo:
-		now.from = seq - longAgo
+	case since > maxShiftAge:
+		now.from = seq - maxShiftAge
 	}
 	if number += f.at(seq); int16(number-f.last) > 0 {
 		f.last = number
 	}
 }
 
-// at is what the frame numbers of packets sent as seq are shifted by.
+// at returns the frame number offset for the packet sent as seq.
 func (f *frames) at(seq uint16) uint16 {
 	for i := f.n; i > max(0, f.n-frameShifts); i-- {
 		if s := f.shifts[i%frameShifts]; int16(seq-s.from) >= 0 {
@@ -293,7 +302,7 @@ func (f *frames) at(seq uint16) uint16 {
 func (f *frames) append(dst []byte, p *relay.Packet, seq uint16) []byte {
 	at := len(dst)
 	dst = append(dst, p.Descriptor...)
-	if len(p.Descriptor) >= frameNumberEnds {
+	if len(p.Descriptor) >= frameNumberEnd {
 		number := dst[at+frameNumberAt:]
 		binary.BigEndian.PutUint16(number, binary.BigEndian.Uint16(number)+f.at(seq))
 	}

@@ -12,7 +12,7 @@ import (
 	"maille/relay/track"
 )
 
-// audience is a track with clients that watch it over real sockets which nobody reads.
+// audience is a track with subscribers that send to a real socket, which is never read.
 type audience struct {
 	server *media.Server
 	track  *track.Track
@@ -48,7 +48,7 @@ func newAudience(t testing.TB, kind relay.Kind, mime string, clients int) *audie
 		if kind == relay.Audio {
 			b.ids, b.rtx = packet.ExtMap{}, 0
 		} else {
-			p.path.begin(true)
+			p.path.start(true)
 		}
 		s.bound.Store(b)
 		s.tap = a.track.Attach(s, relay.AllLayers)
@@ -67,15 +67,15 @@ func newAudience(t testing.TB, kind relay.Kind, mime string, clients int) *audie
 	return a
 }
 
-// BenchmarkForward is the way of a packet from its publisher's reader to the kernel, with
-// the clients that a large meeting has: what came together leaves together.
+// BenchmarkForward measures the packet path from the publisher's reader to the kernel, with as many subscribers as in a
+// large meeting. Packets that arrive in one batch are sent in one batch.
 func BenchmarkForward(b *testing.B) {
 	for _, tt := range []struct {
 		name          string
 		kind          relay.Kind
 		mime          string
 		clients, size int
-		together      int // packets of a picture
+		batchSize     int // packets per frame
 	}{
 		{"video", relay.Video, webrtc.MimeTypeVP8, 20, 1100, 7},
 		{"video-one-by-one", relay.Video, webrtc.MimeTypeVP8, 20, 1100, 1},
@@ -86,7 +86,7 @@ func BenchmarkForward(b *testing.B) {
 			f := newPacketFeed(tt.mime, tt.size)
 			f.at = relay.Now()
 			push := func() {
-				for range tt.together {
+				for range tt.batchSize {
 					f.push(a.track)
 				}
 			}
@@ -100,8 +100,8 @@ func BenchmarkForward(b *testing.B) {
 			for _, s := range a.subs {
 				sent += s.sent.Load()
 			}
-			if sent < uint64(b.N*tt.together*tt.clients)*9/10 {
-				b.Fatalf("%d packets sent of %d: %v", sent, b.N*tt.together*tt.clients, a.subs[0].drops.Snapshot())
+			if sent < uint64(b.N*tt.batchSize*tt.clients)*9/10 {
+				b.Fatalf("%d packets sent of %d: %v", sent, b.N*tt.batchSize*tt.clients, a.subs[0].drops.Snapshot())
 			}
 			counted(sent)
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(sent), "ns/packet")

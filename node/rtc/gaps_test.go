@@ -20,14 +20,14 @@ func TestGaps(t *testing.T) {
 	if due, _ := g.Due(gapWait-1, 0); len(due) != 0 {
 		t.Errorf("asked at once for %v", due)
 	}
-	g.Seen(0, 0) // was only late
+	g.Seen(0, 0) // reordered, not lost
 	if due, more := g.Due(gapWait, 0); !slices.Equal(due, []uint16{65535, 1}) || !more {
 		t.Errorf("due %v", due)
 	}
 	g.Seen(65535, 0)
 	now, n := int64(gapWait), 1
 	for {
-		now += gapAgain
+		now += gapRetryInterval
 		due, more := g.Due(now, 0)
 		n += len(due)
 		if !more {
@@ -39,20 +39,20 @@ func TestGaps(t *testing.T) {
 	}
 }
 
-// Whatever comes, the list is bounded and asks only for what did not come.
-func TestGapsAsksOnlyForMissing(t *testing.T) {
+// For any input, the list stays bounded and only requests packets that have not arrived.
+func TestGapsRequestOnlyMissingPackets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var g gapList
-		came := make(map[uint16]bool)
+		received := make(map[uint16]bool)
 		seq, now := rapid.Uint16().Draw(t, "first"), int64(0)
 		for range rapid.IntRange(1, 200).Draw(t, "packets") {
 			seq += uint16(rapid.IntRange(-20, 60).Draw(t, "step"))
 			now += int64(rapid.IntRange(0, 50).Draw(t, "ms")) * 1e6
 			g.Seen(seq, now)
-			came[seq] = true
+			received[seq] = true
 			due, _ := g.Due(now, 0)
 			for _, m := range due {
-				if came[m] {
+				if received[m] {
 					t.Fatalf("asks for %d, which came", m)
 				}
 			}
@@ -64,7 +64,7 @@ func TestGapsAsksOnlyForMissing(t *testing.T) {
 }
 
 func TestGapsFollowTheRoundTrip(t *testing.T) {
-	for _, tt := range []struct{ rtt, queue, want int64 }{{40e6, 0, 40e6}, {200e6, 0, 200e6}, {40e6, 150e6, 190e6}, {1e6, 0, gapAgainMin}} {
+	for _, tt := range []struct{ rtt, queue, want int64 }{{40e6, 0, 40e6}, {200e6, 0, 200e6}, {40e6, 150e6, 190e6}, {1e6, 0, gapRetryMin}} {
 		var g gapList
 		g.Seen(0, 0)
 		g.Seen(3, 0)

@@ -17,25 +17,25 @@ import (
 
 const gatewayIP = "10.0.0.3"
 
-// tcpWorld is a world whose clients reach the engine by TCP only. pion's own would need
-// the real network for that, so they speak UDP to a gateway on their side.
-type tcpWorld struct {
-	*world
-	net    *sim.Network
-	client *sim.Host
-	gate   *gateway
-	door   *door
+// tcpTestEnv is a testEnv whose clients reach the engine only over TCP. pion clients would need a real network for
+// ICE-TCP, so they send UDP to a gateway that relays it over TCP.
+type tcpTestEnv struct {
+	*testEnv
+	net      *sim.Network
+	client   *sim.Host
+	gate     *gateway
+	listener *hookedListener
 }
 
-func newTCPWorld(t *testing.T) *tcpWorld {
+func newTCPTestEnv(t *testing.T) *tcpTestEnv {
 	t.Helper()
-	return newTCPWorldAt(t, serverIP)
+	return newTCPTestEnvAt(t, serverIP)
 }
 
-// newTCPWorldAt tells clients that the node is at hosts.
-func newTCPWorldAt(t *testing.T, hosts ...string) *tcpWorld {
+// newTCPTestEnvAt advertises hosts as the node's addresses.
+func newTCPTestEnvAt(t *testing.T, hosts ...string) *tcpTestEnv {
 	t.Helper()
-	w := &tcpWorld{world: &world{t: t}, net: sim.New(1)}
+	w := &tcpTestEnv{testEnv: &testEnv{t: t}, net: sim.New(1)}
 	w.net.Default(sim.Path{Delay: 5 * time.Millisecond})
 	node := w.net.Host("node", "", serverIP)
 	w.client = w.net.Host("client", "", clientIP)
@@ -43,10 +43,10 @@ func newTCPWorldAt(t *testing.T, hosts ...string) *tcpWorld {
 	w.check(err)
 	tcp, err := node.Listen("tcp4", serverIP+":7881")
 	w.check(err)
-	w.door = &door{Listener: tcp}
-	began := time.Now()
-	w.now = func() int64 { return int64(time.Since(began)) + 1e9 }
-	w.engine, err = NewEngine(Config{UDP: udp, TCP: w.door, HostIPs: addresses(hosts...), Log: testLog(), Now: w.now})
+	w.listener = &hookedListener{Listener: tcp}
+	start := time.Now()
+	w.now = func() int64 { return int64(time.Since(start)) + 1e9 }
+	w.engine, err = NewEngine(Config{UDP: udp, TCP: w.listener, HostIPs: addresses(hosts...), Log: testLog(), Now: w.now})
 	w.check(err)
 	host := w.net.Host("gateway", "", gatewayIP)
 	g := &gateway{host: host, conns: make(map[string]net.Conn)}
@@ -57,7 +57,7 @@ func newTCPWorldAt(t *testing.T, hosts ...string) *tcpWorld {
 	return w
 }
 
-func (w *tcpWorld) close() {
+func (w *tcpTestEnv) close() {
 	w.check(w.engine.Close())
 	_ = w.gate.udp.Close()
 	w.gate.cut()
@@ -65,15 +65,15 @@ func (w *tcpWorld) close() {
 	w.net.Close()
 }
 
-func (w *tcpWorld) onTCP(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) {
+func (w *tcpTestEnv) onTCP(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) {
 	s.SetNet(w.client.Pion())
 	s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4})
 	s.SetICETimeouts(5*time.Second, 25*time.Second, 2*time.Second)
 }
 
-// downlink is a watching client that is told of the gateway instead of the node.
-func (w *tcpWorld) downlink() *downlinkPair {
-	d := w.world.downlink(w.onTCP)
+// downlink returns a subscribing client whose candidates point to the gateway instead of the node.
+func (w *tcpTestEnv) downlink() *downlinkPair {
+	d := w.testEnv.downlink(w.onTCP)
 	d.onOffer = func(text string, id uint32) { d.reply(throughGateway(text), id) }
 	return d
 }
@@ -93,38 +93,37 @@ func throughGateway(text string) string {
 	return out.String()
 }
 
-// door's connections call ended as they end, and only then is that known to who reads
-// them.
-type door struct {
+// hookedListener calls ended when one of its connections closes, before the reader sees the error.
+type hookedListener struct {
 	net.Listener
 	ended atomic.Pointer[func()]
 }
 
-func (d *door) Accept() (net.Conn, error) {
+func (d *hookedListener) Accept() (net.Conn, error) {
 	c, err := d.Listener.Accept()
-	return doorConn{c, d}, err
+	return hookedConn{c, d}, err
 }
 
-type doorConn struct {
+type hookedConn struct {
 	net.Conn
-	door *door
+	listener *hookedListener
 }
 
-func (c doorConn) Read(b []byte) (int, error) {
+func (c hookedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if f := c.door.ended.Load(); f != nil && err != nil {
+	if f := c.listener.ended.Load(); f != nil && err != nil {
 		(*f)()
 	}
 	return n, err
 }
 
-// gateway takes datagrams to the node by TCP (RFC 4571), a connection for each address;
-// when one ended it dials again as soon as the client checks its path.
+// gateway relays datagrams to the node over TCP (RFC 4571), with one connection per client address. After a connection
+// closes, it redials on the client's next connectivity check.
 type gateway struct {
-	deaf  atomic.Bool // nothing of the client's goes through
-	host  *sim.Host
-	udp   net.PacketConn
-	loops sync.WaitGroup
+	blocked atomic.Bool // drop all packets from the client
+	host    *sim.Host
+	udp     net.PacketConn
+	loops   sync.WaitGroup
 
 	mu    sync.Mutex // guards all below
 	conns map[string]net.Conn
@@ -138,7 +137,7 @@ func (g *gateway) run() {
 		if err != nil {
 			return
 		}
-		if g.deaf.Load() {
+		if g.blocked.Load() {
 			continue
 		}
 		binary.BigEndian.PutUint16(b, uint16(n))
@@ -189,7 +188,7 @@ func (g *gateway) lose(from net.Addr) {
 	}
 }
 
-// cut ends all connections.
+// cut closes all connections.
 func (g *gateway) cut() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -198,7 +197,7 @@ func (g *gateway) cut() {
 	}
 }
 
-// write sends the node a datagram on all connections.
+// write sends a datagram to the node on every connection.
 func (g *gateway) write(b []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

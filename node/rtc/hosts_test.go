@@ -10,15 +10,15 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// natIP is what a 1:1 NAT turns into serverIP; no interface of the node has it.
+// natIP is the public address that a 1:1 NAT translates to serverIP. It is not on any of the node's interfaces.
 const natIP = "198.51.100.7"
 
-// Behind a 1:1 NAT, TCP connections arrive at an address that clients are not told.
+// Behind a 1:1 NAT, TCP connections arrive at a local address that differs from the advertised one.
 func TestTCPBehindNAT(t *testing.T) {
 	for _, hosts := range [][]string{{natIP}, {natIP, serverIP}, {serverIP, natIP}} {
 		t.Run(strings.Join(hosts, " "), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newTCPWorldAt(t, hosts...)
+				w := newTCPTestEnvAt(t, hosts...)
 				defer w.close()
 				d := w.downlink()
 				defer d.pc.GracefulClose()
@@ -31,8 +31,8 @@ func TestTCPBehindNAT(t *testing.T) {
 				w.check(d.peer.Negotiate())
 				w.wait("connected by TCP", func() bool { return d.last() == Connected })
 				for _, transport := range []string{"udp", "tcp"} {
-					if told := candidates(offer, transport); !slices.Equal(told, hosts) {
-						t.Errorf("clients are told %v by %s", told, transport)
+					if advertised := candidates(offer, transport); !slices.Equal(advertised, hosts) {
+						t.Errorf("advertised %v for %s", advertised, transport)
 					}
 				}
 			})
@@ -40,11 +40,11 @@ func TestTCPBehindNAT(t *testing.T) {
 	}
 }
 
-// A node whose address changes keeps its clients, tells new ones the new address, and those
-// that restart ICE.
+// When the node's address changes, existing clients stay connected. New clients and clients that restart ICE get the
+// new address.
 func TestHostsChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -53,10 +53,10 @@ func TestHostsChange(t *testing.T) {
 		w.wait("connected", func() bool { return u.last() == Connected })
 		now := []string{natIP, "2001:db8::7", serverIP}
 		w.engine.SetHostIPs(addresses(now...))
-		if told := candidates(firstOffer(t, w.engine), "udp"); !slices.Equal(told, now) {
-			t.Errorf("a new client is told %v", told)
+		if advertised := candidates(firstOffer(t, w.engine), "udp"); !slices.Equal(advertised, now) {
+			t.Errorf("advertised %v to a new client", advertised)
 		}
-		time.Sleep(2 * failedAfter)
+		time.Sleep(2 * failedTimeout)
 		if s := u.last(); s != Connected {
 			t.Errorf("a client is %s after the address changed", s)
 		}
@@ -65,14 +65,14 @@ func TestHostsChange(t *testing.T) {
 		w.check(u.pc.SetLocalDescription(offer))
 		answer, err := u.peer.SetOffer(offer.SDP, 2)
 		w.check(err)
-		if told := candidates(answer, "udp"); !slices.Equal(told, now) {
-			t.Errorf("a client that restarts ICE is told %v", told)
+		if advertised := candidates(answer, "udp"); !slices.Equal(advertised, now) {
+			t.Errorf("advertised %v after an ICE restart", advertised)
 		}
 		w.check(u.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: answer}))
 	})
 }
 
-// candidates are the addresses that an SDP names for a transport, best first.
+// candidates returns the candidate addresses in an SDP for one transport, highest priority first.
 func candidates(text, transport string) (out []string) {
 	best := make(map[string]string)
 	for line := range strings.Lines(text) {

@@ -8,13 +8,13 @@ import (
 // activeState is the part of a Subscriber that exists only while it sends packets. In a large meeting most
 // subscriptions are idle: paused, muted, or not among the loudest speakers.
 type activeState struct {
-	writer  writer
-	repair  leaky.Bucket // retransmitted bytes; leaks with the bytes sent, see resend
-	pending pendingList
-	settled settledList
+	writer       writer
+	repair       leaky.Bucket // retransmission budget in bytes; refills as bytes are sent, see resend
+	pending      pendingList
+	recentlySent recentSends
 
-	reported int64         // when the last sender report went out
-	reports  [4]sentReport // the last ones
+	reported int64         // when the last sender report was sent
+	reports  [4]sentReport // the most recent sender reports
 	reportAt int
 }
 
@@ -37,8 +37,8 @@ func (s *Subscriber) activate() {
 	}
 }
 
-// releaseIfIdle frees the active state once the client can no longer ask for any packet that was sent. The
-// caller holds mu.
+// releaseIfIdle frees the active state once the client can no longer NACK any packet that was sent. The caller holds
+// mu.
 func (s *Subscriber) releaseIfIdle(now int64) {
 	if s.out.idle(now) {
 		s.active = nil
@@ -46,7 +46,7 @@ func (s *Subscriber) releaseIfIdle(now int64) {
 	}
 }
 
-// Clock is called by the track with each new clock pair.
+// Clock is called by the track with each new NTP/RTP timestamp pair.
 func (s *Subscriber) Clock(c relay.Clock) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -17,12 +17,12 @@ import (
 func liveHeap() int {
 	var m runtime.MemStats
 	runtime.GC()
-	runtime.GC() // pools are emptied by the second
+	runtime.GC() // the second GC empties sync.Pools
 	runtime.ReadMemStats(&m)
 	return int(m.HeapAlloc)
 }
 
-// A meeting of 150 has 22,000 video subscriptions, of which about 1,400 are shown.
+// A meeting of 150 participants has 22,000 video subscriptions, of which about 1,400 are shown.
 func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
 	const n = 5000
 	for _, wasShown := range []bool{false, true} {
@@ -70,7 +70,7 @@ func TestIdleSubscriptionResumes(t *testing.T) {
 		s, k := watch(t, tr, Down{MaxTemporal: 3}, relay.Now)
 		c := &camera{now: relay.Now}
 		play := func() {
-			c.n = 0 // from a keyframe
+			c.n = 0 // start with a keyframe
 			for range 8 {
 				tr.Push(c.next())
 			}

@@ -8,18 +8,19 @@ import (
 	"maille/relay/codec"
 )
 
-// maxStreams bounds a connection's SSRCs: all encodings and retransmissions, twice while they change.
+// maxStreams limits the SSRCs of a connection. It allows for all encodings and their RTX streams, doubled to cover SSRC
+// changes.
 const maxStreams = 4 * sdp.MaxOfferSections * relay.MaxSpatial
 
-// fromClient is media.Handler for what the client sends; its method Control is in rtcp.go.
+// fromClient implements media.Handler for the client's packets. Its Control method is in rtcp.go.
 type fromClient struct{ *Peer }
 
 func (p fromClient) Refused(why guard.Reason) { p.refuse(why) }
 
-// Flooded ends a client that sends too many streams.
-func (p fromClient) Flooded(streams, most int) {
+// Flooded closes the peer of a client that sends too many streams.
+func (p fromClient) Flooded(streams, maxAllowed int) {
 	p.refuse(guard.Stream)
-	p.startClose(limit("streams", streams, most))
+	p.startClose(limit("streams", streams, maxAllowed))
 }
 
 func (p fromClient) Assign(s *media.Stream, in *relay.Packet, n int) media.Taker {
@@ -46,7 +47,7 @@ func (p fromClient) Assign(s *media.Stream, in *relay.Packet, n int) media.Taker
 				return repairs{r}
 			}
 		}
-		return nil // its stream has not begun
+		return nil // the matching media stream has not started yet
 	}
 	encoding, ok := section.EncodingOf(id.rid)
 	if !ok {
@@ -63,7 +64,7 @@ func (p fromClient) Assign(s *media.Stream, in *relay.Packet, n int) media.Taker
 	return r
 }
 
-// unwanted takes the packets that nobody is to get.
+// unwanted is a media.Taker that discards all packets.
 type unwanted struct{}
 
 func (unwanted) Take(in *relay.Packet, _ int) { in.Release() }

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// countInstructions begins to count what this goroutine's thread does outside the kernel. It
-// returns a function that ends the count and reports it for each of n packets. Virtual
-// machines often have no counter; then it reports nothing.
+// countInstructions starts counting the user-space instructions on this goroutine's thread. The returned function stops
+// counting and reports the average over n packets. It reports nothing if there is no hardware counter, which is common
+// in virtual machines.
 func countInstructions(b *testing.B) (report func(n uint64)) {
 	runtime.LockOSThread()
 	attr := unix.PerfEventAttr{

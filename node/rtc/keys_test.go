@@ -13,7 +13,7 @@ import (
 	"maille/relay/track"
 )
 
-// Media flows whatever the handshake agrees on, and whoever is its server.
+// Media flows with every combination of handshake parameters, whichever side is the DTLS server.
 func TestMediaAfterEveryHandshake(t *testing.T) {
 	for _, profile := range []dtls.SRTPProtectionProfile{dtls.SRTP_AEAD_AES_128_GCM, dtls.SRTP_AES128_CM_HMAC_SHA1_80} {
 		for _, suite := range []dtls.CipherSuiteID{dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384} {
@@ -37,7 +37,7 @@ func TestMediaAfterEveryHandshake(t *testing.T) {
 
 func testHandshake(t *testing.T, change func(*webrtc.SettingEngine, *webrtc.MediaEngine)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.downlink(change)
 		defer d.pc.GracefulClose()

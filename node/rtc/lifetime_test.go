@@ -18,9 +18,9 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// number sends a reliable message with the next number, and gives those who carry it the
-// time that they need: not the clock's, as callers may hold locks.
-func (d *downlinkPair) number(n *atomic.Int64) {
+// sendNumbered sends a reliable message with the next number, then yields so that the transport's goroutines can
+// process it. It does not sleep, because callers may hold locks.
+func (d *downlinkPair) sendNumbered(n *atomic.Int64) {
 	_ = d.peer.SendData(Reliable, binary.BigEndian.AppendUint32(nil, uint32(n.Add(1)-1)))
 	for range 1000 {
 		runtime.Gosched()
@@ -46,23 +46,23 @@ func (d *downlinkPair) reliable() *reliable {
 
 func (r *reliable) reply(text string) error { return r.dc.Load().SendText(text) }
 
-func (h *probe) heard(data string) bool {
+func (h *recordingHandler) hasMessage(data string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Contains(h.data, data)
 }
 
-// whole reports whether the first n numbers came, once and in order.
-func (b *inbox) whole(n int) bool {
+// complete reports whether the first n numbers each arrived exactly once, in order.
+func (b *inbox) complete(n int) bool {
 	got := b.all()
 	return len(got) == n && slices.IsSorted(got) && len(slices.Compact(got)) == n
 }
 
-// While ICE restarts, the connections of before close one after the other under what is
-// being sent. That is loss, as on any network, not the end of what is sent.
+// During an ICE restart, the old TCP connections close one by one while data is being sent. This must be treated as
+// ordinary packet loss and must not end the data channel.
 func TestSendingThroughARestartOverTCP(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newTCPWorld(t)
+		w := newTCPTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -70,29 +70,29 @@ func TestSendingThroughARestartOverTCP(t *testing.T) {
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return d.last() == Connected })
 		var n atomic.Int64
-		number := func() { d.number(&n) }
+		number := func() { d.sendNumbered(&n) }
 		number()
-		w.door.ended.Store(&number)
+		w.listener.ended.Store(&number)
 		for range 3 {
 			w.check(d.peer.Restart())
 			time.Sleep(2 * time.Second)
 		}
-		w.door.ended.Store(nil)
+		w.listener.ended.Store(nil)
 		if d.last() != Connected {
 			t.Fatalf("the peer is %s: %v", d.last(), d.why)
 		}
 		if n.Load() != 4 {
 			t.Fatalf("%d connections ended by three restarts", n.Load()-1)
 		}
-		w.wait("all that was sent", func() bool { return in.whole(int(n.Load())) })
+		w.wait("all that was sent", func() bool { return in.complete(int(n.Load())) })
 	})
 }
 
-// A client that was not heard of for so long that its transport failed comes back by a
-// restart of ICE, and has missed nothing.
-func TestFailedComesBackWhole(t *testing.T) {
+// A client that was silent for so long that its transport failed recovers with an ICE restart, and loses no reliable
+// messages.
+func TestFailedTransportRecoversWithoutDataLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newTCPWorld(t)
+		w := newTCPTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -100,28 +100,28 @@ func TestFailedComesBackWhole(t *testing.T) {
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return d.last() == Connected })
 		var n atomic.Int64
-		number := func() { d.number(&n) }
+		number := func() { d.sendNumbered(&n) }
 		number()
 		time.Sleep(time.Second)
-		w.gate.deaf.Store(true)
-		w.door.ended.Store(&number)
+		w.gate.blocked.Store(true)
+		w.listener.ended.Store(&number)
 		w.wait("failed", func() bool { return d.last() == Failed || d.last() == Closed })
-		w.door.ended.Store(nil)
-		w.gate.deaf.Store(false)
+		w.listener.ended.Store(nil)
+		w.gate.blocked.Store(false)
 		time.Sleep(time.Second)
 		if d.last() == Closed {
 			t.Fatalf("the peer is closed: %v", d.why)
 		}
 		w.check(d.peer.Restart())
-		w.wait("all that was sent", func() bool { return d.last() == Connected && in.whole(int(n.Load())) })
+		w.wait("all that was sent", func() bool { return d.last() == Connected && in.complete(int(n.Load())) })
 	})
 }
 
-// DTLS begins once. If it fails there is nothing to come back to, and the client must not
-// be left to try.
+// The DTLS handshake happens only once. A failure is unrecoverable, so the peer closes instead of letting the client
+// retry.
 func TestFailedHandshakeEndsThePeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newTCPWorld(t)
+		w := newTCPTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -146,14 +146,14 @@ func TestFailedHandshakeEndsThePeer(t *testing.T) {
 	})
 }
 
-// A client that has no data channels says goodbye by DTLS alone.
-func TestGoodbyeWithoutData(t *testing.T) {
+// A client without data channels signals that it is closing through DTLS alone.
+func TestClientCloseWithoutDataChannels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
-		u := &uplinkPair{probe: &probe{}, w: w, pc: w.browser()}
+		u := &uplinkPair{recordingHandler: &recordingHandler{}, w: w, pc: w.browser()}
 		var err error
-		u.peer, err = w.engine.NewPeer(u.probe, Options{Role: Uplink, Name: "client"})
+		u.peer, err = w.engine.NewPeer(u.recordingHandler, Options{Role: Uplink, Name: "client"})
 		w.check(err)
 		u.audio("mic")
 		u.negotiate()
@@ -168,31 +168,32 @@ func TestGoodbyeWithoutData(t *testing.T) {
 	})
 }
 
-// leaver ends another peer of the same client when the first one ends, as a room does.
+// leaver closes the client's other peer when the first one closes, as a room does.
 type leaver struct {
-	*probe
+	*recordingHandler
 	other *Peer
 }
 
 func (l *leaver) State(s State, why error) {
-	l.probe.State(s, why)
+	l.recordingHandler.State(s, why)
 	if s == Closed {
 		go func() { _ = l.other.Close() }()
 	}
 }
 
-// A client that leaves closes both of its connections. When the node notices the first, it closes the second one too,
-// while the client's goodbye arrives there. Both have to end. If pion handled that goodbye while it closes, it would
-// hold a lock for ever, because time does not pass in a synctest bubble while a goroutine waits for a lock.
-func TestBothSayGoodbyeAtOnce(t *testing.T) {
+// A client that leaves closes both of its connections. When the node notices the first, it also closes the second, just
+// as the client's close message arrives there. Both peers must finish closing. If pion handled that message while
+// closing, it would hold a lock forever, because time does not advance in a synctest bubble while a goroutine waits for
+// a lock.
+func TestBothSidesCloseConcurrently(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		for range 30 {
 			second := w.uplink()
-			first := &uplinkPair{probe: &probe{}, w: w, pc: w.browser()}
+			first := &uplinkPair{recordingHandler: &recordingHandler{}, w: w, pc: w.browser()}
 			var err error
-			first.peer, err = w.engine.NewPeer(&leaver{first.probe, second.peer}, Options{Role: Uplink, Name: "client"})
+			first.peer, err = w.engine.NewPeer(&leaver{first.recordingHandler, second.peer}, Options{Role: Uplink, Name: "client"})
 			w.check(err)
 			_, err = first.pc.CreateDataChannel("_reliable", nil)
 			w.check(err)
@@ -208,11 +209,11 @@ func TestBothSayGoodbyeAtOnce(t *testing.T) {
 	})
 }
 
-// A client whose TCP connection ends has lost a path, not its session: it comes by another
-// connection, and when ICE has chosen that, nothing was lost.
-func TestPathOverTCPEnds(t *testing.T) {
+// A session survives the loss of its TCP connection. The client opens another one, and once ICE has selected it, all
+// reliable messages are delivered.
+func TestSessionSurvivesTCPDisconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newTCPWorld(t)
+		w := newTCPTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -220,27 +221,26 @@ func TestPathOverTCPEnds(t *testing.T) {
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return d.last() == Connected })
 		var n atomic.Int64
-		stop := sync.OnceFunc(every(20*time.Millisecond, func() { d.number(&n) }))
+		stop := sync.OnceFunc(every(20*time.Millisecond, func() { d.sendNumbered(&n) }))
 		defer stop()
 		time.Sleep(time.Second)
 		before := w.gate.dialled()
 		w.gate.cut()
 		w.wait("another connection", func() bool { return w.gate.dialled() > before })
 		w.check(in.reply("by another connection"))
-		w.wait("what the client sends", func() bool { return d.heard("_reliable by another connection") })
+		w.wait("what the client sends", func() bool { return d.hasMessage("_reliable by another connection") })
 		if s := d.last(); s == Closed {
 			t.Fatalf("the peer is %s: %v", s, d.why)
 		}
 		w.check(d.peer.Restart())
-		w.wait("all that was sent", func() bool { return d.last() == Connected && in.whole(int(n.Load())) })
+		w.wait("all that was sent", func() bool { return d.last() == Connected && in.complete(int(n.Load())) })
 	})
 }
 
-// What ICE still sends on a path that it has closed is lost, and says so by another error
-// than the one that ends DTLS.
+// Writes to a path that ICE has closed fail with an error other than io.ErrClosedPipe, which would shut down DTLS.
 func TestSendingOnAClosedPath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newTCPWorld(t)
+		w := newTCPTestEnv(t)
 		defer w.close()
 		to := &net.UDPAddr{IP: net.ParseIP(clientIP), Port: 9}
 		peer := &Peer{engine: w.engine}
@@ -256,29 +256,29 @@ func TestSendingOnAClosedPath(t *testing.T) {
 			}
 		}
 		if _, err := udp.(ice.AddrPortReaderWriter).WriteToAddrPort([]byte{1}, to.AddrPort()); err == nil || errors.Is(err, io.ErrClosedPipe) {
-			t.Errorf("quick: %v", err)
+			t.Errorf("WriteToAddrPort: %v", err)
 		}
 	})
 }
 
-// Whoever can write a datagram in a client's name cannot end its session with it.
-func TestStrangersRecordsEndNothing(t *testing.T) {
+// An attacker who spoofs the client's address cannot end its session with a forged DTLS record.
+func TestForgedRecordsDoNotCloseSession(t *testing.T) {
 	for name, rec := range map[string][]byte{
-		"close_notify":      {21, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 2, 1, 0},
-		"fatal alert":       {21, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 2, 2, 40},
-		"half an alert":     {21, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 2},
-		"no change":         {20, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 7},
-		"change again":      {20, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 1},
-		"no handshake":      {22, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 7},
-		"data in clear":     {23, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 7},
-		"sealed by nobody":  append([]byte{21, 0xfe, 0xfd, 0, 1, 0, 0, 0, 0, 1, 0, 0, 26}, make([]byte, 26)...),
-		"of a later epoch":  append([]byte{21, 0xfe, 0xfd, 0, 2, 0, 0, 0, 0, 1, 0, 0, 26}, make([]byte, 26)...),
-		"of another DTLS":   {21, 3, 3, 0, 0, 0, 0, 0, 0, 1, 0, 0, 2, 2, 40},
-		"with more than it": {21, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 9, 2, 1, 0},
+		"close_notify":             {21, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 2, 1, 0},
+		"fatal alert":              {21, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 2, 2, 40},
+		"half an alert":            {21, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 2},
+		"invalid ChangeCipherSpec": {20, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 7},
+		"second ChangeCipherSpec":  {20, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 1},
+		"invalid handshake":        {22, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 7},
+		"data in clear":            {23, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 0, 1, 7},
+		"invalid ciphertext":       append([]byte{21, 0xfe, 0xfd, 0, 1, 0, 0, 0, 0, 1, 0, 0, 26}, make([]byte, 26)...),
+		"later epoch":              append([]byte{21, 0xfe, 0xfd, 0, 2, 0, 0, 0, 0, 1, 0, 0, 26}, make([]byte, 26)...),
+		"wrong version":            {21, 3, 3, 0, 0, 0, 0, 0, 0, 1, 0, 0, 2, 2, 40},
+		"length too large":         {21, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 1, 0, 9, 2, 1, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newTCPWorld(t)
+				w := newTCPTestEnv(t)
 				defer w.close()
 				d := w.downlink()
 				defer d.pc.GracefulClose()
@@ -288,7 +288,7 @@ func TestStrangersRecordsEndNothing(t *testing.T) {
 				w.gate.write(rec)
 				time.Sleep(time.Second)
 				w.check(in.reply("still here"))
-				w.wait("data", func() bool { return d.last() == Closed || d.heard("_reliable still here") })
+				w.wait("data", func() bool { return d.last() == Closed || d.hasMessage("_reliable still here") })
 				if d.last() != Connected {
 					t.Errorf("the peer is %s: %v", d.last(), d.why)
 				}

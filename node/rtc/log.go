@@ -12,7 +12,8 @@ import (
 	"maille/node/guard"
 )
 
-// loggers also count what pion refuses, since pion reports that nowhere else.
+// loggers is pion's logger factory. Its loggers also count the packets that pion rejects, which pion only reports in
+// its log.
 type loggers struct {
 	log     *slog.Logger
 	refused *guard.Counts
@@ -22,20 +23,20 @@ func (l loggers) NewLogger(scope string) logging.LeveledLogger {
 	return logger{log: l.log.With("scope", scope), refused: l.refused, scope: scope}
 }
 
-// logger has warnings and errors, which clients can provoke at will, as debug messages of this node.
+// logger logs pion's warnings and errors at debug level, because clients can trigger them at will.
 type logger struct {
 	log     *slog.Logger
 	refused *guard.Counts
 	scope   string
 }
 
-// Scopes whose messages are counted. The first is pion's name.
+// Log scopes whose messages are counted. scopeICE is defined by pion.
 const (
 	scopeICE = "ice"
 	scopeMux = "mux"
 )
 
-// muxRefusals are the messages of the UDP mux about STUN that names no session.
+// muxRefusals are the UDP mux's log messages for STUN packets that do not identify a session.
 var muxRefusals = []string{"Failed to handle decode ICE from %s: %v", "No Username attribute in STUN message from %s"}
 
 func (l logger) Trace(string)          {}
@@ -44,7 +45,7 @@ func (l logger) Debugf(string, ...any) {}
 func (l logger) Info(string)           {}
 func (l logger) Infof(string, ...any)  {}
 
-// Tracef gets the packets to the media port that are from an unknown address and no STUN check.
+// Tracef counts packets on the media port that come from an unknown address and are not STUN checks.
 func (l logger) Tracef(f string, _ ...any) {
 	if l.scope == scopeMux && strings.HasPrefix(f, "Dropping packet") {
 		l.refused.Add(guard.Address)
@@ -52,8 +53,8 @@ func (l logger) Tracef(f string, _ ...any) {
 }
 
 func (l logger) Warnf(f string, a ...any) {
-	// ICE discards checks without the session's password, and packets from addresses that sent
-	// no valid check.
+	// ICE discards checks that lack the session's password, and packets from addresses that have not sent a valid
+	// check.
 	if l.scope == scopeICE && strings.HasPrefix(f, "Discard") || l.scope == scopeMux && slices.Contains(muxRefusals, f) {
 		l.refused.Add(guard.Address)
 	}

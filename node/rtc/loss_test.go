@@ -16,9 +16,8 @@ import (
 	"maille/relay"
 )
 
-// lose drops every n-th media packet of one direction and returns how many it
-// dropped.
-func (w *world) lose(from string, n int64) *atomic.Int64 {
+// lose drops every n-th media packet from the given address, and returns a counter of the dropped packets.
+func (w *testEnv) lose(from string, n int64) *atomic.Int64 {
 	var count, dropped atomic.Int64
 	w.router.AddChunkFilter(func(c vnet.Chunk) bool {
 		b := c.UserData()
@@ -33,14 +32,14 @@ func (w *world) lose(from string, n int64) *atomic.Int64 {
 	return &dropped
 }
 
-func TestLossOnTheWayUpIsRepaired(t *testing.T) {
+func TestUplinkLossIsRepaired(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		rids []string
 	}{{"single", []string{""}}, {"simulcast", []string{"q", "h", "f"}}} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newTestEnv(t)
 				defer w.close()
 				u := w.uplink()
 				defer u.pc.GracefulClose()
@@ -82,9 +81,8 @@ func TestLossOnTheWayUpIsRepaired(t *testing.T) {
 	}
 }
 
-// readAll answers the node's requests as a browser does: in the retransmission format,
-// named by the repaired-rid extension.
-func readAll(s *sending) {
+// readAll answers the node's NACKs as a browser does, with RTX packets that carry the repaired-rid extension.
+func readAll(s *clientStream) {
 	for {
 		var pkts []rtcp.Packet
 		var err error
@@ -100,7 +98,7 @@ func readAll(s *sending) {
 			if nack, ok := p.(*rtcp.TransportLayerNack); ok && nack.MediaSSRC == ssrcOf(s) {
 				for _, pair := range nack.Nacks {
 					for _, seq := range pair.PacketList() {
-						s.again(seq)
+						s.retransmit(seq)
 					}
 				}
 			}
@@ -108,7 +106,7 @@ func readAll(s *sending) {
 	}
 }
 
-func TestLossOnTheWayDownIsRepaired(t *testing.T) {
+func TestDownlinkLossIsRepaired(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMeeting(t, watchCam)
 		defer m.close()
@@ -134,14 +132,14 @@ func TestLossOnTheWayDownIsRepaired(t *testing.T) {
 	})
 }
 
-// The client prefers AES-CM; the node, as DTLS server, takes the cheaper GCM.
+// The client prefers AES-CM, but the node, as the DTLS server, selects the cheaper GCM.
 func TestMediaIsEncryptedWithGCM(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		order := func(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) {
 			s.SetSRTPProtectionProfiles(dtls.SRTP_AES128_CM_HMAC_SHA1_80, dtls.SRTP_AEAD_AES_128_GCM)
-			w.check(s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient)) // as browsers
+			w.check(s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient)) // as browsers do
 		}
 		u, d := w.uplink(order), w.downlink(order)
 		defer u.pc.GracefulClose()
@@ -162,7 +160,7 @@ func TestMediaIsEncryptedWithGCM(t *testing.T) {
 
 func TestOldCipherSuitesAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink(func(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) {
 			s.SetDTLSCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA)
@@ -179,7 +177,7 @@ func TestOldCipherSuitesAreRefused(t *testing.T) {
 
 func TestSilentClientIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -187,10 +185,10 @@ func TestSilentClientIsLost(t *testing.T) {
 		u.negotiate()
 		w.wait("connected", func() bool { return u.last() == Connected })
 		w.router.AddChunkFilter(func(vnet.Chunk) bool { return false })
-		began := time.Now()
+		start := time.Now()
 		w.wait("disconnected", func() bool { return u.last() == Disconnected })
 		w.wait("failed", func() bool { return u.last() == Failed })
-		if d := time.Since(began); d < 12*time.Second || d > 20*time.Second {
+		if d := time.Since(start); d < 12*time.Second || d > 20*time.Second {
 			t.Errorf("failed after %v", d)
 		}
 	})

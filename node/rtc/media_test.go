@@ -12,25 +12,25 @@ import (
 	"maille/relay"
 )
 
-// meeting is one client that publishes and one that watches, media running.
+// meeting is one publishing client and one subscribing client, with media flowing.
 type meeting struct {
-	*world
+	*testEnv
 	up   *uplinkPair
 	down *downlinkPair
-	mic  *sending
-	cam  []*sending
+	mic  *clientStream
+	cam  []*clientStream
 	subs map[relay.TrackID]*Subscriber
 	stop func()
 }
 
 func newMeeting(t *testing.T, watch ...Down) *meeting {
 	t.Helper()
-	return newWorld(t).meet(watch...)
+	return newTestEnv(t).meet(watch...)
 }
 
-func (w *world) meet(watch ...Down) *meeting {
+func (w *testEnv) meet(watch ...Down) *meeting {
 	w.t.Helper()
-	m := &meeting{world: w, up: w.uplink(), down: w.downlink(), subs: make(map[relay.TrackID]*Subscriber)}
+	m := &meeting{testEnv: w, up: w.uplink(), down: w.downlink(), subs: make(map[relay.TrackID]*Subscriber)}
 	m.mic, m.cam = m.up.audio("mic"), m.up.video("cam", "q", "h", "f")
 	w.check(m.up.peer.Expect(Expect{Sid: "TR_AM", Cid: "mic", Kind: relay.Audio}))
 	w.check(m.up.peer.Expect(Expect{Sid: "TR_VC", Cid: "cam", Kind: relay.Video}))
@@ -38,7 +38,7 @@ func (w *world) meet(watch ...Down) *meeting {
 	w.check(m.down.peer.Negotiate())
 	w.wait("connected", func() bool { return m.up.last() == Connected && m.down.last() == Connected })
 	m.stop = every(20*time.Millisecond, func() {
-		m.mic.sound()
+		m.mic.sendAudio()
 		for _, s := range m.cam {
 			s.frame(s.pic%200 == 0)
 		}
@@ -56,11 +56,10 @@ func (m *meeting) close() {
 	m.stop()
 	m.check(m.up.pc.GracefulClose())
 	m.check(m.down.pc.GracefulClose())
-	m.world.close()
+	m.testEnv.close()
 }
 
-// keyframes answers picture loss indications like an encoder and returns how many
-// came for each encoding.
+// keyframes answers PLIs like an encoder. The returned function reports how many were received for an encoding.
 func (m *meeting) keyframes() (count func(encoding int) int) {
 	var n [relay.MaxSpatial]counter
 	for i, s := range m.cam {
@@ -106,11 +105,11 @@ func TestForward(t *testing.T) {
 		}
 		_, video := m.down.got("TR_VC")
 		if video[0].Payload[4] != 0 {
-			t.Error("the first picture is no keyframe")
+			t.Error("the first frame is not a keyframe")
 		}
 		for i := 1; i < len(video); i++ {
 			if a, b := pictureID(video[i-1]), pictureID(video[i]); b != a+1 {
-				t.Fatalf("picture %d after %d", b, a)
+				t.Fatalf("picture ID %d after %d", b, a)
 			}
 		}
 		_, report := m.subs["TR_VC"].Report()
@@ -121,7 +120,7 @@ func TestForward(t *testing.T) {
 			t.Errorf("%d keyframe requests in 5 s", n)
 		}
 
-		// The lower layer on request, without a gap in numbers.
+		// Switch to the lowest layer. The sequence numbers must stay contiguous.
 		m.subs["TR_VC"].Select(0, 3)
 		time.Sleep(2 * time.Second)
 		if n := shownLayer(m.subs["TR_VC"]); n != 0 {
@@ -210,7 +209,7 @@ func TestNackIsAnsweredInRetransmissionFormat(t *testing.T) {
 				t.Errorf("%s: asked %d times, resent %d", sid, s.Nacked, s.Resent)
 			}
 			if !rtx {
-				continue // the client's replay protection drops what it has
+				continue // the client's replay protection drops duplicates
 			}
 			_, packets = m.down.got(sid)
 			n := 0
@@ -231,9 +230,8 @@ func TestNackIsAnsweredInRetransmissionFormat(t *testing.T) {
 
 const repairTriesWanted = 3
 
-// The picture and the sound of one publisher carry NTP times of the same clock: its
-// own.
-func TestSenderReportsLineUp(t *testing.T) {
+// The sender reports for a publisher's video and audio both use the publisher's own NTP clock.
+func TestSenderReportsAreInSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMeeting(t, watchCam, watchMic)
 		defer m.close()
@@ -257,8 +255,8 @@ func TestSenderReportsLineUp(t *testing.T) {
 				sr = in.reports[seen]
 				return true
 			})
-			// The publisher stamps each packet when it sends it, and its pion reports with
-			// time.Now: the report's instant must be within a packet and a hop of the media.
+			// The publisher timestamps each packet as it sends it, and its pion stack uses time.Now for sender reports.
+			// The report's time must therefore be within one packet interval and one hop of the media.
 			_, packets := m.down.got(tt.sid)
 			last := packets[len(packets)-1]
 			ahead := float64(int32(sr.RTPTime-last.Timestamp)) / tt.rate
@@ -282,12 +280,12 @@ func TestTrackEndFreesTheSection(t *testing.T) {
 		m.check(m.up.peer.Close())
 		m.wait("section freed", func() bool { return len(m.down.peer.Mids()) == 0 })
 		if m.down.last() != Connected {
-			t.Error("the watcher is gone too")
+			t.Error("the subscriber was disconnected too")
 		}
 	})
 }
 
-// shownLayer is the spatial layer being sent, -1 for none.
+// shownLayer returns the spatial layer being sent, or -1 if there is none.
 func shownLayer(s *Subscriber) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

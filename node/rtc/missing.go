@@ -7,62 +7,63 @@ import (
 	"maille/relay"
 )
 
-// What is missing is asked for after it had time to be merely late, again after a round trip, and a few
-// times only: what that does not bring, a keyframe must. All lists are bounded.
+// A missing packet is first requested after a short wait for reordering, and then again after each round trip. After a
+// few attempts, recovery is left to a keyframe. All lists in this file have a maximum size.
 
 const (
-	// gapWait is how long a packet may just be late: paths reorder within a few milliseconds.
+	// gapWait is how long to wait for a reordered packet. Networks reorder packets within a few milliseconds.
 	gapWait = 10 * 1e6 // nanoseconds
-	// Requests for one packet are a round trip apart, within these limits in nanoseconds. Until it is
-	// measured, the round trip is gapAgain.
-	gapAgain, gapAgainMin, gapAgainMax = 80 * 1e6, 30 * 1e6, 250 * 1e6
-	// gapTries limits the requests for one packet. After that it takes a keyframe.
+	// Requests for the same packet are one RTT apart, clamped to gapRetryMin and gapRetryMax, in nanoseconds.
+	// gapRetryInterval is used until the RTT has been measured.
+	gapRetryInterval, gapRetryMin, gapRetryMax = 80 * 1e6, 30 * 1e6, 250 * 1e6
+	// gapTries limits the requests for one packet. After that, a keyframe is needed.
 	gapTries = 8
-	// maxGaps bounds what is missing at once. The stream continues behind a larger hole.
+	// maxGaps limits how many missing packets are tracked. Beyond that, they are abandoned and the stream continues.
 	maxGaps = 128
 )
 
-// gapList finds what is missing in one stream. Unlike pion's generator it counts repaired packets, too.
+// gapList tracks the missing packets of one stream. Unlike pion's NACK generator, it also accounts for retransmitted
+// packets.
 type gapList struct {
-	begun  bool
-	newest uint16
-	list   []request // oldest first
-	rtt    int64     // from a request to its retransmission in nanoseconds, 0 if unknown
-	broken bool      // a packet since the last keyframe was given up
+	started bool
+	newest  uint16
+	list    []request // oldest first
+	rtt     int64     // time from request to retransmission in nanoseconds; 0 if unknown
+	broken  bool      // a packet was abandoned since the last keyframe
 }
 
-// request is for a packet that is missing.
+// request is a retransmission request for one missing packet.
 type request struct {
-	seq, origin uint16 // the numbers of the client that misses it, and of its publisher
+	seq, origin uint16 // the subscriber's and the publisher's sequence number
 	encoding    uint8
 	tries       uint8
-	next        int64 // when to ask (again)
-	opened      int64 // when the gap was seen
+	next        int64 // when to send the next request
+	opened      int64 // when the gap was detected
 }
 
-// due calls ask for each request that is to be made now, and returns the list without those made most times.
-func due(list []request, now, again int64, most uint8, ask func(request)) []request {
+// due calls ask for each request that is due. It returns the list without the requests that have used up maxTries.
+func due(list []request, now, interval int64, maxTries uint8, ask func(request)) []request {
 	keep := list[:0]
 	for _, r := range list {
 		if r.next <= now {
-			if r.tries == most {
+			if r.tries == maxTries {
 				continue
 			}
 			ask(r)
 			r.tries++
-			r.next = now + again
+			r.next = now + interval
 		}
 		keep = append(keep, r)
 	}
 	return keep
 }
 
-// Seen notes a packet, true when it leaves packets missing before it.
+// Seen records a packet and reports whether it opened a new gap.
 func (g *gapList) Seen(seq uint16, now int64) (opened bool) {
 	ahead := int16(seq - g.newest)
 	switch {
-	case !g.begun:
-		g.begun, g.newest = true, seq
+	case !g.started:
+		g.started, g.newest = true, seq
 	case ahead > 0:
 		if int(ahead)-1+len(g.list) > maxGaps {
 			g.GiveUp()
@@ -81,8 +82,8 @@ func (g *gapList) Seen(seq uint16, now int64) (opened bool) {
 	return opened
 }
 
-// Retransmitted measures the round trip; call it before Seen. The retransmission may answer a later
-// request than the first, so long times count little.
+// Retransmitted updates the RTT estimate. Call it before Seen. The retransmission may be the response to a later
+// request than the first, so high samples get little weight.
 func (g *gapList) Retransmitted(seq uint16, now int64) {
 	i := slices.IndexFunc(g.list, func(r request) bool { return r.seq == seq })
 	if i < 0 || g.list[i].tries == 0 {
@@ -95,41 +96,41 @@ func (g *gapList) Retransmitted(seq uint16, now int64) {
 	g.rtt += (took - g.rtt) / 16
 }
 
-// Keyframe forgets the packets before the first one of a keyframe, which no decoder needs.
+// Keyframe forgets the missing packets that precede the start of a keyframe, since no decoder needs them.
 func (g *gapList) Keyframe(seq uint16) {
 	g.list = slices.DeleteFunc(g.list, func(r request) bool { return int16(r.seq-seq) < 0 })
 	g.broken = false
 }
 
-// GiveUp stops asking for what is missing now.
+// GiveUp abandons all packets that are currently missing.
 func (g *gapList) GiveUp() { g.list, g.broken = g.list[:0], true }
 
-// Due returns the packets to request now; more is false when nothing is missing any more. queue is the
-// present delay by congestion in nanoseconds.
+// Due returns the packets to request now. more is false once no packets are missing. queue is the current queueing
+// delay in nanoseconds.
 func (g *gapList) Due(now, queue int64) (seqs []uint16, more bool) {
-	again := min(max(cmp.Or(g.rtt, gapAgain)+queue, gapAgainMin), gapAgainMax)
+	interval := min(max(cmp.Or(g.rtt, gapRetryInterval)+queue, gapRetryMin), gapRetryMax)
 	before := len(g.list)
-	g.list = due(g.list, now, again, gapTries, func(r request) { seqs = append(seqs, r.seq) })
+	g.list = due(g.list, now, interval, gapTries, func(r request) { seqs = append(seqs, r.seq) })
 	g.broken = g.broken || len(g.list) < before
 	return seqs, len(g.list) > 0
 }
 
 const (
-	// pendingAfter is how long a packet that this node misses too is left to the hop that lost it.
-	pendingAfter = 30 * 1e6 // nanoseconds
-	// pendingAgain spaces the requests for what that did not bring: a round trip to a far region.
-	pendingAgain = 120 * 1e6 // nanoseconds
-	pendingTries = 3
-	// maxPending is more than a client asks for at once before it gives up and wants a keyframe.
+	// pendingDelay is how long the hop that lost a packet is given to repair it before this node requests it upstream.
+	pendingDelay = 30 * 1e6 // nanoseconds
+	// pendingRetryInterval is the time between upstream requests for a packet, about one RTT to a distant region.
+	pendingRetryInterval = 120 * 1e6 // nanoseconds
+	pendingTries         = 3
+	// maxPending is more packets than a client NACKs at a time before it gives up and requests a keyframe.
 	maxPending = 128
 )
 
-// pendingList is what a client asked for that this node has not got: it is answered when it comes.
+// pendingList holds the packets that a client has NACKed but this node has not received. Each is sent when it arrives.
 type pendingList struct{ list []request } // oldest first
 
 func (q *pendingList) Len() int { return len(q.list) }
 
-// Add notes that the client asked for a packet at the time now, unless it has asked for it before.
+// Add records that the client requested a packet. Repeated requests are ignored.
 func (q *pendingList) Add(seq uint16, encoding uint8, origin uint16, now int64) {
 	if slices.ContainsFunc(q.list, func(r request) bool { return r.seq == seq }) {
 		return
@@ -137,10 +138,10 @@ func (q *pendingList) Add(seq uint16, encoding uint8, origin uint16, now int64) 
 	if len(q.list) == maxPending {
 		q.list = slices.Delete(q.list, 0, 1)
 	}
-	q.list = append(q.list, request{seq: seq, origin: origin, encoding: encoding, next: now + pendingAfter})
+	q.list = append(q.list, request{seq: seq, origin: origin, encoding: encoding, next: now + pendingDelay})
 }
 
-// Came takes a packet out, and tells the client's number of it if it was waited for.
+// Came removes a packet that has arrived. If the packet was pending, it returns the client's sequence number for it.
 func (q *pendingList) Came(encoding uint8, origin uint16) (seq uint16, ok bool) {
 	for i := range q.list {
 		if m := q.list[i]; m.origin == origin && m.encoding == encoding {
@@ -151,42 +152,44 @@ func (q *pendingList) Came(encoding uint8, origin uint16) (seq uint16, ok bool) 
 	return 0, false
 }
 
-// Due returns the publisher's numbers to ask for now, by encoding.
+// Due returns the publisher's sequence numbers to request now, by encoding.
 func (q *pendingList) Due(now int64) (ask [relay.MaxSpatial][]uint16) {
-	q.list = due(q.list, now, pendingAgain, pendingTries, func(r request) {
+	q.list = due(q.list, now, pendingRetryInterval, pendingTries, func(r request) {
 		ask[r.encoding] = append(ask[r.encoding], r.origin)
 	})
 	return ask
 }
 
 const (
-	// maxSettled covers the packets that cross with a request on one round trip.
-	maxSettled = 32
-	// Requests cross with their answer within a round trip, or before it is known crossUnknown.
-	crossUnknown = 50 * 1e6  // nanoseconds
-	crossMost    = 300 * 1e6 // nanoseconds
+	// maxRecentSends is enough for the packets that can cross with a NACK in flight during one round trip.
+	maxRecentSends = 32
+	// A NACK can cross with the packet that it requests for up to one RTT. crossDefaultRTT applies until the RTT is
+	// known.
+	crossDefaultRTT = 50 * 1e6  // nanoseconds
+	crossMaxRTT     = 300 * 1e6 // nanoseconds
 )
 
-// settledList remembers what was sent late or again: a request that comes now was sent before.
-type settledList struct{ list []settled } // oldest first
+// recentSends remembers packets that were sent late or retransmitted, in order to ignore NACKs that were already in
+// flight.
+type recentSends struct{ list []recentSend } // oldest first
 
-type settled struct {
+type recentSend struct {
 	seq uint16
 	at  int64
 }
 
-func (l *settledList) Add(seq uint16, now int64) {
-	if len(l.list) == maxSettled {
+func (l *recentSends) Add(seq uint16, now int64) {
+	if len(l.list) == maxRecentSends {
 		l.list = slices.Delete(l.list, 0, 1)
 	}
-	l.list = append(l.list, settled{seq, now})
+	l.list = append(l.list, recentSend{seq, now})
 }
 
-// Crossing reports whether seq was sent less than a round trip ago; rtt is 0 if it is not known.
-func (l *settledList) Crossing(seq uint16, now, rtt int64) bool {
+// Crossing reports whether seq was sent less than one RTT ago. rtt is 0 if unknown.
+func (l *recentSends) Crossing(seq uint16, now, rtt int64) bool {
 	if rtt == 0 {
-		rtt = crossUnknown
+		rtt = crossDefaultRTT
 	}
-	rtt = min(rtt-rtt/8, crossMost) // a repeated request is sent after one round trip
-	return slices.ContainsFunc(l.list, func(s settled) bool { return s.seq == seq && now-s.at < rtt })
+	rtt = min(rtt-rtt/8, crossMaxRTT) // clients repeat a NACK after one RTT
+	return slices.ContainsFunc(l.list, func(s recentSend) bool { return s.seq == seq && now-s.at < rtt })
 }

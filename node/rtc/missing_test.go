@@ -8,8 +8,7 @@ import (
 	_ "maille/bench/fixedseed"
 )
 
-// Whatever comes, the list is bounded, each packet is requested a few times and is answered
-// once.
+// For any input, the list stays bounded, and each packet is requested a limited number of times and answered once.
 func TestPendingIsBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q pendingList
@@ -51,8 +50,8 @@ func TestPendingIsBounded(t *testing.T) {
 	})
 }
 
-func TestSettled(t *testing.T) {
-	var l settledList
+func TestRecentSends(t *testing.T) {
+	var l recentSends
 	l.Add(7, 1000e6)
 	for _, tt := range []struct {
 		seq      uint16
@@ -73,7 +72,7 @@ func TestSettled(t *testing.T) {
 	for i := range 1000 {
 		l.Add(uint16(100+i), 2e9)
 	}
-	if len(l.list) != maxSettled || l.Crossing(7, 1001e6, 0) || !l.Crossing(1099, 2e9, 0) {
+	if len(l.list) != maxRecentSends || l.Crossing(7, 1001e6, 0) || !l.Crossing(1099, 2e9, 0) {
 		t.Errorf("%d entries", len(l.list))
 	}
 }

@@ -14,22 +14,22 @@ import (
 	"maille/relay/packet"
 )
 
-// negotiated takes what the client and the node agreed on for the subscription's section.
+// negotiated applies the formats and header extensions that were negotiated for the subscription's section.
 func (s *Subscriber) negotiated(formats []sdp.Codec, ids extensionIDs) {
 	b := &binding{ssrc: s.ssrc, rtxSSRC: s.rtxSSRC, counters: new(counters), formats: formats, ids: ids.perPacket()}
 	b.choose(s.down.Mime)
 	if s.down.Kind == relay.Audio {
-		b.ids.TransportCC = 0 // see sentExtensions; a Duplex peer has it for what it receives
+		b.ids.TransportCC = 0 // see sentExtensions; a Duplex negotiates it for incoming audio
 	} else {
-		s.peer.path.begin(b.ids.TransportCC != 0)
+		s.peer.path.start(b.ids.TransportCC != 0)
 	}
 	s.bind(b)
 }
 
-// bind sets how the client is sent the track, and who gets its RTCP.
+// bind sets the parameters for sending the track to the client, and registers the SSRCs for RTCP feedback.
 func (s *Subscriber) bind(b *binding) {
 	if !b.usable {
-		s.peer.log.Info("client does not take codec", "track", s.down.Sid, "mime", s.down.Mime)
+		s.peer.log.Info("client does not support the codec", "track", s.down.Sid, "mime", s.down.Mime)
 		if s.down.Refused != nil {
 			s.peer.post(s.down.Refused)
 		}
@@ -44,8 +44,8 @@ func (s *Subscriber) unbind() {
 	}
 }
 
-// ssrcIndex finds the subscriber that a client's RTCP is about. It has its own lock, so that feedback does not
-// wait for a negotiation.
+// ssrcIndex maps the SSRCs in a client's RTCP to subscribers. It has its own lock, so that feedback does not wait for a
+// negotiation.
 type ssrcIndex struct {
 	mu   sync.Mutex // guards subs
 	subs map[uint32]*Subscriber
@@ -68,7 +68,7 @@ func (x *ssrcIndex) add(s *Subscriber, ssrcs ...uint32) {
 	}
 }
 
-// remove leaves the SSRCs alone that another subscriber has taken over.
+// remove deletes the SSRCs of s, except those that another subscriber has taken over.
 func (x *ssrcIndex) remove(s *Subscriber, ssrcs ...uint32) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -79,7 +79,7 @@ func (x *ssrcIndex) remove(s *Subscriber, ssrcs ...uint32) {
 	}
 }
 
-// choose sets the formats for a codec; usable is false when the client has none for it.
+// choose sets the payload types for a codec. It clears usable if the client has no format for the codec.
 func (b *binding) choose(mime string) {
 	b.red, _, _ = payloadTypes(b.formats, MimeRED)
 	if strings.EqualFold(mime, MimeRED) {
@@ -88,7 +88,8 @@ func (b *binding) choose(mime string) {
 	b.pt, b.rtx, b.usable = payloadTypes(b.formats, mime)
 }
 
-// payloadTypes returns that of a codec and that of its retransmissions, 0 without them; false if the list lacks it.
+// payloadTypes returns the payload types of a codec and of its RTX format, which is 0 if there is none. ok is false if
+// the codec is not in the list.
 func payloadTypes(list []sdp.Codec, mime string) (pt, rtx uint8, ok bool) {
 	i := indexOf(list, mime)
 	if i < 0 {
@@ -102,24 +103,25 @@ func payloadTypes(list []sdp.Codec, mime string) (pt, rtx uint8, ok bool) {
 	return list[i].PT, rtx, true
 }
 
-// redundant: the client takes RED, and its opus has the number that the packet's blocks name.
+// redundant reports whether p can be forwarded as RED: the client accepts RED, and its Opus payload type matches the
+// one in the packet's blocks.
 func (b *binding) redundant(p *relay.Packet) bool {
 	return b.red != 0 && p.PayloadType == ptRED && codec.REDOf(p.Payload, b.pt)
 }
 
-// sectionCodec is what the client and the node negotiated for a section in which the client sends.
+// sectionCodec holds the negotiated parameters of a section in which the client sends.
 type sectionCodec struct {
 	mime       string // as in the codec table
 	pt         uint8
-	rtx        uint8 // payload type of its retransmissions, 0 for none
-	opus       uint8 // payload type of opus, 0 for none
+	rtx        uint8 // RTX payload type; 0 for none
+	opus       uint8 // Opus payload type; 0 for none
 	extensions packet.ExtMap
 }
 
-// extensionIDs are the ids of the negotiated header extensions, by URI.
+// extensionIDs maps the URIs of the negotiated header extensions to their IDs.
 type extensionIDs map[string]uint8
 
-// add gives an extension an id, unless it has one.
+// add assigns an ID to an extension that does not have one yet.
 func (e extensionIDs) add(uri string) {
 	for id := uint8(1); e[uri] == 0; id++ {
 		if !slices.Contains(slices.Collect(maps.Values(e)), id) {
@@ -128,7 +130,7 @@ func (e extensionIDs) add(uri string) {
 	}
 }
 
-// perPacket returns those that are read or written with each packet.
+// perPacket returns the IDs of the extensions that are read or written for every packet.
 func (e extensionIDs) perPacket() packet.ExtMap {
 	return packet.ExtMap{
 		AudioLevel: e[uriLevel], Descriptor: e[uriDescriptor], CaptureTime: e[uriCaptureTime],
@@ -136,16 +138,16 @@ func (e extensionIDs) perPacket() packet.ExtMap {
 	}
 }
 
-// sendingCodec is for a section whose first codec is in use.
+// sendingCodec returns the sectionCodec for a section that uses the first codec in list.
 func sendingCodec(list []sdp.Codec, ids extensionIDs) sectionCodec {
-	c := sectionCodec{mime: rowOf(list[0].Mime).mime, extensions: ids.perPacket()}
+	c := sectionCodec{mime: formatOf(list[0].Mime).mime, extensions: ids.perPacket()}
 	c.pt, c.rtx, _ = payloadTypes(list, c.mime)
 	c.opus, _, _ = payloadTypes(list, webrtc.MimeTypeOpus)
 	return c
 }
 
-// accept reports whether a packet has the negotiated codec. A client that sends RED may send opus in
-// between; both get the payload types that all nodes use.
+// accept reports whether a packet uses the negotiated codec. A client that sends RED may interleave plain Opus packets;
+// both are mapped to the payload types that all nodes use.
 func (c *sectionCodec) accept(p *relay.Packet) bool {
 	switch {
 	case c.mime != MimeRED:

@@ -13,26 +13,26 @@ import (
 )
 
 const (
-	// firstOfferWithin lets the subscriptions of a joining client share the first offer.
-	firstOfferWithin = 5 * time.Millisecond
-	// offerEvery collects later changes; an offer costs the client tens of milliseconds.
-	offerEvery = 50 * time.Millisecond
+	// firstOfferDelay lets the subscriptions of a joining client share the first offer.
+	firstOfferDelay = 5 * time.Millisecond
+	// offerInterval batches later changes, because each offer costs the client tens of milliseconds.
+	offerInterval = 50 * time.Millisecond
 )
 
 // offers is the state of the node's offers to a Downlink; guarded by Peer.mu.
 type offers struct {
 	id      uint32
-	pending string        // the offer id, until it is answered
+	pending string        // the SDP of the current offer, until it is answered
 	urgent  chan struct{} // the next offer does not wait for more changes
 	restart bool          // the next offer restarts ICE
-	// answeredKinds are the kinds whose codecs the client has answered, see offerCodecs.
+	// answeredKinds records the media kinds for which the client has answered an offer; see offerCodecs.
 	answeredKinds [2]bool
-	ids           extensionIDs // of all sections, which agree on them (RFC 8843 section 9.1)
+	ids           extensionIDs // shared by all sections (RFC 8843 section 9.1)
 }
 
 func (p *Peer) schedule() { signal(p.down.changed) }
 
-// signal wakes the goroutine that waits for c, which has room for one element.
+// signal wakes the goroutine that waits on c, which must have a buffer of one element.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -40,7 +40,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// Negotiate sends an offer without waiting for more changes. The first one may carry data only.
+// Negotiate sends an offer without waiting for more changes. The first offer may contain only the data section.
 func (p *Peer) Negotiate() error {
 	if p.role != Downlink {
 		return ErrRole
@@ -50,7 +50,8 @@ func (p *Peer) Negotiate() error {
 	return nil
 }
 
-// Waiting returns the id of the offer that has no answer yet, or 0. The handler may not have it yet.
+// Waiting returns the ID of the unanswered offer, or 0 if there is none. The handler may not have received that offer
+// yet.
 func (p *Peer) Waiting() (id uint32) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -60,8 +61,8 @@ func (p *Peer) Waiting() (id uint32) {
 	return id
 }
 
-// Restart offers to restart ICE. An offer without an answer is repeated first, because it or its answer
-// may be lost. The error is ErrLimit after too many restarts.
+// Restart sends an ICE restart offer. An unanswered offer is resent first, because it or its answer may have been lost.
+// The error is ErrLimit after too many restarts.
 func (p *Peer) Restart() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -76,11 +77,11 @@ func (p *Peer) Restart() error {
 	return p.Negotiate()
 }
 
-// sendOffers sends an offer after each change, when the one before is answered.
+// sendOffers sends an offer after each change, once the previous offer has been answered.
 func (p *Peer) sendOffers() {
-	wait := firstOfferWithin
+	wait := firstOfferDelay
 	for await(p, p.down.changed) && p.collectChanges(p.batchDelay(wait)) {
-		wait = offerEvery
+		wait = offerInterval
 		if err := p.offer(); err != nil {
 			p.startClose(fmt.Errorf("rtc: offer: %w", err))
 			return
@@ -91,7 +92,7 @@ func (p *Peer) sendOffers() {
 	}
 }
 
-// await waits for c; false when the peer closes.
+// await waits for c. It returns false if the peer closes first.
 func await[T any](p *Peer, c <-chan T) bool {
 	select {
 	case <-p.done:
@@ -101,7 +102,7 @@ func await[T any](p *Peer, c <-chan T) bool {
 	}
 }
 
-// collectChanges waits for more changes unless one is urgent; false when the peer closes.
+// collectChanges waits for more changes, unless one is urgent. It returns false if the peer closes.
 func (p *Peer) collectChanges(wait time.Duration) bool {
 	timeout := time.After(wait)
 	for {
@@ -125,21 +126,21 @@ func (p *Peer) offer() error {
 	}
 	o := &p.down.offers
 	p.mu.Lock()
-	restart := o.restart && p.pc.CurrentRemoteDescription() != nil // pion refuses to restart what has not begun
+	restart := o.restart && p.pc.CurrentRemoteDescription() != nil // pion cannot restart ICE before it has started
 	o.restart = false
 	p.mu.Unlock()
-	made, err := p.pc.CreateOffer(&webrtc.OfferOptions{ICERestart: restart})
+	local, err := p.pc.CreateOffer(&webrtc.OfferOptions{ICERestart: restart})
 	if err != nil {
 		return err
 	}
-	d, err := p.setLocal(made)
+	d, err := p.setLocal(local)
 	if err != nil {
 		return err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	select {
-	case <-p.down.changed: // this offer has it
+	case <-p.down.changed: // this offer includes the change
 	default:
 	}
 	p.complete(d, p.offerSections())
@@ -175,13 +176,13 @@ func (p *Peer) offerSections() (out []*sdp.Section) {
 	return out
 }
 
-// offeredTrack is what the codecs of an offered section depend on.
+// offeredTrack is the cache key for the codec list of an offered section.
 type offeredTrack struct {
 	mime   string
 	stereo bool
 }
 
-// offerCodecs chooses what a section offers, when it has a new track.
+// offerCodecs chooses the codecs to offer in a section that has a new track.
 func (p *Peer) offerCodecs(s *section, lists memo[offeredTrack, []sdp.Codec]) {
 	kind, sub := relayKind(s.kind), s.sub
 	switch {
@@ -194,12 +195,12 @@ func (p *Peer) offerCodecs(s *section, lists memo[offeredTrack, []sdp.Codec]) {
 			return list
 		})
 	case s.codecs == nil:
-		s.codecs = offerCodecs(kind, usualMime(kind), true)
+		s.codecs = offerCodecs(kind, defaultMime(kind), true)
 	}
 }
 
-// SetAnswer ignores answers that come unasked or have another offer's id (0 fits all). After an error the
-// connection cannot go on; the caller closes it.
+// SetAnswer applies the client's answer. It ignores unsolicited answers and answers with another offer's ID; an ID of 0
+// matches any offer. After an error the connection is unusable and the caller must close it.
 func (p *Peer) SetAnswer(text string, id uint32) error {
 	if p.role != Downlink {
 		return ErrRole
@@ -223,7 +224,7 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 	}
 	if len(in.Sections) != sections { // RFC 3264 section 6
 		p.refuse(guard.Description)
-		return refuse("answer of %d sections to an offer of %d", len(in.Sections), sections)
+		return refuse("answer has %d m-lines, but the offer has %d", len(in.Sections), sections)
 	}
 	if err := p.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: in.Transport().String()}); err != nil {
 		return fmt.Errorf("%w: answer %d: %w", ErrRefused, id, err)

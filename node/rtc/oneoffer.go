@@ -10,15 +10,15 @@ import (
 	"maille/relay/track"
 )
 
-// A client of Options.OneOffer gets one answer, so what it is sent changes without another
-// exchange of descriptions. The first answer names a sender for each section in which the client
-// receives. A subscription that ends leaves its sender, with SSRC and sequence numbers, to the
-// next one of its kind. What is sent there changes, and to the client it is the same stream.
+// With Options.OneOffer a client gets only one answer, so its tracks must change without renegotiation. The answer
+// declares a sender for each section in which the client receives. When a subscription ends, its sender, including the
+// SSRC and sequence numbers, passes to the next subscription of the same kind. The content changes, but the client sees
+// one continuous stream.
 
-// idleStream is for senders without a track: players take the tracks of one stream for one program.
+// idleStream is the stream ID of senders without a track. Players treat the tracks of one stream as one program.
 const idleStream = "program"
 
-// openSections gives each section that no subscription takes a sender. The caller holds mu.
+// openSections creates a placeholder sender for each section that no subscription will use. The caller holds mu.
 func (p *Peer) openSections() {
 	if !p.options.OneOffer || p.down.requests.exchanges > 0 {
 		return
@@ -35,18 +35,18 @@ func (p *Peer) openSections() {
 		if free[kind]++; free[kind] <= 0 {
 			continue
 		}
-		d := Down{Sid: relay.TrackID(s.kind + "-" + s.mid), Stream: idleStream, Kind: kind, Mime: usualMime(kind)}
+		d := Down{Sid: relay.TrackID(s.kind + "-" + s.mid), Stream: idleStream, Kind: kind, Mime: defaultMime(kind)}
 		idle := newSubscriber(p, d, track.New(d.Sid, kind, d.Mime))
 		p.down.unassigned = append(p.down.unassigned, idle)
 		p.down.vacant = append(p.down.vacant, idle)
 	}
 }
 
-func usualMime(kind relay.Kind) string {
+func defaultMime(kind relay.Kind) string {
 	return codecs[slices.IndexFunc(codecs, func(f format) bool { return f.kind == kind })].mime
 }
 
-// vacate keeps the sender of a subscription that ended for the next one. The caller holds mu.
+// vacate keeps the sender of an ended subscription for reuse by the next one. The caller holds mu.
 func (p *Peer) vacate(s *Subscriber) bool {
 	if !p.options.OneOffer || s.section == nil {
 		return false
@@ -55,33 +55,34 @@ func (p *Peer) vacate(s *Subscriber) bool {
 	return true
 }
 
-// occupy gives a new subscription the sender of one that ended. The caller holds mu.
+// occupy assigns the sender of an ended subscription to a new one. The caller holds mu.
 func (p *Peer) occupy(s *Subscriber) error {
 	i := slices.IndexFunc(p.down.vacant, func(v *Subscriber) bool {
 		return v.down.Kind == s.down.Kind && v.bound.Load() != nil
 	})
 	if i < 0 {
-		return refuse("the client has no section left for track %s", s.down.Sid)
+		return refuse("the client has no free m-line for track %s", s.down.Sid)
 	}
 	before := p.down.vacant[i]
 	p.down.vacant = slices.Delete(p.down.vacant, i, i+1)
-	s.succeed(before)
+	s.takeOver(before)
 	p.jobs.wait.RunAt(p.engine.now())
 	return nil
 }
 
-// aliveEvery is how often media stands for ICE checks, see media.Client.Alive; below disconnectedAfter.
-const aliveEvery = 4 * time.Second
+// aliveInterval is how often received media is counted in place of an ICE check; see media.Client.Alive. It must be
+// shorter than disconnectedTimeout.
+const aliveInterval = 4 * time.Second
 
-// attend also keeps the connection of a client that sends nothing but media.
-func (p *Peer) attend(now int64) (next int64) {
+// maintain starts new subscribers, and keeps the connection alive for a client that sends only media.
+func (p *Peer) maintain(now int64) (next int64) {
 	p.startSubscribers()
 	p.media.Alive()
-	return now + int64(aliveEvery)
+	return now + int64(aliveInterval)
 }
 
-// succeed continues the stream of a subscription that ended. Nobody else knows s yet.
-func (s *Subscriber) succeed(before *Subscriber) {
+// takeOver continues the RTP stream of an ended subscription. s is not visible to other goroutines yet.
+func (s *Subscriber) takeOver(before *Subscriber) {
 	b := *before.bound.Load()
 	b.choose(s.down.Mime)
 	before.mu.Lock()

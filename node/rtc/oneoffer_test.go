@@ -16,18 +16,18 @@ import (
 	"maille/relay/track"
 )
 
-// oneOffer is a client without data channels that offers once, as those of WHIP and WHEP do.
+// oneOffer is a client without data channels that offers only once, like a WHIP or WHEP client.
 type oneOffer struct {
 	*duplexPair
-	rx   sync.Mutex // guards came
-	came map[webrtc.RTPCodecType][]rtp.Packet
+	rx       sync.Mutex // guards came
+	received map[webrtc.RTPCodecType][]rtp.Packet
 }
 
-func (w *world) oneOffer(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngine)) *oneOffer {
+func (w *testEnv) oneOffer(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngine)) *oneOffer {
 	w.t.Helper()
-	o := &oneOffer{duplexPair: &duplexPair{uplinkPair: &uplinkPair{probe: &probe{}, w: w, pc: w.browser(change...)}}, came: make(map[webrtc.RTPCodecType][]rtp.Packet)}
+	o := &oneOffer{duplexPair: &duplexPair{uplinkPair: &uplinkPair{recordingHandler: &recordingHandler{}, w: w, pc: w.browser(change...)}}, received: make(map[webrtc.RTPCodecType][]rtp.Packet)}
 	var err error
-	o.peer, err = w.engine.NewPeer(o.probe, Options{Role: Duplex, Name: "client", OneOffer: true})
+	o.peer, err = w.engine.NewPeer(o.recordingHandler, Options{Role: Duplex, Name: "client", OneOffer: true})
 	w.check(err)
 	o.pc.OnTrack(func(tr *webrtc.TrackRemote, _ *webrtc.RTPReceiver) {
 		for {
@@ -36,7 +36,7 @@ func (w *world) oneOffer(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngi
 				return
 			}
 			o.rx.Lock()
-			o.came[tr.Kind()] = append(o.came[tr.Kind()], *p)
+			o.received[tr.Kind()] = append(o.received[tr.Kind()], *p)
 			o.rx.Unlock()
 		}
 	})
@@ -46,14 +46,14 @@ func (w *world) oneOffer(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngi
 func (o *oneOffer) seen() []rtp.Packet {
 	o.rx.Lock()
 	defer o.rx.Unlock()
-	return slices.Clone(o.came[webrtc.RTPCodecTypeVideo])
+	return slices.Clone(o.received[webrtc.RTPCodecTypeVideo])
 }
 
-// A player that offers once is sent one track after the other in the same section, as one
-// stream, also in another codec, and with nothing before the first or between them.
-func TestTracksFollowEachOtherWithoutAnOffer(t *testing.T) {
+// A player that offers only once receives successive tracks as one stream in the same section, even if the codec
+// changes. Nothing is sent before the first track or between tracks.
+func TestTracksSwitchWithoutRenegotiation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		o := w.oneOffer()
 		defer o.pc.GracefulClose()
@@ -103,7 +103,7 @@ func TestTracksFollowEachOtherWithoutAnOffer(t *testing.T) {
 // ffmpeg is the DTLS server, and sends no ICE checks once it is connected.
 func TestPublisherLikeFFmpeg(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		o := w.oneOffer(func(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) { s.SetICETimeouts(time.Hour, 0, 0) })
 		defer o.pc.GracefulClose()
@@ -120,17 +120,17 @@ func TestPublisherLikeFFmpeg(t *testing.T) {
 		w.check(o.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: answer}))
 		w.wait("connected", func() bool { return o.last() == Connected })
 
-		stop := every(20*time.Millisecond, mic.sound)
+		stop := every(20*time.Millisecond, mic.sendAudio)
 		time.Sleep(time.Minute)
 		stop()
 		if got := o.last(); got != Connected {
-			t.Errorf("after a minute of sound: %v", got)
+			t.Errorf("after a minute of audio: %v", got)
 		}
 		if n := o.find("TR_M").Track.Stats().Encodings[0].Packets; n < 2900 {
 			t.Errorf("%d packets in a minute", n)
 		}
 		w.router.AddChunkFilter(func(vnet.Chunk) bool { return false })
-		time.Sleep(disconnectedAfter + failedAfter + 2*aliveEvery)
+		time.Sleep(disconnectedTimeout + failedTimeout + 2*aliveInterval)
 		if got := o.last(); got != Failed {
 			t.Errorf("long after the last packet: %v", got)
 		}

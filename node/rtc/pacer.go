@@ -14,53 +14,53 @@ import (
 )
 
 const (
-	// paceTick spaces what waits in the pacer.
+	// paceTick is the interval at which the pacer sends queued packets.
 	paceTick = 5 * time.Millisecond
-	// paceBurst is what may leave at once after a rest: two ticks, so that a late one costs nothing.
+	// paceBurst is the burst allowed after an idle period. It is two ticks, so that a late tick loses no throughput.
 	paceBurst = 2 * paceTick
-	// paceWithin is how long a packet waits at most. A later keyframe is of no use.
-	paceWithin = 700 * time.Millisecond
-	// paceMost bounds the packets that wait, which are held in memory: two keyframes of 1080 lines.
-	paceMost = 512
+	// paceMaxDelay is the longest that a packet stays queued. A keyframe that arrives later than this is useless.
+	paceMaxDelay = 700 * time.Millisecond
+	// paceQueueLimit limits the queued packets, which are held in memory. It fits two 1080p keyframes.
+	paceQueueLimit = 512
 )
 
-// pacer holds a client's video back so that it leaves no faster than the path carries:
-// a keyframe sent at once would stand in the path's queue, before everybody's sound, or
-// overflow it. Sound does not pass here, and nothing waits as long as the path was never
-// found too narrow. The zero value lets everything pass.
+// pacer delays a client's video so that it is sent no faster than the link can carry it. A keyframe sent in one burst
+// would overflow the network queue, or delay all audio behind it. Audio bypasses the pacer, and nothing is delayed
+// until the link has been congested at least once. The zero value delays nothing.
 type pacer struct {
-	rate atomic.Uint64 // bytes per second, 0 for any
-	busy atomic.Bool   // something waits; written under mu
-	wake func()        // called when something begins to wait
+	rate atomic.Uint64 // bytes per second; 0 for unlimited
+	busy atomic.Bool   // packets are queued; written under mu
+	wake func()        // called when the queue becomes non-empty
 
-	mu     sync.Mutex        // guards all below; nothing else is locked under it
-	sent   leaky.Bucket      // bytes
-	repair fifo.Queue[paced] // repairs overtake: a decoder waits for them
-	video  fifo.Queue[paced]
-	bytes  int     // of both
-	least  float64 // pace that lets all of them leave in time, while any wait
-	closed bool
+	mu      sync.Mutex        // guards the fields below; no other lock is taken while it is held
+	sent    leaky.Bucket      // bytes
+	repair  fifo.Queue[paced] // sent first, because a decoder is waiting for them
+	video   fifo.Queue[paced]
+	bytes   int     // total size of both queues
+	minRate float64 // rate needed to drain the queues within paceMaxDelay
+	closed  bool
 }
 
 type paced struct {
-	s      *Subscriber
-	b      *binding
-	p      *relay.Packet // retained; nil for a packet of padding
-	out    rewrite.Out
-	marker bool
-	again  bool
-	key    bool // a keyframe begins: what waits before it is of no use
-	size   int  // bytes on the path
+	s          *Subscriber
+	b          *binding
+	p          *relay.Packet // retained; nil for a padding packet
+	out        rewrite.Out
+	marker     bool
+	retransmit bool
+	key        bool // starts a keyframe, which makes earlier queued packets obsolete
+	size       int  // size on the wire, in bytes
 
-	// Without p:
-	padding int  // bytes of a probe
-	silence bool // audio that nobody hears, instead of padding
+	// Used only if p is nil:
+	padding int  // probe size in bytes
+	silence bool // send audio silence instead of padding
 }
 
-// set changes the pace, in bytes per second; 0 for none.
+// set changes the pacing rate, in bytes per second. A rate of 0 disables pacing.
 func (q *pacer) set(rate float64) { q.rate.Store(uint64(rate)) }
 
-// enqueue takes a packet that has to wait, and a reference of its own. If false, the caller sends it now.
+// enqueue queues and retains a packet that must be delayed. If it returns false, the caller sends the packet
+// immediately.
 func (q *pacer) enqueue(w *paced) bool {
 	if q.rate.Load() == 0 && !q.busy.Load() {
 		return false
@@ -76,18 +76,18 @@ func (q *pacer) enqueue(w *paced) bool {
 	if w.key {
 		q.drop(w.s)
 	}
-	if q.repair.Len()+q.video.Len() >= paceMost {
+	if q.repair.Len()+q.video.Len() >= paceQueueLimit {
 		w.s.drops.Add(relay.DropShed)
 		return true
 	}
 	w.retain()
 	to := &q.video
-	if w.again {
+	if w.retransmit {
 		to = &q.repair
 	}
 	to.Push(*w)
 	q.bytes += w.size
-	q.least = max(q.least, float64(q.bytes)/paceWithin.Seconds())
+	q.minRate = max(q.minRate, float64(q.bytes)/paceMaxDelay.Seconds())
 	if q.busy.CompareAndSwap(false, true) && q.wake != nil {
 		q.wake()
 	}
@@ -100,7 +100,7 @@ func (q *pacer) forget(s *Subscriber) {
 	q.drop(s)
 }
 
-// drop is forget; the caller holds mu.
+// drop discards the queued packets of s. The caller holds mu.
 func (q *pacer) drop(s *Subscriber) {
 	keep := func(w *paced) bool {
 		if w.s != s {
@@ -113,10 +113,10 @@ func (q *pacer) drop(s *Subscriber) {
 	}
 	q.repair.Filter(keep)
 	q.video.Filter(keep)
-	q.least = float64(q.bytes) / paceWithin.Seconds()
+	q.minRate = float64(q.bytes) / paceMaxDelay.Seconds()
 }
 
-// next takes out a packet whose time has come, false if there is none.
+// next dequeues a packet that is due, or returns false if there is none.
 func (q *pacer) next(now int64) (w paced, ok bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -125,7 +125,7 @@ func (q *pacer) next(now int64) (w paced, ok bool) {
 		from = &q.video
 	}
 	if from.Len() == 0 {
-		q.least = 0
+		q.minRate = 0
 		q.busy.Store(false)
 		return paced{}, false
 	}
@@ -137,13 +137,13 @@ func (q *pacer) next(now int64) (w paced, ok bool) {
 	return w, true
 }
 
-// admits reports whether a packet may leave now, and if so counts it; the caller holds mu.
+// admits reports whether a packet may be sent now, and if so counts it. The caller holds mu.
 func (q *pacer) admits(w *paced, now int64) bool {
 	rate := float64(q.rate.Load())
 	if rate == 0 {
 		rate = math.MaxUint32
 	}
-	rate = max(rate, q.least)
+	rate = max(rate, q.minRate)
 	if !q.closed && q.sent.Level(now, rate) >= max(rate*paceBurst.Seconds(), relay.BufferSize) {
 		return false
 	}
@@ -176,7 +176,7 @@ func (w *paced) release() {
 	}
 }
 
-// sendPaced sends what may leave, every paceTick while anything waits.
+// sendPaced sends the packets that are due. It runs every paceTick while packets are queued.
 func (p *Peer) sendPaced(now int64) (next int64) {
 	for {
 		w, ok := p.path.pacer.next(now)

@@ -10,15 +10,15 @@ import (
 	"maille/relay/rewrite"
 )
 
-// pacing is a pacer on a scripted clock, with what left it.
+// pacing is a pacer with a fake clock and a log of the packets that it sent.
 type pacing struct {
 	*pacer
-	now  int64
-	s    *Subscriber
-	left []leaving
+	now         int64
+	s           *Subscriber
+	sentPackets []sentPacket
 }
 
-type leaving struct {
+type sentPacket struct {
 	seq   uint16
 	at    int64
 	again bool
@@ -31,90 +31,90 @@ func newPacing(rate float64) *pacing {
 	return c
 }
 
-// offer gives a packet of 1,000 bytes, headers included.
+// offer submits a packet of 1,000 bytes, including headers.
 func (c *pacing) offer(seq uint16, again bool) {
 	p := relay.NewPacket()
 	defer p.Release()
-	w := paced{s: c.s, p: p, out: rewrite.Out{Seq: seq}, again: again, size: 1000}
+	w := paced{s: c.s, p: p, out: rewrite.Out{Seq: seq}, retransmit: again, size: 1000}
 	if !c.enqueue(&w) {
-		c.left = append(c.left, leaving{seq, c.now, again})
+		c.sentPackets = append(c.sentPackets, sentPacket{seq, c.now, again})
 	}
 }
 
-// run lets time pass tick by tick until nothing waits.
+// run advances the clock tick by tick until the queue is empty.
 func (c *pacing) run() {
 	for c.busy.Load() {
 		c.now += int64(paceTick)
 		for w, ok := c.next(c.now); ok; w, ok = c.next(c.now) {
-			c.left = append(c.left, leaving{w.out.Seq, c.now, w.again})
+			c.sentPackets = append(c.sentPackets, sentPacket{w.out.Seq, c.now, w.retransmit})
 			w.release()
 		}
 	}
 }
 
-func TestNothingWaitsWithoutPace(t *testing.T) {
+func TestNoDelayWithoutPacingRate(t *testing.T) {
 	c := newPacing(0)
 	for seq := range uint16(1000) {
 		c.offer(seq, false)
 	}
-	if len(c.left) != 1000 {
-		t.Fatalf("%d of 1000 packets left at once", len(c.left))
+	if len(c.sentPackets) != 1000 {
+		t.Fatalf("%d of 1000 packets left at once", len(c.sentPackets))
 	}
 }
 
-// A keyframe leaves at the pace, in order, from a burst of a few milliseconds on.
+// After an initial burst of a few milliseconds, a keyframe is sent in order at the pacing rate.
 func TestKeyframeIsSpread(t *testing.T) {
 	c := newPacing(100_000)
-	began := c.now
+	start := c.now
 	for seq := range uint16(40) {
 		c.offer(seq, false)
 	}
 	c.run()
-	if len(c.left) != 40 {
-		t.Fatalf("%d packets left", len(c.left))
+	if len(c.sentPackets) != 40 {
+		t.Fatalf("%d packets left", len(c.sentPackets))
 	}
-	for i, l := range c.left {
+	for i, l := range c.sentPackets {
 		if l.seq != uint16(i) {
 			t.Fatalf("packet %d left as number %d", l.seq, i)
 		}
-		// Two packets are the burst and the one that begins.
-		if most := 100_000*float64(l.at-began)/1e9 + 2*relay.BufferSize; float64(1000*i) > most {
-			t.Fatalf("%d bytes after %v", 1000*i, time.Duration(l.at-began))
+		// Allow two extra packets: one for the burst and one that is just starting.
+		if maxBytes := 100_000*float64(l.at-start)/1e9 + 2*relay.BufferSize; float64(1000*i) > maxBytes {
+			t.Fatalf("%d bytes after %v", 1000*i, time.Duration(l.at-start))
 		}
 	}
-	if took := c.now - began; took > 400e6 {
+	if took := c.now - start; took > 400e6 {
 		t.Fatalf("40 kB at 100 kB/s took %v", time.Duration(took))
 	}
 }
 
-// What would wait for too long leaves faster.
-func TestNothingWaitsForLong(t *testing.T) {
+// The pacer exceeds its rate if packets would otherwise be queued for too long.
+func TestPacerLimitsDelay(t *testing.T) {
 	c := newPacing(10_000)
-	began := c.now
+	start := c.now
 	for seq := range uint16(100) {
 		c.offer(seq, false)
 	}
 	c.run()
-	if took := time.Duration(c.now - began); len(c.left) != 100 || took > paceWithin+2*paceTick {
-		t.Fatalf("%d of 100 packets took %v", len(c.left), took)
+	if took := time.Duration(c.now - start); len(c.sentPackets) != 100 || took > paceMaxDelay+2*paceTick {
+		t.Fatalf("%d of 100 packets took %v", len(c.sentPackets), took)
 	}
 }
 
-func TestRepairsOvertake(t *testing.T) {
+func TestRetransmissionsHavePriority(t *testing.T) {
 	c := newPacing(50_000)
 	for seq := range uint16(10) {
 		c.offer(seq, false)
 	}
 	c.offer(1000, true)
-	first := len(c.left)
+	first := len(c.sentPackets)
 	c.run()
-	if got := c.left[first]; !got.again {
+	if got := c.sentPackets[first]; !got.again {
 		t.Fatalf("number %d left before the repair", got.seq)
 	}
 }
 
-// What waits of a picture that a keyframe replaces is let go, of that video only.
-func TestKeyframeReplacesWhatWaits(t *testing.T) {
+// A keyframe discards the queued packets of its own video, but not those of other videos.
+func TestKeyframeDiscardsQueuedPackets(t *testing.T) {
 	c := newPacing(20_000)
 	for seq := range uint16(10) {
 		c.offer(seq, false)
@@ -125,7 +125,7 @@ func TestKeyframeReplacesWhatWaits(t *testing.T) {
 	c.s = other
 	c.offer(500, false)
 	c.s = mine
-	first := len(c.left)
+	first := len(c.sentPackets)
 	p := relay.NewPacket()
 	c.enqueue(&paced{s: c.s, p: p, out: rewrite.Out{Seq: 10}, key: true, size: 1000})
 	p.Release()
@@ -133,13 +133,13 @@ func TestKeyframeReplacesWhatWaits(t *testing.T) {
 		t.Fatalf("%d bytes wait, want the other's packet and the keyframe", c.bytes)
 	}
 	c.run()
-	if got := c.left[first:]; len(got) != 2 || got[0].seq != 500 || got[1].seq != 10 {
+	if got := c.sentPackets[first:]; len(got) != 2 || got[0].seq != 500 || got[1].seq != 10 {
 		t.Fatalf("%+v left", got)
 	}
 }
 
-// The pace may end while packets wait: they leave in order, before what comes.
-func TestPaceEndsInOrder(t *testing.T) {
+// If pacing is disabled while packets are queued, they are still sent in order, ahead of newer packets.
+func TestDisablingPacerKeepsOrder(t *testing.T) {
 	c := newPacing(20_000)
 	for seq := range uint16(20) {
 		c.offer(seq, false)
@@ -149,27 +149,26 @@ func TestPaceEndsInOrder(t *testing.T) {
 		c.offer(seq, false)
 	}
 	c.run()
-	for i, l := range c.left {
+	for i, l := range c.sentPackets {
 		if l.seq != uint16(i) {
 			t.Fatalf("packet %d left as number %d", l.seq, i)
 		}
 	}
-	if len(c.left) != 30 {
-		t.Fatalf("%d packets left", len(c.left))
+	if len(c.sentPackets) != 30 {
+		t.Fatalf("%d packets left", len(c.sentPackets))
 	}
 }
 
-// What waits is bounded, and let go with the peer: a packet released twice or kept
-// would be found by the pool.
-func TestPacerIsBoundedAndLetsGo(t *testing.T) {
+// The queue is bounded, and is released when the peer closes. The packet pool would detect a double release or a leak.
+func TestPacerIsBoundedAndReleasesPackets(t *testing.T) {
 	c := newPacing(1000)
-	for seq := range uint16(3 * paceMost) {
+	for seq := range uint16(3 * paceQueueLimit) {
 		c.offer(seq, false)
 	}
-	if n := c.repair.Len() + c.video.Len(); n != paceMost {
+	if n := c.repair.Len() + c.video.Len(); n != paceQueueLimit {
 		t.Fatalf("%d packets wait", n)
 	}
-	if got := c.s.drops.Snapshot()[relay.DropShed.String()]; got < 2*paceMost-2 {
+	if got := c.s.drops.Snapshot()[relay.DropShed.String()]; got < 2*paceQueueLimit-2 {
 		t.Fatalf("%d packets counted as dropped", got)
 	}
 	c.close()
@@ -182,11 +181,11 @@ func TestPacerIsBoundedAndLetsGo(t *testing.T) {
 	}
 }
 
-// On a narrow path nothing before the newest keyframe is sent again.
-func TestNarrowPathRepairsWhatCounts(t *testing.T) {
+// On a congested link, packets from before the latest keyframe are not retransmitted.
+func TestCongestedLinkSkipsOutdatedRetransmissions(t *testing.T) {
 	for _, tt := range []struct {
 		rate float64
-		want uint64 // repairs of one packet before the keyframe, and one after
+		want uint64 // retransmissions when NACKing one packet before the keyframe and one after
 	}{{0, 2}, {1e6, 1}} {
 		s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
 		f := newPacketFeed(webrtc.MimeTypeVP8, 500)
@@ -209,16 +208,16 @@ func TestNarrowPathRepairsWhatCounts(t *testing.T) {
 
 func TestPacingAllocatesNothing(t *testing.T) {
 	if raceEnabled {
-		t.Skip("the race detector makes pools forget")
+		t.Skip("sync.Pool drops items under the race detector")
 	}
 	c := newPacing(100_000)
-	c.left = make([]leaving, 0, 1<<16)
+	c.sentPackets = make([]sentPacket, 0, 1<<16)
 	step := func() {
 		for seq := range uint16(50) {
 			c.offer(seq, false)
 		}
 		c.run()
-		c.left = c.left[:0]
+		c.sentPackets = c.sentPackets[:0]
 	}
 	step()
 	if n := testing.AllocsPerRun(100, step); n > 1 { // the pool may have been emptied
@@ -228,29 +227,29 @@ func TestPacingAllocatesNothing(t *testing.T) {
 
 func BenchmarkPacer(b *testing.B) {
 	c := newPacing(1e9)
-	c.left = make([]leaving, 0, 64)
+	c.sentPackets = make([]sentPacket, 0, 64)
 	for b.Loop() {
 		for seq := range uint16(50) {
 			c.offer(seq, false)
 		}
 		c.run()
-		c.left = c.left[:0]
+		c.sentPackets = c.sentPackets[:0]
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/50, "ns/packet")
 }
 
-// What waits of a video that ends at once is let go, and makes nothing else hurry.
-func TestForgottenPicturesDoNotLeave(t *testing.T) {
+// When a video is stopped abruptly, its queued packets are discarded and no longer raise the pacing rate.
+func TestForgetDiscardsQueuedPackets(t *testing.T) {
 	c := newPacing(10_000)
 	for seq := range uint16(100) {
 		c.offer(seq, false)
 	}
-	first := len(c.left)
-	if c.least <= 10_000 {
-		t.Fatal("nothing hurries")
+	first := len(c.sentPackets)
+	if c.minRate <= 10_000 {
+		t.Fatal("the backlog did not raise the pacing rate")
 	}
 	c.forget(c.s)
-	if c.run(); len(c.left) != first || c.bytes != 0 || c.least != 0 {
-		t.Errorf("%d packets left, %d bytes wait, at least at %v", len(c.left)-first, c.bytes, c.least)
+	if c.run(); len(c.sentPackets) != first || c.bytes != 0 || c.minRate != 0 {
+		t.Errorf("%d packets left, %d bytes wait, at least at %v", len(c.sentPackets)-first, c.bytes, c.minRate)
 	}
 }

@@ -15,80 +15,81 @@ import (
 )
 
 const (
-	// packetOverhead in bytes: RTP and its extensions, encryption, UDP and IP.
+	// packetOverhead is the size of the RTP header and extensions, the SRTP tag, and the UDP and IP headers, in bytes.
 	packetOverhead = 66
-	// replayBurst in bytes of past packets, on 5 Mbit/s a sixth of a second, delays running media little.
+	// replayBurst is how many bytes of buffered packets may be replayed in one burst. At 5 Mbit/s that takes a sixth of
+	// a second, so it adds little latency to live media.
 	replayBurst = 100_000
 	replayRate  = 200_000 // bytes per second
-	smallReplay = 15_000  // bytes, about a keyframe of the lowest layer
-	// maxRenumberings: once is enough, unless several reports were on their way together.
+	smallReplay = 15_000  // bytes; about one keyframe of the lowest layer
+	// maxRenumberings limits renumber. Once is enough unless several reports were in flight at the same time.
 	maxRenumberings = 8
 )
 
-// pathToClient estimates what the path to a client carries, and divides that among its videos.
+// pathToClient estimates the bandwidth to a client and allocates it among the client's videos.
 type pathToClient struct {
 	next         atomic.Uint32 // transport-wide sequence number
-	renumberings int           // how often renumber may still move next
-	bytes        atomic.Uint64 // sent with such a number, and all of video
+	renumberings int           // how many more times renumber may advance next
+	bytes        atomic.Uint64 // bytes sent in video packets and in packets with transport-cc
 	sender       atomic.Pointer[bwe.Sender]
 	pacer        pacer
-	short        atomic.Bool   // some video gets less than was asked for
-	dirty        atomic.Bool   // something changed since bandwidth was divided
+	short        atomic.Bool   // a video gets less than the client requested
+	dirty        atomic.Bool   // something changed since the last allocation
 	copies       atomic.Int32  // see bwe.Sender.Copies; 0 before the first report
 	protect      atomic.Bool   // the path is lossy and has bandwidth to spare, see protectFrame
 	limit        atomic.Uint64 // see Peer.Limit
-	subscribed   atomic.Uint64 // subscriptions so far
+	subscribed   atomic.Uint64 // number of subscriptions created so far
 
 	replayMu sync.Mutex   // guards replays
 	replays  leaky.Bucket // bytes, see allowReplay
 
-	mu        sync.Mutex // guards all below, and what sender points to but its history; taken before Subscriber.mu
-	allocator allocate.Allocator
-	tracks    []allocate.Track
-	out       []allocate.Choice
-	wide      bool    // never found too narrow
-	budget    float64 // divided last, at dividedAt
-	spent     float64 // of it
-	missing   float64 // for what was asked for
-	dividedAt int64
-	rate      float64 // bytes per second sent of late
-	counted   uint64  // of bytes, at countedAt
-	countedAt int64
+	mu          sync.Mutex // guards the fields below and *sender, except its History; taken before Subscriber.mu
+	allocator   allocate.Allocator
+	tracks      []allocate.Track
+	out         []allocate.Choice
+	uncongested bool    // no congestion so far
+	budget      float64 // budget of the last allocation, at allocatedAt
+	spent       float64 // the allocated part of budget
+	missing     float64 // shortfall relative to the requested layers
+	allocatedAt int64
+	rate        float64 // recent send rate in bytes per second
+	counted     uint64  // value of bytes at countedAt
+	countedAt   int64
 }
 
-// allowReplay counts bytes of past packets. They may take replayBurst if they are all that can be shown of a
-// track, and more if nothing else was replayed of late, but half of it where smaller ones would do. Those that
-// are smaller than a keyframe may take twice as much. None pass while a path that was found too narrow is short
-// of bandwidth. A new path is taken for a wide one.
+// allowReplay reports whether bytes of buffered packets may be replayed, and if so counts them. The limit is
+// replayBurst for the smallest available layer of a track, or unlimited if nothing else was replayed recently. It is
+// half of replayBurst if a smaller layer is available, and twice replayBurst for replays of up to smallReplay. Nothing
+// is replayed while a link that has been congested is short of bandwidth. A new link is assumed to be uncongested.
 func (c *pathToClient) allowReplay(bytes float64, smallest bool, now int64) bool {
 	if bytes == 0 || c.short.Load() && c.pacer.rate.Load() > 0 {
 		return false
 	}
 	c.replayMu.Lock()
 	defer c.replayMu.Unlock()
-	most := float64(replayBurst)
+	maxBytes := float64(replayBurst)
 	switch {
 	case bytes <= smallReplay:
-		most *= 2
+		maxBytes *= 2
 	case !smallest:
-		most /= 2
+		maxBytes /= 2
 	case c.replays.Level(now, replayRate) == 0:
-		most = bytes
+		maxBytes = bytes
 	}
-	return c.replays.Take(bytes, now, replayRate, most)
+	return c.replays.Take(bytes, now, replayRate, maxBytes)
 }
 
-// updateRate averages the rate that is sent over a second; the caller holds mu.
+// updateRate updates the send rate, averaged over one second. The caller holds mu.
 func (c *pathToClient) updateRate(now int64) {
 	bytes := c.bytes.Load()
-	if passed := float64(now-c.countedAt) / 1e9; c.countedAt != 0 && passed > 0 {
-		c.rate += (float64(bytes-c.counted)/passed - c.rate) * min(passed, 1)
+	if elapsed := float64(now-c.countedAt) / 1e9; c.countedAt != 0 && elapsed > 0 {
+		c.rate += (float64(bytes-c.counted)/elapsed - c.rate) * min(elapsed, 1)
 	}
 	c.counted, c.countedAt = bytes, now
 }
 
-// begin starts the estimate with the first video; reports: the client reports which packets arrive.
-func (c *pathToClient) begin(reports bool) {
+// start starts bandwidth estimation with the first video. reports is true if the client sends transport-cc feedback.
+func (c *pathToClient) start(reports bool) {
 	if c.sender.Load() == nil {
 		c.sender.CompareAndSwap(nil, bwe.NewSender())
 	}
@@ -99,7 +100,7 @@ func (c *pathToClient) begin(reports bool) {
 	}
 }
 
-// countSent counts a packet that is about to leave, with its number; the caller holds mu.
+// countSent records an outgoing packet and its transport-wide sequence number. The caller holds mu.
 func (s *Subscriber) countSent(b *binding, payload int, probe bool) {
 	c, size := &s.peer.path, payload+packetOverhead
 	numbered := b.ids.TransportCC != 0
@@ -111,7 +112,7 @@ func (s *Subscriber) countSent(b *binding, payload int, probe bool) {
 	}
 }
 
-// transportFeedback takes a report of which packets arrived, and when.
+// transportFeedback handles a transport-cc report, which lists the packets that arrived and their arrival times.
 func (p *Peer) transportFeedback(report []byte) {
 	c, now := &p.path, p.engine.now()
 	sender := c.sender.Load()
@@ -137,11 +138,10 @@ func (p *Peer) transportFeedback(report []byte) {
 	}
 }
 
-// renumber moves the transport-wide sequence number behind those that a report names. A client that
-// comes from another node knows that node's numbers. While ours are lower, each of its reports
-// reaches from ours up to those, and calls all of ours lost that are still on their way. renumber is
-// true for a report of numbers that were never sent, which is of no use. One goroutine at a time
-// calls it.
+// renumber advances the transport-wide sequence number past the numbers in a report. A client that moved here from
+// another node remembers that node's numbers. While ours are lower, each report spans from our numbers up to the old
+// ones, and marks all our packets in flight as lost. renumber returns true if the report covers numbers that this node
+// never sent, in which case it is useless. It must not be called concurrently.
 func (c *pathToClient) renumber(report []byte) bool {
 	const fields = 4 // base sequence number and count
 	if c.renumberings == 0 || len(report) < fields {
@@ -161,7 +161,7 @@ func (c *pathToClient) renumber(report []byte) bool {
 	}
 }
 
-// reportedLoss takes a receiver report about a video of a client without transportFeedback.
+// reportedLoss handles a receiver report about a video, for a client that sends no transport-cc feedback.
 func (p *Peer) reportedLoss(s *Subscriber, b *binding, before, r *ReceiverReport) {
 	c := &p.path
 	sender := c.sender.Load()
@@ -175,7 +175,7 @@ func (p *Peer) reportedLoss(s *Subscriber, b *binding, before, r *ReceiverReport
 	c.dirty.Store(true)
 }
 
-// reportedEstimate takes the estimate of a client without transportFeedback, in bytes per second.
+// reportedEstimate handles a REMB estimate, in bytes per second, from a client that sends no transport-cc feedback.
 func (p *Peer) reportedEstimate(b *binding, estimate float64) {
 	c, now := &p.path, p.engine.now()
 	sender := c.sender.Load()
@@ -192,14 +192,14 @@ func (p *Peer) reportedEstimate(b *binding, estimate float64) {
 	}
 }
 
-// Limit caps the client's video in bytes per second, 0 for not, to rehearse a narrow path (LiveKit's
-// SimulateScenario.subscriber_bandwidth).
+// Limit caps the video bitrate to the client, in bytes per second, to simulate limited bandwidth (LiveKit's
+// SimulateScenario.subscriber_bandwidth). A value of 0 removes the cap.
 func (p *Peer) Limit(bytesPerSecond uint64) {
 	p.path.limit.Store(bytesPerSecond)
 	p.path.dirty.Store(true)
 }
 
-// allowed is what may be sent of video now, in bytes per second; the caller holds mu.
+// allowed returns the current video budget in bytes per second. The caller holds mu.
 func (c *pathToClient) allowed(sender *bwe.Sender, now int64) float64 {
 	budget := sender.Budget(now)
 	if limit := c.limit.Load(); limit > 0 {
@@ -209,19 +209,20 @@ func (c *pathToClient) allowed(sender *bwe.Sender, now int64) float64 {
 }
 
 type Bandwidth struct {
-	// Estimate in bytes per second of video with all headers; 0 if unknown or without limit.
+	// Estimate is the bandwidth available for video, in bytes per second including all headers. It is 0 if unknown or
+	// unlimited.
 	Estimate float64
-	// Short is set while some video is held back, or sent in less than was asked for.
+	// Short is true while any video is paused for lack of bandwidth, or is sent at a lower layer than requested.
 	Short bool
 }
 
-// Bandwidth returns what this peer's client can be sent; it is zero for peers that send nothing.
+// Bandwidth returns the bandwidth estimate for the client. It is zero for peers that send no media.
 func (p *Peer) Bandwidth() (b Bandwidth) {
 	c := &p.path
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.budget == 0 {
-		return b // not divided yet
+		return b // no allocation yet
 	}
 	if now := c.allowed(c.sender.Load(), p.engine.now()); !math.IsInf(now, 1) {
 		b.Estimate = now
@@ -231,15 +232,15 @@ func (p *Peer) Bandwidth() (b Bandwidth) {
 }
 
 const (
-	// probeTick spaces the packets of a probe.
+	// probeTick is the interval between the bursts of a probe.
 	probeTick = 5 * time.Millisecond
-	// probePadding is the most that one packet of padding holds (RFC 3550 section 5.1).
+	// probePadding is the maximum padding in one RTP packet (RFC 3550 section 5.1).
 	probePadding = 255
-	// probeBurst bounds the packets of one tick.
+	// probeBurst limits the packets per tick.
 	probeBurst = 64
 )
 
-// startProbe probes whether the path carries what is missing, if anything is.
+// startProbe probes for more bandwidth if the allocation has a shortfall.
 func (p *Peer) startProbe(now int64) {
 	c := &p.path
 	c.mu.Lock()
@@ -262,11 +263,12 @@ func (p *Peer) startProbe(now int64) {
 		return
 	}
 	for range sender.Scout(now, c.missing) {
-		padder.fill()
+		padder.sendPadding()
 	}
 }
 
-// padder is a subscription whose section takes padding; later if the client has yet to apply its answer.
+// padder returns a subscription whose section can carry padding. later is true if there will be one once the client has
+// applied its answer.
 func (p *Peer) padder(now int64) (ready *Subscriber, later bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -286,36 +288,36 @@ func (p *Peer) probe(sender *bwe.Sender, s *Subscriber, rate float64) {
 	c := &p.path
 	tick := time.NewTicker(probeTick)
 	defer tick.Stop()
-	began, sent := p.engine.now(), c.bytes.Load()
+	start, sent := p.engine.now(), c.bytes.Load()
 	for {
 		select {
 		case <-p.done:
 			return
 		case <-tick.C:
 		}
-		passed := p.engine.now() - began
+		elapsed := p.engine.now() - start
 		c.mu.Lock()
 		on := sender.Probing()
 		c.mu.Unlock()
-		if !on || passed > int64(bwe.ProbeFor) {
+		if !on || elapsed > int64(bwe.ProbeFor) {
 			return
 		}
-		due := uint64(rate * float64(passed) / 1e9)
+		due := uint64(rate * float64(elapsed) / 1e9)
 		for range probeBurst {
-			if c.bytes.Load()-sent >= due || !s.fill() {
+			if c.bytes.Load()-sent >= due || !s.sendPadding() {
 				break
 			}
 		}
 	}
 }
 
-// fill sends padding on the retransmission stream, whose numbers do not disturb the pictures.
-func (s *Subscriber) fill() bool {
+// sendPadding sends a padding packet on the RTX stream, so that the video's sequence numbers are unaffected.
+func (s *Subscriber) sendPadding() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	b := s.bound.Load()
 	if b == nil || b.rtx == 0 || s.ended {
 		return false
 	}
-	return s.write(&paced{b: b, out: rewrite.Out{Timestamp: s.state().writer.header.Timestamp}, again: true, padding: probePadding})
+	return s.write(&paced{b: b, out: rewrite.Out{Timestamp: s.state().writer.header.Timestamp}, retransmit: true, padding: probePadding})
 }

@@ -21,24 +21,24 @@ type Peer struct {
 	log     *slog.Logger
 	h       Handler
 	pc      *webrtc.PeerConnection
-	// events are calls of the handler. Their number is bounded by what a peer adds: its states, at most
-	// sdp.MaxOfferSections tracks, one demand for each, one offer at a time, and dataInFlight messages.
+	// events is the queue of handler calls. Its length is bounded by what a peer can add: its state changes, at most
+	// sdp.MaxOfferSections tracks, one demand per track, one offer at a time, and dataInFlight messages.
 	events *Calls
-	done   chan struct{} // closed when closing begins
-	ended  chan struct{} // closed when nothing of the peer is left
+	done   chan struct{} // closed when shutdown starts
+	ended  chan struct{} // closed when shutdown is complete
 	once   sync.Once
 	loops  sync.WaitGroup // the peer's goroutines
 
 	media     *media.Client
 	tcp       tcpPaths
-	feedbacks feedbacks // used by one call of control at a time
+	feedbacks feedbacks // used by Control, which is never called concurrently
 	filter    *dtlsFilter
 	path      pathToClient
 	jobs      jobs
 	inbound   pathFromClient
 	bySSRC    ssrcIndex
 
-	exchange sync.Mutex // held during each exchange of descriptions; taken before mu
+	exchange sync.Mutex // held during each offer/answer exchange; taken before mu
 	sctp     sync.Mutex // held while pion's SCTP state is read; finish waits for it before it closes pc
 
 	mu         sync.Mutex // guards all below
@@ -52,8 +52,7 @@ type Peer struct {
 	data       dataChannels
 }
 
-// NewPeer makes a peer that waits for an offer, or for something to offer. h is called until
-// State(Closed).
+// NewPeer creates a peer that waits for an offer, or for something to offer. h receives events until State(Closed).
 func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	p := &Peer{
 		engine: e, role: o.Role, options: o, h: h,
@@ -87,9 +86,9 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 		_ = pc.Close()
 		return nil, err
 	}
-	// Only now: from here on pion's calls can end the peer, which its goroutines do.
+	// Register the callbacks only now, because they can close the peer from pion's goroutines.
 	pc.OnConnectionStateChange(func(webrtc.PeerConnectionState) { p.observe() })
-	pc.SCTP().OnClose(func(error) { p.startClose(ErrLost) }) // the client said goodbye
+	pc.SCTP().OnClose(func(error) { p.startClose(ErrLost) }) // the client closed the connection
 	pc.OnICEConnectionStateChange(func(s webrtc.ICEConnectionState) {
 		if s == webrtc.ICEConnectionStateConnected {
 			p.reached(StepICE)
@@ -100,7 +99,7 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 		case webrtc.DTLSTransportStateConnected:
 			p.reached(StepDTLS)
 		case webrtc.DTLSTransportStateFailed:
-			p.startClose(ErrLost) // no restart of ICE brings it back
+			p.startClose(ErrLost) // an ICE restart cannot recover from this
 		}
 	})
 	pc.SCTP().Transport().ICETransport().OnSelectedCandidatePairChange(p.setRoute)
@@ -114,17 +113,18 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	return p, nil
 }
 
-// refuse counts something of the client that was turned away.
+// refuse counts rejected input from the client.
 func (p *Peer) refuse(why guard.Reason) { p.engine.refused.Add(why) }
 
-// State returns the newest transport state, which the handler may not have yet.
+// State returns the current transport state, which the handler may not have received yet.
 func (p *Peer) State() State {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.state
 }
 
-// observe does not use pion's argument: pion calls from goroutines that may overtake each other.
+// observe handles a connection state change. It queries the state instead of using the callback's argument, because
+// pion's callbacks run on separate goroutines and may be reordered.
 func (p *Peer) observe() {
 	p.mu.Lock()
 	s := p.state
@@ -152,10 +152,10 @@ func (p *Peer) observe() {
 	}
 }
 
-// post queues a call of the handler. It never blocks.
+// post queues a handler call. It never blocks.
 func (p *Peer) post(f func()) { p.events.Add(f) }
 
-// Close waits until no goroutine of the peer is left. The handler must not call it.
+// Close closes the peer and waits for all its goroutines to exit. The handler must not call it.
 func (p *Peer) Close() error {
 	p.startClose(nil)
 	<-p.ended
@@ -169,18 +169,18 @@ func (p *Peer) startClose(why error) {
 	})
 }
 
-// settleTime is how long a peer that closes waits before it closes the connection in pion, which handles the last
-// packets meanwhile. If the client's goodbye reached pion later, pion would wait for a timer while it holds a lock that
-// its other goroutines need. So packets that arrive after the peer began to close are dropped (Peer.takes).
+// settleTime is how long a closing peer lets pion process its last packets before it closes the PeerConnection. If the
+// client's close message reached pion after that, pion would wait for a timer while holding a lock that its other
+// goroutines need. Packets that arrive after the peer has started to close are therefore dropped (Peer.intercept).
 const settleTime = time.Millisecond
 
 func (p *Peer) finish(why error) {
-	// An exchange makes pion create an ICE agent, even while it closes; nobody would end that one.
+	// An offer/answer exchange makes pion create an ICE agent even while it is closing, and that agent would leak.
 	waitFor(&p.exchange)
 	waitFor(&p.sctp)
 	time.Sleep(settleTime)
 	if err := p.pc.GracefulClose(); err != nil {
-		p.log.Debug("closing", "err", err)
+		p.log.Debug("cannot close the peer connection", "err", err)
 	}
 	for _, s := range p.subscribers() {
 		p.Unsubscribe(s.down.Sid)
@@ -190,7 +190,7 @@ func (p *Peer) finish(why error) {
 	}
 	p.path.pacer.close()
 	p.media.Close()
-	waitFor(&p.mu) // whoever saw the peer open under mu has started its loop by now
+	waitFor(&p.mu) // any caller that saw the peer open under mu has started its goroutine by now
 	p.loops.Wait()
 	p.mu.Lock()
 	for _, s := range p.up.sections {
@@ -204,15 +204,15 @@ func (p *Peer) finish(why error) {
 	close(p.ended)
 }
 
-// waitFor returns once nobody holds a lock that was taken before.
+// waitFor returns once the current holder of l, if any, has released it.
 func waitFor(l sync.Locker) {
 	l.Lock()
 	defer l.Unlock()
 }
 
-// associated reports whether the client's SCTP association stands, or the peer closes. pion may hold the
-// lock of that state for 400 ms. Whoever reads the client's packets must not wait for it, and in a
-// synctest bubble would wait for ever.
+// associated reports whether the client's SCTP association is established or the peer is closing. pion may hold the
+// lock on that state for 400 ms. The goroutine that reads the client's packets must not wait for that lock; in a
+// synctest bubble it would deadlock.
 func (p *Peer) associated() bool {
 	p.sctp.Lock()
 	defer p.sctp.Unlock()
@@ -228,7 +228,7 @@ func (p *Peer) closing() bool {
 	}
 }
 
-// run starts a goroutine of the peer, unless it closes.
+// run starts f in a goroutine owned by the peer, unless the peer is closing.
 func (p *Peer) run(f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -255,13 +255,13 @@ func (p *Peer) Mids() map[string]relay.TrackID {
 	return out
 }
 
-// jobs are the timed work of a peer; those that its role has no use for are nil.
+// jobs are a peer's scheduled tasks. Jobs that its role does not need are nil.
 type jobs struct {
-	nack   *media.Job // request packets that the client sent and that did not come
-	report *media.Job // divide the bandwidth, and send sender reports
-	pace   *media.Job // send what waits in the pacer
-	wait   *media.Job // end the waits of Options.AwaitAnswer
-	data   *media.Job // send what waits for a data channel
+	nack   *media.Job // NACKs packets from the client that did not arrive
+	report *media.Job // allocates bandwidth and sends sender reports
+	pace   *media.Job // sends the packets queued in the pacer
+	wait   *media.Job // ends the waits of Options.AwaitAnswer
+	data   *media.Job // sends queued data channel messages
 }
 
 func (p *Peer) initJobs() {
@@ -278,7 +278,7 @@ func (p *Peer) initJobs() {
 		j.wait = a.Add(media.Soon, p.endWaits)
 	}
 	if p.options.OneOffer {
-		j.wait = a.Add(media.Regular, p.attend)
-		j.wait.RunAt(p.engine.now() + int64(aliveEvery))
+		j.wait = a.Add(media.Regular, p.maintain)
+		j.wait.RunAt(p.engine.now() + int64(aliveInterval))
 	}
 }

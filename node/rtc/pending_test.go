@@ -27,11 +27,11 @@ func count(packets []rtp.Packet, seq uint16) (n int) {
 	return n
 }
 
-// A packet that is late to this node is sent the moment it comes, once, whatever the
-// client asked meanwhile; upstream is left alone until it had time to repair.
+// A packet that reaches this node late is sent exactly once, as soon as it arrives, however often the client NACKed it.
+// The node does not NACK upstream until the upstream hop has had time to repair the loss.
 func TestLatePacketAnswersItsNack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		src := &askedOf{}
+		src := &recordingSource{}
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8)
 		defer tr.Close()
 		tr.SetSource(src)
@@ -55,14 +55,14 @@ func TestLatePacketAnswersItsNack(t *testing.T) {
 		nack()
 		push(4)
 		nack()
-		if n := len(src.climbed()); n != 0 {
+		if n := len(src.nacks()); n != 0 {
 			t.Errorf("asked upstream %d times within 20 ms", n)
 		}
 		for range 10 {
 			push(4)
 			nack()
 		}
-		if c := src.climbed(); len(c) == 0 || len(c) > 3 || slices.ContainsFunc(c, func(o uint16) bool { return o != missing.Seq }) {
+		if c := src.nacks(); len(c) == 0 || len(c) > 3 || slices.ContainsFunc(c, func(o uint16) bool { return o != missing.Seq }) {
 			t.Errorf("asked upstream for %v in 200 ms", c)
 		}
 		if n := count(k.got(), gap); n != 0 {
@@ -70,29 +70,29 @@ func TestLatePacketAnswersItsNack(t *testing.T) {
 		}
 		missing.Arrived = relay.Now()
 		tr.Push(missing)
-		nack() // crosses
+		nack() // crosses with the packet
 		if n := count(k.got(), gap); n != 1 {
 			t.Errorf("sent %d times when it came", n)
 		}
 		if s.Stats().Resent != 0 {
 			t.Error("the first time counts as a repair")
 		}
-		before := len(src.climbed())
+		before := len(src.nacks())
 		push(40)
-		if len(src.climbed()) != before || s.state().pending.Len() != 0 {
+		if len(src.nacks()) != before || s.state().pending.Len() != 0 {
 			t.Error("still asked for after it came")
 		}
-		nack() // the client did not get it
+		nack() // the client did not receive the packet
 		if n := count(k.got(), gap); n != 2 {
 			t.Errorf("sent %d times", n)
 		}
 	})
 }
 
-// What never comes is not waited for without end.
+// The node eventually stops waiting for a packet that never arrives.
 func TestLostPacketIsGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		src := &askedOf{}
+		src := &recordingSource{}
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8)
 		defer tr.Close()
 		tr.SetSource(src)
@@ -115,7 +115,7 @@ func TestLostPacketIsGivenUp(t *testing.T) {
 			time.Sleep(250 * time.Millisecond)
 			s.tick(relay.Now())
 		}
-		if n := len(src.climbed()); n == 0 || n > 3*100 {
+		if n := len(src.nacks()); n == 0 || n > 3*100 {
 			t.Errorf("%d requests for 100 packets", n)
 		}
 		if n := s.state().pending.Len(); n != 0 {
@@ -124,9 +124,9 @@ func TestLostPacketIsGivenUp(t *testing.T) {
 	})
 }
 
-// Loss on a link is repaired by the link; a client that asks at once, and again and
-// again, makes no traffic of its own and misses nothing.
-func TestLossOnALinkMakesNoStorm(t *testing.T) {
+// A link between nodes repairs its own packet loss. A client that NACKs immediately and repeatedly causes no extra
+// traffic and misses no packets.
+func TestLinkLossCausesNoNackStorm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRelayed(t, sim.Path{Delay: 50 * time.Millisecond, Loss: 0.03})
 		defer r.close()
@@ -137,7 +137,7 @@ func TestLossOnALinkMakesNoStorm(t *testing.T) {
 		for i := range 3000 {
 			r.origin.Push(cam.next())
 			time.Sleep(4 * time.Millisecond)
-			if i%5 == 0 { // as browsers do: everything missing, every 20 ms
+			if i%5 == 0 { // like a browser, NACK all missing packets every 20 ms
 				missing := holes(k.got())
 				nacked += len(missing)
 				s.answerNacks(relay.Now(), missing)
@@ -149,20 +149,20 @@ func TestLossOnALinkMakesNoStorm(t *testing.T) {
 			t.Errorf("%d packets, %d missing for good", len(out), len(missing))
 		}
 		again := s.Stats().Resent
-		t.Logf("%d packets asked for %d times, resent %d, climbed to the origin's source %d", len(out), nacked, again, len(r.src.climbed()))
+		t.Logf("%d packets asked for %d times, resent %d, NACKed to the publisher %d", len(out), nacked, again, len(r.src.nacks()))
 		if nacked < 50 {
 			t.Fatal("the path lost nothing: the test tests nothing")
 		}
 		if again > 10 {
 			t.Errorf("%d packets resent to a client that lost none", again)
 		}
-		if n := len(r.src.climbed()); n > 0 {
+		if n := len(r.src.nacks()); n > 0 {
 			t.Errorf("%d requests reach the publisher, who lost none", n)
 		}
 	})
 }
 
-// holes returns what a client misses among the last 300 numbers.
+// holes returns the missing sequence numbers among the last 300.
 func holes(packets []rtp.Packet) (missing []uint16) {
 	seen := make(map[uint16]bool)
 	var last uint16

@@ -40,7 +40,7 @@ func TestPlayoutValue(t *testing.T) {
 	}
 }
 
-// extensionID is the id of a header extension as a section of the description has it.
+// extensionID returns the ID of a header extension in the first section of the given media kind.
 func extensionID(sdp, media, uri string) (id uint8) {
 	_, sdp, _ = strings.Cut(sdp, "m="+media)
 	sdp, _, _ = strings.Cut(sdp, "\r\nm=")
@@ -52,9 +52,9 @@ func extensionID(sdp, media, uri string) (id uint8) {
 	return id
 }
 
-func TestPlayoutDelayIsToldUntilTheClientReports(t *testing.T) {
+func TestPlayoutDelayIsSentUntilClientReports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.playout = Playout{Min: 200 * time.Millisecond, Max: 2 * time.Second}
 		m := w.meet(watchMic, watchCam)
 		defer m.close()
@@ -65,25 +65,25 @@ func TestPlayoutDelayIsToldUntilTheClientReports(t *testing.T) {
 			t.Fatalf("not in the video section alone:\n%s", answer)
 		}
 		_, packets := m.down.got("TR_VC")
-		told := 0
+		withExtension := 0
 		for i, p := range packets {
 			switch b := p.GetExtension(id); {
 			case b == nil:
-			case told != i:
-				t.Fatalf("packet %d has it, %d did not", i, told)
+			case withExtension != i:
+				t.Fatalf("packet %d has it, %d did not", i, withExtension)
 			case fmt.Sprintf("%x", b) != "0140c8":
 				t.Fatalf("packet %d has %x", i, b)
 			default:
-				told++
+				withExtension++
 			}
 		}
-		if told == 0 || told == len(packets) {
-			t.Errorf("%d of %d packets have it", told, len(packets))
+		if withExtension == 0 || withExtension == len(packets) {
+			t.Errorf("%d of %d packets have it", withExtension, len(packets))
 		}
-		_, sound := m.down.got("TR_AM")
-		for _, p := range sound {
+		_, audio := m.down.got("TR_AM")
+		for _, p := range audio {
 			if p.GetExtension(id) != nil && extensionID(answer, "audio", uriCaptureTime) != id {
-				t.Fatal("sound has it")
+				t.Fatal("an audio packet has the extension")
 			}
 		}
 	})
@@ -100,10 +100,10 @@ func TestNoPlayoutDelayByDefault(t *testing.T) {
 	})
 }
 
-// A single connection has it where the node sends, and not for what the client sends.
-func TestPlayoutDelayOfASingleConnection(t *testing.T) {
+// On a single connection, the extension is negotiated only in the sections in which the node sends video.
+func TestPlayoutDelayOnSingleConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.playout = Playout{Max: 400 * time.Millisecond}
 		d := w.duplex()
 		d.video("cam", "q")

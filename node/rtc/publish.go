@@ -16,47 +16,49 @@ import (
 )
 
 const (
-	// maxExpected bounds pending AddTracks; the protocol refuses the 21st.
+	// maxExpected limits pending AddTrack requests. The protocol rejects the 21st.
 	maxExpected = sdp.MaxOfferSections
-	// maxResend bounds the packets of one request from other nodes: clients answer no more than a burst.
+	// maxResend limits the packets in one retransmission request from other nodes, because clients only answer one
+	// burst.
 	maxResend = 128
 )
 
-// uplink is what a client publishes on this peer; guarded by Peer.mu.
+// uplink is the state of the tracks that the client publishes on this peer. It is guarded by Peer.mu.
 type uplink struct {
 	expected    []expected // oldest first
-	offers      uint64     // how many came
+	offers      uint64     // number of offers received
 	sections    map[string]*upSection
 	readers     map[*reader]struct{}
 	ufrag       string
-	answers     int                   // how many the client got
-	ids         extensionIDs          // of all sections, which agree on them (RFC 8843 section 9.1)
+	answers     int                   // number of answers sent
+	ids         extensionIDs          // shared by all sections (RFC 8843 section 9.1)
 	streamNames map[uint32]streamName // by SSRC, see name
-	// unidentified is by SSRC too, and has at most maxStreams entries: package media accepts no more.
+	// unidentified is also keyed by SSRC. It has at most maxStreams entries, because package media accepts no more
+	// streams.
 	unidentified map[uint32]*unidentifiedStream
 }
 
-// expected is an Expect that no section has met.
+// expected is an Expect that has not been matched to a section yet.
 type expected struct {
 	Expect
-	offers uint64 // that had come before
+	offers uint64 // number of offers received before the Expect
 }
 
 // upSection is a section of the client's last offer in which it sends.
 type upSection struct {
 	sdp.Section
 	codec sectionCodec
-	since uint64       // the offer that first had this track here, counted from 1
-	pub   *publication // nil until its Expect comes
-	ended bool         // by Unpublish; the client may still send
-	// spare sections have the track of another one: a client published it twice, and gave up one
-	// publication.
+	since uint64       // the first offer with this track in this section, numbered from 1
+	pub   *publication // nil until matched with an Expect
+	ended bool         // set by Unpublish; the client may still be sending
+	// spare marks a section with the same track as another section. This happens when a client publishes a track twice
+	// and abandons one of the publications.
 	spare bool
-	// unwanted are the streams of an ended or spare section; the next track may come by the same ones.
+	// unwanted are the streams of an ended or spare section. The next track may reuse their SSRCs.
 	unwanted []*media.Stream
 }
 
-// Expect announces a track that the client may publish. Its m-line may be there already.
+// Expect announces a track that the client may publish. Its m-line may already have been negotiated.
 func (p *Peer) Expect(e Expect) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +70,7 @@ func (p *Peer) Expect(e Expect) error {
 	return nil
 }
 
-// requestedMime is the codec that the section's AddTrack or running publication has. The caller holds mu.
+// requestedMime returns the codec of the section's active publication or pending AddTrack request. The caller holds mu.
 func (p *Peer) requestedMime(s *sdp.Section) string {
 	if known := p.up.sections[s.Mid]; known != nil && known.TrackID == s.TrackID && known.pub != nil {
 		return known.codec.mime
@@ -79,9 +81,9 @@ func (p *Peer) requestedMime(s *sdp.Section) string {
 	return ""
 }
 
-// adopt brings the tracks in line with the sections of the client's offer. The codec that the client is to use
-// is the first. Packets of others are dropped, because a track never changes its codec under its subscribers.
-// The caller holds mu.
+// adopt updates the published tracks to match the sections of the client's offer. The client must use the first codec
+// of each section. Packets with other codecs are dropped, because a track's codec must not change while it has
+// subscribers. The caller holds mu.
 func (p *Peer) adopt() {
 	before := p.up.sections
 	p.up.sections, p.up.ids = make(map[string]*upSection), make(extensionIDs)
@@ -102,7 +104,7 @@ func (p *Peer) adopt() {
 			delete(before, s.mid)
 		}
 		known.Section, known.codec = *s.theirs, sendingCodec(s.codecs, ids)
-		known.Lines = nil // they are long, and negotiated
+		known.Lines = nil // large, and not needed after negotiation
 		p.up.sections[s.mid] = known
 	}
 	p.media.SetCongestionControl(p.up.ids[uriTransportCC])
@@ -112,7 +114,8 @@ func (p *Peer) adopt() {
 	p.match()
 }
 
-// rejectExpected ends a publication, which would take the next section of its kind. The caller holds mu.
+// rejectExpected cancels the pending publication for a section without a supported codec. It would otherwise be matched
+// to the next section of its kind. The caller holds mu.
 func (p *Peer) rejectExpected(s *sdp.Section) {
 	i := slices.IndexFunc(p.up.expected, func(e expected) bool { return e.names(s) })
 	if i < 0 {
@@ -123,18 +126,18 @@ func (p *Peer) rejectExpected(s *sdp.Section) {
 		id = into.pub.track.ID()
 	}
 	p.up.expected = slices.Delete(p.up.expected, i, i+1)
-	p.log.Info("no codec of a track is supported", "track", id)
+	p.log.Info("track has no supported codec", "track", id)
 	p.post(func() { p.h.Unpublished(id) })
 }
 
-// names reports whether the section carries one of the ids that were announced.
+// names reports whether the section has one of the announced track IDs.
 func (e *Expect) names(s *sdp.Section) bool {
 	return relayKind(s.Kind) == e.Kind && s.TrackID != "" && (s.TrackID == e.Cid || slices.Contains(e.CodecCids, s.TrackID))
 }
 
-// match publishes the sections that were announced: by id first, then, since some browsers rewrite
-// ids, the oldest of the same kind. Those come with a later offer than the announcement: a section that
-// was there before is another track's. The caller holds mu.
+// match pairs announced tracks with sections and publishes them. It matches by ID first. Because some browsers rewrite
+// IDs, it then falls back to the oldest section of the same kind. That section must come from an offer after the
+// announcement, since an earlier one belongs to another track. The caller holds mu.
 func (p *Peer) match() {
 	waiting := slices.SortedFunc(maps.Values(p.up.sections), func(a, b *upSection) int {
 		return cmp.Or(len(a.Mid)-len(b.Mid), strings.Compare(a.Mid, b.Mid))
@@ -206,7 +209,7 @@ func (p *Peer) unpublish(s *upSection, closeBackup bool) {
 	})
 }
 
-// reassign has the streams that nobody wanted assigned anew.
+// reassign releases the section's discarded streams, so that they are identified again.
 func (s *upSection) reassign() {
 	for _, stream := range s.unwanted {
 		stream.Reassign()
@@ -214,7 +217,7 @@ func (s *upSection) reassign() {
 	s.unwanted = nil
 }
 
-// Unpublish ends a track in all its codecs. Its client may go on sending: what still comes is dropped.
+// Unpublish ends a track, including its backup codecs. Any packets that the client still sends are dropped.
 func (p *Peer) Unpublish(sid relay.TrackID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -229,50 +232,51 @@ func (p *Peer) Unpublish(sid relay.TrackID) {
 // publication is the relay.Source of a track that this peer's client sends.
 type publication struct {
 	peer        *Peer
-	sid         relay.TrackID // as clients know it; the track of a backup codec has its own
+	sid         relay.TrackID // the ID that clients know; a backup codec's track has a different ID
 	track       *track.Track
-	backup      bool // of a backup codec, see BackupCodec; the track is not this peer's to close
+	backup      bool // see BackupCodec; the peer must not close the track
 	stereo, dtx bool
-	ssrc        [relay.MaxSpatial]atomic.Uint32 // 0 until the encoding's stream began
+	ssrc        [relay.MaxSpatial]atomic.Uint32 // 0 until the encoding's first packet
 	drops       relay.Drops
-	nacked      atomic.Uint64 // packets that the client was asked for again
+	nacked      atomic.Uint64 // packets NACKed to the client
 
-	demand  atomic.Uint32 // a relay.LayerSet
-	telling atomic.Bool   // the handler is about to get demand
+	demand    atomic.Uint32 // a relay.LayerSet
+	notifying atomic.Bool   // a Handler.Demand call is queued
 }
 
-// BackupCodec is a codec which a client may send besides the first one. Its relay track is there before
-// and after that, so that nodes can ask for it: the owner closes it.
+// BackupCodec is a codec that a client may send in addition to its primary codec. Its relay track exists before and
+// after the client sends it, so that other nodes can request it. The track's owner closes it.
 type BackupCodec struct{ pub *publication }
 
-// BackupCodec makes the client the source of t, a backup codec of the track sid. Handler.Demand has what
-// is wanted of t at once; nothing comes before an Expect that names it is met.
+// BackupCodec makes the client the source of t, a backup codec of the track sid. Handler.Demand reports the demand for
+// t immediately. No packets arrive until an Expect that refers to the result has been matched to a section.
 func (p *Peer) BackupCodec(sid relay.TrackID, t *track.Track) *BackupCodec {
 	f := &BackupCodec{pub: &publication{peer: p, sid: sid, track: t, backup: true}}
 	t.SetSource(f.pub)
 	return f
 }
 
-// Demand tells the handler, which gets only the newest set.
+// Demand notifies the handler. Updates are coalesced, so the handler only gets the latest set.
 func (pub *publication) Demand(want relay.LayerSet) {
 	pub.demand.Store(uint32(want))
-	if pub.telling.Swap(true) {
+	if pub.notifying.Swap(true) {
 		return
 	}
 	pub.peer.post(func() {
-		pub.telling.Store(false)
+		pub.notifying.Store(false)
 		pub.peer.h.Demand(pub.track.ID(), relay.LayerSet(pub.demand.Load()))
 	})
 }
 
-// Keyframe asks the client for one; package track keeps the requests apart.
+// Keyframe requests a keyframe from the client. Package track rate-limits the requests.
 func (pub *publication) Keyframe(spatial uint8) {
 	if ssrc := pub.stream(spatial); ssrc != 0 {
 		pub.peer.sendControl(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
 	}
 }
 
-// Resend asks the client for packets that are missing here too. On a congested path only the reader asks.
+// Resend NACKs packets that this node is also missing. It does nothing while the uplink is congested; only the reader
+// sends NACKs then.
 func (pub *publication) Resend(spatial uint8, seqs []uint16) {
 	if ssrc := pub.stream(spatial); ssrc != 0 && len(seqs) > 0 && pub.peer.inbound.queue.Load() == 0 {
 		pub.peer.sendNack(ssrc, seqs[:min(len(seqs), maxResend)])
@@ -287,13 +291,13 @@ func (pub *publication) stream(spatial uint8) uint32 {
 	return pub.ssrc[spatial].Load()
 }
 
-// PublicationStats count what did not reach the track; the rest is in track.Stats.
+// PublicationStats counts packets that did not reach the track. For all others, see track.Stats.
 type PublicationStats struct {
-	Asked uint64            // packets the client was asked for again
+	Asked uint64            // packets NACKed to the client
 	Drops map[string]uint64 // by reason
 }
 
-// PublicationStats returns the counters of a published track; none if there is none.
+// PublicationStats returns the counters of a published track, or the zero value if there is no such track.
 func (p *Peer) PublicationStats(id relay.TrackID) (st PublicationStats) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 
 func TestPublish(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -38,7 +38,7 @@ func TestPublish(t *testing.T) {
 			t.Errorf("mids %v", mids)
 		}
 		stop := every(20*time.Millisecond, func() {
-			mic.sound()
+			mic.sendAudio()
 			for _, s := range cam {
 				s.frame(s.pic%50 == 0)
 			}
@@ -60,7 +60,7 @@ func TestPublish(t *testing.T) {
 			}
 		}
 
-		// The camera goes away with its m-line, the microphone stays.
+		// Removing the camera's m-line unpublishes the camera, but not the microphone.
 		w.check(u.pc.RemoveTrack(cam[0].sender))
 		u.negotiate()
 		w.wait("camera unpublished", func() bool {
@@ -71,9 +71,9 @@ func TestPublish(t *testing.T) {
 	})
 }
 
-func TestAnswerBeginsWithItsCodecAndHasAudioTerms(t *testing.T) {
+func TestAnswerCodecsAndOpusParameters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -97,8 +97,8 @@ func TestAnswerBeginsWithItsCodecAndHasAudioTerms(t *testing.T) {
 				t.Errorf("answer lacks %q", want)
 			}
 		}
-		// Without an AddTrack that names a codec, the client's first is taken: its own
-		// static track has no preference, so the publication's codec decides.
+		// If AddTrack names no codec, the client's first codec is used. The client's static track has no preference, so
+		// here the publication's codec decides.
 		if got := u.find("TR_V1"); got == nil || got.Mime != webrtc.MimeTypeH264 {
 			t.Errorf("video published as %+v", got)
 		}
@@ -112,10 +112,10 @@ func TestAnswerBeginsWithItsCodecAndHasAudioTerms(t *testing.T) {
 	})
 }
 
-// A client may send a new track in the section and stream of one that was taken from it.
-func TestStreamOfAnEndedTrackCarriesTheNext(t *testing.T) {
+// A client may reuse the section and SSRC of a track that the node unpublished for a new track.
+func TestNewTrackReusesStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -123,7 +123,7 @@ func TestStreamOfAnEndedTrackCarriesTheNext(t *testing.T) {
 		w.check(u.peer.Expect(Expect{Sid: "TR_A1", Cid: "first", Kind: relay.Audio}))
 		u.negotiate()
 		w.wait("connected", func() bool { return u.last() == Connected })
-		defer every(20*time.Millisecond, func() { mic.sound() })()
+		defer every(20*time.Millisecond, func() { mic.sendAudio() })()
 		time.Sleep(time.Second)
 		u.peer.Unpublish("TR_A1")
 		time.Sleep(time.Second)
@@ -142,10 +142,10 @@ func TestStreamOfAnEndedTrackCarriesTheNext(t *testing.T) {
 	})
 }
 
-// Browsers name the streams of simulcast only until they get a report of them.
-func TestSimulcastOfAnEndedTrackCarriesTheNext(t *testing.T) {
+// Browsers only send the rid of a simulcast stream until they receive a report for it.
+func TestNewTrackReusesSimulcastStreams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -160,7 +160,7 @@ func TestSimulcastOfAnEndedTrackCarriesTheNext(t *testing.T) {
 		})()
 		time.Sleep(time.Second)
 		for _, s := range cam {
-			s.silent.Store(true)
+			s.omitIDs.Store(true)
 		}
 		u.peer.Unpublish("TR_V1")
 		time.Sleep(time.Second)
@@ -183,11 +183,11 @@ func TestSimulcastOfAnEndedTrackCarriesTheNext(t *testing.T) {
 	})
 }
 
-// A client that publishes a screen twice at once keeps one publication and both sections. The camera
-// that it publishes next has a section of its own.
-func TestSectionGivenUpStaysEmpty(t *testing.T) {
+// A client that publishes the same screen share twice concurrently keeps one publication but both sections. A camera
+// that it publishes next must get its own section.
+func TestAbandonedSectionStaysUnused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		u := w.uplink()
 		defer u.pc.GracefulClose()
@@ -215,7 +215,7 @@ func TestSectionGivenUpStaysEmpty(t *testing.T) {
 				t.Errorf("%d packets of %s", n, sid)
 			}
 		}
-		// The track that was given up can be published alone.
+		// The abandoned track can later be published by itself.
 		w.check(u.pc.RemoveTrack(screen.sender))
 		u.negotiate()
 		w.check(u.peer.Expect(Expect{Sid: "TR_VS2", Cid: "screen", Kind: relay.Video}))

@@ -27,28 +27,28 @@ func bench(t testing.TB, kind relay.Kind, mime string) (*Subscriber, *track.Trac
 		ids: packet.ExtMap{TransportCC: 1, Descriptor: 2, CaptureTime: 3},
 	}
 	if kind == relay.Video {
-		p.path.begin(true)
+		p.path.start(true)
 	}
 	s.bound.Store(b)
 	s.tap = tr.Attach(s, relay.AllLayers)
 	return s, tr
 }
 
-// feed pushes one full packet into the track, the way a reader does.
+// packetFeed pushes complete packets into a track, as a reader does.
 type packetFeed struct {
-	seq  uint16
-	raw  []byte
-	look *codec.Inspector
-	at   int64
-	key  bool // the next packet begins a keyframe
+	seq       uint16
+	raw       []byte
+	inspector *codec.Inspector
+	at        int64
+	key       bool // the next packet starts a keyframe
 }
 
 func newPacketFeed(mime string, size int) *packetFeed {
 	raw := make([]byte, 12+size)
 	raw[0] = 0x80
-	// VP8 with a picture id; the first byte of a frame is a keyframe's.
+	// A VP8 descriptor with a picture ID, followed by the first byte of a keyframe.
 	copy(raw[12:], []byte{0x90, 0x80, 0x80, 1, 0})
-	return &packetFeed{raw: raw, look: codec.NewInspector(mime), at: 1e9}
+	return &packetFeed{raw: raw, inspector: codec.NewInspector(mime), at: 1e9}
 }
 
 func (f *packetFeed) push(tr *track.Track) {
@@ -69,12 +69,11 @@ func (f *packetFeed) push(tr *track.Track) {
 	}
 	p.Arrived = f.at
 	p.Spatial, p.Encoding = 0, 0
-	f.look.Inspect(p)
+	f.inspector.Inspect(p)
 	tr.Push(p)
 }
 
-// Everything of ours between a parsed packet and the SRTP writer is free of
-// allocations.
+// The path from a parsed packet to the SRTP writer does not allocate.
 func TestPushAllocatesNothing(t *testing.T) {
 	for _, tt := range []struct {
 		kind relay.Kind
@@ -161,7 +160,7 @@ func BenchmarkPushEncrypted(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer client.GracefulClose()
-	h := &probe{}
+	h := &recordingHandler{}
 	p, err := e.NewPeer(h, Options{Role: Downlink})
 	if err != nil {
 		b.Fatal(err)

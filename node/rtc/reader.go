@@ -16,16 +16,17 @@ import (
 )
 
 const (
-	// nackEvery is how often missing packets are looked at while there are any.
-	nackEvery = 10 * time.Millisecond
+	// nackInterval is how often the list of missing packets is checked while it is not empty.
+	nackInterval = 10 * time.Millisecond
 	// shedGaps is how many packets an upper simulcast layer may miss on a congested path. Browsers send
 	// retransmissions before new frames, so repairing more would starve the lowest layer.
 	shedGaps = 4
-	// shedWait is how long such a layer's first gap waits for more, in nanoseconds.
+	// shedWait is how long the first NACK for such a layer is delayed to see whether more packets are lost, in
+	// nanoseconds.
 	shedWait = 150e6
 )
 
-// reader brings one RTP stream of a publication into its track.
+// reader feeds one RTP stream of a publication into its track.
 type reader struct {
 	pub       *publication
 	section   *upSection
@@ -34,13 +35,13 @@ type reader struct {
 	rid       string
 	codec     sectionCodec
 	stream    *media.Stream
-	repair    *media.Stream // of retransmissions, guarded by Peer.mu; nil before the first
+	repair    *media.Stream // the RTX stream, or nil before its first packet; guarded by Peer.mu
 
-	mu      sync.Mutex // guards all below: requestMissing reads gaps, too
+	mu      sync.Mutex // guards the fields below; requestMissing also reads gaps
 	inspect *codec.Inspector
 	gaps    gapList
 	delay   bwe.StreamDelay
-	shed    bool // the layer is withheld until its next keyframe, so that subscribers fall back at once
+	shed    bool // the layer is dropped until its next keyframe, so that subscribers fall back immediately
 }
 
 func (r *reader) Take(p *relay.Packet, n int) {
@@ -59,7 +60,7 @@ func (r *reader) drop(p *relay.Packet, why relay.Drop) {
 	p.Release()
 }
 
-// push gives a packet of n bytes, first sent or retransmitted, to the track.
+// push passes an original or retransmitted packet of n bytes to the track.
 func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 	p.Encoding, p.Spatial = r.encoding, r.encoding
 	t, now, queue := r.pub.track, p.Arrived, math.Inf(1)
@@ -74,7 +75,7 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 		r.inspect.Inspect(p)
 	}
 	if r.simulcast {
-		p.Spatial = r.encoding // layers inside of an encoding do not count
+		p.Spatial = r.encoding // ignore spatial layers within an encoding
 	}
 	if fresh {
 		queue = r.delay.Queue(now, p.Timestamp, r.stream.ClockRate())
@@ -100,14 +101,14 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 	}
 	t.Push(p)
 	if opened {
-		r.pub.peer.jobs.nack.RunAt(now + int64(nackEvery))
+		r.pub.peer.jobs.nack.RunAt(now + int64(nackInterval))
 	}
 }
 
-// repairs takes the retransmissions of a stream (RFC 4588 section 4).
+// repairs receives the RTX packets of a stream (RFC 4588 section 4).
 type repairs struct{ of *reader }
 
-// Take restores the packet that a retransmission repeats.
+// Take restores the original packet from an RTX packet.
 func (t repairs) Take(p *relay.Packet, n int) {
 	r := t.of
 	if packet.Parse(p, n, r.codec.extensions) != nil {
@@ -128,7 +129,7 @@ func (t repairs) Take(p *relay.Packet, n int) {
 func (r *reader) due(now, queue int64) (seqs []uint16, more bool) {
 	switch {
 	case queue == 0 || len(r.gaps.list) == 0:
-	case r.pub.track.Kind() == relay.Audio: // it would be too late to play
+	case r.pub.track.Kind() == relay.Audio: // a retransmission would arrive too late to play
 		r.gaps.GiveUp()
 	case r.encoding > 0 && now-r.gaps.list[0].opened < shedWait:
 		return nil, true
@@ -136,7 +137,7 @@ func (r *reader) due(now, queue int64) (seqs []uint16, more bool) {
 	return r.gaps.Due(now, queue)
 }
 
-// requestMissing sends NACKs every nackEvery while anything is missing.
+// requestMissing sends NACKs every nackInterval while any packets are missing.
 func (p *Peer) requestMissing(now int64) (next int64) {
 	next = media.Never
 	p.mu.Lock()
@@ -147,7 +148,7 @@ func (p *Peer) requestMissing(now int64) (next int64) {
 		due, some := r.due(now, p.inbound.queue.Load())
 		r.mu.Unlock()
 		if some {
-			next = now + int64(nackEvery)
+			next = now + int64(nackInterval)
 		}
 		if len(due) > 0 {
 			r.pub.nacked.Add(uint64(len(due)))

@@ -11,11 +11,11 @@ import (
 	"maille/relay"
 )
 
-// uplinkTest is a client that publishes a microphone and a camera of two layers, and answers no NACK.
+// uplinkTest is a client that publishes a microphone and a two-layer camera, and ignores NACKs.
 type uplinkTest struct {
-	mic          *sending
-	camera       []*sending
-	nacked, plis [2]atomic.Int64 // by layer, like forwarded
+	mic          *clientStream
+	camera       []*clientStream
+	nacked, plis [2]atomic.Int64 // indexed by layer
 	forwarded    [2]atomic.Int64
 	remb         atomic.Int64 // bits per second
 }
@@ -26,7 +26,7 @@ func (*uplinkTest) Close()                 {}
 
 func runUplinkTest(t *testing.T, f func(*uplinkTest)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		pair := w.uplink()
 		defer pair.pc.GracefulClose()
@@ -65,13 +65,13 @@ func (u *uplinkTest) read(layer int) {
 	}
 }
 
-// send sends frames of 20 ms. Each is delayed by growth more than the one before, as in a queue.
+// send sends 20 ms frames. Each frame is delayed by growth more than the previous one, which simulates a growing queue.
 func (u *uplinkTest) send(frames int, growth time.Duration) {
 	for range frames {
 		for _, s := range u.camera {
 			s.frame(false)
 		}
-		u.mic.sound()
+		u.mic.sendAudio()
 		time.Sleep(20*time.Millisecond + growth)
 	}
 }

@@ -85,13 +85,13 @@ func TestRecords(t *testing.T) {
 	}
 }
 
-// Data of a client arrives under each cipher suite, whichever end is the DTLS server.
+// A client's data arrives with every cipher suite, whichever side is the DTLS server.
 func TestDataAfterEveryHandshake(t *testing.T) {
 	for _, suite := range []dtls.CipherSuiteID{dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384} {
 		for _, role := range []webrtc.DTLSRole{webrtc.DTLSRoleClient, webrtc.DTLSRoleServer} {
 			t.Run(fmt.Sprintf("%s/client is %s", dtls.CipherSuiteName(suite), role), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					w := newWorld(t)
+					w := newTestEnv(t)
 					defer w.close()
 					d := w.downlink(func(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) {
 						s.SetDTLSCipherSuites(suite)
@@ -102,14 +102,14 @@ func TestDataAfterEveryHandshake(t *testing.T) {
 					w.check(d.peer.Negotiate())
 					w.wait("the client's channel", func() bool { return in.dc.Load() != nil })
 					w.check(in.reply("hello"))
-					w.wait("the client's message", func() bool { return d.heard("_reliable hello") })
+					w.wait("the client's message", func() bool { return d.hasMessage("_reliable hello") })
 				})
 			})
 		}
 	}
 }
 
-// BenchmarkDTLSFilter is what the filter costs per record of a client that sends messages of one chunk.
+// BenchmarkDTLSFilter measures the filter's cost per record for a client that sends single-chunk messages.
 func BenchmarkDTLSFilter(b *testing.B) {
 	for _, size := range []int{50, 1150} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
@@ -117,13 +117,13 @@ func BenchmarkDTLSFilter(b *testing.B) {
 			filter := newDTLSFilter(&Peer{engine: &Engine{now: func() int64 { now += 1e6; return now }}})
 			filter.in = newRecords(key, salt)
 			packet := make([]byte, 12+16+size)
-			packet[13] = 3 // begins and ends a message
+			packet[13] = 3 // B and E flags: an unfragmented message
 			binary.BigEndian.PutUint16(packet[14:], uint16(16+size))
 			recs := pionRecords(b, key, salt, 0, 200, packet)
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				if i%len(recs) == 0 {
-					filter.in.window = srtp.Window{} // the same records come again
+					filter.in.window = srtp.Window{} // reset the replay window to reuse the records
 				}
 				if !filter.passes(recs[i%len(recs)]) {
 					b.Fatal("refused")

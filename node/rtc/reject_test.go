@@ -11,11 +11,11 @@ import (
 	"maille/relay"
 )
 
-// A section without a codec that the node takes is rejected by itself, also if it is the first of its
-// kind. Its track ends, and does not take the section of another.
+// A section without a supported codec is rejected without affecting other sections, even if it is the first of its
+// kind. Its track is unpublished and is not matched to another track's section.
 func TestSectionWithoutCodecIsRejectedAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		studio := webrtc.RTPCodecParameters{PayloadType: 120, RTPCodecCapability: webrtc.RTPCodecCapability{MimeType: "audio/L16", ClockRate: 48000, Channels: 2}}
 		u := w.uplink(func(_ *webrtc.SettingEngine, m *webrtc.MediaEngine) {

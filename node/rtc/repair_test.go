@@ -17,7 +17,7 @@ func (k *keyframeCounter) Keyframe(uint8)       { k.requests++ }
 
 func TestAnswerToNack(t *testing.T) {
 	for name, tt := range map[string]struct {
-		lost, ago         int // packets; they are a millisecond apart
+		lost, ago         int // in packets, which are 1 ms apart
 		keyframeSince     bool
 		resent, keyframes int
 	}{

@@ -6,10 +6,10 @@ func TestReplaysAreBounded(t *testing.T) {
 	var c pathToClient
 	now := int64(1e9)
 	if c.allowReplay(replayBurst, false, now) {
-		t.Error("much is replayed although less would do")
+		t.Error("a large replay was allowed although a smaller layer is available")
 	}
 	if !c.allowReplay(2*replayBurst, true, now) {
-		t.Error("the first picture is refused")
+		t.Error("the first replay was refused")
 	}
 	if c.allowReplay(smallReplay+1, true, now) {
 		t.Error("more than the burst at once")
@@ -23,10 +23,10 @@ func TestReplaysAreBounded(t *testing.T) {
 	now += 3e9
 	c.short.Store(true)
 	if !c.allowReplay(1000, true, now) {
-		t.Error("refused on a path that nothing is known of")
+		t.Error("refused on a link that was never congested")
 	}
 	c.pacer.set(50_000)
 	if c.allowReplay(1000, true, now) {
-		t.Error("passes on a path that is too narrow already")
+		t.Error("allowed on a congested link")
 	}
 }

@@ -36,7 +36,7 @@ func TestRoaming(t *testing.T) {
 	case !r.admits(mine, from(3), now):
 		t.Error("a known one is refused")
 	case !r.admits(check("other:theirs"), from(1000), now):
-		t.Error("another session pays")
+		t.Error("the limit affects another session")
 	case !r.admits([]byte{0x80, 1, 2}, from(1000), now):
 		t.Error("media is refused")
 	}
@@ -63,9 +63,9 @@ func FuzzCheckOf(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		user, ok := checkOf(b)
 		if ok && len(user) == 0 {
-			t.Error("a check of nobody")
+			t.Error("accepted a check with an empty ufrag")
 		}
-		// Where both can read it, the mux takes the same session as this does.
+		// If both can parse the message, checkOf and the mux must select the same session.
 		m := &stun.Message{Raw: b}
 		var name stun.Username
 		if ok && m.Decode() == nil && name.GetFrom(m) == nil && string(name[:len(user)]) != string(user) {

@@ -16,37 +16,37 @@ import (
 )
 
 const (
-	// maxNackedAtOnce bounds the packets looked up for one RTCP datagram and stream.
+	// maxNackedAtOnce limits the NACKed packets that are looked up per RTCP datagram and stream.
 	maxNackedAtOnce = 256
-	// maxReported bounds the streams of one RTCP datagram: as many report blocks fit it.
+	// maxReported limits the streams per RTCP datagram. It is the number of report blocks that fit in one.
 	maxReported = 64
-	// aboutNothing bounds reports about unknown streams a second. Honest clients report on what has just
-	// ended.
+	// aboutNothing limits the reports per second about unknown streams. Well-behaved clients send some for streams
+	// that have just ended.
 	aboutNothing = 2 * sdp.MaxSectionsPerKind
 )
 
-// ReceiverReport is what the client last reported of a subscription (RFC 3550 section 6.4.2).
+// ReceiverReport is the client's latest receiver report for a subscription (RFC 3550 section 6.4.2).
 type ReceiverReport struct {
-	Fraction uint8  // lost since the report before, of 256
+	Fraction uint8  // fraction lost since the previous report, in units of 1/256
 	Highest  uint32 // extended highest sequence number
 	RTT      int64  // nanoseconds, 0 when unknown
-	At       int64  // when it came, on Packet.Arrived's clock
+	At       int64  // arrival time, on the same clock as Packet.Arrived
 }
 
-// asked is what one RTCP datagram says about one stream that the node sends.
+// asked is the feedback in one RTCP datagram about one outgoing stream.
 type asked struct {
 	ssrc     uint32
 	nacks    []uint16
 	keyframe bool
 	report   *rtcp.ReceptionReport
-	remb     float64 // the client's estimate of its path in bits per second, 0 without one
+	remb     float64 // the client's bandwidth estimate in bits per second; 0 if absent
 }
 
-// feedbacks are those of one datagram. The memory is used again.
+// feedbacks holds the feedback in one datagram. Its memory is reused.
 type feedbacks struct {
-	streams []asked
-	rest    asked // of streams beyond maxReported; nobody reads it
-	unknown leaky.Bucket
+	streams  []asked
+	overflow asked // absorbs streams beyond maxReported; never read
+	unknown  leaky.Bucket
 }
 
 // of returns the feedback for a stream, valid until the next call.
@@ -55,14 +55,14 @@ func (f *feedbacks) of(ssrc uint32) *asked {
 	if i := slices.IndexFunc(f.streams, func(s asked) bool { return s.ssrc == ssrc }); i >= 0 {
 		return &f.streams[i]
 	} else if n == maxReported {
-		return &f.rest
+		return &f.overflow
 	}
 	f.streams = slices.Grow(f.streams, 1)[:n+1]
 	f.streams[n] = asked{ssrc: ssrc, nacks: f.streams[n].nacks[:0]}
 	return &f.streams[n]
 }
 
-// Control takes a compound RTCP packet of the client, one at a time.
+// Control handles a compound RTCP packet from the client. It is never called concurrently.
 func (p fromClient) Control(b []byte, at int64) {
 	f := &p.feedbacks
 	f.streams = f.streams[:0]
@@ -79,16 +79,16 @@ func (p fromClient) Control(b []byte, at int64) {
 			s.feedback(&f.streams[i])
 		} else if !f.unknown.Take(1, at, aboutNothing, 4*aboutNothing) {
 			p.refuse(guard.Stream)
-			p.startClose(fmt.Errorf("%w: reports about unknown streams", ErrLimit))
+			p.startClose(fmt.Errorf("%w: too many RTCP reports about unknown streams", ErrLimit))
 			return
 		}
 	}
 }
 
-// readControl reads one packet of a compound. Transport feedback, the most frequent one, is parsed where it is
-// used.
+// readControl handles one packet of a compound packet. transport-cc feedback, the most frequent type, is passed on
+// unparsed.
 func (p *Peer) readControl(f *feedbacks, b []byte, at int64) {
-	const header = 12 // with the SSRCs of sender and media
+	const header = 12 // includes the sender and media SSRCs
 	if rtcp.PacketType(b[1]) == rtcp.TypeTransportSpecificFeedback && b[0]&0x1f == rtcp.FormatTCC && len(b) >= header {
 		p.transportFeedback(b[header:])
 		return
@@ -121,7 +121,7 @@ func (p *Peer) readControl(f *feedbacks, b []byte, at int64) {
 		}
 	case *rtcp.ReceiverEstimatedMaximumBitrate:
 		if b[17]&3|b[18]|b[19] == 0 {
-			m.Bitrate = 1 // pion reads an estimate of nothing as one of 8 Mbit/s
+			m.Bitrate = 1 // pion decodes a zero REMB as 8 Mbit/s
 		}
 		for _, ssrc := range m.SSRCs {
 			f.of(ssrc).remb = float64(m.Bitrate)
@@ -135,7 +135,8 @@ func (f *feedbacks) reports(list []rtcp.ReceptionReport) {
 	}
 }
 
-// clock ties the RTP time of a stream to the client's clock (sender report, RFC 3550 section 6.4.1).
+// clock records the mapping from a stream's RTP time to the client's NTP clock, taken from a sender report (RFC 3550
+// section 6.4.1).
 func (p *Peer) clock(ssrc uint32, c relay.Clock) {
 	p.mu.Lock()
 	var from *reader
@@ -166,7 +167,7 @@ func (p *Peer) sendNack(ssrc uint32, seqs []uint16) {
 
 func (s *Subscriber) feedback(f *asked) {
 	b := s.bound.Load()
-	if b == nil || b.ssrc != f.ssrc { // reports about retransmissions say nothing of use
+	if b == nil || b.ssrc != f.ssrc { // ignore reports about the RTX stream
 		return
 	}
 	now := s.peer.engine.now()
@@ -189,7 +190,7 @@ func (s *Subscriber) feedback(f *asked) {
 	}
 }
 
-// requestKeyframe passes a client's request on; package track makes many into one.
+// requestKeyframe forwards a client's keyframe request. Package track coalesces the requests.
 func (s *Subscriber) requestKeyframe() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -199,27 +200,28 @@ func (s *Subscriber) requestKeyframe() {
 }
 
 const (
-	// reportTick is how soon a new subscription gets a sender report, to synchronize sound and picture.
-	reportTick  = 250 * time.Millisecond
-	reportEvery = int64(1500 * time.Millisecond)
-	// reportsTogether fit one datagram: 28 bytes each.
-	reportsTogether = 30
-	// clockStale is when a clock pair is too old to extrapolate: 50 ppm of drift are 3 ms in a minute.
+	// reportTick is how soon a new subscription gets a sender report, which the client needs for audio/video sync.
+	reportTick     = 250 * time.Millisecond
+	reportInterval = int64(1500 * time.Millisecond)
+	// reportsPerDatagram sender reports of 28 bytes each fit in one datagram.
+	reportsPerDatagram = 30
+	// clockStale is the age at which an NTP/RTP timestamp pair is too old to extrapolate from. A drift of 50 ppm adds
+	// up to 3 ms in a minute.
 	clockStale = int64(time.Minute)
 )
 
-// sentReport remembers a sender report, to know the round trip from its answer.
+// sentReport remembers a sender report, so that the RTT can be computed from the matching receiver report.
 type sentReport struct {
 	lsr uint32
 	at  int64
 }
 
-// sendReports divides the bandwidth and sends sender reports, every reportTick.
+// sendReports allocates bandwidth and sends sender reports. It runs every reportTick.
 func (p *Peer) sendReports(now int64) (next int64) {
 	if p.State() != Connected {
 		return media.Never // startSubscribers schedules it again
 	}
-	p.divide(now)
+	p.updateAllocation(now)
 	var batch []rtcp.Packet
 	next = media.Never
 	for _, s := range p.subscribers() {
@@ -229,14 +231,15 @@ func (p *Peer) sendReports(now int64) (next int64) {
 			batch = append(batch, sr)
 		}
 	}
-	for some := range slices.Chunk(batch, reportsTogether) {
+	for some := range slices.Chunk(batch, reportsPerDatagram) {
 		p.sendControl(some...)
 	}
 	return next
 }
 
-// senderReport has the publisher's NTP time, carried on to now, so that its tracks line up with each other
-// on whichever node they leave the mesh. It is nil when none is due or no clock is known.
+// senderReport builds a sender report with the publisher's NTP time, extrapolated to now, so that the publisher's
+// tracks stay in sync regardless of which node delivers them. It returns nil if no report is due or the publisher's
+// clock is unknown.
 func (s *Subscriber) senderReport(now int64) rtcp.Packet {
 	b := s.bound.Load()
 	if b == nil {
@@ -245,7 +248,7 @@ func (s *Subscriber) senderReport(now int64) rtcp.Packet {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a := s.active
-	if s.ended || a == nil || a.reported != 0 && now-a.reported < reportEvery || s.sent.Load() == 0 {
+	if s.ended || a == nil || a.reported != 0 && now-a.reported < reportInterval || s.sent.Load() == 0 {
 		return nil
 	}
 	encoding, sending := s.out.encoding()
@@ -253,7 +256,7 @@ func (s *Subscriber) senderReport(now int64) rtcp.Packet {
 	if !sending || !ok || now-c.Arrived > clockStale || now < c.Arrived {
 		return nil
 	}
-	ntp, origin := carry(c, now, s.out.codec.ClockRate())
+	ntp, origin := extrapolate(c, now, s.out.codec.ClockRate())
 	stamp, ok := s.out.numbers.MapClock(relay.Clock{Spatial: c.Spatial, RTP: origin})
 	if !ok {
 		return nil
@@ -267,15 +270,15 @@ func (s *Subscriber) senderReport(now int64) rtcp.Packet {
 	}
 }
 
-// carry extrapolates a clock pair to now at the codec's clock rate.
-func carry(c relay.Clock, now int64, rate uint32) (ntp uint64, rtp uint32) {
+// extrapolate advances an NTP/RTP timestamp pair to now at the codec's clock rate.
+func extrapolate(c relay.Clock, now int64, rate uint32) (ntp uint64, rtp uint32) {
 	d := uint64(now - c.Arrived)
 	seconds, rest := d/1e9, d%1e9
 	ntp = c.NTP + seconds<<32 + rest<<32/1e9
 	return ntp, c.RTP + uint32(seconds*uint64(rate)+rest*uint64(rate)/1e9)
 }
 
-// roundTrip computes the time to the client and back (RFC 3550 section 6.4.1), 0 if it is unknown.
+// roundTrip computes the RTT to the client (RFC 3550 section 6.4.1). It returns 0 if the RTT is unknown.
 func (s *Subscriber) roundTrip(now int64, lsr, delay uint32) int64 {
 	if lsr == 0 {
 		return 0

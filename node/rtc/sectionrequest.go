@@ -7,37 +7,38 @@ import (
 	"maille/relay"
 )
 
-// A client adds as many m-lines as each request names, and never removes one. So a request for m-lines
-// is repeated only once it is certain that the client did not get it. A client has one offer in flight
-// at a time. The first one after a request can have crossed it, but the client creates the second after
-// our answer to the first, which follows the request on the socket. If that one lacks the m-lines too,
+// A client adds as many m-lines as each request asks for, and never removes any. A request for m-lines is therefore
+// only repeated once it is certain that the client did not receive it. A client has one offer in flight at a time. The
+// first offer after a request may have crossed with the request. But the client creates the second offer after our
+// answer to the first, and that answer follows the request on the socket. If the second offer also lacks the m-lines,
 // the request was lost. Until then the node only asks for an offer, with a count of zero.
 
 const (
-	// requestDelay collects subscriptions before the client is asked for sections.
+	// requestDelay batches subscriptions before the client is asked for sections.
 	requestDelay = 20 * time.Millisecond
-	// requestTimeout, plus timeoutPerSection for each m-line of the expected offer, is how long the
-	// node waits for an offer before it asks again. That doubles up to maxRequestTimeout.
+	// requestTimeout, plus timeoutPerSection for each m-line of the expected offer, is how long the node waits for an
+	// offer before it asks again. The timeout doubles each time, up to maxRequestTimeout.
 	requestTimeout    = 2 * time.Second
 	timeoutPerSection = 20 * time.Millisecond
 	maxRequestTimeout = 16 * time.Second
-	// resumedRequestTimeout is for a client that resumed: the request probably went to its former socket.
+	// resumedRequestTimeout applies after a client has resumed, because the request probably went to its previous
+	// socket.
 	resumedRequestTimeout = 500 * time.Millisecond
 
-	// A request for m-lines adds one spare for every sectionsPerSpare of that kind, up to maxSpare. They
-	// take the tracks that are published while the client prepares its offer, which saves a negotiation.
+	// A request for m-lines adds one spare for every sectionsPerSpare of that kind, up to maxSpare. The spares are used
+	// for tracks that are published while the client prepares its offer, which saves a negotiation.
 	sectionsPerSpare = 16
 	maxSpare         = 8
 )
 
-// sectionRequests is how a Duplex gets sections to send in. Guarded by Peer.mu.
+// sectionRequests is the state of a Duplex's requests for sections to send in. It is guarded by Peer.mu.
 type sectionRequests struct {
 	exchanges uint64 // offers that were answered
 	requested int    // sections requested so far
 	resumed   bool   // the last offer restarted ICE
 }
 
-// answered notes that a client's offer is answered. The caller holds mu.
+// answered records that a client's offer has been answered. The caller holds mu.
 func (p *Peer) answered(resumed bool) {
 	p.down.requests.exchanges++
 	p.down.requests.resumed, p.down.answeredAt = resumed, time.Now()
@@ -47,8 +48,8 @@ func (p *Peer) answered(resumed bool) {
 	signal(p.down.answered)
 }
 
-// countSections counts the sections in which the client receives, by relay.Kind, and those of them that are free.
-// refused are the kinds of which it takes no codec that this node sends. The caller holds mu.
+// countSections counts the sections in which the client receives, and how many of them are free, by relay.Kind. refused
+// marks the kinds for which the client accepts none of the node's codecs. The caller holds mu.
 func (p *Peer) countSections() (all, free [2]int, refused [2]bool) {
 	for _, s := range p.sections {
 		kind := relayKind(s.kind)
@@ -66,8 +67,8 @@ func (p *Peer) countSections() (all, free [2]int, refused [2]bool) {
 	return all, free, refused
 }
 
-// missingSections returns how many sections to request of each kind, which may be none: the next offer
-// alone brings free ones and ends others. ok is false when no offer is needed. The caller holds mu.
+// missingSections returns how many sections of each kind to request. The counts may be zero, because an offer is also
+// needed to use free sections and to deactivate ended ones. ok is false if no offer is needed. The caller holds mu.
 func (p *Peer) missingSections() (more [2]int, ok bool) {
 	if p.down.requests.exchanges == 0 {
 		return more, false
@@ -118,7 +119,7 @@ func (p *Peer) request() {
 	before := p.down.requests.exchanges
 	p.mu.Unlock()
 
-	// Offers count from when the handler has the request: an earlier answer can overtake it.
+	// Start counting offers only once the handler has received the request, because an earlier answer can overtake it.
 	sent := make(chan struct{})
 	p.post(func() {
 		p.h.Sections(uint32(more[relay.Audio]), uint32(more[relay.Video]))

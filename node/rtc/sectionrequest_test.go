@@ -14,26 +14,26 @@ import (
 	"maille/relay/track"
 )
 
-// slowClient negotiates as livekit-client does, without connecting: it adds the m-lines of each request,
-// has one offer in flight at a time, and offers again after the answer if it was asked meanwhile.
+// slowClient negotiates as livekit-client does, without connecting. It adds the m-lines of each request, has one offer
+// in flight at a time, and sends another offer after the answer if a request arrived in the meantime.
 type slowClient struct {
-	*probe
-	w       *world
+	*recordingHandler
+	w       *testEnv
 	peer    *Peer
 	latency time.Duration // from creating an offer to its arrival
 
 	kinds    []string
-	handled  int    // requests
-	inFlight string // the offer
+	handled  int    // number of requests handled
+	inFlight string // SDP of the offer in flight
 	arrives  time.Time
 	again    bool
 	rounds   int
 }
 
-func newSlowClient(w *world, latency time.Duration) *slowClient {
-	c := &slowClient{probe: new(probe), w: w, latency: latency, kinds: append(sectionKinds(3, 3), "application")}
+func newSlowClient(w *testEnv, latency time.Duration) *slowClient {
+	c := &slowClient{recordingHandler: new(recordingHandler), w: w, latency: latency, kinds: append(sectionKinds(3, 3), "application")}
 	var err error
-	c.peer, err = w.engine.NewPeer(c.probe, Options{Role: Duplex})
+	c.peer, err = w.engine.NewPeer(c.recordingHandler, Options{Role: Duplex})
 	w.check(err)
 	_, err = c.peer.SetOffer(chromiumSDP(c.kinds), 1)
 	w.check(err)
@@ -70,10 +70,10 @@ func (c *slowClient) wantTracks(n int) {
 func TestSlowClientAddsSectionsOnce(t *testing.T) {
 	for _, crossing := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			defer w.close()
 			c := newSlowClient(w, 12*time.Second)
-			c.again = crossing // an offer of its own is in flight when the request arrives
+			c.again = crossing // the client's own offer is in flight when the request arrives
 			c.run(time.Second)
 			subscribeToParticipants(t, c.peer, 0, 150)
 			c.run(time.Minute)
@@ -84,7 +84,7 @@ func TestSlowClientAddsSectionsOnce(t *testing.T) {
 
 func TestAudioIsNegotiatedBeforeMostVideo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		c := newSlowClient(w, time.Second)
 		subscribeToParticipants(t, c.peer, 0, 300)
@@ -103,7 +103,7 @@ func TestAudioIsNegotiatedBeforeMostVideo(t *testing.T) {
 
 func TestJoinsAreBatchedInALargeMeeting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		c := newSlowClient(w, 50*time.Millisecond)
 		subscribeToParticipants(t, c.peer, 0, 150)
@@ -128,7 +128,7 @@ func TestJoinsAreBatchedInALargeMeeting(t *testing.T) {
 
 func TestSpareSectionsTakeLateTracks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		c := newSlowClient(w, time.Second)
 		subscribeToParticipants(t, c.peer, 0, 32)
@@ -145,7 +145,7 @@ func TestSpareSectionsTakeLateTracks(t *testing.T) {
 func TestSectionsAreLimitedPerKind(t *testing.T) {
 	for _, role := range []Role{Duplex, Downlink} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			defer w.close()
 			var peer *Peer
 			var negotiate func()
@@ -181,8 +181,8 @@ func TestSectionsAreLimitedPerKind(t *testing.T) {
 }
 
 // answeringClient returns a Downlink, and a function that answers its offers for a while.
-func answeringClient(w *world) (*Peer, func()) {
-	h := new(probe)
+func answeringClient(w *testEnv) (*Peer, func()) {
+	h := new(recordingHandler)
 	peer, err := w.engine.NewPeer(h, Options{Role: Downlink})
 	w.check(err)
 	h.onOffer = func(text string, id uint32) {

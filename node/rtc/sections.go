@@ -16,8 +16,8 @@ import (
 // MaxSubscriptions limits the audio tracks that one client receives, and separately the video tracks.
 const MaxSubscriptions = sdp.MaxSectionsPerKind
 
-// SubscriptionLimits returns how many tracks a client receives at a time, by relay.Kind. With
-// Options.SmallBundle, 16 of its 128 m-lines remain for data and the client's own tracks.
+// SubscriptionLimits returns how many tracks a client can receive at the same time, by relay.Kind. With
+// Options.SmallBundle, 16 of the client's 128 m-lines are reserved for data and its own tracks.
 func SubscriptionLimits(smallBundle bool) [2]int {
 	if smallBundle {
 		return [2]int{relay.Audio: 64, relay.Video: 48}
@@ -25,35 +25,34 @@ func SubscriptionLimits(smallBundle bool) [2]int {
 	return [2]int{MaxSubscriptions, MaxSubscriptions}
 }
 
-// section is an m-line of the connection. It keeps its place and its mid.
+// section is an m-line of the connection. Its position and mid never change.
 type section struct {
 	mid, kind string       // kind is "audio", "video" or "application"
-	theirs    *sdp.Section // as the client described it last, nil before
-	codecs    []sdp.Codec  // ours, shared (see listKey), the one in use first; none rejects the section
-	ids       extensionIDs // of theirs
-	sub       *Subscriber  // whose track is sent in it
-	// resting sections had a track until this exchange of descriptions. The client has to see them inactive
-	// before they carry another one, as that is how it notices the change.
+	theirs    *sdp.Section // from the client's latest description; nil before the first
+	codecs    []sdp.Codec  // shared (see listKey), active codec first; empty rejects the section
+	ids       extensionIDs // the extension IDs in theirs
+	sub       *Subscriber  // the subscriber that sends in this section
+	// resting marks a section that had a track until the current offer/answer exchange. The client must see it as
+	// inactive before it carries another track, because that is how the client detects the change.
 	resting bool
 	rested  bool
 }
 
-// downlink is what the peer sends; guarded by Peer.mu.
+// downlink is the state of the tracks that the peer sends. It is guarded by Peer.mu.
 //
-// Each subscription needs a section of its own. A Downlink adds one with its next offer; a Duplex waits
-// for one that the client offers (sectionRequests). Ended subscriptions leave theirs with the next
-// exchange of descriptions.
+// Each subscription needs its own section. A Downlink adds one in its next offer, while a Duplex waits for the client
+// to offer one (see sectionRequests). An ended subscription releases its section in the next offer/answer exchange.
 type downlink struct {
 	subs       map[relay.TrackID]*Subscriber
-	count      [2]int        // of subs, by relay.Kind
-	unassigned []*Subscriber // without a section, oldest first
-	ended      []*Subscriber // still with a section
-	vacant     []*Subscriber // ended, see openSections
-	changed    chan struct{} // there is something to negotiate
-	answered   chan struct{} // an exchange of descriptions is complete
-	answeredAt time.Time     // when the last one was
+	count      [2]int        // number of subs, by relay.Kind
+	unassigned []*Subscriber // waiting for a section, oldest first
+	ended      []*Subscriber // ended, but still holding a section
+	vacant     []*Subscriber // senders available for reuse; see openSections
+	changed    chan struct{} // signalled when renegotiation is needed
+	answered   chan struct{} // signalled when an offer/answer exchange completes
+	answeredAt time.Time     // when the last exchange completed
 
-	former   map[string]relay.TrackID // the tracks by mid on another node, until the first exchange
+	former   map[string]relay.TrackID // tracks by mid on the previous node; nil after the first exchange
 	offers   offers
 	requests sectionRequests
 }
@@ -64,7 +63,8 @@ func (d *downlink) init() {
 	d.offers.ids = make(extensionIDs)
 }
 
-// Subscribe sends a track after the next offer and answer, until Unsubscribe or the track's end.
+// Subscribe starts sending a track after the next offer/answer exchange. It continues until Unsubscribe is called or
+// the track ends.
 func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 	switch {
 	case offerCodecs(d.Kind, d.Mime, false) == nil:
@@ -75,10 +75,10 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.down.subs[d.Sid] != nil {
-		return nil, refuse("track %s is subscribed already", d.Sid)
+		return nil, refuse("already subscribed to track %s", d.Sid)
 	}
-	if n, most := p.down.count[d.Kind], SubscriptionLimits(p.options.SmallBundle)[d.Kind]; n >= most {
-		return nil, limit("subscriptions of one kind", n+1, most)
+	if n, maxCount := p.down.count[d.Kind], SubscriptionLimits(p.options.SmallBundle)[d.Kind]; n >= maxCount {
+		return nil, limit("subscriptions of one kind", n+1, maxCount)
 	}
 	s := newSubscriber(p, d, t)
 	if p.options.OneOffer && p.down.requests.exchanges > 0 {
@@ -94,10 +94,11 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 	return s, nil
 }
 
-// Unsubscribe stops sending a track at once. Its section is free with the next offer.
+// Unsubscribe stops sending a track immediately. The next offer frees its section.
 func (p *Peer) Unsubscribe(sid relay.TrackID) { p.unsubscribe(sid, nil) }
 
-// unsubscribe does the same, but only for one subscriber unless that is nil: another one may have replaced it.
+// unsubscribe implements Unsubscribe. If only is not nil, it does nothing when another subscriber has replaced that
+// one.
 func (p *Peer) unsubscribe(sid relay.TrackID, only *Subscriber) {
 	p.mu.Lock()
 	s := p.down.subs[sid]
@@ -115,9 +116,9 @@ func (p *Peer) unsubscribe(sid relay.TrackID, only *Subscriber) {
 	s.end()
 }
 
-// Recode switches a track to another codec in the section that it has, when the client refused the first
-// or the publisher sends it no more. Every section has to offer the codec. The error is ErrCodec when the
-// client refused that one too, or has not answered yet.
+// Recode switches a track to another codec within its current section. It is used when the client rejected the first
+// codec or the publisher stopped sending it. The codec must be one that every section offers. The error is ErrCodec if
+// the client rejected that codec too, or has not answered yet.
 func (p *Peer) Recode(sid relay.TrackID, mime string, t *track.Track) error {
 	p.mu.Lock()
 	s := p.down.subs[sid]
@@ -125,7 +126,7 @@ func (p *Peer) Recode(sid relay.TrackID, mime string, t *track.Track) error {
 	if s == nil {
 		return fmt.Errorf("%w: %s is not subscribed", ErrRefused, sid)
 	}
-	old, row := s.bound.Load(), rowOf(mime)
+	old, row := s.bound.Load(), formatOf(mime)
 	if old == nil || row == nil || !row.common {
 		return fmt.Errorf("%w: %s", ErrCodec, mime)
 	}
@@ -151,7 +152,7 @@ func (p *Peer) Recode(sid relay.TrackID, mime string, t *track.Track) error {
 	return nil
 }
 
-// setAssigned removes a subscriber from those without a section; false if it is none of them.
+// setAssigned removes s from the unassigned list and reports whether it was in the list.
 func (d *downlink) setAssigned(s *Subscriber) bool {
 	i := slices.Index(d.unassigned, s)
 	if i >= 0 {
@@ -160,8 +161,8 @@ func (d *downlink) setAssigned(s *Subscriber) bool {
 	return i >= 0
 }
 
-// freeSections takes ended subscriptions out of their sections. A client that resumed may not know which
-// became inactive, so these stay so once more. The caller holds mu.
+// freeSections removes ended subscriptions from their sections. A client that has resumed may have missed that sections
+// became inactive, so those stay inactive for one more exchange. The caller holds mu.
 func (p *Peer) freeSections(resumed bool) {
 	for _, s := range p.sections {
 		s.resting = s.resting && resumed
@@ -181,8 +182,8 @@ func (s *Subscriber) leave() {
 	}
 }
 
-// assignSections gives free sections to the subscriptions without one; a Downlink adds new ones. After Resume
-// each section goes to the track that it carried on the other node, or becomes inactive. The caller holds mu.
+// assignSections assigns free sections to unassigned subscriptions. A Downlink also adds new sections. After Resume,
+// each section is assigned to the track that it carried on the previous node, or becomes inactive. The caller holds mu.
 func (p *Peer) assignSections() {
 	d := &p.down
 	free := func(s *section) bool {
@@ -234,14 +235,14 @@ func (p *Peer) assign(sub *Subscriber, s *section) {
 	p.down.setAssigned(sub)
 }
 
-// describe writes the node's part of a section; the caller holds mu.
+// describe builds a section of the node's description. The caller holds mu.
 func (p *Peer) describe(s *section, ids extensionIDs, blocks memo[listKey, sdp.Block]) *sdp.Section {
 	out := sdp.NewSection(s.kind, s.mid)
 	if s.kind == "application" {
 		return out
 	}
 	uris := p.extensions(s)
-	// Sections that share their codecs have the same extensions, except for the last one.
+	// Sections that share a codec list have the same extensions, except possibly the last one.
 	out.AddBlock(blocks.get(keyOf(s.codecs, uris[len(uris)-1]), func() sdp.Block { return formatLines(s, uris, ids) }))
 	up := p.up.sections[s.mid]
 	if up != nil && len(up.Rids) > 0 {
@@ -253,7 +254,7 @@ func (p *Peer) describe(s *section, ids extensionIDs, blocks memo[listKey, sdp.B
 	if s.sub != nil {
 		s.sub.declare(out)
 	}
-	// Idle sections of Options.IdleOpen are as if they had a track, which they do not name.
+	// With Options.IdleOpen, idle sections are described as sending, but without an msid.
 	sends := s.sub != nil || p.options.IdleOpen && up == nil && (p.role == Downlink || !s.rested)
 	switch {
 	case sends && up != nil:
@@ -284,7 +285,7 @@ func formatLines(s *section, uris []string, ids extensionIDs) sdp.Block {
 	return out.Block()
 }
 
-// declare names the track and its streams.
+// declare adds the track's msid and SSRCs to the section.
 func (s *Subscriber) declare(out *sdp.Section) {
 	track := s.down.Stream + " " + string(s.down.Sid)
 	ssrcs, codecs := []uint32{s.ssrc}, s.section.codecs
@@ -299,7 +300,7 @@ func (s *Subscriber) declare(out *sdp.Section) {
 	out.Add("a=msid", track)
 }
 
-// extensions are the header extensions that a section may have.
+// extensions returns the header extensions that a section may use.
 func (p *Peer) extensions(s *section) []string {
 	kind := relayKind(s.kind)
 	uris := p.role.extensions(kind)
@@ -309,7 +310,7 @@ func (p *Peer) extensions(s *section) []string {
 	return uris
 }
 
-// leaveRejected frees sections in which the client takes no media any more. The caller holds mu.
+// leaveRejected frees the sections in which the client no longer accepts media. The caller holds mu.
 func (p *Peer) leaveRejected() {
 	for _, s := range p.sections {
 		if sub := s.sub; sub != nil && (!s.theirs.Takes || len(s.codecs) == 0) {
@@ -326,7 +327,7 @@ func (p *Peer) subscribers() []*Subscriber {
 	return slices.Collect(maps.Values(p.down.subs))
 }
 
-// startSubscribers attaches the subscribers that are negotiated and encrypted to their tracks.
+// startSubscribers attaches negotiated subscribers to their tracks, once the encrypted transport is up.
 func (p *Peer) startSubscribers() {
 	p.allocate(p.engine.now())
 	if p.State() != Connected {

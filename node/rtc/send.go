@@ -10,20 +10,20 @@ import (
 	"maille/relay/track"
 )
 
-// originBytes is the original sequence number in a retransmission (RFC 4588 section 4).
+// originBytes is the size of the original sequence number in an RTX packet (RFC 4588 section 4).
 const originBytes = 2
 
-// writer has the header and the buffers of one subscriber's packets; guarded by Subscriber.mu.
+// writer holds the header and buffers for one subscriber's packets. It is guarded by Subscriber.mu.
 type writer struct {
 	header packet.Header
 	ids    packet.ExtMap
 	dd     []byte // dependency descriptor
 }
 
-// counters are the packet counters of encryption: one for each SSRC as long as it is used.
+// counters are the SRTP rollover counters. Each SSRC must keep the same one for as long as it is in use.
 type counters struct{ media, rtx srtp.Outgoing }
 
-// head fills the header for a packet as o says; in is nil for padding.
+// head fills in the header for a packet, with the sequence number and timestamp from o. in is nil for padding.
 func (w *writer) head(c *pathToClient, b *binding, in *relay.Packet, f *frames, o rewrite.Out, marker, delay bool) {
 	h := &w.header
 	h.Marker, h.PayloadType, h.SSRC, h.Seq, h.Timestamp = marker, b.pt, b.ssrc, o.Seq, o.Timestamp
@@ -46,7 +46,8 @@ func (w *writer) head(c *pathToClient, b *binding, in *relay.Packet, f *frames, 
 	}
 }
 
-// pad returns the payload with n bytes of padding, behind the header in its array (RFC 3550 section 5.1).
+// pad returns the payload with n bytes of padding (RFC 3550 section 5.1), stored after the header in head's backing
+// array.
 func pad(head, payload []byte, n int) []byte {
 	const flag = 0x20
 	head[0] |= flag
@@ -56,21 +57,22 @@ func pad(head, payload []byte, n int) []byte {
 	return p
 }
 
-// The kernel takes packets of one size together, but browsers cut a picture into packets that differ by a byte. So
-// those are padded to a multiple of sizeStep bytes, for less than 1 % more traffic. A picture of several packets has
-// none below leastAligned, and no packet grows beyond the mostAligned that browsers send themselves.
-const sizeStep, leastAligned, mostAligned = 16, 560, 1200
+// The kernel can batch packets of equal size, but browsers split a frame into packets that differ by a byte. Such
+// packets are padded to a multiple of sizeStep bytes, which adds less than 1% of traffic. No packet of a multi-packet
+// frame is smaller than minAligned, and no packet is padded beyond maxAligned, the largest size that browsers send
+// themselves.
+const sizeStep, minAligned, maxAligned = 16, 560, 1200
 
-// alignment returns the padding for a packet of video. It depends on the size alone, because a packet that is sent
-// again under its own number must have the same bytes.
+// alignment returns the padding for a video packet. It depends only on the size, because a packet that is retransmitted
+// with its original sequence number must have identical bytes.
 func alignment(size int) int {
-	if size < leastAligned || size > mostAligned {
+	if size < minAligned || size > maxAligned {
 		return 0
 	}
 	return -size & (sizeStep - 1)
 }
 
-// Push is called by the track with each packet of the layers that are wanted.
+// Push is called by the track for each packet of the requested layers.
 func (s *Subscriber) Push(p *relay.Packet) {
 	b := s.bound.Load()
 	if b == nil {
@@ -85,7 +87,7 @@ func (s *Subscriber) Push(p *relay.Packet) {
 	o, why, ok, pad, marker := s.out.pass(p)
 	switch {
 	case ok:
-		// Of layers inside one stream, the lowest begins the picture.
+		// With SVC, a frame starts with its lowest spatial layer.
 		key := p.Keyframe && p.FrameStart && p.Spatial == p.Encoding && int16(o.Seq-s.newest) > 0
 		if key {
 			s.keyed, s.key = true, o.Seq
@@ -95,7 +97,7 @@ func (s *Subscriber) Push(p *relay.Packet) {
 		if marker && s.peer.path.protect.Load() {
 			s.protectFrame(b, p, o)
 		}
-	case pad: // else the client would ask for the number that stays empty
+	case pad: // otherwise the client would NACK the unused sequence number
 		s.drops.Add(why)
 		s.send(&paced{s: s, b: b, out: o})
 		s.noteSent(p, o)
@@ -110,18 +112,17 @@ func (s *Subscriber) Push(p *relay.Packet) {
 	s.updateTrack(p.Arrived)
 }
 
-// noteSent notes a packet in order, or late, which the client may have asked for; the caller holds mu.
+// noteSent records a sent packet. A late packet may be one that the client has NACKed. The caller holds mu.
 func (s *Subscriber) noteSent(p *relay.Packet, o rewrite.Out) {
 	if int16(o.Seq-s.newest) > 0 {
 		s.newest = o.Seq
 		return
 	}
-	s.state().settled.Add(o.Seq, p.Arrived)
+	s.state().recentlySent.Add(o.Seq, p.Arrived)
 	s.state().pending.Came(p.Encoding, p.Seq)
 }
 
-// sendRequested sends a packet that would be left out, if the client has asked for it; the caller holds
-// mu.
+// sendRequested sends a packet that would otherwise be dropped, if the client has NACKed it. The caller holds mu.
 func (s *Subscriber) sendRequested(b *binding, p *relay.Packet, why relay.Drop) bool {
 	if s.active == nil || s.active.pending.Len() == 0 || why == relay.DropMuted {
 		return false
@@ -133,7 +134,7 @@ func (s *Subscriber) sendRequested(b *binding, p *relay.Packet, why relay.Drop) 
 	return ok
 }
 
-// send writes a packet, or lets it wait in the pacer; the caller holds mu.
+// send writes a packet, or queues it in the pacer. The caller holds mu.
 func (s *Subscriber) send(w *paced) {
 	w.size = packetOverhead
 	if w.p != nil {
@@ -144,20 +145,20 @@ func (s *Subscriber) send(w *paced) {
 	}
 }
 
-// sendPaced writes a packet that has waited in the pacer.
+// sendPaced writes a packet that was queued in the pacer.
 func (s *Subscriber) sendPaced(w *paced) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
-	case s.ended || s.bound.Load() != w.b: // it has another codec now
-	case w.again && s.outdated(w.out.Seq):
+	case s.ended || s.bound.Load() != w.b: // the codec has changed since it was queued
+	case w.retransmit && s.outdated(w.out.Seq):
 		s.drops.Add(relay.DropShed)
 	default:
 		s.write(w)
 	}
 }
 
-// write seals a packet for the client; false when nothing can be sent. The caller holds mu.
+// write encrypts and sends a packet. It returns false if the transport cannot send. The caller holds mu.
 func (s *Subscriber) write(out *paced) bool {
 	w, b, p := &s.state().writer, out.b, out.p
 	room := s.peer.media.Begin()
@@ -167,15 +168,15 @@ func (s *Subscriber) write(out *paced) bool {
 	}
 	w.head(&s.peer.path, b, p, &s.out.frames, out.out, out.marker, s.delay)
 	counter := &b.counters.media
-	again := out.again && b.rtx != 0 // in the retransmission format (RFC 4588), else the very same packet
-	if again {
+	rtx := out.retransmit && b.rtx != 0 // use RTX (RFC 4588); otherwise resend the identical packet
+	if rtx {
 		w.header.PayloadType, w.header.SSRC, w.header.Seq = b.rtx, b.rtxSSRC, s.rtxSeq
 		s.rtxSeq++
 		counter = &b.counters.rtx
 	}
 	head := packet.AppendHeader(room, &w.header, &w.ids)
 	body := head
-	if again {
+	if rtx {
 		body = binary.BigEndian.AppendUint16(body, out.out.Seq)
 	}
 	var payload []byte
@@ -192,7 +193,7 @@ func (s *Subscriber) write(out *paced) bool {
 		payload = append(append(head, silences[s.out.codec]...), s.down.Trailer...)[len(head):]
 	case !ok:
 		payload = pad(head, nil, max(out.padding, 1))
-	case again:
+	case rtx:
 		payload = append(body, payload...)[len(head):]
 	}
 	size := len(payload)
@@ -203,11 +204,11 @@ func (s *Subscriber) write(out *paced) bool {
 	s.peer.media.Send(head, payload, counter)
 	switch {
 	case !ok:
-	case out.again:
+	case out.retransmit:
 		s.resent.Add(1)
 	default:
 		if s.sent.Add(1) == 1 {
-			s.begun = out.out.Seq
+			s.initialSeq = out.out.Seq
 			s.peer.reached(StepSent)
 		}
 		s.bytes.Add(uint64(size))

@@ -13,7 +13,8 @@ import (
 	"maille/relay/track"
 )
 
-// Packets of a picture that differ by a byte get one size, nearly always. Receivers find the payload as it was.
+// Packets of a frame that differ by one byte are nearly always padded to the same size. Receivers see the original
+// payload.
 func TestAlignment(t *testing.T) {
 	const header = 12
 	sizes := make(map[int]bool)

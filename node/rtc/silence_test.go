@@ -7,15 +7,15 @@ import (
 	"maille/relay/audio"
 )
 
-// A listener's numbers are without gaps wherever the silence between two packets was
-// left out, however long it was, and its clock runs on.
+// When silent packets are omitted, a subscriber sees contiguous sequence numbers and advancing timestamps, however long
+// the silence lasts.
 func TestSilenceLeavesNoGap(t *testing.T) {
 	const frame = int64(20e6)
 	f := newForwarder(Down{Kind: relay.Audio, Mime: "audio/opus"}, 0)
 	var seq, last uint16
 	var stamp uint32
 	now := int64(1e12)
-	push := func(silent int, told bool) {
+	push := func(silent int, reported bool) {
 		t.Helper()
 		p := relay.NewPacket()
 		defer p.Release()
@@ -23,7 +23,7 @@ func TestSilenceLeavesNoGap(t *testing.T) {
 		now += int64(silent+1) * frame
 		p.Seq, p.Arrived, p.Timestamp = seq, now, uint32(now/frame*960)
 		p.Payload = p.Buffer()[12:92]
-		if told {
+		if reported {
 			p.Omitted = uint16(silent)
 		}
 		o, why, ok, _, _ := f.pass(p)
@@ -42,40 +42,40 @@ func TestSilenceLeavesNoGap(t *testing.T) {
 		push(silent, true)
 		push(0, true)
 	}
-	// Longer than the count of what was left out, or a sequence number, tells of.
+	// Silences that are too long for the omitted count or the sequence number to represent.
 	for _, silent := range []int{300, 3100, 32768, 40000, 65000, 65535, 65536, 200000} {
 		push(silent, false)
 		push(0, true)
 	}
 }
 
-// Nor are those of a viewer, when a video goes on with a keyframe after what was left out
-// while its publisher was muted, however much that was.
+// When video resumes with a keyframe after the publisher was muted, a subscriber sees contiguous sequence numbers,
+// however many packets were omitted.
 func TestMutedVideoLeavesNoGap(t *testing.T) {
 	const frame = int64(40e6)
 	f := newForwarder(Down{Kind: relay.Video, Mime: "video/VP8"}, 0)
 	var seq, last uint16
 	now := int64(1e12)
-	push := func(left int, key bool) {
+	push := func(omitted int, key bool) {
 		t.Helper()
 		p := relay.NewPacket()
 		defer p.Release()
-		seq += uint16(left) + 1
-		now += int64(left+1) * frame
-		p.Seq, p.Arrived, p.Timestamp, p.Omitted = seq, now, uint32(now/frame*3600), uint16(left)
+		seq += uint16(omitted) + 1
+		now += int64(omitted+1) * frame
+		p.Seq, p.Arrived, p.Timestamp, p.Omitted = seq, now, uint32(now/frame*3600), uint16(omitted)
 		p.Keyframe, p.FrameStart = key, true
 		p.Payload = p.Buffer()[12:112]
 		o, why, ok, _, _ := f.pass(p)
 		if !ok {
-			t.Fatalf("after %d: dropped, %s", left, why)
+			t.Fatalf("after %d: dropped, %s", omitted, why)
 		}
 		if last != 0 && o.Seq != last+1 {
-			t.Errorf("after %d: %d follows %d", left, o.Seq, last)
+			t.Errorf("after %d: %d follows %d", omitted, o.Seq, last)
 		}
 		last = o.Seq
 	}
-	for _, left := range []int{0, 1, 30, 300, 3100, 32766, 32768, 40000, 63489, 65000, 65535, 65536, 200000} {
-		push(left, true)
+	for _, omitted := range []int{0, 1, 30, 300, 3100, 32766, 32768, 40000, 63489, 65000, 65535, 65536, 200000} {
+		push(omitted, true)
 		push(0, false)
 	}
 }

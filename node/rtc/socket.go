@@ -19,10 +19,10 @@ import (
 	"maille/node/media"
 )
 
-// hosts are the addresses for the node's candidates, best first. They may change while the node runs.
+// hosts are the addresses for the node's candidates, in order of preference. They may change at run time.
 type hosts struct{ atomic.Pointer[[]net.IP] }
 
-// firstOfFamily returns the first address of each family, for which ICE has candidates.
+// firstOfFamily returns the first address of each IP family. ICE only gathers candidates for these.
 func (h *hosts) firstOfFamily() (out []net.IP) {
 	for _, ip := range *h.Load() {
 		if !slices.ContainsFunc(out, func(o net.IP) bool { return (o.To4() == nil) == (ip.To4() == nil) }) {
@@ -32,14 +32,14 @@ func (h *hosts) firstOfFamily() (out []net.IP) {
 	return out
 }
 
-// SetHostIPs changes the addresses for candidates, at least one. Connections keep theirs until ICE
-// restarts.
+// SetHostIPs changes the addresses for the node's candidates. ips must not be empty. Existing connections keep their
+// addresses until ICE restarts.
 func (e *Engine) SetHostIPs(ips []net.IP) {
 	ips = slices.Clone(ips)
 	e.hosts.Store(&ips)
 }
 
-// socket seems to be bound to the unspecified address, which lets one mux serve both address families.
+// socket reports the unspecified address as its local address, so that one mux can serve both address families.
 type socket struct {
 	*media.Rest
 	roaming roaming
@@ -65,8 +65,8 @@ func (s *socket) ReadFromAddrPort(b []byte) (int, netip.AddrPort, error) {
 	}
 }
 
-// mux shows ICE one local candidate per address family. Every candidate has a reader of its own on the
-// shared socket, so packets would overtake each other. Peer.allCandidates adds the other addresses.
+// mux exposes only one local candidate per address family to ICE. Each candidate has its own reader on the shared
+// socket, so more candidates would reorder packets. Peer.complete adds the other addresses to the SDP.
 type mux struct {
 	*ice.UDPMuxDefault
 	hosts  *hosts
@@ -78,7 +78,7 @@ func newMux(s *socket, n hostNet) *mux {
 	return &mux{ice.NewUDPMuxDefault(ice.UDPMuxParams{UDPConn: s, Logger: log, Net: n}), n.hosts, s}
 }
 
-// GetConn begins an ICE session's traffic.
+// GetConn registers an ICE session and returns its connection.
 func (m *mux) GetConn(ufrag string, a net.Addr) (net.PacketConn, error) {
 	m.socket.roaming.add(ufrag)
 	return m.UDPMuxDefault.GetConn(ufrag, a)
@@ -98,18 +98,18 @@ func (m *mux) GetListenAddresses() (out []net.Addr) {
 	return out
 }
 
-// roamWindow is how long an address from which a client proved itself counts.
+// roamWindow is how long an address counts against a session's limit after a check from it.
 const roamWindow = 10 * time.Minute
 
-// roaming bounds the addresses from which one ICE session receives checks to maxCandidates in a
-// roamWindow: pion makes a candidate of each that proves the session's password, keeps it to the
-// session's end, and looks through all of them.
+// roaming limits each ICE session to checks from maxCandidates addresses per roamWindow. pion creates a candidate for
+// every address that authenticates with the session's password, keeps it until the session ends, and searches all
+// candidates linearly.
 type roaming struct {
 	mu       sync.Mutex // guards all below
 	sessions map[string]*addressWindow
 }
 
-// addressWindow has one session's addresses of this window and of the one before.
+// addressWindow holds one session's addresses in the current window and the previous one.
 type addressWindow struct {
 	now, before []netip.AddrPort
 	since       time.Time
@@ -132,7 +132,8 @@ func (r *roaming) remove(ufrag string) {
 	delete(r.sessions, ufrag)
 }
 
-// admits refuses only connectivity checks of a session that got them from enough other addresses.
+// admits reports whether to accept a datagram. It only rejects connectivity checks from a new address for a session
+// that has reached its address limit.
 func (r *roaming) admits(b []byte, from netip.AddrPort, now time.Time) bool {
 	user, ok := checkOf(b)
 	if !ok {
@@ -158,7 +159,8 @@ func (r *roaming) admits(b []byte, from netip.AddrPort, now time.Time) bool {
 	return true
 }
 
-// checkOf returns whom a connectivity check is for (RFC 8445 section 7.2.2), false for other datagrams.
+// checkOf returns the local ufrag that a connectivity check is addressed to (RFC 8445 section 7.2.2). ok is false for
+// other datagrams.
 func checkOf(b []byte) (ufrag string, ok bool) {
 	m := stun.Message{Raw: b}
 	if !stun.IsMessage(b) || m.Decode() != nil || m.Type != stun.BindingRequest {
@@ -172,7 +174,7 @@ func checkOf(b []byte) (ufrag string, ok bool) {
 	return ufrag, ok && ufrag != ""
 }
 
-// hostNet is all that ICE may know of this machine's network. It has no address to dial from or listen on.
+// hostNet is the restricted view of this machine's network that ICE gets. It cannot dial or listen.
 type hostNet struct {
 	*vnet.Net
 	hosts *hosts
@@ -187,17 +189,18 @@ func (n hostNet) Interfaces() ([]*transport.Interface, error) {
 }
 
 const (
-	// maxTCP connections, for clients behind strict firewalls, are ten times what a node carries of them.
+	// maxTCP limits ICE-TCP connections, which clients behind strict firewalls use. It is ten times as many as a node
+	// can serve.
 	maxTCP = 4096
-	// maxTCPPerIP limits the connections from one address that have not passed an ICE check yet. That
-	// takes one round trip, and an office behind one NAT joins its meetings on the hour.
+	// maxTCPPerIP limits the connections from one address that have not passed an ICE check yet. A check takes only one
+	// round trip, but many users behind one office NAT may join meetings at the top of the hour.
 	maxTCPPerIP = 512
 )
 
-// anyLocal is the listener of ICE-TCP as pion's mux is to see it: bound to no address, and so are
-// its connections. The mux hands a connection to the session whose candidate has the connection's
-// local address, and a candidate has the advertised address: behind a 1:1 NAT no connection ever
-// arrives at that one. The username in a connection's first check names the session well enough.
+// anyLocal wraps the ICE-TCP listener so that it and its connections report an unspecified local address to pion's mux.
+// The mux assigns a connection to the session whose candidate matches the connection's local address. But a candidate
+// has the advertised address, and behind a 1:1 NAT no connection ever arrives at that address. The username in a
+// connection's first check is enough to identify the session.
 type anyLocal struct{ net.Listener }
 
 func (l anyLocal) Addr() net.Addr { return unspecified(l.Listener.Addr()) }
@@ -214,7 +217,8 @@ type anyLocalConn struct{ net.Conn }
 
 func (c anyLocalConn) LocalAddr() net.Addr { return unspecified(c.Conn.LocalAddr()) }
 
-// unspecified keeps only the port. One value serves both families: the mux looks at the client's address.
+// unspecified returns the unspecified address with the port of a. The same value works for both IP families, because
+// the mux takes the family from the client's address.
 func unspecified(a net.Addr) net.Addr {
 	port := 0
 	if t, ok := a.(*net.TCPAddr); ok {

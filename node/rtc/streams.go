@@ -17,9 +17,9 @@ type streamName struct {
 	repair   bool
 }
 
-// identify finds the place of a stream, in this order: as it was named before, here or on another node, by
-// the names in its header (RFC 8843 section 9.2, RFC 8852), by the SSRCs of the client's
-// description, by a payload type that a single section has. The caller holds mu.
+// identify determines the mid and rid of a stream. It tries, in order: an earlier identification on this or another
+// node, the header extensions (RFC 8843 section 9.2, RFC 8852), the SSRCs in the client's description, and a payload
+// type that only one section uses. The caller holds mu.
 func (u *uplink) identify(ssrc uint32, b []byte) (id streamName, ok bool) {
 	if id, ok = u.streamNames[ssrc]; ok {
 		return id, true
@@ -62,7 +62,7 @@ func (u *uplink) identify(ssrc uint32, b []byte) (id streamName, ok bool) {
 	return id, found == 1
 }
 
-// name notes the place of a stream, which the client names only at first.
+// name remembers the mid and rid of a stream, because the client only sends them in its first packets.
 func (u *uplink) name(ssrc uint32, id streamName) {
 	if u.streamNames == nil {
 		u.streamNames = make(map[uint32]streamName)
@@ -72,15 +72,15 @@ func (u *uplink) name(ssrc uint32, id streamName) {
 	}
 }
 
-// Stream is one RTP stream that a client sends. Browsers name the streams of a simulcast track in
-// header extensions, and only until they get a report of them (RFC 8852). A client that comes from
-// another node has long stopped, so that node passes the names on, from Streams to Expect.Streams.
+// Stream is one RTP stream that a client sends. Browsers identify simulcast streams in header extensions, but only
+// until they receive a report for them (RFC 8852). A client that moves here from another node stopped doing so long
+// ago, so that node passes the mapping on, from Streams to Expect.Streams.
 type Stream struct {
 	Rid          string
-	SSRC, Repair uint32 // Repair is 0 without retransmissions of their own
+	SSRC, Repair uint32 // Repair is the RTX SSRC, or 0 if there is none
 }
 
-// Streams lists the streams that came of a published track so far, by encoding.
+// Streams returns the streams received so far for a published track, by encoding.
 func (p *Peer) Streams(id relay.TrackID) (out [relay.MaxSpatial]Stream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -96,7 +96,7 @@ func (p *Peer) Streams(id relay.TrackID) (out [relay.MaxSpatial]Stream) {
 	return out
 }
 
-// nameStreams names the streams of a section that the client will not name again.
+// nameStreams records the rids of a section's streams, which the client will not send again.
 func (u *uplink) nameStreams(mid string, streams []Stream) {
 	for _, s := range streams {
 		if s.SSRC == 0 || s.Rid == "" {
@@ -109,15 +109,15 @@ func (u *uplink) nameStreams(mid string, streams []Stream) {
 	}
 }
 
-// unidentifiedStream is a stream whose packets belong to no track so far.
+// unidentifiedStream is a stream that has not been matched to a track yet.
 type unidentifiedStream struct {
 	since    int64 // arrival of its first packet
 	reported bool
 }
 
-// noteUnidentified reports a stream that stays without a track. A client that came from another node never
-// names such a stream again, so its connection is closed: it then reconnects and publishes anew. Any other
-// client would only repeat what it did. The caller holds mu.
+// noteUnidentified logs a stream that remains without a track. A client that moved here from another node will never
+// identify such a stream again, so its connection is closed, which makes it reconnect and republish. Closing would not
+// help with any other client, which would just do the same again. The caller holds mu.
 func (p *Peer) noteUnidentified(ssrc uint32, in *relay.Packet) {
 	const paddingBit, payloadTypeBits = 0x20, 0x7f
 	header := in.Buffer()

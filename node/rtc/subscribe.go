@@ -12,15 +12,16 @@ import (
 	"maille/relay/track"
 )
 
-// Subscriber sends one track to one client. It chooses a layer, renumbers, encrypts, and answers feedback.
+// Subscriber sends one track to one client. It selects a layer, rewrites sequence numbers, encrypts, and handles RTCP
+// feedback.
 type Subscriber struct {
 	peer *Peer
 	down Down
-	nth  uint64 // of the peer's subscriptions
+	nth  uint64 // creation order among the peer's subscriptions
 
 	section       *section   // guarded by Peer.mu, like the next two lines
-	ssrc, rtxSSRC uint32     // of the section
-	wait          answerWait // until the client knows the section
+	ssrc, rtxSSRC uint32     // the section's SSRCs
+	wait          answerWait // delays sending until the client knows the section
 	bound         atomic.Pointer[binding]
 
 	sent, bytes, resent atomic.Uint64
@@ -28,37 +29,37 @@ type Subscriber struct {
 	drops               relay.Drops
 	report              atomic.Pointer[ReceiverReport]
 
-	mu       sync.Mutex // guards all below
-	track    *track.Track
-	tap      *track.Tap // nil until started
-	out      forwarder
-	active   *activeState   // nil while idle; use state
-	demanded relay.LayerSet // what the tap was last told to want
-	watched  relay.LayerSet // and to hear, see forwarder.demand
-	rtxSeq   uint16         // next number of the retransmission stream
-	begun    uint16         // first number sent, of a packet with media
-	newest   uint16         // highest number sent
-	key      uint16         // where the newest keyframe begins, if keyed
-	keyed    bool
-	started  bool
-	ended    bool
-	delay    bool // the client is to be told the playout delay
+	mu         sync.Mutex // guards all below
+	track      *track.Track
+	tap        *track.Tap // nil until started
+	out        forwarder
+	active     *activeState   // nil while idle; use state
+	demanded   relay.LayerSet // the layers last requested from the tap
+	watched    relay.LayerSet // the layers last observed; see forwarder.demand
+	rtxSeq     uint16         // next RTX sequence number
+	initialSeq uint16         // sequence number of the first media packet sent
+	newest     uint16         // highest sequence number sent
+	key        uint16         // first sequence number of the latest keyframe, if keyed
+	keyed      bool
+	started    bool
+	ended      bool
+	delay      bool // the playout-delay extension must still be sent
 
 	silents    uint8 // silent packets sent, see Options.SilentPackets
-	silentAt   int64 // when the next one is sent, 0 until the track could send
+	silentAt   int64 // when the next one is due; 0 until the track can send
 	allocation allocation
 }
 
-// binding is what was negotiated with the client for this track.
+// binding holds the parameters negotiated with the client for this track.
 type binding struct {
-	pt, rtx  uint8 // rtx is 0 without retransmission format
-	red      uint8 // payload type of RED, 0 when the client does not take it
+	pt, rtx  uint8 // rtx is 0 if RTX was not negotiated
+	red      uint8 // RED payload type; 0 if the client does not accept RED
 	ssrc     uint32
 	rtxSSRC  uint32
-	counters *counters // of the two
+	counters *counters // for ssrc and rtxSSRC
 	ids      packet.ExtMap
-	usable   bool        // the client takes the codec
-	formats  []sdp.Codec // all that the client takes
+	usable   bool        // the client accepts the codec
+	formats  []sdp.Codec // all formats that the client accepts
 }
 
 func newSubscriber(p *Peer, d Down, t *track.Track) *Subscriber {
@@ -67,7 +68,7 @@ func newSubscriber(p *Peer, d Down, t *track.Track) *Subscriber {
 	_, s.delay = p.options.Playout.value(d.Kind)
 	s.allocation.class = d.Class
 	if p.path.short.Load() && d.Kind == relay.Video {
-		s.out.grant(allocate.Choice{On: true}, false, p.engine.now()) // the lowest layer for a start
+		s.out.grant(allocate.Choice{On: true}, false, p.engine.now()) // start with the lowest layer
 	}
 	p.path.dirty.Store(true)
 	return s
@@ -97,7 +98,7 @@ func (s *Subscriber) start() {
 	s.demanded, s.watched = demand, watched
 	s.mu.Unlock()
 
-	tap := t.Attach(s, demand) // closes s at once if the track has ended
+	tap := t.Attach(s, demand) // closes s immediately if the track has ended
 	tap.Observe(watched)
 	s.mu.Lock()
 	current := !s.ended && s.track == t
@@ -112,9 +113,9 @@ func (s *Subscriber) start() {
 	s.refresh()
 }
 
-// refresh shows a picture as soon as possible: by replaying the running group of pictures of the wanted
-// layer, else that of a lower one until the next keyframe of the wanted one comes. A client that sees a
-// picture already gets no replay, nor one whose path would queue it. A replay pushes, so it must not hold mu.
+// refresh gets video to the client as soon as possible. It replays the current GOP of the requested layer, or else that
+// of a lower layer until the requested layer's next keyframe arrives. Nothing is replayed if the client is already
+// receiving video, or if the replay would congest its link. A replay calls Push, so mu must not be held.
 func (s *Subscriber) refresh() {
 	now := s.peer.engine.now()
 	s.mu.Lock()
@@ -133,8 +134,8 @@ func (s *Subscriber) refresh() {
 	}
 }
 
-// replay shows the running group of pictures of the highest layer that the path allows. It reports whether
-// that is the wanted one.
+// replay sends the current GOP of the highest layer that the bandwidth allows. It reports whether that is the requested
+// layer.
 func (s *Subscriber) replay(tap *track.Tap, wanted uint8, now int64) bool {
 	for layer := int(wanted); layer >= 0; layer-- {
 		encoding := uint8(layer)
@@ -152,7 +153,7 @@ func (s *Subscriber) replay(tap *track.Tap, wanted uint8, now int64) bool {
 	return false
 }
 
-// offer makes ready for a picture of a lower layer than the wanted one.
+// offer prepares the selector for a keyframe of a lower layer than the requested one.
 func (s *Subscriber) offer(layer uint8) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -162,7 +163,7 @@ func (s *Subscriber) offer(layer uint8) {
 	}
 }
 
-// updateDemand tells the track which layers are wanted, if that changed; the caller holds mu.
+// updateDemand sends the required layers to the track if they have changed. The caller holds mu.
 func (s *Subscriber) updateDemand() {
 	demand, watched := s.out.demand()
 	if demand != s.demanded {
@@ -175,7 +176,8 @@ func (s *Subscriber) updateDemand() {
 	}
 }
 
-// updateTrack asks for layers, keyframes and packets. The caller holds mu, and may take the lock of the track.
+// updateTrack requests layers, keyframes and retransmissions from the track. The caller holds mu, which may be held
+// while taking the track's lock.
 func (s *Subscriber) updateTrack(now int64) {
 	if s.tap == nil {
 		return
@@ -194,7 +196,7 @@ func (s *Subscriber) updateTrack(now int64) {
 	}
 }
 
-// tick lets time pass while no packets do.
+// tick runs the subscriber's timers, which must advance even while no packets arrive.
 func (s *Subscriber) tick(now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -218,33 +220,35 @@ func (s *Subscriber) end() {
 // Close is called by the track when it ends. The peer frees the section.
 func (s *Subscriber) Close() { s.peer.unsubscribe(s.down.Sid, s) }
 
-// Select bounds the layers sent: spatial 0 to 2 from the smallest picture, temporal 0 to 3.
+// Select limits the layers that are sent. Spatial layers range from 0 (the lowest resolution) to 2, and temporal layers
+// from 0 to 3.
 func (s *Subscriber) Select(maxSpatial, maxTemporal uint8) {
-	s.change(func(w *layer.Want) { *w = clientWish(maxSpatial, maxTemporal, w.Paused) })
+	s.change(func(w *layer.Want) { *w = clientRequest(maxSpatial, maxTemporal, w.Paused) })
 }
 
-// Pause stops and resumes the packets; the section stays.
+// Pause pauses or resumes forwarding. The subscription keeps its section.
 func (s *Subscriber) Pause(paused bool) {
 	s.change(func(w *layer.Want) { w.Paused = paused })
 }
 
-func (s *Subscriber) change(f func(wish *layer.Want)) {
+func (s *Subscriber) change(f func(requested *layer.Want)) {
 	s.mu.Lock()
-	f(&s.out.wish)
+	f(&s.out.requested)
 	s.out.apply(s.peer.engine.now())
 	s.mu.Unlock()
 	s.refresh()
 }
 
 type SubscriberStats struct {
-	Packets, Bytes uint64 // sent for the first time; payload bytes
+	Packets, Bytes uint64 // excluding retransmissions; Bytes counts payload only
 	Resent         uint64 // packets
-	Nacked         uint64 // packets the client asked for again
-	Keyframes      uint64 // requests of the client
+	Nacked         uint64 // packets that the client NACKed
+	Keyframes      uint64 // keyframe requests from the client
 	Drops          map[string]uint64
 }
 
-// Report returns the packets sent for the first time, and the client's last receiver report or nil.
+// Report returns the number of packets sent, excluding retransmissions, and the client's latest receiver report, or
+// nil.
 func (s *Subscriber) Report() (sent uint64, last *ReceiverReport) {
 	return s.sent.Load(), s.report.Load()
 }

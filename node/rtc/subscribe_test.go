@@ -19,10 +19,10 @@ import (
 	"maille/relay/track"
 )
 
-// downlinkPair is a watching client and the node's end of it.
+// downlinkPair is a subscribing client and the node's peer for it.
 type downlinkPair struct {
-	*probe
-	w    *world
+	*recordingHandler
+	w    *testEnv
 	peer *Peer
 	pc   *webrtc.PeerConnection
 
@@ -38,9 +38,9 @@ type incoming struct {
 	reports  []rtcp.SenderReport
 }
 
-func (w *world) downlink(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngine)) *downlinkPair {
+func (w *testEnv) downlink(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngine)) *downlinkPair {
 	w.t.Helper()
-	d := &downlinkPair{probe: &probe{}, w: w, pc: w.browser(change...), in: make(map[string]*incoming)}
+	d := &downlinkPair{recordingHandler: &recordingHandler{}, w: w, pc: w.browser(change...), in: make(map[string]*incoming)}
 	d.onOffer = d.reply
 	d.pc.OnTrack(func(track *webrtc.TrackRemote, receiver *webrtc.RTPReceiver) {
 		in := &incoming{track: track, receiver: receiver}
@@ -59,12 +59,12 @@ func (w *world) downlink(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngi
 		}
 	})
 	var err error
-	d.peer, err = w.engine.NewPeer(d.probe, Options{Role: Downlink, Name: "watcher", Playout: w.playout, SilentPackets: w.opening})
+	d.peer, err = w.engine.NewPeer(d.recordingHandler, Options{Role: Downlink, Name: "watcher", Playout: w.playout, SilentPackets: w.silentPackets})
 	w.check(err)
 	return d
 }
 
-// readReports also lets pion answer with receiver reports.
+// readReports collects sender reports. Reading RTCP also lets pion respond with receiver reports.
 func (d *downlinkPair) readReports(in *incoming) {
 	for {
 		pkts, _, err := in.receiver.ReadRTCP()
@@ -89,7 +89,7 @@ func (d *downlinkPair) reply(sdp string, id uint32) {
 	d.w.check(d.peer.SetAnswer(answer.SDP, id))
 }
 
-// got returns what came of a track so far.
+// got returns the packets received so far for a track.
 func (d *downlinkPair) got(sid string) (*incoming, []rtp.Packet) {
 	d.rx.Lock()
 	defer d.rx.Unlock()
@@ -102,7 +102,7 @@ func (d *downlinkPair) got(sid string) (*incoming, []rtp.Packet) {
 
 func TestOffersAreDebouncedAndReuseSections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -155,11 +155,11 @@ func TestOffersAreDebouncedAndReuseSections(t *testing.T) {
 	})
 }
 
-// Only sections of music say that they have two channels, also once a client has
-// answered that it takes them, and when another track has the section.
+// Only sections with stereo tracks are offered as stereo. This holds even after the client has answered that it accepts
+// stereo, and when a section is reused for another track.
 func TestStereoIsOffered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -175,7 +175,7 @@ func TestStereoIsOffered(t *testing.T) {
 			_, err := d.peer.Subscribe(down, track.New(sid, down.Kind, down.Mime))
 			w.check(err)
 		}
-		// offered says of each audio section whose it is and what of opus.
+		// offered returns the track ID and Opus parameters of each audio section.
 		offered := func() (out []string) {
 			for _, m := range strings.Split(d.pc.CurrentRemoteDescription().SDP, "m=")[1:] {
 				_, fmtp, audio := strings.Cut(m, "a=fmtp:111 ")
@@ -208,7 +208,7 @@ func TestStereoIsOffered(t *testing.T) {
 
 func TestAnswerOfAnotherOfferIsIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -227,7 +227,7 @@ func TestAnswerOfAnotherOfferIsIgnored(t *testing.T) {
 				t.Errorf("state %s after an answer with another id", s)
 			}
 			w.check(d.peer.SetAnswer(answer.SDP, 0))
-			w.check(d.peer.SetAnswer(answer.SDP, 1)) // unasked by now
+			w.check(d.peer.SetAnswer(answer.SDP, 1)) // unsolicited at this point
 		}
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return d.last() == Connected })
@@ -236,7 +236,7 @@ func TestAnswerOfAnotherOfferIsIgnored(t *testing.T) {
 
 func TestRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -280,7 +280,7 @@ func ufrag(sdp string) string {
 
 func TestData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
@@ -333,13 +333,13 @@ func TestData(t *testing.T) {
 
 func TestSlowReaderIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		defer d.pc.GracefulClose()
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return d.last() == Connected })
-		w.check(w.router.Stop()) // the client hears nothing any more
+		w.check(w.router.Stop()) // cut off the client
 		var err error
 		n := 0
 		for ; err == nil && n < 1000; n++ {
@@ -358,21 +358,21 @@ func TestSlowReaderIsClosed(t *testing.T) {
 	})
 }
 
-// A track that ends takes only its own subscriber along, and not the one that replaces it at that moment
-// because the publisher has moved to this node.
+// A track that ends only closes its own subscriber, not one that is concurrently replacing it because the publisher has
+// moved to this node.
 func TestEndOfReplacedTrack(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
-		p, err := w.engine.NewPeer(&probe{}, Options{Role: Duplex, Name: "watcher"})
+		p, err := w.engine.NewPeer(&recordingHandler{}, Options{Role: Duplex, Name: "watcher"})
 		w.check(err)
 		down := Down{Sid: "TR_1", Kind: relay.Audio, Mime: webrtc.MimeTypeOpus}
 		here := track.New(down.Sid, down.Kind, down.Mime)
 		defer here.Close()
-		var ended atomic.Pointer[Subscriber] // whose track ends, again and again
+		var ended atomic.Pointer[Subscriber] // the subscriber that the goroutines below keep closing
 		var done atomic.Bool
 		var tracks sync.WaitGroup
 		for range 4 {
@@ -381,7 +381,7 @@ func TestEndOfReplacedTrack(t *testing.T) {
 					if s := ended.Load(); s != nil {
 						s.Close()
 					}
-					runtime.Gosched() // on one processor, each turn would otherwise last until it is preempted
+					runtime.Gosched() // on a single CPU, this loop would otherwise run until it is preempted
 				}
 			})
 		}

@@ -16,16 +16,15 @@ import (
 	"maille/relay/track"
 )
 
-// vp9Picture returns the packets of a picture with spatial layers, two packets a layer,
-// as Chromium writes them with scalability mode L3T3_KEY: without flexible mode, upper
-// layers predicted from below in keyframes only. The coded bytes are noise, as they are
-// under end to end encryption.
-func vp9Picture(n, layers int, noise *rand.Rand) (payloads [][]byte) {
+// vp9Frame returns the packets of a frame with spatial layers, two packets per layer, as Chromium writes them in
+// scalability mode L3T3_KEY: non-flexible mode, with inter-layer prediction only in keyframes. The coded bytes are
+// random, as they are with end-to-end encryption.
+func vp9Frame(n, layers int, noise *rand.Rand) (payloads [][]byte) {
 	temporal := temporal[n%4]
 	key := n == 0 || n%200 == 0
 	for s := range layers {
 		for part := range 2 {
-			first := byte(0x80 | 0x20) // picture id, layers
+			first := byte(0x80 | 0x20) // picture ID and layer indices present
 			if !key {
 				first |= 0x40
 			}
@@ -43,7 +42,7 @@ func vp9Picture(n, layers int, noise *rand.Rand) (payloads [][]byte) {
 				b[3] |= 1
 			}
 			if structure {
-				b = append(b, byte(layers-1)<<5) // sizes and group not told
+				b = append(b, byte(layers-1)<<5) // no resolutions or picture group
 			}
 			for range 20 {
 				b = append(b, byte(noise.Uint32()))
@@ -54,27 +53,27 @@ func vp9Picture(n, layers int, noise *rand.Rand) (payloads [][]byte) {
 	return payloads
 }
 
-// vp9Feed brings an SVC stream through the same reading as a client's.
+// vp9Feed pushes an SVC stream through the same packet inspection as a client's stream.
 type vp9Feed struct {
-	tr     *track.Track
-	look   *codec.Inspector
-	noise  *rand.Rand
-	n      int
-	seq    uint16
-	layers int
+	tr        *track.Track
+	inspector *codec.Inspector
+	noise     *rand.Rand
+	n         int
+	seq       uint16
+	layers    int
 }
 
 func newVP9Feed(tr *track.Track) *vp9Feed {
-	return &vp9Feed{tr: tr, look: codec.NewInspector(webrtc.MimeTypeVP9), noise: rand.New(rand.NewPCG(1, 2)), seq: 65000, layers: 3}
+	return &vp9Feed{tr: tr, inspector: codec.NewInspector(webrtc.MimeTypeVP9), noise: rand.New(rand.NewPCG(1, 2)), seq: 65000, layers: 3}
 }
 
-func (f *vp9Feed) picture() {
-	payloads := vp9Picture(f.n, f.layers, f.noise)
+func (f *vp9Feed) pushFrame() {
+	payloads := vp9Frame(f.n, f.layers, f.noise)
 	for i, payload := range payloads {
 		p := relay.NewPacket()
 		p.SSRC, p.Seq, p.Timestamp, p.Marker, p.Arrived = 9, f.seq, uint32(f.n)*3000, i == len(payloads)-1, relay.Now()
 		p.Payload = p.Buffer()[:copy(p.Buffer(), payload)]
-		f.look.Inspect(p)
+		f.inspector.Inspect(p)
 		f.tr.Push(p)
 		f.seq++
 	}
@@ -82,11 +81,11 @@ func (f *vp9Feed) picture() {
 	time.Sleep(20 * time.Millisecond)
 }
 
-// svcShown checks that packets are an unbroken stream with no layer above the two, and returns the
-// highest of each, how many pictures, and how many ended with a marker.
-func svcShown(t *testing.T, packets []rtp.Packet) (spatial, temporal uint8, pictures, ended int) {
+// svcShown checks that packets form a contiguous stream. It returns the highest spatial and temporal layers, the number
+// of frames, and the number of frames that ended with a marker bit.
+func svcShown(t *testing.T, packets []rtp.Packet) (spatial, temporal uint8, frameCount, ended int) {
 	t.Helper()
-	// What was sent from two goroutines at one moment can arrive in another order, as on any network.
+	// Packets that two goroutines send at the same instant can be reordered, as on any network.
 	packets = slices.Clone(packets)
 	slices.SortStableFunc(packets, func(a, b rtp.Packet) int { return int(int16(a.SequenceNumber - b.SequenceNumber)) })
 	for i, p := range packets {
@@ -99,43 +98,43 @@ func svcShown(t *testing.T, packets []rtp.Packet) (spatial, temporal uint8, pict
 			ended++
 		}
 		if i == 0 || p.Timestamp != packets[i-1].Timestamp {
-			pictures++
+			frameCount++
 			if i > 0 && !packets[i-1].Marker {
-				t.Fatalf("packet %d: the picture before has no end", i)
+				t.Fatalf("packet %d: the previous frame has no marker bit", i)
 			}
 		}
 		if i > 0 && p.SequenceNumber != packets[i-1].SequenceNumber+1 {
 			t.Fatalf("packet %d: number %d after %d", i, p.SequenceNumber, packets[i-1].SequenceNumber)
 		}
 	}
-	return spatial, temporal, pictures, ended
+	return spatial, temporal, frameCount, ended
 }
 
 func TestVP9LayersAreChosenByDescriptor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		src := &askedOf{}
+		src := &recordingSource{}
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP9)
 		defer tr.Close()
 		tr.SetSource(src)
 		s, k := watch(t, tr, Down{MaxSpatial: 1, MaxTemporal: 1}, relay.Now)
 		f := newVP9Feed(tr)
-		run := func(n int) (spatial, temporal uint8, pictures int) {
+		run := func(n int) (spatial, temporal uint8, frameCount int) {
 			from := len(k.got())
 			for range n {
-				f.picture()
+				f.pushFrame()
 			}
 			all := k.got()
 			svcShown(t, all)
-			spatial, temporal, pictures, _ = svcShown(t, all[from:])
-			return spatial, temporal, pictures
+			spatial, temporal, frameCount, _ = svcShown(t, all[from:])
+			return spatial, temporal, frameCount
 		}
 		if s, te, n := run(150); s != 1 || te != 1 || n < 74 || n > 76 {
-			t.Errorf("spatial %d, temporal %d, %d pictures", s, te, n)
+			t.Errorf("spatial %d, temporal %d, %d frames", s, te, n)
 		}
 		s.Select(0, 2)
 		run(10)
 		if s, te, n := run(30); s != 0 || te != 2 || n != 30 {
-			t.Errorf("after Select(0, 2): spatial %d, temporal %d, %d pictures", s, te, n)
+			t.Errorf("after Select(0, 2): spatial %d, temporal %d, %d frames", s, te, n)
 		}
 		asked := src.keys
 		s.Select(2, 2)
@@ -146,15 +145,15 @@ func TestVP9LayersAreChosenByDescriptor(t *testing.T) {
 		if s, _, _ := run(1); s != 0 {
 			t.Errorf("layer %d before a keyframe", s)
 		}
-		f.n = 200 // the next picture is a keyframe
+		f.n = 200 // the next frame is a keyframe
 		if s, te, _ := run(20); s != 2 || te != 2 {
 			t.Errorf("after the keyframe: spatial %d, temporal %d", s, te)
 		}
 		if n := shownLayer(s); n != 2 {
-			t.Errorf("layer %d is told", n)
+			t.Errorf("sending layer %d, want 2", n)
 		}
 
-		// A picture sent again has its end too.
+		// A retransmission of the last packet of a frame also has the marker bit.
 		s.Select(0, 2)
 		run(4)
 		all := k.got()
@@ -166,7 +165,7 @@ func TestVP9LayersAreChosenByDescriptor(t *testing.T) {
 	})
 }
 
-// Several encodings of VP9 are simulcast, not layers of one.
+// VP9 with several encodings is treated as simulcast, not SVC.
 func TestVP9SimulcastIsNotSVC(t *testing.T) {
 	for _, early := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -178,18 +177,18 @@ func TestVP9SimulcastIsNotSVC(t *testing.T) {
 				s, k = watch(t, tr, Down{MaxSpatial: 2, MaxTemporal: 3}, relay.Now)
 			}
 			noise := rand.New(rand.NewPCG(1, 2))
-			look := codec.NewInspector(webrtc.MimeTypeVP9)
-			push := func(pictures int) {
-				for range pictures {
+			inspector := codec.NewInspector(webrtc.MimeTypeVP9)
+			push := func(frameCount int) {
+				for range frameCount {
 					for encoding := range uint8(3) {
-						for i, payload := range vp9Picture(int(tr.Stats().Encodings[encoding].Packets/2)%50*4, 1, noise) {
+						for i, payload := range vp9Frame(int(tr.Stats().Encodings[encoding].Packets/2)%50*4, 1, noise) {
 							p := relay.NewPacket()
 							p.Encoding, p.Spatial = encoding, encoding
 							p.SSRC, p.Seq = uint32(encoding), uint16(tr.Stats().Encodings[encoding].Packets)
 							p.Timestamp, p.Marker, p.Arrived = uint32(tr.Stats().Encodings[encoding].Packets/2)*3000, i == 1, relay.Now()
 							p.Payload = p.Buffer()[:copy(p.Buffer(), payload)]
-							p.Payload[len(p.Payload)-1] = encoding // a mark
-							look.Inspect(p)
+							p.Payload[len(p.Payload)-1] = encoding // tag the packet with its encoding
+							inspector.Inspect(p)
 							tr.Push(p)
 						}
 					}
@@ -205,7 +204,7 @@ func TestVP9SimulcastIsNotSVC(t *testing.T) {
 			push(50)
 			out := k.got()
 			if len(out)-from != 100 {
-				t.Fatalf("%d packets of 50 pictures", len(out)-from)
+				t.Fatalf("%d packets of 50 frames", len(out)-from)
 			}
 			for i, p := range out[from:] {
 				if mark := p.Payload[len(p.Payload)-1]; mark != 2 {
@@ -222,9 +221,9 @@ func TestVP9SimulcastIsNotSVC(t *testing.T) {
 	}
 }
 
-// The numbers of dependency descriptors go on over changes of encoding, and a packet
-// sent again has the number it had.
-func TestFrameNumbersGoOn(t *testing.T) {
+// Frame numbers in dependency descriptors stay continuous across encoding switches, and a retransmitted packet keeps
+// its original frame number.
+func TestFrameNumbersAreContinuous(t *testing.T) {
 	var f frames
 	type sentFrame struct{ seq, number uint16 }
 	var sent []sentFrame
@@ -282,35 +281,35 @@ func (w *bitString) put(n int, v uint32) *bitString {
 	return w
 }
 
-// av1Descriptor is that of one whole frame of an L2T1_KEY stream.
+// av1Descriptor returns the dependency descriptor of a single-packet frame in an L2T1_KEY stream.
 func av1Descriptor(frame uint16, spatial uint32, structure bool) []byte {
 	w := new(bitString).put(2, 3).put(6, spatial).put(16, uint32(frame))
 	if structure {
 		w.put(5, 1<<4).put(6, 0).put(5, 1) // template ids from 0, two decode targets
 		w.put(2, 2).put(2, 3)              // a template for each spatial layer
-		w.put(4, 2<<2|3).put(4, 0<<2|2)    // how they serve each target
-		w.put(2, 0).put(1, 0).put(1, 0)    // no differences, chains or sizes
+		w.put(4, 2<<2|3).put(4, 0<<2|2)    // decode target indications
+		w.put(2, 0).put(1, 0).put(1, 0)    // no frame diffs, chains or resolutions
 	}
 	return w.b
 }
 
-// AV1 is judged by its dependency descriptor only.
+// AV1 layer selection only uses the dependency descriptor.
 func TestAV1LayersAreChosenByDescriptor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeAV1)
 		defer tr.Close()
 		s, k := watch(t, tr, Down{MaxSpatial: 0, MaxTemporal: 3}, relay.Now)
-		look, noise := codec.NewInspector(webrtc.MimeTypeAV1), rand.New(rand.NewPCG(3, 4))
+		inspector, noise := codec.NewInspector(webrtc.MimeTypeAV1), rand.New(rand.NewPCG(3, 4))
 		seq, frame := uint16(1), uint16(65500)
-		push := func(pictures int, key bool) {
-			for i := range pictures {
+		push := func(frameCount int, key bool) {
+			for i := range frameCount {
 				for spatial := range uint32(2) {
 					p := relay.NewPacket()
 					p.Seq, p.Timestamp, p.Marker, p.Arrived = seq, uint32(frame/2)*3000, spatial == 1, relay.Now()
 					b := binary.BigEndian.AppendUint64([]byte{byte(spatial)}, noise.Uint64())
 					p.Payload = p.Buffer()[:copy(p.Buffer(), b)]
 					p.Descriptor = av1Descriptor(frame, spatial, key && i == 0 && spatial == 0)
-					look.Inspect(p)
+					inspector.Inspect(p)
 					tr.Push(p)
 					seq++
 					frame++
@@ -345,8 +344,8 @@ func TestAV1LayersAreChosenByDescriptor(t *testing.T) {
 	})
 }
 
-// A link loses the packet that reports two omitted ones, and repairs it later. The client must not be left
-// with gaps: it would count them as lost and ask for them again and again.
+// A link loses the packet that reports two omitted packets, and retransmits it later. The client must not be left with
+// sequence gaps, which it would count as loss and NACK repeatedly.
 func TestLatePacketClosesTheGapsOfOmittedOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8)

@@ -1,7 +1,7 @@
 package rtc
 
-// trailerEnd ends the last packet of a frame to which its publisher added a packet trailer (LiveKit's
-// packet_trailer_features). The byte before it is the length of the whole trailer, inverted.
+// trailerEnd is the suffix of a frame's last packet if the publisher added a packet trailer (LiveKit's
+// packet_trailer_features). The byte before it is the length of the whole trailer, with its bits inverted.
 const trailerEnd = "LKTS"
 
 // withoutTrailer returns a payload without its packet trailer, if it has one.

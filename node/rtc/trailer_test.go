@@ -10,8 +10,8 @@ func TestWithoutTrailer(t *testing.T) {
 		"frame" + "ab\xf8LKTS":       "frame",
 		"frame" + "\xfaLKTS":         "frame",
 		"\xfaLKTS":                   "",
-		"frame" + "\xfbLKTS":         "frame\xfbLKTS", // shorter than its own end
-		"frame" + "\x00LKTS":         "frame\x00LKTS", // longer than the payload
+		"frame" + "\xfbLKTS":         "frame\xfbLKTS", // length is shorter than the trailer's suffix
+		"frame" + "\x00LKTS":         "frame\x00LKTS", // length exceeds the payload
 		"frame" + "ab\xf8LKTS" + "x": "frameab\xf8LKTSx",
 	} {
 		if got := string(withoutTrailer([]byte(payload))); got != want {

@@ -14,7 +14,7 @@ import (
 	"maille/node/rtc/srtp"
 )
 
-// wire is the media of a client without a connection: what it is sent is opened and kept.
+// wire is a fake media socket for a client without a PeerConnection. It decrypts and records the packets sent to it.
 type wire struct {
 	net.PacketConn
 	server *media.Server
@@ -27,7 +27,7 @@ type wire struct {
 	failed  error
 }
 
-// keysOf nobody: both ends know them.
+// testKeys returns all-zero SRTP keys for both ends.
 func testKeys(t testing.TB) (p srtp.Profile, material []byte, node srtp.Keys) {
 	t.Helper()
 	p = srtp.AEADAES128GCM
@@ -69,7 +69,7 @@ func newWire(t testing.TB, p *Peer) *wire {
 	return w
 }
 
-// toNowhere connects a peer to a socket that nobody reads, over real ones.
+// toNowhere connects a peer, over a real UDP socket, to a socket that is never read.
 func toNowhere(t testing.TB, p *Peer) *media.Server {
 	t.Helper()
 	var conns [2]*net.UDPConn
@@ -111,9 +111,9 @@ func (w *wire) WriteTo(b []byte, _ net.Addr) (int, error) {
 	return len(b), w.failed
 }
 
-// got returns what the client was sent. It belongs into a synctest bubble.
+// got returns the packets sent to the client. It must be called inside a synctest bubble.
 func (w *wire) got() []rtp.Packet {
-	synctest.Wait() // what was sent has left
+	synctest.Wait() // wait for pending sends
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.failed != nil {

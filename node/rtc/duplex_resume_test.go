@@ -10,8 +10,9 @@ import (
 	"maille/relay"
 )
 
-// unheard offers, and loses the answer as a client does whose socket ends meanwhile.
-func (d *duplexPair) unheard(o *webrtc.OfferOptions) {
+// offerAndLoseAnswer sends an offer and discards the answer, like a client whose signalling connection drops in
+// between.
+func (d *duplexPair) offerAndLoseAnswer(o *webrtc.OfferOptions) {
 	d.w.t.Helper()
 	offer, err := d.pc.CreateOffer(o)
 	d.w.check(err)
@@ -21,21 +22,21 @@ func (d *duplexPair) unheard(o *webrtc.OfferOptions) {
 	d.w.check(err)
 }
 
-// resume does what a client does on its new socket whose last offer has no answer: it
-// takes the answer before for one to that, and restarts ICE.
+// resume acts like a client that reconnects with an unanswered offer: it applies the previous answer to that offer, and
+// restarts ICE.
 func (d *duplexPair) resume() *webrtc.OfferOptions {
 	d.w.t.Helper()
 	d.w.check(d.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: d.text}))
 	return &webrtc.OfferOptions{ICERestart: true}
 }
 
-// A client that lost the answer which gave a section up, and resumes, is told so again
-// before the section carries another track: else it does not notice.
+// If a resuming client missed the answer that deactivated a section, the section is reported as inactive again before
+// it carries another track. Otherwise the client would not notice the change.
 func TestDuplexAnswerLost(t *testing.T) {
 	for name, lost := range map[string]int{"one": 1, "two in a row": 2} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newTestEnv(t)
 				defer w.close()
 				d := w.duplex()
 				defer d.pc.GracefulClose()
@@ -46,10 +47,10 @@ func TestDuplexAnswerLost(t *testing.T) {
 				answer := d.answering(nil)
 				d.peer.Unsubscribe("TR_A")
 				time.Sleep(time.Second)
-				d.unheard(nil)
+				d.offerAndLoseAnswer(nil)
 				d.subscribe("TR_B", relay.Video, webrtc.MimeTypeVP8)
 				for range lost - 1 {
-					d.unheard(d.resume())
+					d.offerAndLoseAnswer(d.resume())
 				}
 				d.answering(answer)
 				d.exchange(d.resume())
@@ -72,11 +73,11 @@ func TestDuplexAnswerLost(t *testing.T) {
 	}
 }
 
-// What a client was asked for before it resumed may never have reached it: it is asked
-// again soon, not when a client that is slow would be.
+// A request sent before the client resumed may have been lost, so it is repeated sooner than the normal timeout for a
+// slow client.
 func TestDuplexRequestLostWithTheSocket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.duplex()
 		defer d.pc.GracefulClose()

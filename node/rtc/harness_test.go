@@ -34,18 +34,18 @@ const (
 	clientIP = "10.0.0.2"
 )
 
-// world is a node's engine and a client's network inside a synctest bubble.
-type world struct {
+// testEnv is a node's engine and a client's network inside a synctest bubble.
+type testEnv struct {
 	t      *testing.T
 	engine *Engine
 	router *vnet.Router
 	client *vnet.Net
 	now    func() int64
-	// opening: those who watch hear of a track by its first packet.
-	opening bool
-	// playout is what those who watch are told.
+	// silentPackets sets Options.SilentPackets for subscribing clients.
+	silentPackets bool
+	// playout sets Options.Playout for subscribing clients.
 	playout      Playout
-	certificates []webrtc.Certificate // of clients; nil for new ones
+	certificates []webrtc.Certificate // the clients' certificates; nil generates new ones
 }
 
 func testLog() *slog.Logger {
@@ -56,9 +56,9 @@ func testLog() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
 }
 
-func newWorld(t *testing.T) *world {
+func newTestEnv(t *testing.T) *testEnv {
 	t.Helper()
-	w := &world{t: t}
+	w := &testEnv{t: t}
 	var err error
 	w.router, err = vnet.NewRouter(&vnet.RouterConfig{CIDR: "10.0.0.0/24", LoggerFactory: logging.NewDefaultLoggerFactory(), MinDelay: 5 * time.Millisecond})
 	w.check(err)
@@ -71,14 +71,14 @@ func newWorld(t *testing.T) *world {
 	w.check(w.router.Start())
 	udp, err := server.ListenPacket("udp4", serverIP+":7882")
 	w.check(err)
-	began := time.Now()
-	w.now = func() int64 { return int64(time.Since(began)) + 1e9 }
+	start := time.Now()
+	w.now = func() int64 { return int64(time.Since(start)) + 1e9 }
 	w.engine, err = NewEngine(Config{UDP: udp, HostIPs: []net.IP{net.ParseIP(serverIP)}, Log: testLog(), Now: w.now})
 	w.check(err)
 	return w
 }
 
-func (w *world) close() {
+func (w *testEnv) close() {
 	w.t.Helper()
 	w.check(w.engine.Close())
 	if n := len(w.engine.udp.socket.roaming.sessions); n > 0 {
@@ -87,7 +87,7 @@ func (w *world) close() {
 	w.check(w.router.Stop())
 }
 
-func (w *world) check(err error) {
+func (w *testEnv) check(err error) {
 	w.t.Helper()
 	if err != nil {
 		w.t.Fatal(err)
@@ -95,7 +95,7 @@ func (w *world) check(err error) {
 }
 
 // browser returns a client's PeerConnection with pion's own defaults.
-func (w *world) browser(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngine)) *webrtc.PeerConnection {
+func (w *testEnv) browser(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngine)) *webrtc.PeerConnection {
 	w.t.Helper()
 	m := &webrtc.MediaEngine{}
 	w.check(m.RegisterDefaultCodecs())
@@ -123,8 +123,8 @@ func (w *world) browser(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngin
 	return pc
 }
 
-// probe is a Handler that remembers.
-type probe struct {
+// recordingHandler is a Handler that records its calls.
+type recordingHandler struct {
 	mu          sync.Mutex // guards all below
 	states      []State
 	why         error
@@ -140,13 +140,13 @@ type probe struct {
 	onSections  func(audio, video uint32)
 }
 
-func (h *probe) Candidate(init string, final bool) {
+func (h *recordingHandler) Candidate(init string, final bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.trickled = append(h.trickled, fmt.Sprint(init, " ", final))
 }
 
-func (h *probe) Offer(sdp string, id uint32) {
+func (h *recordingHandler) Offer(sdp string, id uint32) {
 	h.mu.Lock()
 	h.offers = append(h.offers, id)
 	f := h.onOffer
@@ -156,7 +156,7 @@ func (h *probe) Offer(sdp string, id uint32) {
 	}
 }
 
-func (h *probe) Sections(audio, video uint32) {
+func (h *recordingHandler) Sections(audio, video uint32) {
 	h.mu.Lock()
 	h.asked = append(h.asked, [2]uint32{audio, video})
 	f := h.onSections
@@ -166,7 +166,7 @@ func (h *probe) Sections(audio, video uint32) {
 	}
 }
 
-func (h *probe) State(s State, why error) {
+func (h *recordingHandler) State(s State, why error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.states = append(h.states, s)
@@ -175,19 +175,19 @@ func (h *probe) State(s State, why error) {
 	}
 }
 
-func (h *probe) Published(p Published) {
+func (h *recordingHandler) Published(p Published) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.published = append(h.published, p)
 }
 
-func (h *probe) Unpublished(sid relay.TrackID) {
+func (h *recordingHandler) Unpublished(sid relay.TrackID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.unpublished = append(h.unpublished, sid)
 }
 
-func (h *probe) Demand(sid relay.TrackID, want relay.LayerSet) {
+func (h *recordingHandler) Demand(sid relay.TrackID, want relay.LayerSet) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.demands == nil {
@@ -196,7 +196,7 @@ func (h *probe) Demand(sid relay.TrackID, want relay.LayerSet) {
 	h.demands[sid] = want
 }
 
-func (h *probe) Stream(sid relay.TrackID, held bool) {
+func (h *recordingHandler) Stream(sid relay.TrackID, held bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.held == nil {
@@ -205,13 +205,13 @@ func (h *probe) Stream(sid relay.TrackID, held bool) {
 	h.held[sid] = held
 }
 
-func (h *probe) Data(ch Channel, b []byte) {
+func (h *recordingHandler) Data(ch Channel, b []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.data = append(h.data, ch.String()+" "+string(b))
 }
 
-func (h *probe) find(sid relay.TrackID) *Published {
+func (h *recordingHandler) find(sid relay.TrackID) *Published {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i := range h.published {
@@ -222,7 +222,7 @@ func (h *probe) find(sid relay.TrackID) *Published {
 	return nil
 }
 
-func (h *probe) last() State {
+func (h *recordingHandler) last() State {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.states) == 0 {
@@ -231,27 +231,27 @@ func (h *probe) last() State {
 	return h.states[len(h.states)-1]
 }
 
-// uplink is a publishing client and the node's end of it.
+// uplinkPair is a publishing client and the node's peer for it.
 type uplinkPair struct {
-	*probe
-	w    *world
+	*recordingHandler
+	w    *testEnv
 	peer *Peer
 	pc   *webrtc.PeerConnection
 	next uint32
 }
 
-func (w *world) uplink(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngine)) *uplinkPair {
+func (w *testEnv) uplink(change ...func(*webrtc.SettingEngine, *webrtc.MediaEngine)) *uplinkPair {
 	w.t.Helper()
-	u := &uplinkPair{probe: &probe{}, w: w, pc: w.browser(change...)}
+	u := &uplinkPair{recordingHandler: &recordingHandler{}, w: w, pc: w.browser(change...)}
 	var err error
-	u.peer, err = w.engine.NewPeer(u.probe, Options{Role: Uplink, Name: "client"})
+	u.peer, err = w.engine.NewPeer(u.recordingHandler, Options{Role: Uplink, Name: "client"})
 	w.check(err)
 	_, err = u.pc.CreateDataChannel("_reliable", nil)
 	w.check(err)
 	return u
 }
 
-// negotiate runs one offer of the client.
+// negotiate runs one offer/answer exchange, started by the client.
 func (u *uplinkPair) negotiate() {
 	u.w.t.Helper()
 	offer, err := u.pc.CreateOffer(nil)
@@ -264,7 +264,7 @@ func (u *uplinkPair) negotiate() {
 }
 
 // wait advances the bubble's time until cond holds.
-func (w *world) wait(what string, cond func() bool) {
+func (w *testEnv) wait(what string, cond func() bool) {
 	w.t.Helper()
 	for range 4000 {
 		if cond() {
@@ -275,18 +275,18 @@ func (w *world) wait(what string, cond func() bool) {
 	w.t.Fatalf("%s: not within 20 s", what)
 }
 
-// sending is one outgoing stream of a client.
-type sending struct {
-	w      *world
-	track  *rawTrack
-	sender *webrtc.RTPSender
-	mid    func() string
-	rid    string
-	seq    uint16
-	ts     uint32
-	pic    uint16
-	key    atomic.Bool // the next picture is a keyframe
-	silent atomic.Bool // it does not name the stream any more, as a browser after the first report
+// clientStream is one outgoing RTP stream of a client.
+type clientStream struct {
+	w       *testEnv
+	track   *rawTrack
+	sender  *webrtc.RTPSender
+	mid     func() string
+	rid     string
+	seq     uint16
+	ts      uint32
+	pic     uint16
+	key     atomic.Bool // the next frame is a keyframe
+	omitIDs atomic.Bool // omit mid and rid, as a browser does after the first report
 
 	mu     sync.Mutex // guards all below
 	past   map[uint16]rtp.Packet
@@ -294,7 +294,7 @@ type sending struct {
 }
 
 // ssrcOf is the SSRC of one of a client's streams.
-func ssrcOf(s *sending) uint32 {
+func ssrcOf(s *clientStream) uint32 {
 	for _, e := range s.sender.GetParameters().Encodings {
 		if e.RID == s.rid {
 			return uint32(e.SSRC)
@@ -308,17 +308,17 @@ type counter struct{ n atomic.Int64 }
 func (c *counter) add()     { c.n.Add(1) }
 func (c *counter) get() int { return int(c.n.Load()) }
 
-func (u *uplinkPair) audio(cid string) *sending {
+func (u *uplinkPair) audio(cid string) *clientStream {
 	u.w.t.Helper()
 	track := &rawTrack{kind: webrtc.RTPCodecTypeAudio, mime: webrtc.MimeTypeOpus, id: cid}
 	tr, err := u.pc.AddTransceiverFromTrack(track, webrtc.RTPTransceiverInit{Direction: webrtc.RTPTransceiverDirectionSendonly})
 	u.w.check(err)
-	return &sending{w: u.w, track: track, sender: tr.Sender(), mid: tr.Mid, seq: 65530, ts: 1000}
+	return &clientStream{w: u.w, track: track, sender: tr.Sender(), mid: tr.Mid, seq: 65530, ts: 1000}
 }
 
-func (u *uplinkPair) video(cid string, rids ...string) []*sending {
+func (u *uplinkPair) video(cid string, rids ...string) []*clientStream {
 	u.w.t.Helper()
-	var out []*sending
+	var out []*clientStream
 	var tr *webrtc.RTPTransceiver
 	for i, rid := range rids {
 		var err error
@@ -329,7 +329,7 @@ func (u *uplinkPair) video(cid string, rids ...string) []*sending {
 			err = tr.Sender().AddEncoding(track)
 		}
 		u.w.check(err)
-		out = append(out, &sending{
+		out = append(out, &clientStream{
 			w: u.w, track: track, sender: tr.Sender(), mid: tr.Mid, rid: rid,
 			seq: uint16(1000 * (i + 1)), ts: uint32(100000 * (i + 1)), pic: uint16(100 * (i + 1)),
 		})
@@ -337,7 +337,7 @@ func (u *uplinkPair) video(cid string, rids ...string) []*sending {
 	return out
 }
 
-// rawTrack is a track whose owner writes every header itself.
+// rawTrack is a local track for which the test writes the RTP headers.
 type rawTrack struct {
 	kind          webrtc.RTPCodecType
 	mime, id, rid string
@@ -369,7 +369,7 @@ func (r *rawTrack) Bind(c webrtc.TrackLocalContext) (out webrtc.RTPCodecParamete
 func (r *rawTrack) Unbind(webrtc.TrackLocalContext) error { return nil }
 
 // send writes one packet with the extensions that a browser writes.
-func (s *sending) send(payload []byte, marker bool) {
+func (s *clientStream) send(payload []byte, marker bool) {
 	s.w.t.Helper()
 	h := rtp.Header{Version: 2, SequenceNumber: s.seq, Timestamp: s.ts, Marker: marker}
 	s.seq++
@@ -382,8 +382,8 @@ func (s *sending) send(payload []byte, marker bool) {
 	s.write(h, payload, uriRid, false)
 }
 
-// again answers a NACK.
-func (s *sending) again(seq uint16) {
+// retransmit answers a NACK.
+func (s *clientStream) retransmit(seq uint16) {
 	s.mu.Lock()
 	p, ok := s.past[seq]
 	s.rtxSeq++
@@ -395,7 +395,7 @@ func (s *sending) again(seq uint16) {
 	}
 }
 
-func (s *sending) write(h rtp.Header, payload []byte, name string, rtx bool) {
+func (s *clientStream) write(h rtp.Header, payload []byte, name string, rtx bool) {
 	c, ok := s.track.context.Load().(webrtc.TrackLocalContext)
 	if !ok {
 		return
@@ -406,7 +406,7 @@ func (s *sending) write(h rtp.Header, payload []byte, name string, rtx bool) {
 	}
 	for _, e := range c.HeaderExtensions() {
 		switch {
-		case s.silent.Load():
+		case s.omitIDs.Load():
 		case e.URI == uriMid:
 			s.w.check(h.SetExtension(uint8(e.ID), []byte(s.mid())))
 		case e.URI == name && s.rid != "":
@@ -418,8 +418,8 @@ func (s *sending) write(h rtp.Header, payload []byte, name string, rtx bool) {
 	}
 }
 
-// frame sends a one-packet VP8 picture.
-func (s *sending) frame(key bool) {
+// frame sends a single-packet VP8 frame.
+func (s *clientStream) frame(key bool) {
 	s.ts += 1800
 	s.pic++
 	b := []byte{0x90, 0x80, 0x80 | byte(s.pic>>8), byte(s.pic), 1, 0, 0, 0x9d, 0x01, 0x2a, 64, 1, 180, 0, 0xaa}
@@ -429,13 +429,13 @@ func (s *sending) frame(key bool) {
 	s.send(b, true)
 }
 
-// sound sends one 20 ms opus packet.
-func (s *sending) sound() {
+// sendAudio sends one 20 ms Opus packet.
+func (s *clientStream) sendAudio() {
 	s.ts += 960
 	s.send([]byte{0x78, 1, 2, 3, 4}, false)
 }
 
-// every sends with f at an interval until stop is called.
+// every calls f at the given interval until stop is called.
 func every(d time.Duration, f func()) (stop func()) {
 	done, ended := make(chan struct{}), make(chan struct{})
 	go func() {

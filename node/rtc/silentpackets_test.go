@@ -17,19 +17,19 @@ import (
 	"maille/relay/track"
 )
 
-// quietMeeting is a client that watches a sound and a picture that send nothing yet.
+// quietMeeting is a client that subscribes to an audio track and a video track, neither of which has sent media yet.
 type quietMeeting struct {
-	*world
+	*testEnv
 	down *downlinkPair
 	mic  *track.Track
 	cam  *track.Track
 }
 
-func (w *world) quiet(opening bool, trailer []byte) *quietMeeting {
+func (w *testEnv) quiet(silentPackets bool, trailer []byte) *quietMeeting {
 	w.t.Helper()
-	w.opening = opening
+	w.silentPackets = silentPackets
 	m := &quietMeeting{
-		world: w, down: w.downlink(),
+		testEnv: w, down: w.downlink(),
 		mic: track.New("TR_AM", relay.Audio, webrtc.MimeTypeOpus, track.WithClock(w.now)),
 		cam: track.New("TR_VC", relay.Video, webrtc.MimeTypeVP8, track.WithClock(w.now)),
 	}
@@ -48,12 +48,12 @@ func (w *world) quiet(opening bool, trailer []byte) *quietMeeting {
 
 func (m *quietMeeting) close() {
 	m.check(m.down.pc.GracefulClose())
-	m.world.close()
+	m.testEnv.close()
 	m.mic.Close()
 	m.cam.Close()
 }
 
-// speak is media for a while.
+// speak sends one second of audio and video.
 func (m *quietMeeting) speak() {
 	cam := &camera{now: m.now}
 	for i := range 50 {
@@ -73,7 +73,7 @@ func (m *quietMeeting) both() bool {
 	return in != nil && other != nil
 }
 
-// gapless holds numbers together, and time that does not go back.
+// gapless checks that sequence numbers are contiguous and that timestamps never decrease.
 func gapless(t *testing.T, packets []rtp.Packet) {
 	t.Helper()
 	for i := 1; i < len(packets); i++ {
@@ -84,45 +84,44 @@ func gapless(t *testing.T, packets []rtp.Packet) {
 	}
 }
 
-// A client that hears of a track by its first packet hears of one that sends nothing: by
-// one packet that plays nothing, which what is played later follows as if it were sound
-// or picture itself.
-func TestQuietTrackIsHeardOf(t *testing.T) {
+// A client that only detects a track by its first packet gets one silent packet for an idle track. Later media
+// continues that packet's sequence numbers and timestamps.
+func TestIdleTrackSendsSilentPacket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := newWorld(t).quiet(true, nil)
+		m := newTestEnv(t).quiet(true, nil)
 		defer m.close()
 		m.wait("both tracks", m.both)
 		const pause = 10 * time.Second
 		time.Sleep(pause)
-		_, sound := m.down.got("TR_AM")
-		if len(sound) != 1 || !bytes.Equal(sound[0].Payload, silences[codec.Opus]) || sound[0].Padding {
-			t.Fatalf("of sound: %v", sound)
+		_, audio := m.down.got("TR_AM")
+		if len(audio) != 1 || !bytes.Equal(audio[0].Payload, silences[codec.Opus]) || audio[0].Padding {
+			t.Fatalf("audio: %v", audio)
 		}
-		_, picture := m.down.got("TR_VC")
-		if len(picture) != 1 || len(picture[0].Payload) != 0 || !picture[0].Padding {
-			t.Fatalf("of the picture: %v", picture)
+		_, video := m.down.got("TR_VC")
+		if len(video) != 1 || len(video[0].Payload) != 0 || !video[0].Padding {
+			t.Fatalf("video: %v", video)
 		}
 		m.speak()
-		_, sound = m.down.got("TR_AM")
-		_, picture = m.down.got("TR_VC")
-		if len(sound) != 51 || len(picture) != 101 {
-			t.Fatalf("%d packets of sound, %d of the picture", len(sound), len(picture))
+		_, audio = m.down.got("TR_AM")
+		_, video = m.down.got("TR_VC")
+		if len(audio) != 51 || len(video) != 101 {
+			t.Fatalf("%d audio packets, %d video packets", len(audio), len(video))
 		}
-		gapless(t, sound)
-		gapless(t, picture)
-		if picture[1].Payload[6] != 0 || picture[1].Timestamp == picture[0].Timestamp {
-			t.Errorf("the picture begins with %v", picture[1])
+		gapless(t, audio)
+		gapless(t, video)
+		if video[1].Payload[6] != 0 || video[1].Timestamp == video[0].Timestamp {
+			t.Errorf("the video starts with %v", video[1])
 		}
-		if d := sound[1].Timestamp - sound[0].Timestamp; d < 48*9000 || d > 48*11000 {
+		if d := audio[1].Timestamp - audio[0].Timestamp; d < 48*9000 || d > 48*11000 {
 			t.Errorf("%d ticks of silence in %v", d, pause)
 		}
 	})
 }
 
-// What did not arrive is sent again, and what the client did report is not.
-func TestOpeningLost(t *testing.T) {
+// A silent packet is resent if it was lost, but not once the client has reported it.
+func TestLostSilentPacketIsResent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		var lost atomic.Int64
 		w.router.AddChunkFilter(func(c vnet.Chunk) bool {
 			b := c.UserData()
@@ -144,30 +143,30 @@ func TestOpeningLost(t *testing.T) {
 	})
 }
 
-// Sound that is encrypted is opened with what the client knows for the server's.
-func TestOpeningOfEncryptedSound(t *testing.T) {
+// On an encrypted audio track, the silent packet has the trailer by which clients recognize server-generated frames.
+func TestSilentPacketForEncryptedAudio(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := newWorld(t).quiet(true, []byte("trailer"))
+		m := newTestEnv(t).quiet(true, []byte("trailer"))
 		defer m.close()
 		m.wait("both tracks", m.both)
-		_, sound := m.down.got("TR_AM")
-		if want := append(bytes.Clone(silences[codec.Opus]), "trailer"...); !bytes.Equal(sound[0].Payload, want) {
-			t.Errorf("%x, want %x", sound[0].Payload, want)
+		_, audio := m.down.got("TR_AM")
+		if want := append(bytes.Clone(silences[codec.Opus]), "trailer"...); !bytes.Equal(audio[0].Payload, want) {
+			t.Errorf("%x, want %x", audio[0].Payload, want)
 		}
 	})
 }
 
-// Browsers know their tracks by the description, and are sent no more than media.
-func TestNoOpeningForBrowsers(t *testing.T) {
+// Browsers learn about tracks from the SDP, so they get no silent packets.
+func TestNoSilentPacketsForBrowsers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := newWorld(t).quiet(false, nil)
+		m := newTestEnv(t).quiet(false, nil)
 		defer m.close()
 		time.Sleep(10 * time.Second)
 		m.speak()
-		_, sound := m.down.got("TR_AM")
-		_, picture := m.down.got("TR_VC")
-		if len(sound) != 50 || len(picture) != 100 {
-			t.Errorf("%d packets of sound, %d of the picture", len(sound), len(picture))
+		_, audio := m.down.got("TR_AM")
+		_, video := m.down.got("TR_VC")
+		if len(audio) != 50 || len(video) != 100 {
+			t.Errorf("%d audio packets, %d video packets", len(audio), len(video))
 		}
 	})
 }

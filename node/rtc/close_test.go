@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Packets that come behind a client's goodbye wait for no lock that pion holds while it
-// closes the connection. If one does, the clock of the bubble stands still.
-func TestPacketsBehindAGoodbye(t *testing.T) {
+// Packets that arrive after the client has closed the connection must not wait for a lock that pion holds while
+// closing. If one does, the synctest clock stops and the test hangs.
+func TestPacketsAfterClientClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		defer w.close()
 		d := w.downlink()
 		w.check(d.peer.Negotiate())
@@ -18,9 +18,9 @@ func TestPacketsBehindAGoodbye(t *testing.T) {
 		time.Sleep(time.Second)
 		w.check(d.pc.GracefulClose())
 		<-d.peer.done
-		time.Sleep(50 * time.Millisecond) // in most runs pion waits for 400 ms
+		time.Sleep(50 * time.Millisecond) // pion usually holds the lock for 400 ms
 		d.peer.filter.mu.Lock()
-		d.peer.filter.over = true
+		d.peer.filter.clientClosed = true
 		d.peer.filter.mu.Unlock()
 		d.peer.filter.passes([]byte{typeHandshake})
 		<-d.peer.ended
