@@ -1,6 +1,7 @@
 package link
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -23,6 +24,8 @@ type channels struct {
 	in     map[string]chan struct{} // closed once the newest stream with that name has been read to EOF
 	bytes  int                      // bytes queued or being written, across all channels
 	closed bool                     // prevents new writers from starting
+	// written is closed when the next batch has been written on any channel. It is nil unless SendWait is blocked.
+	written chan struct{}
 }
 
 const (
@@ -32,6 +35,9 @@ const (
 	// A channel used with Offer queues at most offerBytes bytes and offerQueue messages.
 	offerBytes = 256 << 10
 	offerQueue = 1024
+	// waitWindowSize is the number of bytes that SendWait queues on a channel. It only has to keep the channel's writer
+	// busy: data in flight is held by QUIC and does not count.
+	waitWindowSize = 256 << 10
 )
 
 // channel is one ordered channel to the peer. Its first message opens the QUIC stream.
@@ -60,12 +66,53 @@ func (s *Session) Send(name string, msg []byte) error {
 	if err != nil {
 		return err
 	}
-	if len(c.pending) >= channelQueue || c.bytes+len(msg) > channelBytes || cs.bytes+len(msg) > channelsBytes {
+	if !cs.fits(c, len(msg)) {
 		s.end(ErrFull)
 		return ErrFull
 	}
 	cs.enqueue(c, msg)
 	return nil
+}
+
+// SendWait is Send for bulk transfers. It blocks until the message fits into the channel's window of 256 kB, or until
+// the channel is empty if the message is larger than that. A nil error means that the message is queued, not that it has
+// arrived. SendWait returns ErrClosed when the session ends, and ctx.Err() when ctx is done.
+func (s *Session) SendWait(ctx context.Context, name string, msg []byte) error {
+	for ctx.Err() == nil {
+		written, err := s.channels.enqueueInWindow(name, msg)
+		if written == nil {
+			return err
+		}
+		select {
+		case <-written:
+		case <-ctx.Done():
+		case <-s.ctx.Done():
+		}
+	}
+	return ctx.Err()
+}
+
+// enqueueInWindow queues a message for SendWait. If there is no room, it returns a channel that signals when to retry.
+func (cs *channels) enqueueInWindow(name string, msg []byte) (written <-chan struct{}, err error) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	c, err := cs.use(name, len(msg), maxMessage)
+	if err != nil {
+		return nil, err
+	}
+	if cs.fits(c, len(msg)) && (c.bytes == 0 || c.bytes+len(msg) <= waitWindowSize) {
+		cs.enqueue(c, msg)
+		return nil, nil
+	}
+	if cs.written == nil {
+		cs.written = make(chan struct{})
+	}
+	return cs.written, nil
+}
+
+// fits reports whether a message stays within the limits of its channel and of the session.
+func (cs *channels) fits(c *channel, size int) bool {
+	return len(c.pending) < channelQueue && c.bytes+size <= channelBytes && cs.bytes+size <= channelsBytes
 }
 
 // Offer is a best-effort version of Send: if the peer reads too slowly, the channel's oldest messages are dropped and
@@ -131,6 +178,10 @@ func (cs *channels) writePending(c *channel) {
 		cs.account(c, c.pendingBytes-c.bytes) // the previous batch has been written
 		batch := c.pending
 		c.pending, c.pendingBytes, c.writing = nil, 0, len(batch) > 0
+		if cs.written != nil {
+			close(cs.written)
+			cs.written = nil
+		}
 		cs.mu.Unlock()
 		if len(batch) == 0 {
 			return

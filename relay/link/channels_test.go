@@ -1,6 +1,8 @@
 package link
 
 import (
+	"context"
+	"errors"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -51,6 +53,56 @@ func TestIdleChannelsAreClosed(t *testing.T) {
 		}
 		if len(kept) != rounds {
 			t.Errorf("kept: %v, want %d messages", kept, rounds)
+		}
+	})
+}
+
+func TestSendWaitBlocksWhileThePeerIsNotReading(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, conditions{Delay: ms})
+		defer p.stop()
+		sa, _ := p.sessions(t)
+		// fill sends numbered messages until SendWait has blocked for a second, and returns how many were queued.
+		fill := func(name string) (n int) {
+			for ; ; n++ {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				err := sa.SendWait(ctx, name, append(make([]byte, 32<<10), byte(n)))
+				cancel()
+				if errors.Is(err, context.DeadlineExceeded) {
+					return n
+				} else if err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		resume := p.b.stall("bulk")
+		n := fill("bulk")
+		sa.channels.mu.Lock()
+		if sa.channels.bytes > waitWindowSize {
+			t.Errorf("%d bytes are queued", sa.channels.bytes)
+		}
+		sa.channels.mu.Unlock()
+
+		time.AfterFunc(time.Second, resume)
+		if err := sa.SendWait(t.Context(), "bulk", append(make([]byte, 2*waitWindowSize), byte(n))); err != nil {
+			t.Fatal("message larger than the window:", err)
+		}
+		settle(time.Second)
+		got := p.b.received("bulk")
+		if len(got) != n+1 {
+			t.Fatalf("received %d messages, want %d", len(got), n+1)
+		}
+		for i, m := range got {
+			if m[len(m)-1] != byte(i) {
+				t.Fatalf("message %d is out of order", i)
+			}
+		}
+
+		p.b.stall("other")
+		fill("other")
+		time.AfterFunc(time.Second, sa.GiveUp)
+		if err := sa.SendWait(t.Context(), "other", make([]byte, waitWindowSize)); !errors.Is(err, ErrClosed) {
+			t.Error("after the session ended:", err)
 		}
 	})
 }

@@ -115,6 +115,7 @@ type node struct {
 	messages map[string][]string
 	onUp     func(*Session)
 	gates    map[string]chan struct{} // Serve blocks until its room's channel is closed
+	stalls   map[string]chan struct{} // by link channel; Message blocks until it is closed
 }
 
 func startNode(t testing.TB, n *network, id Identity, name, ip string, change ...func(*Config)) *node {
@@ -158,8 +159,36 @@ func (n *node) Down(s *Session, err error) {
 
 func (n *node) Message(s *Session, channel string, msg []byte) {
 	n.mu.Lock()
+	stall := n.stalls[channel]
+	n.mu.Unlock()
+	if stall != nil {
+		select {
+		case <-stall:
+		case <-s.Done():
+		}
+	}
+	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.messages[channel] = append(n.messages[channel], string(msg))
+}
+
+// stall makes Message block on the given channels until resume is called.
+func (n *node) stall(channels ...string) (resume func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	stall := make(chan struct{})
+	n.stalls = make(map[string]chan struct{})
+	for _, name := range channels {
+		n.stalls[name] = stall
+	}
+	return func() { close(stall) }
+}
+
+// received returns the messages that have arrived on a channel.
+func (n *node) received(channel string) []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.messages[channel]
 }
 
 func (n *node) Serve(s *Session, ref TrackRef) (*track.Track, error) {
