@@ -22,27 +22,28 @@ var (
 )
 
 func chromiumSection(name string) string {
-	b, _ := chromiumFiles.ReadFile("chromium/" + name + ".sdp") // embedded above
+	b, _ := chromiumFiles.ReadFile("chromium/" + name + ".sdp") // embedded, so it cannot fail
 	return strings.ReplaceAll(string(b), "\n", "\r\n")
 }
 
-// firstReceivingMid is above the mids of pion, which counts the data channels and the published tracks from 0.
+// firstReceivingMid is higher than any mid that pion assigns. pion numbers the data channel and published track m-lines
+// from 0.
 const firstReceivingMid = 100
 
-// chromiumOffers writes offers of the size and shape of Chromium's. pion takes time for each m-line in each exchange, which
-// limited a load test to 45 participants with 90 tracks on two cores. So pion gets only the m-lines for data and for sending,
-// and those for receiving exist only as text.
+// chromiumOffers generates offers with the size and structure of Chromium's. pion spends CPU time on every m-line in
+// every negotiation, which would limit a load test to 45 participants with 90 tracks on two cores. pion is therefore
+// given only the data and sending m-lines, and the receiving m-lines exist only as text.
 type chromiumOffers struct {
-	sections []offeredSection // in the order of the offer, which may only grow (RFC 8829 section 5.2.2)
+	sections []offeredSection // in offer order; append-only (RFC 8829 section 5.2.2)
 	latest   webrtc.SessionDescription
 }
 
 type offeredSection struct {
 	mid      string
-	template string // empty for an m-line of pion
+	template string // empty if pion manages the m-line
 }
 
-// addReceiving adds m-lines to receive on.
+// addReceiving adds receive-only m-lines.
 func (c *chromiumOffers) addReceiving(audio, video int) {
 	if len(c.sections) == 0 {
 		// The data channels come first, because servers put their candidates into the first m-line, and pion needs those.
@@ -57,7 +58,7 @@ func (c *chromiumOffers) addReceiving(audio, video int) {
 	}
 }
 
-// expand returns the offer for the server that corresponds to an offer of pion.
+// expand converts an offer from pion into the full offer for the server.
 func (c *chromiumOffers) expand(offer webrtc.SessionDescription) string {
 	c.latest = offer
 	session, own := splitSDP(offer.SDP)
@@ -72,7 +73,7 @@ func (c *chromiumOffers) expand(offer webrtc.SessionDescription) string {
 	}
 	mids, size := make([]string, len(c.sections)), len(offer.SDP)+len(own)*len(chromiumVideoSend)
 	for i, s := range c.sections {
-		const midAndDirection = 32 // bytes, also for the BUNDLE group
+		const midAndDirection = 32 // bytes, including the mid's entry in the BUNDLE group
 		mids[i] = s.mid
 		size += len(s.template) + len(transport) + midAndDirection
 	}
@@ -94,7 +95,7 @@ func (c *chromiumOffers) expand(offer webrtc.SessionDescription) string {
 		case strings.HasPrefix(text, "m=audio"):
 			template = chromiumAudio
 			fallthrough
-		default: // pion takes the payload types and extension IDs of the answer
+		default: // pion adopts the payload types and extension IDs in the answer
 			write(template, transport, linesOf(text, "a=mid:", "a=send", "a=recvonly", "a=inactive", "a=msid:", "a=ssrc", "a=rid:", "a=simulcast:"))
 		}
 	}

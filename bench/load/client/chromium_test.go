@@ -14,15 +14,16 @@ import (
 	"maille/node/rtc/sdp"
 )
 
-// With 149 other microphones and cameras, Chromium 156 offers about 850 kB. pion sees none of the receiving m-lines.
-func TestOffersOfChromium(t *testing.T) {
+// With 149 other participants that each publish a microphone and a camera, an offer from Chromium 156 is about 850 kB.
+// pion sees none of the receiving m-lines.
+func TestChromiumOffers(t *testing.T) {
 	const others = 149
 	var offline webrtc.SettingEngine
 	offline.SetIPFilter(func(net.IP) bool { return false })
 	offline.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
 	api := webrtc.NewAPI(webrtc.WithSettingEngine(offline), webrtc.WithInterceptorRegistry(new(interceptor.Registry)))
 	c := newClient(Options{Single: true, Chromium: true, DTLSClient: true, API: api})
-	check(t, c.peers())
+	check(t, c.createPeerConnections())
 	defer func() { check(t, c.Drop()) }()
 	q := make(url.Values)
 	check(t, c.joinRequest(q, false))
@@ -41,9 +42,9 @@ func TestOffersOfChromium(t *testing.T) {
 	check(t, (&Published{c: c}).addSection(camera))
 	own, err := c.pub.CreateOffer(nil)
 	check(t, err)
-	c.described(own)
+	c.offerMessage(own)
 	check(t, c.addSections(others-firstSections, others-firstSections))
-	offer := c.described(own).Sdp
+	offer := c.offerMessage(own).Sdp
 
 	if len(offer) < 800_000 || len(offer) > 900_000 || len(c.pub.GetTransceivers()) != 1 {
 		t.Errorf("an offer of %d bytes, with %d transceivers in pion", len(offer), len(c.pub.GetTransceivers()))

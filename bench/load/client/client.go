@@ -22,7 +22,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// Options say where and how a client joins.
+// Options configures where and how a client joins.
 type Options struct {
 	URL   string // ws://host:port, with an optional query (region=...)
 	Token string
@@ -32,25 +32,25 @@ type Options struct {
 	Net transport.Net
 	// TCP sends media over ICE-TCP only, on the host's network.
 	TCP bool
-	// Relay sends media through the TURN servers in the join response only. With Single it needs
-	// LateOffer, because pion gathers candidates with the first offer.
+	// Relay sends media only through the TURN servers in the join response. With Single it requires LateOffer, because
+	// pion gathers candidates when it applies the first offer.
 	Relay bool
 	// NoAutoSubscribe makes the client subscribe only to the tracks given to Subscribe.
 	NoAutoSubscribe bool
-	// Trailers adds LiveKit's packet trailers to the VP8 frames that the client sends, and says that it reads
-	// those of others.
+	// Trailers adds LiveKit's packet trailers to the VP8 frames that the client sends, and advertises support for
+	// receiving them.
 	Trailers bool
 	// AllowPause lets the server pause video for lack of bandwidth (LiveKit's subscriber_allow_pause).
 	AllowPause bool
-	// Codecs are the codecs besides Opus ("video/VP8"), in order of preference. nil means all
-	// that pion has.
+	// Codecs lists the codecs other than Opus, such as "video/VP8", in order of preference. nil means all of pion's
+	// default codecs.
 	Codecs []string
-	// Single joins with one peer connection for both directions, as browsers do by default
-	// (/rtc/v1). LateOffer sends the first offer after the join request and not in it, as
-	// Firefox does.
+	// Single joins with one peer connection for both directions (/rtc/v1), as browsers do by default. LateOffer sends
+	// the first offer after the join request instead of inside it, as Firefox does.
 	Single, LateOffer bool
-	// Chromium makes the signalling as large as that of Chromium: offers have its m-lines, and the WebSocket offers
-	// compression. It needs Single. pion does not see the receiving m-lines, so the caller reads media from the socket.
+	// Chromium makes the signalling traffic as large as Chromium's: offers contain Chromium's m-lines, and the
+	// WebSocket offers compression. It requires Single. pion does not see the receiving m-lines, so the caller must
+	// read media from the socket.
 	Chromium bool
 	// After is an earlier client whose session this one resumes, on any node. See Republish.
 	After *Client
@@ -60,41 +60,41 @@ type Options struct {
 	Browser string
 	// NoTransportCC disables transport-wide congestion control. The caller sends REMB instead.
 	NoTransportCC bool
-	// API is a pion API to use instead of one made from Net, Codecs and NoTransportCC.
+	// API is a pion API to use instead of one built from Net, Codecs and NoTransportCC.
 	API *webrtc.API
-	// Eager uses a path as soon as the server has answered on it, as browsers do; pion waits up to 200 ms.
+	// Eager nominates a candidate pair as soon as the server responds on it, as browsers do. By default, pion waits up
+	// to 200 ms.
 	Eager bool
-	// DTLSClient makes this side start the DTLS handshake on every connection. Some servers would start it themselves.
+	// DTLSClient makes this side initiate the DTLS handshake on every connection. Some servers would otherwise initiate
+	// it.
 	DTLSClient bool
-	// Forget makes the client keep neither the other participants nor data packets, for long tests with
-	// hundreds of clients.
+	// Forget makes the client discard participant updates and data packets, for long tests with hundreds of clients.
 	Forget bool
-	// OnSignal is called with every signalling message of the server, by the goroutine that
-	// reads them.
+	// OnSignal is called with every signalling message from the server, on the goroutine that reads them.
 	OnSignal func(*livekit.SignalResponse)
 }
 
-// maxMessage bounds one signalling message from the server.
-const maxMessage = 4 << 20
+// maxMessageSize is the size limit for a signalling message from the server, in bytes.
+const maxMessageSize = 4 << 20
 
-// Client is a participant. Close ends it.
+// Client is a participant in a room. Call Close to leave.
 type Client struct {
 	opts   Options
 	ws     atomic.Pointer[websocket.Conn]
 	ctx    context.Context
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
-	// reading waits for the goroutine that reads the socket. cut is set while the client closes
-	// the socket itself.
+	// reading tracks the goroutine that reads the WebSocket. cut is set while the client closes the WebSocket
+	// deliberately.
 	reading sync.WaitGroup
 	cut     atomic.Bool
 
-	pub, sub *webrtc.PeerConnection
-	joined   chan struct{} // closed on JoinResponse
-	ready    chan struct{} // closed when the peer connection that receives media is connected
-	readyOne sync.Once
-	leftOne  sync.Once
-	left     chan struct{} // closed on LeaveRequest or when the socket breaks
+	pub, sub  *webrtc.PeerConnection
+	joined    chan struct{} // closed on JoinResponse
+	ready     chan struct{} // closed when the peer connection that receives media is connected
+	readyOnce sync.Once
+	leftOnce  sync.Once
+	left      chan struct{} // closed on LeaveRequest or when the socket breaks
 	// Closed when the server has closed the data channels of a peer connection.
 	pubClosed, subClosed chan struct{}
 
@@ -107,7 +107,7 @@ type Client struct {
 	received     map[string]*Received               // by track sid
 	data         []*livekit.DataPacket
 	tracks       dataTracks
-	sequence     uint32 // of the last reliable packet sent
+	sequence     uint32 // sequence number of the last reliable packet sent
 	channels     map[string]*webrtc.DataChannel
 	nego         negotiation
 	earlyPub     []webrtc.ICECandidateInit
@@ -128,7 +128,7 @@ func newClient(o Options) *Client {
 		published: make(map[string]chan *livekit.TrackInfo), received: make(map[string]*Received),
 		channels: make(map[string]*webrtc.DataChannel), quality: make(map[string]*livekit.SubscribedQualityUpdate),
 		announced: make(map[string]*livekit.TrackInfo),
-		changed:   make(chan struct{}), nego: negotiation{turn: make(chan struct{}, 1)},
+		changed:   make(chan struct{}), nego: negotiation{sem: make(chan struct{}, 1)},
 	}
 	if o.Chromium {
 		c.nego.chromium = new(chromiumOffers)
@@ -140,7 +140,7 @@ func newClient(o Options) *Client {
 // Connect joins the room and returns when the client can receive media.
 func Connect(ctx context.Context, o Options) (*Client, error) {
 	c := newClient(o)
-	err := c.peers()
+	err := c.createPeerConnections()
 	if err == nil {
 		err = c.dial(ctx, o.After != nil)
 	}
@@ -180,7 +180,7 @@ func (c *Client) dial(ctx context.Context, resume bool) error {
 	u.RawQuery = q.Encode()
 	token := c.opts.Token
 	if resume {
-		token = cmp.Or(c.Token(), token) // as SDKs do
+		token = cmp.Or(c.Token(), token) // use the refreshed token, as SDKs do
 	}
 	tr := &http.Transport{DialContext: c.opts.Dial, DisableKeepAlives: true}
 	defer tr.CloseIdleConnections()
@@ -199,7 +199,7 @@ func (c *Client) dial(ctx context.Context, resume bool) error {
 		}
 		return fmt.Errorf("client: dial: %w", err)
 	}
-	ws.SetReadLimit(maxMessage)
+	ws.SetReadLimit(maxMessageSize)
 	c.ws.Store(ws)
 	return nil
 }
@@ -225,7 +225,7 @@ func (c *Client) joinQuery(q url.Values, resume bool) {
 	}
 }
 
-func (c *Client) peers() error {
+func (c *Client) createPeerConnections() error {
 	api, err := c.opts.API, error(nil)
 	if api == nil {
 		if api, err = newAPI(c.opts); err != nil {
@@ -259,7 +259,7 @@ func (c *Client) peers() error {
 	}
 	c.sub.OnConnectionStateChange(func(s webrtc.PeerConnectionState) {
 		if s == webrtc.PeerConnectionStateConnected {
-			c.readyOne.Do(func() { close(c.ready) })
+			c.readyOnce.Do(func() { close(c.ready) })
 		}
 	})
 	c.sub.OnTrack(c.onTrack)
@@ -326,7 +326,7 @@ func (c *Client) end(err error) {
 	}
 	c.notify()
 	c.mu.Unlock()
-	c.leftOne.Do(func() { close(c.left) })
+	c.leftOnce.Do(func() { close(c.left) })
 }
 
 // notify wakes the goroutines in Wait. mu must be held.
@@ -346,7 +346,7 @@ func (c *Client) Wait(ctx context.Context, what string, ok func() bool) error {
 		}
 		select {
 		case <-changed:
-		case <-time.After(20 * time.Millisecond): // media does not signal a change
+		case <-time.After(20 * time.Millisecond): // poll, because receiving media does not call notify
 		case <-ctx.Done():
 			return fmt.Errorf("client: waiting for %s: %w", what, ctx.Err())
 		}
@@ -363,7 +363,8 @@ func (c *Client) Err() error {
 	return c.err
 }
 
-// Resumable reports whether the session may go on with Resume: the server has not ended it, or says so.
+// Resumable reports whether the session can be continued with Resume, that is, the server has either sent no
+// LeaveRequest or asked for a resume.
 func (c *Client) Resumable() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -377,7 +378,7 @@ func (c *Client) SentAway() bool {
 	return c.leave != nil && c.leave.Action == livekit.LeaveRequest_RESUME && c.leave.Reason == livekit.DisconnectReason_MIGRATION
 }
 
-// Publisher and Subscriber return the peer connections, for tests that misuse them.
+// Publisher and Subscriber return the peer connections, for tests that manipulate them directly.
 func (c *Client) Publisher() *webrtc.PeerConnection  { return c.pub }
 func (c *Client) Subscriber() *webrtc.PeerConnection { return c.sub }
 
@@ -387,9 +388,8 @@ func (c *Client) Left() <-chan struct{} { return c.left }
 // leaveTimeout is how long Close waits for the server to end the session.
 const leaveTimeout = 2 * time.Second
 
-// Close leaves the room and waits for all goroutines. It lets the server close first: if both
-// sides close a connection at once, pion may wait for a timer while it holds a mutex, which
-// stops the clock of a synctest bubble.
+// Close leaves the room and waits for all goroutines. It lets the server close first. If both sides close a connection
+// at the same time, pion may wait for a timer while holding a mutex, which stops the clock of a synctest bubble.
 func (c *Client) Close() error {
 	if c.ws.Load() != nil && c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Leave{Leave: &livekit.LeaveRequest{}}}) == nil {
 		late := time.NewTimer(leaveTimeout)
@@ -411,11 +411,11 @@ func (c *Client) Close() error {
 	return c.Drop()
 }
 
-// settleTime lets pion handle what has just arrived. If that ended the connection, closing it
-// would wait for a timer while it holds a mutex that pion's own goroutines need.
+// settleTime gives pion time to process packets that have just arrived. If one of them terminated the connection, an
+// immediate Close would wait for a timer while holding a mutex that pion's own goroutines need.
 const settleTime = time.Millisecond
 
-// Drop ends the client without telling the server, like a browser that is killed.
+// Drop closes the client without notifying the server, like a browser that is killed.
 func (c *Client) Drop() error {
 	var errs []error
 	c.cancel()

@@ -53,9 +53,8 @@ func registerCodecs(m *webrtc.MediaEngine, mimes []string) error {
 // spatialLayers is the number of spatial layers in an SVC stream.
 const spatialLayers = 3
 
-// PublishLayered sends video in one stream until Stop: VP9 as Chromium does with scalability
-// mode L3T1_KEY, other codecs with one packet for each frame. backup is the codec that
-// PublishBackup may add, or empty.
+// PublishLayered sends video in a single stream until Stop is called. VP9 is sent as Chromium sends L3T1_KEY, and other
+// codecs with one packet per frame. backup is the codec that PublishBackup may add, or empty.
 func (c *Client) PublishLayered(ctx context.Context, mime, backup string, fps, size int, change ...func(*livekit.AddTrackRequest)) (*Published, error) {
 	p := &Published{c: c}
 	cid := fmt.Sprintf("video-%p", p)
@@ -84,7 +83,7 @@ func (c *Client) PublishLayered(ctx context.Context, mime, backup string, fps, s
 	return p, nil
 }
 
-// PublishBackup also sends a published track in VP8, in up to three encodings.
+// PublishBackup adds VP8 as the backup codec of a published track, in up to three encodings.
 func (p *Published) PublishBackup(ctx context.Context, encodings, fps, size int) (*Published, error) {
 	b, layers, err := p.c.newVP8(encodings)
 	if err != nil {
@@ -104,8 +103,8 @@ func (p *Published) PublishBackup(ctx context.Context, encodings, fps, size int)
 	return b, nil
 }
 
-// Subscribed returns which qualities of a codec ("vp8") have subscribers, as last reported by
-// the server. It returns nil if the server has not named the codec.
+// Subscribed returns which qualities of a codec, such as "vp8", have subscribers, as last reported by the server. It
+// returns nil if the server has not reported on that codec.
 func (c *Client) Subscribed(sid, codec string) []bool {
 	for _, s := range c.Quality(sid).GetSubscribedCodecs() {
 		if s.Codec != codec {
@@ -125,45 +124,45 @@ func shortName(mime string) string {
 	return name
 }
 
-// sendCoded sends frames of a codec: VP9 with a packet for each spatial layer, each larger than
-// the one below, and other codecs with one packet.
+// sendCoded sends synthetic frames in the given codec. A VP9 frame has one packet per spatial layer, each larger than
+// the layer below. Other codecs use one packet per frame.
 func (p *Published) sendCoded(of codec.Codec, interval time.Duration, size int) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	buf := make([]byte, 1400)
 	packet := rtp.Packet{Header: rtp.Header{Version: 2, SequenceNumber: uint16(rand.UintN(1 << 15)), Timestamp: rand.Uint32()}}
-	picture := uint16(rand.UintN(1 << 15))
-	p.want[0].Store(true)
+	pictureID := uint16(rand.UintN(1 << 15))
+	p.wantKeyframe[0].Store(true)
 	for {
 		select {
 		case <-p.ctx.Done():
 			return
 		case now := <-tick.C:
-			key := p.want[0].Swap(false)
+			key := p.wantKeyframe[0].Swap(false)
 			layers := 1
 			if of == codec.VP9 {
 				layers = spatialLayers
 			}
 			for s := range layers {
 				packet.Marker = s == layers-1
-				packet.Payload = codedPacket(buf, of, size>>(layers-1-s), picture, s, key, now)
+				packet.Payload = codedPacket(buf, of, size>>(layers-1-s), pictureID, s, key, now)
 				if p.tracks[0].WriteRTP(&packet) == nil {
 					p.Sent[0].Add(1)
 				}
 				packet.SequenceNumber++
 			}
-			picture = (picture + 1) & 0x7fff
+			pictureID = (pictureID + 1) & 0x7fff
 			packet.Timestamp += uint32(interval * 90000 / time.Second)
 		}
 	}
 }
 
-// codedPacket writes the codec's headers of a frame's packet, and a checked payload after them.
-func codedPacket(buf []byte, of codec.Codec, size int, picture uint16, spatial int, key bool, now time.Time) []byte {
+// codedPacket writes the codec's headers for one packet, followed by a checksummed payload.
+func codedPacket(buf []byte, of codec.Codec, size int, pictureID uint16, spatial int, key bool, now time.Time) []byte {
 	var head []byte
 	switch of {
 	case codec.VP9: // RFC 9628 section 4.2: I, L, B and E; P unless it is a keyframe
-		head = []byte{0x80 | 0x20 | 0x08 | 0x04, 0x80 | byte(picture>>8), byte(picture), 0x10 | byte(spatial)<<1, byte(picture)}
+		head = []byte{0x80 | 0x20 | 0x08 | 0x04, 0x80 | byte(pictureID>>8), byte(pictureID), 0x10 | byte(spatial)<<1, byte(pictureID)}
 		if !key {
 			head[0] |= 0x40
 		} else if spatial > 0 {
@@ -186,7 +185,7 @@ func codedPacket(buf []byte, of codec.Codec, size int, picture uint16, spatial i
 		}
 	}
 	buf = buf[:max(size, len(head)+stampSize+sumSize)]
-	seal(buf[copy(buf, head):], uint64(picture)*spatialLayers+uint64(spatial), now)
+	seal(buf[copy(buf, head):], uint64(pictureID)*spatialLayers+uint64(spatial), now)
 	return buf
 }
 
@@ -235,7 +234,7 @@ func (c *Client) PublishRED(ctx context.Context, level uint8) (*Published, error
 	return p, nil
 }
 
-// redWrap puts the previous payload in front of each payload.
+// redWrap encodes RED by prepending the previous payload to each payload.
 type redWrap struct{ before, out []byte }
 
 func (w *redWrap) next(payload []byte) []byte {
@@ -246,7 +245,7 @@ func (w *redWrap) next(payload []byte) []byte {
 	return w.out
 }
 
-// redBodies returns the redundant and the new block of a payload made by redWrap.
+// redBodies returns the redundant and the primary block of a payload encoded by redWrap.
 func redBodies(b []byte) (before, newest []byte, ok bool) {
 	_, newest, ok = codec.Primary(b)
 	if !ok || len(b) < 5+len(newest) {

@@ -12,7 +12,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// errNotOpen says that the data channels are not open yet.
+// errNotOpen is returned if the data channels are not open yet.
 var errNotOpen = errors.New("client: data channel not open: publish something or call OpenData first")
 
 // SendData sends a user packet to the given identities, or to everyone if there are none.
@@ -22,8 +22,7 @@ func (c *Client) SendData(reliable bool, payload []byte, to ...string) error {
 	})
 }
 
-// SendPacket sends a data packet. Like a browser it sets the kind, and the sequence of reliable
-// packets.
+// SendPacket sends a data packet. Like a browser, it sets the kind and, for reliable packets, the sequence number.
 func (c *Client) SendPacket(reliable bool, p *livekit.DataPacket) error {
 	p = proto.Clone(p).(*livekit.DataPacket)
 	label := "_lossy"
@@ -51,7 +50,7 @@ func (c *Client) SendRaw(label string, b []byte) error {
 	return dc.Send(b)
 }
 
-// OpenData connects the peer connection for publishing and waits for its data channels.
+// OpenData connects the publisher peer connection and waits for its data channels to open.
 func (c *Client) OpenData(ctx context.Context) error {
 	if c.pub.LocalDescription() == nil {
 		if err := c.negotiate(ctx); err != nil {
@@ -88,11 +87,11 @@ func (c *Client) onData(m webrtc.DataChannelMessage) {
 	c.mu.Unlock()
 }
 
-// dataTracks is the client's state of data tracks.
+// dataTracks holds the client's data track state.
 type dataTracks struct {
 	handles   map[uint32]*livekit.DataTrackSubscriberHandles_PublishedDataTrack
 	packets   [][]byte
-	published map[uint32]*livekit.DataTrackInfo // tracks of this client, by handle
+	published map[uint32]*livekit.DataTrackInfo // this client's tracks, by handle
 	refused   []*livekit.RequestResponse
 }
 
@@ -148,7 +147,7 @@ func (c *Client) PublishDataTrack(ctx context.Context, handle uint32, name strin
 	return info, err
 }
 
-// WatchDataTrack subscribes to a data track or unsubscribes. With fps 0 it gets every frame.
+// WatchDataTrack subscribes to or unsubscribes from a data track. An fps of 0 requests every frame.
 func (c *Client) WatchDataTrack(sid string, watch bool, fps uint32) error {
 	u := &livekit.UpdateDataSubscription_Update{TrackSid: sid, Subscribe: watch}
 	if fps > 0 {
@@ -171,7 +170,7 @@ func (c *Client) DataHandle(sid string) uint32 {
 	return 0
 }
 
-// TrackPackets returns the packets of data tracks that have arrived.
+// TrackPackets returns the data track packets received so far.
 func (c *Client) TrackPackets() [][]byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,8 +1,7 @@
-// Package client is a LiveKit client on pion for tests and benchmarks. It joins a room,
-// publishes synthetic media and counts what it receives.
+// Package client is a pion-based LiveKit client for tests and benchmarks. It joins a room, publishes synthetic media
+// and counts what it receives.
 //
-// The payload of each packet has the time at which it was sent and a checksum, so a receiver
-// finds damaged and delayed packets without decoding media. The client can use two peer
-// connections (/rtc) or one (/rtc/v1). Its network is an option, so it runs in synctest bubbles
-// and on real sockets.
+// Each payload contains its send time and a checksum, so a receiver can detect corrupt and delayed packets without
+// decoding media. The client can use two peer connections (/rtc) or one (/rtc/v1). Its network is configurable, so it
+// runs both in synctest bubbles and on real sockets.
 package client

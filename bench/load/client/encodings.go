@@ -23,8 +23,8 @@ func (c *Client) PublishEncodings(ctx context.Context, tracks []*webrtc.TrackLoc
 	return p, nil
 }
 
-// Name sets the header extensions that tell a receiver to which encoding a packet belongs (RFC
-// 8853). A track with one encoding needs none.
+// Name sets the MID and RID header extensions that identify a packet as belonging to encoding i (RFC 8853). A track
+// with one encoding needs neither.
 func (p *Published) Name(packet *rtp.Packet, i int) error {
 	if len(p.tracks) < 2 || p.midID == 0 || p.ridID == 0 {
 		return nil
@@ -35,7 +35,7 @@ func (p *Published) Name(packet *rtp.Packet, i int) error {
 	return packet.SetExtension(p.ridID, []byte(rids[i]))
 }
 
-// prefer puts the codec of a track first in the offer of its m-line, as the Go SDK and browsers do.
+// prefer lists the track's codec first in its m-line, as the Go SDK and browsers do.
 func prefer(section *webrtc.RTPTransceiver, track webrtc.TrackLocal) error {
 	of, ok := track.(interface {
 		Codec() webrtc.RTPCodecCapability
@@ -54,7 +54,7 @@ func prefer(section *webrtc.RTPTransceiver, track webrtc.TrackLocal) error {
 	return section.SetCodecPreferences(append(own, others...))
 }
 
-// Unpublish stops sending and takes the track out of its m-line.
+// Unpublish stops sending and removes the track from its m-line.
 func (p *Published) Unpublish(ctx context.Context) error {
 	p.Stop()
 	if err := p.c.pub.RemoveTrack(p.sender); err != nil {
@@ -63,7 +63,7 @@ func (p *Published) Unpublish(ctx context.Context) error {
 	return p.c.negotiate(ctx)
 }
 
-// SetPacketLevel sets the audio level in the packet's header (RFC 6464), in -dBov. Servers find out from it who speaks.
+// SetPacketLevel sets the audio level header extension (RFC 6464), in -dBov. Servers use it to detect active speakers.
 func (p *Published) SetPacketLevel(packet *rtp.Packet, level uint8, voice bool) error {
 	if p.levelID == 0 {
 		return nil
@@ -74,7 +74,8 @@ func (p *Published) SetPacketLevel(packet *rtp.Packet, level uint8, voice bool) 
 	return packet.SetExtension(p.levelID, []byte{level})
 }
 
-// SetDescriptor replaces the header extensions of a packet by its dependency descriptor, if the server takes one.
+// SetDescriptor replaces a packet's header extensions with the dependency descriptor, if the server negotiated that
+// extension.
 func (p *Published) SetDescriptor(packet *rtp.Packet, descriptor []byte) error {
 	packet.Extension, packet.Extensions = false, packet.Extensions[:0]
 	if p.descriptorID == 0 {

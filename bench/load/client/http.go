@@ -13,17 +13,17 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// HTTP is a client of WHIP or WHEP. Its Client receives what a WHEP client is sent, but has no
-// signalling. Close ends both.
+// HTTP is a WHIP or WHEP client. The embedded Client receives the WHEP media but has no signalling connection. Close
+// closes both.
 type HTTP struct {
 	*Client
-	// Session is the URL of the session, ETag that of its ICE session.
+	// Session is the session URL, and ETag identifies its ICE session.
 	Session, ETag string
 	http          *http.Client
 }
 
-// Publish sends VP8 in up to three encodings, and sound, over WHIP. o.URL is that of the endpoint.
-// Change may edit the offer.
+// Publish sends audio and up to three VP8 encodings over WHIP to the endpoint at o.URL. If change is not nil, it can
+// edit the offer.
 func Publish(ctx context.Context, o Options, encodings, fps, size int, change func(sdp string) string) (*HTTP, *Published, error) {
 	h, err := newHTTP(o)
 	if err != nil {
@@ -33,20 +33,20 @@ func Publish(ctx context.Context, o Options, encodings, fps, size int, change fu
 	if err != nil {
 		return nil, nil, errors.Join(err, h.Drop())
 	}
-	sound := &Published{c: h.Client}
-	sound.SetLevel(20)
+	audio := &Published{c: h.Client}
+	audio.SetLevel(20)
 	t, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: webrtc.MimeTypeOpus}, "audio", "whip")
-	sound.tracks = append(sound.tracks, t)
+	audio.tracks = append(audio.tracks, t)
 	if err == nil {
-		err = errors.Join(sound.addSection(sound.tracks[0]), video.addSection(video.tracks[0]), h.post(ctx, change))
+		err = errors.Join(audio.addSection(audio.tracks[0]), video.addSection(video.tracks[0]), h.post(ctx, change))
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, h.Drop())
 	}
 	video.readAnswer()
-	sound.readAnswer()
+	audio.readAnswer()
 	video.start(func(i int) { video.video(i, time.Second/time.Duration(fps), size) })
-	sound.start(func(int) { sound.audio() })
+	audio.start(func(int) { audio.audio() })
 	return h, video, nil
 }
 
@@ -77,7 +77,7 @@ func newHTTP(o Options) (*HTTP, error) {
 	return h, nil
 }
 
-// OverHTTP returns a client without a connection, for Do.
+// OverHTTP returns a client without a peer connection, for use with Do.
 func OverHTTP(o Options) *HTTP {
 	return &HTTP{Client: &Client{opts: o}, http: &http.Client{Transport: &http.Transport{DialContext: o.Dial, DisableKeepAlives: true}}}
 }
@@ -109,7 +109,7 @@ func (h *HTTP) post(ctx context.Context, change func(string) string) error {
 	return h.pub.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: answer})
 }
 
-// Any returns a received track by the start of its codec ("video/"), or nil.
+// Any returns a received track whose MIME type has the given prefix, such as "video/", or nil.
 func (c *Client) Any(mime string) *Received {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -121,7 +121,7 @@ func (c *Client) Any(mime string) *Received {
 	return nil
 }
 
-// Restart restarts ICE, as after a change of network.
+// Restart restarts ICE, as a client does after a network change.
 func (h *HTTP) Restart(ctx context.Context) error {
 	offer, err := h.pub.CreateOffer(&webrtc.OfferOptions{ICERestart: true})
 	if err == nil {
@@ -146,7 +146,7 @@ func (h *HTTP) Restart(ctx context.Context) error {
 	return h.pub.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: answer})
 }
 
-// iceLines returns the first ICE credentials of a description.
+// iceLines returns the first ICE credentials in an SDP.
 func iceLines(sdp string) string {
 	var out []string
 	for _, key := range []string{"a=ice-ufrag:", "a=ice-pwd:"} {
@@ -157,7 +157,7 @@ func iceLines(sdp string) string {
 	return strings.Join(out, "\r\n")
 }
 
-// Do sends a request with the client's token. An empty ifMatch is left out.
+// Do sends a request with the client's token. If ifMatch is empty, the If-Match header is omitted.
 func (h *HTTP) Do(ctx context.Context, method, to, contentType, body, ifMatch string) (*http.Response, string, error) {
 	r, err := http.NewRequestWithContext(ctx, method, to, strings.NewReader(body))
 	if err != nil {
@@ -179,7 +179,7 @@ func (h *HTTP) Do(ctx context.Context, method, to, contentType, body, ifMatch st
 	return res, string(b), err
 }
 
-// On returns the URL of the session on another host, as a load balancer would send a request there.
+// On returns the session URL with a different host, to simulate a load balancer routing the request there.
 func (h *HTTP) On(host string) string {
 	u, err := url.Parse(h.Session)
 	if err != nil {

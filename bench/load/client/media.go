@@ -33,35 +33,34 @@ type Published struct {
 	levelID uint8
 	midID   uint8
 	ridID   uint8
-	// descriptorID is that of the dependency descriptor.
-	descriptorID uint8
-	mid          string
-	want         [3]atomic.Bool // a keyframe was requested
-	level        atomic.Uint32  // audio level in -dBov
-	wrap         *redWrap       // nil if audio is sent without RED
-	scale        int            // number of temporal layers
-	ctx          context.Context
-	cancel       context.CancelFunc
-	done         sync.WaitGroup
+	// descriptorID is the header extension ID of the dependency descriptor.
+	descriptorID   uint8
+	mid            string
+	wantKeyframe   [3]atomic.Bool // a keyframe was requested
+	level          atomic.Uint32  // audio level in -dBov
+	wrap           *redWrap       // nil if audio is sent without RED
+	temporalLayers int            // number of temporal layers
+	ctx            context.Context
+	cancel         context.CancelFunc
+	done           sync.WaitGroup
 }
 
 var rids = []string{"q", "h", "f"}
 
-// PublishVideo sends VP8 in up to three simulcast encodings until Stop. Each frame is one
-// packet; size is the payload of the largest encoding in bytes. Every other frame belongs to
-// the upper temporal layer.
+// PublishVideo sends VP8 in up to three simulcast encodings until Stop is called. Each frame is one packet, and size is
+// the payload size of the highest encoding in bytes. Every other frame belongs to the upper temporal layer.
 func (c *Client) PublishVideo(ctx context.Context, encodings, fps, size int) (*Published, error) {
 	return c.PublishScaled(ctx, encodings, 2, fps, size, false)
 }
 
-// PublishScaled is PublishVideo with one to three temporal layers. With declared it announces
-// the bitrate of each layer, as browsers do.
+// PublishScaled is like PublishVideo, with one to three temporal layers. If declared is true, it announces the bitrate
+// of each layer, as browsers do.
 func (c *Client) PublishScaled(ctx context.Context, encodings, temporals, fps, size int, declared bool) (*Published, error) {
 	p, layers, err := c.newVP8(encodings)
 	if err != nil {
 		return nil, err
 	}
-	p.scale = temporals
+	p.temporalLayers = temporals
 	for i, l := range layers {
 		if declared {
 			l.Bitrate = uint32(8 * fps * (size >> (2 - i)))
@@ -84,7 +83,7 @@ func (c *Client) PublishScaled(ctx context.Context, encodings, temporals, fps, s
 
 // newVP8 creates the tracks and layers of a VP8 stream with several encodings.
 func (c *Client) newVP8(encodings int) (*Published, []*livekit.VideoLayer, error) {
-	p := &Published{c: c, scale: 2}
+	p := &Published{c: c, temporalLayers: 2}
 	cid := fmt.Sprintf("video-%p", p)
 	var layers []*livekit.VideoLayer
 	for i := range encodings {
@@ -104,8 +103,8 @@ func (c *Client) newVP8(encodings int) (*Published, []*livekit.VideoLayer, error
 	return p, layers, nil
 }
 
-// PublishAudio sends a packet of the size of Opus speech every 20 ms until Stop, with the given
-// audio level in -dBov. As in speech, the level is lower for a moment now and then.
+// PublishAudio sends a packet the size of Opus speech every 20 ms until Stop is called, with the given audio level in
+// -dBov. As in real speech, the level dips briefly at intervals.
 func (c *Client) PublishAudio(ctx context.Context, level uint8) (*Published, error) {
 	p := &Published{c: c}
 	p.SetLevel(level)
@@ -127,7 +126,7 @@ func (c *Client) PublishAudio(ctx context.Context, level uint8) (*Published, err
 // SetLevel sets the audio level in -dBov (0 is the loudest, 127 is silence).
 func (p *Published) SetLevel(level uint8) { p.level.Store(uint32(level)) }
 
-// PublishTrack publishes any track. The caller sends its packets.
+// PublishTrack publishes an arbitrary track. The caller sends its packets.
 func (c *Client) PublishTrack(ctx context.Context, t webrtc.TrackLocal, req *livekit.AddTrackRequest) (*livekit.TrackInfo, error) {
 	p := &Published{c: c}
 	if err := p.add(ctx, req, t); err != nil {
@@ -168,7 +167,7 @@ func (p *Published) attach(ctx context.Context, first webrtc.TrackLocal) error {
 
 // addSection adds an m-line for the track.
 func (p *Published) addSection(first webrtc.TrackLocal) (err error) {
-	// AddTrack could use an m-line that is there to receive.
+	// AddTrack might reuse a receive-only m-line, so add a transceiver instead.
 	p.section, err = p.c.pub.AddTransceiverFromTrack(first, webrtc.RTPTransceiverInit{Direction: webrtc.RTPTransceiverDirectionSendonly})
 	if err != nil {
 		return err
@@ -230,7 +229,7 @@ func (p *Published) feedback(i int) {
 		for _, packet := range packets {
 			if _, ok := packet.(*rtcp.PictureLossIndication); ok {
 				p.Keyframes.Add(1)
-				p.want[i].Store(true)
+				p.wantKeyframe[i].Store(true)
 			}
 		}
 	}
@@ -243,17 +242,17 @@ type Received struct {
 	codec       atomic.Pointer[codec.Codec]
 	Packets     atomic.Uint64
 	Bytes       atomic.Uint64
-	// Openings counts the packets without media before the first one with media: empty packets
-	// and Opus silence, which servers send to open a track.
+	// Openings counts the packets that precede the first media packet: the empty packets and Opus silence that servers
+	// send to open a track.
 	Openings atomic.Uint64
 	// Gaps counts the sequence numbers that were missing when a later packet arrived.
 	Gaps      atomic.Uint64
 	Keyframes atomic.Uint64
-	// Keyed says that the first VP8 packet was a keyframe.
+	// Keyed is set if the first VP8 packet was a keyframe.
 	Keyed atomic.Bool
 	// Size is the payload size of the newest packet, which differs between encodings.
 	Size atomic.Uint64
-	// LastDelay is how long the newest packet took from the publisher, in ns.
+	// LastDelay is the one-way latency of the latest packet, in ns.
 	LastDelay atomic.Int64
 	// Corrupt counts packets with a wrong checksum.
 	Corrupt atomic.Uint64
@@ -282,26 +281,26 @@ func (r *Received) Codec() codec.Codec {
 	return codec.Unknown
 }
 
-// silence is the start of an Opus packet without sound (RFC 6716 section 3.1).
+// silence is the prefix of a silent Opus packet (RFC 6716 section 3.1).
 var silence = []byte{0xf8, 0xff, 0xfe}
 
 func (r *Received) read(t *webrtc.TrackRemote) {
 	var last uint16
 	first := true
-	var picture int
+	var pictureID int
 	var newest uint16
 	seen := false
-	var came time.Time
+	var lastArrival time.Time
 	for {
 		p, _, err := t.ReadRTP()
 		if err != nil {
 			return
 		}
-		if now := time.Now(); came.IsZero() {
-			came = now
+		if now := time.Now(); lastArrival.IsZero() {
+			lastArrival = now
 		} else {
-			r.Longest.Store(max(r.Longest.Load(), int64(now.Sub(came))))
-			came = now
+			r.Longest.Store(max(r.Longest.Load(), int64(now.Sub(lastArrival))))
+			lastArrival = now
 		}
 		if r.Packets.Load() == 0 && (len(p.Payload) == 0 || bytes.HasPrefix(p.Payload, silence)) {
 			last, first = p.SequenceNumber, false
@@ -320,7 +319,7 @@ func (r *Received) read(t *webrtc.TrackRemote) {
 		}
 		first = false
 		r.Bytes.Add(uint64(len(p.Payload)))
-		if now := codec.Of(t.Codec().MimeType); now != r.Codec() { // the publisher may change it
+		if now := codec.Of(t.Codec().MimeType); now != r.Codec() { // the publisher may switch codecs
 			r.codec.Store(&now)
 		}
 		of := r.Codec()
@@ -335,16 +334,16 @@ func (r *Received) read(t *webrtc.TrackRemote) {
 			if !seen {
 				r.Keyed.Store(key)
 			}
-			// Each frame is one packet. So between two packets that are n sequence numbers
-			// apart, the picture ID grows by at most n; padding packets make it less.
+			// Each frame is one packet, so the picture IDs of two packets n sequence numbers apart differ by at most n.
+			// Padding packets reduce the difference.
 			if seen {
-				if ahead, later := int16(p.SequenceNumber-newest), int16(uint16(id-picture)<<1)/2; ahead > 0 && (later < 1 || later > ahead) ||
+				if ahead, later := int16(p.SequenceNumber-newest), int16(uint16(id-pictureID)<<1)/2; ahead > 0 && (later < 1 || later > ahead) ||
 					ahead < 0 && (later > -1 || later < ahead) {
 					r.Disorder.Add(1)
 				}
 			}
 			if !seen || int16(p.SequenceNumber-newest) > 0 {
-				picture, newest, seen = id, p.SequenceNumber, true
+				pictureID, newest, seen = id, p.SequenceNumber, true
 			}
 		case of == codec.RED:
 			before, newest, ok := redBodies(p.Payload)
@@ -363,11 +362,11 @@ func (r *Received) read(t *webrtc.TrackRemote) {
 		if len(body) >= stampSize {
 			r.LastDelay.Store(time.Now().UnixNano() - int64(binary.BigEndian.Uint64(body)))
 		}
-		r.Packets.Add(1) // last, since tests wait for it and then read the rest
+		r.Packets.Add(1) // incremented last, because tests wait for it before reading the other counters
 	}
 }
 
-// Track returns the received track with a sid, or nil.
+// Track returns the received track with the given sid, or nil.
 func (c *Client) Track(sid string) *Received {
 	c.mu.Lock()
 	defer c.mu.Unlock()

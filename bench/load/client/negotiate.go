@@ -18,37 +18,36 @@ import (
 	"maille/proto/livekit"
 )
 
-// firstSections is how many m-lines of each kind a browser offers first, to receive on.
+// firstSections is the number of receive-only m-lines of each kind in a browser's first offer.
 const firstSections = 3
 
-// negotiation is the state of the client's offers. There is one offer at a time, and changes in
-// the meantime go into the next.
+// negotiation is the state of the client's offers. Only one offer is outstanding at a time, and changes made in the
+// meantime go into the next one.
 type negotiation struct {
-	// turn guards the fields below except settled. It is a channel and not a mutex, because it
-	// is held while pion waits, and waiting for a mutex would stop the clock of a synctest
-	// bubble.
-	turn chan struct{}
+	// sem guards the fields below, except settled. It is a channel rather than a mutex because it is held while pion
+	// blocks, and waiting for a mutex would stop the clock of a synctest bubble.
+	sem chan struct{}
 
-	id      uint32
-	first   *webrtc.SessionDescription // offer sent in the join request, not yet set as local description
-	open    bool                       // offer id has no answer yet
-	again   bool                       // another offer must follow
-	restart bool                       // the next offer restarts ICE
-	asked   int                        // number of calls of offer
-	covers  int                        // number of calls that the open offer includes
-	settled atomic.Int64               // number of calls that are answered
+	id        uint32
+	first     *webrtc.SessionDescription // offer sent in the join request, not yet set as local description
+	open      bool                       // the offer numbered id is awaiting its answer
+	again     bool                       // another offer must follow
+	restart   bool                       // the next offer restarts ICE
+	requested int                        // number of offers requested so far
+	covers    int                        // value of requested when the open offer was sent
+	settled   atomic.Int64               // value of covers for the last answered offer
 
 	chromium *chromiumOffers // nil without Options.Chromium
 }
 
-func (n *negotiation) lock()   { n.turn <- struct{}{} }
-func (n *negotiation) unlock() { <-n.turn }
+func (n *negotiation) lock()   { n.sem <- struct{}{} }
+func (n *negotiation) unlock() { <-n.sem }
 
-// zippers are used again, because each has some 800 kB.
-var zippers = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
+// gzipWriters are pooled, because each uses about 800 kB.
+var gzipWriters = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
 
-// joinRequest sets the query parameters for /rtc/v1. The join request has the first offer,
-// unless LateOffer is set.
+// joinRequest sets the query parameters for /rtc/v1. The join request includes the first offer, unless LateOffer is
+// set.
 func (c *Client) joinRequest(q url.Values, resume bool) error {
 	req := &livekit.JoinRequest{
 		ClientInfo:         &livekit.ClientInfo{Sdk: c.sdk(), Browser: c.opts.Browser, Version: "0.0.1", Protocol: 17},
@@ -66,15 +65,15 @@ func (c *Client) joinRequest(q url.Values, resume bool) error {
 		}
 		n := &c.nego
 		n.id, n.first, n.open = 1, &o, true
-		req.PublisherOffer = c.described(o)
+		req.PublisherOffer = c.offerMessage(o)
 	}
 	b, err := proto.Marshal(req)
 	if err != nil {
 		return err
 	}
 	var zipped bytes.Buffer
-	z := zippers.Get().(*gzip.Writer)
-	defer zippers.Put(z)
+	z := gzipWriters.Get().(*gzip.Writer)
+	defer gzipWriters.Put(z)
 	z.Reset(&zipped)
 	_, err = z.Write(b)
 	if err = errors.Join(err, z.Close()); err != nil {
@@ -99,7 +98,7 @@ func (c *Client) firstOffer() error {
 	return c.offer(false)
 }
 
-// addSections adds m-lines to receive on.
+// addSections adds receive-only m-lines.
 func (c *Client) addSections(audio, video int) error {
 	if n := &c.nego; n.chromium != nil {
 		n.lock()
@@ -119,7 +118,7 @@ func (c *Client) addSections(audio, video int) error {
 	return nil
 }
 
-// offerSections adds m-lines to receive on, and offers them.
+// offerSections adds receive-only m-lines and sends an offer.
 func (c *Client) offerSections(audio, video int) error {
 	if err := c.addSections(audio, video); err != nil {
 		return err
@@ -137,7 +136,7 @@ func (c *Client) offerSections(audio, video int) error {
 	return c.offerNow()
 }
 
-// offer sends an offer, or does so when the current one is answered.
+// offer sends an offer, or defers it until the outstanding one is answered.
 func (c *Client) offer(restart bool) error {
 	_, err := c.offerNumber(restart)
 	return err
@@ -147,20 +146,20 @@ func (c *Client) offerNumber(restart bool) (number int, err error) {
 	n := &c.nego
 	n.lock()
 	defer n.unlock()
-	n.asked++
+	n.requested++
 	n.restart = n.restart || restart
 	if n.open && !n.restart {
 		n.again = true
-		return n.asked, nil
+		return n.requested, nil
 	}
-	return n.asked, c.offerNow()
+	return n.requested, c.offerNow()
 }
 
-// offerNow creates and sends an offer. The caller holds nego. If an ICE restart is due, it
-// replaces an offer whose answer was lost with the socket.
+// offerNow creates and sends an offer. The caller must hold the nego lock. During an ICE restart, the new offer
+// replaces one whose answer was lost when the WebSocket closed.
 func (c *Client) offerNow() error {
 	n := &c.nego
-	if n.chromium != nil && n.id > 0 && n.asked == n.covers { // only receiving m-lines were added
+	if n.chromium != nil && n.id > 0 && n.requested == n.covers { // only receiving m-lines were added
 		return c.sendOffer(n.chromium.latest)
 	}
 	if c.pub.PendingLocalDescription() != nil && c.pub.RemoteDescription() != nil {
@@ -180,20 +179,20 @@ func (c *Client) offerNow() error {
 	return c.sendOffer(o)
 }
 
-// sendOffer sends an offer that pion has made. The caller holds nego.
+// sendOffer sends an offer that pion created. The caller must hold the nego lock.
 func (c *Client) sendOffer(o webrtc.SessionDescription) error {
 	n := &c.nego
 	n.id++
-	n.open, n.again, n.restart, n.covers = true, false, false, n.asked
+	n.open, n.again, n.restart, n.covers = true, false, false, n.requested
 	return c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{
-		Offer: c.described(o),
+		Offer: c.offerMessage(o),
 	}})
 }
 
-// described returns the message that sends an offer to the server. The caller holds nego.
-func (c *Client) described(o webrtc.SessionDescription) *livekit.SessionDescription {
+// offerMessage returns the signalling message for an offer. The caller must hold the nego lock.
+func (c *Client) offerMessage(o webrtc.SessionDescription) *livekit.SessionDescription {
 	if c.opts.DTLSClient {
-		o.SDP = strings.ReplaceAll(o.SDP, "a=setup:actpass", "a=setup:active") // pion has no option for that
+		o.SDP = strings.ReplaceAll(o.SDP, "a=setup:actpass", "a=setup:active") // pion has no setting for this
 	}
 	if c.nego.chromium != nil {
 		o.SDP = c.nego.chromium.expand(o)
@@ -227,7 +226,7 @@ func (c *Client) answered(a *livekit.SessionDescription) error {
 	return nil
 }
 
-// setAnswer gives pion the part of an answer that concerns it. The caller holds nego.
+// setAnswer passes pion the m-lines of an answer that it knows about. The caller must hold the nego lock.
 func (c *Client) setAnswer(sdp string) error {
 	if c.nego.chromium != nil {
 		if c.pub.SignalingState() == webrtc.SignalingStateStable {
@@ -261,13 +260,13 @@ func (c *Client) Mids() map[string]string {
 	return c.mids
 }
 
-// Resume reconnects the signalling socket, as after a change of network, and restarts ICE. If the socket had
-// broken, Left returns a new channel afterwards.
+// Resume reconnects the signalling WebSocket and restarts ICE, as a client does after a network change. If the
+// WebSocket had failed, Left returns a new channel afterwards.
 func (c *Client) Resume(ctx context.Context) error {
 	c.Cut()
 	select {
-	case <-c.left: // no other goroutine uses it now
-		c.left, c.leftOne = make(chan struct{}), sync.Once{}
+	case <-c.left: // no other goroutine uses c.left at this point
+		c.left, c.leftOnce = make(chan struct{}), sync.Once{}
 		c.mu.Lock()
 		c.err, c.leave = nil, nil
 		c.mu.Unlock()
@@ -280,13 +279,13 @@ func (c *Client) Resume(ctx context.Context) error {
 	return nil
 }
 
-// ResumeAt is Resume at another URL.
+// ResumeAt is like Resume, but connects to a different URL.
 func (c *Client) ResumeAt(ctx context.Context, url string) error {
 	c.opts.URL = url
 	return c.Resume(ctx)
 }
 
-// Cut closes the signalling socket and nothing else. Resume opens a new one.
+// Cut closes only the signalling WebSocket. Resume opens a new one.
 func (c *Client) Cut() {
 	c.cut.Store(true)
 	defer c.cut.Store(false)

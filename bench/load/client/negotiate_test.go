@@ -17,11 +17,11 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// With DTLSClient, the offer in a join request lets the server only answer the DTLS handshake.
-func TestOfferOfDTLSClient(t *testing.T) {
+// With DTLSClient, the offer in the join request forces the server into the passive DTLS role.
+func TestDTLSClientOffer(t *testing.T) {
 	for _, starts := range []bool{false, true} {
 		c := newClient(Options{Single: true, DTLSClient: starts})
-		check(t, c.peers())
+		check(t, c.createPeerConnections())
 		q := make(url.Values)
 		check(t, c.joinRequest(q, false))
 		want := "a=setup:actpass"

@@ -8,12 +8,13 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// looks are the times after a description at which pion looks for a path that has answered.
-var looks = [...]time.Duration{2 * time.Millisecond, 5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond, 40 * time.Millisecond, 70 * time.Millisecond, 100 * time.Millisecond, 150 * time.Millisecond}
+// nominateDelays are the times, after the remote description is set, at which pion is prompted to check for a working
+// candidate pair.
+var nominateDelays = [...]time.Duration{2 * time.Millisecond, 5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond, 40 * time.Millisecond, 70 * time.Millisecond, 100 * time.Millisecond, 150 * time.Millisecond}
 
-// nominate makes pion use a path as soon as the server has answered on it, as browsers do. By itself pion looks
-// every 200 ms, and whenever it learns of a candidate: so it is told of the server's address again, each time as
-// another kind of candidate.
+// nominate makes pion use a candidate pair as soon as the server responds on it, as browsers do. On its own, pion
+// checks only every 200 ms and whenever it learns a new candidate. nominate therefore adds the server's address
+// repeatedly, each time disguised as a different candidate.
 func (c *Client) nominate(pc *webrtc.PeerConnection) {
 	if !c.opts.Eager || pc.ICEConnectionState() > webrtc.ICEConnectionStateChecking {
 		return
@@ -24,12 +25,12 @@ func (c *Client) nominate(pc *webrtc.PeerConnection) {
 		return
 	}
 	c.wg.Go(func() {
-		begun := time.Now()
-		for i, at := range looks {
+		start := time.Now()
+		for i, at := range nominateDelays {
 			select {
 			case <-c.ctx.Done():
 				return
-			case <-time.After(time.Until(begun.Add(at))):
+			case <-time.After(time.Until(start.Add(at))):
 			}
 			if pc.ICEConnectionState() > webrtc.ICEConnectionStateChecking {
 				return

@@ -11,9 +11,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// When a session moves to another node, a browser keeps its peer connections and only repeats
-// the DTLS handshake. pion cannot do that. So a second Client with new peer connections resumes
-// the session of the first one, which the test then closes with Drop.
+// When a session migrates to another node, a browser keeps its peer connections and only repeats the DTLS handshake.
+// pion cannot do that, so a second Client with new peer connections resumes the session. The test then closes the first
+// Client with Drop.
 
 func (c *Client) sdk() livekit.ClientInfo_SDK {
 	if c.opts.SDK == livekit.ClientInfo_UNKNOWN {
@@ -37,7 +37,7 @@ func (c *Client) Token() string {
 	return c.token
 }
 
-// resumeSession sends the state of the earlier client, and an offer.
+// resumeSession sends the earlier client's state in a SyncState, followed by an offer.
 func (c *Client) resumeSession() error {
 	after := c.opts.After
 	state := &livekit.SyncState{Subscription: &livekit.UpdateSubscription{}}
@@ -51,7 +51,7 @@ func (c *Client) resumeSession() error {
 	join, announced := after.join, maps.Clone(after.announced)
 	after.mu.Unlock()
 	c.mu.Lock()
-	c.join, c.announced = join, announced // for the next move
+	c.join, c.announced = join, announced // needed for the next migration
 	c.notify()
 	c.mu.Unlock()
 	close(c.joined)
@@ -67,9 +67,9 @@ func (c *Client) resumeSession() error {
 // Frame rate and packet size of video that Republish sends.
 const republishFPS, republishSize = 30, 1000
 
-// Republish continues to send a track of the earlier client, audio without RED.
+// Republish resumes sending a track of the earlier client. Audio is sent without RED.
 func (c *Client) Republish(ctx context.Context, old *Published) (*Published, error) {
-	p := &Published{c: c, Info: old.Info, tracks: old.tracks, scale: old.scale}
+	p := &Published{c: c, Info: old.Info, tracks: old.tracks, temporalLayers: old.temporalLayers}
 	if old.wrap != nil {
 		plain, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: webrtc.MimeTypeOpus}, old.tracks[0].ID(), "camera")
 		if err != nil {
@@ -91,8 +91,8 @@ func (c *Client) Republish(ctx context.Context, old *Published) (*Published, err
 	return p, nil
 }
 
-// Continue sends tracks of the earlier client that PublishEncodings had published. The caller sends their
-// packets, as new streams.
+// Continue republishes tracks that the earlier client published with PublishEncodings. The caller sends their packets
+// as new RTP streams.
 func (c *Client) Continue(ctx context.Context, earlier []*Published) ([]*Published, error) {
 	out := make([]*Published, len(earlier))
 	for i, old := range earlier {

@@ -17,7 +17,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// readBuffers are shared by all clients, because an answer in a large meeting has hundreds of kB.
+// readBuffers is shared by all clients, because an answer in a large meeting is hundreds of kB.
 var readBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 func readResponse(ctx context.Context, ws *websocket.Conn) (*livekit.SignalResponse, error) {
@@ -64,7 +64,7 @@ func (c *Client) handle(m *livekit.SignalResponse) error {
 		c.mu.Unlock()
 	case *livekit.SignalResponse_Reconnect:
 		select {
-		case <-c.joined: // this client itself resumes
+		case <-c.joined: // this client is resuming its own session
 		default:
 			if c.opts.After != nil {
 				return c.resumeSession()
@@ -128,7 +128,7 @@ func (c *Client) handle(m *livekit.SignalResponse) error {
 	return nil
 }
 
-// relay makes the peer connections use TURN servers and no other path.
+// relay restricts the peer connections to TURN relay candidates.
 func (c *Client) relay(servers []*livekit.ICEServer) error {
 	o := webrtc.Configuration{ICETransportPolicy: webrtc.ICETransportPolicyRelay}
 	for _, s := range servers {
@@ -137,7 +137,7 @@ func (c *Client) relay(servers []*livekit.ICEServer) error {
 	return errors.Join(c.pub.SetConfiguration(o), c.sub.SetConfiguration(o))
 }
 
-// answer answers an offer of the server.
+// answer answers an offer from the server.
 func (c *Client) answer(o *livekit.SessionDescription) error {
 	if err := c.sub.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: o.Sdp}); err != nil {
 		return fmt.Errorf("subscriber offer: %w", err)
@@ -202,7 +202,7 @@ func (c *Client) Participants() map[string]*livekit.ParticipantInfo {
 	return maps.Clone(c.participants)
 }
 
-// Speaking reports whether the participant with a sid is an active speaker.
+// Speaking reports whether the participant with the given sid is an active speaker.
 func (c *Client) Speaking(sid string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -230,14 +230,14 @@ func (c *Client) Subscribe(yes bool, sids ...string) error {
 	}})
 }
 
-// Mute reports a published track as muted or not. The client continues to send it.
+// Mute signals that a published track is muted or unmuted. The client keeps sending its media.
 func (c *Client) Mute(sid string, muted bool) error {
 	return c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Mute{
 		Mute: &livekit.MuteTrackRequest{Sid: sid, Muted: muted},
 	}})
 }
 
-// Forget deletes the statistics of a received track. They start again if the track returns.
+// Forget deletes the statistics of a received track. They restart if the track is received again.
 func (c *Client) Forget(sid string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,14 +11,14 @@ import (
 	"maille/proto/livekit"
 )
 
-// Stream is a published track with one encoding, for callers that bring their own payloads.
+// Stream is a published track with one encoding, for callers that supply their own payloads.
 type Stream struct {
 	*Published
 	track  *webrtc.TrackLocalStaticRTP
 	packet rtp.Packet
 }
 
-// PublishStream publishes a track with one encoding. It chooses the Cid of the request.
+// PublishStream publishes a track with one encoding. It sets req.Cid.
 func (c *Client) PublishStream(ctx context.Context, mime string, req *livekit.AddTrackRequest) (*Stream, error) {
 	req.Cid = fmt.Sprintf("%s-%d", req.Source, rand.Uint64())
 	t, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: mime}, req.Cid, "media")
@@ -32,13 +32,13 @@ func (c *Client) PublishStream(ctx context.Context, mime string, req *livekit.Ad
 	return &Stream{p, t, rtp.Packet{Header: rtp.Header{Version: 2, SequenceNumber: uint16(rand.UintN(1 << 15)), Timestamp: rand.Uint32()}}}, nil
 }
 
-// Advance adds to the timestamp of the next packets.
+// Advance advances the RTP timestamp of subsequent packets.
 func (s *Stream) Advance(ticks uint32) { s.packet.Timestamp += ticks }
 
-// SetLevel sets the audio level of the next packets, in -dBov.
+// SetLevel sets the audio level of subsequent packets, in -dBov.
 func (s *Stream) SetLevel(level uint8) error { return s.SetPacketLevel(&s.packet, level, true) }
 
-// Write sends a payload. Last marks the end of a picture.
+// Write sends a payload. last sets the marker bit, which ends a frame.
 func (s *Stream) Write(payload []byte, last bool) error {
 	s.packet.Payload, s.packet.Marker = payload, last
 	err := s.track.WriteRTP(&s.packet)

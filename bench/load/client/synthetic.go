@@ -18,7 +18,7 @@ const levelURI = "urn:ietf:params:rtp-hdrext:ssrc-audio-level"
 // DescriptorURI names the dependency descriptor, a header extension for codecs with spatial layers (AV1 RTP specification).
 const DescriptorURI = "https://aomediacodec.github.io/av1-rtp-spec/#dependency-descriptor-rtp-header-extension"
 
-// newAPI returns a pion API with simulcast, NACK and transport-wide feedback, as browsers have.
+// newAPI returns a pion API that supports simulcast, NACK and transport-wide feedback, as browsers do.
 func newAPI(o Options) (*webrtc.API, error) {
 	n, codecs := o.Net, o.Codecs
 	m := new(webrtc.MediaEngine)
@@ -43,9 +43,8 @@ func newAPI(o Options) (*webrtc.API, error) {
 	var s webrtc.SettingEngine
 	s.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
 	s.SetIncludeLoopbackCandidate(n == nil)
-	// The client closes its connections itself when it has to leave. If pion also closed them
-	// after the server's DTLS alert, it would wait 200 ms while it holds a mutex, which stops
-	// the clock of a synctest bubble.
+	// The client closes its own connections when it leaves. If pion also closed them on the server's DTLS alert, it
+	// would wait 200 ms while holding a mutex, which stops the clock of a synctest bubble.
 	s.DisableCloseByDTLS(true)
 	if n != nil {
 		s.SetNet(n)
@@ -66,9 +65,9 @@ func withoutTransportCC(m *webrtc.MediaEngine, reg *interceptor.Registry) error 
 // TL0PICIDX and TID/KEYIDX (RFC 7741 section 4.2).
 const descriptorSize = 6
 
-// frame writes a VP8 frame as the payload of one packet: the descriptor, the frame tag, for
-// keyframes the start code and size (RFC 6386 section 9.1), and a checked payload.
-func frame(buf []byte, size int, picture uint16, tl0, temporal uint8, key bool, width, height uint16, now time.Time) []byte {
+// frame writes a VP8 frame as the payload of one packet: the descriptor, the frame tag, the start code and dimensions
+// if it is a keyframe (RFC 6386 section 9.1), and a checksummed payload.
+func frame(buf []byte, size int, pictureID uint16, tl0, temporal uint8, key bool, width, height uint16, now time.Time) []byte {
 	head := descriptorSize + 3
 	if key {
 		head += 7
@@ -76,7 +75,7 @@ func frame(buf []byte, size int, picture uint16, tl0, temporal uint8, key bool, 
 	buf = buf[:max(size, head+8)]
 	buf[0] = 0x90 // X, S, partition 0
 	buf[1] = 0xe0 // I, L, T
-	binary.BigEndian.PutUint16(buf[2:], picture|0x8000)
+	binary.BigEndian.PutUint16(buf[2:], pictureID|0x8000)
 	buf[4] = tl0
 	buf[5] = temporal << 6
 	if temporal > 0 {
@@ -91,11 +90,11 @@ func frame(buf []byte, size int, picture uint16, tl0, temporal uint8, key bool, 
 		binary.LittleEndian.PutUint16(tag[6:], width)
 		binary.LittleEndian.PutUint16(tag[8:], height)
 	}
-	seal(buf[head:], uint64(picture), now)
+	seal(buf[head:], uint64(pictureID), now)
 	return buf
 }
 
-// seal writes the time at which the packet is sent, random bytes, and a checksum of both.
+// seal fills body with the send time, pseudo-random bytes, and a checksum of both.
 func seal(body []byte, seed uint64, now time.Time) {
 	binary.BigEndian.PutUint64(body, uint64(now.UnixNano()))
 	if len(body) < stampSize+sumSize {
@@ -124,29 +123,30 @@ func intact(body []byte) bool {
 }
 
 // parseFrame parses a payload written by frame.
-func parseFrame(b []byte) (picture int, key bool, body []byte) {
+func parseFrame(b []byte) (pictureID int, key bool, body []byte) {
 	if len(b) < descriptorSize+3 || b[0]&0x80 == 0 {
 		return -1, false, nil
 	}
-	picture = int(binary.BigEndian.Uint16(b[2:]) & 0x7fff)
+	pictureID = int(binary.BigEndian.Uint16(b[2:]) & 0x7fff)
 	key = b[0]&0x10 != 0 && b[descriptorSize]&1 == 0
 	head := descriptorSize + 3
 	if key {
 		head += 7
 	}
 	if len(b) < head {
-		return picture, key, nil
+		return pictureID, key, nil
 	}
-	return picture, key, b[head:]
+	return pictureID, key, b[head:]
 }
 
-// temporals is the order of temporal layers, for one, two and three of them.
+// temporals holds the temporal layer patterns for one, two and three layers.
 var temporals = [...][]uint8{{0}, {0, 1}, {0, 2, 1, 2}}
 
-// Trailer is a packet trailer with three bytes of content. The byte before its last four is its length, inverted.
+// Trailer is a packet trailer with three bytes of content, followed by its inverted length and a four-byte magic
+// string.
 const Trailer = "abc\xf7LKTS"
 
-// video sends one encoding. Each is larger than the one before.
+// video sends encoding i. Higher encodings have larger frames.
 func (p *Published) video(i int, interval time.Duration, size int) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
@@ -159,15 +159,15 @@ func (p *Published) video(i int, interval time.Duration, size int) {
 		_ = packet.SetExtension(p.midID, []byte(p.mid))
 		_ = packet.SetExtension(p.ridID, []byte(rids[i]))
 	}
-	picture, tl0 := uint16(rand.UintN(1<<15)), uint8(0)
-	p.want[i].Store(true)
-	pattern := temporals[p.scale-1]
+	pictureID, tl0 := uint16(rand.UintN(1<<15)), uint8(0)
+	p.wantKeyframe[i].Store(true)
+	pattern := temporals[p.temporalLayers-1]
 	for n := 0; ; n++ {
 		select {
 		case <-p.ctx.Done():
 			return
 		case now := <-tick.C:
-			key := p.want[i].Swap(false)
+			key := p.wantKeyframe[i].Swap(false)
 			if key {
 				n = 0
 			}
@@ -175,14 +175,14 @@ func (p *Published) video(i int, interval time.Duration, size int) {
 			if temporal == 0 {
 				tl0++
 			}
-			packet.Payload = frame(buf, size>>(2-i), picture, tl0, temporal, key, 320<<i, 180<<i, now)
+			packet.Payload = frame(buf, size>>(2-i), pictureID, tl0, temporal, key, 320<<i, 180<<i, now)
 			if p.c.opts.Trailers {
 				packet.Payload = append(packet.Payload, Trailer...)
 			}
 			if p.tracks[i].WriteRTP(&packet) == nil {
 				p.Sent[i].Add(1)
 			}
-			picture = (picture + 1) & 0x7fff
+			pictureID = (pictureID + 1) & 0x7fff
 			packet.SequenceNumber++
 			packet.Timestamp += uint32(interval * 90000 / time.Second)
 		}
@@ -192,7 +192,7 @@ func (p *Published) video(i int, interval time.Duration, size int) {
 // opusPayload is the size of 20 ms of speech at 32 kbit/s, in bytes.
 const opusPayload = 80
 
-// The audio level is lower for three packets twice a second, as between syllables.
+// Twice a second, the audio level dips for three packets, as it does between syllables.
 const (
 	syllablePackets = 25
 	pausePackets    = 3
