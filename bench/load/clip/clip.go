@@ -1,13 +1,14 @@
-// Package clip writes RTP payloads with real encoded video and audio, which decoders can play.
+// Package clip generates RTP payloads with real encoded video and audio that decoders can play.
 //
-// Packets carry a stamp (package stamp) that no decoder reads: VP8 ends where its last partition is complete, VP9 at the
-// sizes in the superframe index, H264 puts it into a filler NAL unit, and Opus into its padding.
+// Packets carry a stamp (see package stamp) that decoders ignore. A VP8 decoder stops at the end of the last partition,
+// and a VP9 decoder uses the sizes in the superframe index. In H264 the stamp is in a filler NAL unit, and in Opus it
+// is in the padding.
 //
-// VP9 is a recording of Chromium with a noisy camera (svc.go). The VP8 and H264 clips are small: a box moves through the
-// frame, and noise fills the packets to the sizes that a browser's camera makes.
+// The VP9 clip was recorded from Chromium with a noisy camera (svc.go). The VP8 and H264 clips are small: they show a
+// moving box, and their packets are padded with noise to the sizes that a browser's camera produces.
 //
-// The last frame of a clip looks like an earlier one, so it can loop like a camera that never sends a keyframe without being
-// asked.
+// The last frame of a clip looks like an earlier one, so the clip can loop, like a camera that sends keyframes only on
+// request.
 package clip
 
 import (
@@ -21,14 +22,14 @@ import (
 //go:embed data
 var data embed.FS
 
-// Sizes are the widths and heights of a camera's simulcast encodings. Keyframes of larger VP8 pictures do not fit into one
-// packet.
+// Sizes are the widths and heights of a camera's simulcast encodings. At higher resolutions, VP8 keyframes would not
+// fit in one packet.
 var Sizes = [...][2]int{{320, 180}, {640, 360}, {960, 540}}
 
-// clip is a list of frames, each in one or more parts that begin packets of their own.
+// clip is a list of frames. Each frame has one or more parts, and each part starts a new packet.
 type clip [][][]byte
 
-// parsed keeps the clips that were used, by codec.
+// parsed caches the loaded clips by codec.
 var parsed sync.Map
 
 // load returns the clips of a codec, one for each encoding.
@@ -38,7 +39,7 @@ func load(codec string) ([]clip, error) {
 	}
 	b, err := data.ReadFile("data/" + codec + ".bin")
 	if err != nil {
-		return nil, fmt.Errorf("no clip for codec %q; there are vp8, vp9, h264 and opus", codec)
+		return nil, fmt.Errorf("no clip for codec %q; use one of vp8, vp9, h264, opus", codec)
 	}
 	c, err := unpack(b)
 	if err != nil {
@@ -48,8 +49,8 @@ func load(codec string) ([]clip, error) {
 	return c, nil
 }
 
-// pack writes clips as numbers of two bytes and data: how many clips, frames in each, parts of each frame, and
-// bytes of each part.
+// pack serialises clips as nested lists with 16-bit length prefixes: the number of clips, of frames in each clip, of
+// parts in each frame, and of bytes in each part.
 func pack(clips []clip) (b []byte) {
 	b = binary.BigEndian.AppendUint16(b, uint16(len(clips)))
 	for _, c := range clips {
@@ -83,14 +84,14 @@ func unpack(b []byte) ([]clip, error) {
 			for p := range clips[i][k] {
 				n := next()
 				if n > len(b) {
-					return nil, errors.New("it is truncated")
+					return nil, errors.New("truncated data")
 				}
 				clips[i][k][p], b = b[:n:n], b[n:]
 			}
 		}
 	}
 	if short || len(b) > 0 {
-		return nil, errors.New("it is truncated")
+		return nil, errors.New("truncated data")
 	}
 	return clips, nil
 }

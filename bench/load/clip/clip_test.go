@@ -19,13 +19,13 @@ import (
 	"maille/relay/codec"
 )
 
-// A real decoder plays each codec without complaint, past the end of the clip and past a keyframe on request.
+// A real decoder plays each codec without warnings, including across the loop point and a requested keyframe.
 func TestDecodersPlayTheClips(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	encoded.Need(t)
-	const pictures, asked, thumbnail = loop + 30, loop + 15, 16 * 9
+	const frames, requested, thumbnail = loop + 30, loop + 15, 16 * 9
 	for name, fourcc := range map[string]string{"vp8": "VP80", "h264": ""} {
 		t.Run(name, func(t *testing.T) {
 			for encoding := range Sizes {
@@ -39,24 +39,24 @@ func TestDecodersPlayTheClips(t *testing.T) {
 					args[1] = "ivf"
 					file.Write(ivf(fourcc, Sizes[encoding]))
 				}
-				for n := range pictures {
-					picture := assemble(t, name, v, uint32(n), n == 0 || n == asked)
+				for n := range frames {
+					frame := assemble(t, name, v, uint32(n), n == 0 || n == requested)
 					if fourcc != "" {
-						file.Write(ivfFrameHeader(len(picture), n))
+						file.Write(ivfFrameHeader(len(frame), n))
 					}
-					file.Write(picture)
+					file.Write(frame)
 				}
 				out := decode(t, &file, append(args, "-i", "-", "-fps_mode", "passthrough", "-s", "16x9", "-pix_fmt", "gray", "-f", "rawvideo", "-")...)
-				if got := len(out) / thumbnail; got != pictures {
-					t.Errorf("encoding %d: %d of %d pictures", encoding, got, pictures)
+				if got := len(out) / thumbnail; got != frames {
+					t.Errorf("encoding %d: %d of %d frames", encoding, got, frames)
 				}
 			}
 		})
 	}
 }
 
-// assemble returns a picture of one encoding as a receiver puts it together.
-func assemble(t *testing.T, name string, v *Video, number uint32, key bool) (picture []byte) {
+// assemble returns the next frame of one encoding, depacketised as a receiver would do it.
+func assemble(t *testing.T, name string, v *Video, number uint32, key bool) (frame []byte) {
 	t.Helper()
 	const size = 3000
 	depacketizer := map[string]rtp.Depacketizer{"vp8": new(codecs.VP8Packet), "h264": new(codecs.H264Packet)}[name]
@@ -74,9 +74,9 @@ func assemble(t *testing.T, name string, v *Video, number uint32, key bool) (pic
 		if err != nil {
 			t.Fatal(err)
 		}
-		picture = append(picture, part...)
+		frame = append(frame, part...)
 	}
-	return picture
+	return frame
 }
 
 func ivf(fourcc string, size [2]int) []byte {
@@ -95,17 +95,17 @@ func ivfFrameHeader(size, number int) []byte {
 func decode(t *testing.T, in io.Reader, args ...string) []byte {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "ffmpeg", append([]string{"-v", "warning"}, args...)...)
-	var complaints strings.Builder
-	cmd.Stdin, cmd.Stderr = in, &complaints
+	var warnings strings.Builder
+	cmd.Stdin, cmd.Stderr = in, &warnings
 	out, err := cmd.Output()
-	if err != nil || complaints.Len() > 0 {
-		t.Errorf("%s: %v: %.500s", cmd, err, complaints.String())
+	if err != nil || warnings.Len() > 0 {
+		t.Errorf("%s: %v: %.500s", cmd, err, warnings.String())
 	}
 	return out
 }
 
-// Decoders hear the same with stamps and without them.
-func TestDecodersPlayTheSound(t *testing.T) {
+// Stamps do not change the decoded audio.
+func TestDecoderPlaysAudio(t *testing.T) {
 	encoded.Need(t)
 	s, err := NewSound(1, 0)
 	if err != nil {
@@ -124,18 +124,18 @@ func TestDecodersPlayTheSound(t *testing.T) {
 			plain = append(plain, s.clip[n][0])
 		}
 	}
-	want, got := listen(t, plain), listen(t, stamped)
+	want, got := decodeOpus(t, plain), decodeOpus(t, stamped)
 	loudest := 0
 	for i := 0; i+1 < len(want); i += 2 {
 		loudest = max(loudest, int(int16(binary.LittleEndian.Uint16(want[i:]))))
 	}
 	if loudest < 2000 || len(got) <= len(want) || !bytes.Equal(got[:len(want)], want) {
-		t.Errorf("%d bytes of sound, and %d other ones with stamps; the loudest is %d", len(want), len(got), loudest)
+		t.Errorf("decoded %d bytes without stamps and %d with stamps, peak %d; want identical audible audio", len(want), len(got), loudest)
 	}
 }
 
-// listen decodes Opus packets.
-func listen(t *testing.T, payloads [][]byte) []byte {
+// decodeOpus decodes Opus packets to PCM.
+func decodeOpus(t *testing.T, payloads [][]byte) []byte {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "sound.ogg")
 	w, err := oggwriter.New(name, 48000, 2)
@@ -153,7 +153,7 @@ func listen(t *testing.T, payloads [][]byte) []byte {
 	return decode(t, nil, "-i", name, "-ac", "1", "-f", "s16le", "-")
 }
 
-// Servers choose layers by the descriptors.
+// The payload descriptors must be valid, because servers use them to select layers.
 func TestServersReadTheDescriptors(t *testing.T) {
 	v, _ := NewVideo("vp8", 2, 1, 0)
 	var layers []uint8
@@ -162,7 +162,7 @@ func TestServersReadTheDescriptors(t *testing.T) {
 		b, _ := v.Packet(make([]byte, MaxPayload), time.Unix(5, 0))
 		d, ok := codec.ParseVP8(b)
 		if !ok || !d.First() || d.Keyframe(b) != (n == 0) || int(d.Picture) != n+1 || d.Sync != (n == 1 || n == 2) {
-			t.Fatalf("picture %d: %+v", n, d)
+			t.Fatalf("frame %d: %+v", n, d)
 		}
 		layers = append(layers, d.Temporal)
 	}
@@ -170,7 +170,7 @@ func TestServersReadTheDescriptors(t *testing.T) {
 		t.Errorf("temporal layers %d", layers)
 	}
 	if _, err := NewVideo("av1", 0, 1, 0); err == nil || !strings.Contains(err.Error(), "vp8, vp9, h264") {
-		t.Errorf("a wrong codec does not tell the right ones: %v", err)
+		t.Errorf("the error for an unknown codec does not list the valid ones: %v", err)
 	}
 }
 
@@ -181,7 +181,7 @@ func TestTruncatedClipsAreRefused(t *testing.T) {
 	}
 	for n := range b {
 		if _, err := unpack(b[:n]); err == nil {
-			t.Errorf("%d of %d bytes are taken", n, len(b))
+			t.Errorf("%d of %d bytes were accepted", n, len(b))
 		}
 	}
 }

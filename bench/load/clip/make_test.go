@@ -10,10 +10,10 @@ import (
 	"maille/bench/encoded"
 )
 
-var makeClips = flag.Bool("make", false, "write data/*.bin anew with ffmpeg and Chromium")
+var makeClips = flag.Bool("make", false, "regenerate data/*.bin with ffmpeg and Chromium")
 
-// loop is the number of pictures after which a clip begins again: a multiple of the four pictures of the VP8
-// layers and of the 16 frame numbers of H264. Each clip has one more.
+// loop is the number of frames after which a clip repeats. It is a multiple of both the four-frame VP8 layer pattern
+// and the 16 frame numbers of H264. Each clip has one additional frame.
 const loop = 144
 
 // With -make, TestMake writes the clips that the package embeds, except for VP9.
@@ -49,12 +49,12 @@ func TestMake(t *testing.T) {
 		}
 		write(t, codec, clips)
 	}
-	var sound clip
+	var audio clip
 	for _, f := range encoded.Frames(t, "audio/opus", "aevalsrc='0.4*sin(2*PI*150*t)*(1+sin(2*PI*450*t))*max(0,sin(2*PI*2.5*t))':s=48000",
 		"-t", "4", "-b:a", "16k", "-vbr", "off") {
-		sound = append(sound, [][]byte{f.Data})
+		audio = append(audio, [][]byte{f.Data})
 	}
-	write(t, "opus", []clip{sound})
+	write(t, "opus", []clip{audio})
 }
 
 func write(t *testing.T, codec string, clips []clip) {
@@ -73,8 +73,8 @@ func write(t *testing.T, codec string, clips []clip) {
 	}
 }
 
-// aggregate puts the NAL units of a picture into as few parts as fit, each unit behind its length as in a STAP-A
-// packet (RFC 6184 section 5.7.1). It leaves out SEI, which only has the name of the encoder.
+// aggregate packs the NAL units of a frame into as few parts as possible, each unit prefixed with its length as in a
+// STAP-A packet (RFC 6184 section 5.7.1). It omits SEI units, which only identify the encoder.
 func aggregate(b []byte) (parts [][]byte) {
 	const sei = 6
 	var part []byte

@@ -30,8 +30,9 @@ func TestRecordVP9(t *testing.T) {
 		t.Skip("only with -make")
 	}
 	pictures := assemblePictures(t, capture(t))
-	// The loop can start where the last four pictures have the same layers as at its end, the first of them all three. Then
-	// every reference and chain of the two descriptors is valid in each round.
+	// Find a loop whose last four pictures have the same layers as the four pictures before it, with all three spatial
+	// layers in the first. Every reference and chain in both descriptors then stays valid on each pass through the
+	// loop.
 	const group = 4
 	for start := group; start+recordedLoop <= len(pictures); start += group {
 		end := start + recordedLoop
@@ -48,7 +49,7 @@ func TestRecordVP9(t *testing.T) {
 	t.Fatalf("no part of the recording can loop; record again: %s", shape(t, pictures))
 }
 
-// assemblePictures returns the pictures from the first keyframe on, each layer frame as one RTP packet.
+// assemblePictures returns the pictures starting at the first keyframe, with each layer frame as one RTP packet.
 func assemblePictures(t *testing.T, packets []*rtp.Packet) (pictures clip) {
 	t.Helper()
 	var frame *rtp.Packet
@@ -80,7 +81,7 @@ func assemblePictures(t *testing.T, packets []*rtp.Packet) (pictures clip) {
 			pictures[len(pictures)-1] = append(pictures[len(pictures)-1], b)
 		}
 	}
-	return pictures[:max(len(pictures)-1, 0)] // the last may be incomplete
+	return pictures[:max(len(pictures)-1, 0)] // the last picture may be incomplete
 }
 
 func bitrates(pictures clip) (kbit [len(SVCSizes)]int) {
@@ -118,13 +119,13 @@ func shape(t *testing.T, pictures clip) string {
 const (
 	// noisyCamera has more detail than the bitrate allows, so the encoder drops the highest layer of a third of the pictures.
 	noisyCamera = "testsrc2=s=1280x720:r=30,noise=alls=12:allf=t"
-	// recordedLoop is the number of pictures after which the camera repeats, and so the recording.
+	// recordedLoop is the number of pictures after which the camera input, and therefore the recording, repeats.
 	recordedLoop = 60
 
 	descriptorURI = "https://aomediacodec.github.io/av1-rtp-spec/#dependency-descriptor-rtp-header-extension"
 	// warmUp lets the encoder's rate control settle before the keyframe that starts the clip.
 	warmUp = 3 * time.Second
-	// captureTime is the time after that keyframe. A slow machine encodes fewer than 30 pictures a second.
+	// captureTime is how long to record after that keyframe. A slow machine encodes fewer than 30 frames per second.
 	captureTime = 8 * time.Second
 )
 
@@ -172,7 +173,7 @@ func capture(t *testing.T) (packets []*rtp.Packet) {
 		"--user-data-dir="+filepath.Join(dir, "profile"), "--remote-debugging-port=0", // keeps a headless browser running
 		"--use-fake-ui-for-media-stream", "--use-fake-device-for-media-stream", "--use-file-for-fake-video-capture="+camera,
 		"--allow-loopback-in-peer-connection", "--disable-features=WebRtcHideLocalIpsWithMdns", site.URL+"/camera.html")
-	browser.Cancel = func() error { return browser.Process.Signal(os.Interrupt) } // so that it stops its own processes
+	browser.Cancel = func() error { return browser.Process.Signal(os.Interrupt) } // so that Chromium stops its child processes
 	if err := browser.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,8 @@ type replayed struct {
 	codecs.VP9Packet
 }
 
-// replay returns three rounds of the recording by picture, with a keyframe on request in the last.
+// replay returns the packets of three passes through the recording, grouped by picture. A keyframe is requested in the
+// last pass.
 func replay(t *testing.T) (pictures [][]replayed) {
 	t.Helper()
 	c, err := NewSVC(1, 0)
@@ -40,7 +41,8 @@ func replay(t *testing.T) (pictures [][]replayed) {
 	return pictures
 }
 
-// The loop has what freezes a careless server: pictures in the base temporal layer or the next that end without a marker bit.
+// The loop contains the case that freezes video on a naive server: pictures in temporal layer 0 or 1 that end without a
+// marker bit.
 func TestRecordingHasDroppedLayers(t *testing.T) {
 	r, err := loadRecording()
 	if err != nil {
@@ -57,7 +59,8 @@ func TestRecordingHasDroppedLayers(t *testing.T) {
 	}
 }
 
-// libvpx plays each spatial layer as a server forwards it, with lower layers only in key pictures, past the end of the loop.
+// libvpx decodes each spatial layer across the loop point when it is forwarded as a server would, with lower layers
+// only in key pictures.
 func TestDecoderPlaysEachSpatialLayer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -87,7 +90,7 @@ func TestDecoderPlaysEachSpatialLayer(t *testing.T) {
 	}
 }
 
-// The stamp and both descriptors agree on each packet, and each reference is to a frame that was sent.
+// The stamp and both descriptors agree in every packet, and every reference points to a frame that was sent.
 func TestReplayIsConsistent(t *testing.T) {
 	type frameID struct {
 		picture uint16

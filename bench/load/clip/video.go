@@ -9,41 +9,41 @@ import (
 )
 
 const (
-	// MaxPayload leaves room for the RTP header and its extensions in the 1200 bytes of a browser's
-	// packets.
+	// MaxPayload leaves room for the RTP header and its extensions within a browser's 1200-byte packet size.
 	MaxPayload = 1160
-	// maxPart is the most data of a picture in one packet, in bytes.
+	// maxPart is the maximum amount of encoded video in one packet, in bytes.
 	maxPart = 1000
 )
 
-// temporals are the temporal layers of successive VP8 pictures, as in Chromium.
+// temporals is the temporal layer pattern of successive VP8 frames, as in Chromium.
 var temporals = [...]uint8{0, 2, 1, 2}
 
-// noise fills packets up to their size.
+// noise pads packets to their target size.
 var noise = func() (b [2 * MaxPayload]byte) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for i := range b {
-		b[i] = byte(r.Uint32() | 1) // no zeros, see stamp
+		b[i] = byte(r.Uint32() | 1) // no zero bytes; see package stamp
 	}
 	return b
 }()
 
-// Video writes the packets of one encoding of a camera.
+// Video generates the packets of one encoding of a camera.
 type Video struct {
 	codec  string
 	clip   clip
 	at     int // next frame of the clip
-	since  int // pictures since the last keyframe
+	since  int // frames since the last keyframe
 	stamp  stamp.Stamp
-	id     uint16 // picture ID, of which 15 bits are sent
+	id     uint16 // picture ID; only the low 15 bits are sent
 	tl0    uint8
 	sync   bool
 	frame  [][]byte
 	sizes  []int
-	queued int // packets of the picture that are written
+	queued int // packets of the current frame written so far
 }
 
-// NewVideo returns a writer for a codec without spatial layers: vp8 or h264. Track and region are those of the stamp.
+// NewVideo returns a packet generator for a codec without spatial layers: vp8 or h264. track and region are written to
+// each stamp.
 func NewVideo(codec string, encoding uint8, track uint32, region uint8) (*Video, error) {
 	clips, err := load(codec)
 	if err != nil {
@@ -53,8 +53,7 @@ func NewVideo(codec string, encoding uint8, track uint32, region uint8) (*Video,
 	return &Video{codec: codec, clip: clips[i], stamp: stamp.Stamp{Track: track, Region: region, Encoding: encoding, Video: true}}, nil
 }
 
-// Next begins a picture of about size bytes and returns the number of its packets. The first picture has to be a
-// keyframe.
+// Next starts a frame of about size bytes and returns its number of packets. The first frame must be a keyframe.
 func (v *Video) Next(number uint32, key bool, size int) int {
 	if key {
 		v.at, v.since = 0, 0
@@ -76,30 +75,30 @@ func (v *Video) Next(number uint32, key bool, size int) int {
 		s.Base++
 		v.tl0++
 	}
-	least := len(v.frame)
+	minPackets := len(v.frame)
 	if v.codec != "h264" {
 		size = max(size, len(v.frame[0]))
 	}
-	v.sizes = split(v.sizes[:0], max(size, 1), least)
+	v.sizes = split(v.sizes[:0], max(size, 1), minPackets)
 	s.Part, s.Parts, v.queued = 0, uint8(len(v.sizes)), 0
 	return len(v.sizes)
 }
 
-// split divides a picture into packets as browsers do: as few as possible, whose sizes differ by at most one byte.
-func split(sizes []int, size, least int) []int {
+// split divides a frame into packets as browsers do: as few as possible, with sizes that differ by at most one byte.
+func split(sizes []int, size, minPackets int) []int {
 	const room = MaxPayload - stamp.Size - maxHead
-	n := min(max((size+room-1)/room, least), 255)
+	n := min(max((size+room-1)/room, minPackets), 255)
 	for i := range n {
 		sizes = append(sizes, min((size+i)/n, room))
 	}
 	return sizes
 }
 
-// maxHead is the most that a codec needs in front of its data and behind the stamp, in bytes.
+// maxHead is the maximum codec overhead per packet, before the data and after the stamp, in bytes.
 const maxHead = 24
 
-// Packet writes the next packet of the picture into buf, which has MaxPayload bytes, and returns its payload. Last
-// says that the picture is complete.
+// Packet writes the next packet of the frame to buf, which must hold MaxPayload bytes, and returns its payload. last
+// reports whether the packet completes the frame.
 func (v *Video) Packet(buf []byte, now time.Time) (payload []byte, last bool) {
 	i := v.queued
 	v.queued++
@@ -113,7 +112,7 @@ func (v *Video) Packet(buf []byte, now time.Time) (payload []byte, last bool) {
 	switch v.codec {
 	case "vp8":
 		b = v.vp8(b, i == 0)
-		covered = len(b) // from here on
+		covered = len(b) // the checksum starts after the descriptor
 		b = append(b, part...)
 	case "h264":
 		const aggregate, filler = 0x78, 12 // RFC 6184 section 5.7.1, ITU-T H.264 table 7-1
