@@ -1,6 +1,6 @@
-// Package netpath decides what a network path does to each packet: when it arrives, or why it is
-// lost. It reads no clock and sends nothing, so the virtual network of bench/sim and the real
-// one of bench/load/wan share it.
+// Package netpath models a network path. For each packet it determines the arrival time, or the reason why the packet
+// is dropped. It reads no clock and sends nothing, so both the simulated network in bench/sim and the emulated one in
+// bench/load/wan can use it.
 package netpath
 
 import (
@@ -8,45 +8,44 @@ import (
 	"time"
 )
 
-// Path describes one direction between two places. The zero value has no loss and no delay.
+// Path describes one direction of a network path. The zero value has no loss and no delay.
 type Path struct {
-	// Delay is the one-way delay without a queue.
+	// Delay is the one-way delay, excluding queueing.
 	Delay time.Duration
-	// Jitter is the maximum additional delay. It is random for each packet, but packets between
-	// the same ends stay in order.
+	// Jitter is the maximum additional delay. It is random for each packet, but packets of the same flow stay in order.
 	Jitter time.Duration
 	// Loss is the fraction of packets that are lost, 0 to 1.
 	Loss float64
-	// Burst is the mean number of packets lost in a row, by a Gilbert-Elliott model that loses
-	// every packet in its bad state. With 1 or less, losses are independent.
+	// Burst is the mean number of consecutive packets lost, in a Gilbert-Elliott model that drops every packet in its
+	// bad state. If it is 1 or less, losses are independent.
 	Burst float64
 	// Reorder is the fraction of packets that are delayed by up to 5 ms more, so that others
 	// overtake them.
 	Reorder float64
 	// Duplicate is the fraction of packets that arrive twice.
 	Duplicate float64
-	// Rate limits the path, in bits per second of IP packets; 0 means no limit.
+	// Rate is the bandwidth in bits per second, including IP headers. 0 means unlimited.
 	Rate float64
-	// Queue is the size of the buffer in front of the limit, in bytes. Packets that do not fit
-	// are dropped. 0 means 100 ms of Rate, and at least ten full packets.
+	// Queue is the size of the bottleneck queue in bytes. Packets that do not fit are dropped. 0 means 100 ms at Rate,
+	// but at least ten full-size packets.
 	Queue int
 	// MTU is the size of the largest IP packet; 0 means 1500. Larger packets are dropped
 	// without an ICMP message, as on paths that filter ICMP.
 	MTU int
 }
 
-// DefaultMTU is the MTU of paths that set none, in bytes.
+// DefaultMTU is the default for Path.MTU, in bytes.
 const DefaultMTU = 1500
 
 const (
-	minQueue = 10 * DefaultMTU
-	heldBack = 5 * time.Millisecond
+	minQueue        = 10 * DefaultMTU
+	maxReorderDelay = 5 * time.Millisecond
 )
 
 // Pipe is a Path with its queue. All Flows that use it share its bit rate.
 type Pipe struct {
 	Path
-	busy int64 // when the last queued bit has been sent
+	busyUntil int64 // when the last queued bit will have been sent
 }
 
 // NewPipe returns a path with an empty queue.
@@ -61,9 +60,9 @@ func NewPipe(p Path) *Pipe {
 }
 
 // Waiting returns how long a packet that is sent now would wait in the queue.
-func (p *Pipe) Waiting(now int64) time.Duration { return time.Duration(max(0, p.busy-now)) }
+func (p *Pipe) Waiting(now int64) time.Duration { return time.Duration(max(0, p.busyUntil-now)) }
 
-// Fate is what happens to a packet.
+// Fate is the outcome for a packet.
 type Fate int
 
 const (
@@ -73,15 +72,15 @@ const (
 	TooBig        // larger than the MTU
 )
 
-// Flow is what the packets from one end to another have in common. Its random decisions come
-// from its source alone.
+// Flow is the state shared by the packets from one endpoint to another. Its random decisions depend only on its own
+// generator.
 type Flow struct {
 	rng  *rand.Rand
 	bad  bool  // state of the Gilbert-Elliott model
 	last int64 // latest arrival so far; later packets do not arrive before it
 }
 
-// NewFlow returns a flow whose decisions repeat with the same two seeds.
+// NewFlow returns a flow whose random decisions are determined by seed and flow.
 func NewFlow(seed, flow uint64) Flow { return Flow{rng: rand.New(rand.NewPCG(seed, flow))} }
 
 // Lost decides whether the next packet is lost.
@@ -101,7 +100,7 @@ func (f *Flow) Lost(p *Pipe) bool {
 	return f.bad
 }
 
-// Twice decides whether the next packet arrives twice.
+// Twice decides whether the next packet is duplicated.
 func (f *Flow) Twice(p *Pipe) bool { return p.Duplicate > 0 && f.rng.Float64() < p.Duplicate }
 
 // Flight returns how long a packet travels after it has left the queue, in nanoseconds.
@@ -113,8 +112,8 @@ func (f *Flow) Flight(p *Pipe) int64 {
 	return d
 }
 
-// Carry returns when a packet that is sent now arrives, if it does. Times are in nanoseconds,
-// and size is that of the IP packet in bytes.
+// Carry returns the arrival time and fate of a packet sent at now. Times are in nanoseconds, and size is the IP packet
+// size in bytes.
 func (f *Flow) Carry(p *Pipe, now int64, size int) (int64, Fate) {
 	switch {
 	case size > p.MTU:
@@ -124,16 +123,16 @@ func (f *Flow) Carry(p *Pipe, now int64, size int) (int64, Fate) {
 	}
 	leaves := now
 	if p.Rate > 0 {
-		p.busy = max(p.busy, now)
-		if waiting := float64(p.busy-now) * p.Rate / 8e9; int(waiting)+size > p.Queue {
+		p.busyUntil = max(p.busyUntil, now)
+		if waiting := float64(p.busyUntil-now) * p.Rate / 8e9; int(waiting)+size > p.Queue {
 			return 0, Overflow
 		}
-		p.busy += int64(float64(size) * 8e9 / p.Rate)
-		leaves = p.busy
+		p.busyUntil += int64(float64(size) * 8e9 / p.Rate)
+		leaves = p.busyUntil
 	}
 	at := leaves + f.Flight(p)
 	if p.Reorder > 0 && f.rng.Float64() < p.Reorder {
-		return at + f.rng.Int64N(int64(heldBack)), Arrives
+		return at + f.rng.Int64N(int64(maxReorderDelay)), Arrives
 	}
 	f.last = max(f.last, at)
 	return f.last, Arrives

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// carry sends packets of 1,000 bytes in a regular interval, and returns when each arrived, or -1.
+// carry sends 1,000-byte packets at a fixed interval, and returns the arrival time of each, or -1 if it was dropped.
 func carry(p Path, packets int, interval time.Duration) []int64 {
 	pipe, flow := NewPipe(p), NewFlow(1, 2)
 	out := make([]int64, packets)
@@ -34,15 +34,15 @@ func TestLossComesInBursts(t *testing.T) {
 		if share := float64(lost) / 200_000; math.Abs(share-0.05) > 0.005 {
 			t.Errorf("burst %v: %.3f lost, want 0.05", burst, share)
 		}
-		// Independent losses also follow each other by chance, in 1 of 20 cases.
+		// Even independent losses are consecutive by chance, in 1 of 20 cases.
 		if mean := float64(lost) / float64(bursts); math.Abs(mean-burst) > 0.3 {
 			t.Errorf("%.2f packets lost in a row, want %v", mean, burst)
 		}
 	}
 }
 
-// 1,000 bytes each 4 ms are 2 Mbit/s. A path of half that delivers every other packet, and the
-// others wait in its queue of 100 ms (at least ten full packets, which are 120 ms here).
+// 1,000 bytes every 4 ms is 2 Mbit/s. A 1 Mbit/s path delivers every other packet, after a wait in its queue. The queue
+// holds 100 ms but at least ten full-size packets, which is 120 ms here.
 func TestRateDelaysAndThenDrops(t *testing.T) {
 	arrived, longest := 0, int64(0)
 	for i, at := range carry(Path{Delay: 10 * time.Millisecond, Rate: 1e6}, 10_000, 4*time.Millisecond) {
