@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Verb says what kind of Action it is.
+// Verb is the kind of an Action.
 type Verb string
 
 const (
@@ -15,7 +15,7 @@ const (
 	DrainNode  Verb = "drain node"
 	AddNode    Verb = "add node"
 	KillLeader Verb = "kill leader"
-	// Those that stop a node and start it again are in restart.go, and those for disks in disks.go.
+	// The actions that restart a node are implemented in restart.go, and the disk faults in disks.go.
 	StartNode     Verb = "start node"
 	RestartNode   Verb = "restart node"
 	UpgradeNode   Verb = "upgrade node"
@@ -32,35 +32,35 @@ const (
 	Rate          Verb = "rate"
 )
 
-// actions has an example of each action, for errors and help.
+// actions lists an example of each action, for error messages and help.
 var actions = []struct{ example, about string }{
-	{"kill node lyon", "SIGKILL, to the node with the most people if no region is named"},
-	{"drain node lyon", "SIGTERM, after which the node tells its clients and leaves"},
-	{"add node lyon", "one more node"},
-	{"kill leader", "SIGKILL to the Raft leader"},
-	{"start node lyon", "the one that was killed or drained last starts again"},
-	{"restart node lyon", "SIGTERM, and a new start once it has ended; one at a time, when all others are well"},
-	{"upgrade node lyon", "the same, from the version of --older to this one"},
-	{"downgrade node lyon", "the other way"},
-	{"freeze node lyon", "SIGSTOP for 10 s"},
-	{"damage disk lyon", "flips bits in what a killed node has stored"},
-	{"fill disk lyon", "nothing more can be written where a node has its data"},
-	{"free disk lyon", "ends that"},
-	{"open room lyon", "one more person opens a room of its own"},
-	{"cut paris-lyon", "no packet passes; paris>lyon cuts one direction"},
-	{"heal paris-lyon", "ends cut, and the changes of loss, delay and rate"},
-	{"loss paris-lyon 5%", "packets lost at random"},
-	{"delay paris-lyon 100ms", "one way"},
-	{"rate paris-lyon 5Mbit", "in each direction"},
+	{"kill node lyon", "sends SIGKILL to a node; without a region, to the node with the most participants"},
+	{"drain node lyon", "sends SIGTERM, so that the node notifies its clients and shuts down"},
+	{"add node lyon", "starts an additional node"},
+	{"kill leader", "sends SIGKILL to the Raft leader"},
+	{"start node lyon", "restarts the last node that was killed or drained"},
+	{"restart node lyon", "sends SIGTERM and restarts the node after it exits; one node at a time, once all others are healthy"},
+	{"upgrade node lyon", "restarts a node, switching from the --older binary to this one"},
+	{"downgrade node lyon", "restarts a node, switching from this binary to the --older one"},
+	{"freeze node lyon", "suspends a node with SIGSTOP for 10 s"},
+	{"damage disk lyon", "flips bits in the stored data of a killed node"},
+	{"fill disk lyon", "fills the disk that holds a node's data directory"},
+	{"free disk lyon", "undoes fill disk"},
+	{"open room lyon", "an additional participant creates a new room"},
+	{"cut paris-lyon", "drops all packets; paris>lyon cuts one direction"},
+	{"heal paris-lyon", "undoes cut, loss, delay and rate"},
+	{"loss paris-lyon 5%", "sets the random packet loss"},
+	{"delay paris-lyon 100ms", "sets the one-way latency"},
+	{"rate paris-lyon 5Mbit", "limits the bandwidth in each direction"},
 }
 
-// Action is a fault or another change of the mesh during a run.
+// Action is a fault or another change to the mesh during a run.
 type Action struct {
-	Text string // as it was written
+	Text string // as written in the scenario
 	Verb Verb
-	// Region is that of the node, or "" for any.
+	// Region is the region of the affected node, or "" for any region.
 	Region string
-	// From and To are the ends of a path. OneWay is true if only that direction changes.
+	// From and To are the endpoints of a path. OneWay is true if only that direction is affected.
 	From, To string
 	OneWay   bool
 	Loss     float64 // fraction
@@ -68,7 +68,7 @@ type Action struct {
 	Rate     float64 // bits per second
 }
 
-// ParseAction reads an action such as "kill node lyon" or "loss paris-lyon 5%".
+// ParseAction parses an action such as "kill node lyon" or "loss paris-lyon 5%".
 func ParseAction(text string) (Action, error) {
 	words := strings.Fields(text)
 	a := Action{Text: strings.Join(words, " ")}
@@ -91,7 +91,7 @@ func ParseAction(text string) (Action, error) {
 		return a, unknownAction(text)
 	}
 	a.Verb = Verb(words[0])
-	if !a.path(words[1]) {
+	if !a.parsePath(words[1]) {
 		return a, unknownAction(text)
 	}
 	switch a.Verb {
@@ -100,15 +100,15 @@ func ParseAction(text string) (Action, error) {
 			return a, nil
 		}
 	case Loss, Delay, Rate:
-		if len(words) == 3 && a.value(words[2]) {
+		if len(words) == 3 && a.parseValue(words[2]) {
 			return a, nil
 		}
 	}
 	return a, unknownAction(text)
 }
 
-// path reads "a-b" for both directions or "a>b" for one.
-func (a *Action) path(s string) (ok bool) {
+// parsePath parses "a-b" for both directions or "a>b" for one.
+func (a *Action) parsePath(s string) (ok bool) {
 	if a.From, a.To, ok = strings.Cut(s, ">"); ok {
 		a.OneWay = true
 	} else {
@@ -117,7 +117,7 @@ func (a *Action) path(s string) (ok bool) {
 	return ok && a.From != "" && a.To != "" && a.From != a.To
 }
 
-func (a *Action) value(s string) bool {
+func (a *Action) parseValue(s string) bool {
 	var err error
 	switch a.Verb {
 	case Loss:
@@ -136,7 +136,7 @@ func (a *Action) value(s string) bool {
 	}
 }
 
-// maxDelay is longer than the way to any satellite.
+// maxDelay exceeds the latency of any satellite link.
 const maxDelay = 10 * time.Second
 
 func unknownAction(text string) error {
@@ -144,11 +144,11 @@ func unknownAction(text string) error {
 	for _, a := range actions {
 		examples = append(examples, a.example)
 	}
-	return fmt.Errorf("%q is nothing that can be done; write for example %s", text, strings.Join(examples, ", "))
+	return fmt.Errorf("invalid action %q; examples of valid actions: %s", text, strings.Join(examples, ", "))
 }
 
-// ends returns the regions that the action names.
-func (a Action) ends() []string {
+// regions returns the regions that the action names.
+func (a Action) regions() []string {
 	if a.Region != "" {
 		return []string{a.Region}
 	}

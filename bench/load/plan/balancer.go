@@ -12,15 +12,15 @@ import (
 	"maille/node/config"
 )
 
-// balancer is the load balancer for the signalling of a region's clients. It prefers nodes of the
-// region and takes others when these have failed. Media does not pass it.
+// balancer is the load balancer for the signalling connections of a region's clients. It prefers nodes in the region
+// and falls back to other regions when those have failed. Media does not pass through it.
 type balancer struct {
 	region *wan.Region
 	nodes  func() []*member
 	l      net.Listener
 	wg     sync.WaitGroup
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	open   map[*member]int
 	conns  map[net.Conn]struct{}
 	closed bool
@@ -29,7 +29,7 @@ type balancer struct {
 func newBalancer(r *wan.Region, nodes func() []*member) (*balancer, error) {
 	b := &balancer{region: r, nodes: nodes, open: make(map[*member]int), conns: make(map[net.Conn]struct{})}
 	if err := r.Do(func() (err error) { b.l, err = net.Listen("tcp4", b.addr()); return err }); err != nil {
-		return nil, fmt.Errorf("load balancer of %s: %w", r.Name(), err)
+		return nil, fmt.Errorf("load balancer for %s: %w", r.Name(), err)
 	}
 	b.wg.Go(b.accept)
 	return b, nil
@@ -43,13 +43,13 @@ func (b *balancer) accept() {
 	for {
 		c, err := b.l.Accept()
 		if err != nil {
-			return // closed
+			return // the listener was closed
 		}
 		b.wg.Go(func() { b.serve(c) })
 	}
 }
 
-// serve connects a client to a node, until one of them ends it.
+// serve proxies a client connection to a node until either side closes it.
 func (b *balancer) serve(client net.Conn) {
 	defer client.Close()
 	var failed []*member
@@ -64,13 +64,14 @@ func (b *balancer) serve(client net.Conn) {
 			failed = append(failed, n)
 			continue
 		}
-		b.join(client, server)
+		b.proxy(client, server)
 		b.release(n)
 		return
 	}
 }
 
-// pick returns the node with the fewest clients of this balancer, or nil if all have failed.
+// pick returns the node with the fewest connections from this balancer, preferring its own region. It returns nil if
+// all nodes have failed.
 func (b *balancer) pick(failed []*member) *member {
 	all := b.nodes()
 	b.mu.Lock()
@@ -90,10 +91,11 @@ func (b *balancer) pick(failed []*member) *member {
 	return best
 }
 
-// cost orders nodes: any number of clients in the region is better than another region.
+// cost ranks nodes. A node in the same region always ranks ahead of one in another region, whatever its number of
+// clients.
 func (b *balancer) cost(n *member) int {
 	if n.region != b.region {
-		return b.open[n] + maxPeople
+		return b.open[n] + maxParticipants
 	}
 	return b.open[n]
 }
@@ -104,14 +106,14 @@ func (b *balancer) release(n *member) {
 	b.mu.Unlock()
 }
 
-// join copies in both directions until one ends.
-func (b *balancer) join(x, y net.Conn) {
+// proxy copies data in both directions until either connection closes.
+func (b *balancer) proxy(x, y net.Conn) {
 	if !b.add(x, y) {
 		_ = y.Close()
 		return
 	}
 	done := make(chan struct{})
-	go func() { // ends when either side is closed, which happens below
+	go func() { // returns when either connection is closed, at the latest below
 		_, _ = io.Copy(x, y)
 		_ = x.Close()
 		close(done)
@@ -126,7 +128,7 @@ func (b *balancer) join(x, y net.Conn) {
 	b.mu.Unlock()
 }
 
-// add registers connections that close has to close, or returns false after it.
+// add registers connections to be closed by close. It returns false if the balancer is already closed.
 func (b *balancer) add(conns ...net.Conn) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -6,11 +6,11 @@ import (
 	"maille/bench/load/wan"
 )
 
-// Clients of a region go to its nodes in turn, and to other regions only when these have failed.
-func TestClientsGoToTheNodesOfTheirRegion(t *testing.T) {
+// Clients are spread over the nodes of their region, and go to another region only when all of those have failed.
+func TestBalancerPrefersLocalNodes(t *testing.T) {
 	paris, lyon := new(wan.Region), new(wan.Region)
 	node := func(name string, r *wan.Region) *member {
-		return &member{name: name, region: r, ended: make(chan struct{})}
+		return &member{name: name, region: r, exited: make(chan struct{})}
 	}
 	all := []*member{node("lyon-1", lyon), node("paris-1", paris), node("paris-2", paris)}
 	b := &balancer{region: paris, nodes: func() []*member { return all }, open: make(map[*member]int)}
@@ -29,10 +29,10 @@ func TestClientsGoToTheNodesOfTheirRegion(t *testing.T) {
 	expect(pick(), "paris-1")
 	expect(pick(), "paris-2")
 	expect(pick(), "paris-1")
-	expect(pick(all[2]), "paris-1") // it does not answer
-	close(all[1].ended)             // it has crashed
+	expect(pick(all[2]), "paris-1") // paris-2 does not respond
+	close(all[1].exited)            // paris-1 crashes
 	expect(pick(), "paris-2")
-	all[2].stopped = true // it drains
+	all[2].stopped = true // paris-2 is draining
 	expect(pick(), "lyon-1")
 	expect(pick(all[0]), "none")
 }

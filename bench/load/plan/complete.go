@@ -10,25 +10,26 @@ import (
 	"maille/bench/load/usage"
 )
 
-// maxLate is the share of packets between regions that may come more than 2 ms too late.
+// maxLate is the fraction of inter-region packets that the WAN emulation may deliver more than 2 ms late.
 const maxLate = 0.01
 
-// busyMachine is the part of the processor time from which on a machine has other work than the calibration.
-const busyMachine = .25
+// busyThreshold is the fraction of CPU time in use during calibration above which the machine is considered busy with
+// other work.
+const busyThreshold = .25
 
-// warn says, before everybody joins, that other processes will disturb the run.
-func (r *run) warn(since usage.Machine) {
+// warnIfBusy prints a warning, before the participants join, if other processes are likely to disturb the run.
+func (r *run) warnIfBusy(since usage.Machine) {
 	now, err := usage.ReadMachine()
 	if err != nil {
-		return // it was read before
+		return // unlikely, because an earlier read succeeded
 	}
 	used := now.Since(since)
-	if busy := 1 - used.Idle.Seconds()/max(used.All.Seconds(), usage.Tick.Seconds()); busy > busyMachine {
-		r.say("machine  other processes keep %.1f of %d processors busy; end them, or the figures mean little", busy*float64(runtime.NumCPU()), runtime.NumCPU())
+	if busy := 1 - used.Idle.Seconds()/max(used.All.Seconds(), usage.Tick.Seconds()); busy > busyThreshold {
+		r.logf("machine  other processes are using %.1f of %d cores; stop them, or the results will be unreliable", busy*float64(runtime.NumCPU()), runtime.NumCPU())
 	}
 }
 
-// complete adds to the result what only this process knows.
+// complete adds the data that only the coordinating process has to the result.
 func (r *run) complete(out *result.Result) {
 	out.Name, out.Seed, out.Command, out.Ramp = r.s.Name, r.s.Seed, r.o.Command, r.s.WarmUp()
 	r.mu.Lock()
@@ -51,9 +52,9 @@ func (r *run) complete(out *result.Result) {
 	l := r.net.Load()
 	l.Packets, l.Late, l.Processor = l.Packets-r.before.Packets, l.Late-r.before.Late, l.Processor-r.before.Processor
 	if l.Packets > 0 {
-		r.say("network  %d packets between regions, %d of them late, for %.1f s of processor time", l.Packets, l.Late, l.Processor.Seconds())
+		r.logf("network  %d packets between regions, %d delivered late; the emulation used %.1f s of CPU time", l.Packets, l.Late, l.Processor.Seconds())
 		if float64(l.Late) > maxLate*float64(l.Packets) {
-			out.Tainted = append(out.Tainted, fmt.Sprintf("%.1f %% of the packets between regions came over 2 ms too late, because this machine was too busy",
+			out.Tainted = append(out.Tainted, fmt.Sprintf("the WAN emulation delivered %.1f%% of packets more than 2 ms late because this machine was too busy",
 				100*float64(l.Late)/float64(l.Packets)))
 		}
 	}
@@ -70,7 +71,8 @@ func servers(nodes []*member) (out []result.Server) {
 	return out
 }
 
-// links returns the traffic between each two regions, summed over their nodes. Needed has the least bytes of each.
+// links returns the traffic between each pair of regions, summed over their nodes. needed provides the minimum number
+// of bytes for each pair.
 func (r *run) links(nodes []*member, needed []result.Link) (out []result.Link) {
 	named := make(map[string]*member)
 	for _, n := range nodes {
@@ -94,7 +96,7 @@ func (r *run) links(nodes []*member, needed []result.Link) (out []result.Link) {
 			out[i].Bytes += l.bytes - before[peer].bytes
 			out[i].Packets += l.packets - before[peer].packets
 			out[i].RTT = max(out[i].RTT, l.rtt)
-			far.mu.Lock() // the receiver knows what is missing
+			far.mu.Lock() // loss is counted by the receiving node
 			out[i].Lost += far.after.links[n.name].lost - far.before.links[n.name].lost
 			far.mu.Unlock()
 		}
@@ -108,7 +110,7 @@ func (r *run) links(nodes []*member, needed []result.Link) (out []result.Link) {
 	return out
 }
 
-// delay is what the empty path took.
+// delay returns the latency of the idle path, as measured during calibration.
 func (r *run) delay(from, to string) time.Duration {
 	for _, m := range r.measured {
 		if m.From == from && m.To == to {

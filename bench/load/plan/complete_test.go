@@ -9,8 +9,8 @@ import (
 	"maille/bench/load/wan"
 )
 
-// Figures of nodes are those after the ramp, and links of the same two regions are one.
-func TestWhatNodesUsedAfterTheRamp(t *testing.T) {
+// Node statistics cover only the time after the ramp, and links between the same two regions are merged.
+func TestNodeUsageExcludesRamp(t *testing.T) {
 	n, err := wan.Open([]string{"paris", "lyon"}, 1)
 	if err != nil {
 		t.Skip(err)
@@ -29,7 +29,7 @@ func TestWhatNodesUsedAfterTheRamp(t *testing.T) {
 	nodes := []*member{
 		node("paris-1", "paris", reading{cpu: 2 * time.Second, packets: 100, links: to(linkReading{bytes: 1000, packets: 10}, "lyon-1")},
 			reading{cpu: 5 * time.Second, packets: 700, memory: 9, links: to(linkReading{bytes: 5000, packets: 40, rtt: 7}, "lyon-1", "paris-2")}),
-		// It was added later.
+		// paris-2 was added after the ramp.
 		node("paris-2", "paris", reading{}, reading{cpu: time.Second, packets: 5, links: to(linkReading{bytes: 300, packets: 3, rtt: 8}, "lyon-1", "paris-1")}),
 		node("lyon-1", "lyon", reading{links: to(linkReading{lost: 1}, "paris-1")}, reading{links: to(linkReading{lost: 3}, "paris-1", "paris-2")}),
 	}
@@ -44,13 +44,13 @@ func TestWhatNodesUsedAfterTheRamp(t *testing.T) {
 	}
 }
 
-func TestALineASecond(t *testing.T) {
+func TestProgressLine(t *testing.T) {
 	a := &result.Snapshot{Planned: 10, Errors: 1, Second: result.Second{People: 4, Received: 96, Lost: 4, Bytes: 1e6, Frozen: 1, Watched: 5, Generator: 100 * time.Millisecond}}
 	b := &result.Snapshot{Planned: 20, Second: result.Second{People: 20, Received: 100, Bytes: 1e6, Watched: 15, Generator: 150 * time.Millisecond}}
 	a.Delay.Add(10 * time.Millisecond)
 	b.Delay.AddN(30*time.Millisecond, 3)
-	want := "  12 s  24/30        16.0  2.00%     30        30  1/20                0.25   0.50  1 failed to join"
-	if got := line(12*time.Second, []*result.Snapshot{a, b}, 0.5); got != want {
+	want := "  12 s  24/30        16.0  2.00%           30        30  1/20                 0.25   0.50  1 failed to join"
+	if got := progressLine(12*time.Second, []*result.Snapshot{a, b}, 0.5); got != want {
 		t.Errorf("\n%s, want\n%s", got, want)
 	}
 }
@@ -62,7 +62,7 @@ func TestSpreadKeepsTheRegions(t *testing.T) {
 	}
 	s.Cores = 6
 	if s.Spread(3, 2, 4); s.Cores != 0 {
-		t.Errorf("%d processors for other people", s.Cores)
+		t.Errorf("Cores is %d after Spread, want 0", s.Cores)
 	}
 	got := ""
 	for _, r := range s.Regions {
@@ -74,7 +74,7 @@ func TestSpreadKeepsTheRegions(t *testing.T) {
 	}
 }
 
-// A scenario says how often anybody leaves, and a plan how often each person does.
+// A scenario's rejoin interval applies to the whole run, whereas a plan's applies to each participant.
 func TestPlansOfRegionsAddUpToTheScenario(t *testing.T) {
 	s, err := Parse("a.yaml", []byte("{return: 2s, page: 7s, regions: [{name: a, people: 3, microphones: 3}, {name: b, people: 2, microphones: 1}]}"))
 	if err != nil {
@@ -82,6 +82,6 @@ func TestPlansOfRegionsAddUpToTheScenario(t *testing.T) {
 	}
 	a, b := s.planOf(s.Regions[0], Target{URL: "ws://a"}), s.planOf(s.Regions[1], Target{URL: "ws://b"})
 	if a.Return != 10*time.Second || a.Page != 7*time.Second || a.Talk != 0.75 || b.Talk != 0.25 {
-		t.Errorf("somebody leaves each %v and turns the page each %v, and they speak %v and %v of the time", a.Return, a.Page, a.Talk, b.Talk)
+		t.Errorf("Return is %v, Page is %v, Talk is %v and %v", a.Return, a.Page, a.Talk, b.Talk)
 	}
 }

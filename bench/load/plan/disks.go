@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// smallDisk is the size of a disk that can be filled, in MiB. A node has some 100 kB of data.
-	smallDisk = 32
-	// storeFile has the Raft log of a node.
+	// smallDiskSize is the size of a disk that a scenario can fill, in MiB. A node stores about 100 kB.
+	smallDiskSize = 32
+	// storeFile contains a node's Raft log.
 	storeFile = "raft.db"
-	// flippedBits are enough to hit something in use.
+	// flippedBits is large enough to corrupt data that is in use.
 	flippedBits = 64
 	fillFile    = "other-files"
 )
@@ -30,14 +30,14 @@ func (s *Scenario) smallDisks() (out []string) {
 	return out
 }
 
-func (r *run) disturbDisk(ctx context.Context, a Action) error {
+func (r *run) injectDiskFault(ctx context.Context, a Action) error {
 	if a.Verb == DamageDisk {
 		n := r.mesh.lastStopped(a.Region)
 		if n == nil {
-			return fmt.Errorf("no node of %s has ended", a.Region)
+			return fmt.Errorf("no stopped node in region %q", a.Region)
 		}
 		file := filepath.Join(r.mesh.dir, n.name, dataDir, storeFile)
-		if err := flip(file, rand.New(rand.NewPCG(r.s.Seed, 0))); err != nil {
+		if err := flipBits(file, rand.New(rand.NewPCG(r.s.Seed, 0))); err != nil {
 			return err
 		}
 		r.mark("flipped %d bits on the disk of %s", flippedBits, n.name)
@@ -47,13 +47,13 @@ func (r *run) disturbDisk(ctx context.Context, a Action) error {
 	if err != nil {
 		return err
 	}
-	// Only the process sees its small disk.
+	// The small disk is mounted only in the node's mount namespace.
 	file := filepath.Join(fmt.Sprintf("/proc/%d/root", n.cmd.Process.Pid), r.mesh.dir, n.name, dataDir, fillFile)
 	if a.Verb == FreeDisk {
 		if err := os.Remove(file); err != nil {
 			return err
 		}
-		r.mark("the disk of %s has space again", n.name)
+		r.mark("freed space on the disk of %s", n.name)
 		return nil
 	}
 	f, err := os.Create(file)
@@ -61,9 +61,9 @@ func (r *run) disturbDisk(ctx context.Context, a Action) error {
 		return err
 	}
 	defer f.Close()
-	written, err := io.CopyN(f, zeros{}, 2*smallDisk<<20)
+	written, err := io.CopyN(f, zeros{}, 2*smallDiskSize<<20)
 	if err == nil {
-		return fmt.Errorf("the disk of %s took %d MiB and is not full", n.name, written>>20)
+		return fmt.Errorf("the disk of %s is still not full after writing %d MiB", n.name, written>>20)
 	}
 	r.mark("filled the disk of %s", n.name)
 	return nil
@@ -73,8 +73,8 @@ type zeros struct{}
 
 func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 
-// flip changes bits at random places of a file that are in use.
-func flip(file string, random *rand.Rand) error {
+// flipBits flips one bit in each of several randomly chosen non-zero bytes of a file.
+func flipBits(file string, random *rand.Rand) error {
 	b, err := os.ReadFile(file)
 	if err != nil {
 		return err

@@ -1,10 +1,10 @@
-// Package plan runs load tests that a scenario describes: it makes the network, starts the nodes and
-// the participants as processes, causes the faults, and collects what everybody measured.
+// Package plan runs the load test that a scenario describes. It creates the emulated network, starts the nodes and the
+// load agents as processes, injects faults, and collects the measurements.
 //
-//   - scenario.go: Parse reads and checks a scenario
-//   - action.go: ParseAction reads what happens to the mesh during a run
-//   - run.go: Run does a whole run
+//   - scenario.go: Parse parses and validates a scenario
+//   - action.go: ParseAction parses a fault or other change to the mesh
+//   - run.go: Run executes a scenario
 //   - mesh.go: mesh.start starts the nodes
-//   - balancer.go: balancer.pick sends clients to nodes, as the load balancer of a region does
-//   - agent.go: Agent is the process that plays the people of a region
+//   - balancer.go: balancer.pick assigns clients to nodes, like a regional load balancer
+//   - agent.go: Agent is the process that simulates the participants of a region
 package plan

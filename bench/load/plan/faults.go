@@ -13,31 +13,31 @@ import (
 	"maille/bench/load/wan"
 )
 
-// mark puts an event on the timeline.
+// mark adds an event to the timeline.
 func (r *run) mark(format string, args ...any) {
 	m := result.Mark{At: time.Now(), Text: fmt.Sprintf(format, args...)}
 	r.mu.Lock()
 	r.marks = append(r.marks, m)
 	r.mu.Unlock()
-	r.say("         *** %s", m.Text)
+	r.logf("         *** %s", m.Text)
 }
 
-// causeFaults does each fault at its time after begun.
-func (r *run) causeFaults(ctx context.Context, begun time.Time) {
+// injectFaults injects each fault at its scheduled offset from start.
+func (r *run) injectFaults(ctx context.Context, start time.Time) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for _, f := range r.s.Faults {
 		select {
-		case <-time.After(time.Until(begun.Add(f.At))):
+		case <-time.After(time.Until(start.Add(f.At))):
 		case <-ctx.Done():
 			return
 		}
-		r.report(ctx, f.Action, r.do(ctx, f.Action, &wg))
+		r.reportFailure(ctx, f.Action, r.inject(ctx, f.Action, &wg))
 	}
 }
 
-// report puts a fault that could not be caused on the timeline, and into the result.
-func (r *run) report(ctx context.Context, a Action, err error) {
+// reportFailure records a fault that could not be injected, on the timeline and in the result.
+func (r *run) reportFailure(ctx context.Context, a Action, err error) {
 	if err == nil || ctx.Err() != nil {
 		return
 	}
@@ -47,8 +47,9 @@ func (r *run) report(ctx context.Context, a Action, err error) {
 	r.mu.Unlock()
 }
 
-// do causes a fault. What takes longer goes on in wg, so that the next one is in time.
-func (r *run) do(ctx context.Context, a Action, wg *sync.WaitGroup) error {
+// inject injects one fault. Slow steps continue in the background, tracked by wg, so that they do not delay the next
+// fault.
+func (r *run) inject(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 	switch a.Verb {
 	case KillNode, DrainNode:
 		n, err := r.mesh.choose(ctx, a.Region)
@@ -62,11 +63,11 @@ func (r *run) do(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 		}
 		n.stop(syscall.SIGTERM)
 		r.mark("draining node %s", n.name)
-		begun := time.Now()
+		start := time.Now()
 		wg.Go(func() {
 			select {
-			case <-n.ended:
-				r.mark("node %s has left after %.1f s", n.name, time.Since(begun).Seconds())
+			case <-n.exited:
+				r.mark("node %s exited after %.1f s", n.name, time.Since(start).Seconds())
 			case <-ctx.Done():
 			}
 		})
@@ -87,11 +88,11 @@ func (r *run) do(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 			return err
 		}
 		r.mark("adding node %s", n.name)
-		begun := time.Now()
+		start := time.Now()
 		wg.Go(func() {
-			err := r.mesh.await(ctx, "the new one ready", func() bool { return n.ready(ctx) })
-			if r.report(ctx, a, err); err == nil {
-				r.mark("node %s takes people after %.1f s", n.name, time.Since(begun).Seconds())
+			err := r.mesh.await(ctx, "the new node to become ready", func() bool { return n.ready(ctx) })
+			if r.reportFailure(ctx, a, err); err == nil {
+				r.mark("node %s is ready after %.1f s", n.name, time.Since(start).Seconds())
 			}
 		})
 	case StartNode, RestartNode, UpgradeNode, DowngradeNode, FreezeNode:
@@ -99,7 +100,7 @@ func (r *run) do(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 	case OpenRoom:
 		return r.openRoom(ctx, a, wg)
 	case DamageDisk, FillDisk, FreeDisk:
-		return r.disturbDisk(ctx, a)
+		return r.injectDiskFault(ctx, a)
 	default:
 		if err := r.changePath(a, a.From, a.To); err != nil {
 			return err
@@ -124,8 +125,8 @@ func (r *run) changePath(a Action, from, to string) error {
 			return err
 		}
 		names := r.net.Names()
-		usual := profile.Path(slices.Index(names, from), slices.Index(names, to))
-		if err := r.net.Change(from, to, func(p *netpath.Path) { *p = usual }); err != nil {
+		original := profile.Path(slices.Index(names, from), slices.Index(names, to))
+		if err := r.net.Change(from, to, func(p *netpath.Path) { *p = original }); err != nil {
 			return err
 		}
 		return r.net.Cut(from, to, false)
@@ -142,17 +143,17 @@ func (r *run) changePath(a Action, from, to string) error {
 	})
 }
 
-// sampleInterval is how often nodes say what they used. The last value of a killed node is as old.
+// sampleInterval is how often the nodes' metrics are scraped. The last reading of a killed node can be this old.
 const sampleInterval = 2 * time.Second
 
-// sample reads the metrics of all nodes until the end. What they used before begun does not count.
-func (m *mesh) sample(ctx context.Context, begun, end time.Time) {
+// sample scrapes the metrics of all nodes until end. Usage before start is not counted.
+func (m *mesh) sample(ctx context.Context, start, end time.Time) {
 	var last time.Time
 	due := time.Now()
 	for {
 		now, used := time.Now(), time.Duration(0)
 		next := now.Add(sampleInterval)
-		for _, t := range []time.Time{begun, end} { // exactly then as well
+		for _, t := range []time.Time{start, end} { // also sample at exactly these times
 			if now.Before(t) && next.After(t) {
 				next = t
 			}
@@ -163,11 +164,11 @@ func (m *mesh) sample(ctx context.Context, begun, end time.Time) {
 		for _, n := range m.all() {
 			r, err := scrape(ctx, n.http, n.admin)
 			if err != nil {
-				continue // it starts or has ended
+				continue // the node is starting or has exited
 			}
 			n.mu.Lock()
 			used += r.cpu - n.after.cpu
-			if n.after = r; !due.After(begun) { // it is always a little later than it is due
+			if n.after = r; !due.After(start) { // compare the scheduled time, because the actual time is always slightly later
 				n.before = r
 			}
 			n.mu.Unlock()

@@ -11,7 +11,8 @@ import (
 	"maille/bench/load/result"
 )
 
-// TestMain makes this test binary act as maille bench agent, which returns the seed of its plan at once.
+// TestMain lets the test binary act as a fake "maille bench agent" that immediately returns a result with its plan's
+// seed.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "bench" && os.Args[2] == "agent" {
 		var p load.Plan

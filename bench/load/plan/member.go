@@ -17,42 +17,42 @@ import (
 	"maille/node/config"
 )
 
-// member is a node of the mesh, a process in its region.
+// member is one node of the mesh, running as a process in its region's namespace.
 type member struct {
 	name   string
 	region *wan.Region
 	ip     string
 	admin  string // address inside the region
-	log    string // file
+	log    string // path of the log file
 	cmd    *exec.Cmd
-	http   *http.Client // from inside the region
-	ended  chan struct{}
-	// What it was started with, and how often it was before.
+	http   *http.Client // dials from inside the region
+	exited chan struct{}
+	// The node's launch parameters, and the number of earlier starts.
 	binary string
 	expect int
 	seeds  []string
 	starts int
-	small  bool // it has a small disk of its own, for fill disk
+	small  bool // runs on its own small disk, for the "fill disk" fault
 
-	mu            sync.Mutex // guards what follows
-	stopped       bool       // by a fault or at the end
+	mu            sync.Mutex // guards the fields below
+	stopped       bool       // stopped deliberately, by a fault or at the end of the run
 	frozen        bool
-	exit          error   // once ended
-	before, after reading // at the end of the ramp, and the newest
+	exit          error   // set when the process has exited
+	before, after reading // the reading at the end of the ramp, and the latest one
 }
 
-// signalAddr is where clients connect.
+// signalAddr returns the address that clients connect to.
 func (m *member) signalAddr() string {
 	return net.JoinHostPort(m.ip, fmt.Sprint(config.Default().Ports.Signal))
 }
 
-// adminPort is the port for metrics of the first node of a region. The next ones have the next ports.
+// adminPort is the metrics port of a region's first node. Further nodes use consecutive ports.
 const adminPort = 6789
 
-// dataDir is the folder of a node in which it has its data.
+// dataDir is the name of a node's data directory.
 const dataDir = "data"
 
-// settings is the configuration file of a node. Everything else has its default, as for operators.
+// settings returns the configuration of a node. All other settings keep their defaults, as in a typical deployment.
 func (m *mesh) settings(n *member, home string, expect int, seeds []string) map[string]any {
 	return map[string]any{
 		"name": n.name, "region": n.region.Name(), "cluster": clusterName, "bind": n.ip, "advertise": n.ip, "admin": n.admin,
@@ -61,7 +61,7 @@ func (m *mesh) settings(n *member, home string, expect int, seeds []string) map[
 	}
 }
 
-// launch starts a node with a certificate and a configuration of its own.
+// launch starts a node with its own certificate and configuration.
 func (m *mesh) launch(n *member, expect int, seeds []string) error {
 	n.expect, n.seeds = expect, seeds
 	home := filepath.Join(m.dir, n.name)
@@ -75,7 +75,7 @@ func (m *mesh) launch(n *member, expect int, seeds []string) error {
 	if err := id.SaveDir(filepath.Join(home, "certs")); err != nil {
 		return err
 	}
-	b, err := json.Marshal(m.settings(n, home, expect, seeds)) // YAML reads JSON
+	b, err := json.Marshal(m.settings(n, home, expect, seeds)) // JSON is valid YAML
 	if err != nil {
 		return err
 	}
@@ -91,30 +91,30 @@ func (m *mesh) launch(n *member, expect int, seeds []string) error {
 	if err != nil {
 		return err
 	}
-	defer log.Close() // the process has its own copy
+	defer log.Close() // the child has its own descriptor
 	n.cmd = exec.Command(n.binary, "serve", "--config", file)
 	if n.small {
 		onSmallDisk(n.cmd, filepath.Join(home, dataDir))
 	}
 	n.cmd.Stdout, n.cmd.Stderr = log, log
-	apart(n.cmd)
+	setProcessGroup(n.cmd)
 	if err := n.region.Start(n.cmd); err != nil {
 		return fmt.Errorf("starting node %s: %w", n.name, err)
 	}
-	go func() { // ends with the process, for which mesh.close waits
+	go func() { // returns when the process exits, which mesh.close waits for
 		err := n.cmd.Wait()
 		n.mu.Lock()
 		n.exit = err
 		n.mu.Unlock()
-		close(n.ended)
+		close(n.exited)
 	}()
 	return nil
 }
 
-// alive reports whether the process runs and has not been told to stop.
+// alive reports whether the process is running and has not been asked to stop.
 func (n *member) alive() bool {
 	select {
-	case <-n.ended:
+	case <-n.exited:
 		return false
 	default:
 	}
@@ -123,18 +123,18 @@ func (n *member) alive() bool {
 	return !n.stopped
 }
 
-// stop sends a signal to the process, after which no client is sent to it.
+// stop signals the process and takes the node out of load balancing.
 func (n *member) stop(s syscall.Signal) {
 	n.mu.Lock()
 	n.stopped = true
 	n.mu.Unlock()
-	_ = n.cmd.Process.Signal(s) // it may have ended already
+	_ = n.cmd.Process.Signal(s) // it may have exited already
 }
 
-// crashed describes a process that ended without being told to, or is empty.
+// crashed returns a description if the process exited unexpectedly, and "" otherwise.
 func (n *member) crashed() string {
 	select {
-	case <-n.ended:
+	case <-n.exited:
 	default:
 		return ""
 	}
@@ -143,10 +143,10 @@ func (n *member) crashed() string {
 	if n.stopped {
 		return ""
 	}
-	return fmt.Sprintf("node %s ended by itself (%v): %s", n.name, n.exit, lastWords(n.log))
+	return fmt.Sprintf("node %s exited unexpectedly (%v): %s", n.name, n.exit, exitReason(n.log))
 }
 
-// ready reports whether the node takes clients.
+// ready reports whether the node accepts clients.
 func (n *member) ready(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, scrapeTimeout)
 	defer cancel()

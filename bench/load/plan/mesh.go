@@ -23,17 +23,17 @@ import (
 
 const (
 	clusterName = "bench"
-	// maxVoters is how many nodes vote in Raft at most. More of them need not wait for each other
-	// to start a cluster.
+	// maxVoters is the maximum number of Raft voters. Bootstrapping the cluster does not need to wait for more nodes
+	// than this.
 	maxVoters = 5
-	// readyTimeout is for nodes on a machine with other work. An idle one needs 2 s.
+	// readyTimeout allows for a busy machine. On an idle one, nodes are ready in 2 s.
 	readyTimeout = 60 * time.Second
 	pollInterval = 100 * time.Millisecond
-	// stopTimeout is how long nodes have to end after SIGTERM.
+	// stopTimeout is how long to wait for nodes to exit after SIGTERM.
 	stopTimeout = 10 * time.Second
 )
 
-// mesh is the nodes of a run.
+// mesh manages the nodes of a run.
 type mesh struct {
 	binary    string
 	dir, logs string
@@ -42,12 +42,12 @@ type mesh struct {
 	key       load.Key
 	gossip    []byte
 
-	mu    sync.Mutex // guards what follows
-	nodes []*member
-	older string     // the version that nodes start with, if it is another one
-	small []string   // regions whose nodes have small disks
-	turn  sync.Mutex // held by the restart that goes on
-	cores float64    // that all nodes used lately
+	mu        sync.Mutex // guards the fields below
+	nodes     []*member
+	older     string     // binary that the nodes start with, if different from binary
+	small     []string   // regions whose nodes have small disks
+	restartMu sync.Mutex // held during a restart
+	cores     float64    // cores in use by all nodes at the latest sample
 }
 
 func newMesh(binary, dir, logs string, n *wan.Network) (*mesh, error) {
@@ -63,7 +63,7 @@ func newMesh(binary, dir, logs string, n *wan.Network) (*mesh, error) {
 	return m, nil
 }
 
-// start starts the nodes of all regions, and waits until they have a leader and links.
+// start starts the nodes of all regions, and waits until they have elected a leader and established their links.
 func (m *mesh) start(ctx context.Context, regions []Region) error {
 	var all []*member
 	for _, r := range regions {
@@ -79,9 +79,9 @@ func (m *mesh) start(ctx context.Context, regions []Region) error {
 	return m.awaitAll(ctx)
 }
 
-// awaitAll waits until all nodes take people, have a leader, and links to all others.
+// awaitAll waits until there is a leader and every running node is ready and linked to all the others.
 func (m *mesh) awaitAll(ctx context.Context) error {
-	return m.await(ctx, "a leader and all links", func() bool {
+	return m.await(ctx, "a Raft leader and all links between the nodes", func() bool {
 		var all []*member
 		for _, n := range m.all() {
 			if n.alive() {
@@ -109,7 +109,7 @@ func (m *mesh) awaitAll(ctx context.Context) error {
 	})
 }
 
-// newMember adds a node of a region to the list, without starting it.
+// newMember adds a node to a region without starting it.
 func (m *mesh) newMember(region string) *member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -121,7 +121,7 @@ func (m *mesh) newMember(region string) *member {
 	}
 	r := m.net.Region(region)
 	n := &member{
-		name: fmt.Sprintf("%s-%d", region, i+1), region: r, ip: r.ServerIP(i), admin: fmt.Sprintf("127.0.0.1:%d", adminPort+i), ended: make(chan struct{}),
+		name: fmt.Sprintf("%s-%d", region, i+1), region: r, ip: r.ServerIP(i), admin: fmt.Sprintf("127.0.0.1:%d", adminPort+i), exited: make(chan struct{}),
 		http:   &http.Client{Transport: &http.Transport{DialContext: r.Dial, DisableKeepAlives: true}},
 		binary: cmp.Or(m.older, m.binary), small: slices.Contains(m.small, region),
 	}
@@ -129,7 +129,7 @@ func (m *mesh) newMember(region string) *member {
 	return n
 }
 
-// seeds are the gossip addresses of the other nodes.
+// seeds returns the gossip addresses of the other nodes.
 func (m *mesh) seeds(self *member) (out []string) {
 	for _, n := range m.all() {
 		if n != self {
@@ -163,38 +163,38 @@ func (m *mesh) await(ctx context.Context, what string, done func() bool) error {
 			if errors.Is(ctx.Err(), context.Canceled) {
 				return ctx.Err()
 			}
-			return fmt.Errorf("the nodes have not got %s within %v; their logs are in %s", what, readyTimeout, m.logs)
+			return fmt.Errorf("timed out after %v waiting for %s; the node logs are in %s", readyTimeout, what, m.logs)
 		}
 	}
 	return nil
 }
 
-// add starts one more node.
+// add starts an additional node.
 func (m *mesh) add(region string) (*member, error) {
 	n := m.newMember(region)
 	return n, m.launch(n, 0, m.seeds(n))
 }
 
-// choose returns the node for a fault: the one with the most people, in a region if one is named.
+// choose returns the target of a fault: the node with the most participants, restricted to region if it is not empty.
 func (m *mesh) choose(ctx context.Context, region string) (*member, error) {
 	var best *member
-	most := -1
+	maxParticipants := -1
 	for _, n := range m.all() {
 		if !n.alive() || region != "" && n.region.Name() != region {
 			continue
 		}
 		r, err := scrape(ctx, n.http, n.admin)
-		if err == nil && r.people > most {
-			best, most = n, r.people
+		if err == nil && r.participants > maxParticipants {
+			best, maxParticipants = n, r.participants
 		}
 	}
 	if best == nil {
-		return nil, fmt.Errorf("no node runs in %s", strings.TrimSpace(region+" any more"))
+		return nil, fmt.Errorf("no running node in %s", cmp.Or(region, "any region"))
 	}
 	return best, nil
 }
 
-// leader returns the node that leads Raft.
+// leader returns the Raft leader.
 func (m *mesh) leader(ctx context.Context) (*member, error) {
 	for _, n := range m.all() {
 		if !n.alive() {
@@ -207,10 +207,10 @@ func (m *mesh) leader(ctx context.Context) (*member, error) {
 	return nil, errors.New("there is no leader")
 }
 
-// close stops all nodes and waits for them. After a run that was stopped they need not tell anybody.
-func (m *mesh) close(stopped bool) {
+// close stops all nodes and waits for them to exit. If the run was aborted, the nodes are killed instead of drained.
+func (m *mesh) close(aborted bool) {
 	signal := syscall.SIGTERM
-	if stopped {
+	if aborted {
 		signal = syscall.SIGKILL
 	}
 	for _, n := range m.all() {
@@ -224,23 +224,24 @@ func (m *mesh) close(stopped bool) {
 			continue
 		}
 		select {
-		case <-n.ended:
+		case <-n.exited:
 		case <-limit:
 			for _, n := range m.all() {
 				if n.cmd != nil && n.cmd.Process != nil {
 					_ = n.cmd.Process.Kill()
 				}
 			}
-			<-n.ended
+			<-n.exited
 		}
 	}
 }
 
-// crashed finds why a Go program ended, before the stacks of its goroutines.
+// crashed matches the reason for a Go program's crash, which precedes the stack traces.
 var crashed = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
 
-// lastWords returns why a process ended, from its log: the crash, or else the last line.
-func lastWords(file string) string {
+// exitReason returns the reason for a process's exit from its log: the crash message if there is one, otherwise the
+// last line.
+func exitReason(file string) string {
 	b, err := os.ReadFile(file)
 	if err != nil {
 		return err.Error()

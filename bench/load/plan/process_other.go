@@ -4,8 +4,8 @@ package plan
 
 import "os/exec"
 
-// apart does nothing: this system has no process groups.
-func apart(*exec.Cmd) {}
+// setProcessGroup does nothing, because this system has no process groups.
+func setProcessGroup(*exec.Cmd) {}
 
-// running returns true, because this system cannot tell.
+// running always returns true, because this system provides no way to check.
 func running(int) bool { return true }

@@ -7,14 +7,14 @@ import (
 	"syscall"
 )
 
-// apart keeps Ctrl-C in a terminal from ending a process, so that its parent ends everything in
-// order.
-func apart(cmd *exec.Cmd) {
+// setProcessGroup runs cmd in its own process group, so that Ctrl-C reaches only the parent, which then shuts
+// everything down in order.
+func setProcessGroup(cmd *exec.Cmd) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
 	cmd.SysProcAttr.Setpgid = true
 }
 
-// running reports whether there is a process with this ID.
+// running reports whether a process with this ID exists.
 func running(pid int) bool { return syscall.Kill(pid, 0) != syscall.ESRCH }

@@ -8,12 +8,12 @@ import (
 	"maille/bench/load/result"
 )
 
-// show writes a line each second.
-func (r *run) show(ctx context.Context) {
+// showProgress prints a progress line once a second.
+func (r *run) showProgress(ctx context.Context) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	begun, newest := time.Now(), int64(0)
-	r.say("%s", heads)
+	start, newest := time.Now(), int64(0)
+	r.logf("%s", progressHeader)
 	for {
 		select {
 		case now := <-tick.C:
@@ -25,8 +25,8 @@ func (r *run) show(ctx context.Context) {
 				newest = max(newest, s.Unix)
 			}
 			r.mu.Unlock()
-			if newest > last { // else they have ended
-				r.say("%s", line(now.Sub(begun), all, r.nodeCores()))
+			if newest > last { // otherwise the agents have finished
+				r.logf("%s", progressLine(now.Sub(start), all, r.nodeCores()))
 			}
 		case <-ctx.Done():
 			return
@@ -36,18 +36,19 @@ func (r *run) show(ctx context.Context) {
 
 func (r *run) nodeCores() float64 {
 	if r.mesh == nil {
-		return 0 // they are elsewhere
+		return 0 // the nodes are external
 	}
 	r.mesh.mu.Lock()
 	defer r.mesh.mu.Unlock()
 	return r.mesh.cores
 }
 
-// heads are above the columns of line.
-const heads = "  time  people     Mbit/s   lost  delay, p99 (ms)  frozen     cores: people  nodes"
+// progressHeader holds the column headings for progressLine.
+const progressHeader = "  time  connected  Mbit/s   lost  latency p50, p99 (ms)  frozen     cores: clients  nodes"
 
-// line describes the newest second of all agents. nodes is how many cores the nodes use.
-func line(at time.Duration, all []*result.Snapshot, nodes float64) string {
+// progressLine formats the latest second, summed over all agents. nodes is the number of cores that the nodes are
+// using.
+func progressLine(at time.Duration, all []*result.Snapshot, nodes float64) string {
 	var sum result.Second
 	planned, failed := 0, 0
 	for _, s := range all {
@@ -63,7 +64,7 @@ func line(at time.Duration, all []*result.Snapshot, nodes float64) string {
 		sum.Delay.Merge(&s.Delay)
 	}
 	lost := 100 * float64(sum.Lost) / max(float64(sum.Received+sum.Lost), 1)
-	text := fmt.Sprintf("%4.0f s  %-9s %7.1f %5.2f%%  %5d %9d  %-9s %14.2f %6.2f", at.Seconds(), fmt.Sprintf("%d/%d", sum.People, planned),
+	text := fmt.Sprintf("%4.0f s  %-9s %7.1f %5.2f%%  %11d %9d  %-9s %15.2f %6.2f", at.Seconds(), fmt.Sprintf("%d/%d", sum.People, planned),
 		float64(sum.Bytes)*8/1e6, lost, sum.Delay.At(50).Milliseconds(), sum.Delay.At(99).Milliseconds(),
 		fmt.Sprintf("%d/%d", sum.Frozen, sum.Watched), sum.Generator.Seconds(), nodes)
 	if failed > 0 {

@@ -22,26 +22,28 @@ import (
 	"maille/bench/load"
 )
 
-// SecretVariable has the secret that agents on other machines share with the one who starts a run.
+// SecretVariable names the environment variable that holds the secret shared by remote agents and the machine that
+// starts a run.
 const SecretVariable = "MAILLE_BENCH_SECRET"
 
 const (
 	minSecret = 16
-	// rounds make it slow to guess a secret from the public key (OWASP's figure for SHA-256).
+	// rounds is the PBKDF2 iteration count, which slows down guessing the secret from the public key (OWASP's
+	// recommendation for SHA-256).
 	rounds = 600_000
-	// greetTimeout limits a connection until the plan has arrived.
-	greetTimeout = 10 * time.Second
-	// maxRuns is how many plans an agent plays at once: one for each region of a run.
+	// handshakeTimeout limits the connection setup that precedes sending the plan.
+	handshakeTimeout = 10 * time.Second
+	// maxRuns is the number of plans that an agent runs concurrently: one for each region of a run.
 	maxRuns = maxRegions
 )
 
-var errOtherSecret = errors.New("the other side has another " + SecretVariable)
+var errSecretMismatch = errors.New("the peer uses a different " + SecretVariable)
 
-// secretTLS returns settings under which both sides prove that they know the secret: they have the same key, and
-// accept no other.
+// secretTLS returns a TLS configuration with which both sides prove that they know the secret. Both derive the same key
+// from it and accept no other key.
 func secretTLS(secret string) (*tls.Config, error) {
 	if len(secret) < minSecret {
-		return nil, fmt.Errorf("%s needs %d characters or more, the same on all machines; make one with:  head -c 16 /dev/urandom | base64", SecretVariable, minSecret)
+		return nil, fmt.Errorf("%s must be at least %d characters long and the same on all machines; generate one with:  head -c 16 /dev/urandom | base64", SecretVariable, minSecret)
 	}
 	seed, err := pbkdf2.Key(sha256.New, secret, []byte("maille bench agent"), rounds, ed25519.SeedSize)
 	if err != nil {
@@ -56,17 +58,17 @@ func secretTLS(secret string) (*tls.Config, error) {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}},
 		ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
-		InsecureSkipVerify: true, // VerifyConnection checks the key, which is all that counts
+		InsecureSkipVerify: true, // VerifyConnection checks the peer's key instead
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			if len(cs.PeerCertificates) == 0 || !key.Public().(ed25519.PublicKey).Equal(cs.PeerCertificates[0].PublicKey) {
-				return errOtherSecret
+				return errSecretMismatch
 			}
 			return nil
 		},
 	}, nil
 }
 
-// Listen plays the people of runs that others start, until ctx ends. Each plan has a process of its own.
+// Listen accepts plans from other machines until ctx is done, and runs each one in its own process.
 func Listen(ctx context.Context, l net.Listener, binary, secret string) error {
 	conf, err := secretTLS(secret)
 	if err != nil {
@@ -96,13 +98,13 @@ func Listen(ctx context.Context, l net.Listener, binary, secret string) error {
 	}
 }
 
-// serveRun gives the connection to a new process: its plan comes from there, and what it measures goes there.
+// serveRun starts an agent process that reads its plan from the connection and writes its measurements back.
 func serveRun(ctx context.Context, c *tls.Conn, binary string) {
 	defer c.Close()
-	greet, cancel := context.WithTimeout(ctx, greetTimeout)
+	handshakeCtx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	if err := c.HandshakeContext(greet); err != nil {
-		return // a stranger; the other side says why
+	if err := c.HandshakeContext(handshakeCtx); err != nil {
+		return // not authenticated; the peer reports the error
 	}
 	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 	cmd := exec.Command(binary, "bench", "agent")
@@ -111,18 +113,18 @@ func serveRun(ctx context.Context, c *tls.Conn, binary string) {
 	if err != nil {
 		return
 	}
-	apart(cmd)
+	setProcessGroup(cmd)
 	if err := cmd.Start(); err != nil {
 		_ = json.NewEncoder(c).Encode(message{Error: err.Error()})
 		return
 	}
 	copied := make(chan struct{})
-	go func() { // ends when the other side has no more to say, or below
+	go func() { // returns when the peer stops sending, or when c is closed below
 		_, _ = io.Copy(in, c)
-		_ = in.Close() // so does the process
+		_ = in.Close() // makes the process stop
 		close(copied)
 	}()
-	_ = cmd.Wait() // what it wrote says more than its exit code
+	_ = cmd.Wait() // its output is more informative than its exit code
 	_ = c.Close()
 	<-copied
 }
@@ -133,23 +135,23 @@ func callAgent(ctx context.Context, addr, secret, name string, p load.Plan) (*ag
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, greetTimeout)
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	c, err := (&tls.Dialer{Config: conf}).DialContext(ctx, "tcp", addr)
-	if errors.Is(err, errOtherSecret) {
-		return nil, fmt.Errorf("the agent at %s: %w", addr, err)
+	if errors.Is(err, errSecretMismatch) {
+		return nil, fmt.Errorf("agent at %s: %w", addr, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the agent at %s: %w; start it there with:  maille bench agent --listen %s", addr, err, addr)
+		return nil, fmt.Errorf("agent at %s: %w; start it on that machine with:  maille bench agent --listen %s", addr, err, addr)
 	}
 	if err := json.NewEncoder(c).Encode(p); err != nil {
 		_ = c.Close()
-		return nil, fmt.Errorf("the agent at %s: %w", addr, err)
+		return nil, fmt.Errorf("agent at %s: %w", addr, err)
 	}
 	return &agent{name: name, in: halfClosed{c.(*tls.Conn)}, out: c, kill: func() { _ = c.Close() }, wait: c.Close}, nil
 }
 
-// halfClosed closes only the direction to the other side, which still says what it measured.
+// halfClosed closes only the write side of a connection, so that the agent can still send its result.
 type halfClosed struct{ *tls.Conn }
 
 func (h halfClosed) Close() error { return h.CloseWrite() }

@@ -15,7 +15,7 @@ import (
 
 const secret = "sixteen-letters-"
 
-// listen starts an agent that plays plans in processes of this test binary.
+// listen starts a remote agent that runs each plan in a copy of the test binary.
 func listen(t *testing.T, secret string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -34,7 +34,7 @@ func listen(t *testing.T, secret string) string {
 	return l.Addr().String()
 }
 
-func TestAgentsOnOtherMachines(t *testing.T) {
+func TestRemoteAgent(t *testing.T) {
 	addr := listen(t, secret)
 	a, err := callAgent(t.Context(), addr, secret, "lyon", load.Plan{Seed: 42})
 	if err != nil {
@@ -50,7 +50,7 @@ func TestAgentsNeedTheSecret(t *testing.T) {
 	for wrong, want := range map[string]string{
 		"":                  "head -c 16",
 		"short":             "head -c 16",
-		"another-secret-of": "the other side has another MAILLE_BENCH_SECRET",
+		"another-secret-of": "the peer uses a different MAILLE_BENCH_SECRET",
 	} {
 		if _, err := callAgent(t.Context(), addr, wrong, "lyon", load.Plan{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", wrong, err, want)
@@ -58,8 +58,9 @@ func TestAgentsNeedTheSecret(t *testing.T) {
 	}
 }
 
-// A stranger who accepts any server is refused by the agent, before it reads a plan.
-func TestAgentsRefuseStrangers(t *testing.T) {
+// The agent rejects a client with the wrong secret before reading its plan, even if the client does not verify the
+// server.
+func TestAgentRejectsUnauthenticatedClient(t *testing.T) {
 	addr := listen(t, secret)
 	conf, err := secretTLS("another-secret-of")
 	if err != nil {
@@ -71,7 +72,7 @@ func TestAgentsRefuseStrangers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	_ = json.NewEncoder(c).Encode(load.Plan{Seed: 42}) // may fail, if the agent was faster
+	_ = json.NewEncoder(c).Encode(load.Plan{Seed: 42}) // may fail if the agent has already closed the connection
 	if b, err := io.ReadAll(c); err == nil || len(b) > 0 {
 		t.Errorf("the agent answered %q, %v", b, err)
 	}

@@ -9,21 +9,23 @@ import (
 )
 
 const (
-	// frozenFor is longer than the nodes wait for an answer, and shorter than clients try to come back.
-	frozenFor = 10 * time.Second
-	// exitWithin is how long a node may take to move its people and end: the default of drain_s, and some to close.
-	exitWithin = 60 * time.Second
+	// freezeDuration is longer than the nodes' timeout for an unresponsive peer, and shorter than the time for which
+	// clients try to reconnect.
+	freezeDuration = 10 * time.Second
+	// exitTimeout is how long a node may take to migrate its participants and exit: the default drain_s plus a margin
+	// for shutting down.
+	exitTimeout = 60 * time.Second
 )
 
-// restart does the actions after which the same node runs again.
+// restart performs the actions after which the same node runs again: start, freeze, restart, upgrade and downgrade.
 func (r *run) restart(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 	switch a.Verb {
 	case StartNode:
 		old := r.mesh.lastStopped(a.Region)
 		if old == nil {
-			return fmt.Errorf("no node of %s has ended", a.Region)
+			return fmt.Errorf("no stopped node in region %q", a.Region)
 		}
-		wg.Go(func() { r.report(ctx, a, r.startAgain(ctx, old, old.binary)) })
+		wg.Go(func() { r.reportFailure(ctx, a, r.startAgain(ctx, old, old.binary)) })
 		return nil
 	case FreezeNode:
 		n, err := r.mesh.choose(ctx, a.Region)
@@ -34,23 +36,23 @@ func (r *run) restart(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 		r.mark("froze node %s", n.name)
 		wg.Go(func() {
 			select {
-			case <-time.After(frozenFor):
+			case <-time.After(freezeDuration):
 			case <-ctx.Done():
 			}
 			n.freeze(false)
-			r.mark("node %s runs on", n.name)
+			r.mark("unfroze node %s", n.name)
 		})
 		return nil
 	}
-	wg.Go(func() { r.report(ctx, a, r.replace(ctx, a)) })
+	wg.Go(func() { r.reportFailure(ctx, a, r.replace(ctx, a)) })
 	return nil
 }
 
-// replace stops a node and starts it again, perhaps with another version. It waits until the others are well, as
-// operators do.
+// replace stops a node and starts it again, possibly with a different version. Like an operator, it first waits until
+// the other nodes are healthy.
 func (r *run) replace(ctx context.Context, a Action) error {
-	r.mesh.turn.Lock()
-	defer r.mesh.turn.Unlock()
+	r.mesh.restartMu.Lock()
+	defer r.mesh.restartMu.Unlock()
 	if err := r.mesh.awaitAll(ctx); err != nil {
 		return err
 	}
@@ -66,37 +68,37 @@ func (r *run) replace(ctx context.Context, a Action) error {
 		binary = r.mesh.older
 	}
 	n.stop(syscall.SIGTERM)
-	r.mark("%s: %s leaves", a.Text, n.name)
-	begun := time.Now()
+	r.mark("%s: draining %s", a.Text, n.name)
+	start := time.Now()
 	select {
-	case <-n.ended:
-	case <-time.After(exitWithin):
-		return fmt.Errorf("%s has not ended within %v", n.name, exitWithin)
+	case <-n.exited:
+	case <-time.After(exitTimeout):
+		return fmt.Errorf("%s did not exit within %v", n.name, exitTimeout)
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	r.mark("node %s has left after %.1f s", n.name, time.Since(begun).Seconds())
+	r.mark("node %s exited after %.1f s", n.name, time.Since(start).Seconds())
 	return r.startAgain(ctx, n, binary)
 }
 
-// startAgain starts a node that has ended, with its data, and waits until it takes people.
+// startAgain restarts a stopped node with its existing data, and waits until it is ready.
 func (r *run) startAgain(ctx context.Context, old *member, binary string) error {
-	begun := time.Now()
-	n, err := r.mesh.again(old, binary)
+	start := time.Now()
+	n, err := r.mesh.relaunch(old, binary)
 	if err != nil {
 		return err
 	}
-	if err := r.mesh.await(ctx, n.name+" back", func() bool { return n.ready(ctx) }); err != nil {
+	if err := r.mesh.await(ctx, n.name+" to become ready", func() bool { return n.ready(ctx) }); err != nil {
 		return err
 	}
-	r.mark("node %s takes people again after %.1f s", n.name, time.Since(begun).Seconds())
+	r.mark("node %s is ready again after %.1f s", n.name, time.Since(start).Seconds())
 	return nil
 }
 
-// again puts a new process in the place of one that has ended.
-func (m *mesh) again(old *member, binary string) (*member, error) {
+// relaunch replaces a node's exited process with a new one.
+func (m *mesh) relaunch(old *member, binary string) (*member, error) {
 	n := &member{
-		name: old.name, region: old.region, ip: old.ip, admin: old.admin, http: old.http, ended: make(chan struct{}),
+		name: old.name, region: old.region, ip: old.ip, admin: old.admin, http: old.http, exited: make(chan struct{}),
 		binary: binary, small: old.small, starts: old.starts + 1,
 	}
 	if err := m.launch(n, old.expect, old.seeds); err != nil {
@@ -123,19 +125,19 @@ func (m *mesh) lastStopped(region string) (last *member) {
 		}
 	}
 	if last != nil {
-		<-last.ended // after SIGKILL at once
+		<-last.exited // immediate after SIGKILL
 	}
 	return last
 }
 
-// freeze stops a process, or lets it run on. Meanwhile load balancers send nobody to it.
-func (n *member) freeze(yes bool) {
+// freeze suspends or resumes the process. The load balancers send no clients to a suspended node.
+func (n *member) freeze(frozen bool) {
 	signal := syscall.SIGCONT
-	if yes {
+	if frozen {
 		signal = syscall.SIGSTOP
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.stopped, n.frozen = yes, yes
-	_ = n.cmd.Process.Signal(signal) // it may have ended already
+	n.stopped, n.frozen = frozen, frozen
+	_ = n.cmd.Process.Signal(signal) // it may have exited already
 }

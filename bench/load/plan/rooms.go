@@ -13,24 +13,24 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// agreeWithin is how long nodes may need after the last fault until they have the same records.
-const agreeWithin = 10 * time.Second
+// convergeTimeout is how long the nodes may take after the last fault to agree on the room records.
+const convergeTimeout = 10 * time.Second
 
-// recordOf is what must not change in the record of a room.
-type recordOf struct {
+// roomRecord holds the fields of a room's record that must not change.
+type roomRecord struct {
 	sid   string
 	epoch uint64
 }
 
-// roomCheck compares the records of rooms before and after the faults.
-type roomCheck struct{ before map[string]recordOf }
+// roomCheck compares the room records before and after the faults.
+type roomCheck struct{ before map[string]roomRecord }
 
-// begin notes the rooms once everybody has joined.
+// begin takes a snapshot of the room records once all participants have joined.
 func (c *roomCheck) begin(ctx context.Context, m *mesh, joined time.Time) {
 	if m == nil {
 		return
 	}
-	for wait := time.Until(joined); c.before == nil; wait = pollInterval { // a busy node may not answer in time
+	for wait := time.Until(joined); c.before == nil; wait = pollInterval { // a busy node may not respond in time
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
@@ -40,12 +40,13 @@ func (c *roomCheck) begin(ctx context.Context, m *mesh, joined time.Time) {
 	}
 }
 
-// end compares them with those of all nodes. They are recorded until some time after the last person left.
+// end compares the snapshot with the records on every node. Records outlive a room's last participant for some time, so
+// they still exist.
 func (c *roomCheck) end(ctx context.Context, m *mesh) *result.Rooms {
 	if c.before == nil {
-		return nil // nobody was asked in time
+		return nil // begin did not get a snapshot in time
 	}
-	limit := time.Now().Add(agreeWithin)
+	limit := time.Now().Add(convergeTimeout)
 	for {
 		out, ok := c.compare(ctx, m)
 		if ok && out == (result.Rooms{}) || time.Now().After(limit) {
@@ -85,8 +86,8 @@ func (c *roomCheck) compare(ctx context.Context, m *mesh) (out result.Rooms, ok 
 	return out, true
 }
 
-// differences counts the rooms that two nodes have recorded differently.
-func differences(a, b map[string]recordOf) (count int) {
+// differences counts the rooms whose records differ between two nodes.
+func differences(a, b map[string]roomRecord) (count int) {
 	for name, record := range a {
 		if b[name] != record {
 			count++
@@ -100,8 +101,8 @@ func differences(a, b map[string]recordOf) (count int) {
 	return count
 }
 
-// leaderRooms returns what the leader has recorded, or nil without one.
-func (m *mesh) leaderRooms(ctx context.Context) (map[string]recordOf, *member) {
+// leaderRooms returns the leader's room records and the leader, or nil if there is no leader.
+func (m *mesh) leaderRooms(ctx context.Context) (map[string]roomRecord, *member) {
 	n, err := m.leader(ctx)
 	if err != nil {
 		return nil, nil
@@ -113,24 +114,24 @@ func (m *mesh) leaderRooms(ctx context.Context) (map[string]recordOf, *member) {
 	return rooms, n
 }
 
-// rooms asks a node for its records.
-func (n *member) rooms(ctx context.Context) (map[string]recordOf, error) {
+// rooms fetches a node's room records.
+func (n *member) rooms(ctx context.Context) (map[string]roomRecord, error) {
 	conn, err := grpc.NewClient("passthrough:///"+n.admin, grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return n.region.Dial(ctx, "tcp", addr) }))
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	ctx, cancel := context.WithTimeout(ctx, 2*scrapeTimeout) // the node asks others, for scrapeTimeout at most
+	ctx, cancel := context.WithTimeout(ctx, 2*scrapeTimeout) // the node queries its peers for up to scrapeTimeout
 	defer cancel()
-	s, err := meshrpc.NewAdminClient(conn).Status(ctx, new(adminpb.StatusRequest)) // all rooms, also those without people here
+	s, err := meshrpc.NewAdminClient(conn).Status(ctx, new(adminpb.StatusRequest)) // includes rooms with no participants on this node
 	if err != nil {
 		return nil, err
 	}
-	out := make(map[string]recordOf)
+	out := make(map[string]roomRecord)
 	for _, r := range s.Rooms {
 		if !r.Unrecorded {
-			out[r.Name] = recordOf{r.Sid, r.Epoch}
+			out[r.Name] = roomRecord{r.Sid, r.Epoch}
 		}
 	}
 	return out, nil

@@ -19,36 +19,36 @@ import (
 	"maille/bench/load/wan"
 )
 
-// Options say how to run a scenario.
+// Options configures a run.
 type Options struct {
 	Scenario *Scenario
-	// Binary is maille, which nodes and people run.
+	// Binary is the path of the maille binary that the nodes and load agents run.
 	Binary string
-	// Older is another version, which nodes run first, until the scenario upgrades them.
+	// Older is the path of another version, which the nodes run until the scenario upgrades them.
 	Older string
-	// Targets are running servers, one for each region, or one for all. Without any, the run has
-	// nodes of its own.
+	// Targets are running servers to test, either one per region or one for all regions. If it is empty, the run starts
+	// its own nodes.
 	Targets []Target
-	// Agents are the addresses of other machines that play the people of the regions, with targets
-	// only. Secret is theirs.
+	// Agents are the addresses of remote load agents that simulate the participants. They require Targets. Secret is
+	// the secret shared with them.
 	Agents []string
 	Secret string
-	// Logs is a folder for the logs of all processes. Without it they are deleted.
+	// Logs is the directory for the logs of all processes. If it is empty, the logs are deleted.
 	Logs string
-	// Live gets a line each second.
+	// Live receives a progress line once a second.
 	Live io.Writer
-	// Command is how to repeat the run.
+	// Command is the command line that reproduces the run.
 	Command string
 }
 
-// abortTimeout is how long the people have to say what they measured after the run was stopped.
+// abortTimeout is how long to wait for the agents' results after the run is cancelled.
 const abortTimeout = 15 * time.Second
 
-// Run runs a scenario and returns what was measured. If ctx ends early, the result is that of the time
-// until then, and the error context.Canceled. Nothing that it started runs on.
+// Run runs a scenario and returns the measurements. If ctx is cancelled, it returns the measurements so far together
+// with context.Canceled. It stops all processes that it started before returning.
 func Run(ctx context.Context, o Options) (*result.Result, error) {
 	removeLeftovers()
-	dir, err := os.MkdirTemp("", fmt.Sprintf("%s%d-", folderPrefix, os.Getpid()))
+	dir, err := os.MkdirTemp("", fmt.Sprintf("%s%d-", tempDirPrefix, os.Getpid()))
 	if err != nil {
 		return nil, err
 	}
@@ -60,20 +60,20 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 	}
 	r := &run{o: o, s: o.Scenario}
 	if o.Older == "" && slices.ContainsFunc(r.s.Faults, func(f Fault) bool { return f.Action.Verb == DowngradeNode }) {
-		return nil, fmt.Errorf("%s needs another version to downgrade to; name its binary with --older", r.s.Name)
+		return nil, fmt.Errorf("%s needs another version to downgrade to; specify its binary with --older", r.s.Name)
 	}
 	if len(o.Agents) > 0 {
 		switch {
 		case len(o.Targets) == 0:
-			return nil, errors.New("--agents needs --target, because the nodes of a run can be reached on this machine only")
+			return nil, errors.New("--agents requires --target, because the nodes that a run starts are reachable only from this machine")
 		case len(o.Agents) > len(r.s.Regions):
-			return nil, fmt.Errorf("%d agents for %d regions; each region has one", len(o.Agents), len(r.s.Regions))
+			return nil, fmt.Errorf("--agents lists %d agents for %d regions; specify at most one per region", len(o.Agents), len(r.s.Regions))
 		}
-		r.say("people   played by %s; one-way delays contain the differences of their clocks, so keep these in step with NTP", strings.Join(o.Agents, ", "))
+		r.logf("agents   %s; one-way latency includes their clock offsets, so synchronise the clocks with NTP", strings.Join(o.Agents, ", "))
 	}
 	if len(o.Targets) > 0 {
 		if len(r.s.Faults) > 0 {
-			return nil, fmt.Errorf("%s has faults, and they need nodes of its own; leave out --target, or choose another scenario", r.s.Name)
+			return nil, fmt.Errorf("%s injects faults, so it must start its own nodes; leave out --target, or choose another scenario", r.s.Name)
 		}
 		for _, t := range o.Targets {
 			if err := t.Reachable(ctx); err != nil {
@@ -83,37 +83,37 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 				return nil, err
 			}
 		}
-		return r.play(ctx)
+		return r.execute(ctx)
 	}
 	if err := r.open(ctx, dir); err != nil {
 		r.close(true)
 		return nil, err
 	}
 	defer func() { r.close(ctx.Err() != nil) }()
-	return r.play(ctx)
+	return r.execute(ctx)
 }
 
 // run is a running scenario.
 type run struct {
 	o         Options
 	s         *Scenario
-	net       *wan.Network // nil with targets, as what follows
+	net       *wan.Network // this and the next four fields are unset with Targets
 	mesh      *mesh
 	balancers []*balancer
 	measured  []wan.Measured
-	before    wan.Load // before anybody joined
+	before    wan.Load // before any participant joined
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	marks []result.Mark
-	notes []string                    // what makes the figures doubtful
-	live  map[string]*result.Snapshot // the newest of each agent
-	gaps  map[string]result.Hist      // of the people of each region
-	costs []result.Server             // of targets
-	// How many rooms were opened during the run, and how many of them could not be.
-	opened, unopened int
+	notes []string                    // reasons why the results are unreliable
+	live  map[string]*result.Snapshot // latest snapshot from each agent
+	gaps  map[string]result.Hist      // media gaps, by the subscriber's region
+	costs []result.Server             // resource usage of the Targets
+	// The number of "open room" attempts, and how many of them failed.
+	opened, openFailures int
 }
 
-// open makes the network and starts the nodes.
+// open creates the network and starts the nodes.
 func (r *run) open(ctx context.Context, dir string) (err error) {
 	if r.net, err = wan.Open(r.s.RegionNames(), r.s.Seed); err != nil {
 		return err
@@ -130,22 +130,22 @@ func (r *run) open(ctx context.Context, dir string) (err error) {
 	if r.measured, err = r.net.Calibrate(ctx); err != nil {
 		return err
 	}
-	r.warn(idle)
+	r.warnIfBusy(idle)
 	for _, m := range r.measured {
-		r.say("network  %s", m)
+		r.logf("network  %s", m)
 		if why := m.Wrong(); why != "" {
-			r.notes = append(r.notes, "the network is not what it should be, because this machine has other work: "+why)
+			r.notes = append(r.notes, "the WAN emulation is inaccurate because this machine is busy: "+why)
 		}
 	}
 	if r.mesh, err = newMesh(r.o.Binary, dir, r.o.Logs, r.net); err != nil {
 		return err
 	}
 	r.mesh.older, r.mesh.small = r.o.Older, r.s.smallDisks()
-	begun := time.Now()
+	start := time.Now()
 	if err := r.mesh.start(ctx, r.s.Regions); err != nil {
 		return err
 	}
-	r.say("nodes    %d ready after %.1f s", len(r.mesh.all()), time.Since(begun).Seconds())
+	r.logf("nodes    %d ready after %.1f s", len(r.mesh.all()), time.Since(start).Seconds())
 	for _, region := range r.s.Regions {
 		b, err := newBalancer(r.net.Region(region.Name), r.mesh.all)
 		if err != nil {
@@ -157,19 +157,19 @@ func (r *run) open(ctx context.Context, dir string) (err error) {
 	return nil
 }
 
-func (r *run) close(stopped bool) {
+func (r *run) close(aborted bool) {
 	for _, b := range r.balancers {
 		b.close()
 	}
 	if r.mesh != nil {
-		r.mesh.close(stopped)
+		r.mesh.close(aborted)
 	}
 	if r.net != nil {
 		r.net.Close()
 	}
 }
 
-func (r *run) say(format string, args ...any) {
+func (r *run) logf(format string, args ...any) {
 	if r.o.Live != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -177,49 +177,49 @@ func (r *run) say(format string, args ...any) {
 	}
 }
 
-// play lets people join and causes the faults.
-func (r *run) play(ctx context.Context) (*result.Result, error) {
+// execute starts the participants, injects the faults and collects the results.
+func (r *run) execute(ctx context.Context) (*result.Result, error) {
 	r.live = make(map[string]*result.Snapshot)
 	agents, err := r.startAgents(ctx)
 	if err != nil {
 		return nil, err
 	}
-	// The people keep their own time. What goes with them ends when they do.
-	with, cancel := context.WithCancel(ctx)
+	// The agents run on their own schedule. The background tasks are cancelled when the agents finish.
+	bgCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	measured := time.Now().Add(r.s.WarmUp())
-	var beside sync.WaitGroup
+	var background sync.WaitGroup
 	rooms := new(roomCheck)
-	beside.Go(func() { rooms.begin(with, r.mesh, measured) })
-	beside.Go(func() { r.causeFaults(with, measured) })
-	beside.Go(func() { r.show(with) })
+	background.Go(func() { rooms.begin(bgCtx, r.mesh, measured) })
+	background.Go(func() { r.injectFaults(bgCtx, measured) })
+	background.Go(func() { r.showProgress(bgCtx) })
 	if r.mesh != nil {
-		beside.Go(func() { r.mesh.sample(with, measured, measured.Add(r.s.Duration)) })
+		background.Go(func() { r.mesh.sample(bgCtx, measured, measured.Add(r.s.Duration)) })
 	} else {
-		beside.Go(func() { r.readTargets(ctx, measured, measured.Add(r.s.Duration)) })
+		background.Go(func() { r.readTargets(ctx, measured, measured.Add(r.s.Duration)) })
 	}
-	beside.Go(func() { // an early end: they still say what they measured, but not for ever
-		<-with.Done()
+	background.Go(func() { // on cancellation, make the agents stop and send their results
+		<-bgCtx.Done()
 		for _, a := range agents {
 			_ = a.in.Close()
 		}
 	})
 	out, err := r.collect(ctx, agents)
 	cancel()
-	beside.Wait()
+	background.Wait()
 	if err != nil {
 		return nil, err
 	}
 	r.complete(out)
 	if ctx.Err() == nil && r.mesh != nil {
 		if out.Rooms = rooms.end(ctx, r.mesh); out.Rooms != nil {
-			out.Rooms.Refused = r.unopened
+			out.Rooms.Refused = r.openFailures
 		}
 	}
 	return out, ctx.Err()
 }
 
-// startAgents starts a process for the people of each region.
+// startAgents starts an agent for each region that has participants.
 func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 	populated := 0
 	for _, region := range r.s.Regions {
@@ -254,18 +254,18 @@ func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 	return agents, nil
 }
 
-// planOf is what the people of a region do.
+// planOf returns the plan for the participants of one region.
 func (s *Scenario) planOf(r Region, to Target) load.Plan {
-	// A plan says how often each person does something, and the scenario how often anybody does.
-	people, microphones := time.Duration(s.People()), 0
+	// A plan's intervals apply to each participant, whereas a scenario's apply to the run as a whole.
+	participants, microphones := time.Duration(s.People()), 0
 	for _, r := range s.Regions {
 		microphones += r.Microphones
 	}
 	return load.Plan{
 		Seed: s.Seed, Key: to.Key, Regions: s.RegionNames(), Ramp: s.WarmUp(), Settle: s.Settle, Duration: s.Duration,
 		Layout: s.Layout, Codec: s.Codec, FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady, Chromium: s.Chromium,
-		Return: people * s.Return, Page: s.Page, Mute: people * s.Mute, Chat: people * s.Chat,
-		// The people of a region take turns among themselves, so each region gets its part of the time.
+		Return: participants * s.Return, Page: s.Page, Mute: participants * s.Mute, Chat: participants * s.Chat,
+		// Participants take turns only within their own region, so each region gets a share of the speaking time.
 		Talk: float64(r.Microphones) / float64(max(microphones, 1)),
 		Groups: []load.Group{{
 			Region: r.Name, URL: to.URL, Room: s.Room, Rooms: s.Rooms, People: r.People, Cameras: r.Cameras, Microphones: r.Microphones, Screens: r.Screens,
@@ -274,7 +274,7 @@ func (s *Scenario) planOf(r Region, to Target) load.Plan {
 	}
 }
 
-// collect reads from all agents until they end, and merges what they measured.
+// collect reads from all agents until they exit, and merges their results.
 func (r *run) collect(ctx context.Context, agents []*agent) (*result.Result, error) {
 	type end struct {
 		r   *result.Result
@@ -282,8 +282,8 @@ func (r *run) collect(ctx context.Context, agents []*agent) (*result.Result, err
 	}
 	ends := make(chan end, len(agents))
 	for _, a := range agents {
-		go func() { // ends with the process
-			res, err := a.read(func(s *result.Snapshot) { // of one region
+		go func() { // returns when the agent exits
+			res, err := a.read(func(s *result.Snapshot) { // each agent covers one region
 				r.mu.Lock()
 				r.live[a.name] = s
 				r.mu.Unlock()
@@ -303,7 +303,7 @@ func (r *run) collect(ctx context.Context, agents []*agent) (*result.Result, err
 	}
 	stop := make(chan struct{})
 	defer close(stop)
-	go func() { // ends with this function
+	go func() { // returns at the latest when collect does
 		select {
 		case <-ctx.Done():
 		case <-stop:
@@ -319,7 +319,7 @@ func (r *run) collect(ctx context.Context, agents []*agent) (*result.Result, err
 	}()
 	var out *result.Result
 	var errs []error
-	common := int64(math.MaxInt64) // the last second that all have measured
+	common := int64(math.MaxInt64) // the last second that every agent measured
 	for range agents {
 		e := <-ends
 		if e.err == nil && len(e.r.Seconds) > 0 {
@@ -328,7 +328,7 @@ func (r *run) collect(ctx context.Context, agents []*agent) (*result.Result, err
 		switch {
 		case e.err != nil:
 			errs = append(errs, e.err)
-			for _, a := range agents { // the others alone would measure something else
+			for _, a := range agents { // stop the others, because a partial load would be misleading
 				_ = a.in.Close()
 			}
 		case out == nil:
@@ -337,20 +337,20 @@ func (r *run) collect(ctx context.Context, agents []*agent) (*result.Result, err
 			out.Merge(e.r)
 		}
 	}
-	if out != nil { // in later ones, people would seem to have left
+	if out != nil { // later seconds would wrongly suggest that participants had left
 		out.Seconds = slices.DeleteFunc(out.Seconds, func(s result.Second) bool { return s.Unix > common })
 	}
 	return out, errors.Join(errs...)
 }
 
-// folderPrefix begins the names of temporary folders. The process ID follows.
-const folderPrefix = "maille-bench-"
+// tempDirPrefix is the prefix of temporary directory names. It is followed by the process ID.
+const tempDirPrefix = "maille-bench-"
 
-// removeLeftovers deletes the temporary folders of runs that were killed. Nothing else of them is left.
+// removeLeftovers deletes the temporary directories of runs that were killed. Such runs leave nothing else behind.
 func removeLeftovers() {
-	found, _ := filepath.Glob(filepath.Join(os.TempDir(), folderPrefix+"*")) // the pattern is right
+	found, _ := filepath.Glob(filepath.Join(os.TempDir(), tempDirPrefix+"*")) // the pattern is valid
 	for _, dir := range found {
-		pid, _, _ := strings.Cut(strings.TrimPrefix(filepath.Base(dir), folderPrefix), "-")
+		pid, _, _ := strings.Cut(strings.TrimPrefix(filepath.Base(dir), tempDirPrefix), "-")
 		var id int
 		if _, err := fmt.Sscanf(pid, "%d", &id); err == nil && id > 0 && !running(id) {
 			_ = os.RemoveAll(dir)

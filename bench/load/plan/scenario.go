@@ -15,16 +15,15 @@ import (
 	"maille/bench/load/wan"
 )
 
-// Limits of a scenario. They are far above what one machine can do, and keep a typing mistake from
-// filling it.
+// Limits of a scenario. They are far above what one machine can handle, and exist so that a typo cannot exhaust it.
 const (
-	maxFile    = 64 << 10
-	maxPeople  = 20_000
-	maxNodes   = 32
-	maxRegions = wan.MaxRegions
-	maxFaults  = 1000
-	maxTime    = 7 * 24 * time.Hour
-	maxPause   = 24 * time.Hour // between two events of the same kind
+	maxFileSize     = 64 << 10
+	maxParticipants = 20_000
+	maxNodes        = 32
+	maxRegions      = wan.MaxRegions
+	maxFaults       = 1000
+	maxDuration     = 7 * 24 * time.Hour
+	maxInterval     = 24 * time.Hour // longest interval between recurring events
 )
 
 // Scenario describes a run. bench/load/scenarios/sample.yaml explains its fields.
@@ -34,49 +33,52 @@ type Scenario struct {
 	// WAN is the name of the network between the regions.
 	WAN  string `yaml:"wan"`
 	Seed uint64 `yaml:"seed"`
-	// People join during Ramp, and finish negotiating with the others during Settle. Duration is the time after both.
+	// Participants join during Ramp and finish negotiating during Settle. The measurement follows and lasts for
+	// Duration.
 	Ramp      time.Duration `yaml:"ramp"`
 	Settle    time.Duration `yaml:"settle"`
 	Duration  time.Duration `yaml:"duration"`
 	Layout    string        `yaml:"layout"`
 	Codec     string        `yaml:"codec"`
 	FrameRate int           `yaml:"frame_rate"` // see load.Plan
-	// Rooms is how many rooms there are. Each has the people below.
+	// Rooms is the number of rooms. Each room has all the participants listed in Regions.
 	Rooms       int      `yaml:"rooms"`
 	Room        string   `yaml:"-"`
 	NoSimulcast bool     `yaml:"no_simulcast"`
 	Steady      bool     `yaml:"steady"`   // see load.Plan
 	Chromium    bool     `yaml:"chromium"` // see load.Plan
 	Regions     []Region `yaml:"regions"`
-	// Return, Mute and Chat are how often anybody leaves and comes back, mutes and writes, and Page
-	// is how often each person turns a page; 0 is never.
+	// Return, Mute and Chat are the mean intervals, over all participants together, between rejoins, mute toggles and
+	// chat messages. Page is the mean interval at which each participant switches to the next page of its layout. 0
+	// means never.
 	Return time.Duration `yaml:"return"`
 	Page   time.Duration `yaml:"page"`
 	Mute   time.Duration `yaml:"mute"`
 	Chat   time.Duration `yaml:"chat"`
 	Faults []Fault       `yaml:"faults"`
-	// Cores is about how many processors the nodes and the people need, or 0 if that is not known.
+	// Cores is the approximate number of cores that the nodes and participants need, or 0 if unknown.
 	Cores int `yaml:"cores"`
-	// Goals decide about the verdict.
+	// Goals determine whether the run passes.
 	Goals []string `yaml:"goals"`
 }
 
-// Region is a place with nodes and people.
+// Region is a location with nodes and participants.
 type Region struct {
 	Name string `yaml:"name"`
-	// Nodes is how many there are at the start; 1 if it is left out.
+	// Nodes is the initial number of nodes. The default is 1.
 	Nodes *int `yaml:"nodes"`
-	// People join from here. Some of them have a camera, a microphone or share a screen.
+	// People is the number of participants that join from this region. The next three fields say how many of them
+	// publish a camera, a microphone and a screen share.
 	People      int `yaml:"people"`
 	Cameras     int `yaml:"cameras"`
 	Microphones int `yaml:"microphones"`
 	Screens     int `yaml:"screens"`
-	// So many of the cameras and microphones are published muted.
+	// The number of cameras and microphones that are published muted.
 	MutedCameras     int `yaml:"muted_cameras"`
 	MutedMicrophones int `yaml:"muted_microphones"`
 }
 
-// NodeCount is how many nodes the region has at the start.
+// NodeCount returns the initial number of nodes in the region.
 func (r Region) NodeCount() int {
 	if r.Nodes == nil {
 		return 1
@@ -84,16 +86,16 @@ func (r Region) NodeCount() int {
 	return *r.Nodes
 }
 
-// Fault is an action at a time.
+// Fault is a scheduled action.
 type Fault struct {
-	// At is counted from the end of the ramp.
+	// At is relative to the end of the ramp.
 	At time.Duration `yaml:"at"`
 	Do string        `yaml:"do"`
 
 	Action Action `yaml:"-"`
 }
 
-// People is how many participants there are in all rooms.
+// People returns the total number of participants in all rooms.
 func (s *Scenario) People() (n int) {
 	for _, r := range s.Regions {
 		n += r.People
@@ -101,10 +103,10 @@ func (s *Scenario) People() (n int) {
 	return n * max(s.Rooms, 1)
 }
 
-// WarmUp is the time before the measurement starts.
+// WarmUp returns the time before the measurement starts.
 func (s *Scenario) WarmUp() time.Duration { return s.Ramp + s.Settle }
 
-// Nodes is how many nodes there are at the start.
+// Nodes returns the initial number of nodes in all regions.
 func (s *Scenario) Nodes() (n int) {
 	for _, r := range s.Regions {
 		n += r.NodeCount()
@@ -112,10 +114,10 @@ func (s *Scenario) Nodes() (n int) {
 	return n
 }
 
-// Spread replaces the people by others, spread over the regions that had some. The first ones have a
-// camera, a microphone or both, and the subscribers come on top.
+// Spread replaces the scenario's participants with new ones, distributed over the regions that had participants. The
+// first ones publish a camera, a microphone or both. The subscribers are in addition to those.
 func (s *Scenario) Spread(cameras, microphones, subscribers int) {
-	s.Cores = 0 // that was for the others
+	s.Cores = 0 // the estimate no longer applies
 	var where []*Region
 	for i := range s.Regions {
 		if r := &s.Regions[i]; r.People > 0 {
@@ -135,7 +137,7 @@ func (s *Scenario) Spread(cameras, microphones, subscribers int) {
 	}
 }
 
-// Fit leaves out rooms, or people without a camera, a microphone or a screen, until this many processors are enough.
+// Fit scales the scenario down to the given number of cores, by removing rooms or participants that publish nothing.
 func (s *Scenario) Fit(cores int) {
 	if s.Cores <= cores {
 		return
@@ -151,7 +153,7 @@ func (s *Scenario) Fit(cores int) {
 	s.Cores = cores
 }
 
-// Last changes the duration, and the times of the faults in proportion.
+// Last sets the duration, and scales the times of the faults in proportion.
 func (s *Scenario) Last(d time.Duration) {
 	for i := range s.Faults {
 		s.Faults[i].At = time.Duration(float64(s.Faults[i].At) * float64(d) / float64(s.Duration))
@@ -170,14 +172,14 @@ func (s *Scenario) RegionNames() (out []string) {
 var (
 	layouts = []string{"speaker", "3x3", "4x4", "5x5", "all", "none"}
 	codecs  = []string{"vp8", "vp9", "h264"}
-	// regionName has no hyphen, because cut paris-lyon has two of them.
+	// regionName excludes hyphens, because a hyphen separates the two regions in "cut paris-lyon".
 	regionName = regexp.MustCompile(`^[a-z][a-z0-9]{0,30}$`)
 )
 
-// Parse reads a scenario. file is its name in errors, each of which is one line.
+// Parse parses and validates a scenario. Errors are a single line and start with file.
 func Parse(file string, b []byte) (*Scenario, error) {
-	if len(b) > maxFile {
-		return nil, fmt.Errorf("%s: longer than %d bytes", file, maxFile)
+	if len(b) > maxFileSize {
+		return nil, fmt.Errorf("%s: the file is larger than %d bytes", file, maxFileSize)
 	}
 	s := &Scenario{
 		WAN: "france", Seed: 1, Ramp: 10 * time.Second, Duration: 30 * time.Second, Layout: "speaker", Codec: "vp8", FrameRate: load.MaxFrameRate,
@@ -185,7 +187,7 @@ func Parse(file string, b []byte) (*Scenario, error) {
 	}
 	if err := yaml.UnmarshalWithOptions(b, s, yaml.Strict(), yaml.CustomUnmarshaler(readDuration)); err != nil {
 		if y, ok := errors.AsType[*yaml.TypeError](err); ok && y.Token != nil {
-			return nil, fmt.Errorf("%s:%d: %q does not fit here; maille bench sample prints a scenario with every field", file, y.Token.Position.Line, y.Token.Value)
+			return nil, fmt.Errorf("%s:%d: %q has the wrong type for this field; maille bench sample prints a scenario with every field", file, y.Token.Position.Line, y.Token.Value)
 		}
 		if y, ok := errors.AsType[yaml.Error](err); ok && y.GetToken() != nil {
 			return nil, fmt.Errorf("%s:%d: %s; maille bench sample prints a scenario with every field", file, y.GetToken().Position.Line, y.GetMessage())
@@ -201,7 +203,7 @@ func Parse(file string, b []byte) (*Scenario, error) {
 func readDuration(d *time.Duration, b []byte) (err error) {
 	text := strings.Trim(strings.TrimSpace(string(b)), `"'`)
 	if *d, err = time.ParseDuration(text); err != nil {
-		return fmt.Errorf("%q is no time; write for example 30s or 1m30s", text)
+		return fmt.Errorf("invalid duration %q; use a value such as 30s or 1m30s", text)
 	}
 	return nil
 }
@@ -211,40 +213,40 @@ func firstLine(s string) string {
 	return line
 }
 
-// Check reports the first mistake, and reads the faults.
+// Check validates the scenario and parses its faults. It returns the first error.
 func (s *Scenario) Check() error {
 	if len(s.Regions) == 0 || len(s.Regions) > maxRegions {
-		return fmt.Errorf("regions: it has %d, and needs 1 to %d, such as:  regions: [{name: paris, people: 10, cameras: 3}]", len(s.Regions), maxRegions)
+		return fmt.Errorf("regions: found %d, but a scenario needs 1 to %d, for example:  regions: [{name: paris, people: 10, cameras: 3}]", len(s.Regions), maxRegions)
 	}
 	if _, err := wan.ProfileNamed(s.WAN); err != nil {
 		return fmt.Errorf("wan: %w", err)
 	}
 	switch {
 	case !slices.Contains(layouts, s.Layout):
-		return fmt.Errorf("layout: no %q; there are %s", s.Layout, strings.Join(layouts, ", "))
+		return fmt.Errorf("layout: unknown layout %q; use one of %s", s.Layout, strings.Join(layouts, ", "))
 	case !slices.Contains(codecs, s.Codec):
-		return fmt.Errorf("codec: no %q; there are %s", s.Codec, strings.Join(codecs, ", "))
+		return fmt.Errorf("codec: unknown codec %q; use one of %s", s.Codec, strings.Join(codecs, ", "))
 	case s.FrameRate < load.MinFrameRate || s.FrameRate > load.MaxFrameRate:
-		return fmt.Errorf("frame_rate: %d is not %d to %d", s.FrameRate, load.MinFrameRate, load.MaxFrameRate)
+		return fmt.Errorf("frame_rate: %d is not between %d and %d", s.FrameRate, load.MinFrameRate, load.MaxFrameRate)
 	case s.Cores < 0:
 		return fmt.Errorf("cores: %d is negative", s.Cores)
-	case s.Rooms < 1 || s.Rooms > maxPeople:
-		return fmt.Errorf("rooms: %d is not 1 to %d", s.Rooms, maxPeople)
-	case s.Duration <= 0 || s.Duration > maxTime:
-		return fmt.Errorf("duration: %v is not between 0 and %v; write for example 60s", s.Duration, maxTime)
-	case s.Ramp < 0 || s.Ramp > maxTime:
-		return fmt.Errorf("ramp: %v is not between 0 and %v; write for example 30s", s.Ramp, maxTime)
+	case s.Rooms < 1 || s.Rooms > maxParticipants:
+		return fmt.Errorf("rooms: %d is not between 1 and %d", s.Rooms, maxParticipants)
+	case s.Duration <= 0 || s.Duration > maxDuration:
+		return fmt.Errorf("duration: %v is not between 0 and %v; use a value such as 60s", s.Duration, maxDuration)
+	case s.Ramp < 0 || s.Ramp > maxDuration:
+		return fmt.Errorf("ramp: %v is not between 0 and %v; use a value such as 30s", s.Ramp, maxDuration)
 	}
 	for what, d := range map[string]time.Duration{"settle": s.Settle, "return": s.Return, "page": s.Page, "mute": s.Mute, "chat": s.Chat} {
-		if d < 0 || d > maxPause {
-			return fmt.Errorf("%s: %v is not between 0 and %v", what, d, maxPause)
+		if d < 0 || d > maxInterval {
+			return fmt.Errorf("%s: %v is not between 0 and %v", what, d, maxInterval)
 		}
 	}
 	if err := s.checkRegions(); err != nil {
 		return err
 	}
 	if len(s.Faults) > maxFaults {
-		return fmt.Errorf("faults: %d are more than %d", len(s.Faults), maxFaults)
+		return fmt.Errorf("faults: %d faults exceed the limit of %d", len(s.Faults), maxFaults)
 	}
 	for i := range s.Faults {
 		if err := s.checkFault(&s.Faults[i]); err != nil {
@@ -264,32 +266,32 @@ func (s *Scenario) checkRegions() error {
 	for _, r := range s.Regions {
 		switch {
 		case !regionName.MatchString(r.Name):
-			return fmt.Errorf("regions: the name %q is not small letters and digits, such as paris", r.Name)
+			return fmt.Errorf("regions: invalid name %q; use lower-case letters and digits, such as paris", r.Name)
 		case seen[r.Name]:
-			return fmt.Errorf("regions: there are two of %s", r.Name)
+			return fmt.Errorf("regions: %s is listed twice", r.Name)
 		case r.NodeCount() < 0 || r.People < 0 || r.Cameras < 0 || r.Microphones < 0 || r.Screens < 0 || r.MutedCameras < 0 || r.MutedMicrophones < 0:
-			return fmt.Errorf("regions: a number of %s is negative", r.Name)
+			return fmt.Errorf("regions: %s has a negative count", r.Name)
 		case max(r.Cameras, r.Microphones, r.Screens) > r.People:
-			return fmt.Errorf("regions: %s has %d people, and more cameras, microphones or screens; each person has at most one", r.Name, r.People)
+			return fmt.Errorf("regions: %s has more cameras, microphones or screens than its %d participants; each participant can publish at most one of each", r.Name, r.People)
 		case r.MutedCameras > r.Cameras || r.MutedMicrophones > r.Microphones:
 			return fmt.Errorf("regions: %s has more muted cameras or microphones than it has cameras or microphones", r.Name)
-		case r.People > maxPeople:
-			return fmt.Errorf("regions: %d people in %s are more than %d", r.People, r.Name, maxPeople)
+		case r.People > maxParticipants:
+			return fmt.Errorf("regions: %d participants in %s exceed the limit of %d", r.People, r.Name, maxParticipants)
 		case r.NodeCount() > maxNodes:
-			return fmt.Errorf("regions: %d nodes in %s are more than %d", r.NodeCount(), r.Name, maxNodes)
+			return fmt.Errorf("regions: %d nodes in %s exceed the limit of %d", r.NodeCount(), r.Name, maxNodes)
 		}
 		seen[r.Name] = true
 		nodes += r.NodeCount()
 	}
 	switch n := s.People(); {
 	case n == 0:
-		return errors.New("regions: nobody joins; write for example people: 10")
-	case n > maxPeople:
-		return fmt.Errorf("%d people in all rooms are more than %d", n, maxPeople)
+		return errors.New("regions: nobody joins the meeting; add participants to a region, for example with people: 10")
+	case n > maxParticipants:
+		return fmt.Errorf("%d participants across all rooms exceed the limit of %d", n, maxParticipants)
 	case nodes == 0:
-		return errors.New("regions: there is no node; leave nodes out for one in each region")
+		return errors.New("regions: no region has a node; omit the nodes field to get one node per region")
 	case nodes > maxNodes:
-		return fmt.Errorf("regions: %d nodes are more than %d", nodes, maxNodes)
+		return fmt.Errorf("regions: %d nodes exceed the limit of %d", nodes, maxNodes)
 	}
 	return nil
 }
@@ -302,15 +304,15 @@ func (s *Scenario) checkFault(f *Fault) (err error) {
 		return fmt.Errorf("%q at %v is not within the duration of %v", f.Do, f.At, s.Duration)
 	}
 	names := s.RegionNames()
-	for _, name := range f.Action.ends() {
+	for _, name := range f.Action.regions() {
 		if !slices.Contains(names, name) {
-			return fmt.Errorf("%q: no region %q; there are %s", f.Do, name, strings.Join(names, ", "))
+			return fmt.Errorf("%q: unknown region %q; use one of %s", f.Do, name, strings.Join(names, ", "))
 		}
 	}
 	return nil
 }
 
-// ParsedGoals returns the goals.
+// ParsedGoals parses the scenario's goals.
 func (s *Scenario) ParsedGoals() ([]result.Goal, error) {
 	return result.ParseSLO(strings.Join(s.Goals, ","))
 }

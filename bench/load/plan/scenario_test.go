@@ -16,7 +16,7 @@ faults:
   - {at: 10s, do: kill node}
 `
 
-func TestParseFillsInWhatIsLeftOut(t *testing.T) {
+func TestParseAppliesDefaults(t *testing.T) {
 	s, err := Parse("a.yaml", []byte(valid))
 	if err != nil {
 		t.Fatal(err)
@@ -25,39 +25,39 @@ func TestParseFillsInWhatIsLeftOut(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	if s.Faults[0].Action.Verb != KillNode || s.Faults[1].Action.Verb != Cut {
-		t.Errorf("the faults are not in the order of time: %+v", s.Faults)
+		t.Errorf("the faults are not sorted by time: %+v", s.Faults)
 	}
 }
 
-// Each mistake is one line that names the file and says what is right.
-func TestMistakesInScenarios(t *testing.T) {
+// Each error is a single line that names the file and says what is valid.
+func TestInvalidScenarios(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                       "1 to 10",
 		"regions: [":             "a.yaml",
 		"pepole: 5":              `a.yaml:1: unknown field "pepole"; maille bench sample`,
-		"duration: soon" + valid: `"soon" is no time; write for example 30s`,
-		"duration: -5s" + valid:  "write for example 60s",
+		"duration: soon" + valid: `invalid duration "soon"; use a value such as 30s`,
+		"duration: -5s" + valid:  "use a value such as 60s",
 		"wan: mars" + valid:      "lan, france, europe",
 		"layout: 9x9" + valid:    "speaker, 3x3, 4x4, 5x5",
 		"codec: mpeg" + valid:    "vp8, vp9, h264",
 		"duration: 15s" + valid:  `"cut paris-lyon" at 20s is not within`,
 		"page: -1s" + valid:      "page: -1s is not between 0 and 24h",
-		"frame_rate: 60" + valid: "60 is not 15 to 30",
+		"frame_rate: 60" + valid: "60 is not between 15 and 30",
 		"regions: [{name: a, people: 2, cameras: 1, muted_cameras: 2}]": "more muted cameras",
-		"rooms: 0" + valid:                                                                      "rooms: 0 is not 1 to",
-		"rooms: 10000" + valid:                                                                  "90000 people in all rooms",
+		"rooms: 0" + valid:                                                                      "rooms: 0 is not between 1 and",
+		"rooms: 10000" + valid:                                                                  "90000 participants across all rooms",
 		"regions: [{name: a}]":                                                                  "nobody joins",
-		"regions: [{name: a-b}]":                                                                "small letters",
-		"regions: [{people: 3}]":                                                                `the name ""`,
+		"regions: [{name: a-b}]":                                                                "lower-case letters",
+		"regions: [{people: 3}]":                                                                `invalid name ""`,
 		"regions: [{name: a, people: 1, cameras: 2}]":                                           "at most one",
-		"regions: [{name: a, people: 1, nodes: 0}]":                                             "no node",
-		"regions: [{name: a, people: 1, nodes: 99}]":                                            "more than 32",
-		"regions: [{name: a, people: 1}, {name: a}]":                                            "two of a",
-		"regions: [{name: a, people: 1}]\nfaults: [{at: 1s, do: kill node b}]":                  `no region "b"; there are a`,
+		"regions: [{name: a, people: 1, nodes: 0}]":                                             "no region has a node",
+		"regions: [{name: a, people: 1, nodes: 99}]":                                            "limit of 32",
+		"regions: [{name: a, people: 1}, {name: a}]":                                            "a is listed twice",
+		"regions: [{name: a, people: 1}]\nfaults: [{at: 1s, do: kill node b}]":                  `unknown region "b"; use one of a`,
 		"regions: [{name: a, people: 1}]\nfaults: [{at: 1s, do: explode}]":                      "kill node lyon",
 		"regions: [{name: a, people: 1}]\ngoals: [{a: b}]":                                      "a.yaml:2",
-		"regions: [{name: a, people: 1}]\n#" + strings.Repeat("x", maxFile):                     "longer than",
-		"regions: [{name: a, people: 1}]\nfaults: [" + strings.Repeat("{do: cut},", 1001) + "]": "1001 are more",
+		"regions: [{name: a, people: 1}]\n#" + strings.Repeat("x", maxFileSize):                 "larger than",
+		"regions: [{name: a, people: 1}]\nfaults: [" + strings.Repeat("{do: cut},", 1001) + "]": "1001 faults exceed",
 	} {
 		_, err := Parse("a.yaml", []byte(text))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") || !strings.HasPrefix(err.Error(), "a.yaml") {
@@ -66,7 +66,7 @@ func TestMistakesInScenarios(t *testing.T) {
 	}
 }
 
-func TestFaultsKeepTheirPlaceInTheDuration(t *testing.T) {
+func TestFaultTimesScaleWithDuration(t *testing.T) {
 	s, err := Parse("a.yaml", []byte("{duration: 2h, regions: [{name: a, people: 1}], faults: [{at: 20m, do: kill leader}, {at: 119m, do: add node}]}"))
 	if err != nil {
 		t.Fatal(err)

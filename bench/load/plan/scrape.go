@@ -13,29 +13,29 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// reading is what a node says of itself, in totals since its start.
+// reading holds the metrics scraped from a node. Counters are totals since the node started.
 type reading struct {
-	cpu     time.Duration
-	memory  int64 // resident, bytes
-	packets int64 // media sent to clients
-	people  int
-	leader  bool
-	links   map[string]linkReading // by peer
+	cpu          time.Duration
+	memory       int64 // resident, bytes
+	packets      int64 // media packets sent to clients
+	participants int
+	leader       bool
+	links        map[string]linkReading // by peer
 }
 
-// linkReading is one link of a node.
+// linkReading holds the metrics of a node's link to one peer.
 type linkReading struct {
 	up             bool
 	packets, bytes int64 // sent to the peer
-	lost           int64 // sent by the peer and never arrived
+	lost           int64 // sent by the peer but never received
 	rtt            time.Duration
 }
 
 const (
-	// scrapeTimeout is short, because a node on the same machine answers in a few milliseconds.
+	// scrapeTimeout is short, because a node on the same machine responds within a few milliseconds.
 	scrapeTimeout = 2 * time.Second
-	// maxMetrics is some times what a node of a mesh with 32 nodes writes, in bytes.
-	maxMetrics = 8 << 20
+	// maxMetricsSize limits a metrics response, in bytes. It is several times the size for a node in a 32-node mesh.
+	maxMetricsSize = 8 << 20
 )
 
 // scrape reads a node's metrics.
@@ -54,7 +54,7 @@ func scrape(ctx context.Context, c *http.Client, addr string) (reading, error) {
 	if res.StatusCode != http.StatusOK {
 		return reading{}, fmt.Errorf("metrics: %s", res.Status)
 	}
-	return parseMetrics(io.LimitReader(res.Body, maxMetrics))
+	return parseMetrics(io.LimitReader(res.Body, maxMetricsSize))
 }
 
 func parseMetrics(r io.Reader) (reading, error) {
@@ -66,7 +66,7 @@ func parseMetrics(r io.Reader) (reading, error) {
 	out := reading{links: make(map[string]linkReading)}
 	each(families["process_cpu_seconds_total"], func(v float64, _ labels) { out.cpu = seconds(v) })
 	each(families["process_resident_memory_bytes"], func(v float64, _ labels) { out.memory = int64(v) })
-	each(families["maille_participants_active"], func(v float64, _ labels) { out.people = int(v) })
+	each(families["maille_participants_active"], func(v float64, _ labels) { out.participants = int(v) })
 	each(families["maille_raft_is_leader"], func(v float64, _ labels) { out.leader = v == 1 })
 	each(families["maille_client_packets_total"], func(v float64, l labels) {
 		if l["direction"] == "out" {
@@ -98,7 +98,7 @@ func parseMetrics(r io.Reader) (reading, error) {
 
 type labels map[string]string
 
-// each calls f with each value of a counter or gauge..
+// each calls do with the value and labels of every sample of a counter or gauge.
 func each(f *dto.MetricFamily, do func(float64, labels)) {
 	for _, m := range f.GetMetric() {
 		l := make(labels)

@@ -25,15 +25,15 @@ maille_link_packets_lost_total{peer="lyon-1"} 3
 maille_link_up{peer="nice-1"} 0
 `
 
-func TestMetricsOfANode(t *testing.T) {
+func TestParseMetrics(t *testing.T) {
 	got, err := parseMetrics(strings.NewReader(metrics))
-	want := reading{cpu: 1500 * time.Millisecond, memory: 5e7, packets: 3200, people: 7, leader: true, links: map[string]linkReading{
+	want := reading{cpu: 1500 * time.Millisecond, memory: 5e7, packets: 3200, participants: 7, leader: true, links: map[string]linkReading{
 		"lyon-1": {up: true, packets: 20, bytes: 20000, lost: 3, rtt: 6 * time.Millisecond}, "nice-1": {},
 	}}
 	if err != nil || fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%+v, %v; want %+v", got, err, want)
 	}
 	if _, err := parseMetrics(strings.NewReader("<html>")); err == nil {
-		t.Error("a page is no metrics")
+		t.Error("HTML was parsed as metrics")
 	}
 }

@@ -4,4 +4,4 @@ package plan
 
 import "os/exec"
 
-func onSmallDisk(*exec.Cmd, string) {} // there is no network of regions either
+func onSmallDisk(*exec.Cmd, string) {} // never called, because WAN emulation requires Linux

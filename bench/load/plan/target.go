@@ -16,18 +16,19 @@ import (
 	"maille/node/auth"
 )
 
-// targetTimeout limits the question whether a server would let somebody join.
+// targetTimeout limits the request that checks whether a server accepts participants.
 const targetTimeout = 10 * time.Second
 
-// Target is a running server, and the key for tokens to it.
+// Target is a running server and the API key that signs its tokens.
 type Target struct {
 	URL string
 	Key load.Key
-	// Metrics is the host and port of its metrics, or "". The server runs on this machine.
+	// Metrics is the host and port of the server's metrics endpoint, or "". If it is set, the server is assumed to run
+	// on this machine.
 	Metrics string
 }
 
-// read returns what the server has used so far.
+// read returns the server's resource usage so far.
 func (t Target) read(ctx context.Context) (reading, error) {
 	if t.Metrics == "" {
 		return reading{}, nil
@@ -39,10 +40,10 @@ func (t Target) read(ctx context.Context) (reading, error) {
 	return v, nil
 }
 
-// readTargets notes what the servers use from begun to end.
-func (r *run) readTargets(ctx context.Context, begun, end time.Time) {
+// readTargets records the resource usage of the servers between start and end.
+func (r *run) readTargets(ctx context.Context, start, end time.Time) {
 	var before []reading
-	for _, at := range []time.Time{begun, end} {
+	for _, at := range []time.Time{start, end} {
 		select {
 		case <-time.After(time.Until(at)):
 		case <-ctx.Done():
@@ -64,13 +65,13 @@ func (r *run) readTargets(ctx context.Context, begun, end time.Time) {
 	}
 }
 
-// ParseTarget reads the URL of a server, which may contain a key: ws://key:secret@host:port.
-func ParseTarget(text string, usual load.Key) (Target, error) {
+// ParseTarget parses a server URL, which may include an API key: ws://key:secret@host:port.
+func ParseTarget(text string, defaultKey load.Key) (Target, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || !slices.Contains([]string{"ws", "wss", "http", "https"}, u.Scheme) {
-		return Target{}, fmt.Errorf("%q is no URL of a server; write for example ws://127.0.0.1:7880", text)
+		return Target{}, fmt.Errorf("invalid server URL %q; use a URL such as ws://127.0.0.1:7880", text)
 	}
-	t := Target{Key: usual}
+	t := Target{Key: defaultKey}
 	if u.User != nil {
 		t.Key.ID = u.User.Username()
 		t.Key.Secret, _ = u.User.Password()
@@ -81,7 +82,7 @@ func ParseTarget(text string, usual load.Key) (Target, error) {
 	return t, nil
 }
 
-// Reachable asks the server whether it takes a token of the key.
+// Reachable checks that the server responds and accepts a token signed with the key.
 func (t Target) Reachable(ctx context.Context) error {
 	token, err := auth.Mint(t.Key.ID, t.Key.Secret, &auth.Claims{Identity: "bench", Video: &auth.Grants{RoomJoin: true, Room: "bench"}}, auth.DefaultTTL)
 	if err != nil {
@@ -99,15 +100,15 @@ func (t Target) Reachable(ctx context.Context) error {
 		if inner, ok := errors.AsType[*url.Error](err); ok {
 			err = inner.Err
 		}
-		return fmt.Errorf("no server answers at %s: %w", t.URL, err)
+		return fmt.Errorf("cannot reach the server at %s: %w", t.URL, err)
 	}
 	defer res.Body.Close()
 	switch res.StatusCode {
 	case http.StatusOK:
 		return nil
 	case http.StatusUnauthorized:
-		return fmt.Errorf("%s refuses tokens of the key %q; name a key of that server with --api-key and --api-secret", t.URL, t.Key.ID)
+		return fmt.Errorf("%s rejected a token signed with API key %q; specify one of the server's keys with --api-key and --api-secret", t.URL, t.Key.ID)
 	}
-	said, _ := io.ReadAll(io.LimitReader(res.Body, 200))
-	return fmt.Errorf("%s lets nobody join: %s %s", t.URL, res.Status, strings.TrimSpace(string(said)))
+	body, _ := io.ReadAll(io.LimitReader(res.Body, 200))
+	return fmt.Errorf("%s does not accept participants: %s %s", t.URL, res.Status, strings.TrimSpace(string(body)))
 }

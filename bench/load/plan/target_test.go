@@ -13,11 +13,11 @@ import (
 )
 
 func TestTargets(t *testing.T) {
-	usual := load.Key{ID: "k", Secret: "s"}
+	defaultKey := load.Key{ID: "k", Secret: "s"}
 	for text, want := range map[string]Target{
-		"ws://h:1":            {URL: "ws://h:1", Key: usual},
-		"https://h/":          {URL: "wss://h", Key: usual},
-		"http://h/livekit":    {URL: "ws://h/livekit", Key: usual},
+		"ws://h:1":            {URL: "ws://h:1", Key: defaultKey},
+		"https://h/":          {URL: "wss://h", Key: defaultKey},
+		"http://h/livekit":    {URL: "ws://h/livekit", Key: defaultKey},
 		"ws://a:b@h:1":        {URL: "ws://h:1", Key: load.Key{ID: "a", Secret: "b"}},
 		"h:1":                 {},
 		"ftp://h":             {},
@@ -27,15 +27,15 @@ func TestTargets(t *testing.T) {
 		"\x00":                {},
 		"file:///etc/passwd ": {},
 	} {
-		got, err := ParseTarget(text, usual)
+		got, err := ParseTarget(text, defaultKey)
 		if got != want || (err != nil) != (want == Target{}) {
 			t.Errorf("%q: %+v, %v; want %+v", text, got, err, want)
 		}
 	}
 }
 
-// The error of a server that cannot be measured says what to change.
-func TestServersThatCannotBeMeasured(t *testing.T) {
+// The error for an unusable server says what to change.
+func TestUnusableTargets(t *testing.T) {
 	status := http.StatusOK
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/rtc/validate" || !strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ") {
@@ -58,17 +58,17 @@ func TestServersThatCannotBeMeasured(t *testing.T) {
 		}
 	}
 	server.Close()
-	if err := target.Reachable(t.Context()); err == nil || !strings.Contains(err.Error(), "no server answers at ws://127.0.0.1") {
+	if err := target.Reachable(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot reach the server at ws://127.0.0.1") {
 		t.Errorf("closed: %v", err)
 	}
 }
 
-// What a server uses counts from the end of the ramp.
-func TestCostOfTargets(t *testing.T) {
-	asked := 0
+// A target's resource usage is counted from the end of the ramp.
+func TestTargetResourceUsage(t *testing.T) {
+	requests := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		asked++
-		fmt.Fprintf(w, "process_cpu_seconds_total %d\nprocess_resident_memory_bytes %d\n", 10*asked*asked, 1000*asked)
+		requests++
+		fmt.Fprintf(w, "process_cpu_seconds_total %d\nprocess_resident_memory_bytes %d\n", 10*requests*requests, 1000*requests)
 	}))
 	defer server.Close()
 	r := &run{o: Options{Targets: []Target{{URL: "ws://a"}, {URL: "ws://b", Metrics: server.Listener.Addr().String()}}}}
