@@ -1,18 +1,18 @@
 package receive
 
-// window is how many packets back arrivals remembers: three seconds of video.
+// window is the number of recent packets that arrivals tracks: three seconds of video.
 const window = 512
 
-// arrivals remembers which of the newest packets of a sequence have arrived.
+// arrivals tracks which of the most recent sequence numbers have arrived.
 type arrivals struct {
 	started bool
 	newest  uint16
 	seen    [window / 64]uint64
 }
 
-// take notes a packet. It returns how far that is ahead of the newest one, 0 for the first, and whether it is new. Packets
-// before the first one and before the window are not.
-func (a *arrivals) take(seq uint16) (ahead int, fresh bool) {
+// add records a packet. It returns how far seq is ahead of the highest sequence number so far (0 for the first packet),
+// and whether the packet is new. Packets older than the first one or outside the window do not count as new.
+func (a *arrivals) add(seq uint16) (ahead int, fresh bool) {
 	ahead = int(int16(seq - a.newest))
 	switch {
 	case !a.started:

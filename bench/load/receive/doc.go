@@ -1,7 +1,7 @@
-// Package receive accounts for what one participant receives. It has no socket and no clock: each packet comes
-// with the time at which it arrived, in nanoseconds since 1970.
+// Package receive computes statistics for the media that one participant receives. It uses no socket and no clock: the
+// caller passes each packet with its arrival time in Unix nanoseconds.
 //
-// A stream is one SSRC. Its sequence numbers tell which packets are lost, repeated, or to be requested again. A track
-// is one microphone or camera, whatever SSRC it arrives on. Its stamps tell gaps, freezes and layers. A Subscriber has
-// all of both, and writes the RTCP that a browser would send.
+// A stream is one SSRC. Its sequence numbers reveal which packets are lost or duplicated and which to NACK. A track is
+// one microphone or camera, regardless of the SSRC it arrives on. Its stamps reveal gaps, freezes and layer switches. A
+// Subscriber holds all streams and tracks of a participant, and generates the RTCP that a browser would send.
 package receive

@@ -8,8 +8,8 @@ import (
 	"maille/bench/load/stamp"
 )
 
-// After a move the server may begin with a keyframe that is older than the last picture before the move.
-func TestPicturesOfBeforeAMove(t *testing.T) {
+// After a migration, the server may start with a keyframe that is older than the last frame before the migration.
+func TestOldFramesAfterMigration(t *testing.T) {
 	v, err := clip.NewVideo("vp8", 0, 1, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -21,18 +21,18 @@ func TestPicturesOfBeforeAMove(t *testing.T) {
 		var parts []stamp.Stamp
 		for last := false; !last; {
 			var payload []byte
-			payload, last = v.Packet(buf, time.Unix(0, int64(begun+time.Duration(n)*pictureInterval)))
+			payload, last = v.Packet(buf, time.Unix(0, int64(startTime+time.Duration(n)*defaultFrameInterval)))
 			var m stamp.Stamp
 			clip.Stamp(&m, payload)
 			parts = append(parts, m)
 		}
 		all = append(all, parts)
 	}
-	take := func(ssrc uint32, at int, pictures [][]stamp.Stamp) {
-		for _, parts := range pictures {
+	take := func(ssrc uint32, at int, frames [][]stamp.Stamp) {
+		for _, parts := range frames {
 			for i := range parts {
 				seq++
-				s.Take(Packet{At: int64(begun + time.Duration(at)*pictureInterval), SSRC: ssrc, Seq: seq, Video: true, Stamp: &parts[i], Marked: i == len(parts)-1})
+				s.Take(Packet{At: int64(startTime + time.Duration(at)*defaultFrameInterval), SSRC: ssrc, Seq: seq, Video: true, Stamp: &parts[i], Marked: i == len(parts)-1})
 			}
 		}
 	}
@@ -45,25 +45,25 @@ func TestPicturesOfBeforeAMove(t *testing.T) {
 		take(8, i+1, all[i:i+1])
 	}
 	for _, tr := range s.tracks {
-		if tr.number != 40 || tr.longest != 6*pictureInterval {
-			t.Errorf("picture %d was the last, after a gap of %v; want 40 and %v", tr.number, tr.longest, 6*pictureInterval)
+		if tr.number != 40 || tr.longest != 6*defaultFrameInterval {
+			t.Errorf("frame %d was the last, after a gap of %v; want 40 and %v", tr.number, tr.longest, 6*defaultFrameInterval)
 		}
 	}
 }
 
-// A link carries each packet once for all people behind it.
-func TestWhatALinkHasToCarry(t *testing.T) {
+// The minimum traffic of a link counts each packet once, however many subscribers in the destination region receive it.
+func TestMinimumLinkTraffic(t *testing.T) {
 	totals := NewTotals(2)
-	here, there, too := NewSubscriber(0, 1, totals), NewSubscriber(1, 2, totals), NewSubscriber(1, 3, totals)
+	local, remote1, remote2 := NewSubscriber(0, 1, totals), NewSubscriber(1, 2, totals), NewSubscriber(1, 3, totals)
 	for n := range uint16(1000) {
 		m := stamp.Stamp{Track: 5, Packet: n, Number: uint32(n), Parts: 1}
-		p := Packet{At: int64(begun) + int64(n)*int64(soundInterval), SSRC: 7, Seq: n, Size: 90, Bare: 60, Stamp: &m}
-		here.Take(p)
+		p := Packet{At: int64(startTime) + int64(n)*int64(audioInterval), SSRC: 7, Seq: n, Size: 90, Bare: 60, Stamp: &m}
+		local.Take(p)
 		if n%2 == 0 {
-			there.Take(p)
+			remote1.Take(p)
 		}
 		if n%4 < 2 {
-			too.Take(p)
+			remote2.Take(p)
 		}
 	}
 	if got := totals.Needed[0][1]; got != 750*60 || totals.Needed[0][0] != 0 || totals.Needed[1][0] != 0 {
@@ -71,13 +71,13 @@ func TestWhatALinkHasToCarry(t *testing.T) {
 	}
 }
 
-// Missing frames of a slower camera are a gap, and not a pause of the publisher.
+// At a lower frame rate, missing frames still count as a gap and not as a pause of the publisher.
 func TestGapsAtALowerFrameRate(t *testing.T) {
 	s := NewSubscriber(0, 9, NewTotals(1))
 	s.FrameInterval = time.Second / 20
 	var at time.Duration
 	for seq, number := range []uint32{1, 21} {
-		at = begun + time.Duration(number)*s.FrameInterval
+		at = startTime + time.Duration(number)*s.FrameInterval
 		m := stamp.Stamp{Track: 1, Sent: at, Number: number, Packet: uint16(number), Parts: 1, Video: true, Key: true}
 		s.Take(Packet{At: int64(at), SSRC: 7, Seq: uint16(seq), Video: true, Marked: true, Stamp: &m})
 	}

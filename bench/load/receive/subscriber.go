@@ -11,63 +11,64 @@ import (
 const (
 	// reportInterval is how often browsers send receiver reports.
 	reportInterval = time.Second
-	// A subscriber asks for a keyframe if it has received packets of a picture, but has shown none
-	// for keyframeWait, and again after keyframeRetry. These are about those of Chromium.
+	// A subscriber requests a keyframe if it receives video packets but has not rendered a frame for keyframeWait. It
+	// repeats the request after keyframeRetry. These values are close to Chromium's.
 	keyframeWait  = 300 * time.Millisecond
 	keyframeRetry = 500 * time.Millisecond
-	// stillInterval is how often it looks for pictures that stand still.
-	stillInterval = 100 * time.Millisecond
-	// Stalled is how long a picture stands still before the timeline shows it.
-	stalled = 500 * time.Millisecond
+	// freezeCheckInterval is how often a subscriber checks for frozen video.
+	freezeCheckInterval = 100 * time.Millisecond
+	// stallThreshold is how long a video must be frozen to appear on the timeline.
+	stallThreshold = 500 * time.Millisecond
 )
 
-// Subscriber is what one participant receives, on one or more connections in succession.
+// Subscriber tracks the media that one participant receives, across reconnections.
 type Subscriber struct {
 	// FirstPicture is when the first complete keyframe arrived, or 0.
 	FirstPicture int64
-	// FrameInterval is that of the cameras, by default 1/30 s. Set it before the first packet.
+	// FrameInterval is the cameras' frame interval, 1/30 s by default. Set it before the first packet.
 	FrameInterval time.Duration
 
-	region  int
-	totals  *Totals
-	ssrc    uint32 // of its reports
-	streams map[uint32]*stream
-	tracks  map[uint32]*track
-	report  int64 // when the next one is due
-	look    int64 // when it looks for still pictures next
-	wanting bool  // a packet may be missing
-	seqs    []uint16
+	region          int
+	totals          *Totals
+	ssrc            uint32 // sender SSRC of its RTCP
+	streams         map[uint32]*stream
+	tracks          map[uint32]*track
+	nextReport      int64 // when the next receiver report is due
+	nextFreezeCheck int64 // when to check for frozen video next
+	hasNACKs        bool  // a stream may have pending NACKs
+	seqs            []uint16
 }
 
-// NewSubscriber returns a subscriber in a region, which is an index in the list of all regions. Its reports have
-// the given SSRC.
+// NewSubscriber returns a subscriber that sends RTCP with the given SSRC. region is an index into the run's list of
+// regions.
 func NewSubscriber(region int, ssrc uint32, totals *Totals) *Subscriber {
 	return &Subscriber{
-		FrameInterval: pictureInterval, region: region, ssrc: ssrc, totals: totals, streams: make(map[uint32]*stream), tracks: make(map[uint32]*track),
+		FrameInterval: defaultFrameInterval, region: region, ssrc: ssrc, totals: totals, streams: make(map[uint32]*stream), tracks: make(map[uint32]*track),
 	}
 }
 
-// Packet is an RTP packet that arrived.
+// Packet is a received RTP packet.
 type Packet struct {
-	At   int64 // ns since 1970
+	At   int64 // arrival time in Unix ns
 	SSRC uint32
 	Seq  uint16
-	Size int // bytes with the RTP header
-	// Bare is the size of the payload and an RTP header without extensions, in bytes.
+	Size int // bytes, including the RTP header
+	// Bare is the size of the payload plus an RTP header without extensions, in bytes.
 	Bare int
-	// Marked says that it ends a picture.
+	// Marked is the RTP marker bit, which ends a frame.
 	Marked bool
-	// Video is known from the payload type.
+	// Video is derived from the payload type.
 	Video bool
-	// Repair says that it is a retransmission (RFC 4588). SSRC and Seq are then those of the original.
+	// Repair is set for an RTX packet (RFC 4588). SSRC and Seq then refer to the original packet.
 	Repair bool
-	// Damaged says that it failed the authentication, or the checksum of its stamp.
+	// Damaged is set if SRTP authentication or the stamp's checksum failed.
 	Damaged bool
-	// Stamp is nil for packets without media, for media of real clients, and in SVC except at the end of a frame. Take does not keep it.
+	// Stamp is nil for packets without media, for media from real clients, and for SVC packets other than the last of a
+	// frame. Take does not retain it.
 	Stamp *stamp.Stamp
 }
 
-// Take accounts for a packet.
+// Take adds a packet to the statistics.
 func (s *Subscriber) Take(p Packet) {
 	count := s.totals.count(p.Video)
 	if p.Damaged {
@@ -82,8 +83,8 @@ func (s *Subscriber) Take(p Packet) {
 		from = &stream{ssrc: p.SSRC, count: count}
 		s.streams[p.SSRC] = from
 	}
-	fresh := from.take(p.Seq, p.At, p.Repair)
-	s.wanting = s.wanting || len(from.wanted) > 0
+	fresh := from.add(p.Seq, p.At, p.Repair)
+	s.hasNACKs = s.hasNACKs || len(from.nacks) > 0
 	if !fresh {
 		return
 	}
@@ -102,13 +103,13 @@ func (s *Subscriber) Take(p Packet) {
 	}
 }
 
-// takeMedia accounts for a packet with a stamp that is new in its stream.
+// takeMedia processes a stamped packet whose sequence number has not been seen before.
 func (s *Subscriber) takeMedia(from *stream, p Packet) {
 	if from.track == nil || from.track.id != p.Stamp.Track {
 		from.track = s.track(p.Stamp.Track, p.At)
 	}
 	t, count := from.track, from.count
-	t.came = max(t.came, p.At)
+	t.lastPacketAt = max(t.lastPacketAt, p.At)
 	if t.away {
 		t.hidden, t.away, t.since = false, false, p.At
 	}
@@ -117,8 +118,8 @@ func (s *Subscriber) takeMedia(from *stream, p Packet) {
 	}
 	t.video = p.Stamp.Video
 	count.Bytes += int64(p.Size)
-	if !t.packets.take(p.Stamp) {
-		count.Repeated++ // the server sent it with two numbers
+	if !t.packets.add(p.Stamp) {
+		count.Repeated++ // the server sent it under two sequence numbers
 		return
 	}
 	count.Received++
@@ -127,38 +128,38 @@ func (s *Subscriber) takeMedia(from *stream, p Packet) {
 	}
 	transit := time.Duration(p.At) - p.Stamp.Sent
 	s.totals.delay(p.Stamp.Region, s.region, transit)
-	s.totals.pass(t, p.Stamp, s.region, p.Bare)
+	s.totals.addNeeded(t, p.Stamp, s.region, p.Bare)
 	if !p.Repair {
-		from.timed(int64(transit))
+		from.updateJitter(int64(transit))
 	}
 	s.play(t, p.Stamp, p.Marked, p.At)
 }
 
-// SenderReport notes a report of the server about an SSRC. Sent is the middle 32 bits of its time.
+// SenderReport records the server's sender report for an SSRC. sent is the middle 32 bits of its NTP timestamp.
 func (s *Subscriber) SenderReport(ssrc, sent uint32, at int64) {
 	if from := s.streams[ssrc]; from != nil {
 		from.senderReport, from.reportedAt = sent, at
 	}
 }
 
-// play shows a picture if the packet completed one, or plays the sound.
+// play simulates playback of an audio packet, or of a video frame if the packet makes one decodable.
 func (s *Subscriber) play(t *track, m *stamp.Stamp, marked bool, at int64) {
 	if !m.Video {
 		if m.Voice {
 			t.show(m, at)
 		}
 		if t.stream != nil {
-			t.stream.moveOn()
+			t.stream.cancelRetries()
 		}
 		return
 	}
 	before, started := t.encoding, t.started
-	shown := t.picture(m, marked)
+	shown := t.addVideo(m, marked)
 	if shown == nil {
 		return
 	}
 	if t.stream != nil && shown.Number == m.Number {
-		t.stream.moveOn()
+		t.stream.cancelRetries()
 	}
 	if started && before != shown.Encoding {
 		s.totals.Events.Switches++
@@ -181,8 +182,8 @@ func (s *Subscriber) track(id uint32, at int64) *track {
 	return t
 }
 
-// Expect says whether a track should arrive from now on. It should not while it is muted, or not on the page that
-// the participant looks at. Other tracks are expected from their first packet on.
+// Expect sets whether a track is expected to arrive from now on. A track is not expected while it is muted or outside
+// the participant's current page. By default, a track is expected from its first packet.
 func (s *Subscriber) Expect(id uint32, expected bool, at int64) {
 	t := s.track(id, at)
 	if t.hidden && expected {
@@ -191,8 +192,8 @@ func (s *Subscriber) Expect(id uint32, expected bool, at int64) {
 	t.hidden = !expected
 }
 
-// Disconnected forgets the connection and keeps the tracks, so that their gaps go on until a new connection has
-// them again.
+// Disconnected discards the per-connection state but keeps the tracks, so that their gaps continue until they arrive on
+// a new connection.
 func (s *Subscriber) Disconnected() {
 	clear(s.streams)
 	for _, t := range s.tracks {
@@ -200,15 +201,15 @@ func (s *Subscriber) Disconnected() {
 	}
 }
 
-// Leave is called after Disconnected if the participant left on purpose. What it misses until each track arrives again is no
-// gap.
+// Leave is called after Disconnected if the participant left deliberately. The time until each track arrives again does
+// not count as a gap.
 func (s *Subscriber) Leave() {
 	for _, t := range s.tracks {
 		t.hidden, t.away = true, true
 	}
 }
 
-// Begin forgets all gaps so far. The caller has reset the totals.
+// Begin discards the gaps measured so far. The caller must have reset the totals.
 func (s *Subscriber) Begin(at int64) {
 	for _, from := range s.streams {
 		from.begin()
@@ -218,63 +219,64 @@ func (s *Subscriber) Begin(at int64) {
 	}
 }
 
-// Gaps returns the longest gap in the sound and in the pictures of a track, including those that last until now.
-// For sound that is not known, because nobody may speak. Has says of which there was a track.
-func (s *Subscriber) Gaps(at int64) (sound, picture time.Duration, hasSound, hasPicture bool) {
+// Gaps returns the longest gap in any audio track and in any video track. Video gaps that are still in progress are
+// included. Audio gaps in progress are not, because they cannot be distinguished from silence. hasSound and hasPicture
+// report whether a track of that kind was received.
+func (s *Subscriber) Gaps(at int64) (audio, video time.Duration, hasSound, hasPicture bool) {
 	for _, t := range s.tracks {
 		switch {
 		case t.number == 0:
 		case !t.video:
-			sound, hasSound = max(sound, t.longest), true
+			audio, hasSound = max(audio, t.longest), true
 		default:
-			picture, hasPicture = max(picture, t.longest), true
+			video, hasPicture = max(video, t.longest), true
 			if !t.hidden {
-				picture = max(picture, time.Duration(at-max(t.shown, t.since)))
+				video = max(video, time.Duration(at-max(t.shown, t.since)))
 			}
 		}
 	}
-	return sound, picture, hasSound, hasPicture
+	return audio, video, hasSound, hasPicture
 }
 
-// Still returns how many pictures the participant watches, and how many of them stand still.
-func (s *Subscriber) Still(at int64) (still, watched int) {
+// Still returns how many of the displayed videos are frozen, and how many are displayed in total.
+func (s *Subscriber) Still(at int64) (frozen, watched int) {
 	for _, t := range s.tracks {
 		if !t.video || t.hidden || t.number == 0 {
 			continue
 		}
 		watched++
-		if at-max(t.shown, t.since) > int64(stalled) {
-			still++
+		if at-max(t.shown, t.since) > int64(stallThreshold) {
+			frozen++
 		}
 	}
-	return still, watched
+	return frozen, watched
 }
 
-// Feedback returns the RTCP that a browser would send at a time: requests for missing packets and keyframes, and a
-// receiver report each second.
+// Feedback returns the RTCP that a browser would send at the given time: NACKs, PLIs, and a receiver report once a
+// second.
 func (s *Subscriber) Feedback(at int64) (out []rtcp.Packet) {
-	if s.wanting {
-		s.wanting = false
+	if s.hasNACKs {
+		s.hasNACKs = false
 		for _, from := range s.streams {
 			if s.seqs = from.requests(at, s.seqs[:0]); len(s.seqs) > 0 {
 				s.totals.Events.NACK += int64(len(s.seqs))
 				out = append(out, &rtcp.TransportLayerNack{SenderSSRC: s.ssrc, MediaSSRC: from.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers(s.seqs)})
 			}
-			s.wanting = s.wanting || len(from.wanted) > 0
+			s.hasNACKs = s.hasNACKs || len(from.nacks) > 0
 		}
 	}
-	if at >= s.look {
-		s.look = at + int64(stillInterval)
+	if at >= s.nextFreezeCheck {
+		s.nextFreezeCheck = at + int64(freezeCheckInterval)
 		for _, t := range s.tracks {
 			if t.needsKeyframe(at) {
-				t.asked = at
+				t.lastPLI = at
 				s.totals.Events.PLI++
 				out = append(out, &rtcp.PictureLossIndication{SenderSSRC: s.ssrc, MediaSSRC: t.stream.ssrc})
 			}
 		}
 	}
-	if at >= s.report {
-		s.report = at + int64(reportInterval)
+	if at >= s.nextReport {
+		s.nextReport = at + int64(reportInterval)
 		out = append(out, s.reports(at)...)
 	}
 	return out
@@ -282,10 +284,10 @@ func (s *Subscriber) Feedback(at int64) (out []rtcp.Packet) {
 
 func (t *track) needsKeyframe(at int64) bool {
 	last := max(t.shown, t.since)
-	return t.video && t.stream != nil && !t.hidden && t.came > last && at-last > int64(keyframeWait) && at-t.asked > int64(keyframeRetry)
+	return t.video && t.stream != nil && !t.hidden && t.lastPacketAt > last && at-last > int64(keyframeWait) && at-t.lastPLI > int64(keyframeRetry)
 }
 
-// maxReports is how many streams one receiver report can have (RFC 3550 section 6.4.2).
+// maxReports is the maximum number of report blocks in a receiver report (RFC 3550 section 6.4.2).
 const maxReports = 31
 
 func (s *Subscriber) reports(at int64) []rtcp.Packet {
@@ -297,7 +299,7 @@ func (s *Subscriber) reports(at int64) []rtcp.Packet {
 			if from.count == &s.totals.Video {
 				rate = 90000
 			}
-			delay := uint32(0) // in 1/65536 s
+			delay := uint32(0) // in units of 1/65536 s
 			if from.senderReport != 0 {
 				delay = uint32((at - from.reportedAt) << 16 / int64(time.Second))
 			}

@@ -3,24 +3,26 @@ package receive
 import "maille/bench/load/stamp"
 
 const (
-	// heldPackets is how many packets of a stream can wait for the stamp of their frame. A keyframe has about 40.
+	// heldPackets is how many packets per stream can be buffered until their frame's stamp arrives. A keyframe has
+	// about 40.
 	heldPackets = 128
-	// svcPictures is how many pictures a decoder remembers: two seconds.
+	// svcPictures is the length of the decoder's history, in pictures: two seconds.
 	svcPictures = 64
-	// spatialLayers is the most that a stamp can name.
+	// spatialLayers is the number of spatial layers that a stamp can represent.
 	spatialLayers = 4
 )
 
-// unstamped gives packets of SVC the stamp of their layer frame, which only its last packet carries. The packets of a frame
-// have consecutive sequence numbers, or no browser could assemble it.
+// unstamped assigns stamps to SVC packets, since only the last packet of a layer frame carries one. It relies on the
+// packets of a frame having consecutive sequence numbers, as browsers also do.
 type unstamped [heldPackets]struct {
-	packet Packet // Seq says which packet this slot is about
-	held   bool   // the packet has arrived, and the stamp has not
-	known  bool   // the stamp has arrived, and the packet has not
+	packet Packet // Seq identifies the packet that this slot refers to
+	held   bool   // the packet has arrived, but the stamp has not
+	known  bool   // the stamp has arrived, but the packet has not
 	stamp  stamp.Stamp
 }
 
-// hold returns the stamp of a packet that has none. If that has not arrived yet, it keeps the packet and returns nil.
+// hold returns the stamp for an unstamped packet. If the stamp has not arrived yet, it buffers the packet and returns
+// nil.
 func (u *unstamped) hold(p Packet) *stamp.Stamp {
 	slot := &u[p.Seq%heldPackets]
 	if slot.known && slot.packet.Seq == p.Seq {
@@ -31,7 +33,7 @@ func (u *unstamped) hold(p Packet) *stamp.Stamp {
 	return nil
 }
 
-// release calls take for the packets that were waiting for the stamp of last.
+// release calls take for the buffered packets of the frame that last completes.
 func (u *unstamped) release(last Packet, take func(Packet)) {
 	for back := uint16(min(last.Stamp.Part, heldPackets-1)); back > 0; back-- {
 		seq := last.Seq - back
@@ -49,9 +51,10 @@ func (u *unstamped) release(last Packet, take func(Packet)) {
 	}
 }
 
-// svcDecoder decides which pictures of an SVC stream a browser decodes. It follows the frame buffer of libwebrtc: a picture
-// needs a complete frame with the marker bit, and the references of all its complete frames, also of lower layers that are
-// not shown. A picture without a marker bit is never decoded, so neither is what refers to it.
+// svcDecoder determines which pictures of an SVC stream a browser would decode, following libwebrtc's frame buffer. A
+// picture needs a complete frame with the marker bit. It also needs the references of all its complete frames,
+// including lower layers that are not displayed. A picture without a marker bit is never decoded, and neither is any
+// picture that refers to it.
 type svcDecoder struct {
 	pictures [svcPictures]svcPicture
 	newest   uint32 // the highest picture number that has arrived
@@ -63,10 +66,10 @@ type svcPicture struct {
 	key     bool
 	decoded bool
 	marked  bool        // a packet with the marker bit has arrived
-	top     stamp.Stamp // of that packet
+	top     stamp.Stamp // stamp of the packet with the marker bit
 	frames  [spatialLayers]struct {
-		parts, arrived uint8  // packets; the caller passes each once
-		reference      uint16 // pictures back
+		parts, arrived uint8  // packet counts; the caller filters out duplicates
+		reference      uint16 // distance to the reference, in pictures
 	}
 }
 
@@ -75,8 +78,8 @@ func (p *svcPicture) complete(layer uint8) bool {
 	return f.parts > 0 && f.arrived >= f.parts
 }
 
-// take adds a packet. It returns the newest picture that can be decoded now and could not before, or nil.
-func (d *svcDecoder) take(s *stamp.Stamp, marked bool) (shown *stamp.Stamp) {
+// add adds a packet. It returns the newest picture that became decodable as a result, or nil.
+func (d *svcDecoder) add(s *stamp.Stamp, marked bool) (shown *stamp.Stamp) {
 	if s.Number <= d.decoded || s.Number+svcPictures <= d.newest {
 		return nil
 	}
@@ -94,7 +97,7 @@ func (d *svcDecoder) take(s *stamp.Stamp, marked bool) (shown *stamp.Stamp) {
 	if !d.decodable(p) {
 		return nil
 	}
-	for n := s.Number; n <= d.newest; n++ { // later pictures may have waited for this one
+	for n := s.Number; n <= d.newest; n++ { // later pictures may have been waiting for this one
 		if p := &d.pictures[n%svcPictures]; p.number == n && d.decodable(p) {
 			p.decoded, d.decoded, shown = true, n, &p.top
 		}

@@ -13,12 +13,12 @@ import (
 // svcServer forwards the VP9 recording to one subscriber.
 type svcServer struct {
 	layer func(picture uint32) uint8
-	// lower forwards the lower spatial layers of every picture, and not only of key pictures.
+	// lower forwards the lower spatial layers of every picture, not only of key pictures.
 	lower bool
 	// unmarked leaves the marker bit as the publisher set it.
 	unmarked bool
-	key      uint32 // a picture that is a keyframe, besides the first
-	// delay says by how many pictures the first packet of a frame is late.
+	key      uint32 // number of an additional keyframe, besides the first picture
+	// delay returns how late the first packet of a frame arrives, in pictures.
 	delay func(picture uint32, layer uint8) uint32
 }
 
@@ -27,7 +27,7 @@ const (
 	forever   = 2 * svcLength
 )
 
-// play returns how many frames of the subscriber's layer were forwarded, how many were shown, and the subscriber.
+// play returns how many frames of the subscriber's layer were forwarded, how many were rendered, and the subscriber.
 func (f svcServer) play(t *testing.T) (forwarded, shown int, s *Subscriber) {
 	t.Helper()
 	camera, err := clip.NewSVC(1, 0)
@@ -37,7 +37,7 @@ func (f svcServer) play(t *testing.T) (forwarded, shown int, s *Subscriber) {
 	s = NewSubscriber(0, 9, NewTotals(1))
 	seq, due := uint16(65500), make(map[uint32][]Packet)
 	for n := uint32(1); n <= svcLength; n++ {
-		at := int64(begun) + int64(n)*int64(pictureInterval)
+		at := int64(startTime) + int64(n)*int64(defaultFrameInterval)
 		camera.Picture(n, n == 1 || n == f.key, func() time.Time { return time.Unix(0, at) }, func(p clip.SVCPacket) {
 			var d codecs.VP9Packet
 			if _, err := d.Unmarshal(p.Payload); err != nil {
@@ -67,7 +67,7 @@ func (f svcServer) play(t *testing.T) (forwarded, shown int, s *Subscriber) {
 		}
 		for _, p := range s.tracks[1].svc.pictures {
 			if p.decoded && p.top.Sent != 0 {
-				s.tracks[1].svc.pictures[p.number%svcPictures].top.Sent = 0 // counted
+				s.tracks[1].svc.pictures[p.number%svcPictures].top.Sent = 0 // mark as counted
 				shown++
 			}
 		}
@@ -97,7 +97,7 @@ func TestSVCFramesCountIfABrowserDecodesThem(t *testing.T) {
 	const all = -1
 	for name, tc := range map[string]struct {
 		svcServer
-		most int // frames shown
+		maxShown int // maximum number of frames rendered
 	}{
 		"lowest layer":                         {svcServer{layer: always(0)}, all},
 		"middle layer":                         {svcServer{layer: always(1)}, all},
@@ -117,11 +117,11 @@ func TestSVCFramesCountIfABrowserDecodesThem(t *testing.T) {
 	} {
 		forwarded, shown, s := tc.play(t)
 		switch {
-		case tc.most != all && shown > tc.most:
-			t.Errorf("%s: %d of %d frames were shown, want at most %d", name, shown, forwarded, tc.most)
-		case tc.most == all && shown != forwarded:
+		case tc.maxShown != all && shown > tc.maxShown:
+			t.Errorf("%s: %d of %d frames were shown, want at most %d", name, shown, forwarded, tc.maxShown)
+		case tc.maxShown == all && shown != forwarded:
 			t.Errorf("%s: %d of %d frames were shown, want all", name, shown, forwarded)
-		case tc.most == all:
+		case tc.maxShown == all:
 			if video, want := s.totals.Video, s.streams[7].received; video.Received != want || video.Lost != 0 || video.Repeated != 0 {
 				t.Errorf("%s: %+v, want %d packets received once", name, video, want)
 			}

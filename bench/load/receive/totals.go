@@ -7,38 +7,39 @@ import (
 	"maille/bench/load/stamp"
 )
 
-// Totals are the counts of all subscribers of a process. One goroutine uses them.
+// Totals holds the counters for all subscribers in a process. It is not safe for concurrent use.
 type Totals struct {
 	Sound, Video result.Count
-	Encodings    [4]int64 // packets of video
+	Encodings    [4]int64 // video packets by encoding
 	Events       result.Events
 	Jitter       result.Hist
-	// Delay has the one-way delay of the current second by the regions of publisher and subscriber.
+	// Delay holds the one-way latencies of the current second, indexed by the publisher's region and then the
+	// subscriber's.
 	Delay [][]result.Hist
-	// Needed has the bytes that people in the second region received of publishers in the first, each packet
-	// counted once for all of them: the least that a link between the two can carry.
+	// Needed[a][b] is the number of bytes that subscribers in region b received from publishers in region a, counting
+	// each packet once. It is a lower bound for the traffic on the link from a to b.
 	Needed [][]int64
 
-	passed map[layerID]*arrivals
+	counted map[layerID]*arrivals
 }
 
-// layerID is an encoding or a spatial layer of a track, and the region where somebody receives it.
+// layerID identifies an encoding or spatial layer of a track, as received in one region.
 type layerID struct {
 	track  uint32
 	layer  uint8
 	region int
 }
 
-// NewTotals returns totals for a number of regions.
+// NewTotals returns totals for the given number of regions.
 func NewTotals(regions int) *Totals {
-	t := &Totals{Delay: make([][]result.Hist, regions), Needed: make([][]int64, regions), passed: make(map[layerID]*arrivals)}
+	t := &Totals{Delay: make([][]result.Hist, regions), Needed: make([][]int64, regions), counted: make(map[layerID]*arrivals)}
 	for i := range t.Delay {
 		t.Delay[i], t.Needed[i] = make([]result.Hist, regions), make([]int64, regions)
 	}
 	return t
 }
 
-// delay counts a one-way delay. Regions that the plan does not name are not counted.
+// delay records a one-way latency. Regions that are not in the plan are ignored.
 func (t *Totals) delay(from uint8, to int, d time.Duration) {
 	if int(from) < len(t.Delay) {
 		t.Delay[from][to].Add(d)
@@ -52,21 +53,21 @@ func (t *Totals) count(video bool) *result.Count {
 	return &t.Sound
 }
 
-// pass counts a packet that somebody in a region received, unless another one there has it too.
-func (t *Totals) pass(of *track, s *stamp.Stamp, region, size int) {
+// addNeeded adds a packet to Needed, unless another subscriber in the same region has already received it.
+func (t *Totals) addNeeded(of *track, s *stamp.Stamp, region, size int) {
 	if int(s.Region) == region || int(s.Region) >= len(t.Needed) {
 		return
 	}
-	a := of.passed[s.Encoding]
+	a := of.counted[s.Encoding]
 	if a == nil {
 		id := layerID{of.id, s.Encoding, region}
-		if a = t.passed[id]; a == nil {
+		if a = t.counted[id]; a == nil {
 			a = new(arrivals)
-			t.passed[id] = a
+			t.counted[id] = a
 		}
-		of.passed[s.Encoding] = a
+		of.counted[s.Encoding] = a
 	}
-	if _, fresh := a.take(s.Packet); fresh {
+	if _, fresh := a.add(s.Packet); fresh {
 		t.Needed[s.Region][region] += int64(size)
 	}
 }

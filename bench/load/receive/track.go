@@ -7,69 +7,69 @@ import (
 )
 
 const (
-	pictureInterval = time.Second / 30
-	soundInterval   = 20 * time.Millisecond
-	// unfinished is how many pictures can be incomplete at the same time.
-	unfinished = 32
+	defaultFrameInterval = time.Second / 30
+	audioInterval        = 20 * time.Millisecond
+	// maxIncomplete is how many frames can be incomplete at the same time.
+	maxIncomplete = 32
 )
 
-// track is a microphone or a camera of one publisher.
+// track is one publisher's microphone or camera.
 type track struct {
 	id     uint32
-	stream *stream // on which it arrived last
+	stream *stream // the stream on which the track last arrived
 	video  bool
-	// hidden tracks are not expected: nobody looks at them, or they are muted. The others are
-	// expected since a time.
-	hidden bool
-	away   bool // the subscriber has left on purpose
-	since  int64
-	came   int64 // newest packet
+	// A hidden track is not expected to arrive, because it is muted or not displayed. For other tracks, since is the
+	// time from which they are expected.
+	hidden       bool
+	away         bool // the subscriber has left deliberately
+	since        int64
+	lastPacketAt int64 // arrival time of the latest packet
 
-	// The newest packet with speech, or picture that a decoder can show. Number 0 means none.
+	// These fields describe the latest speech packet or decodable frame. number is 0 if there is none yet.
 	number  uint32
 	shown   int64
 	sent    time.Duration
-	longest time.Duration // gap
+	longest time.Duration // longest gap
 	packets history
-	passed  [4]*arrivals // see Totals.pass
+	counted [4]*arrivals // see Totals.addNeeded
 
-	// The rest is for video.
+	// The remaining fields apply only to video.
 	frameInterval time.Duration
 	svc           *svcDecoder
 	layers        [4]*layer
-	waiting       int   // frames that are complete and not decoded
-	started       bool  // a keyframe was shown
-	encoding      uint8 // of the newest picture that was shown
-	usual         int64 // average time between pictures, in ns
-	asked         int64 // when a keyframe was requested last
+	waiting       int   // frames that are complete but not yet decoded
+	started       bool  // a keyframe has been rendered
+	encoding      uint8 // encoding of the latest rendered frame
+	avgInterval   int64 // moving average of the time between frames, in ns
+	lastPLI       int64 // time of the latest keyframe request
 }
 
-// layer is one encoding of simulcast.
+// layer is the decoder state of one simulcast encoding.
 type layer struct {
-	frames  [unfinished]frame
-	started bool   // a keyframe was decoded
-	number  uint32 // of the newest picture that was decoded
-	base    uint16 // the same in temporal layer 0
+	frames  [maxIncomplete]frame
+	started bool   // a keyframe has been decoded
+	number  uint32 // number of the latest decoded frame
+	base    uint16 // that frame's Stamp.Base
 }
 
-// frame is a picture of one layer.
+// frame is a video frame of one encoding.
 type frame struct {
 	stamp.Stamp
-	parts  [4]uint64 // that have arrived
+	parts  [4]uint64 // bit set of the packets that have arrived
 	left   int
 	marked bool // its last packet has the marker bit
 	done   bool // decoded
 }
 
-// history remembers which of the last 64 packets of an encoding have arrived.
+// history tracks which of the last 64 packets of an encoding have arrived.
 type history struct {
 	encoding uint8
 	newest   uint16
 	seen     uint64
 }
 
-// take reports whether a packet has not arrived before.
-func (h *history) take(s *stamp.Stamp) bool {
+// add records a packet and reports whether it is new.
+func (h *history) add(s *stamp.Stamp) bool {
 	ahead := int(int16(s.Packet - h.newest))
 	switch {
 	case h.seen == 0 || s.Encoding != h.encoding:
@@ -82,16 +82,16 @@ func (h *history) take(s *stamp.Stamp) bool {
 		h.seen |= bit
 		return !repeated
 	}
-	return true // or too old to know
+	return true // new, or too old to check
 }
 
-// gap returns for how long the media before s was not shown, if s is shown at a time. The time in which the
-// publisher paused does not count.
+// gap returns how long playback was interrupted if s is rendered at the given time. Time during which the publisher was
+// paused does not count.
 func (t *track) gap(s *stamp.Stamp, at int64) time.Duration {
 	if t.number == 0 {
 		return 0
 	}
-	interval := soundInterval
+	interval := audioInterval
 	if t.video {
 		interval = t.frameInterval
 	}
@@ -102,10 +102,10 @@ func (t *track) gap(s *stamp.Stamp, at int64) time.Duration {
 	return max(gap, 0)
 }
 
-// show counts the gap before s, which is shown at a time.
+// show records that s is rendered at the given time, and returns the gap that preceded it.
 func (t *track) show(s *stamp.Stamp, at int64) (gap time.Duration) {
 	if t.number != 0 && int32(s.Number-t.number) <= 0 {
-		return 0 // from before a switch of encodings, or repaired sound
+		return 0 // a frame from before an encoding switch, or retransmitted audio
 	}
 	gap = t.gap(s, at)
 	t.longest = max(t.longest, gap)
@@ -113,14 +113,13 @@ func (t *track) show(s *stamp.Stamp, at int64) (gap time.Duration) {
 	return gap
 }
 
-// picture adds a packet to its picture. It returns the newest picture that a decoder can show now and could not before, or
-// nil.
-func (t *track) picture(s *stamp.Stamp, marked bool) (newest *stamp.Stamp) {
+// addVideo adds a packet to its frame. It returns the newest frame that became decodable as a result, or nil.
+func (t *track) addVideo(s *stamp.Stamp, marked bool) (newest *stamp.Stamp) {
 	if s.Layered {
 		if t.svc == nil {
 			t.svc = new(svcDecoder)
 		}
-		if newest = t.svc.take(s, marked); newest != nil {
+		if newest = t.svc.add(s, marked); newest != nil {
 			t.started, t.encoding = true, newest.Encoding
 		}
 		return newest
@@ -130,9 +129,9 @@ func (t *track) picture(s *stamp.Stamp, marked bool) (newest *stamp.Stamp) {
 		l = new(layer)
 		t.layers[s.Encoding] = l
 	}
-	f := &l.frames[s.Number%unfinished]
+	f := &l.frames[s.Number%maxIncomplete]
 	if f.Number != s.Number || f.Parts == 0 {
-		if f.waits() {
+		if f.pending() {
 			t.waiting--
 		}
 		*f = frame{Stamp: *s, left: int(s.Parts)}
@@ -142,15 +141,15 @@ func (t *track) picture(s *stamp.Stamp, marked bool) (newest *stamp.Stamp) {
 		f.parts[s.Part/64] |= bit
 		f.left--
 	}
-	if !f.waits() {
+	if !f.pending() {
 		return nil
 	}
 	t.waiting++
 	next := f
-	if !t.follows(&f.Stamp) {
+	if !t.hasReferences(&f.Stamp) {
 		next = t.decodable()
 	}
-	// Later pictures may have waited for this one.
+	// Later frames may have been waiting for this one.
 	for ; next != nil; next = t.decodable() {
 		t.decode(next)
 		t.started, t.encoding, newest = true, next.Encoding, &next.Stamp
@@ -166,9 +165,9 @@ func (t *track) decode(f *frame) {
 	}
 }
 
-func (f *frame) waits() bool { return f.Parts > 0 && f.left == 0 && f.marked && !f.done }
+func (f *frame) pending() bool { return f.Parts > 0 && f.left == 0 && f.marked && !f.done }
 
-// decodable returns the oldest complete picture that was not decoded and whose references were, or nil.
+// decodable returns the oldest complete, undecoded frame whose references have been decoded, or nil.
 func (t *track) decodable() (oldest *frame) {
 	if t.waiting == 0 {
 		return nil
@@ -179,7 +178,7 @@ func (t *track) decodable() (oldest *frame) {
 		}
 		for i := range l.frames {
 			f := &l.frames[i]
-			if f.waits() && t.follows(&f.Stamp) && (oldest == nil || int32(oldest.Number-f.Number) > 0) {
+			if f.pending() && t.hasReferences(&f.Stamp) && (oldest == nil || int32(oldest.Number-f.Number) > 0) {
 				oldest = f
 			}
 		}
@@ -187,14 +186,14 @@ func (t *track) decodable() (oldest *frame) {
 	return oldest
 }
 
-// follows reports whether all that a picture is predicted from has been decoded.
-func (t *track) follows(s *stamp.Stamp) bool {
+// hasReferences reports whether all the frames that s is predicted from have been decoded.
+func (t *track) hasReferences(s *stamp.Stamp) bool {
 	l := t.layers[s.Encoding]
 	if s.Key {
-		// After a switch, a larger encoding may begin with a picture that was shown already.
-		return !t.started || int32(s.Number-t.number) > 0 || s.Encoding != t.encoding && t.number-s.Number < unfinished
+		// After a switch, a higher encoding may start with a frame that was already rendered.
+		return !t.started || int32(s.Number-t.number) > 0 || s.Encoding != t.encoding && t.number-s.Number < maxIncomplete
 	}
-	// A server can begin with pictures that were shown on an earlier connection.
+	// A server may start with frames that were already rendered on an earlier connection.
 	if !l.started || int32(s.Number-l.number) <= 0 || !t.started || s.Encoding != t.encoding {
 		return false
 	}
@@ -204,10 +203,10 @@ func (t *track) follows(s *stamp.Stamp) bool {
 	return s.Base == l.base
 }
 
-// freezes reports whether a gap between two pictures is a freeze, as browsers define it: it is longer than three
-// times the average, and longer than that by 150 ms (W3C webrtc-stats, freezeCount).
+// freezes reports whether a gap between two frames is a freeze as browsers define it: longer than both three times the
+// average interval and the average plus 150 ms (W3C webrtc-stats, freezeCount).
 func (t *track) freezes(gap time.Duration) bool {
-	usual := max(t.usual, int64(t.frameInterval))
-	t.usual = usual + (int64(gap)-usual)/30
-	return int64(gap) > max(3*usual, usual+int64(150*time.Millisecond))
+	avg := max(t.avgInterval, int64(t.frameInterval))
+	t.avgInterval = avg + (int64(gap)-avg)/30
+	return int64(gap) > max(3*avg, avg+int64(150*time.Millisecond))
 }
