@@ -8,19 +8,19 @@ import (
 	"maille/bench/load/result"
 )
 
-// Ratio is a figure of one server divided by that of another.
+// Ratio compares one metric between two servers.
 type Ratio struct {
 	Name string `json:"name"`
-	// A and B are medians, in milliseconds where the name ends in _ms.
+	// A and B are the medians for each server, in milliseconds if Name ends in _ms.
 	A float64 `json:"a"`
 	B float64 `json:"b"`
-	// Ratio is the median of B/A, Low and High are the lowest and the highest.
+	// Ratio is the median of B/A over all pairs of runs. Low and High are its minimum and maximum.
 	Ratio float64 `json:"ratio"`
 	Low   float64 `json:"low"`
 	High  float64 `json:"high"`
 }
 
-// compared are the figures of a run that Compare divides.
+// compared lists the metrics that Compare compares.
 var compared = []struct {
 	name string
 	of   func(*Summary) float64
@@ -54,17 +54,17 @@ var compared = []struct {
 	}},
 }
 
-// Compare compares runs of two servers under the same load. Runs with the same index form a pair, because a machine
-// that changes with time changes less within a pair. With one pair, the ratios have no spread: Low and High are equal.
-// It leaves out figures that were not measured on both sides.
+// Compare compares runs of two servers under the same load. Runs with the same index are paired, which reduces the
+// effect of machine performance drifting over time. With a single pair, Low and High are equal. Metrics that were not
+// measured on both sides are omitted.
 func Compare(a, b []*result.Result) ([]Ratio, error) {
 	if len(a) == 0 || len(a) != len(b) {
-		return nil, fmt.Errorf("compare: %d runs with %d; each needs a partner", len(a), len(b))
+		return nil, fmt.Errorf("compare: cannot pair %d runs with %d; both sides need the same number of runs, at least one", len(a), len(b))
 	}
 	var left, right []*Summary
 	for i := range a {
 		if a[i].People.Planned != b[i].People.Planned {
-			return nil, errors.New("compare: the runs have different numbers of people; run both with the same scenario")
+			return nil, errors.New("compare: the runs have different numbers of participants; run both with the same scenario")
 		}
 		left, right = append(left, Summarize(a[i], nil)), append(right, Summarize(b[i], nil))
 	}
@@ -85,5 +85,5 @@ func Compare(a, b []*result.Result) ([]Ratio, error) {
 	return out, nil
 }
 
-// median returns the median of values. For an even number of them it returns the lower one in the middle.
+// median returns the median of values. For an even count it returns the lower of the two middle values.
 func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[(len(values)-1)/2] }

@@ -17,8 +17,8 @@ import (
 //go:embed page.html page.js uplot
 var files embed.FS
 
-// pageData is what page.html shows. All of it is text for the template, which escapes it, except for the scripts and
-// the style, which come from this package.
+// pageData is the input of the page.html template. The template escapes everything except the scripts and the style
+// sheet, which are embedded in this package.
 type pageData struct {
 	*Summary
 	Mesh          *meshMap
@@ -29,7 +29,7 @@ type pageData struct {
 	Library, Code template.JS
 }
 
-// row is a distribution in the table of the page.
+// row is one distribution in the page's results table.
 type row struct {
 	Name, Help string
 	Times
@@ -47,7 +47,7 @@ type plots struct {
 	Still    []int       `json:"still"`
 	Marks    []plotMark  `json:"marks"`
 	Ramp     float64     `json:"ramp"`
-	Percents []float64   `json:"percents"` // as numbers of nines: 1 is 90 %, 2 is 99 %
+	Percents []float64   `json:"percents"` // as a number of nines: 1 is 90%, 2 is 99%
 	Curves   []plotCurve `json:"curves"`
 }
 
@@ -56,7 +56,7 @@ type plotMark struct {
 	Text string  `json:"text"`
 }
 
-// plotCurve has the time that each percentage does not exceed.
+// plotCurve holds a distribution's value at each percentile in plots.Percents.
 type plotCurve struct {
 	Name   string    `json:"name"`
 	Values []float64 `json:"values"`
@@ -71,7 +71,7 @@ var functions = template.FuncMap{
 	"time":    func(t time.Time) string { return t.UTC().Format("2 January 2006, 15:04 UTC") },
 }
 
-// formatMS writes a time in milliseconds with about three digits.
+// formatMS formats a duration in milliseconds to about three significant digits.
 func formatMS(v float64) string {
 	switch {
 	case v >= 10_000:
@@ -88,7 +88,7 @@ func formatMS(v float64) string {
 
 func page(w io.Writer, r *result.Result, s *Summary) error {
 	read := func(name string) string {
-		b, _ := files.ReadFile(name) // they are embedded
+		b, _ := files.ReadFile(name) // embedded, so it cannot fail
 		return string(b)
 	}
 	t, err := template.New("page").Funcs(functions).Parse(read("page.html"))
@@ -98,14 +98,14 @@ func page(w io.Writer, r *result.Result, s *Summary) error {
 	return t.Execute(w, pageData{
 		Summary: s, Mesh: drawMesh(r), Shares: r.Shares(), Plots: plotsOf(r),
 		Rows: []row{
-			{"Join", "from dialling until media can flow", s.JoinMS},
-			{"First picture", "from dialling until the first complete keyframe", s.PictureMS},
-			{"Delay", "one way, of each packet from sending to arrival", s.E2EMS},
-			{"Added within a region", "by one node", s.AddedWithinMS},
-			{"Added between regions", "by two nodes and their link, without the delay of the empty network", s.AddedBetweenMS},
-			{"Jitter", "of each stream, once a second", s.JitterMS},
-			{"Sound gap", "the longest time that each person missed of what was said", s.GapMS.Sound},
-			{"Picture gap", "the longest time that a picture stood still for each person", s.GapMS.Picture},
+			{"Join time", "from dialling until media can flow", s.JoinMS},
+			{"First frame", "from dialling until the first complete keyframe", s.PictureMS},
+			{"Latency", "one-way, per packet, from sender to receiver", s.E2EMS},
+			{"Added latency within a region", "added by one node", s.AddedWithinMS},
+			{"Added latency between regions", "added by two nodes and their link, excluding the latency of the idle network", s.AddedBetweenMS},
+			{"Jitter", "per stream, sampled once a second", s.JitterMS},
+			{"Audio gap", "each participant's longest audio dropout", s.GapMS.Sound},
+			{"Video gap", "each participant's longest video freeze", s.GapMS.Picture},
 		},
 		Style: template.CSS(read("uplot/uPlot.min.css")),
 		Library: template.JS("/*\n" + strings.ReplaceAll(read("uplot/LICENSE"), "*/", "* /") + "*/\n" +
@@ -114,7 +114,7 @@ func page(w io.Writer, r *result.Result, s *Summary) error {
 	})
 }
 
-// nines is how many nines the percentages of the distribution end with: 99.99 %.
+// nines is the highest percentile of the distribution plot, as a number of nines: 99.99%.
 const nines = 4
 
 func plotsOf(r *result.Result) (p plots) {
@@ -150,11 +150,11 @@ func plotsOf(r *result.Result) (p plots) {
 			far.Merge(&r.Paths[i].Delay)
 		}
 	}
-	curve("delay within regions", &near)
-	curve("delay between regions", &far)
-	curve("join", &r.Join)
-	curve("first picture", &r.Picture)
-	curve("sound gaps", &r.SoundGaps)
-	curve("picture gaps", &r.PictureGaps)
+	curve("latency within regions", &near)
+	curve("latency between regions", &far)
+	curve("join time", &r.Join)
+	curve("first frame", &r.Picture)
+	curve("audio gaps", &r.SoundGaps)
+	curve("video gaps", &r.PictureGaps)
 	return p
 }

@@ -10,7 +10,7 @@ import (
 	"maille/bench/load/result"
 )
 
-// meshMap is a drawing of the regions and what went between them.
+// meshMap is a diagram of the regions and the traffic between them.
 type meshMap struct {
 	Width, Height int
 	Nodes         []mapNode
@@ -19,25 +19,26 @@ type meshMap struct {
 
 type mapNode struct {
 	X, Y       float64
-	NameY      float64 // of the name, on the side that has no links
+	NameY      float64 // label position, on the side away from the links
 	Name, Text string
 }
 
 type mapEdge struct {
-	Curve          string // of an SVG path
+	Curve          string // SVG path data
 	Thick          float64
-	X, Y           float64 // of the text
+	X, Y           float64 // label position
 	Bytes, Details string
 }
 
 const (
 	mapWidth, mapHeight = 900, 420
 	mapMargin           = 70.
-	thickest            = 12. // line, in pixels
+	maxLineWidth        = 12. // maximum line width, in pixels
 )
 
-// drawMesh places the regions on an ellipse, in the order in which they appear. Each link is a curve, so that the two
-// directions do not cover each other, and as thick as its part of the bytes. Without links it shows the delays.
+// drawMesh places the regions on an ellipse, sorted by name. Links are curved so that the two directions do not
+// overlap, and their width is proportional to their traffic. If the result has no link statistics, only the latencies
+// are shown.
 func drawMesh(r *result.Result) *meshMap {
 	links := r.Links
 	if len(links) == 0 {
@@ -57,18 +58,18 @@ func drawMesh(r *result.Result) *meshMap {
 		add(p.From)
 		add(p.To)
 	}
-	most := int64(1)
+	maxBytes := int64(1)
 	for _, l := range links {
 		add(l.From)
 		add(l.To)
-		most = max(most, l.Bytes)
+		maxBytes = max(maxBytes, l.Bytes)
 	}
 	slices.Sort(names)
 	m := &meshMap{Width: mapWidth, Height: mapHeight}
 	at := make(map[string][2]float64)
 	first := -math.Pi / 2
 	if len(names) == 2 {
-		first = math.Pi // side by side, because the texts of their links are wide
+		first = math.Pi // side by side, because the link labels are wide
 	}
 	for i, name := range names {
 		angle := first + 2*math.Pi*float64(i)/float64(len(names))
@@ -79,7 +80,7 @@ func drawMesh(r *result.Result) *meshMap {
 		if y > mapHeight/2 {
 			nameY = y + 34
 		}
-		m.Nodes = append(m.Nodes, mapNode{x, y, nameY, name, humanize.Comma(int64(r.People.Regions[name])) + " people"})
+		m.Nodes = append(m.Nodes, mapNode{x, y, nameY, name, humanize.Comma(int64(r.People.Regions[name])) + " participants"})
 	}
 	for _, l := range links {
 		if l.From == l.To {
@@ -91,7 +92,7 @@ func drawMesh(r *result.Result) *meshMap {
 		cx, cy := (from[0]+to[0])/2+bend*dy, (from[1]+to[1])/2-bend*dx
 		m.Edges = append(m.Edges, mapEdge{
 			Curve: fmt.Sprintf("M%.1f %.1f Q%.1f %.1f %.1f %.1f", from[0], from[1], cx, cy, to[0], to[1]),
-			Thick: 1 + (thickest-1)*float64(l.Bytes)/float64(most),
+			Thick: 1 + (maxLineWidth-1)*float64(l.Bytes)/float64(maxBytes),
 			X:     (from[0]+to[0])/4 + cx/2, Y: (from[1]+to[1])/4 + cy/2,
 			Bytes: bytesOf(l), Details: detailsOf(r, l),
 		})

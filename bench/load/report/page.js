@@ -36,17 +36,17 @@ const timeline = (id, title, series, values, format) => new uPlot({
   series: [{ label: 'time', value: (u, v) => v == null ? '' : v + ' s' }, ...series],
 }, [data.seconds || [], ...values.map(v => v || [])], document.getElementById(id))
 
-timeline('delay', 'Delay', [line('median', 0, time), line('95 %', 1, time), line('99 %', 2, time)], [data.p50, data.p95, data.p99], time)
+timeline('delay', 'Latency', [line('median', 0, time), line('p95', 1, time), line('p99', 2, time)], [data.p50, data.p95, data.p99], time)
 timeline('packets', 'Packets', [line('received', 0, count), line('lost', 2, count)], [data.packets, data.lost], count)
-timeline('people', 'People', [line('connected', 3, count), line('pictures that stand still', 2, count)], [data.people, data.still], count)
+timeline('people', 'Participants', [line('connected', 3, count), line('frozen videos', 2, count)], [data.people, data.still], count)
 
-const percent = n => +(100 * (1 - 10 ** -n)).toFixed(Math.max(0, Math.ceil(n) - 2) + (n % 1 ? 1 : 0)) + ' %'
+const percent = n => +(100 * (1 - 10 ** -n)).toFixed(Math.max(0, Math.ceil(n) - 2) + (n % 1 ? 1 : 0)) + '%'
 new uPlot({
   width, height: 320,
   scales: { x: { time: false }, y: { distr: 3 } },
   axes: [
-    { splits: () => [0, 0.30103, 1, 2, 3, 4], values: () => ['0 %', '50 %', '90 %', '99 %', '99.9 %', '99.99 %'] },
+    { splits: () => [0, 0.30103, 1, 2, 3, 4], values: () => ['0%', '50%', '90%', '99%', '99.9%', '99.99%'] },
     { size: 70, values: (u, all) => all.map(v => v == null ? '' : time(v)) },
   ],
-  series: [{ label: 'percentage', value: (u, v) => v == null ? '' : percent(v) }, ...(data.curves || []).map((c, i) => line(c.name, i, time))],
+  series: [{ label: 'percentile', value: (u, v) => v == null ? '' : percent(v) }, ...(data.curves || []).map((c, i) => line(c.name, i, time))],
 }, [data.percents, ...(data.curves || []).map(c => c.values.map(v => Math.max(v, 0.01)))], document.getElementById('distribution'))

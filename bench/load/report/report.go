@@ -1,4 +1,4 @@
-// Package report writes the results of a load test into a folder, reads them again, and compares them.
+// Package report writes the results of a load test to a directory, reads them back, and compares them.
 package report
 
 import (
@@ -15,12 +15,13 @@ import (
 
 const (
 	resultFile = "result.json"
-	// maxResult bounds the file that Read takes, in bytes. An hour of 150 people takes some 5 MB.
-	maxResult = 256 << 20
+	// maxResultSize is the size limit for the file that Read loads, in bytes. One hour with 150 participants takes
+	// about 5 MB.
+	maxResultSize = 256 << 20
 )
 
-// Write writes four files into dir, which it creates: summary.json for programs (see Summary), series.csv with a line
-// for each second, report.html for people, and result.json, from which Read gets everything.
+// Write creates dir and writes four files to it: summary.json for scripts (see Summary), series.csv with one row per
+// second, report.html for viewing in a browser, and result.json with the full data for Read.
 func Write(dir string, r *result.Result, goals []result.Goal) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("report: %w", err)
@@ -53,11 +54,11 @@ func indented(w io.Writer, v any) error {
 	return e.Encode(v)
 }
 
-// Read returns the results that Write has written into dir.
+// Read returns the results that Write stored in dir.
 func Read(dir string) (*result.Result, error) {
 	f, err := os.Open(filepath.Join(dir, resultFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s has no %s; name a folder that maille bench run --out has written", dir, resultFile)
+		return nil, fmt.Errorf("%s does not contain %s; specify a directory written by maille bench run --out", dir, resultFile)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("report: %w", err)
@@ -67,11 +68,11 @@ func Read(dir string) (*result.Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("report: %w", err)
 	}
-	if info.Size() > maxResult {
-		return nil, fmt.Errorf("report: %s has %d bytes, over the limit of %d", f.Name(), info.Size(), maxResult)
+	if info.Size() > maxResultSize {
+		return nil, fmt.Errorf("report: %s is %d bytes, over the limit of %d", f.Name(), info.Size(), maxResultSize)
 	}
 	r := new(result.Result)
-	if err := json.NewDecoder(io.LimitReader(f, maxResult)).Decode(r); err != nil {
+	if err := json.NewDecoder(io.LimitReader(f, maxResultSize)).Decode(r); err != nil {
 		return nil, fmt.Errorf("report: %s: %w", f.Name(), err)
 	}
 	return r, nil

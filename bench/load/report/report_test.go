@@ -15,20 +15,20 @@ import (
 	"maille/bench/load/result"
 )
 
-// hostile is a text from outside that must stay a text.
+// hostile is untrusted input that the report must escape.
 const hostile = `</script><script>alert("1")</script>`
 
-// sample is a run of two minutes in which a node fails. Run the tests with -artifacts to look at its report.
+// sample returns a two-minute run in which a node fails. Run the tests with -artifacts to view its report.
 func sample(delay float64) *result.Result {
-	begun := time.Date(2026, 12, 22, 6, 0, 0, 0, time.UTC)
+	start := time.Date(2026, 12, 22, 6, 0, 0, 0, time.UTC)
 	r := &result.Result{
-		Name: "meeting-150 " + hostile, Seed: 7, Command: "maille bench run meeting-150 --wan france", Begun: begun, Ended: begun.Add(2 * time.Minute), Ramp: 20 * time.Second,
+		Name: "meeting-150 " + hostile, Seed: 7, Command: "maille bench run meeting-150 --wan france", Begun: start, Ended: start.Add(2 * time.Minute), Ramp: 20 * time.Second,
 		People:   result.People{Planned: 150, Joined: 149, Dropped: 40, Rejoined: 40, Errors: map[string]int{hostile: 1}, Regions: map[string]int{"paris": 60, "lyon": 50, "marseille": 40}},
 		Sound:    result.Count{Sent: 9000, Received: 1_200_000, Lost: 500, Repaired: 12},
 		Video:    result.Count{Sent: 90_000, Received: 6_200_000, Lost: 9000, Repaired: 700},
 		Events:   result.Events{Freezes: 45, Frozen: 90 * time.Second, Switches: 300, PLI: 80, NACK: 1000, Keyframes: 120},
 		Machines: []result.Machine{{Name: "laptop", Cores: 2, All: 200 * time.Second, Idle: 60 * time.Second, Generator: 40 * time.Second}},
-		Marks:    []result.Mark{{At: begun.Add(60 * time.Second), Text: "kill node lyon-1 " + hostile}, {At: begun.Add(90 * time.Second), Text: "=1+1"}},
+		Marks:    []result.Mark{{At: start.Add(60 * time.Second), Text: "kill node lyon-1 " + hostile}, {At: start.Add(90 * time.Second), Text: "=1+1"}},
 	}
 	regions := []string{"lyon", "marseille", "paris"}
 	for i, from := range regions {
@@ -52,7 +52,7 @@ func sample(delay float64) *result.Result {
 		r.PictureGaps.Add(time.Duration(70+n*n/8) * time.Millisecond)
 	}
 	for n := range 120 {
-		s := result.Second{Unix: begun.Unix() + int64(n), People: min(8*n, 150), Received: int64(min(n, 20)) * 3000, Bytes: 1e7, Watched: 800}
+		s := result.Second{Unix: start.Unix() + int64(n), People: min(8*n, 150), Received: int64(min(n, 20)) * 3000, Bytes: 1e7, Watched: 800}
 		if n > 60 && n < 64 {
 			s.People, s.Lost, s.Frozen, s.Received = 110, 400, 200, 40_000
 		}
@@ -86,7 +86,7 @@ func read(t *testing.T, dir, name string) string {
 	return string(b)
 }
 
-func TestSummaryHasWhatProgramsNeed(t *testing.T) {
+func TestSummaryFields(t *testing.T) {
 	dir := write(t, sample(1))
 	var s map[string]any
 	if err := json.Unmarshal([]byte(read(t, dir, "summary.json")), &s); err != nil {
@@ -98,19 +98,19 @@ func TestSummaryHasWhatProgramsNeed(t *testing.T) {
 		}
 	}
 	if p50 := s["join_ms"].(map[string]any)["p50"].(float64); math.Abs(p50-422) > 1 {
-		t.Errorf("half of the people joined in %g ms, want 422", p50)
+		t.Errorf("median join time is %g ms, want 422", p50)
 	}
 	if v := s["verdict"].(map[string]any); v["passed"] != false || len(v["checks"].([]any)) != 3 {
 		t.Errorf("%v", v)
 	}
-	// An empty run has the same names, with lists that programs can go through.
+	// An empty run has the same fields, with empty lists instead of null.
 	b, err := json.Marshal(Summarize(new(result.Result), nil))
 	if err != nil || strings.Contains(string(b), "null") {
 		t.Errorf("%s %v", b, err)
 	}
 }
 
-func TestSeriesHasEachSecond(t *testing.T) {
+func TestSeriesHasOneRowPerSecond(t *testing.T) {
 	rows, err := csv.NewReader(strings.NewReader(read(t, write(t, sample(1)), "series.csv"))).ReadAll()
 	if err != nil {
 		t.Fatal(err)
@@ -119,26 +119,26 @@ func TestSeriesHasEachSecond(t *testing.T) {
 		t.Errorf("%d rows, %q", len(rows), rows[61])
 	}
 	if got := rows[91][12]; got != "'=1+1" {
-		t.Errorf("a spreadsheet takes %q for a formula", got)
+		t.Errorf("a spreadsheet would interpret %q as a formula", got)
 	}
 }
 
-func TestPageNeedsNoNetworkAndKeepsTextAsText(t *testing.T) {
+func TestPageIsSelfContainedAndEscapesText(t *testing.T) {
 	text := read(t, write(t, sample(1)), "report.html")
 	if strings.Contains(text, hostile) || strings.Contains(text, "<script>alert") {
-		t.Error("a text from outside became a script")
+		t.Error("untrusted text was not escaped")
 	}
 	if found := regexp.MustCompile(`(?i)(src|href)\s*=|@import|url\(\s*['"]?(https?:|//)|ZgotmplZ`).FindString(text); found != "" {
-		t.Errorf("the page loads something or lacks it: %s", found)
+		t.Errorf("the page has an external reference or a filtered value: %s", found)
 	}
-	for _, want := range []string{"149 of 150 people", "Permission is hereby granted", "marseille", "90 MB", "kill node lyon-1"} {
+	for _, want := range []string{"149 of 150 participants", "Permission is hereby granted", "marseille", "90 MB", "kill node lyon-1"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q", want)
 		}
 	}
 }
 
-func TestResultsAreReadAgain(t *testing.T) {
+func TestReadResults(t *testing.T) {
 	dir := write(t, sample(1))
 	r, err := Read(dir)
 	if err != nil {
@@ -148,13 +148,13 @@ func TestResultsAreReadAgain(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 	if _, err := Read(t.TempDir()); err == nil || !strings.Contains(err.Error(), "--out") {
-		t.Errorf("a wrong folder does not tell which one is right: %v", err)
+		t.Errorf("the error for a wrong directory does not mention --out: %v", err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, resultFile), []byte(`{"join": 5}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Read(dir); err == nil {
-		t.Error("a damaged file is taken")
+		t.Error("a corrupt file was accepted")
 	}
 }
 
@@ -171,9 +171,9 @@ func TestComparePairsRuns(t *testing.T) {
 	other := sample(1)
 	other.People.Planned = 12
 	if _, err := Compare([]*result.Result{sample(1)}, []*result.Result{other}); err == nil || !strings.Contains(err.Error(), "same scenario") {
-		t.Errorf("runs of other scenarios are compared: %v", err)
+		t.Errorf("runs of different scenarios were compared: %v", err)
 	}
 	if _, err := Compare(nil, nil); err == nil {
-		t.Error("nothing is compared")
+		t.Error("comparing no runs succeeded")
 	}
 }

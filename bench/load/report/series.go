@@ -10,15 +10,15 @@ import (
 	"maille/bench/load/result"
 )
 
-// header names the columns of series.csv. Packets are those received in that second, and pictures those that stood
-// still of all that were watched.
+// header names the columns of series.csv. "packets" is the number received in that second, "watched" is the number of
+// displayed videos, and "still" is how many of those were frozen.
 var header = []string{
 	"time", "second", "people", "packets", "lost", "mbit_s", "still", "watched", "e2e_p50_ms", "e2e_p95_ms", "e2e_p99_ms", "generator_cpu_ms", "events",
 }
 
 func series(w io.Writer, r *result.Result) error {
 	out := csv.NewWriter(w)
-	_ = out.Write(header) // Flush and Error tell of all failures
+	_ = out.Write(header) // errors are reported by Error after Flush
 	for i := range r.Seconds {
 		s := &r.Seconds[i]
 		var events []string
@@ -33,15 +33,15 @@ func series(w io.Writer, r *result.Result) error {
 			strconv.FormatInt(s.Received, 10), strconv.FormatInt(s.Lost, 10), number(float64(s.Bytes) * 8 / 1e6),
 			strconv.Itoa(s.Frozen), strconv.Itoa(s.Watched),
 			number(ms(s.Delay.At(50))), number(ms(s.Delay.At(95))), number(ms(s.Delay.At(99))), number(ms(s.Generator)),
-			plain(strings.Join(events, "; ")),
+			escapeFormula(strings.Join(events, "; ")),
 		})
 	}
 	out.Flush()
 	return out.Error()
 }
 
-// plain keeps a spreadsheet from taking a text for a formula.
-func plain(text string) string {
+// escapeFormula prevents a spreadsheet from interpreting text as a formula.
+func escapeFormula(text string) string {
 	if strings.IndexAny(text, "=+-@\t\r") == 0 {
 		return "'" + text
 	}

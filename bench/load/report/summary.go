@@ -6,31 +6,32 @@ import (
 	"maille/bench/load/result"
 )
 
-// Summary is summary.json. Names that end in _ms are milliseconds, fractions are from 0 to 1. What was not measured is
-// 0, with a count of 0. All but participants, join_ms, picture_ms and series is of the time after the ramp. New
-// versions only add fields.
+// Summary is the schema of summary.json. Fields ending in _ms are in milliseconds, and fractions range from 0 to 1.
+// Values that were not measured are 0 and have a count of 0. Everything except participants, join_ms, picture_ms and
+// the time series covers only the period after the ramp. Later versions only add fields.
 type Summary struct {
-	Version int       `json:"version"` // of this schema
+	Version int       `json:"version"` // schema version
 	Name    string    `json:"name"`
 	Seed    uint64    `json:"seed"`
 	Command string    `json:"command"`
 	Begun   time.Time `json:"begun"`
-	// LengthMS is the whole run, RampMS the part in which people joined.
+	// LengthMS is the length of the whole run, and RampMS the length of the ramp, during which participants joined.
 	LengthMS float64 `json:"length_ms"`
 	RampMS   float64 `json:"ramp_ms"`
 
 	Participants result.People `json:"participants"`
-	// JoinMS is from dialling until media can flow, PictureMS until the first complete keyframe.
+	// JoinMS is the time from dialling until media can flow. PictureMS is the time from dialling until the first
+	// complete keyframe.
 	JoinMS    Times `json:"join_ms"`
 	PictureMS Times `json:"picture_ms"`
-	// E2EMS is the one-way delay of packets, AddedMS what servers add to the empty network: a node within a region, and two
-	// nodes with their link between regions.
+	// E2EMS is the one-way packet latency. AddedMS is the latency that the servers add to that of the idle network: one
+	// node within a region, or two nodes and their link between regions.
 	E2EMS          Times  `json:"e2e_ms"`
 	AddedMS        Times  `json:"added_ms"`
 	AddedWithinMS  Times  `json:"added_within_ms"`
 	AddedBetweenMS Times  `json:"added_between_ms"`
 	JitterMS       Times  `json:"jitter_ms"`
-	Paths          []Path `json:"paths"` // delays between regions
+	Paths          []Path `json:"paths"` // latency between regions
 	Loss           Loss   `json:"loss"`
 	GapMS          Gaps   `json:"gap_ms"`
 
@@ -42,12 +43,12 @@ type Summary struct {
 	Machines []result.Machine `json:"machines"` // times in ns
 	Marks    []result.Mark    `json:"marks"`
 
-	// Tainted says why the figures cannot be trusted. It is empty if they can.
+	// Tainted lists the reasons why the results are unreliable. It is empty for a valid run.
 	Tainted []string       `json:"tainted"`
 	Verdict result.Verdict `json:"verdict"`
 }
 
-// Times are percentiles of a distribution.
+// Times summarises a distribution of durations.
 type Times struct {
 	Count int64   `json:"count"`
 	Mean  float64 `json:"mean"`
@@ -57,58 +58,58 @@ type Times struct {
 	Max   float64 `json:"max"`
 }
 
-// Path is the one-way delay between two regions.
+// Path is the one-way latency between two regions.
 type Path struct {
 	From string `json:"from"`
 	To   string `json:"to"`
 	Times
 }
 
-// Loss is the fraction of packets that never arrived, not even repaired.
+// Loss is the fraction of packets that never arrived, even after retransmission.
 type Loss struct {
 	Sound float64 `json:"sound"`
 	Video float64 `json:"video"`
 }
 
-// Gaps are the longest gap of each participant.
+// Gaps holds the distributions of each participant's longest gap.
 type Gaps struct {
 	Sound   Times `json:"sound"`
 	Picture Times `json:"picture"`
 }
 
-// Events is what subscribers noticed.
+// Events counts the events that subscribers observed.
 type Events struct {
 	Freezes       int64   `json:"freezes"`
 	FrozenMS      float64 `json:"frozen_ms"`
 	LayerSwitches int64   `json:"layer_switches"`
 	PLI           int64   `json:"pli"`
 	NACK          int64   `json:"nack"`
-	Keyframes     int64   `json:"keyframes"` // that publishers were asked for
+	Keyframes     int64   `json:"keyframes"` // keyframe requests that reached publishers
 }
 
-// Link is one direction between two nodes or regions.
+// Link is the traffic in one direction between two nodes or regions.
 type Link struct {
 	From    string `json:"from"`
 	To      string `json:"to"`
 	Bytes   int64  `json:"bytes"`
-	Minimum int64  `json:"minimum_bytes"` // the fewest that can carry what was watched, 0 if unknown
-	// Ratio is Bytes divided by Minimum, 0 if that is unknown.
+	Minimum int64  `json:"minimum_bytes"` // lower bound for carrying the subscribed media, 0 if unknown
+	// Ratio is Bytes divided by Minimum, or 0 if Minimum is unknown.
 	Ratio   float64 `json:"ratio"`
 	Packets int64   `json:"packets"`
 	Lost    int64   `json:"lost"`
-	// DelayMS is the one-way delay of the empty path, RTTMS the round trip under load.
+	// DelayMS is the one-way latency of the idle path, and RTTMS the round-trip time under load.
 	DelayMS float64 `json:"delay_ms"`
 	RTTMS   float64 `json:"rtt_ms"`
 }
 
-// Server is the cost of one node.
+// Server is the resource usage of one node.
 type Server struct {
 	Name       string  `json:"name"`
 	Region     string  `json:"region"`
 	CPUSeconds float64 `json:"cpu_seconds"`
 	Memory     int64   `json:"memory_bytes"`
 	Packets    int64   `json:"packets"` // sent to participants
-	// PerCPUSecond is how many packets it sent per second of processor time.
+	// PerCPUSecond is the number of packets sent per second of CPU time.
 	PerCPUSecond float64 `json:"packets_per_cpu_second"`
 }
 
