@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Times are the distributions that goals and reports name.
+// Times returns the duration histograms by the names used in goals and reports.
 func (r *Result) Times() map[string]Hist {
 	gaps := r.SoundGaps.Clone()
 	gaps.Merge(&r.PictureGaps)
@@ -21,16 +21,16 @@ func (r *Result) Times() map[string]Hist {
 		"gap": gaps, "sound_gap": r.SoundGaps, "picture_gap": r.PictureGaps,
 	}
 	for region, gaps := range r.RegionGaps {
-		all[inRegion+region] = gaps
+		all[regionGapPrefix+region] = gaps
 	}
 	return all
 }
 
-// inRegion begins the names of the gaps of a region, as in gap@lyon.p95.
-const inRegion = "gap@"
+// regionGapPrefix starts the name of a region's gap histogram, as in gap@lyon.p95.
+const regionGapPrefix = "gap@"
 
-// Added returns what servers add to the one-way delays of the empty network (Link.Delay): a node within each region, and two
-// nodes with the link of theirs between regions.
+// Added returns the latency that servers add to that of the idle network (Link.Delay). Within a region it is added by
+// one node, and between regions by two nodes and their link.
 func (r *Result) Added() (within, between Hist) {
 	for i := range r.Paths {
 		p := &r.Paths[i]
@@ -44,12 +44,12 @@ func (r *Result) Added() (within, between Hist) {
 				network = l.Delay
 			}
 		}
-		between.mergeLess(&p.Delay, network)
+		between.mergeMinus(&p.Delay, network)
 	}
 	return within, between
 }
 
-// fractions are the values in percent, and numbers the plain ones.
+// fractions returns the metrics that goals express as percentages. numbers returns the plain counts.
 func (r *Result) fractions() map[string]float64 {
 	both := r.Sound
 	both.merge(&r.Video)
@@ -79,29 +79,29 @@ const (
 
 // Goal is a limit for a measured value.
 type Goal struct {
-	Text string // as it was written
+	Text string // as written by the user
 
 	name    string
 	kind    int
-	percent float64 // of a time: 100 is the longest, and mean the average
-	above   bool    // the value has to be above the limit, and not below
-	equal   bool    // the limit itself is good
+	percent float64 // percentile of a duration metric, or the constant mean
+	above   bool    // the value must be above the limit instead of below it
+	equal   bool    // a value equal to the limit meets the goal
 	limit   float64 // nanoseconds, a fraction or a number
 }
 
 const mean = -1
 
-// unknown is a number that misses every goal for few.
+// unknown stands for a count that was not measured. It is large enough to fail any upper limit.
 const unknown = math.MaxInt32
 
-// maxGoals bounds the goals in one text, in bytes.
-const maxGoals = 4096
+// maxGoalsSize is the length limit for a list of goals, in bytes.
+const maxGoalsSize = 4096
 
-// ParseSLO parses goals such as "e2e.p99<250ms,gap.p95<3s,loss<1%". They need not hold for each second, but for the
-// whole time after the ramp.
+// ParseSLO parses goals such as "e2e.p99<250ms,gap.p95<3s,loss<1%". Goals apply to the whole period after the ramp, not
+// to each second.
 func ParseSLO(text string) (goals []Goal, err error) {
-	if len(text) > maxGoals {
-		return nil, fmt.Errorf("goals of %d bytes; there may be %d", len(text), maxGoals)
+	if len(text) > maxGoalsSize {
+		return nil, fmt.Errorf("the list of goals is %d bytes long; the limit is %d", len(text), maxGoalsSize)
 	}
 	for one := range strings.SplitSeq(text, ",") {
 		if one = strings.TrimSpace(one); one == "" {
@@ -120,7 +120,7 @@ func parseGoal(text string) (g Goal, err error) {
 	g.Text = text
 	at := strings.IndexAny(text, "<>")
 	if at < 0 {
-		return g, fmt.Errorf("it has no < or >; write it like e2e.p99<250ms")
+		return g, fmt.Errorf("missing < or >; use a goal such as e2e.p99<250ms")
 	}
 	g.above = text[at] == '>'
 	limit, equal := strings.CutPrefix(text[at+1:], "=")
@@ -128,13 +128,13 @@ func parseGoal(text string) (g Goal, err error) {
 	var part string
 	g.name, part, _ = strings.Cut(strings.TrimSpace(text[:at]), ".")
 	var none Result
-	if _, ok := none.Times()[g.name]; ok || strings.HasPrefix(g.name, inRegion) {
-		if g.percent, err = parsePart(part); err != nil {
-			return g, fmt.Errorf("%w; write it like %s.p99", err, g.name)
+	if _, ok := none.Times()[g.name]; ok || strings.HasPrefix(g.name, regionGapPrefix) {
+		if g.percent, err = parseStatistic(part); err != nil {
+			return g, fmt.Errorf("%w; use a name such as %s.p99", err, g.name)
 		}
 		d, err := time.ParseDuration(limit)
 		if err != nil {
-			return g, fmt.Errorf("%q is not a time; write it like 250ms or 3s", limit)
+			return g, fmt.Errorf("%q is not a duration; use a value such as 250ms or 3s", limit)
 		}
 		g.limit = float64(d)
 		return g, nil
@@ -143,10 +143,10 @@ func parseGoal(text string) (g Goal, err error) {
 	_, number := none.numbers()[g.name]
 	switch {
 	case !fraction && !number:
-		return g, fmt.Errorf("nothing is called %q; there are the times %s, the percentages %s and the numbers %s",
+		return g, fmt.Errorf("unknown metric %q; use a duration (%s), a percentage (%s) or a count (%s)",
 			g.name, names(none.Times()), names(none.fractions()), names(none.numbers()))
 	case part != "":
-		return g, fmt.Errorf("only times have percentiles; there are %s", names(none.Times()))
+		return g, fmt.Errorf("only durations have percentiles; the durations are %s", names(none.Times()))
 	}
 	if number {
 		if g.limit, err = strconv.ParseFloat(limit, 64); err != nil {
@@ -158,7 +158,7 @@ func parseGoal(text string) (g Goal, err error) {
 	digits, found := strings.CutSuffix(limit, "%")
 	value, err := strconv.ParseFloat(digits, 64)
 	if !found || err != nil {
-		return g, fmt.Errorf("%q is not a percentage; write it like 1%%", limit)
+		return g, fmt.Errorf("%q is not a percentage; use a value such as 1%%", limit)
 	}
 	g.kind, g.limit = isFraction, value/100
 	return g, nil
@@ -166,7 +166,7 @@ func parseGoal(text string) (g Goal, err error) {
 
 func names[V any](m map[string]V) string { return strings.Join(slices.Sorted(maps.Keys(m)), ", ") }
 
-func parsePart(text string) (float64, error) {
+func parseStatistic(text string) (float64, error) {
 	switch text {
 	case "max":
 		return 100, nil
@@ -176,12 +176,12 @@ func parsePart(text string) (float64, error) {
 	number, found := strings.CutPrefix(text, "p")
 	percent, err := strconv.ParseFloat(number, 64)
 	if !found || err != nil || !(percent > 0 && percent <= 100) {
-		return 0, fmt.Errorf("%q is not p1 to p100, max or mean", text)
+		return 0, fmt.Errorf("statistic %q must be p1 to p100, max or mean", text)
 	}
 	return percent, nil
 }
 
-// check returns what was measured, and whether it is good. If nothing was measured, it is not.
+// check returns the measured value and whether it meets the goal. A goal without any measurements is not met.
 func (g *Goal) check(r *Result) Check {
 	c := Check{Goal: g.Text}
 	switch g.kind {
@@ -192,7 +192,7 @@ func (g *Goal) check(r *Result) Check {
 	default:
 		h := r.Times()[g.name]
 		if h.Count() == 0 {
-			c.Measured = "nothing"
+			c.Measured = "not measured"
 			return c
 		}
 		d := h.Mean()

@@ -9,24 +9,23 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Histograms count microseconds from 1 µs to 10 minutes. Three significant digits keep a value of
-// 1 s right to 1 ms.
+// Histograms record microseconds, from 1 µs to 10 minutes. With three significant digits, a value of 1 s is accurate to
+// 1 ms.
 const (
 	highest = 10 * time.Minute
 	digits  = 3
-	// maxEncoded bounds a histogram in JSON, in bytes. A full one takes about 30 kB.
+	// maxEncoded is the size limit for a JSON-encoded histogram, in bytes. A full one takes about 30 kB.
 	maxEncoded = 1 << 20
 )
 
-// Hist is a distribution of times. The zero value is empty and takes no memory. It is not safe for
-// concurrent use.
+// Hist is a histogram of durations. The zero value is empty and allocates no memory. It is not safe for concurrent use.
 type Hist struct {
 	h *hdrhistogram.Histogram
-	// packed has the counts while h is nil. See Pack.
+	// packed holds the compressed counts while h is nil. See Pack.
 	packed []byte
 }
 
-// Pack makes the histogram small, some 1 kB instead of 170 kB, until it changes again.
+// Pack compresses the histogram from 170 kB to about 1 kB. The next modification unpacks it.
 func (h *Hist) Pack() error {
 	if h.h == nil {
 		return nil
@@ -46,7 +45,7 @@ func (h *Hist) counts() *hdrhistogram.Histogram {
 	}
 	read, err := hdrhistogram.Decode(h.packed)
 	if err != nil {
-		return nil // Pack and UnmarshalJSON keep only what can be read
+		return nil // unreachable: Pack and UnmarshalJSON store only valid data
 	}
 	return read
 }
@@ -60,12 +59,12 @@ func (h *Hist) grow() *hdrhistogram.Histogram {
 	return h.h
 }
 
-// Add counts a time. A negative one counts as 0, and one above 10 minutes as 10 minutes.
+// Add records a duration, clamped to the range from 0 to 10 minutes.
 func (h *Hist) Add(d time.Duration) { h.AddN(d, 1) }
 
-// AddN counts a time n times.
+// AddN records a duration n times.
 func (h *Hist) AddN(d time.Duration, n int64) {
-	_ = h.grow().RecordValues(min(max(d, 0), highest).Microseconds(), n) // the range makes errors impossible
+	_ = h.grow().RecordValues(min(max(d, 0), highest).Microseconds(), n) // cannot fail, because the value is in range
 }
 
 // Merge adds the counts of o.
@@ -75,7 +74,7 @@ func (h *Hist) Merge(o *Hist) {
 	}
 }
 
-// Count returns how many times were counted.
+// Count returns the number of recorded durations.
 func (h *Hist) Count() int64 {
 	if c := h.counts(); c != nil {
 		return c.TotalCount()
@@ -83,7 +82,7 @@ func (h *Hist) Count() int64 {
 	return 0
 }
 
-// At returns the time that a percentage (0 to 100) of all do not exceed, or 0 if there are none.
+// At returns the given percentile (0 to 100), or 0 if the histogram is empty.
 func (h *Hist) At(percent float64) time.Duration {
 	c := h.counts()
 	if c == nil || c.TotalCount() == 0 {
@@ -92,7 +91,7 @@ func (h *Hist) At(percent float64) time.Duration {
 	return time.Duration(c.ValueAtPercentile(percent)) * time.Microsecond
 }
 
-// Max returns the longest time, or 0.
+// Max returns the longest duration, or 0.
 func (h *Hist) Max() time.Duration { return h.At(100) }
 
 // Mean returns the average, or 0.
@@ -104,7 +103,7 @@ func (h *Hist) Mean() time.Duration {
 	return time.Duration(c.Mean() * float64(time.Microsecond))
 }
 
-// Reset forgets all counts and keeps the memory.
+// Reset clears all counts and keeps the allocated memory.
 func (h *Hist) Reset() {
 	if h.packed = nil; h.h != nil {
 		h.h.Reset()
@@ -131,7 +130,7 @@ func (h Hist) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON reads what MarshalJSON wrote.
 func (h *Hist) UnmarshalJSON(b []byte) error {
 	if len(b) > maxEncoded {
-		return fmt.Errorf("histogram: %d bytes are over the limit of %d", len(b), maxEncoded)
+		return fmt.Errorf("histogram: %d bytes is over the limit of %d", len(b), maxEncoded)
 	}
 	var text string
 	if err := json.Unmarshal(b, &text); err != nil {
@@ -146,14 +145,14 @@ func (h *Hist) UnmarshalJSON(b []byte) error {
 		return fmt.Errorf("histogram: %w", err)
 	}
 	if read.LowestTrackableValue() != 1 || read.HighestTrackableValue() < highest.Microseconds() || read.SignificantFigures() != digits {
-		return errors.New("histogram: it has another range than this version of maille counts; run both sides with the same version")
+		return errors.New("histogram: its range differs from the one that this version of maille uses; use the same version on all machines")
 	}
 	h.packed = []byte(text)
 	return nil
 }
 
-// mergeLess adds the counts of o, each time less by d.
-func (h *Hist) mergeLess(o *Hist, d time.Duration) {
+// mergeMinus adds the counts of o, subtracting d from each duration.
+func (h *Hist) mergeMinus(o *Hist, d time.Duration) {
 	if d == 0 || o.Count() == 0 {
 		h.Merge(o)
 		return

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// AddPath adds delays to those between two regions.
+// AddPath merges latencies into the histogram for the path between two regions.
 func (r *Result) AddPath(from, to string, delay *Hist) {
 	if delay.Count() == 0 {
 		return
@@ -18,7 +18,7 @@ func (r *Result) AddPath(from, to string, delay *Hist) {
 	r.Paths[i].Delay.Merge(delay)
 }
 
-// Delay returns the one-way delays of all paths.
+// Delay returns the one-way latencies of all paths combined.
 func (r *Result) Delay() (all Hist) {
 	for i := range r.Paths {
 		all.Merge(&r.Paths[i].Delay)
@@ -26,7 +26,7 @@ func (r *Result) Delay() (all Hist) {
 	return all
 }
 
-// Merge adds the results of another process of the same run. What happened at the same second is added up.
+// Merge adds the results of another process of the same run. Timeline entries for the same second are summed.
 func (r *Result) Merge(o *Result) {
 	r.Name, r.Command, r.Seed = cmp.Or(r.Name, o.Name), cmp.Or(r.Command, o.Command), cmp.Or(r.Seed, o.Seed)
 	if r.Begun.IsZero() || !o.Begun.IsZero() && o.Begun.Before(r.Begun) {
@@ -93,7 +93,8 @@ func (e *Events) merge(o *Events) {
 	e.PLI, e.NACK, e.Keyframes = e.PLI+o.PLI, e.NACK+o.NACK, e.Keyframes+o.Keyframes
 }
 
-// addMachine adds up the generators of one machine, which each have measured all of its processor time.
+// addMachine merges the CPU times reported by load generators on the same machine. Each reports the whole machine's
+// times, so only Generator is summed.
 func (r *Result) addMachine(m Machine) {
 	for i := range r.Machines {
 		if have := &r.Machines[i]; have.Name == m.Name {

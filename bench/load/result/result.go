@@ -1,57 +1,58 @@
-// Package result is what a load test measured: distributions, counts and a line for each second. Results
-// of several processes merge into one, and travel between them as JSON.
+// Package result holds the measurements of a load test: distributions, counters and a per-second timeline. Results from
+// several processes are exchanged as JSON and merged into one.
 package result
 
 import "time"
 
-// Result is what one or more generator processes measured. Times are those of the generators' clocks.
+// Result holds the measurements of one or more load generator processes. Timestamps come from the generators' clocks.
 type Result struct {
-	// Name, Seed and Command say how to repeat the run.
+	// Name, Seed and Command describe how to reproduce the run.
 	Name    string `json:"name,omitempty"`
 	Seed    uint64 `json:"seed"`
 	Command string `json:"command,omitempty"`
 
 	Begun time.Time     `json:"begun"` // when the first participant dialled
 	Ended time.Time     `json:"ended"`
-	Ramp  time.Duration `json:"ramp"` // the part of it in which people joined
+	Ramp  time.Duration `json:"ramp"` // the initial period in which participants joined
 
 	People People `json:"people"`
-	// Join is the time from dialling until media can flow, Picture until the first complete keyframe.
+	// Join is the time from dialling until media can flow. Picture is the time from dialling until the first complete
+	// keyframe.
 	Join    Hist `json:"join"`
 	Picture Hist `json:"picture"`
-	// Paths has the one-way delay between each two regions.
+	// Paths holds the one-way latency between each pair of regions.
 	Paths []Path `json:"paths"`
-	// Jitter is that of RFC 3550 section 6.4.1, of each stream once a second.
+	// Jitter is the interarrival jitter (RFC 3550 section 6.4.1) of each stream, sampled once a second.
 	Jitter Hist `json:"jitter"`
-	// SoundGaps and PictureGaps have the longest gap of each participant: the time for which a
-	// track that was sent did not arrive, or did not arrive completely.
+	// SoundGaps and PictureGaps hold each participant's longest audio and video gap. A gap is a period in which a track
+	// was being sent but did not arrive, or arrived incomplete.
 	SoundGaps   Hist `json:"sound_gaps"`
 	PictureGaps Hist `json:"picture_gaps"`
 
 	Sound Count `json:"sound"`
 	Video Count `json:"video"`
-	// Encodings counts the received packets of video by encoding or spatial layer, smallest first.
+	// Encodings counts the received video packets by encoding or spatial layer, lowest first.
 	Encodings [3]int64  `json:"encodings"`
 	Events    Events    `json:"events"`
-	Machines  []Machine `json:"machines"` // one for each computer
+	Machines  []Machine `json:"machines"` // one per machine
 	Servers   []Server  `json:"servers"`
 	Links     []Link    `json:"links"`
 	Marks     []Mark    `json:"marks"`
-	// RegionGaps has the gaps of sound and pictures of the people in each region.
+	// RegionGaps holds the combined audio and video gaps of the participants in each region.
 	RegionGaps map[string]Hist `json:"region_gaps,omitempty"`
-	// Rooms says what the nodes have recorded at the end, if they were asked.
+	// Rooms is the outcome of checking the nodes' room records at the end, or nil if they were not checked.
 	Rooms   *Rooms   `json:"rooms,omitempty"`
-	Seconds []Second `json:"seconds"` // in order of time
+	Seconds []Second `json:"seconds"` // in chronological order
 
-	// Tainted says why the figures cannot be trusted. It is empty if they can.
+	// Tainted lists the reasons why the results are unreliable. It is empty for a valid run.
 	Tainted []string `json:"tainted"`
 }
 
-// Rooms compares what the nodes have recorded about the rooms with each other, and with what they had at first.
+// Rooms compares the nodes' final room records with each other and with the records from before the faults.
 type Rooms struct {
-	Lost  int `json:"lost"`  // not recorded any more, or opened anew
-	Wrong int `json:"wrong"` // records in which a node differs from the leader
-	// Refused counts new rooms that nobody could open.
+	Lost  int `json:"lost"`  // rooms whose record disappeared or was recreated
+	Wrong int `json:"wrong"` // records on which a node and the leader disagree
+	// Refused counts failed attempts to create a new room.
 	Refused int `json:"refused"`
 }
 
@@ -59,27 +60,27 @@ type Rooms struct {
 type People struct {
 	Planned int `json:"planned"`
 	Joined  int `json:"joined"`
-	// Dropped counts connections that the server or the network ended, Resumed the sessions that went on
-	// with another one, and Rejoined new sessions of the same person.
+	// Dropped counts connections closed by the server or the network. Resumed counts sessions that continued on a new
+	// connection, and Rejoined counts new sessions of participants that had joined before.
 	Dropped  int `json:"dropped"`
 	Resumed  int `json:"resumed"`
 	Rejoined int `json:"rejoined"`
-	// Errors counts joins that failed, by reason.
+	// Errors counts failed join attempts by reason.
 	Errors map[string]int `json:"errors,omitempty"`
-	// Regions counts those who joined, by region.
+	// Regions counts the participants that joined, by region.
 	Regions map[string]int `json:"regions,omitempty"`
 }
 
-// Count counts packets that participants should have received.
+// Count holds the packet counters for audio or for video.
 type Count struct {
 	Sent      int64 `json:"sent"`      // by the publishers
-	Received  int64 `json:"received"`  // by all subscribers, each packet once
-	Lost      int64 `json:"lost"`      // sequence numbers that never arrived, not even repaired
+	Received  int64 `json:"received"`  // by all subscribers, excluding duplicates
+	Lost      int64 `json:"lost"`      // never arrived, even after retransmission
 	Repaired  int64 `json:"repaired"`  // arrived as a retransmission
-	Repeated  int64 `json:"repeated"`  // arrived again
-	Corrupted int64 `json:"corrupted"` // failed the authentication or the checksum
+	Repeated  int64 `json:"repeated"`  // duplicates
+	Corrupted int64 `json:"corrupted"` // failed authentication or the checksum
 	Late      int64 `json:"late"`      // arrived after a packet that was sent later
-	Bytes     int64 `json:"bytes"`     // received, with RTP headers
+	Bytes     int64 `json:"bytes"`     // received, including RTP headers
 }
 
 // Loss returns the fraction of packets that never arrived.
@@ -90,37 +91,39 @@ func (c Count) Loss() float64 {
 	return float64(c.Lost) / float64(c.Received+c.Lost)
 }
 
-// Events counts what subscribers noticed.
+// Events counts the events that subscribers observed.
 type Events struct {
 	Freezes  int64         `json:"freezes"` // as browsers count them
-	Frozen   time.Duration `json:"frozen"`  // in all
+	Frozen   time.Duration `json:"frozen"`  // total duration of the freezes
 	Switches int64         `json:"switches"`
-	// PLI and NACK count requests of subscribers, Keyframes those that reached publishers.
+	// PLI and NACK count the requests that subscribers sent. Keyframes counts the keyframe requests that reached
+	// publishers.
 	PLI       int64 `json:"pli"`
 	NACK      int64 `json:"nack"`
 	Keyframes int64 `json:"keyframes"`
 }
 
-// Path is the one-way delay of packets between two regions.
+// Path is the one-way packet latency between two regions.
 type Path struct {
 	From  string `json:"from"`
 	To    string `json:"to"`
 	Delay Hist   `json:"delay"`
 }
 
-// Machine is the processor time of one computer during the run, after the ramp.
+// Machine is the CPU time of one machine from the end of the ramp to the end of the run.
 type Machine struct {
 	Name  string        `json:"name"`
 	Cores int           `json:"cores"`
-	All   time.Duration `json:"all"` // of all cores
+	All   time.Duration `json:"all"` // summed over all cores
 	Idle  time.Duration `json:"idle"`
-	// Stolen went to other virtual machines on the same host.
+	// Stolen is the time taken by other virtual machines on the same host.
 	Stolen time.Duration `json:"stolen"`
-	// Generator is that of the participants.
+	// Generator is the CPU time used by the simulated participants.
 	Generator time.Duration `json:"generator"`
 }
 
-// Server is the cost of one node during the run, after the ramp. The caller of the generator fills it.
+// Server is the resource usage of one node after the ramp. It is filled in by the process that starts the load
+// generators.
 type Server struct {
 	Name   string        `json:"name"`
 	Region string        `json:"region"`
@@ -130,20 +133,20 @@ type Server struct {
 	Packets int64 `json:"packets"`
 }
 
-// Link is one direction between two regions. The generator knows only what its people needed, in Minimum, and its caller
-// fills the rest.
+// Link is the traffic in one direction between two regions. The load generator sets only Minimum, and the process that
+// started it fills in the other counters.
 type Link struct {
 	From    string `json:"from"`
 	To      string `json:"to"`
 	Bytes   int64  `json:"bytes"`
 	Packets int64  `json:"packets"`
 	Lost    int64  `json:"lost"`
-	// Minimum is the fewest bytes that can carry what the far side watched: each packet once, with an RTP header. 0 is
-	// unknown.
+	// Minimum is a lower bound for Bytes: the media received in the destination region, counting each packet once with
+	// its RTP header. It is 0 if unknown.
 	Minimum int64 `json:"minimum,omitempty"`
-	// Delay is the one-way delay of the empty path. What packets take longer was added by servers.
+	// Delay is the one-way latency of the idle path. Any additional packet latency is attributed to the servers.
 	Delay time.Duration `json:"delay"`
-	// RTT is the round trip that the nodes measured under load.
+	// RTT is the round-trip time that the nodes measured under load.
 	RTT time.Duration `json:"rtt"`
 }
 
@@ -153,21 +156,21 @@ type Mark struct {
 	Text string    `json:"text"`
 }
 
-// Second is what participants measured in one second of the clock.
+// Second holds the measurements of one wall-clock second.
 type Second struct {
 	Unix     int64 `json:"unix"`
-	People   int   `json:"people"` // connected
+	People   int   `json:"people"` // connected participants
 	Received int64 `json:"received"`
 	Lost     int64 `json:"lost"`
 	Bytes    int64 `json:"bytes"`
-	Frozen   int   `json:"frozen"` // pictures that stand still, of all that are watched
+	Frozen   int   `json:"frozen"` // how many of the Watched videos are frozen
 	Watched  int   `json:"watched"`
 	Delay    Hist  `json:"delay"`
-	// Generator is the processor time of the participants.
+	// Generator is the CPU time used by the simulated participants.
 	Generator time.Duration `json:"generator"`
 }
 
-// Snapshot is the newest second of a run that goes on.
+// Snapshot is the latest second of a run in progress.
 type Snapshot struct {
 	Second
 	Planned int      `json:"planned"`

@@ -20,7 +20,7 @@ func hist(times ...time.Duration) (h Hist) {
 	return h
 }
 
-// part is what a process with a number measured.
+// part returns a sample result for process number n.
 func part(n int) *Result {
 	at := time.Unix(int64(1000+n), 0).UTC()
 	ms := time.Duration(n) * time.Millisecond
@@ -69,7 +69,7 @@ func TestResultsMergeInAnyOrder(t *testing.T) {
 	}
 }
 
-func TestResultsTravelAsJSON(t *testing.T) {
+func TestResultJSONRoundTrip(t *testing.T) {
 	want := part(3)
 	var got Result
 	if err := json.Unmarshal([]byte(text(t, want)), &got); err != nil {
@@ -89,7 +89,7 @@ func TestResultsTravelAsJSON(t *testing.T) {
 	}
 }
 
-// A histogram keeps times of up to 2 s right to 1 ms.
+// A histogram records durations of up to 2 s with an accuracy of 1 ms.
 func TestHistogramsArePrecise(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := time.Duration(rapid.Int64Range(0, int64(2*time.Second)).Draw(t, "time"))
@@ -100,14 +100,14 @@ func TestHistogramsArePrecise(t *testing.T) {
 	})
 }
 
-func TestPackedHistogramsCountOn(t *testing.T) {
+func TestPackedHistogramsStayWritable(t *testing.T) {
 	h := hist(time.Second)
 	if err := h.Pack(); err != nil {
 		t.Fatal(err)
 	}
 	sum := hist(time.Minute)
 	sum.Merge(&h)
-	h.Add(time.Hour) // more than it can count
+	h.Add(time.Hour) // above the maximum
 	if h.Count() != 2 || sum.Count() != 2 || h.At(50) > 1001*time.Millisecond || h.Max() < 599*time.Second {
 		t.Errorf("%d, %d, %s, %s", h.Count(), sum.Count(), h.At(50), h.Max())
 	}
@@ -126,7 +126,7 @@ func TestGoals(t *testing.T) {
 		"added.max<221ms": true, "added.max<219ms": false, "gap.p50<=1.001s": true, "picture_gap.max<1.5s": false,
 		"loss<1%": true, "loss<0.4%": false, "loss<=0.5%": true, "loss<0.5%": false, "joined>=90%": true, "joined>90%": false, "joined>=100%": false,
 		"dropped<1": true, "dropped<=0": true, "dropped<0": false,
-		"join.p99<1s": false, // nobody joined
+		"join.p99<1s": false, // no joins were measured
 	} {
 		goals, err := ParseSLO(goal)
 		if err != nil {
@@ -142,17 +142,17 @@ func TestGoals(t *testing.T) {
 	}
 }
 
-func TestWrongGoalsTellWhatToType(t *testing.T) {
+func TestInvalidGoalErrors(t *testing.T) {
 	for goal, want := range map[string]string{
-		"e2e.p99":                "it has no < or >; write it like e2e.p99<250ms",
-		"e2e<250ms":              `"" is not p1 to p100, max or mean; write it like e2e.p99`,
-		"e2e.p101<1s":            `"p101" is not p1 to p100, max or mean`,
-		"e2e.p99<250":            `"250" is not a time; write it like 250ms or 3s`,
-		"loss<0.01":              `"0.01" is not a percentage; write it like 1%`,
-		"loss.p99<1%":            "only times have percentiles; there are added, e2e, gap",
-		"latency.p99<1s":         `nothing is called "latency"; there are the times added, e2e, gap`,
+		"e2e.p99":                "missing < or >; use a goal such as e2e.p99<250ms",
+		"e2e<250ms":              `"" must be p1 to p100, max or mean; use a name such as e2e.p99`,
+		"e2e.p101<1s":            `"p101" must be p1 to p100, max or mean`,
+		"e2e.p99<250":            `"250" is not a duration; use a value such as 250ms or 3s`,
+		"loss<0.01":              `"0.01" is not a percentage; use a value such as 1%`,
+		"loss.p99<1%":            "only durations have percentiles; the durations are added, e2e, gap",
+		"latency.p99<1s":         `unknown metric "latency"; use a duration (added, e2e, gap`,
 		"dropped<few":            `"few" is not a number`,
-		strings.Repeat("x", 1e4): "there may be 4096",
+		strings.Repeat("x", 1e4): "the limit is 4096",
 	} {
 		if _, err := ParseSLO(goal); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.30s: %v, want %q", goal, err, want)
@@ -160,7 +160,7 @@ func TestWrongGoalsTellWhatToType(t *testing.T) {
 	}
 }
 
-func TestFindingsNameWhoUsedTheProcessor(t *testing.T) {
+func TestFindingsReportCPUUsage(t *testing.T) {
 	r := &Result{
 		People:   People{Planned: 150, Joined: 144},
 		Machines: []Machine{{All: 100 * time.Second, Idle: 2 * time.Second, Generator: 20 * time.Second}},
@@ -169,8 +169,8 @@ func TestFindingsNameWhoUsedTheProcessor(t *testing.T) {
 	}
 	got := strings.Join(r.Verdict(nil).Findings, "\n")
 	for _, want := range []string{
-		"participants took 20% of the processors, servers 73% and other processes 5%", "About 102 people fit", "from paris to lyon took 225ms, and 20ms on the empty path",
-		"6 of 150 people did not get into the meeting",
+		"participants used 20% of the CPU, servers 73% and other processes 5%", "about 102 participants", "from paris to lyon was 225ms, compared with 20ms when idle",
+		"6 of 150 participants failed to join",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in:\n%s", want, got)
@@ -178,7 +178,7 @@ func TestFindingsNameWhoUsedTheProcessor(t *testing.T) {
 	}
 	r.Machines[0].Generator, r.Servers[0].CPU = 30*time.Second, 20*time.Second
 	got = strings.Join(r.Verdict(nil).Findings, "\n")
-	for _, want := range []string{"Other processes took 48% of the machine", "The participants took 60% of the processor time of the run"} {
+	for _, want := range []string{"Other processes used 48% of the CPU", "participants used 60% of the run's CPU time"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in:\n%s", want, got)
 		}

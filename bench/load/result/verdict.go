@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Check is a goal and what was measured.
+// Check is a goal together with its measured value.
 type Check struct {
 	Goal string `json:"goal"`
-	// Value is in milliseconds, a fraction or a number, and Measured the same for people.
+	// Value is in milliseconds, a fraction or a count. Measured is the same value in human-readable form.
 	Value    float64 `json:"value"`
 	Measured string  `json:"measured"`
 	Met      bool    `json:"met"`
@@ -16,10 +16,10 @@ type Check struct {
 
 // Verdict says whether a run met its goals, and what limited it.
 type Verdict struct {
-	// Passed says that all goals are met, and the figures can be trusted.
+	// Passed is true if all goals were met and the run is not tainted.
 	Passed bool    `json:"passed"`
 	Checks []Check `json:"checks"`
-	// Findings are sentences about what limited the run.
+	// Findings describe the bottlenecks of the run in full sentences.
 	Findings []string `json:"findings"`
 }
 
@@ -34,14 +34,14 @@ func (r *Result) Verdict(goals []Goal) Verdict {
 	return v
 }
 
-// Share is a part of the processor time of all machines.
+// Share is one consumer's share of the CPU time of all machines.
 type Share struct {
 	Who  string
 	Time time.Duration
 	Part float64
 }
 
-// Shares returns who used the processors after the ramp.
+// Shares breaks down the CPU time after the ramp by consumer.
 func (r *Result) Shares() []Share {
 	var all, idle, stolen, generator, servers time.Duration
 	for _, m := range r.Machines {
@@ -73,61 +73,61 @@ func (r *Result) Shares() []Share {
 }
 
 const (
-	// fullMachine is the part of the processor time above which processes wait for each other.
-	fullMachine = .9
-	// goodLoad is the part that a run should use, so that nothing waits.
-	goodLoad = .7
-	// largeGenerator is the most that the participants may take of what they and the servers use.
-	largeGenerator = 1. / 3
-	// largeOthers is the most that other processes may take of the machine.
-	largeOthers = .1
-	// slowLink is how much longer than on the empty path a round trip may take.
-	slowLink = 50 * time.Millisecond
+	// saturatedLoad is the CPU utilisation above which processes have to wait for a core.
+	saturatedLoad = .9
+	// targetLoad is the CPU utilisation that a run should aim for, so that no process has to wait.
+	targetLoad = .7
+	// maxGeneratorShare is the participants' largest acceptable share of the CPU time that they and the servers use.
+	maxGeneratorShare = 1. / 3
+	// maxOtherShare is the largest acceptable share of the machine's CPU time for other processes.
+	maxOtherShare = .1
+	// maxExtraRTT is how much the RTT under load may exceed that of the idle path.
+	maxExtraRTT = 50 * time.Millisecond
 )
 
-// findings says what limited the run, and what would fit.
+// findings describes the bottlenecks of the run, and estimates how many participants the machine can handle.
 func (r *Result) findings() []string {
-	out := append([]string{}, r.processors()...)
+	out := append([]string{}, r.cpuFindings()...)
 	for _, l := range r.Links {
-		if l.RTT > 2*l.Delay+slowLink {
-			out = append(out, fmt.Sprintf("Round trips from %s to %s took %s, and %s on the empty path: the nodes or the link were too busy.",
+		if l.RTT > 2*l.Delay+maxExtraRTT {
+			out = append(out, fmt.Sprintf("The RTT from %s to %s was %s, compared with %s when idle. The nodes or the link were overloaded.",
 				l.From, l.To, l.RTT.Round(time.Millisecond), (2*l.Delay).Round(time.Millisecond)))
 		}
 	}
 	if late := r.People.Planned - r.People.Joined; late > 0 {
-		out = append(out, fmt.Sprintf("%d of %d people did not get into the meeting.", late, r.People.Planned))
+		out = append(out, fmt.Sprintf("%d of %d participants failed to join.", late, r.People.Planned))
 	}
 	return out
 }
 
-// processors says who used the processors, if that limited the run.
-func (r *Result) processors() (out []string) {
+// cpuFindings describes the CPU usage if it was a bottleneck.
+func (r *Result) cpuFindings() (out []string) {
 	shares := r.Shares()
 	if shares == nil {
 		return nil
 	}
 	generator, servers, others, idle := shares[0], shares[1], shares[2], shares[4]
-	full := 1-idle.Part > fullMachine
+	full := 1-idle.Part > saturatedLoad
 	if len(r.Servers) == 0 {
 		if full {
-			out = append(out, fmt.Sprintf("The participants took %.0f%% of the processors, and servers and other processes %.0f%%.", 100*generator.Part, 100*others.Part))
+			out = append(out, fmt.Sprintf("The simulated participants used %.0f%% of the CPU, and servers and other processes %.0f%%.", 100*generator.Part, 100*others.Part))
 		}
 		return out
 	}
 	own := generator.Part + servers.Part
 	if full {
-		out = append(out, fmt.Sprintf("The participants took %.0f%% of the processors, servers %.0f%% and other processes %.0f%%.",
+		out = append(out, fmt.Sprintf("The simulated participants used %.0f%% of the CPU, servers %.0f%% and other processes %.0f%%.",
 			100*generator.Part, 100*servers.Part, 100*others.Part))
-		// Media grows about in proportion to the people who receive it.
-		if fits := int(float64(r.People.Joined) * goodLoad / max(own+others.Part, .01)); others.Part <= largeOthers && fits > 0 {
-			out = append(out, fmt.Sprintf("About %d people fit on it. For more, use --agents to play them on other machines.", fits))
+		// The media load is roughly proportional to the number of subscribers.
+		if fits := int(float64(r.People.Joined) * targetLoad / max(own+others.Part, .01)); others.Part <= maxOtherShare && fits > 0 {
+			out = append(out, fmt.Sprintf("This machine can handle about %d participants. For more, use --agents to simulate them on other machines.", fits))
 		}
 	}
-	if others.Part > largeOthers {
-		out = append(out, fmt.Sprintf("Other processes took %.0f%% of the machine. End them and run again.", 100*others.Part))
+	if others.Part > maxOtherShare {
+		out = append(out, fmt.Sprintf("Other processes used %.0f%% of the CPU. Stop them and repeat the run.", 100*others.Part))
 	}
-	if generator.Part > largeGenerator*own {
-		out = append(out, fmt.Sprintf("The participants took %.0f%% of the processor time of the run, more than a third.", 100*generator.Part/own))
+	if generator.Part > maxGeneratorShare*own {
+		out = append(out, fmt.Sprintf("The simulated participants used %.0f%% of the run's CPU time, more than the target of one third.", 100*generator.Part/own))
 	}
 	return out
 }
