@@ -1,10 +1,10 @@
-// Package stamp puts into each media packet when it was sent and which part of which track it is, so that a
-// receiver measures delay, loss, order, repetition and damage from one stream.
+// Package stamp embeds the send time, the track and the position within the track in each media packet, so that a
+// receiver can measure latency, loss, reordering, duplication and corruption from the stream alone.
 //
-// The stamp is at the end of the payload, because servers forward payloads as they are. Header extensions are
-// a server's choice: abs-capture-time is not forwarded by all, and has no room for a number. Decoders do not
-// read as far as the stamp: see package clip for how each codec ends before it. A checksum covers the stamp and
-// what is before it, except for the codec's descriptor, which servers rewrite.
+// The stamp is at the end of the payload, because servers forward payloads unchanged. Header extensions are not
+// reliable: not all servers forward abs-capture-time, and it has no room for a sequence number. Decoders never read the
+// stamp; see package clip for how each codec's data ends before it. A checksum covers the stamp and the preceding
+// payload, except for the codec's payload descriptor, which servers rewrite.
 package stamp
 
 import (
@@ -16,33 +16,33 @@ import (
 
 // Stamp describes one packet.
 type Stamp struct {
-	Sent time.Duration // since 1970, by the clock of the sender
-	// Track is what Track returns for the publisher's identity and the source. It stays the same when a
-	// publisher reconnects.
+	Sent time.Duration // Unix time on the sender's clock
+	// Track is the ID returned by the Track function. It stays the same when the publisher reconnects.
 	Track  uint32
-	Region uint8 // index in the list of all regions of the run
-	// Number counts the pictures that the camera took, or the packets in which somebody spoke. It goes
-	// on while nobody subscribes or the publisher reconnects, but not while it is muted.
+	Region uint8 // index into the run's list of regions
+	// Number counts the frames that the camera captured, or the audio packets that contained speech. It keeps advancing
+	// while there are no subscribers or the publisher is reconnecting, but not while the track is muted.
 	Number uint32
-	Packet uint16 // counts the packets of one encoding
-	// Encoding is 0 for the smallest of a camera. Base counts its pictures in temporal layer 0. If Layered is set, Base is
-	// how many pictures back the frame is that this one refers to, and Key is about the whole picture.
+	Packet uint16 // packet counter within one encoding
+	// Encoding is 0 for a camera's lowest encoding. Base counts that encoding's frames in temporal layer 0. If Layered
+	// is set, Base is instead the distance in pictures to the frame's reference, and Key applies to all spatial layers.
 	Encoding, Temporal uint8
 	Base               uint16
-	// The packet is number Part (from 0) of Parts of a picture.
+	// The packet is number Part, counting from 0, of the frame's Parts packets.
 	Part, Parts uint8
 	Key, Video  bool
-	// Layered says that Encoding is a spatial layer of one stream (SVC).
+	// Layered is set if Encoding is a spatial layer of a single stream (SVC).
 	Layered bool
-	// Voice says that somebody speaks in an audio packet. Others have background noise.
+	// Voice is set if an audio packet contains speech rather than background noise.
 	Voice bool
 }
 
 const (
-	// Size is the number of bytes of a stamp.
+	// Size is the size of a stamp in bytes.
 	Size  = 32
-	magic = 0x6d62 // marks payloads of this package; others come from participants with real cameras
-	// mask keeps zero bytes out of most stamps: in H264, several in a row begin something new.
+	magic = 0x6d62 // distinguishes stamped payloads from those of real clients
+	// mask is XORed with the stamp to avoid zero bytes in most stamps, because in H264 a run of zeros begins a start
+	// code.
 	mask = 0xa5
 )
 
@@ -53,7 +53,7 @@ const (
 	flagLayered
 )
 
-// Track returns the number of a track by its publisher's identity and its source, such as a camera.
+// Track returns the ID of a track, derived from its publisher's identity and its source, such as a camera.
 func Track(identity string, source int32) uint32 {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(identity))
@@ -91,8 +91,8 @@ func (s *Stamp) Put(b []byte) {
 	binary.BigEndian.PutUint32(at[Size-4:], crc32.ChecksumIEEE(b[:len(b)-4]))
 }
 
-// Get reads the stamp at the end of a payload. It returns false if there is none. Intact says whether what Put
-// covered has arrived as it was.
+// Get reads the stamp at the end of a payload. found reports whether there is one, and intact whether its checksum is
+// correct.
 func (s *Stamp) Get(b []byte) (found, intact bool) {
 	if len(b) < Size {
 		return false, false

@@ -10,7 +10,7 @@ import (
 	_ "maille/bench/fixedseed"
 )
 
-func TestStampsArriveAndShowDamage(t *testing.T) {
+func TestStampRoundTripDetectsCorruption(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		body := rapid.SliceOfN(rapid.Byte(), Size, 1200).Draw(t, "body")
 		want := Stamp{
@@ -27,7 +27,7 @@ func TestStampsArriveAndShowDamage(t *testing.T) {
 		}
 		body[rapid.IntRange(0, len(body)-1).Draw(t, "damaged")] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
 		if _, intact := got.Get(body); intact {
-			t.Fatal("a damaged payload is intact")
+			t.Fatal("corruption was not detected")
 		}
 	})
 }
