@@ -1,4 +1,4 @@
-// Package usage reads from /proc how much processor time and memory processes and the machine use.
+// Package usage reads the resource usage of processes and of the machine from /proc.
 package usage
 
 import (
@@ -10,18 +10,18 @@ import (
 	"time"
 )
 
-// Tick is the unit of processor times in /proc, on every Linux that Go supports.
+// Tick is the unit of CPU times in /proc on every Linux platform that Go supports.
 const Tick = time.Second / 100
 
-// Machine is the processor time of all cores so far. Stolen time went to other virtual machines on the same host.
+// Machine is the cumulative CPU time of all cores. Stolen is the time taken by other virtual machines on the same host.
 type Machine struct{ All, Idle, Stolen time.Duration }
 
-// Since returns the time since an earlier reading.
+// Since returns the CPU time that has accumulated since an earlier reading.
 func (m Machine) Since(o Machine) Machine {
 	return Machine{m.All - o.All, m.Idle - o.Idle, m.Stolen - o.Stolen}
 }
 
-// ReadMachine returns the machine's processor time.
+// ReadMachine returns the machine's cumulative CPU time.
 func ReadMachine() (m Machine, err error) {
 	b, err := os.ReadFile("/proc/stat")
 	if err != nil {
@@ -31,7 +31,7 @@ func ReadMachine() (m Machine, err error) {
 	return m, err
 }
 
-// Process returns the processor time of a process.
+// Process returns the CPU time that a process has used.
 func Process(pid int) (time.Duration, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -40,12 +40,12 @@ func Process(pid int) (time.Duration, error) {
 	return parseProcess(b)
 }
 
-// parseProcess reads the user and system time from /proc/PID/stat (proc_pid_stat(5)). They are
-// fields 14 and 15, counted after the name, which may contain anything.
+// parseProcess sums the user and system time in /proc/PID/stat, fields 14 and 15 in proc_pid_stat(5). It locates them
+// relative to the end of the process name, which may contain any character.
 func parseProcess(b []byte) (time.Duration, error) {
 	fields := bytes.Fields(b[bytes.LastIndexByte(b, ')')+1:])
 	if len(fields) < 13 {
-		return 0, fmt.Errorf("process times: %q", b)
+		return 0, fmt.Errorf("cannot parse process CPU times in %q", b)
 	}
 	user, err := strconv.Atoi(string(fields[11]))
 	if err != nil {
@@ -61,7 +61,7 @@ func parseMachine(b []byte) (all, idle, stolen time.Duration, err error) {
 	line, _, _ := strings.Cut(string(b), "\n")
 	fields := strings.Fields(line)
 	if len(fields) < 9 || fields[0] != "cpu" {
-		return 0, 0, 0, fmt.Errorf("machine times: %q", line)
+		return 0, 0, 0, fmt.Errorf("cannot parse machine CPU times in %q", line)
 	}
 	for i, f := range fields[1:9] {
 		n, err := strconv.Atoi(f)
@@ -80,9 +80,8 @@ func parseMachine(b []byte) (all, idle, stolen time.Duration, err error) {
 	return all, idle, stolen, nil
 }
 
-// Overflows returns how many UDP packets were dropped in this namespace because a receive
-// buffer was full. They are in /proc/net/snmp: one line has the names and the next one the
-// values.
+// Overflows returns how many UDP packets were dropped in this network namespace because a receive buffer was full. It
+// reads /proc/net/snmp, where a line of counter names is followed by a line of values.
 func Overflows() (int, error) {
 	b, err := os.ReadFile("/proc/self/net/snmp")
 	if err != nil {

@@ -5,30 +5,30 @@ import (
 	"time"
 )
 
-func TestProcessorTimesAreParsed(t *testing.T) {
+func TestParseCPUTimes(t *testing.T) {
 	// The name of a process may contain spaces and parentheses.
 	got, err := parseProcess([]byte("42 (a) b) S 1 42 42 0 -1 4194560 100 0 0 0 150 50 7 8 20 0 9 0 100 200 300\n"))
 	if err != nil || got != 2*time.Second {
 		t.Errorf("%s %v", got, err)
 	}
 	if _, err := parseProcess([]byte("42 (maille) S 1")); err == nil {
-		t.Error("a short line is taken")
+		t.Error("a truncated line was accepted")
 	}
 	all, idle, stolen, err := parseMachine([]byte("cpu  100 0 100 500 100 50 50 100 7 7\ncpu0 1 1 1 1 1 1 1 1 1 1\n"))
 	if err != nil || all != 10*time.Second || idle != 6*time.Second || stolen != time.Second {
 		t.Errorf("%s %s %s %v", all, idle, stolen, err)
 	}
 	if _, _, _, err := parseMachine([]byte("cpu 1 2\n")); err == nil {
-		t.Error("a short line is taken")
+		t.Error("a truncated line was accepted")
 	}
 }
 
-func TestOverflowsAreParsed(t *testing.T) {
+func TestParseOverflows(t *testing.T) {
 	const snmp = "Tcp: RcvbufErrors\nTcp: 3\nUdp: InDatagrams NoPorts InErrors OutDatagrams RcvbufErrors SndbufErrors\nUdp: 10 0 5 10 5 0\nUdpLite: InDatagrams\nUdpLite: 0\n"
 	if n, err := parseOverflows(snmp); n != 5 || err != nil {
 		t.Errorf("%d %v", n, err)
 	}
 	if _, err := parseOverflows("Udp: InDatagrams\nUdp: 1\n"); err == nil {
-		t.Error("a missing count is taken for none")
+		t.Error("a missing counter was read as zero")
 	}
 }
