@@ -14,47 +14,48 @@ import (
 )
 
 const (
-	// probes is how many packets Calibrate sends over each path, one each probeInterval.
+	// probes is how many packets Calibrate sends over each path, one every probeInterval.
 	probes        = 500
 	probeInterval = 2 * time.Millisecond
-	// probeGrace is how long Calibrate waits for the last ones, besides the longest delay.
+	// probeGrace is how long Calibrate waits for the last probes, in addition to the longest path delay.
 	probeGrace = 100 * time.Millisecond
 	// probePort is a UDP port that no node uses.
 	probePort = 9
-	// precision is how exact a delay must be.
-	precision = time.Millisecond
+	// delayTolerance is how far a measured delay may differ from the expected one.
+	delayTolerance = time.Millisecond
 )
 
-// Measured is what a path really gave, without load.
+// Measured is the measured delay and loss of an idle path.
 type Measured struct {
 	From, To string
 	Path     netpath.Path
 	Delay    time.Duration // median
 	Loss     float64       // fraction
-	// Expected is the median delay of the same packets without a machine in between.
+	// Expected is the median delay that the path model alone gives for the same probes.
 	Expected time.Duration
 }
 
 func (m Measured) String() string {
-	return fmt.Sprintf("%s > %s %.1f ms, %.1f %% lost", m.From, m.To, float64(m.Delay)/1e6, 100*m.Loss)
+	return fmt.Sprintf("%s > %s %.1f ms, %.1f%% loss", m.From, m.To, float64(m.Delay)/1e6, 100*m.Loss)
 }
 
-// Wrong says what differs from the path by more than chance, or is empty.
+// Wrong describes how the measurement differs from the configured path. It returns "" if chance explains the
+// difference.
 func (m Measured) Wrong() string {
-	// Jitter moves the median of so few packets.
-	if off := m.Delay - m.Expected; off.Abs() > precision+m.Path.Jitter/4 {
-		return fmt.Sprintf("%s > %s takes %.1f ms, not %.1f ms", m.From, m.To, float64(m.Delay)/1e6, float64(m.Expected)/1e6)
+	// With so few probes, jitter shifts the median.
+	if off := m.Delay - m.Expected; off.Abs() > delayTolerance+m.Path.Jitter/4 {
+		return fmt.Sprintf("%s > %s has a latency of %.1f ms instead of %.1f ms", m.From, m.To, float64(m.Delay)/1e6, float64(m.Expected)/1e6)
 	}
-	// Losses in bursts vary more than independent ones, by the root of twice their length.
+	// Burst loss has a larger standard deviation than independent loss, by the square root of twice the burst length.
 	sigma := math.Sqrt(m.Path.Loss * (1 - m.Path.Loss) * 2 * max(m.Path.Burst, 1) / probes)
 	if math.Abs(m.Loss-m.Path.Loss) > 4*sigma+1.0/probes {
-		return fmt.Sprintf("%s > %s loses %.1f %%, not %.1f %%", m.From, m.To, 100*m.Loss, 100*m.Path.Loss)
+		return fmt.Sprintf("%s > %s has %.1f%% loss instead of %.1f%%", m.From, m.To, 100*m.Loss, 100*m.Path.Loss)
 	}
 	return ""
 }
 
-// expect returns the median delay of the probes on a path.
-func expect(p netpath.Path) time.Duration {
+// expectedDelay returns the median delay that the path model gives for the probes.
+func expectedDelay(p netpath.Path) time.Duration {
 	pipe, flow := netpath.NewPipe(p), netpath.NewFlow(1, 1)
 	var delays []time.Duration
 	for i := range probes {
@@ -74,7 +75,7 @@ func median(d []time.Duration) time.Duration {
 	return d[len(d)/2]
 }
 
-// A probe has the number of the sender's region and the time since the start, in nanoseconds.
+// A probe contains the index of the sender's region and the time since the start, in nanoseconds.
 const probeSize = 1 + 8
 
 // Calibrate measures every path for about a second. Nothing else should run in the regions.
@@ -96,7 +97,7 @@ func (n *Network) Calibrate(ctx context.Context) ([]Measured, error) {
 		}
 	}
 	start := time.Now()
-	delays := make([][][]time.Duration, len(n.regions)) // by receiver and sender
+	delays := make([][][]time.Duration, len(n.regions)) // indexed by receiver, then sender
 	var wg sync.WaitGroup
 	for to := range n.regions {
 		delays[to] = make([][]time.Duration, len(n.regions))
@@ -120,7 +121,7 @@ func (n *Network) Calibrate(ctx context.Context) ([]Measured, error) {
 			}
 			m := Measured{From: a.name, To: b.name}
 			m.Path, _, _ = n.Path(a.name, b.name)
-			m.Expected = expect(m.Path)
+			m.Expected = expectedDelay(m.Path)
 			m.Delay, m.Loss = median(delays[to][from]), 1-float64(len(delays[to][from]))/probes
 			out = append(out, m)
 		}
@@ -128,7 +129,8 @@ func (n *Network) Calibrate(ctx context.Context) ([]Measured, error) {
 	return out, nil
 }
 
-// sendProbes sends from each region to each other one, and gives the last ones time to arrive.
+// sendProbes sends probes between all pairs of regions, then sets read deadlines that give the last probes time to
+// arrive.
 func (n *Network) sendProbes(ctx context.Context, conns []net.PacketConn, start time.Time) error {
 	tick := time.NewTicker(probeInterval)
 	defer tick.Stop()
@@ -165,7 +167,7 @@ func (n *Network) sendProbes(ctx context.Context, conns []net.PacketConn, start 
 	return nil
 }
 
-// receiveProbes reads until the deadline of the socket, and adds the delays by sender.
+// receiveProbes reads probes until the socket's deadline, and appends each delay to the sender's entry in delays.
 func receiveProbes(c net.PacketConn, start time.Time, delays [][]time.Duration) {
 	b := make([]byte, 64)
 	for {

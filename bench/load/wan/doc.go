@@ -1,16 +1,14 @@
-// Package wan is a network of regions on one machine, for processes that know nothing of it. Each
-// region is a network namespace. What one region sends to another leaves through a TUN device,
-// waits in this process as long as the path takes, and arrives through the TUN device of the other
-// region, unless the path loses it. The rules of the paths are those of bench/load/netpath.
+// Package wan emulates a wide-area network between regions on one machine, transparently to the processes that run in
+// it. Each region is a network namespace. A packet for another region leaves through a TUN device, is delayed or
+// dropped by this process, and arrives through the other region's TUN device. The path model is in bench/load/netpath.
 //
-//   - network.go: Open, and what can be changed while it runs
+//   - network.go: Open creates the network, whose paths can be changed while it runs
 //   - region.go: Region.Start and Region.Do run processes and functions inside a region
-//   - router.go: router.route decides about each packet, without a clock or a socket
-//   - loop_linux.go: loop.run moves the packets, in one thread
-//   - calibrate.go: Network.Calibrate measures what the paths really give
-//   - profile.go: ProfileNamed returns the paths of known networks
+//   - router.go: router.route delays or drops each packet, without using a clock or a socket
+//   - loop_linux.go: loop.run forwards the packets on a single thread
+//   - calibrate.go: Network.Calibrate measures the actual delay and loss of the paths
+//   - profile.go: ProfileNamed returns a predefined set of paths
 //
-// The namespaces have no names, and their processes are killed when this process ends. So nothing
-// is left behind, whatever ends it. To look inside one: nsenter --net --target PID, with the
-// process ID of a node.
+// The namespaces are anonymous, and their processes are killed when this process exits, so nothing is left behind even
+// after a crash. To inspect a namespace, run nsenter --net --target PID with the process ID of a node.
 package wan

@@ -10,13 +10,13 @@ import (
 	"syscall"
 )
 
-// Elevate lets users without root have a Network: it runs this process's command again as the root of a
-// user namespace of its own, and returns its exit code. With root it returns false at once.
+// Elevate lets unprivileged users open a Network. It re-executes the current command as root in a new user namespace
+// and returns its exit code. If the process is already root, it returns immediately with ran set to false.
 func Elevate(ctx context.Context) (code int, ran bool, err error) {
 	if os.Geteuid() == 0 {
 		return 0, false, nil
 	}
-	runtime.LockOSThread() // the command dies with the thread that starts it
+	runtime.LockOSThread() // the child is killed when the thread that started it exits
 	defer runtime.UnlockOSThread()
 	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
@@ -27,15 +27,15 @@ func Elevate(ctx context.Context) (code int, ran bool, err error) {
 	}
 	DieWithParent(cmd)
 	if err := cmd.Start(); err != nil {
-		return 0, false, fmt.Errorf("%w: this user may make no namespace (%w); run it as root, or use running nodes with --target", ErrUnavailable, err)
+		return 0, false, fmt.Errorf("%w: this user cannot create a user namespace (%w); run as root, or test running nodes with --target", ErrUnavailable, err)
 	}
-	ended := make(chan struct{})
-	defer close(ended)
-	go func() { // ends with the command
+	exited := make(chan struct{})
+	defer close(exited)
+	go func() { // returns when the child exits
 		select {
-		case <-ctx.Done(): // the terminal tells both, but kill only this one
+		case <-ctx.Done(): // Ctrl-C reaches both processes, but kill(1) reaches only this one
 			_ = cmd.Process.Signal(syscall.SIGTERM)
-		case <-ended:
+		case <-exited:
 		}
 	}()
 	err = cmd.Wait()

@@ -10,26 +10,26 @@ import (
 )
 
 const (
-	// readBatch is how many packets are read from a region before the others have their turn.
+	// readBatch is the maximum number of packets read from one region before moving on to the next.
 	readBatch = 64
-	// early is how much too early a packet may arrive, so that one turn of the loop takes several.
-	early = 100 * time.Microsecond
-	// accountEvery is how many turns pass between two readings of the thread's processor time.
-	accountEvery = 256
-	// lateBy is the delay above which a delivery counts as late.
-	lateBy = 2 * time.Millisecond
-	// nice is the priority of the loop where it may not have a real-time one.
+	// earlyDelivery is how early a packet may be delivered, so that one loop iteration can deliver several.
+	earlyDelivery = 100 * time.Microsecond
+	// cpuSampleInterval is the number of loop iterations between readings of the thread's CPU time.
+	cpuSampleInterval = 256
+	// lateThreshold is the extra delay above which a delivery counts as late.
+	lateThreshold = 2 * time.Millisecond
+	// nice is the loop's nice value if real-time scheduling is not permitted.
 	nice = -10
 )
 
-// loop moves packets between the TUN devices, in one thread.
+// loop forwards packets between the TUN devices on a single thread.
 type loop struct {
 	router *router
 	tuns   []int
-	stop   [2]int // a pipe; closing its end for writing ends the loop
+	stop   [2]int // a pipe; closing its write end stops the loop
 	wg     sync.WaitGroup
 
-	processor              atomic.Int64
+	cpuTime                atomic.Int64
 	packets, late, refused atomic.Uint64
 }
 
@@ -41,7 +41,7 @@ func startLoop(r *router, regions []*Region) (*loop, error) {
 	for _, r := range regions {
 		l.tuns = append(l.tuns, r.tun)
 	}
-	l.wg.Go(func() { besideMain(l.run) })
+	l.wg.Go(func() { onOwnThread(l.run) })
 	return l, nil
 }
 
@@ -53,28 +53,28 @@ func (l *loop) close() {
 
 func (l *loop) load() Load {
 	return Load{
-		Processor: time.Duration(l.processor.Load()), Packets: l.packets.Load(), Late: l.late.Load(), Refused: l.refused.Load(),
+		Processor: time.Duration(l.cpuTime.Load()), Packets: l.packets.Load(), Late: l.late.Load(), Refused: l.refused.Load(),
 	}
 }
 
 func (l *loop) run() {
-	hurry()
+	raisePriority()
 	start := time.Now()
 	fds := make([]unix.PollFd, 0, len(l.tuns)+1)
 	for _, fd := range append(l.tuns[:len(l.tuns):len(l.tuns)], l.stop[0]) {
 		fds = append(fds, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN})
 	}
 	buf := make([]byte, 1<<16)
-	for turn := 0; ; turn++ {
+	for iteration := 0; ; iteration++ {
 		now := time.Since(start)
-		next := l.router.deliver(int64(now+early), func(p packet) { l.write(p, now) })
+		next := l.router.deliver(int64(now+earlyDelivery), func(p packet) { l.write(p, now) })
 		var timeout *unix.Timespec
 		if next >= 0 {
 			t := unix.NsecToTimespec(max(next-int64(time.Since(start)), 0))
 			timeout = &t
 		}
 		if _, err := unix.Ppoll(fds, timeout, nil); err != nil && !errors.Is(err, unix.EINTR) {
-			return // only for arguments that no kernel takes
+			return // happens only with invalid arguments
 		}
 		if fds[len(l.tuns)].Revents != 0 {
 			return
@@ -84,17 +84,17 @@ func (l *loop) run() {
 				l.read(i, buf, start)
 			}
 		}
-		if turn%accountEvery == 0 {
-			l.account()
+		if iteration%cpuSampleInterval == 0 {
+			l.sampleCPU()
 		}
 	}
 }
 
-// hurry lets this thread run before all that the nodes and people do, because what it delays looks like a
-// slow network. It needs little time. Without the right to do so, the network is only less exact.
-func hurry() {
-	const self, firstInFirstOut = 0, 1 // sched(7)
-	attr := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: firstInFirstOut, Priority: 1}
+// raisePriority schedules this thread ahead of the nodes and participants, because any scheduling delay would look like
+// network latency. The thread uses little CPU. Without the required privileges, the emulation is only less accurate.
+func raisePriority() {
+	const self, schedFIFO = 0, 1 // sched(7)
+	attr := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: schedFIFO, Priority: 1}
 	if unix.SchedSetAttr(self, &attr, 0) != nil {
 		_ = unix.Setpriority(unix.PRIO_PROCESS, unix.Gettid(), nice)
 	}
@@ -112,7 +112,7 @@ func (l *loop) read(region int, buf []byte, start time.Time) {
 
 func (l *loop) write(p packet, now time.Duration) {
 	l.packets.Add(1)
-	if now-time.Duration(p.at) > lateBy {
+	if now-time.Duration(p.at) > lateThreshold {
 		l.late.Add(1)
 	}
 	if _, err := unix.Write(l.tuns[p.to], p.data); err != nil {
@@ -120,9 +120,9 @@ func (l *loop) write(p packet, now time.Duration) {
 	}
 }
 
-func (l *loop) account() {
+func (l *loop) sampleCPU() {
 	var u unix.Rusage
 	if unix.Getrusage(unix.RUSAGE_THREAD, &u) == nil {
-		l.processor.Store(u.Utime.Nano() + u.Stime.Nano())
+		l.cpuTime.Store(u.Utime.Nano() + u.Stime.Nano())
 	}
 }

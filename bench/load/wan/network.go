@@ -10,26 +10,26 @@ import (
 	"maille/bench/load/netpath"
 )
 
-// MaxRegions is how many regions a network may have. Calibrate sends 500 packets a second over each
-// path, and with more regions that would fill a processor.
+// MaxRegions is the maximum number of regions in a network. Calibrate sends 500 packets per second over each path,
+// which would saturate a core with more regions.
 const MaxRegions = 10
 
-// ErrUnavailable is returned by Open on machines that cannot have such a network. The rest of the
-// error says why and what to do.
-var ErrUnavailable = errors.New("no network of regions on this machine")
+// ErrUnavailable is returned by Open if this machine does not support the emulation. The wrapping error gives the
+// reason and the remedy.
+var ErrUnavailable = errors.New("WAN emulation is not available on this machine")
 
-// Network is a set of regions, joined by paths.
+// Network is a set of regions connected by emulated paths.
 type Network struct {
 	regions []*Region
 	router  *router
 	loop    *loop
 }
 
-// Open makes a network of regions with paths that have no delay yet. Random decisions repeat with
-// the seed. It needs root.
+// Open creates a network whose paths initially have no delay. The seed makes its random decisions reproducible. It
+// requires root.
 func Open(names []string, seed uint64) (*Network, error) {
 	if len(names) == 0 || len(names) > MaxRegions {
-		return nil, fmt.Errorf("%d regions; a network has 1 to %d", len(names), MaxRegions)
+		return nil, fmt.Errorf("cannot emulate %d regions; use 1 to %d", len(names), MaxRegions)
 	}
 	n := &Network{router: newRouter(len(names), seed)}
 	for i, name := range names {
@@ -49,7 +49,7 @@ func Open(names []string, seed uint64) (*Network, error) {
 	return n, nil
 }
 
-// Close removes the network, and kills the processes in it.
+// Close removes the network and kills the processes in it.
 func (n *Network) Close() {
 	n.loop.close()
 	n.closeRegions()
@@ -61,7 +61,7 @@ func (n *Network) closeRegions() {
 	}
 }
 
-// Region returns a region, or nil if there is none of this name.
+// Region returns the region with the given name, or nil.
 func (n *Network) Region(name string) *Region {
 	if i := n.index(name); i >= 0 {
 		return n.regions[i]
@@ -81,11 +81,11 @@ func (n *Network) Names() (out []string) {
 	return out
 }
 
-// change calls f with one direction.
+// change calls f with the direction from one region to another, while holding the router's lock.
 func (n *Network) change(from, to string, f func(d *direction)) error {
 	i, j := n.index(from), n.index(to)
 	if i < 0 || j < 0 || i == j {
-		return fmt.Errorf("no path from %q to %q; there are %s", from, to, strings.Join(n.Names(), ", "))
+		return fmt.Errorf("no path from %q to %q; the regions are %s", from, to, strings.Join(n.Names(), ", "))
 	}
 	n.router.mu.Lock()
 	defer n.router.mu.Unlock()
@@ -93,7 +93,7 @@ func (n *Network) change(from, to string, f func(d *direction)) error {
 	return nil
 }
 
-// Apply sets every path as the profile has it.
+// Apply configures every path according to the profile.
 func (n *Network) Apply(p Profile) {
 	for i := range n.regions {
 		for j := range n.regions {
@@ -106,7 +106,7 @@ func (n *Network) Apply(p Profile) {
 	}
 }
 
-// Change changes the path from one region to another for the packets that are sent from now on.
+// Change modifies the path from one region to another. Packets already in flight are not affected.
 func (n *Network) Change(from, to string, f func(p *netpath.Path)) error {
 	return n.change(from, to, func(d *direction) {
 		p := d.pipe.Path
@@ -115,25 +115,25 @@ func (n *Network) Change(from, to string, f func(p *netpath.Path)) error {
 	})
 }
 
-// Cut drops what one region sends to another, until it is called with false.
+// Cut drops all packets from one region to another, until it is called again with cut set to false.
 func (n *Network) Cut(from, to string, cut bool) error {
 	return n.change(from, to, func(d *direction) { d.cut = cut })
 }
 
-// Path returns the path from one region to another, and what it has carried.
+// Path returns the path from one region to another, and its traffic counters.
 func (n *Network) Path(from, to string) (p netpath.Path, t Traffic, err error) {
 	err = n.change(from, to, func(d *direction) { p, t = d.pipe.Path, d.traffic })
 	return p, t, err
 }
 
-// Load is what the network itself costs and does wrong.
+// Load describes the CPU cost and the accuracy of the emulation.
 type Load struct {
-	// Processor is the processor time of the thread that moves the packets.
+	// Processor is the CPU time of the thread that forwards the packets.
 	Processor time.Duration
-	// Packets is how many it has delivered, and Late how many of them by more than 2 ms too late,
-	// because the thread got no processor.
+	// Packets is the number of packets delivered. Late is how many of them were more than 2 ms late because the thread
+	// was not scheduled in time.
 	Packets, Late uint64
-	// Refused counts packets that a TUN device did not take.
+	// Refused counts packets that could not be written to a TUN device.
 	Refused uint64
 }
 

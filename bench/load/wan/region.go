@@ -9,23 +9,24 @@ import (
 	"time"
 )
 
-// Region is a network namespace with an address for clients and more for servers.
+// Region is a network namespace with one address for clients and several for servers.
 type Region struct {
 	name  string
 	index int
 	tun   int // file descriptor
 
-	// work is run by a thread in the namespace. Processes that it starts are killed when it ends.
-	work  chan func()
-	ended chan struct{}
+	// work receives functions to run on a thread inside the namespace. Processes started by that thread are killed when
+	// it exits.
+	work   chan func()
+	exited chan struct{}
 }
 
-// openRegion starts the region's thread, which makes the namespace and stays in it.
+// openRegion starts the region's thread, which creates the namespace and stays in it.
 func openRegion(name string, index int) (*Region, error) {
-	r := &Region{name: name, index: index, tun: -1, work: make(chan func()), ended: make(chan struct{})}
+	r := &Region{name: name, index: index, tun: -1, work: make(chan func()), exited: make(chan struct{})}
 	entered := make(chan error)
-	go besideMain(func() {
-		defer close(r.ended)
+	go onOwnThread(func() {
+		defer close(r.exited)
 		tun, err := enter(r)
 		r.tun = tun
 		entered <- err
@@ -37,24 +38,24 @@ func openRegion(name string, index int) (*Region, error) {
 		}
 	})
 	if err := <-entered; err != nil {
-		<-r.ended
+		<-r.exited
 		return nil, err
 	}
 	return r, nil
 }
 
-// besideMain calls f in a thread of its own, which ends with f. It is never the first thread of the
-// process, because the namespace of that one is taken for that of the process.
-func besideMain(f func()) {
+// onOwnThread calls f on a dedicated thread that exits when f returns. It never uses the main thread, because the main
+// thread's namespace is reported as the namespace of the whole process.
+func onOwnThread(f func()) {
 	runtime.LockOSThread()
 	if !onMainThread() {
-		f() // the thread ends with the goroutine, because it stays locked
+		f() // the thread stays locked, so it exits with the goroutine
 		return
 	}
 	ended := make(chan struct{})
-	go func() { // on another thread, as this one is taken
+	go func() { // runs on another thread, because the main thread is locked
 		defer close(ended)
-		besideMain(f)
+		onOwnThread(f)
 	}()
 	<-ended
 	runtime.UnlockOSThread()
@@ -62,45 +63,45 @@ func besideMain(f func()) {
 
 func (r *Region) close() {
 	close(r.work)
-	<-r.ended
+	<-r.exited
 	closeFile(r.tun)
 }
 
-// Name is the name of the region.
+// Name returns the name of the region.
 func (r *Region) Name() string { return r.name }
 
-// ClientIP is the address from which processes in the region connect.
+// ClientIP returns the source address of processes in the region.
 func (r *Region) ClientIP() string { return r.ip(1) }
 
 // firstServer is the last byte of the first server's address.
 const firstServer = 10
 
-// MaxServers is how many servers a region can have.
+// MaxServers is the maximum number of servers in a region.
 const MaxServers = 200
 
-// ServerIP is an address for a server in the region to listen on. i counts from 0.
+// ServerIP returns the listen address for the region's i-th server, counting from 0.
 func (r *Region) ServerIP(i int) string { return r.ip(firstServer + i) }
 
 func (r *Region) ip(host int) string {
 	return fmt.Sprintf("%d.%d.%d.%d", network[0], network[1], r.index+1, host)
 }
 
-// Do calls f in a thread inside the region, one f at a time. Sockets that f opens belong to the
-// region for good.
+// Do calls f on a thread inside the region. Calls are serialised. Sockets that f opens remain in the region's
+// namespace.
 func (r *Region) Do(f func() error) error {
 	err := make(chan error, 1)
 	r.work <- func() { err <- f() }
 	return <-err
 }
 
-// Start starts a process inside the region. It is killed when this process ends.
+// Start starts a process inside the region. The child is killed when this process exits.
 func (r *Region) Start(cmd *exec.Cmd) error {
 	DieWithParent(cmd)
 	return r.Do(cmd.Start)
 }
 
-// dialTimeout limits Dial. It holds up others who use the region, and is only for addresses of the
-// region itself, which answer at once or not at all.
+// dialTimeout limits Dial, which blocks other users of the region. Dial is meant for addresses inside the region, which
+// respond immediately or not at all.
 const dialTimeout = 2 * time.Second
 
 // Dial connects to an IP address and port as a process inside the region would.

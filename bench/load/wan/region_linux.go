@@ -15,8 +15,8 @@ import (
 const (
 	tunDevice = "/dev/net/tun"
 	tunName   = "wan0"
-	// tunQueue is how many packets wait if this process gets no processor: a tenth of a second of
-	// 1 Gbit/s in full packets. The default, 500, loses bursts of keyframes on a busy machine.
+	// tunQueue is how many packets can be queued while this process is not scheduled: 100 ms of full-size packets at 1
+	// Gbit/s. With the default of 500, keyframe bursts are dropped on a busy machine.
 	tunQueue = 8192
 )
 
@@ -24,7 +24,7 @@ func onMainThread() bool { return unix.Gettid() == os.Getpid() }
 
 func closeFile(fd int) { _ = unix.Close(fd) }
 
-// DieWithParent makes the kernel kill the process when the thread that starts it ends.
+// DieWithParent makes the kernel kill the process when the thread that started it exits.
 func DieWithParent(cmd *exec.Cmd) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
@@ -32,10 +32,11 @@ func DieWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 }
 
-// enter moves this thread to a new namespace, and returns the TUN device that leads out of it.
+// enter moves this thread into a new network namespace, and returns the TUN device that connects it to the other
+// regions.
 func enter(r *Region) (int, error) {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-		return -1, unavailable("a network namespace", err)
+		return -1, unavailable("creating a network namespace", err)
 	}
 	fd, err := unix.Open(tunDevice, unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -55,15 +56,16 @@ func setUp(fd int, r *Region) error {
 	}
 	req.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
 	if err := unix.IoctlIfreq(fd, unix.TUNSETIFF, req); err != nil {
-		return unavailable("a TUN device", err)
+		return unavailable("creating a TUN device", err)
 	}
-	// Clients would offer IPv6 addresses that lead nowhere. Kernels without IPv6 have no such file.
+	// Disable IPv6, or clients would offer unreachable IPv6 candidates. The file does not exist on kernels without
+	// IPv6.
 	err = os.WriteFile("/proc/sys/net/ipv6/conf/all/disable_ipv6", []byte("1"), 0)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return unavailable("a network without IPv6", err)
+		return unavailable("disabling IPv6", err)
 	}
-	// The whole range of the region is local, so that servers find their addresses without an
-	// interface for each, and clients offer only their own.
+	// Route the region's whole address range as local. Servers can then bind their addresses without an interface for
+	// each, and clients offer only the client address as a candidate.
 	return ip(
 		"link set lo up",
 		fmt.Sprintf("link set %s up mtu 1500 txqueuelen %d", tunName, tunQueue),
@@ -77,20 +79,20 @@ func unavailable(what string, err error) error {
 	hint := ""
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		hint = "; run it as root, or use running nodes with --target"
+		hint = "; run as root, or test running nodes with --target"
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, unix.ENODEV):
 		hint = "; load the module with:  modprobe tun"
 	}
 	return fmt.Errorf("%w: %s: %w%s", ErrUnavailable, what, err, hint)
 }
 
-// ip runs commands of ip(8), one a line.
+// ip runs a batch of ip(8) commands.
 func ip(lines ...string) error {
 	cmd := exec.Command("ip", "-batch", "-")
 	cmd.Stdin = strings.NewReader(strings.Join(lines, "\n") + "\n")
 	out, err := cmd.CombinedOutput()
 	if errors.Is(err, exec.ErrNotFound) {
-		return fmt.Errorf("%w: it needs ip; install it with:  apt-get install iproute2", ErrUnavailable)
+		return fmt.Errorf("%w: the ip command was not found; install it with:  apt-get install iproute2", ErrUnavailable)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: ip: %w: %s", ErrUnavailable, err, strings.TrimSpace(string(out)))

@@ -8,16 +8,16 @@ import (
 	"maille/bench/load/netpath"
 )
 
-// Traffic counts the packets of one direction between two regions. Bytes are those of IP packets.
+// Traffic counts the packets in one direction between two regions. Bytes includes the IP headers.
 type Traffic struct {
-	Packets, Bytes uint64 // sent, whether they arrived or not
-	Lost           uint64 // by the loss of the path
-	Queue          uint64 // the queue of the path was full
-	TooBig         uint64 // larger than the MTU
-	Cut            uint64 // the path was cut
+	Packets, Bytes uint64 // sent, whether or not they arrived
+	Lost           uint64 // dropped by the path's loss model
+	Queue          uint64 // dropped because the queue was full
+	TooBig         uint64 // dropped because they exceeded the MTU
+	Cut            uint64 // dropped because the path was cut
 }
 
-// direction is one way between two regions.
+// direction is the state of the one-way path from one region to another.
 type direction struct {
 	pipe    *netpath.Pipe
 	flow    netpath.Flow
@@ -25,22 +25,22 @@ type direction struct {
 	traffic Traffic
 }
 
-// packet is an IP packet on its way.
+// packet is an IP packet in flight.
 type packet struct {
-	at   int64 // when it arrives, in nanoseconds since the start of the network
+	at   int64 // arrival time, in nanoseconds since the network started
 	seq  uint64
-	to   int // region
+	to   int // destination region
 	data []byte
 }
 
-// router decides what happens to packets between regions. The time is an argument.
+// router delays or drops the packets between regions. It does not read the clock; callers pass in the time.
 type router struct {
-	mu         sync.Mutex    // guards what follows
-	directions [][]direction // by region of the sender and of the receiver
+	mu         sync.Mutex    // guards directions
+	directions [][]direction // indexed by source region, then destination region
 
-	flying queue // the rest belongs to the loop
-	seq    uint64
-	free   [][]byte
+	inFlight queue // this and the following fields are owned by the loop
+	seq      uint64
+	free     [][]byte
 }
 
 func newRouter(regions int, seed uint64) *router {
@@ -54,8 +54,8 @@ func newRouter(regions int, seed uint64) *router {
 	return r
 }
 
-// regionOf returns the region of an IPv4 packet's destination (RFC 791 section 3.1), or false if it
-// has none.
+// regionOf returns the region that contains an IPv4 packet's destination address (RFC 791 section 3.1), or false if
+// there is none.
 func (r *router) regionOf(b []byte) (int, bool) {
 	const headerSize = 20
 	if len(b) < headerSize || b[0]>>4 != 4 || b[16] != network[0] || b[17] != network[1] {
@@ -65,7 +65,7 @@ func (r *router) regionOf(b []byte) (int, bool) {
 	return region, region >= 0 && region < len(r.directions)
 }
 
-// route takes a packet that a region sends at a time, and copies what it keeps.
+// route schedules or drops a packet that region from sent at now. It does not retain b.
 func (r *router) route(now int64, from int, b []byte) {
 	to, ok := r.regionOf(b)
 	if !ok || to == from {
@@ -95,7 +95,7 @@ func (r *router) route(now int64, from int, b []byte) {
 			d.traffic.TooBig++
 		case netpath.Arrives:
 			r.seq++
-			heap.Push(&r.flying, packet{at: at, seq: r.seq, to: to, data: append(r.buffer(), b...)})
+			heap.Push(&r.inFlight, packet{at: at, seq: r.seq, to: to, data: append(r.buffer(), b...)})
 		}
 	}
 }
@@ -116,21 +116,21 @@ func (r *router) buffer() []byte {
 	return make([]byte, 0, netpath.DefaultMTU)
 }
 
-// deliver calls write with each packet that has arrived by now, and returns when the next one does,
-// or -1 if none is on its way.
+// deliver calls write for each packet that is due by now. It returns the arrival time of the next packet, or -1 if none
+// is in flight.
 func (r *router) deliver(now int64, write func(packet)) int64 {
-	for len(r.flying) > 0 {
-		if r.flying[0].at > now {
-			return r.flying[0].at
+	for len(r.inFlight) > 0 {
+		if r.inFlight[0].at > now {
+			return r.inFlight[0].at
 		}
-		p := heap.Pop(&r.flying).(packet)
+		p := heap.Pop(&r.inFlight).(packet)
 		write(p)
 		r.free = append(r.free, p.data[:0])
 	}
 	return -1
 }
 
-// queue is a heap of packets; the first one arrives next.
+// queue is a min-heap of packets, ordered by arrival time.
 type queue []packet
 
 func (q queue) Len() int { return len(q) }
@@ -147,6 +147,6 @@ func (q *queue) Pop() any {
 	return p
 }
 
-// network is the first half of every address: the range for benchmarks, 198.18.0.0/15 (RFC 2544
-// section C.2.2). The third byte is the region, from 1.
+// network is the first two bytes of every address, taken from the benchmarking range 198.18.0.0/15 (RFC 2544 section
+// C.2.2). The third byte is the region number, starting at 1.
 var network = binary.BigEndian.AppendUint16(nil, 198<<8|18)

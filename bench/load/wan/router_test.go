@@ -7,7 +7,7 @@ import (
 	"maille/bench/load/netpath"
 )
 
-// ipv4 is an IP packet from one region to another, with a mark to recognise it.
+// ipv4 returns an IP packet from one region to another, with a marker byte that identifies it.
 func ipv4(from, to, mark byte) []byte {
 	b := make([]byte, 100)
 	b[0] = 0x45
@@ -16,7 +16,7 @@ func ipv4(from, to, mark byte) []byte {
 	return b
 }
 
-func TestPacketsArriveAfterTheDelayOfTheirPath(t *testing.T) {
+func TestRouterDelaysPackets(t *testing.T) {
 	r := newRouter(3, 1)
 	r.directions[0][1].pipe = netpath.NewPipe(netpath.Path{Delay: 5 * time.Millisecond})
 	r.directions[0][2].pipe = netpath.NewPipe(netpath.Path{Delay: 2 * time.Millisecond})
@@ -37,7 +37,7 @@ func TestPacketsArriveAfterTheDelayOfTheirPath(t *testing.T) {
 	}
 }
 
-func TestPacketsThatLeadNowhereAreDropped(t *testing.T) {
+func TestUnroutablePacketsAreDropped(t *testing.T) {
 	r := newRouter(2, 1)
 	elsewhere := ipv4(0, 1, 0)
 	elsewhere[16] = 8
@@ -48,18 +48,18 @@ func TestPacketsThatLeadNowhereAreDropped(t *testing.T) {
 		"to the region before the first": ipv4(0, 255, 0), "elsewhere": elsewhere, "IPv6": v6,
 	} {
 		r.route(0, 0, b)
-		if len(r.flying) > 0 {
-			t.Fatalf("%s: it is on its way", name)
+		if len(r.inFlight) > 0 {
+			t.Fatalf("%s: the packet was not dropped", name)
 		}
 	}
 }
 
-func TestWhatIsWrongWithAPath(t *testing.T) {
+func TestMeasuredWrong(t *testing.T) {
 	path := netpath.Path{Delay: 10 * time.Millisecond, Loss: 0.05}
 	for want, m := range map[string]Measured{
-		"":                                 {Delay: 10_400 * time.Microsecond, Loss: 0.07},
-		"a > b takes 12.0 ms, not 10.0 ms": {Delay: 12 * time.Millisecond, Loss: 0.05},
-		"a > b loses 20.0 %, not 5.0 %":    {Delay: 10 * time.Millisecond, Loss: 0.2},
+		"": {Delay: 10_400 * time.Microsecond, Loss: 0.07},
+		"a > b has a latency of 12.0 ms instead of 10.0 ms": {Delay: 12 * time.Millisecond, Loss: 0.05},
+		"a > b has 20.0% loss instead of 5.0%":              {Delay: 10 * time.Millisecond, Loss: 0.2},
 	} {
 		m.From, m.To, m.Path, m.Expected = "a", "b", path, path.Delay
 		if got := m.Wrong(); got != want {

@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// open skips the test on machines that cannot have such a network.
+// open opens a network, or skips the test if this machine does not support the emulation.
 func open(t *testing.T, regions ...string) *Network {
 	t.Helper()
 	n, err := Open(regions, 1)
@@ -31,7 +31,7 @@ func open(t *testing.T, regions ...string) *Network {
 	return n
 }
 
-func TestPathsGiveWhatTheyPromise(t *testing.T) {
+func TestPathsMatchProfile(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -51,7 +51,7 @@ func TestPathsGiveWhatTheyPromise(t *testing.T) {
 		}
 		for _, m := range all {
 			t.Log(m)
-			// A machine with other work delays packets, so only what is far off is a mistake here.
+			// A busy machine delays packets, so only large deviations fail the test.
 			if m.Delay < m.Path.Delay || m.Delay > m.Expected+20*time.Millisecond {
 				t.Errorf("%v, want %v", m, m.Expected)
 			}
@@ -62,7 +62,7 @@ func TestPathsGiveWhatTheyPromise(t *testing.T) {
 	}
 }
 
-func TestProcessesOfARegionHaveItsNetwork(t *testing.T) {
+func TestProcessRunsInRegionNamespace(t *testing.T) {
 	n := open(t, "paris", "lyon")
 	var out strings.Builder
 	cmd := exec.Command("ip", "-brief", "address")
@@ -78,7 +78,7 @@ func TestProcessesOfARegionHaveItsNetwork(t *testing.T) {
 	}
 }
 
-func TestACutPathCarriesNothingInOneDirection(t *testing.T) {
+func TestCutDropsOneDirection(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -103,8 +103,8 @@ func TestACutPathCarriesNothingInOneDirection(t *testing.T) {
 	}
 }
 
-// A server has an address of its own, and clients of its region and of others reach it.
-func TestServersAreReachedFromAllRegions(t *testing.T) {
+// A server has its own address, which clients can reach from every region.
+func TestServersAreReachableFromAllRegions(t *testing.T) {
 	n := open(t, "paris", "lyon")
 	paris := n.Region("paris")
 	addr := net.JoinHostPort(paris.ServerIP(3), "7880")
@@ -119,7 +119,7 @@ func TestServersAreReachedFromAllRegions(t *testing.T) {
 			t.Errorf("from %s: %v", from, err)
 			continue
 		}
-		// Clients offer this address for media. That of an interface is one that they know.
+		// Clients offer this address as an ICE candidate, so it must be one that they can discover on an interface.
 		if got, want := c.LocalAddr().(*net.TCPAddr).IP.String(), n.Region(from).ClientIP(); got != want {
 			t.Errorf("from %s the address is %s, want %s", from, got, want)
 		}
