@@ -8,7 +8,7 @@ import (
 	"github.com/pion/srtp/v3"
 )
 
-// BenchmarkOpen is the cost of reading the payload of a packet of full size.
+// BenchmarkOpen measures the cost of decrypting a full-size packet.
 func BenchmarkOpen(b *testing.B) {
 	certificate, err := selfsign.GenerateSelfSigned()
 	if err != nil {

@@ -1,3 +1,3 @@
-// Package wire reads the media of hundreds of participants in one goroutine. Each participant has a complete WebRTC
-// connection, but its stack sees no media: Socket keeps RTP back, and Keys decrypts it.
+// Package wire lets one goroutine read the media of hundreds of participants. Each participant has a complete WebRTC
+// connection, but media bypasses its pion stack: Socket withholds RTP from pion, and Keys decrypts it.
 package wire

@@ -15,38 +15,38 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// maxHandshakes bounds the DTLS connections of one participant that Keys remembers. Each connection to a room has
-// two at most.
+// maxHandshakes limits how many DTLS handshakes Keys remembers for one participant. Each connection to a room uses at
+// most two.
 const maxHandshakes = 8
 
-// Keys decrypts the media that arrives for one participant, outside of pion. Pion writes the secrets of its DTLS
-// handshakes to it, and Hello sees the rest that the SRTP keys are made from (RFC 5764 section 4.2).
+// Keys decrypts one participant's incoming media outside pion. It derives the SRTP keys (RFC 5764 section 4.2) from the
+// secrets that pion writes to its DTLS key log, and from the server random that Hello extracts from the handshake.
 type Keys struct {
-	mu      sync.Mutex // guards what pion's goroutines write, up to the empty line
+	mu      sync.Mutex // guards the next three fields, which pion's goroutines write
 	secrets []secret
-	servers [][]byte // random numbers of DTLS servers
-	version int      // counts changes of the two
+	servers [][]byte // random values from ServerHello messages
+	version int      // incremented when secrets or servers changes
 
-	// The rest belongs to the goroutine that calls Open.
-	made     int // version that contexts are made from
+	// The remaining fields are owned by the goroutine that calls Open.
+	derived  int // the version from which contexts was derived
 	contexts []*srtp.Context
 	bySSRC   map[uint32]*srtp.Context
 }
 
 type secret struct{ client, master []byte }
 
-// Configure makes pion's connections use these keys, and ciphers that Keys knows.
+// Configure makes pion write its DTLS secrets to k, and restricts it to the ciphers that Keys supports.
 func (k *Keys) Configure(e *webrtc.SettingEngine) {
 	e.SetDTLSKeyLogWriter(k)
 	e.SetDTLSCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256)
 	e.SetSRTPProtectionProfiles(dtls.SRTP_AEAD_AES_128_GCM)
 }
 
-// Write takes a line of a key log: "CLIENT_RANDOM", the random number of the client, and the master secret.
+// Write parses one key log line: "CLIENT_RANDOM", the client random and the master secret.
 func (k *Keys) Write(line []byte) (int, error) {
 	fields := bytes.Fields(line)
 	if len(fields) != 3 {
-		return 0, errors.New("keys: unknown key log")
+		return 0, errors.New("keys: malformed key log line")
 	}
 	client, err := hex.DecodeString(string(fields[1]))
 	if err != nil {
@@ -64,11 +64,11 @@ func (k *Keys) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// Hello looks for the ServerHello of a DTLS handshake in a packet that arrived.
+// Hello records the server random if the received packet is a DTLS ServerHello.
 func (k *Keys) Hello(b []byte) {
 	const (
 		handshake, serverHello = 22, 2
-		kindAt, randomAt       = 13, 13 + 12 + 2 // after the record header, then the handshake header and a version (RFC 6347)
+		kindAt, randomAt       = 13, 13 + 12 + 2 // offsets: record header, then handshake header and version (RFC 6347)
 	)
 	if len(b) < randomAt+32 || b[0] != handshake || b[kindAt] != serverHello {
 		return
@@ -78,7 +78,7 @@ func (k *Keys) Hello(b []byte) {
 	defer k.mu.Unlock()
 	for _, s := range k.servers {
 		if bytes.Equal(s, random) {
-			return // sent again
+			return // a retransmission
 		}
 	}
 	k.servers = append(k.servers, random)
@@ -86,8 +86,8 @@ func (k *Keys) Hello(b []byte) {
 	k.version++
 }
 
-// Open decrypts an RTP packet into dst, and returns its payload. The error says that it is damaged, or has other
-// keys. One goroutine may call it.
+// Open decrypts an RTP packet into dst and returns its payload. It fails if the packet is corrupt or was encrypted with
+// unknown keys. It must be called from a single goroutine.
 func (k *Keys) Open(dst, packet []byte, h *rtp.Header) ([]byte, error) {
 	n, err := h.Unmarshal(packet)
 	if err != nil {
@@ -99,7 +99,7 @@ func (k *Keys) Open(dst, packet []byte, h *rtp.Header) ([]byte, error) {
 			return payload(out, n, h)
 		}
 	}
-	// Which handshake was whose is not known, so the first packet of each stream shows it.
+	// It is not known which handshake a stream belongs to, so try every context on its first packet.
 	k.refresh()
 	for _, c := range k.contexts {
 		if c == k.bySSRC[h.SSRC] {
@@ -110,10 +110,10 @@ func (k *Keys) Open(dst, packet []byte, h *rtp.Header) ([]byte, error) {
 			return payload(out, n, h)
 		}
 	}
-	return nil, errors.New("keys: damaged packet")
+	return nil, errors.New("keys: cannot decrypt RTP packet")
 }
 
-// OpenRTCP decrypts an RTCP packet into dst. The goroutine that calls Open may call it.
+// OpenRTCP decrypts an RTCP packet into dst. It must be called from the same goroutine as Open.
 func (k *Keys) OpenRTCP(dst, packet []byte) ([]byte, error) {
 	if c := k.bySSRC[binary.BigEndian.Uint32(packet[4:])]; c != nil {
 		return c.DecryptRTCP(dst, packet, nil)
@@ -124,17 +124,17 @@ func (k *Keys) OpenRTCP(dst, packet []byte) ([]byte, error) {
 			return out, nil
 		}
 	}
-	return nil, errors.New("keys: damaged report")
+	return nil, errors.New("keys: cannot decrypt RTCP packet")
 }
 
-// payload cuts off the header and the padding (RFC 3550 section 5.1).
+// payload strips the RTP header and padding (RFC 3550 section 5.1).
 func payload(b []byte, header int, h *rtp.Header) ([]byte, error) {
 	b = b[header:]
 	if !h.Padding {
 		return b, nil
 	}
 	if len(b) == 0 || int(b[len(b)-1]) > len(b) {
-		return nil, errors.New("keys: wrong padding")
+		return nil, errors.New("keys: invalid padding")
 	}
 	return b[:len(b)-int(b[len(b)-1])], nil
 }
@@ -145,10 +145,10 @@ func (k *Keys) refresh() {
 	if k.bySSRC == nil {
 		k.bySSRC = make(map[uint32]*srtp.Context)
 	}
-	if k.made == k.version {
+	if k.derived == k.version {
 		return
 	}
-	k.made, k.contexts = k.version, nil
+	k.derived, k.contexts = k.version, nil
 	for _, s := range k.secrets {
 		for _, server := range k.servers {
 			config := srtp.Config{Profile: srtp.ProtectionProfileAeadAes128Gcm}
@@ -163,7 +163,7 @@ func (k *Keys) refresh() {
 	}
 }
 
-// exporter makes keying material from the secrets of a handshake (RFC 5705).
+// exporter derives keying material from the secrets of a handshake (RFC 5705).
 type exporter struct {
 	secret
 	server []byte

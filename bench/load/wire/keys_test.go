@@ -15,13 +15,13 @@ import (
 	"github.com/pion/transport/v5/dpipe"
 )
 
-// overheard shows keys each packet that arrives.
-type overheard struct {
+// sniffingConn passes every received packet to keys.Hello.
+type sniffingConn struct {
 	net.Conn
 	keys *Keys
 }
 
-func (o overheard) Read(b []byte) (int, error) {
+func (o sniffingConn) Read(b []byte) (int, error) {
 	n, err := o.Conn.Read(b)
 	o.keys.Hello(b[:n])
 	return n, err
@@ -32,7 +32,7 @@ func handshake(t testing.TB, keys *Keys, certificate tls.Certificate) *dtls.Conn
 	t.Helper()
 	a, b := dpipe.Pipe()
 	profile := dtls.WithSRTPProtectionProfiles(dtls.SRTP_AEAD_AES_128_GCM)
-	client, err := dtls.ClientWithOptions(dtlsnet.PacketConnFromConn(overheard{a, keys}), a.RemoteAddr(), profile,
+	client, err := dtls.ClientWithOptions(dtlsnet.PacketConnFromConn(sniffingConn{a, keys}), a.RemoteAddr(), profile,
 		dtls.WithInsecureSkipVerify(true), dtls.WithKeyLogWriter(keys), dtls.WithCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256))
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +53,7 @@ func handshake(t testing.TB, keys *Keys, certificate tls.Certificate) *dtls.Conn
 	return server
 }
 
-// A participant has two connections. Keys finds out which one a stream is on.
+// A participant has two connections. Keys determines which one each stream belongs to.
 func TestKeysOpenMediaOfEachHandshake(t *testing.T) {
 	certificate, err := selfsign.GenerateSelfSigned()
 	if err != nil {
@@ -105,7 +105,7 @@ func TestKeysOpenMediaOfEachHandshake(t *testing.T) {
 			}
 			sealed[len(sealed)-1] ^= 1
 			if _, err := keys.Open(nil, sealed, &h); err == nil {
-				t.Error("a damaged packet is taken")
+				t.Error("a corrupt packet was accepted")
 			}
 		}
 	}

@@ -19,8 +19,9 @@ func IsRTCP(b []byte) bool {
 	return len(b) >= 8 && b[0]>>6 == 2 && b[1]&0x7f >= 64 && b[1]&0x7f < 96
 }
 
-// ReadRTCP calls senderReport for each sender report in a decrypted RTCP packet, with its SSRC and the middle 32 bits of
-// its time, which receivers return (RFC 3550 section 6.4). It reports whether the packet has a NACK or a PLI (RFC 4585).
+// ReadRTCP calls senderReport for each sender report in a decrypted RTCP packet, passing its SSRC and the middle 32
+// bits of its NTP timestamp, which receivers echo (RFC 3550 section 6.4). It reports whether the packet contains a NACK
+// or a PLI (RFC 4585).
 func ReadRTCP(b []byte, senderReport func(ssrc, sent uint32)) (requests bool) {
 	for len(b) >= 4 {
 		size := 4 * (int(binary.BigEndian.Uint16(b[2:])) + 1)
@@ -42,18 +43,17 @@ func ReadRTCP(b []byte, senderReport func(ssrc, sent uint32)) (requests bool) {
 	return requests
 }
 
-// Format is what the server's description says about its packets.
+// Format holds the RTP parameters from the server's SDP.
 type Format struct {
 	RTX       [128]bool // by payload type
 	Audio     [128]bool
-	Transport uint8 // ID of the header extension with transport-wide sequence numbers, or 0
-	REMB      bool  // the server wants REMB
-	// Repaired has the SSRC of the media for each SSRC of retransmissions.
+	Transport uint8 // ID of the transport-wide sequence number extension, or 0
+	REMB      bool  // the server accepts REMB
+	// Repaired maps each RTX SSRC to its media SSRC.
 	Repaired map[uint32]uint32
 }
 
-// ParseFormat parses an SDP. It relies on the IDs being the same in all m-lines, as servers
-// make them.
+// ParseFormat parses an SDP. It assumes that IDs are the same in all m-lines, which is how servers assign them.
 func ParseFormat(text string) *Format {
 	f := &Format{Repaired: make(map[uint32]uint32)}
 	for line := range strings.Lines(text) {
@@ -63,7 +63,7 @@ func ParseFormat(text string) *Format {
 			number, codec, _ := strings.Cut(rest, " ")
 			if n, err := strconv.ParseUint(number, 10, 7); err == nil {
 				codec, _, _ = strings.Cut(codec, "/")
-				f.RTX[n], f.Audio[n] = strings.EqualFold(codec, "rtx"), strings.Contains(rest, "/48000") // Opus, also in RED
+				f.RTX[n], f.Audio[n] = strings.EqualFold(codec, "rtx"), strings.Contains(rest, "/48000") // Opus, with or without RED
 			}
 		case "a=extmap":
 			number, uri, _ := strings.Cut(rest, " ")
@@ -85,8 +85,8 @@ func ParseFormat(text string) *Format {
 	return f
 }
 
-// Extension returns the value of a header extension of two bytes (RFC 8285, both forms). SRTP
-// does not encrypt the header.
+// Extension returns the value of a header extension that is two bytes long, in either header format of RFC 8285. It
+// works on SRTP packets, because their headers are not encrypted.
 func Extension(b []byte, id uint8) (value uint16, ok bool) {
 	at := 12 + 4*int(b[0]&15)
 	if id == 0 || b[0]&0x10 == 0 || len(b) < at+4 {

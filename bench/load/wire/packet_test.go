@@ -7,7 +7,7 @@ import (
 	"github.com/pion/rtp"
 )
 
-func TestMediaIsToldFromOtherPackets(t *testing.T) {
+func TestPacketClassification(t *testing.T) {
 	for name, tc := range map[string]struct {
 		head        [2]byte
 		media, rtcp bool
@@ -85,7 +85,7 @@ func TestSenderReportsAreFound(t *testing.T) {
 	}
 }
 
-func TestOnlyRequestsAreForPion(t *testing.T) {
+func TestReadRTCPDetectsNACKAndPLI(t *testing.T) {
 	for _, tc := range []struct {
 		rtcp.Packet
 		request bool

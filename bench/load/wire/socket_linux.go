@@ -14,28 +14,28 @@ import (
 )
 
 const (
-	// ReadBatch is how many packets one system call reads from a socket.
+	// ReadBatch is the maximum number of packets that one system call reads from a socket.
 	ReadBatch = 64
-	// maxCoalesced is the most that one read returns with UDP_GRO, in bytes.
+	// maxCoalesced is the maximum size of one read with UDP_GRO, in bytes.
 	maxCoalesced = 1 << 16
-	// receiveBuffer holds the packets that arrive while this process has to wait for the
-	// processor, in bytes.
+	// receiveBuffer is the socket buffer size in bytes. It holds the packets that arrive while this process is not
+	// scheduled.
 	receiveBuffer = 8 << 20
-	// controlQueue bounds the packets that wait for pion.
+	// controlQueue limits the number of packets queued for pion.
 	controlQueue = 256
 )
 
-// Socket is a UDP socket on which no goroutine waits. The Go runtime does not know it, so a
-// packet that arrives wakes nobody, which would use processor time of the sending process. The
-// collector reads it and passes everything except media to pion.
+// Socket is a UDP socket that no goroutine blocks on. It is not registered with the Go runtime's poller, so an arriving
+// packet causes no wake-up, which would cost the sending process CPU time. The collector in package load polls the
+// socket and passes everything except media to pion.
 type Socket struct {
-	transport.UDPConn // nil: pion calls no methods other than those below
+	transport.UDPConn // nil; pion calls only the methods defined below
 	fd                int
 	at                *net.UDPAddr
 	control           chan datagram
-	gone              chan struct{}
+	closed            chan struct{}
 	once              sync.Once
-	writing           sync.RWMutex // held by writers, so that Release cannot take fd from them
+	writing           sync.RWMutex // held by writers, so that Release cannot close fd during a write
 	released          bool
 }
 
@@ -44,14 +44,14 @@ type datagram struct {
 	from *net.UDPAddr
 }
 
-// OpenSocket opens a socket. With coalesced, packets that the server sent with one UDP_SEGMENT
-// call arrive together.
+// OpenSocket opens a socket. If coalesced is true, packets that the server sent in one UDP_SEGMENT call are received
+// together.
 func OpenSocket(at *net.UDPAddr, coalesced bool) (*Socket, error) {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socket", err)
 	}
-	s := &Socket{fd: fd, control: make(chan datagram, controlQueue), gone: make(chan struct{})}
+	s := &Socket{fd: fd, control: make(chan datagram, controlQueue), closed: make(chan struct{})}
 	err = s.open(at)
 	if err == nil && coalesced {
 		err = os.NewSyscallError("UDP_GRO", unix.SetsockoptInt(fd, unix.SOL_UDP, unix.UDP_GRO, 1))
@@ -64,7 +64,7 @@ func OpenSocket(at *net.UDPAddr, coalesced bool) (*Socket, error) {
 }
 
 func (s *Socket) open(at *net.UDPAddr) error {
-	// Without root the kernel's limit applies (net.core.rmem_max). That is enough for some 100 packets.
+	// Without root, the kernel's limit (net.core.rmem_max) applies, which is enough for about 100 packets.
 	if unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, receiveBuffer) != nil {
 		if err := unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_RCVBUF, receiveBuffer); err != nil {
 			return os.NewSyscallError("SO_RCVBUF", err)
@@ -93,7 +93,7 @@ func (s *Socket) ReadFrom(b []byte) (int, net.Addr, error) {
 	select {
 	case d := <-s.control:
 		return copy(b, d.data), d.from, nil
-	case <-s.gone:
+	case <-s.closed:
 		return 0, nil, net.ErrClosed
 	}
 }
@@ -116,17 +116,17 @@ func (s *Socket) WriteTo(b []byte, to net.Addr) (int, error) {
 	return len(b), nil
 }
 
-// SetDeadline ends reading, which is the only reason for which pion calls it.
+// SetDeadline stops reading, because pion calls it only for that purpose.
 func (s *Socket) SetDeadline(time.Time) error      { return s.Close() }
 func (s *Socket) SetWriteDeadline(time.Time) error { return nil }
 
-// Close ends reading. The descriptor stays open until Release, because Batch.Read may be using it.
+// Close stops reading. The descriptor stays open until Release, because Batch.Read may be using it.
 func (s *Socket) Close() error {
-	s.once.Do(func() { close(s.gone) })
+	s.once.Do(func() { close(s.closed) })
 	return nil
 }
 
-// Release closes the descriptor. Only the goroutine that calls Batch.Read may do so, or one that excludes it.
+// Release closes the descriptor. It must not be called concurrently with Batch.Read.
 func (s *Socket) Release() {
 	_ = s.Close()
 	s.writing.Lock()
@@ -137,7 +137,7 @@ func (s *Socket) Release() {
 	}
 }
 
-// Network opens such sockets for pion and passes them to Opened.
+// Network opens a Socket whenever pion listens on UDP, and passes it to Opened.
 type Network struct {
 	*stdnet.Net
 	Coalesced bool
@@ -153,7 +153,7 @@ func (n Network) ListenUDP(_ string, at *net.UDPAddr) (transport.UDPConn, error)
 	return s, nil
 }
 
-// Batch is the memory for a system call that reads several packets.
+// Batch holds the buffers for reading several packets with one system call.
 type Batch struct {
 	headers [ReadBatch]struct {
 		unix.Msghdr
@@ -178,7 +178,7 @@ func NewBatch() *Batch {
 	return b
 }
 
-// Read reads the packets that have arrived, at most ReadBatch.
+// Read reads up to ReadBatch pending packets and returns how many it read.
 func (b *Batch) Read(s *Socket) int {
 	for i := range b.headers {
 		b.headers[i].Namelen = unix.SizeofSockaddrInet4
@@ -194,7 +194,7 @@ func (b *Batch) Read(s *Socket) int {
 
 func (b *Batch) Datagram(i int) []byte { return b.data[i][:b.headers[i].size] }
 
-// Pass gives a datagram to pion. If pion is too slow, it is lost, as in a full socket.
+// Pass hands a datagram to pion. If pion's queue is full, the datagram is dropped, as with a full socket buffer.
 func (b *Batch) Pass(s *Socket, i int, data []byte) {
 	select {
 	case s.control <- datagram{bytes.Clone(data), b.from(i)}:
@@ -208,20 +208,20 @@ func (b *Batch) from(i int) *net.UDPAddr {
 	return &net.UDPAddr{IP: net.IP(append([]byte(nil), name.Addr[:]...)), Port: int(port[0])<<8 | int(port[1])}
 }
 
-// About returns when the kernel received the data, in microseconds. If it has several packets,
-// size is that of each, otherwise 0.
-func (b *Batch) About(i int) (came int64, size int) {
+// About returns the kernel's receive timestamp for datagram i, in microseconds. If the datagram contains several
+// coalesced packets, size is the size of each one; otherwise it is 0.
+func (b *Batch) About(i int) (arrivedAt int64, size int) {
 	oob := b.oob[i][:b.headers[i].Controllen]
 	for len(oob) >= unix.SizeofCmsghdr {
 		h := (*unix.Cmsghdr)(unsafe.Pointer(&oob[0]))
 		data := unsafe.Pointer(&oob[unix.SizeofCmsghdr])
 		switch {
 		case h.Level == unix.SOL_SOCKET && h.Type == unix.SO_TIMESTAMPNS:
-			came = (*unix.Timespec)(data).Nano() / 1e3
+			arrivedAt = (*unix.Timespec)(data).Nano() / 1e3
 		case h.Level == unix.SOL_UDP && h.Type == unix.UDP_GRO:
 			size = int(*(*int32)(data))
 		}
 		oob = oob[min(unix.CmsgSpace(int(h.Len)-unix.SizeofCmsghdr), len(oob)):]
 	}
-	return came, size
+	return arrivedAt, size
 }
