@@ -1,4 +1,4 @@
-about: two regions with a meeting on them do not reach each other for 10 s
+about: a 10 s network partition between two regions during a meeting
 ramp: 8s
 duration: 25s
 regions:

@@ -1,4 +1,4 @@
-about: a disk is full for a while, and another one has wrong bits
+about: one node's disk fills up temporarily, and another's is corrupted
 ramp: 8s
 duration: 35s
 regions:

@@ -1,4 +1,4 @@
-about: a node stands still for 10 s, as in an overloaded virtual machine
+about: a node hangs for 10 s, as on an overloaded virtual machine
 ramp: 8s
 duration: 35s
 regions:

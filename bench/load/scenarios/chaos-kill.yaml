@@ -1,4 +1,4 @@
-about: a node is killed under people who only watch, and starts again
+about: a node whose participants only subscribe is killed and restarted
 ramp: 8s
 duration: 25s
 regions:

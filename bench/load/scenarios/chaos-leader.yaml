@@ -1,4 +1,4 @@
-about: the leader is killed, and starts again
+about: the Raft leader is killed and restarted
 ramp: 8s
 duration: 30s
 regions:

@@ -1,4 +1,4 @@
-about: two of three nodes are killed, rooms open meanwhile, and the nodes return
+about: two of three nodes are killed, a new room is opened, and the nodes restart
 ramp: 8s
 duration: 30s
 regions:

@@ -1,4 +1,4 @@
-about: 5 cameras that 20 people see in full, for what a server needs
+about: 20 subscribers watch 5 cameras at full size, to measure server resource usage
 ramp: 10s
 duration: 30s
 layout: all

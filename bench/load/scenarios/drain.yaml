@@ -1,4 +1,4 @@
-about: a node is stopped for an upgrade, and its people move to others
+about: a node is drained for an upgrade, and its participants migrate to other nodes
 ramp: 10s
 duration: 30s
 regions:

@@ -1,4 +1,4 @@
-about: 150 people join one room within 3 seconds
+about: 150 participants join one room within 3 seconds
 cores: 2
 ramp: 3s
 duration: 30s

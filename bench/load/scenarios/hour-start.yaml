@@ -1,4 +1,4 @@
-about: 1,000 rooms of two people open within a minute
+about: 1,000 two-participant rooms start within a minute
 cores: 6
 ramp: 60s
 duration: 20s

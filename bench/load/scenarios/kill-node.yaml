@@ -1,4 +1,4 @@
-about: a node fails with a third of the people on it
+about: a node that serves a third of the participants is killed
 ramp: 10s
 duration: 25s
 regions:

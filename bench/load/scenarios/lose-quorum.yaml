@@ -1,4 +1,4 @@
-about: three of five voters fail, and the meeting between the others goes on
+about: three of five Raft voters fail while a meeting continues on the other two
 ramp: 10s
 duration: 40s
 regions:

@@ -1,4 +1,4 @@
-about: 5 % of the packets between regions are lost in bursts, at round trips of 100 ms
+about: 5% bursty packet loss and 100 ms RTT between regions
 wan: bad
 ramp: 10s
 duration: 25s

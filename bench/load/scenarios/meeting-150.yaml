@@ -1,4 +1,4 @@
-about: 150 people in three regions, 12 cameras, turns of speech
+about: 150 participants in three regions, with 12 cameras, take turns speaking
 cores: 2
 ramp: 30s
 duration: 60s

@@ -1,4 +1,4 @@
-about: 30 people in three regions, 4 cameras; small enough for any laptop
+about: 30 participants in three regions, with 4 cameras; small enough for any laptop
 ramp: 10s
 duration: 20s
 regions:

@@ -1,4 +1,4 @@
-about: a meeting of 50 people in 10 regions
+about: a meeting of 50 participants in 10 regions
 cores: 2
 ramp: 15s
 duration: 30s

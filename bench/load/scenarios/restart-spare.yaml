@@ -1,4 +1,4 @@
-about: a node is added, and then the others are restarted, one after the other
+about: a spare node is added, followed by a rolling restart of the other nodes
 ramp: 10s
 duration: 55s
 regions:

@@ -1,4 +1,4 @@
-about: all nodes are restarted, one after the other
+about: a rolling restart of all nodes
 ramp: 10s
 duration: 50s
 regions:

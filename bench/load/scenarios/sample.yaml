@@ -1,69 +1,80 @@
-# A load test for:  maille bench run FILE
-# Every field is here. Only regions has to be there. A number or time that is left out is 0, except seed, ramp,
-# duration, frame_rate, rooms and the nodes of a region: these have the values below.
+# A load test scenario. Run it with:  maille bench run FILE
+# This file lists every field, but only regions is required. Omitted numbers and durations default to 0, except for
+# seed, ramp, duration, frame_rate, rooms and a region's nodes, which default to the values below.
 
-# One line for maille bench list.
-about: twelve people in two regions, and a node that fails
+# A one-line description, as shown by maille bench list.
+about: twelve participants in two regions, with a node failure
 
-# The network between the regions: lan, france, europe, world, bad or awful. maille bench list has
-# their figures.
+# The emulated network between the regions: lan, france, europe, world, bad or awful. maille bench list shows their
+# latency and packet loss.
 wan: france
 
-# Repeats the same losses, speakers and order of joining.
+# The random seed. The same seed reproduces the packet loss, the speaking turns and the join order.
 seed: 1
 
-# People join during ramp. settle gives the last ones time to negotiate with the others. Everything is measured for duration after both.
+# Participants join during ramp. settle gives the last ones time to finish negotiating. The measurement then runs for
+# duration.
 ramp: 10s
 settle: 0s
 duration: 30s
 
-# What people see: speaker (one in large, others small), 3x3, 4x4, 5x5, all, which is everybody in full size, or none, which subscribes to no track.
+# Each participant's video layout: speaker (one large tile and thumbnails), 3x3, 4x4, 5x5, all (every video at full
+# size) or none (no subscriptions).
 layout: speaker
-# What cameras send: vp8, vp9 or h264. With no_simulcast they send one encoding instead of three. VP9 always has three
+# The video codec: vp8, vp9 or h264. With no_simulcast, cameras send one encoding instead of three. VP9 always has three
 # spatial layers in one stream.
 codec: vp8
 no_simulcast: false
-# Frames a second, 15 to 30. VP9 is a recording that then plays slower, so its bitrate falls in proportion.
+# Frames per second, 15 to 30. VP9 is a recording that plays more slowly at lower rates, so its bitrate falls in
+# proportion.
 frame_rate: 30
-# For the processor time of servers: all microphones send speech all the time, and who publishes receives nothing.
+# A constant load for measuring server CPU usage: all microphones send speech continuously, and publishers subscribe to
+# nothing.
 steady: false
-# Everybody signals like livekit-client in Chromium: one peer connection, offers with Chromium's codec lists (850 kB at 300 tracks),
-# and WebSocket compression. Otherwise every other participant has two peer connections, and offers list four codecs.
+# Makes every participant signal like livekit-client in Chromium: one peer connection, offers with Chromium's codec
+# lists (850 kB at 300 tracks), and WebSocket compression. Otherwise every second participant uses two peer connections,
+# and offers list four codecs.
 chromium: false
 
-# About how many processors the nodes and the people need together. On a smaller machine, maille bench run says so, and --fit
-# leaves out rooms or people who only watch. 0 is not known.
+# The approximate number of cores that the nodes and participants need in total, or 0 if unknown. On a smaller machine,
+# maille bench run prints a warning, and --fit removes rooms or participants that only subscribe.
 cores: 1
 
-# How many rooms there are. Each has the people below.
+# The number of rooms. Each room has all the participants listed under regions.
 rooms: 1
 
-# Where nodes and people are. Up to as many people have a camera, a microphone and a screen to share as
-# these numbers say. A region without nodes is served by the others. muted_cameras and muted_microphones say how
-# many of them are published muted, by those who join first; such a microphone is unmuted for its turns of speech.
+# The nodes and participants (people) in each region. A region without nodes is served by the other regions.
+# cameras, microphones and screens are the numbers of participants that publish each kind of track. muted_cameras and
+# muted_microphones are how many of those tracks are published muted, by the participants that join first. A muted
+# microphone is unmuted during its speaking turns.
 regions:
   - {name: paris, nodes: 1, people: 8, cameras: 3, microphones: 4, screens: 0, muted_cameras: 0, muted_microphones: 0}
   - {name: lyon, nodes: 1, people: 4, cameras: 1, microphones: 2, screens: 0}
 
-# How often anybody leaves and comes back, each person turns the page of a layout, and anybody mutes or writes to the
-# others. 0s is never.
+# Mean intervals between participant activities; 0s means never.
+#   return: one of the participants leaves and rejoins
+#   page:   each participant switches to the next page of its layout
+#   mute:   one of the participants mutes or unmutes
+#   chat:   one of the participants sends a chat message
 return: 0s
 page: 0s
 mute: 0s
 chat: 0s
 
-# What happens, at times after the ramp. Besides these there are
-#   drain node lyon, add node lyon, kill leader, cut paris-lyon, heal paris-lyon, delay paris-lyon 100ms,
-#   rate paris-lyon 5Mbit, restart node lyon, start node lyon (that was killed), freeze node lyon (for 10 s),
-#   upgrade node lyon and downgrade node lyon (from and to --older), fill disk lyon, free disk lyon,
-#   damage disk lyon (of a killed node), open room lyon
-# kill and drain without a region take the node with the most people. paris>lyon is one direction.
+# The faults to inject, at times relative to the end of the ramp. The other available actions are:
+#   nodes:    drain node lyon, add node lyon, kill leader, restart node lyon, start node lyon (after a kill),
+#             freeze node lyon (for 10 s), upgrade node lyon (from --older), downgrade node lyon (to --older)
+#   network:  cut paris-lyon, heal paris-lyon, delay paris-lyon 100ms, rate paris-lyon 5Mbit
+#   disks:    fill disk lyon, free disk lyon, damage disk lyon (after a kill)
+#   rooms:    open room lyon
+# Without a region, kill and drain choose the node with the most participants. paris>lyon affects only one direction.
 faults:
   - {at: 10s, do: kill node lyon}
   - {at: 20s, do: loss paris-lyon 5%}
 
-# What decides about the verdict. --slo replaces them. gap@lyon.p95 is about the people of one region, and
-# rooms_lost, rooms_wrong and rooms_refused about the records of rooms.
+# The goals that the run must meet to pass. --slo overrides them. A goal such as gap@lyon.p95 covers the participants of
+# one region. rooms_lost, rooms_wrong and rooms_refused count lost rooms, inconsistent room records and failures to
+# open a room.
 goals:
   - join.p95<3s
   - gap.p95<6s

@@ -1,4 +1,4 @@
-about: three nodes become six while rooms open and people come and go
+about: the mesh grows from three to six nodes while participants join and leave
 ramp: 20s
 duration: 30s
 rooms: 10

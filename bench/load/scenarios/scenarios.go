@@ -1,4 +1,4 @@
-// Package scenarios has the load tests that maille brings along, each in a file.
+// Package scenarios contains the built-in load test scenarios, one per YAML file.
 package scenarios
 
 import (
@@ -10,12 +10,12 @@ import (
 //go:embed *.yaml
 var files embed.FS
 
-// sample is the file that explains every field.
+// sample is the name of the scenario file that documents every field.
 const sample = "sample"
 
 // Names lists the scenarios.
 func Names() (out []string) {
-	all, _ := fs.Glob(files, "*.yaml") // the pattern is right
+	all, _ := fs.Glob(files, "*.yaml") // the pattern is valid
 	for _, file := range all {
 		if name := strings.TrimSuffix(file, ".yaml"); name != sample {
 			out = append(out, name)
@@ -24,14 +24,14 @@ func Names() (out []string) {
 	return out
 }
 
-// Read returns the file of a scenario, or false if there is none of this name.
+// Read returns the YAML of the named scenario, or false if there is no such scenario.
 func Read(name string) ([]byte, bool) {
 	b, err := files.ReadFile(name + ".yaml")
 	return b, err == nil && name != sample
 }
 
-// Sample returns a scenario with every field and its explanation.
+// Sample returns a scenario that documents every field.
 func Sample() []byte {
-	b, _ := files.ReadFile(sample + ".yaml") // embedded above
+	b, _ := files.ReadFile(sample + ".yaml") // embedded, so it cannot fail
 	return b
 }

@@ -6,10 +6,10 @@ import (
 	"maille/bench/load/plan"
 )
 
-// Every scenario is valid, and says in one line what it shows.
+// Every scenario is valid and has goals and a one-line description.
 func TestScenarios(t *testing.T) {
 	if len(Names()) == 0 {
-		t.Error("there are none")
+		t.Error("no scenarios found")
 	}
 	for _, name := range Names() {
 		b, ok := Read(name)
@@ -19,7 +19,7 @@ func TestScenarios(t *testing.T) {
 			continue
 		}
 		if s.About == "" || len(s.About) > 80 || len(s.Goals) == 0 {
-			t.Errorf("%s: it needs goals, and about in at most 80 characters", name)
+			t.Errorf("%s: want goals and an about line of at most 80 characters", name)
 		}
 	}
 	if _, err := plan.Parse("sample.yaml", Sample()); err != nil {

@@ -1,4 +1,4 @@
-about: two hours with people who come and go, and a fault every half hour
+about: two hours of participants joining and leaving, with a fault every half hour
 ramp: 30s
 duration: 2h
 return: 5s

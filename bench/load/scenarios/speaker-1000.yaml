@@ -1,4 +1,4 @@
-about: 1,000 people watch one speaker in a small picture
+about: 1,000 participants watch one speaker at low resolution
 cores: 2
 layout: 5x5
 ramp: 60s

@@ -1,4 +1,4 @@
-about: all nodes run another version (--older), are upgraded, and downgraded
+about: a rolling upgrade from another version (--older), followed by a downgrade
 ramp: 10s
 duration: 110s
 regions:

@@ -3,9 +3,9 @@ cores: 2
 ramp: 60s
 settle: 15s
 duration: 60s
-layout: 4x4 # what the grid of components-react shows from 960 pixels of width
+layout: 4x4 # the grid that components-react shows at widths of 960 pixels or more
 codec: vp9
-frame_rate: 20 # Meet asks for 30 (--frame-rate 30), which needs more than 2 cores
+frame_rate: 20 # Meet uses 30 (--frame-rate 30), which needs more than 2 cores
 chromium: true
 regions: # the 12 participants whose camera is on join last
   - {name: paris, people: 60, cameras: 60, microphones: 60, muted_cameras: 55, muted_microphones: 56}

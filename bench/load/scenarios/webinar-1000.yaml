@@ -1,4 +1,4 @@
-about: 1,000 people watch 3 speakers
+about: 1,000 participants watch 3 speakers
 cores: 6
 ramp: 60s
 duration: 60s
