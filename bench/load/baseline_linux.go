@@ -9,13 +9,13 @@ import (
 	"maille/bench/load/usage"
 )
 
-// baseline is what was used and sent before the ramp ended.
+// baseline is a snapshot of the resource usage and send counters, taken when the ramp ends.
 type baseline struct {
 	machine    usage.Machine
 	generator  time.Duration
 	overflowed int
-	strain     strain
-	sent       [2]int64 // sound, video
+	overload   overload
+	sent       [2]int64 // audio, video
 	keyframes  int64
 }
 
@@ -29,8 +29,8 @@ func (r *run) baseline() (b baseline, err error) {
 	if b.overflowed, err = usage.Overflows(); err != nil {
 		return b, err
 	}
-	b.strain = strain{late: r.studio.late.Load(), ticks: r.studio.ticks.Load()}
-	for _, s := range r.studio.sources {
+	b.overload = overload{late: r.sender.late.Load(), ticks: r.sender.ticks.Load()}
+	for _, s := range r.sender.sources {
 		if s.isVideo() {
 			b.sent[1] += s.sent.Load()
 		} else {
@@ -41,8 +41,8 @@ func (r *run) baseline() (b baseline, err error) {
 	return b, nil
 }
 
-// judge returns the use of the machine since the ramp, and why the figures cannot be trusted.
-func (r *run) judge() (m result.Machine, after baseline, tainted []string, err error) {
+// assess returns the machine's CPU usage since the end of the ramp, and any reasons why the results are unreliable.
+func (r *run) assess() (m result.Machine, after baseline, tainted []string, err error) {
 	if after, err = r.baseline(); err != nil || r.before == nil {
 		return m, after, nil, err
 	}
@@ -52,11 +52,11 @@ func (r *run) judge() (m result.Machine, after baseline, tainted []string, err e
 	}
 	used := after.machine.Since(r.before.machine)
 	m = result.Machine{Name: name, Cores: runtime.NumCPU(), All: used.All, Idle: used.Idle, Stolen: used.Stolen, Generator: after.generator - r.before.generator}
-	r.hall.mu.Lock()
-	waited := r.hall.longest
-	r.hall.mu.Unlock()
-	return m, after, judge(m, strain{
-		late: after.strain.late - r.before.strain.late, ticks: after.strain.ticks - r.before.strain.ticks,
+	r.collector.mu.Lock()
+	waited := r.collector.longestWait
+	r.collector.mu.Unlock()
+	return m, after, taintReasons(m, overload{
+		late: after.overload.late - r.before.overload.late, ticks: after.overload.ticks - r.before.overload.ticks,
 		wait: waited, overflowed: after.overflowed - r.before.overflowed,
 	}), nil
 }

@@ -19,92 +19,92 @@ import (
 )
 
 const (
-	// readInterval is how often the sockets are read. The kernel notes when each packet arrived, and
-	// Chromium also looks for missing packets every 20 ms.
+	// readInterval is how often the sockets are read. The kernel timestamps each packet on arrival, and Chromium also
+	// checks for missing packets every 20 ms.
 	readInterval = 20 * time.Millisecond
-	// joinInterval is how often those of people who join are read, so that their handshakes do not take
-	// longer.
+	// joinInterval is how often the sockets of joining participants are read, so that polling does not slow down their
+	// handshakes.
 	joinInterval = 4 * time.Millisecond
-	// congestionInterval is about how often Chromium sends transport-wide feedback.
-	congestionInterval = 100 * time.Millisecond
+	// feedbackInterval is about how often Chromium sends transport-wide feedback.
+	feedbackInterval = 100 * time.Millisecond
 )
 
-// listener receives the media of one participant.
-type listener struct {
-	hall   *hall
-	keys   *wire.Keys
-	format atomic.Pointer[wire.Format] // from the newest description of the server
-	pc     atomic.Pointer[webrtc.PeerConnection]
-	heard  atomic.Int64 // when the newest packet arrived, in µs since 1970
+// receiver receives the media of one participant.
+type receiver struct {
+	collector    *collector
+	keys         *wire.Keys
+	format       atomic.Pointer[wire.Format] // from the server's latest SDP
+	pc           atomic.Pointer[webrtc.PeerConnection]
+	lastPacketAt atomic.Int64 // arrival time of the latest packet, in Unix µs
 
-	// The rest is guarded by the hall.
-	sockets    []*wire.Socket
-	account    *receive.Subscriber
-	ssrc       uint32
-	recorder   *twcc.Recorder
-	congestion time.Time // when transport-wide feedback is due
-	// hoped is when the participant dialled for the first time, in ns since 1970, or 0 if no camera
-	// was on then.
-	hoped int64
+	// The remaining fields are guarded by collector.mu.
+	sockets      []*wire.Socket
+	stats        *receive.Subscriber
+	ssrc         uint32
+	recorder     *twcc.Recorder
+	nextFeedback time.Time // when transport-wide feedback is next due
+	// dialledAt is when the participant first dialled, in Unix ns, or 0 if no camera was on at that time.
+	dialledAt int64
 }
 
-// hall reads the sockets of all listeners from one goroutine, on which their accounts depend.
-type hall struct {
-	began beat
+// collector reads the sockets of all receivers from a single goroutine, because their statistics are not safe for
+// concurrent use.
+type collector struct {
+	epoch epoch
 
-	mu        sync.Mutex // guards what follows, and the listeners
-	listeners []*listener
-	totals    *receive.Totals
-	longest   time.Duration // longest time between two reads
-	batch     *wire.Batch
-	// Memory for one packet.
+	mu          sync.Mutex // guards the fields below and the receivers
+	receivers   []*receiver
+	totals      *receive.Totals
+	longestWait time.Duration // longest interval between two reads
+	batch       *wire.Batch
+	// Scratch space for one packet.
 	plain  []byte
 	header rtp.Header
 	stamp  stamp.Stamp
 }
 
-func newHall(regions int, began beat) *hall {
-	return &hall{began: began, totals: receive.NewTotals(regions), batch: wire.NewBatch(), plain: make([]byte, 1<<11)}
+func newCollector(regions int, epoch epoch) *collector {
+	return &collector{epoch: epoch, totals: receive.NewTotals(regions), batch: wire.NewBatch(), plain: make([]byte, 1<<11)}
 }
 
-func (h *hall) add(region int, ssrc uint32) *listener {
-	l := &listener{hall: h, ssrc: ssrc, account: receive.NewSubscriber(region, ssrc, h.totals)}
+func (h *collector) add(region int, ssrc uint32) *receiver {
+	l := &receiver{collector: h, ssrc: ssrc, stats: receive.NewSubscriber(region, ssrc, h.totals)}
 	l.reset()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.listeners = append(h.listeners, l)
+	h.receivers = append(h.receivers, l)
 	return l
 }
 
-// reset ends a connection and prepares for the next one.
-func (l *listener) reset() {
-	l.hall.mu.Lock()
-	defer l.hall.mu.Unlock()
+// reset releases the current connection's sockets and state, and prepares for the next connection.
+func (l *receiver) reset() {
+	l.collector.mu.Lock()
+	defer l.collector.mu.Unlock()
 	for _, s := range l.sockets {
 		s.Release()
 	}
 	l.sockets, l.keys, l.recorder = nil, new(wire.Keys), twcc.NewRecorder(l.ssrc)
 	l.pc.Store(nil)
 	l.format.Store(new(wire.Format))
-	l.account.Disconnected()
+	l.stats.Disconnected()
 }
 
-// leave says that the participant has left on purpose and will return.
-func (l *listener) leave() {
-	l.hall.mu.Lock()
-	defer l.hall.mu.Unlock()
-	l.account.Leave()
+// leave records that the participant has left deliberately and will rejoin.
+func (l *receiver) leave() {
+	l.collector.mu.Lock()
+	defer l.collector.mu.Unlock()
+	l.stats.Leave()
 }
 
-// own adds a socket that pion opened.
-func (l *listener) own(s *wire.Socket) {
-	l.hall.mu.Lock()
-	defer l.hall.mu.Unlock()
+// addSocket registers a socket that pion opened.
+func (l *receiver) addSocket(s *wire.Socket) {
+	l.collector.mu.Lock()
+	defer l.collector.mu.Unlock()
 	l.sockets = append(l.sockets, s)
 }
 
-// run reads until done is closed.
-func (h *hall) run(done <-chan struct{}) {
+// run polls the sockets until done is closed.
+func (h *collector) run(done <-chan struct{}) {
 	last, due := time.Now(), time.Now()
 	joining := false
 	for {
@@ -122,7 +122,7 @@ func (h *hall) run(done <-chan struct{}) {
 		all := !now.Before(due)
 		h.mu.Lock()
 		joining = false
-		for _, l := range h.listeners {
+		for _, l := range h.receivers {
 			joins := l.pc.Load() == nil && len(l.sockets) > 0
 			joining = joining || joins
 			if all || joins {
@@ -131,24 +131,24 @@ func (h *hall) run(done <-chan struct{}) {
 				}
 			}
 			if all {
-				l.answer(now)
+				l.sendFeedback(now)
 			}
 		}
 		if all {
-			h.longest = max(h.longest, now.Sub(last))
-			last, due = now, h.began.next(now, readInterval)
+			h.longestWait = max(h.longestWait, now.Sub(last))
+			last, due = now, h.epoch.next(now, readInterval)
 		}
 		h.mu.Unlock()
 	}
 }
 
-func (h *hall) read(l *listener, s *wire.Socket) {
+func (h *collector) read(l *receiver, s *wire.Socket) {
 	f := l.format.Load()
 	for {
 		n := h.batch.Read(s)
 		for i := range n {
-			came, size := h.batch.About(i)
-			l.heard.Store(came)
+			arrivedAt, size := h.batch.About(i)
+			l.lastPacketAt.Store(arrivedAt)
 			for b := h.batch.Datagram(i); len(b) > 0; {
 				packet := b
 				if size > 0 {
@@ -156,12 +156,12 @@ func (h *hall) read(l *listener, s *wire.Socket) {
 				}
 				b = b[len(packet):]
 				if wire.IsMedia(packet) {
-					h.take(l, f, packet, came)
+					h.handleRTP(l, f, packet, arrivedAt)
 					continue
 				}
-				// pion needs only the requests to its senders. A report about an SSRC that it does not know can deadlock it if
-				// that arrives while the peer connection closes.
-				if wire.IsRTCP(packet) && !h.report(l, packet, came) {
+				// pion needs only the NACKs and PLIs for its senders. A report about an unknown SSRC can deadlock pion
+				// if it arrives while the peer connection is closing.
+				if wire.IsRTCP(packet) && !h.handleRTCP(l, packet, arrivedAt) {
 					continue
 				}
 				l.keys.Hello(packet)
@@ -174,18 +174,18 @@ func (h *hall) read(l *listener, s *wire.Socket) {
 	}
 }
 
-// rtpHeader is the size of an RTP header without extensions, in bytes.
-const rtpHeader = 12
+// rtpHeaderSize is the size of an RTP header without extensions, in bytes.
+const rtpHeaderSize = 12
 
-// take accounts for a packet that arrived at a time in microseconds.
-func (h *hall) take(l *listener, f *wire.Format, packet []byte, came int64) {
+// handleRTP decrypts an RTP packet and adds it to the statistics. arrivedAt is in Unix µs.
+func (h *collector) handleRTP(l *receiver, f *wire.Format, packet []byte, arrivedAt int64) {
 	ssrc := binary.BigEndian.Uint32(packet[8:])
 	if seq, ok := wire.Extension(packet, f.Transport); ok {
-		l.recorder.Record(ssrc, seq, came)
+		l.recorder.Record(ssrc, seq, arrivedAt)
 	}
 	kind := packet[1] & 0x7f
 	p := receive.Packet{
-		At: came * 1000, SSRC: ssrc, Seq: binary.BigEndian.Uint16(packet[2:]), Size: len(packet),
+		At: arrivedAt * 1000, SSRC: ssrc, Seq: binary.BigEndian.Uint16(packet[2:]), Size: len(packet),
 		Video: !f.Audio[kind], Repair: f.RTX[kind],
 	}
 	payload, err := l.keys.Open(h.plain, packet, &h.header)
@@ -195,60 +195,60 @@ func (h *hall) take(l *listener, f *wire.Format, packet []byte, came int64) {
 		}
 		p.SSRC, p.Seq, payload = f.Repaired[ssrc], binary.BigEndian.Uint16(payload), payload[2:] // RFC 4588 section 4
 	}
-	p.Marked, p.Bare = h.header.Marker, len(payload)+rtpHeader
+	p.Marked, p.Bare = h.header.Marker, len(payload)+rtpHeaderSize
 	if found, intact := clip.Stamp(&h.stamp, payload); found {
 		p.Stamp, p.Damaged = &h.stamp, !intact
 	}
-	l.account.Take(p)
+	l.stats.Take(p)
 }
 
-// report notes the sender reports in a packet that arrived at a time in microseconds. It reports whether the packet
+// handleRTCP records the sender reports in an RTCP packet. arrivedAt is in Unix µs. It reports whether the packet
 // requests a retransmission or a keyframe.
-func (h *hall) report(l *listener, packet []byte, came int64) (requests bool) {
+func (h *collector) handleRTCP(l *receiver, packet []byte, arrivedAt int64) (requests bool) {
 	plain, err := l.keys.OpenRTCP(h.plain, packet)
-	return err == nil && wire.ReadRTCP(plain, func(ssrc, sent uint32) { l.account.SenderReport(ssrc, sent, came*1000) })
+	return err == nil && wire.ReadRTCP(plain, func(ssrc, sent uint32) { l.stats.SenderReport(ssrc, sent, arrivedAt*1000) })
 }
 
-// answer sends the RTCP that is due.
-func (l *listener) answer(now time.Time) {
+// sendFeedback sends any RTCP feedback that is due.
+func (l *receiver) sendFeedback(now time.Time) {
 	pc := l.pc.Load()
 	if pc == nil {
 		return
 	}
 	var out []rtcp.Packet
-	if now.After(l.congestion) {
-		l.congestion = now.Add(congestionInterval)
+	if now.After(l.nextFeedback) {
+		l.nextFeedback = now.Add(feedbackInterval)
 		out = l.recorder.BuildFeedbackPacket()
 	}
-	if out = append(out, l.account.Feedback(now.UnixNano())...); len(out) > 0 {
-		_ = pc.WriteRTCP(out) // a connection that ended is noticed elsewhere
+	if out = append(out, l.stats.Feedback(now.UnixNano())...); len(out) > 0 {
+		_ = pc.WriteRTCP(out) // a closed connection is detected elsewhere
 	}
 }
 
-// sum returns what was counted so far. The caller holds mu.
-func (h *hall) sum() counts {
+// sum returns the current totals. The caller must hold mu.
+func (h *collector) sum() counts {
 	t := h.totals
 	return counts{received: t.Sound.Received + t.Video.Received, lost: t.Sound.Lost + t.Video.Lost, bytes: t.Sound.Bytes + t.Video.Bytes}
 }
 
-// begin forgets what was counted so far, and returns it.
-func (h *hall) begin(now time.Time) counts {
+// resetCounts resets the counters and returns their previous values.
+func (h *collector) resetCounts(now time.Time) counts {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	before, t := h.sum(), h.totals
-	t.Sound, t.Video, t.Encodings, t.Events, h.longest = result.Count{}, result.Count{}, [4]int64{}, result.Events{}, 0
+	t.Sound, t.Video, t.Encodings, t.Events, h.longestWait = result.Count{}, result.Count{}, [4]int64{}, result.Events{}, 0
 	t.Jitter.Reset()
 	for _, to := range t.Needed {
 		clear(to)
 	}
-	for _, l := range h.listeners {
-		l.account.Begin(now.UnixNano())
+	for _, l := range h.receivers {
+		l.stats.Begin(now.UnixNano())
 	}
 	return before
 }
 
-// finish writes the counts into the results.
-func (h *hall) finish(out *result.Result, regions []string, now time.Time) {
+// finish copies the counters to out.
+func (h *collector) finish(out *result.Result, regions []string, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.totals
@@ -261,23 +261,23 @@ func (h *hall) finish(out *result.Result, regions []string, now time.Time) {
 			}
 		}
 	}
-	for _, l := range h.listeners {
-		sound, picture, hasSound, hasPicture := l.account.Gaps(now.UnixNano())
-		if hasSound {
-			out.SoundGaps.Add(sound)
+	for _, l := range h.receivers {
+		audio, video, hasAudio, hasVideo := l.stats.Gaps(now.UnixNano())
+		if hasAudio {
+			out.SoundGaps.Add(audio)
 		}
-		if hasPicture {
-			out.PictureGaps.Add(picture)
+		if hasVideo {
+			out.PictureGaps.Add(video)
 		}
-		if first := l.account.FirstPicture; first > 0 && l.hoped > 0 {
-			out.Picture.Add(time.Duration(first - l.hoped))
+		if first := l.stats.FirstPicture; first > 0 && l.dialledAt > 0 {
+			out.Picture.Add(time.Duration(first - l.dialledAt))
 		}
 	}
 }
 
-// close releases all sockets, after run has ended.
-func (h *hall) close() {
-	for _, l := range h.listeners {
+// close releases all sockets. It must be called after run has returned.
+func (h *collector) close() {
+	for _, l := range h.receivers {
 		l.reset()
 	}
 }

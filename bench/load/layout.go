@@ -6,29 +6,30 @@ import (
 	"slices"
 )
 
-// window is the size of the browser window that people see a meeting in, in pixels.
+// The size of the simulated browser window, in pixels.
 const windowWidth, windowHeight = 1280, 720
 
-// picture is a camera or screen of somebody else in the room.
-type picture struct {
+// remoteVideo is another participant's camera or screen share.
+type remoteVideo struct {
 	sid, identity string
 	screen, muted bool
 }
 
-// tile is how large a picture is shown, in pixels. Zero is not at all.
+// tile is the displayed size of a video, in pixels. The zero value means hidden.
 type tile struct{ width, height uint32 }
 
-// sideTiles is how many small pictures fit beside the speaker.
+// sideTiles is the number of thumbnails next to the speaker.
 const sideTiles = 5
 
-// view returns the size of each picture, by sid. With the speaker layout, a screen or else the speaker is large.
-func view(layout string, page int, all []picture, speaker string) map[string]tile {
+// tileSizes returns the displayed size of each video, by sid. In the speaker layout, the large tile shows a screen
+// share if there is one, and otherwise the speaker.
+func tileSizes(layout string, page int, all []remoteVideo, speaker string) map[string]tile {
 	sizes := make(map[string]tile, len(all))
 	for _, p := range all {
 		sizes[p.sid] = tile{}
 	}
-	shown := slices.DeleteFunc(slices.Clone(all), func(p picture) bool { return p.muted })
-	rank := func(p picture) int {
+	shown := slices.DeleteFunc(slices.Clone(all), func(p remoteVideo) bool { return p.muted })
+	rank := func(p remoteVideo) int {
 		switch {
 		case p.screen:
 			return 0
@@ -37,7 +38,7 @@ func view(layout string, page int, all []picture, speaker string) map[string]til
 		}
 		return 2
 	}
-	slices.SortFunc(shown, func(a, b picture) int {
+	slices.SortFunc(shown, func(a, b remoteVideo) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.identity, b.identity), cmp.Compare(a.sid, b.sid))
 	})
 	if len(shown) == 0 || layout == "none" {
@@ -70,5 +71,5 @@ func checkLayout(layout string) error {
 	case "speaker", "3x3", "4x4", "5x5", "all", "none":
 		return nil
 	}
-	return fmt.Errorf("layout %q; there are speaker, 3x3, 4x4, 5x5, all and none", layout)
+	return fmt.Errorf("unknown layout %q; use one of speaker, 3x3, 4x4, 5x5, all, none", layout)
 }

@@ -12,7 +12,7 @@ import (
 	"maille/bench/load/result"
 )
 
-func TestPeopleTakeTurns(t *testing.T) {
+func TestParticipantsTakeTurns(t *testing.T) {
 	for _, share := range []float64{1, .33} {
 		c := &conversation{rand: rand.New(rand.NewPCG(1, 2)), speakers: 4, share: share, speaker: -1}
 		var spoke [4]time.Duration
@@ -36,7 +36,7 @@ func TestPeopleTakeTurns(t *testing.T) {
 			}
 		}
 		if want := share * float64(meanTurn) / float64(meanTurn+meanPause); math.Abs(sum-want) > .03 {
-			t.Errorf("somebody speaks for %.2f of the time, want %.2f", sum, want)
+			t.Errorf("speech fills %.2f of the time, want %.2f", sum, want)
 		}
 		if changes < 1000 {
 			t.Errorf("%d changes", changes)
@@ -44,8 +44,9 @@ func TestPeopleTakeTurns(t *testing.T) {
 	}
 }
 
-// While a publisher is cut off, others miss pictures. While it is away on purpose or muted, there are none.
-func TestPicturesAreNumberedWhileNobodyGetsThem(t *testing.T) {
+// Frame numbers advance while a publisher is disconnected, so that subscribers see a gap. They do not advance while it
+// is muted or has left deliberately.
+func TestFrameNumbersAdvanceWhileDisconnected(t *testing.T) {
 	var cut, away, muted source
 	away.away.Store(true)
 	muted.muted.Store(true)
@@ -53,22 +54,22 @@ func TestPicturesAreNumberedWhileNobodyGetsThem(t *testing.T) {
 		s.tick(time.Now(), time.Now(), nil, nil)
 	}
 	if cut.number != 1 || away.number != 0 || muted.number != 0 {
-		t.Errorf("%d, %d and %d pictures, want 1, 0 and 0", cut.number, away.number, muted.number)
+		t.Errorf("%d, %d and %d frames, want 1, 0 and 0", cut.number, away.number, muted.number)
 	}
 }
 
 func TestLayouts(t *testing.T) {
-	var all []picture
+	var all []remoteVideo
 	for _, name := range strings.Split("abcdefghijkl", "") {
-		all = append(all, picture{sid: name, identity: name})
+		all = append(all, remoteVideo{sid: name, identity: name})
 	}
 	all[3].muted = true
-	screen := append([]picture{{sid: "screen", identity: "z", screen: true}}, all...)
+	screen := append([]remoteVideo{{sid: "screen", identity: "z", screen: true}}, all...)
 	for name, tc := range map[string]struct {
 		layout string
 		page   int
-		all    []picture
-		shown  string // sids, the first of which has the width
+		all    []remoteVideo
+		shown  string // visible sids; width applies to the first
 		width  uint32
 	}{
 		"speaker":        {"speaker", 0, all, "g a b c e f", 960},
@@ -81,9 +82,9 @@ func TestLayouts(t *testing.T) {
 		"none":           {"none", 0, all, "", 0},
 		"nobody":         {"4x4", 0, nil, "", 0},
 	} {
-		sizes := view(tc.layout, tc.page, tc.all, "g")
+		sizes := tileSizes(tc.layout, tc.page, tc.all, "g")
 		if len(sizes) != len(tc.all) {
-			t.Errorf("%s: %d of %d pictures have a size", name, len(sizes), len(tc.all))
+			t.Errorf("%s: %d of %d videos have a size", name, len(sizes), len(tc.all))
 		}
 		shown := strings.Fields(tc.shown)
 		for sid, size := range sizes {
@@ -104,7 +105,7 @@ func plan() Plan {
 	}
 }
 
-func TestPlansAreChecked(t *testing.T) {
+func TestPlanValidation(t *testing.T) {
 	p := plan()
 	b, err := json.Marshal(p)
 	if err != nil {
@@ -117,17 +118,17 @@ func TestPlansAreChecked(t *testing.T) {
 		t.Errorf("%+v %v", p, err)
 	}
 	for want, change := range map[string]func(*Plan){
-		"there are speaker, 3x3, 4x4, 5x5, all and none": func(p *Plan) { p.Layout = "2x2" },
-		"there are vp8, vp9, h264":                       func(p *Plan) { p.Codec = "av1" },
-		"it has to be 15 to 30":                          func(p *Plan) { p.FrameRate = 60 },
-		"no API key and secret":                          func(p *Plan) { p.Key.Secret = "" },
-		"name a time such as 30s":                        func(p *Plan) { p.Duration = 0 },
-		"each person can have one of each":               func(p *Plan) { p.Groups[0].Cameras = 3 },
-		"it has to be like ws://127.0.0.1:7880":          func(p *Plan) { p.Groups[1].URL = "127.0.0.1:7880" },
-		`URL "http://x"; it has to be like ws://12`:      func(p *Plan) { p.Groups[1].Others = []string{"http://x"} },
-		"one process plays 1 to 10000":                   func(p *Plan) { p.Groups[0].Rooms = 1e6 },
-		"0 people; one process plays":                    func(p *Plan) { p.Groups = nil },
-		"it has to be above 0 and up to 1":               func(p *Plan) { p.Talk = math.NaN() },
+		"use one of speaker, 3x3, 4x4, 5x5, all, none": func(p *Plan) { p.Layout = "2x2" },
+		"use one of vp8, vp9, h264":                    func(p *Plan) { p.Codec = "av1" },
+		"it must be between 15 and 30":                 func(p *Plan) { p.FrameRate = 60 },
+		"missing API key or secret":                    func(p *Plan) { p.Key.Secret = "" },
+		"use a positive duration such as 30s":          func(p *Plan) { p.Duration = 0 },
+		"at most one of each":                          func(p *Plan) { p.Groups[0].Cameras = 3 },
+		"use a URL such as ws://127.0.0.1:7880":        func(p *Plan) { p.Groups[1].URL = "127.0.0.1:7880" },
+		`URL "http://x"; use a URL such as ws://`:      func(p *Plan) { p.Groups[1].Others = []string{"http://x"} },
+		"one process can simulate 1 to 10000":          func(p *Plan) { p.Groups[0].Rooms = 1e6 },
+		"the plan has 0 participants":                  func(p *Plan) { p.Groups = nil },
+		"it must be greater than 0 and at most 1":      func(p *Plan) { p.Talk = math.NaN() },
 	} {
 		p := plan()
 		change(&p)
@@ -137,28 +138,28 @@ func TestPlansAreChecked(t *testing.T) {
 	}
 }
 
-func TestJudgeFindsWhyFiguresAreTainted(t *testing.T) {
+func TestTaintReasons(t *testing.T) {
 	fine := result.Machine{All: 20 * time.Second, Idle: 9 * time.Second}
 	for name, tc := range map[string]struct {
 		machine result.Machine
-		strain  strain
+		strain  overload
 		want    string
 	}{
-		"fine":        {machine: fine, strain: strain{late: 10, ticks: 1000}},
-		"full":        {machine: result.Machine{All: 20 * time.Second}, want: "the machine was full, 0% idle"},
+		"fine":        {machine: fine, strain: overload{late: 10, ticks: 1000}},
+		"full":        {machine: result.Machine{All: 20 * time.Second}, want: "the machine was overloaded (0% idle)"},
 		"stolen":      {machine: result.Machine{All: 20 * time.Second, Idle: 9 * time.Second, Stolen: time.Second}, want: "other virtual machines took 5%"},
-		"late media":  {machine: fine, strain: strain{late: 11, ticks: 1000}, want: "11 of 1000 pictures"},
-		"long wait":   {machine: fine, strain: strain{wait: time.Second}, want: "waited for up to 1s"},
-		"full socket": {machine: fine, strain: strain{overflowed: 1}, want: "1 packets found a full socket"},
+		"late media":  {machine: fine, strain: overload{late: 11, ticks: 1000}, want: "11 of 1000 video frames"},
+		"long wait":   {machine: fine, strain: overload{wait: time.Second}, want: "waited up to 1s"},
+		"full socket": {machine: fine, strain: overload{overflowed: 1}, want: "1 packets were dropped"},
 	} {
-		got := judge(tc.machine, tc.strain)
+		got := taintReasons(tc.machine, tc.strain)
 		if len(got) > 1 || !strings.Contains(strings.Join(got, ""), tc.want) || (len(got) == 0) != (tc.want == "") {
 			t.Errorf("%s: %q", name, got)
 		}
 	}
 }
 
-// A microphone that is published muted asks to be unmuted for each turn, and speaks only after that.
+// A microphone that is published muted requests an unmute for each turn, and speaks only afterwards.
 func TestMutedMicrophonesUnmuteForTheirTurns(t *testing.T) {
 	talk := &conversation{rand: rand.New(rand.NewPCG(1, 2)), share: .5, speaker: -1}
 	s, err := newMicrophone("a", 0, talk)
@@ -168,11 +169,11 @@ func TestMutedMicrophonesUnmuteForTheirTurns(t *testing.T) {
 	changed := make(chan struct{}, 1)
 	s.turnChanged = changed
 	s.muted.Store(true)
-	began, turns := time.Unix(0, 0), 0
+	start, turns := time.Unix(0, 0), 0
 	var unmuted time.Duration
-	for at := time.Duration(0); at < 2*time.Minute; at += soundInterval {
+	for at := time.Duration(0); at < 2*time.Minute; at += audioInterval {
 		before := s.number
-		s.tick(began.Add(at), began, nil, nil)
+		s.tick(start.Add(at), start, nil, nil)
 		if s.number != before && (s.muted.Load() || at-unmuted < unmuteLead) {
 			t.Fatalf("speech at %s; muted %t, unmuted at %s", at, s.muted.Load(), unmuted)
 		}

@@ -20,26 +20,26 @@ import (
 )
 
 const (
-	// joinTimeout bounds one join.
+	// joinTimeout limits one join attempt.
 	joinTimeout = 30 * time.Second
-	// settled is how long a session lasts until the next one is joined without waiting.
-	settled = 5 * time.Second
-	// silentTime is how long nothing arrives from a node that has failed. Others send more often to
-	// everybody who hears or sees somebody.
-	silentTime = 200 * time.Millisecond
-	// resumeTimeout bounds one attempt to continue a session.
+	// stableSession is how long a session must last for the reconnect backoff to be reset.
+	stableSession = 5 * time.Second
+	// mediaTimeout is how long media must be absent before the node is assumed to have failed. A healthy node sends
+	// more often than this to every participant that receives audio or video.
+	mediaTimeout = 200 * time.Millisecond
+	// resumeTimeout limits one attempt to resume a session.
 	resumeTimeout = 5 * time.Second
-	// settleTime is how long a participant waits for further changes of the meeting before it tells the
-	// server what it looks at, as livekit-client does.
-	settleTime = 100 * time.Millisecond
+	// layoutDebounce is how long a participant waits for further changes in the room before it sends its track settings
+	// to the server, as livekit-client does.
+	layoutDebounce = 100 * time.Millisecond
 )
 
-// retries are the times that livekit-client waits before it reconnects (DefaultReconnectPolicy). The last one
-// repeats.
-var retries = [...]time.Duration{0, 300 * time.Millisecond, 1200 * time.Millisecond, 2700 * time.Millisecond, 4800 * time.Millisecond, 7 * time.Second}
+// retryDelays are the delays between livekit-client's reconnection attempts (DefaultReconnectPolicy). The last one is
+// repeated.
+var retryDelays = [...]time.Duration{0, 300 * time.Millisecond, 1200 * time.Millisecond, 2700 * time.Millisecond, 4800 * time.Millisecond, 7 * time.Second}
 
-// person is one participant.
-type person struct {
+// participant is one simulated participant.
+type participant struct {
 	run      *run
 	group    *Group
 	room     string
@@ -47,86 +47,86 @@ type person struct {
 	single   bool // joins with one peer connection for both directions
 	rand     *rand.Rand
 	sources  []*source
-	ear      *listener
+	receiver *receiver
 	// connected is read by other goroutines.
 	connected atomic.Bool
-	pong      atomic.Int64 // ns since 1970 of the newest answer to a ping
-	// changed has a value if the pictures or the speaker have changed since arrange.
+	pong      atomic.Int64 // time of the latest pong, in Unix ns
+	// changed is signalled when the video tracks or the active speaker have changed since the last updateLayout.
 	changed chan struct{}
-	// moved says that another node has taken over the session.
+	// moved is set when another node has taken over the session.
 	moved atomic.Bool
-	// resumed has a value if the server has accepted to continue the session.
+	// resumed is signalled when the server accepts a resume.
 	resumed chan struct{}
-	// turn has a value if a muted microphone's turn of speech has started or ended.
+	// turn is signalled when the speaking turn of a muted microphone starts or ends.
 	turn    chan struct{}
-	cameras atomic.Bool // a camera was on at the join
-	joined  bool        // guarded by the run
+	cameras atomic.Bool // a camera was on when the participant joined
+	joined  bool        // guarded by run.mu
 
-	// Fingerprints of the server's certificates, by the connection that it offers and that it answers.
-	// They belong to the goroutine of signal.
+	// Fingerprints of the server's certificates in its offers and in its answers. They are owned by the goroutine that
+	// calls signal.
 	offers, answers string
 
-	mu       sync.Mutex // guards what follows, which signalling changes
-	pictures map[string][]picture
-	speaker  string
-	names    map[string]string // identities by sid
-	left     []picture         // of those who left on purpose since arrange
+	mu      sync.Mutex // guards the fields below, which signal updates
+	videos  map[string][]remoteVideo
+	speaker string
+	names   map[string]string // identities by sid
+	left    []remoteVideo     // tracks whose publishers left deliberately since the last updateLayout
 
-	// The rest belongs to the goroutine of play.
-	page  int
-	asked map[string]tile // sizes that the server knows
-	token string          // newest one of a session that broke, with which SDKs join again
+	// The remaining fields are owned by the goroutine that calls simulate.
+	page      int
+	requested map[string]tile // sizes last sent to the server
+	token     string          // latest token of a dropped session; SDKs rejoin with it
 }
 
-// play takes part in the meeting until ctx ends.
-func (p *person) play(ctx context.Context) {
+// simulate keeps the participant in the meeting until ctx is done.
+func (p *participant) simulate(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
-		if !wait(ctx, retries[min(attempt, len(retries)-1)]) {
+		if !wait(ctx, retryDelays[min(attempt, len(retryDelays)-1)]) {
 			return
 		}
 		dialled := time.Now()
 		c, err := p.join(ctx, attempt)
 		if err != nil {
 			if strings.Contains(err.Error(), "HTTP 401") {
-				p.token = "" // apps make a new one then
+				p.token = "" // an application would create a new token
 			}
-			p.ear.reset()
+			p.receiver.reset()
 			if ctx.Err() == nil {
 				p.run.failed(err)
 			}
 			continue
 		}
 		p.run.joined(p, dialled, time.Now(), p.cameras.Load())
-		begun := time.Now()
-		back := p.meet(ctx, c)
-		for back == 0 {
-			next := p.carryOn(ctx, c)
+		joinedAt := time.Now()
+		away := p.attend(ctx, c)
+		for away == 0 {
+			next := p.reconnect(ctx, c)
 			if next == nil {
 				break
 			}
 			c = next
-			back = p.meet(ctx, c)
+			away = p.attend(ctx, c)
 		}
 		for _, s := range p.sources {
-			s.away.Store(back > 0)
-			s.end()
+			s.away.Store(away > 0)
+			s.detach()
 		}
-		if ctx.Err() != nil || back > 0 {
+		if ctx.Err() != nil || away > 0 {
 			_ = c.Close()
 		} else {
 			_ = c.Drop()
 		}
-		p.ear.reset()
-		if back > 0 {
-			p.ear.leave()
+		p.receiver.reset()
+		if away > 0 {
+			p.receiver.leave()
 			p.token = ""
 		} else {
 			p.token = c.Token()
 		}
-		if !wait(ctx, back) {
+		if !wait(ctx, away) {
 			return
 		}
-		if time.Since(begun) > settled {
+		if time.Since(joinedAt) > stableSession {
 			attempt = -1
 		}
 	}
@@ -146,7 +146,7 @@ func wait(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-func (p *person) join(ctx context.Context, attempt int) (*client.Client, error) {
+func (p *participant) join(ctx context.Context, attempt int) (*client.Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	plan := &p.run.plan
@@ -168,19 +168,19 @@ func (p *person) join(ctx context.Context, attempt int) (*client.Client, error) 
 	return c, nil
 }
 
-// connect joins the meeting, or continues the session of an earlier client.
-func (p *person) connect(ctx context.Context, attempt int, token string, after *client.Client) (*client.Client, error) {
+// connect joins the meeting or, if after is set, resumes the session of that client.
+func (p *participant) connect(ctx context.Context, attempt int, token string, after *client.Client) (*client.Client, error) {
 	to := p.group.node(attempt)
-	api, err := p.stack(to)
+	api, err := p.newAPI(to)
 	if err != nil {
 		return nil, err
 	}
 	p.offers, p.answers = "", ""
 	p.moved.Store(false)
 	p.mu.Lock()
-	p.asked = make(map[string]tile)
+	p.requested = make(map[string]tile)
 	if after == nil {
-		p.pictures, p.names = make(map[string][]picture), make(map[string]string)
+		p.videos, p.names = make(map[string][]remoteVideo), make(map[string]string)
 	}
 	p.mu.Unlock()
 	c, err := client.Connect(ctx, client.Options{
@@ -192,12 +192,13 @@ func (p *person) connect(ctx context.Context, attempt int, token string, after *
 	if err != nil {
 		return nil, err
 	}
-	p.ear.pc.Store(c.Subscriber())
+	p.receiver.pc.Store(c.Subscriber())
 	return c, nil
 }
 
-// meet takes part until the connection or ctx ends. If the participant leaves for a while, it returns for how long.
-func (p *person) meet(ctx context.Context, c *client.Client) (back time.Duration) {
+// attend runs the participant's activities until the connection closes or ctx is done. If the participant leaves
+// temporarily, it returns how long to stay away.
+func (p *participant) attend(ctx context.Context, c *client.Client) (away time.Duration) {
 	p.pong.Store(time.Now().UnixNano())
 	p.connected.Store(true)
 	defer p.connected.Store(false)
@@ -205,11 +206,11 @@ func (p *person) meet(ctx context.Context, c *client.Client) (back time.Duration
 	timeout := max(time.Duration(c.Join().PingTimeout)*time.Second, 2*interval)
 	ping := time.NewTicker(interval)
 	defer ping.Stop()
-	silent := time.NewTimer(timeout)
-	defer silent.Stop()
-	var quiet <-chan time.Time
+	pongTimer := time.NewTimer(timeout)
+	defer pongTimer.Stop()
+	var debounce <-chan time.Time
 	changed := p.changed
-	leave, page, mute, chat := p.later(p.run.plan.Return), p.later(p.run.plan.Page), p.later(p.run.plan.Mute), p.later(p.run.plan.Chat)
+	leave, page, mute, chat := p.afterRandom(p.run.plan.Return), p.afterRandom(p.run.plan.Page), p.afterRandom(p.run.plan.Mute), p.afterRandom(p.run.plan.Chat)
 	for {
 		select {
 		case <-ctx.Done():
@@ -218,12 +219,12 @@ func (p *person) meet(ctx context.Context, c *client.Client) (back time.Duration
 			return 0
 		case <-leave:
 			return awayTime
-		case <-silent.C: // like livekit-client, which does not wait for its next ping
+		case <-pongTimer.C: // like livekit-client, which does not wait for its next ping
 			left := timeout - time.Since(time.Unix(0, p.pong.Load()))
 			if left <= 0 {
 				return 0
 			}
-			silent.Reset(left)
+			pongTimer.Reset(left)
 		case <-ping.C:
 			if c.Subscriber().ConnectionState() >= webrtc.PeerConnectionStateFailed {
 				return 0
@@ -232,48 +233,49 @@ func (p *person) meet(ctx context.Context, c *client.Client) (back time.Duration
 		case <-page:
 			p.page++
 			notify(p.changed)
-			page = p.later(p.run.plan.Page)
+			page = p.afterRandom(p.run.plan.Page)
 		case <-mute:
 			for _, s := range p.sources {
 				s.mute(c, !s.muted.Load())
 			}
-			mute = p.later(p.run.plan.Mute)
+			mute = p.afterRandom(p.run.plan.Mute)
 		case <-p.turn:
 			microphone := p.sources[0]
 			microphone.mute(c, !microphone.hasTurn.Load())
 		case <-chat:
 			_ = c.SendData(true, []byte("hello from "+p.identity))
-			chat = p.later(p.run.plan.Chat)
+			chat = p.afterRandom(p.run.plan.Chat)
 		case <-changed:
 			if p.moved.Load() {
 				return 0
 			}
-			changed, quiet = nil, time.After(settleTime)
-		case <-quiet:
-			changed, quiet = p.changed, nil
-			p.arrange(c)
+			changed, debounce = nil, time.After(layoutDebounce)
+		case <-debounce:
+			changed, debounce = p.changed, nil
+			p.updateLayout(c)
 		}
 	}
 }
 
-// awayTime is how long somebody stays away who leaves and comes back.
+// awayTime is how long a participant that leaves temporarily stays away.
 const awayTime = 5 * time.Second
 
-// later returns a channel that gets a value after a random time with a mean, or never if that is 0.
-func (p *person) later(mean time.Duration) <-chan time.Time {
+// afterRandom returns a channel that fires after an exponentially distributed delay with the given mean. If mean is 0,
+// it never fires.
+func (p *participant) afterRandom(mean time.Duration) <-chan time.Time {
 	if mean <= 0 {
 		return nil
 	}
 	return time.After(time.Duration(p.rand.ExpFloat64() * float64(mean)))
 }
 
-// arrange tells the server how large each picture is shown, as livekit-client does with adaptiveStream.
-func (p *person) arrange(c *client.Client) {
+// updateLayout sends the displayed size of each video track to the server, as livekit-client does with adaptiveStream.
+func (p *participant) updateLayout(c *client.Client) {
 	p.mu.Lock()
-	var all []picture
-	for _, pictures := range p.pictures {
-		for _, one := range pictures {
-			if size, known := p.asked[one.sid]; !one.muted || !known || size != (tile{}) { // most are muted and hidden already
+	var all []remoteVideo
+	for _, videos := range p.videos {
+		for _, one := range videos {
+			if size, known := p.requested[one.sid]; !one.muted || !known || size != (tile{}) { // most tracks are muted and already hidden
 				all = append(all, one)
 			}
 		}
@@ -281,22 +283,22 @@ func (p *person) arrange(c *client.Client) {
 	speaker, left := p.speaker, p.left
 	p.left = nil
 	p.mu.Unlock()
-	sizes := view(p.run.plan.Layout, p.page, all, speaker)
+	sizes := tileSizes(p.run.plan.Layout, p.page, all, speaker)
 	now := time.Now().UnixNano()
-	p.run.hall.mu.Lock()
-	for _, one := range append(left, all...) { // who has returned is in both
+	p.run.collector.mu.Lock()
+	for _, one := range append(left, all...) { // a publisher that has rejoined is in both lists
 		source := livekit.TrackSource_CAMERA
 		if one.screen {
 			source = livekit.TrackSource_SCREEN_SHARE
 		}
-		p.ear.account.Expect(stamp.Track(one.identity, int32(source)), sizes[one.sid] != tile{}, now)
+		p.receiver.stats.Expect(stamp.Track(one.identity, int32(source)), sizes[one.sid] != tile{}, now)
 	}
-	p.run.hall.mu.Unlock()
+	p.run.collector.mu.Unlock()
 	for sid, size := range sizes {
-		if known, ok := p.asked[sid]; ok && known == size {
+		if known, ok := p.requested[sid]; ok && known == size {
 			continue
 		}
-		p.asked[sid] = size
+		p.requested[sid] = size
 		_ = c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_TrackSetting{TrackSetting: &livekit.UpdateTrackSettings{
 			TrackSids: []string{sid}, Disabled: size == tile{}, Width: size.width, Height: size.height,
 		}}})

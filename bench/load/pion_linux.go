@@ -17,8 +17,8 @@ import (
 
 const levelURI = "urn:ietf:params:rtp-hdrext:ssrc-audio-level"
 
-// codecs registers what browsers offer.
-func codecs(m *webrtc.MediaEngine) error {
+// registerCodecs registers the codecs that browsers offer.
+func registerCodecs(m *webrtc.MediaEngine) error {
 	feedback := []webrtc.RTCPFeedback{
 		{Type: webrtc.TypeRTCPFBGoogREMB},
 		{Type: webrtc.TypeRTCPFBTransportCC},
@@ -28,7 +28,7 @@ func codecs(m *webrtc.MediaEngine) error {
 	}
 	if err := m.RegisterCodec(webrtc.RTPCodecParameters{PayloadType: 111, RTPCodecCapability: webrtc.RTPCodecCapability{
 		MimeType: webrtc.MimeTypeOpus, ClockRate: 48000, Channels: 2, SDPFmtpLine: "minptime=10;useinbandfec=1",
-		RTCPFeedback: []webrtc.RTCPFeedback{{Type: webrtc.TypeRTCPFBNACK}}, // as livekit-client asks for
+		RTCPFeedback: []webrtc.RTCPFeedback{{Type: webrtc.TypeRTCPFBNACK}}, // livekit-client enables this too
 	}}, webrtc.RTPCodecTypeAudio); err != nil {
 		return err
 	}
@@ -54,27 +54,27 @@ func codecs(m *webrtc.MediaEngine) error {
 	return nil
 }
 
-// plainRepairs makes interceptors that send a packet again as it was, although the client offers a format for
-// retransmissions. Pion would mark these like media of the encoding and not as repairs (RFC 8852).
-type plainRepairs struct{ interceptor.Factory }
+// noRTXFactory creates interceptors that retransmit packets unchanged on the original stream, even though the client
+// offers RTX. pion would label RTX packets with the encoding's RID instead of the repaired RID (RFC 8852).
+type noRTXFactory struct{ interceptor.Factory }
 
-func (f plainRepairs) NewInterceptor(id string) (interceptor.Interceptor, error) {
+func (f noRTXFactory) NewInterceptor(id string) (interceptor.Interceptor, error) {
 	i, err := f.Factory.NewInterceptor(id)
-	return plainRepair{i}, err
+	return noRTXInterceptor{i}, err
 }
 
-type plainRepair struct{ interceptor.Interceptor }
+type noRTXInterceptor struct{ interceptor.Interceptor }
 
-func (p plainRepair) BindLocalStream(info *interceptor.StreamInfo, w interceptor.RTPWriter) interceptor.RTPWriter {
+func (p noRTXInterceptor) BindLocalStream(info *interceptor.StreamInfo, w interceptor.RTPWriter) interceptor.RTPWriter {
 	plain := *info
 	plain.SSRCRetransmission, plain.PayloadTypeRetransmission = 0, 0
 	return p.Interceptor.BindLocalStream(&plain, w)
 }
 
-// stack returns a pion API for a connection to a server.
-func (p *person) stack(server string) (*webrtc.API, error) {
+// newAPI returns a pion API for a connection to server.
+func (p *participant) newAPI(server string) (*webrtc.API, error) {
 	m, publishes := new(webrtc.MediaEngine), len(p.sources) > 0
-	if err := codecs(m); err != nil {
+	if err := registerCodecs(m); err != nil {
 		return nil, err
 	}
 	if !p.run.plan.Steady {
@@ -95,7 +95,7 @@ func (p *person) stack(server string) (*webrtc.API, error) {
 		return nil, err
 	}
 	if publishes {
-		answers, err := nack.NewResponderInterceptor()
+		responder, err := nack.NewResponderInterceptor()
 		if err != nil {
 			return nil, err
 		}
@@ -103,7 +103,7 @@ func (p *person) stack(server string) (*webrtc.API, error) {
 		if err != nil {
 			return nil, err
 		}
-		reg.Add(plainRepairs{answers})
+		reg.Add(noRTXFactory{responder})
 		reg.Add(reports)
 	}
 	var s webrtc.SettingEngine
@@ -111,24 +111,24 @@ func (p *person) stack(server string) (*webrtc.API, error) {
 	s.SetIncludeLoopbackCandidate(true)
 	s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4})
 	if from := localAddress(server); from != nil {
-		s.SetIPFilter(from.Equal) // one socket to read for each connection
+		s.SetIPFilter(from.Equal) // only one socket to read per connection
 	}
 	s.DisableCloseByDTLS(true) // see client.newAPI
-	// wire.Keys can decrypt media only if this side starts the DTLS handshake. This sets it for answers, and
-	// client.Options.DTLSClient for offers.
+	// wire.Keys can decrypt media only if this side is the DTLS client. This call sets the role for answers, and
+	// client.Options.DTLSClient sets it for offers.
 	if err := s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient); err != nil {
 		return nil, err
 	}
-	p.ear.keys.Configure(&s)
+	p.receiver.keys.Configure(&s)
 	n, err := stdnet.NewNet()
 	if err != nil {
 		return nil, err
 	}
-	s.SetNet(wire.Network{Net: n, Coalesced: !p.run.plan.Steady, Opened: p.ear.own})
+	s.SetNet(wire.Network{Net: n, Coalesced: !p.run.plan.Steady, Opened: p.receiver.addSocket})
 	return webrtc.NewAPI(webrtc.WithMediaEngine(m), webrtc.WithInterceptorRegistry(reg), webrtc.WithSettingEngine(s)), nil
 }
 
-// localAddress returns the address from which this machine reaches a server, or nil. It sends nothing.
+// localAddress returns the source address that this machine uses to reach server, or nil. It sends no packets.
 func localAddress(server string) net.IP {
 	u, err := url.Parse(server)
 	if err != nil {

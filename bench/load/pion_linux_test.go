@@ -9,13 +9,13 @@ import (
 	"github.com/pion/rtp"
 )
 
-// A publisher that offers a format for retransmissions still sends a packet again as it was.
-func TestPublishersRepairOnTheSameStream(t *testing.T) {
-	answers, err := nack.NewResponderInterceptor()
+// A publisher that offers RTX still retransmits packets unchanged on the original stream.
+func TestPublisherRetransmitsWithoutRTX(t *testing.T) {
+	responder, err := nack.NewResponderInterceptor()
 	if err != nil {
 		t.Fatal(err)
 	}
-	i, err := plainRepairs{answers}.NewInterceptor("")
+	i, err := noRTXFactory{responder}.NewInterceptor("")
 	if err != nil {
 		t.Fatal(err)
 	}

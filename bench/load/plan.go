@@ -1,5 +1,5 @@
-// Package load plays participants of meetings over the LiveKit protocol, hundreds in one process, and measures
-// what reaches them.
+// Package load simulates hundreds of meeting participants in one process, using the LiveKit protocol, and measures the
+// media that they receive.
 package load
 
 import (
@@ -11,136 +11,143 @@ import (
 	"time"
 )
 
-// Plan is what one generator process does. It travels as JSON.
+// Plan describes the work of one load generator process. It is sent to the process as JSON.
 type Plan struct {
 	Seed uint64 `json:"seed"`
-	// Key makes the tokens. A token is valid for one identity, so each participant needs its own.
+	// Key signs the access tokens. A token is valid for one identity, so each participant needs its own.
 	Key Key `json:"key"`
-	// Regions names all regions of the run, in the same order in each process. Empty means those
-	// of Groups.
+	// Regions lists all regions of the run, in the same order in every process. It defaults to the regions of Groups.
 	Regions []string `json:"regions"`
 	Groups  []Group  `json:"groups"`
-	// Prefix begins each identity. Processes that have people of the same region need different ones.
+	// Prefix is prepended to each identity. Processes that simulate participants in the same region need different
+	// prefixes.
 	Prefix string `json:"prefix"`
-	// The joins are spread over Ramp, except for its last part, Settle. After it, everything is measured for Duration.
+	// Joins are spread over Ramp, excluding its final Settle period. The measurement starts after Ramp and lasts for
+	// Duration.
 	Ramp     time.Duration `json:"ramp"`
 	Settle   time.Duration `json:"settle"`
 	Duration time.Duration `json:"duration"`
-	// Layout is what people see: speaker, 3x3, 4x4, 5x5, all, which is every video in full size, or none, which subscribes to no track.
+	// Layout is the video layout of each participant: speaker, 3x3, 4x4, 5x5, all (every video at full size) or none
+	// (no subscriptions).
 	Layout string `json:"layout"`
 	Codec  string `json:"codec"` // vp8, vp9 or h264
-	// FrameRate is that of cameras and screens, up to 30 frames a second, which is the default. VP8 and H264 keep their bitrate.
-	// The VP9 recording plays slower, so its bitrate falls in proportion.
+	// FrameRate is the frame rate of cameras and screen shares. The default and maximum is 30 fps. At lower rates, VP8
+	// and H264 keep their bitrate. The VP9 recording plays more slowly, so its bitrate falls in proportion.
 	FrameRate int `json:"frame_rate"`
-	// Talk is the part of the time in which somebody of this process speaks in each room, up to 1, which is the
-	// default. People of one process take turns; with three processes, 0.33 makes them speak as much as one.
+	// Talk is the fraction of time during which one of this process's participants speaks in each room. The default and
+	// maximum is 1. The participants of a process take turns, so three processes with 0.33 produce as much speech as
+	// one with 1.
 	Talk float64 `json:"talk"`
-	// NoSimulcast makes cameras send one encoding. VP9 always has its layers in one stream.
+	// NoSimulcast makes cameras send a single encoding. VP9 always sends its layers in one stream.
 	NoSimulcast bool `json:"no_simulcast"`
-	// Steady is for comparing what servers need for the same packets: all microphones send speech all the time, without the
-	// levels by which servers choose whom to forward, and people who publish receive nothing. Each camera and microphone
-	// sends within a millisecond of its time, as those of independent people do, and not together with others every 10 ms,
-	// which takes less processor time here and on the servers. The kernel splits what a server sends with one system call
-	// (UDP_SEGMENT) in the time of the server, as for a network card that cannot.
+	// Steady produces a constant load, for comparing the resource usage of servers on identical traffic. All
+	// microphones send speech continuously, without the audio levels that servers use to select speakers, and
+	// publishers subscribe to nothing.
+	//
+	// Each camera and microphone sends within 1 ms of its own schedule, as independent clients do. By default they all
+	// send together every 10 ms, which uses less CPU both here and on the servers. UDP GRO is also disabled, so the
+	// cost of splitting a server's UDP_SEGMENT batches is charged to the server, as with a NIC that has no segmentation
+	// offload.
 	Steady bool `json:"steady"`
-	// Chromium makes every participant signal like livekit-client in Chromium: one peer connection, offers with Chromium's
-	// codec lists in each m-line, and WebSocket compression. Otherwise every other one has two peer connections, and offers
-	// list four codecs.
+	// Chromium makes every participant signal like livekit-client in Chromium: one peer connection, offers with
+	// Chromium's codec lists in each m-line, and WebSocket compression. Otherwise every second participant uses two
+	// peer connections, and offers list four codecs.
 	Chromium bool `json:"chromium"`
-	// Return is how often somebody leaves and comes back, 0 for never. Page is how often each person turns the
-	// page of a layout, Mute how often somebody mutes or unmutes, Chat how often somebody writes.
+	// The mean intervals at which each participant leaves and rejoins (Return), switches to the next page of its layout
+	// (Page), mutes or unmutes (Mute), and sends a chat message (Chat). 0 means never.
 	Return time.Duration `json:"return"`
 	Page   time.Duration `json:"page"`
 	Mute   time.Duration `json:"mute"`
 	Chat   time.Duration `json:"chat"`
 }
 
-// Key is an API key of the servers.
+// Key is an API key and secret for the servers under test.
 type Key struct {
 	ID     string `json:"id"`
 	Secret string `json:"secret"`
 }
 
-// Group is people of one region.
+// Group is a set of participants in one region.
 type Group struct {
 	Region string `json:"region"`
 	URL    string `json:"url"` // ws://host:port
-	// Others are tried in turn when URL does not answer, as a load balancer would.
+	// Others are fallback URLs that are tried in turn when URL does not respond, as a load balancer would do.
 	Others []string `json:"others"`
 	Room   string   `json:"room"`
-	// With more than one room, their names are Room-1, Room-2 and so on, each with the following people.
+	// If Rooms is greater than 1, the rooms are named Room-1, Room-2 and so on. The counts below apply to each room.
 	Rooms       int `json:"rooms"`
 	People      int `json:"people"`
-	Cameras     int `json:"cameras"`     // how many of them have one
-	Microphones int `json:"microphones"` // how many of them have one
-	Screens     int `json:"screens"`     // how many of them share one
-	// The first ones of the cameras and microphones are published muted. Such a microphone is unmuted for its turns of speech.
+	Cameras     int `json:"cameras"`     // participants with a camera
+	Microphones int `json:"microphones"` // participants with a microphone
+	Screens     int `json:"screens"`     // participants that share a screen
+	// The first MutedCameras cameras and MutedMicrophones microphones are published muted. A muted microphone is
+	// unmuted during its speaking turns.
 	MutedCameras     int `json:"muted_cameras"`
 	MutedMicrophones int `json:"muted_microphones"`
 }
 
-// limits of a plan
+// Limits of a plan.
 const (
-	maxPeople  = 10_000 // each has some 200 kB in this process, and two sockets
-	maxRegions = 255    // they have one byte in a stamp
+	maxParticipants = 10_000 // each uses about 200 kB of memory and two sockets
+	maxRegions      = 255    // a stamp stores the region in one byte
 )
 
-// The range of Plan.FrameRate. Below it, receivers would request keyframes between frames.
+// The valid range of Plan.FrameRate. Below the minimum, receivers would request keyframes between frames.
 const MinFrameRate, MaxFrameRate = 15, 30
 
 func (p *Plan) frameInterval() time.Duration { return time.Second / time.Duration(p.FrameRate) }
 
-// check finds mistakes, and fills in what is empty.
+// check validates the plan and fills in defaults.
 func (p *Plan) check() error {
 	p.Layout, p.Codec = cmp.Or(p.Layout, "speaker"), cmp.Or(p.Codec, "vp8")
 	p.Talk = cmp.Or(p.Talk, 1)
 	if !(p.Talk > 0 && p.Talk <= 1) {
-		return fmt.Errorf("people talk for %g of the time; it has to be above 0 and up to 1", p.Talk)
+		return fmt.Errorf("invalid talk fraction %g; it must be greater than 0 and at most 1", p.Talk)
 	}
 	if p.FrameRate = cmp.Or(p.FrameRate, MaxFrameRate); p.FrameRate < MinFrameRate || p.FrameRate > MaxFrameRate {
-		return fmt.Errorf("a frame rate of %d; it has to be %d to %d", p.FrameRate, MinFrameRate, MaxFrameRate)
+		return fmt.Errorf("invalid frame rate %d; it must be between %d and %d", p.FrameRate, MinFrameRate, MaxFrameRate)
 	}
 	if err := checkLayout(p.Layout); err != nil {
 		return err
 	}
 	if mimes[p.Codec] == "" {
-		return fmt.Errorf("codec %q; there are vp8, vp9, h264", p.Codec)
+		return fmt.Errorf("unknown codec %q; use one of vp8, vp9, h264", p.Codec)
 	}
 	if p.Key.ID == "" || p.Key.Secret == "" {
-		return errors.New("no API key and secret; the servers' configuration has them under keys")
+		return errors.New("missing API key or secret; use a pair from keys in the server configuration")
 	}
 	if p.Duration <= 0 || p.Ramp < 0 {
-		return fmt.Errorf("a duration of %s after a ramp of %s; name a time such as 30s", p.Duration, p.Ramp)
+		return fmt.Errorf("invalid duration %s or ramp %s; use a positive duration such as 30s", p.Duration, p.Ramp)
 	}
-	people := 0
+	participants := 0
 	p.Groups = slices.Clone(p.Groups)
 	for i := range p.Groups {
 		g := &p.Groups[i]
 		g.Rooms, g.Room = max(g.Rooms, 1), cmp.Or(g.Room, "bench")
-		people += g.People * g.Rooms
+		participants += g.People * g.Rooms
 		if g.People <= 0 || g.Cameras < 0 || g.Microphones < 0 || g.Screens < 0 || max(g.Cameras, g.Microphones, g.Screens) > g.People {
-			return fmt.Errorf("region %s: %d people with %d cameras, %d microphones and %d screens; each person can have one of each",
+			return fmt.Errorf("region %s: %d participants cannot publish %d cameras, %d microphones and %d screens; each participant can publish at most one of each",
 				g.Region, g.People, g.Cameras, g.Microphones, g.Screens)
 		}
 		for _, to := range append([]string{g.URL}, g.Others...) {
 			if u, err := url.Parse(to); err != nil || u.Scheme != "ws" && u.Scheme != "wss" || u.Host == "" {
-				return fmt.Errorf("region %s: URL %q; it has to be like ws://127.0.0.1:7880", g.Region, to)
+				return fmt.Errorf("region %s: invalid URL %q; use a URL such as ws://127.0.0.1:7880", g.Region, to)
 			}
 		}
 		if !slices.Contains(p.Regions, g.Region) {
 			p.Regions = append(slices.Clone(p.Regions), g.Region)
 		}
 	}
-	if people == 0 || people > maxPeople {
-		return fmt.Errorf("%d people; one process plays 1 to %d", people, maxPeople)
+	if participants == 0 || participants > maxParticipants {
+		return fmt.Errorf("the plan has %d participants; one process can simulate 1 to %d", participants, maxParticipants)
 	}
 	if len(p.Regions) > maxRegions {
-		return fmt.Errorf("%d regions; there can be %d", len(p.Regions), maxRegions)
+		return fmt.Errorf("the plan has %d regions; the limit is %d", len(p.Regions), maxRegions)
 	}
 	return nil
 }
 
-// node returns the URL for an attempt to connect, counted from 0.
+// node returns the URL to use for a connection attempt. Attempts are numbered from 0.
 func (g *Group) node(attempt int) string {
 	if n := attempt % (1 + len(g.Others)); n > 0 {
 		return g.Others[n-1]

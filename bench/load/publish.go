@@ -20,71 +20,72 @@ import (
 )
 
 const (
-	soundInterval = 20 * time.Millisecond
-	// silenceInterval is how often Opus sends a packet in silence with DTX.
+	audioInterval = 20 * time.Millisecond
+	// silenceInterval is the packet interval of Opus during silence with DTX.
 	silenceInterval = 400 * time.Millisecond
 	// unmuteLead is how long a participant waits between unmuting and speaking.
 	unmuteLead = 500 * time.Millisecond
-	// mutedPictures is how many pictures a camera sends that is published muted. LiveKit's server announces a track only
-	// when it has received media.
-	mutedPictures = 10
+	// mutedFrames is how many frames a camera sends if it is published muted. LiveKit's server announces a track only
+	// after it has received media.
+	mutedFrames = 10
 	// speechLevel and silenceLevel are audio levels in -dBov.
 	speechLevel, silenceLevel = 25, 127
 )
 
-// bitrates are those of the encodings in bits per second, smallest first.
+// bitrates are the bitrates of the simulcast encodings in bits per second, lowest first.
 var bitrates = [...]int{150_000, 500_000, 1_500_000}
 
 var encodingNames = [...]string{"q", "h", "f"}
 
-// source is a camera, screen or microphone. Its clock goes on while the participant is not connected.
+// source is a camera, screen share or microphone. Its media clock keeps running while the participant is disconnected.
 type source struct {
-	kind     livekit.TrackSource
-	interval time.Duration
-	due      time.Time
-	number   uint32
-	talk     *conversation // nil for video
-	speaker  int           // this participant in talk
-	spoke    time.Time     // newest packet of sound
-	sound    *clip.Sound
-	video    []*clip.Video // by simulcast encoding
-	svc      *clip.SVC     // instead of video
-	sizes    []int         // mean bytes of a picture by encoding
-	muted    atomic.Bool
-	away     atomic.Bool            // the participant has left to return later, which is no gap for others
-	onAir    atomic.Pointer[output] // nil while not connected
-	sent     atomic.Int64
-	requests atomic.Int64 // keyframe requests of earlier connections
+	kind        livekit.TrackSource
+	interval    time.Duration
+	due         time.Time
+	number      uint32
+	talk        *conversation // nil for video
+	speaker     int           // this participant's index in talk
+	lastAudioAt time.Time     // when the latest audio packet was sent
+	audio       *clip.Sound
+	video       []*clip.Video // by simulcast encoding
+	svc         *clip.SVC     // replaces video for VP9
+	sizes       []int         // mean frame size in bytes, by encoding
+	muted       atomic.Bool
+	away        atomic.Bool            // the participant left temporarily; subscribers must not count a gap
+	out         atomic.Pointer[output] // nil while not connected
+	sent        atomic.Int64
+	requests    atomic.Int64 // keyframe requests received on earlier connections
 
-	// For a microphone that is muted outside its turns of speech, turnChanged gets a value when hasTurn changes.
+	// turnChanged is signalled when hasTurn changes. It is set for microphones that are muted outside their speaking
+	// turns.
 	turnChanged chan<- struct{}
 	hasTurn     atomic.Bool
 	turnStart   time.Time
 }
 
-// output is where a source sends: a published track of one connection.
+// output is the published track that a source sends to on one connection.
 type output struct {
 	*client.Published
 	tracks  []*webrtc.TrackLocalStaticRTP
-	packets []rtp.Packet // the next one of each track
-	// wanted has a bit for each encoding that somebody subscribes to.
-	wanted   atomic.Uint32
-	asked    uint64 // keyframe requests at the last picture
-	sending  []bool // encodings of the last picture
-	pictures int    // so far
+	packets []rtp.Packet // the next packet of each track
+	// wanted is a bit mask of the encodings that have subscribers.
+	wanted           atomic.Uint32
+	keyframeRequests uint64 // keyframe request count as of the previous frame
+	sending          []bool // encodings in which the previous frame was sent
+	frames           int    // frames sent so far
 }
 
 func (s *source) isVideo() bool { return s.talk == nil }
 
-// newMicrophone makes the microphone of a participant of a conversation.
+// newMicrophone creates a microphone and adds it to a conversation.
 func newMicrophone(identity string, region uint8, talk *conversation) (s *source, err error) {
-	s = &source{kind: livekit.TrackSource_MICROPHONE, interval: soundInterval, talk: talk, speaker: talk.speakers}
+	s = &source{kind: livekit.TrackSource_MICROPHONE, interval: audioInterval, talk: talk, speaker: talk.speakers}
 	talk.speakers++
-	s.sound, err = clip.NewSound(stamp.Track(identity, int32(s.kind)), region)
+	s.audio, err = clip.NewSound(stamp.Track(identity, int32(s.kind)), region)
 	return s, err
 }
 
-// newCamera makes the camera or screen of a participant.
+// newCamera creates a camera or screen share source.
 func newCamera(kind livekit.TrackSource, identity string, region uint8, p *Plan) (*source, error) {
 	s := &source{kind: kind, interval: p.frameInterval()}
 	track := stamp.Track(identity, int32(kind))
@@ -108,7 +109,7 @@ func newCamera(kind livekit.TrackSource, identity string, region uint8, p *Plan)
 	return s, nil
 }
 
-// mimes are the names of codecs in SDP.
+// mimes maps codec names to MIME types.
 var mimes = map[string]string{"vp8": webrtc.MimeTypeVP8, "vp9": webrtc.MimeTypeVP9, "h264": webrtc.MimeTypeH264}
 
 // publish publishes the source on a connection.
@@ -141,7 +142,7 @@ func (s *source) publish(ctx context.Context, c *client.Client, codec string) er
 	if o.Published, err = c.PublishEncodings(ctx, o.tracks, req); err != nil {
 		return err
 	}
-	return s.begin(o)
+	return s.attach(o)
 }
 
 // layers describes the spatial layers or simulcast encodings of a camera, smallest first.
@@ -163,26 +164,26 @@ func (s *source) layers() (out []*livekit.VideoLayer) {
 	return out
 }
 
-// begin sends on a connection from now on.
-func (s *source) begin(o *output) error {
+// attach starts sending to o.
+func (s *source) attach(o *output) error {
 	for i := range o.packets {
 		o.packets[i].Header = rtp.Header{Version: 2, SequenceNumber: uint16(rand.UintN(1 << 15)), Timestamp: rand.Uint32()}
 		if err := o.Name(&o.packets[i], i); err != nil {
 			return err
 		}
 	}
-	s.onAir.Store(o)
+	s.out.Store(o)
 	s.away.Store(false)
 	return nil
 }
 
-// move continues sources on another connection of the same session.
-func move(ctx context.Context, c *client.Client, sources []*source) error {
+// moveSources moves the sources to a new connection of the same session.
+func moveSources(ctx context.Context, c *client.Client, sources []*source) error {
 	var moving []*source
 	var outputs []*output
 	var published []*client.Published
 	for _, s := range sources {
-		if o := s.end(); o != nil {
+		if o := s.detach(); o != nil {
 			next := &output{tracks: o.tracks, packets: make([]rtp.Packet, len(o.packets)), sending: make([]bool, len(o.sending))}
 			next.wanted.Store(o.wanted.Load())
 			moving, outputs, published = append(moving, s), append(outputs, next), append(published, o.Published)
@@ -197,14 +198,14 @@ func move(ctx context.Context, c *client.Client, sources []*source) error {
 	}
 	for i, s := range moving {
 		outputs[i].Published = published[i]
-		err = errors.Join(err, s.begin(outputs[i]))
+		err = errors.Join(err, s.attach(outputs[i]))
 	}
 	return err
 }
 
-// subscribed notes which encodings have subscribers (dynacast).
+// subscribed records which encodings have subscribers (dynacast).
 func (s *source) subscribed(u *livekit.SubscribedQualityUpdate, codec string) {
-	o := s.onAir.Load()
+	o := s.out.Load()
 	if o == nil || !s.isVideo() || u.TrackSid != o.Info.Sid {
 		return
 	}
@@ -212,7 +213,7 @@ func (s *source) subscribed(u *livekit.SubscribedQualityUpdate, codec string) {
 	if i < 0 {
 		return
 	}
-	wanted, streams := uint32(0), len(o.tracks) // SVC is one stream: livekit-client does not stop single layers
+	wanted, streams := uint32(0), len(o.tracks) // SVC is one stream, and livekit-client does not pause individual layers
 	for _, q := range u.SubscribedCodecs[i].Qualities {
 		if e := int(q.Quality) - (len(bitrates) - streams); q.Enabled && e < streams {
 			wanted |= 1 << max(e, 0)
@@ -221,9 +222,9 @@ func (s *source) subscribed(u *livekit.SubscribedQualityUpdate, codec string) {
 	o.wanted.Store(wanted)
 }
 
-// end stops sending on a connection and returns what it was, if any.
-func (s *source) end() *output {
-	o := s.onAir.Swap(nil)
+// detach stops sending and returns the previous output, or nil.
+func (s *source) detach() *output {
+	o := s.out.Swap(nil)
 	if o != nil {
 		s.requests.Add(int64(o.Keyframes.Load()))
 	}
@@ -232,42 +233,42 @@ func (s *source) end() *output {
 
 // mute mutes or unmutes the source, and notifies the server.
 func (s *source) mute(c *client.Client, muted bool) {
-	if o := s.onAir.Load(); s.muted.Swap(muted) != muted && o != nil {
-		_ = c.Mute(o.Info.Sid, muted) // a connection that ended is noticed elsewhere
+	if o := s.out.Load(); s.muted.Swap(muted) != muted && o != nil {
+		_ = c.Mute(o.Info.Sid, muted) // a closed connection is detected elsewhere
 	}
 }
 
 // keyframes returns how many keyframe requests have arrived.
 func (s *source) keyframes() int64 {
 	n := s.requests.Load()
-	if o := s.onAir.Load(); o != nil {
+	if o := s.out.Load(); o != nil {
 		n += int64(o.Keyframes.Load())
 	}
 	return n
 }
 
-// tick sends what is due at a time.
-func (s *source) tick(now, began time.Time, r *rand.Rand, buf []byte) {
+// tick sends the video frame or audio packet that is scheduled for now.
+func (s *source) tick(now, start time.Time, r *rand.Rand, buf []byte) {
 	if s.away.Load() {
 		return
 	}
 	if !s.isVideo() {
-		s.speak(now, began, buf)
+		s.speak(now, start, buf)
 		return
 	}
-	o := s.onAir.Load()
-	if s.muted.Load() && (o == nil || o.pictures >= mutedPictures) {
+	o := s.out.Load()
+	if s.muted.Load() && (o == nil || o.frames >= mutedFrames) {
 		return
 	}
 	s.number++
 	if o == nil {
 		return
 	}
-	o.pictures++
+	o.frames++
 	requests := o.Keyframes.Load()
-	key := requests != o.asked
-	o.asked = requests
-	spread := .8 + .4*r.Float64() // pictures differ in size
+	key := requests != o.keyframeRequests
+	o.keyframeRequests = requests
+	spread := .8 + .4*r.Float64() // vary the frame size
 	wanted := o.wanted.Load()
 	for i := range o.packets {
 		o.packets[i].Timestamp += uint32(s.interval * 90000 / time.Second)
@@ -278,7 +279,7 @@ func (s *source) tick(now, began time.Time, r *rand.Rand, buf []byte) {
 		case !o.sending[i]:
 		case s.svc != nil:
 			s.svc.Picture(s.number, key || !was, time.Now, func(p clip.SVCPacket) {
-				if o.SetDescriptor(&o.packets[i], p.Dependencies) == nil { // its ID comes from the server's answer and is valid
+				if o.SetDescriptor(&o.packets[i], p.Dependencies) == nil { // the extension ID comes from the server's answer, so it is valid
 					s.send(o, i, p.Payload, p.Marker)
 				}
 			})
@@ -301,9 +302,9 @@ func (s *source) send(o *output, stream int, payload []byte, marker bool) {
 	p.SequenceNumber++
 }
 
-// speak sends 20 ms of sound, or in silence a packet now and then. A browser sends those while muted too.
-func (s *source) speak(now, began time.Time, buf []byte) {
-	voice := s.talk.speaks(s.speaker, now.Sub(began))
+// speak sends 20 ms of audio, or an occasional DTX packet during silence. Browsers also send DTX packets while muted.
+func (s *source) speak(now, start time.Time, buf []byte) {
+	voice := s.talk.speaks(s.speaker, now.Sub(start))
 	if s.turnChanged != nil {
 		if s.hasTurn.Swap(voice) != voice {
 			s.turnStart = now
@@ -315,26 +316,26 @@ func (s *source) speak(now, began time.Time, buf []byte) {
 	if voice {
 		s.number++
 	}
-	o := s.onAir.Load()
+	o := s.out.Load()
 	if o == nil {
 		return
 	}
 	p := &o.packets[0]
 	p.Timestamp += 960
-	if !voice && now.Sub(s.spoke) < silenceInterval {
+	if !voice && now.Sub(s.lastAudioAt) < silenceInterval {
 		return
 	}
-	s.spoke = now
+	s.lastAudioAt = now
 	level := uint8(silenceLevel)
 	if voice {
 		level = speechLevel
 	}
 	if o.SetPacketLevel(p, level, voice) == nil {
-		s.send(o, 0, s.sound.Packet(buf, s.number, voice, time.Now()), false)
+		s.send(o, 0, s.audio.Packet(buf, s.number, voice, time.Now()), false)
 	}
 }
 
-// notify puts a value into a channel that has room for one.
+// notify signals a channel of capacity 1 without blocking.
 func notify(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -10,21 +10,21 @@ import (
 	"maille/bench/load/client"
 )
 
-// carryOn continues a session whose signalling has ended, or which another node has taken over. It returns nil if a new
-// session is needed.
-func (p *person) carryOn(ctx context.Context, c *client.Client) *client.Client {
+// reconnect resumes a session whose signalling connection has closed, or that has migrated to another node. It returns
+// nil if the participant must join again with a new session.
+func (p *participant) reconnect(ctx context.Context, c *client.Client) *client.Client {
 	if ctx.Err() != nil {
 		return nil
 	}
 	p.run.dropped()
-	elsewhere := func() bool { return c.SentAway() || p.moved.Load() }
-	if !elsewhere() && p.resume(ctx, c) {
+	migrated := func() bool { return c.SentAway() || p.moved.Load() }
+	if !migrated() && p.resume(ctx, c) {
 		return c
 	}
-	if !elsewhere() {
+	if !migrated() {
 		return nil
 	}
-	next, err := p.move(ctx, c)
+	next, err := p.migrate(ctx, c)
 	if err != nil {
 		return nil
 	}
@@ -32,44 +32,45 @@ func (p *person) carryOn(ctx context.Context, c *client.Client) *client.Client {
 	return next
 }
 
-// move continues the session on another node. A browser makes a new DTLS handshake on the connections that it has.
-// Pion cannot, so they are replaced, which takes about as long.
-func (p *person) move(ctx context.Context, c *client.Client) (*client.Client, error) {
+// migrate resumes the session on another node. A browser repeats the DTLS handshake on its existing peer connections.
+// pion cannot do that, so it creates new ones, which takes about as long.
+func (p *participant) migrate(ctx context.Context, c *client.Client) (*client.Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, resumeTimeout)
 	defer cancel()
 	c.Cut()
-	p.ear.reset()
+	p.receiver.reset()
 	next, err := p.connect(ctx, 0, c.Token(), c)
 	if err != nil {
 		return nil, err
 	}
-	if err := move(ctx, next, p.sources); err != nil {
+	if err := moveSources(ctx, next, p.sources); err != nil {
 		return nil, errors.Join(err, next.Drop())
 	}
 	_ = c.Drop()
 	return next, nil
 }
 
-// resume continues a session on the connections that it has, as livekit-client tries first. Media goes on meanwhile if
-// its node is another one, except for about half a second in which pion restarts ICE, which browsers do without a gap.
-func (p *person) resume(ctx context.Context, c *client.Client) bool {
-	// If media ends together with the signalling, the node has failed, and another one would take over the
-	// session. A browser makes new connections to it then. Joining again takes about as long.
-	if lost := time.Now(); !wait(ctx, silentTime) || p.ear.heard.Load() < lost.UnixMicro() {
+// resume resumes a session on its existing peer connections, which is what livekit-client tries first. If a different
+// node serves the media, it keeps flowing meanwhile, except for about 500 ms while pion restarts ICE. Browsers restart
+// ICE without a gap.
+func (p *participant) resume(ctx context.Context, c *client.Client) bool {
+	// If media stops together with signalling, the node has failed and another node would take over the session. A
+	// browser would then make new connections to that node. Joining again takes about as long.
+	if lost := time.Now(); !wait(ctx, mediaTimeout) || p.receiver.lastPacketAt.Load() < lost.UnixMicro() {
 		return false
 	}
 	select {
-	case <-p.resumed: // of an earlier attempt
+	case <-p.resumed: // left over from an earlier attempt
 	default:
 	}
 	for attempt := 0; !p.moved.Load() && c.Resumable() && c.Subscriber().ConnectionState() == webrtc.PeerConnectionStateConnected; attempt++ {
-		if !wait(ctx, retries[min(attempt, len(retries)-1)]) {
+		if !wait(ctx, retryDelays[min(attempt, len(retryDelays)-1)]) {
 			return false
 		}
 		dialling, cancel := context.WithTimeout(ctx, resumeTimeout)
 		if c.ResumeAt(dialling, p.group.node(attempt)) != nil {
 			cancel()
-			continue // a load balancer may still send us to a node that has failed
+			continue // a load balancer may still route to the failed node
 		}
 		select {
 		case <-p.resumed:

@@ -14,59 +14,60 @@ import (
 	"maille/proto/livekit"
 )
 
-// run is a plan that is played.
+// run is the state of a running plan.
 type run struct {
-	plan   Plan
-	people []*person
-	hall   *hall
-	studio *studio
+	plan         Plan
+	participants []*participant
+	collector    *collector
+	sender       *sender
 
 	mu      sync.Mutex // guards results
 	results result.Result
-	last    counts // at the last second
-	// phase moves the ends of seconds to the middle of those of the clock, so that none falls into the same one as
-	// the next.
+	last    counts // totals at the end of the previous second
+	// phase shifts each tick to the middle of a wall-clock second, so that two consecutive ticks never fall into the
+	// same second.
 	phase time.Duration
-	// before is what was used when the ramp ended. Until then, the run judges nothing.
+	// before is the resource usage at the end of the ramp. It is nil during the ramp, when the run cannot yet be
+	// tainted.
 	before *baseline
 }
 
-// counts are sums at a time.
+// counts is a snapshot of the running totals.
 type counts struct {
 	received, lost, bytes int64
 	generator             time.Duration
 }
 
-// Run plays the plan and returns what was measured. It calls progress each second. When ctx ends early, it
-// returns what was measured until then.
+// Run executes the plan and returns the measurements. It calls progress once a second. If ctx is cancelled, it returns
+// the measurements taken so far.
 func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.Result, error) {
 	if err := p.check(); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
 	}
-	began := time.Now()
-	r := &run{plan: p, hall: newHall(len(p.Regions), beat(began)), studio: &studio{began: began, interval: studioInterval}}
+	start := time.Now()
+	r := &run{plan: p, collector: newCollector(len(p.Regions), epoch(start)), sender: &sender{start: start, interval: sendInterval}}
 	if p.Steady {
-		r.studio.interval = promptInterval
+		r.sender.interval = steadySendInterval
 	}
-	if err := r.cast(); err != nil {
+	if err := r.createParticipants(); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
 	}
-	// People leave before the sockets and cameras stop.
+	// The participants must leave before the collector and the sender stop.
 	done := make(chan struct{})
 	meeting, end := context.WithCancel(ctx)
 	defer end()
-	var people, others sync.WaitGroup
-	others.Go(func() { r.hall.run(done) })
-	studio, stop := context.WithCancel(context.WithoutCancel(ctx))
+	var participants, others sync.WaitGroup
+	others.Go(func() { r.collector.run(done) })
+	senderCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
-	others.Go(func() { r.studio.run(studio, rand.New(rand.NewPCG(p.Seed, 1))) })
+	others.Go(func() { r.sender.run(senderCtx, rand.New(rand.NewPCG(p.Seed, 1))) })
 
 	out := &r.results
-	out.Seed, out.Begun, out.Ramp, out.People.Planned = p.Seed, time.Now(), p.Ramp, len(r.people)
-	for i, one := range r.people {
-		people.Go(func() {
-			if wait(meeting, (p.Ramp-p.Settle)*time.Duration(i)/time.Duration(len(r.people))) {
-				one.play(meeting)
+	out.Seed, out.Begun, out.Ramp, out.People.Planned = p.Seed, time.Now(), p.Ramp, len(r.participants)
+	for i, one := range r.participants {
+		participants.Go(func() {
+			if wait(meeting, (p.Ramp-p.Settle)*time.Duration(i)/time.Duration(len(r.participants))) {
+				one.simulate(meeting)
 			}
 		})
 	}
@@ -75,39 +76,40 @@ func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.R
 		err = r.finish()
 	}
 	end()
-	people.Wait()
+	participants.Wait()
 	stop()
 	close(done)
 	others.Wait()
-	r.hall.close()
+	r.collector.close()
 	return out, err
 }
 
-// cast makes the participants. Those of all groups join in turn.
-func (r *run) cast() error {
+// createParticipants creates the participants, interleaving the groups so that they join in round-robin order.
+func (r *run) createParticipants() error {
 	p := &r.plan
 	talks := make(map[string]*conversation) // by room
 	for n := 0; ; n++ {
-		before := len(r.people)
+		before := len(r.participants)
 		for i := range p.Groups {
 			g := &p.Groups[i]
 			if n >= g.People*g.Rooms {
 				continue
 			}
-			one, err := r.person(g, n, talks)
+			one, err := r.newParticipant(g, n, talks)
 			if err != nil {
 				return err
 			}
-			r.people = append(r.people, one)
+			r.participants = append(r.participants, one)
 		}
-		if len(r.people) == before {
+		if len(r.participants) == before {
 			return nil
 		}
 	}
 }
 
-// person makes participant n of a group. Every other one joins with a single peer connection, or all with Plan.Chromium.
-func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, error) {
+// newParticipant creates participant n of a group. Every second participant uses a single peer connection, or all of
+// them if Plan.Chromium is set.
+func (r *run) newParticipant(g *Group, n int, talks map[string]*conversation) (*participant, error) {
 	p := &r.plan
 	region := 0
 	for i, name := range p.Regions {
@@ -115,7 +117,7 @@ func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, 
 			region = i
 		}
 	}
-	one := &person{
+	one := &participant{
 		run: r, group: g, room: g.Room, identity: fmt.Sprintf("%s%s-%d", p.Prefix, g.Region, n), single: p.Chromium || n%2 == 1,
 		rand: rand.New(rand.NewPCG(p.Seed, uint64(region)<<32|uint64(n))), changed: make(chan struct{}, 1), resumed: make(chan struct{}, 1),
 		turn: make(chan struct{}, 1),
@@ -123,8 +125,8 @@ func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, 
 	if g.Rooms > 1 {
 		one.room = fmt.Sprintf("%s-%d", g.Room, n/g.People+1)
 	}
-	one.ear = r.hall.add(region, one.rand.Uint32())
-	one.ear.account.FrameInterval = p.frameInterval()
+	one.receiver = r.collector.add(region, one.rand.Uint32())
+	one.receiver.stats.FrameInterval = p.frameInterval()
 	for _, k := range []struct {
 		kind        livekit.TrackSource
 		have, muted int
@@ -153,13 +155,13 @@ func (r *run) person(g *Group, n int, talks map[string]*conversation) (*person, 
 			s.muted.Store(true)
 			s.turnChanged = one.turn
 		}
-		r.studio.add(s, one.rand)
+		r.sender.add(s, one.rand)
 		one.sources = append(one.sources, s)
 	}
 	return one, nil
 }
 
-// measure waits for the end of the plan and reports each second.
+// measure reports progress once a second until the run is over.
 func (r *run) measure(ctx context.Context, progress func(result.Snapshot)) error {
 	r.phase = time.Second/2 - time.Duration(time.Now().Nanosecond())
 	second := time.NewTicker(time.Second)
@@ -173,7 +175,7 @@ func (r *run) measure(ctx context.Context, progress func(result.Snapshot)) error
 		case <-end:
 			return nil
 		case <-ramped:
-			if err := r.begin(); err != nil {
+			if err := r.startMeasuring(); err != nil {
 				return err
 			}
 		case now := <-second.C:
@@ -188,8 +190,8 @@ func (r *run) measure(ctx context.Context, progress func(result.Snapshot)) error
 	}
 }
 
-// begin forgets what was measured during the ramp, except for the joins and the timeline.
-func (r *run) begin() error {
+// startMeasuring discards the measurements taken during the ramp, except for the joins and the timeline.
+func (r *run) startMeasuring() error {
 	before, err := r.baseline()
 	if err != nil {
 		return err
@@ -197,38 +199,38 @@ func (r *run) begin() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.before, r.results.Paths = &before, nil
-	// The second that has begun counts as a whole on the timeline.
-	sum := r.hall.begin(time.Now())
+	// Adjust last so that the timeline still covers the whole of the current second.
+	sum := r.collector.resetCounts(time.Now())
 	r.last.received, r.last.lost, r.last.bytes = r.last.received-sum.received, r.last.lost-sum.lost, r.last.bytes-sum.bytes
 	return nil
 }
 
-// maxMissed bounds the seconds that are filled in after a machine slept.
+// maxMissed limits how many seconds of the timeline are filled in after the machine was suspended.
 const maxMissed = 60
 
-// second adds the last second to the results.
+// second appends the past second to the timeline and returns a snapshot of it.
 func (r *run) second(now time.Time) (s result.Snapshot, err error) {
-	_, used, tainted, err := r.judge()
+	_, used, tainted, err := r.assess()
 	if err != nil {
 		return s, err
 	}
 	generator := used.generator
 	s.Tainted = tainted
 	s.Unix = now.Add(r.phase).Unix()
-	for _, p := range r.people {
+	for _, p := range r.participants {
 		if p.connected.Load() {
 			s.People++
 		}
 	}
-	r.mu.Lock() // always before that of the hall
+	r.mu.Lock() // always locked before collector.mu
 	defer r.mu.Unlock()
-	r.hall.mu.Lock()
-	t := r.hall.totals
-	sum := r.hall.sum()
+	r.collector.mu.Lock()
+	t := r.collector.totals
+	sum := r.collector.sum()
 	sum.generator = generator
-	for _, l := range r.hall.listeners {
-		still, watched := l.account.Still(now.UnixNano())
-		s.Frozen, s.Watched = s.Frozen+still, s.Watched+watched
+	for _, l := range r.collector.receivers {
+		frozen, watched := l.stats.Still(now.UnixNano())
+		s.Frozen, s.Watched = s.Frozen+frozen, s.Watched+watched
 	}
 	for from := range t.Delay {
 		for to := range t.Delay[from] {
@@ -238,7 +240,7 @@ func (r *run) second(now time.Time) (s result.Snapshot, err error) {
 			h.Reset()
 		}
 	}
-	r.hall.mu.Unlock()
+	r.collector.mu.Unlock()
 	s.Received, s.Lost, s.Bytes = sum.received-r.last.received, max(sum.lost-r.last.lost, 0), sum.bytes-r.last.bytes
 	s.Generator = generator - r.last.generator
 	r.last = sum
@@ -246,7 +248,7 @@ func (r *run) second(now time.Time) (s result.Snapshot, err error) {
 		return s, err
 	}
 	all := &r.results.Seconds
-	if n := len(*all); n > 0 { // of a busy machine: nobody left in the seconds that it missed
+	if n := len(*all); n > 0 { // fill in the seconds that a busy machine skipped, assuming that no participant left
 		for u := max((*all)[n-1].Unix+1, s.Unix-maxMissed); u < s.Unix; u++ {
 			*all = append(*all, result.Second{Unix: u, People: s.People, Frozen: s.Frozen, Watched: s.Watched})
 		}
@@ -259,9 +261,9 @@ func (r *run) second(now time.Time) (s result.Snapshot, err error) {
 	return s, nil
 }
 
-// finish writes the sums since the ramp ended into the results.
+// finish writes the totals since the end of the ramp to the results.
 func (r *run) finish() error {
-	m, after, tainted, err := r.judge()
+	m, after, tainted, err := r.assess()
 	if err != nil {
 		return err
 	}
@@ -269,9 +271,9 @@ func (r *run) finish() error {
 	defer r.mu.Unlock()
 	out := &r.results
 	out.Ended, out.Tainted = time.Now(), tainted
-	r.hall.finish(out, r.plan.Regions, out.Ended)
+	r.collector.finish(out, r.plan.Regions, out.Ended)
 	if r.before == nil {
-		out.Tainted = []string{"the run ended before all had joined"}
+		out.Tainted = []string{"the run ended before all participants had joined"}
 		return nil
 	}
 	out.Machines = []result.Machine{m}
@@ -280,7 +282,7 @@ func (r *run) finish() error {
 	return nil
 }
 
-func (r *run) joined(p *person, dialled, now time.Time, cameras bool) {
+func (r *run) joined(p *participant, dialled, now time.Time, cameras bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := &r.results.People
@@ -296,13 +298,13 @@ func (r *run) joined(p *person, dialled, now time.Time, cameras bool) {
 	}
 	out.Regions[p.group.Region]++
 	if cameras {
-		r.hall.mu.Lock()
-		p.ear.hoped = dialled.UnixNano()
-		r.hall.mu.Unlock()
+		r.collector.mu.Lock()
+		p.receiver.dialledAt = dialled.UnixNano()
+		r.collector.mu.Unlock()
 	}
 }
 
-// failed counts a join that failed.
+// failed records a failed join attempt.
 func (r *run) failed(err error) {
 	text := reason(err)
 	r.mu.Lock()
@@ -315,7 +317,8 @@ func (r *run) failed(err error) {
 	}
 }
 
-// reason returns an error without what differs between participants: the URL, which has a token or an offer.
+// reason returns the text of err without the URL, which differs between participants because it contains a token or an
+// offer.
 func reason(err error) string {
 	var to *url.Error
 	if errors.As(err, &to) {
@@ -325,7 +328,7 @@ func reason(err error) string {
 	return strings.TrimPrefix(text, "client: ")
 }
 
-// maxReasons bounds the different reasons for failed joins in the results.
+// maxReasons limits the number of distinct join errors in the results.
 const maxReasons = 20
 
 func (r *run) dropped() {

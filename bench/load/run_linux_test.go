@@ -10,7 +10,8 @@ import (
 	"maille/bench/load/result"
 )
 
-// When no server answers, the results say so, and nothing is left running. The clock is that of the bubble.
+// When no server responds, the results report the errors and no goroutines leak. The test runs in synctest's virtual
+// time.
 func TestUnreachableServers(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -45,10 +46,10 @@ func TestUnreachableServers(t *testing.T) {
 	})
 }
 
-// A process that had to wait for the processor still has each second once.
-func TestNoSecondIsMissing(t *testing.T) {
+// The timeline contains each second exactly once, even if the process was starved of CPU.
+func TestTimelineHasNoMissingSeconds(t *testing.T) {
 	now := time.Unix(1000, 0)
-	r := &run{hall: newHall(0, beat(now)), studio: new(studio), phase: time.Second / 2}
+	r := &run{collector: newCollector(0, epoch(now)), sender: new(sender), phase: time.Second / 2}
 	for _, late := range []time.Duration{0, 1400 * time.Millisecond, 1900 * time.Millisecond, 6 * time.Second} {
 		if _, err := r.second(now.Add(late)); err != nil {
 			t.Fatal(err)

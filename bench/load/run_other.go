@@ -9,7 +9,7 @@ import (
 	"maille/bench/load/result"
 )
 
-// Run needs Linux.
+// Run is supported only on Linux.
 func Run(context.Context, Plan, func(result.Snapshot)) (*result.Result, error) {
-	return nil, errors.New("participants need Linux, because its kernel notes when each packet arrives")
+	return nil, errors.New("simulating participants requires Linux, which provides kernel timestamps for received packets")
 }

@@ -9,16 +9,16 @@ import (
 	"maille/proto/livekit"
 )
 
-// signal handles a message of the server, on the goroutine that reads them.
-func (p *person) signal(m *livekit.SignalResponse) {
+// signal handles a signalling message from the server. It runs on the goroutine that reads the WebSocket.
+func (p *participant) signal(m *livekit.SignalResponse) {
 	switch m := m.Message.(type) {
 	case *livekit.SignalResponse_Offer:
-		p.meetNode(&p.offers, m.Offer.Sdp)
-		p.ear.format.Store(wire.ParseFormat(m.Offer.Sdp))
+		p.detectMigration(&p.offers, m.Offer.Sdp)
+		p.receiver.format.Store(wire.ParseFormat(m.Offer.Sdp))
 	case *livekit.SignalResponse_Answer:
-		p.meetNode(&p.answers, m.Answer.Sdp)
+		p.detectMigration(&p.answers, m.Answer.Sdp)
 		if p.single {
-			p.ear.format.Store(wire.ParseFormat(m.Answer.Sdp))
+			p.receiver.format.Store(wire.ParseFormat(m.Answer.Sdp))
 		}
 	case *livekit.SignalResponse_Reconnect:
 		notify(p.resumed)
@@ -29,10 +29,10 @@ func (p *person) signal(m *livekit.SignalResponse) {
 			s.subscribed(m.SubscribedQualityUpdate, p.run.plan.Codec)
 		}
 	case *livekit.SignalResponse_Join:
-		p.meetPeople(m.Join.OtherParticipants)
+		p.updateVideos(m.Join.OtherParticipants)
 		p.cameras.Store(slices.ContainsFunc(m.Join.OtherParticipants, sendsVideo))
 	case *livekit.SignalResponse_Update:
-		p.meetPeople(m.Update.Participants)
+		p.updateVideos(m.Update.Participants)
 	case *livekit.SignalResponse_SpeakersChanged:
 		p.mu.Lock()
 		for _, s := range m.SpeakersChanged.Speakers {
@@ -49,8 +49,9 @@ func sendsVideo(p *livekit.ParticipantInfo) bool {
 	return slices.ContainsFunc(p.Tracks, func(t *livekit.TrackInfo) bool { return t.Type == livekit.TrackType_VIDEO && !t.Muted })
 }
 
-// meetNode notices when a description comes from another node than those before.
-func (p *person) meetNode(known *string, sdp string) {
+// detectMigration marks the session as moved if the SDP's fingerprint shows that it comes from a different node than
+// before.
+func (p *participant) detectMigration(known *string, sdp string) {
 	_, rest, _ := strings.Cut(sdp, "a=fingerprint:")
 	now, _, _ := strings.Cut(rest, "\r\n")
 	if *known != "" && *known != now {
@@ -60,30 +61,30 @@ func (p *person) meetNode(known *string, sdp string) {
 	*known = now
 }
 
-// meetPeople notes the pictures that others publish.
-func (p *person) meetPeople(all []*livekit.ParticipantInfo) {
+// updateVideos records the video tracks that the other participants publish.
+func (p *participant) updateVideos(all []*livekit.ParticipantInfo) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, other := range all {
 		if other.Identity == p.identity {
 			continue
 		}
-		var pictures []picture
+		var videos []remoteVideo
 		if other.State != livekit.ParticipantInfo_DISCONNECTED {
 			for _, t := range other.Tracks {
 				if t.Type == livekit.TrackType_VIDEO {
-					pictures = append(pictures, picture{t.Sid, other.Identity, t.Source == livekit.TrackSource_SCREEN_SHARE, t.Muted})
+					videos = append(videos, remoteVideo{t.Sid, other.Identity, t.Source == livekit.TrackSource_SCREEN_SHARE, t.Muted})
 				}
 			}
 		}
-		if len(pictures) > 0 {
+		if len(videos) > 0 {
 			p.names[other.Sid] = other.Identity
 		}
 		if other.DisconnectReason == livekit.DisconnectReason_CLIENT_INITIATED {
-			p.left = append(p.left, p.pictures[other.Identity]...)
+			p.left = append(p.left, p.videos[other.Identity]...)
 		}
-		if !slices.Equal(p.pictures[other.Identity], pictures) {
-			p.pictures[other.Identity] = pictures
+		if !slices.Equal(p.videos[other.Identity], videos) {
+			p.videos[other.Identity] = videos
 			notify(p.changed)
 		}
 	}

@@ -5,30 +5,30 @@ import (
 	"time"
 )
 
-// Turns of a conversation. Others wait until somebody has finished: with the usual limit on how many voices a
-// server forwards, more than a few at once would be cut on purpose.
+// Timing of speaking turns. Participants speak one at a time, because servers usually limit the number of speakers that
+// they forward and would deliberately drop the others.
 const (
 	meanTurn  = 5 * time.Second
 	minTurn   = time.Second
 	meanPause = 300 * time.Millisecond
 )
 
-// conversation says who speaks in one room: one of the participants of this process at a time.
+// conversation schedules the speaking turns in one room. At most one of this process's participants speaks at a time.
 type conversation struct {
 	rand     *rand.Rand
 	speakers int
-	// share is the part of the time in which one of them speaks, above 0 and up to 1. The rest is for
-	// those of other processes.
+	// share is the fraction of time, in (0, 1], during which one of these participants speaks. The remainder is left
+	// for the participants of other processes.
 	share   float64
-	all     bool // everybody speaks all the time
-	speaker int  // who speaks, or -1
+	all     bool // all participants speak continuously
+	speaker int  // current speaker, or -1
 	until   time.Duration
 }
 
-// speaks reports whether a participant speaks at a time. Calls have to be about in order of time.
+// speaks reports whether participant who is speaking at now. Calls must be in roughly chronological order.
 func (c *conversation) speaks(who int, now time.Duration) bool { return c.all || c.at(now) == who }
 
-// at returns who speaks at a time. Calls have to be about in order of time.
+// at returns the speaker at now, or -1. Calls must be in roughly chronological order.
 func (c *conversation) at(now time.Duration) (speaker int) {
 	for now >= c.until {
 		if c.speaker >= 0 {

@@ -7,36 +7,36 @@ import (
 	"maille/bench/load/result"
 )
 
-// Limits for figures that can be trusted.
+// Thresholds beyond which a run is tainted, meaning that its results are unreliable.
 const (
-	minIdle   = .05 // of the machine's processor time
+	minIdle   = .05 // fraction of the machine's CPU time
 	maxStolen = .02
-	maxLate   = .01 // of pictures and audio packets
-	// maxWait is how long received packets may wait. The kernel notes when they arrive, but their
-	// buffers fill, and requests for missing packets come late.
+	maxLate   = .01 // fraction of video frames and audio packets
+	// maxWait is the longest that received packets may wait to be read. Kernel timestamps keep the latency accurate,
+	// but socket buffers fill up and NACKs are sent late.
 	maxWait = 250 * time.Millisecond
 )
 
-// strain is what a process noticed about itself.
-type strain struct {
-	late, ticks int64         // pictures and audio packets
-	wait        time.Duration // longest time between two reads of the sockets
-	overflowed  int           // datagrams that found a full socket
+// overload holds the signs of overload that the load generator observed in itself.
+type overload struct {
+	late, ticks int64         // video frames and audio packets: sent late, and in total
+	wait        time.Duration // longest interval between socket reads
+	overflowed  int           // datagrams dropped because a socket buffer was full
 }
 
-// judge says why the figures of a process cannot be trusted.
-func judge(m result.Machine, s strain) (tainted []string) {
+// taintReasons returns the reasons, if any, why the results of this process are unreliable.
+func taintReasons(m result.Machine, s overload) (tainted []string) {
 	all := max(m.All.Seconds(), .01)
 	idle, stolen := m.Idle.Seconds()/all, m.Stolen.Seconds()/all
 	for _, c := range []struct {
 		bad  bool
 		text string
 	}{
-		{idle < minIdle, fmt.Sprintf("the machine was full, %.0f%% idle", 100*idle)},
-		{stolen > maxStolen, fmt.Sprintf("other virtual machines took %.0f%% of the machine", 100*stolen)},
-		{float64(s.late) > maxLate*float64(s.ticks), fmt.Sprintf("%d of %d pictures and audio packets were sent late", s.late, s.ticks)},
-		{s.wait > maxWait, fmt.Sprintf("received packets waited for up to %s", s.wait.Round(time.Millisecond))},
-		{s.overflowed > 0, fmt.Sprintf("%d packets found a full socket", s.overflowed)},
+		{idle < minIdle, fmt.Sprintf("the machine was overloaded (%.0f%% idle)", 100*idle)},
+		{stolen > maxStolen, fmt.Sprintf("other virtual machines took %.0f%% of the CPU time (steal time)", 100*stolen)},
+		{float64(s.late) > maxLate*float64(s.ticks), fmt.Sprintf("%d of %d video frames and audio packets were sent late", s.late, s.ticks)},
+		{s.wait > maxWait, fmt.Sprintf("received packets waited up to %s to be read", s.wait.Round(time.Millisecond))},
+		{s.overflowed > 0, fmt.Sprintf("%d packets were dropped because a socket buffer was full", s.overflowed)},
 	} {
 		if c.bad {
 			tainted = append(tainted, c.text)
