@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Repeats every Go test by itself, to find those that fail now and then. `make steady` runs it.
+"""Finds flaky Go tests by running each one repeatedly on its own. `make steady` runs this script.
 
-A fixed seed does not make a test steady: Go picks the order of maps, of goroutines and of a select anew in each run.
+A fixed seed does not make a test deterministic: map iteration, goroutine scheduling and select differ between runs.
 """
 
 import argparse
@@ -68,10 +68,10 @@ def repeat(test: Test, runs: int, seconds: float) -> Test:
 def main() -> int:
     flags = argparse.ArgumentParser(description=__doc__)
     flags.add_argument("packages", nargs="*", default=["./..."])
-    flags.add_argument("--run", default=".", help="only the tests that match, as for go test")
-    flags.add_argument("--runs", type=int, default=500, help="how often a test is run (500 find 99 %% of those that fail once in 100)")
-    flags.add_argument("--seconds", type=float, default=4, help="for how long, at most")
-    flags.add_argument("--jobs", type=int, default=(os.cpu_count() or 1) + 1, help="tests at a time; more than processors is a busy machine")
+    flags.add_argument("--run", default=".", help="run only the tests that match this pattern, as in go test")
+    flags.add_argument("--runs", type=int, default=500, help="runs per test (500 runs find 99%% of tests that fail once in 100 runs)")
+    flags.add_argument("--seconds", type=float, default=4, help="time limit per test")
+    flags.add_argument("--jobs", type=int, default=(os.cpu_count() or 1) + 1, help="tests to run in parallel; more jobs than cores simulates a busy machine")
     args = flags.parse_args()
     with tempfile.TemporaryDirectory(prefix="maille-steady-") as work, ThreadPoolExecutor(args.jobs) as pool:
         tests = list(pool.map(lambda t: repeat(t, args.runs, args.seconds), find(args.packages, args.run, Path(work))))
@@ -81,7 +81,7 @@ def main() -> int:
         print(f"only {t.runs:4} runs  {t.package} {t.name}")
     for t in failed:
         print(f"FAILED within {t.runs} runs  {t.package} {t.name}")
-    print(f"{len(tests) - len(short) - len(failed)} tests passed {args.runs} times, {len(short)} as often as "
+    print(f"{len(tests) - len(short) - len(failed)} tests passed {args.runs} times, {len(short)} passed as many runs as "
           f"--seconds {args.seconds:g} allows, {len(failed)} failed")
     return 1 if failed else 0
 

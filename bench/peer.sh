@@ -3,7 +3,7 @@
 # in a network namespace of their own, without a way out, and get the same meetings in turn.
 # Arguments such as 5:0:20 choose other meetings: cameras, microphones, people who watch, and if wanted :--no-simulcast.
 # All others are for maille bench versus.
-[ -x "${PEER:-}" ] || { echo "PEER=/path/to/livekit-server names the server to compare with"; exit 1; }
+[ -x "${PEER:-}" ] || { echo "set PEER=/path/to/livekit-server to the server binary to compare with"; exit 1; }
 source "$(dirname "$0")/alone.sh"
 key=bench secret=a-secret-of-this-namespace-alone-0123456789
 "$PEER" --config-body "
