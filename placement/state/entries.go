@@ -28,8 +28,9 @@ const (
 type entries struct {
 	byKey *iradix.Tree // of sequenced
 	// bySequence holds the same entries in the order in which they were written, for ChangedSince.
-	bySequence *iradix.Tree
-	sequence   uint64 // of the last write
+	bySequence  *iradix.Tree
+	sequence    uint64 // of the last write
+	lastExpired uint64 // the greatest sequence number of an entry that was removed on expiry
 	// origin identifies the snapshot or empty set from which the sequence counts. It is not replicated.
 	origin *byte
 	bytes  int
@@ -96,11 +97,13 @@ func (s *State) Entry(key string) *meshpb.Entry { return s.entries.get(key).Entr
 // Entries yields all entries in key order.
 func (s *State) Entries() iter.Seq[*meshpb.Entry] { return walk(s.entries.byKey, nil) }
 
-// ChangedSince yields the keys whose entries may differ from those of an earlier state, apart from entries that were
-// removed because they had expired. Its cost is proportional to the changes, unless s comes from another snapshot.
+// ChangedSince yields the keys whose entries may differ from those of an earlier state, apart from entries of that
+// state that have merely expired. Its cost is proportional to the changes. It yields all keys if s comes from another
+// snapshot, or if a change has already expired and left no trace.
 func (s *State) ChangedSince(old *State) iter.Seq[string] {
 	lists := []iter.Seq[*meshpb.Entry]{old.Entries(), s.Entries()}
-	if s.entries.origin == old.entries.origin && s.entries.sequence >= old.entries.sequence {
+	if s.entries.origin == old.entries.origin && s.entries.sequence >= old.entries.sequence &&
+		s.entries.lastExpired <= old.entries.sequence {
 		lists = []iter.Seq[*meshpb.Entry]{walk(s.entries.bySequence, sequenceKey(old.entries.sequence+1))}
 	}
 	return func(yield func(string) bool) {
@@ -141,6 +144,7 @@ func writeEntries(s *State, nowMs int64, c *meshpb.WriteEntries) (*State, *meshp
 	next, res := *s, new(meshpb.Result)
 	if c.Expire {
 		for e := range s.Expired(nowMs) {
+			next.entries.lastExpired = max(next.entries.lastExpired, next.entries.get(e.Key).sequence)
 			next.entries = next.entries.without(e.Key)
 		}
 	}
