@@ -106,6 +106,10 @@ without_quorum: serve
 # other nodes. With 0, clients are disconnected and rejoin.
 drain_s: 25
 
+# After an upgrade to a release with a new store format, the cluster switches to that format
+# once every node has run for this many seconds. From then on it cannot be downgraded.
+rollback_window_s: 3600
+
 # Network capacity of this node in Mbit/s, in each direction. At about 85% of its
 # bandwidth or CPU capacity, new participants are placed on another node. 0 means the link
 # speed of the network interface. Virtual machines often report none, in which case only

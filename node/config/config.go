@@ -37,6 +37,7 @@ type Config struct {
 	BootstrapExpect int               `yaml:"bootstrap_expect"`
 	WithoutQuorum   string            `yaml:"without_quorum"` // Serve or Refuse
 	DrainS          uint32            `yaml:"drain_s"`
+	RollbackWindowS uint32            `yaml:"rollback_window_s"`
 	BandwidthMbit   uint32            `yaml:"bandwidth_mbit"`
 	Links           Links             `yaml:"links"`
 	RegionCIDRs     Networks          `yaml:"region_cidrs"`
@@ -121,13 +122,14 @@ func Default() Config {
 		Ports:    Ports{Signal: 7880, MediaTCP: 7881, MediaUDP: 7882, Link: 7883, Cluster: 7884, Gossip: 7946},
 		Admin:    "127.0.0.1:6789",
 		// The timeouts are the defaults of LiveKit's server.
-		Room:          Room{EmptyTimeoutS: 300, DepartureTimeoutS: 20, Loudest: audio.Default},
-		Audit:         Audit{Addresses: Masked},
-		SIP:           SIP{MediaPorts: "10000-19999", Language: "en", WaitS: 900},
-		WithoutQuorum: Serve,
-		Links:         Links{Media: Auto},
-		DrainS:        25, // Kubernetes kills a container 30 s after SIGTERM
-		LogLevel:      "info",
+		Room:            Room{EmptyTimeoutS: 300, DepartureTimeoutS: 20, Loudest: audio.Default},
+		Audit:           Audit{Addresses: Masked},
+		SIP:             SIP{MediaPorts: "10000-19999", Language: "en", WaitS: 900},
+		WithoutQuorum:   Serve,
+		Links:           Links{Media: Auto},
+		DrainS:          25, // Kubernetes kills a container 30 s after SIGTERM
+		RollbackWindowS: 3600,
+		LogLevel:        "info",
 	}
 }
 

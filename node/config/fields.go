@@ -157,6 +157,10 @@ var fields = []Field{
 		Doc: "Drain timeout in seconds: how long a stopping node may take to migrate its clients to\nother nodes. With 0, clients are disconnected and rejoin.",
 	},
 	{
+		Key: "rollback_window_s", Example: "3600", ptr: func(c *Config) any { return &c.RollbackWindowS },
+		Doc: "After an upgrade to a release with a new store format, the cluster switches to that format\nonce every node has run for this many seconds. From then on it cannot be downgraded.",
+	},
+	{
 		Key: "bandwidth_mbit", Example: "1000", ptr: func(c *Config) any { return &c.BandwidthMbit },
 		Doc: "Network capacity of this node in Mbit/s, in each direction. At about 85% of its\nbandwidth or CPU capacity, new participants are placed on another node. 0 means the link\nspeed of the network interface. Virtual machines often report none, in which case only\nCPU load counts.",
 	},

@@ -1,0 +1,169 @@
+package legacy
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/cluster"
+	"maille/node/store"
+	"maille/node/store/journal"
+	"maille/placement/state"
+	meshpb "maille/proto/mesh"
+)
+
+// The formats of shared.db. Releases of format 1 refuse to start with a file that is marked as migrated.
+const (
+	fileInUse    = "1"
+	fileMigrated = "2"
+)
+
+// Config configures a Bridge.
+type Config struct {
+	Cluster *cluster.Cluster
+	Raft    cluster.Log
+	Store   *store.Store
+	Dir     string // the data directory
+	// RollbackWindow is how long after its start this node holds the cluster at format 1. It is 0 for a node that has
+	// never been a member.
+	RollbackWindow time.Duration
+	Log            *slog.Logger
+}
+
+// Bridge replicates the entries of a Store while the cluster has format 1. It is safe for concurrent use.
+type Bridge struct {
+	cfg     Config
+	opened  time.Time
+	file    *journal.Journal
+	channel *cluster.Channel
+	ctx     context.Context // canceled by Close
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup
+
+	mu           sync.Mutex // guards the fields below
+	active       bool
+	entries      map[string]*meshpb.Entry
+	bytes        int
+	lastVersion  int64
+	written      map[string]bool // keys whose current entry this process wrote
+	watchers     []watcher
+	beforeImport []func()
+}
+
+type watcher struct {
+	prefix string
+	fn     func(key string)
+}
+
+// Open reads shared.db into the Store and diverts the Store's writes. Call it before anything reads the Store.
+func Open(cfg Config) (*Bridge, error) {
+	b := &Bridge{cfg: cfg, opened: time.Now(), entries: make(map[string]*meshpb.Entry), written: make(map[string]bool)}
+	var err error
+	b.file, err = journal.Open(filepath.Join(cfg.Dir, "shared.db"), []string{fileInUse, fileMigrated}, func(_ string, value []byte) error {
+		e := new(meshpb.Entry)
+		err := proto.Unmarshal(value, e)
+		b.remember(e)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	b.active = b.file.Format() == fileInUse
+	b.ctx, b.cancel = context.WithCancel(context.Background())
+	b.channel = cfg.Cluster.OpenChannel(cluster.ChannelConfig{Name: floodChannel, Up: b.sendAll, Encode: b.encode, Receive: b.receive})
+	b.publish(slices.Collect(maps.Values(b.entries)))
+	cfg.Store.Divert(b.divert)
+	return b, nil
+}
+
+// Start runs the Bridge until it has migrated, or until Close.
+func (b *Bridge) Start() { b.wg.Go(b.run) }
+
+// closeTimeout is how long Close waits for the last entries to reach peers.
+const closeTimeout = time.Second
+
+// Close writes shared.db and closes it.
+func (b *Bridge) Close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	b.channel.Flush(ctx)
+	b.cancel()
+	b.wg.Wait()
+	return b.file.Close()
+}
+
+// ReadyFormat returns the newest store format to which this node agrees to move.
+func (b *Bridge) ReadyFormat() uint32 {
+	if b.Active() && time.Since(b.opened) < b.cfg.RollbackWindow {
+		return 1
+	}
+	return state.Format
+}
+
+// Active reports whether the cluster still has format 1, as far as this node knows.
+func (b *Bridge) Active() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.active
+}
+
+// Watch calls fn after each change of an entry whose key has a prefix.
+func (b *Bridge) Watch(prefix string, fn func(key string)) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.watchers = append(b.watchers, watcher{prefix, fn})
+}
+
+// BeforeImport registers fn to be called when the cluster has switched to format 2, while the Bridge is still Active.
+func (b *Bridge) BeforeImport(fn func()) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.beforeImport = append(b.beforeImport, fn)
+}
+
+// Get returns the value of an entry, which must not be modified.
+func (b *Bridge) Get(key string) ([]byte, bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if e := b.entries[key]; valid(e) {
+		return e.Value, true
+	}
+	return nil, false
+}
+
+// List returns the entries whose keys have a prefix, in key order.
+func (b *Bridge) List(prefix string) (out []*meshpb.Entry) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for key, e := range b.entries {
+		if strings.HasPrefix(key, prefix) && valid(e) {
+			out = append(out, e)
+		}
+	}
+	slices.SortFunc(out, func(a, b *meshpb.Entry) int { return strings.Compare(a.Key, b.Key) })
+	return out
+}
+
+// Put writes an entry that has no table in the Store. It does nothing unless the Bridge is Active and has room.
+func (b *Bridge) Put(key string, value []byte, life time.Duration) {
+	now := time.Now()
+	b.mu.Lock()
+	b.lastVersion = max(b.lastVersion+1, now.UnixNano())
+	e := &meshpb.Entry{Key: key, Value: value, Version: b.lastVersion, Node: b.cfg.Cluster.Self(), ExpiresMs: now.Add(life).UnixMilli()}
+	fits := b.fits(e)
+	b.mu.Unlock()
+	if fits {
+		b.divert(e)
+	}
+}
+
+func valid(e *meshpb.Entry) bool {
+	return e != nil && !e.Deleted && e.ExpiresMs > time.Now().UnixMilli()
+}

@@ -1,0 +1,46 @@
+package legacy
+
+import (
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+const (
+	// heartbeatInterval is how often older nodes expect the entry of a running recording to be rewritten. They take the
+	// recording over after 2 s without a link or a heartbeat, and end its file at the last heartbeat.
+	heartbeatInterval = time.Second
+	recordingPrefix   = "egress/"
+)
+
+// beat refreshes the entries of the recordings that this node is making.
+func (b *Bridge) beat() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	var beats []*meshpb.Entry
+	for key := range b.written {
+		if !strings.HasPrefix(key, recordingPrefix) {
+			continue
+		}
+		e, rec, info := b.entries[key], new(meshpb.Recording), new(livekit.EgressInfo)
+		if !valid(e) || proto.Unmarshal(e.Value, rec) != nil || proto.Unmarshal(rec.Info, info) != nil ||
+			rec.Node != b.cfg.Cluster.Self() || info.Status >= livekit.EgressStatus_EGRESS_COMPLETE {
+			continue
+		}
+		rec.BeatNs = time.Now().UnixNano()
+		e = proto.CloneOf(e)
+		e.Value, _ = proto.Marshal(rec) // it was just decoded
+		// The smallest step, so that a heartbeat never outranks a later write of another node.
+		e.Version++
+		beats = append(beats, e)
+	}
+	for _, e := range beats {
+		b.keep(e)
+		b.written[e.Key] = true
+		b.channel.Broadcast(entryItem + e.Key)
+	}
+}
