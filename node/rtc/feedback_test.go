@@ -30,11 +30,11 @@ func TestFeedback(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := readFeedback(b)
-	want := asked{
+	want := streamFeedback{
 		ssrc: 7, remb: 768_000, nacks: []uint16{65535, 0, 2}, keyframe: true,
 		report: &rtcp.ReceptionReport{SSRC: 7, FractionLost: 64, TotalLost: 300, LastSequenceNumber: 70000, Jitter: 9, LastSenderReport: 5, Delay: 6},
 	}
-	if d := cmp.Diff(want, *got.of(7), cmp.AllowUnexported(asked{})); d != "" {
+	if d := cmp.Diff(want, *got.of(7), cmp.AllowUnexported(streamFeedback{})); d != "" {
 		t.Error(d)
 	}
 	if a := got.of(9); len(a.nacks) != 0 || a.keyframe || a.report != nil {
@@ -49,7 +49,7 @@ func TestFeedbackInSenderReports(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := readFeedback(b)
-	if d := cmp.Diff(asked{ssrc: 7, report: &rtcp.ReceptionReport{SSRC: 7, FractionLost: 64, LastSenderReport: 5, Delay: 6}}, *got.of(7), cmp.AllowUnexported(asked{})); d != "" {
+	if d := cmp.Diff(streamFeedback{ssrc: 7, report: &rtcp.ReceptionReport{SSRC: 7, FractionLost: 64, LastSenderReport: 5, Delay: 6}}, *got.of(7), cmp.AllowUnexported(streamFeedback{})); d != "" {
 		t.Error(d)
 	}
 }
@@ -65,7 +65,7 @@ func TestZeroREMB(t *testing.T) {
 	}
 }
 
-func FuzzAsked(f *testing.F) {
+func FuzzFeedback(f *testing.F) {
 	b, _ := rtcp.Marshal([]rtcp.Packet{
 		&rtcp.PictureLossIndication{MediaSSRC: 7},
 		&rtcp.ReceiverReport{Reports: []rtcp.ReceptionReport{{SSRC: 7}}},
@@ -77,7 +77,7 @@ func FuzzAsked(f *testing.F) {
 	f.Add(b, uint32(7))
 	f.Add([]byte{0x81, 205, 0xff, 0xff, 0, 0, 0, 0}, uint32(0))
 	f.Fuzz(func(t *testing.T, b []byte, ssrc uint32) {
-		if a := readFeedback(b).of(ssrc); len(a.nacks) > maxNackedAtOnce {
+		if a := readFeedback(b).of(ssrc); len(a.nacks) > maxNacksPerDatagram {
 			t.Errorf("%d nacks", len(a.nacks))
 		}
 	})

@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	// maxNackedAtOnce limits the NACKed packets that are looked up per RTCP datagram and stream.
-	maxNackedAtOnce = 256
+	// maxNacksPerDatagram limits the NACKed packets that are looked up per RTCP datagram and stream.
+	maxNacksPerDatagram = 256
 	// maxReported limits the streams per RTCP datagram. It is the number of report blocks that fit in one.
 	maxReported = 64
-	// aboutNothing limits the reports per second about unknown streams. Well-behaved clients send some for streams
+	// unknownReportRate limits the reports per second about unknown streams. Well-behaved clients send some for streams
 	// that have just ended.
-	aboutNothing = 2 * sdp.MaxSectionsPerKind
+	unknownReportRate = 2 * sdp.MaxSectionsPerKind
 )
 
 // ReceiverReport is the client's latest receiver report for a subscription (RFC 3550 section 6.4.2).
@@ -33,8 +33,8 @@ type ReceiverReport struct {
 	At       int64  // arrival time, on the same clock as Packet.Arrived
 }
 
-// asked is the feedback in one RTCP datagram about one outgoing stream.
-type asked struct {
+// streamFeedback is the feedback in one RTCP datagram about one outgoing stream.
+type streamFeedback struct {
 	ssrc     uint32
 	nacks    []uint16
 	keyframe bool
@@ -44,21 +44,21 @@ type asked struct {
 
 // feedbacks holds the feedback in one datagram. Its memory is reused.
 type feedbacks struct {
-	streams  []asked
-	overflow asked // absorbs streams beyond maxReported; never read
+	streams  []streamFeedback
+	overflow streamFeedback // absorbs streams beyond maxReported; never read
 	unknown  leaky.Bucket
 }
 
 // of returns the feedback for a stream, valid until the next call.
-func (f *feedbacks) of(ssrc uint32) *asked {
+func (f *feedbacks) of(ssrc uint32) *streamFeedback {
 	n := len(f.streams)
-	if i := slices.IndexFunc(f.streams, func(s asked) bool { return s.ssrc == ssrc }); i >= 0 {
+	if i := slices.IndexFunc(f.streams, func(s streamFeedback) bool { return s.ssrc == ssrc }); i >= 0 {
 		return &f.streams[i]
 	} else if n == maxReported {
 		return &f.overflow
 	}
 	f.streams = slices.Grow(f.streams, 1)[:n+1]
-	f.streams[n] = asked{ssrc: ssrc, nacks: f.streams[n].nacks[:0]}
+	f.streams[n] = streamFeedback{ssrc: ssrc, nacks: f.streams[n].nacks[:0]}
 	return &f.streams[n]
 }
 
@@ -77,7 +77,7 @@ func (p fromClient) Control(b []byte, at int64) {
 	for i := range f.streams {
 		if s := p.bySSRC.get(f.streams[i].ssrc); s != nil {
 			s.feedback(&f.streams[i])
-		} else if !f.unknown.Take(1, at, aboutNothing, 4*aboutNothing) {
+		} else if !f.unknown.Take(1, at, unknownReportRate, 4*unknownReportRate) {
 			p.refuse(guard.Stream)
 			p.startClose(fmt.Errorf("%w: too many RTCP reports about unknown streams", ErrLimit))
 			return
@@ -107,10 +107,10 @@ func (p *Peer) readControl(f *feedbacks, b []byte, at int64) {
 		s := f.of(m.MediaSSRC)
 		for _, pair := range m.Nacks {
 			pair.Range(func(seq uint16) bool {
-				if len(s.nacks) < maxNackedAtOnce {
+				if len(s.nacks) < maxNacksPerDatagram {
 					s.nacks = append(s.nacks, seq)
 				}
-				return len(s.nacks) < maxNackedAtOnce
+				return len(s.nacks) < maxNacksPerDatagram
 			})
 		}
 	case *rtcp.PictureLossIndication:
@@ -165,7 +165,7 @@ func (p *Peer) sendNack(ssrc uint32, seqs []uint16) {
 	p.sendControl(&rtcp.TransportLayerNack{MediaSSRC: ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers(seqs)})
 }
 
-func (s *Subscriber) feedback(f *asked) {
+func (s *Subscriber) feedback(f *streamFeedback) {
 	b := s.bound.Load()
 	if b == nil || b.ssrc != f.ssrc { // ignore reports about the RTX stream
 		return
