@@ -1,6 +1,6 @@
-// Package allocate divides the bitrate of a client's path among the videos that the client watches.
-// First each gets its lowest layer, as far as possible. Then the most important ones get higher
-// layers. Audio always passes and is not part of the budget.
+// Package allocate divides a client's downlink bandwidth among the video tracks that it subscribes to. Each track first
+// receives its lowest layer, as far as the budget allows. The most important tracks are then upgraded to higher layers.
+// Audio is always forwarded and is not part of the budget.
 package allocate
 
 import (
@@ -12,62 +12,61 @@ import (
 	"maille/relay"
 )
 
-// Class is the importance of a track. Tracks of a higher class get their layers first.
+// Class is a track's priority. Tracks in a higher class are allocated their layers first.
 type Class uint8
 
 const (
-	Thumbnail Class = iota // somebody who does not speak
+	Thumbnail Class = iota // a participant who is not speaking
 	Screen
 	Speaker
 )
 
-// Choice is the part of a track that is sent.
+// Choice specifies which layers of a track are forwarded.
 type Choice struct {
 	On                bool
-	Spatial, Temporal uint8 // highest layers
+	Spatial, Temporal uint8 // highest layers forwarded
 }
 
-// Rates are the bitrates of each spatial layer, in bytes per second, with the temporal layers up to
-// the second index. For SVC they include the spatial layers below.
+// Rates holds a track's bitrates in bytes per second, indexed by spatial and temporal layer. Each entry includes the
+// lower temporal layers and, for SVC, the lower spatial layers.
 type Rates [relay.MaxSpatial][relay.MaxTemporal]float64
 
-// Track is one track that the client watches and does not pause.
+// Track is a video track that the client subscribes to and has not paused.
 type Track struct {
 	Class Class
-	// Want is the most that the client asks for.
+	// Want is the highest quality that the client has requested.
 	Want Choice
-	// Has is the choice of the previous Divide.
+	// Has is the choice made by the previous call to Divide.
 	Has Choice
-	// Lowered is when the track last got less than before, 0 if never.
+	// Lowered is the time of the track's last downgrade, or 0 if there has been none.
 	Lowered int64
-	// Tries is how many times in a row the track soon lost the layers that it had gained. Each
-	// doubles the time until the next attempt.
+	// Tries counts consecutive upgrades that were soon followed by a downgrade. Each one doubles the delay before the
+	// next attempt.
 	Tries int
-	// Keep is true if the track must not be paused. It then gets at least its lowest layer,
-	// whatever the budget is.
+	// Keep is true if the track must not be paused. It then receives at least its lowest layer, regardless of the
+	// budget.
 	Keep  bool
 	Rates Rates
 }
 
 const (
-	// A track gets a higher layer only if the budget is raiseMargin times the sum afterwards,
-	// because bitrates vary.
+	// Because bitrates fluctuate, a track is upgraded only if the budget is at least raiseMargin times the resulting
+	// total bitrate.
 	raiseMargin = 1.08
-	// A track loses a layer only if the sum is more than keepMargin times the budget. If less is
-	// too much for the path, the estimate of the path will fall.
+	// A track is downgraded only if the total bitrate exceeds keepMargin times the budget. If a smaller excess congests
+	// the path, the bandwidth estimate will fall.
 	keepMargin = 1.05
-	// Minimum time until a lowered track gets a higher layer, and until a paused one returns.
-	raiseAfter  = int64(2 * time.Second)
-	returnAfter = int64(500 * time.Millisecond)
-	// mostTries is how many of Track.Tries count, so that a path which carries more again is used
-	// within about fifteen seconds.
-	mostTries = 2
-	// The wait is for a path that barely carries the layer. With a budget of ampleMargin times the sum,
-	// only half of raiseAfter remains of it.
+	// Minimum delays before a downgraded track is upgraded again and before a paused track resumes.
+	raiseDelay  = int64(2 * time.Second)
+	resumeDelay = int64(500 * time.Millisecond)
+	// maxTries caps the effect of Track.Tries, so that recovered bandwidth is used within about fifteen seconds.
+	maxTries = 2
+	// The upgrade delay protects paths that can barely carry the layer. If the budget is at least ampleMargin times the
+	// total bitrate, the delay is only half of raiseDelay.
 	ampleMargin = 1.5
 )
 
-// Steps in which a track is raised. Each step after small is the next spatial layer.
+// The quality steps through which a track is upgraded. Each step after small adds one spatial layer.
 const (
 	off   = iota
 	slow  // lowest spatial layer at the lowest frame rate
@@ -85,7 +84,7 @@ func (t *Track) choice(step int) Choice {
 	return Choice{On: true, Spatial: uint8(step - small), Temporal: t.Want.Temporal}
 }
 
-// top returns the step of the wanted layers.
+// top returns the step that corresponds to t.Want.
 func (t *Track) top() int { return small + int(t.Want.Spatial) }
 
 func (t *Track) cost(step int) float64 {
@@ -96,30 +95,29 @@ func (t *Track) cost(step int) float64 {
 	return t.Rates[c.Spatial][c.Temporal]
 }
 
-// costHas returns the current bitrate of the previous choice.
-func (t *Track) costHas() float64 {
+// currentCost returns the current bitrate of the layers in t.Has.
+func (t *Track) currentCost() float64 {
 	if !t.Has.On {
 		return 0
 	}
 	return t.Rates[min(t.Has.Spatial, t.Want.Spatial)][min(t.Has.Temporal, t.Want.Temporal)]
 }
 
-// Allocator divides budgets. It reuses its buffers and is not safe for concurrent use. The zero
+// Allocator divides a bandwidth budget among tracks. It reuses its buffers and is not safe for concurrent use. The zero
 // value is ready to use.
 type Allocator struct {
 	order []int
 	steps []int
 	spent float64
-	// short is the additional bitrate of the first step that did not fit.
-	short float64
+	// shortfall is the extra bitrate needed by the first step that did not fit.
+	shortfall float64
 }
 
-// Divide writes the choice for each track to out. It returns the sum of their bitrates, and the
-// budget that the next step would need, 0 if all tracks have the layers that they want. Equal
-// tracks get their layers in the order of the slice, so that order should not change between
-// calls.
+// Divide writes the choice for each track to out. It returns the total bitrate of those choices and the budget that the
+// next upgrade would need, which is 0 if every track has its requested layers. Ties between tracks are broken by slice
+// order, so the order should be stable between calls.
 func (a *Allocator) Divide(now int64, budget float64, tracks []Track, out []Choice) (spent, missing float64) {
-	a.order, a.steps, a.spent, a.short = a.order[:0], a.steps[:0], 0, 0
+	a.order, a.steps, a.spent, a.shortfall = a.order[:0], a.steps[:0], 0, 0
 	for i := range tracks {
 		a.order, a.steps = append(a.order, i), append(a.steps, off)
 	}
@@ -128,7 +126,7 @@ func (a *Allocator) Divide(now int64, budget float64, tracks []Track, out []Choi
 		if s.Class != t.Class {
 			return cmp.Compare(t.Class, s.Class)
 		}
-		return cmp.Compare(on(t.Has), on(s.Has)) // visible tracks first, so that they stay
+		return cmp.Compare(on(t.Has), on(s.Has)) // favour visible tracks so they stay visible
 	})
 	for _, step := range []int{slow, small} {
 		for _, i := range a.order {
@@ -136,7 +134,7 @@ func (a *Allocator) Divide(now int64, budget float64, tracks []Track, out []Choi
 		}
 	}
 	for class := Speaker; ; class-- {
-		// All tracks of a class get one layer before any of them gets the next.
+		// Every track in a class is upgraded by one layer before any is upgraded by two.
 		for step := small + 1; step < small+relay.MaxSpatial; step++ {
 			for _, i := range a.order {
 				if tracks[i].Class == class {
@@ -151,13 +149,13 @@ func (a *Allocator) Divide(now int64, budget float64, tracks []Track, out []Choi
 	for i, step := range a.steps {
 		out[i] = tracks[i].choice(step)
 	}
-	if a.short > 0 {
-		missing = (a.spent + a.short) * raiseMargin
+	if a.shortfall > 0 {
+		missing = (a.spent + a.shortfall) * raiseMargin
 	}
 	return a.spent, missing
 }
 
-// Demand returns the budget with which all tracks get what they want without waiting.
+// Demand returns the budget at which every track receives its requested layers without waiting.
 func Demand(tracks []Track) (budget float64) {
 	for i := range tracks {
 		budget += tracks[i].cost(tracks[i].top())
@@ -172,7 +170,7 @@ func on(c Choice) int {
 	return 0
 }
 
-// raise raises a track by one step if the budget allows it.
+// raise upgrades a track by one step if the budget allows it.
 func (a *Allocator) raise(now int64, budget float64, tracks []Track, i, step int) {
 	t := &tracks[i]
 	if step > t.top() || a.steps[i] != step-1 {
@@ -180,28 +178,28 @@ func (a *Allocator) raise(now int64, budget float64, tracks []Track, i, step int
 	}
 	cost := t.cost(step)
 	more := max(cost-t.cost(step-1), 0)
-	fresh := cost > t.costHas() || !t.Has.On
-	margin, wait := keepMargin, raiseAfter<<min(t.Tries, mostTries)
+	fresh := cost > t.currentCost() || !t.Has.On
+	margin, wait := keepMargin, raiseDelay<<min(t.Tries, maxTries)
 	if fresh {
 		margin = 1 / raiseMargin
 	}
 	if step == slow {
-		wait = returnAfter
+		wait = resumeDelay
 	}
 	switch {
 	case step == slow && t.Keep:
 	case a.spent+more > budget*margin:
-		if a.short == 0 {
-			a.short = max(more, math.SmallestNonzeroFloat64)
+		if a.shortfall == 0 {
+			a.shortfall = max(more, math.SmallestNonzeroFloat64)
 		}
 		return
 	case !fresh || more == 0 || t.Lowered == 0 || now-t.Lowered >= wait:
 	case budget < ampleMargin*(a.spent+more):
-		if a.short == 0 {
-			a.short = ampleMargin*(a.spent+more) - a.spent
+		if a.shortfall == 0 {
+			a.shortfall = ampleMargin*(a.spent+more) - a.spent
 		}
 		return
-	case now-t.Lowered < raiseAfter/2:
+	case now-t.Lowered < raiseDelay/2:
 		return
 	}
 	a.steps[i] = step

@@ -15,7 +15,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const kbit = 1000 / 8.
 
-// camera costs 150, 500 and 1700 kbit/s, half of it for half the frames.
+// camera returns a track with layers of 150, 500 and 1700 kbit/s. At half the frame rate, each uses half the bitrate.
 func camera(class Class, spatial uint8) Track {
 	t := Track{Class: class, Want: Choice{On: true, Spatial: spatial, Temporal: relay.MaxTemporal - 1}}
 	for s, rate := range []float64{150 * kbit, 500 * kbit, 1700 * kbit} {
@@ -34,7 +34,7 @@ func divide(budget float64, tracks ...Track) []Choice {
 	return out
 }
 
-func TestEverybodyIsSeenBeforeAnyoneIsRaised(t *testing.T) {
+func TestLowestLayersAreAllocatedFirst(t *testing.T) {
 	out := divide(500*kbit, camera(Thumbnail, 2), camera(Speaker, 2), camera(Thumbnail, 2))
 	for i, c := range out {
 		if !c.On || c.Spatial != 0 || c.Temporal != relay.MaxTemporal-1 {
@@ -60,7 +60,7 @@ func TestSpeakerIsRaisedBeforeScreenBeforeThumbnails(t *testing.T) {
 	}
 }
 
-func TestWhatDoesNotFitIsPaused(t *testing.T) {
+func TestTrackOverBudgetIsPaused(t *testing.T) {
 	out := divide(100*kbit, camera(Thumbnail, 2), camera(Speaker, 2))
 	if out[0].On || !out[1].On {
 		t.Errorf("%+v", out)
@@ -75,7 +75,7 @@ func TestKeepIsNeverPaused(t *testing.T) {
 	}
 }
 
-// A budget that varies by a few per cent changes no choice.
+// Budget fluctuations of a few percent do not change the allocation.
 func TestChoicesDoNotFlap(t *testing.T) {
 	var a Allocator
 	tracks := []Track{camera(Speaker, 2), camera(Thumbnail, 2)}
@@ -102,7 +102,7 @@ func TestLoweredTracksWait(t *testing.T) {
 	if out[0].Spatial != 0 {
 		t.Error("raised a second after it was lowered")
 	}
-	if a.Divide(10e9+raiseAfter, 600*kbit, []Track{tr}, out); out[0].Spatial != 1 {
+	if a.Divide(10e9+raiseDelay, 600*kbit, []Track{tr}, out); out[0].Spatial != 1 {
 		t.Error("not raised in time")
 	}
 	if a.Divide(11e9, missing, []Track{tr}, out); out[0].Spatial != 1 {
@@ -113,11 +113,11 @@ func TestLoweredTracksWait(t *testing.T) {
 	}
 }
 
-// Each failed attempt doubles the time until the next one, up to a limit.
-func TestTriesInVainTakeLonger(t *testing.T) {
+// Each failed upgrade doubles the delay before the next attempt, up to a limit.
+func TestFailedUpgradesBackOff(t *testing.T) {
 	var a Allocator
 	out := make([]Choice, 1)
-	for tries, wait := range map[int]int64{0: raiseAfter, 1: 2 * raiseAfter, 2: 4 * raiseAfter, 100: 4 * raiseAfter} {
+	for tries, wait := range map[int]int64{0: raiseDelay, 1: 2 * raiseDelay, 2: 4 * raiseDelay, 100: 4 * raiseDelay} {
 		tr := camera(Speaker, 2)
 		tr.Has, tr.Lowered, tr.Tries = Choice{On: true, Temporal: relay.MaxTemporal - 1}, 10e9, tries
 		if a.Divide(10e9+wait-1, 600*kbit, []Track{tr}, out); out[0].Spatial != 0 {
@@ -129,7 +129,7 @@ func TestTriesInVainTakeLonger(t *testing.T) {
 	}
 }
 
-func TestMissingTellsTheNextRaise(t *testing.T) {
+func TestMissingIsBudgetForNextUpgrade(t *testing.T) {
 	var a Allocator
 	out := make([]Choice, 1)
 	spent, missing := a.Divide(1, 200*kbit, []Track{camera(Speaker, 2)}, out)
@@ -141,7 +141,7 @@ func TestMissingTellsTheNextRaise(t *testing.T) {
 	}
 }
 
-// Layers that the publisher does not send cost nothing, so a track always gets them.
+// Layers that the publisher does not send cost nothing, so they are always granted.
 func TestFreeLayersAreGranted(t *testing.T) {
 	tr := camera(Thumbnail, 2)
 	tr.Rates[1], tr.Rates[2] = tr.Rates[0], tr.Rates[0]
