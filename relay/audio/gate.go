@@ -6,47 +6,47 @@ import (
 	"maille/relay"
 )
 
-// Layers of an audio track, as values of relay.Packet.Temporal. Other nodes and most subscribers
-// want only Loud.
+// The layers of an audio track, as values of relay.Packet.Temporal. Other nodes and most subscribers subscribe only to
+// Loud.
 const (
-	Loud   uint8 = 0 // packets among the loudest of the room
-	Silent uint8 = 1 // all others
+	Loud   uint8 = 0 // packets from one of the room's loudest speakers
+	Silent uint8 = 1 // all other packets
 )
 
 const (
-	// After a pause of idle the sequence numbers may have wrapped, so they are not compared with
-	// earlier ones.
-	idle = 10 * second
-	// A packet up to late numbers behind the newest one is late. Further behind, the stream has
-	// restarted. It is the number of packets that a track stores.
-	late = 256
+	// After a pause longer than idleTimeout, sequence numbers may have wrapped, so they are not compared with earlier
+	// ones.
+	idleTimeout = 10 * second
+	// A packet that is up to reorderWindow sequence numbers behind the newest one is treated as late. A larger gap
+	// means that the stream has restarted. The value is the number of packets that a track stores.
+	reorderWindow = 256
 )
 
-// Gate is the track.Classifier of one audio track. It sets the layer of each packet. On Loud
-// packets it also sets how many Silent ones were before them (relay.Packet.Omitted), so that
-// subscribers do not count these as lost.
+// Gate is the track.Classifier for an audio track. It assigns each packet to the Loud or Silent layer. On a Loud packet
+// it also records how many Silent packets preceded it (relay.Packet.Omitted), so that subscribers do not count them as
+// lost.
 //
-// A packet that another node has classified as Silent remains Silent. So subscribers hear a packet
-// only if it is among the loudest on every node on its way.
+// A packet that another node has classified as Silent stays Silent, so subscribers hear a packet only if every node on
+// its path ranks it among the loudest.
 type Gate struct {
 	voice *Voice // nil if all packets are Loud
 	meter *Meter // nil if another node measures the level
 	muted atomic.Bool
 
-	begun    bool
-	hasLevel bool // packets have a level
+	started  bool
+	hasLevel bool // the stream carries audio levels
 	silent   bool // the newest packet was Silent
 	ssrc     uint32
 	newest   uint16
-	loudest  uint16 // sequence number of the newest Loud packet
+	lastLoud uint16 // sequence number of the newest Loud packet
 	arrived  int64
 }
 
-// NewGate returns the gate of a track. If v is nil, all packets are Loud. If m is not nil, it
-// measures their levels.
+// NewGate returns a gate for one track. If v is nil, all packets are Loud. If m is not nil, the gate feeds it the
+// packets' audio levels.
 func NewGate(v *Voice, m *Meter) *Gate { return &Gate{voice: v, meter: m} }
 
-// Mute makes all packets Silent until Mute(false). Any goroutine may call it.
+// Mute sets whether all packets are classified as Silent. It may be called from any goroutine.
 func (g *Gate) Mute(muted bool) { g.muted.Store(muted) }
 
 // Classify implements track.Classifier.
@@ -64,19 +64,19 @@ func (g *Gate) Classify(p *relay.Packet) {
 		g.silent = true
 	default:
 		if g.silent {
-			// This includes packets that were lost among the Silent ones: nobody needs them.
-			p.Omitted = p.Seq - g.loudest - 1
+			// The count includes packets lost during the Silent run, which no subscriber needs.
+			p.Omitted = p.Seq - g.lastLoud - 1
 		}
-		g.silent, g.loudest = false, p.Seq
+		g.silent, g.lastLoud = false, p.Seq
 	}
 }
 
-// isNewest reports whether the packet follows all earlier ones, or starts a new stream.
+// isNewest reports whether the packet is newer than all earlier ones or starts a new stream.
 func (g *Gate) isNewest(p *relay.Packet) bool {
 	ahead, paused := int16(p.Seq-g.newest), p.Arrived-g.arrived
 	g.arrived = p.Arrived
-	if !g.begun || p.SSRC != g.ssrc || ahead <= -late || paused > idle {
-		g.begun, g.ssrc, g.silent, g.loudest = true, p.SSRC, false, p.Seq-1
+	if !g.started || p.SSRC != g.ssrc || ahead <= -reorderWindow || paused > idleTimeout {
+		g.started, g.ssrc, g.silent, g.lastLoud = true, p.SSRC, false, p.Seq-1
 	} else if ahead <= 0 {
 		return false
 	}
@@ -84,8 +84,8 @@ func (g *Gate) isNewest(p *relay.Packet) bool {
 	return true
 }
 
-// isLoud reports whether the packet is among the loudest. Without levels a track cannot be ranked,
-// so all its packets are.
+// isLoud reports whether the packet is from one of the loudest speakers. A track without audio levels cannot be ranked,
+// so all its packets count as loud.
 func (g *Gate) isLoud(p *relay.Packet, fresh bool) bool {
 	g.hasLevel = g.hasLevel || p.HasLevel
 	switch {

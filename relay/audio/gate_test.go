@@ -10,7 +10,7 @@ import (
 	"maille/relay"
 )
 
-// stream passes packets of one track to its gate.
+// stream feeds the packets of one track to its gate.
 type stream struct {
 	gate *Gate
 	seq  uint16
@@ -36,8 +36,8 @@ func newStream() *stream {
 	return &stream{gate: NewGate(NewRanking(1).Add("a", false), new(Meter)), seq: 65500, now: 1e12}
 }
 
-// fall makes the stream silent until a packet is Silent, and returns how many packets that took.
-func (s *stream) fall(n int) (silent int) {
+// pushSilence pushes n packets of silence and returns how many were classified as Silent.
+func (s *stream) pushSilence(n int) (silent int) {
 	for range n {
 		if layer, _ := s.push(quiet); layer == Silent {
 			silent++
@@ -46,7 +46,7 @@ func (s *stream) fall(n int) (silent int) {
 	return silent
 }
 
-// A Loud packet tells how many Silent ones were before it, including those that were lost.
+// A Loud packet records how many Silent packets preceded it, including any that were lost.
 func TestOmittedCoversSilence(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
@@ -55,7 +55,7 @@ func TestOmittedCoversSilence(t *testing.T) {
 		silent bool
 	}{
 		{"nothing lost", func(*stream) {}, 0, true},
-		{"lost in silence", func(s *stream) { s.seq += 3; s.fall(1) }, 4, true},
+		{"lost in silence", func(s *stream) { s.seq += 3; s.pushSilence(1) }, 4, true},
 		{"lost at the onset", func(s *stream) { s.seq += 2 }, 2, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -63,7 +63,7 @@ func TestOmittedCoversSilence(t *testing.T) {
 			if layer, omitted := s.push(nil); layer != Loud || omitted != 0 {
 				t.Fatalf("first: layer %d, %d omitted", layer, omitted)
 			}
-			silent := s.fall(100)
+			silent := s.pushSilence(100)
 			if silent == 0 || silent == 100 {
 				t.Fatalf("%d of 100 silent packets do not pass", silent)
 			}
@@ -88,7 +88,7 @@ func TestLossIsNotOmitted(t *testing.T) {
 	}
 }
 
-// Packets that another node omitted are added to those omitted here.
+// Packets omitted by an upstream node are added to those omitted locally.
 func TestOmittedUpstream(t *testing.T) {
 	s := newStream()
 	s.push(nil)
@@ -96,16 +96,16 @@ func TestOmittedUpstream(t *testing.T) {
 	if _, omitted := s.push(func(p *relay.Packet) { p.Omitted = 7 }); omitted != 7 {
 		t.Errorf("%d omitted, want upstream's 7", omitted)
 	}
-	silent := s.fall(100)
+	silent := s.pushSilence(100)
 	s.seq += 20
 	if _, omitted := s.push(func(p *relay.Packet) { p.Omitted = 20 }); int(omitted) != silent+20 {
 		t.Errorf("%d omitted, want %d here and 20 upstream", omitted, silent)
 	}
 }
 
-// Late packets, duplicates and packets without level do not change the ranking. They pass if the
-// packets around them do.
-func TestPacketsThatSayNothing(t *testing.T) {
+// Late packets, duplicates and packets without a level do not affect the ranking. They are forwarded if the surrounding
+// packets are.
+func TestLateAndLevellessPackets(t *testing.T) {
 	s := newStream()
 	s.push(nil)
 	late := func(p *relay.Packet) { p.Seq, p.Level = s.seq-1, silence; s.seq-- }
@@ -115,7 +115,7 @@ func TestPacketsThatSayNothing(t *testing.T) {
 			t.Errorf("%s packet of a loud track: layer %d", name, layer)
 		}
 	}
-	s.fall(100)
+	s.pushSilence(100)
 	loudLate := func(p *relay.Packet) { p.Seq = s.seq - 1; s.seq-- }
 	for name, change := range map[string]func(*relay.Packet){"late": loudLate, "bare": bare} {
 		if layer, _ := s.push(change); layer != Silent {
@@ -124,7 +124,7 @@ func TestPacketsThatSayNothing(t *testing.T) {
 	}
 }
 
-func TestExempt(t *testing.T) {
+func TestUnrankedTracksAreLoud(t *testing.T) {
 	bare := func(p *relay.Packet) { p.HasLevel = false }
 	s := newStream()
 	for range 200 {
@@ -140,12 +140,12 @@ func TestExempt(t *testing.T) {
 	}
 }
 
-// A packet that arrives as Silent remains Silent, and does not keep a slot.
+// A packet that arrives as Silent stays Silent and does not hold a slot.
 func TestSilentUpstreamStaysSilent(t *testing.T) {
 	s := newStream()
 	for range 200 {
 		if layer, _ := s.push(func(p *relay.Packet) { p.Temporal = Silent }); layer != Silent {
-			t.Fatal("passes here, but not where it comes from")
+			t.Fatal("a packet that was Silent upstream became Loud")
 		}
 	}
 	if s.gate.voice.hasSlot.Load() {
@@ -153,7 +153,7 @@ func TestSilentUpstreamStaysSilent(t *testing.T) {
 	}
 }
 
-// A meter measures new packets, Loud and Silent.
+// The meter observes every new packet, whether it is Loud or Silent.
 func TestGateMeasures(t *testing.T) {
 	s := newStream()
 	for range 3 {
@@ -161,16 +161,15 @@ func TestGateMeasures(t *testing.T) {
 		s.seq--
 	}
 	s.push(nil)
-	s.fall(4)
+	s.pushSilence(4)
 	m := s.gate.meter
 	if loud, constant := m.active.Load(), m.steady.Load(); loud != 1 || constant != 3 {
 		t.Errorf("%d packets with speech and %d of a constant level measured, want 1 and 3", loud, constant)
 	}
 }
 
-// Whatever packets are lost or reordered, a Loud packet never counts an earlier Loud one as
-// omitted.
-func TestOmittedNeverCoversWhatPassed(t *testing.T) {
+// Regardless of loss and reordering, a Loud packet never counts an earlier Loud packet as omitted.
+func TestOmittedExcludesForwardedPackets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStream()
 		passed, any := uint16(0), false
@@ -209,7 +208,7 @@ func TestClassifyAllocatesNothing(t *testing.T) {
 	}
 }
 
-// Packets of a muted track are Silent. Nobody counts them as lost, and they do not keep a slot.
+// The packets of a muted track are Silent. They are not counted as lost and do not hold a slot.
 func TestMutedIsSilent(t *testing.T) {
 	r := NewRanking(1)
 	other := r.Add("b", false)
@@ -222,10 +221,10 @@ func TestMutedIsSilent(t *testing.T) {
 		}
 	}
 	if !other.Hear(s.now, 60) {
-		t.Error("one who is muted is among the loudest")
+		t.Error("a muted track still holds the slot")
 	}
 	s.gate.Mute(false)
-	s.now += second // the other has fallen silent
+	s.now += second // the other voice has gone silent
 	var omitted uint16
 	heard := false
 	for i := 0; i < 50 && !heard; i++ {

@@ -1,6 +1,6 @@
-// Package audio determines from RFC 6464 audio levels who speaks, how loud, and who is among the
-// loudest of a room. The levels are in a header extension, so encrypted audio works, too. Nodes
-// that get the same packets come to the same result.
+// Package audio uses RFC 6464 audio levels to detect active speakers, measure their volume and select the loudest
+// speakers in a room. The levels are carried in a header extension, so this also works for end-to-end encrypted audio.
+// Nodes that receive the same packets reach the same result.
 package audio
 
 import (
@@ -8,39 +8,39 @@ import (
 	"sync/atomic"
 )
 
-// Thresholds of the active-speaker detection, the same as in LiveKit's server.
+// Active speaker detection thresholds. They match those of LiveKit's server.
 const (
-	// ThresholdDBov is the lowest level of speech, in decibels below overload.
+	// ThresholdDBov is the quietest level that counts as speech, in decibels below overload.
 	ThresholdDBov = 35
-	// MinActivePercent is the minimum share of packets with speech in an interval. Below it, the
-	// sound is a click.
+	// MinActivePercent is the minimum percentage of packets in an interval that must contain speech. Anything shorter
+	// is treated as a click.
 	MinActivePercent = 40
-	// Smoothing is over how many intervals the reported level is averaged.
+	// Smoothing is the number of intervals over which the reported level is averaged.
 	Smoothing = 2
-	// levelSteps is how many different levels are reported. With few of them, small changes need
-	// no message to clients.
+	// levelSteps is the number of distinct levels reported. Coarse steps avoid sending clients an update for every
+	// small change.
 	levelSteps = 8
 )
 
-// Meter measures one audio track. A client can lie about its levels, so levels above those of
-// speech count as speech, and a constant level as silence (see Ranking). Any goroutine may call
-// Observe, but only one Evaluate.
+// Meter measures the level of one audio track. Clients can report false levels, so levels are clamped to the range of
+// speech and a constant level counts as silence (see Ranking). Observe may be called from any goroutine, but Evaluate
+// from only one.
 type Meter struct {
-	loudest atomic.Uint32 // 127 minus the smallest level (-dBov) with speech in the interval
-	active  atomic.Uint32 // packets with speech in the interval
-	around  atomic.Uint32 // the level since the last variation
-	steady  atomic.Uint32 // packets since the last variation
+	loudest   atomic.Uint32 // 127 minus the loudest speech level (-dBov) in the interval
+	active    atomic.Uint32 // packets with speech in the interval
+	reference atomic.Uint32 // reference level, set at the last variation
+	steady    atomic.Uint32 // packets since the last variation
 
 	smoothed float64
 }
 
-// steadyPackets is how many packets arrive in steadyAfter.
-const steadyPackets = uint32(steadyAfter / (20 * second / 1000))
+// steadyPackets is the number of 20 ms packets in steadyTimeout.
+const steadyPackets = uint32(steadyTimeout / (20 * second / 1000))
 
-// Observe counts the level of one packet, in -dBov (0 loudest, 127 silence).
+// Observe records the level of one packet, in -dBov (0 is loudest, 127 is silence).
 func (m *Meter) Observe(level uint8) {
-	if around := int(m.around.Load()); max(around-int(level), int(level)-around) >= variation {
-		m.around.Store(uint32(level))
+	if around := int(m.reference.Load()); max(around-int(level), int(level)-around) >= variation {
+		m.reference.Store(uint32(level))
 		m.steady.Store(0)
 	} else {
 		m.steady.Add(1)
@@ -58,16 +58,16 @@ func (m *Meter) Observe(level uint8) {
 	}
 }
 
-// Evaluate ends an interval in which so many packets were expected. It returns the average level,
-// linear from 0 to 1 in steps of 1/8, and whether somebody speaks.
+// Evaluate ends the current interval, given the number of packets expected in it. It returns the smoothed level, on a
+// linear scale from 0 to 1 in steps of 1/8, and whether the participant is speaking.
 func (m *Meter) Evaluate(expected int) (level float32, speaking bool) {
 	loudest, active := m.loudest.Swap(0), int(m.active.Swap(0))
 
 	var now float64
 	if m.steady.Load() < steadyPackets && active > 0 && active*100 >= expected*MinActivePercent {
 		dBov := -(127 - float64(loudest))
-		// Speech in half of the interval counts half, so that somebody who has just begun to speak
-		// is not reported before others.
+		// Weight the level by the fraction of the interval that contained speech, so that a participant who has just
+		// started speaking is not ranked above the others.
 		weight := math.Min(1, float64(active)/float64(max(expected, 1)))
 		now = math.Pow(10, dBov/20) * weight
 	}

@@ -12,7 +12,7 @@ func interval(m *Meter, level uint8, loud, quiet int) (float32, bool) {
 	return m.Evaluate(20)
 }
 
-func TestMeterTellsSpeechFromClicks(t *testing.T) {
+func TestMeterDistinguishesSpeechFromClicks(t *testing.T) {
 	for _, tc := range []struct {
 		name        string
 		level       uint8
@@ -56,7 +56,7 @@ func TestMeterFallsSilent(t *testing.T) {
 	}
 }
 
-func TestLouderIsLouder(t *testing.T) {
+func TestLouderSpeechHasHigherLevel(t *testing.T) {
 	var quiet, loud Meter
 	for range 4 {
 		interval(&quiet, 30, 20, 0)
@@ -69,7 +69,7 @@ func TestLouderIsLouder(t *testing.T) {
 	}
 }
 
-// A constant level no longer counts as speech after a while, until it varies.
+// A constant level stops counting as speech after a while, and counts again once it varies.
 func TestMeterSteadyIsNoSpeech(t *testing.T) {
 	var m Meter
 	speaking := true

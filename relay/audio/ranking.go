@@ -6,79 +6,78 @@ import (
 )
 
 const (
-	// Default is how many voices pass unless the room is configured otherwise. Nobody understands
-	// more at once.
+	// Default is the number of voices forwarded unless the room is configured otherwise. Listeners cannot follow more
+	// simultaneous speakers than this.
 	Default = 3
-	// MaxLoudest limits the slots of a ranking, because each packet can search them all.
+	// MaxLoudest limits the number of slots in a ranking, because every packet may scan all of them.
 	MaxLoudest = 32
-	// Overlap is how many voices without a slot may pass for a moment, after they lost it.
+	// Overlap is the number of voices that may still be forwarded briefly after losing their slot.
 	Overlap = 2
 )
 
-// How speech is recognised. Levels are in decibels below overload.
+// Speech detection parameters. Levels are in decibels below overload.
 const (
-	// floor is the level of silence. A room with an open microphone is louder.
+	// floor is the level that counts as silence. The background noise of an open microphone is louder than this.
 	floor = 80
-	// Levels above ceiling count as ceiling. Speech is rarely louder, and a client gains nothing by
-	// claiming more.
+	// Levels louder than ceiling are clamped to it. Speech is rarely louder, and a client gains nothing by reporting a
+	// higher level.
 	ceiling = 15
-	// speech is the level above which sound is speech, here in decibels above floor. Soft voices
-	// and distant microphones are above it, quiet rooms below.
+	// speech is the threshold above which audio counts as speech. Unlike the other levels, it is in decibels above
+	// floor. Soft voices and distant microphones exceed it, but a quiet room does not.
 	speech = floor - 50
-	// The level of speech varies by variation decibels with every syllable. If it did not for
-	// steadyAfter, it is a fan or a client that lies. Then it is not speech, and counts as
-	// steadyCost decibels quieter until it varies again.
-	variation   = 10
-	steadyAfter = 3 * second
-	steadyCost  = 40
+	// The level of speech changes by at least variation decibels with every syllable. A level that stays constant for
+	// steadyTimeout comes from a fan or a dishonest client. It does not count as speech, and is treated as
+	// steadyPenalty decibels quieter until it varies again.
+	variation     = 10
+	steadyTimeout = 3 * second
+	steadyPenalty = 40
 )
 
-// When a voice gets or loses a slot.
+// Parameters that control when a voice gains or loses a slot.
 const (
-	// After a pause of this length, anybody who speaks can take the slot. It is longer than pauses
-	// between words.
+	// After a speaker pauses for this long, any other speaker can take the slot. It is longer than the pauses between
+	// words.
 	pause = 300 * second / 1000
-	// margin is how many decibels louder a voice must be to take the slot of somebody who speaks.
+	// margin is how many decibels louder a voice must be to take the slot of an active speaker.
 	margin = 6
-	// The remembered loudness of a voice falls by fadeRate decibels per second. That is slow
-	// compared to margin, so equally loud voices do not take each other's slots.
+	// A voice's peak loudness decays by fadeRate decibels per second. This is slow relative to margin, so equally loud
+	// voices do not displace each other.
 	fadeRate = 6
-	// After so long in silence or without packets a voice loses its slot. It is longer than pauses
+	// A voice loses its slot after being silent or sending no packets for this long. It is longer than the pauses
 	// between sentences.
-	keepSilent = second
-	// A voice passes for at least minPass, and for tail after it lost its slot, so that words are
-	// not cut.
+	silenceTimeout = second
+	// To avoid clipping words, a voice is forwarded for at least minPass in total, and for tail after it loses its
+	// slot.
 	minPass = 600 * second / 1000
 	tail    = 200 * second / 1000
 )
 
-// Ranking determines the loudest voices of a room. Each of them has a slot. A voice keeps its
-// slot while it speaks, unless another is louder by a margin. With its first packet a new voice
-// can take a free slot or that of somebody who does not speak. With its second it can take the
-// slot of a quieter speaker, so a click cannot. A voice that lost its slot passes for a moment
-// longer. At most Overlap voices do so at a time, which limits how often slots change.
+// Ranking selects the loudest voices in a room and assigns each a slot. A voice keeps its slot while it is speaking,
+// unless another voice is louder by a margin. On its first packet, a new voice can take a free slot or the slot of a
+// voice that is not speaking. It can displace a quieter speaker only on its second packet, which prevents a click from
+// doing so. A displaced voice is forwarded for a little longer. At most Overlap voices can be in that state at a time,
+// which limits how often slots change hands.
 //
-// A client can lie about its levels. So levels above those of speech do not count more, each owner
-// has at most one slot, and a constant sound loses against speech. A client that pretends to speak
-// loudly keeps one slot.
+// Clients can report false levels. To limit the damage, levels are clamped to the range of speech, each owner holds at
+// most one slot, and constant noise ranks below speech. A client that fakes loud speech can occupy one slot.
 //
-// Several goroutines may pass packets of different voices. Only a change of slots takes a lock.
+// Packets of different voices may be processed concurrently. A lock is taken only when a slot changes hands.
 type Ranking struct {
-	limit atomic.Int32 // number of slots; 0 if all voices pass
+	limit atomic.Int32 // number of slots; 0 forwards all voices
 	slots [MaxLoudest]atomic.Pointer[Voice]
 
-	mu      sync.Mutex // guards writes of slots and Voice.hasSlot, and the field below
+	mu      sync.Mutex // guards leaving, and writes to slots and Voice.hasSlot
 	leaving [Overlap]*Voice
 }
 
-// NewRanking returns a ranking of n slots. If n is 0, all voices pass.
+// NewRanking returns a ranking with n slots. If n is 0, all voices are forwarded.
 func NewRanking(n int) *Ranking {
 	r := new(Ranking)
 	r.SetLimit(n)
 	return r
 }
 
-// SetLimit changes the number of slots. If n is 0, all voices pass.
+// SetLimit changes the number of slots. If n is 0, all voices are forwarded.
 func (r *Ranking) SetLimit(n int) {
 	n = min(max(n, 0), MaxLoudest)
 	r.mu.Lock()
@@ -91,32 +90,32 @@ func (r *Ranking) SetLimit(n int) {
 	}
 }
 
-// Add returns a voice for a track of an owner, who is identified by any string. A relayed track
-// comes from another node, which has ranked it, too. Its first packet can take the slot of a
-// quieter speaker, so that no word loses a packet on each node.
+// Add returns a voice for one track. owner is an arbitrary string that identifies the track's publisher. A relayed
+// track has already been ranked by the node it comes from, so it can displace a quieter speaker on its first packet.
+// Otherwise the start of a word would lose one packet at every hop.
 func (r *Ranking) Add(owner string, relayed bool) *Voice {
 	return &Voice{ranking: r, owner: owner, relayed: relayed}
 }
 
-// admits reports, without a lock, whether the bid would win a slot.
+// admits reports whether the bid would win a slot. It does not take the lock.
 func (r *Ranking) admits(b bid) bool {
 	_, ok := r.weakest(b)
 	return ok
 }
 
-// weakest returns the slot that is the easiest to take, and whether the bid wins it.
+// weakest returns the slot that is easiest to take, and whether the bid wins it.
 func (r *Ranking) weakest(b bid) (slot int, ok bool) {
 	var quiet, weak *Voice
 	atQuiet, atWeak := 0, 0
 	for i := range int(r.limit.Load()) {
 		h := r.slots[i].Load()
-		if h == nil || h.gone(b.now) {
+		if h == nil || h.expired(b.now) {
 			return i, true
 		}
 		if quiet == nil || h.spoke.Load() < quiet.spoke.Load() {
 			quiet, atQuiet = h, i
 		}
-		if weak == nil || h.fades.Load() < weak.fades.Load() {
+		if weak == nil || h.fadesAt.Load() < weak.fadesAt.Load() {
 			weak, atWeak = h, i
 		}
 	}
@@ -129,19 +128,19 @@ func (r *Ranking) weakest(b bid) (slot int, ok bool) {
 	return atWeak, b.louder(weak)
 }
 
-// speaksOver reports whether the bidder speaks and h does not.
+// speaksOver reports whether the bidder is speaking and h is not.
 func (b bid) speaksOver(h *Voice) bool { return b.speaks && b.now-h.spoke.Load() > pause }
 
-// louder reports whether the bidder is louder than h by the margin.
-func (b bid) louder(h *Voice) bool { return b.fades >= h.fades.Load()+margin*dB }
+// louder reports whether the bidder is at least margin decibels louder than h.
+func (b bid) louder(h *Voice) bool { return b.fadesAt >= h.fadesAt.Load()+margin*dB }
 
-// enter gives v a slot if its bid wins one.
+// enter assigns a slot to v if its bid wins one, and reports whether it did.
 func (r *Ranking) enter(v *Voice, b bid) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	slot, ok := r.weakest(b)
 	for i := range int(r.limit.Load()) {
-		if h := r.slots[i].Load(); h != nil && h.owner == v.owner && !h.gone(b.now) {
+		if h := r.slots[i].Load(); h != nil && h.owner == v.owner && !h.expired(b.now) {
 			slot, ok = i, b.speaksOver(h) || b.louder(h)
 		}
 	}
@@ -157,10 +156,10 @@ func (r *Ranking) enter(v *Voice, b bid) bool {
 	return true
 }
 
-// dismiss takes the slot from a voice. It returns false if Overlap voices already pass without a
-// slot. The caller holds mu.
+// dismiss evicts h from its slot. It returns false if Overlap voices are already being forwarded without a slot. The
+// caller must hold mu.
 func (r *Ranking) dismiss(h *Voice, now int64) bool {
-	if h.gone(now) {
+	if h.expired(now) {
 		h.hasSlot.Store(false)
 		return true
 	}
@@ -175,7 +174,7 @@ func (r *Ranking) dismiss(h *Voice, now int64) bool {
 	return false
 }
 
-// leave frees the slot of a voice.
+// leave frees the slot held by v.
 func (r *Ranking) leave(v *Voice) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

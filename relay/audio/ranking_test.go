@@ -14,44 +14,44 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const (
-	frame   = 20 * int64(1e6) // one packet of Opus
+	frame   = 20 * int64(1e6) // duration of one Opus packet
 	silence = 127
 )
 
-// hall has voices that send a packet each every 20 ms.
-type hall struct {
+// testRoom simulates a room in which every voice sends a packet every 20 ms.
+type testRoom struct {
 	ranking *Ranking
 	now     int64
 	voices  []*Voice
 	passes  []bool
-	passing int // voices that passed in the last frame
+	passing int // number of voices forwarded in the last frame
 
-	began   []int64 // since when each voice passes
-	fewest  int64   // shortest time for which a voice passed that was still loud at the end
-	changes int     // how often a voice began to pass
+	startedAt []int64 // when forwarding of each voice started
+	shortest  int64   // shortest forwarding period that ended while the voice was still loud
+	changes   int     // number of times that forwarding of a voice started
 }
 
-func newHall(slots, voices int) *hall {
-	h := &hall{ranking: NewRanking(slots), now: 1e12, fewest: 1 << 62}
+func newTestRoom(slots, voices int) *testRoom {
+	h := &testRoom{ranking: NewRanking(slots), now: 1e12, shortest: 1 << 62}
 	for i := range voices {
 		h.voices = append(h.voices, h.ranking.Add(string(rune('a'+i)), false))
 	}
-	h.passes, h.began = make([]bool, voices), make([]int64, voices)
+	h.passes, h.startedAt = make([]bool, voices), make([]int64, voices)
 	return h
 }
 
-// speak passes one packet of each voice to the ranking, with the given levels.
-func (h *hall) speak(level func(i int) uint8) {
+// speak feeds the ranking one packet from each voice, at the given levels.
+func (h *testRoom) speak(level func(i int) uint8) {
 	h.passing = 0
 	for i, v := range h.voices {
 		l := level(i)
 		pass := v.Hear(h.now+int64(i), l)
 		switch {
 		case pass && !h.passes[i]:
-			h.began[i] = h.now
+			h.startedAt[i] = h.now
 			h.changes++
 		case !pass && h.passes[i] && l <= floor:
-			h.fewest = min(h.fewest, h.now-h.began[i])
+			h.shortest = min(h.shortest, h.now-h.startedAt[i])
 		}
 		h.passes[i] = pass
 	}
@@ -63,8 +63,8 @@ func (h *hall) speak(level func(i int) uint8) {
 	h.now += frame
 }
 
-// full reports whether Overlap voices pass without a slot.
-func (h *hall) full() bool {
+// full reports whether Overlap voices are being forwarded without a slot.
+func (h *testRoom) full() bool {
 	for _, v := range h.ranking.leaving {
 		if v == nil || v.hasSlot.Load() || v.until.Load() < h.now {
 			return false
@@ -73,7 +73,7 @@ func (h *hall) full() bool {
 	return true
 }
 
-func (h *hall) loud() (out []int) {
+func (h *testRoom) loud() (out []int) {
 	for i, pass := range h.passes {
 		if pass {
 			out = append(out, i)
@@ -82,7 +82,7 @@ func (h *hall) loud() (out []int) {
 	return out
 }
 
-// syllables varies a level as in speech.
+// syllables modulates a level to resemble speech.
 func syllables(level uint8, n int) uint8 {
 	if n%25 >= 22 {
 		return min(level+20, silence)
@@ -90,12 +90,12 @@ func syllables(level uint8, n int) uint8 {
 	return level
 }
 
-// Whatever the levels are, at most one voice for each slot and Overlap more pass at a time, and
-// each of them for at least minPass.
-func TestNeverMoreThanTheSlots(t *testing.T) {
+// For any levels, no more than slots+Overlap voices are forwarded at a time, and each is forwarded for at least
+// minPass.
+func TestSlotLimitHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		slots, voices := rapid.IntRange(1, 5).Draw(t, "slots"), rapid.IntRange(1, 12).Draw(t, "voices")
-		h := newHall(slots, voices)
+		h := newTestRoom(slots, voices)
 		levels := rapid.SliceOfN(rapid.Uint8Range(0, silence), voices, voices)
 		for range rapid.IntRange(1, 40).Draw(t, "turns") {
 			now := levels.Draw(t, "levels")
@@ -106,18 +106,18 @@ func TestNeverMoreThanTheSlots(t *testing.T) {
 				}
 			}
 		}
-		if h.fewest < minPass-frame {
-			t.Fatalf("a loud voice passed for %d ms only", h.fewest/1e6)
+		if h.shortest < minPass-frame {
+			t.Fatalf("a loud voice passed for %d ms only", h.shortest/1e6)
 		}
 	})
 }
 
-// A voice that is louder than all others by the margin passes from its second packet, unless too
-// many slots are changing. Then it passes until it is quieter.
+// A voice that is louder than all others by the margin is forwarded from its second packet, unless too many slots are
+// changing hands. It then stays forwarded until it becomes quieter.
 func TestLoudestPasses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		slots := rapid.IntRange(1, 4).Draw(t, "slots")
-		h := newHall(slots, slots+4)
+		h := newTestRoom(slots, slots+4)
 		seed := rapid.Uint64().Draw(t, "seed")
 		r := rand.New(rand.NewPCG(seed, 1))
 		const loud, start = 20, 200
@@ -147,15 +147,15 @@ func TestLoudestPasses(t *testing.T) {
 	})
 }
 
-// With its first packet a voice gets a free slot or that of somebody who does not speak, and with
-// its second the slot of somebody quieter. A click gets neither.
+// A voice takes a free slot or a non-speaking voice's slot on its first packet, and a quieter speaker's slot on its
+// second. A click cannot displace a speaker.
 func TestOnset(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		others uint8
 		level  uint8
-		lasts  int // how many packets the voice sends
-		enters int // which of them gets a slot, 0 if none
+		lasts  int // number of packets that the voice sends
+		enters int // the packet that wins a slot, or 0 if none does
 	}{
 		{"free slot", silence, 40, 50, 1},
 		{"soft voice, free slot", silence, 75, 50, 1},
@@ -167,7 +167,7 @@ func TestOnset(t *testing.T) {
 		{"click", 40, 16, 1, 0},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			h := newHall(3, 4)
+			h := newTestRoom(3, 4)
 			for n := range 100 {
 				h.speak(func(i int) uint8 {
 					if i == 3 {
@@ -198,9 +198,9 @@ func TestOnset(t *testing.T) {
 	}
 }
 
-// A voice that passed on another node gets the slot of somebody quieter with its first packet.
+// A voice forwarded by another node displaces a quieter speaker on its first packet.
 func TestOnsetOfRelayed(t *testing.T) {
-	h := newHall(3, 3)
+	h := newTestRoom(3, 3)
 	for n := range 100 {
 		h.speak(func(i int) uint8 { return syllables(40, n) })
 	}
@@ -210,11 +210,11 @@ func TestOnsetOfRelayed(t *testing.T) {
 	}
 }
 
-// Voices that are about equally loud do not take each other's slots.
+// Voices of similar loudness do not displace each other.
 func TestNoFlapping(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const voices = 8
-		h := newHall(3, voices)
+		h := newTestRoom(3, voices)
 		level := rapid.Uint8Range(20, 40).Draw(t, "level")
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 		for n := range 1000 {
@@ -226,12 +226,12 @@ func TestNoFlapping(t *testing.T) {
 	})
 }
 
-// When eight people speak at once, each slot stays with one of them for at least four seconds.
-func TestCrowdIsCalm(t *testing.T) {
+// When eight participants speak simultaneously, each slot stays with one speaker for at least four seconds.
+func TestManySpeakersKeepSlotsStable(t *testing.T) {
 	const minute = 3000
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 2))
-		h := newHall(3, 8)
+		h := newTestRoom(3, 8)
 		for n := range minute {
 			h.speak(func(i int) uint8 {
 				if (n+17*i)%60 > 50 {
@@ -246,21 +246,21 @@ func TestCrowdIsCalm(t *testing.T) {
 	}
 }
 
-// A silent voice loses its slot after keepSilent.
-func TestSilenceLeaves(t *testing.T) {
-	h := newHall(3, 1)
+// A silent voice loses its slot after silenceTimeout.
+func TestSilentVoiceLosesSlot(t *testing.T) {
+	h := newTestRoom(3, 1)
 	h.speak(func(int) uint8 { return 30 })
 	for n := range 100 {
 		h.speak(func(int) uint8 { return silence })
-		if passed := int64(n+1) * frame; h.passes[0] != (passed <= keepSilent) {
+		if passed := int64(n+1) * frame; h.passes[0] != (passed <= silenceTimeout) {
 			t.Fatalf("passes: %v, after %d ms of silence", h.passes[0], passed/1e6)
 		}
 	}
 }
 
-// A voice whose packets no longer arrive loses its slot, too.
-func TestAbsentLeaves(t *testing.T) {
-	h := newHall(1, 2)
+// A voice also loses its slot when its packets stop arriving.
+func TestStoppedVoiceLosesSlot(t *testing.T) {
+	h := newTestRoom(1, 2)
 	for n := range 100 {
 		h.speak(func(i int) uint8 {
 			if i == 0 {
@@ -269,15 +269,15 @@ func TestAbsentLeaves(t *testing.T) {
 			return syllables(50, n)
 		})
 	}
-	h.now += keepSilent + frame
+	h.now += silenceTimeout + frame
 	if !h.voices[1].Hear(h.now, 50) {
 		t.Error("the only voice that speaks does not pass")
 	}
 }
 
-// A client that always claims the highest level takes no slot from people who speak.
-func TestConstantLevelGivesWay(t *testing.T) {
-	h := newHall(3, 6)
+// A client that always reports the maximum level does not displace real speakers.
+func TestConstantLevelYieldsToSpeech(t *testing.T) {
+	h := newTestRoom(3, 6)
 	const liars = 3
 	for range 300 {
 		h.speak(func(i int) uint8 {
@@ -300,7 +300,7 @@ func TestConstantLevelGivesWay(t *testing.T) {
 			t.Errorf("%v pass, a speaker is kept out", h.loud())
 		}
 	}
-	// If nobody else speaks, a constant sound passes: it may be music.
+	// If no one else is speaking, constant audio is forwarded, because it may be music.
 	for range 100 {
 		h.speak(func(i int) uint8 {
 			if i < liars {
@@ -310,13 +310,13 @@ func TestConstantLevelGivesWay(t *testing.T) {
 		})
 	}
 	if got := h.loud(); !slices.Equal(got, []int{0, 1, 2}) {
-		t.Errorf("%v pass of a hall with three steady voices", got)
+		t.Errorf("forwarded %v, want the three steady voices", got)
 	}
 }
 
-// A level above that of speech counts like loud speech.
+// A level above the range of speech counts the same as loud speech.
 func TestLevelsAreCapped(t *testing.T) {
-	h := newHall(1, 2)
+	h := newTestRoom(1, 2)
 	for n := range 200 {
 		h.speak(func(i int) uint8 {
 			if i == 0 {
@@ -333,9 +333,9 @@ func TestLevelsAreCapped(t *testing.T) {
 	}
 }
 
-// An owner has one slot at most, for the louder one of its tracks.
+// An owner holds at most one slot, which goes to its loudest track.
 func TestOneSlotPerOwner(t *testing.T) {
-	h := newHall(3, 6)
+	h := newTestRoom(3, 6)
 	for i := range 5 {
 		h.voices[i] = h.ranking.Add("greedy", false)
 	}
@@ -348,7 +348,7 @@ func TestOneSlotPerOwner(t *testing.T) {
 }
 
 func TestLimitChanges(t *testing.T) {
-	h := newHall(0, 5)
+	h := newTestRoom(0, 5)
 	speak := func(limit int) []int {
 		h.ranking.SetLimit(limit)
 		for n := range 100 {
@@ -363,9 +363,9 @@ func TestLimitChanges(t *testing.T) {
 	}
 }
 
-// Leave frees the slot at once.
+// Leave frees the slot immediately.
 func TestLeave(t *testing.T) {
-	h := newHall(1, 2)
+	h := newTestRoom(1, 2)
 	h.speak(func(i int) uint8 { return 30 })
 	h.voices[0].Leave()
 	if !h.voices[1].Hear(h.now, 60) {
@@ -373,9 +373,9 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// Several goroutines use voices of one ranking at a time.
+// Different voices of one ranking can be used concurrently.
 func TestVoicesInParallel(t *testing.T) {
-	h := newHall(3, 8)
+	h := newTestRoom(3, 8)
 	done := make(chan struct{})
 	for i, v := range h.voices {
 		go func() {
@@ -398,7 +398,7 @@ func TestVoicesInParallel(t *testing.T) {
 }
 
 func hearer(t testing.TB, slots, voices int) func() {
-	h := newHall(slots, voices)
+	h := newTestRoom(slots, voices)
 	r := rand.New(rand.NewPCG(1, 4))
 	levels := make([]uint8, 4096)
 	for i := range levels {
