@@ -3,17 +3,17 @@ package bwe
 import "math"
 
 const (
-	// The cap grows by the share blindGrowth per second.
+	// blindGrowth is the fraction by which the cap grows per second.
 	blindGrowth = 0.05
-	// A cap above blindFree times the rate is removed.
-	blindFree = 3
+	// The cap is removed once it exceeds blindUncapFactor times the send rate.
+	blindUncapFactor = 3
 )
 
-// lossOnly estimates a path only from loss. There is no limit until the loss is higher than usual
-// for radio. Then the limit is a little below the rate of arrival, and grows slowly.
+// lossOnly estimates bandwidth from packet loss alone. It sets no cap until the loss exceeds what is normal for a
+// wireless link. It then caps the rate slightly below the receive rate and raises the cap slowly.
 type lossOnly struct {
 	loss lossMeter
-	cap  float64 // 0 if there is none
+	cap  float64 // 0 if uncapped
 	at   int64
 }
 
@@ -28,24 +28,24 @@ func (l *lossOnly) report(now int64, expected, lost int, rate float64) {
 	l.at = now
 	switch l.loss.evaluate(now) {
 	case lossHigh:
-		l.cap = min(max(rate*(1-l.loss.share)*cutLeast, senderLeast), senderMost)
+		l.cap = min(max(rate*(1-l.loss.share)*maxCutFactor, senderMin), senderMax)
 	case lossUnrelated:
 		l.cap = 0
 	case lossFine:
-		if l.cap *= 1 + blindGrowth*passed; l.cap > blindFree*rate && l.cap > senderStart {
+		if l.cap *= 1 + blindGrowth*passed; l.cap > blindUncapFactor*rate && l.cap > senderStart {
 			l.cap = 0
 		}
 	}
 }
 
-// remb uses the estimate of the client. That depends on the rate of arrival, so it is a limit
-// only if it is below the rate. If it is above the cap, it raises the cap at once.
+// remb applies the client's own estimate. That estimate tracks the receive rate, so it is treated as a cap only when it
+// is below the send rate. An estimate above an existing cap raises the cap immediately.
 func (l *lossOnly) remb(now int64, estimate, rate float64) {
 	switch {
 	case estimate < rate:
-		l.cap, l.at = min(max(estimate, senderLeast), senderMost), now
+		l.cap, l.at = min(max(estimate, senderMin), senderMax), now
 	case l.cap != 0 && estimate > l.cap:
-		l.cap = min(estimate, senderMost)
+		l.cap = min(estimate, senderMax)
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// blindPath is a path that drops packets above its rate, with a report every second.
+// blindPath simulates a path that drops traffic above rate, with one receiver report per second.
 func blindPath(s *Sender, seconds int, rate, offered, random float64) (arrived float64) {
 	for i := range seconds {
 		now := int64(i) * 1e9
@@ -17,7 +17,7 @@ func blindPath(s *Sender, seconds int, rate, offered, random float64) (arrived f
 	return arrived / float64(seconds)
 }
 
-func TestBlindPathIsHeldToWhatArrives(t *testing.T) {
+func TestBlindPathIsCappedAtReceiveRate(t *testing.T) {
 	s := NewSender()
 	s.Blind()
 	if !math.IsInf(s.Budget(1), 1) {
@@ -33,7 +33,7 @@ func TestBlindPathIsHeldToWhatArrives(t *testing.T) {
 	}
 }
 
-func TestBlindPathBearsRandomLoss(t *testing.T) {
+func TestBlindPathToleratesRandomLoss(t *testing.T) {
 	s := NewSender()
 	s.Blind()
 	blindPath(s, 60, 5e6, 500e3, .08)
@@ -48,28 +48,28 @@ func TestAbsurdReceiverReports(t *testing.T) {
 	for i, n := range []int{-1, 0, 1 << 40, 5} {
 		s.Lost(int64(i)*1e9, n, 1<<50, 1e18)
 		s.Lost(int64(i)*1e9, 100, -n, -1)
-		if b := s.Budget(1); !(b >= senderLeast) {
+		if b := s.Budget(1); !(b >= senderMin) {
 			t.Errorf("budget %v", b)
 		}
 	}
 }
 
-// The client's own estimate is a limit only if it is below the rate that is sent.
-func TestEstimateOfTheClient(t *testing.T) {
+// The client's REMB estimate acts as a cap only if it is below the send rate.
+func TestRemb(t *testing.T) {
 	s := NewSender()
 	before := s.Budget(1)
 	s.Remb(1, 1, 500e3)
 	if s.Budget(1) != before {
-		t.Error("a client that reports in full is held to less")
+		t.Error("REMB lowered the budget of a client that uses TWCC")
 	}
 	s.Blind()
 	for i, step := range []struct{ estimate, rate, want float64 }{
-		{200e3, 150e3, math.Inf(1)}, // it has seen no more
+		{200e3, 150e3, math.Inf(1)}, // above the send rate, so not a cap
 		{100e3, 150e3, 100e3},
 		{120e3, 90e3, 120e3},
 		{90e3, 90e3, 120e3},
-		{0, 90e3, senderLeast},
-		{1e18, 90e3, senderMost},
+		{0, 90e3, senderMin},
+		{1e18, 90e3, senderMax},
 	} {
 		s.Remb(int64(i)*1e9, step.estimate, step.rate)
 		if b := s.Budget(int64(10+i) * 1e9); b != step.want {

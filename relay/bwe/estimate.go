@@ -1,144 +1,144 @@
-// Package bwe estimates the bitrate that a path can carry, from the delay of datagrams and the
-// rate at which they arrive. An Estimator is for the path between two nodes: it limits the rate
-// only after it has detected a queue. A Sender is for the path to a client: it allows only a rate
-// that has arrived there before.
+// Package bwe implements bandwidth estimation based on packet delay and receive rate. An Estimator handles the path
+// between two nodes, and limits the rate only after it detects queueing. A Sender handles the path to a client, and
+// allows only rates that the path has already delivered.
 //
-// Rates are in bytes per second. Times are in nanoseconds and are arguments.
+// Rates are in bytes per second. Times are in nanoseconds and are passed in as arguments.
 package bwe
 
 import "time"
 
-// Sample is one datagram that arrived.
+// Sample describes one received datagram.
 type Sample struct {
-	Sent    int64 // by the sender's clock
-	Arrived int64 // by the receiver's clock, of which only differences matter
-	Size    int   // bytes, with headers
-	// Held is true if the datagram may have waited on the sender after Sent. Then its delay
-	// does not show the queue of the path.
+	Sent    int64 // on the sender's clock
+	Arrived int64 // on the receiver's clock; only differences are meaningful
+	Size    int   // bytes, including headers
+	// Held is true if the datagram may have been buffered on the sender after Sent, in which case its delay does not
+	// reflect queueing on the path.
 	Held bool
 }
 
-// Estimator estimates one path. There is no limit until it detects a queue. Then it limits the
-// rate to what arrives, or less until the queue is gone, and raises the limit slowly.
+// Estimator estimates the bandwidth of one path. It sets no cap until it detects queueing. It then caps the send rate
+// at the receive rate, or lower until the queue drains, and raises the cap slowly.
 //
-// The queue is the lowest delay in a report minus the lowest one of the last half minute. Jitter
-// and the queues inside of QUIC delay some datagrams of a report, but a queue on the path delays
-// all of them.
+// The queueing delay is the minimum delay in a report minus the minimum delay over the last 30 seconds. The minimum is
+// used because jitter and QUIC's internal queues delay only some of the datagrams in a report, whereas a queue on the
+// path delays all of them.
 //
 // The zero value is ready to use.
 type Estimator struct {
-	base     minWindow
-	rate     rateMeter // of arrival
-	pace     rateMeter // of sending
-	newest   int64     // when the newest reported datagram was sent
-	average  float64   // rate of arrival, averaged over a second
-	queue    float64   // nanoseconds
-	limit    float64   // a longer queue is overuse; higher if other senders keep the queue full
-	cap      float64   // limit of the rate; 0 if there is none
-	capacity float64   // rate that the path carried at the last overuse
-	over     int       // consecutive reports of overuse
-	// ignoreUntil is when the last decrease takes effect. Datagrams sent before do not change the
-	// cap.
+	base         minWindow
+	rate         rateMeter // receive rate
+	pace         rateMeter // send rate
+	newest       int64     // send time of the newest reported datagram
+	average      float64   // receive rate, averaged over one second
+	queue        float64   // queueing delay in nanoseconds
+	limit        float64   // overuse threshold for queue; raised if cross traffic keeps the queue full
+	cap          float64   // rate limit; 0 if uncapped
+	capacity     float64   // rate that the path delivered at the last overuse
+	overuseCount int       // consecutive reports that indicate overuse
+	// ignoreUntil is when the last decrease takes effect. Datagrams sent before then do not affect the cap.
 	ignoreUntil int64
-	cutAt       int64 // last decrease
-	fullAt      int64 // last decrease because of a queue
+	cutAt       int64 // time of the last decrease
+	fullAt      int64 // time of the last decrease caused by queueing
 	lossy       bool
-	cuts        int     // decreases since there was no queue
-	bestAverage float64 // highest average of the last time, see bestFor
+	cuts        int     // decreases since the queue last drained
+	bestAverage float64 // highest recent average; see bestAverageDecay
 	lastReport  int64
 	ready       bool
-	limited     bool // the cap comes from Limit, and there was no queue since
-	silence     silence
+	limited     bool // the cap was set by Limit, with no queueing since
+	stall       stallDetector
 	transit     transit
 	train       train
-	proof       proof
+	client      clientState
 }
 
-// proof has the additional state for the path to a client. It is zero for a path between nodes.
-type proof struct {
-	start       float64 // the first cap
-	least, most float64 // limits of the cap
-	overused    bool    // there was a decrease
-	probedUntil int64   // a queue in datagrams sent before may come from a probe or a scout
-	late        int     // datagrams from which the last queue was computed
+// clientState holds the additional state for a path to a client. It is zero for a path between nodes.
+type clientState struct {
+	start            float64 // initial cap
+	minRate, maxRate float64 // lower and upper bounds on the cap
+	overused         bool    // the cap has been decreased at least once
+	probedUntil      int64   // datagrams sent earlier may have queued behind a probe or scout
+	queueSamples     int     // number of datagrams behind the last queue measurement
 }
 
 const (
-	// A longer queue than queueLimit is overuse. Shorter ones come from jitter and bursts.
+	// A queueing delay above queueLimit indicates overuse. Shorter delays are caused by jitter and bursts.
 	queueLimit = 25e6
-	// With a loss above shortLoss, shortQueue is overuse: the path drops what does not fit into a
-	// short queue.
+	// If the loss exceeds shortLoss, the overuse threshold drops to shortQueue, because the path may have a shallow
+	// buffer that is overflowing.
 	shortQueue, shortLoss = 10e6, 0.05
-	// queueLimitMax is the highest limit while other senders keep the queue full.
+	// queueLimitMax is the highest overuse threshold, used while cross traffic keeps the queue full.
 	queueLimitMax = 300e6
-	// overReports is how many consecutive reports mean overuse. A single one can be a burst.
-	overReports = 2
-	// A queue longer than congestedAt is more than probes and bursts cause.
-	congestedAt = 50e6
-	// A queue of drainWithin/2 halves the rate. The new rate is between cutMost and cutLeast of the
+	// overuseReports is the number of consecutive reports needed to declare overuse. A single report may just reflect a
+	// burst.
+	overuseReports = 2
+	// A queueing delay above congestedQueue is too long to be explained by probes and bursts.
+	congestedQueue = 50e6
+	// A queueing delay of drainTime/2 halves the rate. The new rate is between minCutFactor and maxCutFactor times the
 	// capacity.
-	drainWithin       = 400e6
-	cutMost, cutLeast = 0.35, 0.9
-	// The capacity is at least cutFloor of the average.
+	drainTime                  = 400e6
+	minCutFactor, maxCutFactor = 0.35, 0.9
+	// The measured capacity is at least cutFloor times the average receive rate.
 	cutFloor = 0.4
-	// leastDrain is the minimum time until a decrease changes the queue.
-	leastDrain = 100e6
-	// If the queue remains after yieldAfter decreases, other senders cause it.
+	// minDrainTime is the minimum time for a decrease to affect the queue.
+	minDrainTime = 100e6
+	// A queue that persists after yieldAfter decreases is attributed to cross traffic.
 	yieldAfter = 3
-	// bestFor is how many seconds the best average is remembered.
-	bestFor = 20
-	// A raised queue limit falls by the share relaxing per second.
-	relaxing = 0.5
-	// The cap grows by these shares per second, slowly after a decrease and later fast. Too high
-	// a cap causes a queue of queueLimit for one round trip.
+	// bestAverageDecay is the time constant, in seconds, with which bestAverage decays.
+	bestAverageDecay = 20
+	// A raised overuse threshold decays by the fraction relaxRate per second.
+	relaxRate = 0.5
+	// The fractions by which the cap grows per second: slowly just after a decrease, and faster later. Overshooting
+	// causes a queue of queueLimit for one round trip.
 	slowGrowth, maxGrowth = 0.02, 0.6
-	// equalGrowth is at most evenGrowth bytes per second and evenShare of the cap.
-	evenGrowth, evenShare = 50_000, 0.2
+	// The additive increase is limited to maxAdditiveRate bytes per second and to maxAdditiveShare of the cap.
+	maxAdditiveRate, maxAdditiveShare = 50_000, 0.2
 	// minCap is enough for the audio of three speakers.
 	minCap = 25_000
-	// On a slow path, slackPackets of fullPacket bytes are not a queue, up to slackMost
-	// nanoseconds.
-	slackPackets, fullPacket, slackMost = 1.5, 1250, 120e6
-	// One report of a queue longer than aFlood from a client is overuse, if at least floodSamples
-	// datagrams waited. Fewer may have waited because the client was busy.
-	aFlood       = 4 * queueLimit
-	floodSamples = 5
-	// averageOver is the time over which the rate of a client is averaged, in seconds.
-	averageOver = 0.5
-	// Without probes, the cap of a client is up to stretch times the average, because pictures
-	// differ in size. Before the first overuse it is leap times the average.
-	stretch, leap = 1.25, 1.5
-	// After a decrease, stretch is reached only after stretchAfter.
-	stretchAfter = 5e9
-	// A rate above exceedShare of the cap exceeds it. Audio and retransmissions can cause that.
+	// On a slow path, the time to transmit slackPackets packets of fullPacket bytes does not count as queueing delay,
+	// up to maxSlack nanoseconds.
+	slackPackets, fullPacket, maxSlack = 1.5, 1250, 120e6
+	// For a client, a single report of a queueing delay above severeQueue indicates overuse if at least
+	// severeQueueSamples datagrams were delayed. A smaller number may only mean that the client was busy.
+	severeQueue        = 4 * queueLimit
+	severeQueueSamples = 5
+	// averageWindow is the time in seconds over which a client's receive rate is averaged.
+	averageWindow = 0.5
+	// Without probes, a client's cap rises to at most steadyGain times the average receive rate, to allow for varying
+	// frame sizes. Before the first overuse, the factor is startupGain.
+	steadyGain, startupGain = 1.25, 1.5
+	// After a decrease, the factor ramps up to steadyGain over gainRampTime.
+	gainRampTime = 5e9
+	// A send rate above exceedShare times the cap counts as exceeding the cap. Audio and retransmissions can cause
+	// this.
 	exceedShare = 1.1
-	// Rates below idleShare of the capacity do not show what the path carries.
+	// Rates below idleShare times the capacity are too low to measure the capacity of the path.
 	idleShare = 0.85
-	// The budget for video is at least lastingShare of the capacity.
-	lastingShare = 0.85
+	// The video budget is at least sustainedShare times the capacity.
+	sustainedShare = 0.85
 	// The cap is at most twice the rate plus headroom, so that an idle link can send a burst.
 	headroom = 125_000
 )
 
-// Report updates the estimate from one report: the datagrams that arrived, and the share that was
-// lost recently.
+// Report updates the estimate from one feedback report, which consists of the recent loss fraction and the datagrams
+// received.
 func (e *Estimator) Report(now int64, loss float64, samples []Sample) {
-	least, newest, ok := e.take(now, samples)
+	minDelay, newest, ok := e.addSamples(now, samples)
 	if !ok {
 		return
 	}
 	e.newest = newest
-	queue, excused := e.silence.excuse(now, e.pace.mean(), float64(least-e.base.add(now, least)), e.queue)
+	queue, excused := e.stall.filter(now, e.pace.mean(), float64(minDelay-e.base.add(now, minDelay)), e.queue)
 	e.queue = min(queue, e.transit.bound(now))
 	if !e.ready {
 		e.ready, e.limit, e.lastReport, e.cutAt, e.ignoreUntil = true, queueLimit, now, now, now
-		e.cap = e.proof.start
+		e.cap = e.client.start
 		return
 	}
 	dt := min(float64(now-e.lastReport), 100e6) / 1e9
 	e.updateAverage(now, dt, samples)
 	e.lastReport = now
-	e.bestAverage = max(e.bestAverage*(1-dt/bestFor), e.average)
+	e.bestAverage = max(e.bestAverage*(1-dt/bestAverageDecay), e.average)
 	e.relax(dt)
 	e.lossy = loss > shortLoss
 	if !excused && !e.probed() {
@@ -146,71 +146,70 @@ func (e *Estimator) Report(now int64, loss float64, samples []Sample) {
 	}
 }
 
-// probed reports whether the queue is one that a probe or a scout has left, and that drains by itself.
+// probed reports whether the current queue was caused by a probe or a scout and will drain without a decrease.
 func (e *Estimator) probed() bool {
-	return e.newest < e.proof.probedUntil && e.queue < probeExcused && !e.queueIsShort()
+	return e.newest < e.client.probedUntil && e.queue < probeQueueTolerance && !e.queueIsShort()
 }
 
-// updateAverage updates the average rate of arrival.
+// updateAverage updates the average receive rate.
 func (e *Estimator) updateAverage(now int64, dt float64, samples []Sample) {
-	if e.proof.start == 0 {
+	if e.client.start == 0 {
 		e.average += (e.rate.mean() - e.average) * min(dt, 1)
 		return
 	}
-	// Clients report rarely, so the datagrams of one report are a burst. Average over more time.
+	// Clients report infrequently, so each report looks like a burst. Average over a longer period.
 	bytes := 0
 	for _, s := range samples {
 		bytes += s.Size
 	}
-	passed := max(float64(now-e.lastReport)/1e9, 0.01)
-	e.average += (float64(bytes)/passed - e.average) * min(passed/averageOver, 1)
+	elapsed := max(float64(now-e.lastReport)/1e9, 0.01)
+	e.average += (float64(bytes)/elapsed - e.average) * min(elapsed/averageWindow, 1)
 }
 
-// take counts the datagrams, and returns the lowest delay and when the newest one was sent.
-func (e *Estimator) take(now int64, samples []Sample) (least, newest int64, ok bool) {
+// addSamples records the samples and returns their minimum delay and latest send time.
+func (e *Estimator) addSamples(now int64, samples []Sample) (minDelay, newest int64, ok bool) {
 	const none = 1<<63 - 1
-	least, newest = none, -none
+	minDelay, newest = none, -none
 	oldest := int64(none)
 	e.train = train{}
 	for _, s := range samples {
 		e.rate.add(s.Arrived, s.Size)
 		e.pace.add(s.Sent, s.Size)
 		delay := s.Arrived - s.Sent
-		// Held datagrams count here, or the time in which only they arrive would be a silence.
-		e.silence.came(s.Arrived, float64(delay-e.base.least()), s.Size)
+		// Include held datagrams here. Otherwise a period in which only held datagrams arrive would look like a stall.
+		e.stall.onReceived(s.Arrived, float64(delay-e.base.minimum()), s.Size)
 		if !s.Held {
-			e.train.came(s.Arrived, delay, s.Size)
-			least = min(least, delay)
+			e.train.onReceived(s.Arrived, delay, s.Size)
+			minDelay = min(minDelay, delay)
 			newest, oldest = max(newest, s.Sent), min(oldest, s.Sent)
 		}
 	}
-	if e.proof.start > 0 && least != none {
-		// A report of a client covers a long time. Use only the second half for the queue.
-		e.base.add(now, least)
-		least = none
-		e.proof.late = 0
+	if e.client.start > 0 && minDelay != none {
+		// A client's report covers a long period, so measure the queue from its second half only.
+		e.base.add(now, minDelay)
+		minDelay = none
+		e.client.queueSamples = 0
 		for _, s := range samples {
 			if s.Sent >= oldest+(newest-oldest)/2 {
-				least = min(least, s.Arrived-s.Sent)
-				e.proof.late++
+				minDelay = min(minDelay, s.Arrived-s.Sent)
+				e.client.queueSamples++
 			}
 		}
 	}
-	return least, newest, least != none
+	return minDelay, newest, minDelay != none
 }
 
-// relax lowers a raised queue limit after the queue of other senders is gone.
+// relax lowers a raised overuse threshold once the queue caused by cross traffic has drained.
 func (e *Estimator) relax(dt float64) {
 	if e.queue < e.limit/2 {
-		e.limit = max(e.limit*(1-relaxing*dt), queueLimit)
+		e.limit = max(e.limit*(1-relaxRate*dt), queueLimit)
 	}
 }
 
-// decrease lowers the cap. If that did not shorten the queue several times, other senders keep it
-// full. They would take the whole path, so decrease then raises the queue limit and the cap
-// instead.
+// decrease lowers the cap. If several decreases have failed to shorten the queue, cross traffic is keeping it full and
+// would starve this flow. In that case decrease raises the overuse threshold and the cap instead.
 func (e *Estimator) decrease(now int64) {
-	e.limited, e.proof.overused = false, true
+	e.limited, e.client.overused = false, true
 	e.cutAt, e.fullAt = now, now
 	if !e.exceeded() {
 		e.cuts++
@@ -224,61 +223,60 @@ func (e *Estimator) decrease(now int64) {
 		return
 	}
 	e.measureCapacity()
-	if e.proof.start > 0 {
-		e.average = min(e.average, e.capacity) // the path carried more before
+	if e.client.start > 0 {
+		e.average = min(e.average, e.capacity) // the average reflects the earlier, higher capacity
 	}
 	queue := e.expectedQueue(now)
-	share := 1 - queue/drainWithin
+	share := 1 - queue/drainTime
 	if e.limit > 2*queueLimit {
-		share = cutLeast // other senders cause most of the queue
+		share = maxCutFactor // most of the queue is cross traffic
 	}
-	e.cap = max(e.capacity*min(max(share, cutMost), cutLeast), e.floor())
-	// Ignore datagrams that are sent before the queue is gone.
-	e.ignoreUntil = now + int64(min(max(queue, leastDrain), queueLimitMax))
+	e.cap = max(e.capacity*min(max(share, minCutFactor), maxCutFactor), e.floor())
+	// Ignore datagrams sent before the queue has drained.
+	e.ignoreUntil = now + int64(min(max(queue, minDrainTime), queueLimitMax))
 }
 
-// carried returns the current rate of arrival, which is the capacity while there is a queue. It
-// has a minimum, because nothing arrives while a path pauses.
+// carried returns the current receive rate, which equals the capacity while there is a queue. The result has a lower
+// bound, because nothing is received while the path is stalled.
 func (e *Estimator) carried() float64 { return max(e.recent(), cutFloor*e.average) }
 
-// recent returns the recent rate of arrival. After a pause the datagrams that waited arrive at
-// once, so the rate is then measured from the start of the pause.
+// recent returns the recent receive rate. After a stall, the delayed datagrams arrive in a burst, so the rate is then
+// measured from the start of the stall.
 func (e *Estimator) recent() float64 {
 	recent := e.rate.recent()
-	if rate, ok := e.silence.rate(); ok {
+	if rate, ok := e.stall.rate(); ok {
 		return min(rate, recent)
 	}
 	return recent
 }
 
-// exceeded reports whether a client is sent more than the cap, which is possible for audio. Then
-// a decrease cannot remove the queue or the loss.
+// exceeded reports whether the send rate to a client exceeds the cap, which can happen because audio is not limited. A
+// decrease then cannot reduce the queue or the loss.
 func (e *Estimator) exceeded() bool {
-	return e.proof.start > 0 && e.pace.mean() > exceedShare*e.cap
+	return e.client.start > 0 && e.pace.mean() > exceedShare*e.cap
 }
 
-// measureCapacity sets the capacity to the current rate of arrival. If a client was sent little,
-// and all of it arrived, the rate does not show the capacity. Then the delay has another reason,
-// such as a busy client.
+// measureCapacity sets the capacity to the current receive rate. If the send rate to a client was low and everything
+// arrived, the receive rate does not reflect the capacity, and the delay has another cause, such as a busy client.
 func (e *Estimator) measureCapacity() {
 	carried := e.carried()
 	sent := e.pace.recent()
-	if e.proof.start > 0 && carried < idleShare*e.capacity && sent < idleShare*e.capacity && carried > 0.95*sent {
+	if e.client.start > 0 && carried < idleShare*e.capacity && sent < idleShare*e.capacity && carried > 0.95*sent {
 		carried = idleShare * e.capacity
 	}
-	if e.proof.start > 0 && e.train.narrow(e.average) {
-		carried = min(carried, e.train.rate()) // the path has just become narrower
+	if e.client.start > 0 && e.train.capacityDropped(e.average) {
+		carried = min(carried, e.train.rate()) // the capacity has just dropped
 	}
-	if e.proof.start > 0 {
-		// A client can report that packets arrived in a shorter time than they did, so the
-		// capacity is also limited by what was sent.
-		carried = min(carried, max(e.cap, stretch*e.average, stretch*e.pace.mean()))
+	if e.client.start > 0 {
+		// A client can report arrival times that are closer together than they really were, so also limit the capacity
+		// by the send rate.
+		carried = min(carried, max(e.cap, steadyGain*e.average, steadyGain*e.pace.mean()))
 	}
 	e.capacity = carried
 }
 
-// expectedQueue estimates the current queue. The last report is older by the time that the queue
-// itself takes.
+// expectedQueue extrapolates the current queueing delay. The last report is out of date, because it was itself delayed
+// by the queue.
 func (e *Estimator) expectedQueue(now int64) float64 {
 	excess := 0.0
 	if e.capacity > 0 {
@@ -296,137 +294,136 @@ func (e *Estimator) decide(now int64, dt float64) {
 	limit += e.slack(e.capacity)
 	switch {
 	case e.queue <= limit:
-		e.over = 0
-	case e.queue > aFlood && e.proof.late >= floodSamples,
-		e.proof.start > 0 && e.train.narrow(e.average):
-		e.over += overReports
+		e.overuseCount = 0
+	case e.queue > severeQueue && e.client.queueSamples >= severeQueueSamples,
+		e.client.start > 0 && e.train.capacityDropped(e.average):
+		e.overuseCount += overuseReports
 	default:
-		e.over++
+		e.overuseCount++
 	}
 	if e.queue < queueLimit/2+e.slack(e.capacity) {
-		e.cuts = 0 // the decrease has removed the queue
+		e.cuts = 0 // the decrease has drained the queue
 	}
 	switch {
-	case e.over >= overReports && e.newest >= e.ignoreUntil:
+	case e.overuseCount >= overuseReports && e.newest >= e.ignoreUntil:
 		e.decrease(now)
-	case e.over >= overReports && e.cap > 1.1*e.recent():
-		// The path has become narrower since the last decrease.
+	case e.overuseCount >= overuseReports && e.cap > 1.1*e.recent():
+		// The capacity has dropped further since the last decrease.
 		e.measureCapacity()
-		e.cap = max(e.capacity*cutMost, e.floor())
-		e.ignoreUntil = max(e.ignoreUntil, now+int64(leastDrain))
+		e.cap = max(e.capacity*minCutFactor, e.floor())
+		e.ignoreUntil = max(e.ignoreUntil, now+int64(minDrainTime))
 	case e.cap > 0 && e.newest >= e.ignoreUntil && e.queueIsShort():
 		e.raise(now, dt)
 	}
 }
 
-// slack returns the delay of a few full packets on a slow path to a client, in nanoseconds.
+// slack returns the time, in nanoseconds, to transmit a few full-size packets on a slow path to a client.
 func (e *Estimator) slack(rate float64) float64 {
-	if e.proof.start == 0 || rate == 0 {
+	if e.client.start == 0 || rate == 0 {
 		return 0
 	}
-	return min(slackPackets*fullPacket/rate*1e9, slackMost)
+	return min(slackPackets*fullPacket/rate*1e9, maxSlack)
 }
 
-// queueIsShort reports whether the cap may grow.
-func (e *Estimator) queueIsShort() bool { return e.queue <= e.calmQueue()+e.slack(e.capacity) }
+// queueIsShort reports whether the queue is short enough for the cap to grow.
+func (e *Estimator) queueIsShort() bool { return e.queue <= e.growthThreshold()+e.slack(e.capacity) }
 
-// calmQueue is the longest queue at which the cap may grow.
-func (e *Estimator) calmQueue() float64 {
+// growthThreshold returns the longest queueing delay at which the cap may grow.
+func (e *Estimator) growthThreshold() float64 {
 	if e.limit > 2*queueLimit {
 		return 0.95 * e.limit
 	}
 	return e.limit / 2
 }
 
-// raise raises the cap: fast up to the last capacity, slowly above it, and faster after a longer
-// time without a queue.
+// raise increases the cap: quickly up to the last measured capacity, slowly beyond it, and faster again the longer
+// there has been no queue.
 func (e *Estimator) raise(now int64, dt float64) {
-	if e.proof.start > 0 && e.cap >= 0.95*e.capacity {
+	if e.client.start > 0 && e.cap >= 0.95*e.capacity {
 		e.followAverage(now)
 		return
 	}
-	calm := float64(now-e.cutAt) / 1e9
+	sinceCut := float64(now-e.cutAt) / 1e9
 	switch {
 	case e.cap < 0.95*e.capacity:
 		e.cap = min(e.cap*(1+2*dt), 0.95*e.capacity)
-	case calm < 1.5:
-		e.cap += (slowGrowth*e.cap + e.equalGrowth()) * dt
+	case sinceCut < 1.5:
+		e.cap += (slowGrowth*e.cap + e.additiveIncrease()) * dt
 	default:
-		e.cap += (min(0.05*calm, maxGrowth)*e.cap + e.equalGrowth()) * dt
+		e.cap += (min(0.05*sinceCut, maxGrowth)*e.cap + e.additiveIncrease()) * dt
 	}
-	// Whether the path carries a higher rate is unknown until it is used.
-	if most := max(2*e.rate.mean()+headroom, 0.95*e.capacity); calm > 3 {
-		e.cap = min(e.cap, most)
+	// Do not raise the cap far above the rate in use, because higher rates are untested.
+	if ceiling := max(2*e.rate.mean()+headroom, 0.95*e.capacity); sinceCut > 3 {
+		e.cap = min(e.cap, ceiling)
 	}
 }
 
-// equalGrowth returns by how much the cap of every link grows per second. A decrease takes the
-// same share of all caps. So of two links that share a path, the one with the lower cap catches
-// up.
-func (e *Estimator) equalGrowth() float64 {
-	if e.proof.start > 0 {
+// additiveIncrease returns the amount by which every link's cap grows per second. Decreases are multiplicative, so when
+// two links share a bottleneck, the one with the lower cap catches up (AIMD).
+func (e *Estimator) additiveIncrease() float64 {
+	if e.client.start > 0 {
 		return 0
 	}
-	return min(evenGrowth, evenShare*e.cap)
+	return min(maxAdditiveRate, maxAdditiveShare*e.cap)
 }
 
-// followAverage raises the cap of a client with the average rate of arrival. Before the first
-// overuse it raises the cap more, so that a good path is used soon.
+// followAverage raises a client's cap in proportion to the average receive rate. It uses a higher gain before the first
+// overuse, to ramp up quickly on a good path.
 func (e *Estimator) followAverage(now int64) {
-	if !e.proof.overused {
-		e.raiseTo(leap * e.average)
+	if !e.client.overused {
+		e.raiseTo(startupGain * e.average)
 		return
 	}
-	e.raiseTo((1 + (stretch-1)*min(float64(now-e.fullAt)/stretchAfter, 1)) * e.average)
+	e.raiseTo((1 + (steadyGain-1)*min(float64(now-e.fullAt)/gainRampTime, 1)) * e.average)
 }
 
-// idle is called after a time in which nothing was sent, because the queue is gone then.
+// idle is called after a period in which nothing was sent, by which time the queue has drained.
 func (e *Estimator) idle() {
-	e.queue, e.over = 0, 0
+	e.queue, e.overuseCount = 0, 0
 	e.raiseTo(0.95 * e.capacity)
 }
 
-// raiseTo raises the cap to a rate that has arrived.
+// raiseTo raises the cap to a rate that the path has delivered.
 func (e *Estimator) raiseTo(rate float64) {
-	e.cap = min(max(e.cap, rate), e.proof.most)
+	e.cap = min(max(e.cap, rate), e.client.maxRate)
 }
 
-// floor returns the lowest cap.
+// floor returns the minimum cap.
 func (e *Estimator) floor() float64 {
-	if e.proof.start > 0 {
-		return e.proof.least
+	if e.client.start > 0 {
+		return e.client.minRate
 	}
 	return minCap
 }
 
-// lastingCap returns the cap for after the queue is gone.
-func (e *Estimator) lastingCap() float64 {
-	return max(e.cap, min(lastingShare*e.capacity, e.proof.most))
+// sustainedCap returns the cap that will apply once the queue has drained.
+func (e *Estimator) sustainedCap() float64 {
+	return max(e.cap, min(sustainedShare*e.capacity, e.client.maxRate))
 }
 
-// Cap returns the highest rate for the whole path, in bytes per second, or 0 if there is no limit.
+// Cap returns the rate limit for the whole path in bytes per second, or 0 if there is no limit.
 func (e *Estimator) Cap() float64 { return e.cap }
 
-// Queue returns the delay by the queue on the path.
+// Queue returns the queueing delay on the path.
 func (e *Estimator) Queue() time.Duration { return time.Duration(e.queue) }
 
-// Delivered returns the rate of arrival in bytes per second.
+// Delivered returns the receive rate in bytes per second.
 func (e *Estimator) Delivered() float64 { return e.rate.mean() }
 
-// Limit sets the cap to the current rate of arrival. It is for congestion that causes no delay,
-// such as loss by a policer.
+// Limit sets the cap to the current receive rate. It handles congestion that adds no delay, such as loss caused by a
+// traffic policer.
 func (e *Estimator) Limit(now int64) {
 	if !e.ready {
 		return
 	}
 	e.capacity = max(e.rate.mean(), e.floor())
 	e.limited = e.limited || e.cap == 0
-	if e.cutAt = now; e.cap == 0 || e.cap > e.capacity || e.proof.start == 0 {
+	if e.cutAt = now; e.cap == 0 || e.cap > e.capacity || e.client.start == 0 {
 		e.cap = e.capacity
 	}
 }
 
-// Unlimit undoes Limit, unless a queue limited the path before or since.
+// Unlimit undoes Limit, unless queueing has also capped the path, before or after the call to Limit.
 func (e *Estimator) Unlimit() {
 	if e.limited {
 		e.cap, e.capacity, e.limited = 0, 0, false

@@ -6,26 +6,26 @@ import (
 	"time"
 )
 
-// trace simulates a path in steps of 5 ms: a sender limited by the estimator's cap, a bottleneck
-// with other traffic, random loss, and reports every 25 ms.
+// trace simulates a path in 5 ms steps. It models a sender limited by the estimator's cap, a bottleneck with cross
+// traffic, random loss, and a report every 25 ms.
 type trace struct {
-	e        Estimator
-	now      int64
-	rtt      int64
-	rate     float64 // bytes per second of the bottleneck
-	offered  float64
-	others   float64 // bytes per second of traffic that does not yield
-	filler   bool    // traffic that keeps others' queue at 150 ms, as a bulk flow does
-	loss     float64
-	jitter   float64
-	standing float64 // bytes queued
-	frozen   int64   // nothing arrives before
-	held     bool    // datagrams wait in QUIC before they leave
-	rx       stalls  // of the receiver, reading is what a datagram takes it
-	reading  int64
-	latest   int64
-	pending  []Sample
-	rng      *rand.Rand
+	e            Estimator
+	now          int64
+	rtt          int64
+	rate         float64 // bottleneck rate in bytes per second
+	offered      float64
+	crossTraffic float64 // unresponsive cross traffic in bytes per second
+	filler       bool    // cross traffic keeps the queue at 150 ms, like a bulk transfer
+	loss         float64
+	jitter       float64
+	standing     float64 // bytes queued
+	frozen       int64   // nothing is delivered before this time
+	held         bool    // datagrams are buffered in QUIC before they are sent
+	rx           stalls  // receiver stalls; readTime is the receiver's time per datagram
+	readTime     int64
+	latest       int64
+	pending      []Sample
+	rng          *rand.Rand
 
 	sent, arrived float64
 	worst         time.Duration
@@ -50,7 +50,7 @@ func (t *trace) run(d time.Duration) {
 			pace = min(pace, c)
 		}
 		credit += pace * float64(stepNS) / 1e9
-		t.standing = max(0, t.standing-(t.rate-t.others)*float64(stepNS)/1e9)
+		t.standing = max(0, t.standing-(t.rate-t.crossTraffic)*float64(stepNS)/1e9)
 		if t.filler {
 			t.standing = max(t.standing, 0.15*t.rate)
 		}
@@ -64,7 +64,7 @@ func (t *trace) run(d time.Duration) {
 			delay := float64(t.rtt/2) + t.standing/t.rate*1e9 + t.rng.ExpFloat64()*t.jitter
 			at := max(t.now+int64(delay), t.frozen)
 			if len(t.rx) > 0 {
-				at = max(t.latest+t.reading, t.rx.at(at))
+				at = max(t.latest+t.readTime, t.rx.at(at))
 				t.latest = at
 			}
 			t.pending = append(t.pending, Sample{Sent: t.now, Arrived: at + 1e15, Size: datagram, Held: t.held})
@@ -76,7 +76,7 @@ func (t *trace) run(d time.Duration) {
 	}
 }
 
-// report reports what arrived half a round trip ago.
+// report delivers feedback for the datagrams that arrived at least half a round trip ago.
 func (t *trace) report() {
 	var due, rest []Sample
 	for _, s := range t.pending {
@@ -133,12 +133,12 @@ func TestStepsDownAndUp(t *testing.T) {
 	}
 }
 
-func TestDemandBelowThePathIsNotHeld(t *testing.T) {
+func TestDemandBelowCapacityIsNotLimited(t *testing.T) {
 	tr := newTrace(1.25e6, 3e6)
 	tr.run(3 * time.Second)
 	tr.offered = 0.3e6
 	tr.run(20 * time.Second)
-	tr.offered = 0.9e6 // below what the path was seen to carry
+	tr.offered = 0.9e6 // below the measured capacity
 	tr.run(time.Second)
 	tr.run(time.Second)
 	if got := tr.arrived; got < .85*tr.offered {
@@ -146,17 +146,17 @@ func TestDemandBelowThePathIsNotHeld(t *testing.T) {
 	}
 }
 
-// The estimator must keep a share of the path beside a flow that fills any queue.
-func TestQueueOfOthersIsNotYieldedToForever(t *testing.T) {
+// The estimator must keep a share of the path when competing with a flow that fills any queue.
+func TestBulkFlowDoesNotStarveLink(t *testing.T) {
 	tr := newTrace(2.5e6, 2e6)
 	tr.run(3 * time.Second)
-	tr.filler, tr.others = true, 1.25e6
+	tr.filler, tr.crossTraffic = true, 1.25e6
 	tr.run(10 * time.Second)
 	tr.run(10 * time.Second)
 	if share := tr.arrived / (10 * 1.25e6); share < .3 {
 		t.Errorf("left with %.0f%% of a fair share", share*100)
 	}
-	tr.filler, tr.others = false, 0
+	tr.filler, tr.crossTraffic = false, 0
 	tr.run(10 * time.Second)
 	tr.run(2 * time.Second)
 	if got := tr.arrived / (2 * tr.offered); got < .9 {
@@ -164,8 +164,8 @@ func TestQueueOfOthersIsNotYieldedToForever(t *testing.T) {
 	}
 }
 
-// A path that pauses for half a second and then delivers everything is not taken for a narrow one.
-func TestFreezeIsForgiven(t *testing.T) {
+// A path that stalls for 500 ms and then delivers its backlog is not mistaken for a congested one.
+func TestRecoversAfterFreeze(t *testing.T) {
 	tr := newTrace(2.5e6, 1.5e6)
 	tr.run(3 * time.Second)
 	tr.frozen = tr.now + int64(500*time.Millisecond)
@@ -176,9 +176,9 @@ func TestFreezeIsForgiven(t *testing.T) {
 	}
 }
 
-// Datagrams that waited in QUIC say nothing about the delay, but they do arrive. A queue that has
-// grown meanwhile is not taken for a time in which the path carried nothing.
-func TestHeldDatagramsAreNoSilence(t *testing.T) {
+// Datagrams buffered in QUIC provide no delay measurement, but they still count as arrivals. A queue that builds up in
+// the meantime is not mistaken for a stall.
+func TestHeldDatagramsAreNotAStall(t *testing.T) {
 	tr := newTrace(1.25e6, 1.75e6)
 	tr.run(30 * time.Millisecond)
 	tr.held = true
@@ -229,7 +229,7 @@ func FuzzReports(f *testing.F) {
 	})
 }
 
-func TestUnlimitTakesBackOnlyLimit(t *testing.T) {
+func TestUnlimitUndoesOnlyLimit(t *testing.T) {
 	var e Estimator
 	now := int64(time.Second)
 	report := func(delay int64) {
@@ -251,6 +251,6 @@ func TestUnlimitTakesBackOnlyLimit(t *testing.T) {
 		report(int64(200 * time.Millisecond))
 	}
 	if e.Unlimit(); e.Cap() == 0 {
-		t.Error("a queue's cap taken back")
+		t.Error("Unlimit removed a cap that was caused by queueing")
 	}
 }

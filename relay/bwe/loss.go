@@ -6,50 +6,50 @@ import (
 )
 
 const (
-	// A loss above lossLimit means that the rate is too high. Radio links retransmit by
-	// themselves and lose less.
+	// A loss fraction above lossLimit means that the send rate is too high. Wireless links retransmit at the link layer
+	// and lose less than this.
 	lossLimit = 0.1
-	// repairableLoss replaces lossLimit where queues are measured, too. Retransmissions hide this
-	// much random loss, and behind a policer they soon raise the loss above it.
+	// repairableLoss replaces lossLimit when queueing delay is also measured. Retransmissions hide this much random
+	// loss, whereas behind a policer they quickly push the loss above it.
 	repairableLoss = 0.2
-	// lossMost is the highest limit, for a path whose loss does not depend on the rate.
-	lossMost = 0.5
-	// Loss is measured over at least lossWindow and lossPackets.
+	// maxLossLimit is the highest loss threshold, used on a path whose loss is independent of the send rate.
+	maxLossLimit = 0.5
+	// Loss is measured over at least lossWindow and at least lossPackets packets.
 	lossWindow  = int64(500 * time.Millisecond)
 	lossPackets = 50
-	// recentPackets is enough to tell a loss of a few percent from none.
+	// recentPackets is enough packets to distinguish a few percent of loss from none.
 	recentPackets = 150
-	// If the loss remains after lossTries decreases, it does not depend on the rate.
+	// Loss that persists after lossTries decreases is considered independent of the send rate.
 	lossTries = 2
-	// A raised limit returns to the usual one over about lossFade windows.
-	lossFade = 60
+	// A raised loss threshold decays to its default over about lossDecayWindows windows.
+	lossDecayWindows = 60
 )
 
 type lossVerdict uint8
 
 const (
 	lossFine lossVerdict = iota
-	// lossHigh means that the rate is too high, for a policer or for a very short queue.
+	// lossHigh means that the send rate is too high for a policer or a very shallow buffer.
 	lossHigh
-	// lossUnrelated means that a lower rate did not reduce the loss.
+	// lossUnrelated means that lowering the send rate did not reduce the loss.
 	lossUnrelated
 )
 
-// lossMeter measures loss, and determines whether it depends on the rate.
+// lossMeter measures packet loss and determines whether it depends on the send rate.
 type lossMeter struct {
-	lost, received int
-	began          int64
-	share          float64 // loss in the last window
-	recent         float64 // loss over about recentPackets
-	limit, usual   float64
-	before         float64 // share that caused the last decrease
-	tries          int
+	lost, received      int
+	windowStart         int64
+	share               float64 // loss fraction in the last window
+	recent              float64 // loss fraction over about the last recentPackets packets
+	limit, defaultLimit float64
+	before              float64 // loss fraction that caused the last decrease
+	tries               int
 }
 
-func newLossMeter(limit float64) lossMeter { return lossMeter{limit: limit, usual: limit} }
+func newLossMeter(limit float64) lossMeter { return lossMeter{limit: limit, defaultLimit: limit} }
 
-// came counts a packet that arrived, and those lost right before it.
-func (m *lossMeter) came(late bool, lostBefore int) {
+// onReceived counts a received packet and the packets lost immediately before it.
+func (m *lossMeter) onReceived(late bool, lostBefore int) {
 	m.received++
 	m.lost += lostBefore
 	m.recent += (float64(lostBefore) - m.recent*float64(lostBefore+1)) / float64(recentPackets+lostBefore)
@@ -58,17 +58,17 @@ func (m *lossMeter) came(late bool, lostBefore int) {
 	}
 }
 
-// evaluate ends the window if it is long enough.
+// evaluate closes the current window if it is long enough, and returns a verdict on its loss.
 func (m *lossMeter) evaluate(now int64) lossVerdict {
 	n := m.lost + m.received
-	if now-m.began < lossWindow || n < lossPackets && now-m.began < 6*lossWindow || n == 0 {
+	if now-m.windowStart < lossWindow || n < lossPackets && now-m.windowStart < 6*lossWindow || n == 0 {
 		return lossFine
 	}
 	m.share = float64(m.lost) / float64(n)
-	few := 2 * math.Sqrt(m.limit*(1-m.limit)/float64(n)) // two standard deviations
-	m.lost, m.received, m.began = 0, 0, now
-	if m.share <= m.limit+few {
-		m.limit = max(m.limit-(m.limit-m.usual)/lossFade, m.usual)
+	tolerance := 2 * math.Sqrt(m.limit*(1-m.limit)/float64(n)) // two standard deviations
+	m.lost, m.received, m.windowStart = 0, 0, now
+	if m.share <= m.limit+tolerance {
+		m.limit = max(m.limit-(m.limit-m.defaultLimit)/lossDecayWindows, m.defaultLimit)
 		if m.share < m.limit/2 {
 			m.tries = 0
 		}
@@ -82,6 +82,6 @@ func (m *lossMeter) evaluate(now int64) lossVerdict {
 		return lossHigh
 	}
 	m.tries = 0
-	m.limit = min(1.5*m.share, lossMost)
+	m.limit = min(1.5*m.share, maxLossLimit)
 	return lossUnrelated
 }

@@ -8,34 +8,34 @@ import (
 	"time"
 )
 
-// client simulates the path to one client in steps of a millisecond: a sender that chooses
-// layers, a bottleneck with a limited queue, and the reports of a browser.
+// client simulates the path to one client in 1 ms steps. It models a sender that selects layers, a bottleneck with a
+// finite queue, and a browser's feedback reports.
 type client struct {
 	s   *Sender
 	now int64
 	rng *rand.Rand
 
-	rate    float64 // bytes per second of the bottleneck
-	buffer  float64 // bytes; 0 is 200 ms
-	burst   float64 // bytes that pass without delay, as in a token bucket
-	rtt     time.Duration
-	jitter  time.Duration
-	loss    float64
-	others  float64 // bytes per second of traffic that does not yield
-	every   time.Duration
-	lose    float64   // share of reports lost, doubled and held back by one
-	double  float64   //
-	swap    float64   //
-	ladder  []float64 // bytes per second of each choice of layers
-	noProbe bool
-	unheard bool // what probes consist of is dropped by the client
-	// rx and tx are when the client and the node are paused. After that the client needs the time
-	// reading for each packet.
-	rx, tx  stalls
-	reading time.Duration
-	// airtime is how long a radio waits until it sends all waiting packets; 0 for a wired path.
+	rate           float64 // bottleneck rate in bytes per second
+	buffer         float64 // queue size in bytes; 0 means 200 ms of data
+	burst          float64 // token bucket size: bytes that pass without delay
+	rtt            time.Duration
+	jitter         time.Duration
+	loss           float64
+	crossTraffic   float64 // unresponsive cross traffic in bytes per second
+	reportInterval time.Duration
+	lose           float64   // fraction of reports that are lost
+	double         float64   // fraction of reports that are duplicated
+	swap           float64   // fraction of reports that are swapped with the next one
+	ladder         []float64 // rate of each layer selection in bytes per second
+	noProbe        bool
+	dropsProbes    bool // the client drops probe packets
+	// rx and tx are the periods in which the client and the node, respectively, are stalled. After a stall, the client
+	// takes readTime to process each packet.
+	rx, tx   stalls
+	readTime time.Duration
+	// airtime is the interval at which a wireless link transmits all queued packets, or 0 for a wired path.
 	airtime time.Duration
-	// keyframe is the size in bytes of the keyframe after each change of layers.
+	// keyframe is the size in bytes of the keyframe that follows each layer switch.
 	keyframe float64
 
 	seq      uint16
@@ -43,28 +43,28 @@ type client struct {
 	probe    float64
 	probeEnd int64
 	owed     float64
-	media    float64 // bytes that wait to be sent
-	level    float64 // bytes that may be sent
+	media    float64 // bytes waiting to be sent
+	level    float64 // bytes that the pacer currently allows
 	standing float64
 	latest   int64
 
 	reportAt int64
 
-	got     []arrivalOf
+	got     []receivedPacket
 	due     []report
 	held    []byte
 	count   uint8
 	base    uint16
 	baseSet bool
 
-	// what a step brought
+	// Results of the last call to run.
 	offered, arrived float64
-	delays           []float64 // ms queued
+	delays           []float64 // queueing delays in milliseconds
 	switches         int
-	floor, peak      float64 // of the budget
+	floor, peak      float64 // lowest and highest budget
 }
 
-type arrivalOf struct {
+type receivedPacket struct {
 	seq uint16
 	at  int64
 }
@@ -79,14 +79,14 @@ const mbit = 1e6 / 8
 func newClient(rate float64) *client {
 	return &client{
 		s: NewSender(), now: int64(time.Hour), rng: rand.New(rand.NewPCG(3, 4)), rate: rate,
-		rtt: 50 * time.Millisecond, every: 100 * time.Millisecond,
+		rtt: 50 * time.Millisecond, reportInterval: 100 * time.Millisecond,
 		ladder: []float64{0, .06 * mbit, .15 * mbit, .5 * mbit, 1 * mbit, 1.7 * mbit, 3 * mbit, 4.5 * mbit, 8 * mbit},
 	}
 }
 
 const tickNS = int64(time.Millisecond)
 
-// run simulates a time and measures what happened in it.
+// run simulates the duration d and records the results.
 func (c *client) run(d time.Duration) {
 	c.offered, c.arrived, c.delays, c.switches = 0, 0, c.delays[:0], 0
 	c.floor, c.peak = math.Inf(1), 0
@@ -96,10 +96,10 @@ func (c *client) run(d time.Duration) {
 		if runs {
 			c.choose()
 		}
-		if c.picture(); runs {
+		if c.frame(); runs {
 			c.send()
 		}
-		if c.now%int64(c.every) == 0 {
+		if c.now%int64(c.reportInterval) == 0 {
 			c.reportAt = c.rx.at(c.now)
 		}
 		if c.reportAt == c.now {
@@ -125,7 +125,7 @@ func (c *client) run(d time.Duration) {
 }
 
 func (c *client) drain() {
-	c.standing = max(-c.burst, c.standing+(c.others-c.rate)*float64(tickNS)/1e9)
+	c.standing = max(-c.burst, c.standing+(c.crossTraffic-c.rate)*float64(tickNS)/1e9)
 	c.standing = min(c.standing, c.size())
 }
 
@@ -136,7 +136,7 @@ func (c *client) size() float64 {
 	return max(c.rate/5, 15000)
 }
 
-// choose is a simple allocator: it lowers the layers at once, and raises them after a probe.
+// choose is a simple allocator. It downgrades immediately and upgrades after a successful probe.
 func (c *client) choose() {
 	if c.now%int64(100*time.Millisecond) != 0 {
 		return
@@ -152,7 +152,7 @@ func (c *client) choose() {
 	if c.layer != was {
 		c.switches++
 		if c.keyframe > 0 {
-			c.media = c.keyframe // and nothing before it
+			c.media = c.keyframe // the keyframe replaces any queued media
 		}
 	}
 	if c.layer+1 < len(c.ladder) {
@@ -170,14 +170,14 @@ func (c *client) choose() {
 	}
 }
 
-func (c *client) picture() {
+func (c *client) frame() {
 	if c.now%int64(40*time.Millisecond) == 0 {
 		c.media += c.ladder[c.layer] / 25 * (0.7 + 0.6*c.rng.Float64())
 	}
 }
 
 func (c *client) send() {
-	// The publisher paces its pictures, and so does the node.
+	// Both the publisher and the node pace the video frames.
 	if pace := c.s.Pace(c.now); pace > 0 {
 		c.level = min(c.level+max(pace, c.media/.7)*float64(tickNS)/1e9, 1500)
 	} else {
@@ -205,7 +205,7 @@ func (c *client) packet(size int, probe bool) {
 	if !probe {
 		c.offered += float64(size)
 	}
-	if c.standing+float64(size) > c.size() || c.rng.Float64() < c.loss || probe && c.unheard {
+	if c.standing+float64(size) > c.size() || c.rng.Float64() < c.loss || probe && c.dropsProbes {
 		return
 	}
 	c.standing += float64(size)
@@ -215,14 +215,14 @@ func (c *client) packet(size int, probe bool) {
 	if c.airtime > 0 {
 		at += int64(c.airtime) - at%int64(c.airtime)
 	}
-	c.latest = max(c.latest+int64(c.reading), c.rx.at(at))
-	c.got = append(c.got, arrivalOf{seq, c.latest})
+	c.latest = max(c.latest+int64(c.readTime), c.rx.at(at))
+	c.got = append(c.got, receivedPacket{seq, c.latest})
 	if !probe {
 		c.arrived += float64(size)
 	}
 }
 
-// feedback returns the report of the packets that arrived since the last one.
+// feedback queues a report of the packets received since the previous report.
 func (c *client) feedback() {
 	n := 0
 	for n < len(c.got) && c.got[n].at <= c.now {
@@ -254,8 +254,8 @@ func (c *client) feedback() {
 	}
 }
 
-// encode writes feedback with two-byte deltas, in order of sequence numbers.
-func encode(got []arrivalOf, base uint16, based bool, count uint8) []byte {
+// encode builds a TWCC report with two-byte deltas, in sequence number order.
+func encode(got []receivedPacket, base uint16, based bool, count uint8) []byte {
 	got = slices.Clone(got)
 	if !based {
 		base = got[0].seq
@@ -284,7 +284,7 @@ func encode(got []arrivalOf, base uint16, based bool, count uint8) []byte {
 	return append(out, deltas...)
 }
 
-// queued returns a percentile of the queue when packets arrived at it, in milliseconds.
+// queued returns a percentile of the queueing delay that packets experienced, in milliseconds.
 func (c *client) queued(p float64) float64 {
 	if len(c.delays) == 0 {
 		return 0

@@ -11,7 +11,7 @@ import (
 
 // recorded is a trace of a real path; see testdata/README.
 type recorded struct {
-	sent, arrived []int64 // nanoseconds; arrived is 0 for what was lost
+	sent, arrived []int64 // nanoseconds; arrived is 0 for lost datagrams
 }
 
 func load(t *testing.T, name string) (r recorded) {
@@ -45,11 +45,11 @@ func load(t *testing.T, name string) (r recorded) {
 	return r
 }
 
-// replay passes the reports of a trace to the estimator, every 25 ms and 25 ms late, and calls
-// each after every report. The sender in the trace had a constant rate, so the test checks what
-// the estimator would have allowed.
+// replay feeds the trace to an estimator, with a report every 25 ms that is delayed by 25 ms, and calls the function
+// each after every report. The recorded sender used a constant rate, so tests can only check the rate that the
+// estimator would have allowed.
 func (r recorded) replay(each func(at time.Duration, e *Estimator)) {
-	const skew = int64(1e15) // of the receiver's clock
+	const skew = int64(1e15) // offset of the receiver's clock
 	var e Estimator
 	var pending []Sample
 	loss := 0.0
@@ -77,7 +77,7 @@ func (r recorded) replay(each func(at time.Duration, e *Estimator)) {
 	}
 }
 
-func TestRecordedBottleneckIsFoundAtOnce(t *testing.T) {
+func TestRecordedBottleneckIsDetectedQuickly(t *testing.T) {
 	var first time.Duration
 	load(t, "bottleneck").replay(func(at time.Duration, e *Estimator) {
 		if e.Cap() > 0 && first == 0 {
@@ -86,7 +86,7 @@ func TestRecordedBottleneckIsFoundAtOnce(t *testing.T) {
 		if at > 600*time.Millisecond && (e.Cap() == 0 || e.Cap() > 8.2*mbit) {
 			t.Fatalf("%v: cap %.1f Mbit/s on a path of 8", at, e.Cap()/mbit)
 		}
-		if at > 600*time.Millisecond && e.Queue() <= congestedAt {
+		if at > 600*time.Millisecond && e.Queue() <= congestedQueue {
 			t.Fatalf("%v: not congested with a queue of %v", at, e.Queue())
 		}
 	})
@@ -111,8 +111,8 @@ func TestRecordedStepsDownAndUp(t *testing.T) {
 	})
 }
 
-// For four seconds a bulk transfer shares a path of 20 Mbit/s with media of 6 Mbit/s.
-func TestRecordedTransferDoesNotPushUsOff(t *testing.T) {
+// A bulk transfer shares a 20 Mbit/s path with 6 Mbit/s of media for four seconds.
+func TestRecordedTransferDoesNotStarveMedia(t *testing.T) {
 	least := 1e18
 	load(t, "competing-tcp").replay(func(at time.Duration, e *Estimator) {
 		switch {
@@ -120,7 +120,7 @@ func TestRecordedTransferDoesNotPushUsOff(t *testing.T) {
 			t.Fatalf("%v: capped to %.1f Mbit/s alone on the path", at, e.Cap()/mbit)
 		case at > 3*time.Second && at < 6*time.Second && e.Cap() > 0:
 			least = min(least, e.Cap())
-		case at > 6500*time.Millisecond && e.Queue() > congestedAt:
+		case at > 6500*time.Millisecond && e.Queue() > congestedQueue:
 			t.Fatalf("%v: congested after the transfer", at)
 		}
 	})
@@ -132,7 +132,7 @@ func TestRecordedTransferDoesNotPushUsOff(t *testing.T) {
 
 func TestRecordedRandomLossIsNotCongestion(t *testing.T) {
 	load(t, "random-loss").replay(func(at time.Duration, e *Estimator) {
-		if e.Cap() != 0 || e.Queue() > congestedAt {
+		if e.Cap() != 0 || e.Queue() > congestedQueue {
 			t.Fatalf("%v: cap %.1f Mbit/s, queue %v", at, e.Cap()/mbit, e.Queue())
 		}
 	})

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// newViewer is a client that receives audio and one camera with three simulcast layers.
+// newViewer returns a client that receives audio and one camera track with three simulcast layers.
 func newViewer() *client {
 	c := newClient(20 * mbit)
 	c.ladder = []float64{0, .07 * mbit, .17 * mbit, .5 * mbit, .88 * mbit}
-	c.rtt, c.others, c.keyframe = 40*time.Millisecond, .11*mbit, 8000
+	c.rtt, c.crossTraffic, c.keyframe = 40*time.Millisecond, .11*mbit, 8000
 	c.run(10 * time.Second)
 	return c
 }
@@ -39,7 +39,7 @@ func TestRecoveryAfterCongestion(t *testing.T) {
 	}
 }
 
-// Scouts delay audio, so they become rare on a path that stays narrow.
+// Scouts delay audio, so they become less frequent on a path that stays congested.
 func TestScoutsBackOff(t *testing.T) {
 	c := newViewer()
 	c.rate = .4 * mbit
@@ -93,7 +93,8 @@ func TestRedundancyFollowsRandomLoss(t *testing.T) {
 	}
 }
 
-// A token bucket lets scouts pass. They grow until it does not, and the layer stays.
+// A token bucket lets scouts through. They grow until they exceed the bucket, after which the layer selection is
+// stable.
 func TestScoutsOutgrowTokenBucket(t *testing.T) {
 	c := newViewer()
 	c.rate, c.burst = .4*mbit, 8000

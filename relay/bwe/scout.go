@@ -7,109 +7,112 @@ import (
 )
 
 const (
-	// scoutPacket is the size in bytes of one packet of padding, with all headers.
+	// scoutPacket is the size of one padding packet in bytes, including all headers.
 	scoutPacket = 321
-	// A scout starts with scoutSpan seconds of the cap, and has at least scoutLeast packets. One that
-	// would need more than scoutMost is not sent.
-	scoutSpan             = 0.06
-	scoutLeast, scoutMost = 7, 96
-	// The path has widened if the end of a scout is delayed by less than scoutPass. One that is
-	// delayed by more than scoutExcess disturbs audio, and the next is smaller.
+	// The initial size of a scout is scoutSpan seconds of data at the capped rate, and at least scoutMinPackets
+	// packets. A scout that would need more than scoutMaxPackets is not sent.
+	scoutSpan                        = 0.06
+	scoutMinPackets, scoutMaxPackets = 7, 96
+	// If the last packet of a scout is delayed by less than scoutPass, the capacity has increased. A delay above
+	// scoutExcess disturbs audio, so the next scout is made smaller.
 	scoutPass, scoutExcess = 20e6, 100e6
-	// scoutGrowth is the factor by which the size of scouts changes.
+	// scoutGrowth is the factor by which scouts grow or shrink.
 	scoutGrowth = 1.5
-	// Most congestion is brief. So the interval is the time since the first scout divided by
-	// scoutBackoff, from scoutInterval to probeLong. Scouts take at most scoutShare of the cap.
+	// Most congestion is brief, so scouts become less frequent over time. The interval is the time since the first
+	// scout divided by scoutBackoff, clamped between scoutInterval and probeMaxBackoff. Scouts use at most scoutShare
+	// of the cap.
 	scoutInterval = int64(450 * time.Millisecond)
 	scoutBackoff  = 30
 	scoutShare    = 0.15
-	// climbTimeout is enough for four probes on a usual round trip.
+	// climbTimeout allows for four probes at a typical round-trip time.
 	climbTimeout = int64(2 * time.Second)
-	// On a path that has widened, video may leave at widePace times the cap, so that keyframes do not
-	// freeze it.
-	widePace = 2.5
+	// After the capacity has increased, video may be paced at recoveryPace times the cap, so that keyframes do not
+	// cause freezes.
+	recoveryPace = 2.5
 )
 
-// scout notices soon when a congested path has widened. A probe lasts long enough to prove a rate,
-// and is too costly to repeat often. A scout is one small burst of padding, which queues briefly on
-// the narrow path and not at all on a much wider one. It proves nothing, because a token bucket
-// lets bursts pass: it only lets probes start early and climb fast. If they disagree, later scouts
-// are larger, until they exceed the bucket.
+// scout detects quickly when a congested path has recovered. A probe lasts long enough to confirm a rate, but is too
+// expensive to repeat often. A scout is a single small burst of padding, which queues briefly on a congested path and
+// not at all on a much faster one. It does not confirm a rate, because a token bucket lets bursts through; a successful
+// scout only allows probes to start early and ramp up quickly. If those probes fail, later scouts grow until they
+// exceed the bucket size.
 type scout struct {
-	since    int64   // first scout of this congestion
-	capacity float64 // at that time; one far below it is another congestion
-	last     int64   // when the last one was sent
-	next     int64   // earliest time of the next one
-	scale    float64 // of the size; 0 before the first
-	wide     bool    // the last one passed, and nothing has contradicted it
+	since     int64   // time of the first scout in this congestion episode
+	capacity  float64 // capacity at that time; a much lower one starts a new episode
+	last      int64   // when the last scout was sent
+	next      int64   // earliest time of the next scout
+	scale     float64 // size multiplier; 0 before the first scout
+	recovered bool    // the last scout succeeded, and no congestion has been seen since
 
-	active        bool // the last one awaits its reports
+	active        bool // waiting for feedback on the last scout
 	sent, arrived int
-	delay         int64 // of the last packet that arrived
-	over          bool  // all its packets were reported
+	delay         int64 // delay of the last packet received
+	done          bool  // all of the scout's packets have been reported
 }
 
-// Scout returns how many packets of padding to send now in one burst, because the wanted rate is
-// above the cap.
+// Scout returns the number of padding packets to send now in a single burst. It returns 0 unless the target rate want
+// exceeds the cap and a scout is due.
 func (s *Sender) Scout(now int64, want float64) (packets int) {
 	e, c := &s.estimate, &s.scout
-	if !e.proof.overused || want <= e.cap || e.queue > scoutPass+e.slack(e.capacity) || now-e.cutAt < probeCalm/2 ||
-		s.probe.active || s.unansweredProbes > 0 || c.wide || c.active || now < c.next {
+	if !e.client.overused || want <= e.cap || e.queue > scoutPass+e.slack(e.capacity) || now-e.cutAt < probeHoldoff/2 ||
+		s.probe.active || s.unansweredProbes > 0 || c.recovered || c.active || now < c.next {
 		return 0
 	}
 	if c.scale == 0 || e.capacity < c.capacity/2 {
 		c.since, c.capacity, c.scale = now, e.capacity, 1
 	}
-	size := c.scale * max(scoutSpan*e.cap/scoutPacket, scoutLeast)
-	if size > scoutMost {
+	size := c.scale * max(scoutSpan*e.cap/scoutPacket, scoutMinPackets)
+	if size > scoutMaxPackets {
 		return 0
 	}
 	affordable := int64(size * scoutPacket / (scoutShare * e.cap) * 1e9)
-	c.next = now + min(max((now-c.since)/scoutBackoff, scoutInterval, affordable), probeLong)
-	c.active, c.last, c.sent, c.arrived, c.over = true, now, int(size), 0, false
-	e.proof.probedUntil = now + probeDrain/2
+	c.next = now + min(max((now-c.since)/scoutBackoff, scoutInterval, affordable), probeMaxBackoff)
+	c.active, c.last, c.sent, c.arrived, c.done = true, now, int(size), 0, false
+	e.client.probedUntil = now + probeDrain/2
 	return c.sent
 }
 
-func (c *scout) came(k twcc.Packet, at int64) {
+func (c *scout) onReceived(k twcc.Packet, at int64) {
 	switch {
 	case !c.active || k.Sent < c.last:
 	case k.Probe:
 		c.arrived++
-		c.delay, c.over = at-k.Sent, c.arrived == c.sent
+		c.delay, c.done = at-k.Sent, c.arrived == c.sent
 	case c.arrived > 0:
-		c.over = true
+		c.done = true
 	}
 }
 
-// evaluateScout ends a scout after its reports have arrived.
+// evaluateScout finishes the active scout once its feedback has arrived.
 func (s *Sender) evaluateScout(now int64) {
 	c := &s.scout
-	if !c.active || !c.over && now-c.last < probeWithin {
+	if !c.active || !c.done && now-c.last < probeTimeout {
 		return
 	}
 	c.active = false
-	switch queue := float64(c.delay - s.estimate.base.least()); {
+	switch queue := float64(c.delay - s.estimate.base.minimum()); {
 	case c.arrived == 0:
 	case queue > scoutExcess || float64(c.arrived) < (1-2*probeLoss-s.loss.share)*float64(c.sent):
 		c.scale = max(c.scale/scoutGrowth, 1)
 	case queue < scoutPass:
-		c.wide = true
+		c.recovered = true
 		s.probe.next, s.probe.failed.until = now, 0
 	}
 }
 
-// Climbing reports whether a scout has just found the path wider. The next probe is then due as soon as
-// one has passed, and the budget is about to rise further.
-func (s *Sender) Climbing(now int64) bool { return s.scout.wide && now-s.scout.last < climbTimeout }
+// Climbing reports whether a scout has just detected increased capacity. In that state each successful probe is
+// followed immediately by the next, and the budget is about to rise further.
+func (s *Sender) Climbing(now int64) bool {
+	return s.scout.recovered && now-s.scout.last < climbTimeout
+}
 
-// contradict is called when the path is too narrow for a probe or for the media.
-func (c *scout) contradict(now int64) {
+// onCongestion is called when the path cannot carry a probe or the media.
+func (c *scout) onCongestion(now int64) {
 	switch {
-	case !c.wide:
-	case now-c.last > climbTimeout+probeTrust:
-		*c = scout{} // the scout was right, and this is another congestion
+	case !c.recovered:
+	case now-c.last > climbTimeout+probeConfirmTime:
+		*c = scout{} // the scout was right; this is a new congestion episode
 	default:
-		c.wide, c.scale = false, c.scale*scoutGrowth
+		c.recovered, c.scale = false, c.scale*scoutGrowth
 	}
 }

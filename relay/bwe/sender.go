@@ -8,32 +8,32 @@ import (
 )
 
 const (
-	// senderStart is the first cap of a client. It is enough for the first pictures of a small
-	// meeting, and low enough for any path on which people have video meetings.
+	// senderStart is a client's initial cap. It is high enough for the first video frames of a small meeting, and low
+	// enough for any connection that is usable for video calls.
 	senderStart = 300_000
-	// senderLeast is the lowest cap for video. Audio is not limited.
-	senderLeast = 6_000
-	// senderMost is the highest cap, whatever a client reports.
-	senderMost = 8_000_000
-	// maxSamples is the largest buffer that is kept for the next report.
+	// senderMin is the minimum cap for video. Audio is not limited.
+	senderMin = 6_000
+	// senderMax is the maximum cap, regardless of what a client reports.
+	senderMax = 8_000_000
+	// maxSamples is the capacity of the largest sample buffer that is reused for the next report.
 	maxSamples = 512
-	// Without any report, the first cap is valid for blindFor.
-	blindFor = int64(2 * time.Second)
-	// A client sends a report at least every 250 ms while packets arrive. If there is none for
-	// silentAfter, the cap is reduced to silentShare.
-	silentAfter = int64(1500 * time.Millisecond)
-	silentShare = 0.7
-	// If no packet was sent for restAfter, there is no queue.
-	restAfter = int64(400 * time.Millisecond)
-	// Above heavyLoss, two copies of a retransmission are both lost every few seconds.
+	// If no feedback arrives at all, the initial cap is lifted after firstReportTimeout.
+	firstReportTimeout = int64(2 * time.Second)
+	// A client sends feedback at least every 250 ms while it is receiving packets. If none arrives for reportTimeout,
+	// the cap is multiplied by silentShare.
+	reportTimeout = int64(1500 * time.Millisecond)
+	silentShare   = 0.7
+	// The queue is assumed to have drained once nothing has been sent for idleTimeout.
+	idleTimeout = int64(400 * time.Millisecond)
+	// Above heavyLoss, sending two copies of each retransmission is not enough: both are lost every few seconds.
 	heavyLoss = 0.07
-	// Above steadyLoss, the last packet of a frame is lost every few seconds.
+	// Above steadyLoss, the last packet of some frame is lost every few seconds.
 	steadyLoss = 0.012
 )
 
-// Sender estimates the path to one client from its transport-wide feedback. It allows only a rate
-// that has arrived before, as media or in a probe. It is not safe for concurrent use, except for
-// History.Sent.
+// Sender estimates the bandwidth to one client from its transport-wide congestion control (TWCC) feedback. It allows
+// only rates that the path has already delivered, either as media or in a probe. It is not safe for concurrent use,
+// except for History.Sent.
 type Sender struct {
 	History twcc.History
 
@@ -46,23 +46,23 @@ type Sender struct {
 	suspended        suspended
 	probe            probe
 	scout            scout
-	first            int64 // first call of Budget
-	lastReport       int64 // last report of a packet that arrived
-	reportDue        int64 // since when a report is expected, 0 if none is
+	first            int64 // time of the first call to Budget
+	lastReport       int64 // time of the last report that listed a received packet
+	reportDue        int64 // when the wait for a report started; 0 if none is expected
 	sent             uint64
-	unansweredProbes int // probes since the last one of which a packet arrived
+	unansweredProbes int // consecutive probes in which no packet was received
 }
 
 // NewSender returns an estimator for a new path.
 func NewSender() *Sender {
 	return &Sender{
-		estimate: Estimator{proof: proof{start: senderStart, least: senderLeast, most: senderMost}},
+		estimate: Estimator{client: clientState{start: senderStart, minRate: senderMin, maxRate: senderMax}},
 		loss:     newLossMeter(repairableLoss),
 	}
 }
 
-// Feedback uses a report: the part of the RTCP packet after the SSRCs. It ignores packets that
-// were never sent. If it returns an error, it has ignored the report.
+// Feedback processes a TWCC report. b is the part of the RTCP packet after the SSRCs. Entries for packets that were
+// never sent are ignored. If Feedback returns an error, the whole report was ignored.
 func (s *Sender) Feedback(now int64, b []byte) error {
 	if err := s.reader.Reset(b); err != nil {
 		return err
@@ -75,7 +75,7 @@ func (s *Sender) Feedback(now int64, b []byte) error {
 				if s.countsForLoss(p) {
 					s.run.add(p)
 				}
-				s.probe.missing(p)
+				s.probe.onLost(p)
 			}
 			continue
 		}
@@ -87,10 +87,10 @@ func (s *Sender) Feedback(now int64, b []byte) error {
 			s.unansweredProbes = 0
 		}
 		if s.countsForLoss(p) {
-			s.loss.came(p.Lost, s.run.end(p))
+			s.loss.onReceived(p.Lost, s.run.end(p))
 		}
-		s.probe.came(p, r.At)
-		s.scout.came(p, r.At)
+		s.probe.onReceived(p, r.At)
+		s.scout.onReceived(p, r.At)
 		s.samples = append(s.samples, Sample{Sent: p.Sent, Arrived: r.At, Size: p.Size})
 	}
 	s.estimate.Report(now, s.loss.share, s.samples)
@@ -107,20 +107,20 @@ func (s *Sender) Feedback(now int64, b []byte) error {
 	return nil
 }
 
-// countsForLoss reports whether a packet counts for the loss of the path. Packets sent before the
-// last decrease took effect do not, because the queue may have been full. Packets of a probe do
-// not if the client drops them.
+// countsForLoss reports whether a packet is included in the loss measurement. Packets sent before the last decrease
+// took effect are excluded, because the queue may have been full. Probe packets are excluded if the client is dropping
+// them.
 func (s *Sender) countsForLoss(p twcc.Packet) bool {
 	return p.Sent >= s.estimate.ignoreUntil && (!p.Probe || s.unansweredProbes == 0)
 }
 
-// reactToLoss lowers the cap because of loss without a queue.
+// reactToLoss lowers the cap in response to loss that occurs without queueing.
 func (s *Sender) reactToLoss(now int64) {
 	switch s.loss.evaluate(now) {
 	case lossHigh:
 		s.estimate.Limit(now)
-		s.estimate.proof.overused = true
-		s.estimate.cap = max(s.estimate.cap*cutLeast, senderLeast)
+		s.estimate.client.overused = true
+		s.estimate.cap = max(s.estimate.cap*maxCutFactor, senderMin)
 	case lossUnrelated:
 		if !s.estimate.exceeded() {
 			s.estimate.raiseTo(0.9 * s.estimate.bestAverage)
@@ -128,33 +128,33 @@ func (s *Sender) reactToLoss(now int64) {
 	}
 }
 
-// Budget returns the rate for video in bytes per second, after the present queue is gone. It is
-// infinite if the client does not report.
+// Budget returns the rate available for video, in bytes per second, once the current queue has drained. It is infinite
+// if the client sends no feedback.
 func (s *Sender) Budget(now int64) float64 {
 	if s.first == 0 {
 		s.first = now
 	}
 	switch {
 	case s.estimate.ready:
-		return s.estimate.lastingCap()
+		return s.estimate.sustainedCap()
 	case s.blind != nil:
 		return s.blind.budget()
-	case now-s.first > blindFor:
+	case now-s.first > firstReportTimeout:
 		return math.Inf(1)
 	}
 	return senderStart
 }
 
-// Pace returns at which rate to send video now, in bytes per second. It is 0, for no limit, until
-// the path was too narrow for the first time. It is below the Budget while there is a queue, and
-// above it during a probe, with room for retransmissions, and once the path has widened.
+// Pace returns the current pacing rate for video in bytes per second. It returns 0, meaning unlimited, until the path
+// first becomes congested. The rate is below Budget while there is a queue. It is above Budget during a probe, when
+// retransmissions need headroom, and after the capacity has increased.
 func (s *Sender) Pace(now int64) float64 {
-	if !s.estimate.ready || !s.estimate.proof.overused {
+	if !s.estimate.ready || !s.estimate.client.overused {
 		return 0
 	}
 	pace := s.estimate.cap
-	if s.scout.wide && !s.probe.active && s.probe.began >= s.scout.last {
-		pace *= widePace
+	if s.scout.recovered && !s.probe.active && s.probe.start >= s.scout.last {
+		pace *= recoveryPace
 	} else if copies := s.Copies(); copies > 1 {
 		pace *= 1 + float64(copies)*min(s.loss.share, repairableLoss)
 	}
@@ -164,12 +164,12 @@ func (s *Sender) Pace(now int64) float64 {
 	return pace
 }
 
-// Copies returns how often to send each retransmission. A lost one costs another round trip, which
-// freezes the video. Copies are for random loss, and would make congestion worse.
+// Copies returns how many copies of each retransmission to send. A lost retransmission costs another round trip, which
+// freezes the video. Extra copies help only with random loss, and would make congestion worse.
 func (s *Sender) Copies() int {
 	e := &s.estimate
 	switch {
-	case !e.ready || !e.queueIsShort() || e.proof.overused && s.lastReport-e.cutAt < probeCalm:
+	case !e.ready || !e.queueIsShort() || e.client.overused && s.lastReport-e.cutAt < probeHoldoff:
 		return 1
 	case s.loss.recent < heavyLoss:
 		return 2
@@ -180,9 +180,8 @@ func (s *Sender) Copies() int {
 // Lossy reports whether the path loses packets steadily without being congested.
 func (s *Sender) Lossy() bool { return s.loss.recent > steadyLoss && s.Copies() > 1 }
 
-// Tick must be called about every 250 ms. sent is a counter of everything that was sent, in any
-// unit. If it grows but no reports arrive, Tick lowers the cap. If it does not grow, there is no
-// queue after a while.
+// Tick must be called about every 250 ms. sent is a running total of everything sent, in any unit. If it increases but
+// no feedback arrives, Tick lowers the cap. If it stops increasing, Tick eventually assumes that the queue has drained.
 func (s *Sender) Tick(now int64, sent uint64) {
 	quiet := sent == s.sent
 	s.sent = sent
@@ -190,47 +189,46 @@ func (s *Sender) Tick(now int64, sent uint64) {
 	s.evaluateScout(now)
 	switch {
 	case s.lastReport == 0:
-	case quiet && now-s.lastReport > restAfter:
+	case quiet && now-s.lastReport > idleTimeout:
 		s.reportDue = 0
 		s.estimate.idle()
 	case !quiet && s.reportDue == 0:
 		s.reportDue = now
-	case s.reportDue != 0 && now-s.reportDue > silentAfter:
+	case s.reportDue != 0 && now-s.reportDue > reportTimeout:
 		s.backOff()
-		s.reportDue = now - silentAfter/2
+		s.reportDue = now - reportTimeout/2
 	}
 }
 
-// Blind is for a client that does not support transport-wide feedback. The estimate then depends
-// on Lost and Remb.
+// Blind marks the client as not supporting TWCC feedback. The estimate is then based on Lost and Remb.
 func (s *Sender) Blind() {
 	if s.blind == nil {
 		s.blind = &lossOnly{loss: newLossMeter(lossLimit)}
 	}
 }
 
-// Lost uses a receiver report (RFC 3550 section 6.4.2) on video: how many packets were expected
-// since the last one, and how many of them were lost. rate is the rate that is sent, in bytes per
-// second. Lost has no effect unless Blind was called.
+// Lost processes an RTCP receiver report (RFC 3550 section 6.4.2) for video. expected and lost are the packet counts
+// since the previous report, and rate is the send rate in bytes per second. Lost has no effect unless Blind has been
+// called.
 func (s *Sender) Lost(now int64, expected, lost int, rate float64) {
 	if s.blind != nil && !s.estimate.ready {
 		s.blind.report(now, expected, lost, rate)
 	}
 }
 
-// Reports reports whether feedback has arrived.
+// Reports reports whether any TWCC feedback has arrived.
 func (s *Sender) Reports() bool { return s.estimate.ready }
 
-// Narrow reports whether the path was ever too narrow for what was sent.
-func (s *Sender) Narrow() bool { return s.estimate.proof.overused }
+// Narrow reports whether the path has ever been congested.
+func (s *Sender) Narrow() bool { return s.estimate.client.overused }
 
-// Queue returns the delay by the queue on the path.
+// Queue returns the queueing delay on the path.
 func (s *Sender) Queue() time.Duration { return s.estimate.Queue() }
 
-// Delivered returns the rate of arrival in bytes per second.
+// Delivered returns the receive rate in bytes per second.
 func (s *Sender) Delivered() float64 { return s.estimate.Delivered() }
 
-// Loss returns the share of packets that was lost recently, 0 to 1.
+// Loss returns the fraction of packets lost recently, from 0 to 1.
 func (s *Sender) Loss() float64 {
 	if s.blind != nil && !s.estimate.ready {
 		return s.blind.loss.share

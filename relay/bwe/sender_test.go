@@ -10,11 +10,11 @@ import (
 	"maille/relay/twcc"
 )
 
-// bounds are what must hold for a part of a simulation; rates in bit/s, queues in milliseconds.
+// bounds holds the expectations for one phase of a simulation. Rates are in bit/s and queueing delays in milliseconds.
 type bounds struct {
-	atLeast, atMost float64 // of what arrives
-	queue           float64 // 95th percentile
-	queueMost       float64
+	atLeast, atMost float64 // receive rate
+	queue           float64 // 95th percentile of the queueing delay
+	maxQueue        float64
 }
 
 func (c *client) check(t *testing.T, what string, d time.Duration, b bounds) {
@@ -22,15 +22,14 @@ func (c *client) check(t *testing.T, what string, d time.Duration, b bounds) {
 	c.run(d)
 	got := c.arrived / d.Seconds() * 8
 	say := t.Logf
-	if got < b.atLeast || b.atMost > 0 && got > b.atMost || b.queue > 0 && c.queued(.95) > b.queue || b.queueMost > 0 && c.queued(1) > b.queueMost {
+	if got < b.atLeast || b.atMost > 0 && got > b.atMost || b.queue > 0 && c.queued(.95) > b.queue || b.maxQueue > 0 && c.queued(1) > b.maxQueue {
 		say = t.Errorf
 	}
-	say("%s: %.0f kbit/s arrive of %.0f, queue p95 %.0f ms, most %.0f; budget %.0f to %.0f, %d changes of layers; want %+v",
+	say("%s: %.0f kbit/s arrive of %.0f, queue p95 %.0f ms, max %.0f; budget %.0f to %.0f, %d changes of layers; want %+v",
 		what, got/1e3, c.offered/d.Seconds()*8/1e3, c.queued(.95), c.queued(1), c.floor*8/1e3, c.peak*8/1e3, c.switches, b)
 }
 
-// The path becomes narrow and wide again, with a short and a long round trip. The sender soon
-// notices both.
+// The sender quickly detects both a drop in capacity and its recovery, at short and long round-trip times.
 func TestPathShrinksAndGrows(t *testing.T) {
 	for _, rtt := range []int{10, 50, 100, 200, 300} {
 		t.Run(fmt.Sprintf("%d ms", rtt), func(t *testing.T) {
@@ -48,8 +47,8 @@ func TestPathShrinksAndGrows(t *testing.T) {
 	}
 }
 
-// Loss that does not depend on the rate does not lower the budget.
-func TestRandomLossIsBorne(t *testing.T) {
+// Loss that is independent of the send rate does not lower the budget.
+func TestRandomLossIsTolerated(t *testing.T) {
 	for _, loss := range []float64{.02, .05, .1, .2} {
 		t.Run(fmt.Sprintf("%.0f %%", loss*100), func(t *testing.T) {
 			c := newClient(20 * mbit)
@@ -60,18 +59,18 @@ func TestRandomLossIsBorne(t *testing.T) {
 	}
 }
 
-// A queue of three seconds is not filled.
-func TestBufferbloatIsLeftAlone(t *testing.T) {
+// The sender does not fill a three-second buffer.
+func TestAvoidsBufferbloat(t *testing.T) {
 	c := newClient(1 * mbit)
 	c.buffer = 3 * mbit
 	c.run(4 * time.Second)
-	c.check(t, "1 Mbit/s", 30*time.Second, bounds{atLeast: 400e3, queue: 100, queueMost: 400})
+	c.check(t, "1 Mbit/s", 30*time.Second, bounds{atLeast: 400e3, queue: 100, maxQueue: 400})
 	c.rate = .3 * mbit
 	c.run(4 * time.Second)
-	c.check(t, "300 kbit/s", 30*time.Second, bounds{atLeast: 100e3, queue: 150, queueMost: 600})
+	c.check(t, "300 kbit/s", 30*time.Second, bounds{atLeast: 100e3, queue: 150, maxQueue: 600})
 }
 
-// A policer drops what exceeds its rate, without a queue.
+// A policer drops traffic above its rate without queueing it.
 func TestPolicerIsRespected(t *testing.T) {
 	c := newClient(1 * mbit)
 	c.buffer = 5000
@@ -82,22 +81,22 @@ func TestPolicerIsRespected(t *testing.T) {
 	}
 }
 
-// On a narrow path the keyframe after each change of layers takes half a second. It must not fill
-// the queue, nor be taken for a path that has become narrower.
-func TestKeyframesFitNarrowPath(t *testing.T) {
+// On a slow path, the keyframe after each layer switch takes 500 ms to send. It must neither fill the queue nor be
+// mistaken for a drop in capacity.
+func TestKeyframesFitSlowPath(t *testing.T) {
 	c := newClient(5 * mbit)
 	c.keyframe = 30_000
 	c.run(10 * time.Second)
 	c.rate = .5 * mbit
 	c.run(3 * time.Second)
-	c.check(t, "half a Mbit/s, after 3 s", 30*time.Second, bounds{atLeast: 120e3, queue: 150, queueMost: 400})
+	c.check(t, "half a Mbit/s, after 3 s", 30*time.Second, bounds{atLeast: 120e3, queue: 150, maxQueue: 400})
 	if c.floor < .15*mbit || c.switches > 10 {
 		t.Errorf("budget down to %.0f kbit/s, %d changes of layers", c.floor*8/1e3, c.switches)
 	}
 }
 
-// A rate that was too high is probed again when the path carries nearly as much.
-func TestPathThatWidensIsFound(t *testing.T) {
+// A rate that previously failed is probed again once the path delivers nearly that rate.
+func TestFailedRateIsProbedAgain(t *testing.T) {
 	c := newClient(.5 * mbit)
 	c.ladder = []float64{0, .15 * mbit, .35 * mbit, 1 * mbit, 2 * mbit}
 	c.run(20 * time.Second)
@@ -107,8 +106,8 @@ func TestPathThatWidensIsFound(t *testing.T) {
 	c.check(t, "5 Mbit/s, after 10 s", 5*time.Second, bounds{atLeast: 1.5e6})
 }
 
-// Loss lowers the cap, and never raises one that a queue has lowered.
-func TestLossRaisesNothing(t *testing.T) {
+// Reacting to loss never raises a cap that queueing has lowered.
+func TestLossNeverRaisesCap(t *testing.T) {
 	c := newClient(5 * mbit)
 	c.run(10 * time.Second)
 	c.rate = .5 * mbit
@@ -122,8 +121,8 @@ func TestLossRaisesNothing(t *testing.T) {
 	}
 }
 
-// Packets that a full queue dropped do not lower the cap again after the queue is gone.
-func TestOverflowIsNoLossOfThePath(t *testing.T) {
+// Packets dropped by a full queue do not lower the cap a second time after the queue has drained.
+func TestQueueOverflowIsNotCountedAsLoss(t *testing.T) {
 	c := newClient(5 * mbit)
 	c.buffer = 15_000
 	c.run(10 * time.Second)
@@ -141,14 +140,14 @@ func TestOverflowIsNoLossOfThePath(t *testing.T) {
 	}
 }
 
-// Other traffic takes most of the path for a while.
-func TestOthersComeAndGo(t *testing.T) {
+// Cross traffic temporarily takes most of the capacity.
+func TestTemporaryCrossTraffic(t *testing.T) {
 	c := newClient(4 * mbit)
 	c.check(t, "alone", 15*time.Second, bounds{atLeast: 1.5e6, queue: 120})
-	c.others = 3 * mbit
+	c.crossTraffic = 3 * mbit
 	c.run(4 * time.Second)
 	c.check(t, "with others", 20*time.Second, bounds{atLeast: 250e3, queue: 130})
-	c.others = 0
+	c.crossTraffic = 0
 	c.run(15 * time.Second)
 	c.check(t, "alone again", 10*time.Second, bounds{atLeast: 1.6e6, queue: 120})
 }
@@ -160,13 +159,13 @@ func TestJitterIsNotCongestion(t *testing.T) {
 	c.check(t, "jitter", 30*time.Second, bounds{atLeast: 4e6})
 }
 
-// Lost, duplicated and reordered reports hardly change the estimate.
+// Lost, duplicated and reordered reports have little effect on the estimate.
 func TestBadReports(t *testing.T) {
 	for name, f := range map[string]func(*client){
 		"lost":         func(c *client) { c.lose = .3 },
 		"doubled":      func(c *client) { c.double = .5 },
 		"out of order": func(c *client) { c.swap = .2 },
-		"rare":         func(c *client) { c.every = 250 * time.Millisecond },
+		"rare":         func(c *client) { c.reportInterval = 250 * time.Millisecond },
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newClient(4 * mbit)
@@ -191,11 +190,11 @@ func TestWithoutProbes(t *testing.T) {
 }
 
 // The budget rises again for a client that drops probes, even if it was too low for any video.
-func TestProbesThatAreNeverHeard(t *testing.T) {
+func TestClientThatDropsProbes(t *testing.T) {
 	c := newClient(5 * mbit)
 	c.ladder = []float64{0, .15 * mbit, .35 * mbit, 1 * mbit, 2 * mbit}
 	c.run(10 * time.Second)
-	c.unheard, c.rate = true, .02*mbit
+	c.dropsProbes, c.rate = true, .02*mbit
 	c.run(10 * time.Second)
 	c.rate = 5 * mbit
 	c.check(t, "nothing", time.Second, bounds{atMost: 10e3})
@@ -203,7 +202,7 @@ func TestProbesThatAreNeverHeard(t *testing.T) {
 	c.check(t, "after 40 s", 10*time.Second, bounds{atLeast: 300e3, queue: 120})
 }
 
-// The budget falls while a client sends no reports, and soon recovers afterwards.
+// The budget falls while a client sends no feedback, and recovers quickly afterwards.
 func TestSilentClient(t *testing.T) {
 	c := newClient(5 * mbit)
 	c.run(10 * time.Second)
@@ -218,7 +217,7 @@ func TestSilentClient(t *testing.T) {
 	c.check(t, "back", 10*time.Second, bounds{atLeast: 1.4e6})
 }
 
-// For a client that never reports, the first cap is valid only for a short time.
+// If a client never sends feedback, the initial cap is lifted after a short time.
 func TestClientWithoutReports(t *testing.T) {
 	c := newClient(50 * mbit)
 	c.lose = 1
@@ -228,8 +227,8 @@ func TestClientWithoutReports(t *testing.T) {
 	}
 }
 
-// If nothing was sent for a while, the cap is raised again.
-func TestRestRecovers(t *testing.T) {
+// The cap is raised again after an idle period.
+func TestCapRecoversAfterIdle(t *testing.T) {
 	c := newClient(1 * mbit)
 	c.run(10 * time.Second)
 	c.rate = .1 * mbit
@@ -243,26 +242,25 @@ func TestRestRecovers(t *testing.T) {
 	c.check(t, "again", 10*time.Second, bounds{atLeast: 400e3})
 }
 
-// liar sends reports that no path can cause.
+// lie sends reports with arrival times that no real path could produce.
 func (c *client) lie(t *testing.T, d time.Duration, arrival func(i int64) int64) {
 	t.Helper()
 	for end := c.now + int64(d); c.now < end; c.now += int64(50 * time.Millisecond) {
-		var got []arrivalOf
+		var got []receivedPacket
 		for i := range int64(20) {
 			c.s.History.Sent(c.seq, c.now+i, 1200, false)
-			got = append(got, arrivalOf{c.seq, arrival(c.now + i)})
+			got = append(got, receivedPacket{c.seq, arrival(c.now + i)})
 			c.seq++
 		}
 		_ = c.s.Feedback(c.now+int64(20*time.Millisecond), encode(got, got[0].seq, true, 0))
-		if b := c.s.Budget(c.now); !(b >= senderLeast && b <= senderMost) {
+		if b := c.s.Budget(c.now); !(b >= senderMin && b <= senderMax) {
 			t.Fatalf("budget %v", b)
 		}
 	}
 }
 
-// With false reports the budget stays within its limits. It recovers when the reports are true
-// again.
-func TestLiesStayWithinBounds(t *testing.T) {
+// False reports cannot push the budget outside its limits. The budget recovers once the reports are accurate again.
+func TestFalseReportsStayWithinBounds(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 9))
 	for name, arrival := range map[string]func(int64) int64{
 		"perfect":         func(sent int64) int64 { return sent + 1e6 },
@@ -279,14 +277,14 @@ func TestLiesStayWithinBounds(t *testing.T) {
 	}
 }
 
-// Reports of packets that were never sent change nothing.
+// Reports about packets that were never sent have no effect.
 func TestUnsentPacketsAreIgnored(t *testing.T) {
 	s := NewSender()
 	for i := range 100 {
 		now := int64(i) * 50e6
-		var got []arrivalOf
+		var got []receivedPacket
 		for k := range 50 {
-			got = append(got, arrivalOf{uint16(i*50 + k), now})
+			got = append(got, receivedPacket{uint16(i*50 + k), now})
 		}
 		if err := s.Feedback(now, encode(got, got[0].seq, true, 0)); err != nil {
 			t.Fatal(err)
@@ -297,7 +295,7 @@ func TestUnsentPacketsAreIgnored(t *testing.T) {
 	}
 }
 
-// FuzzFeedback sends packets with arbitrary reports between them.
+// FuzzFeedback interleaves sent packets with arbitrary reports.
 func FuzzFeedback(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 3, 0, 0, 1, 0, 0x20, 3, 4, 4, 4}, uint16(3), int64(1e6))
 	f.Add([]byte{0, 1, 0x0f, 0xff, 0xff, 0xff, 0xff, 9, 0x0f, 0xff}, uint16(3000), int64(-5))
@@ -312,7 +310,7 @@ func FuzzFeedback(f *testing.F) {
 			}
 			now += step & 0xfffffff
 			b := append([]byte(nil), report...)
-			if len(b) >= 8 && i%2 == 0 { // where its packets are
+			if len(b) >= 8 && i%2 == 0 { // make the report refer to the packets just sent
 				binary.BigEndian.PutUint16(b, seq-sent%512)
 			}
 			if err := s.Feedback(now, b); err != nil {
@@ -320,7 +318,7 @@ func FuzzFeedback(f *testing.F) {
 			}
 			s.Tick(now, uint64(seq))
 			rate, due := s.Probe(now, 1e6)
-			if budget := s.Budget(now); !(budget >= senderLeast && (budget <= senderMost || !s.Reports())) || due && !(rate > 0 && rate <= senderMost) {
+			if budget := s.Budget(now); !(budget >= senderMin && (budget <= senderMax || !s.Reports())) || due && !(rate > 0 && rate <= senderMax) {
 				t.Fatalf("budget %v, probe at %v", budget, rate)
 			}
 			if s.Loss() < 0 || s.Loss() > 1 {
@@ -333,9 +331,9 @@ func FuzzFeedback(f *testing.F) {
 func TestFeedbackAllocatesNothing(t *testing.T) {
 	s := NewSender()
 	now, seq := int64(1e12), uint16(0)
-	got := make([]arrivalOf, 50)
+	got := make([]receivedPacket, 50)
 	for i := range got {
-		got[i] = arrivalOf{uint16(i), now}
+		got[i] = receivedPacket{uint16(i), now}
 	}
 	body := encode(got, 0, true, 0)
 	step := func() {
@@ -358,9 +356,9 @@ func TestFeedbackAllocatesNothing(t *testing.T) {
 func BenchmarkFeedback50(b *testing.B) {
 	s := NewSender()
 	now, seq := int64(1e12), uint16(0)
-	got := make([]arrivalOf, 50)
+	got := make([]receivedPacket, 50)
 	for i := range got {
-		got[i] = arrivalOf{uint16(i), now + int64(i)*1e6}
+		got[i] = receivedPacket{uint16(i), now + int64(i)*1e6}
 	}
 	body := encode(got, 0, true, 0)
 	for b.Loop() {

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// stalls are times in which a process is paused: it reads and sends nothing.
+// stalls lists the periods in which a process is paused and neither reads nor sends.
 type stalls []span
 
-// at returns when the process does what is due at a time.
+// at returns the time at which the process handles an event that is due at now.
 func (l stalls) at(now int64) int64 {
 	i := sort.Search(len(l), func(i int) bool { return l[i].last > now })
 	if i < len(l) && l[i].first <= now {
@@ -20,63 +20,63 @@ func (l stalls) at(now int64) int64 {
 	return now
 }
 
-// stalling returns one stall in every interval from a time on. Their length is between least and
-// most, random or, if random is false, always most.
-func stalling(rng *rand.Rand, from int64, least, most, every time.Duration, random bool) (l stalls) {
-	for at := from; at < from+int64(2*time.Minute); at += int64(every) {
-		long := most
-		begins := at
+// makeStalls returns one stall per interval, starting at from. If random is true, each lasts between minLen and maxLen.
+// Otherwise each lasts maxLen.
+func makeStalls(rng *rand.Rand, from int64, minLen, maxLen, interval time.Duration, random bool) (l stalls) {
+	for at := from; at < from+int64(2*time.Minute); at += int64(interval) {
+		long := maxLen
+		start := at
 		if random {
-			long = least + time.Duration(rng.Int64N(int64(most-least)+1))
-			begins += rng.Int64N(int64(every-long) + 1)
+			long = minLen + time.Duration(rng.Int64N(int64(maxLen-minLen)+1))
+			start += rng.Int64N(int64(interval-long) + 1)
 		}
-		begins -= begins % tickNS
-		l = append(l, span{begins, begins + int64(long.Truncate(time.Millisecond))})
+		start -= start % tickNS
+		l = append(l, span{start, start + int64(long.Truncate(time.Millisecond))})
 	}
 	return l
 }
 
-// stalled describes stalls: on which side, how long, and whether random.
-type stalled struct {
+// stallPlan describes a pattern of stalls: which side stalls, for how long, and whether at random.
+type stallPlan struct {
 	where  string
-	long   time.Duration
+	length time.Duration
 	random bool
 }
 
-func (s stalled) String() string {
+func (s stallPlan) String() string {
 	how := "alike"
 	if s.random {
 		how = "at random"
 	}
-	return fmt.Sprintf("%s %v %s", s.where, s.long, how)
+	return fmt.Sprintf("%s %v %s", s.where, s.length, how)
 }
 
-// plans have stalls for a fifth of the time, on the client, on the node and on both.
-func plans() (out []stalled) {
+// plans returns patterns in which the client, the node or both are stalled for a fifth of the time.
+func plans() (out []stallPlan) {
 	for _, where := range []string{"client", "node", "both"} {
 		for _, ms := range []int{20, 50, 100, 200, 400} {
 			for _, random := range []bool{false, true} {
-				out = append(out, stalled{where, time.Duration(ms) * time.Millisecond, random})
+				out = append(out, stallPlan{where, time.Duration(ms) * time.Millisecond, random})
 			}
 		}
 	}
 	return out
 }
 
-// starve starts the stalls.
-func (c *client) starve(s stalled) {
-	every := max(5*s.long, 150*time.Millisecond)
+// starve makes the simulation stall according to s from now on.
+func (c *client) starve(s stallPlan) {
+	interval := max(5*s.length, 150*time.Millisecond)
 	if s.where != "node" {
-		c.rx = stalling(c.rng, c.now, s.long/4, s.long, every, s.random)
-		c.reading = 300 * time.Microsecond
+		c.rx = makeStalls(c.rng, c.now, s.length/4, s.length, interval, s.random)
+		c.readTime = 300 * time.Microsecond
 	}
 	if s.where != "client" {
-		c.tx = stalling(c.rng, c.now, s.long/4, s.long, every+7*time.Millisecond, s.random)
+		c.tx = makeStalls(c.rng, c.now, s.length/4, s.length, interval+7*time.Millisecond, s.random)
 	}
 }
 
-// Stalls are not taken for a narrow path: the budget stays above the rate that is sent.
-func TestStallsTakeNothingOfAWidePath(t *testing.T) {
+// Stalls are not mistaken for congestion, so the budget stays above the send rate.
+func TestStallsDoNotLimitFastPath(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -96,8 +96,8 @@ func TestStallsTakeNothingOfAWidePath(t *testing.T) {
 	}
 }
 
-// On a narrow path, stalls cost only a part of the rate.
-func TestStallsBesideABottleneck(t *testing.T) {
+// On a bandwidth-limited path, stalls cost only part of the throughput.
+func TestStallsWithBottleneck(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -116,8 +116,8 @@ func TestStallsBesideABottleneck(t *testing.T) {
 	}
 }
 
-// If the path becomes narrow during stalls, the sender still notices.
-func TestStallsHideNoBottleneck(t *testing.T) {
+// The sender still detects a drop in capacity that occurs during stalls.
+func TestStallsDoNotHideBottleneck(t *testing.T) {
 	for _, plan := range plans() {
 		t.Run(plan.String(), func(t *testing.T) {
 			c := newClient(5 * mbit)
@@ -131,8 +131,8 @@ func TestStallsHideNoBottleneck(t *testing.T) {
 	}
 }
 
-// A policer is detected by its loss, also with stalls.
-func TestStallsBesideAPolicer(t *testing.T) {
+// A policer is detected from its packet loss even during stalls.
+func TestStallsWithPolicer(t *testing.T) {
 	for _, plan := range plans() {
 		t.Run(plan.String(), func(t *testing.T) {
 			c := newClient(1 * mbit)
@@ -144,22 +144,22 @@ func TestStallsBesideAPolicer(t *testing.T) {
 	}
 }
 
-// Stalls of the other node do not cap a link below the rate that is sent, although its reports
-// come while it still reads waiting datagrams.
+// Stalls on the peer node do not cap a link below its send rate, even though the peer sends reports while it is still
+// reading its backlog.
 func TestStallsDoNotCapALink(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	for _, plan := range plans() {
 		if plan.where != "client" {
-			continue // a datagram is stamped as it leaves
+			continue // sender stalls add no delay: datagrams are timestamped on departure
 		}
 		t.Run(plan.String(), func(t *testing.T) {
 			tr := newTrace(1e9, 3e6)
 			tr.jitter = 1e6
-			tr.reading = int64(60 * time.Microsecond)
+			tr.readTime = int64(60 * time.Microsecond)
 			tr.run(3 * time.Second)
-			tr.rx = stalling(tr.rng, tr.now, plan.long/4, plan.long, 5*plan.long, plan.random)
+			tr.rx = makeStalls(tr.rng, tr.now, plan.length/4, plan.length, 5*plan.length, plan.random)
 			for range 200 {
 				tr.run(100 * time.Millisecond)
 				if cap := tr.e.Cap(); cap != 0 && cap < tr.offered {
@@ -170,10 +170,10 @@ func TestStallsDoNotCapALink(t *testing.T) {
 	}
 }
 
-// A probe that causes a queue ends at once, so that waiting video is not sent at its rate.
-func TestPaceOfAProbeEndsWithIt(t *testing.T) {
+// A probe that causes queueing ends immediately, so that queued video is not sent at the probe rate.
+func TestProbePaceEndsWithProbe(t *testing.T) {
 	s := NewSender()
-	s.estimate.ready, s.estimate.proof.overused, s.estimate.cap = true, true, 50_000
+	s.estimate.ready, s.estimate.client.overused, s.estimate.cap = true, true, 50_000
 	s.probe = probe{active: true, rate: 100_000, until: int64(ProbeFor)}
 	if got := s.Pace(1); got != 100_000 {
 		t.Errorf("%.0f in the probe", got)
@@ -187,36 +187,36 @@ func TestPaceOfAProbeEndsWithIt(t *testing.T) {
 	}
 }
 
-// arrivals passes packets to a silence, with given times between them and delays in milliseconds.
-func arrivals(s *silence, now *int64, list ...[2]float64) {
+// arrivals feeds packets to a stallDetector. Each entry is an inter-arrival gap and a delay, both in milliseconds.
+func arrivals(s *stallDetector, now *int64, list ...[2]float64) {
 	for _, a := range list {
 		*now += int64(a[0] * 1e6)
-		s.came(*now, a[1]*1e6, 1200)
+		s.onReceived(*now, a[1]*1e6, 1200)
 	}
 }
 
-func TestSilenceTellsAStallFromAQueue(t *testing.T) {
+func TestStallIsDistinguishedFromQueue(t *testing.T) {
 	calm := [][2]float64{{10, 0}, {10, 1}, {10, 0}, {10, 1}}
 	for name, c := range map[string]struct {
 		then    [][2]float64
 		pace    float64
 		excused bool
 	}{
-		"a stall, of which one packet is read":  {[][2]float64{{110, 100}}, 120_000, true},
-		"a stall, half of it read":              {[][2]float64{{110, 100}, {.1, 90}, {.1, 80}, {.1, 70}}, 120_000, true},
-		"a stall on top of a queue":             {[][2]float64{{10, 60}, {10, 120}, {10, 122}, {10, 124}, {300, 400}, {.1, 390}}, 120_000, true},
-		"a path that became narrow":             {[][2]float64{{30, 20}, {20, 40}, {20, 60}, {20, 80}}, 120_000, false},
-		"a path that became very narrow":        {[][2]float64{{60, 40}, {40, 80}, {40, 120}}, 120_000, false},
-		"a stall, and then a queue":             {[][2]float64{{110, 100}, {.1, 95}, {20, 110}, {20, 125}}, 120_000, false},
-		"a radio that sends now and then":       {[][2]float64{{20, 40}, {0, 35}, {0, 30}, {20, 45}, {0, 40}, {0, 35}, {20, 50}, {0, 45}, {0, 40}}, 120_000, false},
-		"what comes no faster than it was sent": {[][2]float64{{110, 100}, {10, 99}, {10, 98}}, 120_000, false},
+		"a stall, one packet read":        {[][2]float64{{110, 100}}, 120_000, true},
+		"a stall, half of it read":        {[][2]float64{{110, 100}, {.1, 90}, {.1, 80}, {.1, 70}}, 120_000, true},
+		"a stall on top of a queue":       {[][2]float64{{10, 60}, {10, 120}, {10, 122}, {10, 124}, {300, 400}, {.1, 390}}, 120_000, true},
+		"a path that became narrow":       {[][2]float64{{30, 20}, {20, 40}, {20, 60}, {20, 80}}, 120_000, false},
+		"a path that became very narrow":  {[][2]float64{{60, 40}, {40, 80}, {40, 120}}, 120_000, false},
+		"a stall, and then a queue":       {[][2]float64{{110, 100}, {.1, 95}, {20, 110}, {20, 125}}, 120_000, false},
+		"a radio that sends now and then": {[][2]float64{{20, 40}, {0, 35}, {0, 30}, {20, 45}, {0, 40}, {0, 35}, {20, 50}, {0, 45}, {0, 40}}, 120_000, false},
+		"a gap without a burst after it":  {[][2]float64{{110, 100}, {10, 99}, {10, 98}}, 120_000, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var s silence
+			var s stallDetector
 			now := int64(1e12)
 			arrivals(&s, &now, calm...)
 			arrivals(&s, &now, c.then...)
-			queue, excused := s.excuse(now, c.pace, s.delay, 1e6)
+			queue, excused := s.filter(now, c.pace, s.delay, 1e6)
 			if excused != c.excused || excused && queue != 1e6 || !excused && queue != s.delay {
 				t.Errorf("excused %v, queue %.0f ms", excused, queue/1e6)
 			}
@@ -224,13 +224,12 @@ func TestSilenceTellsAStallFromAQueue(t *testing.T) {
 	}
 }
 
-// After a stall, the rate is measured from its start for a while, because many packets arrive at
-// once.
-func TestRateOverASilence(t *testing.T) {
-	var s silence
+// For a while after a stall, the rate is measured from the start of the stall, because the backlog arrives in a burst.
+func TestRateAcrossStall(t *testing.T) {
+	var s stallDetector
 	now := int64(1e12)
 	if _, ok := s.rate(); ok {
-		t.Error("a rate before there was a silence")
+		t.Error("got a rate before the first stall")
 	}
 	arrivals(&s, &now, [2]float64{10, 0}, [2]float64{90, 80}, [2]float64{.1, 70}, [2]float64{9.9, 60})
 	if rate, ok := s.rate(); !ok || int(rate) != 36_000 { // three packets in 100 ms
@@ -238,40 +237,40 @@ func TestRateOverASilence(t *testing.T) {
 	}
 	arrivals(&s, &now, [2]float64{100, 0})
 	if _, ok := s.rate(); ok {
-		t.Error("still told from a silence long ago")
+		t.Error("the rate is still measured from an old stall")
 	}
 }
 
-// If a receiver's clock goes back, later delays are not ignored.
-func TestSilenceAfterAClockWentBack(t *testing.T) {
-	var s silence
+// If the receiver's clock jumps backwards, later delays are not ignored.
+func TestStallDetectorAfterClockJump(t *testing.T) {
+	var s stallDetector
 	now := int64(1e12)
 	arrivals(&s, &now, [2]float64{10, 0})
-	s.came(now+1e12, 1e12, 1200)
+	s.onReceived(now+1e12, 1e12, 1200)
 	arrivals(&s, &now, [2]float64{10, 0}, [2]float64{60, 40}, [2]float64{40, 80}, [2]float64{40, 120})
-	if _, excused := s.excuse(now, 120_000, s.delay, 0); excused {
+	if _, excused := s.filter(now, 120_000, s.delay, 0); excused {
 		t.Error("a queue is excused")
 	}
 }
 
-// On a slow path a few packets are not taken for a queue of other senders.
-func TestSlowPathThatDrainsForgetsItsCuts(t *testing.T) {
-	e := Estimator{proof: proof{start: senderStart}, ready: true, limit: queueLimit, capacity: 60_000, queue: 20e6, cuts: yieldAfter}
+// On a slow path, a few queued packets are not mistaken for cross traffic.
+func TestDrainedSlowPathResetsCuts(t *testing.T) {
+	e := Estimator{client: clientState{start: senderStart}, ready: true, limit: queueLimit, capacity: 60_000, queue: 20e6, cuts: yieldAfter}
 	if e.decide(0, 0); e.cuts != 0 {
 		t.Errorf("%d decreases are remembered", e.cuts)
 	}
 }
 
-// After a decrease the capacity is at most the rate that was sent, whatever times of arrival a
-// client reports. The average is not higher than the capacity.
-func TestDecreaseIsToldFromWhatWasSent(t *testing.T) {
-	e := Estimator{proof: proof{start: senderStart, least: senderLeast, most: senderMost}, ready: true, limit: queueLimit, cap: 100_000, average: 90_000}
+// After a decrease, the capacity is limited by the send rate, whatever arrival times the client reports. The average
+// does not exceed the capacity.
+func TestCapacityIsLimitedBySendRate(t *testing.T) {
+	e := Estimator{client: clientState{start: senderStart, minRate: senderMin, maxRate: senderMax}, ready: true, limit: queueLimit, cap: 100_000, average: 90_000}
 	for i := range int64(100) {
 		e.pace.add(1e12+i*10e6, 1000)
 		e.rate.add(1e12+i*1e6, 1000)
 	}
 	e.decrease(2e12)
-	if e.capacity > stretch*100_000*1.01 {
+	if e.capacity > steadyGain*100_000*1.01 {
 		t.Errorf("%.0f taken for the path of 100,000 sent", e.capacity)
 	}
 	e.capacity, e.cuts, e.average = 100_000, 0, 1e6
@@ -284,31 +283,30 @@ func TestDecreaseIsToldFromWhatWasSent(t *testing.T) {
 	}
 }
 
-func TestSilenceExcusesForABoundedTime(t *testing.T) {
-	var s silence
+func TestStallIsIgnoredForLimitedTime(t *testing.T) {
+	var s stallDetector
 	now := int64(1e12)
 	arrivals(&s, &now, [2]float64{10, 0}, [2]float64{110, 100})
 	for range 10 {
-		if _, excused := s.excuse(now, 1, s.delay, 0); !excused {
+		if _, excused := s.filter(now, 1, s.delay, 0); !excused {
 			t.Fatal("not excused")
 		}
-		now += excusedMost / 10
+		now += maxIgnoreTime / 10
 	}
-	if _, excused := s.excuse(now+1, 1, s.delay, 0); excused {
+	if _, excused := s.filter(now+1, 1, s.delay, 0); excused {
 		t.Error("excused for ever")
 	}
 }
 
-// A client that reports false silences gets no more than one that reports no delay: 1.5 times the
-// rate that was sent.
-func TestFakedClumpsGainNothing(t *testing.T) {
-	const sent = 20 * 1200 / .05 // see lie
+// A client that fakes stalls gains no more than one that reports zero delay, which is 1.5 times the send rate.
+func TestFakedStallsGainNothing(t *testing.T) {
+	const sent = 20 * 1200 / .05 // the rate at which client.lie sends
 	for name, step := range map[string]time.Duration{"short": 60 * time.Millisecond, "half a second": 500 * time.Millisecond, "long": 3 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			c := newClient(5 * mbit)
 			for range 20 {
 				c.lie(t, time.Second, func(at int64) int64 { return at - at%int64(step) + int64(step) })
-				if b := c.s.Budget(c.now); b > max(leap*sent*1.05, senderStart) {
+				if b := c.s.Budget(c.now); b > max(startupGain*sent*1.05, senderStart) {
 					t.Fatalf("budget %.0f kbit/s for %.0f sent", b*8/1e3, sent*8/1e3)
 				}
 			}

@@ -2,15 +2,15 @@ package bwe
 
 import "testing"
 
-func TestTrainShowsANarrowPath(t *testing.T) {
-	const usual = 150_000 // eight milliseconds a packet
+func TestTrainDetectsCapacityDrop(t *testing.T) {
+	const usual = 150_000 // one packet every 8 ms
 	for name, c := range map[string]struct {
 		train  [][2]float64 // gaps and delays in milliseconds
 		narrow bool
 	}{
 		"narrow":                      {[][2]float64{{0, 30}, {20, 50}, {20, 70}}, true},
 		"two packets":                 {[][2]float64{{0, 30}, {20, 50}}, false},
-		"a picture on the old path":   {[][2]float64{{0, 30}, {8, 38}, {8, 46}, {8, 54}}, false},
+		"a frame at the old capacity": {[][2]float64{{0, 30}, {8, 38}, {8, 46}, {8, 54}}, false},
 		"a pause":                     {[][2]float64{{0, 30}, {1, 31}, {1, 32}, {60, 92}}, false},
 		"slow because little is sent": {[][2]float64{{0, 30}, {20, 30}, {20, 31}}, false},
 		"a queue that drains":         {[][2]float64{{0, 70}, {20, 60}, {20, 50}}, false},
@@ -20,16 +20,16 @@ func TestTrainShowsANarrowPath(t *testing.T) {
 			now := int64(1e12)
 			for _, a := range c.train {
 				now += int64(a[0] * 1e6)
-				tr.came(now, int64(a[1]*1e6), 1200)
+				tr.onReceived(now, int64(a[1]*1e6), 1200)
 			}
-			if got := tr.narrow(usual); got != c.narrow {
+			if got := tr.capacityDropped(usual); got != c.narrow {
 				t.Errorf("narrow %v", got)
 			}
 		})
 	}
 }
 
-// The first report after a path has become narrow lowers the cap.
+// The cap is lowered by the first report after the capacity drops.
 func TestOneReportIsEnoughForATrain(t *testing.T) {
 	c := newClient(5 * mbit)
 	c.ladder = []float64{1.2 * mbit}

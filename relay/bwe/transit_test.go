@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// delayed reports 25 ms of full packets with a delay.
+// delayed reports 25 ms of full-size packets with the given delay.
 func delayed(e *Estimator, now, delay int64) {
 	var list []Sample
 	for at := now; at < now+int64(25*time.Millisecond); at += int64(time.Millisecond) {
@@ -14,13 +14,13 @@ func delayed(e *Estimator, now, delay int64) {
 	e.Report(now+delay+int64(25*time.Millisecond), 0, list)
 }
 
-// A delay of datagrams counts as a queue only if the delay of the path shows it, too.
+// Datagram delay counts as queueing only if the transit measurement confirms it.
 func TestTransitBoundsTheQueue(t *testing.T) {
 	const tick = int64(25 * time.Millisecond)
 	for name, c := range map[string]struct {
-		transit int64 // delay of the path from the second second on
-		every   int64 // between two measurements; 0 for none
-		capped  bool
+		transit  int64 // path delay after the first second
+		interval int64 // time between measurements; 0 for none
+		capped   bool
 	}{
 		"nothing is measured":           {0, 0, true},
 		"the path is idle":              {10e6, tick, false},
@@ -34,9 +34,9 @@ func TestTransitBoundsTheQueue(t *testing.T) {
 			for now, measured := int64(1e12), int64(0); now < 1e12+4e9; now += tick {
 				late, path := int64(10e6), int64(10e6)
 				if now > 1e12+1e9 {
-					late, path = 110e6+(now-1e12)/100, c.transit // grows, as no stall does
+					late, path = 110e6+(now-1e12)/100, c.transit // keeps growing, unlike the delay from a stall
 				}
-				if c.every > 0 && now-measured >= c.every {
+				if c.interval > 0 && now-measured >= c.interval {
 					measured = now
 					e.Transit(now+late, path)
 				}

@@ -3,30 +3,30 @@ package bwe
 import "math"
 
 const (
-	// uplinkWindow is the time in nanoseconds over which the lowest delay is the queue.
+	// The queueing delay is the minimum delay within a window of uplinkWindow nanoseconds.
 	uplinkWindow = 100e6
-	// A queue above uplinkFull nanoseconds is congestion, and one below uplinkEmpty is none. Both are
-	// generous, because capture and encoding delay packets, too.
+	// The uplink is congested if the queueing delay exceeds uplinkFull nanoseconds, and clear if it is below
+	// uplinkEmpty. Both thresholds are generous, because capture and encoding also delay packets.
 	uplinkFull, uplinkEmpty = 120e6, 50e6
-	// The publisher's own congestion control has uplinkPatience nanoseconds to remove the queue, and
-	// each limit has uplinkDrain.
-	uplinkPatience, uplinkDrain = 400e6, 2500e6
-	// Browsers react to a queue with 85% of the rate that arrived. That suffices unless audio takes
-	// about the rest.
+	// The publisher's own congestion control is given uplinkGrace nanoseconds to drain the queue. After that, each new
+	// limit is given uplinkDrain nanoseconds to take effect.
+	uplinkGrace, uplinkDrain = 400e6, 2500e6
+	// Browsers react to queueing by dropping to 85% of the receive rate. That is enough unless audio uses most of the
+	// remaining 15%.
 	uplinkAudioShare = 0.1
-	// Video is limited to a share of its rate that falls by uplinkCut per second of queue, down to
-	// uplinkDeepest: a deep cut makes the encoder drop a layer. Once the queue is gone the share is
-	// uplinkSteady.
-	uplinkCut, uplinkDeepest, uplinkSteady = 1.1, 0.65, 0.88
-	// uplinkLeast in bytes per second keeps the lowest layer of a camera running.
-	uplinkLeast = 10_000
-	// The limit grows by uplinkGrowth per second, and ends after uplinkCalm nanoseconds without a
-	// queue.
-	uplinkGrowth, uplinkCalm = 0.04, 10e9
-	// If uplinkCuts limits in a row leave the queue, other traffic causes it. Then there is no limit
-	// for uplinkYield nanoseconds, after which that queue counts as the delay of the path.
+	// Video is limited to a fraction of its current rate. The fraction falls by uplinkCut per second of queueing delay,
+	// but not below uplinkMinShare, because a deeper cut makes the encoder drop a layer. Once the queue has drained,
+	// the fraction is uplinkSteady.
+	uplinkCut, uplinkMinShare, uplinkSteady = 1.1, 0.65, 0.88
+	// uplinkMinRate, in bytes per second, is enough to keep a camera's lowest layer running.
+	uplinkMinRate = 10_000
+	// The limit grows by the fraction uplinkGrowth per second, and is lifted after uplinkLimitTimeout nanoseconds
+	// without queueing.
+	uplinkGrowth, uplinkLimitTimeout = 0.04, 10e9
+	// If the queue persists after uplinkCuts consecutive cuts, it is attributed to cross traffic. No limit is then
+	// applied for uplinkYield nanoseconds, after which that queue counts as part of the path's base delay.
 	uplinkCuts, uplinkYield = 2, 30e9
-	// A stream's timestamps need not continue in step with the clock after streamPause nanoseconds.
+	// After a pause of streamPause nanoseconds, a stream's RTP timestamps may no longer be in step with the clock.
 	streamPause = 1e9
 )
 
@@ -36,11 +36,11 @@ type StreamDelay struct {
 	base      minWindow
 	arrived   int64
 	timestamp uint32
-	captured  int64 // nanoseconds since the first packet, by the timestamps
+	captured  int64 // nanoseconds since the first packet, according to the RTP timestamps
 }
 
-// Queue returns by how many nanoseconds a packet is later than the fastest recent one. It is not
-// for retransmissions. clockRate is in Hz.
+// Queue returns how much longer a packet took to arrive than the fastest recent packet, in nanoseconds. It must not be
+// called for retransmissions. clockRate is in Hz.
 func (d *StreamDelay) Queue(now int64, timestamp, clockRate uint32) float64 {
 	if d.arrived == 0 || now-d.arrived > streamPause {
 		*d = StreamDelay{timestamp: timestamp}
@@ -51,55 +51,54 @@ func (d *StreamDelay) Queue(now int64, timestamp, clockRate uint32) float64 {
 	return float64(delay - d.base.add(now, delay))
 }
 
-// Uplink detects a standing queue on the path from a publisher, and limits its video until the
-// queue is gone.
+// Uplink detects a standing queue on the path from a publisher and limits the publisher's video until the queue drains.
 //
-// Chromium needs that help when audio has a network priority, as livekit-client sets it. It then
-// counts audio in its estimate but gives the whole estimate to video and padding. On a slow path
-// the queue stays full, the delay stops growing, and Chromium sees no reason to send less.
+// Chromium needs this when audio has a network priority, which livekit-client sets. Chromium then includes audio in its
+// estimate but allocates the whole estimate to video and padding. On a slow path the queue stays full and the delay
+// stops growing, so Chromium sees no reason to slow down.
 //
 // The zero value is ready to use. It is not safe for concurrent use.
 type Uplink struct {
-	began        int64   // of the window
-	bytes, audio float64 // in the window
-	least        float64 // lowest delay in the window
+	windowStart  int64   // start of the current window
+	bytes, audio float64 // total and audio bytes in the window
+	minDelay     float64 // minimum delay in the window
 
 	queue                float64
-	fullSince            int64   // 0 without congestion
-	fullBytes, fullAudio float64 // since then, or since the last cut
+	fullSince            int64   // start of the congestion; 0 if there is none
+	fullBytes, fullAudio float64 // bytes since the congestion started or since the last cut
 
-	limit    float64 // 0 if there is none
-	capacity float64 // for video, at the first of the cuts
-	cuts     int
-	calm     int64 // since when there is no queue
-	yieldEnd int64
+	limit      float64 // 0 if unlimited
+	capacity   float64 // video rate at the first cut
+	cuts       int
+	lastQueued int64 // when a queue was last seen
+	yieldEnd   int64
 }
 
-// Packet counts a packet of size bytes with all headers. queue comes from StreamDelay, and is
-// infinite for retransmissions and padding. Packet reports whether Queue and Limit were updated.
+// Packet records a packet of size bytes, including all headers. queue comes from StreamDelay, and must be infinite for
+// retransmissions and padding. Packet reports whether Queue and Limit were updated.
 func (u *Uplink) Packet(now int64, size int, audio bool, queue float64) (updated bool) {
-	if updated = now-u.began >= uplinkWindow; updated {
-		if u.began != 0 && !math.IsInf(u.least, 1) {
+	if updated = now-u.windowStart >= uplinkWindow; updated {
+		if u.windowStart != 0 && !math.IsInf(u.minDelay, 1) {
 			u.update(now)
 		}
-		u.began, u.bytes, u.audio, u.least = now, 0, 0, math.Inf(1)
+		u.windowStart, u.bytes, u.audio, u.minDelay = now, 0, 0, math.Inf(1)
 	}
 	u.bytes += float64(size)
 	if audio {
 		u.audio += float64(size)
 	}
-	u.least = min(u.least, queue)
+	u.minDelay = min(u.minDelay, queue)
 	return updated
 }
 
 func (u *Uplink) update(now int64) {
-	u.queue = u.least
+	u.queue = u.minDelay
 	switch {
 	case u.queue > uplinkFull:
 		u.congested(now)
 	case u.queue > uplinkEmpty:
-		u.fullSince, u.calm = 0, now
-	case u.limit == 0 || now-u.calm > uplinkCalm:
+		u.fullSince, u.lastQueued = 0, now
+	case u.limit == 0 || now-u.lastQueued > uplinkLimitTimeout:
 		u.fullSince, u.limit, u.cuts = 0, 0, 0
 	default:
 		u.fullSince, u.cuts = 0, 0
@@ -108,7 +107,7 @@ func (u *Uplink) update(now int64) {
 }
 
 func (u *Uplink) congested(now int64) {
-	u.calm = now
+	u.lastQueued = now
 	if u.fullSince == 0 {
 		u.fullSince, u.fullBytes, u.fullAudio = now, 0, 0
 		return
@@ -116,7 +115,7 @@ func (u *Uplink) congested(now int64) {
 	u.fullBytes += u.bytes
 	u.fullAudio += u.audio
 	lasted := float64(now - u.fullSince)
-	if lasted < uplinkPatience || u.cuts > 0 && lasted < uplinkDrain {
+	if lasted < uplinkGrace || u.cuts > 0 && lasted < uplinkDrain {
 		return
 	}
 	u.fullSince = 0
@@ -131,10 +130,10 @@ func (u *Uplink) congested(now int64) {
 	if u.cuts++; u.cuts == 1 {
 		u.capacity = video
 	}
-	u.limit = max(max(1-uplinkCut*u.queue/1e9, uplinkDeepest)*video, uplinkLeast)
+	u.limit = max(max(1-uplinkCut*u.queue/1e9, uplinkMinShare)*video, uplinkMinRate)
 }
 
-// Queue returns the delay by the queue on the path in nanoseconds, 0 unless it is congested.
+// Queue returns the queueing delay in nanoseconds, or 0 if the path is not congested.
 func (u *Uplink) Queue() int64 {
 	if u.queue <= uplinkFull {
 		return 0
@@ -142,5 +141,5 @@ func (u *Uplink) Queue() int64 {
 	return int64(u.queue)
 }
 
-// Limit returns the highest rate for the publisher's video in bytes per second, 0 if there is none.
+// Limit returns the rate limit for the publisher's video in bytes per second, or 0 if there is none.
 func (u *Uplink) Limit() float64 { return u.limit }

@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// publisher sends audio and video through a bottleneck with a queue of 300 ms. Like Chromium behind
-// a full queue, it lowers its video only for a limit.
+// publisher sends audio and video through a bottleneck with a 300 ms buffer. Like Chromium behind a full queue, it
+// reduces its video rate only when it is given a limit.
 type publisher struct {
 	Uplink
 	now          int64
-	rate         float64 // of the bottleneck, in bytes per second like the next two
+	rate         float64 // bottleneck rate; this and the next two fields are in bytes per second
 	audio, video float64
-	others       float64 // nanoseconds of queue that other traffic keeps
+	crossQueue   float64 // queueing delay added by cross traffic, in nanoseconds
 	delays       [2]StreamDelay
-	busy         int64 // until when the bottleneck sends
+	busy         int64 // the bottleneck is busy until this time
 }
 
 func newPublisher(audio, video float64) *publisher {
@@ -25,7 +25,8 @@ func newPublisher(audio, video float64) *publisher {
 	return p
 }
 
-// run returns the longest queue, and the lowest limit or infinity.
+// run simulates the duration d and returns the longest queueing delay and the lowest limit (infinity if there was
+// none).
 func (p *publisher) run(d time.Duration) (queue time.Duration, limit float64) {
 	const frame = 20e6
 	limit = math.Inf(1)
@@ -37,7 +38,7 @@ func (p *publisher) run(d time.Duration) (queue time.Duration, limit float64) {
 				continue
 			}
 			p.busy += int64(size / p.rate * 1e9)
-			at := p.busy + int64(p.others)
+			at := p.busy + int64(p.crossQueue)
 			queue = max(queue, time.Duration(at-p.now))
 			timestamp := uint32(p.now/1e6*90) + math.MaxUint32 - 324_400_000 // wraps after 4 s
 			p.Packet(at, int(size), i == 0, p.delays[i].Queue(at, timestamp, 90000))
@@ -59,7 +60,7 @@ func TestUplinkQueueIsDrained(t *testing.T) {
 	}
 }
 
-// Without much audio, the browser's own congestion control works.
+// When there is little audio, the browser's own congestion control is sufficient.
 func TestUplinkWithLittleAudioIsNotLimited(t *testing.T) {
 	p := newPublisher(.04*mbit, 2*mbit)
 	p.rate = 1 * mbit
@@ -68,9 +69,9 @@ func TestUplinkWithLittleAudioIsNotLimited(t *testing.T) {
 	}
 }
 
-func TestUplinkYieldsToQueueOfOthers(t *testing.T) {
+func TestUplinkIgnoresCrossTrafficQueue(t *testing.T) {
 	p := newPublisher(.11*mbit, .34*mbit)
-	p.others = 200e6
+	p.crossQueue = 200e6
 	p.run(7 * time.Second)
 	if _, limit := p.run(time.Minute); !math.IsInf(limit, 1) {
 		t.Errorf("video limited to %.0f kbit/s", limit*8/1e3)

@@ -2,35 +2,35 @@ package bwe
 
 import "time"
 
-// minWindow has the minimum of the last 20 to 30 seconds. That is long enough to include a time
-// without a queue, and short enough for route changes and clock drift.
+// minWindow tracks the minimum over the last 20 to 30 seconds. That is long enough to include a moment without
+// queueing, and short enough to adapt to route changes and clock drift.
 type minWindow struct {
-	slots [3]int64
-	began int64
-	begun bool
+	slots     [3]int64
+	slotStart int64
+	started   bool
 }
 
 const minSlot = int64(10 * time.Second)
 
-func (m *minWindow) add(now, v int64) (least int64) {
-	if !m.begun {
-		m.begun, m.began, m.slots = true, now, [3]int64{v, v, v}
+func (m *minWindow) add(now, v int64) (minimum int64) {
+	if !m.started {
+		m.started, m.slotStart, m.slots = true, now, [3]int64{v, v, v}
 	}
-	if now-m.began > minSlot {
+	if now-m.slotStart > minSlot {
 		m.slots = [3]int64{m.slots[1], m.slots[2], v}
-		m.began = now
+		m.slotStart = now
 	}
 	m.slots[2] = min(m.slots[2], v)
-	return m.least()
+	return m.minimum()
 }
 
-func (m *minWindow) least() int64 { return min(m.slots[0], m.slots[1], m.slots[2]) }
+func (m *minWindow) minimum() int64 { return min(m.slots[0], m.slots[1], m.slots[2]) }
 
-// rateMeter measures a rate. Times may be out of order.
+// rateMeter measures a rate. Samples may be added out of order.
 type rateMeter struct {
-	slots  [rateSlots + 1]float64 // the newest one is not complete
-	newest int64                  // slot number
-	begun  bool
+	slots   [rateSlots + 1]float64 // the newest slot is still filling
+	newest  int64                  // number of the newest slot
+	started bool
 }
 
 const (
@@ -46,8 +46,8 @@ func (m *rateMeter) slot(n int64) *float64 {
 
 func (m *rateMeter) add(at int64, size int) {
 	n := at / rateSlot
-	if !m.begun || n-m.newest > rateSlots {
-		m.begun, m.newest = true, n
+	if !m.started || n-m.newest > rateSlots {
+		m.started, m.newest = true, n
 		clear(m.slots[:])
 	}
 	for m.newest < n {
@@ -62,8 +62,7 @@ func (m *rateMeter) add(at int64, size int) {
 // mean returns the rate over the last 200 ms, in units per second.
 func (m *rateMeter) mean() float64 { return m.over(rateSlots) }
 
-// recent returns the rate over the last 80 ms. While there is a queue, that is the capacity of
-// the path.
+// recent returns the rate over the last 80 ms. While there is a queue, this equals the capacity of the path.
 func (m *rateMeter) recent() float64 { return m.over(recentSlots) }
 
 func (m *rateMeter) over(slots int64) float64 {
