@@ -2,8 +2,8 @@ package codec
 
 import "maille/relay"
 
-// inspectAV1 is for packets without a dependency descriptor. Their aggregation header only tells
-// where a coded video sequence begins (AV1 RTP specification, section 4.4).
+// inspectAV1 handles packets without a dependency descriptor. Their aggregation header indicates only where a coded
+// video sequence starts (AV1 RTP specification, section 4.4).
 func inspectAV1(p *relay.Packet) {
 	if len(p.Payload) < 2 {
 		return

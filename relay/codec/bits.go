@@ -2,15 +2,14 @@ package codec
 
 import mathbits "math/bits"
 
-// bits reads a bit string, most significant bit first. Beyond its end it returns zeros and sets
-// short.
-type bits struct {
+// bitReader reads a bit string, most significant bit first. Reading past the end returns zeros and sets short.
+type bitReader struct {
 	b     []byte
-	at    int // in bits
+	at    int // read position in bits
 	short bool
 }
 
-func (r *bits) get(n int) (v uint32) {
+func (r *bitReader) get(n int) (v uint32) {
 	if r.at+n > 8*len(r.b) {
 		r.short, r.at = true, 8*len(r.b)
 		return 0
@@ -22,11 +21,10 @@ func (r *bits) get(n int) (v uint32) {
 	return v
 }
 
-func (r *bits) flag() bool { return r.get(1) != 0 }
+func (r *bitReader) flag() bool { return r.get(1) != 0 }
 
-// nonSymmetric reads a value below n with a variable number of bits (ns(n) of the AV1 bitstream
-// specification, section 4.10.7).
-func (r *bits) nonSymmetric(n uint32) uint32 {
+// nonSymmetric reads a variable-length value less than n (ns(n) in the AV1 bitstream specification, section 4.10.7).
+func (r *bitReader) nonSymmetric(n uint32) uint32 {
 	w := mathbits.Len32(n)
 	spare := uint32(1)<<w - n
 	v := r.get(w - 1)

@@ -1,7 +1,6 @@
-// Package codec determines where pictures begin, which are keyframes, and to which layer a packet
-// belongs. It reads only payload descriptors, header extensions and the bytes that end-to-end
-// encryption leaves readable: one byte of a VP8 frame and the first of an H.264 or H.265 NAL
-// unit. If it cannot read a packet, it leaves the fields unset.
+// Package codec inspects RTP packets to find frame boundaries, keyframes and the layer that each packet belongs to. It
+// reads only payload descriptors, header extensions and the bytes that end-to-end encryption leaves in the clear: the
+// first byte of a VP8 frame or of an H.264 or H.265 NAL unit. If a packet cannot be parsed, its fields are left unset.
 package codec
 
 import (
@@ -10,7 +9,7 @@ import (
 	"maille/relay"
 )
 
-// Codec names a payload format.
+// Codec identifies an RTP payload format.
 type Codec uint8
 
 const (
@@ -45,7 +44,7 @@ func (c Codec) ClockRate() uint32 {
 	switch c {
 	case Opus, RED:
 		return 48000
-	case PCMU, PCMA, G722: // of G722 too, which samples at 16,000 Hz (RFC 3551 section 4.5.2)
+	case PCMU, PCMA, G722: // G.722 too, although it samples at 16,000 Hz (RFC 3551 section 4.5.2)
 		return 8000
 	}
 	return 90000
@@ -54,32 +53,32 @@ func (c Codec) ClockRate() uint32 {
 // Scalable reports whether one encoding of the codec can carry several spatial layers (SVC).
 func (c Codec) Scalable() bool { return c == VP9 || c == AV1 }
 
-// Inspector reads the packets of one encoding. It is not safe for concurrent use.
+// Inspector parses the packets of one encoding. It is not safe for concurrent use.
 type Inspector struct {
 	codec Codec
-	deps  *Structure // newest dependency structure, from a keyframe
-	next  *Structure // reused for reading the next one
-	// lifted has, for each spatial layer, the temporal layers that a decoder may start with their
-	// next picture. The last picture of the lowest temporal layer sets it.
-	lifted [maxSpatialIDs]uint8
+	deps  *Structure // latest dependency structure, taken from a keyframe
+	next  *Structure // scratch space for parsing the next structure
+	// switchable holds, for each spatial layer, a mask of the temporal layers that a decoder may switch up to at their
+	// next frame. It is set by the latest frame of the base temporal layer.
+	switchable [maxSpatialIDs]uint8
 }
 
 // NewInspector returns an inspector for a MIME type.
 func NewInspector(mime string) *Inspector { return &Inspector{codec: Of(mime)} }
 
-// Inspect sets Keyframe, FrameStart, Temporal and SwitchPoint of p. When the encoding can carry
-// spatial layers (Encoding is 0 and the codec is VP9 or AV1), it also sets Spatial, OwnLayerOnly and
-// ActiveLayers. Payload, Descriptor and Encoding must be set.
+// Inspect sets the Keyframe, FrameStart, Temporal and SwitchPoint fields of p. If the encoding can carry spatial layers
+// (Encoding is 0 and the codec is VP9 or AV1), it also sets Spatial, OwnLayerOnly and ActiveLayers. The caller must
+// have set Payload, Descriptor and Encoding.
 func (i *Inspector) Inspect(p *relay.Packet) {
 	if i.codec == VP9 {
 		i.InspectRelayed(p)
 	}
 	if p.Descriptor != nil && i.codec != VP8 {
-		if d, ok := i.described(p); ok {
+		if d, ok := i.parseDescriptor(p); ok {
 			p.Keyframe = d.Structured
 			p.FrameStart = d.Start && (d.Spatial == 0 || d.Structured)
-			p.SwitchPoint = i.lifts(&d)
-			layer(p, d.Spatial, d.Temporal)
+			p.SwitchPoint = i.isSwitchPoint(&d)
+			setLayer(p, d.Spatial, d.Temporal)
 			if i.codec == AV1 {
 				i.dependencies(p, &d)
 			}
@@ -91,7 +90,7 @@ func (i *Inspector) Inspect(p *relay.Packet) {
 		p.FrameStart = len(p.Payload) > 0
 	case VP8:
 		if d := inspectVP8(p); !d.HasTemporal && p.Descriptor != nil {
-			i.timed(p)
+			i.temporalFromDescriptor(p)
 		}
 	case VP9:
 		inspectVP9(p)
@@ -104,9 +103,9 @@ func (i *Inspector) Inspect(p *relay.Packet) {
 	}
 }
 
-// InspectRelayed sets OwnLayerOnly and ActiveLayers, the only results of Inspect that a link does not
-// carry. VP9 has both in its payload descriptor, with or without a dependency descriptor. AV1 without a
-// dependency descriptor reveals no layers, and is forwarded whole.
+// InspectRelayed sets OwnLayerOnly and ActiveLayers, the only results of Inspect that are not sent over links. VP9
+// carries both in its payload descriptor, whether or not there is a dependency descriptor. AV1 without a dependency
+// descriptor exposes no layer information and is forwarded in full.
 func (i *Inspector) InspectRelayed(p *relay.Packet) {
 	switch {
 	case i.codec == VP9:
@@ -114,7 +113,7 @@ func (i *Inspector) InspectRelayed(p *relay.Packet) {
 			p.OwnLayerOnly, p.ActiveLayers = d.NotUpward, min(d.SpatialLayers, relay.MaxSpatial)
 		}
 	case i.codec == AV1 && p.Descriptor != nil:
-		if d, ok := i.described(p); ok {
+		if d, ok := i.parseDescriptor(p); ok {
 			i.dependencies(p, &d)
 		}
 	}
@@ -127,19 +126,19 @@ func (i *Inspector) dependencies(p *relay.Packet, d *Descriptor) {
 	}
 }
 
-// timed sets the temporal layer of a VP8 packet from its dependency descriptor. If Chromium sends
-// one, it omits the optional fields of the VP8 payload descriptor.
-func (i *Inspector) timed(p *relay.Packet) {
-	if d, ok := i.described(p); ok {
+// temporalFromDescriptor sets the temporal layer of a VP8 packet from its dependency descriptor. When Chromium sends a
+// dependency descriptor, it omits the optional fields of the VP8 payload descriptor.
+func (i *Inspector) temporalFromDescriptor(p *relay.Packet) {
+	if d, ok := i.parseDescriptor(p); ok {
 		p.Temporal = min(d.Temporal, relay.MaxTemporal-1)
-		p.SwitchPoint = i.lifts(&d) || p.Keyframe || p.Temporal == 0
+		p.SwitchPoint = i.isSwitchPoint(&d) || p.Keyframe || p.Temporal == 0
 	}
 }
 
-// lifts reports whether a decoder may start the frame's temporal layer with it. Either the frame
-// tells so itself, or the last picture of the lowest temporal layer did, which every decoder has.
-func (i *Inspector) lifts(d *Descriptor) bool {
-	up, own := &i.lifted[d.Spatial], uint8(1)<<d.Temporal
+// isSwitchPoint reports whether a decoder may switch up to the frame's temporal layer at this frame. This is signalled
+// either by the frame itself or by the latest frame of the base temporal layer, which every decoder receives.
+func (i *Inspector) isSwitchPoint(d *Descriptor) bool {
+	up, own := &i.switchable[d.Spatial], uint8(1)<<d.Temporal
 	may := d.Switch || *up&own != 0
 	if d.Start {
 		*up &^= own
@@ -150,9 +149,9 @@ func (i *Inspector) lifts(d *Descriptor) bool {
 	return may
 }
 
-// described reads the dependency descriptor of p. It returns false if there is none or it is
-// invalid; then the payload may have the same information.
-func (i *Inspector) described(p *relay.Packet) (Descriptor, bool) {
+// parseDescriptor parses the dependency descriptor of p. It returns false if the descriptor is missing or invalid, in
+// which case the payload may provide the same information.
+func (i *Inspector) parseDescriptor(p *relay.Packet) (Descriptor, bool) {
 	if i.next == nil {
 		i.next = new(Structure)
 	}
@@ -169,16 +168,16 @@ func (i *Inspector) described(p *relay.Packet) (Descriptor, bool) {
 	return d, true
 }
 
-// layer sets the layer of a packet, limited to the layers that package relay knows.
-func layer(p *relay.Packet, spatial, temporal uint8) {
+// setLayer sets the layer of a packet, clamped to the range that package relay supports.
+func setLayer(p *relay.Packet, spatial, temporal uint8) {
 	if p.Encoding == 0 {
 		p.Spatial = min(spatial, relay.MaxSpatial-1)
 	}
 	p.Temporal = min(temporal, relay.MaxTemporal-1)
 }
 
-// FrameEnd reports whether p is the last packet of a picture in its spatial layer. A node that
-// drops the upper layers sets the RTP marker on it.
+// FrameEnd reports whether p is the last packet of a frame in its spatial layer. A node that drops the upper layers
+// sets the RTP marker bit on this packet.
 func (c Codec) FrameEnd(p *relay.Packet) bool {
 	switch {
 	case len(p.Descriptor) >= mandatoryDescriptor && c != VP8:

@@ -11,7 +11,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// marks is what Inspect says.
+// marks holds the packet fields that Inspect sets.
 type marks struct {
 	Key, Start, Switch bool
 	Spatial, Temporal  uint8

@@ -6,8 +6,8 @@ const (
 	// mandatoryDescriptor is the size of a descriptor without extended fields.
 	mandatoryDescriptor = 3
 
-	// Limits from the field widths of the AV1 RTP specification: 64 templates, 32 decode targets.
-	// The bitstream has two bits for the spatial layer and three for the temporal one.
+	// These limits follow from the field widths in the AV1 RTP specification: 64 templates and 32 decode targets. The
+	// bitstream uses two bits for the spatial layer and three for the temporal layer.
 	maxTemplates     = 64
 	maxDecodeTargets = 32
 	maxSpatialIDs    = 4
@@ -16,9 +16,10 @@ const (
 
 // ErrDescriptor means that a dependency descriptor is truncated, exceeds the limits of the
 // specification or refers to an unknown structure.
-var ErrDescriptor = errors.New("codec: dependency descriptor cannot be read")
+var ErrDescriptor = errors.New("codec: invalid dependency descriptor")
 
-// DTI tells whether a decode target needs a frame (AV1 RTP specification, table A.2).
+// DTI is a decode target indication, which specifies whether a decode target needs a frame (AV1 RTP specification,
+// table A.2).
 type DTI uint8
 
 const (
@@ -28,45 +29,45 @@ const (
 	Required
 )
 
-// Structure is a template dependency structure. The descriptor of a keyframe has it, and later
-// descriptors refer to it (AV1 RTP specification, A.8.3).
+// Structure is a template dependency structure. It is carried in the descriptor of a keyframe, and later descriptors
+// refer to it (AV1 RTP specification, A.8.3).
 type Structure struct {
 	offset    uint8
-	Targets   int // decode targets
+	Targets   int // number of decode targets
 	chains    int
 	templates int
 	layers    [maxTemplates]struct{ spatial, temporal uint8 }
 	dtis      [maxTemplates][maxDecodeTargets]DTI
 
-	// Layers are the highest spatial and temporal layer of each decode target.
+	// Layers holds the highest spatial and temporal layer of each decode target.
 	Layers [maxDecodeTargets]struct{ Spatial, Temporal uint8 }
-	// Width and Height are in pixels for each spatial layer, 0 if unknown.
+	// Width and Height hold the resolution of each spatial layer in pixels, or 0 if it is unknown.
 	Width, Height [maxSpatialIDs]int
 }
 
-// Descriptor has the fields of a dependency descriptor that a node needs.
+// Descriptor holds the dependency descriptor fields that a node needs for forwarding.
 type Descriptor struct {
 	Start, End bool // first or last packet of a frame in its spatial layer
 	Frame      uint16
-	// Structured is true if the descriptor has a structure. Then the frame is a keyframe.
+	// Structured is true if the descriptor contains a structure, which means that the frame is a keyframe.
 	Structured        bool
 	Spatial, Temporal uint8
-	// Switch is true if a decoder may start the layer of this frame with it.
+	// Switch is true if a decoder may switch to this frame's layer at this frame.
 	Switch bool
-	// Lift is the mask of temporal layers that a decoder of this frame may start next.
+	// Lift is the mask of temporal layers that a decoder may switch up to after decoding this frame.
 	Lift uint8
 	// NeededAbove is true if a decode target of a higher spatial layer needs this frame.
 	NeededAbove bool
-	// Active is the mask of decode targets that the sender produces. It is valid if HasActive.
+	// Active is the mask of decode targets that the sender is producing. It is valid only if HasActive is true.
 	Active    uint32
 	HasActive bool
 }
 
-// ParseDescriptor reads a dependency descriptor (AV1 RTP specification, appendix A). known is the
-// last structure, or nil. If the descriptor has a new one, it is written to fresh, which is
-// undefined after an error. The error is ErrDescriptor.
+// ParseDescriptor parses a dependency descriptor (AV1 RTP specification, appendix A). known is the most recent
+// structure, or nil. If the descriptor contains a new structure, it is written to fresh. On failure, ParseDescriptor
+// returns ErrDescriptor and leaves fresh in an undefined state.
 func ParseDescriptor(b []byte, known, fresh *Structure) (Descriptor, error) {
-	r := bits{b: b}
+	r := bitReader{b: b}
 	d := Descriptor{Start: r.flag(), End: r.flag()}
 	template := uint8(r.get(6))
 	d.Frame = uint16(r.get(16))
@@ -75,7 +76,7 @@ func ParseDescriptor(b []byte, known, fresh *Structure) (Descriptor, error) {
 	if len(b) > mandatoryDescriptor {
 		d.Structured, d.HasActive = r.flag(), r.flag()
 		customDTIs = r.flag()
-		r.get(2) // custom frame differences and chains follow at the end and are not needed
+		r.get(2) // flags for custom frame diffs and chains, which come last and are not needed
 		if d.Structured {
 			if !fresh.read(&r) {
 				return d, ErrDescriptor
@@ -125,8 +126,8 @@ func (s *Structure) spatialLayers(active uint32) (n uint8) {
 	return n
 }
 
-// read reads a template dependency structure. It returns false if that exceeds the limits.
-func (s *Structure) read(r *bits) bool {
+// read parses a template dependency structure. It returns false if the structure exceeds the limits.
+func (s *Structure) read(r *bitReader) bool {
 	s.offset = uint8(r.get(6))
 	s.Targets = int(r.get(5)) + 1
 	highest, ok := s.readLayers(r)
@@ -139,7 +140,7 @@ func (s *Structure) read(r *bits) bool {
 		}
 	}
 	for range s.templates {
-		for r.flag() { // frame differences
+		for r.flag() { // frame diffs
 			r.get(4)
 		}
 	}
@@ -162,7 +163,7 @@ func (s *Structure) read(r *bits) bool {
 }
 
 // readLayers reads the layer of each template, and returns the highest spatial layer.
-func (s *Structure) readLayers(r *bits) (highest uint8, ok bool) {
+func (s *Structure) readLayers(r *bitReader) (highest uint8, ok bool) {
 	var spatial, temporal uint8
 	for s.templates = 0; s.templates < maxTemplates; {
 		s.layers[s.templates].spatial, s.layers[s.templates].temporal = spatial, temporal
@@ -182,7 +183,7 @@ func (s *Structure) readLayers(r *bits) (highest uint8, ok bool) {
 	return 0, false
 }
 
-// findTargets sets the layer of each decode target to the highest one of its templates.
+// findTargets sets the layer of each decode target to the highest layer among its templates.
 func (s *Structure) findTargets() {
 	for target := range s.Targets {
 		s.Layers[target].Spatial, s.Layers[target].Temporal = 0, 0

@@ -11,7 +11,7 @@ import (
 	"maille/relay"
 )
 
-// bitWriter writes what bits reads.
+// bitWriter is the counterpart of bitReader.
 type bitWriter struct {
 	b  []byte
 	at int
@@ -37,8 +37,8 @@ func (w *bitWriter) nonSymmetric(n, v uint32) {
 	w.put(width, v+spare)
 }
 
-// layered writes a structure of spatial x temporal layers, a template and a decode
-// target each, as the AV1 RTP spec A.8.3 orders the fields.
+// layered writes a structure with spatial x temporal layers, each with one template and one decode target. The fields
+// are in the order of section A.8.3 of the AV1 RTP specification.
 func (w *bitWriter) layered(offset uint8, spatial, temporal, chains int, sized bool) {
 	n := spatial * temporal
 	w.put(6, uint32(offset))
@@ -84,8 +84,8 @@ func (w *bitWriter) layered(offset uint8, spatial, temporal, chains int, sized b
 	}
 }
 
-// indication says that a frame is there for its own decode target, to switch to, and
-// for those above.
+// indication returns the DTI of a template for a decode target. A frame is a switch point for its own target and is
+// required by the targets above it.
 func indication(template, target, temporal int) DTI {
 	switch {
 	case template == target:
@@ -109,7 +109,7 @@ func TestDescriptorRoundTrip(t *testing.T) {
 		w.put(2, 3)
 		w.put(6, uint32(offset+uint8(template))%64)
 		w.put(16, uint32(frame))
-		w.put(5, 0x10) // structure only
+		w.put(5, 0x10) // flags: only a structure is present
 		w.layered(offset, spatial, temporal, rapid.IntRange(0, n).Draw(t, "chains"), sized)
 
 		var s Structure
@@ -137,12 +137,12 @@ func TestDescriptorRoundTrip(t *testing.T) {
 			t.Fatalf("sizes %v x %v", s.Width, s.Height)
 		}
 
-		// A later frame refers to it, with other decode targets and indications.
+		// A later frame refers to the structure but overrides the active decode targets and the indications.
 		var later bitWriter
 		later.put(2, 1)
 		later.put(6, uint32(offset+uint8(template))%64)
 		later.put(16, uint32(frame+1))
-		later.put(5, 0x0c) // active targets and custom indications
+		later.put(5, 0x0c) // flags: active targets and custom indications
 		later.put(n, 1)
 		for range n {
 			later.put(2, uint32(Discardable))
@@ -159,11 +159,11 @@ func TestDescriptorRoundTrip(t *testing.T) {
 	})
 }
 
-func TestDescriptorRefused(t *testing.T) {
+func TestInvalidDescriptorIsRejected(t *testing.T) {
 	var known Structure
 	var w bitWriter
 	w.layered(0, 1, 2, 0, false)
-	if !known.read(&bits{b: w.b}) {
+	if !known.read(&bitReader{b: w.b}) {
 		t.Fatal("structure not read")
 	}
 	endless := func() []byte {
@@ -204,7 +204,7 @@ func TestDescriptorRefused(t *testing.T) {
 	}
 }
 
-// A damaged structure does not replace the one in force.
+// A corrupt structure does not replace the current one.
 func TestInspectorKeepsItsStructure(t *testing.T) {
 	var w bitWriter
 	w.put(24, 0xc00001)
@@ -227,9 +227,9 @@ func TestInspectorKeepsItsStructure(t *testing.T) {
 	}
 }
 
-// The publisher's node and the nodes behind links find the same dependencies between spatial layers.
+// The publisher's node and downstream nodes derive the same dependencies between spatial layers.
 func TestLayerDependencies(t *testing.T) {
-	// descriptor is for a frame of an L2T1 structure, with the indications for its two decode targets.
+	// descriptor builds the descriptor of an L2T1 frame with the given indications for its two decode targets.
 	descriptor := func(template uint32, low, high DTI, active uint32) []byte {
 		var w bitWriter
 		w.put(24, 0xc00001|template<<16)

@@ -10,8 +10,8 @@ import (
 
 var mimes = []string{"audio/opus", "audio/red", "video/VP8", "video/VP9", "video/H264", "video/AV1", "video/H265"}
 
-// Whatever the bytes, nothing panics and layers stay within bounds, packet after
-// packet of one stream.
+// FuzzInspect checks that arbitrary input never causes a panic or an out-of-range layer, including on consecutive
+// packets of one stream.
 func FuzzInspect(f *testing.F) {
 	f.Add(uint8(2), []byte{0x90, 0xe0, 0x81, 0x02, 5, 0xa0, 1}, []byte{})
 	f.Add(uint8(3), []byte{0xea, 1, 0x51, 7, 0x18, 0, 1, 0, 1, 1, 4, 3}, []byte{})

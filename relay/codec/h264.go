@@ -15,9 +15,9 @@ const (
 	nalFUA   = 28
 )
 
-// inspectH264 reads the NAL unit types. A keyframe begins with its sequence parameter set or, if
-// that was sent in another way, with the first slice of an IDR picture. Its other packets are not
-// marked.
+// inspectH264 examines the NAL unit types in a packet. A keyframe starts with its sequence parameter set or, if that
+// was sent separately, with the first slice of an IDR picture. The keyframe's other packets are not marked as its
+// start.
 func inspectH264(p *relay.Packet) {
 	b := p.Payload
 	if len(b) < 2 {
@@ -45,9 +45,8 @@ func inspectH264(p *relay.Packet) {
 	}
 }
 
-// inspectNAL reads a NAL unit that starts in the packet. body is what follows its header. If the
-// first bit of a slice is set, the slice starts at macroblock 0 (zero as Exp-Golomb code) and
-// begins the picture.
+// inspectNAL examines a NAL unit that starts in this packet. body is the data after the NAL header. If the first bit of
+// a slice is set (zero in Exp-Golomb code), the slice starts at macroblock 0 and is therefore the start of a frame.
 func inspectNAL(p *relay.Packet, kind uint8, body []byte) {
 	first := len(body) > 0 && body[0]&0x80 != 0
 	switch kind {

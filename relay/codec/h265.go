@@ -8,21 +8,21 @@ import (
 
 // NAL unit types (ITU-T H.265 table 7-1, RFC 7798 section 4.4).
 const (
-	h265TSA     = 2 // 2 to 5: a decoder may start this temporal layer here
+	h265TSA     = 2 // types 2 to 5 are temporal layer switch points
 	h265STSA    = 5
-	h265Slices  = 9  // 0 to 9 are pictures that refer to others
-	h265IRAP    = 16 // 16 to 21 are pictures that refer to nothing before them
+	h265Slices  = 9  // types 0 to 9 are inter-predicted pictures
+	h265IRAP    = 16 // types 16 to 21 are random access pictures
 	h265IRAPEnd = 21
 	h265VPS     = 32
 	h265SPS     = 33
 	h265AP      = 48
 	h265FU      = 49
 
-	h265Header = 2 // bytes of a NAL unit header
+	h265Header = 2 // size of a NAL unit header in bytes
 )
 
-// inspectH265 reads the NAL unit types. A keyframe begins with its parameter sets or with the
-// first slice of a random access picture.
+// inspectH265 examines the NAL unit types in a packet. A keyframe starts with its parameter sets or with the first
+// slice of a random access picture.
 func inspectH265(p *relay.Packet) {
 	b := p.Payload
 	if len(b) <= h265Header {
@@ -47,10 +47,10 @@ func inspectH265(p *relay.Packet) {
 	}
 }
 
-// inspectH265NAL reads a NAL unit or a fragment of one. body is what follows its header. If the
-// first bit of a slice is set, it begins the picture (H.265 section 7.3.6.1).
-func inspectH265NAL(p *relay.Packet, kind uint8, body []byte, begins bool) {
-	first := begins && len(body) > 0 && body[0]&0x80 != 0
+// inspectH265NAL examines a NAL unit or a fragment of one. body is the data after the NAL header. A slice whose first
+// bit is set is the start of a frame (H.265 section 7.3.6.1).
+func inspectH265NAL(p *relay.Packet, kind uint8, body []byte, nalStart bool) {
+	first := nalStart && len(body) > 0 && body[0]&0x80 != 0
 	switch {
 	case kind == h265VPS, kind == h265SPS:
 		p.Keyframe, p.FrameStart, p.SwitchPoint = true, true, true

@@ -1,8 +1,7 @@
 package codec
 
-// Primary returns the newest block of a RED payload and its payload type, for subscribers that do
-// not support RED (RFC 2198 section 3). The block aliases b. Primary returns false if the payload
-// is truncated.
+// Primary returns the primary (newest) block of a RED payload and its payload type, for subscribers that do not support
+// RED (RFC 2198 section 3). The block aliases b. Primary returns false if the payload is truncated.
 func Primary(b []byte) (payloadType uint8, block []byte, ok bool) {
 	older := 0 // size of the redundant blocks, which come first
 	for len(b) >= 4 && b[0]&0x80 != 0 {

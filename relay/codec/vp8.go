@@ -6,29 +6,29 @@ import (
 	"maille/relay"
 )
 
-// VP8Descriptor is the payload descriptor before each VP8 payload (RFC 7741
-// section 4.2). Absent fields are zero.
+// VP8Descriptor is the payload descriptor that precedes each VP8 payload (RFC 7741 section 4.2). Absent fields are
+// zero.
 type VP8Descriptor struct {
 	Start     bool  // first packet of a partition
-	Partition uint8 // 0 holds the frame header
+	Partition uint8 // partition 0 contains the frame header
 	NonRef    bool  // no other frame is predicted from this one
 
 	HasPicture bool
-	Wide       bool   // Picture has 15 bits, else 7
-	Picture    uint16 // picture ID, increases by 1 with each picture
+	Wide       bool   // Picture is 15 bits wide rather than 7
+	Picture    uint16 // picture ID, incremented for each frame
 
 	HasTL0 bool
-	TL0    uint8 // increases by 1 with each picture of temporal layer 0
+	TL0    uint8 // incremented for each frame in temporal layer 0
 
 	HasTemporal bool
 	Temporal    uint8
 	Sync        bool // predicted from temporal layer 0 only
 
-	Size               int // of the descriptor, in bytes
-	pictureAt, tl0From int
+	Size             int // descriptor size in bytes
+	pictureAt, tl0At int
 }
 
-// ParseVP8 reads the descriptor at the start of a payload. It returns false if that is truncated.
+// ParseVP8 parses the descriptor at the start of a payload. It returns false if the descriptor is truncated.
 func ParseVP8(b []byte) (d VP8Descriptor, ok bool) {
 	if len(b) < 1 {
 		return d, false
@@ -45,8 +45,7 @@ func ParseVP8(b []byte) (d VP8Descriptor, ok bool) {
 	return d, at <= len(b)
 }
 
-// extended reads the optional fields and returns their end, which is beyond len(b) if b is
-// truncated.
+// extended parses the optional fields and returns the offset of their end, which exceeds len(b) if b is truncated.
 func (d *VP8Descriptor) extended(b []byte) int {
 	flags, at := b[1], 2
 	byteAt := func(i int) uint8 {
@@ -66,7 +65,7 @@ func (d *VP8Descriptor) extended(b []byte) int {
 		at++
 	}
 	if flags&0x40 != 0 {
-		d.HasTL0, d.tl0From, d.TL0 = true, at, byteAt(at)
+		d.HasTL0, d.tl0At, d.TL0 = true, at, byteAt(at)
 		at++
 	}
 	if flags&0x30 != 0 {
@@ -78,9 +77,9 @@ func (d *VP8Descriptor) extended(b []byte) int {
 	return at
 }
 
-// Rewrite writes other numbers into a copy of the payload that d was read from. It changes only
-// fields that exist, and no size. The optional key frame index remains, because receivers do not
-// need it.
+// Rewrite writes a new picture ID and TL0PICIDX into payload, which must be a copy of the payload that d was parsed
+// from. It changes only fields that are present, and never their size. The optional key frame index is left unchanged,
+// because receivers do not need it.
 func (d *VP8Descriptor) Rewrite(payload []byte, picture uint16, tl0 uint8) {
 	switch {
 	case d.HasPicture && d.Wide:
@@ -89,15 +88,15 @@ func (d *VP8Descriptor) Rewrite(payload []byte, picture uint16, tl0 uint8) {
 		payload[d.pictureAt] = uint8(picture & 0x7f)
 	}
 	if d.HasTL0 {
-		payload[d.tl0From] = tl0
+		payload[d.tl0At] = tl0
 	}
 }
 
-// First reports whether the payload begins a picture.
+// First reports whether the payload starts a frame.
 func (d *VP8Descriptor) First() bool { return d.Start && d.Partition == 0 }
 
-// Keyframe reports whether the payload begins a keyframe. Then the lowest bit of the first byte
-// of the frame is zero (RFC 6386 section 9.1).
+// Keyframe reports whether the payload starts a keyframe, which is indicated by a zero in the lowest bit of the frame's
+// first byte (RFC 6386 section 9.1).
 func (d *VP8Descriptor) Keyframe(payload []byte) bool {
 	return d.First() && len(payload) > d.Size && payload[d.Size]&1 == 0
 }

@@ -12,7 +12,7 @@ import (
 	"maille/relay"
 )
 
-// vp8 builds a descriptor by RFC 7741 section 4.2, and the numbers it holds.
+// vp8 generates a payload with a random descriptor (RFC 7741 section 4.2) and returns it with the descriptor's fields.
 func vp8(t *rapid.T) ([]byte, VP8Descriptor) {
 	d := VP8Descriptor{
 		Start:       rapid.Bool().Draw(t, "start"),
@@ -72,7 +72,7 @@ func TestVP8RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b, want := vp8(t)
 		got, ok := ParseVP8(b)
-		want.pictureAt, want.tl0From = got.pictureAt, got.tl0From
+		want.pictureAt, want.tl0At = got.pictureAt, got.tl0At
 		if !ok || got != want {
 			t.Fatalf("read %+v (%v), want %+v", got, ok, want)
 		}
@@ -82,7 +82,7 @@ func TestVP8RoundTrip(t *testing.T) {
 	})
 }
 
-// Rewriting changes only the two numbers, and an independent reader sees the new ones.
+// Rewrite changes only the picture ID and TL0PICIDX, and an independent parser sees the new values.
 func TestVP8Rewrite(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b, d := vp8(t)
@@ -113,13 +113,13 @@ func TestVP8Rewrite(t *testing.T) {
 	})
 }
 
-// What Chromium 156 sends of VP8 in three temporal layers when it may tell them by
-// dependency descriptor: payload descriptors of one byte, and the layer in the other only.
+// These are VP8 packets with three temporal layers as sent by Chromium 156 when the dependency descriptor is
+// negotiated. The payload descriptor is a single byte, so the layer is found only in the dependency descriptor.
 func TestVP8LayersByDependencyDescriptor(t *testing.T) {
 	const structure = "\xc0\x00\x39\x80\x02\x04\x4e\xaa\xaf\x28\x60\x41\x4d\x34\x53\x8a\x09\x40\x40\x9f\xc0\x59\xc0"
 	i := NewInspector("video/VP8")
 	var got []uint8
-	var up []bool // a decoder may move up here: it says so of the keyframe and of every other lowest picture
+	var up []bool // switch points, signalled on the keyframe and on every second base-layer frame
 	for n, at := range []struct{ payload, descriptor string }{
 		{"\x10\x90\x35\x00\x9d\x01\x2a\x80", structure},
 		{"\x30\x51\x15", "\xc5\x00\x3b\x12\x20"},

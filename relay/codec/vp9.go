@@ -2,31 +2,31 @@ package codec
 
 import "maille/relay"
 
-// VP9Descriptor is the payload descriptor before each VP9 payload (RFC 9628
-// section 4.2). Absent fields are zero.
+// VP9Descriptor is the payload descriptor that precedes each VP9 payload (RFC 9628 section 4.2). Absent fields are
+// zero.
 type VP9Descriptor struct {
-	Inter      bool // predicted from other pictures
-	Start, End bool // first or last packet of a picture in its spatial layer
-	NotUpward  bool // no higher spatial layer of this picture is predicted from it (Z bit)
+	Inter      bool // inter-picture predicted
+	Start, End bool // first or last packet of a frame in its spatial layer
+	NotUpward  bool // not a reference for higher spatial layers of this picture (Z bit)
 
 	HasPicture bool
-	Wide       bool   // Picture has 15 bits, else 7
+	Wide       bool   // Picture is 15 bits wide rather than 7
 	Picture    uint16 // picture ID
 
 	Layered           bool
 	Spatial, Temporal uint8
-	SwitchUp          bool // a decoder may start this temporal layer here
+	SwitchUp          bool // a decoder may switch up to this temporal layer here
 	InterLayer        bool // predicted from the spatial layer below
 	TL0               uint8
 
-	SpatialLayers uint8 // number of layers in the scalability structure, 0 without one
+	SpatialLayers uint8 // number of layers in the scalability structure, or 0 if there is none
 
-	Size      int // of the descriptor, in bytes
+	Size      int // descriptor size in bytes
 	pictureAt int
-	tl0From   int // 0 if there is none
+	tl0At     int // 0 if TL0PICIDX is absent
 }
 
-// ParseVP9 reads the descriptor at the start of a payload. It returns false if that is truncated.
+// ParseVP9 parses the descriptor at the start of a payload. It returns false if the descriptor is truncated.
 func ParseVP9(b []byte) (d VP9Descriptor, ok bool) {
 	r := reader{b: b}
 	flags := r.byte()
@@ -46,7 +46,7 @@ func ParseVP9(b []byte) (d VP9Descriptor, ok bool) {
 		d.Layered = true
 		d.Temporal, d.SwitchUp, d.Spatial, d.InterLayer = v>>5, v&0x10 != 0, v>>1&7, v&1 != 0
 		if !flexible {
-			d.tl0From = r.at
+			d.tl0At = r.at
 			d.TL0 = r.byte()
 		}
 	}
@@ -73,13 +73,13 @@ func (r *reader) scalability() (layers uint8) {
 	}
 	if v&0x08 != 0 {
 		for range r.byte() {
-			r.skip(int(r.byte() >> 2 & 3)) // references of a picture in the group
+			r.skip(int(r.byte() >> 2 & 3)) // reference indices of one picture in the picture group
 		}
 	}
 	return layers
 }
 
-// reader reads bytes. Beyond their end it returns zeros and sets short.
+// reader reads from a byte slice. Reading past the end returns zeros and sets short.
 type reader struct {
 	b     []byte
 	at    int
@@ -102,8 +102,8 @@ func (r *reader) skip(n int) {
 	r.at += n
 }
 
-// Rewrite writes another picture ID and TL0PICIDX into a copy of the payload that d was read
-// from. It changes only fields that exist, and no size.
+// Rewrite writes a new picture ID and TL0PICIDX into payload, which must be a copy of the payload that d was parsed
+// from. It changes only fields that are present, and never their size.
 func (d *VP9Descriptor) Rewrite(payload []byte, picture uint16, tl0 uint8) {
 	if d.HasPicture {
 		if d.Wide {
@@ -112,8 +112,8 @@ func (d *VP9Descriptor) Rewrite(payload []byte, picture uint16, tl0 uint8) {
 			payload[d.pictureAt] = uint8(picture & 0x7f)
 		}
 	}
-	if d.tl0From != 0 {
-		payload[d.tl0From] = tl0
+	if d.tl0At != 0 {
+		payload[d.tl0At] = tl0
 	}
 }
 
@@ -123,8 +123,8 @@ func inspectVP9(p *relay.Packet) {
 		return
 	}
 	p.Keyframe = d.Start && !d.Inter
-	// If the publisher has turned its lowest layers off, a keyframe starts at a higher one.
+	// If the publisher has disabled its lowest layers, a keyframe starts at a higher layer.
 	p.FrameStart = d.Start && (d.Spatial == 0 || !d.Inter && !d.InterLayer)
-	layer(p, d.Spatial, d.Temporal)
+	setLayer(p, d.Spatial, d.Temporal)
 	p.SwitchPoint = d.SwitchUp || !d.Inter || d.Temporal == 0
 }
