@@ -1,32 +1,32 @@
-// Package fifo is a first-in first-out queue for the packet path. It allocates nothing once it
-// has grown to the size that it needs.
+// Package fifo provides a first-in, first-out queue for the packet path. The queue does not allocate once it has
+// reached its working size.
 package fifo
 
-// least is the initial length of a ring, a power of two.
-const least = 16
+// initialSize is the initial length of the ring buffer. It must be a power of two.
+const initialSize = 16
 
-// Queue is a first-in first-out queue. The zero value is empty and ready. It is not safe
-// for concurrent use.
+// Queue is a first-in, first-out queue. The zero value is an empty queue ready to use. It is not safe for concurrent
+// use.
 type Queue[T any] struct {
-	ring []T // its length is a power of two
+	ring []T // the length is a power of two
 	head int
 	n    int
 }
 
-// Len returns how many elements wait.
+// Len returns the number of elements in the queue.
 func (q *Queue[T]) Len() int { return q.n }
 
-// At returns the element that has i others before it. The pointer is valid until the next Push.
+// At returns a pointer to the element at index i, counting from the front. The pointer is valid until the next Push.
 func (q *Queue[T]) At(i int) *T { return &q.ring[(q.head+i)&(len(q.ring)-1)] }
 
-// Push adds an element at the end.
+// Push adds an element to the back of the queue.
 func (q *Queue[T]) Push(v T) {
 	q.grow()
 	q.ring[(q.head+q.n)&(len(q.ring)-1)] = v
 	q.n++
 }
 
-// PushFront adds an element before all others.
+// PushFront adds an element to the front of the queue.
 func (q *Queue[T]) PushFront(v T) {
 	q.grow()
 	q.head = (q.head - 1) & (len(q.ring) - 1)
@@ -47,7 +47,7 @@ func (q *Queue[T]) Pop() T {
 	return v
 }
 
-// Filter keeps the elements for which keep returns true, in their order.
+// Filter retains only the elements for which keep returns true, preserving their order.
 func (q *Queue[T]) Filter(keep func(*T) bool) {
 	var none T
 	kept := 0
@@ -67,7 +67,7 @@ func (q *Queue[T]) grow() {
 	if q.n < len(q.ring) {
 		return
 	}
-	ring := make([]T, max(2*len(q.ring), least))
+	ring := make([]T, max(2*len(q.ring), initialSize))
 	for i := range q.n {
 		ring[i] = *q.At(i)
 	}

@@ -9,8 +9,8 @@ import (
 	_ "maille/bench/fixedseed"
 )
 
-// A queue does the same as a slice, whatever is done with it.
-func TestQueueIsASlice(t *testing.T) {
+// A Queue behaves like a slice under any sequence of operations.
+func TestQueueMatchesSliceModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q Queue[int]
 		var want []int
