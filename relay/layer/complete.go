@@ -2,18 +2,17 @@ package layer
 
 import "maille/relay"
 
-// upstreamDelay bounds the time from a request for more layers to the first packet that
-// upstream sent after it got the request: the longest round trip, and time in queues.
+// upstreamDelay is the maximum time between requesting more layers and receiving the first packet that upstream sent
+// after the request. It covers the longest round trip plus queueing delay.
 const upstreamDelay = 1000 * 1e6
 
-// complete holds the highest temporal layer of the forwarded encoding of which upstream omitted no
-// picture since the last keyframe. Upstream sends only the layers asked for: it may omit
-// pictures until the request for their layer arrives, and then send others that are
-// predicted from them. relay.Packet.Omitted tells that packets were omitted, but not of
-// which layers.
+// complete tracks the highest temporal layer of the forwarded encoding from which upstream has omitted no frames since
+// the last keyframe. Upstream sends only the requested layers, so it may omit frames until the request for their layer
+// arrives, and then send later frames that reference them. relay.Packet.Omitted shows that packets were omitted, but
+// not which layers they belonged to.
 type complete struct{ temporal uint8 }
 
-// limit stops forwarding the temporal layers that may be incomplete once upstream omitted packets.
+// limit stops forwarding temporal layers that may be incomplete because upstream has omitted packets.
 func (s *Selector) limit(p *relay.Packet) {
 	if s.now-s.grown >= upstreamDelay {
 		s.complete.temporal = s.temporal

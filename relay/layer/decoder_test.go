@@ -9,9 +9,9 @@ import (
 	"maille/relay"
 )
 
-// Whatever the subscriber and the publisher do, a decoder can follow: it gets a keyframe after
-// each switch, and no picture without those that it is predicted from.
-func TestDecoderCanFollow(t *testing.T) {
+// The forwarded stream stays decodable regardless of what the subscriber and the publisher do. Every switch starts with
+// a keyframe, and no frame is forwarded without its reference frames.
+func TestStreamStaysDecodable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sim := newSimulation(rapid.Bool().Draw(t, "svc"), top, 0, 1, 2)
 		sim.path, sim.exact = rapid.Int64Range(1, 200).Draw(t, "path"), rapid.Bool().Draw(t, "exact")
@@ -19,14 +19,14 @@ func TestDecoderCanFollow(t *testing.T) {
 		check := func(m sent, v Verdict) {
 			switch {
 			case v.Switched && !(m.p.Keyframe && m.p.FrameStart):
-				t.Fatal("a stretch begins without a keyframe")
+				t.Fatal("switched without a keyframe")
 			case v.Switched && !v.Forward:
 				t.Fatal("switched to a packet that is left out")
 			case !v.Forward:
-			case !sim.svc && int8(m.p.Spatial) != sim.s.current: // a late packet, which package rewrite only sends if it fills a gap
+			case !sim.svc && int8(m.p.Spatial) != sim.s.current: // a late packet; package rewrite sends it only if it fills a gap
 			default:
 				if from := sim.follow(m.coded); from != 0 {
-					t.Fatalf("at %d ms picture %d without %d, which it is predicted from", sim.now-1000, m.picture, from)
+					t.Fatalf("at %d ms frame %d was forwarded without its reference frame %d", sim.now-1000, m.id, from)
 				}
 			}
 		}
@@ -53,7 +53,7 @@ func TestDecoderCanFollow(t *testing.T) {
 				}
 			}
 		}
-		// Left alone, it shows the best there is.
+		// Once the changes stop, the selector settles on the best available layer.
 		want := Want{Spatial: 2, Temporal: 3}
 		sim.s.Want(want, sim.now*ms)
 		sim.live = [relay.MaxSpatial]bool{true, rapid.Bool().Draw(t, "live 1"), rapid.Bool().Draw(t, "live 2")}
@@ -70,7 +70,7 @@ func TestDecoderCanFollow(t *testing.T) {
 	})
 }
 
-// packets passes the packets of one encoding to a selector, with a picture every 33 ms.
+// packets feeds the packets of one encoding to a selector, at one frame every 33 ms.
 type packets struct {
 	s   *Selector
 	now int64
@@ -85,11 +85,11 @@ func (f *packets) forwards(p *relay.Packet) bool {
 	return f.s.Packet(p).Forward
 }
 
-// A request for more temporal layers can arrive after a keyframe was sent, and between two
-// pictures of which the second one is predicted from the first.
-func TestTemporalLayerBeginsWithoutReference(t *testing.T) {
+// A request for more temporal layers can reach upstream after a keyframe was sent, and between a reference frame and a
+// frame predicted from it.
+func TestTemporalLayerStartsWithoutReference(t *testing.T) {
 	f := &packets{s: New(false, Want{Temporal: 2}, 0)}
-	picture := func(temporal uint8, key, up bool, omitted uint16) bool {
+	frame := func(temporal uint8, key, up bool, omitted uint16) bool {
 		p := relay.NewPacket()
 		p.Temporal, p.FrameStart, p.Keyframe, p.SwitchPoint, p.Omitted = temporal, true, key, up, omitted
 		return f.forwards(p)
@@ -101,21 +101,21 @@ func TestTemporalLayerBeginsWithoutReference(t *testing.T) {
 		want     bool
 	}{
 		{0, true, true, 0, true},
-		{2, false, false, 4, false}, // predicted from the one of layer 1 that was omitted
+		{2, false, false, 4, false}, // predicted from the omitted layer 1 frame
 		{0, false, true, 0, true},
 		{2, false, true, 0, true},
 		{1, false, true, 0, true},
 		{2, false, false, 0, true},
 	} {
-		if got := picture(tt.temporal, tt.key, tt.up, tt.omitted); got != tt.want {
+		if got := frame(tt.temporal, tt.key, tt.up, tt.omitted); got != tt.want {
 			t.Fatalf("picture %d: forwarded %v, want %v", i, got, tt.want)
 		}
 	}
 }
 
-// The same for spatial layers in one encoding. If a keyframe arrives without its upper layer,
-// it has no marker either, and nothing can be decoded until the next keyframe.
-func TestSpatialLayerBeginsWithoutReference(t *testing.T) {
+// Spatial layers within one encoding can also start without their reference. A keyframe that arrives without its upper
+// layer also lacks the marker bit, so nothing can be decoded until the next keyframe.
+func TestSpatialLayerStartsWithoutReference(t *testing.T) {
 	f := &packets{s: New(true, Want{Spatial: 1}, 0)}
 	f.s.Keyframe(0)
 	picture := func(spatial uint8, key bool, omitted uint16) bool {
@@ -134,9 +134,9 @@ func TestSpatialLayerBeginsWithoutReference(t *testing.T) {
 	equal(t, "picture after it, upper layer", picture(1, false, 0), true)
 }
 
-// When an upper spatial layer resumes, it is predicted from the layer below in the same picture.
-// If that one is dropped, so is the upper one.
-func TestUpperLayerResumesInPictureLeftOut(t *testing.T) {
+// When an upper spatial layer resumes, its frame is predicted from the lower layer of the same picture. If the lower
+// frame is dropped, the upper one is dropped too.
+func TestUpperLayerResumesInDroppedPicture(t *testing.T) {
 	f := &packets{s: New(true, Want{Spatial: 1}, 0)}
 	picture := func(spatial, temporal uint8, key bool) bool {
 		p := relay.NewPacket()

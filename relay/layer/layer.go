@@ -1,52 +1,52 @@
-// Package layer chooses which packets of a video track one subscriber gets: those of the highest
-// wanted layer that the publisher sends. It switches only at packets where a decoder can follow.
-// Times are in nanoseconds of the clock of relay.Packet.Arrived.
+// Package layer selects the simulcast or SVC layers of a video track that are forwarded to one subscriber. It picks the
+// highest wanted layer that the publisher is sending, and switches layers only at packets where the stream remains
+// decodable. Times are in nanoseconds on the clock of relay.Packet.Arrived.
 package layer
 
 import "maille/relay"
 
 const (
-	// After a pause of silence a layer counts as not sent. That is longer than the pause of a
-	// screen share with 5 frames per second that loses one. If a layer had longer pauses, the
-	// limit is twice the longest one, because browsers repeat a still screen once per second.
-	silence  = 500 * 1e6
-	quietMax = 1250 * 1e6 // limit of a pause that counts as usual
+	// A layer is considered stopped after inactiveTimeout without packets. This is longer than the gap left by one lost
+	// frame in a 5 fps screen share. If a layer has had longer gaps, its timeout is twice the longest gap, because
+	// browsers repeat a static screen only once per second.
+	inactiveTimeout = 500 * 1e6
+	maxFrameGap     = 1250 * 1e6 // longest gap between frames that counts as normal
 
-	// settle is how long after the first layer of a publisher the others may arrive. Only then a
-	// substitute is chosen.
-	settle = 60 * 1e6
+	// settleTime is how long to wait after a publisher's first layer arrives for its other layers, before choosing a
+	// fallback.
+	settleTime = 60 * 1e6
 
-	// askEvery is the time after which a keyframe request is repeated: a long round trip and the
-	// time to encode. A track does not forward more requests than that.
-	askEvery = 500 * 1e6
+	// keyframeRetryInterval is the time after which a keyframe request is repeated. It allows for a long round trip
+	// plus encoding time. A track would not forward requests more often anyway.
+	keyframeRetryInterval = 500 * 1e6
 
-	// After a switch, late packets of the previous layer are forwarded for stragglers, because
-	// they may complete its last picture.
-	stragglers = 200 * 1e6
+	// After a switch, late packets from the previous layer are still forwarded for stragglerWindow, because they may
+	// complete its last frame.
+	stragglerWindow = 200 * 1e6
 
 	none = int8(-1)
 )
 
-// Want is what a subscriber asks for.
+// Want describes the quality that a subscriber has requested.
 type Want struct {
-	Spatial, Temporal uint8 // highest layers; larger values mean the highest that exist
+	Spatial, Temporal uint8 // highest layers; out-of-range values select the highest available
 	Paused            bool
 }
 
-// Verdict is what to do with one packet.
+// Verdict is the forwarding decision for one packet.
 type Verdict struct {
-	// Forward is true if the packet should be sent. Otherwise Why is the reason. It is also true
-	// for late packets of the previous encoding; package rewrite drops those that fill no gap.
+	// Forward is true if the packet should be sent. Otherwise, Why gives the drop reason. Forward is also true for late
+	// packets from the previous encoding; package rewrite drops those that do not fill a gap.
 	Forward bool
 	Why     relay.Drop
-	// Switched is true for the first packet of another encoding or after a pause. Its numbers must
-	// follow those that were sent before.
+	// Switched is true for the first packet after an encoding switch or a pause. Its sequence number and timestamp must
+	// be rewritten to continue from those already sent.
 	Switched bool
-	// Skipped is true for a packet that is dropped from the current encoding. The numbers of the
-	// next packet must show no gap.
+	// Skipped is true for a packet that is dropped from the current encoding. The next packet must be renumbered so
+	// that there is no gap.
 	Skipped bool
-	// Top is true for packets of the highest forwarded spatial layer of their picture. The last one
-	// of a frame needs the RTP marker.
+	// Top is true if the packet belongs to the highest forwarded spatial layer of its picture. The last packet of such
+	// a frame needs the RTP marker bit.
 	Top bool
 }
 
@@ -56,35 +56,35 @@ type Selector struct {
 	want Want
 	now  int64
 
-	target  int8  // spatial layer to switch to, none while paused
-	since   int64 // when target was chosen
-	found   int64 // since when there is a substitute for the wanted layer, 0 if none
-	current int8  // forwarded spatial layer, none before the first keyframe
-	former  int8  // previous value of current
-	offered int8  // lower layer to begin with, see Offer
-	changed int64 // when current changed
+	target     int8  // spatial layer to switch to; none while paused
+	since      int64 // when target was chosen
+	fallbackAt int64 // when a fallback for the wanted layer became available; 0 if there is none
+	current    int8  // spatial layer being forwarded; none before the first keyframe
+	previous   int8  // previous value of current
+	offered    int8  // lower layer to start with; see Offer
+	changed    int64 // when current last changed
 
 	temporal uint8 // highest temporal layer being forwarded
 	complete complete
-	layered  layered // only with svc
+	layered  layered // used only if svc is true
 
-	seen    [relay.MaxSpatial]int64 // time of the last packet of each spatial layer, 0 if none
-	quiet   [relay.MaxSpatial]int64 // longest recent pause between two pictures
-	trusted [relay.MaxSpatial]int64 // when a layer that has stopped ends its probation, 0 if it has none
-	asked   [relay.MaxSpatial]int64 // time of the last keyframe request, 0 if none is open
-	needs   relay.LayerSet
-	grown   int64 // when needs last grew
+	seen         [relay.MaxSpatial]int64 // arrival time of each spatial layer's last packet; 0 if none
+	frameGap     [relay.MaxSpatial]int64 // longest recent gap between frames
+	probationEnd [relay.MaxSpatial]int64 // when a stopped layer's probation ends; 0 if not on probation
+	asked        [relay.MaxSpatial]int64 // time of the last keyframe request; 0 if none is outstanding
+	needs        relay.LayerSet
+	grown        int64 // when a layer was last added to needs
 }
 
-// New returns a selector. svc is true if one encoding has all spatial layers.
+// New returns a selector. svc is true if a single encoding carries all spatial layers.
 func New(svc bool, want Want, now int64) *Selector {
-	s := &Selector{svc: svc, target: none, current: none, former: none, offered: none}
+	s := &Selector{svc: svc, target: none, current: none, previous: none, offered: none}
 	s.layered.active = relay.MaxSpatial
 	s.Want(want, now)
 	return s
 }
 
-// Want changes what the subscriber asks for.
+// Want updates the quality that the subscriber has requested.
 func (s *Selector) Want(want Want, now int64) {
 	want.Spatial = min(want.Spatial, relay.MaxSpatial-1)
 	want.Temporal = min(want.Temporal, relay.MaxTemporal-1)
@@ -92,14 +92,14 @@ func (s *Selector) Want(want Want, now int64) {
 	s.want, s.now = want, max(s.now, now)
 	s.complete.temporal = min(s.complete.temporal, want.Temporal)
 	if moved && !want.Paused {
-		s.found = 0
-		s.aim(int8(want.Spatial))
+		s.fallbackAt = 0
+		s.setTarget(int8(want.Spatial))
 	}
 	s.Tick(now)
 }
 
-// Live sets the layers that the publisher sends, if they are known before the first packet. So
-// the right one is requested at once.
+// Live declares which layers the publisher is sending, if that is known before the first packet arrives, so that the
+// right layer is requested immediately.
 func (s *Selector) Live(live relay.LayerSet, now int64) {
 	for spatial := range uint8(relay.MaxSpatial) {
 		if live.HasSpatial(spatial) {
@@ -109,12 +109,12 @@ func (s *Selector) Live(live relay.LayerSet, now int64) {
 	s.Tick(now)
 }
 
-// Offer says that a subscriber without a picture can begin with a lower layer than the target, because
-// the track has its last keyframe.
+// Offer allows a subscriber with no video yet to start on a layer below the target, because the track has that layer's
+// last keyframe stored.
 func (s *Selector) Offer(spatial uint8) {
 	if s.current == none && int8(spatial) < s.target {
 		s.offered = int8(spatial)
-		s.require()
+		s.updateNeeds()
 	}
 }
 
@@ -122,10 +122,10 @@ func (s *Selector) Offer(spatial uint8) {
 func (s *Selector) Tick(now int64) {
 	s.now = max(s.now, now)
 	s.choose()
-	s.require()
+	s.updateNeeds()
 }
 
-// Packet decides about one packet. It takes the time from p.Arrived.
+// Packet returns the forwarding decision for p. It uses p.Arrived as the current time.
 func (s *Selector) Packet(p *relay.Packet) Verdict {
 	if p.Spatial >= relay.MaxSpatial {
 		return Verdict{Why: relay.DropMalformed}
@@ -133,17 +133,17 @@ func (s *Selector) Packet(p *relay.Packet) Verdict {
 	if s.svc {
 		s.observe(p)
 	}
-	s.note(p)
+	s.recordArrival(p)
 	s.Tick(p.Arrived)
 	before := s.current
-	v := s.judge(p)
+	v := s.decide(p)
 	if s.current != before {
-		s.require()
+		s.updateNeeds()
 	}
 	return v
 }
 
-func (s *Selector) judge(p *relay.Packet) Verdict {
+func (s *Selector) decide(p *relay.Packet) Verdict {
 	spatial := int8(p.Spatial)
 	switch {
 	case s.want.Paused:
@@ -156,13 +156,13 @@ func (s *Selector) judge(p *relay.Packet) Verdict {
 	}
 	switch {
 	case s.svc:
-		return s.judgeLayered(p)
-	case spatial != s.current && p.Keyframe && p.FrameStart && s.takes(spatial):
+		return s.decideLayered(p)
+	case spatial != s.current && p.Keyframe && p.FrameStart && s.canSwitchTo(spatial):
 		s.switchTo(spatial)
 		return Verdict{Forward: true, Switched: true, Top: true}
 	case spatial == s.current:
-		return s.thin(p, p.FrameStart, Verdict{Forward: true, Top: true})
-	case spatial == s.former && s.now-s.changed < stragglers:
+		return s.filterTemporal(p, p.FrameStart, Verdict{Forward: true, Top: true})
+	case spatial == s.previous && s.now-s.changed < stragglerWindow:
 		return Verdict{Forward: true, Top: true}
 	case spatial == s.target:
 		return Verdict{Why: relay.DropAwaitingKey}
@@ -170,20 +170,20 @@ func (s *Selector) judge(p *relay.Packet) Verdict {
 	return Verdict{Why: relay.DropNotWanted}
 }
 
-// takes reports whether to switch to the layer at its keyframe. That is the target or, before the
-// first picture, any requested layer up to the wanted one, such as an offered one. A layer that is no
-// longer requested is not taken, because its next packets may not arrive.
-func (s *Selector) takes(spatial int8) bool {
+// canSwitchTo reports whether to switch to the given layer at its keyframe. The layer must be the target or, before the
+// first frame, any requested layer up to the wanted one, such as an offered layer. A layer that is no longer requested
+// is rejected, because its later packets may not arrive.
+func (s *Selector) canSwitchTo(spatial int8) bool {
 	return spatial == s.target ||
 		s.current == none && spatial <= int8(s.want.Spatial) && s.needs.HasSpatial(uint8(spatial))
 }
 
-// switchTo begins to forward a spatial layer instead of the current one.
+// switchTo starts forwarding the given spatial layer in place of the current one.
 func (s *Selector) switchTo(spatial int8) {
 	if !s.svc || s.current == none {
 		s.complete.temporal = 0
 	}
-	s.former, s.current, s.changed, s.offered = s.current, spatial, s.now, none
+	s.previous, s.current, s.changed, s.offered = s.current, spatial, s.now, none
 	s.temporal = s.want.Temporal
 	s.asked[spatial] = 0
 	if s.svc {
@@ -191,9 +191,9 @@ func (s *Selector) switchTo(spatial int8) {
 	}
 }
 
-// thin drops temporal layers. It lowers the highest one at the start of a picture, and raises it
-// where a decoder can follow. start is true for the first packet of a picture.
-func (s *Selector) thin(p *relay.Packet, start bool, v Verdict) Verdict {
+// filterTemporal drops packets above the forwarded temporal layer. It switches down at the start of a frame and up at a
+// switch point. start is true for the first packet of a frame.
+func (s *Selector) filterTemporal(p *relay.Packet, start bool, v Verdict) Verdict {
 	switch {
 	case p.Keyframe && !s.svc:
 		s.temporal = s.want.Temporal
@@ -208,7 +208,7 @@ func (s *Selector) thin(p *relay.Packet, start bool, v Verdict) Verdict {
 	return v
 }
 
-// Current returns the highest forwarded layers, false before the first keyframe and while paused.
+// Current returns the highest layers being forwarded. ok is false before the first keyframe and while paused.
 func (s *Selector) Current() (spatial, temporal uint8, ok bool) {
 	if s.current == none {
 		return 0, 0, false
@@ -216,12 +216,12 @@ func (s *Selector) Current() (spatial, temporal uint8, ok bool) {
 	return uint8(s.current), s.temporal, true
 }
 
-// Needs returns the layers that the track must get for this subscriber: the forwarded ones, those
-// to switch to and, while the wanted layer does not arrive, possible substitutes.
+// Needs returns the layers that the track must receive for this subscriber: the forwarded layers, the target layers
+// and, while the wanted layer is not arriving, possible fallbacks.
 func (s *Selector) Needs() relay.LayerSet { return s.needs }
 
-// Demand returns all layers of the encodings in Needs. A subscriber that needs some layers of an
-// encoding must see the packets of the others, too, to know which missing ones are lost.
+// Demand returns all layers of the encodings in Needs. A subscriber that needs only some layers of an encoding must
+// still see the packets of the other layers, to distinguish lost packets from filtered ones.
 func (s *Selector) Demand() relay.LayerSet {
 	if s.svc && s.needs != relay.NoLayers {
 		return relay.AllLayers
@@ -235,8 +235,8 @@ func (s *Selector) Demand() relay.LayerSet {
 	return set
 }
 
-// Keyframe reports whether to request a keyframe now, and of which spatial layer. It counts the
-// request as sent. Call it after Packet, Want, Live and Tick.
+// Keyframe reports whether a keyframe should be requested now, and for which spatial layer. It records the request as
+// sent. Call it after Packet, Want, Live and Tick.
 func (s *Selector) Keyframe(now int64) (spatial uint8, ask bool) {
 	s.now = max(s.now, now)
 	if s.target == none || s.target == s.current || s.target < s.current && s.Nested() {
@@ -245,13 +245,13 @@ func (s *Selector) Keyframe(now int64) (spatial uint8, ask bool) {
 	spatial = uint8(s.target)
 	if s.svc {
 		if s.current != none && s.target > s.current && !s.sent(s.target) {
-			return 0, false // the keyframe would arrive without that layer
+			return 0, false // the keyframe would not include the target layer
 		}
-		spatial = 0 // one request serves all layers of the encoding
+		spatial = 0 // one request covers all layers of the encoding
 	}
 	if at := s.asked[spatial]; at != 0 {
-		// A layer that is not sent yet will start with a keyframe anyway.
-		if s.now-at < askEvery || s.current != none && !s.sent(s.target) {
+		// A layer that is not being sent yet will start with a keyframe anyway.
+		if s.now-at < keyframeRetryInterval || s.current != none && !s.sent(s.target) {
 			return 0, false
 		}
 	}

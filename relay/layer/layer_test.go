@@ -21,7 +21,7 @@ func when(t *testing.T, notes []string, n int) int {
 	return ms
 }
 
-func TestStartKnowingWhatIsLive(t *testing.T) {
+func TestStartWithKnownLiveLayers(t *testing.T) {
 	sim := newSimulation(false, top, 0, 1, 2)
 	sim.s.Live(relay.AllLayers, sim.now*ms)
 	equal(t, "needs", sim.s.Needs(), relay.Spatial(2))
@@ -29,21 +29,21 @@ func TestStartKnowingWhatIsLive(t *testing.T) {
 	sim.showing(t, 2)
 	equal(t, "asked once, for the layer that is wanted", sim.asks, []string{"0:2"})
 	if at := when(t, sim.shows, 0); at > 80 {
-		t.Fatalf("the first picture came after %d ms", at)
+		t.Fatalf("the first frame arrived after %d ms", at)
 	}
 }
 
-func TestStartKnowingThatTheWantedIsNotLive(t *testing.T) {
+func TestStartWhenWantedLayerIsNotLive(t *testing.T) {
 	sim := newSimulation(false, top, 0, 1)
 	sim.s.Live(relay.Spatial(0)|relay.Spatial(1), sim.now*ms)
 	sim.run(1500)
 	sim.showing(t, 1)
 	if at := when(t, sim.shows, 0); at > 200 {
-		t.Fatalf("the first picture came after %d ms", at)
+		t.Fatalf("the first frame arrived after %d ms", at)
 	}
 }
 
-// Without a picture, an offered lower layer is asked for and shown until the wanted one begins.
+// A subscriber with no video yet requests the offered lower layer and shows it until the wanted layer starts.
 func TestStartWithAnOfferedLayer(t *testing.T) {
 	s := New(false, top, ms)
 	s.Live(relay.AllLayers, ms)
@@ -57,18 +57,18 @@ func TestStartWithAnOfferedLayer(t *testing.T) {
 	equal(t, "the wanted layer is asked for", first(s.Keyframe(2*ms)), 2)
 	equal(t, "the wanted layer", packet(2, true).Forward, true)
 	s.Offer(0)
-	equal(t, "needs with a picture", s.Needs(), relay.Spatial(2))
+	equal(t, "needs once video is playing", s.Needs(), relay.Spatial(2))
 }
 
 func first(spatial uint8, _ bool) uint8 { return spatial }
 
-func TestStartKnowingNothing(t *testing.T) {
+func TestStartWithUnknownLiveLayers(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		want Want
 		live []int
 		show int
-		by   int // ms
+		by   int // deadline for the first frame, in ms
 	}{
 		{"all", top, []int{0, 1, 2}, 2, 90},
 		{"only the lowest", top, []int{0}, 0, 200},
@@ -81,13 +81,13 @@ func TestStartKnowingNothing(t *testing.T) {
 			sim.run(3000)
 			sim.showing(t, tt.show)
 			if at := when(t, sim.shows, 0); at > tt.by {
-				t.Fatalf("the first picture came after %d ms, want %d", at, tt.by)
+				t.Fatalf("the first frame arrived after %d ms, want %d", at, tt.by)
 			}
 		})
 	}
 }
 
-func TestNeedsNoMoreThanIsShown(t *testing.T) {
+func TestNeedsOnlyForwardedLayers(t *testing.T) {
 	sim := newSimulation(false, Want{Spatial: 1, Temporal: 1}, 0, 1, 2)
 	sim.run(1500)
 	equal(t, "needs", sim.s.Needs(), relay.UpTo(1, 1))
@@ -104,7 +104,7 @@ func TestNeedsNoMoreThanIsShown(t *testing.T) {
 	equal(t, "paused", sim.s.Needs()|sim.s.Demand(), relay.NoLayers)
 }
 
-func TestPictureGoesOnWhileSwitching(t *testing.T) {
+func TestVideoContinuesDuringSwitch(t *testing.T) {
 	sim := newSimulation(false, Want{Spatial: 0, Temporal: 3}, 0, 1, 2)
 	sim.path = 150
 	sim.run(2000)
@@ -122,7 +122,7 @@ func TestPictureGoesOnWhileSwitching(t *testing.T) {
 	equal(t, "asked at once and once", sim.asks, []string{"1000:2"})
 }
 
-func TestFallsBackAndComesBack(t *testing.T) {
+func TestFallbackAndRecovery(t *testing.T) {
 	sim := newSimulation(false, top, 0, 1, 2)
 	sim.run(3000)
 	sim.live[2] = false
@@ -141,7 +141,7 @@ func TestFallsBackAndComesBack(t *testing.T) {
 	equal(t, "needs", sim.s.Needs(), relay.Spatial(2))
 }
 
-func TestFlappingLayerIsLeftAlone(t *testing.T) {
+func TestFlappingLayerIsAvoided(t *testing.T) {
 	sim := newSimulation(false, top, 0, 1, 2)
 	sim.run(3000)
 	for range 10 {
@@ -159,12 +159,12 @@ func TestFlappingLayerIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestEverythingStopsAndStarts(t *testing.T) {
+func TestAllLayersStopAndRestart(t *testing.T) {
 	sim := newSimulation(false, top, 0, 1, 2)
 	sim.run(2000)
 	sim.live = [relay.MaxSpatial]bool{}
 	sim.run(20000)
-	sim.live[0] = true // browsers start with the lowest
+	sim.live[0] = true // browsers start with the lowest layer
 	sim.run(21000)
 	sim.showing(t, 0)
 	sim.live[2] = true
@@ -172,9 +172,9 @@ func TestEverythingStopsAndStarts(t *testing.T) {
 	sim.showing(t, 2)
 }
 
-// A browser repeats a still screen once per second. After the first pauses, the selector requests
-// no substitute between the pictures.
-func TestSlowPicturesAreNotSilence(t *testing.T) {
+// A browser repeats a static screen once per second. After the first few gaps, the selector stops requesting a fallback
+// between frames.
+func TestLowFrameRateIsNotAStop(t *testing.T) {
 	sim := newSimulation(false, top, 0, 2)
 	sim.run(2000)
 	sim.period = 1000
@@ -203,17 +203,17 @@ func TestPauseAndResume(t *testing.T) {
 	sim.s.Want(top, sim.now*ms)
 	sim.run(3000)
 	sim.showing(t, 2)
-	equal(t, "each start is a new stretch", sim.switches, 2)
+	equal(t, "each start counts as a switch", sim.switches, 2)
 }
 
 func TestKeyframeRequestsArePaced(t *testing.T) {
 	sim := newSimulation(false, Want{Spatial: 0}, 0, 1, 2)
 	sim.run(1300)
 	sim.asks = nil
-	sim.path = 1 << 40 // requests get lost
+	sim.path = 1 << 40 // keyframe requests are lost
 	sim.s.Want(Want{Spatial: 2}, sim.now*ms)
 	for ; sim.now < 4000; sim.now++ {
-		if sim.now%sim.period == 0 { // but packets still come
+		if sim.now%sim.period == 0 { // but packets still arrive
 			for _, spatial := range []uint8{0, 2} {
 				p := relay.NewPacket()
 				p.Encoding, p.Spatial, p.Arrived, p.FrameStart = spatial, spatial, sim.now*ms, true
@@ -226,7 +226,7 @@ func TestKeyframeRequestsArePaced(t *testing.T) {
 	equal(t, "requests", sim.asks, []string{"300:2", "800:2", "1300:2", "1800:2", "2300:2", "2800:2"})
 }
 
-func TestStragglersOfTheLayerBefore(t *testing.T) {
+func TestLatePacketsOfPreviousLayer(t *testing.T) {
 	sim := newSimulation(false, Want{Spatial: 0}, 0, 1)
 	sim.run(1500)
 	sim.s.Want(Want{Spatial: 1}, sim.now*ms)
@@ -239,7 +239,7 @@ func TestStragglersOfTheLayerBefore(t *testing.T) {
 		return sim.s.Packet(p)
 	}
 	if !straggler().Forward {
-		t.Fatal("the rest of the last picture is refused")
+		t.Fatal("a late packet of the previous layer was dropped")
 	}
 	sim.run(sim.now + 250)
 	if v := straggler(); v.Forward || v.Why != relay.DropNotWanted {
@@ -247,7 +247,7 @@ func TestStragglersOfTheLayerBefore(t *testing.T) {
 	}
 }
 
-func TestPaddingIsLeftOut(t *testing.T) {
+func TestPaddingIsDropped(t *testing.T) {
 	sim := newSimulation(false, top, 2)
 	sim.run(1500)
 	p := relay.NewPacket()
@@ -265,8 +265,8 @@ func TestPaddingIsLeftOut(t *testing.T) {
 	}
 }
 
-// A changed limit has no effect before the next picture.
-func TestLimitsFallBetweenPictures(t *testing.T) {
+// A change to the layer limit takes effect only at the start of the next picture.
+func TestLimitsApplyAtPictureBoundary(t *testing.T) {
 	for _, svc := range []bool{false, true} {
 		s := New(svc, Want{Spatial: 1, Temporal: 2}, 0)
 		timestamp := uint32(0)
@@ -284,7 +284,7 @@ func TestLimitsFallBetweenPictures(t *testing.T) {
 			p.Payload = p.Buffer()[:10]
 			return s.Packet(p).Forward
 		}
-		base := uint8(1) // the layer whose packets begin pictures
+		base := uint8(1) // the layer whose packets start a picture
 		if svc {
 			base = 0
 		}
@@ -312,7 +312,7 @@ func TestLimitsFallBetweenPictures(t *testing.T) {
 	}
 }
 
-func TestSubstituteSurvivesPauseBeforeItsKeyframe(t *testing.T) {
+func TestFallbackSurvivesPauseBeforeItsKeyframe(t *testing.T) {
 	s := New(false, top, ms)
 	frame := func(at int64, spatial uint8, key bool) bool {
 		return s.Packet(&relay.Packet{Spatial: spatial, Encoding: spatial, Keyframe: key, FrameStart: true, Arrived: at * ms, Payload: []byte{1}}).Forward
@@ -325,7 +325,7 @@ func TestSubstituteSurvivesPauseBeforeItsKeyframe(t *testing.T) {
 	equal(t, "keyframe of the substitute", frame(1700, 0, true), true)
 }
 
-func TestSubstituteStopsBeforeItsKeyframe(t *testing.T) {
+func TestFallbackStopsBeforeItsKeyframe(t *testing.T) {
 	s := New(false, top, ms)
 	s.Packet(&relay.Packet{Spatial: 2, Encoding: 2, Keyframe: true, FrameStart: true, Arrived: 10 * ms, Payload: []byte{1}})
 	for at := int64(50); at < 1000; at += 50 {

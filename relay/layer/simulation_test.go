@@ -14,57 +14,56 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const ms = int64(1e6)
 
-// simulation simulates, in steps of a millisecond, a publisher with simulcast or spatial layers,
-// the path from it, and a subscriber with a selector.
+// simulation models a simulcast or SVC publisher, the network path and a subscriber with a selector, in 1 ms steps.
 type simulation struct {
-	now    int64 // ms
+	now    int64 // in ms
 	s      *Selector
 	svc    bool
-	path   int64 // ms from the publisher to the subscriber, and back
-	period int64 // ms from picture to picture
+	path   int64 // one-way delay in ms, the same in both directions
+	period int64 // frame interval in ms
 	live   [relay.MaxSpatial]bool
-	exact  bool // the publisher's node sends Needs, not Demand
+	exact  bool // the publisher's node sends only the layers in Needs, not Demand
 
-	// With svc:
-	keyOnly   bool                     // K-SVC: upper layers are predicted from lower ones only in key pictures
-	announces bool                     // key pictures and changes carry the number of layers
-	drops     func(spatial uint8) bool // whether the encoder drops a K-SVC frame; nil for never
-	dropped   [relay.MaxSpatial]int    // frames dropped in a row
+	// The following fields apply only if svc is true.
+	keyOnly   bool                     // K-SVC: inter-layer prediction only in key pictures
+	announces bool                     // the layer count is signalled on key pictures and when it changes
+	drops     func(spatial uint8) bool // reports whether the encoder drops a K-SVC frame; nil means never
+	dropped   [relay.MaxSpatial]int    // consecutive dropped frames
 	shed      relay.LayerSet           // layers that a congested link omits
-	spacing   int64                    // ms from one layer of a picture to the next
+	spacing   int64                    // ms between the layers of a picture
 	seq       uint16
 
-	asks     []string // "ms:layer"
+	asks     []string // keyframe requests, as "ms:layer"
 	due      [relay.MaxSpatial]int64
-	pictures [relay.MaxSpatial]int
+	frames   [relay.MaxSpatial]int
 	wire     []sent
-	sending  [relay.MaxSpatial]bool                      // live layers of the last picture
-	groups   [relay.MaxSpatial][]coded                   // pictures of each encoding since its last keyframe
-	demanded relay.LayerSet                              // requested layers at the last picture
-	omitted  [relay.MaxSpatial]uint16                    // packets that were not sent since the last one, by encoding
+	sending  [relay.MaxSpatial]bool                      // layers that were live in the last picture
+	groups   [relay.MaxSpatial][]coded                   // each encoding's frames since its last keyframe
+	demanded relay.LayerSet                              // layers requested at the last picture
+	omitted  [relay.MaxSpatial]uint16                    // packets omitted since the last one sent, per encoding
 	wanted   [relay.MaxSpatial * relay.MaxTemporal]int64 // when each layer was last requested, in ms
-	encoded  int                                         // pictures so far, all layers
-	newest   [relay.MaxSpatial][relay.MaxTemporal]int    // picture of each layer that later ones are predicted from
-	decoded  map[int]bool                                // pictures that were forwarded
+	encoded  int                                         // frames encoded so far, across all layers
+	newest   [relay.MaxSpatial][relay.MaxTemporal]int    // ID of each layer's current reference frame
+	decoded  map[int]bool                                // IDs of the forwarded frames
 
-	shows     []string // changes of what is shown, "ms:layer"
+	shows     []string // changes of the displayed layer, as "ms:layer"
 	switches  int
 	forwarded int
 	receiver  receiver
 	last      map[relay.Drop]int
 }
 
-// coded is a picture of one spatial layer.
+// coded is an encoded frame of one spatial layer.
 type coded struct {
 	spatial, temporal, encoding uint8
-	start                       bool // the lowest spatial layer of the encoding
-	key                         bool // predicted from no earlier picture
-	up                          bool // predicted from the lowest temporal layer only
+	start                       bool // in the lowest spatial layer of the encoding
+	key                         bool // not predicted from any earlier frame
+	up                          bool // predicted only from the base temporal layer
 	marker, ownOnly             bool // see relay.Packet
 	layers                      uint8
 	timestamp                   uint32
-	picture                     int    // counted from 1
-	from                        [2]int // the pictures that it is predicted from, 0 for none
+	id                          int    // starts at 1
+	from                        [2]int // IDs of the reference frames; 0 for none
 }
 
 type sent struct {
@@ -73,8 +72,8 @@ type sent struct {
 	coded
 }
 
-// linger is how long a publisher continues to send a layer that nobody wants any more, in ms. It
-// is demandLinger of package track.
+// linger is how long, in ms, a publisher keeps sending a layer after it is no longer wanted. It mirrors demandLinger in
+// package track.
 const linger = 1500
 
 func newSimulation(svc bool, want Want, layers ...int) *simulation {
@@ -86,7 +85,7 @@ func newSimulation(svc bool, want Want, layers ...int) *simulation {
 	return sim
 }
 
-// temporal has the pattern of three temporal layers, and where a decoder may start a higher one.
+// temporal is the repeating pattern of three temporal layers, including its switch points.
 var temporal = []struct {
 	layer uint8
 	up    bool
@@ -108,7 +107,7 @@ func (sim *simulation) run(until int64) {
 	}
 }
 
-// feedback carries a keyframe request to the publisher.
+// feedback delivers a keyframe request to the publisher.
 func (sim *simulation) feedback() {
 	if spatial, ask := sim.s.Keyframe(sim.now * ms); ask {
 		sim.asks = append(sim.asks, fmt.Sprintf("%d:%d", sim.now-1000, spatial))
@@ -116,7 +115,7 @@ func (sim *simulation) feedback() {
 	}
 }
 
-// publish encodes a picture of each live layer in two packets, and sends the requested layers.
+// publish encodes one two-packet frame for each live layer and sends the requested layers.
 func (sim *simulation) publish() {
 	demand, key := sim.demand()&^sim.shed, false
 	top, added, changed := uint8(0), false, sim.live != sim.sending
@@ -135,14 +134,14 @@ func (sim *simulation) publish() {
 			key = resumed || added && sim.keyOnly || sim.due[spatial] != 0 && sim.due[spatial] <= sim.now
 		}
 		if key {
-			sim.due[spatial], sim.pictures[spatial] = 0, 0
+			sim.due[spatial], sim.frames[spatial] = 0, 0
 		}
-		if sim.svc { // one picture, all layers of it
-			sim.pictures[spatial] = sim.pictures[0]
+		if sim.svc { // all layers belong to the same picture
+			sim.frames[spatial] = sim.frames[0]
 		}
-		step := temporal[sim.pictures[spatial]%len(temporal)]
+		step := temporal[sim.frames[spatial]%len(temporal)]
 		if !sim.svc {
-			sim.pictures[spatial]++
+			sim.frames[spatial]++
 		}
 		c := coded{
 			spatial: spatial, temporal: step.layer, start: !sim.svc || spatial == 0,
@@ -164,13 +163,13 @@ func (sim *simulation) publish() {
 		sim.send(c, demand)
 	}
 	if sim.svc {
-		sim.pictures[0]++
+		sim.frames[0]++
 	}
 	sim.demanded = demand
 }
 
-// send sends a picture if its layer is requested. An encoding that was not requested before
-// begins with its last keyframe, because package link replays it.
+// send transmits a frame if its layer is requested. A newly requested encoding starts from its last keyframe, because
+// package link replays it.
 func (sim *simulation) send(c coded, demand relay.LayerSet) {
 	group := &sim.groups[c.encoding]
 	if c.key && c.start {
@@ -179,11 +178,11 @@ func (sim *simulation) send(c coded, demand relay.LayerSet) {
 	if len(*group) > 0 || c.key && c.start {
 		*group = append(*group, c)
 	}
-	pictures, omitted := []coded{c}, &sim.omitted[c.encoding]
+	frames, omitted := []coded{c}, &sim.omitted[c.encoding]
 	if c.start && demand.HasSpatial(c.spatial) && !sim.demanded.HasSpatial(c.spatial) && len(*group) > 0 {
-		pictures, *omitted = *group, 0
+		frames, *omitted = *group, 0
 	}
-	for _, c := range pictures {
+	for _, c := range frames {
 		if !demand.Has(c.spatial, c.temporal) {
 			*omitted += 2
 			sim.seq += 2
@@ -205,7 +204,7 @@ func (sim *simulation) send(c coded, demand relay.LayerSet) {
 	}
 }
 
-// demand returns the layers that the publisher is asked for.
+// demand returns the layers currently requested from the publisher.
 func (sim *simulation) demand() (set relay.LayerSet) {
 	now := sim.s.Demand()
 	if sim.exact {
@@ -222,8 +221,8 @@ func (sim *simulation) demand() (set relay.LayerSet) {
 	return set
 }
 
-// predict gives a picture its number and sets the pictures that it is predicted from: one of the
-// same spatial layer and, if one encoding has several, the same picture in the layer below.
+// predict assigns a frame its ID and its reference frames: an earlier frame of the same spatial layer and, for SVC, the
+// lower-layer frame of the same picture.
 func (sim *simulation) predict(c *coded) {
 	newest := &sim.newest[c.spatial]
 	if c.key {
@@ -237,18 +236,18 @@ func (sim *simulation) predict(c *coded) {
 		c.from[1] = sim.encoded
 	}
 	sim.encoded++
-	c.picture, newest[c.temporal] = sim.encoded, sim.encoded
+	c.id, newest[c.temporal] = sim.encoded, sim.encoded
 }
 
-// follow records that a picture is forwarded. If a picture that it is predicted from was not
-// forwarded, follow returns that one, else 0.
+// follow records that a frame was forwarded. It returns the ID of a reference frame that was not forwarded, or 0 if
+// there is none.
 func (sim *simulation) follow(m coded) int {
 	for _, from := range m.from {
 		if from != 0 && !sim.decoded[from] {
 			return from
 		}
 	}
-	sim.decoded[m.picture] = true
+	sim.decoded[m.id] = true
 	return 0
 }
 
@@ -277,7 +276,7 @@ func equal[T any](t *testing.T, what string, got, want T) {
 	}
 }
 
-// showing returns the layer that the subscriber gets at the end.
+// showing checks that the subscriber is currently receiving the layer want.
 func (sim *simulation) showing(t *testing.T, want int) {
 	t.Helper()
 	current, _, ok := sim.s.Current()

@@ -2,65 +2,66 @@ package layer
 
 import "maille/relay"
 
-// This file selects within one encoding that carries several spatial layers (VP9 and AV1 SVC). A
-// picture is all the frames with one RTP timestamp, one per spatial layer. A receiver decodes a
-// picture only after a packet with the RTP marker, so each forwarded picture must end with one.
+// This file implements layer selection within a single encoding that carries several spatial layers (VP9 and AV1 SVC).
+// As in the VP9 RTP specification, a picture is the set of frames that share an RTP timestamp, one per spatial layer. A
+// receiver decodes a picture only after it receives a packet with the RTP marker bit, so every forwarded picture must
+// end with one.
 //
-// In full SVC (L3T3) each frame is predicted from the layer below, and a subscriber gets all layers up
-// to its own. In K-SVC (L3T3_KEY) that holds only for key pictures. Between them the subscriber gets
-// its own layer alone: encoders drop the frames of each layer independently, so a lower frame could
-// be left without a marker. The price is a keyframe for each switch, as with simulcast.
+// In full SVC (L3T3), each frame is predicted from the layer below, and a subscriber receives all layers up to its own.
+// In K-SVC (L3T3_KEY), that applies only to key pictures. Between them, the subscriber receives only its own layer,
+// because encoders drop frames from each layer independently and a lower frame could otherwise be left without a
+// marker. As a result, every switch needs a keyframe, as with simulcast.
 
 const (
-	// absentLimit is from how many pictures in a row a layer must be missing to count as stopped.
-	// libwebrtc's VP9 encoder drops at most two frames of a layer in a row, and the newest picture
-	// may still be arriving.
+	// absentLimit is the number of consecutive pictures from which a layer must be missing to be considered stopped.
+	// libwebrtc's VP9 encoder drops at most two consecutive frames of a layer, and the newest picture may still be
+	// arriving.
 	absentLimit = 4
 
-	// lateLimit is the age, in ticks of the 90 kHz clock, beyond which a timestamp means that the
-	// publisher has restarted the stream. Tracks store packets for less time than that.
+	// A timestamp that is more than lateLimit ticks of the 90 kHz clock in the past means that the publisher has
+	// restarted the stream. Tracks do not store packets for that long.
 	lateLimit = 5 * 90_000
 )
 
-// layered is the state of a Selector for an SVC encoding.
+// layered holds a Selector's state for an SVC encoding.
 type layered struct {
-	keyOnly bool                    // the stream is K-SVC, or has a single layer
+	keyOnly bool                    // the stream is K-SVC or has a single layer
 	active  int8                    // number of spatial layers that the publisher encodes
-	absent  [relay.MaxSpatial]uint8 // pictures since the last packet of each layer
+	absent  [relay.MaxSpatial]uint8 // pictures since each layer's last packet
 
-	begun     bool
+	started   bool
 	ssrc      uint32
 	seq       uint16 // newest sequence number
-	timestamp uint32 // of the newest picture
+	timestamp uint32 // RTP timestamp of the newest picture
 	picture   picture
 
-	keyTimestamp uint32 // of the last key picture
-	keyTop       int8   // highest layer to forward of it
-	since        uint32 // timestamp of the first picture for which Selector.current holds
+	keyTimestamp uint32 // RTP timestamp of the last key picture
+	keyTop       int8   // highest layer to forward from that picture
+	since        uint32 // timestamp of the first picture to which Selector.current applies
 }
 
-// picture is what has happened to the newest picture so far.
+// picture holds the forwarding state of the newest picture.
 type picture struct {
-	judged  bool // one of its packets was judged
-	thinned bool // the temporal layer was chosen for it
-	key     bool
-	reached int8 // highest forwarded spatial layer
-	// unended is true while a picture of the base temporal layer is forwarded in part, and no packet
-	// that could complete it is missing.
-	unended bool
+	decided  bool // at least one of its packets has been processed
+	filtered bool // its temporal layer limit has been set
+	key      bool
+	reached  int8 // highest forwarded spatial layer
+	// unterminated is true while a picture in the base temporal layer has been partly forwarded and no packet that
+	// could complete it has been lost.
+	unterminated bool
 }
 
-// Nested reports whether the forwarded stream contains all lower spatial layers. Then a switch down
-// needs no keyframe, and a layer costs its own bitrate plus that of the layers below.
+// Nested reports whether the forwarded stream contains all lower spatial layers. If so, switching down needs no
+// keyframe, and the cost of a layer is its own bitrate plus that of the layers below it.
 func (s *Selector) Nested() bool { return s.svc && !s.layered.keyOnly }
 
-// observe follows the pictures of the encoding and the layers that they have.
+// observe tracks the encoding's pictures and the layers that they contain.
 func (s *Selector) observe(p *relay.Packet) {
 	l := &s.layered
-	restarted := !l.begun || p.SSRC != l.ssrc
+	restarted := !l.started || p.SSRC != l.ssrc
 	if ahead := int16(p.Seq - l.seq); restarted || ahead > 0 {
 		if restarted || uint16(ahead-1) > p.Omitted {
-			l.picture.unended = false // the receiver asks for lost packets itself
+			l.picture.unterminated = false // the receiver will NACK the lost packets itself
 		}
 		l.seq = p.Seq
 	}
@@ -69,19 +70,19 @@ func (s *Selector) observe(p *relay.Packet) {
 	}
 	if age := int32(l.timestamp - p.Timestamp); restarted || age < 0 || age > lateLimit {
 		s.endPicture()
-		l.begun, l.ssrc, l.seq, l.timestamp = true, p.SSRC, p.Seq, p.Timestamp
+		l.started, l.ssrc, l.seq, l.timestamp = true, p.SSRC, p.Seq, p.Timestamp
 	}
 	l.absent[p.Spatial] = 0
 	if p.ActiveLayers > 0 {
-		// A K-SVC publisher adds a layer with a key picture. The target must rise before the lower
-		// layers of that picture are forwarded, or the switch takes another keyframe.
+		// A K-SVC publisher adds a layer with a key picture. The target must be raised before the lower layers of that
+		// picture are forwarded, or the switch would need another keyframe.
 		for added := l.active; added < int8(p.ActiveLayers); added++ {
 			s.seen[added], l.absent[added] = max(p.Arrived, 1), 0
 		}
 		l.active = int8(p.ActiveLayers)
 	}
 	if p.Timestamp == l.timestamp {
-		l.active = max(l.active, int8(p.Spatial)+1) // the announcement may be lost
+		l.active = max(l.active, int8(p.Spatial)+1) // the packet that announced the layer may have been lost
 	}
 }
 
@@ -90,9 +91,9 @@ func (s *Selector) endPicture() {
 	l := &s.layered
 	switch {
 	case s.current == none:
-	case l.picture.unended:
-		// The upper layers were dropped before this node, for example by a congested link, and took the
-		// marker with them. The receiver decodes neither this picture nor those predicted from it.
+	case l.picture.unterminated:
+		// The upper layers were dropped upstream, for example by a congested link, and the marker bit was dropped with
+		// them. The receiver cannot decode this picture or any picture predicted from it.
 		clear(s.seen[l.picture.reached+1:])
 		s.current = none
 	case l.picture.key:
@@ -104,25 +105,25 @@ func (s *Selector) endPicture() {
 	}
 }
 
-// judgeLayered decides about a packet of an SVC encoding.
-func (s *Selector) judgeLayered(p *relay.Packet) Verdict {
+// decideLayered returns the forwarding decision for a packet of an SVC encoding.
+func (s *Selector) decideLayered(p *relay.Packet) Verdict {
 	l, spatial := &s.layered, int8(p.Spatial)
-	key, began := p.Keyframe && p.FrameStart, s.current != none
+	key, forwarding := p.Keyframe && p.FrameStart, s.current != none
 	switch {
-	case !began && !key:
+	case !forwarding && !key:
 		return Verdict{Why: relay.DropAwaitingKey}
-	case !began || key && p.Timestamp == l.timestamp && !l.picture.judged:
+	case !forwarding || key && p.Timestamp == l.timestamp && !l.picture.decided:
 		s.startKeyPicture(p)
 	case p.Timestamp != l.timestamp:
-		return s.judgeLate(p)
-	case !l.picture.judged && s.target < s.current && s.Nested():
-		s.former, s.current, l.since = s.current, s.target, p.Timestamp
-	case p.Keyframe && spatial == s.current+1 && s.target > s.current && s.Nested() && !l.picture.key && l.picture.thinned && p.Temporal <= s.temporal:
-		// The frame is predicted only from the layer below (RFC 9628 section 4.2, P clear).
-		s.former, s.current, l.since = s.current, spatial, p.Timestamp
+		return s.decideLate(p)
+	case !l.picture.decided && s.target < s.current && s.Nested():
+		s.previous, s.current, l.since = s.current, s.target, p.Timestamp
+	case p.Keyframe && spatial == s.current+1 && s.target > s.current && s.Nested() && !l.picture.key && l.picture.filtered && p.Temporal <= s.temporal:
+		// The frame is predicted only from the layer below (P bit clear, RFC 9628 section 4.2).
+		s.previous, s.current, l.since = s.current, spatial, p.Timestamp
 		s.asked[0] = 0
 	}
-	l.picture.judged = true
+	l.picture.decided = true
 	switch {
 	case l.picture.key:
 	case p.OwnLayerOnly && (spatial == 0 || spatial < s.current):
@@ -137,20 +138,21 @@ func (s *Selector) judgeLayered(p *relay.Packet) Verdict {
 		}
 		return Verdict{Why: why, Skipped: true}
 	}
-	v := s.thin(p, !l.picture.thinned, Verdict{Forward: true, Switched: !began, Top: s.Top(p)})
-	l.picture.thinned = true
+	v := s.filterTemporal(p, !l.picture.filtered, Verdict{Forward: true, Switched: !forwarding, Top: s.Top(p)})
+	l.picture.filtered = true
 	if v.Forward && spatial >= l.picture.reached {
 		l.picture.reached = spatial
-		l.picture.unended = p.Temporal == 0 && p.Seq == l.seq && !v.Top && !p.Marker
+		l.picture.unterminated = p.Temporal == 0 && p.Seq == l.seq && !v.Top && !p.Marker
 	}
 	return v
 }
 
-// startKeyPicture switches to the target. endPicture corrects the layer if the picture has fewer.
+// startKeyPicture switches to the target layer. If the picture turns out to have fewer layers, endPicture corrects the
+// choice.
 func (s *Selector) startKeyPicture(p *relay.Packet) {
 	top := s.target
 	if s.current != none && top > s.current && !s.sent(top) {
-		top = s.current // upstream does not send the target yet, and the picture would have no end
+		top = s.current // upstream is not sending the target yet, so the picture would lack a marker
 	}
 	top = max(top, int8(p.Spatial))
 	s.switchTo(top)
@@ -159,22 +161,22 @@ func (s *Selector) startKeyPicture(p *relay.Packet) {
 	l.keyTimestamp, l.keyTop, l.picture = p.Timestamp, top, picture{key: true}
 }
 
-// judgeLate decides about a packet of an earlier picture as about the rest of that picture.
-func (s *Selector) judgeLate(p *relay.Packet) Verdict {
+// decideLate gives a late packet of an earlier picture the same treatment as the other packets of that picture.
+func (s *Selector) decideLate(p *relay.Packet) Verdict {
 	if !s.needed(p) {
 		return Verdict{Why: relay.DropNotWanted, Skipped: true}
 	}
-	return s.thin(p, false, Verdict{Forward: true, Top: s.Top(p)})
+	return s.filterTemporal(p, false, Verdict{Forward: true, Top: s.Top(p)})
 }
 
-// needed reports whether the subscriber's spatial layer needs the frame of p.
+// needed reports whether the frame that p belongs to is needed to decode the subscriber's spatial layer.
 func (s *Selector) needed(p *relay.Packet) bool {
 	spatial, top := int8(p.Spatial), s.topOf(p.Timestamp)
-	// The highest frame of a key picture with fewer layers than expected is OwnLayerOnly, too.
+	// If a key picture has fewer layers than expected, its highest frame is also marked OwnLayerOnly.
 	return spatial == top || spatial < top && (!p.OwnLayerOnly || p.Timestamp == s.layered.keyTimestamp)
 }
 
-// Top is Verdict.Top for a packet that is retransmitted.
+// Top returns the value of Verdict.Top for a retransmitted packet.
 func (s *Selector) Top(p *relay.Packet) bool {
 	return !s.svc || int8(p.Spatial) == s.topOf(p.Timestamp)
 }
@@ -186,15 +188,15 @@ func (s *Selector) topOf(timestamp uint32) int8 {
 	case timestamp == l.keyTimestamp:
 		return l.keyTop
 	case age > 0 && age <= lateLimit:
-		return s.former
+		return s.previous
 	}
 	return s.current
 }
 
-// requiredLayered returns the layers that upstream must send for spatial layers up to high. Of the
-// other layers a K-SVC subscriber needs only key pictures, which are in the base temporal layer. The
-// rest of that layer keeps the stored pictures decodable for a new subscriber, and shows which layers
-// could be substitutes.
+// requiredLayered returns the layers that upstream must send for spatial layers up to high. From spatial layers other
+// than its own, a K-SVC subscriber needs only the key pictures, which are in the base temporal layer. Requesting that
+// whole temporal layer keeps the stored pictures decodable for a new subscriber, and shows which layers are available
+// as fallbacks.
 func (s *Selector) requiredLayered(high int8) (set relay.LayerSet) {
 	for spatial := range high + 1 {
 		if s.Nested() || spatial == s.current || spatial == s.target || spatial == int8(s.want.Spatial) {

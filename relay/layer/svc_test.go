@@ -10,22 +10,22 @@ import (
 	"maille/relay"
 )
 
-// receiver decodes as libwebrtc does: a picture counts once it has a marker and everything that its
-// frames are predicted from was decoded.
+// receiver models libwebrtc's decoder. A picture is decoded once its marker has arrived and all its reference frames
+// have been decoded.
 type receiver struct {
 	decoded     map[int]bool
-	pending     []coded // frames of the picture that has no marker yet
+	pending     []coded // frames of the picture whose marker has not arrived yet
 	shown       [relay.MaxSpatial]int
-	undecodable int   // pictures
+	undecodable int   // number of undecodable pictures
 	lastAt      int64 // when the last picture was shown, in ms
-	longestGap  int64 // between two shown pictures, in ms
+	longestGap  int64 // longest time between displayed pictures, in ms
 }
 
 func (r *receiver) add(m sent, v Verdict) {
 	if len(r.pending) > 0 && r.pending[0].timestamp != m.timestamp {
 		r.undecodable, r.pending = r.undecodable+1, nil
 	}
-	if len(r.pending) == 0 || r.pending[len(r.pending)-1].picture != m.picture {
+	if len(r.pending) == 0 || r.pending[len(r.pending)-1].id != m.id {
 		r.pending = append(r.pending, m.coded) // the first of the frame's two packets
 		return
 	}
@@ -42,7 +42,7 @@ func (r *receiver) add(m sent, v Verdict) {
 			r.undecodable++
 			return
 		}
-		r.decoded[c.picture] = true
+		r.decoded[c.id] = true
 	}
 	r.shown[m.spatial]++
 	if r.lastAt != 0 {
@@ -51,7 +51,7 @@ func (r *receiver) add(m sent, v Verdict) {
 	r.lastAt = m.at
 }
 
-// newKSVC simulates Chromium's L3T3_KEY, whose encoder drops the given share of the frames of each layer.
+// newKSVC simulates Chromium's L3T3_KEY mode, with an encoder that drops the given fraction of each layer's frames.
 func newKSVC(want Want, dropShare float64, seed uint64) *simulation {
 	sim, random := newSimulation(true, want, 0, 1, 2), rand.New(rand.NewPCG(seed, 0))
 	sim.keyOnly, sim.announces = true, true
@@ -81,7 +81,7 @@ func TestKSVCNeedsOnlyTheBaseOfLowerLayers(t *testing.T) {
 	equal(t, "nested", sim.s.Nested(), false)
 }
 
-// Each switch takes one keyframe, and the old layer plays until it arrives.
+// Each switch needs one keyframe, and the old layer keeps playing until that keyframe arrives.
 func TestKSVCSwitchesAtKeyframes(t *testing.T) {
 	sim := newKSVC(top, 0, 1)
 	sim.exact = true
@@ -117,8 +117,8 @@ func TestKSVCFollowsTheLayerCount(t *testing.T) {
 	}
 }
 
-// A still screen or a starved camera sends about one picture per second, and a slow uplink spreads its
-// layers out. That is no reason to switch.
+// A static screen or a bandwidth-starved camera sends about one picture per second, and a slow uplink spreads its
+// layers out in time. This must not trigger a switch.
 func TestKSVCKeepsItsLayerAtLowFrameRates(t *testing.T) {
 	sim := newKSVC(top, 0, 1)
 	sim.period, sim.spacing = 950, 150
@@ -128,8 +128,8 @@ func TestKSVCKeepsItsLayerAtLowFrameRates(t *testing.T) {
 	}
 }
 
-// A link that sheds the top layer also removes the marker. The selector notices that itself, long before
-// the receiver would ask for a keyframe.
+// When a link drops the top layer, the marker bit is lost with it. The selector detects this long before the receiver
+// would request a keyframe.
 func TestRecoversFromShedLayer(t *testing.T) {
 	for _, keyOnly := range []bool{false, true} {
 		for _, fromStart := range []bool{false, true} {
@@ -153,7 +153,8 @@ func TestRecoversFromShedLayer(t *testing.T) {
 	}
 }
 
-// Whatever the encoder drops and whichever layers the subscriber asks for, it can decode every picture.
+// The subscriber can decode every picture, regardless of which frames the encoder drops and which layers the subscriber
+// requests.
 func TestKSVCIsAlwaysDecodable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sim := newKSVC(top, rapid.Float64Range(0, 0.6).Draw(t, "dropped"), rapid.Uint64().Draw(t, "seed"))
@@ -178,7 +179,7 @@ func TestKSVCIsAlwaysDecodable(t *testing.T) {
 	})
 }
 
-// A late or retransmitted packet is treated like the rest of its picture, also after a switch.
+// A late or retransmitted packet is treated like the rest of its picture, even after a switch.
 func TestLatePacketKeepsTheLayerOfItsPicture(t *testing.T) {
 	s, seq := New(true, Want{Spatial: 1}, 0), uint16(0)
 	see := func(picture uint32, spatial uint8, key bool) Verdict {
@@ -219,7 +220,7 @@ func TestLayeredStartUpAndDown(t *testing.T) {
 		if len(sim.asks) != asks {
 			t.Fatal("going down takes no keyframe")
 		}
-		equal(t, "one stretch all along", sim.switches, 1)
+		equal(t, "only the initial switch", sim.switches, 1)
 		for _, ask := range sim.asks {
 			if ask[len(ask)-1] != '0' {
 				t.Fatalf("asked %v: one request serves the encoding", sim.asks)
@@ -240,8 +241,8 @@ func TestLayeredUpperLayerStops(t *testing.T) {
 	sim.showing(t, 2)
 }
 
-// The last packet of the highest forwarded layer needs the RTP marker. Dropped packets are
-// skipped, so that sequence numbers have no gap.
+// The last packet of the highest forwarded layer needs the RTP marker bit. Dropped packets are marked as skipped so
+// that they leave no gap in the sequence numbers.
 func TestLayeredVerdicts(t *testing.T) {
 	s := New(true, Want{Spatial: 1, Temporal: 1}, 0)
 	seq, timestamp := uint16(0), uint32(0)
@@ -273,8 +274,7 @@ func TestLayeredVerdicts(t *testing.T) {
 			t.Fatalf("packet %d: %+v, want %+v", i, got, tt.want)
 		}
 	}
-	// A subscriber can switch to an upper layer at once if that is predicted only from the layer
-	// below.
+	// A subscriber can switch to an upper layer immediately if its frame is predicted only from the layer below.
 	s.Want(Want{Spatial: 2, Temporal: 1}, 1)
 	if got := see(2, 0, false, false, false); got != (Verdict{Why: relay.DropAwaitingKey, Skipped: true}) {
 		t.Fatalf("%+v", got)
