@@ -1,18 +1,17 @@
-// Package leaky limits rates of packets, bytes or requests.
+// Package leaky implements a leaky bucket rate limiter for packets, bytes or requests.
 package leaky
 
 import "time"
 
-// Bucket is a leaky bucket: what passes fills it, and it leaks at a constant rate. Rates are in
-// units per second, sizes and amounts in the same unit. The argument now is in nanoseconds of
-// any clock that does not go back. The zero value is an empty bucket. It is not safe for
-// concurrent use.
+// Bucket is a leaky bucket. Admitted traffic fills it, and it drains at a constant rate. Sizes and amounts share one
+// unit, and rates are in that unit per second. The now argument is in nanoseconds on any monotonic clock. The zero
+// value is an empty bucket. It is not safe for concurrent use.
 type Bucket struct {
 	level float64
 	at    int64
 }
 
-// Level returns how much is in the bucket at now.
+// Level returns the bucket's fill level at time now.
 func (b *Bucket) Level(now int64, rate float64) float64 {
 	if now > b.at {
 		b.level = max(0, b.level-rate*float64(now-b.at)/float64(time.Second))
@@ -21,7 +20,7 @@ func (b *Bucket) Level(now int64, rate float64) float64 {
 	return b.level
 }
 
-// Take adds n if that does not fill the bucket beyond its size, and reports whether it did.
+// Take adds n to the bucket unless that would exceed size, and reports whether it did.
 func (b *Bucket) Take(n float64, now int64, rate, size float64) bool {
 	if b.Level(now, rate)+n > size {
 		return false
@@ -30,20 +29,19 @@ func (b *Bucket) Take(n float64, now int64, rate, size float64) bool {
 	return true
 }
 
-// Add adds n, also beyond the size of the bucket. Then Take fails until that has leaked.
+// Add adds n even if that overfills the bucket. Take then fails until the excess has drained.
 func (b *Bucket) Add(n float64, now int64, rate float64) { b.level = b.Level(now, rate) + n }
 
-// AddUpTo adds n like Add, but fills the bucket to most at most, so that Take fails for a
-// limited time.
-func (b *Bucket) AddUpTo(most, n float64, now int64, rate float64) {
-	b.level = min(b.Level(now, rate)+n, most)
+// AddUpTo is like Add but caps the level at limit, which bounds how long Take can fail.
+func (b *Bucket) AddUpTo(limit, n float64, now int64, rate float64) {
+	b.level = min(b.Level(now, rate)+n, limit)
 }
 
-// Resize is for a bucket whose size changes: as much remains free as before, or all if the new
-// size is smaller than that.
+// Resize adjusts the level when the bucket's size changes, so that the free space stays the same. If the new size is
+// smaller than the free space, the bucket becomes empty.
 func (b *Bucket) Resize(from, to float64) { b.level = max(0, b.level+to-from) }
 
-// Wait returns how long it takes until the bucket has leaked down to its size.
+// Wait returns the time until the level has drained to size.
 func (b *Bucket) Wait(now int64, rate, size float64) time.Duration {
 	over := b.Level(now, rate) - size
 	if over <= 0 {

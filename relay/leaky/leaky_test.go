@@ -9,7 +9,7 @@ import (
 	_ "maille/bench/fixedseed"
 )
 
-// In any time, at most the size of the bucket and the amount that leaks in this time can pass.
+// The amount admitted in any period is at most the bucket size plus the amount that drains in that period.
 func TestTakeIsBounded(t *testing.T) {
 	const rate, size = 100, 50
 	rapid.Check(t, func(t *rapid.T) {
@@ -22,8 +22,8 @@ func TestTakeIsBounded(t *testing.T) {
 				passed += n
 			}
 		}
-		if most := size + rate*time.Duration(now).Seconds(); passed > most+1e-6 {
-			t.Fatalf("%.3f passed in %v, want at most %.3f", passed, time.Duration(now), most)
+		if limit := size + rate*time.Duration(now).Seconds(); passed > limit+1e-6 {
+			t.Fatalf("%.3f passed in %v, want at most %.3f", passed, time.Duration(now), limit)
 		}
 	})
 }
@@ -55,9 +55,9 @@ func TestAddUpTo(t *testing.T) {
 
 func TestResize(t *testing.T) {
 	for _, tc := range []struct{ level, from, to, want float64 }{
-		{level: 30, from: 100, to: 200, want: 130}, // 70 are free
-		{level: 90, from: 100, to: 50, want: 40},   // 10 are free
-		{level: 30, from: 100, to: 50, want: 0},    // of 70 only 50 are left
+		{level: 30, from: 100, to: 200, want: 130}, // 70 remain free
+		{level: 90, from: 100, to: 50, want: 40},   // 10 remain free
+		{level: 30, from: 100, to: 50, want: 0},    // the free space shrinks from 70 to 50
 	} {
 		var b Bucket
 		b.Add(tc.level, 0, 1)
