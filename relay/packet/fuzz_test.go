@@ -8,8 +8,8 @@ import (
 	"maille/relay"
 )
 
-// What we accept, an independent parser accepts and reads the same; we never read
-// outside the datagram.
+// FuzzParse checks that an independent parser accepts every packet that Parse accepts and reads the same values, and
+// that Parse never reads outside the datagram.
 func FuzzParse(f *testing.F) {
 	f.Add(fixed(0, 0xaa))
 	f.Add(fixed(0x20, 0xaa, 0, 2))

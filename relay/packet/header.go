@@ -2,13 +2,12 @@ package packet
 
 import "encoding/binary"
 
-// MaxHeader is the size of the largest header that AppendHeader can write. Usual headers have
-// less than 60 bytes.
+// MaxHeader is the size of the largest header that AppendHeader can write. Typical headers are under 60 bytes.
 const MaxHeader = fixedHeader + 4 + 3*(2+255) + (2 + 1) + (2 + 2) + 2*(2+3) + 3
 
-// Header is an RTP header with extensions, for AppendHeader. An extension is written if its ID is
-// negotiated and it has a value: Level if HasLevel, byte slices and strings if not empty (at most
-// 255 bytes), and the last three always.
+// Header is an RTP header with extensions, as written by AppendHeader. An extension is written if its ID has been
+// negotiated and it has a value. Level has a value if HasLevel is true, byte slices and strings if they hold 1 to 255
+// bytes, and the last three fields always have one.
 type Header struct {
 	PayloadType uint8 // 7 bits
 	Marker      bool
@@ -24,13 +23,12 @@ type Header struct {
 	Mid         string
 
 	TransportCC  uint16 // transport-wide sequence number
-	AbsSendTime  uint32 // 6.18 fixed point seconds, 24 bits
-	PlayoutDelay uint32 // minimum and maximum, 12 bits each, in 10 ms
+	AbsSendTime  uint32 // seconds in 6.18 fixed point (24 bits)
+	PlayoutDelay uint32 // minimum and maximum, 12 bits each, in units of 10 ms
 }
 
-// AppendHeader appends h to dst. It does not allocate if dst has the capacity. Extensions have
-// the one-byte form unless an ID above 14 or more than 16 bytes require the two-byte form (RFC
-// 8285 section 4.1.2).
+// AppendHeader appends h to dst. It does not allocate if dst has enough capacity. Extensions use the one-byte form
+// unless an ID above 14 or a value longer than 16 bytes requires the two-byte form (RFC 8285 section 4.1.2).
 func AppendHeader(dst []byte, h *Header, ids *ExtMap) []byte {
 	start := len(dst)
 	dst = append(dst, 2<<6, h.PayloadType&0x7f)

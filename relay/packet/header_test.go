@@ -12,7 +12,7 @@ import (
 	"maille/relay"
 )
 
-// distinct draws ids as SDP would: different, or 0 for what is not negotiated.
+// distinct draws extension IDs that are valid in SDP: each is unique, or 0 if it is not negotiated.
 func distinct(t *rapid.T, highest int) ExtMap {
 	ids := rapid.SliceOfNDistinct(rapid.IntRange(1, highest), 7, 7, rapid.ID).Draw(t, "ids")
 	used := rapid.SliceOfN(rapid.Bool(), 7, 7).Draw(t, "used")
@@ -77,7 +77,7 @@ func TestHeaderRoundTrip(t *testing.T) {
 	})
 }
 
-// An independent reader finds what we wrote.
+// An independent parser reads back the values that AppendHeader wrote.
 func TestHeaderAgainstPion(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h, ids := draw(t)

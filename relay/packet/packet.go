@@ -1,6 +1,6 @@
-// Package packet reads and writes RTP headers (RFC 3550) with their extensions (RFC 8285,
-// one-byte and two-byte form). The node of the publisher parses each packet once, and the node of
-// a subscriber writes a new header before the same payload. Neither allocates.
+// Package packet parses and writes RTP headers (RFC 3550) and header extensions (RFC 8285, one-byte and two-byte
+// forms). The publisher's node parses each packet once, and each subscriber's node writes a new header in front of the
+// unchanged payload. Neither operation allocates.
 package packet
 
 import (
@@ -15,24 +15,23 @@ type Malformed string
 
 func (m Malformed) Error() string { return string(m) }
 
-// Errors of Parse.
+// Errors returned by Parse.
 const (
-	ErrShort     = Malformed("rtp: shorter than its header says")
+	ErrShort     = Malformed("rtp: packet is truncated")
 	ErrVersion   = Malformed("rtp: version is not 2")
-	ErrExtension = Malformed("rtp: header extension beyond its bounds")
-	ErrTwice     = Malformed("rtp: header extension present twice")
-	ErrPadding   = Malformed("rtp: padding length zero or beyond the payload")
+	ErrExtension = Malformed("rtp: malformed header extension")
+	ErrTwice     = Malformed("rtp: duplicate header extension")
+	ErrPadding   = Malformed("rtp: padding length is zero or exceeds the payload")
 )
 
-// ExtMap has the IDs of the header extensions that were negotiated for one m-line (extmap lines
-// in SDP). 0 means not negotiated.
+// ExtMap holds the header extension IDs negotiated for one m-line (the extmap attributes in SDP). An ID of 0 means that
+// the extension was not negotiated.
 type ExtMap struct {
 	AudioLevel  uint8 // RFC 6464
 	Descriptor  uint8 // AV1 RTP spec, dependency descriptor
 	CaptureTime uint8 // abs-capture-time
 
-	// Extensions that are only valid for one connection. Parse ignores them, and links do not
-	// carry them.
+	// Hop-by-hop extensions. Parse ignores them, and they are not sent over links.
 	Mid          uint8
 	TransportCC  uint8
 	AbsSendTime  uint8
@@ -43,16 +42,16 @@ const (
 	fixedHeader = 12
 
 	profileOneByte = 0xBEDE
-	profileTwoByte = 0x1000 // the low 4 bits are free ("appbits")
+	profileTwoByte = 0x1000 // the low 4 bits are application-defined ("appbits")
 
-	// In the one-byte form, stopID ends the extensions (RFC 8285 section 4.2).
+	// In the one-byte form, the ID stopID terminates the extension list (RFC 8285 section 4.2).
 	stopID = 15
 )
 
-// Parse reads the RTP packet in p.Buffer()[:n]. It sets the header fields, the end-to-end
-// extensions that are in ids, and Payload without padding. Package codec sets layers and frame
-// flags, and the caller Arrived. If the packet has only padding, Payload is empty. The error is a
-// Malformed, and p is then undefined.
+// Parse parses the RTP packet in p.Buffer()[:n]. It sets the header fields, the end-to-end extensions listed in ids,
+// and Payload, with any padding removed. Payload is empty for a padding-only packet. The layer and frame flags are set
+// by package codec, and Arrived by the caller. On failure, Parse returns a Malformed error and leaves p in an undefined
+// state.
 func Parse(p *relay.Packet, n int, ids ExtMap) error {
 	if n < fixedHeader || n > relay.BufferSize {
 		return ErrShort
@@ -69,7 +68,7 @@ func Parse(p *relay.Packet, n int, ids ExtMap) error {
 	p.Level, p.Voice, p.HasLevel = 0, false, false
 	p.Descriptor, p.CaptureTime = nil, nil
 
-	rest, ok := cut(b[fixedHeader:], 4*int(b[0]&0x0f)) // contributing sources, unused
+	rest, ok := cut(b[fixedHeader:], 4*int(b[0]&0x0f)) // skip the CSRC list
 	if !ok {
 		return ErrShort
 	}
@@ -119,7 +118,7 @@ func extensions(p *relay.Packet, b []byte, ids ExtMap) ([]byte, error) {
 	case profile&0xfff0 == profileTwoByte:
 		return rest, elements(p, block, ids, true)
 	}
-	return rest, nil // extensions of another profile are ignored (RFC 3550 section 5.3.1)
+	return rest, nil // extensions with an unknown profile are ignored (RFC 3550 section 5.3.1)
 }
 
 func elements(p *relay.Packet, b []byte, ids ExtMap, two bool) error {
@@ -148,11 +147,11 @@ func elements(p *relay.Packet, b []byte, ids ExtMap, two bool) error {
 	return nil
 }
 
-// element reads one extension. It is an error if a known one occurs twice, because other
-// receivers could use the other one.
+// element parses one extension element. A duplicate of a known extension is an error, because other receivers might use
+// the other copy.
 func element(p *relay.Packet, id uint8, body []byte, ids ExtMap) error {
 	switch {
-	case id == 0: // one-byte form with a length: RFC 8285 leaves it undefined
+	case id == 0: // ID 0 with a non-zero length is undefined in RFC 8285
 		return ErrExtension
 	case id == ids.AudioLevel:
 		if p.HasLevel {
@@ -171,7 +170,7 @@ func element(p *relay.Packet, id uint8, body []byte, ids ExtMap) error {
 		if p.CaptureTime != nil {
 			return ErrTwice
 		}
-		// 8 bytes, or 16 with the estimated clock offset. Other lengths are of an unknown version.
+		// The value is 8 bytes, or 16 with the estimated clock offset. Any other length belongs to an unknown version.
 		if len(body) == 8 || len(body) == 16 {
 			p.CaptureTime = body
 		}

@@ -15,8 +15,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var testIDs = ExtMap{AudioLevel: 1, Descriptor: 2, CaptureTime: 3}
 
-// fixed is a header of version 2 with the given first byte flags, sequence number
-// 0x0102, timestamp 0x03040506 and SSRC 0x0708090a.
+// fixed returns an RTP version 2 header followed by rest. The header has the given flags in its first byte, sequence
+// number 0x0102, timestamp 0x03040506 and SSRC 0x0708090a.
 func fixed(flags byte, rest ...byte) []byte {
 	return append([]byte{0x80 | flags, 0xe0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, rest...)
 }
@@ -100,7 +100,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestNothingNegotiatedReadsNothing(t *testing.T) {
+func TestUnnegotiatedExtensionsAreIgnored(t *testing.T) {
 	p, err := parse(t, fixed(0x10, 0xbe, 0xde, 0, 1, 0x10, 1, 0x20, 2), ExtMap{})
 	if err != nil || p.HasLevel || p.Descriptor != nil {
 		t.Fatalf("%v: level %v, descriptor %v", err, p.HasLevel, p.Descriptor)

@@ -2,8 +2,8 @@ package packet
 
 import "encoding/binary"
 
-// HeaderLen returns the length of a packet's header with contributing sources and extensions. It
-// also works for a packet whose payload is encrypted (SRTP). The error is a Malformed.
+// HeaderLen returns the length of a packet's header, including the CSRC list and extensions. It also works on SRTP
+// packets, whose payload is encrypted. Any error is of type Malformed.
 func HeaderLen(b []byte) (int, error) {
 	if len(b) < fixedHeader {
 		return 0, ErrShort
@@ -24,8 +24,8 @@ func HeaderLen(b []byte) (int, error) {
 	return n, nil
 }
 
-// Element returns the value of the header extension with an ID, nil if there is none. header has
-// the length that HeaderLen returns.
+// Element returns the value of the header extension with the given ID, or nil if it is absent. header must have the
+// length returned by HeaderLen.
 func Element(header []byte, id uint8) []byte {
 	at := fixedHeader + 4*int(header[0]&0x0f)
 	if header[0]&0x10 == 0 || len(header) < at+4 || id == 0 {
