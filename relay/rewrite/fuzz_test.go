@@ -7,7 +7,7 @@ import (
 	"maille/relay/codec"
 )
 
-// Whatever packets arrive in whatever order, nothing panics and no number is used twice.
+// FuzzRewriter checks that arbitrary packets in any order never cause a panic or a reused sequence number.
 func FuzzRewriter(f *testing.F) {
 	f.Add([]byte{0, 0, 1, 0, 0, 0, 3, 0, 1, 0, 2, 0, 2, 1, 9, 0, 0, 1, 9, 0})
 	f.Add([]byte{0, 0, 1, 0, 4, 255, 255, 200, 0, 128, 0, 3})

@@ -1,35 +1,35 @@
 package rewrite
 
-// state is how a sequence number was used.
+// state records how an outgoing sequence number was used.
 type state uint8
 
 const (
-	unused   state = iota // for no packet of the publisher: padding, or a long gap
-	reserved              // for a packet that is missing
+	unused   state = iota // no publisher packet: padding, or a placeholder for a long gap
+	reserved              // held for a packet that has not arrived yet
 	sent
 )
 
-// entry maps one sequence number of the subscriber to a packet of the publisher. It is small,
-// because each subscription has hundreds of them.
+// entry maps one outgoing sequence number to a publisher's packet. It is kept small because each subscription holds
+// hundreds of entries.
 type entry struct {
 	origin   uint16 // the publisher's sequence number
-	picture  uint16 // VP8 or VP9 picture ID as sent; while reserved, the offset for it
-	tl0      uint8  // TL0PICIDX, like picture
+	picture  uint16 // VP8 or VP9 picture ID as sent; while reserved, the offset to apply
+	tl0      uint8  // TL0PICIDX, stored in the same way as picture
 	encoding uint8
 	epoch    uint8
 	state    state
-	resent   uint8 // how often it was retransmitted
+	resent   uint8 // number of retransmissions
 }
 
-// history has the last sequence numbers of the subscriber, without gaps.
+// history holds the entries for the most recent consecutive outgoing sequence numbers.
 type history struct {
-	entries []entry // by sequence number modulo size; nil until a packet is sent, and after Release
+	entries []entry // indexed by sequence number modulo size; nil before the first packet and after Release
 	size    uint16  // a power of two
-	count   uint16  // how many entries are filled
+	count   uint16  // number of valid entries
 	last    uint16
 }
 
-// add stores e for the next sequence number, and returns that.
+// add stores e under the next sequence number and returns that number.
 func (h *history) add(e entry) uint16 {
 	h.last++
 	if h.entries == nil {
@@ -43,7 +43,7 @@ func (h *history) add(e entry) uint16 {
 	return h.last
 }
 
-// at returns the entry of a sequence number, nil if there is none or it is too old.
+// at returns the entry for a sequence number, or nil if the number is unassigned or too old.
 func (h *history) at(seq uint16) *entry {
 	if h.last-seq >= h.count {
 		return nil
@@ -51,8 +51,8 @@ func (h *history) at(seq uint16) *entry {
 	return &h.entries[seq&(h.size-1)]
 }
 
-// find returns the newest sequence number for a packet of the publisher, and nil if there is
-// none. It searches all entries, because only late packets need it.
+// find returns the newest outgoing sequence number and entry for a publisher's packet. The entry is nil if there is
+// none. A linear search is acceptable because only late packets need it.
 func (h *history) find(encoding uint8, origin uint16) (uint16, *entry) {
 	for i := range h.count {
 		seq := h.last - i

@@ -5,41 +5,41 @@ import (
 	"maille/relay/codec"
 )
 
-// pictures continues the VP8 and VP9 picture IDs and TL0PICIDX across epochs. For VP8 it also
-// closes the gaps of pictures that are not sent, because receivers would wait for them. VP9 IDs
-// keep their distances, because pictures refer to each other by them.
-type pictures struct {
+// pictureIDs keeps VP8 and VP9 picture IDs and TL0PICIDX continuous across epochs. For VP8 it also closes the gaps left
+// by dropped frames, because receivers would otherwise wait for them. For VP9 the gaps are preserved, because frames
+// reference each other by picture ID difference.
+type pictureIDs struct {
 	codec codec.Codec
 
 	shift    uint16 // added to picture IDs
 	shiftTL0 uint8  // added to TL0PICIDX
 
-	newest  uint16 // newest picture ID of the publisher, sent or not
-	last    uint16 // newest picture ID that was sent
+	newest  uint16 // the publisher's newest picture ID, whether forwarded or not
+	last    uint16 // newest picture ID sent to the subscriber
 	lastTL0 uint8
-	begun   bool
+	started bool
 }
 
-// numbers are the fields of a payload descriptor that are rewritten.
-type numbers struct {
+// pictureFields holds the payload descriptor fields that are rewritten.
+type pictureFields struct {
 	picture uint16
 	tl0     uint8
-	wide    bool // the picture ID has 15 bits instead of 7
+	wide    bool // the picture ID is 15 bits wide rather than 7
 }
 
-func (s *pictures) read(p *relay.Packet) (n numbers, ok bool) {
+func (s *pictureIDs) read(p *relay.Packet) (n pictureFields, ok bool) {
 	switch s.codec {
 	case codec.VP8:
 		d, parsed := codec.ParseVP8(p.Payload)
-		return numbers{d.Picture, d.TL0, d.Wide}, parsed && d.HasPicture
+		return pictureFields{d.Picture, d.TL0, d.Wide}, parsed && d.HasPicture
 	case codec.VP9:
 		d, parsed := codec.ParseVP9(p.Payload)
-		return numbers{d.Picture, d.TL0, d.Wide}, parsed && d.HasPicture
+		return pictureFields{d.Picture, d.TL0, d.Wide}, parsed && d.HasPicture
 	}
 	return n, false
 }
 
-// ahead returns how many pictures a is after b, modulo the width of the ID.
+// ahead returns a minus b, modulo the range of the picture ID.
 func ahead(a, b uint16, wide bool) uint16 {
 	if wide {
 		return (a - b) & (1<<15 - 1)
@@ -47,7 +47,7 @@ func ahead(a, b uint16, wide bool) uint16 {
 	return (a - b) & (1<<7 - 1)
 }
 
-// newer reports whether a is a later picture than b.
+// newer reports whether picture ID a is later than b.
 func newer(a, b uint16, wide bool) bool {
 	half := uint16(1) << 6
 	if wide {
@@ -57,21 +57,21 @@ func newer(a, b uint16, wide bool) bool {
 	return n != 0 && n < half
 }
 
-// begin makes the picture of p follow the last one sent.
-func (s *pictures) begin(p *relay.Packet) {
+// startEpoch sets the offsets so that the picture ID of p follows the last one sent.
+func (s *pictureIDs) startEpoch(p *relay.Packet) {
 	n, ok := s.read(p)
 	if !ok {
 		return
 	}
-	if s.begun {
+	if s.started {
 		s.shift = s.last + 1 - n.picture
 		s.shiftTL0 = s.lastTL0 + 1 - n.tl0
 	}
-	s.begun, s.newest = true, n.picture
+	s.started, s.newest = true, n.picture
 }
 
-// pass returns the numbers of a packet that is sent in order.
-func (s *pictures) pass(p *relay.Packet) (uint16, uint8) {
+// forward returns the rewritten picture ID and TL0PICIDX for an in-order packet.
+func (s *pictureIDs) forward(p *relay.Packet) (uint16, uint8) {
 	n, ok := s.read(p)
 	if !ok {
 		return 0, 0
@@ -83,8 +83,8 @@ func (s *pictures) pass(p *relay.Packet) (uint16, uint8) {
 	return s.last, s.lastTL0
 }
 
-// skip closes the gap of a dropped picture, at its first packet.
-func (s *pictures) skip(p *relay.Packet) {
+// skip closes the gap left by a dropped frame. It takes effect on the frame's first packet.
+func (s *pictureIDs) skip(p *relay.Packet) {
 	if s.codec != codec.VP8 {
 		return
 	}
@@ -94,9 +94,9 @@ func (s *pictures) skip(p *relay.Packet) {
 	}
 }
 
-// omitted closes the gap of pictures that another node did not send before p. It is only called
-// if no packet is lost before p.
-func (s *pictures) omitted(p *relay.Packet) {
+// omitted closes the gap left by frames that an upstream node omitted before p. It is called only if no packets were
+// lost immediately before p.
+func (s *pictureIDs) omitted(p *relay.Packet) {
 	if s.codec != codec.VP8 {
 		return
 	}
@@ -106,11 +106,11 @@ func (s *pictures) omitted(p *relay.Packet) {
 	}
 }
 
-// offsets returns the offsets for a packet that is missing now, for when it arrives.
-func (s *pictures) offsets() (uint16, uint8) { return s.shift, s.shiftTL0 }
+// offsets returns the current offsets, which are saved for a missing packet in case it arrives later.
+func (s *pictureIDs) offsets() (uint16, uint8) { return s.shift, s.shiftTL0 }
 
-// late returns the numbers of a late packet, with the offsets that were stored for it.
-func (s *pictures) late(p *relay.Packet, shift uint16, shiftTL0 uint8) (uint16, uint8) {
+// late returns the rewritten picture ID and TL0PICIDX for a late packet, using the offsets saved for it.
+func (s *pictureIDs) late(p *relay.Packet, shift uint16, shiftTL0 uint8) (uint16, uint8) {
 	n, ok := s.read(p)
 	if !ok {
 		return 0, 0
@@ -118,8 +118,8 @@ func (s *pictures) late(p *relay.Packet, shift uint16, shiftTL0 uint8) (uint16, 
 	return n.picture + shift, n.tl0 + shiftTL0
 }
 
-// write writes the numbers of o into a copy of a payload.
-func (s *pictures) write(payload []byte, o Out) {
+// write stores the picture ID and TL0PICIDX from o in payload, which must be a copy.
+func (s *pictureIDs) write(payload []byte, o Out) {
 	switch s.codec {
 	case codec.VP8:
 		if d, ok := codec.ParseVP8(payload); ok {

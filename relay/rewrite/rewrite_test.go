@@ -15,9 +15,9 @@ func newVP8() *Rewriter {
 	return New(Config{Codec: codec.VP8, Seq: 65000, Timestamp: 1<<32 - 100})
 }
 
-// Without loss a subscriber gets one stream without gaps, whatever is dropped, paused or
-// switched, with and without clock pairs.
-func TestOneStreamForTheSubscriber(t *testing.T) {
+// Without packet loss, a subscriber receives a single gapless stream across any drops, pauses and switches, with or
+// without clock mappings.
+func TestSubscriberStreamIsContinuous(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := newVP8(), viewer{t: t}
 		streams := []*stream{newStream(0), newStream(1), newStream(2)}
@@ -38,7 +38,7 @@ func TestOneStreamForTheSubscriber(t *testing.T) {
 				limit = rapid.Uint8Range(0, 2).Draw(t, "limit")
 			case 2:
 				if paused = !paused; !paused {
-					current = -1 // comes back with a keyframe
+					current = -1 // resume with a keyframe
 				}
 			}
 			for i, s := range streams {
@@ -74,9 +74,9 @@ func TestOneStreamForTheSubscriber(t *testing.T) {
 	})
 }
 
-// With loss and reordering, every packet that arrives gets its own number, in the publisher's
-// order. Only lost packets leave gaps.
-func TestGapsStayGaps(t *testing.T) {
+// Under loss and reordering, every received packet is assigned a unique sequence number in the publisher's order. Only
+// lost packets leave gaps.
+func TestLossLeavesGaps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, s := newVP8(), newStream(1)
 		limit := rapid.Uint8Range(0, 2).Draw(t, "limit")
@@ -101,7 +101,7 @@ func TestGapsStayGaps(t *testing.T) {
 		}
 		slices.SortStableFunc(arrivals, func(a, b arrival) int { return a.at - b.at })
 
-		numbers := map[uint16]int{} // from the subscriber's number to the index of the publisher's packet
+		numbers := map[uint16]int{} // maps an outgoing sequence number to the index of the publisher's packet
 		newest := 0
 		for _, a := range arrivals {
 			newest = max(newest, a.index)
@@ -159,7 +159,7 @@ func TestLatePacketFillsItsGap(t *testing.T) {
 	}
 }
 
-// If the packet for a gap arrives late and is not wanted, padding fills the gap.
+// If a missing packet arrives late and is not wanted, its gap is filled with padding.
 func TestLateSkipAsksForPadding(t *testing.T) {
 	r, s := newVP8(), newStream(0)
 	a, b, c := s.frame(0, 1, true)[0], s.frame(period, 1, false)[0], s.frame(2*period, 1, false)[0]
@@ -180,8 +180,8 @@ func TestLateSkipAsksForPadding(t *testing.T) {
 	}
 }
 
-// The numbers and timestamps of the first packet follow those of padding that was sent before it.
-func TestPaddingBeforeTheFirst(t *testing.T) {
+// The first packet's sequence number and timestamp continue from any padding sent before it.
+func TestPaddingBeforeFirstPacket(t *testing.T) {
 	r, s := newVP8(), newStream(0)
 	const second = 1000 * ms
 	s.delay = 0
@@ -205,7 +205,7 @@ func TestPaddingBeforeTheFirst(t *testing.T) {
 	}
 }
 
-// Packets that another node did not send on purpose leave no gap; lost ones do.
+// Packets deliberately omitted by an upstream node leave no gap, but lost packets do.
 func TestOmittedUpstream(t *testing.T) {
 	r, s, v := newVP8(), newStream(0), viewer{t: t}
 	see := func(p *relay.Packet) Out {
@@ -227,7 +227,7 @@ func TestOmittedUpstream(t *testing.T) {
 		}
 	}
 	s.frame(11*period, 1, false) // lost
-	s.frame(12*period, 3, false) // not sent on purpose
+	s.frame(12*period, 3, false) // deliberately omitted
 	p := s.frame(13*period, 1, false)[0]
 	p.Omitted = 3
 	if o := see(p); o.Seq != v.last.Seq+2 {
@@ -253,7 +253,7 @@ func TestAgain(t *testing.T) {
 	if _, ok := r.Again(want.Seq+2, a); ok {
 		t.Fatal("answered with another packet")
 	}
-	// It arrives only now, and is sent once with the number that was reserved for it.
+	// Packet b arrives only now, and is sent once with its reserved sequence number.
 	late, ok := r.Again(want.Seq+1, b)
 	if !ok || late.Timestamp != want.Timestamp+period*ticks || late.Picture != want.Picture+1 {
 		t.Fatalf("%+v, %v", late, ok)
@@ -283,7 +283,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 }
 
-func TestPublisherBeginsAnew(t *testing.T) {
+func TestPublisherRestartsStream(t *testing.T) {
 	for name, change := range map[string]func(*relay.Packet){
 		"another SSRC":     func(p *relay.Packet) { p.SSRC++ },
 		"far back":         func(p *relay.Packet) { p.Seq -= 20000 },
@@ -326,8 +326,8 @@ func TestEmptyPacketsAreSkipped(t *testing.T) {
 	}
 }
 
-// VP9 pictures refer to others by the distance of their picture IDs, so distances must not change.
-func TestVP9PicturesKeepTheirDistances(t *testing.T) {
+// VP9 frames reference each other by picture ID difference, so the differences must be preserved.
+func TestVP9PictureIDGapsArePreserved(t *testing.T) {
 	r := New(Config{Codec: codec.VP9, Seq: 1})
 	p9 := func(seq uint16, picture byte) *relay.Packet {
 		p := relay.NewPacket()

@@ -13,20 +13,20 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const (
 	ms     = int64(1e6)
-	ticks  = 90 // of the video clock in a millisecond
-	period = 33 // ms from picture to picture
+	ticks  = 90 // video clock ticks per millisecond
+	period = 33 // frame interval in ms
 )
 
-// stream makes the packets of one VP8 encoding like a browser: with temporal layers 0 2 1 2 and
-// 15-bit picture IDs. Its numbers wrap soon.
+// stream generates the packets of one VP8 encoding as a browser would, with the temporal layer pattern 0 2 1 2 and
+// 15-bit picture IDs. Its counters start close to wrapping around.
 type stream struct {
 	encoding  uint8
 	ssrc      uint32
 	seq       uint16
-	timestamp uint32 // at capture time 0
+	timestamp uint32 // RTP timestamp at capture time 0
 	picture   uint16
 	tl0       uint8
-	pictures  int
+	frames    int
 	delay     int64 // ms from capture to arrival
 }
 
@@ -37,13 +37,13 @@ func newStream(encoding uint8) *stream {
 	}
 }
 
-// frame returns the packets of the picture captured at a time in ms.
+// frame returns the packets of a frame captured at the given time in ms.
 func (s *stream) frame(at int64, packets int, keyframe bool) []*relay.Packet {
-	temporal := []uint8{0, 2, 1, 2}[s.pictures%4]
+	temporal := []uint8{0, 2, 1, 2}[s.frames%4]
 	if keyframe {
-		s.pictures, temporal = 0, 0
+		s.frames, temporal = 0, 0
 	}
-	s.pictures++
+	s.frames++
 	s.picture = (s.picture + 1) & 0x7fff
 	if temporal == 0 {
 		s.tl0++
@@ -71,7 +71,7 @@ func (s *stream) frame(at int64, packets int, keyframe bool) []*relay.Packet {
 	return out
 }
 
-// clock returns a clock pair of the stream for a time in ms.
+// clock returns the stream's clock mapping for the given time in ms.
 func (s *stream) clock(at int64) relay.Clock {
 	return relay.Clock{Spatial: s.encoding, NTP: uint64(1000<<32 + at<<32/1000), RTP: s.timestamp + uint32(at*ticks)}
 }
@@ -83,21 +83,21 @@ type failer interface {
 	Fatalf(string, ...any)
 }
 
-// viewer checks packets in the order of the subscriber's numbers.
+// viewer validates packets in outgoing sequence number order.
 type viewer struct {
-	t     failer
-	begun bool
-	last  Out
+	t       failer
+	started bool
+	last    Out
 }
 
-// inOrder checks that a packet follows the last one without a gap.
+// inOrder checks that a packet follows the previous one without a gap.
 func (v *viewer) inOrder(p *relay.Packet, o Out) {
 	v.t.Helper()
 	d, ok := codec.ParseVP8(p.Payload)
 	if !ok {
 		v.t.Fatal("not VP8")
 	}
-	if v.begun {
+	if v.started {
 		if o.Seq != v.last.Seq+1 {
 			v.t.Fatalf("seq %d after %d", o.Seq, v.last.Seq)
 		}
@@ -119,5 +119,5 @@ func (v *viewer) inOrder(p *relay.Packet, o Out) {
 			v.t.Fatalf("%+v within the picture of %+v", o, v.last)
 		}
 	}
-	v.begun, v.last = true, o
+	v.started, v.last = true, o
 }

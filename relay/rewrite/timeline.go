@@ -3,33 +3,33 @@ package rewrite
 import "maille/relay"
 
 const (
-	// epochs is for how many epochs late packets and NACKs can be answered. More switches are rare
-	// within one history.
+	// epochs is the number of recent epochs for which late packets and NACKs can be handled. The history rarely spans
+	// more switches than this.
 	epochs = 8
 
-	// If a timestamp from clock pairs differs by more than implausible seconds from the times of
-	// arrival, it is not used: the publisher's clock may have been changed. Jitter and replayed
-	// packets cause smaller differences.
-	implausible = 5
+	// A timestamp derived from clock mappings is discarded if it differs from the arrival-time estimate by more than
+	// maxClockError seconds, because the publisher's clock may have been stepped. Jitter and replayed packets cause
+	// smaller differences.
+	maxClockError = 5
 
-	// Clock pairs that are tooFar apart are not compared, because their difference in ticks would
-	// exceed 64 bits. Sender reports arrive every few seconds.
-	tooFar = 3600 << 32 // 32.32 fixed point seconds
+	// Clock mappings that are maxClockDistance or more apart are not compared, because their difference in ticks would
+	// overflow 64 bits. Sender reports normally arrive every few seconds.
+	maxClockDistance = 3600 << 32 // seconds in 32.32 fixed point
 )
 
-// timeline maps the timestamps of several encodings to timestamps that never go back.
+// timeline maps the timestamps of several encodings onto a single monotonic timeline.
 type timeline struct {
 	rate     uint32
 	first    uint32 // timestamp of the first packet
-	begun    bool
-	encoding uint8 // of the current epoch
+	started  bool
+	encoding uint8 // encoding of the current epoch
 	epoch    uint8
-	shifts   [epochs]uint32 // added to the timestamps of each epoch
+	shifts   [epochs]uint32 // timestamp offset of each epoch
 
 	latest  uint32 // highest timestamp sent
 	arrived int64  // when that packet arrived
 
-	clocks *[relay.MaxSpatial]clockPair // by encoding; nil before the first
+	clocks *[relay.MaxSpatial]clockPair // indexed by encoding; nil until the first mapping arrives
 }
 
 type clockPair struct {
@@ -49,7 +49,7 @@ func (t *timeline) stamp(p *relay.Packet) uint32 {
 	return out
 }
 
-// old returns the timestamp for a packet of an earlier epoch, false if that is too old.
+// old returns the timestamp for a packet from an earlier epoch. It returns false if the epoch is too old.
 func (t *timeline) old(epoch uint8, timestamp uint32) (uint32, bool) {
 	if t.epoch-epoch >= epochs {
 		return 0, false
@@ -57,46 +57,46 @@ func (t *timeline) old(epoch uint8, timestamp uint32) (uint32, bool) {
 	return timestamp + t.shifts[epoch%epochs], true
 }
 
-// begin starts an epoch with p, whose timestamp will be later than all others. same is true if the
+// startEpoch starts a new epoch at p and gives p a timestamp later than all previous ones. same is true if the
 // publisher's timestamps continue from the current epoch.
-func (t *timeline) begin(p *relay.Packet, same bool) {
+func (t *timeline) startEpoch(p *relay.Packet, same bool) {
 	out := t.first
-	if t.begun {
+	if t.started {
 		out = t.next(p, same)
 	} else {
 		t.latest, t.arrived = out, p.Arrived
 	}
-	t.begun = true
+	t.started = true
 	t.epoch++
 	t.shifts[t.epoch%epochs] = out - p.Timestamp
 	t.encoding = p.Encoding
 }
 
-// idle sets the latest timestamp from the time now, before the first packet of the publisher.
+// idle advances the latest timestamp to the time now. It is used before the publisher's first packet.
 func (t *timeline) idle(now int64) {
-	if !t.begun {
-		t.begun, t.latest, t.arrived, t.encoding = true, t.first, now, relay.MaxSpatial
+	if !t.started {
+		t.started, t.latest, t.arrived, t.encoding = true, t.first, now, relay.MaxSpatial
 		return
 	}
 	t.latest += t.ticks(now - t.arrived)
 	t.arrived = max(now, t.arrived)
 }
 
-// ticks converts nanoseconds to units of the timestamps.
-func (t *timeline) ticks(passed int64) uint32 {
-	passed = max(passed, 0)
-	return uint32(passed/1e9*int64(t.rate) + passed%1e9*int64(t.rate)/1e9)
+// ticks converts nanoseconds to RTP clock ticks.
+func (t *timeline) ticks(elapsed int64) uint32 {
+	elapsed = max(elapsed, 0)
+	return uint32(elapsed/1e9*int64(t.rate) + elapsed%1e9*int64(t.rate)/1e9)
 }
 
-// next returns the timestamp for the first packet of an epoch. It is exact if the timestamps
-// continue or clock pairs are known. Otherwise it depends on the times of arrival.
+// next returns the timestamp for the first packet of an epoch. It is exact if the publisher's timestamps are continuous
+// or the clock mappings are known. Otherwise it is estimated from arrival times.
 func (t *timeline) next(p *relay.Packet, same bool) uint32 {
 	out := t.latest + t.ticks(p.Arrived-t.arrived)
 	exact, ok := p.Timestamp+t.offset(), same
 	if !ok {
 		exact, ok = t.align(p)
 	}
-	limit := int32(implausible * t.rate)
+	limit := int32(maxClockError * t.rate)
 	if off := int32(exact - out); ok && off > -limit && off < limit {
 		out = exact
 	}
@@ -106,22 +106,22 @@ func (t *timeline) next(p *relay.Packet, same bool) uint32 {
 	return out
 }
 
-// align converts the timestamp of p to the encoding of the current epoch, by the clock pairs of
-// both (RFC 3550 section 6.4.1). It returns false if one is missing.
+// align converts the timestamp of p to the current epoch's encoding, using the clock mappings of both encodings (RFC
+// 3550 section 6.4.1). It returns false if either mapping is missing.
 func (t *timeline) align(p *relay.Packet) (uint32, bool) {
 	from, to := t.encoding, p.Encoding
 	if from == to || from >= relay.MaxSpatial || to >= relay.MaxSpatial || t.clocks == nil || !t.clocks[from].known || !t.clocks[to].known {
 		return 0, false
 	}
 	apart := int64(t.clocks[to].ntp - t.clocks[from].ntp)
-	if apart >= tooFar || apart <= -tooFar {
+	if apart >= maxClockDistance || apart <= -maxClockDistance {
 		return 0, false
 	}
 	ticks := uint32(apart * int64(t.rate) >> 32)
 	return t.clocks[from].rtp + ticks + (p.Timestamp - t.clocks[to].rtp) + t.offset(), true
 }
 
-func (t *timeline) note(c relay.Clock) {
+func (t *timeline) setClock(c relay.Clock) {
 	if c.Spatial >= relay.MaxSpatial {
 		return
 	}

@@ -9,8 +9,8 @@ import (
 	"maille/relay"
 )
 
-// With clock pairs of both encodings, the difference of two timestamps is exactly the time
-// between the captures of the pictures, whenever these arrive.
+// When both encodings have clock mappings, the timestamp difference equals the time between the frames' captures,
+// regardless of when they arrive.
 func TestSwitchIsExactWithClocks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, a, b := newVP8(), newStream(0), newStream(2)
@@ -30,20 +30,20 @@ func TestSwitchIsExactWithClocks(t *testing.T) {
 func TestSwitchWithoutClocks(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
-		delay int64 // of the second encoding, ms; the first has 10
+		delay int64 // delay of the second encoding in ms; the first has 10 ms
 		apart int64 // ms between the captures
 		want  int64 // ticks between the timestamps
 	}{
 		{"by the arrivals", 10, period, period * ticks},
 		{"a later path counts as time", 30, period, (period + 20) * ticks},
-		{"arrived before the last picture", 0, 5, 1},
-		{"the same picture", 10, 0, 1},
+		{"arrived before the last frame", 0, 5, 1},
+		{"the same frame", 10, 0, 1},
 		{"after a long pause", 10, 3600_000, 3600_000 * ticks},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r, a, b := newVP8(), newStream(0), newStream(1)
 			b.delay = tt.delay
-			r.Clock(a.clock(0)) // the pair of one encoding is not enough
+			r.Clock(a.clock(0)) // a mapping for only one encoding is not enough
 			before, _ := r.Next(a.frame(0, 1, true)[0])
 			r.Switch(1)
 			after, _ := r.Next(b.frame(tt.apart, 1, true)[0])
@@ -54,8 +54,8 @@ func TestSwitchWithoutClocks(t *testing.T) {
 	}
 }
 
-// Clock pairs that contradict the times of arrival are not used.
-func TestImplausibleClocksAreNotBelieved(t *testing.T) {
+// Clock mappings that contradict the arrival times are ignored.
+func TestImplausibleClocksAreIgnored(t *testing.T) {
 	r, a, b := newVP8(), newStream(0), newStream(1)
 	r.Clock(a.clock(0))
 	wrong := b.clock(0)
@@ -70,14 +70,14 @@ func TestImplausibleClocksAreNotBelieved(t *testing.T) {
 	r.Clock(relay.Clock{Spatial: relay.MaxSpatial}) // out of bounds, ignored
 }
 
-// After a pause the timestamps of an encoding continue as if there had been none.
+// After a pause, an encoding's timestamps continue as if forwarding had never stopped.
 func TestPauseKeepsTheTimeline(t *testing.T) {
 	r, s := newVP8(), newStream(0)
 	before, _ := r.Next(s.frame(0, 1, true)[0])
 	for at := int64(1); at < 100; at++ {
 		s.frame(at*period, 2, false)
 	}
-	s.delay = 300 // the network changed meanwhile
+	s.delay = 300 // the network delay changed during the pause
 	r.Switch(0)
 	after, ok := r.Next(s.frame(100*period, 1, true)[0])
 	if !ok || after.Seq != before.Seq+1 || after.Timestamp-before.Timestamp != 100*period*ticks {
@@ -85,7 +85,7 @@ func TestPauseKeepsTheTimeline(t *testing.T) {
 	}
 }
 
-// A clock pair of the current encoding is converted to the subscriber's timestamps.
+// A clock mapping for the current encoding is converted to the subscriber's timeline.
 func TestMapClock(t *testing.T) {
 	r, a, b := newVP8(), newStream(0), newStream(1)
 	if _, ok := r.MapClock(a.clock(0)); ok {
@@ -95,15 +95,15 @@ func TestMapClock(t *testing.T) {
 	r.Switch(1)
 	o, _ := r.Next(b.frame(100, 1, true)[0])
 	if at, ok := r.MapClock(b.clock(100)); !ok || at != o.Timestamp {
-		t.Fatalf("%d, %v; the picture of that instant has %d", at, ok, o.Timestamp)
+		t.Fatalf("%d, %v; the frame of that instant has %d", at, ok, o.Timestamp)
 	}
 	if _, ok := r.MapClock(a.clock(100)); ok {
 		t.Fatal("the clock of another encoding")
 	}
 }
 
-// Late packets and retransmissions of too old an epoch are not sent, because their timestamps are
-// unknown.
+// Late packets and retransmissions from an expired epoch are not sent, because their timestamp offset is no longer
+// known.
 func TestOldEpochsAreForgotten(t *testing.T) {
 	r, streams := newVP8(), []*stream{newStream(0), newStream(1)}
 	lost := streams[0].frame(0, 3, true)
