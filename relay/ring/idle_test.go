@@ -2,9 +2,9 @@ package ring
 
 import "testing"
 
-// A stream that was idle continues with its next packet, whatever sequence number it has by
-// then: far ahead, or wrapped around to ones that were seen.
-func TestIdleStreamGoesOn(t *testing.T) {
+// An idle stream resumes at its next packet regardless of the sequence number, which may be far ahead or may have
+// wrapped around to one already seen.
+func TestIdleStreamResumes(t *testing.T) {
 	for _, ahead := range []uint16{1, 2999, 3001, 20000, 40000, 65526, 65535} {
 		r := New(16, 2*second)
 		for i := range uint16(10) {

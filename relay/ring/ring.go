@@ -1,9 +1,9 @@
-// Package ring stores the last packets of one encoding. From them the nearest node answers
-// NACKs, and a new subscriber gets all packets since the last keyframe.
+// Package ring buffers the most recent packets of one encoding. The buffer lets the nearest node answer NACKs and
+// replay everything since the last keyframe to a new subscriber.
 //
-// A ring limits the number and the age of packets, detects duplicates and late packets, and
-// counts lost ones although sequence numbers wrap and packets are reordered (RFC 3550 appendix
-// A.1). Whatever the sequence numbers are, a packet costs at most one pass through the ring.
+// A ring limits the number and age of its packets, detects duplicate and late packets, and counts lost packets
+// correctly despite sequence number wraparound and reordering (RFC 3550 appendix A.1). For any sequence number,
+// handling a packet costs at most one pass over the ring.
 package ring
 
 import (
@@ -12,56 +12,55 @@ import (
 	"maille/relay"
 )
 
-// Verdict is what Put does with a packet, from its sequence number.
+// Verdict is the result of Put, which depends on the packet's sequence number.
 type Verdict uint8
 
 const (
-	Fresh     Verdict = iota // stored: newer than all before
-	Filled                   // stored: late or retransmitted, fills a gap
-	Duplicate                // not stored: arrived before
+	Fresh     Verdict = iota // stored: newer than all earlier packets
+	Filled                   // stored: a late or retransmitted packet that fills a gap
+	Duplicate                // not stored: already received
 	Late                     // not stored: too old for the ring, or too far ahead
 )
 
-// maxJump is how far a sequence number may be ahead and still belong to the same stream
-// (MAX_DROPOUT of RFC 3550 appendix A.1). One that is farther ahead restarts the ring, but only
-// if the next packet continues from it.
+// maxJump is the largest forward jump in sequence numbers that is accepted within a stream (MAX_DROPOUT in RFC 3550
+// appendix A.1). A larger jump restarts the ring, but only if the next packet continues from it.
 const maxJump = 3000
 
-// After a pause of idle nanoseconds the ring restarts: the sequence numbers may have wrapped
-// meanwhile. Speakers who are silent and encodings that nobody watches pause for minutes.
-const idle = 10 * 1e9
+// The ring restarts after a pause of idleTimeout nanoseconds, because the sequence numbers may have wrapped in the
+// meantime. Silent speakers and unwatched encodings can pause for minutes.
+const idleTimeout = 10 * 1e9
 
 // Ring holds packets of one sequence space. It is not safe for concurrent use.
 type Ring struct {
 	slots []slot
 	mask  int64
-	age   int64 // nanoseconds a packet is kept
+	age   int64 // maximum packet age in nanoseconds
 
 	started bool
 	ssrc    uint32
-	arrived int64 // when the last packet came
-	tail    int64 // packets below are not stored
+	arrived int64 // arrival time of the last packet
+	tail    int64 // lowest extended sequence number that may still be stored
 	newest  int64 // extended sequence number of the newest packet
 
 	first    int64  // extended sequence number of the first packet since the last restart
-	received uint64 // packets since first, without duplicates
+	received uint64 // packets received since first, excluding duplicates
 	lost     uint64 // packets lost before the last restart
 
-	// The last packet was out of range. The ring restarts if the next one follows it.
+	// suspicious is true if the last packet was out of range, and suspect is its sequence number. The ring restarts if
+	// the next packet follows it.
 	suspect    uint16
 	suspicious bool
 }
 
-// slot keeps the number of its packet after that was released for its age, to detect
-// duplicates.
+// slot holds one packet. It keeps the sequence number after the packet expires, so that duplicates are still detected.
 type slot struct {
 	ext     int64 // extended sequence number, -1 if unused
 	p       *relay.Packet
-	omitted bool // no packet: it was not sent on purpose
+	omitted bool // the packet was deliberately omitted upstream
 }
 
-// New returns a ring of at least size packets (rounded up to a power of two), none
-// kept longer than age nanoseconds after it arrived.
+// New returns a ring that holds at least size packets (rounded up to a power of two) and keeps each for at most age
+// nanoseconds after its arrival.
 func New(size int, age int64) *Ring {
 	n := 1 << bits.Len(uint(max(size, 2)-1))
 	r := &Ring{slots: make([]slot, n), mask: int64(n - 1), age: age}
@@ -71,12 +70,12 @@ func New(size int, age int64) *Ring {
 	return r
 }
 
-// Put stores and retains p if it is Fresh or Filled. It takes the time from p.Arrived.
+// Put stores and retains p if the verdict is Fresh or Filled. It uses p.Arrived as the current time.
 func (r *Ring) Put(p *relay.Packet) Verdict {
 	switch {
 	case !r.started:
 		r.start(p, 1<<16|int64(p.Seq))
-	case p.SSRC != r.ssrc || p.Arrived-r.arrived > idle:
+	case p.SSRC != r.ssrc || p.Arrived-r.arrived > idleTimeout:
 		r.restart(p)
 	default:
 		ahead := int64(int16(p.Seq - uint16(r.newest)))
@@ -129,12 +128,12 @@ func (r *Ring) store(p *relay.Packet, ext int64) {
 	r.expire(p.Arrived)
 }
 
-// omit marks the n numbers before ext as not sent on purpose.
+// omit marks the n sequence numbers before ext as deliberately omitted.
 func (r *Ring) omit(ext, n int64) {
 	for i := int64(1); i <= n && ext-i >= r.first && ext-i > r.newest-int64(len(r.slots)); i++ {
 		s := &r.slots[(ext-i)&r.mask]
 		if s.ext == ext-i {
-			return // the numbers before it were marked when it was stored
+			return // earlier numbers were marked when this slot was filled
 		}
 		if s.p != nil {
 			s.p.Release()
@@ -173,8 +172,8 @@ func (r *Ring) start(p *relay.Packet, ext int64) {
 	r.newest, r.tail, r.first, r.received = ext, ext, ext, 1
 }
 
-// restart begins a new sequence space with p. Its extended numbers are far from the old ones, so
-// no slot can belong to both.
+// restart starts a new sequence space at p. The new extended sequence numbers are far from the old ones, so no slot can
+// match both.
 func (r *Ring) restart(p *relay.Packet) {
 	lost := r.Lost()
 	r.Clear()
@@ -182,8 +181,8 @@ func (r *Ring) restart(p *relay.Packet) {
 	r.start(p, (r.newest>>16+2)<<16|int64(p.Seq))
 }
 
-// Get returns the packet with this sequence number, retained for the caller, or
-// nil if the ring does not have it.
+// Get returns the packet with the given sequence number, or nil if it is not stored. The caller must release the
+// packet.
 func (r *Ring) Get(seq uint16) *relay.Packet {
 	s := r.slot(seq)
 	if s == nil || s.p == nil {
@@ -193,8 +192,7 @@ func (r *Ring) Get(seq uint16) *relay.Packet {
 	return s.p
 }
 
-// Lacks reports whether the packet never arrived although the ring could store it. Then it is
-// worth a NACK.
+// Lacks reports whether the packet is within the ring's range but never arrived, which makes it worth a NACK.
 func (r *Ring) Lacks(seq uint16) bool {
 	if !r.started {
 		return false
@@ -214,17 +212,16 @@ func (r *Ring) slot(seq uint16) *slot {
 	return nil
 }
 
-// Omitted reports whether the packet was not sent on purpose.
+// Omitted reports whether the packet was deliberately omitted upstream.
 func (r *Ring) Omitted(seq uint16) bool {
 	s := r.slot(seq)
 	return s != nil && s.omitted
 }
 
-// Newest returns the newest sequence number, false if there was none.
+// Newest returns the newest sequence number. It returns false if no packet has arrived yet.
 func (r *Ring) Newest() (uint16, bool) { return uint16(r.newest), r.started }
 
-// Lost returns how many packets between the first and the newest one never arrived, for any
-// reason.
+// Lost returns the number of packets between the first and the newest that never arrived, for any reason.
 func (r *Ring) Lost() uint64 {
 	if !r.started {
 		return r.lost
@@ -232,7 +229,7 @@ func (r *Ring) Lost() uint64 {
 	return r.lost + uint64(r.newest-r.first+1) - r.received
 }
 
-// Clear releases all packets. The counters remain.
+// Clear releases all packets but keeps the counters.
 func (r *Ring) Clear() {
 	for i := range r.slots {
 		if p := r.slots[i].p; p != nil {

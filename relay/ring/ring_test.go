@@ -15,7 +15,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const second = 1e9
 
-// put offers a packet the way a track does: the ring retains, the caller releases.
+// put inserts a packet as a track does: the ring retains it and the caller releases its own reference.
 func put(r *Ring, seq uint16, change func(*relay.Packet)) Verdict {
 	p := relay.NewPacket()
 	defer p.Release()
@@ -40,7 +40,7 @@ func has(r *Ring, seq uint16) bool {
 }
 
 func TestVerdicts(t *testing.T) {
-	const base = 65530 // so that every case wraps
+	const base = 65530 // makes the sequence numbers wrap in every case
 	for _, tt := range []struct {
 		name string
 		in   []int // relative to base
@@ -76,8 +76,8 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// A leap as far as what was left out is no leap, however far it is.
-func TestLeapOverWhatWasLeftOut(t *testing.T) {
+// A jump of any size is accepted if it is fully accounted for by omitted packets.
+func TestJumpOverOmittedPackets(t *testing.T) {
 	r := New(16, second)
 	put(r, 65000, nil)
 	for _, ahead := range []uint16{17, 3001, 20000, 32767} {
@@ -91,8 +91,7 @@ func TestLeapOverWhatWasLeftOut(t *testing.T) {
 	}
 }
 
-// A ring behaves like a set of the numbers within its reach, whatever loss, reorder
-// and repetition do.
+// Under any loss, reordering and duplication, a ring behaves like the set of sequence numbers within its window.
 func TestAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		size := 1 << rapid.IntRange(1, 6).Draw(t, "log size")
@@ -154,18 +153,18 @@ func TestAge(t *testing.T) {
 		t.Fatal("only the oldest is past its age")
 	}
 	if put(r, 1, at(second+1)) != Duplicate {
-		t.Fatal("let go, and forgotten that it came")
+		t.Fatal("a duplicate of an expired packet was not detected")
 	}
 	if put(r, 3, at(second+1)) != Filled {
 		t.Fatal("the gap is still open")
 	}
 	put(r, 5, at(10*second))
 	if has(r, 2) || has(r, 3) || has(r, 4) || !has(r, 5) {
-		t.Fatal("only the newest is young")
+		t.Fatal("want only the newest packet to be unexpired")
 	}
 }
 
-func TestAnotherSourceBeginsAnew(t *testing.T) {
+func TestNewSSRCRestartsRing(t *testing.T) {
 	r := New(16, second)
 	put(r, 10, ssrc(1))
 	put(r, 12, ssrc(1))
@@ -183,7 +182,7 @@ func TestAnotherSourceBeginsAnew(t *testing.T) {
 func TestOmitted(t *testing.T) {
 	r := New(16, second)
 	put(r, 65534, nil)
-	put(r, 2, after(2)) // 65535 is lost, 0 and 1 were left out
+	put(r, 2, after(2)) // 65535 is lost; 0 and 1 were omitted
 	if r.Lost() != 1 || !r.Omitted(0) || !r.Omitted(1) || r.Omitted(65535) || r.Omitted(2) {
 		t.Fatalf("lost %d", r.Lost())
 	}
@@ -191,10 +190,10 @@ func TestOmitted(t *testing.T) {
 		t.Fatal("only what was lost is lacking")
 	}
 	if put(r, 1, nil) != Filled || !has(r, 1) || r.Lost() != 1 || r.Omitted(1) {
-		t.Fatal("one left out may come after all")
+		t.Fatal("an omitted packet that arrived anyway was not stored")
 	}
 	if put(r, 20, after(65535)) != Fresh || r.Lost() != 1+2 {
-		t.Fatalf("lost %d: no more is filed than the ring reaches", r.Lost())
+		t.Fatalf("lost %d: omitted packets must be recorded only within the ring's window", r.Lost())
 	}
 }
 
@@ -212,8 +211,7 @@ func TestLacks(t *testing.T) {
 	}
 }
 
-// In the steady state packets go back to the pool: a reference kept by mistake would
-// show as an allocation per packet.
+// In the steady state, every packet returns to the pool. A leaked reference would show up as one allocation per packet.
 func TestNothingLeaks(t *testing.T) {
 	r := New(16, second)
 	var seq uint16
