@@ -7,19 +7,19 @@ import (
 	"maille/relay"
 )
 
-type nothing struct{}
+type nopSink struct{}
 
-func (nothing) Push(*relay.Packet) {}
-func (nothing) Clock(relay.Clock)  {}
-func (nothing) Close()             {}
+func (nopSink) Push(*relay.Packet) {}
+func (nopSink) Clock(relay.Clock)  {}
+func (nopSink) Close()             {}
 
 // pusher returns a function that pushes the next packet into a track with n sinks. The ring is
 // already full.
 func pusher(t testing.TB, n int) func() {
 	track := newTrack(t)
-	track.SetSource(quiet{})
+	track.SetSource(nopSource{})
 	for range n {
-		track.Attach(nothing{}, relay.AllLayers)
+		track.Attach(nopSink{}, relay.AllLayers)
 	}
 	var seq uint16
 	push := func() {
@@ -36,10 +36,10 @@ func pusher(t testing.TB, n int) func() {
 	return push
 }
 
-// Push allocates nothing, however many sinks there are.
+// Push does not allocate, regardless of the number of sinks.
 func TestPushAllocatesNothing(t *testing.T) {
 	if raceEnabled {
-		t.Skip("the race detector makes pools forget")
+		t.Skip("the race detector makes sync.Pool drop items")
 	}
 	for _, n := range []int{0, 1, 10, 150} {
 		push := pusher(t, n)

@@ -2,40 +2,39 @@ package track
 
 import "maille/relay"
 
-// A keyframe is as large as three to ten other frames. So every node limits the requests for
-// them: to one in keyframeWindow for each spatial layer, and to as many that keyframes take
-// keyframeShare of its bitrate. Otherwise many subscribers with loss would lower the quality of
-// all other frames. After keyframeLongest a request always passes, so that new subscribers do not
-// wait longer.
+// A keyframe is three to ten times as large as other frames, so every node rate-limits keyframe requests. It forwards
+// at most one per keyframeWindow for each spatial layer, and few enough that keyframes use at most keyframeShare of the
+// layer's bitrate. Otherwise, many subscribers with packet loss would degrade the quality of all other frames. A
+// request is always forwarded after keyframeMaxInterval, which bounds how long a new subscriber waits.
 const (
-	keyframeWindow  = 500 * 1e6  // nanoseconds
-	keyframeLongest = 4000 * 1e6 // nanoseconds
-	keyframeShare   = 0.25
-	keyframeRate    = 2 * 1e9 // nanoseconds over which the bitrate of a layer is measured
+	keyframeWindow      = 500 * 1e6  // nanoseconds
+	keyframeMaxInterval = 4000 * 1e6 // nanoseconds
+	keyframeShare       = 0.25
+	keyframeRateWindow  = 2 * 1e9 // nanoseconds over which a layer's bitrate is measured
 )
 
-// keyframeCost measures which share of the bitrate of one encoding keyframes take.
+// keyframeCost measures the size of an encoding's keyframes relative to its bitrate.
 type keyframeCost struct {
-	began   int64   // start of the current measurement, 0 before the first packet
-	bytes   int     // bytes in the current measurement
-	rate    float64 // bytes per nanosecond in the previous measurement, 0 if there is none
-	key     int     // size of the newest keyframe in bytes
-	picture uint32  // timestamp of the newest keyframe
+	start     int64   // start of the current measurement, 0 before the first packet
+	bytes     int     // bytes in the current measurement
+	rate      float64 // bytes per nanosecond in the previous measurement, 0 if there is none
+	key       int     // size of the newest keyframe in bytes
+	timestamp uint32  // timestamp of the newest keyframe
 }
 
-// note counts one packet.
-func (c *keyframeCost) note(p *relay.Packet) {
-	switch span := p.Arrived - c.began; {
-	case c.began == 0:
-		c.began = p.Arrived
-	case span >= keyframeRate:
-		c.rate, c.began, c.bytes = float64(c.bytes)/float64(span), p.Arrived, 0
+// record accounts for one packet.
+func (c *keyframeCost) record(p *relay.Packet) {
+	switch span := p.Arrived - c.start; {
+	case c.start == 0:
+		c.start = p.Arrived
+	case span >= keyframeRateWindow:
+		c.rate, c.start, c.bytes = float64(c.bytes)/float64(span), p.Arrived, 0
 	}
 	c.bytes += len(p.Payload)
 	switch {
-	case p.Keyframe && (c.key == 0 || p.Timestamp != c.picture):
-		c.key, c.picture = len(p.Payload), p.Timestamp
-	case c.key > 0 && p.Timestamp == c.picture:
+	case p.Keyframe && (c.key == 0 || p.Timestamp != c.timestamp):
+		c.key, c.timestamp = len(p.Payload), p.Timestamp
+	case c.key > 0 && p.Timestamp == c.timestamp:
 		c.key += len(p.Payload)
 	}
 }
@@ -45,23 +44,22 @@ func (c *keyframeCost) gap() int64 {
 	if c.rate == 0 {
 		return keyframeWindow
 	}
-	return int64(min(max(float64(c.key)/(keyframeShare*c.rate), keyframeWindow), keyframeLongest))
+	return int64(min(max(float64(c.key)/(keyframeShare*c.rate), keyframeWindow), keyframeMaxInterval))
 }
 
-// keyframeBudget decides when the source is asked for a keyframe. A request too soon after the
-// last one is delayed, and dropped if a keyframe arrives before it is due. Times are in
-// nanoseconds.
+// keyframeBudget decides when to request a keyframe from the source. A request that comes too soon after the previous
+// one is deferred, and is discarded if a keyframe arrives in the meantime. Times are in nanoseconds.
 type keyframeBudget struct {
 	layers [relay.MaxSpatial]struct {
 		asked   bool
-		at      int64 // time of the last request to the source, valid if asked
-		window  int64 // minimum time from at to the next request
-		pending bool  // a request is delayed
+		at      int64 // time of the last request to the source; valid if asked is true
+		window  int64 // minimum time between requests
+		pending bool  // a request has been deferred
 	}
 }
 
-// request reports whether to send a request for the layer at once. gap is the minimum time
-// between its keyframes.
+// request reports whether a request for the layer should be sent immediately. gap is the minimum time between the
+// layer's keyframes.
 func (b *keyframeBudget) request(now int64, spatial uint8, gap int64) bool {
 	l := &b.layers[spatial]
 	l.window = max(gap, keyframeWindow)
@@ -73,13 +71,13 @@ func (b *keyframeBudget) request(now int64, spatial uint8, gap int64) bool {
 	return true
 }
 
-// remember delays a request until the track has a source.
+// remember defers a request until the track has a source.
 func (b *keyframeBudget) remember(spatial uint8) { b.layers[spatial].pending = true }
 
-// arrived drops the delayed request for the layer, because a keyframe has arrived.
+// arrived discards the layer's deferred request, because a keyframe has arrived.
 func (b *keyframeBudget) arrived(spatial uint8) { b.layers[spatial].pending = false }
 
-// due reports whether to send a delayed request now, and counts it as sent.
+// due reports whether a deferred request should be sent now, and if so records it as sent.
 func (b *keyframeBudget) due(now int64, spatial uint8) bool {
 	l := &b.layers[spatial]
 	if !l.pending || l.asked && now-l.at < l.window {
@@ -89,7 +87,7 @@ func (b *keyframeBudget) due(now int64, spatial uint8) bool {
 	return true
 }
 
-// next returns when the first delayed request is due, or never.
+// next returns the time at which the earliest deferred request is due, or never if there is none.
 func (b *keyframeBudget) next() int64 {
 	at := int64(never)
 	for i := range b.layers {

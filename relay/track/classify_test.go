@@ -9,7 +9,7 @@ import (
 	"maille/relay/audio"
 )
 
-// odd classifies packets with odd numbers as silent.
+// odd classifies packets with odd sequence numbers as silent.
 type odd struct{ seen int }
 
 func (o *odd) Classify(p *relay.Packet) {
@@ -17,8 +17,8 @@ func (o *odd) Classify(p *relay.Packet) {
 	p.Temporal = uint8(p.Seq & 1)
 }
 
-// Each sink gets the layers that it wants, as the classifier sets them. Silent packets that nobody
-// wants are counted as silent.
+// Each sink receives the layers that it wants, as assigned by the classifier. Silent packets that no sink wants are
+// counted under the drop reason "silent".
 func TestClassifier(t *testing.T) {
 	tr := New("TR_A", relay.Audio, "audio/opus", WithClock(func() int64 { return 1 }))
 	defer tr.Close()
@@ -48,15 +48,15 @@ func TestClassifier(t *testing.T) {
 	}
 }
 
-// A classifier causes no allocation.
+// Using a classifier adds no allocations.
 func TestPushThroughAGateAllocatesNothing(t *testing.T) {
 	if raceEnabled {
-		t.Skip("the race detector makes pools forget")
+		t.Skip("the race detector makes sync.Pool drop items")
 	}
 	tr := New("TR_A", relay.Audio, "audio/opus")
-	tr.SetSource(quiet{})
+	tr.SetSource(nopSource{})
 	tr.SetClassifier(audio.NewGate(audio.NewRanking(3).Add("a", false), new(audio.Meter)))
-	tr.Attach(nothing{}, relay.Layer(0, audio.Loud))
+	tr.Attach(nopSink{}, relay.Layer(0, audio.Loud))
 	var seq uint16
 	push := func() {
 		seq++

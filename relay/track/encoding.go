@@ -9,65 +9,63 @@ import (
 )
 
 const (
-	// Sizes of a ring in packets: for video two seconds at 3 Mbit/s and some bursts, for audio
-	// five seconds of 20 ms frames. Packets older than ringAge are useful for no retransmission
-	// and no replay.
+	// Ring sizes in packets. The video ring holds two seconds at 3 Mbit/s with room for bursts, and the audio ring
+	// holds five seconds of 20 ms frames. Packets older than ringAge are too old for retransmission or replay.
 	videoRing = 1024
 	audioRing = 256
 	ringAge   = 2 * 1e9 // nanoseconds
 
-	// Up to these limits a new subscriber gets the packets since the last keyframe. Beyond them a
-	// new keyframe is cheaper.
+	// Within these limits, the packets since the last keyframe are replayed to a new subscriber. Beyond them,
+	// requesting a new keyframe is cheaper.
 	gopAge   = 2 * 1e9 // nanoseconds
 	gopBytes = 256 << 10
 )
 
-// encoding is one simulcast stream of a track: its own SSRC and sequence space.
+// encoding is one simulcast stream of a track, with its own SSRC and sequence number space.
 type encoding struct {
-	// turn is held while one packet is passed to all sinks and while packets are replayed, so
-	// that a sink gets them in order. It is locked before mu.
-	turn sync.Mutex
-	// muted is true from the first packet that Mute drops to the next keyframe that passes;
-	// guarded by turn.
+	// deliverMu is held while a packet is delivered to the sinks and during a replay, so that each sink receives
+	// packets in order. It must be acquired before mu.
+	deliverMu sync.Mutex
+	// muted is true from the first packet dropped because of Mute until the next forwarded keyframe. It is guarded by
+	// deliverMu.
 	muted bool
 
 	packets, bytes, keyframes, duplicates atomic.Uint64
 
-	mu     sync.Mutex // guards all below
-	ring   *ring.Ring // nil before the first packet and after the end of the track
+	mu     sync.Mutex // guards the fields below
+	ring   *ring.Ring // nil before the first packet and after the track is closed
 	gop    group
 	cost   keyframeCost
 	nacks  *upstreamNACKs // nil before the first missing packet
 	closed bool
 }
 
-// group is the group of pictures (GOP) that began with the last keyframe. Packets may be missing
-// in it.
+// group is the group of pictures (GOP) that starts at the last keyframe. Some of its packets may be missing.
 type group struct {
 	known     bool
 	start     uint16 // first sequence number of the keyframe
-	timestamp uint32 // of the keyframe
-	began     int64  // when the keyframe arrived
+	timestamp uint32 // RTP timestamp of the keyframe
+	arrived   int64  // when the keyframe arrived
 	bytes     int
 }
 
-// note adds a packet and reports whether it begins a new group.
-func (g *group) note(p *relay.Packet, fresh bool) (began bool) {
+// add adds a packet to the group and reports whether the packet starts a new group.
+func (g *group) add(p *relay.Packet, fresh bool) (isNew bool) {
 	if p.Keyframe {
 		ahead := int16(p.Seq - g.start)
 		switch {
 		case !g.known || p.Timestamp != g.timestamp && (fresh || ahead > 0):
-			*g = group{known: true, start: p.Seq, timestamp: p.Timestamp, began: p.Arrived}
-			began = true
+			*g = group{known: true, start: p.Seq, timestamp: p.Timestamp, arrived: p.Arrived}
+			isNew = true
 		case p.Timestamp == g.timestamp && ahead < 0:
 			g.start = p.Seq // the packets of the keyframe were reordered
 		}
 	}
 	g.bytes += len(p.Payload)
-	return began
+	return isNew
 }
 
-// put stores the packet in the ring and updates what is known about keyframes.
+// put stores the packet in the ring and updates the keyframe state.
 func (e *encoding) put(p *relay.Packet, size int) ring.Verdict {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -79,8 +77,8 @@ func (e *encoding) put(p *relay.Packet, size int) ring.Verdict {
 	}
 	verdict := e.ring.Put(p)
 	if verdict == ring.Fresh || verdict == ring.Filled {
-		e.cost.note(p)
-		if e.gop.note(p, verdict == ring.Fresh) {
+		e.cost.record(p)
+		if e.gop.add(p, verdict == ring.Fresh) {
 			e.keyframes.Add(1)
 		}
 	}
@@ -96,7 +94,7 @@ func (e *encoding) lookup(seq uint16) *relay.Packet {
 	return e.ring.Get(seq)
 }
 
-// misses returns those of seqs that the source should be asked for now.
+// misses returns the subset of seqs that should be requested from the source now.
 func (e *encoding) misses(now int64, seqs []uint16) []uint16 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -118,8 +116,8 @@ func (e *encoding) misses(now int64, seqs []uint16) []uint16 {
 	return out
 }
 
-// sinceKeyframe returns the packets since the last keyframe, oldest first and retained. It
-// returns nil if there was no keyframe, if they exceed gopAge or gopBytes, or if one is missing.
+// sinceKeyframe returns the packets since the last keyframe, oldest first. The caller must release them. It returns nil
+// if there has been no keyframe, if the packets exceed gopAge or gopBytes, or if any is missing.
 func (e *encoding) sinceKeyframe(now int64) []*relay.Packet {
 	if e.replayBytes(now) == 0 {
 		return nil
@@ -152,12 +150,11 @@ func (e *encoding) sinceKeyframe(now int64) []*relay.Packet {
 	return packets
 }
 
-// replayBytes returns the size of the packets since the last keyframe, 0 if they must not be
-// replayed.
+// replayBytes returns the total size of the packets since the last keyframe, or 0 if they must not be replayed.
 func (e *encoding) replayBytes(now int64) int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.ring == nil || !e.gop.known || e.gop.bytes > gopBytes || now-e.gop.began > gopAge {
+	if e.ring == nil || !e.gop.known || e.gop.bytes > gopBytes || now-e.gop.arrived > gopAge {
 		return 0
 	}
 	return e.gop.bytes

@@ -5,49 +5,49 @@ import "maille/relay"
 // Demand returns the layers that at least one sink wants.
 func (t *Track) Demand() relay.LayerSet { return relay.LayerSet(t.demand.Load()) }
 
-// SetSource sets or replaces the source of the track; nil removes it. The new source gets the
-// demand at once. The caller must end the old source, which gets no call.
+// SetSource sets or replaces the track's source, or removes it if s is nil. The new source is sent the current demand
+// immediately. The old source is not notified, so the caller must shut it down.
 func (t *Track) SetSource(s relay.Source) {
 	t.mu.Lock()
-	t.source, t.fresh = s, true
+	t.source, t.newSource = s, true
 	t.mu.Unlock()
-	t.tellSource()
+	t.notifySource()
 }
 
-// demandLinger is how long the source is still asked for a layer that no sink wants any more, in
-// nanoseconds. People often return to a view that they have just left, and then need no
-// keyframe. A layer that a sink begins to want is requested at once.
+// demandLinger is how long, in nanoseconds, a layer stays subscribed at the source after no sink wants it. Users often
+// return to a view that they have just left, and the delay saves them a keyframe. Newly wanted layers are requested
+// immediately.
 const demandLinger = 1500 * 1e6
 
-// tellSource calls Source.Demand if the demand has changed. It does so without mu, but in one
-// goroutine at a time, so that the last call has the newest demand.
-func (t *Track) tellSource() {
+// notifySource calls Source.Demand if the demand has changed. The call is made without holding mu, but by only one
+// goroutine at a time, so that the last call always carries the latest demand.
+func (t *Track) notifySource() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.telling {
+	if t.notifying {
 		return
 	}
-	t.telling = true
+	t.notifying = true
 	for t.source != nil {
 		next := t.nextDemand()
-		if !t.fresh && next == t.told {
+		if !t.newSource && next == t.sentDemand {
 			break
 		}
 		source := t.source
-		t.told, t.fresh = next, false
+		t.sentDemand, t.newSource = next, false
 		t.meter.demand.set(next)
 		t.mu.Unlock()
 		source.Demand(next)
 		t.mu.Lock()
 	}
-	t.telling = false
+	t.notifying = false
 }
 
-// nextDemand returns the demand for the source; the caller holds mu. Layers are removed only
-// after demandLinger, when Push calls tellSource for the next packet.
+// nextDemand returns the demand to send to the source. Layers are removed only after demandLinger, when Push calls
+// notifySource for a later packet. The caller must hold mu.
 func (t *Track) nextDemand() relay.LayerSet {
 	want := t.Demand()
-	if t.fresh || t.closed || t.told&^want == 0 {
+	if t.newSource || t.closed || t.sentDemand&^want == 0 {
 		t.lowerAt.Store(never)
 		return want
 	}
@@ -58,11 +58,11 @@ func (t *Track) nextDemand() relay.LayerSet {
 		t.lowerAt.Store(never)
 		return want
 	}
-	return t.told | want
+	return t.sentDemand | want
 }
 
-// Resend asks the source for packets that Lookup did not find. However many sinks call it, each
-// missing packet is requested at most once in 50 ms and three times in all.
+// Resend requests packets that Lookup did not find from the source. Regardless of how many sinks call it, each missing
+// packet is requested at most once every 50 ms and at most three times in total.
 func (t *Track) Resend(encoding uint8, seqs []uint16) {
 	if encoding >= relay.MaxSpatial {
 		return
@@ -76,8 +76,8 @@ func (t *Track) Resend(encoding uint8, seqs []uint16) {
 	}
 }
 
-// Broken is for a source that has lost packets of an encoding for good. It asks for a keyframe if a
-// sink wants the encoding, seconds before a browser would.
+// Broken is called by a source that has permanently lost packets of an encoding. If any sink wants the encoding, Broken
+// requests a keyframe, seconds earlier than a browser would.
 func (t *Track) Broken(encoding uint8) {
 	if demand := t.Demand(); demand.HasSpatial(encoding) || demand != relay.NoLayers && t.meter.layered.Load() {
 		t.keyframe(encoding)
@@ -102,18 +102,18 @@ func (t *Track) keyframe(spatial uint8) {
 	}
 }
 
-// keyframeGap is the least time between two keyframes of a layer.
+// keyframeGap returns the minimum time between two keyframes of a layer.
 func (t *Track) keyframeGap(spatial uint8) int64 {
 	e := &t.encodings[spatial]
 	if e.packets.Load() == 0 {
-		e = &t.encodings[0] // SVC: all layers in one stream
+		e = &t.encodings[0] // with SVC, all layers are in encoding 0
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.cost.gap()
 }
 
-// keyframeArrived drops delayed requests for a keyframe of the layer.
+// keyframeArrived discards any deferred keyframe request for the layer.
 func (t *Track) keyframeArrived(spatial uint8) {
 	if t.keyframeDue.Load() == never {
 		return
@@ -124,7 +124,7 @@ func (t *Track) keyframeArrived(spatial uint8) {
 	t.mu.Unlock()
 }
 
-// sendDue sends the delayed keyframe requests that are due.
+// sendDue sends the deferred keyframe requests that are due.
 func (t *Track) sendDue(now int64) {
 	var due [relay.MaxSpatial]bool
 	t.mu.Lock()

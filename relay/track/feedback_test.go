@@ -24,8 +24,8 @@ func TestDemandIsTheUnion(t *testing.T) {
 	equal(t, "its successor", src.demands, []relay.LayerSet{relay.UpTo(0, 1) | relay.UpTo(1, 0)})
 }
 
-// The source is asked for more layers at once, and for fewer after demandLinger.
-func TestDemandFallsLate(t *testing.T) {
+// New layers are requested from the source immediately, and unwanted layers are removed after demandLinger.
+func TestDemandLingers(t *testing.T) {
 	now := int64(1e9)
 	track := newTrack(t, WithClock(func() int64 { return now }))
 	src := &source{}
@@ -41,12 +41,12 @@ func TestDemandFallsLate(t *testing.T) {
 	arrive()
 	equal(t, "just after", last(), relay.Spatial(2)|relay.Spatial(0))
 	now += demandLinger / 2
-	tap.Want(relay.Spatial(2)) // flips back
+	tap.Want(relay.Spatial(2)) // switch back
 	arrive()
 	equal(t, "after flipping back", last(), relay.Spatial(2)|relay.Spatial(0))
 	now += demandLinger
 	arrive()
-	equal(t, "the small one is let go", last(), relay.Spatial(2))
+	equal(t, "the low layer is removed", last(), relay.Spatial(2))
 	n := len(src.demands)
 	tap.Want(relay.NoLayers)
 	now += demandLinger - 1
@@ -59,8 +59,8 @@ func TestDemandFallsLate(t *testing.T) {
 	equal(t, "someone does", last(), relay.Spatial(1))
 }
 
-// If the demand changes during Source.Demand, the last call has the newest demand.
-func TestSourceActsWithinDemand(t *testing.T) {
+// If the demand changes during a call to Source.Demand, the last call carries the latest demand.
+func TestDemandChangesDuringDemandCall(t *testing.T) {
 	track := newTrack(t)
 	tap := track.Attach(&sink{}, relay.Spatial(2))
 	src := &source{}
@@ -73,7 +73,7 @@ func TestSourceActsWithinDemand(t *testing.T) {
 	equal(t, "demands", src.demands, []relay.LayerSet{relay.Spatial(2), relay.Spatial(2) | relay.Spatial(0)})
 }
 
-// A layer whose keyframes are large for its bitrate gets fewer of them.
+// Keyframes are requested less often for a layer whose keyframes are large relative to its bitrate.
 func TestKeyframesTakeAShareOfTheBitrate(t *testing.T) {
 	now := int64(1e9)
 	track := newTrack(t, WithClock(func() int64 { return now }))
@@ -82,7 +82,7 @@ func TestKeyframesTakeAShareOfTheBitrate(t *testing.T) {
 	tap := track.Attach(&sink{}, relay.AllLayers)
 	seq, key := uint16(0), false
 	keyBytes, all := 0, 0
-	for i := range 3000 { // 60 s at 50 packets/s, a request with each
+	for i := range 3000 { // 60 s at 50 packets/s, with a keyframe request after each
 		seq++
 		key = len(src.keyframes) > 0
 		src.keyframes = nil
@@ -113,7 +113,7 @@ func TestKeyframesTakeAShareOfTheBitrate(t *testing.T) {
 	}
 }
 
-func TestKeyframeRequestsBecomeOne(t *testing.T) {
+func TestKeyframeRequestsAreMerged(t *testing.T) {
 	now := int64(0)
 	track := newTrack(t, WithClock(func() int64 { return now }))
 	src := &source{}
@@ -133,7 +133,7 @@ func TestKeyframeRequestsBecomeOne(t *testing.T) {
 		name string
 		at   int64
 		do   func()
-		want int // requests of layer 0 so far
+		want int // total requests for layer 0 so far
 	}{
 		{"149 subscribers at once", 0, func() { ask(149) }, 1},
 		{"not before the window ends", 499, func() { arrive(false) }, 1},
@@ -152,7 +152,7 @@ func TestKeyframeRequestsBecomeOne(t *testing.T) {
 	}
 	tap.Keyframe(1)
 	tap.Keyframe(relay.MaxSpatial)
-	equal(t, "layers are rationed apart", src.keyframes, []uint8{0, 0, 0, 1})
+	equal(t, "layers are rate-limited independently", src.keyframes, []uint8{0, 0, 0, 1})
 }
 
 func TestKeyframeRequestWaitsForASource(t *testing.T) {
@@ -165,8 +165,8 @@ func TestKeyframeRequestWaitsForASource(t *testing.T) {
 	equal(t, "asked with the first packet", src.keyframes, []uint8{2})
 }
 
-// Two requests for keyframes of a layer are never closer than the window. No request is forgotten
-// before a keyframe arrives.
+// Keyframe requests for a layer are always at least keyframeWindow apart, and a deferred request stays pending until it
+// is sent or a keyframe arrives.
 func TestKeyframeBudget(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var b keyframeBudget
@@ -203,7 +203,7 @@ func TestKeyframeBudget(t *testing.T) {
 	})
 }
 
-func TestResendClimbsOnce(t *testing.T) {
+func TestResendRequestsAreMerged(t *testing.T) {
 	now := int64(0)
 	track := newTrack(t, WithClock(func() int64 { return now }))
 	src := &source{}

@@ -2,13 +2,13 @@ package track
 
 import "maille/relay"
 
-// A muted publisher may continue to send: usually black pictures, but a malicious client may send
-// anything. Package audio silences its audio. Its video is dropped by the track on the
-// publisher's node, before it is stored or crosses a link.
+// A muted publisher may keep sending. It usually sends black frames, but a malicious client could send anything.
+// Package audio silences its audio, and the track on the publisher's node drops its video before it is stored or sent
+// over a link.
 
-// Mute makes a video track drop all packets. Mute(false) ends that and requests keyframes; each
-// encoding then passes again from its next keyframe. A muted track forwards no keyframe requests.
-// It does not change the demand, because a publisher would need another round trip to resume.
+// Mute(true) makes a video track drop all packets. Mute(false) unmutes the track and requests keyframes, and each
+// encoding resumes at its next keyframe. A muted track does not forward keyframe requests. Muting does not change the
+// demand, because the publisher would then need an extra round trip to resume.
 func (t *Track) Mute(muted bool) {
 	if t.muted.Swap(muted) == muted || muted {
 		return
@@ -21,7 +21,7 @@ func (t *Track) Mute(muted bool) {
 	}
 }
 
-// dropsMuted reports whether p must be dropped because of Mute. The caller holds e.turn.
+// dropsMuted reports whether p must be dropped because of Mute. The caller must hold e.deliverMu.
 func (t *Track) dropsMuted(e *encoding, p *relay.Packet) bool {
 	if t.muted.Load() {
 		e.muted = true

@@ -6,8 +6,8 @@ import (
 	"maille/relay"
 )
 
-// While its publisher is muted, no packet of a video passes and no keyframe is requested. Then it
-// continues from a keyframe, which is requested until it arrives.
+// While the publisher is muted, no video packets are forwarded and no keyframes are requested. After unmuting, the
+// video resumes at a keyframe, which is requested repeatedly until it arrives.
 func TestMutedVideo(t *testing.T) {
 	now := int64(1e9)
 	track := newTrack(t, WithClock(func() int64 { return now }))
@@ -49,14 +49,14 @@ func TestMutedVideo(t *testing.T) {
 	push(9, false)
 	equal(t, "passed after", len(to.seqs), 20)
 	equal(t, "first after", to.seqs[10], key)
-	equal(t, "told to be left out", omitted, 90)
+	equal(t, "omitted", omitted, 90)
 	equal(t, "drops", track.Stats().Drops, map[string]uint64{"muted": 90})
 	if lost := track.Stats().Encodings[0].Lost; lost != 0 {
 		t.Errorf("%d lost", lost)
 	}
 }
 
-// Each encoding continues from its own keyframe. No keyframe of an unwatched encoding is requested.
+// Each encoding resumes at its own keyframe. No keyframe is requested for an encoding without subscribers.
 func TestMutedSimulcast(t *testing.T) {
 	track := newTrack(t, WithClock(func() int64 { return 1e9 }))
 	from, to := new(source), new(sink)
@@ -79,7 +79,7 @@ func TestMutedSimulcast(t *testing.T) {
 	equal(t, "asked for", from.keyframes, []uint8{0, 1})
 }
 
-// A mute during which no packet arrived drops nothing.
+// If no packet arrives while the track is muted, nothing is dropped.
 func TestMutedBetweenPackets(t *testing.T) {
 	track := newTrack(t)
 	to := new(sink)
@@ -91,10 +91,9 @@ func TestMutedBetweenPackets(t *testing.T) {
 	equal(t, "passed", to.seqs, []uint16{1, 2})
 }
 
-// The next picture passes in full, even if so many packets were dropped that the sequence numbers
-// wrapped, or half of that. Packet.Omitted has 16 bits like the numbers, so it always equals the
-// gap between them.
-func TestMutedForAWrap(t *testing.T) {
+// The first frame after unmuting is forwarded in full, even if the sequence numbers advanced by half or all of their
+// range while muted. Packet.Omitted is 16 bits wide like the sequence numbers, so it always equals the gap.
+func TestMutedAcrossSequenceWrap(t *testing.T) {
 	for _, withheld := range []int{1 << 15, 40_000, 65_500, 1<<16 - 1, 1 << 16, 1<<16 + 1, 100_000, 200_000} {
 		now, track, to := int64(1e9), (*Track)(nil), new(sink)
 		track = newTrack(t, WithClock(func() int64 { return now }))
@@ -114,8 +113,8 @@ func TestMutedForAWrap(t *testing.T) {
 		push(withheld, false)
 		track.Mute(false)
 		to.onPush = func(p *relay.Packet) {
-			if told, shown := p.Omitted, p.Seq-last-1; told != shown {
-				t.Errorf("%d withheld: %d told to be left out before %d, want %d", withheld, told, p.Seq, shown)
+			if omitted, gap := p.Omitted, p.Seq-last-1; omitted != gap {
+				t.Errorf("%d withheld: %d omitted before %d, want %d", withheld, omitted, p.Seq, gap)
 			}
 			last = p.Seq
 		}

@@ -9,52 +9,51 @@ import (
 )
 
 const (
-	// rateEvery is the minimum time between two measurements. Calls of Rates trigger them.
-	rateEvery = 500 * 1e6 // nanoseconds
-	// A rate changes by this share of the difference to the measured one in rateEvery. It falls
-	// slower than it rises, because the next second may need more again.
+	// rateInterval is the minimum time between measurements, which are triggered by calls to Rates.
+	rateInterval = 500 * 1e6 // nanoseconds
+	// Smoothing factors per rateInterval for rising and falling rates. A rate falls more slowly than it rises, because
+	// the bitrate may go back up at any moment.
 	rateUp, rateDown = 0.25, 0.15
-	// After a pause of rateSilent, or after nobody wanted it, a layer restarts with a keyframe.
-	// The keyframe is not measured, because it is several times as large as the frames after it.
-	rateSilent = 2e9 // nanoseconds
-	// The first rate of a layer needs rateSettle, and rateWindows in which packets arrived. A
-	// layer that is wanted only for a moment gets no rate.
+	// After a pause of rateIdleTimeout, or after a period without subscribers, a layer restarts with a keyframe. That
+	// keyframe is excluded from the measurement, because it is several times as large as the frames that follow.
+	rateIdleTimeout = 2e9 // nanoseconds
+	// A layer's first rate is computed only after rateSettle has passed and packets have arrived in rateWindows
+	// windows. A layer that is wanted only briefly is not measured.
 	rateSettle  = 1e9 // nanoseconds
 	rateWindows = 3
-	// packetOverhead is the size in bytes of all headers of a packet: RTP and its extensions,
-	// encryption, UDP and IP.
+	// packetOverhead is the per-packet overhead in bytes: the RTP header and extensions, encryption, UDP and IP.
 	packetOverhead = 66
 )
 
-// Rates are the bitrates of each spatial and temporal layer alone, in bytes per second with all
-// headers. A layer that is not sent keeps its last rate.
+// Rates holds the bitrate of each individual spatial and temporal layer in bytes per second, including all headers. A
+// layer that is not being sent keeps its last measured rate.
 type Rates [relay.MaxSpatial][relay.MaxTemporal]float64
 
-// meter measures the rates of a track's layers, only while the whole layer arrives: not while the
-// demand for it begins or ends, and not while another node omits some of its packets.
+// meter measures the bitrates of a track's layers. It measures a layer only while all of its packets are arriving,
+// which excludes periods in which the demand for it is changing or an upstream node omits some of its packets.
 type meter struct {
 	bytes   [relay.MaxSpatial * relay.MaxTemporal]atomic.Uint64
-	partial [relay.MaxSpatial]atomic.Uint64 // packets that follow omitted ones, by encoding
-	layered atomic.Bool                     // an encoding has several spatial layers
+	partial [relay.MaxSpatial]atomic.Uint64 // per encoding, the number of packets preceded by omitted ones
+	layered atomic.Bool                     // an encoding carries several spatial layers (SVC)
 	demand  steadyDemand
 	known   atomic.Pointer[measured]
 	due     atomic.Int64 // time of the next measurement
 
-	mu          sync.Mutex                                   // guards all below
-	lastBytes   [relay.MaxSpatial * relay.MaxTemporal]uint64 // bytes at the last measurement
-	lastPartial [relay.MaxSpatial]uint64                     // partial at the last measurement
-	wanted      relay.LayerSet                               // layers wanted during the whole window before it
+	mu          sync.Mutex                                   // guards the fields below
+	lastBytes   [relay.MaxSpatial * relay.MaxTemporal]uint64 // value of bytes at the last measurement
+	lastPartial [relay.MaxSpatial]uint64                     // value of partial at the last measurement
+	wanted      relay.LayerSet                               // layers wanted throughout the previous window
 	spatial     [relay.MaxSpatial]spatialMeter
 }
 
-// measured has the rates of a track and the layers whose rate is known.
+// measured holds a track's rates and the set of layers whose rate is known.
 type measured struct {
 	rates Rates
 	known relay.LayerSet
 }
 
-// steadyDemand records the layers that the source is asked for now, and those that it was asked
-// for during the whole time since the last measurement.
+// steadyDemand records the layers currently requested from the source, and those requested continuously since the last
+// measurement.
 type steadyDemand struct{ always, now atomic.Uint32 }
 
 func (a *steadyDemand) set(want relay.LayerSet) {
@@ -62,7 +61,7 @@ func (a *steadyDemand) set(want relay.LayerSet) {
 	a.always.And(uint32(want))
 }
 
-// take returns the layers that were wanted all the time, and starts the next measurement.
+// take returns the layers that were requested continuously, and starts a new measurement.
 func (a *steadyDemand) take() relay.LayerSet {
 	always := a.always.Load()
 	for {
@@ -73,7 +72,7 @@ func (a *steadyDemand) take() relay.LayerSet {
 	}
 }
 
-func (m *meter) note(p *relay.Packet) {
+func (m *meter) record(p *relay.Packet) {
 	m.bytes[p.Spatial*relay.MaxTemporal+p.Temporal].Add(uint64(len(p.Payload) + packetOverhead))
 	if p.Omitted > 0 {
 		m.partial[p.Encoding].Add(1)
@@ -83,8 +82,8 @@ func (m *meter) note(p *relay.Packet) {
 	}
 }
 
-// Rates returns the rates of the layers when they last arrived in full, and the layers whose rate
-// is known.
+// Rates returns each layer's rate as of the last time it was received in full, and the set of layers whose rate is
+// known.
 func (t *Track) Rates() (rates Rates, known relay.LayerSet) {
 	now, m := t.now(), &t.meter
 	if now >= m.due.Load() && m.mu.TryLock() {
@@ -97,7 +96,7 @@ func (t *Track) Rates() (rates Rates, known relay.LayerSet) {
 	return Rates{}, relay.NoLayers
 }
 
-// measure evaluates the time since the last measurement; the caller holds mu.
+// measure updates the rates from the traffic since the last measurement. The caller must hold mu.
 func (m *meter) measure(now int64) {
 	var r measured
 	if old := m.known.Load(); old != nil {
@@ -108,7 +107,7 @@ func (m *meter) measure(now int64) {
 	for s := range m.spatial {
 		w := window{
 			demanded: wanted.HasSpatial(uint8(s)), complete: complete.HasSpatial(uint8(s)),
-			wanted: wanted & before, // a layer requested just now may not have arrived yet
+			wanted: wanted & before, // a layer that was only just requested may not have arrived yet
 		}
 		for t := range w.bytes {
 			i := s*relay.MaxTemporal + t
@@ -118,11 +117,11 @@ func (m *meter) measure(now int64) {
 		}
 		m.spatial[s].take(now, w, uint8(s), &r)
 	}
-	m.due.Store(now + rateEvery)
+	m.due.Store(now + rateInterval)
 	m.known.Store(&r)
 }
 
-// complete returns the layers of encodings without omitted packets since the last measurement.
+// complete returns the layers of all encodings that have had no omitted packets since the last measurement.
 func (m *meter) complete() relay.LayerSet {
 	set := relay.AllLayers
 	for enc := range m.partial {
@@ -138,38 +137,38 @@ func (m *meter) complete() relay.LayerSet {
 	return set
 }
 
-// window is what arrived of a spatial layer between two measurements.
+// window describes the traffic of one spatial layer between two measurements.
 type window struct {
-	demanded bool           // some temporal layer was wanted during the whole window
-	wanted   relay.LayerSet // layers wanted during the whole window and the one before
-	complete bool           // no packet of its encoding was omitted
+	demanded bool           // at least one temporal layer was wanted throughout the window
+	wanted   relay.LayerSet // layers wanted throughout this window and the previous one
+	complete bool           // no packets of the encoding were omitted
 	bytes    [relay.MaxTemporal]float64
 }
 
-// spatialMeter measures one spatial layer. The zero value is for a layer that does not arrive.
+// spatialMeter measures one spatial layer. The zero value represents a layer that is not being received.
 type spatialMeter struct {
-	at       int64 // last measurement at which packets had arrived
-	demanded bool  // the layer was wanted at some time since it began to arrive
-	// last is the newest window. It counts only when another follows: the layer may have ended
-	// within it.
+	at       int64 // time of the last measurement that saw packets
+	demanded bool  // the layer has been wanted at some point since it started arriving
+	// last is the most recent window. It is counted only once another window follows, because the layer may have
+	// stopped partway through it.
 	last window
-	// The fields below are what the next rate is computed from.
+	// The fields below accumulate the data for the next rate update.
 	since int64
-	n     int // windows
+	n     int // number of windows
 	bytes [relay.MaxTemporal]float64
-	whole relay.LayerSet // layers that arrived in full all the time
+	whole relay.LayerSet // layers that were received in full throughout
 }
 
 func (l *spatialMeter) take(now int64, w window, s uint8, r *measured) {
-	came := 0.0
+	received := 0.0
 	for _, n := range w.bytes {
-		came += n
+		received += n
 	}
 	switch {
-	case came == 0 && l.demanded && !w.demanded: // nobody wants it any more
+	case received == 0 && l.demanded && !w.demanded: // the layer is no longer wanted
 		*l = spatialMeter{}
-	case came == 0: // the frame rate may be below one per window
-	case l.at == 0 || now-l.at > rateSilent:
+	case received == 0: // frames may be more than one window apart
+	case l.at == 0 || now-l.at > rateIdleTimeout:
 		*l = spatialMeter{at: now, demanded: w.demanded, since: now, whole: relay.AllLayers}
 	default:
 		l.countLast(s, w.complete, r)
@@ -177,11 +176,11 @@ func (l *spatialMeter) take(now int64, w window, s uint8, r *measured) {
 	}
 }
 
-// countLast counts the last window, because the layer has continued after it. complete is that of
-// the next window, whose first packet tells of packets omitted at the end of the last one.
+// countLast adds the last window to the totals, now that the layer is known to have continued past it. complete refers
+// to the following window, whose first packet reveals any packets omitted at the end of the last one.
 func (l *spatialMeter) countLast(s uint8, complete bool, r *measured) {
 	if l.at == l.since {
-		return // there is no last window
+		return // no window has been recorded yet
 	}
 	complete = complete && l.last.complete
 	for t, n := range l.last.bytes {
@@ -191,8 +190,8 @@ func (l *spatialMeter) countLast(s uint8, complete bool, r *measured) {
 		}
 	}
 	l.n++
-	passed, first := float64(l.at-l.since), r.known&relay.Spatial(s) == 0
-	if passed < rateEvery || first && (passed < rateSettle || l.n < rateWindows) {
+	elapsed, first := float64(l.at-l.since), r.known&relay.Spatial(s) == 0
+	if elapsed < rateInterval || first && (elapsed < rateSettle || l.n < rateWindows) {
 		return
 	}
 	for t := range l.bytes {
@@ -200,14 +199,14 @@ func (l *spatialMeter) countLast(s uint8, complete bool, r *measured) {
 		if l.whole&layer == 0 {
 			continue
 		}
-		follow(&r.rates[s][t], l.bytes[t]/passed*1e9, passed, r.known&layer != 0)
+		smooth(&r.rates[s][t], l.bytes[t]/elapsed*1e9, elapsed, r.known&layer != 0)
 		r.known |= layer
 	}
 	*l = spatialMeter{at: l.at, demanded: l.demanded, since: l.at, whole: relay.AllLayers}
 }
 
-// follow moves a rate towards the one that was measured during the time passed.
-func follow(rate *float64, got, passed float64, known bool) {
+// smooth moves rate towards got, which was measured over elapsed nanoseconds.
+func smooth(rate *float64, got, elapsed float64, known bool) {
 	share := rateDown
 	switch {
 	case !known:
@@ -216,5 +215,5 @@ func follow(rate *float64, got, passed float64, known bool) {
 	case got > *rate:
 		share = rateUp
 	}
-	*rate += (got - *rate) * (1 - math.Pow(1-share, passed/rateEvery))
+	*rate += (got - *rate) * (1 - math.Pow(1-share, elapsed/rateInterval))
 }

@@ -8,7 +8,7 @@ import (
 	"maille/relay"
 )
 
-// metered is a track with its own clock. Its rates are measured as often as possible.
+// metered is a track with a fake clock whose rates are measured as often as possible.
 type metered struct {
 	*Track
 	now int64
@@ -22,7 +22,7 @@ func newMetered(t *testing.T) *metered {
 	return m
 }
 
-// frame pushes one picture in packets of 1,000 bytes.
+// frame pushes one frame made of 1,000-byte packets.
 func (m *metered) frame(packets int) {
 	for range packets {
 		p := relay.NewPacket()
@@ -62,8 +62,8 @@ func TestRatesAreMeasuredAndKept(t *testing.T) {
 	}
 }
 
-// The first keyframe of a layer does not count for its rate, also when the layer is wanted again.
-func TestFirstKeyframeIsNoRate(t *testing.T) {
+// A layer's first keyframe is excluded from its rate, including when the layer is requested again.
+func TestFirstKeyframeIsExcludedFromRate(t *testing.T) {
 	m := newMetered(t)
 	for range 2 {
 		m.frame(30)
@@ -76,7 +76,7 @@ func TestFirstKeyframeIsNoRate(t *testing.T) {
 	}
 }
 
-// The rate is right for one picture per second, too.
+// The rate is also accurate at one frame per second.
 func TestRareFrames(t *testing.T) {
 	m := newMetered(t)
 	for range 20 {
@@ -86,14 +86,13 @@ func TestRareFrames(t *testing.T) {
 	m.check(t, "slides", 10, .1)
 }
 
-// hop is a track from another node, which sends only the wanted layers. Each picture is a packet of
-// 1,000 bytes. Every fourth belongs to the lowest temporal layer, every second one to the two
-// lowest.
+// hop is a track received from another node, which sends only the requested layers. Each frame is a single 1,000-byte
+// packet. Every fourth frame is in temporal layer 0, and every second frame is in layer 0 or 1.
 type hop struct {
 	*metered
-	left   uint16
-	n      int
-	demand relay.LayerSet
+	omitted uint16
+	n       int
+	demand  relay.LayerSet
 }
 
 func newHop(t *testing.T) *hop {
@@ -106,29 +105,29 @@ func (h *hop) Demand(want relay.LayerSet) { h.demand = want }
 func (h *hop) Keyframe(uint8)             {}
 func (h *hop) Resend(uint8, []uint16)     {}
 
-// pictures sends n pictures, twenty per second.
-func (h *hop) pictures(n int) {
+// frames sends n frames at 20 frames per second.
+func (h *hop) frames(n int) {
 	for range n {
 		temporal := [4]uint8{0, 2, 1, 2}[h.n%4]
 		if h.n++; h.demand.Has(1, temporal) {
 			p := relay.NewPacket()
-			p.Seq, p.Encoding, p.Spatial, p.Temporal, p.Arrived, p.Omitted = h.seq, 1, 1, temporal, h.now, h.left
+			p.Seq, p.Encoding, p.Spatial, p.Temporal, p.Arrived, p.Omitted = h.seq, 1, 1, temporal, h.now, h.omitted
 			p.Payload = p.Buffer()[:1000]
 			h.Push(p)
-			h.left = 0
+			h.omitted = 0
 		} else {
-			h.left++
+			h.omitted++
 		}
 		h.seq++
 		h.wait(50 * time.Millisecond)
 	}
 }
 
-type ignore struct{}
+type discardSink struct{}
 
-func (ignore) Push(*relay.Packet) {}
-func (ignore) Clock(relay.Clock)  {}
-func (ignore) Close()             {}
+func (discardSink) Push(*relay.Packet) {}
+func (discardSink) Clock(relay.Clock)  {}
+func (discardSink) Close()             {}
 
 func (h *hop) total() (rate float64, known relay.LayerSet) {
 	rates, known := h.Rates()
@@ -138,45 +137,44 @@ func (h *hop) total() (rate float64, known relay.LayerSet) {
 	return rate / (1000 + packetOverhead), known & relay.Spatial(1)
 }
 
-// If some temporal layers do not arrive, their rate is unknown, and not zero.
-func TestFramesNotAskedForAreNotKnown(t *testing.T) {
+// The rate of a temporal layer that is not received is unknown rather than zero.
+func TestUnrequestedLayersHaveUnknownRate(t *testing.T) {
 	h := newHop(t)
-	tap := h.Attach(ignore{}, relay.UpTo(1, 0))
-	h.pictures(100)
+	tap := h.Attach(discardSink{}, relay.UpTo(1, 0))
+	h.frames(100)
 	if rate, known := h.total(); math.Abs(rate-5) > .3 || known != relay.UpTo(1, 0) {
-		t.Errorf("a quarter of the frames: %.1f pictures a second, known %b", rate, known)
+		t.Errorf("a quarter of the frames: %.1f frames per second, known %b", rate, known)
 	}
 	tap.Want(relay.Spatial(1))
-	h.pictures(100)
+	h.frames(100)
 	if rate, known := h.total(); math.Abs(rate-20) > 1 || known != relay.Spatial(1) {
-		t.Errorf("all frames: %.1f pictures a second, known %b", rate, known)
+		t.Errorf("all frames: %.1f frames per second, known %b", rate, known)
 	}
 	tap.Want(relay.UpTo(1, 1))
-	h.pictures(200)
+	h.frames(200)
 	if rate, _ := h.total(); math.Abs(rate-20) > 1 {
-		t.Errorf("half the frames, after all: %.1f pictures a second", rate)
+		t.Errorf("half the frames, after all: %.1f frames per second", rate)
 	}
 }
 
-// A layer that is repeatedly wanted for a moment keeps the rate that it had while it arrived all
-// the time.
-func TestLayerThatComesAndGoesKeepsItsRate(t *testing.T) {
+// A layer that is repeatedly requested for short periods keeps the rate measured while it was received continuously.
+func TestIntermittentLayerKeepsItsRate(t *testing.T) {
 	h := newHop(t)
-	tap := h.Attach(ignore{}, relay.Spatial(1))
-	h.pictures(100)
+	tap := h.Attach(discardSink{}, relay.Spatial(1))
+	h.frames(100)
 	for i := range 100 {
 		tap.Want(relay.UpTo(1, uint8(i%3)))
-		h.pictures(7)
+		h.frames(7)
 		tap.Want(relay.NoLayers)
-		h.pictures(i % 50)
+		h.frames(i % 50)
 		if rate, _ := h.total(); math.Abs(rate-20) > 2 {
-			t.Fatalf("%.1f pictures a second after %d times", rate, i+1)
+			t.Fatalf("%.1f frames per second after %d times", rate, i+1)
 		}
 	}
 }
 
-// If no packet is omitted, a layer without packets has a rate of zero, also if it had another one.
-func TestLayersThatEndedCostNothing(t *testing.T) {
+// If no packets are omitted, a layer without packets has a rate of zero, even if it had a higher rate before.
+func TestStoppedLayerHasZeroRate(t *testing.T) {
 	m := newMetered(t)
 	send := func(n int, temporal func(i int) uint8) {
 		for i := range n {

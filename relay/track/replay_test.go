@@ -7,7 +7,7 @@ import (
 	"maille/relay"
 )
 
-// frame pushes n packets of one picture.
+// frame pushes one frame of n packets.
 func frame(track *Track, first uint16, n int, timestamp uint32, at int64, keyframe bool) {
 	for i := range n {
 		track.Push(packet(first+uint16(i), func(p *relay.Packet) {
@@ -64,7 +64,7 @@ func TestReplay(t *testing.T) {
 		}, []uint16{2, 3, 4}},
 		{"its packets overtook each other", 0, func(tr *Track) {
 			frame(tr, 1, 1, 100, 0, false)
-			frame(tr, 4, 1, 200, 0, true) // both are marked, as of H.264
+			frame(tr, 4, 1, 200, 0, true) // both packets are marked as keyframes, as happens with H.264
 			frame(tr, 2, 2, 200, 0, true)
 		}, []uint16{2, 3, 4}},
 		{"too old", 2001, func(tr *Track) { frame(tr, 1, 2, 100, 0, true) }, nil},
@@ -88,7 +88,7 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-func TestReplayGivesOnlyWhatIsWanted(t *testing.T) {
+func TestReplayDeliversOnlyWantedLayers(t *testing.T) {
 	track := newTrack(t, WithClock(func() int64 { return 0 }))
 	frame(track, 1, 1, 100, 0, true)
 	for seq := uint16(2); seq < 6; seq++ {
@@ -101,9 +101,9 @@ func TestReplayGivesOnlyWhatIsWanted(t *testing.T) {
 	}
 }
 
-// A sink that attaches and calls Replay while packets arrive gets every packet since the keyframe
-// in order. It gets those twice that arrived between the two calls.
-func TestReplayMeetsLivePackets(t *testing.T) {
+// A sink that attaches and calls Replay while packets are arriving receives every packet since the keyframe in order.
+// Packets that arrived between the two calls are delivered twice.
+func TestReplayConcurrentWithPush(t *testing.T) {
 	for range 50 {
 		track := New("TR_a", relay.Video, "video/VP8", WithClock(func() int64 { return 0 }))
 		frame(track, 1, 1, 100, 0, true)
@@ -139,9 +139,9 @@ func TestReplayMeetsLivePackets(t *testing.T) {
 	}
 }
 
-// A sink that calls Begin while packets arrive gets every packet since the keyframe once and in
-// order, and no earlier one.
-func TestBeginMeetsLivePackets(t *testing.T) {
+// A sink that calls Begin while packets are arriving receives every packet since the keyframe exactly once and in
+// order, and no earlier packets.
+func TestBeginConcurrentWithPush(t *testing.T) {
 	for range 50 {
 		track := New("TR_a", relay.Video, "video/VP8", WithClock(func() int64 { return 0 }))
 		frame(track, 1, 1, 100, 0, true)

@@ -2,18 +2,18 @@ package track
 
 import "maille/relay"
 
-// stallAfter is the pause in nanoseconds after which a simulcast encoding may have stopped.
-const stallAfter = 150 * 1e6
+// stallTimeout is the gap in nanoseconds after which a simulcast encoding is suspected of having stopped.
+const stallTimeout = 150 * 1e6
 
-// StallSink is a sink that falls back to another simulcast encoding when its own stops. It then gets
-// no packets that would tell it the time.
+// StallSink is a sink that falls back to another simulcast encoding when its current one stops. It has to be notified,
+// because it receives no packets in that state and so cannot observe the passage of time.
 type StallSink interface {
-	// Stalled is called at each frame of the lowest encoding while one that the sink gets is
-	// silent, for up to a second.
+	// Stalled is called for each frame of the lowest encoding while an encoding that the sink receives is stalled, for
+	// up to one second.
 	Stalled(now int64)
 }
 
-// notifyStalled calls the sinks of upper encodings that have recently fallen silent.
+// notifyStalled notifies the sinks of any upper encodings that have recently stalled.
 func (t *Track) notifyStalled(now int64) {
 	var stalled relay.LayerSet
 	for encoding := uint8(1); encoding < relay.MaxSpatial; encoding++ {
@@ -21,7 +21,7 @@ func (t *Track) notifyStalled(now int64) {
 		for temporal := range uint8(relay.MaxTemporal) {
 			last = max(last, t.seen[encoding*relay.MaxTemporal+temporal].Load())
 		}
-		if last != 0 && now-last > stallAfter && now-last <= liveFor {
+		if last != 0 && now-last > stallTimeout && now-last <= liveTimeout {
 			stalled |= relay.Spatial(encoding)
 		}
 	}

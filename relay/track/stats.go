@@ -2,22 +2,22 @@ package track
 
 import "maille/relay"
 
-// Stats are the counters of a track since New.
+// Stats holds a track's cumulative counters.
 type Stats struct {
-	// Encodings has the counters of each simulcast encoding. SVC and audio use only the first.
+	// Encodings holds the counters of each simulcast encoding. SVC and audio tracks use only the first entry.
 	Encodings [relay.MaxSpatial]EncodingStats
-	// Sinks is how many sinks are attached now.
+	// Sinks is the number of currently attached sinks.
 	Sinks int
-	// Drops counts dropped packets by the name of the reason.
+	// Drops counts dropped packets, keyed by reason name.
 	Drops map[string]uint64
 }
 
-// EncodingStats are the counters of one encoding.
+// EncodingStats holds the counters of one encoding.
 type EncodingStats struct {
-	Packets, Bytes uint64 // without duplicates; payload bytes
+	Packets, Bytes uint64 // excluding duplicates; Bytes counts only payload
 	Duplicates     uint64
-	// Lost counts packets that never arrived. On a track that comes over a link it includes
-	// packets of layers that nobody here wants.
+	// Lost counts packets that never arrived. For a track received over a link, it includes the packets of layers that
+	// this node does not subscribe to.
 	Lost uint64
 	// Keyframes counts keyframes, not their packets.
 	Keyframes uint64

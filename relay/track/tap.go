@@ -11,14 +11,13 @@ import (
 type Tap struct {
 	track *Track
 	sink  relay.Sink
-	gets  atomic.Uint32 // the relay.LayerSet that the sink gets: want and observed
+	gets  atomic.Uint32 // the relay.LayerSet delivered to the sink: the union of want and observed
 
 	want, observed relay.LayerSet // guarded by track.mu
 }
 
-// Attach adds a sink that wants the given layers. The sink gets the packets that are pushed from
-// now on. Replay passes earlier ones to it, and LastClock returns the clock pairs. If the track
-// is closed, Attach closes the sink.
+// Attach adds a sink that wants the given layers. The sink receives packets pushed from now on. Use Replay for earlier
+// packets and LastClock for the current clock mappings. If the track is closed, Attach closes the sink.
 func (t *Track) Attach(s relay.Sink, want relay.LayerSet) *Tap {
 	tap := &Tap{track: t, sink: s, want: want}
 	tap.gets.Store(uint32(want))
@@ -32,12 +31,12 @@ func (t *Track) Attach(s relay.Sink, want relay.LayerSet) *Tap {
 	t.taps.Store(&taps)
 	t.updateDemand()
 	t.mu.Unlock()
-	t.tellSource()
+	t.notifySource()
 	return tap
 }
 
-// Detach removes the sink without closing it. A Push or Clock that another goroutine has already
-// begun may still reach the sink. Detach may be called again.
+// Detach removes the sink without closing it. A Push or Clock call already in progress on another goroutine may still
+// reach the sink. Detach is idempotent.
 func (tap *Tap) Detach() {
 	t := tap.track
 	t.mu.Lock()
@@ -51,17 +50,17 @@ func (tap *Tap) Detach() {
 	t.taps.Store(&taps)
 	t.updateDemand()
 	t.mu.Unlock()
-	t.tellSource()
+	t.notifySource()
 }
 
-// Want replaces the layers that the sink gets and that the source is asked for.
+// Want replaces the layers that the sink receives, and updates the demand sent to the source.
 func (tap *Tap) Want(want relay.LayerSet) {
 	if tap.set(want) {
-		tap.track.tellSource()
+		tap.track.notifySource()
 	}
 }
 
-// set replaces the wanted layers. If it returns true, the caller calls tellSource.
+// set replaces the wanted layers. If it returns true, the caller must call notifySource.
 func (tap *Tap) set(want relay.LayerSet) (changed bool) {
 	t := tap.track
 	t.mu.Lock()
@@ -75,9 +74,9 @@ func (tap *Tap) set(want relay.LayerSet) (changed bool) {
 	return true
 }
 
-// Observe replaces the layers that the sink also gets, but only if they arrive for other sinks: the
-// source is not asked for them. A sink that drops some layers of an encoding observes them all, to
-// know which missing packets it would have dropped.
+// Observe sets additional layers that the sink receives whenever they arrive for other sinks. They are not requested
+// from the source. A sink that filters out some layers of an encoding observes all of them, so that it can distinguish
+// lost packets from those it would have dropped anyway.
 func (tap *Tap) Observe(observed relay.LayerSet) {
 	t := tap.track
 	t.mu.Lock()
@@ -86,24 +85,24 @@ func (tap *Tap) Observe(observed relay.LayerSet) {
 	tap.gets.Store(uint32(tap.want | observed))
 }
 
-// Keyframe requests a keyframe of a spatial layer. However many sinks do so, the source gets one
-// request per layer in 500 ms.
+// Keyframe requests a keyframe for a spatial layer. Regardless of how many sinks call it, the source receives at most
+// one request per layer every 500 ms.
 func (tap *Tap) Keyframe(spatial uint8) { tap.track.keyframe(spatial) }
 
-// Replay pushes the packets of an encoding since its last keyframe to this sink, before the next
-// live packet. The sink gets only its layers. Replay returns false and pushes nothing if they are
-// not all stored; then the sink needs a new keyframe. A Push must not call Replay or Begin.
+// Replay pushes an encoding's packets since its last keyframe to this sink, ahead of the next live packet. Only the
+// sink's layers are pushed. If any of the packets is not stored, Replay pushes nothing and returns false, and the sink
+// needs a new keyframe. Replay and Begin must not be called from a sink's Push method.
 func (tap *Tap) Replay(encoding uint8) bool {
 	if encoding >= relay.MaxSpatial {
 		return false
 	}
 	e := &tap.track.encodings[encoding]
-	e.turn.Lock()
-	defer e.turn.Unlock()
+	e.deliverMu.Lock()
+	defer e.deliverMu.Unlock()
 	return tap.replay(e)
 }
 
-// replay does the work of Replay; the caller holds e.turn.
+// replay implements Replay. The caller must hold e.deliverMu.
 func (tap *Tap) replay(e *encoding) bool {
 	packets := e.sinceKeyframe(tap.track.now())
 	for _, p := range packets {
@@ -115,14 +114,14 @@ func (tap *Tap) replay(e *encoding) bool {
 	return len(packets) > 0
 }
 
-// Begin does the same as Want and then Replay for some encodings, but the sink gets no live
-// packet of these encodings before the replayed ones. Begin first calls ready, while no packet of
-// these encodings is pushed. It returns which encodings were replayed.
+// Begin is like Want followed by Replay for the encodings selected in groups, except that no live packet of those
+// encodings can reach the sink before the replayed ones. It first calls ready, while delivery on those encodings is
+// blocked. It returns which encodings were replayed.
 func (tap *Tap) Begin(want relay.LayerSet, groups [relay.MaxSpatial]bool, ready func()) (pushed [relay.MaxSpatial]bool) {
 	t := tap.track
 	for i := range t.encodings {
 		if groups[i] {
-			t.encodings[i].turn.Lock()
+			t.encodings[i].deliverMu.Lock()
 		}
 	}
 	ready()
@@ -130,16 +129,17 @@ func (tap *Tap) Begin(want relay.LayerSet, groups [relay.MaxSpatial]bool, ready 
 	for i := range t.encodings {
 		if groups[i] {
 			pushed[i] = tap.replay(&t.encodings[i])
-			t.encodings[i].turn.Unlock()
+			t.encodings[i].deliverMu.Unlock()
 		}
 	}
 	if changed {
-		t.tellSource()
+		t.notifySource()
 	}
 	return pushed
 }
 
-// Behind estimates how many bytes Replay of an encoding would push, 0 if it would push nothing.
+// Behind estimates the number of bytes that Replay would push for an encoding. It returns 0 if Replay would push
+// nothing.
 func (tap *Tap) Behind(encoding uint8) int {
 	if encoding >= relay.MaxSpatial {
 		return 0
@@ -147,7 +147,7 @@ func (tap *Tap) Behind(encoding uint8) int {
 	return tap.track.encodings[encoding].replayBytes(tap.track.now())
 }
 
-// updateDemand recomputes the layers that any sink wants; the caller holds mu.
+// updateDemand recomputes the union of the layers that the sinks want. The caller must hold mu.
 func (t *Track) updateDemand() {
 	var union relay.LayerSet
 	for _, tap := range *t.taps.Load() {

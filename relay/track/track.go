@@ -1,10 +1,10 @@
-// Package track passes the packets of one Source to any number of Sinks, which are clients and
-// links to other nodes. It does not copy packets. A sink gets the layers that it wants, and the
-// source is asked for the layers that any sink wants. Requests for keyframes and missing packets
-// also go to the source, one for all sinks that make the same request.
+// Package track fans out the packets of one Source to any number of Sinks, which are clients and links to other nodes.
+// Packets are not copied. Each sink receives the layers that it wants, and the union of those layers is requested from
+// the source. Keyframe and retransmission requests are also forwarded to the source, with identical requests from
+// different sinks merged into one.
 //
-// A track has no goroutine. It works in the goroutines that push packets, so a delayed request is
-// sent when the next packet arrives.
+// A track has no goroutine of its own. It runs on the goroutines that push packets, so a deferred request is sent when
+// the next packet arrives.
 package track
 
 import (
@@ -16,64 +16,63 @@ import (
 )
 
 const (
-	// liveFor is how long after its last packet a layer counts as live.
-	liveFor = 1e9 // nanoseconds
-	never   = 1<<63 - 1
-	// clockEvery is the minimum time between two clock pairs of an encoding. Publishers send one
-	// every one to five seconds. Each costs a message on every link, so a flood must not pass.
-	clockEvery = 100 * 1e6 // nanoseconds
+	// liveTimeout is how long a layer counts as live after its last packet.
+	liveTimeout = 1e9 // nanoseconds
+	never       = 1<<63 - 1
+	// clockInterval is the minimum time between two clock mappings of an encoding. Publishers normally send one every
+	// one to five seconds. Each one costs a message on every link, so floods must be suppressed.
+	clockInterval = 100 * 1e6 // nanoseconds
 )
 
-// Track is one published track on this node. Its methods may be called from any goroutine. Push
-// handles one packet of an encoding at a time, and several encodings at once.
+// Track is a published track on this node. Its methods may be called from any goroutine. Push processes one packet at a
+// time per encoding, and different encodings concurrently.
 type Track struct {
 	id   relay.TrackID
 	kind relay.Kind
 	mime string
 	now  func() int64
 
-	taps      atomic.Pointer[[]*Tap] // copy on write under mu
+	taps      atomic.Pointer[[]*Tap] // copy-on-write; writers hold mu
 	classify  atomic.Pointer[Classifier]
 	encodings [relay.MaxSpatial]encoding
-	seen      [relay.MaxSpatial * relay.MaxTemporal]atomic.Int64 // last arrival by layer, 0 never
+	seen      [relay.MaxSpatial * relay.MaxTemporal]atomic.Int64 // last arrival time per layer; 0 if never
 	clocks    [relay.MaxSpatial]atomic.Pointer[relay.Clock]
 	demand    atomic.Uint32
 	muted     atomic.Bool
 	meter     meter
 	drops     relay.Drops
 
-	keyframeDue atomic.Int64 // when a delayed keyframe request is due
-	lowerAt     atomic.Int64 // when the source is told that fewer layers are wanted
+	keyframeDue atomic.Int64 // when the next deferred keyframe request is due
+	lowerAt     atomic.Int64 // when to remove unwanted layers from the source's demand
 
-	mu      sync.Mutex // guards all below and every write of taps and demand
-	source  relay.Source
-	told    relay.LayerSet // the demand that source knows
-	fresh   bool           // source knows no demand yet
-	telling bool           // a goroutine calls source.Demand, without mu
-	budget  keyframeBudget
-	closed  bool
+	mu         sync.Mutex // guards the fields below and all writes to taps and demand
+	source     relay.Source
+	sentDemand relay.LayerSet // the demand last sent to source
+	newSource  bool           // no demand has been sent to source yet
+	notifying  bool           // a goroutine is calling source.Demand without holding mu
+	budget     keyframeBudget
+	closed     bool
 }
 
-// Classifier chooses the layer of a packet before the track uses it. Package audio moves
-// packets that are not among the loudest of a room to a layer that most sinks do not want.
+// Classifier assigns a packet to a layer before the track processes it. Package audio uses it to move packets that are
+// not from a room's loudest speakers to a layer that most sinks do not want.
 type Classifier interface {
-	// Classify is called for each pushed packet, also for late ones and duplicates, and for one
-	// packet of an encoding at a time. It may set Temporal and Omitted.
+	// Classify is called for every pushed packet, including late packets and duplicates. Calls are serialised per
+	// encoding. It may set Temporal and Omitted.
 	Classify(*relay.Packet)
 }
 
-// SetClassifier sets the track's classifier. Earlier packets keep their layer.
+// SetClassifier sets the track's classifier. Packets pushed earlier keep their layer.
 func (t *Track) SetClassifier(c Classifier) { t.classify.Store(&c) }
 
-// Option changes a new track.
+// Option configures a new track.
 type Option func(*Track)
 
-// WithClock sets the clock of keyframe and resend requests, in nanoseconds on the
-// clock of Packet.Arrived. The default is relay.Now.
+// WithClock sets the clock used to time keyframe and retransmission requests. It must return nanoseconds on the same
+// clock as Packet.Arrived. The default is relay.Now.
 func WithClock(now func() int64) Option { return func(t *Track) { t.now = now } }
 
-// New returns a track without source and sinks. mime is its codec, such as
-// "video/VP8".
+// New returns a track with no source and no sinks. mime is the MIME type of its codec, such as "video/VP8".
 func New(id relay.TrackID, kind relay.Kind, mime string, options ...Option) *Track {
 	t := &Track{id: id, kind: kind, mime: mime, now: relay.Now}
 	for _, option := range options {
@@ -85,18 +84,17 @@ func New(id relay.TrackID, kind relay.Kind, mime string, options ...Option) *Tra
 	return t
 }
 
-// ID returns the track's name in the mesh.
+// ID returns the track's mesh-wide ID.
 func (t *Track) ID() relay.TrackID { return t.id }
 
-// Kind tells audio from video.
+// Kind returns whether the track is audio or video.
 func (t *Track) Kind() relay.Kind { return t.kind }
 
-// Mime returns the codec.
+// Mime returns the MIME type of the track's codec.
 func (t *Track) Mime() string { return t.mime }
 
-// Push takes over the caller's reference to p, stores p for retransmissions and passes it to
-// every sink that gets its layer. It drops duplicates, but not late packets that fill a gap. It
-// allocates nothing.
+// Push takes ownership of the caller's reference to p, stores p for retransmission and delivers it to every sink that
+// receives its layer. Duplicates are dropped, but late packets that fill a gap are delivered. Push does not allocate.
 func (t *Track) Push(p *relay.Packet) {
 	defer p.Release()
 	if p.Encoding >= relay.MaxSpatial || p.Spatial >= relay.MaxSpatial || p.Temporal >= relay.MaxTemporal {
@@ -104,17 +102,17 @@ func (t *Track) Push(p *relay.Packet) {
 		return
 	}
 	e := &t.encodings[p.Encoding]
-	e.turn.Lock()
+	e.deliverMu.Lock()
 	if t.dropsMuted(e, p) {
-		e.turn.Unlock()
+		e.deliverMu.Unlock()
 		t.dropMuted(p)
 		return
 	}
 	if c := t.classify.Load(); c != nil {
 		(*c).Classify(p)
 	}
-	fresh := t.pass(e, p)
-	e.turn.Unlock()
+	fresh := t.deliver(e, p)
+	e.deliverMu.Unlock()
 	if fresh && p.Arrived >= t.keyframeDue.Load() {
 		t.sendDue(p.Arrived)
 	}
@@ -122,13 +120,13 @@ func (t *Track) Push(p *relay.Packet) {
 		t.notifyStalled(p.Arrived)
 	}
 	if p.Arrived >= t.lowerAt.Load() {
-		t.tellSource()
+		t.notifySource()
 	}
 }
 
-// pass stores a packet and passes it to the sinks. It returns false if it drops the packet. The
-// caller holds e.turn.
-func (t *Track) pass(e *encoding, p *relay.Packet) bool {
+// deliver stores a packet and delivers it to the sinks. It returns false if the packet was dropped. The caller must
+// hold e.deliverMu.
+func (t *Track) deliver(e *encoding, p *relay.Packet) bool {
 	switch e.put(p, t.ringSize()) {
 	case ring.Duplicate:
 		e.duplicates.Add(1)
@@ -140,7 +138,7 @@ func (t *Track) pass(e *encoding, p *relay.Packet) bool {
 	}
 	e.packets.Add(1)
 	e.bytes.Add(uint64(len(p.Payload)))
-	t.meter.note(p)
+	t.meter.record(p)
 	t.seen[p.Spatial*relay.MaxTemporal+p.Temporal].Store(p.Arrived)
 	if p.Keyframe {
 		t.keyframeArrived(p.Spatial)
@@ -171,7 +169,7 @@ func (t *Track) ringSize() int {
 	return videoRing
 }
 
-// Clock stores a clock pair and passes it to every sink, for each encoding once in 100 ms.
+// Clock stores an RTP-to-NTP mapping and delivers it to every sink, at most once every 100 ms per encoding.
 func (t *Track) Clock(c relay.Clock) {
 	if c.Spatial >= relay.MaxSpatial {
 		t.drops.Add(relay.DropMalformed)
@@ -179,7 +177,7 @@ func (t *Track) Clock(c relay.Clock) {
 	}
 	last := &t.clocks[c.Spatial]
 	before := last.Load()
-	if before != nil && uint64(c.Arrived-before.Arrived) < clockEvery || !last.CompareAndSwap(before, &c) {
+	if before != nil && uint64(c.Arrived-before.Arrived) < clockInterval || !last.CompareAndSwap(before, &c) {
 		return
 	}
 	for _, tap := range *t.taps.Load() {
@@ -187,7 +185,7 @@ func (t *Track) Clock(c relay.Clock) {
 	}
 }
 
-// LastClock returns the newest clock pair of an encoding, false if there is none.
+// LastClock returns an encoding's latest clock mapping. It returns false if there is none.
 func (t *Track) LastClock(encoding uint8) (relay.Clock, bool) {
 	if encoding >= relay.MaxSpatial {
 		return relay.Clock{}, false
@@ -199,7 +197,7 @@ func (t *Track) LastClock(encoding uint8) (relay.Clock, bool) {
 	return *c, true
 }
 
-// Lookup returns a stored packet, retained for the caller, or nil.
+// Lookup returns a stored packet, or nil if there is none. The caller must release the packet.
 func (t *Track) Lookup(encoding uint8, seq uint16) *relay.Packet {
 	if encoding >= relay.MaxSpatial {
 		return nil
@@ -212,16 +210,16 @@ func (t *Track) Live() relay.LayerSet {
 	now := t.now()
 	var live relay.LayerSet
 	for i := range t.seen {
-		if at := t.seen[i].Load(); at != 0 && now-at <= liveFor {
+		if at := t.seen[i].Load(); at != 0 && now-at <= liveTimeout {
 			live |= 1 << i
 		}
 	}
 	return live
 }
 
-// Close ends the track. It closes each sink once, releases the stored packets, and tells the
-// source that no layer is wanted. Packets that are pushed later are dropped, and sinks that are
-// attached later are closed at once. Close may be called again.
+// Close ends the track. It closes each sink once, releases the stored packets and unsubscribes from all layers at the
+// source. Packets pushed afterwards are dropped, and sinks attached afterwards are closed immediately. Close is
+// idempotent.
 func (t *Track) Close() {
 	t.mu.Lock()
 	if t.closed {
@@ -232,7 +230,7 @@ func (t *Track) Close() {
 	taps := *t.taps.Swap(new([]*Tap))
 	t.demand.Store(0)
 	t.mu.Unlock()
-	t.tellSource()
+	t.notifySource()
 	for _, tap := range taps {
 		tap.sink.Close()
 	}

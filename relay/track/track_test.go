@@ -15,7 +15,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const ms = int64(1e6)
 
-// sink records the packets that it gets.
+// sink records the packets that it receives.
 type sink struct {
 	mu     sync.Mutex
 	seqs   []uint16
@@ -35,7 +35,7 @@ func (s *sink) Push(p *relay.Packet) {
 func (s *sink) Clock(c relay.Clock) { s.clocks = append(s.clocks, c) }
 func (s *sink) Close()              { s.closed++ }
 
-// source records the requests that it gets.
+// source records the requests that it receives.
 type source struct {
 	demands   []relay.LayerSet
 	keyframes []uint8
@@ -95,7 +95,7 @@ func TestPushReachesSinksThatWantTheLayer(t *testing.T) {
 	equal(t, "drops", track.Stats().Drops, map[string]uint64{"not_wanted": 4})
 }
 
-func TestDuplicatesStopHereAndLatePacketsPass(t *testing.T) {
+func TestDuplicatesAreDroppedAndLatePacketsForwarded(t *testing.T) {
 	track := newTrack(t)
 	got := &sink{}
 	track.Attach(got, relay.AllLayers)
@@ -154,7 +154,7 @@ func TestClocks(t *testing.T) {
 	equal(t, "sink", got.clocks, []relay.Clock{c})
 }
 
-// A flood of sender reports from a publisher does not reach the links.
+// A flood of sender reports from a publisher is not forwarded to the links.
 func TestClocksArePaced(t *testing.T) {
 	track := newTrack(t)
 	got := &sink{}
@@ -205,8 +205,8 @@ func TestCloseEndsSinksOnce(t *testing.T) {
 	}
 }
 
-// During a Push a sink may call every method except Push, Replay and Begin.
-func TestSinkActsWithinPush(t *testing.T) {
+// From within Push, a sink may call any method except Push, Replay and Begin.
+func TestSinkCallsTrackDuringPush(t *testing.T) {
 	track := newTrack(t)
 	track.SetSource(&source{})
 	got := &sink{}
@@ -228,9 +228,8 @@ func TestSinkActsWithinPush(t *testing.T) {
 	equal(t, "until it left", got.seqs, []uint16{1})
 }
 
-// For the race detector: several goroutines push, sinks attach, detach and change their layers,
-// the source is replaced, and the track is closed meanwhile. A sink that stays attached gets
-// every packet.
+// This test is meant for the race detector. Several goroutines push packets while sinks attach, detach and change
+// layers, the source is replaced, and the track is closed. A sink that stays attached receives every packet.
 func TestConcurrentUse(t *testing.T) {
 	const packets = 500
 	track := newTrack(t)
@@ -253,7 +252,7 @@ func TestConcurrentUse(t *testing.T) {
 				if p := track.Lookup(encoding, uint16(i)); p != nil {
 					p.Release()
 				}
-				track.SetSource(quiet{})
+				track.SetSource(nopSource{})
 				track.Clock(relay.Clock{Spatial: encoding})
 				tap.Detach()
 			}
@@ -270,8 +269,8 @@ func (c counter) Push(*relay.Packet) { c.n.Add(1) }
 func (c counter) Clock(relay.Clock)  {}
 func (c counter) Close()             {}
 
-type quiet struct{}
+type nopSource struct{}
 
-func (quiet) Demand(relay.LayerSet)  {}
-func (quiet) Keyframe(uint8)         {}
-func (quiet) Resend(uint8, []uint16) {}
+func (nopSource) Demand(relay.LayerSet)  {}
+func (nopSource) Keyframe(uint8)         {}
+func (nopSource) Resend(uint8, []uint16) {}

@@ -1,18 +1,18 @@
 package track
 
 const (
-	// nackEvery is the minimum time between two requests for a packet: about a round trip to the
-	// next node, before which the answer to the first cannot arrive.
-	nackEvery = 50 * 1e6 // nanoseconds
-	// maxNACKs limits the requests for one packet. After three, it is too late to play it.
+	// nackInterval is the minimum time between two requests for the same packet. It is roughly the round-trip time to
+	// the upstream node, so the first request cannot be answered any sooner.
+	nackInterval = 50 * 1e6 // nanoseconds
+	// maxNACKs limits the number of requests for one packet. After three attempts, the packet would arrive too late to
+	// be played.
 	maxNACKs = 3
-	// nackSlots is about how many packets of an encoding are requested at a time.
+	// nackSlots is roughly the number of packets per encoding that can have requests outstanding.
 	nackSlots = 256
 )
 
-// upstreamNACKs records which missing packets of one encoding the source was asked for, so that
-// it gets one request when a hundred subscribers send a NACK. A newer number replaces an older
-// one in the same slot.
+// upstreamNACKs records which missing packets of one encoding have been requested from the source, so that NACKs from a
+// hundred subscribers result in a single request. A newer sequence number replaces an older one in the same slot.
 type upstreamNACKs struct {
 	slots [nackSlots]struct {
 		used  bool
@@ -29,7 +29,7 @@ func (c *upstreamNACKs) allow(now int64, seq uint16) bool {
 		s.used, s.seq, s.count, s.at = true, seq, 1, now
 		return true
 	}
-	if s.count >= maxNACKs || now-s.at < nackEvery {
+	if s.count >= maxNACKs || now-s.at < nackInterval {
 		return false
 	}
 	s.count++
