@@ -2,15 +2,15 @@ package twcc
 
 import "sync/atomic"
 
-// Remembered is how many sent packets a History stores. At 4,000 packets per second, more than
-// any client gets, that is one second for the round trip and the report.
+// Remembered is the number of sent packets that a History stores. At 4,000 packets per second, which is more than any
+// client receives, that allows one second for the round trip and the report.
 const Remembered = 4096
 
-// An entry has all data of one packet in 64 bits, so that it needs no lock.
+// Each entry packs all data about one packet into 64 bits, so that it can be accessed without a lock.
 const (
 	timeBits = 40 // microseconds; differences up to six days are unambiguous
 	sizeBits = 12
-	genBits  = 4 // upper bits of the sequence number; the lower ones are the index of the entry
+	genBits  = 4 // upper bits of the sequence number; the lower bits index the entry
 
 	sizeShift = timeBits
 	genShift  = sizeShift + sizeBits
@@ -19,14 +19,14 @@ const (
 	setBit    = lostBit << 2
 )
 
-// History stores when the last packets of a connection were sent. Any goroutine may call Sent,
-// and one at a time the other methods. The zero value is ready to use.
+// History records the send times of a connection's most recent packets. Sent may be called from any goroutine, but the
+// other methods from only one at a time. The zero value is ready to use.
 type History struct {
 	entries [Remembered]atomic.Uint64
 }
 
-// Sent stores a packet that is sent now, in nanoseconds, with its size in bytes. probe is true if
-// it is only sent to measure the path.
+// Sent records that a packet of size bytes was sent at time now, in nanoseconds. probe is true if the packet was sent
+// only to probe for bandwidth.
 func (h *History) Sent(seq uint16, now int64, size int, probe bool) {
 	e := uint64(now/1000)&(1<<timeBits-1) | uint64(min(max(size, 0), 1<<sizeBits-1))<<sizeShift |
 		uint64(seq/Remembered)<<genShift | setBit
@@ -36,17 +36,17 @@ func (h *History) Sent(seq uint16, now int64, size int, probe bool) {
 	h.entries[seq%Remembered].Store(e)
 }
 
-// Packet is a packet that was sent.
+// Packet describes a sent packet.
 type Packet struct {
-	Sent  int64 // nanoseconds, with the precision of a microsecond
+	Sent  int64 // nanoseconds, with microsecond precision
 	Size  int   // bytes
 	Probe bool
-	// Lost is true if it was reported lost before.
+	// Lost is true if the packet was previously reported as lost.
 	Lost bool
 }
 
-// Received returns and removes a packet that arrived. It returns false if the packet was never
-// sent, is too old or was already removed.
+// Received removes and returns a packet that was reported as received. It returns false if the packet was never sent,
+// is too old or was already removed.
 func (h *History) Received(seq uint16, now int64) (Packet, bool) {
 	at := &h.entries[seq%Remembered]
 	e := at.Load()
@@ -56,8 +56,8 @@ func (h *History) Received(seq uint16, now int64) (Packet, bool) {
 	return unpack(e, now), true
 }
 
-// Missing returns a packet that was reported lost, and marks it so. It returns false like
-// Received, and if the packet was marked before. A later report may say that the packet arrived.
+// Missing marks a packet as lost and returns it. It returns false in the same cases as Received, and also if the packet
+// was already marked. A later report may still list the packet as received.
 func (h *History) Missing(seq uint16, now int64) (Packet, bool) {
 	at := &h.entries[seq%Remembered]
 	e := at.Load()

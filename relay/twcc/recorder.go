@@ -3,31 +3,31 @@ package twcc
 import "encoding/binary"
 
 const (
-	// window is how many packets a Recorder stores. Feedback is sent every 50 ms, in which about
-	// 200 packets arrive from a client. The rest is for late packets.
+	// window is the number of packets that a Recorder stores. Feedback is sent every 50 ms, during which about 200
+	// packets arrive from a client. The remaining capacity is for late packets.
 	window = 1024
-	// perMessage limits the packets in one message, so that it fits into a datagram even if all
-	// of them have large deltas.
+	// perMessage limits the number of packets in one message, so that it fits in a datagram even if every packet has a
+	// large delta.
 	perMessage = 400
 )
 
-// Recorder records when the packets of a connection arrive, and writes the feedback for the
-// sender. It is not safe for concurrent use. The zero value is ready to use.
+// Recorder records the arrival times of a connection's packets and builds feedback messages for the sender. It is not
+// safe for concurrent use. The zero value is ready to use.
 type Recorder struct {
-	ticks    [window]int64 // time of arrival in units of deltaUnit, 0 if the packet has not arrived
-	from, to int64         // extended sequence numbers: first one to report, and the one after the newest
-	begun    bool
-	count    uint8 // messages written
+	ticks    [window]int64 // arrival times in units of deltaUnit; 0 if the packet has not arrived
+	from, to int64         // half-open range of extended sequence numbers still to be reported
+	started  bool
+	count    uint8 // number of messages written
 
-	status [perMessage]uint8 // of the message that is being written
+	status [perMessage]uint8 // scratch space for the message being built
 	deltas [perMessage]int16
 }
 
-// Arrived records a packet that arrived now, in nanoseconds. If later packets were already
-// reported, the next message reports them again with this one.
+// Arrived records that a packet arrived at time now, in nanoseconds. If later packets have already been reported, the
+// next message reports them again together with this one.
 func (r *Recorder) Arrived(seq uint16, now int64) {
-	if !r.begun {
-		r.begun, r.to = true, int64(seq)+1<<16 // so that earlier packets have positive numbers, too
+	if !r.started {
+		r.started, r.to = true, int64(seq)+1<<16 // the offset keeps the numbers of earlier packets positive
 		r.from = r.to
 	}
 	at := r.to + int64(int16(seq-uint16(r.to)))
@@ -48,8 +48,8 @@ func (r *Recorder) Arrived(seq uint16, now int64) {
 // Pending reports whether there is anything to report.
 func (r *Recorder) Pending() bool { return r.from < r.to }
 
-// Append appends one message to b, starting with the base sequence number. Packets that do not
-// fit remain Pending.
+// Append appends one feedback message to b, starting at the base sequence number field. Packets that do not fit remain
+// pending.
 func (r *Recorder) Append(b []byte) []byte {
 	for r.from < r.to && r.ticks[r.from%window] == 0 {
 		r.from++ // the reference time is that of the first packet that arrived
@@ -68,7 +68,7 @@ func (r *Recorder) Append(b []byte) []byte {
 		}
 		delta := at - last
 		if delta != int64(int16(delta)) {
-			break // 8 s later: it needs a message with another reference time
+			break // a gap of over 8 s needs a new message with its own reference time
 		}
 		r.status[n], r.deltas[n], last = statusLarge, int16(delta), at
 		if delta == int64(uint8(delta)) {
@@ -92,10 +92,10 @@ func (r *Recorder) Append(b []byte) []byte {
 	return b
 }
 
-// appendChunks writes the statuses: long runs of equal ones as run length chunks, others as
-// vectors.
+// appendChunks encodes the packet statuses. Long runs of the same status become run-length chunks, and all others
+// become status vector chunks.
 func appendChunks(b []byte, status []uint8) []byte {
-	const bits, pairs = 14, 7 // symbols of a vector
+	const bits, pairs = 14, 7 // number of one-bit and two-bit symbols in a status vector
 	for len(status) > 0 {
 		run, wide := 1, false
 		for run < len(status) && status[run] == status[0] {

@@ -10,8 +10,8 @@ import (
 	_ "maille/bench/fixedseed"
 )
 
-// messages writes all pending messages and reads them again. It returns the time of arrival by
-// sequence number, 0 for a lost packet.
+// messages writes all pending messages and parses them back. It returns the arrival times by sequence number, with 0
+// for a lost packet.
 func messages(t rapid.TB, r *Recorder, in *Reader) map[uint16]int64 {
 	t.Helper()
 	got := make(map[uint16]int64)
@@ -36,9 +36,9 @@ func messages(t rapid.TB, r *Recorder, in *Reader) map[uint16]int64 {
 	return got
 }
 
-// Every packet that arrived is reported with its time, whatever packets are lost, late or
-// duplicated, and also when the numbers wrap.
-func TestRecorderTellsEveryPacket(t *testing.T) {
+// Every received packet is reported with its arrival time, despite loss, reordering, duplication and sequence number
+// wraparound.
+func TestRecorderReportsEveryPacket(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var r Recorder
 		var in Reader
@@ -46,28 +46,28 @@ func TestRecorderTellsEveryPacket(t *testing.T) {
 		seq := rapid.Uint16().Draw(t, "first")
 		var offset int64
 		for round := range rapid.IntRange(1, 6).Draw(t, "rounds") {
-			came := make(map[uint16]int64)
+			arrived := make(map[uint16]int64)
 			for range rapid.IntRange(1, 300).Draw(t, "packets") {
 				now += rapid.Int64Range(0, 30e6).Draw(t, "gap")
 				if rapid.IntRange(0, 9).Draw(t, "lost") > 0 {
 					r.Arrived(seq, now)
-					r.Arrived(seq, now+1e9) // a duplicate changes nothing
-					came[seq] = now
+					r.Arrived(seq, now+1e9) // a duplicate has no effect
+					arrived[seq] = now
 				}
 				seq++
 			}
 			got := messages(t, &r, &in)
-			for s, at := range came {
-				told := got[s]
+			for s, at := range arrived {
+				reported := got[s]
 				if round == 0 && offset == 0 {
-					offset = at/deltaUnit*deltaUnit - told
+					offset = at/deltaUnit*deltaUnit - reported
 				}
-				if told == 0 || told+offset != at/deltaUnit*deltaUnit {
-					t.Fatalf("round %d: packet %d came at %d, told %d", round, s, at, told+offset)
+				if reported == 0 || reported+offset != at/deltaUnit*deltaUnit {
+					t.Fatalf("round %d: packet %d arrived at %d, reported at %d", round, s, at, reported+offset)
 				}
 			}
 			for s, at := range got {
-				if at != 0 && came[s] == 0 {
+				if at != 0 && arrived[s] == 0 {
 					t.Fatalf("packet %d did not come", s)
 				}
 			}
@@ -75,7 +75,7 @@ func TestRecorderTellsEveryPacket(t *testing.T) {
 	})
 }
 
-func TestRecorderTellsLatePacketsAgain(t *testing.T) {
+func TestRecorderReportsLatePackets(t *testing.T) {
 	var r Recorder
 	var in Reader
 	for _, seq := range []uint16{65534, 65535, 1} {
@@ -89,12 +89,12 @@ func TestRecorderTellsLatePacketsAgain(t *testing.T) {
 		t.Errorf("late packet: %v", got)
 	}
 	if r.Pending() {
-		t.Error("still something to tell")
+		t.Error("packets are still pending")
 	}
 }
 
-// The parser of pion/rtcp can read the messages.
-func TestRecorderIsReadByOthers(t *testing.T) {
+// The pion/rtcp parser accepts the messages.
+func TestRecorderAgainstPion(t *testing.T) {
 	var r Recorder
 	for i := range uint16(100) {
 		if i%7 != 3 {

@@ -1,7 +1,6 @@
 // Package twcc reads and writes transport-wide congestion control feedback
-// (draft-holmer-rmcat-transport-wide-cc-extensions-01), which reports when the packets of a
-// connection arrived. It stores which packets were sent, so that false reports do not count, and
-// each packet counts once.
+// (draft-holmer-rmcat-transport-wide-cc-extensions-01), which reports the arrival times of a connection's packets. It
+// also records which packets were sent, so that false reports are ignored and each packet is counted only once.
 package twcc
 
 import "encoding/binary"
@@ -11,21 +10,21 @@ type Malformed string
 
 func (m Malformed) Error() string { return string(m) }
 
-// Errors of Reset.
+// Errors returned by Reset.
 const (
-	ErrShort = Malformed("twcc: shorter than its packets need")
-	ErrLong  = Malformed("twcc: more packets than are remembered")
+	ErrShort = Malformed("twcc: feedback is truncated")
+	ErrLong  = Malformed("twcc: feedback covers more packets than the send history holds")
 )
 
 const (
-	headBytes  = 8 // base sequence number to feedback count
+	headBytes  = 8 // from the base sequence number to the feedback packet count
 	chunkBytes = 2
 
 	deltaUnit     = 250 * 1000 // nanoseconds
 	referenceUnit = 64 * 1e6   // nanoseconds
 
-	statusSmall = 1 // one byte of delta; 0 is not received
-	statusLarge = 2 // two, signed
+	statusSmall = 1 // received, with a one-byte delta; status 0 means not received
+	statusLarge = 2 // received, with a signed two-byte delta
 )
 
 // Reader reads one feedback message, packet by packet:
@@ -34,29 +33,29 @@ const (
 type Reader struct {
 	// Seq is the packet's transport-wide sequence number.
 	Seq uint16
-	// Received is true if the packet arrived. Then At is the time in nanoseconds of the
-	// receiver's clock, of which only differences have a meaning.
+	// Received is true if the packet arrived. At is then its arrival time in nanoseconds on the receiver's clock, so
+	// only differences between values are meaningful.
 	Received bool
 	At       int64
-	// Count numbers the feedback messages, with 8 bits. After a gap, messages were lost.
+	// Count is the 8-bit sequence number of the feedback message. A gap means that messages were lost.
 	Count uint8
 
 	chunks, deltas []byte
 	left           int // packets that Next has not returned yet
 	chunk          uint16
 	inChunk        int // packets left in chunk
-	reference      epochs
+	reference      referenceUnwrapper
 }
 
-// epochs extends the 24 bits of reference times, which wrap.
-type epochs struct {
-	begun bool
-	last  int64
+// referenceUnwrapper extends the 24-bit reference time to 64 bits, accounting for wraparound.
+type referenceUnwrapper struct {
+	started bool
+	last    int64
 }
 
-func (e *epochs) next(reference uint32) int64 {
-	if !e.begun {
-		e.begun, e.last = true, int64(reference)
+func (e *referenceUnwrapper) next(reference uint32) int64 {
+	if !e.started {
+		e.started, e.last = true, int64(reference)
 		return e.last
 	}
 	ahead := int32(reference<<8-uint32(e.last)<<8) >> 8
@@ -64,8 +63,8 @@ func (e *epochs) next(reference uint32) int64 {
 	return e.last
 }
 
-// Reset starts to read a message. b is what follows the two SSRCs of the RTCP packet. Next reads
-// it, so it must not change before.
+// Reset starts reading a new message. b is the part of the RTCP packet after the two SSRCs. It must not be modified
+// until the last call to Next.
 func (r *Reader) Reset(b []byte) error {
 	r.left, r.inChunk = 0, 0
 	if len(b) < headBytes {
@@ -78,12 +77,12 @@ func (r *Reader) Reset(b []byte) error {
 	reference := uint32(b[4])<<16 | uint32(b[5])<<8 | uint32(b[6])
 	body := b[headBytes:]
 	at, deltas := 0, 0
-	for told := 0; told < count; at += chunkBytes {
+	for covered := 0; covered < count; at += chunkBytes {
 		if len(body) < at+chunkBytes {
 			return ErrShort
 		}
-		n, bytes := weigh(binary.BigEndian.Uint16(body[at:]), count-told)
-		told, deltas = told+n, deltas+bytes
+		n, bytes := measureChunk(binary.BigEndian.Uint16(body[at:]), count-covered)
+		covered, deltas = covered+n, deltas+bytes
 	}
 	if len(body) < at+deltas {
 		return ErrShort
@@ -95,24 +94,24 @@ func (r *Reader) Reset(b []byte) error {
 	return nil
 }
 
-// weigh returns how many packets a chunk reports, at most most, and the size of their deltas in
+// measureChunk returns the number of packets that a chunk reports, up to limit, and the total size of their deltas in
 // bytes.
-func weigh(chunk uint16, most int) (packets, bytes int) {
+func measureChunk(chunk uint16, limit int) (packets, bytes int) {
 	if chunk>>15 == 0 {
-		n := min(int(chunk&0x1fff), most)
+		n := min(int(chunk&0x1fff), limit)
 		if n == 0 {
-			return most, 0 // an empty chunk ends the message
+			return limit, 0 // an empty chunk ends the message
 		}
 		return n, n * size(uint8(chunk>>13&3))
 	}
-	n := min(capacity(chunk), most)
+	n := min(capacity(chunk), limit)
 	for i := range n {
 		bytes += size(symbol(chunk, i))
 	}
 	return n, bytes
 }
 
-// capacity returns how many symbols a status vector has.
+// capacity returns the number of symbols in a status vector chunk.
 func capacity(chunk uint16) int {
 	if chunk>>14&1 == 0 {
 		return 14

@@ -39,7 +39,7 @@ func sample(t testing.TB) []byte {
 	})
 }
 
-func TestReaderTellsEveryPacket(t *testing.T) {
+func TestReaderReturnsEveryPacket(t *testing.T) {
 	var r Reader
 	if err := r.Reset(sample(t)); err != nil {
 		t.Fatal(err)
@@ -69,16 +69,16 @@ func TestReaderTellsEveryPacket(t *testing.T) {
 		}
 	}
 	if r.Next() {
-		t.Error("more packets than were told of")
+		t.Error("more packets than the message reports")
 	}
 	if r.Count != 7 {
 		t.Errorf("count %d", r.Count)
 	}
 }
 
-// Reference times have 24 bits of 64 ms: they wrap every twelve days.
+// The reference time is a 24-bit count of 64 ms units, so it wraps every twelve days.
 func TestReferenceTimeWraps(t *testing.T) {
-	var e epochs
+	var e referenceUnwrapper
 	e.next(1<<24 - 1)
 	if got := e.next(2); got != 1<<24+2 {
 		t.Errorf("after the wrap %d", got)
@@ -94,7 +94,7 @@ func TestTooManyPacketsAreRefused(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	if r.Next() {
-		t.Error("read all the same")
+		t.Error("Next succeeded on a rejected message")
 	}
 }
 
@@ -142,8 +142,8 @@ func BenchmarkSent(b *testing.B) {
 	}
 }
 
-// FuzzFeedback compares the reader with the one of pion/rtcp. For messages that are invalid
-// there, it checks the limits of the reader.
+// FuzzFeedback compares Reader with the pion/rtcp parser. For messages that pion rejects, it checks only that Reader
+// stays within its limits.
 func FuzzFeedback(f *testing.F) {
 	f.Add(sample(f))
 	f.Add([]byte{0, 1, 0, 0, 0, 0, 0, 0})
@@ -182,7 +182,7 @@ func FuzzFeedback(f *testing.F) {
 		empty := false
 		for _, c := range cc.PacketChunks {
 			if run, ok := c.(*rtcp.RunLengthChunk); ok && (run.RunLength == 0 || run.PacketStatusSymbol == 3) {
-				empty = true // neither has a meaning
+				empty = true // empty runs and status 3 are undefined
 			}
 			if v, ok := c.(*rtcp.StatusVectorChunk); ok {
 				for _, s := range v.SymbolList {
