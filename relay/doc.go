@@ -1,45 +1,45 @@
-// Package relay defines what the media plane is made of: tracks, packets, the Source that a track
-// comes from and the Sinks that it goes to. It knows no rooms, users, Raft or WebRTC.
+// Package relay defines the core types of the media plane: tracks, packets, the Source that supplies a track and the
+// Sinks that receive it. It has no knowledge of rooms, users, Raft or WebRTC.
 //
-// # The way of a packet
+// # Packet path
 //
-// From the client that publishes it to the node of that client:
+// From the publishing client to its node:
 //
-//  1. node/media/client.go: Client.Take decrypts a datagram that the media server has read (SRTP).
-//  2. node/rtc/reader.go: reader.Take gets each packet of one SSRC, once fromClient.Assign has
-//     found its published track. It reads the RTP header (package packet), and finds the layer,
-//     keyframes and the first packet of a frame (package codec).
-//  3. track/track.go: Track.Push stores the packet for retransmissions. Then it passes the packet
-//     to every Sink that wants its layer, without copying it.
+//  1. node/media/client.go: Client.Take decrypts an SRTP datagram that the media server has read.
+//  2. node/rtc/reader.go: reader.Take receives each packet of one SSRC, after fromClient.Assign has matched the SSRC
+//     to a published track. It parses the RTP header (package packet) and identifies the packet's layer, keyframes and
+//     frame starts (package codec).
+//  3. track/track.go: Track.Push stores the packet for retransmission and delivers it, without copying, to every Sink
+//     that wants its layer.
 //
-// Over a link to another node, whose links are Sinks too:
+// From one node to another over a link, which is also a Sink:
 //
-//  4. link/outstream.go: outStream.Push puts the packet into the queue of the link.
-//  5. link/bundler.go: Session.bundle packs the queue into datagrams, and sends several at once,
-//     encrypted.
-//  6. link/directreceive.go: directReceiver.run decrypts them on the other node.
-//  7. link/receive.go: Session.receive unpacks one.
-//  8. link/upstream.go: Upstream.receiveFrame removes duplicates, requests what was lost, and
-//     pushes the packet into the track of that node, as in step 3.
+//  4. link/outstream.go: outStream.Push adds the packet to the link's send queue.
+//  5. link/bundler.go: Session.bundle packs queued packets into datagrams, which are encrypted and sent in batches.
+//  6. link/directreceive.go: directReceiver.run decrypts the datagrams on the receiving node.
+//  7. link/receive.go: Session.receive unpacks each datagram.
+//  8. link/upstream.go: Upstream.receiveFrame discards duplicates, requests retransmission of lost packets and pushes
+//     the packet to that node's track, as in step 3.
 //
-// From a node to a client that subscribes:
+// From a node to a subscribing client:
 //
-//  9. node/rtc/send.go: Subscriber.Push drops the packet if the client gets another layer (package
-//     layer). Else it writes a header with the numbers of this client (package rewrite).
-//  10. node/media/outbox.go: Client.Send encrypts it. It leaves together with what waits for other clients.
+//  9. node/rtc/send.go: Subscriber.Push drops the packet if the client is receiving a different layer (package layer).
+//     Otherwise it writes a new header with this client's sequence number and timestamp (package rewrite).
+//  10. node/media/outbox.go: Client.Send encrypts the packet, which is then sent in a batch with the packets queued
+//     for other clients.
 //
-// The header keeps the publisher's sequence numbers and timestamps up to step 9, so every node can
-// answer a NACK from the packets that it has stored.
+// Packets keep the publisher's sequence numbers and timestamps until step 9, so any node can answer a NACK from its own
+// stored packets.
 //
 // # Feedback
 //
-// Requests go the opposite way, from each Sink to the track and from there to its Source, which is
-// a client or a link:
+// Requests travel in the opposite direction, from each Sink to the track and then to its Source, which is a client or a
+// link:
 //
-//   - Layers: a track asks its Source for those that at least one Sink wants.
-//   - Keyframes: a track forwards one request for all Sinks that need the same one.
-//   - NACKs: a track forwards only those for packets that it has not stored.
+//   - Layers: a track requests from its Source the layers that at least one Sink wants.
+//   - Keyframes: a track merges requests for the same keyframe from all its Sinks into one.
+//   - NACKs: a track forwards a NACK only if it has not stored the packet.
 //
-// A client reports when its packets arrived (package twcc). From that, package bwe estimates the
-// rate of its path, and package allocate divides the rate among the videos of this client.
+// Each client reports the arrival times of the packets sent to it (package twcc). Package bwe uses these reports to
+// estimate the client's bandwidth, and package allocate divides that bandwidth among the client's video tracks.
 package relay

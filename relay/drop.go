@@ -2,21 +2,20 @@ package relay
 
 import "sync/atomic"
 
-// Drop is the reason why a packet was dropped. Each dropped packet is counted under exactly
-// one reason.
+// Drop is the reason a packet was dropped. Each dropped packet is counted under exactly one reason.
 type Drop uint8
 
 const (
-	DropMalformed   Drop = iota // not RTP, or header beyond its bounds
-	DropUnknown                 // this node has no track or stream for it
-	DropDuplicate               // arrived before
-	DropLate                    // older than what is stored for retransmissions
+	DropMalformed   Drop = iota // not RTP, or the header is truncated
+	DropUnknown                 // no matching track or stream on this node
+	DropDuplicate               // already received
+	DropLate                    // older than the retransmission buffer
 	DropQueueFull               // a queue was full; the oldest video is dropped first
-	DropNotWanted               // of a layer that nobody behind the sink watches
-	DropAwaitingKey             // the switch to this layer waits for its keyframe
+	DropNotWanted               // no subscriber behind the sink needs this layer
+	DropAwaitingKey             // a switch to this layer is waiting for a keyframe
 	DropMuted                   // the subscriber paused the track, or its publisher is muted
-	DropShed                    // the path is too narrow; upper layers are dropped first
-	DropSend                    // the socket or the transport did not accept it
+	DropShed                    // not enough bandwidth; upper layers are dropped first
+	DropSend                    // rejected by the socket or the transport
 	DropTooLarge                // larger than a link can carry
 	DropSilent                  // not among the room's loudest speakers
 	NumDrops
@@ -34,7 +33,7 @@ func (d Drop) String() string {
 	return "invalid"
 }
 
-// Drops counts discarded packets by reason. The zero value is ready.
+// Drops counts dropped packets by reason. The zero value is ready to use.
 type Drops [NumDrops]atomic.Uint64
 
 // Add counts one packet.

@@ -5,57 +5,54 @@ import (
 	"sync/atomic"
 )
 
-// BufferSize holds any RTP packet that a path with a 1,500-byte MTU delivers.
+// BufferSize is large enough for any RTP packet on a path with a 1,500-byte MTU.
 const BufferSize = 1500
 
-// Packet is one parsed RTP packet of a track, in a pooled buffer with a reference count. On
-// every node the header numbers are those of the publisher. Fields are read-only once the
-// packet was pushed into a track.
+// Packet is a parsed RTP packet of a track, held in a pooled, reference-counted buffer. Its header fields keep the
+// publisher's values on every node. All fields are read-only once the packet has been pushed to a track.
 type Packet struct {
 	Seq       uint16
 	Timestamp uint32
 	SSRC      uint32
-	// PayloadType is the publisher's; a sink maps it by codec.
+	// PayloadType is the publisher's payload type. Each sink maps it to its own by codec.
 	PayloadType uint8
 	Marker      bool
 
-	// Spatial is the simulcast encoding or SVC spatial layer, Temporal the temporal
-	// layer. For audio Spatial is 0, and Temporal is 1 if the packet is not among the loudest.
+	// Spatial is the simulcast encoding or SVC spatial layer, and Temporal is the temporal layer. For audio, Spatial is
+	// 0, and Temporal is 1 if the packet is not from one of the loudest speakers.
 	Spatial, Temporal uint8
-	// Encoding is the simulcast stream that carries the packet (its own SSRC and
-	// sequence space). Equal to Spatial for simulcast; 0 for SVC and audio.
+	// Encoding is the simulcast stream that carries the packet. Each encoding has its own SSRC and sequence number
+	// space. It equals Spatial for simulcast and is 0 for SVC and audio.
 	Encoding uint8
-	// Keyframe is true on the packets of a keyframe that can be recognised without decoding:
-	// at least on the first one.
+	// Keyframe is true on those packets of a keyframe that can be recognised as such without decoding, which always
+	// includes the first.
 	Keyframe bool
-	// FrameStart is true on the first packet of a picture.
+	// FrameStart is true on the first packet of a frame.
 	FrameStart bool
-	// SwitchPoint is true where a decoder may move up to this temporal layer.
+	// SwitchPoint is true if a decoder can switch up to this temporal layer at this packet.
 	SwitchPoint bool
 
-	// OwnLayerOnly is true if no higher spatial layer is predicted from this frame. ActiveLayers is
-	// the number of spatial layers that the publisher encodes from this packet on, or 0 if the packet
-	// does not say. Links carry neither: each node reads them from the packet (codec.Inspector).
+	// OwnLayerOnly is true if no higher spatial layer is predicted from this frame. ActiveLayers is the number of
+	// spatial layers that the publisher encodes from this packet onwards, or 0 if the packet does not specify it.
+	// Neither is sent over links; each node parses them from the packet (see codec.Inspector).
 	OwnLayerOnly bool
 	ActiveLayers uint8
 
-	// Omitted is how many packets right before this one were not sent on purpose (layers that
-	// nobody wants here, silence), so that they do not count as lost. A link or the track's
-	// classifier sets it. It is 0 on packets from a client.
+	// Omitted is the number of packets immediately before this one that were deliberately not forwarded (unneeded
+	// layers, silence) and must not be counted as lost. It is set by a link or by the track's classifier, and is 0 on
+	// packets from a client.
 	Omitted uint16
 
-	// Level is the RFC 6464 audio level in -dBov (0 loudest, 127 silence), valid when
-	// HasLevel.
+	// Level is the RFC 6464 audio level in -dBov (0 is loudest, 127 is silence). It is valid only if HasLevel is true.
 	Level    uint8
 	Voice    bool
 	HasLevel bool
 
-	// Extensions that travel end to end, as raw element bodies; nil when absent. They
-	// alias the packet's buffer.
+	// Bodies of the header extensions that are forwarded end to end, or nil if absent. They alias the packet's buffer.
 	Descriptor  []byte // AV1 RTP spec dependency descriptor
 	CaptureTime []byte // abs-capture-time
 
-	// Payload aliases the packet's buffer; its bytes are opaque and never changed.
+	// Payload aliases the packet's buffer. Its bytes are opaque and never modified.
 	Payload []byte
 
 	// Arrived is when this node received the packet, in nanoseconds of the node's
@@ -93,14 +90,14 @@ func (p *Packet) reset() {
 // the packet is parsed.
 func (p *Packet) Buffer() []byte { return p.buf[:] }
 
-// Retain adds a reference. Only a holder of a reference may call it.
+// Retain adds a reference. The caller must already hold one.
 func (p *Packet) Retain() {
 	if p.refs.Add(1) <= 1 {
 		panic("relay: Retain of a released packet")
 	}
 }
 
-// Release drops a reference; the last one returns the buffer to the pool.
+// Release drops a reference. Dropping the last one returns the buffer to the pool.
 func (p *Packet) Release() {
 	switch n := p.refs.Add(-1); {
 	case n == 0:

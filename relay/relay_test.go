@@ -17,25 +17,25 @@ func panics(f func()) (did bool) {
 	return false
 }
 
-func TestPacketIsCounted(t *testing.T) {
+func TestPacketRefCount(t *testing.T) {
 	p := NewPacket()
 	p.Seq, p.Omitted, p.Payload = 7, 3, p.Buffer()[:10]
 	p.Retain()
 	p.Release()
 	if p.Seq != 7 {
-		t.Fatal("gone while held")
+		t.Fatal("packet was reset while still referenced")
 	}
 	p.Release()
-	// Not from the pool, which a miscounted packet would spoil for others.
+	// These packets bypass the pool, because a wrong reference count there would affect other tests.
 	if !panics(new(Packet).Release) {
-		t.Fatal("released twice and nobody noticed")
+		t.Fatal("releasing an unreferenced packet did not panic")
 	}
 	if !panics(new(Packet).Retain) {
-		t.Fatal("retained without being held")
+		t.Fatal("retaining an unreferenced packet did not panic")
 	}
 }
 
-func TestPacketComesBackClean(t *testing.T) {
+func TestPooledPacketIsReset(t *testing.T) {
 	for range 100 {
 		p := NewPacket()
 		if p.Seq != 0 || p.Omitted != 0 || p.Keyframe || p.HasLevel || p.Payload != nil || p.Descriptor != nil || p.Arrived != 0 {
@@ -47,7 +47,6 @@ func TestPacketComesBackClean(t *testing.T) {
 	}
 }
 
-// A layer set is a set of layers.
 func TestLayerSet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spatial := rapid.Uint8Range(0, MaxSpatial-1).Draw(t, "spatial")
@@ -92,7 +91,7 @@ func TestDropsAreNamed(t *testing.T) {
 	}
 }
 
-func TestNowGoesForward(t *testing.T) {
+func TestNowIsMonotonic(t *testing.T) {
 	a := Now()
 	if b := Now(); b < a {
 		t.Fatalf("%d after %d", b, a)
