@@ -5,7 +5,7 @@
 //
 // From the publishing client to its node:
 //
-//  1. node/media/client.go: Client.Take decrypts an SRTP datagram that the media server has read.
+//  1. node/rtc/rtpio/client.go: Client.Take decrypts an SRTP datagram that the media server has read.
 //  2. node/rtc/reader.go: reader.Take receives each packet of one SSRC, after fromClient.Assign has matched the SSRC
 //     to a published track. It parses the RTP header (package packet) and identifies the packet's layer, keyframes and
 //     frame starts (package codec).
@@ -25,7 +25,7 @@
 //
 //  9. node/rtc/send.go: Subscriber.Push drops the packet if the client is receiving a different layer (package layer).
 //     Otherwise it writes a new header with this client's sequence number and timestamp (package rewrite).
-//  10. node/media/outbox.go: Client.Send encrypts the packet, which is then sent in a batch with the packets queued
+//  10. node/rtc/rtpio/outbox.go: Client.Send encrypts the packet, which is then sent in a batch with the packets queued
 //     for other clients.
 //
 // Packets keep the publisher's sequence numbers and timestamps until step 9, so any node can answer a NACK from its own

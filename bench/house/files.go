@@ -67,7 +67,7 @@ var pure = []string{
 
 // isPure reports whether the package in dir must take the current time as an argument.
 func isPure(dir string) bool {
-	return slices.Contains(pure, dir) || strings.HasPrefix(dir, "node/room/") || strings.HasPrefix(dir, "node/rtc/")
+	return slices.Contains(pure, dir) || strings.HasPrefix(dir, "node/room/") || strings.HasPrefix(dir, "node/rtc/") && dir != "node/rtc/rtpio"
 }
 
 // Clocks reports pure packages that read the clock.

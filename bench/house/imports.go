@@ -106,9 +106,14 @@ var rules = []rule{
 	},
 	{
 		from:   []string{"maille/node/rtc/..."},
-		except: []string{"maille/node/rtc"},
-		only:   []string{"maille/relay"},
-		why:    "subpackages of rtc only process text, numbers and times, and must not need a peer connection",
+		except: []string{"maille/node/rtc", "maille/node/rtc/rtpio"},
+		only:   []string{"maille/relay", "maille/relay/leaky"},
+		why:    "these subpackages of rtc only process text, numbers and times, and must not need a peer connection",
+	},
+	{
+		from: []string{"maille/node/rtc/rtpio"},
+		only: []string{"maille/relay/...", "maille/node/guard", "maille/node/rtc/srtp"},
+		why:  "rtpio moves packets between sockets and tracks, and must not depend on signalling, rooms or a peer connection",
 	},
 	{
 		from:   []string{"maille/node/rtc/..."},

@@ -12,7 +12,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/node/guard"
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 )
 
 // peerUDP and peerTCP wrap the node's sockets for one peer's ICE agent. They divert media to the peer and pass DTLS
@@ -106,7 +106,7 @@ func (c *tcpConn) ReadFrom(b []byte) (int, net.Addr, error) {
 
 func (c *tcpConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	c.peer.filter.sent(b)
-	if a, ok := to.(*net.TCPAddr); ok && !media.IsMedia(b) {
+	if a, ok := to.(*net.TCPAddr); ok && !rtpio.IsMedia(b) {
 		remote := netip.AddrPortFrom(a.AddrPort().Addr().Unmap(), uint16(a.Port))
 		if c.peer.tcp.record(c, remote) {
 			// An ICE-lite agent only writes to an address that has sent a check authenticated with the session's
@@ -121,7 +121,7 @@ func (c *tcpConn) WriteTo(b []byte, to net.Addr) (int, error) {
 // intercept handles the datagrams that must not reach pion, which are media and DTLS that exceeds its limits, and
 // reports whether b was one of them. from is zero for TCP.
 func (p *Peer) intercept(b []byte, from netip.AddrPort) bool {
-	if !media.IsMedia(b) {
+	if !rtpio.IsMedia(b) {
 		return isDTLS(b) && (p.closing() || !p.filter.passes(b)) // see settleTime
 	}
 	switch {
@@ -145,10 +145,10 @@ func (p *Peer) setRoute(pair *webrtc.ICECandidatePair) {
 	}
 	to := netip.AddrPortFrom(ip.Unmap(), pair.Remote.Port)
 	if pair.Local.Protocol != webrtc.ICEProtocolTCP {
-		p.media.SetRoute(media.Route{To: to})
+		p.media.SetRoute(rtpio.Route{To: to})
 		p.media.Heard(to)
 	} else if conn := p.tcp.lookup(to); conn != nil {
-		p.media.SetRoute(media.Route{To: to, Over: conn})
+		p.media.SetRoute(rtpio.Route{To: to, Over: conn})
 	}
 }
 

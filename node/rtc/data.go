@@ -12,7 +12,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/node/guard"
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/relay/fifo"
 	"maille/relay/leaky"
 )
@@ -210,7 +210,7 @@ func (d *dataChannels) flush(int64) (next int64) {
 			}
 		}
 	}
-	return media.Never
+	return rtpio.Never
 }
 
 // readChannel reads messages into a buffer sized for the previous message, whereas pion's own reader keeps 64 KiB per

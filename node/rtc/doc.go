@@ -5,8 +5,8 @@
 //
 // Signalling input (SDP and candidates) is size-limited and validated first, by package sdp. This package negotiates
 // the media sections: codecs, header extensions and streams. pion handles ICE, DTLS and SCTP, and sees only the parts
-// of a description that concern them. RTP and RTCP bypass pion and go through node/media, using the keys from the DTLS
-// handshake and the candidate pair that ICE selected.
+// of a description that concern them. RTP and RTCP bypass pion and go through package rtpio, using the keys from the
+// DTLS handshake and the candidate pair that ICE selected.
 //
 // The protocol has two modes. In the first, a client has two Peers: an Uplink, on which the client makes the offers,
 // and a Downlink, on which the node makes them. In the second, it has a single Duplex, on which the client makes all

@@ -10,12 +10,13 @@ import (
 	"github.com/pion/dtls/v3/pkg/protocol/handshake"
 
 	"maille/node/guard"
+	"maille/node/rtc/budget"
 )
 
 // errChunks is the reason for closing a client that keeps exceeding the SCTP limits.
 var errChunks = errors.New("rtc: client exceeded the SCTP limits")
 
-// dtlsFilter inspects one peer's DTLS records between ICE and pion, and drops those that cost more than guard.SCTP
+// dtlsFilter inspects one peer's DTLS records between ICE and pion, and drops those that cost more than budget.SCTP
 // allows. pion has no hook for this between DTLS and SCTP, and it only accepts a custom cipher suite under an ID that
 // it does not implement itself. The filter therefore decrypts each record a second time, with the keys that pion writes
 // to its key log. The keys stay in memory. Application data is dropped until the keys are known, since a client may not
@@ -24,15 +25,15 @@ type dtlsFilter struct {
 	peer *Peer
 
 	mu           sync.Mutex // guards all below
-	sctp         guard.SCTP
-	handshakes   guard.Handshakes
+	sctp         budget.SCTP
+	handshakes   budget.Handshakes
 	hello        hello    // the ServerHello, from whichever side is the server
 	in, out      *records // nil before the handshake is done
 	clientClosed bool     // the client closed the connection
 }
 
 func newDTLSFilter(p *Peer) *dtlsFilter {
-	return &dtlsFilter{peer: p, sctp: guard.SCTP{Window: sctpReceive}}
+	return &dtlsFilter{peer: p, sctp: budget.SCTP{Window: sctpReceive}}
 }
 
 // serverHello is called with the node's own ServerHello when the node is the DTLS server. It returns the message
@@ -106,29 +107,29 @@ func (f *dtlsFilter) passes(b []byte) bool {
 	if clientClosed && !f.peer.associated() {
 		f.peer.startClose(ErrLost) // with an association, its OnClose closes the peer; see NewPeer
 	}
-	if v == guard.Pass {
+	if v == budget.Pass {
 		return true
 	}
 	f.peer.refuse(why)
-	if v == guard.End {
+	if v == budget.End {
 		f.peer.startClose(errChunks)
 	}
 	return false
 }
 
-func (f *dtlsFilter) inspect(b []byte, now int64) (guard.Verdict, guard.Reason) {
+func (f *dtlsFilter) inspect(b []byte, now int64) (budget.Verdict, guard.Reason) {
 	for len(b) > 0 {
 		rec, rest, ok := split(b)
 		if !ok || rec[0] > typeData {
-			return guard.Drop, guard.Packet
+			return budget.Drop, guard.Packet
 		}
 		b = rest
 		if rec[0] != typeData {
 			if f.in != nil && stray(rec) {
-				return guard.Drop, guard.Packet
+				return budget.Drop, guard.Packet
 			}
 			if !f.handshakes.Take(rec[0] == typeAlert, now) {
-				return guard.Drop, guard.Record
+				return budget.Drop, guard.Record
 			}
 			f.readHello(rec)
 			f.clientClosed = f.clientClosed || f.endsConnection(rec)
@@ -136,16 +137,16 @@ func (f *dtlsFilter) inspect(b []byte, now int64) (guard.Verdict, guard.Reason) 
 		}
 		p, ok := f.in.open(rec)
 		if !ok {
-			return guard.Drop, guard.Packet
+			return budget.Drop, guard.Packet
 		}
 		if f.hello.own {
 			f.handshakes.Done() // data from the client shows that it has the server's last flight
 		}
-		if v := f.sctp.In(p, now); v != guard.Pass {
+		if v := f.sctp.In(p, now); v != budget.Pass {
 			return v, guard.Chunk
 		}
 	}
-	return guard.Pass, 0
+	return budget.Pass, 0
 }
 
 // stray reports whether a plaintext record is invalid now that there are keys. Anyone can forge such a record, and pion

@@ -25,7 +25,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/node/guard"
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/relay"
 )
 
@@ -73,7 +73,7 @@ type Engine struct {
 	refused  *guard.Counts
 	cert     *webrtc.Certificate
 	settings webrtc.SettingEngine // settings shared by all connections
-	media    *media.Server
+	media    *rtpio.Server
 	udp      *mux
 	tcp      *ice.TCPMuxDefault
 	tcpLimit *guard.Listener // limits the connections to tcp
@@ -98,7 +98,7 @@ func NewEngine(cfg Config) (*Engine, error) {
 	if e.cert, err = newCertificate(); err != nil {
 		return nil, fmt.Errorf("rtc: certificate: %w", err)
 	}
-	e.media = media.NewServer(media.Config{UDP: cfg.UDP, Now: e.now, Refused: e.refused})
+	e.media = rtpio.NewServer(rtpio.Config{UDP: cfg.UDP, Now: e.now, Refused: e.refused})
 	n := hostNet{new(vnet.Net), &e.hosts}
 	e.udp = newMux(&socket{Rest: e.media.Rest(), refused: e.refused}, n)
 	e.settings.LoggerFactory = loggers{e.log, e.refused}
@@ -205,7 +205,7 @@ func newCertificate() (*webrtc.Certificate, error) {
 }
 
 // Media returns the media server, to which a TURN server on this node can pass its clients' datagrams directly.
-func (e *Engine) Media() *media.Server { return e.media }
+func (e *Engine) Media() *rtpio.Server { return e.media }
 
 // Addresses returns the node's UDP media addresses, in order of preference.
 func (e *Engine) Addresses() (out []netip.AddrPort) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/packet"
 	"maille/relay/track"
@@ -14,7 +14,7 @@ import (
 
 // audience is a track with subscribers that send to a real socket, which is never read.
 type audience struct {
-	server *media.Server
+	server *rtpio.Server
 	track  *track.Track
 	subs   []*Subscriber
 }
@@ -31,7 +31,7 @@ func newAudience(t testing.TB, kind relay.Kind, mime string, clients int) *audie
 		t.Fatal(err)
 	}
 	a := &audience{
-		server: media.NewServer(media.Config{UDP: conn, Now: e.now}),
+		server: rtpio.NewServer(rtpio.Config{UDP: conn, Now: e.now}),
 		track:  track.New("TR_X", kind, mime, track.WithClock(e.now)),
 	}
 	profile, material, _ := testKeys(t)
@@ -42,7 +42,7 @@ func newAudience(t testing.TB, kind relay.Kind, mime string, clients int) *audie
 		if err := p.media.SetKeys(profile, material, true); err != nil {
 			t.Fatal(err)
 		}
-		p.media.SetRoute(media.Route{To: sink.LocalAddr().(*net.UDPAddr).AddrPort()})
+		p.media.SetRoute(rtpio.Route{To: sink.LocalAddr().(*net.UDPAddr).AddrPort()})
 		s := newSubscriber(p, Down{Sid: "TR_X", Stream: "PA_x|TR_X", Kind: kind, Mime: mime, MaxSpatial: 2, MaxTemporal: 3}, a.track)
 		b := &binding{pt: 96, rtx: 97, ssrc: 1, rtxSSRC: 2, usable: true, counters: new(counters), ids: packet.ExtMap{TransportCC: 1}}
 		if kind == relay.Audio {

@@ -2,7 +2,7 @@ package rtc
 
 import (
 	"maille/node/guard"
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/node/rtc/sdp"
 	"maille/relay"
 	"maille/relay/codec"
@@ -12,7 +12,7 @@ import (
 // changes.
 const maxStreams = 4 * sdp.MaxOfferSections * relay.MaxSpatial
 
-// fromClient implements media.Handler for the client's packets. Its Control method is in rtcp.go.
+// fromClient implements rtpio.Handler for the client's packets. Its Control method is in rtcp.go.
 type fromClient struct{ *Peer }
 
 func (p fromClient) Refused(why guard.Reason) { p.refuse(why) }
@@ -23,7 +23,7 @@ func (p fromClient) Flooded(streams, maxAllowed int) {
 	p.startClose(limit("streams", streams, maxAllowed))
 }
 
-func (p fromClient) Assign(s *media.Stream, in *relay.Packet, n int) media.Taker {
+func (p fromClient) Assign(s *rtpio.Stream, in *relay.Packet, n int) rtpio.Taker {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closing() {
@@ -64,7 +64,7 @@ func (p fromClient) Assign(s *media.Stream, in *relay.Packet, n int) media.Taker
 	return r
 }
 
-// unwanted is a media.Taker that discards all packets.
+// unwanted is a rtpio.Taker that discards all packets.
 type unwanted struct{}
 
 func (unwanted) Take(in *relay.Packet, _ int) { in.Release() }

@@ -70,7 +70,7 @@ func (p *Peer) occupy(s *Subscriber) error {
 	return nil
 }
 
-// aliveInterval is how often received media is counted in place of an ICE check; see media.Client.Alive. It must be
+// aliveInterval is how often received media is counted in place of an ICE check; see rtpio.Client.Alive. It must be
 // shorter than disconnectedTimeout.
 const aliveInterval = 4 * time.Second
 

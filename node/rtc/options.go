@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/codec"
 )
@@ -117,7 +117,7 @@ func (p *Peer) eachWait(f func(w *answerWait, now int64)) {
 // endWaits starts the subscriptions whose wait has expired, and returns the next deadline.
 func (p *Peer) endWaits(int64) (next int64) {
 	p.startSubscribers()
-	next = media.Never
+	next = rtpio.Never
 	p.eachWait(func(w *answerWait, now int64) {
 		if now < w.until {
 			next = min(next, w.until)

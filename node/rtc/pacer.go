@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/fifo"
 	"maille/relay/leaky"
@@ -184,7 +184,7 @@ func (p *Peer) sendPaced(now int64) (next int64) {
 		case !ok && p.path.pacer.busy.Load():
 			return now + int64(paceTick)
 		case !ok:
-			return media.Never
+			return rtpio.Never
 		}
 		w.s.sendPaced(&w)
 		w.release()

@@ -9,7 +9,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/node/guard"
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/relay"
 )
 
@@ -29,7 +29,7 @@ type Peer struct {
 	once   sync.Once
 	loops  sync.WaitGroup // the peer's goroutines
 
-	media     *media.Client
+	media     *rtpio.Client
 	tcp       tcpPaths
 	feedbacks feedbacks // used by Control, which is never called concurrently
 	filter    *dtlsFilter
@@ -185,7 +185,7 @@ func (p *Peer) finish(why error) {
 	for _, s := range p.subscribers() {
 		p.Unsubscribe(s.down.Sid)
 	}
-	for _, j := range []*media.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.wait, p.jobs.data} {
+	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.wait, p.jobs.data} {
 		j.End()
 	}
 	p.path.pacer.close()
@@ -257,28 +257,28 @@ func (p *Peer) Mids() map[string]relay.TrackID {
 
 // jobs are a peer's scheduled tasks. Jobs that its role does not need are nil.
 type jobs struct {
-	nack   *media.Job // NACKs packets from the client that did not arrive
-	report *media.Job // allocates bandwidth and sends sender reports
-	pace   *media.Job // sends the packets queued in the pacer
-	wait   *media.Job // ends the waits of Options.AwaitAnswer
-	data   *media.Job // sends queued data channel messages
+	nack   *rtpio.Job // NACKs packets from the client that did not arrive
+	report *rtpio.Job // allocates bandwidth and sends sender reports
+	pace   *rtpio.Job // sends the packets queued in the pacer
+	wait   *rtpio.Job // ends the waits of Options.AwaitAnswer
+	data   *rtpio.Job // sends queued data channel messages
 }
 
 func (p *Peer) initJobs() {
 	a, j := p.engine.media.Scheduler(), &p.jobs
 	if p.role.receives() {
-		j.nack = a.Add(media.Soon, p.requestMissing)
+		j.nack = a.Add(rtpio.Soon, p.requestMissing)
 	}
 	if p.role.sends() {
-		j.report, j.pace, j.data = a.Add(media.Regular, p.sendReports), a.Add(media.Soon, p.sendPaced), a.Add(media.Soon, p.data.flush)
+		j.report, j.pace, j.data = a.Add(rtpio.Regular, p.sendReports), a.Add(rtpio.Soon, p.sendPaced), a.Add(rtpio.Soon, p.data.flush)
 		p.path.pacer.wake = func() { j.pace.RunAt(p.engine.now() + int64(paceTick)) }
 		p.data.ready = func() { j.data.RunAt(p.engine.now()) }
 	}
 	if p.options.AwaitAnswer {
-		j.wait = a.Add(media.Soon, p.endWaits)
+		j.wait = a.Add(rtpio.Soon, p.endWaits)
 	}
 	if p.options.OneOffer {
-		j.wait = a.Add(media.Regular, p.maintain)
+		j.wait = a.Add(rtpio.Regular, p.maintain)
 		j.wait.RunAt(p.engine.now() + int64(aliveInterval))
 	}
 }

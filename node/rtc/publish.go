@@ -9,7 +9,7 @@ import (
 
 	"github.com/pion/rtcp"
 
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/node/rtc/sdp"
 	"maille/relay"
 	"maille/relay/track"
@@ -55,7 +55,7 @@ type upSection struct {
 	// and abandons one of the publications.
 	spare bool
 	// unwanted are the streams of an ended or spare section. The next track may reuse their SSRCs.
-	unwanted []*media.Stream
+	unwanted []*rtpio.Stream
 }
 
 // Expect announces a track that the client may publish. Its m-line may already have been negotiated.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/bwe"
 	"maille/relay/codec"
@@ -34,8 +34,8 @@ type reader struct {
 	simulcast bool // each spatial layer is an encoding
 	rid       string
 	codec     sectionCodec
-	stream    *media.Stream
-	repair    *media.Stream // the RTX stream, or nil before its first packet; guarded by Peer.mu
+	stream    *rtpio.Stream
+	repair    *rtpio.Stream // the RTX stream, or nil before its first packet; guarded by Peer.mu
 
 	mu      sync.Mutex // guards the fields below; requestMissing also reads gaps
 	inspect *codec.Inspector
@@ -139,7 +139,7 @@ func (r *reader) due(now, queue int64) (seqs []uint16, more bool) {
 
 // requestMissing sends NACKs every nackInterval while any packets are missing.
 func (p *Peer) requestMissing(now int64) (next int64) {
-	next = media.Never
+	next = rtpio.Never
 	p.mu.Lock()
 	readers := slices.Collect(maps.Keys(p.up.readers))
 	p.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/pion/rtcp"
 
 	"maille/node/guard"
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/node/rtc/sdp"
 	"maille/relay"
 	"maille/relay/leaky"
@@ -219,11 +219,11 @@ type sentReport struct {
 // sendReports allocates bandwidth and sends sender reports. It runs every reportTick.
 func (p *Peer) sendReports(now int64) (next int64) {
 	if p.State() != Connected {
-		return media.Never // startSubscribers schedules it again
+		return rtpio.Never // startSubscribers schedules it again
 	}
 	p.updateAllocation(now)
 	var batch []rtcp.Packet
-	next = media.Never
+	next = rtpio.Never
 	for _, s := range p.subscribers() {
 		next = now + int64(reportTick)
 		s.tick(now)

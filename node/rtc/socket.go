@@ -16,7 +16,7 @@ import (
 	"github.com/pion/transport/v5/vnet"
 
 	"maille/node/guard"
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 )
 
 // hosts are the addresses for the node's candidates, in order of preference. They may change at run time.
@@ -41,7 +41,7 @@ func (e *Engine) SetHostIPs(ips []net.IP) {
 
 // socket reports the unspecified address as its local address, so that one mux can serve both address families.
 type socket struct {
-	*media.Rest
+	*rtpio.Rest
 	roaming roaming
 	refused *guard.Counts
 }

@@ -10,14 +10,14 @@ import (
 
 	"github.com/pion/rtp"
 
-	"maille/node/media"
+	"maille/node/rtc/rtpio"
 	"maille/node/rtc/srtp"
 )
 
 // wire is a fake media socket for a client without a PeerConnection. It decrypts and records the packets sent to it.
 type wire struct {
 	net.PacketConn
-	server *media.Server
+	server *rtpio.Server
 	closed chan struct{}
 
 	mu      sync.Mutex // guards all below
@@ -39,15 +39,15 @@ func testKeys(t testing.TB) (p srtp.Profile, material []byte, node srtp.Keys) {
 	return p, material, node
 }
 
-func connect(t testing.TB, p *Peer, conn net.PacketConn, to netip.AddrPort) *media.Server {
+func connect(t testing.TB, p *Peer, conn net.PacketConn, to netip.AddrPort) *rtpio.Server {
 	t.Helper()
 	profile, material, _ := testKeys(t)
-	server := media.NewServer(media.Config{UDP: conn, Now: p.engine.now})
+	server := rtpio.NewServer(rtpio.Config{UDP: conn, Now: p.engine.now})
 	p.media = server.NewClient(fromClient{p}, maxStreams)
 	if err := p.media.SetKeys(profile, material, true); err != nil {
 		t.Fatal(err)
 	}
-	p.media.SetRoute(media.Route{To: to})
+	p.media.SetRoute(rtpio.Route{To: to})
 	t.Cleanup(func() {
 		p.media.Close()
 		if err := server.Close(); err != nil {
@@ -70,7 +70,7 @@ func newWire(t testing.TB, p *Peer) *wire {
 }
 
 // toNowhere connects a peer, over a real UDP socket, to a socket that is never read.
-func toNowhere(t testing.TB, p *Peer) *media.Server {
+func toNowhere(t testing.TB, p *Peer) *rtpio.Server {
 	t.Helper()
 	var conns [2]*net.UDPConn
 	for i := range conns {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/pion/turn/v5"
 
-	"maille/node/media"
+	media "maille/node/rtc/rtpio"
 	"maille/relay/leaky"
 )
 

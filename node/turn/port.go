@@ -12,7 +12,7 @@ import (
 	"github.com/pion/stun/v4"
 	"github.com/pion/turn/v5"
 
-	"maille/node/media"
+	media "maille/node/rtc/rtpio"
 )
 
 const (

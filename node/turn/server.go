@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"maille/node/guard"
-	"maille/node/media"
+	media "maille/node/rtc/rtpio"
 	"maille/relay"
 )
 

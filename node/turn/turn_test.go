@@ -18,7 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/bench/sim"
-	"maille/node/media"
+	media "maille/node/rtc/rtpio"
 	"maille/relay"
 )
 

@@ -1,4 +1,4 @@
-package media
+package rtpio
 
 import (
 	"sync/atomic"

@@ -1,4 +1,4 @@
-// Package media moves client RTP and RTCP between the sockets and decrypted packets, in both directions. ICE, DTLS and
+// Package rtpio moves client RTP and RTCP between the sockets and decrypted packets, in both directions. ICE, DTLS and
 // SCTP are handled by pion, which shares the sockets and receives every datagram that is not media (see Rest).
 //
 // A reader goroutine reads a batch of datagrams from the kernel, decrypts them and passes them to their tracks. This is
@@ -9,4 +9,4 @@
 // A client's media is accepted from any address that has sent an authenticated packet. The first packet from an address
 // goes through pion, which identifies the likely client from its connectivity checks. Later packets are matched to the
 // client by source address.
-package media
+package rtpio

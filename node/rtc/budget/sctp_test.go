@@ -1,4 +1,4 @@
-package guard
+package budget
 
 import (
 	"encoding/binary"
@@ -14,7 +14,10 @@ import (
 
 	"github.com/pion/logging"
 	"github.com/pion/sctp"
+	"go.uber.org/goleak"
 )
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const window = 128 << 10
 
