@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// maxExpected limits pending AddTrack requests. The protocol rejects the 21st.
+	// maxExpected limits the announced tracks that have no m-line yet to the number of m-lines that an offer may
+	// contain. The room has a lower limit for pending AddTrack requests, but that one does not count backup codecs.
 	maxExpected = sdp.MaxOfferSections
 	// maxResend limits the packets in one retransmission request from other nodes, because clients only answer one
 	// burst.

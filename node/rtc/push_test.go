@@ -142,7 +142,8 @@ func BenchmarkPush(b *testing.B) {
 	}
 }
 
-// BenchmarkPushEncrypted adds pion's SRTP and a real socket.
+// BenchmarkPushEncrypted is BenchmarkPush with a complete peer: a pion client negotiates the SRTP keys and receives the
+// packets over loopback. Both benchmarks encrypt with package srtp; pion's SRTP runs only in the client.
 func BenchmarkPushEncrypted(b *testing.B) {
 	udp, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
