@@ -1,7 +1,7 @@
-# Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js test e2e`.
+# Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js generate generated clean
+.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -130,6 +130,9 @@ lint: ## check formatting, and run go vet and staticcheck
 lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/eslint.config.mjs does not exempt
 	bench/e2e/node_modules/.bin/eslint --config bench/e2e/eslint.config.mjs --max-warnings 0 .
 
+lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not list, and mypy --strict on those that are not tests
+	@.ci/python/lint
+
 generate: ## regenerate every .pb.go from its .proto (requires protoc)
 	sh proto/generate.sh
 
@@ -139,4 +142,4 @@ generated: generate ## fail if a .pb.go is out of date with its .proto
 		if [ -n "$$out" ]; then printf 'generated but not committed:\n%s\n' "$$out"; exit 1; fi
 
 clean:
-	rm -rf bin bench/out bench/e2e/node_modules $(VENV)
+	rm -rf bin bench/out bench/e2e/node_modules $(VENV) .ci/python/venv

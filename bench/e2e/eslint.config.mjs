@@ -32,6 +32,7 @@ const exempt = {
 export default [
   {
     ignores: [
+      ".ci/python/venv/",
       "bench/e2e/venv/",
       "bench/out/",
       ...Object.entries(exempt).flatMap(([directory, names]) => names.map((name) => `${directory}/${name}`)),
