@@ -24,7 +24,8 @@ type ChannelConfig struct {
 	// the peer's items again. It may be nil.
 	Up func(peer string)
 	// Encode returns the current state of an item as a protobuf message, or nil if there is nothing to send. The results
-	// for several items are concatenated, which protobuf decodes as one message with the repeated fields of all.
+	// for several items are concatenated, which protobuf decodes as one message with the repeated fields of all. A message
+	// never contains the same item twice.
 	Encode func(peer, key string) []byte
 	// Receive handles a message from a peer.
 	Receive func(peer string, msg []byte)
@@ -113,19 +114,20 @@ func (c *Cluster) spawn(fn func()) bool {
 // send runs until the peer's queue is empty.
 func (ch *Channel) send(peer string, q *peerQueue) {
 	var batch []byte
-	items := 0
+	keys := make(map[string]bool) // of the items in batch
 	flush := func() {
-		if items == 0 {
+		if len(keys) == 0 {
 			return
 		}
 		if err := ch.cluster.transport.Send(ch.cluster.ctx, peer, ch.cfg.Name, batch); err != nil {
 			ch.cluster.log.Debug("message not sent", "peer", peer, "channel", ch.cfg.Name, "err", err) // Up queues it again
 		}
-		batch, items = nil, 0
+		batch = nil
+		clear(keys)
 	}
 	for {
-		key, ok := ch.next(peer, q, items == 0)
-		if !ok && items == 0 {
+		key, ok := ch.next(peer, q, len(keys) == 0)
+		if !ok && len(keys) == 0 {
 			return
 		}
 		if !ok {
@@ -139,10 +141,10 @@ func (ch *Channel) send(peer string, q *peerQueue) {
 		if item == nil {
 			continue
 		}
-		if len(batch)+len(item) > batchSize || items == batchItems {
+		if len(batch)+len(item) > batchSize || len(keys) == batchItems || keys[key] {
 			flush()
 		}
-		batch, items = append(batch, item...), items+1
+		batch, keys[key] = append(batch, item...), true
 	}
 }
 

@@ -159,3 +159,28 @@ func TestChannelBatchesBacklog(t *testing.T) {
 		}
 	})
 }
+
+// A receiver that replaces its state with each message must not get the old and the new state merged.
+func TestChannelSendsChangedItemSeparately(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		net := clustertest.New(t)
+		a, b := net.Add("a"), net.Add("b")
+		states := []string{"old", "new"}
+		var ch *cluster.Channel
+		ch = a.Cluster.OpenChannel(cluster.ChannelConfig{Name: "test", Encode: func(peer, key string) []byte {
+			state := states[0]
+			if states = states[1:]; len(states) > 0 {
+				ch.Queue(peer, key)
+			}
+			return []byte(state)
+		}})
+		got := make(chan string, 2)
+		b.Cluster.OpenChannel(cluster.ChannelConfig{Name: "test", Receive: func(_ string, msg []byte) { got <- string(msg) }})
+		a.Start()
+		b.Start()
+		ch.Broadcast("list")
+		if first := <-got; first != "old" || <-got != "new" {
+			t.Errorf("the first message is %q", first)
+		}
+	})
+}
