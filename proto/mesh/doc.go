@@ -1,16 +1,11 @@
-// Package meshpb has the messages that nodes exchange beside their links: gRPC calls over mTLS, the
-// commands in the Raft log, and what gossip carries. The gRPC services are in package meshrpc.
+// Package meshpb defines the messages between nodes other than those of links and rooms. The gRPC services are in
+// package meshrpc.
 //
-//   - Placement: a node asks the Raft leader where to place a participant, reports the
-//     rooms it serves, and submits commands. Nodes that are not the leader answer with NOT_LEADER.
-//   - Signal: the node that a client connected to forwards its signalling to the node
-//     that serves it.
-//   - Sessions: a node that got a request for a WHIP or WHEP session of another node
-//     forwards it there.
-//   - Command (mesh.proto): the leader writes it to the Raft log, and every node applies it.
-//   - facts.proto: every node sends its facts and load to all others by gossip.
+//   - mesh.proto: placement requests, calls between nodes, proxied signalling, and the commands and state of Raft.
+//   - entries.proto: the entries of package node/store.
+//   - facts.proto: the metadata and load that nodes gossip.
+//   - The other files each belong to one feature.
 //
-// A receiver ignores unknown fields and Frames. A Command that a node does not know changes nothing
-// there and gives the result INVALID, so all nodes must run a version that knows a new command before
-// the leader may use it. An unknown NodeState means draining.
+// A receiver ignores unknown fields and Frames. An unknown Command changes nothing and has the result INVALID, so the
+// leader may use a new command only once all nodes know it. An unknown NodeState is treated as draining.
 package meshpb

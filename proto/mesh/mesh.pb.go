@@ -84,7 +84,7 @@ const (
 	Error_REGION_NOT_ALLOWED Error_Kind = 6
 	Error_NO_NODE            Error_Kind = 7
 	Error_FULL               Error_Kind = 8 // a limit of the replicated state is reached
-	Error_REGION_CONFLICT    Error_Kind = 9 // the room is served elsewhere than the request allows
+	Error_REGION_CONFLICT    Error_Kind = 9 // the room is already served in a region that the request excludes
 )
 
 // Enum value maps for Error_Kind.
@@ -142,14 +142,15 @@ func (Error_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_mesh_mesh_proto_rawDescGZIP(), []int{26, 0}
 }
 
+// A call between nodes. Room and epoch are set if it concerns one room.
 type RoomCall struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Room    string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
 	Epoch   uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Method  string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`   // of LiveKit's RoomService
+	Method  string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`   // a RoomService method, or the name of a cluster.Method
 	Request []byte                 `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"` // serialized request of that method
-	// The node that is called first applies the log up to this index, so that it knows what the caller knows.
-	// Older versions neither set it nor wait.
+	// The callee first waits until it has applied the log up to this index, so that its state is at least as
+	// recent as the caller's. Older releases ignore it.
 	Index         uint64 `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -224,12 +225,12 @@ func (x *RoomCall) GetIndex() uint64 {
 type RoomAnswer struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Answer []byte                 `protobuf:"bytes,1,opt,name=answer,proto3" json:"answer,omitempty"`
-	// Another node serves the participant and has to be asked.
+	// Redirect to the node that serves the participant.
 	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	// The room is not open on this node, because no participant has come here yet.
+	// The room or feature is not available on this node.
 	Absent bool `protobuf:"varint,3,opt,name=absent,proto3" json:"absent,omitempty"`
-	// Serialized link.Revocations: the tokens that the method revoked. The node that gets the answer refuses them
-	// at once, also before the link brings them.
+	// Serialized link.Revocations: the tokens that the method revoked. The caller applies them immediately,
+	// without waiting for replication.
 	Revoked       []byte `protobuf:"bytes,4,opt,name=revoked,proto3" json:"revoked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -390,7 +391,7 @@ type JoinResponse struct {
 	Room          *Room                  `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
 	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	Created       bool                   `protobuf:"varint,3,opt,name=created,proto3" json:"created,omitempty"`
-	Index         uint64                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"` // of the log entry with which the leader has this record; see Result
+	Index         uint64                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"` // log index at which the leader read the record; see Result.index
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -535,11 +536,11 @@ type RoomReport struct {
 	Room         string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
 	Epoch        uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Participants uint32                 `protobuf:"varint,3,opt,name=participants,proto3" json:"participants,omitempty"`
-	// How long there has been no participant other than machines; a duration, because clocks of nodes differ.
+	// For how long the room has had no human participant. It is a duration because node clocks differ.
 	EmptyForMs    int64  `protobuf:"varint,4,opt,name=empty_for_ms,json=emptyForMs,proto3" json:"empty_for_ms,omitempty"`
-	Visited       bool   `protobuf:"varint,5,opt,name=visited,proto3" json:"visited,omitempty"`   // the node has had participants in the room, other than machines
-	Machines      uint32 `protobuf:"varint,6,opt,name=machines,proto3" json:"machines,omitempty"` // how many of the participants are agents or recorders, which keep no room open
-	Recorded      bool   `protobuf:"varint,7,opt,name=recorded,proto3" json:"recorded,omitempty"` // the node records the room
+	Visited       bool   `protobuf:"varint,5,opt,name=visited,proto3" json:"visited,omitempty"`   // a human participant has joined the room on this node
+	Machines      uint32 `protobuf:"varint,6,opt,name=machines,proto3" json:"machines,omitempty"` // number of agents and recorders, which do not keep a room open
+	Recorded      bool   `protobuf:"varint,7,opt,name=recorded,proto3" json:"recorded,omitempty"` // the node is recording the room
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -662,8 +663,8 @@ func (*ReportResponse) Descriptor() ([]byte, []int) {
 type SubmitRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Command *Command               `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"`
-	// The caller cannot reach the leader. Any node that knows the leader sends the request there, with
-	// relay unset, so that it never goes further. Older versions ignore the field.
+	// The caller cannot reach the leader. The callee forwards the request to the leader with relay
+	// unset, so that it takes at most one extra hop. Older releases ignore the field.
 	Relay         bool `protobuf:"varint,2,opt,name=relay,proto3" json:"relay,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -759,7 +760,7 @@ func (x *SubmitResponse) GetResult() *Result {
 
 type StatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The calling node, if it wants to start a new cluster and asks this one not to join another.
+	// Set to the caller's name if it is about to bootstrap a cluster and wants a promise not to join another.
 	Starter       string `protobuf:"bytes,1,opt,name=starter,proto3" json:"starter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -810,7 +811,7 @@ type StatusResponse struct {
 	Leader      string                 `protobuf:"bytes,4,opt,name=leader,proto3" json:"leader,omitempty"`
 	Applied     uint64                 `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
 	Servers     []*Server              `protobuf:"bytes,6,rep,name=servers,proto3" json:"servers,omitempty"`
-	// With starter: the only node with which this one starts a new cluster for now.
+	// If starter was set: the node with which the callee has promised to bootstrap.
 	Promised      string `protobuf:"bytes,7,opt,name=promised,proto3" json:"promised,omitempty"`
 	Format        uint32 `protobuf:"varint,8,opt,name=format,proto3" json:"format,omitempty"` // newest store format that the node supports; 0 in releases of format 1
 	unknownFields protoimpl.UnknownFields
@@ -970,23 +971,23 @@ type RoomSettings struct {
 	EmptyTimeoutS     uint32                 `protobuf:"varint,1,opt,name=empty_timeout_s,json=emptyTimeoutS,proto3" json:"empty_timeout_s,omitempty"`
 	DepartureTimeoutS uint32                 `protobuf:"varint,2,opt,name=departure_timeout_s,json=departureTimeoutS,proto3" json:"departure_timeout_s,omitempty"`
 	MaxParticipants   uint32                 `protobuf:"varint,3,opt,name=max_participants,json=maxParticipants,proto3" json:"max_participants,omitempty"`
-	Metadata          string                 `protobuf:"bytes,4,opt,name=metadata,proto3" json:"metadata,omitempty"`                                   // of up to 64 KiB, see long_metadata
+	Metadata          string                 `protobuf:"bytes,4,opt,name=metadata,proto3" json:"metadata,omitempty"`                                   // at most 64 KiB; see long_metadata
 	AllowedRegions    []string               `protobuf:"bytes,5,rep,name=allowed_regions,json=allowedRegions,proto3" json:"allowed_regions,omitempty"` // empty = all
-	// How many audio tracks, the loudest ones, subscribers get at once; at most 32. Absent means 3
-	// and 0 means all.
+	// Number of loudest audio tracks that are forwarded to each subscriber, at most 32. The default
+	// is 3, and 0 forwards all.
 	Loudest *uint32 `protobuf:"varint,6,opt,name=loudest,proto3,oneof" json:"loudest,omitempty"`
 	// Lower and upper limit for the playout delay of video in clients, in milliseconds. If both are
 	// 0, clients decide.
 	MinPlayoutDelayMs uint32 `protobuf:"varint,7,opt,name=min_playout_delay_ms,json=minPlayoutDelayMs,proto3" json:"min_playout_delay_ms,omitempty"`
 	MaxPlayoutDelayMs uint32 `protobuf:"varint,8,opt,name=max_playout_delay_ms,json=maxPlayoutDelayMs,proto3" json:"max_playout_delay_ms,omitempty"` // 0 = no limit
 	// The camera and microphone of a publisher get the same stream ID, so that browsers play them
-	// in sync. The same goes for a screen share and its audio.
+	// in sync. This also applies to a screen share and its audio.
 	SyncStreams bool              `protobuf:"varint,9,opt,name=sync_streams,json=syncStreams,proto3" json:"sync_streams,omitempty"`
 	Tags        map[string]string `protobuf:"bytes,10,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Agents      []byte            `protobuf:"bytes,11,opt,name=agents,proto3" json:"agents,omitempty"` // serialized livekit.RoomAgent: agents to start with the room
 	Egress      []byte            `protobuf:"bytes,12,opt,name=egress,proto3" json:"egress,omitempty"` // serialized livekit.RoomEgress: recordings to start with the room
-	// Metadata of more than 64 KiB. Older nodes refuse that in the field metadata, and all nodes have to
-	// apply a command alike.
+	// Metadata above 64 KiB. It needs its own field because older releases reject it in metadata, and
+	// all nodes must apply a command identically.
 	LongMetadata  string `protobuf:"bytes,13,opt,name=long_metadata,json=longMetadata,proto3" json:"long_metadata,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1816,7 +1817,7 @@ type SetNode struct {
 	State       NodeState              `protobuf:"varint,3,opt,name=state,proto3,enum=maille.mesh.NodeState" json:"state,omitempty"`
 	Region      string                 `protobuf:"bytes,4,opt,name=region,proto3" json:"region,omitempty"`
 	// The leader copied the state from gossip, where it may be some seconds old. Such a command
-	// never changes the state back to one in which the node takes more participants.
+	// never undoes a drain or a departure.
 	Mirrored      bool `protobuf:"varint,5,opt,name=mirrored,proto3" json:"mirrored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1970,7 +1971,7 @@ type StateSnapshot struct {
 	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"` // epoch of the newest room
 	Rooms         []*Room                `protobuf:"bytes,2,rep,name=rooms,proto3" json:"rooms,omitempty"`
 	Nodes         []*NodeRecord          `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Index         uint64                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`        // of the last command in the log; older versions leave it 0
+	Index         uint64                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`        // log index of the last applied command; 0 in older releases
 	Format        uint32                 `protobuf:"varint,5,opt,name=format,proto3" json:"format,omitempty"`      // 0 in format 1
 	Importers     []string               `protobuf:"bytes,6,rep,name=importers,proto3" json:"importers,omitempty"` // see SetFormat
 	Entries       []*Entry               `protobuf:"bytes,7,rep,name=entries,proto3" json:"entries,omitempty"`
@@ -2063,10 +2064,10 @@ type Result struct {
 	Error   *Error                 `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
 	Room    *Room                  `protobuf:"bytes,2,opt,name=room,proto3" json:"room,omitempty"`
 	Created bool                   `protobuf:"varint,3,opt,name=created,proto3" json:"created,omitempty"`
-	// Of the command in the log. The node that sent the command to the leader waits until it has applied that itself.
-	// Older leaders leave it 0: nobody waits.
+	// Log index of the command. The submitting node waits until it has applied that index. Older leaders
+	// leave it 0, which skips the wait.
 	Index         uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
-	Version       int64  `protobuf:"varint,5,opt,name=version,proto3" json:"version,omitempty"` // of the last entry that WriteEntries stored
+	Version       int64  `protobuf:"varint,5,opt,name=version,proto3" json:"version,omitempty"` // version of the last entry that WriteEntries stored
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2324,7 +2325,7 @@ type Open struct {
 	Region     string                 `protobuf:"bytes,8,opt,name=region,proto3" json:"region,omitempty"`
 	SinglePc   bool                   `protobuf:"varint,9,opt,name=single_pc,json=singlePc,proto3" json:"single_pc,omitempty"`
 	Record     *Room                  `protobuf:"bytes,10,opt,name=record,proto3" json:"record,omitempty"` // the room as placement returned it; the media node's own state may be older
-	// The client resumes, but the node that served it failed or sent it away. The media node takes
+	// The client resumes, but the node that served it failed or asked it to migrate. The media node takes
 	// over the session.
 	TakeOver      bool `protobuf:"varint,11,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2442,9 +2443,9 @@ func (x *Open) GetTakeOver() bool {
 // entry node tries another node.
 type Opened struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Node that serves the participant who resumes.
+	// Node that serves the resuming participant.
 	Elsewhere string `protobuf:"bytes,1,opt,name=elsewhere,proto3" json:"elsewhere,omitempty"`
-	// This node sent the participant away, so any other node may take over.
+	// This node asked the participant to migrate, so any other node may take over.
 	Moving        bool `protobuf:"varint,2,opt,name=moving,proto3" json:"moving,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
