@@ -20,7 +20,7 @@ import (
 
 func clusterCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "cluster", Short: "Back up the cluster state, and recover from lost disks"}
-	snapshot := &cobra.Command{Use: "snapshot", Short: "Save and restore the cluster state (rooms and node membership)"}
+	snapshot := &cobra.Command{Use: "snapshot", Short: "Save and restore the cluster state (rooms, nodes, keys, SIP trunks and rules)"}
 	snapshot.AddCommand(snapshotSaveCommand(), snapshotRestoreCommand())
 	cmd.AddCommand(recoverCommand(), snapshot)
 	return cmd
@@ -129,6 +129,7 @@ func snapshotSaveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "save FILE",
 		Short:   "Save a snapshot of the cluster state from a running node",
+		Long:    "Save a snapshot of the cluster state from a running node. It contains API secrets and the\npasswords of SIP trunks, so keep it private.",
 		Example: "  maille cluster snapshot save cluster.snapshot",
 		Args:    oneArg("an output file"),
 		RunE: func(cmd *cobra.Command, args []string) error {

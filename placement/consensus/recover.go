@@ -68,6 +68,10 @@ func Restore(name, dir string, s *state.State, now time.Time) error {
 	} else if errors.Is(err, ErrInUse) {
 		return err
 	}
+	// A snapshot of format 1 has no entries, and must not erase the keys and trunks that this store still has.
+	if old, err := Inspect(dir); err == nil && old.State.Format() > s.Format() {
+		s = s.WithEntriesOf(old.State)
+	}
 	f, err := replaceFiles(stoppedConfig(dir))
 	if err != nil {
 		return err

@@ -91,6 +91,13 @@ func (s *State) Format() uint32 { return max(s.format, 1) }
 // Imports reports whether a node has yet to import its entries of format 1.
 func (s *State) Imports(node string) bool { return slices.Contains(s.importers, node) }
 
+// WithEntriesOf returns a copy of s with the format and entries of other.
+func (s *State) WithEntriesOf(other *State) *State {
+	next := *s
+	next.format, next.importers, next.entries = other.format, other.importers, other.entries
+	return &next
+}
+
 // Entry returns the entry with a key, or nil. It can be deleted or expired, and must not be modified.
 func (s *State) Entry(key string) *meshpb.Entry { return s.entries.get(key).Entry }
 
