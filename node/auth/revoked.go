@@ -18,14 +18,14 @@ const MaxRevocations = 10000
 type Revocation struct {
 	Room, Identity string
 	IssuedUntil    time.Time
-	// ExpiresUntil is the expiry of the revoked token. The revocation itself expires Leeway later.
+	// ExpiresUntil is the expiry of the revoked token. The revocation itself expires at ExpiresUntil plus Leeway.
 	ExpiresUntil time.Time
 }
 
 // Revoke returns the Revocation for a participant who is being removed now. It covers the participant's token c, tokens
 // refreshed from c, and earlier tokens. LiveKit's API also revokes tokens issued in the next minute, to allow for clock
-// skew. Those stay valid here, because a moderator may readmit the participant immediately, and c itself shows how far
-// ahead the backend's clock is.
+// skew. Revoke leaves those valid, because a moderator may readmit the participant immediately, and the issue time of c
+// already shows how far ahead the backend's clock is.
 func Revoke(c *Claims, now time.Time) Revocation {
 	// Truncate to milliseconds, the precision with which nodes exchange revocations.
 	now = time.UnixMilli(now.UnixMilli())

@@ -76,7 +76,7 @@ func (v *Verifier) Signer(key string) string {
 	return key
 }
 
-// secret returns the secret that a token must be signed with. For staying, see Claims.Staying.
+// secret returns the secret that a token must be signed with. The staying result is the value for Claims.Staying.
 func (r *Ring) secret(p *payload, kid any) (secret []byte, staying bool, err error) {
 	k, known := r.API[p.Key]
 	if id, ok := kid.(string); ok && r.Mesh[id] != nil && p.Key != "" {

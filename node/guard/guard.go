@@ -29,7 +29,7 @@ const (
 	Reader                    // clients that fell too far behind in reading
 	Token                     // tokens of removed participants
 	Fault                     // internal errors on this node triggered by a request
-	Node                      // nodes that take part in a room that they may not serve
+	Node                      // nodes that try to serve a room without being allowed to
 	numReasons
 )
 

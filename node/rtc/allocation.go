@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// allocateInterval is how often bandwidth is reallocated while there is enough of it, in nanoseconds.
+	// allocateInterval is how often bandwidth is reallocated while the link has enough for all videos, in nanoseconds.
 	allocateInterval = 1e9
 	// Layers that exceed the budget are stopped immediately if the queueing delay exceeds urgentQueue nanoseconds, or
 	// if the budget falls below urgentShare of the allocated rate. Their frames would arrive too late to be displayed.
@@ -29,8 +29,8 @@ var defaultCost = [relay.MaxSpatial]float64{20_000, 65_000, 220_000}
 const (
 	// layerStep is the approximate factor by which the bitrate grows when the resolution doubles.
 	layerStep = 3
-	// maxDeclaredFactor caps a publisher's declared bitrate at a multiple of defaultCost, because the node probes
-	// subscribers' links for that bitrate.
+	// maxDeclaredFactor caps a publisher's declared bitrate at this multiple of defaultCost. The cap is needed because
+	// the node probes each subscriber's link at the declared bitrate.
 	maxDeclaredFactor = 4
 	// declaredOverhead accounts for packet headers, which publishers do not include in declared bitrates.
 	declaredOverhead = 1.1
@@ -48,7 +48,7 @@ type layerCosts struct {
 	declared    []float64              // see Down.Declared
 	absent      [relay.MaxSpatial]bool // requested, but not sent by the publisher
 	svc         bool                   // each layer depends on the layers below it
-	uncongested bool                   // no congestion so far, so an underestimate is soon corrected
+	uncongested bool                   // no congestion so far, so guess may estimate low and be corrected soon
 }
 
 // estimate returns the bitrate of each layer. It prefers a measurement of the complete layer, then the publisher's
@@ -174,8 +174,8 @@ func (a *allocation) changed(before, after allocate.Choice, less bool, now int64
 	}
 }
 
-// updateAllocation runs every reportTick. It reallocates bandwidth when needed, and probes for more while there is too
-// little.
+// updateAllocation runs every reportTick. It reallocates bandwidth when needed, and probes for more bandwidth while any
+// video gets less than requested.
 func (p *Peer) updateAllocation(now int64) {
 	c := &p.path
 	sender := c.sender.Load()
@@ -229,7 +229,7 @@ func (p *Peer) allocate(now int64) {
 	for i, s := range wanting {
 		choice := c.out[i]
 		if choice == c.tracks[i].Want {
-			choice = allLayers // the client may request a higher layer before the next allocation
+			choice = allLayers // lift the limit, in case the client requests a higher layer before the next allocation
 		}
 		s.grant(choice, abrupt, sender.Silent(), now)
 	}
@@ -270,7 +270,8 @@ func (s *Subscriber) grant(choice allocate.Choice, abrupt, silent bool, now int6
 		return
 	}
 	if abrupt && s.out.svc && !s.out.nested() && s.out.spatial() > int(choice.Spatial) {
-		// A K-SVC keyframe contains all lower layers. Only the lowest layer gets through a full queue without a freeze.
+		// A K-SVC keyframe contains all lower layers, so it is large. Drop to the lowest layer: only its keyframe is
+		// small enough to pass through a full queue without freezing the video.
 		choice.Spatial = 0
 	}
 	s.out.grant(choice, abrupt, now)

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// A failing network causes a few ICE restarts. Each restart gathers new candidates, so a higher rate is treated as
-	// an attempt to exhaust the CPU.
+	// maxRestarts limits the ICE restarts per restartWindow. A failing network causes only a few. Each restart gathers
+	// new candidates, so a higher rate is treated as an attempt to exhaust the CPU.
 	maxRestarts   = 8
 	restartWindow = int64(time.Minute)
 )
@@ -61,7 +61,7 @@ func (p *Peer) answerTransport(offer *sdp.Description) (*sdp.Description, error)
 }
 
 // setLocal applies a local description created by pion and returns it with the gathered candidates. The caller holds
-// exchange.
+// the exchange mutex.
 func (p *Peer) setLocal(local webrtc.SessionDescription) (*sdp.Description, error) {
 	gathered := webrtc.GatheringCompletePromise(p.pc)
 	if err := p.pc.SetLocalDescription(local); err != nil {
@@ -115,7 +115,7 @@ func (p *Peer) answer(in, answer *sdp.Description, restarted bool) {
 	}
 }
 
-// updateSections reads the media sections of a client's offer, which may contain more of them than the previous offer.
+// updateSections reads the media sections of a client's offer, which may have added sections since the previous offer.
 func (p *Peer) updateSections(in *sdp.Description) {
 	known := make(map[string]*section, len(p.sections))
 	for _, s := range p.sections {
@@ -145,7 +145,8 @@ func (p *Peer) complete(d *sdp.Description, sections []*sdp.Section) {
 	}
 }
 
-// offerBounds returns the limits for the next offer. A Duplex also allows for the sections that it has requested.
+// offerBounds returns the limits for the client's next offer. On a Duplex, they also allow for the sections that the
+// node has requested.
 func (p *Peer) offerBounds() sdp.Bounds {
 	b := sdp.OfferBounds
 	if p.role == Duplex {
@@ -185,7 +186,7 @@ func (p *Peer) countRestart() error {
 }
 
 // addOpusParams adds the Opus parameters that configure the client's encoder. On a bidirectional transport a payload
-// type must mean the same in all sections (RFC 8843 section 9.1), so a single set of parameters has to suit all
+// type must have the same meaning in all sections (RFC 8843 section 9.1), so a single set of parameters has to suit all
 // publications: DTX would make music choppy, and mono would drop a channel. The caller holds mu.
 func (p *Peer) addOpusParams() {
 	lists := memo[listKey, []sdp.Codec]{}

@@ -20,7 +20,7 @@ import (
 //go:embed testdata/chromium-offer.txt
 var chromiumOffer string
 
-// chromiumSDP returns a description with sections of these kinds.
+// chromiumSDP returns a Chromium-style description with one section for each of the given media kinds.
 func chromiumSDP(kinds []string) string {
 	parts := strings.Split(strings.ReplaceAll(chromiumOffer, "\n", "\r\n"), "\r\nm=")
 	var mids, sections []string

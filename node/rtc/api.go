@@ -64,8 +64,8 @@ func (c Channel) String() string { return [...]string{"_reliable", "_lossy", "_d
 // Handler receives a Peer's events. Its methods are called in order, from one goroutine, with no lock held. They may
 // call any method of the Peer except Close, which waits for the handler. The last call is State(Closed).
 type Handler interface {
-	// Candidate delivers a candidate to trickle, as RTCIceCandidateInit JSON. The preceding description already
-	// contains it.
+	// Candidate delivers a candidate to trickle, as RTCIceCandidateInit JSON. The candidate is also in the description
+	// that was sent before it.
 	Candidate(initJSON string, final bool)
 	// Offer delivers an offer to send to the client. Pass the answer to SetAnswer with the same id.
 	Offer(sdp string, id uint32)
@@ -80,7 +80,8 @@ type Handler interface {
 	// is closed, unless it belongs to a backup codec.
 	Unpublished(id relay.TrackID)
 	// Demand reports which layers of a published track have subscribers (dynacast). For a backup codec, id is the ID of
-	// its relay track, not the sid. Increases are reported immediately; relay/track decides when to report decreases.
+	// its relay track, not the track's SID. Increases are reported immediately; relay/track decides when to report
+	// decreases.
 	Demand(id relay.TrackID, want relay.LayerSet)
 	// Stream reports whether a subscribed video is paused for lack of bandwidth.
 	Stream(sid relay.TrackID, held bool)
@@ -90,7 +91,7 @@ type Handler interface {
 	Data(ch Channel, payload []byte)
 }
 
-// Expect is a pending AddTrack: a track that the client's next offers will carry.
+// Expect is a pending AddTrack request: it announces a track that will appear in one of the client's next offers.
 type Expect struct {
 	Sid relay.TrackID
 	// Cid is the client's own ID for the track, usually the MediaStreamTrack ID in its msid. CodecCids are other IDs
@@ -99,8 +100,8 @@ type Expect struct {
 	CodecCids []string
 	Kind      relay.Kind
 	Mime      string // requested codec ("video/VP8"); if empty, the first supported codec of the m-line
-	// Into is set for a backup codec (see Peer.BackupCodec). A section is published into it only if the section
-	// negotiated Mime.
+	// Into is set if the track is a backup codec (see Peer.BackupCodec). A section is matched to the backup codec only
+	// if the section negotiated Mime.
 	Into *BackupCodec
 	// Stereo and NoDTX control the Opus parameters in the answer.
 	Stereo, NoDTX bool
@@ -146,7 +147,7 @@ type Down struct {
 	Keep       bool           // never pause the video for lack of bandwidth
 }
 
-// Sentinel errors that callers can match. Other errors only describe their context in the message.
+// Sentinel errors that callers can match with errors.Is. All other errors are informational.
 var (
 	ErrClosed = errors.New("rtc: closed")
 	// ErrLimit means that the client exceeded a documented limit.

@@ -105,7 +105,7 @@ func TestMediaWaitsForAnswer(t *testing.T) {
 	})
 }
 
-// Probes send no padding in a section that the client may not know about yet.
+// Bandwidth probes send no padding in a section that the client may not know about yet.
 func TestPaddingWaitsForAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)

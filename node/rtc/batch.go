@@ -7,8 +7,9 @@ import (
 	"maille/relay"
 )
 
-// Each negotiation costs the client time for every m-line, changed or not. Chromium needs about 1 ms for audio and 4 ms
-// for video, and three times as long for a new m-line. Large meetings therefore negotiate in batches.
+// The client processes every m-line in each negotiation, whether or not it changed. Chromium needs about 1 ms per audio
+// m-line and 4 ms per video m-line, and three times as long for a new one. Large meetings therefore negotiate in
+// batches.
 
 const (
 	// Each m-line beyond those of a small meeting adds pausePerSection to the pause between two
@@ -19,7 +20,8 @@ const (
 	// still lets a new participant's microphone and camera share one negotiation.
 	quietPauseDivisor = 8
 
-	// firstVideoBatch is how many video m-lines are added together with audio m-lines when many are missing.
+	// firstVideoBatch is how many video m-lines a negotiation adds when many are missing and it also adds audio
+	// m-lines.
 	firstVideoBatch = 32
 )
 
@@ -27,7 +29,7 @@ const (
 func (p *Peer) batchDelay(minDelay time.Duration) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.down.unassigned) > firstVideoBatch/2 { // already a large batch, as is any remainder from videoInBatch
+	if len(p.down.unassigned) > firstVideoBatch/2 { // the batch is already large; this also covers video deferred by videoInBatch
 		return minDelay
 	}
 	pause := min(time.Duration(len(p.sections)-sdp.MaxOfferSections)*pausePerSection, maxPause)

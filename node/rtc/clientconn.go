@@ -35,7 +35,7 @@ type peerTCP struct {
 	peer *Peer
 }
 
-// GetConnByUfrag accepts connections to any local address; see anyLocal.
+// GetConnByUfrag ignores the local IP address, so that connections to any local address are accepted; see anyLocal.
 func (m peerTCP) GetConnByUfrag(ufrag string, ipv6 bool, _ net.IP) (net.PacketConn, error) {
 	c, err := m.TCPMuxDefault.GetConnByUfrag(ufrag, ipv6, net.IPv6unspecified)
 	if err != nil {
@@ -118,11 +118,11 @@ func (c *tcpConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	return n, asLoss(err)
 }
 
-// intercept handles the datagrams that must not reach pion, which are media and DTLS that exceeds its limits, and
-// reports whether b was one of them. from is zero for TCP.
+// intercept handles the datagrams that must not reach pion: media, and DTLS records that exceed the client's limits. It
+// reports whether b was such a datagram. from is zero for TCP.
 func (p *Peer) intercept(b []byte, from netip.AddrPort) bool {
 	if !rtpio.IsMedia(b) {
-		return isDTLS(b) && (p.closing() || !p.filter.passes(b)) // see settleTime
+		return isDTLS(b) && (p.closing() || !p.filter.passes(b)) // drop DTLS while closing; see settleTime
 	}
 	switch {
 	case !p.media.Take(b, p.engine.now()):

@@ -13,7 +13,7 @@ type discardingConn struct{ net.PacketConn }
 
 func (discardingConn) WriteTo(b []byte, _ net.Addr) (int, error) { return len(b), nil }
 
-// A TCP connection on which ICE has answered a check no longer counts against its address.
+// Once ICE has answered a check on a TCP connection, the connection no longer counts against the per-address limit.
 func TestAnsweredTCPConnectionIsAuthenticated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, network := newTestEnv(t), sim.New(1)

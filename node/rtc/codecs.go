@@ -118,9 +118,10 @@ func (c format) offered() []sdp.Codec {
 	return out
 }
 
-// offerCodecs returns mime followed by the common codecs of its kind, so that no client has to reject the section and
-// the track can fall back to one of them. If all is set, it also adds the remaining codecs, because pion-based clients
-// never accept a codec that was missing from the first offer of that kind. It returns nil if the node cannot send mime.
+// offerCodecs returns the codec mime followed by the common codecs of the same media kind, so that no client has to
+// reject the section and the track can fall back to one of them. If all is set, it also adds the remaining codecs,
+// because pion-based clients never accept a codec that was missing from the first offer of that kind. It returns nil if
+// the node cannot send mime.
 func offerCodecs(kind relay.Kind, mime string, all bool) (out []sdp.Codec) {
 	var common, rest []sdp.Codec
 	for _, c := range codecs {
@@ -248,8 +249,8 @@ func (m memo[K, V]) get(key K, compute func() V) V {
 	return v
 }
 
-// listKey identifies a codec list by its address, plus a variant. Sections share these lists, so the lists are never
-// modified.
+// listKey is a cache key made of a codec list's memory address and a variant. Sections share codec lists, so a list is
+// never modified.
 type listKey struct {
 	first   *sdp.Codec
 	variant string

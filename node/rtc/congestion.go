@@ -37,7 +37,7 @@ func (r *reader) measure(now int64, n int, queue float64) {
 	c.queue.Store(c.estimate.Queue())
 	bitrate := 8 * c.estimate.Limit()
 	switch {
-	case r.codec.extensions.TransportCC == 0: // the client might use a REMB as its target bitrate
+	case r.codec.extensions.TransportCC == 0: // without transport-cc, the client might adopt a REMB as its target bitrate
 		return
 	case bitrate > 0:
 		c.releases = rembRepeats

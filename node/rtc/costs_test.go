@@ -59,8 +59,8 @@ func TestCostAsDeclared(t *testing.T) {
 	}
 }
 
-// A layer is absent only if it is requested and does not arrive. Layers below the current one do not arrive simply
-// because they are not requested.
+// A layer is absent only if it is requested and does not arrive. Layers below the current one are not requested, so
+// they do not count as absent.
 func TestFindAbsent(t *testing.T) {
 	var h allocation
 	for now := int64(1e9); now < 20e9; now += 1e9 {

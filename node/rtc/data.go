@@ -23,8 +23,8 @@ const (
 	// maxReliableBacklog is how many bytes a client may leave unread before its session is closed. It limits the memory
 	// that a slow reader costs the room.
 	maxReliableBacklog = 2 << 20
-	// lossyInFlight is how many bytes of lossy messages are handed to the transport, after which they can no longer be
-	// dropped. It allows 5 Mbit/s at an RTT of 100 ms.
+	// lossyInFlight limits the bytes of lossy messages handed to the transport, where they can no longer be dropped. It
+	// allows 5 Mbit/s at an RTT of 100 ms.
 	lossyInFlight = 64 << 10
 	// lossyBacklog is how many more bytes of lossy messages may be queued. It is large enough for any single message.
 	lossyBacklog = 64<<10 + 1<<10
@@ -37,7 +37,8 @@ const (
 	// sctpReceive is the size of the SCTP receive buffer per client, in bytes. It allows the maximum data rate at an
 	// RTT of 100 ms.
 	sctpReceive = 128 << 10
-	// minReadSize is the initial read buffer size in bytes. It fits most messages from a client that is only in a call.
+	// minReadSize is the initial read buffer size in bytes. It fits most messages that a client sends during an
+	// ordinary call.
 	minReadSize = 512
 	// maxRead is the maximum read buffer size. It is larger than any message that a client may send.
 	maxRead = 1 << 16
@@ -45,7 +46,7 @@ const (
 
 type dataChannels struct {
 	slots  chan struct{} // semaphore for messages queued for the handler
-	ready  func()        // called when a congested channel has room again
+	ready  func()        // called when a congested channel can accept messages again
 	opened atomic.Int32  // channels opened by the client
 
 	meterMu sync.Mutex // guards meters
@@ -53,7 +54,7 @@ type dataChannels struct {
 
 	mu      sync.Mutex // guards the fields below; lock order: Peer.mu, then mu
 	out     [numChannels]*webrtc.DataChannel
-	waiting [numChannels]messages // queued until the channel opens (reliable) or has room (lossy)
+	waiting [numChannels]messages // queued until the channel opens (reliable) or its send buffer drains (lossy)
 
 	sent, dropped, slowed, refused atomic.Uint64 // see DataStats
 }
@@ -198,8 +199,8 @@ func (d *dataChannels) send(ch Channel, b []byte) error {
 	return nil
 }
 
-// flush sends the queued messages. It runs as a job because the transport holds its lock while it signals that there is
-// room.
+// flush sends the queued messages. It runs as a scheduled job, because the transport holds its own lock while it
+// signals that its send buffer has drained.
 func (d *dataChannels) flush(int64) (next int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -308,8 +309,8 @@ func (p *Peer) admit(ch Channel, n int) bool {
 	return await(p, time.After(wait))
 }
 
-// Charge counts a message against the rate limit the given number of additional times. It is for messages that cost the
-// room more than a single delivery.
+// Charge counts a message against the rate limit an extra number of times. It is for messages that are more expensive
+// for the room to handle than a single delivery.
 func (p *Peer) Charge(ch Channel, times, bytes int) {
 	p.data.meterMu.Lock()
 	defer p.data.meterMu.Unlock()

@@ -239,7 +239,7 @@ func TestFileIsNotSlowed(t *testing.T) {
 	})
 }
 
-// A message that is charged ten times makes its sender ten times slower.
+// If each message counts ten times against the rate limit, its sender is throttled to a tenth of the rate.
 func TestChargeSlowsTheSender(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
@@ -301,7 +301,7 @@ func TestEndlessMessage(t *testing.T) {
 	})
 }
 
-// forge negotiates, but edits the answer so that the client believes that the node accepts large messages.
+// forge negotiates, but edits the answer to make the client believe that the node accepts large messages.
 func (u *uplinkPair) forge() {
 	t := u.w.t
 	t.Helper()

@@ -96,8 +96,9 @@ func (f *dtlsFilter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// passes reports whether a DTLS datagram from the client may go to pion. Only authenticated records count against the
-// client's limits. Unauthenticated application data is dropped, and handshake records are left for pion to validate.
+// passes reports whether a DTLS datagram from the client may be passed to pion. Only authenticated records count
+// against the client's limits. Unauthenticated application data is dropped, and handshake records are left for pion to
+// validate.
 func (f *dtlsFilter) passes(b []byte) bool {
 	now := f.peer.engine.now()
 	f.mu.Lock()
@@ -105,7 +106,7 @@ func (f *dtlsFilter) passes(b []byte) bool {
 	clientClosed := f.clientClosed
 	f.mu.Unlock()
 	if clientClosed && !f.peer.associated() {
-		f.peer.startClose(ErrLost) // with an association, its OnClose closes the peer; see NewPeer
+		f.peer.startClose(ErrLost) // if there is an SCTP association, its OnClose does this; see NewPeer
 	}
 	if v == budget.Pass {
 		return true
@@ -140,7 +141,7 @@ func (f *dtlsFilter) inspect(b []byte, now int64) (budget.Verdict, guard.Reason)
 			return budget.Drop, guard.Packet
 		}
 		if f.hello.own {
-			f.handshakes.Done() // data from the client shows that it has the server's last flight
+			f.handshakes.Done() // application data proves that the client received the server's last flight
 		}
 		if v := f.sctp.In(p, now); v != budget.Pass {
 			return v, guard.Chunk
@@ -149,9 +150,9 @@ func (f *dtlsFilter) inspect(b []byte, now int64) (budget.Verdict, guard.Reason)
 	return budget.Pass, 0
 }
 
-// stray reports whether a plaintext record is invalid now that there are keys. Anyone can forge such a record, and pion
-// would close the connection on an alert or on a record that it cannot parse. Handshake records are allowed because the
-// last flight may be retransmitted.
+// stray reports whether a plaintext record must be dropped now that the keys are known. Anyone can forge such a record,
+// and pion would close the connection on an alert or on a record that it cannot parse. Handshake records are allowed
+// because the last flight may be retransmitted.
 func stray(rec []byte) bool {
 	again := rec[0] == typeHandshake || rec[0] == typeChangeCipher && len(rec) == recordHeader+1 && rec[recordHeader] == 1
 	return epoch(rec) == 0 && !again
@@ -177,7 +178,7 @@ func (f *dtlsFilter) sent(b []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.hello.received && !f.hello.own {
-		f.handshakes.Done() // the node sends data only after the DTLS server's last flight
+		f.handshakes.Done() // the node sends data only once it has received the DTLS server's last flight
 	}
 	if f.sctp.Idle() {
 		return

@@ -73,8 +73,8 @@ func TestDuplexAnswerLost(t *testing.T) {
 	}
 }
 
-// A request sent before the client resumed may have been lost, so it is repeated sooner than the normal timeout for a
-// slow client.
+// A section request sent before the client resumed may have been lost, so it is repeated after a shorter timeout than
+// usual.
 func TestDuplexRequestLostWithTheSocket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)

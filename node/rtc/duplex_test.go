@@ -225,8 +225,8 @@ func TestDuplexSwap(t *testing.T) {
 	})
 }
 
-// A request is repeated if the second offer after it still lacks the sections. The first offer may have crossed with
-// the request.
+// A section request is repeated if the client's second offer after it still lacks the sections. The first offer may
+// have been sent before the request arrived.
 func TestDuplexRequestLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
@@ -240,7 +240,7 @@ func TestDuplexRequestLost(t *testing.T) {
 			d.subscribe(relay.TrackID(fmt.Sprint("TR_A", i)), relay.Audio, webrtc.MimeTypeOpus)
 		}
 		time.Sleep(time.Second)
-		d.negotiate() // crosses with the request, so only three of four tracks get a section
+		d.negotiate() // sent before the request arrives, so only three of four tracks get a section
 		if n := len(d.carried()); n != 3 {
 			t.Errorf("%d tracks, want 3", n)
 		}
@@ -334,7 +334,7 @@ func TestDuplexEarlyData(t *testing.T) {
 	})
 }
 
-// A payload type means the same in every section (RFC 8843 section 9.1).
+// A payload type has the same meaning in every section (RFC 8843 section 9.1).
 func TestDuplexSharedPayloadTypes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
@@ -395,7 +395,8 @@ func TestDuplexOfferIsBounded(t *testing.T) {
 	})
 }
 
-// In an offer that crosses with the request, the section of an ended track is not yet available for reuse.
+// If the client sends its offer before the section request arrives, the section of an ended track is not yet available
+// for reuse.
 func TestDuplexSwapCrossed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)

@@ -145,7 +145,7 @@ func harden(s *webrtc.SettingEngine, loopback bool) {
 	s.SetReceiveMTU(relay.BufferSize)
 	s.SetSCTPMaxReceiveBufferSize(sctpReceive)
 	s.SetSCTPMaxMessageSize(maxMessage)
-	s.DetachDataChannels() // see Peer.readChannel
+	s.DetachDataChannels() // Peer.readChannel reads with a smaller buffer than pion's
 	// When a client disconnects, the peer is closed through its SCTP association instead (see NewPeer). Otherwise pion
 	// would wait 200 ms to send an ABORT that is never read, while holding a mutex that the association's reader needs.
 	s.DisableCloseByDTLS(true)

@@ -36,7 +36,7 @@ type forwarder struct {
 	requested layer.Want      // the layers that the client requested
 	granted   allocate.Choice // the video layers that the bandwidth allows
 	want      layer.Want      // requested, limited by granted
-	last      int64           // arrival of the last forwarded packet; never at first and while audio is paused
+	last      int64           // arrival time of the last forwarded packet; set to never initially and while audio is paused
 }
 
 func newForwarder(d Down, now int64) forwarder {
@@ -61,7 +61,7 @@ func (f *forwarder) selectLayers(now int64) {
 // idle reports whether no packet was forwarded for longPause.
 func (f *forwarder) idle(now int64) bool { return now-f.last > longPause }
 
-// release frees what an idle forwarder does not need.
+// release frees the state that an idle forwarder does not need.
 func (f *forwarder) release() {
 	f.numbers.Release()
 	if f.want.Paused {
@@ -108,9 +108,9 @@ func (f *forwarder) apply(now int64) {
 	}
 }
 
-// demand returns the layers to request from the track. watched are the layers that the forwarder also receives if they
-// are flowing for other subscribers. These are whole encodings, so that it can distinguish packets that it skips from
-// packets that were lost.
+// demand returns the layers to request from the track. watched is the set of layers that the forwarder also receives if
+// other subscribers have requested them. It consists of whole encodings, so that the forwarder can distinguish skipped
+// packets from lost ones.
 func (f *forwarder) demand() (demand, watched relay.LayerSet) {
 	switch {
 	case f.selector != nil:
@@ -230,8 +230,8 @@ func (f *forwarder) encoding() (uint8, bool) {
 	return uint8(max(n, 0)), n >= 0
 }
 
-// live advances the layer selector's clock while no packets arrive. layers are the track's active layers, which the
-// selector uses until its first packet.
+// live advances the layer selector's clock while no packets arrive. layers is the set of the track's active layers,
+// which the selector relies on until it sees its first packet.
 func (f *forwarder) live(layers relay.LayerSet, now int64) {
 	if f.selector != nil {
 		f.selector.Live(layers, now)
@@ -252,7 +252,7 @@ const (
 
 // frames keeps the frame numbers in dependency descriptors continuous across encoding switches, because receivers drop
 // a keyframe whose number is lower than those they have already seen. All other descriptor fields are relative to the
-// frame. Like package rewrite, it is pure.
+// frame. Like package rewrite, it does no I/O.
 type frames struct {
 	started  bool
 	encoding uint8

@@ -62,7 +62,8 @@ func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
 	}
 }
 
-// The stream continues without a gap after its state was released, and can be repaired again.
+// After an idle subscription's state was released, its stream resumes without a sequence gap, and NACKs are answered
+// again.
 func TestIdleSubscriptionResumes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8)

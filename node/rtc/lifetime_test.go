@@ -18,8 +18,8 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-// sendNumbered sends a reliable message with the next number, then yields so that the transport's goroutines can
-// process it. It does not sleep, because callers may hold locks.
+// sendNumbered sends the next sequentially numbered reliable message, then yields so that the transport's goroutines
+// can process it. It does not sleep, because callers may hold locks.
 func (d *downlinkPair) sendNumbered(n *atomic.Int64) {
 	_ = d.peer.SendData(Reliable, binary.BigEndian.AppendUint32(nil, uint32(n.Add(1)-1)))
 	for range 1000 {

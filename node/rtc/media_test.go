@@ -256,7 +256,8 @@ func TestSenderReportsAreInSync(t *testing.T) {
 				return true
 			})
 			// The publisher timestamps each packet as it sends it, and its pion stack uses time.Now for sender reports.
-			// The report's time must therefore be within one packet interval and one hop of the media.
+			// The report's time must therefore match the latest packet to within one packet interval plus one network
+			// hop.
 			_, packets := m.down.got(tt.sid)
 			last := packets[len(packets)-1]
 			ahead := float64(int32(sr.RTPTime-last.Timestamp)) / tt.rate

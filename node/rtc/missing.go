@@ -116,12 +116,14 @@ func (g *gapList) Due(now, queue int64) (seqs []uint16, more bool) {
 }
 
 const (
-	// pendingDelay is how long the hop that lost a packet is given to repair it before this node requests it upstream.
+	// pendingDelay is how long this node waits before it requests a packet upstream, so that the hop that lost the
+	// packet can repair it first.
 	pendingDelay = 30 * 1e6 // nanoseconds
 	// pendingRetryInterval is the time between upstream requests for a packet, about one RTT to a distant region.
 	pendingRetryInterval = 120 * 1e6 // nanoseconds
 	pendingTries         = 3
-	// maxPending is more packets than a client NACKs at a time before it gives up and requests a keyframe.
+	// maxPending limits the pending packets. It exceeds the number that a client NACKs before it gives up and requests
+	// a keyframe.
 	maxPending = 128
 )
 
@@ -161,10 +163,11 @@ func (q *pendingList) Due(now int64) (ask [relay.MaxSpatial][]uint16) {
 }
 
 const (
-	// maxRecentSends is enough for the packets that can cross with a NACK in flight during one round trip.
+	// maxRecentSends limits the remembered packets. It covers those sent during one round trip, for which a NACK may
+	// already be in flight.
 	maxRecentSends = 32
-	// A NACK can cross with the packet that it requests for up to one RTT. crossDefaultRTT applies until the RTT is
-	// known.
+	// For up to one RTT after a packet is sent, NACKs can arrive that the client sent before it received the packet.
+	// crossDefaultRTT applies until the RTT is known.
 	crossDefaultRTT = 50 * 1e6  // nanoseconds
 	crossMaxRTT     = 300 * 1e6 // nanoseconds
 )

@@ -19,7 +19,7 @@ func (s *Subscriber) negotiated(formats []sdp.Codec, ids extensionIDs) {
 	b := &binding{ssrc: s.ssrc, rtxSSRC: s.rtxSSRC, counters: new(counters), formats: formats, ids: ids.perPacket()}
 	b.choose(s.down.Mime)
 	if s.down.Kind == relay.Audio {
-		b.ids.TransportCC = 0 // see sentExtensions; a Duplex negotiates it for incoming audio
+		b.ids.TransportCC = 0 // outgoing audio never uses it (see sentExtensions), even if a Duplex negotiated it
 	} else {
 		s.peer.path.start(b.ids.TransportCC != 0)
 	}
@@ -83,7 +83,7 @@ func (x *ssrcIndex) remove(s *Subscriber, ssrcs ...uint32) {
 func (b *binding) choose(mime string) {
 	b.red, _, _ = payloadTypes(b.formats, MimeRED)
 	if strings.EqualFold(mime, MimeRED) {
-		mime = webrtc.MimeTypeOpus // binding.redundant decides for each packet
+		mime = webrtc.MimeTypeOpus // whether to send RED is decided per packet, by binding.redundant
 	}
 	b.pt, b.rtx, b.usable = payloadTypes(b.formats, mime)
 }

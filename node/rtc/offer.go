@@ -23,7 +23,7 @@ const (
 type offers struct {
 	id      uint32
 	pending string        // the SDP of the current offer, until it is answered
-	urgent  chan struct{} // the next offer does not wait for more changes
+	urgent  chan struct{} // signalled to send the next offer without waiting for more changes
 	restart bool          // the next offer restarts ICE
 	// answeredKinds records the media kinds for which the client has answered an offer; see offerCodecs.
 	answeredKinds [2]bool
@@ -144,7 +144,7 @@ func (p *Peer) offer() error {
 	default:
 	}
 	p.complete(d, p.offerSections())
-	if len(p.down.unassigned) > 0 { // see videoInBatch and section.resting
+	if len(p.down.unassigned) > 0 { // subscriptions still waiting for a section need another offer
 		p.schedule()
 	}
 	o.id++

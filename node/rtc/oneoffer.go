@@ -70,8 +70,8 @@ func (p *Peer) occupy(s *Subscriber) error {
 	return nil
 }
 
-// aliveInterval is how often received media is counted in place of an ICE check; see rtpio.Client.Alive. It must be
-// shorter than disconnectedTimeout.
+// aliveInterval is how often received media is reported to ICE as a sign of life, in place of a connectivity check; see
+// rtpio.Client.Alive. It must be shorter than disconnectedTimeout.
 const aliveInterval = 4 * time.Second
 
 // maintain starts new subscribers, and keeps the connection alive for a client that sends only media.

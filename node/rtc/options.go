@@ -27,10 +27,10 @@ type Options struct {
 
 	// The following options are workarounds for particular clients. Chromium and Safari need none of them.
 
-	// IdleOpen describes sections without a track as sending, but without an msid. It is for Firefox on a Duplex, which
-	// plays nothing in a section that was ever inactive, and for pion on a Downlink, which plays nothing in a section
-	// that was inactive in two consecutive offers. Other browsers only notice a new track in a section that was
-	// inactive.
+	// IdleOpen marks sections without a track as sending (but without an msid) instead of inactive. It is for Firefox
+	// on a Duplex, which plays nothing in a section that was ever inactive, and for pion on a Downlink, which plays
+	// nothing in a section that was inactive in two consecutive offers. Other browsers detect a new track only if its
+	// section was inactive before.
 	IdleOpen bool
 	// AwaitAnswer is for Firefox on a Duplex. RTP can arrive before the SDP answer that declares its section, because
 	// the answer takes a different route or is lost with the signalling connection. Firefox then assigns the stream to
@@ -65,10 +65,11 @@ func (p *Peer) reached(step string) {
 // one TCP retransmission (at least 200 ms on Linux) and the browser's processing.
 const answerTime = 250 * time.Millisecond
 
-// unanswered is the deadline of a wait whose answer has not been written yet.
+// unanswered is the deadline of an answerWait until its SDP answer has been written to the client.
 const unanswered = math.MaxInt64
 
-// answerWait delays a subscription until the client knows its section. The zero value means no delay.
+// answerWait delays a subscription until the client has applied the answer that declares its section. The zero value
+// means no delay.
 type answerWait struct {
 	exchange uint64 // numbered as in Peer.Exchanges
 	until    int64  // deadline on the engine's clock
@@ -95,8 +96,8 @@ func (p *Peer) AnswerSent(exchange uint64) {
 	p.jobs.wait.RunAt(p.engine.now())
 }
 
-// SignallingLost reports that the client lost its signalling connection, and possibly the latest answers. The caller
-// calls AnswerSent again later.
+// SignallingLost reports that the client lost its signalling connection, and may have missed the latest answers. The
+// caller must call AnswerSent again later.
 func (p *Peer) SignallingLost() {
 	p.eachWait(func(w *answerWait, now int64) {
 		if now < w.until {
@@ -130,8 +131,8 @@ const (
 	// silentDelay is how long a track may send nothing before the client gets a silent packet. Media from an active
 	// track arrives within one round trip to the publisher, or with the next keyframe.
 	silentDelay = int64(750 * time.Millisecond)
-	// silentInterval is the time after which an unreported silent packet is considered lost. pion sends a receiver
-	// report every second.
+	// silentInterval is how long to wait for a receiver report about a silent packet before the packet is considered
+	// lost. pion sends a receiver report every second.
 	silentInterval = int64(1500 * time.Millisecond)
 	// maxSilent limits the silent packets for clients that send no receiver reports.
 	maxSilent = 5

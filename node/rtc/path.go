@@ -22,7 +22,8 @@ const (
 	replayBurst = 100_000
 	replayRate  = 200_000 // bytes per second
 	smallReplay = 15_000  // bytes; about one keyframe of the lowest layer
-	// maxRenumberings limits renumber. Once is enough unless several reports were in flight at the same time.
+	// maxRenumberings limits how often renumber may advance the sequence number. Once is enough unless several reports
+	// were in flight at the same time.
 	maxRenumberings = 8
 )
 
@@ -33,15 +34,15 @@ type pathToClient struct {
 	bytes        atomic.Uint64 // bytes sent in video packets and in packets with transport-cc
 	sender       atomic.Pointer[bwe.Sender]
 	pacer        pacer
-	short        atomic.Bool   // a video gets less than the client requested
+	short        atomic.Bool   // some video is sent at a lower quality than the client requested
 	dirty        atomic.Bool   // something changed since the last allocation
 	copies       atomic.Int32  // see bwe.Sender.Copies; 0 before the first report
-	protect      atomic.Bool   // the path is lossy and has bandwidth to spare, see protectFrame
-	limit        atomic.Uint64 // see Peer.Limit
+	protect      atomic.Bool   // the path is lossy and has spare bandwidth; see protectFrame
+	limit        atomic.Uint64 // simulated bandwidth cap; see Peer.Limit
 	subscribed   atomic.Uint64 // number of subscriptions created so far
 
 	replayMu sync.Mutex   // guards replays
-	replays  leaky.Bucket // bytes, see allowReplay
+	replays  leaky.Bucket // bytes replayed recently; see allowReplay
 
 	mu          sync.Mutex // guards the fields below and *sender, except its History; taken before Subscriber.mu
 	allocator   allocate.Allocator
@@ -57,10 +58,14 @@ type pathToClient struct {
 	countedAt   int64
 }
 
-// allowReplay reports whether bytes of buffered packets may be replayed, and if so counts them. The limit is
-// replayBurst for the smallest available layer of a track, or unlimited if nothing else was replayed recently. It is
-// half of replayBurst if a smaller layer is available, and twice replayBurst for replays of up to smallReplay. Nothing
-// is replayed while a link that has been congested is short of bandwidth. A new link is assumed to be uncongested.
+// allowReplay reports whether a replay of the given number of bytes is allowed, and if so counts it. The burst limit
+// depends on the replay:
+//
+//   - up to smallReplay bytes: twice replayBurst
+//   - the track's smallest available layer: replayBurst, or unlimited if nothing else was replayed recently
+//   - a larger layer: half of replayBurst
+//
+// Nothing is replayed while a previously congested link is short of bandwidth. A new link is assumed to be uncongested.
 func (c *pathToClient) allowReplay(bytes float64, smallest bool, now int64) bool {
 	if bytes == 0 || c.short.Load() && c.pacer.rate.Load() > 0 {
 		return false
@@ -138,10 +143,10 @@ func (p *Peer) transportFeedback(report []byte) {
 	}
 }
 
-// renumber advances the transport-wide sequence number past the numbers in a report. A client that moved here from
-// another node remembers that node's numbers. While ours are lower, each report spans from our numbers up to the old
-// ones, and marks all our packets in flight as lost. renumber returns true if the report covers numbers that this node
-// never sent, in which case it is useless. It must not be called concurrently.
+// renumber advances the transport-wide sequence number past the numbers in a report. A client that migrated from
+// another node remembers that node's sequence numbers. While ours are lower, each report spans from our numbers up to
+// the old ones, and marks all our packets in flight as lost. renumber returns true if the report covers numbers that
+// this node never sent, in which case the report must be ignored. It must not be called concurrently.
 func (c *pathToClient) renumber(report []byte) bool {
 	const fields = 4 // base sequence number and count
 	if c.renumberings == 0 || len(report) < fields {
@@ -267,8 +272,8 @@ func (p *Peer) startProbe(now int64) {
 	}
 }
 
-// padder returns a subscription whose section can carry padding. later is true if there will be one once the client has
-// applied its answer.
+// padder returns a subscription whose section can carry padding. later is true if one will become available once the
+// client has applied the SDP answer.
 func (p *Peer) padder(now int64) (ready *Subscriber, later bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

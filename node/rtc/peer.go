@@ -21,8 +21,8 @@ type Peer struct {
 	log     *slog.Logger
 	h       Handler
 	pc      *webrtc.PeerConnection
-	// events is the queue of handler calls. Its length is bounded by what a peer can add: its state changes, at most
-	// sdp.MaxOfferSections tracks, one demand per track, one offer at a time, and dataInFlight messages.
+	// events is the queue of handler calls. Its length is bounded, because a peer only queues its state changes, at
+	// most sdp.MaxOfferSections tracks, one demand update per track, one offer at a time, and dataInFlight messages.
 	events *Calls
 	done   chan struct{} // closed when shutdown starts
 	ended  chan struct{} // closed when shutdown is complete
@@ -44,7 +44,7 @@ type Peer struct {
 	mu         sync.Mutex // guards all below
 	state      State
 	candidates int
-	untrickled []string // see trickle; nil before the first description
+	untrickled []string // candidates that trickle has yet to send; nil before the first description
 	restarts   []int64  // times of the last ICE restarts, at most maxRestarts
 	sections   []*section
 	up         uplink
@@ -52,7 +52,8 @@ type Peer struct {
 	data       dataChannels
 }
 
-// NewPeer creates a peer that waits for an offer, or for something to offer. h receives events until State(Closed).
+// NewPeer creates a peer, which is idle until it receives an offer or has something to offer. h receives events until
+// State(Closed).
 func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	p := &Peer{
 		engine: e, role: o.Role, options: o, h: h,
@@ -67,7 +68,7 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	p.down.init()
 	if o.Resumed {
 		p.path.renumberings = maxRenumberings
-		p.inbound.releases = rembRepeats // the previous node may have limited the client
+		p.inbound.releases = rembRepeats // lift any REMB limit that the previous node set
 	}
 	p.data.slots = make(chan struct{}, dataInFlight)
 	p.initJobs()
@@ -190,7 +191,7 @@ func (p *Peer) finish(why error) {
 	}
 	p.path.pacer.close()
 	p.media.Close()
-	waitFor(&p.mu) // any caller that saw the peer open under mu has started its goroutine by now
+	waitFor(&p.mu) // wait for callers that saw the peer open and are about to start a goroutine
 	p.loops.Wait()
 	p.mu.Lock()
 	for _, s := range p.up.sections {
@@ -260,7 +261,7 @@ type jobs struct {
 	nack   *rtpio.Job // NACKs packets from the client that did not arrive
 	report *rtpio.Job // allocates bandwidth and sends sender reports
 	pace   *rtpio.Job // sends the packets queued in the pacer
-	wait   *rtpio.Job // ends the waits of Options.AwaitAnswer
+	wait   *rtpio.Job // starts subscriptions delayed by Options.AwaitAnswer
 	data   *rtpio.Job // sends queued data channel messages
 }
 

@@ -70,7 +70,7 @@ func TestLatePacketAnswersItsNack(t *testing.T) {
 		}
 		missing.Arrived = relay.Now()
 		tr.Push(missing)
-		nack() // crosses with the packet
+		nack() // this NACK is sent while the packet is in flight
 		if n := count(k.got(), gap); n != 1 {
 			t.Errorf("sent %d times when it came", n)
 		}
@@ -82,7 +82,7 @@ func TestLatePacketAnswersItsNack(t *testing.T) {
 		if len(src.nacks()) != before || s.state().pending.Len() != 0 {
 			t.Error("still asked for after it came")
 		}
-		nack() // the client did not receive the packet
+		nack() // this NACK means that the packet was lost
 		if n := count(k.got(), gap); n != 2 {
 			t.Errorf("sent %d times", n)
 		}

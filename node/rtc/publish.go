@@ -16,11 +16,12 @@ import (
 )
 
 const (
-	// maxExpected limits the announced tracks that have no m-line yet to the number of m-lines that an offer may
-	// contain. The room has a lower limit for pending AddTrack requests, but that one does not count backup codecs.
+	// maxExpected limits the announced tracks that have no m-line yet. It equals the number of m-lines that an offer
+	// may contain. The room has a lower limit for pending AddTrack requests, but that limit does not count backup
+	// codecs.
 	maxExpected = sdp.MaxOfferSections
-	// maxResend limits the packets in one retransmission request from other nodes, because clients only answer one
-	// burst.
+	// maxResend limits the packets in one retransmission request from other nodes, because a client retransmits only a
+	// limited burst at a time.
 	maxResend = 128
 )
 
@@ -33,7 +34,7 @@ type uplink struct {
 	ufrag       string
 	answers     int                   // number of answers sent
 	ids         extensionIDs          // shared by all sections (RFC 8843 section 9.1)
-	streamNames map[uint32]streamName // by SSRC, see name
+	streamNames map[uint32]streamName // mid and rid by SSRC; see uplink.name
 	// unidentified is also keyed by SSRC. It has at most maxStreams entries, because package media accepts no more
 	// streams.
 	unidentified map[uint32]*unidentifiedStream
@@ -49,13 +50,13 @@ type expected struct {
 type upSection struct {
 	sdp.Section
 	codec sectionCodec
-	since uint64       // the first offer with this track in this section, numbered from 1
+	since uint64       // number (from 1) of the first offer that had this track in this section
 	pub   *publication // nil until matched with an Expect
 	ended bool         // set by Unpublish; the client may still be sending
 	// spare marks a section with the same track as another section. This happens when a client publishes a track twice
 	// and abandons one of the publications.
 	spare bool
-	// unwanted are the streams of an ended or spare section. The next track may reuse their SSRCs.
+	// unwanted holds the discarded streams of an ended or spare section. The next track may reuse their SSRCs.
 	unwanted []*rtpio.Stream
 }
 
@@ -245,8 +246,8 @@ type publication struct {
 	notifying atomic.Bool   // a Handler.Demand call is queued
 }
 
-// BackupCodec is a codec that a client may send in addition to its primary codec. Its relay track exists before and
-// after the client sends it, so that other nodes can request it. The track's owner closes it.
+// BackupCodec is a codec that a client may send in addition to its primary codec. Its relay track exists even while the
+// client is not sending it, so that other nodes can request it. The track's owner closes it.
 type BackupCodec struct{ pub *publication }
 
 // BackupCodec makes the client the source of t, a backup codec of the track sid. Handler.Demand reports the demand for
@@ -276,8 +277,8 @@ func (pub *publication) Keyframe(spatial uint8) {
 	}
 }
 
-// Resend NACKs packets that this node is also missing. It does nothing while the uplink is congested; only the reader
-// sends NACKs then.
+// Resend NACKs requested packets that this node is also missing. It does nothing while the uplink is congested, when
+// only the stream's reader sends NACKs.
 func (pub *publication) Resend(spatial uint8, seqs []uint16) {
 	if ssrc := pub.stream(spatial); ssrc != 0 && len(seqs) > 0 && pub.peer.inbound.queue.Load() == 0 {
 		pub.peer.sendNack(ssrc, seqs[:min(len(seqs), maxResend)])

@@ -97,8 +97,8 @@ func TestAnswerCodecsAndOpusParameters(t *testing.T) {
 				t.Errorf("answer lacks %q", want)
 			}
 		}
-		// If AddTrack names no codec, the client's first codec is used. The client's static track has no preference, so
-		// here the publication's codec decides.
+		// The client's first codec is used only if AddTrack names none. Here AddTrack names H264, so H264 must be
+		// chosen.
 		if got := u.find("TR_V1"); got == nil || got.Mime != webrtc.MimeTypeH264 {
 			t.Errorf("video published as %+v", got)
 		}

@@ -18,11 +18,11 @@ import (
 const (
 	// nackInterval is how often the list of missing packets is checked while it is not empty.
 	nackInterval = 10 * time.Millisecond
-	// shedGaps is how many packets an upper simulcast layer may miss on a congested path. Browsers send
-	// retransmissions before new frames, so repairing more would starve the lowest layer.
+	// shedGaps is how many packets an upper simulcast layer may lose on a congested path before the layer is dropped.
+	// Browsers send retransmissions before new frames, so repairing more would starve the lowest layer.
 	shedGaps = 4
-	// shedWait is how long the first NACK for such a layer is delayed to see whether more packets are lost, in
-	// nanoseconds.
+	// shedWait is how long the first NACK for an upper layer on a congested path is delayed, to see whether more
+	// packets are lost, in nanoseconds.
 	shedWait = 150e6
 )
 
@@ -125,7 +125,7 @@ func (t repairs) Take(p *relay.Packet, n int) {
 	r.push(p, n, true)
 }
 
-// due is gapList.Due without the requests that would only add to congestion; the caller holds mu.
+// due is like gapList.Due, but omits the requests that would only add to congestion. The caller holds mu.
 func (r *reader) due(now, queue int64) (seqs []uint16, more bool) {
 	switch {
 	case queue == 0 || len(r.gaps.list) == 0:

@@ -53,7 +53,7 @@ func TestRecords(t *testing.T) {
 			rec := recs[0]
 			for bit := range 8 * len(rec) {
 				if bit/8 == 11 || bit/8 == 12 {
-					continue // the length, which split checks
+					continue // skip the length field, which split validates
 				}
 				forged := slices.Clone(rec)
 				forged[bit/8] ^= 1 << (bit % 8)

@@ -7,8 +7,8 @@ import (
 	"maille/relay/rewrite"
 )
 
-// Retransmissions may use repairShare of the bytes sent, which allows three copies at 20% packet loss. A client that
-// requests more either has too much loss for retransmissions to help, or is misbehaving.
+// Retransmissions may use a fraction repairShare of the bytes sent, enough for three copies of each lost packet at 20%
+// loss. A client that requests more either has too much loss for retransmissions to help, or is misbehaving.
 const (
 	repairShare = 0.6
 	repairRate  = repairShare * 1e9 // the leaky bucket uses bytes sent, not nanoseconds, as its clock
@@ -24,8 +24,8 @@ const (
 	// A NACK for burstLoss packets or more indicates burst loss rather than random loss, so each packet is sent only
 	// once.
 	burstLoss = 24
-	// If such a burst started more than staleLoss nanoseconds ago, as after an outage, a keyframe is smaller than the
-	// missing packets and lets the subscriber catch up sooner.
+	// If a burst of loss started more than staleLoss nanoseconds ago, as after an outage, a keyframe is smaller than
+	// the missing packets and lets the subscriber catch up sooner.
 	staleLoss = 1e9
 	// Below an RTT of protectRTT nanoseconds, even a late NACK is answered before the video freezes.
 	protectRTT = 60e6
@@ -110,7 +110,7 @@ func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int,
 	}
 	s.state().recentlySent.Add(seq, now)
 	if b.rtx == 0 && (b.ids.TransportCC != 0 || b.ids.Descriptor != 0 || b.ids.PlayoutDelay != 0 || s.out.svc) {
-		return // the bytes might differ from the original; see sentExtensions
+		return // without RTX, a resent packet must be byte-identical; see sentExtensions
 	}
 	for n := 1; ; n++ {
 		s.send(&paced{s: s, b: b, p: p, out: o, marker: s.out.marked(p), retransmit: true})
@@ -120,8 +120,9 @@ func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int,
 	}
 }
 
-// protectFrame sends the last packet of a frame a second time. A client detects other losses immediately, but this one
-// only when the next frame arrives, and that delay plus a round trip is a visible freeze. The caller holds mu.
+// protectFrame sends the last packet of a frame twice. A client detects the loss of any other packet immediately, but
+// the loss of the last one only when the next frame arrives. That delay plus a round trip causes a visible freeze. The
+// caller holds mu.
 func (s *Subscriber) protectFrame(b *binding, p *relay.Packet, o rewrite.Out) {
 	r := s.report.Load()
 	if b.rtx != 0 && r != nil && r.RTT >= protectRTT && s.state().repair.Take(float64(len(p.Payload)), int64(s.bytes.Load()), repairRate, repairSpare) {

@@ -65,7 +65,7 @@ func FuzzCheckOf(f *testing.F) {
 		if ok && len(user) == 0 {
 			t.Error("accepted a check with an empty ufrag")
 		}
-		// If both can parse the message, checkOf and the mux must select the same session.
+		// If checkOf and the mux can both parse the message, they must select the same session.
 		m := &stun.Message{Raw: b}
 		var name stun.Username
 		if ok && m.Decode() == nil && name.GetFrom(m) == nil && string(name[:len(user)]) != string(user) {

@@ -18,7 +18,7 @@ import (
 const (
 	// maxNacksPerDatagram limits the NACKed packets that are looked up per RTCP datagram and stream.
 	maxNacksPerDatagram = 256
-	// maxReported limits the streams per RTCP datagram. It is the number of report blocks that fit in one.
+	// maxReported limits the streams per RTCP datagram. It is the number of report blocks that fit in one datagram.
 	maxReported = 64
 	// unknownReportRate limits the reports per second about unknown streams. Well-behaved clients send some for streams
 	// that have just ended.
@@ -200,10 +200,11 @@ func (s *Subscriber) requestKeyframe() {
 }
 
 const (
-	// reportTick is how soon a new subscription gets a sender report, which the client needs for audio/video sync.
+	// reportTick is the interval of sendReports. It determines how soon a new subscription gets its first sender
+	// report, which the client needs for audio/video sync.
 	reportTick     = 250 * time.Millisecond
 	reportInterval = int64(1500 * time.Millisecond)
-	// reportsPerDatagram sender reports of 28 bytes each fit in one datagram.
+	// reportsPerDatagram is the number of 28-byte sender reports that fit in one datagram.
 	reportsPerDatagram = 30
 	// clockStale is the age at which an NTP/RTP timestamp pair is too old to extrapolate from. A drift of 50 ppm adds
 	// up to 3 ms in a minute.

@@ -8,13 +8,15 @@ import (
 )
 
 // A client adds as many m-lines as each request asks for, and never removes any. A request for m-lines is therefore
-// only repeated once it is certain that the client did not receive it. A client has one offer in flight at a time. The
-// first offer after a request may have crossed with the request. But the client creates the second offer after our
-// answer to the first, and that answer follows the request on the socket. If the second offer also lacks the m-lines,
-// the request was lost. Until then the node only asks for an offer, with a count of zero.
+// only repeated once it is certain that the client did not receive it.
+//
+// A client has one offer in flight at a time. The first offer after a request may have been sent before the request
+// arrived. But the client creates the second offer after it receives our answer to the first, and that answer follows
+// the request on the socket. If the second offer also lacks the m-lines, the request was lost. Until then the node only
+// asks for a new offer, with a section count of zero.
 
 const (
-	// requestDelay batches subscriptions before the client is asked for sections.
+	// requestDelay is how long subscriptions are batched before the client is asked for sections.
 	requestDelay = 20 * time.Millisecond
 	// requestTimeout, plus timeoutPerSection for each m-line of the expected offer, is how long the node waits for an
 	// offer before it asks again. The timeout doubles each time, up to maxRequestTimeout.
@@ -31,7 +33,7 @@ const (
 	maxSpare         = 8
 )
 
-// sectionRequests is the state of a Duplex's requests for sections to send in. It is guarded by Peer.mu.
+// sectionRequests tracks a Duplex's requests for additional media sections. It is guarded by Peer.mu.
 type sectionRequests struct {
 	exchanges uint64 // offers that were answered
 	requested int    // sections requested so far

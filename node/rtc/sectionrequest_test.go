@@ -112,7 +112,7 @@ func TestJoinsAreBatchedInALargeMeeting(t *testing.T) {
 		c.run(250 * time.Millisecond)
 		subscribeToParticipants(t, c.peer, 151, 152)
 		c.run(350 * time.Millisecond)
-		c.wantTracks(304) // after a quiet period the pause is short
+		c.wantTracks(304) // the first change after a quiet period is negotiated quickly
 
 		c.rounds = 0
 		for i := 152; i < 172; i++ {
@@ -141,7 +141,7 @@ func TestSpareSectionsTakeLateTracks(t *testing.T) {
 	})
 }
 
-// At the limit, a new track gets the m-line of one that ended, and the other kind is not affected.
+// At the section limit, a new track reuses the m-line of an ended track, and the other media kind is not affected.
 func TestSectionsAreLimitedPerKind(t *testing.T) {
 	for _, role := range []Role{Duplex, Downlink} {
 		synctest.Test(t, func(t *testing.T) {

@@ -28,7 +28,7 @@ func SubscriptionLimits(smallBundle bool) [2]int {
 // section is an m-line of the connection. Its position and mid never change.
 type section struct {
 	mid, kind string       // kind is "audio", "video" or "application"
-	theirs    *sdp.Section // from the client's latest description; nil before the first
+	theirs    *sdp.Section // this section in the client's latest description; nil before the first one
 	codecs    []sdp.Codec  // shared (see listKey), active codec first; empty rejects the section
 	ids       extensionIDs // the extension IDs in theirs
 	sub       *Subscriber  // the subscriber that sends in this section
@@ -97,8 +97,8 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 // Unsubscribe stops sending a track immediately. The next offer frees its section.
 func (p *Peer) Unsubscribe(sid relay.TrackID) { p.unsubscribe(sid, nil) }
 
-// unsubscribe implements Unsubscribe. If only is not nil, it does nothing when another subscriber has replaced that
-// one.
+// unsubscribe implements Unsubscribe. If only is not nil, the track is unsubscribed only if that is still its current
+// subscriber.
 func (p *Peer) unsubscribe(sid relay.TrackID, only *Subscriber) {
 	p.mu.Lock()
 	s := p.down.subs[sid]
@@ -229,7 +229,7 @@ func (p *Peer) assignSections() {
 
 func (p *Peer) assign(sub *Subscriber, s *section) {
 	s.sub, sub.section, sub.ssrc, sub.rtxSSRC = sub, s, rand.Uint32(), rand.Uint32()
-	if r := &p.down.requests; p.options.AwaitAnswer && r.exchanges > 0 { // the client cannot connect before the first answer
+	if r := &p.down.requests; p.options.AwaitAnswer && r.exchanges > 0 { // the first answer always precedes the connection
 		sub.wait = answerWait{exchange: r.exchanges + 1, until: unanswered}
 	}
 	p.down.setAssigned(sub)
@@ -242,7 +242,8 @@ func (p *Peer) describe(s *section, ids extensionIDs, blocks memo[listKey, sdp.B
 		return out
 	}
 	uris := p.extensions(s)
-	// Sections that share a codec list have the same extensions, except possibly the last one.
+	// Sections that share a codec list can differ only in their last header extension, so its URI is part of the cache
+	// key.
 	out.AddBlock(blocks.get(keyOf(s.codecs, uris[len(uris)-1]), func() sdp.Block { return formatLines(s, uris, ids) }))
 	up := p.up.sections[s.mid]
 	if up != nil && len(up.Rids) > 0 {

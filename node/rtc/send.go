@@ -20,7 +20,7 @@ type writer struct {
 	dd     []byte // dependency descriptor
 }
 
-// counters are the SRTP rollover counters. Each SSRC must keep the same one for as long as it is in use.
+// counters holds the SRTP rollover counters. Each SSRC must keep the same counter for as long as it is in use.
 type counters struct{ media, rtx srtp.Outgoing }
 
 // head fills in the header for a packet, with the sequence number and timestamp from o. in is nil for padding.

@@ -42,7 +42,7 @@ func TestSilenceLeavesNoGap(t *testing.T) {
 		push(silent, true)
 		push(0, true)
 	}
-	// Silences that are too long for the omitted count or the sequence number to represent.
+	// These silences are long enough to overflow the omitted-packet count or wrap the sequence number.
 	for _, silent := range []int{300, 3100, 32768, 40000, 65000, 65535, 65536, 200000} {
 		push(silent, false)
 		push(0, true)

@@ -54,7 +54,7 @@ func (s *socket) LocalAddr() net.Addr {
 	return a
 }
 
-// ReadFromAddrPort returns the next datagram that roaming admits.
+// ReadFromAddrPort returns the next datagram that is within the per-session address limit; see roaming.
 func (s *socket) ReadFromAddrPort(b []byte) (int, netip.AddrPort, error) {
 	for {
 		n, from, err := s.Rest.ReadFromAddrPort(b)
@@ -189,8 +189,8 @@ func (n hostNet) Interfaces() ([]*transport.Interface, error) {
 }
 
 const (
-	// maxTCP limits ICE-TCP connections, which clients behind strict firewalls use. It is ten times as many as a node
-	// can serve.
+	// maxTCP limits ICE-TCP connections, which clients behind strict firewalls use. It is ten times the number that a
+	// node can serve.
 	maxTCP = 4096
 	// maxTCPPerIP limits the connections from one address that have not passed an ICE check yet. A check takes only one
 	// round trip, but many users behind one office NAT may join meetings at the top of the hour.

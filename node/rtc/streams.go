@@ -73,8 +73,8 @@ func (u *uplink) name(ssrc uint32, id streamName) {
 }
 
 // Stream is one RTP stream that a client sends. Browsers identify simulcast streams in header extensions, but only
-// until they receive a report for them (RFC 8852). A client that moves here from another node stopped doing so long
-// ago, so that node passes the mapping on, from Streams to Expect.Streams.
+// until they receive an RTCP report for them (RFC 8852). A client that migrates from another node no longer sends those
+// extensions, so the previous node hands over the mapping: it reads Peer.Streams, and this node sets Expect.Streams.
 type Stream struct {
 	Rid          string
 	SSRC, Repair uint32 // Repair is the RTX SSRC, or 0 if there is none
@@ -115,9 +115,9 @@ type unidentifiedStream struct {
 	reported bool
 }
 
-// noteUnidentified logs a stream that remains without a track. A client that moved here from another node will never
-// identify such a stream again, so its connection is closed, which makes it reconnect and republish. Closing would not
-// help with any other client, which would just do the same again. The caller holds mu.
+// noteUnidentified logs a stream that still has no track. A client that migrated from another node will never identify
+// such a stream again, so its connection is closed, which makes it reconnect and republish. Other clients stay
+// connected, because they would behave the same way after reconnecting. The caller holds mu.
 func (p *Peer) noteUnidentified(ssrc uint32, in *relay.Packet) {
 	const paddingBit, payloadTypeBits = 0x20, 0x7f
 	header := in.Buffer()

@@ -33,9 +33,9 @@ type Subscriber struct {
 	track      *track.Track
 	tap        *track.Tap // nil until started
 	out        forwarder
-	active     *activeState   // nil while idle; use state
+	active     *activeState   // nil while idle; access it through the state method
 	demanded   relay.LayerSet // the layers last requested from the tap
-	watched    relay.LayerSet // the layers last observed; see forwarder.demand
+	watched    relay.LayerSet // layers received only to detect loss; see forwarder.demand
 	rtxSeq     uint16         // next RTX sequence number
 	initialSeq uint16         // sequence number of the first media packet sent
 	newest     uint16         // highest sequence number sent
@@ -46,7 +46,7 @@ type Subscriber struct {
 	delay      bool // the playout-delay extension must still be sent
 
 	silents    uint8 // silent packets sent, see Options.SilentPackets
-	silentAt   int64 // when the next one is due; 0 until the track can send
+	silentAt   int64 // when the next silent packet is due; 0 until the track can send
 	allocation allocation
 }
 
@@ -113,9 +113,10 @@ func (s *Subscriber) start() {
 	s.refresh()
 }
 
-// refresh gets video to the client as soon as possible. It replays the current GOP of the requested layer, or else that
-// of a lower layer until the requested layer's next keyframe arrives. Nothing is replayed if the client is already
-// receiving video, or if the replay would congest its link. A replay calls Push, so mu must not be held.
+// refresh starts the client's video as soon as possible. It replays the current GOP of the requested layer if it can.
+// Otherwise it replays a lower layer, which is sent until the requested layer's next keyframe arrives. Nothing is
+// replayed if the client is already receiving video, or if the replay would congest its link. A replay calls Push, so
+// mu must not be held.
 func (s *Subscriber) refresh() {
 	now := s.peer.engine.now()
 	s.mu.Lock()
@@ -176,8 +177,8 @@ func (s *Subscriber) updateDemand() {
 	}
 }
 
-// updateTrack requests layers, keyframes and retransmissions from the track. The caller holds mu, which may be held
-// while taking the track's lock.
+// updateTrack requests layers, keyframes and retransmissions from the track. The caller holds mu (lock order: mu, then
+// the track's lock).
 func (s *Subscriber) updateTrack(now int64) {
 	if s.tap == nil {
 		return

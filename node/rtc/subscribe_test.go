@@ -358,8 +358,8 @@ func TestSlowReaderIsClosed(t *testing.T) {
 	})
 }
 
-// A track that ends only closes its own subscriber, not one that is concurrently replacing it because the publisher has
-// moved to this node.
+// When a track ends, it closes only its own subscriber. It must not close the replacement subscriber that is created
+// concurrently when the publisher migrates to this node.
 func TestEndOfReplacedTrack(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

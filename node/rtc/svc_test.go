@@ -344,8 +344,8 @@ func TestAV1LayersAreChosenByDescriptor(t *testing.T) {
 	})
 }
 
-// A link loses the packet that reports two omitted packets, and retransmits it later. The client must not be left with
-// sequence gaps, which it would count as loss and NACK repeatedly.
+// A link between nodes loses a packet whose Omitted count is 2, and retransmits it later. The client must not be left
+// with sequence gaps, which it would count as loss and NACK repeatedly.
 func TestLatePacketClosesTheGapsOfOmittedOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8)

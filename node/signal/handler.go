@@ -259,8 +259,8 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 	}
 }
 
-// firstAnswer returns a function to be called with every response to one client, and with nil when the session ends. It
-// passes the first response to the join to Config.Answered.
+// firstAnswer returns a function to be called with every response to one client, and with nil when the session ends.
+// That function passes the first join, reconnect or leave response to Config.Answered.
 func (h *Handler) firstAnswer(ctx context.Context, j *Join, start time.Time) func(*livekit.SignalResponse) {
 	var once sync.Once
 	return func(m *livekit.SignalResponse) {

@@ -113,7 +113,7 @@ func TestSizeLimitAppliesAfterDecompression(t *testing.T) {
 	}
 }
 
-// An uncompressed offer takes 34 s at 200 kbit/s.
+// A client gets heartbeats throughout a slow upload. The uncompressed offer takes 34 s at 200 kbit/s.
 func TestSlowUploadGetsHeartbeats(t *testing.T) {
 	bubble(t, Config{Host: always(echo)}, func(b *testServer) {
 		link := &slowLink{bytesPerSecond: 25_000}

@@ -7,11 +7,11 @@ import "time"
 const (
 	// MaxMessage limits one WebSocket message after decompression, in bytes. The largest message that a real client
 	// sends is the sync_state of a resume, which includes the last offer and answer: 2.3 MB for 600 tracks in Chromium.
-	// The limit leaves room for the envelope in a gRPC message to the media node.
+	// The limit leaves space for the envelope in a gRPC message to the media node.
 	MaxMessage = 4<<20 - 1<<10
 
-	// largeMessageSize is the size in bytes from which a message is compressed and preceded by a heartbeat. Pongs,
-	// speaker updates and participant updates stay below it. They are frequent, and would have to be compressed
+	// largeMessageSize is the size in bytes at or above which a message is compressed and preceded by a heartbeat.
+	// Pongs, speaker updates and participant updates are smaller. They are frequent, and would have to be compressed
 	// separately for each recipient.
 	largeMessageSize = 8 << 10
 
@@ -48,7 +48,7 @@ const (
 	// files over a slow network. An open WebSocket uses writeTimeout instead.
 	ResponseTimeout = 2 * time.Minute
 
-	// MaxConnections limits connections to the client port: one per session, and as many again for other requests.
+	// MaxConnections limits connections to the client port: one per session, plus the same number for other requests.
 	// There is no per-address limit, because all clients behind a proxy share its address.
 	MaxConnections = 2 * DefaultMaxSessions
 

@@ -286,7 +286,7 @@ func (s *Socket) ping() {
 		}
 		if s.receiving.Load() && s.received.Swap(false) {
 			missed = 0
-			continue // a client cannot send a pong mid-frame, and some give up if they try
+			continue // skip the ping: a client cannot send a pong mid-frame, and some fail if they try
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), pingInterval/2)
 		err := s.ws.Ping(ctx)

@@ -174,8 +174,8 @@ func TestPureFunctions(t *testing.T) {
 	}
 }
 
-// The outage is the longest gap, measured on whichever media kind resumes last, even if a new connection restarts its
-// counters from 0.
+// The reported outage is the longest gap, and lasts until both audio and video have resumed. It is measured correctly
+// even if a new connection restarts its counters from 0.
 func TestOutage(t *testing.T) {
 	var got []any
 	node(t, `

@@ -47,7 +47,7 @@ type TokenRequest struct {
 // Options configure a Handler.
 type Options struct {
 	// Regions returns the nodes that the page can choose from by round-trip time. If it is nil or returns an empty
-	// list, the node that serves the page chooses.
+	// list, the choice is left to the node that serves the page.
 	Regions func() []Region
 	// Links returns this node's links, for the network panel. If it is nil, the panel shows no round-trip times between
 	// nodes.

@@ -15,11 +15,12 @@ const (
 	sctpRate = 20_000
 	// A chunk costs one extra unit for every entriesPerCost chunks that are already queued. The value was measured.
 	entriesPerCost = 300
-	// maxEntries limits the chunks queued for reassembly or for the reader. Full-size chunks are already limited by the
-	// byte limit, so a chunk counts only by how far it falls short of fullChunk. The limit allows for several seconds
-	// of the smallest messages at the permitted rate.
+	// maxEntries limits the chunks queued for reassembly or for the reader. The library's byte limit already covers
+	// full-size chunks, so each chunk is weighted by how much smaller it is than fullChunk. The limit allows for
+	// several seconds of the smallest messages at the permitted rate.
 	maxEntries = 4096
-	// fullChunk, in bytes, is smaller than the chunks into which SCTP stacks split a large message.
+	// fullChunk is the size in bytes from which a chunk counts as full-size. It is smaller than the chunks into which
+	// SCTP stacks split a large message.
 	fullChunk = 1024
 	// maxStrikes is the number of packets that may be dropped for exceeding these limits before the client is
 	// disconnected. Drops slow a well-behaved association down, so strikes expire at strikeDecayRate per second.
@@ -42,8 +43,8 @@ const (
 	End // close the connection: the client keeps exceeding the limits
 )
 
-// SCTP monitors an association from between the transport and the SCTP library. It observes the client's packets, the
-// node's acknowledgements and the messages that have been read. It is not safe for concurrent use. Times are in
+// SCTP monitors an association. It sits between the transport and the SCTP library, and observes the client's packets,
+// the node's acknowledgements and the messages that have been read. It is not safe for concurrent use. Times are in
 // nanoseconds.
 type SCTP struct {
 	// Window is the size of the library's receive buffer, in bytes.

@@ -134,7 +134,7 @@ func (c *Client) Take(b []byte, at int64) bool {
 		return false
 	}
 	c.handler.Refused(guard.Packet)
-	return true // from this client, but unusable
+	return true // the packet is from this client, but unusable
 }
 
 // Heard registers from as one of the client's addresses, so that media from it bypasses pion.

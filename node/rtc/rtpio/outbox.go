@@ -16,8 +16,8 @@ const (
 	// chunkBytes is the size of a chunk's buffer, enough for ten full-size packets to one client. Larger batches barely
 	// reduce the cost per packet.
 	chunkBytes = 16 << 10
-	// chunkTrains limits the number of trains in a chunk. Audio needs many, because its packets are small and vary in
-	// size.
+	// chunkTrains limits the number of trains (runs of equal-sized packets) in a chunk. Audio needs many, because its
+	// packets are small and vary in size.
 	chunkTrains = 48
 	// chunkNumbers limits the packets with transport-wide sequence numbers in a chunk. Only small packets, such as
 	// probes, reach this limit.

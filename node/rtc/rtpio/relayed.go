@@ -65,7 +65,7 @@ func (s *Server) OpenPath(ipv6 bool, send func(b []byte)) *RelayedPath {
 	return nil
 }
 
-// Addr returns the address under which the rest of the node sees the client.
+// Addr returns the dummy address that identifies the client within this node.
 func (p *RelayedPath) Addr() netip.AddrPort { return p.from }
 
 // Close closes the path. Anything sent to the client afterwards is dropped.

@@ -32,7 +32,7 @@ type Rest struct {
 	wildcard   bool
 	mu         sync.Mutex // guards localAddrs and oldLocalAddrs
 	localAddrs map[netip.AddrPort]netip.Addr
-	// oldLocalAddrs holds the contents of localAddrs from when it last filled up.
+	// oldLocalAddrs is the previous generation of localAddrs, saved when that map last filled up.
 	oldLocalAddrs map[netip.AddrPort]netip.Addr
 }
 

@@ -14,7 +14,7 @@ type sender struct {
 	server *Server
 	ready  atomic.Pointer[Client] // clients with queued packets, linked by Client.next
 	busy   atomic.Bool            // a goroutine is flushing
-	kick   chan struct{}          // wakes run when no other goroutine will flush
+	kick   chan struct{}          // wakes the run goroutine when no other goroutine will flush
 
 	tuner holdTuner // owned by the goroutine that set busy
 	hold  atomic.Int64
@@ -101,7 +101,8 @@ func (s *sender) run() {
 	}
 }
 
-// endTurn flushes the sender at the end of a turn, or leaves that to run if packets are being held.
+// endTurn flushes the sender at the end of a turn. If packets are being held for batching, the run goroutine flushes
+// them instead.
 func (s *sender) endTurn() {
 	switch {
 	case s.ready.Load() == nil:

@@ -121,7 +121,7 @@ func (s *Server) begin() { s.turns.Add(1) }
 func (s *Server) end() {
 	s.endTurn()
 	s.turns.Add(-1)
-	s.endTurn() // again, for packets queued since the first call by goroutines that relied on this turn
+	s.endTurn() // flush again: other goroutines may have queued packets while this turn was still counted
 }
 
 func (s *Server) endTurn() {

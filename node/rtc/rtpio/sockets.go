@@ -7,8 +7,8 @@ import (
 	"maille/relay/udp"
 )
 
-// maxReaders limits the number of media sockets, normally one per core. This many are enough to saturate any network
-// card, and each uses 2 MB.
+// maxReaders limits the number of media sockets, normally one per core. That is enough to saturate any network card,
+// and each socket uses 2 MB.
 const maxReaders = 16
 
 // readSockets returns the sockets that share the incoming traffic on conn's address.

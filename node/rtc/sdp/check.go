@@ -11,13 +11,15 @@ import (
 	"maille/relay"
 )
 
-// Limits on a client's description. A description that reaches all of them takes about 10 ms of CPU time per MB.
+// Limits on a client's description. Checking a description that reaches all of them takes about 10 ms of CPU time per
+// MB.
 const (
 	MaxOfferSections = 32
 	// MaxSectionsPerKind limits the audio tracks that a client receives, and separately the video tracks.
 	// An m-line never changes its kind, so with one limit for both, cameras could use up the m-lines for audio.
 	MaxSectionsPerKind = 512
-	// MaxSections adds the m-lines for the client's own tracks and for data.
+	// MaxSections limits all m-lines: those for received audio and video, plus those for the client's own tracks and
+	// for data.
 	MaxSections = 2*MaxSectionsPerKind + MaxOfferSections
 	// maxSectionBytes is four times what Chromium writes for a video section.
 	maxSectionBytes = 24 << 10

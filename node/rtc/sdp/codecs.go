@@ -84,8 +84,8 @@ const (
 	opusDTX = ";usedtx=1"
 	// opusStereo requests music quality (RFC 7587 section 7).
 	opusStereo = ";stereo=1;maxaveragebitrate=510000"
-	// OpusSendsStereo announces stereo audio (RFC 7587 section 6.1). livekit-client only makes the browser decode two
-	// channels if it is present.
+	// OpusSendsStereo announces stereo audio (RFC 7587 section 6.1). Without this parameter, livekit-client does not
+	// make the browser decode two channels.
 	OpusSendsStereo = ";sprop-stereo=1"
 )
 

@@ -32,7 +32,7 @@ type Section struct {
 	Sends, Takes bool // whether media is sent and received in the section
 	Open         bool // not rejected, and part of the bundle
 	direction    string
-	template     *Section // see Template
+	template     *Section // the earlier section that this one repeats; see Template
 }
 
 // Line is one SDP line. The key of an attribute includes its name ("a=mid"). For other lines, the key is the type

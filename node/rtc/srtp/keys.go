@@ -82,7 +82,7 @@ const (
 type session struct {
 	saltHi, saltLo uint64       // the salt, aligned for use in iv
 	aead           cipher.AEAD  // nil in AES128CMSHA1_80
-	block          cipher.Block // AES128CMSHA1_80 only, like authKey
+	block          cipher.Block // block and authKey are used only by AES128CMSHA1_80
 	authKey        []byte
 }
 

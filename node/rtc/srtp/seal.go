@@ -64,7 +64,7 @@ func (o *Outgoing) index(seq uint16) int64 {
 
 // RTP encrypts payload and appends it to the packet whose RTP header, including extensions, is dst[at:]. payload must
 // either not overlap dst, or directly follow it in the same array for in-place encryption. RTP does not allocate if dst
-// has room for payload and Overhead.
+// has enough capacity for payload and Overhead.
 func (s *Sealer) RTP(dst []byte, at int, payload []byte, o *Outgoing) []byte {
 	header := dst[at:]
 	index := o.index(binary.BigEndian.Uint16(header[2:]))

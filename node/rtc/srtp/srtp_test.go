@@ -98,7 +98,7 @@ func TestBufferLayouts(t *testing.T) {
 				t.Fatalf("%d bytes", len(apart))
 			}
 			sealed := apart[7:]
-			full := slices.Clip(slices.Clone(plain)) // no room for the tag
+			full := slices.Clip(slices.Clone(plain)) // no spare capacity for the tag
 			equal(t, "no room", s.RTP(full[:rtpHeader], 0, full[rtpHeader:], new(Outgoing)), sealed)
 			inPlace := append(header(1, 1), payload...)
 			equal(t, "sealed in place", s.RTP(inPlace[:rtpHeader], 0, inPlace[rtpHeader:], new(Outgoing)), sealed)
