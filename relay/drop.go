@@ -11,7 +11,7 @@ const (
 	DropDuplicate               // already received
 	DropLate                    // older than the retransmission buffer
 	DropQueueFull               // a queue was full; the oldest video is dropped first
-	DropNotWanted               // no subscriber behind the sink needs this layer
+	DropNotWanted               // none of the sink's subscribers needs this layer
 	DropAwaitingKey             // a switch to this layer is waiting for a keyframe
 	DropMuted                   // the subscriber paused the track, or its publisher is muted
 	DropShed                    // not enough bandwidth; upper layers are dropped first

@@ -14,7 +14,8 @@ type Packet struct {
 	Seq       uint16
 	Timestamp uint32
 	SSRC      uint32
-	// PayloadType is the publisher's payload type. Each sink maps it to its own by codec.
+	// PayloadType is the payload type that the publisher used. Each sink translates it to its own payload type for the
+	// same codec.
 	PayloadType uint8
 	Marker      bool
 
@@ -24,8 +25,8 @@ type Packet struct {
 	// Encoding is the simulcast stream that carries the packet. Each encoding has its own SSRC and sequence number
 	// space. It equals Spatial for simulcast and is 0 for SVC and audio.
 	Encoding uint8
-	// Keyframe is true on those packets of a keyframe that can be recognised as such without decoding, which always
-	// includes the first.
+	// Keyframe is true if the packet can be identified as part of a keyframe without decoding. This is always the case
+	// for a keyframe's first packet.
 	Keyframe bool
 	// FrameStart is true on the first packet of a frame.
 	FrameStart bool

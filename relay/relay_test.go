@@ -26,7 +26,8 @@ func TestPacketRefCount(t *testing.T) {
 		t.Fatal("packet was reset while still referenced")
 	}
 	p.Release()
-	// These packets bypass the pool, because a wrong reference count there would affect other tests.
+	// These packets are not taken from the pool, because a pooled packet with a wrong reference count would affect
+	// other tests.
 	if !panics(new(Packet).Release) {
 		t.Fatal("releasing an unreferenced packet did not panic")
 	}

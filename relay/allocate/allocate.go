@@ -36,7 +36,7 @@ type Track struct {
 	Class Class
 	// Want is the highest quality that the client has requested.
 	Want Choice
-	// Has is the choice made by the previous call to Divide.
+	// Has holds the layers that the previous call to Divide chose for the track.
 	Has Choice
 	// Lowered is the time of the track's last downgrade, or 0 if there has been none.
 	Lowered int64
@@ -53,20 +53,20 @@ const (
 	// Because bitrates fluctuate, a track is upgraded only if the budget is at least raiseMargin times the resulting
 	// total bitrate.
 	raiseMargin = 1.08
-	// A track is downgraded only if the total bitrate exceeds keepMargin times the budget. If a smaller excess congests
-	// the path, the bandwidth estimate will fall.
+	// A track is downgraded only if the total bitrate exceeds keepMargin times the budget. If a smaller excess causes
+	// congestion, the bandwidth estimate falls and triggers the downgrade.
 	keepMargin = 1.05
 	// Minimum delays before a downgraded track is upgraded again and before a paused track resumes.
 	raiseDelay  = int64(2 * time.Second)
 	resumeDelay = int64(500 * time.Millisecond)
 	// maxTries caps the effect of Track.Tries, so that recovered bandwidth is used within about fifteen seconds.
 	maxTries = 2
-	// The upgrade delay protects paths that can barely carry the layer. If the budget is at least ampleMargin times the
-	// total bitrate, the delay is only half of raiseDelay.
+	// The upgrade delay is meant for paths that can barely carry the next layer. If the budget is at least ampleMargin
+	// times the total bitrate, the delay is reduced to half of raiseDelay.
 	ampleMargin = 1.5
 )
 
-// The quality steps through which a track is upgraded. Each step after small adds one spatial layer.
+// Quality steps, in the order in which a track is upgraded. Each step above small adds one spatial layer.
 const (
 	off   = iota
 	slow  // lowest spatial layer at the lowest frame rate
@@ -109,7 +109,7 @@ type Allocator struct {
 	order []int
 	steps []int
 	spent float64
-	// shortfall is the extra bitrate needed by the first step that did not fit.
+	// shortfall is the extra bitrate needed by the first upgrade that exceeded the budget.
 	shortfall float64
 }
 
@@ -134,7 +134,7 @@ func (a *Allocator) Divide(now int64, budget float64, tracks []Track, out []Choi
 		}
 	}
 	for class := Speaker; ; class-- {
-		// Every track in a class is upgraded by one layer before any is upgraded by two.
+		// Upgrade round-robin: every track in a class gains one layer before any track gains a second.
 		for step := small + 1; step < small+relay.MaxSpatial; step++ {
 			for _, i := range a.order {
 				if tracks[i].Class == class {
@@ -155,7 +155,7 @@ func (a *Allocator) Divide(now int64, budget float64, tracks []Track, out []Choi
 	return a.spent, missing
 }
 
-// Demand returns the budget at which every track receives its requested layers without waiting.
+// Demand returns the budget needed to give every track its requested layers immediately.
 func Demand(tracks []Track) (budget float64) {
 	for i := range tracks {
 		budget += tracks[i].cost(tracks[i].top())

@@ -34,8 +34,8 @@ type Gate struct {
 	muted atomic.Bool
 
 	started  bool
-	hasLevel bool // the stream carries audio levels
-	silent   bool // the newest packet was Silent
+	hasLevel bool // whether the stream carries audio levels
+	silent   bool // whether the newest packet was classified as Silent
 	ssrc     uint32
 	newest   uint16
 	lastLoud uint16 // sequence number of the newest Loud packet
@@ -46,7 +46,8 @@ type Gate struct {
 // packets' audio levels.
 func NewGate(v *Voice, m *Meter) *Gate { return &Gate{voice: v, meter: m} }
 
-// Mute sets whether all packets are classified as Silent. It may be called from any goroutine.
+// Mute sets the mute state. While the gate is muted, it classifies all packets as Silent. Mute may be called from any
+// goroutine.
 func (g *Gate) Mute(muted bool) { g.muted.Store(muted) }
 
 // Classify implements track.Classifier.

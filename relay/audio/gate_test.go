@@ -103,8 +103,8 @@ func TestOmittedUpstream(t *testing.T) {
 	}
 }
 
-// Late packets, duplicates and packets without a level do not affect the ranking. They are forwarded if the surrounding
-// packets are.
+// Late packets, duplicates and packets without a level do not affect the ranking. They are forwarded only while the
+// track's other packets are being forwarded.
 func TestLateAndLevellessPackets(t *testing.T) {
 	s := newStream()
 	s.push(nil)

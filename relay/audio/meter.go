@@ -28,8 +28,8 @@ const (
 type Meter struct {
 	loudest   atomic.Uint32 // 127 minus the loudest speech level (-dBov) in the interval
 	active    atomic.Uint32 // packets with speech in the interval
-	reference atomic.Uint32 // reference level, set at the last variation
-	steady    atomic.Uint32 // packets since the last variation
+	reference atomic.Uint32 // level at the last significant change (see variation)
+	steady    atomic.Uint32 // packets since the last significant change in level
 
 	smoothed float64
 }

@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// Default is the number of voices forwarded unless the room is configured otherwise. Listeners cannot follow more
-	// simultaneous speakers than this.
+	// Default is the number of voices forwarded unless the room is configured otherwise. Listeners cannot follow a
+	// conversation with more simultaneous speakers.
 	Default = 3
 	// MaxLoudest limits the number of slots in a ranking, because every packet may scan all of them.
 	MaxLoudest = 32
@@ -25,9 +25,9 @@ const (
 	// speech is the threshold above which audio counts as speech. Unlike the other levels, it is in decibels above
 	// floor. Soft voices and distant microphones exceed it, but a quiet room does not.
 	speech = floor - 50
-	// The level of speech changes by at least variation decibels with every syllable. A level that stays constant for
-	// steadyTimeout comes from a fan or a dishonest client. It does not count as speech, and is treated as
-	// steadyPenalty decibels quieter until it varies again.
+	// In speech, the level changes by at least variation decibels with every syllable. A level that stays constant for
+	// steadyTimeout indicates noise, such as a fan, or a client that reports false levels. It does not count as speech,
+	// and is treated as steadyPenalty decibels quieter until it varies again.
 	variation     = 10
 	steadyTimeout = 3 * second
 	steadyPenalty = 40
@@ -35,19 +35,19 @@ const (
 
 // Parameters that control when a voice gains or loses a slot.
 const (
-	// After a speaker pauses for this long, any other speaker can take the slot. It is longer than the pauses between
-	// words.
+	// After a speaker has been quiet for the duration pause, any other speaker can take the slot. This is longer than
+	// the gaps between words.
 	pause = 300 * second / 1000
 	// margin is how many decibels louder a voice must be to take the slot of an active speaker.
 	margin = 6
 	// A voice's peak loudness decays by fadeRate decibels per second. This is slow relative to margin, so equally loud
 	// voices do not displace each other.
 	fadeRate = 6
-	// A voice loses its slot after being silent or sending no packets for this long. It is longer than the pauses
-	// between sentences.
+	// A voice loses its slot after being silent or sending no packets for silenceTimeout, which is longer than the
+	// pauses between sentences.
 	silenceTimeout = second
-	// To avoid clipping words, a voice is forwarded for at least minPass in total, and for tail after it loses its
-	// slot.
+	// To avoid clipping words, a voice is forwarded for a total of at least minPass, and continues to be forwarded for
+	// the duration tail after it loses its slot.
 	minPass = 600 * second / 1000
 	tail    = 200 * second / 1000
 )
@@ -97,13 +97,13 @@ func (r *Ranking) Add(owner string, relayed bool) *Voice {
 	return &Voice{ranking: r, owner: owner, relayed: relayed}
 }
 
-// admits reports whether the bid would win a slot. It does not take the lock.
+// admits reports whether bid b would win a slot. It does not acquire the lock.
 func (r *Ranking) admits(b bid) bool {
 	_, ok := r.weakest(b)
 	return ok
 }
 
-// weakest returns the slot that is easiest to take, and whether the bid wins it.
+// weakest returns the slot whose holder is easiest to displace, and whether bid b wins that slot.
 func (r *Ranking) weakest(b bid) (slot int, ok bool) {
 	var quiet, weak *Voice
 	atQuiet, atWeak := 0, 0
@@ -128,10 +128,10 @@ func (r *Ranking) weakest(b bid) (slot int, ok bool) {
 	return atWeak, b.louder(weak)
 }
 
-// speaksOver reports whether the bidder is speaking and h is not.
+// speaksOver reports whether the bidding voice is speaking and the slot holder h is not.
 func (b bid) speaksOver(h *Voice) bool { return b.speaks && b.now-h.spoke.Load() > pause }
 
-// louder reports whether the bidder is at least margin decibels louder than h.
+// louder reports whether the bidding voice is at least margin decibels louder than the slot holder h.
 func (b bid) louder(h *Voice) bool { return b.fadesAt >= h.fadesAt.Load()+margin*dB }
 
 // enter assigns a slot to v if its bid wins one, and reports whether it did.

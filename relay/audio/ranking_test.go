@@ -112,8 +112,8 @@ func TestSlotLimitHolds(t *testing.T) {
 	})
 }
 
-// A voice that is louder than all others by the margin is forwarded from its second packet, unless too many slots are
-// changing hands. It then stays forwarded until it becomes quieter.
+// A voice that is at least margin decibels louder than all others is forwarded starting with its second packet, unless
+// too many slots are being reassigned. It continues to be forwarded until it becomes quieter.
 func TestLoudestPasses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		slots := rapid.IntRange(1, 4).Draw(t, "slots")
@@ -147,8 +147,8 @@ func TestLoudestPasses(t *testing.T) {
 	})
 }
 
-// A voice takes a free slot or a non-speaking voice's slot on its first packet, and a quieter speaker's slot on its
-// second. A click cannot displace a speaker.
+// A new voice needs one packet to take a free slot or the slot of a voice that is not speaking, and two packets to
+// displace a quieter speaker. A single click therefore cannot displace a speaker.
 func TestOnset(t *testing.T) {
 	for _, tc := range []struct {
 		name   string

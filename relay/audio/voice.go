@@ -69,7 +69,7 @@ func (v *Voice) Leave() { v.ranking.leave(v) }
 // expired reports whether the voice has been silent for so long that any other voice can take its slot.
 func (v *Voice) expired(now int64) bool { return now-v.heard.Load() > silenceTimeout }
 
-// bid is a voice's claim to a slot, based on its newest packet.
+// bid is a voice's request for a slot in the ranking, based on its newest packet.
 type bid struct {
 	now     int64
 	fadesAt int64 // like Voice.fadesAt, but computed from the last two packets

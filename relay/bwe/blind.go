@@ -3,7 +3,7 @@ package bwe
 import "math"
 
 const (
-	// blindGrowth is the fraction by which the cap grows per second.
+	// blindGrowth is the fraction by which the rate cap grows per second.
 	blindGrowth = 0.05
 	// The cap is removed once it exceeds blindUncapFactor times the send rate.
 	blindUncapFactor = 3

@@ -12,8 +12,8 @@ type Sample struct {
 	Sent    int64 // on the sender's clock
 	Arrived int64 // on the receiver's clock; only differences are meaningful
 	Size    int   // bytes, including headers
-	// Held is true if the datagram may have been buffered on the sender after Sent, in which case its delay does not
-	// reflect queueing on the path.
+	// Held is true if the sender may have buffered the datagram after the time in Sent. The datagram's delay then does
+	// not reflect queueing on the path.
 	Held bool
 }
 
@@ -36,7 +36,7 @@ type Estimator struct {
 	cap          float64   // rate limit; 0 if uncapped
 	capacity     float64   // rate that the path delivered at the last overuse
 	overuseCount int       // consecutive reports that indicate overuse
-	// ignoreUntil is when the last decrease takes effect. Datagrams sent before then do not affect the cap.
+	// ignoreUntil is when the last rate decrease takes effect. Datagrams sent before then do not affect the cap.
 	ignoreUntil int64
 	cutAt       int64 // time of the last decrease
 	fullAt      int64 // time of the last decrease caused by queueing
@@ -45,7 +45,7 @@ type Estimator struct {
 	bestAverage float64 // highest recent average; see bestAverageDecay
 	lastReport  int64
 	ready       bool
-	limited     bool // the cap was set by Limit, with no queueing since
+	limited     bool // the cap was set by Limit, and no queueing has been detected since
 	stall       stallDetector
 	transit     transit
 	train       train
@@ -57,8 +57,8 @@ type clientState struct {
 	start            float64 // initial cap
 	minRate, maxRate float64 // lower and upper bounds on the cap
 	overused         bool    // the cap has been decreased at least once
-	probedUntil      int64   // datagrams sent earlier may have queued behind a probe or scout
-	queueSamples     int     // number of datagrams behind the last queue measurement
+	probedUntil      int64   // datagrams sent before this time may have queued behind a probe or scout
+	queueSamples     int     // number of datagrams used for the last queue measurement
 }
 
 const (
@@ -74,22 +74,22 @@ const (
 	overuseReports = 2
 	// A queueing delay above congestedQueue is too long to be explained by probes and bursts.
 	congestedQueue = 50e6
-	// A queueing delay of drainTime/2 halves the rate. The new rate is between minCutFactor and maxCutFactor times the
-	// capacity.
+	// A rate decrease is proportional to the queueing delay: a delay of drainTime/2 halves the rate. The new rate is
+	// between minCutFactor and maxCutFactor times the capacity.
 	drainTime                  = 400e6
 	minCutFactor, maxCutFactor = 0.35, 0.9
 	// The measured capacity is at least cutFloor times the average receive rate.
 	cutFloor = 0.4
-	// minDrainTime is the minimum time for a decrease to affect the queue.
+	// minDrainTime is the minimum time that a rate decrease needs to shorten the queue.
 	minDrainTime = 100e6
-	// A queue that persists after yieldAfter decreases is attributed to cross traffic.
+	// A queue that persists after yieldAfter rate decreases is attributed to cross traffic.
 	yieldAfter = 3
 	// bestAverageDecay is the time constant, in seconds, with which bestAverage decays.
 	bestAverageDecay = 20
 	// A raised overuse threshold decays by the fraction relaxRate per second.
 	relaxRate = 0.5
-	// The fractions by which the cap grows per second: slowly just after a decrease, and faster later. Overshooting
-	// causes a queue of queueLimit for one round trip.
+	// The cap grows by the fraction slowGrowth per second just after a decrease, and later by up to maxGrowth. If the
+	// cap overshoots the capacity, the result is a queueing delay of queueLimit for one round trip.
 	slowGrowth, maxGrowth = 0.02, 0.6
 	// The additive increase is limited to maxAdditiveRate bytes per second and to maxAdditiveShare of the cap.
 	maxAdditiveRate, maxAdditiveShare = 50_000, 0.2
@@ -98,8 +98,8 @@ const (
 	// On a slow path, the time to transmit slackPackets packets of fullPacket bytes does not count as queueing delay,
 	// up to maxSlack nanoseconds.
 	slackPackets, fullPacket, maxSlack = 1.5, 1250, 120e6
-	// For a client, a single report of a queueing delay above severeQueue indicates overuse if at least
-	// severeQueueSamples datagrams were delayed. A smaller number may only mean that the client was busy.
+	// On a path to a client, a single report indicates overuse if it shows a queueing delay above severeQueue for at
+	// least severeQueueSamples datagrams. If fewer datagrams were delayed, the client may just have been busy.
 	severeQueue        = 4 * queueLimit
 	severeQueueSamples = 5
 	// averageWindow is the time in seconds over which a client's receive rate is averaged.
@@ -107,7 +107,7 @@ const (
 	// Without probes, a client's cap rises to at most steadyGain times the average receive rate, to allow for varying
 	// frame sizes. Before the first overuse, the factor is startupGain.
 	steadyGain, startupGain = 1.25, 1.5
-	// After a decrease, the factor ramps up to steadyGain over gainRampTime.
+	// After a rate decrease, the gain applied to the average receive rate ramps up to steadyGain over gainRampTime.
 	gainRampTime = 5e9
 	// A send rate above exceedShare times the cap counts as exceeding the cap. Audio and retransmissions can cause
 	// this.
@@ -146,7 +146,8 @@ func (e *Estimator) Report(now int64, loss float64, samples []Sample) {
 	}
 }
 
-// probed reports whether the current queue was caused by a probe or a scout and will drain without a decrease.
+// probed reports whether the current queue was caused by a probe or a scout, in which case it will drain without a rate
+// decrease.
 func (e *Estimator) probed() bool {
 	return e.newest < e.client.probedUntil && e.queue < probeQueueTolerance && !e.queueIsShort()
 }
@@ -224,7 +225,7 @@ func (e *Estimator) decrease(now int64) {
 	}
 	e.measureCapacity()
 	if e.client.start > 0 {
-		e.average = min(e.average, e.capacity) // the average reflects the earlier, higher capacity
+		e.average = min(e.average, e.capacity) // the old average still reflects the earlier, higher capacity
 	}
 	queue := e.expectedQueue(now)
 	share := 1 - queue/drainTime
@@ -232,12 +233,12 @@ func (e *Estimator) decrease(now int64) {
 		share = maxCutFactor // most of the queue is cross traffic
 	}
 	e.cap = max(e.capacity*min(max(share, minCutFactor), maxCutFactor), e.floor())
-	// Ignore datagrams sent before the queue has drained.
+	// Ignore feedback on datagrams that are sent before the queue has drained.
 	e.ignoreUntil = now + int64(min(max(queue, minDrainTime), queueLimitMax))
 }
 
-// carried returns the current receive rate, which equals the capacity while there is a queue. The result has a lower
-// bound, because nothing is received while the path is stalled.
+// carried returns the current receive rate, which equals the capacity while there is a queue. The result is at least
+// cutFloor times the average rate, because the receive rate drops to zero while the path is stalled.
 func (e *Estimator) carried() float64 { return max(e.recent(), cutFloor*e.average) }
 
 // recent returns the recent receive rate. After a stall, the delayed datagrams arrive in a burst, so the rate is then
@@ -250,8 +251,8 @@ func (e *Estimator) recent() float64 {
 	return recent
 }
 
-// exceeded reports whether the send rate to a client exceeds the cap, which can happen because audio is not limited. A
-// decrease then cannot reduce the queue or the loss.
+// exceeded reports whether the send rate to a client exceeds the cap, which can happen because audio is not
+// rate-limited. In that case, lowering the cap cannot reduce the queue or the loss.
 func (e *Estimator) exceeded() bool {
 	return e.client.start > 0 && e.pace.mean() > exceedShare*e.cap
 }
@@ -275,8 +276,8 @@ func (e *Estimator) measureCapacity() {
 	e.capacity = carried
 }
 
-// expectedQueue extrapolates the current queueing delay. The last report is out of date, because it was itself delayed
-// by the queue.
+// expectedQueue extrapolates the current queueing delay from the last report. That report is out of date, because the
+// queue delayed it too.
 func (e *Estimator) expectedQueue(now int64) float64 {
 	excess := 0.0
 	if e.capacity > 0 {
@@ -336,8 +337,8 @@ func (e *Estimator) growthThreshold() float64 {
 	return e.limit / 2
 }
 
-// raise increases the cap: quickly up to the last measured capacity, slowly beyond it, and faster again the longer
-// there has been no queue.
+// raise increases the cap. The cap grows quickly up to the last measured capacity and slowly beyond it, then
+// accelerates for as long as no queue appears.
 func (e *Estimator) raise(now int64, dt float64) {
 	if e.client.start > 0 && e.cap >= 0.95*e.capacity {
 		e.followAverage(now)
@@ -377,7 +378,7 @@ func (e *Estimator) followAverage(now int64) {
 	e.raiseTo((1 + (steadyGain-1)*min(float64(now-e.fullAt)/gainRampTime, 1)) * e.average)
 }
 
-// idle is called after a period in which nothing was sent, by which time the queue has drained.
+// idle is called when nothing has been sent for long enough that the queue must have drained.
 func (e *Estimator) idle() {
 	e.queue, e.overuseCount = 0, 0
 	e.raiseTo(0.95 * e.capacity)

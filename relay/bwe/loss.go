@@ -6,20 +6,21 @@ import (
 )
 
 const (
-	// A loss fraction above lossLimit means that the send rate is too high. Wireless links retransmit at the link layer
-	// and lose less than this.
+	// A loss fraction above lossLimit means that the send rate is too high. Wireless links retransmit at the link
+	// layer, so their normal loss is below this threshold.
 	lossLimit = 0.1
-	// repairableLoss replaces lossLimit when queueing delay is also measured. Retransmissions hide this much random
-	// loss, whereas behind a policer they quickly push the loss above it.
+	// repairableLoss replaces lossLimit when queueing delay is also measured. Retransmissions can compensate for this
+	// much random loss. If a traffic policer is causing the loss, the retransmissions quickly push it above the
+	// threshold.
 	repairableLoss = 0.2
 	// maxLossLimit is the highest loss threshold, used on a path whose loss is independent of the send rate.
 	maxLossLimit = 0.5
-	// Loss is measured over at least lossWindow and at least lossPackets packets.
+	// Loss is measured over a window that lasts at least lossWindow and contains at least lossPackets packets.
 	lossWindow  = int64(500 * time.Millisecond)
 	lossPackets = 50
 	// recentPackets is enough packets to distinguish a few percent of loss from none.
 	recentPackets = 150
-	// Loss that persists after lossTries decreases is considered independent of the send rate.
+	// Loss that persists after lossTries rate decreases is considered independent of the send rate.
 	lossTries = 2
 	// A raised loss threshold decays to its default over about lossDecayWindows windows.
 	lossDecayWindows = 60
@@ -58,7 +59,7 @@ func (m *lossMeter) onReceived(late bool, lostBefore int) {
 	}
 }
 
-// evaluate closes the current window if it is long enough, and returns a verdict on its loss.
+// evaluate ends the current measurement window if it is long enough, and classifies the loss in that window.
 func (m *lossMeter) evaluate(now int64) lossVerdict {
 	n := m.lost + m.received
 	if now-m.windowStart < lossWindow || n < lossPackets && now-m.windowStart < 6*lossWindow || n == 0 {

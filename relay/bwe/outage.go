@@ -7,7 +7,7 @@ import "maille/relay/twcc"
 const outageSpan = 500e6
 
 // lossRun accumulates consecutive lost packets until the next received packet shows whether the path was down. Loss
-// during an outage, such as a Wi-Fi handover, is no indication of the capacity afterwards.
+// during an outage, such as a Wi-Fi handover, says nothing about the path's capacity after the outage.
 type lossRun struct {
 	packets int
 	start   int64 // send time of the first lost packet

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// ProbeFor is the maximum duration of a probe. A probe must outlast the short burst that a policer lets through. It
-	// ends early if a report shows a queue.
+	// ProbeFor is the maximum duration of a probe. A probe must last longer than the short burst that a traffic policer
+	// lets through. The probe ends early if a report shows queueing.
 	ProbeFor = 200 * time.Millisecond
 	// A probe is sent at probeMargin times the target rate, because bitrates fluctuate.
 	probeMargin = 1.1
@@ -16,7 +16,7 @@ const (
 	// the average receive rate.
 	probeMaxGain     = 1.5
 	probeAverageGain = 1.75
-	// probeClimbGain replaces probeMaxGain after a successful scout.
+	// probeClimbGain replaces probeMaxGain after a scout has detected increased capacity.
 	probeClimbGain = 2.5
 	// A probe fails if no feedback arrives within probeTimeout.
 	probeTimeout = int64(time.Second)
@@ -25,27 +25,29 @@ const (
 	probePace  = 0.9
 	probeQueue = 20e6
 	probeLoss  = 0.1
-	// A queueing delay of up to probeQueueTolerance within probeDrain of a probe does not count as overuse. Otherwise,
-	// probing for the next layer could cause a downgrade from the current one.
+	// A queueing delay of up to probeQueueTolerance does not count as overuse if it occurs within probeDrain after a
+	// probe. Otherwise, probing for a higher layer could cause a downgrade from the current layer.
 	probeQueueTolerance = 120e6
 	probeDrain          = int64(500 * time.Millisecond)
-	// No probe is sent for probeHoldoff after a decrease.
+	// No probe is sent for probeHoldoff after a rate decrease.
 	probeHoldoff = int64(1500 * time.Millisecond)
-	// After a successful probe, the next one waits for probeInterval. After a failed probe, it waits for
-	// probeMinBackoff, which doubles with each failure up to probeMaxBackoff.
+	// The delay before the next probe is probeInterval after a success. After a failure it starts at probeMinBackoff
+	// and doubles with each further failure, up to probeMaxBackoff.
 	probeInterval   = int64(300 * time.Millisecond)
 	probeMinBackoff = int64(2 * time.Second)
 	probeMaxBackoff = int64(8 * time.Second)
-	// A decrease within probeConfirmTime of a successful probe means that the probed rate was too high. Probes then
-	// stay below failedShare of that rate for failedMinBackoff, which doubles each time up to failedMaxBackoff.
-	// Recovered bandwidth is therefore used within fifteen seconds.
+	// A rate decrease within probeConfirmTime of a successful probe means that the probed rate was too high. Later
+	// probes then stay below failedShare times that rate for a backoff period, which starts at failedMinBackoff and
+	// doubles each time up to failedMaxBackoff. Bandwidth that becomes available again is therefore used within fifteen
+	// seconds.
 	probeConfirmTime = int64(5 * time.Second)
 	failedMinBackoff = int64(6 * time.Second)
 	failedMaxBackoff = int64(10 * time.Second)
 	failedShare      = 0.85
-	// If the path delivers this fraction of the failed rate without queueing, it is considered to have recovered.
+	// The path is considered to have recovered if it delivers failedRecoveryShare times the failed rate without
+	// queueing.
 	failedRecoveryShare = 0.85
-	probeMinPackets     = 5 // packets
+	probeMinPackets     = 5
 	// Probing stops after maxUnanswered probes in which no packet was received, because some clients drop packets from
 	// unknown streams. The cap is then raised without probes.
 	maxUnanswered = 3
@@ -68,7 +70,7 @@ type probe struct {
 	firstSize, lastSize int
 	queueBefore         float64 // queueing delay before the probe
 	endDelay            int64   // minimum delay in the last third of the probe
-	done                bool    // a packet sent after the probe has been reported
+	done                bool    // feedback has arrived for a packet sent after the probe
 }
 
 // failedRate is a rate that was probed successfully but then turned out to be too high.

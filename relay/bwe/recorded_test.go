@@ -45,8 +45,8 @@ func load(t *testing.T, name string) (r recorded) {
 	return r
 }
 
-// replay feeds the trace to an estimator, with a report every 25 ms that is delayed by 25 ms, and calls the function
-// each after every report. The recorded sender used a constant rate, so tests can only check the rate that the
+// replay feeds the trace to an estimator, with one report every 25 ms and a report delay of 25 ms. It invokes the
+// callback after every report. The recorded sender used a constant rate, so tests can only check the rate that the
 // estimator would have allowed.
 func (r recorded) replay(each func(at time.Duration, e *Estimator)) {
 	const skew = int64(1e15) // offset of the receiver's clock

@@ -39,7 +39,7 @@ func TestRecoveryAfterCongestion(t *testing.T) {
 	}
 }
 
-// Scouts delay audio, so they become less frequent on a path that stays congested.
+// Scouts (short padding bursts) delay audio, so they are sent less and less often on a path that stays congested.
 func TestScoutsBackOff(t *testing.T) {
 	c := newViewer()
 	c.rate = .4 * mbit
@@ -93,8 +93,8 @@ func TestRedundancyFollowsRandomLoss(t *testing.T) {
 	}
 }
 
-// A token bucket lets scouts through. They grow until they exceed the bucket, after which the layer selection is
-// stable.
+// A token bucket lets small scouts through without delay. The scouts grow until they exceed the bucket size, after
+// which the layer selection is stable.
 func TestScoutsOutgrowTokenBucket(t *testing.T) {
 	c := newViewer()
 	c.rate, c.burst = .4*mbit, 8000

@@ -9,12 +9,12 @@ import (
 const (
 	// scoutPacket is the size of one padding packet in bytes, including all headers.
 	scoutPacket = 321
-	// The initial size of a scout is scoutSpan seconds of data at the capped rate, and at least scoutMinPackets
+	// A scout initially contains as much data as the cap allows in scoutSpan seconds, and at least scoutMinPackets
 	// packets. A scout that would need more than scoutMaxPackets is not sent.
 	scoutSpan                        = 0.06
 	scoutMinPackets, scoutMaxPackets = 7, 96
 	// If the last packet of a scout is delayed by less than scoutPass, the capacity has increased. A delay above
-	// scoutExcess disturbs audio, so the next scout is made smaller.
+	// scoutExcess degrades audio, so the next scout is made smaller.
 	scoutPass, scoutExcess = 20e6, 100e6
 	// scoutGrowth is the factor by which scouts grow or shrink.
 	scoutGrowth = 1.5
@@ -24,21 +24,22 @@ const (
 	scoutInterval = int64(450 * time.Millisecond)
 	scoutBackoff  = 30
 	scoutShare    = 0.15
-	// climbTimeout allows for four probes at a typical round-trip time.
+	// climbTimeout is long enough for four consecutive probes at a typical round-trip time.
 	climbTimeout = int64(2 * time.Second)
 	// After the capacity has increased, video may be paced at recoveryPace times the cap, so that keyframes do not
 	// cause freezes.
 	recoveryPace = 2.5
 )
 
-// scout detects quickly when a congested path has recovered. A probe lasts long enough to confirm a rate, but is too
-// expensive to repeat often. A scout is a single small burst of padding, which queues briefly on a congested path and
-// not at all on a much faster one. It does not confirm a rate, because a token bucket lets bursts through; a successful
-// scout only allows probes to start early and ramp up quickly. If those probes fail, later scouts grow until they
-// exceed the bucket size.
+// A scout is a single small burst of padding that quickly detects when a congested path has recovered. The burst queues
+// briefly on a congested path and not at all on a much faster one. Scouts complement probes, which last long enough to
+// confirm a rate but are too expensive to repeat often.
+//
+// A scout cannot confirm a rate, because a token bucket lets short bursts through. A successful scout only allows
+// probes to start early and ramp up quickly. If those probes fail, later scouts grow until they exceed the bucket size.
 type scout struct {
 	since     int64   // time of the first scout in this congestion episode
-	capacity  float64 // capacity at that time; a much lower one starts a new episode
+	capacity  float64 // capacity at the first scout; a much lower capacity starts a new episode
 	last      int64   // when the last scout was sent
 	next      int64   // earliest time of the next scout
 	scale     float64 // size multiplier; 0 before the first scout
@@ -111,7 +112,7 @@ func (c *scout) onCongestion(now int64) {
 	switch {
 	case !c.recovered:
 	case now-c.last > climbTimeout+probeConfirmTime:
-		*c = scout{} // the scout was right; this is a new congestion episode
+		*c = scout{} // the path did recover, so this is a new congestion episode
 	default:
 		c.recovered, c.scale = false, c.scale*scoutGrowth
 	}

@@ -25,9 +25,10 @@ const (
 	silentShare   = 0.7
 	// The queue is assumed to have drained once nothing has been sent for idleTimeout.
 	idleTimeout = int64(400 * time.Millisecond)
-	// Above heavyLoss, sending two copies of each retransmission is not enough: both are lost every few seconds.
+	// When the loss exceeds heavyLoss, sending two copies of each retransmission is not enough, because every few
+	// seconds both copies are lost.
 	heavyLoss = 0.07
-	// Above steadyLoss, the last packet of some frame is lost every few seconds.
+	// When the loss exceeds steadyLoss, a frame loses its last packet every few seconds.
 	steadyLoss = 0.012
 )
 
@@ -107,9 +108,9 @@ func (s *Sender) Feedback(now int64, b []byte) error {
 	return nil
 }
 
-// countsForLoss reports whether a packet is included in the loss measurement. Packets sent before the last decrease
-// took effect are excluded, because the queue may have been full. Probe packets are excluded if the client is dropping
-// them.
+// countsForLoss reports whether a packet is included in the loss measurement. Packets sent before the last rate
+// decrease took effect are excluded, because the queue may have been full. Probe packets are excluded if the client is
+// dropping them.
 func (s *Sender) countsForLoss(p twcc.Packet) bool {
 	return p.Sent >= s.estimate.ignoreUntil && (!p.Probe || s.unansweredProbes == 0)
 }

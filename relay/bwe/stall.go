@@ -3,14 +3,15 @@ package bwe
 const (
 	// Stalls shorter than minStall are ignored.
 	minStall = 20e6
-	// A delay is attributed to a stall if the gap in arrivals accounts for at least stallShare of it.
+	// An increase in delay is attributed to a stall if a gap between arrivals accounts for at least the fraction
+	// stallShare of it.
 	stallShare = 0.7
 	// A jump in delay that is at least jumpFactor times as large as recent increases is also attributed to a stall.
 	jumpFactor    = 2
 	stepDecayTime = 200e6 // nanoseconds until a delay increase is forgotten
 	// Packets held up by a stall arrive at least burstFactor times as fast as they were sent.
 	burstFactor = 2
-	// maxIgnoreTime is the longest time for which delays are ignored.
+	// maxIgnoreTime limits how long delay measurements are ignored because of a stall.
 	maxIgnoreTime = int64(1e9)
 	// The measured receive rate is unreliable for shortWindow after a stall.
 	shortWindow = int64(recentSlots+1) * rateSlot

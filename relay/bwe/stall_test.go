@@ -36,7 +36,7 @@ func makeStalls(rng *rand.Rand, from int64, minLen, maxLen, interval time.Durati
 	return l
 }
 
-// stallPlan describes a pattern of stalls: which side stalls, for how long, and whether at random.
+// stallPlan describes a pattern of stalls: which side stalls, for how long, and whether the durations are random.
 type stallPlan struct {
 	where  string
 	length time.Duration
@@ -63,7 +63,7 @@ func plans() (out []stallPlan) {
 	return out
 }
 
-// starve makes the simulation stall according to s from now on.
+// starve applies the stall pattern s to the rest of the simulation.
 func (c *client) starve(s stallPlan) {
 	interval := max(5*s.length, 150*time.Millisecond)
 	if s.where != "node" {
@@ -261,8 +261,8 @@ func TestDrainedSlowPathResetsCuts(t *testing.T) {
 	}
 }
 
-// After a decrease, the capacity is limited by the send rate, whatever arrival times the client reports. The average
-// does not exceed the capacity.
+// After a rate decrease, the estimated capacity is limited by the send rate, regardless of the arrival times that the
+// client reports. The average receive rate does not exceed the capacity.
 func TestCapacityIsLimitedBySendRate(t *testing.T) {
 	e := Estimator{client: clientState{start: senderStart, minRate: senderMin, maxRate: senderMax}, ready: true, limit: queueLimit, cap: 100_000, average: 90_000}
 	for i := range int64(100) {
@@ -298,7 +298,7 @@ func TestStallIsIgnoredForLimitedTime(t *testing.T) {
 	}
 }
 
-// A client that fakes stalls gains no more than one that reports zero delay, which is 1.5 times the send rate.
+// A client that fakes stalls gets no higher budget than one that reports zero delay, namely 1.5 times the send rate.
 func TestFakedStallsGainNothing(t *testing.T) {
 	const sent = 20 * 1200 / .05 // the rate at which client.lie sends
 	for name, step := range map[string]time.Duration{"short": 60 * time.Millisecond, "half a second": 500 * time.Millisecond, "long": 3 * time.Second} {

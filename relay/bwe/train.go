@@ -1,7 +1,7 @@
 package bwe
 
 const (
-	trainMinPackets = 3 // packets
+	trainMinPackets = 3
 	// The longest gap between packets may be at most trainMaxGapRatio times the average gap.
 	trainMaxGapRatio = 2
 	// The delay must grow by at least trainMinGrowth nanoseconds from the first packet to the last.

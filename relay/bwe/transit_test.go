@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// delayed reports 25 ms of full-size packets with the given delay.
+// delayed feeds e a report that covers 25 ms of full-size packets, each with the given delay.
 func delayed(e *Estimator, now, delay int64) {
 	var list []Sample
 	for at := now; at < now+int64(25*time.Millisecond); at += int64(time.Millisecond) {

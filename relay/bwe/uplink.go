@@ -11,22 +11,23 @@ const (
 	// The publisher's own congestion control is given uplinkGrace nanoseconds to drain the queue. After that, each new
 	// limit is given uplinkDrain nanoseconds to take effect.
 	uplinkGrace, uplinkDrain = 400e6, 2500e6
-	// Browsers react to queueing by dropping to 85% of the receive rate. That is enough unless audio uses most of the
-	// remaining 15%.
+	// Video is limited only if audio makes up at least uplinkAudioShare of the traffic. Browsers react to queueing by
+	// reducing their rate to 85% of the receive rate, which drains the queue unless audio uses most of the remaining
+	// 15%.
 	uplinkAudioShare = 0.1
 	// Video is limited to a fraction of its current rate. The fraction falls by uplinkCut per second of queueing delay,
-	// but not below uplinkMinShare, because a deeper cut makes the encoder drop a layer. Once the queue has drained,
-	// the fraction is uplinkSteady.
+	// but not below uplinkMinShare, because a larger reduction makes the encoder drop a layer. Once the queue has
+	// drained, the fraction is uplinkSteady.
 	uplinkCut, uplinkMinShare, uplinkSteady = 1.1, 0.65, 0.88
 	// uplinkMinRate, in bytes per second, is enough to keep a camera's lowest layer running.
 	uplinkMinRate = 10_000
 	// The limit grows by the fraction uplinkGrowth per second, and is lifted after uplinkLimitTimeout nanoseconds
 	// without queueing.
 	uplinkGrowth, uplinkLimitTimeout = 0.04, 10e9
-	// If the queue persists after uplinkCuts consecutive cuts, it is attributed to cross traffic. No limit is then
-	// applied for uplinkYield nanoseconds, after which that queue counts as part of the path's base delay.
+	// If the queue persists after uplinkCuts consecutive rate reductions, it is attributed to cross traffic. No limit
+	// is then applied for uplinkYield nanoseconds, after which that queue counts as part of the path's base delay.
 	uplinkCuts, uplinkYield = 2, 30e9
-	// After a pause of streamPause nanoseconds, a stream's RTP timestamps may no longer be in step with the clock.
+	// After a pause of streamPause nanoseconds, a stream's RTP timestamps may no longer match the elapsed time.
 	streamPause = 1e9
 )
 
@@ -65,10 +66,10 @@ type Uplink struct {
 
 	queue                float64
 	fullSince            int64   // start of the congestion; 0 if there is none
-	fullBytes, fullAudio float64 // bytes since the congestion started or since the last cut
+	fullBytes, fullAudio float64 // bytes since the congestion started or since the last rate reduction
 
 	limit      float64 // 0 if unlimited
-	capacity   float64 // video rate at the first cut
+	capacity   float64 // video rate at the time of the first rate reduction
 	cuts       int
 	lastQueued int64 // when a queue was last seen
 	yieldEnd   int64

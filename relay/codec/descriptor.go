@@ -76,7 +76,7 @@ func ParseDescriptor(b []byte, known, fresh *Structure) (Descriptor, error) {
 	if len(b) > mandatoryDescriptor {
 		d.Structured, d.HasActive = r.flag(), r.flag()
 		customDTIs = r.flag()
-		r.get(2) // flags for custom frame diffs and chains, which come last and are not needed
+		r.get(2) // skip the flags for custom frame diffs and chains; those fields come last and are unused
 		if d.Structured {
 			if !fresh.read(&r) {
 				return d, ErrDescriptor

@@ -16,7 +16,7 @@ const (
 )
 
 // inspectH264 examines the NAL unit types in a packet. A keyframe starts with its sequence parameter set or, if that
-// was sent separately, with the first slice of an IDR picture. The keyframe's other packets are not marked as its
+// was sent separately, with the first slice of an IDR picture. Only the keyframe's first packet is marked as a frame
 // start.
 func inspectH264(p *relay.Packet) {
 	b := p.Payload

@@ -3,13 +3,14 @@ package layer
 import "maille/relay"
 
 const (
-	// A simulcast layer with a steady frame rate is considered stopped before inactiveTimeout expires: after stopFrames
-	// frame intervals, with a minimum of stopMin nanoseconds. Its subscribers see frozen video until then.
+	// A simulcast layer with a steady frame rate is considered stopped after stopFrames frame intervals without a
+	// packet, but no sooner than stopMin nanoseconds. This is faster than waiting for inactiveTimeout, which matters
+	// because the layer's subscribers see frozen video in the meantime.
 	stopFrames, stopMin = 3, 200 * 1e6
 
-	// A publisher with barely enough bandwidth for a simulcast layer toggles it every few seconds, and each stop causes
-	// a freeze. A subscriber that was forced off a layer therefore returns to it only after it has been running for
-	// probation nanoseconds.
+	// A publisher with barely enough bandwidth for a simulcast layer turns it on and off every few seconds, and each
+	// stop freezes the video. A subscriber that had to leave a stopped layer therefore switches back only after the
+	// layer has been running for probation nanoseconds.
 	probation = 3000 * 1e6
 )
 
@@ -100,7 +101,7 @@ func (s *Selector) choose() {
 	// A subscriber with no video yet falls back quickly. If video is already playing, wait longer for the wanted layer.
 	keepWaiting := s.current != none && s.target == wanted && s.now-s.since < inactiveTimeout
 	if !keepWaiting && s.now-s.fallbackAt >= settleTime {
-		// A layer that stopped long ago was muted along with the others, so it needs no probation.
+		// If the current layer stopped long ago, the whole track was muted, so the layer is not put on probation.
 		if !s.svc && best < s.current && s.current <= wanted && s.now-s.seen[s.current] < probation {
 			s.probationEnd[s.current] = s.now + probation
 		}

@@ -85,8 +85,8 @@ func (f *packets) forwards(p *relay.Packet) bool {
 	return f.s.Packet(p).Forward
 }
 
-// A request for more temporal layers can reach upstream after a keyframe was sent, and between a reference frame and a
-// frame predicted from it.
+// A request for more temporal layers can reach the upstream node after it has sent a keyframe, in the interval between
+// a reference frame and a frame that depends on it.
 func TestTemporalLayerStartsWithoutReference(t *testing.T) {
 	f := &packets{s: New(false, Want{Temporal: 2}, 0)}
 	frame := func(temporal uint8, key, up bool, omitted uint16) bool {
@@ -113,8 +113,8 @@ func TestTemporalLayerStartsWithoutReference(t *testing.T) {
 	}
 }
 
-// Spatial layers within one encoding can also start without their reference. A keyframe that arrives without its upper
-// layer also lacks the marker bit, so nothing can be decoded until the next keyframe.
+// A spatial layer of an SVC encoding can also start arriving without its reference frame. A keyframe that arrives
+// without its upper layer also lacks the marker bit, so nothing can be decoded until the next keyframe.
 func TestSpatialLayerStartsWithoutReference(t *testing.T) {
 	f := &packets{s: New(true, Want{Spatial: 1}, 0)}
 	f.s.Keyframe(0)

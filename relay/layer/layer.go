@@ -8,16 +8,16 @@ import "maille/relay"
 const (
 	// A layer is considered stopped after inactiveTimeout without packets. This is longer than the gap left by one lost
 	// frame in a 5 fps screen share. If a layer has had longer gaps, its timeout is twice the longest gap, because
-	// browsers repeat a static screen only once per second.
+	// browsers send only one frame per second when a shared screen is static.
 	inactiveTimeout = 500 * 1e6
 	maxFrameGap     = 1250 * 1e6 // longest gap between frames that counts as normal
 
-	// settleTime is how long to wait after a publisher's first layer arrives for its other layers, before choosing a
-	// fallback.
+	// settleTime is how long the selector waits for a publisher's other layers after the first one arrives, before it
+	// chooses a fallback.
 	settleTime = 60 * 1e6
 
 	// keyframeRetryInterval is the time after which a keyframe request is repeated. It allows for a long round trip
-	// plus encoding time. A track would not forward requests more often anyway.
+	// plus encoding time. Package track would not forward more frequent requests anyway.
 	keyframeRetryInterval = 500 * 1e6
 
 	// After a switch, late packets from the previous layer are still forwarded for stragglerWindow, because they may
@@ -45,8 +45,8 @@ type Verdict struct {
 	// Skipped is true for a packet that is dropped from the current encoding. The next packet must be renumbered so
 	// that there is no gap.
 	Skipped bool
-	// Top is true if the packet belongs to the highest forwarded spatial layer of its picture. The last packet of such
-	// a frame needs the RTP marker bit.
+	// Top is true if the packet belongs to the highest forwarded spatial layer of its picture. The last packet of that
+	// layer's frame must be sent with the RTP marker bit set.
 	Top bool
 }
 
@@ -109,8 +109,8 @@ func (s *Selector) Live(live relay.LayerSet, now int64) {
 	s.Tick(now)
 }
 
-// Offer allows a subscriber with no video yet to start on a layer below the target, because the track has that layer's
-// last keyframe stored.
+// Offer tells the selector that the track has stored the last keyframe of a layer below the target. A subscriber with
+// no video yet may then start on that layer.
 func (s *Selector) Offer(spatial uint8) {
 	if s.current == none && int8(spatial) < s.target {
 		s.offered = int8(spatial)

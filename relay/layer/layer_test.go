@@ -172,8 +172,8 @@ func TestAllLayersStopAndRestart(t *testing.T) {
 	sim.showing(t, 2)
 }
 
-// A browser repeats a static screen once per second. After the first few gaps, the selector stops requesting a fallback
-// between frames.
+// A browser sends one frame per second when a shared screen is static. After the first few such gaps, the selector
+// stops requesting a fallback layer between frames.
 func TestLowFrameRateIsNotAStop(t *testing.T) {
 	sim := newSimulation(false, top, 0, 2)
 	sim.run(2000)
@@ -213,7 +213,7 @@ func TestKeyframeRequestsArePaced(t *testing.T) {
 	sim.path = 1 << 40 // keyframe requests are lost
 	sim.s.Want(Want{Spatial: 2}, sim.now*ms)
 	for ; sim.now < 4000; sim.now++ {
-		if sim.now%sim.period == 0 { // but packets still arrive
+		if sim.now%sim.period == 0 { // media packets still arrive
 			for _, spatial := range []uint8{0, 2} {
 				p := relay.NewPacket()
 				p.Encoding, p.Spatial, p.Arrived, p.FrameStart = spatial, spatial, sim.now*ms, true

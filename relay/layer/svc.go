@@ -61,7 +61,7 @@ func (s *Selector) observe(p *relay.Packet) {
 	restarted := !l.started || p.SSRC != l.ssrc
 	if ahead := int16(p.Seq - l.seq); restarted || ahead > 0 {
 		if restarted || uint16(ahead-1) > p.Omitted {
-			l.picture.unterminated = false // the receiver will NACK the lost packets itself
+			l.picture.unterminated = false // a packet was lost; the receiver will send a NACK for it
 		}
 		l.seq = p.Seq
 	}
@@ -152,7 +152,7 @@ func (s *Selector) decideLayered(p *relay.Packet) Verdict {
 func (s *Selector) startKeyPicture(p *relay.Packet) {
 	top := s.target
 	if s.current != none && top > s.current && !s.sent(top) {
-		top = s.current // upstream is not sending the target yet, so the picture would lack a marker
+		top = s.current // the target layer is not arriving yet, so the picture would have no marker bit
 	}
 	top = max(top, int8(p.Spatial))
 	s.switchTo(top)
@@ -172,7 +172,8 @@ func (s *Selector) decideLate(p *relay.Packet) Verdict {
 // needed reports whether the frame that p belongs to is needed to decode the subscriber's spatial layer.
 func (s *Selector) needed(p *relay.Packet) bool {
 	spatial, top := int8(p.Spatial), s.topOf(p.Timestamp)
-	// If a key picture has fewer layers than expected, its highest frame is also marked OwnLayerOnly.
+	// Forward all lower frames of a key picture: if the picture has fewer layers than expected, its highest frame is
+	// marked OwnLayerOnly but is still needed.
 	return spatial == top || spatial < top && (!p.OwnLayerOnly || p.Timestamp == s.layered.keyTimestamp)
 }
 
@@ -193,10 +194,10 @@ func (s *Selector) topOf(timestamp uint32) int8 {
 	return s.current
 }
 
-// requiredLayered returns the layers that upstream must send for spatial layers up to high. From spatial layers other
-// than its own, a K-SVC subscriber needs only the key pictures, which are in the base temporal layer. Requesting that
-// whole temporal layer keeps the stored pictures decodable for a new subscriber, and shows which layers are available
-// as fallbacks.
+// requiredLayered returns the layers that the upstream node must send so that the subscriber can decode spatial layers
+// up to high. A K-SVC subscriber needs only the key pictures of the other spatial layers, and key pictures are in the
+// base temporal layer. Requesting that whole temporal layer keeps the stored pictures decodable for a new subscriber,
+// and shows which layers are available as fallbacks.
 func (s *Selector) requiredLayered(high int8) (set relay.LayerSet) {
 	for spatial := range high + 1 {
 		if s.Nested() || spatial == s.current || spatial == s.target || spatial == int8(s.want.Spatial) {

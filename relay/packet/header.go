@@ -5,9 +5,9 @@ import "encoding/binary"
 // MaxHeader is the size of the largest header that AppendHeader can write. Typical headers are under 60 bytes.
 const MaxHeader = fixedHeader + 4 + 3*(2+255) + (2 + 1) + (2 + 2) + 2*(2+3) + 3
 
-// Header is an RTP header with extensions, as written by AppendHeader. An extension is written if its ID has been
-// negotiated and it has a value. Level has a value if HasLevel is true, byte slices and strings if they hold 1 to 255
-// bytes, and the last three fields always have one.
+// Header is an RTP header with extensions, as written by AppendHeader. An extension is written only if its ID has been
+// negotiated and its field is set. Level counts as set if HasLevel is true, and a byte slice or string counts as set if
+// it holds 1 to 255 bytes. The last three fields always count as set.
 type Header struct {
 	PayloadType uint8 // 7 bits
 	Marker      bool

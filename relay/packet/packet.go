@@ -147,8 +147,8 @@ func elements(p *relay.Packet, b []byte, ids ExtMap, two bool) error {
 	return nil
 }
 
-// element parses one extension element. A duplicate of a known extension is an error, because other receivers might use
-// the other copy.
+// element parses one extension element. It returns an error if a known extension appears twice, because receivers might
+// disagree on which copy to use.
 func element(p *relay.Packet, id uint8, body []byte, ids ExtMap) error {
 	switch {
 	case id == 0: // ID 0 with a non-zero length is undefined in RFC 8285

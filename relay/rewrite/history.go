@@ -4,7 +4,7 @@ package rewrite
 type state uint8
 
 const (
-	unused   state = iota // no publisher packet: padding, or a placeholder for a long gap
+	unused   state = iota // not mapped to a publisher's packet: padding, or a placeholder for a long gap
 	reserved              // held for a packet that has not arrived yet
 	sent
 )

@@ -19,8 +19,8 @@ const (
 	// means that the publisher has restarted the stream. The value is twice the number of packets that a track stores.
 	reorderWindow = 2048
 
-	// MaxResends limits how many times one packet is retransmitted. A client that requests more either has too poor a
-	// connection or is sending NACKs to waste the node's bandwidth.
+	// MaxResends limits how many times one packet is retransmitted. A client that requests more retransmissions either
+	// has an unusable connection or is sending NACKs to waste the node's bandwidth.
 	MaxResends = 3
 )
 
@@ -52,7 +52,7 @@ type Rewriter struct {
 
 	codec     codec.Codec
 	started   bool
-	switching bool // the next packet on encoding starts a new epoch
+	switching bool // the next packet of the selected encoding starts a new epoch
 	encoding  uint8
 	ssrc      uint32
 	newest    uint16 // the publisher's newest sequence number, whether forwarded or not
@@ -83,7 +83,7 @@ func (r *Rewriter) Switch(encoding uint8) {
 func (r *Rewriter) Recode(c codec.Codec) {
 	r.codec, r.picture = c, pictureIDs{codec: c}
 	r.sent.count = 0
-	r.time.encoding = relay.MaxSpatial // no encoding: the new timestamps are unrelated to the old ones
+	r.time.encoding = relay.MaxSpatial // an invalid index, because the new timestamps are unrelated to the old ones
 }
 
 // Release frees the retransmission history and clock mappings while no packets are being sent. The next packet

@@ -106,8 +106,8 @@ func (t *timeline) next(p *relay.Packet, same bool) uint32 {
 	return out
 }
 
-// align converts the timestamp of p to the current epoch's encoding, using the clock mappings of both encodings (RFC
-// 3550 section 6.4.1). It returns false if either mapping is missing.
+// align converts the timestamp of p to the RTP clock of the current epoch's encoding, using the clock mappings of both
+// encodings (RFC 3550 section 6.4.1). It returns false if either mapping is missing.
 func (t *timeline) align(p *relay.Packet) (uint32, bool) {
 	from, to := t.encoding, p.Encoding
 	if from == to || from >= relay.MaxSpatial || to >= relay.MaxSpatial || t.clocks == nil || !t.clocks[from].known || !t.clocks[to].known {

@@ -46,8 +46,8 @@ type Ring struct {
 	received uint64 // packets received since first, excluding duplicates
 	lost     uint64 // packets lost before the last restart
 
-	// suspicious is true if the last packet was out of range, and suspect is its sequence number. The ring restarts if
-	// the next packet follows it.
+	// suspicious is true if the last packet was out of range, and suspect is that packet's sequence number. The ring
+	// restarts if the next packet continues from that number.
 	suspect    uint16
 	suspicious bool
 }
@@ -133,7 +133,7 @@ func (r *Ring) omit(ext, n int64) {
 	for i := int64(1); i <= n && ext-i >= r.first && ext-i > r.newest-int64(len(r.slots)); i++ {
 		s := &r.slots[(ext-i)&r.mask]
 		if s.ext == ext-i {
-			return // earlier numbers were marked when this slot was filled
+			return // the earlier sequence numbers were already marked when this slot was filled
 		}
 		if s.p != nil {
 			s.p.Release()
@@ -143,7 +143,7 @@ func (r *Ring) omit(ext, n int64) {
 	}
 }
 
-// expire releases packets that are too far behind the newest one or too old.
+// expire releases packets that exceed the maximum age or whose sequence numbers are too far behind the newest one.
 func (r *Ring) expire(now int64) {
 	reach := r.newest - r.mask
 	for n := 0; r.tail < reach && n < len(r.slots); n++ {

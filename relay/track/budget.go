@@ -2,10 +2,11 @@ package track
 
 import "maille/relay"
 
-// A keyframe is three to ten times as large as other frames, so every node rate-limits keyframe requests. It forwards
-// at most one per keyframeWindow for each spatial layer, and few enough that keyframes use at most keyframeShare of the
-// layer's bitrate. Otherwise, many subscribers with packet loss would degrade the quality of all other frames. A
-// request is always forwarded after keyframeMaxInterval, which bounds how long a new subscriber waits.
+// A keyframe is three to ten times as large as other frames, so every node rate-limits keyframe requests. For each
+// spatial layer, a node forwards at most one request per keyframeWindow. It spaces requests further apart if keyframes
+// would otherwise use more than keyframeShare of the layer's bitrate. Without these limits, many subscribers with
+// packet loss would degrade the quality of all other frames. A request is always forwarded after keyframeMaxInterval,
+// which limits how long a new subscriber waits.
 const (
 	keyframeWindow      = 500 * 1e6  // nanoseconds
 	keyframeMaxInterval = 4000 * 1e6 // nanoseconds

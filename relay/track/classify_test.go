@@ -9,7 +9,7 @@ import (
 	"maille/relay/audio"
 )
 
-// odd classifies packets with odd sequence numbers as silent.
+// odd is a Classifier that marks packets with odd sequence numbers as silent.
 type odd struct{ seen int }
 
 func (o *odd) Classify(p *relay.Packet) {

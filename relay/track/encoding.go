@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// Ring sizes in packets. The video ring holds two seconds at 3 Mbit/s with room for bursts, and the audio ring
+	// Ring sizes in packets. The video ring holds two seconds at 3 Mbit/s with a margin for bursts, and the audio ring
 	// holds five seconds of 20 ms frames. Packets older than ringAge are too old for retransmission or replay.
 	videoRing = 1024
 	audioRing = 256
 	ringAge   = 2 * 1e9 // nanoseconds
 
-	// Within these limits, the packets since the last keyframe are replayed to a new subscriber. Beyond them,
-	// requesting a new keyframe is cheaper.
+	// The packets since the last keyframe are replayed to a new subscriber only if they stay within gopAge and
+	// gopBytes. Otherwise it is cheaper to request a new keyframe.
 	gopAge   = 2 * 1e9 // nanoseconds
 	gopBytes = 256 << 10
 )

@@ -14,9 +14,9 @@ func (t *Track) SetSource(s relay.Source) {
 	t.notifySource()
 }
 
-// demandLinger is how long, in nanoseconds, a layer stays subscribed at the source after no sink wants it. Users often
-// return to a view that they have just left, and the delay saves them a keyframe. Newly wanted layers are requested
-// immediately.
+// demandLinger is how long, in nanoseconds, a layer stays subscribed at the source after the last sink stops wanting
+// it. Users often return to a view that they have just left, and the delay spares them the wait for a keyframe. Newly
+// wanted layers are requested immediately.
 const demandLinger = 1500 * 1e6
 
 // notifySource calls Source.Demand if the demand has changed. The call is made without holding mu, but by only one
@@ -61,8 +61,8 @@ func (t *Track) nextDemand() relay.LayerSet {
 	return t.sentDemand | want
 }
 
-// Resend requests packets that Lookup did not find from the source. Regardless of how many sinks call it, each missing
-// packet is requested at most once every 50 ms and at most three times in total.
+// Resend asks the source to retransmit packets that Lookup did not find. Regardless of how many sinks call it, each
+// missing packet is requested at most once every 50 ms and at most three times in total.
 func (t *Track) Resend(encoding uint8, seqs []uint16) {
 	if encoding >= relay.MaxSpatial {
 		return
@@ -77,7 +77,7 @@ func (t *Track) Resend(encoding uint8, seqs []uint16) {
 }
 
 // Broken is called by a source that has permanently lost packets of an encoding. If any sink wants the encoding, Broken
-// requests a keyframe, seconds earlier than a browser would.
+// requests a keyframe. A browser would take several seconds longer to request one itself.
 func (t *Track) Broken(encoding uint8) {
 	if demand := t.Demand(); demand.HasSpatial(encoding) || demand != relay.NoLayers && t.meter.layered.Load() {
 		t.keyframe(encoding)

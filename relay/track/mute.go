@@ -2,9 +2,9 @@ package track
 
 import "maille/relay"
 
-// A muted publisher may keep sending. It usually sends black frames, but a malicious client could send anything.
-// Package audio silences its audio, and the track on the publisher's node drops its video before it is stored or sent
-// over a link.
+// A muted publisher may keep sending media. It usually sends black frames, but a malicious client could send anything.
+// Package audio silences a muted publisher's audio. Its video is dropped by the track on the publisher's node, before
+// being stored or sent over a link.
 
 // Mute(true) makes a video track drop all packets. Mute(false) unmutes the track and requests keyframes, and each
 // encoding resumes at its next keyframe. A muted track does not forward keyframe requests. Muting does not change the

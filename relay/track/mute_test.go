@@ -39,7 +39,7 @@ func TestMutedVideo(t *testing.T) {
 	}
 
 	track.Mute(false)
-	push(30, false) // 1.2 s
+	push(30, false) // 30 packets, which take 1.2 s
 	equal(t, "passed without a keyframe", len(to.seqs), 10)
 	equal(t, "asked", from.keyframes, []uint8{0, 0, 0})
 	var omitted uint16

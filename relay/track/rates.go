@@ -17,8 +17,8 @@ const (
 	// After a pause of rateIdleTimeout, or after a period without subscribers, a layer restarts with a keyframe. That
 	// keyframe is excluded from the measurement, because it is several times as large as the frames that follow.
 	rateIdleTimeout = 2e9 // nanoseconds
-	// A layer's first rate is computed only after rateSettle has passed and packets have arrived in rateWindows
-	// windows. A layer that is wanted only briefly is not measured.
+	// A layer's first rate is computed only after rateSettle has passed and packets have arrived in at least
+	// rateWindows measurement windows. A layer that is requested only briefly is not measured.
 	rateSettle  = 1e9 // nanoseconds
 	rateWindows = 3
 	// packetOverhead is the per-packet overhead in bytes: the RTP header and extensions, encryption, UDP and IP.
@@ -167,7 +167,7 @@ func (l *spatialMeter) take(now int64, w window, s uint8, r *measured) {
 	switch {
 	case received == 0 && l.demanded && !w.demanded: // the layer is no longer wanted
 		*l = spatialMeter{}
-	case received == 0: // frames may be more than one window apart
+	case received == 0: // no packets, but frames may be more than one window apart
 	case l.at == 0 || now-l.at > rateIdleTimeout:
 		*l = spatialMeter{at: now, demanded: w.demanded, since: now, whole: relay.AllLayers}
 	default:
@@ -176,8 +176,9 @@ func (l *spatialMeter) take(now int64, w window, s uint8, r *measured) {
 	}
 }
 
-// countLast adds the last window to the totals, now that the layer is known to have continued past it. complete refers
-// to the following window, whose first packet reveals any packets omitted at the end of the last one.
+// countLast adds the last window to the totals, now that the layer is known to have continued past it. The complete
+// argument describes the following window, whose first packet reveals any packets omitted at the end of the last
+// window.
 func (l *spatialMeter) countLast(s uint8, complete bool, r *measured) {
 	if l.at == l.since {
 		return // no window has been recorded yet
@@ -205,7 +206,7 @@ func (l *spatialMeter) countLast(s uint8, complete bool, r *measured) {
 	*l = spatialMeter{at: l.at, demanded: l.demanded, since: l.at, whole: relay.AllLayers}
 }
 
-// smooth moves rate towards got, which was measured over elapsed nanoseconds.
+// smooth moves rate towards the new measurement got, which was taken over elapsed nanoseconds.
 func smooth(rate *float64, got, elapsed float64, known bool) {
 	share := rateDown
 	switch {

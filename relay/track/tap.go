@@ -74,9 +74,9 @@ func (tap *Tap) set(want relay.LayerSet) (changed bool) {
 	return true
 }
 
-// Observe sets additional layers that the sink receives whenever they arrive for other sinks. They are not requested
-// from the source. A sink that filters out some layers of an encoding observes all of them, so that it can distinguish
-// lost packets from those it would have dropped anyway.
+// Observe sets additional layers that the sink receives whenever they arrive for other sinks. These layers are not
+// requested from the source. A sink that forwards only some layers of an encoding observes all of its layers, so that
+// it can distinguish lost packets from those it would have dropped anyway.
 func (tap *Tap) Observe(observed relay.LayerSet) {
 	t := tap.track
 	t.mu.Lock()

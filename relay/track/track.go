@@ -19,8 +19,8 @@ const (
 	// liveTimeout is how long a layer counts as live after its last packet.
 	liveTimeout = 1e9 // nanoseconds
 	never       = 1<<63 - 1
-	// clockInterval is the minimum time between two clock mappings of an encoding. Publishers normally send one every
-	// one to five seconds. Each one costs a message on every link, so floods must be suppressed.
+	// clockInterval is the minimum time between two clock mappings of an encoding. Publishers normally send a mapping
+	// every one to five seconds. Each mapping costs a message on every link, so floods must be suppressed.
 	clockInterval = 100 * 1e6 // nanoseconds
 )
 

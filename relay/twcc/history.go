@@ -2,8 +2,8 @@ package twcc
 
 import "sync/atomic"
 
-// Remembered is the number of sent packets that a History stores. At 4,000 packets per second, which is more than any
-// client receives, that allows one second for the round trip and the report.
+// Remembered is the number of sent packets that a History stores. Even at 4,000 packets per second, which is more than
+// any client receives, a packet stays stored for one second, which covers the round trip and the feedback delay.
 const Remembered = 4096
 
 // Each entry packs all data about one packet into 64 bits, so that it can be accessed without a lock.

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxMessages limits the number of messages per system call. These are raw system calls that bypass the Go scheduler,
-// because notifying it would take longer than the call itself. The garbage collector has to wait for them to return, so
-// they must be short.
+// maxMessages limits the number of messages per system call. The package makes raw system calls, which bypass the Go
+// scheduler, because notifying the scheduler would take longer than the call itself. The garbage collector has to wait
+// for a raw call to return, so each call must be short.
 const maxMessages = 64
 
 // batch reads and writes several datagrams at a time.
@@ -69,7 +69,7 @@ func (s *batch) options(fd uintptr) {
 	} else {
 		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_PKTINFO, 1)
 	}
-	// A kernel without this option would send a segmented message as one large datagram.
+	// Check for UDP_SEGMENT support. A kernel without it would send a segmented message as one large datagram.
 	_, err := unix.GetsockoptInt(int(fd), unix.IPPROTO_UDP, unix.UDP_SEGMENT)
 	s.segments = err == nil
 }

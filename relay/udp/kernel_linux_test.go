@@ -10,10 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BenchmarkKernel measures the upper bound for the meeting scenarios in bench/peer.sh. It does nothing but call
-// sendmmsg with segmentation offload, using the same packet sizes and number of receiving sockets, with no reader
-// blocked on them. Each case runs once at the scenario's packet rate and once without pauses, which keeps the CPU
-// caches warm.
+// BenchmarkKernel measures the kernel's sending cost alone, which is the best performance achievable in the meeting
+// scenarios of bench/peer.sh. It only calls sendmmsg with segmentation offload, using the scenarios' packet sizes and
+// numbers of receiving sockets. No reader is blocked on those sockets. Each case runs twice: at the scenario's packet
+// rate, and without pauses, which keeps the CPU caches warm.
 func BenchmarkKernel(b *testing.B) {
 	const frame, round = time.Second / 30, 4 * time.Millisecond
 	for _, m := range []struct {
@@ -78,6 +78,6 @@ func receiver(b *testing.B) (fd int, at netip.AddrPort) {
 // threadTime returns the CPU time of this thread, in nanoseconds.
 func threadTime() int64 {
 	var t unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // supported by interval Linux kernel
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // supported by every Linux kernel
 	return t.Nano()
 }

@@ -39,8 +39,8 @@ type reader struct {
 	size   int      // size of each datagram in rest, except the last
 	common Datagram // fields shared by all datagrams in rest
 
-	// wall and mono are the time of the last system call according to the kernel's wall clock and to now, respectively.
-	// last is the latest Datagram.At.
+	// wall and mono are the time of the last system call, measured with the kernel's wall clock and with the now
+	// function, respectively. last is the latest Datagram.At.
 	wall, mono, last int64
 
 	buf      []byte
@@ -114,7 +114,8 @@ func (r *reader) recvmmsg(fd uintptr) bool {
 	}
 }
 
-// take fills in with datagrams from the messages already read, and returns their number.
+// take fills the slice in with datagrams from the messages that have already been read. It returns the number of
+// datagrams.
 func (r *reader) take(in []Datagram) (n int) {
 	for n < len(in) {
 		if len(r.rest) == 0 {
@@ -161,7 +162,7 @@ func (r *reader) open(i int) {
 			r.common.To = netip.AddrFrom16([16]byte(data[:16])).Unmap()
 		}
 	}
-	// The wall clock may have been changed since the datagram arrived.
+	// Clamp the arrival time, because the wall clock may have been changed since the datagram arrived.
 	r.last = min(max(at, r.last), r.mono)
 	r.common.At = r.last
 }

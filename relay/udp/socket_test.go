@@ -38,7 +38,7 @@ func openSingle(t testing.TB, network, addr string) *Socket {
 	return New(oneByOne{s.conn}, relay.Now)
 }
 
-// at returns the address made of ip and the port of s.
+// at returns an address that combines ip with the port of s.
 func at(s *Socket, ip string) netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr(ip), s.LocalAddr().(*net.UDPAddr).AddrPort().Port())
 }

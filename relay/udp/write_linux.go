@@ -22,7 +22,7 @@ const (
 type writer struct {
 	*batch
 	try  func(uintptr)      // calls sendmmsg; cached to avoid an allocation
-	wait func(uintptr) bool // like try, but retried until the socket has room
+	wait func(uintptr) bool // like try, but retried until the socket is writable
 
 	n, bytes int // count and total size of the prepared messages
 	at, end  int // range of messages for the next call
@@ -70,7 +70,7 @@ func (s *batch) write(ms []Message) {
 	s.writers.Put(w)
 }
 
-// add prepares a message, first flushing the pending ones if there is no room for it.
+// add prepares a message for sending. If the batch is full, it first flushes the pending messages.
 func (w *writer) add(b []byte, size int, to netip.AddrPort, from netip.Addr) {
 	if w.n == maxMessages || w.n > 0 && w.bytes+len(b) > maxCall {
 		w.flush()
@@ -168,7 +168,7 @@ func (w *writer) refused(i int, err error) {
 // error applies to the first unsent message.
 func (w *writer) send(at, end int) (sent int, err error) {
 	w.at, w.end = at, end
-	// raw.Write allows only one goroutine at a time, so use it only to wait for room.
+	// raw.Write allows only one goroutine at a time, so use it only to wait for the socket to become writable.
 	err = w.raw.Control(w.try)
 	if err == nil && w.err == unix.EAGAIN {
 		err = w.raw.Write(w.wait)
@@ -182,7 +182,7 @@ func (w *writer) send(at, end int) (sent int, err error) {
 	return w.sent, nil
 }
 
-// sendmmsg returns false if the socket has no room.
+// sendmmsg makes the system call. It returns false if the socket's send buffer is full.
 func (w *writer) sendmmsg(fd uintptr) bool {
 	for {
 		n, _, errno := syscall.RawSyscall6(unix.SYS_SENDMMSG, fd, uintptr(unsafe.Pointer(&w.headers[w.at])), uintptr(w.end-w.at),

@@ -18,8 +18,8 @@ func NewBundle(buf []byte, t Type, max int) Bundle {
 	return Bundle{buf: append(buf[:0], byte(t), 0, 0), max: max}
 }
 
-// Add appends a frame. It returns false if the frame does not fit. The length field is omitted if there is no room for
-// another frame afterwards.
+// Add appends a frame. It returns false if the frame does not fit. The frame's length field is omitted if no further
+// frame could fit after it.
 func (b *Bundle) Add(f *Frame) bool {
 	left := b.max - len(b.buf) - f.Size(false)
 	if b.closed || left < 0 {

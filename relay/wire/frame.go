@@ -88,7 +88,7 @@ const (
 
 const (
 	prevNext = 0 // no bytes: Prev is Seq-1
-	prevBack = 1 // one byte: Seq-Prev; or 0, then Seq-Prev (0 for none) and Omitted as u16
+	prevBack = 1 // one byte: Seq-Prev; if that byte is 0, two u16 follow: Seq-Prev (0 if no Prev) and Omitted
 	prevFull = 2 // two bytes: Prev
 	prevNone = 3 // no bytes: there is no Prev
 )
@@ -158,7 +158,7 @@ func (f *Frame) prevForm() uint8 {
 	return prevFull
 }
 
-// Split splits a frame that is too large for a datagram into two.
+// Split divides a frame that is too large for one datagram into two halves.
 func (f *Frame) Split() (first, second Frame) {
 	first, second = *f, *f
 	first.Part, second.Part = FirstHalf, SecondHalf

@@ -2,8 +2,8 @@ package wire
 
 import "maille/relay"
 
-// pendingHalves limits the packets that wait for their other half. The halves are sent in
-// consecutive datagrams, so only loss makes more than a few packets wait.
+// pendingHalves limits the number of split packets that are waiting for their other half. The two halves are sent in
+// consecutive datagrams, so more than a few packets are pending only if there is packet loss.
 const pendingHalves = 32
 
 // Joiner reassembles split packets. It stores at most pendingHalves halves and evicts the oldest first. It is not safe
@@ -23,8 +23,8 @@ type half struct {
 }
 
 // Add adds one half of a packet. It returns the reassembled packet if the other half has already arrived, and nil
-// otherwise. The packet's SSRC and arrival time are not set. lost is the number of packets dropped, either evicted to
-// make room or because their halves did not match.
+// otherwise. The packet's SSRC and arrival time are not set. lost is the number of packets that were dropped, either
+// because the Joiner was full or because their halves did not match.
 func (j *Joiner) Add(f *Frame) (p *relay.Packet, lost int) {
 	for i := range j.slots {
 		h := &j.slots[i]

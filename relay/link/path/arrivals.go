@@ -8,14 +8,14 @@ import (
 	"maille/relay/wire"
 )
 
-// Received datagrams are reported every ReportEvery, or as soon as reportFull of them have arrived. A report costs
-// about 100 bytes and wakes both nodes, so reports are at least minReportInterval apart.
+// Arrival reports are sent at intervals of ReportEvery, or as soon as reportFull unreported datagrams have arrived. A
+// report costs about 100 bytes and wakes both nodes, so reports are at least minReportInterval apart.
 const (
 	ReportEvery       = int64(25 * time.Millisecond)
 	reportFull        = 768
 	minReportInterval = int64(5 * time.Millisecond)
-	// MaxReported is the maximum number of datagrams reported at one time, split across several reports. That many can
-	// arrive while this process is paused.
+	// MaxReported is the maximum number of datagrams that are reported at one time, split across several reports. It is
+	// sized for the backlog that can build up while this process is paused.
 	MaxReported = 4 * wire.MaxReport
 	// A datagram is included in every report for at least reportRepeatTime, so that lost reports are not mistaken for
 	// lost media.
@@ -24,7 +24,8 @@ const (
 	maxPastReports = 8
 )
 
-// Arrivals records received datagrams by link sequence number until they have been reported often enough.
+// Arrivals records received datagrams by link sequence number, and keeps each one until it has been included in enough
+// reports.
 type Arrivals struct {
 	mu          sync.Mutex // guards the fields below
 	ring        [2 * MaxReported]arrival
@@ -33,7 +34,7 @@ type Arrivals struct {
 	unreported  int    // datagrams received since the last report
 	dueAt       int64  // when the next report is due
 	reportedAt  int64  // when the last report was sent
-	nextCheck   int64  // when the caller will next call Due without being woken
+	nextCheck   int64  // time of the caller's next scheduled call to Due
 	firstSeq    uint16 // first sequence number of the next report
 	lateCount   uint16 // datagrams that arrived too late for any report
 	reports     [maxPastReports]pastReport

@@ -2,8 +2,8 @@ package path
 
 import "maille/relay/leaky"
 
-// Limiter is a leaky bucket with an adjustable rate and burst size. Traffic that must not be delayed (audio) is charged
-// to it without waiting, which makes other traffic wait longer.
+// Limiter is a leaky bucket with an adjustable rate and burst size. Audio must not be delayed, so it is sent
+// immediately but still counts against the limit, which makes other traffic wait longer.
 type Limiter struct {
 	bucket leaky.Bucket
 	rate   float64 // bytes per second; 0 means unlimited

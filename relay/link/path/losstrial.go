@@ -17,12 +17,13 @@ type LossTrial struct {
 }
 
 const (
-	// Wireless links and long-distance paths rarely have inherent loss above trialLoss. Below that rate, repairs cost
-	// less than a rate limit would.
+	// trialLoss is the loss rate above which a trial starts. Wireless links and long-distance paths rarely have more
+	// inherent loss than this. At lower loss rates, retransmissions cost less than a rate limit would.
 	trialLoss = 0.1
 	// Loss must persist for trialOutcomes Decide calls, which distinguishes sustained loss from a burst.
 	trialOutcomes = 5
-	// trialDuration covers trialOutcomes calls plus a round trip, after which the effect of the limit is visible.
+	// trialDuration covers trialOutcomes calls to Decide plus one round trip, which is long enough for the effect of
+	// the limit to become visible.
 	trialDuration = int64(1400 * time.Millisecond)
 	// If the loss rate under the limit is still above inherentLossRatio of its previous value, the loss is inherent to
 	// the path.
@@ -38,7 +39,7 @@ const (
 // limit.
 func (t *LossTrial) Decide(now int64, arrived, lost uint64) (limit, lift bool) {
 	last := tally{arrived, lost}
-	// An outage also shows up as high loss, but within a single interval.
+	// Count consecutive lossy intervals, because an outage also causes high loss but only in a single interval.
 	if t.n > 0 && t.recent[(t.n-1)%len(t.recent)].until(last).loss() > trialLoss/2 {
 		t.lossyDecisions++
 	} else {

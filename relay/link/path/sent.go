@@ -79,7 +79,7 @@ func (g *Sent) LiftLimit() {
 // Loss returns the recent fraction of lost datagrams.
 func (g *Sent) Loss() float64 { return math.Float64frombits(g.lossBits.Load()) }
 
-// unwrapper extends the peer's 32-bit ticks to nanoseconds that do not wrap.
+// unwrapper converts the peer's wrapping 32-bit tick count to a 64-bit time in nanoseconds.
 type unwrapper struct {
 	last    uint32
 	total   int64
@@ -103,7 +103,7 @@ type sentDatagram struct {
 	size         int32
 	seq          uint16
 	state        deliveryState
-	queuedInQUIC bool // QUIC had a backlog when it was sent
+	queuedInQUIC bool // QUIC had a backlog when the datagram was sent
 }
 
 // deliveryState is a datagram's status according to the peer's reports.
@@ -159,7 +159,7 @@ func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 			if d := g.slot(g.low); d.state == pending && d.seq == g.low {
 				d.state = lost
 				if g.sizer.noteLost(int(d.size)-Overhead, d.at, now) {
-					g.lossRate = 0 // losses caused by datagram size do not predict further loss
+					g.lossRate = 0 // the size was just reduced, so the earlier losses do not predict further loss
 				}
 				g.Lost.Add(1)
 				g.lossRate += (1 - g.lossRate) * lossGain
@@ -198,8 +198,8 @@ func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 	g.lossBits.Store(math.Float64bits(g.lossRate))
 }
 
-// correctLost corrects the counters for a datagram that was counted as lost but did arrive. This happens when reports
-// are reordered while several of them wait for the CPU.
+// correctLost corrects the counters for a datagram that was counted as lost but did arrive. This happens when several
+// reports are waiting for CPU time and are then processed out of order.
 func (g *Sent) correctLost(d *sentDatagram) {
 	d.state = settled
 	g.Lost.Add(-min(1, g.Lost.Load()))
@@ -216,7 +216,7 @@ func (g *Sent) Clear() {
 	}
 }
 
-// NoteDelay passes a transit time measurement that is free of scheduling delays to the estimator.
+// NoteDelay passes a transit time measurement to the estimator. The measurement must not include scheduling delays.
 func (g *Sent) NoteDelay(now, delay int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -29,11 +29,11 @@ type Layer struct {
 }
 
 const (
-	// If the overload lasts for baseDecisions intervals of 200 ms after all upper layers have been shed, entire streams
-	// are shed, because a few intact videos are better than all of them being corrupted.
+	// If the overload persists for baseDecisions intervals of 200 ms after all upper layers have been shed, entire
+	// streams are shed. Delivering a few videos intact is better than corrupting all of them.
 	baseDecisions = 10
-	// Layers are shed until the load is at most shedTo of the capacity, and restored as long as it stays within
-	// restoreTo. The hysteresis prevents oscillation.
+	// Layers are shed until the load is at most shedTo times the capacity, and are restored as long as the load stays
+	// within restoreTo times the capacity. The hysteresis prevents oscillation.
 	shedTo, restoreTo = 0.9, 0.8
 	// restoreMin covers the RTT of most paths plus a probe interval, so that the effect of restoring layers is visible
 	// before more are restored.
@@ -44,7 +44,7 @@ const (
 	// growthTimeout limits how long shedding is postponed in the hope that a growing congestion window will resolve the
 	// overload.
 	growthTimeout = int64(3 * time.Second)
-	// growthTimeout is reset after growthResetDelay without overload.
+	// The growthTimeout period restarts after growthResetDelay without overload.
 	growthResetDelay = int64(time.Second)
 	// Past failures are forgotten after stablePeriod without overload and with all layers restored.
 	stablePeriod = int64(10 * time.Second)
@@ -103,9 +103,9 @@ func (d *Shedder) restoreFailed(now int64) {
 	}
 }
 
-// restore restores the layers that fit, lowest first. If there is no known capacity limit and no recent failure, it
-// restores all of them together. Otherwise it restores the base layers together and then the upper layers in steps of
-// one, two, four and so on, because their cost can only be estimated.
+// restore resumes the shed layers that fit within the capacity, lowest first. If there is no known capacity limit and
+// no recent failure, it restores all layers together. Otherwise it restores the base layers together and then the upper
+// layers in batches of one, two, four and so on, because their cost can only be estimated.
 func (d *Shedder) restore(now int64, capacity float64, layers []Layer) bool {
 	if now-d.calmSince < d.restoreWait || now-d.restoredAt < restoreMin {
 		return false

@@ -108,7 +108,7 @@ func TestShedderRestoresExponentially(t *testing.T) {
 	}
 	var waits []time.Duration
 	for range 3 {
-		for range 3 { // a long overload counts as one failure
+		for range 3 { // consecutive overloaded intervals count as one failure
 			now += int64(probeInterval)
 			d.Decide(now, true, false, 1, layers)
 		}

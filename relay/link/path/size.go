@@ -16,8 +16,8 @@ const (
 	// after the first loss, arrive. Even at 50% random loss, the chance of a false positive is one in a million.
 	blackholeLosses = 20
 	blackholeSmall  = 3
-	// minBlackholeDuration is the minimum time between the first and the last of those losses. A full queue can also
-	// drop only large packets, but it drains sooner than this.
+	// minBlackholeDuration is the minimum time between the first and the last lost datagram for an MTU black hole to be
+	// assumed. A full queue can also drop only large packets, but it drains sooner than this.
 	minBlackholeDuration = int64(150 * time.Millisecond)
 	// After minSizeProbeInterval, the next larger size is probed with sizeProbeCount datagrams. The interval doubles
 	// after each failure, up to maxSizeProbeInterval.
@@ -29,7 +29,7 @@ const (
 // sizer chooses the datagram size. A path can silently start dropping full-size datagrams, for example when traffic is
 // rerouted through a tunnel, and QUIC sees this only as loss. sizer does no I/O.
 type sizer struct {
-	index int // into datagramSizes
+	index int // index into datagramSizes
 	since int64
 
 	fullArrived  int64 // send time of the latest full-size datagram that arrived
@@ -62,7 +62,7 @@ func (z *sizer) noteSent(size int, now int64) {
 	}
 }
 
-// isFull reports whether a datagram would not fit into the next smaller size.
+// isFull reports whether a datagram is full-size, meaning that it exceeds the next smaller candidate size.
 func (z *sizer) isFull(size int) bool {
 	return z.index+1 < len(datagramSizes) && size > datagramSizes[z.index+1]
 }

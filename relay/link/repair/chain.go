@@ -8,7 +8,7 @@ import (
 
 const (
 	// chainWindow is the number of recent sequence numbers for which duplicates are detected and gaps are repaired. It
-	// covers two seconds of the busiest layer.
+	// covers two seconds of the layer with the highest packet rate.
 	chainWindow = 1024
 	// maxGaps limits the number of gaps awaiting repair per encoding. With more gaps than that, the path is too lossy
 	// for repair, and the oldest gap is abandoned.
@@ -26,7 +26,8 @@ const (
 	// wrap within that time.
 	chainIdleTimeout = int64(10 * time.Second)
 	// A packet is requested only while the retransmission would still be useful. For audio, the limit is the longest
-	// playout delay that clients use. For video, a keyframe is the better fix after one second.
+	// playout delay that clients use. For video the limit is one second, after which requesting a keyframe is more
+	// effective.
 	maxAudioRepairTime = int64(400 * time.Millisecond)
 	maxVideoRepairTime = int64(time.Second)
 	// A gap is abandoned one round trip plus repairDeadline after the last request.
@@ -66,7 +67,7 @@ const (
 type gap struct {
 	from, to uint16
 	noticed  int64
-	due      int64 // when to request it next, or abandon it
+	due      int64 // when the gap is next requested or is abandoned
 	requests uint8
 }
 
@@ -183,8 +184,8 @@ func (c *Chain) fillMissing(seq uint16, now int64) {
 }
 
 // shrink moves the end of a gap back to the last packet that is known to be missing, or removes the gap if there is
-// none. The retransmissions for one request are sent together, so once the first arrives, any that are still missing
-// are soon requested again.
+// none. All retransmissions for one request are sent together. Once the first has arrived, shrink therefore schedules
+// an early retry for the packets that are still missing.
 func (c *Chain) shrink(i int, now int64) {
 	g := &c.gaps[i]
 	for c.state(g.to) != seenMissing {

@@ -50,7 +50,7 @@ func TestChainDistinguishesLostFromSkipped(t *testing.T) {
 	}
 }
 
-// A burst of losses is requested in a single request, regardless of the order in which later packets arrive. Taking one
+// All packets of a loss burst are requested together, regardless of the order in which later packets arrive. Taking one
 // round trip per packet would be too slow.
 func TestChainRequestsBurstTogether(t *testing.T) {
 	var c Chain

@@ -20,8 +20,8 @@ const (
 	ssrcInterval = 32
 )
 
-// History records which packets of one encoding were sent on this link. Each packet's frame identifies the previous
-// packet (wire.Frame.Prev), which lets the receiver detect losses.
+// History records which packets of one encoding were sent on this link. The wire frame of each packet carries the
+// sequence number of the previous packet (wire.Frame.Prev), which lets the receiver detect losses.
 type History struct {
 	slots     []sentPacket
 	last      uint16
