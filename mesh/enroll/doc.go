@@ -1,5 +1,5 @@
-// Package enroll provisions a new node over the network with what it needs to join a cluster: its certificate, and the
-// settings shared by all nodes. The issuer is a process that runs on the machine holding the CA key, and is never a
+// Package enroll provisions a new node over the network so that it can join a cluster. The node gets a certificate and
+// the settings shared by all nodes. The issuer is a process that runs on the machine holding the CA key, and is never a
 // node that serves media. It creates a token for each new node, which the operator copies to that node.
 //
 // A token contains the issuer's address, the CA fingerprint and a secret. The fingerprint ensures that the new node

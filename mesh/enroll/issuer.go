@@ -34,7 +34,7 @@ const (
 	maxTrackedAddrs = 1024
 )
 
-// Issuer creates single-use tokens and redeems them. Tokens do not outlive the process.
+// Issuer creates single-use tokens and redeems them. Tokens become invalid when the process exits.
 type Issuer struct {
 	CA *identity.CA
 	// Joined is called for each node that was issued a certificate, with the node's source IP address.
@@ -46,7 +46,7 @@ type Issuer struct {
 	failures map[string]*rate.Limiter // rate limiters for failed attempts, by IP address
 }
 
-// grant describes what a token authorises.
+// grant describes what a token's holder is entitled to.
 type grant struct {
 	hash         [sha256.Size]byte // hash of the secret
 	name, region string

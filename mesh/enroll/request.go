@@ -13,7 +13,7 @@ import (
 	"maille/mesh/identity"
 )
 
-// Answer is what a new node receives in exchange for its token.
+// Answer holds the data that a new node receives in exchange for its token.
 type Answer struct {
 	Identity *identity.Identity
 	// Address is this machine's IP address as seen by the issuer.

@@ -14,15 +14,15 @@ import (
 	"time"
 )
 
-// Default lifetimes of certificates and of the CA. The CA's lifetime is ten times as long, so that it rarely has to be
-// replaced.
+// Default lifetimes of certificates and of the CA. The CA is valid for ten times as long as a certificate, so that it
+// rarely has to be replaced.
 const (
 	DefaultTTL = 365 * 24 * time.Hour
 	CATTL      = 10 * DefaultTTL
 )
 
-// clockSkew is the tolerated clock difference between hosts. Beyond it, one host rejects a certificate that the other
-// has just issued.
+// clockSkew is the tolerated clock difference between hosts. If clocks differ by more, one host rejects a certificate
+// that the other has just issued.
 const clockSkew = 5 * time.Minute
 
 // CA issues the certificates of one cluster. Its key should be kept only on the node that issues certificates, or

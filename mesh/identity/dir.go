@@ -74,8 +74,8 @@ func LoadOperator(dir string) (*Identity, error) {
 	return id, nil
 }
 
-// SaveDir writes ca.crt and, for a node, node.crt and node.key, or for an operator operator.crt and
-// operator.key. It replaces each file atomically and makes the key readable by its owner only.
+// SaveDir writes ca.crt and the identity's certificate and key: node.crt and node.key for a node, or operator.crt and
+// operator.key for an operator. It replaces each file atomically and makes the key readable only by its owner.
 func (id *Identity) SaveDir(dir string) error {
 	m := id.loaded.Load()
 	certFile, keyFile := nodeCert, nodeKey

@@ -97,7 +97,8 @@ var ErrPeer = errors.New("identity: peer refused")
 // the latest certificate and CAs.
 func (id *Identity) ServerTLS(alpn ...string) *tls.Config { return id.ServerTLSFor("", alpn...) }
 
-// ServerTLSFor is like ServerTLS, but also accepts operators if they negotiate the ALPN protocol named by operators.
+// ServerTLSFor is like ServerTLS, but also accepts operator certificates from clients that negotiate the ALPN protocol
+// given in the operators argument.
 func (id *Identity) ServerTLSFor(operators string, alpn ...string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,

@@ -220,7 +220,8 @@ func TestHandshakeAcceptsOnlyTheRightPeer(t *testing.T) {
 	}
 }
 
-// trust makes a client accept the servers of ca, so that a test reaches the server's check.
+// trust makes a client trust server certificates issued by ca, so that the handshake gets as far as the server's
+// verification of the client.
 func trust(c *tls.Config, ca *CA) *tls.Config {
 	c.RootCAs = x509.NewCertPool()
 	c.RootCAs.AddCert(ca.cert)

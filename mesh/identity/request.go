@@ -74,8 +74,8 @@ func (ca *CA) SignRequest(der []byte, spec CertSpec) (cert []byte, err error) {
 // Certificate returns the CA's own certificate, in DER.
 func (ca *CA) Certificate() []byte { return ca.cert.Raw }
 
-// Fingerprint returns the SHA-256 hash of the CA certificate, which lets a client recognise the CA without having its
-// certificate.
+// Fingerprint returns the SHA-256 hash of the CA certificate. It lets a client verify the CA without having a copy of
+// that certificate.
 func (ca *CA) Fingerprint() [sha256.Size]byte { return sha256.Sum256(ca.cert.Raw) }
 
 // IssuerTLS returns a TLS configuration for the server that receives CSRs from new nodes, which have no certificate

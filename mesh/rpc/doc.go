@@ -15,10 +15,10 @@ const (
 )
 
 const (
-	// handshakeTimeout allows for the two round trips of an intercontinental handshake with packet loss.
+	// handshakeTimeout is long enough for the two round trips of a handshake on a lossy intercontinental path.
 	handshakeTimeout = 5 * time.Second
-	// maxHandshakes limits concurrent handshakes. Even a simultaneous restart of all nodes in a cluster causes far
-	// fewer.
+	// maxHandshakes limits concurrent handshakes. The limit is far above the number needed even when all nodes in a
+	// cluster restart simultaneously.
 	maxHandshakes = 128
 	// maxHandshakesPerHost prevents a single address from exhausting maxHandshakes with stalled connections.
 	maxHandshakesPerHost = 32
@@ -26,12 +26,12 @@ const (
 	maxQueued = 64
 
 	// MaxMessage is the maximum size of a gRPC message, in bytes. The largest messages are proxied signalling messages,
-	// and this is several times the largest SDP that nodes accept.
+	// and the limit is several times the size of the largest SDP that nodes accept.
 	MaxMessage = 4 << 20
 	// maxStreams limits the concurrent streams from one node. Each client with proxied signalling uses one stream, and
 	// a node serves a few thousand clients.
 	maxStreams = 8192
-	// maxHeaderSize is the maximum size of a call's metadata, in bytes. Nodes send almost none.
+	// maxHeaderSize is the maximum size of a call's metadata, in bytes. Nodes send very little metadata.
 	maxHeaderSize = 16 << 10
 
 	// A peer that disappears without closing its connection is detected after one ping interval plus pingTimeout. gRPC

@@ -42,7 +42,7 @@ type Mux struct {
 	certWarning rate.Sometimes // rate-limits the warning that peers reject this node's certificate
 }
 
-// MuxStats counts connections that reached neither gRPC nor Raft.
+// MuxStats counts connections that were closed before being handed to gRPC or Raft.
 type MuxStats struct {
 	Refused uint64 // the handshake failed or timed out
 	Dropped uint64 // over the limit on handshakes or queued connections
@@ -99,7 +99,7 @@ func (m *Mux) accept() {
 				return
 			}
 			// The most likely cause is that the process has run out of file descriptors, so back off until some are
-			// free.
+			// released.
 			wait = min(max(2*wait, 5*time.Millisecond), time.Second)
 			m.log.Warn("cluster port: accept failed", "err", err, "retry", wait)
 			select {

@@ -19,7 +19,8 @@ func newConnQueue(addr net.Addr) *connQueue {
 	return &connQueue{addr: addr, conns: make(chan net.Conn, maxQueued), closed: make(chan struct{})}
 }
 
-// put queues a connection. It returns false if the queue is closed or ctx is done before there is room.
+// put queues a connection, blocking while the queue is full. It returns false if the queue is closed or ctx is done
+// first.
 func (q *connQueue) put(ctx context.Context, c net.Conn) bool {
 	select {
 	case <-q.closed:

@@ -11,8 +11,8 @@ import (
 	"maille/mesh/identity"
 )
 
-// Allow authorises a call. It returns nil if the caller may make the call, and otherwise the reason for denying it.
-// method is the full method name, and req is the request, or nil for streaming calls.
+// Allow decides whether a gRPC call is authorised. It returns nil to permit the call, or an error that explains why it
+// is denied. method is the full method name, and req is the request, or nil for streaming calls.
 type Allow func(caller identity.Peer, method string, req any) error
 
 // NodesOnly allows all calls from nodes and denies all calls from operators.

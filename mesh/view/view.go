@@ -44,10 +44,10 @@ type Node struct {
 	State       State
 	Voter       bool // eligible to be a Raft voter
 	Started     time.Time
-	// Keys is a digest of the keys that operators or the cluster itself have changed at runtime, relative to the
-	// configuration. It is 0 on versions that do not support this.
+	// Keys is a digest of the runtime changes that operators or the cluster itself have made to the configured keys. It
+	// is 0 if the node's version does not support such changes.
 	Keys uint64
-	// GossipKey is a prefix of the hash of the key with which the node encrypts its gossip.
+	// GossipKey identifies the node's gossip encryption key. It is a prefix of the key's hash.
 	GossipKey uint32
 	Load      Load
 }
