@@ -109,8 +109,8 @@ func (s *Service) tryBootstrap(ctx context.Context) error {
 	if err := s.checkAllNodes(ctx, v, ""); err != nil {
 		return err
 	}
-	// Promises are requested only after the check above, so that a node that cannot bootstrap the cluster does not
-	// delay others.
+	// Request promises only after the check above has passed, so that a node that cannot bootstrap the cluster does not
+	// hold promises that would delay other nodes.
 	ctx, cancel := context.WithTimeout(ctx, promiseTTL/2)
 	defer cancel()
 	if err := s.checkAllNodes(ctx, v, s.cfg.Self); err != nil {
@@ -143,7 +143,7 @@ func (s *Service) checkAllNodes(ctx context.Context, v view.Snapshot, starter st
 			}
 			promised = res.GetPromised()
 		}
-		if promised != starter && promised != "" { // older versions make no promises
+		if promised != starter && promised != "" { // nodes running older versions do not return a promise
 			return fmt.Errorf("%s is bootstrapping a cluster with %s", n.Name, promised)
 		}
 	}
@@ -154,7 +154,7 @@ func (s *Service) checkAllNodes(ctx context.Context, v view.Snapshot, starter st
 // configuration to the other nodes.
 const promiseTTL = 30 * time.Second
 
-// promise records which node this node has agreed to bootstrap a cluster with.
+// promise records this node's agreement to bootstrap a cluster with one particular node and no other.
 type promise struct {
 	mu     sync.Mutex
 	holder string    // guarded by mu

@@ -272,7 +272,7 @@ func TestNodeMissingOnlyInGossipKeepsRooms(t *testing.T) {
 	})
 }
 
-// The most central voter becomes the leader and stays the leader.
+// Leadership moves to the voter with the lowest RTTs to the other nodes, and stays there.
 func TestLeadershipMovesToCentralNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -15,9 +15,10 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Join selects the node that will serve a participant, and creates the room if it does not exist. It returns within 5
-// s. If it needs the leader and there is none, it opens a provisional room if the request allows that. Otherwise it
-// returns an *Error of kind NO_QUORUM, after only 2 s if it is clear that no leader will be elected.
+// Join selects the node that will serve a participant, and creates the room if it does not exist. It returns within
+// five seconds. If the request needs a leader and there is none, Join opens a provisional room, provided that the
+// request allows it. Otherwise it returns an *Error of kind NO_QUORUM. That error is returned after only 2 s if it is
+// clear that no leader will be elected.
 func (s *Service) Join(ctx context.Context, req Request) (Assignment, error) {
 	req, err := s.withDefaults(req)
 	if err != nil {

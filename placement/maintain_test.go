@@ -316,7 +316,7 @@ func TestNextMembershipChange(t *testing.T) {
 	}
 }
 
-// No region has two more voters than another region that still has a non-voting server.
+// Voters are spread evenly: a region never has two more voters than another region that still has a non-voting server.
 func TestVotersAreSpreadOverRegions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var from []voter

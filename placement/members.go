@@ -44,7 +44,8 @@ type membership struct {
 	recorded *state.State // nil in tests that have no node records
 }
 
-// removed reports whether an operator has removed the named node, which is missing from gossip.
+// removed reports whether an operator has removed the named node from the cluster. It is called for nodes that are
+// missing from gossip.
 func (m membership) removed(name string) bool {
 	return m.recorded != nil && m.recorded.Node(name).GetState() == meshpb.NodeState_NODE_STATE_LEFT
 }
@@ -233,8 +234,8 @@ func longestVoterRTT(v view.Snapshot, servers []consensus.Server) time.Duration 
 	return min(d, maxRTT)
 }
 
-// maxRTT is the highest RTT that Raft's timeouts adapt to, about twice around the globe. It prevents a bogus value from
-// gossip from making elections arbitrarily slow.
+// maxRTT is the highest RTT that Raft's timeouts adapt to, roughly the time a packet needs to circle the globe twice.
+// It prevents a bogus value from gossip from making elections arbitrarily slow.
 const maxRTT = 600 * time.Millisecond
 
 // medianRTT returns the median RTT from a node to the other nodes. It returns false if fewer than half of those RTTs

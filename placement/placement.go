@@ -42,9 +42,9 @@ type Request struct {
 	// Provisional allows the room to be opened on Entry without a quorum. The caller is responsible for opening it
 	// there.
 	Provisional bool
-	// SkipLeader handles a join to an existing room on this node and commits the assignment later. It is used when a
-	// participant's node has failed and the leader is unresponsive: they may be the same node, and an election takes 2
-	// s.
+	// SkipLeader makes this node handle a join to an existing room locally and commit the assignment later. It is used
+	// when a participant's node has failed and the leader is unresponsive. The failed node may have been the leader,
+	// and electing a new one takes 2 s.
 	SkipLeader bool
 	// Resume falls back to the SkipLeader behaviour as soon as a call to the leader fails. Clients can reconnect before
 	// the leader's failure is detected, in which case SkipLeader is not set.
@@ -60,8 +60,8 @@ type Assignment struct {
 	Node    string // node that serves the participant
 	Region  string // region of Node
 	Created bool   // whether this request created the room
-	// Unrecorded is true if there is currently no quorum, so the fact that Node serves the room is not in the
-	// replicated state yet. It is committed later.
+	// Unrecorded is true if the assignment of the room to Node could not be committed because there is no quorum. The
+	// assignment is committed later.
 	Unrecorded bool
 	Record     *meshpb.Room
 
@@ -123,8 +123,8 @@ type Config struct {
 	// Peer returns the authenticated name of a gRPC caller. The leader uses it to check that a node reports only for
 	// itself. If Peer is nil, the check is skipped.
 	Peer func(ctx context.Context) string
-	// ReadyFormat returns the newest store format to which this node agrees to move. A nil func keeps the cluster at its
-	// current format.
+	// ReadyFormat returns the newest store format that this node is ready to upgrade to. If it is nil, the cluster
+	// keeps its current format.
 	ReadyFormat func() uint32
 	// BootstrapExpect is the number of nodes required to bootstrap a new cluster. If it is 0, this node never
 	// bootstraps one.
@@ -162,7 +162,8 @@ type pendingAssignment struct {
 	region, node string
 }
 
-// maxPending limits the number of queued assignments. Any excess is committed when the serving node next reports.
+// maxPending limits the number of queued assignments. Assignments beyond the limit are committed when the serving node
+// sends its next report.
 const maxPending = 4096
 
 // New returns a Service. The caller must call Run for it to operate.
@@ -193,12 +194,12 @@ func New(cfg Config) (*Service, error) {
 
 // Explain returns each node's placement cost for a request, as seen by this node.
 func (s *Service) Explain(req Request) []policy.Row {
-	req, _ = s.applyRegionLimits(req) // regions cannot conflict, because no token is involved
+	req, _ = s.applyRegionLimits(req) // cannot fail, because no access token restricts the regions
 	return policy.Explain(s.view(), s.log.State().Room(req.Room), s.policyRequest(req))
 }
 
-// view returns the gossip view without unverified nodes. If an operator drained a node, the drained state overrides the
-// state from gossip, unless the node itself advertises a more restrictive one.
+// view returns the gossip view without unverified nodes. If an operator has drained a node, the state recorded in Raft
+// overrides the state from gossip, unless the node itself advertises a more restrictive state.
 func (s *Service) view() view.Snapshot {
 	return withRecordedStates(verifiedNodes(s.cfg.View(), s.cfg.Self, s.log.Servers()), s.log.State())
 }
@@ -220,7 +221,7 @@ func withRecordedStates(v view.Snapshot, st *state.State) view.Snapshot {
 	for i, n := range v.Nodes {
 		rec := st.Node(n.Name)
 		if rec == nil || rec.GetIncarnation() != n.Incarnation {
-			continue // recorded by an earlier incarnation
+			continue // no record for the node's current incarnation
 		}
 		if recorded := view.State(rec.GetState()); recorded > n.State {
 			if nodes == nil {

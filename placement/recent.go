@@ -13,8 +13,8 @@ type placementCounts struct {
 	previous map[string]int
 }
 
-// maxLoadAge is the maximum expected age of the load reported through gossip. Counts are kept for between one and two
-// times this duration.
+// maxLoadAge is the maximum expected age of the load reported through gossip. Counts are kept for at least this long
+// and at most twice as long.
 const maxLoadAge = 3 * time.Second
 
 func (b *placementCounts) rotate(now time.Time) {

@@ -65,8 +65,8 @@ func checkOneCluster(t *testing.T, dir string, want *state.State) {
 	})
 }
 
-// Two of three disks are lost. The cluster recovers from the third one, even if another server with a longer log comes
-// back.
+// Two of the three nodes lose their disks. The cluster recovers from the remaining node's store, even if another server
+// with a longer log comes back.
 func TestClusterRecoversFromOneStore(t *testing.T) {
 	for name, lost := range map[string][]string{"two lost": {"l1", "p1"}, "one comes back": {"l1"}} {
 		t.Run(name, func(t *testing.T) {

@@ -90,8 +90,8 @@ func (s *Service) report(ctx context.Context, leader string, empty map[uint64]ti
 	s.flushPending(ctx)
 }
 
-// maxConcurrentCommits is the number of provisional rooms that are committed concurrently, so that thousands of rooms
-// take only seconds.
+// maxConcurrentCommits is the number of provisional rooms that are committed concurrently, so that committing thousands
+// of rooms takes only seconds.
 const maxConcurrentCommits = 32
 
 // recordProvisional commits the rooms that were opened without a quorum, keeping their SIDs. If another node committed
@@ -119,8 +119,8 @@ func (s *Service) recordProvisional(ctx context.Context, rooms []*meshpb.Room) {
 	}
 }
 
-// recordServing adds this node to a room's serving nodes in Raft if it is not listed there although it has participants
-// in the room's current epoch or is running a recording of the room.
+// recordServing adds this node to a room's serving nodes in Raft if it is missing from that list. It does so only if
+// the node has participants in the room's current epoch or is running a recording of the room.
 func (s *Service) recordServing(ctx context.Context, st *state.State, r *meshpb.RoomReport) {
 	room := st.Room(r.GetRoom())
 	if r.GetParticipants() == 0 && !r.GetRecorded() || room == nil || room.GetEpoch() != r.GetEpoch() {
@@ -163,9 +163,9 @@ func (s *Service) record(ctx context.Context, room string, u pendingAssignment) 
 	}
 }
 
-// syncOwnState reconciles this node's state with its record in Raft. After startup, or after the cluster has marked it
-// as left, the node first commits its state as serving. If the record later changes to draining, an operator has
-// drained the node. The result reports whether the record has been seen in the serving state.
+// syncOwnState reconciles this node's state with its record in Raft. After startup, or if the record says that the node
+// has left, the node first commits its state as serving. If the record later changes to draining, an operator has
+// drained the node. syncOwnState returns true once it has seen the record in the serving state.
 func (s *Service) syncOwnState(ctx context.Context, synced bool) bool {
 	self, ok := s.cfg.View().Node(s.cfg.Self)
 	rec := s.log.State().Node(s.cfg.Self)

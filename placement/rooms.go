@@ -15,7 +15,7 @@ const (
 	// connected yet.
 	joinGrace = 30 * time.Second
 	// holdDown is how long a node must be missing before it is removed from its rooms, so that a node that briefly
-	// drops out of gossip keeps them.
+	// drops out of gossip does not lose its rooms.
 	holdDown = 10 * time.Second
 	// idleTimeout is how long a node stays assigned to a room whose participants are all on other nodes. A node that is
 	// running a recording of the room stays assigned.
@@ -84,8 +84,8 @@ func canClose(room *meshpb.Room, o observed) bool {
 	return empty >= emptyTimeout(room)
 }
 
-// emptyFor returns how long node has had no human participants in room, and whether it ever had any. ok is false if the
-// node has human participants or no valid report.
+// emptyFor returns how long room has had no human participants on node, and whether it ever had any there. ok is false
+// if the room has human participants on the node, or if there is no valid report from the node.
 func (o observed) emptyFor(room *meshpb.Room, node string) (d time.Duration, visited, ok bool) {
 	rep, found := o.nodeReports[node]
 	if !found || !fresh(rep.at, o.now, reportTTL) || o.missingFor(node) > 0 {

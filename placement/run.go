@@ -17,7 +17,7 @@ const (
 	// commitTimeout is the timeout for a single commit or RPC during maintenance.
 	commitTimeout = 2 * time.Second
 	// transferAfter is how long another voter must be a better candidate before leadership is transferred to it. A new
-	// leader keeps the leadership for at least this long.
+	// leader does not transfer leadership for at least this long.
 	transferAfter = 5 * time.Minute
 )
 
@@ -78,7 +78,7 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 	m := membership{self: s.cfg.Self, applied: s.log.Applied(), servers: servers, view: v, observed: o, recorded: st}
 	for _, cmd := range nodeCommands(v, st, o) {
 		if left := cmd.GetForgetNode(); left != nil && m.has(left.Node) {
-			continue // keep the record: it marks a Raft server that has yet to be removed
+			continue // keep the record until the node's Raft server has been removed
 		}
 		s.commit(ctx, cmd)
 	}
@@ -109,8 +109,8 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 	return betterSince
 }
 
-// checkMissing probes nodes that have been missing from gossip for holdDown before they are removed from their rooms. A
-// node that responds is treated as alive, since only gossip fails to reach it.
+// checkMissing probes nodes that have been missing from gossip for holdDown, before they are removed from their rooms.
+// A node that responds to the RPC is treated as alive, because the failure affects only gossip.
 func (s *Service) checkMissing(ctx context.Context, st *state.State, o *observed) {
 	serving := map[string]bool{}
 	for room := range st.Rooms() {

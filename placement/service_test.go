@@ -256,8 +256,8 @@ func TestCallToDeadLeaderEndsWithElection(t *testing.T) {
 	})
 }
 
-// Without a quorum, a join to a new room is rejected after 2 s if the loss of quorum is already evident, and after at
-// most 5 s otherwise. A join to an existing room succeeds immediately and is committed later.
+// Without a quorum, a join to a new room is rejected after 2 s if the node already knows that the quorum is lost, and
+// after at most 5 s otherwise. A join to an existing room succeeds immediately and is committed later.
 func TestJoinWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := newFakeLog("p1", "")

@@ -13,8 +13,8 @@ import (
 const (
 	// noQuorumTimeout is how long a request waits before failing when there is clearly no quorum.
 	noQuorumTimeout = 2 * time.Second
-	// requestTimeout is the overall timeout for a request. Detecting a dead leader takes up to two heartbeat timeouts,
-	// electing a new one takes as long again, and then the command has to be committed.
+	// requestTimeout is the overall timeout for a request. It allows for detecting a dead leader (up to two heartbeat
+	// timeouts), electing a new one (up to two more), and committing the command.
 	requestTimeout = 5 * time.Second
 	// attemptTimeout is the timeout for a single call to the leader. It allows for a commit with a 300 ms RTT and slow
 	// disks.
@@ -22,11 +22,12 @@ const (
 	// relayTimeout is the timeout for a call relayed through another node. It allows for two hops and a commit, each
 	// with a 300 ms RTT.
 	relayTimeout = time.Second
-	// retryDelay is the delay between attempts. A leadership change cuts it short.
+	// retryDelay is the delay between attempts. A leadership change triggers an immediate retry.
 	retryDelay = 100 * time.Millisecond
-	// catchUpTimeout limits how long a response waits for this node to catch up with the leader. A node in contact with
-	// the leader needs one disk write to catch up, or 100 ms plus half an RTT if the commit announcement is lost. If
-	// the disk is slower than the timeout, a stale view is better than no response.
+	// catchUpTimeout limits how long a response is delayed while this node catches up with the leader. A node in
+	// contact with the leader needs one disk write to catch up, or 100 ms plus half an RTT if the commit announcement
+	// is lost. If a slow disk exceeds the timeout, the node responds anyway, because a stale view is better than no
+	// response.
 	catchUpTimeout = 500 * time.Millisecond
 )
 
@@ -212,7 +213,7 @@ func (s *Service) leaderContext(ctx context.Context, leader string, timeout time
 	return ctx, cancel
 }
 
-// apply stamps cmd with this leader's clock and commits it.
+// apply sets the timestamp of cmd from this leader's clock and commits the command.
 func (s *Service) apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Result, error) {
 	if cmd.GetBody() == nil {
 		return nil, &Error{Kind: meshpb.Error_INVALID, Message: "empty command"}

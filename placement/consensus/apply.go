@@ -27,12 +27,12 @@ var (
 )
 
 const (
-	// maxInFlight limits the number of operations in flight. It covers a few seconds' worth over a WAN.
+	// maxInFlight limits the number of operations in flight. It is enough for a few seconds of operations over a WAN.
 	maxInFlight = 256
 	// defaultTimeout is the timeout for an operation whose context has no deadline.
 	defaultTimeout = 2 * time.Second
-	// maxCommandSize is the maximum size of an encoded command, in bytes. Most of it is allowance for room and agent
-	// metadata.
+	// maxCommandSize is the maximum size of an encoded command, in bytes. The limit is this high mainly to accommodate
+	// room and agent metadata.
 	maxCommandSize = 3 << 20
 )
 
@@ -97,11 +97,11 @@ func (c *Consensus) runOp(ctx context.Context, op func(enqueue time.Duration) er
 	}
 }
 
-// await waits until a future resolves or Raft has shut down. Raft 1.7.3 never resolves a future that
-// is still queued at shutdown, unless the future's field ShutdownCh is set, and it sets that only on
-// internal ones. The field is exported but its struct is not, so setting it takes reflection.
+// await waits until a future resolves or Raft has shut down. Raft 1.7.3 never resolves a future that is still queued at
+// shutdown unless the future's ShutdownCh field is set, and Raft sets that field only on its internal futures. The
+// field belongs to an unexported struct, so await has to set it through reflection.
 func (c *Consensus) await(f raft.Future) error {
-	if down := reflect.Indirect(reflect.ValueOf(f)).FieldByName("ShutdownCh"); down.CanSet() { // absent if the future failed immediately
+	if down := reflect.Indirect(reflect.ValueOf(f)).FieldByName("ShutdownCh"); down.CanSet() { // missing if the future failed immediately
 		down.Set(reflect.ValueOf(c.raftDown))
 	}
 	return f.Error()

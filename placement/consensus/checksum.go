@@ -29,8 +29,9 @@ type backend interface {
 // checksumStore adds a CRC32C to every log entry and value, and verifies it on each read, because bbolt has no
 // checksums on its data pages.
 //
-// It also protects the process from a failing disk. Raft panics when it cannot save its term or read a log entry. In
-// those cases checksumStore abandons Raft and terminates the calling Raft goroutine instead.
+// It also protects the process from a failing disk. Raft panics when it cannot save its term or read a log entry. To
+// prevent that panic, checksumStore shuts Raft down permanently (see abandonRaft) and terminates the calling Raft
+// goroutine.
 type checksumStore struct {
 	backend
 	snapshots   raft.SnapshotStore
@@ -160,7 +161,7 @@ func (s *checksumStore) replacedBy(next uint64) (from uint64, err error) {
 	}
 	last, err := s.backend.LastIndex()
 	if last > 0 && last+1 < next {
-		return 1, err // a snapshot covers the gap, but deleting the old entries failed
+		return 1, err // the log predates a restored snapshot, and deleting it failed earlier
 	}
 	return 0, err
 }
@@ -211,7 +212,7 @@ func logChecksum(l *raft.Log) uint32 {
 	return crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, l.Data)
 }
 
-// Set stores a value such as Raft's vote. Raft panics if that fails, so fatal handles errors.
+// Set stores a value such as Raft's vote. Raft would panic on an error, so errors are passed to s.fatal instead.
 func (s *checksumStore) Set(key, val []byte) error {
 	err := s.write("stable", func() error {
 		return s.backend.Set(key, binary.BigEndian.AppendUint32(val[:len(val):len(val)], valueChecksum(key, val)))

@@ -54,9 +54,9 @@ func (n *commits) get() commit {
 }
 
 // announceCommits notifies followers of this server's commits, so that they apply a command at about the time the
-// caller gets its response. On its own, Raft only sends the commit index with the next command, or after one to two
-// times Timings.Commit. Each follower has at most one request in flight, which carries the latest commit. Failed
-// requests are not retried, because Raft sends the commit index eventually anyway.
+// caller gets its response. Without it, Raft sends the commit index only with the next command, or after a delay of
+// between Timings.Commit and twice that. Each follower has at most one request in flight, which carries the latest
+// commit. Failed requests are not retried, because Raft sends the commit index eventually anyway.
 func (c *Consensus) announceCommits() {
 	var requests sync.WaitGroup
 	defer requests.Wait()
@@ -88,8 +88,8 @@ func (c *Consensus) announceCommits() {
 	}
 }
 
-// announce sends early the AppendEntries request that Raft would send later, with no entries and the new commit index.
-// A follower rejects it if it lacks the entry or has seen a newer term.
+// announce sends a follower an AppendEntries request with no entries and the new commit index. Raft would send the same
+// request later. The follower rejects the request if it lacks the committed entry or has seen a newer term.
 func (c *Consensus) announce(to raft.Server, n commit) {
 	self := []byte(serverAddress(c.cfg.Name, c.id))
 	err := c.trans.AppendEntries(to.ID, to.Address, &raft.AppendEntriesRequest{

@@ -56,7 +56,7 @@ type Consensus struct {
 	cfg     Config
 	id      string // incarnation
 	damaged bool
-	stored  *state.State // see Stored
+	stored  *state.State // state recovered from the store at startup; see Stored
 
 	raft  *raft.Raft
 	fsm   *fsm
@@ -211,9 +211,9 @@ func (c *Consensus) Damaged() bool { return c.damaged }
 // State returns the replicated state as applied on this server. It never blocks.
 func (c *Consensus) State() *state.State { return c.fsm.state.Load() }
 
-// Stored returns the state after the whole log that this server had when it started. After a restart, State begins at
-// the last snapshot and advances only once a leader has confirmed the log, so until then Stored is the better
-// knowledge. Its last commands may never be committed.
+// Stored returns the state that results from replaying the entire log that this server had at startup. After a restart,
+// State starts from the last snapshot and advances only once a leader has confirmed the log, so until then Stored is
+// more up to date. It may include commands that will never be committed.
 func (c *Consensus) Stored() *state.State { return c.stored }
 
 // Applied returns the index of the last log entry applied on this server.

@@ -9,7 +9,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// storeWithEntry returns a stopped cluster of three whose stores, below dir, have the entry "key".
+// storeWithEntry returns a stopped three-server cluster. Each server's store is in a subdirectory of dir and contains
+// the entry "key".
 func storeWithEntry(t *testing.T, dir string) (*cluster, func(*Config)) {
 	onDisk := func(cfg *Config) { cfg.Dir = dir + "/" + cfg.Name }
 	c := newCluster(t, 3, onDisk)

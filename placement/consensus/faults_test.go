@@ -91,7 +91,7 @@ func addSnapshot(t *testing.T, f *files, index, term uint64) {
 	must(t, sink.Close())
 }
 
-// None of these scenarios may make the store look damaged at the next start.
+// The store must not be considered damaged on restart after any of these scenarios.
 func TestHealthyStoreIsKept(t *testing.T) {
 	cases := []struct {
 		name        string
@@ -134,7 +134,7 @@ func TestHealthyStoreIsKept(t *testing.T) {
 			}
 			must(t, f.store.DeleteRange(108, 110))
 			must(t, f.store.StoreLogs(logEntries(108, 108, 3)))
-			// Data written without fsync is lost.
+			// Simulate the loss of data that was written without fsync.
 			must(t, os.WriteFile(filepath.Join(dir, progressFile), written, 0o600))
 		}, 101, 108},
 		{"end deleted, not replaced", func(t *testing.T, f *files, _ string) {

@@ -92,8 +92,8 @@ func replaceFiles(cfg Config) (*files, error) {
 	if err := os.Mkdir(aside, 0o700); err != nil {
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
-	// Move the incarnation file last. If the move is interrupted, the next start finds that file without a database and
-	// treats the store as damaged.
+	// Move the incarnation file last. If the move is interrupted, the next startup finds that file without a database
+	// and treats the store as damaged.
 	for _, name := range []string{dbFile, snapshotDir, progressFile, incarnationFile} {
 		err := os.Rename(filepath.Join(cfg.Dir, name), filepath.Join(aside, name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -28,7 +28,7 @@ type fsm struct {
 	applied chan struct{} // closed and replaced on every state update
 }
 
-// outcome is what Apply returns to the server that proposed the command.
+// outcome is the result that Apply returns to the server that proposed the command.
 type outcome struct {
 	*meshpb.Result
 	term uint64

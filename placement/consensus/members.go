@@ -37,9 +37,9 @@ func serversOf(c raft.Configuration) (out []Server) {
 // must not bootstrap.
 func (c *Consensus) Initialised() bool { return len(c.Servers()) > 0 || c.raft.LastIndex() > 0 }
 
-// Bootstrap starts a new cluster with the given servers. One of them must call it, and the others receive the
-// configuration from that server. If several call it, all must pass the same list. It does nothing on an initialised
-// server.
+// Bootstrap starts a new cluster with the given servers. One of those servers must call Bootstrap, and the others
+// receive the configuration from it. If several servers call Bootstrap, they must all pass the same list. The call has
+// no effect on a server that is already initialised.
 func (c *Consensus) Bootstrap(servers []Server) error {
 	if c.Initialised() {
 		return nil

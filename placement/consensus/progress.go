@@ -65,8 +65,8 @@ func (p *progress) setTerm(term uint64) {
 	p.save()
 }
 
-// save must be called with mu held. It ignores errors, which only weaken the check at the next
-// start.
+// save writes the progress file. The caller must hold mu. Errors are ignored, because they only weaken the consistency
+// check at the next startup.
 func (p *progress) save() {
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, progressSize), p.index)
 	b = binary.BigEndian.AppendUint64(b, p.maxTerm)

@@ -68,7 +68,8 @@ func Restore(name, dir string, s *state.State, now time.Time) error {
 	} else if errors.Is(err, ErrInUse) {
 		return err
 	}
-	// A snapshot of format 1 has no entries, and must not erase the keys and trunks that this store still has.
+	// A format 1 snapshot contains no entries. Restoring one must not erase the keys and SIP trunks in the existing
+	// store.
 	if old, err := Inspect(dir); err == nil && old.State.Format() > s.Format() {
 		s = s.WithEntriesOf(old.State)
 	}

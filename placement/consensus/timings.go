@@ -2,11 +2,11 @@ package consensus
 
 import "time"
 
-// Timings holds Raft's timeouts. Followers detect a dead leader after one to two times Heartbeat. An election takes one
-// round trip, plus one to two times Election if the vote is split.
+// Timings holds Raft's timeouts. Followers detect a dead leader after one to two Heartbeat timeouts. An election takes
+// one round trip, plus one to two Election timeouts if the vote is split.
 type Timings struct {
 	Heartbeat time.Duration // a follower that hears nothing for this long starts an election
-	Election  time.Duration // a candidate starts a new election after this time; >= Heartbeat
+	Election  time.Duration // a candidate restarts its election after this timeout; >= Heartbeat
 	Lease     time.Duration // a leader that cannot reach a quorum for this long steps down; <= Heartbeat
 	Commit    time.Duration // how often followers are sent the commit index when there are no new entries
 	RPC       time.Duration // timeout for a single RPC between servers

@@ -125,7 +125,7 @@ func TestLeaderReturnsAsFollowerAfterStall(t *testing.T) {
 				kept++
 			}
 			c.commit(next, "b")
-			c.waitForRoom("b") // including the server that stalled
+			c.waitForRoom("b") // also waits for the server that stalled
 			if err := l.Failed(); err != nil {
 				t.Errorf("Raft was abandoned: %v", err)
 			}

@@ -78,8 +78,8 @@ func draw(r *rand.Rand, weights []float64) int {
 	return len(weights) - 1
 }
 
-// The meeting distributions are assumptions about public administration: most meetings are small, involve a single
-// team, and start on the hour in the morning or after lunch.
+// The distributions below are assumptions about meetings in the public sector: most are small, involve a single team,
+// and start on the hour in the morning or after lunch.
 var (
 	starts          = []float64{1, 2, 6, 5, 9, 6, 7, 3, 1, .5, 1, 3, 8, 6, 7, 4, 5, 3, 2, 1} // weights per half hour from 8:00 local time
 	lengths         = []float64{40, 15, 35, 10}

@@ -41,7 +41,7 @@ func (r Row) Eligible() bool { return r.Refused == "" }
 // Near reports whether the node is in the participant's own region.
 func (r Row) Near() bool { return r.Crossing == 0 }
 
-// Full reports whether the node's utilisation has reached the headroom reserved for failover.
+// Full reports whether the node is so loaded that only the headroom reserved for failover remains.
 func (r Row) Full() bool { return r.Load >= fullCost }
 
 // Busy reports whether the node is so loaded that another node in the region may be cheaper, even if that node does not

@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// CPU or bandwidth utilisation is free up to freeUtilisation. Above that, the cost grows quadratically to hotCost
-	// at fullUtilisation. The remaining capacity is reserved for participants that fail over from another node, so a
-	// node above fullUtilisation is chosen last.
+	// CPU or bandwidth utilisation adds no cost up to freeUtilisation. Above that, the cost grows quadratically and
+	// reaches hotCost at fullUtilisation. The remaining capacity is reserved for participants that fail over from
+	// another node, so a node above fullUtilisation is chosen last.
 	freeUtilisation, fullUtilisation = 0.5, 0.85
 	hotCost                          = 60.0
 	fullCost                         = 1000.0
@@ -55,9 +55,9 @@ func Busy(l view.Load, before bool) bool {
 	return use >= busyUtilisation || before && use > freeUtilisation
 }
 
-// Gateways orders a room's serving nodes in one region by their preference as gateway. The first reachable node
-// receives the tracks from other regions and forwards them to the other nodes. Busy nodes are placed last to spare them
-// that extra load. All nodes compute the same order, because they use the same view.
+// Gateways sorts a room's serving nodes in one region, with the preferred gateway first. The first reachable node acts
+// as the gateway: it receives the tracks from other regions and forwards them to the region's other nodes. Busy nodes
+// are placed last to spare them that extra load. All nodes compute the same order, because they use the same view.
 func Gateways(v view.Snapshot, nodes []string) []string {
 	busy := func(name string) bool {
 		n, _ := v.Node(name)

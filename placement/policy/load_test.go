@@ -31,7 +31,8 @@ func TestBusyNodesAreLastChoiceAsGateway(t *testing.T) {
 	}
 }
 
-// A gateway change makes a region fetch every track again, so the busy flag must not follow every fluctuation in load.
+// When a region's gateway changes, the region has to fetch every track again, so the busy flag must not change with
+// every fluctuation in load.
 func TestBusyHasHysteresis(t *testing.T) {
 	busy := false
 	for i, step := range []struct {

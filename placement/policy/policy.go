@@ -93,7 +93,7 @@ func Join(v view.Snapshot, room *meshpb.Room, req Request) (Plan, error) {
 func Explain(v view.Snapshot, room *meshpb.Room, req Request) []Row {
 	c := locate(v, req)
 	serving := serving(v, room)
-	var maxUptime time.Duration // maximum uptime of an already restarted node; 0 unless the participant's node is draining
+	var maxUptime time.Duration // uptime up to which a node counts as just restarted; 0 unless the participant's node is draining
 	for _, name := range req.Avoid {
 		if n, ok := v.Node(name); ok && n.State == view.Draining {
 			maxUptime = min(recentRestart, v.At.Sub(n.Started)/2)

@@ -123,7 +123,7 @@ func (r *room) addLoad(m *mesh, sign int) {
 	for _, node := range r.at {
 		add(node, sign, stream/float64(r.size), stream)
 	}
-	for _, node := range r.nodes[min(1, len(r.nodes)):] { // each extra node receives the other tracks, modelled as coming via the first node
+	for _, node := range r.nodes[min(1, len(r.nodes)):] { // each additional node receives the remote tracks via the room's first node
 		add(node, 0, stream, 0)
 		add(r.nodes[0], 0, 0, stream)
 	}
@@ -271,9 +271,9 @@ func (m *mesh) delay(r *room, from, to int, gateways []int) time.Duration {
 
 var users = flag.Int("people", 10_000, "number of simulated users in TestPlacementIsBetterThanSimpleOnes")
 
-// Placement yields lower latency and less inter-region traffic than hosting each meeting on a single node, and lower
-// latency than using the nearest node, with the same traffic. `make bench-placement` prints the results for a larger
-// population.
+// Compared with hosting each meeting on a single node, the placement policy yields lower latency and less inter-region
+// traffic. Compared with always using the nearest node, it yields lower latency for the same traffic. `make
+// bench-placement` prints the results for a larger population.
 func TestPlacementIsBetterThanSimpleOnes(t *testing.T) {
 	const seed = 1
 	bandwidth := 10e9 * float64(*users) / 200_000 // scaled to keep the number of nodes constant

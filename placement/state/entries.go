@@ -12,26 +12,27 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Format is the newest store format. Format 1 has rooms and nodes, and format 2 adds entries.
+// Format is the newest store format. Format 1 contains rooms and nodes, and format 2 adds key-value entries.
 const Format = 2
 
 const (
-	// MaxEntrySize limits the key and value of one entry, in bytes. An agent job includes the metadata of its room and
-	// of its dispatch.
+	// MaxEntrySize limits the combined size of one entry's key and value, in bytes. It must accommodate an agent job,
+	// which includes the metadata of its room and of its dispatch.
 	MaxEntrySize = 2 << 20
-	// MaxEntriesSize limits the encoded size of all entries, in bytes. It is a backstop behind the quotas of package
-	// node/store, and leaves room for the 256 MiB that a format 1 cluster can hold.
+	// MaxEntriesSize limits the encoded size of all entries, in bytes. It is a last resort in addition to the quotas
+	// that package node/store enforces, and is large enough to import the 256 MiB that a format 1 cluster can hold.
 	MaxEntriesSize = 512 << 20
 )
 
 // entries is an immutable set of entries. The zero value is empty.
 type entries struct {
-	byKey *iradix.Tree // of sequenced
+	byKey *iradix.Tree // maps keys to values of type sequenced
 	// bySequence holds the same entries in the order in which they were written, for ChangedSince.
 	bySequence  *iradix.Tree
-	sequence    uint64 // of the last write
-	lastExpired uint64 // the greatest sequence number of an entry that was removed on expiry
-	// origin identifies the snapshot or empty set from which the sequence counts. It is not replicated.
+	sequence    uint64 // sequence number of the last write
+	lastExpired uint64 // highest sequence number of an entry that was removed because it expired
+	// origin identifies the snapshot or empty set at which the sequence numbers started. Sequence numbers are
+	// comparable only between sets with the same origin. It is not replicated.
 	origin *byte
 	bytes  int
 }
@@ -72,7 +73,7 @@ func (es entries) without(key string) entries {
 	return es
 }
 
-// walk yields the entries of a tree from a key on.
+// walk yields the entries of a tree in key order, starting at the key from.
 func walk(tree *iradix.Tree, from []byte) iter.Seq[*meshpb.Entry] {
 	return func(yield func(*meshpb.Entry) bool) {
 		if tree == nil {
@@ -88,7 +89,7 @@ func walk(tree *iradix.Tree, from []byte) iter.Seq[*meshpb.Entry] {
 // Format returns the store format that the cluster uses.
 func (s *State) Format() uint32 { return max(s.format, 1) }
 
-// Imports reports whether a node has yet to import its entries of format 1.
+// Imports reports whether a node still has to import the entries that it stored under format 1.
 func (s *State) Imports(node string) bool { return slices.Contains(s.importers, node) }
 
 // WithEntriesOf returns a copy of s with the format and entries of other.
@@ -98,15 +99,16 @@ func (s *State) WithEntriesOf(other *State) *State {
 	return &next
 }
 
-// Entry returns the entry with a key, or nil. It can be deleted or expired, and must not be modified.
+// Entry returns the entry with the given key, or nil if there is none. The entry may be a tombstone or may have
+// expired. It must not be modified.
 func (s *State) Entry(key string) *meshpb.Entry { return s.entries.get(key).Entry }
 
 // Entries yields all entries in key order.
 func (s *State) Entries() iter.Seq[*meshpb.Entry] { return walk(s.entries.byKey, nil) }
 
-// ChangedSince yields the keys whose entries may differ from those of an earlier state, apart from entries of that
-// state that have merely expired. Its cost is proportional to the changes. It yields all keys if s comes from another
-// snapshot, or if a change has already expired and left no trace.
+// ChangedSince yields the keys whose entries may have changed since the earlier state old. It may omit entries of old
+// that have only expired. Its cost is proportional to the number of changes. It falls back to yielding all keys if s
+// and old derive from different snapshots, or if an entry written since old has already expired and been removed.
 func (s *State) ChangedSince(old *State) iter.Seq[string] {
 	lists := []iter.Seq[*meshpb.Entry]{old.Entries(), s.Entries()}
 	if s.entries.origin == old.entries.origin && s.entries.sequence >= old.entries.sequence &&
@@ -124,13 +126,13 @@ func (s *State) ChangedSince(old *State) iter.Seq[string] {
 	}
 }
 
-// Newer reports whether a replaces b, which may be nil.
+// Newer reports whether entry a supersedes entry b. b may be nil.
 func Newer(a, b *meshpb.Entry) bool {
 	return a != nil && (b == nil || cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.Node, b.Node)) > 0)
 }
 
-// Expired yields the entries that WriteEntries.expire removes at a time. Tombstones stay until every import is done,
-// or a late import would bring back what was deleted.
+// Expired yields the entries that a WriteEntries command with Expire set would remove at time nowMs. Tombstones are
+// kept until all imports have finished, because a late import would otherwise restore deleted entries.
 func (s *State) Expired(nowMs int64) iter.Seq[*meshpb.Entry] {
 	return func(yield func(*meshpb.Entry) bool) {
 		for e := range s.Entries() {
@@ -144,7 +146,7 @@ func (s *State) Expired(nowMs int64) iter.Seq[*meshpb.Entry] {
 func writeEntries(s *State, nowMs int64, c *meshpb.WriteEntries) (*State, *meshpb.Result) {
 	switch {
 	case s.Format() < 2:
-		return reject(s, meshpb.Error_INVALID, "unknown command") // as a format 1 server does
+		return reject(s, meshpb.Error_INVALID, "unknown command") // same result as on a format 1 server
 	case c.Importer != "" && !s.Imports(c.Importer):
 		return reject(s, meshpb.Error_NOT_FOUND, "node %q has nothing left to import", c.Importer)
 	}

@@ -22,7 +22,7 @@ func format2(importers ...string) *State {
 	return s
 }
 
-// A format 1 server skips the command, so a newer one must do the same.
+// A format 1 server ignores WriteEntries, so a newer server must also ignore it while the cluster uses format 1.
 func TestEntriesNeedFormat2(t *testing.T) {
 	s := New()
 	if next, res := applyWrite(s, 0, &meshpb.WriteEntries{Entries: []*meshpb.Entry{{Key: "a"}}}); next != s || res.Error.GetKind() != meshpb.Error_INVALID {
@@ -41,7 +41,7 @@ func TestEntriesSurviveSnapshot(t *testing.T) {
 
 func TestChangedSince(t *testing.T) {
 	first := format2()
-	for i := range 300 { // more than one byte of sequence numbers
+	for i := range 300 { // enough writes that sequence numbers exceed one byte
 		first = putEntries(first, &meshpb.Entry{Key: string(rune('A' + i))})
 	}
 	second := putEntries(putEntries(first, &meshpb.Entry{Key: "B", Version: 1}), &meshpb.Entry{Key: "new"}, &meshpb.Entry{Key: "C"})

@@ -49,8 +49,8 @@ type State struct {
 	nodes []*meshpb.NodeRecord // sorted by name
 	bytes int                  // encoded size of rooms, without framing
 
-	format    uint32   // 0 in format 1
-	importers []string // nodes that have yet to import their entries of format 1
+	format    uint32   // store format; 0 means format 1
+	importers []string // nodes that still have to import their format 1 entries
 	entries   entries
 }
 
