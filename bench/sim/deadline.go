@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// deadline wakes the goroutines waiting on a sync.Cond when it expires. It is guarded by the Cond's mutex.
+// deadline implements an I/O deadline: when it expires, it wakes the goroutines waiting on a sync.Cond. It is guarded
+// by the Cond's mutex.
 type deadline struct {
 	passed bool
 	timer  *time.Timer

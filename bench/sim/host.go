@@ -137,8 +137,8 @@ func (h *Host) resolve(network, addr string) (netip.AddrPort, error) {
 	return netip.AddrPortFrom(ip.Unmap().WithZone(""), uint16(number)), nil
 }
 
-// anyAddr returns the unspecified address that a real host would report: the IPv6 one if the host has an IPv6 address,
-// otherwise the IPv4 one.
+// anyAddr returns the unspecified address that a real host would report: "::" if the host has an IPv6 address, and
+// "0.0.0.0" otherwise.
 func (h *Host) anyAddr(network string) netip.Addr {
 	if !strings.HasSuffix(network, "4") {
 		for _, ip := range h.ips {
@@ -163,8 +163,8 @@ func (h *Host) find(ip netip.Addr) *Host {
 	return h.n.byIP[ip]
 }
 
-// source returns the source address for packets to a peer. It selects one if the socket is not bound to a specific
-// address.
+// source returns the source address for packets to a peer. If the socket is not bound to a specific address, source
+// selects one of the host's addresses.
 func (h *Host) source(bound, to netip.Addr) netip.Addr {
 	if !bound.IsUnspecified() && bound.IsValid() {
 		return bound

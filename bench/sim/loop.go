@@ -14,8 +14,8 @@ type slot struct {
 
 func (a slot) before(b slot) bool { return a.at < b.at || a.at == b.at && a.seq < b.seq }
 
-// eventQueue is a binary heap of scheduled events. container/heap would allocate memory for
-// every packet.
+// eventQueue is a binary heap of scheduled events. It does not use container/heap, which would allocate for every
+// packet.
 type eventQueue []slot
 
 func (c *eventQueue) push(s slot) {

@@ -7,9 +7,10 @@ import (
 	"maille/bench/load/netpath"
 )
 
-// Path describes one direction between two hosts or regions. Its loss, reordering and duplication settings describe UDP
-// packets. All UDP traffic on a path set by one call to Network.Path shares its bit rate. Each TCP connection is
-// limited to that rate independently and does not compete with other traffic.
+// Path describes the network conditions in one direction between two hosts or regions. Its loss, reordering and
+// duplication settings describe UDP packets. All UDP traffic on a path configured by one call to Network.Path shares
+// that path's bit rate. Each TCP connection is limited to the same rate independently and does not compete with other
+// traffic.
 type Path = netpath.Path
 
 const (
@@ -29,10 +30,10 @@ var (
 	loopback = Path{Delay: 20 * time.Microsecond, MTU: loopbackMTU}
 )
 
-// ends identifies one direction by its two endpoints, each a host or region name.
+// ends identifies one direction of a path by its source and destination, each a host or region name.
 type ends struct{ from, to string }
 
-// link is one direction between two hosts. Network.mu guards all fields.
+// link is the one-way path from one host to another. Network.mu guards all fields.
 type link struct {
 	from, to *Host
 	flow     netpath.Flow

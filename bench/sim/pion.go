@@ -10,8 +10,8 @@ import (
 	"maille/bench/load/netpath"
 )
 
-// Pion returns the host as a network for webrtc.SettingEngine.SetNet. mDNS must be disabled
-// there, because the network has no multicast.
+// Pion adapts the host for use with webrtc.SettingEngine.SetNet. mDNS must be disabled in the SettingEngine, because
+// the simulated network does not support multicast.
 func (h *Host) Pion() transport.Net { return pionNet{h} }
 
 type pionNet struct{ h *Host }

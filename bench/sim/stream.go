@@ -23,8 +23,8 @@ const (
 	overheadTCP    = 20 + 32
 )
 
-// stream is one end of a TCP connection. It also acts as the event for its outgoing data. At most one such event is
-// scheduled at a time, either for the arrival of the first segment in flight or for the next retransmission.
+// stream is one end of a TCP connection. It also implements event, to deliver its outgoing data. It is scheduled at
+// most once at a time, either for the arrival of the first segment in flight or for the next retransmission.
 type stream struct {
 	h             *Host
 	id            uint64 // order in which the host opened its connections
@@ -41,7 +41,7 @@ type stream struct {
 	readClosed bool  // CloseRead was called
 	closed     bool  // Close was called, or the host died
 	gone       bool  // the connection was reset or timed out, or its host died
-	err        error // why gone was set
+	err        error // the error that caused gone to be set
 	abort      bool  // SetLinger(0) was called
 
 	flight   []segment

@@ -100,7 +100,7 @@ func TestStreamWriteBlocksWhenPeerDoesNotRead(t *testing.T) {
 		if k != window || !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("wrote %d, %v", k, err)
 		}
-		s.Close() // closing with unread data resets the peer
+		s.Close() // closing with unread data sends a reset to the peer
 		time.Sleep(time.Second)
 		c.SetWriteDeadline(time.Time{})
 		if _, err := c.Write([]byte("x")); !errors.Is(err, syscall.ECONNRESET) {
