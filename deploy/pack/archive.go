@@ -91,8 +91,8 @@ func manual(dir string) []file {
 	return out
 }
 
-// completions returns the shell completion scripts for maille. They query the program at run time, so generating them
-// only requires its name.
+// completions returns the shell completion scripts for maille. The scripts query the program at run time, so only the
+// program's name is needed to generate them.
 func completions(bash, zsh, fish string) ([]file, error) {
 	maille := &cobra.Command{Use: "maille"}
 	var out []file

@@ -14,8 +14,8 @@ func debianVersion(version string) string {
 	return strings.ReplaceAll(strings.TrimPrefix(version, "v"), "-", "~")
 }
 
-// Installing does not start the node, because it first needs a name and certificates. Upgrading does not restart it
-// either: machines that upgrade at the same time would all disconnect their clients.
+// Installing the package does not start the node, because the node first needs a name and certificates. Upgrading does
+// not restart the node either, because machines that upgrade at the same time would all disconnect their clients.
 const postinst = `#!/bin/sh
 set -e
 if [ "$1" = configure ]; then
@@ -40,7 +40,7 @@ if [ "$1" = configure ]; then
 fi
 `
 
-// Stopping the service first moves its clients to other nodes.
+// When the service is stopped, the node migrates its clients to other nodes before it exits.
 const prerm = `#!/bin/sh
 set -e
 if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
@@ -48,7 +48,7 @@ if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
 fi
 `
 
-// Purging keeps the node's own files, so that keys and recordings are not lost by accident.
+// Purging the package keeps the files that the node created, so that keys and recordings are not lost by accident.
 const postrm = `#!/bin/sh
 set -e
 if [ "$1" = purge ]; then

@@ -23,8 +23,8 @@ func main() {
 	}
 }
 
-// versionPattern matches the versions that Go stamps on a build: v1.2.3, followed by a timestamp and commit between
-// releases.
+// versionPattern matches the versions that Go stamps on a build: v1.2.3 for a release, with a timestamp and commit
+// appended for builds between releases.
 var versionPattern = regexp.MustCompile(`^v[0-9]+\.[0-9]+\.[0-9]+[-+.0-9A-Za-z]*$`)
 
 // pack writes both packages and prints their paths.
