@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"runtime"
 	"strings"
 	"time"
@@ -177,7 +178,7 @@ func runScenario(cmd *cobra.Command, s *plan.Scenario, to []plan.Target, flags b
 		return nil, err
 	}
 	o := plan.Options{
-		Scenario: s, Binary: binary, Targets: to, Live: cmd.OutOrStdout(), Command: commandLine(),
+		Scenario: s, Binary: binary, Targets: to, Live: cmd.OutOrStdout(), Command: commandLine(os.Args[1:]),
 		Agents: flags.agents, Older: flags.older, Secret: os.Getenv(plan.SecretVariable),
 	}
 	if out != "" {
@@ -197,21 +198,31 @@ func runScenario(cmd *cobra.Command, s *plan.Scenario, to []plan.Target, flags b
 	return r, err
 }
 
-// commandLine returns the command that repeats this run, with secrets redacted.
-func commandLine() string {
-	args := append([]string{"maille"}, os.Args[1:]...)
+var (
+	// urlSecret matches the key and the secret of a URL. Like net/url, it ends the secret at the last @ of the authority.
+	urlSecret = regexp.MustCompile(`(://[^/:]*):[^/]*@`)
+	// shellWord matches arguments that need no quotes.
+	shellWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+)
+
+// commandLine returns the shell command that repeats a run with the given arguments, with secrets redacted.
+func commandLine(args []string) string {
+	words := []string{"maille"}
 	for i, a := range args {
-		if strings.HasPrefix(a, "--api-secret") || strings.Contains(a, "@") {
-			args[i] = "--api-secret=..."
+		switch {
+		case i > 0 && args[i-1] == "--api-secret":
+			a = "..."
+		case strings.HasPrefix(a, "--api-secret="):
+			a = "--api-secret=..."
+		default:
+			a = urlSecret.ReplaceAllString(a, "$1:...@")
 		}
-		if i > 0 && args[i-1] == "--api-secret" {
-			args[i] = "..."
+		if !shellWord.MatchString(a) {
+			a = "'" + strings.ReplaceAll(a, "'", `'\''`) + "'"
 		}
-		if strings.ContainsAny(a, " <>|&;*") {
-			args[i] = "'" + a + "'"
-		}
+		words = append(words, a)
 	}
-	return strings.Join(args, " ")
+	return strings.Join(words, " ")
 }
 
 // reportResult writes the report, prints the measurements and the verdict, and returns the matching exit code.

@@ -29,3 +29,22 @@ func TestTaintedRunPrintsResults(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandLineHidesSecrets(t *testing.T) {
+	for _, tt := range []struct {
+		args []string
+		want string
+	}{
+		{[]string{"--api-secret", "hunter2", "--fit"}, "--api-secret ... --fit"},
+		{[]string{"--api-secret", "hunter 2@;"}, "--api-secret ..."},
+		{[]string{"--api-secret=hunter&2"}, "--api-secret=..."},
+		{[]string{"--target", "ws://key:hunter;2@example.org"}, "--target ws://key:...@example.org"},
+		{[]string{"--target=ws://a:hunter@2@one,ws://two:7880,ws://b:hunter2@three"}, "--target=ws://a:...@one,ws://two:7880,ws://b:...@three"},
+		{[]string{"--target", "ws://key:hunter2@example.org?a&b"}, "--target 'ws://key:...@example.org?a&b'"},
+		{[]string{"--slo", "gap.p95<3s", "--room", "ann's@home"}, `--slo 'gap.p95<3s' --room 'ann'\''s@home'`},
+	} {
+		if got := commandLine(tt.args); got != "maille "+tt.want {
+			t.Errorf("%q is recorded as %q, want %q", tt.args, got, tt.want)
+		}
+	}
+}
