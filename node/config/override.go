@@ -16,6 +16,9 @@ const FileEnv = "MAILLE_CONFIG"
 // JoinEnv is the environment variable that holds a new node's join token. It is not a setting.
 const JoinEnv = "MAILLE_JOIN"
 
+// benchSecretEnv is the environment variable that holds the secret of maille bench. It is not a setting.
+const benchSecretEnv = "MAILLE_BENCH_SECRET"
+
 // kubernetes matches the NAME=value entries that Kubernetes adds to a container's environment for each service whose
 // name starts with maille. They are not settings.
 var kubernetes = regexp.MustCompile(`^[A-Z0-9_]*(_SERVICE_(HOST|PORT)|_PORT_[0-9]+_(TCP|UDP)|_PORT=[a-z]+://)`)
@@ -26,7 +29,8 @@ func (c *Config) SetEnv(environ []string) error {
 	var errs []error
 	for _, kv := range slices.Sorted(slices.Values(environ)) {
 		name, value, _ := strings.Cut(kv, "=")
-		if !strings.HasPrefix(name, "MAILLE_") || name == FileEnv || name == JoinEnv || value == "" || kubernetes.MatchString(kv) {
+		notSetting := name == FileEnv || name == JoinEnv || name == benchSecretEnv || kubernetes.MatchString(kv)
+		if !strings.HasPrefix(name, "MAILLE_") || notSetting || value == "" {
 			continue
 		}
 		i := slices.IndexFunc(fields, func(f Field) bool { return f.Env() == name })
@@ -56,7 +60,7 @@ func (c *Config) set(f Field, origin, value string) error {
 	p := f.ptr(c)
 	var err error
 	switch p.(type) {
-	case *map[string]string, *Networks, *RoomRegions, *RoomPresets, *ICEServers:
+	case *map[string]string, *Networks, *RoomRegions, *RoomPresets, *ICEServers, *SIPTrunks:
 		file, perr := parser.ParseBytes([]byte(value), 0)
 		if perr != nil || len(file.Docs) != 1 || file.Docs[0].Body == nil {
 			err = errors.New("must be a YAML map or list, as in the configuration file")

@@ -63,6 +63,7 @@ const referenceEnd = `
 | Variable | Purpose |
 |---|---|
 | ´` + JoinEnv + `´ | The join token for ´maille node join´. See [Add nodes](mesh.md#add-nodes). |
+| ´` + benchSecretEnv + `´ | The secret that load agents of ´maille bench´ share. Nodes ignore it. See [Load testing](load.md). |
 | ´OTEL_EXPORTER_OTLP_*´, ´OTEL_TRACES_*´, ´OTEL_SDK_DISABLED´ | The standard OpenTelemetry variables for trace export. See [Trace slow joins](operate.md#trace-slow-joins). |
 | ´NOTIFY_SOCKET´ | Set by systemd. The node reports readiness and shutdown progress to it. |
 
@@ -137,7 +138,7 @@ func writeSection(t *testing.T, b *strings.Builder, section string, settings []F
 		case !strings.HasPrefix(value, "`"):
 			doc += " Example: `" + f.Example + "`."
 		}
-		fmt.Fprintf(b, "| `%s` | %s | %s | %s | %s |\n", f.Key, typeCell(t, f), value, doc, envCell(f))
+		fmt.Fprintf(b, "| `%s` | %s | %s | %s | `%s` |\n", f.Key, typeCell(t, f), value, doc, f.Env())
 	}
 	if len(examples) == 0 {
 		return
@@ -198,12 +199,4 @@ func defaultCell(f Field) string {
 		return "required"
 	}
 	return "empty"
-}
-
-func envCell(f Field) string {
-	c := Default()
-	if _, trunks := f.ptr(&c).(*SIPTrunks); trunks && c.SetEnv([]string{f.Env() + "=[]"}) != nil {
-		return "not supported"
-	}
-	return "`" + f.Env() + "`"
 }
