@@ -38,19 +38,35 @@ func (g *Gossip) SetKeys(keys [][]byte) error {
 			return fmt.Errorf("gossip: %w", err)
 		}
 	}
-	for _, k := range keys {
-		if err := g.keys.AddKey(k); err != nil {
-			return fmt.Errorf("gossip: %w", err)
-		}
-	}
-	if err := g.keys.UseKey(keys[0]); err != nil {
+	if err := replaceKeys(g.keys, keys); err != nil {
 		return fmt.Errorf("gossip: %w", err)
 	}
-	for _, old := range g.keys.GetKeys() {
-		if !slices.ContainsFunc(keys, func(k []byte) bool { return slices.Equal(k, old) }) {
-			if err := g.keys.RemoveKey(old); err != nil {
-				return fmt.Errorf("gossip: %w", err)
-			}
+	return nil
+}
+
+// replaceKeys makes keys the contents of the ring, with the first as its primary key.
+//
+// memberlist 0.6.0 decrypts with the slice that GetKeys returns, without holding a lock, and RemoveKey shifts the later
+// keys within that slice. Only the last key can therefore be removed safely. A wanted key that follows an obsolete one
+// is removed too and added again, which can cost a packet that arrives in between.
+func replaceKeys(ring *memberlist.Keyring, keys [][]byte) error {
+	if err := ring.AddKey(keys[0]); err != nil {
+		return err
+	}
+	if err := ring.UseKey(keys[0]); err != nil {
+		return err
+	}
+	obsolete := func(old []byte) bool {
+		return !slices.ContainsFunc(keys, func(k []byte) bool { return slices.Equal(k, old) })
+	}
+	for installed := ring.GetKeys(); slices.ContainsFunc(installed, obsolete); installed = ring.GetKeys() {
+		if err := ring.RemoveKey(installed[len(installed)-1]); err != nil {
+			return err
+		}
+	}
+	for _, k := range keys[1:] {
+		if err := ring.AddKey(k); err != nil {
+			return err
 		}
 	}
 	return nil
