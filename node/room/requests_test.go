@@ -148,3 +148,17 @@ func TestTrackUpdatesAreBroadcast(t *testing.T) {
 		return false
 	})
 }
+
+func TestTooManyAudioFeaturesAreRefused(t *testing.T) {
+	s := newTestRoom(t)
+	ann := s.join("ann")
+	sidAt(t, ann)
+	s.publish("ann", &livekit.TrackInfo{Sid: "TR_voice", Type: livekit.TrackType_AUDIO, MimeType: "audio/opus"})
+	ann.requests <- &livekit.SignalRequest{Message: &livekit.SignalRequest_UpdateAudioTrack{
+		UpdateAudioTrack: &livekit.UpdateLocalAudioTrack{TrackSid: "TR_voice", Features: make([]livekit.AudioTrackFeature, 100)},
+	}}
+	answer := ann.await(t, "answer", func(m *livekit.SignalResponse) bool { return m.GetRequestResponse() != nil })
+	if got := answer.GetRequestResponse().Reason; got != livekit.RequestResponse_LIMIT_EXCEEDED {
+		t.Errorf("reason %v", got)
+	}
+}

@@ -277,8 +277,12 @@ func (p *Publisher) restricted() bool { return p.Permission != nil && !p.Permiss
 
 func (p *Publisher) UpdateAudio(u *livekit.UpdateLocalAudioTrack) {
 	pub := p.published[relay.TrackID(u.GetTrackSid())]
-	if pub == nil || pub.info.Type != livekit.TrackType_AUDIO || len(u.Features) > maxFeatures {
+	if pub == nil || pub.info.Type != livekit.TrackType_AUDIO {
 		p.p.Answer(u, livekit.RequestResponse_NOT_FOUND, "no such audio track")
+		return
+	}
+	if len(u.Features) > maxFeatures {
+		p.p.Answer(nil, livekit.RequestResponse_LIMIT_EXCEEDED, "too many audio features")
 		return
 	}
 	pub.info.Stereo, pub.info.DisableDtx = false, false
