@@ -30,6 +30,7 @@ type testNetwork struct {
 	mu     sync.Mutex // guards the fields below
 	queues map[[2]string][][]byte
 	cut    map[[2]string]bool // disconnected node pairs, stored in both directions
+	full   map[[2]string]bool // directions whose channel refuses messages although the link is up
 	now    time.Time
 	ahead  time.Duration
 }
@@ -78,6 +79,9 @@ func (f *clusterNode) Send(node, _ string, msg []byte) error {
 	if f.network.cut[pair] {
 		return errors.New("no session")
 	}
+	if f.network.full[pair] {
+		return errors.New("channel full")
+	}
 	f.network.queues[pair] = append(f.network.queues[pair], msg)
 	return nil
 }
@@ -98,7 +102,7 @@ var nodeNames = []string{"brest", "lyon", "paris"}
 
 func newTestCluster(t failer, engine *rtc.Engine) *testCluster {
 	l := &testCluster{
-		t: t, network: &testNetwork{queues: make(map[[2]string][][]byte), cut: make(map[[2]string]bool), now: time.Unix(1e9, 0)}, rooms: make(map[string]*Room),
+		t: t, network: &testNetwork{queues: make(map[[2]string][][]byte), cut: make(map[[2]string]bool), full: make(map[[2]string]bool), now: time.Unix(1e9, 0)}, rooms: make(map[string]*Room),
 		sids: make(map[string]string), sockets: make(map[string]*clientSocket), done: make(map[string]chan struct{}), observers: make(map[string]*clientSocket),
 	}
 	serving := make(map[string]*meshpb.NodeList)
@@ -196,6 +200,23 @@ func (l *testCluster) heal(a, b string) {
 		l.rooms[a].LinkChanged(b)
 		l.rooms[b].LinkChanged(a)
 		l.flush()
+	}
+}
+
+// fill makes the channel from one node to another refuse messages until drain is called.
+func (l *testCluster) fill(from, to string) {
+	l.network.mu.Lock()
+	defer l.network.mu.Unlock()
+	l.network.full[[2]string{from, to}] = true
+}
+
+// drain makes all channels accept messages again, and runs the tick on which the rooms notice it.
+func (l *testCluster) drain() {
+	l.network.mu.Lock()
+	clear(l.network.full)
+	l.network.mu.Unlock()
+	for _, r := range l.rooms {
+		_ = r.call(r.exchange.Tick)
 	}
 }
 
@@ -419,8 +440,8 @@ func TestVersionsAfterAbandonedTakeover(t *testing.T) {
 	}
 }
 
-// Participants join, resume on any node, replace each other and leave in random order, while messages are delayed and
-// links fail. In the end each identity must have one session on one node, and all nodes must agree.
+// Participants join, resume on any node, replace each other and leave in random order, while messages are delayed or
+// refused and links fail. In the end each identity must have one session on one node, and all nodes must agree.
 func TestSessionsConverge(t *testing.T) {
 	engine := testEngine(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -430,7 +451,7 @@ func TestSessionsConverge(t *testing.T) {
 		for i := range rapid.IntRange(1, 12).Draw(t, "steps") {
 			node := rapid.SampledFrom(nodeNames).Draw(t, "node")
 			who := rapid.SampledFrom([]string{"ann", "bob"}).Draw(t, "who")
-			switch rapid.SampledFrom([]string{"join", "resume", "token", "mute", "leave", "drop", "change", "deliver", "deliver", "rest", "pass", "cut", "heal", "gone"}).Draw(t, fmt.Sprint("step", i)) {
+			switch rapid.SampledFrom([]string{"join", "resume", "token", "mute", "leave", "drop", "change", "deliver", "deliver", "rest", "pass", "cut", "heal", "gone", "fill", "drain"}).Draw(t, fmt.Sprint("step", i)) {
 			case "join":
 				l.enter(node, who, nil)
 			case "resume":
@@ -469,6 +490,10 @@ func TestSessionsConverge(t *testing.T) {
 				}
 			case "heal":
 				l.heal(node, rapid.SampledFrom(nodeNames).Draw(t, "to"))
+			case "fill":
+				l.fill(node, rapid.SampledFrom(nodeNames).Draw(t, "to"))
+			case "drain":
+				l.drain()
 			case "deliver":
 				to := rapid.SampledFrom(nodeNames).Draw(t, "to")
 				for range rapid.IntRange(1, 5).Draw(t, "messages") {
@@ -481,6 +506,7 @@ func TestSessionsConverge(t *testing.T) {
 				l.heal(a, b)
 			}
 		}
+		l.drain()
 		l.settle()
 		l.network.advance(takeoverTimeout)
 		l.settle()

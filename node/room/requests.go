@@ -206,7 +206,7 @@ func (r *Room) Order(o *roompb.Order) (found bool) {
 			r.execute(o)
 			found = true
 		default:
-			found = r.exchange.Tell(m.Node, o)
+			found = r.exchange.Order(m.Node, o)
 		}
 	})
 	return found

@@ -189,8 +189,8 @@ func (e *Exchange) forward(f *roompb.Forward, lossy bool) {
 	}
 }
 
-// Tick runs the periodic acknowledgements and retransmissions, and greets nodes that gossip has discovered since the
-// last tick.
+// Tick runs the periodic acknowledgements, retransmissions and resynchronizations, and greets nodes that gossip has
+// discovered since the last tick.
 func (e *Exchange) Tick() {
 	now := e.node.Now()
 	e.greetUnknown()
@@ -199,6 +199,8 @@ func (e *Exchange) Tick() {
 			e.remove(node) // the node left and is not expected to return
 			continue
 		}
+		e.resync(p)
+		e.probeSilent(p, now)
 		e.acknowledge(p)
 		if p.out == nil {
 			continue

@@ -2,7 +2,8 @@
 //
 // Each node reports its own participants to every other node: first a snapshot, then a delta for each change, and
 // periodic digests to detect lost deltas. Package roster merges the reports. Reliable data is queued until the other
-// node acknowledges it, and is relayed through an intermediate node while the direct link is down (data.go). Unless
+// node acknowledges it, and is relayed through an intermediate node while the direct link is down (data.go). If a link
+// refuses a message because its channel is full, the two nodes resynchronize once it drains (resync.go). Unless
 // documented otherwise, all functions must be called from the room's loop.
 package exchange
 
@@ -25,7 +26,8 @@ import (
 // Node is the interface through which a room's components use their node.
 type Node interface {
 	Self() string
-	// Send queues a message on the ordered channel of a link. It never blocks.
+	// Send queues a message on the ordered channel of a link. It never blocks. It fails if there is no link, or if the
+	// channel is full, in which case the link stays up.
 	Send(node, channel string, msg []byte) error
 	// Offer queues a best-effort message. Newer messages may displace older ones. It never blocks.
 	Offer(node, channel string, msg []byte) error
@@ -45,7 +47,7 @@ type Room interface {
 	Deliver(d *roompb.Data)
 	// Message is called for messages that are neither roster reports nor data packets.
 	Message(node string, m *roompb.RoomMessage)
-	// Renewed is called when the link session to a node has, or may have, been re-established.
+	// Renewed is called when the link session to a node has, or may have, been re-established, or has lost messages.
 	Renewed(node string)
 	// Forget discards the state that a node reported, other than its roster entries.
 	Forget(node string)
@@ -84,6 +86,7 @@ type peer struct {
 	synced bool // it was sent a snapshot on the current link session, so it can receive deltas
 	placed bool // listed in the placement record, rather than self-announced
 	reliableData
+	resyncState
 }
 
 // New returns the exchange for a room that has no local participants yet. Call Place to start it.
@@ -135,7 +138,7 @@ func (e *Exchange) sendSnapshot(p *peer) {
 	p.synced = true
 	report := &roompb.Roster{Version: e.version, Members: e.room.Members()}
 	e.Tell(p.node, &roompb.RoomMessage{Body: &roompb.RoomMessage_Snapshot{Snapshot: report}})
-	if !again {
+	if !again && p.synced {
 		e.renew(p)
 	}
 }
@@ -202,15 +205,16 @@ func (e *Exchange) TellAll(body proto.Message) {
 	}
 }
 
-// send sends an encoded message. After an error, the next link session starts with a new snapshot.
-func (e *Exchange) send(p *peer, b []byte, err error) {
+// send sends an encoded message. After an error, the peer receives no deltas until it has been sent a new snapshot.
+func (e *Exchange) send(p *peer, b []byte, err error) (sent bool) {
 	if err == nil {
 		err = e.node.Send(p.node, Channel(e.name), b)
 	}
 	if err != nil {
-		p.synced = false
+		p.synced, p.missed = false, true
 		e.log.Debug("room message not sent", "peer", p.node, "err", err)
 	}
+	return err == nil
 }
 
 func (e *Exchange) encode(body proto.Message) ([]byte, error) {
@@ -228,7 +232,7 @@ func (e *Exchange) Concerns(m *roompb.RoomMessage) bool { return instanceOf(m) =
 
 func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 	if m.GetNotServed() != nil {
-		delete(e.asked, node)
+		e.handleNotServed(node)
 		return
 	}
 	if !e.Concerns(m) && !e.handleOtherInstance(node, m) {
@@ -238,6 +242,7 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 	if p == nil {
 		return
 	}
+	p.lastReceived = e.node.Now()
 	switch b := m.Body.(type) {
 	case *roompb.RoomMessage_Snapshot:
 		e.report(node, e.roster.Snapshot, b.Snapshot)

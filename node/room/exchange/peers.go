@@ -41,7 +41,7 @@ func (e *Exchange) Linked(node string) {
 		}
 		return
 	}
-	p.synced = false
+	p.synced, p.resyncState = false, resyncState{lastReceived: e.node.Now()}
 	e.renew(p)
 	if e.node.Linked(node) {
 		e.greet(p)
