@@ -24,8 +24,8 @@ type channels struct {
 	in     map[string]chan struct{} // closed once the newest stream with that name has been read to EOF
 	bytes  int                      // bytes queued or being written, across all channels
 	closed bool                     // prevents new writers from starting
-	// written is closed when the next batch has been written on any channel. It is nil unless SendWait is blocked.
-	written chan struct{}
+	// freed is closed when a batch has been written or a channel has been closed. It is nil unless SendWait is blocked.
+	freed chan struct{}
 }
 
 const (
@@ -38,6 +38,9 @@ const (
 	// waitWindowSize is the number of bytes that SendWait queues on a channel. It only has to keep the channel's writer
 	// busy: data in flight is held by QUIC and does not count.
 	waitWindowSize = 256 << 10
+	// reserveSize is the part of channelsBytes that only channels with less than waitWindowSize queued may use, so that
+	// flooded channels do not block the others.
+	reserveSize = channelsBytes / 4
 )
 
 // channel is one ordered channel to the peer. Its first message opens the QUIC stream.
@@ -55,23 +58,24 @@ type channel struct {
 // on a channel are delivered in order and exactly once. A new session starts with empty channels, so callers should
 // send snapshots when Handler.Up is called.
 //
-// Send returns ErrFull and ends the session if the peer has left 8 MB or 4,096 messages unread on one channel, or 64 MB
-// across all channels. Dropping a message would leave the peer permanently inconsistent, whereas a new session
-// resynchronizes it with snapshots.
+// Send refuses the message with ErrFull if the peer has left 8 MB or 4,096 messages unread on the channel, or if the
+// session's budget for all channels is used up. The session stays up and later messages may be accepted, so the caller
+// must retry or resynchronize with the peer.
 func (s *Session) Send(name string, msg []byte) error {
 	cs := &s.channels
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	c, err := cs.use(name, len(msg), maxMessage)
-	if err != nil {
-		return err
+	if err == nil && !cs.fits(c, len(msg)) {
+		err = ErrFull
 	}
-	if !cs.fits(c, len(msg)) {
-		s.end(ErrFull)
-		return ErrFull
+	switch {
+	case err == nil:
+		cs.enqueue(c, msg)
+	case errors.Is(err, ErrFull):
+		s.counters.channelFull.Add(1)
 	}
-	cs.enqueue(c, msg)
-	return nil
+	return err
 }
 
 // SendWait is Send for bulk transfers. It blocks until the message fits into the channel's window of 256 kB, or until
@@ -79,12 +83,12 @@ func (s *Session) Send(name string, msg []byte) error {
 // arrived. SendWait returns ErrClosed when the session ends, and ctx.Err() when ctx is done.
 func (s *Session) SendWait(ctx context.Context, name string, msg []byte) error {
 	for ctx.Err() == nil {
-		written, err := s.channels.enqueueInWindow(name, msg)
-		if written == nil {
+		freed, err := s.channels.enqueueInWindow(name, msg)
+		if freed == nil {
 			return err
 		}
 		select {
-		case <-written:
+		case <-freed:
 		case <-ctx.Done():
 		case <-s.ctx.Done():
 		}
@@ -93,30 +97,42 @@ func (s *Session) SendWait(ctx context.Context, name string, msg []byte) error {
 }
 
 // enqueueInWindow queues a message for SendWait. If there is no room, it returns a channel that signals when to retry.
-func (cs *channels) enqueueInWindow(name string, msg []byte) (written <-chan struct{}, err error) {
+func (cs *channels) enqueueInWindow(name string, msg []byte) (freed <-chan struct{}, err error) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	c, err := cs.use(name, len(msg), maxMessage)
-	if err != nil {
+	if err != nil && !errors.Is(err, ErrFull) {
 		return nil, err
 	}
-	if cs.fits(c, len(msg)) && (c.bytes == 0 || c.bytes+len(msg) <= waitWindowSize) {
+	if err == nil && cs.fits(c, len(msg)) && (c.bytes == 0 || c.bytes+len(msg) <= waitWindowSize) {
 		cs.enqueue(c, msg)
 		return nil, nil
 	}
-	if cs.written == nil {
-		cs.written = make(chan struct{})
+	if cs.freed == nil {
+		cs.freed = make(chan struct{})
 	}
-	return cs.written, nil
+	return cs.freed, nil
 }
 
 // fits reports whether a message stays within the limits of its channel and of the session.
 func (cs *channels) fits(c *channel, size int) bool {
-	return len(c.pending) < channelQueue && c.bytes+size <= channelBytes && cs.bytes+size <= channelsBytes
+	budget := channelsBytes
+	if c.bytes >= waitWindowSize {
+		budget -= reserveSize
+	}
+	return len(c.pending) < channelQueue && c.bytes+size <= channelBytes && cs.bytes+size <= budget
+}
+
+// wakeSenders makes blocked SendWait calls retry.
+func (cs *channels) wakeSenders() {
+	if cs.freed != nil {
+		close(cs.freed)
+		cs.freed = nil
+	}
 }
 
 // Offer is a best-effort version of Send: if the peer reads too slowly, the channel's oldest messages are dropped and
-// counted, and the session stays up. Send and Offer must not be mixed on the same channel.
+// counted. Send and Offer must not be mixed on the same channel.
 func (s *Session) Offer(name string, msg []byte) error {
 	cs := &s.channels
 	cs.mu.Lock()
@@ -178,10 +194,7 @@ func (cs *channels) writePending(c *channel) {
 		cs.account(c, c.pendingBytes-c.bytes) // the previous batch has been written
 		batch := c.pending
 		c.pending, c.pendingBytes, c.writing = nil, 0, len(batch) > 0
-		if cs.written != nil {
-			close(cs.written)
-			cs.written = nil
-		}
+		cs.wakeSenders()
 		cs.mu.Unlock()
 		if len(batch) == 0 {
 			return
@@ -224,6 +237,7 @@ func (cs *channels) closeIdle(now int64) {
 			continue
 		}
 		delete(cs.out, name)
+		cs.wakeSenders()
 		if c.stream != nil {
 			_ = c.stream.Close() // fails only if the session ends, which closes all streams
 		}

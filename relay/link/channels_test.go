@@ -3,10 +3,14 @@ package link
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maille/relay"
 )
 
 // Sessions outlive rooms, so a session must be able to use more than maxChannels channel names over its lifetime. A
@@ -105,4 +109,94 @@ func TestSendWaitBlocksWhileThePeerIsNotReading(t *testing.T) {
 			t.Error("after the session ended:", err)
 		}
 	})
+}
+
+func TestFullChannelRefusesMessagesUntilItDrains(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, conditions{Delay: 20 * ms})
+		defer p.stop()
+		sa, _ := p.sessions(t)
+		var accepted []string
+		for i := range 3 * channelQueue {
+			if err := sa.Send("x", []byte(strconv.Itoa(i))); err == nil {
+				accepted = append(accepted, strconv.Itoa(i))
+			} else if !errors.Is(err, ErrFull) {
+				t.Fatal(err)
+			}
+		}
+		if got, want := sa.Stats().Drops["channel_full"], 3*channelQueue-len(accepted); got == 0 || int(got) != want {
+			t.Errorf("%d drops counted, %d messages refused", got, want)
+		}
+		settle(2 * time.Second)
+		if err := sa.Send("x", []byte("last")); err != nil {
+			t.Fatal(err)
+		}
+		settle(time.Second)
+		if got := p.b.received("x"); !slices.Equal(got, append(accepted, "last")) {
+			t.Errorf("received %d messages, want the %d accepted ones in order", len(got), len(accepted)+1)
+		}
+	})
+}
+
+// The peer's handler blocks on some channels while far more than the session's budget is offered to them.
+func TestStalledChannelsAffectNeitherMediaNorOtherChannels(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		stalled int
+		way     func(*Config)
+	}{
+		{"one, direct", 1, func(*Config) {}},
+		{"ten, direct", 10, func(*Config) {}},
+		{"one, in QUIC", 1, inQUIC},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := newPair(t, conditions{Delay: 10 * ms}, c.way)
+				defer p.stop()
+				sa, sb := p.sessions(t)
+				origin, here := p.track("TR_v", relay.Video)
+				defer origin.Close()
+				defer here.Close()
+				video := new(result)
+				here.Attach(&meter{mu: new(sync.Mutex), r: video, end: relay.Never}, relay.AllLayers)
+				sb.Pull(TrackRef{Room: "r", ID: "TR_v"}, here)
+				settle(200 * ms)
+
+				var names []string
+				for i := range c.stalled {
+					names = append(names, "flooded/"+strconv.Itoa(i))
+				}
+				p.b.stall(names...)
+				const rounds = 3 * channelsBytes / (1 << 20)
+				flood, other := make([]byte, 1<<20), make([]byte, 2<<10)
+				for i := range rounds {
+					if err := sa.Send(names[i%len(names)], flood); err != nil && !errors.Is(err, ErrFull) {
+						t.Fatal(err)
+					}
+					if err := sa.Send("other", other); err != nil {
+						t.Fatalf("other channel, message %d: %v", i, err)
+					}
+					pk := fill(uint16(i+1), 1000)
+					stamp(pk)
+					video.sent++
+					origin.Push(pk)
+					settle(20 * ms)
+				}
+				settle(time.Second)
+
+				if _, downs := p.a.counts(); downs != 0 {
+					t.Error("the session ended")
+				}
+				if slices.Sort(video.delay); video.share() < 1 || video.at(1) > 50*ms {
+					t.Errorf("video: %v", video)
+				}
+				if got := len(p.b.received("other")); got != rounds {
+					t.Errorf("other channel: %d of %d messages arrived", got, rounds)
+				}
+				if got := sa.Stats().Drops["channel_full"]; got < rounds/2 {
+					t.Errorf("%d drops counted", got)
+				}
+			})
+		})
+	}
 }

@@ -10,25 +10,23 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// sendControl queues a control message. Control messages must not be lost, so the session ends if the queue is full
-// because the peer has stopped reading.
-func (s *Session) sendControl(c *linkpb.Control) {
-	select {
-	case s.control <- c:
-	default:
-		s.end(ErrFull)
-	}
-}
-
+// writeControl writes the queued control messages until the session ends.
 func (s *Session) writeControl() {
 	for {
 		select {
 		case <-s.ctx.Done():
 			return
-		case c := <-s.control:
-			if err := writeMessage(s.stream, c); err != nil {
-				s.fail(err)
-				return
+		case <-s.control.ready:
+		}
+		for slots, ok := s.control.pop(); ok; slots, ok = s.control.pop() {
+			for _, c := range slots {
+				if c == nil {
+					continue
+				}
+				if err := writeMessage(s.stream, c); err != nil {
+					s.fail(err)
+					return
+				}
 			}
 		}
 	}

@@ -25,6 +25,9 @@
 // limit, the datagram size, the redundancy of audio (audiocopies.go) and of repairs (repeatedrepairs.go), and the set
 // of layers that it sends (shed.go).
 //
+// A peer that reads slowly never ends a session. A full channel refuses further messages or blocks its sender
+// (channels.go), and control messages are coalesced per stream (controlqueue.go).
+//
 // An endpoint runs one goroutine that accepts connections and one for each peer that it dials. A session runs the
 // goroutines started by Session.run, one per ordered channel in each direction, one per room whose tracks are being
 // opened, and one for the media connection of a legacy peer. All of them exit before Handler.Down is called.
@@ -60,7 +63,6 @@ const (
 	channelBytes       = 8 << 20
 	channelsBytes      = 64 << 20 // total across all channels of a session
 	channelQueue       = 4096     // messages
-	maxControlQueue    = 8192     // messages; fits a demand, a clock pair and a keyframe request per stream of a large room
 	handshakeTimeout   = 5 * time.Second
 )
 

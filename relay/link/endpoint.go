@@ -54,20 +54,25 @@ const (
 	// smallDatagram is the largest datagram that quic-go fits into a packet. quic-go reserves 37 bytes of overhead,
 	// enough for a maximum-length connection ID.
 	smallDatagram = smallPacket - 37
+	// connectionWindowSize is QUIC's flow control window for all streams together. A channel whose handler is blocked
+	// occupies its stream's window, between 512 kB and maxMessage. quic-go's initial 768 kB would let two such channels
+	// block all the others and the control stream.
+	connectionWindowSize = 8 * maxMessage
 )
 
 func quicConfig() *quic.Config {
 	return &quic.Config{
-		EnableDatagrams:            true,
-		InitialPacketSize:          smallPacket,
-		DisablePathMTUDiscovery:    true,
-		HandshakeIdleTimeout:       handshakeTimeout,
-		MaxIdleTimeout:             10 * time.Second,
-		KeepAlivePeriod:            2 * time.Second,
-		MaxIncomingStreams:         2, // the control stream, plus a second stream that is refused
-		MaxIncomingUniStreams:      maxChannels,
-		MaxStreamReceiveWindow:     maxMessage,
-		MaxConnectionReceiveWindow: 4 * maxMessage,
+		EnableDatagrams:                true,
+		InitialPacketSize:              smallPacket,
+		DisablePathMTUDiscovery:        true,
+		HandshakeIdleTimeout:           handshakeTimeout,
+		MaxIdleTimeout:                 10 * time.Second,
+		KeepAlivePeriod:                2 * time.Second,
+		MaxIncomingStreams:             2, // the control stream, plus a second stream that is refused
+		MaxIncomingUniStreams:          maxChannels,
+		MaxStreamReceiveWindow:         maxMessage,
+		InitialConnectionReceiveWindow: connectionWindowSize,
+		MaxConnectionReceiveWindow:     connectionWindowSize,
 	}
 }
 

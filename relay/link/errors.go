@@ -13,16 +13,21 @@ var (
 	ErrDied      = errors.New("link: peer is down: no reply to probes after a connection reset")
 	ErrReplaced  = errors.New("link: replaced by a newer session")
 	ErrForgotten = errors.New("link: peer removed")
-	// ErrFull ends a session whose peer reads too slowly. Dropping a message instead would leave the peer inconsistent,
-	// and only the snapshots sent on a new session can fix that.
-	ErrFull      = errors.New("link: send queue full: peer is not reading fast enough")
 	ErrProtocol  = errors.New("link: protocol violation")
 	errNoNumbers = errors.New("link: datagram numbers exhausted")
-	ErrTooLarge  = errors.New("link: message too large")
+	// errIDInUse ends a session whose ID has the same low 32 bits as another session's, because direct datagrams carry
+	// only those bits.
+	errIDInUse = errors.New("link: session ID is in use by another session; reconnecting with a new ID")
 	// ErrRefused ends an upstream that the peer refused. It is wrapped in an error that includes the reason.
 	ErrRefused = errors.New("link: refused by peer")
 	// ErrEnded ends an upstream whose track has ended on the peer.
 	ErrEnded = errors.New("link: track ended")
+)
+
+// Reasons why a channel refuses a message. The session stays up.
+var (
+	ErrFull     = errors.New("link: send queue full: peer is not reading fast enough")
+	ErrTooLarge = errors.New("link: message too large")
 )
 
 // Orderly reports whether an error passed to Handler.Down means that the session was ended deliberately: a node shut

@@ -303,7 +303,7 @@ func (e *Endpoint) runDialed(ctx context.Context, name string, id uint64, g peer
 		return
 	}
 	if s.direct != nil && !e.registerDirect(s) {
-		s.end(errNoNumbers) // the next session gets a different ID
+		s.end(errIDInUse)
 	}
 	stop := context.AfterFunc(ctx, func() { s.end(ErrForgotten) })
 	defer stop()

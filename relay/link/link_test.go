@@ -354,24 +354,3 @@ func TestSecondSessionReplacesTheFirst(t *testing.T) {
 		n.Close()
 	})
 }
-
-func TestFullChannelEndsSession(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p := newPair(t, conditions{Delay: 20 * ms})
-		defer p.stop()
-		sa, _ := p.sessions(t)
-		var err error
-		for range 3 * channelQueue {
-			if err = sa.Send("x", []byte("m")); err != nil {
-				break
-			}
-		}
-		if !errors.Is(err, ErrFull) {
-			t.Fatal(err)
-		}
-		settle(2 * time.Second)
-		if ups, downs := p.a.counts(); ups != 2 || downs != 1 {
-			t.Errorf("%d ups, %d downs; want a new session", ups, downs)
-		}
-	})
-}

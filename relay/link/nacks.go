@@ -59,6 +59,6 @@ func (u *Upstream) forwardNACKs(encoding uint8, c *repair.Chain) {
 	}
 	w.seqs[encoding] = keep
 	if len(m.Seqs) > 0 {
-		u.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Resend{Resend: m}})
+		u.s.control.add(&linkpb.Control{Body: &linkpb.Control_Resend{Resend: m}})
 	}
 }

@@ -131,8 +131,8 @@ func TestNACKsAreForwardedWhenTheLinkGivesUp(t *testing.T) {
 	u := &Upstream{s: s, track: here, done: make(chan struct{})}
 	forwarded := func(chain *repair.Chain) (out []uint32) {
 		u.forwardNACKs(1, chain)
-		for len(s.control) > 0 {
-			out = append(out, (<-s.control).GetResend().Seqs...)
+		for _, c := range drain(&s.control) {
+			out = append(out, c.GetResend().Seqs...)
 		}
 		return out
 	}

@@ -71,7 +71,7 @@ func (o *outStream) Push(p *relay.Packet) {
 
 // Clock implements relay.Sink.
 func (o *outStream) Clock(c relay.Clock) {
-	o.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Clock{Clock: &linkpb.Clock{
+	o.s.control.add(&linkpb.Control{Body: &linkpb.Control_Clock{Clock: &linkpb.Clock{
 		Handle: uint32(o.handle), Spatial: uint32(c.Spatial), Ntp: c.NTP, Rtp: c.RTP,
 	}}})
 }
@@ -79,7 +79,7 @@ func (o *outStream) Clock(c relay.Clock) {
 // Close implements relay.Sink. It notifies the peer that the track has ended.
 func (o *outStream) Close() {
 	if o.close() {
-		o.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Ended{Ended: &linkpb.Ended{Handle: uint32(o.handle)}}})
+		o.s.control.add(&linkpb.Control{Body: &linkpb.Control_Ended{Ended: &linkpb.Ended{Handle: uint32(o.handle)}}})
 	}
 }
 

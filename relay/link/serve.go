@@ -3,6 +3,7 @@ package link
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"maille/relay"
 
@@ -89,9 +90,11 @@ func (t *outgoingStreams) demand(d *linkpb.Demand) error {
 	op := &opening{handle: uint16(d.Handle), ref: TrackRef{Room: d.Track.Room, ID: relay.TrackID(d.Track.Id)}, waiting: w}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch {
-	case d.Handle > 0xffff || t.opening[op.handle] != nil || t.byHandle[op.handle] != nil:
+	if d.Handle > 0xffff || t.opening[op.handle] != nil || t.byHandle[op.handle] != nil {
 		return fmt.Errorf("%w: handle %d is in use or invalid", ErrProtocol, d.Handle)
+	}
+	t.s.control.reuse(op.handle)
+	switch {
 	case op.ref.ID == "" || len(op.ref.ID) > maxName || len(op.ref.Room) > maxName:
 		t.refuse(op.handle, errName)
 		return nil
@@ -142,10 +145,10 @@ func (t *outgoingStreams) openAll(room string) {
 // refuse notifies the peer that its request for a track was refused, and counts the refusal.
 func (t *outgoingStreams) refuse(handle uint16, err error) {
 	why := err.Error()
-	why = why[:min(len(why), maxReason)]
+	why = strings.ToValidUTF8(why[:min(len(why), maxReason)], "") // a split rune would fail to marshal and end the session
 	t.s.counters.refusedPulls.Add(1)
 	t.refusedTracks.count(why)
-	t.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Refused{Refused: &linkpb.Refused{Handle: uint32(handle), Reason: why}}})
+	t.s.control.add(&linkpb.Control{Body: &linkpb.Control_Refused{Refused: &linkpb.Refused{Handle: uint32(handle), Reason: why}}})
 }
 
 var (
@@ -170,7 +173,7 @@ func (t *outgoingStreams) open(op *opening) (*outStream, error) {
 	if full {
 		return nil, errTooMany
 	}
-	t.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Opened{Opened: &linkpb.Opened{Handle: uint32(op.handle)}}})
+	t.s.control.add(&linkpb.Control{Body: &linkpb.Control_Opened{Opened: &linkpb.Opened{Handle: uint32(op.handle)}}})
 	for enc := range uint8(relay.MaxSpatial) {
 		if c, ok := track.LastClock(enc); ok {
 			o.Clock(c)
@@ -211,10 +214,7 @@ func (s *Session) Revoke(id relay.TrackID) {
 func (s *Session) sendStats() {
 	for _, o := range s.outgoing.all() {
 		stats := &linkpb.TrackStats{Handle: uint32(o.handle), Packets: o.packets.Load(), Bytes: o.bytes.Load(), Shed: o.dropped.Load()}
-		select {
-		case s.control <- &linkpb.Control{Body: &linkpb.Control_Stats{Stats: stats}}:
-		default: // skip; stats are sent again soon
-		}
+		s.control.add(&linkpb.Control{Body: &linkpb.Control_Stats{Stats: stats}})
 	}
 	for _, u := range s.incoming.all() {
 		u.reportWatchers()

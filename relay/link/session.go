@@ -13,8 +13,6 @@ import (
 	"maille/relay"
 	"maille/relay/link/path"
 	"maille/relay/wire"
-
-	linkpb "maille/proto/link"
 )
 
 // Session is a live connection to one peer. No state carries over from one session to the next.
@@ -28,7 +26,7 @@ type Session struct {
 	conn    *quic.Conn // the control connection
 	frames  datagramFrames
 	stream  *quic.Stream
-	control chan *linkpb.Control // messages waiting to be written to stream
+	control controlQueue // messages waiting to be written to stream
 
 	ctx    context.Context // canceled when the session ends, with the reason as its cause
 	cancel context.CancelCauseFunc
@@ -80,7 +78,7 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 // init initializes the session's components.
 func (s *Session) init() {
 	s.frames.init(s, s.conn)
-	s.control = make(chan *linkpb.Control, maxControlQueue)
+	s.control.init()
 	s.queue.init()
 	s.channels.s, s.channels.out, s.channels.in = s, make(map[string]*channel), make(map[string]chan struct{})
 	s.outgoing.init(s)

@@ -152,7 +152,7 @@ func TestEncryptedPayloadsArriveUnchanged(t *testing.T) {
 	}
 }
 
-// If a peer reads none of its many channels, the session ends before their combined queues use too much memory.
+// If a peer reads none of its many channels, Send refuses messages before their combined queues use too much memory.
 func TestTotalChannelBytesAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t)

@@ -18,6 +18,7 @@ type counters struct {
 	refusedPulls   atomic.Uint64
 	excess         atomic.Uint64
 	offersLost     atomic.Uint64
+	channelFull    atomic.Uint64
 	demand         atomic.Uint64 // bytes per second, stored as math.Float64bits
 	drops          relay.Drops
 }
@@ -55,7 +56,7 @@ type Stats struct {
 	RefusedPulls uint64
 	Refusals     map[string]uint64
 	// Drops counts dropped packets by relay.Drop reason. It covers both outgoing packets (queue_full, shed, send,
-	// too_large) and incoming ones.
+	// too_large) and incoming ones. The additional reason channel_full counts messages that Send refused with ErrFull.
 	Drops   map[string]uint64
 	Streams []StreamStats
 }
@@ -95,6 +96,9 @@ func (s *Session) Stats() Stats {
 		Excess: c.excess.Load(), OffersLost: c.offersLost.Load(), Refusals: s.outgoing.refusedTracks.snapshot(),
 		Answered: c.answered.Load(), RepairsLate: c.lateRepairs.Load(), Demand: math.Float64frombits(c.demand.Load()),
 		Doubled: c.audioCopies.Load(), Drops: c.drops.Snapshot(),
+	}
+	if n := c.channelFull.Load(); n > 0 {
+		st.Drops["channel_full"] = n
 	}
 	st.Loss, st.Queue, st.Cap = s.sent.State()
 	for _, o := range s.outgoing.all() {

@@ -76,7 +76,7 @@ func (s *Session) Pull(ref TrackRef, into *track.Track) *Upstream {
 		u.finish(err)
 		return u
 	}
-	s.sendControl(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
+	s.control.add(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
 		Handle: uint32(u.handle), Track: ref.message(s.endpoint.cfg.Self),
 	}}})
 	into.SetSource(u)
@@ -121,7 +121,7 @@ func (u *Upstream) reportWatchers() {
 func (u *Upstream) sendDemand(layers relay.LayerSet, watchers int) {
 	if u.err == nil {
 		u.layers, u.reportedWatchers = layers, watchers
-		u.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
+		u.s.control.add(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
 			Handle: uint32(u.handle), Layers: uint32(layers), Watchers: uint32(watchers),
 		}}})
 	}
@@ -132,7 +132,7 @@ func (u *Upstream) Keyframe(spatial uint8) {
 	if u.Err() != nil {
 		return
 	}
-	u.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Keyframe{Keyframe: &linkpb.Keyframe{
+	u.s.control.add(&linkpb.Control{Body: &linkpb.Control_Keyframe{Keyframe: &linkpb.Keyframe{
 		Handle: uint32(u.handle), Spatial: uint32(spatial),
 	}}})
 }
@@ -141,7 +141,7 @@ func (u *Upstream) Keyframe(spatial uint8) {
 // the track's Push.
 func (u *Upstream) Close() {
 	if u.finish(ErrClosed) {
-		u.s.sendControl(&linkpb.Control{Body: &linkpb.Control_Closed{Closed: &linkpb.Closed{Handle: uint32(u.handle)}}})
+		u.s.control.add(&linkpb.Control{Body: &linkpb.Control_Closed{Closed: &linkpb.Closed{Handle: uint32(u.handle)}}})
 	}
 }
 
