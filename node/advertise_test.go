@@ -66,7 +66,7 @@ func (l offerHandler) Candidate(string, bool)     {}
 func candidates(t *testing.T, n *Node) (out []string) {
 	t.Helper()
 	l := offerHandler{offer: make(chan string, 1)}
-	p, err := n.engine.NewPeer(l, rtc.Options{Role: rtc.Downlink})
+	p, err := implementing[*mediaPorts](n.parts)[0].engine.NewPeer(l, rtc.Options{Role: rtc.Downlink})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,12 +93,12 @@ func TestNodeFollowsItsName(t *testing.T) {
 		d := new(dns)
 		late := time.AfterFunc(10*time.Minute-time.Second, func() { d.set("10.0.0.1 2001:db8::1 127.0.1.1") })
 		defer late.Stop()
-		began := time.Now()
+		started := time.Now()
 		n, err := New(named(t, network.Host("node-paris", "paris", "10.0.0.1"), d, &log))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if took := time.Since(began); took < 10*time.Minute || took > 10*time.Minute+lookupInterval {
+		if took := time.Since(started); took < 10*time.Minute || took > 10*time.Minute+lookupInterval {
 			t.Errorf("started after %s, the name resolves after 10m", took)
 		}
 		if lines := strings.Count(log.String(), "getent hosts paris.example.org"); lines != 10 {
@@ -138,9 +138,9 @@ func TestLoopbackNameIsRefused(t *testing.T) {
 		defer network.Close()
 		d := new(dns)
 		d.set("127.0.1.1")
-		var wrong *config.Error
+		var invalid *config.Error
 		_, err := New(named(t, network.Host("node-paris", "paris", "10.0.0.1"), d, new(bytes.Buffer)))
-		if !errors.As(err, &wrong) || !strings.Contains(err.Error(), `advertise "paris.example.org" is 127.0.1.1`) {
+		if !errors.As(err, &invalid) || !strings.Contains(err.Error(), `advertise "paris.example.org" resolves to 127.0.1.1`) {
 			t.Error(err)
 		}
 	})

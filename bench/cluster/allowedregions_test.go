@@ -95,11 +95,11 @@ func TestRoomStaysInItsRegions(t *testing.T) {
 		}
 		c.Kill("brest")
 		waitQuorumLoss()
-		refused("lyon", regionClaims("cabinet-1", "emil", ""), "try again")
-		refused("lyon", regionClaims("cabinet-4", "emil", ""), "try again")
-		refused("lyon", regionClaims("new", "emil", "paris"), "try again")
+		refused("lyon", regionClaims("cabinet-1", "emil", ""), "retry")
+		refused("lyon", regionClaims("cabinet-4", "emil", ""), "retry")
+		refused("lyon", regionClaims("new", "emil", "paris"), "retry")
 		on("lyon", regionClaims("new", "emil", "lyon"), "lyon")
-		refused("lyon", regionClaims("new", "fay", "paris"), "try again")
+		refused("lyon", regionClaims("new", "fay", "paris"), "retry")
 	})
 }
 

@@ -58,10 +58,11 @@ type Member struct {
 	CertsDir     string // the configured certificate directory, initially empty
 	// CPU is the CPU usage that the node reports, in percent. It is simulated because real CPU time is unrelated to
 	// virtual time.
-	CPU    atomic.Int32
-	killed atomic.Bool
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	CPU     atomic.Int32
+	options node.Options
+	killed  atomic.Bool
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup
 }
 
 // Start starts a node for each name ("paris", or "paris/2" for a second node in a region), with the given one-way
@@ -134,7 +135,15 @@ func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 		CPU: func() float64 { return float64(m.CPU.Load()) / 100 },
 	}
 	c.change(&o)
-	m.Node, err = node.New(o)
+	m.options = o
+	c.Restart(m)
+}
+
+// Restart starts a node that was stopped with Stop, with the same configuration and data directory.
+func (c *Cluster) Restart(m *Member) {
+	c.t.Helper()
+	var err error
+	m.Node, err = node.New(m.options)
 	check(c.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel

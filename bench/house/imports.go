@@ -31,6 +31,16 @@ type rule struct {
 	why  string
 }
 
+var (
+	// featurePackages are built from feature.Deps.
+	featurePackages = []string{
+		"maille/node/agent/...", "maille/node/audit/...", "maille/node/egress/...", "maille/node/sip/...", "maille/node/turn/...",
+		"maille/node/webhook/...", "maille/node/whip/...",
+	}
+	// corePackages need the real mesh.
+	corePackages = []string{"maille/node/admin", "maille/node/join", "maille/node/keys", "maille/node/rooms", "maille/node/telemetry"}
+)
+
 // rules allow imports in one direction only: cmd -> bench/load -> node -> {relay, placement, mesh, proto}.
 var rules = []rule{
 	{
@@ -97,6 +107,22 @@ var rules = []rule{
 		forbid: []string{"maille/cmd/...", "maille/bench/..."},
 		deep:   true,
 		why:    "node is embeddable and must not pull the command line or test tools into production",
+	},
+	{
+		from:   []string{"maille/node/..."},
+		forbid: []string{"maille/node"},
+		why:    "package node wires the parts together; a part gets what it needs from feature.Deps or from its Config",
+	},
+	{
+		from:   []string{"maille/node/cluster/...", "maille/node/store/...", "maille/node/api"},
+		forbid: append([]string{"maille/node/feature"}, featurePackages...),
+		deep:   true,
+		why:    "the cluster layer, the store and the API transport are below the features, which register with them",
+	},
+	{
+		from:   featurePackages,
+		forbid: corePackages,
+		why:    "a feature uses the node only through feature.Deps, so that it can be tested on the fake cluster",
 	},
 	{
 		from:   []string{"maille/node/room/..."},

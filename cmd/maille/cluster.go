@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"maille/node/admin/console"
 	"maille/node/config"
-	"maille/node/console"
 	"maille/placement/consensus"
 	"maille/placement/state"
 )

@@ -16,7 +16,7 @@ import (
 	"maille/node"
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/node/traces/export"
+	"maille/node/telemetry/traces/export"
 )
 
 // downTime is how long a node stays down after a user stops it from the meeting page.

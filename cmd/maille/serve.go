@@ -19,8 +19,8 @@ import (
 	"maille/mesh/identity"
 	"maille/node"
 	"maille/node/config"
-	"maille/node/obs"
-	"maille/node/traces/export"
+	"maille/node/telemetry"
+	"maille/node/telemetry/traces/export"
 )
 
 func serveCommand() *cobra.Command {
@@ -75,7 +75,7 @@ func loadConfig(file string, fs *pflag.FlagSet) (config.Config, error) {
 func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 	level := new(slog.LevelVar)
 	level.Set(cfg.Level())
-	log := obs.NewLogger(os.Stderr, level)
+	log := telemetry.NewLogger(os.Stderr, level)
 	id, err := identity.LoadRenewed(cfg.CertsDir, cfg.RenewedCert())
 	if err != nil {
 		return fmt.Errorf("%w\nto get a certificate, run `maille node token %[2]s` on the machine that holds the mesh's CA; for a new mesh, create a CA first:  maille cert ca --dir ca",

@@ -21,7 +21,7 @@ func TestPrintStatus(t *testing.T) {
 			{Name: "paris", Region: "paris", State: "serving", Raft: "voter", UptimeMs: 4_000_000, Signal: "wss://paris.example.org"},
 		},
 		Problems: []*adminpb.Problem{
-			{Urgent: true, Node: "marseille", Text: "is missing", Next: "start it again, or forget it with:  maille node remove marseille"},
+			{Urgent: true, Node: "marseille", Text: "is missing", Next: "restart it, or remove it with:  maille node remove marseille"},
 			{Text: "versions differ: v1 on paris; v2 on lyon"},
 		},
 		Rooms: []*adminpb.RoomStatus{{Name: "retro", Epoch: 8, Unrecorded: true}, {Name: "standup", Epoch: 7, Participants: 3, Serving: []*adminpb.Serving{{Region: "lyon", Nodes: []string{"lyon", "lyon-2"}}}}},
@@ -50,7 +50,7 @@ lyon       lyon       serving             leader    12     140      280     9.0m
 marseille  marseille  unknown (unseen)    nonvoter  0      0        0       -      0s    
 paris      paris      serving             voter     0      0        0       -      1h6m  wss://paris.example.org
   marseille: is missing
-    start it again, or forget it with:  maille node remove marseille
+    restart it, or remove it with:  maille node remove marseille
   versions differ: v1 on paris; v2 on lyon
 restart: NOT safe now: marseille is missing
 

@@ -8,7 +8,7 @@
 //  1. handler.go: Handler.ServeHTTP looks up the Method and verifies the token. Handler.serve decodes the request and
 //     checks the grants.
 //  2. rooms.go: rooms.forward sends the call to a node that serves the room, preferring the local node.
-//  3. node/api.go: roomsServer.Call finds the room on that node, and room/api.go: Room.Call executes the method on the
+//  3. node/rooms/calls.go: Service.callRoom finds the room on that node, and Room.Call executes the method on the
 //     room's event loop. If the participant is connected to a different node, it returns that node's name, and the call
 //     is forwarded there.
 //  4. handler.go: Handler.serve writes the response.

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/cluster"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -32,8 +33,8 @@ type Mesh interface {
 	SetMetadata(ctx context.Context, record *meshpb.Room, metadata string) (*meshpb.Room, error)
 	// Describe returns the client-facing description of a room, without participants.
 	Describe(record *meshpb.Room) *livekit.Room
-	// Call executes a method on the given node, which may be the local node. An *UnreachableError guarantees that the
-	// node did not start executing the method.
+	// Call executes a method on the given node, which may be the local node. A *cluster.UnreachableError
+	// guarantees that the node did not start executing the method.
 	Call(ctx context.Context, node string, c *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
 	// Hears reports whether node is the local node or has a live link to it.
 	Hears(node string) bool
@@ -234,7 +235,7 @@ func inRoom[In, Out any, Request interface {
 		out := Response(new(Out))
 		open, err := r.forward(ctx, record, name, request, out)
 		if err == nil && !open && name != "SendData" { // sending data to an empty room succeeds
-			err = status.Errorf(codes.NotFound, "participant does not exist: room %q is empty", record.Name)
+			err = errEmpty(record)
 		}
 		if name == "PerformRpc" && status.Code(err) == codes.DeadlineExceeded { // the caller's deadline expired
 			err = status.Error(codes.Aborted, "RpcError 1502: Response timeout")
@@ -258,7 +259,7 @@ func (r rooms) forward(ctx context.Context, record *meshpb.Room, method string, 
 		a, failed := r.callNode(ctx, node, &meshpb.RoomCall{Room: record.Name, Epoch: record.Epoch, Method: method}, request, answer)
 		code := status.Code(failed)
 		timedOut := ctx.Err() == nil && (code == codes.DeadlineExceeded || code == codes.Canceled)
-		_, down := errors.AsType[*UnreachableError](failed)
+		_, down := errors.AsType[*cluster.UnreachableError](failed)
 		switch {
 		case nodeFailed(failed) && ReadOnly(method):
 		case down:
@@ -282,6 +283,32 @@ func (r rooms) forward(ctx context.Context, record *meshpb.Room, method string, 
 	return false, err
 }
 
+// CallParticipant executes a method on the node that serves a participant of a room, following redirects.
+func CallParticipant(ctx context.Context, mesh Mesh, room, method string, request, answer proto.Message) error {
+	r := rooms{mesh}
+	record, err := r.record(room)
+	if err != nil {
+		return err
+	}
+	open, err := r.forward(ctx, record, method, request, answer)
+	if err == nil && !open {
+		return errEmpty(record)
+	}
+	return err
+}
+
+func errEmpty(record *meshpb.Room) error {
+	return status.Errorf(codes.NotFound, "participant does not exist: room %q is empty", record.Name)
+}
+
+// ServingNodes lists the nodes that serve a room, in the order in which to call them.
+func ServingNodes(mesh Mesh, record *meshpb.Room) []string { return rooms{mesh}.nodesOf(record) }
+
+func nodeFailed(err error) bool {
+	e, ok := errors.AsType[*cluster.UnreachableError](err)
+	return ok && e.Failed
+}
+
 // ReadOnly reports whether a room method leaves all state unchanged.
 func ReadOnly(method string) bool { return method == "ListParticipants" || method == "GetParticipant" }
 
@@ -291,7 +318,7 @@ func (r rooms) callNode(ctx context.Context, node string, c *meshpb.RoomCall, re
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	c.Request = b
-	if c.Method != "PerformRpc" && c.Method != TransferMethod { // these two methods wait for a client
+	if c.Method != "PerformRpc" && c.Method != "TransferSIPParticipant" { // these two methods wait for a client
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, nodeCallTimeout)
 		defer cancel()

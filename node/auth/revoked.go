@@ -10,7 +10,7 @@ import (
 
 // MaxRevocations limits the revocations stored on one node. It exceeds the number of participants that a cluster
 // removes within a token's lifetime. When the set is full, the revocation that expires first is evicted.
-const MaxRevocations = 10000
+const MaxRevocations = 100_000
 
 // Revocation invalidates the tokens for one identity and room that were issued at or before IssuedUntil. A token
 // without an issue time is invalid if it expires at or before ExpiresUntil. Tokens issued later remain valid, so a

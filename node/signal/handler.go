@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
-	"maille/node/traces"
+	"maille/node/telemetry/traces"
 	"maille/proto/livekit"
 )
 

@@ -1,0 +1,267 @@
+package admin
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"maille/mesh/view"
+	"maille/node/store"
+	adminpb "maille/proto/admin"
+)
+
+const (
+	// certificateWarning is how long before a certificate expires the status starts to warn.
+	certificateWarning = 30 * 24 * time.Hour
+	// lowDiskSize is the free space, in bytes, below which the status warns: a few hours of recordings.
+	lowDiskSize = 2 << 30
+	// highLoss is the packet loss on a link that is noticeable in a meeting, even though most of it is repaired.
+	highLoss = 0.05
+	// quotaWarning is the share of a store quota above which the status warns, so that there is time to clean up.
+	quotaWarning = 0.8
+)
+
+// addProblem adds a problem of a node, or of the cluster if node is empty. next is the suggested fix.
+type addProblem func(urgent bool, node, next, format string, args ...any)
+
+// problems lists what needs an operator's attention, urgent problems first.
+func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
+	var out []*adminpb.Problem
+	add := func(urgent bool, node, next, format string, args ...any) {
+		out = append(out, &adminpb.Problem{Urgent: urgent, Node: node, Next: next, Text: fmt.Sprintf(format, args...)})
+	}
+	if s.Closed {
+		add(true, "", "reopen one of them:  maille node undrain NODE", "no one can join: all running nodes are drained")
+	}
+	switch {
+	case s.Waiting != "":
+		add(true, "", s.WaitingHint, "%s has not joined a cluster yet: %s", s.Self, s.Waiting)
+	case !s.Quorum:
+		add(true, "", "start the missing voters; if their disks are lost, see:  maille cluster recover --help",
+			"the cluster has no leader: meetings continue, but new rooms are not recorded")
+	}
+	alone := isolated(s)
+	if alone {
+		add(true, s.Self, "check its network, that the gossip port (7946, TCP and UDP) is open, and that its gossip_keys match those of the other nodes",
+			"sees none of the other nodes")
+	}
+	members := slices.ContainsFunc(s.Nodes, func(n *adminpb.NodeStatus) bool { return n.Raft != "none" })
+	present := make(map[string]bool)
+	versions := make(map[string][]string)
+	for _, n := range s.Nodes {
+		if n.State == view.Left.String() {
+			continue
+		}
+		if n.Version != "" {
+			versions[n.Version] = append(versions[n.Version], n.Name)
+		}
+		switch {
+		case n.Stale && alone: // more likely this node is the one that is cut off
+			continue
+		case n.Stale:
+			add(true, n.Name, "restart it, or remove it with:  maille node remove "+n.Name, "is missing")
+			continue
+		case n.Silent:
+			add(true, n.Name, "check its machine and its log", "does not answer")
+			continue
+		case members && n.Raft == "none" && n.State == view.Serving.String():
+			add(false, n.Name, "if this persists, check TCP port 7884 between it and the leader",
+				"is unverified: it has not presented its certificate to the leader, and is assigned no participants")
+		case n.State == view.Draining.String():
+			add(false, n.Name, "when maintenance is done:  maille node undrain "+n.Name, "%s", drainText(n.Participants))
+		}
+		present[n.Name] = true
+		nodeProblems(n, s.AtMs, add)
+	}
+	linkProblems(s, present, add)
+	settingProblems(s, add)
+	keyProblems(s, add)
+	if len(versions) > 1 {
+		var each []string
+		for _, v := range slices.Sorted(maps.Keys(versions)) {
+			each = append(each, fmt.Sprintf("%s on %s", v, strings.Join(versions[v], ", ")))
+		}
+		add(false, "", "", "versions differ: %s", strings.Join(each, "; "))
+	}
+	slices.SortStableFunc(out, func(a, b *adminpb.Problem) int {
+		switch {
+		case a.Urgent == b.Urgent:
+			return 0
+		case a.Urgent:
+			return -1
+		}
+		return 1
+	})
+	return out
+}
+
+// allDrained reports whether every running node is draining, so that no one can join.
+func allDrained(nodes []*adminpb.NodeStatus) bool {
+	drained := false
+	for _, n := range nodes {
+		switch {
+		case n.Stale || n.Silent || n.State == view.Left.String():
+		case n.State == view.Draining.String():
+			drained = true
+		default:
+			return false
+		}
+	}
+	return drained
+}
+
+// isolated reports whether the answering node sees none of two or more other nodes.
+func isolated(s *adminpb.StatusResponse) bool {
+	others, stale := 0, 0
+	for _, n := range s.Nodes {
+		if n.Name != s.Self && n.State != view.Left.String() {
+			others++
+			if n.Stale {
+				stale++
+			}
+		}
+	}
+	return others > 1 && stale == others
+}
+
+func drainText(left uint32) string {
+	if left == 0 {
+		return "is drained: no participants are left"
+	}
+	return fmt.Sprintf("is draining: %d participants are left", left)
+}
+
+// nodeProblems adds problems with a node's certificate and disk.
+func nodeProblems(n *adminpb.NodeStatus, now int64, add addProblem) {
+	const renew = "renew all certificates, on the machine with the CA:  maille keys rotate certificates --ca ca"
+	switch left := time.Duration(n.CertExpiresMs-now) * time.Millisecond; {
+	case n.CertExpiresMs == 0 || left > certificateWarning:
+	case left <= 0:
+		add(true, n.Name, "renew it, on the machine with the CA:  maille node token "+n.Name, "its certificate has expired")
+	default:
+		add(false, n.Name, renew, "its certificate expires in %d days", left/(24*time.Hour))
+	}
+	if n.CertError != "" {
+		add(true, n.Name, "put the correct files in its certs_dir", "its new certificate cannot be used: %s", n.CertError)
+	}
+	switch {
+	case n.DiskError != "":
+		add(true, n.Name, "", "its data cannot be written: %s", n.DiskError)
+	case n.DiskFree != 0 && n.DiskFree < lowDiskSize:
+		add(false, n.Name, "", "has only %s free in its data directory", humanize.Bytes(n.DiskFree))
+	}
+}
+
+// keyProblems adds the keys in node.yaml that a command has overridden.
+func keyProblems(s *adminpb.StatusResponse, add addProblem) {
+	nodes := make(map[string][]string) // by conflict
+	for _, n := range s.Nodes {
+		for _, conflict := range n.KeyConflicts {
+			nodes[conflict] = append(nodes[conflict], n.Name)
+		}
+	}
+	for _, conflict := range slices.Sorted(maps.Keys(nodes)) {
+		id, _, _ := strings.Cut(conflict, " ")
+		add(false, "", "replace it there with a valid key, or restore it with:  maille keys add "+id,
+			"the API key %s on %s; the command takes precedence", conflict, strings.Join(nodes[conflict], ", "))
+	}
+}
+
+// settingProblems adds the settings that must be equal on all nodes but differ. Older releases do not report theirs.
+func settingProblems(s *adminpb.StatusResponse, add addProblem) {
+	names := make(map[string]map[string][]string) // of nodes, by setting and its hash
+	for _, n := range s.Nodes {
+		for key, hash := range n.Settings {
+			if names[key] == nil {
+				names[key] = make(map[string][]string)
+			}
+			names[key][hash] = append(names[key][hash], n.Name)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(names)) {
+		if len(names[key]) < 2 {
+			continue
+		}
+		var groups []string
+		for _, nodes := range names[key] {
+			groups = append(groups, strings.Join(nodes, ", "))
+		}
+		slices.Sort(groups)
+		add(key == "keys", "", "set the same value in every node.yaml, and restart the nodes one at a time",
+			"the nodes do not have the same %s: %s", key, strings.Join(groups, " versus "))
+	}
+}
+
+// linkProblems adds problems with links between nodes that are present. Both ends report a link, but it is listed once.
+func linkProblems(s *adminpb.StatusResponse, present map[string]bool, add addProblem) {
+	reported := make(map[[2]string]bool)
+	for _, l := range slices.Concat(s.Links, s.OtherLinks) {
+		pair := [2]string{min(l.Node, l.Peer), max(l.Node, l.Peer)}
+		if !present[l.Node] || !present[l.Peer] || reported[pair] {
+			continue
+		}
+		reported[pair] = true
+		switch {
+		case !l.Up:
+			add(true, "", "check UDP port 7883 between them", "no link between %s and %s: media is routed through a third node", pair[0], pair[1])
+		case l.EstimateBps > 0 && l.DemandBps > l.EstimateBps:
+			add(true, "", "", "the path from %s to %s carries %.0f of %.0f Mbit/s: participants receive less video", l.Node, l.Peer, l.EstimateBps/1e6, l.DemandBps/1e6)
+		case l.Loss > highLoss:
+			add(false, "", "", "the path between %s and %s loses %.0f%%; retransmission repairs most of it", pair[0], pair[1], l.Loss*100)
+		default:
+			reported[pair] = false // the other end may know more
+		}
+	}
+}
+
+// quotaProblems reports the store tables that are nearly full.
+func quotaProblems(tables []store.Usage) (out []*adminpb.Problem) {
+	for _, t := range tables {
+		used := max(float64(t.Entries)/float64(t.MaxEntries), float64(t.Bytes)/float64(t.MaxBytes))
+		if used > quotaWarning {
+			out = append(out, &adminpb.Problem{
+				Text: fmt.Sprintf("%s use %.0f%% of their quota: %d of %d entries, %s of %s",
+					t.Name, used*100, t.Entries, t.MaxEntries, humanize.IBytes(uint64(t.Bytes)), humanize.IBytes(uint64(t.MaxBytes))),
+				Next: "new entries are rejected at 100%; delete those that you no longer need, or wait for them to expire",
+			})
+		}
+	}
+	return out
+}
+
+// restartRisk returns why a node should not be restarted now, or "" if that is safe. The remaining voters must be a
+// majority. An empty name stands for any node, so none may have a problem.
+func restartRisk(s *adminpb.StatusResponse, name string) string {
+	if !s.Quorum {
+		return "the cluster has no leader"
+	}
+	voters := 0
+	for _, m := range s.Nodes {
+		switch {
+		case m.State == view.Left.String():
+			continue
+		case m.Name == name: // its own problems may be the reason for the restart
+		case m.Stale:
+			return m.Name + " is missing"
+		case m.Silent:
+			return m.Name + " does not answer"
+		case m.State != view.Serving.String():
+			return m.Name + " is " + m.State
+		case m.Raft == "none":
+			return m.Name + " is not yet a member"
+		case m.DiskError != "":
+			return "the disk of " + m.Name + " is failing"
+		}
+		if m.Raft == "leader" || m.Raft == "voter" {
+			voters++
+		}
+	}
+	if voters < 3 {
+		return fmt.Sprintf("with %d voters, none may be down; three voters tolerate one failure", voters)
+	}
+	return ""
+}

@@ -1,0 +1,78 @@
+package admin
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+
+	"google.golang.org/grpc"
+
+	"maille/mesh"
+	"maille/mesh/identity"
+	"maille/node/cluster"
+	"maille/node/config"
+	"maille/node/keys"
+	"maille/node/rooms"
+	"maille/node/store"
+	"maille/node/telemetry"
+	adminpb "maille/proto/admin"
+	"maille/proto/meshrpc"
+)
+
+// Config configures a Service.
+type Config struct {
+	Config   config.Config
+	Identity *identity.Identity
+	// Operator is the certificate with which commands are forwarded to other nodes. If it is nil, the one in
+	// Config.CertsDir is used.
+	Operator  *identity.Identity
+	Net       mesh.Net
+	Mesh      *cluster.Mesh
+	Store     *store.Store
+	Keyring   *keys.Keyring
+	Rooms     *rooms.Service
+	Telemetry *telemetry.Service
+	Drain     *Drain
+	// Problems are the features' sources of problems.
+	Problems []func() []*adminpb.Problem
+	// MeetingPage is the URL to which the console links. It may be empty.
+	MeetingPage string
+	Log         *slog.Logger
+	// LogLevel is the level of Log. It is nil if operators cannot change it.
+	LogLevel *slog.LevelVar
+}
+
+// Service implements meshrpc.AdminServer. Operators call it on the loopback admin port, or with their certificate on the
+// cluster port.
+type Service struct {
+	meshrpc.UnimplementedAdminServer
+	cfg   Config
+	self  string
+	mesh  *cluster.Mesh
+	local *grpc.Server    // serves the admin port
+	ctx   context.Context // canceled when the shutdown starts
+	leave context.CancelFunc
+
+	mu sync.Mutex // guards pendingKey
+	// pendingKey is the private key of the last certificate signing request.
+	pendingKey *identity.Request
+}
+
+// New returns a Service and registers it on the cluster port.
+func New(cfg Config) *Service {
+	s := &Service{cfg: cfg, self: cfg.Config.Name, mesh: cfg.Mesh, local: grpc.NewServer()}
+	s.ctx, s.leave = context.WithCancel(context.Background())
+	meshrpc.RegisterAdminServer(s.local, s)
+	meshrpc.RegisterAdminServer(cfg.Mesh, s)
+	return s
+}
+
+// Leave fails the readiness check and ends a running profile.
+func (s *Service) Leave() { s.leave() }
+
+// Close ends the gRPC calls on the admin port.
+func (s *Service) Close() error {
+	s.leave()
+	s.local.Stop()
+	return nil
+}

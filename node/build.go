@@ -1,0 +1,219 @@
+package node
+
+import (
+	"log/slog"
+	"net/http"
+	"path/filepath"
+	"sync/atomic"
+
+	"maille/node/admin"
+	"maille/node/api"
+	"maille/node/audit"
+	"maille/node/cluster"
+	"maille/node/feature"
+	"maille/node/guard"
+	"maille/node/join"
+	"maille/node/keys"
+	"maille/node/room"
+	"maille/node/rooms"
+	"maille/node/rtc"
+	"maille/node/store"
+	"maille/node/telemetry"
+	"maille/node/telemetry/metrics"
+	"maille/node/telemetry/traces"
+	"maille/node/telemetry/traces/export"
+	"maille/node/turn"
+	"maille/node/whip"
+	adminpb "maille/proto/admin"
+	"maille/proto/livekit"
+)
+
+// build creates the parts of a node. A part may use those above it, and is closed before them.
+func (b *builder) build() (*Node, error) {
+	if err := b.buildCore(); err != nil {
+		return nil, err
+	}
+
+	b.shared = add(b, b.oldShared)
+
+	auditLog := add(b, audit.New)
+
+	webhooks := add(b, b.oldWebhook)
+
+	b.keep(onClose(func() { b.leaving.Store(true) })) // after egress, whose last warnings matter
+
+	add(b, b.oldEgress)
+
+	agents := add(b, b.oldAgent)
+
+	phone := add(b, b.oldSIP)
+
+	if b.err != nil {
+		return nil, b.err
+	}
+	b.sources.Audit, b.sources.Webhooks = auditLog.Stats, webhooks.Stats
+	if c := b.opts.Config.SIP; c.Port != 0 || c.TLS != 0 {
+		b.sources.Phone = phone.Stats
+	}
+	n, err := b.buildFrontend(auditLog, agents.RoomOf)
+	if err != nil {
+		return nil, err
+	}
+	return n, b.mesh.Start(b.keyring.InitialGossipKeys())
+}
+
+// builder holds what the parts of a node need from each other while they are being built.
+type builder struct {
+	opts    Options
+	log     *slog.Logger
+	leaving atomic.Bool // demotes warnings, because broken connections are expected during a shutdown
+	parts   parts
+	err     error // the first error of add
+
+	// buildCore sets these.
+	tracer      *export.Tracer
+	mesh        *cluster.Mesh
+	keyring     *keys.Keyring
+	revocations *keys.Revocations
+	rooms       *rooms.Service
+	deps        feature.Deps
+
+	// The parts contribute to these.
+	sources  metrics.Sources
+	methods  []map[string]api.Method
+	problems []func() []*adminpb.Problem
+
+	shared *oldShared
+}
+
+func newBuilder(o Options) *builder {
+	b := &builder{opts: o}
+	b.log = slog.New(telemetry.Calm(traces.Log(o.Log.Handler()), b.leaving.Load)).With("node", o.Config.Name)
+	for _, w := range o.Config.Warnings() {
+		b.log.Warn("configuration", "warning", w)
+	}
+	return b
+}
+
+// keep appends parts to the list.
+func (b *builder) keep(p ...feature.Feature) { b.parts = append(b.parts, p...) }
+
+// add builds a feature and appends it to the list. After an error it does nothing and returns the zero value.
+func add[F feature.Feature](b *builder, build func(feature.Deps) (F, error)) (f F) {
+	if b.err != nil {
+		return f
+	}
+	if f, b.err = build(b.deps); b.err == nil {
+		b.keep(f)
+	}
+	return f
+}
+
+// buildCore builds the parts that feature.Deps consists of.
+func (b *builder) buildCore() (err error) {
+	o, cfg, refused, events := b.opts, b.opts.Config, new(guard.Counts), new(feature.Events)
+	b.sources.Guards = refused.Snapshot
+
+	b.tracer, err = export.New(export.Config{Node: cfg.Name, Region: cfg.Region, Version: Version(), Exporter: o.Spans, Log: b.log})
+	if err != nil {
+		return err
+	}
+	b.keep(onClose(b.tracer.Close))
+	if o.Spans != nil {
+		b.sources.Traces = b.tracer.Stats
+	}
+
+	addresses, err := awaitAdvertised(o, b.log)
+	if err != nil {
+		return err
+	}
+	b.mesh, err = cluster.OpenMesh(cluster.MeshConfig{
+		Config: cfg, Identity: o.Identity, Net: o.Net, Version: Version(), Address: addresses[0], Log: b.log,
+		Allow: admin.Allow, ServerOptions: b.tracer.ServerOptions(), DialOptions: export.DialOptions(),
+	})
+	if err != nil {
+		return err
+	}
+	b.keep(b.mesh)
+
+	entries, err := store.Open(store.Config{
+		Cluster: b.mesh.Cluster(), Raft: b.mesh, Stored: b.mesh.Raft().Stored(), Path: filepath.Join(cfg.DataDir, "journal.db"), Log: b.log,
+	})
+	if err != nil {
+		return err
+	}
+	b.keyring = keys.NewKeyring(keys.Config{Config: cfg, Mesh: b.mesh, Store: entries, Identity: o.Identity, Net: o.Net, Log: b.log})
+	b.revocations = keys.NewRevocations(entries, refused, b.log)
+	b.keep(entries, b.keyring)
+
+	media, err := openMediaPorts(o, addresses, refused, b.log)
+	if err != nil {
+		return err
+	}
+	b.rooms = rooms.New(rooms.Config{
+		Config: cfg, Version: CompatVersion, Mesh: b.mesh, Store: entries, Engine: media.engine,
+		Keyring: b.keyring, Revocations: b.revocations, Events: events, Refused: refused, Log: b.log,
+	})
+	b.keep(media, b.rooms)
+	b.methods = append(b.methods, api.RoomService(b.rooms.API()))
+
+	b.deps = feature.Deps{
+		Config: cfg, Log: b.log, Net: o.Net, Addresses: addresses, Refused: refused,
+		ServerInfo: &livekit.ServerInfo{Version: CompatVersion, Protocol: room.Protocol, Region: cfg.Region, NodeId: "ND_" + cfg.Name},
+		Cluster:    b.mesh.Cluster(), Raft: b.mesh, Store: entries, Rooms: b.rooms, Events: events,
+		Keys: b.keyring.Verifier(), Verify: b.revocations.APIVerifier(b.keyring.Verifier()),
+		HTTP: http.NewServeMux(), RPC: b.mesh, Conn: b.mesh.Conn,
+		API:      func(methods map[string]api.Method) { b.methods = append(b.methods, methods) },
+		Problems: func(source func() []*adminpb.Problem) { b.problems = append(b.problems, source) },
+	}
+
+	if len(cfg.TURNURLs()) > 0 {
+		relay, err := turn.Open(b.deps, media.engine)
+		if err != nil {
+			return err
+		}
+		b.keep(relay)
+		b.sources.TURN = relay.Stats
+	}
+	return nil
+}
+
+// buildFrontend builds the parts that clients and operators talk to. They come last, so that they close first.
+func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (n *Node, err error) {
+	o, d := b.opts, b.deps
+	n = &Node{mesh: b.mesh, rooms: b.rooms}
+
+	b.sources.Sessions = func() int { return n.joins.Sessions() } // joins is built below, because it reports to telemetry
+	n.telemetry = telemetry.New(telemetry.Config{Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, Log: d.Log})
+	n.drain = admin.NewDrain(d.Config, b.mesh, func() []feature.Drainer { return implementing[feature.Drainer](b.parts) }, d.Log)
+	n.admin = admin.New(admin.Config{
+		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
+		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
+	})
+	b.keep(n.telemetry, n.drain, n.admin)
+
+	if n.operators, err = listenHTTP(o.Net, d.Config.Admin, n.admin.Server()); err != nil {
+		return nil, err
+	}
+	b.keep(n.operators)
+
+	d.HTTP.HandleFunc("/readyz", n.admin.Readyz)
+	d.HTTP.Handle("/", meetingPage(o, d, b.mesh, n.telemetry.Stuck))
+	if n.clients, err = listenClients(d, api.New(api.Config{Verify: d.Verify, Services: b.methods, Called: auditLog.Called, Log: d.Log})); err != nil {
+		return nil, err
+	}
+	b.keep(n.clients)
+
+	// Signalling closes before the ports wait for open requests, so that proxied clients reconnect immediately.
+	n.joins = join.New(join.Config{
+		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom,
+		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Log: d.Log,
+		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: auditLog.Joined,
+	})
+	b.keep(whip.Register(d, whip.Config{
+		Host: n.joins, Codecs: rtc.Codecs(), Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected, Joined: auditLog.Joined,
+	}, b.tracer.Handler), n.joins)
+
+	n.parts = b.parts
+	return n, nil
+}

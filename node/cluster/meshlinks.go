@@ -1,0 +1,105 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"maille/relay/link"
+	"maille/relay/track"
+)
+
+// ErrNoLink is the error of a message to a node to which no link is up.
+var ErrNoLink = errors.New("cluster: no link to that node")
+
+// Session returns the link session with a peer, or nil.
+func (m *Mesh) Session(peer string) *link.Session {
+	if !m.isStarted() {
+		return nil
+	}
+	return m.links.Session(peer)
+}
+
+// Sessions returns all link sessions.
+func (m *Mesh) Sessions() []*link.Session {
+	if !m.isStarted() {
+		return nil
+	}
+	return m.links.Sessions()
+}
+
+// Peers implements Transport.
+func (m *Mesh) Peers() (peers []string) {
+	for _, s := range m.Sessions() {
+		peers = append(peers, s.Peer())
+	}
+	return peers
+}
+
+// Linked implements Transport.
+func (m *Mesh) Linked(peer string) bool {
+	s := m.Session(peer)
+	if s == nil {
+		return false
+	}
+	select {
+	case <-s.Done():
+		return false
+	default:
+		return true
+	}
+}
+
+// Hears implements Transport.
+func (m *Mesh) Hears(peer string) bool {
+	s := m.Session(peer)
+	return s != nil && !s.Quiet()
+}
+
+// Send implements Transport.
+func (m *Mesh) Send(ctx context.Context, peer, channel string, msg []byte) error {
+	s := m.Session(peer)
+	if s == nil {
+		return ErrNoLink
+	}
+	return s.SendWait(ctx, channel, msg)
+}
+
+// linkHandler implements link.Handler.
+type linkHandler struct{ mesh *Mesh }
+
+func (h linkHandler) Up(s *link.Session) {
+	m := h.mesh
+	if !m.awaitStart() {
+		return
+	}
+	m.log.Info("link up", "peer", s.Peer())
+	m.stalled.clear(s.Peer())
+	m.wg.Go(func() { m.watchProcess(s) })
+	m.cluster.LinkChanged(s.Peer(), true)
+	m.Rooms.LinkChanged(s.Peer())
+}
+
+func (h linkHandler) Down(s *link.Session, err error) {
+	m := h.mesh
+	level := slog.LevelWarn
+	if link.Orderly(err) {
+		level = slog.LevelInfo
+	}
+	m.log.Log(m.ctx, level, "link down", "peer", s.Peer(), "err", err)
+	if errors.Is(err, link.ErrSilent) {
+		m.wg.Go(func() { m.probe(s) })
+	}
+	m.cluster.LinkChanged(s.Peer(), false)
+	m.Rooms.LinkChanged(s.Peer())
+}
+
+func (h linkHandler) Message(s *link.Session, channel string, msg []byte) {
+	if !h.mesh.cluster.Deliver(s.Peer(), channel, msg) {
+		h.mesh.Rooms.Message(s, channel, msg)
+	}
+}
+
+func (h linkHandler) Serve(s *link.Session, ref link.TrackRef) (*track.Track, error) {
+	return h.mesh.Rooms.ServeTrack(s.Peer(), ref)
+}

@@ -1,0 +1,65 @@
+package cluster
+
+import (
+	"context"
+	"net"
+	"time"
+
+	"maille/mesh/view"
+	"maille/placement/state"
+	meshpb "maille/proto/mesh"
+)
+
+// recordStateTimeout limits RecordState. A drain must continue without a quorum, and gossip spreads the state too.
+const recordStateTimeout = 2 * time.Second
+
+// State implements Log.
+func (m *Mesh) State() *state.State { return m.raft.State() }
+
+// Watch implements Log.
+func (m *Mesh) Watch(fn func(*state.State)) (stop func()) { return m.raft.Watch(fn) }
+
+// Submit implements Log.
+func (m *Mesh) Submit(ctx context.Context, cmd *meshpb.Command) (*meshpb.Result, error) {
+	return m.placement.Submit(ctx, cmd)
+}
+
+// IsLeader implements Log.
+func (m *Mesh) IsLeader() bool { return m.raft.IsLeader() }
+
+// Quorum implements Log.
+func (m *Mesh) Quorum() bool { return m.raft.Quorum() }
+
+// RecordState commits whether this node is serving or draining. Placement follows that record, which outlives gossip.
+func (m *Mesh) RecordState(ctx context.Context, s view.State) error {
+	ctx, cancel := context.WithTimeout(ctx, recordStateTimeout)
+	defer cancel()
+	return m.placement.SetState(ctx, s)
+}
+
+// LeaderIndex returns the log index that the leader has applied, or false if this node cannot reach a leader.
+func (m *Mesh) LeaderIndex(ctx context.Context) (uint64, bool) {
+	leader := m.raft.Leader()
+	if leader == m.self.Name {
+		return m.raft.Applied(), true
+	}
+	ctx, cancel := context.WithTimeout(ctx, ReachTimeout)
+	defer cancel()
+	res, err := m.placementStatus(ctx, leader)
+	return res.GetApplied(), err == nil
+}
+
+// applied skips the commands that a restarted node replays before it can have rooms.
+func (m *Mesh) applied(cmd *meshpb.Command) {
+	if m.isStarted() {
+		m.Rooms.Applied(cmd)
+	}
+}
+
+func (m *Mesh) dialRaft(ctx context.Context, node string) (net.Conn, error) {
+	addr, err := m.ClusterAddr(node)
+	if err != nil {
+		return nil, err
+	}
+	return m.pool.DialRaft(ctx, node, addr)
+}

@@ -1,0 +1,81 @@
+package cluster
+
+import (
+	"slices"
+
+	"maille/mesh/view"
+	"maille/placement/consensus"
+)
+
+// Members implements Transport.
+func (m *Mesh) Members() view.Snapshot {
+	if !m.isStarted() {
+		return view.Snapshot{}
+	}
+	return m.gossip.Snapshot()
+}
+
+// Size implements Transport.
+func (m *Mesh) Size() int { return max(len(m.raft.Servers()), len(m.Members().Nodes)) }
+
+// OtherNodes returns the other nodes that gossip knows or that have a link. A node with a valid certificate can open a
+// link before gossip knows it.
+func (m *Mesh) OtherNodes() []string {
+	var out []string
+	for _, n := range m.Members().Nodes {
+		if n.Name != m.self.Name && n.State != view.Left {
+			out = append(out, n.Name)
+		}
+	}
+	for _, peer := range m.Peers() {
+		if !slices.Contains(out, peer) {
+			out = append(out, peer)
+		}
+	}
+	return out
+}
+
+// Verified reports whether a node has presented a certificate with its name. Anyone with the gossip key can announce a
+// name, but the leader adds a node to the Raft servers only after an mTLS connection to it. While no servers are known,
+// every node counts as verified.
+func (m *Mesh) Verified(node string) bool {
+	servers := m.raft.Servers()
+	return len(servers) == 0 || node == m.self.Name ||
+		slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.Name == node })
+}
+
+// OthersServing reports whether any other node accepts new clients.
+func (m *Mesh) OthersServing() bool {
+	return slices.ContainsFunc(m.Members().Nodes, func(n view.Node) bool {
+		return n.Name != m.self.Name && n.State == view.Serving && m.Verified(n.Name)
+	})
+}
+
+// OnMembers registers fn to be called whenever gossip's view changes. Call it before Start. fn must not block.
+func (m *Mesh) OnMembers(fn func()) { m.onMembers = append(m.onMembers, fn) }
+
+// membersChanged opens a link to each new node, and removes departed nodes from the links, the pool and the rooms.
+func (m *Mesh) membersChanged(v view.Snapshot) {
+	if !m.awaitStart() {
+		return
+	}
+	for _, fn := range m.onMembers {
+		fn()
+	}
+	present := make(map[string]bool)
+	for _, n := range v.Nodes {
+		if n.Name != m.self.Name && n.State != view.Left {
+			present[n.Name] = true
+			m.links.Peer(n.Name, n.Link)
+		}
+	}
+	for node := range m.known {
+		if !present[node] {
+			m.links.Forget(node)
+			m.pool.Forget(node)
+			m.Rooms.NodeGone(node)
+		}
+	}
+	m.known = present
+	m.cluster.MembersChanged()
+}

@@ -1,0 +1,67 @@
+package node
+
+import (
+	"context"
+	"net/http"
+
+	"maille/node/signal"
+	"maille/placement"
+	"maille/proto/meshrpc"
+)
+
+// The methods in this file are for programs that embed a node.
+
+// Region returns the node's region.
+func (n *Node) Region() string { return n.mesh.Self().Region }
+
+// SignalURL returns the URL to which clients connect.
+func (n *Node) SignalURL() string { return n.mesh.Self().Signal }
+
+// Admin returns the service behind the maille command.
+func (n *Node) Admin() meshrpc.AdminServer { return n.admin }
+
+// Metrics returns the handler of /metrics.
+func (n *Node) Metrics() http.Handler { return n.telemetry.Handler() }
+
+// Placement returns the service that places rooms.
+func (n *Node) Placement() *placement.Service { return n.mesh.Placement() }
+
+// Join implements signal.Host. It opens a session on the node that placement chooses.
+func (n *Node) Join(ctx context.Context, j *signal.Join) (signal.Session, error) {
+	return n.joins.Join(ctx, j)
+}
+
+// Validate implements signal.Host. It returns the error with which Join would reject a client.
+func (n *Node) Validate(ctx context.Context, j *signal.Join) error { return n.joins.Validate(ctx, j) }
+
+// Remove removes a participant from a room and revokes its tokens on all nodes. The room must be open on this node, but
+// another node may serve the participant. Remove returns false if there is no such participant.
+func (n *Node) Remove(room, identity string) bool { return n.rooms.Remove(room, identity) }
+
+// Drain moves all clients to other nodes. It returns when none is left, no other node can accept them, or ctx ends. The
+// node accepts no new clients until Undrain.
+func (n *Node) Drain(ctx context.Context) {
+	select {
+	case <-n.drain.Start():
+	case <-ctx.Done():
+	}
+}
+
+// Undrain makes the node accept new clients again. If it fails, call it again.
+func (n *Node) Undrain(ctx context.Context) error { return n.drain.Undo(ctx) }
+
+// WaitMembers waits until gossip knows at least want nodes. Like all Wait methods, it returns a description of the state,
+// also when ctx ends first.
+func (n *Node) WaitMembers(ctx context.Context, want int) (string, error) {
+	return n.mesh.WaitMembers(ctx, want)
+}
+
+// WaitLeader waits until Raft has a leader and at least want servers.
+func (n *Node) WaitLeader(ctx context.Context, want int) (string, error) {
+	return n.mesh.WaitLeader(ctx, want)
+}
+
+// WaitLinks waits until this node has links to all others in a cluster of the given size.
+func (n *Node) WaitLinks(ctx context.Context, nodes int) (string, error) {
+	return n.mesh.WaitLinks(ctx, nodes)
+}

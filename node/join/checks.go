@@ -1,0 +1,75 @@
+package join
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"maille/node/auth"
+	"maille/node/signal"
+)
+
+const (
+	// replicationTimeout is how long this node may lag behind the Raft leader. An agent can join through a node that does
+	// not know its room yet.
+	replicationTimeout = 2 * time.Second
+	// replicationInterval is how often a waiting join checks.
+	replicationInterval = 100 * time.Millisecond
+)
+
+// checkToken rejects a token that has a valid signature but may no longer be used.
+func (s *Service) checkToken(ctx context.Context, j *signal.Join) error {
+	if err := s.cfg.Revocations.Check(j.Claims); err != nil {
+		return err
+	}
+	if err := s.checkJob(ctx, j); err != nil {
+		return err
+	}
+	return s.checkRevokedKey(ctx, j)
+}
+
+// checkJob rejects an agent whose job has ended. It would reopen its room, or join a later room of the same name, which
+// has its own agents. Agent SDKs stop retrying on the HTTP status of an auth.Error.
+func (s *Service) checkJob(ctx context.Context, j *signal.Join) error {
+	if j.Claims.Job == nil {
+		return nil
+	}
+	sid, ok := s.cfg.JobRoom(j.Claims)
+	if !ok {
+		return &auth.Error{Kind: auth.JobOver}
+	}
+	return s.requireRoom(ctx, j.Room, sid, auth.JobOver)
+}
+
+// checkRevokedKey rejects a client whose API key was revoked, unless the meeting that it was in is still running.
+func (s *Service) checkRevokedKey(ctx context.Context, j *signal.Join) error {
+	// A token without a session belongs to a client that the server API has moved to another room.
+	session := j.Claims.Session
+	if !j.Claims.Staying || session == nil {
+		return nil
+	}
+	index, ok := s.mesh.LeaderIndex(ctx)
+	if !ok {
+		return nil
+	}
+	err := s.requireRoom(ctx, j.Room, session.Room, auth.WithdrawnKey)
+	if s.mesh.Raft().Applied() < index {
+		return nil // a node that has just started can reach the leader before it has received the rooms
+	}
+	return err
+}
+
+// requireRoom returns an *auth.Error unless the room with this name has, or soon gets, the given sid.
+func (s *Service) requireRoom(ctx context.Context, name, sid string, otherwise auth.Kind) error {
+	for wait := replicationTimeout; wait > 0; wait -= replicationInterval {
+		if cmp.Or(s.mesh.State().Room(name), s.rooms.Unrecorded(name)).GetSid() == sid {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(replicationInterval):
+		}
+	}
+	return &auth.Error{Kind: otherwise}
+}

@@ -1,0 +1,166 @@
+package join
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"maille/mesh/view"
+	"maille/node/config"
+	"maille/node/guard"
+	"maille/node/rooms"
+	"maille/node/signal"
+	"maille/node/telemetry/traces"
+	"maille/placement"
+	"maille/placement/state"
+)
+
+// Join implements signal.Host. It asks placement which node serves the participant, and opens
+// the session on that node. If a node cannot be reached, it asks for another one.
+func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, error) {
+	if err := s.checkToken(ctx, j); err != nil {
+		return nil, err
+	}
+	if !s.limiter.Take(j.Room+"\x00"+j.Identity, time.Now()) {
+		s.cfg.Refused.Add(guard.Session)
+		return nil, &signal.Error{Status: http.StatusTooManyRequests, Text: "this participant is joining too often; retry in a few seconds"}
+	}
+	if j.Reconnect {
+		return s.resume(ctx, j)
+	}
+	if err := s.rooms.CheckSettings(j.Room, rooms.TokenConfiguration(j.Claims)); err != nil {
+		return nil, err
+	}
+	var avoid []string
+	for {
+		a, err := s.place(ctx, j, avoid)
+		if err != nil {
+			return nil, placementError(err)
+		}
+		session, err := s.openSession(ctx, j, a, false)
+		if err == nil {
+			return session, nil
+		}
+		s.log.WarnContext(ctx, "media node failed to accept a participant", "room", j.Room, "media_node", a.Node, "err", err)
+		if avoid = append(avoid, a.Node); len(avoid) > maxAvoid || ctx.Err() != nil {
+			return nil, signal.Unavailable("the node that serves this room is unreachable; retry", err)
+		}
+	}
+}
+
+// One participant may join or resume joinRate times a second through this node, in bursts of up to joinBurst. Each join
+// costs two peer connections and an update to everyone in the room. Clients on a bad network retry about five times in
+// five seconds.
+const (
+	joinRate  = 1
+	joinBurst = 10
+	// maxLimited is how many participants are rate-limited separately: one per session.
+	maxLimited = signal.DefaultMaxSessions
+)
+
+// maxAvoid limits how many failed nodes one join skips, because livekit-client waits only 15 s.
+const maxAvoid = 2
+
+// openSession opens the session on the assigned node. A resume fails with a *redirect if that node does not have the
+// participant, unless takeOver is set: the node then continues a participant whose own node has failed or is moving it.
+func (s *Service) openSession(ctx context.Context, j *signal.Join, a placement.Assignment, takeOver bool) (signal.Session, error) {
+	if j.Reconnect {
+		s.mesh.ProbeQuiet(state.ServingNodes(a.Record)) // the client may have lost its socket because one of them failed
+	}
+	if a.Node == s.self {
+		r, err := s.rooms.Open(a.Record)
+		if err != nil {
+			return nil, err
+		}
+		if j.Reconnect && !takeOver {
+			if err := checkSeat(ctx, r, s.self, j); err != nil {
+				return nil, err
+			}
+		}
+		s.rooms.RestoreOmitted(ctx, r, j)
+		j.TraceID = traces.ID(ctx)
+		return traced(ctx, j, r.NewSession(j)), nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, proxyOpenTimeout)
+	defer cancel()
+	session, err := s.dialProxy(ctx, a.Node, j, a.Record, takeOver)
+	if err != nil {
+		return nil, err
+	}
+	s.log.InfoContext(ctx, "signalling proxied", "room", j.Room, "identity", j.Identity, "media_node", a.Node)
+	return session, nil
+}
+
+// Validate implements signal.Host.
+func (s *Service) Validate(ctx context.Context, j *signal.Join) error {
+	if err := s.checkToken(ctx, j); err != nil {
+		return err
+	}
+	if err := s.mesh.Placement().Check(s.request(j, nil)); err != nil {
+		return placementError(err)
+	}
+	return s.rooms.CheckSettings(j.Room, rooms.TokenConfiguration(j.Claims))
+}
+
+// place asks placement for a node, other than those in avoid. If the room does not exist yet,
+// placement creates it.
+func (s *Service) place(ctx context.Context, j *signal.Join, avoid []string) (a placement.Assignment, err error) {
+	ctx = traces.Start(ctx, "choose node")
+	defer func() {
+		traces.Describe(ctx, "media_node", a.Node)
+		traces.End(ctx, err)
+	}()
+	req := s.request(j, avoid)
+	if record := s.rooms.Unrecorded(j.Room); record != nil && !slices.Contains(avoid, s.self) {
+		if allowed := req.Settings.AllowedRegions; !state.Within(record.Settings, allowed) {
+			return placement.Assignment{}, placement.Elsewhere(j.Room, allowed)
+		}
+		return placement.Assignment{Room: j.Room, Sid: record.Sid, Epoch: record.Epoch, Node: s.self, Region: s.cfg.Config.Region, Record: record}, nil
+	}
+	return s.mesh.Placement().Join(ctx, req)
+}
+
+func (s *Service) request(j *signal.Join, avoid []string) placement.Request {
+	return placement.Request{
+		Room: j.Room, Region: s.regionOf(j, avoid), Settings: rooms.Settings(s.cfg.Config.Room, rooms.TokenConfiguration(j.Claims)), Entry: s.self, Avoid: avoid,
+		Provisional: s.cfg.Config.WithoutQuorum == config.Serve, Resume: j.Reconnect, SkipLeader: j.Reconnect && !s.mesh.Cluster().Hears(s.mesh.Raft().Leader()),
+	}
+}
+
+// regionOf returns a client's region. In order of precedence, that is the requested region if a node serves it, the
+// region configured for the client's address, the region of the draining node that the client comes from, and this
+// node's region.
+func (s *Service) regionOf(j *signal.Join, avoid []string) string {
+	all := s.mesh.Members()
+	if slices.Contains(all.Regions(), j.Region) {
+		return j.Region
+	}
+	if region := s.cfg.Config.RegionOf(j.RemoteAddr); region != "" {
+		return region
+	}
+	for _, name := range avoid {
+		if from, ok := all.Node(name); ok && from.State == view.Draining {
+			return from.Region
+		}
+	}
+	return s.cfg.Config.Region
+}
+
+// placementError converts an error from placement to one for the client. Temporary failures are 503, because clients do
+// not retry after a 401 or 403.
+func placementError(err error) error {
+	e, _ := errors.AsType[*placement.Error](err)
+	switch {
+	case errors.Is(err, placement.ErrRegionNotAllowed): // temporary: a node in an allowed region may return
+		return signal.Unavailable(e.Message+"; retry", err)
+	case errors.Is(err, placement.ErrRegionConflict):
+		return &signal.Error{Status: http.StatusBadRequest, Text: e.Message, Err: err}
+	case errors.Is(err, placement.ErrNoNode):
+		return signal.Unavailable("no node can accept this room at the moment; retry", err)
+	case errors.Is(err, placement.ErrNoQuorum):
+		return signal.Unavailable("the cluster has no leader to open a new room; retry in a few seconds", err)
+	}
+	return signal.Unavailable("the room could not be placed; retry", err)
+}

@@ -1,0 +1,80 @@
+package join
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"maille/node/auth"
+	"maille/node/cluster"
+	"maille/node/config"
+	"maille/node/guard"
+	"maille/node/keys"
+	"maille/node/rooms"
+	"maille/node/signal"
+	"maille/node/telemetry/traces/export"
+	"maille/proto/livekit"
+	"maille/proto/meshrpc"
+)
+
+// JobRoom returns the sid of the room for which an agent's token was issued, or false if the job has ended.
+type JobRoom func(*auth.Claims) (sid string, ok bool)
+
+// Config configures a Service.
+type Config struct {
+	Config      config.Config
+	Mesh        *cluster.Mesh
+	Rooms       *rooms.Service
+	Verifier    *auth.Verifier
+	Revocations *keys.Revocations
+	JobRoom     JobRoom
+	// HTTP serves the signalling port.
+	HTTP    *http.ServeMux
+	Tracer  *export.Tracer
+	Refused *guard.Counts
+	// Answered, Rejected and Joined are signal.Config's Answered, Refused and Joined.
+	Answered func(first *livekit.SignalResponse, took time.Duration)
+	Rejected func(status int)
+	Joined   func(*signal.Join, *livekit.JoinResponse)
+	Log      *slog.Logger
+}
+
+// Service implements signal.Host. It is safe for concurrent use.
+type Service struct {
+	cfg     Config
+	self    string
+	mesh    *cluster.Mesh
+	rooms   *rooms.Service
+	log     *slog.Logger
+	sockets *signal.Handler
+	limiter guard.Pace
+	ctx     context.Context // canceled by Close; ends proxied sessions
+	cancel  context.CancelFunc
+}
+
+// New returns a Service that serves /rtc to clients and the Signal service to other nodes.
+func New(cfg Config) *Service {
+	s := &Service{
+		cfg: cfg, self: cfg.Config.Name, mesh: cfg.Mesh, rooms: cfg.Rooms, log: cfg.Log,
+		limiter: guard.Pace{Rate: joinRate, Burst: joinBurst, Most: maxLimited},
+	}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.sockets = signal.New(signal.Config{
+		Verifier: cfg.Verifier, Host: s, Log: cfg.Log, Answered: cfg.Answered, Refused: cfg.Rejected, Joined: cfg.Joined,
+	})
+	handler := cfg.Tracer.Handler("join", s.sockets)
+	cfg.HTTP.Handle("/rtc", handler)
+	cfg.HTTP.Handle("/rtc/", handler)
+	meshrpc.RegisterSignalServer(cfg.Mesh, &proxyServer{joins: s})
+	return s
+}
+
+// Sessions returns the number of open signalling connections.
+func (s *Service) Sessions() int { return s.sockets.Sessions() }
+
+// Close closes all signalling connections, including those that are proxied to other nodes.
+func (s *Service) Close() error {
+	defer s.cancel()
+	return s.sockets.Close()
+}

@@ -1,0 +1,171 @@
+package keys
+
+import (
+	"context"
+	"crypto/rand"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/mesh/view"
+	"maille/node/auth"
+	adminpb "maille/proto/admin"
+	linkpb "maille/proto/link"
+)
+
+// Kinds of keys in the admin service.
+const (
+	apiKind    = "api"
+	gossipKind = "gossip"
+	tokenKind  = "token"
+)
+
+// maxKeyID limits the ID of a new API key, in bytes. Every token carries it.
+const maxKeyID = 64
+
+// apiStates are the values of the JSON field "state".
+var apiStates = [...]string{auth.Valid: "valid", auth.Closed: "withdrawn", auth.Ended: "ended"}
+
+// Describe returns this node's keys, without their secrets.
+func (k *Keyring) Describe() *adminpb.NodeKeys {
+	set, gossip := k.current()
+	out := &adminpb.NodeKeys{Node: k.cfg.Config.Name}
+	configured := k.cfg.Config.APIKeys()
+	conflicts, all := set.Conflicts(configured), set.apiKeys(configured)
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		out.Keys = append(out.Keys, &adminpb.Key{
+			Kind: apiKind, Id: id, State: apiStates[all[id].State],
+			SinceMs: set.API[id].GetSinceMs(), Hash: APIHash(id, all[id].Secret), Conflict: conflicts[id],
+		})
+	}
+	for i, secret := range gossip {
+		key := &adminpb.Key{Kind: gossipKind, Id: ID(secret), Hash: ID(secret), State: "valid"}
+		if i > 0 {
+			key.State = "old"
+		}
+		if slices.Equal(secret, set.Gossip.GetSecret()) {
+			key.SinceMs = set.Gossip.SinceMs
+		}
+		out.Keys = append(out.Keys, key)
+	}
+	if t := set.Token; t != nil {
+		out.Keys = append(out.Keys, &adminpb.Key{Kind: tokenKind, Id: ID(t.Secret), Hash: ID(t.Secret), State: "valid", SinceMs: t.SinceMs})
+	}
+	return out
+}
+
+// Fingerprints returns the hashes of the settings that must be equal on all nodes, computed with the keys in use. It
+// also describes each configured key that a command has overridden.
+func (k *Keyring) Fingerprints() (hashes map[string]string, conflicts []string) {
+	set, gossip := k.current()
+	c := k.cfg.Config
+	for id, conflict := range set.Conflicts(c.Keys) {
+		conflicts = append(conflicts, id+" "+conflict)
+	}
+	slices.Sort(conflicts)
+	c.Keys = set.Valid(c.Keys)
+	if set.Gossip != nil {
+		c.GossipKeys = gossip[:1]
+	}
+	return c.Fingerprints(), conflicts
+}
+
+// Agreed reports whether all running nodes have the same keys and have dropped the previous gossip key.
+func (k *Keyring) Agreed() bool {
+	set, gossip := k.current()
+	ok, _ := set.Agreed(k.cfg.Config.Name, k.cfg.Mesh.Members().Nodes)
+	return ok && (set.Gossip == nil || len(gossip) == 1 && slices.Equal(gossip[0], set.Gossip.Secret))
+}
+
+// Change adds, revokes or rotates a key. Without a quorum it fails with Unavailable. allNodes describes the keys of
+// every node, and is called only to revoke a key that this node does not know.
+func (k *Keyring) Change(ctx context.Context, req *adminpb.ChangeKeyRequest, allNodes func() []*adminpb.NodeKeys) (*adminpb.ChangeKeyResponse, error) {
+	for _, n := range k.cfg.Mesh.Members().Nodes {
+		if n.Keys == 0 && n.State != view.Left {
+			return nil, status.Errorf(codes.FailedPrecondition, "%s runs a version that only uses the keys in its node.yaml; upgrade it first", n.Name)
+		}
+	}
+	k.changing.Lock()
+	defer k.changing.Unlock()
+	set, _ := k.apply()
+	defer k.apply() // so that Describe and Agreed reflect the change when the command returns
+	switch req.Action + " " + req.Kind {
+	case "add api":
+		return k.addAPIKey(ctx, set, req.Id)
+	case "withdraw api":
+		return k.revokeAPIKey(ctx, set, req, allNodes)
+	case "rotate gossip":
+		return k.rotate(ctx)
+	}
+	return nil, status.Errorf(codes.InvalidArgument, "this version cannot %s keys of kind %s", req.Action, req.Kind)
+}
+
+func (k *Keyring) addAPIKey(ctx context.Context, set Set, id string) (*adminpb.ChangeKeyResponse, error) {
+	if id == "" {
+		id = "API" + rand.Text()[:12]
+	}
+	if len(id) > maxKeyID || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' || r == ':' || r == '/' }) {
+		return nil, status.Errorf(codes.InvalidArgument, "an API key name consists of up to %d letters and digits; omit it to have one generated", maxKeyID)
+	}
+	key, known := set.apiKeys(k.cfg.Config.APIKeys())[id]
+	if known && key.State == auth.Valid {
+		return nil, status.Errorf(codes.AlreadyExists, "%s is already valid; omit the name to create another key", id)
+	}
+	out := &adminpb.ChangeKeyResponse{Id: id, Restored: known}
+	if !known {
+		out.Secret = rand.Text() + rand.Text()
+		key.Secret = out.Secret
+	}
+	if err := k.commit(ctx, API+id, &linkpb.APIKey{Secret: key.Secret, SinceMs: time.Now().UnixMilli()}); err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (k *Keyring) revokeAPIKey(ctx context.Context, set Set, req *adminpb.ChangeKeyRequest, allNodes func() []*adminpb.NodeKeys) (*adminpb.ChangeKeyResponse, error) {
+	id := req.Id
+	others := set.apiKeys(k.cfg.Config.APIKeys())
+	key, known := others[id]
+	delete(others, id)
+	// The key may be in another node's configuration only.
+	known = known || slices.ContainsFunc(allNodes(), func(n *adminpb.NodeKeys) bool {
+		return slices.ContainsFunc(n.Keys, func(k *adminpb.Key) bool { return k.Kind == apiKind && k.Id == id })
+	})
+	switch {
+	case !known:
+		return nil, status.Errorf(codes.InvalidArgument, "no API key %q; list the keys with:  maille keys list", id)
+	case key.State == auth.Valid && !slices.ContainsFunc(slices.Collect(maps.Values(others)), func(k auth.APIKey) bool { return k.State == auth.Valid }):
+		return nil, status.Errorf(codes.FailedPrecondition, "%s is the last API key, and no one could join without it; first create another one for your app:  maille keys add", id)
+	}
+	state := linkpb.APIKey_CLOSED
+	if req.Now {
+		state = linkpb.APIKey_ENDED
+	}
+	if err := k.commit(ctx, API+id, &linkpb.APIKey{Secret: key.Secret, State: state, SinceMs: time.Now().UnixMilli()}); err != nil {
+		return nil, err
+	}
+	return &adminpb.ChangeKeyResponse{Id: id}, nil
+}
+
+// rotate replaces the gossip key and then the token key. While a rotation is in progress it only completes that one, so
+// that an operator can safely repeat the command.
+func (k *Keyring) rotate(ctx context.Context) (*adminpb.ChangeKeyResponse, error) {
+	set, gossip := k.current()
+	next, inProgress := set.Gossip, set.Gossip != nil && !k.Agreed()
+	if !inProgress {
+		next = &linkpb.MeshKey{Secret: newSecret(), Previous: gossip[0], SinceMs: time.Now().UnixMilli()}
+		if err := k.commit(ctx, Gossip, next); err != nil {
+			return nil, err
+		}
+	}
+	if !inProgress || set.Token.GetSinceMs() < next.SinceMs {
+		if err := k.commit(ctx, Token, &linkpb.MeshKey{Secret: newSecret(), Previous: set.Token.GetSecret(), SinceMs: time.Now().UnixMilli()}); err != nil {
+			return nil, err
+		}
+	}
+	return &adminpb.ChangeKeyResponse{Id: ID(next.Secret)}, nil
+}

@@ -1,0 +1,132 @@
+package keys
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"maille/node/auth"
+	"maille/node/guard"
+	"maille/node/store"
+	linkpb "maille/proto/link"
+)
+
+// revocationsKind allows about 300 bytes per entry. Each entry has its own lifetime.
+var revocationsKind = store.Kind{Name: "token revocations", Prefix: "revoked/", MaxEntries: auth.MaxRevocations, MaxBytes: 32 << 20}
+
+// Revocations keeps removed participants from rejoining with their old tokens, on any node. A revocation takes effect
+// without a quorum and survives restarts. It is safe for concurrent use.
+//
+// Entries are immutable, so that concurrent removals of one participant cannot overwrite each other. Each node merges
+// them in memory.
+type Revocations struct {
+	table    *store.Table[*linkpb.Revocation]
+	merged   auth.Revoked
+	watchers []func(*linkpb.Revocation)
+	refused  *guard.Counts
+	log      *slog.Logger
+}
+
+// NewRevocations loads the stored revocations. Tokens that Check rejects are counted in refused.
+func NewRevocations(s *store.Store, refused *guard.Counts, log *slog.Logger) *Revocations {
+	r := &Revocations{table: store.NewTable[*linkpb.Revocation](s, revocationsKind, nil), refused: refused, log: log}
+	r.table.Watch(func(id string) {
+		if v, ok := r.table.Get(id); ok {
+			r.Enforce(v)
+		}
+	})
+	for _, row := range r.table.List("") {
+		r.Enforce(row.Value)
+	}
+	return r
+}
+
+// Watch registers fn to be called with each revocation that is new to this node, wherever it was made. Call it before
+// the node starts. fn must not block, and calls can be concurrent.
+func (r *Revocations) Watch(fn func(*linkpb.Revocation)) { r.watchers = append(r.watchers, fn) }
+
+// Revoke applies a revocation on all nodes. It never blocks.
+func (r *Revocations) Revoke(v auth.Revocation) { r.Add(encodeRevocation(v)) }
+
+// Add is Revoke for a revocation in wire form, such as one received from an older node. It ignores one that is invalid,
+// has expired or is already stored.
+func (r *Revocations) Add(v *linkpb.Revocation) {
+	if !r.Enforce(v) {
+		// The revocation may be in effect through Enforce alone.
+		known, ok := r.Get(v.Room, v.Identity)
+		if !ok || known.IssuedUntilMs != v.IssuedUntilMs || known.ExpiresUntilMs != v.ExpiresUntilMs {
+			return
+		}
+	}
+	subject := sha256.Sum256([]byte(v.Room + "\x00" + v.Identity))
+	id := fmt.Sprintf("%x/%d/%d", subject[:16], v.IssuedUntilMs, v.ExpiresUntilMs)
+	life := time.Until(time.UnixMilli(v.ExpiresUntilMs).Add(auth.Leeway))
+	if _, stored := r.table.Get(id); stored || life <= 0 {
+		return
+	}
+	if err := r.table.PutFor(id, v, life); err != nil {
+		r.log.Error("revocation not stored; it applies only on this node, until a restart", "room", v.Room, "identity", v.Identity, "err", err)
+	}
+}
+
+// Enforce applies a revocation on this node without storing it, and reports whether it was new.
+func (r *Revocations) Enforce(v *linkpb.Revocation) bool {
+	added := r.merged.Add(auth.Revocation{
+		Room: v.Room, Identity: v.Identity, IssuedUntil: time.UnixMilli(v.IssuedUntilMs), ExpiresUntil: time.UnixMilli(v.ExpiresUntilMs),
+	}, time.Now())
+	if added {
+		for _, fn := range r.watchers {
+			fn(v)
+		}
+	}
+	return added
+}
+
+// Get returns the revocation that is in effect for a participant.
+func (r *Revocations) Get(room, identity string) (*linkpb.Revocation, bool) {
+	v, ok := r.merged.Get(room, identity)
+	if !ok {
+		return nil, false
+	}
+	return encodeRevocation(v), true
+}
+
+// All returns the revocations that are in effect, one per room and identity.
+func (r *Revocations) All() (out []*linkpb.Revocation) {
+	for _, v := range r.merged.All(time.Now()) {
+		out = append(out, encodeRevocation(v))
+	}
+	return out
+}
+
+// Covers reports whether the token with these claims is revoked.
+func (r *Revocations) Covers(c *auth.Claims) bool { return r.merged.Void(c, time.Now()) }
+
+// Check returns an *auth.Error if the token with these claims is revoked.
+func (r *Revocations) Check(c *auth.Claims) error {
+	if !r.Covers(c) {
+		return nil
+	}
+	r.refused.Add(guard.Token)
+	return &auth.Error{Kind: auth.Withdrawn}
+}
+
+// APIVerifier returns the token check for API calls. Besides revoked tokens, it rejects those that only let a
+// participant stay in a meeting after its API key was revoked.
+func (r *Revocations) APIVerifier(v *auth.Verifier) func(token string) (*auth.Claims, error) {
+	return func(token string) (*auth.Claims, error) {
+		c, err := v.Verify(token)
+		switch {
+		case err != nil:
+			return nil, err
+		case c.Staying:
+			return nil, &auth.Error{Kind: auth.WithdrawnKey}
+		}
+		return c, r.Check(c)
+	}
+}
+
+func encodeRevocation(v auth.Revocation) *linkpb.Revocation {
+	return &linkpb.Revocation{Room: v.Room, Identity: v.Identity, IssuedUntilMs: v.IssuedUntil.UnixMilli(), ExpiresUntilMs: v.ExpiresUntil.UnixMilli()}
+}

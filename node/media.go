@@ -1,0 +1,110 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"maille/node/guard"
+	"maille/node/rtc"
+)
+
+// followInterval is how often a running node resolves its name again. Operators who move a name usually set a TTL of
+// about a minute.
+const followInterval = 30 * time.Second
+
+// mediaPorts runs the WebRTC engine on the media ports, and keeps its ICE candidates in line with DNS.
+type mediaPorts struct {
+	opts       Options
+	log        *slog.Logger
+	engine     *rtc.Engine
+	advertised []netip.Addr    // owned by followAddress after Start
+	ctx        context.Context // canceled by Close
+	cancel     context.CancelFunc
+	wg         sync.WaitGroup
+}
+
+func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, log *slog.Logger) (*mediaPorts, error) {
+	cfg := o.Config
+	addr := cfg.BindAddr
+	if cfg.Dev { // listen on all addresses, because some browsers gather no ICE candidates on loopback
+		addr = func(port int) string { return net.JoinHostPort("", strconv.Itoa(port)) }
+	}
+	udp, err := o.Net.ListenPacket("udp", addr(cfg.Ports.MediaUDP))
+	if err != nil {
+		return nil, err
+	}
+	tcp, err := o.Net.Listen("tcp", addr(cfg.Ports.MediaTCP))
+	if err != nil {
+		return nil, errors.Join(err, udp.Close())
+	}
+	m := &mediaPorts{opts: o, log: log, advertised: advertised}
+	m.engine, err = rtc.NewEngine(rtc.Config{
+		UDP: udp, TCP: tcp, HostIPs: m.candidateIPs(), AllowLoopback: cfg.Dev || net.ParseIP(cfg.Bind).IsLoopback(), Log: log, Refused: refused,
+	})
+	if err != nil {
+		_, _ = udp.Close(), tcp.Close() // NewEngine may have closed them already
+		return nil, err
+	}
+	m.ctx, m.cancel = context.WithCancel(context.Background())
+	return m, nil
+}
+
+func (m *mediaPorts) Start() {
+	if len(m.opts.HostIPs) == 0 && net.ParseIP(m.opts.Config.Advertise) == nil {
+		m.wg.Go(m.followAddress)
+	}
+}
+
+func (m *mediaPorts) Close() error {
+	m.cancel()
+	m.wg.Wait()
+	return m.engine.Close()
+}
+
+// followAddress gives new clients the current addresses of the node's name. It keeps the previous ones while the name
+// does not resolve.
+func (m *mediaPorts) followAddress() {
+	tick := time.NewTicker(followInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-m.ctx.Done():
+			return
+		case <-tick.C:
+		}
+		found, err := Advertised(m.ctx, m.opts.Config, m.opts.Lookup)
+		if err != nil || sameAddrs(found, m.advertised) {
+			continue
+		}
+		m.log.Info("this node's addresses changed; new clients use them now, and other nodes after this node restarts", "advertise", m.opts.Config.Advertise, "addresses", found)
+		m.advertised = found
+		m.engine.SetHostIPs(m.candidateIPs())
+	}
+}
+
+// sameAddrs ignores the order, because name servers rotate it.
+func sameAddrs(a, b []netip.Addr) bool {
+	return slices.Equal(slices.SortedFunc(slices.Values(a), netip.Addr.Compare), slices.SortedFunc(slices.Values(b), netip.Addr.Compare))
+}
+
+// candidateIPs returns the addresses for ICE candidates: the advertised ones, and the bind address, because the advertised
+// ones may belong to a NAT. In dev mode it returns none, and the engine uses those of the machine.
+func (m *mediaPorts) candidateIPs() (out []net.IP) {
+	if len(m.opts.HostIPs) > 0 || m.opts.Config.Dev {
+		return m.opts.HostIPs
+	}
+	for _, a := range m.advertised {
+		out = append(out, a.AsSlice())
+	}
+	if bind, err := netip.ParseAddr(m.opts.Config.Bind); err == nil && !bind.IsUnspecified() && !slices.Contains(m.advertised, bind.Unmap()) {
+		out = append(out, bind.Unmap().AsSlice())
+	}
+	return out
+}

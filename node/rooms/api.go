@@ -1,0 +1,67 @@
+package rooms
+
+import (
+	"context"
+	"iter"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/api"
+	"maille/node/room"
+	"maille/placement"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// API returns what LiveKit's RoomService needs from the node.
+func (s *Service) API() api.Mesh { return apiMesh{s} }
+
+// ServingNodes implements feature.Rooms.
+func (s *Service) ServingNodes(record *meshpb.Room) []string {
+	return api.ServingNodes(s.API(), record)
+}
+
+// CallParticipant implements feature.Rooms.
+func (s *Service) CallParticipant(ctx context.Context, room, method string, request, response proto.Message) error {
+	return api.CallParticipant(ctx, s.API(), room, method, request, response)
+}
+
+// apiMesh implements api.Mesh.
+type apiMesh struct{ s *Service }
+
+func (m apiMesh) Self() string                               { return m.s.cfg.Config.Name }
+func (m apiMesh) Room(name string) *meshpb.Room              { return m.s.mesh.State().Room(name) }
+func (m apiMesh) Rooms() iter.Seq[*meshpb.Room]              { return m.s.mesh.State().Rooms() }
+func (m apiMesh) Describe(record *meshpb.Room) *livekit.Room { return room.Describe(record) }
+func (m apiMesh) Hears(node string) bool                     { return m.s.mesh.Cluster().Hears(node) }
+
+func (m apiMesh) Open(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error) {
+	return m.s.Create(ctx, name, c)
+}
+
+func (m apiMesh) Close(ctx context.Context, record *meshpb.Room) error {
+	_, err := m.s.mesh.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_CloseRoom{CloseRoom: &meshpb.CloseRoom{
+		Name: record.Name, Epoch: record.Epoch,
+	}}})
+	return placement.Status(err)
+}
+
+func (m apiMesh) SetMetadata(ctx context.Context, record *meshpb.Room, metadata string) (*meshpb.Room, error) {
+	if err := checkMetadata(metadata); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	settings := proto.CloneOf(record.Settings)
+	setMetadata(settings, metadata)
+	res, err := m.s.mesh.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_UpdateRoom{UpdateRoom: &meshpb.UpdateRoom{
+		Name: record.Name, Epoch: record.Epoch, Settings: settings,
+	}}})
+	return res.GetRoom(), placement.Status(err)
+}
+
+func (m apiMesh) Call(ctx context.Context, node string, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
+	answer, err := m.s.mesh.Cluster().Call(ctx, node, call)
+	m.s.enforceRevoked(node, answer)
+	return answer, err
+}

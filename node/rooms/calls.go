@@ -1,0 +1,107 @@
+package rooms
+
+import (
+	"context"
+	"errors"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/api"
+	"maille/node/cluster"
+	"maille/node/room"
+	linkpb "maille/proto/link"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+const (
+	listRoomsMethod cluster.Method[*livekit.ListRoomsRequest, *livekit.ListRoomsResponse]                   = "ListRooms"
+	forwardMethod   cluster.Method[*livekit.ForwardParticipantRequest, *livekit.ForwardParticipantResponse] = "ForwardParticipant"
+)
+
+// serveCalls registers the methods with which package api reaches the rooms of this node.
+func (s *Service) serveCalls() {
+	c := s.mesh.Cluster()
+	listRoomsMethod.Serve(c, s.listRooms)
+	forwardMethod.Serve(c, s.forwardParticipant)
+	c.Handle("RemoveParticipant", s.removeParticipant)
+	for _, method := range []string{
+		"ListParticipants", "GetParticipant", "MutePublishedTrack", "UpdateParticipant", "UpdateSubscriptions", "MoveParticipant",
+		"SendData", "PerformRpc",
+	} {
+		c.Handle(method, s.callRoom)
+	}
+}
+
+// instance returns the room that a call is about, or nil if that instance is not open on this node.
+func (s *Service) instance(scope cluster.Scope) *room.Room {
+	if r := s.Find(scope.Room); r != nil && r.Epoch() == scope.Epoch {
+		return r
+	}
+	return nil
+}
+
+// RequireLocal implements feature.Rooms.
+func (s *Service) RequireLocal(scope cluster.Scope, identity string) error {
+	r := s.instance(scope)
+	if r == nil {
+		return cluster.ErrAbsent
+	}
+	node, err := r.NodeOf(identity)
+	if err == nil && node != s.cfg.Config.Name {
+		return &cluster.Redirect{Node: node}
+	}
+	return err
+}
+
+// callRoom passes a RoomService method to its room. A read ignores the participants of nodes that have failed.
+func (s *Service) callRoom(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
+	r := s.instance(cluster.Scope{Room: call.Room, Epoch: call.Epoch})
+	if r == nil {
+		return &meshpb.RoomAnswer{Absent: true}, nil
+	}
+	answer, err := r.Call(ctx, call.Method, call.Request)
+	if partial, ok := errors.AsType[*room.IncompleteError](err); ok && api.ReadOnly(call.Method) && s.mesh.Cluster().AllFailed(ctx, partial.Nodes) {
+		err = partial.Otherwise
+	}
+	return answer, err
+}
+
+// removeParticipant adds the revocation to the answer, because the participant may try to rejoin through the calling
+// node before the store has replicated it.
+func (s *Service) removeParticipant(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
+	answer, err := s.callRoom(ctx, call)
+	if err != nil || answer.Absent {
+		return answer, err
+	}
+	request := new(livekit.RoomParticipantIdentity)
+	if err := proto.Unmarshal(call.Request, request); err != nil {
+		return nil, err
+	}
+	if v, ok := s.cfg.Revocations.Get(call.Room, request.Identity); ok {
+		answer.Revoked, err = proto.Marshal(&linkpb.Revocations{Revocations: []*linkpb.Revocation{v}})
+	}
+	return answer, err
+}
+
+// enforceRevoked is the caller's side of removeParticipant.
+func (s *Service) enforceRevoked(node string, answer *meshpb.RoomAnswer) {
+	list := new(linkpb.Revocations)
+	if err := proto.Unmarshal(answer.GetRevoked(), list); err != nil {
+		s.log.Warn("malformed revocations from a peer", "peer", node, "err", err)
+		return
+	}
+	for _, v := range list.Revocations {
+		s.cfg.Revocations.Enforce(v)
+	}
+}
+
+func (s *Service) listRooms(_ context.Context, _ cluster.Scope, request *livekit.ListRoomsRequest) (*livekit.ListRoomsResponse, error) {
+	out := new(livekit.ListRoomsResponse)
+	for _, name := range request.Names {
+		if r := s.Find(name); r != nil {
+			out.Rooms = append(out.Rooms, r.Info())
+		}
+	}
+	return out, nil
+}

@@ -1,0 +1,93 @@
+package rooms
+
+import (
+	"context"
+	"time"
+
+	"maille/mesh/view"
+	"maille/node/room"
+)
+
+const (
+	// gossipDelay is how long gossip takes to tell the other nodes of a drain, after which they send no clients here.
+	gossipDelay = 500 * time.Millisecond
+	// MoveRoom moves up to moveBatchSize clients every moveInterval. A join costs about 10 ms of CPU time, so this uses a
+	// fifth of a core.
+	moveInterval  = 250 * time.Millisecond
+	moveBatchSize = 5
+	// batchTimeout is how long a drain waits for one batch before it starts the next. Joins are slow on a busy machine,
+	// and more concurrent joins would disrupt everyone's media.
+	batchTimeout = 750 * time.Millisecond
+	// lastBatchTimeout is how long the last clients may take, which is as long as they can resume.
+	lastBatchTimeout = 10 * time.Second
+)
+
+// Drain implements feature.Drainer. Clients resume on other nodes, a few at a time, with the same sessions and peer
+// connections. It also returns if no other node can accept them.
+func (s *Service) Drain(ctx context.Context, limit time.Duration) {
+	if s.Clients() == 0 {
+		return
+	}
+	// Placement must know of the drain, or it would send the clients back.
+	if err := s.mesh.RecordState(ctx, view.Draining); err != nil {
+		s.log.Warn("the drain is not committed; other nodes know of it only through gossip", "err", err)
+	}
+	initial, asked := s.Clients(), 0
+	s.log.Info("draining", "participants", initial)
+	pause, lastAsked, batch := gossipDelay, time.Now(), batchSize(initial, limit)
+	round := lastAsked.UnixNano()
+	for s.Clients() > 0 && s.mesh.OthersServing() {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+		pause = moveInterval
+		if moving := asked - (initial - s.Clients()); moving > 0 && time.Since(lastAsked) < batchTimeout {
+			continue
+		}
+		n := 0
+		for _, r := range s.All() {
+			n += r.MoveSome(batch-n, round)
+		}
+		asked += n
+		if n > 0 {
+			lastAsked = time.Now()
+		} else if time.Since(lastAsked) > lastBatchTimeout {
+			break
+		}
+	}
+	s.log.Info("drained", "participants", s.Clients())
+}
+
+// Undrain implements feature.Drainer. Placement decides where new clients go, so there is nothing to undo.
+func (s *Service) Undrain() {}
+
+// batchSize returns how many clients move together. Fewer is better, because two clients that subscribe to each other
+// lose media for both of their moves. But all must move within limit, even if each batch takes batchTimeout.
+func batchSize(clients int, limit time.Duration) int {
+	batches := max(int((limit-gossipDelay)/batchTimeout), 1)
+	return max((clients+batches-1)/batches, 1)
+}
+
+// Clients returns the number of participants on this node.
+func (s *Service) Clients() (n int) {
+	for _, r := range s.All() {
+		n += int(r.Report().Participants)
+	}
+	return n
+}
+
+// MoveRoom moves this node's clients of one room to other nodes, in the background.
+func (s *Service) MoveRoom(r *room.Room) {
+	round := time.Now().UnixNano()
+	s.spawn(func() {
+		for r.MoveSome(moveBatchSize, round) > 0 {
+			select {
+			case <-s.ctx.Done():
+				return
+			case <-time.After(moveInterval):
+			}
+		}
+	})
+}

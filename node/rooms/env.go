@@ -1,0 +1,109 @@
+package rooms
+
+import (
+	"time"
+
+	"maille/node/auth"
+	"maille/node/cluster"
+	"maille/node/config"
+	"maille/node/guard"
+	"maille/node/room"
+	"maille/node/rtc"
+	"maille/placement/policy"
+	"maille/proto/livekit"
+	"maille/relay"
+	"maille/relay/link"
+	"maille/relay/track"
+)
+
+// env implements room.Env.
+type env struct{ s *Service }
+
+func (e env) Self() string                      { return e.s.cfg.Config.Name }
+func (e env) Region() string                    { return e.s.cfg.Config.Region }
+func (e env) Engine() *rtc.Engine               { return e.s.cfg.Engine }
+func (e env) Version() string                   { return e.s.cfg.Version }
+func (e env) Now() time.Time                    { return time.Now() }
+func (e env) RemoteUnmute() bool                { return e.s.cfg.Config.Room.RemoteUnmute }
+func (e env) NodeAttribute() bool               { return e.s.cfg.Config.Room.NodeAttribute }
+func (e env) Event(event *livekit.WebhookEvent) { e.s.cfg.Events.Publish(event) }
+func (e env) Refuse(why guard.Reason)           { e.s.cfg.Refused.Add(why) }
+func (e env) Linked(node string) bool           { return e.s.mesh.Linked(node) }
+func (e env) Gateways(nodes []string) []string  { return policy.Gateways(e.s.mesh.Members(), nodes) }
+func (e env) Left(p *livekit.ParticipantInfo)   { e.s.shareOmitted(p) }
+
+func (e env) Token(c *auth.Claims) string {
+	token, err := e.s.cfg.Keyring.Verifier().Refresh(c)
+	if err != nil {
+		e.s.log.Error("failed to refresh a token", "err", err)
+	}
+	return token
+}
+
+func (e env) Voided(c *auth.Claims) bool {
+	return e.s.cfg.Revocations.Covers(c) || e.s.cfg.Keyring.Verifier().Ended(c.Key)
+}
+
+func (e env) Void(c *auth.Claims, before time.Time) {
+	v := auth.Revoke(c, time.Now())
+	if !before.IsZero() {
+		v = v.Before(before)
+	}
+	e.s.cfg.Revocations.Revoke(v)
+}
+
+func (e env) Forward(from *room.Room, identity, to string, failed func()) {
+	e.s.spawn(func() { e.s.retryForward(from, identity, to, failed) })
+}
+
+func (e env) Send(node, channel string, msg []byte) error {
+	s := e.s.mesh.Session(node)
+	if s == nil {
+		return cluster.ErrNoLink
+	}
+	return s.Send(channel, msg)
+}
+
+func (e env) Offer(node, channel string, msg []byte) error {
+	s := e.s.mesh.Session(node)
+	if s == nil {
+		return cluster.ErrNoLink
+	}
+	return s.Offer(channel, msg)
+}
+
+func (e env) RegionOf(node string) string {
+	member, _ := e.s.mesh.Members().Node(node)
+	return member.Region
+}
+
+// Pull makes the link to a node the source of a local track. Package room/route chooses the node, so that no loop forms.
+func (e env) Pull(node, roomName string, into *track.Track) room.Upstream {
+	s := e.s.mesh.Session(node)
+	if s == nil {
+		return nil
+	}
+	return s.Pull(link.TrackRef{Room: roomName, ID: into.ID()}, into)
+}
+
+func (e env) Revoke(node string, id relay.TrackID) {
+	if s := e.s.mesh.Session(node); s != nil {
+		s.Revoke(id)
+	}
+}
+
+func (e env) ICEServers(c *auth.Claims) []*livekit.ICEServer {
+	return iceServers(e.s.cfg.Config, e.s.cfg.Keyring.Verifier(), c)
+}
+
+// iceServers returns the configured servers, followed by the node's own TURN server.
+func iceServers(cfg config.Config, v *auth.Verifier, c *auth.Claims) (out []*livekit.ICEServer) {
+	for _, s := range cfg.ICEServers {
+		out = append(out, &livekit.ICEServer{Urls: s.URLs, Username: s.Username, Credential: s.Credential})
+	}
+	if urls := cfg.TURNURLs(); len(urls) > 0 {
+		username, password := v.RelayCredential(c)
+		out = append(out, &livekit.ICEServer{Urls: urls, Username: username, Credential: password})
+	}
+	return out
+}

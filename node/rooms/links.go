@@ -1,0 +1,50 @@
+package rooms
+
+import (
+	"errors"
+
+	"maille/node/room/exchange"
+	"maille/relay/link"
+	"maille/relay/track"
+)
+
+// errNoTrack answers a peer that requests a track of a room that is not open here.
+var errNoTrack = errors.New("rooms: no such track on this node")
+
+// LinkChanged implements cluster.RoomHost.
+func (s *Service) LinkChanged(peer string) {
+	for _, r := range s.All() {
+		r.LinkChanged(peer)
+	}
+}
+
+// NodeGone implements cluster.RoomHost.
+func (s *Service) NodeGone(node string) {
+	for _, r := range s.All() {
+		r.NodeGone(node)
+	}
+}
+
+// Message implements cluster.RoomHost.
+func (s *Service) Message(from *link.Session, channel string, msg []byte) {
+	name, lossy := exchange.RoomOf(channel)
+	switch r := s.Find(name); {
+	case r == nil:
+		if answer := exchange.NotServed(msg); answer != nil {
+			_ = from.Send(channel, answer) // the peer asks again
+		}
+	case lossy:
+		r.ReceiveLossy(from.Peer(), msg)
+	default:
+		r.Receive(from.Peer(), msg)
+	}
+}
+
+// ServeTrack implements cluster.RoomHost.
+func (s *Service) ServeTrack(peer string, ref link.TrackRef) (*track.Track, error) {
+	r := s.Find(ref.Room)
+	if r == nil {
+		return nil, errNoTrack
+	}
+	return r.Serve(peer, ref.ID)
+}

@@ -1,0 +1,237 @@
+package rooms
+
+import (
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"maille/node/room"
+	"maille/placement/state"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// registry holds the rooms that are open on this node.
+type registry struct {
+	env   room.Env
+	log   *slog.Logger
+	peers func() []string // the nodes to which a link is up
+
+	mu     sync.Mutex         // guards the fields below
+	open   map[string]*served // by name
+	closed bool
+
+	closing sync.WaitGroup // rooms that are being closed
+}
+
+// served is a room on this node.
+type served struct {
+	room *room.Room
+	// regions are the allowed regions when the room opened here. Empty means all.
+	regions []string
+	// recorded is true if Raft's state has had a record of the room. Only then does a missing
+	// record mean that the room was closed.
+	recorded bool
+	// removed is true if the leader has removed this node from the room, because the node is unreachable or has no
+	// participants.
+	removed bool
+	// deleted is true if the room was closed while this node served it.
+	deleted bool
+}
+
+func newRegistry(env room.Env, peers func() []string, log *slog.Logger) *registry {
+	return &registry{env: env, peers: peers, log: log, open: make(map[string]*served)}
+}
+
+// get returns the room of a placement record and opens it on this node if necessary. If the room
+// is open with an older epoch, get closes that one, or merges it if it is provisional.
+func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if rs.closed {
+		return nil, room.ErrClosed
+	}
+	if region := rs.env.Region(); !state.Allowed(record.Settings, region) {
+		return nil, fmt.Errorf("rooms: room %q may not be served in region %s", record.Name, region)
+	}
+	s := rs.open[record.Name]
+	if s != nil && s.room.Epoch() >= record.Epoch {
+		return s.room, nil
+	}
+	if s != nil && s.room.Epoch() == 0 && state.Within(record.Settings, s.regions) {
+		s.room.Place(record)
+		return s.room, nil
+	}
+	if s != nil {
+		rs.closing.Go(func() { s.room.Close(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT) })
+	}
+	s = &served{room: room.New(rs.env, record, rs.log), regions: record.GetSettings().GetAllowedRegions()}
+	rs.open[record.Name] = s
+	rs.log.Info("room opened", "room", record.Name, "epoch", record.Epoch, "sid", record.Sid)
+	if record.Epoch == 0 {
+		rs.findOthers(s.room)
+	}
+	return s.room, nil
+}
+
+// findOthers lets a provisional room query the peers, which may have opened it too.
+func (rs *registry) findOthers(r *room.Room) {
+	for _, node := range rs.peers() {
+		r.LinkChanged(node)
+	}
+}
+
+// applied is called with each command of the Raft log, before placed is called with its effect.
+func (rs *registry) applied(cmd *meshpb.Command) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	self := rs.env.Self()
+	switch b := cmd.Body.(type) {
+	case *meshpb.Command_OpenRoom:
+		if s := rs.open[b.OpenRoom.Name]; s != nil && b.OpenRoom.Node == self {
+			s.removed = false
+		}
+	case *meshpb.Command_ServeRoom:
+		if s := rs.open[b.ServeRoom.Name]; s != nil && b.ServeRoom.Node == self {
+			s.removed = false
+		}
+	case *meshpb.Command_UnserveRoom:
+		if s := rs.open[b.UnserveRoom.Name]; s != nil && b.UnserveRoom.Node == self {
+			s.removed = true
+		}
+	case *meshpb.Command_CloseRoom:
+		if s := rs.open[b.CloseRoom.Name]; s != nil && b.CloseRoom.Epoch == s.room.Epoch() {
+			s.deleted = !s.removed
+		}
+	}
+}
+
+// follow is get for a record from Raft's state. The room closes with its record, even if the record is deleted before
+// placed sees it.
+func (rs *registry) follow(record *meshpb.Room) (*room.Room, error) {
+	r, err := rs.get(record)
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if s := rs.open[record.Name]; err == nil && s != nil && s.room == r {
+		s.recorded = true
+	}
+	return r, err
+}
+
+// recorded notes that Raft's state has a room's record. The room may have opened after the last call of placed, and the
+// next call may already be its end.
+func (rs *registry) recorded(record *meshpb.Room) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if s := rs.open[record.GetName()]; s != nil && s.room.Epoch() == record.GetEpoch() {
+		s.recorded = true
+	}
+}
+
+// find returns a room that is open on this node, or nil.
+func (rs *registry) find(name string) *room.Room {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if s := rs.open[name]; s != nil {
+		return s.room
+	}
+	return nil
+}
+
+func (rs *registry) all() []*room.Room {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	var out []*room.Room
+	for _, name := range slices.Sorted(maps.Keys(rs.open)) {
+		out = append(out, rs.open[name].room)
+	}
+	return out
+}
+
+// placed is called when Raft's state changes. It passes each room its record, and closes rooms
+// that no longer have one. Room.Place can wait for a busy room, so it runs without the lock.
+func (rs *registry) placed(lookup func(name string) *meshpb.Room) {
+	for r, record := range rs.records(lookup) {
+		r.Place(record)
+	}
+}
+
+// records returns the open rooms with their records, and closes those without.
+func (rs *registry) records(lookup func(name string) *meshpb.Room) map[*room.Room]*meshpb.Room {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	out := make(map[*room.Room]*meshpb.Room)
+	for name, s := range rs.open {
+		record := lookup(name)
+		// A room can only merge into an instance that is served in regions that both allow.
+		fits := state.Allowed(record.GetSettings(), rs.env.Region()) && (record == nil || state.Within(record.Settings, s.regions))
+		switch {
+		case record != nil && (record.Epoch == s.room.Epoch() || s.room.Epoch() == 0 && fits):
+			s.recorded = true
+			out[s.room] = record
+		case !s.recorded && !s.deleted && (record == nil || record.Epoch < s.room.Epoch()):
+			// Raft does not know the room yet.
+		case !s.deleted && fits:
+			// The room was closed while this node was cut off. Its participants stay.
+			s.recorded, s.removed = record != nil, false
+			s.room.Detach()
+			rs.findOthers(s.room)
+			if record != nil {
+				out[s.room] = record
+			}
+		default:
+			delete(rs.open, name)
+			rs.log.Info("room closed", "room", name, "epoch", s.room.Epoch())
+			reason, action := livekit.DisconnectReason_ROOM_DELETED, livekit.LeaveRequest_DISCONNECT
+			if record != nil && !s.deleted { // the room continues, but may not be served here
+				reason, action = livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT
+			}
+			rs.closing.Go(func() { s.room.Close(reason, action) })
+		}
+	}
+	return out
+}
+
+// provisionalEmptyTimeout is how long a room that was opened without a quorum may be empty. Its first
+// participant may still be connecting.
+const provisionalEmptyTimeout = 30 * time.Second
+
+// provisional returns the records of the rooms that Raft does not know yet, because this node opened
+// them without a quorum. It closes those that are empty.
+func (rs *registry) provisional() []*meshpb.Room {
+	var out []*meshpb.Room
+	for _, r := range rs.all() {
+		if r.Epoch() > 0 {
+			continue
+		}
+		if here := r.Report(); here.Participants > 0 || here.EmptyForMs < provisionalEmptyTimeout.Milliseconds() {
+			out = append(out, r.Record())
+			continue
+		}
+		rs.mu.Lock()
+		if s := rs.open[r.Name()]; s != nil && s.room == r {
+			delete(rs.open, r.Name())
+			rs.closing.Go(func() { r.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_RECONNECT) })
+		}
+		rs.mu.Unlock()
+	}
+	return out
+}
+
+// close closes every room and sends its clients a LeaveRequest with the given action.
+func (rs *registry) close(reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
+	rs.mu.Lock()
+	rs.closed = true
+	open := rs.open
+	rs.open = make(map[string]*served)
+	rs.mu.Unlock()
+	var wg sync.WaitGroup
+	for _, s := range open {
+		wg.Go(func() { s.room.Close(reason, action) })
+	}
+	wg.Wait()
+	rs.closing.Wait()
+}

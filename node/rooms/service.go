@@ -1,0 +1,165 @@
+package rooms
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/cluster"
+	"maille/node/config"
+	"maille/node/feature"
+	"maille/node/guard"
+	"maille/node/keys"
+	"maille/node/room"
+	"maille/node/rtc"
+	"maille/node/store"
+	"maille/placement/state"
+	linkpb "maille/proto/link"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+	roompb "maille/proto/room"
+)
+
+// Config configures a Service.
+type Config struct {
+	Config config.Config
+	// Version is the server version that clients see.
+	Version     string
+	Mesh        *cluster.Mesh
+	Store       *store.Store
+	Engine      *rtc.Engine
+	Keyring     *keys.Keyring
+	Revocations *keys.Revocations
+	Events      *feature.Events
+	Refused     *guard.Counts
+	Log         *slog.Logger
+}
+
+// Service hosts a node's rooms. It implements feature.Rooms and cluster.RoomHost, and is safe for concurrent use.
+type Service struct {
+	cfg     Config
+	mesh    *cluster.Mesh
+	log     *slog.Logger
+	open    *registry
+	omitted *store.Table[*livekit.ParticipantInfo]
+	unwatch func()
+	ctx     context.Context // canceled by Leave
+	cancel  context.CancelFunc
+
+	mu sync.Mutex // orders wg.Go before the cancellation of ctx
+	wg sync.WaitGroup
+}
+
+// New returns a Service and registers it with the mesh.
+func New(cfg Config) *Service {
+	s := &Service{
+		cfg: cfg, mesh: cfg.Mesh, log: cfg.Log, unwatch: func() {},
+		omitted: store.NewTable[*livekit.ParticipantInfo](cfg.Store, omittedKind, nil),
+	}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)
+	s.serveCalls()
+	cfg.Mesh.Rooms = s
+	cfg.Keyring.OnChange(func() {
+		for _, r := range s.All() {
+			r.KeysChanged()
+		}
+	})
+	cfg.Revocations.Watch(func(v *linkpb.Revocation) {
+		if r := s.Find(v.Room); r != nil {
+			r.Expel()
+		}
+	})
+	return s
+}
+
+// Start follows Raft's state until Close.
+func (s *Service) Start() {
+	rooms := &lifecycle{isLeader: s.mesh.IsLeader, events: s.cfg.Events}
+	s.unwatch = s.mesh.Watch(func(st *state.State) {
+		rooms.follow(st)
+		s.open.placed(st.Room)
+	})
+}
+
+// Leave closes all rooms and tells their clients to reconnect, after which placement picks another node for them.
+func (s *Service) Leave() {
+	s.mu.Lock()
+	s.cancel()
+	s.mu.Unlock()
+	s.open.close(livekit.DisconnectReason_SERVER_SHUTDOWN, livekit.LeaveRequest_RECONNECT)
+}
+
+// Close implements feature.Feature.
+func (s *Service) Close() error {
+	s.Leave()
+	s.unwatch()
+	s.wg.Wait()
+	return nil
+}
+
+// spawn runs fn in a goroutine that Close waits for. It does nothing after Leave.
+func (s *Service) spawn(fn func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ctx.Err() == nil {
+		s.wg.Go(fn)
+	}
+}
+
+// Find returns a room that is open on this node, or nil.
+func (s *Service) Find(name string) *room.Room { return s.open.find(name) }
+
+// All returns the rooms that are open on this node, sorted by name.
+func (s *Service) All() []*room.Room { return s.open.all() }
+
+// Open returns the room of a placement record, and opens it on this node if necessary.
+func (s *Service) Open(record *meshpb.Room) (*room.Room, error) {
+	r, err := s.open.get(record)
+	if err == nil {
+		s.open.recorded(s.mesh.State().Room(record.Name))
+	}
+	return r, err
+}
+
+// Participants implements feature.Rooms.
+func (s *Service) Participants(record *meshpb.Room) ([]*livekit.ParticipantInfo, error) {
+	r, err := s.open.follow(record)
+	if err != nil {
+		return nil, err
+	}
+	return r.Participants()
+}
+
+// Remove implements feature.Rooms.
+func (s *Service) Remove(name, identity string) bool {
+	r := s.Find(name)
+	return r != nil && r.Order(&roompb.Order{Identity: identity, Remove: true})
+}
+
+// AddRecorder implements feature.Rooms.
+func (s *Service) AddRecorder(record *meshpb.Room, rec room.Recorder) (leave func(), err error) {
+	r, err := s.open.get(record)
+	if err == nil {
+		leave, err = r.AddRecorder(rec)
+	}
+	if err != nil {
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
+	return leave, nil
+}
+
+// AddCaller implements feature.Rooms.
+func (s *Service) AddCaller(ctx context.Context, name string, c *livekit.RoomConfiguration, who *room.Caller) (*room.Call, error) {
+	if err := s.CheckSettings(name, c); err != nil {
+		return nil, err
+	}
+	r, err := s.serveHere(ctx, name, Settings(s.cfg.Config.Room, c))
+	if err != nil {
+		return nil, err
+	}
+	return r.AddCaller(ctx, who)
+}

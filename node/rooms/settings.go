@@ -1,0 +1,116 @@
+package rooms
+
+import (
+	"fmt"
+	"net/http"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/auth"
+	"maille/node/config"
+	"maille/node/signal"
+	"maille/placement/state"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// TokenConfiguration returns the room configuration in a token, with Name set to the token's preset. An invalid
+// configuration counts as absent.
+func TokenConfiguration(c *auth.Claims) *livekit.RoomConfiguration {
+	out, _ := c.RoomConfiguration()
+	if out == nil {
+		out = new(livekit.RoomConfiguration)
+	}
+	out.Name = c.RoomPreset
+	return out
+}
+
+// maxSettingsSize limits the configuration of a new room, in bytes. One message between nodes must hold the room's
+// record, a token and the client's join request.
+const maxSettingsSize = 3 << 19
+
+// CheckSettings returns a *signal.Error if a room cannot be created with c. For an existing room, c is ignored.
+func (s *Service) CheckSettings(room string, c *livekit.RoomConfiguration) error {
+	preset := c.GetName()
+	if s.mesh.State().Room(room) != nil || s.Find(room) != nil {
+		return nil
+	}
+	if _, ok := s.cfg.Config.Room.Presets[preset]; !ok && preset != "" {
+		return invalidSettings("unknown room preset %q: it is not in room.room_configurations on node %s", preset, s.cfg.Config.Name)
+	}
+	if size := proto.Size(c); size > maxSettingsSize {
+		return invalidSettings("room settings are limited to %d bytes, got %d", maxSettingsSize, size)
+	}
+	return checkMetadata(c.GetMetadata())
+}
+
+func checkMetadata(metadata string) error {
+	if len(metadata) > signal.MaxMetadata {
+		return invalidSettings("room metadata is limited to %d bytes, got %d", signal.MaxMetadata, len(metadata))
+	}
+	return nil
+}
+
+func invalidSettings(format string, a ...any) error {
+	return &signal.Error{Status: http.StatusBadRequest, Text: fmt.Sprintf(format, a...)}
+}
+
+func setMetadata(s *meshpb.RoomSettings, metadata string) {
+	s.Metadata, s.LongMetadata = metadata, ""
+	if len(metadata) > state.MaxMetadata {
+		s.Metadata, s.LongMetadata = "", metadata
+	}
+}
+
+// withPreset fills the unset fields of c from a preset, as LiveKit's server does. Tags are merged.
+func withPreset(preset, c *livekit.RoomConfiguration) *livekit.RoomConfiguration {
+	if preset == nil {
+		return c
+	}
+	out := proto.CloneOf(preset)
+	if len(c.Agents) > 0 {
+		out.Agents = nil
+	}
+	if c.Egress != nil {
+		out.Egress = nil
+	}
+	// Both must come from the same source, because the minimum of one can exceed the maximum of the other.
+	if c.MinPlayoutDelay > 0 || c.MaxPlayoutDelay > 0 {
+		out.MinPlayoutDelay, out.MaxPlayoutDelay = 0, 0
+	}
+	proto.Merge(out, c)
+	return out
+}
+
+// Settings returns the settings of a new room. In order of precedence, they come from c (the first participant's token
+// or CreateRoom), from the preset that c names, and from the node's defaults.
+func Settings(defaults config.Room, c *livekit.RoomConfiguration) *meshpb.RoomSettings {
+	c = withPreset(defaults.Presets[c.GetName()], c)
+	s := &meshpb.RoomSettings{
+		EmptyTimeoutS: defaults.EmptyTimeoutS, DepartureTimeoutS: defaults.DepartureTimeoutS,
+		Loudest: proto.Uint32(defaults.Loudest), MaxParticipants: defaults.MaxParticipants,
+		MinPlayoutDelayMs: defaults.MinPlayoutDelayMS, MaxPlayoutDelayMs: defaults.MaxPlayoutDelayMS,
+	}
+	if c.GetEmptyTimeout() > 0 {
+		s.EmptyTimeoutS = c.EmptyTimeout
+	}
+	if c.GetDepartureTimeout() > 0 {
+		s.DepartureTimeoutS = c.DepartureTimeout
+	}
+	if c.GetMaxParticipants() > 0 {
+		s.MaxParticipants = c.MaxParticipants
+	}
+	// From the same source, as in withPreset.
+	if c.GetMinPlayoutDelay() > 0 || c.GetMaxPlayoutDelay() > 0 {
+		s.MinPlayoutDelayMs, s.MaxPlayoutDelayMs = c.MinPlayoutDelay, c.MaxPlayoutDelay
+	}
+	s.SyncStreams = c.GetSyncStreams()
+	setMetadata(s, c.GetMetadata())
+	s.Tags = c.GetTags()
+	s.AllowedRegions = auth.Regions(c)
+	s.Agents, _ = proto.Marshal(&livekit.RoomAgent{Dispatches: c.GetAgents()}) // valid, because it was parsed
+	if e := c.GetEgress(); e != nil {
+		s.Egress, _ = proto.Marshal(e)
+	}
+	return s
+}

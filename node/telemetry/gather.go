@@ -1,0 +1,181 @@
+package telemetry
+
+import (
+	"slices"
+	"time"
+
+	"maille/node/room"
+	"maille/node/telemetry/metrics"
+	"maille/placement/consensus"
+	"maille/relay/link"
+	"maille/relay/track"
+)
+
+// watchLeader counts and logs changes of the Raft leader until Close.
+func (s *Service) watchLeader() {
+	last, hadLeader := "", false
+	for {
+		changes := s.mesh.Raft().Changes()
+		now := s.mesh.Raft().Leader()
+		switch {
+		case now == "" && hadLeader:
+			s.cfg.Log.Warn("raft has no leader; existing rooms continue, new ones have to wait")
+		case now != "" && (now != last || !hadLeader):
+			s.cfg.Log.Info("raft leader", "leader", now)
+		}
+		if hadLeader = now != ""; hadLeader && now != last {
+			last = now
+			s.leaderChanges.Add(1)
+		}
+		select {
+		case <-changes:
+		case <-s.ctx.Done():
+			return
+		}
+	}
+}
+
+// gather reads the counters of all rooms and links, and adds them to the totals.
+func (s *Service) gather() metrics.Rooms {
+	var sum metrics.Rooms
+	var flows []metrics.Flow
+	for _, r := range s.cfg.Rooms() {
+		h := r.Held()
+		sum.Rooms++
+		sum.Participants += h.Participants
+		flows = append(flows, roomFlows(&sum, h)...)
+		flows = append(flows, dataFlows(r, h)...)
+		for _, p := range h.Clients {
+			b := p.Bandwidth()
+			sum.Paths.Add(b.Estimate, b.Short)
+		}
+	}
+	for _, session := range s.mesh.Sessions() {
+		flows = append(flows, linkFlows(session)...)
+	}
+	v := s.mesh.Members()
+	s.mu.Lock()
+	s.ledger.Settle(flows, func(peer string) bool { _, ok := v.Node(peer); return ok })
+	s.mu.Unlock()
+	s.rooms.Store(&sum)
+	s.gatheredAt.Store(time.Now().UnixNano())
+	return sum
+}
+
+// stuckTimeout is how long gather may take. It waits for each room's loop, which takes far less even on a busy machine.
+const stuckTimeout = 20 * time.Second
+
+// Stuck reports whether gather has been waiting for longer than stuckTimeout, which means that a room is blocked.
+func (s *Service) Stuck() bool {
+	at := s.gatheredAt.Load()
+	return at != 0 && time.Since(time.Unix(0, at)) > stuckTimeout
+}
+
+// roomFlows returns the counters of a room's tracks, and adds the numbers of tracks to sum.
+func roomFlows(sum *metrics.Rooms, h room.Held) []metrics.Flow {
+	var flows []metrics.Flow
+	for _, p := range h.Published {
+		st, kind := p.Track.Stats(), p.Track.Kind().String()
+		sum.Published.Add(kind, 1)
+		from := p.Peer.PublicationStats(p.Track.ID())
+		c := metrics.Counts{Asked: from.Asked, Drops: from.Drops}
+		for _, e := range st.Encodings {
+			c.Packets, c.Bytes, c.Lost = c.Packets+e.Packets, c.Bytes+e.Bytes, c.Lost+e.Lost
+		}
+		flows = append(flows, metrics.Flow{Of: p.Track, Key: metrics.Key{Where: metrics.Publication, Kind: kind}, Counts: c}, fanout(p.Track, st))
+	}
+	for _, t := range h.Relayed {
+		sum.Relayed.Add(t.Kind().String(), 1)
+		flows = append(flows, fanout(t, t.Stats()))
+	}
+	for _, s := range h.Subscribed {
+		st, kind := s.Stats(), s.Kind.String()
+		sum.Subscribed.Add(kind, 1)
+		flows = append(flows, metrics.Flow{Of: s.Subscriber, Key: metrics.Key{Where: metrics.Subscription, Kind: kind}, Counts: metrics.Counts{
+			Packets: st.Packets, Bytes: st.Bytes, Repaired: st.Resent, Asked: st.Nacked, Keyframes: st.Keyframes, Drops: st.Drops,
+		}})
+	}
+	return flows
+}
+
+func dataFlows(r *room.Room, h room.Held) []metrics.Flow {
+	flows := []metrics.Flow{{Of: r, Key: metrics.Key{Where: metrics.Data}, Counts: metrics.Counts{Drops: r.DataDrops()}}}
+	for _, p := range h.Clients {
+		st := p.DataStats()
+		flows = append(flows, metrics.Flow{Of: p, Key: metrics.Key{Where: metrics.Data}, Counts: metrics.Counts{Drops: map[string]uint64{
+			"congested": st.Dropped, "rate": st.Refused,
+		}}})
+	}
+	return flows
+}
+
+func fanout(t *track.Track, st track.Stats) metrics.Flow {
+	return metrics.Flow{Of: t, Key: metrics.Key{Where: metrics.Fanout, Kind: t.Kind().String()}, Counts: metrics.Counts{Drops: st.Drops}}
+}
+
+func linkFlows(s *link.Session) []metrics.Flow {
+	st := s.Stats()
+	flows := []metrics.Flow{{
+		Of: s, Key: metrics.Key{Where: metrics.LinkSession, Peer: s.Peer()}, Counts: metrics.Counts{Packets: st.Sent.Packets, Drops: st.Drops},
+	}}
+	st.Drops["lossy_data"] = st.OffersLost
+	for _, t := range st.Streams {
+		where := metrics.LinkIn
+		if t.Outgoing {
+			where = metrics.LinkOut
+		}
+		flows = append(flows, metrics.Flow{
+			Of: stream{s, t.Track}, Key: metrics.Key{Where: where, Peer: s.Peer()},
+			Counts: metrics.Counts{Packets: t.Packets, Bytes: t.Bytes, Lost: t.Lost, Repaired: t.Repaired},
+		})
+	}
+	return flows
+}
+
+// stream identifies a track on a link session in the ledger.
+type stream struct {
+	s     *link.Session
+	track string
+}
+
+// Totals returns the packet counters since the node started. They are up to loadInterval old.
+func (s *Service) Totals() map[metrics.Key]metrics.Counts {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ledger.Totals()
+}
+
+// links returns the state of the link to every other node, nil where there is no session.
+func (s *Service) links() map[string]*link.Stats {
+	out := make(map[string]*link.Stats)
+	for _, peer := range s.mesh.OtherNodes() {
+		out[peer] = nil
+		if session := s.mesh.Session(peer); session != nil {
+			out[peer] = new(session.Stats())
+		}
+	}
+	return out
+}
+
+func (s *Service) raft() metrics.Raft {
+	r := s.mesh.Raft()
+	return metrics.Raft{
+		Leader: r.IsLeader(), Quorum: r.Quorum(), Leaderless: r.Leaderless(), Changes: s.leaderChanges.Load(), Applied: r.Applied(),
+		Failed: r.Failed() != nil,
+		Voter: slices.ContainsFunc(r.Servers(), func(server consensus.Server) bool {
+			return server.Name == r.Name() && server.Incarnation == r.Incarnation() && server.Voter
+		}),
+	}
+}
+
+func (s *Service) gossip() metrics.Gossip {
+	out := metrics.Gossip{Members: make(map[string]int)}
+	for _, n := range s.mesh.Members().Nodes {
+		out.Members[n.State.String()]++
+	}
+	st := s.mesh.Gossip().Stats()
+	out.Refused = map[string]uint64{
+		"not_admitted": st.Refused, "malformed": st.Malformed, "queue_full": st.Dropped, "too_many_streams": st.Turned,
+	}
+	return out
+}

@@ -1,0 +1,100 @@
+package metrics
+
+import (
+	"time"
+
+	"maille/node/sip"
+	"maille/node/turn"
+	"maille/node/webhook"
+	"maille/relay/link"
+)
+
+// Sources holds the functions that supply a node's values on every scrape. They must not block on the network, a disk
+// or a room.
+type Sources struct {
+	Rooms func() Rooms
+	// Links returns link statistics for every other node in the cluster. The value is nil for a node without a link
+	// session.
+	Links func() map[string]*link.Stats
+	// Refused counts rejected link connections, by reason.
+	Refused func() map[string]uint64
+	// Unsent counts link packets that the socket rejected, by reason.
+	Unsent   func() map[string]uint64
+	Totals   func() map[Key]Counts
+	Raft     func() Raft
+	Gossip   func() Gossip
+	Sessions func() int // open signalling connections
+	// Guards counts rejected client packets, messages and requests, by reason.
+	Guards   func() map[string]uint64
+	Webhooks func() webhook.Stats
+	Audit    func() (written, dropped uint64) // audit log lines
+	// TURN is nil if the node has no TURN server.
+	TURN func() turn.Stats
+	// Phone is nil if the node does not handle phone calls.
+	Phone func() sip.Stats
+	// Traces counts the spans of joins by export outcome. It is nil if no collector is configured.
+	Traces func() map[string]uint64
+}
+
+// Kinds counts tracks by media kind.
+type Kinds struct{ Audio, Video int }
+
+// Add adds n tracks of the given kind, as named by relay.Kind.String.
+func (k *Kinds) Add(kind string, n int) {
+	if kind == "audio" {
+		k.Audio += n
+		return
+	}
+	k.Video += n
+}
+
+// Rooms holds the number of rooms, participants and tracks on a node.
+type Rooms struct {
+	Rooms, Participants int
+	// Published tracks come from this node's clients, Relayed ones from other nodes, and
+	// Subscribed ones go to this node's clients.
+	Published, Relayed, Subscribed Kinds
+	// Paths summarises the downlink bandwidth estimates of this node's clients.
+	Paths Paths
+}
+
+// Paths summarises bandwidth estimates.
+type Paths struct {
+	// Known is the number of clients that have an estimate. Short is the number that receive less video than they
+	// requested.
+	Known, Short int
+	// Least and Mean are the lowest and the average estimate, in bytes per second.
+	Least, Mean float64
+}
+
+// Add adds a client. estimate is in bytes per second, or 0 if the client has none.
+func (p *Paths) Add(estimate float64, short bool) {
+	if short {
+		p.Short++
+	}
+	if estimate <= 0 {
+		return
+	}
+	if p.Known++; p.Known == 1 || estimate < p.Least {
+		p.Least = estimate
+	}
+	p.Mean += (estimate - p.Mean) / float64(p.Known)
+}
+
+// Raft is the state of Raft on a node.
+type Raft struct {
+	Leader     bool          // this node is the leader
+	Quorum     bool          // commits are expected to succeed
+	Leaderless time.Duration // time without a known leader, 0 if there is one
+	Voter      bool
+	Changes    uint64 // leader changes seen by this node
+	Applied    uint64 // index of the last applied log entry
+	Failed     bool   // Raft has stopped on this node because of an error
+}
+
+// Gossip is a node's view of the other nodes, as learned through gossip.
+type Gossip struct {
+	Members map[string]int // node count by state
+	// Refused counts rejected messages by reason.
+	Refused map[string]uint64
+}

@@ -1,0 +1,100 @@
+// Package telemetry measures a node: it gathers the values of its metrics, advertises its load, checks its disk, and
+// formats its log. Subpackage metrics defines the metrics, and subpackage traces records joins.
+package telemetry
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"maille/node/cluster"
+	"maille/node/config"
+	"maille/node/room"
+	"maille/node/telemetry/metrics"
+	"maille/proto/livekit"
+)
+
+// Config configures a Service.
+type Config struct {
+	Config config.Config
+	Mesh   *cluster.Mesh
+	// Rooms returns the rooms that are open on this node.
+	Rooms func() []*room.Room
+	// Sources supplies the metrics of the other parts. New adds those of the rooms, the links, Raft and gossip.
+	Sources metrics.Sources
+	// CPU returns the node's CPU usage, from 0 to 1. nil means that of the process.
+	CPU func() float64
+	Log *slog.Logger
+}
+
+// Service gathers a node's measurements every loadInterval. A scrape reads the latest values, so that it never waits for
+// a room. It is safe for concurrent use.
+type Service struct {
+	cfg           Config
+	mesh          *cluster.Mesh
+	metrics       *metrics.Metrics
+	disk          disk
+	rooms         atomic.Pointer[metrics.Rooms]
+	leaderChanges atomic.Uint64
+	gatheredAt    atomic.Int64    // Unix nanoseconds; 0 before the first time
+	ctx           context.Context // canceled by Close
+	cancel        context.CancelFunc
+	wg            sync.WaitGroup
+
+	mu     sync.Mutex // guards ledger
+	ledger metrics.Ledger
+}
+
+// New returns a Service. Its Handler must not be called before the mesh has started.
+func New(cfg Config) *Service {
+	s := &Service{cfg: cfg, mesh: cfg.Mesh, disk: disk{dir: cfg.Config.DataDir, log: cfg.Log}}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.rooms.Store(new(metrics.Rooms))
+	sources := cfg.Sources
+	sources.Rooms = func() metrics.Rooms { return *s.rooms.Load() }
+	sources.Links, sources.Totals, sources.Raft, sources.Gossip = s.links, s.Totals, s.raft, s.gossip
+	sources.Refused = func() map[string]uint64 { return s.mesh.Links().Refused() }
+	sources.Unsent = func() map[string]uint64 { return s.mesh.Links().Unsent() }
+	self := s.mesh.Self()
+	s.metrics = metrics.New(metrics.Config{Node: self.Name, Region: self.Region, Version: self.Version, Sources: sources})
+	return s
+}
+
+// Start measures until Close.
+func (s *Service) Start() {
+	s.wg.Go(s.reportLoad)
+	s.wg.Go(s.watchLeader)
+}
+
+// Close waits for the Service's goroutines.
+func (s *Service) Close() error {
+	s.cancel()
+	s.wg.Wait()
+	return nil
+}
+
+// Handler serves /metrics.
+func (s *Service) Handler() http.Handler { return s.metrics.Handler() }
+
+// Disk returns the result of the last disk check: the free bytes in the data directory, and why it is not writable.
+func (s *Service) Disk() (free uint64, failure string) { return s.disk.last() }
+
+// JoinRejected counts a join that was rejected with an HTTP status.
+func (s *Service) JoinRejected(status int) { s.metrics.Join(metrics.RefusedWith(status), 0) }
+
+// JoinAnswered counts a join by the room's first response to it.
+func (s *Service) JoinAnswered(first *livekit.SignalResponse, took time.Duration) {
+	outcome := metrics.Left
+	switch first.GetMessage().(type) {
+	case *livekit.SignalResponse_Join:
+		outcome = metrics.Joined
+	case *livekit.SignalResponse_Reconnect:
+		outcome = metrics.Resumed
+	case *livekit.SignalResponse_Leave:
+		outcome = metrics.Refused
+	}
+	s.metrics.Join(outcome, took)
+}

@@ -1,0 +1,47 @@
+package turn
+
+import (
+	"errors"
+	"fmt"
+	"net"
+
+	"maille/node/feature"
+	"maille/node/rtc"
+)
+
+// Open starts a Server on the TURN ports in the node's configuration. It relays to the engine's media ports.
+func Open(d feature.Deps, engine *rtc.Engine) (*Server, error) {
+	t := d.Config.TURN
+	cfg := Config{Password: d.Keys.RelayPassword, Media: engine.Media(), Peers: engine.Addresses, Log: d.Log, Refused: d.Refused}
+	if t.TLS != 0 {
+		c, err := LoadCertificate(t.Cert, t.Key, d.Log)
+		if err != nil {
+			return nil, fmt.Errorf("turn.cert and turn.key: %w; set them to the PEM files of a certificate and its private key, or set turn.tls_port to 0", err)
+		}
+		cfg.Certificate = c.Get
+	}
+	var (
+		opened []net.Listener
+		err    error
+	)
+	listen := func(port int) (ln net.Listener) {
+		if port == 0 || err != nil {
+			return nil
+		}
+		if ln, err = d.Net.Listen("tcp", d.Config.BindAddr(port)); err == nil {
+			opened = append(opened, ln)
+		}
+		return ln
+	}
+	cfg.TCP, cfg.TLS = listen(t.TCP), listen(t.TLS)
+	if t.UDP != 0 && err == nil {
+		cfg.UDP, err = d.Net.ListenPacket("udp", d.Config.BindAddr(t.UDP))
+	}
+	if err != nil {
+		for _, ln := range opened {
+			err = errors.Join(err, ln.Close())
+		}
+		return nil, err
+	}
+	return New(cfg)
+}
