@@ -62,6 +62,7 @@ type Consensus struct {
 	fsm   *fsm
 	layer *streamLayer
 	trans *raft.NetworkTransport
+	retry *retryTransport // wraps trans
 	store *checksumStore
 	close func() error // closes the files
 
@@ -188,12 +189,12 @@ func (c *Consensus) startRaft(files *files) (err error) {
 	if stored, _, err := files.load(); err == nil {
 		c.stored = stored.State
 	}
-	trans := &retryTransport{NetworkTransport: c.trans, stop: c.ctx.Done()}
-	c.raft, err = raft.NewRaft(conf, c.fsm, files.store, files.store, files.snapshots, trans)
+	c.retry = &retryTransport{NetworkTransport: c.trans, stop: c.ctx.Done()}
+	c.raft, err = raft.NewRaft(conf, c.fsm, files.store, files.store, files.snapshots, c.retry)
 	if err != nil {
 		return err
 	}
-	trans.raft.Store(c.raft)
+	c.retry.raft.Store(c.raft)
 	files.store.setOnFatal(c.abandonRaft)
 	return nil
 }

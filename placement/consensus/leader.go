@@ -82,7 +82,10 @@ func (c *Consensus) observeLeadership() {
 // Transfer asks the named server to become the leader.
 func (c *Consensus) Transfer(ctx context.Context, name, incarnation string) error {
 	return c.runOp(ctx, func(time.Duration) error {
-		return c.await(c.raft.LeadershipTransferToServer(serverID(name, incarnation), serverAddress(name, incarnation)))
+		id := serverID(name, incarnation)
+		return c.retry.transfer(id, func() error {
+			return c.await(c.raft.LeadershipTransferToServer(id, serverAddress(name, incarnation)))
+		})
 	})
 }
 
