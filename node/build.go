@@ -183,6 +183,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 	o, d := b.opts, b.deps
 	n = &Node{mesh: b.mesh, rooms: b.rooms}
 
+	b.sources.Store = d.Store
 	b.sources.Sessions = func() int { return n.joins.Sessions() } // joins is built below, because it reports to telemetry
 	n.telemetry = telemetry.New(telemetry.Config{Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, Log: d.Log})
 	n.drain = admin.NewDrain(d.Config, b.mesh, func() []feature.Drainer { return implementing[feature.Drainer](b.parts) }, d.Log)

@@ -43,6 +43,7 @@ func TestMetricsAndLogs(t *testing.T) {
 		`maille_signal_join_duration_seconds_count 1`, `maille_signal_sessions 1`,
 		`maille_rooms_active 1`, `maille_participants_active 1`, `maille_raft_quorum 1`, "\nmaille_raft_leader_changes_total ",
 		`maille_gossip_members{state="serving"} 3`, `region="paris"`, "process_cpu_seconds_total",
+		"\nmaille_store_format ", `maille_store_quota_ratio{table="revoked"} 0`,
 	}
 	var missing string
 	defer func() {

@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"strings"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"maille/relay/link"
@@ -80,6 +82,8 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	r.counter("raft_leader_changes_total", raft.Changes, "Raft leader changes seen by this node.")
 	r.counter("raft_applied_total", raft.Applied, "Index of the last Raft log entry applied on this node.")
 
+	r.store(c.Store)
+
 	gossip := c.Gossip()
 	r.gauges("gossip_members", gossip.Members, "Cluster members known to this node, including itself, by state.", "state")
 	r.counters("gossip_refused_total", gossip.Refused, "Rejected gossip messages, by reason.", "reason")
@@ -123,6 +127,18 @@ func (r emitter) rooms(v Rooms) {
 		const help = "Minimum (least) and mean downlink bandwidth estimate across clients; absent if no client has an estimate."
 		r.gauge("client_estimate_bytes_per_second", v.Paths.Least, help, "of", "least")
 		r.gauge("client_estimate_bytes_per_second", v.Paths.Mean, help, "of", "mean")
+	}
+}
+
+func (r emitter) store(s Store) {
+	r.gauge("store_format", float64(s.Format()), "Format of the cluster's replicated store, as known to this node.")
+	r.gauge("store_pending_entries", float64(s.Pending()), "Store entries that this node has written but not yet committed through Raft.")
+	for _, u := range s.Usage() {
+		table := []string{"table", strings.TrimSuffix(u.Prefix, "/")}
+		ratio := max(float64(u.Entries)/float64(u.MaxEntries), float64(u.Bytes)/float64(u.MaxBytes))
+		r.gauge("store_entries", float64(u.Entries), "Entries in a table of the replicated store.", table...)
+		r.gauge("store_bytes", float64(u.Bytes), "Size of the entries in a table of the replicated store.", table...)
+		r.gauge("store_quota_ratio", ratio, "Fraction of a table's entry quota or byte quota in use, whichever is larger; new entries are rejected at 1.", table...)
 	}
 }
 

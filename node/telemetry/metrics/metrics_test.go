@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/node/sip"
+	"maille/node/store"
 	"maille/node/turn"
 	"maille/node/webhook"
 	"maille/relay"
@@ -67,12 +68,26 @@ func mesh(peers int) Sources {
 		Gossip: func() Gossip {
 			return Gossip{Members: map[string]int{"serving": peers, "draining": 1, "left": 1}, Refused: map[string]uint64{"malformed": 5}}
 		},
+		Store:    fakeStore{},
 		Sessions: func() int { return 12 },
 		Webhooks: func() webhook.Stats {
 			return webhook.Stats{Waiting: 3, Delivered: 4, Retried: 5, Dropped: map[string]uint64{"full": 1, "too_large": 2, "refused": 3, "expired": 4}}
 		},
 		Audit:  func() (written, dropped uint64) { return 7, 8 },
 		Traces: func() map[string]uint64 { return map[string]uint64{"exported": 9} },
+	}
+}
+
+// fakeStore has one table that is closer to its entry quota, and one that is closer to its byte quota.
+type fakeStore struct{}
+
+func (fakeStore) Format() uint32 { return 2 }
+func (fakeStore) Pending() int   { return 5 }
+
+func (fakeStore) Usage() []store.Usage {
+	return []store.Usage{
+		{Kind: store.Kind{Prefix: "keys/", MaxEntries: 10, MaxBytes: 1000}, Entries: 5, Bytes: 100},
+		{Kind: store.Kind{Prefix: "sip/rule/", MaxEntries: 10, MaxBytes: 1000}, Entries: 1, Bytes: 750},
 	}
 }
 
@@ -119,6 +134,12 @@ func TestScrape(t *testing.T) {
 		`maille_link_refused_total{reason="name"} 4`,
 		`maille_link_unsent_total{reason="unreachable"} 6`,
 		`maille_gossip_members{state="draining"} 1`,
+		`maille_store_format 2`,
+		`maille_store_pending_entries 5`,
+		`maille_store_entries{table="keys"} 5`,
+		`maille_store_bytes{table="sip/rule"} 750`,
+		`maille_store_quota_ratio{table="keys"} 0.5`,
+		`maille_store_quota_ratio{table="sip/rule"} 0.75`,
 		`maille_webhooks_waiting 3`,
 		`maille_webhooks_delivered_total 4`,
 		`maille_webhooks_retried_total 5`,
@@ -148,7 +169,7 @@ func TestCardinality(t *testing.T) {
 	allowed := map[string]int{ // maximum number of values per label
 		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
 		"peer": 255, "kind": 2, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
-		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3,
+		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3, "table": 2,
 	}
 	series := func(peers int) int {
 		m := start(mesh(peers))

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"maille/node/sip"
+	"maille/node/store"
 	"maille/node/turn"
 	"maille/node/webhook"
 	"maille/relay/link"
@@ -23,6 +24,7 @@ type Sources struct {
 	Totals   func() map[Key]Counts
 	Raft     func() Raft
 	Gossip   func() Gossip
+	Store    Store
 	Sessions func() int // open signalling connections
 	// Guards counts rejected client packets, messages and requests, by reason.
 	Guards   func() map[string]uint64
@@ -90,6 +92,13 @@ type Raft struct {
 	Changes    uint64 // leader changes seen by this node
 	Applied    uint64 // index of the last applied log entry
 	Failed     bool   // Raft has stopped on this node because of an error
+}
+
+// Store is the part of *store.Store that a scrape reads.
+type Store interface {
+	Format() uint32
+	Pending() int
+	Usage() []store.Usage
 }
 
 // Gossip is a node's view of the other nodes, as learned through gossip.
