@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"maille/node/admin"
+	"maille/node/agent"
 	"maille/node/api"
 	"maille/node/audit"
 	"maille/node/cluster"
@@ -44,7 +45,7 @@ func (b *builder) build() (*Node, error) {
 
 	add(b, b.oldEgress)
 
-	agents := add(b, b.oldAgent)
+	agents := add(b, agent.New)
 
 	phone := add(b, b.oldSIP)
 

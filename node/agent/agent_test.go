@@ -47,7 +47,7 @@ func TestEveryJobRunsOnce(t *testing.T) {
 	}), 1, 30)
 	rapid.Check(t, func(r *rapid.T) {
 		script, wrong := drawn.Draw(r, "steps"), ""
-		synctest.Test(t, func(t *testing.T) { wrong = play(script) })
+		synctest.Test(t, func(t *testing.T) { wrong = play(t, script) })
 		if wrong != "" {
 			r.Fatal(wrong)
 		}
@@ -55,8 +55,8 @@ func TestEveryJobRunsOnce(t *testing.T) {
 }
 
 // play runs the script, lets the cluster settle for a few minutes, and returns a description of any mismatch.
-func play(script []step) string {
-	s := fixture{cluster: newCluster(nodeNames...), dispatches: make(map[string]string)}
+func play(t *testing.T, script []step) string {
+	s := newFixture(t, nodeNames...)
 	defer s.shutdown()
 	for i := range roomNames {
 		s.apply(step{"open", i, i})
@@ -72,7 +72,7 @@ func play(script []step) string {
 			s.start(a)
 		}
 		for _, b := range nodeNames[:i] {
-			s.heal(a, b)
+			s.net.Heal(a, b)
 		}
 	}
 	s.apply(step{Do: "subtitles"})
@@ -84,77 +84,61 @@ func play(script []step) string {
 	return ""
 }
 
-type fixture struct {
-	*cluster
-	workers    []*fakeWorker
-	dispatches map[string]string // room name, by dispatch ID
-}
-
-func (s *fixture) shutdown() {
-	for _, p := range s.workers {
-		p.kill()
-	}
-	for _, name := range nodeNames {
-		s.kill(name)
-		_ = s.disks[name].Close()
-	}
-}
-
-func (s *fixture) apply(do step) {
+func (w *fixture) apply(do step) {
 	node, room, who, ctx := nodeNames[do.A%len(nodeNames)], roomNames[do.B%len(roomNames)], identities[do.A%len(identities)], context.Background()
 	switch do.Do {
 	case "open":
-		s.open(room, node, nodeNames[do.B%len(nodeNames)])
+		w.open(room, node, nodeNames[do.B%len(nodeNames)])
 	case "end":
-		s.close(room)
+		w.close(room)
 	case "join":
-		s.join(room, &livekit.ParticipantInfo{Identity: who, Tracks: make([]*livekit.TrackInfo, do.A/2%2)})
+		w.join(room, &livekit.ParticipantInfo{Identity: who, Tracks: make([]*livekit.TrackInfo, do.A/2%2)})
 	case "leave":
-		s.leave(room, who, livekit.DisconnectReason_CLIENT_INITIATED)
+		w.leave(room, who, livekit.DisconnectReason_CLIENT_INITIATED)
 	case "dispatch":
-		if m := s.any(do.A); m != nil && m.Room(room) != nil {
+		if m := w.any(do.A); m != nil && m.Room(room) != nil {
 			if d, err := m.agents.create(ctx, &livekit.CreateAgentDispatchRequest{Room: room, AgentName: "subtitles"}); err == nil {
-				s.dispatches[d.Id] = room
+				w.dispatches[d.Id] = room
 			}
 		}
 	case "delete":
-		for i, id := range slices.Sorted(maps.Keys(s.dispatches)) {
-			if m := s.any(do.A); m != nil && i == do.B {
-				_, _ = m.agents.delete(ctx, &livekit.DeleteAgentDispatchRequest{Room: s.dispatches[id], DispatchId: id})
+		for i, id := range slices.Sorted(maps.Keys(w.dispatches)) {
+			if m := w.any(do.A); m != nil && i == do.B {
+				_, _ = m.agents.delete(ctx, &livekit.DeleteAgentDispatchRequest{Room: w.dispatches[id], DispatchId: id})
 			}
 		}
 	case "subtitles":
-		s.workers = append(s.workers, s.run(&fakeWorker{kind: livekit.JobType_JT_ROOM, name: "subtitles", reports: do.B%2 == 0}, do.A))
+		w.workers = append(w.workers, w.run(&fakeWorker{kind: livekit.JobType_JT_ROOM, name: "subtitles", reports: do.B%2 == 0}, do.A))
 	case "notes":
-		s.workers = append(s.workers, s.run(&fakeWorker{kind: livekit.JobType_JT_PUBLISHER, reports: do.B%2 == 0}, do.A))
+		w.workers = append(w.workers, w.run(&fakeWorker{kind: livekit.JobType_JT_PUBLISHER, reports: do.B%2 == 0}, do.A))
 	case "kill-worker":
-		if do.A < len(s.workers) {
-			s.workers[do.A].kill()
-			s.workers = slices.Delete(s.workers, do.A, do.A+1)
+		if do.A < len(w.workers) {
+			w.workers[do.A].kill()
+			w.workers = slices.Delete(w.workers, do.A, do.A+1)
 		}
 	case "disconnect":
-		if do.A < len(s.workers) {
-			s.workers[do.A].disconnect()
+		if do.A < len(w.workers) {
+			w.workers[do.A].disconnect()
 		}
 	case "kill":
-		s.kill(node)
+		w.kill(node)
 	case "start":
-		if s.node(node) == nil {
-			s.start(node)
+		if w.node(node) == nil {
+			w.start(node)
 		}
 	case "cut":
-		s.sever(node, nodeNames[do.B%len(nodeNames)])
+		w.net.Cut(node, nodeNames[do.B%len(nodeNames)])
 	case "heal":
-		s.heal(node, nodeNames[do.B%len(nodeNames)])
+		w.net.Heal(node, nodeNames[do.B%len(nodeNames)])
 	case "pass":
 		time.Sleep(time.Duration(do.A*do.A*do.B) * 200 * time.Millisecond)
 	}
 }
 
 // running returns the number of processes running each job.
-func (s *fixture) running() map[string]int {
+func (w *fixture) running() map[string]int {
 	out := make(map[string]int)
-	for _, p := range s.workers {
+	for _, p := range w.workers {
 		p.mu.Lock()
 		for _, job := range p.jobs {
 			out[fmt.Sprint(job.Room.Sid, " ", job.AgentName, " ", job.DispatchId, " ", job.Participant.GetSid())]++
@@ -165,10 +149,10 @@ func (s *fixture) running() map[string]int {
 }
 
 // expected maps each job that should be running to 1.
-func (s *fixture) expected() map[string]int {
+func (w *fixture) expected() map[string]int {
 	out := make(map[string]int)
-	m := s.any(0)
-	for record := range m.Rooms() {
+	m := w.any(0)
+	for record := range m.node.State().Rooms() {
 		unnamed := ""
 		for _, d := range m.agents.describe(record) {
 			if d.AgentName == "subtitles" {

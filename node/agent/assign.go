@@ -9,6 +9,7 @@ import (
 	"maille/node/agent/plan"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/proto/meshrpc"
 )
 
 const (
@@ -30,12 +31,14 @@ func (s *Service) startAssignment(step plan.Step) {
 	}
 	s.asked[step.Key] = step.Ask[0].Id
 	s.running.Go(func() {
-		s.write(step.Key, step.Run)
-		s.offerInTurn(step)
+		// A job without an entry would be assigned again in every pass.
+		if s.write(step.Key, step.Run) {
+			s.offerInTurn(step)
+			defer s.schedulePass()
+		}
 		s.mu.Lock()
 		delete(s.asked, step.Key)
 		s.mu.Unlock()
-		s.Wake()
 	})
 }
 
@@ -46,7 +49,7 @@ func (s *Service) offerInTurn(step plan.Step) {
 		s.asked[step.Key] = w.Id
 		s.mu.Unlock()
 		a, err := s.offerTo(w.Node, &meshpb.AgentOffer{Worker: w.Id, Key: step.Key, Run: step.Run})
-		log := s.cfg.Log.With("job", job.Id, "agent_name", job.AgentName, "room", job.Room.GetName(), "worker", w.Id, "worker_node", w.Node)
+		log := s.deps.Log.With("job", job.Id, "agent_name", job.AgentName, "room", job.Room.GetName(), "worker", w.Id, "worker_node", w.Node)
 		switch {
 		case s.ctx.Err() != nil:
 			return
@@ -56,7 +59,7 @@ func (s *Service) offerInTurn(step plan.Step) {
 			return
 		case a.GetTerminate():
 			log.Info("agent worker terminated the offered job")
-			s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { plan.End(run, livekit.JobStatus_JS_SUCCESS, s.cfg.Now()) })
+			s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { plan.End(run, livekit.JobStatus_JS_SUCCESS, time.Now()) })
 			return
 		}
 		log.Info("agent worker did not accept the job", "err", err)
@@ -68,10 +71,14 @@ func (s *Service) offerInTurn(step plan.Step) {
 func (s *Service) offerTo(node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, offerTimeout)
 	defer cancel()
-	if node == s.cfg.Mesh.Self() {
+	if node == s.deps.Cluster.Self() {
 		return s.Offer(ctx, o)
 	}
-	return s.cfg.Mesh.Offer(ctx, node, o)
+	conn, err := s.deps.Conn(node)
+	if err != nil {
+		return nil, err
+	}
+	return meshrpc.NewAgentsClient(conn).Offer(ctx, o)
 }
 
 // markAssigned records which worker runs the job. If the worker has already reported that the job ended, that status is
@@ -79,7 +86,7 @@ func (s *Service) offerTo(node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswe
 func (s *Service) markAssigned(step plan.Step, w plan.Worker, identity string) {
 	s.updateRun(step.Key, step.Run.Job.Id, func(run *meshpb.AgentRun) {
 		if state := run.Job.State; state.Status == livekit.JobStatus_JS_PENDING {
-			now := s.cfg.Now().UnixNano()
+			now := time.Now().UnixNano()
 			proto.Merge(state, &livekit.JobState{
 				Status: livekit.JobStatus_JS_RUNNING, WorkerId: w.Id, ParticipantIdentity: identity, StartedAt: now, UpdatedAt: now,
 			})
@@ -91,7 +98,7 @@ func (s *Service) refusals(key string) (out []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for worker, at := range s.refused[key] {
-		if s.cfg.Now().Sub(at) < refusalBackoff {
+		if time.Now().Sub(at) < refusalBackoff {
 			out = append(out, worker)
 		}
 	}
@@ -100,7 +107,7 @@ func (s *Service) refusals(key string) (out []string) {
 
 // recordRefusal records that a worker declined a job, and prunes expired refusals.
 func (s *Service) recordRefusal(key, worker string) {
-	now := s.cfg.Now()
+	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key, workers := range s.refused {

@@ -1,311 +1,200 @@
 package agent
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"iter"
+	"bytes"
 	"log/slog"
 	"maps"
-	"os"
-	"slices"
-	"sync"
+	"strings"
+	"testing"
+	"testing/synctest"
 	"time"
 
-	"google.golang.org/protobuf/proto"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
-	"maille/node/auth"
-	"maille/node/shared"
+	"maille/node/store"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
-// cluster is a simulated cluster of Services in which links can be cut and nodes can be killed. All nodes see the same
-// Raft state and room membership. It runs in a synctest bubble.
-type cluster struct {
-	mu           sync.Mutex // guards the fields below
-	ids          int
-	nodes        map[string]*member
-	disks        map[string]*shared.Store // by node; they survive a node restart
-	cut          map[string]bool          // keyed by "a b", with the names sorted
-	rooms        map[string]*meshpb.Room
-	participants map[string]map[string]*livekit.ParticipantInfo // by room and identity
-	agents       map[string]*fakeWorker                         // by identity
-	events       []*livekit.WebhookEvent                        // job events
-}
-
-// member is a simulated node. Its inbox delivers messages in order after linkDelay.
-type member struct {
-	w      *cluster
-	name   string
-	shared *shared.Store
-	agents *Service
-	inbox  chan envelope
-	done   sync.WaitGroup
-}
-
-type envelope struct {
-	at      time.Time
-	from    string
-	channel string
-	msg     []byte
-}
-
-const linkDelay = 20 * time.Millisecond
-
-func newCluster(names ...string) *cluster {
-	w := &cluster{
-		nodes: make(map[string]*member), disks: make(map[string]*shared.Store), cut: make(map[string]bool), rooms: make(map[string]*meshpb.Room),
-		participants: make(map[string]map[string]*livekit.ParticipantInfo), agents: make(map[string]*fakeWorker),
+func (m *member) dispatch(room, agent string) *livekit.AgentDispatch {
+	m.w.t.Helper()
+	d, err := m.agents.create(m.w.t.Context(), &livekit.CreateAgentDispatchRequest{Room: room, AgentName: agent})
+	if err != nil {
+		m.w.t.Fatal(err)
 	}
-	for _, name := range names {
-		w.disks[name], _ = shared.Open(shared.Config{
-			Self: name, Now: time.Now, Log: slog.New(slog.DiscardHandler), Peers: func() []string { return w.linked(name) },
-			Send: func(peer string, msg []byte) error { return w.send(name, peer, shared.Channel, msg) },
-		})
-		w.start(name)
-	}
-	return w
+	return d
 }
 
-func pair(a, b string) string { return min(a, b) + " " + max(a, b) }
-
-func (w *cluster) newID(prefix string) string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.ids++
-	return fmt.Sprintf("%s%d", prefix, w.ids)
+func (w *fixture) addWorker(name string, node int) *fakeWorker {
+	p := w.run(&fakeWorker{kind: livekit.JobType_JT_ROOM, name: name}, node)
+	w.workers = append(w.workers, p)
+	return p
 }
 
-// start starts a new node or restarts a killed one.
-func (w *cluster) start(name string) {
-	m := &member{w: w, name: name, shared: w.disks[name], inbox: make(chan envelope, 1<<16)}
-	log := slog.New(slog.DiscardHandler)
-	if os.Getenv("SCENARIO_LOG") != "" {
-		log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", name)
-	}
-	v := &auth.Verifier{Keys: map[string]string{"key": "a-secret-for-tests-of-32-bytes-or-more"}}
-	m.agents = New(Config{
-		Mesh: m, Shared: m.shared, Verify: v.Verify, Mint: v.Mint, Info: new(livekit.ServerInfo), Now: time.Now, NewID: w.newID, Log: log,
-		Report: w.report,
+// The keys are those that older releases read and write.
+func TestDispatchWithoutQuorum(t *testing.T) {
+	withFixture(t, func(t *testing.T, s *fixture, m *member) {
+		p, room := s.addWorker("scribe", 0), s.open("standup", "paris")
+		s.net.SetQuorum(false)
+		d := s.node("lyon").dispatch("standup", "scribe")
+		time.Sleep(time.Minute)
+		keys := []string{"agent/dispatch/" + room.Sid + "/" + d.Id, "agent/job/" + room.Sid + "/" + d.Id + "/0/"}
+		if len(p.agents()) != 1 || m.node.State().Entry(keys[0]) != nil {
+			t.Fatalf("without a quorum: agents %v, committed %v", p.agents(), m.node.State().Entry(keys[0]))
+		}
+		s.net.SetQuorum(true)
+		time.Sleep(time.Minute)
+		for _, key := range keys {
+			if m.node.State().Entry(key) == nil {
+				t.Errorf("%s is not committed", key)
+			}
+		}
+		if len(p.agents()) != 1 || p.assigned.Load() != 1 {
+			t.Errorf("with a quorum: agents %v, %d assignments", p.agents(), p.assigned.Load())
+		}
 	})
-	m.done.Go(m.deliver)
-	w.mu.Lock()
-	w.nodes[name] = m
-	w.mu.Unlock()
-	m.agents.Start()
-	for _, peer := range m.Peers() {
-		w.linkUp(name, peer)
-	}
 }
 
-func (w *cluster) report(e *livekit.WebhookEvent) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.events = append(w.events, e)
-}
-
-func (w *cluster) linkUp(a, b string) {
-	for _, p := range [][2]string{{a, b}, {b, a}} {
-		if m := w.node(p[0]); m != nil {
-			m.shared.LinkUp(p[1])
-			m.agents.LinkUp(p[1])
+// Running, completed and stopped jobs cause no writes, messages or decoding while nothing changes.
+func TestIdlePasses(t *testing.T) {
+	withFixture(t, func(t *testing.T, s *fixture, m *member) {
+		p := s.addWorker("scribe", 0)
+		deleted := m.dispatch("standup", "scribe")
+		m.dispatch("standup", "scribe")
+		m.dispatch("review", "scribe")
+		time.Sleep(5 * passInterval)
+		for identity := range s.participantsOf("review") {
+			s.leave("review", identity, livekit.DisconnectReason_CLIENT_INITIATED)
 		}
-	}
-}
-
-// kill stops a node without notifying its peers.
-func (w *cluster) kill(name string) {
-	m := w.node(name)
-	if m == nil {
-		return
-	}
-	w.mu.Lock()
-	delete(w.nodes, name)
-	close(m.inbox)
-	w.mu.Unlock()
-	m.agents.Close()
-	m.done.Wait()
-}
-
-func (w *cluster) linked(self string) (out []string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for name := range w.nodes {
-		if name != self && w.nodes[self] != nil && !w.cut[pair(self, name)] {
-			out = append(out, name)
+		if _, err := m.agents.delete(t.Context(), &livekit.DeleteAgentDispatchRequest{Room: "standup", DispatchId: deleted.Id}); err != nil {
+			t.Fatal(err)
 		}
-	}
-	return out
-}
-
-func (w *cluster) send(from, to, channel string, msg []byte) error {
-	linked := slices.Contains(w.linked(from), to)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if m := w.nodes[to]; m != nil && linked {
-		m.inbox <- envelope{time.Now().Add(linkDelay), from, channel, msg}
-		return nil
-	}
-	return errors.New("no link")
-}
-
-// sever cuts the link between two nodes.
-func (w *cluster) sever(a, b string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if a != b {
-		w.cut[pair(a, b)] = true
-	}
-}
-
-func (w *cluster) heal(a, b string) {
-	w.mu.Lock()
-	was := w.cut[pair(a, b)]
-	delete(w.cut, pair(a, b))
-	w.mu.Unlock()
-	if was {
-		w.linkUp(a, b)
-	}
-}
-
-func (w *cluster) node(name string) *member {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.nodes[name]
-}
-
-// any returns the nth live node, or nil.
-func (w *cluster) any(n int) *member {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if len(w.nodes) == 0 {
-		return nil
-	}
-	return w.nodes[slices.Sorted(maps.Keys(w.nodes))[n%len(w.nodes)]]
-}
-
-func (m *member) deliver() {
-	for l := range m.inbox {
-		time.Sleep(time.Until(l.at))
-		if !slices.Contains(m.Peers(), l.from) {
-			continue
+		time.Sleep(time.Minute)
+		caches := func() (decodeCache[*meshpb.AgentRun], decodeCache[*livekit.AgentDispatch], *livekit.AgentDispatch) {
+			synctest.Wait()
+			m.agents.mu.Lock() // orders these reads before the next pass
+			defer m.agents.mu.Unlock()
+			return m.agents.decodedRuns, m.agents.decodedDispatches, m.agents.configured[m.Room("standup")][0]
 		}
-		if l.channel == Channel {
-			m.agents.Receive(l.from, l.msg)
-		} else {
-			m.shared.Receive(l.from, l.msg)
+		traffic := func() [3]int { return [3]int{s.net.Commits(), s.net.Messages("entries"), s.net.Messages(channelName)} }
+		runs, dispatches, configured := caches()
+		before := traffic()
+		if len(runs) != 3 || len(dispatches) != 3 || len(p.agents()) != 1 {
+			t.Fatalf("%d runs, %d dispatches, agents %v", len(runs), len(dispatches), p.agents())
 		}
-	}
+		time.Sleep(stoppedTTL / 2)
+		if traffic() != before {
+			t.Errorf("commits, announcements and worker lists grew from %v to %v", before, traffic())
+		}
+		if r, d, c := caches(); !maps.Equal(runs, r) || !maps.Equal(dispatches, d) || configured != c {
+			t.Error("a pass decoded something that had not changed")
+		}
+		time.Sleep(stoppedTTL)
+		if runs, _, _ := caches(); len(runs) != 2 {
+			t.Errorf("%d runs after the stopped one has expired, want 2", len(runs))
+		}
+	})
 }
 
-// The following methods implement Mesh.
-
-func (m *member) Self() string { return m.name }
-
-func (m *member) Peers() []string { return m.w.linked(m.name) }
-
-func (m *member) Send(peer, channel string, msg []byte) error {
-	return m.w.send(m.name, peer, channel, msg)
-}
-
-func (m *member) Offer(ctx context.Context, node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error) {
-	time.Sleep(linkDelay)
-	to := m.w.node(node)
-	if to == nil || !slices.Contains(m.Peers(), node) {
-		return nil, errors.New("no link")
-	}
-	a, err := to.agents.Offer(ctx, proto.CloneOf(o))
-	time.Sleep(linkDelay)
-	if !slices.Contains(m.Peers(), node) {
-		return nil, errors.New("no link")
-	}
-	return a, err
-}
-
-func (m *member) Leads() bool { return m.w.any(0) == m }
-
-func (m *member) Room(name string) *meshpb.Room {
-	m.w.mu.Lock()
-	defer m.w.mu.Unlock()
-	return m.w.rooms[name]
-}
-
-func (m *member) Rooms() iter.Seq[*meshpb.Room] {
-	m.w.mu.Lock()
-	defer m.w.mu.Unlock()
-	return slices.Values(slices.Collect(maps.Values(m.w.rooms)))
-}
-
-func (m *member) Open(_ context.Context, name string, _ *livekit.RoomConfiguration) (*meshpb.Room, error) {
-	return m.w.open(name, m.name), nil
-}
-
-func (m *member) Describe(r *meshpb.Room) *livekit.Room {
-	return &livekit.Room{Name: r.Name, Sid: r.Sid}
-}
-
-func (m *member) Participants(r *meshpb.Room) ([]*livekit.ParticipantInfo, error) {
-	m.w.mu.Lock()
-	defer m.w.mu.Unlock()
-	return slices.Collect(maps.Values(m.w.participants[r.Name])), nil
-}
-
-func (m *member) Remove(room, identity string) bool {
-	return m.w.leave(room, identity, livekit.DisconnectReason_PARTICIPANT_REMOVED)
-}
-
-// open creates a room.
-func (w *cluster) open(name string, nodes ...string) *meshpb.Room {
-	sid := w.newID("RM_")
+func (w *fixture) participantsOf(room string) map[string]*livekit.ParticipantInfo {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.rooms[name] == nil {
-		w.rooms[name] = &meshpb.Room{Name: name, Sid: sid, Serving: map[string]*meshpb.NodeList{"here": {Nodes: nodes}}}
-		w.participants[name] = make(map[string]*livekit.ParticipantInfo)
-	}
-	return w.rooms[name]
+	return maps.Clone(w.participants[room])
 }
 
-// close closes a room and removes all its participants.
-func (w *cluster) close(name string) {
-	w.mu.Lock()
-	identities := slices.Collect(maps.Keys(w.participants[name]))
-	delete(w.rooms, name)
-	w.mu.Unlock()
-	for _, identity := range identities {
-		w.leave(name, identity, livekit.DisconnectReason_ROOM_CLOSED)
-	}
+func TestQuotas(t *testing.T) {
+	defer func(d, r store.Kind) { dispatchKind, runKind = d, r }(dispatchKind, runKind)
+	dispatchKind.MaxEntries, runKind.MaxEntries = 2, 1
+	synctest.Test(t, func(t *testing.T) {
+		s, log := newFixture(t), new(bytes.Buffer)
+		defer s.shutdown()
+		s.log = slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelError})
+		s.start("paris")
+		m, p := s.node("paris"), s.addWorker("scribe", 0)
+		m.dispatch("standup", "scribe")
+		time.Sleep(2 * passInterval)
+		m.dispatch("review", "scribe")
+		_, err := m.agents.create(t.Context(), &livekit.CreateAgentDispatchRequest{Room: "review"})
+		if status.Code(err) != codes.ResourceExhausted || !strings.Contains(err.Error(), "quota for agent dispatches") {
+			t.Errorf("one dispatch too many: %v", err)
+		}
+		time.Sleep(warnInterval / 2)
+		synctest.Wait()
+		if p.offers.Load() != 1 || strings.Count(log.String(), "quota for agent jobs") != 1 {
+			t.Errorf("one job too many: %d offers, log:\n%s", p.offers.Load(), log)
+		}
+		s.close("standup")
+		time.Sleep(stoppedTTL + 2*time.Minute)
+		if len(s.participantsOf("review")) != 1 {
+			t.Error("the waiting job did not start when the quota allowed it")
+		}
+	})
 }
 
-// join adds a participant to a room if the room is open.
-func (w *cluster) join(room string, p *livekit.ParticipantInfo) bool {
-	p.Sid, p.State = w.newID("PA_"), livekit.ParticipantInfo_ACTIVE
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.rooms[room] == nil {
-		return false
-	}
-	w.participants[room][p.Identity] = p
-	return true
+// The assigner is the first live node by name that serves the room, as in release 37e0fa4.
+func TestAssigner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newFixture(t, "brest", "lyon", "nancy", "paris")
+		defer s.shutdown()
+		record := &meshpb.Room{Serving: map[string]*meshpb.NodeList{"a": {Nodes: []string{"paris"}}, "b": {Nodes: []string{"lyon", "brest"}}}}
+		for _, want := range []string{"brest", "lyon", "paris", ""} {
+			time.Sleep(time.Second)
+			if got := s.node("nancy").agents.assigner(record); got != want {
+				t.Errorf("the assigner is %q, want %q", got, want)
+			}
+			s.kill(want)
+		}
+	})
 }
 
-// leave removes a participant from a room. One node receives the event.
-func (w *cluster) leave(room, identity string, reason livekit.DisconnectReason) bool {
-	w.mu.Lock()
-	p, record, agent := w.participants[room][identity], w.rooms[room], w.agents[identity]
-	delete(w.participants[room], identity)
-	w.mu.Unlock()
-	if p == nil {
-		return false
-	}
-	if agent != nil {
-		agent.ended(identity)
-	}
-	if m := w.any(0); m != nil && record != nil {
-		gone := proto.CloneOf(p)
-		gone.State, gone.DisconnectReason = livekit.ParticipantInfo_DISCONNECTED, reason
-		m.agents.Event(&livekit.WebhookEvent{Event: "participant_left", Room: &livekit.Room{Name: room, Sid: record.Sid}, Participant: gone})
-	}
-	return true
+// A worker behind one broken link keeps its job and gets no new one.
+func TestBrokenLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newFixture(t, nodeNames...)
+		defer s.shutdown()
+		m := s.node("lyon")
+		far := s.addWorker("scribe", 2)
+		m.dispatch("standup", "scribe")
+		time.Sleep(5 * passInterval)
+		near := s.run(&fakeWorker{kind: livekit.JobType_JT_ROOM, name: "scribe", load: 0.9}, 1)
+		s.workers = append(s.workers, near)
+		s.net.Cut("lyon", "paris")
+		s.mu.Lock()
+		clear(s.participants["standup"]) // lyon no longer sees the agent
+		s.mu.Unlock()
+		time.Sleep(2 * reassignDelay)
+		if near.assigned.Load() != 0 {
+			t.Error("the job was reassigned although its worker's node is alive")
+		}
+		m.dispatch("review", "scribe")
+		time.Sleep(3 * passInterval)
+		if far.assigned.Load() != 1 || near.assigned.Load() != 1 {
+			t.Errorf("%d jobs behind the broken link and %d on this side, want 1 and 1", far.assigned.Load(), near.assigned.Load())
+		}
+	})
+}
+
+func TestEmptyWorkerListIsSent(t *testing.T) {
+	withFixture(t, func(t *testing.T, s *fixture, m *member) {
+		for name, remove := range map[string]func(*fakeWorker){
+			"the worker leaves": (*fakeWorker).kill,
+			"its node restarts": func(p *fakeWorker) {
+				s.net.Cut("lyon", "paris")
+				p.kill()
+				s.kill("lyon")
+				s.start("lyon")
+				s.net.Heal("lyon", "paris")
+			},
+		} {
+			p := s.addWorker("scribe", 0)
+			time.Sleep(passInterval)
+			before := len(m.agents.allWorkers())
+			remove(p)
+			time.Sleep(passInterval)
+			if after := len(m.agents.allWorkers()); before != 1 || after != 0 {
+				t.Errorf("%s: %d workers before and %d after", name, before, after)
+			}
+		}
+	})
 }

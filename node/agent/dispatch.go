@@ -3,7 +3,6 @@ package agent
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 
 	"maille/node/agent/plan"
 	"maille/node/api"
+	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/placement/state"
 	"maille/proto/livekit"
@@ -22,11 +22,11 @@ import (
 const (
 	// maxDispatches limits the number of dispatches that backends can create in one room.
 	maxDispatches = 100
-	// replicationTimeout is how long CreateDispatch waits for the dispatch to replicate to another node.
-	replicationTimeout = time.Second
+	// commitTimeout is how long an API call waits for its change to be committed. It succeeds either way.
+	commitTimeout = time.Second
 )
 
-func (s *Service) Methods() map[string]api.Method {
+func (s *Service) methods() map[string]api.Method {
 	return map[string]api.Method{
 		"AgentDispatchService/CreateDispatch": api.NewMethod(api.RoomAdmin, s.create),
 		"AgentDispatchService/DeleteDispatch": api.NewMethod(api.RoomAdmin, s.delete),
@@ -49,55 +49,51 @@ func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequ
 		return nil, status.Errorf(codes.InvalidArgument, "metadata is limited to %d bytes and attributes to %d bytes; got %d and %d",
 			signal.MaxMetadata, signal.MaxAttributes, len(c.Metadata), attributes)
 	}
-	record := s.cfg.Mesh.Room(c.Room)
+	record := s.deps.Raft.State().Room(c.Room)
 	if record == nil {
 		var err error
-		if record, err = s.cfg.Mesh.Open(ctx, c.Room, nil); err != nil {
+		if record, err = s.deps.Rooms.Create(ctx, c.Room, nil); err != nil {
 			return nil, err
 		}
 	}
-	if len(s.dispatches(record.Sid)[record.Sid]) >= maxDispatches {
+	if len(s.dispatchesOf(record.Sid)) >= maxDispatches {
 		return nil, status.Errorf(codes.ResourceExhausted, "room %q has reached the limit of %d dispatches", c.Room, maxDispatches)
 	}
 	d := &livekit.AgentDispatch{
-		Id: s.cfg.NewID("AD_"), AgentName: c.AgentName, Room: c.Room, Metadata: c.Metadata, RestartPolicy: c.RestartPolicy,
-		Deployment: c.Deployment, Attributes: c.Attributes, State: &livekit.AgentDispatchState{CreatedAt: s.cfg.Now().UnixNano()},
+		Id: sid.New("AD_"), AgentName: c.AgentName, Room: c.Room, Metadata: c.Metadata, RestartPolicy: c.RestartPolicy,
+		Deployment: c.Deployment, Attributes: c.Attributes, State: &livekit.AgentDispatchState{CreatedAt: time.Now().UnixNano()},
 	}
 	return d, s.putDispatch(ctx, record, d)
 }
 
-// putDispatch stores a dispatch and waits for it to replicate to another node, so that it survives the loss of this
-// node.
+// putDispatch stores a dispatch and waits for its commit, so that it survives the loss of this node. Without a quorum
+// the peers receive it during that wait, and it is committed later.
 func (s *Service) putDispatch(ctx context.Context, record *meshpb.Room, d *livekit.AgentDispatch) error {
-	key := dispatchPrefix + record.Sid + "/" + d.Id
-	b, err := proto.Marshal(d)
-	if err == nil {
-		err = s.cfg.Shared.Put(key, b, entryTTL)
+	id := record.Sid + "/" + d.Id
+	if err := s.dispatches.Put(id, d); err != nil {
+		return err
 	}
-	if err != nil {
-		return status.Error(codes.ResourceExhausted, err.Error())
-	}
-	ctx, cancel := context.WithTimeout(ctx, replicationTimeout)
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
-	s.cfg.Shared.Copied(ctx, key)
+	s.dispatches.AwaitCommit(ctx, id)
 	return nil
 }
 
 func (s *Service) delete(ctx context.Context, r *livekit.DeleteAgentDispatchRequest) (*livekit.AgentDispatch, error) {
-	record := s.cfg.Mesh.Room(r.Room)
+	record := s.deps.Raft.State().Room(r.Room)
 	all := s.describe(record)
 	i := slices.IndexFunc(all, func(d *livekit.AgentDispatch) bool { return d.Id == r.DispatchId })
 	if i < 0 {
 		return nil, status.Errorf(codes.NotFound, "agent dispatch does not exist: %q in room %q", r.DispatchId, r.Room)
 	}
-	all[i].State.DeletedAt = s.cfg.Now().UnixNano()
+	all[i].State.DeletedAt = time.Now().UnixNano()
 	deleted := proto.CloneOf(all[i])
 	deleted.State.Jobs, deleted.Metadata, deleted.Attributes = nil, "", nil
 	return all[i], s.putDispatch(ctx, record, deleted)
 }
 
 func (s *Service) list(_ context.Context, r *livekit.ListAgentDispatchRequest) (*livekit.ListAgentDispatchResponse, error) {
-	all := s.describe(s.cfg.Mesh.Room(r.Room))
+	all := s.describe(s.deps.Raft.State().Room(r.Room))
 	return &livekit.ListAgentDispatchResponse{AgentDispatches: slices.DeleteFunc(all, func(d *livekit.AgentDispatch) bool {
 		return r.DispatchId != "" && d.Id != r.DispatchId
 	})}, nil
@@ -109,11 +105,10 @@ func (s *Service) describe(record *meshpb.Room) (out []*livekit.AgentDispatch) {
 	if record == nil {
 		return nil
 	}
-	runs := s.runs()[record.Sid]
-	for _, d := range plan.Dispatches(record, s.dispatches(record.Sid)[record.Sid]) {
-		d = proto.CloneOf(d)
-		for _, key := range slices.Sorted(maps.Keys(runs)) {
-			if run := runs[key]; run.Job.DispatchId == d.Id && !run.Stopped {
+	runs := s.runs.List(record.Sid + "/")
+	for _, d := range plan.Dispatches(plan.Configured(record), s.dispatchesOf(record.Sid)) {
+		for _, row := range runs {
+			if run := row.Value; validRun(run) && run.Job.DispatchId == d.Id && !run.Stopped {
 				d.State.Jobs = append(d.State.Jobs, run.Job)
 			}
 		}

@@ -19,16 +19,8 @@ import (
 // withFixture runs do against a two-node cluster and then shuts the cluster down.
 func withFixture(t *testing.T, do func(t *testing.T, s *fixture, m *member)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &fixture{cluster: newCluster("lyon", "paris"), dispatches: make(map[string]string)}
-		defer func() {
-			for _, p := range s.workers {
-				p.kill()
-			}
-			for _, name := range []string{"lyon", "paris"} {
-				s.kill(name)
-				_ = s.disks[name].Close()
-			}
-		}()
+		s := newFixture(t, "lyon", "paris")
+		defer s.shutdown()
 		do(t, s, s.node("paris"))
 	})
 }
@@ -86,8 +78,8 @@ func TestDispatchService(t *testing.T) {
 		}
 		s.close("standup")
 		time.Sleep(orphanTimeout + 2*passInterval)
-		if left := m.agents.dispatches(""); len(left) != 0 {
-			t.Errorf("%d rooms have dispatches after their end", len(left))
+		if left := m.agents.dispatches.List(""); len(left) != 0 {
+			t.Errorf("%d dispatches are left after their room has ended", len(left))
 		}
 	})
 }

@@ -8,20 +8,19 @@
 //  2. worker.go: Service.register adds the worker to the node's set of workers.
 //  3. workers.go: Service.broadcastWorkers sends the list of this node's workers and their load to all other nodes, so
 //     that every node knows every worker. The lists change every few seconds and need not be durable, so they are sent
-//     over the links instead of being stored in package shared.
-//  4. dispatch.go: Service.create stores a backend's dispatch in package shared. Dispatches that are part of a room's
-//     settings are stored in the Raft state.
-//  5. pass.go: Service.reconcile runs every second, and shortly after each change. Each node handles the rooms that
-//     plan.Asker assigns to it. plan.Asker picks the first node that serves the room, because that node knows the
-//     participants. plan.Steps returns the jobs that need a worker.
+//     over the links instead of being stored.
+//  4. dispatch.go: Service.create stores a backend's dispatch. Dispatches that are part of a room's settings are in the
+//     room's record.
+//  5. pass.go: Service.reconcile runs every second, and shortly after each change. Each node handles the rooms for which
+//     Service.assigner picks it. plan.Steps returns the jobs that need a worker.
 //  6. assign.go: Service.offerInTurn offers the job to one worker at a time, least loaded first. Before the first
-//     offer, a run of the job is written to package shared.
+//     offer, a run of the job is stored.
 //  7. offer.go: Service.Offer runs on the worker's node and sends the offer to the worker. If the worker accepts the
 //     job, it receives a token for the room.
 //
 // # Failure handling
 //
-// A run's entry in the shared store records which worker has the job. If two nodes write the entry concurrently, the
+// A run's entry in the store records which worker has the job. If two nodes write the entry concurrently, the
 // later write wins on all nodes, so the nodes eventually agree. A worker's node terminates any run that the entry no
 // longer refers to.
 //
@@ -29,6 +28,6 @@
 // in the room keeps running, because it has its own connection. Its worker can reconnect to another node and claim the
 // job.
 //
-// If the node that assigns a room's jobs fails, plan.Asker picks another node, which recovers the state from the shared
-// store.
+// If the node that assigns a room's jobs fails, its successor continues from the stored runs. Dispatches and runs are
+// provisional entries of package store, so none of this needs a quorum.
 package agent

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -9,23 +10,31 @@ import (
 	"maille/node/agent/plan"
 	"maille/node/auth"
 	"maille/node/room/events"
+	"maille/node/store"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
-// Key prefixes of this package's entries in the shared store. Each is followed by the room SID.
 const (
-	dispatchPrefix = "agent/dispatch/"
-	jobPrefix      = "agent/job/"
+	// entryTTL is the lifetime of an active entry. The leader deletes entries when their room has ended.
+	entryTTL = 365 * 24 * time.Hour
+	// stoppedTTL is how long a stopped run is kept, so that its worker's node sees it and terminates the job, and an agent
+	// that connects late is rejected.
+	stoppedTTL = 10 * time.Minute
+	// maxEntries is the cluster's quota for dispatches, and that for runs. It allows 100 workers with maxJobs jobs each.
+	maxEntries = 100 * maxJobs
+	// maxDispatchesSize and maxRunsSize leave 500 bytes of metadata per entry at that count. A run also describes its
+	// room and its participant.
+	maxDispatchesSize = 64 << 20
+	maxRunsSize       = 128 << 20
+	// warnInterval limits the log messages about failed writes, which every pass retries.
+	warnInterval = time.Minute
 )
 
-const (
-	// entryTTL is the lifetime of an active entry in the shared store. The leader deletes entries when their room has
-	// ended.
-	entryTTL = 365 * 24 * time.Hour
-	// tombstoneTTL is how long the entry of a finished job or dispatch is kept. A node that is partitioned for longer
-	// than this resurrects the old entry, which is then ended again.
-	tombstoneTTL = 10 * time.Minute
+// The IDs of both kinds start with the room's SID and a slash.
+var (
+	dispatchKind = store.Kind{Name: "agent dispatches", Prefix: "agent/dispatch/", MaxEntries: maxEntries, MaxBytes: maxDispatchesSize, Life: entryTTL}
+	runKind      = store.Kind{Name: "agent jobs", Prefix: "agent/job/", MaxEntries: maxEntries, MaxBytes: maxRunsSize, Life: entryTTL}
 )
 
 // allRuns holds the runs of all rooms, by room SID and job key.
@@ -33,47 +42,55 @@ type allRuns map[string]map[string]*meshpb.AgentRun
 
 func (r allRuns) get(key string) *meshpb.AgentRun { return r[roomOf(key)][key] }
 
-// keyOf returns the key of the job with the given ID, or "" if there is none.
-func (r allRuns) keyOf(job string) string {
-	for _, list := range r {
-		for key, run := range list {
-			if run.Job.Id == job {
-				return key
-			}
-		}
-	}
-	return ""
-}
-
 func roomOf(key string) string {
 	sid, _, _ := strings.Cut(key, "/")
 	return sid
 }
 
-func (s *Service) runs() allRuns {
+func validRun(run *meshpb.AgentRun) bool { return run.GetJob().GetState() != nil }
+
+// validDispatch skips the empty values with which older nodes remove the dispatches of a room that has ended.
+func validDispatch(d *livekit.AgentDispatch) bool { return d.Id != "" }
+
+// loadRuns returns all runs, which must not be modified. Only the loop goroutine calls it.
+func (s *Service) loadRuns() allRuns {
+	s.decodedRuns = s.decodedRuns.refreshed(s.runs, runKind)
 	out := make(allRuns)
-	for _, r := range s.cfg.Shared.List(jobPrefix) {
-		run := new(meshpb.AgentRun)
-		if proto.Unmarshal(r.Value, run) != nil || run.GetJob().GetState() == nil {
+	for key, run := range s.decodedRuns {
+		if !validRun(run.value) {
 			continue
 		}
-		key := strings.TrimPrefix(r.Key, jobPrefix)
 		sid := roomOf(key)
 		if out[sid] == nil {
 			out[sid] = make(map[string]*meshpb.AgentRun)
 		}
-		out[sid][key] = run
+		out[sid][key] = run.value
 	}
 	return out
 }
 
-func (s *Service) run(key string) *meshpb.AgentRun {
-	b, ok := s.cfg.Shared.Get(jobPrefix + key)
-	run := new(meshpb.AgentRun)
-	if !ok || proto.Unmarshal(b, run) != nil || run.GetJob().GetState() == nil {
-		return nil
+// loadDispatches is loadRuns for the dispatches that backends created or deleted. It returns them by room SID, in the
+// order of their IDs.
+func (s *Service) loadDispatches() map[string][]*livekit.AgentDispatch {
+	s.decodedDispatches = s.decodedDispatches.refreshed(s.dispatches, dispatchKind)
+	out := make(map[string][]*livekit.AgentDispatch)
+	for id, d := range s.decodedDispatches {
+		if sid := roomOf(id); validDispatch(d.value) {
+			out[sid] = append(out[sid], d.value)
+		}
 	}
-	return run
+	for _, list := range out {
+		slices.SortFunc(list, func(a, b *livekit.AgentDispatch) int { return strings.Compare(a.Id, b.Id) })
+	}
+	return out
+}
+
+// run returns a copy of a job's run, or nil.
+func (s *Service) run(key string) *meshpb.AgentRun {
+	if run, _ := s.runs.Get(key); validRun(run) {
+		return run
+	}
+	return nil
 }
 
 // RoomOf returns the SID of the room that an agent may join with a job token. It returns false if the job has ended. An
@@ -85,51 +102,55 @@ func (s *Service) RoomOf(c *auth.Claims) (sid string, ok bool) {
 	return roomOf(c.Job.Key), !plan.Late(s.run(c.Job.Key), c.Job.Run)
 }
 
-// write stores a run under key, and reports any job that started or ended as a result.
-func (s *Service) write(key string, run *meshpb.AgentRun) {
-	started, ended := plan.Reported(s.run(key), run, s.cfg.Now())
-	defer func() {
-		s.report("agent_job_ended", ended)
-		s.report("agent_job_started", started)
-	}()
+// write stores a run under key unless it is unchanged, and reports any job that started or ended as a result. It returns
+// false if the store refuses the run.
+func (s *Service) write(key string, run *meshpb.AgentRun) bool {
+	before := s.run(key)
+	if proto.Equal(before, run) {
+		return true
+	}
 	ttl := entryTTL
 	if run.Stopped {
-		ttl = tombstoneTTL
+		ttl = stoppedTTL
 	}
-	b, err := proto.Marshal(run)
-	if err == nil {
-		err = s.cfg.Shared.Put(jobPrefix+key, b, ttl)
+	if err := s.runs.PutFor(key, run, ttl); err != nil {
+		s.warnNotStored(run.Job, err)
+		return false
 	}
-	if err != nil {
-		s.cfg.Log.Error("failed to store agent job", "key", key, "job", run.Job.Id, "err", err)
+	started, ended := plan.Reported(before, run, time.Now())
+	s.report("agent_job_ended", ended)
+	s.report("agent_job_started", started)
+	return true
+}
+
+func (s *Service) warnNotStored(job *livekit.Job, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if time.Since(s.warnedAt) >= warnInterval {
+		s.warnedAt = time.Now()
+		s.deps.Log.Error("cannot store an agent job; it waits until other jobs have ended", "room", job.Room.GetName(), "agent_name", job.AgentName, "err", err)
 	}
 }
 
 func (s *Service) report(event string, job *livekit.Job) {
 	if job != nil {
-		s.cfg.Report(&livekit.WebhookEvent{Event: event, Id: events.ID(event, job.Id), Job: job})
+		s.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: events.ID(event, job.Id), Job: job})
 	}
 }
 
 // updateRun applies do to the run of a job, unless the entry now refers to a different run.
-func (s *Service) updateRun(key, job string, do func(*meshpb.AgentRun)) bool {
-	run := s.run(key)
-	if run == nil || run.Job.Id != job || run.Stopped {
-		return false
+func (s *Service) updateRun(key, job string, do func(*meshpb.AgentRun)) {
+	if run := s.run(key); run != nil && run.Job.Id == job && !run.Stopped {
+		do(run)
+		s.write(key, run)
 	}
-	do(run)
-	s.write(key, run)
-	return true
 }
 
-// dispatches returns the dispatches that backends created or deleted, by room SID.
-func (s *Service) dispatches(sid string) map[string][]*livekit.AgentDispatch {
-	out := make(map[string][]*livekit.AgentDispatch)
-	for _, r := range s.cfg.Shared.List(dispatchPrefix + sid) {
-		d := new(livekit.AgentDispatch)
-		if proto.Unmarshal(r.Value, d) == nil && d.Id != "" {
-			sid := roomOf(strings.TrimPrefix(r.Key, dispatchPrefix))
-			out[sid] = append(out[sid], d)
+// dispatchesOf returns the dispatches that backends created or deleted in a room.
+func (s *Service) dispatchesOf(sid string) (out []*livekit.AgentDispatch) {
+	for _, row := range s.dispatches.List(sid + "/") {
+		if validDispatch(row.Value) {
+			out = append(out, row.Value)
 		}
 	}
 	return out
@@ -142,6 +163,6 @@ func (s *Service) cleanUpRoom(sid string, runs map[string]*meshpb.AgentRun, disp
 		}
 	}
 	for _, d := range dispatches {
-		_ = s.cfg.Shared.Put(dispatchPrefix+sid+"/"+d.Id, nil, tombstoneTTL) // cannot fail: the entry only shrinks
+		s.dispatches.Delete(sid + "/" + d.Id)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // Python SDK: it reports how jobs end and, after reconnecting, which jobs are still running. Otherwise it reports
 // neither, like the JavaScript SDK.
 type fakeWorker struct {
-	w        *cluster
+	w        *fixture
 	kind     livekit.JobType
 	name     string
 	reports  bool
@@ -84,7 +84,7 @@ func (p *pipe) send(m *livekit.WorkerMessage) bool {
 
 // run starts a fake worker. It connects to the nth live node, and moves on to the next node whenever it is
 // disconnected.
-func (w *cluster) run(p *fakeWorker, n int) *fakeWorker {
+func (w *fixture) run(p *fakeWorker, n int) *fakeWorker {
 	p.w, p.jobs = w, make(map[string]*livekit.Job)
 	p.done.Go(func() {
 		for {

@@ -15,7 +15,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	token, err := auth.FromRequest(r)
 	var claims *auth.Claims
 	if err == nil {
-		claims, err = s.cfg.Verify(token)
+		claims, err = s.deps.Verify(token)
 	}
 	if err == nil && (claims.Video == nil || !claims.Video.Agent || claims.Job != nil) {
 		err = &auth.Error{Kind: auth.NoGrant, Detail: "it lacks the grant video.agent, or is restricted to a single job"}
@@ -34,7 +34,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	err = s.serve(socket{ws}, claims.Key)
-	s.cfg.Log.Debug("agent worker connection closed", "err", err)
+	s.deps.Log.Debug("agent worker connection closed", "err", err)
 	if why, ok := errors.AsType[refusal](err); ok {
 		ws.Close(closeRefused, why.Error())
 	}

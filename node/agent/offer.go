@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
+	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -42,7 +43,7 @@ func (s *Service) Offer(ctx context.Context, o *meshpb.AgentOffer) (*meshpb.Agen
 		return nil, status.Error(codes.Unavailable, "the worker has disconnected")
 	}
 	w.conn.Write(assignment)
-	s.Wake()
+	s.schedulePass()
 	return a, nil
 }
 
@@ -70,8 +71,8 @@ func (w *worker) offer(ctx context.Context, job *livekit.Job, claim *auth.Job) (
 func (w *worker) simulate(r *livekit.SimulateJobRequest) {
 	s := w.service
 	job := &livekit.Job{
-		Id: s.cfg.NewID("AJ_"), Room: r.Room, Participant: r.Participant, AgentName: w.info.AgentName, Deployment: w.info.Deployment,
-		State: &livekit.JobState{UpdatedAt: s.cfg.Now().UnixNano()},
+		Id: sid.New("AJ_"), Room: r.Room, Participant: r.Participant, AgentName: w.info.AgentName, Deployment: w.info.Deployment,
+		State: &livekit.JobState{UpdatedAt: time.Now().UnixNano()},
 	}
 	if r.Participant != nil {
 		job.Type = livekit.JobType_JT_PUBLISHER
@@ -80,7 +81,7 @@ func (w *worker) simulate(r *livekit.SimulateJobRequest) {
 	if assignment != nil {
 		w.conn.Write(assignment)
 	}
-	s.cfg.Log.Info("agent worker requested a job", "worker", w.info.Id, "room", r.Room.GetName(), "assigned", assignment != nil, "err", err)
+	s.deps.Log.Info("agent worker requested a job", "worker", w.info.Id, "room", r.Room.GetName(), "assigned", assignment != nil, "err", err)
 }
 
 func (w *worker) availability(ctx context.Context, job *livekit.Job) (*livekit.AvailabilityResponse, error) {
@@ -125,7 +126,7 @@ func (w *worker) token(room string, a *livekit.AvailabilityResponse, job *auth.J
 	}
 	grants := &auth.Grants{RoomJoin: true, Room: room, Agent: true} // clients read ParticipantPermission.agent
 	grants.SetPermission(w.permission)
-	return w.service.cfg.Mint(w.apiKey, &auth.Claims{
+	return w.service.deps.Keys.Mint(w.apiKey, &auth.Claims{
 		Identity: a.ParticipantIdentity, Name: a.ParticipantName, Kind: "agent", Metadata: a.ParticipantMetadata, Attributes: attributes, Video: grants, Job: job,
 	}, auth.DefaultTTL)
 }

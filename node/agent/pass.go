@@ -6,7 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/agent/plan"
+	"maille/node/room"
+	"maille/node/room/sid"
+	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -31,7 +36,6 @@ type pass struct {
 	runs       allRuns
 	dispatches map[string][]*livekit.AgentDispatch
 	workers    []plan.Worker
-	reachable  []string               // node names
 	before     map[string]observation // from the previous pass
 }
 
@@ -42,35 +46,47 @@ func (s *Service) reconcile() {
 	asked := maps.Clone(s.asked)
 	s.mu.Unlock()
 	p := pass{
-		Service: s, now: s.cfg.Now(), asked: asked, runs: s.runs(), dispatches: s.dispatches(""), workers: s.allWorkers(),
-		reachable: append(s.cfg.Mesh.Peers(), s.cfg.Mesh.Self()), before: s.observed,
+		Service: s, now: time.Now(), asked: asked, runs: s.loadRuns(), dispatches: s.loadDispatches(), workers: s.allWorkers(), before: s.observed,
 	}
-	s.observed = make(map[string]observation)
+	configured := s.configured
+	s.observed, s.configured = make(map[string]observation), make(map[*meshpb.Room][]*livekit.AgentDispatch)
 	s.recordDepartures(p.runs)
 	s.syncJobs(p.runs)
-	if s.cfg.Mesh.Leads() {
+	if s.deps.Raft.IsLeader() {
 		s.cleanUpEndedRooms(p.runs, p.dispatches)
+	} else {
+		s.orphans = nil
 	}
 	if len(p.runs) == 0 && len(p.workers) == 0 {
 		return
 	}
-	for record := range s.cfg.Mesh.Rooms() {
-		if plan.Asker(record, func(node string) bool { return slices.Contains(p.reachable, node) }) == s.cfg.Mesh.Self() {
-			p.reconcileRoom(record)
+	for record := range s.deps.Raft.State().Rooms() {
+		if s.assigner(record) != s.deps.Cluster.Self() {
+			continue
 		}
+		if s.configured[record] = configured[record]; s.configured[record] == nil { // a record is immutable
+			s.configured[record] = plan.Configured(record)
+		}
+		p.reconcileRoom(record)
 	}
+}
+
+// assigner returns the node that assigns a room's jobs, or "". It is one of the nodes that serve the room, because they
+// know the participants.
+func (s *Service) assigner(record *meshpb.Room) string {
+	return s.deps.Cluster.Successor(state.ServingNodes(record))
 }
 
 func (p *pass) reconcileRoom(record *meshpb.Room) {
 	runs := p.runs[record.Sid]
 	r := plan.Room{
-		Record: record, Info: p.cfg.Mesh.Describe(record), Dispatches: p.dispatches[record.Sid], Workers: p.workers,
-		Runs: make(map[string]plan.Sight), Now: p.now, NewID: p.cfg.NewID,
+		Record: record, Info: room.Describe(record), Configured: p.configured[record], Dispatches: p.dispatches[record.Sid], Workers: p.workers,
+		Runs: make(map[string]plan.Sight), Now: p.now, NewID: sid.New,
 	}
 	perParticipant := func(w plan.Worker) bool { return w.Type != livekit.JobType_JT_ROOM }
 	if len(runs) > 0 || slices.ContainsFunc(p.workers, perParticipant) {
 		var err error
-		if r.People, err = p.cfg.Mesh.Participants(record); err != nil {
+		if r.Participants, err = p.deps.Rooms.Participants(record); err != nil {
 			for key := range runs {
 				p.observed[key] = p.before[key]
 			}
@@ -78,9 +94,9 @@ func (p *pass) reconcileRoom(record *meshpb.Room) {
 		}
 	}
 	for key, run := range runs {
-		r.Runs[key] = p.observe(key, run, plan.AgentOf(run, runs, r.People))
+		r.Runs[key] = p.observe(key, run, plan.AgentOf(run, runs, r.Participants))
 	}
-	for _, step := range plan.Steps(r, p.cfg.Mesh.Self()) {
+	for _, step := range plan.Steps(r, p.deps.Cluster.Self()) {
 		p.applyStep(record, step)
 	}
 }
@@ -89,7 +105,7 @@ func (p *pass) observe(key string, run *meshpb.AgentRun, agent *livekit.Particip
 	state, asking := run.Job.State, p.asked[key] != ""
 	out := plan.Sight{
 		Run: run, Agent: agent, Refused: p.refusals(key),
-		Asker:  asking || run.Asker != p.cfg.Mesh.Self() && slices.Contains(p.reachable, run.Asker),
+		Asker:  asking || run.Asker != p.deps.Cluster.Self() && p.deps.Cluster.Alive(run.Asker),
 		Worker: slices.ContainsFunc(p.workers, func(w plan.Worker) bool { return w.Id == state.WorkerId }),
 	}
 	now := observation{fmt.Sprint(run.Number, run.Job.Id, state.Status, state.AgentId, run.Left, run.Stopped, out.Asker, out.Worker, agent.GetSid()), p.now}
@@ -106,8 +122,8 @@ func (p *pass) observe(key string, run *meshpb.AgentRun, agent *livekit.Particip
 func (s *Service) applyStep(record *meshpb.Room, step plan.Step) {
 	switch {
 	case step.Remove != "":
-		s.cfg.Log.Info("agent removed from room: its job ended or is being reassigned", "room", record.Name, "identity", step.Remove)
-		s.cfg.Mesh.Remove(record.Name, step.Remove)
+		s.deps.Log.Info("agent removed from room: its job ended or is being reassigned", "room", record.Name, "identity", step.Remove)
+		s.deps.Rooms.Remove(record.Name, step.Remove)
 	case len(step.Ask) > 0:
 		s.startAssignment(step)
 	default:
@@ -126,7 +142,9 @@ func (s *Service) recordDepartures(runs allRuns) {
 			state := run.Job.State
 			if state.Status == livekit.JobStatus_JS_RUNNING && state.ParticipantIdentity == e.Participant.Identity &&
 				(state.AgentId == "" || state.AgentId == e.Participant.Sid) {
-				state.AgentId, run.Left = e.Participant.Sid, e.Participant.DisconnectReason
+				run = proto.CloneOf(run)
+				run.Job.State.AgentId, run.Left = e.Participant.Sid, e.Participant.DisconnectReason
+				runs[e.Room.GetSid()][key] = run
 				s.write(key, run)
 			}
 		}
@@ -136,10 +154,10 @@ func (s *Service) recordDepartures(runs allRuns) {
 // cleanUpEndedRooms ends the jobs and dispatches of rooms that no longer exist.
 func (s *Service) cleanUpEndedRooms(runs allRuns, dispatches map[string][]*livekit.AgentDispatch) {
 	rooms := make(map[string]bool)
-	for record := range s.cfg.Mesh.Rooms() {
+	for record := range s.deps.Raft.State().Rooms() {
 		rooms[record.Sid] = true
 	}
-	before, now := s.orphans, s.cfg.Now()
+	before, now := s.orphans, time.Now()
 	s.orphans = make(map[string]time.Time)
 	note := func(sid string) {
 		if rooms[sid] {

@@ -2,102 +2,93 @@ package agent
 
 import (
 	"context"
-	"iter"
-	"log/slog"
 	"sync"
 	"time"
 
-	"maille/node/auth"
-	"maille/node/shared"
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/cluster"
+	"maille/node/feature"
+	"maille/node/store"
+	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
 )
 
-// Mesh is the part of the node that a Service depends on.
-type Mesh interface {
-	Self() string
-	// Room returns a room's record, or nil if the room does not exist. Rooms yields all room records.
-	Room(name string) *meshpb.Room
-	Rooms() iter.Seq[*meshpb.Room]
-	// Open returns a room's record, creating the room if it does not exist. It returns gRPC status errors.
-	Open(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error)
-	// Describe returns the client-facing description of a room, without participants.
-	Describe(record *meshpb.Room) *livekit.Room
-	// Participants lists the participants of a room that this node serves. It returns an error if the node has not
-	// synced them yet.
-	Participants(record *meshpb.Room) ([]*livekit.ParticipantInfo, error)
-	// Remove removes a participant.
-	Remove(room, identity string) bool
-	// Leads reports whether this node is the Raft leader.
-	Leads() bool
-	// Peers lists the nodes that are reachable over a link. Send sends a message to one of them.
-	Peers() []string
-	Send(peer, channel string, msg []byte) error
-	// Offer calls Service.Offer on another node.
-	Offer(ctx context.Context, node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error)
-}
-
-// Config configures a Service. All fields are required.
-type Config struct {
-	Mesh   Mesh
-	Shared *shared.Store
-	// Verify verifies a worker's token. Mint signs a token for an agent with the same API key.
-	Verify func(token string) (*auth.Claims, error)
-	Mint   func(key string, c *auth.Claims, ttl time.Duration) (string, error)
-	// Report receives the agent_job_started and agent_job_ended events. It must not block.
-	Report func(*livekit.WebhookEvent)
-	// Info is sent to workers.
-	Info  *livekit.ServerInfo
-	Now   func() time.Time
-	NewID func(prefix string) string
-	Log   *slog.Logger
-}
-
-// Service serves the workers connected to one node, and assigns the jobs of the rooms for which plan.Asker picks this
-// node.
+// Service serves the workers connected to one node, and assigns the jobs of the rooms for which this node is the
+// assigner.
 type Service struct {
 	meshrpc.UnimplementedAgentsServer
-	cfg     Config
-	ctx     context.Context // canceled by Close, which also disconnects the workers
-	cancel  context.CancelFunc
-	running sync.WaitGroup
-	wake    chan struct{} // capacity 1
+	deps       feature.Deps
+	serverInfo *livekit.ServerInfo                  // sent to workers
+	dispatches *store.Table[*livekit.AgentDispatch] // by room SID and dispatch ID
+	runs       *store.Table[*meshpb.AgentRun]       // by job key, labelled by job ID
+	channel    *cluster.Channel                     // carries the worker lists
+	unwatch    func()
+	ctx        context.Context // canceled by Close, which also disconnects the workers
+	cancel     context.CancelFunc
+	running    sync.WaitGroup
+	wake       chan struct{} // capacity 1
 
-	mu      sync.Mutex // guards the fields below
-	closed  bool
-	workers map[string]*worker               // local workers, by ID
-	lists   map[string][]*meshpb.AgentWorker // workers on other nodes, by node
-	asked   map[string]string                // ID of the worker being offered a job, by job key
-	refused map[string]map[string]time.Time  // time of each refusal, by job key and worker ID
-	left    []*livekit.WebhookEvent          // agent departures, queued for the next pass
+	mu        sync.Mutex // guards the fields below
+	closed    bool
+	workers   map[string]*worker               // local workers, by ID
+	lists     map[string][]*meshpb.AgentWorker // workers on other nodes, by node
+	asked     map[string]string                // ID of the worker being offered a job, by job key
+	refused   map[string]map[string]time.Time  // time of each refusal, by job key and worker ID
+	left      []*livekit.WebhookEvent          // agent departures, queued for the next pass
+	announced []byte                           // the encoded worker list that peers receive; never nil
+	warnedAt  time.Time                        // when a failed write was last logged
 
 	// The fields below are owned by the loop goroutine.
-	observed      map[string]observation // last observed state of each run, by job key
-	lastSync      time.Time              // when syncJobs last ran
-	orphans       map[string]time.Time   // when each room was first missing from the Raft state, by SID
-	lastBroadcast []byte                 // the worker list last sent to other nodes
+	observed          map[string]observation // last observed state of each run, by job key
+	lastSync          time.Time              // when syncJobs last ran
+	orphans           map[string]time.Time   // when each room was first missing from the Raft state, by SID
+	decodedRuns       decodeCache[*meshpb.AgentRun]
+	decodedDispatches decodeCache[*livekit.AgentDispatch]
+	configured        map[*meshpb.Room][]*livekit.AgentDispatch // results of plan.Configured in the last pass
 }
 
-// Protocol is the version of the worker protocol.
-const Protocol = 1
+var _ interface {
+	feature.Feature
+	feature.Starter
+} = (*Service)(nil)
 
-func New(cfg Config) *Service {
+// protocol is the version of the worker protocol.
+const protocol = 1
+
+// New registers the /agent endpoint, the AgentDispatchService API and the Agents gRPC service.
+func New(d feature.Deps) (*Service, error) {
 	s := &Service{
-		cfg: cfg, wake: make(chan struct{}, 1), workers: make(map[string]*worker), lists: make(map[string][]*meshpb.AgentWorker),
-		asked: make(map[string]string), refused: make(map[string]map[string]time.Time),
-		observed: make(map[string]observation), orphans: make(map[string]time.Time),
+		deps: d, serverInfo: &livekit.ServerInfo{AgentProtocol: protocol}, unwatch: func() {}, announced: []byte{},
+		dispatches: store.NewTable[*livekit.AgentDispatch](d.Store, dispatchKind, nil),
+		runs:       store.NewTable(d.Store, runKind, func(run *meshpb.AgentRun) []string { return []string{run.Job.GetId()} }),
+		wake:       make(chan struct{}, 1), workers: make(map[string]*worker), lists: make(map[string][]*meshpb.AgentWorker),
+		asked: make(map[string]string), refused: make(map[string]map[string]time.Time), observed: make(map[string]observation),
 	}
+	proto.Merge(s.serverInfo, d.ServerInfo)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	cfg.Shared.Watch(jobPrefix, func(string, []byte) { s.Wake() })
-	cfg.Shared.Watch(dispatchPrefix, func(string, []byte) { s.Wake() })
-	return s
+	s.channel = d.Cluster.OpenChannel(cluster.ChannelConfig{Name: channelName, Up: s.queueWorkers, Encode: s.encodeWorkers, Receive: s.receiveWorkers})
+	changed := func(string) { s.schedulePass() }
+	s.runs.Watch(changed)
+	s.dispatches.Watch(changed)
+	d.Cluster.OnChange(changed)
+	d.Events.Subscribe(s.handleEvent)
+	d.HTTP.Handle("/agent", s)
+	d.API(s.methods())
+	meshrpc.RegisterAgentsServer(d.RPC, s)
+	return s, nil
 }
 
-func (s *Service) Start() { s.running.Go(s.loop) }
+// Start starts assigning jobs.
+func (s *Service) Start() {
+	s.unwatch = sync.OnceFunc(s.deps.Raft.Watch(func(*state.State) { s.schedulePass() }))
+	s.running.Go(s.loop)
+}
 
-// Wake schedules a reconciliation pass. It never blocks.
-func (s *Service) Wake() {
+// schedulePass schedules a reconciliation pass. It never blocks.
+func (s *Service) schedulePass() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
@@ -106,7 +97,7 @@ func (s *Service) Wake() {
 
 const (
 	// passInterval is the interval between periodic passes. They pick up participants on other nodes and expired
-	// timeouts, neither of which calls Wake.
+	// timeouts, neither of which calls schedulePass.
 	passInterval = time.Second
 	// passPause is the pause after each pass, so that a burst of changes is handled in a few passes.
 	passPause = 200 * time.Millisecond
@@ -130,21 +121,23 @@ func (s *Service) loop() {
 	}
 }
 
-// Event receives a room event. It never blocks.
-func (s *Service) Event(e *livekit.WebhookEvent) {
+// handleEvent receives a room event. It never blocks.
+func (s *Service) handleEvent(e *livekit.WebhookEvent) {
 	if e.Participant.GetKind() == livekit.ParticipantInfo_AGENT && e.Participant.State == livekit.ParticipantInfo_DISCONNECTED {
 		s.mu.Lock()
 		s.left = append(s.left, e)
 		s.mu.Unlock()
 	}
-	s.Wake()
+	s.schedulePass()
 }
 
 // Close disconnects the workers so that they reconnect to other nodes, and waits for all goroutines to exit.
-func (s *Service) Close() {
+func (s *Service) Close() error {
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
 	s.cancel()
+	s.unwatch()
 	s.running.Wait()
+	return nil
 }

@@ -20,14 +20,13 @@ import (
 // given grants.
 func withServer(t *testing.T, do func(t *testing.T, m *member, dial func(*auth.Grants) (*websocket.Conn, *http.Response))) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newCluster("paris")
+		w := newFixture(t, "paris")
 		m := w.node("paris")
 		conns := make(listener)
-		server := &http.Server{Handler: m.agents}
+		server := &http.Server{Handler: m.deps.HTTP}
 		go func() { _ = server.Serve(conns) }()
 		defer func() {
-			w.kill("paris")
-			_ = w.disks["paris"].Close()
+			w.shutdown()
 			_ = server.Close()
 		}()
 		do(t, m, func(g *auth.Grants) (*websocket.Conn, *http.Response) {
@@ -154,11 +153,9 @@ func TestWorkerDisconnection(t *testing.T) {
 
 func TestWorkerLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := fixture{cluster: newCluster("paris")}
-		defer func() {
-			s.kill("paris")
-			_ = s.disks["paris"].Close()
-		}()
+		s := newFixture(t, "paris")
+		defer s.shutdown()
+		synctest.Wait() // the first pass reads the workers
 		m := s.node("paris")
 		for i := range maxWorkers {
 			m.agents.workers[fmt.Sprint(i)] = &worker{info: nil}

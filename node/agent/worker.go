@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maille/node/agent/plan"
+	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -57,7 +58,7 @@ func (s *Service) serve(c conn, apiKey string) error {
 			return err
 		}
 		if r = m.GetRegister(); m.GetPing() != nil {
-			c.Write(pong(m.GetPing(), s.cfg.Now()))
+			c.Write(pong(m.GetPing(), time.Now()))
 		}
 	}
 	w, err := s.register(c, apiKey, r)
@@ -90,7 +91,7 @@ func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerReque
 	w := &worker{
 		service: s, conn: c, apiKey: apiKey, permission: r.AllowedPermissions, gone: make(chan struct{}),
 		held: make(map[string]*plan.Held), answers: make(map[string]chan<- *livekit.AvailabilityResponse), terminating: make(map[string]time.Time),
-		info: &meshpb.AgentWorker{Id: s.cfg.NewID("AW_"), AgentName: r.AgentName, Deployment: r.Deployment, Type: r.Type},
+		info: &meshpb.AgentWorker{Id: sid.New("AW_"), AgentName: r.AgentName, Deployment: r.Deployment, Type: r.Type},
 	}
 	if w.permission == nil {
 		w.permission = &livekit.ParticipantPermission{CanSubscribe: true, CanPublish: true, CanPublishData: true, CanUpdateMetadata: true}
@@ -101,9 +102,9 @@ func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerReque
 		return nil, refusal("this node has too many agent workers; connect to another one")
 	}
 	s.workers[w.info.Id] = w
-	c.Write(&livekit.ServerMessage{Message: &livekit.ServerMessage_Register{Register: &livekit.RegisterWorkerResponse{WorkerId: w.info.Id, ServerInfo: s.cfg.Info}}})
-	s.cfg.Log.Info("agent worker registered", "worker", w.info.Id, "agent_name", r.AgentName, "type", r.Type, "version", r.Version)
-	s.Wake()
+	c.Write(&livekit.ServerMessage{Message: &livekit.ServerMessage_Register{Register: &livekit.RegisterWorkerResponse{WorkerId: w.info.Id, ServerInfo: s.serverInfo}}})
+	s.deps.Log.Info("agent worker registered", "worker", w.info.Id, "agent_name", r.AgentName, "type", r.Type, "version", r.Version)
+	s.schedulePass()
 	return w, nil
 }
 
@@ -113,15 +114,15 @@ func (s *Service) unregister(w *worker) {
 	delete(s.workers, w.info.Id)
 	jobs := len(w.held)
 	s.mu.Unlock()
-	s.cfg.Log.Info("agent worker disconnected", "worker", w.info.Id, "agent_name", w.info.AgentName, "jobs", jobs)
-	s.Wake()
+	s.deps.Log.Info("agent worker disconnected", "worker", w.info.Id, "agent_name", w.info.AgentName, "jobs", jobs)
+	s.schedulePass()
 }
 
 func (w *worker) handle(m *livekit.WorkerMessage) {
 	s := w.service
 	switch m := m.GetMessage().(type) {
 	case *livekit.WorkerMessage_Ping:
-		w.conn.Write(pong(m.Ping, s.cfg.Now()))
+		w.conn.Write(pong(m.Ping, time.Now()))
 	case *livekit.WorkerMessage_Availability:
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -151,7 +152,7 @@ func (w *worker) handle(m *livekit.WorkerMessage) {
 	}
 }
 
-// update records a job's status. The next pass writes it to the shared store.
+// update records a job's status. The next pass writes it to the store.
 func (w *worker) update(u *livekit.UpdateJobStatus) {
 	if u.Status != livekit.JobStatus_JS_SUCCESS && u.Status != livekit.JobStatus_JS_FAILED {
 		return
@@ -168,7 +169,7 @@ func (w *worker) update(u *livekit.UpdateJobStatus) {
 	if h = w.heldJob(u.JobId); h != nil {
 		h.Status, h.Error = u.Status, strings.ToValidUTF8(u.Error[:min(len(u.Error), maxError)], "")
 	}
-	s.Wake()
+	s.schedulePass()
 }
 
 // heldJob returns the worker's run of the given job, or nil. The caller must hold Service.mu.
@@ -187,18 +188,17 @@ const maxError = 1024
 // claim adopts jobs that the worker started on an earlier connection and is still running. Jobs that have since been
 // reassigned are terminated.
 func (w *worker) claim(jobs []string) {
-	runs := w.service.runs()
 	w.service.mu.Lock()
 	defer w.service.mu.Unlock()
 	for _, job := range jobs[:min(len(jobs), maxJobs)] {
-		key := runs.keyOf(job)
-		if key == "" {
+		found := w.service.runs.Find(job)
+		if len(found) == 0 || !validRun(found[0].Value) {
 			w.sendTermination(job)
 			continue
 		}
-		w.held[key] = &plan.Held{Worker: w.info.Id, Run: runs.get(key), Status: livekit.JobStatus_JS_RUNNING, Claimed: true}
+		w.held[found[0].ID] = &plan.Held{Worker: w.info.Id, Run: found[0].Value, Status: livekit.JobStatus_JS_RUNNING, Claimed: true}
 	}
-	w.service.Wake()
+	w.service.schedulePass()
 }
 
 // hold records that the worker is running a job. It returns false if the worker has disconnected.
@@ -225,7 +225,7 @@ const (
 
 // terminate asks the worker to end a job. The caller must hold Service.mu.
 func (w *worker) terminate(job string) {
-	w.terminating[job] = w.service.cfg.Now()
+	w.terminating[job] = time.Now()
 	w.sendTermination(job)
 }
 

@@ -3,7 +3,9 @@ package agent
 import (
 	"bytes"
 	"cmp"
+	"maps"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -12,8 +14,12 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Channel is the link channel on which nodes exchange their worker lists.
-const Channel = "agents"
+const (
+	// channelName is the link channel on which nodes exchange their worker lists.
+	channelName = "agents"
+	// listKey is the channel's only item, because each list replaces the previous one.
+	listKey = "workers"
+)
 
 func (s *Service) localWorkers() (out []*meshpb.AgentWorker) {
 	s.mu.Lock()
@@ -30,67 +36,61 @@ func (s *Service) localWorkers() (out []*meshpb.AgentWorker) {
 
 // broadcastWorkers sends this node's worker list to all peers if it has changed.
 func (s *Service) broadcastWorkers() {
-	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(&meshpb.AgentWorkers{Workers: s.localWorkers()})
-	if err != nil || bytes.Equal(b, s.lastBroadcast) {
-		return
-	}
-	s.lastBroadcast = b
-	for _, peer := range s.cfg.Mesh.Peers() {
-		s.send(peer, b)
-	}
-}
-
-// LinkUp sends the worker list to a peer whose link has just come up.
-func (s *Service) LinkUp(peer string) {
-	b, err := proto.Marshal(&meshpb.AgentWorkers{Workers: s.localWorkers()})
-	if err == nil {
-		s.send(peer, b)
-	}
-	s.Wake()
-}
-
-func (s *Service) send(peer string, b []byte) {
-	if err := s.cfg.Mesh.Send(peer, Channel, b); err != nil {
-		s.cfg.Log.Debug("failed to send agent worker list", "peer", peer, "err", err) // LinkUp resends the list
+	b, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend([]byte{}, &meshpb.AgentWorkers{Workers: s.localWorkers()})
+	if err == nil && !bytes.Equal(b, s.encodeWorkers("", listKey)) {
+		s.mu.Lock()
+		s.announced = b
+		s.mu.Unlock()
+		s.channel.Broadcast(listKey)
 	}
 }
 
-func (s *Service) Receive(peer string, msg []byte) {
+func (s *Service) queueWorkers(peer string) { s.channel.Queue(peer, listKey) }
+
+// encodeWorkers returns an empty list as an empty slice, because the channel would not send nil.
+func (s *Service) encodeWorkers(_, _ string) []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.announced
+}
+
+func (s *Service) receiveWorkers(peer string, msg []byte) {
 	m := new(meshpb.AgentWorkers)
 	if err := proto.Unmarshal(msg, m); err != nil || len(m.Workers) > maxWorkers {
-		s.cfg.Log.Warn("invalid agent worker list", "peer", peer, "workers", len(m.Workers), "err", err)
+		s.deps.Log.Warn("invalid agent worker list", "peer", peer, "workers", len(m.Workers), "err", err)
 		return
 	}
 	s.mu.Lock()
 	s.lists[peer] = m.Workers
 	s.mu.Unlock()
-	s.Wake()
+	s.schedulePass()
 }
 
-// allWorkers lists the workers on this node and on all reachable peers.
+// allWorkers lists the workers of all live nodes.
 func (s *Service) allWorkers() (out []plan.Worker) {
-	own, linked := s.localWorkers(), s.cfg.Mesh.Peers()
+	c, own, asked := s.deps.Cluster, s.localWorkers(), make(map[string]int)
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	asked := make(map[string]int)
+	lists := maps.Clone(s.lists)
 	for _, worker := range s.asked {
 		asked[worker]++
 	}
-	add := func(node string, list []*meshpb.AgentWorker) {
-		for _, w := range list {
-			out = append(out, plan.Worker{AgentWorker: w, Node: node, Asked: asked[w.Id]})
+	s.mu.Unlock()
+	lists[c.Self()] = own
+	for node, list := range lists {
+		if !c.Alive(node) {
+			continue
 		}
-	}
-	add(s.cfg.Mesh.Self(), own)
-	for _, node := range linked {
-		add(node, s.lists[node])
+		unlinked := !c.Linked(node)
+		for _, w := range list {
+			out = append(out, plan.Worker{AgentWorker: w, Node: node, Unlinked: unlinked, Asked: asked[w.Id]})
+		}
 	}
 	return out
 }
 
-// syncJobs reconciles the jobs that local workers are running with the shared store.
+// syncJobs reconciles the jobs that local workers are running with the store.
 func (s *Service) syncJobs(runs allRuns) {
-	now := s.cfg.Now()
+	now := time.Now()
 	write := make(map[string]*meshpb.AgentRun)
 	s.mu.Lock()
 	for _, w := range s.workers {

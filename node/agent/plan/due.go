@@ -21,10 +21,9 @@ type Job struct {
 	Participant *livekit.ParticipantInfo // nil for a room-level job
 }
 
-// Dispatches returns a room's dispatches: those in its settings, combined with the ones in changes, which backends
-// created or deleted. As on LiveKit's server, a room whose settings name no agent is dispatched to unnamed workers,
-// regardless of what backends dispatch later.
-func Dispatches(record *meshpb.Room, changes []*livekit.AgentDispatch) (out []*livekit.AgentDispatch) {
+// Configured returns the dispatches in a room's settings. As on LiveKit's server, a room whose settings name no agent is
+// dispatched to unnamed workers, regardless of what backends dispatch later.
+func Configured(record *meshpb.Room) (out []*livekit.AgentDispatch) {
 	settings := new(livekit.RoomAgent)
 	if proto.Unmarshal(record.GetSettings().GetAgents(), settings) != nil {
 		settings = new(livekit.RoomAgent)
@@ -38,6 +37,13 @@ func Dispatches(record *meshpb.Room, changes []*livekit.AgentDispatch) (out []*l
 			Deployment: d.Deployment, Attributes: d.Attributes, State: &livekit.AgentDispatchState{CreatedAt: record.CreatedMs * 1e6},
 		})
 	}
+	return out
+}
+
+// Dispatches returns a room's dispatches: the configured ones, combined with the ones in changes, which backends created
+// or deleted.
+func Dispatches(configured, changes []*livekit.AgentDispatch) []*livekit.AgentDispatch {
+	out := slices.Clone(configured)
 	for _, c := range changes {
 		out = slices.DeleteFunc(out, func(d *livekit.AgentDispatch) bool { return d.Id == c.Id })
 		if c.State.GetDeletedAt() == 0 {
@@ -56,11 +62,11 @@ func dispatchID(room string, i int) string {
 // Due returns the jobs that should be running now: those that have a matching worker, and those that have already been
 // assigned.
 func Due(r Room) (out []Job) {
-	for _, d := range Dispatches(r.Record, r.Dispatches) {
+	for _, d := range Dispatches(r.Configured, r.Dispatches) {
 		for _, kind := range []livekit.JobType{livekit.JobType_JT_ROOM, livekit.JobType_JT_PUBLISHER, livekit.JobType_JT_PARTICIPANT} {
 			job := Job{Type: kind, Dispatch: d}
 			possible := slices.ContainsFunc(r.Workers, job.fits)
-			for _, p := range subjects(kind, r.People) {
+			for _, p := range subjects(kind, r.Participants) {
 				job.Key, job.Participant = fmt.Sprintf("%s/%s/%d/%s", r.Record.Sid, d.Id, kind, p.GetSid()), p
 				run := r.Runs[job.Key].Run
 				// A publisher who unpublishes all tracks keeps an agent that has already started.

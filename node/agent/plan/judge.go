@@ -138,18 +138,20 @@ func judgeRunning(s Sight) Verdict {
 	return verdict
 }
 
-// updatedRun returns the run updated with the node's observations, or nil if the shared entry is already up to date.
+// updatedRun returns the run updated with the node's observations, or nil if the stored entry is already up to date.
 func updatedRun(s Sight, verdict Verdict, now time.Time) *meshpb.AgentRun {
-	run := proto.CloneOf(s.Run)
-	switch {
-	case verdict == Ended:
-		End(run, livekit.JobStatus_JS_SUCCESS, now)
-	case verdict == Failed:
-		End(run, livekit.JobStatus_JS_FAILED, now)
-	case s.Agent != nil && run.Job.State.AgentId != s.Agent.Sid:
-		run.Job.State.AgentId, run.Left = s.Agent.Sid, livekit.DisconnectReason_UNKNOWN_REASON
-	default:
+	newAgent := s.Agent != nil && s.Run.Job.State.AgentId != s.Agent.Sid
+	if verdict != Ended && verdict != Failed && !newAgent {
 		return nil
+	}
+	run := proto.CloneOf(s.Run)
+	switch verdict {
+	case Ended:
+		End(run, livekit.JobStatus_JS_SUCCESS, now)
+	case Failed:
+		End(run, livekit.JobStatus_JS_FAILED, now)
+	default:
+		run.Job.State.AgentId, run.Left = s.Agent.Sid, livekit.DisconnectReason_UNKNOWN_REASON
 	}
 	return run
 }

@@ -1,5 +1,5 @@
-// Package plan decides which agent jobs a room needs, which workers each job is offered to, and which node makes the
-// offers. It does no I/O: the time and new IDs are passed in as arguments.
+// Package plan decides which agent jobs a room needs and which workers each job is offered to. It does no I/O: the
+// time and new IDs are passed in as arguments.
 package plan
 
 import (
@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -17,10 +16,11 @@ import (
 type Room struct {
 	Record *meshpb.Room
 	Info   *livekit.Room // the room as described to workers
-	// Dispatches lists the dispatches that backends created or deleted.
-	Dispatches []*livekit.AgentDispatch
-	People     []*livekit.ParticipantInfo
-	Runs       map[string]Sight // by Job.Key
+	// Configured is the result of Configured for Record. Dispatches lists those that backends created or deleted.
+	Configured   []*livekit.AgentDispatch
+	Dispatches   []*livekit.AgentDispatch
+	Participants []*livekit.ParticipantInfo
+	Runs         map[string]Sight // by Job.Key
 	// Workers lists the workers on all nodes. Steps increments Asked on each job's first candidate, so that the next
 	// job goes to a different worker.
 	Workers []Worker
@@ -31,14 +31,14 @@ type Room struct {
 // Step is an action that the node must take now: remove an agent from the room, or write a run.
 type Step struct {
 	Remove string // identity of the agent to remove
-	// Run is written to the shared entry named Key. The job is then offered to each worker in Ask in turn. Ask may be
+	// Run is written to the stored entry named Key. The job is then offered to each worker in Ask in turn. Ask may be
 	// empty.
 	Key string
 	Run *meshpb.AgentRun
 	Ask []Worker
 }
 
-// Steps returns the actions that node self must take in the room. Only the node returned by Asker calls it.
+// Steps returns the actions that node self must take in the room. Only one node per room calls it.
 func Steps(r Room, self string) (out []Step) {
 	due := make(map[string]bool)
 	for _, job := range Due(r) {
@@ -82,16 +82,6 @@ func Stop(run *meshpb.AgentRun) *meshpb.AgentRun {
 	run = proto.CloneOf(run)
 	run.Stopped = true
 	return run
-}
-
-// Asker returns the node that assigns a room's jobs: the first node that serves the room and for which linked returns
-// true. It returns "" if there is none.
-func Asker(record *meshpb.Room, linked func(node string) bool) string {
-	nodes := state.ServingNodes(record)
-	if i := slices.IndexFunc(nodes, linked); i >= 0 {
-		return nodes[i]
-	}
-	return ""
 }
 
 // next returns the run that follows last, which may be nil.

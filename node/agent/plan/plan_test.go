@@ -64,12 +64,13 @@ func TestDue(t *testing.T) {
 		"without a name, in settings":  {room: Room{Record: standup(""), Workers: []Worker{worker(room, "")}}, want: []string{" JT_ROOM "}},
 		"dispatched":                   {room: Room{Record: standup(), Workers: []Worker{worker(room, "scribe"), worker(room, "")}, Dispatches: []*livekit.AgentDispatch{created}}, want: []string{" JT_ROOM ", "scribe JT_ROOM "}},
 		"dispatch deleted":             {room: Room{Record: standup(), Workers: []Worker{worker(room, "scribe")}, Dispatches: []*livekit.AgentDispatch{deleted}}},
-		"for publishers":               {room: Room{Record: standup(), People: participants, Workers: []Worker{worker(publisher, "")}}, want: []string{" JT_PUBLISHER ann"}},
-		"for participants":             {room: Room{Record: standup(), People: append(participants, joining), Workers: []Worker{worker(participant, "")}}, want: []string{" JT_PARTICIPANT ann", " JT_PARTICIPANT bob"}},
+		"for publishers":               {room: Room{Record: standup(), Participants: participants, Workers: []Worker{worker(publisher, "")}}, want: []string{" JT_PUBLISHER ann"}},
+		"for participants":             {room: Room{Record: standup(), Participants: append(participants, joining), Workers: []Worker{worker(participant, "")}}, want: []string{" JT_PARTICIPANT ann", " JT_PARTICIPANT bob"}},
 		"malformed settings":           {room: Room{Record: &meshpb.Room{Settings: &meshpb.RoomSettings{Agents: []byte{1}}}, Workers: []Worker{worker(room, "")}}, want: []string{" JT_ROOM "}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []string
+			tt.room.Configured = Configured(tt.room.Record)
 			for _, job := range Due(tt.room) {
 				got = append(got, fmt.Sprint(job.Dispatch.AgentName, " ", job.Type, " ", job.Participant.GetIdentity()))
 			}
@@ -82,10 +83,10 @@ func TestDue(t *testing.T) {
 
 // A dispatch in a room's settings is removed permanently when a backend deletes it.
 func TestDeleteDispatchFromSettings(t *testing.T) {
-	all := Dispatches(standup("scribe"), nil)
+	all := Dispatches(Configured(standup("scribe")), nil)
 	gone := proto.CloneOf(all[0])
 	gone.State.DeletedAt = 1
-	if left := Dispatches(standup("scribe"), []*livekit.AgentDispatch{gone}); len(all) != 1 || len(left) != 0 {
+	if left := Dispatches(Configured(standup("scribe")), []*livekit.AgentDispatch{gone}); len(all) != 1 || len(left) != 0 {
 		t.Errorf("dispatches before deletion: %v, after: %v", all, left)
 	}
 }
@@ -108,19 +109,10 @@ func TestCandidates(t *testing.T) {
 	}
 }
 
-func TestAsker(t *testing.T) {
-	record := &meshpb.Room{Serving: map[string]*meshpb.NodeList{"a": {Nodes: []string{"paris"}}, "b": {Nodes: []string{"brest", "lyon"}}}}
-	for want, linked := range map[string][]string{"brest": {"lyon", "brest", "nancy"}, "lyon": {"lyon", "paris"}, "": {"nancy"}} {
-		if got := Asker(record, func(node string) bool { return slices.Contains(linked, node) }); got != want {
-			t.Errorf("with %v: %q asks, want %q", linked, got, want)
-		}
-	}
-}
-
 func TestSteps(t *testing.T) {
 	now, scribe := time.Unix(1000, 0), worker(room, "scribe")
 	record := standup("scribe")
-	job := Due(Room{Record: record, Workers: []Worker{scribe}})[0]
+	job := Due(Room{Record: record, Configured: Configured(record), Workers: []Worker{scribe}})[0]
 	run := func(status livekit.JobStatus, change func(*meshpb.AgentRun)) *meshpb.AgentRun {
 		r := &meshpb.AgentRun{Number: 3, Job: &livekit.Job{Id: "AJ_old", State: &livekit.JobState{Status: status, ParticipantIdentity: "agent"}}}
 		if change != nil {
@@ -149,7 +141,7 @@ func TestSteps(t *testing.T) {
 		"due again":                {sight: Sight{Run: Stop(run(running, nil)), Since: initialBackoff}, workers: []Worker{scribe}, want: "run 4 pending, ask 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := Room{Record: record, Workers: tt.workers, Runs: make(map[string]Sight), Now: now, NewID: func(p string) string { return p + "new" }}
+			r := Room{Record: record, Configured: Configured(record), Workers: tt.workers, Runs: make(map[string]Sight), Now: now, NewID: func(p string) string { return p + "new" }}
 			if tt.key == "" {
 				tt.key = job.Key
 			}

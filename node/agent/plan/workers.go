@@ -11,6 +11,8 @@ import (
 type Worker struct {
 	*meshpb.AgentWorker
 	Node string
+	// Unlinked is true if Node is alive but has no link to this node. The worker keeps its jobs and gets no new ones.
+	Unlinked bool
 	// Asked is the number of pending offers to the worker, which its node does not count as jobs yet.
 	Asked int
 }
@@ -23,7 +25,7 @@ const loadStep = 0.1
 // refused lists the IDs of workers that declined the job.
 func Candidates(job Job, workers []Worker, refused []string) (out []Worker) {
 	for _, w := range workers {
-		if job.fits(w) && !w.Full && !slices.Contains(refused, w.Id) {
+		if job.fits(w) && !w.Full && !w.Unlinked && !slices.Contains(refused, w.Id) {
 			out = append(out, w)
 		}
 	}
