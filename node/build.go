@@ -18,6 +18,7 @@ import (
 	"maille/node/room"
 	"maille/node/rooms"
 	"maille/node/rtc"
+	"maille/node/sip"
 	"maille/node/store"
 	"maille/node/telemetry"
 	"maille/node/telemetry/metrics"
@@ -47,7 +48,7 @@ func (b *builder) build() (*Node, error) {
 
 	agents := add(b, agent.New)
 
-	phone := add(b, b.oldSIP)
+	phone := add(b, sip.New)
 
 	if b.err != nil {
 		return nil, b.err

@@ -16,6 +16,7 @@ import (
 	"github.com/emiago/sipgo/sip"
 	"github.com/pion/rtp"
 	"github.com/pion/webrtc/v4"
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/node/auth"
 	"maille/node/config"
@@ -195,6 +196,9 @@ func (p *telephone) close() {
 	_, _ = p.sip.Close(), p.rtp.Close()
 }
 
+// waitStoreFormat waits until a new cluster can commit trunks and rules, which takes one report of each node to the leader.
+func waitStoreFormat() { time.Sleep(4 * time.Second) }
+
 func enableInboundSIP(cfg *config.Config) {
 	cfg.SIP.Port, cfg.SIP.Trunks, cfg.DrainS = 5060, config.SIPTrunks{{Name: "lab", Addresses: []string{"10.1.0.0/16"}}}, 20
 }
@@ -202,6 +206,7 @@ func enableInboundSIP(cfg *config.Config) {
 // createDispatchRule creates the SIP dispatch rule for a room, as a backend does when a meeting starts.
 func (b *backend) createDispatchRule(room, pin string) {
 	b.c.t.Helper()
+	waitStoreFormat()
 	b.do("SIP/CreateSIPDispatchRule", &livekit.CreateSIPDispatchRuleRequest{DispatchRule: &livekit.SIPDispatchRuleInfo{
 		Rule: &livekit.SIPDispatchRule{Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{
 			DispatchRuleDirect: &livekit.SIPDispatchRuleDirect{RoomName: room, Pin: pin},
@@ -249,12 +254,44 @@ func TestDrainTransfersCalls(t *testing.T) {
 	})
 }
 
+// Without a quorum, trunks cannot be changed, but calls in both directions still reach their meeting.
+func TestCallsWithoutQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 209, 20*time.Millisecond, enableInboundSIP, "paris", "lyon", "brest")
+		api := c.backend("paris", &auth.Grants{RoomAdmin: true, Room: "standup", SIPAdmin: true, SIPCall: true})
+		api.createDispatchRule("standup", "42")
+		callee := c.carrier("paris")
+		trunk := api.trunk(callee.address, carrierPassword)
+		ann := c.Join("paris", "standup", "ann")
+		c.Net.Isolate("node-lyon")
+		c.Net.Isolate("node-brest")
+		waitQuorumLoss()
+		startedAt := time.Now()
+		code := api.call("SIP/DeleteSIPTrunk", &livekit.DeleteSIPTrunkRequest{SipTrunkId: trunk}, new(livekit.SIPTrunkInfo))
+		if took := time.Since(startedAt); code != "unavailable" || took > 6*time.Second {
+			t.Errorf("deleting a trunk: %q after %v", code, took)
+		}
+		p := c.telephone("paris", "+33602")
+		defer p.close()
+		p.press("42#")
+		ann.Wait("the caller", func() bool { return ann.Participants()["sip_+33602"] != nil })
+		api.do("SIP/CreateSIPParticipant", &livekit.CreateSIPParticipantRequest{
+			SipTrunkId: trunk, SipCallTo: "+33601", RoomName: "standup", ParticipantIdentity: "guest", WaitUntilAnswered: true,
+		}, new(livekit.SIPParticipantInfo))
+		ann.Wait("the callee", func() bool { return ann.Participants()["guest"].GetAttributes()["sip.callStatus"] == "active" })
+		api.do("SIP/TransferSIPParticipant", &livekit.TransferSIPParticipantRequest{RoomName: "standup", ParticipantIdentity: "guest", TransferTo: "tel:+33603"}, new(emptypb.Empty))
+		ann.Wait("the end of the call", callee.ended.Load)
+		callee.close()
+	})
+}
+
 // Two callers dial in to different nodes, one of them before the meeting has started. Both become regular participants.
 func TestInboundCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 201, 20*time.Millisecond, enableInboundSIP, "paris", "lyon", "brest")
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", SIPAdmin: true})
 		ann := c.Join("brest", "standup", "ann")
+		waitStoreFormat()
 		api.do("SIP/CreateSIPInboundTrunk", &livekit.CreateSIPInboundTrunkRequest{Trunk: &livekit.SIPInboundTrunkInfo{
 			AllowedAddresses: []string{"10.1.0.0/16"}, Numbers: []string{"+33100"}, HeadersToAttributes: map[string]string{"X-Account": "account"},
 		}}, new(livekit.SIPInboundTrunkInfo))

@@ -19,7 +19,7 @@ type Method struct {
 	timeout time.Duration
 }
 
-func (m Method) withTimeout(d time.Duration) Method {
+func (m Method) Within(d time.Duration) Method {
 	m.timeout = d
 	return m
 }
@@ -42,9 +42,9 @@ func NewMethod[In any, Request interface {
 	}
 }
 
-// requireGrant returns a check for one of the grants in LiveKit's API.
+// Needs returns a check for one of the grants in LiveKit's API.
 
-func requireGrant(have func(*auth.Grants) bool, name string) Grant {
+func Needs(have func(*auth.Grants) bool, name string) Grant {
 	return func(g *auth.Grants, _ proto.Message) string {
 		if have(g) {
 			return ""
@@ -54,9 +54,9 @@ func requireGrant(have func(*auth.Grants) bool, name string) Grant {
 }
 
 var (
-	RoomCreate = requireGrant(func(g *auth.Grants) bool { return g.RoomCreate }, "roomCreate")
-	RoomList   = requireGrant(func(g *auth.Grants) bool { return g.RoomList }, "roomList")
-	RoomRecord = requireGrant(func(g *auth.Grants) bool { return g.RoomRecord }, "roomRecord")
+	RoomCreate = Needs(func(g *auth.Grants) bool { return g.RoomCreate }, "roomCreate")
+	RoomList   = Needs(func(g *auth.Grants) bool { return g.RoomList }, "roomList")
+	RoomRecord = Needs(func(g *auth.Grants) bool { return g.RoomRecord }, "roomRecord")
 )
 
 // RoomAdmin is required for calls that target a single room. The grant is valid only for the room that it names.

@@ -75,27 +75,27 @@ type call struct {
 }
 
 func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog, from netip.Addr) (*call, error) {
-	first, last, err := s.cfg.SIP.MediaRange()
+	first, last, err := s.cfg.MediaRange()
 	if err != nil {
 		return nil, err
 	}
 	conn, port, err := listenRTP(func(port int) (net.PacketConn, error) {
-		return s.cfg.Net.ListenPacket("udp", net.JoinHostPort(s.cfg.Bind, strconv.Itoa(port)))
+		return s.deps.Net.ListenPacket("udp", net.JoinHostPort(s.deps.Config.Bind, strconv.Itoa(port)))
 	}, first, last)
 	if err != nil {
 		return nil, err
 	}
 	c := &call{
-		service: s, caller: who, trunk: t, dialog: d, ua: ua, startedAt: s.cfg.Now(), log: s.cfg.Log.With("call", who.id, "trunk", t.SipTrunkId),
+		service: s, caller: who, trunk: t, dialog: d, ua: ua, startedAt: time.Now(), log: s.deps.Log.With("call", who.id, "trunk", t.SipTrunkId),
 		acks: make(chan *sip.Request, 4), joinResult: make(chan *membership, 1), transferStatus: make(chan int, 1),
 		media: &rtpSession{conn: conn, local: netip.AddrPortFrom(s.address(from), uint16(port)), signalling: from, digits: make(chan byte, maxPendingDigits)},
 	}
 	c.prompter.clips = s.clips
 	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
 	c.menu = menu{
-		wait:    time.Duration(s.cfg.SIP.WaitS) * time.Second,
-		find:    func(code string) *livekit.SIPDispatchRuleInfo { return who.choose(*s.rules.Load(), code) },
-		longest: func() int { return who.longest(*s.rules.Load()) },
+		wait:    time.Duration(s.cfg.WaitS) * time.Second,
+		find:    func(pin string) *livekit.SIPDispatchRuleInfo { return who.choose(s.registry.RulesWithPIN(pin)) },
+		longest: func() int { return s.registry.LongestPIN(who.matches) },
 		allowed: func(now time.Time) bool {
 			ok := s.pinLimiter.allowed(who, now)
 			if !ok {
@@ -127,7 +127,7 @@ func (c *call) run(tx sip.ServerTransaction) {
 	}
 	c.log.Info("call answered", "called", c.caller.called)
 	if !c.redeem() {
-		c.perform(c.menu.start(c.service.cfg.Now()))
+		c.perform(c.menu.start(time.Now()))
 	}
 	c.serve()
 	if c.membership == nil {
@@ -156,7 +156,7 @@ func (c *call) serve() {
 	if !errors.Is(why, errHungUp) {
 		c.hangUp()
 	}
-	c.log.Info("call ended", "why", why, "lasted", c.service.cfg.Now().Sub(c.startedAt).Round(time.Second))
+	c.log.Info("call ended", "why", why, "lasted", time.Now().Sub(c.startedAt).Round(time.Second))
 }
 
 // start runs do in a background goroutine. If do panics, the call ends.
@@ -204,7 +204,7 @@ func (c *call) processFrame(now int64, frames int) {
 	var in, out sound.Frame
 	heard := c.media.play(now, &in)
 	if v := c.membership; v != nil {
-		v.speak(&in, heard, c.service.cfg.Now(), now)
+		v.speak(&in, heard, time.Now(), now)
 		v.mix.render(now, &out)
 	}
 	c.prompter.onHold = c.membership == nil && !c.menu.waitingSince.IsZero()
@@ -241,12 +241,12 @@ func (c *call) handleDigit(k byte) {
 	case c.membership != nil:
 		c.membership.handleDigit(k)
 	default:
-		c.perform(c.menu.digit(k, c.service.cfg.Now()))
+		c.perform(c.menu.digit(k, time.Now()))
 	}
 }
 
 func (c *call) housekeep(now int64) {
-	wall := c.service.cfg.Now()
+	wall := time.Now()
 	if longest := c.trunk.MaxCallDuration.AsDuration(); longest > 0 && wall.Sub(c.startedAt) > longest {
 		c.cancel(errMaxDuration)
 	}

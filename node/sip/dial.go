@@ -35,7 +35,7 @@ var defaultPorts = map[string]uint16{"UDP": 5060, "TCP": 5060, "TLS": 5061}
 func (s *Service) route(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (route, error) {
 	r := route{host: strings.Trim(t.Address, "[]"), transport: strings.TrimPrefix(t.Transport.String(), "SIP_TRANSPORT_")}
 	if t.Transport == livekit.SIPTransport_SIP_TRANSPORT_AUTO {
-		if r.transport = "UDP"; s.cfg.SIP.Port == 0 {
+		if r.transport = "UDP"; s.cfg.Port == 0 {
 			r.transport = "TLS"
 		}
 	}

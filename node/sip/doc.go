@@ -1,4 +1,5 @@
-// Package sip lets participants join meetings by phone (SIP, RFC 3261).
+// Package sip lets participants join meetings by phone (SIP, RFC 3261), and serves the livekit.SIP API. Package registry
+// stores the trunks and dispatch rules.
 //
 // # Inbound calls
 //
@@ -15,11 +16,12 @@
 //
 // # Outbound calls
 //
-//  1. outbound.go creates the participant, whose sip.callStatus attribute reflects the call's state, and then runs the
+//  1. api.go: Service.forwardCall passes the request to a node that has SIP ports, preferably one that serves the room.
+//  2. outbound.go creates the participant, whose sip.callStatus attribute reflects the call's state, and then runs the
 //     call.
-//  2. dial.go sends the INVITE to the trunk's configured address, with the SDP offer from offer.go. status.go maps SIP
+//  3. dial.go sends the INVITE to the trunk's configured address, with the SDP offer from offer.go. status.go maps SIP
 //     failures to API errors.
-//  3. Once answered, the call behaves like an inbound call, without the PIN prompt. refer.go transfers the call to
+//  4. Once answered, the call behaves like an inbound call, without the PIN prompt. refer.go transfers the call to
 //     another party, and dtmfsend.go sends DTMF digits to the phone.
 //
 // # Node failure and draining

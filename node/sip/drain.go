@@ -5,25 +5,29 @@ import (
 	"crypto/rand"
 	"fmt"
 	mathrand "math/rand/v2"
+	"net"
 	"time"
 
 	"github.com/emiago/sipgo/sip"
-	"google.golang.org/protobuf/proto"
 
-	"maille/node/api"
-	"maille/proto/livekit"
+	"maille/mesh/view"
+	"maille/node/store"
 )
 
 const (
-	// transferPrefix is the shared store key prefix for callers who are being transferred to another node.
-	transferPrefix = api.SIPEntries + "transfer/"
 	// ticketParameter is the SIP URI parameter that identifies a transferred caller to the new node.
 	ticketParameter = "ticket"
 	// ticketTTL is how long a transfer ticket stays valid.
 	ticketTTL = 30 * time.Second
 	// transferLeadTime is how long before the drain deadline the remaining calls are transferred.
 	transferLeadTime = 5 * time.Second
+	// maxTickets and maxTicketsSize allow ten full nodes to drain at the same time.
+	maxTickets     = 10 * maxCalls
+	maxTicketsSize = 16 << 20
 )
+
+// ticketKind holds, for each caller who is being transferred to another node, a rule that leads back to their room.
+var ticketKind = store.Kind{Name: "SIP call transfers", Prefix: "sip/transfer/", MaxEntries: maxTickets, MaxBytes: maxTicketsSize, Life: ticketTTL}
 
 // Drain stops accepting calls and waits for active calls to end. Shortly before limit expires, it transfers the
 // remaining calls to other nodes if their trunks support transfers. It returns when no calls are left, limit expires or
@@ -76,7 +80,7 @@ func (s *Service) waitIdle(ctx context.Context, timeout time.Duration) bool {
 // share a number or withhold it.
 func (c *call) transfer() {
 	s := c.service
-	others, where := s.cfg.Others(), c.rejoinRule.Load()
+	others, where := s.otherHosts(), c.rejoinRule.Load()
 	if len(others) == 0 || where == nil || c.out != nil { // a trunk does not transfer an outbound call back to a node
 		return
 	}
@@ -84,21 +88,32 @@ func (c *call) transfer() {
 	to := c.ua.ContactHDR.Address.Clone() // keeps this call's port and transport
 	to.User, to.Host = c.caller.called, others[mathrand.IntN(len(others))]
 	to.UriParams.Add(ticketParameter, next.ticket)
-	b, err := proto.Marshal(where)
-	if err == nil {
-		err = s.cfg.Shared.Put(next.transferKey(c.muted.Load()), b, ticketTTL)
-	}
+	err := s.tickets.Put(next.ticketID(c.muted.Load()), where)
 	if err == nil {
 		var res *sip.Response
 		if res, err = c.request(sip.REFER, sip.NewHeader("Refer-To", "<"+to.String()+">")); err == nil && !res.IsSuccess() {
 			err = fmt.Errorf("the trunk rejected the transfer: %d %s", res.StatusCode, res.Reason)
 		}
 	}
-	c.log.Info("call transferred", "to", to.Host, "err", err)
+	if err != nil {
+		c.log.Warn("call not transferred; it will end when this node stops", "to", to.Host, "err", err)
+		return
+	}
+	c.log.Info("call transferred", "to", to.Host)
 }
 
-func (c caller) transferKey(muted bool) string {
-	return fmt.Sprintf("%s%s/%s/muted=%t", transferPrefix, c.trunk, c.ticket, muted)
+// otherHosts returns the hosts of the other nodes that accept new clients.
+func (s *Service) otherHosts() (hosts []string) {
+	for _, m := range s.deps.Cluster.Members().Nodes {
+		if host, _, err := net.SplitHostPort(m.Link); err == nil && m.Name != s.deps.Cluster.Self() && m.State == view.Serving {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts
+}
+
+func (c caller) ticketID(muted bool) string {
+	return fmt.Sprintf("%s/%s/muted=%t", c.trunk, c.ticket, muted)
 }
 
 // redeem admits a caller who was transferred from another node, and restores their mute state. It returns false if the
@@ -108,9 +123,8 @@ func (c *call) redeem() bool {
 		return false
 	}
 	for _, muted := range []bool{false, true} {
-		rule := new(livekit.SIPDispatchRuleInfo)
-		if b, ok := c.service.cfg.Shared.Get(c.caller.transferKey(muted)); ok && proto.Unmarshal(b, rule) == nil {
-			c.service.cfg.Shared.Delete(c.caller.transferKey(muted))
+		if rule, ok := c.service.tickets.Get(c.caller.ticketID(muted)); ok {
+			c.service.tickets.Delete(c.caller.ticketID(muted))
 			c.muted.Store(muted)
 			c.enter(rule)
 			return true

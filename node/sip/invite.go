@@ -2,6 +2,7 @@ package sip
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"time"
 
@@ -24,7 +25,7 @@ var codecs = []sound.Codec{sound.Opus, sound.G722, sound.PCMA, sound.PCMU}
 
 // invite handles an inbound call and returns when the call has ended.
 func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
-	s, now := v.service, v.service.cfg.Now()
+	s, now := v.service, time.Now()
 	to, from, callID := req.To(), req.From(), req.CallID()
 	if to == nil || from == nil || callID == nil || req.CSeq() == nil || req.Contact() == nil {
 		respond(req, tx, sip.StatusBadRequest, "Bad Request")
@@ -56,7 +57,7 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	t := trunkOf(*s.trunks.Load(), address, who.calling, who.called)
 	if t == nil {
 		s.counts.add(unknownTrunk)
-		s.cfg.Log.Info("call refused: no trunk matches this address and number", "address", address, "called", who.called)
+		s.deps.Log.Info("call refused: no trunk matches this address and number", "address", address, "called", who.called)
 		return // deliberately send no response
 	}
 	who.trunk = t.SipTrunkId
@@ -64,16 +65,28 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	if t.authenticates() && !v.authenticated(t, req, tx, address, now) {
 		return
 	}
-	if s.full() {
-		respond(req, tx, sip.StatusServiceUnavailable, "Service Unavailable", sip.NewHeader("Retry-After", "30"))
-		s.counts.add(busy)
+	if !s.accepting() {
+		v.refuseBusy(req, tx)
 		return
 	}
 	if err := v.answer(who, t, req, tx, address); err != nil {
-		s.cfg.Log.Info("call refused", "trunk", t.SipTrunkId, "err", err)
+		s.deps.Log.Info("call refused", "trunk", t.SipTrunkId, "err", err)
+		if errors.Is(err, errUnavailable) {
+			v.refuseBusy(req, tx)
+			return
+		}
 		respond(req, tx, sip.StatusNotAcceptableHere, "Not Acceptable Here")
 		s.counts.add(malformed)
 	}
+}
+
+// errUnavailable marks a refusal that is caused by this node and not by the INVITE.
+var errUnavailable = errors.New("this node cannot accept the call")
+
+// refuseBusy answers 503, which makes the trunk try another node (RFC 3261 section 21.5.4).
+func (v *server) refuseBusy(req *sip.Request, tx sip.ServerTransaction) {
+	respond(req, tx, sip.StatusServiceUnavailable, "Service Unavailable", sip.NewHeader("Retry-After", "30"))
+	v.service.counts.add(busy)
 }
 
 // authenticated reports whether the INVITE carries valid credentials for the trunk. If it does not, authenticated
@@ -86,7 +99,7 @@ func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransact
 			return true
 		case !errors.Is(err, errNonce):
 			s.counts.add(wrongPassword)
-			s.cfg.Log.Warn("call refused", "err", err, "trunk", t.SipTrunkId, "address", from)
+			s.deps.Log.Warn("call refused", "err", err, "trunk", t.SipTrunkId, "address", from)
 			respond(req, tx, sip.StatusForbidden, "Forbidden")
 			return false
 		}
@@ -105,7 +118,7 @@ func (v *server) answer(who caller, t *trunk, req *sip.Request, tx sip.ServerTra
 	}
 	c, err := s.newCall(who, t, ua, inboundDialog(session), from)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: no free port in sip.media_ports: %w", errUnavailable, err)
 	}
 	if err := c.applyOffer(req); err != nil {
 		_ = c.media.conn.Close()
@@ -113,15 +126,9 @@ func (v *server) answer(who caller, t *trunk, req *sip.Request, tx sip.ServerTra
 	}
 	if !s.add(c) {
 		_ = c.media.conn.Close()
-		return errShutdown
+		return errUnavailable
 	}
 	defer s.remove(c)
 	c.run(tx)
 	return nil
-}
-
-func (s *Service) full() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.draining || len(s.calls) >= maxCalls
 }

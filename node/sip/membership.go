@@ -60,7 +60,7 @@ func (c *call) enter(rule *livekit.SIPDispatchRuleInfo) {
 // enterRoom starts a new membership in the background, using v as a template. v has either not started or already
 // ended.
 func (c *call) enterRoom(v *membership) {
-	if c.joining || c.service.cfg.Now().Before(c.retryJoinAt) {
+	if c.joining || time.Now().Before(c.retryJoinAt) {
 		return
 	}
 	c.joining = true
@@ -106,11 +106,11 @@ func (v *membership) join() (err error) {
 	if rule.RoomPreset != "" {
 		config = &livekit.RoomConfiguration{Name: rule.RoomPreset}
 	}
-	v.participant, err = c.service.cfg.Enter(ctx, v.room, config, who)
+	v.participant, err = c.service.deps.Rooms.AddCaller(ctx, v.room, config, who)
 	if status.Code(err) == codes.AlreadyExists && (c.out == nil || c.out.request.ParticipantIdentity == "") { // another caller uses the same number
 		v.unique = true
 		who.Info.Identity = c.caller.uniqueIdentity(rule)
-		v.participant, err = c.service.cfg.Enter(ctx, v.room, config, who)
+		v.participant, err = c.service.deps.Rooms.AddCaller(ctx, v.room, config, who)
 	}
 	if err != nil {
 		v.mix.close()
@@ -130,7 +130,7 @@ func (c *call) finishJoin(v *membership) {
 	c.joining = false
 	if v == nil {
 		c.prompter.say(prompts.Wait)
-		c.retryJoinAt = c.service.cfg.Now().Add(joinRetryInterval)
+		c.retryJoinAt = time.Now().Add(joinRetryInterval)
 		return
 	}
 	if c.membership != nil {

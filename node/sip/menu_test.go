@@ -23,8 +23,8 @@ type conversation struct {
 func newConversation(rules ...*livekit.SIPDispatchRuleInfo) *conversation {
 	c := &conversation{now: time.Unix(1e9, 0), rules: rules}
 	c.menu = menu{
-		wait: 10 * time.Minute, longest: func() int { return ann.longest(c.rules) },
-		find:    func(code string) *livekit.SIPDispatchRuleInfo { return ann.choose(c.rules, code) },
+		wait: 10 * time.Minute, longest: func() int { return longestPIN(c.rules) },
+		find:    func(code string) *livekit.SIPDispatchRuleInfo { return ann.choose(withPIN(c.rules, code)) },
 		allowed: func(now time.Time) bool { return c.limiter.allowed(ann, now) },
 		wrong:   func(now time.Time) { c.limiter.recordFailure(ann, now) },
 	}

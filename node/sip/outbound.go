@@ -14,15 +14,12 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/api"
+	"maille/node/cluster"
 	"maille/node/room/sid"
 	"maille/node/sip/sound"
 	"maille/proto/livekit"
 	"maille/relay"
 )
-
-// ErrNoCalls is returned when this node cannot place calls because it is draining or has reached its call limit.
-var ErrNoCalls = errors.New("this node cannot place phone calls at the moment")
 
 // maxRinging is both the default and the maximum ringing timeout, as on LiveKit's server.
 const maxRinging = 3 * time.Minute
@@ -70,17 +67,20 @@ func checkCall(q *livekit.CreateSIPParticipantRequest) error {
 	return nil
 }
 
-// Call places an outbound call. The phone joins the room as a participant right away, and the callee hears the room on
-// answering. Call returns once dialing has started or, if the request sets WaitUntilAnswered, once the call is
-// answered. It returns a gRPC status error or ErrNoCalls.
-func (s *Service) Call(ctx context.Context, q *livekit.CreateSIPParticipantRequest) (*livekit.SIPParticipantInfo, error) {
+// placeCall serves callMethod. The phone joins the room as a participant immediately, and the callee hears the room on
+// answering. placeCall returns once dialing has started or, if the request sets WaitUntilAnswered, once the call is
+// answered.
+func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.CreateSIPParticipantRequest) (*livekit.SIPParticipantInfo, error) {
+	if !s.hasPorts() {
+		return nil, cluster.ErrAbsent
+	}
 	if err := checkCall(q); err != nil {
 		return nil, err
 	}
-	if s.full() {
-		return nil, ErrNoCalls
+	if !s.accepting() {
+		return nil, cluster.ErrAbsent
 	}
-	t, err := api.OutboundTrunk(ctx, s.cfg.Shared, q.SipTrunkId)
+	t, err := s.registry.OutboundTrunk(ctx, q.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (s *Service) Call(ctx context.Context, q *livekit.CreateSIPParticipantReque
 	}
 	if !s.add(c) {
 		_ = c.media.conn.Close()
-		return nil, ErrNoCalls
+		return nil, cluster.ErrAbsent
 	}
 	v := &membership{room: q.RoomName, call: c, rule: &livekit.SIPDispatchRuleInfo{
 		HidePhoneNumber: q.HidePhoneNumber, Metadata: q.ParticipantMetadata, Attributes: q.ParticipantAttributes,
@@ -135,6 +135,9 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 	s.mu.Lock()
 	server := s.server
 	s.mu.Unlock()
+	if s.ctx.Err() != nil {
+		return nil, cluster.ErrAbsent
+	}
 	if server == nil || server.dialogs[to.transport] == nil {
 		return nil, status.Errorf(codes.FailedPrecondition, "the trunk requires %s: in the configuration, set sip.port for UDP and TCP, or sip.tls_port for TLS", to.transport)
 	}
@@ -195,7 +198,7 @@ func (c *call) runOutbound(answered chan<- error) {
 	}
 	s.counts.add(outboundAnswered)
 	c.log.Info("outbound call answered")
-	c.startedAt = s.cfg.Now()
+	c.startedAt = time.Now()
 	c.active.Store(c.membership)
 	c.dtmf.add(c.out.request.Dtmf)
 	c.serve()
@@ -235,7 +238,7 @@ func (c *call) ring() error {
 			if tone && c.media.lastPacketAt.Load() == 0 { // until the trunk sends its own tone or announcement
 				heard = ringback(frames, &f)
 			}
-			c.membership.speak(&f, heard, c.service.cfg.Now(), now)
+			c.membership.speak(&f, heard, time.Now(), now)
 			if frames%housekeepingFrames == 0 {
 				c.handleRoomEvents()
 			}

@@ -7,16 +7,26 @@ import (
 	"github.com/emiago/sipgo/sip"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/emptypb"
 
+	"maille/node/cluster"
 	"maille/proto/livekit"
 )
 
 // maxTarget limits the length of a transfer target URI, in bytes.
 const maxTarget = 512
 
-// Transfer asks the trunk to transfer a participant's call to another party (REFER, RFC 3515), and returns when that
-// party has answered. The participant then leaves the room. Transfer returns gRPC status errors.
-func (s *Service) Transfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) error {
+// transferCall serves transferMethod.
+func (s *Service) transferCall(ctx context.Context, scope cluster.Scope, q *livekit.TransferSIPParticipantRequest) (*emptypb.Empty, error) {
+	if err := s.deps.Rooms.RequireLocal(scope, q.ParticipantIdentity); err != nil {
+		return nil, err
+	}
+	return new(emptypb.Empty), s.transfer(ctx, q)
+}
+
+// transfer asks the trunk to transfer a participant's call to another party (REFER, RFC 3515), and returns when that
+// party has answered. The participant then leaves the room. It returns gRPC status errors.
+func (s *Service) transfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) error {
 	to := strings.TrimSuffix(strings.TrimPrefix(q.TransferTo, "<"), ">")
 	scheme, rest, _ := strings.Cut(to, ":")
 	if scheme != "sip" && scheme != "sips" && scheme != "tel" || rest == "" || len(to) > maxTarget || strings.ContainsAny(to, "<> \"") || strings.ContainsFunc(to, isControl) {

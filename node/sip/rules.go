@@ -33,9 +33,9 @@ func among(list []string, s string) bool {
 	return len(list) == 0 || slices.ContainsFunc(list, func(l string) bool { return strings.TrimPrefix(l, "+") == strings.TrimPrefix(s, "+") })
 }
 
-// choose returns the best rule for a PIN, or nil. An empty PIN selects a rule without a PIN. As on LiveKit's server,
-// rules for a specific trunk or calling number take precedence over catch-all rules, and direct rules over other kinds.
-func (c caller) choose(rules []*livekit.SIPDispatchRuleInfo, pin string) (best *livekit.SIPDispatchRuleInfo) {
+// choose returns the best of the rules that have the caller's PIN, or nil. As on LiveKit's server, rules for a specific
+// trunk or calling number take precedence over catch-all rules, and direct rules over other kinds.
+func (c caller) choose(rules []*livekit.SIPDispatchRuleInfo) (best *livekit.SIPDispatchRuleInfo) {
 	order := func(r *livekit.SIPDispatchRuleInfo) (n int) {
 		if len(r.TrunkIds) == 0 {
 			n += 4
@@ -49,25 +49,11 @@ func (c caller) choose(rules []*livekit.SIPDispatchRuleInfo, pin string) (best *
 		return n
 	}
 	for _, r := range rules {
-		if c.matches(r) && pinOf(r) == pin && (best == nil || order(r) < order(best)) {
+		if c.matches(r) && (best == nil || order(r) < order(best)) {
 			best = r
 		}
 	}
 	return best
-}
-
-func pinOf(r *livekit.SIPDispatchRuleInfo) string {
-	return r.Rule.GetDispatchRuleDirect().GetPin() + r.Rule.GetDispatchRuleIndividual().GetPin() + r.Rule.GetDispatchRuleCallee().GetPin()
-}
-
-// longest returns the length of the longest PIN among the rules that apply to this caller, or 0 if none has a PIN.
-func (c caller) longest(rules []*livekit.SIPDispatchRuleInfo) (n int) {
-	for _, r := range rules {
-		if c.matches(r) {
-			n = max(n, len(pinOf(r)))
-		}
-	}
-	return n
 }
 
 // room returns the name of the caller's room; random makes it unique.

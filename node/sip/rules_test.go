@@ -1,6 +1,7 @@
 package sip
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -21,6 +22,20 @@ func direct(id, room, pin string, change ...func(*livekit.SIPDispatchRuleInfo)) 
 
 var ann = caller{calling: "+33612345678", called: "+33123", host: "192.0.2.1", trunk: "lab", id: "SCL_1", callID: "a@b", tag: "t"}
 
+// withPIN and longestPIN stand in for the lookups of package registry.
+func withPIN(rules []*livekit.SIPDispatchRuleInfo, pin string) []*livekit.SIPDispatchRuleInfo {
+	return slices.DeleteFunc(slices.Clone(rules), func(r *livekit.SIPDispatchRuleInfo) bool { return r.Rule.GetDispatchRuleDirect().GetPin() != pin })
+}
+
+func longestPIN(rules []*livekit.SIPDispatchRuleInfo) (n int) {
+	for _, r := range rules {
+		if ann.matches(r) {
+			n = max(n, len(r.Rule.GetDispatchRuleDirect().GetPin()))
+		}
+	}
+	return n
+}
+
 func TestChoose(t *testing.T) {
 	rules := []*livekit.SIPDispatchRuleInfo{
 		direct("open", "lobby", ""),
@@ -31,12 +46,9 @@ func TestChoose(t *testing.T) {
 		direct("from", "vip", "3333", func(r *livekit.SIPDispatchRuleInfo) { r.InboundNumbers = []string{"+331"} }),
 	}
 	for code, want := range map[string]string{"": "open", "1234567890": "trunk", "1111": "", "2222": "number", "3333": "", "12345678": ""} {
-		if got := ann.choose(rules, code).GetSipDispatchRuleId(); got != want {
+		if got := ann.choose(withPIN(rules, code)).GetSipDispatchRuleId(); got != want {
 			t.Errorf("code %q: rule %q, want %q", code, got, want)
 		}
-	}
-	if n := ann.longest(rules); n != 10 {
-		t.Errorf("the longest code has %d digits", n)
 	}
 }
 

@@ -63,8 +63,8 @@ func listen(s *Service) (_ *server, err error) {
 		go run() //nolint:errcheck // ends when close closes the socket
 		return v.addClient(network, transport, port)
 	}
-	if port := s.cfg.SIP.Port; port != 0 {
-		packets, err := s.cfg.Net.ListenPacket("udp", v.listenAddr(port))
+	if port := s.cfg.Port; port != 0 {
+		packets, err := s.deps.Net.ListenPacket("udp", v.listenAddr(port))
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +75,7 @@ func listen(s *Service) (_ *server, err error) {
 		if err := serve(port, "udp", "UDP", func() error { return requests.ServeUDP(udp) }, packets); err != nil {
 			return nil, err
 		}
-		l, err := s.cfg.Net.Listen("tcp", v.listenAddr(port))
+		l, err := s.deps.Net.Listen("tcp", v.listenAddr(port))
 		if err != nil {
 			return nil, err
 		}
@@ -84,12 +84,12 @@ func listen(s *Service) (_ *server, err error) {
 			return nil, err
 		}
 	}
-	if port := s.cfg.SIP.TLS; port != 0 {
-		l, err := s.cfg.Net.Listen("tcp", v.listenAddr(port))
+	if port := s.cfg.TLS; port != 0 {
+		l, err := s.deps.Net.Listen("tcp", v.listenAddr(port))
 		if err != nil {
 			return nil, err
 		}
-		secure := tls.NewListener(v.guardListener(l), &tls.Config{GetCertificate: s.cfg.Certificate, MinVersion: tls.VersionTLS12})
+		secure := tls.NewListener(v.guardListener(l), &tls.Config{GetCertificate: s.certificate, MinVersion: tls.VersionTLS12})
 		if err := serve(port, "tls", "TLS", func() error { return requests.ServeTLS(secure) }, l); err != nil {
 			return nil, err
 		}
@@ -98,7 +98,7 @@ func listen(s *Service) (_ *server, err error) {
 }
 
 func (v *server) listenAddr(port int) string {
-	return net.JoinHostPort(v.service.cfg.Bind, strconv.Itoa(port))
+	return net.JoinHostPort(v.service.deps.Config.Bind, strconv.Itoa(port))
 }
 
 // addClient creates the client that sends in-dialog requests for calls on the given transport.
@@ -128,7 +128,7 @@ func (v *server) close() {
 
 // address returns the address of this node to advertise to a peer, preferring the peer's address family.
 func (s *Service) address(of netip.Addr) netip.Addr {
-	all := s.cfg.Addresses()
+	all := s.deps.Addresses
 	for _, a := range all {
 		if a.Is4() == of.Is4() || !of.IsValid() {
 			return a
@@ -167,7 +167,7 @@ func (v *server) options(req *sip.Request, tx sip.ServerTransaction) {
 	}
 	switch {
 	case !v.fromTrunk(req):
-	case v.service.full():
+	case !v.service.accepting():
 		respond(req, tx, sip.StatusServiceUnavailable, "Service Unavailable")
 	default:
 		respond(req, tx, sip.StatusOK, "OK")
@@ -221,7 +221,7 @@ func (k *knownPackets) ReadFrom(b []byte) (int, net.Addr, error) {
 // guardListener wraps l to close connections that come from unknown addresses or exceed the connection limits.
 func (v *server) guardListener(l net.Listener) net.Listener {
 	s := v.service
-	return guard.Listen(&knownListener{l, s.allowsAddr}, maxConnections, trunkConnections, s.cfg.Refused)
+	return guard.Listen(&knownListener{l, s.allowsAddr}, maxConnections, trunkConnections, s.deps.Refused)
 }
 
 type knownListener struct {

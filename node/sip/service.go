@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/netip"
 	"runtime/debug"
 	"slices"
@@ -14,45 +13,28 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/mesh"
-	"maille/node/api"
 	"maille/node/config"
+	"maille/node/feature"
 	"maille/node/guard"
-	"maille/node/room"
-	"maille/node/shared"
 	"maille/node/sip/prompts"
+	"maille/node/sip/registry"
 	"maille/node/sip/sound"
+	"maille/node/store"
+	"maille/node/turn"
 	"maille/proto/livekit"
 )
-
-// Config configures a Service.
-type Config struct {
-	SIP  config.SIP
-	Bind string
-	Net  mesh.Net
-	// Addresses returns the addresses at which this node is reachable.
-	Addresses func() []netip.Addr
-	// Certificate provides the TLS certificate. It is nil if TLS is not used.
-	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
-	// Shared holds the trunks and dispatch rules created through the server API.
-	Shared *shared.Store
-	// Others returns the hosts of the other nodes that accept calls.
-	Others func() []string
-	// Enter joins a caller to a room, opening the room on this node. It fails with codes.AlreadyExists if another
-	// participant has the same identity.
-	Enter func(ctx context.Context, room string, settings *livekit.RoomConfiguration, c *room.Caller) (*room.Call, error)
-	// Now is the wall clock.
-	Now     func() time.Time
-	Refused *guard.Counts
-	Log     *slog.Logger
-}
 
 // listenRetryInterval is the interval between attempts to open ports that were unavailable.
 const listenRetryInterval = 10 * time.Second
 
-// Service handles the phone calls of one node.
+// Service handles the phone calls of one node, and the SIP methods of the server API. A node without SIP ports serves
+// the API too, and forwards outbound calls to other nodes.
 type Service struct {
-	cfg           Config
+	deps          feature.Deps
+	cfg           config.SIP
+	registry      *registry.Registry
+	tickets       *store.Table[*livekit.SIPDispatchRuleInfo]           // by caller.ticketID
+	certificate   func(*tls.ClientHelloInfo) (*tls.Certificate, error) // nil without TLS
 	clips         map[prompts.Name]sound.Clip
 	authenticator authenticator
 	pinLimiter    pinLimiter
@@ -60,7 +42,6 @@ type Service struct {
 	dialed        dialed
 
 	trunks atomic.Pointer[[]*trunk]
-	rules  atomic.Pointer[[]*livekit.SIPDispatchRuleInfo]
 	wake   chan struct{} // capacity 1
 
 	ctx      context.Context
@@ -69,32 +50,66 @@ type Service struct {
 	mu       sync.Mutex     // guards the fields below
 	server   *server        // nil while there is no trunk
 	calls    map[string]*call
+	started  bool
 	draining bool
 	ended    chan struct{} // closed and replaced when a call has ended
 }
 
-// Open starts the service. It fails if a port that the configured trunks need is already in use.
-func Open(cfg Config) (*Service, error) {
+var _ interface {
+	feature.Feature
+	feature.Starter
+	feature.Drainer
+	feature.Leaver
+} = (*Service)(nil)
+
+// New registers the service. It fails if a port that the existing trunks need is already in use.
+func New(d feature.Deps) (*Service, error) {
 	s := &Service{
-		cfg: cfg, calls: make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1),
-		authenticator: newAuthenticator(rand.Text()),
-	}
-	var err error
-	if s.clips, err = prompts.Load(cfg.SIP.Language, cfg.SIP.Sentences); err != nil {
-		return nil, fmt.Errorf("sip.sentences: %w", err)
+		deps: d, cfg: d.Config.SIP, registry: registry.New(d.Store), tickets: store.NewTable[*livekit.SIPDispatchRuleInfo](d.Store, ticketKind, nil),
+		calls: make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), authenticator: newAuthenticator(rand.Text()),
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
-	if err := s.reload(); err != nil {
-		return nil, errors.Join(err, s.Close())
+	if s.hasPorts() {
+		if err := s.open(); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
 	}
-	s.done.Go(s.run)
-	cfg.Shared.Watch(api.SIPEntries, func(string, []byte) {
+	s.register()
+	return s, nil
+}
+
+func (s *Service) hasPorts() bool { return s.cfg.Port != 0 || s.cfg.TLS != 0 }
+
+// open loads the files that calls need, and listens if there is a trunk.
+func (s *Service) open() (err error) {
+	if s.cfg.TLS != 0 {
+		certificate, err := turn.LoadCertificate(s.cfg.Cert, s.cfg.Key, s.deps.Log)
+		if err != nil {
+			return fmt.Errorf("sip.cert and sip.key: %w; set them to the PEM files of a certificate and its private key, or set sip.tls_port to 0", err)
+		}
+		s.certificate = certificate.Get
+	}
+	if s.clips, err = prompts.Load(s.cfg.Language, s.cfg.Sentences); err != nil {
+		return fmt.Errorf("sip.sentences: %w", err)
+	}
+	s.registry.WatchTrunks(func() {
 		select {
 		case s.wake <- struct{}{}:
 		default:
 		}
 	})
-	return s, nil
+	return s.reload()
+}
+
+// Start starts accepting calls, if the node has SIP ports.
+func (s *Service) Start() {
+	if !s.hasPorts() {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.started = true
+	s.done.Go(s.run)
 }
 
 func (s *Service) run() {
@@ -108,32 +123,32 @@ func (s *Service) run() {
 		case <-s.wake:
 		}
 		if err := s.reload(); err != nil {
-			s.cfg.Log.Error("cannot listen for phone calls; free the port or change sip.port", "err", err)
+			s.deps.Log.Error("cannot listen for phone calls; free the port or change sip.port", "err", err)
 		}
 	}
 }
 
-// reload reads the dispatch rules and trunks. It opens the SIP ports when the first trunk is added, and closes them
-// when the last one is removed.
+// reload reads the trunks. It opens the SIP ports when the first trunk is added, and closes them when the last one is
+// removed.
 func (s *Service) reload() error {
-	rules, all := api.DispatchRules(s.cfg.Shared), trunks(s.cfg.SIP.Trunks, api.Trunks(s.cfg.Shared))
-	n := len(all) + len(api.OutboundTrunks(s.cfg.Shared))
-	s.rules.Store(&rules)
-	s.trunks.Store(&all)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	all := trunks(s.cfg.Trunks, s.registry.InboundTrunks())
+	s.trunks.Store(&all)
+	n := len(all) + s.registry.CountOutboundTrunks()
 	switch {
+	case s.ctx.Err() != nil: // Leave closes the ports
 	case n > 0 && s.server == nil:
 		server, err := listen(s)
 		if err != nil {
 			return err
 		}
 		s.server = server
-		s.cfg.Log.Info("listening for phone calls", "port", s.cfg.SIP.Port, "tls_port", s.cfg.SIP.TLS, "trunks", n)
+		s.deps.Log.Info("listening for phone calls", "port", s.cfg.Port, "tls_port", s.cfg.TLS, "trunks", n)
 	case n == 0 && s.server != nil:
 		s.server.close()
 		s.server = nil
-		s.cfg.Log.Info("stopped listening for phone calls: no trunks are left")
+		s.deps.Log.Info("stopped listening for phone calls: no trunks are left")
 	}
 	return nil
 }
@@ -151,30 +166,48 @@ func (s *Service) listsAddr(a netip.Addr) bool {
 // recoverPanic logs and counts a panic. Every goroutine of a call defers it.
 func (s *Service) recoverPanic() {
 	if p := recover(); p != nil {
-		s.cfg.Refused.Add(guard.Fault)
-		s.cfg.Log.Error("panic in a phone call", "panic", p, "stack", string(debug.Stack()))
+		s.deps.Refused.Add(guard.Fault)
+		s.deps.Log.Error("panic in a phone call", "panic", p, "stack", string(debug.Stack()))
 	}
 }
 
-// Close hangs up all calls and stops the service.
-func (s *Service) Close() error {
-	s.cancel(errShutdown)
+// Leave hangs up all calls and closes the SIP ports. The API keeps working.
+func (s *Service) Leave() {
+	s.mu.Lock()
+	s.cancel(errShutdown) // with mu held, so that add cannot register a call during the wait
+	s.mu.Unlock()
 	s.done.Wait()
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	if s.server != nil {
 		s.server.close()
 		s.server = nil
 	}
+	s.mu.Unlock()
 	s.dialed.work.Wait()
+}
+
+// Close stops the service.
+func (s *Service) Close() error {
+	s.Leave()
 	return nil
+}
+
+// accepting reports whether the node takes another call.
+func (s *Service) accepting() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.acceptingLocked()
+}
+
+func (s *Service) acceptingLocked() bool {
+	return s.started && !s.draining && s.ctx.Err() == nil && len(s.calls) < maxCalls
 }
 
 // add registers a call. It returns false if the node is not accepting calls.
 func (s *Service) add(c *call) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.draining || s.ctx.Err() != nil || len(s.calls) >= maxCalls {
+	if !s.acceptingLocked() {
 		return false
 	}
 	s.calls[c.dialog.id] = c

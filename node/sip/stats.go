@@ -12,7 +12,7 @@ const (
 	malformed                       // invalid INVITE, or no supported audio
 	unknownTrunk                    // no trunk matches the source address and called number
 	wrongPassword                   // wrong trunk password
-	busy                            // the node is not accepting more calls
+	busy                            // the node is not accepting calls, or has no free media port
 	unknownPIN                      // the PIN matches no meeting, or the meeting has not started
 	blockedPIN                      // the PIN was not checked because of too many unknown PINs
 	outboundAnswered                // an outbound call was answered
@@ -37,6 +37,7 @@ type Stats struct {
 	Outcomes map[string]uint64
 }
 
+// Stats returns the current statistics. They are all zero on a node without SIP ports.
 func (s *Service) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,10 +1,10 @@
-package api
+package registry
 
 import (
 	"context"
 	"strings"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
@@ -14,8 +14,10 @@ import (
 
 // Responses never contain a trunk's password, and a client that sends back a trunk it received does not erase the
 // password.
-func TestTrunksKeepTheirPasswords(t *testing.T) {
-	s, ctx := sip{nil, newRecords(t), time.Now}, context.Background()
+func TestTrunksKeepTheirPasswords(t *testing.T) { synctest.Test(t, testTrunksKeepTheirPasswords) }
+
+func testTrunksKeepTheirPasswords(t *testing.T) {
+	s, ctx := newNode(t), t.Context()
 	var answers []proto.Message
 	got := func(m proto.Message, err error) {
 		t.Helper()
@@ -25,33 +27,32 @@ func TestTrunksKeepTheirPasswords(t *testing.T) {
 		answers = append(answers, proto.Clone(m))
 	}
 
-	in, err := s.createTrunk(ctx, &livekit.CreateSIPInboundTrunkRequest{Trunk: &livekit.SIPInboundTrunkInfo{AuthUsername: "u", AuthPassword: "hidden"}})
+	in, err := s.createInbound(ctx, &livekit.CreateSIPInboundTrunkRequest{Trunk: &livekit.SIPInboundTrunkInfo{AuthUsername: "u", AuthPassword: "hidden"}})
 	got(in, err)
 	out, err := s.createOutbound(ctx, &livekit.CreateSIPOutboundTrunkRequest{Trunk: &livekit.SIPOutboundTrunkInfo{
 		Address: "sip.example.com:5061", Numbers: []string{"+331"}, AuthUsername: "u", AuthPassword: "hidden",
 	}})
 	got(out, err)
 	name := "new"
-	got(s.updateTrunk(ctx, &livekit.UpdateSIPInboundTrunkRequest{SipTrunkId: in.SipTrunkId, Action: &livekit.UpdateSIPInboundTrunkRequest_Replace{Replace: in}}))
-	got(s.updateTrunk(ctx, &livekit.UpdateSIPInboundTrunkRequest{
+	got(s.updateInbound(ctx, &livekit.UpdateSIPInboundTrunkRequest{SipTrunkId: in.SipTrunkId, Action: &livekit.UpdateSIPInboundTrunkRequest_Replace{Replace: in}}))
+	got(s.updateInbound(ctx, &livekit.UpdateSIPInboundTrunkRequest{
 		SipTrunkId: in.SipTrunkId, Action: &livekit.UpdateSIPInboundTrunkRequest_Update{Update: &livekit.SIPInboundTrunkUpdate{Name: &name}},
 	}))
 	got(s.updateOutbound(ctx, &livekit.UpdateSIPOutboundTrunkRequest{SipTrunkId: out.SipTrunkId, Action: &livekit.UpdateSIPOutboundTrunkRequest_Replace{Replace: out}}))
 	got(s.updateOutbound(ctx, &livekit.UpdateSIPOutboundTrunkRequest{
 		SipTrunkId: out.SipTrunkId, Action: &livekit.UpdateSIPOutboundTrunkRequest_Update{Update: &livekit.SIPOutboundTrunkUpdate{Name: &name}},
 	}))
-	got(s.getTrunk(ctx, &livekit.GetSIPInboundTrunkRequest{SipTrunkId: in.SipTrunkId}))
+	got(s.getInbound(ctx, &livekit.GetSIPInboundTrunkRequest{SipTrunkId: in.SipTrunkId}))
 	got(s.getOutbound(ctx, &livekit.GetSIPOutboundTrunkRequest{SipTrunkId: out.SipTrunkId}))
-	got(s.listTrunks(ctx, &livekit.ListSIPInboundTrunkRequest{Numbers: []string{"+339"}}))
+	got(s.listInbound(ctx, &livekit.ListSIPInboundTrunkRequest{Numbers: []string{"+339"}}))
 	got(s.listOutbound(ctx, &livekit.ListSIPOutboundTrunkRequest{Numbers: []string{"+331"}}))
 	both, err := s.listAllTrunks(ctx, new(livekit.ListSIPTrunkRequest))
 	got(both, err)
 
-	kept := new(livekit.SIPOutboundTrunkInfo)
-	if err := s.load(sipOut, out.SipTrunkId, kept); err != nil || kept.AuthPassword != "hidden" || kept.Name != name {
+	if kept, err := s.OutboundTrunk(ctx, out.SipTrunkId); err != nil || kept.AuthPassword != "hidden" || kept.Name != name {
 		t.Errorf("the outbound trunk is %v, %v", kept, err)
 	}
-	if all := Trunks(s.records); len(all) != 1 || all[0].AuthPassword != "hidden" || all[0].Name != name {
+	if all := s.InboundTrunks(); len(all) != 1 || all[0].AuthPassword != "hidden" || all[0].Name != name {
 		t.Errorf("the inbound trunks are %v", all)
 	}
 	if len(both.Items) != 2 {
@@ -71,12 +72,14 @@ func TestTrunksKeepTheirPasswords(t *testing.T) {
 }
 
 func TestOutboundTrunkValidation(t *testing.T) {
-	s := sip{nil, newRecords(t), time.Now}
-	for _, trunk := range []*livekit.SIPOutboundTrunkInfo{
-		nil, {}, {Address: "example.com"}, {Numbers: []string{"+1"}}, {Address: "sip:example.com", Numbers: []string{"+1"}},
-	} {
-		if got, err := s.createOutbound(context.Background(), &livekit.CreateSIPOutboundTrunkRequest{Trunk: trunk}); err == nil {
-			t.Errorf("%v is accepted as %v", trunk, got)
+	synctest.Test(t, func(t *testing.T) {
+		s := newNode(t)
+		for _, trunk := range []*livekit.SIPOutboundTrunkInfo{
+			nil, {}, {Address: "example.com"}, {Numbers: []string{"+1"}}, {Address: "sip:example.com", Numbers: []string{"+1"}},
+		} {
+			if got, err := s.createOutbound(context.Background(), &livekit.CreateSIPOutboundTrunkRequest{Trunk: trunk}); err == nil {
+				t.Errorf("%v is accepted as %v", trunk, got)
+			}
 		}
-	}
+	})
 }

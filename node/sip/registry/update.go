@@ -1,4 +1,4 @@
-package api
+package registry
 
 import (
 	"maps"
@@ -10,7 +10,7 @@ import (
 	"maille/proto/livekit"
 )
 
-func updated(rule *livekit.SIPDispatchRuleInfo, u *livekit.SIPDispatchRuleUpdate) (*livekit.SIPDispatchRuleInfo, error) {
+func updatedRule(rule *livekit.SIPDispatchRuleInfo, u *livekit.SIPDispatchRuleUpdate) (*livekit.SIPDispatchRuleInfo, error) {
 	var err error
 	if rule.TrunkIds, err = updatedList(rule.TrunkIds, u.TrunkIds); err != nil {
 		return nil, err

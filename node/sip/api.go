@@ -1,0 +1,83 @@
+package sip
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"maille/node/api"
+	"maille/node/auth"
+	"maille/node/cluster"
+	"maille/placement/state"
+	"maille/proto/livekit"
+)
+
+const (
+	// callMethod makes a node place an outbound call. A node that cannot place calls answers cluster.ErrAbsent.
+	callMethod cluster.Method[*livekit.CreateSIPParticipantRequest, *livekit.SIPParticipantInfo] = "CreateSIPParticipant"
+	// transferMethod makes the node that serves a participant transfer the participant's call.
+	transferMethod cluster.Method[*livekit.TransferSIPParticipantRequest, *emptypb.Empty] = "TransferSIPParticipant"
+)
+
+// answerTimeout is how long an API call waits for the phone to be answered. It matches LiveKit's server.
+const answerTimeout = 80 * time.Second
+
+var sipCall = api.Needs(func(g *auth.Grants) bool { return g.SIPCall }, "sip.call")
+
+// sipTransfer is the grant required to transfer a participant's call.
+func sipTransfer(g *auth.Grants, request proto.Message) string {
+	room := request.(*livekit.TransferSIPParticipantRequest).RoomName
+	if missing := api.RoomAdmin(g, &livekit.RoomParticipantIdentity{Room: room}); missing != "" {
+		return missing
+	}
+	return sipCall(g, request)
+}
+
+// register registers the livekit.SIP service and the calls between nodes.
+func (s *Service) register() {
+	methods := s.registry.Methods()
+	methods["SIP/CreateSIPParticipant"] = api.NewMethod(sipCall, s.forwardCall).Within(answerTimeout)
+	methods["SIP/TransferSIPParticipant"] = api.NewMethod(sipTransfer, s.forwardTransfer).Within(answerTimeout)
+	s.deps.API(methods)
+	callMethod.Serve(s.deps.Cluster, s.placeCall)
+	transferMethod.Serve(s.deps.Cluster, s.transferCall)
+}
+
+// forwardCall places an outbound call from the nearest node that serves the room, falling back to the local node.
+func (s *Service) forwardCall(ctx context.Context, q *livekit.CreateSIPParticipantRequest) (*livekit.SIPParticipantInfo, error) {
+	if q.RoomName == "" || len(q.RoomName) > state.MaxName {
+		return nil, status.Error(codes.InvalidArgument, "room_name is missing or too long")
+	}
+	var nodes []string
+	if record := s.deps.Raft.State().Room(q.RoomName); record != nil {
+		nodes = s.deps.Rooms.ServingNodes(record)
+	}
+	if self := s.deps.Cluster.Self(); !slices.Contains(nodes, self) {
+		nodes = append(nodes, self)
+	}
+	failed := status.Errorf(codes.FailedPrecondition, "%s cannot place outbound calls at the moment; check that sip.port is set in the configuration", strings.Join(nodes, " and "))
+	for _, node := range nodes {
+		info, err := callMethod.Call(ctx, s.deps.Cluster, node, cluster.Scope{Room: q.RoomName}, q)
+		switch code := status.Code(err); {
+		case errors.Is(err, cluster.ErrAbsent):
+		case code == codes.Unavailable: // the node did not start the call
+			failed = err
+		case code == codes.Unimplemented: // the node runs an older version
+		default:
+			return info, err
+		}
+	}
+	return nil, failed
+}
+
+func (s *Service) forwardTransfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) (*emptypb.Empty, error) {
+	out := new(emptypb.Empty)
+	return out, s.deps.Rooms.CallParticipant(ctx, q.RoomName, string(transferMethod), q, out)
+}

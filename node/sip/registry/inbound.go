@@ -1,0 +1,110 @@
+package registry
+
+import (
+	"context"
+	"crypto/rand"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"maille/node/config"
+	"maille/proto/livekit"
+)
+
+// InboundTrunks returns the inbound trunks, including their passwords.
+func (r *Registry) InboundTrunks() []*livekit.SIPInboundTrunkInfo { return values(r.inbound.List("")) }
+
+func (r *Registry) createInbound(ctx context.Context, c *livekit.CreateSIPInboundTrunkRequest) (*livekit.SIPInboundTrunkInfo, error) {
+	t := c.Trunk
+	if t == nil {
+		return nil, status.Error(codes.InvalidArgument, "trunk is missing")
+	}
+	t.SipTrunkId = "ST_" + rand.Text()[:12]
+	t.CreatedAt = timestamppb.New(time.Now())
+	return r.putInbound(ctx, t)
+}
+
+func (r *Registry) updateInbound(ctx context.Context, u *livekit.UpdateSIPInboundTrunkRequest) (*livekit.SIPInboundTrunkInfo, error) {
+	unlock, err := r.ids.lock(ctx, u.SipTrunkId)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	old, err := trunk(r.inbound, u.SipTrunkId)
+	if err != nil {
+		return nil, err
+	}
+	t := u.GetReplace()
+	if t == nil {
+		if u.GetUpdate() == nil {
+			return nil, status.Error(codes.InvalidArgument, "set replace to the whole trunk, or update to the fields that change")
+		}
+		if t, err = updatedInbound(proto.CloneOf(old), u.GetUpdate()); err != nil {
+			return nil, err
+		}
+	}
+	t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, updatedPassword(old, t)
+	return r.putInbound(ctx, t)
+}
+
+func updatedInbound(t *livekit.SIPInboundTrunkInfo, u *livekit.SIPInboundTrunkUpdate) (_ *livekit.SIPInboundTrunkInfo, err error) {
+	for _, l := range []struct {
+		list *[]string
+		by   *livekit.ListUpdate
+	}{{&t.Numbers, u.Numbers}, {&t.AllowedAddresses, u.AllowedAddresses}, {&t.AllowedNumbers, u.AllowedNumbers}} {
+		if *l.list, err = updatedList(*l.list, l.by); err != nil {
+			return nil, err
+		}
+	}
+	for _, f := range []struct{ field, by *string }{
+		{&t.Name, u.Name}, {&t.Metadata, u.Metadata}, {&t.AuthUsername, u.AuthUsername}, {&t.AuthPassword, u.AuthPassword}, {&t.AuthRealm, u.AuthRealm},
+	} {
+		if f.by != nil {
+			*f.field = *f.by
+		}
+	}
+	if u.Media != nil {
+		t.Media = u.Media
+	}
+	return t, nil
+}
+
+// putInbound rejects trunks that would accept calls from anyone. LiveKit's server is more permissive and accepts them if
+// they list a phone number.
+func (r *Registry) putInbound(ctx context.Context, t *livekit.SIPInboundTrunkInfo) (*livekit.SIPInboundTrunkInfo, error) {
+	if len(t.AllowedAddresses) == 0 && (t.AuthUsername == "" || t.AuthPassword == "") {
+		return nil, status.Error(codes.InvalidArgument,
+			"the trunk would accept calls from anyone: set allowed_addresses to the SIP provider's addresses, or set auth_username and auth_password")
+	}
+	for _, a := range t.AllowedAddresses {
+		if _, err := config.ParseNetwork(a); err != nil {
+			return nil, status.Errorf(codes.InvalidArgument, "allowed_addresses contains %q, which is not an IP address or network", a)
+		}
+	}
+	t.UpdatedAt = timestamppb.New(time.Now())
+	if err := r.inbound.Commit(ctx, t.SipTrunkId, t); err != nil {
+		return nil, err
+	}
+	t.AuthPassword = ""
+	return t, nil
+}
+
+func (r *Registry) getInbound(_ context.Context, q *livekit.GetSIPInboundTrunkRequest) (*livekit.GetSIPInboundTrunkResponse, error) {
+	t, err := trunk(r.inbound, q.SipTrunkId)
+	if err != nil {
+		return nil, err
+	}
+	t.AuthPassword = ""
+	return &livekit.GetSIPInboundTrunkResponse{Trunk: t}, nil
+}
+
+func (r *Registry) listInbound(_ context.Context, l *livekit.ListSIPInboundTrunkRequest) (*livekit.ListSIPInboundTrunkResponse, error) {
+	out := &livekit.ListSIPInboundTrunkResponse{Items: filterTrunks(r.InboundTrunks(), l.TrunkIds, l.Numbers, l.Page)}
+	for _, t := range out.Items {
+		t.AuthPassword = ""
+	}
+	return out, nil
+}

@@ -1,0 +1,92 @@
+package registry
+
+import (
+	"fmt"
+	"sync"
+
+	"maille/node/store"
+	"maille/proto/livekit"
+)
+
+// RulesWithPIN returns the dispatch rules that have a PIN, in the order of their IDs. An empty PIN selects the rules
+// without one.
+func (r *Registry) RulesWithPIN(pin string) []*livekit.SIPDispatchRuleInfo {
+	return values(r.rules.Find(pin))
+}
+
+// LongestPIN returns the length of the longest PIN among the rules for which applies returns true, or 0 if none has a
+// PIN. applies may only read a rule's TrunkIds, InboundNumbers and Numbers.
+func (r *Registry) LongestPIN(applies func(*livekit.SIPDispatchRuleInfo) bool) (n int) {
+	r.lengths.mu.Lock()
+	defer r.lengths.mu.Unlock()
+	for _, g := range r.lengths.groups {
+		if g.length > n && applies(g.scope) {
+			n = g.length
+		}
+	}
+	return n
+}
+
+func pinOf(r *livekit.SIPDispatchRuleInfo) string {
+	return r.Rule.GetDispatchRuleDirect().GetPin() + r.Rule.GetDispatchRuleIndividual().GetPin() + r.Rule.GetDispatchRuleCallee().GetPin()
+}
+
+// pinLengths groups the rules that apply to the same calls and have PINs of the same length. LongestPIN runs for every
+// digit that a caller enters, and the rules of all meetings usually form one group.
+type pinLengths struct {
+	rules *store.Table[*livekit.SIPDispatchRuleInfo]
+
+	mu      sync.Mutex           // guards the fields below
+	groups  map[string]*pinGroup // by pinGroup.key
+	groupOf map[string]*pinGroup // by rule ID
+}
+
+type pinGroup struct {
+	key    string
+	scope  *livekit.SIPDispatchRuleInfo // only the fields that select calls
+	length int
+	size   int // number of rules
+}
+
+func newPINLengths(rules *store.Table[*livekit.SIPDispatchRuleInfo]) *pinLengths {
+	p := &pinLengths{rules: rules, groups: make(map[string]*pinGroup), groupOf: make(map[string]*pinGroup)}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	rules.Watch(p.refresh)
+	for _, row := range rules.List("") {
+		p.add(row.ID, row.Value)
+	}
+	return p
+}
+
+func (p *pinLengths) refresh(id string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if g := p.groupOf[id]; g != nil {
+		delete(p.groupOf, id)
+		if g.size--; g.size == 0 {
+			delete(p.groups, g.key)
+		}
+	}
+	if rule, ok := p.rules.Get(id); ok {
+		p.add(id, rule)
+	}
+}
+
+// add must be called with mu held.
+func (p *pinLengths) add(id string, rule *livekit.SIPDispatchRuleInfo) {
+	length := len(pinOf(rule))
+	if length == 0 {
+		return
+	}
+	key := fmt.Sprintf("%d %q %q %q", length, rule.TrunkIds, rule.InboundNumbers, rule.Numbers)
+	g := p.groups[key]
+	if g == nil {
+		g = &pinGroup{key: key, length: length, scope: &livekit.SIPDispatchRuleInfo{
+			TrunkIds: rule.TrunkIds, InboundNumbers: rule.InboundNumbers, Numbers: rule.Numbers,
+		}}
+		p.groups[key] = g
+	}
+	g.size++
+	p.groupOf[id] = g
+}

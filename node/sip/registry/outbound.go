@@ -1,0 +1,122 @@
+package registry
+
+import (
+	"context"
+	"crypto/rand"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"maille/proto/livekit"
+)
+
+// trunkSyncTimeout is how long to wait for a new trunk to replicate to this node.
+const trunkSyncTimeout = time.Second
+
+// OutboundTrunk returns an outbound trunk, including its password, or a gRPC status error. If another node has just
+// created the trunk, it waits for the trunk to replicate.
+func (r *Registry) OutboundTrunk(ctx context.Context, id string) (*livekit.SIPOutboundTrunkInfo, error) {
+	ctx, cancel := context.WithTimeout(ctx, trunkSyncTimeout)
+	defer cancel()
+	r.outbound.Await(ctx, id)
+	return trunk(r.outbound, id)
+}
+
+// CountOutboundTrunks returns the number of outbound trunks.
+func (r *Registry) CountOutboundTrunks() int { return len(r.outbound.Entries()) }
+
+func (r *Registry) createOutbound(ctx context.Context, c *livekit.CreateSIPOutboundTrunkRequest) (*livekit.SIPOutboundTrunkInfo, error) {
+	t := c.Trunk
+	if t == nil {
+		return nil, status.Error(codes.InvalidArgument, "trunk is missing")
+	}
+	t.SipTrunkId = "ST_" + rand.Text()[:12]
+	t.CreatedAt = timestamppb.New(time.Now())
+	return r.putOutbound(ctx, t)
+}
+
+func (r *Registry) updateOutbound(ctx context.Context, u *livekit.UpdateSIPOutboundTrunkRequest) (*livekit.SIPOutboundTrunkInfo, error) {
+	unlock, err := r.ids.lock(ctx, u.SipTrunkId)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	old, err := trunk(r.outbound, u.SipTrunkId)
+	if err != nil {
+		return nil, err
+	}
+	t := u.GetReplace()
+	if t == nil {
+		if u.GetUpdate() == nil {
+			return nil, status.Error(codes.InvalidArgument, "set replace to the whole trunk, or update to the fields that change")
+		}
+		if t, err = updatedOutbound(proto.CloneOf(old), u.GetUpdate()); err != nil {
+			return nil, err
+		}
+	}
+	t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, updatedPassword(old, t)
+	return r.putOutbound(ctx, t)
+}
+
+func updatedOutbound(t *livekit.SIPOutboundTrunkInfo, u *livekit.SIPOutboundTrunkUpdate) (_ *livekit.SIPOutboundTrunkInfo, err error) {
+	if t.Numbers, err = updatedList(t.Numbers, u.Numbers); err != nil {
+		return nil, err
+	}
+	for _, f := range []struct{ field, by *string }{
+		{&t.Address, u.Address},
+		{&t.AuthUsername, u.AuthUsername},
+		{&t.AuthPassword, u.AuthPassword},
+		{&t.Name, u.Name},
+		{&t.Metadata, u.Metadata},
+		{&t.DestinationCountry, u.DestinationCountry},
+		{&t.FromHost, u.FromHost},
+	} {
+		if f.by != nil {
+			*f.field = *f.by
+		}
+	}
+	if u.Transport != nil {
+		t.Transport = *u.Transport
+	}
+	if u.Media != nil {
+		t.Media = u.Media
+	}
+	return t, nil
+}
+
+func (r *Registry) putOutbound(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (*livekit.SIPOutboundTrunkInfo, error) {
+	if t.Address == "" || strings.ContainsAny(t.Address, "@;/ ") || strings.HasPrefix(t.Address, "sip:") || strings.HasPrefix(t.Address, "sips:") {
+		return nil, status.Errorf(codes.InvalidArgument, "address is %q: set it to the SIP provider's host or host:port, without the sip: scheme", t.Address)
+	}
+	if len(t.Numbers) == 0 {
+		return nil, status.Error(codes.InvalidArgument, "numbers is empty: set it to the phone numbers to use as caller ID")
+	}
+	t.UpdatedAt = timestamppb.New(time.Now())
+	if err := r.outbound.Commit(ctx, t.SipTrunkId, t); err != nil {
+		return nil, err
+	}
+	t.AuthPassword = ""
+	return t, nil
+}
+
+func (r *Registry) getOutbound(_ context.Context, q *livekit.GetSIPOutboundTrunkRequest) (*livekit.GetSIPOutboundTrunkResponse, error) {
+	t, err := trunk(r.outbound, q.SipTrunkId)
+	if err != nil {
+		return nil, err
+	}
+	t.AuthPassword = ""
+	return &livekit.GetSIPOutboundTrunkResponse{Trunk: t}, nil
+}
+
+func (r *Registry) listOutbound(_ context.Context, l *livekit.ListSIPOutboundTrunkRequest) (*livekit.ListSIPOutboundTrunkResponse, error) {
+	all := values(r.outbound.List(""))
+	out := &livekit.ListSIPOutboundTrunkResponse{Items: filterTrunks(all, l.TrunkIds, l.Numbers, l.Page)}
+	for _, t := range out.Items {
+		t.AuthPassword = ""
+	}
+	return out, nil
+}

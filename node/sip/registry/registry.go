@@ -1,0 +1,97 @@
+// Package registry stores the SIP trunks and dispatch rules that backends create, and serves the API methods that manage
+// them. A change is committed through Raft and fails without a quorum. Reads are local, so calls do not need one.
+package registry
+
+import (
+	"context"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"maille/node/api"
+	"maille/node/auth"
+	"maille/node/store"
+	"maille/proto/livekit"
+)
+
+const (
+	// maxRules allows one rule for each meeting of a large deployment, which is how La Suite Meet uses them. Such a rule
+	// takes about 200 bytes, so maxRulesSize leaves room for metadata and room settings.
+	maxRules     = 100_000
+	maxRulesSize = 64 << 20
+	// maxTrunks and maxTrunksSize limit the trunks of each direction. The source of every SIP packet is compared with all
+	// inbound trunks.
+	maxTrunks     = 10_000
+	maxTrunksSize = 8 << 20
+)
+
+var (
+	ruleKind     = store.Kind{Name: "SIP dispatch rules", Prefix: "sip/rule/", MaxEntries: maxRules, MaxBytes: maxRulesSize, Life: store.Forever}
+	inboundKind  = store.Kind{Name: "inbound SIP trunks", Prefix: "sip/trunk/", MaxEntries: maxTrunks, MaxBytes: maxTrunksSize, Life: store.Forever}
+	outboundKind = store.Kind{Name: "outbound SIP trunks", Prefix: "sip/out/", MaxEntries: maxTrunks, MaxBytes: maxTrunksSize, Life: store.Forever}
+)
+
+// Registry is one node's access to the trunks and dispatch rules. It is safe for concurrent use.
+type Registry struct {
+	rules    *store.Table[*livekit.SIPDispatchRuleInfo] // labelled by PIN
+	inbound  *store.Table[*livekit.SIPInboundTrunkInfo]
+	outbound *store.Table[*livekit.SIPOutboundTrunkInfo]
+	lengths  *pinLengths
+
+	// A commit takes a round trip, during which another request must not act on the old state. ids is held from reading
+	// a trunk or rule until its update or deletion is committed, and pins from the conflict check of a rule until it is
+	// committed. A request that needs both locks ids first.
+	ids, pins keyLock
+}
+
+// New declares the tables in s.
+func New(s *store.Store) *Registry {
+	r := &Registry{
+		rules:    store.NewTable(s, ruleKind, func(rule *livekit.SIPDispatchRuleInfo) []string { return []string{pinOf(rule)} }),
+		inbound:  store.NewTable[*livekit.SIPInboundTrunkInfo](s, inboundKind, nil),
+		outbound: store.NewTable[*livekit.SIPOutboundTrunkInfo](s, outboundKind, nil),
+	}
+	r.lengths = newPINLengths(r.rules)
+	return r
+}
+
+var sipAdmin = api.Needs(func(g *auth.Grants) bool { return g.SIPAdmin }, "sip.admin")
+
+// Methods returns the methods of the livekit.SIP service that manage trunks and dispatch rules.
+func (r *Registry) Methods() map[string]api.Method {
+	return map[string]api.Method{
+		"SIP/CreateSIPDispatchRule": api.NewMethod(sipAdmin, r.createRule),
+		"SIP/UpdateSIPDispatchRule": api.NewMethod(sipAdmin, r.updateRule),
+		"SIP/ListSIPDispatchRule":   api.NewMethod(sipAdmin, r.listRules),
+		"SIP/DeleteSIPDispatchRule": api.NewMethod(sipAdmin, r.deleteRule),
+
+		"SIP/CreateSIPInboundTrunk": api.NewMethod(sipAdmin, r.createInbound),
+		"SIP/UpdateSIPInboundTrunk": api.NewMethod(sipAdmin, r.updateInbound),
+		"SIP/GetSIPInboundTrunk":    api.NewMethod(sipAdmin, r.getInbound),
+		"SIP/ListSIPInboundTrunk":   api.NewMethod(sipAdmin, r.listInbound),
+
+		"SIP/CreateSIPOutboundTrunk": api.NewMethod(sipAdmin, r.createOutbound),
+		"SIP/UpdateSIPOutboundTrunk": api.NewMethod(sipAdmin, r.updateOutbound),
+		"SIP/GetSIPOutboundTrunk":    api.NewMethod(sipAdmin, r.getOutbound),
+		"SIP/ListSIPOutboundTrunk":   api.NewMethod(sipAdmin, r.listOutbound),
+
+		"SIP/CreateSIPTrunk": api.NewMethod(sipAdmin, rejectLegacyTrunk),
+		"SIP/ListSIPTrunk":   api.NewMethod(sipAdmin, r.listAllTrunks),
+		"SIP/DeleteSIPTrunk": api.NewMethod(sipAdmin, r.deleteTrunk),
+	}
+}
+
+// rejectLegacyTrunk rejects CreateSIPTrunk, which LiveKit's server has also removed.
+func rejectLegacyTrunk(context.Context, *emptypb.Empty) (*emptypb.Empty, error) {
+	return nil, status.Error(codes.Unimplemented, "CreateSIPTrunk is not supported: use CreateSIPInboundTrunk or CreateSIPOutboundTrunk")
+}
+
+func values[M proto.Message](rows []store.Row[M]) []M {
+	out := make([]M, len(rows))
+	for i, row := range rows {
+		out[i] = row.Value
+	}
+	return out
+}

@@ -1,0 +1,102 @@
+package registry
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/store"
+	"maille/proto/livekit"
+)
+
+// WatchTrunks calls fn after a trunk of either direction has changed. fn must not block.
+func (r *Registry) WatchTrunks(fn func()) {
+	r.inbound.Watch(func(string) { fn() })
+	r.outbound.Watch(func(string) { fn() })
+}
+
+// trunk reads a trunk including its password, which must never appear in a response.
+func trunk[M proto.Message](table *store.Table[M], id string) (M, error) {
+	t, ok := table.Get(id)
+	if !ok {
+		return t, status.Errorf(codes.NotFound, "requested sip trunk does not exist: %q", id)
+	}
+	return t, nil
+}
+
+// listAllTrunks serves older clients that do not distinguish inbound from outbound trunks.
+func (r *Registry) listAllTrunks(_ context.Context, l *livekit.ListSIPTrunkRequest) (*livekit.ListSIPTrunkResponse, error) {
+	var all []*livekit.SIPTrunkInfo
+	for _, t := range r.InboundTrunks() {
+		all = append(all, inboundInfo(t))
+	}
+	for _, t := range values(r.outbound.List("")) {
+		all = append(all, outboundInfo(t))
+	}
+	slices.SortFunc(all, func(a, b *livekit.SIPTrunkInfo) int { return strings.Compare(a.SipTrunkId, b.SipTrunkId) })
+	return &livekit.ListSIPTrunkResponse{Items: filterTrunks(all, nil, nil, l.Page)}, nil
+}
+
+// deleteTrunk deletes an inbound or outbound trunk.
+func (r *Registry) deleteTrunk(ctx context.Context, d *livekit.DeleteSIPTrunkRequest) (*livekit.SIPTrunkInfo, error) {
+	unlock, err := r.ids.lock(ctx, d.SipTrunkId)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if out, ok := r.outbound.Get(d.SipTrunkId); ok {
+		return outboundInfo(out), r.outbound.CommitDelete(ctx, d.SipTrunkId)
+	}
+	in, err := trunk(r.inbound, d.SipTrunkId)
+	if err != nil {
+		return nil, err
+	}
+	return inboundInfo(in), r.inbound.CommitDelete(ctx, d.SipTrunkId)
+}
+
+func inboundInfo(t *livekit.SIPInboundTrunkInfo) *livekit.SIPTrunkInfo {
+	return &livekit.SIPTrunkInfo{
+		SipTrunkId: t.SipTrunkId, Kind: livekit.SIPTrunkInfo_TRUNK_INBOUND, Name: t.Name, Metadata: t.Metadata,
+		InboundAddresses: t.AllowedAddresses, InboundNumbers: t.AllowedNumbers, InboundUsername: t.AuthUsername,
+	}
+}
+
+func outboundInfo(t *livekit.SIPOutboundTrunkInfo) *livekit.SIPTrunkInfo {
+	return &livekit.SIPTrunkInfo{
+		SipTrunkId: t.SipTrunkId, Kind: livekit.SIPTrunkInfo_TRUNK_OUTBOUND, Name: t.Name, Metadata: t.Metadata,
+		OutboundAddress: t.Address, OutboundNumber: t.Numbers[0], OutboundUsername: t.AuthUsername, Transport: t.Transport,
+	}
+}
+
+// updatedPassword returns a trunk's password after an update. Responses omit the password, so a client that sends back
+// a trunk it received must not erase it.
+func updatedPassword(old, t interface {
+	GetAuthUsername() string
+	GetAuthPassword() string
+},
+) string {
+	if t.GetAuthPassword() == "" && t.GetAuthUsername() == old.GetAuthUsername() {
+		return old.GetAuthPassword()
+	}
+	return t.GetAuthPassword()
+}
+
+// filterTrunks returns the trunks that match a list request. A trunk without numbers matches every number.
+func filterTrunks[T interface{ GetSipTrunkId() string }](all []T, ids, numbers []string, page *livekit.Pagination) (out []T) {
+	for _, t := range all {
+		own, ok := any(t).(interface{ GetNumbers() []string })
+		if len(ids) > 0 && !slices.Contains(ids, t.GetSipTrunkId()) || ok && len(numbers) > 0 && !overlap(numbers, own.GetNumbers()) ||
+			t.GetSipTrunkId() <= page.GetAfterId() {
+			continue
+		}
+		if n := int(page.GetLimit()); n > 0 && len(out) == n {
+			break
+		}
+		out = append(out, t)
+	}
+	return out
+}
