@@ -20,7 +20,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 	"maille/proto/livekit"
 )
 
@@ -102,11 +102,11 @@ func (p *telephone) send(payloadType uint8, timestamp uint32, payload []byte) {
 }
 
 func (p *telephone) speak() {
-	encoder, err := sound.NewEncoder(sound.PCMU)
+	encoder, err := audio.NewEncoder(audio.PCMU)
 	check(p.c.t, err)
-	tick := time.NewTicker(sound.FrameTime)
+	tick := time.NewTicker(audio.FrameTime)
 	defer tick.Stop()
-	for at := 0; ; at += sound.FrameSize {
+	for at := 0; ; at += audio.FrameSize {
 		select {
 		case <-p.stop:
 			return
@@ -120,11 +120,11 @@ func (p *telephone) speak() {
 	}
 }
 
-func sine(hz int64, at int) (f sound.Frame) {
+func sine(hz int64, at int) (f audio.Frame) {
 	for i := range f {
 		if hz > 0 { // modulate the amplitude to resemble speech rather than a constant tone
-			loud := 0.3 + 0.2*math.Sin(2*math.Pi*3*float64(at+i)/sound.Rate)
-			f[i] = float32(loud * math.Sin(2*math.Pi*float64(hz)*float64(at+i)/sound.Rate))
+			loud := 0.3 + 0.2*math.Sin(2*math.Pi*3*float64(at+i)/audio.Rate)
+			f[i] = float32(loud * math.Sin(2*math.Pi*float64(hz)*float64(at+i)/audio.Rate))
 		}
 	}
 	return f
@@ -132,7 +132,7 @@ func sine(hz int64, at int) (f sound.Frame) {
 
 // listen receives audio and measures the amplitude of each test tone.
 func (p *telephone) listen() {
-	player, err := sound.NewPlayer(sound.PCMU)
+	player, err := audio.NewPlayer(audio.PCMU)
 	check(p.c.t, err)
 	buf := make([]byte, 1500)
 	var second []float32
@@ -151,16 +151,16 @@ func (p *telephone) listen() {
 		}
 		p.loud.Store(slices.ContainsFunc(in.Payload, func(b byte) bool { return b&0x7f < 0x40 })) // above -24 dB in mu-law
 		now := time.Now().UnixNano()
-		player.Push(sound.Packet{Seq: in.SequenceNumber, Timestamp: in.Timestamp, Payload: in.Payload, Arrived: now})
-		var f sound.Frame
+		player.Push(audio.Packet{Seq: in.SequenceNumber, Timestamp: in.Timestamp, Payload: in.Payload, Arrived: now})
+		var f audio.Frame
 		player.Play(now, &f)
-		if second = append(second, f[:]...); len(second) < sound.Rate {
+		if second = append(second, f[:]...); len(second) < audio.Rate {
 			continue
 		}
 		for i, hz := range tones {
 			var re, im float64
 			for k, v := range second {
-				angle := 2 * math.Pi * float64(hz) * float64(k) / sound.Rate
+				angle := 2 * math.Pi * float64(hz) * float64(k) / audio.Rate
 				re, im = re+float64(v)*math.Cos(angle), im+float64(v)*math.Sin(angle)
 			}
 			p.heard[i].Store(int64(1000 * math.Hypot(re, im) / float64(len(second))))
@@ -349,20 +349,20 @@ func TestInboundCall(t *testing.T) {
 
 // sendTone sends a tone in Opus until stop is called.
 func sendTone(t *testing.T, to *webrtc.TrackLocalStaticRTP, hz int64) (stop func()) {
-	encoder, err := sound.NewEncoder(sound.Opus)
+	encoder, err := audio.NewEncoder(audio.Opus)
 	check(t, err)
 	end, ended := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
 		for i := range uint16(math.MaxUint16) {
-			f := sine(hz, int(i)*sound.FrameSize)
+			f := sine(hz, int(i)*audio.FrameSize)
 			payload, err := encoder.Encode(nil, &f)
 			check(t, err)
-			_ = to.WriteRTP(&rtp.Packet{Header: rtp.Header{Version: 2, SequenceNumber: i, Timestamp: uint32(i) * sound.FrameSize}, Payload: payload})
+			_ = to.WriteRTP(&rtp.Packet{Header: rtp.Header{Version: 2, SequenceNumber: i, Timestamp: uint32(i) * audio.FrameSize}, Payload: payload})
 			select {
 			case <-end:
 				return
-			case <-time.After(sound.FrameTime):
+			case <-time.After(audio.FrameTime):
 			}
 		}
 	}()

@@ -14,8 +14,8 @@ import (
 	"github.com/emiago/sipgo"
 	"github.com/emiago/sipgo/sip"
 
+	"maille/node/sip/audio"
 	"maille/node/sip/prompts"
-	"maille/node/sip/sound"
 	"maille/proto/livekit"
 	"maille/relay"
 )
@@ -188,7 +188,7 @@ func (c *call) mediaLoop() {
 		}
 		c.processFrame(next, frames)
 		// If the process was paused, skip the missed frames instead of catching up.
-		next = max(next+int64(sound.FrameTime), relay.Now()-int64(maxBehind))
+		next = max(next+int64(audio.FrameTime), relay.Now()-int64(maxBehind))
 		timer.Reset(time.Duration(next - relay.Now()))
 	}
 }
@@ -197,11 +197,11 @@ func (c *call) mediaLoop() {
 const housekeepingFrames = 25
 
 // maxBehind is the maximum lateness at which a frame is still sent.
-const maxBehind = 5 * sound.FrameTime
+const maxBehind = 5 * audio.FrameTime
 
 // processFrame receives and sends the 20 ms of audio that are now due.
 func (c *call) processFrame(now int64, frames int) {
-	var in, out sound.Frame
+	var in, out audio.Frame
 	heard := c.media.play(now, &in)
 	if v := c.membership; v != nil {
 		v.speak(&in, heard, time.Now(), now)
@@ -212,7 +212,7 @@ func (c *call) processFrame(now int64, frames int) {
 		c.cancel(errOver)
 	}
 	if c.transferring.Load() {
-		out = sound.Frame{}
+		out = audio.Frame{}
 		ringback(frames, &out)
 	}
 	if !c.media.sendDTMF(&c.dtmf, &out) {

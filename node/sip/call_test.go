@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"maille/node/room/media"
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 	"maille/proto/livekit"
 )
 
@@ -21,9 +21,9 @@ var random = rand.New(rand.NewPCG(1, 2))
 
 // noise generates a signal that costs codecs as much work as speech. It includes pauses, because steady noise would be
 // classified as background and not be encoded.
-func noise(f *sound.Frame, frame int) {
+func noise(f *audio.Frame, frame int) {
 	if frame%10 >= 8 {
-		*f = sound.Frame{}
+		*f = audio.Frame{}
 		return
 	}
 	last := float32(0)
@@ -59,12 +59,12 @@ func BenchmarkCall(b *testing.B) {
 	}
 	var e mix
 	e.setTracks(heard)
-	phone, _ := sound.NewEncoder(sound.PCMA)
+	phone, _ := audio.NewEncoder(audio.PCMA)
 	b.ReportAllocs()
 	for i := range b.N {
-		at := int64(i) * int64(sound.FrameTime)
+		at := int64(i) * int64(audio.FrameTime)
 		b.StopTimer()
-		var f, out sound.Frame
+		var f, out audio.Frame
 		for _, o := range others {
 			noise(&f, i)
 			o.speak(&f, true, time.Unix(0, at), at)
@@ -72,11 +72,11 @@ func BenchmarkCall(b *testing.B) {
 		noise(&f, i)
 		payload, _ := phone.Encode(nil, &f)
 		b.StartTimer()
-		l.player.Push(sound.Packet{Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: at})
+		l.player.Push(audio.Packet{Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: at})
 		said := l.play(at, &f)
 		m.speak(&f, said, time.Unix(0, at), at)
 		e.render(at, &out)
 		l.send(&out)
 	}
-	b.ReportMetric(float64(sound.FrameTime)/(float64(b.Elapsed())/float64(b.N)), "calls/core")
+	b.ReportMetric(float64(audio.FrameTime)/(float64(b.Elapsed())/float64(b.N)), "calls/core")
 }

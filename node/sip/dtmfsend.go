@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 )
 
 // Duration of a DTMF digit and of the gap after it, in 20 ms frames. Phone systems need at least 40 ms for each.
@@ -57,7 +57,7 @@ func (s *dtmfSender) next() (digit byte, frame int, ok bool) {
 
 // sendDTMF sends 20 ms of the current digit and reports whether that replaces the audio frame. If the phone does not
 // support telephone events (RFC 4733), it writes in-band tones to f instead.
-func (l *rtpSession) sendDTMF(s *dtmfSender, f *sound.Frame) bool {
+func (l *rtpSession) sendDTMF(s *dtmfSender, f *audio.Frame) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	digit, frame, ok := s.next()
@@ -105,21 +105,21 @@ var (
 	columns = [3]float64{1209, 1336, 1477}
 )
 
-func tones(digit byte, frame int, f *sound.Frame) {
+func tones(digit byte, frame int, f *audio.Frame) {
 	i := strings.IndexByte("123456789*0#", digit)
 	for k := range f {
-		at := 2 * math.Pi * float64(frame*sound.FrameSize+k) / sound.Rate
+		at := 2 * math.Pi * float64(frame*audio.FrameSize+k) / audio.Rate
 		f[k] = float32(0.2*math.Sin(rows[i/3]*at) + 0.2*math.Sin(columns[i%3]*at))
 	}
 }
 
 // ringback fills f with 20 ms of ringback tone: 425 Hz, 1 s on and 4 s off (ETSI TR 101 041).
-func ringback(frame int, f *sound.Frame) (heard bool) {
+func ringback(frame int, f *audio.Frame) (heard bool) {
 	if frame%250 >= 50 {
 		return false
 	}
 	for k := range f {
-		f[k] = 0.1 * float32(math.Sin(2*math.Pi*425*float64(frame*sound.FrameSize+k)/sound.Rate))
+		f[k] = 0.1 * float32(math.Sin(2*math.Pi*425*float64(frame*audio.FrameSize+k)/audio.Rate))
 	}
 	return true
 }

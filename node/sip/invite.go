@@ -9,7 +9,7 @@ import (
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/room/sid"
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 )
 
 // codecs lists the supported codecs in order of preference.
-var codecs = []sound.Codec{sound.Opus, sound.G722, sound.PCMA, sound.PCMU}
+var codecs = []audio.Codec{audio.Opus, audio.G722, audio.PCMA, audio.PCMU}
 
 // invite handles an inbound call and returns when the call has ended.
 func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {

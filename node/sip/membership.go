@@ -12,8 +12,8 @@ import (
 
 	"maille/node/room"
 	"maille/node/room/sid"
+	"maille/node/sip/audio"
 	"maille/node/sip/prompts"
-	"maille/node/sip/sound"
 	"maille/proto/livekit"
 )
 
@@ -223,9 +223,9 @@ func mutePrompt(muted bool) prompts.Name {
 	return prompts.Unmuted
 }
 
-func (v *membership) speak(f *sound.Frame, heard bool, wall time.Time, now int64) {
+func (v *membership) speak(f *audio.Frame, heard bool, wall time.Time, now int64) {
 	if v.call.muted.Load() {
-		*f, heard = sound.Frame{}, false
+		*f, heard = audio.Frame{}, false
 	}
 	v.microphone.speak(f, heard, wall, now)
 }

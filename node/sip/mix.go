@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"maille/node/room/media"
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 	"maille/relay"
-	"maille/relay/audio"
+	relayaudio "maille/relay/audio"
 	"maille/relay/codec"
 	"maille/relay/fifo"
 	"maille/relay/track"
@@ -26,7 +26,7 @@ type mix struct {
 	mu      sync.Mutex // guards closed and serializes setTracks
 	closed  bool
 	sources atomic.Pointer[map[*track.Track]*source] // replaced by the room's event loop
-	mixer   sound.Mixer                              // owned by the call's goroutine
+	mixer   audio.Mixer                              // owned by the call's goroutine
 }
 
 // source is one audio track in the mix. It implements relay.Sink and queues packets for the call.
@@ -39,7 +39,7 @@ type source struct {
 	packets  fifo.Queue[*relay.Packet]
 	detached bool
 
-	player *sound.Player // nil while the source is silent
+	player *audio.Player // nil while the source is silent
 	last   int64         // when the last packet was received
 }
 
@@ -56,7 +56,7 @@ func (m *mix) setTracks(tracks []media.Recordable) {
 		v := before[t.Track]
 		if v == nil {
 			v = &source{red: codec.Of(t.Track.Mime()) == codec.RED, id: t.Info.Sid}
-			v.tap = t.Track.Attach(v, relay.Layer(0, audio.Loud))
+			v.tap = t.Track.Attach(v, relay.Layer(0, relayaudio.Loud))
 		}
 		now[t.Track] = v
 	}
@@ -112,17 +112,17 @@ func (v *source) pop() *relay.Packet {
 const redType = 63
 
 // play fills f with the next 20 ms of audio. It returns false if the source is silent.
-func (v *source) play(now int64, f *sound.Frame) bool {
+func (v *source) play(now int64, f *audio.Frame) bool {
 	for p := v.pop(); p != nil; p = v.pop() {
 		payload, ok := p.Payload, true
 		if v.red && p.PayloadType == redType {
 			_, payload, ok = codec.Primary(p.Payload)
 		}
 		if v.player == nil {
-			v.player, _ = sound.NewPlayer(sound.Opus)
+			v.player, _ = audio.NewPlayer(audio.Opus)
 		}
 		if ok && v.player != nil {
-			v.player.Push(sound.Packet{Seq: p.Seq, Timestamp: p.Timestamp, Payload: payload, Arrived: p.Arrived, Omitted: p.Omitted})
+			v.player.Push(audio.Packet{Seq: p.Seq, Timestamp: p.Timestamp, Payload: payload, Arrived: p.Arrived, Omitted: p.Omitted})
 			v.last = now
 		}
 		p.Release()
@@ -135,7 +135,7 @@ func (v *source) play(now int64, f *sound.Frame) bool {
 }
 
 // render fills f with the next 20 ms of the room's audio. It returns false if the room is silent.
-func (m *mix) render(now int64, f *sound.Frame) bool {
+func (m *mix) render(now int64, f *audio.Frame) bool {
 	for _, v := range m.current() {
 		if v.play(now, f) {
 			m.mixer.Add(v.id, f)

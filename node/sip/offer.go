@@ -9,11 +9,11 @@ import (
 
 	"github.com/pion/sdp/v3"
 
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 )
 
 // offered lists the codecs that this node offers and their payload types, in order of preference.
-var offered = []format{{sound.Opus, opusType}, {sound.G722, 9}, {sound.PCMA, 8}, {sound.PCMU, 0}}
+var offered = []format{{audio.Opus, opusType}, {audio.G722, 9}, {audio.PCMA, 8}, {audio.PCMU, 0}}
 
 // offeredDTMF has one telephone-event format for each clock rate among the offered codecs.
 var offeredDTMF = []dtmfFormat{{101, 8000}, {102, 48000}}
@@ -21,7 +21,7 @@ var offeredDTMF = []dtmfFormat{{101, 8000}, {102, 48000}}
 func (f format) describe(m *sdp.MediaDescription) {
 	m.MediaName.Formats = append(m.MediaName.Formats, strconv.Itoa(int(f.pt)))
 	name := fmt.Sprintf("%d %s/%d", f.pt, f.codec, f.codec.ClockRate())
-	if f.codec == sound.Opus {
+	if f.codec == audio.Opus {
 		name += "/2" // RFC 7587 section 7
 	}
 	m.WithValueAttribute("rtpmap", name)

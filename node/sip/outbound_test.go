@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 	"maille/proto/livekit"
 )
 
@@ -68,11 +68,11 @@ func TestOffer(t *testing.T) {
 	key := bytes.Repeat([]byte{7}, keyBytes)
 	for name, key := range map[string][]byte{"RTP": nil, "SRTP": key} {
 		phone, err := negotiate(offer(at, key), codecs)
-		if err != nil || phone.codec != sound.Opus || phone.dtmf != offeredDTMF[1] || phone.remote != at || !bytes.Equal(phone.remoteKey, key) {
+		if err != nil || phone.codec != audio.Opus || phone.dtmf != offeredDTMF[1] || phone.remote != at || !bytes.Equal(phone.remoteKey, key) {
 			t.Fatalf("%s: the phone reads %+v, %v", name, phone, err)
 		}
 		node, err := parseAnswer(phone.answer(at, 1), key)
-		if err != nil || node.codec != sound.Opus || !bytes.Equal(node.localKey, phone.remoteKey) || !bytes.Equal(node.remoteKey, phone.localKey) {
+		if err != nil || node.codec != audio.Opus || !bytes.Equal(node.localKey, phone.remoteKey) || !bytes.Equal(node.remoteKey, phone.localKey) {
 			t.Errorf("%s: the node reads %+v, %v", name, node, err)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/srtp/v3"
 
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 	"maille/relay"
 )
 
@@ -40,11 +40,11 @@ type rtpSession struct {
 	mu         sync.Mutex // guards the fields below
 	params     *mediaParams
 	sdpVersion uint64
-	player     *sound.Player
+	player     *audio.Player
 	from       netip.AddrPort // source address of the phone's media
 	dtmf       dtmfReceiver
 	decrypt    *srtp.Context // decrypt and encrypt are nil without SRTP
-	encoder    *sound.Encoder
+	encoder    *audio.Encoder
 	encrypt    *srtp.Context
 	header     rtp.Header
 	packet     [relay.BufferSize]byte
@@ -75,11 +75,11 @@ func (l *rtpSession) configure(t *mediaParams) error {
 	defer l.mu.Unlock()
 	before := l.params
 	if before == nil || before.codec != t.codec {
-		voice, err := sound.NewPlayer(t.codec)
+		voice, err := audio.NewPlayer(t.codec)
 		if err != nil {
 			return err
 		}
-		encoder, err := sound.NewEncoder(t.codec)
+		encoder, err := audio.NewEncoder(t.codec)
 		if err != nil {
 			return err
 		}
@@ -192,7 +192,7 @@ func (l *rtpSession) handlePacket(b, clear []byte, p *rtp.Packet, from netip.Add
 	}
 	switch {
 	case p.PayloadType == l.params.format.pt:
-		l.player.Push(sound.Packet{Seq: p.SequenceNumber, Timestamp: p.Timestamp, Payload: p.Payload, Arrived: now})
+		l.player.Push(audio.Packet{Seq: p.SequenceNumber, Timestamp: p.Timestamp, Payload: p.Payload, Arrived: now})
 	case p.PayloadType == l.params.dtmf.pt && l.params.dtmf.pt != 0:
 		if k, ok := l.dtmf.receive(p.Timestamp, p.Payload); ok {
 			l.queueDigit(k)
@@ -231,14 +231,14 @@ func (l *rtpSession) queueDigit(k byte) {
 }
 
 // play fills f with the next 20 ms of the phone's audio. It returns false if the phone is silent.
-func (l *rtpSession) play(now int64, f *sound.Frame) bool {
+func (l *rtpSession) play(now int64, f *audio.Frame) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.player != nil && l.player.Play(now, f) && !l.params.held // keep hold music out of the meeting
 }
 
 // send sends 20 ms of audio to the phone's source address or, if that is not known yet, to the address in its SDP.
-func (l *rtpSession) send(f *sound.Frame) {
+func (l *rtpSession) send(f *audio.Frame) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	defer func() { l.header.Timestamp += l.params.codec.FrameTicks() }()

@@ -13,7 +13,7 @@ import (
 	"github.com/pion/sdp/v3"
 	"github.com/pion/srtp/v3"
 
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 )
 
 // maxSDP limits the size of an offer, in bytes. A phone's offer is about 1 kB.
@@ -26,7 +26,7 @@ var (
 
 // format is a codec with its payload type.
 type format struct {
-	codec sound.Codec
+	codec audio.Codec
 	pt    uint8
 }
 
@@ -72,7 +72,7 @@ func newKey() []byte {
 }
 
 // negotiate parses an SDP offer and selects the media parameters to use.
-func negotiate(body []byte, codecs []sound.Codec) (*mediaParams, error) {
+func negotiate(body []byte, codecs []audio.Codec) (*mediaParams, error) {
 	if len(body) == 0 || len(body) > maxSDP {
 		return nil, fmt.Errorf("the SDP in the INVITE is %d bytes long; it must be 1 to %d bytes", len(body), maxSDP)
 	}
@@ -121,7 +121,7 @@ func negotiate(body []byte, codecs []sound.Codec) (*mediaParams, error) {
 }
 
 // choose selects the preferred codec and the DTMF payload type.
-func (t *mediaParams) choose(m *sdp.MediaDescription, codecs []sound.Codec) bool {
+func (t *mediaParams) choose(m *sdp.MediaDescription, codecs []audio.Codec) bool {
 	best, offered := len(codecs), []dtmfFormat(nil)
 	for _, f := range m.MediaName.Formats {
 		pt, err := strconv.ParseUint(f, 10, 7)
@@ -141,7 +141,7 @@ func (t *mediaParams) choose(m *sdp.MediaDescription, codecs []sound.Codec) bool
 			offered = append(offered, dtmfFormat{uint8(pt), rate})
 			continue
 		}
-		i := slices.IndexFunc(codecs, func(c sound.Codec) bool { return strings.EqualFold(c.String(), name) && int(c.ClockRate()) == rate })
+		i := slices.IndexFunc(codecs, func(c audio.Codec) bool { return strings.EqualFold(c.String(), name) && int(c.ClockRate()) == rate })
 		if i >= 0 && i < best {
 			best, t.format = i, format{codecs[i], uint8(pt)}
 		}

@@ -16,9 +16,9 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/guard"
+	"maille/node/sip/audio"
 	"maille/node/sip/prompts"
 	"maille/node/sip/registry"
-	"maille/node/sip/sound"
 	"maille/node/store"
 	"maille/node/turn"
 	"maille/proto/livekit"
@@ -35,7 +35,7 @@ type Service struct {
 	registry      *registry.Registry
 	tickets       *store.Table[*livekit.SIPDispatchRuleInfo]           // by caller.ticketID
 	certificate   func(*tls.ClientHelloInfo) (*tls.Certificate, error) // nil without TLS
-	clips         map[prompts.Name]sound.Clip
+	clips         map[prompts.Name]audio.Clip
 	authenticator authenticator
 	pinLimiter    pinLimiter
 	counts        counts

@@ -8,7 +8,7 @@ import (
 
 	"maille/bench/load/client"
 	"maille/bench/load/clip"
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 	"maille/proto/livekit"
 )
 
@@ -34,18 +34,18 @@ type voice struct {
 // encodeTune encodes the tune. Each note decays like a bell but never falls silent, because Opus would not transmit
 // silence, and a listener could not distinguish it from an interrupted connection.
 func encodeTune() (*voice, error) {
-	e, err := sound.NewEncoder(sound.Opus)
+	e, err := audio.NewEncoder(audio.Opus)
 	if err != nil {
 		return nil, err
 	}
 	v := new(voice)
-	var meter sound.Detector
-	const note = tuneFrames * sound.FrameSize / len(tune) // samples
+	var meter audio.Detector
+	const note = tuneFrames * audio.FrameSize / len(tune) // samples
 	for i := range v.packets {
-		var f sound.Frame
+		var f audio.Frame
 		for k := range f {
-			at := i*sound.FrameSize + k
-			t := float64(at%note) / sound.Rate
+			at := i*audio.FrameSize + k
+			t := float64(at%note) / audio.Rate
 			fade := math.Min(t*50, 1) * (.1 + .9*math.Exp(-4*t))
 			f[k] = float32(amplitude * fade * math.Sin(2*math.Pi*tune[at/note]*t))
 		}
@@ -74,7 +74,7 @@ func publish(ctx context.Context, c *client.Client, v *voice) error {
 	if err != nil {
 		return err
 	}
-	tick := time.NewTicker(sound.FrameTime)
+	tick := time.NewTicker(audio.FrameTime)
 	defer tick.Stop()
 	buf := make([]byte, clip.MaxPayload)
 	var videoSent time.Duration // duration of the video sent so far
@@ -86,11 +86,11 @@ func publish(ctx context.Context, c *client.Client, v *voice) error {
 		case <-tick.C:
 		}
 		at := i % tuneFrames
-		microphone.Advance(sound.FrameSize)
+		microphone.Advance(audio.FrameSize)
 		if err := errors.Join(microphone.SetLevel(v.levels[at]), microphone.Write(v.packets[at], false)); err != nil {
 			return err
 		}
-		for ; videoSent <= time.Duration(i)*sound.FrameTime; videoSent += frameInterval {
+		for ; videoSent <= time.Duration(i)*audio.FrameTime; videoSent += frameInterval {
 			requests := video.Keyframes.Load()
 			camera.Next(number, requests != lastRequests, 0)
 			lastRequests = requests

@@ -12,7 +12,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 )
 
 // Name identifies a prompt and is the base name of its file.
@@ -44,11 +44,11 @@ const maxFile = 40 << 20
 
 // Load returns all prompts in the given language, "en" or "fr". If dir is not empty, files in that directory override
 // the built-in prompts.
-func Load(language, dir string) (map[Name]sound.Clip, error) {
+func Load(language, dir string) (map[Name]audio.Clip, error) {
 	if language != "en" && language != "fr" {
 		return nil, fmt.Errorf("no voice prompts are available in language %q: use en or fr", language)
 	}
-	out := make(map[Name]sound.Clip, len(Names))
+	out := make(map[Name]audio.Clip, len(Names))
 	for _, name := range Names {
 		clip, err := loadCustom(dir, name)
 		if err != nil {
@@ -62,7 +62,7 @@ func Load(language, dir string) (map[Name]sound.Clip, error) {
 			if err != nil {
 				return nil, err
 			}
-			if clip, err = sound.ReadClip(file); err != nil {
+			if clip, err = audio.ReadClip(file); err != nil {
 				return nil, err
 			}
 		}
@@ -72,7 +72,7 @@ func Load(language, dir string) (map[Name]sound.Clip, error) {
 }
 
 // loadCustom reads the operator's file for a prompt. It returns nil if there is none.
-func loadCustom(dir string, name Name) (sound.Clip, error) {
+func loadCustom(dir string, name Name) (audio.Clip, error) {
 	if dir == "" {
 		return nil, nil
 	}
@@ -92,7 +92,7 @@ func loadCustom(dir string, name Name) (sound.Clip, error) {
 		if err != nil {
 			return nil, err
 		}
-		clip, err := sound.ReadClip(file)
+		clip, err := audio.ReadClip(file)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}

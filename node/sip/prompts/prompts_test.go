@@ -8,15 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/sip/sound"
+	"maille/node/sip/audio"
 )
 
 // level returns the average speech level of a clip, ignoring pauses.
-func level(c sound.Clip) (sum int) {
-	var f sound.Frame
+func level(c audio.Clip) (sum int) {
+	var f audio.Frame
 	frames := 0
 	for i := 0; c.Frame(i, &f); i++ {
-		if l, _ := new(sound.Detector).Measure(&f); l < 40 {
+		if l, _ := new(audio.Detector).Measure(&f); l < 40 {
 			sum += int(l)
 			frames++
 		}
@@ -59,8 +59,8 @@ func TestCustomFilesOverridePrompts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c := clips[Code]; c.Duration() != time.Second || c[sound.Rate/2] < 8150 || c[sound.Rate/2] > 8230 {
-		t.Errorf("the custom file lasts %v and has the sample %d, want 1s and 8192", c.Duration(), c[sound.Rate/2])
+	if c := clips[Code]; c.Duration() != time.Second || c[audio.Rate/2] < 8150 || c[audio.Rate/2] > 8230 {
+		t.Errorf("the custom file lasts %v and has the sample %d, want 1s and 8192", c.Duration(), c[audio.Rate/2])
 	}
 	for name, b := range map[string][]byte{"text": []byte("hello"), "cut": wav[:30], "half an Ogg file": []byte("OggS\x00")} {
 		write("muted.wav", b)

@@ -1,4 +1,4 @@
-package sound
+package audio
 
 const (
 	// maxSources is the number of sources that a mixer tracks. Additional sources are still mixed, but may start and

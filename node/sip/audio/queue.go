@@ -1,4 +1,4 @@
-package sound
+package audio
 
 const (
 	// slots is the queue capacity in packets, which is 960 ms of 20 ms packets.

@@ -1,4 +1,4 @@
-// Package sound processes the audio of phone calls. It provides the telephony codecs, a jitter buffer for each stream
+// Package audio processes the audio of phone calls. It provides the telephony codecs, a jitter buffer for each stream
 // (Player), a mixer for the streams that a phone hears (Mixer), and the audio level and voice activity detection that
 // rooms use to find the loudest speakers (Detector).
 //
@@ -14,4 +14,4 @@
 //
 // Opus is implemented by gopus. In a test with 400,000 corrupt packets, each one produced an error or noise and none
 // caused a panic. docs/phones.md lists the latencies and compares gopus with libopus.
-package sound
+package audio

@@ -1,4 +1,4 @@
-package sound
+package audio
 
 const (
 	// delaySlack is how far the playout delay may exceed the jitter before it is reduced, in samples (4 ms).

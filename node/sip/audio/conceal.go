@@ -1,4 +1,4 @@
-package sound
+package audio
 
 const (
 	// Range of the pitch period of a voice, in samples (400 Hz down to 66 Hz).
