@@ -156,7 +156,7 @@ func (l *Log) flush(batch []Entry) []Entry {
 		err = l.out.Sync()
 	}
 	if err != nil && l.out != nil {
-		_ = l.out.close() // resume will reread the file to recover its state
+		_ = l.out.close() // Log.resume will reread the file to recover the hash chain
 		l.out = nil
 	}
 	l.report(err)

@@ -88,8 +88,8 @@ func TestFilesByDay(t *testing.T) {
 	})
 }
 
-// A power loss can truncate the last line at any point. The node continues the log after it, on the same day or a later
-// one.
+// A power loss can truncate the last line at any point. The node continues the log after the truncated line, on the
+// same day or a later one.
 func TestTruncatedLine(t *testing.T) {
 	dir := logOf(t, 2)
 	all, names := lines(t, dir)
@@ -139,7 +139,7 @@ func TestMissingNewline(t *testing.T) {
 	}
 }
 
-// disk simulates a disk that is full after space more bytes have been written.
+// disk simulates a disk that fills up. space is the number of bytes that can still be written.
 type disk struct{ space atomic.Int64 }
 
 type fullFile struct {

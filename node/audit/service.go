@@ -13,12 +13,13 @@ import (
 	"maille/proto/livekit"
 )
 
-// Service writes a node's joins, room events and API calls to its audit log. It discards them if the node has none.
+// Service writes a node's joins, room events and API calls to the node's audit log. It discards them if no audit log is
+// configured.
 type Service struct {
-	log *Log // a nil Log discards
+	log *Log // nil discards all entries
 }
 
-// New opens the audit log in the node's configuration, if there is one.
+// New opens the audit log specified in the node's configuration, if any.
 func New(d feature.Deps) (*Service, error) {
 	s, c := new(Service), d.Config.Audit
 	if c.Dir == "" {
@@ -51,7 +52,7 @@ func (s *Service) Joined(j *signal.Join, r *livekit.JoinResponse) {
 	})
 }
 
-// auditedEvents maps the events that are in the audit log to their names there.
+// auditedEvents maps the room events that are audited to their names in the audit log.
 var auditedEvents = map[string]string{
 	events.RoomStarted: RoomStarted, events.RoomFinished: RoomFinished,
 	events.Left: Leave, events.Aborted: Leave, events.GrantsChanged: GrantsChanged,

@@ -20,7 +20,7 @@ func TestEventEntry(t *testing.T) {
 	yes, no := true, false
 	for name, tt := range map[string]struct {
 		event *livekit.WebhookEvent
-		want  Entry // without the room
+		want  Entry // expected entry, excluding the room fields
 	}{
 		events.RoomStarted: {&livekit.WebhookEvent{Room: room}, Entry{Event: "room_started"}},
 		events.Left: {&livekit.WebhookEvent{Room: room, Participant: ann}, Entry{

@@ -46,7 +46,7 @@ func (w *writer) close() error { return w.Close() }
 
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
-// resume reopens the node's newest file, or starts a new file for the day of now.
+// resume reopens the node's newest file, or starts a new file if now falls on a later day.
 func (l *Log) resume(now time.Time) (*writer, error) {
 	dir := os.DirFS(l.cfg.Dir)
 	all, err := filesOf(dir)
@@ -69,7 +69,7 @@ func (l *Log) resume(now time.Time) (*writer, error) {
 				return nil, err
 			}
 		}
-		w.day = max(w.day, newest) // the clock may have been wrong
+		w.day = max(w.day, newest) // never go back to an earlier day, even if the clock was wrong
 	}
 	w.file, err = l.cfg.open(l.path(w.day))
 	return w, err

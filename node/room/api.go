@@ -69,7 +69,7 @@ func (r *Room) Info() (info *livekit.Room) {
 type IncompleteError struct {
 	Room  string
 	Nodes []string
-	// Otherwise is the error, possibly nil, that the call would return if those nodes had no participants.
+	// Otherwise is the error that the call would return if those nodes had no participants. It may be nil.
 	Otherwise error
 }
 
@@ -82,7 +82,8 @@ func (e *IncompleteError) GRPCStatus() *status.Status {
 	return status.New(codes.Unavailable, e.Error())
 }
 
-// ifComplete returns err, or an *IncompleteError while a node of the room is unreachable and its participants are unknown.
+// ifComplete returns err if the roster is complete. It returns an *IncompleteError if one of the room's nodes is
+// unreachable and that node's participants are unknown.
 func (r *Room) ifComplete(err error) error {
 	if missing := r.exchange.Missing(); len(missing) > 0 {
 		return &IncompleteError{Room: r.name, Nodes: missing, Otherwise: err}

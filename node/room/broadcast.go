@@ -109,7 +109,8 @@ func (p *Participant) sendUpdates(list []view.Update) {
 	}
 }
 
-// introduce immediately sends local clients a participant's join update, if it is still waiting to be batched.
+// introduce immediately notifies local clients that a participant has joined, if that update is still queued for the
+// next batch.
 func (r *Room) introduce(identity string) { r.sendUpdates(r.participantView.Introduce(identity)) }
 
 func Describe(record *meshpb.Room) *livekit.Room {

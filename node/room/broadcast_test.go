@@ -78,7 +78,7 @@ func TestPublisherIsNotifiedOfFirstSubscriber(t *testing.T) {
 	s.resume("ann", sid).await(t, "notification of the subscriber that attached in the meantime", watched("TR_2"))
 }
 
-// A track that no participant publishes is reported as missing, but not a track whose announcement is merely delayed.
+// A track that no participant publishes is reported as missing. A track whose announcement is merely delayed is not.
 func TestMissingTrackIsReported(t *testing.T) {
 	s := newTestRoom(t)
 	s.stopClock()

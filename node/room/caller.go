@@ -22,8 +22,8 @@ type Caller struct {
 	Info *livekit.ParticipantInfo
 	// Voice is an Opus track with audio levels. The code that created it must close it.
 	Voice *track.Track
-	// Hear receives the audio tracks that the caller can hear. It is called on joining and whenever the list may have
-	// changed.
+	// Hear receives the audio tracks that the caller can hear. It is called when the caller joins and whenever the list
+	// may have changed.
 	Hear func(tracks []media.Recordable)
 	// Muted is called when the caller is muted or unmuted remotely.
 	Muted func(muted bool)

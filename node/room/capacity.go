@@ -8,10 +8,10 @@ import (
 	"maille/proto/livekit"
 )
 
-// Admitting a participant depends on the participants on all nodes, because of max_participants and because the
-// identity may already be in the room with state to inherit. The first joins on a node that has just opened the room
-// therefore wait until the other nodes have reported their participants. This takes one round trip, which overlaps with
-// creating the participant's peer connections.
+// Whether a participant is admitted depends on the participants on all nodes: max_participants applies to the whole
+// room, and the same identity may already be present with state that the new session inherits. The first joins on a
+// node that has just opened the room therefore wait until the other nodes have reported their participants. This takes
+// one round trip, which overlaps with creating the participant's peer connections.
 
 // peerSyncTimeout limits the wait for other nodes to report their participants. A round trip to the farthest region
 // takes 0.3 s, or twice that if a packet is lost, and a link that is silent for 1 s is considered down. After the

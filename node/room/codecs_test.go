@@ -15,7 +15,7 @@ import (
 func TestNewVideoKeepsItsLayers(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
-	sidAt(t, d) // wait until she has joined
+	sidAt(t, d) // wait until the participant has joined
 	var layers []*livekit.VideoLayer
 	for i, width := range []uint32{320, 640, 1280} {
 		layers = append(layers, &livekit.VideoLayer{Quality: livekit.VideoQuality(i), Width: width})

@@ -124,8 +124,9 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 		switch {
 		case why == nil:
 		case p.session.State >= session.Moving:
-			// The client closes its connections to this node as soon as it receives the new node's certificate. That
-			// can happen before the new node reports the participant, so keep it in the roster until then.
+			// A migrating client closes its connections to this node as soon as it receives the new node's certificate.
+			// That can happen before the new node reports the participant, so keep the participant in the roster until
+			// then.
 			p.session.State, p.session.Connected = session.Moved, false
 		default:
 			p.room.log.Info("peer connection ended", "identity", p.identity, "err", why)

@@ -35,7 +35,7 @@ type testNetwork struct {
 	ahead  time.Duration
 }
 
-// future returns a later time on every call, far enough ahead to make batched updates due.
+// future returns a later time on every call, far enough ahead that all batched updates are due.
 func (p *testNetwork) future() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -210,7 +210,7 @@ func (l *testCluster) fill(from, to string) {
 	l.network.full[[2]string{from, to}] = true
 }
 
-// drain makes all channels accept messages again, and runs the tick on which the rooms notice it.
+// drain makes all channels accept messages again, and runs one tick so that the rooms detect the change.
 func (l *testCluster) drain() {
 	l.network.mu.Lock()
 	clear(l.network.full)
@@ -361,7 +361,7 @@ func (l *testCluster) resume(node, who string) {
 // withState selects whether the client sends its sync state.
 func (l *testCluster) resumeWithToken(node, who string, withState bool) {
 	if l.sids[who] == "" {
-		return // no session to put in the token
+		return // the identity has no session to resume
 	}
 	l.enter(node, who, func(j *signal.Join) {
 		j.Reconnect, j.ParticipantSid = true, l.sids[who]
@@ -475,7 +475,8 @@ func TestSessionsConverge(t *testing.T) {
 			case "rest":
 				l.settle()
 			case "pass":
-				// Keep the total below the SDP answer timeout, because these clients never answer.
+				// Keep the total elapsed time below the SDP answer timeout, because these clients never answer an
+				// offer.
 				d := min(left, time.Duration(rapid.IntRange(1, 12).Draw(t, "seconds"))*time.Second)
 				left -= d
 				l.network.advance(d)

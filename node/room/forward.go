@@ -178,7 +178,7 @@ func (r *Room) addForwarded(from *forwarding) error {
 	switch {
 	case taken:
 		return status.Errorf(codes.AlreadyExists, "room %q already has a participant %q", r.name, m.Info.Identity)
-	case known != nil: // stale entry from the participant's previous node
+	case known != nil: // replace the stale entry from the participant's previous node
 		f.joinedNS = max(f.joinedNS, known.JoinedNs+1)
 		if old := r.forwarded[m.Info.Identity]; old != nil {
 			r.endForwarded(old, livekit.DisconnectReason_CLIENT_INITIATED)
@@ -219,7 +219,7 @@ func (f *forwarded) sync() {
 }
 
 // endForwarded removes a forwarded participant or a caller from the room. The source room of a forwarded participant
-// notices asynchronously.
+// detects the removal asynchronously.
 func (r *Room) endForwarded(f *forwarded, why livekit.DisconnectReason) {
 	identity := f.info.Identity
 	if r.forwarded[identity] != f {
@@ -253,5 +253,5 @@ func (f *forwarded) Join() *signal.Join                                         
 func (f *forwarded) Quirks() quirks.Quirk                                         { return 0 }
 func (f *forwarded) Tell(proto.Message)                                           {}
 func (f *forwarded) Answer(proto.Message, livekit.RequestResponse_Reason, string) {}
-func (f *forwarded) Changed()                                                     {} // sync reports all changes
+func (f *forwarded) Changed()                                                     {} // sync already reports changes
 func (f *forwarded) Do(func())                                                    {}

@@ -19,11 +19,12 @@ import (
 
 const (
 	// Clients send a ping every pingIntervalS seconds and reconnect if they get no response within pingTimeoutS. This
-	// is how they detect a node that has disappeared, so they should be reconnected within 6 s. The timeout tolerates
-	// losing a ping's packet three times.
+	// is how they detect an unresponsive node, so they should be reconnected within 6 s. The timeout tolerates three
+	// consecutive losses of the packet that carries a ping.
 	pingIntervalS = 2
 	pingTimeoutS  = 4
-	// quietAfterRejoin is the period described at quirks.QuietAfterRejoin, plus a margin for busy pages.
+	// quietAfterRejoin is how long updates are withheld after a full reconnect: the period described at
+	// quirks.QuietAfterRejoin, plus a margin for web pages that are under load.
 	quietAfterRejoin = 2500 * time.Millisecond
 	Protocol         = 17
 )

@@ -56,7 +56,8 @@ type revokingEnv struct {
 
 func (v *revokingEnv) Void(*auth.Claims, time.Time) { v.room.Expel() }
 
-// A room that revokes a token is itself notified of the revocation. That must not deadlock when its inbox is full.
+// A room that revokes a token is itself notified of the revocation. The notification must not deadlock when the room's
+// inbox is full.
 func TestRemovalWithFullInbox(t *testing.T) {
 	s := newTestRoom(t)
 	s.join("ann").await(t, "join", isJoin)
@@ -206,7 +207,7 @@ func TestByeDropsNodeReports(t *testing.T) {
 	})
 }
 
-// If an offer was lost along with the socket, its answer timeout restarts when the client resumes, because the offer is
+// If an offer was lost along with the socket, the answer timeout restarts when the client resumes, because the offer is
 // about to be resent.
 func TestOfferLostWithTheSocket(t *testing.T) {
 	s := newTestRoom(t)

@@ -36,7 +36,7 @@ func TestProvisionalRoomMerges(t *testing.T) {
 	renamed("RM_3", 0)
 	s.room.Place(&meshpb.Room{Name: "standup", Sid: "RM_9", Epoch: 4, Settings: new(meshpb.RoomSettings)})
 	renamed("RM_9", 4)
-	hello("RM_1", 5) // Raft closes the room before it opens another one
+	hello("RM_1", 5) // no merge: Raft closes a room before it opens another instance
 	hello("RM_1", 0)
 	if s.room.Sid() != "RM_9" {
 		t.Errorf("joined %s", s.room.Sid())

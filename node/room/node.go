@@ -35,8 +35,8 @@ func (r *Room) Report() *meshpb.RoomReport {
 	return out
 }
 
-// Seat returns the reachable node that hosts the participant whose session a client wants to resume. An empty sid
-// matches any session. moving is true if this node has asked the participant to migrate.
+// Seat returns the reachable node that currently hosts the session that a client wants to resume. An empty sid matches
+// any session. moving is true if this node has asked the participant to migrate.
 func (r *Room) Seat(identity, sid string) (node string, moving bool) {
 	_ = r.call(func() {
 		if p := r.local[identity]; p != nil {
@@ -177,7 +177,7 @@ type peers struct{ *Room }
 
 func (r peers) Members() (out []*roompb.Member) {
 	for _, p := range r.local {
-		if p.takeover == nil { // during a takeover, the previous node still reports it
+		if p.takeover == nil { // during a takeover, the previous node still reports the participant
 			out = append(out, p.member().Member)
 		}
 	}
@@ -212,7 +212,7 @@ func (r peers) Forget(node string) {
 }
 
 // Merged sends clients the room's new sid and refreshes their tokens, because a token can only resume a session in the
-// room instance that it names.
+// room instance for which it was issued.
 func (r peers) Merged() {
 	r.sendRoomUpdate(true)
 	for _, p := range r.local {

@@ -10,7 +10,8 @@ import (
 	roompb "maille/proto/room"
 )
 
-// An API request about a participant is executed by the participant's node, whichever node received it.
+// An API request for a participant is executed by that participant's node, regardless of which node received the
+// request.
 func TestOrdersReachParticipantNode(t *testing.T) {
 	l := newTestCluster(t, testEngine(t))
 	defer l.close()

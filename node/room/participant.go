@@ -32,7 +32,7 @@ import (
 const nodeAttribute = "maille.node"
 
 func (r *Room) setNodeAttribute(attributes map[string]string) {
-	delete(attributes, nodeAttribute) // may have been set by another node
+	delete(attributes, nodeAttribute) // another node may have set the attribute
 	if r.env.NodeAttribute() {
 		attributes[nodeAttribute] = r.env.Self()
 	}
@@ -41,7 +41,7 @@ func (r *Room) setNodeAttribute(attributes map[string]string) {
 // localMember is a roster entry that this node reports, for either a client or a forwarded participant.
 type localMember struct {
 	room      *Room
-	info      *livekit.ParticipantInfo // excluding tracks
+	info      *livekit.ParticipantInfo // does not include the tracks
 	version   uint64                   // version last reported to other nodes
 	joinedNS  int64                    // resolves identity conflicts; see roster.Member
 	publisher *media.Publisher
@@ -77,7 +77,7 @@ type Participant struct {
 
 	session   session.Session
 	takeover  *takeoverState         // non-nil during a takeover from another node
-	moveRound int64                  // last MoveSome round that asked it to migrate
+	moveRound int64                  // the last MoveSome round in which the client was asked to migrate
 	forwards  map[string]*forwarding // by destination room; nil until that room is open
 	// present is true once the client may be announced to other participants; see markPresent.
 	present bool
@@ -188,8 +188,8 @@ func (p *Participant) Changed() {
 	p.room.announce(p)
 }
 
-// markPresent announces a client when its first request arrives. Until then, the client might be a page that was closed
-// while loading.
+// markPresent announces a client when its first request arrives. Until then, the client might be a web page that was
+// closed before it finished loading.
 func (p *Participant) markPresent() {
 	if !p.present && !p.ended() {
 		p.present = true
@@ -242,8 +242,9 @@ func (p *Participant) Current() *auth.Claims {
 	return c
 }
 
-// sessionTracks returns the Tracks and Codecs fields for auth.Session. During a takeover, the client keeps the values
-// it arrived with until it has sent its own state, so that it can still resume on a third node.
+// sessionTracks returns the Tracks and Codecs fields for auth.Session. During a takeover, it returns the values from
+// the client's previous token until the client has sent its own state, so that the client can still resume on a third
+// node.
 func (p *Participant) sessionTracks() (sids []string, codecs []byte) {
 	if a := p.takeover; a != nil && !a.synced {
 		return slices.Sorted(maps.Keys(a.tracks)), a.codecs

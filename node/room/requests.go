@@ -48,7 +48,7 @@ func (p *Participant) handle(ctx context.Context, c signal.Conn, req *livekit.Si
 	}
 	switch m := req.Message.(type) {
 	case *livekit.SignalRequest_Offer:
-		if p.pace(ctx, m.Offer.GetSdp()) { // otherwise the next read returns the error
+		if p.pace(ctx, m.Offer.GetSdp()) { // if the socket has closed, the next read returns the error
 			p.Do(func() { p.handleOffer(m.Offer, c) })
 		}
 	case *livekit.SignalRequest_Answer:
@@ -145,9 +145,9 @@ func (p *Participant) updateMetadata(u *livekit.UpdateParticipantMetadata) {
 	p.refreshToken()
 }
 
-// Every client receives the names and metadata of all participants. A participant may use up to signal.MaxMetadata, but
-// may only exceed shortDescription if the total for the room stays within maxDescriptions, so that it fits in a join
-// response. Both constants are in bytes.
+// Every client receives the names and metadata of all participants, so the total must fit in a join response. A
+// participant may use up to signal.MaxMetadata, but may exceed shortDescription only if the total for the room stays
+// within maxDescriptions. Both constants are in bytes.
 const (
 	shortDescription = 64 << 10
 	maxDescriptions  = 2 << 20
@@ -187,7 +187,8 @@ func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, ch
 		size += len(k) + len(v)
 	}
 	name, metadata = cmp.Or(name, info.Name), cmp.Or(metadata, info.Metadata)
-	// A name that came from the token may exceed the limit, and clients send it back unchanged.
+	// An unchanged name is exempt from the limit, because a name from the token may be longer and clients send it back
+	// as is.
 	if len(name) > media.MaxName && name != info.Name || size > signal.MaxAttributes || !r.spaceFor(info.Identity, name, metadata) {
 		return false
 	}
@@ -212,7 +213,7 @@ func (r *Room) Order(o *roompb.Order) (found bool) {
 	return found
 }
 
-// execute runs a command about a participant who is on this node or may join it later.
+// execute runs a command for a participant who is on this node or may join this node later.
 func (r *Room) execute(o *roompb.Order) {
 	if o.Protocol != nil {
 		r.switchProtocol(o.Identity, livekit.CandidateProtocol(*o.Protocol))
@@ -230,8 +231,8 @@ func (p *Participant) expel(before time.Time) {
 }
 
 // Expel removes the participants whose tokens have been revoked. It is asynchronous because it may be called from the
-// loop.
-func (r *Room) Expel() { go r.post(r.expel) } // exits at the latest when the room closes
+// room's loop.
+func (r *Room) Expel() { go r.post(r.expel) } // the goroutine cannot outlive the room
 
 func (r *Room) expel() {
 	for _, p := range slices.Collect(maps.Values(r.local)) {
@@ -244,7 +245,7 @@ func (r *Room) expel() {
 // KeysChanged removes the participants whose tokens have been revoked, and sends the others new tokens signed with the
 // current keys.
 func (r *Room) KeysChanged() {
-	go r.post(func() { // exits at the latest when the room closes
+	go r.post(func() { // the goroutine cannot outlive the room
 		r.expel()
 		for _, p := range r.local {
 			p.refreshToken()

@@ -92,7 +92,8 @@ func (p *Participant) resendState() {
 	p.data.Resumed()
 }
 
-// sendRoster sends a client the recently departed and the current participants, regardless of what it was sent before.
+// sendRoster sends a client all current and recently departed participants, including those that the client has already
+// been sent.
 func (p *Participant) sendRoster() {
 	p.clientView.Resumed()
 	p.quietUntil = time.Time{}
@@ -248,7 +249,7 @@ func (s *Session) takeOver(c signal.Conn) *Participant {
 	return p
 }
 
-// continueSession adds a participant from another node to this one, without announcing it yet.
+// continueSession adds a participant who has migrated from another node, but does not announce the participant yet.
 func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
 	prior, tracks := r.priorSession(p.join)
 	if prior == nil || r.local[p.identity] != nil {

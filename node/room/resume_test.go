@@ -79,7 +79,7 @@ func TestResumeResendsState(t *testing.T) {
 		}
 		p.publisher.Demanded("TR_mine", relay.UpTo(0, 3))
 		for range 2 {
-			p.publisher.RepeatQualities() // use up the repeats, so that any later update is caused by the resume
+			p.publisher.RepeatQualities() // exhaust the periodic resends, so that only the resume can cause an update
 		}
 	})
 

@@ -47,7 +47,7 @@ type Env interface {
 	// Void revokes the tokens with these claims on all nodes. Voided reports whether they have been revoked.
 	Void(c *auth.Claims, before time.Time)
 	Voided(c *auth.Claims) bool
-	// Forward opens the room named by to and passes it to from.Forward. It calls failed if this keeps failing.
+	// Forward opens the destination room, to, and passes it to from.Forward. It calls failed if repeated attempts fail.
 	Forward(from *Room, identity, to string, failed func())
 }
 
@@ -78,7 +78,7 @@ type Room struct {
 	env     Env
 	log     *slog.Logger
 	name    string
-	trailer []byte // see media.Trailer
+	trailer []byte // marks injected silent frames; see media.Trailer
 
 	mu      sync.Mutex    // guards pending
 	pending pendingEvents // events not yet handled by the loop
@@ -146,7 +146,7 @@ func (r *Room) loop() {
 	for r.closing == nil {
 		select {
 		case f := <-r.inbox:
-			r.handleEvents() // f may depend on earlier events
+			r.handleEvents() // handle pending events first, since f may depend on them
 			f()
 		case <-r.wake:
 			r.handleEvents()
@@ -284,7 +284,7 @@ type pendingEvents struct {
 	lost   []string     // nodes that died or left the cluster
 	links  []string     // nodes whose link went up or down
 	record *meshpb.Room // nil if placement is unchanged
-	detach bool         // see Detach
+	detach bool         // the room must become provisional; see Detach
 	// forwards is true if a participant forwarded into this room has changed.
 	forwards bool
 }
@@ -318,14 +318,14 @@ func (r *Room) NodeGone(node string) {
 
 func (r *Room) Place(record *meshpb.Room) { r.notify(func(e *pendingEvents) { e.record = record }) }
 
-// Detach makes the room provisional. It is used when placement closed the room only because the room's nodes were
-// unreachable.
+// Detach makes the room a provisional instance (see exchange.Instance). It is used when placement closed the room only
+// because the room's nodes were unreachable.
 func (r *Room) Detach() {
 	r.notify(func(e *pendingEvents) { e.detach, e.record = true, nil })
 }
 
-// handleEvents processes the pending events. Lost nodes are handled before link changes, because a node that has come
-// back has a new link session.
+// handleEvents processes the pending events. Lost nodes are handled before link changes, because a node that has
+// reconnected has a new link session.
 func (r *Room) handleEvents() {
 	r.mu.Lock()
 	e := r.pending

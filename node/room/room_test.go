@@ -295,8 +295,8 @@ func TestHiddenIsNeverListed(t *testing.T) {
 	}
 }
 
-// A participant who becomes hidden appears to the others to have left, including after they resume, but still sees
-// itself in the room. It reappears when it is unhidden.
+// When a participant becomes hidden, the others see it leave and still do not see it after they resume. The participant
+// still sees itself in the room. It reappears when it is unhidden.
 func TestHideAndUnhide(t *testing.T) {
 	s := newTestRoom(t)
 	ann, bob := s.join("ann"), s.join("bob")
@@ -341,7 +341,7 @@ func TestPendingTracksAreBounded(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")
 	d.await(t, "join", isJoin)
-	for i := range 21 { // LiveKit allows 20 pending tracks
+	for i := range 21 { // one more than LiveKit's limit of 20 pending tracks
 		d.requests <- &livekit.SignalRequest{Message: &livekit.SignalRequest_AddTrack{AddTrack: &livekit.AddTrackRequest{
 			Cid: string(rune('a' + i)), Type: livekit.TrackType_VIDEO,
 		}}}
@@ -431,7 +431,7 @@ func FuzzRoomMessages(f *testing.F) {
 	})
 }
 
-// Sends every request type, first with an empty message and then with a nil message.
+// This test sends every request type, first with an empty message and then with a nil message.
 func TestEmptyRequests(t *testing.T) {
 	s := newTestRoom(t)
 	other := s.join("other")

@@ -205,7 +205,7 @@ func TestParticipantThatNeverBecomesActive(t *testing.T) {
 	d.await(t, "leave", isLeave(livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT))
 }
 
-// A client whose transport has failed is asked to resume, and is removed if it does not.
+// A client whose transport has failed is asked to resume, and is removed if it fails to do so.
 func TestTransportFailure(t *testing.T) {
 	s := newTestRoom(t)
 	d := s.join("ann")

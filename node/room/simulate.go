@@ -18,7 +18,7 @@ import (
 // Clients use LiveKit's SimulateScenario request to make the node simulate failures, in order to test their own error
 // handling.
 
-// interruption specifies at which point of the client's next resume its socket is closed.
+// interruption specifies when to close the client's socket during its next resume.
 type interruption uint8
 
 const (
@@ -27,7 +27,7 @@ const (
 	beforeMessages
 )
 
-// interrupted closes a resumed socket once, if the client asked for it.
+// interrupted closes the socket of a resuming client once, if the client requested this simulated failure.
 func (p *Participant) interrupted(now interruption) bool {
 	if p.interrupt != now || p.conn == nil {
 		return false
@@ -54,7 +54,7 @@ func (p *Participant) simulate(s *livekit.SimulateScenario) {
 		p.loudUntil = r.env.Now().Add(time.Duration(seconds) * time.Second)
 	case *livekit.SimulateScenario_SwitchCandidateProtocol:
 		r.switchProtocol(p.identity, v.SwitchCandidateProtocol)
-		// The client may join again on another node.
+		// Notify all nodes, because the client may rejoin on any of them.
 		r.exchange.TellAll(&roompb.Order{Identity: p.identity, Protocol: proto.Int32(int32(v.SwitchCandidateProtocol))})
 	case *livekit.SimulateScenario_SubscriberBandwidth:
 		p.sub.Limit(uint64(max(v.SubscriberBandwidth, 0)) / 8)

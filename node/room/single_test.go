@@ -57,8 +57,8 @@ func TestJoinOnASingleConnection(t *testing.T) {
 	})
 }
 
-// A client cannot resume in a different peer connection mode than it joined with, because it no longer has its
-// connection.
+// A client cannot resume in a different peer connection mode from the one it joined with, because it no longer has its
+// original connection.
 func TestResumeInDifferentConnectionMode(t *testing.T) {
 	s := newTestRoom(t)
 	sid := sidAt(t, s.join("ann", single))

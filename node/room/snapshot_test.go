@@ -28,7 +28,7 @@ func TestDataSentBeforeTheOtherNodeOpenedTheRoom(t *testing.T) {
 			l.rooms["lyon"].local["observer-lyon"].data.Publish(true, packet)
 		})
 	}
-	// Close the room on paris without the other nodes finding out.
+	// Close the room on node paris without notifying the other nodes.
 	record := l.rooms["paris"].Record()
 	env := l.rooms["paris"].env
 	l.rooms["paris"].Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT)

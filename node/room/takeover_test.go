@@ -9,8 +9,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// A node that ended a session also closed its peer connections, so the client must rejoin, even if its token names the
-// session.
+// When a node ends a session it also closes the peer connections, so the client must rejoin, even if its token still
+// refers to that session.
 func TestResumeOfEndedSessionIsRefused(t *testing.T) {
 	s := newTestRoom(t)
 	sid := sidAt(t, s.join("ann"))
@@ -34,8 +34,8 @@ func TestResumeOfEndedSessionIsRefused(t *testing.T) {
 	}
 }
 
-// A client that was asked to migrate may close its connections to the old node before the new node has reported it. It
-// stays in the roster, but cannot resume on the old node.
+// A client that was asked to migrate may close its connections to the old node before the new node has reported the
+// participant. The participant stays in the roster, but cannot resume on the old node.
 func TestMigratingClientClosesOldConnections(t *testing.T) {
 	s := newTestRoom(t)
 	chrome := func(j *signal.Join) { j.Client = &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome"} }

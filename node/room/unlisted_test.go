@@ -64,8 +64,8 @@ func (v *gossipNode) sentMessages() []string {
 	return slices.Clone(v.sent)
 }
 
-// A node that placement does not list may serve the room if gossip places it in an allowed region. A node that gossip
-// discovers later is asked for a snapshot at that point, and a former peer is always accepted again.
+// A node that is not in the placement record may serve the room if gossip reports it in an allowed region. A node that
+// gossip discovers later is asked for a snapshot at that point, and a former peer is always accepted again.
 func TestNodesThatMayNotServeARoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := &gossipNode{loneNode: loneNode{refused: new(guard.Counts)}, regions: map[string]string{"far": "ohio", "near": "lyon"}}

@@ -85,7 +85,7 @@ func (r relays) AllocatePacketConn(o turn.AllocateListenerConfig) (net.PacketCon
 		c.stream.awaitAllocation(false)
 		c.stream.listener.Authenticated(c.addr, o.UserID)
 	}
-	// The relayed address is the address under which the media server sees the client. No other host can send to it.
+	// The media server sees the relayed address as the client's source address. No other host can send to that address.
 	return a, net.UDPAddrFromAddrPort(a.first.Addr()), nil
 }
 

@@ -63,7 +63,7 @@ func (s *Server) open(name string, local net.Addr, closer func() error) (*port, 
 	quiet.DefaultLogLevel = logging.LogLevelDisabled
 	_, err := turn.NewServer(turn.ServerConfig{
 		Realm: realm, AuthHandler: p.authenticate, LoggerFactory: quiet, InboundMTU: maxMessage + 1,
-		// Clients that do not request an address family get the one that the media server has.
+		// Clients that do not request an address family are given the media server's address family.
 		StrictAddressFamily: s.hasFamily(false),
 		PacketConnConfigs:   []turn.PacketConnConfig{{PacketConn: p, RelayAddressGenerator: relays{p}, PermissionHandler: p.permits}},
 		QuotaHandler: func(username, _ string, _ net.Addr) bool {
@@ -91,7 +91,7 @@ func (s *Server) open(name string, local net.Addr, closer func() error) (*port, 
 }
 
 // authenticate returns the long-term credential key for a username. An expired password remains valid for the client's
-// existing allocation, because a meeting can outlast the token that it was joined with.
+// existing allocation, because a meeting can outlast the token that the client joined with.
 func (p *port) authenticate(r *turn.RequestAttributes) (string, []byte, bool) {
 	password, expired := p.server.cfg.Password(r.Username)
 	if expired && r.Method != stun.MethodAllocate {
@@ -170,7 +170,7 @@ func (p *port) WriteTo(b []byte, to net.Addr) (int, error) {
 	at := addrPort(to)
 	c := p.client(at)
 	if m := p.handling.Load(); c == nil && m != nil && m.from.addr == at {
-		c = m.from // a client without an allocation
+		c = m.from // the client has no allocation, so reply to the message's sender
 	}
 	if c != nil {
 		c.write(0, p.rewriteDenial(b))

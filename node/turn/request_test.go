@@ -195,7 +195,7 @@ func TestCredentials(t *testing.T) {
 // Some clients request an even port (RFC 8656 section 18.6), an RTP convention from before RTP and RTCP shared a port.
 func TestEvenPort(t *testing.T) {
 	withFixture(t, func(w *fixture) {
-		for range 2 { // twice, because simulated hosts assign ports sequentially
+		for range 2 { // simulated hosts assign ports sequentially, so one could be even by chance
 			a := w.rawClient("ann")
 			defer a.conn.Close()
 			even := stun.RawAttribute{Type: stun.AttrEvenPort, Value: []byte{0}}

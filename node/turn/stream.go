@@ -87,7 +87,8 @@ func (p *port) serve(conn net.Conn, ln *guard.Listener, secure *tls.Config) {
 	}
 }
 
-// add registers a connection for Close and for responses. It returns false if the port is closing.
+// add registers a connection so that it can receive responses and is closed with the port. It returns false if the port
+// is closing.
 func (p *port) add(c *client) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

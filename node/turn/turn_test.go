@@ -164,7 +164,7 @@ func (w *fixture) dial(transport, username string) *pionClient {
 }
 
 // A client reaches the media server over each transport, first without a channel and then with one. The media server
-// sees the client under its relayed address.
+// sees the relayed address as the client's source address.
 func TestRelays(t *testing.T) {
 	for _, transport := range []string{UDP, TCP, TLS} {
 		t.Run(transport, func(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// conn is a session's signal.Conn. The room reads the requests that this package queues, and its responses are passed
-// to receive.
+// conn is a session's signal.Conn. The room reads the requests that this package queues, and the room's responses are
+// passed to the receive callback.
 type conn struct {
 	receive func(*livekit.SignalResponse) // must not block
 

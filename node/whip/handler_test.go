@@ -188,7 +188,8 @@ func TestOtherMethods(t *testing.T) {
 	}
 }
 
-// If a client retries while the room is slow, its sessions are limited, and they are released when they time out.
+// If a client keeps retrying while the room is slow to answer, the number of its sessions is limited, and each session
+// is released when it times out.
 func TestSessionLimitPerIdentity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)

@@ -112,7 +112,7 @@ func (v *viewer) updateParticipant(p *livekit.ParticipantInfo) {
 
 func (v *viewer) shows(t shownTrack) bool { return t.sid == v.shown[t.kind] }
 
-// updateSpeaker stays with the current speaker until they stop speaking, then switches to the loudest participant.
+// updateSpeaker keeps the current speaker selected until they stop speaking, then switches to the loudest participant.
 func (v *viewer) updateSpeaker() {
 	var loudest string
 	var maxLevel float32

@@ -40,7 +40,7 @@ func update(participants ...*livekit.ParticipantInfo) *livekit.SignalResponse {
 }
 
 // speaking builds a speaker update from a string such as "A:xx B". The number of characters after the colon is the
-// level; a participant without one has stopped speaking.
+// audio level; a participant without a colon has stopped speaking.
 func speaking(levels string) *livekit.SignalResponse {
 	m := new(livekit.SpeakersChanged)
 	for word := range strings.FieldsSeq(levels) {

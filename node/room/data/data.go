@@ -46,7 +46,7 @@ type Hub struct {
 	requests    map[uint64]blobRequest // outstanding blob requests to other nodes
 	lastRequest uint64
 
-	tracksSeen         bool                                  // a data track has been published; routing is skipped until then
+	tracksSeen         bool                                  // routing is skipped until the first data track is published
 	remote             atomic.Pointer[map[string]*dataTrack] // other nodes' tracks with local subscribers, by sid
 	requestedByPeers   map[string]map[string]bool            // local data tracks that other nodes requested, by node
 	requestedFromPeers map[string][]string                   // data tracks requested from other nodes, by node
@@ -107,8 +107,8 @@ func (h *Hub) Drops() map[string]uint64 {
 	}
 }
 
-// fullFanout is the number of recipients that a message's normal rate limit cost covers. Messages with more recipients
-// cost proportionally more.
+// fullFanout is the number of recipients up to which a message is charged its normal cost against the rate limit.
+// Messages with more recipients cost proportionally more.
 const fullFanout = 32
 
 func (c *Client) charge(ch rtc.Channel, receivers, bytes int) {
@@ -305,7 +305,7 @@ func (c *Client) Replay(states []*livekit.DataChannelReceiveState) {
 	}
 }
 
-// maxDepartedSenders is how many departed senders are remembered, because they may resume on another node.
+// maxDepartedSenders is how many departed senders are remembered in case they resume on another node.
 const maxDepartedSenders = 256
 
 func (h *Hub) Tick() {
@@ -320,8 +320,8 @@ func (h *Hub) Tick() {
 // serverIdentity is the sender identity of the server's own RPC requests. Clients address their responses to it.
 const serverIdentity = "maille/server"
 
-// Request sends an RPC request to a client. Unless the request is canceled, answer is called on the room's loop with
-// nil when the client acknowledges it, and then with the response.
+// Request sends an RPC request to a client. Unless the request is canceled, answer is called twice on the room's loop:
+// with nil when the client acknowledges the request, and then with the response.
 func (h *Hub) Request(to string, q *livekit.RpcRequest, answer func(*livekit.RpcResponse)) (cancel func(), err error) {
 	q.Id = rand.Text()
 	b, err := proto.Marshal(&livekit.DataPacket{

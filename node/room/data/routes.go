@@ -65,11 +65,12 @@ func (t *dataTrack) push(head trackHeader, b []byte) (receivers int) {
 	return len(to.nodes) + len(to.clients)
 }
 
-// maxSubs leaves most handles unused, so that a handle is not reused for another track too soon.
+// maxSubs limits a client's data track subscriptions. It leaves most handles unused, so that a handle is not reused for
+// another track too soon.
 const maxSubs = 4096
 
-// Choose applies a client's subscription request. The client expects the handles in response even if nothing has
-// changed.
+// Choose applies a client's subscription request. The client expects a response with the track handles even if nothing
+// has changed.
 func (c *Client) Choose(u *livekit.UpdateDataSubscription) {
 	for _, w := range u.GetUpdates() {
 		if media.MayChoose(c.hub.node, c.choices, w.TrackSid) {

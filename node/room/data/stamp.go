@@ -83,8 +83,8 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 }
 
 // namesSpeaker reports whether the packet is an agent's transcript of another participant's speech. The agent may be
-// hidden. As on LiveKit's server, only a chat message or a text stream header can name the speaker, and it is marked as
-// generated.
+// hidden. As on LiveKit's server, only a chat message or a text stream header can name the speaker, and such a packet
+// is marked as generated.
 func namesSpeaker(p *livekit.DataPacket, from sender) bool {
 	if !from.Agent || p.ParticipantIdentity == "" || p.ParticipantIdentity == from.Identity {
 		return false

@@ -122,7 +122,7 @@ func TestStampPreservesUnknownFields(t *testing.T) {
 	if !bytes.Contains(s.Packet, extra) || !bytes.Contains(s.Packet, user) {
 		t.Errorf("%x lacks %x or %x", s.Packet, extra, user)
 	}
-	// A value type that is entirely unknown to this node.
+	// A value type that is entirely unknown to this node is also preserved.
 	if s, err = stamp(extra, ann, true); err != nil || !bytes.Contains(s.Packet, extra) {
 		t.Errorf("unknown value: %x, %v", s.Packet, err)
 	}

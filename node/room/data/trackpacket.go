@@ -46,7 +46,7 @@ type frameGate struct {
 	open     bool // whether the current frame is being passed
 }
 
-// lateFrames is how many frames behind the newest one a packet can be and still be treated as late.
+// lateFrames is the number of frames by which a packet may lag behind the newest frame and still be treated as late.
 const lateFrames = 64
 
 // Set sets the limit in frames per second. Zero disables the limit.

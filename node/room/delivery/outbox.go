@@ -114,7 +114,7 @@ const (
 // Inbox accepts each parcel from one node exactly once and in order. The zero value is ready to use.
 type Inbox struct {
 	run, last      uint64
-	parcels, bytes int // since the last acknowledgement
+	parcels, bytes int // received since the last acknowledgement
 }
 
 func (i *Inbox) Take(p *roompb.Parcel, size int) bool {

@@ -22,8 +22,8 @@ func numbered(n int, size int) *roompb.Data {
 	return &roompb.Data{Packet: b, Reliable: true}
 }
 
-// Over any sequence of routes, each of which may fail and lose its packets in flight, every packet that the sender did
-// not drop arrives exactly once and in order.
+// Every packet that the sender did not drop arrives exactly once and in order, even if routes repeatedly fail and lose
+// their in-flight packets.
 func TestParcelsArriveInOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Unix(1e9, 0)

@@ -38,7 +38,7 @@ func (r *Recent) Add(d *roompb.Data, now time.Time) bool {
 		return true
 	}
 	if d.Sequence <= r.last[d.SenderSid] {
-		return len(d.Destinations) > 0 // may be new: this node sees only some addressed packets
+		return len(d.Destinations) > 0 // may not be a duplicate: this node sees only some of the packets that name recipients
 	}
 	r.last[d.SenderSid] = d.Sequence
 	r.packets = append(r.packets, recentPacket{d, now})
@@ -68,7 +68,7 @@ func (r *Recent) shift() {
 	r.packets = r.packets[1:]
 }
 
-// After returns the packets since the given time that a client has not received. received holds the client's last
+// After returns the packets sent after the given time that a client has not received. received holds the client's last
 // sequence number for each sender sid.
 func (r *Recent) After(since time.Time, received map[string]uint32) (out []*roompb.Data) {
 	for _, p := range r.packets {

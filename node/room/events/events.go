@@ -73,18 +73,18 @@ func (l *Log) Changes(changes []roster.Change, now time.Time) (out []*livekit.We
 	return out
 }
 
-// Lost returns the participant with the given sid if it has lost its node but may still resume on another one.
-// Otherwise it returns nil.
+// Lost returns the participant with the given sid if the participant's node has failed and the participant may still
+// resume on another node. Otherwise it returns nil.
 func (l *Log) Lost(sid string) *roster.Member { return l.lost[sid].member }
 
 // mayReturn reports whether the participant may resume on another node: either its node failed, in which case the
-// reason is unknown, or it was asked to migrate.
+// disconnect reason is unknown, or it was asked to migrate.
 func mayReturn(r livekit.DisconnectReason) bool {
 	return r == livekit.DisconnectReason_UNKNOWN_REASON || r == livekit.DisconnectReason_MIGRATION
 }
 
-// Due returns the events for lost participants who did not resume in time. Only the room's first node, indicated by
-// first, reports them.
+// Due returns the events for lost participants who did not resume in time. Only one node reports these events: first
+// must be true on the room's first node and false on the others.
 func (l *Log) Due(now time.Time, first bool) (out []*livekit.WebhookEvent) {
 	for sid, was := range l.lost {
 		if now.Sub(was.at) < ReturnWithin {

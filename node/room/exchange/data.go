@@ -18,7 +18,7 @@ type reliableData struct {
 	in           delivery.Inbox
 	via          string               // next hop: the peer itself, an intermediate node, or "" if none
 	lastProgress time.Time            // when via was chosen or the last acknowledgement arrived
-	avoid        map[string]time.Time // intermediate nodes that failed to deliver, and until when to avoid them
+	avoid        map[string]time.Time // intermediate nodes that failed to deliver, and when each may be used again
 }
 
 // NextHop returns the next hop for data addressed to node: the node itself, an intermediate node while the direct link

@@ -47,7 +47,7 @@ type Room interface {
 	Deliver(d *roompb.Data)
 	// Message is called for messages that are neither roster reports nor data packets.
 	Message(node string, m *roompb.RoomMessage)
-	// Renewed is called when the link session to a node has, or may have, been re-established, or has lost messages.
+	// Renewed is called when the link session to a node has lost messages or may have been re-established.
 	Renewed(node string)
 	// Forget discards the state that a node reported, other than its roster entries.
 	Forget(node string)
@@ -68,7 +68,7 @@ type Exchange struct {
 	peers   map[string]*peer
 	serving sync.Map // copy of the keys of peers, for other goroutines
 	former  map[string]bool
-	// unknown is the set of nodes that sent messages before gossip listed them.
+	// unknown is the set of nodes that sent messages before gossip discovered them.
 	unknown map[string]bool
 	// asked is the set of nodes from which a snapshot has been requested.
 	asked map[string]bool
@@ -83,7 +83,7 @@ type Exchange struct {
 // peer is another node that serves the room.
 type peer struct {
 	node   string
-	synced bool // it was sent a snapshot on the current link session, so it can receive deltas
+	synced bool // the peer was sent a snapshot on the current link session, so it can receive deltas
 	placed bool // listed in the placement record, rather than self-announced
 	reliableData
 	resyncState
@@ -93,7 +93,7 @@ type peer struct {
 func New(node Node, room Room, members *roster.Roster, record *meshpb.Room, log *slog.Logger) *Exchange {
 	e := &Exchange{
 		node: node, room: room, roster: members, log: log, name: record.Name, record: record,
-		// Start from the clock, so that versions keep increasing across a node restart.
+		// Initialize the version from the clock, so that versions keep increasing across a node restart.
 		version: uint64(node.Now().UnixNano()),
 		peers:   make(map[string]*peer), former: make(map[string]bool), unknown: make(map[string]bool), asked: make(map[string]bool),
 	}

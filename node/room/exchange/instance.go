@@ -28,7 +28,8 @@ func (i Instance) Above(o Instance) bool {
 // Instance returns the current instance. It is safe to call from any goroutine.
 func (e *Exchange) Instance() Instance { return *e.instance.Load() }
 
-// Detach makes the room provisional, because Raft closed it while its participants' nodes were unreachable.
+// Detach makes the room provisional. It is called when Raft closed the room because the nodes of its participants were
+// unreachable.
 func (e *Exchange) Detach() {
 	is := e.Instance()
 	e.log.Info("room was closed while this node was unreachable; continuing as a provisional room", "sid", is.Sid, "epoch", is.Epoch)
@@ -65,7 +66,7 @@ func (e *Exchange) handleOtherInstance(node string, m *roompb.RoomMessage) bool 
 	case !theirs.Above(own) && !own.Above(theirs):
 		e.log.Warn("message for another instance of the room", "peer", node, "their_epoch", m.Epoch)
 	case !e.mayServe(node):
-		e.admit(node) // records the rejection
+		e.admit(node) // called only to record the rejection
 	case theirs.Above(own):
 		e.add(node)
 		e.merge(theirs)

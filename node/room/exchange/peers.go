@@ -64,9 +64,9 @@ func (e *Exchange) forget(node string) {
 }
 
 // admit returns the peer for a node that sent a message, or nil if the node is not allowed to serve the room. Nodes
-// send messages before placement lists them, and without a quorum placement never does. It is therefore sufficient for
-// gossip to list the node in a region that the room allows. A node that gossip does not list yet is greeted as soon as
-// it appears.
+// send messages before they appear in the placement record, and without a quorum they never appear in it. It is
+// therefore sufficient for gossip to list the node in a region that the room allows. A node that gossip does not list
+// yet is greeted as soon as it is discovered.
 func (e *Exchange) admit(node string) *peer {
 	if e.peers[node] != nil || e.mayServe(node) {
 		return e.add(node)
@@ -93,7 +93,7 @@ func (e *Exchange) greetUnknown() {
 			continue
 		}
 		delete(e.unknown, node)
-		if linked { // otherwise the node greets us when it reconnects
+		if linked { // an unlinked node sends its own greeting when it reconnects
 			e.greet(e.add(node))
 		}
 	}

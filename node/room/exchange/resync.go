@@ -10,8 +10,8 @@ const (
 	// maxPendingOrders limits the orders kept for one peer while its channel is full. Orders come from server API
 	// calls, so this is enough to remove every participant of a large room.
 	maxPendingOrders = 1024
-	// silenceTimeout is how long a linked peer may send nothing before it is asked whether it still serves the room. It
-	// spans three digests.
+	// silenceTimeout is how long a linked peer may be silent before this node asks whether it still serves the room.
+	// The timeout covers three digest intervals.
 	silenceTimeout = 15 * time.Second
 )
 
@@ -19,7 +19,7 @@ const (
 // up or down.
 type resyncState struct {
 	missed       bool            // a message to the peer was not sent
-	orders       []*roompb.Order // not sent yet, oldest first
+	orders       []*roompb.Order // unsent orders, oldest first
 	lastReceived time.Time
 	lastProbe    time.Time
 }
@@ -78,8 +78,8 @@ func (e *Exchange) isSilent(p *peer, now time.Time) bool {
 	return e.roster.Knows(p.node) && now.Sub(p.lastReceived) > silenceTimeout
 }
 
-// handleNotServed handles the reply of a node that does not serve the room. From a silent peer it stands for the lost
-// Bye. Any other node may be about to open the room.
+// handleNotServed handles a node's reply that it does not serve the room. If the node is a peer that has gone silent,
+// its Bye was lost, so it is removed. Other nodes are kept, because they may be about to open the room.
 func (e *Exchange) handleNotServed(node string) {
 	delete(e.asked, node)
 	if p := e.peers[node]; p != nil && e.isSilent(p, e.node.Now()) {

@@ -127,7 +127,8 @@ func (n *twoNodes) deliver(from, to *side) {
 	}
 }
 
-// The channel fills up a second time after each possible number of the resynchronization's messages.
+// State converges even if the channel fills up again partway through the resynchronization. The test tries every point
+// at which that can happen.
 func TestStateConvergesAfterAFullChannelDrains(t *testing.T) {
 	for space := range 8 {
 		n := newTwoNodes(t)
@@ -162,7 +163,8 @@ func TestStateConvergesAfterAFullChannelDrains(t *testing.T) {
 	}
 }
 
-// The sender's window is full, and it has no retransmission timer on a direct link.
+// Reliable data resumes after the receiver's acknowledgements were refused. The sender cannot recover on its own: its
+// window is full, and it has no retransmission timer on a direct link.
 func TestReliableDataContinuesAfterRefusedAcknowledgements(t *testing.T) {
 	n := newTwoNodes(t)
 	n.b.space = 0

@@ -13,7 +13,7 @@ import (
 // Forwardable is a publication that can be forwarded into another room on this node.
 type Forwardable struct {
 	info   *livekit.TrackInfo
-	codecs []*track.Track // parallel to info.Codecs
+	codecs []*track.Track // one for each entry of info.Codecs
 }
 
 func (p *Publisher) Forwardable() (out []Forwardable) {
@@ -44,7 +44,7 @@ func (f Forwardable) WithMute(muted bool) Forwardable {
 
 // Forward replaces the published tracks of a forwarded participant with the given list.
 func (p *Publisher) Forward(list []Forwardable, s *livekit.SubscriptionPermission) {
-	now := make(map[string]*publication) // by sid in the source room
+	now := make(map[string]*publication) // keyed by the track's sid in the source room
 	for _, f := range list {
 		pub := p.forwarded[f.info.Sid]
 		if pub == nil || len(pub.variants) != len(f.codecs) {
@@ -124,7 +124,7 @@ type bridge struct {
 }
 
 func (b *bridge) open() {
-	want := relay.NoLayers // until the video has a subscriber
+	want := relay.NoLayers // request no video until the track has a subscriber
 	if b.from.Kind() == relay.Audio {
 		want = relay.UpTo(0, audio.Silent)
 	}

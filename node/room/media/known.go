@@ -8,17 +8,17 @@ import (
 	"maille/relay"
 )
 
-// livekit-client only registers a track that it publishes after it has applied the answer containing the track's
-// m-line, and the answers to any further offers it made in the meantime. It ignores earlier messages about the track
-// and logs a warning for each. The node therefore delays such messages until the track is assumed to be known to the
-// client.
+// livekit-client registers a track that it publishes only after it has applied the SDP answer that contains the track's
+// m-line, and the answers to any further offers made in the meantime. Until then, the client ignores messages about the
+// track and logs a warning for each. The node therefore delays such messages until the track is assumed to be known to
+// the client.
 
 const (
-	// knownDelay is how long after its first packet a track is assumed to be known. It allows for the round trip of
-	// another offer and answer, plus processing time on the client.
+	// knownDelay is how long after a track's first packet the client is assumed to have registered the track. It allows
+	// for the round trip of another offer and answer, plus processing time on the client.
 	knownDelay = 300 * time.Millisecond
-	// knownTimeout is how long after publication a track is assumed to be known even without packets, for example
-	// because it is muted or the node rejected it.
+	// knownTimeout is how long after publication the client is assumed to have registered a track that has sent no
+	// packets, for example because the track is muted or the node rejected it.
 	knownTimeout = 2 * time.Second
 	// maxEnded limits the number of delayed unpublish notifications.
 	maxEnded = maxPending + maxTracks
@@ -36,8 +36,9 @@ func (p *Publisher) Known(sid string) bool {
 	return pub != nil && pub.known
 }
 
-// TellKnown sends the messages that were delayed until the client registered its tracks. It also notifies the client,
-// once per track, of the first subscriber, which may be a link to another node. The client must have a socket.
+// TellKnown sends the messages that were delayed until the client registered its tracks. It also notifies the client
+// when each track gets its first subscriber, which may be a link to another node. The client must have an open
+// signalling socket.
 func (p *Publisher) TellKnown() {
 	now := p.tracks.node.Now()
 	for _, pub := range p.published {

@@ -19,7 +19,7 @@ type publication struct {
 	info     *livekit.TrackInfo
 	cid      string
 	order    int        // position in the participant's publishing order
-	variants []*variant // parallel to info.Codecs; empty until the m-line is negotiated
+	variants []*variant // one for each entry of info.Codecs; empty until the m-line is negotiated
 	// meter measures the audio level for active speaker detection, voice ranks the track by loudness, and gate passes
 	// or drops its packets. All are nil for video. voice is also nil for audio that is always forwarded.
 	meter *audio.Meter
@@ -36,19 +36,19 @@ type publication struct {
 	firstPacketAt  time.Time        // when the first packet was observed
 	subscribedSent bool             // the publisher was notified of its first subscriber
 	counters       quality.Counters // values at the last quality rating
-	// mutedByOther is true from a remote mute until the publisher changes the mute state itself.
+	// mutedByOther is set by a remote mute, and cleared when the publisher changes the mute state itself.
 	mutedByOther bool
 	mutedAt      time.Time // time of the last remote mute
 }
 
 // variant is one codec of a publication. Its relay track exists from the start and is available to all nodes. Clients
-// send the backup codecs (all but the first) only while they have subscribers.
+// send a backup codec (any codec but the first) only while that codec has subscribers.
 type variant struct {
 	info  *livekit.SimulcastCodecInfo
 	track *track.Track
 	into  *rtc.BackupCodec // nil for the primary codec
 	want  relay.LayerSet
-	// bridge feeds the track from the room where it is published. It is nil for tracks published by this room's
+	// bridge feeds a forwarded track with packets from its source room. It is nil for tracks published by this room's
 	// clients.
 	bridge *bridge
 }
@@ -172,8 +172,8 @@ func (p *Publisher) Demanded(id relay.TrackID, want relay.LayerSet) {
 	p.sendQualityUpdate(pub)
 }
 
-// sendQualityUpdate sends the latest dynacast update and reports whether it did so. Until its first update, a client
-// sends all layers of the primary codec and no backup codecs, so no update is sent while that is the desired state.
+// sendQualityUpdate sends the latest dynacast update and reports whether it did so. By default, a client sends all
+// layers of the primary codec and no backup codecs, so the first update is sent only once a different state is needed.
 func (p *Publisher) sendQualityUpdate(pub *publication) bool {
 	backup := slices.ContainsFunc(pub.variants[1:], func(v *variant) bool { return v.want != 0 })
 	if !pub.known || pub.qualityUpdate == nil || !pub.qualitySent && pub.probing > 0 && !backup {

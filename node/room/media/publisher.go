@@ -40,7 +40,7 @@ type Publisher struct {
 	published map[relay.TrackID]*publication // by sid
 	forwarded map[string]*publication        // forwarded tracks, by sid in the source room
 	count     int                            // total number of tracks published so far
-	probeAt   time.Time                      // see RestartProbe; zero if none is due
+	probeAt   time.Time                      // when RestartProbe should trigger a probe; zero if none is due
 	ended     []endedTrack                   // tracks whose unpublish notification is delayed
 	// Permission specifies who may subscribe. If it is nil, everyone may.
 	Permission *livekit.SubscriptionPermission
@@ -75,7 +75,7 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 	}
 	pub := p.pending[req.Cid]
 	switch {
-	case pub != nil: // a repeated request
+	case pub != nil: // duplicate of a pending request
 	case p.uses(req.Cid):
 		return p.queue(req)
 	case len(p.pending) >= maxPending || len(p.published) >= maxTracks:
@@ -124,8 +124,8 @@ func (p *Publisher) uses(cid string) bool {
 	return false
 }
 
-// queue defers a request whose cid is still used by an earlier track. The offer that removes that track is still in
-// flight.
+// queue defers a request whose cid is still used by an earlier track, because the offer that removes the earlier track
+// is still in flight.
 func (p *Publisher) queue(req *livekit.AddTrackRequest) (livekit.RequestResponse_Reason, string) {
 	same := 0
 	for _, q := range p.queued {
@@ -245,8 +245,8 @@ const (
 	maxPermissionBytes = 64 << 10
 )
 
-// Permit sets who may subscribe. Nodes that are no longer entitled to a track are cut off immediately, before they
-// learn of the new permission.
+// Permit sets who may subscribe. It immediately stops sending tracks to nodes that are no longer entitled to them,
+// without waiting for those nodes to learn of the new permission.
 func (p *Publisher) Permit(s *livekit.SubscriptionPermission) {
 	n := len(s.GetTrackPermissions())
 	for _, t := range s.GetTrackPermissions() {

@@ -149,7 +149,7 @@ func (t *Tracks) pull(r *remote, node string) upstream {
 
 // watch reroutes the track as soon as an upstream ends because of a refusal, a revocation or a lost link.
 func (t *Tracks) watch(r *remote, source Upstream) {
-	go func() { // exits when the upstream ends, at the latest when the room closes
+	go func() { // exits when the upstream ends or the room closes
 		<-source.Done()
 		t.post(func() {
 			if r.current.source == source && t.remote[r.track.ID()] == r {
@@ -159,8 +159,8 @@ func (t *Tracks) watch(r *remote, source Upstream) {
 	}()
 }
 
-// revoke stops serving the track to nodes that may no longer pull it from here. One of them may now be upstream of this
-// node.
+// revoke stops serving the track to nodes that may no longer pull it from this node, because one of them may now be
+// upstream of this node.
 func (t *Tracks) revoke(r *remote) {
 	for node := range r.served {
 		if r.current.node == "" || !route.MayServe(r.origin, r.current.node, t.sameRegion(node), t.sameRegion(r.current.node)) {
@@ -224,8 +224,8 @@ func (t *Tracks) follow(c roster.Change) {
 		case m.Node != r.origin:
 			r.origin = m.Node
 			t.route(r)
-			t.revoke(r)   // even if the route is unchanged
-			r.old.close() // its packets use different sequence numbers
+			t.revoke(r)   // needed even if the route is unchanged
+			r.old.close() // the old upstream uses different sequence numbers
 		}
 	}
 }

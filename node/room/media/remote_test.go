@@ -112,7 +112,8 @@ func (l *loop) post(f func()) bool {
 
 func (l *loop) linkChanged() { l.post(l.tracks.Route) }
 
-// upstreams runs a test in which a node in region lyon pulls a track published on p1. The gateway of lyon is l1.
+// upstreams runs a test in which a node in region lyon pulls a track published on node p1. The region's gateway is node
+// l1.
 func upstreams(t *testing.T, f func(l *fakeNode, r *loop, is func(when string, from ...string))) {
 	synctest.Test(t, func(t *testing.T) {
 		l, r, log := new(fakeNode), new(loop), slog.New(slog.DiscardHandler)

@@ -12,13 +12,13 @@ import (
 	"maille/relay"
 )
 
-// Each subscription takes an m-line, and a client has a limited number of each kind. When they are all
-// in use, a track replaces one of lower priority or waits for a free slot.
+// Each subscription takes an m-line (a slot), and a client has a limited number of slots for audio and for video. When
+// all are in use, a new track replaces one of lower priority or waits for a free slot.
 
 const (
 	// deferMutedFrom is the number of video subscriptions at which a client stops subscribing to muted cameras until
-	// they are unmuted. This delays their first frame by one negotiation. In return, each join in a 150-participant
-	// room with few active cameras takes Chromium a third of the time to negotiate.
+	// they are unmuted. This delays the first frame of such a camera by one negotiation. In return, Chromium negotiates
+	// each join in a third of the time in a 150-participant room with few active cameras.
 	deferMutedFrom = 32
 	// maxReported limits how many waiting tracks are reported to a client, so that the reports cannot overflow its
 	// signalling queue.
@@ -56,7 +56,7 @@ type candidate struct {
 type slots struct {
 	used     [2]int // subscriptions by relay.Kind
 	waiting  map[relay.TrackID]candidate
-	changed  bool // a slot was freed or its track was muted since the last AdmitWaiting
+	changed  bool // a slot was freed, or a subscribed track was muted, since the last AdmitWaiting
 	reported int
 }
 
@@ -64,11 +64,11 @@ func (s *Subscriber) limit(kind relay.Kind) int {
 	return rtc.SubscriptionLimits(s.p.Quirks().Has(quirks.SmallBundle))[kind]
 }
 
-// admit subscribes to the candidates that get a slot, highest priority first. That is also the order
-// in which they are negotiated.
+// admit subscribes to as many candidates as there are slots for, highest priority first. The tracks are negotiated in
+// the same order.
 func (s *Subscriber) admit(list []candidate) {
 	slices.SortStableFunc(list, func(a, b candidate) int { return cmp.Compare(b.priority, a.priority) })
-	var full [2]bool // no slot at this priority, and therefore none for the remaining candidates
+	var full [2]bool // by kind; once a candidate gets no slot, no lower-priority one can
 	for _, c := range list {
 		sid, kind := relay.TrackID(c.info.Sid), kindOf(c.info)
 		if s.deferred(c.info) || s.subs[sid] != nil {
@@ -118,8 +118,8 @@ func (s *Subscriber) makeRoom(kind relay.Kind, wanted priority) bool {
 	return true
 }
 
-// wait queues a track until a slot is free. The client is notified once, unless the track is muted, in which case it is
-// not missing any media.
+// wait queues a track until a slot is free. The client is notified once, unless the track is muted, because the client
+// is then not missing any media.
 func (s *Subscriber) wait(c candidate) {
 	sid := relay.TrackID(c.info.Sid)
 	before := s.slots.waiting[sid]

@@ -66,7 +66,7 @@ func (m *meeting) leave(sid string) {
 	m.report()
 }
 
-// report applies the changes and runs a tick of the room.
+// report applies the current members to the roster and runs one room tick.
 func (m *meeting) report() {
 	m.version++
 	all := &roompb.Roster{Version: m.version}
@@ -120,7 +120,7 @@ func TestMutedCamerasAreDeferredInALargeMeeting(t *testing.T) {
 	m.publish(camera, false, "muted139")
 	m.want("muted139", 1)
 	m.publish(camera, true, "muted139")
-	m.want("muted139", 1) // a second unmute needs no negotiation
+	m.want("muted139", 1) // stays subscribed, so unmuting again needs no negotiation
 
 	m.Choose(&livekit.UpdateSubscription{TrackSids: []string{"muted138"}, Subscribe: true})
 	m.Update()

@@ -18,7 +18,7 @@ import (
 
 // Limits for one client.
 const (
-	maxSid = 64 // maximum length in bytes of a client-supplied sid; ours are 15
+	maxSid = 64 // maximum length in bytes of a client-supplied sid; real sids have 15
 	// maxChoices limits the number of tracks for which a client can send settings. It allows two tracks per participant
 	// in the largest room.
 	maxChoices = 2 * roster.MaxMembers
@@ -41,7 +41,7 @@ type Subscriber struct {
 	missing  map[string]time.Time // requested tracks that are not published, with the request time
 	refused  map[string]bool      // codecs that the client rejected, in lower case
 	open     bool                 // true between Open and Close
-	held     bool                 // see Hold
+	held     bool                 // new subscriptions are suspended; see Hold
 }
 
 func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *view.Client) *Subscriber {
@@ -158,8 +158,8 @@ func (s *Subscriber) follow(c roster.Change) {
 	s.admit(added)
 }
 
-// review marks in want the tracks of m that the client should receive. It refreshes the existing subscriptions among
-// them and returns the remaining tracks as candidates.
+// review adds to want the tracks of m that the client should receive. It refreshes those that the client is already
+// subscribed to, and returns the others as candidates.
 func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (added []candidate) {
 	if m.Info.Identity == s.p.Info().Identity || m.Hidden {
 		return nil
@@ -179,7 +179,7 @@ func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (adde
 		want[sid] = true
 		sub := s.subs[sid]
 		if sub != nil && sub.node != m.Node && (sub.node == self || m.Node == self) {
-			// The publisher migrated from or to this node, which changes the relay track.
+			// The publisher migrated to or from this node, so the subscription needs a different relay track.
 			s.unsubscribe(sid)
 			sub = nil
 		}
@@ -204,8 +204,8 @@ func (s *Subscriber) Resumed() {
 	s.Update() // resends subscription permissions
 }
 
-// Hears reports whether the participant should get speaker updates for m: it receives m's audio, is m itself, or is a
-// WHEP client, which gets all speakers.
+// Hears reports whether the participant should get speaker updates for m. This is the case if the participant receives
+// m's audio, is m, or is a WHEP client, which gets updates for all speakers.
 func (s *Subscriber) Hears(m *roster.Member) bool {
 	return m.Info.Identity == s.p.Info().Identity || s.p.Quirks().Has(quirks.OneOffer) || slices.ContainsFunc(m.Info.Tracks, func(t *livekit.TrackInfo) bool {
 		return t.Type == livekit.TrackType_AUDIO && s.subs[relay.TrackID(t.Sid)] != nil

@@ -61,7 +61,7 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 
 func (s *Subscriber) subscribed(sid relay.TrackID, sub *subscription, got *rtc.Subscriber, err error) {
 	if s.subs[sid] != sub {
-		return // unsubscribed, and possibly replaced, in the meantime
+		return // the subscription was removed or replaced in the meantime
 	}
 	if err != nil {
 		s.tracks.log.Warn("subscription failed", "identity", s.p.Info().Identity, "track", sid, "err", err)

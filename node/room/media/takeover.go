@@ -100,8 +100,8 @@ func withCodecs(t *livekit.TrackInfo, sessionCodecs []byte) *livekit.TrackInfo {
 	return t
 }
 
-// plausible reports whether client-supplied track info is within the size limits. The info is broadcast to the whole
-// room.
+// plausible reports whether client-supplied track info is within the size limits. The limits matter because the info is
+// broadcast to the whole room.
 func plausible(t *livekit.TrackInfo) bool {
 	const maxLayers, maxCodecs = 3, 4
 	if len(t.Name) > MaxName || len(t.Stream) > MaxName || len(t.MimeType) > MaxName ||
@@ -115,8 +115,8 @@ func plausible(t *livekit.TrackInfo) bool {
 
 func (p *Publisher) Awaits() bool { return len(p.pending) > 0 }
 
-// probeDelay is how long after a takeover RestartProbe waits. libwebrtc does not start a probe while it is waiting for
-// the result of another one, and that wait times out after a second.
+// probeDelay is how long RestartProbe waits after a takeover. libwebrtc does not start a bandwidth probe while it is
+// waiting for the result of another one, and that wait times out after a second.
 const probeDelay = 1500 * time.Millisecond
 
 // RestartProbe makes a browser that migrated from another node probe its uplink again. The browser resets its estimate
@@ -138,7 +138,7 @@ func (p *Publisher) RestartProbe() {
 // clients identify their streams only when they start sending.
 func (p *Publisher) NoteStreams() {
 	if p.p.Quirks().Has(quirks.FixedCertificate) {
-		return // such clients cannot migrate
+		return // clients with a fixed certificate cannot migrate
 	}
 	changed := false
 	for _, pub := range p.published {
@@ -164,7 +164,7 @@ func noteLayers(c *livekit.SimulcastCodecInfo, streams [relay.MaxSpatial]rtc.Str
 	for i, l := range layers[:min(len(layers), len(streams))] {
 		s := streams[i]
 		if s.SSRC == 0 || s.Rid == "" || s.Repair == 0 && l.Ssrc == s.SSRC {
-			continue // not known yet
+			continue // the layer's stream is not fully known yet
 		}
 		if l.Ssrc != s.SSRC || l.RepairSsrc != s.Repair || l.Rid != s.Rid {
 			l = proto.Clone(l).(*livekit.VideoLayer)

@@ -151,8 +151,8 @@ func declaredRates(info *livekit.TrackInfo, codec *livekit.SimulcastCodecInfo) (
 	return rates
 }
 
-// spatialFor returns the smallest layer that is at least as wide as the client displays the video. If no width is set,
-// it returns the layer for the requested quality.
+// spatialFor returns the smallest layer that is at least as wide as the client's display width for the video. If no
+// width is set, it returns the layer for the requested quality.
 func spatialFor(info *livekit.TrackInfo, layers []*livekit.VideoLayer, s *livekit.UpdateTrackSettings) uint8 {
 	n := min(len(layers), relay.MaxSpatial)
 	if n <= 1 {

@@ -81,7 +81,7 @@ type Tracks struct {
 	speaking    map[string]bool // identities of the most recent active speakers
 	subscribers map[*Subscriber]bool
 
-	local sync.Map // maps relay.TrackID to local; also read by other goroutines
+	local sync.Map // maps relay.TrackID to a local struct; also read by other goroutines
 }
 
 // local is a track published on this node.
@@ -119,8 +119,8 @@ func (t *Tracks) Configure(s *meshpb.RoomSettings) {
 }
 
 // Loudest returns how many microphones are forwarded at a time, or 0 for all. A node forwards only the loudest of the
-// microphones it receives. Packets of the others are assigned to a layer that only recorders and agents request. Each
-// node therefore relays its own loudest speakers, and clients hear the loudest across all nodes.
+// microphones it receives. Packets from the other microphones are assigned to a layer that only recorders and agents
+// request. Each node therefore relays its own loudest speakers, and clients hear the loudest across all nodes.
 func Loudest(s *meshpb.RoomSettings) int {
 	if s == nil || s.Loudest == nil {
 		return audio.Default
@@ -242,8 +242,9 @@ func (t *Tracks) Serve(node string, id relay.TrackID, call func(func()) error) (
 	return out, err
 }
 
-// entitled reports whether a track may be sent to a node. That requires a permitted subscriber on the node itself or on
-// a node that it may relay to: one in the same region, or one without a direct link to this node.
+// entitled reports whether a track may be sent to a node. This requires a permitted subscriber either on that node or
+// on another node that it may relay the track to, meaning one in the same region or one without a direct link to this
+// node.
 func (t *Tracks) entitled(node string, m *roster.Member, sid string) bool {
 	if !m.Restricted() {
 		return true

@@ -14,8 +14,8 @@ import (
 const (
 	// minPackets is the minimum number of packets for a stream's loss to be taken into account.
 	minPackets = 20
-	// Packet loss ratios at which speech degrades (lossGood) and becomes hard to understand (lossPoor). Retransmission
-	// hides the lower level of loss, at the cost of latency.
+	// Packet loss ratios at which speech degrades (lossGood) and becomes hard to understand (lossPoor). At lower loss,
+	// retransmission recovers the packets at the cost of latency.
 	lossGood, lossPoor = 0.02, 0.08
 	// Round-trip times at which speakers start to interrupt each other (rttGood, ITU-T G.114) and have to take turns
 	// explicitly (rttPoor).
@@ -25,8 +25,8 @@ const (
 
 type Counters struct{ packets, lost uint64 }
 
-// Since returns the increase since the last call. If the counters have decreased, the stream is assumed to have
-// restarted.
+// Since returns how much the counters have increased since the last call. If they have decreased, the stream is assumed
+// to have restarted.
 func (c *Counters) Since(packets, lost uint64) (uint64, uint64) {
 	old := *c
 	*c = Counters{packets, lost}

@@ -17,18 +17,18 @@ const (
 	// node, so they rejoin instead.
 	FixedCertificate Quirk = 1 << iota
 	// AnswerBeforeMedia: Firefox routes RTP with an unknown SSRC to any active m-line with the same format, and the
-	// intended one stays black. RTP for a new m-line is therefore held until Firefox has the SDP answer.
+	// intended m-line shows no video. RTP for a new m-line is therefore held until Firefox has the SDP answer.
 	AnswerBeforeMedia
 	// NoInactiveSections: with a single peer connection, Firefox plays nothing on an m-line that was once inactive.
-	// With two, pion stops an m-line's receiver on every offer that marks it inactive, but creates a new receiver only
-	// after the first such offer. Idle m-lines are therefore kept active.
+	// With two peer connections, pion stops an m-line's receiver on every offer that marks the m-line inactive, but
+	// creates a new receiver only after the first such offer. Idle m-lines are therefore kept active.
 	NoInactiveSections
 	// SmallBundle: Firefox reads only the first 128 mids of a=group:BUNDLE. Any further m-lines get their own
 	// transports, which cannot connect, and after 5 s the whole peer connection fails. Firefox therefore gets a lower
 	// subscription limit.
 	SmallBundle
-	// TrackByPacket: pion reports a track when its first packet arrives. The node sends a silent
-	// packet on a muted or paused track.
+	// TrackByPacket: pion reports a track only when its first packet arrives. The node therefore sends a silent packet
+	// on a muted or paused track.
 	TrackByPacket
 	// AV1LowestLayer: with a single peer connection, Chromium does not offer to receive the dependency descriptor, and
 	// without it cannot decode the upper AV1 layers. This affects livekit-client and WHEP players in a browser. The
@@ -90,7 +90,7 @@ func Of(c *livekit.ClientInfo, singleConnection bool) (all Quirk) {
 func (q Quirk) Has(one Quirk) bool { return q&one != 0 }
 
 // isPion reports whether a client is built on pion, as the Go SDK is. A client that reports neither an SDK nor a
-// browser is assumed to be.
+// browser is assumed to use pion.
 func isPion(c *livekit.ClientInfo) bool {
 	return c.GetSdk() == livekit.ClientInfo_GO || c.GetSdk() == livekit.ClientInfo_UNKNOWN && c.GetBrowser() == ""
 }

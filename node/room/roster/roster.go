@@ -71,7 +71,7 @@ func (r *Roster) Snapshot(node string, s *roompb.Roster) ([]Change, error) {
 	return r.update(maps.Keys(old), maps.Keys(members)), nil
 }
 
-// Delta replaces the members that it lists and removes those that are gone.
+// Delta replaces the members listed in the delta and removes the members that have left.
 func (r *Roster) Delta(node string, d *roompb.Roster) ([]Change, error) {
 	known := r.nodes[node]
 	if known == nil || d.Version <= known.version {
@@ -202,8 +202,8 @@ func (r *Roster) Knows(node string) bool      { return r.nodes[node] != nil }
 func (r *Roster) Count(node string) int       { return len(r.reported(node)) }
 func (r *Roster) Get(identity string) *Member { return r.byIdentity[identity] }
 
-// Claim returns the member that a node reported for an identity, even if another node's member has won that identity.
-// It returns nil if there is none.
+// Claim returns the member that a node reported for an identity, or nil if there is none. It does so even if the member
+// lost an identity conflict to a member on another node.
 func (r *Roster) Claim(node, identity string) *Member { return r.reported(node)[identity] }
 func (r *Roster) BySid(sid string) *Member            { return r.bySid[sid] }
 
@@ -271,7 +271,8 @@ func byIdentity(node string, list []*roompb.Member) (map[string]*Member, error) 
 	return out, nil
 }
 
-// versionUnit is the interval at which versions advance with the clock. At this rate a uint32 lasts 497 days.
+// versionUnit is the interval at which versions increase with the clock. At this rate a uint32 overflows after 497
+// days.
 const versionUnit = 10 * time.Millisecond
 
 // NextVersion returns the version that follows last. Versions also advance with the clock, because clients ignore

@@ -112,7 +112,7 @@ func TestLaterJoinWinsTheIdentity(t *testing.T) {
 	if len(changes) != 1 || changes[0].New.Info.Sid != "PA_2" {
 		t.Fatalf("changes = %+v, want the later join", changes)
 	}
-	// The first node drops its session, which causes no visible change.
+	// The first node removes the session that was replaced, which causes no visible change.
 	if changes, err = r.Snapshot("paris", &roompb.Roster{Version: 2}); err != nil || len(changes) != 0 {
 		t.Fatalf("changes = %+v, %v; want none", changes, err)
 	}

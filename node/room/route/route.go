@@ -49,8 +49,8 @@ func (w *Ways) gateway() string {
 }
 
 // intermediate returns a node to relay through. It prefers the origin's region, where nodes pull the track directly
-// from the origin. Nodes in this region are excluded, unless it is also the origin's region, because they pull the
-// track from their gateway, which is this node.
+// from the origin. Nodes in this node's region are excluded, unless the origin is in the same region, because they pull
+// the track from their gateway, which is this node.
 func (w *Ways) intermediate() string {
 	origin := w.regionOf(w.Origin)
 	var near, far []string

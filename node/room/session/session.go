@@ -64,7 +64,7 @@ func (s *Session) Check(now time.Time, unanswered uint32) *End {
 	case !s.Socket && !s.Connected && lost > ResumeWithin:
 		return &End{livekit.DisconnectReason_SIGNAL_CLOSE, livekit.LeaveRequest_RECONNECT}
 	case s.Socket && unanswered != 0 && unanswered == s.Offer && now.Sub(s.OfferedAt) > AnswerWithin:
-		// A newer offer that has not been sent yet has a different ID, so its timeout has not started.
+		// The IDs must match, because a newer offer that has not been sent yet must not time out.
 		return &End{livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT}
 	case !s.Active && now.Sub(s.Began) > ActiveWithin:
 		return &End{livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT}
@@ -74,7 +74,8 @@ func (s *Session) Check(now time.Time, unanswered uint32) *End {
 
 func (s *Session) Lost(now time.Time) { s.Socket, s.LostAt = false, now }
 
-// Resumed records that the client has a new socket. The last offer is resent on it, so the answer timeout restarts.
+// Resumed records that the client has a new socket. The last offer is resent on the new socket, so the answer timeout
+// restarts.
 func (s *Session) Resumed(now time.Time) {
 	s.State, s.Socket, s.LostAt, s.OfferedAt = Present, true, now, now
 }

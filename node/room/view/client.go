@@ -85,8 +85,8 @@ func (c *Client) Videos(now ...*livekit.StreamStateInfo) *livekit.StreamStateUpd
 	return &livekit.StreamStateUpdate{StreamStates: out}
 }
 
-// Permission returns an update with the client's permission for a track that it wants, or nil if the client is up to
-// date.
+// Permission returns an update that tells the client whether it may subscribe to a requested track, or nil if the
+// client is up to date.
 func (c *Client) Permission(participant, track string, may bool) *livekit.SubscriptionPermissionUpdate {
 	now := denied
 	if may {

@@ -63,8 +63,8 @@ func NewParticipants(r *roster.Roster) *Participants {
 	}
 }
 
-// Change converts roster changes to updates. Those in all must be sent to every client. Those in own must be sent to
-// the affected participant now, and reach the other clients in a later batch.
+// Change converts roster changes to updates. The updates in all must be sent to every client. The updates in own must
+// be sent to the affected participant now, and reach the other clients in a later batch.
 func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own []Update) {
 	early := len(p.waiting) == 0 && now.Sub(p.lastBatchAt) >= QuietInterval
 	for _, c := range changes {
@@ -197,7 +197,8 @@ type Viewer struct {
 	KnowsSids bool // see quirks.KnowsSids
 }
 
-// Shared reports whether a client can be sent the common messages for these updates, rather than its own.
+// Shared reports whether a client can be sent the same messages as the other clients for these updates, or needs
+// messages built specifically for it.
 func Shared(list []Update, to Viewer) bool {
 	for _, u := range list {
 		if (u.hidden || u.selfKnows) && u.info.Identity == to.Identity || u.before != nil && to.KnowsSids {

@@ -180,8 +180,8 @@ func TestSpeakerUpdatesAreIncremental(t *testing.T) {
 	}
 }
 
-// A client receives stream states and permissions only when they differ from the default or change. After a resume it
-// receives all those that it may have missed.
+// A client receives stream states and permissions only when they change or differ from the default. After a resume, it
+// receives every one that it may have missed.
 func TestStreamStateAndPermissionUpdatesAreIncremental(t *testing.T) {
 	var c Client
 	video := func(sid string, paused bool) *livekit.StreamStateInfo {
