@@ -85,8 +85,8 @@ func TestBandwidthDropsAndRecovers(t *testing.T) {
 	})
 }
 
-// A bottleneck with a very short queue causes loss without added delay. The link must not respond by sending more and
-// more.
+// A bottleneck with a very short queue causes loss without added delay. The link must not respond by continually
+// increasing its send rate.
 func TestShortQueueIsNotFlooded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -117,7 +117,7 @@ func TestAdaptsToTrafficPolicer(t *testing.T) {
 		x := deliver(t, conditions{Delay: 30 * ms, Rate: 15e6, Queue: 5000}, ld, nil)
 		x.log(t)
 		lost := float64(x.dropped) / float64(x.dropped+int(x.a.Arrived))
-		// Loss is 73% without the loss trial and 21 to 27% with it, depending on goroutine scheduling.
+		// Depending on goroutine scheduling, loss is 21 to 27% with path.LossTrial, compared with 73% without it.
 		if lost > .45 || x.video.share() < .5 || x.audio.share() < .99 {
 			t.Errorf("%.0f%% lost, video %v, audio %v", 100*lost, &x.video, &x.audio)
 		}

@@ -20,7 +20,7 @@ const (
 	// At most maxAudioCopies copies are queued, and copies older than maxCopyAge are dropped.
 	maxAudioCopies = 128
 	maxCopyAge     = int64(80 * time.Millisecond)
-	// A copy normally waits for a datagram with spare room. After copyPriorityDelay it takes priority over video.
+	// A copy normally waits for a datagram with spare space. After copyPriorityDelay it takes priority over video.
 	copyPriorityDelay = int64(10 * time.Millisecond)
 )
 

@@ -24,11 +24,11 @@ type bundler struct {
 	out              sealer // encrypts direct datagrams; its buffer is allocated on first use
 	coalescer        coalescer
 	lastSize         int // size of the last datagram, in bytes
-	// coalescing is set while step waits for more audio.
+	// coalescing is set while the step method is waiting for more audio packets to batch.
 	coalescing bool
 	now        int64 // time of the current step
-	// heldSince is the time since which packets have been blocked only by a full QUIC send queue, or 0 if they are not
-	// blocked.
+	// heldSince is the time at which a full QUIC send queue became the only thing blocking packets, or 0 if packets are
+	// not blocked.
 	heldSince int64
 }
 
@@ -215,7 +215,7 @@ func (b *bundler) add(bundle *wire.Bundle, e entry) bool {
 		f.Prev, f.HasPrev, f.HasSSRC = e.out.noteSent(e.p)
 	}
 	if f.HasSSRC && f.HasPrev && !bundle.Holds(&f) {
-		f.HasSSRC = false // only split a packet to fit the SSRC if it is the first of its stream
+		f.HasSSRC = false // defer the SSRC to avoid a split, except on a stream's first packet
 		e.out.resendSSRC(e.p.Encoding)
 	}
 	if bundle.Holds(&f) {
@@ -302,7 +302,7 @@ func (b *bundler) limitWait(now int64) int64 {
 	return b.limiter.Wait(now)
 }
 
-// minBurst is the burst size, in bytes, that is allowed however low the rate limit is.
+// minBurst is the minimum burst size in bytes, regardless of the rate limit.
 const minBurst = 4 * wire.MaxDatagram
 
 // send sends the bundle.

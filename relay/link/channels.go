@@ -38,8 +38,8 @@ const (
 	// waitWindowSize is the number of bytes that SendWait queues on a channel. It only has to keep the channel's writer
 	// busy: data in flight is held by QUIC and does not count.
 	waitWindowSize = 256 << 10
-	// reserveSize is the part of channelsBytes that only channels with less than waitWindowSize queued may use, so that
-	// flooded channels do not block the others.
+	// reserveSize is the part of channelsBytes that is reserved for channels with less than waitWindowSize queued, so
+	// that flooded channels do not block the others.
 	reserveSize = channelsBytes / 4
 )
 
@@ -96,7 +96,8 @@ func (s *Session) SendWait(ctx context.Context, name string, msg []byte) error {
 	return ctx.Err()
 }
 
-// enqueueInWindow queues a message for SendWait. If there is no room, it returns a channel that signals when to retry.
+// enqueueInWindow queues a message for SendWait. If the message does not fit, it returns a channel that signals when to
+// retry.
 func (cs *channels) enqueueInWindow(name string, msg []byte) (freed <-chan struct{}, err error) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -266,8 +267,8 @@ func (cs *channels) accept() {
 	}
 }
 
-// read delivers the messages of a QUIC stream until it ends. If an older stream of the same channel is still being
-// read, read first waits for that stream to finish, to preserve message order.
+// read delivers the messages of a QUIC stream until the stream ends. To preserve message order, it first waits for any
+// older stream of the same channel to finish.
 func (cs *channels) read(stream *quic.ReceiveStream) error {
 	hello := new(linkpb.Hello)
 	if err := readMessage(stream, maxHello, hello); err != nil {

@@ -13,8 +13,8 @@ import (
 	"maille/relay"
 )
 
-// Sessions outlive rooms, so a session must be able to use more than maxChannels channel names over its lifetime. A
-// channel that has been idle resumes in order.
+// Sessions outlive rooms, so a session must be able to use more than maxChannels channel names over its lifetime. When
+// an idle channel is closed and later used again, its messages still arrive in order.
 func TestIdleChannelsAreClosed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

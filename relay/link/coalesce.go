@@ -3,17 +3,17 @@ package link
 import "time"
 
 // At high audio packet rates a datagram fills up within a millisecond, and waking the bundler for each packet costs
-// more than sending the packet. The bundler then sends in batches. A batch is sent when a goroutine that queues a
-// packet finds that the oldest one has waited for coalesceDelay, or after maxCoalesceDelay if no more packets are
-// queued. Below coalesceStartRate packets per second, packets are not delayed.
+// more than sending the packet. The bundler therefore sends in batches. A batch is sent when a new packet is queued and
+// the oldest one has waited for coalesceDelay, or after maxCoalesceDelay if no more packets are queued. Below
+// coalesceStartRate packets per second, packets are not delayed.
 //
-// With 40,000 packets per second arriving in bursts, the two nodes used 1.60 times the CPU time of a plain QUIC
-// connection with one packet per datagram without batching, and 1.0 to 1.25 times with it. A packet is delayed by at
-// most a tenth of the 20 ms of audio it contains.
+// Measured with 40,000 packets per second arriving in bursts, against a plain QUIC connection with one packet per
+// datagram: the two nodes used 1.60 times as much CPU time without batching, and 1.0 to 1.25 times as much with it. A
+// packet is delayed by at most a tenth of the 20 ms of audio it contains.
 const (
 	// coalesceStartRate, in packets per second, corresponds to about thirty rooms with three speakers each.
 	coalesceStartRate, coalesceStopRate = 4000.0, 3000.0
-	// coalesceDelay is slightly less than 1 ms, the tick at which many sources send.
+	// coalesceDelay is slightly less than 1 ms, the interval at which many sources send.
 	coalesceDelay = int64(900 * time.Microsecond)
 	// maxCoalesceDelay is longer than coalesceDelay, so that the timer rarely has to wake the bundler.
 	maxCoalesceDelay = int64(1900 * time.Microsecond)

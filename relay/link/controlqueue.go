@@ -18,7 +18,7 @@ type controlQueue struct {
 
 	mu      sync.Mutex // guards the fields below
 	streams map[controlKey]controlSlots
-	order   fifo.Queue[controlKey] // the keys of streams, oldest first
+	order   fifo.Queue[controlKey] // keys of the streams map, oldest first
 }
 
 // controlKey identifies a stream. Each direction has its own handles.
@@ -30,7 +30,8 @@ type controlKey struct {
 // controlSlots holds one stream's unwritten messages, in the order in which they are written.
 type controlSlots [numSlots]*linkpb.Control
 
-// Slots of an incoming stream. Closed comes first, because any other message is for a later stream with the same handle.
+// Slots of an incoming stream. Closed is written first, because any message queued with it belongs to a later stream
+// that reuses the handle.
 const (
 	slotClosed   = 0
 	slotDemand   = slotClosed + 1
@@ -123,7 +124,7 @@ func slotOf(c *linkpb.Control) (key controlKey, slot int, ok bool) {
 	return key, slot + int(layer), layer < relay.MaxSpatial
 }
 
-// put stores a message in its slot, keeping the parts of the previous message that the new one does not repeat.
+// put stores a message in its slot, merging in any parts of the previous message that the new one does not replace.
 func (s *controlSlots) put(slot int, c *linkpb.Control) {
 	old := s[slot]
 	switch b := c.Body.(type) {

@@ -23,8 +23,8 @@ var cpuLoads = []cpuLoad{
 	{"both constantly", true, true, 50 * ms, 300 * ms, 5 * ms},
 }
 
-// raceCPULoad is the only case that runs under the race detector. It exercises the same races as the others, which
-// would each take half a minute.
+// raceCPULoad is the only case that runs under the race detector. The other cases exercise the same races and would
+// each take half a minute.
 const raceCPULoad = "both occasionally"
 
 func (c cpuLoad) start(p *pair) {
@@ -74,8 +74,8 @@ func TestCPUOverloadIsNotCongestion(t *testing.T) {
 	}
 }
 
-// A bottleneck is detected even under CPU overload: its queue stays short, and no audio is lost. If reports are always
-// delayed, the reaction is delayed by the same amount.
+// A bottleneck is detected even under CPU overload: its queue stays short, and no audio is lost. If every report is
+// delayed, the link reacts later by the same amount.
 func TestBottleneckDetectedUnderCPUOverload(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

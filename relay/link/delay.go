@@ -49,7 +49,7 @@ func (d *delay) measureWithMedia(bytes int, now int64) {
 
 // handle processes a measurement from the peer. at is the kernel's receive timestamp.
 func (d *delay) handle(sent, ours, at, now int64) {
-	// A measurement that sat unread for a long time reveals CPU overload earlier than a late probe reply would.
+	// A measurement that waited a long time to be read reveals CPU overload sooner than a late probe reply would.
 	if slow := now - at + d.rtt.Load(); now-at > cpuBusyThreshold && slow > d.s.liveness.slowestResponse.Load() {
 		d.s.liveness.noteSlowestResponse(slow)
 	}

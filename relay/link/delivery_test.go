@@ -248,7 +248,7 @@ func TestDeliveryUnderLoss(t *testing.T) {
 		within         float64 // fraction of packets that must arrive on time; 0 disables the check
 		video, audio   float64
 		audioP95Within time.Duration
-		runs           int // the median run must pass, because loss is random
+		runs           int // number of runs; loss is random, so the median run is checked
 	}{
 		{name: "none", within: 1, video: 1, audio: 1, audioP95Within: 55 * ms, runs: 1},
 		{name: "1 %", loss: .01, within: .999, video: .9995, audio: .9995, audioP95Within: 80 * ms, runs: 1},
@@ -256,7 +256,7 @@ func TestDeliveryUnderLoss(t *testing.T) {
 		{name: "20 %", loss: .20, audio: .98, audioP95Within: 300 * ms, runs: 3},
 	} {
 		if raceEnabled && c.loss != .05 {
-			continue // one case exercises all the races, and each takes a minute
+			continue // each case takes a minute under the race detector, and one covers all races
 		}
 		var p95 []time.Duration
 		var x *experiment

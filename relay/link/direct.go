@@ -123,7 +123,7 @@ func (d *direct) setAddress(addr net.Addr) bool {
 // supportsDirect reports whether this node accepts direct datagrams.
 func (e *Endpoint) supportsDirect() bool { return !e.cfg.QUICOnly }
 
-// sealer returns a sealer with room for capacity datagrams.
+// sealer returns a sealer that can hold up to capacity datagrams.
 func (d *direct) sealer(state *tls.ConnectionState, capacity int) sealer {
 	return sealer{
 		d: d, keys: directKeys{tls: state, dialer: d.s.dialer},
@@ -184,7 +184,7 @@ func canJoinDirect(before *udp.Message, size int, to netip.AddrPort) bool {
 	return size <= before.Size && before.To == to && len(before.B)%before.Size == 0
 }
 
-// full reports whether there may be no room for another datagram.
+// full reports whether another datagram might not fit into the buffer.
 func (w *sealer) full() bool { return cap(w.b)-len(w.b) < wire.MaxDatagram+directOverhead }
 
 func (w *sealer) flush() {

@@ -198,7 +198,7 @@ func directPair(t testing.TB) (a, b *Session, sent *[][]byte) {
 	return a, b, sent
 }
 
-// Datagrams that were modified, replayed or meant for the other side are rejected.
+// Datagrams that were modified, replayed or encrypted for the opposite direction are rejected.
 func TestInvalidDatagramsAreRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, sent := directPair(t)
@@ -209,7 +209,7 @@ func TestInvalidDatagramsAreRejected(t *testing.T) {
 			*sent = (*sent)[1:]
 			changed := bytes.Clone(sealed)
 			changed[i%len(changed)] ^= 1 << (i % 8)
-			if i%len(changed) > 4 && in.open(changed) != nil { // type and session id only select the receiver
+			if i%len(changed) > 4 && in.open(changed) != nil { // skip the type and session ID, which only select the receiver
 				t.Fatalf("opened with byte %d changed", i%len(changed))
 			}
 			again := bytes.Clone(sealed)

@@ -21,8 +21,8 @@ const (
 	// If the full-size check is still unanswered fullTimeout after the first small check was answered, the path is
 	// assumed to carry only small direct datagrams.
 	fullTimeout = int64(500 * time.Millisecond)
-	// The path is assumed to have started dropping direct datagrams if more than blockedThreshold of them stay
-	// unacknowledged for blockedTimeout, with no arrivals reported, while QUIC still works.
+	// The path is assumed to have started dropping direct datagrams if QUIC still works, but more than blockedThreshold
+	// direct datagrams stay unacknowledged for blockedTimeout and the peer reports no arrivals.
 	blockedTimeout   = int64(3 * time.Second)
 	blockedThreshold = 50
 	// smallDirect is the largest payload for which a direct datagram is no larger than a minimum-size QUIC packet.
@@ -36,7 +36,7 @@ type directCheck struct {
 	// The fields below are accessed only by the maintain goroutine.
 	startedAt, nextAt, smallPassedAt int64
 	arrived, sent                    uint64 // datagram totals at the time of the latest report
-	unansweredSince                  int64  // since when more than blockedThreshold have been unacknowledged, or 0
+	unansweredSince                  int64  // when the unacknowledged count exceeded blockedThreshold, or 0
 }
 
 // checkDirect switches media to direct datagrams once the path is known to carry them, limiting their size if the path
@@ -104,7 +104,7 @@ func (d *direct) stop(now int64) {
 func (s *Session) isDirect() bool { return s.direct != nil && s.direct.inUse.Load() }
 
 // send sends a feedback datagram, bypassing the media queue. A peer that receives no reports falls back to QUIC for its
-// media. Feedback then uses QUIC too, because the path may be dropping direct datagrams in this direction.
+// media. In that case feedback is sent over QUIC too, because the path to the peer may be dropping direct datagrams.
 func (s *Session) send(b []byte) {
 	if s.isDirect() && !s.mediaInQUIC.Load() {
 		s.direct.send(b)

@@ -90,8 +90,8 @@ func (e *Endpoint) unregisterDirect(s *Session) {
 	}
 }
 
-// push queues a datagram for the session. If maxUnprocessed datagrams are already queued, it is dropped, and the next
-// report notifies the peer of the loss.
+// push queues a datagram for the session. If maxUnprocessed datagrams are already queued, the new one is dropped, and
+// the next report notifies the peer of the loss.
 func (in *directReceiver) push(b []byte, at int64) {
 	in.mu.Lock()
 	n := len(in.waiting.list)

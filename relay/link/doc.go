@@ -62,7 +62,7 @@ const (
 	maxHandshakes      = 256 // accepted connections that have not sent a hello yet
 	channelBytes       = 8 << 20
 	channelsBytes      = 64 << 20 // total across all channels of a session
-	channelQueue       = 4096     // messages
+	channelQueue       = 4096     // messages per channel
 	handshakeTimeout   = 5 * time.Second
 )
 

@@ -111,7 +111,7 @@ func Listen(cfg Config) (*Endpoint, error) {
 // Sessions from peers with a valid certificate are accepted even if Peer was never called for them.
 func (e *Endpoint) Peer(name, addr string) {
 	if name >= "" && name <= e.cfg.Self {
-		return // the peer dials, or it is this node
+		return // the peer is the one that dials, or name is this node's own
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()

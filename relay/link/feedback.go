@@ -24,9 +24,9 @@ type repairRequests struct {
 }
 
 const (
-	// Every repair request is repeated after repeatRequestDelay, because losing it would cost another round trip, which
-	// is too late for most video frames. The delay keeps one burst of loss from hitting both copies. Under high loss a
-	// third copy follows after thirdRequestDelay, soon enough for the peer to treat it as a duplicate (see
+	// Every repair request is repeated after repeatRequestDelay, because a lost request would cost another round trip,
+	// which is too long for most video frames. The delay keeps one burst of loss from hitting both copies. Under high
+	// loss a third copy follows after thirdRequestDelay, soon enough for the peer to treat it as a duplicate (see
 	// minRepairInterval in package repair). At most maxRepeatedRequests copies are pending.
 	repeatRequestDelay  = int64(5 * time.Millisecond)
 	thirdRequestDelay   = int64(8 * time.Millisecond)
@@ -39,7 +39,7 @@ type repeatedRequest struct {
 	b  []byte // allocated by newDatagram
 }
 
-// noteGap schedules the stream for requestDue and wakes maintain.
+// noteGap marks the stream as having a gap for requestDue to handle, and wakes the maintain goroutine.
 func (r *repairRequests) noteGap(u *Upstream) {
 	if r.markGap(u) {
 		r.s.wake()
@@ -141,7 +141,7 @@ func (r *repairRequests) requestDue(now int64) (next int64) {
 					}
 				}))
 			}
-			u.forwardNACKs(uint8(enc), in.Chain) // the chain may just have given up on some of them
+			u.forwardNACKs(uint8(enc), in.Chain) // the repair chain may just have given up on a NACKed packet
 			in.Unlock()
 		}
 		if soonest < relay.Never {

@@ -36,13 +36,13 @@ const (
 	// already queued inside QUIC.
 	backlogBytes = 2 * path.FullPacket
 	backlogTime  = .005
-	// framesPollInterval is how often a blocked bundler checks whether QUIC has room.
+	// framesPollInterval is how often a blocked bundler checks whether QUIC can accept more data.
 	framesPollInterval = int64(1e6)
 )
 
 var datagrams = sync.Pool{New: func() any { return new([wire.MaxDatagram]byte) }}
 
-// newDatagram returns an empty pooled buffer with room for one datagram.
+// newDatagram returns an empty pooled buffer that is large enough for one datagram.
 func newDatagram() []byte { return datagrams.Get().(*[wire.MaxDatagram]byte)[:0] }
 
 func freeDatagram(b []byte) { datagrams.Put((*[wire.MaxDatagram]byte)(b[:wire.MaxDatagram])) }
@@ -111,7 +111,7 @@ type backlog struct {
 	waiting int64
 }
 
-// backlogWindow limits how long datagrams that QUIC dropped are counted as queued.
+// backlogWindow limits how long a datagram that QUIC has dropped is still counted as queued.
 const backlogWindow = int64(10e9)
 
 // poll updates the estimate from the total bytes that QUIC has accepted and sent on the connection.

@@ -90,7 +90,7 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 		})
 	}
 	if hello.Kind == linkpb.Hello_KIND_LANE {
-		// Refusing before the welcome is sent makes the peer back off before it retries.
+		// Refuse the connection before sending the welcome, so that the peer backs off before it retries.
 		if s := e.Session(hello.Name); s == nil || s.id != hello.Session {
 			e.refuse(conn, refusedSession)
 		} else if !s.media.accept(conn, func() error { return answer(false) }) {

@@ -10,9 +10,9 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// mediaConnection is the separate media connection that legacy peers require. When they cannot use direct datagrams,
-// nodes running the first two releases send media over additional QUIC connections, and send no video unless one is
-// open. A session with such a peer therefore keeps one of these connections. This node only reads from it, and sends
+// mediaConnection is the separate media connection that legacy peers require. When nodes running the first two releases
+// cannot use direct datagrams, they send media over additional QUIC connections, and send no video unless one is open.
+// A session with such a peer therefore keeps one of these connections. This node only reads from it, and sends
 // everything on the session's main connection.
 type mediaConnection struct {
 	s       *Session
@@ -55,7 +55,7 @@ func (m *mediaConnection) keepOpen() {
 	}
 }
 
-// dial dials the media connection, if this node is the one that dials.
+// dial opens the media connection if this node is the dialing side of the session.
 func (m *mediaConnection) dial() {
 	if m.s.dialer && !m.dialing.Swap(true) {
 		m.s.wg.Go(m.keepOpen)

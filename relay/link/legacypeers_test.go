@@ -94,7 +94,7 @@ func TestLegacyPeerGetsMediaConnection(t *testing.T) {
 	})
 }
 
-// Older nodes have a list of nodes in place of the sender field of a track request. They send and expect exactly these
+// On older nodes, the sender field of a track request is a list of nodes. Those nodes send and expect exactly these
 // bytes, and refuse a request whose list is empty.
 func TestTrackRequestIsBackwardCompatible(t *testing.T) {
 	b, err := proto.Marshal(TrackRef{Room: "r", ID: "TR_v"}.message("paris"))

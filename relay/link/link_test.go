@@ -301,7 +301,7 @@ func TestUntrustedPeersAreRefused(t *testing.T) {
 			startNode(t, n, other.issue(t, "a"), "a", "10.0.0.3"),
 			startNode(t, n, trusting("a", other.issue(t, "a")), "a", "10.0.0.4"),
 			startNode(t, n, &testIdentity{ca: ca}, "a", "10.0.0.5"),
-			startNode(t, n, ca.issue(t, "aa"), "a", "10.0.0.6"), // another node's name
+			startNode(t, n, ca.issue(t, "aa"), "a", "10.0.0.6"), // certificate for another node's name
 		}
 		for _, s := range strangers {
 			s.Peer("b", "10.0.0.2:7883")

@@ -12,7 +12,7 @@ import (
 type liveness struct {
 	s *Session
 
-	lastReceived atomic.Int64 // relay.Now when the last packet arrived
+	lastReceived atomic.Int64 // arrival time of the last packet, on the relay.Now clock
 	// outage is the duration of the outage that has just ended, in nanoseconds. recoverFromOutage resets it to 0.
 	outage atomic.Int64
 	// smoothedResponse is the smoothed probe response time in nanoseconds: the network RTT plus the processing time on
@@ -36,7 +36,7 @@ type liveness struct {
 const (
 	// A suspected peer must reply within suspectTrips round trips plus suspectSlack.
 	suspectTrips = 1.5
-	// suspectSlack leaves time for two more probes and their answers.
+	// suspectSlack leaves time for two more probes and their replies.
 	suspectSlack = 100 * time.Millisecond
 	// Silence longer than outageThreshold indicates a network outage rather than random loss.
 	outageThreshold = int64(500 * time.Millisecond)
@@ -137,8 +137,8 @@ func (l *liveness) noteSlowestResponse(slowest int64) {
 	l.s.queue.allowLate.Store(path != 0 && slowest-path > cpuBusyThreshold && l.s.sent.RateCap() == 0)
 }
 
-// ignorePause subtracts the time for which this process was suspended from the peer's silence, because packets that
-// arrived during that time have not been read yet.
+// ignorePause excludes the time during which this process was suspended from the peer's silent period, because packets
+// that arrived during that time have not been read yet.
 func (l *liveness) ignorePause(late, now int64) {
 	if heard := l.lastReceived.Load(); heard < now {
 		l.lastReceived.CompareAndSwap(heard, min(heard+late, now))

@@ -38,8 +38,8 @@ func (u *Upstream) Resend(spatial uint8, seqs []uint16) {
 	u.s.repairs.noteGap(u)
 }
 
-// forwardNACKs sends an encoding's pending NACKs to the peer. NACKs for packets that the chain is still trying to
-// repair stay pending, and NACKs for packets that have since arrived are discarded.
+// forwardNACKs sends an encoding's pending NACKs to the peer. NACKs for packets that the repair chain is still trying
+// to recover stay pending, and NACKs for packets that have since arrived are discarded.
 func (u *Upstream) forwardNACKs(encoding uint8, c *repair.Chain) {
 	w := &u.pendingNACKs
 	w.Lock()

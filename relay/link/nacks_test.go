@@ -93,7 +93,7 @@ func TestNACKsAreForwardedWithoutAnotherGap(t *testing.T) {
 	})
 }
 
-// The request counter counts packets, like the repair counter, even though a burst of losses produces a single request.
+// Requests are counted in packets, as repairs are, even though a burst of losses produces a single request message.
 func TestRequestsCountPackets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 5 * ms})

@@ -50,15 +50,15 @@ func TestRecoveryFromShortOutage(t *testing.T) {
 	})
 }
 
-// After an outage a QUIC packet may arrive before the first datagram, or maintain may run
-// between the two. The end of the outage must be noticed in any case.
+// After an outage, a QUIC packet may arrive before the first datagram, and the maintain goroutine may run between the
+// two. The end of the outage must be detected in every case.
 func TestOutageEndsWithAnyPacket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 50 * ms})
 		defer p.stop()
 		sa, _ := p.sessions(t)
 		sa.end(ErrClosed)
-		<-sa.ended // maintain no longer runs
+		<-sa.ended // wait until the maintain goroutine has exited
 		now := relay.Now()
 		sa.liveness.lastReceived.Store(now - int64(time.Second))
 		sa.liveness.quicCheckedAt, sa.liveness.quicReceived = now-int64(quietProbeInterval), 0
@@ -105,7 +105,7 @@ func TestSuspectedPeer(t *testing.T) {
 // dropped datagrams only temporarily.
 func TestBacklog(t *testing.T) {
 	var b backlog
-	now, handed, sent := int64(0), int64(0), int64(4000) // the handshake
+	now, handed, sent := int64(0), int64(0), int64(4000) // the handshake has already sent 4000 bytes
 	const every = int64(5 * ms)
 	step := func(give, send int64) int64 {
 		now += every
@@ -126,7 +126,7 @@ func TestBacklog(t *testing.T) {
 	if got := step(0, 12100); got > 0 {
 		t.Errorf("%d bytes wait once all are sent", got)
 	}
-	step(5000, 0) // dropped
+	step(5000, 0) // QUIC accepts these bytes but drops them
 	if step(0, 0) < 4900 {
 		t.Error("dropped bytes are not counted as backlog at first")
 	}

@@ -186,8 +186,8 @@ func (o *outStream) requeue(e entry) {
 	o.s.queue.push(e)
 }
 
-// omittedBefore returns how many packets immediately before p were deliberately skipped. Audio tracks count their
-// skipped silent packets themselves; none are skipped if the peer has requested silent packets too.
+// omittedBefore returns how many packets immediately before p were deliberately skipped. For audio, the track itself
+// counts the silent packets that it skipped. No audio is skipped if the peer has also requested silent packets.
 func (o *outStream) omittedBefore(p *relay.Packet) uint16 {
 	if o.track.Kind() == relay.Audio && relay.LayerSet(o.layers.Load()).Has(0, audio.Silent) {
 		return 0

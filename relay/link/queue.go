@@ -71,9 +71,9 @@ type queue struct {
 	mu         sync.Mutex // guards the fields below and the pending packets of every stream
 	audio      packetQueue
 	repair     packetQueue
-	repeated   packetQueue // repairs that are to be sent again, see repeatRepair
+	repeated   packetQueue // repairs to be sent a second time; see repeatRepair
 	rooms      map[string]*roomQueue
-	active     []*roomQueue // rooms with pending video; turn indexes the next one
+	active     []*roomQueue // rooms with pending video; turn is the index of the next one to send
 	turn       int
 	videoCount int          // packets pending in all rooms
 	replaying  atomic.Int64 // number of streams whose queue starts with a replay
@@ -89,7 +89,7 @@ type queue struct {
 type roomQueue struct {
 	name    string
 	streams int          // number of the room's streams in this session
-	active  []*outStream // streams with pending video; turn indexes the next one
+	active  []*outStream // streams with pending video; turn is the index of the next one to send
 	turn    int
 	deficit int
 }
@@ -243,8 +243,8 @@ func (q *queue) popAudio() (entry, bool) {
 	return q.audio.Pop(), true
 }
 
-// pop removes and returns the next repair or video packet. Packets that have waited too long
-// are passed to late instead.
+// pop removes and returns the next repair or video packet. Packets that have waited too long are passed to the late
+// callback instead.
 func (q *queue) pop(now int64, late func(entry)) (entry, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -18,8 +18,8 @@ const (
 	maxRepeatedRepairs = 512
 )
 
-// repeatsRepairs reports whether repairs are sent twice. There is rarely time for a second
-// request, but on a congested path the copies would add to the congestion.
+// repeatsRepairs reports whether repairs are sent twice. Sending twice helps because there is rarely time to request a
+// lost repair again, but on a congested path the copies would add to the congestion.
 func repeatsRepairs(kind relay.Kind, loss, rateCap float64) bool {
 	if kind == relay.Audio {
 		return loss > copyAboveLoss

@@ -55,7 +55,7 @@ func (o *outStream) setLayers(layers relay.LayerSet) {
 	}
 	observed := relay.NoLayers
 	if layers != relay.NoLayers {
-		observed = relay.AllLayers // gaps in the sequence numbers then show which packets were omitted
+		observed = relay.AllLayers // observe every layer, so that omitted packets can be identified by sequence number
 	}
 	tap.Observe(observed)
 	old, now := relay.LayerSet(o.layers.Load()), relay.Now()

@@ -129,7 +129,7 @@ func (t *outgoingStreams) openAll(room string) {
 			w := op.waiting
 			op.waiting = trackRequests{}
 			if more = o != nil && w != op.waiting; !more {
-				delete(t.opening, op.handle) // the control reader handles further requests itself
+				delete(t.opening, op.handle) // from now on, the control reader handles requests directly
 			}
 			t.mu.Unlock()
 			if more {
@@ -199,8 +199,8 @@ func (t *outgoingStreams) remove(o *outStream) {
 }
 
 // Revoke ends all streams that send a track to the peer, as if the track had ended, which makes the peer look for
-// another route. A node calls it after switching to a different source node for the track, when continuing to serve the
-// peer could create a loop.
+// another route. A node calls it after switching to a different source node for the track, if continuing to serve the
+// peer could create a routing loop.
 func (s *Session) Revoke(id relay.TrackID) {
 	for _, o := range s.outgoing.all() {
 		if o.ref.ID == id {

@@ -51,7 +51,7 @@ type Session struct {
 		sync.Mutex // guards the Joiner
 		wire.Joiner
 	}
-	wakeup   chan struct{} // makes maintain run before its timer fires
+	wakeup   chan struct{} // wakes the maintain goroutine before its timer fires
 	counters counters
 	budget   budget
 
@@ -157,8 +157,8 @@ func (s *Session) fail(err error) {
 	}
 }
 
-// maintain detects silence, sends probes and feedback, and adapts the rate and the layers that
-// are sent, until the session ends.
+// maintain runs until the session ends. It detects a silent peer, sends probes and feedback, and adapts the send rate
+// and the set of layers that are sent.
 func (s *Session) maintain() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -166,7 +166,7 @@ func (s *Session) maintain() {
 		id        uint32
 		nextProbe = relay.Now()
 		lastProbe int64
-		probedFor int64 // the suspectedSince for which a probe was sent
+		probedFor int64 // the value of suspectedSince when the suspected peer was last probed
 		due       = nextProbe
 	)
 	for {
@@ -229,14 +229,14 @@ func (s *Session) maintain() {
 // probesPerStats is the number of probe intervals between stream statistics reports, which amounts to two seconds.
 const probesPerStats = 10
 
-// pauseThreshold is the timer delay above which the process is assumed to have been suspended. Go timers are more
-// punctual than this on an idle machine.
+// pauseThreshold is how late a timer must fire for the process to be assumed to have been suspended. On an idle
+// machine, Go timers are more accurate than this.
 const pauseThreshold = int64(20 * time.Millisecond)
 
 // cpuBusyThreshold is the extra response time that indicates CPU overload.
 const cpuBusyThreshold = int64(50 * time.Millisecond)
 
-// wake makes maintain run soon.
+// wake wakes the maintain goroutine.
 func (s *Session) wake() {
 	select {
 	case s.wakeup <- struct{}{}:

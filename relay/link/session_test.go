@@ -129,7 +129,7 @@ func TestEncryptedPayloadsArriveUnchanged(t *testing.T) {
 							pk.Payload[i] = byte(rng.Uint32())
 						}
 						if seq%50 == 0 {
-							clear(pk.Payload) // looks like padding
+							clear(pk.Payload) // an all-zero payload could be mistaken for padding
 						}
 						want[seq] = slices.Clone(pk.Payload)
 						origin.Push(pk)

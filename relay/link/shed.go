@@ -16,7 +16,7 @@ type shedding struct {
 
 	reducedSize bool         // datagrams are smaller than wire.MaxDatagram
 	longestWait atomic.Int64 // longest queueing time since tune last ran, in nanoseconds
-	heldByQUIC  atomic.Int64 // nanoseconds since tune last ran during which only a full QUIC queue blocked packets
+	heldByQUIC  atomic.Int64 // nanoseconds that packets were blocked only by a full QUIC queue, since tune last ran
 
 	// The fields below are accessed only by the maintain goroutine.
 	shedder      path.Shedder
@@ -31,7 +31,7 @@ const (
 	// A queueing time above overloadWait signals overload before the queue starts dropping packets.
 	overloadWait = int64(100 * time.Millisecond)
 	// The lower threshold earlyOverloadWait applies if the layers being sent need overloadFactor times the path's known
-	// capacity, because the queue can then only grow.
+	// capacity, because in that case the queue will keep growing.
 	earlyOverloadWait = int64(20 * time.Millisecond)
 	overloadFactor    = 1.1
 )
@@ -66,7 +66,7 @@ func (d *shedding) tune(now int64) {
 	}
 	overloaded = overloaded && !d.s.liveness.outagePossible(now) && !d.s.trial.Running()
 	if !overloaded && d.s.sent.RateCap() == 0 {
-		capacity = 0 // the capacity is unknown and was not reached
+		capacity = 0 // unknown, because the link has not reached the path's capacity
 	}
 	growing := !d.s.isDirect() && d.windowGrows(now) && d.s.sent.RateCap() == 0
 	changed := d.shedder.Decide(now, overloaded, growing, capacity, d.layerLoads)
@@ -93,9 +93,11 @@ func (d *shedding) windowGrows(now int64) bool {
 }
 
 const (
-	// windowGrowth exceeds the factor by which a congestion window grows in the two round trips after a loss.
+	// windowGrowth is the factor by which the congestion window must increase to count as growing. It is larger than
+	// the growth in the two round trips after a loss.
 	windowGrowth = 1.1
-	// minHeldByQUIC is longer than a single burst can block the sender during the 200 ms between two decisions.
+	// minHeldByQUIC is how long QUIC must block the sender, within the 200 ms between two shedding decisions, to count
+	// as overload. A single burst cannot block the sender for this long.
 	minHeldByQUIC = int64(50 * time.Millisecond)
 )
 

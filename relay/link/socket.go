@@ -32,7 +32,7 @@ type socket struct {
 // sender is a remote address from which packets have been received.
 type sender struct {
 	addr *net.UDPAddr // cached to avoid an allocation per packet
-	to   netip.Addr   // local address that it sends to; replies must come from this address
+	to   netip.Addr   // local address that the sender sends to; replies must come from this address
 }
 
 // maxSenders limits the size of the address cache, because source addresses can be spoofed.

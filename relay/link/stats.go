@@ -41,12 +41,12 @@ type Stats struct {
 	Cap   float64
 	// Doubled counts redundant copies of audio packets, sent to compensate for loss.
 	Doubled uint64
-	// Demand is the rate of the layers that the peer wants, shed ones included, in bytes per
-	// second over the last 200 ms.
+	// Demand is the combined rate of the layers that the peer has requested, including shed layers, in bytes per second
+	// over the last 200 ms.
 	Demand float64
-	// Asked counts packets that this node requested a repair for, once per request. RepairsLate counts repairs that
-	// arrived after this node had given up on them. Answered counts packets retransmitted at the peer's request, and
-	// RepairMisses counts requested packets that were no longer in the ring buffer.
+	// Asked counts the packets for which this node requested a repair, once per request. RepairsLate counts repairs
+	// that arrived after this node had given up on them. Answered counts packets retransmitted at the peer's request,
+	// and RepairMisses counts requested packets that were no longer in the ring buffer.
 	Asked, RepairsLate, Answered, RepairMisses uint64
 	// Excess counts packets that the peer requested beyond its budget.
 	Excess uint64
