@@ -20,8 +20,8 @@ const (
 	suspicionMult  = 3
 	suspicionMax   = 2
 	gossipInterval = 100 * time.Millisecond
-	// With fewer than ten nodes, memberlist's default of 4 retransmits a message so few times that a node may miss it
-	// until the next full sync.
+	// With fewer than ten nodes, memberlist's default multiplier of 4 yields so few retransmissions that a node may
+	// miss a message until the next full sync.
 	retransmitMult = 12
 	syncInterval   = 15 * time.Second
 	streamTimeout  = 5 * time.Second

@@ -83,7 +83,7 @@ func TestClusterRejoinsAfterNetworkSplit(t *testing.T) {
 					return c.sees(0, 0, 1) && c.sees(1, 0, 1) && c.sees(2, 2, 3) && c.sees(3, 2, 3)
 				})
 				t.Logf("split seen after %v", took)
-				time.Sleep(10 * time.Minute) // much longer than memberlist's own retries last
+				time.Sleep(10 * time.Minute) // long after memberlist has stopped retrying
 				for _, a := range []int{0, 1} {
 					for _, b := range []int{2, 3} {
 						c.net.Heal(hostName(a), hostName(b))
@@ -115,7 +115,7 @@ func TestNodesMeetOverRealSockets(t *testing.T) {
 	}
 	select {
 	case <-both:
-	case <-time.After(2 * time.Minute): // real time
+	case <-time.After(2 * time.Minute): // wall-clock time, not virtual time
 		t.Error("not found")
 	}
 	var wg sync.WaitGroup

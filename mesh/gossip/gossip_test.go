@@ -131,7 +131,7 @@ func TestMetaAndLoadReachOtherNodes(t *testing.T) {
 			t.Error("the load changed the metadata")
 		}
 
-		// A new node's first full sync gives it the loads that are no longer being broadcast.
+		// A new node learns the loads that are no longer being broadcast from its first full sync.
 		time.Sleep(30 * time.Second)
 		c.start(1)
 		c.until("old load at a new node", 2*time.Second, func() bool {
@@ -221,8 +221,8 @@ func TestRoundTripTimesAreMeasuredAndEstimated(t *testing.T) {
 	})
 }
 
-// Probes time out before a response arrives from the other side of the world. Those RTTs are measured by the inter-node
-// links instead, and each node broadcasts its coordinate with its load.
+// On very long paths, probes time out before the response arrives. Those RTTs are measured by the inter-node links
+// instead, and each node broadcasts its coordinate with its load.
 func TestLongRTTsReachAllNodes(t *testing.T) {
 	bubble(t, 0, func(t *testing.T, c *cluster) {
 		c.start(3)

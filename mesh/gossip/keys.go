@@ -47,8 +47,8 @@ func (g *Gossip) SetKeys(keys [][]byte) error {
 // replaceKeys makes keys the contents of the ring, with the first as its primary key.
 //
 // memberlist 0.6.0 decrypts with the slice that GetKeys returns, without holding a lock, and RemoveKey shifts the later
-// keys within that slice. Only the last key can therefore be removed safely. A wanted key that follows an obsolete one
-// is removed too and added again, which can cost a packet that arrives in between.
+// keys within that slice. Only the last key can therefore be removed safely. A key that is still needed but follows
+// an obsolete one is removed and added again, so a packet that arrives in between may be lost.
 func replaceKeys(ring *memberlist.Keyring, keys [][]byte) error {
 	if err := ring.AddKey(keys[0]); err != nil {
 		return err

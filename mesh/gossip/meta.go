@@ -17,11 +17,11 @@ import (
 
 // Limits on the data that a node may advertise.
 const (
-	maxMeta  = memberlist.MetaMaxSize // bytes, encoded
+	maxMeta  = memberlist.MetaMaxSize // encoded size in bytes
 	maxName  = 63
 	maxLabel = 63  // region, incarnation and version
 	maxAddr  = 200 // host:port, or the signalling URL
-	maxLoad  = 256 // bytes, encoded
+	maxLoad  = 256 // encoded size in bytes
 	// Metadata is padded with 0 to maxPad-1 bytes, depending on the node's name, so that different nodes' records have
 	// different lengths. memberlist 0.6 sorts pending broadcasts by (times sent, length, id) and restarts the ids
 	// whenever its queue is empty. If two broadcasts have the same length and id, one replaces the other, which is then
@@ -67,7 +67,8 @@ func encodeMeta(n view.Node) ([]byte, error) {
 	return b, nil
 }
 
-// pad returns padding whose length differs between names that differ only in their last letter.
+// pad returns padding whose length depends on the name. Names that differ only in their last letter get different
+// lengths.
 func pad(name string) []byte {
 	h := fnv.New32a()
 	h.Write([]byte(name))
@@ -194,8 +195,8 @@ func loadFromMessage(l *meshpb.NodeLoad) view.Load {
 	}
 }
 
-// clamp limits v to the range [0, top]. It maps NaN to top, so that a node with an unknown load attracts no
-// participants.
+// clamp limits v to the range [0, top]. It maps NaN to top, so that no participants are placed on a node with an
+// unknown load.
 func clamp(v, top float64) float64 {
 	if math.IsNaN(v) {
 		return top

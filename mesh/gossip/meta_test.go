@@ -87,7 +87,7 @@ func TestInvalidMetaIsRejected(t *testing.T) {
 	}
 }
 
-// memberlist can lose broadcasts of the same length, see maxPad.
+// memberlist can lose broadcasts that have the same length; see maxPad.
 func TestMetaLengthDiffersBetweenNodes(t *testing.T) {
 	seen := map[int]string{}
 	for i := range 10 {
@@ -112,7 +112,7 @@ func TestEveryLoadIsSentEquallyOften(t *testing.T) {
 	}
 	q.put("a", []byte("anew"))
 	for range 100 {
-		for _, m := range q.take(2, 14, 5) { // room for two messages per datagram
+		for _, m := range q.take(2, 14, 5) { // two messages fit in each datagram
 			sent[string(m)]++
 		}
 	}
@@ -122,7 +122,7 @@ func TestEveryLoadIsSentEquallyOften(t *testing.T) {
 	}
 }
 
-// A state from a later release must not attract participants.
+// No participants may be placed on a node that advertises an unknown state from a later release.
 func TestUnknownStateMeansDraining(t *testing.T) {
 	b, err := proto.Marshal(&meshpb.NodeFacts{State: 17})
 	if err != nil {

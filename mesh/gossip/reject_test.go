@@ -44,7 +44,7 @@ func TestNodesWithOtherKeysStayOut(t *testing.T) {
 	})
 }
 
-// A node that cannot find any peers logs within 3 s which setting is wrong.
+// Within 3 s, a node that cannot find any peers logs a message that names the misconfigured setting.
 func TestIsolatedNodeLogsReason(t *testing.T) {
 	bubble(t, 10*time.Millisecond, func(t *testing.T, c *cluster) {
 		c.start(1)

@@ -28,7 +28,7 @@ const (
 )
 
 // rejoinLoop joins the cluster at startup, and again after a network partition. memberlist never contacts nodes it has
-// declared dead, so the two sides would otherwise stay apart.
+// declared dead, so the partition would otherwise never heal.
 func (g *Gossip) rejoinLoop() {
 	first := true
 	var warned time.Time
@@ -120,8 +120,7 @@ func (g *Gossip) explain(addr string, err error) string {
 	return fmt.Sprintf("seed %s is not responding; check that this node can reach that port over TCP and UDP", addr)
 }
 
-// seeds returns the addresses of the seeds. It resolves their names each time, because they may
-// change.
+// seeds returns the addresses of the seeds. It resolves their names on every call, because the addresses may change.
 func (g *Gossip) seeds() []string {
 	var out []string
 	for _, s := range g.cfg.Seeds {

@@ -134,14 +134,14 @@ func (t *table) setGone(name, addr string, now time.Time) (left bool) {
 	return false
 }
 
-// hasRoomFor reports whether the table already contains the named node or has room for another.
+// hasRoomFor reports whether the table already contains the named node or has space for another node.
 func (t *table) hasRoomFor(name string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.members[name] != nil || len(t.members) < MaxNodes-1
 }
 
-// mergeLoad stores a load if it is newer than the stored one, and reports whether it was.
+// mergeLoad stores a load if it is newer than the stored one, and reports whether it did so.
 func (t *table) mergeLoad(l *meshpb.NodeLoad) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

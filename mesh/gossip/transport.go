@@ -20,7 +20,7 @@ const (
 	// maxStreams limits the number of incoming streams. Each is a full sync or a TCP fallback for an unanswered UDP
 	// probe, and lasts less than a second.
 	maxStreams = 64
-	// packetQueueSize limits the number of datagrams waiting to be read by memberlist. It has room for two from each of
+	// packetQueueSize limits the number of datagrams waiting to be read by memberlist. It allows for two from each of
 	// MaxNodes members.
 	packetQueueSize = 512
 )
