@@ -1,5 +1,6 @@
-// Package encoded generates real encoded audio and video with ffmpeg, plays it into relay tracks as a client would, and
-// measures its timing in recorded files. Tests that use it are skipped if ffmpeg is not installed.
+// Package encoded generates real encoded audio and video with ffmpeg, plays the media into relay tracks as a client
+// would, and measures the timing of the media in recorded files. Tests that use this package are skipped if ffmpeg is
+// not installed.
 package encoded
 
 import (
@@ -87,7 +88,8 @@ type Frame struct {
 	Data []byte
 }
 
-// Frames encodes an ffmpeg lavfi source. The arguments in more are appended to the codec's arguments.
+// Frames encodes an ffmpeg lavfi source. more holds extra ffmpeg arguments, which are appended to the codec's
+// arguments.
 func Frames(t testing.TB, mime, source string, more ...string) []Frame {
 	t.Helper()
 	Need(t)

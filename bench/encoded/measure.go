@@ -38,7 +38,7 @@ func Flashes(t testing.TB, path string) []time.Duration {
 func Tones(t testing.TB, path string) []time.Duration {
 	t.Helper()
 	out := decode(t, path, "-map", "0:a:0", "-af", "aresample=8000:async=1000:first_pts=0", "-ac", "1", "-f", "s16le", "-")
-	const window = 8 // samples, or 1 ms
+	const window = 8 // in samples; equal to 1 ms
 	return onsets(len(out)/2/window, time.Millisecond, func(i int) bool {
 		loud := 0
 		for s := i * window; s < (i+1)*window; s++ {
@@ -59,7 +59,7 @@ func decode(t testing.TB, path string, args ...string) []byte {
 	return out
 }
 
-// onsets returns the times at which on becomes true after being false for at least 250 ms.
+// onsets returns the times at which the predicate on becomes true after being false for at least 250 ms.
 func onsets(n int, step time.Duration, on func(int) bool) (out []time.Duration) {
 	const gap = 250 * time.Millisecond
 	last := -gap

@@ -1,7 +1,7 @@
-// Package fixedseed makes property tests use the same cases in every run. Test files that
-// import pgregory.net/rapid also import this package, for its side effect.
+// Package fixedseed makes property tests use the same cases in every run. Test files that import pgregory.net/rapid
+// also import this package, for its side effect.
 //
-// RAPID_SEED and -rapid.seed select another seed. With 0 each run has new cases.
+// Set RAPID_SEED or -rapid.seed to use a different seed. A seed of 0 generates new cases in every run.
 package fixedseed
 
 import (
@@ -14,8 +14,8 @@ import (
 func init() {
 	for _, f := range []struct{ name, env, value string }{
 		{"rapid.seed", "RAPID_SEED", "1"}, // any value except 0
-		// By default rapid writes a failing case to a file, which replays it only on this machine. The seed in the
-		// failure message reproduces it on any machine.
+		// By default rapid saves a failing case to a file, which can only reproduce the failure on this machine. The
+		// seed in the failure message reproduces it on any machine.
 		{"rapid.nofailfile", "RAPID_NOFAILFILE", "true"},
 	} {
 		if _, chosen := os.LookupEnv(f.env); chosen {
