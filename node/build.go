@@ -25,6 +25,7 @@ import (
 	"maille/node/telemetry/traces"
 	"maille/node/telemetry/traces/export"
 	"maille/node/turn"
+	"maille/node/webhook"
 	"maille/node/whip"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
@@ -40,7 +41,7 @@ func (b *builder) build() (*Node, error) {
 
 	auditLog := add(b, audit.New)
 
-	webhooks := add(b, b.oldWebhook)
+	webhooks := add(b, webhook.New)
 
 	b.keep(onClose(func() { b.leaving.Store(true) })) // after egress, whose last warnings matter
 

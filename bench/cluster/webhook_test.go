@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -188,6 +190,54 @@ func TestBackendLearnsThatRecordingsStart(t *testing.T) {
 		}
 		if len(status) != 8 {
 			t.Errorf("%d recordings", len(status))
+		}
+	})
+}
+
+// A node restarts while more than 8 MiB of events wait for a backend that is down. The backlog does not break the node's
+// links, and every event arrives once and in order when the backend is back.
+func TestWebhookBacklogSurvivesRestart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		const rooms, metadataSize = 90, 60_000 // with two events per room, 10 MiB
+		c := StartWith(t, 98, 20*time.Millisecond, func(cfg *config.Config) {
+			cfg.Webhook = config.Webhook{URLs: []string{webhooksURL}, Events: []string{"room_started", "room_finished"}}
+		}, "paris", "lyon", "brest")
+		api := c.backend("paris", &auth.Grants{RoomCreate: true})
+		for i := range rooms {
+			name := fmt.Sprint("room", i)
+			api.do("RoomService/CreateRoom", &livekit.CreateRoomRequest{Name: name, Metadata: strings.Repeat("m", metadataSize)}, new(livekit.Room))
+			api.do("RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: name}, new(livekit.DeleteRoomResponse))
+		}
+		time.Sleep(2 * time.Second)
+
+		leader, _ := c.Leader() // it has produced all events
+		c.Stop(c.Nodes[leader])
+		c.Restart(c.Nodes[leader])
+		c.ready(3)
+		for range 100 {
+			for name, up := range c.Metrics(leader) {
+				if strings.HasPrefix(name, "maille_link_up{") && up != 1 {
+					t.Fatalf("%s is %v after the restart", name, up)
+				}
+			}
+			time.Sleep(200 * time.Millisecond)
+		}
+
+		meet := c.startReceiver(t, func(*livekit.WebhookEvent) int { return http.StatusOK })
+		time.Sleep(80 * time.Second) // longer than the longest backoff
+		meet.mu.Lock()
+		defer meet.mu.Unlock()
+		got := make(map[string][]string)
+		for _, e := range meet.accepted {
+			got[e.Room.Name] = append(got[e.Room.Name], e.Event)
+		}
+		for i := range rooms {
+			if events := got[fmt.Sprint("room", i)]; !slices.Equal(events, []string{"room_started", "room_finished"}) {
+				t.Errorf("room%d: %q", i, events)
+			}
 		}
 	})
 }

@@ -1,8 +1,10 @@
 package webhook
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -11,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,7 +23,10 @@ import (
 
 	"maille/bench/sim"
 	"maille/node/auth"
-	"maille/node/shared"
+	"maille/node/cluster/clustertest"
+	"maille/node/config"
+	"maille/node/feature"
+	"maille/node/store/journal"
 	"maille/proto/livekit"
 )
 
@@ -30,115 +36,148 @@ const secret = "a-secret-of-at-least-32-characters"
 
 var keys = map[string]string{"APIa": secret, "APIb": "another-" + secret}
 
-// testCluster is a set of nodes that share records, plus the targets that they send to.
+// testCluster is a fake cluster of outboxes, plus a simulated network to their targets.
 type testCluster struct {
-	t   *testing.T
-	net *sim.Network
-	log *slog.Logger
-
-	mu          sync.Mutex // guards the fields below; the test goroutine, the only writer, reads nodes without it
-	nodes       map[string]*node
-	partitioned map[string]bool // partitioned nodes
+	*clustertest.Network
+	t     *testing.T
+	net   *sim.Network
+	nodes map[string]*node // including those that are stopped
 }
 
 type node struct {
-	*Sender
-	store *shared.Store
-	host  *sim.Host
-	path  string
+	*Service // nil while the node is stopped
+	host     *sim.Host
+	dir      string
+	urls     []string
 }
 
 // inCluster runs f in a synctest bubble.
 func inCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &testCluster{t: t, net: sim.New(1), nodes: make(map[string]*node), partitioned: make(map[string]bool), log: slog.New(slog.DiscardHandler)}
+		w := &testCluster{Network: clustertest.New(t), t: t, net: sim.New(1), nodes: make(map[string]*node)}
 		defer w.net.Close()
 		defer func() {
 			for name := range w.nodes {
-				w.stop(name)
+				w.crash(name)
 			}
 		}()
 		f(t, w)
 	})
 }
 
-// others returns the nodes that self can reach.
-func (w *testCluster) others(self string) (out []string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for name := range w.nodes {
-		if name != self && !w.partitioned[name] && !w.partitioned[self] {
-			out = append(out, name)
-		}
-	}
-	return out
-}
-
-// start starts or restarts a node. The node connects to the others after one second.
-func (w *testCluster) start(name string, urls ...string) *node {
+// launch starts or restarts a node.
+func (w *testCluster) launch(name string, urls ...string) *node {
 	w.t.Helper()
-	w.cut(name)
 	n := w.nodes[name]
 	if n == nil {
-		n = &node{path: filepath.Join(w.t.TempDir(), "shared.db"), host: w.net.Host(name, "", "10.0.0."+string(rune('1'+len(w.nodes))))}
+		n = &node{dir: w.t.TempDir(), host: w.net.Host(name, "", fmt.Sprint("10.0.0.", 1+len(w.nodes)))}
+		w.nodes[name] = n
 	}
-	var err error
-	n.store, err = shared.Open(shared.Config{
-		Self: name, Path: n.path, Now: time.Now, Log: w.log, Peers: func() []string { return w.others(name) },
-		Send: func(peer string, msg []byte) error {
-			if slices.Contains(w.others(name), peer) {
-				w.node(peer).store.Receive(name, msg)
-			}
-			return nil
-		},
+	member := w.Add(name)
+	s, err := New(feature.Deps{
+		Config: config.Config{DataDir: n.dir, Keys: keys, Webhook: config.Webhook{URLs: urls, Events: []string{"track_published"}}},
+		Log:    slog.New(slog.DiscardHandler), Net: n.host, Cluster: member.Cluster, Raft: member, Events: new(feature.Events),
+		Keys: &auth.Verifier{Keys: keys},
 	})
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	n.Sender = New(Config{
-		Node: name, URLs: urls, Events: []string{"track_published"}, Key: "APIa", Keys: &auth.Verifier{Keys: keys},
-		Shared: n.store, Nodes: func() []string { return w.others(name) }, Dial: n.host.DialContext, Now: time.Now,
-		Rand: func() float64 { return 0.5 }, Log: w.log,
-	})
-	w.mu.Lock()
-	w.nodes[name] = n
-	w.mu.Unlock()
-	time.Sleep(time.Second)
-	w.connect(name)
+	s.random = func() float64 { return 0.5 }
+	n.Service, n.urls = s, urls
+	member.Start()
+	s.Start()
 	return n
 }
 
-func (w *testCluster) node(name string) *node {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.nodes[name]
+// start is launch followed by the time that the node needs to settle.
+func (w *testCluster) start(name string, urls ...string) *node {
+	w.t.Helper()
+	n := w.launch(name, urls...)
+	time.Sleep(moveHold + 100*time.Millisecond)
+	return n
 }
 
-func (w *testCluster) cut(name string) {
-	w.mu.Lock()
-	w.partitioned[name] = true
-	w.mu.Unlock()
+// startRanked starts nodes, and returns their names in the order of the ranking for a room.
+func (w *testCluster) startRanked(room string, count int, urls ...string) (names []string) {
+	for i := range count {
+		names = append(names, fmt.Sprint("node", i))
+		w.launch(names[i], urls...)
+	}
+	time.Sleep(2 * moveHold)
+	slices.SortFunc(names, func(a, b string) int {
+		return cmp.Compare(score(hashName(room), hashName(b)), score(hashName(room), hashName(a)))
+	})
+	return names
 }
 
-func (w *testCluster) connect(name string) {
-	w.mu.Lock()
-	delete(w.partitioned, name)
-	w.mu.Unlock()
-	for _, peer := range w.others(name) {
-		w.nodes[peer].store.LinkUp(name)
-		w.nodes[name].store.LinkUp(peer)
+// stop shuts a node down cleanly.
+func (w *testCluster) stop(name string) {
+	if n := w.nodes[name]; n.Service != nil {
+		if err := n.Close(); err != nil {
+			w.t.Error(err)
+		}
+		n.Service = nil
+	}
+	w.Stop(name)
+}
+
+// crash stops a node immediately, without a message to the others.
+func (w *testCluster) crash(name string) {
+	if n := w.nodes[name]; n.Service != nil {
+		synctest.Wait()
+		n.update(func(time.Time) { n.state = closed })
+		w.Stop(name)
+		n.cancel()
+		close(n.closing)
+		n.intake.Wait()
+		n.wg.Wait()
+		n.client.CloseIdleConnections()
+		if err := n.journal.Close(); err != nil {
+			w.t.Error(err)
+		}
+		n.Service = nil
 	}
 }
 
-// stop stops a node without giving it a chance to notify the others.
-func (w *testCluster) stop(name string) {
-	w.cut(name)
-	if n := w.nodes[name]; n.Sender != nil {
-		n.Close()
-		if err := n.store.Close(); err != nil {
-			w.t.Error(err)
+// isolate cuts a node off from all other nodes, and rejoin undoes that.
+func (w *testCluster) isolate(name string) {
+	for other := range w.nodes {
+		w.Cut(name, other)
+	}
+}
+
+func (w *testCluster) rejoin(name string) {
+	for other := range w.nodes {
+		w.Heal(name, other)
+	}
+}
+
+// holders returns how many running nodes hold any event.
+func (w *testCluster) holders() (count int) {
+	for _, n := range w.nodes {
+		if n.Service != nil {
+			n.update(func(time.Time) { count += min(len(n.outbox.byKey), 1) })
 		}
-		n.Sender = nil
+	}
+	return count
+}
+
+// expectEmpty stops all nodes, and checks that nothing is left in their memory or on their disks.
+func (w *testCluster) expectEmpty() {
+	w.t.Helper()
+	for name, n := range w.nodes {
+		if n.Service != nil {
+			o := n.outbox
+			w.crash(name)
+			if len(o.byKey)+len(o.queues)+len(o.markers)+o.waiting+o.held.bytes > 0 {
+				w.t.Errorf("%s has %d events in %d queues and %d markers; %d wait", name, len(o.byKey), len(o.queues), len(o.markers), o.waiting)
+			}
+		}
+		records := 0
+		j, err := journal.Open(filepath.Join(n.dir, fileName), []string{fileFormat}, func(string, []byte) error { records++; return nil })
+		if err != nil || j.Close() != nil || records > 0 {
+			w.t.Errorf("%s has %d records: %v", name, records, err)
+		}
 	}
 }
 
@@ -177,6 +216,29 @@ func (w *testCluster) backend(name string, answer func(room, id string) int) *ba
 	s.Start()
 	w.t.Cleanup(s.Close)
 	return b
+}
+
+// downBackend returns a backend that responds with 502 until up is set.
+func (w *testCluster) downBackend() (b *backend, up *atomic.Bool) {
+	up = new(atomic.Bool)
+	return w.backend("meet", func(string, string) int {
+		if up.Load() {
+			return http.StatusOK
+		}
+		return http.StatusBadGateway
+	}), up
+}
+
+// expect checks that the backend has accepted the events EV_1 to EV_<count> of room standup, once each and in order.
+func (b *backend) expect(count int) {
+	b.t.Helper()
+	var want []string
+	for i := range count {
+		want = append(want, fmt.Sprint("standup EV_", i+1))
+	}
+	if got := b.events(); !slices.Equal(got, want) {
+		b.t.Errorf("the backend accepted %q, want EV_1 to EV_%d", got, count)
+	}
 }
 
 func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {

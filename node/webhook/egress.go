@@ -30,9 +30,6 @@ func webhooksOf(info *livekit.EgressInfo) []*livekit.WebhookConfig {
 	return nil
 }
 
-// Check validates the webhooks listed in a recording's request.
-func (s *Sender) Check(info *livekit.EgressInfo) error { return Check(info, s.cfg.Keys) }
-
 // Check validates the webhooks listed in a recording's request. keys are the API keys that may sign them.
 func Check(info *livekit.EgressInfo, keys *auth.Verifier) error {
 	webhooks := webhooksOf(info)
@@ -59,22 +56,22 @@ func wants(w *livekit.WebhookConfig, event string) bool {
 	return (len(f.GetIncludeEvents()) == 0 || slices.Contains(f.IncludeEvents, event)) && !slices.Contains(f.GetExcludeEvents(), event)
 }
 
-// targets returns one record for each target of an event. The event fields are left empty.
-func (s *Sender) targets(e *livekit.WebhookEvent) (out []record) {
-	configured := slices.Contains(s.cfg.Events, e.Event)
+// targets returns one Event for each target of e, with only the fields set that describe the target.
+func (s *Service) targets(e *livekit.WebhookEvent) (out []*Event) {
+	configured := slices.Contains(s.names, e.Event)
 	if configured {
 		for id := range s.urls {
-			out = append(out, record{Target: id})
+			out = append(out, &Event{Target: id})
 		}
 	}
 	for _, w := range webhooksOf(e.EgressInfo) {
-		key := cmp.Or(w.SigningKey, s.cfg.Key)
-		if configured && key == s.cfg.Key && s.urls[targetID(w.Url)] != "" || !wants(w, e.Event) {
+		key := cmp.Or(w.SigningKey, s.signingKey)
+		if configured && key == s.signingKey && s.urls[targetID(w.Url)] != "" || !wants(w, e.Event) {
 			continue // already a configured target, or filtered out
 		}
-		r := record{Target: targetID(key + " " + w.Url), URL: w.Url, Key: key}
-		if !slices.ContainsFunc(out, func(o record) bool { return o.Target == r.Target }) {
-			out = append(out, r)
+		id := targetID(key + " " + w.Url)
+		if !slices.ContainsFunc(out, func(o *Event) bool { return o.Target == id }) {
+			out = append(out, &Event{Target: id, Url: w.Url, SigningKey: key})
 		}
 	}
 	return out

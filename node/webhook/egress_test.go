@@ -32,11 +32,11 @@ func TestEgressWebhook(t *testing.T) {
 			return http.StatusServiceUnavailable
 		})
 		paris, lyon := w.start("paris", all.url), w.start("lyon", all.url)
-		paris.Event(event("standup", "EV_1"))
-		paris.Event(egressEvent("egress_started", "EV_2", &livekit.WebhookConfig{Url: own.url, SigningKey: "APIb"}))
-		paris.Event(egressEvent("egress_ended", "EV_3", &livekit.WebhookConfig{Url: own.url, SigningKey: "APIb"}))
+		paris.event(event("standup", "EV_1"))
+		paris.event(egressEvent("egress_started", "EV_2", &livekit.WebhookConfig{Url: own.url, SigningKey: "APIb"}))
+		paris.event(egressEvent("egress_ended", "EV_3", &livekit.WebhookConfig{Url: own.url, SigningKey: "APIb"}))
 		time.Sleep(5 * time.Second)
-		w.stop("paris")
+		w.crash("paris")
 		up.Store(true)
 		time.Sleep(2 * time.Minute)
 		if got := all.events(); !slices.Equal(got, []string{"standup EV_1"}) {
@@ -45,18 +45,18 @@ func TestEgressWebhook(t *testing.T) {
 		if got := own.events(); !slices.Equal(got, []string{" EV_2", " EV_3"}) || !slices.Equal(own.keys, []string{"APIb", "APIb"}) {
 			t.Errorf("the recording's target has %q, signed by %q", got, own.keys)
 		}
-		lyon.Event(event("standup", "EV_4")) // triggers pruning of idle targets
+		lyon.event(event("standup", "EV_4")) // triggers pruning of idle targets
 		time.Sleep(time.Second)
 		lyon.mu.Lock()
 		defer lyon.mu.Unlock()
-		if len(lyon.sched.target) != 1 {
-			t.Errorf("%d targets are left", len(lyon.sched.target))
+		if len(lyon.outbox.targets) != 1 {
+			t.Errorf("%d targets are left", len(lyon.outbox.targets))
 		}
 	})
 }
 
 func TestEventTargets(t *testing.T) {
-	s := &Sender{cfg: Config{Events: []string{"egress_ended"}, Key: "APIa"}, urls: map[string]string{targetID("http://all"): "http://all"}}
+	s := &Service{names: []string{"egress_ended"}, signingKey: "APIa", urls: map[string]string{targetID("http://all"): "http://all"}}
 	for _, tc := range []struct {
 		event string
 		own   *livekit.WebhookConfig
@@ -72,10 +72,10 @@ func TestEventTargets(t *testing.T) {
 	} {
 		var got []string
 		for _, r := range s.targets(egressEvent(tc.event, "EV_1", tc.own, tc.own)) {
-			if r.URL == "" {
+			if r.Url == "" {
 				got = append(got, "-")
 			} else {
-				got = append(got, r.Key+"@"+r.URL)
+				got = append(got, r.SigningKey+"@"+r.Url)
 			}
 		}
 		if strings.Join(got, " ") != tc.want {
@@ -85,7 +85,7 @@ func TestEventTargets(t *testing.T) {
 }
 
 func TestInvalidEgressWebhooks(t *testing.T) {
-	s := &Sender{cfg: Config{Keys: &auth.Verifier{Keys: keys}}}
+	verifier := &auth.Verifier{Keys: keys}
 	for _, tc := range []struct {
 		own  *livekit.WebhookConfig
 		want string
@@ -95,12 +95,12 @@ func TestInvalidEgressWebhooks(t *testing.T) {
 		{&livekit.WebhookConfig{Url: "https://ann:secret@own"}, "must not contain credentials"},
 		{&livekit.WebhookConfig{Url: "https://own", SigningKey: "APIc"}, "not an API key of this server"},
 	} {
-		err := s.Check(egressEvent("", "", tc.own).EgressInfo)
+		err := Check(egressEvent("", "", tc.own).EgressInfo, verifier)
 		if err == nil && tc.want != "" || err != nil && (tc.want == "" || !strings.Contains(err.Error(), tc.want) || strings.Contains(err.Error(), "secret")) {
 			t.Errorf("%v: %v", tc.own, err)
 		}
 	}
-	if s.Check(egressEvent("", "", slices.Repeat([]*livekit.WebhookConfig{{Url: "https://own"}}, maxEgressWebhooks+1)...).EgressInfo) == nil {
+	if Check(egressEvent("", "", slices.Repeat([]*livekit.WebhookConfig{{Url: "https://own"}}, maxEgressWebhooks+1)...).EgressInfo, verifier) == nil {
 		t.Error("too many webhooks were accepted")
 	}
 }

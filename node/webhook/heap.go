@@ -13,6 +13,14 @@ type entry struct {
 
 func (e entry) is(other entry) bool { return e.delivery == other.delivery && e.at.Equal(other.at) }
 
+// planned reports whether e is still what its queue sends next.
+func (e entry) planned() bool { return e.queue.planned.is(e) }
+
+// stillOvertaken reports whether e is still the next attempt for an overtaken delivery.
+func (e entry) stillOvertaken() bool {
+	return e.queue.active && !e.removed && !e.sending && e.readyAt().Equal(e.at)
+}
+
 // dueHeap is a min-heap (container/heap) of deliveries, ordered by due time.
 type dueHeap []entry
 
@@ -28,16 +36,12 @@ func (a *dueHeap) Pop() any {
 	return x
 }
 
-func (a dueHeap) ready(now time.Time) bool { return len(a) > 0 && !a[0].at.After(now) }
+func (a *dueHeap) push(e entry) { heap.Push(a, e) }
+func (a *dueHeap) pop() entry   { return heap.Pop(a).(entry) }
 
-// popDue removes and returns the first entry if it is due. Otherwise it returns the time at which that entry will be
-// due.
-func (a *dueHeap) popDue(now time.Time) (e entry, nextAt time.Time) {
-	if !a.ready(now) {
-		if len(*a) > 0 {
-			nextAt = (*a)[0].at
-		}
-		return entry{}, nextAt
+// prune removes entries from the top of the heap until one is valid.
+func (a *dueHeap) prune(valid func(entry) bool) {
+	for len(*a) > 0 && !valid((*a)[0]) {
+		a.pop()
 	}
-	return heap.Pop(a).(entry), time.Time{}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"maille/proto/livekit"
@@ -27,7 +28,7 @@ func TestRequestMatchesLiveKit(t *testing.T) {
 		})}}
 		s.Start()
 		defer s.Close()
-		w.start("paris", "http://meet:80/api/v1.0/hook?a=b").Event(&livekit.WebhookEvent{
+		w.start("paris", "http://meet:80/api/v1.0/hook?a=b").event(&livekit.WebhookEvent{
 			Event: "track_published", Id: "EV_1", CreatedAt: 1_800_000_000, Room: &livekit.Room{Name: "standup", NumParticipants: 2},
 		})
 		r := <-got
@@ -56,7 +57,7 @@ func TestSlowRoomsAndDeadTargetsDelayNobody(t *testing.T) {
 		var want []string
 		for i := range 3 {
 			for _, room := range []string{"slow", "a", "b"} {
-				n.Event(event(room, fmt.Sprint("EV_", i)))
+				n.event(event(room, fmt.Sprint("EV_", i)))
 				want = append(want, fmt.Sprint(room, " EV_", i))
 			}
 		}
@@ -73,7 +74,7 @@ func TestSlowRoomsAndDeadTargetsDelayNobody(t *testing.T) {
 			}
 		}
 		for i := range 40 {
-			n.Event(event(fmt.Sprint(i), "EV"))
+			n.event(event(fmt.Sprint(i), "EV"))
 		}
 		time.Sleep(time.Second)
 		if n := silent.parallel(); n != maxParallel {
@@ -91,10 +92,10 @@ func TestRecordingsDoNotWaitForTheirRoom(t *testing.T) {
 		})
 		n := w.start("paris", b.url)
 		for i := range 20 {
-			n.Event(event("council", fmt.Sprint("EV_", i)))
+			n.event(event("council", fmt.Sprint("EV_", i)))
 		}
 		for _, id := range []string{"EV_started", "EV_active"} {
-			n.Event(&livekit.WebhookEvent{Event: "track_published", Id: id, EgressInfo: &livekit.EgressInfo{EgressId: "EG_1", RoomName: "council"}})
+			n.event(&livekit.WebhookEvent{Event: "track_published", Id: id, EgressInfo: &livekit.EgressInfo{EgressId: "EG_1", RoomName: "council"}})
 		}
 		time.Sleep(7 * time.Second)
 		got := slices.DeleteFunc(b.events(), func(e string) bool { return !strings.HasSuffix(e, "ed") && !strings.HasSuffix(e, "ive") })
@@ -116,7 +117,7 @@ func TestWhatIsRetried(t *testing.T) {
 		})
 		n := w.start("paris", b.url)
 		for _, room := range []string{"fails", "refused", "redirected", "gone"} {
-			n.Event(event(room, "EV_1"))
+			n.event(event(room, "EV_1"))
 			time.Sleep(10 * time.Second)
 		}
 		if got, all := b.events(), b.requests(); !slices.Equal(got, []string{"fails EV_1"}) || all != 7 {
@@ -125,9 +126,7 @@ func TestWhatIsRetried(t *testing.T) {
 		if s := n.Stats(); s.Waiting != 0 || s.Delivered != 1 || s.Retried != 3 || s.Dropped[refusedEvent] != 3 {
 			t.Errorf("%+v", s)
 		}
-		if left := n.store.List(prefix); len(left) > 0 {
-			t.Errorf("%d records are left", len(left))
-		}
+		w.expectEmpty()
 	})
 }
 
@@ -135,9 +134,9 @@ func TestWhatIsRetried(t *testing.T) {
 func TestEventsExpire(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		n := w.start("paris", "http://meet:80/hook")
-		n.Event(event("old", "EV_1"))
+		n.event(event("old", "EV_1"))
 		time.Sleep(retryWindow / 2)
-		n.Event(event("new", "EV_2"))
+		n.event(event("new", "EV_2"))
 		time.Sleep(retryWindow/2 + time.Minute)
 		b := w.backend("meet", nil)
 		time.Sleep(2 * maxBackoff)
@@ -151,13 +150,16 @@ func TestLimits(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		n := w.start("paris", "http://nowhere:80")
 		for i := range maxInRoom + 5 {
-			n.Event(event("standup", fmt.Sprint(i)))
+			n.event(event("standup", fmt.Sprint(i)))
+			if i%maxEvents == 0 {
+				synctest.Wait()
+			}
 		}
 		time.Sleep(time.Second)
 		large := event("large", "EV_1")
 		large.Room.Metadata = strings.Repeat("x", maxEventSize)
-		n.Event(large)
-		n.Event(&livekit.WebhookEvent{Event: "not listed", Id: "EV_2"})
+		n.event(large)
+		n.event(&livekit.WebhookEvent{Event: "not listed", Id: "EV_2"})
 		time.Sleep(time.Second)
 		if s := n.Stats(); s.Waiting != maxInRoom || s.Dropped[full] != 5 || s.Dropped[tooLarge] != 1 {
 			t.Errorf("%+v", s)
@@ -165,21 +167,17 @@ func TestLimits(t *testing.T) {
 	})
 }
 
-// Event returns immediately even when nothing drains the channel. Here, the write goroutine has exited.
+// Publishing returns immediately even when nothing drains the channel. Here, the service is closed.
 func TestEventNeverBlocks(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
-		n := w.start("paris", "http://nowhere:80")
-		n.Close()
+		n := w.start("paris", "http://nowhere:80").Service
+		w.stop("paris")
 		for range maxEvents + 3 {
-			n.Event(event("standup", "EV_1"))
+			n.event(event("standup", "EV_1"))
 		}
 		if s := n.Stats(); s.Dropped[full] != 3 {
 			t.Errorf("%+v", s)
 		}
-		if err := n.store.Close(); err != nil {
-			t.Error(err)
-		}
-		n.Sender = nil
 	})
 }
 
@@ -195,11 +193,11 @@ func TestOrderAcrossNodes(t *testing.T) {
 			return http.StatusOK
 		})
 		paris, lyon := w.start("paris", b.url), w.start("lyon", b.url)
-		paris.Event(event("standup", "EV_1"))
+		paris.event(event("standup", "EV_1"))
 		time.Sleep(100 * time.Millisecond)
-		lyon.Event(event("standup", "EV_2"))
+		lyon.event(event("standup", "EV_2"))
 		time.Sleep(time.Second / 2)
-		paris.Event(event("standup", "EV_3"))
+		paris.event(event("standup", "EV_3"))
 		time.Sleep(time.Minute)
 		if got, want := b.events(), []string{"standup EV_1", "standup EV_2", "standup EV_3"}; !slices.Equal(got, want) {
 			t.Errorf("%q, want %q", got, want)

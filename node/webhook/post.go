@@ -11,15 +11,16 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
+	"sync/atomic"
 	"time"
 
 	"maille/node/auth"
+	meshpb "maille/proto/mesh"
 )
 
 const (
-	// replicationWait is how long the first attempt waits for the event to be replicated to another node.
-	replicationWait = 500 * time.Millisecond
 	// attemptTimeout limits one request.
 	attemptTimeout = 10 * time.Second
 	// retryWindow is how long after an event occurred its delivery is still retried.
@@ -55,124 +56,103 @@ func newClient(dial func(ctx context.Context, network, addr string) (net.Conn, e
 	}
 }
 
-// deliver makes one delivery attempt.
-func (s *Sender) deliver(d *delivery) {
-	start := s.cfg.Now()
-	if left := replicationWait - start.Sub(time.Unix(0, d.At)); d.tries == 0 && d.run == s.run && left > 0 {
-		ctx, cancel := context.WithTimeout(s.ctx, left)
-		s.cfg.Shared.Copied(ctx, d.key)
-		cancel()
-	}
-	err := s.post(cmp.Or(d.URL, s.urls[d.Target]), cmp.Or(d.Key, s.cfg.Key), d.body)
-	if err != nil && s.ctx.Err() != nil {
-		return // another node delivers it, or this node after a restart
-	}
-	a := outcomeOf(err)
-	s.mu.Lock()
-	retry, ended := s.sched.done(d, a, s.cfg.Now(), s.cfg.Rand())
-	s.mu.Unlock()
-	switch {
-	case err == nil:
-		s.counters.deliver()
-	case retry:
-		s.counters.retry(err)
-	case a == failed:
-		s.counters.drop(expired, err)
-	default:
-		s.counters.drop(refusedEvent, err)
-	}
-	if ended {
-		s.finish(d)
-	}
-	s.wakeUp()
-}
-
-// outcome classifies a target's response to an event.
+// outcome classifies the result of an attempt.
 type outcome int
 
 const (
 	accepted outcome = iota
-	failed           // target error or no response; retried for retryWindow
 	unknown          // subject not known to the target yet; retried for unknownRetryWindow
 	refused          // permanent rejection; not retried
+
+	// Failures are retried for retryWindow.
+	failed      // target error or no response, possibly because of this event
+	unavailable // 429, 502, 503 or 504, which usually affect all events
+	unreachable // no connection
 )
 
-// outcomeOf classifies an error returned by post.
-func outcomeOf(err error) outcome {
-	if r, ok := errors.AsType[*rejection](err); ok {
-		return r.outcome
+func (a outcome) isFailure() bool { return a >= failed }
+
+// response is the result of an attempt, on this node or on another.
+type response = meshpb.OutboxRelayResponse
+
+func outcomeOf(r *response) outcome {
+	if r.Status != 0 {
+		a, _ := classify(int(r.Status))
+		return a
 	}
-	if err != nil {
+	if r.Connected {
 		return failed
 	}
-	return accepted
+	return unreachable
 }
 
-// rejection is the error for a response that indicates a problem with the request.
-type rejection struct {
-	outcome
-	status, hint string
-}
-
-func (r *rejection) Error() string { return "target returned " + r.status + r.hint }
-
-// post sends a body to a target, signed with an API key. Its errors omit the URL, which may contain a secret.
-func (s *Sender) post(target, key string, body []byte) error {
-	sum := sha256.Sum256(body)
-	token, err := s.cfg.Keys.Mint(s.cfg.Keys.Signer(key), &auth.Claims{SHA256: base64.StdEncoding.EncodeToString(sum[:])}, tokenTTL)
+// post sends an event to its target. Its errors omit the URL, which may contain a secret.
+func (s *Service) post(ctx context.Context, e *Event) *response {
+	sum := sha256.Sum256(e.Body)
+	signer := s.keys.Signer(cmp.Or(e.SigningKey, s.signingKey))
+	token, err := s.keys.Mint(signer, &auth.Claims{SHA256: base64.StdEncoding.EncodeToString(sum[:])}, tokenTTL)
 	if err != nil {
-		return err
+		return &response{Error: err.Error()}
 	}
-	r, err := http.NewRequestWithContext(s.ctx, http.MethodPost, target, bytes.NewReader(body))
+	var connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn: func(string) { connected.Store(false) }, // again if an idle connection turns out to be closed
+		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
+	})
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, cmp.Or(e.Url, s.urls[e.Target]), bytes.NewReader(e.Body))
 	if err != nil {
-		return err
+		return &response{Error: withoutURL(err).Error()}
 	}
 	r.Header.Set("Content-Type", "application/webhook+json")
 	r.Header.Set("User-Agent", "LiveKit")
 	r.Header.Set("Authorization", token) // without "Bearer", as LiveKit's server sends it
 	resp, err := s.client.Do(r)
 	if err != nil {
-		if u, ok := errors.AsType[*url.Error](err); ok {
-			err = u.Err
-		}
-		return fmt.Errorf("%s: %w", r.URL.Host, err)
+		return &response{Connected: connected.Load(), Error: fmt.Sprintf("%s: %v", r.URL.Host, withoutURL(err))}
 	}
 	defer resp.Body.Close()
 	_, _ = io.CopyN(io.Discard, resp.Body, maxResponseSize)
-	if err := statusError(resp.StatusCode, resp.Status); err != nil {
-		return fmt.Errorf("%s: %w", r.URL.Host, err)
+	out := &response{Connected: true, Status: uint32(resp.StatusCode)}
+	if a, hint := classify(resp.StatusCode); a != accepted {
+		out.Error = fmt.Sprintf("%s: target returned %d %s%s", r.URL.Host, resp.StatusCode, http.StatusText(resp.StatusCode), hint)
 	}
-	return nil
+	return out
 }
 
-// statusError returns an error if the status code does not accept the event. The error is a *rejection unless the
-// problem is on the target's side.
+func withoutURL(err error) error {
+	if u, ok := errors.AsType[*url.Error](err); ok {
+		return u.Err
+	}
+	return err
+}
+
+// classify returns the outcome for a status code, and a hint for the log.
 //
 // Backends may receive events about things they do not know yet: a recording whose ID they store only after the
 // response to their request, or a room that another of their processes is still creating. Web frameworks report this in
 // several ways: 404 for a missing object, 400 or 422 for a body that refers to it, 409 for a conflicting state, or
 // explicitly with 425. Errors about the key (401, 403), the URL (redirects, 405) or the request itself (413, 415)
 // persist until an operator changes a setting.
-func statusError(code int, status string) error {
+func classify(code int) (a outcome, hint string) {
 	switch code {
-	case http.StatusTooManyRequests, http.StatusRequestTimeout:
-		return errors.New("target returned " + status)
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return unavailable, ""
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return &rejection{refused, status, "; set webhook.api_key to a key that the target knows, with the same secret"}
+		return refused, "; set webhook.api_key to a key that the target knows, with the same secret"
 	case http.StatusBadRequest, http.StatusUnprocessableEntity:
-		return &rejection{unknown, status, "; if the target does not support this event, list the events it supports in webhook.events"}
+		return unknown, "; if the target does not support this event, list the events it supports in webhook.events"
 	case http.StatusNotFound:
-		return &rejection{unknown, status, "; if this happens for all events, check webhook.urls"}
+		return unknown, "; if this happens for all events, check webhook.urls"
 	case http.StatusConflict, http.StatusTooEarly:
-		return &rejection{unknown, status, "; check the target's log for the cause"}
+		return unknown, "; check the target's log for the cause"
 	}
 	switch {
 	case code >= 200 && code < 300:
-		return nil
-	case code >= 500:
-		return errors.New("target returned " + status)
+		return accepted, ""
+	case code >= 500 || code == http.StatusRequestTimeout:
+		return failed, ""
 	case code < 400:
-		return &rejection{refused, status, "; redirects are not followed, so put the final URL in webhook.urls"}
+		return refused, "; redirects are not followed, so put the final URL in webhook.urls"
 	}
-	return &rejection{refused, status, ""}
+	return refused, ""
 }

@@ -1,25 +1,23 @@
 package webhook
 
 import (
-	"net/http"
 	"strings"
 	"testing"
 	"time"
 )
 
-func TestStatusError(t *testing.T) {
+func TestClassify(t *testing.T) {
 	for code, want := range map[int]struct {
 		outcome
-		text string
+		hint string
 	}{
 		200: {accepted, ""}, 204: {accepted, ""}, 307: {refused, "webhook.urls"}, 400: {unknown, "webhook.events"}, 401: {refused, "webhook.api_key"},
-		403: {refused, "webhook.api_key"}, 404: {unknown, "webhook.urls"}, 405: {refused, "Not Allowed"}, 408: {failed, "Timeout"},
-		409: {unknown, "Conflict"}, 422: {unknown, "webhook.events"}, 425: {unknown, "Too Early"}, 429: {failed, "Too Many"},
-		500: {failed, "Internal"}, 503: {failed, "Unavailable"},
+		403: {refused, "webhook.api_key"}, 404: {unknown, "webhook.urls"}, 405: {refused, ""}, 408: {failed, ""},
+		409: {unknown, "target's log"}, 422: {unknown, "webhook.events"}, 425: {unknown, "target's log"}, 429: {unavailable, ""},
+		500: {failed, ""}, 503: {unavailable, ""},
 	} {
-		err := statusError(code, http.StatusText(code))
-		if got := outcomeOf(err); got != want.outcome || err != nil && !strings.Contains(err.Error(), want.text) {
-			t.Errorf("%d: %v, %v", code, got, err)
+		if got, hint := classify(code); got != want.outcome || !strings.Contains(hint, want.hint) {
+			t.Errorf("%d: %v, %q", code, got, hint)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -12,22 +13,19 @@ const (
 	// maxProbes is how many later events are tried after each further failure. Consecutive events often concern the
 	// same thing and are all rejected, so one probe is not enough.
 	maxProbes = 3
-	// remoteBlockTimeout is how long another node's event may block this node's events. The other node may be unable to
-	// reach the target, or may run a version that waits for an hour. The timeout is longer than a single attempt can
-	// take.
-	remoteBlockTimeout = attemptTimeout + 5*time.Second
+	// probeTimeout is how soon after a failure a probe must start. A later probe could succeed only because the target
+	// has recovered, and would break the order.
+	probeTimeout = 100 * time.Millisecond
 	// expediteInterval limits, per target, how often a new event triggers an early retry of the event that blocks it.
 	// This keeps a target that is down from receiving more requests when there are more events.
 	expediteInterval = 500 * time.Millisecond
-	// propagationDelay is how long an event may take to reach another node.
-	propagationDelay = time.Second
 )
 
 // queueKey identifies the unit of ordering: the events of one room for one target.
 type queueKey struct{ target, room string }
 
-// queue holds the events for one queueKey in time order and sends them one at a time. It distinguishes two kinds of
-// failure:
+// queue holds the events for one queueKey in time order. On the room's sender, it sends them one at a time and
+// distinguishes two kinds of failure:
 //
 //   - The target accepts nothing. The first event is retried until it succeeds, and the others follow in order.
 //   - The target rejects one event but accepts others. That event is marked as overtaken: it no longer blocks the queue
@@ -36,42 +34,76 @@ type queueKey struct{ target, room string }
 // The only way to tell these apart is to send another event. Later events are therefore probed right after the first
 // has failed again, when the target has had almost no time to recover.
 type queue struct {
+	queueKey
+	to      *target
+	hash    uint64 // of the room
 	waiting []*delivery
-	sending *delivery // never an overtaken delivery
-	probes  int       // later events to try before retrying the first
-	failed  time.Time // when the first event last failed
-	moved   time.Time // when an event last left the queue
-	planned entry     // this queue's entry in the target's heap
+
+	active    bool      // this node is the sender
+	best      *peer     // the sender if the queue is not active, otherwise the second in rank; may be nil
+	heldUntil time.Time // see vanishHold
+
+	sending   *delivery // never an overtaken delivery
+	probes    int       // later events to try before retrying the first
+	failed    time.Time // when the first event last failed
+	attempted time.Time // when an attempt last ended
+	moved     time.Time // when the queue was created or an event last left it
+	failedIn  int       // the target's streak in which an attempt last failed
+	planned   entry     // this queue's entry in one of the target's heaps
 }
 
-// nextInQueue returns the event to send next and its due time. The entry has no delivery if this node has nothing to
-// send.
-func (p *scheduler) nextInQueue(q *queue) entry {
-	i := slices.IndexFunc(q.waiting, func(d *delivery) bool { return !d.overtaken })
-	if i < 0 || q.sending != nil {
-		return entry{}
+// search returns the position that d has or would have in the queue.
+func (q *queue) search(d *delivery) int {
+	i, _ := slices.BinarySearchFunc(q.waiting, d.key, func(e *delivery, key string) int { return cmp.Compare(e.key, key) })
+	return i
+}
+
+func (q *queue) remove(d *delivery) {
+	if q.waiting[0] == d { // constant time in the usual case
+		q.waiting[0], q.waiting = nil, q.waiting[1:]
+		return
 	}
-	first, rest := q.waiting[i], q.waiting[i+1:]
-	if q.probes > 0 {
-		if d := p.probe(q, rest); d != nil {
-			return entry{d.due, d}
-		}
+	i := q.search(d)
+	q.waiting = slices.Delete(q.waiting, i, i+1)
+}
+
+// first returns the position of the event that blocks the queue, or -1.
+func (q *queue) first() int {
+	return slices.IndexFunc(q.waiting, func(d *delivery) bool { return !d.overtaken })
+}
+
+// schedule pushes the queue's next event onto a heap of the target, if this node has one to send.
+func (q *queue) schedule() {
+	i := q.first()
+	if !q.active || i < 0 || q.sending != nil {
+		q.planned = entry{}
+		return
 	}
-	if p.mine[first.run] {
-		return entry{first.due, first}
+	// With moved, rooms take turns instead of the longest backlog going first.
+	first := q.waiting[i]
+	next, heap := entry{later(first.readyAt(), later(q.moved, q.heldUntil)), first}, &q.to.retries
+	if probe := q.probe(q.waiting[i+1:]); probe != nil {
+		next, heap = entry{q.attempted, probe}, &q.to.probes
+	} else if q.probes = 0; first.tries == 0 {
+		heap = &q.to.untried
 	}
-	if !slices.ContainsFunc(rest, func(d *delivery) bool { return p.mine[d.run] }) {
-		return entry{}
+	if !next.is(q.planned) {
+		q.planned = next
+		heap.push(next)
 	}
-	return entry{later(later(first.at(), q.moved).Add(remoteBlockTimeout), first.due), first}
 }
 
 // probe picks the later event to try after the first event has failed: the one that was attempted least recently.
-// Events of other nodes are candidates too, because those nodes are waiting for the first event.
-func (p *scheduler) probe(q *queue, rest []*delivery) (out *delivery) {
+func (q *queue) probe(rest []*delivery) (out *delivery) {
+	if q.probes == 0 {
+		return nil
+	}
 	for _, d := range rest {
-		if age := q.failed.Sub(d.at()); age < 0 || age < propagationDelay && !p.mine[d.run] {
-			break // retry the first event before this one, or its node may be sending it
+		if d.at().After(q.failed) || d.heldUntil.After(q.failed) {
+			break // retry the first event before this one
+		}
+		if d.tries == 0 {
+			return d
 		}
 		if !d.overtaken && !d.due.After(q.failed) && (out == nil || d.due.Before(out.due)) {
 			out = d
@@ -80,51 +112,46 @@ func (p *scheduler) probe(q *queue, rest []*delivery) (out *delivery) {
 	return out
 }
 
-// expedite moves the retry of a queue's first event forward, so that the new event d does not have to wait out the
-// whole backoff.
-func (p *scheduler) expedite(q *queue, d *delivery) {
-	i := slices.IndexFunc(q.waiting, func(d *delivery) bool { return !d.overtaken })
-	first, t := q.waiting[i], p.target[d.Target]
+// expedite moves the retry of the first event forward, so that the new event d does not have to wait out the whole
+// backoff.
+func (q *queue) expedite(d *delivery, now time.Time) {
+	first := q.waiting[q.first()]
 	if first == d || first == q.sending || first.tries < triesBeforeProbe {
 		return
 	}
-	at := later(d.at(), t.expeditedAt.Add(expediteInterval))
-	if !p.mine[d.run] {
-		at = later(at, d.at().Add(propagationDelay)) // see probe
-	}
-	if at.Before(first.due) {
-		first.due, t.expeditedAt = at, at
+	if at := later(later(later(now, d.at()), d.heldUntil), q.to.expeditedAt.Add(expediteInterval)); at.Before(first.due) {
+		first.due, q.to.expeditedAt = at, at
 	}
 }
 
-// noteFailure updates a queue's probing state after an attempt has failed.
-func (p *scheduler) noteFailure(q *queue, d *delivery, now time.Time) {
-	first := slices.IndexFunc(q.waiting, func(d *delivery) bool { return !d.overtaken })
-	switch {
+// noteFailure updates the probing state after an attempt has failed.
+func (q *queue) noteFailure(d *delivery, a outcome, now time.Time) {
+	switch first := q.first(); {
+	case a == unreachable || a == unavailable && q.to.down():
+		q.probes = 0 // the event is not the cause
 	case first < 0 || q.waiting[first] != d:
 		q.probes = max(q.probes-1, 0)
-	case d.tries >= triesBeforeProbe || first > 0 || !p.mine[d.run]: // after one overtaken event, another is likely
+	case d.tries >= triesBeforeProbe || first > 0: // after one overtaken event, another is likely
 		q.probes, q.failed = maxProbes, now
 	}
 }
 
 // overtake records that the target accepted d. Earlier events that the target rejected are marked as overtaken and
 // retried immediately, in case the target has just recovered.
-func (p *scheduler) overtake(d *delivery, now time.Time) {
-	q := p.queues[queueKey{d.Target, d.Room}]
+func (q *queue) overtake(d *delivery, now time.Time) {
 	q.probes = 0
-	for _, e := range q.waiting {
-		if e == d {
-			return
-		}
-		attempted := e.tries > 0
-		if !p.mine[e.run] { // other nodes do not share their attempt counts
-			attempted = attempted || now.Sub(e.at()) >= propagationDelay
-		}
-		if attempted && !e.overtaken {
+	for _, e := range q.waiting[:q.search(d)] {
+		if e.tries > 0 && !e.overtaken {
 			e.overtaken, e.due = true, now
-			p.scheduleOvertaken(e)
+			q.scheduleOvertaken(e)
 		}
+	}
+}
+
+// scheduleOvertaken pushes an overtaken delivery onto the target's heap, if this node has to send it.
+func (q *queue) scheduleOvertaken(d *delivery) {
+	if q.active && !d.sending {
+		q.to.overtaken.push(entry{d.readyAt(), d})
 	}
 }
 
@@ -134,4 +161,12 @@ func later(a, b time.Time) time.Time {
 		return a
 	}
 	return b
+}
+
+// earlier returns the earlier of two times. The zero time means never.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
 }

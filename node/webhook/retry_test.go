@@ -25,7 +25,7 @@ func TestRejectedEventDoesNotBlockRoom(t *testing.T) {
 		nodes := []*node{w.start("paris", b.url), w.start("lyon", b.url), w.start("brest", b.url)}
 		want := []string{}
 		for i := range 12 {
-			nodes[i%3].Event(event("standup", fmt.Sprint("EV_", i+1)))
+			nodes[i%3].event(event("standup", fmt.Sprint("EV_", i+1)))
 			if i > 0 {
 				want = append(want, fmt.Sprint("standup EV_", i+1))
 			}
@@ -36,7 +36,7 @@ func TestRejectedEventDoesNotBlockRoom(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 		before := b.requests()
-		nodes[1].Event(event("standup", "EV_13"))
+		nodes[1].event(event("standup", "EV_13"))
 		time.Sleep(time.Second)
 		if got := b.events(); len(got) != 12 || got[11] != "standup EV_13" {
 			t.Errorf("%q later", got)
@@ -62,7 +62,7 @@ func TestUnknownSubjectIsRetried(t *testing.T) {
 		var want []string
 		for _, code := range []int{400, 404, 409, 422, 425} {
 			for i := range 2 {
-				n.Event(event(strconv.Itoa(code), fmt.Sprint("EV_", i)))
+				n.event(event(strconv.Itoa(code), fmt.Sprint("EV_", i)))
 				want = append(want, fmt.Sprint(code, " EV_", i))
 			}
 		}
@@ -90,7 +90,7 @@ func TestRandomFailures(t *testing.T) {
 		})
 		nodes := []*node{w.start("paris", b.url), w.start("lyon", b.url)}
 		for i := range 150 {
-			nodes[i%2].Event(event(fmt.Sprint(i%7), fmt.Sprint("EV_", i)))
+			nodes[i%2].event(event(fmt.Sprint(i%7), fmt.Sprint("EV_", i)))
 			time.Sleep(50 * time.Millisecond)
 		}
 		time.Sleep(time.Minute)

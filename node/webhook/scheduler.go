@@ -1,301 +1,219 @@
 package webhook
 
 import (
-	"cmp"
-	"container/heap"
 	"slices"
 	"time"
 )
 
+// usage is an amount of events.
+type usage struct{ events, bytes int }
+
+func (u usage) plus(v usage) usage  { return usage{u.events + v.events, u.bytes + v.bytes} }
+func (u usage) minus(v usage) usage { return usage{u.events - v.events, u.bytes - v.bytes} }
+func (u usage) exceeds(v usage) bool {
+	return u.events > v.events || u.bytes > v.bytes
+}
+
+func usageOf(e *Event) usage { return usage{1, len(e.Body) + len(e.Room) + len(e.Url)} }
+
 const (
-	// maxParallel limits the concurrent requests to one target. maxOvertaken limits how many of those may be for events
-	// that the target rejected while accepting later ones.
-	maxParallel  = 16
-	maxOvertaken = 4
-	// maxWaiting and maxBytes limit, per target, the undelivered events that this node reported. All targets on all
-	// nodes share the 256 MB of the shared store.
-	maxWaiting = 10_000
-	maxBytes   = 8 << 20
+	// maxWaiting and maxBytes limit the events that a node holds, copies included. They fit 10 minutes at 800 events a
+	// second even if one node holds them all. With N nodes, each holds about 2/N of the events.
+	maxWaiting = 500_000
+	maxBytes   = 512 << 20
+	// reservedWaiting and reservedBytes are what a target may hold even if other targets have filled the node.
+	reservedWaiting = 10_000
+	reservedBytes   = 8 << 20
+	// overflowFactor multiplies the node's limits to give the point at which it takes no event at all. The margin is for
+	// reserves, and for events that other nodes hand over.
+	overflowFactor = 2
 	// maxInRoom limits the pending events of one room, so that a room whose events the target fails to handle leaves
 	// space for other rooms.
-	maxInRoom = 1000
-	// maxGivenUp is how many consecutive events of one type a target may answer as unknown before further events of
-	// that type are sent only once. Such a target evidently does not handle the type, and retrying each event would
-	// block its room.
-	maxGivenUp = 5
+	maxInRoom = 10_000
 )
 
-// delivery is one event to be sent to one target.
+// delivery is an event that this node holds.
 type delivery struct {
-	record
-	key, run     string
+	*Event
+	key     string
+	queue   *queue
+	holders []holder
+	removed bool
+
+	copyDeadline time.Time // see copyTimeout; zero once another node has the event
+	heldUntil    time.Time // see moveHold
+
 	tries        int
-	due          time.Time // time of the next attempt
+	due          time.Time // time of the next retry
 	firstUnknown time.Time // when the target first gave an unknown response
+	route        int       // see outbox.route
 	overtaken    bool      // see queue
 	sending      bool
 }
 
 func (d *delivery) at() time.Time { return time.Unix(0, d.At) }
 
-// expiresAt returns when the delivery's record expires.
-func (d *delivery) expiresAt() time.Time { return d.at().Add(recordTTL) }
+func (d *delivery) readyAt() time.Time { return later(d.due, later(d.copyDeadline, d.heldUntil)) }
 
-// scheduler holds all pending deliveries in the cluster and picks the ones that this node should send now.
+// scheduler has all events that this node holds, and picks the ones to send now from the active queues.
 type scheduler struct {
-	own    string          // this process's run ID
-	mine   map[string]bool // the runs whose events this node delivers
-	runs   map[string]int  // number of deliveries by run
-	byKey  map[string]*delivery
-	queues map[queueKey]*queue
-	target map[string]*target // by id
+	byKey   map[string]*delivery
+	queues  map[queueKey]*queue
+	targets map[string]*target // by ID
+	held    usage
+	waiting int // events in active queues
 }
 
-// target is the state of one target.
-type target struct {
-	due           dueHeap // the next delivery of each queue
-	overtaken     dueHeap
-	busy          int // requests in flight
-	busyOvertaken int // in-flight requests for overtaken events
-	count         int // number and size of the deliveries this run reported
-	bytes         int
-	perEgress     bool           // belongs to a recording; removed after its last event
-	expeditedAt   time.Time      // see expediteInterval
-	givenUp       map[string]int // consecutive events given up as unknown, by type
-}
-
-func newScheduler(own string, targets []string) *scheduler {
-	p := &scheduler{
-		own: own, mine: map[string]bool{own: true}, runs: make(map[string]int),
-		byKey: make(map[string]*delivery), queues: make(map[queueKey]*queue), target: make(map[string]*target),
-	}
+func newScheduler(targets []string) *scheduler {
+	p := &scheduler{byKey: make(map[string]*delivery), queues: make(map[queueKey]*queue), targets: make(map[string]*target)}
 	for _, id := range targets {
-		p.target[id] = &target{givenUp: make(map[string]int)}
+		p.targets[id] = newTarget(false)
 	}
 	return p
 }
 
-// full reports whether there is no room for another event from this node.
-func (p *scheduler) full(l queueKey, size int) bool {
-	t, q := p.target[l.target], p.queues[l]
-	return t != nil && (t.count >= maxWaiting || t.bytes+size > maxBytes || q != nil && len(q.waiting) >= maxInRoom)
+// serves reports whether this node knows the URL of an event's target.
+func (p *scheduler) serves(e *Event) bool { return e.Url != "" || p.targets[e.Target] != nil }
+
+// full reports whether there is no space for a new event.
+func (p *scheduler) full(e *Event) bool {
+	t, q, u := p.targets[e.Target], p.queues[queueKey{e.Target, e.Room}], usageOf(e)
+	return p.overflows(e) || q != nil && len(q.waiting) >= maxInRoom ||
+		t != nil && p.held.plus(u).exceeds(usage{maxWaiting, maxBytes}) && t.held.plus(u).exceeds(usage{reservedWaiting, reservedBytes})
 }
 
-// add adds a delivery whose key is not yet in the scheduler. Deliveries for targets that are not configured on this
-// node are left to other nodes.
-func (p *scheduler) add(d *delivery) {
-	t := p.target[d.Target]
-	if t == nil && d.URL != "" {
-		t = &target{perEgress: true, givenUp: make(map[string]int)}
-		p.target[d.Target] = t
-	}
+// overflows reports whether there is no space even for an event that an outbox has already accepted.
+func (p *scheduler) overflows(e *Event) bool {
+	return p.held.plus(usageOf(e)).exceeds(usage{overflowFactor * maxWaiting, overflowFactor * maxBytes})
+}
+
+// add adds an event that this node serves and does not have yet. A new queue is not active. The caller must schedule
+// the queue.
+func (p *scheduler) add(e *Event, heldUntil, now time.Time) *delivery {
+	t := p.targets[e.Target]
 	if t == nil {
-		return
+		t = newTarget(true)
+		p.targets[e.Target] = t
 	}
-	l := queueKey{d.Target, d.Room}
-	q := p.queues[l]
+	k := queueKey{e.Target, e.Room}
+	q := p.queues[k]
 	if q == nil {
-		q = new(queue)
-		p.queues[l] = q
+		q = &queue{queueKey: k, to: t, hash: hashName(e.Room), moved: now}
+		p.queues[k] = q
 	}
-	i, _ := slices.BinarySearchFunc(q.waiting, d, func(a, b *delivery) int {
-		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.key, b.key))
-	})
-	q.waiting = slices.Insert(q.waiting, i, d)
+	d := &delivery{Event: e, key: Key(e), queue: q, heldUntil: heldUntil}
+	q.waiting = slices.Insert(q.waiting, q.search(d), d)
 	p.byKey[d.key] = d
-	p.runs[d.run]++
-	if d.run == p.own {
-		t.count, t.bytes = t.count+1, t.bytes+len(d.body)
+	p.held, t.held = p.held.plus(usageOf(e)), t.held.plus(usageOf(e))
+	if q.active {
+		p.waiting++
+		q.expedite(d, now)
 	}
-	p.expedite(q, d)
-	p.schedule(q)
+	return d
 }
 
-// remove removes a delivery, even if it is in flight. It returns false if the delivery was already removed.
-func (p *scheduler) remove(d *delivery, now time.Time) bool {
-	if p.byKey[d.key] != d {
-		return false
-	}
+// remove removes a delivery, even if it is in flight.
+func (p *scheduler) remove(d *delivery, now time.Time) {
+	q := d.queue
+	d.removed = true
 	delete(p.byKey, d.key)
-	if p.runs[d.run]--; p.runs[d.run] == 0 {
-		delete(p.runs, d.run)
+	p.held, q.to.held = p.held.minus(usageOf(d.Event)), q.to.held.minus(usageOf(d.Event))
+	if q.active {
+		p.waiting--
 	}
-	t, l := p.target[d.Target], queueKey{d.Target, d.Room}
-	if d.run == p.own {
-		t.count, t.bytes = t.count-1, t.bytes-len(d.body)
-	}
-	q := p.queues[l]
-	i := slices.Index(q.waiting, d)
-	q.waiting, q.moved = slices.Delete(q.waiting, i, i+1), now
-	if len(q.waiting) == 0 && q.sending == nil {
-		delete(p.queues, l)
-	}
-	p.schedule(q)
-	return true
+	q.remove(d)
+	q.moved = now
+	p.advance(q)
 }
 
-// schedule pushes a queue's next delivery onto the target's heap, if this node is responsible for it.
-func (p *scheduler) schedule(q *queue) {
-	next := p.nextInQueue(q)
-	if next.delivery != nil && !next.is(q.planned) {
-		heap.Push(&p.target[next.Target].due, next)
-	}
-	q.planned = next
-}
-
-// scheduleOvertaken pushes an overtaken delivery onto the target's heap, if this node is responsible for it.
-func (p *scheduler) scheduleOvertaken(d *delivery) {
-	if p.mine[d.run] && !d.sending {
-		heap.Push(&p.target[d.Target].overtaken, entry{d.due, d})
+// advance schedules a queue's next event, and deletes the queue if it is empty.
+func (p *scheduler) advance(q *queue) {
+	q.schedule()
+	if len(q.waiting) == 0 && q.sending == nil && p.queues[q.queueKey] == q {
+		delete(p.queues, q.queueKey)
 	}
 }
 
-// expire removes deliveries of other nodes whose records have expired, so that the next events of
-// those rooms do not wait for them.
-func (p *scheduler) expire(now time.Time) {
-	for _, d := range p.byKey {
-		if !p.mine[d.run] && !now.Before(d.expiresAt()) {
-			p.remove(d, now)
-		}
-	}
-}
-
-// pruneTargets removes the per-recording targets that have no pending events.
-func (p *scheduler) pruneTargets() {
-	used := make(map[string]bool)
-	for l := range p.queues {
-		used[l.target] = true
-	}
-	for id, t := range p.target {
-		if t.perEgress && t.busy == 0 && !used[id] {
-			delete(p.target, id)
-		}
-	}
-}
-
-// setRuns sets the runs whose events this node delivers.
-func (p *scheduler) setRuns(mine map[string]bool) {
-	before := p.mine
-	p.mine = mine
-	for _, q := range p.queues {
+// setActive sets whether this node sends the events of a queue.
+func (p *scheduler) setActive(q *queue, active bool) {
+	switch was := q.active; {
+	case active && !was:
+		q.active = true
+		p.waiting += len(q.waiting)
 		for _, d := range q.waiting {
-			if d.overtaken && !before[d.run] {
-				p.scheduleOvertaken(d)
+			if d.overtaken {
+				q.scheduleOvertaken(d)
 			}
 		}
-		p.schedule(q)
+	case was && !active:
+		q.active = false
+		p.waiting -= len(q.waiting)
 	}
+	q.schedule()
 }
 
-// next returns the deliveries to start now; the caller must call done for each. It also returns when to call next again
-// if nothing happens in the meantime; zero means never. Both heaps may contain stale entries, which next skips.
+// next returns the deliveries to start now; the caller must call attempted for each. It also returns when to call next
+// again if nothing happens in the meantime; zero means never.
 func (p *scheduler) next(now time.Time) (start []*delivery, nextAt time.Time) {
-	for _, t := range p.target {
-		for t.busy < maxParallel && t.busyOvertaken < maxOvertaken {
-			e, at := t.overtaken.popDue(now)
-			if nextAt = earlier(nextAt, at); e.delivery == nil {
-				break
-			}
-			if d := e.delivery; p.byKey[d.key] == d && !d.sending && p.mine[d.run] && d.due.Equal(e.at) {
-				d.sending = true
-				t.busy, t.busyOvertaken = t.busy+1, t.busyOvertaken+1
-				start = append(start, d)
-			}
+	for id, t := range p.targets {
+		d, at := t.take(now)
+		for ; d != nil; d, at = t.take(now) {
+			start = append(start, d)
 		}
-		for t.busy < maxParallel {
-			e, at := t.due.popDue(now)
-			if nextAt = earlier(nextAt, at); e.delivery == nil {
-				break
-			}
-			if q := p.queues[queueKey{e.Target, e.Room}]; q != nil && q.planned.is(e) {
-				q.sending, q.planned = e.delivery, entry{}
-				e.sending = true
-				t.busy++
-				start = append(start, e.delivery)
-			}
+		nextAt = earlier(nextAt, at)
+		if t.perEgress && t.held.events == 0 && t.busy == 0 {
+			delete(p.targets, id)
 		}
 	}
 	return start, nextAt
 }
 
-// done records the outcome of an attempt. It reports whether the delivery will be retried and, if not, whether the
-// caller still has to delete its record.
-func (p *scheduler) done(d *delivery, a outcome, now time.Time, random float64) (retry, ended bool) {
-	t, q := p.target[d.Target], p.queues[queueKey{d.Target, d.Room}]
+// attempted records the outcome of an attempt. Unless the delivery is to be retried, it is removed.
+func (p *scheduler) attempted(d *delivery, a outcome, now time.Time, random float64) (retry bool) {
+	q, t := d.queue, d.queue.to
 	d.sending = false
 	t.busy--
-	inOrder := q != nil && q.sending == d
-	if inOrder {
-		q.sending = nil
+	if q.sending == d {
+		q.sending, q.attempted = nil, now
 	} else {
 		t.busyOvertaken--
 	}
 	d.due = now.Add(backoff(d.tries, random))
 	d.tries++
-	retry = t.shouldRetry(d, a, now) || a != accepted && !p.mine[d.run] // only the reporting node gives up on an event
-	pending := p.byKey[d.key] == d
-	if pending && a == accepted {
-		p.overtake(d, now)
+	t.noteOutcome(q, a)
+	retry = t.shouldRetry(d, a, now)
+	switch {
+	case d.removed:
+	case !retry:
+		if a == accepted {
+			q.overtake(d, now)
+		}
+		p.remove(d, now)
+	case d.overtaken:
+		q.scheduleOvertaken(d)
+	default:
+		q.noteFailure(d, a, now)
 	}
-	if pending && !retry {
-		return false, p.remove(d, now)
-	}
-	if pending && d.overtaken {
-		p.scheduleOvertaken(d)
-	} else if pending && inOrder {
-		p.noteFailure(q, d, now)
-	}
-	if inOrder && len(q.waiting) == 0 {
-		delete(p.queues, queueKey{d.Target, d.Room})
-	} else if inOrder {
-		p.schedule(q)
-	}
-	return retry, false
+	p.advance(q)
+	return retry
 }
 
-// shouldRetry reports whether an event should be sent again after the given outcome.
-func (t *target) shouldRetry(d *delivery, a outcome, now time.Time) bool {
-	switch a {
-	case accepted:
-		delete(t.givenUp, d.Event)
-		return false
-	case refused:
-		return false
-	case unknown:
-		if d.firstUnknown.IsZero() {
-			d.firstUnknown = now
-		}
-		if t.givenUp[d.Event] >= maxGivenUp {
-			return false
-		}
-		if !d.due.Before(d.firstUnknown.Add(unknownRetryWindow)) {
-			t.givenUp[d.Event]++
-			return false
+// busy reports whether a request is in flight.
+func (p *scheduler) busy() bool {
+	for _, t := range p.targets {
+		if t.busy > 0 {
+			return true
 		}
 	}
-	return d.due.Before(d.at().Add(retryWindow))
+	return false
 }
 
-// idle reports whether there is nothing to do until the next retry.
-func (p *scheduler) idle(now time.Time) bool {
-	for _, t := range p.target {
-		if t.busy > 0 || t.due.ready(now) || t.overtaken.ready(now) {
-			return false
+// hasUntried reports whether a first attempt at a target that is up is due by a time.
+func (p *scheduler) hasUntried(by time.Time) bool {
+	for _, t := range p.targets {
+		if t.untried.prune(entry.planned); !t.down() && len(t.untried) > 0 && !t.untried[0].at.After(by) {
+			return true
 		}
 	}
-	return true
-}
-
-// waiting counts the deliveries that this node has to make.
-func (p *scheduler) waiting() (n int) {
-	for run := range p.mine {
-		n += p.runs[run]
-	}
-	return n
-}
-
-// hasOtherRuns reports whether any pending event was reported by another run.
-func (p *scheduler) hasOtherRuns() bool {
-	_, own := p.runs[p.own]
-	return len(p.runs) > 1 || len(p.runs) == 1 && !own
+	return false
 }

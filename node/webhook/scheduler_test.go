@@ -13,9 +13,15 @@ import (
 	_ "maille/bench/fixedseed"
 )
 
-func waiting(run, target, room string, at int64) *delivery {
-	r := record{Target: target, Room: room, ID: fmt.Sprint("EV_", at), At: at, body: []byte("{}")}
-	return &delivery{record: r, key: keyOf(run, int(at)), run: run}
+func pending(target, room string, at int64) *Event {
+	return &Event{Target: target, Room: room, Id: fmt.Sprint("EV_", at), At: at, Body: []byte("{}")}
+}
+
+// enqueue adds an event to a scheduler that is the sender of its room.
+func enqueue(p *scheduler, e *Event, now time.Time) *delivery {
+	d := p.add(e, time.Time{}, now)
+	p.setActive(d.queue, true)
+	return d
 }
 
 // exercise adds events from one node and sends them until none are pending. It returns the delivered events by queue.
@@ -24,7 +30,7 @@ func exercise(t *rapid.T, answer func(d *delivery, now time.Time) outcome) map[q
 	random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)) // rapid is too slow for this many draws
 	rooms := rapid.IntRange(1, 40).Draw(t, "rooms")
 	targets := []string{"a", "b"}
-	p, now := newScheduler("paris/1", targets), time.Unix(0, 0)
+	p, now := newScheduler(targets), time.Unix(0, 0)
 	var running []*delivery
 	arrived := make(map[queueKey][]int64)
 	added, last := 0, int64(0)
@@ -34,7 +40,7 @@ func exercise(t *rapid.T, answer func(d *delivery, now time.Time) outcome) map[q
 		}
 		for n := random.IntN(5); n > 0 && step < 300; n-- {
 			added, last = added+1, max(last+1, now.UnixNano())
-			p.add(waiting("paris/1", targets[random.IntN(2)], fmt.Sprint(random.IntN(rooms)), last))
+			enqueue(p, pending(targets[random.IntN(2)], fmt.Sprint(random.IntN(rooms)), last), now)
 		}
 		start, again := p.next(now)
 		running = append(running, start...)
@@ -69,15 +75,15 @@ func exercise(t *rapid.T, answer func(d *delivery, now time.Time) outcome) map[q
 			l := queueKey{d.Target, d.Room}
 			arrived[l] = append(arrived[l], d.At)
 		}
-		if again, ended := p.done(d, a, now, random.Float64()); again == (a == accepted) || ended == again {
-			t.Fatalf("%v after %v: again %v, ended %v", a, now, again, ended)
+		if again := p.attempted(d, a, now, random.Float64()); again == (a == accepted) || d.removed == again {
+			t.Fatalf("%v after %v: again %v, removed %v", a, now, again, d.removed)
 		}
 	}
 	for _, order := range arrived {
 		added -= len(order)
 	}
-	if added != 0 || len(p.queues) > 0 || len(p.runs) > 0 || p.target["a"].bytes+p.target["b"].bytes+p.target["a"].busy+p.target["a"].busyOvertaken > 0 {
-		t.Fatalf("%d lost; left over: %v, %v", added, p.queues, p.runs)
+	if added != 0 || len(p.queues) > 0 || p.waiting+p.held.bytes+p.targets["a"].held.bytes+p.targets["a"].busy+p.targets["a"].busyOvertaken > 0 {
+		t.Fatalf("%d lost; left over: %v, %v", added, p.queues, p.held)
 	}
 	return arrived
 }
@@ -154,14 +160,14 @@ func TestSchedulerOvertakesRejectedEvents(t *testing.T) {
 // An event whose subject the target does not know yet is retried for a few seconds. After several consecutive such
 // events of one type, further ones are tried only once, until the target accepts one.
 func TestSchedulerGivesUpOnUnknown(t *testing.T) {
-	p, now := newScheduler("paris/1", []string{"a"}), time.Unix(1000, 0)
+	p, now := newScheduler([]string{"a"}), time.Unix(1000, 0)
 	send := func(a outcome) (tries int) {
-		d := waiting("paris/1", "a", "standup", now.UnixNano())
+		d := enqueue(p, pending("a", "standup", now.UnixNano()), now)
 		startedAt := now
-		for p.add(d); len(p.byKey) > 0; {
+		for len(p.byKey) > 0 {
 			start, again := p.next(now)
 			for _, d := range start {
-				p.done(d, a, now, 0.5)
+				p.attempted(d, a, now, 0.5)
 			}
 			now = later(now, again)
 		}
@@ -186,107 +192,136 @@ func TestSchedulerGivesUpOnUnknown(t *testing.T) {
 	}
 }
 
-// An event waits for an earlier event of the same room that another node is responsible for.
-func TestSchedulerWaitsForOtherNodes(t *testing.T) {
-	p := newScheduler("paris/1", []string{"a"})
-	first := waiting("lyon/1", "a", "standup", 1)
-	p.add(waiting("paris/1", "a", "standup", 2))
-	p.add(first)
-	p.add(waiting("paris/1", "a", "other", 3))
-	p.add(waiting("paris/1", "unknown here", "standup", 4))
-	now := time.Unix(0, 10)
-	started := func() (at []int64) {
+// A node sends only the rooms whose sender it is.
+func TestSchedulerSendsActiveQueuesOnly(t *testing.T) {
+	p, now := newScheduler([]string{"a"}), time.Unix(0, 10)
+	p.add(pending("a", "standup", 2), time.Time{}, now)
+	first := p.add(pending("a", "standup", 1), time.Time{}, now)
+	enqueue(p, pending("a", "other", 3), now)
+	expect := func(want ...int64) {
+		t.Helper()
+		var got []int64
 		list, _ := p.next(now)
 		for _, d := range list {
-			at = append(at, d.At)
+			got = append(got, d.At)
 		}
-		return at
+		if !slices.Equal(got, want) {
+			t.Errorf("started %v, want %v", got, want)
+		}
 	}
-	if got := started(); !slices.Equal(got, []int64{3}) {
-		t.Errorf("started %v", got)
-	}
-	p.setRuns(map[string]bool{"paris/1": true, "lyon/1": true})
-	if got := started(); !slices.Equal(got, []int64{1}) {
-		t.Errorf("started %v after lyon has gone", got)
-	}
-	p.done(first, failed, now, 0)
-	p.setRuns(map[string]bool{"paris/1": true})
-	if got := started(); got != nil {
-		t.Errorf("started %v after lyon is back", got)
-	}
-	now = first.expiresAt()
-	p.expire(now)
-	if got := started(); !slices.Equal(got, []int64{2}) {
-		t.Errorf("started %v after the record of lyon has expired", got)
+	expect(3)
+	p.setActive(first.queue, true)
+	expect(1)
+	p.attempted(first, failed, now, 0)
+	p.setActive(first.queue, false)
+	now = now.Add(time.Minute)
+	expect()
+	if p.waiting != 1 {
+		t.Errorf("%d wait", p.waiting)
 	}
 }
 
-// A node running the previous version blocks for an hour on an event that the target rejects. This node then sends the
-// events that its own events are waiting behind.
-func TestSchedulerUnblocksOtherNodes(t *testing.T) {
-	p, now := newScheduler("paris/1", []string{"a"}), time.Unix(0, 10)
-	for at, run := range []string{"lyon/1", "lyon/1", "lyon/1", "paris/1", "lyon/1"} {
-		p.add(waiting(run, "a", "standup", int64(at)))
-	}
-	var delivered []int64
-	for len(delivered) < 4 && now.Before(time.Unix(60, 0)) {
-		start, again := p.next(now)
-		for _, d := range start {
-			a := accepted
-			if d.At == 0 {
-				a = failed
-			} else {
-				delivered = append(delivered, d.At)
-			}
-			p.done(d, a, now, 0)
-		}
+// simulate runs a scheduler until a time, with requests that take 20 ms.
+func simulate(p *scheduler, now *time.Time, until time.Time, answer func(*delivery) outcome) {
+	for now.Before(until) {
+		start, nextAt := p.next(*now)
 		if len(start) == 0 {
-			if now = later(now, again); again.IsZero() {
-				break
-			}
+			*now = earlier(nextAt, until)
+			continue
+		}
+		*now = now.Add(20 * time.Millisecond)
+		for _, d := range start {
+			p.attempted(d, answer(d), *now, 0.5)
 		}
 	}
-	if !slices.Equal(delivered, []int64{1, 2, 3}) || now.After(time.Unix(0, 0).Add(2*remoteBlockTimeout+time.Second)) {
-		t.Errorf("%v after %v", delivered, now.Sub(time.Unix(0, 0)))
+}
+
+// After one attempt each, thousands of rooms cause one request per second to a target that is down, and stay in order.
+func TestSchedulerSparesTargetThatIsDown(t *testing.T) {
+	for _, failure := range []outcome{unreachable, unavailable} {
+		const rooms = 2000
+		p, now := newScheduler([]string{"a"}), time.Unix(1, 0)
+		for at := range int64(2 * rooms) {
+			enqueue(p, pending("a", fmt.Sprint(at%rooms), at), now)
+		}
+		tried := 0
+		simulate(p, &now, time.Unix(600, 0), func(d *delivery) outcome {
+			if tried++; d.At >= rooms {
+				t.Fatalf("event %d was tried before the first of its room", d.At)
+			}
+			return failure
+		})
+		if tried > rooms+600+maxParallel {
+			t.Errorf("%d requests in 600 s", tried)
+		}
+		simulate(p, &now, now.Add(maxBackoff+10*time.Second), func(*delivery) outcome { return accepted })
+		if p.waiting > 0 {
+			t.Errorf("%d events still wait", p.waiting)
+		}
+	}
+}
+
+// A target that fails for many rooms looks as if it were down. Other rooms are still served promptly.
+func TestSchedulerServesHealthyRoomsAmongFailingOnes(t *testing.T) {
+	p, now := newScheduler([]string{"a"}), time.Unix(1, 0)
+	answer := func(d *delivery) outcome {
+		if d.At < 1000 {
+			return failed
+		}
+		return accepted
+	}
+	for at := range int64(10 * downRooms) {
+		enqueue(p, pending("a", fmt.Sprint(at), at), now)
+	}
+	simulate(p, &now, now.Add(20*time.Second), answer)
+	for at := range int64(10) {
+		enqueue(p, pending("a", fmt.Sprint("healthy", at), now.UnixNano()+at), now)
+	}
+	if simulate(p, &now, now.Add(downInterval/2), answer); p.waiting != 10*downRooms {
+		t.Errorf("%d events of healthy rooms still wait", p.waiting-10*downRooms)
 	}
 }
 
 // Finished deliveries leave no state behind, whichever node delivered them.
 func TestSchedulerReleasesState(t *testing.T) {
-	p, now := newScheduler("paris/1", []string{"a"}), time.Unix(0, 0)
+	p, now := newScheduler([]string{"a"}), time.Unix(0, 0)
 	for at := range int64(100) {
-		own, other := waiting("paris/1", "a", "standup", at), waiting("lyon/1", "a", "other", at)
-		p.add(own)
-		p.add(other)
+		own, other := enqueue(p, pending("a", "standup", 2*at), now), p.add(pending("a", "other", 2*at+1), time.Time{}, now)
 		p.next(now)
 		p.remove(own, now)
-		p.done(own, accepted, now, 0)
+		p.attempted(own, accepted, now, 0)
 		p.remove(other, now)
 	}
-	if a := p.target["a"]; len(p.byKey)+len(p.queues)+len(p.runs)+len(a.due)+a.busy+a.count+a.bytes > 0 {
+	if a := p.targets["a"]; len(p.byKey)+len(p.queues)+p.waiting+p.held.events+len(a.untried)+a.busy+a.held.events+a.held.bytes > 0 {
 		t.Errorf("%+v, %+v", p, a)
 	}
 }
 
 func TestSchedulerLimits(t *testing.T) {
-	p, n := newScheduler("paris/1", []string{"a", "b"}), int64(0)
-	fill := func(room func(int64) string) {
-		for ; !p.full(queueKey{"a", room(n)}, 2); n++ {
-			p.add(waiting("paris/1", "a", room(n), n))
+	p, n := newScheduler([]string{"a", "b"}), int64(0)
+	fill := func(target string, body []byte, room func() string) (added int) {
+		for ; ; added++ {
+			n++
+			e := pending(target, room(), n)
+			if e.Body = body; p.full(e) {
+				return added
+			}
+			p.add(e, time.Time{}, time.Time{})
 		}
 	}
-	fill(func(int64) string { return "standup" })
-	if n != maxInRoom {
-		t.Errorf("%d events of one room wait", n)
+	one, many := func() string { return "standup" }, func() string { return fmt.Sprint(n % 1000) }
+	if got := fill("a", nil, one); got != maxInRoom {
+		t.Errorf("%d events of one room wait", got)
 	}
-	fill(func(n int64) string { return fmt.Sprint(n) })
-	if n != maxWaiting {
-		t.Errorf("%d events wait", n)
+	p.held.events += maxWaiting - maxInRoom - 5 // instead of allocating them
+	if got := fill("a", nil, many); got != 5 {
+		t.Errorf("%d more events wait, want 5", got)
 	}
-	if p.full(queueKey{"b", "standup"}, 2) {
-		t.Error("the other target has no space either")
+	if got := fill("b", nil, many); got != reservedWaiting {
+		t.Errorf("the other target has space for %d events", got)
 	}
-	if !p.full(queueKey{"b", "standup"}, maxBytes+1) {
-		t.Error("the size is not limited")
+	p = newScheduler([]string{"a"})
+	if got := fill("a", make([]byte, 1<<20), many); got != maxBytes>>20-1 {
+		t.Errorf("%d events of 1 MiB wait", got)
 	}
 }

@@ -19,30 +19,36 @@ const (
 	expired      = "expired"   // the target did not accept the event within an hour
 )
 
-var errFull = errors.New("too many pending events")
+var (
+	errFull    = errors.New("too many pending events")
+	errExpired = errors.New("the target did not accept an event within an hour")
+)
 
 // drop counts an event that will not be delivered.
-func (s *Sender) drop(reason string, err error) {
+func (s *Service) drop(reason string, err error) {
 	s.counters.drop(reason, err)
 	s.wakeUp() // so that the drop is logged
 }
 
 // Stats counts deliveries. An event for two targets counts twice.
 type Stats struct {
-	// Waiting is the number of pending deliveries that this node is responsible for.
+	// Waiting is the number of pending deliveries for which this node is the sender.
 	Waiting            int
 	Delivered, Retried uint64
 	Dropped            map[string]uint64 // by reason
 }
 
 // Stats returns the counters.
-func (s *Sender) Stats() Stats {
-	s.mu.Lock()
-	waiting := s.sched.waiting()
-	s.mu.Unlock()
+func (s *Service) Stats() Stats {
 	out := s.counters.read()
-	out.Waiting = waiting
+	out.Waiting = s.waiting()
 	return out
+}
+
+func (s *Service) waiting() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.outbox.waiting
 }
 
 // counters holds the delivery statistics and the problems that have not been logged yet. The zero value is ready to
@@ -66,12 +72,6 @@ func (t *counters) retry(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.stats.Retried++
-	t.note(err)
-}
-
-func (t *counters) problem(err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	t.note(err)
 }
 

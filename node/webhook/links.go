@@ -1,0 +1,69 @@
+package webhook
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/mesh/view"
+	meshpb "maille/proto/mesh"
+)
+
+// alone reports whether the cluster has no other node, as far as this one knows.
+func (s *Service) alone() bool {
+	for n := range s.raft.State().Nodes() {
+		if n.Name != s.cluster.Self() {
+			return false
+		}
+	}
+	return len(s.cluster.Nodes()) == 1
+}
+
+// joined reports whether this node has found the cluster and has links to all running nodes.
+func (s *Service) joined() bool {
+	unlinked := func(n view.Node) bool { return n.State != view.Left && !s.cluster.Linked(n.Name) }
+	return len(s.cluster.Peers()) > 0 && !slices.ContainsFunc(s.cluster.Members().Nodes, unlinked)
+}
+
+func (s *Service) linkUp(peer string) {
+	s.update(func(now time.Time) {
+		if s.state == running {
+			s.outbox.linkUp(peer, now)
+		}
+	})
+}
+
+func (s *Service) nodeChanged(node string) {
+	s.update(func(now time.Time) {
+		if !s.cluster.Linked(node) {
+			s.outbox.linkDown(node, now)
+		}
+	})
+}
+
+func (s *Service) encode(peer, key string) []byte {
+	s.mu.Lock()
+	item := s.outbox.encode(peer, key, time.Now())
+	s.mu.Unlock()
+	if item == nil {
+		return nil
+	}
+	return marshal(&meshpb.OutboxMessage{Items: []*meshpb.OutboxItem{item}})
+}
+
+func (s *Service) receive(peer string, msg []byte) {
+	m := new(meshpb.OutboxMessage)
+	if err := proto.Unmarshal(msg, m); err != nil {
+		s.log.Warn("cannot decode webhook outbox message", "peer", peer, "err", err)
+		return
+	}
+	s.update(func(now time.Time) {
+		if s.state == created {
+			return // Start asks for another hello
+		}
+		for _, item := range m.Items {
+			s.outbox.receive(peer, item, now)
+		}
+	})
+}

@@ -1,0 +1,36 @@
+package webhook
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+)
+
+// hashName returns the hash of a room or node name that score takes.
+func hashName(name string) uint64 {
+	sum := sha256.Sum256([]byte(name))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// score ranks a node for a room; the highest score comes first. With this rendezvous hash, a node that joins or leaves
+// changes the sender of its own rooms only. All releases must compute the same scores. The constants are SplitMix64's.
+func score(room, node uint64) uint64 {
+	x := room ^ node
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}
+
+// bestPeer returns the highest-ranked peer that can send a queue's events, or nil.
+func (o *outbox) bestPeer(q *queue) (best *peer) {
+	for _, p := range o.peers {
+		if p.serves(q) && (best == nil || score(q.hash, p.hash) > score(q.hash, best.hash)) {
+			best = p
+		}
+	}
+	return best
+}
+
+// outranks reports whether a peer comes before this node in a queue's ranking.
+func (o *outbox) outranks(p *peer, q *queue) bool {
+	return p != nil && p.serves(q) && score(q.hash, p.hash) > score(q.hash, o.hash)
+}

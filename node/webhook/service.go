@@ -1,0 +1,328 @@
+package webhook
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"maille/node/auth"
+	"maille/node/cluster"
+	"maille/node/config"
+	"maille/node/feature"
+	"maille/node/store/journal"
+	"maille/proto/livekit"
+)
+
+const (
+	// maxEvents limits the number of events waiting to enter the outbox.
+	maxEvents = 4096
+	// joinTimeout is how long a node that has just started waits for its links before it sends. Without them it would
+	// take itself for the sender of rooms whose earlier events are on other nodes.
+	joinTimeout = 10 * time.Second
+	// Close starts attempts for drainTimeout, waits for responses for responseTimeout, and then waits for peers to take
+	// the last messages for flushTimeout. It usually needs one round trip.
+	drainTimeout    = 2 * time.Second
+	responseTimeout = time.Second
+	flushTimeout    = 500 * time.Millisecond
+	// pollInterval is how often the conditions for those timeouts are checked.
+	pollInterval = 20 * time.Millisecond
+)
+
+type state int
+
+const (
+	created state = iota
+	running
+	stopping // no further attempt starts
+	closed
+)
+
+// Service sends the webhooks of a node. It is safe for concurrent use.
+type Service struct {
+	cluster    *cluster.Cluster
+	raft       cluster.Log
+	log        *slog.Logger
+	keys       *auth.Verifier
+	signingKey string
+	names      []string          // the events that go to urls
+	urls       map[string]string // by targetID
+	client     *http.Client
+	channel    *cluster.Channel
+	journal    *journal.Journal
+	random     func() float64 // for retry jitter
+	counters   counters
+
+	onProduced, onFinished func(*Event)
+
+	events  chan *livekit.WebhookEvent
+	wake    chan struct{} // capacity 1
+	closing chan struct{}
+	intake  sync.WaitGroup
+	ctx     context.Context
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup
+
+	mu       sync.Mutex // guards the fields below
+	state    state
+	outbox   *outbox
+	ended    []*Event // for onFinished
+	relaying int      // attempts in flight for other nodes
+}
+
+// New opens the outbox and subscribes to the node's events. A node needs the Service even without URLs, because a
+// recording can specify its own.
+func New(d feature.Deps) (*Service, error) {
+	s := &Service{
+		cluster: d.Cluster, raft: d.Raft, log: d.Log, keys: d.Keys, signingKey: d.Config.WebhookKey(), names: d.Config.Webhook.Events,
+		urls: make(map[string]string), client: newClient(d.Net.DialContext), random: rand.Float64,
+		onProduced: func(*Event) {}, onFinished: func(*Event) {},
+		events: make(chan *livekit.WebhookEvent, maxEvents), wake: make(chan struct{}, 1), closing: make(chan struct{}),
+	}
+	if len(s.names) == 0 {
+		s.names = config.WebhookEvents
+	}
+	for _, url := range d.Config.Webhook.URLs {
+		s.urls[targetID(url)] = url
+	}
+	now := time.Now()
+	s.outbox = newOutbox(d.Cluster.Self(), slices.Sorted(maps.Keys(s.urls)), s, now)
+	var unused []string
+	var err error
+	s.journal, err = journal.Open(filepath.Join(d.Config.DataDir, fileName), []string{fileFormat}, func(key string, value []byte) error {
+		if !s.outbox.load(key, value, now) {
+			unused = append(unused, key)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range unused {
+		s.journal.Delete(key)
+	}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.channel = d.Cluster.OpenChannel(cluster.ChannelConfig{Name: channelName, Up: s.linkUp, Encode: s.encode, Receive: s.receive})
+	d.Cluster.OnChange(s.nodeChanged)
+	relayMethod.Serve(d.Cluster, s.serveRelay)
+	d.Events.Subscribe(s.event)
+	return s, nil
+}
+
+// Start starts delivery, including that of the events left over from the node's previous run.
+func (s *Service) Start() {
+	alone := s.alone()
+	s.update(func(now time.Time) {
+		s.state = running
+		s.outbox.resume(alone, now)
+	})
+	for _, peer := range s.cluster.Peers() {
+		s.linkUp(peer)
+	}
+	s.intake.Go(s.takeEvents)
+	s.wg.Go(s.run)
+}
+
+// Close delivers what is due for a moment, and waits for all goroutines to exit. Other nodes deliver the rest, or this
+// one after a restart.
+func (s *Service) Close() error {
+	close(s.closing)
+	s.intake.Wait()
+	o := s.outbox
+	s.await(drainTimeout, func() bool { return s.state == created || !o.busy() && !o.hasUntried(time.Now().Add(copyTimeout)) })
+	s.update(func(time.Time) { s.state = stopping })
+	s.await(responseTimeout, func() bool { return !o.busy() && s.relaying == 0 })
+	s.takeQueued() // a Raft leader keeps reporting rooms while it shuts down
+	s.update(func(time.Time) { o.askPeers() })
+	s.await(flushTimeout, o.allAnswered)
+	s.update(func(time.Time) { s.state = closed })
+	s.cancel()
+	s.wg.Wait()
+	s.notifyFinished()
+	s.client.CloseIdleConnections()
+	return s.journal.Close()
+}
+
+// await polls a condition, with mu held, until it is true or the timeout expires.
+func (s *Service) await(timeout time.Duration, condition func() bool) {
+	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); time.Sleep(pollInterval) {
+		s.mu.Lock()
+		ok := condition()
+		s.mu.Unlock()
+		if ok {
+			return
+		}
+	}
+}
+
+// update calls fn with mu held, unless the Service is closed, and lets run act on the result.
+func (s *Service) update(fn func(now time.Time)) {
+	s.mu.Lock()
+	if s.state != closed {
+		fn(time.Now())
+	}
+	s.mu.Unlock()
+	s.wakeUp()
+}
+
+func (s *Service) wakeUp() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
+	}
+}
+
+// event queues an event of this node. It never blocks.
+func (s *Service) event(e *livekit.WebhookEvent) {
+	if (len(s.urls) == 0 || !slices.Contains(s.names, e.Event)) && len(webhooksOf(e.EgressInfo)) == 0 {
+		return
+	}
+	select {
+	case s.events <- e:
+	default:
+		s.drop(full, errFull)
+	}
+}
+
+// takeEvents moves queued events into the outbox until Close is called.
+func (s *Service) takeEvents() {
+	for {
+		select {
+		case e := <-s.events:
+			s.produce(e)
+		case <-s.closing:
+			s.takeQueued()
+			return
+		}
+	}
+}
+
+// takeQueued moves the events that are queued now into the outbox. Only one goroutine may read the queue at a time.
+func (s *Service) takeQueued() {
+	for range len(s.events) {
+		s.produce(<-s.events)
+	}
+}
+
+func (s *Service) produce(from *livekit.WebhookEvent) {
+	body, err := bodyOf(from)
+	if err != nil {
+		s.drop(tooLarge, err)
+		return
+	}
+	for _, e := range s.targets(from) {
+		e.Room, e.Id, e.Name, e.Body = roomOf(from), from.Id, from.Event, body
+		s.mu.Lock()
+		e.At = s.outbox.stamp(time.Now())
+		s.mu.Unlock()
+		if err := checkSize(e); err != nil {
+			s.drop(tooLarge, err)
+			continue
+		}
+		s.onProduced(e)
+		s.update(func(now time.Time) { s.outbox.produce(e, now) })
+	}
+}
+
+// run rebalances the outbox and starts attempts when they are due.
+func (s *Service) run() {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for joining := time.Now().Add(joinTimeout); ; {
+		now, ready := time.Now(), true
+		if now.Before(joining) {
+			if s.joined() {
+				joining = now
+			} else {
+				ready = s.alone()
+			}
+		}
+		nextAt := now.Add(pollInterval)
+		if ready {
+			nextAt = s.step()
+		}
+		s.notifyFinished()
+		if nextAt = earlier(nextAt, s.counters.report(s.log, now, s.waiting())); nextAt.IsZero() {
+			timer.Stop()
+		} else {
+			timer.Reset(time.Until(nextAt))
+		}
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-s.wake:
+		case <-timer.C:
+		}
+	}
+}
+
+// step does what is due, and returns when to call it again; zero means never.
+func (s *Service) step() (nextAt time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	o, now := s.outbox, time.Now()
+	if s.state != running {
+		return time.Time{}
+	}
+	resumeAt := o.pausedUntil(now)
+	if o.stale && !o.awaitsHello() {
+		o.rebalance(now)
+	}
+	nextAt = o.sweep(now)
+	if !resumeAt.IsZero() {
+		return resumeAt
+	}
+	start, at := o.next(now)
+	for _, d := range start {
+		via := o.route(d)
+		s.wg.Go(func() { s.deliver(d, via) })
+	}
+	return earlier(nextAt, at)
+}
+
+// deliver makes one attempt and records its outcome.
+func (s *Service) deliver(d *delivery, via string) {
+	r := s.attempt(d, via)
+	a := outcomeOf(r)
+	s.update(func(now time.Time) {
+		pending := !d.removed
+		s.outbox.noteRoute(d, via, r)
+		retry := s.outbox.attempted(d, a, now, s.random())
+		if pending && !retry {
+			s.outbox.announce(d, "")
+		}
+		switch {
+		case a == accepted:
+			s.counters.deliver()
+		case !pending:
+		case retry:
+			s.counters.retry(errors.New(r.Error))
+		case a.isFailure():
+			s.counters.drop(expired, errors.New(r.Error))
+		default:
+			s.counters.drop(refusedEvent, errors.New(r.Error))
+		}
+	})
+}
+
+func (s *Service) notifyFinished() {
+	s.mu.Lock()
+	ended := s.ended
+	s.ended = nil
+	s.mu.Unlock()
+	for _, e := range ended {
+		s.onFinished(e)
+	}
+}
+
+// These methods implement effects, together with drop.
+
+func (s *Service) queue(peer, item string)       { s.channel.Queue(peer, item) }
+func (s *Service) save(key string, value []byte) { s.journal.Put(key, value) }
+func (s *Service) finished(e *Event)             { s.ended = append(s.ended, e) }
