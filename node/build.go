@@ -11,6 +11,7 @@ import (
 	"maille/node/api"
 	"maille/node/audit"
 	"maille/node/cluster"
+	"maille/node/egress"
 	"maille/node/feature"
 	"maille/node/guard"
 	"maille/node/join"
@@ -45,7 +46,7 @@ func (b *builder) build() (*Node, error) {
 
 	b.keep(onClose(func() { b.leaving.Store(true) })) // after egress, whose last warnings matter
 
-	add(b, b.oldEgress)
+	add(b, egress.New)
 
 	agents := add(b, agent.New)
 

@@ -19,16 +19,16 @@ const (
 	autoStartRetryInterval = time.Second
 )
 
-// Event starts the automatic recordings configured in a room's settings (LiveKit's RoomEgress): room composite, per
+// onEvent starts the automatic recordings configured in a room's settings (LiveKit's RoomEgress): room composite, per
 // participant and per track. It does not block.
-func (s *Service) Event(e *livekit.WebhookEvent) {
-	record := s.cfg.Node.Room(e.GetRoom().GetName())
+func (s *Service) onEvent(e *livekit.WebhookEvent) {
+	record := s.room(e.GetRoom().GetName())
 	if len(record.GetSettings().GetEgress()) == 0 {
 		return
 	}
 	auto := new(livekit.RoomEgress)
 	if err := proto.Unmarshal(record.Settings.Egress, auto); err != nil {
-		s.cfg.Log.Warn("cannot decode the auto egress settings of a room", "room", record.Name, "err", err)
+		s.log.Warn("cannot decode the auto egress settings of a room", "room", record.Name, "err", err)
 		return
 	}
 	info := autoEgress(e, auto)
@@ -93,12 +93,12 @@ func (s *Service) startWithRetry(info *livekit.EgressInfo) {
 	ctx, cancel := context.WithTimeout(s.watching, autoStartTimeout)
 	defer cancel()
 	for {
-		_, err := s.Start(ctx, proto.CloneOf(info))
+		_, err := s.StartRecording(ctx, proto.CloneOf(info))
 		if err == nil {
 			return
 		}
 		if status.Code(err) != codes.Unavailable || ctx.Err() != nil {
-			s.cfg.Log.Warn("failed to start automatic recording", "room", info.RoomName, "err", err)
+			s.log.Warn("failed to start automatic recording", "room", info.RoomName, "err", err)
 			return
 		}
 		select {

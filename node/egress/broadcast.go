@@ -39,10 +39,10 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 	j.live = b
 	cfg := cast.Config{
 		Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
-		Sound: !j.plan.videoOnly, Pictures: !j.plan.audioOnly, Streams: j.streams(), Dial: j.service.cfg.Dial, Log: j.log,
+		Sound: !j.plan.videoOnly, Pictures: !j.plan.audioOnly, Streams: j.streams(), Dial: j.service.deps.Net.DialContext, Log: j.log,
 	}
 	if j.record.AskedNs == 0 {
-		j.record.AskedNs = j.now().UnixNano()
+		j.record.AskedNs = time.Now().UnixNano()
 	}
 	requestedAt := time.Unix(0, j.record.AskedNs)
 	expand := func(name string) string { return expandPlaceholders(name, j.plan, j.info, j.first(), requestedAt) }
@@ -80,7 +80,7 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 		j.audioSink.Store(b.Cast)
 		return nil
 	}
-	if b.shared = j.plan.file && j.plan.composite() && j.record.Term == 0; b.shared {
+	if b.shared = j.plan.file && j.plan.composite() && j.term == 0; b.shared {
 		return nil
 	}
 	b.composition, err = j.encode(context.Background(), recorder.FromNow(j.store, j.log), encoding{live: j.recorder, to: b.Cast, from: j.resumed})
@@ -95,7 +95,7 @@ const (
 // files opens the storage that a segment or image output writes to.
 func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, name string) (cast.Files, error) {
 	if s3 == nil {
-		f, err := storage.OpenFolder(j.service.cfg.Dir)
+		f, err := storage.OpenFolder(j.service.dir)
 		if err != nil {
 			return nil, dirError(err)
 		}

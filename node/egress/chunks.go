@@ -53,7 +53,7 @@ func (j *job) setLocalOnly(localOnly bool) {
 		j.record.OnlyOn = append(j.record.OnlyOn, "")
 	}
 	if j.record.OnlyOn[j.file] = ""; localOnly {
-		j.record.OnlyOn[j.file] = j.service.cfg.Node.Self()
+		j.record.OnlyOn[j.file] = j.service.cluster.Self()
 	}
 }
 

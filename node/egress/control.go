@@ -1,49 +1,16 @@
 package egress
 
 import (
-	"cmp"
 	"slices"
-	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 
 	"maille/node/egress/cast"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
-
-// List returns the recordings that match a request, newest first.
-func (s *Service) List(q *livekit.ListEgressRequest) *livekit.ListEgressResponse {
-	out := new(livekit.ListEgressResponse)
-	for _, r := range s.cfg.Shared.List(recordingPrefix + q.EgressId) {
-		rec, info := s.decode(r.Value)
-		if info == nil || q.EgressId != "" && info.EgressId != q.EgressId || q.RoomName != "" && info.RoomName != q.RoomName || q.Active && ended(info) {
-			continue
-		}
-		out.Items = append(out.Items, s.listed(rec, info))
-	}
-	slices.SortFunc(out.Items, func(a, b *livekit.EgressInfo) int {
-		return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(a.EgressId, b.EgressId))
-	})
-	return out
-}
-
-// listed returns a recording as backends see it. A failed node cannot report that its recording was stopped or what the
-// file is waiting for, so listed fills that in.
-func (s *Service) listed(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo {
-	out, node := public(rec, info), s.cfg.Node
-	unreachable := rec.Node != node.Self() && !node.Linked(rec.Node)
-	if ended(info) || s.endTime(rec, info).IsZero() || !unreachable && !s.lastCommand(info.EgressId).GetStop() {
-		return out
-	}
-	out.Status = livekit.EgressStatus_EGRESS_ENDING
-	if only := onlyOn(rec, currentFile(rec, info)); only != "" && only != node.Self() && !node.Linked(only) {
-		out.Error = "the file is waiting for node " + only + ", which has the recording on its disk"
-	}
-	return out
-}
 
 // Stop stops a recording, whichever node runs it.
 func (s *Service) Stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
@@ -109,46 +76,17 @@ func (s *Service) sendCommand(id string, change func(*meshpb.RecordingOrder)) (*
 		o = new(meshpb.RecordingOrder)
 	}
 	change(o)
-	o.AtNs = s.cfg.Node.Now().UnixNano()
-	b, err := proto.Marshal(o)
-	if err == nil {
-		err = s.cfg.Shared.Put(commandPrefix+id, b, endedTTL)
-	}
-	if err != nil {
-		return nil, status.Error(codes.ResourceExhausted, err.Error())
+	o.AtNs = time.Now().UnixNano()
+	if err := s.commands.Put(id, o); err != nil {
+		return nil, err
 	}
 	return public(rec, info), nil
 }
 
-// lastCommand returns the latest command for a recording, or nil if there is none.
-func (s *Service) lastCommand(id string) *meshpb.RecordingOrder {
-	b, ok := s.cfg.Shared.Get(commandPrefix + id)
-	o := new(meshpb.RecordingOrder)
-	if !ok || proto.Unmarshal(b, o) != nil {
-		return nil
-	}
-	return o
-}
-
-// onRecordingChanged stops a local job if another node has taken over its recording after missing this node's
-// heartbeats.
-func (s *Service) onRecordingChanged(key string, value []byte) {
-	j := s.job(strings.TrimPrefix(key, recordingPrefix))
-	if j == nil || value == nil {
-		return
-	}
-	self := s.cfg.Node.Self()
-	if rec, info := s.decode(value); rec != nil && rec.Node != self && rec.Node != "" &&
-		(rec.Term > j.record.Term || rec.Term == j.record.Term && (rec.Node < self || ended(info))) {
-		j.end(reasonSuperseded)
-	}
-}
-
-// onCommand applies a command from the shared store to a recording that runs on this node.
-func (s *Service) onCommand(key string, value []byte) {
-	j := s.job(strings.TrimPrefix(key, commandPrefix))
-	o := new(meshpb.RecordingOrder)
-	if j == nil || proto.Unmarshal(value, o) != nil {
+// onCommand applies the latest command to a recording that runs on this node.
+func (s *Service) onCommand(id string) {
+	j, o := s.job(id), s.lastCommand(id)
+	if j == nil || o == nil {
 		return
 	}
 	if o.Layout != "" {

@@ -100,7 +100,7 @@ func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
 	if err != nil {
 		return r, err
 	}
-	archive.Limit(int(j.record.Term), j.resumed)
+	archive.Limit(j.term, j.resumed)
 	archive.Until(j.length())
 	if keep, ok := j.plan.converts(archive.Tracks); ok {
 		return j.convert(ctx, archive, keep, startedAt)

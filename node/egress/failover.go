@@ -2,140 +2,51 @@ package egress
 
 import (
 	"context"
+	"errors"
 	"os"
-	"slices"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"maille/node/egress/compose"
-	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
-const (
-	// heartbeatInterval is how often a recording node publishes its state. A node is considered failed when this node
-	// has no link to it and has seen no heartbeat for heartbeatTimeout. The link alone is not enough, because other
-	// nodes may still reach it and relay its heartbeats.
-	heartbeatInterval = time.Second
-	heartbeatTimeout  = 2 * time.Second
-	// takeoverStagger is the additional time that each takeover candidate waits after the one ranked before it.
-	takeoverStagger = 4 * time.Second
-	watchInterval   = 250 * time.Millisecond
-	// replicationTimeout is how long a node waits for Raft to replicate a recording's room before it treats the room as
-	// closed. A restarted node receives recordings over its links immediately, but rooms only once Raft has a leader.
-	replicationTimeout = time.Minute
-)
-
-// heartbeat tracks the latest heartbeat of a recording, this node's takeover rank, and the time at which that rank last
-// changed.
-type heartbeat struct {
-	ns    int64 // by the recording node's clock
-	at    time.Time
-	rank  int
-	since time.Time
+// lastAlive returns when a recording's node was last known to run it, or ifAlive if that node is alive. It is an upper
+// bound: a node that has restarted since the failure knows only that the failure came before its own start.
+func (s *Service) lastAlive(rec *meshpb.Recording, ifAlive time.Time) time.Time {
+	written := time.Unix(0, rec.BeatNs)
+	if rec.Node == "" { // the last write released the recording
+		return written
+	}
+	since, down := s.cluster.DownSince(rec.Node)
+	if !down {
+		since = ifAlive
+	}
+	return latest(since, written)
 }
 
-// watch takes over recordings whose node has failed.
-func (s *Service) watch(ctx context.Context) {
-	tick := time.NewTicker(watchInterval)
-	defer tick.Stop()
-	beats := make(map[string]heartbeat) // by egress id
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		now := s.cfg.Node.Now()
-		active := make(map[string]bool)
-		var takeovers sync.WaitGroup // takeovers run concurrently, as each may block on storage
-		for _, r := range s.cfg.Shared.List(recordingPrefix) {
-			rec, info := s.decode(r.Value)
-			if rec == nil || ended(info) || s.job(info.EgressId) != nil {
-				continue
-			}
-			active[info.EgressId] = true
-			last, ok := beats[info.EgressId]
-			if !ok || last.ns != rec.BeatNs {
-				last.ns, last.at = rec.BeatNs, now
-			}
-			rank := -1
-			if s.cfg.Node.Epoch() >= rec.RoomEpoch || now.Sub(last.at) >= replicationTimeout {
-				rank = s.takeoverRank(rec, info)
-			}
-			if !ok || last.rank != rank { // keeps candidates staggered long after the failure
-				last.rank, last.since = rank, now
-			}
-			beats[info.EgressId] = last
-			wait := time.Duration(last.rank) * takeoverStagger
-			if last.rank >= 0 && now.Sub(last.at) >= s.takeoverDelay(rec)+wait && now.Sub(last.since) >= wait {
-				takeovers.Go(func() { s.takeOver(ctx, rec, info) })
-			}
-		}
-		takeovers.Wait()
-		for id := range beats {
-			if !active[id] {
-				delete(beats, id)
-			}
-		}
-	}
-}
-
-// takeoverDelay returns how long a recording may go without a heartbeat before it is taken over.
-func (s *Service) takeoverDelay(rec *meshpb.Recording) time.Duration {
-	if rec.Node == "" { // the node has handed the recording over
-		return 0
-	}
-	return heartbeatTimeout
-}
-
-// takeoverRank returns how many nodes are ahead of this one in line to take over a recording, or -1 if this node is not
-// a candidate.
-func (s *Service) takeoverRank(rec *meshpb.Recording, info *livekit.EgressInfo) int {
-	self := s.cfg.Node.Self()
-	if rec.Node != self && s.cfg.Node.Linked(rec.Node) {
-		return -1
-	}
-	hasEnded := !s.endTime(rec, info).IsZero()
-	if hasEnded && !s.lost(rec) {
-		switch onlyOn(rec, currentFile(rec, info)) { // an ended recording waits for the node with its chunks
-		case "":
-		case self:
-			return 0
-		default:
-			return -1
-		}
-	}
-	nodes := append(s.cfg.Node.Peers(), self)
-	if !hasEnded {
-		serving := state.ServingNodes(s.cfg.Node.Room(info.RoomName))
-		nodes = slices.DeleteFunc(nodes, func(n string) bool { return !slices.Contains(serving, n) })
-	}
-	slices.Sort(nodes)
-	return slices.Index(nodes, self)
-}
-
-// endTime returns when the recording of a failed node ended, or the zero time if it should continue.
+// endTime returns when the recording of a failed node ended at the latest, or the zero time if it should continue. The
+// failed node may be an earlier run of this one.
 func (s *Service) endTime(rec *meshpb.Recording, info *livekit.EgressInfo) time.Time {
-	room := s.cfg.Node.Room(info.RoomName)
+	room, failed := s.room(info.RoomName), s.lastAlive(rec, s.created)
 	switch o := s.lastCommand(info.EgressId); {
 	case info.EndedAt > 0:
 		return time.Unix(0, info.EndedAt)
 	case o.GetStop():
-		return time.Unix(0, min(o.AtNs, rec.BeatNs))
+		return time.Unix(0, min(o.AtNs, failed.UnixNano()))
 	case room == nil || room.Epoch != rec.RoomEpoch:
-		return time.Unix(0, rec.BeatNs)
+		return failed
 	}
 	return time.Time{}
 }
 
 // lost reports whether a recording's node has been down for longer than the chunk retention period.
 func (s *Service) lost(rec *meshpb.Recording) bool {
-	return s.cfg.Node.Now().Sub(time.Unix(0, rec.BeatNs)) > chunkRetention
+	return time.Since(s.lastAlive(rec, time.Now())) > chunkRetention
 }
 
 // currentFile returns the index in info.FileResults of the file being recorded. The entry does not exist until the
@@ -157,8 +68,9 @@ func onlyOn(rec *meshpb.Recording, file int) string {
 
 // takeOver continues the recording of a failed node. If the recording was already ending or its room has closed,
 // takeOver only finishes the file.
-func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
-	log := s.cfg.Log.With("room", info.RoomName, "egress", info.EgressId)
+func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
+	info := s.describe(rec)
+	log := s.log.With("room", info.RoomName, "egress", info.EgressId)
 	plan, err := planOf(info)
 	if err == nil {
 		err = s.checkCapable(plan)
@@ -167,15 +79,16 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording, info *liv
 		log.Info("cannot take over recording from failed node", "media_node", rec.Node, "err", status.Convert(err).Message())
 		return
 	}
-	former, self := rec.Node, s.cfg.Node.Self()
+	former, self := rec.Node, s.cluster.Self()
 	only := onlyOn(rec, currentFile(rec, info))
 	if len(rec.OnlyOn) == 0 && plan.s3 == nil { // written by an older version that did not set OnlyOn
 		only = former
 	}
 	separateFile := plan.file && only != self && (only != "" || plan.s3 == nil)
-	rec.Node, rec.Term = self, rec.Term+1
-	j := s.newJob(plan, info, rec)
-	room := s.cfg.Node.Room(info.RoomName)
+	own := proto.CloneOf(rec)
+	own.Node, own.Term = self, rec.Term+1
+	j := s.newJob(plan, info, own)
+	room := s.room(info.RoomName)
 	if j.ended = s.endTime(rec, info); !j.ended.IsZero() {
 		room = nil
 	} else {
@@ -189,23 +102,38 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording, info *liv
 		return
 	}
 	if separateFile {
-		rec.OriginNs = 0 // continue in a second file
-		j.file = currentFile(rec, info)
+		own.OriginNs = 0 // continue in a second file
+		j.file = currentFile(own, info)
 	}
 	if err = s.open(ctx, j, room != nil); err == nil {
 		err = j.start(room)
 	}
 	if err == nil {
-		err = s.add(j)
+		if err = s.checkOrphaned(rec, info.EgressId); err == nil {
+			err = s.add(j)
+		}
+		if err != nil {
+			j.abort()
+		}
 	}
 	if err != nil {
 		log.Warn("cannot take over recording from failed node", "media_node", former, "err", err)
 		return
 	}
 	log.Info("took over recording from failed node", "media_node", former)
-	if o, ok := s.cfg.Shared.Get(commandPrefix + info.EgressId); ok { // a command may have arrived during the takeover
-		s.onCommand(commandPrefix+info.EgressId, o)
+	s.onCommand(info.EgressId) // a command may have arrived during the takeover
+}
+
+// checkOrphaned returns an error if a recording has ended, or has got a node, since rec was read. Opening the storage
+// for a takeover can take seconds.
+func (s *Service) checkOrphaned(rec *meshpb.Recording, id string) error {
+	switch now, info := s.get(id); {
+	case info == nil || ended(info):
+		return errors.New("it has ended")
+	case now.Term != rec.Term || s.runsElsewhere(now.Node):
+		return errors.New("another node runs it")
 	}
+	return nil
 }
 
 // checkCapable returns an error if this node lacks something that the recording needs.
@@ -214,7 +142,7 @@ func (s *Service) checkCapable(p *plan) error {
 		if p.needsFFmpeg() {
 			return status.Error(codes.FailedPrecondition, err.Error())
 		}
-		s.cfg.Log.Warn("recording will keep the published codecs, which few players support in MP4", "err", err)
+		s.log.Warn("recording will keep the published codecs, which few players support in MP4", "err", err)
 	}
 	return dirError(os.MkdirAll(s.temp(), 0o750))
 }

@@ -6,13 +6,17 @@ import (
 	"time"
 
 	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
 )
+
+// storedOf12s is what a node has stored when it fails after recording for 12 s: two complete chunks.
+const storedOf12s = 10 * time.Second
 
 // The only node that serves the room fails, and its recording is then stopped, so that node never receives the command.
 // Exactly one other node promptly builds the file.
 func TestStopAfterNodeFailure(t *testing.T) {
 	inMesh(t, func(m *virtual) {
-		m.serving = []string{"lyon"}
+		m.unserve("brest", "nantes", "paris")
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(12*time.Second))
 		m.fail("lyon")
@@ -22,7 +26,7 @@ func TestStopAfterNodeFailure(t *testing.T) {
 			t.Errorf("before the stop command arrives: %v", got.Status)
 		}
 		time.Sleep(5 * time.Second)
-		m.complete(id, 12*time.Second)
+		m.complete(id, storedOf12s)
 		if files, chunks := m.files(); len(files) != 1 || len(chunks) > 0 {
 			t.Errorf("objects: %v %v", files, chunks)
 		}
@@ -44,7 +48,7 @@ func TestStopWithChunksOnFailedNode(t *testing.T) {
 		}
 		restart()
 		time.Sleep(5 * time.Second)
-		m.complete(id, 12*time.Second)
+		m.complete(id, storedOf12s)
 	}, "brest", "lyon", "paris")
 }
 
@@ -55,10 +59,91 @@ func TestStopDuringTakeover(t *testing.T) {
 		m.speak("ann", speech(12*time.Second))
 		m.fail("lyon")
 		m.network.Isolate("store")
-		time.Sleep(heartbeatTimeout + time.Second)
+		time.Sleep(downDelay + time.Second)
 		m.stop("paris", id)
 		m.network.Rejoin("store")
 		time.Sleep(10 * time.Second)
-		m.complete(id, 15*time.Second)
+		m.complete(id, 13*time.Second+downDelay)
 	}, "brest", "lyon", "paris")
+}
+
+func TestTakeoverIsDue(t *testing.T) {
+	down := time.Unix(1000, 0)
+	for _, tc := range []struct {
+		name          string
+		node          string
+		written, want time.Duration // after down
+		rank          int
+	}{
+		{"first in line", "lyon", -time.Hour, downDelay, 0},
+		{"third in line", "lyon", -time.Hour, downDelay + 2*takeoverStagger, 2},
+		{"released", "", 0, 0, 0},
+		{"released, second in line", "", 0, takeoverStagger, 1},
+		{"a recent write", "lyon", -time.Second, time.Second, 0},
+		{"the writer's clock is ahead", "lyon", time.Hour, writeDelay, 0},
+	} {
+		o := &orphan{found: down}
+		o.observe(&meshpb.Recording{Node: tc.node, BeatNs: down.Add(tc.written).UnixNano()}, nil, tc.rank, down)
+		if got := o.due(down).Sub(down); got != tc.want {
+			t.Errorf("%s: after %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}
+
+// A node of an older release, which no peer vouches for, keeps its recording while its writes arrive.
+func TestWritesDelayTakeover(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("lyon", "ann", "1", m.upload)
+		m.speak("ann", speech(6*time.Second))
+		m.rewrite("paris", id)
+		m.fail("lyon")
+		for range 10 {
+			time.Sleep(time.Second)
+			m.rewrite("paris", id)
+		}
+		m.runsOn(id, "lyon")
+		time.Sleep(writeDelay + 500*time.Millisecond)
+		m.runsOn(id, "brest")
+	}, "brest", "lyon", "paris")
+}
+
+func TestRestartedNodeWaitsForLinks(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("lyon", "ann", "1", m.upload)
+		m.speak("ann", speech(3*time.Second))
+		restart := m.fail("brest")
+		heal := m.isolate("brest")
+		restart()
+		time.Sleep(linkTimeout - time.Second)
+		heal()
+		time.Sleep(time.Minute)
+		m.runsOn(id, "lyon")
+	}, "brest", "lyon", "paris")
+}
+
+func TestShutdownHandsOver(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("lyon", "ann", "1", m.upload)
+		m.speak("ann", speech(6*time.Second))
+		_ = m.node("lyon").service.Close()
+		time.Sleep(400 * time.Millisecond)
+		m.runsOn(id, "brest")
+	}, "brest", "lyon", "paris")
+}
+
+// The room closes while the only node is down. The file ends with its media, however late the node returns.
+func TestFileEndsWithItsMedia(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("paris", "ann", "1", nil)
+		m.speak("ann", speech(12*time.Second))
+		failed, restart := time.Now(), m.fail("paris")
+		m.net.Apply(&meshpb.Command{Body: &meshpb.Command_CloseRoom{CloseRoom: &meshpb.CloseRoom{Name: "standup", Epoch: 1}}})
+		time.Sleep(time.Minute)
+		restart()
+		time.Sleep(5 * time.Second)
+		m.complete(id, storedOf12s)
+		if got := m.get("paris", id); got.EndedAt > failed.UnixNano() || got.FileResults[0].EndedAt != got.EndedAt {
+			t.Errorf("ended %v after the failure: %v", time.Unix(0, got.EndedAt).Sub(failed), got)
+		}
+	}, "paris")
 }

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"maille/node/egress/file"
 	"maille/proto/livekit"
 )
@@ -20,7 +18,7 @@ const (
 
 // handOver stops this node's work on a recording that another node continues. If the other node cannot read the chunks,
 // they are turned into a separate file.
-func (j *job) handOver(ctx context.Context, why reason, at time.Time) {
+func (j *job) handOver(ctx context.Context, at time.Time) {
 	j.duration.Store(at.UnixNano() - j.record.OriginNs)
 	j.recorder.Stop(ctx, at)
 	canceled, cancel := context.WithCancel(ctx)
@@ -29,14 +27,14 @@ func (j *job) handOver(ctx context.Context, why reason, at time.Time) {
 		j.log.Info("live recording handed over", "err", err)
 	}
 	var separateFile bool
-	if why == reasonShutdown {
+	if !j.superseded {
 		separateFile = !j.release(ctx)
 	} else {
 		late, cancel := context.WithTimeout(ctx, lateSettleTimeout)
 		defer cancel()
 		j.store.Settle(late)
 		rec, _ := j.service.get(j.info.EgressId)
-		separateFile = onlyOn(rec, j.file) == j.service.cfg.Node.Self()
+		separateFile = onlyOn(rec, j.file) == j.service.cluster.Self()
 	}
 	var err error
 	switch {
@@ -60,7 +58,7 @@ func (j *job) release(ctx context.Context) bool {
 		j.setLocalOnly(!shared)
 	}
 	j.record.Node = ""
-	if err := j.service.put(j.record, j.info); err != nil {
+	if err := j.write(); err != nil {
 		j.log.Warn("failed to hand over recording", "err", err)
 	}
 	return shared
@@ -80,11 +78,7 @@ func (j *job) finishPart(ctx context.Context, ended time.Time) error {
 	if f.EndedAt = f.StartedAt + f.Duration; !ended.IsZero() {
 		f.EndedAt = ended.UnixNano()
 	}
-	b, err := proto.Marshal(f)
-	if err == nil {
-		err = j.service.cfg.Shared.Put(filePrefix+j.info.EgressId+"/"+j.service.cfg.Node.Self()+chunkSetName("", j.file), b, activeTTL)
-	}
-	if err != nil {
+	if err := j.service.lateFiles.Put(j.info.EgressId+"/"+j.service.cluster.Self()+chunkSetName("", j.file), f); err != nil {
 		return err
 	}
 	return j.store.Discard(ctx)

@@ -3,19 +3,15 @@ package egress
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"maille/node/egress/cast"
 	"maille/node/egress/file"
 	"maille/node/egress/recorder"
 	"maille/node/egress/storage"
-	"maille/node/room/events"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -35,27 +31,34 @@ const (
 	reasonStorage    reason = "the recording could not be written to storage"
 )
 
-// job is a recording that runs on this node. Its info and record fields are owned by the run goroutine.
+// details returns the reason as it appears in EgressInfo.Details.
+func (r reason) details() string { return "End reason: " + string(r) }
+
+// job is a recording that runs on this node. Its info, record and superseded fields are owned by the run goroutine.
 type job struct {
 	service *Service
 	plan    *plan
 	info    *livekit.EgressInfo
 	record  *meshpb.Recording
 	file    int // index of this job's file in info.FileResults
+	term    int // record.Term at the start, which names this job's chunks
 	store   jobStore
 	log     *slog.Logger
 	// ended is when the recording ended on a failed node. It is zero if the recording is still in progress.
 	ended time.Time
 	// resumed is the offset into the recording at which this node took over.
 	resumed time.Duration
+	// superseded is set once another node's record has prevailed over this job's.
+	superseded bool
 
-	recorder    *recorder.Recorder
-	composition *composition // nil if ffmpeg is not needed
-	live        *broadcast   // nil if there are no live outputs
-	leave       func()
-	started     chan time.Time // capacity 1, like the next two
-	stop        chan reason
-	failed      chan error
+	recorder      *recorder.Recorder
+	composition   *composition // nil if ffmpeg is not needed
+	live          *broadcast   // nil if there are no live outputs
+	leave         func()
+	started       chan time.Time // capacity 1, like the next three
+	stop          chan reason
+	failed        chan error
+	recordChanged chan struct{}
 
 	duration   atomic.Int64              // final duration in nanoseconds; set at the end
 	origin     atomic.Int64              // copy of record.OriginNs
@@ -89,7 +92,7 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	}
 	err = nil
 	cfg := recorder.Config{
-		Store: j.store, Now: j.service.cfg.Node.Now, Log: j.log, Loudest: j.plan.composite(), Term: int(j.record.Term), Tracks: archive.Tracks,
+		Store: j.store, Now: time.Now, Log: j.log, Loudest: j.plan.composite(), Term: j.term, Tracks: archive.Tracks,
 		Began: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.live.any(),
 	}
 	if j.plan.live.socket != "" {
@@ -97,9 +100,12 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	}
 	if j.record.OriginNs > 0 {
 		j.origin.Store(j.record.OriginNs)
-		cfg.Origin = time.Unix(0, j.record.OriginNs)
-		j.resumed = j.now().Sub(cfg.Origin)
+		origin := time.Unix(0, j.record.OriginNs)
+		j.resumed = time.Since(origin)
 		archive.Limit(cfg.Term, j.resumed)
+		if j.ended.IsZero() { // otherwise the recorder would add an empty chunk, and pad the file up to j.ended
+			cfg.Origin = origin
+		}
 	}
 	j.recorder = recorder.Start(cfg)
 	if room != nil {
@@ -118,21 +124,24 @@ func (j *job) start(room *meshpb.Room) (err error) {
 		j.composition, err = j.compose(context.Background(), archive)
 	}
 	if err != nil {
-		j.leave()
-		j.recorder.Stop(context.Background(), j.now())
-		j.composition.close()
-		canceled, cancel := context.WithCancel(context.Background())
-		cancel()
-		_ = j.live.close(canceled)
-		if j.record.Term == 0 {
-			_ = j.store.Discard(context.Background())
-		}
-		_ = j.store.Close()
+		j.abort()
 	}
 	return err
 }
 
-func (j *job) now() time.Time { return j.service.cfg.Node.Now() }
+// abort undoes start for a job that will not run.
+func (j *job) abort() {
+	j.leave()
+	j.recorder.Stop(context.Background(), time.Now())
+	j.composition.close()
+	canceled, cancel := context.WithCancel(context.Background())
+	cancel()
+	_ = j.live.close(canceled)
+	if j.term == 0 {
+		_ = j.store.Discard(context.Background())
+	}
+	_ = j.store.Close()
+}
 
 // announceDelay is how long after a recording starts its next status update is held back. After the response to its
 // request, a backend stores the egress ID and notifies the room that recording is starting. The delay allows one second
@@ -144,23 +153,27 @@ const announceDelay = 1500 * time.Millisecond
 func (j *job) run(ctx context.Context) {
 	announceReady, cancel := context.WithTimeout(ctx, announceDelay)
 	defer cancel()
-	if j.record.Term == 0 {
-		j.notify("egress_started")
+	if j.term == 0 {
+		j.emit("egress_started")
 	}
+	j.publish()
 	why, at := j.wait(ctx, announceReady.Done())
 	j.leave()
 	j.log.Info("stopping recording", "why", why)
-	if why == reasonSuperseded || why == reasonShutdown && len(j.service.cfg.Node.Peers()) > 0 {
-		j.handOver(ctx, why, at)
+	if why == reasonShutdown && len(j.service.cluster.Peers()) > 0 {
+		j.handOver(ctx, at)
 		return
 	}
-	j.heartbeatUntil(announceReady.Done())
+	if j.publishUntil(announceReady.Done()); j.superseded {
+		j.handOver(ctx, at)
+		return
+	}
 	if j.record.Unannounced {
 		j.announce()
 	}
 	started := j.info.Status != livekit.EgressStatus_EGRESS_STARTING
 	if j.info.Status, j.info.EndedAt = livekit.EgressStatus_EGRESS_ENDING, at.UnixNano(); j.info.Details == "" { // already set if it ended before a failover
-		j.info.Details = "End reason: " + string(why)
+		j.info.Details = why.details()
 	}
 	j.notify("egress_updated")
 	j.duration.Store(at.UnixNano() - j.record.OriginNs)
@@ -168,7 +181,7 @@ func (j *job) run(ctx context.Context) {
 	j.publish()
 	err := j.finish(ctx, at)
 	j.composition.close()
-	if errors.Is(err, errSuperseded) { // salvage deletes or finishes the local chunks
+	if j.superseded { // salvage deletes or finishes the local chunks
 		_ = j.store.Close()
 		return
 	}
@@ -192,8 +205,9 @@ func (j *job) run(ctx context.Context) {
 		j.info.Status = livekit.EgressStatus_EGRESS_COMPLETE
 	}
 	j.log.Info("recording ended", "status", j.info.Status, "err", j.info.Error)
-	j.notify("egress_ended")
-	j.clean(ctx, err != nil && !empty)
+	if j.notify("egress_ended"); !j.superseded {
+		j.clean(ctx, err != nil && !empty)
+	}
 	_ = j.store.Close()
 }
 
@@ -207,13 +221,13 @@ func (j *job) wait(ctx context.Context, announceReady <-chan struct{}) (reason, 
 	if j.record.Unannounced { // the previous node did not announce it
 		announce = announceReady
 	}
-	tick := time.NewTicker(heartbeatInterval)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	var changed <-chan struct{}
 	if j.live != nil {
 		changed = j.live.Changed()
 	}
-	for {
+	for !j.superseded {
 		select {
 		case at := <-j.started:
 			j.record.OriginNs = at.UnixNano()
@@ -234,30 +248,31 @@ func (j *job) wait(ctx context.Context, announceReady <-chan struct{}) (reason, 
 				j.notify("egress_updated")
 			}
 		case why := <-j.stop:
-			if left := j.emptySince(); !left.IsZero() && why != reasonSuperseded {
+			if left := j.emptySince(); !left.IsZero() {
 				return why, left // everyone had left before the stop
 			}
-			return why, j.now()
+			return why, time.Now()
 		case err := <-j.failed:
 			j.log.Warn("failed to store recording", "err", err)
-			return reasonStorage, j.now()
+			return reasonStorage, time.Now()
+		case <-j.recordChanged:
+			j.publish()
 		case <-tick.C:
 			j.publish()
-			if left := j.emptySince(); !left.IsZero() && j.now().Sub(left) >= rejoinTimeout {
+			if left := j.emptySince(); !left.IsZero() && time.Since(left) >= rejoinTimeout {
 				return reasonEmpty, left
 			}
-			if limit := j.service.cfg.Longest; limit > 0 && j.record.OriginNs > 0 && j.now().UnixNano()-j.record.OriginNs >= int64(limit) {
-				return reasonLimit, j.now()
+			if limit := time.Duration(j.service.deps.Config.Record.LongestS) * time.Second; limit > 0 && j.record.OriginNs > 0 && time.Since(time.Unix(0, j.record.OriginNs)) >= limit {
+				return reasonLimit, time.Now()
 			}
 		case <-ctx.Done():
-			return reasonShutdown, j.now()
+			return reasonShutdown, time.Now()
 		}
 	}
+	return reasonSuperseded, time.Now()
 }
 
-var errSuperseded = errors.New(string(reasonSuperseded))
-
-// finish builds the file and stores its details in j.info.
+// finish builds the file and stores its details in j.info. It gives up if the job is superseded.
 func (j *job) finish(ctx context.Context, ended time.Time) error {
 	if j.record.OriginNs == 0 {
 		return file.ErrEmpty
@@ -265,7 +280,7 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 	var out recorder.Result
 	var err error
 	done := make(chan struct{})
-	ctx, cancel := context.WithTimeout(ctx, ended.Add(chunkRetention).Sub(j.now()))
+	ctx, cancel := context.WithTimeout(ctx, time.Until(ended.Add(chunkRetention)))
 	defer cancel()
 	go func() {
 		defer close(done)
@@ -282,10 +297,10 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 			j.log.Warn("failed to send live output", "err", failed)
 		}
 	}()
-	if j.heartbeatUntil(done) {
+	if j.publishUntil(done); j.superseded {
 		cancel()
 		<-done
-		return errSuperseded
+		return nil
 	}
 	if err != nil || !j.plan.file {
 		return err
@@ -293,6 +308,10 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 	f := j.info.FileResults[len(j.info.FileResults)-1]
 	f.Filename, f.Location, f.Size = out.Filename, out.Location, out.Size
 	f.EndedAt, f.Duration = ended.UnixNano(), int64(out.End)
+	if !j.ended.IsZero() { // only an upper bound; see lastAlive
+		f.EndedAt = min(f.EndedAt, f.StartedAt+f.Duration)
+		j.info.EndedAt = f.EndedAt
+	}
 	if j.live == nil {
 		j.info.Result = &livekit.EgressInfo_File{File: f} // for legacy clients
 	}
@@ -308,66 +327,7 @@ func (j *job) composeLate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	archive.Limit(int(j.record.Term), j.resumed)
+	archive.Limit(j.term, j.resumed)
 	j.composition, err = j.compose(ctx, archive)
 	return err
-}
-
-// publish writes the recording's current state to the shared store.
-func (j *job) publish() {
-	ending, grace := j.info.Status == livekit.EgressStatus_EGRESS_ENDING, uploadGracePeriod
-	if ending {
-		grace = 0
-		if j.info.Error = ""; j.storageErr.Load() != nil {
-			j.info.Error = "the file is waiting for storage and will be retried: " + (*j.storageErr.Load()).Error()
-		}
-	}
-	j.live.describe(j.info)
-	if first := j.first(); first != nil && j.record.FirstTrack == nil {
-		j.record.FirstOwner = first.owner
-		j.record.FirstTrack, _ = proto.Marshal(first.info)
-	}
-	if j.record.OriginNs > 0 && j.ended.IsZero() {
-		j.setLocalOnly(j.store.Local(grace))
-	}
-	if err := j.service.put(j.record, j.info); err != nil {
-		j.log.Warn("failed to publish recording state to the cluster", "err", err)
-	}
-}
-
-// heartbeatUntil sends heartbeats until done is closed, so that other nodes know that this node is still working on the
-// file. It returns true immediately if another node has taken over and this node must yield.
-func (j *job) heartbeatUntil(done <-chan struct{}) (superseded bool) {
-	tick := time.NewTicker(heartbeatInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			j.publish()
-		case why := <-j.stop:
-			if why == reasonSuperseded {
-				return true
-			}
-		case <-done:
-			return false
-		}
-	}
-}
-
-// announce reports that the recording is active.
-func (j *job) announce() {
-	j.record.Unannounced = false
-	j.notify("egress_updated")
-}
-
-// notify publishes the recording's state to the cluster and sends a webhook event to backends.
-func (j *job) notify(event string) {
-	j.info.UpdatedAt = j.now().UnixNano()
-	j.publish()
-	info := redacted(j.info)
-	state := info.Status.String()
-	for _, s := range info.StreamResults {
-		state += fmt.Sprint(s.Status, s.StartedAt > 0, s.Retries)
-	}
-	j.service.cfg.Node.Event(&livekit.WebhookEvent{Event: event, Id: events.ID(event, info.EgressId+state), EgressInfo: proto.CloneOf(info)})
 }

@@ -21,7 +21,7 @@ func TestLive(t *testing.T) {
 	encoded.Need(t)
 	dir := t.TempDir()
 	a := open(t, dir, new(net.Dialer).DialContext, 0)
-	info, err := a.service.Start(t.Context(), &livekit.EgressInfo{RoomName: "council", Request: &livekit.EgressInfo_Participant{Participant: &livekit.ParticipantEgressRequest{
+	info, err := a.service.StartRecording(t.Context(), &livekit.EgressInfo{RoomName: "standup", Request: &livekit.EgressInfo_Participant{Participant: &livekit.ParticipantEgressRequest{
 		Identity: "ann", Options: &livekit.ParticipantEgressRequest_Advanced{Advanced: &livekit.EncodingOptions{Width: 320, Height: 180}},
 		SegmentOutputs: []*livekit.SegmentedFileOutput{{FilenamePrefix: "tv/{room_name}", LivePlaylistName: "now"}},
 	}}})
@@ -40,7 +40,7 @@ func TestLive(t *testing.T) {
 	if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || len(info.FileResults) != 0 || len(info.SegmentResults) != 1 || info.SegmentResults[0].LivePlaylistName != "tv/now.m3u8" {
 		t.Fatalf("%v", info)
 	}
-	if got := encoded.Length(t, filepath.Join(dir, "tv", "council.m3u8")); got < length-100*time.Millisecond {
+	if got := encoded.Length(t, filepath.Join(a.dir, "tv", "standup.m3u8")); got < length-100*time.Millisecond {
 		t.Errorf("the playlist has %v", got)
 	}
 }
@@ -86,14 +86,20 @@ func TestTrackToSocket(t *testing.T) {
 			<-done
 		}()
 		a := open(t, t.TempDir(), node.DialContext, 0)
-		info, err := a.service.Start(t.Context(), &livekit.EgressInfo{RoomName: "standup", Request: &livekit.EgressInfo_Track{
-			Track: &livekit.TrackEgressRequest{TrackId: "TR_1", Output: &livekit.TrackEgressRequest_WebsocketUrl{WebsocketUrl: "ws://10.0.0.1/listen?key=secret"}},
+		info, err := a.service.StartRecording(t.Context(), &livekit.EgressInfo{RoomName: "standup", Request: &livekit.EgressInfo_Track{
+			Track: &livekit.TrackEgressRequest{TrackId: "TR_ann", Output: &livekit.TrackEgressRequest_WebsocketUrl{WebsocketUrl: "ws://10.0.0.1/listen?key=secret"}},
 		}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		start := time.Now()
 		a.speak(5 * time.Second)
+		got := a.m.get("paris", info.EgressId)
+		for _, s := range []*livekit.StreamInfo{got.StreamResults[0], got.GetStream().Info[0]} {
+			if off := time.Duration(s.Duration) - 5*time.Second; off.Abs() > 300*time.Millisecond {
+				t.Errorf("the running stream lasts %v", time.Duration(s.Duration))
+			}
+		}
 		if _, err := a.service.Stop(&livekit.StopEgressRequest{EgressId: info.EgressId}); err != nil {
 			t.Fatal(err)
 		}
@@ -105,7 +111,7 @@ func TestTrackToSocket(t *testing.T) {
 			t.Errorf("%v are missing", off)
 		}
 		time.Sleep(5 * time.Second)
-		got := a.service.List(&livekit.ListEgressRequest{EgressId: info.EgressId}).Items[0]
+		got = a.m.get("paris", info.EgressId)
 		if got.Status != livekit.EgressStatus_EGRESS_COMPLETE || len(got.StreamResults) != 1 || got.StreamResults[0].Url != "ws://10.0.0.1/listen?key={...}" {
 			t.Errorf("%v", got)
 		}

@@ -9,15 +9,25 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/pion/rtp"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"maille/bench/encoded"
+	meshnet "maille/mesh"
+	"maille/node/api"
+	"maille/node/cluster/clustertest"
+	"maille/node/feature"
 	"maille/node/room"
 	"maille/node/room/media"
-	"maille/node/shared"
+	"maille/node/store"
+	"maille/node/store/storetest"
+	"maille/placement/state"
+	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay"
@@ -29,34 +39,51 @@ type mesh struct {
 	t   *testing.T
 	dir string
 	// connect returns a node's dialer for the bucket, and a function that cuts the node's connections.
-	connect func(node string) (dial func(ctx context.Context, network, addr string) (net.Conn, error), cut func())
+	connect func(node string) (dial dialFunc, cut func())
 	upload  *livekit.S3Upload
+	longest time.Duration // record.longest_s
+	net     *clustertest.Network
 
-	mu          sync.Mutex    // guards the fields below
-	clockOffset time.Duration // offset added to every node's clock
-	serving     []string
-	behind      string             // the node to which Raft has not replicated the room yet
-	nodes       map[string]*member // nodes that have not failed
-	all         []*member
+	mu     sync.Mutex         // guards the fields below, and the events of members
+	behind string             // the node to which Raft has not replicated the room yet
+	nodes  map[string]*member // nodes that have not failed
+	all    []*member
 }
 
-// member is a node of a mesh.
+type dialFunc func(ctx context.Context, network, addr string) (net.Conn, error)
+
+// member is a node of a mesh. It stands in for the node's rooms and network.
 type member struct {
-	singleNode
+	*clustertest.Node
+	feature.Rooms
+	meshnet.Net
 	m       *mesh
-	name    string
 	dir     string
+	dial    dialFunc
 	cut     func()
-	shared  *shared.Store
+	store   *store.Store
+	service *Service
 	tracks  []media.Recordable
 	players map[string]*encoded.Player
+	events  []string
+	closed  bool // the room closes just before AddRecorder
+	// recorder is the last recorder that joined the room.
+	recorder atomic.Pointer[room.Recorder]
 }
 
 // open starts nodes, which all serve the room.
 func (m *mesh) open(names ...string) {
-	m.nodes, m.serving = make(map[string]*member), names
+	m.nodes, m.net = make(map[string]*member), storetest.Network(m.t)
 	for _, name := range names {
+		m.net.Apply(&meshpb.Command{Body: &meshpb.Command_OpenRoom{OpenRoom: &meshpb.OpenRoom{Name: "standup", Sid: "RM_1", Region: "fr", Node: name}}})
 		m.start(name, filepath.Join(m.dir, name))
+	}
+}
+
+// unserve removes nodes from those that serve the room.
+func (m *mesh) unserve(names ...string) {
+	for _, name := range names {
+		m.net.Apply(&meshpb.Command{Body: &meshpb.Command_UnserveRoom{UnserveRoom: &meshpb.UnserveRoom{Name: "standup", Epoch: 1, Node: name}}})
 	}
 }
 
@@ -66,10 +93,10 @@ func (m *mesh) close() {
 	}
 }
 
-// start starts a node that uses dir as its recording directory.
+// start starts a node that uses dir as its recording directory and for its journal.
 func (m *mesh) start(name, dir string) *member {
 	m.t.Helper()
-	n := &member{m: m, name: name, dir: dir, players: make(map[string]*encoded.Player)}
+	n := &member{Node: m.net.Add(name), m: m, dir: dir, players: make(map[string]*encoded.Player)}
 	for _, who := range []string{"ann", "bob", "cleo"} {
 		info, sent := &livekit.TrackInfo{Sid: "TR_" + who}, track.New(relay.TrackID("TR_"+who), relay.Audio, "audio/opus")
 		if who == "cleo" {
@@ -78,32 +105,56 @@ func (m *mesh) start(name, dir string) *member {
 		n.tracks = append(n.tracks, media.Recordable{Owner: &livekit.ParticipantInfo{Identity: who}, Info: info, Track: sent})
 		n.players[who] = encoded.NewPlayer(m.t, sent, 0)
 	}
-	log := slog.New(slog.DiscardHandler)
-	if os.Getenv("SCENARIO_LOG") != "" {
-		log = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("node", name)
-	}
-	var err error
-	if n.shared, err = shared.Open(shared.Config{Self: name, Now: n.Now, Log: log, Peers: n.Peers, Send: n.send}); err != nil {
+	if err := os.MkdirAll(dir, 0o750); err != nil {
 		m.t.Fatal(err)
 	}
-	dial, cut := m.connect(filepath.Base(dir))
-	n.cut = cut
-	n.service = New(Config{Node: n, Shared: n.shared, Dir: dir, Dial: dial, Log: log, Webhooks: func(*livekit.EgressInfo) error { return nil }})
+	n.dial, n.cut = m.connect(filepath.Base(dir))
+	n.store = storetest.Open(m.t, n.Node, dir)
+	d := feature.Deps{
+		Log: slog.New(slog.DiscardHandler), Net: n, Cluster: n.Cluster, Raft: n, Store: n.store, Rooms: n, Events: new(feature.Events),
+		API: func(map[string]api.Method) {}, Problems: func(func() []*adminpb.Problem) {},
+	}
+	if os.Getenv("SCENARIO_LOG") != "" {
+		d.Log = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("node", name)
+	}
+	d.Config.Record.Dir, d.Config.Record.LongestS = dir, uint32(m.longest.Seconds())
+	d.Events.Subscribe(func(e *livekit.WebhookEvent) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if m.nodes[name] == n {
+			n.events = append(n.events, e.Event+" "+e.EgressInfo.Status.String())
+		}
+	})
+	var err error
+	if n.service, err = New(d); err != nil {
+		m.t.Fatal(err)
+	}
 	m.mu.Lock()
 	m.nodes[name], m.all = n, append(m.all, n)
 	m.mu.Unlock()
-	for _, p := range n.Peers() {
-		m.node(p).shared.LinkUp(name)
-	}
+	n.Start()
+	n.service.Start()
 	return n
 }
 
+// close shuts a node down. It can be called again.
 func (n *member) close() {
-	n.service.Close()
+	_ = n.service.Close()
 	for _, p := range n.tracks {
 		p.Track.Close()
 	}
-	if err := n.shared.Close(); err != nil {
+	if n.m.node(n.Name) == n {
+		n.disconnect()
+	}
+}
+
+// disconnect removes a node from the cluster.
+func (n *member) disconnect() {
+	n.m.mu.Lock()
+	delete(n.m.nodes, n.Name)
+	n.m.mu.Unlock()
+	n.m.net.Stop(n.Name)
+	if err := n.store.Close(); err != nil {
 		n.m.t.Error(err)
 	}
 }
@@ -112,9 +163,8 @@ func (n *member) close() {
 func (m *mesh) fail(name string) (restart func()) {
 	n := m.node(name)
 	n.cut()
-	m.mu.Lock()
-	delete(m.nodes, name)
-	m.mu.Unlock()
+	n.service.unwatch()
+	n.disconnect()
 	dir := n.dir + "-again"
 	for os.CopyFS(dir, os.DirFS(n.dir)) != nil { // in real time, the node may still be renaming files
 		if err := os.RemoveAll(dir); err != nil {
@@ -131,51 +181,30 @@ func (m *mesh) node(name string) *member {
 	return m.nodes[name]
 }
 
-func (n *member) send(peer string, msg []byte) error {
-	if to := n.m.node(peer); to != nil && n.m.node(n.name) == n {
-		time.AfterFunc(20*time.Millisecond, func() { to.shared.Receive(n.name, msg) })
-	}
-	return nil
-}
-
-func (n *member) Now() time.Time {
+// sent returns the webhook events of a node so far.
+func (n *member) sent() []string {
 	n.m.mu.Lock()
 	defer n.m.mu.Unlock()
-	return time.Now().Add(n.m.clockOffset)
+	return slices.Clone(n.events)
 }
 
-func (n *member) Self() string            { return n.name }
-func (n *member) Linked(node string) bool { return slices.Contains(n.Peers(), node) }
+func (n *member) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
+	return n.dial(ctx, network, addr)
+}
 
-func (n *member) Peers() (out []string) {
+func (n *member) State() *state.State {
 	n.m.mu.Lock()
 	defer n.m.mu.Unlock()
-	for name := range n.m.nodes {
-		if name != n.name && n.m.nodes[n.name] == n {
-			out = append(out, name)
-		}
+	if n.m.behind == n.Name {
+		return state.New()
 	}
-	return out
+	return n.Node.State()
 }
 
-func (n *member) Room(name string) *meshpb.Room {
-	n.m.mu.Lock()
-	defer n.m.mu.Unlock()
-	if n.m.behind == n.name {
-		return nil
+func (n *member) AddRecorder(_ *meshpb.Room, rec room.Recorder) (leave func(), err error) {
+	if n.closed {
+		return nil, status.Error(codes.Unavailable, "the room has ended on this node")
 	}
-	out := n.singleNode.Room(name)
-	out.Serving["fr"].Nodes = n.m.serving
-	return out
-}
-
-func (n *member) Epoch() uint64 { return n.Room("").GetEpoch() }
-
-func (n *member) Begin(ctx context.Context, node string, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
-	return n.m.node(node).service.Begin(ctx, info)
-}
-
-func (n *member) Enter(_ *meshpb.Room, rec room.Recorder) (leave func(), err error) {
 	var participants []*livekit.ParticipantInfo
 	var wanted []media.Recordable
 	for _, t := range n.tracks {
@@ -185,6 +214,7 @@ func (n *member) Enter(_ *meshpb.Room, rec room.Recorder) (leave func(), err err
 		}
 	}
 	rec.Changed(wanted, participants)
+	n.recorder.Store(&rec)
 	return func() {}, nil
 }
 
@@ -227,7 +257,7 @@ func (m *mesh) record(node, who, path string, to *livekit.S3Upload) (id string) 
 func (m *mesh) begin(node string, info *livekit.EgressInfo) (id string) {
 	m.t.Helper()
 	info.RoomName = "standup"
-	info, err := m.node(node).service.Start(m.t.Context(), info)
+	info, err := m.node(node).service.StartRecording(m.t.Context(), info)
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -254,12 +284,12 @@ func (m *mesh) complete(id string, length time.Duration) {
 	if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || info.Error != "" || len(info.FileResults) != 1 {
 		m.t.Fatalf("in the end: %v", info)
 	}
-	if off := time.Duration(info.FileResults[0].Duration) - length; off.Abs() > heartbeatInterval+100*time.Millisecond { // it may end at a failed node's last heartbeat
+	if off := time.Duration(info.FileResults[0].Duration) - length; off.Abs() > time.Second {
 		m.t.Errorf("the file is off by %v", off)
 	}
 	endedEvents := 0
 	for _, n := range m.all {
-		for _, e := range n.events {
+		for _, e := range n.sent() {
 			if strings.HasPrefix(e, "egress_ended") {
 				endedEvents++
 			}

@@ -1,10 +1,7 @@
 package egress
 
 import (
-	"log/slog"
 	"net/http"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -14,10 +11,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"maille/bench/sim"
-	"maille/node/shared"
 	"maille/proto/livekit"
-	"maille/relay"
-	"maille/relay/track"
 )
 
 // A ten-minute storage outage starts before the recording ends, and the node restarts during it. The file is eventually
@@ -45,21 +39,10 @@ func TestStorageOutageAtEnd(t *testing.T) {
 			_ = server.Close()
 			<-done
 		}()
-		log := slog.New(slog.DiscardHandler)
-		records, err := shared.Open(shared.Config{
-			Self: "paris", Now: time.Now, Log: log, Path: filepath.Join(dir, "shared"), Peers: func() []string { return nil },
-			Send: func(string, []byte) error { return nil },
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer records.Close()
-		a := &singleNode{audio: track.New("TR_1", relay.Audio, "audio/opus")}
-		defer a.audio.Close()
-		cfg := Config{Node: a, Shared: records, Dir: dir, Dial: node.DialContext, Webhooks: func(*livekit.EgressInfo) error { return nil }, Log: log}
-		a.service = New(cfg)
-		info, err := a.service.Start(t.Context(), &livekit.EgressInfo{RoomName: "standup", Request: &livekit.EgressInfo_Track{
-			Track: &livekit.TrackEgressRequest{TrackId: "TR_1", Output: &livekit.TrackEgressRequest_File{File: &livekit.DirectFileOutput{
+		a := open(t, dir, node.DialContext, 0)
+		defer a.m.close()
+		info, err := a.service.StartRecording(t.Context(), &livekit.EgressInfo{RoomName: "standup", Request: &livekit.EgressInfo_Track{
+			Track: &livekit.TrackEgressRequest{TrackId: "TR_ann", Output: &livekit.TrackEgressRequest_File{File: &livekit.DirectFileOutput{
 				Filepath: "{publisher_identity}/{track_type}", Output: &livekit.DirectFileOutput_S3{S3: &livekit.S3Upload{
 					Endpoint: "http://10.0.0.1:9000", Bucket: "meetings", AccessKey: "key", Secret: "secret", Region: "eu",
 				}},
@@ -82,10 +65,9 @@ func TestStorageOutageAtEnd(t *testing.T) {
 			if got := list(); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waiting for storage") {
 				t.Errorf("without the store: %s, %q", got.Status, got.Error)
 			}
-			a.service.Close()
-			a.service = New(cfg)
+			a.close()
+			a = a.m.start(a.Name, a.dir)
 		}
-		defer func() { a.service.Close() }()
 		network.Rejoin("store")
 		time.Sleep(2 * time.Minute)
 		got := list()
@@ -95,9 +77,7 @@ func TestStorageOutageAtEnd(t *testing.T) {
 		if f := got.FileResults[0]; f.Filename != "ann/audio.ogg" || time.Duration(f.Duration) < 19*time.Second {
 			t.Errorf("file: %v", f)
 		}
-		if n := len(slices.DeleteFunc(a.events, func(e string) bool { return !strings.HasPrefix(e, "egress_ended") })); n != 1 {
-			t.Errorf("got %d egress_ended events, want 1", n)
-		}
+		a.m.complete(info.EgressId, 20*time.Second)
 		objects, err := bucket.ListBucket("meetings", &gofakes3.Prefix{}, gofakes3.ListBucketPage{})
 		if err != nil || len(objects.Contents) != 1 {
 			t.Errorf("objects: %v %v", objects.Contents, err)

@@ -1,7 +1,6 @@
 package egress
 
 import (
-	"log/slog"
 	"regexp"
 	"strings"
 	"testing"
@@ -213,7 +212,7 @@ func TestConversion(t *testing.T) {
 // recorded in the published codecs.
 func TestWithoutFFmpeg(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	s := &Service{cfg: Config{Dir: t.TempDir(), Node: new(singleNode), Log: slog.New(slog.DiscardHandler)}}
+	s := open(t, t.TempDir(), nil, 0).service
 	for fileType, want := range map[livekit.EncodedFileType]codes.Code{livekit.EncodedFileType_MP3: codes.FailedPrecondition, livekit.EncodedFileType_MP4: codes.OK} {
 		p := &plan{identity: "ann", fileType: fileType}
 		err := s.checkCapable(p)

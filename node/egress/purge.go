@@ -25,26 +25,25 @@ const (
 
 // purge periodically deletes the chunks of failed recordings until ctx is done.
 func (s *Service) purge(ctx context.Context) {
-	tick := time.NewTicker(purgeInterval)
-	defer tick.Stop()
-	for {
-		deleted, err := storage.Purge(s.cfg.Dir, s.cfg.Node.Now().Add(-chunkRetention), s.active)
-		if err != nil {
-			s.cfg.Log.Warn("cannot delete chunks of failed recordings", "err", err)
-		}
-		for _, name := range deleted {
-			s.cfg.Log.Info("deleted chunks of failed recording", "egress", name)
-		}
-		for _, r := range s.cfg.Shared.List(leftoverPrefix) {
-			if rec, info := s.decode(r.Value); info != nil && s.shouldPurge(info) {
-				s.purgeBucket(ctx, r.Key, rec, info)
-			}
-		}
+	for wait := linkTimeout; ; wait = purgeInterval {
 		select {
-		case <-tick.C:
+		case <-time.After(wait):
 		case <-ctx.Done():
 			return
 		}
+		deleted, err := storage.Purge(s.dir, time.Now().Add(-chunkRetention), s.active)
+		if err != nil {
+			s.log.Warn("cannot delete chunks of failed recordings", "err", err)
+		}
+		for _, name := range deleted {
+			s.log.Info("deleted chunks of failed recording", "egress", name)
+		}
+		for _, row := range s.leftovers.List("") {
+			if info := s.describe(row.Value); info != nil && s.shouldPurge(info) {
+				s.purgeBucket(ctx, row.Value, info)
+			}
+		}
+		s.expireFinals()
 	}
 }
 
@@ -66,11 +65,11 @@ func (s *Service) shouldPurge(info *livekit.EgressInfo) bool {
 	if missingFile(info) {
 		kept = chunkRetention
 	}
-	return s.cfg.Node.Now().Sub(time.Unix(0, info.EndedAt)) >= kept && s.cfg.Node.Self() <= slices.Min(append(s.cfg.Node.Peers(), s.cfg.Node.Self()))
+	return time.Since(time.Unix(0, info.EndedAt)) >= kept && s.cluster.Successor(s.cluster.Nodes()) == s.cluster.Self()
 }
 
 // purgeBucket deletes a recording's leftover chunks from its bucket, if it has one.
-func (s *Service) purgeBucket(ctx context.Context, key string, rec *meshpb.Recording, info *livekit.EgressInfo) {
+func (s *Service) purgeBucket(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
 	plan, err := planOf(info)
 	for file := 0; err == nil && plan.s3 != nil && file <= currentFile(rec, info); file++ {
 		var b *storage.S3
@@ -80,33 +79,29 @@ func (s *Service) purgeBucket(ctx context.Context, key string, rec *meshpb.Recor
 		}
 	}
 	if err != nil {
-		s.cfg.Log.Warn("failed to delete recording chunks", "egress", info.EgressId, "err", err)
+		s.log.Warn("failed to delete recording chunks", "egress", info.EgressId, "err", err)
 		return
 	}
-	s.cfg.Shared.Delete(key)
+	s.leftovers.Delete(info.EgressId)
 }
 
 // saveLeftover saves an ended recording together with its storage credentials, so that its leftover chunks can be
 // deleted later.
 func (s *Service) saveLeftover(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	out := proto.CloneOf(rec)
-	b, err := proto.Marshal(info)
-	if err == nil {
-		out.Info = b
-		b, err = proto.Marshal(out)
-	}
-	if err == nil {
-		err = s.cfg.Shared.Put(leftoverPrefix+info.EgressId, b, leftoverTTL)
+	var err error
+	if out.Info, err = proto.Marshal(info); err == nil {
+		err = s.leftovers.Put(info.EgressId, out)
 	}
 	if err != nil {
-		s.cfg.Log.Warn("failed to schedule recording for cleanup; delete its chunks manually", "egress", info.EgressId, "err", err)
+		s.log.Warn("failed to schedule recording for cleanup; delete its chunks manually", "egress", info.EgressId, "err", err)
 	}
 }
 
 // getWithCredentials returns an active or ended recording, including its storage credentials if they are still needed.
 func (s *Service) getWithCredentials(id string) (*meshpb.Recording, *livekit.EgressInfo) {
-	if b, ok := s.cfg.Shared.Get(leftoverPrefix + id); ok {
-		return s.decode(b)
+	if rec, ok := s.leftovers.Get(id); ok {
+		return rec, s.describe(rec)
 	}
 	return s.get(id)
 }

@@ -37,7 +37,7 @@ func refused(why reason) error { return status.Error(codes.FailedPrecondition, s
 
 // enter joins the room as a recorder.
 func (j *job) enter(record *meshpb.Room) (leave func(), err error) {
-	return j.service.cfg.Node.Enter(record, room.Recorder{
+	return j.service.deps.Rooms.AddRecorder(record, room.Recorder{
 		Identity: j.info.EgressId, Want: j.want, Changed: j.changed, Ended: func() { j.end(reasonRoom) },
 	})
 }
@@ -89,7 +89,7 @@ func (j *job) changed(tracks []media.Recordable, participants []*livekit.Partici
 	j.mu.Lock()
 	s := &j.roomState
 	if s.present && !present {
-		s.left = j.now()
+		s.left = time.Now()
 	}
 	s.present, s.seen = present, s.seen || present
 	if s.first == nil && len(tracks) > 0 {

@@ -45,7 +45,7 @@ func (s *Service) salvage(ctx context.Context) {
 	tick := time.NewTicker(salvageInterval)
 	defer tick.Stop()
 	for {
-		for _, name := range storage.Unfinished(s.cfg.Dir) {
+		for _, name := range storage.Unfinished(s.dir) {
 			s.salvageOne(ctx, name)
 		}
 		select {
@@ -63,7 +63,7 @@ func (s *Service) salvageOne(ctx context.Context, name string) {
 	if info == nil {
 		return
 	}
-	action := orphanActionFor(rec, info, file, s.cfg.Node.Self())
+	action := orphanActionFor(rec, info, file, s.cluster.Self())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if j := s.jobs[id]; action == keep || s.closed || s.salvaging[name] || j != nil && j.file == file {
@@ -72,7 +72,7 @@ func (s *Service) salvageOne(ctx context.Context, name string) {
 	s.salvaging[name] = true
 	s.wg.Go(func() {
 		if err := s.resolveOrphan(ctx, rec, info, file, action); err != nil {
-			s.cfg.Log.Warn("cannot finish recording that was interrupted by a node failure", "egress", name, "err", err)
+			s.log.Warn("cannot finish recording that was interrupted by a node failure", "egress", name, "err", err)
 		}
 	})
 }
@@ -86,11 +86,11 @@ func (s *Service) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info
 	if err != nil {
 		return err
 	}
+	rec.Term = max(rec.Term, 1) // this is not a new recording
 	j := s.newJob(plan, info, rec)
 	if j.file = file; file < len(info.FileResults) {
 		rec.OriginNs = info.FileResults[file].StartedAt
 	}
-	rec.Term = max(rec.Term, 1) // this is not a new recording
 	if err := s.open(ctx, j, false); err != nil {
 		return err
 	}

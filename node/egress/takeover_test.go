@@ -81,7 +81,7 @@ func TestStorageOutageAfterNodeFailures(t *testing.T) {
 		}
 		m.network.Rejoin("store")
 		time.Sleep(2 * time.Minute)
-		m.complete(id, 12*time.Second)
+		m.complete(id, storedOf12s)
 		if files, chunks := m.files(); len(files) != 1 || len(chunks) > 0 {
 			t.Errorf("objects: %v %v", files, chunks)
 		}
@@ -94,8 +94,9 @@ func TestLaggingNodeDoesNotEndRecording(t *testing.T) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(6*time.Second))
 		m.mu.Lock()
-		m.behind, m.serving = "brest", []string{"lyon", "paris"}
+		m.behind = "brest"
 		m.mu.Unlock()
+		m.unserve("brest")
 		m.fail("lyon")
 		time.Sleep(20 * time.Second)
 		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE || m.node("paris").service.job(id) == nil {
@@ -113,6 +114,9 @@ func TestLaggingNodeDoesNotEndRecording(t *testing.T) {
 
 // If the bucket rejects the file, all chunks are kept there for a week, including one that was still being uploaded.
 func TestChunksAreDeletedAfterAWeek(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a week of virtual time takes 2 s")
+	}
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(12*time.Second))
@@ -124,14 +128,12 @@ func TestChunksAreDeletedAfterAWeek(t *testing.T) {
 		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_FAILED || !strings.Contains(got.Error, "QuotaExceeded") {
 			t.Errorf("in a full bucket: %v", got)
 		}
+		stopped := time.Now()
 		for _, tc := range []struct {
 			later time.Duration
 			want  int
 		}{{chunkRetention - 3*time.Hour, 3}, {chunkRetention, 0}} {
-			m.mu.Lock()
-			m.clockOffset = tc.later
-			m.mu.Unlock()
-			time.Sleep(purgeInterval)
+			time.Sleep(time.Until(stopped.Add(tc.later + purgeInterval)))
 			if _, chunks := m.files(); len(chunks) != tc.want {
 				t.Errorf("after %v: %v", tc.later+purgeInterval, chunks)
 			}

@@ -1,9 +1,7 @@
 package egress
 
 import (
-	"context"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -53,7 +51,7 @@ func inMesh(t *testing.T, f func(m *virtual), names ...string) {
 		}()
 		m.t, m.dir = t, dir
 		m.upload = &livekit.S3Upload{Endpoint: "http://10.0.0.1:9000", Bucket: "meetings", AccessKey: "key", Secret: "secret", Region: "eu"}
-		m.connect = func(node string) (func(context.Context, string, string) (net.Conn, error), func()) {
+		m.connect = func(node string) (dialFunc, func()) {
 			host := m.network.Host(node, "eu", "10.0.1."+string(rune('1'+len(m.all))))
 			return host.DialContext, func() { m.network.Isolate(node) }
 		}

@@ -183,11 +183,11 @@ func (w *cuttableDialer) cut() {
 func (s *weed) mesh(names ...string) *mesh {
 	m := &mesh{t: s.t, dir: s.t.TempDir(), upload: &livekit.S3Upload{
 		Endpoint: s.proxy.URL, Bucket: "meetings", AccessKey: "all", Secret: "secret", Region: "eu", ForcePathStyle: true,
-	}, connect: func(string) (func(context.Context, string, string) (net.Conn, error), func()) {
+	}, connect: func(string) (dialFunc, func()) {
 		w := new(cuttableDialer)
 		return w.dial, w.cut
 	}}
-	s.t.Cleanup(m.close)
 	m.open(names...)
+	s.t.Cleanup(m.close)
 	return m
 }

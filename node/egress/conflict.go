@@ -1,0 +1,121 @@
+package egress
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"maille/node/cluster"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// During a partition, a node on each side can run the same recording. The store then keeps the later write, which may
+// be that of the node that has to yield. The code in this file, and job.write, put the right record back.
+
+// claim is the part of a record that decides a conflict.
+type claim struct {
+	term  uint32
+	ended bool
+	node  string // "" if the recording was released
+}
+
+func claimOf(rec *meshpb.Recording, info *livekit.EgressInfo) claim {
+	return claim{rec.Term, ended(info), rec.Node}
+}
+
+// beats reports whether c prevails over other. Nodes of all releases must agree on this order.
+func (c claim) beats(other claim) bool {
+	switch {
+	case c.term != other.term:
+		return c.term > other.term
+	case c.ended || other.ended:
+		return !other.ended
+	}
+	return c.node != "" && c.node < other.node
+}
+
+// onRecordingChanged reacts to a write by any node.
+func (s *Service) onRecordingChanged(id string) {
+	rec, _ := s.recordings.Get(id)
+	info := infoOf(rec)
+	if info == nil {
+		return
+	}
+	s.defendEnd(rec, info)
+	if j := s.job(id); j != nil {
+		signal(j.recordChanged)
+	} else if !ended(info) {
+		s.suspect(rec.Node)
+	}
+}
+
+// defendEnd keeps a recording that ended after a takeover from being revived by a late write of an earlier node. Every
+// node does this, because the job that wrote the final record is gone, and its node may be too.
+func (s *Service) defendEnd(rec *meshpb.Recording, info *livekit.EgressInfo) {
+	s.mu.Lock()
+	final := s.finals[info.EgressId]
+	revived := final != nil && claim{term: final.Term, ended: true}.beats(claimOf(rec, info))
+	switch {
+	case revived:
+	case ended(info) && rec.Term > 0 && (final != nil || len(s.finals) < maxInterrupted):
+		s.finals[info.EgressId] = rec
+	default:
+		delete(s.finals, info.EgressId)
+	}
+	s.mu.Unlock()
+	if !revived {
+		return
+	}
+	if err := s.put(final, infoOf(final)); err != nil {
+		s.log.Warn("failed to restore the state of an ended recording", "egress", info.EgressId, "err", err)
+	}
+}
+
+// expireFinals forgets the final records of recordings whose earlier records have all expired.
+func (s *Service) expireFinals() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.finals, func(_ string, rec *meshpb.Recording) bool { return time.Since(time.Unix(0, rec.BeatNs)) > activeTTL })
+}
+
+// getMethod returns a node's record of the recording with the ID in the request. Older releases answer ErrAbsent.
+const getMethod cluster.Method[*livekit.EgressInfo, *meshpb.Recording] = "GetRecording"
+
+func (s *Service) answerGet(_ context.Context, _ cluster.Scope, q *livekit.EgressInfo) (*meshpb.Recording, error) {
+	if rec, ok := s.recordings.Get(q.EgressId); ok {
+		return rec, nil
+	}
+	return nil, cluster.ErrAbsent
+}
+
+// adoptNewer asks the peers for their records of a recording, and reports whether one of them beats rec. If so, it
+// stores that record. A node that was down learns only from Raft what was committed meanwhile, and Raft may be late or
+// have no quorum.
+func (s *Service) adoptNewer(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) bool {
+	ctx, cancel := context.WithTimeout(ctx, cluster.ReachTimeout)
+	defer cancel()
+	peers := s.cluster.Peers()
+	answers := make([]*meshpb.Recording, len(peers))
+	var wg sync.WaitGroup
+	for i, peer := range peers {
+		wg.Go(func() {
+			answers[i], _ = getMethod.Call(ctx, s.cluster, peer, cluster.Scope{}, &livekit.EgressInfo{EgressId: info.EgressId})
+		})
+	}
+	wg.Wait()
+	best, bestInfo := rec, info
+	for _, answer := range answers {
+		if theirs := infoOf(answer); theirs.GetEgressId() == info.EgressId && claimOf(answer, theirs).beats(claimOf(best, bestInfo)) {
+			best, bestInfo = answer, theirs
+		}
+	}
+	if best == rec {
+		return false
+	}
+	if err := s.put(best, bestInfo); err != nil {
+		s.log.Warn("failed to store a peer's state of a recording", "egress", info.EgressId, "err", err)
+	}
+	return true
+}

@@ -1,0 +1,79 @@
+package egress
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"maille/node/store"
+	adminpb "maille/proto/admin"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// List returns the recordings that match a request, newest first.
+func (s *Service) List(q *livekit.ListEgressRequest) *livekit.ListEgressResponse {
+	out := new(livekit.ListEgressResponse)
+	for _, row := range s.find(q) {
+		info := s.describe(row.Value)
+		if info == nil || q.RoomName != "" && info.RoomName != q.RoomName || q.Active && ended(info) {
+			continue
+		}
+		out.Items = append(out.Items, s.listed(row.Value, info))
+	}
+	slices.SortFunc(out.Items, func(a, b *livekit.EgressInfo) int {
+		return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(a.EgressId, b.EgressId))
+	})
+	return out
+}
+
+// find returns the records for a request from the narrowest index. With an ID, it ignores the other conditions.
+func (s *Service) find(q *livekit.ListEgressRequest) []store.Row[*meshpb.Recording] {
+	switch {
+	case q.EgressId != "":
+		if rec, ok := s.recordings.Get(q.EgressId); ok {
+			return []store.Row[*meshpb.Recording]{{ID: q.EgressId, Value: rec}}
+		}
+		return nil
+	case q.RoomName != "" && q.Active:
+		return s.recordings.Find(activeRoomLabel(q.RoomName))
+	case q.RoomName != "":
+		return s.recordings.Find(roomLabel(q.RoomName))
+	case q.Active:
+		return s.recordings.Find(activeLabel)
+	}
+	return s.recordings.List("")
+}
+
+// listed returns a recording as backends see it. It fills in what is not stored: the duration of running streams, and
+// what a failed node cannot report, which is that its recording was stopped and what the file is waiting for.
+func (s *Service) listed(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo {
+	out := public(rec, info)
+	if ended(info) {
+		return out
+	}
+	for _, stream := range slices.Concat(out.StreamResults, out.GetStream().GetInfo()) {
+		if stream.StartedAt > 0 && stream.EndedAt == 0 {
+			stream.Duration = max(s.lastAlive(rec, time.Now()).UnixNano()-stream.StartedAt, 0)
+		}
+	}
+	if s.endTime(rec, info).IsZero() || s.cluster.Alive(rec.Node) && !s.lastCommand(info.EgressId).GetStop() {
+		return out
+	}
+	out.Status = livekit.EgressStatus_EGRESS_ENDING
+	if only := onlyOn(rec, currentFile(rec, info)); only != "" && !s.cluster.Alive(only) {
+		out.Error = "the file is waiting for node " + only + ", which has the recording on its disk"
+	}
+	return out
+}
+
+// problems reports the files that are waiting for their storage or their node.
+func (s *Service) problems() (out []*adminpb.Problem) {
+	for _, info := range s.List(&livekit.ListEgressRequest{Active: true}).Items {
+		if info.Error != "" {
+			out = append(out, &adminpb.Problem{Text: fmt.Sprintf("recording %s of room %q: %s", info.EgressId, info.RoomName, info.Error)})
+		}
+	}
+	return out
+}

@@ -1,0 +1,112 @@
+package egress
+
+import (
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/room/events"
+	"maille/proto/livekit"
+)
+
+// pollInterval is how often a job looks for changes that nothing signals, such as a late upload or a new segment.
+const pollInterval = time.Second
+
+// publish brings the recording's record up to date.
+func (j *job) publish() {
+	ending, grace := j.info.Status == livekit.EgressStatus_EGRESS_ENDING, uploadGracePeriod
+	if ending {
+		grace = 0
+		j.info.Error = ""
+		if err := j.storageErr.Load(); err != nil {
+			j.info.Error = "the file is waiting for storage and will be retried: " + (*err).Error()
+		}
+	}
+	j.live.describe(j.info)
+	if first := j.first(); first != nil && j.record.FirstTrack == nil {
+		j.record.FirstOwner = first.owner
+		j.record.FirstTrack, _ = proto.Marshal(first.info)
+	}
+	if j.record.OriginNs > 0 && j.ended.IsZero() {
+		j.setLocalOnly(j.store.Local(grace))
+	}
+	if err := j.write(); err != nil {
+		j.log.Warn("failed to publish recording state to the cluster", "err", err)
+	}
+}
+
+// write stores the job's record if the stored one differs, whether the job has changed or another node has overwritten
+// it. If the stored record prevails, write sets j.superseded and never writes again.
+func (j *job) write() (err error) {
+	s := j.service
+	stored, _ := s.recordings.Get(j.info.EgressId)
+	if theirs := infoOf(stored); theirs != nil && claimOf(stored, theirs).beats(claim{j.record.Term, ended(j.info), s.cluster.Self()}) {
+		if j.outlasts(theirs) {
+			j.record.Term = stored.Term + 1
+		} else {
+			j.superseded = true
+		}
+	}
+	if j.superseded {
+		return nil
+	}
+	info := j.info
+	if ended(info) {
+		info = redacted(info)
+	}
+	if j.record.Info, err = (proto.MarshalOptions{Deterministic: true}).Marshal(info); err != nil {
+		return err
+	}
+	if j.record.BeatNs = stored.GetBeatNs(); proto.Equal(j.record, stored) {
+		return nil
+	}
+	j.record.BeatNs = time.Now().UnixNano()
+	return s.put(j.record, info)
+}
+
+// outlasts reports whether another node ended the recording because it saw no participants, while this job is still
+// recording them. That node was cut off from the meeting, so its decision must not end the recording.
+func (j *job) outlasts(theirs *livekit.EgressInfo) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return theirs.Details == reasonEmpty.details() && j.info.Status < livekit.EgressStatus_EGRESS_ENDING && j.roomState.present
+}
+
+// publishUntil keeps the record up to date until done is closed or the job is superseded.
+func (j *job) publishUntil(done <-chan struct{}) {
+	tick := time.NewTicker(pollInterval)
+	defer tick.Stop()
+	for j.publish(); !j.superseded; j.publish() {
+		select {
+		case <-tick.C:
+		case <-j.recordChanged:
+		case <-done:
+			return
+		}
+	}
+}
+
+// announce reports that the recording is active.
+func (j *job) announce() {
+	j.record.Unannounced = false
+	j.notify("egress_updated")
+}
+
+// notify publishes the recording's state to the cluster and sends a webhook event, unless the job is superseded.
+func (j *job) notify(event string) {
+	j.info.UpdatedAt = time.Now().UnixNano()
+	if j.publish(); !j.superseded {
+		j.emit(event)
+	}
+}
+
+// emit sends a webhook event to backends.
+func (j *job) emit(event string) {
+	info := redacted(j.info)
+	state := info.Status.String()
+	for _, s := range info.StreamResults {
+		state += fmt.Sprint(s.Status, s.StartedAt > 0, s.Retries)
+	}
+	j.service.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: events.ID(event, info.EgressId+state), EgressInfo: info})
+}

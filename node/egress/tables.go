@@ -1,0 +1,119 @@
+package egress
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/store"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+const (
+	// activeTTL is how long an active recording is kept after its last write. endedTTL is how long a recording is still
+	// listed after it ends, as in LiveKit's server.
+	activeTTL = 30 * 24 * time.Hour
+	endedTTL  = 24 * time.Hour
+
+	// maxRecordings is the number of recordings that a national deployment lists: those of one day. A record takes
+	// about 1 kB, and a command less than 100 bytes unless it lists streams.
+	maxRecordings = 100_000
+	// maxInterrupted limits the late files, and separately the leftovers. Only a failure produces them.
+	maxInterrupted = 20_000
+)
+
+// tables holds the cluster's state of recordings. All writes are provisional, so they need no quorum.
+type tables struct {
+	recordings *store.Table[*meshpb.Recording]      // by egress ID
+	commands   *store.Table[*meshpb.RecordingOrder] // by egress ID
+	lateFiles  *store.Table[*livekit.FileInfo]      // files finished after a takeover, by egress ID and node
+	leftovers  *store.Table[*meshpb.Recording]      // ended recordings with leftover chunks, by egress ID
+}
+
+func openTables(s *store.Store) tables {
+	return tables{
+		recordings: store.NewTable(s, store.Kind{
+			Name: "recordings", Prefix: "egress/", MaxEntries: maxRecordings, MaxBytes: 128 << 20, Life: activeTTL,
+		}, labels),
+		commands: store.NewTable[*meshpb.RecordingOrder](s, store.Kind{
+			Name: "recording commands", Prefix: "egress.order/", MaxEntries: maxRecordings, MaxBytes: 16 << 20, Life: endedTTL,
+		}, nil),
+		lateFiles: store.NewTable[*livekit.FileInfo](s, store.Kind{
+			Name: "late recording files", Prefix: "egress.file/", MaxEntries: maxInterrupted, MaxBytes: 8 << 20, Life: activeTTL,
+		}, nil),
+		leftovers: store.NewTable[*meshpb.Recording](s, store.Kind{
+			Name: "recordings with leftover chunks", Prefix: "egress.left/", MaxEntries: maxInterrupted, MaxBytes: 24 << 20, Life: leftoverTTL,
+		}, nil),
+	}
+}
+
+// The labels of recordings.
+const (
+	activeLabel = "active" // has not ended
+	finalLabel  = "final"  // has ended after a takeover
+)
+
+func ownerLabel(node string) string      { return "owner/" + node } // only if active
+func roomLabel(room string) string       { return "room/" + room }
+func activeRoomLabel(room string) string { return "active/" + room }
+
+func labels(rec *meshpb.Recording) []string {
+	info := infoOf(rec)
+	switch {
+	case info == nil:
+		return nil
+	case !ended(info):
+		return []string{roomLabel(info.RoomName), activeLabel, activeRoomLabel(info.RoomName), ownerLabel(rec.Node)}
+	case rec.Term > 0:
+		return []string{roomLabel(info.RoomName), finalLabel}
+	}
+	return []string{roomLabel(info.RoomName)}
+}
+
+// infoOf decodes the EgressInfo of a record. It returns nil if rec is nil or malformed.
+func infoOf(rec *meshpb.Recording) *livekit.EgressInfo {
+	info := new(livekit.EgressInfo)
+	if rec == nil || proto.Unmarshal(rec.Info, info) != nil {
+		return nil
+	}
+	return info
+}
+
+func ended(info *livekit.EgressInfo) bool { return info.Status >= livekit.EgressStatus_EGRESS_COMPLETE }
+
+// describe is infoOf with the files that earlier nodes finished late.
+func (t tables) describe(rec *meshpb.Recording) *livekit.EgressInfo {
+	info := infoOf(rec)
+	for i, f := range info.GetFileResults() {
+		if f.Filename != "" {
+			continue
+		}
+		for _, late := range t.lateFiles.List(info.EgressId + "/") {
+			if late.Value.StartedAt == f.StartedAt {
+				info.FileResults[i] = late.Value
+			}
+		}
+	}
+	return info
+}
+
+// get returns a recording. info is nil if it is unknown.
+func (t tables) get(id string) (rec *meshpb.Recording, info *livekit.EgressInfo) {
+	rec, _ = t.recordings.Get(id)
+	return rec, t.describe(rec)
+}
+
+// put writes a record, whose Info field is the encoding of info.
+func (t tables) put(rec *meshpb.Recording, info *livekit.EgressInfo) error {
+	if ended(info) {
+		return t.recordings.PutFor(info.EgressId, rec, endedTTL)
+	}
+	return t.recordings.Put(info.EgressId, rec)
+}
+
+// lastCommand returns the latest command for a recording, or nil if there is none.
+func (t tables) lastCommand(id string) *meshpb.RecordingOrder {
+	o, _ := t.commands.Get(id)
+	return o
+}

@@ -1,0 +1,183 @@
+package egress
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"maille/placement/state"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+const (
+	// downDelay is how long a node must be down before its recordings are taken over. It lets a link reconnect. A link
+	// is found dead after 1.2 s of silence, so the takeover starts less than 2 s after the failure.
+	downDelay = 500 * time.Millisecond
+	// writeDelay is how long a write shows that its node is running. Older releases write every second, and cannot
+	// confirm that they still hear a node.
+	writeDelay = 2 * time.Second
+	// takeoverStagger is the additional time that each takeover candidate waits after the one ranked before it.
+	takeoverStagger = 4 * time.Second
+	// linkTimeout is how long a node that has just started waits for its links before it takes over anything. With a
+	// quorum, it waits only resumeDelay for recordings that no other node owns.
+	linkTimeout = 5 * time.Second
+	resumeDelay = 2 * time.Second
+	// replicationTimeout is how long a node waits for Raft to replicate a recording's room before it treats the room as
+	// closed. A restarted node reads its stored recordings immediately, but rooms only once Raft has a leader.
+	replicationTimeout = time.Minute
+	// orphanInterval is how often orphans are checked again, for changes of their rooms and to retry takeovers.
+	orphanInterval = time.Second
+)
+
+// orphan is an active recording that no node runs: its node is down, has released it, or has restarted.
+type orphan struct {
+	rec  *meshpb.Recording
+	info *livekit.EgressInfo
+	// found is when this node first saw the orphan, and written when it saw the last write.
+	found, written time.Time
+	// rank is the result of takeoverRank, and ranked is when it last changed.
+	rank   int
+	ranked time.Time
+	// notBefore delays a takeover after the start of this node or a failed attempt.
+	notBefore time.Time
+}
+
+// observe updates an orphan with its current record and this node's rank.
+func (o *orphan) observe(rec *meshpb.Recording, info *livekit.EgressInfo, rank int, now time.Time) {
+	first := o.rec == nil
+	switch beat := time.Unix(0, rec.BeatNs); {
+	case first && beat.Before(now):
+		o.written = beat
+	case first || rec.BeatNs != o.rec.BeatNs:
+		o.written = now // the writer's clock may be wrong
+	}
+	if first || rank != o.rank { // keeps candidates staggered long after the failure
+		o.rank, o.ranked = rank, now
+	}
+	o.rec, o.info = rec, info
+}
+
+// due returns when this node, which must be a candidate, takes over. down is since when the orphan's node is down.
+func (o *orphan) due(down time.Time) time.Time {
+	from := o.ranked
+	if o.rec.Node != "" {
+		// A stale record can name a node that failed long ago. The delay after found lets the real owner replace it.
+		from = latest(from, latest(down, o.found).Add(downDelay), o.written.Add(writeDelay))
+	}
+	return latest(from.Add(time.Duration(o.rank)*takeoverStagger), o.notBefore)
+}
+
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
+
+// suspect has watch check the recordings of a node. It does not block.
+func (s *Service) suspect(node string) {
+	s.mu.Lock()
+	s.suspects[node] = true
+	s.mu.Unlock()
+	signal(s.recheck)
+}
+
+// watch takes over orphans until ctx is done. While there are none, it runs only when suspect is called.
+func (s *Service) watch(ctx context.Context) {
+	started := time.Now()
+	var orphans map[string]*orphan // by egress ID
+	var again <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.recheck:
+		case <-again:
+		}
+		now := time.Now()
+		next := now.Add(orphanInterval)
+		orphans = s.findOrphans(orphans, now)
+		var takeovers sync.WaitGroup // takeovers run concurrently, as each may block on storage
+		for _, o := range orphans {
+			if o.rank < 0 {
+				continue
+			}
+			down, _ := s.cluster.DownSince(o.rec.Node)
+			switch due := latest(o.due(down), started.Add(s.startupDelay(o.rec))); {
+			case !due.After(now):
+				o.notBefore = now.Add(orphanInterval)
+				mayBeStale := now.Sub(started) < replicationTimeout || !s.deps.Raft.Quorum()
+				takeovers.Go(func() {
+					if !mayBeStale || !s.adoptNewer(ctx, o.rec, o.info) {
+						s.takeOver(ctx, o.rec)
+					}
+				})
+			case due.Before(next):
+				next = due
+			}
+		}
+		takeovers.Wait()
+		if again = nil; len(orphans) > 0 {
+			again = time.After(time.Until(next))
+		}
+	}
+}
+
+// findOrphans returns the orphans of the suspects and of the nodes that had orphans before.
+func (s *Service) findOrphans(before map[string]*orphan, now time.Time) map[string]*orphan {
+	s.mu.Lock()
+	nodes := maps.Clone(s.suspects)
+	clear(s.suspects)
+	s.mu.Unlock()
+	for _, o := range before {
+		nodes[o.rec.Node] = true
+	}
+	out := make(map[string]*orphan)
+	for node := range nodes {
+		if s.runsElsewhere(node) {
+			continue
+		}
+		for _, row := range s.recordings.Find(ownerLabel(node)) {
+			if s.job(row.ID) != nil {
+				continue
+			}
+			o := before[row.ID]
+			if o == nil {
+				o = &orphan{found: now}
+			}
+			rec, info, rank := row.Value, infoOf(row.Value), -1
+			if s.deps.Raft.State().Epoch() >= rec.RoomEpoch || now.Sub(o.found) >= replicationTimeout {
+				rank = s.takeoverRank(rec, info)
+			}
+			o.observe(rec, info, rank, now)
+			out[row.ID] = o
+		}
+	}
+	return out
+}
+
+// runsElsewhere reports whether node is another node that is alive.
+func (s *Service) runsElsewhere(node string) bool {
+	return node != s.cluster.Self() && s.cluster.Alive(node)
+}
+
+// startupDelay returns how long after its start this node leaves an orphan alone.
+func (s *Service) startupDelay(rec *meshpb.Recording) time.Duration {
+	if (rec.Node == "" || rec.Node == s.cluster.Self()) && s.deps.Raft.Quorum() {
+		return resumeDelay
+	}
+	return linkTimeout
+}
+
+// takeoverRank returns how many nodes are ahead of this one in line to take over an orphan, or -1 if this node is not a
+// candidate.
+func (s *Service) takeoverRank(rec *meshpb.Recording, info *livekit.EgressInfo) int {
+	var candidates []string
+	switch only := onlyOn(rec, currentFile(rec, info)); {
+	case s.endTime(rec, info).IsZero():
+		candidates = state.ServingNodes(s.room(info.RoomName))
+	case only != "" && !s.lost(rec): // an ended recording waits for the node with its chunks
+		candidates = []string{only}
+	default:
+		candidates = s.cluster.Nodes()
+	}
+	return slices.Index(s.cluster.Succession(candidates), s.cluster.Self())
+}
