@@ -39,7 +39,7 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 	j.live = b
 	cfg := cast.Config{
 		Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
-		Sound: !j.plan.videoOnly, Pictures: !j.plan.audioOnly, Streams: j.streams(), Dial: j.service.deps.Net.DialContext, Log: j.log,
+		Audio: !j.plan.videoOnly, Video: !j.plan.audioOnly, Streams: j.streams(), Dial: j.service.deps.Net.DialContext, Log: j.log,
 	}
 	if j.record.AskedNs == 0 {
 		j.record.AskedNs = time.Now().UnixNano()
@@ -64,7 +64,7 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 	size := videoOptions(j.plan)
 	for n, i := range j.plan.live.images {
 		out := cast.Images{
-			Prefix: cmp.Or(expand(i.FilenamePrefix), defaultName), Every: time.Duration(cmp.Or(i.CaptureInterval, defaultImageIntervalSeconds)) * time.Second,
+			Prefix: cmp.Or(expand(i.FilenamePrefix), defaultName), Interval: time.Duration(cmp.Or(i.CaptureInterval, defaultImageIntervalSeconds)) * time.Second,
 			Width: cmp.Or(int(i.Width), size.Width), Height: cmp.Or(int(i.Height), size.Height), Suffix: i.FilenameSuffix,
 		}
 		if n < len(j.info.ImageResults) {
@@ -95,7 +95,7 @@ const (
 // files opens the storage that a segment or image output writes to.
 func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, name string) (cast.Files, error) {
 	if s3 == nil {
-		f, err := storage.OpenFolder(j.service.dir)
+		f, err := storage.OpenDirectory(j.service.dir)
 		if err != nil {
 			return nil, dirError(err)
 		}
@@ -105,7 +105,7 @@ func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, nam
 	ctx, cancel := context.WithTimeout(ctx, bucketCheckTimeout)
 	defer cancel()
 	to := j.service.bucket(j.plan, "", 0, j.setStorageErr)
-	to.To, to.Folder = s3, filepath.Dir(name)
+	to.To, to.Dir = s3, filepath.Dir(name)
 	f, err := storage.OpenFiles(ctx, to)
 	if err != nil {
 		return nil, status.Error(codes.FailedPrecondition, err.Error())
@@ -128,7 +128,7 @@ func (j *job) streams() []string {
 // onAudio passes an Opus packet from the recorder to the WebSocket output.
 func (j *job) onAudio(at time.Duration, opus []byte) {
 	if l := j.audioSink.Load(); l != nil {
-		l.Hear(at, opus)
+		l.WriteOpus(at, opus)
 	}
 }
 

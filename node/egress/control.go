@@ -45,9 +45,9 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 	}
 	urls = slices.Clone(urls)
 	for _, removed := range q.RemoveOutputUrls {
-		i := slices.IndexFunc(urls, func(u string) bool { return u == removed || cast.Shown(u) == removed })
+		i := slices.IndexFunc(urls, func(u string) bool { return u == removed || cast.Redact(u) == removed })
 		if i < 0 {
-			return nil, status.Errorf(codes.NotFound, "egress %q has no stream to %s", q.EgressId, cast.Shown(removed))
+			return nil, status.Errorf(codes.NotFound, "egress %q has no stream to %s", q.EgressId, cast.Redact(removed))
 		}
 		urls = slices.Delete(urls, i, i+1)
 	}

@@ -64,15 +64,15 @@ func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding)
 		o.Live = e.to
 	}
 	if !j.plan.videoOnly {
-		o.Sound = audioOptions(j.plan)
+		o.Audio = audioOptions(j.plan)
 	}
 	if !j.plan.audioOnly {
-		o.Picture = videoOptions(j.plan)
-		o.Picture.Keep = e.keep
+		o.Video = videoOptions(j.plan)
+		o.Video.Keep = e.keep
 	}
 	go func() {
 		defer close(c.done)
-		c.end, c.err = compose.Run(ctx, archive.Pieces(ctx, e.live), o)
+		c.end, c.err = compose.Run(ctx, archive.Chunks(ctx, e.live), o)
 		if c.err = cmp.Or(archive.Err(), c.err); c.err != nil && ctx.Err() == nil && !errors.Is(c.err, file.ErrEmpty) {
 			j.log.Warn("failed to encode recording", "err", c.err)
 		}
@@ -176,8 +176,8 @@ func format(p *plan) string {
 
 // audioOptions returns the encoder settings for mixed audio. MP4 files use AAC, because QuickTime and Windows Media
 // Player cannot play Opus in MP4.
-func audioOptions(p *plan) *compose.Sound {
-	out := &compose.Sound{Codec: "libopus", Bitrate: 64, Rate: 48000}
+func audioOptions(p *plan) *compose.Audio {
+	out := &compose.Audio{Codec: "libopus", Bitrate: 64, Rate: 48000}
 	switch {
 	case format(p) == "mp3":
 		out.Codec, out.Bitrate = "libmp3lame", 128
@@ -191,7 +191,7 @@ func audioOptions(p *plan) *compose.Sound {
 }
 
 // videoOptions returns the encoder settings for composited video.
-func videoOptions(p *plan) *compose.Picture {
+func videoOptions(p *plan) *compose.Video {
 	o, defaults := p.options, preset(livekit.EncodingOptionsPreset_H264_720P_30)
 	clamp := func(v, defaults, limit int32) int {
 		if v <= 0 {
@@ -199,7 +199,7 @@ func videoOptions(p *plan) *compose.Picture {
 		}
 		return int(min(v, limit)) &^ 1
 	}
-	out := &compose.Picture{
+	out := &compose.Video{
 		Width: clamp(o.GetWidth(), defaults.Width, 3840), Height: clamp(o.GetHeight(), defaults.Height, 3840),
 		FPS: clamp(o.GetFramerate(), defaults.Framerate, 60), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, 50_000),
 		Profile: "main", Layout: p.layout, Single: !p.wholeRoom(), Turn: !p.sized,

@@ -93,10 +93,10 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	err = nil
 	cfg := recorder.Config{
 		Store: j.store, Now: time.Now, Log: j.log, Loudest: j.plan.composite(), Term: j.term, Tracks: archive.Tracks,
-		Began: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.live.any(),
+		OnStart: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.live.any(),
 	}
 	if j.plan.live.socket != "" {
-		cfg.Heard = j.onAudio
+		cfg.OnAudio = j.onAudio
 	}
 	if j.record.OriginNs > 0 {
 		j.origin.Store(j.record.OriginNs)

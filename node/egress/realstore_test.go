@@ -149,7 +149,7 @@ func TestRealStoreAccess(t *testing.T) {
 	_, port, _ := net.SplitHostPort(s.proxy.Listener.Addr().String())
 	m.upload.Endpoint = "http://s3.test:" + port
 	b, err := storage.OpenS3(storage.Bucket{
-		To: m.upload, ID: "EG_host", Waits: func(error) {}, Resolve: func(context.Context, string) ([]string, error) { return []string{s.ip}, nil },
+		To: m.upload, ID: "EG_host", OnWait: func(error) {}, Resolve: func(context.Context, string) ([]string, error) { return []string{s.ip}, nil },
 		Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, network, s.proxy.Listener.Addr().String())
 		},

@@ -43,12 +43,12 @@ func redact(m protoreflect.Message) {
 	}
 	if s, ok := m.Interface().(*livekit.StreamOutput); ok {
 		for i, u := range s.Urls {
-			s.Urls[i] = cast.Shown(u)
+			s.Urls[i] = cast.Redact(u)
 		}
 		return
 	}
 	if t, ok := m.Interface().(*livekit.TrackEgressRequest); ok && t.GetWebsocketUrl() != "" {
-		t.Output = &livekit.TrackEgressRequest_WebsocketUrl{WebsocketUrl: cast.Shown(t.GetWebsocketUrl())}
+		t.Output = &livekit.TrackEgressRequest_WebsocketUrl{WebsocketUrl: cast.Redact(t.GetWebsocketUrl())}
 	}
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {

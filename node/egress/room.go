@@ -97,7 +97,7 @@ func (j *job) changed(tracks []media.Recordable, participants []*livekit.Partici
 	}
 	s.latest.Sources = j.sources(tracks)
 	if j.plan.composite() {
-		s.latest.People = tiles(tracks, participants)
+		s.latest.Participants = tiles(tracks, participants)
 	}
 	latest := s.latest
 	was := s.muted
@@ -135,10 +135,10 @@ func (j *job) emptySince() time.Time {
 const maxFullSizeTracks = 8
 
 // tiles returns the name and the visible video tracks of each participant.
-func tiles(tracks []media.Recordable, participants []*livekit.ParticipantInfo) []recorder.Person {
-	out := make([]recorder.Person, 0, len(participants))
+func tiles(tracks []media.Recordable, participants []*livekit.ParticipantInfo) []recorder.Participant {
+	out := make([]recorder.Participant, 0, len(participants))
 	for _, p := range participants {
-		tile := recorder.Person{Identity: p.Identity, Name: cmp.Or(p.Name, p.Identity)}
+		tile := recorder.Participant{Identity: p.Identity, Name: cmp.Or(p.Name, p.Identity)}
 		for _, t := range tracks {
 			switch {
 			case t.Owner.Identity != p.Identity || t.Info.Type != livekit.TrackType_VIDEO || t.Info.Muted:

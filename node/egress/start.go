@@ -144,7 +144,7 @@ func (s *Service) newJob(p *plan, info *livekit.EgressInfo, rec *meshpb.Recordin
 // open opens a job's store. recording is true if more chunks will be written.
 func (s *Service) open(ctx context.Context, j *job, recording bool) error {
 	if !j.plan.file {
-		j.store = new(storage.Passing)
+		j.store = new(storage.Memory)
 		return nil
 	}
 	name := chunkSetName(j.info.EgressId, j.file)
@@ -178,7 +178,7 @@ const bucketCheckTimeout = 3 * time.Second
 // bucket returns the S3 destination for the named chunks and for the file that is built from them.
 func (s *Service) bucket(p *plan, chunks string, file int, onWait func(error)) storage.Bucket {
 	dir, _, _ := strings.Cut(strings.TrimLeft(p.path, "/"), "{") // placeholders are only expanded at the end
-	out := storage.Bucket{To: p.s3, Folder: path.Dir(dir), ID: chunks, Dial: s.deps.Net.DialContext, Resolve: net.DefaultResolver.LookupHost, Waits: onWait, Leave: s.watching.Done()}
+	out := storage.Bucket{To: p.s3, Dir: path.Dir(dir), ID: chunks, Dial: s.deps.Net.DialContext, Resolve: net.DefaultResolver.LookupHost, OnWait: onWait, Leave: s.watching.Done()}
 	if file > 0 {
 		out.Suffix = fmt.Sprintf("-%d", file+1)
 	}

@@ -24,8 +24,8 @@ type Config struct {
 	// From is the offset in the recording at which the program starts. Clock converts an offset to wall-clock time.
 	From  time.Duration
 	Clock func(time.Duration) time.Time
-	// Sound and Pictures say whether the program has audio and video.
-	Sound, Pictures bool
+	// Audio and Video say whether the program has audio and video.
+	Audio, Video bool
 	// Streams are the URLs of the streaming servers.
 	Streams  []string
 	Segments *Segments // nil if there is no HLS output
@@ -77,14 +77,14 @@ func (r Results) Err() (err error) {
 // New starts a Cast. The caller must call Close when done.
 func New(cfg Config) *Cast {
 	c := &Cast{cfg: cfg, changed: make(chan struct{}, 1)}
-	c.program = program{audio: cfg.Sound, video: cfg.Pictures, audioUntil: cfg.From, videoUntil: cfg.From}
+	c.program = program{audio: cfg.Audio, video: cfg.Video, audioUntil: cfg.From, videoUntil: cfg.From}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.playout = newPlayout(c.ctx, c.send)
 	if s := cfg.Segments; s != nil {
 		store := newFileQueue(c.ctx, cfg.Dir, s.Files, cfg.Log)
 		c.stores = append(c.stores, store)
 		c.results.Segments = &livekit.SegmentsInfo{PlaylistName: s.Playlist, LivePlaylistName: s.Live, SegmentCount: int64(s.Before)}
-		c.hls = &hls{Segments: *s, clock: cfg.Clock, audio: cfg.Sound, video: cfg.Pictures, store: store, onUpdate: func(info *livekit.SegmentsInfo) {
+		c.hls = &hls{Segments: *s, clock: cfg.Clock, audio: cfg.Audio, video: cfg.Video, store: store, onUpdate: func(info *livekit.SegmentsInfo) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.results.Segments = proto.CloneOf(info)
@@ -143,8 +143,8 @@ func (c *Cast) Results() Results {
 	return out
 }
 
-// Pictures implements compose.Live.
-func (c *Cast) Pictures(ctx context.Context, path string, from, length time.Duration) error {
+// Video implements compose.Live.
+func (c *Cast) Video(ctx context.Context, path string, from, length time.Duration) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
@@ -164,8 +164,8 @@ func (c *Cast) Pictures(ctx context.Context, path string, from, length time.Dura
 	return nil
 }
 
-// Sound implements compose.Live.
-func (c *Cast) Sound(r io.Reader) {
+// Audio implements compose.Live.
+func (c *Cast) Audio(r io.Reader) {
 	err := readADTS(r, c.cfg.From, func(u unit) { _ = c.add(u.at+aacFrameSamples*time.Second/sampleRate, u) })
 	if err != nil {
 		c.cfg.Log.Warn("cannot read encoded audio for live output", "err", err)
@@ -204,7 +204,7 @@ func (c *Cast) send(u unit) {
 }
 
 // Close sends and stores the remaining media, giving up when ctx is done. It must be called after the last call to
-// Pictures and Sound.
+// Video and Audio.
 func (c *Cast) Close(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, c.cancel)
 	defer stop()

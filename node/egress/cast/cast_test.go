@@ -95,7 +95,7 @@ func TestCast(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	disk, err := storage.OpenFolder(dir)
+	disk, err := storage.OpenDirectory(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,11 +118,11 @@ func TestCast(t *testing.T) {
 		const main, other, unreachable = "rtmp://10.0.0.1/live/secretkey", "rtmp://10.0.0.1:1936/live/other", "rtmp://10.0.0.3/live/away"
 		start := time.Now()
 		c := New(Config{
-			Dir: t.TempDir(), Clock: start.Add, Sound: true, Pictures: true, Streams: []string{main, unreachable}, Dial: node.DialContext, Log: slog.New(slog.DiscardHandler),
+			Dir: t.TempDir(), Clock: start.Add, Audio: true, Video: true, Streams: []string{main, unreachable}, Dial: node.DialContext, Log: slog.New(slog.DiscardHandler),
 			Segments: &Segments{Files: disk, Prefix: "tv/council", Playlist: "tv/council.m3u8", Live: "tv/now.m3u8", Length: 4 * time.Second},
-			Images:   []Images{{Files: disk, Prefix: "tv/still", Every: 5 * time.Second, Width: 160, Height: 90}},
+			Images:   []Images{{Files: disk, Prefix: "tv/still", Interval: 5 * time.Second, Width: 160, Height: 90}},
 		})
-		c.Sound(bytes.NewReader(audio))
+		c.Audio(bytes.NewReader(audio))
 		for from := time.Duration(0); from < length; from += part {
 			time.Sleep(part)
 			switch from {
@@ -131,7 +131,7 @@ func TestCast(t *testing.T) {
 			case 14 * time.Second:
 				c.Stream([]string{main, unreachable})
 			}
-			if err := c.Pictures(t.Context(), clip, from, part); err != nil {
+			if err := c.Video(t.Context(), clip, from, part); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 type Images struct {
 	Files         Files
 	Prefix        string // file name prefix
-	Every         time.Duration
+	Interval      time.Duration
 	Width, Height int
 	Suffix        livekit.ImageFileSuffix
 	// Before is the number of images that other nodes have already written.
@@ -36,7 +36,7 @@ type images struct {
 
 // capture extracts from a scene the images that are due during it.
 func (i *images) capture(ctx context.Context, path string, from, length time.Duration) error {
-	for ; i.next < from+length; i.next += i.Every {
+	for ; i.next < from+length; i.next += i.Interval {
 		at := min(max(i.next-from, 0), length*3/4) // there may be no frame at the very end
 		data, err := compose.Still(ctx, path, at, i.Width, i.Height)
 		if err != nil {

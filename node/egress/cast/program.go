@@ -69,7 +69,7 @@ var errScene = errors.New("cast: video clip is not valid H.264")
 
 // readScene reads the video frames of a Matroska file that starts at offset from. The frames are evenly spaced.
 func readScene(r io.Reader, from, length time.Duration) ([]unit, error) {
-	p, err := file.ReadPiece(r)
+	p, err := file.ReadChunk(r)
 	if err != nil {
 		return nil, err
 	}

@@ -28,14 +28,14 @@ func openRTMP(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 // start sends the track descriptions. The H.264 parameter sets are taken from the first frame.
 func (r *rtmp) start(u unit) error {
 	r.w = &gortmplib.Writer{Conn: r.conn}
-	if r.cfg.Pictures {
+	if r.cfg.Video {
 		if len(u.nalus) < 2 {
 			return errors.New("cast: keyframe without parameter sets")
 		}
 		r.video = &gortmplib.Track{Codec: &codecs.H264{SPS: u.nalus[0], PPS: u.nalus[1]}}
 		r.w.Tracks = append(r.w.Tracks, r.video)
 	}
-	if r.cfg.Sound {
+	if r.cfg.Audio {
 		r.audio = &gortmplib.Track{Codec: &codecs.MPEG4Audio{Config: &stereo}}
 		r.w.Tracks = append(r.w.Tracks, r.audio)
 	}

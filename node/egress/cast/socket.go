@@ -71,8 +71,8 @@ func (s *socket) write(u unit) error {
 
 func (s *socket) close() { _ = s.conn.Close(websocket.StatusNormalClosure, "") }
 
-// Hear immediately sends a packet of the recorded track to the WebSocket outputs.
-func (c *Cast) Hear(at time.Duration, opus []byte) { c.send(unit{at: at, key: true, opus: opus}) }
+// WriteOpus immediately sends a packet of the recorded track to the WebSocket outputs.
+func (c *Cast) WriteOpus(at time.Duration, opus []byte) { c.send(unit{at: at, key: true, opus: opus}) }
 
 // Mute notifies the WebSocket outputs that the track was muted or unmuted.
 func (c *Cast) Mute(muted bool) { c.send(unit{key: true, muted: &muted}) }

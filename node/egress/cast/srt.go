@@ -31,7 +31,7 @@ func openSRT(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 		return nil, err
 	}
 	s := &srt{conn: conn, out: bufio.NewWriterSize(conn, srtPayload)}
-	if s.to, err = newTSWriter(s.out, cfg.Sound, cfg.Pictures); err != nil {
+	if s.to, err = newTSWriter(s.out, cfg.Audio, cfg.Video); err != nil {
 		s.close()
 		return nil, err
 	}

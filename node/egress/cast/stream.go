@@ -49,7 +49,7 @@ type sink interface {
 func newStream(ctx context.Context, url string, cfg Config, onChange func()) *stream {
 	s := &stream{
 		url: url, cfg: cfg, units: make(chan unit, queueSize), started: make(chan struct{}), ended: make(chan struct{}), done: make(chan struct{}), onChange: onChange,
-		info: &livekit.StreamInfo{Url: Shown(url)},
+		info: &livekit.StreamInfo{Url: Redact(url)},
 	}
 	go s.run(ctx)
 	return s
@@ -121,7 +121,7 @@ func (s *stream) run(ctx context.Context) {
 			s.finish(livekit.StreamInfo_FINISHED)
 			return
 		}
-		s.cfg.Log.Info("failed to stream to server", "url", Shown(s.url), "err", err)
+		s.cfg.Log.Info("failed to stream to server", "url", Redact(s.url), "err", err)
 		s.update(func(i *livekit.StreamInfo) {
 			i.Error, i.LastRetryAt, i.Retries = err.Error(), time.Now().UnixNano(), i.Retries+1
 		})
@@ -194,7 +194,7 @@ func (s *stream) feed(ctx context.Context, to sink) (sent bool, err error) {
 		if s.lost.Swap(false) {
 			synced = false
 		}
-		if !synced && (!u.key || u.video != s.cfg.Pictures) {
+		if !synced && (!u.key || u.video != s.cfg.Video) {
 			continue
 		}
 		if !synced && !sent {

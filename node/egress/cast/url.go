@@ -14,7 +14,7 @@ var services = map[string]string{"mux": "rtmps://global-live.mux.com:443/app/", 
 func Check(raw string) error {
 	u, err := parse(raw)
 	if err == nil && socketScheme(u) {
-		return fmt.Errorf("cannot stream to %s: a WebSocket can only receive the audio of a single track; use StartTrackEgress", Shown(raw))
+		return fmt.Errorf("cannot stream to %s: a WebSocket can only receive the audio of a single track; use StartTrackEgress", Redact(raw))
 	}
 	return err
 }
@@ -23,7 +23,7 @@ func Check(raw string) error {
 func CheckSocket(raw string) error {
 	u, err := parse(raw)
 	if err == nil && !socketScheme(u) {
-		return fmt.Errorf("websocket_url must start with ws:// or wss://, got %s", Shown(raw))
+		return fmt.Errorf("websocket_url must start with ws:// or wss://, got %s", Redact(raw))
 	}
 	return err
 }
@@ -37,26 +37,26 @@ func parse(raw string) (*url.URL, error) {
 	}
 	u, err := url.Parse(strings.TrimSuffix(raw, " live=1")) // legacy suffix that some servers required
 	if err != nil {
-		return nil, fmt.Errorf("%q is not a URL", Shown(raw))
+		return nil, fmt.Errorf("%q is not a URL", Redact(raw))
 	}
 	switch u.Scheme {
 	case "rtmp", "rtmps":
 		if dir, key := path.Split(u.Path); u.Host == "" || strings.Trim(dir, "/") == "" || key == "" {
-			return nil, fmt.Errorf("%s is incomplete: the format is rtmp://HOST/APP/KEY", Shown(raw))
+			return nil, fmt.Errorf("%s is incomplete: the format is rtmp://HOST/APP/KEY", Redact(raw))
 		}
 		if u.User != nil {
-			return nil, fmt.Errorf("RTMP with a username and password is not supported: replace %s with a URL that uses a stream key", Shown(raw))
+			return nil, fmt.Errorf("RTMP with a username and password is not supported: replace %s with a URL that uses a stream key", Redact(raw))
 		}
 	case "srt":
 		if u.Port() == "" {
-			return nil, fmt.Errorf("%s has no port: the format is srt://HOST:PORT?streamid=ID", Shown(raw))
+			return nil, fmt.Errorf("%s has no port: the format is srt://HOST:PORT?streamid=ID", Redact(raw))
 		}
 	case "ws", "wss":
 		if u.Host == "" {
-			return nil, fmt.Errorf("%s has no host", Shown(raw))
+			return nil, fmt.Errorf("%s has no host", Redact(raw))
 		}
 	default:
-		return nil, fmt.Errorf("stream URLs must start with rtmp://, rtmps:// or srt://, got %s", Shown(raw))
+		return nil, fmt.Errorf("stream URLs must start with rtmp://, rtmps:// or srt://, got %s", Redact(raw))
 	}
 	return u, nil
 }
@@ -64,9 +64,9 @@ func parse(raw string) (*url.URL, error) {
 // visibleKeyChars is how many characters at each end of a stream key stay visible.
 const visibleKeyChars = 3
 
-// Shown returns a redacted URL. It keeps only the ends of the stream key, as LiveKit's server does, and only the names
+// Redact returns a redacted URL. It keeps only the ends of the stream key, as LiveKit's server does, and only the names
 // of query parameters.
-func Shown(raw string) string {
+func Redact(raw string) string {
 	base, query, _ := strings.Cut(raw, "?")
 	scheme, _, _ := strings.Cut(base, ":")
 	if at := strings.LastIndex(base, "/"); strings.HasPrefix(scheme, "rtmp") || services[scheme] != "" {

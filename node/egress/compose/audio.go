@@ -10,8 +10,8 @@ import (
 	"maille/node/egress/file"
 )
 
-// Sound configures the encoding of mixed audio.
-type Sound struct {
+// Audio configures the encoding of mixed audio.
+type Audio struct {
 	Codec   string // ffmpeg encoder name
 	Bitrate int    // kbit/s
 	Rate    int    // Hz
@@ -23,7 +23,7 @@ type soundtrack struct {
 	*mixer
 	ctx      context.Context
 	dir      string
-	opts     Sound
+	opts     Audio
 	from     time.Duration
 	keep     bool // whether to write a file
 	live     Live // may be nil
@@ -41,7 +41,7 @@ const (
 )
 
 func newSoundtrack(ctx context.Context, o Options) (*soundtrack, error) {
-	s := &soundtrack{ctx: ctx, dir: o.Dir, opts: *o.Sound, from: o.From, keep: o.Name != "", live: o.Live, liveDone: make(chan struct{})}
+	s := &soundtrack{ctx: ctx, dir: o.Dir, opts: *o.Audio, from: o.From, keep: o.Name != "", live: o.Live, liveDone: make(chan struct{})}
 	if s.live == nil {
 		close(s.liveDone)
 		return s, nil
@@ -82,7 +82,7 @@ func (s *soundtrack) start() (err error) {
 	if s.live != nil {
 		go func() {
 			defer close(s.liveDone)
-			s.live.Sound(out)
+			s.live.Audio(out)
 		}()
 	}
 	return nil

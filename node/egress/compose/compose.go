@@ -21,9 +21,9 @@ type Options struct {
 	// End returns the duration of the recording. It is called after the last chunk has arrived; the chunks may extend
 	// past the end.
 	End func() time.Duration
-	// Sound and Picture configure audio and video. Either may be nil to omit it.
-	Sound   *Sound
-	Picture *Picture
+	// Audio and Video configure audio and video. Either may be nil to omit it.
+	Audio *Audio
+	Video *Video
 	// Live receives the output as it is encoded. It is nil if there are no live outputs.
 	Live Live
 	// From is the offset in the recording at which the composition starts.
@@ -32,10 +32,10 @@ type Options struct {
 
 // Live receives a recording while it is being encoded. Times are offsets in the recording.
 type Live interface {
-	// Pictures receives a Matroska file of H.264 video that starts with a keyframe. The file is deleted afterwards.
-	Pictures(ctx context.Context, path string, from, length time.Duration) error
-	// Sound reads ADTS-framed AAC from r until EOF.
-	Sound(r io.Reader)
+	// Video receives a Matroska file of H.264 video that starts with a keyframe. The file is deleted afterwards.
+	Video(ctx context.Context, path string, from, length time.Duration) error
+	// Audio reads ADTS-framed AAC from r until EOF.
+	Audio(r io.Reader)
 }
 
 // videoOutput builds the video of a recording from samples that arrive in time order.
@@ -57,13 +57,13 @@ const (
 )
 
 // Run composes the chunks of a recording as they arrive and returns its duration.
-func Run(ctx context.Context, chunks iter.Seq[*file.Piece], o Options) (end time.Duration, err error) {
+func Run(ctx context.Context, chunks iter.Seq[*file.Chunk], o Options) (end time.Duration, err error) {
 	tracks := make(map[int]file.Track)
 	late := file.Late
 	if o.Live != nil {
 		late = liveReorderWindow
 	}
-	samples := file.Merge(func(yield func(*file.Piece) bool) {
+	samples := file.Merge(func(yield func(*file.Chunk) bool) {
 		for p := range chunks {
 			end = max(end, p.End)
 			for _, t := range p.Tracks {
@@ -77,9 +77,9 @@ func Run(ctx context.Context, chunks iter.Seq[*file.Piece], o Options) (end time
 	}, late)
 	var f videoOutput
 	switch {
-	case o.Picture == nil:
-	case o.Picture.Single && o.Live == nil:
-		f = &single{ctx: ctx, dir: o.Dir, opts: *o.Picture}
+	case o.Video == nil:
+	case o.Video.Single && o.Live == nil:
+		f = &single{ctx: ctx, dir: o.Dir, opts: *o.Video}
 	default:
 		f = newCompositor(ctx, o)
 	}
@@ -87,7 +87,7 @@ func Run(ctx context.Context, chunks iter.Seq[*file.Piece], o Options) (end time
 		defer func() { err = errors.Join(err, f.close()) }()
 	}
 	var audio *soundtrack
-	if o.Sound != nil {
+	if o.Audio != nil {
 		if audio, err = newSoundtrack(ctx, o); err != nil {
 			return 0, err
 		}

@@ -14,8 +14,8 @@ import (
 	"maille/node/egress/recorder"
 )
 
-// Picture configures video encoding.
-type Picture struct {
+// Video configures video encoding.
+type Video struct {
 	Width, Height, FPS int
 	Bitrate            int    // kbit/s
 	Profile            string // H.264 profile
@@ -41,12 +41,12 @@ const (
 type compositor struct {
 	ctx          context.Context
 	dir          string
-	opts         Picture
+	opts         Video
 	keep         bool // whether to write a file
 	live         Live // may be nil
 	maxLength    time.Duration
 	effort       effort
-	participants []recorder.Person
+	participants []recorder.Participant
 	speaker      string
 	sceneStart   time.Duration           // start of the current scene
 	buffers      map[string]*trackBuffer // by sid
@@ -63,7 +63,7 @@ type trackBuffer struct {
 }
 
 func newCompositor(ctx context.Context, o Options) *compositor {
-	f := &compositor{ctx: ctx, dir: o.Dir, opts: *o.Picture, keep: o.Name != "", live: o.Live, maxLength: maxSceneLength, buffers: make(map[string]*trackBuffer)}
+	f := &compositor{ctx: ctx, dir: o.Dir, opts: *o.Video, keep: o.Name != "", live: o.Live, maxLength: maxSceneLength, buffers: make(map[string]*trackBuffer)}
 	if f.live != nil {
 		f.maxLength, f.effort = maxLiveSceneLength, effort{true, initialEffort}
 	}
@@ -109,8 +109,8 @@ func (f *compositor) note(s file.Sample) error {
 	if n.Layout != nil {
 		f.opts.Layout = *n.Layout
 	}
-	if n.People != nil {
-		f.participants = *n.People
+	if n.Participants != nil {
+		f.participants = *n.Participants
 	}
 	if n.Speaker != nil {
 		f.speaker = *n.Speaker
@@ -140,7 +140,7 @@ func (f *compositor) cut(now time.Duration) error {
 	}
 	if f.live != nil {
 		f.effort.observe(time.Since(start), length)
-		if err := f.live.Pictures(f.ctx, filepath.Join(f.dir, name), f.sceneStart, length); err != nil {
+		if err := f.live.Video(f.ctx, filepath.Join(f.dir, name), f.sceneStart, length); err != nil {
 			return err
 		}
 	}
@@ -175,7 +175,7 @@ func (f *compositor) tiles() []tile {
 }
 
 func (f *compositor) shown(sid string) bool {
-	return f.opts.Single || slices.ContainsFunc(f.participants, func(p recorder.Person) bool { return p.Camera == sid || p.Screen == sid })
+	return f.opts.Single || slices.ContainsFunc(f.participants, func(p recorder.Participant) bool { return p.Camera == sid || p.Screen == sid })
 }
 
 // trim drops the frames that are not needed to decode from the given time on.
@@ -191,7 +191,7 @@ func (r *trackBuffer) trim(from time.Duration) {
 // write writes the buffered frames to a file and returns the offset in that file at which the scene starts.
 func (r *trackBuffer) write(path string, scene time.Duration) (skip time.Duration, err error) {
 	start := min(r.samples[0].Time, scene)
-	p := file.Piece{Tracks: []file.Track{r.track}}
+	p := file.Chunk{Tracks: []file.Track{r.track}}
 	for _, s := range r.samples {
 		s.Time -= start
 		p.Samples = append(p.Samples, s)

@@ -34,9 +34,9 @@ func cpuTime(who int) time.Duration {
 // discardLive is a Live that discards its input.
 type discardLive struct{}
 
-func (discardLive) Pictures(context.Context, string, time.Duration, time.Duration) error { return nil }
+func (discardLive) Video(context.Context, string, time.Duration, time.Duration) error { return nil }
 
-func (discardLive) Sound(r io.Reader) { _, _ = io.Copy(io.Discard, r) }
+func (discardLive) Audio(r io.Reader) { _, _ = io.Copy(io.Discard, r) }
 
 // TestCost prints the CPU time per hour of recording. Run it with:
 //
@@ -58,7 +58,7 @@ func TestCost(t *testing.T) {
 		}
 		defer s.Close()
 		log := slog.New(slog.DiscardHandler)
-		r := recorder.Start(recorder.Config{Store: s, Now: time.Now, Log: log, Loudest: true, Began: func(time.Time) {}, Failed: func(error) {}})
+		r := recorder.Start(recorder.Config{Store: s, Now: time.Now, Log: log, Loudest: true, OnStart: func(time.Time) {}, Failed: func(error) {}})
 		var scene recorder.Scene
 		var wg sync.WaitGroup
 		before := cpuTime(syscall.RUSAGE_SELF)
@@ -81,7 +81,7 @@ func TestCost(t *testing.T) {
 					}
 				})
 			}
-			scene.People = append(scene.People, recorder.Person{Identity: who, Name: who, Camera: fmt.Sprint("TR_", i, "video/VP8")})
+			scene.Participants = append(scene.Participants, recorder.Participant{Identity: who, Name: who, Camera: fmt.Sprint("TR_", i, "video/VP8")})
 		}
 		r.Record(scene)
 		wg.Wait()
@@ -92,8 +92,8 @@ func TestCost(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		chunks := archive.Pieces(t.Context(), nil)
-		one := func(yield func(*file.Piece) bool) {
+		chunks := archive.Chunks(t.Context(), nil)
+		one := func(yield func(*file.Chunk) bool) {
 			for p := range chunks {
 				p.Tracks = slices.DeleteFunc(p.Tracks, func(t file.Track) bool { return !strings.HasPrefix(t.Name, "TR_0") })
 				p.Samples = slices.DeleteFunc(p.Samples, func(s file.Sample) bool {
@@ -105,17 +105,17 @@ func TestCost(t *testing.T) {
 			}
 		}
 		for name, o := range map[string]Options{
-			"one.mp4":   {Sound: &Sound{"aac", 128, 48000}, Picture: &Picture{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Single: true}},
-			"sound.ogg": {Sound: &Sound{"libopus", 64, 48000}},
-			"live":      {Live: discardLive{}, Sound: &Sound{"aac", 128, 48000}, Picture: &Picture{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Layout: "speaker"}},
-			"room.mp4":  {Sound: &Sound{"aac", 128, 48000}, Picture: &Picture{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Layout: "speaker"}},
+			"one.mp4":   {Audio: &Audio{"aac", 128, 48000}, Video: &Video{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Single: true}},
+			"sound.ogg": {Audio: &Audio{"libopus", 64, 48000}},
+			"live":      {Live: discardLive{}, Audio: &Audio{"aac", 128, 48000}, Video: &Video{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Layout: "speaker"}},
+			"room.mp4":  {Audio: &Audio{"aac", 128, 48000}, Video: &Video{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Layout: "speaker"}},
 		} {
 			if o.Dir, o.End = dir, func() time.Duration { return clip }; o.Live == nil {
 				o.Name = name
 			}
 			self, children := cpuTime(syscall.RUSAGE_SELF), cpuTime(syscall.RUSAGE_CHILDREN)
 			from, participants := chunks, participants
-			if o.Picture != nil && o.Picture.Single {
+			if o.Video != nil && o.Video.Single {
 				from, participants = one, 1
 			}
 			if _, err := Run(t.Context(), from, o); err != nil {

@@ -18,7 +18,7 @@ var efforts = []struct {
 	// fpsDivisor is the factor by which the frame rate is reduced.
 	fpsDivisor int
 }{
-	{nil, 1}, // the defaults from Picture.encoder
+	{nil, 1}, // the defaults from Video.encoder
 	{[]string{"-preset", "superfast"}, 1},
 	{[]string{"-preset", "superfast", "-x264-params", "subme=0:partitions=none"}, 1},
 	{[]string{"-preset", "superfast", "-x264-params", "subme=0:partitions=none"}, 2},

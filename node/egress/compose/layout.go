@@ -30,7 +30,7 @@ const (
 // arrange returns the tiles of a layout. Screen shares come first, followed by the active speaker, except in the grid,
 // where the speaker keeps the same position. A screen share switches the grid to the speaker layout, so that its text
 // is large enough to read.
-func arrange(layout string, participants []recorder.Person, speaker string, width, height int) []tile {
+func arrange(layout string, participants []recorder.Participant, speaker string, width, height int) []tile {
 	var shown []tile
 	screens := 0
 	for _, p := range participants {

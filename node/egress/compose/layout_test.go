@@ -14,9 +14,9 @@ import (
 // In every layout, tiles stay inside the frame, do not overlap, and have even dimensions.
 func TestTilesDoNotOverlap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		participants := make([]recorder.Person, rapid.IntRange(0, 40).Draw(t, "people"))
+		participants := make([]recorder.Participant, rapid.IntRange(0, 40).Draw(t, "people"))
 		for i := range participants {
-			participants[i] = recorder.Person{Identity: fmt.Sprint(i), Camera: fmt.Sprint("c", i)}
+			participants[i] = recorder.Participant{Identity: fmt.Sprint(i), Camera: fmt.Sprint("c", i)}
 			if rapid.IntRange(0, 5).Draw(t, "screen") == 0 {
 				participants[i].Screen = fmt.Sprint("s", i)
 			}
@@ -41,7 +41,7 @@ func TestTilesDoNotOverlap(t *testing.T) {
 }
 
 func TestMainTile(t *testing.T) {
-	participants := []recorder.Person{{Identity: "ann", Camera: "a"}, {Identity: "bob", Camera: "b"}, {Identity: "cleo"}}
+	participants := []recorder.Participant{{Identity: "ann", Camera: "a"}, {Identity: "bob", Camera: "b"}, {Identity: "cleo"}}
 	first := func(layout string) string { return arrange(layout, participants, "bob", 1280, 720)[0].source }
 	if first("speaker-light") != "b" || first("grid") != "a" {
 		t.Errorf("speaker's layout: %s, grid: %s", first("speaker-light"), first("grid"))

@@ -31,23 +31,23 @@ func TestMix(t *testing.T) {
 		}
 	}
 	slices.SortFunc(samples, func(a, b file.Sample) int { return int(a.Time - b.Time) })
-	recording := &file.Piece{Samples: samples, End: 20 * time.Second}
+	recording := &file.Chunk{Samples: samples, End: 20 * time.Second}
 	for number := range 3 {
 		recording.Tracks = append(recording.Tracks, file.Track{Number: number + 1, Codec: codec.Opus})
 	}
-	chunks := func(yield func(*file.Piece) bool) { yield(recording) }
+	chunks := func(yield func(*file.Chunk) bool) { yield(recording) }
 	for _, tc := range []struct {
 		name string
-		as   Sound
+		as   Audio
 	}{
-		{"a.ogg", Sound{"libopus", 64, 48000}},
-		{"a.mp4", Sound{"libopus", 64, 48000}},
-		{"a.mp4", Sound{"aac", 128, 48000}},
-		{"a.mp3", Sound{"libmp3lame", 128, 48000}},
+		{"a.ogg", Audio{"libopus", 64, 48000}},
+		{"a.mp4", Audio{"libopus", 64, 48000}},
+		{"a.mp4", Audio{"aac", 128, 48000}},
+		{"a.mp3", Audio{"libmp3lame", 128, 48000}},
 	} {
 		dir := t.TempDir()
 		path := filepath.Join(dir, tc.name)
-		end, err := Run(t.Context(), chunks, Options{Dir: dir, Name: tc.name, Sound: &tc.as, End: func() time.Duration { return time.Hour }})
+		end, err := Run(t.Context(), chunks, Options{Dir: dir, Name: tc.name, Audio: &tc.as, End: func() time.Duration { return time.Hour }})
 		if err != nil {
 			t.Errorf("%s with %s: %v", tc.name, tc.as.Codec, err)
 			continue

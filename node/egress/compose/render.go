@@ -63,7 +63,7 @@ func (f *compositor) render(out string, tiles []tile, frames int) error {
 }
 
 // encoder returns the ffmpeg arguments for video encoding.
-func (p Picture) encoder() []string {
+func (p Video) encoder() []string {
 	return []string{
 		"-r", fmt.Sprint(p.FPS), "-c:v", "libx264", "-preset", "veryfast", "-profile:v", p.Profile, "-pix_fmt", "yuv420p", "-bf", "0", "-threads", "1",
 		"-g", fmt.Sprint(4 * p.FPS), "-b:v", fmt.Sprintf("%dk", p.Bitrate), "-maxrate", fmt.Sprintf("%dk", p.Bitrate*3/2), "-bufsize", fmt.Sprintf("%dk", p.Bitrate*2),

@@ -21,7 +21,7 @@ func TestChannelSeparation(t *testing.T) {
 	}
 	encoded.Need(t)
 	tone := encoded.Make(t, "audio/opus", time.Second)
-	p := &file.Piece{End: 9 * time.Second}
+	p := &file.Chunk{End: 9 * time.Second}
 	for i, name := range []string{Title("TR_a", Left), Title("TR_b", Right), Title("TR_c", Both)} {
 		p.Tracks = append(p.Tracks, file.Track{Number: i + 1, Codec: codec.Opus, Name: name})
 		for _, s := range tone {
@@ -29,8 +29,8 @@ func TestChannelSeparation(t *testing.T) {
 		}
 	}
 	dir := t.TempDir()
-	_, err := Run(t.Context(), func(yield func(*file.Piece) bool) { yield(p) }, Options{
-		Dir: dir, Name: "a.ogg", End: func() time.Duration { return p.End }, Sound: &Sound{"libopus", 64, 48000},
+	_, err := Run(t.Context(), func(yield func(*file.Chunk) bool) { yield(p) }, Options{
+		Dir: dir, Name: "a.ogg", End: func() time.Duration { return p.End }, Audio: &Audio{"libopus", 64, 48000},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -28,7 +28,7 @@ const (
 type single struct {
 	ctx    context.Context
 	dir    string
-	opts   Picture
+	opts   Video
 	tracks []*videoTrack
 	shown  []span
 	tall   int // portrait keyframes minus other keyframes
@@ -42,7 +42,7 @@ type videoTrack struct {
 	resized       bool
 	path          string // relative to dir
 	file          *os.File
-	out           *file.Pictures
+	out           *file.VideoWriter
 }
 
 // span is an interval during which one track is shown. It lasts until the next span.
@@ -63,7 +63,7 @@ func (s *single) addFrame(t file.Track, p file.Sample) error {
 		if err != nil {
 			return err
 		}
-		r.file, r.out = f, file.NewPictures(f, t)
+		r.file, r.out = f, file.NewVideoWriter(f, t)
 		s.tracks = append(s.tracks, r)
 	}
 	if n := len(s.shown); n == 0 || s.shown[n-1].track != r {

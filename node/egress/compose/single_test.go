@@ -32,7 +32,7 @@ func TestVideoPassthrough(t *testing.T) {
 		{KeepNone, reels(codec.H264, false, 1), false},
 		{KeepAll, reels(codec.H265, true, 2), true},
 	} {
-		s := &single{opts: Picture{Keep: tc.keep}, tracks: tc.reels}
+		s := &single{opts: Video{Keep: tc.keep}, tracks: tc.reels}
 		if got := s.kept(); got != tc.want {
 			t.Errorf("%+v: kept is %v", tc, got)
 		}
@@ -88,7 +88,7 @@ func TestSingleAsMP4(t *testing.T) {
 		{"video/H264", " h264 320x240 aac"},
 		{"", " aac"},
 	} {
-		p := &file.Piece{Tracks: []file.Track{{Number: 1, Codec: codec.Opus}}, End: length}
+		p := &file.Chunk{Tracks: []file.Track{{Number: 1, Codec: codec.Opus}}, End: length}
 		for _, s := range encoded.Frames(t, "audio/opus", "aevalsrc='if(lt(mod(t+0.5,1),0.2),0.5*sin(2*PI*1000*t),0)':s=48000", "-t", "6") {
 			p.Samples = append(p.Samples, file.Sample{Track: 1, Time: s.At, Key: true, Data: s.Data})
 		}
@@ -105,9 +105,9 @@ func TestSingleAsMP4(t *testing.T) {
 			p.Tracks = append(p.Tracks, camera)
 		}
 		dir := t.TempDir()
-		end, err := Run(t.Context(), func(yield func(*file.Piece) bool) { yield(p) }, Options{
-			Dir: dir, Name: "ann.mp4", End: func() time.Duration { return length }, Sound: &Sound{"aac", 128, 48000},
-			Picture: &Picture{Width: 960, Height: 720, FPS: 25, Bitrate: 1000, Profile: "main", Single: true, Turn: true, Keep: KeepH264},
+		end, err := Run(t.Context(), func(yield func(*file.Chunk) bool) { yield(p) }, Options{
+			Dir: dir, Name: "ann.mp4", End: func() time.Duration { return length }, Audio: &Audio{"aac", 128, 48000},
+			Video: &Video{Width: 960, Height: 720, FPS: 25, Bitrate: 1000, Profile: "main", Single: true, Turn: true, Keep: KeepH264},
 		})
 		if err != nil || end != length {
 			t.Errorf("%s: %v %v", tc.mime, end, err)

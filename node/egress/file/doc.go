@@ -1,6 +1,6 @@
 // Package file reads and writes the files of a recording.
 //
-// A recording in progress is a sequence of chunks (Piece). Each chunk is a Matroska file a few seconds long that is
+// A recording in progress is a sequence of chunks. Each chunk is a Matroska file a few seconds long that is
 // playable on its own, whatever codecs it contains. When the recording ends, Join remuxes the samples into one file in
 // a container that suits the codecs: WebM, MP4 or Ogg. Nothing is decoded.
 package file

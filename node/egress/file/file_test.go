@@ -18,7 +18,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 const ms = time.Millisecond
 
 func TestPieceRoundTrip(t *testing.T) {
-	want := &Piece{
+	want := &Chunk{
 		Tracks: []Track{
 			{Number: 1, UID: 7, Name: "Ann microphone", Codec: codec.Opus, Private: opusHead()},
 			{Number: 2, UID: 1 << 63, Name: "Ann camera", Codec: codec.H264, Width: 1280, Height: 720, Private: []byte{1, 2}},
@@ -32,12 +32,12 @@ func TestPieceRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	whole := b.Bytes()
-	got, err := ReadPiece(bytes.NewReader(whole))
+	got, err := ReadChunk(bytes.NewReader(whole))
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v\ngot  %+v\nwant %+v", err, got, want)
 	}
 	for n := range len(whole) { // a truncated chunk must never cause a panic
-		_, _ = ReadPiece(bytes.NewReader(whole[:n]))
+		_, _ = ReadChunk(bytes.NewReader(whole[:n]))
 	}
 }
 

@@ -12,7 +12,7 @@ const Late = 2 * time.Second
 
 // Merge returns the samples of a sequence of chunks in time order. A sample that was written late may be in the
 // following chunk.
-func Merge(chunks iter.Seq[*Piece], late time.Duration) iter.Seq[Sample] {
+func Merge(chunks iter.Seq[*Chunk], late time.Duration) iter.Seq[Sample] {
 	return func(yield func(Sample) bool) {
 		var held []Sample
 		for p := range chunks {

@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// Pictures writes one video track as a Matroska file of any length.
-type Pictures struct {
+// VideoWriter writes one video track as a Matroska file of any length.
+type VideoWriter struct {
 	out *webmWriter
 }
 
-// NewPictures returns a Pictures that writes to w.
-func NewPictures(w io.Writer, t Track) *Pictures {
-	return &Pictures{newWebM(w, []Track{t})}
+// NewVideoWriter returns a VideoWriter that writes to w.
+func NewVideoWriter(w io.Writer, t Track) *VideoWriter {
+	return &VideoWriter{newWebM(w, []Track{t})}
 }
 
 // Add writes a frame. Times must not decrease.
-func (p *Pictures) Add(s Sample) error { return p.out.add(s) }
+func (p *VideoWriter) Add(s Sample) error { return p.out.add(s) }
 
 // Finish returns the header that must precede everything written so far.
-func (p *Pictures) Finish(end time.Duration) (head []byte, err error) { return p.out.finish(end) }
+func (p *VideoWriter) Finish(end time.Duration) (head []byte, err error) { return p.out.finish(end) }

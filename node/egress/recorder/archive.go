@@ -82,7 +82,7 @@ func (a *Archive) Err() error {
 
 // renumber assigns a chunk's tracks the numbers and names that they have in the final file. A node that could not read
 // the earlier chunks chooses its own; in that case the names in the older chunks win.
-func (a *Archive) renumber(p *file.Piece, older bool) {
+func (a *Archive) renumber(p *file.Chunk, older bool) {
 	numbers := make(map[int]int)
 	for i := range p.Tracks {
 		t := &p.Tracks[i]
@@ -108,12 +108,12 @@ func (a *Archive) renumber(p *file.Piece, older bool) {
 func (a *Archive) Until(end time.Duration) { a.End, a.until = min(a.End, end), end }
 
 // get returns a chunk, or nil if it cannot be read.
-func (a *Archive) get(ctx context.Context, name string) *file.Piece {
+func (a *Archive) get(ctx context.Context, name string) *file.Chunk {
 	r, err := a.store.Get(ctx, name)
-	var p *file.Piece
+	var p *file.Chunk
 	if err == nil {
 		defer r.Close()
-		p, err = file.ReadPiece(r)
+		p, err = file.ReadChunk(r)
 	}
 	if err == nil {
 		return p
@@ -129,7 +129,7 @@ func (a *Archive) get(ctx context.Context, name string) *file.Piece {
 
 // Samples returns all samples in time order. Unreadable chunks are skipped.
 func (a *Archive) Samples(ctx context.Context) iter.Seq[file.Sample] {
-	return file.Merge(func(yield func(*file.Piece) bool) {
+	return file.Merge(func(yield func(*file.Chunk) bool) {
 		for _, name := range a.names {
 			if !a.yieldChunk(ctx, name, yield) {
 				return
@@ -179,9 +179,9 @@ func (w splitFile) ReadAt(b []byte, at int64) (n int, err error) {
 	return n + more, err
 }
 
-// Pieces yields the chunks of earlier nodes, followed by those of r as they are stored, until r has stopped.
-func (a *Archive) Pieces(ctx context.Context, r *Recorder) iter.Seq[*file.Piece] {
-	return func(yield func(*file.Piece) bool) {
+// Chunks yields the chunks of earlier nodes, followed by those of r as they are stored, until r has stopped.
+func (a *Archive) Chunks(ctx context.Context, r *Recorder) iter.Seq[*file.Chunk] {
+	return func(yield func(*file.Chunk) bool) {
 		for _, name := range a.names {
 			if !a.yieldChunk(ctx, name, yield) {
 				return
@@ -197,7 +197,7 @@ func (a *Archive) Pieces(ctx context.Context, r *Recorder) iter.Seq[*file.Piece]
 }
 
 // yieldChunk reads a chunk and passes it to yield. An unreadable chunk is skipped.
-func (a *Archive) yieldChunk(ctx context.Context, name string, yield func(*file.Piece) bool) bool {
+func (a *Archive) yieldChunk(ctx context.Context, name string, yield func(*file.Chunk) bool) bool {
 	p := a.get(ctx, name)
 	if p == nil {
 		return true

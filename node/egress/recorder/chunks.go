@@ -81,7 +81,7 @@ func (r *Recorder) cut(now int64, final bool) {
 			p.Settle()
 		}
 	}
-	chunk := file.Piece{Tracks: r.tracks, End: time.Duration(now - r.origin)}
+	chunk := file.Chunk{Tracks: r.tracks, End: time.Duration(now - r.origin)}
 	latest := maps.Clone(r.latest)
 	for _, p := range r.pending {
 		// Decoders need a track's frames in order, even after its clock has been corrected.

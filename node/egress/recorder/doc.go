@@ -32,9 +32,9 @@ type Source struct {
 // Scene describes what to record at a given moment.
 type Scene struct {
 	Sources []Source
-	// People and Layout are stored as metadata in a recording that will be composited. People may be nil.
-	People []Person
-	Layout string
+	// Participants and Layout are stored as metadata in a recording that will be composited. Participants may be nil.
+	Participants []Participant
+	Layout       string
 }
 
 const (

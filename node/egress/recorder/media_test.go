@@ -96,7 +96,7 @@ func record(t *testing.T, dir string, wish file.Kind, length time.Duration, sour
 	defer s.Close()
 	log := slog.New(slog.DiscardHandler)
 	r := Start(Config{
-		Store: s, Now: time.Now, Log: log, Began: func(time.Time) {}, Failed: func(err error) { t.Error(err) },
+		Store: s, Now: time.Now, Log: log, OnStart: func(time.Time) {}, Failed: func(err error) { t.Error(err) },
 	})
 	r.Record(Scene{Sources: sources})
 	meeting()

@@ -12,14 +12,14 @@ import (
 // Note is a timed update to a recording's metadata. Only the fields that are set change. The compositor uses notes to
 // lay out the tracks.
 type Note struct {
-	Layout *string   `json:"layout,omitempty"`
-	People *[]Person `json:"people,omitempty"`
+	Layout       *string        `json:"layout,omitempty"`
+	Participants *[]Participant `json:"people,omitempty"`
 	// Speaker is the identity of the loudest participant, or "" if no one is speaking.
 	Speaker *string `json:"speaker,omitempty"`
 }
 
-// Person is a participant. Camera and Screen are the SIDs of the published tracks, or "".
-type Person struct {
+// Participant is a tile. Camera and Screen are the SIDs of the published tracks, or "".
+type Participant struct {
 	Identity string `json:"identity"`
 	Name     string `json:"name"`
 	Camera   string `json:"camera,omitempty"`
@@ -32,8 +32,8 @@ const notesUID = 2
 // describe adds a note for any changes in the scene.
 func (r *Recorder) describe(s Scene) {
 	var n Note
-	if s.People != nil && !slices.Equal(s.People, r.scene.People) {
-		n.People = &s.People
+	if s.Participants != nil && !slices.Equal(s.Participants, r.scene.Participants) {
+		n.Participants = &s.Participants
 	}
 	if s.Layout != r.scene.Layout {
 		n.Layout = &s.Layout

@@ -28,15 +28,15 @@ type Config struct {
 	Loudest bool
 	// Live produces shorter chunks, to reduce the latency of live outputs.
 	Live bool
-	// Heard, if not nil, receives each audio packet as it arrives, along with its media time.
-	Heard func(at time.Duration, packet []byte)
+	// OnAudio, if not nil, receives each audio packet as it arrives, along with its media time.
+	OnAudio func(at time.Duration, packet []byte)
 	// Now is the wall clock.
 	Now func() time.Time
-	// Began is called with the origin when the first media arrives. Failed is called if chunks cannot be stored.
+	// OnStart is called with the origin when the first media arrives. Failed is called if chunks cannot be stored.
 	// Neither may block on the Recorder.
-	Began  func(origin time.Time)
-	Failed func(error)
-	Log    *slog.Logger
+	OnStart func(origin time.Time)
+	Failed  func(error)
+	Log     *slog.Logger
 }
 
 // Recorder records a set of tracks. It is safe for concurrent use.
@@ -218,12 +218,12 @@ func (r *Recorder) addFrame(in *input, f stream.Frame) {
 	}
 	if !r.started {
 		r.started, r.origin, r.since, r.drafted = true, f.Arrived, f.Arrived, f.Arrived
-		r.cfg.Began(r.cfg.Now().Add(-time.Duration(relay.Now() - f.Arrived)))
+		r.cfg.OnStart(r.cfg.Now().Add(-time.Duration(relay.Now() - f.Arrived)))
 	}
 	stamp := in.clock.Add(f.Encoding, f.SSRC, f.Timestamp, f.Arrived)
 	in.clock.Report(in.reader.Clock(f.Encoding))
-	if r.cfg.Heard != nil && !r.video(in.number) {
-		r.cfg.Heard(stamp.MediaTime(), f.Data)
+	if r.cfg.OnAudio != nil && !r.video(in.number) {
+		r.cfg.OnAudio(stamp.MediaTime(), f.Data)
 	}
 	r.pending = append(r.pending, pending{track: in.number, participant: in.participant, stamp: stamp, key: f.Key, data: f.Data})
 	if !r.video(in.number) {

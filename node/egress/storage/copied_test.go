@@ -74,7 +74,7 @@ func simulated(t *testing.T, h http.Handler) (*sim.Network, Bucket) {
 	t.Cleanup(func() { _ = server.Close() })
 	return network, Bucket{
 		To: &livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: "http://10.0.0.1:9000", Bucket: "meetings"},
-		ID: "EG_1", Dial: network.Host("node", "eu", "10.0.0.2").DialContext, Waits: func(error) {},
+		ID: "EG_1", Dial: network.Host("node", "eu", "10.0.0.2").DialContext, OnWait: func(error) {},
 	}
 }
 
@@ -116,7 +116,7 @@ func TestLongOutage(t *testing.T) {
 				})
 				network, bucket := simulated(t, f)
 				var reasons []error
-				bucket.Waits = func(err error) { reasons = append(reasons, err) }
+				bucket.OnWait = func(err error) { reasons = append(reasons, err) }
 				c, err := begin(t, bucket)
 				if err != nil {
 					t.Fatal(err)
@@ -336,7 +336,7 @@ func TestBusyDuringCheck(t *testing.T) {
 		}))
 		c, err := begin(t, Bucket{
 			To: &livekit.S3Upload{AccessKey: "k", Secret: "s", Region: "eu", Endpoint: server.URL, Bucket: "meetings"},
-			ID: "EG_1", Dial: new(net.Dialer).DialContext, Waits: func(error) {},
+			ID: "EG_1", Dial: new(net.Dialer).DialContext, OnWait: func(error) {},
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// Folder stores files under a directory. No name can escape that directory, even through a symlink.
-type Folder struct{ *Disk }
+// Directory stores files under a directory. No name can escape that directory, even through a symlink.
+type Directory struct{ *Disk }
 
-// OpenFolder returns a store for files under dir. It creates dir if necessary.
-func OpenFolder(dir string) (Folder, error) {
+// OpenDirectory returns a store for files under dir. It creates dir if necessary.
+func OpenDirectory(dir string) (Directory, error) {
 	d, err := OpenDisk(dir, "")
-	return Folder{d}, err
+	return Directory{d}, err
 }
 
 // Write atomically stores a file, replacing any existing file with the same name.
-func (f Folder) Write(_ context.Context, name string, data []byte) (location string, err error) {
+func (f Directory) Write(_ context.Context, name string, data []byte) (location string, err error) {
 	if free, ok := freeBytes(f.root.Name()); ok && free < minFreeBytes {
 		return "", ErrFull
 	}
@@ -53,7 +53,7 @@ func OpenFiles(ctx context.Context, b Bucket) (*S3, error) {
 // Write stores a file, replacing any existing file with the same name. It retries until ctx is done.
 func (s *S3) Write(ctx context.Context, name string, data []byte) (location string, err error) {
 	name = path.Clean(strings.TrimLeft(name, "/"))
-	err = s.retry(ctx, s.cfg.Waits, func() error {
+	err = s.retry(ctx, s.cfg.OnWait, func() error {
 		_, err := s.write(ctx, s.client, name, bytes.NewReader(data), int64(len(data)))
 		return err
 	})

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// Passing is an in-memory store for a recording that produces no file. It keeps only the newest chunks.
-type Passing struct {
+// Memory is an in-memory store for a recording that produces no file. It keeps only the newest chunks.
+type Memory struct {
 	mu    sync.Mutex // guards the fields below
 	names []string
 	data  map[string][]byte
@@ -22,7 +22,7 @@ type Passing struct {
 const maxMemoryChunks = 12
 
 // Put implements Store.
-func (p *Passing) Put(_ context.Context, name string, data []byte) error {
+func (p *Memory) Put(_ context.Context, name string, data []byte) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.data == nil {
@@ -40,10 +40,10 @@ func (p *Passing) Put(_ context.Context, name string, data []byte) error {
 }
 
 // List returns no chunks, because a live-only recording always continues from the present.
-func (*Passing) List(context.Context) ([]string, error) { return nil, nil }
+func (*Memory) List(context.Context) ([]string, error) { return nil, nil }
 
 // Get implements Store.
-func (p *Passing) Get(_ context.Context, name string) (io.ReadCloser, error) {
+func (p *Memory) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	data, ok := p.data[name]
@@ -54,21 +54,21 @@ func (p *Passing) Get(_ context.Context, name string) (io.ReadCloser, error) {
 }
 
 // Finish always returns an error, because there is no file.
-func (*Passing) Finish(context.Context, string, io.ReaderAt, int64) (filename, location string, err error) {
+func (*Memory) Finish(context.Context, string, io.ReaderAt, int64) (filename, location string, err error) {
 	return "", "", errors.New("this recording has no file output")
 }
 
 // Discard does nothing.
-func (*Passing) Discard(context.Context) error { return nil }
+func (*Memory) Discard(context.Context) error { return nil }
 
 // Local returns false, because another node can continue without the chunks.
-func (*Passing) Local(time.Duration) bool { return false }
+func (*Memory) Local(time.Duration) bool { return false }
 
 // Settle returns true, because another node can continue without the chunks.
-func (*Passing) Settle(context.Context) bool { return true }
+func (*Memory) Settle(context.Context) bool { return true }
 
 // Forget does nothing.
-func (*Passing) Forget(context.Context) error { return nil }
+func (*Memory) Forget(context.Context) error { return nil }
 
 // Close does nothing.
-func (*Passing) Close() error { return nil }
+func (*Memory) Close() error { return nil }

@@ -23,16 +23,16 @@ import (
 // Bucket describes the S3 destination of a recording. All fields are required.
 type Bucket struct {
 	To *livekit.S3Upload
-	// Folder is the directory of the final file. The chunks are stored in a subdirectory of it, under the name ID.
-	Folder, ID string
+	// Dir is the directory of the final file. The chunks are stored in a subdirectory of it, under the name ID.
+	Dir, ID string
 	// Suffix is inserted before the file's extension if a recording has several files.
 	Suffix string
 	// Dial opens connections.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// Resolve returns the addresses of a host.
 	Resolve func(ctx context.Context, host string) ([]string, error)
-	// Waits is called with the error when an operation has to wait for the bucket, and with nil when the wait is over.
-	Waits func(err error)
+	// OnWait is called with the error when an operation has to wait for the bucket, and with nil when the wait is over.
+	OnWait func(err error)
 	// Leave is closed to stop waiting for the bucket.
 	Leave <-chan struct{}
 }
@@ -67,7 +67,7 @@ const (
 
 // OpenS3 returns the store for a recording. It performs a DNS lookup but sends nothing to the store.
 func OpenS3(cfg Bucket) (*S3, error) {
-	s := &S3{cfg: cfg, to: cfg.To, prefix: path.Join(cfg.Folder, unfinishedDir, cfg.ID) + "/"}
+	s := &S3{cfg: cfg, to: cfg.To, prefix: path.Join(cfg.Dir, unfinishedDir, cfg.ID) + "/"}
 	var err error
 	if s.at, err = endpoint(s.to); err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reade
 // Check returns an error if the bucket is not writable or is unreachable. It also reports whether the bucket can hold
 // chunks, which requires that other nodes can list and read them and that they can be deleted afterwards.
 func (s *S3) Check(ctx context.Context) (shared bool, err error) {
-	name := path.Join(s.cfg.Folder, unfinishedDir, "check") // one name for all recordings, as it may be undeletable
+	name := path.Join(s.cfg.Dir, unfinishedDir, "check") // one name for all recordings, as it may be undeletable
 	version, err := s.write(ctx, s.once, name, bytes.NewReader(nil), 0)
 	if err != nil {
 		return false, err
@@ -184,7 +184,7 @@ func (s *S3) putChunk(ctx context.Context, name string, data []byte) error {
 
 // List implements Store.
 func (s *S3) List(ctx context.Context) (names []string, err error) {
-	err = s.retry(ctx, s.cfg.Waits, func() error {
+	err = s.retry(ctx, s.cfg.OnWait, func() error {
 		names = nil
 		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
 			if o.Err != nil {
@@ -201,7 +201,7 @@ func (s *S3) List(ctx context.Context) (names []string, err error) {
 // Get implements Store.
 func (s *S3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	var data []byte
-	err := s.retry(ctx, s.cfg.Waits, func() error {
+	err := s.retry(ctx, s.cfg.OnWait, func() error {
 		o, err := s.client.GetObject(ctx, s.to.Bucket, s.prefix+name, minio.GetObjectOptions{})
 		if err != nil {
 			return err
@@ -217,7 +217,7 @@ func (s *S3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 func (s *S3) Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error) {
 	name = path.Clean(strings.TrimLeft(name, "/"))
 	name = strings.TrimSuffix(name, path.Ext(name)) + s.cfg.Suffix + path.Ext(name)
-	err = s.retry(ctx, s.cfg.Waits, func() error {
+	err = s.retry(ctx, s.cfg.OnWait, func() error {
 		_, err := s.write(ctx, s.client, name, io.NewSectionReader(r, 0, size), size)
 		return err
 	})

@@ -89,7 +89,7 @@ func (zeros) ReadAt(b []byte, _ int64) (int, error) { clear(b); return len(b), n
 // testBucket returns a Bucket for the given upload settings, with a stub DNS resolver.
 func testBucket(u *livekit.S3Upload) Bucket {
 	return Bucket{
-		To: u, Folder: "recordings", ID: "EG_1", Dial: new(net.Dialer).DialContext, Waits: func(error) {},
+		To: u, Dir: "recordings", ID: "EG_1", Dial: new(net.Dialer).DialContext, OnWait: func(error) {},
 		Resolve: func(_ context.Context, host string) ([]string, error) {
 			if host == "meetings.minio" {
 				return nil, &net.DNSError{Name: host, IsNotFound: true}

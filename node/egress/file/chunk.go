@@ -13,8 +13,8 @@ import (
 	"maille/relay/codec"
 )
 
-// Piece is a chunk of a recording, a few seconds long.
-type Piece struct {
+// Chunk is a part of a recording, a few seconds long.
+type Chunk struct {
 	Tracks  []Track
 	Samples []Sample // sorted by time
 	// End is the time at which the recording ends or the next chunk starts.
@@ -42,7 +42,7 @@ var codecIDs = map[codec.Codec]string{
 }
 
 // Write writes the chunk as a Matroska file. It sorts the samples in place.
-func (p *Piece) Write(w io.Writer) error {
+func (p *Chunk) Write(w io.Writer) error {
 	slices.SortStableFunc(p.Samples, func(a, b Sample) int { return cmp.Compare(a.Time, b.Time) })
 	m := matroska{Header: header(p.Tracks)}
 	m.Segment.Info = info(p.End)
@@ -108,13 +108,13 @@ func entries(tracks []Track) (out webm.Tracks) {
 	return out
 }
 
-// ReadPiece reads a chunk that was written by Write.
-func ReadPiece(r io.Reader) (*Piece, error) {
+// ReadChunk reads a chunk that was written by Write.
+func ReadChunk(r io.Reader) (*Chunk, error) {
 	var m matroska
 	if err := ebml.Unmarshal(r, &m); err != nil {
 		return nil, fmt.Errorf("read recording chunk: %w", err)
 	}
-	p := &Piece{End: time.Duration(m.Segment.Info.Duration * float64(time.Millisecond))}
+	p := &Chunk{End: time.Duration(m.Segment.Info.Duration * float64(time.Millisecond))}
 	for _, e := range m.Segment.Tracks.TrackEntry {
 		t := Track{Number: int(e.TrackNumber), UID: e.TrackUID, Name: e.Name, Private: e.CodecPrivate}
 		for c, id := range codecIDs {
