@@ -11,7 +11,8 @@ import (
 var files embed.FS
 
 var (
-	image = regexp.MustCompile(`(?m)^!\[.*\n+`)
+	// hidden matches what a terminal should not show: images, and HTML comments on a line of their own or within one.
+	hidden = regexp.MustCompile(`(?m)^!\[.*\n+|^<!--.*-->\n+| <!--.*?-->`)
 	// fileLink matches links to files, but not links to URLs or to headings on the same page.
 	fileLink = regexp.MustCompile(`\[([^\]]+)\]\(([\w./-]+)(?:#[^)]*)?\)`)
 )
@@ -25,11 +26,11 @@ func Names() (out []string) {
 	return out
 }
 
-// Page returns a page with its images removed. For each link to a file, it calls link with the link's text and its path
-// relative to this directory. The result replaces the link, unless it is empty.
+// Page returns a page without its images and comments. For each link to a file, it calls link with the link's text and its
+// path relative to this directory. The result replaces the link, unless it is empty.
 func Page(name string, link func(text, file string) string) string {
 	b, _ := files.ReadFile(name + ".md")
-	return fileLink.ReplaceAllStringFunc(image.ReplaceAllString(string(b), ""), func(found string) string {
+	return fileLink.ReplaceAllStringFunc(hidden.ReplaceAllString(string(b), ""), func(found string) string {
 		m := fileLink.FindStringSubmatch(found)
 		if replacement := link(m[1], m[2]); replacement != "" {
 			return replacement
