@@ -43,7 +43,7 @@ func New(cfg Config) *Metrics {
 			Buckets: []float64{0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10},
 		}),
 	}
-	targetInfo := prometheus.NewGauge(prometheus.GaugeOpts{Name: "target_info", Help: "Target metadata", ConstLabels: prometheus.Labels{
+	targetInfo := prometheus.NewGauge(prometheus.GaugeOpts{Name: "target_info", Help: "Always 1; the labels identify this node and its release.", ConstLabels: prometheus.Labels{
 		"service_name": namespace, "service_version": cfg.Version, "node": cfg.Node, "region": cfg.Region,
 	}})
 	targetInfo.Set(1)
