@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"maille/node/admin/console"
 	"maille/node/config"
 	"maille/placement/consensus"
 	"maille/placement/state"
@@ -167,7 +166,7 @@ func fetchState(ctx context.Context, addr string) (*state.State, error) {
 	if err != nil {
 		return nil, fmt.Errorf("admin address %q: %w; use the form HOST:PORT", addr, err)
 	}
-	req.Header.Set(console.Header, "1")
+	req.Host = "localhost" // the admin port refuses other host names
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return nil, fmt.Errorf("no node is responding on %s; is one running on this machine? Specify a node's admin port with --admin HOST:PORT", addr)

@@ -91,6 +91,7 @@ func TestOtherPagesAreRefused(t *testing.T) {
 			t.Errorf("host %q: %d, want %d", host, w.Code, want)
 		}
 		w = httptest.NewRecorder()
+		r.Header.Set(Header, "1")
 		if Guard(func(http.ResponseWriter, *http.Request) {}).ServeHTTP(w, r); w.Code != want {
 			t.Errorf("guarded, host %q: %d, want %d", host, w.Code, want)
 		}

@@ -11,14 +11,15 @@ import (
 // console's port (CSRF). The owner of a domain can also point it at 127.0.0.1, so that the browser treats the console
 // as part of that site (DNS rebinding).
 
-// Header is required on state-changing requests, and on requests that address this node by a domain name. Another site
-// can set it only if the console allows that in a CORS preflight response, which it never does.
+// Header is required on state-changing requests. Another site can set it only if the console allows that in a CORS
+// preflight response, which it never does.
 const Header = "Maille-Console"
 
-// Guard rejects requests that could have been made by another site.
+// Guard rejects requests for a host name that another site could control. After DNS rebinding that site can set any
+// header but Host.
 func Guard(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !isIPOrLocalhost(r.Host) && r.Header.Get(Header) == "" {
+		if !isIPOrLocalhost(r.Host) {
 			http.Error(w, "connect to this node by its IP address, not by a host name", http.StatusMisdirectedRequest)
 			return
 		}
