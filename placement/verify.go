@@ -8,20 +8,17 @@ import (
 
 	"maille/mesh/view"
 	"maille/placement/consensus"
+	"maille/relay/backoff"
 )
 
-// A node that has just started may not respond yet, so the leader retries a failed identity verification with
-// exponential backoff from verifyBackoffMin to verifyBackoffMax. The backoff matters because each attempt can block the
-// leader for statusTimeout.
-const (
-	verifyBackoffMin = time.Second
-	verifyBackoffMax = 16 * time.Second
-)
+// verifyBackoff spaces the attempts to verify a node, which may have just started and not respond yet. Each attempt can
+// block the leader for statusTimeout.
+var verifyBackoff = backoff.Exponential{Initial: time.Second, Max: 16 * time.Second}
 
 // failedAttempt records a failed attempt to verify a node.
 type failedAttempt struct {
-	at   time.Time
-	wait time.Duration // delay before the next attempt
+	retryAt  time.Time
+	failures int
 }
 
 // nextChange returns the most urgent Raft membership change, if any. Anyone with the gossip key can announce nodes, so
@@ -35,13 +32,13 @@ func (s *Service) nextChange(ctx context.Context, m membership) (membershipChang
 			return next, ok
 		}
 		last := s.unverified[next.server.Name]
-		if !asked && m.observed.now.Sub(last.at) >= last.wait {
+		if !asked && !m.observed.now.Before(last.retryAt) {
 			asked = true
 			if s.verify(ctx, next.server) {
 				delete(s.unverified, next.server.Name)
 				return next, true
 			}
-			s.unverified[next.server.Name] = failedAttempt{m.observed.now, min(max(2*last.wait, verifyBackoffMin), verifyBackoffMax)}
+			s.unverified[next.server.Name] = failedAttempt{m.observed.now.Add(verifyBackoff.Delay(last.failures)), last.failures + 1}
 		}
 		m.view.Nodes = slices.DeleteFunc(slices.Clone(m.view.Nodes), func(n view.Node) bool { return n.Name == next.server.Name })
 	}

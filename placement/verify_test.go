@@ -23,7 +23,7 @@ func TestUnverifiedNodesAreNotAddedToRaft(t *testing.T) {
 		m.mu.Unlock()
 		m.start("z1", m.net.Host("z1", "z", "10.0.0.9"), 0)
 		l := m.leader(4, 3)
-		time.Sleep(4 * verifyBackoffMax)
+		time.Sleep(4 * verifyBackoff.Max)
 		for _, s := range l.raft.Servers() {
 			if s.Incarnation == "forged" {
 				t.Errorf("%s was added", s.Name)

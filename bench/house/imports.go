@@ -44,6 +44,11 @@ var (
 // rules allow imports in one direction only: cmd -> bench/load -> node -> {relay, placement, mesh, proto}.
 var rules = []rule{
 	{
+		from: utilities,
+		only: []string{},
+		why:  "every layer imports these packages, so they must not import any other of this module",
+	},
+	{
 		from:   []string{"maille/relay/..."},
 		forbid: []string{"maille/node/...", "maille/placement/...", "maille/mesh/...", "maille/cmd/...", "maille/bench/..."},
 		deep:   true,
@@ -133,7 +138,7 @@ var rules = []rule{
 	{
 		from:   []string{"maille/node/rtc/..."},
 		except: []string{"maille/node/rtc", "maille/node/rtc/rtpio"},
-		only:   []string{"maille/relay", "maille/relay/leaky"},
+		only:   []string{"maille/relay"},
 		why:    "these subpackages of rtc only process text, numbers and times, and must not need a peer connection",
 	},
 	{
@@ -186,7 +191,13 @@ func matchAny(patterns []string, path string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool { return match(p, path) })
 }
 
+// utilities are pure packages that any package may import. They are below relay, the lowest layer that needs them.
+var utilities = []string{"maille/relay/backoff", "maille/relay/leaky"}
+
 func (r rule) forbidden(path string) bool {
+	if slices.Contains(utilities, path) {
+		return false
+	}
 	if r.forbid != nil {
 		return matchAny(r.forbid, path)
 	}

@@ -16,9 +16,8 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"maille/mesh/identity"
+	"maille/relay/leaky"
 )
 
 const (
@@ -29,8 +28,7 @@ const (
 	// Failed attempts are rate-limited per IP address, to a burst of failureBurst and then one per second. An attacker
 	// who exhausts this limit does not prevent nodes at other addresses from joining.
 	failureBurst = 10
-	// maxTrackedAddrs is the maximum number of addresses that are tracked. When it is reached, all rate limiters are
-	// reset.
+	// maxTrackedAddrs is the maximum number of addresses that are tracked.
 	maxTrackedAddrs = 1024
 )
 
@@ -43,7 +41,7 @@ type Issuer struct {
 
 	mu       sync.Mutex // guards the fields below
 	grants   []*grant
-	failures map[string]*rate.Limiter // rate limiters for failed attempts, by IP address
+	failures leaky.Keyed // failed attempts, by IP address
 }
 
 // grant describes what a token's holder is entitled to.
@@ -56,7 +54,7 @@ type grant struct {
 
 // NewIssuer returns an issuer with no tokens.
 func NewIssuer(ca *identity.CA, log *slog.Logger) *Issuer {
-	return &Issuer{CA: ca, Log: log, failures: make(map[string]*rate.Limiter)}
+	return &Issuer{CA: ca, Log: log, failures: leaky.Keyed{Rate: 1, Burst: failureBurst, MaxKeys: maxTrackedAddrs}}
 }
 
 // Allow creates a token that entitles a new node to a certificate with the given name and region, and to the given
@@ -86,15 +84,7 @@ func (i *Issuer) take(secret []byte, from string) (*grant, error) {
 	hash := sha256.Sum256(secret)
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	attempts := i.failures[from]
-	if attempts == nil {
-		attempts = rate.NewLimiter(1, failureBurst)
-		if len(i.failures) >= maxTrackedAddrs {
-			clear(i.failures)
-		}
-		i.failures[from] = attempts
-	}
-	if attempts.Tokens() < 1 {
+	if i.failures.Exhausted(from, time.Now()) {
 		return nil, errTooMany
 	}
 	found := -1
@@ -104,7 +94,7 @@ func (i *Issuer) take(secret []byte, from string) (*grant, error) {
 		}
 	}
 	if found < 0 || !time.Now().Before(i.grants[found].expires) {
-		attempts.Allow()
+		i.failures.Take(from, time.Now())
 		return nil, errUnknown
 	}
 	g := i.grants[found]

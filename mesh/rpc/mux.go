@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"maille/mesh/identity"
+	"maille/relay/backoff"
 )
 
 // certWarnInterval is the minimum interval between warnings that peers reject this node's certificate.
@@ -90,8 +91,10 @@ func (m *Mux) Close() error {
 	return err
 }
 
+var acceptBackoff = backoff.Exponential{Initial: 5 * time.Millisecond, Max: time.Second}
+
 func (m *Mux) accept() {
-	var wait time.Duration
+	retries := 0
 	for {
 		c, err := m.ln.Accept()
 		if err != nil {
@@ -100,7 +103,8 @@ func (m *Mux) accept() {
 			}
 			// The most likely cause is that the process has run out of file descriptors, so back off until some are
 			// released.
-			wait = min(max(2*wait, 5*time.Millisecond), time.Second)
+			wait := acceptBackoff.Delay(retries)
+			retries++
 			m.log.Warn("cluster port: accept failed", "err", err, "retry", wait)
 			select {
 			case <-time.After(wait):
@@ -109,7 +113,7 @@ func (m *Mux) accept() {
 				return
 			}
 		}
-		wait = 0
+		retries = 0
 		host := hostOf(c)
 		if !m.reserve(host) {
 			m.dropped.Add(1)

@@ -16,6 +16,7 @@ import (
 	"maille/node/telemetry/traces/export"
 	"maille/proto/livekit"
 	"maille/proto/meshrpc"
+	"maille/relay/leaky"
 )
 
 // JobRoom returns the sid of the room for which an agent's token was issued, or false if the job has ended.
@@ -48,7 +49,7 @@ type Service struct {
 	rooms   *rooms.Service
 	log     *slog.Logger
 	sockets *signal.Handler
-	limiter guard.Pace
+	limiter leaky.Keyed
 	ctx     context.Context // canceled by Close; ends proxied sessions
 	cancel  context.CancelFunc
 }
@@ -57,7 +58,7 @@ type Service struct {
 func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, self: cfg.Config.Name, mesh: cfg.Mesh, rooms: cfg.Rooms, log: cfg.Log,
-		limiter: guard.Pace{Rate: joinRate, Burst: joinBurst, Most: maxLimited},
+		limiter: leaky.Keyed{Rate: joinRate, Burst: joinBurst, MaxKeys: maxLimited},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.sockets = signal.New(signal.Config{

@@ -14,14 +14,14 @@ type conversation struct {
 	menu
 	now     time.Time
 	rules   []*livekit.SIPDispatchRuleInfo
-	limiter pinLimiter
+	limiter *pinLimiter
 	heard   []prompts.Name
 	room    string
 	ended   bool
 }
 
 func newConversation(rules ...*livekit.SIPDispatchRuleInfo) *conversation {
-	c := &conversation{now: time.Unix(1e9, 0), rules: rules}
+	c := &conversation{now: time.Unix(1e9, 0), rules: rules, limiter: newPINLimiter()}
 	c.menu = menu{
 		wait: 10 * time.Minute, longest: func() int { return longestPIN(c.rules) },
 		find:    func(code string) *livekit.SIPDispatchRuleInfo { return ann.choose(withPIN(c.rules, code)) },
@@ -143,7 +143,7 @@ func TestSilentCallerLeaves(t *testing.T) {
 
 // A number's budget of PIN attempts refills slowly, and other numbers are unaffected.
 func TestPINLimitPerNumber(t *testing.T) {
-	var g pinLimiter
+	g := newPINLimiter()
 	now := time.Unix(1e9, 0)
 	tries := func(c caller, during time.Duration) (n int) {
 		for end := now.Add(during); now.Before(end); now = now.Add(time.Second) {
@@ -178,7 +178,7 @@ func TestPINLimitPerNumber(t *testing.T) {
 // Many different callers withhold their number. A few wrong PINs must not lock them all out, and they must not be able
 // to exhaust the trunk's budget.
 func TestPINLimitForAnonymousCallers(t *testing.T) {
-	var g pinLimiter
+	g := newPINLimiter()
 	now, hidden, n := time.Unix(1e9, 0), ann, 0
 	for ; g.allowed(hidden, now); n++ {
 		hidden.calling = []string{"anonymous", "Restricted", ""}[n%3]

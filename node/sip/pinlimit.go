@@ -1,9 +1,7 @@
 package sip
 
 import (
-	"maps"
 	"strings"
-	"sync"
 	"time"
 
 	"maille/relay/leaky"
@@ -28,46 +26,37 @@ const (
 
 // pinLimiter rate-limits attempts with unknown PINs. It is safe for concurrent use.
 type pinLimiter struct {
-	mu      sync.Mutex // guards the fields below
-	numbers map[string]leaky.Bucket
-	trunks  map[string]leaky.Bucket
+	numbers   leaky.Keyed // by calling number
+	anonymous leaky.Keyed // by trunk
+	trunks    leaky.Keyed
 }
 
-// guessLimit returns the key under which a caller's attempts are counted, the burst size, and the rate per second. For
-// a withheld number, trunks send a word such as "anonymous" (RFC 3323, section 4.1.1.3).
-func (c caller) guessLimit() (key string, burst, rate float64) {
-	if strings.ContainsAny(c.calling, "0123456789") {
-		return c.calling, perNumber, perNumberRate
+func newPINLimiter() *pinLimiter {
+	return &pinLimiter{
+		numbers:   leaky.Keyed{Rate: perNumberRate, Burst: perNumber, MaxKeys: maxNumbers},
+		anonymous: leaky.Keyed{Rate: anonymousShare * perTrunkRate, Burst: anonymousShare * perTrunk, MaxKeys: maxNumbers},
+		trunks:    leaky.Keyed{Rate: perTrunkRate, Burst: perTrunk, MaxKeys: maxNumbers},
 	}
-	return "\x00" + c.trunk, anonymousShare * perTrunk, anonymousShare * perTrunkRate
+}
+
+// callerLimit returns the limiter and the key under which a caller's attempts are counted. For a withheld number, trunks
+// send a word such as "anonymous" (RFC 3323, section 4.1.1.3).
+func (g *pinLimiter) callerLimit(c caller) (*leaky.Keyed, string) {
+	if strings.ContainsAny(c.calling, "0123456789") {
+		return &g.numbers, c.calling
+	}
+	return &g.anonymous, c.trunk
 }
 
 // allowed reports whether the caller may try another PIN.
 func (g *pinLimiter) allowed(c caller, now time.Time) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	key, burst, rate := c.guessLimit()
-	number, trunk := g.numbers[key], g.trunks[c.trunk]
-	return number.Level(now.UnixNano(), rate) <= burst-1 && trunk.Level(now.UnixNano(), perTrunkRate) <= perTrunk-1
+	limiter, key := g.callerLimit(c)
+	return !limiter.Exhausted(key, now) && !g.trunks.Exhausted(c.trunk, now)
 }
 
 // recordFailure counts a PIN that matches no meeting.
 func (g *pinLimiter) recordFailure(c caller, now time.Time) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.numbers == nil {
-		g.numbers, g.trunks = make(map[string]leaky.Bucket), make(map[string]leaky.Bucket)
-	}
-	at := now.UnixNano()
-	if len(g.numbers) >= maxNumbers {
-		maps.DeleteFunc(g.numbers, func(_ string, b leaky.Bucket) bool { return b.Level(at, perNumberRate) < 1 })
-	}
-	key, burst, rate := c.guessLimit()
-	number, trunk := g.numbers[key], g.trunks[c.trunk]
-	number.AddUpTo(burst, 1, at, rate)
-	trunk.AddUpTo(perTrunk, 1, at, perTrunkRate)
-	if len(g.numbers) < maxNumbers {
-		g.numbers[key] = number
-	}
-	g.trunks[c.trunk] = trunk
+	limiter, key := g.callerLimit(c)
+	limiter.Take(key, now)
+	g.trunks.Take(c.trunk, now)
 }

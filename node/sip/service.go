@@ -37,7 +37,7 @@ type Service struct {
 	certificate   func(*tls.ClientHelloInfo) (*tls.Certificate, error) // nil without TLS
 	clips         map[prompts.Name]audio.Clip
 	authenticator authenticator
-	pinLimiter    pinLimiter
+	pinLimiter    *pinLimiter
 	counts        counts
 	dialed        dialed
 
@@ -67,6 +67,7 @@ func New(d feature.Deps) (*Service, error) {
 	s := &Service{
 		deps: d, cfg: d.Config.SIP, registry: registry.New(d.Store), tickets: store.NewTable[*livekit.SIPDispatchRuleInfo](d.Store, ticketKind, nil),
 		calls: make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), authenticator: newAuthenticator(rand.Text()),
+		pinLimiter: newPINLimiter(),
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	if s.hasPorts() {

@@ -14,8 +14,8 @@ import (
 	"github.com/icholy/digest"
 
 	"maille/node/config"
-	"maille/node/guard"
 	"maille/proto/livekit"
+	"maille/relay/leaky"
 )
 
 // trunk is an inbound SIP trunk.
@@ -85,12 +85,12 @@ const nonceTTL = 30 * time.Second
 // a trunk's credentials cannot be replayed for another call.
 type authenticator struct {
 	secret   []byte
-	failures *guard.Pace // by trunk and address
+	failures *leaky.Keyed // by trunk and address
 }
 
 func newAuthenticator(secret string) authenticator {
 	// Allow a burst of 20 wrong passwords, and then one per minute.
-	return authenticator{[]byte(secret), &guard.Pace{Rate: 1.0 / 60, Burst: 20, Most: 10_000}}
+	return authenticator{[]byte(secret), &leaky.Keyed{Rate: 1.0 / 60, Burst: 20, MaxKeys: 10_000}}
 }
 
 var (

@@ -139,7 +139,7 @@ func TestEventsExpire(t *testing.T) {
 		n.event(event("new", "EV_2"))
 		time.Sleep(retryWindow/2 + time.Minute)
 		b := w.backend("meet", nil)
-		time.Sleep(2 * maxBackoff)
+		time.Sleep(2 * retryBackoff.Max)
 		if got := b.events(); !slices.Equal(got, []string{"new EV_2"}) || n.Stats().Dropped[expired] != 1 {
 			t.Errorf("%q, %+v", got, n.Stats())
 		}

@@ -18,6 +18,7 @@ import (
 
 	"maille/node/auth"
 	meshpb "maille/proto/mesh"
+	"maille/relay/backoff"
 )
 
 const (
@@ -25,9 +26,6 @@ const (
 	attemptTimeout = 10 * time.Second
 	// retryWindow is how long after an event occurred its delivery is still retried.
 	retryWindow = time.Hour
-	// initialBackoff and maxBackoff are the range of the delay between attempts, which doubles each time.
-	initialBackoff = time.Second
-	maxBackoff     = time.Minute
 	// unknownRetryWindow is how long an event is retried if the target does not know its subject yet.
 	unknownRetryWindow = 10 * time.Second
 	// tokenTTL is how long a signature is valid, as in LiveKit's server.
@@ -36,14 +34,7 @@ const (
 	maxResponseSize = 4 << 10
 )
 
-// backoff returns the delay before the next attempt, given the number of earlier tries. random is between 0 and 1.
-func backoff(tries int, random float64) time.Duration {
-	p := maxBackoff
-	if tries < 6 {
-		p = min(p, initialBackoff<<tries)
-	}
-	return p/2 + time.Duration(random*float64(p/2))
-}
+var retryBackoff = backoff.Exponential{Initial: time.Second, Max: time.Minute}
 
 func newClient(dial func(ctx context.Context, network, addr string) (net.Conn, error)) *http.Client {
 	return &http.Client{

@@ -3,7 +3,6 @@ package webhook
 import (
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestClassify(t *testing.T) {
@@ -19,19 +18,5 @@ func TestClassify(t *testing.T) {
 		if got, hint := classify(code); got != want.outcome || !strings.Contains(hint, want.hint) {
 			t.Errorf("%d: %v, %q", code, got, hint)
 		}
-	}
-}
-
-func TestBackoffGrows(t *testing.T) {
-	last := time.Duration(0)
-	for tries := range 10 {
-		shortest, longest := backoff(tries, 0), backoff(tries, 1)
-		if shortest < last || longest != 2*shortest || longest > maxBackoff {
-			t.Errorf("after %d attempts: %s to %s", tries+1, shortest, longest)
-		}
-		last = shortest
-	}
-	if backoff(0, 1) != initialBackoff || last != maxBackoff/2 || backoff(1000, 1) != maxBackoff {
-		t.Errorf("pauses go from %s to %s", backoff(0, 1), 2*last)
 	}
 }

@@ -178,7 +178,7 @@ func (p *scheduler) attempted(d *delivery, a outcome, now time.Time, random floa
 	} else {
 		t.busyOvertaken--
 	}
-	d.due = now.Add(backoff(d.tries, random))
+	d.due = now.Add(retryBackoff.Jittered(d.tries, random))
 	d.tries++
 	t.noteOutcome(q, a)
 	retry = t.shouldRetry(d, a, now)

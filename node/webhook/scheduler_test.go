@@ -254,7 +254,7 @@ func TestSchedulerSparesTargetThatIsDown(t *testing.T) {
 		if tried > rooms+600+maxParallel {
 			t.Errorf("%d requests in 600 s", tried)
 		}
-		simulate(p, &now, now.Add(maxBackoff+10*time.Second), func(*delivery) outcome { return accepted })
+		simulate(p, &now, now.Add(retryBackoff.Max+10*time.Second), func(*delivery) outcome { return accepted })
 		if p.waiting > 0 {
 			t.Errorf("%d events still wait", p.waiting)
 		}

@@ -8,13 +8,11 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"maille/relay/backoff"
 )
 
-// The retry backoff doubles from minBackoff up to maxBackoff.
-const (
-	minBackoff = 10 * time.Millisecond
-	maxBackoff = 250 * time.Millisecond
-)
+var replicationBackoff = backoff.Exponential{Initial: 10 * time.Millisecond, Max: 250 * time.Millisecond}
 
 // retryTransport retries log replication until the follower answers. When Raft 1.7.3 sees the
 // failures itself, it backs off for up to 10 s, and no setting changes that. A restarted follower
@@ -82,7 +80,7 @@ func (t *retryTransport) noteRound(id raft.ServerID) {
 // are not retried: Raft repeats them itself, and logs their failures.
 func (t *retryTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, res *raft.AppendEntriesResponse) error {
 	heartbeat := req.PrevLogEntry == 0 && len(req.Entries) == 0 && req.LeaderCommitIndex == 0
-	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
+	for retries := 0; ; retries++ {
 		err := t.NetworkTransport.AppendEntries(id, to, req, res)
 		if err == nil && !heartbeat && res.Success && req.PrevLogEntry+uint64(len(req.Entries)) >= req.LeaderCommitIndex {
 			t.noteRound(id)
@@ -93,7 +91,7 @@ func (t *retryTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, 
 		select {
 		case <-t.stop:
 			return err
-		case <-time.After(pause):
+		case <-time.After(replicationBackoff.Delay(retries)):
 		}
 		if !t.isLeaderOf(id, req.Term) {
 			return err

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	linkpb "maille/proto/link"
+	"maille/relay/backoff"
 )
 
 // refusal is the reason why a connection was refused.
@@ -263,21 +264,16 @@ const (
 	codeFailed  = 2
 )
 
-// Failed dials are retried with exponential backoff from redialMin to redialMax. Half of each wait is random jitter, so
-// that nodes do not all dial at the same time.
-const (
-	redialMin = 200 * time.Millisecond
-	redialMax = 5 * time.Second
-)
+var redialBackoff = backoff.Exponential{Initial: 200 * time.Millisecond, Max: 5 * time.Second}
 
 // keepSession dials the peer and runs the resulting session, redialing whenever it ends, until ctx is done.
 func (e *Endpoint) keepSession(ctx context.Context, name, addr string) {
-	wait, warned := redialMin, false
+	retries, warned := 0, false
 	for ctx.Err() == nil {
 		id := rand.Uint64()
 		g, err := e.dial(ctx, name, addr, linkpb.Hello_KIND_CONTROL, id)
 		if err == nil {
-			wait, warned = redialMin, false
+			retries, warned = 0, false
 			e.runDialed(ctx, name, id, g)
 		} else {
 			if t, ok := errors.AsType[*quic.TransportError](err); ok && t.ErrorCode.IsCryptoError() && !warned {
@@ -285,10 +281,10 @@ func (e *Endpoint) keepSession(ctx context.Context, name, addr string) {
 				e.log.Warn("cannot connect to peer: certificate verification failed; both nodes need certificates from the same CA, see: maille cert node --help",
 					"peer", name, "err", t)
 			}
-			e.log.Debug("dial failed", "peer", name, "err", err, "retry_in", wait)
+			e.log.Debug("dial failed", "peer", name, "err", err, "retry_in", redialBackoff.Delay(retries))
 		}
-		pause := wait/2 + rand.N(wait/2)
-		wait = min(2*wait, redialMax)
+		pause := redialBackoff.Jittered(retries, rand.Float64())
+		retries++
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():

@@ -50,7 +50,7 @@ func (m *mediaConnection) keepOpen() {
 		}
 		select {
 		case <-m.s.ctx.Done():
-		case <-time.After(redialMin):
+		case <-time.After(redialBackoff.Initial):
 		}
 	}
 }

@@ -278,7 +278,7 @@ func TestOutageDetectionAndReconnect(t *testing.T) {
 			p.both(p.a.host, p.b.host, good)
 			start = time.Now()
 			p.sessions(t)
-			if took := time.Since(start); took > redialMax+handshakeTimeout {
+			if took := time.Since(start); took > redialBackoff.Max+handshakeTimeout {
 				t.Errorf("up again after %v", took)
 			}
 			origin.Close()

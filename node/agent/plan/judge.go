@@ -7,6 +7,7 @@ import (
 
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/backoff"
 )
 
 const (
@@ -26,13 +27,13 @@ const (
 	// leaveTimeout is how long an agent has to leave the room after its job has ended.
 	leaveTimeout = 20 * time.Second
 
-	// A failed job is restarted after initialBackoff, which doubles with each further failure. A run that lasts for
-	// stableRunTime resets the failure count. Removing an agent revokes the tokens issued in the same second, so
-	// initialBackoff is long enough for the next token to be valid.
-	initialBackoff = 2 * time.Second
-	maxBackoff     = time.Minute
-	stableRunTime  = time.Minute
+	// stableRunTime is how long a run must last to reset the failure count.
+	stableRunTime = time.Minute
 )
+
+// restartBackoff delays the restart of a failed job. Removing an agent revokes the tokens issued in the same second, so
+// even the first delay must be long enough for the next token to be valid.
+var restartBackoff = backoff.Exponential{Initial: 2 * time.Second, Max: time.Minute}
 
 // Sight is one node's view of a run.
 type Sight struct {
@@ -92,12 +93,12 @@ func Judge(s Sight, policy livekit.JobRestartPolicy) Verdict {
 		if policy == livekit.JobRestartPolicy_JRP_NEVER {
 			return Over
 		}
-		if s.Since < min(initialBackoff<<min(failures(s.Run), 10), maxBackoff) {
+		if s.Since < restartBackoff.Delay(int(failures(s.Run))) {
 			return Runs
 		}
 		return Again
 	case s.Run.Stopped:
-		if s.Since < initialBackoff {
+		if s.Since < restartBackoff.Initial {
 			return Runs
 		}
 		return Again

@@ -43,13 +43,13 @@ func TestJudge(t *testing.T) {
 		"agent crashes":                     {status: running, left: crashed, joined: true, sight: Sight{Worker: true}, want: Failed},
 		"agent missing for unknown reasons": {status: running, joined: true, sight: Sight{Worker: true}, after: missingTimeout, want: Failed},
 		"done":                              {status: success, after: time.Hour, want: Over},
-		"failed":                            {status: failed, after: initialBackoff, want: Again},
-		"failed again":                      {status: failed, failures: 2, after: 4 * initialBackoff, want: Again},
-		"failed after a steady run":         {status: failed, failures: 2, ran: stableRunTime, after: initialBackoff, want: Again},
-		"failed always":                     {status: failed, failures: 1000, after: maxBackoff, want: Again},
+		"failed":                            {status: failed, after: restartBackoff.Initial, want: Again},
+		"failed again":                      {status: failed, failures: 2, after: 4 * restartBackoff.Initial, want: Again},
+		"failed after a steady run":         {status: failed, failures: 2, ran: stableRunTime, after: restartBackoff.Initial, want: Again},
+		"failed always":                     {status: failed, failures: 1000, after: restartBackoff.Max, want: Again},
 		"failed, never restarted":           {status: failed, policy: never, after: time.Hour, want: Over},
 		"never restarted, but not begun":    {status: pending, policy: never, want: Again},
-		"stopped and due again":             {status: running, stopped: true, after: initialBackoff, want: Again},
+		"stopped and due again":             {status: running, stopped: true, after: restartBackoff.Initial, want: Again},
 		"stopped after it was done":         {status: success, stopped: true, want: Over},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -130,15 +130,15 @@ func TestSteps(t *testing.T) {
 	}{
 		"new":                      {workers: []Worker{scribe}, want: "run 1 pending, ask 1"},
 		"fails":                    {sight: Sight{Run: run(running, nil), Since: reconnectTimeout}, workers: []Worker{scribe}, want: "run 3 failed"},
-		"failed":                   {sight: Sight{Run: run(failed, nil), Since: initialBackoff}, workers: []Worker{scribe}, want: "run 4 pending, ask 1"},
-		"failed, agent still here": {sight: Sight{Run: run(failed, nil), Since: initialBackoff, Agent: agent}, workers: []Worker{scribe}, want: "remove agent"},
-		"failed, nobody to ask":    {sight: Sight{Run: run(failed, nil), Since: initialBackoff, Agent: agent}},
+		"failed":                   {sight: Sight{Run: run(failed, nil), Since: restartBackoff.Initial}, workers: []Worker{scribe}, want: "run 4 pending, ask 1"},
+		"failed, agent still here": {sight: Sight{Run: run(failed, nil), Since: restartBackoff.Initial, Agent: agent}, workers: []Worker{scribe}, want: "remove agent"},
+		"failed, nobody to ask":    {sight: Sight{Run: run(failed, nil), Since: restartBackoff.Initial, Agent: agent}},
 		"agent arrives":            {sight: Sight{Run: run(running, nil), Agent: agent, Worker: true}, want: "run 3 running"},
 		"agent is there":           {sight: Sight{Run: run(running, func(r *meshpb.AgentRun) { r.Job.State.AgentId = agent.Sid }), Agent: agent, Worker: true}},
 		"not due any more":         {key: "RM_1/AD_deleted", sight: Sight{Run: run(running, nil), Agent: agent}, want: "run 3 running stopped"},
 		"stopped":                  {key: "RM_1/AD_deleted", sight: Sight{Run: Stop(run(running, nil)), Agent: agent}},
 		"stopped, but stays":       {key: "RM_1/AD_deleted", sight: Sight{Run: Stop(run(running, nil)), Agent: agent, Since: leaveTimeout}, want: "remove agent"},
-		"due again":                {sight: Sight{Run: Stop(run(running, nil)), Since: initialBackoff}, workers: []Worker{scribe}, want: "run 4 pending, ask 1"},
+		"due again":                {sight: Sight{Run: Stop(run(running, nil)), Since: restartBackoff.Initial}, workers: []Worker{scribe}, want: "run 4 pending, ask 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := Room{Record: record, Configured: Configured(record), Workers: tt.workers, Runs: make(map[string]Sight), Now: now, NewID: func(p string) string { return p + "new" }}

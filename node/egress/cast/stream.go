@@ -9,19 +9,20 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/proto/livekit"
+	"maille/relay/backoff"
 )
 
 const (
 	// queueSize is how many units are buffered for a slow server: 10 s of video and audio.
 	queueSize = 800
-	// Reconnects back off from initialBackoff to maxBackoff. A stream fails once its server has accepted nothing for
-	// giveUpTimeout.
-	initialBackoff, maxBackoff = time.Second, 15 * time.Second
-	giveUpTimeout              = 2 * time.Minute
+	// giveUpTimeout is how long a server may accept nothing before the stream fails.
+	giveUpTimeout = 2 * time.Minute
 	// openTimeout is how long a server may take to accept a stream, and writeTimeout how long it may take to accept a
 	// unit.
 	openTimeout, writeTimeout = 10 * time.Second, 10 * time.Second
 )
+
+var reconnectBackoff = backoff.Exponential{Initial: time.Second, Max: 15 * time.Second}
 
 // stream sends the program to one server. Each stream runs in its own goroutine.
 type stream struct {
@@ -130,7 +131,7 @@ func (s *stream) run(ctx context.Context) {
 			return
 		}
 		select {
-		case <-time.After(min(initialBackoff<<min(failures, 10), maxBackoff)):
+		case <-time.After(reconnectBackoff.Delay(failures)):
 		case <-s.ended:
 			s.finish(livekit.StreamInfo_FAILED)
 			return

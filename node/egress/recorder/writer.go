@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maille/node/egress/storage"
+	"maille/relay/backoff"
 )
 
 const (
@@ -14,10 +15,10 @@ const (
 	// eventually loses packets, but the meeting is unaffected.
 	queueSize = 12
 	// storeTimeout is how long storing a chunk is retried before the recording fails.
-	storeTimeout   = 2 * time.Minute
-	initialBackoff = 200 * time.Millisecond
-	maxBackoff     = 5 * time.Second
+	storeTimeout = 2 * time.Minute
 )
+
+var storeBackoff = backoff.Exponential{Initial: 200 * time.Millisecond, Max: 5 * time.Second}
 
 // chunkWriter writes chunks to the store in its own goroutine.
 type chunkWriter struct {
@@ -109,7 +110,7 @@ func (w *chunkWriter) await(ctx context.Context, n int) bool {
 func (w *chunkWriter) putWithRetry(p chunk) error {
 	ctx, cancel := context.WithTimeout(w.ctx, storeTimeout)
 	defer cancel()
-	for wait := initialBackoff; ; wait = min(2*wait, maxBackoff) {
+	for retries := 0; ; retries++ {
 		err := w.store.Put(ctx, p.name, p.data)
 		if err == nil || ctx.Err() != nil {
 			return err
@@ -117,7 +118,7 @@ func (w *chunkWriter) putWithRetry(p chunk) error {
 		select {
 		case <-ctx.Done():
 			return err
-		case <-time.After(wait):
+		case <-time.After(storeBackoff.Delay(retries)):
 		}
 	}
 }

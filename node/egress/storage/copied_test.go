@@ -274,16 +274,6 @@ func TestRetryableErrors(t *testing.T) {
 			t.Errorf("%v: refused is %v", tc.err, !tc.refused)
 		}
 	}
-	total := time.Duration(0)
-	for failures := 1; failures < 20_000; failures++ {
-		p := backoff(failures)
-		if total += p; p < initialBackoff || p > maxBackoff || p < backoff(max(failures-1, 1)) {
-			t.Fatalf("pause %d: %v", failures, p)
-		}
-	}
-	if total < 7*24*time.Hour {
-		t.Errorf("20,000 tries take only %v", total)
-	}
 }
 
 // A chunk that is overwritten while it is being copied is copied again.

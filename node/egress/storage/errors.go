@@ -13,18 +13,11 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"maille/relay/backoff"
 )
 
-const (
-	// initialBackoff and maxBackoff are the range of the retry delay, which doubles after each failure.
-	initialBackoff = time.Second
-	maxBackoff     = time.Minute
-)
-
-// backoff returns the retry delay after the given number of failures.
-func backoff(failures int) time.Duration {
-	return min(initialBackoff<<min(failures-1, 10), maxBackoff)
-}
+var retryBackoff = backoff.Exponential{Initial: time.Second, Max: time.Minute}
 
 // retryableCodes lists the S3 error codes that are transient despite their 4xx status.
 var retryableCodes = []string{

@@ -115,7 +115,7 @@ func (s *S3) retry(ctx context.Context, onWait func(error), do func() error) err
 		select {
 		case <-ctx.Done():
 		case <-s.cfg.Leave:
-		case <-time.After(backoff(failures)):
+		case <-time.After(retryBackoff.Delay(failures - 1)):
 			continue
 		}
 		return fmt.Errorf("%w: %w", ErrUnavailable, last)

@@ -10,6 +10,7 @@ import (
 	"maille/proto/livekit"
 	"maille/relay"
 	"maille/relay/audio"
+	"maille/relay/backoff"
 	"maille/relay/track"
 )
 
@@ -17,9 +18,6 @@ const (
 	// lingerDuration is how long a track stays open without subscribers, so that a new subscriber does not require a
 	// new request to another node.
 	lingerDuration = 5 * time.Second
-	// minBackoff is how long to wait before requesting a track again from a node that refused it. For nodes other than
-	// the origin, the wait doubles with each refusal up to maxBackoff, because other routes exist.
-	minBackoff, maxBackoff = 2 * time.Second, 32 * time.Second
 	// handoverDuration is how long the old upstream stays open alongside the new one. The track drops duplicate
 	// packets.
 	handoverDuration = time.Second
@@ -44,9 +42,13 @@ type upstream struct {
 	source Upstream
 }
 
+// refusalBackoff is how long to wait before requesting a track again from a node that refused it. The delay grows only
+// for nodes other than the origin, because other routes exist.
+var refusalBackoff = backoff.Exponential{Initial: 2 * time.Second, Max: 32 * time.Second}
+
 type refusal struct {
 	until time.Time
-	wait  time.Duration
+	count int
 }
 
 func (u upstream) ended() bool {
@@ -69,11 +71,11 @@ func (u *upstream) close() {
 }
 
 func (r *remote) refusedBy(node string, now time.Time) {
-	wait := minBackoff
+	earlier := 0
 	if node != r.origin {
-		wait = max(min(2*r.avoid[node].wait, maxBackoff), minBackoff)
+		earlier = r.avoid[node].count
 	}
-	r.avoid[node] = refusal{now.Add(wait), wait}
+	r.avoid[node] = refusal{now.Add(refusalBackoff.Delay(earlier)), earlier + 1}
 }
 
 func (r *remote) close() {

@@ -192,7 +192,7 @@ func TestRefusalReroutesImmediately(t *testing.T) {
 		is("refused", "p1")
 		l.pulls[1].Close()
 		is("by both", []string(nil)...)
-		time.Sleep(minBackoff + time.Second)
+		time.Sleep(refusalBackoff.Initial + time.Second)
 		is("asked again", "l1")
 	})
 }

@@ -1,4 +1,4 @@
-package guard
+package leaky
 
 import (
 	"fmt"
@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-func TestPace(t *testing.T) {
+func TestKeyed(t *testing.T) {
 	now := time.Unix(1787000000, 0)
-	p := Pace{Rate: 1, Burst: 3, Most: 100}
+	p := Keyed{Rate: 1, Burst: 3, MaxKeys: 100}
 	took := func(who string, tries int) (n int) {
 		for range tries {
 			if p.Take(who, now) {
@@ -33,9 +33,9 @@ func TestPace(t *testing.T) {
 	}
 }
 
-func TestPaceIsBounded(t *testing.T) {
+func TestKeyedIsBounded(t *testing.T) {
 	now := time.Unix(1787000000, 0)
-	p := Pace{Rate: 1, Burst: 1, Most: 100}
+	p := Keyed{Rate: 1, Burst: 1, MaxKeys: 100}
 	for i := range 1000 {
 		if !p.Take(fmt.Sprint(i), now) {
 			t.Fatal("a newcomer was refused")
