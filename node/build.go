@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"sync/atomic"
+	"time"
 
 	"maille/node/admin"
 	"maille/node/agent"
@@ -16,6 +17,7 @@ import (
 	"maille/node/guard"
 	"maille/node/join"
 	"maille/node/keys"
+	"maille/node/legacy"
 	"maille/node/room"
 	"maille/node/rooms"
 	"maille/node/rtc"
@@ -38,23 +40,17 @@ func (b *builder) build() (*Node, error) {
 		return nil, err
 	}
 
-	b.shared = add(b, b.oldShared)
-
 	auditLog := add(b, audit.New)
-
 	webhooks := add(b, webhook.New)
-
-	b.keep(onClose(func() { b.leaving.Store(true) })) // after egress, whose last warnings matter
-
+	add(b, func(feature.Deps) (*legacy.Webhooks, error) { return legacy.NewWebhooks(b.legacy, webhooks), nil })
+	b.keep(onClose(func() { b.leaving.Store(true) })) // runs after egress has closed, whose last warnings matter
 	add(b, egress.New)
-
 	agents := add(b, agent.New)
-
 	phone := add(b, sip.New)
-
 	if b.err != nil {
 		return nil, b.err
 	}
+
 	b.sources.Audit, b.sources.Webhooks = auditLog.Stats, webhooks.Stats
 	if c := b.opts.Config.SIP; c.Port != 0 || c.TLS != 0 {
 		b.sources.Phone = phone.Stats
@@ -77,6 +73,7 @@ type builder struct {
 	// buildCore sets these.
 	tracer      *export.Tracer
 	mesh        *cluster.Mesh
+	legacy      *legacy.Bridge
 	keyring     *keys.Keyring
 	revocations *keys.Revocations
 	rooms       *rooms.Service
@@ -86,8 +83,6 @@ type builder struct {
 	sources  metrics.Sources
 	methods  []map[string]api.Method
 	problems []func() []*adminpb.Problem
-
-	shared *oldShared
 }
 
 func newBuilder(o Options) *builder {
@@ -146,9 +141,19 @@ func (b *builder) buildCore() (err error) {
 	if err != nil {
 		return err
 	}
+	b.keep(entries)
+	b.legacy, err = legacy.Open(legacy.Config{
+		Cluster: b.mesh.Cluster(), Raft: b.mesh, Store: entries, Dir: cfg.DataDir, Log: b.log,
+		Member: b.mesh.Raft().Initialised(), RollbackWindow: time.Duration(cfg.RollbackWindowS) * time.Second,
+	})
+	if err != nil {
+		return err
+	}
+	b.mesh.ReadyFormat = b.legacy.ReadyFormat
 	b.keyring = keys.NewKeyring(keys.Config{Config: cfg, Mesh: b.mesh, Store: entries, Identity: o.Identity, Net: o.Net, Log: b.log})
 	b.revocations = keys.NewRevocations(entries, refused, b.log)
-	b.keep(entries, b.keyring)
+	b.legacy.ShareRevocations(b.revocations)
+	b.keep(b.legacy, b.keyring)
 
 	media, err := openMediaPorts(o, addresses, refused, b.log)
 	if err != nil {

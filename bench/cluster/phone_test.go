@@ -196,9 +196,6 @@ func (p *telephone) close() {
 	_, _ = p.sip.Close(), p.rtp.Close()
 }
 
-// waitStoreFormat waits until a new cluster can commit trunks and rules, which takes one report of each node to the leader.
-func waitStoreFormat() { time.Sleep(4 * time.Second) }
-
 func enableInboundSIP(cfg *config.Config) {
 	cfg.SIP.Port, cfg.SIP.Trunks, cfg.DrainS = 5060, config.SIPTrunks{{Name: "lab", Addresses: []string{"10.1.0.0/16"}}}, 20
 }
@@ -206,7 +203,6 @@ func enableInboundSIP(cfg *config.Config) {
 // createDispatchRule creates the SIP dispatch rule for a room, as a backend does when a meeting starts.
 func (b *backend) createDispatchRule(room, pin string) {
 	b.c.t.Helper()
-	waitStoreFormat()
 	b.do("SIP/CreateSIPDispatchRule", &livekit.CreateSIPDispatchRuleRequest{DispatchRule: &livekit.SIPDispatchRuleInfo{
 		Rule: &livekit.SIPDispatchRule{Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{
 			DispatchRuleDirect: &livekit.SIPDispatchRuleDirect{RoomName: room, Pin: pin},
@@ -291,7 +287,6 @@ func TestInboundCall(t *testing.T) {
 		c := StartWith(t, 201, 20*time.Millisecond, enableInboundSIP, "paris", "lyon", "brest")
 		api := c.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", SIPAdmin: true})
 		ann := c.Join("brest", "standup", "ann")
-		waitStoreFormat()
 		api.do("SIP/CreateSIPInboundTrunk", &livekit.CreateSIPInboundTrunkRequest{Trunk: &livekit.SIPInboundTrunkInfo{
 			AllowedAddresses: []string{"10.1.0.0/16"}, Numbers: []string{"+33100"}, HeadersToAttributes: map[string]string{"X-Account": "account"},
 		}}, new(livekit.SIPInboundTrunkInfo))

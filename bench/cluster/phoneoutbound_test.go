@@ -146,7 +146,6 @@ func (p *telephone) startMedia(description []byte) {
 func (b *backend) trunk(address, password string) string {
 	b.c.t.Helper()
 	out := new(livekit.SIPOutboundTrunkInfo)
-	waitStoreFormat()
 	b.do("SIP/CreateSIPOutboundTrunk", &livekit.CreateSIPOutboundTrunkRequest{Trunk: &livekit.SIPOutboundTrunkInfo{
 		Address: address, Numbers: []string{"+33100"}, AuthUsername: "maille", AuthPassword: password,
 		HeadersToAttributes: map[string]string{"X-Account": "account"}, AttributesToHeaders: map[string]string{"account": "X-Account"},

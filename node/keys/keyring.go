@@ -26,8 +26,8 @@ import (
 const (
 	// expiryInterval is how often a node checks whether the previous token key's grace period has ended.
 	expiryInterval = time.Minute
-	// tokenKeyInterval is how often a node checks whether it can create the first token key. That needs a leader and
-	// store format 2, neither of which changes the keys or gossip.
+	// tokenKeyInterval is how often a node checks whether it can create the first token key. That needs a leader, and
+	// an election changes neither the keys nor gossip.
 	tokenKeyInterval = 250 * time.Millisecond
 )
 

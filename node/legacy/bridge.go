@@ -31,8 +31,9 @@ type Config struct {
 	Raft    cluster.Log
 	Store   *store.Store
 	Dir     string // the data directory
-	// RollbackWindow is how long after its start this node holds the cluster at format 1. It is 0 for a node that has
-	// never been a member.
+	// Member is true if the node belonged to a cluster before this start. It then holds the cluster at format 1 for
+	// RollbackWindow. Otherwise there is no older release to roll back to.
+	Member         bool
 	RollbackWindow time.Duration
 	Log            *slog.Logger
 }
@@ -101,7 +102,7 @@ func (b *Bridge) Close() error {
 
 // ReadyFormat returns the newest store format to which this node agrees to move.
 func (b *Bridge) ReadyFormat() uint32 {
-	if b.Active() && time.Since(b.opened) < b.cfg.RollbackWindow {
+	if b.cfg.Member && b.Active() && time.Since(b.opened) < b.cfg.RollbackWindow {
 		return 1
 	}
 	return state.Format
@@ -151,7 +152,8 @@ func (b *Bridge) List(prefix string) (out []*meshpb.Entry) {
 	return out
 }
 
-// Put writes an entry that has no table in the Store. It does nothing unless the Bridge is Active and has room.
+// Put writes an entry that belongs to no table, such as a queued webhook. It does nothing if the Bridge is full or no
+// longer Active.
 func (b *Bridge) Put(key string, value []byte, life time.Duration) {
 	now := time.Now()
 	b.mu.Lock()

@@ -69,7 +69,7 @@ func (f *fixture) open(name string) *testNode {
 	f.must(os.MkdirAll(dir, 0o700))
 	n.store = storetest.Open(f.t, n.Node, dir)
 	var err error
-	n.bridge, err = Open(Config{Cluster: n.Cluster, Raft: n, Store: n.store, Dir: dir, RollbackWindow: time.Hour, Log: slog.New(slog.DiscardHandler)})
+	n.bridge, err = Open(Config{Cluster: n.Cluster, Raft: n, Store: n.store, Dir: dir, Member: true, RollbackWindow: time.Hour, Log: slog.New(slog.DiscardHandler)})
 	f.must(err)
 	n.rules = store.NewTable[*wrapperspb.StringValue](n.store, store.Kind{Prefix: "rule/", MaxEntries: 5000, MaxBytes: 64 << 20, Life: store.Forever}, nil)
 	f.nodes[name] = n

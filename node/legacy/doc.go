@@ -8,5 +8,6 @@
 //   - flood.go: Bridge.receive replicates entries.
 //   - heartbeat.go: Bridge.beat refreshes recordings, as older nodes expect.
 //   - webhooks.go: Webhooks.mirror keeps queued webhooks in step with the outbox.
+//   - revocations.go: Bridge.ShareRevocations exchanges revoked tokens.
 //   - migrate.go: Bridge.migrate imports the entries into Raft.
 package legacy

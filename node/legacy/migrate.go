@@ -93,10 +93,12 @@ func (b *Bridge) migrate() {
 	}
 	switch {
 	case errors.Is(err, placement.ErrNotFound):
-		b.cfg.Log.Warn("the cluster switched to store format 2 without this node; discarding its outdated shared.db", "entries", len(others))
+		if len(others) > 0 {
+			b.cfg.Log.Warn("the cluster switched to store format 2 without this node; discarding its outdated shared.db", "entries", len(others))
+		}
 	case err != nil:
 		return
-	case wasActive && b.cfg.RollbackWindow > 0 || len(others) > 0:
+	case b.cfg.Member && (wasActive || len(others) > 0):
 		b.cfg.Log.Info("migrated to store format 2; this node can no longer be downgraded", "entries", len(own)+len(others))
 	}
 	b.cfg.Store.Unlearn()
