@@ -82,7 +82,7 @@ func TestSettings(t *testing.T) {
 	}
 	page := read(t, "../docs/mesh.md") + read(t, "../docs/operate.md")
 	for _, name := range find("`([a-z_]+\\.[a-z_]+|[a-z]+_[a-z_]+)(?:: [^`]+)?`", page) {
-		if _, err := os.Stat(name); err != nil && !keys[name] && !slices.Contains([]string{"queue_full", "trace_id", "node.yaml", "mesh.yaml", "maille.regions"}, name) &&
+		if _, err := os.Stat(name); err != nil && !keys[name] && !slices.Contains([]string{"queue_full", "channel_full", "outbox.db", "trace_id", "node.yaml", "mesh.yaml", "maille.regions"}, name) &&
 			!strings.HasPrefix(name, "config.") && !strings.HasPrefix(name, "maille_") && name != "sysctl.conf" {
 			t.Errorf("no setting %s", name)
 		}
