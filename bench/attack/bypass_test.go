@@ -43,8 +43,8 @@ func (s *fixture) victimSids() (out []string) {
 	return out
 }
 
-// A client names the track SIDs of another room in every request type that takes one. It receives no media and no
-// information about that room.
+// A client uses the SIDs of another room's tracks in every request type that takes a track SID. It receives no media
+// and no information about that room.
 func TestSubscribeAcrossRooms(t *testing.T) {
 	runAttack(t, func(s *fixture) {
 		eve := s.join("lobby", "eve")
@@ -82,8 +82,8 @@ func TestSubscribeWithoutGrant(t *testing.T) {
 	})
 }
 
-// After a publisher revokes a subscription permission, packets stop within 100 ms. Neither resubscribing nor NACKs
-// yield any more.
+// After a publisher revokes a subscription permission, packets stop within 100 ms. The subscriber cannot get more
+// packets by resubscribing or by sending NACKs.
 func TestSubscriptionRevoked(t *testing.T) {
 	runAttack(t, func(s *fixture) {
 		eve, ssrc := s.watcher("eve")

@@ -18,8 +18,8 @@ func record(kind byte, seq uint64, body []byte) []byte {
 	return append(b, body...)
 }
 
-// handshake returns a DTLS record with one handshake fragment: n bytes at offset from of a message that is size bytes
-// long.
+// handshake returns a DTLS record with one fragment of a handshake message. size is the length of the whole message,
+// from is the fragment's offset and n is its length.
 func handshake(seq uint64, message uint16, size, from, n int) []byte {
 	b := make([]byte, 12+n)
 	b[0] = 16 // ClientKeyExchange
@@ -31,9 +31,9 @@ func handshake(seq uint64, message uint16, size, from, n int) []byte {
 	return record(22, seq, b)
 }
 
-// After the DTLS handshake, a client sends further handshake messages and fragments, repeats of the last flight,
-// ChangeCipherSpec records and alerts. The node answers and buffers almost none of them, and the client's own session
-// continues.
+// After the DTLS handshake, a client sends further handshake messages and fragments, retransmissions of the last
+// flight, ChangeCipherSpec records and alerts. The node ignores almost all of them, neither answering nor buffering
+// them, and the client's own session continues.
 func TestHandshakesWithoutEnd(t *testing.T) {
 	const flood = 20_000
 	for name, records := range map[string]func(i int) []byte{

@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 const maxGap = 200 * time.Millisecond
 
 // maxHeap is the maximum heap growth during an attack, in bytes. It includes the attackers' clients and the data that
-// the test records. At this limit, a node with 2 GB survives dozens of attackers.
+// the test records. With this much growth per attacker, a node with 2 GB of memory survives dozens of attackers.
 const maxHeap = 96 << 20
 
 // The victims' streams: audio every 20 ms, video at 30 frames per second.

@@ -70,7 +70,8 @@ func TestHeaderExtensions(t *testing.T) {
 	})
 }
 
-// A publisher sends padding lengths of 0, of more than the packet, and of the whole packet (CVE-2025-49140).
+// A publisher sends packets whose padding length is 0, exceeds the packet length, or covers the whole packet
+// (CVE-2025-49140).
 func TestPadding(t *testing.T) {
 	runAttack(t, func(s *fixture) {
 		guest := s.join(victims, "guest")

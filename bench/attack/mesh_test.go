@@ -146,7 +146,7 @@ func TestUpdateFloodAcrossNodes(t *testing.T) {
 		}
 		eve.Send(update("", "the last", nil))
 		seconds := int(time.Since(start)/time.Second) + 1
-		// The limit towards clients is the same as in TestUpdateFlood. Each inter-node link has a similar limit.
+		// Updates to clients have the same limit as in TestUpdateFlood. Each inter-node link has a similar limit.
 		if got, limit := signalledBytes()-before, uint64(2*(seconds*32<<10+256<<10+128<<10+64<<10)); got > limit {
 			t.Errorf("%d bytes of updates in %d s, want at most %d", got, seconds, limit)
 		}
@@ -183,7 +183,7 @@ func TestTrackChurnAcrossNodes(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		for _, c := range []*cluster.Client{s.ann, s.bob} {
-			if n := len(c.Participants()["eve"].GetTracks()); n > 1 { // no offer follows the last removal
+			if n := len(c.Participants()["eve"].GetTracks()); n > 1 { // one may remain: the last removal is never negotiated
 				t.Errorf("%d tracks are left", n)
 			}
 		}

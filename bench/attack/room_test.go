@@ -154,7 +154,7 @@ func TestResumeFlood(t *testing.T) {
 			s.upgradeStatus("&reconnect=1&sid="+sid, token)
 			time.Sleep(time.Second)
 		}
-		// eve answers none of the restarts, so her media fails after a few seconds and her session ends.
+		// eve answers none of the ICE restarts, so her media fails after a few seconds and her session ends.
 		s.wantRefused("restart", 5)
 		time.Sleep(time.Minute)
 	})

@@ -96,8 +96,8 @@ func TestKeyframeCrowd(t *testing.T) {
 	})
 }
 
-// A subscriber repeatedly sends NACKs for all packets. Retransmissions take at most a tenth of
-// the bytes that it gets, and no packet is retransmitted more than three times.
+// A subscriber repeatedly sends NACKs for all packets. Retransmissions make up at most a tenth of the bytes that it
+// receives, and no packet is retransmitted more than three times.
 func TestNACKStorm(t *testing.T) {
 	runAttack(t, func(s *fixture) {
 		guest, ssrc := s.watcher("guest")
@@ -262,7 +262,7 @@ func TestFeedbackAboutOthersStreams(t *testing.T) {
 	})
 }
 
-// nackBefore returns a NACK for the 272 packets before top.
+// nackBefore returns a NACK for the 272 packets that precede sequence number top.
 func nackBefore(ssrc uint32, top uint16) *rtcp.TransportLayerNack {
 	n := &rtcp.TransportLayerNack{MediaSSRC: ssrc}
 	for seq := top - 16*17; seq != top; seq += 17 {
@@ -271,7 +271,7 @@ func nackBefore(ssrc uint32, top uint16) *rtcp.TransportLayerNack {
 	return n
 }
 
-// newest tracks the latest sequence number that the node has sent on a stream.
+// newest returns a variable that holds the latest sequence number that the node has sent on a stream.
 func (s *fixture) newest(at netip.Addr, ssrc uint32) *atomic.Uint32 {
 	top := new(atomic.Uint32)
 	s.tap(func(from, to netip.AddrPort, b []byte) {

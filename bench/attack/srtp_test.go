@@ -28,7 +28,7 @@ func (d datagram) rtp() bool {
 }
 func (d datagram) rtcp() bool { return len(d.b) > 12 && d.b[0]>>6 == 2 && !d.rtp() }
 
-// record captures for the duration d the datagrams for which want returns true.
+// record captures the datagrams for which want returns true, for duration d.
 func (s *fixture) record(d time.Duration, want func(datagram) bool) []datagram {
 	var mu sync.Mutex
 	var out []datagram
@@ -50,8 +50,8 @@ func (s *fixture) record(d time.Duration, want func(datagram) bool) []datagram {
 
 func (s *fixture) toNode(p datagram) bool { return p.to == s.media && p.b[0]>>6 == 2 }
 
-// An attacker sends copied and forged media of the victims from another address (CVE-2017-14099, CVE-2025-53399). None
-// of it is forwarded, and the node sends nothing to that address.
+// An attacker sends copies and forgeries of the victims' media from another address (CVE-2017-14099, CVE-2025-53399).
+// None of it is forwarded, and the node sends nothing to that address.
 func TestMediaFromAnotherAddress(t *testing.T) {
 	runAttack(t, func(s *fixture) {
 		captured := s.record(time.Second, s.toNode)
@@ -284,7 +284,7 @@ func TestFingerprints(t *testing.T) {
 }
 
 // A sequence number is never reused with the same key, even after ICE restarts and resubscriptions. Otherwise an
-// attacker could decrypt both packets.
+// attacker could decrypt the two packets that share the number.
 func TestSequenceNumbersAreNotReused(t *testing.T) {
 	runAttack(t, func(s *fixture) {
 		guest, _ := s.watcher("guest")

@@ -71,7 +71,7 @@ func (tr *traffic) all() (out []netip.Addr) {
 	return out
 }
 
-// spray sends packets made by f from a socket until stop is called.
+// spray sends the packets returned by f on socket c until stop is called.
 func (s *fixture) spray(c net.PacketConn, interval time.Duration, f func(n int) []byte) (stop func()) {
 	to := net.UDPAddrFromAddrPort(s.media)
 	done := make(chan struct{})

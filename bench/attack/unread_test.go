@@ -17,8 +17,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// Some participants of a busy meeting send but never read, both on directly served and on proxied connections. The node
-// buffers little data for them and closes their sessions. The other participants receive all messages.
+// Some participants in a busy meeting write to their WebSockets but never read from them, on both direct and proxied
+// connections. The node buffers only a little data for them and then closes their sessions. The other participants
+// receive all messages.
 func TestSocketsLeftUnread(t *testing.T) {
 	runAttackOn(t, mesh, func(s *fixture) {
 		const stalled, loud, seconds = 20, 6, 20

@@ -52,7 +52,7 @@ func TestRoomLimitAppliesOnEveryNode(t *testing.T) {
 	})
 }
 
-// Two participants race for the last slot on two different nodes. Exactly one of them stays.
+// Two participants race for the last slot on two different nodes. Exactly one of them remains in the room.
 func TestRaceForLastSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startWithRoomLimit(t, 402, 2, "paris", "lyon", "brest")

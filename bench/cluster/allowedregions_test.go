@@ -104,7 +104,7 @@ func TestRoomStaysInItsRegions(t *testing.T) {
 }
 
 // Without a quorum, a room opens in Paris with a token that allows only Paris, and a room with the same name opens in
-// Lyon. The two never merge, whichever Raft commits first, so one participant has to rejoin.
+// Lyon. The two rooms never merge, regardless of which one Raft commits first, so one participant has to rejoin.
 func TestRoomsOfDifferentRegionsDoNotMerge(t *testing.T) {
 	for seed := range uint64(3) {
 		synctest.Test(t, func(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// A backend reads its own writes immediately if it calls the same node, even if that node is not the Raft leader and
-// does not serve the room.
+// A backend immediately reads its own writes as long as it calls the same node, even if that node is not the Raft
+// leader and does not serve the room.
 func TestServerAPIReadsOwnWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 93, 20*time.Millisecond, "paris", "lyon", "brest")

@@ -109,8 +109,8 @@ func TestServerAPIRefusals(t *testing.T) {
 			}
 		}
 
-		// Only Paris can act on ann. The API node checks that Paris responds before sending it the request, so no
-		// request stays queued and runs once the network recovers.
+		// Only Paris can act on ann. The node that handles the API call checks that Paris responds before forwarding
+		// the request. Otherwise the request could stay queued and run later, when the network recovers.
 		c.Net.Cut("paris", "lyon")
 		c.Net.Cut("paris", "brest")
 		for _, method := range []string{"MutePublishedTrack", "RemoveParticipant", "UpdateParticipant"} {

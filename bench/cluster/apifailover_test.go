@@ -17,8 +17,8 @@ func (c *Cluster) adminOf(entry, room string) *backend {
 	return c.backend(entry, &auth.Grants{RoomAdmin: true, Room: room, RoomList: true, RoomRecord: true})
 }
 
-// Between a node's failure and its removal by placement, reads are answered within 3 s, both by a node that shares a
-// room with it and by one that does not. Writes that need the failed node return an error that names it.
+// A node has failed, but placement has not removed it yet. The other nodes answer read requests within 3 s, whether or
+// not they share a room with the failed node. Writes that need the failed node return an error that names it.
 func TestServerAPIAfterANodeFails(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -77,8 +77,8 @@ func TestServerAPIAfterANodeFails(t *testing.T) {
 	}
 }
 
-// A node that is merely partitioned from the node handling the API call still has its participants, so its room must
-// not be reported as empty.
+// A node that is only partitioned from the node handling the API call is still serving its participants, so the API
+// must not report its room as empty.
 func TestServerAPIDistinguishesPartitionFromFailure(t *testing.T) {
 	for name, cut := range map[string][]string{"one path": {"paris"}, "isolated": {"paris", "lyon"}} {
 		t.Run(name, func(t *testing.T) {

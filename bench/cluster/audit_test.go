@@ -57,7 +57,7 @@ func TestAuditLog(t *testing.T) {
 			check(t, json.Unmarshal(lines.Bytes(), &e))
 			what := []string{e.Event, e.Room, e.Participant, e.Address, e.Reason, e.Method, e.Result}
 			if e.Event == audit.Join || e.Event == audit.Leave || e.Event == audit.APICall {
-				what = append(what, "by "+node) // omitted for room events, which whichever node is the leader logs
+				what = append(what, "by "+node) // not for room events: any node may be the leader that logs them
 			}
 			if e.Event == audit.GrantsChanged && *e.Grants.CanPublish {
 				t.Errorf("grants: %s", lines.Bytes())

@@ -105,9 +105,9 @@ func TestLimitedBandwidthKeepsAudio(t *testing.T) {
 	})
 }
 
-// On a 0.5 Mbit/s link, the node never tries a layer above that bitrate, whether or not the layer's bitrate is known
-// and for any number of temporal layers. The publisher is on another node, so the subscriber's node receives only the
-// layers that it requests.
+// On a 0.5 Mbit/s link, the node never tries a layer that needs more bandwidth than that. This holds whether or not the
+// layer's bitrate is known, and for any number of temporal layers. The publisher is on another node, so the
+// subscriber's node receives only the layers that it requests.
 func TestLimitedBandwidthSkipsHigherLayers(t *testing.T) {
 	const long = 8 * time.Second
 	for _, tt := range []struct { // pairwise combinations of the parameters
@@ -164,7 +164,7 @@ func TestPausedVideoIsNotRelayed(t *testing.T) {
 		cross := func() uint64 { return c.crossed("paris", "demo", func(x crossing) bool { return x.track == sid }) }
 		c.Net.OneWay("node-lyon", "client-2", sim.Path{Delay: 10 * time.Millisecond, Rate: 120e3, Queue: 6000})
 		bob.Wait("the pause notification", func() bool { return bob.isPaused(sid) })
-		time.Sleep(8 * time.Second) // the lower demand takes a while to reach the publisher's node
+		time.Sleep(8 * time.Second) // wait until the publisher's node learns that the video is not needed
 		audio := bob.Track(mic.Info.Sid)
 		audio.Longest.Store(0)
 		held, before := 0, cross()
@@ -282,8 +282,8 @@ func TestResumeSendsStreamState(t *testing.T) {
 	})
 }
 
-// For a client without transport-wide congestion feedback, the client's REMB estimate acts as a limit if it is below
-// the current send rate.
+// If a client sends no transport-wide congestion feedback, its REMB estimate caps the bitrate whenever the estimate is
+// below the current send rate.
 func TestClientREMBLimitsBitrate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 35, 20*time.Millisecond, "paris")

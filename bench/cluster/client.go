@@ -56,8 +56,8 @@ func (p *Client) PublishAudio(level uint8) *client.Published {
 	return p.publish(func(ctx context.Context) (*client.Published, error) { return p.Client.PublishAudio(ctx, level) })
 }
 
-// PublishVideo publishes VP8 with up to three simulcast encodings. size is the packet payload size of the largest
-// encoding.
+// PublishVideo publishes VP8 with up to three simulcast encodings. size is the payload size, in bytes, of the largest
+// encoding's packets.
 func (p *Client) PublishVideo(encodings, fps, size int) *client.Published {
 	p.c.t.Helper()
 	return p.publish(func(ctx context.Context) (*client.Published, error) {
@@ -291,8 +291,8 @@ func (p *Client) sidOf(identity string, source livekit.TrackSource) (sid string)
 // already serves the room, so Spread marks the region's other nodes as draining during each join.
 func (c *Cluster) Spread(room string) map[string]*Client {
 	c.t.Helper()
-	// A node that has just started assumes that a drain predates its restart and goes back to serving, so wait until
-	// that period is over.
+	// A node that has just started cancels a drain, assuming that it was requested before the restart. Wait until this
+	// startup period is over.
 	time.Sleep(5 * time.Second)
 	out := make(map[string]*Client)
 	for name, m := range c.Nodes {

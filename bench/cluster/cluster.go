@@ -82,7 +82,7 @@ func StartWith(t testing.TB, seed uint64, delay time.Duration, change func(*conf
 func start(t testing.TB, seed uint64, delay time.Duration, change func(*node.Options), names ...string) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, Net: sim.New(seed), Nodes: make(map[string]*Member), change: change}
-	t.TempDir() // called first so that it is removed after Close
+	t.TempDir() // called first, so that the directory is removed after Close runs
 	t.Cleanup(c.Close)
 	ca, err := identity.NewCA("scenario", 0)
 	check(c.t, err)

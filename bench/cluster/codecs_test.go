@@ -61,8 +61,8 @@ func TestBackupCodecIsSentWhileNeeded(t *testing.T) {
 	})
 }
 
-// A client that supports none of a track's codecs gets a subscription error, and the publisher is not asked to send
-// anything for it.
+// A client that supports none of a track's codecs gets a subscription error, and the publisher is not asked to send any
+// codec for that client.
 func TestNoCodecInCommon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 22, 20*time.Millisecond, "paris", "lyon")
@@ -92,7 +92,7 @@ func TestNoCodecInCommon(t *testing.T) {
 	})
 }
 
-// Subscribers that support RED get it, on any node. Others get plain Opus.
+// Subscribers that support RED receive RED, whichever node they are on. The others receive plain Opus.
 func TestREDOnlyForSupportingSubscribers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 23, 20*time.Millisecond, "paris", "lyon")

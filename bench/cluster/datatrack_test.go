@@ -25,8 +25,8 @@ func trackPacket(handle, frame uint16, first, last bool) []byte {
 	return binary.BigEndian.AppendUint16(b, frame)
 }
 
-// frames returns the number of packets that a client has received for each frame of a handle. It fails the test if a
-// packet was modified.
+// frames returns the number of packets that a client has received for each frame of the data track with the given
+// handle. It fails the test if a packet was modified.
 func frames(t *testing.T, cl *Client, handle uint32) map[int]int {
 	t.Helper()
 	out := make(map[int]int)

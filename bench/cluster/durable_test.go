@@ -21,7 +21,7 @@ func (c *Cluster) joinToBeRemoved(entry, identity string) (*Client, string) {
 	token := c.Token(defaultClaims(identity, "standup"))
 	cl, err := c.Connect(entry, client.Options{Token: token}, "")
 	check(c.t, err)
-	time.Sleep(2 * time.Second) // tokens have a resolution of one second
+	time.Sleep(2 * time.Second) // token timestamps have a resolution of one second
 	return cl, token
 }
 
@@ -41,7 +41,7 @@ func (c *Cluster) checkRejected(when, token string, nodes ...string) {
 	}
 }
 
-// A removed participant stays out after a restart of all nodes, even before they have elected a leader.
+// A removed participant still cannot rejoin after all nodes restart, even before they have elected a leader.
 func TestRemovalSurvivesRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 331, 20*time.Millisecond, "paris", "lyon", "brest")
@@ -62,8 +62,8 @@ func TestRemovalSurvivesRestart(t *testing.T) {
 	})
 }
 
-// Without a quorum, a removal reaches the running nodes immediately. It survives a restart of the node that made it, which
-// sends it again to a peer that has restarted.
+// Without a quorum, a participant's removal reaches the running nodes immediately. The node that removed the
+// participant remembers the removal across a restart, and resends it to a peer that has also restarted.
 func TestRemovalWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 332, 20*time.Millisecond, "paris", "lyon", "brest", "nice", "metz")

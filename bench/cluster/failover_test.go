@@ -92,7 +92,8 @@ func (b *browser) resumeOn(entry, token string) {
 	b.videos = try(b.Client, func(ctx context.Context) ([]*client.Published, error) { return b.Continue(ctx, b.videos) })
 }
 
-// payloadSize differs for each layer of each video, so that subscribers can tell what they receive.
+// payloadSize returns a different size for each layer of each video, so that subscribers can identify the layer that
+// they receive.
 func payloadSize(video, layer int) uint64 { return uint64(100 + 100*video + 10*layer) }
 
 // send sends keyframes on the given number of layers of every video, lowest first, for two seconds.
@@ -117,8 +118,8 @@ func (b *browser) send(layers int, named bool) {
 	}
 }
 
-// checkDelivery sends the given number of layers without stream identifiers until the subscriber receives the highest
-// of them.
+// checkDelivery sends the given number of layers, without the header extensions that identify their streams, until the
+// subscriber receives the highest layer.
 func (b *browser) checkDelivery(to *Client, sid string, video, layers int) {
 	b.c.t.Helper()
 	b.c.waitFor(20*time.Second, fmt.Sprintf("layer %d of video %d", layers-1, video), func() bool {
@@ -128,8 +129,8 @@ func (b *browser) checkDelivery(to *Client, sid string, video, layers int) {
 	b.Stays()
 }
 
-// The only node serving a room is killed, so its roster is lost. The camera and screen share continue on another node,
-// including layers that were paused during the failover. They also survive when that node is killed.
+// The only node serving a room is killed, so the room's roster is lost. The camera and screen share continue on another
+// node, including layers that were paused during the failover. They also survive a second failover.
 func TestSimulcastSurvivesFailover(t *testing.T) {
 	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(71, 20*time.Millisecond, "paris", "lyon", "brest", "lille", "nice")

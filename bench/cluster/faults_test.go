@@ -90,8 +90,8 @@ func TestUnresponsiveMediaNode(t *testing.T) {
 	})
 }
 
-// A killed node leaves behind no roster entry from which to recover metadata that is too large for a token. A resume
-// must not wait for such an entry.
+// When a node is killed, no roster entry remains from which to recover metadata that is too large for a token. A resume
+// must not block waiting for such an entry.
 func TestLongMetadataDoesNotDelayResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 25, 20*time.Millisecond, "paris", "lyon", "brest")
@@ -109,8 +109,9 @@ func TestLongMetadataDoesNotDelayResume(t *testing.T) {
 	})
 }
 
-// A proxy has closed the connections to a hung node. The first resume through another node waits for neither the link
-// timeout nor an election. It also unblocks the clients whose signalling that node proxies to the hung one.
+// A reverse proxy has closed its connections to a hung node. The first client that resumes through another node does
+// not have to wait for the link timeout or for an election. Its resume also makes that node close the WebSockets that
+// it was proxying to the hung node.
 func TestResumeDetectsUnresponsiveNode(t *testing.T) {
 	for _, role := range []string{"leader", "follower"} {
 		t.Run(role, func(t *testing.T) {

@@ -71,7 +71,7 @@ func TestWithdrawnKey(t *testing.T) {
 
 		bob.Resume()
 		bob.More(audio.Info.Sid, 100)
-		check(t, bob.Drop()) // then rejoin with the latest refreshed token
+		check(t, bob.Drop()) // disconnect, in order to rejoin with the latest refreshed token
 		bob, err := c.Connect("brest", client.Options{Token: bob.Token()}, "")
 		check(t, err)
 		bob.WaitPackets(audio.Info.Sid, 100)
@@ -112,7 +112,8 @@ func (c *Cluster) tokenIn(room string, key *adminpb.ChangeKeyResponse) string {
 	return token
 }
 
-// After an API key is withdrawn, its participants' tokens are not valid for a later meeting in the same room.
+// After an API key is withdrawn, the tokens of participants who joined with that key are not valid for a later meeting
+// in the same room.
 func TestWithdrawnKeyEndsWithTheMeeting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 105, 20*time.Millisecond, "paris", "lyon")

@@ -9,8 +9,9 @@ import (
 	"maille/bench/load/client"
 )
 
-// A participant who joins shortly after another one receives all of the room's cameras immediately, even though its
-// bandwidth is still unknown and may be too low for all layers, and keyframes were just requested from the publishers.
+// A participant who joins shortly after another one immediately receives all of the room's cameras. This holds even
+// though the newcomer's bandwidth is still unknown and may be too low for all layers, and the publishers were just
+// asked for keyframes.
 func TestLateJoinersSeeAllCamerasQuickly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 16, 5*time.Millisecond, "paris", "lyon")

@@ -64,7 +64,7 @@ func audibleSpeakers(d time.Duration, s *Client, speakers []*speaker) (out []int
 	return out
 }
 
-// checkAudible checks that each participant hears exactly the speakers in loud, other than itself, with no sequence
+// checkAudible checks that each participant hears all speakers in loud except itself, and no others, with no sequence
 // number gaps.
 func checkAudible(t *testing.T, when string, speakers []*speaker, loud ...int) {
 	t.Helper()
@@ -105,7 +105,7 @@ func crossed(c *Cluster, room string, speakers []*speaker) []uint64 {
 	return out
 }
 
-// Eight participants on three nodes publish audio. Everyone hears the three loudest, and no packets of the others are
+// Eight participants on three nodes publish audio. Everyone hears the three loudest, and the remaining audio is not
 // sent between nodes. A participant who gets louder is heard immediately.
 func TestLoudestAreHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

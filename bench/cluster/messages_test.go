@@ -61,7 +61,7 @@ func (k *messageFixture) send(from string, p *livekit.DataPacket, to ...string) 
 	sid := k.clients[from].Join().Participant.Sid
 	want.ParticipantIdentity, want.ParticipantSid, want.Sequence = from, sid, k.sent[from]
 	if p.ParticipantIdentity != "" {
-		want.ParticipantIdentity = p.ParticipantIdentity // only agents may set the identity; see below
+		want.ParticipantIdentity = p.ParticipantIdentity // only agents may set the identity
 	}
 	if u := want.GetUser(); u != nil {
 		u.ParticipantIdentity, u.ParticipantSid = from, sid
@@ -146,7 +146,7 @@ func TestEveryMessageArrivesAsItWasSent(t *testing.T) {
 			}
 			return &livekit.DataPacket{DestinationIdentities: to, Value: &livekit.DataPacket_User{User: u}}
 		}
-		// Chat is sent in both formats: as a text stream and as the packet that older clients read.
+		// Send chat messages in both formats: as a text stream and as the legacy packet that older clients read.
 		for _, who := range []string{"ann", "bob"} {
 			for _, p := range stream(textHeader("chat-"+who, "lk.chat", nil, 5), []byte("héllo")) {
 				k.send(who, p)
@@ -216,7 +216,7 @@ func TestEveryMessageArrivesAsItWasSent(t *testing.T) {
 	})
 }
 
-// A packet that a client sends again after a resume arrives once.
+// A packet that a client resends after a resume is delivered only once.
 func TestResentMessagesArriveOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 52, 20*time.Millisecond, "paris", "lyon")

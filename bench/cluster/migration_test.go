@@ -44,7 +44,7 @@ func (c *Cluster) joinMigratable(entry, who string) *Client {
 	return c.JoinWith(entry, "standup", who, client.Options{SDK: livekit.ClientInfo_JS})
 }
 
-// resumeVia resumes the session of from through the given entry node.
+// resumeVia resumes the given client's session through the given entry node.
 func (c *Cluster) resumeVia(entry string, from *Client) *Client {
 	c.t.Helper()
 	return c.join(c.Nodes[entry].Region, entry, "", client.Options{Token: from.Token(), SDK: livekit.ClientInfo_JS, After: from.Client})
@@ -133,7 +133,8 @@ func TestAudioWithoutREDAfterMigration(t *testing.T) {
 		c := Start(t, 64, 20*time.Millisecond, "paris", "lyon", "brest")
 		with := []string{"audio/red", "video/VP8"}
 		ann := c.JoinWith("paris", "standup", "ann", client.Options{SDK: livekit.ClientInfo_JS, Codecs: with})
-		// ann migrates to the node of one subscriber. For the other subscriber, she moves between two remote nodes.
+		// ann migrates to the node that serves one of the subscribers. From the other subscriber's point of view, she
+		// moves between two remote nodes.
 		clients := make(map[string]*Client)
 		for _, at := range []string{"lyon", "brest"} {
 			clients[at] = c.JoinWith(at, "standup", "in-"+at, client.Options{Codecs: with, OnSignal: func(m *livekit.SignalResponse) {

@@ -10,8 +10,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// Applications display participant attributes, so the node name is added as an attribute only if the operator enables
-// it. It is always available in a field that applications ignore.
+// Applications display participant attributes, so the node name is added as an attribute only if the operator opts in.
+// The name is always available in another field, which applications ignore.
 func TestNodeAttribute(t *testing.T) {
 	for asked, want := range map[bool]map[string]string{false: nil, true: {"maille.node": "lyon"}} {
 		synctest.Test(t, func(t *testing.T) {

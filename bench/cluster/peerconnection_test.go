@@ -171,8 +171,8 @@ func TestOfferAfterJoin(t *testing.T) {
 	})
 }
 
-// Firefox is sent a newly published track only after it has the SDP answer for the track's m-line, even if the track
-// was published while its WebSocket was disconnected.
+// The node sends a newly published track to Firefox only after Firefox has received the SDP answer for the track's
+// m-line. This also holds if the track was published while Firefox's WebSocket was disconnected.
 func TestLaterTracksOfFirefox(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 27, 20*time.Millisecond, "paris", "lyon")

@@ -36,7 +36,7 @@ type telephone struct {
 	mu            sync.Mutex     // guards packet
 	packet        rtp.Packet
 	timestamp     atomic.Uint32   // current RTP timestamp
-	heard         [2]atomic.Int64 // received amplitude of each of tones over the last second
+	heard         [2]atomic.Int64 // amplitude of each test tone received during the last second
 	loud          atomic.Bool     // whether the last received packet was loud
 	ended         atomic.Bool
 	transferredTo atomic.Pointer[string] // target of the node's call transfer
@@ -211,7 +211,7 @@ func (b *backend) createDispatchRule(room, pin string) {
 }
 
 // A draining node transfers its callers to another node, which restores their room and mute state. Another caller with
-// the same number cannot take their place.
+// the same phone number cannot take a transferred caller's place.
 func TestDrainTransfersCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 202, 20*time.Millisecond, enableInboundSIP, "paris", "lyon", "brest")

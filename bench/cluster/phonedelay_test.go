@@ -8,8 +8,8 @@ import (
 	"maille/node/auth"
 )
 
-// TestPhoneDelay measures the latency from the first packet of a tone leaving one phone to its arrival in the room, and
-// from there to its arrival at another phone.
+// TestPhoneDelay measures two latencies for the first packet of a tone: from one phone to the room, and from the room
+// to another phone.
 func TestPhoneDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 206, 0, enableInboundSIP, "paris")

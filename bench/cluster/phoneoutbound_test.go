@@ -134,7 +134,7 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 	check(p.c.t, s.WriteResponse(res))
 }
 
-// startMedia starts sending and receiving RTP with the node in the given SDP.
+// startMedia starts exchanging RTP with the node, at the address in the given SDP.
 func (p *telephone) startMedia(description []byte) {
 	var d sdp.SessionDescription
 	check(p.c.t, d.Unmarshal(description))

@@ -10,8 +10,8 @@ import (
 	"maille/node/auth"
 )
 
-// Clients on every node get the playout delay configured in the token that created the room. If that token sets none,
-// the extension is not offered.
+// Clients on every node get the playout delay configured in the token that created the room. If that token sets no
+// delay, the playout-delay header extension is not offered.
 func TestPlayoutDelayOfARoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 31, 20*time.Millisecond, "paris", "lyon")

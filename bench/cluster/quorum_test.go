@@ -176,8 +176,9 @@ func TestRegionCutOffFromLeaderOpensRooms(t *testing.T) {
 	})
 }
 
-// A region with an active meeting is partitioned for so long that the other nodes close its room and may open a new one
-// with the same name. When the partition heals, all participants end up in one room, and none is disconnected.
+// A region with an active meeting is partitioned for so long that the other nodes close the meeting's room and may open
+// a new one with the same name. When the partition heals, all participants end up in one room, and nobody is
+// disconnected.
 func TestMeetingSurvivesLongPartition(t *testing.T) {
 	for _, reopened := range []bool{false, true} {
 		t.Run(fmt.Sprintf("reopened=%v", reopened), func(t *testing.T) {

@@ -37,7 +37,7 @@ func webmFile(t *testing.T, path string) (samples map[uint64][]time.Duration, le
 	return samples, time.Duration(file.Segment.Info.Duration) * time.Millisecond
 }
 
-// recorder returns a backend with the recording grant that calls the given node.
+// recorder returns a backend that has the recording grant and calls the given node.
 func (c *Cluster) recorder(node string) *backend {
 	return c.backend(node, &auth.Grants{RoomRecord: true})
 }
@@ -62,8 +62,8 @@ func (b *backend) recording(id string) *livekit.EgressInfo {
 	return list.Items[0]
 }
 
-// finish stops the recordings and returns their files. Each recording must have parts files, one for each node that
-// worked on it.
+// finish stops the recordings and returns their files. parts is the expected number of files per recording: one for
+// each node that recorded part of it.
 func (b *backend) finish(parts int, ids ...string) (out []*livekit.FileInfo) {
 	b.c.t.Helper()
 	for _, id := range ids {
@@ -147,8 +147,8 @@ func TestRecordingsRefused(t *testing.T) {
 	})
 }
 
-// A backend starts recording ann, who is in Paris, on the node in Lyon, and queries the status through the node in
-// Brest.
+// ann is in Paris. A backend starts recording her through the node in Lyon, and queries the recording's status through
+// the node in Brest.
 func TestRecordParticipantOfAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 92, 20*time.Millisecond, "paris", "lyon", "brest")

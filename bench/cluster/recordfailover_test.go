@@ -44,8 +44,8 @@ func TestRecordingNodeDies(t *testing.T) {
 	})
 }
 
-// When recording to local disks, each of the two nodes holds one part. The result includes the part on the node that
-// was stopped.
+// When a recording is written to local disk and moves between two nodes, each node holds one part. The result also
+// lists the part on the node that was stopped.
 func TestRecordingOnTwoDisks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 97, 20*time.Millisecond, "paris", "lyon", "brest")

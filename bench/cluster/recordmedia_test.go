@@ -128,7 +128,7 @@ func TestRecordingOfRealMediaWithLoss(t *testing.T) {
 }
 
 // Ann publishes VP9, bob publishes H.264 and cleo has no camera. The recording shows them side by side with their
-// names, and is ready soon after it is stopped.
+// names, and the file is ready soon after the recording is stopped.
 func TestRoomCompositeRecordingWithVideo(t *testing.T) {
 	encoded.Need(t)
 	const length = 15 * time.Second

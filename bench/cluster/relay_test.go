@@ -41,8 +41,8 @@ func (c *Cluster) crossed(node, room string, match func(crossing) bool) (n uint6
 	return n
 }
 
-// With two nodes in each of three regions and subscribers on all of them, each layer crosses from
-// one region to another once.
+// Three regions have two nodes each, and every node has subscribers. Only one copy of each layer is sent from one
+// region to another.
 func TestOneCopyPerRegionPair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 11, 20*time.Millisecond, "paris/1", "paris/2", "lyon/1", "lyon/2", "brest/1", "brest/2")
@@ -123,8 +123,8 @@ func TestReroutesAroundLinkFailure(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		audio, video := lyon.Track(a.Info.Sid), lyon.Track(v.Info.Sid)
-		// Count the packets sent but not received. This includes packets in flight, of which the shorter path has
-		// fewer.
+		// Count the packets that were sent but not received. The count includes packets in flight, so it is lower on
+		// the shorter path.
 		unheard := func() int64 { return int64(a.Sent[0].Load() - audio.Packets.Load()) }
 		unseen := func() int64 { return int64(v.Sent[0].Load() - video.Packets.Load()) }
 		heard, seen := unheard(), unseen()
@@ -246,14 +246,14 @@ func TestPayloadIsOpaque(t *testing.T) {
 	})
 }
 
-// New subscribers receive the packets cached since the last keyframe from their own node or its upstream node, even if
-// the layer they want is not being sent. The publisher receives no keyframe request.
+// A new subscriber starts with the packets that its own node or the upstream node has cached since the last keyframe,
+// even if the layer that it wants is not being sent. The publisher receives no keyframe request.
 func TestNewSubscribersNeedNoKeyframeRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 15, 20*time.Millisecond, "paris/1", "paris/2", "lyon/1", "lyon/2", "brest")
 		ann := c.Join("paris-1", "standup", "ann")
 		v := ann.PublishVideo(1, 60, 1000)
-		time.Sleep(3 * time.Second) // let the first keyframe become too old to start from
+		time.Sleep(3 * time.Second) // wait until the first keyframe is too old for new subscribers
 		first := c.Join("lyon-1", "standup", "first")
 		first.WaitPackets(v.Info.Sid, 1)
 		asked, keys := v.Keyframes.Load(), first.Track(v.Info.Sid).Keyframes.Load()

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A pion subscriber receives a camera that is republished after other renegotiations. Its m-lines are reused, however
-// many renegotiations there are.
+// A pion subscriber receives a camera that is republished after other renegotiations. The subscriber's m-lines are
+// reused, regardless of the number of renegotiations.
 func TestPionReceivesRepublishedCamera(t *testing.T) {
 	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(83, 20*time.Millisecond, "paris")

@@ -10,8 +10,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// Removing a participant revokes, on all nodes, its tokens that were issued before revoke_token_ts. The field defaults
-// to the current time.
+// Removing a participant revokes all of its tokens that were issued before revoke_token_ts, on every node. The field
+// defaults to the current time.
 func TestRevokeTokenTimestamp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 103, 20*time.Millisecond, "paris", "lyon")

@@ -11,8 +11,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// When a node is busy, new participants in its room are placed on the region's other node, which also takes over
-// receiving tracks from other regions. No packets are lost in the handover.
+// When a node is busy, new participants in its room are placed on the region's other node. That node also takes over
+// the job of receiving tracks from other regions. No packets are lost in the handover.
 func TestBusyNodeSharesItsMeeting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 21, 5*time.Millisecond, "paris/1", "paris/2", "lyon")

@@ -85,7 +85,7 @@ func speakJSON(t *testing.T, region string) {
 	}
 }
 
-// Clients regularly get a new token that expires later than the last one.
+// Clients periodically receive a refreshed token that expires later than the previous one.
 func TestTokensAreRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 75, 20*time.Millisecond, "paris")

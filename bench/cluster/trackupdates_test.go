@@ -8,9 +8,9 @@ import (
 	"maille/proto/livekit"
 )
 
-// livekit-client logs a warning for messages about a track that it has not registered yet, and it registers a track
-// only some time after the SDP answer. The room already has subscribers here, so the node has updates to send from the
-// start.
+// livekit-client registers a track only some time after the SDP answer, and logs a warning for any earlier message
+// about that track. In this test the room already has subscribers, so the node has updates to send as soon as the track
+// is published.
 func TestTrackUpdatesWaitForPublisher(t *testing.T) {
 	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(411, 20*time.Millisecond, "paris", "lyon")

@@ -85,7 +85,7 @@ func (g *transcript) step(what string) {
 	defer g.mu.Unlock()
 	fmt.Fprintf(&g.out, "== %s\n", what)
 	for _, l := range g.listeners {
-		// Messages from other goroutines can arrive before or after those of the room.
+		// Messages sent by other goroutines can arrive before or after the messages that the room sends.
 		slices.SortStableFunc(l.received, func(a, b *livekit.SignalResponse) int { return orderGroup(a) - orderGroup(b) })
 		for _, m := range l.received {
 			g.message(l.who, m.ProtoReflect())
@@ -180,7 +180,7 @@ func (g *transcript) value(path string, f protoreflect.FieldDescriptor, v protor
 	case volatile[f.Name()] || f.FullName() == "livekit.ServerInfo.version":
 		text = "..."
 	case f.FullName() == "livekit.ParticipantInfo.version":
-		// Versions are time-based, so print each one's position within the session instead.
+		// Versions are derived from the time, so print each version's position within the session instead of its value.
 		all := g.versions[g.session]
 		if !slices.Contains(all, v.Uint()) {
 			all = append(all, v.Uint())

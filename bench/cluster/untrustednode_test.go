@@ -122,8 +122,9 @@ func TestTracksNotServedAreRefused(t *testing.T) {
 	})
 }
 
-// A node that has the gossip key but no certificate can only announce itself. It is assigned no participants, is not
-// listed on the meeting page and does not slow down joins. The status shows that it is not a Raft member.
+// A node that has the gossip key but no certificate can do nothing except announce itself. It is assigned no
+// participants, is not listed on the meeting page and does not slow down joins. The status shows that it is not a Raft
+// member.
 func TestGossipOnlyNodeGetsNoParticipants(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 22, 20*time.Millisecond, "paris", "lyon")

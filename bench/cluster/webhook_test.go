@@ -135,7 +135,7 @@ func TestFailingWebhookDoesNotBlockOthers(t *testing.T) {
 }
 
 // Like La Suite Meet, the backend stores a recording's ID only after its API call returns, and then marks the recording
-// as starting. It must still find out that the recording has started.
+// as starting. The backend must still learn that the recording has started.
 func TestBackendLearnsThatRecordingsStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 97, 20*time.Millisecond, func(cfg *config.Config) {
@@ -194,8 +194,8 @@ func TestBackendLearnsThatRecordingsStart(t *testing.T) {
 	})
 }
 
-// A node restarts while more than 8 MiB of events wait for a backend that is down. The backlog does not break the node's
-// links, and every event arrives once and in order when the backend is back.
+// A node restarts while more than 8 MiB of events are queued for a backend that is down. The backlog does not break the
+// node's links, and every event arrives once and in order when the backend recovers.
 func TestWebhookBacklogSurvivesRestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes seconds")
@@ -213,7 +213,7 @@ func TestWebhookBacklogSurvivesRestart(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 
-		leader, _ := c.Leader() // it has produced all events
+		leader, _ := c.Leader() // the leader produced all of the events
 		c.Stop(c.Nodes[leader])
 		c.Restart(c.Nodes[leader])
 		c.ready(3)

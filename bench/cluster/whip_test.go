@@ -50,7 +50,7 @@ func TestWhip(t *testing.T) {
 		}
 
 		check(t, obs.Restart(t.Context()))
-		ann.More(video, 900) // 30 s, twice the timeout of the old ICE path
+		ann.More(video, 900) // 30 s, twice as long as the old ICE path takes to time out
 
 		there := obs.On(c.Nodes["brest"].Host.IP().String() + ":7880")
 		const kind, restart = "application/trickle-ice-sdpfrag", "a=ice-ufrag:ysXw\r\na=ice-pwd:vw5LmwG4y/e6dPP/zAP9Gp5k\r\n"
@@ -85,8 +85,8 @@ func TestWhip(t *testing.T) {
 	})
 }
 
-// A WHEP viewer sends a single offer before anyone publishes. It then receives the active speaker, and another
-// participant once the speaker leaves, all on one continuous stream.
+// A WHEP viewer sends a single offer before anyone publishes. It then receives the active speaker, and switches to
+// another participant when the speaker leaves, all on one continuous stream.
 func TestWhep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 102, 20*time.Millisecond, "paris", "lyon")
@@ -139,9 +139,9 @@ func TestWhep(t *testing.T) {
 	})
 }
 
-// A publisher that WHEP players are showing rejoins with the same identity while its previous session is still open, as
-// happens after a page reload or an encoder crash. It rejoins on the same node, then on another node with simulcast,
-// and then with a different codec.
+// WHEP players are watching a publisher that rejoins with the same identity while its previous session is still open,
+// as happens after a page reload or an encoder crash. The publisher rejoins on the same node, then on another node with
+// simulcast, and then with a different codec.
 func TestWhepAfterRejoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 104, 20*time.Millisecond, "paris", "lyon")

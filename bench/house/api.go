@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// stablePackages are the packages whose exported API docs/compat.md promises to keep.
+// stablePackages are the packages whose exported API is covered by the compatibility promise in docs/compat.md.
 var stablePackages = []string{Module + "/node", Module + "/node/config"}
 
 // API lists the exported API of the stable packages, one sorted line per symbol. It includes the fields and methods of
@@ -43,7 +43,7 @@ func API(root string) ([]string, error) {
 	return w.lines, nil
 }
 
-// APIBreaks reports the lines of a released API that the current API lacks. Additions are allowed.
+// APIBreaks reports the lines of a released API that are missing from the current API. Additions are allowed.
 func APIBreaks(released, current []string) []string {
 	var out []string
 	for _, line := range released {
@@ -93,7 +93,7 @@ func (w *apiWriter) declare(obj *types.TypeName) {
 			}
 		}
 	case *types.Interface:
-		// A new method breaks implementations outside this module, so the count is part of the line.
+		// Adding a method breaks implementations outside this module, so the line includes the method count.
 		w.add("%s type interface with %d methods", name, t.NumMethods())
 		receiver = obj.Type()
 	default:
@@ -106,7 +106,8 @@ func (w *apiWriter) declare(obj *types.TypeName) {
 	}
 }
 
-// format returns a type without parameter names, which may change, and declares the named types in it.
+// format returns a type as a string, omitting parameter names because they may change. It also declares any named types
+// that the type refers to.
 func (w *apiWriter) format(t types.Type) string {
 	switch t := types.Unalias(t).(type) {
 	case *types.Named:

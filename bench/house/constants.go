@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// constants evaluates numeric constant expressions from source. Unlike export data, that covers unexported constants,
-// and unlike type checking, it does not load any dependencies.
+// constants evaluates numeric constant expressions from source code. Unlike the compiler's export data, the source
+// includes unexported constants. Unlike type checking, this approach does not need to load any dependencies.
 type constants struct {
 	files    []Source
 	packages map[string]*declarations // by directory
@@ -86,7 +86,8 @@ func (d *declarations) add(file *ast.File) {
 	}
 }
 
-// eval evaluates e in the scope of d. See Limits for the two forms that are not Go.
+// eval evaluates e in the scope of d. Besides Go expressions, it accepts the two special forms described in the doc
+// comment of Limits.
 func (c *constants) eval(d *declarations, e ast.Expr) (constant.Value, error) {
 	switch e := e.(type) {
 	case *ast.BasicLit:
@@ -146,7 +147,7 @@ func (c *constants) binary(d *declarations, e *ast.BinaryExpr) (constant.Value, 
 	return constant.BinaryOp(x, e.Op, y), nil
 }
 
-// kindName returns the expression by which a page refers to a store.Kind literal, such as Kind["egress/"].
+// kindName returns the expression that the limits page uses to refer to a store.Kind literal, such as Kind["egress/"].
 func (c *constants) kindName(d *declarations, kind *ast.CompositeLit) string {
 	if e := fieldOf(kind, "Prefix"); e != nil {
 		if prefix, err := c.eval(d, e); err == nil {
@@ -166,8 +167,8 @@ func fieldOf(lit *ast.CompositeLit, name string) ast.Expr {
 	return nil
 }
 
-// numbersIn returns the numbers in the body of fn, in source order. An expression such as 1 << 20 is one number, and
-// the length of an array type is none.
+// numbersIn returns the numbers in the body of fn, in source order. An expression such as 1 << 20 counts as one number.
+// Array lengths in types are skipped.
 func numbersIn(fn *ast.FuncDecl) (out []ast.Expr) {
 	if fn == nil {
 		return nil

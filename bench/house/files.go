@@ -88,7 +88,8 @@ func Clocks(files []Source) ([]string, error) {
 	return out, nil
 }
 
-// uses returns the positions at which a file uses identifiers of the imported package pkg for which named returns true.
+// uses returns the positions at which a file refers to an identifier from the imported package pkg. Only identifiers
+// for which named returns true are included.
 func uses(f Source, pkg string, named func(name string) bool) ([]string, error) {
 	fset := token.NewFileSet()
 	parsed, err := parser.ParseFile(fset, f.Path, f.Text, parser.SkipObjectResolution)

@@ -23,7 +23,7 @@ func tree(t *testing.T) []Source {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A walk that finds nothing would let every check pass.
+	// If the directory walk found no files, every check would pass trivially.
 	if len(files) < 10 {
 		t.Fatalf("found only %d files under %s", len(files), root(t))
 	}

@@ -22,8 +22,8 @@ type Package struct {
 type rule struct {
 	from   []string // packages to which the rule applies
 	except []string // packages in from to which it does not apply
-	// forbid lists the packages that must not be imported. Alternatively, only lists the only packages of this module
-	// that may be imported.
+	// forbid lists packages that must not be imported. A rule can set only instead, which is an allowlist of this
+	// module's packages.
 	forbid []string
 	only   []string
 	// deep is true if indirect imports are forbidden, too.
@@ -32,12 +32,12 @@ type rule struct {
 }
 
 var (
-	// featurePackages are built from feature.Deps.
+	// featurePackages use the node only through feature.Deps.
 	featurePackages = []string{
 		"maille/node/agent/...", "maille/node/audit/...", "maille/node/egress/...", "maille/node/sip/...", "maille/node/turn/...",
 		"maille/node/webhook/...", "maille/node/whip/...",
 	}
-	// corePackages need the real mesh.
+	// corePackages depend on the real mesh, so they cannot run on the fake cluster.
 	corePackages = []string{"maille/node/admin", "maille/node/join", "maille/node/keys", "maille/node/rooms", "maille/node/telemetry"}
 )
 
@@ -177,7 +177,7 @@ var rules = []rule{
 	},
 }
 
-// match reports whether path is pattern, or below it when pattern ends in "/...".
+// match reports whether path equals pattern or, if pattern ends in "/...", is one of its subpackages.
 func match(pattern, path string) bool {
 	base, tree := strings.CutSuffix(pattern, "/...")
 	if !tree {
@@ -191,7 +191,8 @@ func matchAny(patterns []string, path string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool { return match(p, path) })
 }
 
-// utilities are pure packages that any package may import. They are below relay, the lowest layer that needs them.
+// utilities are pure packages that any package may import. They live under relay because it is the lowest layer that
+// needs them.
 var utilities = []string{"maille/relay/backoff", "maille/relay/leaky"}
 
 func (r rule) forbidden(path string) bool {

@@ -18,7 +18,8 @@ var (
 	codeSpan = regexp.MustCompile("`[^`]+`")
 )
 
-// unitScales converts the units of a page to bytes, nanoseconds and fractions. Any other word is a plain count.
+// unitScales converts the units used on the limits page to bytes, nanoseconds and fractions. A number followed by any
+// other word is a plain count.
 var unitScales = map[string]string{
 	"": "1", "%": "0.01", "KiB": "1024", "MiB": "1048576",
 	"ms": "1e6", "s": "1e9", "min": "60e9", "h": "3600e9", "days": "86400e9",
@@ -31,7 +32,7 @@ var unitScales = map[string]string{
 //
 //	| Prompt file | 40 MiB, 3 min | Rejected. <!-- node/sip/prompts: maxFile; node/sip/sound: maxClip/Rate*time.Second --> |
 //
-// Two more forms refer to values without a name. Kind["egress/"].MaxBytes is a field of the store.Kind literal with that
+// Two special forms refer to unnamed values. Kind["egress/"].MaxBytes is a field of the store.Kind literal with that
 // prefix, and rateOf[3] is the fourth number in the body of func rateOf.
 func Limits(page Source, configPage string, files []Source) []string {
 	c := &constants{files: files, packages: make(map[string]*declarations)}
