@@ -190,6 +190,13 @@ func audioOptions(p *plan) *compose.Audio {
 	return out
 }
 
+// The limits of a composite: 4K video in either orientation.
+const (
+	maxVideoSide    = 3840 // pixels
+	maxFrameRate    = 60
+	maxVideoBitrate = 50_000 // kbit/s
+)
+
 // videoOptions returns the encoder settings for composited video.
 func videoOptions(p *plan) *compose.Video {
 	o, defaults := p.options, preset(livekit.EncodingOptionsPreset_H264_720P_30)
@@ -197,11 +204,12 @@ func videoOptions(p *plan) *compose.Video {
 		if v <= 0 {
 			v = defaults
 		}
-		return int(min(v, limit)) &^ 1
+		// H.264 needs even dimensions, and the compositor halves the frame rate under CPU pressure.
+		return max(int(min(v, limit))&^1, 2)
 	}
 	out := &compose.Video{
-		Width: clamp(o.GetWidth(), defaults.Width, 3840), Height: clamp(o.GetHeight(), defaults.Height, 3840),
-		FPS: clamp(o.GetFramerate(), defaults.Framerate, 60), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, 50_000),
+		Width: clamp(o.GetWidth(), defaults.Width, maxVideoSide), Height: clamp(o.GetHeight(), defaults.Height, maxVideoSide),
+		FPS: clamp(o.GetFramerate(), defaults.Framerate, maxFrameRate), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, maxVideoBitrate),
 		Profile: "main", Layout: p.layout, Single: !p.wholeRoom(), Turn: !p.sized,
 	}
 	switch o.GetVideoCodec() {

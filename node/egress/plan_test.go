@@ -224,3 +224,11 @@ func TestWithoutFFmpeg(t *testing.T) {
 		}
 	}
 }
+
+// The compositor divides by the frame rate, so a value that is rounded down to 0 would crash the node.
+func TestSmallestEncodingOptions(t *testing.T) {
+	v := videoOptions(&plan{options: &livekit.EncodingOptions{Width: 1, Height: 1, Framerate: 1, VideoBitrate: 1}})
+	if got := min(v.Width, v.Height, v.FPS, v.Bitrate); got != 2 {
+		t.Errorf("the smallest value is %d, want 2: %+v", got, v)
+	}
+}
