@@ -31,7 +31,7 @@ func (s *Service) startAssignment(step plan.Step) {
 	}
 	s.asked[step.Key] = step.Ask[0].Id
 	s.running.Go(func() {
-		// A job without an entry would be assigned again in every pass.
+		// Offer the job only if its run was stored. Otherwise every pass would assign it again.
 		if s.write(step.Key, step.Run) {
 			s.offerInTurn(step)
 			defer s.schedulePass()

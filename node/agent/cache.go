@@ -14,7 +14,7 @@ import (
 type decodeCache[M proto.Message] map[string]decoded[M]
 
 type decoded[M proto.Message] struct {
-	entry *meshpb.Entry // the version that value was decoded from, or an older one
+	entry *meshpb.Entry // version that value was decoded from, or an older version
 	value M
 }
 

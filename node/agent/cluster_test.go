@@ -32,7 +32,7 @@ func (w *fixture) addWorker(name string, node int) *fakeWorker {
 	return p
 }
 
-// The keys are those that older releases read and write.
+// A dispatch works without a quorum and is committed later, under the same keys that older releases use.
 func TestDispatchWithoutQuorum(t *testing.T) {
 	withFixture(t, func(t *testing.T, s *fixture, m *member) {
 		p, room := s.addWorker("scribe", 0), s.open("standup", "paris")
@@ -73,7 +73,7 @@ func TestIdlePasses(t *testing.T) {
 		time.Sleep(time.Minute)
 		caches := func() (decodeCache[*meshpb.AgentRun], decodeCache[*livekit.AgentDispatch], *livekit.AgentDispatch) {
 			synctest.Wait()
-			m.agents.mu.Lock() // orders these reads before the next pass
+			m.agents.mu.Lock() // makes these reads happen before the next pass
 			defer m.agents.mu.Unlock()
 			return m.agents.decodedRuns, m.agents.decodedDispatches, m.agents.configured[m.Room("standup")][0]
 		}
@@ -132,7 +132,7 @@ func TestQuotas(t *testing.T) {
 	})
 }
 
-// The assigner is the first live node by name that serves the room, as in release 37e0fa4.
+// The assigner is the first live node, in name order, that serves the room. Release 37e0fa4 picks the same node.
 func TestAssigner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newFixture(t, "brest", "lyon", "nancy", "paris")
@@ -148,7 +148,7 @@ func TestAssigner(t *testing.T) {
 	})
 }
 
-// A worker behind one broken link keeps its job and gets no new one.
+// If the link between the assigner and a worker's node breaks, the worker keeps its job but receives no new ones.
 func TestBrokenLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newFixture(t, nodeNames...)

@@ -22,7 +22,8 @@ import (
 const (
 	// maxDispatches limits the number of dispatches that backends can create in one room.
 	maxDispatches = 100
-	// commitTimeout is how long an API call waits for its change to be committed. It succeeds either way.
+	// commitTimeout is how long an API call waits for its change to be committed. The call succeeds even if this times
+	// out.
 	commitTimeout = time.Second
 )
 
@@ -66,8 +67,8 @@ func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequ
 	return d, s.putDispatch(ctx, record, d)
 }
 
-// putDispatch stores a dispatch and waits for its commit, so that it survives the loss of this node. Without a quorum
-// the peers receive it during that wait, and it is committed later.
+// putDispatch stores a dispatch and waits for the commit, so that the dispatch survives the loss of this node. Without
+// a quorum, peers still receive the dispatch during the wait, and it is committed later.
 func (s *Service) putDispatch(ctx context.Context, record *meshpb.Room, d *livekit.AgentDispatch) error {
 	id := record.Sid + "/" + d.Id
 	if err := s.dispatches.Put(id, d); err != nil {

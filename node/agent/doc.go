@@ -29,5 +29,5 @@
 // job.
 //
 // If the node that assigns a room's jobs fails, its successor continues from the stored runs. Dispatches and runs are
-// provisional entries of package store, so none of this needs a quorum.
+// provisional entries in node/store, so none of this needs a quorum.
 package agent

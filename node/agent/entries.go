@@ -21,17 +21,18 @@ const (
 	// stoppedTTL is how long a stopped run is kept, so that its worker's node sees it and terminates the job, and an agent
 	// that connects late is rejected.
 	stoppedTTL = 10 * time.Minute
-	// maxEntries is the cluster's quota for dispatches, and that for runs. It allows 100 workers with maxJobs jobs each.
+	// maxEntries is the cluster-wide limit on dispatches, and separately on runs. It allows 100 workers with maxJobs
+	// jobs each.
 	maxEntries = 100 * maxJobs
-	// maxDispatchesSize and maxRunsSize leave 500 bytes of metadata per entry at that count. A run also describes its
-	// room and its participant.
+	// maxDispatchesSize and maxRunsSize allow 500 bytes of metadata per entry when there are maxEntries entries. Runs
+	// are larger because they also describe their room and participant.
 	maxDispatchesSize = 64 << 20
 	maxRunsSize       = 128 << 20
-	// warnInterval limits the log messages about failed writes, which every pass retries.
+	// warnInterval is the minimum time between warnings about failed writes, which are retried in every pass.
 	warnInterval = time.Minute
 )
 
-// The IDs of both kinds start with the room's SID and a slash.
+// Dispatch and run entries have IDs that start with the room's SID and a slash.
 var (
 	dispatchKind = store.Kind{Name: "agent dispatches", Prefix: "agent/dispatch/", MaxEntries: maxEntries, MaxBytes: maxDispatchesSize, Life: entryTTL}
 	runKind      = store.Kind{Name: "agent jobs", Prefix: "agent/job/", MaxEntries: maxEntries, MaxBytes: maxRunsSize, Life: entryTTL}
@@ -49,7 +50,7 @@ func roomOf(key string) string {
 
 func validRun(run *meshpb.AgentRun) bool { return run.GetJob().GetState() != nil }
 
-// validDispatch skips the empty values with which older nodes remove the dispatches of a room that has ended.
+// validDispatch returns false for the empty values that older nodes write to remove the dispatches of an ended room.
 func validDispatch(d *livekit.AgentDispatch) bool { return d.Id != "" }
 
 // loadRuns returns all runs, which must not be modified. Only the loop goroutine calls it.
@@ -69,8 +70,8 @@ func (s *Service) loadRuns() allRuns {
 	return out
 }
 
-// loadDispatches is loadRuns for the dispatches that backends created or deleted. It returns them by room SID, in the
-// order of their IDs.
+// loadDispatches is like loadRuns, but returns the dispatches that backends created or deleted. They are grouped by
+// room SID and sorted by ID.
 func (s *Service) loadDispatches() map[string][]*livekit.AgentDispatch {
 	s.decodedDispatches = s.decodedDispatches.refreshed(s.dispatches, dispatchKind)
 	out := make(map[string][]*livekit.AgentDispatch)

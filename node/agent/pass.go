@@ -30,8 +30,8 @@ const orphanTimeout = 3 * time.Second
 type pass struct {
 	*Service
 	now time.Time
-	// asked is captured before runs, so that a job that was just assigned is seen either as being offered or as
-	// running.
+	// asked is a snapshot of the pending offers. It is taken before the runs are loaded, so that a job that was just
+	// assigned appears either as being offered or as running.
 	asked      map[string]string
 	runs       allRuns
 	dispatches map[string][]*livekit.AgentDispatch
@@ -64,7 +64,7 @@ func (s *Service) reconcile() {
 		if s.assigner(record) != s.deps.Cluster.Self() {
 			continue
 		}
-		if s.configured[record] = configured[record]; s.configured[record] == nil { // a record is immutable
+		if s.configured[record] = configured[record]; s.configured[record] == nil { // safe to cache: records are immutable
 			s.configured[record] = plan.Configured(record)
 		}
 		p.reconcileRoom(record)

@@ -39,7 +39,7 @@ type Service struct {
 	refused   map[string]map[string]time.Time  // time of each refusal, by job key and worker ID
 	left      []*livekit.WebhookEvent          // agent departures, queued for the next pass
 	announced []byte                           // the encoded worker list that peers receive; never nil
-	warnedAt  time.Time                        // when a failed write was last logged
+	warnedAt  time.Time                        // time of the last warning about a failed write
 
 	// The fields below are owned by the loop goroutine.
 	observed          map[string]observation // last observed state of each run, by job key

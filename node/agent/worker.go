@@ -216,8 +216,8 @@ func (w *worker) hold(key string, run *meshpb.AgentRun) bool {
 	return true
 }
 
-// A termination request is resent every terminateInterval for terminateTimeout. Workers ignore the request while they
-// are starting the job's process, which can take up to 10 s.
+// A termination request is resent every terminateInterval until terminateTimeout expires. Workers ignore the request
+// while they are starting the job's process, which can take up to 10 s.
 const (
 	terminateInterval = 5 * time.Second
 	terminateTimeout  = 20 * time.Second

@@ -17,7 +17,7 @@ import (
 const (
 	// channelName is the link channel on which nodes exchange their worker lists.
 	channelName = "agents"
-	// listKey is the channel's only item, because each list replaces the previous one.
+	// listKey is the only key used on the channel, because each worker list replaces the previous one.
 	listKey = "workers"
 )
 
@@ -47,7 +47,8 @@ func (s *Service) broadcastWorkers() {
 
 func (s *Service) queueWorkers(peer string) { s.channel.Queue(peer, listKey) }
 
-// encodeWorkers returns an empty list as an empty slice, because the channel would not send nil.
+// encodeWorkers returns this node's encoded worker list. An empty list is a non-nil empty slice, because the channel
+// does not send nil.
 func (s *Service) encodeWorkers(_, _ string) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -265,7 +265,7 @@ func (r rooms) forward(ctx context.Context, record *meshpb.Room, method string, 
 		case down:
 			err, unreachable = failed, append(unreachable, node)
 		case code == codes.Unavailable:
-			err = failed // already describes the cause, which may be a different node
+			err = failed // the error already names the cause, which may be another node
 		case code == codes.Unimplemented || timedOut && ReadOnly(method):
 			err = status.Errorf(codes.Unavailable, "node %s, which serves room %q, is not responding: %s", node, record.Name, status.Convert(failed).Message())
 		case timedOut && method != "PerformRpc": // a PerformRpc timeout is caused by the participant, not the node

@@ -284,7 +284,7 @@ var fields = []Field{
 	},
 }
 
-// sections documents the keys that group other keys.
+// sections holds the description of each section of the configuration file.
 var sections = map[string]string{
 	"ports":   "Ports to listen on, all on the bind address.",
 	"turn":    "Built-in TURN server for clients behind strict firewalls. It only relays to this node.",

@@ -45,7 +45,7 @@ func TestDeployedSample(t *testing.T) {
 	}
 }
 
-// Every field of the struct is in the table, under the key of its YAML tag.
+// Every Config field appears in the fields table, under the key given by its YAML tag.
 func TestTableIsComplete(t *testing.T) {
 	var c Config
 	want := make(map[string]any)
@@ -79,7 +79,7 @@ func TestTableIsComplete(t *testing.T) {
 	}
 }
 
-// The examples in errors and in the sample are valid.
+// The example values shown in error messages and in the sample file are valid.
 func TestExamplesWork(t *testing.T) {
 	for _, f := range Fields() {
 		example := f.Example

@@ -125,7 +125,7 @@ func scalar(n ast.Node) (string, error) {
 	switch n := n.(type) {
 	case *ast.StringNode:
 		return n.Value, nil
-	case *ast.LiteralNode: // "|" keeps the trailing newline, which no setting wants
+	case *ast.LiteralNode: // "|" keeps the trailing newline, which must be stripped
 		return strings.TrimRight(n.Value.Value, "\r\n"), nil
 	case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode:
 		return n.GetToken().Value, nil

@@ -20,8 +20,8 @@ const (
 	// listTimeout limits how long the storage may take to list the chunks that other nodes recorded. After a timeout,
 	// the listing is retried later.
 	listTimeout = 2 * time.Second
-	// uploadGracePeriod is how old a chunk of an active recording may be before it counts as available only on this
-	// node. The newest chunk is always still being uploaded.
+	// uploadGracePeriod is how long a chunk of an active recording may take to upload before it counts as local-only.
+	// Some grace is needed because the newest chunk is always still being uploaded.
 	uploadGracePeriod = 5 * time.Second
 	// cleanupTimeout limits the time spent deleting chunks, or uploading them if they are kept. Chunks that are not
 	// deleted in time are left to purge.

@@ -11,10 +11,11 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// During a partition, a node on each side can run the same recording. The store then keeps the later write, which may
-// be that of the node that has to yield. The code in this file, and job.write, put the right record back.
+// During a partition, a node on each side can run the same recording. When the partition heals, the store keeps the
+// later write, which may come from the node that should lose the conflict. The code in this file and job.write restore
+// the winning record.
 
-// claim is the part of a record that decides a conflict.
+// claim holds the fields of a record that determine which node wins a conflict.
 type claim struct {
 	term  uint32
 	ended bool
@@ -25,7 +26,7 @@ func claimOf(rec *meshpb.Recording, info *livekit.EgressInfo) claim {
 	return claim{rec.Term, ended(info), rec.Node}
 }
 
-// beats reports whether c prevails over other. Nodes of all releases must agree on this order.
+// beats reports whether c wins a conflict with other. All releases must use the same ordering.
 func (c claim) beats(other claim) bool {
 	switch {
 	case c.term != other.term:
@@ -36,7 +37,7 @@ func (c claim) beats(other claim) bool {
 	return c.node != "" && c.node < other.node
 }
 
-// onRecordingChanged reacts to a write by any node.
+// onRecordingChanged is called whenever any node writes a recording's record.
 func (s *Service) onRecordingChanged(id string) {
 	rec, _ := s.recordings.Get(id)
 	info := infoOf(rec)
@@ -51,8 +52,9 @@ func (s *Service) onRecordingChanged(id string) {
 	}
 }
 
-// defendEnd keeps a recording that ended after a takeover from being revived by a late write of an earlier node. Every
-// node does this, because the job that wrote the final record is gone, and its node may be too.
+// defendEnd restores the final record of a recording that ended after a takeover, if a late write from a previous owner
+// has overwritten it. Every node does this, because the job that wrote the final record has exited and its node may be
+// down.
 func (s *Service) defendEnd(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	s.mu.Lock()
 	final := s.finals[info.EgressId]
@@ -73,14 +75,14 @@ func (s *Service) defendEnd(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	}
 }
 
-// expireFinals forgets the final records of recordings whose earlier records have all expired.
+// expireFinals drops the saved final record of a recording once all of its earlier records must have expired.
 func (s *Service) expireFinals() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.finals, func(_ string, rec *meshpb.Recording) bool { return time.Since(time.Unix(0, rec.BeatNs)) > activeTTL })
 }
 
-// getMethod returns a node's record of the recording with the ID in the request. Older releases answer ErrAbsent.
+// getMethod fetches a node's record of a recording by egress ID. Older releases return ErrAbsent.
 const getMethod cluster.Method[*livekit.EgressInfo, *meshpb.Recording] = "GetRecording"
 
 func (s *Service) answerGet(_ context.Context, _ cluster.Scope, q *livekit.EgressInfo) (*meshpb.Recording, error) {
@@ -90,9 +92,9 @@ func (s *Service) answerGet(_ context.Context, _ cluster.Scope, q *livekit.Egres
 	return nil, cluster.ErrAbsent
 }
 
-// adoptNewer asks the peers for their records of a recording, and reports whether one of them beats rec. If so, it
-// stores that record. A node that was down learns only from Raft what was committed meanwhile, and Raft may be late or
-// have no quorum.
+// adoptNewer asks the peers for their records of a recording. If one of them beats rec, adoptNewer stores it and
+// returns true. This is needed because a node that was down otherwise learns of the writes it missed only through Raft,
+// which may be lagging or have no quorum.
 func (s *Service) adoptNewer(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) bool {
 	ctx, cancel := context.WithTimeout(ctx, cluster.ReachTimeout)
 	defer cancel()

@@ -12,7 +12,7 @@ import (
 func TestClaims(t *testing.T) {
 	for _, tc := range []struct {
 		a, b claim
-		tie  bool // otherwise a beats b
+		tie  bool // if false, a beats b
 	}{
 		{a: claim{1, false, "paris"}, b: claim{0, false, "brest"}},
 		{a: claim{1, false, ""}, b: claim{0, true, "brest"}},
@@ -52,7 +52,7 @@ func (m *mesh) isolate(name string) (heal func()) {
 	}
 }
 
-// rewrite has a node write its record of a recording again, as its job does after any change.
+// rewrite makes a node write its record of a recording again, as its job does after any change.
 func (m *mesh) rewrite(node, id string) {
 	m.t.Helper()
 	s := m.node(node).service
@@ -97,7 +97,7 @@ func TestPartitionLeavesOneOwner(t *testing.T) {
 	}
 }
 
-// Two nodes that cannot reach each other both take over. The first by name keeps the recording.
+// Two nodes that cannot reach each other both take over. The node whose name sorts first keeps the recording.
 func TestTwoSuccessors(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
@@ -112,7 +112,8 @@ func TestTwoSuccessors(t *testing.T) {
 	}, "brest", "lyon", "paris")
 }
 
-// A recording is taken over and ends while its first node is away. That node's record does not bring it back.
+// A recording is taken over and ends while its original node is unavailable. That node's stale record must not make the
+// recording active again.
 func TestEndedRecordingStaysEnded(t *testing.T) {
 	for _, tc := range []struct {
 		name                      string
@@ -132,7 +133,7 @@ func TestEndedRecordingStaysEnded(t *testing.T) {
 				m.stop("paris", id)
 				time.Sleep(3 * time.Second)
 				want := m.get("paris", id)
-				m.fail("brest") // which wrote the final record
+				m.fail("brest") // brest wrote the final record
 				if tc.provisional {
 					m.rewrite("lyon", id)
 				}

@@ -25,8 +25,8 @@ type composition struct {
 	cancel    context.CancelFunc
 }
 
-// maxConversions limits how many single-participant recordings are transcoded concurrently. Each uses at most one core,
-// out of the CPU time that live meetings leave unused.
+// maxConversions limits how many single-participant recordings are transcoded concurrently. Each transcode uses at most
+// one core, and only the CPU time that live meetings leave unused.
 const maxConversions = 2
 
 // compose starts encoding the file of a composite recording. It reads chunks from the archive and from the recorder.

@@ -15,8 +15,9 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// lastAlive returns when a recording's node was last known to run it, or ifAlive if that node is alive. It is an upper
-// bound: a node that has restarted since the failure knows only that the failure came before its own start.
+// lastAlive returns the latest time at which a recording's node may still have been running it, or ifAlive if that node
+// is alive. The result is an upper bound: if this node has restarted since the failure, it knows only that the failure
+// happened before the restart.
 func (s *Service) lastAlive(rec *meshpb.Recording, ifAlive time.Time) time.Time {
 	written := time.Unix(0, rec.BeatNs)
 	if rec.Node == "" { // the last write released the recording
@@ -29,8 +30,8 @@ func (s *Service) lastAlive(rec *meshpb.Recording, ifAlive time.Time) time.Time 
 	return latest(since, written)
 }
 
-// endTime returns when the recording of a failed node ended at the latest, or the zero time if it should continue. The
-// failed node may be an earlier run of this one.
+// endTime returns an upper bound on the end time of a failed node's recording, or the zero time if the recording should
+// continue. The failed node may be this node before a restart.
 func (s *Service) endTime(rec *meshpb.Recording, info *livekit.EgressInfo) time.Time {
 	room, failed := s.room(info.RoomName), s.lastAlive(rec, s.created)
 	switch o := s.lastCommand(info.EgressId); {
@@ -124,8 +125,8 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	s.onCommand(info.EgressId) // a command may have arrived during the takeover
 }
 
-// checkOrphaned returns an error if a recording has ended, or has got a node, since rec was read. Opening the storage
-// for a takeover can take seconds.
+// checkOrphaned returns an error if a recording has ended or been taken over since rec was read. That can happen
+// because opening the storage for a takeover can take seconds.
 func (s *Service) checkOrphaned(rec *meshpb.Recording, id string) error {
 	switch now, info := s.get(id); {
 	case info == nil || ended(info):

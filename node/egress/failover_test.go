@@ -72,7 +72,7 @@ func TestTakeoverIsDue(t *testing.T) {
 	for _, tc := range []struct {
 		name          string
 		node          string
-		written, want time.Duration // after down
+		written, want time.Duration // offsets from the time of the failure
 		rank          int
 	}{
 		{"first in line", "lyon", -time.Hour, downDelay, 0},
@@ -90,7 +90,8 @@ func TestTakeoverIsDue(t *testing.T) {
 	}
 }
 
-// A node of an older release, which no peer vouches for, keeps its recording while its writes arrive.
+// A node running an older release keeps its recording as long as its writes arrive, even if no peer reports it as
+// alive.
 func TestWritesDelayTakeover(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
@@ -131,7 +132,8 @@ func TestShutdownHandsOver(t *testing.T) {
 	}, "brest", "lyon", "paris")
 }
 
-// The room closes while the only node is down. The file ends with its media, however late the node returns.
+// The room closes while the only node is down. The file's end time is that of its last media, no matter how late the
+// node returns.
 func TestFileEndsWithItsMedia(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("paris", "ann", "1", nil)

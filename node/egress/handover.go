@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// settleTimeout is how long the next node is kept waiting for the last chunks to upload when this node shuts down.
-	// If another node has already taken over, nothing is waiting, so the upload may take up to lateSettleTimeout.
+	// settleTimeout is how long this node delays the handover at shutdown while its last chunks upload. If another node
+	// has already taken over, there is nothing to delay, so the upload may take up to lateSettleTimeout.
 	settleTimeout     = 3 * time.Second
 	lateSettleTimeout = time.Minute
 )

@@ -41,21 +41,21 @@ type job struct {
 	info    *livekit.EgressInfo
 	record  *meshpb.Recording
 	file    int // index of this job's file in info.FileResults
-	term    int // record.Term at the start, which names this job's chunks
+	term    int // initial record.Term; used in this job's chunk names
 	store   jobStore
 	log     *slog.Logger
 	// ended is when the recording ended on a failed node. It is zero if the recording is still in progress.
 	ended time.Time
 	// resumed is the offset into the recording at which this node took over.
 	resumed time.Duration
-	// superseded is set once another node's record has prevailed over this job's.
+	// superseded is set once this job has lost a conflict with another node's record.
 	superseded bool
 
 	recorder      *recorder.Recorder
 	composition   *composition // nil if ffmpeg is not needed
 	live          *broadcast   // nil if there are no live outputs
 	leave         func()
-	started       chan time.Time // capacity 1, like the next three
+	started       chan time.Time // this and the next three channels have capacity 1
 	stop          chan reason
 	failed        chan error
 	recordChanged chan struct{}
@@ -83,7 +83,7 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
 	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
-	unavailable := errors.Is(err, storage.ErrUnavailable) // finish reads the chunks later
+	unavailable := errors.Is(err, storage.ErrUnavailable) // if so, finish reads the chunks later
 	if err != nil && !unavailable {
 		return errors.Join(err, j.store.Close())
 	}
@@ -143,10 +143,10 @@ func (j *job) abort() {
 	_ = j.store.Close()
 }
 
-// announceDelay is how long after a recording starts its next status update is held back. After the response to its
-// request, a backend stores the egress ID and notifies the room that recording is starting. The delay allows one second
-// for that, since LiveKit Egress takes longer to start, plus half a second for a response that is relayed through
-// another node.
+// announceDelay is how long the first status update is held back after a recording starts. Once a backend receives the
+// start response, it needs time to store the egress ID and notify the room. The delay allows one second for that, since
+// LiveKit Egress takes longer than that to start, plus half a second in case the response is relayed through another
+// node.
 const announceDelay = 1500 * time.Millisecond
 
 // run records until the recording ends, then builds the file.
@@ -308,7 +308,7 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 	f := j.info.FileResults[len(j.info.FileResults)-1]
 	f.Filename, f.Location, f.Size = out.Filename, out.Location, out.Size
 	f.EndedAt, f.Duration = ended.UnixNano(), int64(out.End)
-	if !j.ended.IsZero() { // only an upper bound; see lastAlive
+	if !j.ended.IsZero() { // j.ended is only an upper bound; see lastAlive
 		f.EndedAt = min(f.EndedAt, f.StartedAt+f.Duration)
 		j.info.EndedAt = f.EndedAt
 	}

@@ -28,7 +28,8 @@ func (s *Service) List(q *livekit.ListEgressRequest) *livekit.ListEgressResponse
 	return out
 }
 
-// find returns the records for a request from the narrowest index. With an ID, it ignores the other conditions.
+// find returns the records that match a request, using the most selective index. If the request has an egress ID, its
+// other filters are ignored.
 func (s *Service) find(q *livekit.ListEgressRequest) []store.Row[*meshpb.Recording] {
 	switch {
 	case q.EgressId != "":
@@ -46,8 +47,9 @@ func (s *Service) find(q *livekit.ListEgressRequest) []store.Row[*meshpb.Recordi
 	return s.recordings.List("")
 }
 
-// listed returns a recording as backends see it. It fills in what is not stored: the duration of running streams, and
-// what a failed node cannot report, which is that its recording was stopped and what the file is waiting for.
+// listed returns a recording as backends see it. It fills in the duration of running streams, which is not stored. If
+// the recording's node has failed, it also reports on that node's behalf that the recording was stopped and why the
+// file is delayed.
 func (s *Service) listed(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo {
 	out := public(rec, info)
 	if ended(info) {
@@ -68,7 +70,7 @@ func (s *Service) listed(rec *meshpb.Recording, info *livekit.EgressInfo) *livek
 	return out
 }
 
-// problems reports the files that are waiting for their storage or their node.
+// problems reports the files that are delayed because their storage or their node is unavailable.
 func (s *Service) problems() (out []*adminpb.Problem) {
 	for _, info := range s.List(&livekit.ListEgressRequest{Active: true}).Items {
 		if info.Error != "" {

@@ -15,8 +15,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// An HLS playlist grows while Ann speaks for a few seconds. The test runs in real time, because the encoder processes
-// do.
+// An HLS playlist grows while Ann speaks for a few seconds. The test runs in real time, because the encoders are
+// external processes.
 func TestLive(t *testing.T) {
 	encoded.Need(t)
 	dir := t.TempDir()

@@ -44,7 +44,7 @@ type mesh struct {
 	longest time.Duration // record.longest_s
 	net     *clustertest.Network
 
-	mu     sync.Mutex         // guards the fields below, and the events of members
+	mu     sync.Mutex         // guards the fields below and each member's events
 	behind string             // the node to which Raft has not replicated the room yet
 	nodes  map[string]*member // nodes that have not failed
 	all    []*member
@@ -137,7 +137,7 @@ func (m *mesh) start(name, dir string) *member {
 	return n
 }
 
-// close shuts a node down. It can be called again.
+// close shuts a node down. It is safe to call more than once.
 func (n *member) close() {
 	_ = n.service.Close()
 	for _, p := range n.tracks {
@@ -166,7 +166,7 @@ func (m *mesh) fail(name string) (restart func()) {
 	n.service.unwatch()
 	n.disconnect()
 	dir := n.dir + "-again"
-	for os.CopyFS(dir, os.DirFS(n.dir)) != nil { // in real time, the node may still be renaming files
+	for os.CopyFS(dir, os.DirFS(n.dir)) != nil { // retry: in real-time tests, the node may still be renaming files
 		if err := os.RemoveAll(dir); err != nil {
 			m.t.Fatal(err)
 		}
@@ -181,7 +181,7 @@ func (m *mesh) node(name string) *member {
 	return m.nodes[name]
 }
 
-// sent returns the webhook events of a node so far.
+// sent returns the webhook events that the node has sent so far.
 func (n *member) sent() []string {
 	n.m.mu.Lock()
 	defer n.m.mu.Unlock()

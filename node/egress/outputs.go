@@ -32,8 +32,8 @@ func (o *outputs) any() bool { return o.socket != "" || o.composed() }
 // composed reports whether any live output needs encoded media, as opposed to a single raw track.
 func (o *outputs) composed() bool { return o.stream || len(o.segments)+len(o.images) > 0 }
 
-// maxOutputs limits the streams of a recording, and separately its image outputs. Each stream costs a connection, and
-// each image output a frame.
+// maxOutputs limits the number of streams in a recording, and separately the number of image outputs. Each stream needs
+// its own connection, and each image output captures its own frames.
 const maxOutputs = 10
 
 func (o *outputs) addStream(s *livekit.StreamOutput) error {

@@ -10,10 +10,11 @@ import (
 	"maille/proto/livekit"
 )
 
-// pollInterval is how often a job looks for changes that nothing signals, such as a late upload or a new segment.
+// pollInterval is how often a job polls for changes that trigger no notification, such as a late upload or a new
+// segment.
 const pollInterval = time.Second
 
-// publish brings the recording's record up to date.
+// publish updates the recording's record in the store.
 func (j *job) publish() {
 	ending, grace := j.info.Status == livekit.EgressStatus_EGRESS_ENDING, uploadGracePeriod
 	if ending {
@@ -36,8 +37,8 @@ func (j *job) publish() {
 	}
 }
 
-// write stores the job's record if the stored one differs, whether the job has changed or another node has overwritten
-// it. If the stored record prevails, write sets j.superseded and never writes again.
+// write stores the job's record if it differs from the stored one, either because the job has changed or because
+// another node has overwritten it. If the stored record wins the conflict, write sets j.superseded and stops writing.
 func (j *job) write() (err error) {
 	s := j.service
 	stored, _ := s.recordings.Get(j.info.EgressId)

@@ -17,7 +17,7 @@ import (
 
 func TestRunningRecordingIsNotWritten(t *testing.T) {
 	inMesh(t, func(m *virtual) {
-		m.upload.Metadata = map[string]string{"a": "1", "b": "2", "c": "3"} // maps have no fixed encoding
+		m.upload.Metadata = map[string]string{"a": "1", "b": "2", "c": "3"} // maps are encoded in random order by default
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(3*time.Second))
 		commits, messages := m.net.Commits(), m.net.Messages("entries")
@@ -64,7 +64,7 @@ func TestTakeoverWithoutQuorum(t *testing.T) {
 	}, "brest", "lyon", "paris")
 }
 
-// fill stores ended recordings of the room "old".
+// fill adds ended recordings of the room "old" to the store.
 func (n *member) fill(from, to int) {
 	for i := from; i < to; i++ {
 		info := &livekit.EgressInfo{EgressId: fmt.Sprint("EG_", i), RoomName: "old", Status: livekit.EgressStatus_EGRESS_COMPLETE}
@@ -76,7 +76,7 @@ func (n *member) fill(from, to int) {
 	time.Sleep(5 * time.Second)
 }
 
-// Neither watching for failures nor a narrow ListEgress reads ended recordings.
+// Neither failure detection nor a filtered ListEgress reads ended recordings.
 func TestCostDoesNotGrowWithEndedRecordings(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

@@ -29,7 +29,7 @@ const (
 func orphanActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int, self string) orphanAction {
 	named := file < len(info.FileResults) && info.FileResults[file].Filename != ""
 	switch {
-	case !ended(info) && file == currentFile(rec, info): // watch or another node takes it over
+	case !ended(info) && file == currentFile(rec, info): // will be taken over, by this node or another
 		return keep
 	case named:
 		return forget

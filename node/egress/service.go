@@ -32,16 +32,17 @@ type Service struct {
 	wg       sync.WaitGroup
 	// converting is a semaphore that limits concurrent conversions.
 	converting chan struct{}
-	recheck    chan struct{} // capacity 1: a node was added to suspects
+	recheck    chan struct{} // signals a new entry in suspects; capacity 1
 	created    time.Time
 
 	mu        sync.Mutex      // guards the fields below
 	jobs      map[string]*job // by egress ID
 	closed    bool
 	salvaging map[string]bool // chunk names that salvage is processing or has given up on
-	// suspects holds the nodes that watch has yet to check for recordings that nobody runs.
+	// suspects holds the nodes that watch still has to check for orphaned recordings.
 	suspects map[string]bool
-	// finals holds the last records of recordings that ended after a takeover, by egress ID. See defendEnd.
+	// finals holds the final records of recordings that ended after a takeover, by egress ID. defendEnd restores them
+	// if they are overwritten.
 	finals map[string]*meshpb.Recording
 }
 
@@ -51,7 +52,7 @@ var (
 	_ feature.Leaver  = (*Service)(nil)
 )
 
-// New returns a Service, and registers what it serves.
+// New returns a Service and registers its API methods, cluster methods and event handlers.
 func New(d feature.Deps) (*Service, error) {
 	s := &Service{
 		deps: d, cluster: d.Cluster, log: d.Log, tables: openTables(d.Store), created: time.Now(),
@@ -80,7 +81,7 @@ func New(d feature.Deps) (*Service, error) {
 	return s, nil
 }
 
-// Start starts taking over the recordings of failed nodes, and cleaning up after them.
+// Start starts the background work: taking over the recordings of failed nodes and cleaning up leftover chunks.
 func (s *Service) Start() {
 	s.wg.Go(func() { s.watch(s.watching) })
 	s.wg.Go(func() { s.salvage(s.watching) })

@@ -24,7 +24,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// beginMethod starts a recording on the called node.
+// beginMethod asks a node to start a recording.
 const beginMethod cluster.Method[*livekit.EgressInfo, *livekit.EgressInfo] = "BeginRecording"
 
 // visibilityTimeout is how long StartRecording waits for a recording started on another node to be replicated to this
@@ -116,7 +116,7 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 		return nil, err
 	}
 	info.UpdatedAt = time.Now().UnixNano()
-	if err := j.write(); err != nil { // a recording without a record could not be stopped
+	if err := j.write(); err != nil { // a recording that is not in the store could never be stopped
 		j.abort()
 		return nil, err
 	}

@@ -16,14 +16,15 @@ const (
 	activeTTL = 30 * 24 * time.Hour
 	endedTTL  = 24 * time.Hour
 
-	// maxRecordings is the number of recordings that a national deployment lists: those of one day. A record takes
-	// about 1 kB, and a command less than 100 bytes unless it lists streams.
+	// maxRecordings is sized for one day of recordings in a nationwide deployment. A record takes about 1 kB, and a
+	// command takes less than 100 bytes unless it lists streams.
 	maxRecordings = 100_000
-	// maxInterrupted limits the late files, and separately the leftovers. Only a failure produces them.
+	// maxInterrupted limits the size of the lateFiles table, and separately of the leftovers table. Entries are only
+	// added to them after a failure.
 	maxInterrupted = 20_000
 )
 
-// tables holds the cluster's state of recordings. All writes are provisional, so they need no quorum.
+// tables holds the cluster-wide recording state. All writes are provisional, so they need no quorum.
 type tables struct {
 	recordings *store.Table[*meshpb.Recording]      // by egress ID
 	commands   *store.Table[*meshpb.RecordingOrder] // by egress ID
@@ -48,13 +49,13 @@ func openTables(s *store.Store) tables {
 	}
 }
 
-// The labels of recordings.
+// Labels by which recordings are indexed.
 const (
-	activeLabel = "active" // has not ended
-	finalLabel  = "final"  // has ended after a takeover
+	activeLabel = "active" // the recording has not ended
+	finalLabel  = "final"  // the recording ended after a takeover
 )
 
-func ownerLabel(node string) string      { return "owner/" + node } // only if active
+func ownerLabel(node string) string      { return "owner/" + node } // active recordings only
 func roomLabel(room string) string       { return "room/" + room }
 func activeRoomLabel(room string) string { return "active/" + room }
 
@@ -82,7 +83,7 @@ func infoOf(rec *meshpb.Recording) *livekit.EgressInfo {
 
 func ended(info *livekit.EgressInfo) bool { return info.Status >= livekit.EgressStatus_EGRESS_COMPLETE }
 
-// describe is infoOf with the files that earlier nodes finished late.
+// describe is like infoOf, but also fills in the files that previous owners finished after a takeover.
 func (t tables) describe(rec *meshpb.Recording) *livekit.EgressInfo {
 	info := infoOf(rec)
 	for i, f := range info.GetFileResults() {
@@ -98,13 +99,13 @@ func (t tables) describe(rec *meshpb.Recording) *livekit.EgressInfo {
 	return info
 }
 
-// get returns a recording. info is nil if it is unknown.
+// get returns a recording's record and its decoded info. info is nil if the recording is unknown.
 func (t tables) get(id string) (rec *meshpb.Recording, info *livekit.EgressInfo) {
 	rec, _ = t.recordings.Get(id)
 	return rec, t.describe(rec)
 }
 
-// put writes a record, whose Info field is the encoding of info.
+// put stores rec. rec.Info must hold the encoded form of info.
 func (t tables) put(rec *meshpb.Recording, info *livekit.EgressInfo) error {
 	if ended(info) {
 		return t.recordings.PutFor(info.EgressId, rec, endedTTL)

@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	// downDelay is how long a node must be down before its recordings are taken over. It lets a link reconnect. A link
-	// is found dead after 1.2 s of silence, so the takeover starts less than 2 s after the failure.
+	// downDelay is how long a node must be down before its recordings are taken over, which gives a dropped link time
+	// to reconnect. A link is declared dead after 1.2 s of silence, so the takeover starts less than 2 s after the
+	// failure.
 	downDelay = 500 * time.Millisecond
-	// writeDelay is how long a write shows that its node is running. Older releases write every second, and cannot
-	// confirm that they still hear a node.
+	// writeDelay is how long after a write its node is assumed to be running. This is needed for older releases, which
+	// write every second but cannot confirm that another node is still reachable.
 	writeDelay = 2 * time.Second
 	// takeoverStagger is the additional time that each takeover candidate waits after the one ranked before it.
 	takeoverStagger = 4 * time.Second
@@ -28,20 +29,21 @@ const (
 	// replicationTimeout is how long a node waits for Raft to replicate a recording's room before it treats the room as
 	// closed. A restarted node reads its stored recordings immediately, but rooms only once Raft has a leader.
 	replicationTimeout = time.Minute
-	// orphanInterval is how often orphans are checked again, for changes of their rooms and to retry takeovers.
+	// orphanInterval is how often orphans are rechecked, to pick up changes to their rooms and to retry takeovers.
 	orphanInterval = time.Second
 )
 
-// orphan is an active recording that no node runs: its node is down, has released it, or has restarted.
+// orphan is an active recording that is not running on any node, because its node is down, has released it, or has
+// restarted.
 type orphan struct {
 	rec  *meshpb.Recording
 	info *livekit.EgressInfo
-	// found is when this node first saw the orphan, and written when it saw the last write.
+	// found is when this node first saw the orphan. written is when it saw the most recent write to the record.
 	found, written time.Time
 	// rank is the result of takeoverRank, and ranked is when it last changed.
 	rank   int
 	ranked time.Time
-	// notBefore delays a takeover after the start of this node or a failed attempt.
+	// notBefore is the earliest time for the next takeover attempt.
 	notBefore time.Time
 }
 
@@ -54,17 +56,19 @@ func (o *orphan) observe(rec *meshpb.Recording, info *livekit.EgressInfo, rank i
 	case first || rec.BeatNs != o.rec.BeatNs:
 		o.written = now // the writer's clock may be wrong
 	}
-	if first || rank != o.rank { // keeps candidates staggered long after the failure
+	if first || rank != o.rank { // restart the stagger, even long after the failure
 		o.rank, o.ranked = rank, now
 	}
 	o.rec, o.info = rec, info
 }
 
-// due returns when this node, which must be a candidate, takes over. down is since when the orphan's node is down.
+// due returns the time at which this node should take over. This node must be a candidate. down is the time at which
+// the orphan's node went down.
 func (o *orphan) due(down time.Time) time.Time {
 	from := o.ranked
 	if o.rec.Node != "" {
-		// A stale record can name a node that failed long ago. The delay after found lets the real owner replace it.
+		// A stale record can name a node that failed long ago. Waiting for downDelay after o.found gives the real owner
+		// time to replace the record.
 		from = latest(from, latest(down, o.found).Add(downDelay), o.written.Add(writeDelay))
 	}
 	return latest(from.Add(time.Duration(o.rank)*takeoverStagger), o.notBefore)
@@ -72,7 +76,7 @@ func (o *orphan) due(down time.Time) time.Time {
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
-// suspect has watch check the recordings of a node. It does not block.
+// suspect asks the watch loop to check a node's recordings for orphans. It does not block.
 func (s *Service) suspect(node string) {
 	s.mu.Lock()
 	s.suspects[node] = true
@@ -80,7 +84,7 @@ func (s *Service) suspect(node string) {
 	signal(s.recheck)
 }
 
-// watch takes over orphans until ctx is done. While there are none, it runs only when suspect is called.
+// watch takes over orphaned recordings until ctx is done. While there are none, it sleeps until suspect is called.
 func (s *Service) watch(ctx context.Context) {
 	started := time.Now()
 	var orphans map[string]*orphan // by egress ID
@@ -121,7 +125,8 @@ func (s *Service) watch(ctx context.Context) {
 	}
 }
 
-// findOrphans returns the orphans of the suspects and of the nodes that had orphans before.
+// findOrphans returns the orphaned recordings of the nodes in s.suspects and of the nodes that had orphans in the
+// previous check.
 func (s *Service) findOrphans(before map[string]*orphan, now time.Time) map[string]*orphan {
 	s.mu.Lock()
 	nodes := maps.Clone(s.suspects)
@@ -159,7 +164,7 @@ func (s *Service) runsElsewhere(node string) bool {
 	return node != s.cluster.Self() && s.cluster.Alive(node)
 }
 
-// startupDelay returns how long after its start this node leaves an orphan alone.
+// startupDelay returns how long this node waits after startup before it takes over the given orphan.
 func (s *Service) startupDelay(rec *meshpb.Recording) time.Duration {
 	if (rec.Node == "" || rec.Node == s.cluster.Self()) && s.deps.Raft.Quorum() {
 		return resumeDelay

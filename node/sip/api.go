@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// callMethod makes a node place an outbound call. A node that cannot place calls answers cluster.ErrAbsent.
+	// callMethod asks a node to place an outbound call. A node that cannot place calls returns cluster.ErrAbsent.
 	callMethod cluster.Method[*livekit.CreateSIPParticipantRequest, *livekit.SIPParticipantInfo] = "CreateSIPParticipant"
-	// transferMethod makes the node that serves a participant transfer the participant's call.
+	// transferMethod asks the node that serves a participant to transfer that participant's call.
 	transferMethod cluster.Method[*livekit.TransferSIPParticipantRequest, *emptypb.Empty] = "TransferSIPParticipant"
 )
 
@@ -40,7 +40,7 @@ func sipTransfer(g *auth.Grants, request proto.Message) string {
 	return sipCall(g, request)
 }
 
-// register registers the livekit.SIP service and the calls between nodes.
+// register registers the livekit.SIP service and the node-to-node RPC methods.
 func (s *Service) register() {
 	methods := s.registry.Methods()
 	methods["SIP/CreateSIPParticipant"] = api.NewMethod(sipCall, s.forwardCall).Within(answerTimeout)

@@ -71,7 +71,7 @@ type call struct {
 	joining     bool                                        // a join is in progress
 	joinResult  chan *membership                            // result of the join, nil on failure; capacity 1
 	retryJoinAt time.Time                                   // earliest time for the next join attempt
-	rejoinRule  atomic.Pointer[livekit.SIPDispatchRuleInfo] // rule that leads back to the current room; safe for any goroutine
+	rejoinRule  atomic.Pointer[livekit.SIPDispatchRuleInfo] // dispatch rule for rejoining the current room; safe for any goroutine
 }
 
 func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog, from netip.Addr) (*call, error) {
@@ -196,7 +196,7 @@ func (c *call) mediaLoop() {
 // housekeepingFrames is the interval between housekeeping runs, in frames (500 ms).
 const housekeepingFrames = 25
 
-// maxBehind is the maximum lateness at which a frame is still sent.
+// maxBehind is how late a frame may be and still be sent.
 const maxBehind = 5 * audio.FrameTime
 
 // processFrame receives and sends the 20 ms of audio that are now due.

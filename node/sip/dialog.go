@@ -114,7 +114,7 @@ func (c *call) respondUntilACK(tx sip.ServerTransaction, req *sip.Request, res *
 func (c *call) onAck(req *sip.Request, _ sip.ServerTransaction) {
 	select {
 	case c.acks <- req:
-	default: // the ACK is no longer awaited
+	default: // nothing is waiting for an ACK any more
 	}
 }
 
@@ -148,7 +148,7 @@ func (c *call) onNotify(req *sip.Request, tx sip.ServerTransaction) {
 	}
 	select {
 	case c.transferStatus <- code:
-	default: // the status is no longer awaited
+	default: // nothing is waiting for the transfer result any more
 	}
 	if code < 300 {
 		c.cancel(errTransferred)
@@ -165,7 +165,7 @@ func (c *call) onUpdate(req *sip.Request, tx sip.ServerTransaction) {
 	case req.IsInvite():
 		_ = c.confirm(tx, req) // on failure, the remote party retries or ends the call
 	case len(req.Body()) > 0:
-		_ = tx.Respond(c.okResponse(req, c.media.answer())) // see above
+		_ = tx.Respond(c.okResponse(req, c.media.answer())) // the remote party handles a failure here too
 	default:
 		c.respondOK(req, tx)
 	}

@@ -21,12 +21,13 @@ const (
 	ticketTTL = 30 * time.Second
 	// transferLeadTime is how long before the drain deadline the remaining calls are transferred.
 	transferLeadTime = 5 * time.Second
-	// maxTickets and maxTicketsSize allow ten full nodes to drain at the same time.
+	// maxTickets and maxTicketsSize are large enough for ten fully loaded nodes to drain at the same time.
 	maxTickets     = 10 * maxCalls
 	maxTicketsSize = 16 << 20
 )
 
-// ticketKind holds, for each caller who is being transferred to another node, a rule that leads back to their room.
+// ticketKind is the store kind for transfer tickets. Each ticket holds the dispatch rule with which a transferred
+// caller rejoins their room on the new node.
 var ticketKind = store.Kind{Name: "SIP call transfers", Prefix: "sip/transfer/", MaxEntries: maxTickets, MaxBytes: maxTicketsSize, Life: ticketTTL}
 
 // Drain stops accepting calls and waits for active calls to end. Shortly before limit expires, it transfers the

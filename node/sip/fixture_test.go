@@ -64,7 +64,7 @@ type testNode struct {
 	local   error // result of RequireLocal
 
 	mu    sync.Mutex // guards the fields below
-	rooms []string   // that callers tried to join
+	rooms []string   // rooms that callers tried to join
 	log   bytes.Buffer
 }
 
@@ -133,7 +133,7 @@ func (n *testNode) joined() string {
 	return n.rooms[0]
 }
 
-// Write receives the node's log.
+// Write collects the node's log output.
 func (n *testNode) Write(b []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -58,7 +58,7 @@ func toAttributes(all []sip.Header, names map[string]string, which livekit.SIPHe
 	out := make(map[string]string)
 	for _, h := range all {
 		name, value := strings.ToLower(h.Name()), strings.ToValidUTF8(h.Value(), "")
-		if len(value) > maxHeader || len(out) >= maxHeaders || strings.HasSuffix(name, "authorization") { // derived from the trunk's password
+		if len(value) > maxHeader || len(out) >= maxHeaders || strings.HasSuffix(name, "authorization") { // authorization headers are derived from the trunk's password
 			continue
 		}
 		if which == livekit.SIPHeaderOptions_SIP_ALL_HEADERS || which == livekit.SIPHeaderOptions_SIP_X_HEADERS && strings.HasPrefix(name, "x-") {

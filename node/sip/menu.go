@@ -112,7 +112,7 @@ func (m *menu) check(now time.Time) action {
 	return action{say: prompts.Early}
 }
 
-// tick handles timeouts and checks whether an awaited meeting has started.
+// tick handles timeouts and checks whether the meeting that the caller is waiting for has started.
 func (m *menu) tick(now time.Time) action {
 	if !m.waitingSince.IsZero() {
 		switch rule := m.find(m.pin); {

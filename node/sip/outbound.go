@@ -67,9 +67,9 @@ func checkCall(q *livekit.CreateSIPParticipantRequest) error {
 	return nil
 }
 
-// placeCall serves callMethod. The phone joins the room as a participant immediately, and the callee hears the room on
-// answering. placeCall returns once dialing has started or, if the request sets WaitUntilAnswered, once the call is
-// answered.
+// placeCall handles callMethod. The phone joins the room as a participant immediately, and the callee hears the room
+// after answering. placeCall returns once dialing has started or, if the request sets WaitUntilAnswered, once the call
+// is answered.
 func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.CreateSIPParticipantRequest) (*livekit.SIPParticipantInfo, error) {
 	if !s.hasPorts() {
 		return nil, cluster.ErrAbsent
@@ -105,7 +105,7 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 		ParticipantId: v.participant.Sid, ParticipantIdentity: v.identity, RoomName: q.RoomName, SipCallId: c.caller.id,
 	}
 	answered := make(chan error, 1)
-	go c.runOutbound(answered) // already counted in s.done
+	go c.runOutbound(answered) // s.done was already incremented for this goroutine
 	if !q.WaitUntilAnswered {
 		return info, nil
 	}

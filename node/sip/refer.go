@@ -16,7 +16,7 @@ import (
 // maxTarget limits the length of a transfer target URI, in bytes.
 const maxTarget = 512
 
-// transferCall serves transferMethod.
+// transferCall handles transferMethod.
 func (s *Service) transferCall(ctx context.Context, scope cluster.Scope, q *livekit.TransferSIPParticipantRequest) (*emptypb.Empty, error) {
 	if err := s.deps.Rooms.RequireLocal(scope, q.ParticipantIdentity); err != nil {
 		return nil, err

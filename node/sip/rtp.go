@@ -24,7 +24,8 @@ const maxPendingDigits = 16
 
 const (
 	saltBytes = 14
-	// replayWindow is the size of the SRTP replay window in packets, which tolerates the reordering that phones expect.
+	// replayWindow is the size of the SRTP replay window, in packets. It is large enough for the packet reordering that
+	// phones expect to be tolerated.
 	replayWindow = 128
 )
 
@@ -172,7 +173,7 @@ func (l *rtpSession) writeTo(b []byte, to netip.AddrPort) {
 		_, _ = c.WriteToUDPAddrPort(b, to) // treat a failed write as packet loss
 		return
 	}
-	_, _ = l.conn.WriteTo(b, net.UDPAddrFromAddrPort(to)) // see above
+	_, _ = l.conn.WriteTo(b, net.UDPAddrFromAddrPort(to)) // treat a failed write as packet loss
 }
 
 func (l *rtpSession) handlePacket(b, clear []byte, p *rtp.Packet, from netip.AddrPort, now int64) {

@@ -193,7 +193,7 @@ func respond(req *sip.Request, tx sip.ServerTransaction, status int, text string
 	for _, h := range headers {
 		res.AppendHeader(h)
 	}
-	_ = tx.Respond(res) // the sender retransmits the request
+	_ = tx.Respond(res) // on failure, the sender retransmits the request
 }
 
 // knownPackets drops datagrams from addresses that no trunk lists. Trunks that only have a password must use TCP,

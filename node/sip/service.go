@@ -46,7 +46,7 @@ type Service struct {
 
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
-	done     sync.WaitGroup // counts the goroutine that watches trunks, and all calls
+	done     sync.WaitGroup // tracks all calls and the goroutine that watches trunks
 	mu       sync.Mutex     // guards the fields below
 	server   *server        // nil while there is no trunk
 	calls    map[string]*call
@@ -81,7 +81,7 @@ func New(d feature.Deps) (*Service, error) {
 
 func (s *Service) hasPorts() bool { return s.cfg.Port != 0 || s.cfg.TLS != 0 }
 
-// open loads the files that calls need, and listens if there is a trunk.
+// open loads the files that calls need, and opens the SIP ports if a trunk exists.
 func (s *Service) open() (err error) {
 	if s.cfg.TLS != 0 {
 		certificate, err := turn.LoadCertificate(s.cfg.Cert, s.cfg.Key, s.deps.Log)
@@ -154,8 +154,9 @@ func (s *Service) reload() error {
 	return nil
 }
 
-// allowsAddr reports whether some trunk may call from a, or a is being dialed. listsAddr is stricter and requires the
-// trunk to list the address explicitly. Other addresses get no response.
+// allowsAddr reports whether any trunk accepts calls from address a, or an outbound call to that address is in
+// progress. listsAddr is stricter and requires the trunk to list the address explicitly. Other addresses get no
+// response.
 func (s *Service) allowsAddr(a netip.Addr) bool {
 	return slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return t.allows(a.Unmap()) }) || s.dialed.has(a.Unmap())
 }
@@ -193,7 +194,7 @@ func (s *Service) Close() error {
 	return nil
 }
 
-// accepting reports whether the node takes another call.
+// accepting reports whether the node can accept another call.
 func (s *Service) accepting() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

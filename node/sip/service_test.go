@@ -21,7 +21,7 @@ type phone struct {
 	requests  int
 }
 
-// newPhone returns a phone that answers REFER with a status, and all other requests with 200 after a delay.
+// newPhone returns a phone that answers REFER with referStatus, and all other requests with 200 after the given delay.
 func (f *fixture) newPhone(to *testNode, referStatus int, delay time.Duration) *phone {
 	conn, err := f.sockets.Host("phone", "here", phoneIP).ListenPacket("udp", phoneIP+":5060")
 	check(f.t, err)
@@ -49,7 +49,7 @@ func (f *fixture) newPhone(to *testNode, referStatus int, delay time.Duration) *
 	f.t.Cleanup(func() {
 		to.Leave()
 		_ = conn.Close()
-		time.Sleep(time.Minute) // sipgo's transaction timers
+		time.Sleep(time.Minute) // let sipgo's transaction timers expire
 	})
 	return p
 }

@@ -89,7 +89,7 @@ func (w *testCluster) launch(name string, urls ...string) *node {
 	return n
 }
 
-// start is launch followed by the time that the node needs to settle.
+// start launches a node and waits for it to settle.
 func (w *testCluster) start(name string, urls ...string) *node {
 	w.t.Helper()
 	n := w.launch(name, urls...)
@@ -97,7 +97,7 @@ func (w *testCluster) start(name string, urls ...string) *node {
 	return n
 }
 
-// startRanked starts nodes, and returns their names in the order of the ranking for a room.
+// startRanked starts count nodes and returns their names, ordered by their rank for the given room.
 func (w *testCluster) startRanked(room string, count int, urls ...string) (names []string) {
 	for i := range count {
 		names = append(names, fmt.Sprint("node", i))
@@ -121,7 +121,7 @@ func (w *testCluster) stop(name string) {
 	w.Stop(name)
 }
 
-// crash stops a node immediately, without a message to the others.
+// crash stops a node immediately, without notifying its peers.
 func (w *testCluster) crash(name string) {
 	if n := w.nodes[name]; n.Service != nil {
 		synctest.Wait()

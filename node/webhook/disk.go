@@ -9,13 +9,14 @@ import (
 )
 
 const (
-	// fileName is the name of the outbox in data_dir.
+	// fileName is the name of the outbox file in data_dir.
 	fileName = "outbox.db"
-	// fileFormat changes if an older release would misread the records.
+	// fileFormat is the file's format version. It must change whenever an older release would misread the records.
 	fileFormat = "1"
 )
 
-// marshal encodes a message of this package. That fails only for invalid UTF-8, which bodyOf and decoding rule out.
+// marshal encodes a protobuf message. Encoding can fail only on invalid UTF-8, which bodyOf and protobuf decoding have
+// already rejected.
 func marshal(m proto.Message) []byte {
 	b, _ := proto.Marshal(m)
 	return b
@@ -25,7 +26,8 @@ func (o *outbox) saveEvent(d *delivery) {
 	o.do.save(d.key, marshal(&meshpb.OutboxRecord{Event: d.Event, Holders: d.holderNames()}))
 }
 
-// setMarker sets the holders that must still hear that an event is done. Without any, nothing of the event is left.
+// setMarker records which holders still have to be notified that an event is done. If there are none, it deletes the
+// event's marker and its record on disk.
 func (o *outbox) setMarker(key string, owed []string) {
 	if len(owed) == 0 {
 		delete(o.markers, key)
@@ -36,8 +38,8 @@ func (o *outbox) setMarker(key string, owed []string) {
 	o.do.save(key, marshal(&meshpb.OutboxRecord{Holders: owed}))
 }
 
-// load adds a record of the previous run, without any effect. It reports whether the record is of use: it is not if it
-// is corrupt or has expired, or if its URL is no longer configured.
+// load restores a record that was saved before the restart, without sending or saving anything. It returns false if the
+// record is corrupt or has expired, or if its URL is no longer configured.
 func (o *outbox) load(key string, value []byte, now time.Time) bool {
 	r := new(meshpb.OutboxRecord)
 	if proto.Unmarshal(value, r) != nil || key < timeKey(now.Add(-Lifetime).UnixNano()) {
@@ -57,7 +59,7 @@ func (o *outbox) load(key string, value []byte, now time.Time) bool {
 	return true
 }
 
-// resume schedules the loaded events. Those that another node may have delivered wait for RestartHold.
+// resume schedules the loaded events. Events that another node may already have delivered are delayed by RestartHold.
 func (o *outbox) resume(alone bool, now time.Time) {
 	for _, d := range o.byKey {
 		if !alone || len(d.holders) > 0 {

@@ -2,16 +2,16 @@
 //
 // An event waits in the outbox of the node that produced it, once per target, and one other node keeps a copy. For each
 // room, rank.go ranks the nodes, and the first is the room's sender. Every holder of an event offers it to the sender,
-// so the sender has all pending events of the room and orders them locally. If the producer is the sender, the second
-// node in rank keeps the copy. Holders keep an event until they hear that it is done.
+// so the sender knows all pending events of the room and orders them locally. If the producer is the sender, the second
+// node in the ranking keeps the copy. Holders keep an event until they are notified that it is done.
 //
-//   - outbox.go decides where events go and when they are forgotten. protocol.go encodes and handles its messages, and
-//     disk.go its records. None of them does I/O or reads the clock.
+//   - outbox.go decides where events go and when they are deleted. protocol.go encodes and handles the
+//     messages between nodes, and disk.go the records on disk. None of these files does I/O or reads the clock.
 //   - scheduler.go picks the events to send now. queue.go lets later events overtake one that the target keeps
-//     rejecting, and target.go slows down the attempts at a target that is down.
-//   - service.go runs the outbox, and links.go connects it to the cluster. post.go makes an attempt, and relay.go
-//     makes it through another holder.
-//   - egress.go adds the webhooks that a recording's request lists.
+//     rejecting, and target.go throttles the requests to a target that is down.
+//   - service.go runs the outbox, and links.go connects it to the cluster. post.go sends the HTTP request, and
+//     relay.go asks another holder to send it.
+//   - egress.go adds the webhooks listed in a recording's request.
 //
 // Delivery needs neither Raft nor a quorum. During a partition each side has its own senders, so an event can arrive
 // twice.

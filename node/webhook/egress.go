@@ -56,7 +56,7 @@ func wants(w *livekit.WebhookConfig, event string) bool {
 	return (len(f.GetIncludeEvents()) == 0 || slices.Contains(f.IncludeEvents, event)) && !slices.Contains(f.GetExcludeEvents(), event)
 }
 
-// targets returns one Event for each target of e, with only the fields set that describe the target.
+// targets returns one Event for each target of e. Only the fields that describe the target are set.
 func (s *Service) targets(e *livekit.WebhookEvent) (out []*Event) {
 	configured := slices.Contains(s.names, e.Event)
 	if configured {

@@ -15,17 +15,18 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// maxEventSize limits an encoded Event, in bytes. A link carries messages of up to 4 MiB, and an offer also lists the
-// holders. The metadata and attributes of a participant and a room total at most 1.1 MiB before JSON escaping.
+// maxEventSize limits an encoded Event, in bytes. It is slightly below the 4 MiB message limit of a link, because an
+// offer also lists the event's holders. The metadata and attributes of a participant and a room total at most 1.1 MiB
+// before JSON escaping.
 const maxEventSize = 4<<20 - 64<<10
 
 // Event is one webhook event for one target. It must not be modified.
 type Event = meshpb.OutboxEvent
 
-// Key identifies an event on all nodes. Keys sort by time.
+// Key returns the key that identifies an event on all nodes. Keys sort by time.
 func Key(e *Event) string { return timeKey(e.At) + e.Target + e.Id }
 
-// timeKey returns the prefix of the keys of events at a time, in Unix nanoseconds.
+// timeKey returns the key prefix for events with the given timestamp, in Unix nanoseconds.
 func timeKey(at int64) string { return fmt.Sprintf("%016x", at) }
 
 // targetID returns the ID that identifies a target in events. The URL itself is not used, because it may contain a

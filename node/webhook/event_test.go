@@ -6,7 +6,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// Nodes of different releases must agree on keys and on the ranking.
+// Nodes running different releases must compute the same event keys and the same ranking.
 func TestKeyAndScoreAreStable(t *testing.T) {
 	if got := Key(&Event{At: 255, Target: targetID("http://meet"), Id: "EV_1"}); got != "00000000000000ff03c42d386742103cEV_1" {
 		t.Error(got)

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// emit has nodes produce the next events of room standup, 100 ms apart. last is the number of the last event.
+// emit makes the named nodes produce the next events of room standup, 100 ms apart. last points to the number of the
+// most recent event.
 func (w *testCluster) emit(last *int, names ...string) {
 	for _, name := range names {
 		if n := w.nodes[name]; n.Service != nil {
@@ -20,7 +21,7 @@ func (w *testCluster) emit(last *int, names ...string) {
 	}
 }
 
-// The second node in rank delivers the failed sender's pending events.
+// When the sender fails, the second-ranked node delivers its pending events.
 func TestAnotherNodeTakesOver(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		b, up := w.downBackend()
@@ -51,7 +52,8 @@ func TestAnotherNodeTakesOver(t *testing.T) {
 	})
 }
 
-// Nodes go away during an outage and come back before, at or after its end. All nodes keep producing events.
+// Nodes stop during a backend outage and restart before, at or after the end of the outage. All nodes keep producing
+// events.
 func TestRestartsDuringOutage(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes seconds")
@@ -67,7 +69,7 @@ func TestRestartsDuringOutage(t *testing.T) {
 						for _, i := range ranks {
 							halt(w, rank[i])
 							w.emit(&last, rank...)
-							time.Sleep(time.Second) // for the second copy
+							time.Sleep(time.Second) // allow time for the second copy to be made
 						}
 						if when == "after" {
 							up.Store(true)
@@ -94,7 +96,7 @@ func TestRestartsDuringOutage(t *testing.T) {
 	}
 }
 
-// A rolling restart under load causes no duplicate, although requests are in flight all the time.
+// A rolling restart under load causes no duplicates, even though requests are always in flight.
 func TestCleanRestartsCauseNoDuplicates(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		b := w.backend("meet", func(string, string) int {
@@ -133,7 +135,7 @@ func TestHandoverWaitsForAttemptInFlight(t *testing.T) {
 	})
 }
 
-// An event survives the loss of both of its first holders, one after the other.
+// An event survives even if both of its original holders fail, one after the other.
 func TestLostCopyIsReplaced(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		b, up := w.downBackend()
@@ -174,7 +176,7 @@ func TestNodeComesBack(t *testing.T) {
 	}
 }
 
-// Both sides of a partition deliver what they have, without a quorum.
+// During a partition, both sides deliver the events that they hold, even without a quorum.
 func TestPartition(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		w.SetQuorum(false)
@@ -204,7 +206,7 @@ func TestDeliveryNeedsNoQuorum(t *testing.T) {
 	})
 }
 
-// Two nodes that have no link to each other both rank first in their own view.
+// Events are delivered only once even if two nodes have no link to each other and each considers itself the sender.
 func TestBrokenLinkCausesNoDuplicates(t *testing.T) {
 	for _, other := range []int{1, 2} {
 		inCluster(t, func(t *testing.T, w *testCluster) {
@@ -234,7 +236,7 @@ func TestAttemptsGoThroughTheProducer(t *testing.T) {
 		time.Sleep(attemptTimeout + 2*time.Second)
 		b.expect(2)
 		w.emit(&last, rank[2])
-		b.expect(3) // without another timeout
+		b.expect(3) // delivered without waiting for another timeout
 		w.net.Heal(rank[0], "meet")
 		w.net.Cut(rank[2], "meet")
 		w.emit(&last, rank[2])
@@ -259,7 +261,7 @@ func TestUnfitNodesAreSkipped(t *testing.T) {
 	})
 }
 
-// The first attempt waits for the copy, but not for long.
+// The first attempt waits for another node to store a copy, but only for a limited time.
 func TestFirstAttemptWaitsForCopy(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		b := w.backend("meet", nil)
@@ -282,12 +284,12 @@ func TestRestartedNodeResumes(t *testing.T) {
 		b := w.backend("meet", nil)
 		w.launch("paris", b.url)
 		w.emit(&last, "paris")
-		b.expect(2) // a node that is alone has no reason to wait
+		b.expect(2) // a single node does not wait for other nodes
 		w.expectEmpty()
 	})
 }
 
-// The largest event fits into a message of the link.
+// An offer of the largest allowed event fits in one link message.
 func TestLargestOffer(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		rank := w.startRanked("standup", 2, "http://nowhere:80")

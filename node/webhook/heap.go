@@ -13,7 +13,7 @@ type entry struct {
 
 func (e entry) is(other entry) bool { return e.delivery == other.delivery && e.at.Equal(other.at) }
 
-// planned reports whether e is still what its queue sends next.
+// planned reports whether e is still the next entry that its queue will send.
 func (e entry) planned() bool { return e.queue.planned.is(e) }
 
 // stillOvertaken reports whether e is still the next attempt for an overtaken delivery.
@@ -39,7 +39,7 @@ func (a *dueHeap) Pop() any {
 func (a *dueHeap) push(e entry) { heap.Push(a, e) }
 func (a *dueHeap) pop() entry   { return heap.Pop(a).(entry) }
 
-// prune removes entries from the top of the heap until one is valid.
+// prune pops stale entries until the top of the heap is valid.
 func (a *dueHeap) prune(valid func(entry) bool) {
 	for len(*a) > 0 && !valid((*a)[0]) {
 		a.pop()

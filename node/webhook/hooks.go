@@ -4,9 +4,9 @@ import "time"
 
 // The methods in this file let another store mirror the outbox.
 
-// Observe registers two functions. produced gets each event of this node before it enters the outbox. finished gets each
-// event that was produced or held here once it needs no further attempt. They are called without a lock held, and must
-// not block. Call Observe before Start.
+// Observe registers two callbacks. produced is called for each event that this node produces, before it enters the
+// outbox. finished is called for each event that was produced or held on this node, once it needs no more delivery
+// attempts. Both are called without a lock held and must not block. Call Observe before Start.
 func (s *Service) Observe(produced, finished func(*Event)) {
 	s.onProduced, s.onFinished = produced, finished
 }
@@ -21,7 +21,7 @@ func (s *Service) Adopt(e *Event, hold time.Duration) {
 	s.update(func(now time.Time) { s.outbox.adopt(e, hold, now) })
 }
 
-// Finish ends the event that has a Key, here and on all of its holders.
+// Finish marks the event with the given key as done, on this node and on all of the event's holders.
 func (s *Service) Finish(key string) {
 	s.update(func(now time.Time) { s.outbox.finish(key, "", now) })
 }

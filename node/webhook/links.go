@@ -10,7 +10,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// alone reports whether the cluster has no other node, as far as this one knows.
+// alone reports whether this node is the only one in the cluster, as far as it knows.
 func (s *Service) alone() bool {
 	for n := range s.raft.State().Nodes() {
 		if n.Name != s.cluster.Self() {
@@ -60,7 +60,7 @@ func (s *Service) receive(peer string, msg []byte) {
 	}
 	s.update(func(now time.Time) {
 		if s.state == created {
-			return // Start asks for another hello
+			return // Start will request a new hello from the peer
 		}
 		for _, item := range m.Items {
 			s.outbox.receive(peer, item, now)

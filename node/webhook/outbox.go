@@ -7,36 +7,37 @@ import (
 )
 
 const (
-	// copyTimeout is how long the first attempt waits for another node to have the event.
+	// copyTimeout is how long the first delivery attempt waits for another node to store a copy of the event.
 	copyTimeout = 500 * time.Millisecond
-	// moveHold is how long an event waits at a new sender, so that earlier events and done marks from other holders
-	// arrive first.
+	// moveHold is how long a new sender delays an event that was handed over to it, so that earlier events and done
+	// messages from other holders can arrive first.
 	moveHold = time.Second
-	// vanishHold is how long a room waits after the link to its sender has closed. Other holders notice at different times.
+	// vanishHold is how long a room's events are delayed after the link to the room's sender has closed, because the
+	// other holders notice the failure at different times.
 	vanishHold = 3 * time.Second
-	// RestartHold is how long an event from a node's previous run waits, so that the node first learns from the others
-	// which events they have delivered in the meantime.
+	// RestartHold is how long a restarted node delays the events that it loaded from disk, so that it can first learn
+	// which of them other nodes have delivered in the meantime.
 	RestartHold = 10 * time.Second
-	// syncTimeout is how long a node stops sending for a peer that has just connected or is handing over events, counted
-	// from the peer's last message of that kind. The peer normally ends the pause itself.
+	// syncTimeout is how long a node pauses delivery while a peer connects or hands over events, measured from the
+	// peer's last hello or handover message. The peer normally ends the pause earlier with a synced message.
 	syncTimeout = time.Second
-	// Lifetime is how long after it occurred an event or its done marker is kept. It is slightly longer than the retry
-	// window, so that the sender gives up first.
+	// Lifetime is how long an event or its done marker is kept after the event occurred. It is slightly longer than the
+	// retry window, so that the sender gives up before the event expires.
 	Lifetime = retryWindow + time.Minute
 	// sweepInterval is how often expired events and markers are removed.
 	sweepInterval = time.Minute
-	// maxRecent limits each generation of outbox.recent. It covers the seconds for which an offer can be under way,
-	// even while a backlog drains.
+	// maxRecent limits the size of each generation of outbox.recent. It is large enough to cover the few seconds that
+	// an offer can be in transit, even while a backlog drains.
 	maxRecent = 100_000
 )
 
-// peer is a linked node that has said hello. Each link has its own peer value.
+// peer is a connected node that has sent its hello message. A new peer value is created for each link.
 type peer struct {
 	name     string
 	hash     uint64
 	run      int64
 	targets  []string
-	link     uint64 // numbers the peers of this outbox, from 1
+	link     uint64 // sequence number of the link, starting at 1
 	since    time.Time
 	unsynced bool // this node owes the peer a synced message
 	asked    bool // this node is waiting for a hello from the peer
@@ -47,11 +48,11 @@ func (p *peer) serves(q *queue) bool { return q.to.perEgress || slices.Contains(
 // holder is another node that may have an event.
 type holder struct {
 	name    string
-	run     int64  // the run that is known to have the event, or 0
+	run     int64  // start time of the holder process known to have the event, or 0
 	offered uint64 // the link on which the event was last offered, or 0
 }
 
-// holderNamed returns d's holder of that name, which it adds if necessary.
+// holderNamed returns d's holder with the given name, adding it if necessary.
 func (d *delivery) holderNamed(name string) *holder {
 	i := slices.IndexFunc(d.holders, func(h holder) bool { return h.name == name })
 	if i < 0 {
@@ -67,18 +68,19 @@ func (d *delivery) holderNames() (names []string) {
 	return names
 }
 
-// effects is what an outbox acts through. Its methods must not block or call the outbox.
+// effects is the interface through which an outbox performs side effects. Its methods must not block or call back into
+// the outbox.
 type effects interface {
-	// queue queues an item for a peer; see outbox.encode.
+	// queue schedules a message to a peer. outbox.encode later turns the item into the message.
 	queue(peer, item string)
 	// save stores a record, or deletes it if value is nil.
 	save(key string, value []byte)
-	// finished reports that an event which this node held needs no further attempt.
+	// finished reports that an event held by this node needs no more delivery attempts.
 	finished(e *Event)
 	drop(reason string, err error)
 }
 
-// outbox is one node's part of the protocol. It is not safe for concurrent use.
+// outbox implements the delivery protocol on one node. It is not safe for concurrent use.
 type outbox struct {
 	*scheduler
 	do         effects
@@ -89,15 +91,16 @@ type outbox struct {
 	lastAt     int64    // highest Event.At seen
 
 	peers    map[string]*peer
-	links    uint64               // see peer.link
-	vanished map[*peer]time.Time  // until when their rooms are held
-	syncing  map[string]time.Time // by peer; see syncTimeout
+	links    uint64               // last value assigned to peer.link
+	vanished map[*peer]time.Time  // disconnected peers, and when the hold on their rooms ends
+	syncing  map[string]time.Time // when the pause for each syncing peer times out
 	stale    bool                 // peers have changed since the last rebalance
-	rounds   int                  // calls of rebalance
+	rounds   int                  // number of rebalance calls so far
 
-	// markers lists, by key, the holders that have yet to confirm that they have forgotten a finished event.
+	// markers maps the key of each finished event to the holders that have not yet confirmed deleting it.
 	markers map[string][]string
-	// recent has the keys of finished events in two generations, for offers from holders that this node did not know.
+	// recent holds the keys of recently finished events in two generations, so that late offers from previously unknown
+	// holders are recognized as duplicates.
 	recent  [2]map[string]bool
 	sweptAt time.Time
 }
@@ -110,13 +113,13 @@ func newOutbox(self string, targets []string, do effects, now time.Time) *outbox
 	}
 }
 
-// stamp returns Event.At for a new event.
+// stamp returns the timestamp (Event.At) for a new event.
 func (o *outbox) stamp(now time.Time) int64 {
 	o.lastAt = max(o.lastAt+1, now.UnixNano())
 	return o.lastAt
 }
 
-// produce adds an event of this node.
+// produce adds an event that this node generated.
 func (o *outbox) produce(e *Event, now time.Time) {
 	if o.full(e) {
 		o.do.drop(full, errFull)
@@ -131,7 +134,7 @@ func (o *outbox) produce(e *Event, now time.Time) {
 	d.queue.schedule()
 }
 
-// adopt adds an event that was produced earlier, and holds it back for a while.
+// adopt adds an event that was produced earlier, and delays its delivery by at least hold.
 func (o *outbox) adopt(e *Event, hold time.Duration, now time.Time) {
 	key := Key(e)
 	d, until := o.byKey[key], now.Add(max(hold, moveHold))
@@ -159,13 +162,13 @@ func (o *outbox) insert(e *Event, heldUntil, now time.Time) *delivery {
 	return d
 }
 
-// hold delays the next attempt, and thereby the later events of the room.
+// hold delays the next attempt for d, which also delays the later events of its room.
 func (d *delivery) hold(until time.Time) {
 	d.heldUntil = later(d.heldUntil, until)
 	d.reschedule()
 }
 
-// reschedule must be called when readyAt has changed.
+// reschedule updates d's place in the schedule. It must be called whenever d.readyAt changes.
 func (d *delivery) reschedule() {
 	if d.overtaken {
 		d.queue.scheduleOvertaken(d)
@@ -184,7 +187,8 @@ func (o *outbox) rank(q *queue) {
 	o.setActive(q, !o.outranks(q.best, q))
 }
 
-// place makes sure that the sender has an event and that two nodes do. It reports whether it has made an offer.
+// place ensures that an event is held by at least two nodes, one of which is the sender. It reports whether it offered
+// the event to a peer.
 func (o *outbox) place(d *delivery, kind string) bool {
 	to := d.queue.best
 	if d.queue.active {
@@ -193,7 +197,7 @@ func (o *outbox) place(d *delivery, kind string) bool {
 				if h.run == p.run || h.offered == p.link {
 					return false
 				}
-				to = p // a former holder, so that the list of holders stays short
+				to = p // prefer a former holder, to keep the holder list short
 			}
 		}
 	}
@@ -201,7 +205,7 @@ func (o *outbox) place(d *delivery, kind string) bool {
 		return false
 	}
 	h := d.holderNamed(to.name)
-	// A new sender must also learn of an attempt that is in flight.
+	// If an attempt is in flight, repeat the offer so that the new sender learns about the attempt.
 	if (h.run == to.run || h.offered == to.link) && !d.sending {
 		return false
 	}
@@ -211,7 +215,7 @@ func (o *outbox) place(d *delivery, kind string) bool {
 	return true
 }
 
-// rebalance applies a change of peers to all events.
+// rebalance reassigns senders and copies for all events after the set of peers has changed.
 func (o *outbox) rebalance(now time.Time) {
 	o.stale = false
 	maps.DeleteFunc(o.vanished, func(_ *peer, until time.Time) bool { return !until.After(now) })
@@ -242,7 +246,7 @@ func (o *outbox) linkDown(name string, now time.Time) {
 	}
 }
 
-// linkUp starts the exchange with a node, which is a peer only once it has said hello on the new link.
+// linkUp starts the handshake with a node. The node becomes a peer only after it has sent a hello on the new link.
 func (o *outbox) linkUp(name string, now time.Time) {
 	o.linkDown(name, now)
 	o.syncing[name] = now.Add(syncTimeout)
@@ -258,8 +262,8 @@ func (o *outbox) pausedUntil(now time.Time) (until time.Time) {
 	return until
 }
 
-// awaitsHello reports whether a node that has just connected may yet become a peer. Rebalancing before that would spread
-// events to nodes that are senders only for a moment.
+// awaitsHello reports whether a newly connected node has not sent its hello yet. Rebalancing before it does would
+// spread events to nodes that would be senders only briefly.
 func (o *outbox) awaitsHello() bool {
 	for name := range o.syncing {
 		if o.peers[name] == nil {
@@ -269,7 +273,8 @@ func (o *outbox) awaitsHello() bool {
 	return false
 }
 
-// finish ends an event, which this node need not have, and notifies its holders except for source.
+// finish marks an event as done and notifies all of its holders except source. This node does not have to hold the
+// event.
 func (o *outbox) finish(key, source string, now time.Time) {
 	d := o.byKey[key]
 	if d == nil {
@@ -280,7 +285,7 @@ func (o *outbox) finish(key, source string, now time.Time) {
 	o.announce(d, source)
 }
 
-// announce replaces an event that was removed with a marker, and notifies its holders except for source.
+// announce stores a done marker for a removed event, and notifies all of its holders except source.
 func (o *outbox) announce(d *delivery, source string) {
 	o.remember(d.key)
 	o.do.finished(d.Event)
@@ -293,7 +298,7 @@ func (o *outbox) announce(d *delivery, source string) {
 	}
 }
 
-// confirm records that a holder has forgotten a finished event.
+// confirm records that a holder has deleted a finished event.
 func (o *outbox) confirm(key, name string) {
 	if owed := o.markers[key]; slices.Contains(owed, name) {
 		o.setMarker(key, slices.DeleteFunc(owed, func(n string) bool { return n == name }))
@@ -311,8 +316,8 @@ func (o *outbox) isFinished(key string) bool {
 	return o.recent[0][key] || o.recent[1][key] || o.markers[key] != nil
 }
 
-// sweep removes what has expired, and returns when to call it again; zero means never. Each holder expires events by
-// itself, and only the sender counts them.
+// sweep removes expired events and markers. It returns when to call it again; zero means never. Each holder expires
+// events independently, but only the sender counts them as dropped.
 func (o *outbox) sweep(now time.Time) (nextAt time.Time) {
 	if now.Sub(o.sweptAt) >= sweepInterval {
 		o.sweptAt, o.recent = now, [2]map[string]bool{{}, o.recent[0]}

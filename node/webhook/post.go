@@ -22,11 +22,12 @@ import (
 )
 
 const (
-	// attemptTimeout limits one request.
+	// attemptTimeout is the timeout of a single HTTP request.
 	attemptTimeout = 10 * time.Second
 	// retryWindow is how long after an event occurred its delivery is still retried.
 	retryWindow = time.Hour
-	// unknownRetryWindow is how long an event is retried if the target does not know its subject yet.
+	// unknownRetryWindow is how long an event is retried if the target does not yet know the room or recording that the
+	// event refers to.
 	unknownRetryWindow = 10 * time.Second
 	// tokenTTL is how long a signature is valid, as in LiveKit's server.
 	tokenTTL = 5 * time.Minute
@@ -87,7 +88,7 @@ func (s *Service) post(ctx context.Context, e *Event) *response {
 	}
 	var connected atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GetConn: func(string) { connected.Store(false) }, // again if an idle connection turns out to be closed
+		GetConn: func(string) { connected.Store(false) }, // called again if an idle connection turns out to be closed
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
 	})
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, cmp.Or(e.Url, s.urls[e.Target]), bytes.NewReader(e.Body))

@@ -9,10 +9,10 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// channelName is the link channel of the outbox. Releases without an outbox never say hello on it.
+// channelName is the link channel used by the outbox. Releases without an outbox never send a hello on it.
 const channelName = "outbox"
 
-// An item in the channel's queue is one of these letters, followed by an event key where that applies.
+// Each item in the channel's queue is one of these letters, followed by an event key if the message refers to an event.
 const (
 	askHello     = "a"
 	sayHello     = "h"
@@ -24,8 +24,8 @@ const (
 	saySynced    = "y"
 )
 
-// queueSynced queues a synced message. The round makes the item distinct, because the channel would otherwise merge it
-// with one that is queued before the latest offers.
+// queueSynced queues a synced message. The item includes the rebalance count to make it unique. Otherwise the channel
+// would merge it with an earlier synced item, which is queued ahead of the latest offers.
 func (o *outbox) queueSynced(peer string) { o.do.queue(peer, saySynced+strconv.Itoa(o.rounds)) }
 
 // encode returns the message for a queued item, or nil if it has become unnecessary.
@@ -148,15 +148,15 @@ func (o *outbox) receiveStored(from string, m *meshpb.OutboxStored, now time.Tim
 		return
 	}
 	d.holderNamed(from).run, d.copyDeadline = p.run, time.Time{}
-	// A higher-ranked node that has no link to this one gets the first attempt. If its link has only just closed, it has
-	// more likely failed, and the peer is about to notice.
+	// The peer passed the event on to a higher-ranked node that has no link to this one, so let that node try first. Do
+	// not wait if the link has only just closed: the node has then probably failed, and the peer is about to notice.
 	if q := d.queue; m.PassedOn && q.active && !q.heldUntil.After(now) {
 		d.heldUntil = later(d.heldUntil, now.Add(attemptTimeout))
 	}
 	d.reschedule()
 }
 
-// askPeers asks all peers for a hello. A peer that has answered has also handled all earlier messages.
+// askPeers requests a hello from every peer. A peer's reply confirms that it has handled all earlier messages.
 func (o *outbox) askPeers() {
 	for _, p := range o.peers {
 		p.asked = true

@@ -36,19 +36,19 @@ type queueKey struct{ target, room string }
 type queue struct {
 	queueKey
 	to      *target
-	hash    uint64 // of the room
+	hash    uint64 // hash of the room name
 	waiting []*delivery
 
 	active    bool      // this node is the sender
 	best      *peer     // the sender if the queue is not active, otherwise the second in rank; may be nil
-	heldUntil time.Time // see vanishHold
+	heldUntil time.Time // end of the delay after the previous sender disconnected
 
 	sending   *delivery // never an overtaken delivery
 	probes    int       // later events to try before retrying the first
 	failed    time.Time // when the first event last failed
 	attempted time.Time // when an attempt last ended
 	moved     time.Time // when the queue was created or an event last left it
-	failedIn  int       // the target's streak in which an attempt last failed
+	failedIn  int       // value of target.streak when an attempt last failed
 	planned   entry     // this queue's entry in one of the target's heaps
 }
 
@@ -72,14 +72,14 @@ func (q *queue) first() int {
 	return slices.IndexFunc(q.waiting, func(d *delivery) bool { return !d.overtaken })
 }
 
-// schedule pushes the queue's next event onto a heap of the target, if this node has one to send.
+// schedule pushes the queue's next event onto one of the target's heaps, if this node has an event to send.
 func (q *queue) schedule() {
 	i := q.first()
 	if !q.active || i < 0 || q.sending != nil {
 		q.planned = entry{}
 		return
 	}
-	// With moved, rooms take turns instead of the longest backlog going first.
+	// Including q.moved in the due time makes rooms take turns. Otherwise the longest backlog would always go first.
 	first := q.waiting[i]
 	next, heap := entry{later(first.readyAt(), later(q.moved, q.heldUntil)), first}, &q.to.retries
 	if probe := q.probe(q.waiting[i+1:]); probe != nil {

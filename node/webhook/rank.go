@@ -5,14 +5,15 @@ import (
 	"encoding/binary"
 )
 
-// hashName returns the hash of a room or node name that score takes.
+// hashName hashes a room or node name for use with score.
 func hashName(name string) uint64 {
 	sum := sha256.Sum256([]byte(name))
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// score ranks a node for a room; the highest score comes first. With this rendezvous hash, a node that joins or leaves
-// changes the sender of its own rooms only. All releases must compute the same scores. The constants are SplitMix64's.
+// score ranks a node for a room; the highest score comes first. This is rendezvous hashing, so when a node joins or
+// leaves, only the rooms for which it ranks first change their sender. All releases must compute the same scores. The
+// constants come from SplitMix64.
 func score(room, node uint64) uint64 {
 	x := room ^ node
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

@@ -8,15 +8,15 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// relayMethod has another holder of an event make one attempt, because the sender may be unable to reach a target that
-// the producer can reach.
+// relayMethod asks another holder of an event to make one delivery attempt, because the sender may be unable to reach a
+// target that the producer can reach.
 const relayMethod = cluster.Method[*meshpb.OutboxRelayRequest, *meshpb.OutboxRelayResponse]("RelayWebhook")
 
-// relayTimeout limits the call: the attempt, and the round trips before and after it.
+// relayTimeout is the timeout for relayMethod. It covers the attempt itself and the round trips before and after it.
 const relayTimeout = attemptTimeout + 2*cluster.ReachTimeout
 
-// route returns the node that makes the next attempt: this one, or a holder that is known to have the event. The first
-// attempt takes the kind of route that last worked for the target.
+// route returns the node that should make the next attempt: either this node or a holder that is known to have the
+// event. The first attempt is relayed if the target's last response also came through another node.
 func (o *outbox) route(d *delivery) string {
 	nodes := []string{o.self}
 	for _, h := range d.holders {

@@ -22,7 +22,7 @@ func TestMessagesPerEventAreConstant(t *testing.T) {
 			before := w.Messages(channelName)
 			w.emit(&last, rank...)
 			b.expect(nodes)
-			// Offer, stored, done, forgotten.
+			// Each event takes four messages: offer, stored, done and forgotten.
 			if got := w.Messages(channelName) - before; got != 4*nodes || w.Commits() > 0 {
 				t.Errorf("%d messages and %d commits for %d events on as many nodes", got, w.Commits(), nodes)
 			}
@@ -30,8 +30,8 @@ func TestMessagesPerEventAreConstant(t *testing.T) {
 	}
 }
 
-// All nodes produce events for all rooms while the receiver is down and one node after another restarts or crashes.
-// Every event arrives once, in the order of its room.
+// All nodes produce events for all rooms while the backend is down and the nodes restart or crash one after another.
+// Every event arrives exactly once, and each room's events arrive in order.
 func TestOutageAtScale(t *testing.T) {
 	nodes, rooms, perSecond, outage := 5, 400, 20, 60
 	if *fullScale {

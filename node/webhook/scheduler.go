@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// usage is an amount of events.
+// usage is a number of events and their total size.
 type usage struct{ events, bytes int }
 
 func (u usage) plus(v usage) usage  { return usage{u.events + v.events, u.bytes + v.bytes} }
@@ -17,18 +17,19 @@ func (u usage) exceeds(v usage) bool {
 func usageOf(e *Event) usage { return usage{1, len(e.Body) + len(e.Room) + len(e.Url)} }
 
 const (
-	// maxWaiting and maxBytes limit the events that a node holds, copies included. They fit 10 minutes at 800 events a
-	// second even if one node holds them all. With N nodes, each holds about 2/N of the events.
+	// maxWaiting and maxBytes limit the events that a node holds, including copies. They allow for 10 minutes at 800
+	// events per second, even if one node holds them all. With N nodes, each holds about 2/N of the events.
 	maxWaiting = 500_000
 	maxBytes   = 512 << 20
-	// reservedWaiting and reservedBytes are what a target may hold even if other targets have filled the node.
+	// reservedWaiting and reservedBytes are the capacity guaranteed to each target, even if other targets have used up
+	// the node's limits.
 	reservedWaiting = 10_000
 	reservedBytes   = 8 << 20
-	// overflowFactor multiplies the node's limits to give the point at which it takes no event at all. The margin is for
-	// reserves, and for events that other nodes hand over.
+	// overflowFactor times the node's limits is the hard limit, beyond which no event is accepted. The margin covers
+	// the per-target reserves and the events that other nodes hand over.
 	overflowFactor = 2
-	// maxInRoom limits the pending events of one room, so that a room whose events the target fails to handle leaves
-	// space for other rooms.
+	// maxInRoom limits the pending events per room, so that one room whose events keep failing cannot crowd out the
+	// others.
 	maxInRoom = 10_000
 )
 
@@ -40,14 +41,14 @@ type delivery struct {
 	holders []holder
 	removed bool
 
-	copyDeadline time.Time // see copyTimeout; zero once another node has the event
-	heldUntil    time.Time // see moveHold
+	copyDeadline time.Time // end of the wait for a copy; zero once another node has the event
+	heldUntil    time.Time // no attempt starts before this time
 
 	tries        int
 	due          time.Time // time of the next retry
-	firstUnknown time.Time // when the target first gave an unknown response
-	route        int       // see outbox.route
-	overtaken    bool      // see queue
+	firstUnknown time.Time // when the outcome was first "unknown"
+	route        int       // selects the node that makes the next attempt
+	overtaken    bool      // the target rejected this event but accepted a later one
 	sending      bool
 }
 
@@ -55,7 +56,7 @@ func (d *delivery) at() time.Time { return time.Unix(0, d.At) }
 
 func (d *delivery) readyAt() time.Time { return later(d.due, later(d.copyDeadline, d.heldUntil)) }
 
-// scheduler has all events that this node holds, and picks the ones to send now from the active queues.
+// scheduler stores all events that this node holds, and picks the next ones to send from the active queues.
 type scheduler struct {
 	byKey   map[string]*delivery
 	queues  map[queueKey]*queue
@@ -82,13 +83,14 @@ func (p *scheduler) full(e *Event) bool {
 		t != nil && p.held.plus(u).exceeds(usage{maxWaiting, maxBytes}) && t.held.plus(u).exceeds(usage{reservedWaiting, reservedBytes})
 }
 
-// overflows reports whether there is no space even for an event that an outbox has already accepted.
+// overflows reports whether the hard limit is reached, which applies even to events that an outbox has already
+// accepted.
 func (p *scheduler) overflows(e *Event) bool {
 	return p.held.plus(usageOf(e)).exceeds(usage{overflowFactor * maxWaiting, overflowFactor * maxBytes})
 }
 
-// add adds an event that this node serves and does not have yet. A new queue is not active. The caller must schedule
-// the queue.
+// add adds a new event whose target this node serves. If that creates a queue, the queue starts out inactive. The
+// caller must schedule the queue.
 func (p *scheduler) add(e *Event, heldUntil, now time.Time) *delivery {
 	t := p.targets[e.Target]
 	if t == nil {
@@ -208,7 +210,7 @@ func (p *scheduler) busy() bool {
 	return false
 }
 
-// hasUntried reports whether a first attempt at a target that is up is due by a time.
+// hasUntried reports whether any first attempt is due by the given time, ignoring targets that are down.
 func (p *scheduler) hasUntried(by time.Time) bool {
 	for _, t := range p.targets {
 		if t.untried.prune(entry.planned); !t.down() && len(t.untried) > 0 && !t.untried[0].at.After(by) {

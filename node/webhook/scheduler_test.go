@@ -17,7 +17,7 @@ func pending(target, room string, at int64) *Event {
 	return &Event{Target: target, Room: room, Id: fmt.Sprint("EV_", at), At: at, Body: []byte("{}")}
 }
 
-// enqueue adds an event to a scheduler that is the sender of its room.
+// enqueue adds an event to a scheduler that acts as the sender for the event's room.
 func enqueue(p *scheduler, e *Event, now time.Time) *delivery {
 	d := p.add(e, time.Time{}, now)
 	p.setActive(d.queue, true)
@@ -192,7 +192,7 @@ func TestSchedulerGivesUpOnUnknown(t *testing.T) {
 	}
 }
 
-// A node sends only the rooms whose sender it is.
+// A node sends events only for the rooms for which it is the sender.
 func TestSchedulerSendsActiveQueuesOnly(t *testing.T) {
 	p, now := newScheduler([]string{"a"}), time.Unix(0, 10)
 	p.add(pending("a", "standup", 2), time.Time{}, now)
@@ -221,7 +221,7 @@ func TestSchedulerSendsActiveQueuesOnly(t *testing.T) {
 	}
 }
 
-// simulate runs a scheduler until a time, with requests that take 20 ms.
+// simulate runs a scheduler until the given time. Each request takes 20 ms.
 func simulate(p *scheduler, now *time.Time, until time.Time, answer func(*delivery) outcome) {
 	for now.Before(until) {
 		start, nextAt := p.next(*now)
@@ -236,7 +236,8 @@ func simulate(p *scheduler, now *time.Time, until time.Time, answer func(*delive
 	}
 }
 
-// After one attempt each, thousands of rooms cause one request per second to a target that is down, and stay in order.
+// After each room's first attempt, a target that is down receives only one request per second, even with thousands of
+// rooms. Each room's events stay in order.
 func TestSchedulerSparesTargetThatIsDown(t *testing.T) {
 	for _, failure := range []outcome{unreachable, unavailable} {
 		const rooms = 2000
@@ -313,7 +314,7 @@ func TestSchedulerLimits(t *testing.T) {
 	if got := fill("a", nil, one); got != maxInRoom {
 		t.Errorf("%d events of one room wait", got)
 	}
-	p.held.events += maxWaiting - maxInRoom - 5 // instead of allocating them
+	p.held.events += maxWaiting - maxInRoom - 5 // simulate a nearly full node without allocating the events
 	if got := fill("a", nil, many); got != 5 {
 		t.Errorf("%d more events wait, want 5", got)
 	}

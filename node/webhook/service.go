@@ -23,15 +23,15 @@ import (
 const (
 	// maxEvents limits the number of events waiting to enter the outbox.
 	maxEvents = 4096
-	// joinTimeout is how long a node that has just started waits for its links before it sends. Without them it would
-	// take itself for the sender of rooms whose earlier events are on other nodes.
+	// joinTimeout is how long a node that has just started waits for its links before it sends events. Without links,
+	// it would wrongly consider itself the sender for rooms whose earlier events are on other nodes.
 	joinTimeout = 10 * time.Second
-	// Close starts attempts for drainTimeout, waits for responses for responseTimeout, and then waits for peers to take
-	// the last messages for flushTimeout. It usually needs one round trip.
+	// Close keeps starting attempts for up to drainTimeout, waits up to responseTimeout for the responses, and then
+	// waits up to flushTimeout for peers to acknowledge the last messages. It usually takes only one round trip.
 	drainTimeout    = 2 * time.Second
 	responseTimeout = time.Second
 	flushTimeout    = 500 * time.Millisecond
-	// pollInterval is how often the conditions for those timeouts are checked.
+	// pollInterval is how often the Service polls while it waits for one of the timeouts above.
 	pollInterval = 20 * time.Millisecond
 )
 
@@ -40,7 +40,7 @@ type state int
 const (
 	created state = iota
 	running
-	stopping // no further attempt starts
+	stopping // no new attempts are started
 	closed
 )
 
@@ -51,7 +51,7 @@ type Service struct {
 	log        *slog.Logger
 	keys       *auth.Verifier
 	signingKey string
-	names      []string          // the events that go to urls
+	names      []string          // event types that are sent to the configured URLs
 	urls       map[string]string // by targetID
 	client     *http.Client
 	channel    *cluster.Channel
@@ -72,7 +72,7 @@ type Service struct {
 	mu       sync.Mutex // guards the fields below
 	state    state
 	outbox   *outbox
-	ended    []*Event // for onFinished
+	ended    []*Event // finished events not yet passed to onFinished
 	relaying int      // attempts in flight for other nodes
 }
 
@@ -115,7 +115,7 @@ func New(d feature.Deps) (*Service, error) {
 	return s, nil
 }
 
-// Start starts delivery, including that of the events left over from the node's previous run.
+// Start starts delivering events, including those left over from before a restart.
 func (s *Service) Start() {
 	alone := s.alone()
 	s.update(func(now time.Time) {
@@ -129,8 +129,8 @@ func (s *Service) Start() {
 	s.wg.Go(s.run)
 }
 
-// Close delivers what is due for a moment, and waits for all goroutines to exit. Other nodes deliver the rest, or this
-// one after a restart.
+// Close briefly continues to deliver the events that are due, and then waits for all goroutines to exit. The remaining
+// events are delivered by other nodes, or by this node after a restart.
 func (s *Service) Close() error {
 	close(s.closing)
 	s.intake.Wait()
@@ -138,7 +138,7 @@ func (s *Service) Close() error {
 	s.await(drainTimeout, func() bool { return s.state == created || !o.busy() && !o.hasUntried(time.Now().Add(copyTimeout)) })
 	s.update(func(time.Time) { s.state = stopping })
 	s.await(responseTimeout, func() bool { return !o.busy() && s.relaying == 0 })
-	s.takeQueued() // a Raft leader keeps reporting rooms while it shuts down
+	s.takeQueued() // a Raft leader still produces room events while it shuts down
 	s.update(func(time.Time) { o.askPeers() })
 	s.await(flushTimeout, o.allAnswered)
 	s.update(func(time.Time) { s.state = closed })
@@ -161,7 +161,7 @@ func (s *Service) await(timeout time.Duration, condition func() bool) {
 	}
 }
 
-// update calls fn with mu held, unless the Service is closed, and lets run act on the result.
+// update calls fn with mu held, unless the Service is closed, and then wakes the run loop.
 func (s *Service) update(fn func(now time.Time)) {
 	s.mu.Lock()
 	if s.state != closed {
@@ -178,7 +178,7 @@ func (s *Service) wakeUp() {
 	}
 }
 
-// event queues an event of this node. It never blocks.
+// event queues an event that this node generated. It never blocks.
 func (s *Service) event(e *livekit.WebhookEvent) {
 	if (len(s.urls) == 0 || !slices.Contains(s.names, e.Event)) && len(webhooksOf(e.EgressInfo)) == 0 {
 		return
@@ -262,7 +262,7 @@ func (s *Service) run() {
 	}
 }
 
-// step does what is due, and returns when to call it again; zero means never.
+// step performs the work that is due. It returns when to call it again; zero means never.
 func (s *Service) step() (nextAt time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -321,7 +321,7 @@ func (s *Service) notifyFinished() {
 	}
 }
 
-// These methods implement effects, together with drop.
+// These methods and drop implement the effects interface.
 
 func (s *Service) queue(peer, item string)       { s.channel.Queue(peer, item) }
 func (s *Service) save(key string, value []byte) { s.journal.Put(key, value) }

@@ -14,7 +14,7 @@ const reportInterval = time.Minute
 // Reasons for which an event is dropped.
 const (
 	full         = "full"      // too many pending events
-	tooLarge     = "too_large" // see maxEventSize
+	tooLarge     = "too_large" // the event exceeds maxEventSize
 	refusedEvent = "refused"   // the target rejected the event
 	expired      = "expired"   // the target did not accept the event within an hour
 )

@@ -7,15 +7,15 @@ const (
 	// for events that the target rejected while accepting later ones.
 	maxParallel  = 16
 	maxOvertaken = 4
-	// maxGivenUp is how many consecutive events of one type a target may answer as unknown before further events of
-	// that type are sent only once. Such a target evidently does not handle the type, and retrying each event would
+	// maxGivenUp is how many consecutive events of one type may end with the outcome "unknown" before further events of
+	// that type are no longer retried. Such a target evidently does not handle the type, and retrying each event would
 	// block its room.
 	maxGivenUp = 5
-	// downRooms is how many rooms must fail, with no other response in between, for a target to count as down. The
-	// backoff of fewer rooms adds up to only a few requests per second.
+	// downRooms is how many rooms must fail consecutively for a target to count as down. With fewer rooms, their
+	// retries add up to only a few requests per second.
 	downRooms = 50
-	// downInterval is the time between one node's retries at a target that is down, however many rooms wait. The first
-	// attempt of a room is exempt, because the target may be failing only for the other rooms.
+	// downInterval is the minimum time between a node's retries to a target that is down, regardless of how many rooms
+	// are waiting. A room's first attempt is exempt, because the target may be failing only for the other rooms.
 	downInterval = time.Second
 )
 
@@ -28,14 +28,14 @@ type target struct {
 	held          usage
 	busy          int            // requests in flight
 	busyOvertaken int            // in-flight requests for overtaken events
-	retryNext     bool           // a retry goes before the next first attempt
+	retryNext     bool           // it is a retry's turn, not a first attempt's
 	relayed       bool           // the last response came through another node
-	expeditedAt   time.Time      // see expediteInterval
-	givenUp       map[string]int // consecutive events given up as unknown, by type
+	expeditedAt   time.Time      // time of the last expedited retry
+	givenUp       map[string]int // consecutive events dropped with outcome "unknown", by type
 
-	streak      int       // numbers the runs of consecutive failures, from 1
-	failedRooms int       // in the current streak
-	retriedAt   time.Time // see downInterval
+	streak      int       // sequence number of the current failure streak, starting at 1
+	failedRooms int       // rooms that have failed in the current streak
+	retriedAt   time.Time // when the last retry started
 }
 
 func newTarget(perEgress bool) *target {
@@ -44,8 +44,8 @@ func newTarget(perEgress bool) *target {
 
 func (t *target) down() bool { return t.failedRooms >= downRooms }
 
-// take returns a delivery that may start now. Otherwise it returns when to call it again; zero means after an attempt
-// has ended or an event was added.
+// take returns a delivery that may start now. If there is none, it returns the time at which to call it again; zero
+// means only after an attempt ends or an event is added.
 func (t *target) take(now time.Time) (d *delivery, nextAt time.Time) {
 	if t.busy >= maxParallel {
 		return nil, time.Time{}

@@ -21,8 +21,8 @@ type Job struct {
 	Participant *livekit.ParticipantInfo // nil for a room-level job
 }
 
-// Configured returns the dispatches in a room's settings. As on LiveKit's server, a room whose settings name no agent is
-// dispatched to unnamed workers, regardless of what backends dispatch later.
+// Configured returns the dispatches in a room's settings. If the settings name no agent, the room gets an implicit
+// dispatch for unnamed workers, as on LiveKit's server, regardless of what backends dispatch later.
 func Configured(record *meshpb.Room) (out []*livekit.AgentDispatch) {
 	settings := new(livekit.RoomAgent)
 	if proto.Unmarshal(record.GetSettings().GetAgents(), settings) != nil {
@@ -69,7 +69,7 @@ func Due(r Room) (out []Job) {
 			for _, p := range subjects(kind, r.Participants) {
 				job.Key, job.Participant = fmt.Sprintf("%s/%s/%d/%s", r.Record.Sid, d.Id, kind, p.GetSid()), p
 				run := r.Runs[job.Key].Run
-				// A publisher who unpublishes all tracks keeps an agent that has already started.
+				// If the agent has already started, it keeps running when the publisher unpublishes all tracks.
 				canStart := possible && (kind != livekit.JobType_JT_PUBLISHER || len(p.Tracks) > 0)
 				if run != nil && !run.Stopped || canStart {
 					out = append(out, job)

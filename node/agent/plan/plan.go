@@ -16,7 +16,8 @@ import (
 type Room struct {
 	Record *meshpb.Room
 	Info   *livekit.Room // the room as described to workers
-	// Configured is the result of Configured for Record. Dispatches lists those that backends created or deleted.
+	// Configured holds the result of Configured(Record). Dispatches lists the dispatches that backends created or
+	// deleted.
 	Configured   []*livekit.AgentDispatch
 	Dispatches   []*livekit.AgentDispatch
 	Participants []*livekit.ParticipantInfo

@@ -34,7 +34,7 @@ func activeParticipant(name string, kind livekit.ParticipantInfo_Kind, tracks in
 	}
 }
 
-// standup returns a room whose settings dispatch the given agents.
+// standup returns a test room whose settings dispatch the given agents.
 func standup(agents ...string) *meshpb.Room {
 	settings := new(livekit.RoomAgent)
 	for _, name := range agents {

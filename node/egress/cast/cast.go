@@ -30,7 +30,7 @@ type Config struct {
 	Streams  []string
 	Segments *Segments // nil if there is no HLS output
 	Images   []Images
-	// Dial opens connections to servers.
+	// Dial opens the connections to streaming servers.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	Log  *slog.Logger
 }

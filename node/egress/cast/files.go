@@ -42,7 +42,7 @@ func newFileQueue(ctx context.Context, dir string, to Files, log *slog.Logger) *
 	return f
 }
 
-// put queues a file for storage. The callback then runs after the file has been stored.
+// put queues a file for storage. The then callback runs after the file has been stored.
 func (f *fileQueue) put(name string, data []byte, then func(ctx context.Context, location string) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

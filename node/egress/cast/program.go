@@ -32,7 +32,8 @@ type program struct {
 	waiting                []unit // sorted by time
 }
 
-// add adds audio or video units. That kind of media is then complete up to the time until.
+// add adds audio or video units. The caller guarantees that no more units of that kind will arrive with a time before
+// until.
 func (p *program) add(until time.Duration, units ...unit) {
 	if len(units) > 0 && units[0].video {
 		p.videoUntil = until
@@ -43,7 +44,7 @@ func (p *program) add(until time.Duration, units ...unit) {
 	slices.SortStableFunc(p.waiting, func(a, b unit) int { return int(a.at - b.at) })
 }
 
-// ready removes and returns the units that no future unit can precede.
+// ready removes and returns the units that are safe to send, because no earlier unit can still arrive.
 func (p *program) ready() []unit {
 	until := max(p.audioUntil, p.videoUntil)
 	if p.audio {

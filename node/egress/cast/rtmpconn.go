@@ -85,7 +85,7 @@ func (c *rtmpConn) publish(u *url.URL) error {
 		name      string
 		arguments amf0.Data
 		stream    uint32
-		answer    string // "" if some servers do not respond
+		answer    string // expected response; "" if not all servers send one
 	}{
 		{"connect", amf0.Data{amf0.Object{
 			{Key: "app", Value: app},

@@ -15,7 +15,7 @@ import (
 const (
 	// queueSize is how many units are buffered for a slow server: 10 s of video and audio.
 	queueSize = 800
-	// giveUpTimeout is how long a server may accept nothing before the stream fails.
+	// giveUpTimeout is how long a stream may go without the server accepting any data before it fails.
 	giveUpTimeout = 2 * time.Minute
 	// openTimeout is how long a server may take to accept a stream, and writeTimeout how long it may take to accept a
 	// unit.

@@ -47,7 +47,7 @@ type span struct {
 	encoding uint8
 	ssrc     uint32
 	last     uint32 // RTP timestamp
-	ticks    int64  // last, unwrapped
+	ticks    int64  // the same timestamp, unwrapped
 	arrived  int64  // arrival time of the last frame
 
 	minDelay    [2]int64 // minimum arrival minus media time, in this window and the previous one

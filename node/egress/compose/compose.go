@@ -44,7 +44,7 @@ type videoOutput interface {
 	addFrame(t file.Track, s file.Sample) error
 	// until signals that all samples before the given time have arrived.
 	until(now time.Duration) error
-	// finish writes the file out, muxing in the file audio unless that is "".
+	// finish writes the video to the path out. If audio is not "", it names an audio file to mux in.
 	finish(end time.Duration, audio, out string) error
 	close() error
 }

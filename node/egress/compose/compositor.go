@@ -19,7 +19,7 @@ type Video struct {
 	Width, Height, FPS int
 	Bitrate            int    // kbit/s
 	Profile            string // H.264 profile
-	Layout             string // used for several participants
+	Layout             string // applies when there are several participants
 
 	// Single makes one participant's video fill the frame.
 	Single bool
@@ -210,7 +210,7 @@ func (r *trackBuffer) write(path string, scene time.Duration) (skip time.Duratio
 
 func (f *compositor) close() error { return nil }
 
-// finish concatenates the scenes and muxes in the file audio unless that is "".
+// finish concatenates the scenes. If audio is not "", it names an audio file to mux in.
 func (f *compositor) finish(end time.Duration, audio, out string) error {
 	if err := f.cut(end); err != nil || !f.keep { // a no-op if already cut past end
 		return err

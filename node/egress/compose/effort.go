@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// effort adapts the encoder settings for live output, lowering them when encoding would otherwise fall behind. A
-// decoder can switch between the output of any two steps without interruption.
+// effort adapts the encoder settings for live output, lowering them when encoding would otherwise fall behind. The
+// settings can change from one scene to the next without interrupting playback.
 type effort struct {
 	live bool
 	step int

@@ -31,7 +31,7 @@ type single struct {
 	opts   Video
 	tracks []*videoTrack
 	shown  []span
-	tall   int // portrait keyframes minus other keyframes
+	tall   int // number of portrait keyframes minus number of other keyframes
 }
 
 // videoTrack is one of the participant's video tracks. There can be several, because a browser may use a different

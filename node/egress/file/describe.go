@@ -46,7 +46,7 @@ func (t *Track) Describe(keyframe []byte) error {
 	if err != nil {
 		return err
 	}
-	if t.Width == 0 || t.Codec != codec.VP9 { // a VP9 keyframe may be that of the lowest layer
+	if t.Width == 0 || t.Codec != codec.VP9 { // a VP9 keyframe may describe only the lowest layer
 		t.Width, t.Height = width, height
 	}
 	if name := configBox[t.Codec]; name != "" {

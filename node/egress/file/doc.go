@@ -15,7 +15,7 @@ import (
 type Track struct {
 	// Number starts at 1 and is the same in all chunks of a recording.
 	Number int
-	// UID identifies the room track that was recorded, including to a node that takes over the recording.
+	// UID identifies the room track that was recorded, so that a node that takes over the recording can recognize it.
 	UID uint64
 	// Name is a human-readable label that says whose track this is.
 	Name  string

@@ -32,7 +32,7 @@ type Archive struct {
 	// Tracks lists the tracks of all chunks. End is the end time of the last chunk.
 	Tracks []file.Track
 	End    time.Duration
-	// Chunks whose names sort before term are cut off at limit; see Limit.
+	// Chunks whose names sort before term were written by previous owners, and are truncated at limit.
 	term  string
 	limit time.Duration
 	until time.Duration // 0 for no limit

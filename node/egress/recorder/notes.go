@@ -18,7 +18,8 @@ type Note struct {
 	Speaker *string `json:"speaker,omitempty"`
 }
 
-// Participant is a tile. Camera and Screen are the SIDs of the published tracks, or "".
+// Participant describes a participant's tile in the layout. Camera and Screen are the SIDs of the published tracks, or
+// "".
 type Participant struct {
 	Identity string `json:"identity"`
 	Name     string `json:"name"`

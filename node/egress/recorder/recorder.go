@@ -30,7 +30,7 @@ type Config struct {
 	Live bool
 	// OnAudio, if not nil, receives each audio packet as it arrives, along with its media time.
 	OnAudio func(at time.Duration, packet []byte)
-	// Now is the wall clock.
+	// Now returns the wall-clock time.
 	Now func() time.Time
 	// OnStart is called with the origin when the first media arrives. Failed is called if chunks cannot be stored.
 	// Neither may block on the Recorder.

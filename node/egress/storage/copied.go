@@ -172,7 +172,8 @@ func (c *Copied) probe(ctx context.Context) bool {
 	return true
 }
 
-// run copies chunks until ctx is done or the bucket rejects one. Only the requests context cancels an upload in flight.
+// run copies chunks until ctx is done or the bucket rejects one. An upload in flight is canceled only by the requests
+// context, not by ctx.
 func (c *Copied) run(ctx, requests context.Context) {
 	for ctx.Err() == nil {
 		name := c.next()

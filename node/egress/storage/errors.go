@@ -37,8 +37,8 @@ func isPermanent(err error) bool {
 	return resp.StatusCode >= 300 && resp.StatusCode < 500 && !busy && !slices.Contains(retryableCodes, resp.Code)
 }
 
-// isOutage reports whether an error from a store that has never been reached may be a temporary outage. An address that
-// does not exist or speaks the wrong protocol is treated as a configuration error.
+// isOutage reports whether an error may indicate a temporary outage, for a store that has not been reached yet. An
+// address that does not exist or speaks the wrong protocol is treated as a configuration error.
 func isOutage(err error) bool {
 	var resp minio.ErrorResponse
 	if errors.As(err, &resp) {

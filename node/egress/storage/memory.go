@@ -39,7 +39,7 @@ func (p *Memory) Put(_ context.Context, name string, data []byte) error {
 	return nil
 }
 
-// List returns no chunks, because a live-only recording always continues from the present.
+// List returns no chunks, because a live-only recording resumes at the current time and needs no earlier media.
 func (*Memory) List(context.Context) ([]string, error) { return nil, nil }
 
 // Get implements Store.

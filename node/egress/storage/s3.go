@@ -27,7 +27,7 @@ type Bucket struct {
 	Dir, ID string
 	// Suffix is inserted before the file's extension if a recording has several files.
 	Suffix string
-	// Dial opens connections.
+	// Dial opens the connections to the S3 server.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// Resolve returns the addresses of a host.
 	Resolve func(ctx context.Context, host string) ([]string, error)
@@ -147,7 +147,7 @@ func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reade
 // Check returns an error if the bucket is not writable or is unreachable. It also reports whether the bucket can hold
 // chunks, which requires that other nodes can list and read them and that they can be deleted afterwards.
 func (s *S3) Check(ctx context.Context) (shared bool, err error) {
-	name := path.Join(s.cfg.Dir, unfinishedDir, "check") // one name for all recordings, as it may be undeletable
+	name := path.Join(s.cfg.Dir, unfinishedDir, "check") // shared by all recordings, since deleting it may not be allowed
 	version, err := s.write(ctx, s.once, name, bytes.NewReader(nil), 0)
 	if err != nil {
 		return false, err
@@ -159,7 +159,7 @@ func (s *S3) Check(ctx context.Context) (shared bool, err error) {
 	}
 	var resp minio.ErrorResponse
 	if errors.As(err, &resp) && resp.Code == "NoSuchKey" {
-		err = nil // another starting recording has deleted it
+		err = nil // a concurrent check has deleted the object
 	}
 	for o := range s.once.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
 		err = errors.Join(err, o.Err)
@@ -263,7 +263,7 @@ func contentType(extension string) string {
 // Discard implements Store. It does not wait for an unavailable bucket. In a versioned bucket, it deletes all versions.
 func (s *S3) Discard(ctx context.Context) error {
 	var all []minio.ObjectInfo
-	for _, versions := range []bool{true, false} { // some stores and keys cannot list versions
+	for _, versions := range []bool{true, false} { // some servers and credentials cannot list versions
 		var err error
 		all = nil
 		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix, WithVersions: versions, Recursive: true}) {
@@ -274,7 +274,7 @@ func (s *S3) Discard(ctx context.Context) error {
 			break
 		}
 		if !versions && isPermanent(err) {
-			return nil // a key that cannot list has stored no chunks; see Check
+			return nil // credentials that cannot list were never used to store chunks; see Check
 		}
 		if !versions {
 			return fmt.Errorf("list chunks in bucket %s: %w", s.to.Bucket, err)

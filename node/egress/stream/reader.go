@@ -70,8 +70,8 @@ func (r *Reader) choose(svc bool, now int64) {
 	r.selector.Live(r.track.Live(), now)
 }
 
-// needs returns the layers to request. An SVC encoding is requested whole: a link never sends a late
-// packet of an unrequested layer, and the gap would look like a loss.
+// needs returns the layers to request. For SVC it requests all layers, because a link never sends a late packet of an
+// unrequested layer, and the resulting gap would look like packet loss.
 func (r *Reader) needs() relay.LayerSet {
 	if r.svc {
 		return relay.AllLayers

@@ -14,8 +14,8 @@ const (
 	skipThreshold = Rate / 4
 )
 
-// adjust time-stretches the decoded audio by one pitch period if the playout delay is longer or shorter than packets
-// need to arrive in time.
+// adjust lengthens or shortens the decoded audio by one pitch period if the playout delay differs from the delay needed
+// for packets to arrive in time.
 func (p *Player) adjust(now int64) {
 	coming := int(samples(p.waited(now, p.next))) // how long the next packet has been buffered
 	delay := coming + p.ready

@@ -52,7 +52,7 @@ func clip16(v int) int { return max(-32768, min(v, 32767)) }
 
 func sameSign(a, b int) bool { return a < 0 == (b < 0) }
 
-// toward returns the argument by if a and b have the same sign, and -by otherwise.
+// toward returns +by if a and b have the same sign, and -by otherwise.
 func toward(a, b, by int) int {
 	if sameSign(a, b) {
 		return by

@@ -109,7 +109,7 @@ func (p *Player) Play(now int64, f *Frame) bool {
 	return true
 }
 
-// waited returns how long ago the packet at the given stream position would have arrived without jitter.
+// waited returns the time since the packet at the given stream position would have arrived if there were no jitter.
 func (p *Player) waited(now, start int64) int64 { return now - p.delay.base - nanoseconds(start) }
 
 // startPlayout starts playout once the first packet has been buffered long enough for earlier packets to arrive.

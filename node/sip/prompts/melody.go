@@ -6,7 +6,7 @@ import (
 	"maille/node/sip/audio"
 )
 
-// notes holds the melody in semitones above middle C, one note every 600 ms. The value rest marks a pause.
+// notes holds the melody in semitones above middle C, one note every 600 ms. The constant rest marks a pause.
 const rest = -100
 
 var notes = []int{0, 7, 12, 16, 14, 12, 7, rest, 5, 9, 12, 17, 16, 12, 9, rest, rest, rest}

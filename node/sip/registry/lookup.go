@@ -8,8 +8,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// RulesWithPIN returns the dispatch rules that have a PIN, in the order of their IDs. An empty PIN selects the rules
-// without one.
+// RulesWithPIN returns the dispatch rules with the given PIN, sorted by ID. An empty PIN selects the rules that have no
+// PIN.
 func (r *Registry) RulesWithPIN(pin string) []*livekit.SIPDispatchRuleInfo {
 	return values(r.rules.Find(pin))
 }

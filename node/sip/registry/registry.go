@@ -1,5 +1,6 @@
-// Package registry stores the SIP trunks and dispatch rules that backends create, and serves the API methods that manage
-// them. A change is committed through Raft and fails without a quorum. Reads are local, so calls do not need one.
+// Package registry stores the SIP trunks and dispatch rules that backends create, and serves the API methods that
+// manage them. A change is committed through Raft and fails without a quorum. Reads are local, so phone calls work
+// without a quorum.
 package registry
 
 import (
@@ -17,12 +18,12 @@ import (
 )
 
 const (
-	// maxRules allows one rule for each meeting of a large deployment, which is how La Suite Meet uses them. Such a rule
-	// takes about 200 bytes, so maxRulesSize leaves room for metadata and room settings.
+	// maxRules allows one rule for each meeting of a large deployment, since La Suite Meet creates a rule per meeting.
+	// Such a rule takes about 200 bytes, so maxRulesSize leaves space for metadata and room settings.
 	maxRules     = 100_000
 	maxRulesSize = 64 << 20
-	// maxTrunks and maxTrunksSize limit the trunks of each direction. The source of every SIP packet is compared with all
-	// inbound trunks.
+	// maxTrunks and maxTrunksSize limit inbound and outbound trunks separately. The source address of every SIP packet
+	// is checked against all inbound trunks.
 	maxTrunks     = 10_000
 	maxTrunksSize = 8 << 20
 )
@@ -33,20 +34,20 @@ var (
 	outboundKind = store.Kind{Name: "outbound SIP trunks", Prefix: "sip/out/", MaxEntries: maxTrunks, MaxBytes: maxTrunksSize, Life: store.Forever}
 )
 
-// Registry is one node's access to the trunks and dispatch rules. It is safe for concurrent use.
+// Registry gives a node access to the trunks and dispatch rules. It is safe for concurrent use.
 type Registry struct {
 	rules    *store.Table[*livekit.SIPDispatchRuleInfo] // labelled by PIN
 	inbound  *store.Table[*livekit.SIPInboundTrunkInfo]
 	outbound *store.Table[*livekit.SIPOutboundTrunkInfo]
 	lengths  *pinLengths
 
-	// A commit takes a round trip, during which another request must not act on the old state. ids is held from reading
-	// a trunk or rule until its update or deletion is committed, and pins from the conflict check of a rule until it is
-	// committed. A request that needs both locks ids first.
+	// A commit takes a round trip, during which other requests must not act on the old state. The ids lock is held from
+	// the time a trunk or rule is read until its update or deletion is committed. The pins lock is held from a rule's
+	// conflict check until the rule is committed. A request that needs both must acquire ids first.
 	ids, pins keyLock
 }
 
-// New declares the tables in s.
+// New returns a Registry whose tables are kept in s.
 func New(s *store.Store) *Registry {
 	r := &Registry{
 		rules:    store.NewTable(s, ruleKind, func(rule *livekit.SIPDispatchRuleInfo) []string { return []string{pinOf(rule)} }),

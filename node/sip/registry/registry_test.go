@@ -152,7 +152,7 @@ func TestDeletedRuleStaysDeleted(t *testing.T) {
 	})
 }
 
-// Of concurrent requests for one PIN, exactly one succeeds. Requests for other PINs do not wait.
+// When concurrent requests use the same PIN, exactly one succeeds. Requests for other PINs are not blocked.
 func TestConcurrentPINs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
@@ -238,7 +238,7 @@ func withRules(t testing.TB, count int) *node {
 		})
 	}
 	net.Apply(&meshpb.Command{Body: &meshpb.Command_WriteEntries{WriteEntries: write}})
-	net.Add("paris").Start() // an earlier run of the node, which receives the rules
+	net.Add("paris").Start() // run the node once so that it receives the rules
 	net.Stop("paris")
 	return startNode(t, net, "paris", t.TempDir())
 }

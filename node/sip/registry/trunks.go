@@ -13,7 +13,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// WatchTrunks calls fn after a trunk of either direction has changed. fn must not block.
+// WatchTrunks calls fn whenever an inbound or outbound trunk changes. fn must not block.
 func (r *Registry) WatchTrunks(fn func()) {
 	r.inbound.Watch(func(string) { fn() })
 	r.outbound.Watch(func(string) { fn() })
