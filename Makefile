@@ -110,7 +110,7 @@ chaos: build ## kill and freeze nodes, partition the network and fill disks duri
 	@for scenario in $(CHAOS); do bin/maille bench run $$scenario --out bench/out/chaos/$$scenario; done; \
 		bin/maille bench table --faults $(CHAOS:%=bench/out/chaos/%)
 
-upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (4 min)
+upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
 	@deploy/upgrade-test.sh
 
 install-test: ## install the Debian package on three systemd machines, following the manual and the program's messages, and upgrade it (3 min)

@@ -5,7 +5,7 @@
 #   make install-test
 set -euo pipefail
 cd "$(dirname "$0")/.."
-released=3069da2
+released=37e0fa4
 debian=${XDG_CACHE_HOME:-$HOME/.cache}/maille/debian
 
 if [ "${1:-}" != inside ]; then

@@ -1,24 +1,29 @@
 #!/bin/sh
-# Upgrades a mesh of three nodes with a meeting on it, one node at a time, from the released version to this tree,
-# and then downgrades it. It prints for how long people missed something, and whether rooms were lost:
+# Tests the rolling upgrade of three nodes from a released version to this tree:
 #   sh deploy/upgrade-test.sh [COMMIT]
-# It takes 4 minutes, needs root or user namespaces, and writes a report to bench/out/upgrade.
+# 1. bench/upgrade checks that an upgrade, a rollback and the switch of the store format lose no data, call, recording
+#    or webhook. It needs Linux and ffmpeg.
+# 2. The scenario "upgrade" measures the media gaps of 30 participants during an upgrade and a rollback. It needs root
+#    or user namespaces, and writes a report to bench/out/upgrade.
+# Both together take 8 minutes.
 set -eu
 cd "$(dirname "$0")/.."
-released=${1:-ec44f06}
+released=${1:-37e0fa4}
 
 old=$(mktemp -d)
-trap 'git worktree remove --force "$old/tree" 2>/dev/null; rm -rf "$old"' EXIT
+trap 'rm -rf "$old"' EXIT
 trap 'exit 1' INT TERM
-git worktree add --quiet --detach "$old/tree" "$released"
-(cd "$old/tree" && go build -trimpath -o "$old/maille" ./cmd/maille)
+git archive "$released" | tar -x -C "$old"
+(cd "$old" && go build -trimpath -o maille ./cmd/maille)
 make --no-print-directory build
+
+go test ./bench/upgrade -count=1 -timeout=20m -v -older "$old/maille" -newer "$PWD/bin/maille"
 
 code=0
 bin/maille bench run upgrade --older "$old/maille" --out bench/out/upgrade || code=$?
 case $code in
 0) ;;
-3) echo "upgrade-test: skipped" ;;
+3) echo "upgrade-test: skipped the measurement of media gaps" ;;
 4) echo "upgrade-test: no participants or rooms were lost; the timings are unreliable because this machine is busy" ;;
 *) exit $code ;;
 esac
