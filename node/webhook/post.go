@@ -26,6 +26,8 @@ const (
 	attemptTimeout = 10 * time.Second
 	// retryWindow is how long after an event occurred its delivery is still retried.
 	retryWindow = time.Hour
+	// initialBackoff and maxBackoff are the range of the delay between attempts.
+	initialBackoff, maxBackoff = time.Second, time.Minute
 	// unknownRetryWindow is how long an event is retried if the target does not yet know the room or recording that the
 	// event refers to.
 	unknownRetryWindow = 10 * time.Second
@@ -35,7 +37,7 @@ const (
 	maxResponseSize = 4 << 10
 )
 
-var retryBackoff = backoff.Exponential{Initial: time.Second, Max: time.Minute}
+var retryBackoff = backoff.Exponential{Initial: initialBackoff, Max: maxBackoff}
 
 func newClient(dial func(ctx context.Context, network, addr string) (net.Conn, error)) *http.Client {
 	return &http.Client{
