@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	// readInterval is how often the sockets are read. The kernel timestamps each packet on arrival, and Chromium also
-	// checks for missing packets every 20 ms.
+	// readInterval is how often the sockets are read. The delay does not affect latency measurements, because the
+	// kernel timestamps each packet on arrival. Chromium also checks for missing packets every 20 ms.
 	readInterval = 20 * time.Millisecond
 	// joinInterval is how often the sockets of joining participants are read, so that polling does not slow down their
 	// handshakes.
 	joinInterval = 4 * time.Millisecond
-	// feedbackInterval is about how often Chromium sends transport-wide feedback.
+	// feedbackInterval approximates the interval at which Chromium sends transport-wide feedback.
 	feedbackInterval = 100 * time.Millisecond
 )
 
@@ -159,8 +159,8 @@ func (h *collector) read(l *receiver, s *wire.Socket) {
 					h.handleRTP(l, f, packet, arrivedAt)
 					continue
 				}
-				// pion needs only the NACKs and PLIs for its senders. A report about an unknown SSRC can deadlock pion
-				// if it arrives while the peer connection is closing.
+				// pion needs only the NACKs and PLIs for its senders, so other RTCP is not passed on. A report about an
+				// unknown SSRC can deadlock pion if it arrives while the peer connection is closing.
 				if wire.IsRTCP(packet) && !h.handleRTCP(l, packet, arrivedAt) {
 					continue
 				}

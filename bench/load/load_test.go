@@ -159,7 +159,8 @@ func TestTaintReasons(t *testing.T) {
 	}
 }
 
-// A microphone that is published muted requests an unmute for each turn, and speaks only afterwards.
+// A microphone that is published muted asks to be unmuted each time it is its turn to speak, and sends speech only
+// after it has been unmuted.
 func TestMutedMicrophonesUnmuteForTheirTurns(t *testing.T) {
 	talk := &conversation{rand: rand.New(rand.NewPCG(1, 2)), share: .5, speaker: -1}
 	s, err := newMicrophone("a", 0, talk)

@@ -25,7 +25,7 @@ const (
 	// stableSession is how long a session must last for the reconnect backoff to be reset.
 	stableSession = 5 * time.Second
 	// mediaTimeout is how long media must be absent before the node is assumed to have failed. A healthy node sends
-	// more often than this to every participant that receives audio or video.
+	// packets at shorter intervals to every participant that receives audio or video.
 	mediaTimeout = 200 * time.Millisecond
 	// resumeTimeout limits one attempt to resume a session.
 	resumeTimeout = 5 * time.Second
@@ -57,16 +57,17 @@ type participant struct {
 	moved atomic.Bool
 	// resumed is signalled when the server accepts a resume.
 	resumed chan struct{}
-	// turn is signalled when the speaking turn of a muted microphone starts or ends.
+	// turn is signalled when it becomes, or stops being, this participant's turn to speak. It is used only for
+	// microphones that are otherwise muted.
 	turn    chan struct{}
 	cameras atomic.Bool // a camera was on when the participant joined
 	joined  bool        // guarded by run.mu
 
-	// Fingerprints of the server's certificates in its offers and in its answers. They are owned by the goroutine that
-	// calls signal.
+	// Fingerprints of the server's certificates, as seen in its offers and in its answers. These fields are owned by
+	// the goroutine that calls signal.
 	offers, answers string
 
-	mu      sync.Mutex // guards the fields below, which signal updates
+	mu      sync.Mutex // guards the fields below, which the signal method updates
 	videos  map[string][]remoteVideo
 	speaker string
 	names   map[string]string // identities by sid
@@ -88,7 +89,7 @@ func (p *participant) simulate(ctx context.Context) {
 		c, err := p.join(ctx, attempt)
 		if err != nil {
 			if strings.Contains(err.Error(), "HTTP 401") {
-				p.token = "" // an application would create a new token
+				p.token = "" // a real application would fetch a new token
 			}
 			p.receiver.reset()
 			if ctx.Err() == nil {
@@ -168,7 +169,7 @@ func (p *participant) join(ctx context.Context, attempt int) (*client.Client, er
 	return c, nil
 }
 
-// connect joins the meeting or, if after is set, resumes the session of that client.
+// connect joins the meeting. If after is not nil, it resumes that client's session instead.
 func (p *participant) connect(ctx context.Context, attempt int, token string, after *client.Client) (*client.Client, error) {
 	to := p.group.node(attempt)
 	api, err := p.newAPI(to)
@@ -219,7 +220,7 @@ func (p *participant) attend(ctx context.Context, c *client.Client) (away time.D
 			return 0
 		case <-leave:
 			return awayTime
-		case <-pongTimer.C: // like livekit-client, which does not wait for its next ping
+		case <-pongTimer.C: // like livekit-client, time out without waiting for the next ping
 			left := timeout - time.Since(time.Unix(0, p.pong.Load()))
 			if left <= 0 {
 				return 0

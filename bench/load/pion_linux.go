@@ -111,9 +111,9 @@ func (p *participant) newAPI(server string) (*webrtc.API, error) {
 	s.SetIncludeLoopbackCandidate(true)
 	s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4})
 	if from := localAddress(server); from != nil {
-		s.SetIPFilter(from.Equal) // only one socket to read per connection
+		s.SetIPFilter(from.Equal) // limits each connection to one socket
 	}
-	s.DisableCloseByDTLS(true) // see client.newAPI
+	s.DisableCloseByDTLS(true) // avoids a 200 ms wait under a mutex; see client.newAPI
 	// wire.Keys can decrypt media only if this side is the DTLS client. This call sets the role for answers, and
 	// client.Options.DTLSClient sets it for offers.
 	if err := s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient); err != nil {

@@ -22,8 +22,8 @@ type Plan struct {
 	// Prefix is prepended to each identity. Processes that simulate participants in the same region need different
 	// prefixes.
 	Prefix string `json:"prefix"`
-	// Joins are spread over Ramp, excluding its final Settle period. The measurement starts after Ramp and lasts for
-	// Duration.
+	// Participants join gradually during Ramp, except in its final Settle period. The measurement starts after Ramp and
+	// lasts for Duration.
 	Ramp     time.Duration `json:"ramp"`
 	Settle   time.Duration `json:"settle"`
 	Duration time.Duration `json:"duration"`
@@ -34,9 +34,9 @@ type Plan struct {
 	// FrameRate is the frame rate of cameras and screen shares. The default and maximum is 30 fps. At lower rates, VP8
 	// and H264 keep their bitrate. The VP9 recording plays more slowly, so its bitrate falls in proportion.
 	FrameRate int `json:"frame_rate"`
-	// Talk is the fraction of time during which one of this process's participants speaks in each room. The default and
-	// maximum is 1. The participants of a process take turns, so three processes with 0.33 produce as much speech as
-	// one with 1.
+	// Talk is the fraction of time during which one of this process's participants is speaking in each room. The
+	// default and maximum is 1. The participants of a process take turns, so three processes with a Talk of 0.33
+	// produce as much speech as one process with a Talk of 1.
 	Talk float64 `json:"talk"`
 	// NoSimulcast makes cameras send a single encoding. VP9 always sends its layers in one stream.
 	NoSimulcast bool `json:"no_simulcast"`
@@ -81,7 +81,7 @@ type Group struct {
 	Microphones int `json:"microphones"` // participants with a microphone
 	Screens     int `json:"screens"`     // participants that share a screen
 	// The first MutedCameras cameras and MutedMicrophones microphones are published muted. A muted microphone is
-	// unmuted during its speaking turns.
+	// unmuted while it is its participant's turn to speak.
 	MutedCameras     int `json:"muted_cameras"`
 	MutedMicrophones int `json:"muted_microphones"`
 }
@@ -92,7 +92,8 @@ const (
 	maxRegions      = 255    // a stamp stores the region in one byte
 )
 
-// The valid range of Plan.FrameRate. Below the minimum, receivers would request keyframes between frames.
+// The valid range of Plan.FrameRate. Below the minimum, receivers would mistake the interval between frames for a
+// freeze and request keyframes.
 const MinFrameRate, MaxFrameRate = 15, 30
 
 func (p *Plan) frameInterval() time.Duration { return time.Second / time.Duration(p.FrameRate) }

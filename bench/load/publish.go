@@ -23,7 +23,7 @@ const (
 	audioInterval = 20 * time.Millisecond
 	// silenceInterval is the packet interval of Opus during silence with DTX.
 	silenceInterval = 400 * time.Millisecond
-	// unmuteLead is how long a participant waits between unmuting and speaking.
+	// unmuteLead is how long a participant waits after unmuting before it starts to speak.
 	unmuteLead = 500 * time.Millisecond
 	// mutedFrames is how many frames a camera sends if it is published muted. LiveKit's server announces a track only
 	// after it has received media.
@@ -56,8 +56,8 @@ type source struct {
 	sent        atomic.Int64
 	requests    atomic.Int64 // keyframe requests received on earlier connections
 
-	// turnChanged is signalled when hasTurn changes. It is set for microphones that are muted outside their speaking
-	// turns.
+	// turnChanged is signalled when hasTurn changes. It is non-nil only for microphones that stay muted until it is
+	// their turn to speak.
 	turnChanged chan<- struct{}
 	hasTurn     atomic.Bool
 	turnStart   time.Time
@@ -71,7 +71,7 @@ type output struct {
 	// wanted is a bit mask of the encodings that have subscribers.
 	wanted           atomic.Uint32
 	keyframeRequests uint64 // keyframe request count as of the previous frame
-	sending          []bool // encodings in which the previous frame was sent
+	sending          []bool // whether the previous frame was sent, by encoding
 	frames           int    // frames sent so far
 }
 
@@ -115,7 +115,7 @@ var mimes = map[string]string{"vp8": webrtc.MimeTypeVP8, "vp9": webrtc.MimeTypeV
 // publish publishes the source on a connection.
 func (s *source) publish(ctx context.Context, c *client.Client, codec string) error {
 	cid := fmt.Sprintf("%s-%d", s.kind, rand.Uint64())
-	// The clip is plain Opus. LiveKit's server would expect RED if the offer lists it.
+	// The clip is plain Opus, so disable RED. Otherwise LiveKit's server would expect RED whenever the offer lists it.
 	req := &livekit.AddTrackRequest{Cid: cid, Source: s.kind, Muted: s.muted.Load(), DisableRed: true}
 	mime, streams := webrtc.MimeTypeOpus, max(len(s.video), 1)
 	if s.isVideo() {

@@ -32,8 +32,8 @@ func (p *participant) reconnect(ctx context.Context, c *client.Client) *client.C
 	return next
 }
 
-// migrate resumes the session on another node. A browser repeats the DTLS handshake on its existing peer connections.
-// pion cannot do that, so it creates new ones, which takes about as long.
+// migrate resumes the session on another node. A browser would repeat the DTLS handshake on its existing peer
+// connections. pion cannot do that, so migrate creates new peer connections, which takes about the same time.
 func (p *participant) migrate(ctx context.Context, c *client.Client) (*client.Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, resumeTimeout)
 	defer cancel()
@@ -50,12 +50,12 @@ func (p *participant) migrate(ctx context.Context, c *client.Client) (*client.Cl
 	return next, nil
 }
 
-// resume resumes a session on its existing peer connections, which is what livekit-client tries first. If a different
-// node serves the media, it keeps flowing meanwhile, except for about 500 ms while pion restarts ICE. Browsers restart
-// ICE without a gap.
+// resume resumes a session on its existing peer connections, which is what livekit-client tries first. If the media
+// node is not the node that lost the signalling connection, media keeps flowing, except for about 500 ms while pion
+// restarts ICE. Browsers restart ICE without a gap.
 func (p *participant) resume(ctx context.Context, c *client.Client) bool {
-	// If media stops together with signalling, the node has failed and another node would take over the session. A
-	// browser would then make new connections to that node. Joining again takes about as long.
+	// If media stopped together with signalling, the node has failed and another node would take over the session. A
+	// browser would then reconnect its media to that node. Simulate this by rejoining, which takes about the same time.
 	if lost := time.Now(); !wait(ctx, mediaTimeout) || p.receiver.lastPacketAt.Load() < lost.UnixMicro() {
 		return false
 	}

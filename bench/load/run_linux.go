@@ -27,8 +27,8 @@ type run struct {
 	// phase shifts each tick to the middle of a wall-clock second, so that two consecutive ticks never fall into the
 	// same second.
 	phase time.Duration
-	// before is the resource usage at the end of the ramp. It is nil during the ramp, when the run cannot yet be
-	// tainted.
+	// before is the resource usage at the end of the ramp. It is nil during the ramp, when overload does not yet count
+	// against the results.
 	before *baseline
 }
 
@@ -107,8 +107,8 @@ func (r *run) createParticipants() error {
 	}
 }
 
-// newParticipant creates participant n of a group. Every second participant uses a single peer connection, or all of
-// them if Plan.Chromium is set.
+// newParticipant creates participant n of a group. Every second participant uses a single peer connection. If
+// Plan.Chromium is set, they all do.
 func (r *run) newParticipant(g *Group, n int, talks map[string]*conversation) (*participant, error) {
 	p := &r.plan
 	region := 0
@@ -199,7 +199,7 @@ func (r *run) startMeasuring() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.before, r.results.Paths = &before, nil
-	// Adjust last so that the timeline still covers the whole of the current second.
+	// Subtract the discarded counts from r.last, so that the timeline still covers the whole of the current second.
 	sum := r.collector.resetCounts(time.Now())
 	r.last.received, r.last.lost, r.last.bytes = r.last.received-sum.received, r.last.lost-sum.lost, r.last.bytes-sum.bytes
 	return nil

@@ -19,15 +19,15 @@ type sender struct {
 }
 
 const (
-	// sendInterval avoids a wake-up for every packet. It delays media by half the interval on average, before the send
-	// time is stamped.
+	// sendInterval batches sends, which avoids a wake-up for every packet. This delays media by half the interval on
+	// average, but the delay occurs before the send time is stamped.
 	sendInterval = 10 * time.Millisecond
 	// steadySendInterval replaces sendInterval if Plan.Steady is set.
 	steadySendInterval = time.Millisecond
 )
 
-// epoch is the start time of the process. All loops wake up together, at multiples of their intervals after the epoch,
-// because in a small meeting wake-ups use more CPU than the media does.
+// epoch is the start time of the process. All loops wake up at multiples of their intervals after the epoch, so that
+// their wake-ups coincide. In a small meeting, wake-ups use more CPU than the media does.
 type epoch time.Time
 
 // next returns the first wake-up time after now.

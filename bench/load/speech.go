@@ -25,10 +25,12 @@ type conversation struct {
 	until   time.Duration
 }
 
-// speaks reports whether participant who is speaking at now. Calls must be in roughly chronological order.
+// speaks reports whether the participant with index who is speaking at the given time. Calls must be in roughly
+// chronological order.
 func (c *conversation) speaks(who int, now time.Duration) bool { return c.all || c.at(now) == who }
 
-// at returns the speaker at now, or -1. Calls must be in roughly chronological order.
+// at returns the index of the speaker at the given time, or -1 if nobody is speaking. Calls must be in roughly
+// chronological order.
 func (c *conversation) at(now time.Duration) (speaker int) {
 	for now >= c.until {
 		if c.speaker >= 0 {

@@ -12,8 +12,8 @@ const (
 	minIdle   = .05 // fraction of the machine's CPU time
 	maxStolen = .02
 	maxLate   = .01 // fraction of video frames and audio packets
-	// maxWait is the longest that received packets may wait to be read. Kernel timestamps keep the latency accurate,
-	// but socket buffers fill up and NACKs are sent late.
+	// maxWait is the longest time that received packets may wait to be read. With longer waits, kernel timestamps still
+	// keep the measured latency accurate, but socket buffers fill up and NACKs are sent late.
 	maxWait = 250 * time.Millisecond
 )
 

@@ -46,7 +46,8 @@ type offeredSection struct {
 // addReceiving adds receive-only m-lines.
 func (c *chromiumOffers) addReceiving(audio, video int) {
 	if len(c.sections) == 0 {
-		// The data channels come first, because servers put their candidates into the first m-line, and pion needs those.
+		// The data channel m-line comes first, because servers put their candidates in the first m-line, and pion needs
+		// those candidates.
 		c.sections = append(c.sections, offeredSection{mid: "0"})
 	}
 	for i := range audio + video {
@@ -102,7 +103,7 @@ func (c *chromiumOffers) expand(offer webrtc.SessionDescription) string {
 	return out.String()
 }
 
-// reduce returns an answer without the m-lines that pion does not know.
+// reduce returns the answer without the m-lines that are hidden from pion.
 func (c *chromiumOffers) reduce(answer string) string {
 	session, sections := splitSDP(answer)
 	var mids, kept []string

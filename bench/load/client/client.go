@@ -52,7 +52,7 @@ type Options struct {
 	// WebSocket offers compression. It requires Single. pion does not see the receiving m-lines, so the caller must
 	// read media from the socket.
 	Chromium bool
-	// After is an earlier client whose session this one resumes, on any node. See Republish.
+	// After is an earlier client whose session this client resumes, on any node. Use Republish to continue its tracks.
 	After *Client
 	// SDK is the SDK that the client reports; Go if unset.
 	SDK livekit.ClientInfo_SDK
@@ -363,8 +363,8 @@ func (c *Client) Err() error {
 	return c.err
 }
 
-// Resumable reports whether the session can be continued with Resume, that is, the server has either sent no
-// LeaveRequest or asked for a resume.
+// Resumable reports whether the session can be continued with Resume. That is the case if the server has sent no
+// LeaveRequest, or one that asks the client to resume.
 func (c *Client) Resumable() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -411,8 +411,8 @@ func (c *Client) Close() error {
 	return c.Drop()
 }
 
-// settleTime gives pion time to process packets that have just arrived. If one of them terminated the connection, an
-// immediate Close would wait for a timer while holding a mutex that pion's own goroutines need.
+// settleTime gives pion time to process packets that have just arrived. If one of those packets terminated the
+// connection, an immediate Close would wait for a timer while holding a mutex that pion's own goroutines need.
 const settleTime = time.Millisecond
 
 // Drop closes the client without notifying the server, like a browser that is killed.

@@ -53,8 +53,9 @@ func registerCodecs(m *webrtc.MediaEngine, mimes []string) error {
 // spatialLayers is the number of spatial layers in an SVC stream.
 const spatialLayers = 3
 
-// PublishLayered sends video in a single stream until Stop is called. VP9 is sent as Chromium sends L3T1_KEY, and other
-// codecs with one packet per frame. backup is the codec that PublishBackup may add, or empty.
+// PublishLayered sends video in a single stream until Stop is called. VP9 uses the L3T1_KEY scalability mode,
+// structured as in Chromium. Other codecs use one packet per frame. backup is the codec that PublishBackup may add, or
+// empty.
 func (c *Client) PublishLayered(ctx context.Context, mime, backup string, fps, size int, change ...func(*livekit.AddTrackRequest)) (*Published, error) {
 	p := &Published{c: c}
 	cid := fmt.Sprintf("video-%p", p)

@@ -177,7 +177,7 @@ func (c *Client) TrackPackets() [][]byte {
 	return slices.Clone(c.tracks.packets)
 }
 
-// Refused returns the RequestResponses that have arrived.
+// Refused returns the RequestResponse messages received so far.
 func (c *Client) Refused() []*livekit.RequestResponse {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// PublishEncodings publishes a track with one encoding, or with three named q, h and f. The
-// caller sends their packets. Keyframe requests are counted in Keyframes.
+// PublishEncodings publishes a track with either one encoding or three encodings with the RIDs q, h and f. The caller
+// sends the packets. Keyframe requests are counted in Keyframes.
 func (c *Client) PublishEncodings(ctx context.Context, tracks []*webrtc.TrackLocalStaticRTP, req *livekit.AddTrackRequest) (*Published, error) {
 	p := &Published{c: c, tracks: tracks}
 	if err := p.add(ctx, req, tracks[0]); err != nil {

@@ -256,7 +256,7 @@ type Received struct {
 	LastDelay atomic.Int64
 	// Corrupt counts packets with a wrong checksum.
 	Corrupt atomic.Uint64
-	// Redundant counts RED packets with an intact copy of the previous packet.
+	// Redundant counts RED packets that contain an intact copy of the previous packet.
 	Redundant atomic.Uint64
 	// Disorder counts VP8 picture IDs that do not match the sequence numbers.
 	Disorder atomic.Uint64

@@ -30,11 +30,11 @@ type negotiation struct {
 
 	id        uint32
 	first     *webrtc.SessionDescription // offer sent in the join request, not yet set as local description
-	open      bool                       // the offer numbered id is awaiting its answer
+	open      bool                       // the offer with this id has not been answered yet
 	again     bool                       // another offer must follow
 	restart   bool                       // the next offer restarts ICE
 	requested int                        // number of offers requested so far
-	covers    int                        // value of requested when the open offer was sent
+	covers    int                        // value of requested when the outstanding offer was sent
 	settled   atomic.Int64               // value of covers for the last answered offer
 
 	chromium *chromiumOffers // nil without Options.Chromium
@@ -226,7 +226,7 @@ func (c *Client) answered(a *livekit.SessionDescription) error {
 	return nil
 }
 
-// setAnswer passes pion the m-lines of an answer that it knows about. The caller must hold the nego lock.
+// setAnswer applies an answer, passing pion only the m-lines that it knows about. The caller must hold the nego lock.
 func (c *Client) setAnswer(sdp string) error {
 	if c.nego.chromium != nil {
 		if c.pub.SignalingState() == webrtc.SignalingStateStable {

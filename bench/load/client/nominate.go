@@ -13,8 +13,8 @@ import (
 var nominateDelays = [...]time.Duration{2 * time.Millisecond, 5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond, 40 * time.Millisecond, 70 * time.Millisecond, 100 * time.Millisecond, 150 * time.Millisecond}
 
 // nominate makes pion use a candidate pair as soon as the server responds on it, as browsers do. On its own, pion
-// checks only every 200 ms and whenever it learns a new candidate. nominate therefore adds the server's address
-// repeatedly, each time disguised as a different candidate.
+// checks for a working pair only every 200 ms and whenever it learns a new candidate. To trigger extra checks, nominate
+// adds the server's address repeatedly, each time disguised as a different candidate.
 func (c *Client) nominate(pc *webrtc.PeerConnection) {
 	if !c.opts.Eager || pc.ICEConnectionState() > webrtc.ICEConnectionStateChecking {
 		return

@@ -38,7 +38,7 @@ func (s *Stream) Advance(ticks uint32) { s.packet.Timestamp += ticks }
 // SetLevel sets the audio level of subsequent packets, in -dBov.
 func (s *Stream) SetLevel(level uint8) error { return s.SetPacketLevel(&s.packet, level, true) }
 
-// Write sends a payload. last sets the marker bit, which ends a frame.
+// Write sends a payload. If last is true, it sets the marker bit, which ends a frame.
 func (s *Stream) Write(payload []byte, last bool) error {
 	s.packet.Payload, s.packet.Marker = payload, last
 	err := s.track.WriteRTP(&s.packet)

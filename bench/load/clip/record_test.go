@@ -30,9 +30,9 @@ func TestRecordVP9(t *testing.T) {
 		t.Skip("only with -make")
 	}
 	pictures := assemblePictures(t, capture(t))
-	// Find a loop whose last four pictures have the same layers as the four pictures before it, with all three spatial
-	// layers in the first. Every reference and chain in both descriptors then stays valid on each pass through the
-	// loop.
+	// Find a loop whose last four pictures have the same layers as the four pictures that precede the loop. The first
+	// of the four must have all three spatial layers. Every reference and chain in both descriptors then stays valid on
+	// each pass through the loop.
 	const group = 4
 	for start := group; start+recordedLoop <= len(pictures); start += group {
 		end := start + recordedLoop
@@ -117,7 +117,8 @@ func shape(t *testing.T, pictures clip) string {
 }
 
 const (
-	// noisyCamera has more detail than the bitrate allows, so the encoder drops the highest layer of a third of the pictures.
+	// noisyCamera is an ffmpeg source with more detail than the bitrate allows, so the encoder drops the highest layer
+	// in a third of the pictures.
 	noisyCamera = "testsrc2=s=1280x720:r=30,noise=alls=12:allf=t"
 	// recordedLoop is the number of pictures after which the camera input, and therefore the recording, repeats.
 	recordedLoop = 60
@@ -237,7 +238,7 @@ func newReceiver(t *testing.T) *webrtc.PeerConnection {
 	return pc
 }
 
-// answer answers Chromium's offer. It fixes the bandwidth estimate, so that all three layers are active from the start.
+// answer answers Chromium's offer. It pins the bandwidth estimate, so that all three layers are active from the start.
 func answer(pc *webrtc.PeerConnection, w io.Writer, r io.Reader) error {
 	offer, err := io.ReadAll(r)
 	if err != nil {

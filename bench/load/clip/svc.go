@@ -30,7 +30,8 @@ type layerFrame struct {
 	codecs.VP9Packet        // the parsed payload descriptor and the whole frame
 	head             []byte // the payload descriptor of the first packet (RFC 9628 section 4.2)
 	dependencies     []byte // the dependency descriptor of the first packet (AV1 RTP specification, appendix A)
-	// marker is set on the highest spatial layer only. A picture whose highest layer was dropped has none.
+	// marker is the RTP marker bit, which is set only on the highest spatial layer. If that layer was dropped, the
+	// picture has no marker bit.
 	marker bool
 }
 
@@ -78,8 +79,9 @@ func (f *layerFrame) parse(b []byte) error {
 	return nil
 }
 
-// SVC replays a VP9 camera that was recorded from Chromium under rate pressure, so some pictures lack their upper spatial
-// layers. Only the last packet of each layer frame has a stamp, because the others end in the middle of encoded data.
+// SVC replays a VP9 camera that was recorded from Chromium with too little bitrate, so some pictures lack their upper
+// spatial layers. Only the last packet of each layer frame has a stamp, because the other packets end in the middle of
+// encoded data.
 type SVC struct {
 	*recording
 	at        int    // index of the next picture
@@ -138,8 +140,8 @@ const (
 	frameStart, frameEnd           = 0x80, 0x40
 )
 
-// frame sends a layer frame and returns its length as a decoder receives it. below holds the lengths of the layers that
-// it depends on.
+// frame sends a layer frame and returns its length as seen by a decoder. below holds the lengths of the lower layer
+// frames that it depends on.
 func (c *SVC) frame(f *layerFrame, below []int, send func(SVCPacket)) (length int) {
 	const (
 		room = MaxPayload - stamp.Size - maxHead

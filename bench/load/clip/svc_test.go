@@ -59,8 +59,8 @@ func TestRecordingHasDroppedLayers(t *testing.T) {
 	}
 }
 
-// libvpx decodes each spatial layer across the loop point when it is forwarded as a server would, with lower layers
-// only in key pictures.
+// libvpx decodes each spatial layer across the loop point. The layer is forwarded as a server would forward it: lower
+// layers are included only in key pictures.
 func TestDecoderPlaysEachSpatialLayer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -22,7 +22,7 @@ var temporals = [...]uint8{0, 2, 1, 2}
 var noise = func() (b [2 * MaxPayload]byte) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for i := range b {
-		b[i] = byte(r.Uint32() | 1) // no zero bytes; see package stamp
+		b[i] = byte(r.Uint32() | 1) // avoid zero bytes, which could form an H264 start code
 	}
 	return b
 }()

@@ -19,8 +19,7 @@ type Path struct {
 	// Burst is the mean number of consecutive packets lost, in a Gilbert-Elliott model that drops every packet in its
 	// bad state. If it is 1 or less, losses are independent.
 	Burst float64
-	// Reorder is the fraction of packets that are delayed by up to 5 ms more, so that others
-	// overtake them.
+	// Reorder is the fraction of packets that get up to 5 ms of extra delay, so that later packets overtake them.
 	Reorder float64
 	// Duplicate is the fraction of packets that arrive twice.
 	Duplicate float64
@@ -59,7 +58,7 @@ func NewPipe(p Path) *Pipe {
 	return &Pipe{Path: p}
 }
 
-// Waiting returns how long a packet that is sent now would wait in the queue.
+// Waiting returns the queueing delay of a packet sent at the given time.
 func (p *Pipe) Waiting(now int64) time.Duration { return time.Duration(max(0, p.busyUntil-now)) }
 
 // Fate is the outcome for a packet.

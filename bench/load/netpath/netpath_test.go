@@ -34,7 +34,7 @@ func TestLossComesInBursts(t *testing.T) {
 		if share := float64(lost) / 200_000; math.Abs(share-0.05) > 0.005 {
 			t.Errorf("burst %v: %.3f lost, want 0.05", burst, share)
 		}
-		// Even independent losses are consecutive by chance, in 1 of 20 cases.
+		// Even with independent losses, 1 loss in 20 directly follows another by chance.
 		if mean := float64(lost) / float64(bursts); math.Abs(mean-burst) > 0.3 {
 			t.Errorf("%.2f packets lost in a row, want %v", mean, burst)
 		}

@@ -19,7 +19,8 @@ import (
 const (
 	// maxPlanSize is the size limit for the plan that an agent reads, in bytes. Most of a plan is one group per region.
 	maxPlanSize = 1 << 20
-	// maxOutputSize limits an agent's output, in bytes. One line per second for a day uses a tenth of it.
+	// maxOutputSize limits an agent's output, in bytes. A day of output at one line per second uses a tenth of this
+	// limit.
 	maxOutputSize = 4 << 30
 )
 
@@ -39,12 +40,12 @@ func Agent(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() { // returns when in is closed, at the latest when the parent process exits
+	go func() { // returns when in is closed, which happens on parent exit if not before
 		_, _ = io.Copy(io.Discard, in)
 		cancel()
 	}()
 	enc := json.NewEncoder(out)
-	r, err := load.Run(ctx, p, func(s result.Snapshot) { _ = enc.Encode(message{Snapshot: &s}) }) // if the reader is gone, in is closed too
+	r, err := load.Run(ctx, p, func(s result.Snapshot) { _ = enc.Encode(message{Snapshot: &s}) }) // if the parent has exited, in is closed too
 	if err != nil {
 		return enc.Encode(message{Error: err.Error()})
 	}
@@ -102,7 +103,7 @@ func startAgent(binary, name, logs string, r *wan.Region, p load.Plan, processes
 func (a *agent) read(snapshot func(*result.Snapshot)) (*result.Result, error) {
 	defer func() {
 		_ = a.in.Close()
-		_ = a.wait() // its output is more informative than its exit code
+		_ = a.wait() // the agent's output is more informative than its exit code
 	}()
 	dec := json.NewDecoder(io.LimitReader(a.out, maxOutputSize))
 	for {

@@ -12,8 +12,8 @@ import (
 	"maille/node/config"
 )
 
-// balancer is the load balancer for the signalling connections of a region's clients. It prefers nodes in the region
-// and falls back to other regions when those have failed. Media does not pass through it.
+// balancer is the load balancer for the signalling connections of a region's clients. It prefers nodes in its own
+// region, and falls back to other regions when the local nodes have failed. Media does not pass through it.
 type balancer struct {
 	region *wan.Region
 	nodes  func() []*member
@@ -113,7 +113,7 @@ func (b *balancer) proxy(x, y net.Conn) {
 		return
 	}
 	done := make(chan struct{})
-	go func() { // returns when either connection is closed, at the latest below
+	go func() { // returns when either connection is closed; both are closed below
 		_, _ = io.Copy(x, y)
 		_ = x.Close()
 		close(done)

@@ -29,7 +29,7 @@ func (r *run) warnIfBusy(since usage.Machine) {
 	}
 }
 
-// complete adds the data that only the coordinating process has to the result.
+// complete fills in the parts of the result that only the coordinating process knows.
 func (r *run) complete(out *result.Result) {
 	out.Name, out.Seed, out.Command, out.Ramp = r.s.Name, r.s.Seed, r.o.Command, r.s.WarmUp()
 	r.mu.Lock()

@@ -15,7 +15,7 @@ const (
 	smallDiskSize = 32
 	// storeFile contains a node's Raft log.
 	storeFile = "raft.db"
-	// flippedBits is large enough to corrupt data that is in use.
+	// flippedBits is the number of bits to flip, which is enough to corrupt data that is in use.
 	flippedBits = 64
 	fillFile    = "other-files"
 )

@@ -17,7 +17,7 @@ func (f fakeTransport) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(f()))}, nil
 }
 
-// Node resource usage is measured from the end of the ramp to the end of the run, and no longer.
+// Node resource usage is measured only from the end of the ramp to the end of the run.
 func TestSampleCoversMeasurementPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()

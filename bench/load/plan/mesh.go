@@ -26,7 +26,7 @@ const (
 	// maxVoters is the maximum number of Raft voters. Bootstrapping the cluster does not need to wait for more nodes
 	// than this.
 	maxVoters = 5
-	// readyTimeout allows for a busy machine. On an idle one, nodes are ready in 2 s.
+	// readyTimeout is long enough for a busy machine. On an idle machine, nodes are ready in 2 s.
 	readyTimeout = 60 * time.Second
 	pollInterval = 100 * time.Millisecond
 	// stopTimeout is how long to wait for nodes to exit after SIGTERM.

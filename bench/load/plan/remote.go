@@ -124,7 +124,7 @@ func serveRun(ctx context.Context, c *tls.Conn, binary string) {
 		_ = in.Close() // makes the process stop
 		close(copied)
 	}()
-	_ = cmd.Wait() // its output is more informative than its exit code
+	_ = cmd.Wait() // the agent's output is more informative than its exit code
 	_ = c.Close()
 	<-copied
 }

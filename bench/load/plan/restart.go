@@ -9,15 +9,16 @@ import (
 )
 
 const (
-	// freezeDuration is longer than the nodes' timeout for an unresponsive peer, and shorter than the time for which
-	// clients try to reconnect.
+	// freezeDuration is how long a frozen node stays suspended. It is longer than the nodes' timeout for an
+	// unresponsive peer, but shorter than the clients' reconnection period.
 	freezeDuration = 10 * time.Second
 	// exitTimeout is how long a node may take to migrate its participants and exit: the default drain_s plus a margin
 	// for shutting down.
 	exitTimeout = 60 * time.Second
 )
 
-// restart performs the actions after which the same node runs again: start, freeze, restart, upgrade and downgrade.
+// restart performs the actions that bring the same node back into service: start, freeze, restart, upgrade and
+// downgrade.
 func (r *run) restart(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 	switch a.Verb {
 	case StartNode:

@@ -24,7 +24,7 @@ type Options struct {
 	Scenario *Scenario
 	// Binary is the path of the maille binary that the nodes and load agents run.
 	Binary string
-	// Older is the path of another version, which the nodes run until the scenario upgrades them.
+	// Older is the path of another version of the binary, which the nodes run until the scenario upgrades them.
 	Older string
 	// Targets are running servers to test, either one per region or one for all regions. If it is empty, the run starts
 	// its own nodes.
@@ -97,11 +97,11 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 type run struct {
 	o         Options
 	s         *Scenario
-	net       *wan.Network // this and the next four fields are unset with Targets
+	net       *wan.Network // this and the next four fields are unset if Targets is used
 	mesh      *mesh
 	balancers []*balancer
 	measured  []wan.Measured
-	before    wan.Load // before any participant joined
+	before    wan.Load // emulator load before any participant joined
 
 	mu    sync.Mutex // guards the fields below
 	marks []result.Mark
@@ -303,7 +303,7 @@ func (r *run) collect(ctx context.Context, agents []*agent) (*result.Result, err
 	}
 	stop := make(chan struct{})
 	defer close(stop)
-	go func() { // returns at the latest when collect does
+	go func() { // exits no later than when collect returns
 		select {
 		case <-ctx.Done():
 		case <-stop:

@@ -15,7 +15,8 @@ import (
 	"maille/bench/load/wan"
 )
 
-// Limits of a scenario. They are far above what one machine can handle, and exist so that a typo cannot exhaust it.
+// Limits of a scenario. They are far above what one machine can handle, and exist only so that a typo cannot exhaust
+// the machine's resources.
 const (
 	maxFileSize     = 64 << 10
 	maxParticipants = 20_000
@@ -48,8 +49,8 @@ type Scenario struct {
 	Steady      bool     `yaml:"steady"`   // see load.Plan
 	Chromium    bool     `yaml:"chromium"` // see load.Plan
 	Regions     []Region `yaml:"regions"`
-	// Return, Mute and Chat are the mean intervals, over all participants together, between rejoins, mute toggles and
-	// chat messages. Page is the mean interval at which each participant switches to the next page of its layout. 0
+	// Return, Mute and Chat are the mean intervals between rejoins, mute toggles and chat messages, counted across all
+	// participants. Page is the mean interval at which each participant switches to the next page of its layout. 0
 	// means never.
 	Return time.Duration `yaml:"return"`
 	Page   time.Duration `yaml:"page"`
@@ -114,8 +115,9 @@ func (s *Scenario) Nodes() (n int) {
 	return n
 }
 
-// Spread replaces the scenario's participants with new ones, distributed over the regions that had participants. The
-// first ones publish a camera, a microphone or both. The subscribers are in addition to those.
+// Spread replaces the scenario's participants with new ones, distributed over the regions that had participants.
+// Publishers are created first, each with a camera, a microphone or both. subscribers is the number of additional
+// participants that publish nothing.
 func (s *Scenario) Spread(cameras, microphones, subscribers int) {
 	s.Cores = 0 // the estimate no longer applies
 	var where []*Region

@@ -34,7 +34,8 @@ type linkReading struct {
 const (
 	// scrapeTimeout is short, because a node on the same machine responds within a few milliseconds.
 	scrapeTimeout = 2 * time.Second
-	// maxMetricsSize limits a metrics response, in bytes. It is several times the size for a node in a 32-node mesh.
+	// maxMetricsSize limits a metrics response, in bytes. It is several times the response size of a node in a 32-node
+	// mesh.
 	maxMetricsSize = 8 << 20
 )
 

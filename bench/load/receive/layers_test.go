@@ -71,7 +71,7 @@ func TestMinimumLinkTraffic(t *testing.T) {
 	}
 }
 
-// At a lower frame rate, missing frames still count as a gap and not as a pause of the publisher.
+// At a lower frame rate, missing frames still count as a gap and are not mistaken for a paused publisher.
 func TestGapsAtALowerFrameRate(t *testing.T) {
 	s := NewSubscriber(0, 9, NewTotals(1))
 	s.FrameInterval = time.Second / 20

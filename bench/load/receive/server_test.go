@@ -169,7 +169,7 @@ func TestLatencyIsMeasured(t *testing.T) {
 }
 
 func TestLossIsMeasured(t *testing.T) {
-	for _, loss := range []int{10, 50, 200} { // one packet in every loss is dropped
+	for _, loss := range []int{10, 50, 200} { // drop 1 in 10, 1 in 50 and 1 in 200 packets
 		f := server{delay: constant(time.Millisecond), lose: func(seq int, _ time.Duration) bool { return seq%loss == loss/2 }}
 		_, totals := f.run(t, time.Minute)
 		for name, c := range map[string]float64{"audio": totals.Sound.Loss(), "video": totals.Video.Loss()} {
@@ -249,8 +249,8 @@ func TestDroppedLayersAreNotLoss(t *testing.T) {
 	}
 }
 
-// A subscriber stops NACKing packets that it no longer needs. The test drops one frame in four, which no other frame
-// refers to.
+// A subscriber stops NACKing packets that it no longer needs. The test drops every fourth frame, choosing frames that
+// no other frame refers to.
 func TestNACKsStopWhenPlaybackContinues(t *testing.T) {
 	_, totals := server{delay: constant(time.Millisecond), lose: func(seq int, _ time.Duration) bool { return seq%8 == 3 }}.run(t, 20*time.Second)
 	if lost := totals.Video.Lost + totals.Sound.Lost; totals.Events.NACK < lost || totals.Events.NACK > 2*lost || lost < 100 {

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// maxNACKs limits the number of missing packets that a stream requests. Beyond such a limit, browsers request a
-	// keyframe instead.
+	// maxNACKs limits the number of missing packets that a stream requests. Browsers have a similar limit, above which
+	// they request a keyframe instead.
 	maxNACKs = 256
 	// reorderWait is how long a packet may be missing before it is NACKed. The NACK is repeated every retryInterval, at
 	// most maxRetries times. These values are close to Chromium's.
@@ -50,14 +50,14 @@ type pendingNACK struct {
 	due     int64 // time of the next request
 }
 
-// add counts a packet and reports whether it is the first with its sequence number. A packet that arrives late no
-// longer counts as lost.
+// add counts a packet and reports whether its sequence number is new. A packet that arrives late no longer counts as
+// lost.
 func (s *stream) add(seq uint16, at int64, repair bool) bool {
 	before := s.newest
 	ahead, fresh := s.arrivals.add(seq)
 	switch {
 	case !fresh:
-		if !repair { // servers retransmit old packets to probe for bandwidth
+		if !repair { // RTX duplicates are bandwidth probes, so do not count them
 			s.count.Repeated++
 		}
 		return false

@@ -192,8 +192,8 @@ func (s *Subscriber) Expect(id uint32, expected bool, at int64) {
 	t.hidden = !expected
 }
 
-// Disconnected discards the per-connection state but keeps the tracks, so that their gaps continue until they arrive on
-// a new connection.
+// Disconnected discards the per-connection state. It keeps the tracks, so that each track's gap keeps growing until the
+// track arrives on a new connection.
 func (s *Subscriber) Disconnected() {
 	clear(s.streams)
 	for _, t := range s.tracks {

@@ -33,7 +33,7 @@ func (u *unstamped) hold(p Packet) *stamp.Stamp {
 	return nil
 }
 
-// release calls take for the buffered packets of the frame that last completes.
+// release calls take for each buffered packet that belongs to the same frame as last, the frame's final packet.
 func (u *unstamped) release(last Packet, take func(Packet)) {
 	for back := uint16(min(last.Stamp.Part, heldPackets-1)); back > 0; back-- {
 		seq := last.Seq - back

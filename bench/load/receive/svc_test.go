@@ -27,7 +27,8 @@ const (
 	forever   = 2 * svcLength
 )
 
-// play returns how many frames of the subscriber's layer were forwarded, how many were rendered, and the subscriber.
+// play returns the number of frames forwarded in the subscriber's layer, the number of frames rendered, and the
+// subscriber itself.
 func (f svcServer) play(t *testing.T) (forwarded, shown int, s *Subscriber) {
 	t.Helper()
 	camera, err := clip.NewSVC(1, 0)

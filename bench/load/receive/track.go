@@ -18,8 +18,8 @@ type track struct {
 	id     uint32
 	stream *stream // the stream on which the track last arrived
 	video  bool
-	// A hidden track is not expected to arrive, because it is muted or not displayed. For other tracks, since is the
-	// time from which they are expected.
+	// A hidden track is not expected to arrive, because it is muted or not displayed. For any other track, the since
+	// field is the time from which the track is expected.
 	hidden       bool
 	away         bool // the subscriber has left deliberately
 	since        int64
@@ -85,8 +85,8 @@ func (h *history) add(s *stamp.Stamp) bool {
 	return true // new, or too old to check
 }
 
-// gap returns how long playback was interrupted if s is rendered at the given time. Time during which the publisher was
-// paused does not count.
+// gap returns how long playback was interrupted, assuming that s is rendered at the given time. Time during which the
+// publisher was paused does not count.
 func (t *track) gap(s *stamp.Stamp, at int64) time.Duration {
 	if t.number == 0 {
 		return 0

@@ -24,8 +24,8 @@ type Summary struct {
 	// complete keyframe.
 	JoinMS    Times `json:"join_ms"`
 	PictureMS Times `json:"picture_ms"`
-	// E2EMS is the one-way packet latency. AddedMS is the latency that the servers add to that of the idle network: one
-	// node within a region, or two nodes and their link between regions.
+	// E2EMS is the one-way packet latency. AddedMS is the latency that the servers add on top of the idle network's
+	// latency. Within a region it is added by one node, and between regions by two nodes and their link.
 	E2EMS          Times  `json:"e2e_ms"`
 	AddedMS        Times  `json:"added_ms"`
 	AddedWithinMS  Times  `json:"added_within_ms"`

@@ -29,8 +29,8 @@ func (r *Result) Times() map[string]Hist {
 // regionGapPrefix starts the name of a region's gap histogram, as in gap@lyon.p95.
 const regionGapPrefix = "gap@"
 
-// Added returns the latency that servers add to that of the idle network (Link.Delay). Within a region it is added by
-// one node, and between regions by two nodes and their link.
+// Added returns the latency that the servers add on top of the idle network's latency (Link.Delay). Within a region it
+// is added by one node, and between regions by two nodes and their link.
 func (r *Result) Added() (within, between Hist) {
 	for i := range r.Paths {
 		p := &r.Paths[i]

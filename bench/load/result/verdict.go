@@ -77,7 +77,8 @@ const (
 	saturatedLoad = .9
 	// targetLoad is the CPU utilisation that a run should aim for, so that no process has to wait.
 	targetLoad = .7
-	// maxGeneratorShare is the participants' largest acceptable share of the CPU time that they and the servers use.
+	// maxGeneratorShare is the largest acceptable share of CPU time for the simulated participants, relative to the
+	// total used by the participants and the servers.
 	maxGeneratorShare = 1. / 3
 	// maxOtherShare is the largest acceptable share of the machine's CPU time for other processes.
 	maxOtherShare = .1

@@ -2,7 +2,7 @@
 // receiver can measure latency, loss, reordering, duplication and corruption from the stream alone.
 //
 // The stamp is at the end of the payload, because servers forward payloads unchanged. Header extensions are not
-// reliable: not all servers forward abs-capture-time, and it has no room for a sequence number. Decoders never read the
+// reliable: not all servers forward abs-capture-time, and it has no field for a sequence number. Decoders never read the
 // stamp; see package clip for how each codec's data ends before it. A checksum covers the stamp and the preceding
 // payload, except for the codec's payload descriptor, which servers rewrite.
 package stamp
@@ -28,7 +28,7 @@ type Stamp struct {
 	// is set, Base is instead the distance in pictures to the frame's reference, and Key applies to all spatial layers.
 	Encoding, Temporal uint8
 	Base               uint16
-	// The packet is number Part, counting from 0, of the frame's Parts packets.
+	// Part is the packet's zero-based index within its frame, and Parts is the number of packets in the frame.
 	Part, Parts uint8
 	Key, Video  bool
 	// Layered is set if Encoding is a spatial layer of a single stream (SVC).
@@ -41,7 +41,7 @@ const (
 	// Size is the size of a stamp in bytes.
 	Size  = 32
 	magic = 0x6d62 // distinguishes stamped payloads from those of real clients
-	// mask is XORed with the stamp to avoid zero bytes in most stamps, because in H264 a run of zeros begins a start
+	// mask is XORed with the stamp so that most stamps contain no zero bytes. In H264, a run of zeros begins a start
 	// code.
 	mask = 0xa5
 )

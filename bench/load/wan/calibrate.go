@@ -39,8 +39,8 @@ func (m Measured) String() string {
 	return fmt.Sprintf("%s > %s %.1f ms, %.1f%% loss", m.From, m.To, float64(m.Delay)/1e6, 100*m.Loss)
 }
 
-// Wrong describes how the measurement differs from the configured path. It returns "" if chance explains the
-// difference.
+// Wrong describes how the measurement differs from the configured path. It returns "" if the difference is within
+// random variation.
 func (m Measured) Wrong() string {
 	// With so few probes, jitter shifts the median.
 	if off := m.Delay - m.Expected; off.Abs() > delayTolerance+m.Path.Jitter/4 {

@@ -91,7 +91,8 @@ func (l *loop) run() {
 }
 
 // raisePriority schedules this thread ahead of the nodes and participants, because any scheduling delay would look like
-// network latency. The thread uses little CPU. Without the required privileges, the emulation is only less accurate.
+// network latency. The thread uses little CPU. Without the required privileges, the emulation still works but is less
+// accurate.
 func raisePriority() {
 	const self, schedFIFO = 0, 1 // sched(7)
 	attr := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: schedFIFO, Priority: 1}

@@ -10,8 +10,8 @@ import (
 	"maille/bench/load/netpath"
 )
 
-// MaxRegions is the maximum number of regions in a network. Calibrate sends 500 packets per second over each path,
-// which would saturate a core with more regions.
+// MaxRegions is the maximum number of regions in a network. Calibrate sends 500 packets per second over each path, so
+// more regions would saturate a core.
 const MaxRegions = 10
 
 // ErrUnavailable is returned by Open if this machine does not support the emulation. The wrapping error gives the
@@ -81,7 +81,7 @@ func (n *Network) Names() (out []string) {
 	return out
 }
 
-// change calls f with the direction from one region to another, while holding the router's lock.
+// change calls f with the state of the one-way path from one region to another, while holding the router's lock.
 func (n *Network) change(from, to string, f func(d *direction)) error {
 	i, j := n.index(from), n.index(to)
 	if i < 0 || j < 0 || i == j {

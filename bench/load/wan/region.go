@@ -16,7 +16,7 @@ type Region struct {
 	tun   int // file descriptor
 
 	// work receives functions to run on a thread inside the namespace. Processes started by that thread are killed when
-	// it exits.
+	// the thread exits.
 	work   chan func()
 	exited chan struct{}
 }

@@ -64,8 +64,8 @@ func setUp(fd int, r *Region) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return unavailable("disabling IPv6", err)
 	}
-	// Route the region's whole address range as local. Servers can then bind their addresses without an interface for
-	// each, and clients offer only the client address as a candidate.
+	// Route the region's whole address range as local. Servers can then bind to their addresses without each needing an
+	// interface, and clients offer only the client address as a candidate.
 	return ip(
 		"link set lo up",
 		fmt.Sprintf("link set %s up mtu 1500 txqueuelen %d", tunName, tunQueue),

@@ -65,7 +65,8 @@ func (r *router) regionOf(b []byte) (int, bool) {
 	return region, region >= 0 && region < len(r.directions)
 }
 
-// route schedules or drops a packet that region from sent at now. It does not retain b.
+// route schedules or drops a packet. from is the index of the sending region, and now is the send time. route does not
+// retain b.
 func (r *router) route(now int64, from int, b []byte) {
 	to, ok := r.regionOf(b)
 	if !ok || to == from {

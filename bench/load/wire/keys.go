@@ -28,7 +28,7 @@ type Keys struct {
 	version int      // incremented when secrets or servers changes
 
 	// The remaining fields are owned by the goroutine that calls Open.
-	derived  int // the version from which contexts was derived
+	derived  int // value of version when contexts was last derived
 	contexts []*srtp.Context
 	bySSRC   map[uint32]*srtp.Context
 }

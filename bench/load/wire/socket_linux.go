@@ -116,7 +116,7 @@ func (s *Socket) WriteTo(b []byte, to net.Addr) (int, error) {
 	return len(b), nil
 }
 
-// SetDeadline stops reading, because pion calls it only for that purpose.
+// SetDeadline ignores its argument and closes the socket for reading, because pion calls it only to interrupt a read.
 func (s *Socket) SetDeadline(time.Time) error      { return s.Close() }
 func (s *Socket) SetWriteDeadline(time.Time) error { return nil }
 
