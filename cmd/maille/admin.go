@@ -37,7 +37,7 @@ func (a *adminFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&a.asJSON, "json", false, "print JSON")
 }
 
-// call runs f with a client for the admin port. The errors it returns suggest what the operator can do next.
+// call runs f with a client for the admin port. Any error that it returns suggests what the operator can do next.
 func (a *adminFlags) call(ctx context.Context, f func(context.Context, meshrpc.AdminClient) error) error {
 	conn, err := grpc.NewClient("passthrough:///"+a.addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {

@@ -199,7 +199,8 @@ func runScenario(cmd *cobra.Command, s *plan.Scenario, to []plan.Target, flags b
 }
 
 var (
-	// urlSecret matches the key and the secret of a URL. Like net/url, it ends the secret at the last @ of the authority.
+	// urlSecret matches the key and the secret in a URL. Like net/url, it treats the last @ of the URL's authority as
+	// the end of the secret.
 	urlSecret = regexp.MustCompile(`(://[^/:]*):[^/]*@`)
 	// shellWord matches arguments that need no quotes.
 	shellWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)

@@ -23,7 +23,7 @@ import (
 func checkCertificate(cfg config.Config) error {
 	id, err := identity.LoadDir(cfg.CertsDir)
 	if err != nil {
-		return nil // the file may be checked on another machine
+		return nil // the file may be for a node on another machine
 	}
 	self := id.Self()
 	if self.Name == cfg.Name && (self.Region == cfg.Region || self.Region == "") {
@@ -40,7 +40,7 @@ func checkTURN(cfg config.Config, now time.Time) error {
 		return nil
 	}
 	_, err := identity.LoadDir(cfg.CertsDir)
-	elsewhere := err != nil // the file may be checked on another machine, which has no certificates
+	elsewhere := err != nil // without certificates, assume that the file is for another machine
 	pair, err := tls.LoadX509KeyPair(t.Cert, t.Key)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && elsewhere:

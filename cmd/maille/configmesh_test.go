@@ -39,7 +39,7 @@ func TestConfigMesh(t *testing.T) {
 	}
 }
 
-// When the first tokens are requested with nothing prepared, each error names the next command to run.
+// When the first tokens are requested without any prior setup, each error names the next command to run.
 func TestFirstTokenReportsMissingSteps(t *testing.T) {
 	dir := t.TempDir()
 	file, ca := filepath.Join(dir, "mesh.yaml"), filepath.Join(dir, "ca")

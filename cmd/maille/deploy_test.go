@@ -206,7 +206,7 @@ func TestComposeSetup(t *testing.T) {
 	}
 }
 
-// freePortOffset returns an offset from the default ports at which the ports of three nodes are all free.
+// freePortOffset returns an offset to add to the default ports so that the ports of three nodes are all free.
 func freePortOffset(t *testing.T) int {
 	t.Helper()
 	taken := func(port int) bool {

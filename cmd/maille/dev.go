@@ -137,7 +137,7 @@ func devNodeConfig(cfg config.Config, i int, regions []string, dir string) confi
 	}
 	cfg.Admin = fmt.Sprintf("127.0.0.1:%d", defaultAdminPort+i*portStep)
 	cfg.DataDir = filepath.Join(dir, regions[i])
-	if cfg.Audit.Dir != "" { // nodes cannot share files, because the lines form a hash chain
+	if cfg.Audit.Dir != "" { // nodes cannot share an audit log, because its lines form a hash chain
 		cfg.Audit.Dir = filepath.Join(cfg.Audit.Dir, regions[i])
 	}
 	cfg.BootstrapExpect = len(regions)
@@ -176,7 +176,7 @@ func announce(ctx context.Context, out io.Writer, cfg config.Config, nodes []*no
 		fmt.Fprintf(out, "  %s  ready: %s\n", step.what, line)
 	}
 	fmt.Fprintln(out)
-	for _, n := range nodes { // name the region, since on one machine the page would pick an arbitrary one as nearest
+	for _, n := range nodes { // include the region, because on one machine all regions are equally near
 		fmt.Fprintf(out, "  %-12s %s/r/standup#region=%s\n", n.Region(), strings.Replace(n.SignalURL(), "ws", "http", 1), url.QueryEscape(n.Region()))
 	}
 	for i, hook := range cfg.Webhook.URLs {

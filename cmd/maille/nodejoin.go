@@ -67,9 +67,9 @@ visible to all users of a machine.`,
 	return cmd
 }
 
-// readExisting returns the configuration in file, and whether it belongs to an enrolled node, which has both a name and
-// a certificate. The sample that the Debian package installs has neither, and a sample filled in by hand has only the
-// name.
+// readExisting returns the configuration in file, and whether it belongs to an enrolled node. An enrolled node has both
+// a name and a certificate. The sample configuration from the Debian package has neither, and a sample that was filled
+// in by hand has only the name.
 func readExisting(file string) (written config.Config, isNode bool, err error) {
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 		return config.Default(), false, nil
@@ -224,8 +224,8 @@ func setFlags(c config.Config, cmd *cobra.Command) (config.Config, error) {
 	return c, nil
 }
 
-// checkAddressKnown returns an error if the issuer cannot determine this machine's address because it runs on this
-// machine.
+// checkAddressKnown returns an error if the issuer runs on this machine and therefore cannot determine the machine's
+// external address.
 func checkAddressKnown(c config.Config, t enroll.Token) error {
 	host, _, err := net.SplitHostPort(t.Issuer)
 	if err != nil {

@@ -161,7 +161,7 @@ func TestNodeJoinErrors(t *testing.T) {
 	}
 }
 
-// A new mesh waits only for the nodes that are issued a token.
+// A new mesh waits only for the nodes that were issued a token.
 func TestBootstrapExpect(t *testing.T) {
 	for _, tt := range []struct{ written, names, want int }{{0, 3, 3}, {5, 3, 3}, {3, 1, 3}, {0, 1, 1}, {3, 7, 5}} {
 		if got := bootstrapExpect(tt.written, tt.names); got != tt.want {

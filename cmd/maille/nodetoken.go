@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// issuerPort is adjacent to a node's default ports.
+	// issuerPort is the issuer's default port, chosen to be next to a node's default ports.
 	issuerPort = "7885"
 	tokenTTL   = time.Hour
 )
@@ -179,8 +179,8 @@ func regionIn(name string) string {
 	return name[:i]
 }
 
-// needsForwarding reports whether the nodes of a mesh probably cannot reach addr, because it is private and their
-// addresses are public.
+// needsForwarding reports whether the nodes of a mesh probably cannot reach addr, because addr is private and the nodes
+// have public addresses.
 func needsForwarding(addr string, seeds []string) bool {
 	own, err := netip.ParseAddrPort(addr)
 	return err == nil && own.Addr().IsPrivate() && slices.ContainsFunc(seeds, func(seed string) bool {

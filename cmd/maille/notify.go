@@ -14,9 +14,9 @@ import (
 // recordings. deploy/maille.service allows the same time.
 const closeTimeout = 30 * time.Second
 
-// notifyState reports the node's state to the service manager, and reports that it is stopping once ctx is done. The
-// node counts as ready as soon as its ports are open: the first nodes of a new cluster wait for the others, and that
-// must not block an operator who starts them one by one.
+// notifyState reports the node's state to the service manager, and reports that the node is stopping once ctx is done.
+// The node counts as ready as soon as its ports are open. The first nodes of a new cluster wait for the others, and
+// this wait must not block an operator who starts the nodes one by one.
 func notifyState(ctx context.Context, n *node.Node, cfg config.Config, log *slog.Logger) {
 	send := func(state ...string) {
 		if err := notify(state...); err != nil {

@@ -25,5 +25,6 @@ func notify(state ...string) error {
 	return err
 }
 
-// extend returns the state line that asks systemd to wait this much longer, even if the unit's own timeout is shorter.
+// extend returns the state line that asks systemd to extend its timeout by the given duration, even if the unit's own
+// timeout is shorter.
 func extend(by time.Duration) string { return fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", by.Microseconds()) }

@@ -19,8 +19,8 @@ import (
 // peerStatusTimeout limits the wait for the other nodes to respond before a stopped node is made the only voter.
 const peerStatusTimeout = 3 * time.Second
 
-// checkRecoveryNeeded returns an error if a stopped node's cluster does not need recovery, because it has a leader or
-// will elect one when the node starts. others holds the responses of the running nodes.
+// checkRecoveryNeeded returns an error if a stopped node's cluster does not need recovery, that is, if the cluster has
+// a leader or will elect one when the node starts. others holds the responses of the running nodes.
 func checkRecoveryNeeded(cfg config.Config, file string, servers []consensus.Server, others []*meshpb.StatusResponse) error {
 	voter := func(name string) bool {
 		return slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.Voter && s.Name == name })
