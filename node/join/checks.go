@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// replicationTimeout is how long this node may lag behind the Raft leader. An agent can join through a node that does
-	// not know its room yet.
+	// replicationTimeout is how long a join waits for this node to catch up with the Raft leader. For example, an agent
+	// can join through a node that does not know about its room yet.
 	replicationTimeout = 2 * time.Second
-	// replicationInterval is how often a waiting join checks.
+	// replicationInterval is the polling interval during that wait.
 	replicationInterval = 100 * time.Millisecond
 )
 
@@ -28,8 +28,9 @@ func (s *Service) checkToken(ctx context.Context, j *signal.Join) error {
 	return s.checkRevokedKey(ctx, j)
 }
 
-// checkJob rejects an agent whose job has ended. It would reopen its room, or join a later room of the same name, which
-// has its own agents. Agent SDKs stop retrying on the HTTP status of an auth.Error.
+// checkJob rejects an agent whose job has ended. Such an agent would otherwise reopen its room, or join a later room
+// with the same name, which has its own agents. Agent SDKs stop retrying when they get the HTTP status of an
+// auth.Error.
 func (s *Service) checkJob(ctx context.Context, j *signal.Join) error {
 	if j.Claims.Job == nil {
 		return nil
@@ -54,12 +55,13 @@ func (s *Service) checkRevokedKey(ctx context.Context, j *signal.Join) error {
 	}
 	err := s.requireRoom(ctx, j.Room, session.Room, auth.WithdrawnKey)
 	if s.mesh.Raft().Applied() < index {
-		return nil // a node that has just started can reach the leader before it has received the rooms
+		return nil // this node has just started and has not caught up with the leader's rooms
 	}
 	return err
 }
 
-// requireRoom returns an *auth.Error unless the room with this name has, or soon gets, the given sid.
+// requireRoom returns an *auth.Error unless the named room has the given sid. It waits up to replicationTimeout for
+// that to become true.
 func (s *Service) requireRoom(ctx context.Context, name, sid string, otherwise auth.Kind) error {
 	for wait := replicationTimeout; wait > 0; wait -= replicationInterval {
 		if cmp.Or(s.mesh.State().Room(name), s.rooms.Unrecorded(name)).GetSid() == sid {

@@ -17,8 +17,8 @@ import (
 	"maille/placement/state"
 )
 
-// Join implements signal.Host. It asks placement which node serves the participant, and opens
-// the session on that node. If a node cannot be reached, it asks for another one.
+// Join implements signal.Host. It asks placement which node should serve the participant, and opens the session on that
+// node. If that node is unreachable, Join asks for another one.
 func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, error) {
 	if err := s.checkToken(ctx, j); err != nil {
 		return nil, err
@@ -56,18 +56,20 @@ func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, err
 const (
 	joinRate  = 1
 	joinBurst = 10
-	// maxLimited is how many participants are rate-limited separately: one per session.
+	// maxLimited is the number of participants that the rate limiter tracks individually. It equals the default session
+	// limit.
 	maxLimited = signal.DefaultMaxSessions
 )
 
 // maxAvoid limits how many failed nodes one join skips, because livekit-client waits only 15 s.
 const maxAvoid = 2
 
-// openSession opens the session on the assigned node. A resume fails with a *redirect if that node does not have the
-// participant, unless takeOver is set: the node then continues a participant whose own node has failed or is moving it.
+// openSession opens the session on the assigned node. A resume fails with a *redirect if that node does not serve the
+// participant, unless takeOver is set. With takeOver, the node adopts a participant whose previous node has failed or
+// has asked it to move.
 func (s *Service) openSession(ctx context.Context, j *signal.Join, a placement.Assignment, takeOver bool) (signal.Session, error) {
 	if j.Reconnect {
-		s.mesh.ProbeQuiet(state.ServingNodes(a.Record)) // the client may have lost its socket because one of them failed
+		s.mesh.ProbeQuiet(state.ServingNodes(a.Record)) // the client may be resuming because one of these nodes failed
 	}
 	if a.Node == s.self {
 		r, err := s.rooms.Open(a.Record)
@@ -129,8 +131,8 @@ func (s *Service) request(j *signal.Join, avoid []string) placement.Request {
 	}
 }
 
-// regionOf returns a client's region. In order of precedence, that is the requested region if a node serves it, the
-// region configured for the client's address, the region of the draining node that the client comes from, and this
+// regionOf returns a client's region. It uses the first of these that applies: the requested region, if a node serves
+// it; the region configured for the client's address; the region of the draining node that the client is leaving; this
 // node's region.
 func (s *Service) regionOf(j *signal.Join, avoid []string) string {
 	all := s.mesh.Members()
@@ -148,12 +150,12 @@ func (s *Service) regionOf(j *signal.Join, avoid []string) string {
 	return s.cfg.Config.Region
 }
 
-// placementError converts an error from placement to one for the client. Temporary failures are 503, because clients do
-// not retry after a 401 or 403.
+// placementError converts a placement error into an error for the client. Temporary failures map to HTTP 503, because
+// clients do not retry after a 401 or 403.
 func placementError(err error) error {
 	e, _ := errors.AsType[*placement.Error](err)
 	switch {
-	case errors.Is(err, placement.ErrRegionNotAllowed): // temporary: a node in an allowed region may return
+	case errors.Is(err, placement.ErrRegionNotAllowed): // temporary: a node in an allowed region may recover
 		return signal.Unavailable(e.Message+"; retry", err)
 	case errors.Is(err, placement.ErrRegionConflict):
 		return &signal.Error{Status: http.StatusBadRequest, Text: e.Message, Err: err}

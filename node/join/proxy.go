@@ -27,15 +27,15 @@ import (
 // forwards the signalling messages over a gRPC stream to the media node, which runs the session.
 // Media goes directly between the client and the media node.
 
-// proxyQueueLength, in messages, and proxyQueueSize, in bytes, limit the media node's queue for one client, as for a
-// local socket.
+// proxyQueueLength (in messages) and proxyQueueSize (in bytes) limit the media node's send queue for one proxied
+// client, in the same way as for a local WebSocket.
 const (
 	proxyQueueLength = 512
 	proxyQueueSize   = 8 << 20
 )
 
-// proxyOpenTimeout limits how long the entry node waits for the media node to open a session.
-// Then it tries another node.
+// proxyOpenTimeout limits how long the entry node waits for the media node to open a session before it tries another
+// node.
 const proxyOpenTimeout = 3 * time.Second
 
 // proxied is a Session on the entry node that forwards to the media node.
@@ -44,8 +44,8 @@ type proxied struct {
 	cancel context.CancelFunc
 }
 
-// dialProxy opens a session on the media node peer, before the entry node upgrades the client's
-// request.
+// dialProxy opens a session on the given peer, which is the media node. It is called before the entry node upgrades the
+// client's request to a WebSocket.
 func (s *Service) dialProxy(ctx context.Context, peer string, j *signal.Join, record *meshpb.Room, takeOver bool) (_ *proxied, err error) {
 	ctx = traces.Start(ctx, "ask media node", attribute.String("media_node", peer))
 	defer func() { traces.End(ctx, err) }()
@@ -218,11 +218,11 @@ func (s *Service) openProxied(ctx context.Context, open *meshpb.Open) (signal.Se
 type streamConn struct {
 	stream  grpc.BidiStreamingServer[meshpb.Frame, meshpb.Frame]
 	out     chan *meshpb.Frame
-	drained chan struct{} // closed when out is closed and sent
+	drained chan struct{} // closed once out is closed and all its frames are sent
 
 	mu     sync.Mutex // guards the fields below
 	closed bool
-	queued int // bytes in out
+	queued int // total bytes queued in out
 }
 
 func newStreamConn(s grpc.BidiStreamingServer[meshpb.Frame, meshpb.Frame]) *streamConn {

@@ -26,7 +26,7 @@ func (s stalled) Send(*meshpb.Frame) error {
 // The queue for a proxied client is limited in messages and in bytes.
 func TestProxyQueueIsBounded(t *testing.T) {
 	for _, test := range []struct{ size, least, most int }{
-		{100, proxyQueueLength, proxyQueueLength + 1}, // one may be in Send
+		{100, proxyQueueLength, proxyQueueLength + 1}, // one more message may be blocked in Send
 		{1 << 20, proxyQueueSize>>20 - 1, proxyQueueSize>>20 + 1},
 		{proxyQueueSize + 1, 1, 2},
 	} {

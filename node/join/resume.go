@@ -8,13 +8,13 @@ import (
 	"maille/placement"
 )
 
-// maxResumeAttempts limits the nodes that one resume tries: the one that has the participant, the one that takes it
-// over, and each of them once more in case the room has moved.
+// maxResumeAttempts limits the number of attempts in one resume. It allows one attempt at the node that serves the
+// participant, one at the node that takes over, and a retry of each in case the room has moved.
 const maxResumeAttempts = 4
 
-// redirect is the error of a node that does not have the participant of a resume.
+// redirect is the error that a node returns when it cannot resume a participant's session itself.
 type redirect struct {
-	node   string // the node that has it
+	node   string // the node that serves the participant
 	moving bool   // this node has asked the participant to move
 }
 
@@ -25,12 +25,11 @@ func (r *redirect) Error() string {
 	return "join: the participant is on " + r.node
 }
 
-// resume opens the session that a client wants to resume, on the node that has its participant.
-// If that node cannot be reached or has asked the participant to move, another node takes over: the
-// client's token and its sync_state describe the session.
+// resume reopens a client's session on the node that serves the participant. If that node is unreachable or has asked
+// the participant to move, another node takes over and rebuilds the session from the client's token and sync_state.
 func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, error) {
 	var (
-		next     placement.Assignment // without a Node, placement picks one
+		next     placement.Assignment // if Node is empty, placement picks one
 		avoid    []string
 		left     placement.Assignment // the node that asked the participant to move
 		takeOver bool
@@ -69,14 +68,14 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 	return nil, signal.Unavailable("the session was not found; retry", nil)
 }
 
-// seats tells which node serves a participant.
+// seats looks up which node serves a participant.
 type seats interface {
 	Seat(identity, sid string) (node string, moving bool)
 	AwaitPeers(context.Context)
 }
 
-// checkSeat returns a *redirect if another node has the resuming participant. It waits for the other nodes only if the
-// participant is unknown here.
+// checkSeat returns a *redirect if another node serves the resuming participant. It waits for the other nodes to report
+// their participants only if this node does not know the participant.
 func checkSeat(ctx context.Context, r seats, self string, j *signal.Join) error {
 	node, moving := r.Seat(j.Identity, j.ParticipantSid)
 	if node == "" {

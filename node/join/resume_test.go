@@ -9,7 +9,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// fakeSeats knows where ann is, immediately or after the other nodes have reported.
+// fakeSeats returns the node that serves ann, either immediately or only after the other nodes have reported.
 type fakeSeats struct {
 	now, later string
 	moving     bool
@@ -19,8 +19,8 @@ type fakeSeats struct {
 func (f *fakeSeats) Seat(string, string) (string, bool) { return f.now, f.moving }
 func (f *fakeSeats) AwaitPeers(context.Context)         { f.waited, f.now = true, f.later }
 
-// A resume waits for other nodes only if the participant is unknown here, because a node that has just started answers
-// late.
+// A resume waits for the other nodes only if this node does not know the participant, because a node that has just
+// started is slow to respond.
 func TestKnownParticipantResumesImmediately(t *testing.T) {
 	for name, tc := range map[string]struct {
 		seats  fakeSeats

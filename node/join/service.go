@@ -34,7 +34,7 @@ type Config struct {
 	HTTP    *http.ServeMux
 	Tracer  *export.Tracer
 	Refused *guard.Counts
-	// Answered, Rejected and Joined are signal.Config's Answered, Refused and Joined.
+	// Answered, Rejected and Joined are passed to signal.Config as its Answered, Refused and Joined callbacks.
 	Answered func(first *livekit.SignalResponse, took time.Duration)
 	Rejected func(status int)
 	Joined   func(*signal.Join, *livekit.JoinResponse)

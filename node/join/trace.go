@@ -14,8 +14,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// traced makes a local session record its join and its client's first media as spans of the trace in ctx, if that trace
-// is exported.
+// traced wraps a local session so that it records the join and the client's first media as spans of the trace in ctx.
+// If that trace is not exported, it returns the session unchanged.
 func traced(ctx context.Context, j *signal.Join, s signal.Session) signal.Session {
 	if !traces.Recording(ctx) {
 		return s
@@ -32,8 +32,8 @@ type tracedSession struct {
 	trace context.Context
 
 	mu   sync.Mutex           // guards the fields below
-	at   map[string]time.Time // when a connection reached its last step of ICE and DTLS, by role
-	seen map[[2]string]bool   // role and step
+	at   map[string]time.Time // when each connection completed its latest ICE or DTLS step, by role
+	seen map[[2]string]bool   // steps already recorded, keyed by role and step
 }
 
 func (t *tracedSession) Run(ctx context.Context, c signal.Conn) error {
@@ -47,7 +47,7 @@ func (t *tracedSession) Run(ctx context.Context, c signal.Conn) error {
 	return err
 }
 
-// reached is rtc.Options.Reached.
+// reached implements the rtc.Options.Reached callback.
 func (t *tracedSession) reached(role, step string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -62,7 +62,8 @@ func (t *tracedSession) reached(role, step string) {
 	}
 }
 
-// since returns when the last step of a connection ended, or when the join started. The caller holds mu.
+// since returns the time at which a connection completed its latest step or, if it has completed none, the time at
+// which the join started. The caller must hold mu.
 func (t *tracedSession) since(role string) time.Time {
 	if at, ok := t.at[role]; ok {
 		return at
@@ -72,7 +73,7 @@ func (t *tracedSession) since(role string) time.Time {
 
 var errUnfinished = errors.New("the client left before this step completed")
 
-// unfinished adds the step at which a client gave up.
+// unfinished records a failed span for the step that was in progress when the client left.
 func (t *tracedSession) unfinished() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

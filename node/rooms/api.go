@@ -15,7 +15,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// API returns what LiveKit's RoomService needs from the node.
+// API returns the node operations that are needed to implement LiveKit's RoomService.
 func (s *Service) API() api.Mesh { return apiMesh{s} }
 
 // ServingNodes implements feature.Rooms.

@@ -19,7 +19,7 @@ const (
 	forwardMethod   cluster.Method[*livekit.ForwardParticipantRequest, *livekit.ForwardParticipantResponse] = "ForwardParticipant"
 )
 
-// serveCalls registers the methods with which package api reaches the rooms of this node.
+// serveCalls registers the methods that package api calls to reach this node's rooms.
 func (s *Service) serveCalls() {
 	c := s.mesh.Cluster()
 	listRoomsMethod.Serve(c, s.listRooms)
@@ -33,7 +33,7 @@ func (s *Service) serveCalls() {
 	}
 }
 
-// instance returns the room that a call is about, or nil if that instance is not open on this node.
+// instance returns the room instance that a call's scope identifies, or nil if that instance is not open on this node.
 func (s *Service) instance(scope cluster.Scope) *room.Room {
 	if r := s.Find(scope.Room); r != nil && r.Epoch() == scope.Epoch {
 		return r
@@ -54,7 +54,7 @@ func (s *Service) RequireLocal(scope cluster.Scope, identity string) error {
 	return err
 }
 
-// callRoom passes a RoomService method to its room. A read ignores the participants of nodes that have failed.
+// callRoom passes a RoomService call to the target room. Read-only calls ignore the participants of failed nodes.
 func (s *Service) callRoom(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
 	r := s.instance(cluster.Scope{Room: call.Room, Epoch: call.Epoch})
 	if r == nil {
@@ -67,8 +67,8 @@ func (s *Service) callRoom(ctx context.Context, call *meshpb.RoomCall) (*meshpb.
 	return answer, err
 }
 
-// removeParticipant adds the revocation to the answer, because the participant may try to rejoin through the calling
-// node before the store has replicated it.
+// removeParticipant handles RemoveParticipant and adds the token revocation to the response. The participant might
+// otherwise rejoin through the calling node before the store has replicated the revocation.
 func (s *Service) removeParticipant(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
 	answer, err := s.callRoom(ctx, call)
 	if err != nil || answer.Absent {
@@ -84,7 +84,7 @@ func (s *Service) removeParticipant(ctx context.Context, call *meshpb.RoomCall) 
 	return answer, err
 }
 
-// enforceRevoked is the caller's side of removeParticipant.
+// enforceRevoked runs on the calling node and enforces the revocations that removeParticipant added to its response.
 func (s *Service) enforceRevoked(node string, answer *meshpb.RoomAnswer) {
 	list := new(linkpb.Revocations)
 	if err := proto.Unmarshal(answer.GetRevoked(), list); err != nil {

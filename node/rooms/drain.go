@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// gossipDelay is how long gossip takes to tell the other nodes of a drain, after which they send no clients here.
+	// gossipDelay is how long gossip takes to announce a drain to the other nodes. After that, they stop sending
+	// clients to this node.
 	gossipDelay = 500 * time.Millisecond
 	// MoveRoom moves up to moveBatchSize clients every moveInterval. A join costs about 10 ms of CPU time, so this uses a
 	// fifth of a core.
@@ -18,17 +19,18 @@ const (
 	// batchTimeout is how long a drain waits for one batch before it starts the next. Joins are slow on a busy machine,
 	// and more concurrent joins would disrupt everyone's media.
 	batchTimeout = 750 * time.Millisecond
-	// lastBatchTimeout is how long the last clients may take, which is as long as they can resume.
+	// lastBatchTimeout is how long a drain waits for the last clients to move. It equals the time that a client has to
+	// resume.
 	lastBatchTimeout = 10 * time.Second
 )
 
-// Drain implements feature.Drainer. Clients resume on other nodes, a few at a time, with the same sessions and peer
-// connections. It also returns if no other node can accept them.
+// Drain implements feature.Drainer. Clients resume on other nodes, a few at a time, and keep their sessions and peer
+// connections. Drain returns early if no other node can accept them.
 func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 	if s.Clients() == 0 {
 		return
 	}
-	// Placement must know of the drain, or it would send the clients back.
+	// Record the drain first, or placement would assign the clients to this node again.
 	if err := s.mesh.RecordState(ctx, view.Draining); err != nil {
 		s.log.Warn("the drain is not committed; other nodes know of it only through gossip", "err", err)
 	}
@@ -63,8 +65,9 @@ func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 // Undrain implements feature.Drainer. Placement decides where new clients go, so there is nothing to undo.
 func (s *Service) Undrain() {}
 
-// batchSize returns how many clients move together. Fewer is better, because two clients that subscribe to each other
-// lose media for both of their moves. But all must move within limit, even if each batch takes batchTimeout.
+// batchSize returns how many clients to move at a time. Smaller batches are better, because two clients that subscribe
+// to each other lose media during both of their moves. However, all clients must move within limit, even if each batch
+// takes batchTimeout.
 func batchSize(clients int, limit time.Duration) int {
 	batches := max(int((limit-gossipDelay)/batchTimeout), 1)
 	return max((clients+batches-1)/batches, 1)
@@ -78,7 +81,7 @@ func (s *Service) Clients() (n int) {
 	return n
 }
 
-// MoveRoom moves this node's clients of one room to other nodes, in the background.
+// MoveRoom moves a room's clients from this node to other nodes, in the background.
 func (s *Service) MoveRoom(r *room.Room) {
 	round := time.Now().UnixNano()
 	s.spawn(func() {

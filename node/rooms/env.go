@@ -77,7 +77,8 @@ func (e env) RegionOf(node string) string {
 	return member.Region
 }
 
-// Pull makes the link to a node the source of a local track. Package room/route chooses the node, so that no loop forms.
+// Pull feeds a local track from the given node, over the link to that node. Package room/route chooses the node in a
+// way that avoids forwarding loops.
 func (e env) Pull(node, roomName string, into *track.Track) room.Upstream {
 	s := e.s.mesh.Session(node)
 	if s == nil {

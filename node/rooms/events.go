@@ -11,12 +11,12 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// lifecycle publishes the creation and the end of rooms. Every node follows Raft's state, but only the leader, which
-// commits these changes, publishes them.
+// lifecycle publishes the room_started and room_finished events. Every node follows the Raft state, but only the leader
+// publishes events, because it commits the changes.
 type lifecycle struct {
 	isLeader func() bool
 	events   *feature.Events
-	last     []*meshpb.Room // sorted by name; nil before the first state
+	last     []*meshpb.Room // rooms in the previous state, sorted by name; initially nil
 }
 
 func (l *lifecycle) follow(s *state.State) {

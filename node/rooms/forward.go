@@ -12,8 +12,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// A forwarded participant that has migrated or rejoined is forwarded again from its new node. That is retried, because
-// its tracks take up to 3 s to arrive and a leader election up to 5 s.
+// When a forwarded participant migrates or rejoins, its new node sets up the forwarding again. The node retries,
+// because the participant's tracks can take up to 3 s to arrive and a leader election can take up to 5 s.
 const (
 	forwardAttempts = 15
 	forwardInterval = time.Second
@@ -37,7 +37,7 @@ func (s *Service) forwardParticipant(ctx context.Context, scope cluster.Scope, q
 // forward opens the destination room on this node and makes a local participant appear in it.
 func (s *Service) forward(ctx context.Context, from *room.Room, identity, destination string) error {
 	settings := Settings(s.cfg.Config.Room, nil)
-	settings.AllowedRegions = from.Record().GetSettings().GetAllowedRegions() // or the media could leave those regions
+	settings.AllowedRegions = from.Record().GetSettings().GetAllowedRegions() // keep the media within those regions
 	into, err := s.serveHere(ctx, destination, settings)
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 	"maille/relay/track"
 )
 
-// errNoTrack answers a peer that requests a track of a room that is not open here.
+// errNoTrack is returned to a peer that requests a track of a room that is not open on this node.
 var errNoTrack = errors.New("rooms: no such track on this node")
 
 // LinkChanged implements cluster.RoomHost.
@@ -31,7 +31,7 @@ func (s *Service) Message(from *link.Session, channel string, msg []byte) {
 	switch r := s.Find(name); {
 	case r == nil:
 		if answer := exchange.NotServed(msg); answer != nil {
-			_ = from.Send(channel, answer) // the peer asks again
+			_ = from.Send(channel, answer) // if this fails, the peer retries
 		}
 	case lossy:
 		r.ReceiveLossy(from.Peer(), msg)

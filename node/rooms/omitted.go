@@ -11,12 +11,13 @@ import (
 	"maille/proto/livekit"
 )
 
-// omittedKind holds the metadata and attributes of departed participants that were too long for their tokens, by
-// participant sid, for as long as a client tries to rejoin. The quota covers a large node whose participants all leave
-// together. It is held in memory on every node.
+// omittedKind stores the metadata and attributes that did not fit in a departed participant's token, keyed by
+// participant sid. Entries live for as long as a client tries to rejoin. The quota is enough for all participants of a
+// large node leaving at the same time. Every node holds the entries in memory.
 var omittedKind = store.Kind{Name: "long participant metadata", Prefix: "omitted/", MaxEntries: 20_000, MaxBytes: 64 << 20, Life: 5 * time.Minute}
 
-// omittedTimeout is how long a join waits for its entry, because the client can be faster than the links.
+// omittedTimeout is how long a join waits for its omittedKind entry, because the client can arrive before the entry has
+// been replicated.
 const omittedTimeout = time.Second
 
 func (s *Service) shareOmitted(p *livekit.ParticipantInfo) {
@@ -28,14 +29,15 @@ func (s *Service) shareOmitted(p *livekit.ParticipantInfo) {
 	}
 }
 
-// RestoreOmitted adds to the claims of a join whatever was too long for its token.
+// RestoreOmitted restores the metadata and attributes that did not fit in the token, by adding them to the join's
+// claims.
 func (s *Service) RestoreOmitted(ctx context.Context, r *room.Room, j *signal.Join) {
 	c := j.Claims
 	if c.Session == nil || !c.Session.Omitted {
 		return
 	}
 	if j.Reconnect && r.Knows(j.Identity, c.Session.Sid) {
-		return // the roster has it
+		return // the roster already has the metadata and attributes
 	}
 	ctx, cancel := context.WithTimeout(ctx, omittedTimeout)
 	defer cancel()

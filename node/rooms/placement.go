@@ -28,8 +28,8 @@ func (s *Service) Provisional() []*meshpb.Room { return s.open.provisional() }
 // Applied implements cluster.RoomHost.
 func (s *Service) Applied(cmd *meshpb.Command) { s.open.applied(cmd) }
 
-// Create implements feature.Rooms. Placement assigns the room to a node, which reports it as empty, so that the room
-// closes after its timeout if no one joins.
+// Create implements feature.Rooms. Placement assigns the room to a node. That node reports the room as empty, so the
+// room closes after its timeout if no one joins.
 func (s *Service) Create(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error) {
 	if err := s.CheckSettings(name, c); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
@@ -39,8 +39,9 @@ func (s *Service) Create(ctx context.Context, name string, c *livekit.RoomConfig
 	return at.Record, placement.Status(err)
 }
 
-// Unrecorded returns the record of a room that is open here but cannot be in this node's Raft state yet: the room is
-// provisional, or this node knows it only from another node. Otherwise it returns nil.
+// Unrecorded returns the record of a room that is open on this node but cannot be in this node's Raft state yet,
+// because the room is provisional or this node learned about it only from another node. For any other room it returns
+// nil.
 func (s *Service) Unrecorded(name string) *meshpb.Room {
 	r := s.Find(name)
 	if r == nil || s.mesh.State().Room(name) != nil || r.Epoch() > 0 && s.mesh.Quorum() {

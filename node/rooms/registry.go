@@ -18,7 +18,7 @@ import (
 type registry struct {
 	env   room.Env
 	log   *slog.Logger
-	peers func() []string // the nodes to which a link is up
+	peers func() []string // returns the nodes with a working link
 
 	mu     sync.Mutex         // guards the fields below
 	open   map[string]*served // by name
@@ -30,10 +30,10 @@ type registry struct {
 // served is a room on this node.
 type served struct {
 	room *room.Room
-	// regions are the allowed regions when the room opened here. Empty means all.
+	// regions lists the regions that were allowed when the room opened on this node. Empty means all regions.
 	regions []string
-	// recorded is true if Raft's state has had a record of the room. Only then does a missing
-	// record mean that the room was closed.
+	// recorded is true if the Raft state has ever contained a record of the room. Only then does a missing record mean
+	// that the room was closed.
 	recorded bool
 	// removed is true if the leader has removed this node from the room, because the node is unreachable or has no
 	// participants.
@@ -46,8 +46,8 @@ func newRegistry(env room.Env, peers func() []string, log *slog.Logger) *registr
 	return &registry{env: env, peers: peers, log: log, open: make(map[string]*served)}
 }
 
-// get returns the room of a placement record and opens it on this node if necessary. If the room
-// is open with an older epoch, get closes that one, or merges it if it is provisional.
+// get returns the room for a placement record, opening it on this node if necessary. If an instance with an older epoch
+// is open, get closes it. A provisional instance is merged into the new one instead.
 func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -77,14 +77,14 @@ func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
 	return s.room, nil
 }
 
-// findOthers lets a provisional room query the peers, which may have opened it too.
+// findOthers makes a provisional room query this node's peers, which may have opened the same room.
 func (rs *registry) findOthers(r *room.Room) {
 	for _, node := range rs.peers() {
 		r.LinkChanged(node)
 	}
 }
 
-// applied is called with each command of the Raft log, before placed is called with its effect.
+// applied is called for each command in the Raft log, before placed is called with the resulting state.
 func (rs *registry) applied(cmd *meshpb.Command) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -109,8 +109,8 @@ func (rs *registry) applied(cmd *meshpb.Command) {
 	}
 }
 
-// follow is get for a record from Raft's state. The room closes with its record, even if the record is deleted before
-// placed sees it.
+// follow is like get, but for a record that comes from the Raft state. The room closes when its record is deleted, even
+// if that happens before placed has seen the record.
 func (rs *registry) follow(record *meshpb.Room) (*room.Room, error) {
 	r, err := rs.get(record)
 	rs.mu.Lock()
@@ -121,8 +121,8 @@ func (rs *registry) follow(record *meshpb.Room) (*room.Room, error) {
 	return r, err
 }
 
-// recorded notes that Raft's state has a room's record. The room may have opened after the last call of placed, and the
-// next call may already be its end.
+// recorded notes that the Raft state contains a room's record. placed alone could miss the record, because the room may
+// have opened after the last call to placed, and the record may be deleted before the next call.
 func (rs *registry) recorded(record *meshpb.Room) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -151,31 +151,32 @@ func (rs *registry) all() []*room.Room {
 	return out
 }
 
-// placed is called when Raft's state changes. It passes each room its record, and closes rooms
-// that no longer have one. Room.Place can wait for a busy room, so it runs without the lock.
+// placed is called when the Raft state changes. It passes each room its record, and closes rooms that no longer have
+// one. Room.Place can block on a busy room, so it is called without holding the lock.
 func (rs *registry) placed(lookup func(name string) *meshpb.Room) {
 	for r, record := range rs.records(lookup) {
 		r.Place(record)
 	}
 }
 
-// records returns the open rooms with their records, and closes those without.
+// records returns the open rooms with their records, and closes the rooms that no longer have a record.
 func (rs *registry) records(lookup func(name string) *meshpb.Room) map[*room.Room]*meshpb.Room {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	out := make(map[*room.Room]*meshpb.Room)
 	for name, s := range rs.open {
 		record := lookup(name)
-		// A room can only merge into an instance that is served in regions that both allow.
+		// The local room can merge into the recorded instance only if that instance is restricted to regions that both
+		// of them allow.
 		fits := state.Allowed(record.GetSettings(), rs.env.Region()) && (record == nil || state.Within(record.Settings, s.regions))
 		switch {
 		case record != nil && (record.Epoch == s.room.Epoch() || s.room.Epoch() == 0 && fits):
 			s.recorded = true
 			out[s.room] = record
 		case !s.recorded && !s.deleted && (record == nil || record.Epoch < s.room.Epoch()):
-			// Raft does not know the room yet.
+			// The room is not in the Raft state yet.
 		case !s.deleted && fits:
-			// The room was closed while this node was cut off. Its participants stay.
+			// The room was closed while this node was partitioned. Keep its participants connected.
 			s.recorded, s.removed = record != nil, false
 			s.room.Detach()
 			rs.findOthers(s.room)
@@ -186,7 +187,7 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room) map[*room.Roo
 			delete(rs.open, name)
 			rs.log.Info("room closed", "room", name, "epoch", s.room.Epoch())
 			reason, action := livekit.DisconnectReason_ROOM_DELETED, livekit.LeaveRequest_DISCONNECT
-			if record != nil && !s.deleted { // the room continues, but may not be served here
+			if record != nil && !s.deleted { // the room still exists, but this node must not serve it
 				reason, action = livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT
 			}
 			rs.closing.Go(func() { s.room.Close(reason, action) })
@@ -195,12 +196,12 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room) map[*room.Roo
 	return out
 }
 
-// provisionalEmptyTimeout is how long a room that was opened without a quorum may be empty. Its first
-// participant may still be connecting.
+// provisionalEmptyTimeout is how long a room that was opened without a quorum may stay empty. The delay gives its first
+// participant time to connect.
 const provisionalEmptyTimeout = 30 * time.Second
 
-// provisional returns the records of the rooms that Raft does not know yet, because this node opened
-// them without a quorum. It closes those that are empty.
+// provisional returns the records of the rooms that are not in the Raft state yet, because this node opened them
+// without a quorum. It closes any such rooms that are empty.
 func (rs *registry) provisional() []*meshpb.Room {
 	var out []*meshpb.Room
 	for _, r := range rs.all() {

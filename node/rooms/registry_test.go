@@ -11,7 +11,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// blockingEnv is a room.Env that blocks a room's loop while on is true, until gate is closed.
+// blockingEnv is a room.Env that can block a room's event loop. While on is true, it blocks until gate is closed.
 type blockingEnv struct {
 	room.Env
 	gate chan struct{}

@@ -49,7 +49,7 @@ type Service struct {
 	ctx     context.Context // canceled by Leave
 	cancel  context.CancelFunc
 
-	mu sync.Mutex // orders wg.Go before the cancellation of ctx
+	mu sync.Mutex // ensures that wg.Go is not called after ctx is canceled
 	wg sync.WaitGroup
 }
 
@@ -76,7 +76,7 @@ func New(cfg Config) *Service {
 	return s
 }
 
-// Start follows Raft's state until Close.
+// Start starts following the Raft state, until Close is called.
 func (s *Service) Start() {
 	rooms := &lifecycle{isLeader: s.mesh.IsLeader, events: s.cfg.Events}
 	s.unwatch = s.mesh.Watch(func(st *state.State) {
@@ -116,7 +116,7 @@ func (s *Service) Find(name string) *room.Room { return s.open.find(name) }
 // All returns the rooms that are open on this node, sorted by name.
 func (s *Service) All() []*room.Room { return s.open.all() }
 
-// Open returns the room of a placement record, and opens it on this node if necessary.
+// Open returns the room for a placement record, opening it on this node if necessary.
 func (s *Service) Open(record *meshpb.Room) (*room.Room, error) {
 	r, err := s.open.get(record)
 	if err == nil {

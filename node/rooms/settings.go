@@ -15,7 +15,7 @@ import (
 )
 
 // TokenConfiguration returns the room configuration in a token, with Name set to the token's preset. An invalid
-// configuration counts as absent.
+// configuration is ignored.
 func TokenConfiguration(c *auth.Claims) *livekit.RoomConfiguration {
 	out, _ := c.RoomConfiguration()
 	if out == nil {
@@ -25,8 +25,8 @@ func TokenConfiguration(c *auth.Claims) *livekit.RoomConfiguration {
 	return out
 }
 
-// maxSettingsSize limits the configuration of a new room, in bytes. One message between nodes must hold the room's
-// record, a token and the client's join request.
+// maxSettingsSize limits the configuration of a new room, in bytes. The room's record, a token and the client's join
+// request must all fit in one inter-node message.
 const maxSettingsSize = 3 << 19
 
 // CheckSettings returns a *signal.Error if a room cannot be created with c. For an existing room, c is ignored.
@@ -74,7 +74,7 @@ func withPreset(preset, c *livekit.RoomConfiguration) *livekit.RoomConfiguration
 	if c.Egress != nil {
 		out.Egress = nil
 	}
-	// Both must come from the same source, because the minimum of one can exceed the maximum of the other.
+	// Take the minimum and maximum playout delay from the same source. Otherwise the minimum could exceed the maximum.
 	if c.MinPlayoutDelay > 0 || c.MaxPlayoutDelay > 0 {
 		out.MinPlayoutDelay, out.MaxPlayoutDelay = 0, 0
 	}
@@ -100,7 +100,7 @@ func Settings(defaults config.Room, c *livekit.RoomConfiguration) *meshpb.RoomSe
 	if c.GetMaxParticipants() > 0 {
 		s.MaxParticipants = c.MaxParticipants
 	}
-	// From the same source, as in withPreset.
+	// Take both playout delays from the same source, so that the minimum cannot exceed the maximum.
 	if c.GetMinPlayoutDelay() > 0 || c.GetMaxPlayoutDelay() > 0 {
 		s.MinPlayoutDelayMs, s.MaxPlayoutDelayMs = c.MinPlayoutDelay, c.MaxPlayoutDelay
 	}
@@ -108,7 +108,7 @@ func Settings(defaults config.Room, c *livekit.RoomConfiguration) *meshpb.RoomSe
 	setMetadata(s, c.GetMetadata())
 	s.Tags = c.GetTags()
 	s.AllowedRegions = auth.Regions(c)
-	s.Agents, _ = proto.Marshal(&livekit.RoomAgent{Dispatches: c.GetAgents()}) // valid, because it was parsed
+	s.Agents, _ = proto.Marshal(&livekit.RoomAgent{Dispatches: c.GetAgents()}) // cannot fail, because c was successfully parsed
 	if e := c.GetEgress(); e != nil {
 		s.Egress, _ = proto.Marshal(e)
 	}

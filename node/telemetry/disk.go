@@ -13,8 +13,8 @@ import (
 const (
 	// diskInterval is how often a node checks that it can write its data.
 	diskInterval = 10 * time.Second
-	// blockSize is one file system block. The check allocates a new one, as the Raft log does when it grows, because
-	// overwriting an existing block succeeds on a full disk.
+	// blockSize is the size of one file system block. The check allocates a new block, as the Raft log does when it
+	// grows, because overwriting an existing block succeeds even on a full disk.
 	blockSize = 4096
 )
 
@@ -50,7 +50,8 @@ func (d *disk) due(now time.Time) bool {
 	return true
 }
 
-// check writes a block, and logs when that starts or stops failing. It blocks while the disk stalls.
+// check writes a block to disk, and logs when writes start or stop failing. It blocks for as long as the disk is
+// stalled.
 func (d *disk) check() {
 	var fs syscall.Statfs_t
 	err := errors.Join(writeBlock(d.dir), syscall.Statfs(d.dir, &fs))
@@ -66,7 +67,7 @@ func (d *disk) check() {
 	}
 }
 
-// writeBlock writes and deletes a file of one block. The content is random, because some file systems compress.
+// writeBlock writes and then deletes a one-block file. The content is random, because some file systems compress data.
 func writeBlock(dir string) error {
 	f, err := os.CreateTemp(dir, ".test-")
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"maille/relay/track"
 )
 
-// watchLeader counts and logs changes of the Raft leader until Close.
+// watchLeader counts and logs Raft leader changes until Close is called.
 func (s *Service) watchLeader() {
 	last, hadLeader := "", false
 	for {
@@ -62,7 +62,8 @@ func (s *Service) gather() metrics.Rooms {
 	return sum
 }
 
-// stuckTimeout is how long gather may take. It waits for each room's loop, which takes far less even on a busy machine.
+// stuckTimeout is how long gather may take before the node is considered stuck. gather waits for each room's event
+// loop, which responds much faster than this even on a busy machine.
 const stuckTimeout = 20 * time.Second
 
 // Stuck reports whether gather has been waiting for longer than stuckTimeout, which means that a room is blocked.
@@ -71,7 +72,7 @@ func (s *Service) Stuck() bool {
 	return at != 0 && time.Since(time.Unix(0, at)) > stuckTimeout
 }
 
-// roomFlows returns the counters of a room's tracks, and adds the numbers of tracks to sum.
+// roomFlows returns the counters of a room's tracks, and adds the room's track counts to sum.
 func roomFlows(sum *metrics.Rooms, h room.Held) []metrics.Flow {
 	var flows []metrics.Flow
 	for _, p := range h.Published {
@@ -132,20 +133,20 @@ func linkFlows(s *link.Session) []metrics.Flow {
 	return flows
 }
 
-// stream identifies a track on a link session in the ledger.
+// stream is the ledger's identifier for one track on one link session.
 type stream struct {
 	s     *link.Session
 	track string
 }
 
-// Totals returns the packet counters since the node started. They are up to loadInterval old.
+// Totals returns the packet counters since the node started. The values may be up to loadInterval old.
 func (s *Service) Totals() map[metrics.Key]metrics.Counts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.ledger.Totals()
 }
 
-// links returns the state of the link to every other node, nil where there is no session.
+// links returns the state of the link to every other node. The value is nil for a node without a link session.
 func (s *Service) links() map[string]*link.Stats {
 	out := make(map[string]*link.Stats)
 	for _, peer := range s.mesh.OtherNodes() {

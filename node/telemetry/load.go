@@ -42,7 +42,8 @@ func (s *Service) reportLoad() {
 			s.wg.Go(s.disk.check)
 		}
 		sum := s.gather()
-		// Joins and keyframes cause short bursts, which are no reason to send participants to another node.
+		// Smooth the CPU usage, so that the short bursts caused by joins and keyframes do not send participants to
+		// another node.
 		load.CPU += (cpu() - load.CPU) * float64(loadInterval) / float64(cpuWindow)
 		load.Rooms, load.Participants = sum.Rooms, sum.Participants
 		load.Tracks = sum.Published.Audio + sum.Published.Video
@@ -96,13 +97,13 @@ func (s *Service) mediaBytes() (sum mediaBytes) {
 	return sum
 }
 
-// cpuMeter measures the process's CPU usage as a share of GOMAXPROCS. It reports 0 on systems other than Linux.
+// cpuMeter measures the process's CPU usage as a fraction of GOMAXPROCS. It reports 0 on systems other than Linux.
 type cpuMeter struct {
 	ticks uint64
 	at    time.Time
 }
 
-// ticksPerSecond is the unit of /proc, USER_HZ, which is 100 on all platforms.
+// ticksPerSecond is USER_HZ, the unit of CPU times in /proc. It is 100 on all platforms.
 const ticksPerSecond = 100
 
 func (p *cpuMeter) usage() float64 {
@@ -117,8 +118,8 @@ func (p *cpuMeter) usage() float64 {
 	return min(1, used/elapsed)
 }
 
-// processTicks reads utime and stime, fields 14 and 15 of /proc/self/stat. Field 2 may have spaces, and
-// ends with the last parenthesis.
+// processTicks returns the sum of utime and stime, fields 14 and 15 of /proc/self/stat. Field 2, the process name, may
+// contain spaces and ends at the last parenthesis.
 func processTicks() (sum uint64) {
 	b, err := os.ReadFile("/proc/self/stat")
 	if err != nil {

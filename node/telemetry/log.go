@@ -22,8 +22,8 @@ func handler(w io.Writer, terminal bool, level slog.Leveler) slog.Handler {
 	return slog.NewJSONHandler(w, o)
 }
 
-// Calm returns a handler that demotes warnings to info level while leaving returns true, because broken connections are
-// expected when a node shuts down. Errors keep their level.
+// Calm returns a handler that demotes warnings to info level whenever the leaving function returns true, because broken
+// connections are expected when a node shuts down. Errors keep their level.
 func Calm(h slog.Handler, leaving func() bool) slog.Handler { return &demotingHandler{h, leaving} }
 
 type demotingHandler struct {

@@ -1,5 +1,5 @@
-// Package telemetry measures a node: it gathers the values of its metrics, advertises its load, checks its disk, and
-// formats its log. Subpackage metrics defines the metrics, and subpackage traces records joins.
+// Package telemetry monitors a node: it gathers the node's metrics, advertises its load, checks its disk, and
+// formats its log. Subpackage metrics defines the metrics, and subpackage traces instruments joins.
 package telemetry
 
 import (
@@ -23,9 +23,10 @@ type Config struct {
 	Mesh   *cluster.Mesh
 	// Rooms returns the rooms that are open on this node.
 	Rooms func() []*room.Room
-	// Sources supplies the metrics of the other parts. New adds those of the rooms, the links, Raft and gossip.
+	// Sources supplies the metrics of the node's other components. New adds the sources for rooms, links, Raft and
+	// gossip.
 	Sources metrics.Sources
-	// CPU returns the node's CPU usage, from 0 to 1. nil means that of the process.
+	// CPU returns the node's CPU usage, from 0 to 1. If it is nil, the process's CPU usage is used.
 	CPU func() float64
 	Log *slog.Logger
 }
@@ -39,7 +40,7 @@ type Service struct {
 	disk          disk
 	rooms         atomic.Pointer[metrics.Rooms]
 	leaderChanges atomic.Uint64
-	gatheredAt    atomic.Int64    // Unix nanoseconds; 0 before the first time
+	gatheredAt    atomic.Int64    // Unix nanoseconds; 0 until the first gather
 	ctx           context.Context // canceled by Close
 	cancel        context.CancelFunc
 	wg            sync.WaitGroup
@@ -63,7 +64,7 @@ func New(cfg Config) *Service {
 	return s
 }
 
-// Start measures until Close.
+// Start starts the background measurements, which run until Close is called.
 func (s *Service) Start() {
 	s.wg.Go(s.reportLoad)
 	s.wg.Go(s.watchLeader)
@@ -79,13 +80,14 @@ func (s *Service) Close() error {
 // Handler serves /metrics.
 func (s *Service) Handler() http.Handler { return s.metrics.Handler() }
 
-// Disk returns the result of the last disk check: the free bytes in the data directory, and why it is not writable.
+// Disk returns the result of the last disk check: the free space in the data directory, in bytes, and the error message
+// if the directory is not writable.
 func (s *Service) Disk() (free uint64, failure string) { return s.disk.last() }
 
 // JoinRejected counts a join that was rejected with an HTTP status.
 func (s *Service) JoinRejected(status int) { s.metrics.Join(metrics.RefusedWith(status), 0) }
 
-// JoinAnswered counts a join by the room's first response to it.
+// JoinAnswered counts a join. The room's first response determines the outcome.
 func (s *Service) JoinAnswered(first *livekit.SignalResponse, took time.Duration) {
 	outcome := metrics.Left
 	switch first.GetMessage().(type) {

@@ -33,14 +33,14 @@ type Counts struct {
 
 // Flow holds the counters of a track, a subscription or a link.
 type Flow struct {
-	// Of identifies the flow. The ledger releases it once the flow has ended.
+	// Of identifies the flow. The ledger drops its reference to this value once the flow has ended.
 	Of any
 	Key
 	Counts
 }
 
-// Ledger sums the counters of flows into totals that never decrease, even as flows start and end. Anything that a flow
-// counts between the last Settle and its end is not included. A Ledger is not safe for concurrent use.
+// Ledger sums the counters of flows into totals that never decrease, even as flows start and end. Counts that a flow
+// accumulates after the last call to Settle are lost when the flow ends. A Ledger is not safe for concurrent use.
 type Ledger struct {
 	generation uint64
 	last       map[flowKey]*flowState

@@ -57,7 +57,7 @@ func TestLedgerForgetsPeers(t *testing.T) {
 	}
 }
 
-// However flows start and end, totals never decrease and equal the sum of everything counted.
+// No matter how flows start and end, totals never decrease and equal the sum of everything counted.
 func TestLedgerProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var l Ledger

@@ -67,7 +67,7 @@ const referenceEnd = `
 This page is generated from ´node/telemetry/metrics´. To update it, run ´go test ./node/telemetry/metrics -write´.
 `
 
-// sections groups the metrics by the start of their names, without the namespace.
+// sections groups the metrics by name prefix, excluding the namespace.
 var sections = []struct {
 	title, note string
 	prefixes    []string
@@ -153,8 +153,9 @@ func labelsCell(labels map[string][]string) string {
 	return strings.Join(cells, ", ")
 }
 
-// everyLabelValue returns sources that report every value of each label with a fixed set of values. The values come
-// from the packages that count them: through their API if it lists them without a running node, or else from their source.
+// everyLabelValue returns sources that report every possible value of each enumerated label. The values come from the
+// packages that count them: from a package's API if that works without a running node, and otherwise from its source
+// code.
 func everyLabelValue(t *testing.T) Sources {
 	t.Helper()
 	const gather = "node/telemetry/gather.go"
@@ -199,7 +200,8 @@ func returning[T any](v T) func() T { return func() T { return v } }
 
 const quotedName = `"(\w+)"`
 
-// namesIn finds the passages of a source file that match a pattern, and counts the matches of name's group in them.
+// namesIn finds the passages of a source file that match the passage pattern. Within those passages, it counts the
+// strings captured by the first group of the name pattern.
 func namesIn(t *testing.T, file, passage, name string) map[string]uint64 {
 	t.Helper()
 	text, err := os.ReadFile(repository + file)

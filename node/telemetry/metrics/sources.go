@@ -34,7 +34,7 @@ type Sources struct {
 	TURN func() turn.Stats
 	// Phone is nil if the node does not handle phone calls.
 	Phone func() sip.Stats
-	// Traces counts the spans of joins by export outcome. It is nil if no collector is configured.
+	// Traces counts join spans by export outcome. It is nil if no collector is configured.
 	Traces func() map[string]uint64
 }
 
@@ -94,7 +94,7 @@ type Raft struct {
 	Failed     bool   // Raft has stopped on this node because of an error
 }
 
-// Store is the part of *store.Store that a scrape reads.
+// Store is the subset of *store.Store's methods that a scrape uses.
 type Store interface {
 	Format() uint32
 	Pending() int

@@ -48,7 +48,7 @@ func Step(ctx context.Context, name string, start time.Time, err error, attribut
 
 func Recording(ctx context.Context) bool { return trace.SpanFromContext(ctx).IsRecording() }
 
-// Carry copies the current span of from into ctx, for work that outlives the from context.
+// Carry returns ctx with the current span of the from context attached. It is for work that outlives the from context.
 func Carry(ctx, from context.Context) context.Context {
 	return trace.ContextWithSpan(ctx, trace.SpanFromContext(from))
 }

@@ -85,7 +85,8 @@ func (t *Tracer) Handler(name string, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		// Always start a new trace. A client that could supply the parent could force all its requests to be sampled.
+		// Always start a new trace. If clients could supply the parent span, they could force all their requests to be
+		// sampled.
 		ctx, span := t.tracer.Start(r.Context(), name, trace.WithNewRoot(), trace.WithSpanKind(trace.SpanKindServer))
 		defer span.End()
 		next.ServeHTTP(w, r.WithContext(ctx))

@@ -39,7 +39,7 @@ func newQueue(to sdk.SpanExporter, log *slog.Logger) *queue {
 	return q
 }
 
-// OnEnd never blocks.
+// OnEnd queues a finished span for export. It never blocks.
 func (q *queue) OnEnd(s sdk.ReadOnlySpan) {
 	if !s.SpanContext().IsSampled() {
 		return
@@ -56,7 +56,7 @@ func (q *queue) stats() map[string]uint64 {
 	return map[string]uint64{"exported": uint64(q.exported.Load()), "failed": uint64(q.failed.Load()), "queue_full": uint64(q.dropped.Load())}
 }
 
-// exporter counts exported and failed spans. It never returns an error, because the SDK would print every one to
+// exporter counts exported and failed spans. It never returns an error, because the SDK would print each error to
 // standard error.
 type exporter struct {
 	sdk.SpanExporter
