@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// lookupTimeout limits one DNS lookup. It leaves time for two name servers: a resolver asks
-	// the second after 5 s without an answer from the first (resolv.conf, option timeout).
+	// lookupTimeout limits one DNS lookup. It leaves time to try two name servers, because a resolver queries the
+	// second only after the first has been silent for 5 s (the timeout option in resolv.conf).
 	lookupTimeout = 12 * time.Second
-	// lookupInterval is the time between lookups until the name of a starting node resolves.
+	// lookupInterval is how often a starting node retries the lookup of its host name until it resolves.
 	lookupInterval = 2 * time.Second
 	// lookupLogInterval is how often a starting node logs that it is waiting for DNS.
 	lookupLogInterval = time.Minute
@@ -25,9 +25,9 @@ const (
 // Lookup resolves a host name.
 type Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 
-// Advertised returns the addresses at which nodes and clients reach a node, in the resolver's
-// order. A *config.Error means that the name resolves to no usable address; other errors can be
-// temporary. A nil lookup uses the host's resolver.
+// Advertised returns the addresses at which other nodes and clients reach a node, in the order that the resolver
+// returned them. A *config.Error means that the name resolves to no usable address; other errors can be temporary. If
+// lookup is nil, the host's resolver is used.
 func Advertised(ctx context.Context, cfg config.Config, lookup Lookup) ([]netip.Addr, error) {
 	if ip, err := netip.ParseAddr(cfg.Advertise); err == nil {
 		return []netip.Addr{ip.Unmap()}, nil
@@ -59,8 +59,8 @@ func ownAddrs() (out []netip.Addr) {
 	return out
 }
 
-// awaitAdvertised waits until the node's name resolves. It gives up only when o.Context ends, because after a power
-// failure the name servers can start later than this node.
+// awaitAdvertised waits until the node's host name resolves. It gives up only when o.Context is done, because after a
+// power failure the name servers may start later than this node.
 func awaitAdvertised(o Options, log *slog.Logger) ([]netip.Addr, error) {
 	tick := time.NewTicker(lookupInterval)
 	defer tick.Stop()

@@ -18,7 +18,7 @@ import (
 	"maille/node/rtc"
 )
 
-// dns is a resolver that returns addrs, and an error while addrs is empty.
+// dns is a fake resolver that returns addrs, or an error if addrs is empty.
 type dns struct {
 	mu    sync.Mutex // guards addrs
 	addrs string
@@ -42,7 +42,7 @@ func (d *dns) lookup(context.Context, string) (out []netip.Addr, err error) {
 	return out, nil
 }
 
-// named returns the options of a node that is advertised by name.
+// named returns the options for a node that advertises a host name instead of an IP address.
 func named(t *testing.T, host *sim.Host, d *dns, log *bytes.Buffer) Options {
 	t.Helper()
 	o := testOptions(t, host)
@@ -83,8 +83,8 @@ func candidates(t *testing.T, n *Node) (out []string) {
 	return out
 }
 
-// The node starts when its name resolves, even after ten minutes. New clients always get the
-// current addresses of the name.
+// The node starts as soon as its host name resolves, even if that takes ten minutes. New clients always receive the
+// addresses that the name currently resolves to.
 func TestNodeFollowsItsName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.New(1)
@@ -146,7 +146,7 @@ func TestLoopbackNameIsRefused(t *testing.T) {
 	})
 }
 
-// A node that waits for DNS can be stopped.
+// A node can be stopped while it is waiting for DNS.
 func TestStopWhileWaitingForDNS(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.New(1)

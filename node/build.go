@@ -34,7 +34,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// build creates the parts of a node. A part may use those above it, and is closed before them.
+// build creates the parts of a node in dependency order. A part may use the parts created before it, and is closed
+// before them.
 func (b *builder) build() (*Node, error) {
 	if err := b.buildCore(); err != nil {
 		return nil, err
@@ -43,7 +44,7 @@ func (b *builder) build() (*Node, error) {
 	auditLog := add(b, audit.New)
 	webhooks := add(b, webhook.New)
 	add(b, func(feature.Deps) (*legacy.Webhooks, error) { return legacy.NewWebhooks(b.legacy, webhooks), nil })
-	b.keep(onClose(func() { b.leaving.Store(true) })) // runs after egress has closed, whose last warnings matter
+	b.keep(onClose(func() { b.leaving.Store(true) })) // runs after egress has closed, so that its shutdown warnings are not demoted
 	add(b, egress.New)
 	agents := add(b, agent.New)
 	phone := add(b, sip.New)
@@ -62,15 +63,15 @@ func (b *builder) build() (*Node, error) {
 	return n, b.mesh.Start(b.keyring.InitialGossipKeys())
 }
 
-// builder holds what the parts of a node need from each other while they are being built.
+// builder holds the dependencies that the parts of a node share while they are being built.
 type builder struct {
 	opts    Options
 	log     *slog.Logger
 	leaving atomic.Bool // demotes warnings, because broken connections are expected during a shutdown
 	parts   parts
-	err     error // the first error of add
+	err     error // the first error that add encountered
 
-	// buildCore sets these.
+	// These fields are set by buildCore.
 	tracer      *export.Tracer
 	mesh        *cluster.Mesh
 	legacy      *legacy.Bridge
@@ -79,7 +80,7 @@ type builder struct {
 	rooms       *rooms.Service
 	deps        feature.Deps
 
-	// The parts contribute to these.
+	// Each part adds to these fields as it is built.
 	sources  metrics.Sources
 	methods  []map[string]api.Method
 	problems []func() []*adminpb.Problem
@@ -94,10 +95,11 @@ func newBuilder(o Options) *builder {
 	return b
 }
 
-// keep appends parts to the list.
+// keep appends already built parts to the node's list of parts.
 func (b *builder) keep(p ...feature.Feature) { b.parts = append(b.parts, p...) }
 
-// add builds a feature and appends it to the list. After an error it does nothing and returns the zero value.
+// add builds a feature and appends it to the node's parts. Once a build has failed, add does nothing and returns the
+// zero value.
 func add[F feature.Feature](b *builder, build func(feature.Deps) (F, error)) (f F) {
 	if b.err != nil {
 		return f
@@ -108,7 +110,7 @@ func add[F feature.Feature](b *builder, build func(feature.Deps) (F, error)) (f 
 	return f
 }
 
-// buildCore builds the parts that feature.Deps consists of.
+// buildCore builds the core parts, which features access through feature.Deps.
 func (b *builder) buildCore() (err error) {
 	o, cfg, refused, events := b.opts, b.opts.Config, new(guard.Counts), new(feature.Events)
 	b.sources.Guards = refused.Snapshot
@@ -187,13 +189,14 @@ func (b *builder) buildCore() (err error) {
 	return nil
 }
 
-// buildFrontend builds the parts that clients and operators talk to. They come last, so that they close first.
+// buildFrontend builds the parts that clients and operators connect to. They are built last so that they are closed
+// first.
 func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (n *Node, err error) {
 	o, d := b.opts, b.deps
 	n = &Node{mesh: b.mesh, rooms: b.rooms}
 
 	b.sources.Store = d.Store
-	b.sources.Sessions = func() int { return n.joins.Sessions() } // joins is built below, because it reports to telemetry
+	b.sources.Sessions = func() int { return n.joins.Sessions() } // n.joins is built later, because it depends on telemetry
 	n.telemetry = telemetry.New(telemetry.Config{Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, Log: d.Log})
 	n.drain = admin.NewDrain(d.Config, b.mesh, func() []feature.Drainer { return implementing[feature.Drainer](b.parts) }, d.Log)
 	n.admin = admin.New(admin.Config{
@@ -214,7 +217,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 	}
 	b.keep(n.clients)
 
-	// Signalling closes before the ports wait for open requests, so that proxied clients reconnect immediately.
+	// The join service is added after the HTTP ports, so it closes before they wait for open requests. Proxied clients
+	// therefore reconnect immediately.
 	n.joins = join.New(join.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom,
 		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Log: d.Log,

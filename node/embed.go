@@ -17,13 +17,13 @@ func (n *Node) Region() string { return n.mesh.Self().Region }
 // SignalURL returns the URL to which clients connect.
 func (n *Node) SignalURL() string { return n.mesh.Self().Signal }
 
-// Admin returns the service behind the maille command.
+// Admin returns the admin service, which the maille command calls.
 func (n *Node) Admin() meshrpc.AdminServer { return n.admin }
 
-// Metrics returns the handler of /metrics.
+// Metrics returns the HTTP handler for /metrics.
 func (n *Node) Metrics() http.Handler { return n.telemetry.Handler() }
 
-// Placement returns the service that places rooms.
+// Placement returns the service that assigns rooms to nodes.
 func (n *Node) Placement() *placement.Service { return n.mesh.Placement() }
 
 // Join implements signal.Host. It opens a session on the node that placement chooses.
@@ -38,8 +38,8 @@ func (n *Node) Validate(ctx context.Context, j *signal.Join) error { return n.jo
 // another node may serve the participant. Remove returns false if there is no such participant.
 func (n *Node) Remove(room, identity string) bool { return n.rooms.Remove(room, identity) }
 
-// Drain moves all clients to other nodes. It returns when none is left, no other node can accept them, or ctx ends. The
-// node accepts no new clients until Undrain.
+// Drain moves all clients to other nodes. It returns when no clients remain, when no other node can accept them, or
+// when ctx is done. The node accepts no new clients until Undrain is called.
 func (n *Node) Drain(ctx context.Context) {
 	select {
 	case <-n.drain.Start():
@@ -50,8 +50,8 @@ func (n *Node) Drain(ctx context.Context) {
 // Undrain makes the node accept new clients again. If it fails, call it again.
 func (n *Node) Undrain(ctx context.Context) error { return n.drain.Undo(ctx) }
 
-// WaitMembers waits until gossip knows at least want nodes. Like all Wait methods, it returns a description of the state,
-// also when ctx ends first.
+// WaitMembers waits until gossip reports at least want nodes. Like all Wait methods, it returns a description of the
+// current state, even if ctx is done first.
 func (n *Node) WaitMembers(ctx context.Context, want int) (string, error) {
 	return n.mesh.WaitMembers(ctx, want)
 }

@@ -19,7 +19,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// answers are the HTTP statuses of a node's health checks.
+// answers holds the HTTP status codes of a node's health checks.
 type answers struct{ root, public, admin int }
 
 func probe(n *Node) answers {
@@ -32,8 +32,7 @@ func probe(n *Node) answers {
 	return answers{get(n.clients.server.Handler, "/"), get(n.clients.server.Handler, "/readyz"), get(n.operators.server.Handler, "/readyz")}
 }
 
-// The health checks fail when a room is blocked for longer than 20 s, and succeed again
-// when it continues.
+// The health checks fail when a room is blocked for longer than 20 s, and succeed again once it is unblocked.
 func TestHealthChecksOfBlockedRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.New(1)
@@ -60,7 +59,7 @@ func TestHealthChecksOfBlockedRoom(t *testing.T) {
 		time.Sleep(time.Minute)
 		expect("with a room that works", healthy)
 		gate := make(chan struct{})
-		go func() { // a recorder's callbacks run on the room's loop
+		go func() { // a recorder's callbacks run on the room's event loop
 			_, _ = n.rooms.AddRecorder(record, room.Recorder{
 				Identity: "blocker", Changed: func([]media.Recordable, []*livekit.ParticipantInfo) { <-gate }, Ended: func() {},
 			})
@@ -84,7 +83,7 @@ func TestHealthChecksOfBlockedRoom(t *testing.T) {
 	})
 }
 
-// testOptions returns the options of a node that is a cluster of its own.
+// testOptions returns the options for a single-node cluster.
 func testOptions(t *testing.T, host *sim.Host) Options {
 	t.Helper()
 	cfg := config.Default()

@@ -39,7 +39,7 @@ func listenHTTP(network mesh.Net, addr string, server *http.Server) (*httpPort, 
 	return &httpPort{listener: ln, server: server}, nil
 }
 
-// listenClients opens the signalling port, which serves the server API and whatever is registered in d.HTTP.
+// listenClients opens the signalling port, which serves the server API and the handlers registered in d.HTTP.
 func listenClients(d feature.Deps, serverAPI http.Handler) (*httpPort, error) {
 	d.HTTP.Handle(api.Prefix, signal.AllowOrigin(serverAPI))
 	p, err := listenHTTP(d.Net, d.Config.BindAddr(d.Config.Ports.Signal), &http.Server{
@@ -54,7 +54,8 @@ func listenClients(d feature.Deps, serverAPI http.Handler) (*httpPort, error) {
 	return p, nil
 }
 
-// serve serves in the background, and sends one result when it stops: nil after Close, or else the error.
+// serve starts the server in the background. When the server stops, serve sends one result: nil after Close, and the
+// error otherwise.
 func (p *httpPort) serve(result chan<- error) {
 	p.wg.Go(func() {
 		err := p.server.Serve(p.listener)
@@ -69,7 +70,7 @@ func (p *httpPort) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
 	err := p.server.Shutdown(ctx)
-	_ = p.listener.Close() // Shutdown closes it only if it was served
+	_ = p.listener.Close() // Shutdown closes the listener only if Serve was called
 	p.wg.Wait()
 	return err
 }
@@ -94,7 +95,7 @@ func meetingPage(o Options, d feature.Deps, m *cluster.Mesh, stuck func() bool) 
 			return out
 		},
 	}
-	if d.Config.Dev { // anyone gets a token for any room
+	if d.Config.Dev { // in dev mode, anyone can get a token for any room
 		page.DevToken = func(r web.TokenRequest) (string, error) {
 			return d.Keys.Mint(auth.DevKey, &auth.Claims{
 				Identity: sid.New(r.Name + "-"), Name: r.Name,
@@ -108,7 +109,7 @@ func meetingPage(o Options, d feature.Deps, m *cluster.Mesh, stuck func() bool) 
 	return web.Handler(page)
 }
 
-// demoPageURL returns the meeting page to which the console links. Only a demo has that link.
+// demoPageURL returns the URL of the meeting page that the console links to. The link exists only in a demo.
 func demoPageURL(o Options) string {
 	if o.Demo == nil {
 		return ""

@@ -15,11 +15,12 @@ import (
 	"maille/node/rtc"
 )
 
-// followInterval is how often a running node resolves its name again. Operators who move a name usually set a TTL of
-// about a minute.
+// followInterval is how often a running node resolves its host name again. Operators who plan to change a DNS record
+// usually set a TTL of about a minute.
 const followInterval = 30 * time.Second
 
-// mediaPorts runs the WebRTC engine on the media ports, and keeps its ICE candidates in line with DNS.
+// mediaPorts runs the WebRTC engine on the media ports, and updates its ICE candidates when the node's DNS records
+// change.
 type mediaPorts struct {
 	opts       Options
 	log        *slog.Logger
@@ -68,8 +69,8 @@ func (m *mediaPorts) Close() error {
 	return m.engine.Close()
 }
 
-// followAddress gives new clients the current addresses of the node's name. It keeps the previous ones while the name
-// does not resolve.
+// followAddress periodically resolves the node's host name, so that new clients receive its current addresses. If a
+// lookup fails, the previous addresses stay in use.
 func (m *mediaPorts) followAddress() {
 	tick := time.NewTicker(followInterval)
 	defer tick.Stop()
@@ -89,13 +90,13 @@ func (m *mediaPorts) followAddress() {
 	}
 }
 
-// sameAddrs ignores the order, because name servers rotate it.
+// sameAddrs compares two address lists regardless of order, because name servers rotate their records.
 func sameAddrs(a, b []netip.Addr) bool {
 	return slices.Equal(slices.SortedFunc(slices.Values(a), netip.Addr.Compare), slices.SortedFunc(slices.Values(b), netip.Addr.Compare))
 }
 
-// candidateIPs returns the addresses for ICE candidates: the advertised ones, and the bind address, because the advertised
-// ones may belong to a NAT. In dev mode it returns none, and the engine uses those of the machine.
+// candidateIPs returns the addresses for ICE candidates: the advertised addresses and, because those may belong to a
+// NAT, the bind address. In dev mode it returns none, and the engine uses the machine's own addresses.
 func (m *mediaPorts) candidateIPs() (out []net.IP) {
 	if len(m.opts.HostIPs) > 0 || m.opts.Config.Dev {
 		return m.opts.HostIPs

@@ -29,23 +29,23 @@ const CompatVersion = "1.13.0"
 type Options struct {
 	Config   config.Config
 	Identity *identity.Identity
-	// Operator is the certificate with which this node forwards its operators' commands to other nodes. nil means the one
-	// in Config.CertsDir, if there is one.
+	// Operator is the certificate that this node uses to forward operator commands to other nodes. If it is nil, the
+	// operator certificate in Config.CertsDir is used, if there is one.
 	Operator *identity.Identity
 	// Net opens the sockets. nil means the host's network.
 	Net mesh.Net
-	// HostIPs are the addresses of ICE candidates. If empty, they are those that Config.Advertise resolves to.
+	// HostIPs are the addresses used in ICE candidates. The default is the addresses that Config.Advertise resolves to.
 	HostIPs []net.IP
 	// Lookup resolves Config.Advertise if it is a name. nil means the host's resolver.
 	Lookup Lookup
 	// Context limits how long New waits for Config.Advertise to resolve. nil means no limit.
 	Context context.Context
-	// CPU returns this node's CPU usage, from 0 to 1. nil means that of the process.
+	// CPU returns this node's CPU usage, from 0 to 1. If it is nil, the CPU usage of the process is used.
 	CPU func() float64
 	// Spans receives the traces of joins, and is shut down by Close. nil disables tracing.
 	Spans sdktrace.SpanExporter
-	// Demo handles POST /dev/, the meeting page's buttons that demonstrate the cluster. nil hides the buttons. Use it
-	// only in development.
+	// Demo handles POST /dev/, the requests sent by the cluster demo buttons on the meeting page. If it is nil, the
+	// buttons are hidden. Use it only in development.
 	Demo http.Handler
 	// Log defaults to slog.Default.
 	Log *slog.Logger
@@ -91,14 +91,14 @@ func New(o Options) (*Node, error) {
 	return n, nil
 }
 
-// Run serves clients until ctx ends or a part of the node fails. It does not close the node, and the HTTP ports keep
-// serving until Close.
+// Run serves clients until ctx is done or a part of the node fails. It does not close the node, and the HTTP ports keep
+// serving until Close is called.
 func (n *Node) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	errs := make(chan error, 3) // one for each sender
+	errs := make(chan error, 3) // one slot per sender, so that none blocks
 	wg.Go(func() { errs <- n.mesh.Placement().Run(ctx) })
 	n.clients.serve(errs)
 	n.operators.serve(errs)
@@ -113,14 +113,14 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 }
 
-// Close tells clients to reconnect to other nodes, leaves the cluster, and closes all ports. It returns when all
-// goroutines of the node have ended.
+// Close tells clients to reconnect to other nodes, leaves the cluster, and closes all ports. It returns once all of the
+// node's goroutines have exited.
 func (n *Node) Close() (err error) {
 	n.closed.Do(func() { err = n.parts.close() })
 	return err
 }
 
-// Version returns the version of this build, for operators. Clients get CompatVersion.
+// Version returns the build version that is shown to operators. Clients receive CompatVersion instead.
 func Version() string {
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
 		return info.Main.Version

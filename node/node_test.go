@@ -11,7 +11,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// Whichever port New cannot open, it closes all others.
+// If New fails to open any one port, it closes the ports that it has already opened.
 func TestFailedNewClosesPorts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.New(1)

@@ -26,8 +26,9 @@ func (ps parts) start() {
 	}
 }
 
-// close makes two passes in reverse order. The first ends calls, starts the handover of recordings and then tells clients
-// to reconnect, so that none of them waits for a part that is slow to close.
+// close makes two passes over the parts in reverse order. The first calls Leave, which ends phone calls, starts the
+// handover of recordings and then tells clients to reconnect. The second calls Close. This way, a part that is slow to
+// close delays none of the steps in the first pass.
 func (ps parts) close() error {
 	for _, p := range slices.Backward(implementing[feature.Leaver](ps)) {
 		p.Leave()
@@ -39,7 +40,7 @@ func (ps parts) close() error {
 	return errors.Join(errs...)
 }
 
-// onClose is a part that only runs a function at its place in the shutdown.
+// onClose is a part whose only purpose is to run a function at a specific point in the shutdown sequence.
 type onClose func()
 
 func (fn onClose) Close() error {

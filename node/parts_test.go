@@ -20,7 +20,7 @@ func (p recordedPart) Close() error {
 	return errors.New(p.name)
 }
 
-// Every part leaves before the first one closes, and an error does not keep the others open.
+// Leave is called on every part before any part is closed, and an error from one Close does not prevent the others.
 func TestPartsOrder(t *testing.T) {
 	var log []string
 	all := parts{recordedPart{"a", &log}, onClose(func() { log = append(log, "close b") }), recordedPart{"c", &log}}

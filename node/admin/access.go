@@ -12,9 +12,9 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// Allow is the access rule of the cluster port. Operators may call the admin service and nothing else. Nodes may call
-// all other services, but the admin service only to answer their own operators' queries, so that a compromised node
-// cannot drain the others.
+// Allow authorizes calls on the cluster port. Operators may call only the admin service. Nodes may call every other
+// service, but may use the admin service only to collect answers to their own operators' queries, so that a compromised
+// node cannot drain the others.
 func Allow(caller identity.Peer, method string, req any) error {
 	admin := strings.HasPrefix(method, "/"+meshrpc.Admin_ServiceDesc.ServiceName+"/")
 	switch {
@@ -26,7 +26,8 @@ func Allow(caller identity.Peer, method string, req any) error {
 	return rpc.NodesOnly(caller, method, req)
 }
 
-// isLocalQuery lists the request types explicitly, so that a new one is denied by default.
+// isLocalQuery reports whether req is a query about the called node alone. It lists the request types explicitly, so
+// that a new type is denied by default.
 func isLocalQuery(req any) bool {
 	switch req.(type) {
 	case *adminpb.StatusRequest, *adminpb.KeysRequest, *adminpb.CertificatesRequest, *adminpb.RoomShowRequest:

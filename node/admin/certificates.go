@@ -11,8 +11,8 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// Certificates collects certificate signing requests for the operator, who has the CA key, or delivers the signed
-// certificates.
+// Certificates either collects certificate signing requests for the operator, who holds the CA key, or delivers the
+// signed certificates to the nodes.
 func (s *Service) Certificates(ctx context.Context, req *adminpb.CertificatesRequest) (*adminpb.CertificatesResponse, error) {
 	out := &adminpb.CertificatesResponse{}
 	issuedTo := func(node string) []*adminpb.Issued {

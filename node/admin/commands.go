@@ -75,7 +75,7 @@ func (s *Service) submit(ctx context.Context, cmd *meshpb.Command) error {
 	return nil
 }
 
-// MoveRoom starts moving one node's clients of a room to other nodes.
+// MoveRoom starts migrating a room's clients from one node to other nodes.
 func (s *Service) MoveRoom(ctx context.Context, req *adminpb.MoveRoomRequest) (*adminpb.MoveRoomResponse, error) {
 	if s.isRemote(req.Node) {
 		return forward(ctx, s, req.Node, func(ctx context.Context, c meshrpc.AdminClient) (*adminpb.MoveRoomResponse, error) {

@@ -1,8 +1,8 @@
 // Package admin is a node's interface for operators: the gRPC service behind the maille command, and the HTTP endpoints
 // of the admin port.
 //
-//   - access.go: Allow decides who may call what on the cluster port.
-//   - status.go: Service.Status collects the state of all nodes, from which problems.go derives what needs attention.
+//   - access.go: Allow authorizes calls on the cluster port.
+//   - status.go: Service.Status collects the state of all nodes, from which problems.go derives the list of problems.
 //   - drain.go: Drain.Start moves a node's work to other nodes.
 //   - http.go: Service.Server serves health checks, metrics, profiles and the console.
 package admin

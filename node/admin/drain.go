@@ -13,8 +13,8 @@ import (
 	"maille/node/feature"
 )
 
-// Drain is a node's drain state. A node drains before it stops, or on an operator's command: it accepts no new work, and
-// moves what it has to other nodes. It is safe for concurrent use.
+// Drain is a node's drain state. A node drains before it stops, or on an operator's command: it accepts no new work,
+// and moves its existing work to other nodes. It is safe for concurrent use.
 type Drain struct {
 	mesh     *cluster.Mesh
 	drainers func() []feature.Drainer
@@ -25,7 +25,7 @@ type Drain struct {
 
 	mu   sync.Mutex // guards the fields below
 	stop context.CancelFunc
-	done chan struct{} // closed when nothing more will move; nil unless the node is draining
+	done chan struct{} // closed when no more work can be moved; nil unless the node is draining
 }
 
 // NewDrain returns the drain state of a node. drainers returns the parts that have work to move.
@@ -46,7 +46,7 @@ func (d *Drain) Active() bool {
 	return d.done != nil
 }
 
-// Start starts a drain unless one is active. The channel is closed when nothing more will move.
+// Start starts a drain unless one is already active. The returned channel is closed when no more work can be moved.
 func (d *Drain) Start() <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -54,7 +54,7 @@ func (d *Drain) Start() <-chan struct{} {
 		ctx, stop := context.WithCancel(d.ctx)
 		done := make(chan struct{})
 		d.stop, d.done = stop, done
-		go func() { // interrupt waits for it
+		go func() { // interrupt waits for this goroutine
 			defer close(done)
 			d.run(ctx)
 		}()
@@ -74,7 +74,7 @@ func (d *Drain) run(ctx context.Context) {
 	wg.Wait()
 }
 
-// interrupt stops moving work. It returns the channel of the drain that it has interrupted, or nil.
+// interrupt stops moving work. It returns the done channel of the interrupted drain, or nil if there was none.
 func (d *Drain) interrupt() chan struct{} {
 	d.mu.Lock()
 	stop, done := d.stop, d.done

@@ -34,11 +34,11 @@ func (s *Service) Server() *http.Server {
 	}
 }
 
-// Readyz tells load balancers whether this node accepts new clients. That needs no quorum, because a node serves existing
-// rooms without one.
+// Readyz reports to load balancers whether this node accepts new clients. Readiness does not require a quorum, because
+// a node can serve existing rooms without one.
 //
-// With ?unready=404 the failure status is 404 instead of 503. HAProxy can then distinguish a draining node from a failed
-// one, whose connections it closes.
+// With ?unready=404 the failure status is 404 instead of 503. HAProxy can then distinguish a draining node from a
+// failed one, and close connections only to the failed node.
 func (s *Service) Readyz(w http.ResponseWriter, r *http.Request) {
 	switch reason := s.unready(); {
 	case reason == "":
@@ -72,5 +72,5 @@ func (s *Service) snapshot(w http.ResponseWriter, _ *http.Request) {
 	b := s.mesh.State().Encode()
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.Itoa(len(b)))
-	_, _ = w.Write(b) // the client detects a short body
+	_, _ = w.Write(b) // the client detects a truncated body
 }

@@ -14,7 +14,7 @@ func (s *Service) Keys(ctx context.Context, req *adminpb.KeysRequest) (*adminpb.
 	if req.LocalOnly {
 		return &adminpb.KeysResponse{Nodes: []*adminpb.NodeKeys{s.cfg.Keyring.Describe()}}, nil
 	}
-	agreed := s.cfg.Keyring.Agreed() // read first, so that the list is at least as new
+	agreed := s.cfg.Keyring.Agreed() // read first, so that the key list is no older than this flag
 	return &adminpb.KeysResponse{Agreed: agreed, Nodes: s.allKeys(ctx)}, nil
 }
 

@@ -16,7 +16,7 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// peerTimeout limits a call to another node's admin service, so that one stalled node does not hold up the status.
+// peerTimeout limits a call to another node's admin service, so that one stalled node does not block a status request.
 const peerTimeout = 2 * time.Second
 
 // others returns the other nodes of the cluster.
@@ -35,7 +35,8 @@ func (s *Service) others() (running, stopped []string) {
 	return running, stopped
 }
 
-// askAll queries nodes concurrently, with this node's certificate. It passes their answers to take, one at a time.
+// askAll queries nodes concurrently, authenticating with this node's certificate. It calls take with each response, one
+// at a time.
 func askAll[R any](ctx context.Context, s *Service, nodes []string, ask func(context.Context, meshrpc.AdminClient, string) (R, error), take func(node string, answer R, err error)) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
@@ -69,7 +70,7 @@ func missingReason(err error) string {
 	return "does not answer"
 }
 
-// isRemote reports whether a command names another node than this one.
+// isRemote reports whether a command targets a node other than this one.
 func (s *Service) isRemote(node string) bool { return node != "" && node != s.self }
 
 // forward runs a command on another node, with this node's operator certificate.

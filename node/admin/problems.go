@@ -15,17 +15,19 @@ import (
 )
 
 const (
-	// certificateWarning is how long before a certificate expires the status starts to warn.
+	// certificateWarning is the remaining certificate lifetime below which the status shows a warning.
 	certificateWarning = 30 * 24 * time.Hour
-	// lowDiskSize is the free space, in bytes, below which the status warns: a few hours of recordings.
+	// lowDiskSize is the free disk space, in bytes, below which the status shows a warning. It is enough for a few
+	// hours of recordings.
 	lowDiskSize = 2 << 30
-	// highLoss is the packet loss on a link that is noticeable in a meeting, even though most of it is repaired.
+	// highLoss is the packet loss rate on a link above which participants notice it, even though most lost packets are
+	// retransmitted.
 	highLoss = 0.05
-	// quotaWarning is the share of a store quota above which the status warns, so that there is time to clean up.
+	// quotaWarning is the fraction of a store quota above which the status shows a warning, leaving time to clean up.
 	quotaWarning = 0.8
 )
 
-// addProblem adds a problem of a node, or of the cluster if node is empty. next is the suggested fix.
+// addProblem records a problem with a node, or with the cluster if node is empty. next is the suggested fix.
 type addProblem func(urgent bool, node, next, format string, args ...any)
 
 // problems lists what needs an operator's attention, urgent problems first.
@@ -60,7 +62,7 @@ func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
 			versions[n.Version] = append(versions[n.Version], n.Name)
 		}
 		switch {
-		case n.Stale && alone: // more likely this node is the one that is cut off
+		case n.Stale && alone: // it is more likely that the reporting node itself is isolated
 			continue
 		case n.Stale:
 			add(true, n.Name, "restart it, or remove it with:  maille node remove "+n.Name, "is missing")
@@ -114,7 +116,7 @@ func allDrained(nodes []*adminpb.NodeStatus) bool {
 	return drained
 }
 
-// isolated reports whether the answering node sees none of two or more other nodes.
+// isolated reports whether the reporting node has at least two peers and has lost contact with all of them.
 func isolated(s *adminpb.StatusResponse) bool {
 	others, stale := 0, 0
 	for _, n := range s.Nodes {
@@ -156,9 +158,9 @@ func nodeProblems(n *adminpb.NodeStatus, now int64, add addProblem) {
 	}
 }
 
-// keyProblems adds the keys in node.yaml that a command has overridden.
+// keyProblems adds a problem for each key in node.yaml that a command has overridden.
 func keyProblems(s *adminpb.StatusResponse, add addProblem) {
-	nodes := make(map[string][]string) // by conflict
+	nodes := make(map[string][]string) // node names, by conflict
 	for _, n := range s.Nodes {
 		for _, conflict := range n.KeyConflicts {
 			nodes[conflict] = append(nodes[conflict], n.Name)
@@ -171,9 +173,10 @@ func keyProblems(s *adminpb.StatusResponse, add addProblem) {
 	}
 }
 
-// settingProblems adds the settings that must be equal on all nodes but differ. Older releases do not report theirs.
+// settingProblems adds a problem for each setting that must be identical on all nodes but is not. Older releases do not
+// report their settings.
 func settingProblems(s *adminpb.StatusResponse, add addProblem) {
-	names := make(map[string]map[string][]string) // of nodes, by setting and its hash
+	names := make(map[string]map[string][]string) // node names, by setting and then by hash
 	for _, n := range s.Nodes {
 		for key, hash := range n.Settings {
 			if names[key] == nil {
@@ -213,7 +216,7 @@ func linkProblems(s *adminpb.StatusResponse, present map[string]bool, add addPro
 		case l.Loss > highLoss:
 			add(false, "", "", "the path between %s and %s loses %.0f%%; retransmission repairs most of it", pair[0], pair[1], l.Loss*100)
 		default:
-			reported[pair] = false // the other end may know more
+			reported[pair] = false // the other end's report may still show a problem
 		}
 	}
 }
@@ -233,8 +236,9 @@ func quotaProblems(tables []store.Usage) (out []*adminpb.Problem) {
 	return out
 }
 
-// restartRisk returns why a node should not be restarted now, or "" if that is safe. The remaining voters must be a
-// majority. An empty name stands for any node, so none may have a problem.
+// restartRisk returns the reason why the named node should not be restarted now, or "" if a restart is safe. The
+// remaining voters must form a majority. An empty name asks whether any node can be restarted, which requires all nodes
+// to be healthy.
 func restartRisk(s *adminpb.StatusResponse, name string) string {
 	if !s.Quorum {
 		return "the cluster has no leader"
@@ -244,7 +248,7 @@ func restartRisk(s *adminpb.StatusResponse, name string) string {
 		switch {
 		case m.State == view.Left.String():
 			continue
-		case m.Name == name: // its own problems may be the reason for the restart
+		case m.Name == name: // ignore the node's own problems, which may be the reason for the restart
 		case m.Stale:
 			return m.Name + " is missing"
 		case m.Silent:

@@ -43,7 +43,7 @@ func TestRestartRisk(t *testing.T) {
 	}
 }
 
-// Problems that affect participants come first. A missing node is one problem, not one for each of its links.
+// Problems that affect participants come first. A missing node is reported once, not once for each of its links.
 func TestProblems(t *testing.T) {
 	const day = 24 * 3600_000
 	s := &adminpb.StatusResponse{

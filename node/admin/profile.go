@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// maxProfileSeconds limits a profile, which is buffered in memory.
+// maxProfileSeconds limits the duration of a CPU profile, because the profile is buffered in memory.
 const maxProfileSeconds = 300
 
 // profile serves a CPU profile for `go tool pprof`. Importing net/http/pprof instead would add its pages to the default
@@ -31,5 +31,5 @@ func (s *Service) profile(w http.ResponseWriter, r *http.Request) {
 	case <-s.ctx.Done():
 	}
 	pprof.StopCPUProfile()
-	_, _ = out.WriteTo(w) // fails only if the client has gone
+	_, _ = out.WriteTo(w) // fails only if the client has disconnected
 }

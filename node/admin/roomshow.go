@@ -48,7 +48,7 @@ func (s *Service) RoomShow(ctx context.Context, req *adminpb.RoomShowRequest) (*
 	return out, nil
 }
 
-// showRoom describes a room on this node, and which of its tracks cross which link.
+// showRoom describes a room on this node, including which tracks are sent over each link.
 func (s *Service) showRoom(r *room.Room) *adminpb.NodeRoom {
 	out := r.Show()
 	tracks := make(map[string]*adminpb.TrackStatus)

@@ -23,7 +23,7 @@ import (
 type Config struct {
 	Config   config.Config
 	Identity *identity.Identity
-	// Operator is the certificate with which commands are forwarded to other nodes. If it is nil, the one in
+	// Operator is the certificate used to forward commands to other nodes. If it is nil, the operator certificate in
 	// Config.CertsDir is used.
 	Operator  *identity.Identity
 	Net       mesh.Net
@@ -33,7 +33,7 @@ type Config struct {
 	Rooms     *rooms.Service
 	Telemetry *telemetry.Service
 	Drain     *Drain
-	// Problems are the features' sources of problems.
+	// Problems lists the functions through which features report problems.
 	Problems []func() []*adminpb.Problem
 	// MeetingPage is the URL to which the console links. It may be empty.
 	MeetingPage string
@@ -67,10 +67,10 @@ func New(cfg Config) *Service {
 	return s
 }
 
-// Leave fails the readiness check and ends a running profile.
+// Leave makes the readiness check fail and stops any running CPU profile.
 func (s *Service) Leave() { s.leave() }
 
-// Close ends the gRPC calls on the admin port.
+// Close terminates the gRPC calls in progress on the admin port.
 func (s *Service) Close() error {
 	s.leave()
 	s.local.Stop()

@@ -23,7 +23,7 @@ func (s *Service) Status(ctx context.Context, req *adminpb.StatusRequest) (*admi
 	out := s.localStatus()
 	out.RoomsTotal = uint32(len(out.Rooms))
 	if req.GetLocalOnly() {
-		out.Rooms = slices.DeleteFunc(out.Rooms, func(r *adminpb.RoomStatus) bool { return r.Participants == 0 }) // the caller has them from Raft
+		out.Rooms = slices.DeleteFunc(out.Rooms, func(r *adminpb.RoomStatus) bool { return r.Participants == 0 }) // the caller already knows the empty rooms from Raft
 		return out, nil
 	}
 	nodes := make(map[string]*adminpb.NodeStatus)
@@ -50,7 +50,8 @@ func (s *Service) Status(ctx context.Context, req *adminpb.StatusRequest) (*admi
 	return out, nil
 }
 
-// chooseRooms returns the rooms whose names contain text. If limit is not 0, it returns that many, largest first.
+// chooseRooms returns the rooms whose names contain text. If limit is not 0, it returns at most that many, largest
+// first.
 func chooseRooms(all []*adminpb.RoomStatus, text string, limit int) []*adminpb.RoomStatus {
 	text = strings.ToLower(text)
 	found := slices.DeleteFunc(all, func(r *adminpb.RoomStatus) bool { return !strings.Contains(strings.ToLower(r.Name), text) })
@@ -152,8 +153,8 @@ func nodeStatus(m view.Node, role string, rtt float64, now time.Time) *adminpb.N
 	}
 }
 
-// fillLink sets the fields of a link that is up. Lost comes from totals, because a stream's counters end with the
-// stream.
+// fillLink fills in the status of a link that is up. The lost packet count comes from totals, because per-stream
+// counters are discarded when a stream ends.
 func fillLink(l *adminpb.LinkStatus, st link.Stats, totals map[metrics.Key]metrics.Counts) {
 	const bits = 8
 	l.Up = true

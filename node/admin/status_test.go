@@ -7,7 +7,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// Operators ask for the largest rooms, or for one by name, because a cluster can have tens of thousands.
+// A cluster can have tens of thousands of rooms, so operators request only the largest ones or search by name.
 func TestChooseRooms(t *testing.T) {
 	for _, tt := range []struct {
 		text  string

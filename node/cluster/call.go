@@ -11,11 +11,11 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Method is a call between nodes with its request and response types. Its value is the name on the wire, which must not
-// change. Errors are gRPC status errors, apart from ErrAbsent, *Redirect and *UnreachableError.
+// Method identifies an RPC between nodes, with its request and response types. Its value is the method name on the
+// wire, which must not change. Errors are gRPC status errors, except for ErrAbsent, *Redirect and *UnreachableError.
 type Method[Request, Response proto.Message] string
 
-// Scope names the room instance that a call is about. It is zero for other calls.
+// Scope identifies the room instance that a call applies to. It is zero for calls that do not concern a room.
 type Scope struct {
 	Room  string
 	Epoch uint64
@@ -24,7 +24,7 @@ type Scope struct {
 // ErrAbsent means that the called node does not have the room or feature that the call needs. Try another node.
 var ErrAbsent = errors.New("cluster: not available on that node")
 
-// Redirect is the error of a node that knows which other node must handle the call.
+// Redirect is the error that a node returns when another node must handle the call. It names that node.
 type Redirect struct{ Node string }
 
 func (r *Redirect) Error() string { return "cluster: the call must go to node " + r.Node }
@@ -76,10 +76,10 @@ func newMessage[M proto.Message]() M {
 	return m.ProtoReflect().Type().New().Interface().(M)
 }
 
-// Handler handles a call in its wire form.
+// Handler handles a call whose request and response are still encoded.
 type Handler func(context.Context, *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
 
-// Handle registers h for a method. Prefer Method.Serve, unless the handler passes the encoded request on.
+// Handle registers h for a method. Prefer Method.Serve, unless the handler forwards the request without decoding it.
 func (c *Cluster) Handle(method string, h Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -89,8 +89,9 @@ func (c *Cluster) Handle(method string, h Handler) {
 	c.methods[method] = h
 }
 
-// Call is Method.Call in wire form. A node that is cut off would carry out the call when it is back, long after the
-// caller was told that it failed, so the node must first answer a ping. After an *UnreachableError the call has not run.
+// Call is like Method.Call, but takes an encoded request. It pings the node first, because a partitioned node would
+// otherwise execute the call on reconnecting, long after the caller had received an error. An *UnreachableError
+// guarantees that the call was not executed.
 func (c *Cluster) Call(ctx context.Context, node string, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
 	if node == c.self {
 		return c.Dispatch(ctx, call)
@@ -101,8 +102,8 @@ func (c *Cluster) Call(ctx context.Context, node string, call *meshpb.RoomCall) 
 	return c.transport.Call(ctx, node, call)
 }
 
-// Dispatch is called by the Transport with a call from another node. It answers an unknown method as absent, as all
-// releases do, so that the caller tries another node.
+// Dispatch is called by the Transport to handle a call from another node. Like all earlier releases, it responds to an
+// unknown method with Absent, so that the caller tries another node.
 func (c *Cluster) Dispatch(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
 	c.mu.Lock()
 	h := c.methods[call.Method]

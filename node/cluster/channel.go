@@ -7,21 +7,22 @@ import (
 )
 
 const (
-	// batchSize is the size in bytes above which a message takes no further item. Other channels of the link wait while
-	// a message is written.
+	// batchSize is the message size, in bytes, above which no more items are added. It is limited because the link's
+	// other channels are blocked while a message is being written.
 	batchSize = 256 << 10
-	// batchItems limits the items of one message. Older releases refuse more than 500 revocations at a time.
+	// batchItems limits the number of items per message. Older releases reject more than 500 revocations in one
+	// message.
 	batchItems = 500
 	// flushInterval is how often Flush checks the queues.
 	flushInterval = 10 * time.Millisecond
 )
 
-// ChannelConfig describes a Channel. Its functions are called without a lock of this package held, and must not block.
+// ChannelConfig configures a Channel. Its functions must not block. This package holds no locks while calling them.
 type ChannelConfig struct {
 	// Name is the name of the link channel, which must not change.
 	Name string
-	// Up is called when a link to a peer has opened. Whatever was sent on an earlier link may be lost, so Up queues
-	// the peer's items again. It may be nil.
+	// Up is called when a link to a peer has opened. Items sent on an earlier link may have been lost, so Up should
+	// queue them again. It may be nil.
 	Up func(peer string)
 	// Encode returns the current state of an item as a protobuf message, or nil if there is nothing to send. The results
 	// for several items are concatenated, which protobuf decodes as one message with the repeated fields of all. A message
@@ -31,15 +32,15 @@ type ChannelConfig struct {
 	Receive func(peer string, msg []byte)
 }
 
-// Channel sends keyed items to peers, in the order in which they were queued. It queues keys, not messages, and encodes
-// an item only when the link can take it. So a queue never holds more than one element per item, a slow peer gets only
-// the latest state, and no backlog can overflow the link.
+// Channel sends keyed items to peers, in the order in which they were queued. It queues keys rather than messages, and
+// encodes an item only when the link is ready to send it. As a result, a queue never holds more than one element per
+// item, a slow peer receives only the latest state, and a backlog cannot overflow the link.
 type Channel struct {
 	cluster *Cluster
 	cfg     ChannelConfig
 
 	mu     sync.Mutex            // guards queues
-	queues map[string]*peerQueue // by peer; present while its sender runs
+	queues map[string]*peerQueue // by peer; an entry exists while its sender goroutine runs
 }
 
 type peerQueue struct {
@@ -111,16 +112,16 @@ func (c *Cluster) spawn(fn func()) bool {
 	return !c.closed
 }
 
-// send runs until the peer's queue is empty.
+// send sends the items queued for a peer until the queue is empty.
 func (ch *Channel) send(peer string, q *peerQueue) {
 	var batch []byte
-	keys := make(map[string]bool) // of the items in batch
+	keys := make(map[string]bool) // keys of the items in batch
 	flush := func() {
 		if len(keys) == 0 {
 			return
 		}
 		if err := ch.cluster.transport.Send(ch.cluster.ctx, peer, ch.cfg.Name, batch); err != nil {
-			ch.cluster.log.Debug("message not sent", "peer", peer, "channel", ch.cfg.Name, "err", err) // Up queues it again
+			ch.cluster.log.Debug("message not sent", "peer", peer, "channel", ch.cfg.Name, "err", err) // the Up callback requeues the items
 		}
 		batch = nil
 		clear(keys)
@@ -148,7 +149,7 @@ func (ch *Channel) send(peer string, q *peerQueue) {
 	}
 }
 
-// next takes the first key of a queue. If there is none and the sender is idle, it removes the queue.
+// next pops the first key from a queue. If the queue is empty and the sender is idle, next removes the queue.
 func (ch *Channel) next(peer string, q *peerQueue, idle bool) (key string, ok bool) {
 	ch.mu.Lock()
 	defer ch.mu.Unlock()
@@ -163,7 +164,7 @@ func (ch *Channel) next(peer string, q *peerQueue, idle bool) (key string, ok bo
 	return key, true
 }
 
-// Flush waits until everything that was queued has been handed to the links, or until ctx ends.
+// Flush waits until all queued items have been handed to the links, or until ctx is done.
 func (ch *Channel) Flush(ctx context.Context) {
 	for ctx.Err() == nil {
 		ch.mu.Lock()

@@ -14,7 +14,7 @@ import (
 // Transport connects a Cluster to the other nodes. It reports back through Cluster.LinkChanged, Cluster.MembersChanged,
 // Cluster.Deliver and Cluster.Dispatch.
 type Transport interface {
-	// Members returns the nodes that gossip knows.
+	// Members returns the current gossip membership.
 	Members() view.Snapshot
 	// Size returns the number of nodes in the cluster, including those that are down.
 	Size() int
@@ -22,13 +22,14 @@ type Transport interface {
 	Peers() []string
 	// Linked reports whether the link to a peer is up.
 	Linked(peer string) bool
-	// Hears reports whether the link to a peer is up and has recently carried data. It turns false before Linked does.
+	// Hears reports whether the link to a peer is up and has recently carried data. When a peer fails, Hears becomes
+	// false before Linked does.
 	Hears(peer string) bool
 	// Send queues a message on an ordered channel of the link. It blocks while the channel is full.
 	Send(ctx context.Context, peer, channel string, msg []byte) error
-	// Ping checks that a node answers calls.
+	// Ping checks that a node responds to RPCs.
 	Ping(ctx context.Context, node string) error
-	// Call has Cluster.Dispatch handle a call on another node.
+	// Call sends a call to another node, where Cluster.Dispatch handles it.
 	Call(ctx context.Context, node string, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
 }
 
@@ -42,15 +43,15 @@ type Cluster struct {
 	ctx       context.Context // canceled by Close
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
-	recheck   chan struct{} // capacity 1: links or members have changed
+	recheck   chan struct{} // capacity 1; signals a change of links or members
 
 	mu        sync.Mutex // guards the fields below
 	closed    bool
 	methods   map[string]Handler
 	channels  map[string]*Channel
 	listeners []func(node string)
-	// downSince holds, for each node that had a link or a witness, when it was found to be down. The time is zero while
-	// the node counts as alive.
+	// downSince holds the time at which each node was found to be down, or the zero time while the node is considered
+	// alive. It contains only nodes that this node has had a link to, or that a peer has reported as alive.
 	downSince map[string]time.Time
 }
 
@@ -78,17 +79,17 @@ func (c *Cluster) Close() {
 // Self returns the name of this node.
 func (c *Cluster) Self() string { return c.self }
 
-// Members returns the nodes that gossip knows, including this one.
+// Members returns the current gossip membership, including this node.
 func (c *Cluster) Members() view.Snapshot { return c.transport.Members() }
 
 // Peers returns the other nodes to which a link is up.
 func (c *Cluster) Peers() []string { return c.transport.Peers() }
 
-// Linked reports whether node is this node or has a link to it. Use it to choose where to send something. To decide
-// whether a node has failed, use Alive.
+// Linked reports whether node is this node or is connected to it by a link. Use it to choose the destination of a
+// message. To decide whether a node has failed, use Alive.
 func (c *Cluster) Linked(node string) bool { return node == c.self || c.transport.Linked(node) }
 
-// Hears is like Linked, but is already false when the link has been quiet for a moment.
+// Hears is like Linked, but also returns false if the link has not carried data recently.
 func (c *Cluster) Hears(node string) bool { return node == c.self || c.transport.Hears(node) }
 
 // OnChange registers fn to be called when the link to a node goes up or down, or when Alive changes for it. fn must not

@@ -119,7 +119,8 @@ func TestTypedCall(t *testing.T) {
 	})
 }
 
-// A backlog of 50 MB reaches a new link in order and in small messages, and an item that is queued twice is sent once.
+// A 50 MB backlog is sent over a new link in queue order and in small messages. An item that is queued twice is sent
+// once.
 func TestChannelBatchesBacklog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := clustertest.New(t)
@@ -160,7 +161,8 @@ func TestChannelBatchesBacklog(t *testing.T) {
 	})
 }
 
-// A receiver that replaces its state with each message must not get the old and the new state merged.
+// Two versions of an item must not be merged into one message, because a receiver may replace its state with each
+// message.
 func TestChannelSendsChangedItemSeparately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := clustertest.New(t)

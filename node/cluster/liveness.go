@@ -11,23 +11,23 @@ import (
 )
 
 const (
-	// hearsMethod asks a node whether it hears the node named in the request. If so, the answer names that node. Older
-	// releases answer Absent.
+	// hearsMethod asks a peer whether it has recently received data from the node named in the request (see Hears). If
+	// so, the response contains that node's name. Older releases respond with Absent.
 	hearsMethod = "HearsNode"
-	// witnessInterval is how often peers are asked about a node that has no link to this one. Only the two ends of a
-	// broken link ask for long, because gossip drops a failed node within seconds.
+	// witnessInterval is how often this node asks its peers about a node to which it has no link. Gossip drops a failed
+	// node within seconds, so the polling continues for long only between the two ends of a broken link.
 	witnessInterval = time.Second
 )
 
-// Alive reports whether a node is running. That is the case if it has a link to this node, or if a peer still hears it,
-// so that one broken link does not start a takeover. Alive needs neither Raft nor a quorum.
+// Alive reports whether a node is running: either it has a link to this node, or a peer still receives data from it. A
+// single broken link therefore does not trigger a takeover. Alive needs neither Raft nor a quorum.
 func (c *Cluster) Alive(node string) bool {
 	_, down := c.DownSince(node)
 	return !down
 }
 
-// DownSince returns when a node stopped being Alive. For a node that has not been alive since this one started, that is
-// the time of the start.
+// DownSince returns the time at which a node stopped being Alive. If the node has never been alive since this node
+// started, DownSince returns this node's start time.
 func (c *Cluster) DownSince(node string) (since time.Time, down bool) {
 	if c.Linked(node) {
 		return time.Time{}, false
@@ -41,7 +41,8 @@ func (c *Cluster) DownSince(node string) (since time.Time, down bool) {
 	return since, !since.IsZero()
 }
 
-// watchUnlinked asks peers about the nodes without a link until the Cluster closes. It is idle while all links are up.
+// watchUnlinked polls peers about the nodes to which this node has no link, until the Cluster is closed. It is idle
+// while all links are up.
 func (c *Cluster) watchUnlinked() {
 	var again <-chan time.Time
 	for {
@@ -56,7 +57,8 @@ func (c *Cluster) watchUnlinked() {
 		var wg sync.WaitGroup
 		unlinked := c.unlinked()
 		for node := range unlinked {
-			// A new node has no links yet. It is checked in the next round, or each join would cause N² calls.
+			// A node that has just joined has no links yet. Defer its check to the next round, or each join would cause
+			// N² calls.
 			if c.Alive(node) || due {
 				wg.Go(func() { c.check(node) })
 			}
@@ -71,7 +73,8 @@ func (c *Cluster) watchUnlinked() {
 	}
 }
 
-// unlinked returns the nodes without a link that may be alive: gossip lists them, or they were alive when last checked.
+// unlinked returns the nodes that have no link to this node but may be alive, because gossip lists them or they were
+// alive when last checked.
 func (c *Cluster) unlinked() map[string]bool {
 	out := make(map[string]bool)
 	for _, m := range c.transport.Members().Nodes {
@@ -114,8 +117,8 @@ func (c *Cluster) check(node string) {
 	}
 }
 
-// askWitnesses asks all peers whether they hear a node. It returns whether any does, and how many nodes do not,
-// counting this one.
+// askWitnesses asks all peers whether they have recently received data from a node. It returns whether any peer has,
+// and the number of nodes that have not, including this one.
 func (c *Cluster) askWitnesses(ctx context.Context, node string) (heard bool, missed int) {
 	var (
 		wg           sync.WaitGroup

@@ -36,7 +36,7 @@ type MeshConfig struct {
 	Config   config.Config
 	Identity *identity.Identity
 	Net      mesh.Net
-	// Version is the build version, and Address the IP address, that gossip advertises.
+	// Version and Address are the build version and the IP address that this node advertises through gossip.
 	Version string
 	Address netip.Addr
 	// Allow authorizes each call on the cluster port.
@@ -46,9 +46,9 @@ type MeshConfig struct {
 	Log           *slog.Logger
 }
 
-// RoomHost is what a Mesh needs from the rooms of its node.
+// RoomHost is the interface through which a Mesh accesses the rooms on its node.
 type RoomHost interface {
-	// Reports and Provisional are placement.Config.Rooms and placement.Config.Provisional.
+	// Reports and Provisional are passed to placement as Config.Rooms and Config.Provisional.
 	Reports() []*meshpb.RoomReport
 	Provisional() []*meshpb.Room
 	// Applied is called with each command of the Raft log, before the state changes.
@@ -64,23 +64,25 @@ type RoomHost interface {
 
 // GossipKeys are the keys with which a node joins gossip.
 type GossipKeys struct {
-	// Keyring is gossip.Config.Keys. Digest and ID are view.Node.Keys and view.Node.GossipKey.
+	// Keyring is passed to gossip as Config.Keys. Digest and ID are advertised as view.Node.Keys and
+	// view.Node.GossipKey.
 	Keyring [][]byte
 	Digest  uint64
 	ID      uint32
-	// Mismatch is gossip.Config.OtherKeys.
+	// Mismatch is passed to gossip as Config.OtherKeys.
 	Mismatch func(addr string)
 }
 
-// Mesh is the real Transport and Log. It owns the cluster port, Raft, placement, gossip and the links.
+// Mesh is the production implementation of Transport and Log. It owns the cluster port, Raft, placement, gossip and the
+// links.
 //
-// It comes up in two phases, because gossip needs the keys, the keys need the store, and the store needs Raft. OpenMesh
-// opens Raft. The other parts of the node then register their handlers, and Start contacts the other nodes. Until then
-// the Mesh has no peers.
+// It starts in two phases, because gossip needs the keys, the keys need the store, and the store needs Raft. First,
+// OpenMesh opens Raft, and the other parts of the node register their handlers. Then Start contacts the other nodes.
+// Until Start is called, the Mesh has no peers.
 type Mesh struct {
 	// Rooms must be set before Start.
 	Rooms RoomHost
-	// ReadyFormat is placement.Config.ReadyFormat. It may be replaced before Start.
+	// ReadyFormat is passed to placement as Config.ReadyFormat. It may be replaced before Start.
 	ReadyFormat func() uint32
 
 	cfg       MeshConfig
@@ -178,7 +180,7 @@ func (m *Mesh) Start(keys GossipKeys) error {
 		Keys: keys.Keyring, OtherKeys: keys.Mismatch, OnChange: m.membersChanged, Log: m.log,
 	})
 	if err != nil {
-		m.cancel() // releases link handlers in awaitStart
+		m.cancel() // unblocks link handlers waiting in awaitStart
 		return errors.Join(err, links.Close(), socket.Close())
 	}
 	m.linkSocket, m.links, m.gossip = socket, links, g
@@ -196,8 +198,7 @@ func (m *Mesh) isStarted() bool {
 	}
 }
 
-// awaitStart holds back a callback from gossip or a link that arrives while Start is still running. It returns false if
-// Start has failed.
+// awaitStart blocks a gossip or link callback until Start has finished. It returns false if Start failed.
 func (m *Mesh) awaitStart() bool {
 	select {
 	case <-m.started:
@@ -224,7 +225,8 @@ func (m *Mesh) Close() error {
 	return errors.Join(errs...)
 }
 
-// leaveGossip fails if no other node is left to hear it. Nodes that miss the message detect the departure by probing.
+// leaveGossip announces that this node is leaving. The announcement fails if no other node remains to receive it. Nodes
+// that miss it detect the departure by probing.
 func (m *Mesh) leaveGossip() {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()
@@ -236,13 +238,13 @@ func (m *Mesh) leaveGossip() {
 // Cluster returns the Cluster that runs on this Mesh. The Mesh closes it.
 func (m *Mesh) Cluster() *Cluster { return m.cluster }
 
-// Self describes this node as it was when it started.
+// Self returns this node's description as of startup.
 func (m *Mesh) Self() view.Node { return m.self }
 
 // Raft returns this node's Raft server.
 func (m *Mesh) Raft() *consensus.Consensus { return m.raft }
 
-// Placement returns the placement service. The caller runs it.
+// Placement returns the placement service. The caller is responsible for running it.
 func (m *Mesh) Placement() *placement.Service { return m.placement }
 
 // Gossip must not be called before Start.

@@ -6,7 +6,7 @@ import (
 	"maille/mesh/gossip"
 )
 
-// Raft can dial peers, and features can list them, while Start is still setting the fields.
+// Raft may dial peers, and features may list them, while Start is still initializing the Mesh.
 func TestPeersAreUnknownBeforeStart(t *testing.T) {
 	m := &Mesh{started: make(chan struct{}), gossip: new(gossip.Gossip)}
 	if addr, err := m.ClusterAddr("lyon"); err == nil {

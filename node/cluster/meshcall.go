@@ -39,7 +39,7 @@ func (m *Mesh) Ping(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
-	// The link to a restarted node is up again before gRPC's backoff has elapsed.
+	// The link to a restarted node can come back up before gRPC's reconnect backoff has elapsed.
 	restarted := cc.GetState() == connectivity.TransientFailure && m.Hears(node)
 	if restarted {
 		cc.ResetConnectBackoff()
@@ -48,7 +48,7 @@ func (m *Mesh) Ping(ctx context.Context, node string) error {
 	return err
 }
 
-// placementStatus is the cheapest call that every release answers.
+// placementStatus calls placement's Status RPC, the cheapest one that every release supports.
 func (m *Mesh) placementStatus(ctx context.Context, node string, opts ...grpc.CallOption) (*meshpb.StatusResponse, error) {
 	cc, err := m.Conn(node)
 	if err != nil {
@@ -63,7 +63,7 @@ func (m *Mesh) Call(ctx context.Context, node string, call *meshpb.RoomCall) (*m
 	if err != nil {
 		return nil, err
 	}
-	if call.Method != hearsMethod { // a witness must not wait for Raft, whose leader may be the node in question
+	if call.Method != hearsMethod { // a liveness query must not wait for Raft: the suspect node may be the leader
 		call.Index = m.raft.State().Index()
 	}
 	return meshrpc.NewRoomsClient(cc).Call(ctx, call)

@@ -27,7 +27,7 @@ type stalledPeers struct {
 	nodes map[string]responsive
 }
 
-// responsive is canceled when its node stalls.
+// responsive holds a context that is canceled when its node becomes unresponsive.
 type responsive struct {
 	context.Context
 	cancel context.CancelFunc
@@ -47,7 +47,7 @@ func (s *stalledPeers) watch(node string) responsive {
 	return r
 }
 
-// clear notes that a node responds again.
+// clear records that a node is responding again.
 func (s *stalledPeers) clear(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,12 +56,12 @@ func (s *stalledPeers) clear(node string) {
 	}
 }
 
-// WhileResponsive returns a context that is canceled as soon as a node hangs or its host vanishes. Proxied signalling
-// ends with it, because a client's own pings take 4 s to detect that.
+// WhileResponsive returns a context that is canceled as soon as a node hangs or its host disappears. Proxied signalling
+// connections are closed on cancellation, because the client's own pings would take 4 s to detect the failure.
 func (m *Mesh) WhileResponsive(node string) context.Context { return m.stalled.watch(node).Context }
 
-// ProbeQuiet probes those of the nodes whose links are quiet but not yet down. Call it when there is a second sign of a
-// failure, such as a client that has lost its socket.
+// ProbeQuiet probes each of the given nodes whose link is silent but not yet down. Call it when something else also
+// suggests a failure, such as a client that has lost its connection.
 func (m *Mesh) ProbeQuiet(nodes []string) {
 	for _, node := range nodes {
 		if s := m.Session(node); s != nil && s.Quiet() {
@@ -70,8 +70,8 @@ func (m *Mesh) ProbeQuiet(nodes []string) {
 	}
 }
 
-// probe calls the peer of a silent link over TCP, because only the link's path may be broken. If the peer does not
-// answer, probe ends the link and marks the peer as stalled.
+// probe calls the peer of a silent link over TCP, because the fault may affect only the link's network path. If the
+// peer does not respond, probe closes the link and marks the peer as stalled.
 func (m *Mesh) probe(s *link.Session) {
 	peer := s.Peer()
 	r := m.stalled.watch(peer)
@@ -81,7 +81,7 @@ func (m *Mesh) probe(s *link.Session) {
 	ctx, cancel := context.WithTimeout(m.ctx, probeTimeout+probeRoundTrips*s.RTT())
 	defer cancel()
 	_, err := m.placementStatus(ctx, peer)
-	// A process that has exited refuses the connection, which is a different error.
+	// If the process has exited, the connection is refused, which produces a different error code.
 	if status.Code(err) != codes.DeadlineExceeded || m.Hears(peer) || r.Err() != nil {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 	"maille/relay/track"
 )
 
-// ErrNoLink is the error of a message to a node to which no link is up.
+// ErrNoLink is returned when a message is sent to a node whose link is not up.
 var ErrNoLink = errors.New("cluster: no link to that node")
 
 // Session returns the link session with a peer, or nil.

@@ -10,7 +10,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// recordStateTimeout limits RecordState. A drain must continue without a quorum, and gossip spreads the state too.
+// recordStateTimeout limits how long RecordState waits. A drain must proceed even without a quorum, and gossip also
+// propagates the node's state.
 const recordStateTimeout = 2 * time.Second
 
 // State implements Log.
@@ -30,7 +31,8 @@ func (m *Mesh) IsLeader() bool { return m.raft.IsLeader() }
 // Quorum implements Log.
 func (m *Mesh) Quorum() bool { return m.raft.Quorum() }
 
-// RecordState commits whether this node is serving or draining. Placement follows that record, which outlives gossip.
+// RecordState commits this node's state, serving or draining, to Raft. Placement relies on that record, which persists
+// longer than the state in gossip.
 func (m *Mesh) RecordState(ctx context.Context, s view.State) error {
 	ctx, cancel := context.WithTimeout(ctx, recordStateTimeout)
 	defer cancel()
@@ -49,7 +51,8 @@ func (m *Mesh) LeaderIndex(ctx context.Context) (uint64, bool) {
 	return res.GetApplied(), err == nil
 }
 
-// applied skips the commands that a restarted node replays before it can have rooms.
+// applied passes a command to the rooms. It skips the commands that a restarted node replays before Start, when no
+// rooms can exist yet.
 func (m *Mesh) applied(cmd *meshpb.Command) {
 	if m.isStarted() {
 		m.Rooms.Applied(cmd)

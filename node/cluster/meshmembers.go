@@ -18,8 +18,8 @@ func (m *Mesh) Members() view.Snapshot {
 // Size implements Transport.
 func (m *Mesh) Size() int { return max(len(m.raft.Servers()), len(m.Members().Nodes)) }
 
-// OtherNodes returns the other nodes that gossip knows or that have a link. A node with a valid certificate can open a
-// link before gossip knows it.
+// OtherNodes returns the other nodes that are gossip members or have a link to this node. A node with a valid
+// certificate can open a link before it appears in gossip.
 func (m *Mesh) OtherNodes() []string {
 	var out []string
 	for _, n := range m.Members().Nodes {

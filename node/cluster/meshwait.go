@@ -10,7 +10,8 @@ import (
 // waitInterval is how often the Wait methods check their condition.
 const waitInterval = 50 * time.Millisecond
 
-// poll calls check until it returns true or ctx ends. Either way it returns check's last description of the state.
+// poll calls check until it returns true or ctx is done. In both cases it returns the last description that check
+// returned.
 func poll(ctx context.Context, check func() (line string, ok bool)) (string, error) {
 	tick := time.NewTicker(waitInterval)
 	defer tick.Stop()
@@ -27,7 +28,8 @@ func poll(ctx context.Context, check func() (line string, ok bool)) (string, err
 	}
 }
 
-// WaitMembers waits until gossip knows at least want nodes. Like all Wait methods, it returns a description of the state.
+// WaitMembers waits until gossip reports at least want nodes. Like all Wait methods, it returns a description of the
+// current state.
 func (m *Mesh) WaitMembers(ctx context.Context, want int) (string, error) {
 	return poll(ctx, func() (string, bool) {
 		var names []string

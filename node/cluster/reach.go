@@ -12,17 +12,19 @@ import (
 )
 
 const (
-	// ReachTimeout is how long another node may take to answer a trivial call: several of the longest round trips.
+	// ReachTimeout is how long another node may take to answer a trivial call. It allows for several worst-case round
+	// trips.
 	ReachTimeout = 1200 * time.Millisecond
-	// confirmInterval is how often peers are asked again while a caller waits and one of them still hears the node.
+	// confirmInterval is how often confirmFailure polls the peers while one of them still receives data from the
+	// suspect node.
 	confirmInterval = 100 * time.Millisecond
 )
 
-// UnreachableError means that a call was not sent because the node does not answer.
+// UnreachableError means that a call was not sent because the target node is not responding.
 type UnreachableError struct {
 	Node string
-	// Failed is true if at least half of the cluster confirms that the node is down. Otherwise it may still serve its
-	// participants behind a partition.
+	// Failed is true if at least half of the cluster confirms that the node is down. Otherwise the node may still be
+	// serving its participants on the other side of a network partition.
 	Failed bool
 	Cause  error
 }
@@ -53,8 +55,9 @@ func (c *Cluster) reach(ctx context.Context, node string) *UnreachableError {
 	return nil
 }
 
-// confirmFailure waits until at least half of the cluster reports that it does not hear a node, and no node reports that
-// it does. This tells a failure from a partition seconds before gossip does. It returns false if ctx ends first.
+// confirmFailure waits until at least half of the cluster reports receiving no data from a node, and no peer reports
+// otherwise. This distinguishes a failure from a partition several seconds sooner than gossip can. It returns false if
+// ctx is done first.
 func (c *Cluster) confirmFailure(ctx context.Context, node string) bool {
 	for {
 		if !c.Hears(node) {

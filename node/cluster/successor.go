@@ -2,9 +2,9 @@ package cluster
 
 import "slices"
 
-// Successor returns the node that takes over a piece of work: the first candidate by name that is Alive, or "" if none
-// is. Nodes that agree on the candidates choose the same successor without exchanging a message. Every release so far
-// chooses by name, so this order must not change while older nodes can be in the cluster.
+// Successor returns the node that should take over a task: the Alive candidate whose name sorts first, or "" if there
+// is none. Nodes that agree on the candidates choose the same successor without exchanging messages. All existing
+// releases sort by name, so the order must not change while older nodes can be in the cluster.
 func (c *Cluster) Successor(candidates []string) string {
 	if line := c.Succession(candidates); len(line) > 0 {
 		return line[0]
@@ -12,8 +12,8 @@ func (c *Cluster) Successor(candidates []string) string {
 	return ""
 }
 
-// Succession returns the candidates that are Alive, in the order in which they take over. A caller whose successor may
-// be unable to do the work lets each further node try after a delay.
+// Succession returns the candidates that are Alive, in takeover order. If the first may be unable to do the work, the
+// caller can let each subsequent node try after a delay.
 func (c *Cluster) Succession(candidates []string) []string {
 	line := slices.DeleteFunc(slices.Clone(candidates), func(node string) bool { return !c.Alive(node) })
 	slices.Sort(line)

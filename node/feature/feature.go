@@ -1,5 +1,5 @@
-// Package feature is the contract between a node and its features, such as egress or SIP. A feature is a directory with
-// a function New(Deps), which registers what the feature serves, and one line in node/build.go.
+// Package feature defines the contract between a node and its features, such as egress or SIP. A feature is a package
+// with a New(Deps) function that registers the feature's handlers. One line in node/build.go adds it to the node.
 package feature
 
 import (
@@ -28,7 +28,7 @@ import (
 // Feature is a part of a node. Features are closed in the reverse order of their creation, so a feature can use all of
 // its Deps until its Close returns.
 type Feature interface {
-	// Close waits for all goroutines of the feature. It is also called if Start never was.
+	// Close waits for all of the feature's goroutines to exit. It is called even if Start was not.
 	Close() error
 }
 
@@ -39,23 +39,23 @@ type Starter interface {
 
 // Drainer is a Feature that has work to move to other nodes when its node is drained.
 type Drainer interface {
-	// Drain refuses new work and moves what it has, aiming to be done within limit. It returns when nothing more will
-	// move, or when ctx ends.
+	// Drain stops accepting new work and tries to move existing work to other nodes within limit. It returns when no
+	// more work can be moved, or when ctx is done.
 	Drain(ctx context.Context, limit time.Duration)
-	// Undrain accepts new work again.
+	// Undrain resumes accepting new work.
 	Undrain()
 }
 
-// Leaver is a Feature with something to do at the start of a shutdown, while the rooms are still open.
+// Leaver is a Feature that needs to act at the start of a shutdown, while the rooms are still open.
 type Leaver interface {
 	Leave()
 }
 
-// Deps is what a node offers its features.
+// Deps holds the dependencies that a node provides to its features.
 type Deps struct {
 	Config config.Config
 	Log    *slog.Logger
-	// Net opens sockets, and Addresses are those at which clients reach this node.
+	// Net opens sockets. Addresses lists the addresses at which clients reach this node.
 	Net       mesh.Net
 	Addresses []netip.Addr
 	// ServerInfo describes this node to clients.
@@ -75,10 +75,10 @@ type Deps struct {
 
 	// API registers methods of the server API, by "Service/Method".
 	API func(map[string]api.Method)
-	// HTTP serves the signalling port.
+	// HTTP is the request multiplexer of the signalling port.
 	HTTP *http.ServeMux
-	// RPC serves the cluster port, and Conn connects to that of another node. They are for gRPC services that older
-	// releases call; a new call is a cluster.Method.
+	// RPC registers gRPC services on this node's cluster port, and Conn connects to another node's cluster port. They
+	// exist for the services that older releases call. Use cluster.Method for new calls.
 	RPC  grpc.ServiceRegistrar
 	Conn func(node string) (*grpc.ClientConn, error)
 	// Problems registers a source of problems for `maille status`.
@@ -89,18 +89,20 @@ type Deps struct {
 type Rooms interface {
 	// Create returns the record of a room, and creates the room if it does not exist. c may be nil.
 	Create(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error)
-	// Participants opens a room on this node and lists its participants. It fails until the other nodes have sent theirs.
+	// Participants opens a room on this node and lists its participants. It fails until the other nodes have sent their
+	// participant lists.
 	Participants(record *meshpb.Room) ([]*livekit.ParticipantInfo, error)
 	// Remove removes a participant from a room that is open on this node, and revokes its tokens.
 	Remove(room, identity string) bool
 	// AddRecorder opens a room on this node and adds a hidden participant that receives its tracks.
 	AddRecorder(record *meshpb.Room, r room.Recorder) (leave func(), err error)
-	// AddCaller adds a phone participant to a room, which it creates and opens on this node if necessary.
+	// AddCaller adds a phone participant to a room. If necessary, it first creates the room and opens it on this node.
 	AddCaller(ctx context.Context, name string, c *livekit.RoomConfiguration, who *room.Caller) (*room.Call, error)
-	// ServingNodes lists the nodes that serve a room: this one first, and last those that probably would not answer.
+	// ServingNodes lists the nodes that serve a room. This node comes first, and nodes that are unlikely to respond
+	// come last.
 	ServingNodes(record *meshpb.Room) []string
 	// CallParticipant calls a cluster.Method on the node that serves a participant of a room, following redirects. The
-	// method's handler starts with RequireLocal.
+	// method's handler must call RequireLocal first.
 	CallParticipant(ctx context.Context, room, method string, request, response proto.Message) error
 	// RequireLocal returns nil if this node serves the participant. Otherwise it returns a *cluster.Redirect,
 	// cluster.ErrAbsent or a status error.

@@ -24,7 +24,7 @@ const (
 	tokenKind  = "token"
 )
 
-// maxKeyID limits the ID of a new API key, in bytes. Every token carries it.
+// maxKeyID is the maximum length of a new API key's ID, in bytes. Every token contains the ID.
 const maxKeyID = 64
 
 // apiStates are the values of the JSON field "state".
@@ -58,8 +58,8 @@ func (k *Keyring) Describe() *adminpb.NodeKeys {
 	return out
 }
 
-// Fingerprints returns the hashes of the settings that must be equal on all nodes, computed with the keys in use. It
-// also describes each configured key that a command has overridden.
+// Fingerprints returns hashes of the settings that must be identical on all nodes, computed from the keys currently in
+// use. It also describes each configured key that a command has overridden.
 func (k *Keyring) Fingerprints() (hashes map[string]string, conflicts []string) {
 	set, gossip := k.current()
 	c := k.cfg.Config
@@ -81,8 +81,8 @@ func (k *Keyring) Agreed() bool {
 	return ok && (set.Gossip == nil || len(gossip) == 1 && slices.Equal(gossip[0], set.Gossip.Secret))
 }
 
-// Change adds, revokes or rotates a key. Without a quorum it fails with Unavailable. allNodes describes the keys of
-// every node, and is called only to revoke a key that this node does not know.
+// Change adds, revokes or rotates a key. Without a quorum it fails with Unavailable. allNodes returns the keys of every
+// node, and is called only when revoking a key that this node does not know.
 func (k *Keyring) Change(ctx context.Context, req *adminpb.ChangeKeyRequest, allNodes func() []*adminpb.NodeKeys) (*adminpb.ChangeKeyResponse, error) {
 	for _, n := range k.cfg.Mesh.Members().Nodes {
 		if n.Keys == 0 && n.State != view.Left {
@@ -131,7 +131,7 @@ func (k *Keyring) revokeAPIKey(ctx context.Context, set Set, req *adminpb.Change
 	others := set.apiKeys(k.cfg.Config.APIKeys())
 	key, known := others[id]
 	delete(others, id)
-	// The key may be in another node's configuration only.
+	// The key may exist only in another node's configuration.
 	known = known || slices.ContainsFunc(allNodes(), func(n *adminpb.NodeKeys) bool {
 		return slices.ContainsFunc(n.Keys, func(k *adminpb.Key) bool { return k.Kind == apiKind && k.Id == id })
 	})
@@ -151,8 +151,8 @@ func (k *Keyring) revokeAPIKey(ctx context.Context, set Set, req *adminpb.Change
 	return &adminpb.ChangeKeyResponse{Id: id}, nil
 }
 
-// rotate replaces the gossip key and then the token key. While a rotation is in progress it only completes that one, so
-// that an operator can safely repeat the command.
+// rotate replaces the gossip key and then the token key. If a rotation is already in progress, rotate completes it
+// instead of starting another, so that an operator can safely repeat the command.
 func (k *Keyring) rotate(ctx context.Context) (*adminpb.ChangeKeyResponse, error) {
 	set, gossip := k.current()
 	next, inProgress := set.Gossip, set.Gossip != nil && !k.Agreed()

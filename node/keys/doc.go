@@ -1,10 +1,10 @@
-// Package keys manages a node's API keys, gossip key and token signing key, and the revocations of tokens.
+// Package keys manages a node's API keys, gossip key and token signing key, as well as token revocations.
 //
 //   - set.go: Read decodes the keys that admin commands have changed cluster-wide. A Set combines them with the node's
 //     configuration, over which they take precedence. It uses no clock, network or disk.
 //   - keyring.go: Keyring.apply passes the result to the token verifier and to gossip.
 //   - commands.go: Keyring.Change commits a change through Raft, so it needs a quorum.
-//   - exchange.go: Keyring.exchange catches up a node that missed a rotation and cannot decrypt gossip.
+//   - exchange.go: Keyring.exchange updates a node that missed a rotation and cannot decrypt gossip.
 //   - revocations.go: Revocations.Revoke revokes a removed participant's tokens, with or without a quorum.
 //
 // The gossip key is rotated in three steps: every node learns the new key, every node starts encrypting with it, and

@@ -12,11 +12,11 @@ import (
 	"maille/proto/meshrpc"
 )
 
-// exchangeTimeout limits an exchange: two TLS handshakes and one call.
+// exchangeTimeout limits a key exchange, which consists of two TLS handshakes and one RPC.
 const exchangeTimeout = 3 * time.Second
 
-// exchange swaps keys with a node that has a different gossip key, because one of the two was down during a rotation.
-// They authenticate each other with their certificates.
+// exchange exchanges keys with a node that uses a different gossip key, which happens when one of the two was down
+// during a rotation. The nodes authenticate each other with their certificates.
 func (k *Keyring) exchange(gossipAddr string) {
 	ctx, cancel := context.WithTimeout(k.ctx, exchangeTimeout)
 	defer cancel()

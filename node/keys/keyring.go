@@ -26,12 +26,12 @@ import (
 const (
 	// expiryInterval is how often a node checks whether the previous token key's grace period has ended.
 	expiryInterval = time.Minute
-	// tokenKeyInterval is how often a node checks whether it can create the first token key. That needs a leader, and
-	// an election changes neither the keys nor gossip.
+	// tokenKeyInterval is how often a node checks whether it can create the first token key. Creating it requires a
+	// Raft leader, and the node has to poll because an election triggers neither a key change nor a gossip change.
 	tokenKeyInterval = 250 * time.Millisecond
 )
 
-// keysKind has room for a new API key every day for 25 years. Revoked keys are never deleted.
+// The quota of keysKind allows for one new API key per day for 25 years. Revoked keys are never deleted.
 var keysKind = store.Kind{Name: "keys", Prefix: Prefix, MaxEntries: 10_000, MaxBytes: 4 << 20, Life: store.Forever}
 
 // Config configures a Keyring.
@@ -51,7 +51,7 @@ type Keyring struct {
 	// table holds linkpb.APIKey and linkpb.MeshKey values, as the unknown fields of an empty message.
 	table    *store.Table[*emptypb.Empty]
 	onChange []func()
-	wake     chan struct{}   // capacity 1: keys or gossip members have changed
+	wake     chan struct{}   // capacity 1; signals a change of keys or gossip members
 	ctx      context.Context // canceled by Close
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup
@@ -105,7 +105,7 @@ func (k *Keyring) InitialGossipKeys() cluster.GossipKeys {
 // OnChange registers fn to be called after the token keys have changed. Call it before Start. fn must not block.
 func (k *Keyring) OnChange(fn func()) { k.onChange = append(k.onChange, fn) }
 
-// Start applies changes until Close.
+// Start applies key changes in the background until Close is called.
 func (k *Keyring) Start() { k.wg.Go(k.follow) }
 
 // Close waits for the Keyring's goroutine.
@@ -146,7 +146,8 @@ func (k *Keyring) createTokenKey() {
 	}
 }
 
-// apply puts the keys in the store into effect. It returns them, and whether all running nodes have the same.
+// apply activates the keys that are in the store. It returns them, and reports whether all running nodes have the same
+// keys.
 func (k *Keyring) apply() (set Set, agreed bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// revocationsKind allows about 300 bytes per entry. Each entry has its own lifetime.
+// The quota of revocationsKind allows about 300 bytes per entry. Each entry has its own lifetime.
 var revocationsKind = store.Kind{Name: "token revocations", Prefix: "revoked/", MaxEntries: auth.MaxRevocations, MaxBytes: 32 << 20}
 
 // Revocations keeps removed participants from rejoining with their old tokens, on any node. A revocation takes effect
@@ -42,18 +42,18 @@ func NewRevocations(s *store.Store, refused *guard.Counts, log *slog.Logger) *Re
 	return r
 }
 
-// Watch registers fn to be called with each revocation that is new to this node, wherever it was made. Call it before
-// the node starts. fn must not block, and calls can be concurrent.
+// Watch registers fn to be called with each revocation that is new to this node, regardless of which node issued it.
+// Call Watch before the node starts. fn must not block, and may be called concurrently.
 func (r *Revocations) Watch(fn func(*linkpb.Revocation)) { r.watchers = append(r.watchers, fn) }
 
 // Revoke applies a revocation on all nodes. It never blocks.
 func (r *Revocations) Revoke(v auth.Revocation) { r.Add(encodeRevocation(v)) }
 
-// Add is Revoke for a revocation in wire form, such as one received from an older node. It ignores one that is invalid,
-// has expired or is already stored.
+// Add is like Revoke, but takes a revocation in wire form, such as one received from an older node. It ignores
+// revocations that are invalid, expired or already stored.
 func (r *Revocations) Add(v *linkpb.Revocation) {
 	if !r.Enforce(v) {
-		// The revocation may be in effect through Enforce alone.
+		// An earlier call to Enforce may have applied this revocation without storing it.
 		known, ok := r.Get(v.Room, v.Identity)
 		if !ok || known.IssuedUntilMs != v.IssuedUntilMs || known.ExpiresUntilMs != v.ExpiresUntilMs {
 			return
@@ -112,8 +112,8 @@ func (r *Revocations) Check(c *auth.Claims) error {
 	return &auth.Error{Kind: auth.Withdrawn}
 }
 
-// APIVerifier returns the token check for API calls. Besides revoked tokens, it rejects those that only let a
-// participant stay in a meeting after its API key was revoked.
+// APIVerifier returns the function that verifies tokens for API calls. It rejects revoked tokens, and also tokens that
+// are valid only for keeping a participant in a meeting after their API key was revoked.
 func (r *Revocations) APIVerifier(v *auth.Verifier) func(token string) (*auth.Claims, error) {
 	return func(token string) (*auth.Claims, error) {
 		c, err := v.Verify(token)

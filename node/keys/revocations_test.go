@@ -34,7 +34,7 @@ func TestRevocationIsStoredOnce(t *testing.T) {
 		watched := 0
 		r.Watch(func(*linkpb.Revocation) { watched++ })
 		v := encodeRevocation(auth.Revoke(claims("eve"), time.Now()))
-		r.Enforce(v) // as for the answer to RemoveParticipant, which can arrive first
+		r.Enforce(v) // simulates a RemoveParticipant response that arrives before the store entry
 		r.Add(v)
 		stored := r.table.Entries()
 		r.Add(v)

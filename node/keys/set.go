@@ -41,7 +41,7 @@ const (
 type Set struct {
 	Gossip, Token *linkpb.MeshKey // nil if never changed
 	API           map[string]*linkpb.APIKey
-	// Digest is equal on nodes that hold the same set. It is never 0.
+	// Digest is a hash of the set, which nodes compare to check that they hold the same keys. It is never 0.
 	Digest uint64
 }
 

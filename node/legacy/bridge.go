@@ -19,7 +19,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// The formats of shared.db. Releases of format 1 refuse to start with a file that is marked as migrated.
+// Format markers of shared.db. Releases that use store format 1 refuse to start if the file is marked as migrated.
 const (
 	fileInUse    = "1"
 	fileMigrated = "2"
@@ -31,14 +31,14 @@ type Config struct {
 	Raft    cluster.Log
 	Store   *store.Store
 	Dir     string // the data directory
-	// Member is true if the node belonged to a cluster before this start. It then holds the cluster at format 1 for
-	// RollbackWindow. Otherwise there is no older release to roll back to.
+	// Member is true if the node already belonged to a cluster when it started. Such a node keeps the cluster at format
+	// 1 for RollbackWindow. A new node does not, because it has no older release to roll back to.
 	Member         bool
 	RollbackWindow time.Duration
 	Log            *slog.Logger
 }
 
-// Bridge replicates the entries of a Store while the cluster has format 1. It is safe for concurrent use.
+// Bridge replicates the entries of a Store while the cluster uses store format 1. It is safe for concurrent use.
 type Bridge struct {
 	cfg     Config
 	opened  time.Time
@@ -53,7 +53,7 @@ type Bridge struct {
 	entries      map[string]*meshpb.Entry
 	bytes        int
 	lastVersion  int64
-	written      map[string]bool // keys whose current entry this process wrote
+	written      map[string]bool // keys that were last written by this process
 	watchers     []watcher
 	beforeImport []func()
 }
@@ -84,7 +84,7 @@ func Open(cfg Config) (*Bridge, error) {
 	return b, nil
 }
 
-// Start runs the Bridge until it has migrated, or until Close.
+// Start runs the Bridge in the background until the migration is complete or Close is called.
 func (b *Bridge) Start() { b.wg.Go(b.run) }
 
 // closeTimeout is how long Close waits for the last entries to reach peers.
@@ -100,7 +100,7 @@ func (b *Bridge) Close() error {
 	return b.file.Close()
 }
 
-// ReadyFormat returns the newest store format to which this node agrees to move.
+// ReadyFormat returns the newest store format that this node is ready to switch to.
 func (b *Bridge) ReadyFormat() uint32 {
 	if b.cfg.Member && b.Active() && time.Since(b.opened) < b.cfg.RollbackWindow {
 		return 1
@@ -108,14 +108,14 @@ func (b *Bridge) ReadyFormat() uint32 {
 	return state.Format
 }
 
-// Active reports whether the cluster still has format 1, as far as this node knows.
+// Active reports whether the cluster still uses format 1, as far as this node knows.
 func (b *Bridge) Active() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.active
 }
 
-// Watch calls fn after each change of an entry whose key has a prefix.
+// Watch calls fn after each change to an entry whose key starts with prefix.
 func (b *Bridge) Watch(prefix string, fn func(key string)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -139,7 +139,7 @@ func (b *Bridge) Get(key string) ([]byte, bool) {
 	return nil, false
 }
 
-// List returns the entries whose keys have a prefix, in key order.
+// List returns the entries whose keys start with prefix, in key order.
 func (b *Bridge) List(prefix string) (out []*meshpb.Entry) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

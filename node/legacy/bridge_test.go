@@ -33,7 +33,7 @@ type testNode struct {
 	rules  *store.Table[*wrapperspb.StringValue]
 }
 
-// fixture is a cluster of format 1.
+// fixture is a cluster that uses store format 1.
 type fixture struct {
 	*clustertest.Network
 	t     *testing.T
@@ -94,7 +94,7 @@ func (f *fixture) switchFormat(importers ...string) {
 	f.Apply(&meshpb.Command{Body: &meshpb.Command_SetFormat{SetFormat: &meshpb.SetFormat{Format: 2, Importers: importers}}})
 }
 
-// expect checks what all running nodes read; "" means that there is no entry.
+// expect checks that every running node reads want for the given ID. An empty want means that the entry must not exist.
 func (f *fixture) expect(id, want string) {
 	f.t.Helper()
 	time.Sleep(5 * time.Second)
@@ -105,7 +105,7 @@ func (f *fixture) expect(id, want string) {
 	}
 }
 
-// oldNode speaks the protocol of format 1, and keeps what it receives.
+// oldNode is a fake node that speaks the format 1 protocol and records what it receives.
 type oldNode struct {
 	channel *cluster.Channel
 
@@ -197,7 +197,7 @@ func TestOldNodesGetHeartbeats(t *testing.T) {
 
 func TestMigrationImportsEverythingOnce(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
-		const count = 1000 // 10 MB, more than a link of format 1 could carry at once
+		const count = 1000 // 10 MB, more than a format 1 link could carry in one burst
 		for i := range count {
 			f.must(f.nodes["b"].rules.Put(fmt.Sprint(i), wrapperspb.String(strings.Repeat("x", 10_000))))
 		}

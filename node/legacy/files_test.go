@@ -14,10 +14,10 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// deleted stands for the value of a deleted entry.
+// deleted is a placeholder for the value of a deleted entry.
 const deleted = "(deleted)"
 
-// releasedFiles lists every entry that is not a webhook in the archives of testdata, with a part of its value.
+// releasedFiles lists the entries in each testdata archive, except for webhooks, with a substring of each value.
 var releasedFiles = map[string]map[string]string{
 	"3069da2": {
 		"agent/dispatch/RM_xr42M8oJUiif/AD_zemXkpxGSThs": "subtitles",
@@ -90,7 +90,7 @@ func TestReleasedFilesAreImported(t *testing.T) {
 	}
 }
 
-// readFormat1 reads shared.db as the releases did, without the code under test.
+// readFormat1 reads shared.db the way the format 1 releases do, without using the code under test.
 func (f *fixture) readFormat1(path string) map[string]*meshpb.Entry {
 	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true})
 	f.must(err)

@@ -13,20 +13,20 @@ import (
 
 const (
 	floodChannel = "shared"
-	// The keys of the channel's items are those of entries, after one of these prefixes.
+	// The key of a channel item is one of these prefixes followed by the key of an entry.
 	entryItem   = "e"
 	receiptItem = "r"
 
 	// maxEntries and maxBytes are the limits of format 1.
 	maxEntries = 200_000
 	maxBytes   = 256 << 20
-	// deletionLife is how long format 1 keeps a deletion, for nodes that are away.
+	// deletionLife is how long format 1 keeps a tombstone, so that nodes that were offline still learn of the deletion.
 	deletionLife = 7 * 24 * time.Hour
-	// localPrefix starts the keys of queued webhooks, which move to an outbox instead of Raft.
+	// localPrefix is the key prefix of queued webhooks, which are migrated to a node's outbox instead of Raft.
 	localPrefix = "webhook/"
 )
 
-// divert takes over a write of the Store, unless the cluster has switched to format 2.
+// divert intercepts a write to the Store and replicates it, unless the cluster has switched to format 2.
 func (b *Bridge) divert(e *meshpb.Entry) bool {
 	b.mu.Lock()
 	if !b.active {
@@ -35,7 +35,7 @@ func (b *Bridge) divert(e *meshpb.Entry) bool {
 	}
 	self := b.cfg.Cluster.Self()
 	if old := b.entries[e.Key]; e.Node == self && b.written[e.Key] && !state.Newer(e, old) {
-		e.Version = old.Version + 1 // a heartbeat came in between
+		e.Version = old.Version + 1 // a heartbeat has raised the version in the meantime
 	}
 	if e.Deleted {
 		e.ExpiresMs = time.Now().Add(deletionLife).UnixMilli()
@@ -55,7 +55,7 @@ func (b *Bridge) keep(e *meshpb.Entry) bool {
 		return false
 	}
 	b.remember(e)
-	value, _ := proto.Marshal(e) // it was decoded, or its key was checked by the Store
+	value, _ := proto.Marshal(e) // cannot fail: the entry was unmarshaled, or the Store validated its key
 	b.file.Put(e.Key, value)
 	return true
 }
@@ -123,12 +123,12 @@ func (b *Bridge) encode(_, item string) []byte {
 	if item[:1] == receiptItem {
 		m = &meshpb.LegacyMessage{Receipts: []*meshpb.LegacyReceipt{{Key: e.Key, Version: e.Version}}}
 	}
-	out, _ := proto.Marshal(m) // see keep
+	out, _ := proto.Marshal(m) // cannot fail; see keep
 	return out
 }
 
-// receive stores a peer's entries, confirms them, and passes the new ones on, because their writer may not reach every
-// node.
+// receive stores and acknowledges a peer's entries. It forwards the new ones to other peers, because their writer may
+// not be able to reach every node.
 func (b *Bridge) receive(peer string, msg []byte) {
 	m := new(meshpb.LegacyMessage)
 	if err := proto.Unmarshal(msg, m); err != nil {
@@ -145,7 +145,7 @@ func (b *Bridge) receive(peer string, msg []byte) {
 		if b.keep(e) {
 			news, items = append(news, e), append(items, entryItem+e.Key)
 		}
-		if e.Node == peer { // only the writer waits for a receipt
+		if e.Node == peer { // only the entry's writer waits for an acknowledgement
 			b.channel.Queue(peer, receiptItem+e.Key)
 		}
 	}

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// heartbeatInterval is how often older nodes expect the entry of a running recording to be rewritten. They take the
-	// recording over after 2 s without a link or a heartbeat, and end its file at the last heartbeat.
+	// heartbeatInterval is how often older nodes expect the entry of a running recording to be rewritten. After 2 s
+	// without a link or a heartbeat, they take over the recording and end its file at the time of the last heartbeat.
 	heartbeatInterval = time.Second
 	recordingPrefix   = "egress/"
 )
 
-// beat refreshes the entries of the recordings that this node is making.
+// beat writes a heartbeat to the entry of each recording that is running on this node.
 func (b *Bridge) beat() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -33,8 +33,8 @@ func (b *Bridge) beat() {
 		}
 		rec.BeatNs = time.Now().UnixNano()
 		e = proto.CloneOf(e)
-		e.Value, _ = proto.Marshal(rec) // it was just decoded
-		// The smallest step, so that a heartbeat never outranks a later write of another node.
+		e.Value, _ = proto.Marshal(rec) // cannot fail: rec was just unmarshaled
+		// Increase the version by only 1, so that a heartbeat never supersedes a later write by another node.
 		e.Version++
 		beats = append(beats, e)
 	}

@@ -19,12 +19,13 @@ const (
 	expireInterval = time.Minute
 	// retryInterval is the delay after a failed command.
 	retryInterval = time.Second
-	// turnDelay is how much later than the node before it each node imports the entries that others wrote. By then Raft
-	// usually has them, so the entries go through the log once, not once per node.
+	// turnDelay staggers the import of entries that other nodes wrote: each node waits this much longer than the
+	// previous one. By then the entries are usually in Raft already, so they pass through the log once instead of once
+	// per node.
 	turnDelay = 500 * time.Millisecond
 )
 
-// run serves format 1 until Raft has switched, and then migrates.
+// run maintains the format 1 entries until Raft switches to format 2, and then migrates them.
 func (b *Bridge) run() {
 	switched := make(chan struct{}, 1)
 	stop := b.cfg.Raft.Watch(func(s *state.State) {
@@ -80,7 +81,8 @@ func (b *Bridge) migrate() {
 			others = append(others, e)
 		}
 	}
-	// What this process wrote is current even if the node is no importer, because it has only just joined.
+	// Entries written by this process are up to date, so commit them even if the node joined too recently to be listed
+	// as an importer.
 	if b.commit(own, "") != nil {
 		return
 	}
@@ -109,7 +111,7 @@ func (b *Bridge) migrate() {
 	}
 }
 
-// commit writes those of the entries to Raft that it does not have yet.
+// commit writes entries to Raft, skipping those that Raft already contains.
 func (b *Bridge) commit(entries []*meshpb.Entry, importer string) error {
 	for len(entries) > 0 {
 		st, write := b.cfg.Raft.State(), &meshpb.WriteEntries{Importer: importer}
@@ -129,7 +131,7 @@ func (b *Bridge) commit(entries []*meshpb.Entry, importer string) error {
 }
 
 // submit retries a command until this node has applied it. It fails only after Close, or with placement.ErrNotFound if
-// this node is no importer.
+// this node is not listed as an importer.
 func (b *Bridge) submit(write *meshpb.WriteEntries) error {
 	for {
 		res, err := b.cfg.Raft.Submit(b.ctx, &meshpb.Command{Body: &meshpb.Command_WriteEntries{WriteEntries: write}})
@@ -151,7 +153,7 @@ func (b *Bridge) submit(write *meshpb.WriteEntries) error {
 	}
 }
 
-// sleep returns false if the Bridge was closed first.
+// sleep waits for d. It returns false if the Bridge is closed first.
 func (b *Bridge) sleep(d time.Duration) bool {
 	select {
 	case <-b.ctx.Done():

@@ -9,7 +9,8 @@ import (
 	linkpb "maille/proto/link"
 )
 
-// revokedChannel carries revocations between releases of format 1, which keep them in memory and not as entries.
+// revokedChannel is the link channel on which format 1 releases exchange revocations. They keep revocations in memory
+// instead of storing them as entries.
 const revokedChannel = "revoked"
 
 // Revocations is the part of keys.Revocations that a Bridge uses.

@@ -10,22 +10,22 @@ import (
 )
 
 const (
-	// takeoverDelay is how long a node must be down before its events are taken over, as in releases of format 1.
+	// takeoverDelay is how long a node must be down before its events are taken over. It matches the format 1 releases.
 	takeoverDelay = 10 * time.Second
-	// takeoverInterval is how often that is checked.
+	// takeoverInterval is how often this node checks for events to take over.
 	takeoverInterval = time.Second
-	// The limits of format 1 for one node's events, per target. Further events are only in the outbox.
+	// Format 1 limits on one node's events, per target. Events beyond these limits are kept only in the outbox.
 	maxMirrored       = 10_000
 	maxMirroredBytes  = 8 << 20
 	maxMirroredInRoom = 1000
 )
 
-// Webhooks keeps the webhook entries of format 1 in step with the outbox for as long as the Bridge is Active:
+// Webhooks keeps the format 1 webhook entries in sync with the outbox for as long as the Bridge is Active:
 //
-//   - Each event of this node is mirrored as an entry, so that older nodes keep their events behind it and take it over,
-//     and so that this node finds it after a rollback.
-//   - Entries of this node's earlier runs and of failed nodes move into the outbox.
-//   - An event that finishes on one side finishes on the other.
+//   - Each of this node's events is mirrored as an entry. Older nodes can then queue their own events behind it and
+//     take over its delivery, and this node can find it after a rollback.
+//   - Entries left by failed nodes, or by this node before a restart, are moved into the outbox.
+//   - When an event is completed in the outbox, its entry is marked as done, and vice versa.
 type Webhooks struct {
 	bridge *Bridge
 	outbox *webhook.Service
@@ -36,7 +36,7 @@ type Webhooks struct {
 	mu      sync.Mutex               // guards the fields below
 	pending map[string]*pendingEntry // by entry key
 	byEvent map[string]*pendingEntry // by webhook.Key
-	slots   map[string]string        // the entry keys of this run, by webhook.Key
+	slots   map[string]string        // entry keys used by this process, by webhook.Key
 	free    []string                 // entry keys for reuse, oldest first
 	used    map[mirrorScope]mirrorUsage
 }
@@ -47,7 +47,7 @@ type pendingEntry struct {
 	adopted bool
 }
 
-// mirrorScope is a room of a target, or all of the target if room is empty.
+// mirrorScope identifies the events for one target and room, or for the whole target if room is empty.
 type mirrorScope struct{ target, room string }
 
 type mirrorUsage struct{ events, bytes int }
@@ -64,7 +64,7 @@ func NewWebhooks(b *Bridge, outbox *webhook.Service) *Webhooks {
 	}
 	outbox.Observe(w.mirror, w.markDone)
 	b.Watch(localPrefix, w.changed)
-	// Running nodes have their own events in their outboxes by then.
+	// At import time, adopt only the events of failed nodes. Running nodes already have theirs in their own outboxes.
 	b.BeforeImport(func() { w.adopt(func(node string) bool { return !b.cfg.Cluster.Alive(node) }) })
 	for _, e := range b.List(localPrefix) {
 		w.changed(e.Key)
@@ -73,10 +73,10 @@ func NewWebhooks(b *Bridge, outbox *webhook.Service) *Webhooks {
 	return w
 }
 
-// Start starts to take over the events of failed nodes.
+// Start starts the goroutine that takes over the events of failed nodes.
 func (w *Webhooks) Start() { w.wg.Go(w.takeOver) }
 
-// Close ends the takeovers. Events are still mirrored while the outbox closes.
+// Close stops taking over the events of failed nodes. Mirroring continues while the outbox closes.
 func (w *Webhooks) Close() error {
 	close(w.stop)
 	w.wg.Wait()
@@ -103,7 +103,8 @@ func (w *Webhooks) takeOver() {
 	clear(w.byEvent)
 }
 
-// adopt moves entries into the outbox: those of this node's earlier runs, and those of other nodes that failed selects.
+// adopt moves entries into the outbox: those that this node wrote before a restart, and those of each other node for
+// which failed returns true.
 func (w *Webhooks) adopt(failed func(node string) bool) {
 	self, selected := w.bridge.cfg.Cluster.Self(), make(map[string]bool)
 	w.mu.Lock()
@@ -135,8 +136,8 @@ func (w *Webhooks) adopt(failed func(node string) bool) {
 	}
 }
 
-// changed handles a change of an entry, whichever node made it. It reads the entry with mu held, so that the later of
-// two changes wins.
+// changed handles a change to an entry, made by any node. It reads the entry with mu held, so that the later of two
+// changes wins.
 func (w *Webhooks) changed(key string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -154,7 +155,8 @@ func (w *Webhooks) changed(key string) {
 		if !done && webhook.Key(e) == id {
 			return
 		}
-		// A node that was cut off can mark an earlier event under this key as done, which says nothing about this one.
+		// Keys are reused, so a node that was partitioned may mark an earlier event under this key as done. That does
+		// not affect the current event.
 		if e != nil && e.At < old.event.At {
 			if done {
 				w.outbox.Finish(webhook.Key(e))
@@ -174,7 +176,7 @@ func (w *Webhooks) changed(key string) {
 	}
 }
 
-// mirror writes an entry for an event of this node.
+// mirror writes a format 1 entry for one of this node's events.
 func (w *Webhooks) mirror(e *webhook.Event) {
 	if !w.bridge.Active() {
 		return
@@ -213,7 +215,7 @@ func (w *Webhooks) markDone(e *webhook.Event) {
 	}
 }
 
-// count adds n times an event to the usage. It must be called with mu held.
+// count adds an event to the usage totals if n is 1, and subtracts it if n is -1. It must be called with mu held.
 func (w *Webhooks) count(e *webhook.Event, n int) {
 	for _, scope := range []mirrorScope{{e.Target, ""}, {e.Target, e.Room}} {
 		u := w.used[scope]
@@ -224,7 +226,7 @@ func (w *Webhooks) count(e *webhook.Event, n int) {
 	}
 }
 
-// lifeOf returns how long an event's entry has left.
+// lifeOf returns the remaining lifetime of an event's entry.
 func lifeOf(e *webhook.Event) time.Duration {
 	return time.Until(time.Unix(0, e.At).Add(webhook.Lifetime))
 }

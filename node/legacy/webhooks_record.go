@@ -12,13 +12,14 @@ import (
 	"maille/node/webhook"
 )
 
-// webhookRun returns the prefix of the keys that one start of a node writes, such as "webhook/paris/mf3k2a9c/". A number
-// follows it. Numbers are reused after delivery, because format 1 limits the number of keys and is slow to free them.
+// webhookRun returns the key prefix that a node uses until it restarts, such as "webhook/paris/mf3k2a9c/". Each key is
+// this prefix followed by a number. Numbers are reused after delivery, because format 1 limits the number of keys and
+// is slow to free them.
 func webhookRun(node string, started time.Time) string {
 	return localPrefix + node + "/" + strconv.FormatInt(started.UnixMilli(), 36) + "/"
 }
 
-// webhookNode returns the node that produced the event under a key.
+// webhookNode returns the name of the node that produced the event stored under key.
 func webhookNode(key string) string {
 	node, _, _ := strings.Cut(strings.TrimPrefix(key, localPrefix), "/")
 	return node

@@ -104,7 +104,7 @@ func (f *hookFixture) publish(node, id string) {
 	f.hooks[node].events.Publish(&livekit.WebhookEvent{Event: "room_started", Id: id, Room: &livekit.Room{Name: "standup"}})
 }
 
-// expectAfter brings the backend up, and checks what it has accepted after a while.
+// expectAfter brings the backend up, waits for d, and checks which events the backend has accepted.
 func (f *hookFixture) expectAfter(d time.Duration, want ...string) {
 	f.t.Helper()
 	f.mu.Lock()
@@ -118,7 +118,7 @@ func (f *hookFixture) expectAfter(d time.Duration, want ...string) {
 	}
 }
 
-// oldValue returns a value as releases of format 1 write it.
+// oldValue returns a webhook entry's value as the format 1 releases write it.
 func oldValue(id string, at time.Time) string {
 	sum := sha256.Sum256([]byte(hookURL))
 	return fmt.Sprintf(`{"target":"%x","room":"standup","id":%q,"event":"room_started","at":%d}`+"\n"+
@@ -128,7 +128,7 @@ func oldValue(id string, at time.Time) string {
 // doneValue returns the value that marks an entry as done.
 func doneValue(value string) string { return value[:strings.IndexByte(value, '\n')+1] }
 
-// writeHook writes an entry as the node named brest, and deletes it if value is empty.
+// writeHook writes an entry on behalf of the node named brest. An empty value deletes the entry.
 func (o *oldNode) writeHook(key, value string) {
 	o.mu.Lock()
 	o.entries[key] = &meshpb.Entry{
@@ -178,7 +178,8 @@ func TestEventsAreMirroredAndMarkedDone(t *testing.T) {
 	})
 }
 
-// An older node delivers the second event, and writes a late mark for the first over the entry of the third.
+// An older node delivers EV_2, and belatedly marks EV_1 as done under the key that now holds EV_3. EV_3 must still be
+// delivered.
 func TestOldNodeFinishesEvents(t *testing.T) {
 	runHooks(t, func(t *testing.T, f *hookFixture) {
 		old := f.startOld("brest")
@@ -217,7 +218,7 @@ func TestEntriesOfEarlierRunsAreAdopted(t *testing.T) {
 	})
 }
 
-// An event that is both in outbox.db and in shared.db is one event.
+// An event that is in both outbox.db and shared.db is delivered only once.
 func TestMirroredEventIsSentOnceAfterRestart(t *testing.T) {
 	runHooks(t, func(t *testing.T, f *hookFixture) {
 		f.startHooks("paris")
@@ -246,7 +247,7 @@ func TestEntriesOfFailedNodeAreAdopted(t *testing.T) {
 				f.startHooks("lyon")
 				old.writeHook("webhook/brest/mf3k2a9c/2", oldValue("EV_1", time.Now()))
 				old.writeHook("webhook/brest/mf3k2a9c/1", oldValue("EV_2", time.Now()))
-				f.expectAfter(time.Minute) // they are brest's to deliver
+				f.expectAfter(time.Minute) // nothing is sent: brest is alive and still owns these events
 				f.Stop("brest")
 				tc.before(f)
 				f.expectAfter(tc.after, tc.want...)

@@ -9,7 +9,8 @@ import (
 
 const channelName = "entries"
 
-// announceAll sends a new peer this node's entries that are not replicated yet. With a quorum there are hardly any.
+// announceAll sends a newly connected peer the entries that this node has written but Raft has not replicated yet.
+// While there is a quorum, there are very few.
 func (s *Store) announceAll(peer string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -20,8 +21,8 @@ func (s *Store) announceAll(peer string) {
 	}
 }
 
-// encodeAnnouncement also announces an entry that was committed in the meantime, because the peer's Raft may have
-// stopped while its links work.
+// encodeAnnouncement encodes the current entry for a key. It does so even if the entry has been committed since it was
+// queued, because Raft may have stalled on the peer while its links still work.
 func (s *Store) encodeAnnouncement(_, key string) []byte {
 	s.mu.Lock()
 	a := &meshpb.Announcement{Entry: s.live.Entry(key), Index: s.live.Index()}
@@ -32,7 +33,7 @@ func (s *Store) encodeAnnouncement(_, key string) []byte {
 	if a.Entry == nil {
 		return nil
 	}
-	b, _ := proto.Marshal(&meshpb.Announcements{Announcements: []*meshpb.Announcement{a}}) // see addOverlay
+	b, _ := proto.Marshal(&meshpb.Announcements{Announcements: []*meshpb.Announcement{a}}) // cannot fail; see addOverlay
 	return b
 }
 
@@ -48,7 +49,8 @@ func (s *Store) receive(peer string, msg []byte) {
 			if e == nil || len(e.Key)+len(e.Value) > state.MaxEntrySize {
 				continue
 			}
-			// Raft brings whatever is dropped here. The slack covers nodes that fill a table at the same time.
+			// Entries dropped here arrive later through Raft. Allow twice the quota, because several nodes may be
+			// filling the table concurrently.
 			if t := s.tableOf(e.Key); t == nil || t.exceeds(e, 2) {
 				continue
 			}

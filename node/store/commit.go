@@ -11,12 +11,13 @@ import (
 )
 
 const (
-	// BatchSize is the size in bytes above which a command takes no further entry. Room commands wait behind it.
+	// BatchSize is the size of a Raft command, in bytes, above which no more entries are added. It is limited because
+	// room commands queue behind it.
 	BatchSize = 256 << 10
 	// retryInterval is the delay between attempts to commit while there is no quorum.
 	retryInterval = time.Second
-	// takeoverDelay is how long each node in the succession leaves a failed node's entries to those before it, which
-	// may not have received them.
+	// takeoverDelay staggers the takeover of a failed node's entries: each node in the succession waits this much
+	// longer than the previous one. Later nodes still take part because earlier ones may not have received the entries.
 	takeoverDelay = 2 * time.Second
 )
 
@@ -27,7 +28,8 @@ func (s *Store) wakeCommitter() {
 	}
 }
 
-// commitLoop commits provisional entries. One command is in flight at a time, so a burst of writes shares a few.
+// commitLoop commits provisional entries. Only one command is in flight at a time, so a burst of writes is batched into
+// a few commands.
 func (s *Store) commitLoop() {
 	for {
 		batch, waiting := s.nextBatch()
@@ -50,7 +52,8 @@ func (s *Store) commitLoop() {
 	}
 }
 
-// nextBatch returns provisional entries that this node is due to commit, and whether any are waiting at all.
+// nextBatch returns the provisional entries that this node should commit now, and whether any provisional entries
+// exist.
 func (s *Store) nextBatch() (batch []*overlayEntry, waiting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -74,8 +77,8 @@ func (s *Store) nextBatch() (batch []*overlayEntry, waiting bool) {
 	return batch, waiting
 }
 
-// takesOver reports whether this node is due to commit another node's provisional entries. A node without a quorum does
-// not, because it cannot see which of them were committed long ago.
+// takesOver reports whether this node should now commit another node's provisional entries. Without a quorum it returns
+// false, because this node cannot tell which of them have already been committed.
 func (s *Store) takesOver(node string) bool {
 	c := s.cfg.Cluster
 	since, down := c.DownSince(node)

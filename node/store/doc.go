@@ -4,12 +4,12 @@
 //
 // # Writes
 //
-//   - table.go: Table.Commit is for configuration. It returns once Raft has the entry, and fails without a quorum.
-//   - table.go: Table.Put is for what must continue without a quorum. The entry is provisional, like a room that was
-//     opened without one: it takes effect immediately, waits in the node's journal, and is committed as soon as possible.
+//   - table.go: Table.Commit is for configuration. It returns once Raft has committed the entry, and fails without a quorum.
+//   - table.go: Table.Put is for writes that must succeed without a quorum. The entry is provisional, like a room opened
+//     without a quorum: it takes effect immediately, is saved in the node's journal, and is committed as soon as possible.
 //   - table.go: Table.Share is for short-lived handover data, which is never committed or stored.
 //
-// The writer also announces each entry to its peers, which do not pass it on. That makes it visible while Raft is
+// The writer also announces each entry to its peers, which do not forward it. This makes the entry visible while Raft is
 // unavailable, and lets a peer commit a provisional entry whose writer has failed. A write therefore costs one message
 // per node and one Raft command. If two nodes Put the same key, the later write wins.
 package store

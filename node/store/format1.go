@@ -4,16 +4,16 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Raft cannot hold entries while the cluster has store format 1. Package node/legacy replicates them instead, through
-// the methods in this file. Delete it together with that package.
+// Raft cannot hold entries while the cluster uses store format 1. Package node/legacy replicates them instead, through
+// the methods in this file. Delete this file when that package is deleted.
 
-// Divert offers each write to fn first. If fn returns true, it has passed the entry to Learn, and the Store neither
-// announces nor commits it. Call Divert before any write.
+// Divert registers fn to intercept writes. If fn returns true, it must have passed the entry to Learn, and the Store
+// neither announces nor commits the entry. Call Divert before any write.
 func (s *Store) Divert(fn func(*meshpb.Entry) bool) { s.divert = fn }
 
 func (s *Store) diverted(e *meshpb.Entry) bool { return s.divert != nil && s.divert(e) }
 
-// Learn makes entries readable on this node until Raft's state has them, or until Unlearn.
+// Learn makes entries readable on this node until they appear in the Raft state or Unlearn is called.
 func (s *Store) Learn(entries ...*meshpb.Entry) {
 	s.update(func(refresh func(string)) {
 		for _, e := range entries {
@@ -24,7 +24,7 @@ func (s *Store) Learn(entries ...*meshpb.Entry) {
 	})
 }
 
-// Unlearn drops the entries from Learn that Raft's state does not have.
+// Unlearn drops the entries added by Learn that are not in the Raft state.
 func (s *Store) Unlearn() {
 	s.follow()
 	s.update(func(refresh func(string)) {

@@ -14,8 +14,8 @@ type index struct {
 	kind     Kind
 	labelsOf func(value []byte) []string // nil if the table has no labels
 	watchers []func(id string)
-	byKey    *iradix.Tree // of *indexed
-	byLabel  *iradix.Tree // of *indexed, by labelKey
+	byKey    *iradix.Tree // values are *indexed
+	byLabel  *iradix.Tree // values are *indexed; keys come from labelKey
 	bytes    int
 }
 
@@ -24,7 +24,7 @@ type indexed struct {
 	labels []string
 }
 
-// labelKey separates with a byte that valid UTF-8 never contains.
+// labelKey joins a label and a key with a separator byte that never occurs in valid UTF-8.
 func labelKey(label, key string) []byte { return []byte(label + "\xff" + key) }
 
 func entrySize(e *meshpb.Entry) int { return len(e.GetKey()) + len(e.GetValue()) }
@@ -35,7 +35,7 @@ func (t *index) get(key string) *indexed {
 	return e
 }
 
-// set replaces the entry of a key, and reports whether that is a change.
+// set replaces the entry for a key, and reports whether the entry changed.
 func (t *index) set(key string, e *meshpb.Entry) bool {
 	if e != nil && (e.Deleted || e.ExpiresMs <= time.Now().UnixMilli()) {
 		e = nil
@@ -65,8 +65,8 @@ func (t *index) set(key string, e *meshpb.Entry) bool {
 	return true
 }
 
-// exceeds reports whether adding e would exceed a multiple of the quota. An existing entry can always be replaced by one
-// of similar size, so that a full table never keeps a recording from ending or a key from being revoked.
+// exceeds reports whether adding e would exceed the quota multiplied by times. An existing entry can always be replaced
+// by one of similar size, so that a full table never prevents ending a recording or revoking a key.
 func (t *index) exceeds(e *meshpb.Entry, times int) bool {
 	if e.Deleted {
 		return false
@@ -87,7 +87,7 @@ func (t *index) removeExpired(nowMs int64) {
 	})
 }
 
-// collect returns the unexpired entries of a tree whose keys have a prefix, in key order.
+// collect returns a tree's unexpired entries whose keys start with prefix, in key order.
 func collect(tree *iradix.Tree, prefix []byte) (out []*meshpb.Entry) {
 	now := time.Now().UnixMilli()
 	tree.Root().WalkPrefix(prefix, func(_ []byte, v any) bool {

@@ -19,10 +19,10 @@ import (
 type Config struct {
 	Cluster *cluster.Cluster
 	Raft    cluster.Log
-	// Stored is consensus.Stored. The Store reads it until Raft has caught up after a restart, so that a revoked key is
-	// not valid in the meantime. It may be nil.
+	// Stored is the Raft state found on disk at startup (see consensus.Stored). The Store reads from it until Raft has
+	// caught up after a restart, so that a revoked key does not become valid again in the meantime. It may be nil.
 	Stored *state.State
-	// Path is the journal of provisional entries.
+	// Path is the path of the journal file that holds provisional entries.
 	Path string
 	Log  *slog.Logger
 }
@@ -32,7 +32,7 @@ type Store struct {
 	cfg     Config
 	journal *journal.Journal
 	channel *cluster.Channel
-	wake    chan struct{}   // capacity 1: there may be something to commit
+	wake    chan struct{}   // capacity 1; signals that there may be entries to commit
 	ctx     context.Context // canceled by Close
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
@@ -40,7 +40,7 @@ type Store struct {
 	divert  func(*meshpb.Entry) bool // see Divert
 
 	mu          sync.Mutex   // guards the fields below, and the contents of the tables
-	base        *state.State // Raft's state, or Config.Stored while that is ahead
+	base        *state.State // the Raft state, or Config.Stored until Raft has caught up
 	live        *state.State // Raft's state
 	overlay     map[string]*overlayEntry
 	tables      []*index
@@ -48,17 +48,18 @@ type Store struct {
 	changed     chan struct{} // closed and replaced after each change
 }
 
-// overlayEntry is an entry that this node knows of, but that is not in its copy of Raft's state.
+// overlayEntry is an entry that this node knows about but that is not yet in its copy of the Raft state.
 type overlayEntry struct {
 	*meshpb.Entry
-	// source is the node that announces the entry, which may be this one. It is empty if the entry came through Learn.
+	// source is the node that announces the entry, possibly this node. It is empty if the entry was added by Learn.
 	source      string
-	provisional bool   // source has yet to commit it
+	provisional bool   // not yet committed by the source node
 	index       uint64 // log index, if it is committed
 	journaled   bool
 }
 
-// Open reads the journal. The Store can be read immediately, and replicates after Start.
+// Open creates a Store and loads its journal. The Store can be read immediately, but replicates only after Start is
+// called.
 func Open(cfg Config) (*Store, error) {
 	s := &Store{
 		cfg: cfg, wake: make(chan struct{}, 1), overlay: make(map[string]*overlayEntry), changed: make(chan struct{}),
@@ -89,7 +90,7 @@ func Open(cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// Start follows Raft's state and commits provisional entries until Close.
+// Start starts tracking the Raft state and committing provisional entries in the background, until Close is called.
 func (s *Store) Start() {
 	s.unwatch = s.cfg.Raft.Watch(func(*state.State) { s.follow() })
 	s.wg.Go(s.commitLoop)
@@ -129,7 +130,7 @@ func (s *Store) Pending() (n int) {
 	return n
 }
 
-// update runs fn with mu held, and then calls the watchers of the keys that fn has passed to refresh.
+// update runs fn with mu held, then notifies the watchers of each changed key that fn passed to refresh.
 func (s *Store) update(fn func(refresh func(key string))) {
 	var calls []func()
 	s.mu.Lock()
@@ -169,7 +170,7 @@ func (s *Store) current(key string) *meshpb.Entry {
 	return e
 }
 
-// follow takes over Raft's current state.
+// follow updates the Store to the current Raft state.
 func (s *Store) follow() {
 	s.update(func(refresh func(string)) {
 		before := s.base
@@ -194,7 +195,7 @@ func (s *Store) follow() {
 	})
 }
 
-// replicated reports whether Raft's state has o, or has replaced it. It must be called with mu held.
+// replicated reports whether the Raft state contains o or has superseded it. It must be called with mu held.
 func (s *Store) replicated(o *overlayEntry) bool {
 	return !state.Newer(o.Entry, s.live.Entry(o.Key)) || o.index != 0 && o.index <= s.live.Index()
 }
@@ -208,7 +209,7 @@ func (s *Store) addOverlay(o *overlayEntry) bool {
 	s.removeOverlay(o.Key)
 	s.overlay[o.Key] = o
 	if o.provisional && o.source == s.cfg.Cluster.Self() {
-		b, _ := proto.Marshal(o.Entry) // fails only for a key that is not UTF-8, which newEntry refuses
+		b, _ := proto.Marshal(o.Entry) // fails only for a key that is not UTF-8, which newEntry rejects
 		s.journal.Put(o.Key, b)
 		o.journaled = true
 	}
@@ -248,7 +249,7 @@ func (s *Store) expireLoop() {
 		})
 		if s.cfg.Raft.IsLeader() {
 			for range s.cfg.Raft.State().Expired(now) {
-				_, _ = s.submit(s.ctx, &meshpb.WriteEntries{Expire: true}) // the next round retries
+				_, _ = s.submit(s.ctx, &meshpb.WriteEntries{Expire: true}) // retried after the next interval
 				break
 			}
 		}

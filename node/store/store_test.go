@@ -78,7 +78,7 @@ func (f *fixture) must(err error) {
 	}
 }
 
-// expect checks what all running nodes read; "" means that there is no entry.
+// expect checks that every running node reads want for the given ID. An empty want means that the entry must not exist.
 func (f *fixture) expect(id, want string) {
 	f.t.Helper()
 	time.Sleep(100 * time.Millisecond)
@@ -162,7 +162,8 @@ func TestDeletedEntryStaysDeleted(t *testing.T) {
 	}, "a", "b", "c")
 }
 
-// The log orders configuration changes even if an earlier writer's clock is far ahead and this node has not seen its write.
+// The Raft log determines the order of configuration changes, even if an earlier writer's clock is far ahead and this
+// node has not seen that write.
 func TestCommitOverridesFutureVersion(t *testing.T) {
 	run(t, func(t *testing.T, f *fixture) {
 		done := make(chan error)

@@ -13,16 +13,17 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Forever is the lifetime of configuration.
+// Forever is the lifetime of configuration entries, which should never expire.
 const Forever = 100 * 365 * 24 * time.Hour
 
 // Kind describes a Table.
 type Kind struct {
-	// Name is what errors call the entries, such as "SIP trunks".
+	// Name describes the entries in error messages, for example "SIP trunks".
 	Name string
-	// Prefix starts the key of each entry. It is stored, so it must not change.
+	// Prefix is prepended to the key of each entry. It is persisted, so it must not change.
 	Prefix string
-	// MaxEntries and MaxBytes are the quota of the whole cluster. A write of a new entry beyond it fails.
+	// MaxEntries and MaxBytes are the table's cluster-wide quota. Writing a new entry fails if it would exceed the
+	// quota.
 	MaxEntries, MaxBytes int
 	// Life is how long an entry lasts after its last write.
 	Life time.Duration
@@ -40,8 +41,8 @@ type Row[M proto.Message] struct {
 	Value M
 }
 
-// NewTable registers a kind. If labels is not nil, it is called once for each version of an entry, and Find looks
-// entries up by its results. It must not use the Store.
+// NewTable registers a kind and returns its Table. If labels is not nil, it is called once for each version of an
+// entry, and returns the labels under which Find looks the entry up. labels must not use the Store.
 func NewTable[M proto.Message](s *Store, kind Kind, labels func(M) []string) *Table[M] {
 	var labelsOf func([]byte) []string
 	if labels != nil {
@@ -75,16 +76,17 @@ func (t *Table[M]) Get(id string) (m M, ok bool) {
 	return decode[M](e.Value)
 }
 
-// Await is Get for an entry that another node may be writing. It waits for it until ctx ends.
+// Await is like Get, but waits until the entry exists or ctx is done. Use it for an entry that another node may be
+// writing.
 func (t *Table[M]) Await(ctx context.Context, id string) (M, bool) {
 	t.store.await(ctx, func() bool { return t.index.get(t.index.kind.Prefix+id) != nil })
 	return t.Get(id)
 }
 
-// List returns the entries whose IDs have a prefix, in the order of their IDs.
+// List returns the entries whose IDs start with prefix, sorted by ID.
 func (t *Table[M]) List(prefix string) []Row[M] { return t.rows(t.entries(prefix)) }
 
-// Find returns the entries with a label, in the order of their IDs.
+// Find returns the entries with the given label, sorted by ID.
 func (t *Table[M]) Find(label string) []Row[M] { return t.rows(t.labelled(label)) }
 
 // Count returns how many entries have a label, without decoding them.
@@ -116,8 +118,8 @@ func (t *Table[M]) rows(entries []*meshpb.Entry) (out []Row[M]) {
 	return out
 }
 
-// Watch calls fn after an entry was written or deleted on any node, but not when it expires. fn may use the Store and
-// must return quickly. Calls can be concurrent and changes can be merged, so fn must read the entry's current value.
+// Watch calls fn after an entry is written or deleted on any node, but not when it expires. fn may use the Store and
+// must return quickly. Calls can be concurrent and changes can be coalesced, so fn must read the entry's current value.
 func (t *Table[M]) Watch(fn func(id string)) {
 	t.store.mu.Lock()
 	defer t.store.mu.Unlock()
@@ -133,7 +135,7 @@ func (t *Table[M]) Commit(ctx context.Context, id string, m M) error {
 	return t.store.commitNow(ctx, e)
 }
 
-// CommitDelete is Commit for a deletion.
+// CommitDelete deletes an entry through Raft, with the same guarantees as Commit.
 func (t *Table[M]) CommitDelete(ctx context.Context, id string) error {
 	e, err := t.store.newEntry(t.index, id, nil, tombstoneLife)
 	if err != nil {
@@ -145,7 +147,7 @@ func (t *Table[M]) CommitDelete(ctx context.Context, id string) error {
 // Put writes a provisional entry. It never blocks and needs no quorum.
 func (t *Table[M]) Put(id string, m M) error { return t.PutFor(id, m, t.index.kind.Life) }
 
-// PutFor is Put with another lifetime than that of the Kind.
+// PutFor is like Put, but overrides the Kind's lifetime.
 func (t *Table[M]) PutFor(id string, m M, life time.Duration) error {
 	e, err := t.entry(id, m, life)
 	if err == nil {
@@ -154,17 +156,17 @@ func (t *Table[M]) PutFor(id string, m M, life time.Duration) error {
 	return err
 }
 
-// Delete is Put for a deletion.
+// Delete deletes an entry provisionally, with the same guarantees as Put.
 func (t *Table[M]) Delete(id string) {
 	if _, ok := t.Get(id); !ok {
 		return
 	}
-	if e, err := t.store.newEntry(t.index, id, nil, tombstoneLife); err == nil { // an existing ID is valid
+	if e, err := t.store.newEntry(t.index, id, nil, tombstoneLife); err == nil { // cannot fail for the ID of an existing entry
 		t.store.put(e, true)
 	}
 }
 
-// AwaitCommit waits until an entry that this node has Put is committed. It returns false if ctx ends first.
+// AwaitCommit waits until an entry that this node wrote with Put is committed. It returns false if ctx is done first.
 func (t *Table[M]) AwaitCommit(ctx context.Context, id string) bool {
 	return t.store.await(ctx, func() bool {
 		o := t.store.overlay[t.index.kind.Prefix+id]
@@ -172,8 +174,8 @@ func (t *Table[M]) AwaitCommit(ctx context.Context, id string) bool {
 	})
 }
 
-// Share sends an entry to the peers, which keep it in memory until it expires. A table uses either Share or the other
-// writes.
+// Share sends an entry to the peers, which keep it in memory until it expires. Do not mix Share with the other write
+// methods on one table.
 func (t *Table[M]) Share(id string, m M) error {
 	e, err := t.entry(id, m, t.index.kind.Life)
 	if err == nil {
@@ -182,8 +184,9 @@ func (t *Table[M]) Share(id string, m M) error {
 	return err
 }
 
-// Merge adopts those of another node's Entries that are newer than this node's, as provisional entries. It is for a
-// node that neither Raft nor a link reaches, and only for tables whose entries are never deleted.
+// Merge takes the result of Entries on another node, and stores each entry that is newer than the local one as a
+// provisional entry. It is intended for a node that is reachable neither through Raft nor through a link. Use it only
+// on tables whose entries are never deleted.
 func (t *Table[M]) Merge(entries []*meshpb.Entry) {
 	for _, e := range entries {
 		if !strings.HasPrefix(e.GetKey(), t.index.kind.Prefix) || len(e.Key) > maxKeySize || entrySize(e) > state.MaxEntrySize {

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// maxKeySize limits a key, in bytes. bbolt refuses keys above 32 KiB.
+	// maxKeySize is the maximum key length in bytes. bbolt rejects keys longer than 32 KiB.
 	maxKeySize = 2048
-	// tombstoneLife is how long a deletion is kept, so that it outlives the announcements of what was deleted.
+	// tombstoneLife is how long a tombstone is kept. It must outlive any announcements of the deleted entry.
 	tombstoneLife = time.Hour
 )
 
-// newEntry returns an entry with a new version, or a gRPC status error if it does not fit its table. A nil value
-// deletes.
+// newEntry returns an entry with a new version, or a gRPC status error if the entry does not fit in its table. A nil
+// value creates a tombstone.
 func (s *Store) newEntry(t *index, id string, value []byte, life time.Duration) (*meshpb.Entry, error) {
 	now := time.Now()
 	e := &meshpb.Entry{Key: t.kind.Prefix + id, Value: value, Node: s.cfg.Cluster.Self(), Deleted: value == nil, ExpiresMs: now.Add(life).UnixMilli()}
@@ -61,11 +61,11 @@ func (s *Store) announce(o *overlayEntry) {
 	s.channel.Broadcast(o.Key)
 }
 
-// commitNow returns once Raft has an entry and this node reads it.
+// commitNow returns once Raft has committed an entry and the entry is readable on this node.
 func (s *Store) commitNow(ctx context.Context, e *meshpb.Entry) error {
 	write := &meshpb.WriteEntries{Entries: []*meshpb.Entry{e}, Overwrite: true}
 	res, err := s.submit(ctx, write)
-	if errors.Is(err, placement.ErrInvalid) { // the leader has store format 1
+	if errors.Is(err, placement.ErrInvalid) { // the leader still uses store format 1
 		if s.diverted(e) {
 			return nil
 		}
@@ -85,7 +85,7 @@ func (s *Store) commitNow(ctx context.Context, e *meshpb.Entry) error {
 	return nil
 }
 
-// await waits until ok, which is called with mu held, returns true. It returns false if ctx ends first.
+// await waits until ok returns true, calling it with mu held. It returns false if ctx is done first.
 func (s *Store) await(ctx context.Context, ok func() bool) bool {
 	for {
 		s.mu.Lock()

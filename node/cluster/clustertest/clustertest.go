@@ -1,5 +1,5 @@
-// Package clustertest is the fake cluster for tests of features. Each Node has a real cluster.Cluster on an in-memory
-// network, and a replicated log that applies real commands. Use it in a synctest bubble.
+// Package clustertest provides a fake cluster for testing features. Each Node has a real cluster.Cluster on an
+// in-memory network, and a replicated log that applies real commands. Use it in a synctest bubble.
 package clustertest
 
 import (
@@ -21,7 +21,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Delay is the one-way delay between nodes.
+// Delay is the one-way latency between nodes.
 const Delay = 10 * time.Millisecond
 
 // Network is a set of nodes. It is safe for concurrent use.
@@ -29,7 +29,7 @@ type Network struct {
 	t  testing.TB
 	wg sync.WaitGroup
 
-	mu       sync.Mutex // guards the fields below, and those of Node and pipe that say so
+	mu       sync.Mutex // guards the fields below, and the marked fields of Node and pipe
 	nodes    map[string]*Node
 	cut      map[[2]string]bool
 	pipes    map[[2]string]*pipe // by sender and receiver
@@ -37,7 +37,7 @@ type Network struct {
 	log      replicatedLog
 }
 
-// Node is one run of a node. It implements cluster.Log.
+// Node is one instance of a node, from start to stop. It implements cluster.Log.
 type Node struct {
 	Name    string
 	Cluster *cluster.Cluster
@@ -80,7 +80,8 @@ func New(t testing.TB) *Network {
 	return n
 }
 
-// Add creates a node, or a new run of one that was stopped. It has no links until Start, so that features can register.
+// Add creates a node, or a new instance of a stopped node. The node has no links until Start is called, so that
+// features can register their handlers first.
 func (n *Network) Add(name string) *Node {
 	node := &Node{Name: name, net: n}
 	node.Cluster = cluster.New(name, transport{node}, slog.New(slog.DiscardHandler))
@@ -97,8 +98,8 @@ func (n *Network) Add(name string) *Node {
 // Start opens the node's links.
 func (node *Node) Start() { node.net.change(func() { node.started = true }) }
 
-// Stop removes a node without notice, as a crash does. Close the node's features before it for a clean shutdown, or
-// after it for a crash.
+// Stop removes a node abruptly, as if it had crashed. Close the node's features before calling Stop to simulate a clean
+// shutdown, or afterwards to simulate a crash.
 func (n *Network) Stop(name string) {
 	var node *Node
 	n.change(func() {
@@ -116,7 +117,7 @@ func (n *Network) Cut(a, b string) { n.change(func() { n.cut[pair(a, b)] = true 
 // Heal undoes Cut.
 func (n *Network) Heal(a, b string) { n.change(func() { delete(n.cut, pair(a, b)) }) }
 
-// Messages returns how many messages were sent on a channel, by all nodes together.
+// Messages returns the total number of messages that all nodes have sent on a channel.
 func (n *Network) Messages(channel string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -131,7 +132,7 @@ func (n *Network) connected(a, b string) bool {
 	return a != b && from != nil && to != nil && from.started && to.started && !n.cut[pair(a, b)]
 }
 
-// change applies fn, then opens and closes links to match.
+// change calls fn, then opens and closes links to match the resulting network state.
 func (n *Network) change(fn func()) {
 	var events []func()
 	n.mu.Lock()
@@ -193,7 +194,8 @@ func (t transport) pipe(peer string) *pipe {
 	return t.net.pipes[[2]string{t.Name, peer}]
 }
 
-// Members lists the nodes that this one reaches directly or through one other, as gossip's indirect probes do.
+// Members lists the nodes that this node can reach directly or through one intermediate node, like gossip's indirect
+// probes.
 func (t transport) Members() view.Snapshot {
 	t.net.mu.Lock()
 	defer t.net.mu.Unlock()
@@ -264,7 +266,7 @@ func (t transport) Call(ctx context.Context, node string, call *meshpb.RoomCall)
 	return answer, status.Convert(err).Err()
 }
 
-// travel waits for Delay, and returns the node if it is still reachable.
+// travel simulates network latency: it waits for Delay, then returns the target node if it is still reachable.
 func (t transport) travel(ctx context.Context, node string) (*Node, error) {
 	select {
 	case <-ctx.Done():

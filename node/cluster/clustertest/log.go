@@ -11,8 +11,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// replicatedLog stands in for Raft. The leader is the first running node by name, and replicates to the nodes that it
-// is connected to. There is a quorum until the test calls SetQuorum.
+// replicatedLog stands in for Raft. The leader is the running node whose name sorts first, and it replicates to the
+// nodes that it is connected to. The cluster has a quorum unless the test removes it with SetQuorum.
 type replicatedLog struct {
 	state    *state.State
 	noQuorum bool
@@ -20,7 +20,7 @@ type replicatedLog struct {
 	applied  map[string]*state.State // by node; survives a restart
 }
 
-// replica is a running node's part of the log.
+// replica holds a running node's local state of the replicated log.
 type replica struct {
 	watchers map[chan struct{}]bool
 }
@@ -36,7 +36,7 @@ func (l *replicatedLog) open(node string) replica {
 	return replica{watchers: make(map[chan struct{}]bool)}
 }
 
-// SetQuorum takes the quorum away from all nodes, or gives it back.
+// SetQuorum simulates the loss or recovery of the quorum on all nodes.
 func (n *Network) SetQuorum(quorum bool) { n.change(func() { n.log.noQuorum = !quorum }) }
 
 // Commits returns how many commands were committed.

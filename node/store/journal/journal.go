@@ -1,5 +1,6 @@
-// Package journal keeps a node's own key-value records in a bbolt file, so that they survive a restart. Writes return
-// immediately. One goroutine writes them out, so a burst costs one fsync and a stalled disk blocks no caller.
+// Package journal keeps a node's local key-value records in a bbolt file, so that they survive a restart. Writes return
+// immediately and are flushed by a single goroutine, so a burst costs one fsync and a stalled disk does not block
+// callers.
 package journal
 
 import (
@@ -20,13 +21,13 @@ var (
 )
 
 const (
-	// lockTimeout is how long another process may hold the file.
+	// lockTimeout is how long Open waits for another process to release the file lock.
 	lockTimeout = 3 * time.Second
-	// retryInterval is the delay after a failed write, for example to a full disk.
+	// retryInterval is the delay before a failed write is retried, for example when the disk is full.
 	retryInterval = 5 * time.Second
 )
 
-// Journal is an open file. It is safe for concurrent use.
+// Journal is an open journal file. It is safe for concurrent use.
 type Journal struct {
 	db      *bbolt.DB
 	wake    chan struct{} // capacity 1
@@ -34,13 +35,13 @@ type Journal struct {
 	done    chan error // result of the last write
 
 	mu      sync.Mutex        // guards the fields below
-	changed map[string][]byte // nil deletes the record
+	changed map[string][]byte // a nil value deletes the record
 	format  string
-	stored  string // format in the file
+	stored  string // the format currently recorded in the file
 }
 
-// Open opens or creates a file and passes each record to visit, which must copy what it keeps. A new file gets the first
-// of the formats. A file with an unlisted format is refused, so that an older release never misreads it.
+// Open opens or creates a journal file and passes each record to visit, which must copy any data that it retains. A new
+// file uses formats[0]. A file whose format is not in formats is rejected, so that an older release never misreads it.
 func Open(path string, formats []string, visit func(key string, value []byte) error) (*Journal, error) {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout})
 	if err != nil {
@@ -85,7 +86,7 @@ func (j *Journal) Format() string {
 	return j.format
 }
 
-// SetFormat changes the format of the file, no later than any following write.
+// SetFormat changes the format of the file. The change reaches the disk no later than any subsequent write.
 func (j *Journal) SetFormat(format string) {
 	j.update(func() { j.format = format })
 }

@@ -12,14 +12,14 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Network returns a fake cluster that has the newest store format.
+// Network returns a fake cluster that uses the newest store format.
 func Network(t testing.TB) *clustertest.Network {
 	net := clustertest.New(t)
 	net.Apply(&meshpb.Command{Body: &meshpb.Command_SetFormat{SetFormat: &meshpb.SetFormat{Format: state.Format}}})
 	return net
 }
 
-// Open starts the Store of a node, with its journal in dir. The caller closes it.
+// Open starts a node's Store, with its journal in dir. The caller must close the Store.
 func Open(t testing.TB, node *clustertest.Node, dir string) *store.Store {
 	t.Helper()
 	s, err := store.Open(store.Config{
