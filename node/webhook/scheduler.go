@@ -46,7 +46,7 @@ type delivery struct {
 
 	tries        int
 	due          time.Time // time of the next retry
-	firstUnknown time.Time // when the outcome was first "unknown"
+	firstUnknown time.Time // when the target first answered that it does not know the event's subject
 	route        int       // selects the node that makes the next attempt
 	overtaken    bool      // the target rejected this event but accepted a later one
 	sending      bool

@@ -233,7 +233,7 @@ func (s *Section) write(put func(string)) {
 	}
 }
 
-// Block is a run of formats and lines that is serialized once for many sections.
+// Block holds payload formats and their attribute lines in serialized form, so that many media sections can reuse them.
 type Block struct {
 	formats []string
 	text    string
