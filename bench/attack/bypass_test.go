@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/node/auth"
 	"maille/proto/livekit"
 )
@@ -128,11 +128,11 @@ func TestHiddenStaysHidden(t *testing.T) {
 			r.send(r.header(seq), make([]byte, 60))
 			time.Sleep(20 * time.Millisecond)
 		}
-		for _, c := range []*cluster.Client{s.ann, s.bob} {
+		for _, c := range []*integration.Client{s.ann, s.bob} {
 			c.Send(subscribe([]string{info.Sid}, true))
 		}
 		time.Sleep(2 * time.Second)
-		for _, c := range []*cluster.Client{s.ann, s.bob} {
+		for _, c := range []*integration.Client{s.ann, s.bob} {
 			if c.Participants()["ghost"] != nil || c.Track(info.Sid) != nil || c.Speaking(ghost.Join().Participant.Sid) {
 				t.Errorf("a hidden participant shows: %v", c.Participants())
 			}

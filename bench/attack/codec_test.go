@@ -8,11 +8,11 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/proto/livekit"
 )
 
-func (s *fixture) wantEnabled(c *cluster.Client, mime string) {
+func (s *fixture) wantEnabled(c *integration.Client, mime string) {
 	s.t.Helper()
 	if !slices.ContainsFunc(c.Join().EnabledPublishCodecs, func(c *livekit.Codec) bool { return strings.EqualFold(c.Mime, mime) }) {
 		s.t.Fatalf("%s is not enabled here", mime)

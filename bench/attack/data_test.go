@@ -7,7 +7,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/proto/livekit"
 )
 
@@ -119,7 +119,7 @@ func TestUnreadData(t *testing.T) {
 }
 
 // wantLeaveReason checks that a client's session ended with the given reason and action.
-func (s *fixture) wantLeaveReason(c *cluster.Client, why livekit.DisconnectReason, then livekit.LeaveRequest_Action) {
+func (s *fixture) wantLeaveReason(c *integration.Client, why livekit.DisconnectReason, then livekit.LeaveRequest_Action) {
 	s.t.Helper()
 	select {
 	case <-c.Left():

@@ -14,7 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/bench/load/client"
 	"maille/bench/sim"
 	"maille/node/auth"
@@ -46,10 +46,10 @@ const (
 // fixture is a simulated network with a node that hosts a two-participant meeting. No attack may disturb that meeting.
 type fixture struct {
 	t       testing.TB
-	c       *cluster.Cluster
+	c       *integration.Cluster
 	ctx     context.Context
-	ann     *cluster.Client
-	bob     *cluster.Client
+	ann     *integration.Client
+	bob     *integration.Client
 	flows   []*flow
 	media   netip.AddrPort     // the node's media port
 	counted map[string]float64 // refusal counts by reason at the last wantRefused call
@@ -83,7 +83,7 @@ func runAttack(t *testing.T, attack func(s *fixture)) {
 func runAttackOn(t *testing.T, nodes []string, attack func(s *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := &fixture{t: t, ctx: t.Context(), counted: make(map[string]float64), c: cluster.Start(t, 1, regionDelay, nodes...)}
+		s := &fixture{t: t, ctx: t.Context(), counted: make(map[string]float64), c: integration.Start(t, 1, regionDelay, nodes...)}
 		s.media = netip.AddrPortFrom(addr(s.c.Nodes[node].Host.IP()), 7882)
 		s.c.Net.Drop(func(from, to netip.AddrPort, b []byte) bool {
 			s.mu.Lock()
@@ -127,7 +127,7 @@ func heap() int64 {
 	return int64(m.HeapInuse)
 }
 
-func (s *fixture) meet(from, to *cluster.Client) {
+func (s *fixture) meet(from, to *integration.Client) {
 	s.t.Helper()
 	a := from.PublishAudio(20)
 	v := from.PublishVideo(1, 30, videoBytes)
@@ -172,13 +172,13 @@ func (s *fixture) check(err error) {
 }
 
 // join joins a client to a room with a default token.
-func (s *fixture) join(room, identity string) *cluster.Client {
+func (s *fixture) join(room, identity string) *integration.Client {
 	s.t.Helper()
 	return s.c.Join(node, room, identity)
 }
 
 // joinAs is like join but uses the given token claims.
-func (s *fixture) joinAs(claims *auth.Claims) *cluster.Client {
+func (s *fixture) joinAs(claims *auth.Claims) *integration.Client {
 	s.t.Helper()
 	return s.c.JoinAs(node, claims)
 }

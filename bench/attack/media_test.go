@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 
 	"github.com/pion/webrtc/v4"
 )
@@ -179,7 +179,7 @@ func TestForeignPayloadTypes(t *testing.T) {
 // participants are still heard.
 func TestLevelAbuse(t *testing.T) {
 	runAttack(t, func(s *fixture) {
-		var liars []*cluster.Client
+		var liars []*integration.Client
 		for i := range 5 {
 			guest := s.join(victims, fmt.Sprint("liar-", i))
 			liars = append(liars, guest)
@@ -209,7 +209,7 @@ func TestLevelAbuse(t *testing.T) {
 				t.Errorf("%s is an active speaker after 10 s of one level", l.Join().Participant.Identity)
 			}
 		}
-		for _, c := range []*cluster.Client{s.ann, s.bob} {
+		for _, c := range []*integration.Client{s.ann, s.bob} {
 			other := s.bob
 			if c == s.bob {
 				other = s.ann

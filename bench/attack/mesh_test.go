@@ -11,7 +11,7 @@ import (
 	"github.com/pion/rtcp"
 	"github.com/pion/webrtc/v4"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/bench/load/client"
 	"maille/proto/livekit"
 )
@@ -67,7 +67,7 @@ func TestKeyframeCrowdAcrossNodes(t *testing.T) {
 	runAttackOn(t, mesh, func(s *fixture) {
 		const crowd = 149
 		type one struct {
-			c    *cluster.Client
+			c    *integration.Client
 			ssrc uint32
 		}
 		all := make([]one, crowd)
@@ -154,7 +154,7 @@ func TestUpdateFloodAcrossNodes(t *testing.T) {
 			t.Errorf("%d bytes over links in %d s, want at most %d", got, seconds, limit)
 		}
 		time.Sleep(10 * time.Second)
-		for _, c := range []*cluster.Client{s.ann, s.bob} {
+		for _, c := range []*integration.Client{s.ann, s.bob} {
 			if p := c.Participants()["eve"]; p == nil || p.Metadata != "the last" {
 				t.Error("the last change was not delivered")
 			}
@@ -182,7 +182,7 @@ func TestTrackChurnAcrossNodes(t *testing.T) {
 			}
 		}
 		time.Sleep(5 * time.Second)
-		for _, c := range []*cluster.Client{s.ann, s.bob} {
+		for _, c := range []*integration.Client{s.ann, s.bob} {
 			if n := len(c.Participants()["eve"].GetTracks()); n > 1 { // one may remain: the last removal is never negotiated
 				t.Errorf("%d tracks are left", n)
 			}

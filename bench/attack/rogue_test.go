@@ -10,7 +10,7 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/webrtc/v4"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/proto/livekit"
 )
 
@@ -57,18 +57,18 @@ func (r *rogue) header(seq uint16) *rtp.Header {
 func (r *rogue) send(h *rtp.Header, payload []byte) { _, _ = r.writer.WriteRTP(h, payload) }
 
 // rogue publishes a rogue track from c. It uses a screen share source, which is exempt from loudest-speaker selection.
-func (s *fixture) rogue(c *cluster.Client, mime string) (*rogue, *livekit.TrackInfo) {
+func (s *fixture) rogue(c *integration.Client, mime string) (*rogue, *livekit.TrackInfo) {
 	s.t.Helper()
 	return s.rogueOf(c, mime, livekit.TrackSource_SCREEN_SHARE)
 }
 
 // rogueMicrophone publishes a rogue audio track that is subject to loudest-speaker selection.
-func (s *fixture) rogueMicrophone(c *cluster.Client) (*rogue, *livekit.TrackInfo) {
+func (s *fixture) rogueMicrophone(c *integration.Client) (*rogue, *livekit.TrackInfo) {
 	s.t.Helper()
 	return s.rogueOf(c, webrtc.MimeTypeOpus, livekit.TrackSource_MICROPHONE)
 }
 
-func (s *fixture) rogueOf(c *cluster.Client, mime string, source livekit.TrackSource) (*rogue, *livekit.TrackInfo) {
+func (s *fixture) rogueOf(c *integration.Client, mime string, source livekit.TrackSource) (*rogue, *livekit.TrackInfo) {
 	s.t.Helper()
 	r := &rogue{kind: webrtc.RTPCodecTypeVideo, mime: mime, bound: make(chan struct{})}
 	if mime == webrtc.MimeTypeOpus {

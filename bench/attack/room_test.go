@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/node/auth"
 	"maille/node/signal"
 	"maille/proto/livekit"
 )
 
 // joinWithMetadataGrant joins a client to the victims' room with permission to update its own metadata.
-func (s *fixture) joinWithMetadataGrant(identity string) *cluster.Client {
+func (s *fixture) joinWithMetadataGrant(identity string) *integration.Client {
 	yes := true
 	return s.joinAs(&auth.Claims{Identity: identity, Name: identity, Video: &auth.Grants{
 		RoomJoin: true, Room: victims, CanUpdateOwnMetadata: &yes,
@@ -46,7 +46,7 @@ func TestUpdateFlood(t *testing.T) {
 		}
 		s.wantRefused("news", 500)
 		time.Sleep(10 * time.Second)
-		for _, c := range []*cluster.Client{s.ann, s.bob} {
+		for _, c := range []*integration.Client{s.ann, s.bob} {
 			if p := c.Participants()["eve"]; p == nil || !p.Tracks[0].Muted {
 				t.Errorf("the last change was not delivered: %v", p.GetTracks())
 			}

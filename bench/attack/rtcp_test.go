@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 
 	"github.com/pion/rtcp"
 )
@@ -20,7 +20,7 @@ import (
 func keyframesIn(d time.Duration) uint64 { return 1 + uint64(d/(500*time.Millisecond)) }
 
 // ssrcOf returns the SSRC with which a client receives a track.
-func (s *fixture) ssrcOf(c *cluster.Client, sid string) uint32 {
+func (s *fixture) ssrcOf(c *integration.Client, sid string) uint32 {
 	s.t.Helper()
 	for _, t := range c.Subscriber().GetReceivers() {
 		if t.Track() != nil && t.Track().ID() == sid {
@@ -43,7 +43,7 @@ func (s *fixture) video() *flow {
 
 // watcher joins a client to the victims' room and waits until it receives ann's video. It returns the client and the
 // video's SSRC.
-func (s *fixture) watcher(identity string) (*cluster.Client, uint32) {
+func (s *fixture) watcher(identity string) (*integration.Client, uint32) {
 	s.t.Helper()
 	guest := s.join(victims, identity)
 	sid := s.video().sent.Info.Sid
@@ -75,7 +75,7 @@ func TestKeyframeStorm(t *testing.T) {
 func TestKeyframeCrowd(t *testing.T) {
 	runAttack(t, func(s *fixture) {
 		type one struct {
-			c    *cluster.Client
+			c    *integration.Client
 			ssrc uint32
 		}
 		var crowd []one

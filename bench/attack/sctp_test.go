@@ -8,7 +8,7 @@ import (
 	"time"
 	"unsafe"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 
 	"github.com/pion/dtls/v3"
 	"github.com/pion/sctp"
@@ -26,7 +26,7 @@ func unexportedField[T any](of any, name string) T {
 	return reflect.NewAt(f.Type(), unsafe.Pointer(f.UnsafeAddr())).Elem().Interface().(T)
 }
 
-func (s *fixture) association(c *cluster.Client) *association {
+func (s *fixture) association(c *integration.Client) *association {
 	s.t.Helper()
 	c.OpenData()
 	time.Sleep(time.Second)

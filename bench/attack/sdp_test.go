@@ -8,12 +8,12 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/proto/livekit"
 )
 
 // validOffer returns a normal offer with a microphone and a camera.
-func (s *fixture) validOffer(c *cluster.Client) string {
+func (s *fixture) validOffer(c *integration.Client) string {
 	s.t.Helper()
 	pc := c.Publisher()
 	for _, k := range []webrtc.RTPCodecType{webrtc.RTPCodecTypeAudio, webrtc.RTPCodecTypeVideo} {
@@ -108,13 +108,13 @@ func TestOfferFlood(t *testing.T) {
 // Clients send unsolicited answers, answers that do not match the offer, and empty answers.
 func TestAnswers(t *testing.T) {
 	runAttack(t, func(s *fixture) {
-		for name, answer := range map[string]func(s *fixture, c *cluster.Client) string{
-			"empty":    func(*fixture, *cluster.Client) string { return "" },
-			"an offer": func(s *fixture, c *cluster.Client) string { return s.validOffer(c) },
-			"other mids": func(s *fixture, c *cluster.Client) string {
+		for name, answer := range map[string]func(s *fixture, c *integration.Client) string{
+			"empty":    func(*fixture, *integration.Client) string { return "" },
+			"an offer": func(s *fixture, c *integration.Client) string { return s.validOffer(c) },
+			"other mids": func(s *fixture, c *integration.Client) string {
 				return strings.ReplaceAll(s.validOffer(c), "a=mid:", "a=mid:other")
 			},
-			"1000 m-line": func(s *fixture, c *cluster.Client) string {
+			"1000 m-line": func(s *fixture, c *integration.Client) string {
 				return s.validOffer(c) + strings.Repeat("m=video 9 X 96\r\n", 1000)
 			},
 		} {

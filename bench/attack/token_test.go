@@ -13,7 +13,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/golang-jwt/jwt/v5"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/bench/load/client"
 	"maille/node/auth"
 	"maille/proto/livekit"
@@ -159,7 +159,7 @@ func TestForgedResume(t *testing.T) {
 		c := s.ws(s.c.Token(&auth.Claims{Identity: "bob", Video: &auth.Grants{RoomJoin: true, Room: "lobby"}}))
 		_ = c.CloseNow()
 		time.Sleep(time.Second)
-		for _, c := range []*cluster.Client{s.ann, s.bob} {
+		for _, c := range []*integration.Client{s.ann, s.bob} {
 			select {
 			case <-c.Left():
 				t.Errorf("a victim was thrown out: %v", c.Err())
@@ -173,14 +173,14 @@ func TestForgedResume(t *testing.T) {
 // token is accepted.
 func TestRemovedStaysOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := cluster.Start(t, 1, 20*time.Millisecond, "paris", "lyon", "marseille")
+		c := integration.Start(t, 1, 20*time.Millisecond, "paris", "lyon", "marseille")
 		ann := c.Join("paris", victims, "ann")
 		claims := func() *auth.Claims {
 			return &auth.Claims{Identity: "eve", Name: "eve", Video: &auth.Grants{RoomJoin: true, Room: victims}}
 		}
 		token := c.Token(claims())
 		refreshed := make(chan string, 10)
-		join := func(at, token, query string) (*cluster.Client, error) {
+		join := func(at, token, query string) (*integration.Client, error) {
 			return c.Connect(at, client.Options{Token: token, OnSignal: func(m *livekit.SignalResponse) {
 				if r := m.GetRefreshToken(); r != "" {
 					refreshed <- r

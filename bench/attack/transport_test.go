@@ -16,7 +16,7 @@ import (
 	"github.com/pion/stun/v4"
 	"github.com/pion/webrtc/v4"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/proto/livekit"
 )
 
@@ -316,19 +316,19 @@ func TestICERestartFlood(t *testing.T) {
 }
 
 // trickle signals a candidate.
-func (s *fixture) trickle(c *cluster.Client, target livekit.SignalTarget, text string) {
+func (s *fixture) trickle(c *integration.Client, target livekit.SignalTarget, text string) {
 	_ = c.Client.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Trickle{Trickle: &livekit.TrickleRequest{
 		CandidateInit: fmt.Sprintf(`{"candidate":%q,"sdpMid":"0","sdpMLineIndex":0}`, text), Target: target,
 	}}})
 }
 
 // offer signals a publisher offer.
-func (s *fixture) offer(c *cluster.Client, sdp string) {
+func (s *fixture) offer(c *integration.Client, sdp string) {
 	_ = c.Client.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{Offer: &livekit.SessionDescription{Type: "offer", Sdp: sdp}}})
 }
 
 // wantLeft checks that the node ends a client's session.
-func (s *fixture) wantLeft(c *cluster.Client) {
+func (s *fixture) wantLeft(c *integration.Client) {
 	s.t.Helper()
 	late := time.NewTimer(10 * time.Second)
 	defer late.Stop()

@@ -12,7 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/bench/cluster"
+	"maille/bench/integration"
 	"maille/node/auth"
 	"maille/proto/livekit"
 )
@@ -35,7 +35,7 @@ func TestSocketsLeftUnread(t *testing.T) {
 			}
 			unread = append(unread, c)
 		}
-		var eves []*cluster.Client
+		var eves []*integration.Client
 		for i := range loud {
 			eve := s.joinWithMetadataGrant(fmt.Sprint("eve-", i))
 			eves = append(eves, eve)
@@ -67,7 +67,7 @@ func TestSocketsLeftUnread(t *testing.T) {
 		for _, eve := range eves {
 			eve.Send(update("", "the last", nil))
 		}
-		for _, c := range []*cluster.Client{s.ann, s.bob} {
+		for _, c := range []*integration.Client{s.ann, s.bob} {
 			c.Wait("the last update of every participant", func() bool {
 				for i := range loud {
 					if c.Participants()[fmt.Sprint("eve-", i)].GetMetadata() != "the last" {

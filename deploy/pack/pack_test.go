@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"maille/bench/house"
+	"maille/bench/lint"
 )
 
 const (
@@ -115,11 +115,11 @@ func TestDebianPackage(t *testing.T) {
 	}
 	// Links in the manual point to files in the package.
 	manual := filepath.Join(out, "usr/share/doc/maille")
-	pages, err := house.Pages(manual)
+	pages, err := lint.Pages(manual)
 	if err != nil || len(pages) < 5 {
 		t.Errorf("%d pages: %v", len(pages), err)
 	}
-	for _, wrong := range house.Links(pages, func(path string) bool {
+	for _, wrong := range lint.Links(pages, func(path string) bool {
 		_, err := os.Stat(filepath.Join(manual, path))
 		return err == nil
 	}) {

@@ -54,7 +54,7 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
-// testNode implements the methods of feature.Rooms that a Service uses. Package bench/cluster tests calls in real rooms.
+// testNode implements the methods of feature.Rooms that a Service uses. Package bench/integration tests calls in real rooms.
 type testNode struct {
 	*Service
 	feature.Rooms

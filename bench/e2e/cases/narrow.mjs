@@ -14,7 +14,7 @@ const KEY = "bea/camera";
 // What a narrow path is to be like: seconds to the lowest layer and back to the highest,
 // and the share of the sound that the receiver makes up in ten seconds. Real machines miss
 // these now and then by standing still, so they are told, and held on scripted paths
-// (bench/cluster). The last is what only sound that waits for video reaches.
+// (bench/integration). The last is what only sound that waits for video reaches.
 const LOWEST_S = 3;
 const BACK_S = 15;
 const MADE_UP = 3;

@@ -1,0 +1,39 @@
+package integration
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// A node's status includes the participant counts of rooms that it does not serve, and the health that the other nodes
+// report.
+func TestStatusOfRoomsElsewhere(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 65, 20*time.Millisecond, "paris", "lyon", "brest")
+		for _, who := range []string{"ann", "bob"} {
+			c.Join("paris", "standup", who)
+		}
+		time.Sleep(15 * time.Second) // wait for the disk check to run
+		s := c.Status("lyon")
+		if len(s.Rooms) != 1 || s.Rooms[0].Participants != 2 {
+			t.Errorf("lyon knows rooms %v, want one with 2 participants", s.Rooms)
+		}
+		for _, n := range s.Nodes {
+			if n.CertExpiresMs <= s.AtMs || n.DiskFree == 0 || n.DiskError != "" {
+				t.Errorf("lyon knows %v", n)
+			}
+		}
+		if s.RestartRisk != "" {
+			t.Errorf("no node can be restarted: %s", s.RestartRisk)
+		}
+		if len(s.Links) != 2 || len(s.OtherLinks) != 4 || len(s.Problems) != 0 {
+			t.Errorf("%d and %d links, want 2 and 4; problems: %v", len(s.Links), len(s.OtherLinks), s.Problems)
+		}
+		c.Kill("paris")
+		s = c.Status("lyon")
+		if len(s.Problems) == 0 || s.Problems[0].Node != "paris" || s.Problems[0].Text != "does not answer" {
+			t.Errorf("immediately after paris has failed: %v", s.Problems)
+		}
+	})
+}
