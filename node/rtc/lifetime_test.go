@@ -38,7 +38,7 @@ func (d *downlinkPair) reliable() *reliable {
 	d.pc.OnDataChannel(func(dc *webrtc.DataChannel) {
 		if dc.Label() == "_reliable" {
 			dc.OnMessage(r.take)
-			r.dc.Store(dc)
+			dc.OnOpen(func() { r.dc.Store(dc) }) // pion announces a channel before it can send
 		}
 	})
 	return r
