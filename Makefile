@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py generate generated clean
+.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -9,11 +9,12 @@ TOOL := go tool -modfile=.ci/tools.mod
 # Server builds use profile-guided optimisation (PGO). The profile is not named default.pgo, because go run and go test
 # would then compile everything twice.
 PROFILE := cmd/maille/node.pgo
+BUILDFLAGS ?= -trimpath -pgo=$(PROFILE)
 
 all: build
 
 build: ## build bin/maille
-	go build -trimpath -pgo=$(PROFILE) -o bin/maille ./cmd/maille
+	go build $(BUILDFLAGS) -o bin/maille ./cmd/maille
 
 profile: build ## regenerate the PGO profile (2 min); commit it before a release
 	bench/profile.sh $(PROFILE)
@@ -31,6 +32,14 @@ test: ## run all Go tests (no browser)
 
 race: ## run all Go tests with the race detector
 	go test -race ./...
+
+# The packages in which several goroutines share state.
+CONCURRENT := ./node ./node/admin ./node/agent ./node/audit ./node/cluster ./node/egress ./node/egress/cast ./node/egress/storage \
+	./node/join ./node/keys ./node/legacy ./node/room ./node/room/media ./node/rooms ./node/rtc ./node/rtc/rtpio ./node/signal ./node/sip \
+	./node/store ./node/telemetry ./node/turn ./node/webhook ./node/whip ./mesh/enroll ./mesh/gossip ./mesh/rpc ./placement \
+	./placement/consensus ./relay/link ./relay/ring ./relay/track ./relay/udp
+race-short: ## run the quick tests of the concurrent packages with the race detector (2 min)
+	go test -race -short $(ARGS) $(CONCURRENT)
 
 steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
 	.ci/steady.py $(ARGS)
