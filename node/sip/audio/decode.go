@@ -10,7 +10,7 @@ import (
 // maxPacket is the maximum packet duration in samples (120 ms).
 const maxPacket = 6 * FrameSize
 
-var errLength = errors.New("sound: a packet is empty or longer than 120 ms")
+var errLength = errors.New("audio: a packet is empty or longer than 120 ms")
 
 // decoder decodes the payloads of one audio stream.
 type decoder struct {
@@ -30,7 +30,7 @@ func newDecoder(c Codec) (*decoder, error) {
 	case PCMA, PCMU:
 		return &decoder{codec: c, up: newUpsampler(6)}, nil
 	}
-	return nil, fmt.Errorf("sound: unknown codec %d", c)
+	return nil, fmt.Errorf("audio: unknown codec %d", c)
 }
 
 // decode decodes a packet into out and returns the number of samples.

@@ -43,7 +43,7 @@ func NewEncoder(c Codec) (*Encoder, error) {
 		return e, nil
 	case Opus:
 	default:
-		return nil, fmt.Errorf("sound: unknown codec %d", c)
+		return nil, fmt.Errorf("audio: unknown codec %d", c)
 	}
 	var err error
 	if e.opus, err = gopus.NewEncoder(gopus.EncoderConfig{SampleRate: Rate, Channels: 1, Application: gopus.ApplicationVoIP}); err != nil {
@@ -66,7 +66,7 @@ func (e *Encoder) Encode(b []byte, f *Frame) ([]byte, error) {
 		}
 		n, err := e.opus.Encode(f[:], e.packet[:])
 		if err != nil {
-			return b, fmt.Errorf("sound: encode Opus: %w", err)
+			return b, fmt.Errorf("audio: encode Opus: %w", err)
 		}
 		return append(b, e.packet[:n]...), nil
 	}
