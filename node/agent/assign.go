@@ -98,7 +98,7 @@ func (s *Service) refusals(key string) (out []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for worker, at := range s.refused[key] {
-		if time.Now().Sub(at) < refusalBackoff {
+		if time.Since(at) < refusalBackoff {
 			out = append(out, worker)
 		}
 	}

@@ -92,11 +92,11 @@ func (v *validation) iceServers() {
 func checkICEURL(s string) error {
 	scheme, rest, ok := strings.Cut(s, ":")
 	if !ok || !slices.Contains([]string{"stun", "stuns", "turn", "turns"}, scheme) {
-		return errors.New("does not start with stun:, stuns:, turn: or turns:")
+		return errors.New("does not start with one of the schemes stun, stuns, turn or turns")
 	}
 	addr, query, hasQuery := strings.Cut(rest, "?")
 	if hasQuery && (strings.HasPrefix(scheme, "stun") || query != "transport=udp" && query != "transport=tcp") {
-		return errors.New("has an invalid query: only ?transport=udp and ?transport=tcp are allowed, and only with turn: and turns:")
+		return errors.New("has an invalid query: only ?transport=udp and ?transport=tcp are allowed, and only in a TURN URL")
 	}
 	host := addr
 	if h, port, ok := cutPort(addr); ok {

@@ -156,7 +156,7 @@ func (c *call) serve() {
 	if !errors.Is(why, errHungUp) {
 		c.hangUp()
 	}
-	c.log.Info("call ended", "why", why, "lasted", time.Now().Sub(c.startedAt).Round(time.Second))
+	c.log.Info("call ended", "why", why, "lasted", time.Since(c.startedAt).Round(time.Second))
 }
 
 // start runs do in a background goroutine. If do panics, the call ends.
