@@ -209,16 +209,18 @@ type olderStore struct{ *raftboltdb.BoltStore }
 
 func (olderStore) replaceFrom(uint64, []*raft.Log) error { return errors.ErrUnsupported }
 
-// bitFlipStore is a store that flips one bit in every command it reads.
-type bitFlipStore struct{ backend }
-
-func (f bitFlipStore) GetLog(i uint64, l *raft.Log) error {
-	err := f.backend.GetLog(i, l)
-	if err == nil && l.Type == raft.LogCommand {
-		l.Data = bytes.Clone(l.Data)
-		l.Data[0] ^= 1
+// corruptLastEntry flips a bit in the newest entry of a server's log, which Raft reads before it replicates the next one.
+func corruptLastEntry(t *testing.T, c *Consensus) {
+	t.Helper()
+	var l raft.Log
+	if err := c.store.backend.GetLog(c.raft.LastIndex(), &l); err != nil {
+		t.Fatal(err)
 	}
-	return err
+	l.Data = bytes.Clone(l.Data)
+	l.Data[0] ^= 1
+	if err := c.store.backend.StoreLog(&l); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // A leader that reads a corrupt entry during replication shuts Raft down completely, and the other servers elect a new
@@ -231,7 +233,7 @@ func TestRaftStopsAfterCorruptReadDuringReplication(t *testing.T) {
 		l := c.leader()
 		c.commit(l, "a")
 		time.Sleep(5 * time.Second) // let all followers catch up
-		l.store.backend = bitFlipStore{l.store.backend}
+		corruptLastEntry(t, l)
 		l.Apply(t.Context(), openRoom("b")) // may or may not take effect
 		select {
 		case <-l.raftDown:
