@@ -191,9 +191,9 @@ func matchAny(patterns []string, path string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool { return match(p, path) })
 }
 
-// utilities are pure packages that any package may import. They live under relay because it is the lowest layer that
+// utilities are small packages that any package may import. They live under relay because it is the lowest layer that
 // needs them.
-var utilities = []string{"maille/relay/backoff", "maille/relay/leaky"}
+var utilities = []string{"maille/relay/backoff", "maille/relay/fault", "maille/relay/leaky"}
 
 func (r rule) forbidden(path string) bool {
 	if slices.Contains(utilities, path) {
