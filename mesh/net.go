@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"syscall"
 )
 
@@ -80,7 +81,24 @@ func (osNet) Listen(network, addr string) (net.Listener, error) {
 
 func (osNet) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
 	var d net.Dialer
+	if check, ok := ctx.Value(dialCheckKey{}).(func(netip.Addr) error); ok {
+		d.Control = func(_, resolved string, _ syscall.RawConn) error {
+			to, err := netip.ParseAddrPort(resolved)
+			if err != nil {
+				return err
+			}
+			return check(to.Addr())
+		}
+	}
 	return d.DialContext(ctx, network, addr)
+}
+
+type dialCheckKey struct{}
+
+// WithDialCheck returns a context that makes OS.DialContext call check for each resolved address, and skip the
+// addresses for which it fails.
+func WithDialCheck(ctx context.Context, check func(netip.Addr) error) context.Context {
+	return context.WithValue(ctx, dialCheckKey{}, check)
 }
 
 func listenError(network, addr string, err error) error {

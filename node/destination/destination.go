@@ -1,0 +1,85 @@
+// Package destination restricts the addresses to which a node connects on behalf of an API request: S3 endpoints,
+// webhooks, streams and SIP trunks. It checks the resolved address, so a DNS name cannot bypass it.
+package destination
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+
+	"maille/mesh"
+)
+
+// Policy holds the settings destinations.allow and destinations.deny. The longest matching prefix decides, and Deny
+// wins a tie. An address that matches neither list is allowed only if Allow is empty.
+type Policy struct{ Allow, Deny []netip.Prefix }
+
+// metadata lists the addresses at which cloud providers hand out a machine's credentials. Each is denied unless Allow
+// lists that very address.
+var metadata = []netip.Prefix{
+	netip.MustParsePrefix("169.254.169.254/32"), // AWS, Azure, Google Cloud, OpenStack
+	netip.MustParsePrefix("fd00:ec2::254/128"),  // AWS
+	netip.MustParsePrefix("169.254.42.42/32"),   // Scaleway
+	netip.MustParsePrefix("fd00:42::42/128"),    // Scaleway
+}
+
+// DeniedError is the error for an address that the Policy forbids. Retrying does not help. Its text omits the address,
+// so that a caller cannot use it to resolve internal names.
+type DeniedError struct{ Addr netip.Addr }
+
+func (*DeniedError) Error() string {
+	return "the destination is not allowed; see destinations.allow and destinations.deny in the server's configuration"
+}
+
+// Check returns a *DeniedError if addr is forbidden.
+func (p Policy) Check(addr netip.Addr) error {
+	addr = addr.Unmap().WithZone("")
+	switch addr { // a connection to the unspecified address reaches this machine
+	case netip.IPv4Unspecified():
+		addr = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	case netip.IPv6Unspecified():
+		addr = netip.IPv6Loopback()
+	}
+	allow, deny := longest(p.Allow, addr), longest(p.Deny, addr)
+	if allow < longest(metadata, addr) || deny >= 0 && deny >= allow || len(p.Allow) > 0 && allow < 0 {
+		return &DeniedError{addr}
+	}
+	return nil
+}
+
+// longest returns the length of the longest prefix that contains addr, or -1.
+func longest(prefixes []netip.Prefix, addr netip.Addr) int {
+	bits := -1
+	for _, p := range prefixes {
+		if p.Contains(addr) {
+			bits = max(bits, p.Bits())
+		}
+	}
+	return bits
+}
+
+// Dial is the signature of net.Dialer.DialContext.
+type Dial = func(ctx context.Context, network, addr string) (net.Conn, error)
+
+// Dialer returns a function that dials through n and fails with a *DeniedError for a forbidden address. The host's
+// network checks each address before it sends a packet. Any other mesh.Net is checked once it has connected.
+func (p Policy) Dialer(n mesh.Net) Dial {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := n.DialContext(mesh.WithDialCheck(ctx, p.Check), network, addr)
+		if err != nil {
+			return nil, err
+		}
+		remote, err := netip.ParseAddrPort(conn.RemoteAddr().String())
+		if err != nil {
+			err = fmt.Errorf("cannot check the destination: %w", err)
+		} else {
+			err = p.Check(remote.Addr())
+		}
+		if err != nil {
+			_ = conn.Close()
+			return nil, err
+		}
+		return conn, nil
+	}
+}
