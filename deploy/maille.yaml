@@ -129,6 +129,41 @@ bandwidth_mbit: 0
 #   "cabinet-*": [paris]
 #   "*": [paris, lyon, marseille]
 
+# Addresses or networks of the proxies and load balancers in front of this node. The audit
+# log accepts a forwarded client address only from them.
+# trusted_proxies: 10.0.0.5, 10.8.0.0/24
+
+# Confines API keys to the rooms of one application, with its own webhooks and quotas. A
+# key without a scope can use all rooms. Must be identical on all nodes.
+# scopes:
+#   - name: meet
+#     keys: ["meet-*"]
+#     rooms: ["*-*-*-*-*"]
+#     webhook: {urls: ["https://meet.example.org/webhooks/"]}
+#     max_rooms: 5000
+
+# Where API requests may make this node connect. Host names are checked after resolution.
+destinations:
+  # Addresses or networks to which API requests may send recordings, streams, webhooks and
+  # calls. Empty means all addresses except those of cloud metadata services.
+  # allow: 0.0.0.0/0, ::/0, 10.4.0.9
+  # Forbidden addresses or networks. If both lists match an address, the longer prefix wins.
+  # deny: 127.0.0.0/8, ::1, 10.0.0.0/8
+
+# Limits on the work that this node accepts.
+capacity:
+  # What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,
+  # then new rooms, then new participants. serve: it accepts everything, as load tests need.
+  overload: refuse
+  # Memory available to this node and its ffmpeg processes, in MiB. 0 means the limit of its
+  # cgroup, or else the memory of the machine.
+  memory_mb: 0
+  # Maximum number of video encoders that run on this node at the same time. 0 derives it
+  # from the number of cores.
+  encoders: 0
+  # Maximum number of phone calls on this node. 0 derives it from the number of cores.
+  calls: 0
+
 # Links to the other nodes.
 links:
   # Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to

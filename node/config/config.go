@@ -42,6 +42,10 @@ type Config struct {
 	Links           Links             `yaml:"links"`
 	RegionCIDRs     Networks          `yaml:"region_cidrs"`
 	RoomRegions     RoomRegions       `yaml:"room_regions"`
+	TrustedProxies  Prefixes          `yaml:"trusted_proxies"`
+	Destinations    Destinations      `yaml:"destinations"`
+	Capacity        Capacity          `yaml:"capacity"`
+	Scopes          Scopes            `yaml:"scopes"`
 	Room            Room              `yaml:"room"`
 	Webhook         Webhook           `yaml:"webhook"`
 	Audit           Audit             `yaml:"audit"`
@@ -77,6 +81,20 @@ type Room struct {
 	Presets           RoomPresets `yaml:"room_configurations"`
 }
 
+// Destinations restricts the addresses to which API requests can make a node connect.
+type Destinations struct {
+	Allow Prefixes `yaml:"allow"`
+	Deny  Prefixes `yaml:"deny"`
+}
+
+// Capacity limits the work that a node accepts. A limit of 0 is derived from the machine.
+type Capacity struct {
+	Overload string `yaml:"overload"` // Serve or Refuse
+	MemoryMB uint32 `yaml:"memory_mb"`
+	Encoders uint32 `yaml:"encoders"`
+	Calls    uint32 `yaml:"calls"`
+}
+
 // Record configures recordings.
 type Record struct {
 	Dir      string `yaml:"dir"`
@@ -106,7 +124,7 @@ const (
 	QUIC = "quic"
 )
 
-// Values of WithoutQuorum.
+// Values of WithoutQuorum and Capacity.Overload.
 const (
 	Serve  = "serve"
 	Refuse = "refuse"
@@ -126,6 +144,7 @@ func Default() Config {
 		Audit:           Audit{Addresses: Masked},
 		SIP:             SIP{MediaPorts: "10000-19999", Language: "en", WaitS: 900},
 		WithoutQuorum:   Serve,
+		Capacity:        Capacity{Overload: Refuse},
 		Links:           Links{Media: Auto},
 		DrainS:          25, // Kubernetes kills a container 30 s after SIGTERM
 		RollbackWindowS: 3600,

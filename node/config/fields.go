@@ -173,6 +173,39 @@ var fields = []Field{
 		Doc: "Restricts rooms to regions, by room name pattern (* matches any text). If several\npatterns match, all of them apply. An access token can restrict its room further. Must\nbe identical on all nodes.",
 	},
 	{
+		Key: "trusted_proxies", Example: "10.0.0.5, 10.8.0.0/24", ptr: func(c *Config) any { return &c.TrustedProxies },
+		Doc: "Addresses or networks of the proxies and load balancers in front of this node. The audit\nlog accepts a forwarded client address only from them.",
+	},
+	{
+		Key: "scopes", Secret: true, ptr: func(c *Config) any { return &c.Scopes },
+		Example: "scopes:\n  - name: meet\n    keys: [\"meet-*\"]\n    rooms: [\"*-*-*-*-*\"]\n    webhook: {urls: [\"https://meet.example.org/webhooks/\"]}\n    max_rooms: 5000",
+		Doc:     "Confines API keys to the rooms of one application, with its own webhooks and quotas. A\nkey without a scope can use all rooms. Must be identical on all nodes.",
+	},
+	{
+		Key: "destinations.allow", Example: "0.0.0.0/0, ::/0, 10.4.0.9", ptr: func(c *Config) any { return &c.Destinations.Allow },
+		Doc: "Addresses or networks to which API requests may send recordings, streams, webhooks and\ncalls. Empty means all addresses except those of cloud metadata services.",
+	},
+	{
+		Key: "destinations.deny", Example: "127.0.0.0/8, ::1, 10.0.0.0/8", ptr: func(c *Config) any { return &c.Destinations.Deny },
+		Doc: "Forbidden addresses or networks. If both lists match an address, the longer prefix wins.",
+	},
+	{
+		Key: "capacity.overload", Example: "refuse", ptr: func(c *Config) any { return &c.Capacity.Overload },
+		Doc: "What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,\nthen new rooms, then new participants. serve: it accepts everything, as load tests need.",
+	},
+	{
+		Key: "capacity.memory_mb", Example: "0", ptr: func(c *Config) any { return &c.Capacity.MemoryMB },
+		Doc: "Memory available to this node and its ffmpeg processes, in MiB. 0 means the limit of its\ncgroup, or else the memory of the machine.",
+	},
+	{
+		Key: "capacity.encoders", Example: "0", ptr: func(c *Config) any { return &c.Capacity.Encoders },
+		Doc: "Maximum number of video encoders that run on this node at the same time. 0 derives it\nfrom the number of cores.",
+	},
+	{
+		Key: "capacity.calls", Example: "0", ptr: func(c *Config) any { return &c.Capacity.Calls },
+		Doc: "Maximum number of phone calls on this node. 0 derives it from the number of cores.",
+	},
+	{
 		Key: "links.media", Example: "auto", ptr: func(c *Config) any { return &c.Links.Media },
 		Doc: "Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to\nQUIC on paths that drop them. quic: always use QUIC, for networks that allow nothing\nelse. QUIC takes twice the CPU time and carries much less video over a lossy path.",
 	},
@@ -286,14 +319,16 @@ var fields = []Field{
 
 // sections holds the description of each section of the configuration file.
 var sections = map[string]string{
-	"ports":   "Ports to listen on, all on the bind address.",
-	"turn":    "Built-in TURN server for clients behind strict firewalls. It only relays to this node.",
-	"links":   "Links to the other nodes.",
-	"room":    "Defaults for new rooms. The first participant's token can override them.",
-	"webhook": "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
-	"audit":   "Audit log of who did what, with a hash on each line; see maille audit verify.",
-	"sip":     "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
-	"record":  "Recordings. Composite recordings of several participants require ffmpeg on this node.",
+	"ports":        "Ports to listen on, all on the bind address.",
+	"turn":         "Built-in TURN server for clients behind strict firewalls. It only relays to this node.",
+	"destinations": "Where API requests may make this node connect. Host names are checked after resolution.",
+	"capacity":     "Limits on the work that this node accepts.",
+	"links":        "Links to the other nodes.",
+	"room":         "Defaults for new rooms. The first participant's token can override them.",
+	"webhook":      "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
+	"audit":        "Audit log of who did what, with a hash on each line; see maille audit verify.",
+	"sip":          "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
+	"record":       "Recordings. Composite recordings of several participants require ffmpeg on this node.",
 }
 
 func field(key string) (Field, bool) {

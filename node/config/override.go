@@ -60,7 +60,7 @@ func (c *Config) set(f Field, origin, value string) error {
 	p := f.ptr(c)
 	var err error
 	switch p.(type) {
-	case *map[string]string, *Networks, *RoomRegions, *RoomPresets, *ICEServers, *SIPTrunks:
+	case *map[string]string, *Networks, *RoomRegions, *RoomPresets, *ICEServers, *SIPTrunks, *Scopes:
 		file, perr := parser.ParseBytes([]byte(value), 0)
 		if perr != nil || len(file.Docs) != 1 || file.Docs[0].Body == nil {
 			err = errors.New("must be a YAML map or list, as in the configuration file")

@@ -86,6 +86,7 @@ var liveSettings = []struct {
 var sectionTitles = map[string]string{
 	"": "General", "ports": "Ports", "turn": "TURN", "links": "Links", "room": "Rooms",
 	"webhook": "Webhooks", "audit": "Audit log", "record": "Recording", "sip": "SIP",
+	"destinations": "Destinations", "capacity": "Capacity",
 }
 
 func referencePage(t *testing.T) string {
@@ -171,7 +172,7 @@ func typeCell(t *testing.T, f Field) string {
 		name = "integer"
 	case *bool:
 		name = "boolean"
-	case *[]string, *Keyring:
+	case *[]string, *Keyring, *Prefixes:
 		name = "list of strings"
 	case *map[string]string:
 		name = "map of strings"
@@ -179,7 +180,7 @@ func typeCell(t *testing.T, f Field) string {
 		name = "map of lists"
 	case *RoomPresets:
 		name = "map of maps"
-	case *ICEServers, *SIPTrunks:
+	case *ICEServers, *SIPTrunks, *Scopes:
 		name = "list of maps"
 	default:
 		t.Fatalf("%s: no name for type %T", f.Key, p)

@@ -15,13 +15,13 @@ import (
 // perNodeKeys lists the settings that are specific to each node. A new node starts with their defaults.
 var perNodeKeys = []string{
 	"name", "region", "certs_dir", "bind", "advertise", "public_url", "turn.", "sip.tls_port", "sip.cert", "sip.key", "admin", "dev", "seeds", "bootstrap_expect",
-	"bandwidth_mbit",
+	"bandwidth_mbit", "capacity.memory_mb", "capacity.encoders", "capacity.calls",
 }
 
 // meshKeys lists the settings that a new node takes from its join token and from the mesh, regardless of its
 // configuration file.
 var meshKeys = []string{
-	"name", "region", "cluster", "seeds", "bootstrap_expect", "gossip_keys", "keys", "room_regions", "webhook.",
+	"name", "region", "cluster", "seeds", "bootstrap_expect", "gossip_keys", "keys", "room_regions", "webhook.", "scopes",
 }
 
 // containsKey reports whether list contains key or its section.
@@ -72,7 +72,7 @@ func (c Config) Share(name, region string, first bool) Config {
 func (c Config) Fingerprints() map[string]string {
 	out := make(map[string]string)
 	for _, f := range fields {
-		if containsKey([]string{"keys", "gossip_keys", "room_regions", "webhook."}, f.Key) {
+		if containsKey([]string{"keys", "gossip_keys", "room_regions", "webhook.", "scopes"}, f.Key) {
 			sum := sha256.Sum256([]byte(inline(f.ptr(&c))))
 			out[f.Key] = hex.EncodeToString(sum[:8])
 		}

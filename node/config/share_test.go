@@ -40,6 +40,10 @@ func everySetting(t *testing.T) Config {
 			*p = ICEServers{{URLs: []string{"stun:a"}, Username: "u", Credential: "c: d"}}
 		case *SIPTrunks:
 			*p = SIPTrunks{{Name: "a", Addresses: []string{"192.0.2.0/24"}, Numbers: []string{"+33"}, Username: "u", Password: "c: d"}}
+		case *Prefixes:
+			*p = Prefixes{netip.MustParsePrefix("2001:db8::/32"), netip.MustParsePrefix("192.0.2.1/32")}
+		case *Scopes:
+			*p = Scopes{{Name: "a", Keys: []string{"k*"}, Rooms: []string{"*: b"}, Webhook: Webhook{URLs: []string{"http://a"}}, MaxRooms: 3}}
 		default:
 			t.Fatalf("%s is a %T", f.Key, p)
 		}

@@ -39,6 +39,7 @@ func (c Config) Validate() error {
 	v.iceServers()
 	v.turn()
 	v.webhook()
+	v.scopes()
 	v.sip()
 	return errors.Join(v.errs...)
 }
@@ -282,6 +283,9 @@ func (v *validation) cluster() {
 	}
 	if w := v.c.WithoutQuorum; w != Serve && w != Refuse {
 		v.invalid("without_quorum", "%q must be serve or refuse", w)
+	}
+	if o := v.c.Capacity.Overload; o != Serve && o != Refuse && o != "" { // programs that embed a node may leave it empty
+		v.invalid("capacity.overload", "%q must be refuse or serve", o)
 	}
 	if m := v.c.Links.Media; m != Auto && m != QUIC {
 		v.invalid("links.media", "%q must be auto or quic", m)

@@ -3,7 +3,9 @@ package config
 import (
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,6 +20,33 @@ const gossipKeyLen = 32
 
 // Networks maps region names to networks.
 type Networks map[string][]netip.Prefix
+
+// Prefixes is a list of networks. In the file, an address stands for the network that contains only that address.
+type Prefixes []netip.Prefix
+
+// Contains reports whether one of the networks contains addr.
+func (p Prefixes) Contains(addr netip.Addr) bool {
+	addr = addr.Unmap().WithZone("")
+	return slices.ContainsFunc(p, func(n netip.Prefix) bool { return n.Contains(addr) })
+}
+
+func (p *Prefixes) set(list []string) error {
+	*p = nil
+	for _, s := range list {
+		n, err := netip.ParsePrefix(s)
+		if addr, notAddr := netip.ParseAddr(s); notAddr == nil {
+			n, err = addr.Prefix(addr.BitLen())
+		}
+		if err != nil {
+			return fmt.Errorf("contains %q, which is not an IP address or a CIDR prefix", s)
+		}
+		if n.Addr().Is4In6() && n.Bits() >= 96 { // addresses are unmapped before they are matched
+			n = netip.PrefixFrom(n.Addr().Unmap(), n.Bits()-96)
+		}
+		*p = append(*p, n.Masked())
+	}
+	return nil
+}
 
 // setText sets the field that p points to from the text of a YAML scalar, an environment variable or a flag. Lists are
 // comma-separated.
@@ -44,13 +73,16 @@ func setText(p any, s string) error {
 		*p = s == "true"
 	case *[]string:
 		*p = split(s)
-	case *Keyring:
+	case listSetter:
 		return p.set(split(s))
 	default:
 		return fmt.Errorf("is not a map")
 	}
 	return nil
 }
+
+// listSetter is a setting that is written as a list of single values.
+type listSetter interface{ set([]string) error }
 
 func split(s string) []string {
 	if strings.TrimSpace(s) == "" {
@@ -70,7 +102,7 @@ func setNode(p any, n ast.Node) error {
 		l, err := list(n)
 		*p = l
 		return err
-	case *Keyring:
+	case listSetter:
 		l, err := list(n)
 		if err != nil {
 			return err
@@ -86,6 +118,8 @@ func setNode(p any, n ast.Node) error {
 		return mapping(n, p, prefixes)
 	case *RoomRegions:
 		return mapping(n, p, list)
+	case *Scopes:
+		return p.set(n)
 	case *RoomPresets:
 		return p.set(n)
 	}
@@ -94,6 +128,27 @@ func setNode(p any, n ast.Node) error {
 		return err
 	}
 	return setText(p, s)
+}
+
+// setFields reads a mapping with fixed keys. Each value of into is a pointer for setNode, or a nested map of the same
+// kind. prefix is the path of the mapping, for errors.
+func setFields(n ast.Node, prefix string, into map[string]any) error {
+	return pairs(n, func(key string, value ast.Node) error {
+		p, known := into[key]
+		if !known {
+			return fmt.Errorf("has an unknown key %q%s", prefix+key, didYouMean(key, slices.Sorted(maps.Keys(into))))
+		}
+		if value == nil || value.Type() == ast.NullType {
+			return nil
+		}
+		if nested, ok := p.(map[string]any); ok {
+			return setFields(value, prefix+key+".", nested)
+		}
+		if err := setNode(p, value); err != nil {
+			return fmt.Errorf("has an invalid %s: it %w", prefix+key, err)
+		}
+		return nil
+	})
 }
 
 func (k *Keyring) set(list []string) error {

@@ -9,9 +9,9 @@ import (
 
 // Webhook configures the backends that receive room events.
 type Webhook struct {
-	URLs   []string `yaml:"urls"`
-	APIKey string   `yaml:"api_key"`
-	Events []string `yaml:"events"`
+	URLs   []string `yaml:"urls" json:"urls"`
+	APIKey string   `yaml:"api_key" json:"api_key"`
+	Events []string `yaml:"events" json:"events"`
 }
 
 // maxWebhookURLs limits the number of targets, because each event is stored once per target.
@@ -31,26 +31,30 @@ func (c Config) WebhookKey() string {
 
 func (v *validation) webhook() {
 	w := v.c.Webhook
+	w.check(v.invalid)
+	if _, ok := v.c.APIKeys()[w.APIKey]; !ok && w.APIKey != "" {
+		v.invalid("webhook.api_key", "%q is not in keys", w.APIKey)
+	}
+}
+
+func (w Webhook) check(invalid func(key, format string, a ...any)) {
 	if len(w.URLs) > maxWebhookURLs {
-		v.invalid("webhook.urls", "has %d URLs; the maximum is %d", len(w.URLs), maxWebhookURLs)
+		invalid("webhook.urls", "has %d URLs; the maximum is %d", len(w.URLs), maxWebhookURLs)
 	}
 	for i, s := range w.URLs {
 		u, err := url.Parse(s)
 		switch {
 		case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
-			v.invalid("webhook.urls", "%q is not an http:// or https:// URL", s)
+			invalid("webhook.urls", "%q is not an http:// or https:// URL", s)
 		case u.User != nil:
-			v.invalid("webhook.urls", "entry %d contains credentials, which cannot be sent because the signature uses the Authorization header", i+1)
+			invalid("webhook.urls", "entry %d contains credentials, which cannot be sent because the signature uses the Authorization header", i+1)
 		case slices.Contains(w.URLs[:i], s):
-			v.invalid("webhook.urls", "contains %q twice", s)
+			invalid("webhook.urls", "contains %q twice", s)
 		}
-	}
-	if _, ok := v.c.APIKeys()[w.APIKey]; !ok && w.APIKey != "" {
-		v.invalid("webhook.api_key", "%q is not in keys", w.APIKey)
 	}
 	for _, name := range w.Events {
 		if !slices.Contains(WebhookEvents, name) {
-			v.invalid("webhook.events", "%q is not a known event%s", name, didYouMean(name, WebhookEvents))
+			invalid("webhook.events", "%q is not a known event%s", name, didYouMean(name, WebhookEvents))
 		}
 	}
 }
