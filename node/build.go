@@ -12,12 +12,14 @@ import (
 	"maille/node/api"
 	"maille/node/audit"
 	"maille/node/cluster"
+	"maille/node/destination"
 	"maille/node/egress"
 	"maille/node/feature"
 	"maille/node/guard"
 	"maille/node/join"
 	"maille/node/keys"
 	"maille/node/legacy"
+	"maille/node/overload"
 	"maille/node/room"
 	"maille/node/rooms"
 	"maille/node/rtc"
@@ -32,6 +34,7 @@ import (
 	"maille/node/whip"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // build creates the parts of a node in dependency order. A part may use the parts created before it, and is closed
@@ -68,6 +71,8 @@ type builder struct {
 	opts    Options
 	log     *slog.Logger
 	leaving atomic.Bool // demotes warnings, because broken connections are expected during a shutdown
+	faults  *fault.Monitor
+	gate    overload.Gate
 	parts   parts
 	err     error // the first error that add encountered
 
@@ -89,6 +94,7 @@ type builder struct {
 func newBuilder(o Options) *builder {
 	b := &builder{opts: o}
 	b.log = slog.New(telemetry.Calm(traces.Log(o.Log.Handler()), b.leaving.Load)).With("node", o.Config.Name)
+	b.faults = fault.NewMonitor(b.log)
 	for _, w := range o.Config.Warnings() {
 		b.log.Warn("configuration", "warning", w)
 	}
@@ -129,7 +135,7 @@ func (b *builder) buildCore() (err error) {
 		return err
 	}
 	b.mesh, err = cluster.OpenMesh(cluster.MeshConfig{
-		Config: cfg, Identity: o.Identity, Net: o.Net, Version: Version(), Address: addresses[0], Log: b.log,
+		Config: cfg, Identity: o.Identity, Net: o.Net, Version: Version(), Address: addresses[0], Faults: b.faults, Log: b.log,
 		Allow: admin.Allow, ServerOptions: b.tracer.ServerOptions(), DialOptions: export.DialOptions(),
 	})
 	if err != nil {
@@ -163,13 +169,14 @@ func (b *builder) buildCore() (err error) {
 	}
 	b.rooms = rooms.New(rooms.Config{
 		Config: cfg, Version: CompatVersion, Mesh: b.mesh, Store: entries, Engine: media.engine,
-		Keyring: b.keyring, Revocations: b.revocations, Events: events, Refused: refused, Log: b.log,
+		Keyring: b.keyring, Revocations: b.revocations, Events: events, Refused: refused, Faults: b.faults, Overload: &b.gate, Log: b.log,
 	})
 	b.keep(media, b.rooms)
 	b.methods = append(b.methods, api.RoomService(b.rooms.API()))
 
 	b.deps = feature.Deps{
 		Config: cfg, Log: b.log, Net: o.Net, Addresses: addresses, Refused: refused,
+		Faults: b.faults, Overload: &b.gate, Destinations: destination.Policy{Allow: cfg.Destinations.Allow, Deny: cfg.Destinations.Deny},
 		ServerInfo: &livekit.ServerInfo{Version: CompatVersion, Protocol: room.Protocol, Region: cfg.Region, NodeId: "ND_" + cfg.Name},
 		Cluster:    b.mesh.Cluster(), Raft: b.mesh, Store: entries, Rooms: b.rooms, Events: events,
 		Keys: b.keyring.Verifier(), Verify: b.revocations.APIVerifier(b.keyring.Verifier()),
@@ -197,11 +204,14 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 
 	b.sources.Store = d.Store
 	b.sources.Sessions = func() int { return n.joins.Sessions() } // n.joins is built later, because it depends on telemetry
-	n.telemetry = telemetry.New(telemetry.Config{Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, Log: d.Log})
+	n.telemetry = telemetry.New(telemetry.Config{
+		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
+	})
 	n.drain = admin.NewDrain(d.Config, b.mesh, func() []feature.Drainer { return implementing[feature.Drainer](b.parts) }, d.Log)
 	n.admin = admin.New(admin.Config{
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
+		Faults: d.Faults, Overload: d.Overload,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 
@@ -212,7 +222,10 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 
 	d.HTTP.HandleFunc("/readyz", n.admin.Readyz)
 	d.HTTP.Handle("/", meetingPage(o, d, b.mesh, n.telemetry.Stuck))
-	if n.clients, err = listenClients(d, api.New(api.Config{Verify: d.Verify, Services: b.methods, Called: auditLog.Called, Log: d.Log})); err != nil {
+	serverAPI := api.New(api.Config{
+		Verify: d.Verify, Services: b.methods, Called: auditLog.Called, Scopes: d.Config.Scopes, Faults: d.Faults, Log: d.Log,
+	})
+	if n.clients, err = listenClients(d, serverAPI); err != nil {
 		return nil, err
 	}
 	b.keep(n.clients)
@@ -221,7 +234,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 	// therefore reconnect immediately.
 	n.joins = join.New(join.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom,
-		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Log: d.Log,
+		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
 		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: auditLog.Joined,
 	})
 	b.keep(whip.Register(d, whip.Config{

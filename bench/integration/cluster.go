@@ -40,6 +40,8 @@ type Cluster struct {
 	Nodes map[string]*Member
 	// Single makes clients join with a single peer connection.
 	Single bool
+	// ExpectPanics stops a panic that a node recovers from failing the test.
+	ExpectPanics atomic.Bool
 
 	ca     *identity.CA
 	change func(*node.Options)
@@ -135,6 +137,7 @@ func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 		CPU: func() float64 { return float64(m.CPU.Load()) / 100 },
 	}
 	c.change(&o)
+	o.Log = slog.New(panicWatch{o.Log.Handler(), c})
 	m.options = o
 	c.Restart(m)
 }

@@ -12,11 +12,13 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/keys"
+	"maille/node/overload"
 	"maille/node/rooms"
 	"maille/node/store"
 	"maille/node/telemetry"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
+	"maille/relay/fault"
 )
 
 // Config configures a Service.
@@ -40,6 +42,8 @@ type Config struct {
 	Log         *slog.Logger
 	// LogLevel is the level of Log. It is nil if operators cannot change it.
 	LogLevel *slog.LevelVar
+	Faults   *fault.Monitor
+	Overload *overload.Gate
 }
 
 // Service implements meshrpc.AdminServer. Operators call it on the loopback admin port, or with their certificate on the

@@ -19,6 +19,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
+	"maille/node/config"
+	"maille/relay/fault"
 )
 
 const (
@@ -44,6 +46,8 @@ type Config struct {
 	Log      *slog.Logger
 	// Called is invoked after each call that can modify state. It may be nil.
 	Called func(Call)
+	Faults *fault.Monitor
+	Scopes config.Scopes
 }
 
 // Handler serves the API under Prefix.
@@ -101,7 +105,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeStatus(w, status.Errorf(codes.ResourceExhausted, "this node is already handling %d API calls; retry", maxCalls))
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), timeout(r.Header, method.timeout))
+	ctx, cancel := context.WithTimeout(WithKey(r.Context(), claims.Key), timeout(r.Header, method.timeout))
 	defer cancel()
 	h.serve(ctx, w, r, name, h.withAudit(name, method, claims), claims.Video, kind == "application/json")
 }

@@ -24,6 +24,7 @@ import (
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
+	"maille/relay/fault"
 	"maille/relay/link"
 	"maille/relay/track"
 )
@@ -44,6 +45,7 @@ type MeshConfig struct {
 	ServerOptions []grpc.ServerOption
 	DialOptions   []grpc.DialOption
 	Log           *slog.Logger
+	Faults        *fault.Monitor
 }
 
 // RoomHost is the interface through which a Mesh accesses the rooms on its node.

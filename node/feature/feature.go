@@ -17,12 +17,15 @@ import (
 	"maille/node/auth"
 	"maille/node/cluster"
 	"maille/node/config"
+	"maille/node/destination"
 	"maille/node/guard"
+	"maille/node/overload"
 	"maille/node/room"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // Feature is a part of a node. Features are closed in the reverse order of their creation, so a feature can use all of
@@ -62,6 +65,12 @@ type Deps struct {
 	ServerInfo *livekit.ServerInfo
 	// Refused counts rejected input.
 	Refused *guard.Counts
+	// Faults starts the feature's goroutines, and recovers their panics.
+	Faults *fault.Monitor
+	// Overload decides whether the node accepts new work.
+	Overload *overload.Gate
+	// Destinations must approve every address that comes from an API request or a token.
+	Destinations destination.Policy
 
 	Cluster *cluster.Cluster
 	Raft    cluster.Log

@@ -11,11 +11,13 @@ import (
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/keys"
+	"maille/node/overload"
 	"maille/node/rooms"
 	"maille/node/signal"
 	"maille/node/telemetry/traces/export"
 	"maille/proto/livekit"
 	"maille/proto/meshrpc"
+	"maille/relay/fault"
 	"maille/relay/leaky"
 )
 
@@ -39,6 +41,8 @@ type Config struct {
 	Rejected func(status int)
 	Joined   func(*signal.Join, *livekit.JoinResponse)
 	Log      *slog.Logger
+	Faults   *fault.Monitor
+	Overload *overload.Gate
 }
 
 // Service implements signal.Host. It is safe for concurrent use.

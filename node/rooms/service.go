@@ -13,6 +13,7 @@ import (
 	"maille/node/feature"
 	"maille/node/guard"
 	"maille/node/keys"
+	"maille/node/overload"
 	"maille/node/room"
 	"maille/node/rtc"
 	"maille/node/store"
@@ -21,6 +22,7 @@ import (
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	roompb "maille/proto/room"
+	"maille/relay/fault"
 )
 
 // Config configures a Service.
@@ -36,6 +38,8 @@ type Config struct {
 	Events      *feature.Events
 	Refused     *guard.Counts
 	Log         *slog.Logger
+	Faults      *fault.Monitor
+	Overload    *overload.Gate
 }
 
 // Service hosts a node's rooms. It implements feature.Rooms and cluster.RoomHost, and is safe for concurrent use.

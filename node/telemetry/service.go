@@ -12,9 +12,11 @@ import (
 
 	"maille/node/cluster"
 	"maille/node/config"
+	"maille/node/overload"
 	"maille/node/room"
 	"maille/node/telemetry/metrics"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // Config configures a Service.
@@ -27,8 +29,10 @@ type Config struct {
 	// gossip.
 	Sources metrics.Sources
 	// CPU returns the node's CPU usage, from 0 to 1. If it is nil, the process's CPU usage is used.
-	CPU func() float64
-	Log *slog.Logger
+	CPU      func() float64
+	Log      *slog.Logger
+	Faults   *fault.Monitor
+	Overload *overload.Gate
 }
 
 // Service gathers a node's measurements every loadInterval. A scrape reads the latest values, so that it never waits for

@@ -1,0 +1,64 @@
+// Package overload decides which new work an overloaded node refuses, so that running meetings keep their quality.
+package overload
+
+import (
+	"sync/atomic"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// Work is a kind of new work. As the load rises, the kinds are refused in this order. Resumed sessions are never
+// refused, and therefore have no Work.
+type Work uint8
+
+const (
+	Recording Work = iota
+	Room
+	Join // includes phone calls and WHIP
+	numWork
+)
+
+// names are used as metric label values and must not change.
+var names = [numWork]string{"recording", "room", "join"}
+
+func (w Work) String() string { return names[w] }
+
+// Level is the number of kinds of Work that are refused. 0 admits everything.
+type Level uint8
+
+// Refuses reports whether a node at this level refuses w.
+func (l Level) Refuses(w Work) bool { return uint8(l) > uint8(w) }
+
+// Gate holds the current Level of a node. The zero value and a nil *Gate admit everything.
+type Gate struct {
+	level   atomic.Uint32
+	refused [numWork]atomic.Uint64
+}
+
+func (g *Gate) Set(l Level) { g.level.Store(uint32(l)) }
+
+func (g *Gate) Level() Level {
+	if g == nil {
+		return 0
+	}
+	return Level(g.level.Load())
+}
+
+// Admit returns an Unavailable status error, and counts the refusal, if the node is too busy for w.
+func (g *Gate) Admit(w Work) error {
+	if !g.Level().Refuses(w) {
+		return nil
+	}
+	g.refused[w].Add(1)
+	return status.Errorf(codes.Unavailable, "the node is overloaded and accepts no new %ss; retry later", w)
+}
+
+// Refused returns the number of refusals by the name of their Work, including zeros.
+func (g *Gate) Refused() map[string]uint64 {
+	out := make(map[string]uint64, numWork)
+	for w := range numWork {
+		out[w.String()] = g.refused[w].Load()
+	}
+	return out
+}
