@@ -121,7 +121,7 @@ func TestMetaAndLoadReachOtherNodes(t *testing.T) {
 		took := c.until("draining", 2*time.Second, func() bool { return last().State == view.Draining && !last().Voter })
 		t.Logf("metadata arrived after %v", took)
 
-		load := view.Load{CPU: 0.5, Rooms: 3, Participants: 40, Tracks: 80, BitsIn: 2e7, BitsOut: 9e8, Bandwidth: 1e9, Busy: true}
+		load := view.Load{CPU: 0.5, Rooms: 3, Participants: 40, Tracks: 80, BitsIn: 2e7, BitsOut: 9e8, Bandwidth: 1e9, Busy: true, Memory: 0.25, Overload: view.RefusesRooms}
 		if err := c.nodes[0].Update(func(n *view.Node) { n.Load = load }); err != nil {
 			t.Fatal(err)
 		}

@@ -165,6 +165,8 @@ func loadMessage(n view.Node, version uint64) *meshpb.NodeLoad {
 		BitsOut:      uint64(clamp(n.Load.BitsOut, maxBits)),
 		Bandwidth:    uint64(clamp(n.Load.Bandwidth, maxBits)),
 		Busy:         n.Load.Busy,
+		Memory:       float32(clamp(n.Load.Memory, 1)),
+		Overload:     uint32(n.Load.Overload),
 	}
 }
 
@@ -192,6 +194,8 @@ func loadFromMessage(l *meshpb.NodeLoad) view.Load {
 		BitsOut:      clamp(float64(l.BitsOut), maxBits),
 		Bandwidth:    clamp(float64(l.Bandwidth), maxBits),
 		Busy:         l.Busy,
+		Memory:       clamp(float64(l.Memory), 1),
+		Overload:     view.Overload(min(l.Overload, uint32(view.RefusesJoins))),
 	}
 }
 

@@ -54,7 +54,8 @@ type Node struct {
 
 // Load is a node's current load. It is distributed by gossip, so it is a few seconds old.
 type Load struct {
-	CPU          float64 // utilisation across all cores, 0 to 1
+	CPU          float64 // utilisation across all cores, 0 to 1, including ffmpeg
+	Memory       float64 // fraction of the memory limit in use, including ffmpeg
 	Rooms        int
 	Participants int
 	Tracks       int
@@ -64,7 +65,19 @@ type Load struct {
 	Bandwidth float64
 	// Busy is true if the node has little spare capacity. It has hysteresis, so it does not flap with the load.
 	Busy bool
+	// Overload says which new work the node refuses.
+	Overload Overload
 }
+
+// Overload is a degree of overload. Each one also refuses the work that the lower ones refuse.
+type Overload uint8
+
+const (
+	AcceptsAll Overload = iota
+	RefusesRecordings
+	RefusesRooms
+	RefusesJoins
+)
 
 // Snapshot is an immutable view of the cluster. Nodes are sorted by name.
 type Snapshot struct {

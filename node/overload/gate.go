@@ -6,6 +6,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"maille/mesh/view"
 )
 
 // Work is a kind of new work. As the load rises, the kinds are refused in this order. Resumed sessions are never
@@ -24,30 +26,27 @@ var names = [numWork]string{"recording", "room", "join"}
 
 func (w Work) String() string { return names[w] }
 
-// Level is the number of kinds of Work that are refused. 0 admits everything.
-type Level uint8
+// RefusedAt reports whether a node at the given level refuses w.
+func (w Work) RefusedAt(l view.Overload) bool { return uint8(l) > uint8(w) }
 
-// Refuses reports whether a node at this level refuses w.
-func (l Level) Refuses(w Work) bool { return uint8(l) > uint8(w) }
-
-// Gate holds the current Level of a node. The zero value and a nil *Gate admit everything.
+// Gate holds the current overload level of a node. The zero value and a nil *Gate admit everything.
 type Gate struct {
 	level   atomic.Uint32
 	refused [numWork]atomic.Uint64
 }
 
-func (g *Gate) Set(l Level) { g.level.Store(uint32(l)) }
+func (g *Gate) Set(l view.Overload) { g.level.Store(uint32(l)) }
 
-func (g *Gate) Level() Level {
+func (g *Gate) Level() view.Overload {
 	if g == nil {
 		return 0
 	}
-	return Level(g.level.Load())
+	return view.Overload(g.level.Load())
 }
 
 // Admit returns an Unavailable status error, and counts the refusal, if the node is too busy for w.
 func (g *Gate) Admit(w Work) error {
-	if !g.Level().Refuses(w) {
+	if !w.RefusedAt(g.Level()) {
 		return nil
 	}
 	g.refused[w].Add(1)

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// CPU or bandwidth utilisation adds no cost up to freeUtilisation. Above that, the cost grows quadratically and
+	// Utilisation adds no cost up to freeUtilisation. Above that, the cost grows quadratically and
 	// reaches hotCost at fullUtilisation. The remaining capacity is reserved for participants that fail over from
 	// another node, so a node above fullUtilisation is chosen last.
 	freeUtilisation, fullUtilisation = 0.5, 0.85
@@ -31,13 +31,19 @@ func network(l view.Load) float64 {
 	return max(l.BitsIn, l.BitsOut) / l.Bandwidth
 }
 
+// utilisation returns the utilisation of a node's scarcest resource.
+func utilisation(l view.Load) float64 { return max(l.CPU, l.Memory, network(l)) }
+
 // loadCost returns the cost of a node's load, in milliseconds. recent is the number of participants that were assigned
 // to the node but are not reflected in its load yet. Each is assumed to add as much load as an existing participant.
 func loadCost(l view.Load, recent int) float64 {
 	participants := max(0, l.Participants)
-	use := max(l.CPU, network(l))
+	use := utilisation(l)
 	use += use * float64(recent) / float64(max(participants, minSampleParticipants))
 	cost := perParticipantCost * float64(participants+recent)
+	if l.Overload >= view.RefusesRooms { // ranks below every node that is merely full
+		cost += 2 * fullCost * float64(l.Overload-view.RefusesRecordings)
+	}
 	switch {
 	case use >= fullUtilisation:
 		cost += fullCost * (1 + min(use, 1))
@@ -51,7 +57,7 @@ func loadCost(l view.Load, recent int) float64 {
 // Busy reports whether a node has little spare capacity. before is the previous result for that node, which provides
 // hysteresis: a node becomes busy at busyUtilisation and stays busy until it falls below freeUtilisation.
 func Busy(l view.Load, before bool) bool {
-	use := max(l.CPU, network(l))
+	use := utilisation(l)
 	return use >= busyUtilisation || before && use > freeUtilisation
 }
 

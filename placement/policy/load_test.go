@@ -51,3 +51,18 @@ func TestBusyHasHysteresis(t *testing.T) {
 		}
 	}
 }
+
+func TestLoadOrdersNodes(t *testing.T) {
+	bestFirst := []view.Load{
+		{CPU: 0.2},
+		{CPU: 0.2, Memory: 0.7},
+		{CPU: 1, Overload: view.RefusesRecordings}, // busy with ffmpeg
+		{CPU: 0.86, Overload: view.RefusesRooms},
+		{Memory: 0.81, Overload: view.RefusesJoins},
+	}
+	for i, l := range bestFirst[1:] {
+		if better := bestFirst[i]; loadCost(better, 0) >= loadCost(l, 0) {
+			t.Errorf("%+v does not cost less than %+v", better, l)
+		}
+	}
+}

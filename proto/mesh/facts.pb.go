@@ -175,6 +175,8 @@ type NodeLoad struct {
 	Coordinate    []byte                 `protobuf:"bytes,10,opt,name=coordinate,proto3" json:"coordinate,omitempty"` // serialized Coordinate; set only when a node sends its own load
 	Bandwidth     uint64                 `protobuf:"varint,11,opt,name=bandwidth,proto3" json:"bandwidth,omitempty"`  // capacity in bit/s, in each direction; 0 if unknown
 	Busy          bool                   `protobuf:"varint,12,opt,name=busy,proto3" json:"busy,omitempty"`            // the node is near capacity, so another node should be its region's gateway
+	Memory        float32                `protobuf:"fixed32,13,opt,name=memory,proto3" json:"memory,omitempty"`       // fraction of the node's memory limit in use
+	Overload      uint32                 `protobuf:"varint,14,opt,name=overload,proto3" json:"overload,omitempty"`    // 1: refuses new recordings; 2: also new rooms; 3: also new participants
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -291,6 +293,20 @@ func (x *NodeLoad) GetBusy() bool {
 		return x.Busy
 	}
 	return false
+}
+
+func (x *NodeLoad) GetMemory() float32 {
+	if x != nil {
+		return x.Memory
+	}
+	return 0
+}
+
+func (x *NodeLoad) GetOverload() uint32 {
+	if x != nil {
+		return x.Overload
+	}
+	return 0
 }
 
 // The application state exchanged in a push/pull sync.
@@ -428,7 +444,7 @@ const file_mesh_facts_proto_rawDesc = "" +
 	" \x01(\x06R\x04keys\x12\x1d\n" +
 	"\n" +
 	"gossip_key\x18\v \x01(\aR\tgossipKey\x12\x10\n" +
-	"\x03pad\x18\x0f \x01(\fR\x03pad\"\xc1\x02\n" +
+	"\x03pad\x18\x0f \x01(\fR\x03pad\"\xf5\x02\n" +
 	"\bNodeLoad\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1d\n" +
 	"\n" +
@@ -445,7 +461,9 @@ const file_mesh_facts_proto_rawDesc = "" +
 	" \x01(\fR\n" +
 	"coordinate\x12\x1c\n" +
 	"\tbandwidth\x18\v \x01(\x04R\tbandwidth\x12\x12\n" +
-	"\x04busy\x18\f \x01(\bR\x04busy\":\n" +
+	"\x04busy\x18\f \x01(\bR\x04busy\x12\x16\n" +
+	"\x06memory\x18\r \x01(\x02R\x06memory\x12\x1a\n" +
+	"\boverload\x18\x0e \x01(\rR\boverload\":\n" +
 	"\vGossipState\x12+\n" +
 	"\x05loads\x18\x01 \x03(\v2\x15.maille.mesh.NodeLoadR\x05loads\"l\n" +
 	"\n" +
