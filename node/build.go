@@ -238,7 +238,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: auditLog.Joined,
 	})
 	b.keep(whip.Register(d, whip.Config{
-		Host: n.joins, Codecs: rtc.Codecs(), Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected, Joined: auditLog.Joined,
+		Host: n.joins, Codecs: rtc.Codecs(), Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected,
+		Joined: auditLog.Joined, Denied: auditLog.Denied,
 	}, b.tracer.Handler), n.joins)
 
 	n.parts = b.parts

@@ -7,13 +7,17 @@
 package audit
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
+
+	"maille/relay/fault"
 )
 
 const (
@@ -34,6 +38,7 @@ type Config struct {
 	FullAddresses bool
 	Now           func() time.Time
 	Log           *slog.Logger
+	Faults        *fault.Monitor
 
 	open func(path string) (file, error) // for tests; nil opens real files
 }
@@ -42,7 +47,9 @@ type Config struct {
 type Log struct {
 	cfg              Config
 	queue            chan Entry
-	stop, done       chan struct{}
+	refusals         *refusals
+	stop             context.CancelFunc
+	wg               sync.WaitGroup
 	written, dropped atomic.Uint64
 	lost             atomic.Uint64 // entries dropped since the last written line
 
@@ -56,7 +63,7 @@ func Open(cfg Config) (*Log, error) {
 	if cfg.open == nil {
 		cfg.open = openFile
 	}
-	l := &Log{cfg: cfg, queue: make(chan Entry, maxQueue), stop: make(chan struct{}), done: make(chan struct{})}
+	l := &Log{cfg: cfg, queue: make(chan Entry, maxQueue), refusals: newRefusals()}
 	err := os.MkdirAll(cfg.Dir, 0o700)
 	if err == nil {
 		l.out, err = l.resume(cfg.Now())
@@ -68,7 +75,9 @@ func Open(cfg Config) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("audit log: %w; give the user that runs maille write access to the directory, or set audit.dir to another directory", err)
 	}
-	go l.run()
+	ctx, stop := context.WithCancel(context.Background())
+	l.stop = stop
+	cfg.Faults.Loop(ctx, &l.wg, "audit log", func() { l.run(ctx) })
 	return l, nil
 }
 
@@ -102,35 +111,45 @@ func (l *Log) Stats() (written, dropped uint64) {
 // Close flushes the queued entries. Entries written after Close are lost.
 func (l *Log) Close() {
 	if l != nil {
-		close(l.stop)
-		<-l.done
+		l.stop()
+		l.wg.Wait()
 	}
 }
 
-func (l *Log) run() {
-	defer close(l.done)
+func (l *Log) run(ctx context.Context) {
 	var batch []Entry
-	var flush <-chan time.Time // nil while there is nothing to write
+	defer func() { // also after a panic, which can leave the hash chain ahead of the file
+		l.drop(len(batch))
+		if out := l.out; out != nil {
+			l.out = nil
+			l.report(out.close())
+		}
+	}()
+	var flush, summary <-chan time.Time // nil while there is nothing to write
 	for {
-		queue := l.queue
+		queue, summaryDue, omitted := l.queue, summary, l.refusals.due
 		if len(batch) >= maxBatch {
-			queue = nil
+			queue, summaryDue = nil, nil
+		}
+		if summary != nil {
+			omitted = nil
 		}
 		select {
 		case e := <-queue:
-			if batch = append(batch, e); len(batch) == maxBatch {
+			if batch = append(batch, e); len(batch) >= maxBatch {
 				batch = l.flush(batch)
 			}
 		case <-flush:
 			batch, flush = l.flush(batch), nil
-		case <-l.stop:
+		case <-omitted:
+			summary = time.After(summaryInterval)
+		case <-summaryDue:
+			batch, summary = append(batch, l.refusals.summary(l.cfg.Now())...), nil
+		case <-ctx.Done():
 			for len(l.queue) > 0 {
 				batch = append(batch, <-l.queue)
 			}
-			l.drop(len(l.flush(batch)))
-			if l.out != nil {
-				l.report(l.out.close())
-			}
+			batch = l.flush(append(batch, l.refusals.summary(l.cfg.Now())...))
 			return
 		}
 		if flush == nil && len(batch) > 0 {

@@ -19,6 +19,12 @@ const (
 	// The API calls that start and stop a recording are logged separately from these events.
 	RecordingStarted = "recording_started"
 	RecordingEnded   = "recording_ended"
+	// AdminCall is an operator's action, such as a key change or a drain.
+	AdminCall = "admin_call"
+
+	JoinRefused      = "join_refused"
+	APICallRefused   = "api_call_refused"
+	AdminCallRefused = "admin_call_refused"
 )
 
 // Entry is one line of the log.
@@ -30,9 +36,14 @@ type Entry struct {
 	RoomSid        string `json:"room_sid,omitempty"`
 	Participant    string `json:"participant,omitempty"` // participant identity
 	ParticipantSid string `json:"participant_sid,omitempty"`
+	// Kind is "sip" for a phone participant, and "forwarded" for one that is forwarded from another room.
+	Kind string `json:"kind,omitempty"`
+	// Trunk is the ID of a phone call's SIP trunk, and Call is its sip.callID attribute.
+	Trunk string `json:"trunk,omitempty"`
+	Call  string `json:"call,omitempty"`
 	// Address is the client's IP address. Write masks it.
 	Address string `json:"address,omitempty"`
-	// Reason is the LiveKit DisconnectReason with which a participant left.
+	// Reason is the LiveKit DisconnectReason with which a participant left, or the reason for a refusal.
 	Reason string `json:"reason,omitempty"`
 	// Grants holds the participant's new permissions, in the format used in tokens.
 	Grants *auth.Grants `json:"grants,omitempty"`
@@ -41,10 +52,15 @@ type Entry struct {
 	Key    string `json:"api_key,omitempty"`
 	Caller string `json:"caller,omitempty"`
 	Method string `json:"method,omitempty"`
-	// Result is "ok" or a Twirp error code for an API call, and LiveKit's EgressStatus for a recording.
+	// Target is the API key, node or setting that an operator acted on.
+	Target string `json:"target,omitempty"`
+	// Result is "ok" or an error code for a call, the HTTP status for a refused join, and LiveKit's EgressStatus for a
+	// recording.
 	Result    string `json:"result,omitempty"`
 	Recording string `json:"recording,omitempty"` // egress ID
 
+	// Omitted counts the refusals of this event type that got no line of their own since the last such count.
+	Omitted uint64 `json:"omitted,omitempty"`
 	// Lost counts the entries before this one that could not be written.
 	Lost uint64 `json:"lost,omitempty"`
 	// Cut is the hash of a truncated line before this one, left behind by a power loss or a full disk.
@@ -59,7 +75,7 @@ type Entry struct {
 const maxField = 512
 
 func (e *Entry) sanitize(fullAddress bool) {
-	for _, s := range []*string{&e.Room, &e.Participant, &e.Caller} {
+	for _, s := range []*string{&e.Room, &e.Participant, &e.Caller, &e.Trunk, &e.Call, &e.Reason, &e.Key, &e.Method, &e.Target, &e.Recording} {
 		if len(*s) > maxField {
 			*s = strings.ToValidUTF8((*s)[:maxField], "") + "..."
 		}

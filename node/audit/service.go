@@ -2,6 +2,8 @@ package audit
 
 import (
 	"cmp"
+	"slices"
+	"strconv"
 	"time"
 
 	"maille/node/api"
@@ -16,21 +18,25 @@ import (
 // Service writes a node's joins, room events and API calls to the node's audit log. It discards them if no audit log is
 // configured.
 type Service struct {
-	log *Log // nil discards all entries
+	log     *Log // nil discards all entries
+	proxies config.Prefixes
 }
 
 // New opens the audit log specified in the node's configuration, if any.
 func New(d feature.Deps) (*Service, error) {
-	s, c := new(Service), d.Config.Audit
+	s, c := &Service{proxies: d.Config.TrustedProxies}, d.Config.Audit
 	if c.Dir == "" {
 		return s, nil
 	}
 	var err error
-	s.log, err = Open(Config{Dir: c.Dir, Node: d.Config.Name, FullAddresses: c.Addresses == config.Full, Now: time.Now, Log: d.Log})
+	s.log, err = Open(Config{
+		Dir: c.Dir, Node: d.Config.Name, FullAddresses: c.Addresses == config.Full, Now: time.Now, Log: d.Log, Faults: d.Faults,
+	})
 	if err != nil {
 		return nil, err
 	}
 	d.Events.Subscribe(s.event)
+	d.Events.SubscribeRefusedCalls(s.refusedCall)
 	return s, nil
 }
 
@@ -48,21 +54,56 @@ func (s *Service) Joined(j *signal.Join, r *livekit.JoinResponse) {
 	p := r.GetParticipant()
 	s.log.Write(Entry{
 		Event: Join, Room: j.Room, RoomSid: r.GetRoom().GetSid(), Participant: j.Identity, ParticipantSid: p.GetSid(),
-		Address: j.RemoteAddr, Key: j.Claims.Key, Grants: grants(p),
+		Address: j.Route.Client(s.proxies.Contains), Key: j.Claims.Key, Grants: grants(p),
 	})
+}
+
+// Denied logs a refused join.
+func (s *Service) Denied(d signal.Denial) {
+	e := Entry{Event: JoinRefused, Address: d.Route.Client(s.proxies.Contains), Reason: d.Reason}
+	if d.Status != 0 {
+		e.Result = strconv.Itoa(d.Status)
+	}
+	if c := d.Claims; c != nil {
+		e.Key, e.Participant = c.Key, c.Identity
+		if c.Video != nil {
+			e.Room = c.Video.Room
+		}
+	}
+	s.log.WriteRefusal(e)
+}
+
+func (s *Service) refusedCall(c feature.RefusedCall) {
+	s.log.WriteRefusal(Entry{Event: JoinRefused, Kind: kindSIP, Room: c.Room, Trunk: c.Trunk, Address: c.Address.String(), Reason: c.Reason})
 }
 
 // auditedEvents maps the room events that are audited to their names in the audit log.
 var auditedEvents = map[string]string{
 	events.RoomStarted: RoomStarted, events.RoomFinished: RoomFinished,
-	events.Left: Leave, events.Aborted: Leave, events.GrantsChanged: GrantsChanged,
+	events.Joined: Join, events.Left: Leave, events.Aborted: Leave, events.GrantsChanged: GrantsChanged,
 	"egress_started": RecordingStarted, "egress_ended": RecordingEnded,
 }
 
 func (s *Service) event(e *livekit.WebhookEvent) {
-	if auditedEvents[e.Event] != "" {
-		s.log.Write(eventEntry(e))
+	if auditedEvents[e.Event] == "" || e.Event == events.Joined && kindOf(e.Participant) == "" {
+		return // Joined logs the participants that have a signalling connection
 	}
+	s.log.Write(eventEntry(e))
+}
+
+const (
+	kindSIP       = "sip"
+	kindForwarded = "forwarded"
+)
+
+func kindOf(p *livekit.ParticipantInfo) string {
+	switch {
+	case slices.Contains(p.GetKindDetails(), livekit.ParticipantInfo_FORWARDED):
+		return kindForwarded
+	case p.GetKind() == livekit.ParticipantInfo_SIP:
+		return kindSIP
+	}
+	return ""
 }
 
 func eventEntry(e *livekit.WebhookEvent) Entry {
@@ -72,6 +113,9 @@ func eventEntry(e *livekit.WebhookEvent) Entry {
 		Participant: p.GetIdentity(), ParticipantSid: p.GetSid(), Recording: r.GetEgressId(),
 	}
 	switch line.Event {
+	case Join:
+		line.Kind, line.Grants = kindOf(p), grants(p)
+		line.Trunk, line.Call = p.GetAttributes()["sip.trunkID"], p.GetAttributes()["sip.callID"]
 	case Leave:
 		line.Reason = p.GetDisconnectReason().String()
 	case GrantsChanged:
@@ -96,4 +140,30 @@ func (s *Service) Called(c api.Call) {
 		Event: APICall, Room: c.Room, Participant: c.Participant, Recording: c.Recording,
 		Key: c.Key, Caller: c.Caller, Method: c.Method, Result: c.Result,
 	})
+}
+
+// Action describes a call of the admin service. No field may contain a secret.
+type Action struct {
+	Method string // such as "AddKey"
+	// Caller says who made the call, such as the name in an operator's certificate. Address is their IP address.
+	Caller, Address string
+	// Target is the API key, node or setting that the call acts on.
+	Target, Room, Participant string
+	Result                    string // "ok" or an error code
+	// Refused is true if the caller was not authorized. Such lines are rate-limited.
+	Refused bool
+}
+
+// Operated logs an operator's action.
+func (s *Service) Operated(a Action) {
+	e := Entry{
+		Event: AdminCall, Method: a.Method, Caller: a.Caller, Address: a.Address,
+		Target: a.Target, Room: a.Room, Participant: a.Participant, Result: a.Result,
+	}
+	if a.Refused {
+		e.Event = AdminCallRefused
+		s.log.WriteRefusal(e)
+		return
+	}
+	s.log.Write(e)
 }

@@ -1,6 +1,7 @@
 package feature
 
 import (
+	"net/netip"
 	"time"
 
 	"maille/proto/livekit"
@@ -10,6 +11,7 @@ import (
 // only one node of the cluster. The zero value is ready to use.
 type Events struct {
 	subscribers []func(*livekit.WebhookEvent)
+	refusals    []func(RefusedCall)
 }
 
 // Subscribe adds a subscriber. Call it from the feature's New function, before anything is published. fn must not
@@ -23,5 +25,26 @@ func (es *Events) Publish(e *livekit.WebhookEvent) {
 	e.CreatedAt = time.Now().Unix()
 	for _, fn := range es.subscribers {
 		fn(e)
+	}
+}
+
+// RefusedCall describes an inbound phone call that was not admitted to a room.
+type RefusedCall struct {
+	Address netip.Addr // source of the INVITE
+	// Trunk is the trunk's ID. Trunk and Room are empty if they are not known.
+	Trunk, Room string
+	// Reason must not contain a PIN.
+	Reason string
+}
+
+// SubscribeRefusedCalls is like Subscribe, for refused phone calls.
+func (es *Events) SubscribeRefusedCalls(fn func(RefusedCall)) {
+	es.refusals = append(es.refusals, fn)
+}
+
+// PublishRefusedCall passes a refused phone call to all subscribers.
+func (es *Events) PublishRefusedCall(c RefusedCall) {
+	for _, fn := range es.refusals {
+		fn(c)
 	}
 }

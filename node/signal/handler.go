@@ -34,6 +34,8 @@ type Config struct {
 	Answered func(first *livekit.SignalResponse, took time.Duration)
 	// Joined is called for each accepted join, before the client is notified. It may be nil.
 	Joined func(*Join, *livekit.JoinResponse)
+	// Denied is called for each refused join. It may be nil.
+	Denied func(Denial)
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
 }
@@ -208,6 +210,9 @@ func (h *Handler) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	if h.cfg.Refused != nil && isUpgrade(r) {
 		h.cfg.Refused(code)
 	}
+	if h.cfg.Denied != nil && isUpgrade(r) {
+		h.cfg.Denied(NewDenial(r, h.cfg.Verifier.Verify, err))
+	}
 	http.Error(w, text, code)
 }
 
@@ -275,6 +280,9 @@ func (h *Handler) firstAnswer(ctx context.Context, j *Join, start time.Time) fun
 			traces.End(ctx, nil) // the trace covers only the join, not the whole session
 			if join := m.GetJoin(); join != nil && h.cfg.Joined != nil {
 				h.cfg.Joined(j, join)
+			}
+			if leave := m.GetLeave(); leave != nil && h.cfg.Denied != nil {
+				h.cfg.Denied(Denial{Route: j.Route, Claims: j.Claims, Reason: leave.Reason.String()})
 			}
 			if h.cfg.Answered != nil {
 				h.cfg.Answered(m, h.cfg.Now().Sub(start))

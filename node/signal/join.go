@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"maille/node/auth"
+	"maille/node/clientaddr"
 	"maille/proto/livekit"
 )
 
@@ -66,7 +67,7 @@ func NewJoin(token string, claims *auth.Claims, req *livekit.JoinRequest) (*Join
 func (j *Join) SetClient(r *http.Request) {
 	fillFromUserAgent(j.Client, r.UserAgent())
 	j.Region = regionHint(r.URL.Query())
-	j.RemoteAddr = clientAddr(r)
+	j.RemoteAddr, j.Route = clientAddr(r), clientaddr.Of(r)
 	j.Client.Address = j.RemoteAddr
 	j.Request.ClientInfo = j.Client
 }

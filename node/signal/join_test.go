@@ -143,6 +143,7 @@ func TestRequestRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	again.Region, again.RemoteAddr, again.SinglePC = j.Region, j.RemoteAddr, j.SinglePC
+	j.Route = nil // stays on the entry node
 	if diff := cmp.Diff(j, again, protocmp.Transform()); diff != "" {
 		t.Error(diff)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"maille/node/auth"
+	"maille/node/clientaddr"
 	"maille/proto/livekit"
 )
 
@@ -92,8 +93,10 @@ type Join struct {
 
 	// Region comes from the region parameter of the URL and can be empty.
 	Region string
-	// RemoteAddr is the client's IP address; see clientAddr.
+	// RemoteAddr is the IP address that the client claims to have; see clientAddr.
 	RemoteAddr string
+	// Route yields the client's address for the audit log. It is set only on the entry node, which logs the join.
+	Route clientaddr.Route
 
 	// TraceID is used for logging and may be empty.
 	TraceID string

@@ -33,7 +33,7 @@ const (
 	endedRetention = time.Minute
 )
 
-// Config configures a Handler. Answered, Refused and Joined may be nil.
+// Config configures a Handler. Answered, Refused, Joined and Denied may be nil.
 type Config struct {
 	// Self is this node's name. It is included in session URLs.
 	Self string
@@ -50,6 +50,8 @@ type Config struct {
 	Refused func(status int)
 	// Joined is called for each accepted join; see signal.Config.
 	Joined func(*signal.Join, *livekit.JoinResponse)
+	// Denied is called for each refused join.
+	Denied func(signal.Denial)
 	// NewID returns an unguessable session ID, which is the only credential for PATCH and DELETE.
 	NewID func() string
 	Now   func() time.Time
@@ -148,6 +150,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, http.StatusNotFound, "not found: POST an SDP offer to /"+protocol+"/v1")
 	case r.Method == http.MethodPost:
 		if err := h.create(w, r, protocol == "whip"); err != nil {
+			if h.cfg.Denied != nil {
+				h.cfg.Denied(signal.NewDenial(r, h.cfg.Verify, err))
+			}
 			h.writeError(w, r, err)
 		}
 	case r.Method == http.MethodOptions:
