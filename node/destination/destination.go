@@ -3,12 +3,8 @@
 package destination
 
 import (
-	"context"
-	"fmt"
-	"net"
+	"errors"
 	"net/netip"
-
-	"maille/mesh"
 )
 
 // Policy holds the settings destinations.allow and destinations.deny. The longest matching prefix decides, and Deny
@@ -20,9 +16,16 @@ type Policy struct{ Allow, Deny []netip.Prefix }
 var metadata = []netip.Prefix{
 	netip.MustParsePrefix("169.254.169.254/32"), // AWS, Azure, Google Cloud, OpenStack
 	netip.MustParsePrefix("fd00:ec2::254/128"),  // AWS
+	netip.MustParsePrefix("169.254.170.2/32"),   // Amazon ECS
+	netip.MustParsePrefix("169.254.170.23/32"),  // Amazon EKS
+	netip.MustParsePrefix("fd00:ec2::23/128"),   // Amazon EKS
+	netip.MustParsePrefix("fd20:ce::254/128"),   // Google Cloud
 	netip.MustParsePrefix("169.254.42.42/32"),   // Scaleway
 	netip.MustParsePrefix("fd00:42::42/128"),    // Scaleway
 }
+
+// nat64 is the prefix in which a NAT64 gateway embeds IPv4 addresses (RFC 6052 section 2.1).
+var nat64 = netip.MustParsePrefix("64:ff9b::/96")
 
 // DeniedError is the error for an address that the Policy forbids. Retrying does not help. Its text omits the address,
 // so that a caller cannot use it to resolve internal names.
@@ -32,9 +35,18 @@ func (*DeniedError) Error() string {
 	return "the destination is not allowed; see destinations.allow and destinations.deny in the server's configuration"
 }
 
+// IsDenied reports whether err is or wraps a *DeniedError.
+func IsDenied(err error) bool {
+	_, ok := errors.AsType[*DeniedError](err)
+	return ok
+}
+
 // Check returns a *DeniedError if addr is forbidden.
 func (p Policy) Check(addr netip.Addr) error {
 	addr = addr.Unmap().WithZone("")
+	if nat64.Contains(addr) {
+		addr = netip.AddrFrom4([4]byte(addr.AsSlice()[12:]))
+	}
 	switch addr { // a connection to the unspecified address reaches this machine
 	case netip.IPv4Unspecified():
 		addr = netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -57,29 +69,4 @@ func longest(prefixes []netip.Prefix, addr netip.Addr) int {
 		}
 	}
 	return bits
-}
-
-// Dial is the signature of net.Dialer.DialContext.
-type Dial = func(ctx context.Context, network, addr string) (net.Conn, error)
-
-// Dialer returns a function that dials through n and fails with a *DeniedError for a forbidden address. The host's
-// network checks each address before it sends a packet. Any other mesh.Net is checked once it has connected.
-func (p Policy) Dialer(n mesh.Net) Dial {
-	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := n.DialContext(mesh.WithDialCheck(ctx, p.Check), network, addr)
-		if err != nil {
-			return nil, err
-		}
-		remote, err := netip.ParseAddrPort(conn.RemoteAddr().String())
-		if err != nil {
-			err = fmt.Errorf("cannot check the destination: %w", err)
-		} else {
-			err = p.Check(remote.Addr())
-		}
-		if err != nil {
-			_ = conn.Close()
-			return nil, err
-		}
-		return conn, nil
-	}
 }

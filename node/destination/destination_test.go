@@ -1,6 +1,7 @@
 package destination
 
 import (
+	"context"
 	"errors"
 	"net"
 	"net/netip"
@@ -33,6 +34,7 @@ func TestCheck(t *testing.T) {
 		{public, "10.4.0.10", false},
 		{public, "::ffff:10.4.0.10", false},
 		{public, "0.0.0.0", false},
+		{Policy{Deny: prefixes("10.0.0.0/8")}, "64:ff9b::10.0.0.1", false},
 		{public, "2001:db8::1", false}, // not in Allow
 		{Policy{Allow: prefixes("10.0.0.0/8"), Deny: prefixes("10.0.0.0/8")}, "10.0.0.1", false},
 	} {
@@ -65,5 +67,52 @@ func TestDialerChecksTheResolvedAddress(t *testing.T) {
 	defer first.Close()
 	if first.RemoteAddr().String() != allowed.LocalAddr().String() {
 		t.Error("the denied dial reached the listener")
+	}
+}
+
+// A name with one denied address is not denied just because its allowed address is down.
+func TestOutageIsNotADenial(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	_, port, _ := net.SplitHostPort(l.Addr().String())
+	bothAddresses := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		_, first := mesh.OS.DialContext(ctx, network, "127.0.0.2:"+port)
+		if conn, err := mesh.OS.DialContext(ctx, network, l.Addr().String()); err == nil {
+			_ = conn.Close()
+		}
+		return nil, first // net.Dialer reports the first error
+	}
+	_, err = Policy{Deny: prefixes("127.0.0.2/32")}.Guard(bothAddresses)(t.Context(), "tcp", "store:"+port)
+	if err == nil || IsDenied(err) {
+		t.Errorf("got %v, want an error that is worth a retry", err)
+	}
+}
+
+func TestHosts(t *testing.T) {
+	resolve := func(_ context.Context, host string) ([]string, error) {
+		if found := map[string][]string{"inner": {"10.0.0.1"}, "outer": {"192.0.2.1"}, "both": {"10.0.0.1", "2001:db8::1", "192.0.2.1"}}[host]; found != nil {
+			return found, nil
+		}
+		return nil, &net.DNSError{IsNotFound: true}
+	}
+	policy := Policy{Deny: prefixes("10.0.0.0/8", "127.0.0.0/8")}
+	for host, want := range map[string]struct{ direct, proxied bool }{
+		"10.0.0.1": {}, "inner": {}, "": {}, "outer": {true, true}, "both": {true, false}, "unknown": {true, false},
+	} {
+		if err := policy.CheckHost(t.Context(), resolve, host); (err == nil) != want.direct {
+			t.Errorf("CheckHost(%q) = %v", host, err)
+		}
+		if err := policy.CheckProxied(t.Context(), resolve, host); (err == nil) != want.proxied {
+			t.Errorf("CheckProxied(%q) = %v", host, err)
+		}
+	}
+	if addr, err := policy.Resolve(t.Context(), resolve, "both"); err != nil || addr.String() != "192.0.2.1" {
+		t.Errorf("Resolve = %v, %v", addr, err)
+	}
+	if err := (Policy{}).CheckProxied(t.Context(), resolve, "unknown"); err != nil {
+		t.Errorf("a name that only the proxy resolves: %v", err)
 	}
 }
