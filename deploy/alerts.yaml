@@ -54,6 +54,37 @@ groups:
           summary: "{{ $value | humanizePercentage }} of datagrams from {{ $labels.instance }} to {{ $labels.peer }} are lost"
           description: Most lost packets are retransmitted. If the link's queueing delay is also high, the path is congested; otherwise the path itself is lossy.
 
+      - alert: MailleOverloaded
+        expr: maille_overload_level > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is short of CPU or memory"
+          description: Meetings continue, and new work goes to other nodes. Add a node to the region.
+
+      - alert: MailleRefusingMeetings
+        expr: sum by (instance) (increase(maille_overload_refused_total{work=~"room|join"}[5m])) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded and refuses new rooms or participants"
+          description: Running meetings continue. Participants whom no other node can accept cannot join. Add a node to the region.
+
+      - alert: MaillePanic
+        expr: sum by (instance, unit) (increase(maille_panics_total[10m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has recovered from a panic in a unit of kind {{ $labels.unit }}"
+          description: Only that unit failed. Report the bug with the stack from the node's log.
+
+      - alert: MailleQuotaNearlyFull
+        expr: max by (job, table) (maille_store_quota_ratio) > 0.8
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The cluster's quota for {{ $labels.table }} is {{ $value | humanizePercentage }} full"
+          description: When it is full, new entries of that kind are refused, and nothing else is affected. Run maille status.
+
       - alert: MailleJoinFailures
         expr: >-
           sum by (instance) (rate(maille_signal_joins_total{outcome=~"failed|unavailable"}[5m]))

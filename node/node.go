@@ -40,8 +40,12 @@ type Options struct {
 	Lookup Lookup
 	// Context limits how long New waits for Config.Advertise to resolve. nil means no limit.
 	Context context.Context
-	// CPU returns this node's CPU usage, from 0 to 1. If it is nil, the CPU usage of the process is used.
+	// CPU returns this node's CPU usage, from 0 to 1. If it is nil, the CPU and memory usage of the process and its
+	// children is measured.
 	CPU func() float64
+	// SetMemoryLimit receives the soft memory limit for the Go runtime whenever it changes. Set it, using
+	// debug.SetMemoryLimit, only if the node has the process to itself.
+	SetMemoryLimit func(bytes int64)
 	// Spans receives the traces of joins, and is shut down by Close. nil disables tracing.
 	Spans sdktrace.SpanExporter
 	// Demo handles POST /dev/, the requests sent by the cluster demo buttons on the meeting page. If it is nil, the

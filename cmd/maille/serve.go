@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"runtime/debug"
 	"sync"
 	"syscall"
 	"time"
@@ -98,7 +99,11 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 	if err != nil {
 		return err
 	}
-	n, err := node.New(node.Options{Config: cfg, Identity: id, Log: log, LogLevel: level, Spans: spans, Context: ctx})
+	o := node.Options{Config: cfg, Identity: id, Log: log, LogLevel: level, Spans: spans, Context: ctx}
+	if os.Getenv("GOMEMLIMIT") == "" {
+		o.SetMemoryLimit = func(bytes int64) { debug.SetMemoryLimit(bytes) }
+	}
+	n, err := node.New(o)
 	if errors.Is(err, context.Canceled) {
 		return nil // stopped while waiting for DNS
 	}

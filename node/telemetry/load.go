@@ -1,17 +1,17 @@
 package telemetry
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"time"
 
 	"maille/mesh/view"
+	"maille/node/overload"
 	"maille/node/telemetry/metrics"
 	"maille/placement/policy"
+	"maille/relay/fault"
 )
 
 // loadInterval is how often a node gathers its metrics and advertises its load.
@@ -23,12 +23,10 @@ const cpuWindow = 10 * time.Second
 func (s *Service) reportLoad() {
 	tick := time.NewTicker(loadInterval)
 	defer tick.Stop()
-	cpu := s.cfg.CPU
-	if cpu == nil {
-		cpu = new(cpuMeter).usage
-	}
+	sample := s.sampler()
+	var detector overload.Detector
 	before, at := s.mediaBytes(), time.Now()
-	load := view.Load{CPU: cpu(), Bandwidth: float64(s.cfg.Config.BandwidthMbit) * mbit}
+	load := view.Load{CPU: sample(at).CPU, Bandwidth: float64(s.cfg.Config.BandwidthMbit) * mbit}
 	if load.Bandwidth == 0 {
 		load.Bandwidth = interfaceSpeed("/sys/class/net")
 	}
@@ -39,12 +37,15 @@ func (s *Service) reportLoad() {
 		case <-tick.C:
 		}
 		if s.disk.due(time.Now()) {
-			s.wg.Go(s.disk.check)
+			fault.Critical(&s.wg, s.disk.check)
 		}
+		usage := sample(time.Now())
+		s.applyPressure(pressure{usage, detector.Add(usage.Usage)})
+		load.Memory, load.Overload = usage.Memory, s.cfg.Overload.Level()
 		sum := s.gather()
 		// Smooth the CPU usage, so that the short bursts caused by joins and keyframes do not send participants to
 		// another node.
-		load.CPU += (cpu() - load.CPU) * float64(loadInterval) / float64(cpuWindow)
+		load.CPU += (usage.CPU - load.CPU) * float64(loadInterval) / float64(cpuWindow)
 		load.Rooms, load.Participants = sum.Rooms, sum.Participants
 		load.Tracks = sum.Published.Audio + sum.Published.Video
 		media, now := s.mediaBytes(), time.Now()
@@ -92,44 +93,6 @@ func (s *Service) mediaBytes() (sum mediaBytes) {
 			sum.in += c.Bytes
 		case metrics.Subscription, metrics.LinkOut:
 			sum.out += c.Bytes
-		}
-	}
-	return sum
-}
-
-// cpuMeter measures the process's CPU usage as a fraction of GOMAXPROCS. It reports 0 on systems other than Linux.
-type cpuMeter struct {
-	ticks uint64
-	at    time.Time
-}
-
-// ticksPerSecond is USER_HZ, the unit of CPU times in /proc. It is 100 on all platforms.
-const ticksPerSecond = 100
-
-func (p *cpuMeter) usage() float64 {
-	ticks, now := processTicks(), time.Now()
-	elapsed := now.Sub(p.at).Seconds() * ticksPerSecond * float64(runtime.GOMAXPROCS(0))
-	used := float64(ticks - p.ticks)
-	first := p.at.IsZero()
-	p.ticks, p.at = ticks, now
-	if first || elapsed <= 0 {
-		return 0
-	}
-	return min(1, used/elapsed)
-}
-
-// processTicks returns the sum of utime and stime, fields 14 and 15 of /proc/self/stat. Field 2, the process name, may
-// contain spaces and ends at the last parenthesis.
-func processTicks() (sum uint64) {
-	b, err := os.ReadFile("/proc/self/stat")
-	if err != nil {
-		return 0
-	}
-	fields := bytes.Fields(b[bytes.LastIndexByte(b, ')')+1:])
-	for _, i := range []int{11, 12} {
-		if i < len(fields) {
-			n, _ := strconv.ParseUint(string(fields[i]), 10, 64)
-			sum += n
 		}
 	}
 	return sum

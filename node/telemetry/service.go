@@ -1,5 +1,5 @@
-// Package telemetry monitors a node: it gathers the node's metrics, advertises its load, checks its disk, and
-// formats its log. Subpackage metrics defines the metrics, and subpackage traces instruments joins.
+// Package telemetry monitors a node: it gathers the node's metrics, advertises its load, detects overload,
+// checks its disk, and formats its log. Subpackage metrics defines the metrics, and subpackage traces instruments joins.
 package telemetry
 
 import (
@@ -28,11 +28,12 @@ type Config struct {
 	// Sources supplies the metrics of the node's other components. New adds the sources for rooms, links, Raft and
 	// gossip.
 	Sources metrics.Sources
-	// CPU returns the node's CPU usage, from 0 to 1. If it is nil, the process's CPU usage is used.
-	CPU      func() float64
-	Log      *slog.Logger
-	Faults   *fault.Monitor
-	Overload *overload.Gate
+	// CPU and SetMemoryLimit are the fields of node.Options.
+	CPU            func() float64
+	SetMemoryLimit func(bytes int64)
+	Log            *slog.Logger
+	Faults         *fault.Monitor
+	Overload       *overload.Gate
 }
 
 // Service gathers a node's measurements every loadInterval. A scrape reads the latest values, so that it never waits for
@@ -43,6 +44,7 @@ type Service struct {
 	metrics       *metrics.Metrics
 	disk          disk
 	rooms         atomic.Pointer[metrics.Rooms]
+	pressure      atomic.Pointer[pressure]
 	leaderChanges atomic.Uint64
 	gatheredAt    atomic.Int64    // Unix nanoseconds; 0 until the first gather
 	ctx           context.Context // canceled by Close
@@ -58,7 +60,12 @@ func New(cfg Config) *Service {
 	s := &Service{cfg: cfg, mesh: cfg.Mesh, disk: disk{dir: cfg.Config.DataDir, log: cfg.Log}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.rooms.Store(new(metrics.Rooms))
+	s.pressure.Store(new(pressure))
 	sources := cfg.Sources
+	sources.Panics, sources.Load = cfg.Faults.Counts, func() metrics.Load {
+		p := s.pressure.Load()
+		return metrics.Load{CPU: p.CPU, Memory: p.Memory, Level: p.level, Refused: cfg.Overload.Refused()}
+	}
 	sources.Rooms = func() metrics.Rooms { return *s.rooms.Load() }
 	sources.Links, sources.Totals, sources.Raft, sources.Gossip = s.links, s.Totals, s.raft, s.gossip
 	sources.Refused = func() map[string]uint64 { return s.mesh.Links().Refused() }
@@ -70,8 +77,8 @@ func New(cfg Config) *Service {
 
 // Start starts the background measurements, which run until Close is called.
 func (s *Service) Start() {
-	s.wg.Go(s.reportLoad)
-	s.wg.Go(s.watchLeader)
+	s.cfg.Faults.Loop(s.ctx, &s.wg, "load report", s.reportLoad)
+	s.cfg.Faults.Loop(s.ctx, &s.wg, "leader watch", s.watchLeader)
 }
 
 // Close waits for the Service's goroutines.

@@ -73,6 +73,14 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	r.counters("link_unsent_total", c.Unsent(), "Link packets that the kernel rejected, by reason; not_together counts batches that had to be sent packet by packet.", "reason")
 	r.totals(c.Totals())
 
+	load := c.Load()
+	const usage = "Fraction of the node's CPU or memory in use, including ffmpeg."
+	r.gauge("load_ratio", load.CPU, usage, "resource", "cpu")
+	r.gauge("load_ratio", load.Memory, usage, "resource", "memory")
+	r.gauge("overload_level", float64(load.Level), "0 if the node is not overloaded; it refuses new recordings from 1, new rooms from 2, and new participants at 3.")
+	r.counters("overload_refused_total", load.Refused, "Work refused because the node is overloaded, by kind.", "work")
+	r.counters("panics_total", c.Panics(), "Recovered panics, by the kind of unit that failed.", "unit")
+
 	raft := c.Raft()
 	r.boolGauge("raft_is_leader", raft.Leader, "1 if this node is the Raft leader.")
 	r.boolGauge("raft_quorum", raft.Quorum, "1 if this node sees a quorum, so that its commits are expected to succeed.")

@@ -15,11 +15,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"go.uber.org/goleak"
 
+	"maille/node/overload"
 	"maille/node/sip"
 	"maille/node/store"
 	"maille/node/turn"
 	"maille/node/webhook"
 	"maille/relay"
+	"maille/relay/fault"
 	"maille/relay/link"
 )
 
@@ -69,6 +71,8 @@ func mesh(peers int) Sources {
 			return Gossip{Members: map[string]int{"serving": peers, "draining": 1, "left": 1}, Refused: map[string]uint64{"malformed": 5}}
 		},
 		Store:    fakeStore{},
+		Load:     func() Load { return Load{CPU: 0.9, Memory: 0.25, Level: 2, Refused: new(overload.Gate).Refused()} },
+		Panics:   (*fault.Monitor)(nil).Counts,
 		Sessions: func() int { return 12 },
 		Webhooks: func() webhook.Stats {
 			return webhook.Stats{Waiting: 3, Delivered: 4, Retried: 5, Dropped: map[string]uint64{"full": 1, "too_large": 2, "refused": 3, "expired": 4}}
@@ -168,7 +172,7 @@ func TestScrape(t *testing.T) {
 func TestCardinality(t *testing.T) {
 	allowed := map[string]int{ // maximum number of values per label
 		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
-		"peer": 255, "kind": 2, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
+		"peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
 		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3, "table": 2,
 	}
 	series := func(peers int) int {

@@ -3,6 +3,7 @@ package metrics
 import (
 	"time"
 
+	"maille/mesh/view"
 	"maille/node/sip"
 	"maille/node/store"
 	"maille/node/turn"
@@ -20,11 +21,14 @@ type Sources struct {
 	// Refused counts rejected link connections, by reason.
 	Refused func() map[string]uint64
 	// Unsent counts link packets that the socket rejected, by reason.
-	Unsent   func() map[string]uint64
-	Totals   func() map[Key]Counts
-	Raft     func() Raft
-	Gossip   func() Gossip
-	Store    Store
+	Unsent func() map[string]uint64
+	Totals func() map[Key]Counts
+	Raft   func() Raft
+	Gossip func() Gossip
+	Store  Store
+	Load   func() Load
+	// Panics counts recovered panics, by kind of unit.
+	Panics   func() map[string]uint64
 	Sessions func() int // open signalling connections
 	// Guards counts rejected client packets, messages and requests, by reason.
 	Guards   func() map[string]uint64
@@ -81,6 +85,14 @@ func (p *Paths) Add(estimate float64, short bool) {
 		p.Least = estimate
 	}
 	p.Mean += (estimate - p.Mean) / float64(p.Known)
+}
+
+// Load is how close a node is to its capacity.
+type Load struct {
+	CPU, Memory float64 // 0 to 1
+	Level       view.Overload
+	// Refused counts the work that was refused because of overload, by kind.
+	Refused map[string]uint64
 }
 
 // Raft is the state of Raft on a node.

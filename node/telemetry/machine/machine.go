@@ -1,0 +1,140 @@
+// Package machine measures how much of its machine, or of its cgroup, a node and its ffmpeg processes use. It reads
+// /proc and /sys, and measures only the Go heap on systems that lack them.
+package machine
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/metrics"
+	"time"
+
+	"github.com/prometheus/procfs"
+
+	"maille/node/overload"
+)
+
+// ticksPerSecond is USER_HZ, the unit of CPU times in /proc. It is 100 on all platforms.
+const ticksPerSecond = 100
+
+// Sample is one measurement.
+type Sample struct {
+	overload.Usage
+	// MemoryLimit is the memory available in bytes, or 0 if it is unknown. ChildMemory is the part that ffmpeg uses.
+	MemoryLimit, ChildMemory uint64
+}
+
+// Meter measures one process and its children. It is not safe for concurrent use.
+type Meter struct {
+	root   string
+	pid    int
+	memory uint64
+	// These functions are replaced in tests.
+	goMemory func() uint64
+	cores    func() (machine, goMax int)
+
+	isChild map[int]bool // by PID, so that the stat file of an unrelated process is read only once
+	own     uint         // ticks at the last sample
+	total   uint
+	at      time.Time
+}
+
+// NewMeter returns a Meter for this process. memory is its memory limit in bytes. If it is 0, the limit of the cgroup or
+// the size of the machine is used.
+func NewMeter(memory uint64) *Meter {
+	return &Meter{
+		root: "/", pid: os.Getpid(), memory: memory, goMemory: goMemory,
+		cores: func() (int, int) { return runtime.NumCPU(), runtime.GOMAXPROCS(0) },
+	}
+}
+
+// Sample returns the current memory usage, and the CPU usage since the previous call. It reads the limits each time,
+// because a container can be resized while it runs.
+func (m *Meter) Sample(now time.Time) Sample {
+	s := Sample{MemoryLimit: m.memory}
+	if proc, err := procfs.NewFS(filepath.Join(m.root, "proc")); err == nil {
+		m.sampleProc(proc, now, &s)
+	}
+	if s.MemoryLimit > 0 {
+		s.Memory = min(1, float64(m.goMemory()+s.ChildMemory)/float64(s.MemoryLimit))
+	}
+	return s
+}
+
+func (m *Meter) sampleProc(proc procfs.FS, now time.Time, s *Sample) {
+	self, err := proc.Proc(m.pid)
+	if err != nil {
+		return
+	}
+	stat, err := self.Stat()
+	if err != nil {
+		return
+	}
+	cpus, goMax := m.cores()
+	available := limits{cores: float64(cpus)}
+	if info, err := proc.Meminfo(); err == nil && info.MemTotalBytes != nil {
+		available.memory = *info.MemTotalBytes
+	}
+	groups, _ := self.Cgroups() // without cgroups, the machine is the limit
+	available.restrict(filepath.Join(m.root, "sys/fs/cgroup"), groups)
+	if s.MemoryLimit == 0 {
+		s.MemoryLimit = available.memory
+	}
+
+	own := stat.UTime + stat.STime
+	total := own + uint(stat.CUTime+stat.CSTime) // children that have exited
+	for _, child := range m.children(proc) {
+		total += child.UTime + child.STime
+		s.ChildMemory += uint64(child.ResidentMemory())
+	}
+	total = max(total, m.total) // a child that exits between the two reads is counted by the next sample
+	if ticks := now.Sub(m.at).Seconds() * ticksPerSecond; !m.at.IsZero() && ticks > 0 {
+		s.OwnCPU = min(1, float64(own-m.own)/ticks/min(available.cores, float64(goMax)))
+		s.CPU = min(1, max(s.OwnCPU, float64(total-m.total)/ticks/available.cores))
+		if available.cores < float64(cpus) { // a used-up quota pauses the whole cgroup, whatever the priorities in it
+			s.OwnCPU = s.CPU
+		}
+	}
+	m.own, m.total, m.at = own, total, now
+}
+
+// children returns the direct children of the process. It scans /proc because the children file is missing from
+// kernels built without CONFIG_PROC_CHILDREN.
+func (m *Meter) children(proc procfs.FS) (out []procfs.ProcStat) {
+	all, _ := proc.AllProcs()
+	isChild := make(map[int]bool, len(all))
+	for _, p := range all {
+		child, seen := m.isChild[p.PID]
+		if child || !seen {
+			stat, err := p.Stat()
+			if child = err == nil && stat.PPID == m.pid; child {
+				out = append(out, stat)
+			}
+		}
+		isChild[p.PID] = child
+	}
+	m.isChild = isChild
+	return out
+}
+
+// goMemory returns the bytes that the Go runtime could not give back. The resident size would overstate this, because
+// garbage accumulates until the heap reaches its soft limit.
+func goMemory() uint64 {
+	s := []metrics.Sample{
+		{Name: "/memory/classes/total:bytes"},
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
+	}
+	metrics.Read(s)
+	return s[0].Value.Uint64() + s[1].Value.Uint64() - s[2].Value.Uint64() - s[3].Value.Uint64() - s[4].Value.Uint64()
+}
+
+// HeapLimit returns the soft memory limit for the Go runtime, or 0 if the memory limit is unknown. It leaves a tenth of
+// the memory to socket buffers and the page cache, and the rest of what ffmpeg needs to ffmpeg. It never falls below a
+// quarter, because the garbage collector would then run continuously.
+func (s Sample) HeapLimit() int64 {
+	limit := int64(s.MemoryLimit)
+	return max(limit/10*9-int64(s.ChildMemory), limit/4)
+}

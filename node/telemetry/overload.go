@@ -1,0 +1,94 @@
+package telemetry
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"maille/mesh/view"
+	"maille/node/config"
+	"maille/node/overload"
+	"maille/node/telemetry/machine"
+	adminpb "maille/proto/admin"
+)
+
+// panicProblemDuration is how long maille status reports a recovered panic.
+const panicProblemDuration = 24 * time.Hour
+
+// refusals describes each overload level.
+var refusals = [...]string{
+	view.RefusesRecordings: "new recordings",
+	view.RefusesRooms:      "new recordings and rooms",
+	view.RefusesJoins:      "new recordings, rooms and participants",
+}
+
+// pressure is the latest measurement and the overload level that it led to.
+type pressure struct {
+	machine.Sample
+	level view.Overload
+}
+
+// sampler returns the function that measures the node.
+func (s *Service) sampler() func(time.Time) machine.Sample {
+	if s.cfg.CPU == nil {
+		return machine.NewMeter(uint64(s.cfg.Config.Capacity.MemoryMB) << 20).Sample
+	}
+	return func(time.Time) machine.Sample {
+		cpu := s.cfg.CPU()
+		return machine.Sample{Usage: overload.Usage{CPU: cpu, OwnCPU: cpu}}
+	}
+}
+
+// applyPressure sets the overload gate and the memory limit.
+func (s *Service) applyPressure(now pressure) {
+	before := s.pressure.Swap(&now)
+	if s.refuses() {
+		s.cfg.Overload.Set(now.level)
+	}
+	if limit := now.HeapLimit(); limit > 0 && limit != before.HeapLimit() && s.cfg.SetMemoryLimit != nil {
+		s.cfg.SetMemoryLimit(limit)
+	}
+	switch {
+	case now.level == before.level:
+	case now.level == view.AcceptsAll:
+		s.cfg.Log.Info("the node is no longer overloaded")
+	default:
+		s.cfg.Log.Warn("the node " + s.describe(now))
+	}
+}
+
+func (s *Service) refuses() bool { return s.cfg.Config.Capacity.Overload != config.Serve }
+
+func (s *Service) describe(p pressure) string {
+	text := fmt.Sprintf("is overloaded (CPU %.0f%%, memory %.0f%%)", 100*p.CPU, 100*p.Memory)
+	if s.refuses() {
+		text += " and refuses " + refusals[p.level]
+	}
+	return text
+}
+
+// Problems reports overload and recent panics to maille status.
+func (s *Service) Problems() (out []*adminpb.Problem) {
+	node := s.cfg.Config.Name
+	if p := s.pressure.Load(); p.level != view.AcceptsAll {
+		out = append(out, &adminpb.Problem{
+			Urgent: p.level >= view.RefusesRooms, Node: node, Text: s.describe(*p), Next: "add a node to its region, or give it more CPU or memory",
+		})
+	}
+	if last := s.cfg.Faults.Last(); time.Since(last) < panicProblemDuration {
+		var each []string
+		counts := s.cfg.Faults.Counts()
+		for _, kind := range slices.Sorted(maps.Keys(counts)) {
+			if counts[kind] > 0 {
+				each = append(each, fmt.Sprintf("%s: %d", kind, counts[kind]))
+			}
+		}
+		out = append(out, &adminpb.Problem{
+			Node: node, Text: fmt.Sprintf("has recovered from panics (%s), the last at %s", strings.Join(each, ", "), last.UTC().Format(time.RFC3339)),
+			Next: `report the bug with the stack from its log: search for "recovered from a panic"`,
+		})
+	}
+	return out
+}
