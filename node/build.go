@@ -118,7 +118,7 @@ func add[F feature.Feature](b *builder, build func(feature.Deps) (F, error)) (f 
 
 // buildCore builds the core parts, which features access through feature.Deps.
 func (b *builder) buildCore() (err error) {
-	o, cfg, refused, events := b.opts, b.opts.Config, new(guard.Counts), new(feature.Events)
+	o, cfg, refused, events := b.opts, b.opts.Config, new(guard.Counts), &feature.Events{Faults: b.faults}
 	b.sources.Guards = refused.Snapshot
 
 	b.tracer, err = export.New(export.Config{Node: cfg.Name, Region: cfg.Region, Version: Version(), Exporter: o.Spans, Log: b.log})
@@ -144,7 +144,8 @@ func (b *builder) buildCore() (err error) {
 	b.keep(b.mesh)
 
 	entries, err := store.Open(store.Config{
-		Cluster: b.mesh.Cluster(), Raft: b.mesh, Stored: b.mesh.Raft().Stored(), Path: filepath.Join(cfg.DataDir, "journal.db"), Log: b.log,
+		Cluster: b.mesh.Cluster(), Raft: b.mesh, Stored: b.mesh.Raft().Stored(), Path: filepath.Join(cfg.DataDir, "journal.db"),
+		Faults: b.faults, Log: b.log,
 	})
 	if err != nil {
 		return err

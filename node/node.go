@@ -19,6 +19,7 @@ import (
 	"maille/node/join"
 	"maille/node/rooms"
 	"maille/node/telemetry"
+	"maille/relay/fault"
 )
 
 // CompatVersion is the server version in the join response. LiveKit's SDKs enable features based on it, so it is the
@@ -103,7 +104,7 @@ func (n *Node) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	errs := make(chan error, 3) // one slot per sender, so that none blocks
-	wg.Go(func() { errs <- n.mesh.Placement().Run(ctx) })
+	fault.Critical(&wg, func() { errs <- n.mesh.Placement().Run(ctx) })
 	n.clients.serve(errs)
 	n.operators.serve(errs)
 	select {

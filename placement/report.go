@@ -8,6 +8,7 @@ import (
 	"maille/mesh/view"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // reportLoop periodically reports to the leader, and commits any state of this node that is missing from Raft.
@@ -106,7 +107,7 @@ func (s *Service) recordProvisional(ctx context.Context, rooms []*meshpb.Room) {
 	defer tasks.Wait()
 	for _, room := range rooms {
 		slots <- struct{}{}
-		tasks.Go(func() {
+		fault.Critical(&tasks, func() {
 			defer func() { <-slots }()
 			err := s.withCommitTimeout(ctx, func(ctx context.Context) error {
 				_, err := s.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_OpenRoom{OpenRoom: &meshpb.OpenRoom{

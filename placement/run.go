@@ -9,6 +9,7 @@ import (
 	"maille/mesh/view"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 const (
@@ -25,9 +26,9 @@ const (
 // returns after ctx is done and all its goroutines have exited.
 func (s *Service) Run(ctx context.Context) error {
 	var tasks sync.WaitGroup
-	tasks.Go(func() { s.bootstrap(ctx) })
-	tasks.Go(func() { s.reportLoop(ctx) })
-	tasks.Go(func() { s.leadLoop(ctx) })
+	fault.Critical(&tasks, func() { s.bootstrap(ctx) })
+	fault.Critical(&tasks, func() { s.reportLoop(ctx) })
+	fault.Critical(&tasks, func() { s.leadLoop(ctx) })
 	tasks.Wait()
 	return ctx.Err()
 }

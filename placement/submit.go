@@ -8,6 +8,7 @@ import (
 
 	"maille/mesh/view"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 const (
@@ -197,7 +198,7 @@ func (s *Service) relays() []string {
 func (s *Service) leaderContext(ctx context.Context, leader string, timeout time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	before := s.log.Leader()
-	go func() {
+	fault.Critical(nil, func() {
 		for {
 			changes := s.log.Changes()
 			if now := s.log.Leader(); now != before && now != "" && now != leader {
@@ -209,7 +210,7 @@ func (s *Service) leaderContext(ctx context.Context, leader string, timeout time
 				return
 			}
 		}
-	}()
+	})
 	return ctx, cancel
 }
 

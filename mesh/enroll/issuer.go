@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"maille/mesh/identity"
+	"maille/relay/fault"
 	"maille/relay/leaky"
 )
 
@@ -155,7 +156,7 @@ func (i *Issuer) Serve(ctx context.Context, l net.Listener) error {
 			_ = c.Close()
 			continue
 		}
-		wg.Go(func() {
+		fault.Critical(&wg, func() {
 			defer func() { <-slots }()
 			defer c.Close()
 			if err := i.handle(ctx, tls.Server(c, conf)); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"maille/mesh"
 	"maille/mesh/view"
+	"maille/relay/fault"
 )
 
 // Gossip manages this node's membership in the cluster. It is safe for concurrent use.
@@ -89,9 +90,9 @@ func Start(cfg Config) (*Gossip, error) {
 		return nil, err
 	}
 	g.wake(g.membersChanged)
-	g.done.Go(g.broadcastLoop)
-	g.done.Go(g.notifyLoop)
-	g.done.Go(g.rejoinLoop)
+	fault.Critical(&g.done, g.broadcastLoop)
+	fault.Critical(&g.done, g.notifyLoop)
+	fault.Critical(&g.done, g.rejoinLoop)
 	t := time.NewTimer(firstJoinTimeout)
 	defer t.Stop()
 	select {

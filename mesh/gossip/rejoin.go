@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"maille/relay/fault"
 )
 
 const (
@@ -41,7 +43,7 @@ func (g *Gossip) rejoinLoop() {
 	for {
 		start := time.Now()
 		answer := make(chan string, 1)
-		g.done.Go(func() { answer <- g.joinMissing() })
+		fault.Critical(&g.done, func() { answer <- g.joinMissing() })
 		var why string
 		silence := time.NewTimer(seedWarnDelay)
 		select {

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"maille/mesh"
+	"maille/relay/fault"
 )
 
 const (
@@ -65,8 +66,8 @@ func listen(ctx context.Context, cfg Config) (*transport, error) {
 		return nil, errors.Join(err, t.packets.Close(), t.streams.Close())
 	}
 	t.ctx, t.cancel = context.WithCancel(ctx)
-	t.done.Go(t.readPackets)
-	t.done.Go(t.acceptStreams)
+	fault.Critical(&t.done, t.readPackets)
+	fault.Critical(&t.done, t.acceptStreams)
 	return t, nil
 }
 

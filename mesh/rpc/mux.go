@@ -16,6 +16,7 @@ import (
 
 	"maille/mesh/identity"
 	"maille/relay/backoff"
+	"maille/relay/fault"
 )
 
 // certWarnInterval is the minimum interval between warnings that peers reject this node's certificate.
@@ -58,7 +59,7 @@ func Listen(ln net.Listener, id *identity.Identity, log *slog.Logger) *Mux {
 		ctx: ctx, cancel: cancel,
 		host: map[string]int{}, certWarning: rate.Sometimes{Interval: certWarnInterval},
 	}
-	m.done.Go(m.accept)
+	fault.Critical(&m.done, m.accept)
 	return m
 }
 
@@ -120,7 +121,7 @@ func (m *Mux) accept() {
 			c.Close()
 			continue
 		}
-		m.done.Go(func() {
+		fault.Critical(&m.done, func() {
 			defer m.release(host)
 			m.handshake(c)
 		})

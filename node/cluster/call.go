@@ -104,12 +104,15 @@ func (c *Cluster) Call(ctx context.Context, node string, call *meshpb.RoomCall) 
 
 // Dispatch is called by the Transport to handle a call from another node. Like all earlier releases, it responds to an
 // unknown method with Absent, so that the caller tries another node.
-func (c *Cluster) Dispatch(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
+func (c *Cluster) Dispatch(ctx context.Context, call *meshpb.RoomCall) (answer *meshpb.RoomAnswer, err error) {
 	c.mu.Lock()
 	h := c.methods[call.Method]
 	c.mu.Unlock()
 	if h == nil {
 		return &meshpb.RoomAnswer{Absent: true}, nil
 	}
-	return h(ctx, call)
+	if failed := runCall(c.faults, call.Method, func() { answer, err = h(ctx, call) }); failed != nil {
+		return nil, failed
+	}
+	return answer, err
 }

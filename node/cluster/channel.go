@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"maille/relay/fault"
 )
 
 const (
@@ -38,6 +40,7 @@ type ChannelConfig struct {
 type Channel struct {
 	cluster *Cluster
 	cfg     ChannelConfig
+	unit    *fault.Unit // runs the functions in cfg
 
 	mu     sync.Mutex            // guards queues
 	queues map[string]*peerQueue // by peer; an entry exists while its sender goroutine runs
@@ -50,7 +53,7 @@ type peerQueue struct {
 
 // OpenChannel registers a channel.
 func (c *Cluster) OpenChannel(cfg ChannelConfig) *Channel {
-	ch := &Channel{cluster: c, cfg: cfg, queues: make(map[string]*peerQueue)}
+	ch := &Channel{cluster: c, cfg: cfg, unit: c.faults.Unit(fault.Service, nil, "channel", cfg.Name), queues: make(map[string]*peerQueue)}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.channels[cfg.Name] != nil {
@@ -66,7 +69,7 @@ func (c *Cluster) Deliver(peer, channel string, msg []byte) bool {
 	ch := c.channels[channel]
 	c.mu.Unlock()
 	if ch != nil {
-		ch.cfg.Receive(peer, msg)
+		_ = ch.unit.Do(func() { ch.cfg.Receive(peer, msg) })
 	}
 	return ch != nil
 }
@@ -107,7 +110,7 @@ func (c *Cluster) spawn(fn func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.closed {
-		c.wg.Go(fn)
+		fault.Critical(&c.wg, fn)
 	}
 	return !c.closed
 }
@@ -138,7 +141,8 @@ func (ch *Channel) send(peer string, q *peerQueue) {
 		if !ch.cluster.Linked(peer) || ch.cluster.ctx.Err() != nil {
 			continue
 		}
-		item := ch.cfg.Encode(peer, key)
+		var item []byte
+		_ = ch.unit.Do(func() { item = ch.cfg.Encode(peer, key) })
 		if item == nil {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 
 	"maille/mesh/view"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // Transport connects a Cluster to the other nodes. It reports back through Cluster.LinkChanged, Cluster.MembersChanged,
@@ -39,6 +40,7 @@ type Cluster struct {
 	self      string
 	transport Transport
 	log       *slog.Logger
+	faults    *fault.Monitor
 	started   time.Time
 	ctx       context.Context // canceled by Close
 	cancel    context.CancelFunc
@@ -55,15 +57,15 @@ type Cluster struct {
 	downSince map[string]time.Time
 }
 
-// New returns the Cluster of the node named self.
-func New(self string, t Transport, log *slog.Logger) *Cluster {
+// New returns the Cluster of the node named self. A panic in a handler or callback fails only that invocation.
+func New(self string, t Transport, faults *fault.Monitor, log *slog.Logger) *Cluster {
 	c := &Cluster{
-		self: self, transport: t, log: log, started: time.Now(), recheck: make(chan struct{}, 1),
+		self: self, transport: t, faults: faults, log: log, started: time.Now(), recheck: make(chan struct{}, 1),
 		methods: make(map[string]Handler), channels: make(map[string]*Channel), downSince: make(map[string]time.Time),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.Handle(hearsMethod, c.answerHears)
-	c.wg.Go(c.watchUnlinked)
+	fault.Critical(&c.wg, c.watchUnlinked)
 	return c
 }
 
@@ -105,7 +107,7 @@ func (c *Cluster) notify(node string) {
 	listeners := slices.Clone(c.listeners)
 	c.mu.Unlock()
 	for _, fn := range listeners {
-		fn(node)
+		_ = c.faults.Unit(fault.Service, nil, "peer", node).Do(func() { fn(node) })
 	}
 }
 
@@ -122,7 +124,7 @@ func (c *Cluster) LinkChanged(peer string, up bool) {
 	c.mu.Unlock()
 	for _, ch := range channels {
 		if up && ch.cfg.Up != nil {
-			ch.cfg.Up(peer)
+			_ = ch.unit.Do(func() { ch.cfg.Up(peer) })
 		}
 	}
 	c.MembersChanged()

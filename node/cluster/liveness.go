@@ -8,6 +8,7 @@ import (
 
 	"maille/mesh/view"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 const (
@@ -60,7 +61,7 @@ func (c *Cluster) watchUnlinked() {
 			// A node that has just joined has no links yet. Defer its check to the next round, or each join would cause
 			// N² calls.
 			if c.Alive(node) || due {
-				wg.Go(func() { c.check(node) })
+				fault.Critical(&wg, func() { c.check(node) })
 			}
 		}
 		wg.Wait()
@@ -128,7 +129,7 @@ func (c *Cluster) askWitnesses(ctx context.Context, node string) (heard bool, mi
 		if peer == node || !c.Hears(peer) {
 			continue
 		}
-		wg.Go(func() {
+		fault.Critical(&wg, func() {
 			switch a, err := c.transport.Call(ctx, peer, &meshpb.RoomCall{Method: hearsMethod, Request: []byte(node)}); {
 			case err != nil || a.Absent:
 			case a.Node == node:

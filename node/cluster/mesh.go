@@ -138,8 +138,8 @@ func OpenMesh(cfg MeshConfig) (*Mesh, error) {
 		return nil, errors.Join(err, m.raft.Close(), m.pool.Close(), m.mux.Close())
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	m.cluster = New(c.Name, m, m.log)
-	m.server = rpc.NewServer(cfg.Identity, cfg.Allow, cfg.ServerOptions...)
+	m.cluster = New(c.Name, m, cfg.Faults, m.log)
+	m.server = rpc.NewServer(cfg.Identity, cfg.Allow, append(recoverCalls(cfg.Faults), cfg.ServerOptions...)...)
 	meshrpc.RegisterPlacementServer(m.server, m.placement.Server())
 	meshrpc.RegisterRoomsServer(m.server, &callServer{mesh: m})
 	return m, nil
@@ -187,7 +187,7 @@ func (m *Mesh) Start(keys GossipKeys) error {
 	}
 	m.linkSocket, m.links, m.gossip = socket, links, g
 	close(m.started)
-	m.wg.Go(func() { _ = m.server.Serve(m.mux.GRPC()) }) // returns when Close stops the server
+	fault.Critical(&m.wg, func() { _ = m.server.Serve(m.mux.GRPC()) }) // returns when Close stops the server
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
 
+	"maille/relay/fault"
 	"maille/relay/link"
 )
 
@@ -98,7 +99,7 @@ func (m *Mesh) probe(s *link.Session) {
 func (m *Mesh) watchProcess(s *link.Session) {
 	ctx, cancel := context.WithCancel(m.ctx)
 	defer cancel()
-	m.wg.Go(func() {
+	fault.Critical(&m.wg, func() {
 		select {
 		case <-s.Done():
 			cancel()

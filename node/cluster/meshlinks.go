@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"maille/relay/fault"
 	"maille/relay/link"
 	"maille/relay/track"
 )
@@ -75,7 +76,7 @@ func (h linkHandler) Up(s *link.Session) {
 	}
 	m.log.Info("link up", "peer", s.Peer())
 	m.stalled.clear(s.Peer())
-	m.wg.Go(func() { m.watchProcess(s) })
+	fault.Critical(&m.wg, func() { m.watchProcess(s) })
 	m.cluster.LinkChanged(s.Peer(), true)
 	m.Rooms.LinkChanged(s.Peer())
 }
@@ -88,7 +89,7 @@ func (h linkHandler) Down(s *link.Session, err error) {
 	}
 	m.log.Log(m.ctx, level, "link down", "peer", s.Peer(), "err", err)
 	if errors.Is(err, link.ErrSilent) {
-		m.wg.Go(func() { m.probe(s) })
+		fault.Critical(&m.wg, func() { m.probe(s) })
 	}
 	m.cluster.LinkChanged(s.Peer(), false)
 	m.Rooms.LinkChanged(s.Peer())

@@ -9,6 +9,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"maille/relay/fault"
 )
 
 const (
@@ -46,7 +48,7 @@ func (c *Cluster) reach(ctx context.Context, node string) *UnreachableError {
 	ctx, cancel := context.WithTimeout(ctx, ReachTimeout)
 	defer cancel()
 	failed := make(chan bool, 1)
-	go func() { failed <- c.confirmFailure(ctx, node) }()
+	fault.Critical(nil, func() { failed <- c.confirmFailure(ctx, node) })
 	if err := c.transport.Ping(ctx, node); err != nil {
 		return &UnreachableError{Node: node, Failed: <-failed, Cause: err}
 	}
@@ -78,7 +80,7 @@ func (c *Cluster) AllFailed(ctx context.Context, nodes []string) bool {
 	var wg sync.WaitGroup
 	failed := make([]bool, len(nodes))
 	for i, node := range nodes {
-		wg.Go(func() {
+		fault.Critical(&wg, func() {
 			err := c.reach(ctx, node)
 			failed[i] = err != nil && err.Failed
 		})

@@ -5,11 +5,15 @@ import (
 	"time"
 
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // Events delivers events from rooms and features to subscribed features on the same node. Each event is published on
 // only one node of the cluster. The zero value is ready to use.
 type Events struct {
+	// Faults keeps a subscriber's panic from failing the room or recording that published the event.
+	Faults *fault.Monitor
+
 	subscribers []func(*livekit.WebhookEvent)
 	refusals    []func(RefusedCall)
 }
@@ -17,7 +21,8 @@ type Events struct {
 // Subscribe adds a subscriber. Call it from the feature's New function, before anything is published. fn must not
 // modify the event, and must not block, because rooms publish from their event loops.
 func (es *Events) Subscribe(fn func(*livekit.WebhookEvent)) {
-	es.subscribers = append(es.subscribers, fn)
+	u := es.Faults.Unit(fault.Service, nil)
+	es.subscribers = append(es.subscribers, func(e *livekit.WebhookEvent) { _ = u.Do(func() { fn(e) }) })
 }
 
 // Publish timestamps an event and passes it to all subscribers.

@@ -7,12 +7,14 @@ import (
 	iradix "github.com/hashicorp/go-immutable-radix"
 
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // index holds the current entries of one Table. Store.mu guards it; its trees can be read after the lock is released.
 type index struct {
 	kind     Kind
 	labelsOf func(value []byte) []string // nil if the table has no labels
+	unit     *fault.Unit                 // runs labelsOf and the watchers
 	watchers []func(id string)
 	byKey    *iradix.Tree // values are *indexed
 	byLabel  *iradix.Tree // values are *indexed; keys come from labelKey
@@ -54,7 +56,7 @@ func (t *index) set(key string, e *meshpb.Entry) bool {
 	if e != nil {
 		next := &indexed{Entry: e}
 		if t.labelsOf != nil {
-			next.labels = t.labelsOf(e.Value)
+			_ = t.unit.Do(func() { next.labels = t.labelsOf(e.Value) })
 		}
 		t.bytes += entrySize(e)
 		t.byKey, _, _ = t.byKey.Insert([]byte(key), next)
@@ -102,6 +104,7 @@ func collect(tree *iradix.Tree, prefix []byte) (out []*meshpb.Entry) {
 // addTable registers a kind and indexes the entries that are already known.
 func (s *Store) addTable(kind Kind, labelsOf func([]byte) []string) *index {
 	t := &index{kind: kind, labelsOf: labelsOf, byKey: iradix.New(), byLabel: iradix.New()}
+	t.unit = s.cfg.Faults.Unit(fault.Service, nil, "table", kind.Prefix)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, other := range s.tables {

@@ -13,6 +13,7 @@ import (
 	"maille/node/store/journal"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // Config configures a Store.
@@ -24,7 +25,9 @@ type Config struct {
 	Stored *state.State
 	// Path is the path of the journal file that holds provisional entries.
 	Path string
-	Log  *slog.Logger
+	// Faults recovers panics in the features' watchers and label functions. These run on every node for the same entry.
+	Faults *fault.Monitor
+	Log    *slog.Logger
 }
 
 // Store is one node's copy of the entries. It is safe for concurrent use.
@@ -93,8 +96,8 @@ func Open(cfg Config) (*Store, error) {
 // Start starts tracking the Raft state and committing provisional entries in the background, until Close is called.
 func (s *Store) Start() {
 	s.unwatch = s.cfg.Raft.Watch(func(*state.State) { s.follow() })
-	s.wg.Go(s.commitLoop)
-	s.wg.Go(s.expireLoop)
+	fault.Critical(&s.wg, s.commitLoop)
+	fault.Critical(&s.wg, s.expireLoop)
 }
 
 // closeTimeout is how long Close waits for the last entries to reach peers.
@@ -140,7 +143,7 @@ func (s *Store) update(fn func(refresh func(key string))) {
 			return
 		}
 		for _, watcher := range t.watchers {
-			calls = append(calls, func() { watcher(strings.TrimPrefix(key, t.kind.Prefix)) })
+			calls = append(calls, func() { _ = t.unit.Do(func() { watcher(strings.TrimPrefix(key, t.kind.Prefix)) }) })
 		}
 	})
 	close(s.changed)

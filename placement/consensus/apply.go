@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // Errors returned by Apply and by membership changes.
@@ -82,11 +83,11 @@ func (c *Consensus) runOp(ctx context.Context, op func(enqueue time.Duration) er
 	}
 	deadline, _ := ctx.Deadline()
 	done := make(chan error, 1)
-	go func() {
+	fault.Critical(nil, func() {
 		defer func() { <-c.inFlight }()
 		// Raft treats 0 as no timeout.
 		done <- op(max(time.Until(deadline), time.Millisecond))
-	}()
+	})
 	select {
 	case err := <-done:
 		return mapError(err)

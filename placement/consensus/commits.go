@@ -5,6 +5,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"maille/relay/fault"
 )
 
 // Await waits until State includes the command at the given log index. It returns false if ctx is done or Raft shuts
@@ -77,7 +79,7 @@ func (c *Consensus) announceCommits() {
 				continue
 			}
 			busy[s.ID], announced[s.ID] = true, newest.index
-			requests.Go(func() {
+			fault.Critical(&requests, func() {
 				c.announce(s, newest)
 				select {
 				case done <- s.ID:

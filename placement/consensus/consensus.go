@@ -27,6 +27,7 @@ import (
 
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // Config configures a server. Listener and Dial carry Raft traffic between nodes and must authenticate peers, because
@@ -124,11 +125,11 @@ func Open(cfg Config) (*Consensus, error) {
 		c.layer.Close()
 		return nil, err
 	}
-	c.tasks.Go(c.observeLeadership)
-	c.tasks.Go(c.notifyWatchers)
-	c.tasks.Go(c.announceCommits)
+	fault.Critical(&c.tasks, c.observeLeadership)
+	fault.Critical(&c.tasks, c.notifyWatchers)
+	fault.Critical(&c.tasks, c.announceCommits)
 	if cfg.Dir != "" {
-		c.tasks.Go(c.watchDisk)
+		fault.Critical(&c.tasks, c.watchDisk)
 	}
 	return c, nil
 }
@@ -245,7 +246,7 @@ func (c *Consensus) abandonRaft(why error) {
 // shutDownRaft shuts Raft down in the background. raftDown is closed when that is done.
 func (c *Consensus) shutDownRaft() {
 	c.layer.setIsolated(true)
-	go func() {
+	fault.Critical(nil, func() {
 		defer close(c.raftDown)
 		c.raft.Shutdown().Error()
 		c.trans.Close()
@@ -254,7 +255,7 @@ func (c *Consensus) shutDownRaft() {
 		c.layer.waitAccepted()
 		c.close()
 		c.signalLeadership()
-	}()
+	})
 }
 
 // closeTimeout is how long Close waits for an unresponsive disk.

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"time"
+
+	"maille/relay/fault"
 )
 
 // stopwatch measures how long an operation has been running. It uses the monotonic clock, so
@@ -45,7 +47,7 @@ func (c *Consensus) watchDisk() {
 	trigger := make(chan struct{})
 	defer close(trigger)
 	// Close does not wait for this goroutine, because it may be blocked in a stalled fsync.
-	go runCanary(c.cfg, trigger, canary)
+	fault.Critical(nil, func() { runCanary(c.cfg, trigger, canary) })
 	tick := time.NewTicker(canaryInterval / 2)
 	defer tick.Stop()
 	isolated := false

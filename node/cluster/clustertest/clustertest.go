@@ -19,6 +19,7 @@ import (
 	"maille/mesh/view"
 	"maille/node/cluster"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // Delay is the one-way latency between nodes.
@@ -26,6 +27,9 @@ const Delay = 10 * time.Millisecond
 
 // Network is a set of nodes. It is safe for concurrent use.
 type Network struct {
+	// Faults recovers the panics of nodes that are added after it is set.
+	Faults *fault.Monitor
+
 	t  testing.TB
 	wg sync.WaitGroup
 
@@ -41,6 +45,7 @@ type Network struct {
 type Node struct {
 	Name    string
 	Cluster *cluster.Cluster
+	Faults  *fault.Monitor
 	net     *Network
 
 	replica      // guarded by Network.mu
@@ -84,7 +89,8 @@ func New(t testing.TB) *Network {
 // features can register their handlers first.
 func (n *Network) Add(name string) *Node {
 	node := &Node{Name: name, net: n}
-	node.Cluster = cluster.New(name, transport{node}, slog.New(slog.DiscardHandler))
+	node.Faults = n.Faults
+	node.Cluster = cluster.New(name, transport{node}, n.Faults, slog.New(slog.DiscardHandler))
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.nodes[name] != nil {

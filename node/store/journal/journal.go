@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
+
+	"maille/relay/fault"
 )
 
 var (
@@ -67,7 +69,7 @@ func Open(path string, formats []string, visit func(key string, value []byte) er
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, errors.Join(err, db.Close()))
 	}
-	go j.run()
+	fault.Critical(nil, j.run)
 	return j, nil
 }
 

@@ -23,7 +23,7 @@ func Network(t testing.TB) *clustertest.Network {
 func Open(t testing.TB, node *clustertest.Node, dir string) *store.Store {
 	t.Helper()
 	s, err := store.Open(store.Config{
-		Cluster: node.Cluster, Raft: node, Path: filepath.Join(dir, node.Name+".db"), Log: slog.New(slog.DiscardHandler),
+		Cluster: node.Cluster, Raft: node, Path: filepath.Join(dir, node.Name+".db"), Faults: node.Faults, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)
