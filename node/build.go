@@ -181,7 +181,8 @@ func (b *builder) buildCore() (err error) {
 		ServerInfo: &livekit.ServerInfo{Version: CompatVersion, Protocol: room.Protocol, Region: cfg.Region, NodeId: "ND_" + cfg.Name},
 		Cluster:    b.mesh.Cluster(), Raft: b.mesh, Store: entries, Rooms: b.rooms, Events: events,
 		Keys: b.keyring.Verifier(), Verify: b.revocations.APIVerifier(b.keyring.Verifier()),
-		HTTP: http.NewServeMux(), RPC: b.mesh, Conn: b.mesh.Conn,
+		Encoders: overload.NewEncoders(cfg.Capacity.Encoders),
+		HTTP:     http.NewServeMux(), RPC: b.mesh, Conn: b.mesh.Conn,
 		API:      func(methods map[string]api.Method) { b.methods = append(b.methods, methods) },
 		Problems: func(source func() []*adminpb.Problem) { b.problems = append(b.problems, source) },
 	}

@@ -69,6 +69,8 @@ type Deps struct {
 	Faults *fault.Monitor
 	// Overload decides whether the node accepts new work.
 	Overload *overload.Gate
+	// Encoders limits the video encoders that all features of the node run concurrently.
+	Encoders *overload.Slots
 	// Destinations must approve every address that comes from an API request or a token.
 	Destinations destination.Policy
 
