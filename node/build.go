@@ -226,10 +226,11 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 
 	d.HTTP.HandleFunc("/readyz", n.admin.Readyz)
 	d.HTTP.Handle("/", meetingPage(o, d, b.mesh, n.telemetry.Stuck))
-	serverAPI := api.New(api.Config{
-		Verify: d.Verify, Services: b.methods, Called: auditLog.Called, Scopes: d.Config.Scopes, Faults: d.Faults, Log: d.Log,
+	n.api = api.New(api.Config{
+		Verify: d.Verify, Services: b.methods, Scopes: d.Config.Scopes, Faults: d.Faults, Log: d.Log,
+		Called: auditLog.Called, Refused: auditLog.CallRefused, TrustedProxies: d.Config.TrustedProxies,
 	})
-	if n.clients, err = listenClients(d, serverAPI); err != nil {
+	if n.clients, err = listenClients(d, n.api); err != nil {
 		return nil, err
 	}
 	b.keep(n.clients)

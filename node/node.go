@@ -14,6 +14,7 @@ import (
 	"maille/mesh"
 	"maille/mesh/identity"
 	"maille/node/admin"
+	"maille/node/api"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/join"
@@ -69,6 +70,7 @@ type Node struct {
 	telemetry *telemetry.Service
 	drain     *admin.Drain
 	admin     *admin.Service
+	api       *api.Handler
 	clients   *httpPort
 	operators *httpPort
 }
@@ -124,6 +126,9 @@ func (n *Node) Close() (err error) {
 	n.closed.Do(func() { err = n.parts.close() })
 	return err
 }
+
+// API returns the handler of the server API.
+func (n *Node) API() *api.Handler { return n.api }
 
 // Version returns the build version that is shown to operators. Clients receive CompatVersion instead.
 func Version() string {

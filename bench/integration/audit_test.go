@@ -68,8 +68,8 @@ func TestAuditLog(t *testing.T) {
 	}
 	slices.Sort(got)
 	want := []string{
-		"api_call standup RoomService/DeleteRoom ok by brest",
-		"api_call standup ann RoomService/UpdateParticipant ok by brest",
+		"api_call standup 10.1.0.0/24 RoomService/DeleteRoom ok by brest",
+		"api_call standup ann 10.1.0.0/24 RoomService/UpdateParticipant ok by brest",
 		"grants_changed standup ann",
 		"join standup ann 10.1.0.0/24 by lyon",
 		"join standup obs 10.1.0.0/24 by brest",

@@ -2,6 +2,8 @@
 # and paris.example.org always to this one; set public_url: wss://paris.example.org on its nodes. Media bypasses the proxy.
 # websecure and letsencrypt are the names of an entry point and a certificate resolver in your static configuration.
 # Save this as /etc/traefik/dynamic/maille.yaml, for example; Traefik reads a file named traefik.yaml as static configuration.
+# Traefik sets X-Forwarded-For by default; nodes use it to choose a client's region.
+# List this proxy in the nodes' trusted_proxies, so that their audit logs use it too.
 http:
   routers:
     maille:

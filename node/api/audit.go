@@ -2,54 +2,41 @@ package api
 
 import (
 	"context"
-	"errors"
 	"strings"
 
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/auth"
 	"maille/proto/livekit"
 )
 
-// Call describes a state-modifying API call for the audit log.
+// Call describes an API call for the audit log.
 type Call struct {
-	Key    string // API key that signed the token
-	Caller string // the identity in the token
-	Method string // such as RoomService/DeleteRoom
-	// Room and Participant are the room and participant named in the request.
+	Key     string // API key that signed the token
+	Caller  string // the identity in the token
+	Address string // the caller's IP address
+	Method  string // such as RoomService/DeleteRoom
+	// Room and Participant are the room and participant named in the request. If the request was refused unread, Room
+	// is the room in the token.
 	Room, Participant string
 	Recording         string // egress ID, if the request has one
 	Result            string // ok, or the Twirp error code
+	Reason            string // why the call was refused
 }
 
-// withAudit wraps m so that every call is reported to Config.Called. Read-only methods are returned unchanged.
-func (h *Handler) withAudit(name string, m Method, c *auth.Claims) Method {
-	_, verb, _ := strings.Cut(name, "/")
-	if h.cfg.Called == nil || strings.HasPrefix(verb, "List") || strings.HasPrefix(verb, "Get") {
-		return m
+// callAndReport calls the method, and reports the call to Config.Called unless the method is read-only.
+func (x *exchange) callAndReport(ctx context.Context, request proto.Message) (proto.Message, error) {
+	_, verb, _ := strings.Cut(x.report.Method, "/")
+	if x.cfg.Called == nil || strings.HasPrefix(verb, "List") || strings.HasPrefix(verb, "Get") {
+		return x.method.call(ctx, request)
 	}
-	call := m.call
-	m.call = func(ctx context.Context, request proto.Message) (proto.Message, error) {
-		report := describeRequest(request)
-		report.Key, report.Caller, report.Method = c.Key, c.Identity, name
-		report.Result = twirpCodes[codes.Internal].name // if call panics
-		defer func() { h.cfg.Called(report) }()
-		answer, err := call(ctx, request)
-		report.Result = result(err)
-		return answer, err
+	x.report.Result = internal.name // if the method panics
+	defer func() { x.cfg.Called(x.report) }()
+	answer, err := x.method.call(ctx, request)
+	x.report.Result = "ok"
+	if err != nil {
+		x.report.Result = codeOf(err).name
 	}
-	return m
-}
-
-func result(err error) string {
-	if errors.Is(err, context.DeadlineExceeded) {
-		return twirpCodes[codes.DeadlineExceeded].name
-	}
-	if err == nil {
-		return "ok"
-	}
-	return codeOf(err).name
+	return answer, err
 }
 
 func describeRequest(request proto.Message) (c Call) {

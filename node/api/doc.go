@@ -5,14 +5,14 @@
 //
 // Taking RemoveParticipant as an example:
 //
-//  1. handler.go: Handler.ServeHTTP looks up the Method and verifies the token. Handler.serve decodes the request and
-//     checks the grants.
+//  1. handler.go: Handler.ServeHTTP looks up the Method. exchange.serve checks the token, reads the request (body.go),
+//     waits for a slot (pool.go), and checks the request against the grants and the key's scope (scope.go).
 //  2. rooms.go: rooms.forward sends the call to a node that serves the room, preferring the local node.
 //  3. node/rooms/calls.go: Service.callRoom finds the room on that node, and Room.Call executes the method on the
 //     room's event loop. If the participant is connected to a different node, it returns that node's name, and the call
 //     is forwarded there.
-//  4. handler.go: Handler.serve writes the response.
+//  4. handler.go: exchange.serve writes the response.
 //
-// All errors are gRPC status errors, because they can also come from other nodes. Handler converts them to Twirp
+// All errors of methods are gRPC status errors, because they can also come from other nodes. Handler converts them to Twirp
 // errors.
 package api

@@ -8,10 +8,13 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"strings"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"maille/relay/fault"
 )
 
 // twirpCode is the Twirp name and HTTP status that correspond to a gRPC code (Twirp specification v7, "Error Codes").
@@ -46,6 +49,26 @@ var (
 	tooLarge  = twirpCode{"resource_exhausted", http.StatusRequestEntityTooLarge}
 )
 
+var (
+	unauthenticated = twirpCodes[codes.Unauthenticated]
+	denied          = twirpCodes[codes.PermissionDenied]
+	exhausted       = twirpCodes[codes.ResourceExhausted]
+	timedOut        = twirpCodes[codes.DeadlineExceeded]
+	internal        = twirpCodes[codes.Internal]
+)
+
+// handlerError is an error that comes from the Handler and not from a method.
+type handlerError struct {
+	code twirpCode
+	text string
+}
+
+func (e *handlerError) Error() string { return e.text }
+
+func refuse(code twirpCode, format string, a ...any) error {
+	return &handlerError{code, fmt.Sprintf(format, a...)}
+}
+
 // rpcCodes maps RPC error numbers (RpcError.ErrorCode in livekit-client) to the Twirp codes that LiveKit's server
 // returns for them. Any other number is an application error and maps to "internal".
 var rpcCodes = map[int]twirpCode{
@@ -61,33 +84,47 @@ var rpcCodes = map[int]twirpCode{
 }
 
 func codeOf(err error) twirpCode {
+	switch own, ok := errors.AsType[*handlerError](err); {
+	case ok:
+		return own.code
+	case errors.Is(err, context.DeadlineExceeded):
+		return timedOut
+	case errors.Is(err, context.Canceled):
+		return twirpCodes[codes.Canceled]
+	case errors.Is(err, fault.ErrPanic):
+		return internal
+	}
 	s, _ := status.FromError(err)
 	number := 0
 	if _, err := fmt.Sscanf(s.Message(), "RpcError %d:", &number); err == nil && s.Code() == codes.Aborted {
-		return cmp.Or(rpcCodes[number], twirpCodes[codes.Internal])
+		return cmp.Or(rpcCodes[number], internal)
 	}
 	return cmp.Or(twirpCodes[s.Code()], twirpCodes[codes.Unknown])
 }
 
-func writeStatus(w http.ResponseWriter, err error) {
+// messageLimit limits an error message, in bytes, because many of them quote the request. It fits an RpcError.
+const messageLimit = 16 << 10
+
+func messageOf(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = status.Error(codes.DeadlineExceeded, "the request timed out")
+		return "the request timed out"
 	}
+	text := status.Convert(err).Message()
+	if len(text) > messageLimit {
+		return strings.ToValidUTF8(text[:messageLimit], "") + "..."
+	}
+	return text
+}
+
+func writeError(w http.ResponseWriter, err error) {
 	meta := make(map[string]string)
 	for _, d := range status.Convert(err).Details() {
 		if info, ok := d.(*errdetails.ErrorInfo); ok {
 			maps.Copy(meta, info.Metadata)
 		}
 	}
-	writeDetailed(w, codeOf(err), status.Convert(err).Message(), meta)
-}
-
-func writeError(w http.ResponseWriter, code twirpCode, text string) {
-	writeDetailed(w, code, text, map[string]string{})
-}
-
-func writeDetailed(w http.ResponseWriter, code twirpCode, text string, meta map[string]string) {
-	w.Header().Set("Content-Type", "application/json")
+	code := codeOf(err)
+	w.Header().Set("Content-Type", jsonType)
 	w.WriteHeader(code.http)
-	_ = json.NewEncoder(w).Encode(map[string]any{"code": code.name, "msg": text, "meta": meta})
+	_ = json.NewEncoder(w).Encode(map[string]any{"code": code.name, "msg": messageOf(err), "meta": meta})
 }

@@ -2,23 +2,18 @@ package api
 
 import (
 	"context"
-	"errors"
-	"io"
 	"log/slog"
 	"maps"
 	"mime"
 	"net/http"
-	"runtime/debug"
 	"strconv"
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
+	"maille/node/clientaddr"
 	"maille/node/config"
 	"maille/relay/fault"
 )
@@ -33,8 +28,20 @@ const (
 	callTimeout = 10 * time.Second
 	// maxTimeout is the longest timeout that a caller may request.
 	maxTimeout = time.Minute
-	// maxCalls limits the number of concurrent calls. Each call can hold up to MaxBody bytes in memory.
-	maxCalls = 64
+)
+
+// The sizes of a node's pools. No caller can use all of a pool; see sharesOf.
+const (
+	// requestLimit counts authorized requests in any state. Each can hold smallBodySize bytes in each direction.
+	requestLimit = 4096
+	// bufferLimit counts the bytes of larger requests and responses. The smallest share must fit MaxBody.
+	bufferLimit = 256 << 20
+	// callLimit counts the calls that are executing, which use CPU and memory on this and other nodes.
+	callLimit = 128
+	// longCallLimit counts the calls that wait for a participant or a phone. They are idle most of the time.
+	longCallLimit = 512
+	// queueTimeout is how long a call waits for a pool. It absorbs a backend's bursts, and leaves half of callTimeout.
+	queueTimeout = 5 * time.Second
 )
 
 // Config configures a Handler. Log must be set.
@@ -44,70 +51,182 @@ type Config struct {
 	// Services holds the methods of each service, keyed by "Service/Method".
 	Services []map[string]Method
 	Log      *slog.Logger
-	// Called is invoked after each call that can modify state. It may be nil.
-	Called func(Call)
-	Faults *fault.Monitor
-	Scopes config.Scopes
+	// Called is invoked after each call that can modify state, and Refused after each call that was refused before its
+	// method ran. Both may be nil.
+	Called, Refused func(Call)
+	TrustedProxies  config.Prefixes
+	Faults          *fault.Monitor
+	Scopes          config.Scopes
 }
 
 // Handler serves the API under Prefix.
 type Handler struct {
-	cfg       Config
-	methods   map[string]Method
-	calls     chan struct{} // semaphore for calls in progress
-	longCalls chan struct{} // semaphore for calls that wait for a phone to be answered
+	cfg     Config
+	methods map[string]Method
+
+	requests, buffers, calls, longCalls *pool
 }
 
 func New(cfg Config) *Handler {
-	h := &Handler{cfg: cfg, methods: make(map[string]Method), calls: make(chan struct{}, maxCalls), longCalls: make(chan struct{}, maxCalls)}
+	h := &Handler{
+		cfg: cfg, methods: make(map[string]Method),
+		requests: newPool(requestLimit, "open API requests"), buffers: newPool(bufferLimit, "bytes of API requests and responses"),
+		calls: newPool(callLimit, "concurrent API calls"), longCalls: newPool(longCallLimit, "API calls that wait for an answer"),
+	}
 	for _, s := range cfg.Services {
 		maps.Copy(h.methods, s)
 	}
 	return h
 }
 
-// ServeHTTP answers one call. It reads the body only after it has checked the token.
+// Requests returns an empty request for each method, keyed by "Service/Method".
+func (h *Handler) Requests() map[string]proto.Message {
+	out := make(map[string]proto.Message)
+	for name, m := range h.methods {
+		out[name] = m.request()
+	}
+	return out
+}
+
+// ServeHTTP answers one call. A panic fails only that call.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	// The deadline also applies to a refused call, whose body net/http discards before it sends the response.
+	setReadTimeout(w, smallBodyTimeout)
 	name := strings.TrimPrefix(r.URL.Path, Prefix+"livekit.")
 	method, ok := h.methods[name]
-	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	contentType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	switch {
 	case !ok:
-		writeError(w, badRoute, "no method at "+strconv.Quote(r.URL.Path))
+		writeError(w, refuse(badRoute, "no method at %.300q", r.URL.Path))
 		return
 	case r.Method != http.MethodPost:
-		writeError(w, badRoute, "call this method with POST, not "+strconv.Quote(r.Method))
+		writeError(w, refuse(badRoute, "call this method with POST, not %.300q", r.Method))
 		return
-	case kind != "application/json" && kind != "application/protobuf":
-		writeError(w, badRoute, "Content-Type must be application/json or application/protobuf, not "+strconv.Quote(kind))
+	case contentType != jsonType && contentType != protobufType:
+		writeError(w, refuse(badRoute, "Content-Type must be %s or %s, not %.300q", jsonType, protobufType, contentType))
 		return
 	}
-	token, err := auth.FromRequest(r)
+	x := &exchange{Handler: h, w: w, r: r, method: method, contentType: contentType}
+	x.report = Call{Method: name, Address: clientaddr.Of(r).Client(h.cfg.TrustedProxies.Contains)}
+	var err error
+	if panicked := h.cfg.Faults.Unit(fault.APICall, nil, "method", name).Do(func() { err = x.serve() }); panicked != nil {
+		err = panicked
+	}
+	if err == nil {
+		return
+	}
+	if x.started {
+		h.cfg.Log.Info("api call failed", "method", name, "err", messageOf(err))
+	} else if h.cfg.Refused != nil {
+		x.report.Result = codeOf(err).name
+		if codeOf(err) != malformed { // a decoding error can quote a secret
+			x.report.Reason = messageOf(err)
+		}
+		h.cfg.Refused(x.report)
+	}
+	writeError(w, err)
+}
+
+// exchange is the state of one request.
+type exchange struct {
+	*Handler
+	w           http.ResponseWriter
+	r           *http.Request
+	method      Method
+	contentType string
+	shares      []share
+	report      Call
+	started     bool // the method was called
+}
+
+// serve writes the response unless it returns an error. It holds no call slot while it reads the request.
+func (x *exchange) serve() error {
+	claims, err := x.authorize()
+	if err != nil {
+		return err
+	}
+	x.shares = sharesOf(claims, x.cfg.Scopes)
+	releaseRequest, err := x.requests.tryTake(x.shares, 1)
+	if err != nil {
+		return err
+	}
+	defer releaseRequest()
+
+	ctx, cancel := context.WithTimeout(WithKey(x.r.Context(), claims.Key), timeout(x.r.Header, x.method.timeout))
+	defer cancel()
+	body, releaseBody, err := x.readBody(ctx)
+	if err != nil {
+		return err
+	}
+	defer releaseBody()
+
+	slots := x.calls
+	if x.method.waits() {
+		slots = x.longCalls
+	}
+	releaseSlot, err := x.waitFor(ctx, slots, 1)
+	if err != nil {
+		return err
+	}
+	defer releaseSlot()
+	response, err := x.execute(ctx, claims, body)
+	if err != nil {
+		return err
+	}
+	releaseBody()
+	x.writeBody(response, releaseSlot)
+	return nil
+}
+
+// authorize verifies the token, and refuses it if it cannot call the method with any request.
+func (x *exchange) authorize() (*auth.Claims, error) {
+	token, err := auth.FromRequest(x.r)
 	var claims *auth.Claims
 	if err == nil {
-		claims, err = h.cfg.Verify(token)
+		claims, err = x.cfg.Verify(token)
+	}
+	if claims != nil { // a revoked token is authentic
+		if claims.Video == nil {
+			claims.Video = new(auth.Grants)
+		}
+		x.report.Key, x.report.Caller, x.report.Room = claims.Key, claims.Identity, claims.Video.Room
 	}
 	if err != nil {
-		writeStatus(w, status.Error(codes.Unauthenticated, err.Error()))
-		return
+		return nil, refuse(unauthenticated, "%v", err)
 	}
-	if claims.Video == nil {
-		claims.Video = new(auth.Grants)
-	}
-	running := h.calls
-	if method.timeout > 0 {
-		running = h.longCalls
-	}
-	select {
-	case running <- struct{}{}:
-		defer func() { <-running }()
-	default:
-		writeStatus(w, status.Errorf(codes.ResourceExhausted, "this node is already handling %d API calls; retry", maxCalls))
-		return
-	}
-	ctx, cancel := context.WithTimeout(WithKey(r.Context(), claims.Key), timeout(r.Header, method.timeout))
+	return claims, x.method.checkGrants(claims.Video, x.method.requestFor(claims.Video))
+}
+
+func (x *exchange) waitFor(ctx context.Context, p *pool, n int64) (release func(), err error) {
+	ctx, cancel := context.WithTimeout(ctx, queueTimeout)
 	defer cancel()
-	h.serve(ctx, w, r, name, h.withAudit(name, method, claims), claims.Video, kind == "application/json")
+	return p.take(ctx, x.shares, n)
+}
+
+// execute decodes and authorizes the request, calls the method, and returns the encoded response.
+func (x *exchange) execute(ctx context.Context, claims *auth.Claims, body []byte) ([]byte, error) {
+	request := x.method.request()
+	if err := decode(x.contentType, body, request); err != nil {
+		return nil, err
+	}
+	named := describeRequest(request)
+	x.report.Room, x.report.Participant, x.report.Recording = named.Room, named.Participant, named.Recording
+	if err := x.method.checkGrants(claims.Video, request); err != nil {
+		return nil, err
+	}
+	if err := checkScope(x.cfg.Scopes, claims.Key, x.report.Method, request); err != nil {
+		return nil, err
+	}
+	x.started = true
+	answer, err := x.callAndReport(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	response, err := encode(x.contentType, answer)
+	if err != nil {
+		return nil, refuse(internal, "%v", err)
+	}
+	return response, nil
 }
 
 func timeout(h http.Header, methodTimeout time.Duration) time.Duration {
@@ -116,56 +235,4 @@ func timeout(h http.Header, methodTimeout time.Duration) time.Duration {
 		return max(callTimeout, methodTimeout)
 	}
 	return min(time.Duration(ms)*time.Millisecond, max(maxTimeout, methodTimeout))
-}
-
-func (h *Handler) serve(ctx context.Context, w http.ResponseWriter, r *http.Request, name string, m Method, grants *auth.Grants, asJSON bool) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBody))
-	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		writeError(w, tooLarge, "the request is larger than 10 MiB")
-		return
-	}
-	request := m.request()
-	if err == nil && asJSON {
-		err = protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(body, request)
-	} else if err == nil {
-		err = proto.Unmarshal(body, request)
-	}
-	if err != nil {
-		writeError(w, malformed, "the request is not a valid "+string(request.ProtoReflect().Descriptor().Name())+": "+err.Error())
-		return
-	}
-	if missing := m.missingGrant(grants, request); missing != "" {
-		writeStatus(w, status.Error(codes.Unauthenticated, "the access token lacks the grant "+missing))
-		return
-	}
-	answer, err := h.call(ctx, name, m, request)
-	if err != nil {
-		h.cfg.Log.Info("api call failed", "method", name, "err", err)
-		writeStatus(w, err)
-		return
-	}
-	var out []byte
-	if asJSON {
-		out, err = protojson.MarshalOptions{UseProtoNames: true, EmitUnpopulated: true}.Marshal(answer)
-		w.Header().Set("Content-Type", "application/json")
-	} else {
-		out, err = proto.Marshal(answer)
-		w.Header().Set("Content-Type", "application/protobuf")
-	}
-	if err != nil {
-		writeStatus(w, status.Error(codes.Internal, err.Error()))
-		return
-	}
-	_, _ = w.Write(out)
-}
-
-// call runs a method. A panic in the method fails only this call.
-func (h *Handler) call(ctx context.Context, name string, m Method, request proto.Message) (answer proto.Message, err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			h.cfg.Log.Error("panic in an api call", "method", name, "panic", v, "stack", string(debug.Stack()))
-			err = status.Error(codes.Internal, "internal server error; see the server log for the cause")
-		}
-	}()
-	return m.call(ctx, request)
 }

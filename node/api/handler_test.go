@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -15,9 +16,12 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"maille/node/auth"
+	"maille/node/config"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -31,7 +35,8 @@ const (
 // failure mode.
 func newHandler(t *testing.T) *Handler {
 	v := auth.Verifier{Keys: map[string]string{key: secret}}
-	return New(Config{Verify: v.Verify, Log: slog.New(slog.DiscardHandler), Services: []map[string]Method{
+	log := slog.New(slog.DiscardHandler)
+	return New(Config{Verify: v.Verify, Log: log, Faults: fault.NewMonitor(log), Services: []map[string]Method{
 		{"RoomService/ListRooms": NewMethod(RoomCreate, func(context.Context, *livekit.ListRoomsRequest) (*livekit.ListRoomsResponse, error) {
 			return new(livekit.ListRoomsResponse), nil
 		})},
@@ -127,7 +132,7 @@ func TestCalledReportsMutatingCalls(t *testing.T) {
 		r.Header.Set("Content-Type", "application/json")
 		h.ServeHTTP(httptest.NewRecorder(), r)
 	}
-	call := Call{Key: key, Caller: "meet", Method: "RoomService/DeleteRoom"}
+	call := Call{Key: key, Caller: "meet", Address: "192.0.2.1", Method: "RoomService/DeleteRoom"}
 	var want []Call
 	for _, c := range [][2]string{{"a", "ok"}, {"none", "not_found"}, {"fault", "internal"}} {
 		call.Room, call.Result = c[0], c[1]
@@ -148,6 +153,69 @@ func TestDescribeRequest(t *testing.T) {
 	} {
 		if got := describeRequest(request); got != want {
 			t.Errorf("%T is about %+v", request, got)
+		}
+	}
+}
+
+func post(h *Handler, token, method, body string) *httptest.ResponseRecorder {
+	r := httptest.NewRequest(http.MethodPost, Prefix+"livekit."+method, strings.NewReader(body))
+	r.Header.Set("Authorization", "Bearer "+token)
+	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("X-Forwarded-For", "203.0.113.9")
+	w := httptest.NewRecorder()
+	h.ServeHTTP(w, r)
+	return w
+}
+
+func TestRefusedReportsCallsThatDidNotRun(t *testing.T) {
+	h := newHandler(t)
+	h.cfg.Scopes = config.Scopes{{Name: "meet", Keys: []string{key}, Rooms: []string{"none"}}}
+	var got []Call
+	h.cfg.Refused = func(c Call) {
+		if (c.Reason == "") != (c.Result == "malformed") {
+			t.Errorf("reason: %+v", c)
+		}
+		c.Reason = ""
+		got = append(got, c)
+	}
+	const remove, list, peer = "RoomService/DeleteRoom", "RoomService/ListRooms", "192.0.2.1"
+	admin := token(t, &auth.Grants{RoomCreate: true})
+	post(h, "a.b.c", remove, `{}`)
+	post(h, token(t, &auth.Grants{RoomJoin: true, Room: "a"}), list, `{`)
+	post(h, admin, remove, `{"room":"b"}`)
+	post(h, admin, remove, `{"room":"none"}`)
+	h.cfg.TrustedProxies = config.Prefixes{netip.MustParsePrefix(peer + "/32")}
+	post(h, admin, remove, `{`)
+	want := []Call{
+		{Method: remove, Address: peer, Result: "unauthenticated"},
+		{Method: list, Address: peer, Key: key, Room: "a", Result: "unauthenticated"},
+		{Method: remove, Address: peer, Key: key, Room: "b", Result: "permission_denied"},
+		{Method: remove, Address: "203.0.113.9", Key: key, Result: "malformed"},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("%+v\nwant %+v", got, want)
+	}
+}
+
+// broken is a message that panics when it is decoded or encoded.
+type broken struct{}
+
+func (*broken) ProtoReflect() protoreflect.Message { panic("broken") }
+
+func TestPanicFailsOneCall(t *testing.T) {
+	h := newHandler(t)
+	ok := func(context.Context, *livekit.Room) (*livekit.Room, error) { return new(livekit.Room), nil }
+	h.methods["Test/Grant"] = NewMethod(func(*auth.Grants, proto.Message) string { panic("grant") }, ok)
+	h.methods["Test/Request"] = NewMethod(RoomCreate, func(context.Context, *broken) (*livekit.Room, error) { return nil, nil })
+	h.methods["Test/Response"] = NewMethod(RoomCreate, func(context.Context, *livekit.Room) (*broken, error) { return new(broken), nil })
+	admin := token(t, &auth.Grants{RoomCreate: true})
+	for i, method := range []string{"Test/Grant", "Test/Request", "Test/Response", "RoomService/DeleteRoom"} {
+		w := post(h, admin, method, `{"room":"fault"}`)
+		if n := h.cfg.Faults.Counts()["api_call"]; w.Code != 500 || !strings.Contains(w.Body.String(), `"internal"`) || n != uint64(i+1) {
+			t.Errorf("%s: %d %s, %d panics", method, w.Code, w.Body, n)
+		}
+		if w := post(h, admin, "RoomService/ListRooms", `{}`); w.Code != 200 || len(h.calls.accounts)+len(h.requests.accounts) > 0 {
+			t.Errorf("after %s: %d, slots %v", method, w.Code, h.calls.accounts)
 		}
 	}
 }

@@ -135,11 +135,16 @@ func grants(p *livekit.ParticipantInfo) *auth.Grants {
 }
 
 // Called logs a server API call.
-func (s *Service) Called(c api.Call) {
-	s.log.Write(Entry{
-		Event: APICall, Room: c.Room, Participant: c.Participant, Recording: c.Recording,
-		Key: c.Key, Caller: c.Caller, Method: c.Method, Result: c.Result,
-	})
+func (s *Service) Called(c api.Call) { s.log.Write(callEntry(APICall, c)) }
+
+// CallRefused logs a server API call that was refused before its method ran.
+func (s *Service) CallRefused(c api.Call) { s.log.WriteRefusal(callEntry(APICallRefused, c)) }
+
+func callEntry(event string, c api.Call) Entry {
+	return Entry{
+		Event: event, Room: c.Room, Participant: c.Participant, Recording: c.Recording, Address: c.Address,
+		Key: c.Key, Caller: c.Caller, Method: c.Method, Result: c.Result, Reason: c.Reason,
+	}
 }
 
 // Action describes a call of the admin service. No field may contain a secret.
