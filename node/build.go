@@ -240,7 +240,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 	n.joins = join.New(join.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom,
 		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
-		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: auditLog.Joined,
+		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: auditLog.Joined, Denied: auditLog.Denied,
 	})
 	b.keep(whip.Register(d, whip.Config{
 		Host: n.joins, Codecs: rtc.Codecs(), Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected,

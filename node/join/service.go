@@ -40,6 +40,8 @@ type Config struct {
 	Answered func(first *livekit.SignalResponse, took time.Duration)
 	Rejected func(status int)
 	Joined   func(*signal.Join, *livekit.JoinResponse)
+	// Denied is passed to signal.Config.
+	Denied   func(signal.Denial)
 	Log      *slog.Logger
 	Faults   *fault.Monitor
 	Overload *overload.Gate
@@ -67,6 +69,7 @@ func New(cfg Config) *Service {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.sockets = signal.New(signal.Config{
 		Verifier: cfg.Verifier, Host: s, Log: cfg.Log, Answered: cfg.Answered, Refused: cfg.Rejected, Joined: cfg.Joined,
+		Denied: cfg.Denied,
 	})
 	handler := cfg.Tracer.Handler("join", s.sockets)
 	cfg.HTTP.Handle("/rtc", handler)
