@@ -152,14 +152,14 @@ func (b *builder) buildCore() (err error) {
 	}
 	b.keep(entries)
 	b.legacy, err = legacy.Open(legacy.Config{
-		Cluster: b.mesh.Cluster(), Raft: b.mesh, Store: entries, Dir: cfg.DataDir, Log: b.log,
+		Cluster: b.mesh.Cluster(), Raft: b.mesh, Store: entries, Dir: cfg.DataDir, Faults: b.faults, Log: b.log,
 		Member: b.mesh.Raft().Initialised(), RollbackWindow: time.Duration(cfg.RollbackWindowS) * time.Second,
 	})
 	if err != nil {
 		return err
 	}
 	b.mesh.ReadyFormat = b.legacy.ReadyFormat
-	b.keyring = keys.NewKeyring(keys.Config{Config: cfg, Mesh: b.mesh, Store: entries, Identity: o.Identity, Net: o.Net, Log: b.log})
+	b.keyring = keys.NewKeyring(keys.Config{Config: cfg, Mesh: b.mesh, Store: entries, Identity: o.Identity, Net: o.Net, Faults: b.faults, Log: b.log})
 	b.revocations = keys.NewRevocations(entries, refused, b.log)
 	b.legacy.ShareRevocations(b.revocations)
 	b.keep(b.legacy, b.keyring)

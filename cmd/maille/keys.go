@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -75,8 +76,13 @@ func byKey(nodes []*adminpb.NodeKeys) (out []knownKey) {
 
 func printKeys(w io.Writer, res *adminpb.KeysResponse) error {
 	reachable := slices.DeleteFunc(slices.Clone(res.Nodes), func(n *adminpb.NodeKeys) bool { return n.Missing != "" })
-	err := table(w, "KIND KEY STATE CHANGED NODES", func(row func(...any)) {
-		for _, k := range byKey(reachable) {
+	keys, header := byKey(reachable), "KIND KEY STATE CHANGED NODES"
+	scoped := slices.ContainsFunc(keys, func(k knownKey) bool { return k.Scope != "" })
+	if scoped {
+		header += " SCOPE"
+	}
+	err := table(w, header, func(row func(...any)) {
+		for _, k := range keys {
 			nodes, since := strings.Join(k.nodes, ", "), "-"
 			if len(k.nodes) == len(reachable) {
 				nodes = fmt.Sprintf("all %d", len(reachable))
@@ -84,10 +90,17 @@ func printKeys(w io.Writer, res *adminpb.KeysResponse) error {
 			if k.SinceMs > 0 {
 				since = time.UnixMilli(k.SinceMs).Format("2006-01-02 15:04")
 			}
-			row(k.Kind, k.Id, k.State, since, nodes)
+			cells := []any{k.Kind, k.Id, k.State, since, nodes}
+			if scoped {
+				cells = append(cells, cmp.Or(k.Scope, "-"))
+			}
+			row(cells...)
 		}
 	})
-	for _, k := range byKey(reachable) {
+	for _, k := range keys {
+		if k.Successor != "" {
+			fmt.Fprintf(w, "%s replaces %s as the signing key for webhooks\n", k.Successor, k.Id)
+		}
 		if len(k.conflicts) > 0 {
 			fmt.Fprintf(w, "%s %s on %s; the maille keys change takes precedence\n", k.Id, k.Conflict, strings.Join(k.conflicts, ", "))
 		}
@@ -144,6 +157,9 @@ func keyCommand(cmd *cobra.Command, request func(args []string) *adminpb.ChangeK
 		}
 		if res != nil {
 			report(out, res) // even after an error, because a secret is only returned once
+			if res.Warning != "" {
+				fmt.Fprintln(out, "warning:", res.Warning)
+			}
 		}
 		if err != nil {
 			return err
@@ -159,22 +175,45 @@ func keyCommand(cmd *cobra.Command, request func(args []string) *adminpb.ChangeK
 }
 
 func keysAddCommand() *cobra.Command {
-	return keyCommand(&cobra.Command{
+	var replaces string
+	cmd := keyCommand(&cobra.Command{
 		Use:   "add [KEY]",
 		Short: "Create an API key, or restore a withdrawn one",
 		Long: `Create an API key with which an app can sign tokens, and print its secret. The secret is only shown
-once. If KEY is the name of a withdrawn key, restore that key instead.`,
-		Example: "  maille keys add",
+once. If KEY is the name of a withdrawn key, restore that key instead.
+
+With --replaces, webhooks that are signed with the old key switch to KEY as soon as the app does.
+KEY can then also be a key that already exists.`,
+		Example: "  maille keys add\n  maille keys add --replaces APIq8mD2",
 		Args:    cobra.MaximumNArgs(1),
 	}, func(args []string) *adminpb.ChangeKeyRequest {
-		return &adminpb.ChangeKeyRequest{Action: "add", Kind: "api", Id: first(args)}
+		return &adminpb.ChangeKeyRequest{Action: "add", Kind: "api", Id: first(args), Replaces: replaces}
 	}, func(w io.Writer, res *adminpb.ChangeKeyResponse) {
-		if res.Restored {
-			fmt.Fprintf(w, "%s is valid again, with its previous secret\n", res.Id)
-			return
+		printAddedKey(w, res)
+		if res.Replaces != replaces {
+			fmt.Fprintf(w, "warning: this node runs an older release, which ignores --replaces. After the upgrade, run:  maille keys add %s --replaces %s\n", res.Id, replaces)
 		}
-		fmt.Fprintf(w, "API key  %s\nsecret   %s\n\nConfigure your app with both, and add them to keys in mesh.yaml, which is used to rebuild a lost mesh.\nOnce the app uses the new key, run:  maille keys withdraw OLDKEY\n", res.Id, res.Secret)
 	})
+	cmd.Flags().StringVar(&replaces, "replaces", "", "the app's current API `key`, from which the new key takes over the signing of webhooks")
+	return cmd
+}
+
+func printAddedKey(w io.Writer, res *adminpb.ChangeKeyResponse) {
+	if res.Secret != "" {
+		fmt.Fprintf(w, "API key  %s\nsecret   %s\n", res.Id, res.Secret)
+	}
+	if res.Restored {
+		fmt.Fprintf(w, "%s is valid again, with its previous secret\n", res.Id)
+	}
+	if res.Scope != "" {
+		fmt.Fprintf(w, "scope    %s\n", res.Scope)
+	}
+	if res.Replaces != "" {
+		fmt.Fprintf(w, "%s replaces %s as the signing key for webhooks\n", res.Id, res.Replaces)
+	}
+	if res.Secret != "" {
+		fmt.Fprintf(w, "\nConfigure your app with the key and the secret, and add them to keys in mesh.yaml, which is used to rebuild a lost mesh.\nOnce the app uses the new key, run:  maille keys withdraw %s\n", cmp.Or(res.Replaces, "OLDKEY"))
+	}
 }
 
 func keysWithdrawCommand() *cobra.Command {
@@ -191,9 +230,12 @@ and reconnect, until their meeting ends. With --now they are disconnected immedi
 	}, func(w io.Writer, res *adminpb.ChangeKeyResponse) {
 		if now {
 			fmt.Fprintf(w, "%s is withdrawn, and the participants who joined with it were disconnected\n", res.Id)
-			return
+		} else {
+			fmt.Fprintf(w, "%s is withdrawn; current participants can stay until their meeting ends. To disconnect them:  maille keys withdraw %s --now\nTo undo this:  maille keys add %s\n", res.Id, res.Id, res.Id)
 		}
-		fmt.Fprintf(w, "%s is withdrawn; current participants can stay until their meeting ends. To disconnect them:  maille keys withdraw %s --now\nTo undo this:  maille keys add %s\n", res.Id, res.Id, res.Id)
+		if res.Successor != "" {
+			fmt.Fprintf(w, "Webhooks that were signed with %s are now signed with %s. To use another key:  maille keys add KEY --replaces %s\n", res.Id, res.Successor, res.Id)
+		}
 	})
 	cmd.Flags().BoolVar(&now, "now", false, "also disconnect current participants")
 	return cmd

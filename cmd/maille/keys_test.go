@@ -36,3 +36,18 @@ brest-1 is not running; it will receive the keys when it rejoins
 		t.Errorf("got\n%s\nwant\n%s", &out, want)
 	}
 }
+
+func TestKeysShowScopeAndSuccessor(t *testing.T) {
+	out := new(strings.Builder)
+	err := printKeys(out, &adminpb.KeysResponse{Nodes: []*adminpb.NodeKeys{{Node: "paris", Keys: []*adminpb.Key{
+		{Kind: "api", Id: "meet1", State: "valid", Scope: "meet", Successor: "meet2"}, {Kind: "api", Id: "root", State: "valid"},
+	}}}})
+	const want = `KIND  KEY    STATE  CHANGED  NODES  SCOPE
+api   meet1  valid  -        all 1  meet
+api   root   valid  -        all 1  -
+meet2 replaces meet1 as the signing key for webhooks
+`
+	if err != nil || out.String() != want {
+		t.Errorf("%v:\n%s\nwant:\n%s", err, out, want)
+	}
+}

@@ -3,6 +3,7 @@ package auth
 import (
 	"maps"
 	"slices"
+	"time"
 )
 
 // Ring is an immutable snapshot of all keys.
@@ -22,6 +23,10 @@ type Ring struct {
 type APIKey struct {
 	Secret string
 	State  KeyState
+	// Successor is the key that replaces this one for the same application, or empty.
+	Successor string
+	// Added is when `maille keys add` created the key. It is zero for any other key.
+	Added time.Time
 }
 
 // KeyState determines which tokens of an API key are accepted.
@@ -74,6 +79,28 @@ func (v *Verifier) Signer(key string) string {
 		}
 	}
 	return key
+}
+
+// ValidKeys returns the valid API keys in alphabetical order.
+func (v *Verifier) ValidKeys() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(v.keys().API)), func(key string) bool { return !v.Has(key) })
+}
+
+// Lineage returns an API key followed by its successor, the successor's successor, and so on. It includes revoked keys.
+func (v *Verifier) Lineage(key string) (out []string) {
+	for api := v.keys().API; key != "" && !slices.Contains(out, key); key = api[key].Successor {
+		out = append(out, key)
+	}
+	return out
+}
+
+// RotationWindow is how long after `maille keys add` a key is presumed to be the replacement for an older one. It
+// allows for an application that is redeployed once a week.
+const RotationWindow = 7 * 24 * time.Hour
+
+// IsNew reports whether `maille keys add` created an API key within the last RotationWindow.
+func (v *Verifier) IsNew(key string) bool {
+	return v.now().Before(v.keys().API[key].Added.Add(RotationWindow))
 }
 
 // secret returns the secret that a token must be signed with. The staying result is the value for Claims.Staying.

@@ -40,6 +40,7 @@ func (k *Keyring) Describe() *adminpb.NodeKeys {
 		out.Keys = append(out.Keys, &adminpb.Key{
 			Kind: apiKind, Id: id, State: apiStates[all[id].State],
 			SinceMs: set.API[id].GetSinceMs(), Hash: APIHash(id, all[id].Secret), Conflict: conflicts[id],
+			Scope: k.scopeName(id), Successor: all[id].Successor,
 		})
 	}
 	for i, secret := range gossip {
@@ -95,7 +96,7 @@ func (k *Keyring) Change(ctx context.Context, req *adminpb.ChangeKeyRequest, all
 	defer k.apply() // so that Describe and Agreed reflect the change when the command returns
 	switch req.Action + " " + req.Kind {
 	case "add api":
-		return k.addAPIKey(ctx, set, req.Id)
+		return k.addAPIKey(ctx, set, req.Id, req.Replaces)
 	case "withdraw api":
 		return k.revokeAPIKey(ctx, set, req, allNodes)
 	case "rotate gossip":
@@ -104,7 +105,7 @@ func (k *Keyring) Change(ctx context.Context, req *adminpb.ChangeKeyRequest, all
 	return nil, status.Errorf(codes.InvalidArgument, "this version cannot %s keys of kind %s", req.Action, req.Kind)
 }
 
-func (k *Keyring) addAPIKey(ctx context.Context, set Set, id string) (*adminpb.ChangeKeyResponse, error) {
+func (k *Keyring) addAPIKey(ctx context.Context, set Set, id, replaces string) (*adminpb.ChangeKeyResponse, error) {
 	if id == "" {
 		id = "API" + rand.Text()[:12]
 	}
@@ -112,18 +113,43 @@ func (k *Keyring) addAPIKey(ctx context.Context, set Set, id string) (*adminpb.C
 		return nil, status.Errorf(codes.InvalidArgument, "an API key name consists of up to %d letters and digits; omit it to have one generated", maxKeyID)
 	}
 	key, known := set.apiKeys(k.cfg.Config.APIKeys())[id]
-	if known && key.State == auth.Valid {
+	valid := known && key.State == auth.Valid
+	if valid && replaces == "" {
 		return nil, status.Errorf(codes.AlreadyExists, "%s is already valid; omit the name to create another key", id)
 	}
-	out := &adminpb.ChangeKeyResponse{Id: id, Restored: known}
+	out := &adminpb.ChangeKeyResponse{Id: id, Restored: known && !valid, Scope: k.scopeName(id), Replaces: replaces}
+	if out.Scope == "" && len(k.cfg.Config.Scopes) > 0 {
+		out.Warning = id + " belongs to no scope, so it can use the rooms of every app. For a confined key, choose a name that matches the keys of a scope:  maille keys add NAME"
+	}
+	// The successor is committed first, so that a failure cannot leave a valid key whose secret was never shown.
+	if replaces != "" {
+		old, err := set.replaced(k.cfg.Config, replaces, id)
+		if err == nil {
+			err = k.commit(ctx, API+replaces, old)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if valid {
+		return out, nil
+	}
 	if !known {
 		out.Secret = rand.Text() + rand.Text()
 		key.Secret = out.Secret
 	}
-	if err := k.commit(ctx, API+id, &linkpb.APIKey{Secret: key.Secret, SinceMs: time.Now().UnixMilli()}); err != nil {
+	entry := &linkpb.APIKey{Secret: key.Secret, SinceMs: time.Now().UnixMilli(), Restored: known, Successor: &key.Successor}
+	if err := k.commit(ctx, API+id, entry); err != nil {
 		return nil, err
 	}
 	return out, nil
+}
+
+func (k *Keyring) scopeName(id string) string {
+	if scope := k.cfg.Config.Scopes.OfKey(id); scope != nil {
+		return scope.Name
+	}
+	return ""
 }
 
 func (k *Keyring) revokeAPIKey(ctx context.Context, set Set, req *adminpb.ChangeKeyRequest, allNodes func() []*adminpb.NodeKeys) (*adminpb.ChangeKeyResponse, error) {
@@ -145,10 +171,37 @@ func (k *Keyring) revokeAPIKey(ctx context.Context, set Set, req *adminpb.Change
 	if req.Now {
 		state = linkpb.APIKey_ENDED
 	}
-	if err := k.commit(ctx, API+id, &linkpb.APIKey{Secret: key.Secret, State: state, SinceMs: time.Now().UnixMilli()}); err != nil {
+	now, successor := time.Now(), key.Successor
+	if key.State == auth.Valid && !slices.ContainsFunc(k.verifier.Lineage(successor), k.verifier.Has) {
+		successor = set.presumedSuccessor(k.cfg.Config, id, now)
+	}
+	if err := k.commit(ctx, API+id, &linkpb.APIKey{Secret: key.Secret, State: state, SinceMs: now.UnixMilli(), Successor: &successor}); err != nil {
 		return nil, err
 	}
-	return &adminpb.ChangeKeyResponse{Id: id}, nil
+	k.apply()
+	out := &adminpb.ChangeKeyResponse{Id: id, Scope: k.scopeName(id)}
+	if lineage := k.verifier.Lineage(id); slices.ContainsFunc(lineage, k.verifier.Has) {
+		out.Successor = lineage[slices.IndexFunc(lineage, k.verifier.Has)]
+	} else if k.stallsWebhooks(id) {
+		out.Warning = "webhooks were signed with " + id + ", and now wait for up to an hour. Name the key that the app uses instead:  maille keys add NEWKEY --replaces " + id
+	}
+	return out, nil
+}
+
+// stallsWebhooks reports whether a configured webhook was signed with the revoked key id and has no valid key left.
+func (k *Keyring) stallsWebhooks(id string) bool {
+	c, v := k.cfg.Config, k.verifier
+	stalled := func(urls []string, key string) bool {
+		lineage := v.Lineage(key)
+		return len(urls) > 0 && slices.Contains(lineage, id) && !slices.ContainsFunc(lineage, v.Has)
+	}
+	if scope := c.Scopes.OfKey(id); scope != nil {
+		sibling := func(key string) bool { return c.Scopes.OfKey(key) == scope }
+		if w := scope.Webhook; stalled(w.URLs, w.APIKey) || len(w.URLs) > 0 && !slices.ContainsFunc(v.ValidKeys(), sibling) {
+			return true
+		}
+	}
+	return stalled(c.Webhook.URLs, c.WebhookKey())
 }
 
 // rotate replaces the gossip key and then the token key. If a rotation is already in progress, rotate completes it

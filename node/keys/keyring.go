@@ -21,6 +21,7 @@ import (
 	"maille/node/store"
 	linkpb "maille/proto/link"
 	"maille/proto/meshrpc"
+	"maille/relay/fault"
 )
 
 const (
@@ -41,6 +42,7 @@ type Config struct {
 	Store    *store.Store
 	Identity *identity.Identity
 	Net      mesh.Net
+	Faults   *fault.Monitor
 	Log      *slog.Logger
 }
 
@@ -85,10 +87,16 @@ func (k *Keyring) load() {
 	c := k.cfg.Config
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.set = Read(k.table.Entries())
+	k.set = k.read()
 	k.gossip = k.set.GossipKeys(c.GossipKeys, nil, c.Name, nil)
 	k.ring = k.set.Ring(c.APIKeys(), "", time.Now())
 	k.verifier.Use(k.ring)
+}
+
+func (k *Keyring) read() Set {
+	set := Read(k.table.Entries())
+	set.fillSuccessors(k.cfg.Config)
+	return set
 }
 
 // Verifier returns the verifier that signs and verifies tokens with the current keys.
@@ -106,7 +114,7 @@ func (k *Keyring) InitialGossipKeys() cluster.GossipKeys {
 func (k *Keyring) OnChange(fn func()) { k.onChange = append(k.onChange, fn) }
 
 // Start applies key changes in the background until Close is called.
-func (k *Keyring) Start() { k.wg.Go(k.follow) }
+func (k *Keyring) Start() { k.cfg.Faults.Loop(k.ctx, &k.wg, "keys", k.follow) }
 
 // Close waits for the Keyring's goroutine.
 func (k *Keyring) Close() error {
@@ -152,7 +160,7 @@ func (k *Keyring) apply() (set Set, agreed bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	c, nodes := k.cfg.Config, k.cfg.Mesh.Members().Nodes
-	set = Read(k.table.Entries())
+	set = k.read()
 	agreed, old := set.Agreed(c.Name, nodes)
 	if agreed && set.Token != nil {
 		k.agreedOn = ID(set.Token.Secret)

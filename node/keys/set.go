@@ -169,7 +169,11 @@ func (s Set) apiKeys(configured map[string]string) map[string]auth.APIKey {
 		case linkpb.APIKey_ENDED:
 			state = auth.Ended
 		}
-		out[id] = auth.APIKey{Secret: secret, State: state}
+		key := auth.APIKey{Secret: secret, State: state, Successor: k.GetSuccessor()}
+		if added(k) {
+			key.Added = time.UnixMilli(k.SinceMs)
+		}
+		out[id] = key
 	}
 	return out
 }

@@ -17,6 +17,7 @@ import (
 	"maille/node/store/journal"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // Format markers of shared.db. Releases that use store format 1 refuse to start if the file is marked as migrated.
@@ -35,6 +36,7 @@ type Config struct {
 	// 1 for RollbackWindow. A new node does not, because it has no older release to roll back to.
 	Member         bool
 	RollbackWindow time.Duration
+	Faults         *fault.Monitor
 	Log            *slog.Logger
 }
 
@@ -85,7 +87,8 @@ func Open(cfg Config) (*Bridge, error) {
 }
 
 // Start runs the Bridge in the background until the migration is complete or Close is called.
-func (b *Bridge) Start() { b.wg.Go(b.run) }
+// The Bridge is part of the store for as long as it is Active, so a panic ends the process.
+func (b *Bridge) Start() { fault.Critical(&b.wg, b.run) }
 
 // closeTimeout is how long Close waits for the last entries to reach peers.
 const closeTimeout = time.Second

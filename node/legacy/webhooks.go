@@ -1,6 +1,7 @@
 package legacy
 
 import (
+	"context"
 	"strconv"
 	"strings"
 	"sync"
@@ -30,7 +31,8 @@ type Webhooks struct {
 	bridge *Bridge
 	outbox *webhook.Service
 	run    string
-	stop   chan struct{}
+	ctx    context.Context // canceled by Close
+	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
 	mu      sync.Mutex               // guards the fields below
@@ -55,10 +57,11 @@ type mirrorUsage struct{ events, bytes int }
 // NewWebhooks connects a Bridge to an outbox. Call it before either is started, and close the Bridge last.
 func NewWebhooks(b *Bridge, outbox *webhook.Service) *Webhooks {
 	w := &Webhooks{
-		bridge: b, outbox: outbox, run: webhookRun(b.cfg.Cluster.Self(), time.Now()), stop: make(chan struct{}),
+		bridge: b, outbox: outbox, run: webhookRun(b.cfg.Cluster.Self(), time.Now()),
 		pending: make(map[string]*pendingEntry), byEvent: make(map[string]*pendingEntry), slots: make(map[string]string),
 		used: make(map[mirrorScope]mirrorUsage),
 	}
+	w.ctx, w.cancel = context.WithCancel(context.Background())
 	if !b.Active() {
 		return w
 	}
@@ -74,11 +77,11 @@ func NewWebhooks(b *Bridge, outbox *webhook.Service) *Webhooks {
 }
 
 // Start starts the goroutine that takes over the events of failed nodes.
-func (w *Webhooks) Start() { w.wg.Go(w.takeOver) }
+func (w *Webhooks) Start() { w.bridge.cfg.Faults.Loop(w.ctx, &w.wg, "webhook takeover", w.takeOver) }
 
 // Close stops taking over the events of failed nodes. Mirroring continues while the outbox closes.
 func (w *Webhooks) Close() error {
-	close(w.stop)
+	w.cancel()
 	w.wg.Wait()
 	return nil
 }
@@ -88,7 +91,7 @@ func (w *Webhooks) takeOver() {
 	defer tick.Stop()
 	for c := w.bridge.cfg.Cluster; w.bridge.Active(); {
 		select {
-		case <-w.stop:
+		case <-w.ctx.Done():
 			return
 		case <-tick.C:
 		}

@@ -992,6 +992,8 @@ type Key struct {
 	SinceMs       int64                  `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // when a command last changed the key; 0 if never
 	Hash          string                 `protobuf:"bytes,5,opt,name=hash,proto3" json:"hash,omitempty"`                       // hash of the secret
 	Conflict      string                 `protobuf:"bytes,6,opt,name=conflict,proto3" json:"conflict,omitempty"`               // describes any conflict with node.yaml
+	Scope         string                 `protobuf:"bytes,7,opt,name=scope,proto3" json:"scope,omitempty"`                     // the scope that an API key belongs to; empty if it can use all rooms
+	Successor     string                 `protobuf:"bytes,8,opt,name=successor,proto3" json:"successor,omitempty"`             // the API key that replaces this one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1068,12 +1070,27 @@ func (x *Key) GetConflict() string {
 	return ""
 }
 
+func (x *Key) GetScope() string {
+	if x != nil {
+		return x.Scope
+	}
+	return ""
+}
+
+func (x *Key) GetSuccessor() string {
+	if x != nil {
+		return x.Successor
+	}
+	return ""
+}
+
 type ChangeKeyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Action        string                 `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"` // add, withdraw or rotate
-	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`     // api or gossip
-	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`         // API key name
-	Now           bool                   `protobuf:"varint,4,opt,name=now,proto3" json:"now,omitempty"`      // when revoking an API key, also revoke it for participants already in meetings
+	Action        string                 `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"`     // add, withdraw or rotate
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`         // api or gossip
+	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`             // API key name
+	Now           bool                   `protobuf:"varint,4,opt,name=now,proto3" json:"now,omitempty"`          // when revoking an API key, also revoke it for participants already in meetings
+	Replaces      string                 `protobuf:"bytes,5,opt,name=replaces,proto3" json:"replaces,omitempty"` // when adding an API key, the key that it replaces
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1136,11 +1153,22 @@ func (x *ChangeKeyRequest) GetNow() bool {
 	return false
 }
 
+func (x *ChangeKeyRequest) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
+}
+
 type ChangeKeyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Secret        string                 `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`      // secret of a newly created API key
-	Restored      bool                   `protobuf:"varint,3,opt,name=restored,proto3" json:"restored,omitempty"` // the API key had been revoked and is valid again with its previous secret
+	Secret        string                 `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`       // secret of a newly created API key
+	Restored      bool                   `protobuf:"varint,3,opt,name=restored,proto3" json:"restored,omitempty"`  // the API key had been revoked and is valid again with its previous secret
+	Scope         string                 `protobuf:"bytes,4,opt,name=scope,proto3" json:"scope,omitempty"`         // the scope that the API key belongs to
+	Replaces      string                 `protobuf:"bytes,5,opt,name=replaces,proto3" json:"replaces,omitempty"`   // the API key that the added key replaces
+	Successor     string                 `protobuf:"bytes,6,opt,name=successor,proto3" json:"successor,omitempty"` // the API key that signs webhooks in place of the revoked key
+	Warning       string                 `protobuf:"bytes,7,opt,name=warning,proto3" json:"warning,omitempty"`     // a consequence that the operator may not expect, and what to do about it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1194,6 +1222,34 @@ func (x *ChangeKeyResponse) GetRestored() bool {
 		return x.Restored
 	}
 	return false
+}
+
+func (x *ChangeKeyResponse) GetScope() string {
+	if x != nil {
+		return x.Scope
+	}
+	return ""
+}
+
+func (x *ChangeKeyResponse) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
+}
+
+func (x *ChangeKeyResponse) GetSuccessor() string {
+	if x != nil {
+		return x.Successor
+	}
+	return ""
+}
+
+func (x *ChangeKeyResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
 }
 
 type DrainRequest struct {
@@ -2860,23 +2916,30 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\bNodeKeys\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\amissing\x18\x02 \x01(\tR\amissing\x12%\n" +
-	"\x04keys\x18\x03 \x03(\v2\x11.maille.admin.KeyR\x04keys\"\x8a\x01\n" +
+	"\x04keys\x18\x03 \x03(\v2\x11.maille.admin.KeyR\x04keys\"\xbe\x01\n" +
 	"\x03Key\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12\x19\n" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x12\n" +
 	"\x04hash\x18\x05 \x01(\tR\x04hash\x12\x1a\n" +
-	"\bconflict\x18\x06 \x01(\tR\bconflict\"`\n" +
+	"\bconflict\x18\x06 \x01(\tR\bconflict\x12\x14\n" +
+	"\x05scope\x18\a \x01(\tR\x05scope\x12\x1c\n" +
+	"\tsuccessor\x18\b \x01(\tR\tsuccessor\"|\n" +
 	"\x10ChangeKeyRequest\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x10\n" +
-	"\x03now\x18\x04 \x01(\bR\x03now\"W\n" +
+	"\x03now\x18\x04 \x01(\bR\x03now\x12\x1a\n" +
+	"\breplaces\x18\x05 \x01(\tR\breplaces\"\xc1\x01\n" +
 	"\x11ChangeKeyResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\x12\x1a\n" +
-	"\brestored\x18\x03 \x01(\bR\brestored\"<\n" +
+	"\brestored\x18\x03 \x01(\bR\brestored\x12\x14\n" +
+	"\x05scope\x18\x04 \x01(\tR\x05scope\x12\x1a\n" +
+	"\breplaces\x18\x05 \x01(\tR\breplaces\x12\x1c\n" +
+	"\tsuccessor\x18\x06 \x01(\tR\tsuccessor\x12\x18\n" +
+	"\awarning\x18\a \x01(\tR\awarning\"<\n" +
 	"\fDrainRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aundrain\x18\x02 \x01(\bR\aundrain\"]\n" +

@@ -135,10 +135,13 @@ func (x *MeshKey) GetSinceMs() int64 {
 }
 
 type APIKey struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Secret        string                 `protobuf:"bytes,1,opt,name=secret,proto3" json:"secret,omitempty"` // if empty, the secret in node.yaml applies
-	State         APIKey_State           `protobuf:"varint,2,opt,name=state,proto3,enum=maille.link.APIKey_State" json:"state,omitempty"`
-	SinceMs       int64                  `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // Unix time of the last change
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Secret  string                 `protobuf:"bytes,1,opt,name=secret,proto3" json:"secret,omitempty"` // if empty, the secret in node.yaml applies
+	State   APIKey_State           `protobuf:"varint,2,opt,name=state,proto3,enum=maille.link.APIKey_State" json:"state,omitempty"`
+	SinceMs int64                  `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // Unix time of the last change
+	// The key that replaces this one, or "" if there is none. Absent from a revoked key if an older release revoked it.
+	Successor     *string `protobuf:"bytes,4,opt,name=successor,proto3,oneof" json:"successor,omitempty"`
+	Restored      bool    `protobuf:"varint,5,opt,name=restored,proto3" json:"restored,omitempty"` // the key is valid again after it was revoked
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -194,6 +197,20 @@ func (x *APIKey) GetSinceMs() int64 {
 	return 0
 }
 
+func (x *APIKey) GetSuccessor() string {
+	if x != nil && x.Successor != nil {
+		return *x.Successor
+	}
+	return ""
+}
+
+func (x *APIKey) GetRestored() bool {
+	if x != nil {
+		return x.Restored
+	}
+	return false
+}
+
 var File_link_keys_proto protoreflect.FileDescriptor
 
 const file_link_keys_proto_rawDesc = "" +
@@ -202,16 +219,20 @@ const file_link_keys_proto_rawDesc = "" +
 	"\aMeshKey\x12\x16\n" +
 	"\x06secret\x18\x01 \x01(\fR\x06secret\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\fR\bprevious\x12\x19\n" +
-	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\"\x97\x01\n" +
+	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\"\xe4\x01\n" +
 	"\x06APIKey\x12\x16\n" +
 	"\x06secret\x18\x01 \x01(\tR\x06secret\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.maille.link.APIKey.StateR\x05state\x12\x19\n" +
-	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\")\n" +
+	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x12!\n" +
+	"\tsuccessor\x18\x04 \x01(\tH\x00R\tsuccessor\x88\x01\x01\x12\x1a\n" +
+	"\brestored\x18\x05 \x01(\bR\brestored\")\n" +
 	"\x05State\x12\t\n" +
 	"\x05VALID\x10\x00\x12\n" +
 	"\n" +
 	"\x06CLOSED\x10\x01\x12\t\n" +
-	"\x05ENDED\x10\x02B\x1aZ\x18maille/proto/link;linkpbb\x06proto3"
+	"\x05ENDED\x10\x02B\f\n" +
+	"\n" +
+	"_successorB\x1aZ\x18maille/proto/link;linkpbb\x06proto3"
 
 var (
 	file_link_keys_proto_rawDescOnce sync.Once
@@ -246,6 +267,7 @@ func file_link_keys_proto_init() {
 	if File_link_keys_proto != nil {
 		return
 	}
+	file_link_keys_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -90,6 +90,7 @@ type AgentAnswer struct {
 	Accepted      bool                   `protobuf:"varint,1,opt,name=accepted,proto3" json:"accepted,omitempty"`
 	Terminate     bool                   `protobuf:"varint,2,opt,name=terminate,proto3" json:"terminate,omitempty"` // the job must not be offered to another worker
 	Identity      string                 `protobuf:"bytes,3,opt,name=identity,proto3" json:"identity,omitempty"`    // the agent's participant identity
+	Owner         string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`          // the value for AgentRun.owner; older releases omit it, because they would never clear it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -145,6 +146,13 @@ func (x *AgentAnswer) GetIdentity() string {
 	return ""
 }
 
+func (x *AgentAnswer) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
 // One run of a job: the value of a store entry. A job that is reassigned to another worker gets a
 // new run in the same entry.
 type AgentRun struct {
@@ -157,7 +165,12 @@ type AgentRun struct {
 	// Why the agent left the room.
 	Left livekit.DisconnectReason `protobuf:"varint,5,opt,name=left,proto3,enum=livekit.DisconnectReason" json:"left,omitempty"`
 	// The job is no longer needed, because the dispatch was deleted, the participant left or the room ended.
-	Stopped       bool `protobuf:"varint,6,opt,name=stopped,proto3" json:"stopped,omitempty"`
+	Stopped bool `protobuf:"varint,6,opt,name=stopped,proto3" json:"stopped,omitempty"`
+	// While the job is running: the node that its worker is connected to. The node clears it when the worker disconnects
+	// or the node shuts down, so it outlasts the connection only if the node died.
+	Owner string `protobuf:"bytes,7,opt,name=owner,proto3" json:"owner,omitempty"`
+	// The number of nodes that died while they were the asker or the owner of this job, over all of its runs.
+	Deaths        uint32 `protobuf:"varint,8,opt,name=deaths,proto3" json:"deaths,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -234,6 +247,20 @@ func (x *AgentRun) GetStopped() bool {
 	return false
 }
 
+func (x *AgentRun) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *AgentRun) GetDeaths() uint32 {
+	if x != nil {
+		return x.Deaths
+	}
+	return 0
+}
+
 // All workers that are connected to the sending node. It replaces the node's previous list. Nodes
 // send it over the link's ordered channel "agents".
 type AgentWorkers struct {
@@ -289,6 +316,7 @@ type AgentWorker struct {
 	Full          bool                   `protobuf:"varint,5,opt,name=full,proto3" json:"full,omitempty"`
 	Load          float32                `protobuf:"fixed32,6,opt,name=load,proto3" json:"load,omitempty"` // 0 to 1, as reported by the worker
 	Jobs          uint32                 `protobuf:"varint,7,opt,name=jobs,proto3" json:"jobs,omitempty"`
+	Scope         string                 `protobuf:"bytes,8,opt,name=scope,proto3" json:"scope,omitempty"` // the scope of the worker's API key; empty if the worker can serve all rooms
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -372,6 +400,13 @@ func (x *AgentWorker) GetJobs() uint32 {
 	return 0
 }
 
+func (x *AgentWorker) GetScope() string {
+	if x != nil {
+		return x.Scope
+	}
+	return ""
+}
+
 var File_mesh_agent_proto protoreflect.FileDescriptor
 
 const file_mesh_agent_proto_rawDesc = "" +
@@ -381,20 +416,23 @@ const file_mesh_agent_proto_rawDesc = "" +
 	"AgentOffer\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12'\n" +
-	"\x03run\x18\x03 \x01(\v2\x15.maille.mesh.AgentRunR\x03run\"c\n" +
+	"\x03run\x18\x03 \x01(\v2\x15.maille.mesh.AgentRunR\x03run\"y\n" +
 	"\vAgentAnswer\x12\x1a\n" +
 	"\baccepted\x18\x01 \x01(\bR\baccepted\x12\x1c\n" +
 	"\tterminate\x18\x02 \x01(\bR\tterminate\x12\x1a\n" +
-	"\bidentity\x18\x03 \x01(\tR\bidentity\"\xbd\x01\n" +
+	"\bidentity\x18\x03 \x01(\tR\bidentity\x12\x14\n" +
+	"\x05owner\x18\x04 \x01(\tR\x05owner\"\xeb\x01\n" +
 	"\bAgentRun\x12\x1e\n" +
 	"\x03job\x18\x01 \x01(\v2\f.livekit.JobR\x03job\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x1a\n" +
 	"\bfailures\x18\x03 \x01(\rR\bfailures\x12\x14\n" +
 	"\x05asker\x18\x04 \x01(\tR\x05asker\x12-\n" +
 	"\x04left\x18\x05 \x01(\x0e2\x19.livekit.DisconnectReasonR\x04left\x12\x18\n" +
-	"\astopped\x18\x06 \x01(\bR\astopped\"B\n" +
+	"\astopped\x18\x06 \x01(\bR\astopped\x12\x14\n" +
+	"\x05owner\x18\a \x01(\tR\x05owner\x12\x16\n" +
+	"\x06deaths\x18\b \x01(\rR\x06deaths\"B\n" +
 	"\fAgentWorkers\x122\n" +
-	"\aworkers\x18\x01 \x03(\v2\x18.maille.mesh.AgentWorkerR\aworkers\"\xbe\x01\n" +
+	"\aworkers\x18\x01 \x03(\v2\x18.maille.mesh.AgentWorkerR\aworkers\"\xd4\x01\n" +
 	"\vAgentWorker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -405,7 +443,8 @@ const file_mesh_agent_proto_rawDesc = "" +
 	"\x04type\x18\x04 \x01(\x0e2\x10.livekit.JobTypeR\x04type\x12\x12\n" +
 	"\x04full\x18\x05 \x01(\bR\x04full\x12\x12\n" +
 	"\x04load\x18\x06 \x01(\x02R\x04load\x12\x12\n" +
-	"\x04jobs\x18\a \x01(\rR\x04jobsB\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
+	"\x04jobs\x18\a \x01(\rR\x04jobs\x12\x14\n" +
+	"\x05scope\x18\b \x01(\tR\x05scopeB\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
 
 var (
 	file_mesh_agent_proto_rawDescOnce sync.Once

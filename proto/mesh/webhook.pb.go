@@ -601,6 +601,9 @@ type OutboxRelayResponse struct {
 	Status        uint32                 `protobuf:"varint,1,opt,name=status,proto3" json:"status,omitempty"`       // HTTP status code; zero if the target did not respond
 	Error         string                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`          // set unless the target accepted the event
 	Connected     bool                   `protobuf:"varint,3,opt,name=connected,proto3" json:"connected,omitempty"` // the request may have reached the target
+	Denied        bool                   `protobuf:"varint,4,opt,name=denied,proto3" json:"denied,omitempty"`       // the settings in destinations forbid the target's address
+	Rotating      bool                   `protobuf:"varint,5,opt,name=rotating,proto3" json:"rotating,omitempty"`   // the signing key is being replaced, so the target may accept the event later with another key
+	Panicked      bool                   `protobuf:"varint,6,opt,name=panicked,proto3" json:"panicked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -656,6 +659,27 @@ func (x *OutboxRelayResponse) GetConnected() bool {
 	return false
 }
 
+func (x *OutboxRelayResponse) GetDenied() bool {
+	if x != nil {
+		return x.Denied
+	}
+	return false
+}
+
+func (x *OutboxRelayResponse) GetRotating() bool {
+	if x != nil {
+		return x.Rotating
+	}
+	return false
+}
+
+func (x *OutboxRelayResponse) GetPanicked() bool {
+	if x != nil {
+		return x.Panicked
+	}
+	return false
+}
+
 var File_mesh_webhook_proto protoreflect.FileDescriptor
 
 const file_mesh_webhook_proto_rawDesc = "" +
@@ -698,11 +722,14 @@ const file_mesh_webhook_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1b\n" +
 	"\tpassed_on\x18\x02 \x01(\bR\bpassedOn\"&\n" +
 	"\x12OutboxRelayRequest\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\"a\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\"\xb1\x01\n" +
 	"\x13OutboxRelayResponse\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\rR\x06status\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x1c\n" +
-	"\tconnected\x18\x03 \x01(\bR\tconnectedB\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
+	"\tconnected\x18\x03 \x01(\bR\tconnected\x12\x16\n" +
+	"\x06denied\x18\x04 \x01(\bR\x06denied\x12\x1a\n" +
+	"\brotating\x18\x05 \x01(\bR\brotating\x12\x1a\n" +
+	"\bpanicked\x18\x06 \x01(\bR\bpanickedB\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
 
 var (
 	file_mesh_webhook_proto_rawDescOnce sync.Once
