@@ -68,19 +68,6 @@ func (v *Verifier) Has(key string) bool {
 	return k.State == Valid && k.Secret != ""
 }
 
-// Signer returns key if it is valid, and otherwise the first valid API key.
-func (v *Verifier) Signer(key string) string {
-	if v.Has(key) {
-		return key
-	}
-	for _, other := range slices.Sorted(maps.Keys(v.keys().API)) {
-		if v.Has(other) {
-			return other
-		}
-	}
-	return key
-}
-
 // ValidKeys returns the valid API keys in alphabetical order.
 func (v *Verifier) ValidKeys() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(v.keys().API)), func(key string) bool { return !v.Has(key) })

@@ -68,10 +68,12 @@ func TestClusterSignedTokens(t *testing.T) {
 			t.Errorf("a TURN password with state %d of its key: valid %t", state, !want)
 		}
 	}
-	for state, want := range map[KeyState]string{Valid: key, Closed: "other", Ended: "other"} {
-		v.Use(ring(state, true))
-		if got := v.Signer(key); got != want || v.Signer("other") != "other" {
-			t.Errorf("with state %d of their key, events are signed with %q, want %q", state, got, want)
-		}
+}
+
+func TestLineageEndsAtACycle(t *testing.T) {
+	v := new(Verifier)
+	v.Use(&Ring{API: map[string]APIKey{"a": {State: Closed, Successor: "b"}, "b": {Successor: "a"}, "other": {}}})
+	if got := v.Lineage("a"); len(got) != 2 || got[0] != "a" || got[1] != "b" {
+		t.Errorf("lineage %q", got)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/webhook"
+	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -82,6 +83,7 @@ func (f *hookFixture) startHooks(name string) {
 	h.service, err = webhook.New(feature.Deps{
 		Config: config.Config{DataDir: n.bridge.cfg.Dir, Keys: keys, Webhook: config.Webhook{URLs: []string{hookURL}}},
 		Log:    slog.New(slog.DiscardHandler), Net: f.host, Cluster: n.Cluster, Raft: n, Events: &h.events, Keys: &auth.Verifier{Keys: keys},
+		Problems: func(func() []*adminpb.Problem) {},
 	})
 	f.must(err)
 	h.mirror = NewWebhooks(n.bridge, h.service)

@@ -27,6 +27,7 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/store/journal"
+	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 )
 
@@ -34,7 +35,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const secret = "a-secret-of-at-least-32-characters"
 
-var keys = map[string]string{"APIa": secret, "APIb": "another-" + secret}
+var keys = map[string]string{"APIa": secret, "APIb": "another-" + secret, "APIc": "a-third-" + secret}
 
 // testCluster is a fake cluster of outboxes, plus a simulated network to their targets.
 type testCluster struct {
@@ -42,6 +43,11 @@ type testCluster struct {
 	t     *testing.T
 	net   *sim.Network
 	nodes map[string]*node // including those that are stopped
+	// All nodes share keys, whose API keys are in ring.
+	keys *auth.Verifier
+	ring map[string]auth.APIKey
+	// configure changes the dependencies of the nodes that are launched afterwards.
+	configure func(*feature.Deps)
 }
 
 type node struct {
@@ -49,12 +55,15 @@ type node struct {
 	host     *sim.Host
 	dir      string
 	urls     []string
+	problems func() []*adminpb.Problem
+	last     *outbox // outlives the Service
 }
 
 // inCluster runs f in a synctest bubble.
 func inCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &testCluster{Network: clustertest.New(t), t: t, net: sim.New(1), nodes: make(map[string]*node)}
+		w.keys, w.ring, w.configure = &auth.Verifier{Keys: keys}, auth.Valids(keys), func(*feature.Deps) {}
 		defer w.net.Close()
 		defer func() {
 			for name := range w.nodes {
@@ -74,16 +83,19 @@ func (w *testCluster) launch(name string, urls ...string) *node {
 		w.nodes[name] = n
 	}
 	member := w.Add(name)
-	s, err := New(feature.Deps{
+	d := feature.Deps{
 		Config: config.Config{DataDir: n.dir, Keys: keys, Webhook: config.Webhook{URLs: urls, Events: []string{"track_published"}}},
 		Log:    slog.New(slog.DiscardHandler), Net: n.host, Cluster: member.Cluster, Raft: member, Events: new(feature.Events),
-		Keys: &auth.Verifier{Keys: keys},
-	})
+		Keys: w.keys, Problems: func(source func() []*adminpb.Problem) { n.problems = source },
+	}
+	n.problems = func() []*adminpb.Problem { return nil }
+	w.configure(&d)
+	s, err := New(d)
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	s.random = func() float64 { return 0.5 }
-	n.Service, n.urls = s, urls
+	n.Service, n.urls, n.last = s, urls, s.outbox
 	member.Start()
 	s.Start()
 	return n
@@ -132,6 +144,7 @@ func (w *testCluster) crash(name string) {
 		n.intake.Wait()
 		n.wg.Wait()
 		n.client.CloseIdleConnections()
+		n.restricted.CloseIdleConnections()
 		if err := n.journal.Close(); err != nil {
 			w.t.Error(err)
 		}
@@ -195,10 +208,11 @@ type backend struct {
 	t         *testing.T
 	url       string
 	answer    func(room, id string) int
-	mu        sync.Mutex // guards the fields below
-	delivered []string   // "room id"
-	from      []string   // the sending node's address
-	keys      []string   // the API key that signed each event
+	verify    func(key string) int // replaces answer if set
+	mu        sync.Mutex           // guards the fields below
+	delivered []string             // "room id"
+	from      []string             // the sending node's address
+	keys      []string             // the API key that signed each event
 	tries     int
 	running   int
 	peak      int
@@ -257,6 +271,9 @@ func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	code := http.StatusOK
 	if b.answer != nil {
 		code = b.answer(e.GetRoom().GetName(), e.Id)
+	}
+	if b.verify != nil {
+		code = b.verify(claims.Key)
 	}
 	if code == noResponse {
 		<-r.Context().Done()

@@ -11,7 +11,8 @@
 //     rejecting, and target.go throttles the requests to a target that is down.
 //   - service.go runs the outbox, and links.go connects it to the cluster. post.go sends the HTTP request, and
 //     relay.go asks another holder to send it.
-//   - egress.go adds the webhooks listed in a recording's request.
+//   - routing.go picks an event's targets, and signing.go the keys that may sign it. egress.go checks the webhooks listed
+//     in a recording's request.
 //
 // Delivery needs neither Raft nor a quorum. During a partition each side has its own senders, so an event can arrive
 // twice.

@@ -2,11 +2,17 @@ package webhook
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/url"
 	"slices"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/api"
 	"maille/node/auth"
+	"maille/node/config"
 	"maille/proto/livekit"
 )
 
@@ -30,7 +36,38 @@ func webhooksOf(info *livekit.EgressInfo) []*livekit.WebhookConfig {
 	return nil
 }
 
-// Check validates the webhooks listed in a recording's request. keys are the API keys that may sign them.
+// Confine makes sure that the webhooks in a recording's request are signed with keys of the caller's scope, and fills in
+// the signing keys that the request omits. A recording that starts automatically has the scope of its room. Errors are
+// gRPC status errors.
+func Confine(ctx context.Context, info *livekit.EgressInfo, keys *auth.Verifier, scopes config.Scopes) error {
+	caller, fromAPI := api.Key(ctx)
+	scope := scopes.OfRoom(info.RoomName)
+	if fromAPI {
+		scope = scopes.OfKey(caller)
+	}
+	if scope == nil {
+		return nil
+	}
+	own := keysOf(scope, scopes, keys)
+	if len(own) > 0 {
+		caller = cmp.Or(caller, own[0])
+	}
+	for i, w := range webhooksOf(info) {
+		if w.SigningKey == "" {
+			// The scope's own signing key may have been replaced, and Check accepts only valid keys.
+			candidates := append(keys.Lineage(scope.Webhook.APIKey), caller)
+			w.SigningKey = candidates[max(slices.IndexFunc(candidates, func(key string) bool { return slices.Contains(own, key) }), 0)]
+		}
+		if !slices.Contains(own, w.SigningKey) {
+			return status.Errorf(codes.PermissionDenied, "webhooks[%d].signing_key is not a valid API key of the scope %q: use one that is, or omit the field",
+				i, scope.Name)
+		}
+	}
+	return nil
+}
+
+// Check validates the webhooks listed in a recording's request. keys are the API keys that may sign them. Errors do
+// not quote signing_key, because callers may mistake it for the secret.
 func Check(info *livekit.EgressInfo, keys *auth.Verifier) error {
 	webhooks := webhooksOf(info)
 	if len(webhooks) > maxEgressWebhooks {
@@ -44,7 +81,7 @@ func Check(info *livekit.EgressInfo, keys *auth.Verifier) error {
 		case u.User != nil:
 			return fmt.Errorf("webhooks[%d].url must not contain credentials: the Authorization header carries the signature", i)
 		case w.SigningKey != "" && !keys.Has(w.SigningKey):
-			return fmt.Errorf("webhooks[%d].signing_key %q is not an API key of this server: use an existing key or omit the field", i, w.SigningKey)
+			return fmt.Errorf("webhooks[%d].signing_key is not an API key of this server: use the name of an existing key or omit the field", i)
 		}
 	}
 	return nil
@@ -54,25 +91,4 @@ func Check(info *livekit.EgressInfo, keys *auth.Verifier) error {
 func wants(w *livekit.WebhookConfig, event string) bool {
 	f := w.FilterParams
 	return (len(f.GetIncludeEvents()) == 0 || slices.Contains(f.IncludeEvents, event)) && !slices.Contains(f.GetExcludeEvents(), event)
-}
-
-// targets returns one Event for each target of e. Only the fields that describe the target are set.
-func (s *Service) targets(e *livekit.WebhookEvent) (out []*Event) {
-	configured := slices.Contains(s.names, e.Event)
-	if configured {
-		for id := range s.urls {
-			out = append(out, &Event{Target: id})
-		}
-	}
-	for _, w := range webhooksOf(e.EgressInfo) {
-		key := cmp.Or(w.SigningKey, s.signingKey)
-		if configured && key == s.signingKey && s.urls[targetID(w.Url)] != "" || !wants(w, e.Event) {
-			continue // already a configured target, or filtered out
-		}
-		id := targetID(key + " " + w.Url)
-		if !slices.ContainsFunc(out, func(o *Event) bool { return o.Target == id }) {
-			out = append(out, &Event{Target: id, Url: w.Url, SigningKey: key})
-		}
-	}
-	return out
 }

@@ -8,7 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"maille/node/api"
 	"maille/node/auth"
+	"maille/node/config"
 	"maille/proto/livekit"
 )
 
@@ -56,7 +58,7 @@ func TestEgressWebhook(t *testing.T) {
 }
 
 func TestEventTargets(t *testing.T) {
-	s := &Service{names: []string{"egress_ended"}, signingKey: "APIa", urls: map[string]string{targetID("http://all"): "http://all"}}
+	s := &Service{signingKey: "APIa", endpoints: endpointsOf(config.Config{Keys: keys, Webhook: config.Webhook{URLs: []string{"http://all"}, Events: []string{"egress_ended"}}})}
 	for _, tc := range []struct {
 		event string
 		own   *livekit.WebhookConfig
@@ -93,7 +95,7 @@ func TestInvalidEgressWebhooks(t *testing.T) {
 		{&livekit.WebhookConfig{Url: "https://own/hook", SigningKey: "APIb"}, ""},
 		{&livekit.WebhookConfig{Url: "own/hook"}, "is not an http"},
 		{&livekit.WebhookConfig{Url: "https://ann:secret@own"}, "must not contain credentials"},
-		{&livekit.WebhookConfig{Url: "https://own", SigningKey: "APIc"}, "not an API key of this server"},
+		{&livekit.WebhookConfig{Url: "https://own", SigningKey: "APIz"}, "not an API key of this server"},
 	} {
 		err := Check(egressEvent("", "", tc.own).EgressInfo, verifier)
 		if err == nil && tc.want != "" || err != nil && (tc.want == "" || !strings.Contains(err.Error(), tc.want) || strings.Contains(err.Error(), "secret")) {
@@ -102,5 +104,42 @@ func TestInvalidEgressWebhooks(t *testing.T) {
 	}
 	if Check(egressEvent("", "", slices.Repeat([]*livekit.WebhookConfig{{Url: "https://own"}}, maxEgressWebhooks+1)...).EgressInfo, verifier) == nil {
 		t.Error("too many webhooks were accepted")
+	}
+}
+
+func TestConfine(t *testing.T) {
+	scopes := config.Scopes{{Name: "meet", Keys: []string{"APIb", "APIc"}, Rooms: []string{"meet-*"}}}
+	for _, tc := range []struct {
+		caller, scopeKey, named string // no caller: the recording starts automatically
+		want                    string
+	}{
+		{caller: "APIc", want: "APIc"},
+		{caller: "APIc", scopeKey: "APIb", want: "APIb"},
+		{caller: "APIc", named: "APIb", want: "APIb"},
+		{caller: "APIc", named: "APIa", want: "refused"},
+		{caller: "APIa", named: "APIb", want: "APIb"},
+		{caller: "APIa", want: ""},
+		{want: "APIb"},
+		{named: "APIa", want: "refused"},
+	} {
+		ctx, own := t.Context(), &livekit.WebhookConfig{SigningKey: tc.named}
+		if tc.caller != "" {
+			ctx = api.WithKey(ctx, tc.caller)
+		}
+		info := egressEvent("", "", own).EgressInfo
+		info.RoomName, scopes[0].Webhook.APIKey = "meet-1", tc.scopeKey
+		if Confine(ctx, info, &auth.Verifier{Keys: keys}, scopes) != nil {
+			own.SigningKey = "refused"
+		}
+		if own.SigningKey != tc.want {
+			t.Errorf("%+v: %q", tc, own.SigningKey)
+		}
+	}
+}
+
+func TestBodyOmitsSecretsOfWebhooks(t *testing.T) {
+	body, err := bodyOf(egressEvent("egress_ended", "EV_1", &livekit.WebhookConfig{Url: "https://own/hook?token=SECRET"}))
+	if err != nil || strings.Contains(string(body), "SECRET") || !strings.Contains(string(body), "https://own/hook") {
+		t.Errorf("%s, %v", body, err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/redact"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -42,9 +43,9 @@ func roomOf(e *livekit.WebhookEvent) string {
 	return cmp.Or(e.GetEgressInfo().GetEgressId(), e.GetRoom().GetName(), e.GetJob().GetRoom().GetName(), e.Id)
 }
 
-// bodyOf returns the HTTP request body for e.
+// bodyOf returns the HTTP request body for e, without the secrets in a recording's request.
 func bodyOf(e *livekit.WebhookEvent) ([]byte, error) {
-	text, err := protojson.Marshal(e)
+	text, err := protojson.Marshal(redact.Message(e))
 	if err != nil {
 		return nil, err
 	}

@@ -43,9 +43,8 @@ func (s *Service) nodeChanged(node string) {
 }
 
 func (s *Service) encode(peer, key string) []byte {
-	s.mu.Lock()
-	item := s.outbox.encode(peer, key, time.Now())
-	s.mu.Unlock()
+	var item *meshpb.OutboxItem
+	s.locked(func() { item = s.outbox.encode(peer, key, time.Now()) })
 	if item == nil {
 		return nil
 	}

@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
@@ -12,17 +11,19 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
-	"net/url"
 	"sync/atomic"
 	"time"
 
 	"maille/node/auth"
+	"maille/node/destination"
+	"maille/node/redact"
 	meshpb "maille/proto/mesh"
 	"maille/relay/backoff"
+	"maille/relay/fault"
 )
 
 const (
-	// attemptTimeout is the timeout of a single HTTP request.
+	// attemptTimeout is the timeout of one attempt, including its requests with other keys.
 	attemptTimeout = 10 * time.Second
 	// retryWindow is how long after an event occurred its delivery is still retried.
 	retryWindow = time.Hour
@@ -31,6 +32,8 @@ const (
 	// unknownRetryWindow is how long an event is retried if the target does not yet know the room or recording that the
 	// event refers to.
 	unknownRetryWindow = 10 * time.Second
+	// maxPanics is how many attempts for one event may panic before the event is presumed to be the cause.
+	maxPanics = 2
 	// tokenTTL is how long a signature is valid, as in LiveKit's server.
 	tokenTTL = 5 * time.Minute
 	// maxResponseSize is how many bytes of a response are drained so that the connection can be reused.
@@ -39,11 +42,18 @@ const (
 
 var retryBackoff = backoff.Exponential{Initial: initialBackoff, Max: maxBackoff}
 
-func newClient(dial func(ctx context.Context, network, addr string) (net.Conn, error)) *http.Client {
+// newClient returns a client that dials with dial. The client dials on goroutines of its own, so a panic there has to be
+// recovered separately from the attempt.
+func newClient(faults *fault.Monitor, dial destination.Dial) *http.Client {
+	guarded := func(ctx context.Context, network, addr string) (conn net.Conn, err error) {
+		if err := faults.Unit(fault.Webhook, nil).Do(func() { conn, err = dial(ctx, network, addr) }); err != nil {
+			return nil, err
+		}
+		return conn, err
+	}
 	return &http.Client{
-		Timeout: attemptTimeout,
 		// Proxy is left nil, so proxy environment variables have no effect.
-		Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: maxParallel, IdleConnTimeout: time.Minute},
+		Transport: &http.Transport{DialContext: guarded, MaxIdleConnsPerHost: maxParallel, IdleConnTimeout: time.Minute},
 		CheckRedirect: func(*http.Request, []*http.Request) error {
 			return http.ErrUseLastResponse
 		},
@@ -56,10 +66,12 @@ type outcome int
 const (
 	accepted outcome = iota
 	unknown          // subject not known to the target yet; retried for unknownRetryWindow
+	disputed         // like unknown, but the cause may also be a signing key that is being replaced
 	refused          // permanent rejection; not retried
 
 	// Failures are retried for retryWindow.
 	failed      // target error or no response, possibly because of this event
+	panicked    // retried only up to maxPanics
 	unavailable // 429, 502, 503 or 504, which usually affect all events
 	unreachable // no connection
 )
@@ -70,21 +82,61 @@ func (a outcome) isFailure() bool { return a >= failed }
 type response = meshpb.OutboxRelayResponse
 
 func outcomeOf(r *response) outcome {
-	if r.Status != 0 {
+	switch {
+	case r.Panicked:
+		return panicked
+	case r.Denied:
+		return refused
+	case r.Rotating && r.Status == http.StatusBadRequest:
+		return disputed
+	case r.Rotating:
+		return failed
+	case r.Status != 0:
 		a, _ := classify(int(r.Status))
 		return a
-	}
-	if r.Connected {
+	case r.Connected:
 		return failed
 	}
 	return unreachable
 }
 
-// post sends an event to its target. Its errors omit the URL, which may contain a secret.
-func (s *Service) post(ctx context.Context, e *Event) *response {
+// rejectsSignature reports whether backends use a status code for a signature that they cannot verify. The receivers in
+// LiveKit's SDKs raise an exception, which results in 500 unless the backend handles it.
+func rejectsSignature(code uint32) bool {
+	return code == http.StatusBadRequest || code == http.StatusUnauthorized || code == http.StatusForbidden || code == http.StatusInternalServerError
+}
+
+// post sends an event to its target, with one signer after another until the target accepts the signature. Without a
+// signer, the event is retried as if the target were unreachable.
+func (s *Service) post(ctx context.Context, e *Event) (out *response) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	to := s.endpointOf(e)
+	for tried := []string(nil); ; {
+		key := s.accepted.next(e, s.signers(to), tried) // read each time, because the keys can change during a request
+		if key == "" {
+			break
+		}
+		tried, out = append(tried, key), s.request(ctx, e, to.url, key)
+		if !rejectsSignature(out.Status) {
+			if outcomeOf(out) == accepted {
+				s.accepted.note(e, key)
+			}
+			return out
+		}
+	}
+	if out == nil {
+		text, next := unsigned(to)
+		return &response{Error: text + "; " + next}
+	}
+	out.Rotating = s.rotating(to)
+	return out
+}
+
+// request makes one HTTP request. Its errors omit the response body and the secrets in the URL.
+func (s *Service) request(ctx context.Context, e *Event, url, key string) *response {
 	sum := sha256.Sum256(e.Body)
-	signer := s.keys.Signer(cmp.Or(e.SigningKey, s.signingKey))
-	token, err := s.keys.Mint(signer, &auth.Claims{SHA256: base64.StdEncoding.EncodeToString(sum[:])}, tokenTTL)
+	token, err := s.keys.Mint(key, &auth.Claims{SHA256: base64.StdEncoding.EncodeToString(sum[:])}, tokenTTL)
 	if err != nil {
 		return &response{Error: err.Error()}
 	}
@@ -93,16 +145,20 @@ func (s *Service) post(ctx context.Context, e *Event) *response {
 		GetConn: func(string) { connected.Store(false) }, // called again if an idle connection turns out to be closed
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
 	})
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, cmp.Or(e.Url, s.urls[e.Target]), bytes.NewReader(e.Body))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(e.Body))
 	if err != nil {
-		return &response{Error: withoutURL(err).Error()}
+		return &response{Error: redact.Error(err).Error()}
 	}
 	r.Header.Set("Content-Type", "application/webhook+json")
 	r.Header.Set("User-Agent", "LiveKit")
 	r.Header.Set("Authorization", token) // without "Bearer", as LiveKit's server sends it
-	resp, err := s.client.Do(r)
+	client := s.client
+	if e.Url != "" {
+		client = s.restricted
+	}
+	resp, err := client.Do(r)
 	if err != nil {
-		return &response{Connected: connected.Load(), Error: fmt.Sprintf("%s: %v", r.URL.Host, withoutURL(err))}
+		return &response{Connected: connected.Load(), Denied: destination.IsDenied(err), Panicked: errors.Is(err, fault.ErrPanic), Error: redact.Error(err).Error()}
 	}
 	defer resp.Body.Close()
 	_, _ = io.CopyN(io.Discard, resp.Body, maxResponseSize)
@@ -111,13 +167,6 @@ func (s *Service) post(ctx context.Context, e *Event) *response {
 		out.Error = fmt.Sprintf("%s: target returned %d %s%s", r.URL.Host, resp.StatusCode, http.StatusText(resp.StatusCode), hint)
 	}
 	return out
-}
-
-func withoutURL(err error) error {
-	if u, ok := errors.AsType[*url.Error](err); ok {
-		return u.Err
-	}
-	return err
 }
 
 // classify returns the outcome for a status code, and a hint for the log.

@@ -41,6 +41,18 @@ func (o *outbox) noteRoute(d *delivery, via string, r *response) {
 
 // attempt sends an event through a node, which may be this one.
 func (s *Service) attempt(d *delivery, via string) *response {
+	return s.contained(d.Event, func() *response { return s.send(d, via) })
+}
+
+// contained returns the result of an attempt, and turns a panic into a failure.
+func (s *Service) contained(e *Event, attempt func() *response) (r *response) {
+	if err := s.unit(e.Name, e.Id).Do(func() { r = attempt() }); err != nil {
+		return &response{Panicked: true, Error: err.Error()}
+	}
+	return r
+}
+
+func (s *Service) send(d *delivery, via string) *response {
 	if via == s.cluster.Self() {
 		return s.post(s.ctx, d.Event)
 	}
@@ -67,7 +79,7 @@ func (s *Service) serveRelay(ctx context.Context, _ cluster.Scope, r *meshpb.Out
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
-	out := s.post(ctx, d.Event)
+	out := s.contained(d.Event, func() *response { return s.post(ctx, d.Event) })
 	s.mu.Lock()
 	s.relaying--
 	s.mu.Unlock()

@@ -22,11 +22,12 @@ const (
 	maxWaiting = 500_000
 	maxBytes   = 512 << 20
 	// reservedWaiting and reservedBytes are the capacity guaranteed to each target, even if other targets have used up
-	// the node's limits.
+	// the node's limits. The recordings' webhooks that one key signs count as one target, because a caller can name any
+	// number of them.
 	reservedWaiting = 10_000
 	reservedBytes   = 8 << 20
 	// overflowFactor times the node's limits is the hard limit, beyond which no event is accepted. The margin covers
-	// the per-target reserves and the events that other nodes hand over.
+	// the per-target shares and the events that other nodes hand over.
 	overflowFactor = 2
 	// maxInRoom limits the pending events per room, so that one room whose events keep failing cannot crowd out the
 	// others.
@@ -45,6 +46,7 @@ type delivery struct {
 	heldUntil    time.Time // no attempt starts before this time
 
 	tries        int
+	panics       int       // attempts that panicked
 	due          time.Time // time of the next retry
 	firstUnknown time.Time // when the target first answered that it does not know the event's subject
 	route        int       // selects the node that makes the next attempt
@@ -63,10 +65,14 @@ type scheduler struct {
 	targets map[string]*target // by ID
 	held    usage
 	waiting int // events in active queues
+	// share is the capacity guaranteed to each configured target, if it exceeds the reserve.
+	share usage
+	// requested is the usage of the recordings' webhooks, by signing key.
+	requested map[string]usage
 }
 
 func newScheduler(targets []string) *scheduler {
-	p := &scheduler{byKey: make(map[string]*delivery), queues: make(map[queueKey]*queue), targets: make(map[string]*target)}
+	p := &scheduler{byKey: make(map[string]*delivery), queues: make(map[queueKey]*queue), targets: make(map[string]*target), requested: make(map[string]usage)}
 	for _, id := range targets {
 		p.targets[id] = newTarget(false)
 	}
@@ -78,9 +84,19 @@ func (p *scheduler) serves(e *Event) bool { return e.Url != "" || p.targets[e.Ta
 
 // full reports whether there is no space for a new event.
 func (p *scheduler) full(e *Event) bool {
-	t, q, u := p.targets[e.Target], p.queues[queueKey{e.Target, e.Room}], usageOf(e)
+	q, u := p.queues[queueKey{e.Target, e.Room}], usageOf(e)
+	held, guaranteed := p.requested[e.SigningKey], usage{reservedWaiting, reservedBytes}
+	if e.Url == "" {
+		held, guaranteed = p.targets[e.Target].held, usage{max(p.share.events, reservedWaiting), max(p.share.bytes, reservedBytes)}
+	}
 	return p.overflows(e) || q != nil && len(q.waiting) >= maxInRoom ||
-		t != nil && p.held.plus(u).exceeds(usage{maxWaiting, maxBytes}) && t.held.plus(u).exceeds(usage{reservedWaiting, reservedBytes})
+		p.held.plus(u).exceeds(usage{maxWaiting, maxBytes}) && held.plus(u).exceeds(guaranteed)
+}
+
+// shareOf divides the node's limits evenly between a number of configured targets.
+func shareOf(targets int) usage {
+	targets = max(targets, 2) // a single target shares the node with the recordings' webhooks
+	return usage{maxWaiting / targets, maxBytes / targets}
 }
 
 // overflows reports whether the hard limit is reached, which applies even to events that an outbox has already
@@ -107,6 +123,9 @@ func (p *scheduler) add(e *Event, heldUntil, now time.Time) *delivery {
 	q.waiting = slices.Insert(q.waiting, q.search(d), d)
 	p.byKey[d.key] = d
 	p.held, t.held = p.held.plus(usageOf(e)), t.held.plus(usageOf(e))
+	if e.Url != "" {
+		p.requested[e.SigningKey] = p.requested[e.SigningKey].plus(usageOf(e))
+	}
 	if q.active {
 		p.waiting++
 		q.expedite(d, now)
@@ -120,6 +139,9 @@ func (p *scheduler) remove(d *delivery, now time.Time) {
 	d.removed = true
 	delete(p.byKey, d.key)
 	p.held, q.to.held = p.held.minus(usageOf(d.Event)), q.to.held.minus(usageOf(d.Event))
+	if d.Url != "" {
+		p.requested[d.SigningKey] = p.requested[d.SigningKey].minus(usageOf(d.Event))
+	}
 	if q.active {
 		p.waiting--
 	}

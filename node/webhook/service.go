@@ -18,6 +18,7 @@ import (
 	"maille/node/feature"
 	"maille/node/store/journal"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 const (
@@ -50,14 +51,18 @@ type Service struct {
 	raft       cluster.Log
 	log        *slog.Logger
 	keys       *auth.Verifier
-	signingKey string
-	names      []string          // event types that are sent to the configured URLs
-	urls       map[string]string // by targetID
-	client     *http.Client
-	channel    *cluster.Channel
-	journal    *journal.Journal
-	random     func() float64 // for retry jitter
-	counters   counters
+	faults     *fault.Monitor
+	scopes     config.Scopes
+	signingKey string              // for a recording's webhook that names no key
+	endpoints  map[string]endpoint // by target ID
+	accepted   acceptedKeys
+	// client connects to the configured URLs, and restricted to those in requests. They share no connections, because the
+	// destination policy is applied when a connection is opened.
+	client, restricted *http.Client
+	channel            *cluster.Channel
+	journal            *journal.Journal
+	random             func() float64 // for retry jitter
+	counters           counters
 
 	onProduced, onFinished func(*Event)
 
@@ -80,19 +85,15 @@ type Service struct {
 // recording can specify its own.
 func New(d feature.Deps) (*Service, error) {
 	s := &Service{
-		cluster: d.Cluster, raft: d.Raft, log: d.Log, keys: d.Keys, signingKey: d.Config.WebhookKey(), names: d.Config.Webhook.Events,
-		urls: make(map[string]string), client: newClient(d.Net.DialContext), random: rand.Float64,
+		cluster: d.Cluster, raft: d.Raft, log: d.Log, keys: d.Keys, signingKey: d.Config.WebhookKey(),
+		faults: d.Faults, scopes: d.Config.Scopes, endpoints: endpointsOf(d.Config), random: rand.Float64,
+		client: newClient(d.Faults, d.Net.DialContext), restricted: newClient(d.Faults, d.Destinations.Dialer(d.Net)),
 		onProduced: func(*Event) {}, onFinished: func(*Event) {},
 		events: make(chan *livekit.WebhookEvent, maxEvents), wake: make(chan struct{}, 1), closing: make(chan struct{}),
 	}
-	if len(s.names) == 0 {
-		s.names = config.WebhookEvents
-	}
-	for _, url := range d.Config.Webhook.URLs {
-		s.urls[targetID(url)] = url
-	}
 	now := time.Now()
-	s.outbox = newOutbox(d.Cluster.Self(), slices.Sorted(maps.Keys(s.urls)), s, now)
+	s.outbox = newOutbox(d.Cluster.Self(), slices.Sorted(maps.Keys(s.endpoints)), s, now)
+	s.outbox.share = shareOf(len(s.endpoints))
 	var unused []string
 	var err error
 	s.journal, err = journal.Open(filepath.Join(d.Config.DataDir, fileName), []string{fileFormat}, func(key string, value []byte) error {
@@ -112,6 +113,7 @@ func New(d feature.Deps) (*Service, error) {
 	d.Cluster.OnChange(s.nodeChanged)
 	relayMethod.Serve(d.Cluster, s.serveRelay)
 	d.Events.Subscribe(s.event)
+	d.Problems(s.problems)
 	return s, nil
 }
 
@@ -125,8 +127,8 @@ func (s *Service) Start() {
 	for _, peer := range s.cluster.Peers() {
 		s.linkUp(peer)
 	}
-	s.intake.Go(s.takeEvents)
-	s.wg.Go(s.run)
+	s.faults.Loop(s.ctx, &s.intake, "webhook intake", s.takeEvents)
+	s.faults.Loop(s.ctx, &s.wg, "webhook delivery", s.run)
 }
 
 // Close briefly continues to deliver the events that are due, and then waits for all goroutines to exit. The remaining
@@ -146,16 +148,15 @@ func (s *Service) Close() error {
 	s.wg.Wait()
 	s.notifyFinished()
 	s.client.CloseIdleConnections()
+	s.restricted.CloseIdleConnections()
 	return s.journal.Close()
 }
 
 // await polls a condition, with mu held, until it is true or the timeout expires.
 func (s *Service) await(timeout time.Duration, condition func() bool) {
 	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); time.Sleep(pollInterval) {
-		s.mu.Lock()
-		ok := condition()
-		s.mu.Unlock()
-		if ok {
+		var ok bool
+		if s.locked(func() { ok = condition() }); ok {
 			return
 		}
 	}
@@ -163,12 +164,24 @@ func (s *Service) await(timeout time.Duration, condition func() bool) {
 
 // update calls fn with mu held, unless the Service is closed, and then wakes the run loop.
 func (s *Service) update(fn func(now time.Time)) {
+	defer s.wakeUp()
+	s.locked(func() {
+		if s.state != closed {
+			fn(time.Now())
+		}
+	})
+}
+
+// locked calls fn with mu held, and releases mu even if fn panics.
+func (s *Service) locked(fn func()) {
 	s.mu.Lock()
-	if s.state != closed {
-		fn(time.Now())
-	}
-	s.mu.Unlock()
-	s.wakeUp()
+	defer s.mu.Unlock()
+	fn()
+}
+
+// unit returns the unit for one piece of work on an event.
+func (s *Service) unit(event, id string) *fault.Unit {
+	return s.faults.Unit(fault.Webhook, nil, "event", event, "id", id)
 }
 
 func (s *Service) wakeUp() {
@@ -180,7 +193,7 @@ func (s *Service) wakeUp() {
 
 // event queues an event that this node generated. It never blocks.
 func (s *Service) event(e *livekit.WebhookEvent) {
-	if (len(s.urls) == 0 || !slices.Contains(s.names, e.Event)) && len(webhooksOf(e.EgressInfo)) == 0 {
+	if !s.wanted(e) {
 		return
 	}
 	select {
@@ -210,7 +223,14 @@ func (s *Service) takeQueued() {
 	}
 }
 
+// produce adds an event to the outbox, once for each of its targets.
 func (s *Service) produce(from *livekit.WebhookEvent) {
+	if err := s.unit(from.Event, from.Id).Do(func() { s.fanOut(from) }); err != nil {
+		s.drop(poison, err)
+	}
+}
+
+func (s *Service) fanOut(from *livekit.WebhookEvent) {
 	body, err := bodyOf(from)
 	if err != nil {
 		s.drop(tooLarge, err)
@@ -218,9 +238,7 @@ func (s *Service) produce(from *livekit.WebhookEvent) {
 	}
 	for _, e := range s.targets(from) {
 		e.Room, e.Id, e.Name, e.Body = roomOf(from), from.Id, from.Event, body
-		s.mu.Lock()
-		e.At = s.outbox.stamp(time.Now())
-		s.mu.Unlock()
+		s.locked(func() { e.At = s.outbox.stamp(time.Now()) })
 		if err := checkSize(e); err != nil {
 			s.drop(tooLarge, err)
 			continue
@@ -281,7 +299,7 @@ func (s *Service) step() (nextAt time.Time) {
 	start, at := o.next(now)
 	for _, d := range start {
 		via := o.route(d)
-		s.wg.Go(func() { s.deliver(d, via) })
+		s.unit(d.Name, d.Id).Go(&s.wg, func() { s.deliver(d, via) })
 	}
 	return earlier(nextAt, at)
 }
@@ -303,6 +321,8 @@ func (s *Service) deliver(d *delivery, via string) {
 		case !pending:
 		case retry:
 			s.counters.retry(errors.New(r.Error))
+		case a == panicked:
+			s.counters.drop(poison, errors.New(r.Error))
 		case a.isFailure():
 			s.counters.drop(expired, errors.New(r.Error))
 		default:

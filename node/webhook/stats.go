@@ -17,6 +17,7 @@ const (
 	tooLarge     = "too_large" // the event exceeds maxEventSize
 	refusedEvent = "refused"   // the target rejected the event
 	expired      = "expired"   // the target did not accept the event within an hour
+	poison       = "panic"     // handling the event caused a panic
 )
 
 var (
@@ -95,7 +96,7 @@ func (t *counters) read() Stats {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	out := t.stats
-	out.Dropped = map[string]uint64{full: 0, tooLarge: 0, refusedEvent: 0, expired: 0} // counters must start at zero for rates to work
+	out.Dropped = map[string]uint64{full: 0, tooLarge: 0, refusedEvent: 0, expired: 0, poison: 0} // counters must start at zero for rates to work
 	maps.Copy(out.Dropped, t.stats.Dropped)
 	return out
 }

@@ -31,6 +31,7 @@ type target struct {
 	retryNext     bool           // it is a retry's turn, not a first attempt's
 	relayed       bool           // the last response came through another node
 	expeditedAt   time.Time      // time of the last expedited retry
+	acceptedAt    time.Time      // when the target last accepted an event
 	givenUp       map[string]int // consecutive events dropped with outcome "unknown", by type
 
 	streak      int       // sequence number of the current failure streak, starting at 1
@@ -113,15 +114,23 @@ func (t *target) shouldRetry(d *delivery, a outcome, now time.Time) bool {
 	switch a {
 	case accepted:
 		delete(t.givenUp, d.Name)
+		t.acceptedAt = now
 		return false
 	case refused:
 		return false
-	case unknown:
+	case panicked:
+		if d.panics++; d.panics >= maxPanics {
+			return false
+		}
+	case unknown, disputed:
 		if d.firstUnknown.IsZero() {
 			d.firstUnknown = now
 		}
 		if t.givenUp[d.Name] >= maxGivenUp {
 			return false
+		}
+		if a == disputed && !t.acceptedAt.After(d.firstUnknown) {
+			break // only an accepted event shows that the key is not the cause
 		}
 		if !d.due.Before(d.firstUnknown.Add(unknownRetryWindow)) {
 			t.givenUp[d.Name]++

@@ -1,0 +1,86 @@
+package webhook
+
+import (
+	"cmp"
+	"slices"
+
+	"maille/node/config"
+	"maille/proto/livekit"
+)
+
+// endpoint is a target from the node's configuration.
+type endpoint struct {
+	url    string
+	events []string
+	scope  *config.Scope // nil for the top-level webhook, which receives the events of all rooms
+	key    string        // empty if any key of the scope can sign
+}
+
+// endpointsOf returns the configured targets by ID.
+func endpointsOf(c config.Config) map[string]endpoint {
+	out := make(map[string]endpoint)
+	add := func(prefix string, w config.Webhook, scope *config.Scope, key string) {
+		if len(w.Events) == 0 {
+			w.Events = config.WebhookEvents
+		}
+		for _, url := range w.URLs {
+			out[targetID(prefix+url)] = endpoint{url: url, events: w.Events, scope: scope, key: key}
+		}
+	}
+	add("", c.Webhook, nil, c.WebhookKey())
+	for i, scope := range c.Scopes {
+		add("scope "+scope.Name+" ", scope.Webhook, &c.Scopes[i], scope.Webhook.APIKey)
+	}
+	return out
+}
+
+// roomNameOf returns the name of the room that an event is about.
+func roomNameOf(e *livekit.WebhookEvent) string {
+	return cmp.Or(e.GetRoom().GetName(), e.GetEgressInfo().GetRoomName(), e.GetJob().GetRoom().GetName())
+}
+
+// wanted reports whether e may have a target. It is cheaper than targets, because rooms call it from their event loops.
+func (s *Service) wanted(e *livekit.WebhookEvent) bool {
+	for _, to := range s.endpoints {
+		if slices.Contains(to.events, e.Event) {
+			return true
+		}
+	}
+	return len(webhooksOf(e.EgressInfo)) > 0
+}
+
+// targets returns one Event for each target of e. Only the fields that describe the target are set.
+func (s *Service) targets(e *livekit.WebhookEvent) (out []*Event) {
+	var scope *config.Scope
+	if room := roomNameOf(e); room != "" {
+		scope = s.scopes.OfRoom(room)
+	}
+	var configured []endpoint
+	for id, to := range s.endpoints {
+		if (to.scope == nil || to.scope == scope) && slices.Contains(to.events, e.Event) {
+			out, configured = append(out, &Event{Target: id}), append(configured, to)
+		}
+	}
+	for _, w := range webhooksOf(e.EgressInfo) {
+		key := cmp.Or(w.SigningKey, s.signingKey)
+		same := func(to endpoint) bool {
+			return to.url == w.Url && (to.key == key || to.key == "" && s.scopes.OfKey(key) == to.scope)
+		}
+		if slices.ContainsFunc(configured, same) || !wants(w, e.Event) {
+			continue
+		}
+		id := targetID(key + " " + w.Url)
+		if !slices.ContainsFunc(out, func(o *Event) bool { return o.Target == id }) {
+			out = append(out, &Event{Target: id, Url: w.Url, SigningKey: key})
+		}
+	}
+	return out
+}
+
+// endpointOf returns the target of an event. For a recording's webhook, only url and key are set.
+func (s *Service) endpointOf(e *Event) endpoint {
+	if e.Url != "" {
+		return endpoint{url: e.Url, key: cmp.Or(e.SigningKey, s.signingKey)}
+	}
+	return s.endpoints[e.Target]
+}
