@@ -74,7 +74,7 @@ type Clock struct {
 }
 
 // Source supplies a track's packets on this node. It is either a publishing client or a link. Its methods never block
-// and may be called from any goroutine.
+// and may be called from any goroutine. They run on behalf of sinks, so a source recovers its own panics.
 type Source interface {
 	// Demand replaces the set of layers that this node subscribes to.
 	Demand(LayerSet)

@@ -28,6 +28,7 @@ func (t *Track) notifySource() {
 		return
 	}
 	t.notifying = true
+	defer func() { t.notifying = false }()
 	for t.source != nil {
 		next := t.nextDemand()
 		if !t.newSource && next == t.sentDemand {
@@ -36,11 +37,15 @@ func (t *Track) notifySource() {
 		source := t.source
 		t.sentDemand, t.newSource = next, false
 		t.meter.demand.set(next)
-		t.mu.Unlock()
-		source.Demand(next)
-		t.mu.Lock()
+		t.sendDemand(source, next)
 	}
-	t.notifying = false
+}
+
+// sendDemand calls the source with mu released. The caller must hold mu, and holds it again even after a panic.
+func (t *Track) sendDemand(source relay.Source, demand relay.LayerSet) {
+	t.mu.Unlock()
+	defer t.mu.Lock()
+	source.Demand(demand)
 }
 
 // nextDemand returns the demand to send to the source. Layers are removed only after demandLinger, when Push calls
@@ -88,18 +93,22 @@ func (t *Track) keyframe(spatial uint8) {
 	if spatial >= relay.MaxSpatial || t.muted.Load() {
 		return
 	}
-	now := t.now()
-	t.mu.Lock()
-	source := t.source
-	if source == nil {
-		t.budget.remember(spatial)
-	}
-	send := source != nil && t.budget.request(now, spatial, t.keyframeGap(spatial))
-	t.keyframeDue.Store(t.budget.next())
-	t.mu.Unlock()
-	if send {
+	if source := t.requestKeyframe(spatial, t.now()); source != nil {
 		source.Keyframe(spatial)
 	}
+}
+
+// requestKeyframe records a request. It returns the source if the request must be sent now, and nil otherwise.
+func (t *Track) requestKeyframe(spatial uint8, now int64) (source relay.Source) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.source == nil {
+		t.budget.remember(spatial)
+	} else if t.budget.request(now, spatial, t.keyframeGap(spatial)) {
+		source = t.source
+	}
+	t.keyframeDue.Store(t.budget.next())
+	return source
 }
 
 // keyframeGap returns the minimum time between two keyframes of a layer.

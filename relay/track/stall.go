@@ -28,9 +28,9 @@ func (t *Track) notifyStalled(now int64) {
 	if stalled == relay.NoLayers {
 		return
 	}
-	for _, tap := range *t.taps.Load() {
+	t.each(*t.taps.Load(), func(tap *Tap) {
 		if sink, ok := tap.sink.(StallSink); ok && relay.LayerSet(tap.gets.Load())&stalled != 0 {
 			sink.Stalled(now)
 		}
-	}
+	})
 }

@@ -9,9 +9,10 @@ import (
 
 // Tap connects one sink to a track.
 type Tap struct {
-	track *Track
-	sink  relay.Sink
-	gets  atomic.Uint32 // the relay.LayerSet delivered to the sink: the union of want and observed
+	track  *Track
+	sink   relay.Sink
+	gets   atomic.Uint32 // the relay.LayerSet delivered to the sink: the union of want and observed
+	failed atomic.Bool   // the sink has panicked
 
 	want, observed relay.LayerSet // guarded by track.mu
 }
@@ -105,10 +106,14 @@ func (tap *Tap) Replay(encoding uint8) bool {
 // replay implements Replay. The caller must hold e.deliverMu.
 func (tap *Tap) replay(e *encoding) bool {
 	packets := e.sinceKeyframe(tap.track.now())
-	for _, p := range packets {
-		if tap.gets.Load()&uint32(relay.Layer(p.Spatial, p.Temporal)) != 0 {
-			tap.sink.Push(p)
+	tap.track.each([]*Tap{tap}, func(tap *Tap) {
+		for _, p := range packets {
+			if tap.gets.Load()&uint32(relay.Layer(p.Spatial, p.Temporal)) != 0 {
+				tap.sink.Push(p)
+			}
 		}
+	})
+	for _, p := range packets {
 		p.Release()
 	}
 	return len(packets) > 0
@@ -118,24 +123,29 @@ func (tap *Tap) replay(e *encoding) bool {
 // encodings can reach the sink before the replayed ones. It first calls ready, while delivery on those encodings is
 // blocked. It returns which encodings were replayed.
 func (tap *Tap) Begin(want relay.LayerSet, groups [relay.MaxSpatial]bool, ready func()) (pushed [relay.MaxSpatial]bool) {
+	pushed, changed := tap.begin(want, groups, ready)
+	if changed {
+		tap.track.notifySource()
+	}
+	return pushed
+}
+
+func (tap *Tap) begin(want relay.LayerSet, groups [relay.MaxSpatial]bool, ready func()) (pushed [relay.MaxSpatial]bool, changed bool) {
 	t := tap.track
 	for i := range t.encodings {
 		if groups[i] {
 			t.encodings[i].deliverMu.Lock()
+			defer t.encodings[i].deliverMu.Unlock()
 		}
 	}
 	ready()
-	changed := tap.set(want)
+	changed = tap.set(want)
 	for i := range t.encodings {
 		if groups[i] {
 			pushed[i] = tap.replay(&t.encodings[i])
-			t.encodings[i].deliverMu.Unlock()
 		}
 	}
-	if changed {
-		t.notifySource()
-	}
-	return pushed
+	return pushed, changed
 }
 
 // Behind estimates the number of bytes that Replay would push for an encoding. It returns 0 if Replay would push

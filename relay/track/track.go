@@ -4,7 +4,7 @@
 // different sinks merged into one.
 //
 // A track has no goroutine of its own. It runs on the goroutines that push packets, so a deferred request is sent when
-// the next packet arrives.
+// the next packet arrives. A sink that panics is detached without affecting the others; see Track.SetMonitor.
 package track
 
 import (
@@ -34,6 +34,7 @@ type Track struct {
 
 	taps      atomic.Pointer[[]*Tap] // copy-on-write; writers hold mu
 	classify  atomic.Pointer[Classifier]
+	isolation atomic.Pointer[isolation] // never nil
 	encodings [relay.MaxSpatial]encoding
 	seen      [relay.MaxSpatial * relay.MaxTemporal]atomic.Int64 // last arrival time per layer; 0 if never
 	clocks    [relay.MaxSpatial]atomic.Pointer[relay.Clock]
@@ -79,6 +80,7 @@ func New(id relay.TrackID, kind relay.Kind, mime string, options ...Option) *Tra
 		option(t)
 	}
 	t.taps.Store(new([]*Tap))
+	t.SetMonitor(nil)
 	t.keyframeDue.Store(never)
 	t.lowerAt.Store(never)
 	return t
@@ -101,18 +103,11 @@ func (t *Track) Push(p *relay.Packet) {
 		t.drops.Add(relay.DropMalformed)
 		return
 	}
-	e := &t.encodings[p.Encoding]
-	e.deliverMu.Lock()
-	if t.dropsMuted(e, p) {
-		e.deliverMu.Unlock()
+	fresh, muted := t.accept(p)
+	if muted {
 		t.dropMuted(p)
 		return
 	}
-	if c := t.classify.Load(); c != nil {
-		(*c).Classify(p)
-	}
-	fresh := t.deliver(e, p)
-	e.deliverMu.Unlock()
 	if fresh && p.Arrived >= t.keyframeDue.Load() {
 		t.sendDue(p.Arrived)
 	}
@@ -122,6 +117,20 @@ func (t *Track) Push(p *relay.Packet) {
 	if p.Arrived >= t.lowerAt.Load() {
 		t.notifySource()
 	}
+}
+
+// accept classifies and delivers a packet, unless the track is muted. fresh is false if the packet was dropped.
+func (t *Track) accept(p *relay.Packet) (fresh, muted bool) {
+	e := &t.encodings[p.Encoding]
+	e.deliverMu.Lock()
+	defer e.deliverMu.Unlock()
+	if t.dropsMuted(e, p) {
+		return false, true
+	}
+	if c := t.classify.Load(); c != nil {
+		(*c).Classify(p)
+	}
+	return t.deliver(e, p), false
 }
 
 // deliver stores a packet and delivers it to the sinks. It returns false if the packet was dropped. The caller must
@@ -144,16 +153,8 @@ func (t *Track) deliver(e *encoding, p *relay.Packet) bool {
 		t.keyframeArrived(p.Spatial)
 	}
 
-	layer := uint32(relay.Layer(p.Spatial, p.Temporal))
-	wanted := false
-	for _, tap := range *t.taps.Load() {
-		if tap.gets.Load()&layer != 0 {
-			tap.sink.Push(p)
-			wanted = true
-		}
-	}
 	switch {
-	case wanted:
+	case t.fanOut(p):
 	case t.kind == relay.Audio && p.Temporal > 0:
 		t.drops.Add(relay.DropSilent)
 	default:
@@ -180,9 +181,7 @@ func (t *Track) Clock(c relay.Clock) {
 	if before != nil && uint64(c.Arrived-before.Arrived) < clockInterval || !last.CompareAndSwap(before, &c) {
 		return
 	}
-	for _, tap := range *t.taps.Load() {
-		tap.sink.Clock(c)
-	}
+	t.each(*t.taps.Load(), func(tap *Tap) { tap.sink.Clock(c) })
 }
 
 // LastClock returns an encoding's latest clock mapping. It returns false if there is none.
@@ -232,7 +231,7 @@ func (t *Track) Close() {
 	t.mu.Unlock()
 	t.notifySource()
 	for _, tap := range taps {
-		tap.sink.Close()
+		_ = t.isolation.Load().unit.Do(tap.sink.Close)
 	}
 	for i := range t.encodings {
 		t.encodings[i].close()
