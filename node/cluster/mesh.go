@@ -170,6 +170,7 @@ func (m *Mesh) Start(keys GossipKeys) error {
 	}
 	links, err := link.Listen(link.Config{
 		Self: c.Name, Conn: socket, TLS: m.cfg.Identity, Handler: linkHandler{m}, Log: m.log, QUICOnly: c.Links.Media == config.QUIC,
+		Faults: m.cfg.Faults,
 	})
 	if err != nil {
 		return errors.Join(err, socket.Close())

@@ -182,7 +182,7 @@ func (cs *channels) enqueue(c *channel, msg []byte) {
 	cs.account(c, len(msg))
 	if !c.writing {
 		c.writing = true
-		cs.s.wg.Go(func() { cs.writePending(c) })
+		cs.s.unit.Go(&cs.s.wg, func() { cs.writePending(c) })
 	}
 }
 
@@ -259,7 +259,7 @@ func (cs *channels) accept() {
 			cs.s.fail(err)
 			return
 		}
-		cs.s.wg.Go(func() {
+		cs.s.unit.Go(&cs.s.wg, func() {
 			if err := cs.read(stream); !errors.Is(err, io.EOF) {
 				cs.s.fail(err)
 			}
@@ -306,6 +306,6 @@ func (cs *channels) read(stream *quic.ReceiveStream) error {
 			return err
 		}
 		cs.s.liveness.lastReceived.Store(relay.Now())
-		cs.s.endpoint.cfg.Handler.Message(cs.s, name, msg)
+		_ = cs.s.callHandler(func() { cs.s.endpoint.cfg.Handler.Message(cs.s, name, msg) })
 	}
 }

@@ -58,14 +58,14 @@ func (q *controlQueue) add(c *linkpb.Control) {
 	if !ok {
 		return
 	}
-	q.mu.Lock()
-	slots, queued := q.streams[key]
-	slots.put(slot, c)
-	q.streams[key] = slots
-	if !queued {
-		q.order.Push(key)
-	}
-	q.mu.Unlock()
+	locked(&q.mu, func() {
+		slots, queued := q.streams[key]
+		slots.put(slot, c)
+		q.streams[key] = slots
+		if !queued {
+			q.order.Push(key)
+		}
+	})
 	select {
 	case q.ready <- struct{}{}:
 	default:

@@ -31,6 +31,9 @@
 // An endpoint runs one goroutine that accepts connections and one for each peer that it dials. A session runs the
 // goroutines started by Session.run, one per ordered channel in each direction, one per room whose tracks are being
 // opened, and one for the media connection of a legacy peer. All of them exit before Handler.Down is called.
+//
+// A panic ends its session with fault.ErrPanic, and the dialing node reconnects. A panic in Handler.Message only loses
+// that message, and one in Handler.Serve refuses that track.
 package link
 
 import (
@@ -40,6 +43,7 @@ import (
 	"time"
 
 	"maille/relay"
+	"maille/relay/fault"
 	"maille/relay/track"
 )
 
@@ -90,6 +94,8 @@ type Config struct {
 	Log     *slog.Logger
 	// QUICOnly disables direct datagrams, for networks that only allow QUIC.
 	QUICOnly bool
+	// Faults recovers the panics of sessions and of the Handler. It may be nil.
+	Faults *fault.Monitor
 }
 
 // Identity provides TLS configurations that require and verify the peer's certificate, and extracts the node name from

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quic-go/quic-go"
 
+	"maille/relay/fault"
 	"maille/relay/udp"
 )
 
@@ -102,7 +103,7 @@ func Listen(cfg Config) (*Endpoint, error) {
 		e.cancel(err)
 		return nil, fmt.Errorf("link: listen: %w", err)
 	}
-	e.wg.Go(e.accept)
+	cfg.Faults.Loop(e.ctx, &e.wg, "link listener", e.accept)
 	return e, nil
 }
 
@@ -128,7 +129,7 @@ func (e *Endpoint) Peer(name, addr string) {
 	p := &peer{addr: addr, cancel: cancel, done: make(chan struct{})}
 	after := e.peers[name]
 	e.peers[name] = p
-	e.wg.Go(func() {
+	fault.Critical(&e.wg, func() { // keepSession recovers each attempt
 		defer close(p.done)
 		if after != nil {
 			<-after.done

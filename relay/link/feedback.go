@@ -132,17 +132,17 @@ func (r *repairRequests) requestDue(now int64) (next int64) {
 		soonest := relay.Never
 		for enc := range u.encodings {
 			in := &u.encodings[enc]
-			in.Lock()
-			if in.Chain != nil {
-				soonest = min(soonest, in.RequestDue(now, r.s.liveness.smoothedResponse.Load(), func(from uint16, mask uint32) {
-					gaps = append(gaps, wire.Gap{Handle: u.handle, Encoding: uint8(enc), From: from, Mask: mask})
-					if len(gaps) == cap(gaps) {
-						flush()
-					}
-				}))
-			}
-			u.forwardNACKs(uint8(enc), in.Chain) // the repair chain may just have given up on a NACKed packet
-			in.Unlock()
+			locked(&in.Mutex, func() {
+				if in.Chain != nil {
+					soonest = min(soonest, in.RequestDue(now, r.s.liveness.smoothedResponse.Load(), func(from uint16, mask uint32) {
+						gaps = append(gaps, wire.Gap{Handle: u.handle, Encoding: uint8(enc), From: from, Mask: mask})
+						if len(gaps) == cap(gaps) {
+							flush()
+						}
+					}))
+				}
+				u.forwardNACKs(uint8(enc), in.Chain) // the repair chain may just have given up on a NACKed packet
+			})
 		}
 		if soonest < relay.Never {
 			r.markGap(u)

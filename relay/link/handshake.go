@@ -18,6 +18,7 @@ import (
 
 	linkpb "maille/proto/link"
 	"maille/relay/backoff"
+	"maille/relay/fault"
 )
 
 // refusal is the reason why a connection was refused.
@@ -66,7 +67,8 @@ func (e *Endpoint) accept() {
 			e.refuse(conn, refusedBusy)
 			continue
 		}
-		e.wg.Go(func() { e.handshake(conn) })
+		refuse := func(error) { _ = conn.CloseWithError(codeFailed, "") }
+		e.cfg.Faults.Unit(fault.Link, refuse, "from", conn.RemoteAddr()).Go(&e.wg, func() { e.handshake(conn) })
 	}
 }
 
@@ -80,7 +82,6 @@ func (e *Endpoint) refuse(conn *quic.Conn, why refusal) {
 // media connection of an existing one.
 func (e *Endpoint) handshake(conn *quic.Conn) {
 	stream, hello, why := e.readHello(conn)
-	e.awaitingHello.Add(-1)
 	if why != "" {
 		e.refuse(conn, why)
 		return
@@ -111,14 +112,17 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 	if s.direct != nil && !e.registerDirect(s) {
 		s.direct = nil
 	}
-	if err := answer(s.direct != nil); err != nil {
-		s.end(err)
-	}
+	s.do(func() {
+		if err := answer(s.direct != nil); err != nil {
+			s.end(err)
+		}
+	})
 	s.run()
 }
 
 // readHello reads and validates the hello. The returned refusal is empty if the connection is accepted.
 func (e *Endpoint) readHello(conn *quic.Conn) (*quic.Stream, *linkpb.Hello, refusal) {
+	defer e.awaitingHello.Add(-1)
 	ctx, cancel := context.WithTimeout(e.ctx, handshakeTimeout)
 	defer cancel()
 	peer, err := e.cfg.TLS.PeerName(conn.ConnectionState().TLS)
@@ -269,20 +273,23 @@ var redialBackoff = backoff.Exponential{Initial: 200 * time.Millisecond, Max: 5 
 // keepSession dials the peer and runs the resulting session, redialing whenever it ends, until ctx is done.
 func (e *Endpoint) keepSession(ctx context.Context, name, addr string) {
 	retries, warned := 0, false
+	unit := e.cfg.Faults.Unit(fault.Link, nil, "peer", name)
 	for ctx.Err() == nil {
-		id := rand.Uint64()
-		g, err := e.dial(ctx, name, addr, linkpb.Hello_KIND_CONTROL, id)
-		if err == nil {
-			retries, warned = 0, false
-			e.runDialed(ctx, name, id, g)
-		} else {
-			if t, ok := errors.AsType[*quic.TransportError](err); ok && t.ErrorCode.IsCryptoError() && !warned {
-				warned = true
-				e.log.Warn("cannot connect to peer: certificate verification failed; both nodes need certificates from the same CA, see: maille cert node --help",
-					"peer", name, "err", t)
+		_ = unit.Do(func() {
+			id := rand.Uint64()
+			g, err := e.dial(ctx, name, addr, linkpb.Hello_KIND_CONTROL, id)
+			if err == nil {
+				retries, warned = 0, false
+				e.runDialed(ctx, name, id, g)
+			} else {
+				if t, ok := errors.AsType[*quic.TransportError](err); ok && t.ErrorCode.IsCryptoError() && !warned {
+					warned = true
+					e.log.Warn("cannot connect to peer: certificate verification failed; both nodes need certificates from the same CA, see: maille cert node --help",
+						"peer", name, "err", t)
+				}
+				e.log.Debug("dial failed", "peer", name, "err", err, "retry_in", redialBackoff.Delay(retries))
 			}
-			e.log.Debug("dial failed", "peer", name, "err", err, "retry_in", redialBackoff.Delay(retries))
-		}
+		})
 		pause := redialBackoff.Jittered(retries, rand.Float64())
 		retries++
 		select {

@@ -38,7 +38,9 @@ func (m *mediaConnection) accept(conn *quic.Conn, answer func() error) bool {
 func (m *mediaConnection) read(conn *quic.Conn) {
 	stop := context.AfterFunc(m.s.ctx, func() { _ = conn.CloseWithError(codeClosed, "") })
 	defer stop()
-	_ = m.s.frames.read(conn)
+	if m.s.unit.Do(func() { _ = m.s.frames.read(conn) }) != nil {
+		_ = conn.CloseWithError(codeFailed, "")
+	}
 }
 
 // keepOpen maintains a media connection to the peer until the session ends.
@@ -58,6 +60,6 @@ func (m *mediaConnection) keepOpen() {
 // dial opens the media connection if this node is the dialing side of the session.
 func (m *mediaConnection) dial() {
 	if m.s.dialer && !m.dialing.Swap(true) {
-		m.s.wg.Go(m.keepOpen)
+		m.s.unit.Go(&m.s.wg, m.keepOpen)
 	}
 }

@@ -88,11 +88,11 @@ func (o *outStream) close() bool {
 	if o.ended.Swap(true) {
 		return false
 	}
-	o.s.outgoing.remove(o)
-	o.s.queue.removeStream(o)
 	if tap := o.tap.Load(); tap != nil {
 		tap.Detach()
 	}
+	o.s.outgoing.remove(o)
+	o.s.queue.removeStream(o)
 	return true
 }
 
@@ -147,12 +147,12 @@ func (o *outStream) answerRepair(encoding uint8, from uint16, mask uint32) {
 	now, twice := relay.Now(), repeatsRepairs(o.track.Kind(), o.s.sent.Loss(), o.s.sent.RateCap())
 	for ; mask != 0; mask &= mask - 1 {
 		seq := from + uint16(bits.TrailingZeros32(mask))
-		o.mu.Lock()
 		var ok bool
-		if h := o.history[encoding]; h != nil {
-			ok = h.MayRepair(seq, now)
-		}
-		o.mu.Unlock()
+		locked(&o.mu, func() {
+			if h := o.history[encoding]; h != nil {
+				ok = h.MayRepair(seq, now)
+			}
+		})
 		if !ok {
 			continue
 		}
@@ -171,11 +171,11 @@ func (o *outStream) answerRepair(encoding uint8, from uint16, mask uint32) {
 // sendAgain queues a packet for retransmission.
 func (o *outStream) sendAgain(p *relay.Packet) entry {
 	e := entry{p: p, out: o, at: relay.Now(), repair: true}
-	o.mu.Lock()
-	if h := o.history[p.Encoding]; h != nil {
-		e.prev, e.hasPrev = h.Previous(p.Seq)
-	}
-	o.mu.Unlock()
+	locked(&o.mu, func() {
+		if h := o.history[p.Encoding]; h != nil {
+			e.prev, e.hasPrev = h.Previous(p.Seq)
+		}
+	})
 	o.requeue(e)
 	return e
 }

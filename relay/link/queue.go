@@ -106,9 +106,20 @@ func (q *queue) wake() {
 // push queues and retains a packet. It never blocks. If the queue is full, an older packet is dropped and counted.
 func (q *queue) push(e entry) {
 	e.p.Retain()
+	dropped, why, wake := q.add(e)
+	if dropped.p != nil {
+		dropped.out.drop(dropped, why)
+	}
+	if wake {
+		q.wake()
+	}
+}
+
+// add queues an entry. It returns the entry to drop, if any, and whether to wake the bundler.
+func (q *queue) add(e entry) (dropped entry, why relay.Drop, wake bool) {
 	q.mu.Lock()
-	var dropped entry
-	wake, why := true, relay.DropQueueFull
+	defer q.mu.Unlock()
+	wake, why = true, relay.DropQueueFull
 	switch {
 	case q.closed || e.out.closed:
 		dropped, why = e, relay.DropNotWanted // unlike DropQueueFull, this does not signal overload
@@ -131,13 +142,7 @@ func (q *queue) push(e entry) {
 		e.out.pending.Push(e)
 		q.videoCount++
 	}
-	q.mu.Unlock()
-	if dropped.p != nil {
-		dropped.out.drop(dropped, why)
-	}
-	if wake {
-		q.wake()
-	}
+	return dropped, why, wake
 }
 
 // activate adds a previously idle stream to the round robin.

@@ -8,6 +8,7 @@ import (
 	"maille/relay"
 
 	linkpb "maille/proto/link"
+	"maille/relay/track"
 )
 
 // outgoingStreams holds the streams that this node sends.
@@ -105,7 +106,7 @@ func (t *outgoingStreams) demand(d *linkpb.Demand) error {
 	t.opening[op.handle] = op
 	waiting, busy := t.rooms[op.ref.Room]
 	if t.rooms[op.ref.Room] = append(waiting, op); !busy {
-		t.s.wg.Go(func() { t.openAll(op.ref.Room) })
+		t.s.unit.Go(&t.s.wg, func() { t.openAll(op.ref.Room) })
 	}
 	return nil
 }
@@ -157,8 +158,11 @@ var (
 )
 
 // open asks the Handler for the track and attaches a stream to it. Nothing is sent yet.
-func (t *outgoingStreams) open(op *opening) (*outStream, error) {
-	track, err := t.s.endpoint.cfg.Handler.Serve(t.s, op.ref)
+func (t *outgoingStreams) open(op *opening) (_ *outStream, err error) {
+	var track *track.Track
+	if failed := t.s.callHandler(func() { track, err = t.s.endpoint.cfg.Handler.Serve(t.s, op.ref) }); failed != nil {
+		return nil, failed
+	}
 	if err != nil {
 		return nil, err
 	}

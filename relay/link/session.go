@@ -11,6 +11,7 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"maille/relay"
+	"maille/relay/fault"
 	"maille/relay/link/path"
 	"maille/relay/wire"
 )
@@ -32,6 +33,9 @@ type Session struct {
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
 	ended  chan struct{} // closed after Handler.Down has returned
+
+	unit        *fault.Unit // a panic ends the session
+	handlerUnit *fault.Unit // see callHandler
 
 	liveness liveness
 	delay    delay
@@ -66,6 +70,7 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 		wakeup: make(chan struct{}, 1),
 	}
 	s.ctx, s.cancel = context.WithCancelCause(e.ctx)
+	s.initUnits(e.cfg.Faults)
 	s.init()
 	s.liveness.lastReceived.Store(relay.Now())
 	if g.direct {
@@ -106,16 +111,19 @@ func (s *Session) end(err error) { s.cancel(err) }
 
 // run calls Handler.Up, runs the session until it ends, and calls Handler.Down.
 func (s *Session) run() {
-	s.endpoint.log.Debug("link up", "peer", s.peer, "addr", s.remote)
-	s.endpoint.cfg.Handler.Up(s)
+	defer s.endpoint.removeSession(s)
+	s.do(func() {
+		s.endpoint.log.Debug("link up", "peer", s.peer, "addr", s.remote)
+		s.endpoint.cfg.Handler.Up(s)
+	})
 	for _, f := range []func(){
 		s.readControl, s.writeControl, s.channels.accept, s.maintain, s.bundle, s.frames.write, s.frames.receive,
 	} {
-		s.wg.Go(f)
+		s.unit.Go(&s.wg, f)
 	}
 	if s.direct != nil {
 		defer s.endpoint.unregisterDirect(s)
-		s.wg.Go(s.direct.in.run)
+		s.unit.Go(&s.wg, s.direct.in.run)
 	} else if s.media.needed {
 		s.media.dial()
 	}
@@ -129,10 +137,9 @@ func (s *Session) run() {
 	s.channels.close()
 	s.wg.Wait()
 
-	s.release(err)
+	s.do(func() { s.release(err) })
 	s.endpoint.log.Debug("link down", "peer", s.peer, "err", err)
-	s.endpoint.cfg.Handler.Down(s, err)
-	s.endpoint.removeSession(s)
+	s.do(func() { s.endpoint.cfg.Handler.Down(s, err) })
 }
 
 // release ends all streams, and releases the packets that the session holds.
@@ -141,7 +148,7 @@ func (s *Session) release(err error) {
 		u.finish(err)
 	}
 	for _, o := range s.outgoing.end(err) {
-		o.close()
+		s.do(func() { o.close() }) // detach the other streams even if the queue is inconsistent
 	}
 	s.queue.release()
 	s.joiner.Lock()

@@ -79,6 +79,7 @@ func (s *Session) Pull(ref TrackRef, into *track.Track) *Upstream {
 	s.control.add(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
 		Handle: uint32(u.handle), Track: ref.message(s.endpoint.cfg.Self),
 	}}})
+	into.SetMonitor(s.endpoint.cfg.Faults)
 	into.SetSource(u)
 	return u
 }
@@ -104,7 +105,7 @@ func (u *Upstream) Demand(layers relay.LayerSet) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.layers != layers {
-		u.sendDemand(layers, watchers)
+		u.s.do(func() { u.sendDemand(layers, watchers) })
 	}
 }
 
@@ -132,9 +133,11 @@ func (u *Upstream) Keyframe(spatial uint8) {
 	if u.Err() != nil {
 		return
 	}
-	u.s.control.add(&linkpb.Control{Body: &linkpb.Control_Keyframe{Keyframe: &linkpb.Keyframe{
-		Handle: uint32(u.handle), Spatial: uint32(spatial),
-	}}})
+	u.s.do(func() {
+		u.s.control.add(&linkpb.Control{Body: &linkpb.Control_Keyframe{Keyframe: &linkpb.Keyframe{
+			Handle: uint32(u.handle), Spatial: uint32(spatial),
+		}}})
+	})
 }
 
 // Close ends the stream. The track keeps the packets that it has already received. Close must not be called from within
