@@ -19,6 +19,7 @@ import (
 	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/node/web"
+	"maille/relay/fault"
 )
 
 // shutdownTimeout limits how long an HTTP port waits for open requests when it closes.
@@ -43,7 +44,7 @@ func listenHTTP(network mesh.Net, addr string, server *http.Server) (*httpPort, 
 func listenClients(d feature.Deps, serverAPI http.Handler) (*httpPort, error) {
 	d.HTTP.Handle(api.Prefix, signal.AllowOrigin(serverAPI))
 	p, err := listenHTTP(d.Net, d.Config.BindAddr(d.Config.Ports.Signal), &http.Server{
-		Handler: signal.CollapseSlashes(d.HTTP), MaxHeaderBytes: signal.MaxHeaderBytes,
+		Handler: contain(d.Faults, signal.CollapseSlashes(d.HTTP)), MaxHeaderBytes: signal.MaxHeaderBytes,
 		ReadHeaderTimeout: signal.HeaderTimeout, ReadTimeout: signal.RequestTimeout, IdleTimeout: signal.IdleTimeout,
 		WriteTimeout: signal.ResponseTimeout,
 	})
@@ -54,10 +55,21 @@ func listenClients(d feature.Deps, serverAPI http.Handler) (*httpPort, error) {
 	return p, nil
 }
 
+// contain answers 500 if a handler panics outside a unit of its own. net/http would recover too, but the panic would
+// not be counted.
+func contain(faults *fault.Monitor, next http.Handler) http.Handler {
+	unit := faults.Unit(fault.Session, nil)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := unit.Do(func() { next.ServeHTTP(w, r) }); err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
+	})
+}
+
 // serve starts the server in the background. When the server stops, serve sends one result: nil after Close, and the
 // error otherwise.
 func (p *httpPort) serve(result chan<- error) {
-	p.wg.Go(func() {
+	fault.Critical(&p.wg, func() {
 		err := p.server.Serve(p.listener)
 		if errors.Is(err, http.ErrServerClosed) {
 			err = nil

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"maille/node/auth"
 	"maille/node/telemetry/traces"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // Config configures a Handler.
@@ -24,6 +24,8 @@ type Config struct {
 	Host     Host
 	// MaxSessions limits concurrent sockets; 0 means DefaultMaxSessions.
 	MaxSessions int
+	// Faults recovers the panics of sessions. It may be nil.
+	Faults *fault.Monitor
 	// Log may be nil.
 	Log *slog.Logger
 	// Refused is called with the HTTP status of every rejected WebSocket request. It may be nil.
@@ -233,30 +235,32 @@ func (h *Handler) validate(w http.ResponseWriter, r *http.Request, j *Join) {
 func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 	start := h.cfg.Now()
 	traces.Describe(r.Context(), "room", j.Room, "identity", j.Identity)
-	session, err := h.join(r.Context(), j)
+	unit := h.cfg.Faults.Unit(fault.Session, nil, "room", j.Room, "identity", j.Identity)
+	session, err := h.join(r.Context(), unit, j)
 	if err != nil {
 		h.refuse(w, r, err)
 		return
 	}
 	answered := h.firstAnswer(r.Context(), j, start)
 	defer answered(nil)
-	ws, err := Upgrade(w, r)
+	ws, err := Accept(w, r, h.cfg.Faults, fault.Session)
 	if err != nil {
 		// The host has already created a session. Run it on a closed socket so that it cleans up.
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
-		_ = h.run(ctx, session, deadConn{})
+		_ = run(ctx, unit, session, deadConn{})
 		return
 	}
-	s := &socket{ws, h.cfg.Now, answered}
+	// The room writes responses from its own loop, which must not fail with this session.
+	s := &socket{ws, h.cfg.Now, func(m *livekit.SignalResponse) { _ = ws.unit.Do(func() { answered(m) }) }}
 	ws.heartbeat = func() proto.Message { return s.plainPong() }
 	h.track(s)
 	defer h.untrack(s)
-	err = h.run(s.ctx, session, s)
+	err = run(s.ctx, unit, session, s)
 	switch {
 	case err == nil:
 		s.Finish(CloseSessionEnded, "session ended")
-	case errors.Is(err, errPanic):
+	case errors.Is(err, fault.ErrPanic):
 		s.Finish(CloseInternal, "internal error")
 	default:
 		h.cfg.Log.Debug("signalling ended", "err", err)
@@ -291,27 +295,22 @@ func (h *Handler) firstAnswer(ctx context.Context, j *Join, start time.Time) fun
 	}
 }
 
-var errPanic = errors.New("signal: panic")
-
-// join calls Host.Join, converting a panic into an error so that it affects only one client.
-func (h *Handler) join(ctx context.Context, j *Join) (_ Session, err error) {
+// join calls Host.Join, and returns fault.ErrPanic if it panics.
+func (h *Handler) join(ctx context.Context, unit *fault.Unit, j *Join) (s Session, err error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	defer h.recover(&err)
-	return h.cfg.Host.Join(ctx, j)
-}
-
-// run calls Session.Run, converting a panic into an error as join does.
-func (h *Handler) run(ctx context.Context, s Session, c Conn) (err error) {
-	defer h.recover(&err)
-	return s.Run(ctx, c)
-}
-
-func (h *Handler) recover(err *error) {
-	if p := recover(); p != nil {
-		h.cfg.Log.Error("panic in a signalling session", "panic", p, "stack", string(debug.Stack()))
-		*err = errPanic
+	if failed := unit.Do(func() { s, err = h.cfg.Host.Join(ctx, j) }); failed != nil {
+		return nil, failed
 	}
+	return s, err
+}
+
+// run calls Session.Run, and returns fault.ErrPanic if it panics.
+func run(ctx context.Context, unit *fault.Unit, s Session, c Conn) (err error) {
+	if failed := unit.Do(func() { err = s.Run(ctx, c) }); failed != nil {
+		return failed
+	}
+	return err
 }
 
 // deadConn is the Conn of a request whose upgrade failed.

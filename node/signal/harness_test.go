@@ -2,6 +2,7 @@ package signal
 
 import (
 	"context"
+	"log/slog"
 	"net"
 	"net/http"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"maille/node/auth"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -115,6 +117,7 @@ type testServer struct {
 func bubble(t *testing.T, cfg Config, f func(b *testServer)) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg.Verifier = &auth.Verifier{Keys: map[string]string{key: secret}}
+		cfg.Faults = fault.NewMonitor(slog.New(slog.DiscardHandler))
 		b := &testServer{T: t, h: New(cfg), pipes: &pipes{conns: make(chan net.Conn), done: make(chan struct{})}}
 		server := &http.Server{Handler: b.h}
 		go func() { _ = server.Serve(b.pipes) }()

@@ -3,6 +3,7 @@ package signal
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"maille/node/auth"
+	"maille/relay/fault"
 )
 
 // checker is a Host whose Validate returns a given error.
@@ -31,7 +33,7 @@ func get(h http.Handler, path string, header http.Header) *httptest.ResponseReco
 }
 
 func handler(host Host) *Handler {
-	return New(Config{Verifier: &auth.Verifier{Keys: map[string]string{key: secret}}, Host: host})
+	return New(Config{Verifier: &auth.Verifier{Keys: map[string]string{key: secret}}, Host: host, Faults: fault.NewMonitor(slog.New(slog.DiscardHandler))})
 }
 
 // Each rejected join gets the expected status and message. The same checks run before the upgrade on /rtc.

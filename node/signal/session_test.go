@@ -319,3 +319,22 @@ func TestHandlerClose(t *testing.T) {
 		}
 	})
 }
+
+// The callbacks for a response run on the goroutine that wrote it, which belongs to the room.
+func TestPanicInCallbackClosesTheSocket(t *testing.T) {
+	session := func(ctx context.Context, c Conn) error {
+		go func() { _ = c.Write(livekit.Respond(&livekit.JoinResponse{})) }()
+		_, err := c.Read(ctx)
+		return err
+	}
+	bubble(t, Config{Host: always(session), Joined: func(*Join, *livekit.JoinResponse) { panic("bug") }}, func(b *testServer) {
+		ws := b.join(alice())
+		if _, _, err := ws.Read(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+		b.closed(ws, CloseInternal, "internal error")
+		if n := b.h.cfg.Faults.Counts()["session"]; n != 1 {
+			b.Errorf("%d panics counted", n)
+		}
+	})
+}

@@ -16,6 +16,8 @@ import (
 	"github.com/coder/websocket"
 	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
+
+	"maille/relay/fault"
 )
 
 // Socket is a client's WebSocket. It limits what the client may send and leave unread. It runs two goroutines: one
@@ -23,6 +25,7 @@ import (
 type Socket struct {
 	ws       *websocket.Conn
 	conn     io.Closer // the TCP or TLS connection underlying ws
+	unit     *fault.Unit
 	messages *rate.Limiter
 	bytes    *rate.Limiter
 
@@ -54,8 +57,14 @@ type frame struct {
 	b    []byte
 }
 
-// Upgrade upgrades a request to a WebSocket. If it returns an error, it has already written the HTTP response.
+// Upgrade is Accept without a monitor.
 func Upgrade(w http.ResponseWriter, r *http.Request) (*Socket, error) {
+	return Accept(w, r, nil, fault.Session)
+}
+
+// Accept upgrades a request to a WebSocket. If it returns an error, it has already written the HTTP response. A panic
+// in one of the socket's goroutines closes the socket, and is counted under kind.
+func Accept(w http.ResponseWriter, r *http.Request, faults *fault.Monitor, kind fault.Kind) (*Socket, error) {
 	s := &Socket{
 		messages: rate.NewLimiter(messageRate, messageBurst),
 		bytes:    rate.NewLimiter(byteRate, byteBurst),
@@ -74,8 +83,14 @@ func Upgrade(w http.ResponseWriter, r *http.Request) (*Socket, error) {
 	ws.SetReadLimit(MaxMessage) // counts bytes after decompression
 	ctx, cancel := context.WithCancel(context.Background())
 	s.ws, s.ctx = ws, ctx
-	s.workers.Go(func() { defer cancel(); s.write() })
-	s.workers.Go(s.ping)
+	s.unit = faults.Unit(kind, func(error) { s.Close(CloseInternal, "internal error") }, "remote", r.RemoteAddr)
+	s.unit.Go(&s.workers, func() {
+		defer cancel()
+		if s.unit.Do(s.write) != nil {
+			_ = s.conn.Close() // no goroutine is left to send a close frame
+		}
+	})
+	s.unit.Go(&s.workers, s.ping)
 	return s, nil
 }
 
@@ -245,7 +260,7 @@ func (s *Socket) write() {
 // closeWebSocket sends a close frame and waits for the client's. If the client has sent a partial frame, package
 // websocket would wait for the remainder forever, so the connection is closed after closeTimeout.
 func (s *Socket) closeWebSocket() {
-	timer := time.AfterFunc(closeTimeout, func() { _ = s.conn.Close() })
+	timer := s.unit.AfterFunc(closeTimeout, func() { _ = s.conn.Close() })
 	defer timer.Stop()
 	_ = s.ws.Close(websocket.StatusCode(s.code), s.reason)
 }

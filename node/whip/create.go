@@ -13,6 +13,7 @@ import (
 	"maille/node/rtc/sdp"
 	"maille/node/signal"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // signalProtocol is the LiveKit signalling protocol version that this package uses on behalf of its clients.
@@ -126,14 +127,17 @@ func (o *offer) join(token string, claims *auth.Claims) (*signal.Join, error) {
 	return j, err
 }
 
-func (h *Handler) open(ctx context.Context, s *session, j *signal.Join) (signal.Session, error) {
+func (h *Handler) open(ctx context.Context, s *session, j *signal.Join) (roomSession signal.Session, err error) {
+	s.unit = h.cfg.Faults.Unit(fault.Session, func(error) { s.conn.Close(signal.CloseInternal, "") }, "room", j.Room, "identity", j.Identity)
 	if err := h.add(s); err != nil {
 		return nil, err
 	}
 	if h.cfg.Joined != nil {
 		s.joined = func(r *livekit.JoinResponse) { h.cfg.Joined(j, r) }
 	}
-	roomSession, err := h.cfg.Host.Join(ctx, j)
+	if failed := s.unit.Do(func() { roomSession, err = h.cfg.Host.Join(ctx, j) }); failed != nil {
+		err = failed
+	}
 	if err != nil {
 		h.remove(s)
 	}
@@ -143,7 +147,7 @@ func (h *Handler) open(ctx context.Context, s *session, j *signal.Join) (signal.
 // start runs the session and returns the room's SDP answer. If there is no answer, or the answer rejects a media
 // section, the session is ended (RFC 9725 section 4.4.3).
 func (h *Handler) start(ctx context.Context, s *session, roomSession signal.Session, startedAt time.Time) (*sdp.Description, error) {
-	go h.run(s, roomSession)
+	s.unit.Go(nil, func() { h.run(s, roomSession) }) // counted in h.runs by add
 	answer, err := s.answer(ctx)
 	if h.cfg.Answered != nil {
 		first := livekit.Respond(&livekit.JoinResponse{})

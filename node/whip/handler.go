@@ -6,7 +6,6 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
+	"maille/relay/fault"
 )
 
 const (
@@ -56,6 +56,8 @@ type Config struct {
 	NewID func() string
 	Now   func() time.Time
 	Log   *slog.Logger
+	// Faults recovers the panics of sessions. It may be nil.
+	Faults *fault.Monitor
 }
 
 // Handler serves /whip/v1, /whep/v1 and the session URLs under them.
@@ -122,14 +124,9 @@ func (h *Handler) remove(s *session) {
 	h.runs.Done()
 }
 
-// run runs a participant's session until it ends. A panic affects only this client.
+// run runs a participant's session until it ends.
 func (h *Handler) run(s *session, roomSession signal.Session) {
 	defer h.remove(s)
-	defer func() {
-		if p := recover(); p != nil {
-			h.cfg.Log.Error("panic in a WHIP session", "panic", p, "stack", string(debug.Stack()))
-		}
-	}()
 	if err := roomSession.Run(context.Background(), s.conn); err != nil && !errors.Is(err, signal.ErrClosed) {
 		h.cfg.Log.Debug("WHIP session ended", "err", err)
 	}

@@ -230,8 +230,17 @@ func TestPanicAffectsOneClient(t *testing.T) {
 	if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusServiceUnavailable {
 		t.Errorf("HTTP %d", got)
 	}
+	f.cfg.Host = nil // Join panics
+	for range maxPerIdentity {
+		if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusInternalServerError {
+			t.Errorf("a panic in Join: HTTP %d", got)
+		}
+	}
 	f.cfg.Host = f.room
 	if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusCreated {
 		t.Errorf("the next client: HTTP %d", got)
+	}
+	if n := f.cfg.Faults.Counts()["session"]; n != 1+maxPerIdentity {
+		t.Errorf("%d panics counted", n)
 	}
 }

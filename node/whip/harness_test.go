@@ -19,6 +19,7 @@ import (
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -105,6 +106,7 @@ func newFixture(t *testing.T) *fixture {
 	f := &fixture{T: t, room: new(room), grant: auth.Grants{RoomJoin: true, Room: "standup"}, now: time.Unix(1e9, 0)}
 	f.Handler = New(Config{
 		Self: "paris", Host: f.room, Codecs: codecs, Now: func() time.Time { return f.now }, Log: slog.New(slog.DiscardHandler),
+		Faults: fault.NewMonitor(slog.New(slog.DiscardHandler)),
 		Verify: func(token string) (*auth.Claims, error) {
 			if token == "bad" {
 				return nil, &auth.Error{Kind: auth.WrongSignature}

@@ -18,6 +18,7 @@ import (
 // caller sets Host, Codecs and the callbacks. trace wraps the handler of each protocol.
 func Register(d feature.Deps, cfg Config, trace func(name string, next http.Handler) http.Handler) *Handler {
 	cfg.Self, cfg.Verify, cfg.NewID, cfg.Now, cfg.Log = d.Config.Name, d.Verify, rand.Text, time.Now, d.Log
+	cfg.Faults = d.Faults
 	cfg.Forward = func(ctx context.Context, node string, r *meshpb.SessionRequest) (*meshpb.SessionResponse, error) {
 		cc, err := d.Conn(node)
 		if err != nil {

@@ -73,7 +73,9 @@ func (h *Handler) Call(ctx context.Context, q *meshpb.SessionRequest) (*meshpb.S
 		s.end()
 		return &meshpb.SessionResponse{Status: http.StatusOK}, nil
 	case q.Method == http.MethodPatch:
-		a, err = h.patch(ctx, s, q)
+		if failed := s.unit.Do(func() { a, err = h.patch(ctx, s, q) }); failed != nil {
+			err = failed
+		}
 	}
 	if err != nil {
 		status, text := signal.Status(err)

@@ -10,6 +10,7 @@ import (
 	"maille/node/rtc/sdp"
 	"maille/node/signal"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 const (
@@ -28,6 +29,7 @@ type session struct {
 	id    string
 	owner string // room and identity
 	conn  *conn
+	unit  *fault.Unit   // a panic closes conn, which ends the session
 	ended chan struct{} // closed when the room's signal.Session has ended
 	// joined, if not nil, is called from the room's event loop when the room accepts the participant.
 	joined func(*livekit.JoinResponse)
@@ -51,7 +53,7 @@ func newSession(id, owner string, o *offer, v *viewer) *session {
 		id: id, owner: owner, offer: o, offerID: 1, viewer: v, ended: make(chan struct{}),
 		patchLock: make(chan struct{}, 1), answers: make(chan *livekit.SessionDescription, 1),
 	}
-	s.conn = newConn(s.receive)
+	s.conn = newConn(func(m *livekit.SignalResponse) { _ = s.unit.Do(func() { s.receive(m) }) })
 	return s
 }
 
