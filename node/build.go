@@ -164,7 +164,7 @@ func (b *builder) buildCore() (err error) {
 	b.legacy.ShareRevocations(b.revocations)
 	b.keep(b.legacy, b.keyring)
 
-	media, err := openMediaPorts(o, addresses, refused, b.log)
+	media, err := openMediaPorts(o, addresses, refused, b.faults, b.log)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"maille/node/guard"
 	"maille/node/rtc"
+	"maille/relay/fault"
 )
 
 // followInterval is how often a running node resolves its host name again. Operators who plan to change a DNS record
@@ -24,6 +25,7 @@ const followInterval = 30 * time.Second
 type mediaPorts struct {
 	opts       Options
 	log        *slog.Logger
+	faults     *fault.Monitor
 	engine     *rtc.Engine
 	advertised []netip.Addr    // owned by followAddress after Start
 	ctx        context.Context // canceled by Close
@@ -31,7 +33,7 @@ type mediaPorts struct {
 	wg         sync.WaitGroup
 }
 
-func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, log *slog.Logger) (*mediaPorts, error) {
+func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, faults *fault.Monitor, log *slog.Logger) (*mediaPorts, error) {
 	cfg := o.Config
 	addr := cfg.BindAddr
 	if cfg.Dev { // listen on all addresses, because some browsers gather no ICE candidates on loopback
@@ -45,9 +47,10 @@ func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, l
 	if err != nil {
 		return nil, errors.Join(err, udp.Close())
 	}
-	m := &mediaPorts{opts: o, log: log, advertised: advertised}
+	m := &mediaPorts{opts: o, log: log, faults: faults, advertised: advertised}
 	m.engine, err = rtc.NewEngine(rtc.Config{
-		UDP: udp, TCP: tcp, HostIPs: m.candidateIPs(), AllowLoopback: cfg.Dev || net.ParseIP(cfg.Bind).IsLoopback(), Log: log, Refused: refused,
+		UDP: udp, TCP: tcp, HostIPs: m.candidateIPs(), AllowLoopback: cfg.Dev || net.ParseIP(cfg.Bind).IsLoopback(),
+		Log: log, Refused: refused, Faults: faults,
 	})
 	if err != nil {
 		_, _ = udp.Close(), tcp.Close() // NewEngine may have closed them already
@@ -59,7 +62,7 @@ func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, l
 
 func (m *mediaPorts) Start() {
 	if len(m.opts.HostIPs) == 0 && net.ParseIP(m.opts.Config.Advertise) == nil {
-		m.wg.Go(m.followAddress)
+		m.faults.Loop(m.ctx, &m.wg, "advertised address", m.followAddress)
 	}
 }
 

@@ -42,4 +42,11 @@
 //
 // Each client reports the arrival times of the packets sent to it (package twcc). Package bwe uses these reports to
 // estimate the client's bandwidth, and package allocate divides that bandwidth among the client's video tracks.
+//
+// # Panics
+//
+// One goroutine often runs these steps for many clients. A panic (package fault) fails only the owner of the step:
+// the publishing client in steps 1 and 2, the link session in steps 4 to 8, and the subscribing client in steps 9 and
+// 10. Track.Push detaches a Sink that panics and continues with the next one (track/fault.go). Code on this path
+// therefore defers the release of its locks.
 package relay

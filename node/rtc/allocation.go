@@ -182,12 +182,13 @@ func (p *Peer) updateAllocation(now int64) {
 	if sender == nil {
 		return
 	}
-	c.mu.Lock()
-	sender.Tick(now, c.bytes.Load())
-	c.pacer.set(sender.Pace(now))
-	c.updateRate(now)
-	again := c.dirty.Swap(false) || c.missing > 0 || c.allowed(sender, now) < c.budget || now-c.allocatedAt > allocateInterval
-	c.mu.Unlock()
+	var again bool
+	locked(&c.mu, func() {
+		sender.Tick(now, c.bytes.Load())
+		c.pacer.set(sender.Pace(now))
+		c.updateRate(now)
+		again = c.dirty.Swap(false) || c.missing > 0 || c.allowed(sender, now) < c.budget || now-c.allocatedAt > allocateInterval
+	})
 	if again {
 		p.allocate(now)
 	}
@@ -263,11 +264,18 @@ func (s *Subscriber) allocatorTrack(now int64) (allocate.Track, bool) {
 // grant applies the allocator's choice. A downgrade made while the client sends no feedback does not delay the next
 // upgrade.
 func (s *Subscriber) grant(choice allocate.Choice, abrupt, silent bool, now int64) {
+	if s.applyChoice(choice, abrupt, silent, now) {
+		s.refresh()
+	}
+}
+
+// applyChoice reports whether the choice differs from the previous one.
+func (s *Subscriber) applyChoice(choice allocate.Choice, abrupt, silent bool, now int64) bool {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	old, before := s.out.granted, s.out.want
 	if choice == old || s.ended {
-		s.mu.Unlock()
-		return
+		return false
 	}
 	if abrupt && s.out.svc && !s.out.nested() && s.out.spatial() > int(choice.Spatial) {
 		// A K-SVC keyframe contains all lower layers, so it is large. Drop to the lowest layer: only its keyframe is
@@ -283,8 +291,7 @@ func (s *Subscriber) grant(choice allocate.Choice, abrupt, silent bool, now int6
 		s.allocation.changed(old, choice, w.Paused || w.Spatial < before.Spatial || w.Temporal < before.Temporal, now)
 	}
 	s.notifyHeld()
-	s.mu.Unlock()
-	s.refresh()
+	return true
 }
 
 // notifyHeld notifies the handler when the video is paused or resumed because of bandwidth. The caller holds mu.

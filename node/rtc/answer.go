@@ -40,9 +40,9 @@ func (p *Peer) SetOffer(text string, id uint32) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("offer %d: %w", id, err)
 	}
-	p.mu.Lock()
-	p.answer(in, local, restarted)
-	p.mu.Unlock()
+	locked(&p.mu, func() {
+		p.answer(in, local, restarted)
+	})
 	if p.role == Duplex {
 		p.startSubscribers()
 	}

@@ -158,7 +158,9 @@ var (
 	ErrCodec   = errors.New("rtc: codec not supported by the client")
 	// ErrSlowReader means that the client left more than maxReliableBacklog bytes unread.
 	ErrSlowReader = errors.New("rtc: reliable data channel backlog exceeds its limit")
-	ErrLost       = errors.New("rtc: transport lost")
+	// ErrBusy means that a new client waited too long for other clients to finish connecting.
+	ErrBusy = errors.New("rtc: too many clients are connecting to this node; retry in a few seconds")
+	ErrLost = errors.New("rtc: transport lost")
 )
 
 // refuse wraps ErrRefused and limit wraps ErrLimit, each with a reason.

@@ -1,9 +1,16 @@
 package rtc
 
-import "sync"
+import (
+	"sync"
+
+	"maille/relay/fault"
+)
 
 // Calls is a queue that runs functions in order. Its goroutine exists only while the queue is not empty.
 type Calls struct {
+	// Unit recovers a panic in a function, after which the remaining functions still run. Set it before the first Add.
+	Unit *fault.Unit
+
 	goroutine sync.WaitGroup
 
 	mu       sync.Mutex // guards the fields below
@@ -32,9 +39,9 @@ func (c *Calls) add(f func()) {
 	c.queue = append(c.queue, f)
 	if !c.running {
 		c.running = true
-		c.goroutine.Go(func() {
+		c.Unit.Go(&c.goroutine, func() {
 			for f := c.next(); f != nil; f = c.next() {
-				f()
+				_ = c.Unit.Do(f)
 			}
 		})
 	}

@@ -73,7 +73,7 @@ func (c *udpConn) ReadFromAddrPort(b []byte) (int, netip.AddrPort, error) {
 }
 
 func (c *udpConn) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
-	c.peer.filter.sent(b)
+	c.peer.do(func() { c.peer.filter.sent(b) })
 	n, err := c.conn.WriteToAddrPort(b, to)
 	return n, asLoss(err)
 }
@@ -105,6 +105,12 @@ func (c *tcpConn) ReadFrom(b []byte) (int, net.Addr, error) {
 }
 
 func (c *tcpConn) WriteTo(b []byte, to net.Addr) (int, error) {
+	c.peer.do(func() { c.noteSent(b, to) })
+	n, err := c.PacketConn.WriteTo(b, to)
+	return n, asLoss(err)
+}
+
+func (c *tcpConn) noteSent(b []byte, to net.Addr) {
 	c.peer.filter.sent(b)
 	if a, ok := to.(*net.TCPAddr); ok && !rtpio.IsMedia(b) {
 		remote := netip.AddrPortFrom(a.AddrPort().Addr().Unmap(), uint16(a.Port))
@@ -114,13 +120,15 @@ func (c *tcpConn) WriteTo(b []byte, to net.Addr) (int, error) {
 			c.peer.engine.tcpLimit.Authenticated(remote, c.peer)
 		}
 	}
-	n, err := c.PacketConn.WriteTo(b, to)
-	return n, asLoss(err)
 }
 
 // intercept handles the datagrams that must not reach pion: media, and DTLS records that exceed the client's limits. It
 // reports whether b was such a datagram. from is zero for TCP.
-func (p *Peer) intercept(b []byte, from netip.AddrPort) bool {
+func (p *Peer) intercept(b []byte, from netip.AddrPort) (taken bool) {
+	return p.unit.Do(func() { taken = p.take(b, from) }) != nil || taken
+}
+
+func (p *Peer) take(b []byte, from netip.AddrPort) bool {
 	if !rtpio.IsMedia(b) {
 		return isDTLS(b) && (p.closing() || !p.filter.passes(b)) // drop DTLS while closing; see settleTime
 	}

@@ -117,7 +117,7 @@ func (p *Peer) clientChannel(dc *webrtc.DataChannel) {
 			return
 		}
 	}
-	dc.OnOpen(func() { p.readChannel(dc, func([]byte) {}) })
+	dc.OnOpen(func() { p.do(func() { p.readChannel(dc, func([]byte) {}) }) })
 }
 
 // useChannel reads from a channel once it is open. The first channel with each label also carries the node's outgoing
@@ -135,15 +135,24 @@ func (p *Peer) useChannel(ch Channel, dc *webrtc.DataChannel) {
 		dc.OnBufferedAmountLow(d.ready)
 	}
 	dc.OnOpen(func() {
-		p.readChannel(dc, func(b []byte) { p.receiveData(ch, b) })
-		d.flush(0) // send the reliable messages queued before the channel opened
+		p.do(func() {
+			p.readChannel(dc, func(b []byte) { p.receiveData(ch, b) })
+			d.flush(0) // send the reliable messages queued before the channel opened
+		})
 	})
 }
 
 // SendData sends a message without blocking. It retains b for a reliable message, so the caller must not modify it
 // afterwards. A congested channel drops its oldest lossy messages. Reliable messages are queued, and the peer is closed
 // if the queue exceeds maxReliableBacklog.
-func (p *Peer) SendData(ch Channel, b []byte) error {
+func (p *Peer) SendData(ch Channel, b []byte) (err error) {
+	if failed := p.unit.Do(func() { err = p.sendData(ch, b) }); failed != nil {
+		return failed
+	}
+	return err
+}
+
+func (p *Peer) sendData(ch Channel, b []byte) error {
 	switch {
 	case len(b) > maxMessage:
 		return limit("message bytes", len(b), maxMessage)

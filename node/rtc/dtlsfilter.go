@@ -41,7 +41,7 @@ func newDTLSFilter(p *Peer) *dtlsFilter {
 func (f *dtlsFilter) serverHello(m handshake.MessageServerHello) handshake.Message {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.hello = helloOf(&m, true)
+	f.peer.do(func() { f.hello = helloOf(&m, true) })
 	return &m
 }
 
@@ -64,27 +64,33 @@ func (f *dtlsFilter) readHello(rec []byte) {
 
 // Write receives a line of the key log: "CLIENT_RANDOM <hex> <hex>\n". pion writes it before the client can send media.
 func (f *dtlsFilter) Write(line []byte) (int, error) {
+	f.peer.do(func() { f.setKeys(line) })
+	return len(line), nil
+}
+
+func (f *dtlsFilter) setKeys(line []byte) {
 	words := strings.Fields(string(line))
 	if len(words) != 3 || words[0] != "CLIENT_RANDOM" {
-		return len(line), nil
+		return
 	}
 	client, err := hex.DecodeString(words[1])
 	secret, err2 := hex.DecodeString(words[2])
 	if errors.Join(err, err2) != nil {
-		return len(line), nil
+		return
 	}
-	f.mu.Lock()
-	h := f.hello
-	size, hash := h.suiteParams()
-	if k, err := prf.GenerateEncryptionKeys(secret, client, h.random[:], 0, size, saltBytes, hash); err == nil {
-		f.in, f.out = newRecords(k.ClientWriteKey, k.ClientWriteIV), newRecords(k.ServerWriteKey, k.ServerWriteIV)
-		if !h.own {
-			f.in, f.out = f.out, f.in
+	var h hello
+	locked(&f.mu, func() {
+		h = f.hello
+		size, hash := h.suiteParams()
+		if k, err := prf.GenerateEncryptionKeys(secret, client, h.random[:], 0, size, saltBytes, hash); err == nil {
+			f.in, f.out = newRecords(k.ClientWriteKey, k.ClientWriteIV), newRecords(k.ServerWriteKey, k.ServerWriteIV)
+			if !h.own {
+				f.in, f.out = f.out, f.in
+			}
 		}
-	}
-	f.mu.Unlock()
+	})
 	if h.profile == 0 {
-		return len(line), nil
+		return
 	}
 	material, err := h.srtpKeys(secret, client)
 	if err == nil {
@@ -93,7 +99,6 @@ func (f *dtlsFilter) Write(line []byte) (int, error) {
 	if err != nil {
 		f.peer.log.Warn("cannot set up SRTP keys", "err", err)
 	}
-	return len(line), nil
 }
 
 // passes reports whether a DTLS datagram from the client may be passed to pion. Only authenticated records count
@@ -101,10 +106,13 @@ func (f *dtlsFilter) Write(line []byte) (int, error) {
 // validate.
 func (f *dtlsFilter) passes(b []byte) bool {
 	now := f.peer.engine.now()
-	f.mu.Lock()
-	v, why := f.inspect(b, now)
-	clientClosed := f.clientClosed
-	f.mu.Unlock()
+	var v budget.Verdict
+	var why guard.Reason
+	var clientClosed bool
+	locked(&f.mu, func() {
+		v, why = f.inspect(b, now)
+		clientClosed = f.clientClosed
+	})
 	if clientClosed && !f.peer.associated() {
 		f.peer.startClose(ErrLost) // if there is an SCTP association, its OnClose does this; see NewPeer
 	}

@@ -27,6 +27,7 @@ import (
 	"maille/node/guard"
 	"maille/node/rtc/rtpio"
 	"maille/relay"
+	"maille/relay/fault"
 )
 
 const (
@@ -63,20 +64,24 @@ type Config struct {
 	Log *slog.Logger
 	// Refused counts rejected client input by reason. It may be nil.
 	Refused *guard.Counts
+	// Faults recovers the panics of peers. It may be nil.
+	Faults *fault.Monitor
 }
 
 // Engine owns the node's media sockets and certificate, which all Peers share.
 type Engine struct {
-	hosts    hosts
-	now      func() int64
-	log      *slog.Logger
-	refused  *guard.Counts
-	cert     *webrtc.Certificate
-	settings webrtc.SettingEngine // settings shared by all connections
-	media    *rtpio.Server
-	udp      *mux
-	tcp      *ice.TCPMuxDefault
-	tcpLimit *guard.Listener // limits the connections to tcp
+	hosts     hosts
+	now       func() int64
+	log       *slog.Logger
+	refused   *guard.Counts
+	faults    *fault.Monitor
+	admission admission
+	cert      *webrtc.Certificate
+	settings  webrtc.SettingEngine // settings shared by all connections
+	media     *rtpio.Server
+	udp       *mux
+	tcp       *ice.TCPMuxDefault
+	tcpLimit  *guard.Listener // limits the connections to tcp
 
 	mu     sync.Mutex // guards all below
 	peers  map[*Peer]struct{}
@@ -84,7 +89,8 @@ type Engine struct {
 }
 
 func NewEngine(cfg Config) (*Engine, error) {
-	e := &Engine{now: cfg.Now, log: cfg.Log, refused: cfg.Refused, peers: make(map[*Peer]struct{})}
+	e := &Engine{now: cfg.Now, log: cfg.Log, refused: cfg.Refused, faults: cfg.Faults, peers: make(map[*Peer]struct{})}
+	e.admission.refused, e.admission.closed = cfg.Refused, make(chan struct{})
 	if e.now == nil {
 		e.now = relay.Now
 	}
@@ -98,9 +104,9 @@ func NewEngine(cfg Config) (*Engine, error) {
 	if e.cert, err = newCertificate(); err != nil {
 		return nil, fmt.Errorf("rtc: certificate: %w", err)
 	}
-	e.media = rtpio.NewServer(rtpio.Config{UDP: cfg.UDP, Now: e.now, Refused: e.refused})
+	e.media = rtpio.NewServer(rtpio.Config{UDP: cfg.UDP, Now: e.now, Refused: e.refused, Faults: e.faults})
 	n := hostNet{new(vnet.Net), &e.hosts}
-	e.udp = newMux(&socket{Rest: e.media.Rest(), refused: e.refused}, n)
+	e.udp = newMux(&socket{Rest: e.media.Rest(), refused: e.refused, unit: e.faults.Unit(fault.Session, nil)}, n)
 	e.settings.LoggerFactory = loggers{e.log, e.refused}
 	e.settings.SetNet(n)
 	types := []webrtc.NetworkType{webrtc.NetworkTypeUDP4, webrtc.NetworkTypeUDP6}
@@ -221,12 +227,15 @@ func (e *Engine) Addresses() (out []netip.AddrPort) {
 // Close closes every peer, then the sockets, and waits for both.
 func (e *Engine) Close() error {
 	e.mu.Lock()
+	if !e.closed {
+		close(e.admission.closed)
+	}
 	e.closed = true
 	peers := slices.Collect(maps.Keys(e.peers))
 	e.mu.Unlock()
 	var all sync.WaitGroup
 	for _, p := range peers {
-		all.Go(func() { _ = p.Close() })
+		p.unit.Go(&all, func() { _ = p.Close() })
 	}
 	all.Wait()
 	err := errors.Join(e.udp.Close(), e.media.Close())

@@ -38,7 +38,7 @@ func newAudience(t testing.TB, kind relay.Kind, mime string, clients int) *audie
 	for range clients {
 		p := &Peer{engine: e, options: Options{PadVideo: true}}
 		p.down.init()
-		p.media = a.server.NewClient(fromClient{p}, maxStreams)
+		p.media = a.server.NewClient(fromClient{p}, nil, maxStreams)
 		if err := p.media.SetKeys(profile, material, true); err != nil {
 			t.Fatal(err)
 		}

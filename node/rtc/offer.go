@@ -229,22 +229,22 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 	if err := p.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: in.Transport().String()}); err != nil {
 		return fmt.Errorf("%w: answer %d: %w", ErrRefused, id, err)
 	}
-	p.mu.Lock()
-	p.candidates, o.pending, p.down.answeredAt = 0, "", time.Now()
-	lists, ids := memo[*sdp.Section, []sdp.Codec]{}, memo[*sdp.Section, map[string]uint8]{}
-	for i, s := range in.Sections {
-		if s.Kind != "application" {
-			o.answeredKinds[relayKind(s.Kind)] = true
-		}
-		if sub := p.sections[i].sub; sub != nil && sub.bound.Load() == nil {
-			var codecs []sdp.Codec
-			if s.Open {
-				codecs = lists.get(s.Template(), s.Codecs)
+	locked(&p.mu, func() {
+		p.candidates, o.pending, p.down.answeredAt = 0, "", time.Now()
+		lists, ids := memo[*sdp.Section, []sdp.Codec]{}, memo[*sdp.Section, map[string]uint8]{}
+		for i, s := range in.Sections {
+			if s.Kind != "application" {
+				o.answeredKinds[relayKind(s.Kind)] = true
 			}
-			sub.negotiated(codecs, ids.get(s.Template(), s.Extensions))
+			if sub := p.sections[i].sub; sub != nil && sub.bound.Load() == nil {
+				var codecs []sdp.Codec
+				if s.Open {
+					codecs = lists.get(s.Template(), s.Codecs)
+				}
+				sub.negotiated(codecs, ids.get(s.Template(), s.Extensions))
+			}
 		}
-	}
-	p.mu.Unlock()
+	})
 	signal(p.down.answered)
 	p.startSubscribers()
 	return nil

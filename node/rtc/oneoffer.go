@@ -85,12 +85,13 @@ func (p *Peer) maintain(now int64) (next int64) {
 func (s *Subscriber) takeOver(before *Subscriber) {
 	b := *before.bound.Load()
 	b.choose(s.down.Mime)
-	before.mu.Lock()
-	before.ended = true
-	numbers := before.out.numbers
-	before.out.numbers = rewrite.New(rewrite.Config{Codec: before.out.codec, History: 1})
-	s.rtxSeq, s.newest = before.rtxSeq, before.newest
-	before.mu.Unlock()
+	var numbers *rewrite.Rewriter
+	locked(&before.mu, func() {
+		before.ended = true
+		numbers = before.out.numbers
+		before.out.numbers = rewrite.New(rewrite.Config{Codec: before.out.codec, History: 1})
+		s.rtxSeq, s.newest = before.rtxSeq, before.newest
+	})
 	numbers.Recode(codec.Of(s.down.Mime))
 	s.out.numbers = numbers
 	s.section, before.section = before.section, nil

@@ -124,17 +124,18 @@ func (p *Peer) transportFeedback(report []byte) {
 	if sender == nil || c.renumber(report) {
 		return
 	}
-	c.mu.Lock()
-	if err := sender.Feedback(now, report); err != nil {
-		p.log.Debug("feedback", "err", err)
-	}
-	budget := c.allowed(sender, now)
-	c.pacer.set(sender.Pace(now))
-	changed := budget < c.spent || c.missing > 0 && budget > 1.05*c.budget
-	climbing := sender.Climbing(now)
-	c.copies.Store(int32(sender.Copies()))
-	c.protect.Store(sender.Lossy() && c.missing == 0 && c.rate < budget)
-	c.mu.Unlock()
+	var changed, climbing bool
+	locked(&c.mu, func() {
+		if err := sender.Feedback(now, report); err != nil {
+			p.log.Debug("feedback", "err", err)
+		}
+		budget := c.allowed(sender, now)
+		c.pacer.set(sender.Pace(now))
+		changed = budget < c.spent || c.missing > 0 && budget > 1.05*c.budget
+		climbing = sender.Climbing(now)
+		c.copies.Store(int32(sender.Copies()))
+		c.protect.Store(sender.Lossy() && c.missing == 0 && c.rate < budget)
+	})
 	if changed {
 		p.allocate(now)
 	}
@@ -187,10 +188,11 @@ func (p *Peer) reportedEstimate(b *binding, estimate float64) {
 	if sender == nil || b.ids.TransportCC != 0 {
 		return
 	}
-	c.mu.Lock()
-	sender.Remb(now, estimate, c.rate)
-	less := c.allowed(sender, now) < c.spent
-	c.mu.Unlock()
+	var less bool
+	locked(&c.mu, func() {
+		sender.Remb(now, estimate, c.rate)
+		less = c.allowed(sender, now) < c.spent
+	})
 	c.dirty.Store(true)
 	if less {
 		p.allocate(now)

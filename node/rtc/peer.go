@@ -11,6 +11,7 @@ import (
 	"maille/node/guard"
 	"maille/node/rtc/rtpio"
 	"maille/relay"
+	"maille/relay/fault"
 )
 
 // Peer is the node's end of a PeerConnection. A client has an Uplink and a Downlink, or a Duplex.
@@ -21,6 +22,9 @@ type Peer struct {
 	log     *slog.Logger
 	h       Handler
 	pc      *webrtc.PeerConnection
+	unit    *fault.Unit
+	// endHandshake frees the peer's admission slot, if it holds one.
+	endHandshake func()
 	// events is the queue of handler calls. Its length is bounded, because a peer only queues its state changes, at
 	// most sdp.MaxOfferSections tracks, one demand update per track, one offer at a time, and dataInFlight messages.
 	events *Calls
@@ -53,17 +57,26 @@ type Peer struct {
 }
 
 // NewPeer creates a peer, which is idle until it receives an offer or has something to offer. h receives events until
-// State(Closed).
+// State(Closed). While many clients are connecting, NewPeer blocks for up to handshakeWaitTimeout and may return
+// ErrBusy, unless Options.Resumed is set.
 func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	p := &Peer{
 		engine: e, role: o.Role, options: o, h: h,
 		log:    e.log.With("peer", o.Name, "role", o.Role.String()),
 		events: NewCalls(), done: make(chan struct{}), ended: make(chan struct{}),
 	}
+	p.unit = e.faults.Unit(fault.Session, p.startClose, "peer", o.Name, "role", o.Role.String())
+	p.events.Unit, p.endHandshake = p.unit, func() {}
+	var err error
+	if o.Role.sends() { // every client has one such peer; its Uplink connects only if it publishes
+		if p.endHandshake, err = e.admission.enter(p.unit, o.Resumed); err != nil {
+			return nil, err
+		}
+	}
 	p.options.TCPOnly = o.TCPOnly && e.tcp != nil
 	p.options.AwaitAnswer = o.AwaitAnswer && o.Role == Duplex
 	p.filter = newDTLSFilter(p)
-	p.media = e.media.NewClient(fromClient{p}, maxStreams)
+	p.media = e.media.NewClient(fromClient{p}, p.unit, maxStreams)
 	p.up.sections, p.up.readers = make(map[string]*upSection), make(map[*reader]struct{})
 	p.down.init()
 	if o.Resumed {
@@ -72,8 +85,8 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	}
 	p.data.slots = make(chan struct{}, dataInFlight)
 	p.initJobs()
-	err := e.connect(p)
-	if err != nil {
+	if err = e.connect(p); err != nil {
+		p.endHandshake()
 		return nil, fmt.Errorf("rtc: new peer: %w", err)
 	}
 	pc := p.pc
@@ -84,32 +97,34 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 		err = e.add(p)
 	}
 	if err != nil {
+		p.endHandshake()
 		_ = pc.Close()
 		return nil, err
 	}
 	// Register the callbacks only now, because they can close the peer from pion's goroutines.
-	pc.OnConnectionStateChange(func(webrtc.PeerConnectionState) { p.observe() })
+	pc.OnConnectionStateChange(callback(p, func(webrtc.PeerConnectionState) { p.observe() }))
 	pc.SCTP().OnClose(func(error) { p.startClose(ErrLost) }) // the client closed the connection
-	pc.OnICEConnectionStateChange(func(s webrtc.ICEConnectionState) {
+	pc.OnICEConnectionStateChange(callback(p, func(s webrtc.ICEConnectionState) {
 		if s == webrtc.ICEConnectionStateConnected {
 			p.reached(StepICE)
 		}
-	})
-	pc.SCTP().Transport().OnStateChange(func(s webrtc.DTLSTransportState) {
+	}))
+	pc.SCTP().Transport().OnStateChange(callback(p, func(s webrtc.DTLSTransportState) {
 		switch s {
 		case webrtc.DTLSTransportStateConnected:
+			p.endHandshake()
 			p.reached(StepDTLS)
 		case webrtc.DTLSTransportStateFailed:
 			p.startClose(ErrLost) // an ICE restart cannot recover from this
 		}
-	})
-	pc.SCTP().Transport().ICETransport().OnSelectedCandidatePairChange(p.setRoute)
-	pc.OnDataChannel(p.clientChannel)
+	}))
+	pc.SCTP().Transport().ICETransport().OnSelectedCandidatePairChange(callback(p, p.setRoute))
+	pc.OnDataChannel(callback(p, p.clientChannel))
 	if o.Role == Downlink {
-		p.loops.Go(p.sendOffers)
+		p.unit.Go(&p.loops, p.sendOffers)
 	}
 	if o.Role == Duplex {
-		p.loops.Go(p.requestSections)
+		p.unit.Go(&p.loops, p.requestSections)
 	}
 	return p, nil
 }
@@ -127,7 +142,15 @@ func (p *Peer) State() State {
 // observe handles a connection state change. It queries the state instead of using the callback's argument, because
 // pion's callbacks run on separate goroutines and may be reordered.
 func (p *Peer) observe() {
+	if p.updateState() {
+		p.startSubscribers()
+	}
+}
+
+// updateState reports whether the peer has just become connected.
+func (p *Peer) updateState() bool {
 	p.mu.Lock()
+	defer p.mu.Unlock()
 	s := p.state
 	var why error
 	switch p.pc.ConnectionState() {
@@ -138,19 +161,15 @@ func (p *Peer) observe() {
 	case webrtc.PeerConnectionStateFailed:
 		s, why = Failed, ErrLost
 	case webrtc.PeerConnectionStateClosed:
-		p.mu.Unlock()
 		p.startClose(ErrLost)
-		return
+		return false
 	}
 	changed := s != p.state && p.state != Closed
 	if changed {
 		p.state = s
 		p.post(func() { p.h.State(s, why) })
 	}
-	p.mu.Unlock()
-	if changed && s == Connected {
-		p.startSubscribers()
-	}
+	return changed && s == Connected
 }
 
 // post queues a handler call. It never blocks.
@@ -166,7 +185,7 @@ func (p *Peer) Close() error {
 func (p *Peer) startClose(why error) {
 	p.once.Do(func() {
 		close(p.done)
-		go p.finish(why)
+		p.unit.Go(nil, func() { p.finish(why) }) // Close waits for ended
 	})
 }
 
@@ -175,27 +194,32 @@ func (p *Peer) startClose(why error) {
 // goroutines need. Packets that arrive after the peer has started to close are therefore dropped (Peer.intercept).
 const settleTime = time.Millisecond
 
+// finish releases the peer's resources. After a panic its state may be inconsistent, so a step that panics must not
+// prevent the later ones.
 func (p *Peer) finish(why error) {
+	p.endHandshake()
 	// An offer/answer exchange makes pion create an ICE agent even while it is closing, and that agent would leak.
 	waitFor(&p.exchange)
 	waitFor(&p.sctp)
 	time.Sleep(settleTime)
-	if err := p.pc.GracefulClose(); err != nil {
-		p.log.Debug("cannot close the peer connection", "err", err)
-	}
+	p.do(func() {
+		if err := p.pc.GracefulClose(); err != nil {
+			p.log.Debug("cannot close the peer connection", "err", err)
+		}
+	})
 	for _, s := range p.subscribers() {
 		p.Unsubscribe(s.down.Sid)
 	}
 	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.wait, p.jobs.data} {
 		j.End()
 	}
-	p.path.pacer.close()
-	p.media.Close()
+	p.do(p.path.pacer.close)
+	p.do(p.media.Close)
 	waitFor(&p.mu) // wait for callers that saw the peer open and are about to start a goroutine
 	p.loops.Wait()
 	p.mu.Lock()
 	for _, s := range p.up.sections {
-		p.unpublish(s, false)
+		p.do(func() { p.unpublish(s, false) })
 	}
 	p.state = Closed
 	p.mu.Unlock()
@@ -234,7 +258,7 @@ func (p *Peer) run(f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.closing() {
-		p.loops.Go(f)
+		p.unit.Go(&p.loops, f)
 	}
 }
 
@@ -268,18 +292,18 @@ type jobs struct {
 func (p *Peer) initJobs() {
 	a, j := p.engine.media.Scheduler(), &p.jobs
 	if p.role.receives() {
-		j.nack = a.Add(rtpio.Soon, p.requestMissing)
+		j.nack = a.Add(p.unit, rtpio.Soon, p.requestMissing)
 	}
 	if p.role.sends() {
-		j.report, j.pace, j.data = a.Add(rtpio.Regular, p.sendReports), a.Add(rtpio.Soon, p.sendPaced), a.Add(rtpio.Soon, p.data.flush)
+		j.report, j.pace, j.data = a.Add(p.unit, rtpio.Regular, p.sendReports), a.Add(p.unit, rtpio.Soon, p.sendPaced), a.Add(p.unit, rtpio.Soon, p.data.flush)
 		p.path.pacer.wake = func() { j.pace.RunAt(p.engine.now() + int64(paceTick)) }
 		p.data.ready = func() { j.data.RunAt(p.engine.now()) }
 	}
 	if p.options.AwaitAnswer {
-		j.wait = a.Add(rtpio.Soon, p.endWaits)
+		j.wait = a.Add(p.unit, rtpio.Soon, p.endWaits)
 	}
 	if p.options.OneOffer {
-		j.wait = a.Add(rtpio.Regular, p.maintain)
+		j.wait = a.Add(p.unit, rtpio.Regular, p.maintain)
 		j.wait.RunAt(p.engine.now() + int64(aliveInterval))
 	}
 }

@@ -68,7 +68,7 @@ func (p *Peer) Expect(e Expect) error {
 		return limit("pending tracks", len(p.up.expected)+1, maxExpected)
 	}
 	p.up.expected = append(p.up.expected, expected{e, p.up.offers})
-	p.match()
+	p.do(p.match)
 	return nil
 }
 
@@ -175,6 +175,7 @@ func (p *Peer) publish(s *upSection, e Expect) {
 		t := track.New(e.Sid, e.Kind, s.codec.mime, track.WithClock(p.engine.now))
 		s.pub = &publication{peer: p, sid: e.Sid, track: t, stereo: e.Stereo, dtx: !e.NoDTX}
 	}
+	s.pub.track.SetMonitor(p.engine.faults)
 	published := Published{
 		Sid: e.Sid, Cid: e.Cid, SdpCid: s.TrackID, Mid: s.Mid, Mime: s.codec.mime,
 		Encodings: max(1, len(s.Rids)), Track: s.pub.track,
@@ -226,7 +227,7 @@ func (p *Peer) Unpublish(sid relay.TrackID) {
 	p.up.expected = slices.DeleteFunc(p.up.expected, func(e expected) bool { return e.Sid == sid })
 	for _, s := range p.up.sections {
 		if s.pub != nil && s.pub.sid == sid {
-			p.unpublish(s, true)
+			p.do(func() { p.unpublish(s, true) })
 		}
 	}
 }
@@ -273,7 +274,7 @@ func (pub *publication) Demand(want relay.LayerSet) {
 // Keyframe requests a keyframe from the client. Package track rate-limits the requests.
 func (pub *publication) Keyframe(spatial uint8) {
 	if ssrc := pub.stream(spatial); ssrc != 0 {
-		pub.peer.sendControl(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
+		pub.peer.do(func() { pub.peer.sendControl(&rtcp.PictureLossIndication{MediaSSRC: ssrc}) })
 	}
 }
 
@@ -281,7 +282,7 @@ func (pub *publication) Keyframe(spatial uint8) {
 // only the stream's reader sends NACKs.
 func (pub *publication) Resend(spatial uint8, seqs []uint16) {
 	if ssrc := pub.stream(spatial); ssrc != 0 && len(seqs) > 0 && pub.peer.inbound.queue.Load() == 0 {
-		pub.peer.sendNack(ssrc, seqs[:min(len(seqs), maxResend)])
+		pub.peer.do(func() { pub.peer.sendNack(ssrc, seqs[:min(len(seqs), maxResend)]) })
 	}
 }
 

@@ -65,31 +65,32 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 	p.Encoding, p.Spatial = r.encoding, r.encoding
 	t, now, queue := r.pub.track, p.Arrived, math.Inf(1)
 	congested := r.pub.peer.inbound.queue.Load() > 0
-	r.mu.Lock()
-	if retransmitted && !congested {
-		r.gaps.Retransmitted(p.Seq, now)
-	}
-	opened := r.gaps.Seen(p.Seq, now)
-	fresh := !retransmitted && p.Seq == r.gaps.newest && len(p.Payload) > 0
-	if len(p.Payload) > 0 {
-		r.inspect.Inspect(p)
-	}
-	if r.simulcast {
-		p.Spatial = r.encoding // ignore spatial layers within an encoding
-	}
-	if fresh {
-		queue = r.delay.Queue(now, p.Timestamp, r.stream.ClockRate())
-	}
-	if p.Keyframe && p.FrameStart && p.Spatial == r.encoding {
-		r.gaps.Keyframe(p.Seq)
-		r.shed = false
-	}
-	r.shed = r.shed || congested && r.encoding > 0 && len(r.gaps.list) >= shedGaps
-	if r.shed {
-		r.gaps.GiveUp()
-	}
-	shed, broken := r.shed, r.gaps.broken && fresh && t.Kind() == relay.Video
-	r.mu.Unlock()
+	var opened, shed, broken bool
+	locked(&r.mu, func() {
+		if retransmitted && !congested {
+			r.gaps.Retransmitted(p.Seq, now)
+		}
+		opened = r.gaps.Seen(p.Seq, now)
+		fresh := !retransmitted && p.Seq == r.gaps.newest && len(p.Payload) > 0
+		if len(p.Payload) > 0 {
+			r.inspect.Inspect(p)
+		}
+		if r.simulcast {
+			p.Spatial = r.encoding // ignore spatial layers within an encoding
+		}
+		if fresh {
+			queue = r.delay.Queue(now, p.Timestamp, r.stream.ClockRate())
+		}
+		if p.Keyframe && p.FrameStart && p.Spatial == r.encoding {
+			r.gaps.Keyframe(p.Seq)
+			r.shed = false
+		}
+		r.shed = r.shed || congested && r.encoding > 0 && len(r.gaps.list) >= shedGaps
+		if r.shed {
+			r.gaps.GiveUp()
+		}
+		shed, broken = r.shed, r.gaps.broken && fresh && t.Kind() == relay.Video
+	})
 
 	r.measure(now, n, queue)
 	if broken && (!shed || !congested) {
@@ -144,9 +145,11 @@ func (p *Peer) requestMissing(now int64) (next int64) {
 	readers := slices.Collect(maps.Keys(p.up.readers))
 	p.mu.Unlock()
 	for _, r := range readers {
-		r.mu.Lock()
-		due, some := r.due(now, p.inbound.queue.Load())
-		r.mu.Unlock()
+		var due []uint16
+		var some bool
+		locked(&r.mu, func() {
+			due, some = r.due(now, p.inbound.queue.Load())
+		})
 		if some {
 			next = now + int64(nackInterval)
 		}

@@ -51,27 +51,28 @@ func (s *Subscriber) answerNacks(now int64, seqs []uint16) {
 		rtt = r.RTT
 	}
 	for _, seq := range seqs {
-		s.mu.Lock()
-		encoding, origin, ok := s.out.numbers.Origin(seq)
-		if ok && !s.ended && !(congested && s.outdated(seq)) && !s.state().recentlySent.Crossing(seq, now, rtt) {
-			if p := s.track.Lookup(encoding, origin); p != nil {
-				s.resend(b, seq, p, copies, now)
-				p.Release()
-			} else {
-				s.state().pending.Add(seq, encoding, origin, now)
+		locked(&s.mu, func() {
+			encoding, origin, ok := s.out.numbers.Origin(seq)
+			if ok && !s.ended && !(congested && s.outdated(seq)) && !s.state().recentlySent.Crossing(seq, now, rtt) {
+				if p := s.track.Lookup(encoding, origin); p != nil {
+					s.resend(b, seq, p, copies, now)
+					p.Release()
+				} else {
+					s.state().pending.Add(seq, encoding, origin, now)
+				}
 			}
-		}
-		s.mu.Unlock()
+		})
 	}
 }
 
 // worthRepairing filters a burst of lost video packets down to those that no keyframe has superseded. If these are
 // stale, it requests a keyframe instead and returns nil.
 func (s *Subscriber) worthRepairing(now int64, seqs []uint16) []uint16 {
-	s.mu.Lock()
-	seqs = slices.DeleteFunc(seqs, s.outdated)
-	stale := len(seqs) >= burstLoss && !s.recent(seqs[0], now)
-	s.mu.Unlock()
+	var stale bool
+	locked(&s.mu, func() {
+		seqs = slices.DeleteFunc(seqs, s.outdated)
+		stale = len(seqs) >= burstLoss && !s.recent(seqs[0], now)
+	})
 	if stale {
 		s.requestKeyframe()
 		return nil

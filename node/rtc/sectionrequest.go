@@ -106,20 +106,25 @@ func (p *Peer) requestSections() {
 // request asks for the missing sections. It returns when the client has offered them, when it is certain
 // that the client will not, or when the peer closes. The answer schedules the next request if one is needed.
 func (p *Peer) request() {
-	p.mu.Lock()
-	more, needed := p.missingSections()
+	var more, want [2]int
+	var needed bool
+	var initial time.Duration
+	var before uint64
+	locked(&p.mu, func() {
+		if more, needed = p.missingSections(); !needed {
+			return
+		}
+		want, _, _ = p.countSections()
+		want[relay.Audio] += more[relay.Audio]
+		want[relay.Video] += more[relay.Video]
+		added := more[relay.Audio] + more[relay.Video]
+		p.down.requests.requested += added
+		initial = min(requestTimeout+time.Duration(len(p.sections)+added)*timeoutPerSection, maxRequestTimeout)
+		before = p.down.requests.exchanges
+	})
 	if !needed {
-		p.mu.Unlock()
 		return
 	}
-	want, _, _ := p.countSections()
-	want[relay.Audio] += more[relay.Audio]
-	want[relay.Video] += more[relay.Video]
-	added := more[relay.Audio] + more[relay.Video]
-	p.down.requests.requested += added
-	initial := min(requestTimeout+time.Duration(len(p.sections)+added)*timeoutPerSection, maxRequestTimeout)
-	before := p.down.requests.exchanges
-	p.mu.Unlock()
 
 	// Start counting offers only once the handler has received the request, because an earlier answer can overtake it.
 	sent := make(chan struct{})

@@ -95,16 +95,22 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 }
 
 // Unsubscribe stops sending a track immediately. The next offer frees its section.
-func (p *Peer) Unsubscribe(sid relay.TrackID) { p.unsubscribe(sid, nil) }
+func (p *Peer) Unsubscribe(sid relay.TrackID) { p.do(func() { p.unsubscribe(sid, nil) }) }
 
 // unsubscribe implements Unsubscribe. If only is not nil, the track is unsubscribed only if that is still its current
 // subscriber.
 func (p *Peer) unsubscribe(sid relay.TrackID, only *Subscriber) {
+	if s := p.removeSubscriber(sid, only); s != nil {
+		s.end()
+	}
+}
+
+func (p *Peer) removeSubscriber(sid relay.TrackID, only *Subscriber) *Subscriber {
 	p.mu.Lock()
+	defer p.mu.Unlock()
 	s := p.down.subs[sid]
 	if s == nil || only != nil && s != only {
-		p.mu.Unlock()
-		return
+		return nil
 	}
 	delete(p.down.subs, sid)
 	p.down.count[s.down.Kind]--
@@ -112,8 +118,7 @@ func (p *Peer) unsubscribe(sid relay.TrackID, only *Subscriber) {
 		p.down.ended = append(p.down.ended, s)
 		p.schedule()
 	}
-	p.mu.Unlock()
-	s.end()
+	return s
 }
 
 // Recode switches a track to another codec within its current section. It is used when the client rejected the first
@@ -134,21 +139,21 @@ func (p *Peer) Recode(sid relay.TrackID, mime string, t *track.Track) error {
 	if b.choose(mime); !b.usable {
 		return fmt.Errorf("%w: %s", ErrCodec, mime)
 	}
-	s.mu.Lock()
-	if s.ended {
-		s.mu.Unlock()
-		return nil
-	}
-	tap := s.tap
-	s.tap, s.started, s.track = nil, false, t
-	s.out.recode(mime, p.engine.now())
-	s.active = nil
-	s.bound.Store(&b)
-	s.mu.Unlock()
+	var tap *track.Tap
+	locked(&s.mu, func() {
+		if s.ended {
+			return
+		}
+		tap = s.tap
+		s.tap, s.started, s.track = nil, false, t
+		s.out.recode(mime, p.engine.now())
+		s.active = nil
+		s.bound.Store(&b)
+	})
 	if tap != nil {
 		tap.Detach()
 	}
-	s.start()
+	s.start() // does nothing if the subscription has ended
 	return nil
 }
 

@@ -166,6 +166,7 @@ func (s *Subscriber) write(out *paced) bool {
 		s.drops.Add(relay.DropSend)
 		return false
 	}
+	defer s.peer.media.End()
 	w.head(&s.peer.path, b, p, &s.out.frames, out.out, out.marker, s.delay)
 	counter := &b.counters.media
 	rtx := out.retransmit && b.rtx != 0 // use RTX (RFC 4588); otherwise resend the identical packet

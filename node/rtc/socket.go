@@ -17,6 +17,7 @@ import (
 
 	"maille/node/guard"
 	"maille/node/rtc/rtpio"
+	"maille/relay/fault"
 )
 
 // hosts are the addresses for the node's candidates, in order of preference. They may change at run time.
@@ -44,6 +45,7 @@ type socket struct {
 	*rtpio.Rest
 	roaming roaming
 	refused *guard.Counts
+	unit    *fault.Unit // a panic drops one datagram
 }
 
 func (s *socket) LocalAddr() net.Addr {
@@ -58,7 +60,11 @@ func (s *socket) LocalAddr() net.Addr {
 func (s *socket) ReadFromAddrPort(b []byte) (int, netip.AddrPort, error) {
 	for {
 		n, from, err := s.Rest.ReadFromAddrPort(b)
-		if err != nil || s.roaming.admits(b[:n], from, time.Now()) {
+		admitted := false
+		if err == nil {
+			_ = s.unit.Do(func() { admitted = s.roaming.admits(b[:n], from, time.Now()) })
+		}
+		if err != nil || admitted {
 			return n, from, err
 		}
 		s.refused.Add(guard.Address)

@@ -83,21 +83,30 @@ func (s *Subscriber) start() {
 	if b := s.bound.Load(); b == nil || !b.usable || waits {
 		return
 	}
+	if t, demand, watched := s.prepare(now); t != nil {
+		s.attach(t, demand, watched)
+	}
+}
+
+// prepare marks the subscriber as started, and returns its track and layers. The track is nil if it has already started
+// or ended.
+func (s *Subscriber) prepare(now int64) (t *track.Track, demand, watched relay.LayerSet) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.started || s.ended {
-		s.mu.Unlock()
-		return
+		return nil, 0, 0
 	}
 	s.started = true
-	t := s.track
+	t = s.track
 	if e := t.Stats().Encodings; s.out.svc && e[1].Packets+e[2].Packets > 0 {
 		s.out.simulcast(now)
 	}
 	s.out.live(t.Live(), now)
-	demand, watched := s.out.demand()
-	s.demanded, s.watched = demand, watched
-	s.mu.Unlock()
+	s.demanded, s.watched = s.out.demand()
+	return t, s.demanded, s.watched
+}
 
+func (s *Subscriber) attach(t *track.Track, demand, watched relay.LayerSet) {
 	tap := t.Attach(s, demand) // closes s immediately if the track has ended
 	tap.Observe(watched)
 	s.mu.Lock()
@@ -119,17 +128,18 @@ func (s *Subscriber) start() {
 // mu must not be held.
 func (s *Subscriber) refresh() {
 	now := s.peer.engine.now()
-	s.mu.Lock()
-	s.out.live(s.track.Live(), now)
-	tap := s.tap
-	if tap == nil {
-		s.mu.Unlock()
-		return
-	}
-	s.updateDemand()
-	spatial, keyframe := s.out.keyframe(now)
-	shown := s.out.spatial() >= 0
-	s.mu.Unlock()
+	var tap *track.Tap
+	var spatial uint8
+	var keyframe, shown bool
+	locked(&s.mu, func() {
+		s.out.live(s.track.Live(), now)
+		if tap = s.tap; tap == nil {
+			return
+		}
+		s.updateDemand()
+		spatial, keyframe = s.out.keyframe(now)
+		shown = s.out.spatial() >= 0
+	})
 	if keyframe && (shown || !s.replay(tap, spatial, now)) {
 		tap.Keyframe(spatial)
 	}
@@ -219,7 +229,7 @@ func (s *Subscriber) end() {
 }
 
 // Close is called by the track when it ends. The peer frees the section.
-func (s *Subscriber) Close() { s.peer.unsubscribe(s.down.Sid, s) }
+func (s *Subscriber) Close() { s.peer.do(func() { s.peer.unsubscribe(s.down.Sid, s) }) }
 
 // Select limits the layers that are sent. Spatial layers range from 0 (the lowest resolution) to 2, and temporal layers
 // from 0 to 3.
@@ -233,11 +243,13 @@ func (s *Subscriber) Pause(paused bool) {
 }
 
 func (s *Subscriber) change(f func(requested *layer.Want)) {
-	s.mu.Lock()
-	f(&s.out.requested)
-	s.out.apply(s.peer.engine.now())
-	s.mu.Unlock()
-	s.refresh()
+	s.peer.do(func() {
+		locked(&s.mu, func() {
+			f(&s.out.requested)
+			s.out.apply(s.peer.engine.now())
+		})
+		s.refresh()
+	})
 }
 
 type SubscriberStats struct {

@@ -43,7 +43,7 @@ func connect(t testing.TB, p *Peer, conn net.PacketConn, to netip.AddrPort) *rtp
 	t.Helper()
 	profile, material, _ := testKeys(t)
 	server := rtpio.NewServer(rtpio.Config{UDP: conn, Now: p.engine.now})
-	p.media = server.NewClient(fromClient{p}, maxStreams)
+	p.media = server.NewClient(fromClient{p}, nil, maxStreams)
 	if err := p.media.SetKeys(profile, material, true); err != nil {
 		t.Fatal(err)
 	}

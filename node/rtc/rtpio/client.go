@@ -10,6 +10,7 @@ import (
 	"maille/node/guard"
 	"maille/node/rtc/srtp"
 	"maille/relay"
+	"maille/relay/fault"
 	"maille/relay/twcc"
 )
 
@@ -38,6 +39,7 @@ type Client struct {
 	server     *Server
 	sender     *sender
 	handler    Handler
+	unit       *fault.Unit
 	maxStreams int
 	ssrc       uint32
 	sealer     atomic.Pointer[srtp.Sealer]
@@ -63,9 +65,10 @@ type Client struct {
 }
 
 // NewClient creates the media side of a connection. streams is the maximum number of streams that the client may send.
-func (s *Server) NewClient(h Handler, streams int) *Client {
-	c := &Client{server: s, sender: s.senders[int(s.clients.Add(1))%len(s.senders)], handler: h, maxStreams: streams, ssrc: rand.Uint32(), streams: make(map[uint32]*Stream)}
-	c.job = s.scheduler.Add(feedbackInterval, c.tick)
+// All work for the client on the shared goroutines runs under unit, whose failure must lead to Close.
+func (s *Server) NewClient(h Handler, unit *fault.Unit, streams int) *Client {
+	c := &Client{server: s, sender: s.senders[int(s.clients.Add(1))%len(s.senders)], handler: h, unit: unit, maxStreams: streams, ssrc: rand.Uint32(), streams: make(map[uint32]*Stream)}
+	c.job = s.scheduler.Add(unit, feedbackInterval, c.tick)
 	return c
 }
 
@@ -112,7 +115,14 @@ func (c *Client) Close() {
 
 // Take decrypts and handles an RTP or RTCP datagram (see IsMedia) that arrived at the given time. It returns false if
 // the datagram was not sent by this client.
-func (c *Client) Take(b []byte, at int64) bool {
+func (c *Client) Take(b []byte, at int64) (own bool) {
+	if c.unit.Failed() {
+		return true // the client is closing
+	}
+	return c.unit.Do(func() { own = c.take(b, at) }) != nil || own
+}
+
+func (c *Client) take(b []byte, at int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.opener == nil {

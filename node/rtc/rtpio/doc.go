@@ -9,4 +9,7 @@
 // A client's media is accepted from any address that has sent an authenticated packet. The first packet from an address
 // goes through pion, which identifies the likely client from its connectivity checks. Later packets are matched to the
 // client by source address.
+//
+// The readers, the senders and the scheduler serve all clients. They do each client's work under that client's
+// fault.Unit, so a panic closes one client.
 package rtpio

@@ -121,7 +121,7 @@ func newCall(t *testing.T) *call {
 		keys: make(map[uint32]*srtp.Outgoing), takers: make(map[uint32]*taker), refused: make(map[guard.Reason]int),
 	}
 	c.server = NewServer(Config{UDP: c.wire, Now: relay.Now, Refused: new(guard.Counts)})
-	c.client = c.server.NewClient(c, 8)
+	c.client = c.server.NewClient(c, nil, 8)
 	p := srtp.AEADAES128GCM
 	material := make([]byte, p.KeyMaterial())
 	for i := range material {

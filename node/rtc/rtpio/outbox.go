@@ -141,9 +141,9 @@ func (c *Client) SetRoute(r Route) {
 	c.route.Store(&r)
 }
 
-// Begin reserves space for one RTP packet and returns it as an empty slice. The caller appends the header and must then
-// call Send promptly, because other senders are blocked until it does. Begin returns nil if nothing can be sent, in
-// which case Send must not be called.
+// Begin reserves space for one RTP packet and returns it as an empty slice. The caller defers End, appends the header
+// and calls Send promptly, because other senders are blocked until End. Begin returns nil if nothing can be sent, in
+// which case neither may be called.
 func (c *Client) Begin() []byte {
 	if c.sealer.Load() == nil || c.route.Load() == nil {
 		return nil
@@ -174,7 +174,6 @@ func (c *chunk) recordSent(now int64) {
 func (c *Client) Send(b, payload []byte, o *srtp.Outgoing) {
 	b = c.sealer.Load().RTP(b, 0, payload, o)
 	c.out.last.add(len(b))
-	c.commit()
 }
 
 func (c *Client) Control(b []byte) {
@@ -184,8 +183,8 @@ func (c *Client) Control(b []byte) {
 	}
 	c.out.mu.Lock()
 	at := c.out.reserve(c.sender)
+	defer c.End()
 	at.add(len(sealer.RTCP(at.b[at.n:at.n], b)))
-	c.commit()
 }
 
 // writeEach writes the packets to the route's TCP connection one at a time, because the connection frames each write.

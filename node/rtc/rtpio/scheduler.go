@@ -4,6 +4,8 @@ import (
 	"container/heap"
 	"sync"
 	"time"
+
+	"maille/relay/fault"
 )
 
 // A job's run time is rounded up to a multiple of one of these intervals (its grid), in nanoseconds since the scheduler
@@ -36,6 +38,7 @@ type Scheduler struct {
 // Job is a unit of timed work, which must not block. Methods on a nil Job do nothing.
 type Job struct {
 	scheduler *Scheduler
+	unit      *fault.Unit
 	run       func(now int64) (next int64)
 	grid      int64
 	at        int64
@@ -48,13 +51,14 @@ type Job struct {
 func NewScheduler(now func() int64, turn func(func())) *Scheduler {
 	a := &Scheduler{now: now, base: now(), turn: turn, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	a.idle.L = &a.mu
-	a.wg.Go(a.work)
+	fault.Critical(&a.wg, a.work)
 	return a
 }
 
-// Add creates a job that calls run. run returns the job's next run time, or Never.
-func (a *Scheduler) Add(grid int64, run func(now int64) (next int64)) *Job {
-	return &Job{scheduler: a, run: run, grid: grid, at: Never, index: -1}
+// Add creates a job that calls run under unit. run returns the job's next run time, or Never. The jobs of a failed unit
+// no longer run.
+func (a *Scheduler) Add(unit *fault.Unit, grid int64, run func(now int64) (next int64)) *Job {
+	return &Job{scheduler: a, unit: unit, run: run, grid: grid, at: Never, index: -1}
 }
 
 // RunAt schedules the job for the given time, rounded up to its grid, unless it is already scheduled to run earlier.
@@ -144,7 +148,10 @@ func (a *Scheduler) runReady() (next int64) {
 		heap.Pop(&a.jobs)
 		j.at, a.running = Never, j
 		a.mu.Unlock()
-		at := j.run(now)
+		at := int64(Never)
+		if !j.unit.Failed() {
+			_ = j.unit.Do(func() { at = j.run(now) })
+		}
 		a.mu.Lock()
 		a.running = nil
 		a.idle.Broadcast()

@@ -51,8 +51,8 @@ func (r *holdTuner) sent(packets int, now int64) (hold int64, changed bool) {
 	return min(max(rate-lowPacketRate, 0)*maxHold/(highPacketRate-lowPacketRate), maxHold), true
 }
 
-// commit unlocks the outbox and makes sure that it will be flushed.
-func (c *Client) commit() {
+// End unlocks the outbox that Begin locked, and makes sure that it will be flushed.
+func (c *Client) End() {
 	s, first := c.sender, !c.out.ready
 	c.out.ready = true
 	c.out.mu.Unlock()
@@ -151,17 +151,7 @@ func (s *sender) send(b *batch) {
 		at := c.out.first
 		c.out.first, c.out.last, c.out.chunks, c.out.ready = nil, nil, 0, false
 		c.out.mu.Unlock()
-		r := c.route.Load()
-		for ; at != nil; at = at.next {
-			if r.Over == nil {
-				b.messages = at.messages(b.messages, r.To, r.local)
-			} else {
-				at.recordSent(s.server.now())
-				at.writeEach(r)
-			}
-			b.packets += at.packets
-			b.chunks = append(b.chunks, at)
-		}
+		_ = c.unit.Do(func() { b.add(c, at) })
 		c = next
 		if len(b.chunks) >= writeChunks {
 			s.server.write(b)
@@ -170,13 +160,30 @@ func (s *sender) send(b *batch) {
 	s.server.write(b)
 }
 
+// add adds a client's list of chunks to the batch. Chunks for a TCP or relayed client are written immediately.
+func (b *batch) add(c *Client, at *chunk) {
+	r := c.route.Load()
+	for ; at != nil; at = at.next {
+		if r.Over == nil {
+			b.messages = at.messages(b.messages, r.To, r.local)
+		} else {
+			at.recordSent(c.server.now())
+			at.writeEach(r)
+		}
+		b.packets += at.packets
+		b.chunks = append(b.chunks, at)
+	}
+}
+
 func (s *Server) write(b *batch) {
 	if len(b.messages) > 0 {
-		now := s.now()
-		for _, c := range b.chunks {
-			c.recordSent(now)
-		}
-		s.sockets[0].Write(b.messages)
+		_ = s.writes.Do(func() {
+			now := s.now()
+			for _, c := range b.chunks {
+				c.recordSent(now)
+			}
+			s.sockets[0].Write(b.messages)
+		})
 	}
 	for i, c := range b.chunks {
 		chunks.Put(c)

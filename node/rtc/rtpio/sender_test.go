@@ -38,6 +38,7 @@ func TestHoldTuner(t *testing.T) {
 // sendNumbered sends the next packet of a stream, using the same value for its RTP and transport-wide sequence numbers.
 func (c *call) sendNumbered(h *twcc.History, o *srtp.Outgoing, next *uint16) {
 	b := binary.BigEndian.AppendUint16(append(c.client.Begin(), 0x80, 96), *next)
+	defer c.client.End()
 	c.client.Number(h, *next, 100, false)
 	*next++
 	c.client.Send(append(b, 0, 0, 0, 0, 0, 0, 0, 1), []byte{1}, o)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"maille/node/guard"
+	"maille/relay/fault"
 	"maille/relay/udp"
 )
 
@@ -18,12 +19,15 @@ type Config struct {
 	Now func() int64
 	// Refused counts rejected client traffic. It may be nil.
 	Refused *guard.Counts
+	// Faults recovers panics in socket writes, which belong to no single client. It may be nil.
+	Faults *fault.Monitor
 }
 
 // Server sends and receives the media of all of a node's clients.
 type Server struct {
 	now       func() int64
 	refused   *guard.Counts
+	writes    *fault.Unit // a panic loses one batch
 	sockets   []*udp.Socket
 	rest      *Rest
 	scheduler *Scheduler
@@ -46,7 +50,7 @@ type Server struct {
 func NewServer(cfg Config) *Server {
 	s := &Server{
 		now: cfg.Now, refused: cfg.Refused, byAddr: make(map[netip.AddrPort]*Client),
-		done: make(chan struct{}),
+		done: make(chan struct{}), writes: cfg.Faults.Unit(fault.Service, nil, "loop", "media sender"),
 	}
 	for _, conn := range readSockets(cfg.UDP) {
 		s.sockets = append(s.sockets, udp.New(conn, cfg.Now))
@@ -55,10 +59,10 @@ func NewServer(cfg Config) *Server {
 	s.scheduler = NewScheduler(cfg.Now, s.Turn)
 	s.rest = newRest(s)
 	for _, socket := range s.sockets {
-		s.wg.Go(func() { s.read(socket) })
+		fault.Critical(&s.wg, func() { s.read(socket) })
 	}
 	for _, sender := range s.senders {
-		s.wg.Go(sender.run)
+		fault.Critical(&s.wg, sender.run)
 	}
 	return s
 }

@@ -104,9 +104,10 @@ func (c *Client) deliver(s *Stream, p *relay.Packet, n int) {
 		s.taker.Store(nil) // Reassign was called in the meantime
 	}
 	c.waiting -= len(s.waiting)
-	for i, early := range s.waiting {
-		t.Take(early, s.sizes[i])
+	waiting, sizes := s.waiting, s.sizes
+	s.waiting, s.sizes = nil, nil // after a panic, Close must not release packets that t has taken
+	for i, early := range waiting {
+		t.Take(early, sizes[i])
 	}
-	s.waiting, s.sizes = nil, nil
 	t.Take(p, n)
 }
