@@ -55,11 +55,18 @@ var errRefused = errors.New("turn: refused")
 func (relays) Validate() error { return nil }
 
 // AllocatePacketConn is called by pion/turn while it handles the client's Allocate request.
-func (r relays) AllocatePacketConn(o turn.AllocateListenerConfig) (net.PacketConn, net.Addr, error) {
+func (r relays) AllocatePacketConn(o turn.AllocateListenerConfig) (conn net.PacketConn, addr net.Addr, err error) {
+	if failed := r.sender().unit.Do(func() { conn, addr, err = r.allocate(o) }); failed != nil {
+		return nil, nil, failed
+	}
+	return conn, addr, err
+}
+
+func (r relays) allocate(o turn.AllocateListenerConfig) (net.PacketConn, net.Addr, error) {
 	if o.UserID == "" { // pion is probing for an even port before it allocates; all our ports are even
 		return evenPort{}, new(net.UDPAddr), nil
 	}
-	s, c, ipv6 := r.server, r.handling.Load().from, o.Network == "udp6"
+	s, c, ipv6 := r.server, r.sender(), o.Network == "udp6"
 	if !s.hasFamily(ipv6) {
 		return nil, nil, errRefused
 	}
@@ -204,9 +211,11 @@ func (a *allocation) toClient(p *path, b []byte) {
 
 // WriteTo handles a datagram that the client sent in a Send indication rather than on a channel.
 func (a *allocation) WriteTo(b []byte, to net.Addr) (int, error) {
-	if p := a.pathTo(addrPort(to)); p != nil {
-		a.deliver(p, b, now())
-	}
+	a.client.do(func() {
+		if p := a.pathTo(addrPort(to)); p != nil {
+			a.deliver(p, b, now())
+		}
+	})
 	return len(b), nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pion/stun/v4"
 
+	"maille/relay/fault"
 	"maille/relay/udp"
 )
 
@@ -16,7 +17,8 @@ import (
 type client struct {
 	port   *port
 	addr   netip.AddrPort
-	net    net.Addr // the same address as a net.Addr, for pion/turn
+	net    net.Addr    // the same address as a net.Addr, for pion/turn
+	unit   *fault.Unit // a panic disconnects the client
 	relay  atomic.Pointer[allocation]
 	stream *stream // nil for UDP
 	// socket and local are used only for UDP. local is the address that the client sends to and that replies must come
@@ -24,6 +26,26 @@ type client struct {
 	socket *udp.Socket
 	local  netip.Addr
 }
+
+func (p *port) newClient(addr net.Addr) *client {
+	c := &client{port: p, addr: addrPort(addr), net: addr}
+	c.unit = p.server.cfg.Faults.Unit(fault.Session, c.disconnect, "transport", p.name, "remote", addr)
+	return c
+}
+
+// disconnect ends the client's allocation and connection.
+func (c *client) disconnect(error) {
+	if c.stream != nil {
+		_ = c.stream.raw.Close()
+	}
+	if a := c.relay.Load(); a != nil {
+		_ = a.Close()
+	}
+}
+
+// do calls f, and disconnects the client if f panics. It is for goroutines that serve all clients: the UDP reader and
+// those of pion/turn.
+func (c *client) do(f func()) { _ = c.unit.Do(f) }
 
 // channelHeader is the size of a ChannelData header: channel number and length (RFC 8656 section 12.4).
 const channelHeader = 4
@@ -80,7 +102,7 @@ func (s *Server) openUDP(conn net.PacketConn) error {
 	}
 	local, _ := conn.LocalAddr().(*net.UDPAddr)
 	wildcard := local == nil || local.IP.IsUnspecified()
-	s.wg.Go(func() {
+	fault.Critical(&s.wg, func() {
 		in := make([]udp.Datagram, 64)
 		for {
 			n, err := socket.Read(in)
@@ -91,12 +113,13 @@ func (s *Server) openUDP(conn net.PacketConn) error {
 				for _, d := range in[:n] {
 					c := p.client(d.From)
 					if c == nil {
-						c = &client{port: p, addr: d.From, net: net.UDPAddrFromAddrPort(d.From), socket: socket}
+						c = p.newClient(net.UDPAddrFromAddrPort(d.From))
+						c.socket = socket
 						if wildcard {
 							c.local = d.To
 						}
 					}
-					c.take(d.B, d.At)
+					c.do(func() { c.take(d.B, d.At) })
 				}
 			})
 		}

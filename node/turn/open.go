@@ -12,7 +12,7 @@ import (
 // Open starts a Server on the TURN ports in the node's configuration. It relays to the engine's media ports.
 func Open(d feature.Deps, engine *rtc.Engine) (*Server, error) {
 	t := d.Config.TURN
-	cfg := Config{Password: d.Keys.RelayPassword, Media: engine.Media(), Peers: engine.Addresses, Log: d.Log, Refused: d.Refused}
+	cfg := Config{Password: d.Keys.RelayPassword, Media: engine.Media(), Peers: engine.Addresses, Log: d.Log, Refused: d.Refused, Faults: d.Faults}
 	if t.TLS != 0 {
 		c, err := LoadCertificate(t.Cert, t.Key, d.Log)
 		if err != nil {

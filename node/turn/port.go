@@ -61,11 +61,19 @@ func (s *Server) open(name string, local net.Addr, closer func() error) (*port, 
 	}
 	quiet := logging.NewDefaultLoggerFactory()
 	quiet.DefaultLogLevel = logging.LogLevelDisabled
+	permits := func(_ net.Addr, ip net.IP) (ok bool) {
+		p.sender().do(func() { ok = p.permits(ip) })
+		return ok
+	}
 	_, err := turn.NewServer(turn.ServerConfig{
-		Realm: realm, AuthHandler: p.authenticate, LoggerFactory: quiet, InboundMTU: maxMessage + 1,
+		Realm: realm, LoggerFactory: quiet, InboundMTU: maxMessage + 1,
+		AuthHandler: func(r *turn.RequestAttributes) (username string, key []byte, ok bool) {
+			p.sender().do(func() { username, key, ok = p.authenticate(r) })
+			return username, key, ok
+		},
 		// Clients that do not request an address family are given the media server's address family.
 		StrictAddressFamily: s.hasFamily(false),
-		PacketConnConfigs:   []turn.PacketConnConfig{{PacketConn: p, RelayAddressGenerator: relays{p}, PermissionHandler: p.permits}},
+		PacketConnConfigs:   []turn.PacketConnConfig{{PacketConn: p, RelayAddressGenerator: relays{p}, PermissionHandler: permits}},
 		QuotaHandler: func(username, _ string, _ net.Addr) bool {
 			free := s.quota.free(username)
 			if !free {
@@ -90,12 +98,15 @@ func (s *Server) open(name string, local net.Addr, closer func() error) (*port, 
 	return p, nil
 }
 
+// sender returns the client whose message pion/turn is handling.
+func (p *port) sender() *client { return p.handling.Load().from }
+
 // authenticate returns the long-term credential key for a username. An expired password remains valid for the client's
 // existing allocation, because a meeting can outlast the token that the client joined with.
 func (p *port) authenticate(r *turn.RequestAttributes) (string, []byte, bool) {
 	password, expired := p.server.cfg.Password(r.Username)
 	if expired && r.Method != stun.MethodAllocate {
-		a := p.handling.Load().from.relay.Load()
+		a := p.sender().relay.Load()
 		expired = a == nil || a.username != r.Username
 	}
 	if password == "" || expired {
@@ -107,7 +118,7 @@ func (p *port) authenticate(r *turn.RequestAttributes) (string, []byte, bool) {
 
 // permits reports whether the peer in the current message is allowed. A permission covers an IP address, whereas a
 // channel also specifies a port. pion/turn does not pass the port, so it is read from the message.
-func (p *port) permits(_ net.Addr, ip net.IP) bool {
+func (p *port) permits(ip net.IP) bool {
 	handling := p.handling.Load()
 	m := stun.Message{Raw: handling.b}
 	var at stun.XORMappedAddress
@@ -144,7 +155,7 @@ func (p *port) rewriteDenial(answer []byte) []byte {
 func (p *port) onChannel(from, to net.Addr, number uint16, open bool) {
 	if c := p.client(addrPort(from)); c != nil {
 		if a := c.relay.Load(); a != nil {
-			a.bind(addrPort(to), number, open)
+			c.do(func() { a.bind(addrPort(to), number, open) })
 		}
 	}
 }
@@ -173,7 +184,7 @@ func (p *port) WriteTo(b []byte, to net.Addr) (int, error) {
 		c = m.from // the client has no allocation, so reply to the message's sender
 	}
 	if c != nil {
-		c.write(0, p.rewriteDenial(b))
+		c.do(func() { c.write(0, p.rewriteDenial(b)) })
 	}
 	return len(b), nil
 }

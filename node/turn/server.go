@@ -12,6 +12,7 @@ import (
 	"maille/node/guard"
 	media "maille/node/rtc/rtpio"
 	"maille/relay"
+	"maille/relay/fault"
 )
 
 const (
@@ -39,20 +40,23 @@ type Config struct {
 	Log   *slog.Logger
 	// Refused counts connections rejected for exceeding the limits. It may be nil.
 	Refused *guard.Counts
+	// Faults recovers the panics of clients. It may be nil.
+	Faults *fault.Monitor
 }
 
 // Server is a TURN server. It runs until Close is called.
 type Server struct {
-	cfg   Config
-	quota quota
-	count counters
-	ports []*port
-	wg    sync.WaitGroup // all readers, and pion's goroutines for ports and allocations
+	cfg        Config
+	quota      quota
+	count      counters
+	ports      []*port
+	handshakes chan struct{}  // semaphore; see handshakeConn
+	wg         sync.WaitGroup // all readers, and pion's goroutines for ports and allocations
 }
 
 // New starts serving. On error it closes the sockets.
 func New(cfg Config) (*Server, error) {
-	s := &Server{cfg: cfg}
+	s := &Server{cfg: cfg, handshakes: make(chan struct{}, handshakeLimit())}
 	var err error
 	if cfg.UDP != nil {
 		err = s.openUDP(cfg.UDP)

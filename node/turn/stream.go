@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"maille/node/guard"
+	"maille/relay/fault"
 )
 
 const (
@@ -41,12 +42,13 @@ func (s *Server) openStreams(name string, ln *guard.Listener, secure *tls.Config
 	if err != nil {
 		return err
 	}
-	s.wg.Go(func() {
+	fault.Critical(&s.wg, func() {
 		for {
 			conn, err := ln.Accept()
 			switch {
 			case err == nil:
-				s.wg.Go(func() { p.serve(conn, ln, secure) })
+				c := p.newClient(conn.RemoteAddr())
+				c.unit.Go(&s.wg, func() { p.serve(c, conn, ln, secure) })
 			case errors.Is(err, net.ErrClosed):
 				return
 			default:
@@ -62,25 +64,28 @@ func (s *Server) openStreams(name string, ln *guard.Listener, secure *tls.Config
 	return nil
 }
 
-func (p *port) serve(conn net.Conn, ln *guard.Listener, secure *tls.Config) {
-	at, raw := addrPort(conn.RemoteAddr()), conn
+func (p *port) serve(c *client, conn net.Conn, ln *guard.Listener, secure *tls.Config) {
+	st := &stream{conn: conn, raw: conn, listener: ln, refuse: p.server.count.refuse, wake: make(chan struct{}, 1)}
+	handshake := func() error { return nil }
 	if secure != nil {
-		conn = tls.Server(conn, secure)
+		st.conn, handshake = p.serverTLS(conn, secure)
 	}
-	st := &stream{conn: conn, raw: raw, listener: ln, refuse: p.server.count.refuse, wake: make(chan struct{}, 1)}
-	c := &client{port: p, addr: at, net: conn.RemoteAddr(), stream: st}
-	defer conn.Close()
+	c.stream = st
+	defer st.conn.Close()
 	if !p.add(c) {
 		return
 	}
 	defer p.remove(c)
 	st.awaitAllocation(true)
+	if handshake() != nil {
+		return
+	}
 	var writing sync.WaitGroup
 	ended := make(chan struct{})
-	writing.Go(func() { st.writeLoop(ended) })
-	p.read(c)
+	c.unit.Go(&writing, func() { st.writeLoop(ended) })
+	c.do(func() { p.read(c) })
 	close(ended)
-	_ = conn.Close()
+	_ = st.conn.Close()
 	writing.Wait()
 	if a := c.relay.Load(); a != nil {
 		_ = a.Close()

@@ -20,6 +20,7 @@ import (
 	"maille/bench/sim"
 	media "maille/node/rtc/rtpio"
 	"maille/relay"
+	"maille/relay/fault"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -32,7 +33,8 @@ type fixture struct {
 	node   *sim.Host
 	server *Server
 	media  *media.Server
-	hosts  int // number of client hosts created
+	hosts  int    // number of client hosts created
+	panics uint64 // number of panics that the test injects
 	echo   sync.WaitGroup
 
 	mu      sync.Mutex // guards the fields below
@@ -59,12 +61,16 @@ func withFixture(t *testing.T, f func(w *fixture)) {
 			UDP: must(w.node.ListenPacket("udp", nodeIP+":3478"))(t), TCP: must(w.node.Listen("tcp", nodeIP+":3478"))(t),
 			TLS: must(w.node.Listen("tcp", nodeIP+":443"))(t), Certificate: selfSigned(t),
 			Password: w.password, Media: w.media, Log: slog.New(slog.DiscardHandler),
-			Peers: func() []netip.AddrPort { return []netip.AddrPort{mediaAddr} },
+			Faults: fault.NewMonitor(slog.New(slog.DiscardHandler)),
+			Peers:  func() []netip.AddrPort { return []netip.AddrPort{mediaAddr} },
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		f(w)
+		if n := w.server.cfg.Faults.Counts()["session"]; n != w.panics {
+			t.Errorf("%d panics, want %d", n, w.panics)
+		}
 		if err := w.server.Close(); err != nil {
 			t.Error(err)
 		}
@@ -90,6 +96,9 @@ func must[T any](v T, err error) func(t *testing.T) T {
 func (w *fixture) password(username string) (string, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if username == "bug" {
+		panic("bug")
+	}
 	if username == "nobody" {
 		return "", false
 	}
