@@ -177,7 +177,7 @@ func (b *builder) buildCore() (err error) {
 
 	b.deps = feature.Deps{
 		Config: cfg, Log: b.log, Net: o.Net, Addresses: addresses, Refused: refused,
-		Faults: b.faults, Overload: &b.gate, Destinations: destination.Policy{Allow: cfg.Destinations.Allow, Deny: cfg.Destinations.Deny},
+		Faults: b.faults, Overload: &b.gate, Destinations: destination.Policy{Allow: cfg.Destinations.Allow, Deny: cfg.Destinations.Deny, Admin: cfg.Admin},
 		ServerInfo: &livekit.ServerInfo{Version: CompatVersion, Protocol: room.Protocol, Region: cfg.Region, NodeId: "ND_" + cfg.Name},
 		Cluster:    b.mesh.Cluster(), Raft: b.mesh, Store: entries, Rooms: b.rooms, Events: events,
 		Keys: b.keyring.Verifier(), Verify: b.revocations.APIVerifier(b.keyring.Verifier()),

@@ -9,7 +9,12 @@ import (
 
 // Policy holds the settings destinations.allow and destinations.deny. The longest matching prefix decides, and Deny
 // wins a tie. An address that matches neither list is allowed only if Allow is empty.
-type Policy struct{ Allow, Deny []netip.Prefix }
+type Policy struct {
+	Allow, Deny []netip.Prefix
+	// Admin is the value of the setting admin. Its port is always denied on loopback, because the admin service trusts
+	// connections from the node's own user.
+	Admin string
+}
 
 // metadata lists the addresses at which cloud providers hand out a machine's credentials. Each is denied unless Allow
 // lists that very address.

@@ -116,3 +116,18 @@ func TestHosts(t *testing.T) {
 		t.Errorf("a name that only the proxy resolves: %v", err)
 	}
 }
+
+func TestAdminPortIsDenied(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	_, port, _ := net.SplitHostPort(l.Addr().String())
+	dial := Policy{Allow: prefixes("127.0.0.1/32"), Admin: l.Addr().String()}.Dialer(mesh.OS)
+	for _, addr := range []string{"127.0.0.1:" + port, "localhost:" + port, "0.0.0.0:0" + port} {
+		if _, err := dial(t.Context(), "tcp", addr); !IsDenied(err) {
+			t.Errorf("%s: %v", addr, err)
+		}
+	}
+}

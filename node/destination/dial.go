@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strconv"
 	"sync/atomic"
 
 	"maille/mesh"
+	"maille/relay/fault"
 )
 
 // Dial is the signature of net.Dialer.DialContext.
@@ -25,14 +27,18 @@ func (p Policy) Dialer(n mesh.Net) Dial {
 // packet. On any other network, a host name is checked once it has connected.
 func (p Policy) Guard(dial Dial) Dial {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		check := p.Check
+		if port := portOf(addr); port != 0 && port == portOf(p.Admin) {
+			check = p.checkAdminPort
+		}
 		if literal, err := netip.ParseAddrPort(addr); err == nil {
-			if err := p.Check(literal.Addr()); err != nil {
+			if err := check(literal.Addr()); err != nil {
 				return nil, err
 			}
 		}
 		var anyAllowed atomic.Bool // IPv4 and IPv6 are dialed concurrently
 		conn, err := dial(mesh.WithDialCheck(ctx, func(a netip.Addr) error {
-			err := p.Check(a)
+			err := check(a)
 			if err == nil {
 				anyAllowed.Store(true)
 			}
@@ -48,12 +54,38 @@ func (p Policy) Guard(dial Dial) Dial {
 		if err != nil {
 			err = fmt.Errorf("cannot check the destination: %w", err)
 		} else {
-			err = p.Check(remote.Addr())
+			err = check(remote.Addr())
 		}
 		if err != nil {
 			_ = conn.Close()
 			return nil, err
 		}
 		return conn, nil
+	}
+}
+
+// checkAdminPort is Check for a connection to the port number of the admin service.
+func (p Policy) checkAdminPort(addr netip.Addr) error {
+	if addr = addr.Unmap().WithZone(""); addr.IsLoopback() || addr.IsUnspecified() {
+		return &DeniedError{addr}
+	}
+	return p.Check(addr)
+}
+
+// portOf returns the port number in "host:port", or 0.
+func portOf(addr string) int {
+	_, text, _ := net.SplitHostPort(addr)
+	port, _ := strconv.Atoi(text)
+	return port
+}
+
+// InUnit returns a function that dials on behalf of a unit, and fails with fault.ErrPanic if dial panics. An
+// http.Transport needs it because it dials on goroutines of its own.
+func InUnit(unit *fault.Unit, dial Dial) Dial {
+	return func(ctx context.Context, network, addr string) (conn net.Conn, err error) {
+		if panicked := unit.Do(func() { conn, err = dial(ctx, network, addr) }); panicked != nil {
+			return nil, panicked
+		}
+		return conn, err
 	}
 }

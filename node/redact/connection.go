@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"maille/node/destination"
+	"maille/relay/fault"
 )
 
 // ConnectionError describes a failed exchange with a server in fixed words, or returns nil if err is nil. Libraries
@@ -39,6 +40,8 @@ func connectionFailure(err error) string {
 	netErr, isNetErr := errors.AsType[net.Error](err)
 	opErr, isOpErr := errors.AsType[*net.OpError](err)
 	switch {
+	case errors.Is(err, fault.ErrPanic):
+		return fault.ErrPanic.Error()
 	case errors.Is(err, context.Canceled):
 		return "the request was canceled"
 	case errors.Is(err, context.DeadlineExceeded), isNetErr && netErr.Timeout():
