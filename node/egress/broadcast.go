@@ -3,17 +3,16 @@ package egress
 import (
 	"cmp"
 	"context"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"maille/node/egress/cast"
 	"maille/node/egress/recorder"
 	"maille/node/egress/storage"
+	"maille/node/redact"
 	"maille/proto/livekit"
 )
 
@@ -40,6 +39,7 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 	cfg := cast.Config{
 		Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
 		Audio: !j.plan.videoOnly, Video: !j.plan.audioOnly, Streams: j.streams(), Dial: j.service.deps.Net.DialContext, Log: j.log,
+		Resolve: net.DefaultResolver.LookupHost, Destinations: j.service.deps.Destinations, Faults: j.service.deps.Faults,
 	}
 	if j.record.AskedNs == 0 {
 		j.record.AskedNs = time.Now().UnixNano()
@@ -108,7 +108,7 @@ func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, nam
 	to.To, to.Dir = s3, filepath.Dir(name)
 	f, err := storage.OpenFiles(ctx, to)
 	if err != nil {
-		return nil, status.Error(codes.FailedPrecondition, err.Error())
+		return nil, destinationError(err)
 	}
 	b.stores = append(b.stores, f)
 	return f, nil
@@ -163,10 +163,12 @@ func (b *broadcast) describe(info *livekit.EgressInfo) {
 		return
 	}
 	r := b.Results()
+	unmatched := slices.Clone(r.Streams) // several streams can have the same redacted URL
 	for _, old := range b.previous {
-		i := slices.IndexFunc(r.Streams, func(s *livekit.StreamInfo) bool { return s.Url == old.Url })
+		i := slices.IndexFunc(unmatched, func(s *livekit.StreamInfo) bool { return s != nil && s.Url == redact.URL(old.Url) })
 		switch {
 		case i >= 0:
+			unmatched[i] = nil
 			r.Streams[i].StartedAt, r.Streams[i].Retries = cmp.Or(old.StartedAt, r.Streams[i].StartedAt), r.Streams[i].Retries+old.Retries
 		default:
 			r.Streams = append(r.Streams, old)

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/egress/cast"
+	"maille/node/redact"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -45,9 +45,9 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 	}
 	urls = slices.Clone(urls)
 	for _, removed := range q.RemoveOutputUrls {
-		i := slices.IndexFunc(urls, func(u string) bool { return u == removed || cast.Redact(u) == removed })
+		i := slices.IndexFunc(urls, func(u string) bool { return redact.Matches(u, removed) })
 		if i < 0 {
-			return nil, status.Errorf(codes.NotFound, "egress %q has no stream to %s", q.EgressId, cast.Redact(removed))
+			return nil, status.Errorf(codes.NotFound, "egress %q has no stream to %s", q.EgressId, redact.URL(removed))
 		}
 		urls = slices.Delete(urls, i, i+1)
 	}
@@ -57,6 +57,9 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 		}
 	}
 	if err := checkStreams(urls); err != nil {
+		return nil, err
+	}
+	if err := s.checkStreamDestinations(s.ctx, q.AddOutputUrls...); err != nil {
 		return nil, err
 	}
 	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) { o.Streams, o.OtherStreams = urls, true })

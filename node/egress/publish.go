@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/redact"
 	"maille/node/room/events"
 	"maille/proto/livekit"
 )
@@ -104,7 +105,7 @@ func (j *job) notify(event string) {
 
 // emit sends a webhook event to backends.
 func (j *job) emit(event string) {
-	info := redacted(j.info)
+	info := redact.ExceptWebhooks(j.info) // package webhook redacts these in the body
 	state := info.Status.String()
 	for _, s := range info.StreamResults {
 		state += fmt.Sprint(s.Status, s.StartedAt > 0, s.Retries)

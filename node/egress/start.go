@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"path"
 	"slices"
 	"strings"
@@ -108,6 +109,9 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 	if err := s.checkCapable(plan); err != nil {
 		return nil, err
 	}
+	if err := s.checkStreamDestinations(ctx, append([]string{plan.live.socket}, plan.live.urls...)...); err != nil {
+		return nil, err
+	}
 	j := s.newJob(plan, info, &meshpb.Recording{Node: s.cluster.Self(), RoomEpoch: record.Epoch})
 	if err = s.open(ctx, j, true); err != nil {
 		return nil, err
@@ -165,7 +169,7 @@ func (s *Service) open(ctx context.Context, j *job, recording bool) error {
 	defer cancel()
 	copied, err := storage.Begin(ctx, b, disk)
 	if err != nil {
-		return status.Error(codes.FailedPrecondition, errors.Join(err, b.Close(), disk.Close()).Error())
+		return destinationError(errors.Join(err, b.Close(), disk.Close()))
 	}
 	j.store = copied
 	return nil
@@ -179,6 +183,7 @@ const bucketCheckTimeout = 3 * time.Second
 func (s *Service) bucket(p *plan, chunks string, file int, onWait func(error)) storage.Bucket {
 	dir, _, _ := strings.Cut(strings.TrimLeft(p.path, "/"), "{") // placeholders are only expanded at the end
 	out := storage.Bucket{To: p.s3, Dir: path.Dir(dir), ID: chunks, Dial: s.deps.Net.DialContext, Resolve: net.DefaultResolver.LookupHost, OnWait: onWait, Leave: s.watching.Done()}
+	out.Destinations, out.Proxy = s.deps.Destinations, http.ProxyFromEnvironment
 	if file > 0 {
 		out.Suffix = fmt.Sprintf("-%d", file+1)
 	}

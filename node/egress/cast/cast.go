@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"os"
 	"slices"
 	"sync"
@@ -14,7 +13,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/destination"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // Config configures a Cast. All fields except the outputs are required.
@@ -31,8 +32,15 @@ type Config struct {
 	Segments *Segments // nil if there is no HLS output
 	Images   []Images
 	// Dial opens the connections to streaming servers.
-	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
-	Log  *slog.Logger
+	Dial destination.Dial
+	// Resolve looks up SRT servers, whose library opens its own sockets.
+	Resolve destination.Resolver
+	// Destinations restricts the addresses of streaming servers.
+	Destinations destination.Policy
+	// Unit is the recording, which fails if anything but a stream panics. Faults gives each stream a unit of its own.
+	Unit   *fault.Unit
+	Faults *fault.Monitor
+	Log    *slog.Logger
 }
 
 // Cast sends a program to the live outputs. It implements compose.Live.
@@ -79,9 +87,9 @@ func New(cfg Config) *Cast {
 	c := &Cast{cfg: cfg, changed: make(chan struct{}, 1)}
 	c.program = program{audio: cfg.Audio, video: cfg.Video, audioUntil: cfg.From, videoUntil: cfg.From}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.playout = newPlayout(c.ctx, c.send)
+	c.playout = newPlayout(c.ctx, cfg.Unit, c.send)
 	if s := cfg.Segments; s != nil {
-		store := newFileQueue(c.ctx, cfg.Dir, s.Files, cfg.Log)
+		store := newFileQueue(c.ctx, cfg, s.Files)
 		c.stores = append(c.stores, store)
 		c.results.Segments = &livekit.SegmentsInfo{PlaylistName: s.Playlist, LivePlaylistName: s.Live, SegmentCount: int64(s.Before)}
 		c.hls = &hls{Segments: *s, clock: cfg.Clock, audio: cfg.Audio, video: cfg.Video, store: store, onUpdate: func(info *livekit.SegmentsInfo) {
@@ -91,7 +99,7 @@ func New(cfg Config) *Cast {
 		}}
 	}
 	for n, i := range cfg.Images {
-		store := newFileQueue(c.ctx, cfg.Dir, i.Files, cfg.Log)
+		store := newFileQueue(c.ctx, cfg, i.Files)
 		c.stores = append(c.stores, store)
 		c.results.Images = append(c.results.Images, &livekit.ImagesInfo{FilenamePrefix: i.Prefix, ImageCount: int64(i.Before)})
 		c.images = append(c.images, &images{Images: i, clock: cfg.Clock, next: cfg.From, store: store, onUpdate: func(info *livekit.ImagesInfo) {
@@ -103,6 +111,10 @@ func New(cfg Config) *Cast {
 	c.Stream(cfg.Streams)
 	return c
 }
+
+// maxResults limits how many streams are reported, including those that have ended, because the results are part of the
+// recording's replicated record.
+const maxResults = 30
 
 // Stream replaces the set of servers that the program is streamed to.
 func (c *Cast) Stream(urls []string) {
@@ -118,6 +130,14 @@ func (c *Cast) Stream(urls []string) {
 			c.streams = append(c.streams, newStream(c.ctx, u, c.cfg, c.notifyChanged))
 		}
 	}
+	excess := len(c.streams) - maxResults
+	c.streams = slices.DeleteFunc(c.streams, func(s *stream) bool {
+		forget := excess > 0 && isClosed(s.done)
+		if forget {
+			excess--
+		}
+		return forget
+	})
 	c.notifyChanged()
 }
 
@@ -208,15 +228,14 @@ func (c *Cast) send(u unit) {
 func (c *Cast) Close(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, c.cancel)
 	defer stop()
-	c.mu.Lock()
-	err := c.dispatch(c.program.take(len(c.program.waiting)))
-	c.mu.Unlock()
-	if c.hls != nil && ctx.Err() == nil {
-		err = errors.Join(err, c.hls.end())
+	var err error
+	if c.cfg.Unit.Failed() || c.cfg.Unit.Do(func() { err = c.flush(ctx) }) != nil {
+		err = fault.ErrPanic
+		c.cancel()
 	}
 	c.playout.close()
 	c.mu.Lock()
-	streams := c.streams
+	streams := slices.Clone(c.streams)
 	c.mu.Unlock()
 	for _, s := range streams {
 		s.end()
@@ -228,5 +247,16 @@ func (c *Cast) Close(ctx context.Context) error {
 		f.close()
 	}
 	c.cancel()
+	return err
+}
+
+// flush dispatches the units that are still waiting, and ends the playlists.
+func (c *Cast) flush(ctx context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	err := c.dispatch(c.program.take(len(c.program.waiting)))
+	if c.hls != nil && ctx.Err() == nil {
+		err = errors.Join(err, c.hls.end())
+	}
 	return err
 }

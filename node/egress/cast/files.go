@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net/url"
 	"os"
-	"strings"
 	"sync"
 )
 
@@ -36,9 +34,9 @@ type queuedFile struct {
 	then func(ctx context.Context, location string) error
 }
 
-func newFileQueue(ctx context.Context, dir string, to Files, log *slog.Logger) *fileQueue {
-	f := &fileQueue{dir: dir, to: to, log: log, done: make(chan struct{}), wake: make(chan struct{}, 1)}
-	go f.run(ctx)
+func newFileQueue(ctx context.Context, cfg Config, to Files) *fileQueue {
+	f := &fileQueue{dir: cfg.Dir, to: to, log: cfg.Log, done: make(chan struct{}), wake: make(chan struct{}, 1)}
+	cfg.Unit.Go(nil, func() { f.run(ctx) })
 	return f
 }
 
@@ -118,13 +116,4 @@ func (f *fileQueue) store(ctx context.Context, w queuedFile) error {
 		}
 	}
 	return w.then(ctx, location)
-}
-
-// escape encodes a file name as a relative URL.
-func escape(name string) string {
-	parts := strings.Split(name, "/")
-	for i, p := range parts {
-		parts[i] = url.PathEscape(p)
-	}
-	return strings.Join(parts, "/")
 }

@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"net/url"
 	"path"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -136,14 +138,21 @@ func (h *hls) playlist(list []segment, ended bool) []byte {
 		if s.discontinuity {
 			b.WriteString("#EXT-X-DISCONTINUITY\n")
 		}
-		name := path.Base(s.name)
-		if dir := path.Dir(h.Playlist); dir != path.Dir(s.name) {
-			name = strings.TrimPrefix(s.name, dir+"/")
-		}
-		fmt.Fprintf(&b, "#EXT-X-PROGRAM-DATE-TIME:%s\n#EXTINF:%.3f,\n%s\n", s.at.UTC().Format("2006-01-02T15:04:05.000Z"), s.length.Seconds(), escape(name))
+		fmt.Fprintf(&b, "#EXT-X-PROGRAM-DATE-TIME:%s\n#EXTINF:%.3f,\n%s\n", s.at.UTC().Format("2006-01-02T15:04:05.000Z"), s.length.Seconds(), relativeURI(h.Playlist, s.name))
 	}
 	if ended {
 		b.WriteString("#EXT-X-ENDLIST\n")
 	}
 	return b.Bytes()
+}
+
+// relativeURI returns the URI by which a playlist refers to a file. Colons are escaped too, because a player would take
+// what precedes one for a scheme (RFC 3986 section 4.2).
+func relativeURI(playlist, name string) string {
+	relative, _ := filepath.Rel(path.Dir(path.Join("/", playlist)), path.Join("/", name)) // cannot fail for absolute paths
+	parts := strings.Split(filepath.ToSlash(relative), "/")
+	for i, p := range parts {
+		parts[i] = strings.ReplaceAll(url.PathEscape(p), ":", "%3A")
+	}
+	return strings.Join(parts, "/")
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"maille/relay/fault"
 )
 
 // playoutDelay is how long the first unit is held back before sending starts. It absorbs the varying time that scenes
@@ -21,9 +23,9 @@ type playout struct {
 	wake  chan struct{} // capacity 1
 }
 
-func newPlayout(ctx context.Context, emit func(unit)) *playout {
+func newPlayout(ctx context.Context, owner *fault.Unit, emit func(unit)) *playout {
 	a := &playout{emit: emit, done: make(chan struct{}), wake: make(chan struct{}, 1)}
-	go a.run(ctx)
+	owner.Go(nil, func() { a.run(ctx) })
 	return a
 }
 

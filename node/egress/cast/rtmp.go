@@ -2,7 +2,6 @@ package cast
 
 import (
 	"context"
-	"errors"
 	"net/url"
 
 	"github.com/bluenviron/gortmplib"
@@ -30,7 +29,7 @@ func (r *rtmp) start(u unit) error {
 	r.w = &gortmplib.Writer{Conn: r.conn}
 	if r.cfg.Video {
 		if len(u.nalus) < 2 {
-			return errors.New("cast: keyframe without parameter sets")
+			return publicError("cast: keyframe without parameter sets")
 		}
 		r.video = &gortmplib.Track{Codec: &codecs.H264{SPS: u.nalus[0], PPS: u.nalus[1]}}
 		r.w.Tracks = append(r.w.Tracks, r.video)

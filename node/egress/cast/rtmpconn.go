@@ -5,9 +5,11 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -26,7 +28,14 @@ const (
 	// maxUnreadable is how many consecutive messages may fail to parse. A broken connection reaches this limit
 	// immediately.
 	maxUnreadable = 8
+	// maxParsedSize limits how much of a server's data is parsed per connection, in bytes. The AMF0 parser recurses once
+	// for every 4 bytes of nested objects, and a stack overflow ends the process. A server sends only acknowledgements
+	// and pings, which take days to add up to this.
+	maxParsedSize = 1 << 20
 )
+
+// rejections lists the last components of the status codes with which servers reject a stream.
+var rejections = []string{"BadName", "BadConnection", "Denied", "Failed", "InvalidApp", "Rejected", "StreamBusy", "Unauthorized"}
 
 // rtmpConn is a connection that publishes a stream (RTMP 1.0, section 7.3.1). It implements gortmplib.Conn. The
 // library's own client is not used because it fails on commands without arguments, which ffmpeg's server sends, and
@@ -55,17 +64,18 @@ func dialRTMP(ctx context.Context, u *url.URL, cfg Config) (*rtmpConn, error) {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	c := &rtmpConn{conn: conn, counted: bytecounter.NewReadWriter(conn)}
 	c.out = message.NewWriter(c.counted, c.counted.Writer, false)
-	c.in = message.NewReader(c.counted, c.counted.Reader, func(n uint32) error { return c.Write(&message.Acknowledge{Value: n}) })
-	if err := c.publish(u); err != nil {
+	c.in = message.NewReader(io.LimitReader(c.counted, maxParsedSize), c.counted.Reader, func(n uint32) error { return c.Write(&message.Acknowledge{Value: n}) })
+	if panicked := cfg.Unit.Do(func() { err = c.publish(u) }); panicked != nil || err != nil {
 		c.close()
-		return nil, cmp.Or(ctx.Err(), err)
+		return nil, cmp.Or(panicked, ctx.Err(), err)
 	}
-	c.reading.Go(func() {
+	cfg.Unit.Go(&c.reading, func() {
 		for {
 			if _, err := c.Read(); err != nil {
-				return
+				break
 			}
 		}
+		_, _ = io.Copy(io.Discard, conn) // a server that needs its pings answered disconnects, and the stream reconnects
 	})
 	return c, nil
 }
@@ -109,8 +119,8 @@ func (c *rtmpConn) publish(u *url.URL) error {
 	return nil
 }
 
-// await reads messages until the response to a command arrives. For a rejection it returns only the code, because the
-// description may contain the stream key.
+// await reads messages until the response to a command arrives. For a rejection it returns at most a well-known code,
+// because the server's own text may contain the stream key.
 func (c *rtmpConn) await(answer string, id int) error {
 	for {
 		m, err := c.Read()
@@ -124,7 +134,11 @@ func (c *rtmpConn) await(answer string, id int) error {
 		status, _ := got.Arguments[len(got.Arguments)-1].(amf0.Object)
 		if level, _ := status.GetString("level"); level == "error" || got.Name == "_error" {
 			code, _ := status.GetString("code")
-			return fmt.Errorf("server rejected the command with %.100q: check the URL and the stream key", code)
+			reason := ""
+			if code = code[strings.LastIndex(code, ".")+1:]; slices.Contains(rejections, code) {
+				reason = " with " + code
+			}
+			return publicError("server rejected the command" + reason + ": check the URL and the stream key")
 		}
 		return nil
 	}

@@ -4,12 +4,16 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"time"
 
 	"github.com/coder/websocket"
 	"github.com/thesyncim/gopus"
+
+	"maille/node/destination"
 )
 
 // socket sends the audio of one track over a WebSocket in the same format as LiveKit Egress. Binary messages carry
@@ -28,21 +32,34 @@ const (
 	// silence.
 	maxPacketSamples = sampleRate * 120 / 1000
 	maxGap           = time.Second
+	// maxHeaderSize limits the headers of the server's handshake response, in bytes. Proxies allow less.
+	maxHeaderSize = 64 << 10
 )
 
 func openSocket(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
-	client := &http.Client{Transport: &http.Transport{DialContext: cfg.Dial}}
-	conn, _, err := websocket.Dial(ctx, u.String(), &websocket.DialOptions{HTTPClient: client, HTTPHeader: http.Header{"Content-Type": {"audio/x-raw"}}})
+	decoder, err := gopus.NewDecoder(gopus.DefaultDecoderConfig(sampleRate, 2))
 	if err != nil {
 		return nil, err
 	}
-	s := &socket{conn: conn, pcm: make([]int16, 2*maxPacketSamples)}
-	s.ctx = conn.CloseRead(context.Background()) // answers pings in the background
-	s.decoder, err = gopus.NewDecoder(gopus.DefaultDecoderConfig(sampleRate, 2))
-	return s, err
+	transport := &http.Transport{DialContext: destination.InUnit(cfg.Unit, cfg.Dial), MaxResponseHeaderBytes: maxHeaderSize}
+	defer transport.CloseIdleConnections() // left by a redirect or a rejection
+	conn, resp, err := websocket.Dial(ctx, u.String(), &websocket.DialOptions{
+		HTTPClient: &http.Client{Transport: transport}, HTTPHeader: http.Header{"Content-Type": {"audio/x-raw"}},
+	})
+	if err != nil && resp != nil && resp.StatusCode != http.StatusSwitchingProtocols {
+		return nil, publicError(fmt.Sprintf("the server answered the WebSocket handshake with status %d", resp.StatusCode))
+	}
+	if err != nil {
+		return nil, err
+	}
+	// CloseRead answers pings in the background.
+	return &socket{conn: conn, ctx: conn.CloseRead(context.Background()), decoder: decoder, pcm: make([]int16, 2*maxPacketSamples)}, nil
 }
 
 func (s *socket) write(u unit) error {
+	if s.ctx.Err() != nil {
+		return net.ErrClosed
+	}
 	ctx, cancel := context.WithTimeout(s.ctx, writeTimeout)
 	defer cancel()
 	if u.muted != nil {

@@ -3,9 +3,13 @@ package cast
 import (
 	"bufio"
 	"context"
+	"errors"
+	"net"
 	"net/url"
 
 	gosrt "github.com/datarhei/gosrt"
+
+	"maille/relay/fault"
 )
 
 // srt is a sink that sends MPEG-TS to an SRT server.
@@ -22,11 +26,15 @@ const srtPayload = 7 * 188
 func openSRT(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 	options := gosrt.DefaultConfig()
 	options.ConnectionTimeout = openTimeout
-	at, err := options.UnmarshalURL(u.String())
+	if err := options.UnmarshalQuery(u.RawQuery); err != nil {
+		return nil, publicError("the query of the SRT URL is malformed")
+	}
+	options.ConnectionTimeout = min(options.ConnectionTimeout, openTimeout) // the dial outlives a canceled attempt
+	addr, err := cfg.Destinations.Resolve(ctx, cfg.Resolve, u.Hostname())
 	if err != nil {
 		return nil, err
 	}
-	conn, err := dialSRT(ctx, at, options)
+	conn, err := dialSRT(ctx, cfg.Unit, net.JoinHostPort(addr.String(), u.Port()), options)
 	if err != nil {
 		return nil, err
 	}
@@ -40,10 +48,10 @@ func openSRT(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 
 // dialSRT dials a server and returns as soon as ctx is done. The library's Dial cannot be canceled and blocks until its
 // ConnectionTimeout.
-func dialSRT(ctx context.Context, at string, options gosrt.Config) (gosrt.Conn, error) {
+func dialSRT(ctx context.Context, owner *fault.Unit, at string, options gosrt.Config) (gosrt.Conn, error) {
 	var conn gosrt.Conn
 	dialed := make(chan error)
-	go func() {
+	owner.Go(nil, func() {
 		var err error
 		conn, err = gosrt.Dial("srt", at, options)
 		select {
@@ -53,9 +61,12 @@ func dialSRT(ctx context.Context, at string, options gosrt.Config) (gosrt.Conn, 
 				_ = conn.Close()
 			}
 		}
-	}()
+	})
 	select {
 	case err := <-dialed:
+		if _, isNetwork := errors.AsType[net.Error](err); err != nil && !isNetwork {
+			err = publicError(err.Error()) // an SRT handshake carries numbers, and no text that the library could quote
+		}
 		return conn, err
 	case <-ctx.Done():
 		return nil, ctx.Err()

@@ -2,14 +2,18 @@ package cast
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/destination"
+	"maille/node/redact"
 	"maille/proto/livekit"
 	"maille/relay/backoff"
+	"maille/relay/fault"
 )
 
 const (
@@ -24,10 +28,10 @@ const (
 
 var reconnectBackoff = backoff.Exponential{Initial: time.Second, Max: 15 * time.Second}
 
-// stream sends the program to one server. Each stream runs in its own goroutine.
+// stream sends the program to one server. Each stream runs in its own goroutine, and a panic fails only that stream.
 type stream struct {
 	url      string
-	cfg      Config
+	cfg      Config // its Unit is the stream
 	units    chan unit
 	lost     atomic.Bool   // units were dropped
 	started  chan struct{} // closed when the first unit arrives
@@ -50,14 +54,28 @@ type sink interface {
 func newStream(ctx context.Context, url string, cfg Config, onChange func()) *stream {
 	s := &stream{
 		url: url, cfg: cfg, units: make(chan unit, queueSize), started: make(chan struct{}), ended: make(chan struct{}), done: make(chan struct{}), onChange: onChange,
-		info: &livekit.StreamInfo{Url: Redact(url)},
+		info: &livekit.StreamInfo{Url: redact.URL(url)},
 	}
-	go s.run(ctx)
+	ctx, cancel := context.WithCancel(ctx)
+	s.cfg.Unit = cfg.Faults.Unit(fault.Stream, func(error) { cancel() }, "url", s.info.Url)
+	s.cfg.Dial = cfg.Destinations.Guard(cfg.Dial)
+	s.cfg.Unit.Go(nil, func() {
+		defer close(s.done)
+		defer cancel()
+		var err error
+		if _ = s.cfg.Unit.Do(func() { err = s.run(ctx) }); s.cfg.Unit.Failed() {
+			err = fault.ErrPanic
+		}
+		s.finish(err)
+	})
 	return s
 }
 
 // send queues a unit. It never blocks.
 func (s *stream) send(u unit) {
+	if isClosed(s.done) {
+		return
+	}
 	s.first.Do(func() { close(s.started) })
 	select {
 	case s.units <- u:
@@ -69,11 +87,11 @@ func (s *stream) send(u unit) {
 // end stops the stream once the queued units have been sent.
 func (s *stream) end() { s.once.Do(func() { close(s.ended) }) }
 
-func (s *stream) stopped() bool {
+func (s *stream) stopped() bool { return isClosed(s.ended) || isClosed(s.done) }
+
+func isClosed(c <-chan struct{}) bool {
 	select {
-	case <-s.ended:
-		return true
-	case <-s.done:
+	case <-c:
 		return true
 	default:
 		return false
@@ -89,19 +107,19 @@ func (s *stream) describe() *livekit.StreamInfo {
 // update modifies the stream's info and signals the change.
 func (s *stream) update(change func(i *livekit.StreamInfo)) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	change(s.info)
-	s.mu.Unlock()
 	s.onChange()
 }
 
-func (s *stream) run(ctx context.Context) {
-	defer close(s.done)
+// run streams until the stream ends, and reconnects after failures. It returns why the stream failed, or nil.
+func (s *stream) run(ctx context.Context) error {
 	select { // wait for media: servers drop clients that send none
 	case <-s.started:
 	case <-s.ended:
-		s.finish(livekit.StreamInfo_FINISHED)
-		return
+		return nil
 	case <-ctx.Done():
+		return nil
 	}
 	lastSent := time.Now()
 	for failures := 0; ; failures++ {
@@ -113,37 +131,49 @@ func (s *stream) run(ctx context.Context) {
 				}
 			})
 			var sent bool
-			sent, err = s.feed(ctx, to)
-			if to.close(); sent {
+			if sent, err = s.feed(ctx, to); sent {
 				lastSent, failures = time.Now(), 0
 			}
 		}
 		if err == nil || ctx.Err() != nil {
-			s.finish(livekit.StreamInfo_FINISHED)
-			return
+			return nil
 		}
-		s.cfg.Log.Info("failed to stream to server", "url", Redact(s.url), "err", err)
+		if _, ok := errors.AsType[publicError](err); !ok {
+			err = redact.ConnectionError(err)
+		}
+		s.cfg.Log.Info("failed to stream to server", "url", redact.URL(s.url), "err", err)
+		if destination.IsDenied(err) {
+			return err
+		}
 		s.update(func(i *livekit.StreamInfo) {
 			i.Error, i.LastRetryAt, i.Retries = err.Error(), time.Now().UnixNano(), i.Retries+1
 		})
 		if time.Since(lastSent) > giveUpTimeout {
-			s.finish(livekit.StreamInfo_FAILED)
-			return
+			return err
 		}
 		select {
 		case <-time.After(reconnectBackoff.Delay(failures)):
 		case <-s.ended:
-			s.finish(livekit.StreamInfo_FAILED)
-			return
+			return err
 		case <-ctx.Done():
+			return nil
 		}
 	}
 }
 
-func (s *stream) finish(status livekit.StreamInfo_Status) {
+// publicError is an error that contains neither a secret nor text from the server, and is reported as it is.
+type publicError string
+
+func (e publicError) Error() string { return string(e) }
+
+// finish records that the stream has ended. It has failed unless err is nil.
+func (s *stream) finish(err error) {
 	s.update(func(i *livekit.StreamInfo) {
-		if i.Status, i.EndedAt = status, time.Now().UnixNano(); i.StartedAt > 0 {
+		if i.Status, i.EndedAt = livekit.StreamInfo_FINISHED, time.Now().UnixNano(); i.StartedAt > 0 {
 			i.Duration = i.EndedAt - i.StartedAt
+		}
+		if err != nil {
+			i.Status, i.Error = livekit.StreamInfo_FAILED, err.Error()
 		}
 	})
 }
@@ -153,17 +183,17 @@ func (s *stream) open(ctx context.Context, isRetry bool) (sink, error) {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	if isRetry {
-		go func() {
+		s.cfg.Unit.Go(nil, func() {
 			select {
 			case <-s.ended:
 				cancel()
 			case <-ctx.Done():
 			}
-		}()
+		})
 	}
 	u, err := parse(s.url)
 	if err != nil {
-		return nil, err
+		return nil, publicError(err.Error())
 	}
 	switch u.Scheme {
 	case "srt":
@@ -174,9 +204,10 @@ func (s *stream) open(ctx context.Context, isRetry bool) (sink, error) {
 	return openRTMP(ctx, u, s.cfg)
 }
 
-// feed sends units until the stream ends or a write fails. It reports whether the server accepted any. Each connection
-// starts with a keyframe at time 0.
+// feed sends units until the stream ends or a write fails, and closes the connection. It reports whether the server
+// accepted any. Each connection starts with a keyframe at time 0.
 func (s *stream) feed(ctx context.Context, to sink) (sent bool, err error) {
+	defer to.close()
 	var synced bool
 	var first time.Duration
 	for {

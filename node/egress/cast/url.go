@@ -1,10 +1,14 @@
 package cast
 
 import (
+	"context"
 	"fmt"
 	"net/url"
 	"path"
 	"strings"
+
+	"maille/node/destination"
+	"maille/node/redact"
 )
 
 // services maps LiveKit's shorthand URL schemes to their servers. In a shorthand URL, the host is the stream key.
@@ -14,7 +18,7 @@ var services = map[string]string{"mux": "rtmps://global-live.mux.com:443/app/", 
 func Check(raw string) error {
 	u, err := parse(raw)
 	if err == nil && socketScheme(u) {
-		return fmt.Errorf("cannot stream to %s: a WebSocket can only receive the audio of a single track; use StartTrackEgress", Redact(raw))
+		return fmt.Errorf("cannot stream to %s: a WebSocket can only receive the audio of a single track; use StartTrackEgress", redact.URL(raw))
 	}
 	return err
 }
@@ -23,70 +27,59 @@ func Check(raw string) error {
 func CheckSocket(raw string) error {
 	u, err := parse(raw)
 	if err == nil && !socketScheme(u) {
-		return fmt.Errorf("websocket_url must start with ws:// or wss://, got %s", Redact(raw))
+		return fmt.Errorf("websocket_url must start with ws:// or wss://, got %s", redact.URL(raw))
 	}
 	return err
 }
 
 func socketScheme(u *url.URL) bool { return u.Scheme == "ws" || u.Scheme == "wss" }
 
+// maxURLSize leaves room for a token, and keeps a stream key well below the 65,535 bytes that the length field of an
+// RTMP string can express.
+const maxURLSize = 16 << 10
+
 func parse(raw string) (*url.URL, error) {
+	if len(raw) > maxURLSize {
+		return nil, fmt.Errorf("a stream URL can have at most %d bytes, got %d", maxURLSize, len(raw))
+	}
 	scheme, rest, _ := strings.Cut(raw, "://")
 	if service := services[scheme]; service != "" {
 		raw = service + rest
 	}
 	u, err := url.Parse(strings.TrimSuffix(raw, " live=1")) // legacy suffix that some servers required
 	if err != nil {
-		return nil, fmt.Errorf("%q is not a URL", Redact(raw))
+		return nil, fmt.Errorf("%q is not a URL", redact.URL(raw))
 	}
 	switch u.Scheme {
 	case "rtmp", "rtmps":
 		if dir, key := path.Split(u.Path); u.Host == "" || strings.Trim(dir, "/") == "" || key == "" {
-			return nil, fmt.Errorf("%s is incomplete: the format is rtmp://HOST/APP/KEY", Redact(raw))
+			return nil, fmt.Errorf("%s is incomplete: the format is rtmp://HOST/APP/KEY", redact.URL(raw))
 		}
 		if u.User != nil {
-			return nil, fmt.Errorf("RTMP with a username and password is not supported: replace %s with a URL that uses a stream key", Redact(raw))
+			return nil, fmt.Errorf("RTMP with a username and password is not supported: replace %s with a URL that uses a stream key", redact.URL(raw))
 		}
 	case "srt":
 		if u.Port() == "" {
-			return nil, fmt.Errorf("%s has no port: the format is srt://HOST:PORT?streamid=ID", Redact(raw))
+			return nil, fmt.Errorf("%s has no port: the format is srt://HOST:PORT?streamid=ID", redact.URL(raw))
 		}
 	case "ws", "wss":
 		if u.Host == "" {
-			return nil, fmt.Errorf("%s has no host", Redact(raw))
+			return nil, fmt.Errorf("%s has no host", redact.URL(raw))
 		}
 	default:
-		return nil, fmt.Errorf("stream URLs must start with rtmp://, rtmps:// or srt://, got %s", Redact(raw))
+		return nil, fmt.Errorf("stream URLs must start with rtmp://, rtmps:// or srt://, got %s", redact.URL(raw))
 	}
 	return u, nil
 }
 
-// visibleKeyChars is how many characters at each end of a stream key stay visible.
-const visibleKeyChars = 3
-
-// Redact returns a redacted URL. It keeps only the ends of the stream key, as LiveKit's server does, and only the names
-// of query parameters.
-func Redact(raw string) string {
-	base, query, _ := strings.Cut(raw, "?")
-	scheme, _, _ := strings.Cut(base, ":")
-	if at := strings.LastIndex(base, "/"); strings.HasPrefix(scheme, "rtmp") || services[scheme] != "" {
-		key := base[at+1:]
-		ends := min(len(key)/3, visibleKeyChars)
-		base = base[:at+1] + "{" + key[:ends] + "..." + key[len(key)-ends:] + "}"
+// CheckDestination returns a *destination.DeniedError if a valid URL is known to lead to a forbidden address.
+func CheckDestination(ctx context.Context, raw string, policy destination.Policy, resolve destination.Resolver) error {
+	u, err := parse(raw)
+	if err != nil {
+		return err
 	}
-	if scheme, rest, ok := strings.Cut(base, "://"); ok {
-		if _, host, ok := strings.Cut(rest, "@"); ok { // strip credentials
-			base = scheme + "://" + host
-		}
+	if err := policy.CheckHost(ctx, resolve, u.Hostname()); err != nil {
+		return fmt.Errorf("cannot stream to %s: %w", redact.URL(raw), err)
 	}
-	if query == "" {
-		return base
-	}
-	parts := strings.Split(query, "&")
-	for i, p := range parts {
-		if name, _, ok := strings.Cut(p, "="); ok {
-			parts[i] = name + "={...}"
-		}
-	}
-	return base + "?" + strings.Join(parts, "&")
+	return nil
 }

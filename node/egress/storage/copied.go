@@ -118,18 +118,20 @@ func (c *Copied) copy() {
 	ctx, cancel := context.WithCancel(requests)
 	c.cancel, c.abort = cancel, abort
 	c.done = make(chan struct{})
-	go func() {
+	c.cfg.Unit.Go(nil, func() {
 		defer close(c.done)
+		defer func() { // also after a panic, so that Settle returns
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if ctx.Err() == nil {
+				c.sharing, c.queue = unshared, nil
+			}
+			c.signalIdle()
+		}()
 		if c.probe(ctx) {
 			c.run(ctx, requests)
 		}
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if ctx.Err() == nil {
-			c.sharing, c.queue = unshared, nil
-		}
-		c.signalIdle()
-	}()
+	})
 }
 
 // probe determines whether the bucket can hold chunks, and queues those that it is missing.

@@ -14,6 +14,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"github.com/minio/minio-go/v7/pkg/signer"
 
+	"maille/node/redact"
 	"maille/proto/livekit"
 )
 
@@ -34,7 +35,7 @@ func endpoint(to *livekit.S3Upload) (*url.URL, error) {
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "" {
-		return nil, fmt.Errorf("s3.endpoint %q is not a valid URL; use a form such as https://s3.example.org", to.Endpoint)
+		return nil, fmt.Errorf("s3.endpoint %q is not a valid URL; use a form such as https://s3.example.org", redact.URL(text))
 	}
 	u.Path = strings.TrimRight(u.Path, "/")
 	return &url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}, nil

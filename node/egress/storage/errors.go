@@ -10,10 +10,12 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
 
+	"maille/node/redact"
 	"maille/relay/backoff"
 )
 
@@ -28,6 +30,9 @@ var retryableCodes = []string{
 
 // isPermanent reports whether an error is permanent. All other errors are worth retrying.
 func isPermanent(err error) bool {
+	if _, invalid := errors.AsType[invalidError](err); invalid || isFinal(err) {
+		return true
+	}
 	var resp minio.ErrorResponse
 	if !errors.As(err, &resp) {
 		var file *fs.PathError // the local source file cannot be read
@@ -41,7 +46,7 @@ func isPermanent(err error) bool {
 // address that does not exist or speaks the wrong protocol is treated as a configuration error.
 func isOutage(err error) bool {
 	var resp minio.ErrorResponse
-	if errors.As(err, &resp) {
+	if errors.As(err, &resp) || isPermanent(err) {
 		return !isPermanent(err)
 	}
 	var (
@@ -58,30 +63,82 @@ func isOutage(err error) bool {
 	return !errors.As(err, &name) || !name.IsNotFound
 }
 
-// explain adds advice on how to fix a write error.
+// errorCode returns the S3 error code in err, or "".
+func errorCode(err error) string {
+	resp, _ := errors.AsType[minio.ErrorResponse](err)
+	return resp.Code
+}
+
+var (
+	errNotAStore   = errors.New("received a 404 from a proxy, not from the store")
+	errListTooLong = errors.New("the store lists too many chunks")
+)
+
+const wrongRegion = "s3.region does not match the bucket's region"
+
+// advice holds the S3 error codes that are shown to API callers besides retryableCodes, and what to do about them.
+var advice = map[string]string{
+	"AccessDenied":                       "the access key needs the s3:PutObject permission",
+	"AccountProblem":                     "the account is blocked; contact the store's provider",
+	"AllAccessDisabled":                  "the bucket is blocked; contact the store's provider",
+	"AuthorizationHeaderMalformed":       wrongRegion,
+	"EntityTooLarge":                     "the file is larger than the store allows",
+	"ExpiredToken":                       "s3.session_token is no longer valid",
+	"IllegalLocationConstraintException": wrongRegion,
+	"InternalError":                      "the store has failed",
+	"InvalidAccessKeyId":                 "the store does not recognize s3.access_key",
+	"InvalidArgument":                    "the store rejects a setting; check s3.metadata and s3.content_disposition",
+	"InvalidBucketName":                  "the store does not accept the name in s3.bucket",
+	"InvalidRegion":                      wrongRegion,
+	"InvalidRequest":                     "the store rejects the request; check the bucket's encryption and Object Lock settings",
+	"InvalidTag":                         "the store does not accept s3.tagging",
+	"InvalidToken":                       "s3.session_token is no longer valid",
+	"KeyTooLongError":                    "the file path is too long for the store",
+	"MetadataTooLarge":                   "s3.metadata is too large for the store",
+	"MethodNotAllowed":                   "check s3.endpoint",
+	"NoSuchBucket":                       "the bucket does not exist; create it or correct s3.bucket",
+	"NoSuchKey":                          "the object does not exist",
+	"NotImplemented":                     "the store does not support the request",
+	"PermanentRedirect":                  wrongRegion,
+	"QuotaExceeded":                      "the bucket is full",
+	"RequestTimeTooSkewed":               "the clocks of this node and the store differ too much",
+	"ServiceUnavailable":                 "the store is unavailable",
+	"SignatureDoesNotMatch":              "s3.secret does not match s3.access_key",
+	"XMinioStorageFull":                  "the store is full",
+}
+
+// explainedError is an error in our own words. The text of its cause comes from the server and must not be shown.
+type explainedError struct {
+	text  string
+	cause error
+}
+
+func (e explainedError) Error() string { return e.text }
+func (e explainedError) Unwrap() error { return e.cause }
+
+// explain describes an error of the S3 client by its status and a well-known code. The caller chose the endpoint, which
+// may be any service that this node can reach, so nothing else of the response is shown.
 func (s *S3) explain(err error) error {
-	var resp minio.ErrorResponse
-	if !errors.As(err, &resp) {
-		return fmt.Errorf("bucket %s: %w", s.to.Bucket, err)
-	}
-	hint := ""
-	switch resp.Code {
-	case "AccessDenied":
-		if hint = "the access key needs the s3:PutObject permission"; s.to.Tagging != "" {
-			hint += ", and s3:PutObjectTagging for s3.tagging"
+	resp, answered := errors.AsType[minio.ErrorResponse](err)
+	if !answered {
+		_, local := errors.AsType[*fs.PathError](err)
+		switch {
+		case local, errors.Is(err, errNotAStore), errors.Is(err, errListTooLong):
+			return err
+		case strings.Contains(err.Error(), "Connection closed by foreign host"): // minio-go's replacement for io.EOF
+			return explainedError{"the connection was closed", err}
 		}
-	case "NoSuchBucket":
-		hint = "the bucket does not exist; create it or correct s3.bucket"
-	case "InvalidAccessKeyId":
-		hint = "the store does not recognize s3.access_key"
-	case "SignatureDoesNotMatch":
-		hint = "s3.secret does not match s3.access_key"
-	case "ExpiredToken", "InvalidToken":
-		hint = "s3.session_token is no longer valid"
-	case "AuthorizationHeaderMalformed", "PermanentRedirect", "InvalidRegion":
-		hint = "s3.region does not match the bucket's region"
-	default:
-		return fmt.Errorf("bucket %s: %d %s: %w", s.to.Bucket, resp.StatusCode, resp.Code, err)
+		return redact.ConnectionError(err)
 	}
-	return fmt.Errorf("cannot write recording to bucket %s: %s (%w)", s.to.Bucket, hint, err)
+	hint := advice[resp.Code]
+	if resp.Code == "AccessDenied" && s.to.Tagging != "" {
+		hint += ", and s3:PutObjectTagging for s3.tagging"
+	}
+	switch {
+	case hint != "":
+		return explainedError{fmt.Sprintf("%s (status %d, %s)", hint, resp.StatusCode, resp.Code), err}
+	case slices.Contains(retryableCodes, resp.Code):
+		return explainedError{fmt.Sprintf("the store answered with status %d, %s", resp.StatusCode, resp.Code), err}
+	}
+	return explainedError{fmt.Sprintf("the server answered with status %d; check s3.endpoint and the store's log", resp.StatusCode), err}
 }

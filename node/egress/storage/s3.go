@@ -2,25 +2,28 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"mime"
-	"net"
 	"net/http"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
 
+	"maille/node/destination"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
-// Bucket describes the S3 destination of a recording. All fields are required.
+// Bucket describes the S3 destination of a recording. All fields are required unless noted.
 type Bucket struct {
 	To *livekit.S3Upload
 	// Dir is the directory of the final file. The chunks are stored in a subdirectory of it, under the name ID.
@@ -28,9 +31,15 @@ type Bucket struct {
 	// Suffix is inserted before the file's extension if a recording has several files.
 	Suffix string
 	// Dial opens the connections to the S3 server.
-	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+	Dial destination.Dial
 	// Resolve returns the addresses of a host.
-	Resolve func(ctx context.Context, host string) ([]string, error)
+	Resolve destination.Resolver
+	// Destinations restricts the addresses of the S3 server.
+	Destinations destination.Policy
+	// Proxy selects the operator's proxy for a request, like http.Transport.Proxy. It may be nil.
+	Proxy func(*http.Request) (*url.URL, error)
+	// Unit is the recording, which fails if an upload panics.
+	Unit *fault.Unit
 	// OnWait is called with the error when an operation has to wait for the bucket, and with nil when the wait is over.
 	OnWait func(err error)
 	// Leave is closed to stop waiting for the bucket.
@@ -44,7 +53,7 @@ type S3 struct {
 	to        *livekit.S3Upload
 	client    *minio.Client
 	once      *minio.Client // does not retry requests
-	transport *http.Transport
+	transport *transport
 	at        *url.URL
 	virtual   bool // the bucket name is part of the host name
 	tags      map[string]string
@@ -55,14 +64,17 @@ const (
 	// partTries is how many times a single request is attempted, over a few seconds, before the whole upload is
 	// retried.
 	partTries = 10
-	// dialTimeout is how long a store may take to accept a connection.
-	dialTimeout = 10 * time.Second
 	// partBytes is the multipart upload part size, and therefore how much of a file is in memory during an upload.
 	// Larger parts are used if the file would need more than maxParts, because some stores accept at most 1,000.
 	partBytes = 16 << 20
 	maxParts  = 1000
 	// maxChunkSize limits the size of a chunk, which holds 5 s of media, in bytes.
 	maxChunkSize = 256 << 20
+	// maxListSize limits the memory for the list of a recording's chunks, in bytes. A week of chunks takes a third of it.
+	// Each entry counts as entrySize bytes plus its text.
+	maxListSize, entrySize = 64 << 20, 64
+	// listTimeout ends a listing whose pages never end.
+	listTimeout = 10 * time.Minute
 )
 
 // OpenS3 returns the store for a recording. It performs a DNS lookup but sends nothing to the store.
@@ -82,13 +94,8 @@ func OpenS3(cfg Bucket) (*S3, error) {
 			s.tags[k] = tags.Get(k)
 		}
 	}
-	if s.transport, err = minio.DefaultTransport(s.at.Scheme == "https"); err != nil {
+	if s.transport, err = newTransport(cfg, s.at.Scheme == "https"); err != nil {
 		return nil, err
-	}
-	s.transport.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
-		defer cancel()
-		return cfg.Dial(ctx, network, addr)
 	}
 	s.virtual = virtual(cfg, s.at)
 	if s.client, err = client(s.to, s.at, s.virtual, s.transport, partTries); err == nil {
@@ -124,6 +131,9 @@ func (s *S3) retry(ctx context.Context, onWait func(error), do func() error) err
 
 // write stores an object. It sends an MD5 checksum, which buckets with Object Lock require.
 func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reader, size int64) (version string, err error) {
+	if err := checkUpload(s.to, name); err != nil {
+		return "", err
+	}
 	o := minio.PutObjectOptions{
 		ContentType: contentType(path.Ext(name)), ContentDisposition: s.to.ContentDisposition, UserMetadata: s.to.Metadata, UserTags: s.tags, SendContentMd5: true,
 	}
@@ -133,15 +143,64 @@ func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reade
 	if size > partBytes {
 		o.PartSize = uint64(max(partBytes, (size+maxParts-1)/maxParts))
 	}
-	info, err := c.PutObject(ctx, s.to.Bucket, name, r, size, o)
-	var resp minio.ErrorResponse
-	if errors.As(err, &resp) && resp.Code == "NoSuchKey" {
-		err = errors.New("received a 404 from a proxy, not from the store") // no store returns this for a new object
-	}
-	if err != nil {
-		err = s.explain(err)
-	}
-	return info.VersionID, err
+	err = s.call(ctx, "write recording to", func(ctx context.Context) error {
+		info, err := c.PutObject(ctx, s.to.Bucket, name, r, size, o)
+		if version = info.VersionID; errorCode(err) == "NoSuchKey" { // no store returns this for a new object
+			return errNotAStore
+		}
+		return err
+	})
+	return version, err
+}
+
+// read returns at most limit bytes of an object.
+func (s *S3) read(ctx context.Context, c *minio.Client, name string, limit int64) (data []byte, err error) {
+	err = s.call(ctx, "read from", func(ctx context.Context) error {
+		o, err := c.GetObject(ctx, s.to.Bucket, name, minio.GetObjectOptions{})
+		if err != nil {
+			return err
+		}
+		defer o.Close()
+		data, err = io.ReadAll(io.LimitReader(o, limit))
+		return err
+	})
+	return data, err
+}
+
+// chunk identifies one version of a chunk in the bucket.
+type chunk struct{ name, version string }
+
+// chunkName matches the names that recordings give their chunks. Errors quote these names, so a server must not be able
+// to put other text in them.
+var chunkName = regexp.MustCompile(`^[0-9A-Za-z._-]{1,64}$`)
+
+// chunks lists the recording's chunks, with or without their older versions.
+func (s *S3) chunks(ctx context.Context, c *minio.Client, versions bool) (all []chunk, err error) {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	err = s.call(ctx, "list chunks in", func(ctx context.Context) error {
+		size := 0
+		for o := range c.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix, WithVersions: versions, Recursive: true}) {
+			if o.Err != nil {
+				return o.Err
+			}
+			if size += entrySize + len(o.Key) + len(o.VersionID); size > maxListSize {
+				return errListTooLong
+			}
+			if name, ok := strings.CutPrefix(o.Key, s.prefix); ok && chunkName.MatchString(name) {
+				all = append(all, chunk{name, o.VersionID})
+			}
+		}
+		return ctx.Err() // the iterator ends without an error when ctx is done
+	})
+	return all, err
+}
+
+// remove deletes a version of an object, or the object itself if the bucket is not versioned.
+func (s *S3) remove(ctx context.Context, c *minio.Client, name, version string) error {
+	return s.call(ctx, "delete chunks in", func(ctx context.Context) error {
+		return c.RemoveObject(ctx, s.to.Bucket, name, minio.RemoveObjectOptions{VersionID: version})
+	})
 }
 
 // Check returns an error if the bucket is not writable or is unreachable. It also reports whether the bucket can hold
@@ -152,19 +211,12 @@ func (s *S3) Check(ctx context.Context) (shared bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	o, err := s.once.GetObject(ctx, s.to.Bucket, name, minio.GetObjectOptions{})
-	if err == nil {
-		_, err = io.ReadAll(io.LimitReader(o, 1))
-		_ = o.Close()
-	}
-	var resp minio.ErrorResponse
-	if errors.As(err, &resp) && resp.Code == "NoSuchKey" {
+	if _, err = s.read(ctx, s.once, name, 1); errorCode(err) == "NoSuchKey" {
 		err = nil // a concurrent check has deleted the object
 	}
-	for o := range s.once.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
-		err = errors.Join(err, o.Err)
-	}
-	err = errors.Join(err, s.once.RemoveObject(ctx, s.to.Bucket, name, minio.RemoveObjectOptions{VersionID: version}))
+	_, listErr := s.chunks(ctx, s.once, false)
+	err = errors.Join(err, listErr, s.remove(ctx, s.once, name, version))
+	var resp minio.ErrorResponse
 	unsupported := errors.As(err, &resp) && resp.StatusCode == http.StatusNotImplemented
 	if isOutage(err) && !unsupported { // an outage says nothing about the key's permissions
 		return false, err
@@ -185,14 +237,12 @@ func (s *S3) putChunk(ctx context.Context, name string, data []byte) error {
 // List implements Store.
 func (s *S3) List(ctx context.Context) (names []string, err error) {
 	err = s.retry(ctx, s.cfg.OnWait, func() error {
+		all, err := s.chunks(ctx, s.client, false)
 		names = nil
-		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
-			if o.Err != nil {
-				return o.Err
-			}
-			names = append(names, strings.TrimPrefix(o.Key, s.prefix))
+		for _, c := range all {
+			names = append(names, c.name)
 		}
-		return nil
+		return err
 	})
 	slices.Sort(names)
 	return names, err
@@ -201,13 +251,8 @@ func (s *S3) List(ctx context.Context) (names []string, err error) {
 // Get implements Store.
 func (s *S3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	var data []byte
-	err := s.retry(ctx, s.cfg.OnWait, func() error {
-		o, err := s.client.GetObject(ctx, s.to.Bucket, s.prefix+name, minio.GetObjectOptions{})
-		if err != nil {
-			return err
-		}
-		defer o.Close()
-		data, err = io.ReadAll(io.LimitReader(o, maxChunkSize))
+	err := s.retry(ctx, s.cfg.OnWait, func() (err error) {
+		data, err = s.read(ctx, s.client, s.prefix+name, maxChunkSize)
 		return err
 	})
 	return io.NopCloser(bytes.NewReader(data)), err
@@ -234,10 +279,11 @@ func (s *S3) Finish(ctx context.Context, name string, r io.ReaderAt, size int64)
 func (s *S3) location(name string) string {
 	at := *s.at
 	if s.virtual {
-		at.Host = s.to.Bucket + "." + at.Host
-		return at.JoinPath(name).String()
+		at.Host, at.Path = s.to.Bucket+"."+at.Host, path.Join("/", at.Path, name)
+	} else {
+		at.Path = path.Join("/", at.Path, s.to.Bucket, name)
 	}
-	return at.JoinPath(s.to.Bucket, name).String()
+	return at.String()
 }
 
 func contentType(extension string) string {
@@ -262,40 +308,28 @@ func contentType(extension string) string {
 
 // Discard implements Store. It does not wait for an unavailable bucket. In a versioned bucket, it deletes all versions.
 func (s *S3) Discard(ctx context.Context) error {
-	var all []minio.ObjectInfo
-	for _, versions := range []bool{true, false} { // some servers and credentials cannot list versions
-		var err error
-		all = nil
-		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix, WithVersions: versions, Recursive: true}) {
-			err = errors.Join(err, o.Err)
-			all = append(all, o)
-		}
-		if err == nil {
-			break
-		}
-		if !versions && isPermanent(err) {
-			return nil // credentials that cannot list were never used to store chunks; see Check
-		}
-		if !versions {
-			return fmt.Errorf("list chunks in bucket %s: %w", s.to.Bucket, err)
-		}
+	all, err := s.chunks(ctx, s.client, true)
+	if err != nil { // some servers and credentials cannot list versions
+		all, err = s.chunks(ctx, s.client, false)
+	}
+	if isPermanent(err) {
+		return nil // credentials that cannot list were never used to store chunks; see Check
+	}
+	if err != nil {
+		return err
 	}
 	var failed error
-	for _, o := range all {
-		version := o.VersionID
-		if version == "null" { // the bucket is not versioned
-			version = ""
+	for _, c := range all {
+		if c.version == "null" { // the bucket is not versioned
+			c.version = ""
 		}
-		failed = errors.Join(failed, s.client.RemoveObject(ctx, s.to.Bucket, o.Key, minio.RemoveObjectOptions{VersionID: version}))
+		failed = cmp.Or(failed, s.remove(ctx, s.client, s.prefix+c.name, c.version))
 	}
-	if failed != nil {
-		return fmt.Errorf("delete chunks in bucket %s: %w", s.to.Bucket, failed)
-	}
-	return nil
+	return failed
 }
 
 // Close closes the connections.
 func (s *S3) Close() error {
-	s.transport.CloseIdleConnections()
+	s.transport.close()
 	return nil
 }
