@@ -90,7 +90,7 @@ func testOptions(t *testing.T, host *sim.Host) Options {
 	ip := host.IP().String()
 	cfg.Name, cfg.Region, cfg.Bind, cfg.Advertise = "paris", "paris", ip, ip
 	cfg.DataDir, cfg.BootstrapExpect = t.TempDir(), 1
-	cfg.Keys = map[string]string{"APItest": "a-secret-of-at-least-32-characters"}
+	cfg.Keys = map[string]string{"APItest": "a-secret-that-only-these-tests-know"}
 	cfg.GossipKeys = [][]byte{[]byte("0123456789abcdef0123456789abcdef")}
 	ca, err := identity.NewCA(cfg.Cluster, 0)
 	if err != nil {

@@ -141,7 +141,7 @@ func (v *validation) addresses() {
 	if host, err := hostPort(v.c.Admin); err != nil {
 		v.invalid("admin", "%q %v", v.c.Admin, err)
 	} else if !loopback(host) {
-		v.invalid("admin", "%q must be a loopback address, because anyone who can reach this port controls the node", v.c.Admin)
+		v.invalid("admin", "%q must be a loopback address, because this port is not encrypted", v.c.Admin)
 	}
 	for _, s := range v.c.Seeds {
 		if host, err := hostPort(s); err != nil {
@@ -181,7 +181,7 @@ func (c Config) Check() error {
 	v := &validation{c: c}
 	for _, key := range slices.Sorted(maps.Keys(c.Keys)) {
 		if c.Keys[key] == sampleSecret {
-			v.invalid("keys", "contains the sample file's secret, which is public; generate one with:  openssl rand -hex 32")
+			v.sampleSecretUsed(key)
 		}
 	}
 	if c.BootstrapExpect == 0 && len(c.Seeds) == 0 {
@@ -257,16 +257,7 @@ func (v *validation) secrets() {
 			Text:   "dev requires bind: 127.0.0.1, because anyone can sign tokens with the development keys",
 		})
 	}
-	if len(v.c.APIKeys()) == 0 {
-		v.missing("keys")
-	} else {
-		for _, key := range slices.Sorted(maps.Keys(v.c.Keys)) {
-			one := map[string]string{key: v.c.Keys[key]}
-			if err := auth.CheckKeys(one, v.c.Dev); err != nil && !private(v.c.Bind) {
-				v.invalid("keys", "cannot be used: %v", err)
-			}
-		}
-	}
+	v.apiKeys()
 	if len(v.c.GossipKeys) == 0 {
 		v.missing("gossip_keys")
 	}

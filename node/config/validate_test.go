@@ -67,7 +67,7 @@ func TestValidate(t *testing.T) {
 		},
 		"admin public": {
 			func(c *Config) { c.Admin = "0.0.0.0:6789" },
-			`admin "0.0.0.0:6789" must be a loopback address, because anyone who can reach this port controls the node; for example: 127.0.0.1:6789`,
+			`admin "0.0.0.0:6789" must be a loopback address, because this port is not encrypted; for example: 127.0.0.1:6789`,
 		},
 		"seed": {
 			func(c *Config) { c.Seeds = []string{"lyon-1"} },
@@ -231,7 +231,9 @@ func TestCheck(t *testing.T) {
 		change func(*Config)
 		want   string
 	}{
-		{"the sample's secret", func(c *Config) { c.Keys = map[string]string{"APIa": sampleSecret} }, "keys contains the sample file's secret"},
+		{"the sample's secret on a private address", func(c *Config) {
+			c.Bind, c.Advertise, c.Keys = "10.1.0.11", "10.1.0.11", map[string]string{"APIa": sampleSecret}
+		}, "keys contains the sample file's secret"},
 		{"no way into a cluster", func(c *Config) { c.Seeds, c.BootstrapExpect = nil, 0 }, "can neither join nor bootstrap a cluster"},
 	} {
 		c := valid()
