@@ -69,8 +69,8 @@ turn:
   # PEM file with the certificate's private key.
   # key: /etc/maille/turn.key
 
-# Listen address for health checks, metrics and maille status. It must be a loopback
-# address.
+# Listen address for health checks, metrics, the console and commands. It must be a
+# loopback address.
 admin: 127.0.0.1:6789
 
 # API keys and the secrets that sign their access tokens, identical on all nodes. Each

@@ -11,6 +11,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/feature"
+	"maille/relay/fault"
 )
 
 // Drain is a node's drain state. A node drains before it stops, or on an operator's command: it accepts no new work,
@@ -19,6 +20,7 @@ type Drain struct {
 	mesh     *cluster.Mesh
 	drainers func() []feature.Drainer
 	limit    time.Duration
+	faults   *fault.Monitor
 	log      *slog.Logger
 	ctx      context.Context // canceled when the shutdown starts
 	leave    context.CancelFunc
@@ -29,8 +31,8 @@ type Drain struct {
 }
 
 // NewDrain returns the drain state of a node. drainers returns the parts that have work to move.
-func NewDrain(cfg config.Config, mesh *cluster.Mesh, drainers func() []feature.Drainer, log *slog.Logger) *Drain {
-	d := &Drain{mesh: mesh, drainers: drainers, limit: drainLimit(cfg), log: log}
+func NewDrain(cfg config.Config, mesh *cluster.Mesh, drainers func() []feature.Drainer, faults *fault.Monitor, log *slog.Logger) *Drain {
+	d := &Drain{mesh: mesh, drainers: drainers, limit: drainLimit(cfg), faults: faults, log: log}
 	d.ctx, d.leave = context.WithCancel(context.Background())
 	return d
 }
@@ -54,10 +56,10 @@ func (d *Drain) Start() <-chan struct{} {
 		ctx, stop := context.WithCancel(d.ctx)
 		done := make(chan struct{})
 		d.stop, d.done = stop, done
-		go func() { // interrupt waits for this goroutine
+		d.faults.Unit(fault.Service, func(error) { stop() }, "loop", "drain").Go(nil, func() { // interrupt waits for this goroutine
 			defer close(done)
 			d.run(ctx)
-		}()
+		})
 	}
 	return d.done
 }
@@ -69,7 +71,8 @@ func (d *Drain) run(ctx context.Context) {
 	d.advertise(view.Draining)
 	var wg sync.WaitGroup
 	for _, part := range d.drainers() {
-		wg.Go(func() { part.Drain(ctx, d.limit) })
+		// After a panic in one part, the others still move their work.
+		d.faults.Unit(fault.Service, nil, "loop", "drain").Go(&wg, func() { part.Drain(ctx, d.limit) })
 	}
 	wg.Wait()
 }

@@ -1,37 +1,77 @@
 package admin
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"strconv"
 	"strings"
 
+	"google.golang.org/grpc/status"
+
 	"maille/node/admin/console"
 	"maille/node/signal"
+	"maille/relay/fault"
 )
 
 // Server returns the server for the admin port: health checks, metrics, the console, and gRPC over unencrypted HTTP/2.
 func (s *Service) Server() *http.Server {
 	mux := http.NewServeMux()
+	// The health checks reveal no more than the signalling port does, so they answer whatever Host a probe sends.
 	mux.HandleFunc("/livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("/readyz", s.Readyz)
-	mux.Handle("/metrics", s.cfg.Telemetry.Handler())
-	mux.Handle("GET /snapshot", console.Guard(s.snapshot))
-	mux.Handle("GET /debug/pprof/profile", console.Guard(s.profile))
-	mux.Handle("/", console.Handler(s, s.cfg.MeetingPage))
+	mux.Handle("/metrics", console.GuardMetrics(s.cfg.Telemetry.Handler().ServeHTTP))
+	mux.Handle("/", s.operatorRoutes())
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true)
 	return &http.Server{
 		ReadHeaderTimeout: signal.HeaderTimeout, Protocols: protocols,
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
-				s.local.ServeHTTP(w, r)
-				return
+			if s.cfg.Faults.Unit(fault.APICall, nil, "path", r.URL.Path).Do(func() { mux.ServeHTTP(w, r) }) != nil {
+				http.Error(w, fault.ErrPanic.Error(), http.StatusInternalServerError)
 			}
-			mux.ServeHTTP(w, r)
 		}),
+		BaseContext: func(l net.Listener) context.Context {
+			if err := s.credentials.issueToken(l.Addr()); err != nil {
+				s.cfg.Log.Warn("cannot write the admin token", "err", err) // root and the node's user need none on Linux
+			}
+			return context.Background()
+		},
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
 	}
+}
+
+// operatorRoutes serves everything but health checks and metrics. It refuses the requests of other web sites, and identifies the caller.
+func (s *Service) operatorRoutes() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+TokenPath, s.credentials.serveTokenPath)
+	mux.Handle("GET /snapshot", s.httpCall("Snapshot", s.snapshot))
+	mux.Handle("GET /debug/pprof/profile", s.httpCall("Profile", s.profile))
+	mux.Handle("/", console.Handler(consoleCalls{s}, s.cfg.MeetingPage))
+	return console.Guard(func(w http.ResponseWriter, r *http.Request) {
+		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, s.credentials.identify(r)))
+		if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
+			s.local.ServeHTTP(w, r)
+			return
+		}
+		mux.ServeHTTP(w, r)
+	})
+}
+
+// httpCall serves a route as the admin call with the given name.
+func (s *Service) httpCall(method string, serve http.HandlerFunc) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, err := s.call(r.Context(), method, nil, func() (any, error) {
+			serve(w, r)
+			return nil, nil
+		})
+		if err != nil {
+			w.Header().Set("X-Go-Pprof", "1") // makes go tool pprof print the message
+			http.Error(w, status.Convert(err).Message(), console.HTTPStatus(status.Code(err)))
+		}
+	})
 }
 
 // Readyz reports to load balancers whether this node accepts new clients. Readiness does not require a quorum, because

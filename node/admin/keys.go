@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"maille/node/keys"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
 )
@@ -24,11 +25,11 @@ func (s *Service) allKeys(ctx context.Context) []*adminpb.NodeKeys {
 	askAll(ctx, s, running, func(ctx context.Context, c meshrpc.AdminClient, _ string) (*adminpb.KeysResponse, error) {
 		return c.Keys(ctx, &adminpb.KeysRequest{LocalOnly: true})
 	}, func(node string, res *adminpb.KeysResponse, err error) {
-		keys := &adminpb.NodeKeys{Node: node, Missing: missingReason(err)}
+		reported := &adminpb.NodeKeys{Node: node, Missing: missingReason(err)}
 		if len(res.GetNodes()) == 1 {
-			keys.Keys = res.Nodes[0].Keys
+			reported.Keys = res.Nodes[0].Keys
 		}
-		out = append(out, keys)
+		out = append(out, reported)
 	})
 	for _, node := range stopped {
 		out = append(out, &adminpb.NodeKeys{Node: node, Missing: notRunning})
@@ -40,4 +41,15 @@ func (s *Service) allKeys(ctx context.Context) []*adminpb.NodeKeys {
 // ChangeKey adds, revokes or rotates a key.
 func (s *Service) ChangeKey(ctx context.Context, req *adminpb.ChangeKeyRequest) (*adminpb.ChangeKeyResponse, error) {
 	return s.cfg.Keyring.Change(ctx, req, func() []*adminpb.NodeKeys { return s.allKeys(ctx) })
+}
+
+// weakKeys is Config.WeakKeys without the keys that a command has revoked or given another secret.
+func (s *Service) weakKeys() (example, short []string) {
+	inUse := s.cfg.Keyring.Describe().Keys
+	replaced := func(id string) bool {
+		hash := keys.APIHash(id, s.cfg.Config.Keys[id])
+		return !slices.ContainsFunc(inUse, func(k *adminpb.Key) bool { return k.Id == id && k.State == "valid" && k.Hash == hash })
+	}
+	example, short = s.cfg.Config.WeakKeys()
+	return slices.DeleteFunc(example, replaced), slices.DeleteFunc(short, replaced)
 }

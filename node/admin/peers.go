@@ -14,6 +14,7 @@ import (
 	"maille/mesh/rpc"
 	"maille/mesh/view"
 	"maille/proto/meshrpc"
+	"maille/relay/fault"
 )
 
 // peerTimeout limits a call to another node's admin service, so that one stalled node does not block a status request.
@@ -36,22 +37,25 @@ func (s *Service) others() (running, stopped []string) {
 }
 
 // askAll queries nodes concurrently, authenticating with this node's certificate. It calls take with each response, one
-// at a time.
+// at a time. A panic counts as that node's failure.
 func askAll[R any](ctx context.Context, s *Service, nodes []string, ask func(context.Context, meshrpc.AdminClient, string) (R, error), take func(node string, answer R, err error)) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	var mu sync.Mutex // held while take runs
 	for _, node := range nodes {
-		wg.Go(func() {
-			var answer R
+		var answer R
+		finish := func(err error) {
+			mu.Lock()
+			defer mu.Unlock()
+			take(node, answer, err)
+		}
+		s.cfg.Faults.Unit(fault.APICall, finish, "peer", node).Go(&wg, func() {
 			cc, err := s.mesh.Conn(node)
 			if err == nil {
 				answer, err = ask(ctx, meshrpc.NewAdminClient(cc), node)
 			}
-			mu.Lock()
-			defer mu.Unlock()
-			take(node, answer, err)
+			finish(err)
 		})
 	}
 	wg.Wait()

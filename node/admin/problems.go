@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"maille/mesh/view"
+	"maille/node/auth"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
 )
@@ -82,6 +83,7 @@ func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
 	linkProblems(s, present, add)
 	settingProblems(s, add)
 	keyProblems(s, add)
+	secretProblems(s, add)
 	if len(versions) > 1 {
 		var each []string
 		for _, v := range slices.Sorted(maps.Keys(versions)) {
@@ -89,6 +91,10 @@ func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
 		}
 		add(false, "", "", "versions differ: %s", strings.Join(each, "; "))
 	}
+	return urgentFirst(out)
+}
+
+func urgentFirst(out []*adminpb.Problem) []*adminpb.Problem {
 	slices.SortStableFunc(out, func(a, b *adminpb.Problem) int {
 		switch {
 		case a.Urgent == b.Urgent:
@@ -170,6 +176,21 @@ func keyProblems(s *adminpb.StatusResponse, add addProblem) {
 		id, _, _ := strings.Cut(conflict, " ")
 		add(false, "", "replace it there with a valid key, or restore it with:  maille keys add "+id,
 			"the API key %s on %s; the command takes precedence", conflict, strings.Join(nodes[conflict], ", "))
+	}
+}
+
+// secretProblems adds one problem for each API key whose secret is weak on any node.
+func secretProblems(s *adminpb.StatusResponse, add addProblem) {
+	const replace = "create another key with  maille keys add  and, once your app uses it, run:  maille keys withdraw "
+	var example, short []string
+	for _, n := range s.Nodes {
+		example, short = append(example, n.ExampleKeys...), append(short, n.ShortKeys...)
+	}
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(example))) {
+		add(true, "", replace+id, "the secret of API key %s is a published example: anyone who can reach a node can sign tokens", id)
+	}
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(short))) {
+		add(false, "", replace+id, "the secret of API key %s is shorter than %d bytes: anyone who has a token can try to guess it offline", id, auth.MinSecretLen)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"maille/mesh"
 	"maille/mesh/identity"
+	"maille/node/audit"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/keys"
@@ -37,6 +38,8 @@ type Config struct {
 	Drain     *Drain
 	// Problems lists the functions through which features report problems.
 	Problems []func() []*adminpb.Problem
+	// Audit writes to the audit log.
+	Audit func(audit.Action)
 	// MeetingPage is the URL to which the console links. It may be empty.
 	MeetingPage string
 	Log         *slog.Logger
@@ -47,7 +50,7 @@ type Config struct {
 }
 
 // Service implements meshrpc.AdminServer. Operators call it on the loopback admin port, or with their certificate on the
-// cluster port.
+// cluster port. Its methods check no credential and write no audit entry; calls.go does both for the two ports.
 type Service struct {
 	meshrpc.UnimplementedAdminServer
 	cfg   Config
@@ -57,6 +60,8 @@ type Service struct {
 	ctx   context.Context // canceled when the shutdown starts
 	leave context.CancelFunc
 
+	credentials *credentials
+
 	mu sync.Mutex // guards pendingKey
 	// pendingKey is the private key of the last certificate signing request.
 	pendingKey *identity.Request
@@ -64,10 +69,11 @@ type Service struct {
 
 // New returns a Service and registers it on the cluster port.
 func New(cfg Config) *Service {
-	s := &Service{cfg: cfg, self: cfg.Config.Name, mesh: cfg.Mesh, local: grpc.NewServer()}
+	s := &Service{cfg: cfg, self: cfg.Config.Name, mesh: cfg.Mesh, credentials: newCredentials(cfg.Config)}
+	s.local = s.newLocalServer()
 	s.ctx, s.leave = context.WithCancel(context.Background())
 	meshrpc.RegisterAdminServer(s.local, s)
-	meshrpc.RegisterAdminServer(cfg.Mesh, s)
+	cfg.Mesh.RegisterService(s.clusterService(), s)
 	return s
 }
 
@@ -77,6 +83,7 @@ func (s *Service) Leave() { s.leave() }
 // Close terminates the gRPC calls in progress on the admin port.
 func (s *Service) Close() error {
 	s.leave()
+	s.credentials.revokeToken()
 	s.local.Stop()
 	return nil
 }

@@ -18,12 +18,13 @@ import (
 )
 
 // Status describes the cluster as this node sees it. It asks the other nodes for what only they know: their current
-// load, their disk, and the participant counts of their rooms.
+// load, their disk, their problems, and the participant counts of their rooms.
 func (s *Service) Status(ctx context.Context, req *adminpb.StatusRequest) (*adminpb.StatusResponse, error) {
 	out := s.localStatus()
 	out.RoomsTotal = uint32(len(out.Rooms))
 	if req.GetLocalOnly() {
 		out.Rooms = slices.DeleteFunc(out.Rooms, func(r *adminpb.RoomStatus) bool { return r.Participants == 0 }) // the caller already knows the empty rooms from Raft
+		out.Problems = s.ownProblems()
 		return out, nil
 	}
 	nodes := make(map[string]*adminpb.NodeStatus)
@@ -32,18 +33,20 @@ func (s *Service) Status(ctx context.Context, req *adminpb.StatusRequest) (*admi
 			nodes[m.Name] = m
 		}
 	}
+	own := map[string][]*adminpb.Problem{s.self: s.ownProblems()}
 	askAll(ctx, s, slices.Collect(maps.Keys(nodes)), func(ctx context.Context, c meshrpc.AdminClient, _ string) (*adminpb.StatusResponse, error) {
 		return c.Status(ctx, &adminpb.StatusRequest{LocalOnly: true})
 	}, func(node string, reported *adminpb.StatusResponse, err error) {
 		nodes[node].Silent = err != nil
+		if err == nil {
+			own[node] = reported.Problems
+		}
 		addStatus(out, nodes[node], reported)
 	})
 	out.Rooms = chooseRooms(out.Rooms, req.GetFindRoom(), int(req.GetMostRooms()))
 	out.Closed = allDrained(out.Nodes)
 	out.RestartRisk, out.Problems = restartRisk(out, ""), append(problems(out), quotaProblems(s.cfg.Store.Usage())...)
-	for _, source := range s.cfg.Problems {
-		out.Problems = append(out.Problems, source()...)
-	}
+	out.Problems = urgentFirst(append(out.Problems, mergeProblems(own)...))
 	for _, m := range out.Nodes {
 		m.RestartRisk = restartRisk(out, m.Name)
 	}
@@ -71,6 +74,7 @@ func addStatus(out *adminpb.StatusResponse, m *adminpb.NodeStatus, reported *adm
 			m.CertExpiresMs, m.CertError = own.CertExpiresMs, own.CertError
 			m.DiskFree, m.DiskError = own.DiskFree, own.DiskError
 			m.Settings, m.KeyConflicts = own.Settings, own.KeyConflicts
+			m.ExampleKeys, m.ShortKeys = own.ExampleKeys, own.ShortKeys
 		}
 	}
 	for _, r := range reported.GetRooms() {
@@ -118,6 +122,7 @@ func (s *Service) localStatus() *adminpb.StatusResponse {
 			}
 			status.DiskFree, status.DiskError = s.cfg.Telemetry.Disk()
 			status.Settings, status.KeyConflicts = s.cfg.Keyring.Fingerprints()
+			status.ExampleKeys, status.ShortKeys = s.weakKeys()
 		}
 		out.Nodes = append(out.Nodes, status)
 	}

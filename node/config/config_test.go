@@ -223,7 +223,7 @@ func TestEnv(t *testing.T) {
 		"MAILLE_KEYS={APIa: 0123456789abcdef0123456789abcdef}", "MAILLE_SEEDS=192.0.2.20:7946, lyon-1:7946",
 		"MAILLE_GOSSIP_KEYS=" + gossipKey, "MAILLE_BOOTSTRAP_EXPECT=3", "MAILLE_WITHOUT_QUORUM=refuse",
 		"MAILLE_REGION_CIDRS={paris: [10.1.0.0/16, '2001:db8:1::/48'], lyon: [10.1.7.0/24]}", "MAILLE_ROOM_MAX_PARTICIPANTS=150",
-		"MAILLE_DATA_DIR=", "MAILLE_BENCH_SECRET=for-maille-bench",
+		"MAILLE_DATA_DIR=", "MAILLE_BENCH_SECRET=for-maille-bench", "MAILLE_ADMIN_TOKEN=for-commands",
 		// Kubernetes adds these for services named maille and maille-headless.
 		"MAILLE_SERVICE_HOST=10.0.0.1", "MAILLE_SERVICE_PORT_HTTP=7880", "MAILLE_PORT=tcp://10.0.0.1:7880",
 		"MAILLE_PORT_7880_TCP_ADDR=10.0.0.1", "MAILLE_HEADLESS_PORT=tcp://10.0.0.1:1", "MAILLE_HEADLESS_PORT_7882_UDP=udp://10.0.0.1:1",

@@ -126,7 +126,7 @@ var fields = []Field{
 	},
 	{
 		Key: "admin", Example: "127.0.0.1:6789", ptr: func(c *Config) any { return &c.Admin },
-		Doc: "Listen address for health checks, metrics and maille status. It must be a loopback\naddress.",
+		Doc: "Listen address for health checks, metrics, the console and commands. It must be a\nloopback address.",
 	},
 	{
 		Key: "keys", Secret: true, Example: "keys:\n  APIq8mD2: " + sampleSecret, ptr: func(c *Config) any { return &c.Keys },

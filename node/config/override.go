@@ -16,6 +16,9 @@ const FileEnv = "MAILLE_CONFIG"
 // JoinEnv is the environment variable that holds a new node's join token. It is not a setting.
 const JoinEnv = "MAILLE_JOIN"
 
+// AdminTokenEnv is the environment variable that holds the token for a node's admin port. It is not a setting.
+const AdminTokenEnv = "MAILLE_ADMIN_TOKEN"
+
 // benchSecretEnv is the environment variable that holds the secret of maille bench. It is not a setting.
 const benchSecretEnv = "MAILLE_BENCH_SECRET"
 
@@ -29,7 +32,7 @@ func (c *Config) SetEnv(environ []string) error {
 	var errs []error
 	for _, kv := range slices.Sorted(slices.Values(environ)) {
 		name, value, _ := strings.Cut(kv, "=")
-		notSetting := name == FileEnv || name == JoinEnv || name == benchSecretEnv || kubernetes.MatchString(kv)
+		notSetting := name == FileEnv || name == JoinEnv || name == AdminTokenEnv || name == benchSecretEnv || kubernetes.MatchString(kv)
 		if !strings.HasPrefix(name, "MAILLE_") || notSetting || value == "" {
 			continue
 		}

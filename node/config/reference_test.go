@@ -63,6 +63,7 @@ const referenceEnd = `
 | Variable | Purpose |
 |---|---|
 | ´` + JoinEnv + `´ | The join token for ´maille node join´. See [Add nodes](mesh.md#add-nodes). |
+| ´` + AdminTokenEnv + `´ | The token that commands send to the admin port. Nodes ignore it. See [Admin access](operate.md#admin-access). |
 | ´` + benchSecretEnv + `´ | The secret that load agents of ´maille bench´ share. Nodes ignore it. See [Load testing](load.md). |
 | ´OTEL_EXPORTER_OTLP_*´, ´OTEL_TRACES_*´, ´OTEL_SDK_DISABLED´ | The standard OpenTelemetry variables for trace export. See [Trace slow joins](operate.md#trace-slow-joins). |
 | ´NOTIFY_SOCKET´ | Set by systemd. The node reports readiness and shutdown progress to it. |

@@ -1445,7 +1445,8 @@ type StatusResponse struct {
 	// joined.
 	Waiting       string `protobuf:"bytes,15,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	WaitingHint   string `protobuf:"bytes,16,opt,name=waiting_hint,json=waitingHint,proto3" json:"waiting_hint,omitempty"`
-	Closed        bool   `protobuf:"varint,17,opt,name=closed,proto3" json:"closed,omitempty"` // no node accepts participants, so meetings cannot be joined
+	Closed        bool   `protobuf:"varint,17,opt,name=closed,proto3" json:"closed,omitempty"`         // no node accepts participants, so meetings cannot be joined
+	Restricted    bool   `protobuf:"varint,18,opt,name=restricted,proto3" json:"restricted,omitempty"` // the caller has no admin credential, so rooms and NodeStatus.settings are omitted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1592,6 +1593,13 @@ func (x *StatusResponse) GetClosed() bool {
 	return false
 }
 
+func (x *StatusResponse) GetRestricted() bool {
+	if x != nil {
+		return x.Restricted
+	}
+	return false
+}
+
 // A condition that needs an operator's attention.
 type Problem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1688,6 +1696,8 @@ type NodeStatus struct {
 	CertError     string            `protobuf:"bytes,21,opt,name=cert_error,json=certError,proto3" json:"cert_error,omitempty"`                                                        // why the node has not loaded its latest certificate files
 	Settings      map[string]string `protobuf:"bytes,22,rep,name=settings,proto3" json:"settings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // hashes of the settings that must match on all nodes
 	KeyConflicts  []string          `protobuf:"bytes,23,rep,name=key_conflicts,json=keyConflicts,proto3" json:"key_conflicts,omitempty"`                                               // conflicts between node.yaml and keys changed by admin commands
+	ShortKeys     []string          `protobuf:"bytes,24,rep,name=short_keys,json=shortKeys,proto3" json:"short_keys,omitempty"`                                                        // valid API keys whose secret is short enough to be guessed
+	ExampleKeys   []string          `protobuf:"bytes,25,rep,name=example_keys,json=exampleKeys,proto3" json:"example_keys,omitempty"`                                                  // valid API keys whose secret is printed in the documentation
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1879,6 +1889,20 @@ func (x *NodeStatus) GetSettings() map[string]string {
 func (x *NodeStatus) GetKeyConflicts() []string {
 	if x != nil {
 		return x.KeyConflicts
+	}
+	return nil
+}
+
+func (x *NodeStatus) GetShortKeys() []string {
+	if x != nil {
+		return x.ShortKeys
+	}
+	return nil
+}
+
+func (x *NodeStatus) GetExampleKeys() []string {
+	if x != nil {
+		return x.ExampleKeys
 	}
 	return nil
 }
@@ -2952,7 +2976,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"local_only\x18\x01 \x01(\bR\tlocalOnly\x12\x1b\n" +
 	"\tfind_room\x18\x02 \x01(\tR\bfindRoom\x12\x1d\n" +
 	"\n" +
-	"most_rooms\x18\x03 \x01(\rR\tmostRooms\"\xae\x06\n" +
+	"most_rooms\x18\x03 \x01(\rR\tmostRooms\"\xce\x06\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04self\x18\x01 \x01(\tR\x04self\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -2972,7 +2996,10 @@ const file_admin_admin_proto_rawDesc = "" +
 	"roomsTotal\x12\x18\n" +
 	"\awaiting\x18\x0f \x01(\tR\awaiting\x12!\n" +
 	"\fwaiting_hint\x18\x10 \x01(\tR\vwaitingHint\x12\x16\n" +
-	"\x06closed\x18\x11 \x01(\bR\x06closed\x1a?\n" +
+	"\x06closed\x18\x11 \x01(\bR\x06closed\x12\x1e\n" +
+	"\n" +
+	"restricted\x18\x12 \x01(\bR\n" +
+	"restricted\x1a?\n" +
 	"\x11LinksRefusedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a>\n" +
@@ -2983,7 +3010,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\x06urgent\x18\x01 \x01(\bR\x06urgent\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
-	"\x04next\x18\x04 \x01(\tR\x04next\"\xda\x05\n" +
+	"\x04next\x18\x04 \x01(\tR\x04next\"\x9c\x06\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
@@ -3011,7 +3038,10 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\n" +
 	"cert_error\x18\x15 \x01(\tR\tcertError\x12B\n" +
 	"\bsettings\x18\x16 \x03(\v2&.maille.admin.NodeStatus.SettingsEntryR\bsettings\x12#\n" +
-	"\rkey_conflicts\x18\x17 \x03(\tR\fkeyConflicts\x1a;\n" +
+	"\rkey_conflicts\x18\x17 \x03(\tR\fkeyConflicts\x12\x1d\n" +
+	"\n" +
+	"short_keys\x18\x18 \x03(\tR\tshortKeys\x12!\n" +
+	"\fexample_keys\x18\x19 \x03(\tR\vexampleKeys\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x02\n" +

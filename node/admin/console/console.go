@@ -19,7 +19,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	adminpb "maille/proto/admin"
-	"maille/proto/meshrpc"
 )
 
 //go:embed page
@@ -37,9 +36,17 @@ const (
 	policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 )
 
+// Admin is the part of the admin service that the console uses. It checks the caller's credential.
+type Admin interface {
+	Status(context.Context, *adminpb.StatusRequest) (*adminpb.StatusResponse, error)
+	RoomShow(context.Context, *adminpb.RoomShowRequest) (*adminpb.RoomShowResponse, error)
+	Explain(context.Context, *adminpb.ExplainRequest) (*adminpb.ExplainResponse, error)
+	Drain(context.Context, *adminpb.DrainRequest) (*adminpb.DrainResponse, error)
+}
+
 // Handler serves the page at / and its assets and data under /console/. meeting is the URL of a meeting page for the
 // console to link to; empty means no link.
-func Handler(admin meshrpc.AdminServer, meeting string) http.Handler {
+func Handler(admin Admin, meeting string) http.Handler {
 	page, err := fs.Sub(files, "page")
 	if err != nil {
 		panic(err) // cannot happen: the files are embedded
@@ -66,7 +73,7 @@ func Handler(admin meshrpc.AdminServer, meeting string) http.Handler {
 	mux.HandleFunc("GET /console/explain", func(w http.ResponseWriter, r *http.Request) {
 		callAdmin(w, r, admin.Explain, &adminpb.ExplainRequest{Room: r.FormValue("room"), Region: r.FormValue("region")})
 	})
-	mux.Handle("POST /console/drain", requireSameOrigin(func(w http.ResponseWriter, r *http.Request) {
+	mux.Handle("POST /console/drain", requireHeader(func(w http.ResponseWriter, r *http.Request) {
 		req := new(adminpb.DrainRequest)
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 		if err == nil {
@@ -78,7 +85,7 @@ func Handler(admin meshrpc.AdminServer, meeting string) http.Handler {
 		}
 		callAdmin(w, r, admin.Drain, req)
 	}))
-	return checkHost(mux)
+	return Guard(mux.ServeHTTP)
 }
 
 // callAdmin calls the admin service and writes its response, or {"error": ...}.
@@ -87,7 +94,7 @@ func callAdmin[Q, A proto.Message](w http.ResponseWriter, r *http.Request, call 
 	defer cancel()
 	res, err := call(ctx, req)
 	if err != nil {
-		refuse(w, httpStatus(status.Code(err)), status.Convert(err).Message())
+		refuse(w, HTTPStatus(status.Code(err)), status.Convert(err).Message())
 		return
 	}
 	b, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(res)
@@ -109,8 +116,11 @@ func write(w http.ResponseWriter, code int, b []byte) {
 	_, _ = io.Copy(w, bytes.NewReader(b))
 }
 
-func httpStatus(c codes.Code) int {
+// HTTPStatus returns the HTTP status for an error of the admin service.
+func HTTPStatus(c codes.Code) int {
 	switch c {
+	case codes.PermissionDenied, codes.Unauthenticated:
+		return http.StatusForbidden
 	case codes.NotFound:
 		return http.StatusNotFound
 	case codes.InvalidArgument:

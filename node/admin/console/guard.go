@@ -7,28 +7,27 @@ import (
 	"strings"
 )
 
-// This file protects the console from other web sites. Any page in the operator's browser can send requests to the
-// console's port (CSRF). The owner of a domain can also point it at 127.0.0.1, so that the browser treats the console
+// This file protects the admin port from other web sites. Any page in the operator's browser can send requests to
+// that port (CSRF). The owner of a domain can also point it at 127.0.0.1, so that the browser treats the console
 // as part of that site (DNS rebinding).
 
 // Header is required on state-changing requests. Another site can set it only if the console allows that in a CORS
 // preflight response, which it never does.
 const Header = "Maille-Console"
 
-// Guard rejects requests for a host name that another site could control. After DNS rebinding that site can set any
-// header but Host.
-func Guard(next http.HandlerFunc) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !isIPOrLocalhost(r.Host) {
-			http.Error(w, "connect to this node by its IP address, not by a host name", http.StatusMisdirectedRequest)
-			return
-		}
-		next(w, r)
-	})
+// Guard sets the security headers and rejects requests that another site can have sent. After DNS rebinding that site
+// can set any header but Host.
+func Guard(next http.HandlerFunc) http.Handler { return guard(isIPOrLocalhost, next) }
+
+// GuardMetrics is Guard for /metrics. It also accepts the host names that monitoring systems use and that
+// no one can register: those without a dot, and those under .internal, such as host.docker.internal.
+func GuardMetrics(next http.HandlerFunc) http.Handler {
+	return guard(func(host string) bool {
+		return isIPOrLocalhost(host) || !strings.Contains(host, ".") || strings.HasSuffix(host, ".internal")
+	}, next)
 }
 
-// checkHost sets the security headers and rejects requests for a host name that a third party could control.
-func checkHost(next http.Handler) http.Handler {
+func guard(allowHost func(string) bool, next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", policy)
@@ -36,28 +35,43 @@ func checkHost(next http.Handler) http.Handler {
 		h.Set("Referrer-Policy", "no-referrer") // the URL may contain a room name
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
-		if !isIPOrLocalhost(r.Host) {
-			refuse(w, http.StatusMisdirectedRequest, "the console answers only at localhost or an IP address; from another machine, use:  ssh -L 6789:127.0.0.1:6789 HOST")
-			return
+		host := r.Host
+		if name, _, err := net.SplitHostPort(host); err == nil {
+			host = name
 		}
-		next.ServeHTTP(w, r)
+		switch {
+		case !allowHost(host):
+			refuse(w, http.StatusMisdirectedRequest, "the admin port answers only at localhost or an IP address; from another machine, use:  ssh -L 6789:127.0.0.1:6789 root@HOST")
+		case fromOtherOrigin(r):
+			refuse(w, http.StatusForbidden, "the admin port does not answer other web pages; enter this URL in the address bar")
+		default:
+			next(w, r)
+		}
 	})
 }
 
-// isIPOrLocalhost reports whether a request's host is localhost or an IP address.
 func isIPOrLocalhost(host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
 	_, err := netip.ParseAddr(strings.Trim(host, "[]"))
 	return err == nil || strings.EqualFold(host, "localhost")
 }
 
-// requireSameOrigin rejects requests from pages other than the console.
-func requireSameOrigin(next http.HandlerFunc) http.Handler {
-	same := http.NewCrossOriginProtection()
+// fromOtherOrigin reports whether a browser sent the request for another page. Links to the console's page are allowed.
+// Unlike http.CrossOriginProtection it covers GET, which starts a CPU profile and downloads the snapshot.
+func fromOtherOrigin(r *http.Request) bool {
+	switch r.Header.Get("Sec-Fetch-Site") {
+	case "same-origin", "none":
+		return false
+	case "": // not a browser, or an old one
+		origin := r.Header.Get("Origin")
+		return origin != "" && origin != "http://"+r.Host
+	}
+	return r.Method != http.MethodGet || r.Header.Get("Sec-Fetch-Mode") != "navigate" || r.URL.Path != "/" && r.URL.Path != "/console/"
+}
+
+// requireHeader rejects requests without Header, such as forms in browsers that do not name their origin.
+func requireHeader(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if err := same.Check(r); err != nil || r.Header.Get(Header) == "" {
+		if r.Header.Get(Header) == "" {
 			refuse(w, http.StatusForbidden, "only the console may send this request; from the command line, use:  maille node drain")
 			return
 		}

@@ -5,6 +5,9 @@ const svg = "http://www.w3.org/2000/svg";
 /** An element to draw. Attributes that are null or false are left out; key tells it from its siblings; click is called. */
 export const el = (tag, attributes, ...children) => ({ tag, ...attributes && { key: attributes.key, click: attributes.click }, attributes, children });
 
+/** Spells out bidirectional controls, with which a name could reorder the text around it. */
+const visible = (text) => String(text).replace(/\p{Bidi_Control}/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
+
 const same = (node, want) =>
   want.tag ? node.nodeType === Node.ELEMENT_NODE && node.localName === want.tag && node.drawnKey === want.key : node.nodeType === Node.TEXT_NODE;
 
@@ -22,7 +25,7 @@ export function draw(parent, ...children) {
       node = parent.insertBefore(create(parent, want), next);
     }
     if (want.tag) update(node, want);
-    else if (node.data !== String(want)) node.data = want;
+    else if (node.data !== visible(want)) node.data = visible(want);
   }
   while (next) next = remove(next);
 }

@@ -19,8 +19,17 @@ const SAID = 15_000;
 const $ = (id) => document.getElementById(id);
 const state = { status: null, before: null, answered: 0, failure: null, room: null, shown: null, roomFailure: null, chosen: null, said: "", saidAt: 0 };
 
+/** Moves an admin token from the address (#token=...) to this tab's storage, so that it is not shared with the address. */
+function takeToken() {
+  const token = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (token === null) return;
+  sessionStorage.setItem("token", token);
+  history.replaceState(null, "", location.pathname);
+}
+
 async function ask(path, options = {}) {
-  const res = await fetch(`/console/${path}`, options);
+  const token = sessionStorage.getItem("token");
+  const res = await fetch(`/console/${path}`, { ...options, headers: { ...options.headers, ...token && { Authorization: `Bearer ${token}` } } });
   const body = await res.json();
   if (!res.ok) throw Object.assign(new Error(body.error), { answered: true });
   return body;
@@ -116,7 +125,11 @@ function linkTable(all) {
 }
 
 function showRooms() {
-  const { rooms = [], rooms_total: all = 0 } = state.status;
+  const { rooms = [], rooms_total: all = 0, restricted } = state.status;
+  if (restricted && all > 0) {
+    draw($("rooms"), el("p", null, "Only root and the node's user can see rooms. Open the SSH tunnel as root, or add #token=TOKEN to this address, with the contents of admin.token in the node's data_dir."));
+    return;
+  }
   draw($("rooms"), rooms.length === 0
     ? el("p", null, all > 0 ? "No rooms match this search." : "There are no rooms.")
     : [table(["Room", "#Participants", "Served by"], rooms.map((r) => ({
@@ -138,6 +151,7 @@ function open(name) {
 }
 
 async function follow() {
+  takeToken();
   state.room = new URLSearchParams(location.hash.slice(1)).get("room");
   const { meeting } = document.documentElement.dataset; // only where the mesh runs for a demo
   $("meeting").hidden = !meeting;

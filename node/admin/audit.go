@@ -1,0 +1,48 @@
+package admin
+
+import (
+	"cmp"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/audit"
+	adminpb "maille/proto/admin"
+)
+
+// action describes a finished call for the audit log. It copies named fields only, so no secret can reach the log.
+func action(who caller, method string, req, res any, err error) audit.Action {
+	a := audit.Action{Method: method, Caller: who.name, Result: "ok", Refused: status.Code(err) == codes.PermissionDenied}
+	if err != nil {
+		a.Result = status.Code(err).String()
+	}
+	if r, ok := req.(interface{ GetRoom() string }); ok {
+		a.Room = r.GetRoom()
+	}
+	if r, ok := req.(interface{ GetNode() string }); ok {
+		a.Target = r.GetNode()
+	}
+	switch req := req.(type) {
+	case *adminpb.DrainRequest:
+		if req.Undrain {
+			a.Method = "Undrain"
+		}
+	case *adminpb.SetLogLevelRequest:
+		a.Target = strings.TrimSpace(req.Node + " " + req.Level)
+	case *adminpb.ChangeKeyRequest:
+		changed, _ := res.(*adminpb.ChangeKeyResponse)
+		a.Method += " " + req.Action + " " + req.Kind
+		if req.Now {
+			a.Method += " now"
+		}
+		a.Target = cmp.Or(req.Id, changed.GetId()) // the node chooses the name if the request has none
+	case *adminpb.CertificatesRequest:
+		var nodes []string
+		for _, issued := range req.Issued {
+			nodes = append(nodes, issued.Node)
+		}
+		a.Target = strings.Join(nodes, " ")
+	}
+	return a
+}

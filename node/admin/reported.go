@@ -1,0 +1,39 @@
+package admin
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	adminpb "maille/proto/admin"
+)
+
+// ownProblems returns the problems that this node's features report.
+func (s *Service) ownProblems() (out []*adminpb.Problem) {
+	for _, source := range s.cfg.Problems {
+		out = append(out, source()...)
+	}
+	return out
+}
+
+// mergeProblems lists each problem once, however many nodes report it. A problem that names no node gets the names of
+// its reporters, unless all nodes report it.
+func mergeProblems(byNode map[string][]*adminpb.Problem) (out []*adminpb.Problem) {
+	type key struct{ node, text string }
+	reporters := make(map[key][]string)
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		for _, p := range byNode[node] {
+			k := key{p.Node, p.Text}
+			if reporters[k] == nil {
+				out = append(out, &adminpb.Problem{Urgent: p.Urgent, Node: p.Node, Text: p.Text, Next: p.Next})
+			}
+			reporters[k] = append(reporters[k], node)
+		}
+	}
+	for _, p := range out {
+		if nodes := reporters[key{p.Node, p.Text}]; p.Node == "" && len(nodes) < len(byNode) {
+			p.Text += " (reported by " + strings.Join(nodes, ", ") + ")"
+		}
+	}
+	return out
+}
