@@ -53,7 +53,7 @@ on another machine. Later, check that the following line contains it as "previou
 			errs := []error{err}
 			for _, r := range results {
 				if r.Bad != nil {
-					errs = append(errs, r.Bad)
+					errs = append(errs, errors.New(escape(r.Bad.Error())))
 				}
 			}
 			return errors.Join(errs...)
@@ -75,10 +75,10 @@ func printAudit(w io.Writer, results []audit.Result) error {
 	})
 	for _, r := range results {
 		if !r.Begins {
-			fmt.Fprintf(w, "%s: the log does not start at its first line; older files were removed\n", r.Node)
+			fmt.Fprintf(w, "%s: the log does not start at its first line; older files were removed\n", escape(r.Node))
 		}
 		if r.Cut {
-			fmt.Fprintf(w, "%s: the last line is truncated, as happens after a power loss; the node will continue after it\n", r.Node)
+			fmt.Fprintf(w, "%s: the last line is truncated, as happens after a power loss; the node will continue after it\n", escape(r.Node))
 		}
 	}
 	return err

@@ -148,7 +148,7 @@ Exit codes:
 // emulate regions.
 func unavailable(cmd *cobra.Command, err error) error {
 	if errors.Is(err, wan.ErrUnavailable) {
-		fmt.Fprintln(cmd.ErrOrStderr(), "maille:", err)
+		fmt.Fprintln(cmd.ErrOrStderr(), "maille:", escapeLines(err.Error()))
 		return exitNoNetwork
 	}
 	return err

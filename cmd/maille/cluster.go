@@ -162,17 +162,15 @@ func ignoreMissing(err error) error {
 func fetchState(ctx context.Context, addr string) (*state.State, error) {
 	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/snapshot", nil)
-	if err != nil {
-		return nil, fmt.Errorf("admin address %q: %w; use the form HOST:PORT", addr, err)
-	}
-	req.Host = "localhost" // the admin port refuses other host names
-	res, err := http.DefaultClient.Do(req)
+	res, err := adminGet(ctx, addr, "/snapshot", adminToken(ctx, addr))
 	if err != nil {
 		return nil, fmt.Errorf("no node is responding on %s; is one running on this machine? Specify a node's admin port with --admin HOST:PORT", addr)
 	}
 	defer res.Body.Close()
 	b, err := io.ReadAll(io.LimitReader(res.Body, consensus.MaxSnapshot))
+	if res.StatusCode == http.StatusForbidden {
+		return nil, errors.New(escape(strings.TrimSpace(string(b))))
+	}
 	if err == nil && res.StatusCode != http.StatusOK {
 		err = fmt.Errorf("HTTP status %s", res.Status)
 	}

@@ -17,6 +17,7 @@ import (
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/telemetry/traces/export"
+	"maille/relay/fault"
 )
 
 // downTime is how long a node stays down after a user stops it from the meeting page.
@@ -110,7 +111,7 @@ func (m *devMesh) initialNodes() []*node.Node {
 func (m *devMesh) run(ctx context.Context) <-chan error {
 	errs := make(chan error, len(m.nodes))
 	for _, n := range m.nodes {
-		m.wg.Go(func() { errs <- m.serve(ctx, n) })
+		fault.Critical(&m.wg, func() { errs <- m.serve(ctx, n) })
 	}
 	return errs
 }
@@ -120,7 +121,7 @@ func (m *devMesh) serve(ctx context.Context, n *devNode) error {
 	for {
 		run, cancel := context.WithCancel(ctx)
 		done := make(chan error, 1)
-		m.wg.Go(func() { done <- n.Run(run) })
+		fault.Critical(&m.wg, func() { done <- n.Run(run) })
 		select {
 		case err := <-done:
 			cancel()
@@ -165,7 +166,7 @@ func (m *devMesh) close() {
 	m.wg.Wait()
 	var wg sync.WaitGroup
 	for _, n := range m.nodes {
-		wg.Go(func() { _ = n.Close() })
+		fault.Critical(&wg, func() { _ = n.Close() })
 	}
 	wg.Wait()
 }

@@ -23,7 +23,7 @@ func main() {
 	stop()
 	exit, other := errors.AsType[exitCode](err)
 	if err != nil && !other {
-		fmt.Fprintln(os.Stderr, "maille:", err)
+		fmt.Fprintln(os.Stderr, "maille:", escapeLines(err.Error()))
 		exit = 1
 	}
 	os.Exit(int(exit))

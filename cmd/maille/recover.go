@@ -14,6 +14,7 @@ import (
 	"maille/placement/consensus"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
+	"maille/relay/fault"
 )
 
 // peerStatusTimeout limits the wait for the other nodes to respond before a stopped node is made the only voter.
@@ -68,7 +69,7 @@ func queryPeers(ctx context.Context, cfg config.Config, servers []consensus.Serv
 			if s.Name == cfg.Name {
 				continue
 			}
-			wg.Go(func() {
+			fault.Critical(&wg, func() {
 				pool := rpc.Pool{Net: mesh.OS, Identity: id}
 				defer pool.Close()
 				conn, err := pool.Conn(s.Name, addr)

@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
+	"maille/node/config"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
 )
@@ -19,17 +21,26 @@ func roomListCommand() *cobra.Command {
 		Args:    cobra.NoArgs,
 	}, func(ctx context.Context, c meshrpc.AdminClient, _ []string) (*adminpb.StatusResponse, error) {
 		s, err := c.Status(ctx, new(adminpb.StatusRequest))
+		if s.GetRestricted() { // an empty list would mislead a script
+			return nil, errors.New(roomsRestricted)
+		}
 		return &adminpb.StatusResponse{Rooms: s.GetRooms()}, err
-	}, func(w io.Writer, _ []string, s *adminpb.StatusResponse) error { return printRooms(w, s.Rooms) })
+	}, func(w io.Writer, _ []string, s *adminpb.StatusResponse) error { return printRooms(w, s) })
 }
 
-func printRooms(w io.Writer, rooms []*adminpb.RoomStatus) error {
-	if len(rooms) == 0 {
+const roomsRestricted = "only root and the node's user may list rooms; use sudo, or set " + config.AdminTokenEnv + " to the contents of admin.token in the node's data_dir"
+
+func printRooms(w io.Writer, s *adminpb.StatusResponse) error {
+	if s.Restricted && s.RoomsTotal > 0 {
+		_, err := fmt.Fprintf(w, "rooms: %d (%s)\n", s.RoomsTotal, roomsRestricted)
+		return err
+	}
+	if len(s.Rooms) == 0 {
 		_, err := fmt.Fprintln(w, "no rooms")
 		return err
 	}
 	return table(w, "ROOM EPOCH SERVED-BY PARTICIPANTS", func(row func(...any)) {
-		for _, r := range rooms {
+		for _, r := range s.Rooms {
 			row(r.Name, epoch(r), serving(r), r.Participants)
 		}
 	})

@@ -22,6 +22,7 @@ import (
 	"maille/node/config"
 	"maille/node/telemetry"
 	"maille/node/telemetry/traces/export"
+	"maille/relay/fault"
 )
 
 func serveCommand() *cobra.Command {
@@ -113,7 +114,7 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 	fmt.Fprintf(out, "maille %s: node %s in %s is serving %s\n", node.Version(), cfg.Name, cfg.Region, n.SignalURL())
 	notifyCtx, stopNotify := context.WithCancel(ctx)
 	var wg sync.WaitGroup
-	wg.Go(func() { notifyState(notifyCtx, n, cfg, log) })
+	fault.Critical(&wg, func() { notifyState(notifyCtx, n, cfg, log) })
 	err = runUntil(ctx, out, n, time.Duration(cfg.DrainS)*time.Second)
 	stopNotify()
 	wg.Wait()
@@ -138,7 +139,7 @@ func runUntil(ctx context.Context, out io.Writer, n *node.Node, drain time.Durat
 	defer stop()
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() {
+	fault.Critical(&wg, func() {
 		defer stop()
 		select {
 		case <-ctx.Done():

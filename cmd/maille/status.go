@@ -19,7 +19,7 @@ import (
 
 func statusCommand() *cobra.Command {
 	var a adminFlags
-	var watch bool
+	var watch, checkRestart bool
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show nodes, regions, roles, rooms and links",
@@ -45,6 +45,9 @@ func statusCommand() *cobra.Command {
 				default:
 					err = printStatus(out, s)
 				}
+				if err == nil && checkRestart && s.RestartRisk != "" {
+					return exitRestartUnsafe
+				}
 				if !watch {
 					return err
 				}
@@ -58,8 +61,13 @@ func statusCommand() *cobra.Command {
 	}
 	a.register(cmd)
 	cmd.Flags().BoolVar(&watch, "watch", false, "refresh the output every 2 seconds")
+	cmd.Flags().BoolVar(&checkRestart, "restart-safe", false, "exit with 0 only if any one node can be restarted now, and with 2 if not")
+	cmd.MarkFlagsMutuallyExclusive("watch", "restart-safe")
 	return cmd
 }
+
+// exitRestartUnsafe differs from 1, which means that the node did not answer.
+const exitRestartUnsafe exitCode = 2
 
 const (
 	watchInterval = 2 * time.Second
@@ -75,7 +83,7 @@ func table(w io.Writer, header string, rows func(row func(cells ...any))) error 
 			if i > 0 {
 				fmt.Fprint(tw, "\t")
 			}
-			fmt.Fprint(tw, c)
+			fmt.Fprint(tw, escape(fmt.Sprint(c)))
 		}
 		fmt.Fprintln(tw)
 	})
@@ -113,7 +121,7 @@ func printStatus(w io.Writer, s *adminpb.StatusResponse) error {
 	}
 	printAdvice(w, s)
 	fmt.Fprintln(w)
-	if err := printRooms(w, s.Rooms); err != nil {
+	if err := printRooms(w, s); err != nil {
 		return err
 	}
 	fmt.Fprintln(w)
@@ -141,9 +149,9 @@ func printAdvice(w io.Writer, s *adminpb.StatusResponse) {
 	})
 	switch {
 	case s.RestartRisk == "":
-		fmt.Fprintln(w, "restart: safe, one node at a time")
+		fmt.Fprintln(w, restartSafe+", one node at a time")
 	case emptied >= 0:
-		fmt.Fprintf(w, "restart: safe for %s, which is drained; no other node now\n", s.Nodes[emptied].Name)
+		fmt.Fprintf(w, restartSafe+" for %s, which is drained; no other node now\n", s.Nodes[emptied].Name)
 	default:
 		fmt.Fprintf(w, "restart: NOT safe now: %s\n", s.RestartRisk)
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"maille/relay/fault"
 )
 
 const (
@@ -116,7 +118,7 @@ func (d *Demo) invite(room, visitor, region string) error {
 		return errors.New("too many meetings already have a guest; leave one of them first")
 	}
 	d.guests[room] = true
-	d.wg.Go(func() {
+	fault.Critical(&d.wg, func() {
 		g.run(d.ctx)
 		d.mu.Lock()
 		defer d.mu.Unlock()

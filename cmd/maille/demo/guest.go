@@ -7,6 +7,7 @@ import (
 
 	"maille/bench/load/client"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 const (
@@ -110,7 +111,7 @@ func (g *guest) runSession(ctx context.Context, c *client.Client) {
 	defer wg.Wait()
 	defer cancel()
 	broken := make(chan struct{})
-	wg.Go(func() {
+	fault.Critical(&wg, func() {
 		defer close(broken)
 		_ = publish(ctx, c, g.voice) // any failure is handled by starting a new session
 	})
