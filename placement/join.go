@@ -207,7 +207,7 @@ func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err er
 			sid = s.cfg.NewSid()
 		}
 		var res *meshpb.Result
-		res, err = s.log.Apply(ctx, &meshpb.Command{
+		res, err = s.propose(ctx, &meshpb.Command{
 			NowMs: s.now().UnixMilli(),
 			Body: &meshpb.Command_OpenRoom{OpenRoom: &meshpb.OpenRoom{
 				Name:     req.Room,

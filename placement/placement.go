@@ -144,6 +144,8 @@ type Service struct {
 	decisions    singleflight.Group
 	observations observations
 	promise      promise
+	// largeWrite holds a token while the leader commits the settings of a large room; see propose.
+	largeWrite chan struct{}
 	// waiting holds the reason why this node is not in a cluster yet. It is nil once the node has joined.
 	waiting atomic.Pointer[string]
 	// unverified tracks new nodes that failed identity verification. Only leadLoop uses it.
@@ -187,6 +189,7 @@ func New(cfg Config) (*Service, error) {
 		now:          cfg.Now,
 		logger:       cfg.Logger,
 		observations: newObservations(),
+		largeWrite:   make(chan struct{}, 1),
 		unverified:   map[string]failedAttempt{},
 		pending:      map[string]pendingAssignment{},
 	}, nil

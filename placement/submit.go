@@ -222,7 +222,7 @@ func (s *Service) apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Resul
 	if cmd.GetWriteEntries() != nil && s.log.State().Format() < 2 {
 		return nil, &Error{Kind: meshpb.Error_INVALID, Message: "the cluster still uses store format 1"}
 	}
-	res, err := s.log.Apply(ctx, &meshpb.Command{NowMs: s.now().UnixMilli(), Body: cmd.GetBody()})
+	res, err := s.propose(ctx, &meshpb.Command{NowMs: s.now().UnixMilli(), Body: cmd.GetBody()})
 	if err != nil {
 		return nil, toError(err)
 	}

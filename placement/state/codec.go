@@ -69,6 +69,7 @@ func Decode(b []byte) (*State, error) {
 	}
 	for _, r := range s.rooms {
 		s.bytes += proto.Size(r)
+		s.countLarge(r, 1)
 		if r.GetEpoch() == 0 || r.GetEpoch() > s.epoch {
 			return nil, fmt.Errorf("%w: room %q has epoch %d, want 1 to %d", ErrCorrupt, r.GetName(), r.GetEpoch(), s.epoch)
 		}

@@ -49,6 +49,8 @@ type State struct {
 	nodes []*meshpb.NodeRecord // sorted by name
 	bytes int                  // encoded size of rooms, without framing
 
+	largeBytes, largeRooms int // see Usage
+
 	format    uint32   // store format; 0 means format 1
 	importers []string // nodes that still have to import their format 1 entries
 	entries   entries
@@ -119,6 +121,8 @@ func (s *State) withRoom(r *meshpb.Room) *State {
 	next := *s
 	next.rooms = put(s.rooms, r, (*meshpb.Room).GetName)
 	next.bytes += proto.Size(r) - proto.Size(s.Room(r.GetName()))
+	next.countLarge(s.Room(r.GetName()), -1)
+	next.countLarge(r, 1)
 	return &next
 }
 
@@ -126,6 +130,7 @@ func (s *State) withoutRoom(name string) *State {
 	next := *s
 	i, _ := s.findRoom(name)
 	next.bytes -= proto.Size(s.rooms[i])
+	next.countLarge(s.rooms[i], -1)
 	next.rooms = slices.Concat(s.rooms[:i], s.rooms[i+1:])
 	return &next
 }
