@@ -37,6 +37,8 @@ type Claims struct {
 	Session *Session `json:"mailleSession,omitempty"`
 	// Job is set in the token that an agent receives with its job, and in tokens refreshed from it.
 	Job *Job `json:"mailleJob,omitempty"`
+	// Moved is true in the token with which MoveParticipant sends a participant to another room.
+	Moved bool `json:"mailleMoved,omitempty"`
 	// Staying is true if the token's API key was revoked after the participant joined. Such a token is valid only for
 	// the meeting identified by Session.
 	Staying bool `json:"-"`
@@ -63,6 +65,10 @@ type Session struct {
 	Codecs []byte `json:"codecs,omitempty"`
 	// Omitted is true if the metadata or attributes were left out of the token because they are too long.
 	Omitted bool `json:"omitted,omitempty"`
+	// Regions lists the regions that the room is restricted to. They also apply if this token reopens the room.
+	Regions []string `json:"regions,omitempty"`
+	// Agent is the participant's agent permission. Grants.Agent would also allow the holder to register a worker.
+	Agent bool `json:"agent,omitempty"`
 }
 
 // Job identifies the job run for which an agent joins a room, as stored by package agent.
@@ -97,9 +103,9 @@ func (c *Claims) ParticipantKindDetails() []livekit.ParticipantInfo_KindDetail {
 	return out
 }
 
-// RoomConfiguration decodes RoomConfig. It returns nil if the token has none.
+// RoomConfiguration decodes RoomConfig. It returns nil if the token has none, and never fails for claims from Verify.
 func (c *Claims) RoomConfiguration() (*livekit.RoomConfiguration, error) {
-	if len(c.RoomConfig) == 0 {
+	if len(c.RoomConfig) == 0 || string(c.RoomConfig) == "null" {
 		return nil, nil
 	}
 	m := &livekit.RoomConfiguration{}
@@ -107,7 +113,24 @@ func (c *Claims) RoomConfiguration() (*livekit.RoomConfiguration, error) {
 	if err := o.Unmarshal(c.RoomConfig, m); err != nil {
 		return nil, &Error{Kind: Malformed, Detail: "claim roomConfig is not a RoomConfiguration", Err: err}
 	}
+	if err := CheckRegions(m); err != nil {
+		return nil, &Error{Kind: Malformed, Detail: "in claim roomConfig, " + err.Error()}
+	}
 	return m, nil
+}
+
+// Returning reports whether the holder was in a meeting moments ago, because a node has recently issued the token.
+func (c *Claims) Returning(now time.Time) bool {
+	return (c.Session != nil || c.Moved) && now.Sub(c.NotBefore) <= minRefreshTTL
+}
+
+// Permission returns the permissions of the participant who joins with these claims. Video must not be nil.
+func (c *Claims) Permission() *livekit.ParticipantPermission {
+	p := c.Video.Permission()
+	if c.Session != nil && c.Session.Agent {
+		p.Agent = true //nolint:staticcheck // deprecated, but clients read it
+	}
+	return p
 }
 
 func (c *Claims) RequireJoin() error {

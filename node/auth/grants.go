@@ -86,6 +86,24 @@ func (g *Grants) Sources() []livekit.TrackSource {
 	return out
 }
 
+// WithinRoom returns the grants that concern only the room that g names. A node renews a participant's token for as long
+// as the meeting lasts, which must not extend any rights over other rooms or the cluster.
+func (g *Grants) WithinRoom() *Grants {
+	out := g.MovedTo(g.Room)
+	out.RoomAdmin, out.CanManageAgentSession = g.RoomAdmin, g.CanManageAgentSession
+	return out
+}
+
+// MovedTo returns the grants of a participant who is moved to another room. They include no administrative rights,
+// because the application granted those for the original room.
+func (g *Grants) MovedTo(room string) *Grants {
+	return &Grants{
+		RoomJoin: g.RoomJoin, Room: room, Hidden: g.Hidden, Recorder: g.Recorder,
+		CanPublish: g.CanPublish, CanSubscribe: g.CanSubscribe, CanPublishData: g.CanPublishData, CanPublishSources: g.CanPublishSources,
+		CanUpdateOwnMetadata: g.CanUpdateOwnMetadata, CanSubscribeMetrics: g.CanSubscribeMetrics,
+	}
+}
+
 // SetPermission sets the grants from p. A node calls it when a participant's permissions change, before signing a new
 // token for the client.
 func (g *Grants) SetPermission(p *livekit.ParticipantPermission) {

@@ -44,6 +44,18 @@ func Revoke(c *Claims, now time.Time) Revocation {
 	return v
 }
 
+// Unseen stands in for the claims of a participant whose token this node has not seen. It assumes the default validity,
+// so a revocation of these claims lasts for DefaultTTL.
+func Unseen(room, identity string, now time.Time) *Claims {
+	return &Claims{Identity: identity, Video: &Grants{Room: room}, Expires: now.Add(DefaultTTL)}
+}
+
+// ForRevoke returns a copy of c with only the claims that Revoke reads. It is small enough to keep after the participant
+// has left.
+func (c *Claims) ForRevoke() *Claims {
+	return &Claims{Identity: c.Identity, Video: &Grants{Room: c.Video.Room}, NotBefore: c.NotBefore, Issued: c.Issued, Expires: c.Expires}
+}
+
 // Before returns a copy of v that covers the tokens issued before at, rather than those issued until now. LiveKit's
 // server API gives this time in seconds (revoke_token_ts), as tokens do.
 func (v Revocation) Before(at time.Time) Revocation {

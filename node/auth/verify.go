@@ -107,6 +107,10 @@ func (v *Verifier) Verify(token string) (*Claims, error) {
 	}
 	c := p.claims()
 	c.Staying = staying
+	// Ignoring an invalid configuration would drop its region limit. LiveKit's server rejects such a token too.
+	if _, err := c.RoomConfiguration(); err != nil {
+		return nil, err
+	}
 	if latest := now.Add(MaxLifetime); c.Expires.After(latest) {
 		c.Expires = latest
 	}
