@@ -6,6 +6,9 @@ import (
 	"log/slog"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"maille/node/auth"
 	"maille/node/guard"
 	"maille/node/store"
@@ -15,14 +18,24 @@ import (
 // The quota of revocationsKind allows about 300 bytes per entry. Each entry has its own lifetime.
 var revocationsKind = store.Kind{Name: "token revocations", Prefix: "revoked/", MaxEntries: auth.MaxRevocations, MaxBytes: 32 << 20}
 
+// A meeting's host can remove participants, so each room has a quota of stored revocations.
+const (
+	// maxRoomRevocations allows every participant of the largest meeting to be removed.
+	maxRoomRevocations = 1000
+	// reservedRoomRevocations is a room's quota once the table is half full. It is enough for an ordinary meeting.
+	reservedRoomRevocations = 20
+)
+
 // Revocations keeps removed participants from rejoining with their old tokens, on any node. A revocation takes effect
 // without a quorum and survives restarts. It is safe for concurrent use.
 //
 // Entries are immutable, so that concurrent removals of one participant cannot overwrite each other. Each node merges
 // them in memory.
 type Revocations struct {
+	store    *store.Store
 	table    *store.Table[*linkpb.Revocation]
 	merged   auth.Revoked
+	overflow auth.Revoked // revocations beyond their room's quota; separate, so that they cannot evict others
 	watchers []func(*linkpb.Revocation)
 	refused  *guard.Counts
 	log      *slog.Logger
@@ -30,7 +43,8 @@ type Revocations struct {
 
 // NewRevocations loads the stored revocations. Tokens that Check rejects are counted in refused.
 func NewRevocations(s *store.Store, refused *guard.Counts, log *slog.Logger) *Revocations {
-	r := &Revocations{table: store.NewTable[*linkpb.Revocation](s, revocationsKind, nil), refused: refused, log: log}
+	byRoom := func(v *linkpb.Revocation) []string { return []string{v.Room} }
+	r := &Revocations{store: s, table: store.NewTable(s, revocationsKind, byRoom), refused: refused, log: log}
 	r.table.Watch(func(id string) {
 		if v, ok := r.table.Get(id); ok {
 			r.Enforce(v)
@@ -52,6 +66,13 @@ func (r *Revocations) Revoke(v auth.Revocation) { r.Add(encodeRevocation(v)) }
 // Add is like Revoke, but takes a revocation in wire form, such as one received from an older node. It ignores
 // revocations that are invalid, expired or already stored.
 func (r *Revocations) Add(v *linkpb.Revocation) {
+	if err := r.CheckQuota(v.Room); err != nil {
+		if r.overflow.Add(decodeRevocation(v), time.Now()) {
+			r.log.Warn("revocation not stored; it applies only on this node, until a restart", "room", v.Room, "identity", v.Identity, "err", err)
+			r.notify(v)
+		}
+		return
+	}
 	if !r.Enforce(v) {
 		// An earlier call to Enforce may have applied this revocation without storing it.
 		known, ok := r.Get(v.Room, v.Identity)
@@ -70,17 +91,33 @@ func (r *Revocations) Add(v *linkpb.Revocation) {
 	}
 }
 
-// Enforce applies a revocation on this node without storing it, and reports whether it was new.
-func (r *Revocations) Enforce(v *linkpb.Revocation) bool {
-	added := r.merged.Add(auth.Revocation{
-		Room: v.Room, Identity: v.Identity, IssuedUntil: time.UnixMilli(v.IssuedUntilMs), ExpiresUntil: time.UnixMilli(v.ExpiresUntilMs),
-	}, time.Now())
-	if added {
-		for _, fn := range r.watchers {
-			fn(v)
+// CheckQuota returns a ResourceExhausted error if no further revocations can be stored for a room.
+func (r *Revocations) CheckQuota(room string) error {
+	limit := maxRoomRevocations
+	for _, u := range r.store.Usage() {
+		if u.Prefix == revocationsKind.Prefix && (u.Entries > u.MaxEntries/2 || u.Bytes > u.MaxBytes/2) {
+			limit = reservedRoomRevocations
 		}
 	}
+	if r.table.Count(room) >= limit {
+		return status.Errorf(codes.ResourceExhausted, "room %q has reached its limit of %d token revocations; retry when the revoked tokens have expired", room, limit)
+	}
+	return nil
+}
+
+// Enforce applies a revocation on this node without storing it, and reports whether it was new.
+func (r *Revocations) Enforce(v *linkpb.Revocation) bool {
+	added := r.merged.Add(decodeRevocation(v), time.Now())
+	if added {
+		r.notify(v)
+	}
 	return added
+}
+
+func (r *Revocations) notify(v *linkpb.Revocation) {
+	for _, fn := range r.watchers {
+		fn(v)
+	}
 }
 
 // Get returns the revocation that is in effect for a participant.
@@ -101,7 +138,10 @@ func (r *Revocations) All() (out []*linkpb.Revocation) {
 }
 
 // Covers reports whether the token with these claims is revoked.
-func (r *Revocations) Covers(c *auth.Claims) bool { return r.merged.Void(c, time.Now()) }
+func (r *Revocations) Covers(c *auth.Claims) bool {
+	now := time.Now()
+	return r.merged.Void(c, now) || r.overflow.Void(c, now)
+}
 
 // Check returns an *auth.Error if the token with these claims is revoked.
 func (r *Revocations) Check(c *auth.Claims) error {
@@ -129,4 +169,8 @@ func (r *Revocations) APIVerifier(v *auth.Verifier) func(token string) (*auth.Cl
 
 func encodeRevocation(v auth.Revocation) *linkpb.Revocation {
 	return &linkpb.Revocation{Room: v.Room, Identity: v.Identity, IssuedUntilMs: v.IssuedUntil.UnixMilli(), ExpiresUntilMs: v.ExpiresUntil.UnixMilli()}
+}
+
+func decodeRevocation(v *linkpb.Revocation) auth.Revocation {
+	return auth.Revocation{Room: v.Room, Identity: v.Identity, IssuedUntil: time.UnixMilli(v.IssuedUntilMs), ExpiresUntil: time.UnixMilli(v.ExpiresUntilMs)}
 }

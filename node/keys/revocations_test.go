@@ -2,6 +2,7 @@ package keys
 
 import (
 	"log/slog"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -64,6 +65,30 @@ func TestRevocationAppliesWhenTheTableIsFull(t *testing.T) {
 		}
 		if n := len(r.table.Entries()); n != 1 {
 			t.Errorf("%d entries in a table for one", n)
+		}
+	})
+}
+
+// Rooms with many removals leave space for the revocations of other rooms.
+func TestRevocationQuotaPerRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		defer func(n int) { revocationsKind.MaxEntries = n }(revocationsKind.MaxEntries)
+		revocationsKind.MaxEntries = 100
+		r := openRevocations(t)
+		for _, room := range []struct {
+			name            string
+			removed, stored int
+		}{{"first", 100, 51}, {"second", 100, reservedRoomRevocations}, {"ordinary", 3, 3}} {
+			for i := range room.removed {
+				c := claims(strconv.Itoa(i))
+				c.Video.Room = room.name
+				if r.Revoke(auth.Revoke(c, time.Now())); r.Check(c) == nil {
+					t.Errorf("participant %d can rejoin %s", i, room.name)
+				}
+			}
+			if n := r.table.Count(room.name); n != room.stored {
+				t.Errorf("%d revocations are stored for %s, want %d", n, room.name, room.stored)
+			}
 		}
 	})
 }
