@@ -82,9 +82,10 @@ type Exchange struct {
 
 // peer is another node that serves the room.
 type peer struct {
-	node   string
-	synced bool // the peer was sent a snapshot on the current link session, so it can receive deltas
-	placed bool // listed in the placement record, rather than self-announced
+	node    string
+	synced  bool           // the peer was sent a snapshot on the current link session, so it can receive deltas
+	placed  bool           // listed in the placement record, rather than self-announced
+	partial *roompb.Roster // the parts of a snapshot that have arrived so far
 	reliableData
 	resyncState
 }
@@ -136,8 +137,15 @@ func (e *Exchange) greet(p *peer) {
 func (e *Exchange) sendSnapshot(p *peer) {
 	again := p.synced
 	p.synced = true
-	report := &roompb.Roster{Version: e.version, Members: e.room.Members()}
-	e.Tell(p.node, &roompb.RoomMessage{Body: &roompb.RoomMessage_Snapshot{Snapshot: report}})
+	for i, part := range e.snapshotParts() {
+		m := &roompb.RoomMessage{Body: &roompb.RoomMessage_Snapshot{Snapshot: part}}
+		if i > 0 {
+			m.Body = &roompb.RoomMessage_Delta{Delta: part}
+		}
+		if p.synced {
+			e.Tell(p.node, m)
+		}
+	}
 	if !again && p.synced {
 		e.renew(p)
 	}
@@ -243,6 +251,9 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 		return
 	}
 	p.lastReceived = e.node.Now()
+	if m = p.assemble(m); m == nil {
+		return
+	}
 	switch b := m.Body.(type) {
 	case *roompb.RoomMessage_Snapshot:
 		e.report(node, e.roster.Snapshot, b.Snapshot)
