@@ -173,6 +173,7 @@ func (b *builder) buildCore() (err error) {
 		Keyring: b.keyring, Revocations: b.revocations, Events: events, Refused: refused, Faults: b.faults, Overload: &b.gate, Log: b.log,
 	})
 	b.keep(media, b.rooms)
+	b.problems, b.sources.RoomState = append(b.problems, b.rooms.Problems), b.rooms.StateUsage
 	b.methods = append(b.methods, api.RoomService(b.rooms.API()))
 
 	b.deps = feature.Deps{

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -16,10 +17,15 @@ import (
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // nodeCallTimeout limits a call to a single node, which leaves time to retry on another node.
 const nodeCallTimeout = 2 * time.Second
+
+// maxNodeMessageSize limits the requests to another node and its responses to ListRooms, in bytes. A gRPC message can
+// have 4 MiB.
+const maxNodeMessageSize = 3 << 20
 
 // Mesh is the part of the node that RoomService depends on. Its methods return gRPC status errors.
 type Mesh interface {
@@ -38,6 +44,11 @@ type Mesh interface {
 	Call(ctx context.Context, node string, c *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
 	// Hears reports whether node is the local node or has a live link to it.
 	Hears(node string) bool
+	// Allows reports whether a room is in the scope of an API key.
+	Allows(key, room string) bool
+	// Revoke revokes the tokens that were issued before revoke_token_ts, for a participant who is not in the room.
+	Revoke(q *livekit.RoomParticipantIdentity) error
+	Faults() *fault.Monitor
 }
 
 type rooms struct{ mesh Mesh }
@@ -51,7 +62,7 @@ func RoomService(mesh Mesh) map[string]Method {
 		"RoomService/UpdateRoomMetadata":  NewMethod(RoomAdmin, r.setMetadata),
 		"RoomService/ListParticipants":    NewMethod(RoomAdmin, r.participants),
 		"RoomService/GetParticipant":      inRoom[livekit.RoomParticipantIdentity, livekit.ParticipantInfo](r, "GetParticipant", RoomAdmin),
-		"RoomService/RemoveParticipant":   inRoom[livekit.RoomParticipantIdentity, livekit.RemoveParticipantResponse](r, "RemoveParticipant", RoomAdmin),
+		"RoomService/RemoveParticipant":   NewMethod(RoomAdmin, r.remove),
 		"RoomService/MutePublishedTrack":  inRoom[livekit.MuteRoomTrackRequest, livekit.MuteRoomTrackResponse](r, "MutePublishedTrack", RoomAdmin),
 		"RoomService/UpdateParticipant":   inRoom[livekit.UpdateParticipantRequest, livekit.ParticipantInfo](r, "UpdateParticipant", RoomAdmin),
 		"RoomService/UpdateSubscriptions": inRoom[livekit.UpdateSubscriptionsRequest, livekit.UpdateSubscriptionsResponse](r, "UpdateSubscriptions", RoomAdmin),
@@ -114,10 +125,14 @@ func (r rooms) list(ctx context.Context, l *livekit.ListRoomsRequest) (*livekit.
 	if len(l.Names) == 0 {
 		records = slices.Collect(r.mesh.Rooms())
 	}
-	for i, name := range l.Names {
-		if record := r.mesh.Room(name); record != nil && !slices.Contains(l.Names[:i], name) {
-			records = append(records, record)
+	listed := make(map[string]bool)
+	for _, name := range l.Names {
+		if record := r.mesh.Room(name); record != nil && !listed[name] {
+			records, listed[name] = append(records, record), true
 		}
+	}
+	if key, ok := Key(ctx); ok {
+		records = slices.DeleteFunc(records, func(record *meshpb.Room) bool { return !r.mesh.Allows(key, record.Name) })
 	}
 	out, err := r.describe(ctx, records)
 	return &livekit.ListRoomsResponse{Rooms: out}, err
@@ -147,7 +162,7 @@ func (r rooms) describe(ctx context.Context, records []*meshpb.Room) ([]*livekit
 		var wg sync.WaitGroup
 		var unanswered sync.Map // errors, by node
 		for node, list := range ask {
-			wg.Go(func() {
+			r.mesh.Faults().Unit(fault.APICall, func(err error) { unanswered.Store(node, err) }, "method", "ListRooms").Go(&wg, func() {
 				if err := r.describeOn(ctx, node, records, list, out); err != nil && !nodeFailed(err) {
 					unanswered.Store(node, err)
 				}
@@ -166,20 +181,28 @@ func (r rooms) describe(ctx context.Context, records []*meshpb.Room) ([]*livekit
 	}
 }
 
-// describeOn queries one node for rooms and stores those that are open on that node in out.
+// roomOverhead is the size in bytes by which a room's description can exceed its record, mostly for the list of codecs.
+const roomOverhead = 512
+
+// describeOn queries one node for rooms and stores those that are open on that node in out. It asks in batches whose
+// response fits in a message, even from an older release that includes the metadata.
 func (r rooms) describeOn(ctx context.Context, node string, records []*meshpb.Room, list []int, out []*livekit.Room) error {
-	request := new(livekit.ListRoomsRequest)
-	for _, i := range list {
-		request.Names = append(request.Names, records[i].Name)
-	}
-	answer := new(livekit.ListRoomsResponse)
-	if _, err := r.callNode(ctx, node, &meshpb.RoomCall{Method: "ListRooms"}, request, answer); err != nil {
-		return err
-	}
-	for _, room := range answer.Rooms {
-		for _, i := range list {
-			if records[i].Sid == room.Sid {
-				room.Metadata = records[i].GetSettings().GetMetadata() // the node may not have applied the latest metadata yet
+	for len(list) > 0 {
+		request, bySid := new(livekit.ListRoomsRequest), make(map[string]int)
+		for size := 0; len(list) > 0; list = list[1:] {
+			record := records[list[0]]
+			if size += proto.Size(record) + roomOverhead; size > maxNodeMessageSize && len(bySid) > 0 {
+				break
+			}
+			request.Names, bySid[record.Sid] = append(request.Names, record.Name), list[0]
+		}
+		answer := new(livekit.ListRoomsResponse)
+		if _, err := r.callNode(ctx, node, &meshpb.RoomCall{Method: "ListRooms"}, request, answer); err != nil {
+			return err
+		}
+		for _, room := range answer.Rooms {
+			if i, ok := bySid[room.Sid]; ok {
+				room.Metadata = r.mesh.Describe(records[i]).Metadata
 				out[i] = room
 			}
 		}
@@ -212,6 +235,31 @@ func (r rooms) participants(ctx context.Context, l *livekit.ListParticipantsRequ
 		return out, nil
 	}
 	_, err := r.forward(ctx, record, "ListParticipants", l, out)
+	if status.Code(err) != codes.ResourceExhausted {
+		return out, err
+	}
+	// The list does not fit in one message between nodes. Older releases cannot send it in pages.
+	for after, tooLarge := "", err; ; after = out.Participants[len(out.Participants)-1].Identity {
+		page := new(livekit.ListParticipantsResponse)
+		open, err := r.forward(ctx, record, "ListParticipantsAfter", &livekit.RoomParticipantIdentity{Room: l.Room, Identity: after}, page)
+		if err != nil || !open {
+			return nil, cmp.Or(err, tooLarge)
+		}
+		if len(page.Participants) == 0 {
+			return out, nil
+		}
+		out.Participants = append(out.Participants, page.Participants...)
+	}
+}
+
+// remove implements RemoveParticipant. An explicit revoke_token_ts also applies to a participant who is not in the room,
+// or whose room has closed. The response is then NotFound, as from LiveKit's server.
+func (r rooms) remove(ctx context.Context, q *livekit.RoomParticipantIdentity) (*livekit.RemoveParticipantResponse, error) {
+	out := new(livekit.RemoveParticipantResponse)
+	err := CallParticipant(ctx, r.mesh, q.Room, "RemoveParticipant", q, out)
+	if status.Code(err) == codes.NotFound && q.RevokeTokenTs != 0 && validName(q.Room) && validName(q.Identity) {
+		return out, cmp.Or(r.mesh.Revoke(q), err)
+	}
 	return out, err
 }
 
@@ -310,12 +358,17 @@ func nodeFailed(err error) bool {
 }
 
 // ReadOnly reports whether a room method leaves all state unchanged.
-func ReadOnly(method string) bool { return method == "ListParticipants" || method == "GetParticipant" }
+func ReadOnly(method string) bool {
+	return method == "ListParticipants" || method == "ListParticipantsAfter" || method == "GetParticipant"
+}
 
 func (r rooms) callNode(ctx context.Context, node string, c *meshpb.RoomCall, request, answer proto.Message) (*meshpb.RoomAnswer, error) {
 	b, err := proto.Marshal(request)
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	if len(b) > maxNodeMessageSize {
+		return nil, status.Errorf(codes.InvalidArgument, "a %s request is limited to %d bytes, got %d", c.Method, maxNodeMessageSize, len(b))
 	}
 	c.Request = b
 	if c.Method != "PerformRpc" && c.Method != "TransferSIPParticipant" { // these two methods wait for a client

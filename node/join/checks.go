@@ -3,9 +3,12 @@ package join
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"net/http"
 	"time"
 
 	"maille/node/auth"
+	"maille/node/guard"
 	"maille/node/signal"
 )
 
@@ -22,10 +25,26 @@ func (s *Service) checkToken(ctx context.Context, j *signal.Join) error {
 	if err := s.cfg.Revocations.Check(j.Claims); err != nil {
 		return err
 	}
+	if err := s.checkScope(j); err != nil {
+		return err
+	}
 	if err := s.checkJob(ctx, j); err != nil {
 		return err
 	}
 	return s.checkRevokedKey(ctx, j)
+}
+
+// checkScope rejects a token for a room that its API key may not use. A refreshed token names the same key.
+func (s *Service) checkScope(j *signal.Join) error {
+	scopes := s.cfg.Config.Scopes
+	if scopes.Allows(j.Claims.Key, j.Room) {
+		return nil
+	}
+	s.cfg.Refused.Add(guard.Token)
+	return &signal.Error{
+		Status: http.StatusForbidden,
+		Text:   fmt.Sprintf("room %q is outside scope %q, to which the token's API key is limited", j.Room, scopes.OfKey(j.Claims.Key).Name),
+	}
 }
 
 // checkJob rejects an agent whose job has ended. Such an agent would otherwise reopen its room, or join a later room

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/grpc/status"
+
 	"maille/mesh/view"
 	"maille/node/config"
 	"maille/node/guard"
@@ -18,7 +20,7 @@ import (
 )
 
 // Join implements signal.Host. It asks placement which node should serve the participant, and opens the session on that
-// node. If that node is unreachable, Join asks for another one.
+// node. If that node is unreachable or overloaded, Join asks for another one.
 func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, error) {
 	if err := s.checkToken(ctx, j); err != nil {
 		return nil, err
@@ -27,15 +29,21 @@ func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, err
 		s.cfg.Refused.Add(guard.Session)
 		return nil, &signal.Error{Status: http.StatusTooManyRequests, Text: "this participant is joining too often; retry in a few seconds"}
 	}
-	if j.Reconnect {
-		return s.resume(ctx, j)
-	}
 	if err := s.rooms.CheckSettings(j.Room, rooms.TokenConfiguration(j.Claims)); err != nil {
 		return nil, err
 	}
+	if j.Reconnect {
+		return s.resume(ctx, j)
+	}
+	if err := s.checkLoad(j); err != nil {
+		return nil, err
+	}
 	var avoid []string
-	for {
+	for failures, refused := 0, false; ; {
 		a, err := s.place(ctx, j, avoid)
+		if refused && (errors.Is(err, placement.ErrNoNode) || errors.Is(err, placement.ErrRegionNotAllowed)) {
+			return nil, errOverloaded
+		}
 		if err != nil {
 			return nil, placementError(err)
 		}
@@ -43,11 +51,30 @@ func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, err
 		if err == nil {
 			return session, nil
 		}
+		avoid = append(avoid, a.Node)
+		if errors.Is(err, errOverloaded) && ctx.Err() == nil {
+			avoid, refused = append(avoid, s.rooms.Overloaded(j.Room)...), true
+			continue
+		}
 		s.log.WarnContext(ctx, "media node failed to accept a participant", "room", j.Room, "media_node", a.Node, "err", err)
-		if avoid = append(avoid, a.Node); len(avoid) > maxAvoid || ctx.Err() != nil {
+		if failures++; failures > maxAvoid || ctx.Err() != nil {
 			return nil, signal.Unavailable("the node that serves this room is unreachable; retry", err)
 		}
 	}
+}
+
+// errOverloaded is a node's refusal of a new participant. It reaches the client only if no other node accepts the join.
+var errOverloaded = signal.Unavailable(status.Convert(rooms.ErrOverloaded).Message(), nil)
+
+// isNew reports whether an overloaded node may refuse a join. It never refuses a participant who was just in a meeting.
+func isNew(j *signal.Join) bool { return !j.Reconnect && !j.Claims.Returning(time.Now()) }
+
+// checkLoad rejects a new participant whom no node would admit.
+func (s *Service) checkLoad(j *signal.Join) error {
+	if isNew(j) && s.rooms.CheckLoad(s.request(j, nil)) != nil {
+		return errOverloaded
+	}
+	return nil
 }
 
 // One participant may join or resume joinRate times a second through this node, in bursts of up to joinBurst. Each join
@@ -72,6 +99,9 @@ func (s *Service) openSession(ctx context.Context, j *signal.Join, a placement.A
 		s.mesh.ProbeQuiet(state.ServingNodes(a.Record)) // the client may be resuming because one of these nodes failed
 	}
 	if a.Node == s.self {
+		if isNew(j) && s.rooms.Admit(ctx, a.Record) != nil {
+			return nil, errOverloaded
+		}
 		r, err := s.rooms.Open(a.Record)
 		if err != nil {
 			return nil, err
@@ -100,10 +130,13 @@ func (s *Service) Validate(ctx context.Context, j *signal.Join) error {
 	if err := s.checkToken(ctx, j); err != nil {
 		return err
 	}
-	if err := s.mesh.Placement().Check(s.request(j, nil)); err != nil {
+	if err := s.rooms.CheckSettings(j.Room, rooms.TokenConfiguration(j.Claims)); err != nil {
+		return err
+	}
+	if err := s.rooms.CheckPlace(s.request(j, nil)); err != nil {
 		return placementError(err)
 	}
-	return s.rooms.CheckSettings(j.Room, rooms.TokenConfiguration(j.Claims))
+	return s.checkLoad(j)
 }
 
 // place asks placement for a node, other than those in avoid. If the room does not exist yet,
@@ -121,7 +154,7 @@ func (s *Service) place(ctx context.Context, j *signal.Join, avoid []string) (a 
 		}
 		return placement.Assignment{Room: j.Room, Sid: record.Sid, Epoch: record.Epoch, Node: s.self, Region: s.cfg.Config.Region, Record: record}, nil
 	}
-	return s.mesh.Placement().Join(ctx, req)
+	return s.rooms.Place(ctx, req)
 }
 
 func (s *Service) request(j *signal.Join, avoid []string) placement.Request {
@@ -159,6 +192,8 @@ func placementError(err error) error {
 		return signal.Unavailable(e.Message+"; retry", err)
 	case errors.Is(err, placement.ErrRegionConflict):
 		return &signal.Error{Status: http.StatusBadRequest, Text: e.Message, Err: err}
+	case errors.Is(err, placement.ErrFull):
+		return signal.Unavailable(e.Message, err)
 	case errors.Is(err, placement.ErrNoNode):
 		return signal.Unavailable("no node can accept this room at the moment; retry", err)
 	case errors.Is(err, placement.ErrNoQuorum):

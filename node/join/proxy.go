@@ -21,6 +21,7 @@ import (
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
+	"maille/relay/fault"
 )
 
 // A client can open its WebSocket on a node that does not serve it. This entry node then
@@ -38,10 +39,15 @@ const (
 // node.
 const proxyOpenTimeout = 3 * time.Second
 
+// overloadedCode is the status with which a media node refuses a new participant. It is not Unavailable, which gRPC
+// also returns for a broken connection.
+const overloadedCode = codes.ResourceExhausted
+
 // proxied is a Session on the entry node that forwards to the media node.
 type proxied struct {
 	stream grpc.BidiStreamingClient[meshpb.Frame, meshpb.Frame]
 	cancel context.CancelFunc
+	unit   *fault.Unit // a panic cancels the stream
 }
 
 // dialProxy opens a session on the given peer, which is the media node. It is called before the entry node upgrades the
@@ -77,6 +83,9 @@ func (s *Service) dialProxy(ctx context.Context, peer string, j *signal.Join, re
 	if err == nil {
 		f, err = stream.Recv()
 	}
+	if status.Code(err) == overloadedCode {
+		err = errOverloaded
+	}
 	if err == nil && f.GetOpened() == nil {
 		err = errors.New("the media node did not open the session")
 	}
@@ -87,15 +96,16 @@ func (s *Service) dialProxy(ctx context.Context, peer string, j *signal.Join, re
 		cancel()
 		return nil, fmt.Errorf("join: signalling through %s: %w", peer, err)
 	}
-	return &proxied{stream: stream, cancel: cancel}, nil
+	unit := s.cfg.Faults.Unit(fault.Session, func(error) { cancel() }, "room", j.Room, "identity", j.Identity)
+	return &proxied{stream: stream, cancel: cancel, unit: unit}, nil
 }
 
 // Run forwards messages in both directions until one side closes.
-func (p *proxied) Run(ctx context.Context, c signal.Conn) error {
+func (p *proxied) Run(ctx context.Context, c signal.Conn) (err error) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer p.cancel()
-	wg.Go(func() {
+	p.unit.Go(&wg, func() {
 		defer p.cancel()
 		for {
 			req, err := c.Read(ctx)
@@ -110,6 +120,15 @@ func (p *proxied) Run(ctx context.Context, c signal.Conn) error {
 			}
 		}
 	})
+	if panicked := p.unit.Do(func() { err = p.respond(c) }); panicked != nil {
+		c.Close(signal.CloseInterrupted, "session interrupted") // ends the read in the other goroutine
+		return panicked
+	}
+	return err
+}
+
+// respond forwards the media node's messages to the client.
+func (p *proxied) respond(c signal.Conn) error {
 	for {
 		f, err := p.stream.Recv()
 		if err != nil {
@@ -169,19 +188,34 @@ func (s *proxyServer) Proxy(stream grpc.BidiStreamingServer[meshpb.Frame, meshpb
 	if to, ok := errors.AsType[*redirect](err); ok {
 		return stream.Send(&meshpb.Frame{Body: &meshpb.Frame_Opened{Opened: &meshpb.Opened{Elsewhere: to.node, Moving: to.moving}}})
 	}
+	if errors.Is(err, errOverloaded) {
+		return status.Error(overloadedCode, "the node is overloaded")
+	}
 	if err != nil {
 		return status.Error(codes.FailedPrecondition, err.Error())
 	}
 	if err := stream.Send(&meshpb.Frame{Body: &meshpb.Frame_Opened{Opened: &meshpb.Opened{}}}); err != nil {
 		return err
 	}
-	c := newStreamConn(stream)
-	err = session.Run(stream.Context(), c)
-	code, reason := signal.CloseSessionEnded, ""
-	if err != nil {
-		code, reason = signal.CloseInterrupted, "session interrupted"
-	}
-	c.Close(code, reason)
+	return runProxied(stream, session, s.joins.cfg.Faults, open.Room)
+}
+
+// runProxied runs a session on the media node. A panic ends the stream, and the client resumes.
+func runProxied(stream grpc.BidiStreamingServer[meshpb.Frame, meshpb.Frame], session signal.Session, faults *fault.Monitor, room string) error {
+	finished := make(chan struct{}, 2) // receives when the session has ended, and when a goroutine has panicked
+	unit := faults.Unit(fault.Session, func(error) { finished <- struct{}{} }, "room", room)
+	c := newStreamConn(stream, unit)
+	// A blocked Recv returns only once this handler has returned, so the session cannot run on the handler's goroutine.
+	unit.Go(nil, func() {
+		code, reason := signal.CloseSessionEnded, ""
+		if session.Run(stream.Context(), c) != nil {
+			code, reason = signal.CloseInterrupted, "session interrupted"
+		}
+		c.Close(code, reason)
+		finished <- struct{}{}
+	})
+	<-finished
+	c.Close(signal.CloseInterrupted, "session interrupted")
 	<-c.drained
 	return nil
 }
@@ -210,6 +244,9 @@ func (s *Service) openProxied(ctx context.Context, open *meshpb.Open) (signal.Se
 	if j.Room != open.Room {
 		return nil, errors.New("the token is for another room")
 	}
+	if err := s.checkScope(j); err != nil {
+		return nil, err
+	}
 	j.Region, j.RemoteAddr, j.SinglePC = open.Region, open.RemoteAddr, open.SinglePc
 	return s.openSession(ctx, j, placement.Assignment{Node: s.self, Record: open.Record}, open.TakeOver)
 }
@@ -225,22 +262,25 @@ type streamConn struct {
 	queued int // total bytes queued in out
 }
 
-func newStreamConn(s grpc.BidiStreamingServer[meshpb.Frame, meshpb.Frame]) *streamConn {
+func newStreamConn(s grpc.BidiStreamingServer[meshpb.Frame, meshpb.Frame], unit *fault.Unit) *streamConn {
 	c := &streamConn{stream: s, out: make(chan *meshpb.Frame, proxyQueueLength), drained: make(chan struct{})}
-	go func() {
-		defer close(c.drained)
-		for f := range c.out {
-			c.mu.Lock()
-			c.queued -= len(f.GetMessage())
-			c.mu.Unlock()
-			if s.Send(f) != nil {
-				for range c.out { // drop frames until the session closes c
-				}
-				return
-			}
-		}
-	}()
+	unit.Go(nil, c.send)
 	return c
+}
+
+// send sends the queued frames until c is closed.
+func (c *streamConn) send() {
+	defer close(c.drained)
+	for f := range c.out {
+		c.mu.Lock()
+		c.queued -= len(f.GetMessage())
+		c.mu.Unlock()
+		if c.stream.Send(f) != nil {
+			for range c.out { // drop frames until the session closes c
+			}
+			return
+		}
+	}
 }
 
 func (c *streamConn) Read(context.Context) (*livekit.SignalRequest, error) {

@@ -69,7 +69,7 @@ func New(cfg Config) *Service {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.sockets = signal.New(signal.Config{
 		Verifier: cfg.Verifier, Host: s, Log: cfg.Log, Answered: cfg.Answered, Refused: cfg.Rejected, Joined: cfg.Joined,
-		Denied: cfg.Denied,
+		Denied: cfg.Denied, Faults: cfg.Faults,
 	})
 	handler := cfg.Tracer.Handler("join", s.sockets)
 	cfg.HTTP.Handle("/rtc", handler)

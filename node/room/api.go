@@ -16,6 +16,7 @@ import (
 	"maille/node/room/session"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // apiCall executes a server API method on the room's loop. If another node serves the participant, it returns that
@@ -24,15 +25,18 @@ type apiCall func(r *Room, request []byte) (answer proto.Message, node string, e
 
 // apiCalls maps the method names of LiveKit's RoomService to their handlers.
 var apiCalls = map[string]apiCall{
-	"ListParticipants":    (*Room).listParticipants,
-	"GetParticipant":      (*Room).getParticipant,
-	"SendData":            (*Room).sendData,
-	"RemoveParticipant":   onParticipant((*Participant).handleRemove),
-	"MutePublishedTrack":  onParticipant((*Participant).muteTrack),
-	"UpdateParticipant":   onParticipant((*Participant).update),
-	"UpdateSubscriptions": onParticipant((*Participant).updateSubscriptions),
-	"MoveParticipant":     onParticipant((*Participant).moveToRoom),
+	"ListParticipants":      (*Room).listParticipants,
+	"ListParticipantsAfter": (*Room).listParticipantsAfter,
+	"GetParticipant":        (*Room).getParticipant,
+	"SendData":              (*Room).sendData,
+	"RemoveParticipant":     (*Room).removeParticipant,
+	"MutePublishedTrack":    onParticipant((*Participant).muteTrack),
+	"UpdateParticipant":     onParticipant((*Participant).update),
+	"UpdateSubscriptions":   onParticipant((*Participant).updateSubscriptions),
+	"MoveParticipant":       onParticipant((*Participant).moveToRoom),
 }
+
+var errPanic = status.Error(codes.Internal, fault.ErrPanic.Error())
 
 // Call executes a server API method. If the answer names a node, that node serves the participant and the caller must
 // retry the request there. Errors are gRPC status errors. If the error is an *IncompleteError, the answer contains the
@@ -48,9 +52,15 @@ func (r *Room) Call(ctx context.Context, method string, request []byte) (*meshpb
 	var (
 		answer proto.Message
 		node   string
-		err    error
+		err    = errPanic // until call returns
 	)
-	if r.call(func() { answer, node, err = call(r, request) }) != nil {
+	started := false
+	closed := r.call(func() {
+		started = true
+		answer, node, err = call(r, request)
+	})
+	// A call that crashed the room must not be retried on another node, where it would do the same.
+	if closed != nil && !started {
 		return &meshpb.RoomAnswer{Absent: true}, nil
 	}
 	if answer == nil {
@@ -96,6 +106,26 @@ func (r *Room) listParticipants([]byte) (proto.Message, string, error) {
 	for _, m := range r.roster.Members() {
 		out.Participants = append(out.Participants, m.Info)
 	}
+	return out, "", r.ifComplete(nil)
+}
+
+// maxPageSize limits the response to ListParticipantsAfter, in bytes. It is half the size limit of a gRPC message.
+const maxPageSize = 2 << 20
+
+// listParticipantsAfter returns the next page of a participant list that is too large for one message between nodes.
+// The page starts after the identity in the request, and is empty at the end of the list.
+func (r *Room) listParticipantsAfter(request []byte) (proto.Message, string, error) {
+	q := new(livekit.RoomParticipantIdentity)
+	if err := proto.Unmarshal(request, q); err != nil {
+		return nil, "", err
+	}
+	out := new(livekit.ListParticipantsResponse)
+	for _, m := range r.roster.Members() {
+		if m.Info.Identity > q.Identity {
+			out.Participants = append(out.Participants, m.Info)
+		}
+	}
+	out.Participants, _ = takeUpTo(out.Participants, maxPageSize)
 	return out, "", r.ifComplete(nil)
 }
 
@@ -152,21 +182,42 @@ func onParticipant[In any, Request interface {
 		if p == nil || p.session.State >= session.Moving {
 			return nil, "", status.Errorf(codes.Unavailable, "participant %q is migrating to another node; retry", request.GetIdentity())
 		}
-		answer, err := do(p, request)
+		var answer proto.Message
+		err := errPanic // until do returns
+		_ = r.guard(p, func() { answer, err = do(p, request) })
 		return answer, "", err
 	}
 }
 
-func (p *Participant) handleRemove(q *livekit.RoomParticipantIdentity) (proto.Message, error) {
-	var before time.Time
-	if q.RevokeTokenTs != 0 {
-		before = time.Unix(q.RevokeTokenTs, 0)
-		if q.RevokeTokenTs < 0 || before.After(p.room.env.Now().Add(auth.MaxLifetime)) {
-			return nil, status.Errorf(codes.InvalidArgument, "revoke_token_ts must be a Unix time in seconds, got %d", q.RevokeTokenTs)
-		}
+// removeParticipant revokes the tokens of a participant who has left too. It still returns NotFound for such a
+// participant, as LiveKit's server does.
+func (r *Room) removeParticipant(request []byte) (proto.Message, string, error) {
+	q := new(livekit.RoomParticipantIdentity)
+	if err := proto.Unmarshal(request, q); err != nil {
+		return nil, "", err
 	}
-	p.expel(before)
-	return new(livekit.RemoveParticipantResponse), nil
+	before, err := RevokeBefore(q, r.env.Now())
+	if err != nil {
+		return nil, "", err
+	}
+	if r.roster.Get(q.Identity) == nil {
+		r.removeAbsent(q.Identity, before)
+	}
+	return onParticipant(func(p *Participant, _ *livekit.RoomParticipantIdentity) (proto.Message, error) {
+		p.expel(before)
+		return new(livekit.RemoveParticipantResponse), nil
+	})(r, request)
+}
+
+// RevokeBefore returns the revoke_token_ts of a request, or the zero time if it is not set.
+func RevokeBefore(q *livekit.RoomParticipantIdentity, now time.Time) (time.Time, error) {
+	switch {
+	case q.RevokeTokenTs == 0:
+		return time.Time{}, nil
+	case q.RevokeTokenTs < 0 || q.RevokeTokenTs > now.Add(auth.MaxLifetime).Unix():
+		return time.Time{}, status.Errorf(codes.InvalidArgument, "revoke_token_ts must be a Unix time in seconds, got %d", q.RevokeTokenTs)
+	}
+	return time.Unix(q.RevokeTokenTs, 0), nil
 }
 
 var (
@@ -197,7 +248,7 @@ func (p *Participant) update(u *livekit.UpdateParticipantRequest) (proto.Message
 		return nil, errMetadataTooLong
 	}
 	if u.Permission != nil {
-		p.info.Permission = proto.CloneOf(u.Permission)
+		p.info.Permission = changedPermission(p.info.Permission, u.Permission)
 		p.claims.Video.SetPermission(u.Permission)
 		p.publisher.Permitted()
 		if !u.Permission.CanPublishData {
@@ -211,6 +262,16 @@ func (p *Participant) update(u *livekit.UpdateParticipantRequest) (proto.Message
 	return p.member().Info, nil
 }
 
+// changedPermission returns the permissions after an update. The recorder and agent flags describe what a participant is,
+// so only a token can set them. A host could otherwise switch off the recording indicator.
+//
+//nolint:staticcheck // the flags are deprecated, but clients read them
+func changedPermission(old, requested *livekit.ParticipantPermission) *livekit.ParticipantPermission {
+	out := proto.CloneOf(requested)
+	out.Recorder, out.Agent = old.GetRecorder(), old.GetAgent()
+	return out
+}
+
 func (p *Participant) updateSubscriptions(u *livekit.UpdateSubscriptionsRequest) (proto.Message, error) {
 	p.subscriber.Choose(&livekit.UpdateSubscription{TrackSids: u.TrackSids, Subscribe: u.Subscribe, ParticipantTracks: u.ParticipantTracks})
 	p.subscriber.Update()
@@ -220,8 +281,15 @@ func (p *Participant) updateSubscriptions(u *livekit.UpdateSubscriptionsRequest)
 // moveToRoom sends the client a token for the destination room and tells it to reconnect. Clients always reconnect with
 // their latest token.
 func (p *Participant) moveToRoom(m *livekit.MoveParticipantRequest) (proto.Message, error) {
+	if !p.room.env.Allows(p.claims.Key, m.DestinationRoom) {
+		return nil, status.Errorf(codes.PermissionDenied, "room %q is outside the scope of the API key that issued the token of %q", m.DestinationRoom, p.identity)
+	}
 	c := p.Current()
-	c.Session, c.Job, c.RoomConfig, c.RoomPreset, c.Video.Room = nil, nil, nil, "", m.DestinationRoom
+	c.Session, c.Job, c.RoomConfig, c.RoomPreset = nil, nil, nil, ""
+	c.Video, c.Moved = c.Video.MovedTo(m.DestinationRoom), true
+	if regions := p.room.regions(); len(regions) > 0 {
+		c.LimitRegions(strings.Join(regions, ","))
+	}
 	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: p.room.env.Token(c)}})
 	p.room.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_RECONNECT)
 	return new(livekit.MoveParticipantResponse), nil

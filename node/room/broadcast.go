@@ -25,9 +25,13 @@ func (r *Room) apply(changes []roster.Change) {
 	if len(changes) == 0 {
 		return
 	}
+	r.applying++ // not decremented by a defer, so that guard can tell that a panic interrupted this call
 	r.report(r.activity.Changes(changes, r.env.Now()))
 	for _, c := range changes {
 		r.evict(c)
+		if c.New == nil && c.Old.Node != r.env.Self() {
+			r.departed.add(c.Identity(), departure{node: c.Old.Node, at: r.env.Now()})
+		}
 	}
 	all, own := r.participantView.Change(changes, r.env.Now())
 	r.sendUpdates(all)
@@ -41,6 +45,7 @@ func (r *Room) apply(changes []roster.Change) {
 	r.notifyRecorders()
 	r.notifyCallers()
 	r.sendRoomUpdate(false)
+	r.applying--
 }
 
 // report adds the room info to each event and passes it to the node.

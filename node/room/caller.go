@@ -11,6 +11,7 @@ import (
 	"maille/node/room/roster"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
+	"maille/relay/fault"
 	"maille/relay/track"
 )
 
@@ -33,6 +34,10 @@ type Caller struct {
 	Key func(key string)
 	// Ended is called when the caller is removed from the room. It is not called if the caller left voluntarily.
 	Ended func(reason livekit.DisconnectReason)
+	// Returning is true if the caller comes from another room or node. An overloaded node still accepts such a caller.
+	Returning bool
+
+	unit *fault.Unit // runs the callbacks
 }
 
 // Call is a handle to a caller who has joined a room.
@@ -45,6 +50,8 @@ type Call struct {
 // AddCaller adds a caller to the room. It fails with AlreadyExists if another participant is using the identity.
 func (r *Room) AddCaller(ctx context.Context, c *Caller) (*Call, error) {
 	r.awaitInitialSync(ctx)
+	c = new(*c)
+	c.unit = r.env.Faults().Unit(fault.Call, r.noteFault, "room", r.name)
 	info := proto.CloneOf(c.Info)
 	info.State, info.Region, info.IsPublisher = livekit.ParticipantInfo_ACTIVE, r.env.Region(), true
 	r.setNodeAttribute(info.Attributes)
@@ -57,7 +64,7 @@ func (r *Room) AddCaller(ctx context.Context, c *Caller) (*Call, error) {
 		}
 		call.Sid = r.forwarded[info.Identity].info.Sid
 		if c.Key != nil {
-			r.data.Listen(info.Identity, func(d *roompb.Data) { deliverDTMF(d, c.Key) })
+			r.data.Listen(info.Identity, func(d *roompb.Data) { _ = c.unit.Do(func() { deliverDTMF(d, c.Key) }) })
 		}
 		return nil
 	})
@@ -134,7 +141,7 @@ func (f *forwarded) handleCallerRequest(c *Caller, request proto.Message) (proto
 			return nil, errRemoteUnmute
 		}
 		(&Call{f: f.from}).Mute(q.Muted)
-		c.Muted(q.Muted)
+		_ = c.unit.Do(func() { c.Muted(q.Muted) })
 		info[0].Muted = q.Muted
 		return &livekit.MuteRoomTrackResponse{Track: info[0]}, nil
 	case *livekit.UpdateParticipantRequest:
@@ -144,13 +151,13 @@ func (f *forwarded) handleCallerRequest(c *Caller, request proto.Message) (proto
 			return nil, errMetadataTooLong
 		}
 		if q.Permission != nil {
-			info.Permission = q.Permission
+			info.Permission = changedPermission(info.Permission, q.Permission)
 		}
 		f.from.update(func() { f.from.member = newMember(info) })
 		f.sync()
 		return f.member().Info, nil
 	case *livekit.MoveParticipantRequest:
-		c.Move(q.DestinationRoom)
+		_ = c.unit.Do(func() { c.Move(q.DestinationRoom) })
 		return new(livekit.MoveParticipantResponse), nil
 	}
 	return nil, status.Errorf(codes.FailedPrecondition, "participant %q is a phone caller; this method is not supported for phone callers", f.info.Identity)
@@ -165,7 +172,8 @@ func (f *forwarded) canHear(owner *livekit.ParticipantInfo, t *livekit.TrackInfo
 func (r *Room) notifyCallers() {
 	for _, f := range r.forwarded {
 		if c := f.from.caller; c != nil {
-			c.Hear(r.tracks.Record(f.info, f.canHear))
+			tracks := r.tracks.Record(f.info, f.canHear)
+			_ = c.unit.Do(func() { c.Hear(tracks) })
 		}
 	}
 }

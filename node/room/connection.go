@@ -15,11 +15,7 @@ type connection struct {
 }
 
 func (c *connection) post(f func(p *Participant)) {
-	c.p.room.post(func() {
-		if !c.p.ended() {
-			c.p.room.guard(c.p, func() { f(c.p) })
-		}
-	})
+	c.p.post(func() { f(c.p) })
 }
 
 func (c *connection) Candidate(initJSON string, final bool) {
@@ -61,7 +57,7 @@ func (c *connection) Stream(sid relay.TrackID, paused bool) {
 
 func (c *connection) Data(ch rtc.Channel, payload []byte) {
 	if ch == rtc.DataTrack {
-		c.p.data.TrackPacket(payload)
+		_ = c.p.unit.Do(func() { c.p.data.TrackPacket(payload) })
 		return
 	}
 	c.post(func(p *Participant) { p.data.Publish(ch == rtc.Reliable, payload) })
@@ -83,9 +79,9 @@ func (p *Participant) handleOffer(d *livekit.SessionDescription, c signal.Conn) 
 	}
 	reply := &livekit.SignalResponse{Message: &livekit.SignalResponse_Answer{Answer: description("answer", answer, d.GetId(), p.pub)}}
 	exchange := p.pub.Exchanges()
-	p.room.post(func() {
+	p.post(func() {
 		p.write(reply)
-		if p.conn == c && !p.ended() { // clients ignore an answer that arrives on a different socket
+		if p.conn == c { // clients ignore an answer that arrives on a different socket
 			p.pub.AnswerSent(exchange)
 		}
 	})

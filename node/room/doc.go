@@ -10,6 +10,8 @@
 // exchange (the protocol between nodes), media (tracks), data (packets, blobs and data tracks) and quirks
 // (client-specific workarounds).
 //
+// fault.go limits the damage of a panic, and revoke.go revokes the tokens of removed participants.
+//
 // # Joining
 //
 //  1. Session.Run (join.go) creates the participant and its peer connections, outside the loop. If this node has just

@@ -37,10 +37,10 @@ type forwarding struct {
 }
 
 func (f *forwarding) update(change func()) {
+	defer f.into.notify(func(e *pendingEvents) { e.forwards = true })
 	f.mu.Lock()
+	defer f.mu.Unlock()
 	change()
-	f.mu.Unlock()
-	f.into.notify(func(e *pendingEvents) { e.forwards = true })
 }
 
 func (f *forwarding) end() { f.update(func() { f.ended = true }) }
@@ -228,7 +228,7 @@ func (r *Room) endForwarded(f *forwarded, why livekit.DisconnectReason) {
 	delete(r.forwarded, identity)
 	r.data.Listen(identity, nil)
 	if _, _, over := f.from.state(); !over && f.from.caller != nil {
-		f.from.caller.Ended(why)
+		_ = f.from.caller.unit.Do(func() { f.from.caller.Ended(why) })
 	}
 	f.from.end()
 	f.publisher.Forward(nil, nil)

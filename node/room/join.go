@@ -2,19 +2,24 @@ package room
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/guard"
 	"maille/node/room/media"
 	"maille/node/room/quirks"
 	"maille/node/room/session"
+	"maille/node/room/view"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 const (
@@ -45,32 +50,49 @@ func (s *Session) Run(ctx context.Context, c signal.Conn) error {
 	}
 	p, err := r.connect(s.join, false)
 	if err != nil {
-		refuse(c, livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT)
+		action := livekit.LeaveRequest_DISCONNECT
+		if errors.Is(err, rtc.ErrBusy) {
+			action = livekit.LeaveRequest_RECONNECT
+		}
+		refuse(c, livekit.DisconnectReason_JOIN_FAILURE, action)
 		return err
 	}
 	r.awaitInitialSync(ctx)
 	admitted := false
-	if err := r.call(func() { admitted = r.admit(p, c) }); err != nil || !admitted {
-		action := livekit.LeaveRequest_RECONNECT // the room closed on this node, but another node may still serve it
-		if err == nil {
-			action, err = livekit.LeaveRequest_DISCONNECT, ErrFull
+	if err := r.call(func() { _ = r.guard(p, func() { admitted = r.admit(p, c) }) }); err != nil || !admitted {
+		action := livekit.LeaveRequest_DISCONNECT
+		switch {
+		case err != nil:
+			action = livekit.LeaveRequest_RECONNECT // the room closed on this node, but another node may still serve it
+		case p.unit.Failed():
+			err = fault.ErrPanic
+		default:
+			err = ErrFull
 		}
 		refuse(c, livekit.DisconnectReason_JOIN_FAILURE, action)
-		p.work.Close(true, p.closePeers)
+		p.release(livekit.DisconnectReason_JOIN_FAILURE)
 		return err
 	}
 	return s.read(ctx, p, c)
 }
 
-func (s *Session) read(ctx context.Context, p *Participant, c signal.Conn) error {
+// read handles the client's requests until its socket closes.
+func (s *Session) read(ctx context.Context, p *Participant, c signal.Conn) (err error) {
+	if panicked := p.unit.Do(func() { err = p.read(ctx, c) }); panicked != nil {
+		return panicked
+	}
+	return err
+}
+
+func (p *Participant) read(ctx context.Context, c signal.Conn) error {
 	for first := true; ; first = false {
 		req, err := c.Read(ctx)
 		if err != nil {
-			s.room.post(func() { p.socketLost(c) })
+			p.post(func() { p.socketLost(c) })
 			return err
 		}
 		if first && req.GetLeave() == nil {
-			s.room.post(p.markPresent)
+			p.post(p.markPresent)
 		}
 		if done := p.handle(ctx, c, req); done {
 			return nil
@@ -133,7 +155,7 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 		return false
 	}
 	old, known := r.local[p.identity], r.roster.Get(p.identity)
-	if old == nil && known == nil && r.full(p.info) || !r.spaceFor(p.identity, p.info.Name, p.info.Metadata) {
+	if old == nil && known == nil && r.full(p.info) || !r.spaceFor(p.identity, p.info.Name, p.info.Metadata, p.info.Attributes) {
 		return false
 	}
 	if old != nil {
@@ -159,17 +181,15 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	// initial tracks.
 	p.present = old != nil || known != nil || len(p.join.Tracks) > 0
 	r.enter(p, c)
-	p.Tell(r.joinResponse(p))
+	p.sendJoinResponse()
 	p.refreshToken()
 	r.announce(p)
-	r.guard(p, func() {
-		if s := p.join.SyncState; s != nil {
-			p.restore(s)
-		}
-		for _, req := range p.join.Tracks {
-			p.publisher.Add(req)
-		}
-	})
+	if s := p.join.SyncState; s != nil {
+		p.restore(s)
+	}
+	for _, req := range p.join.Tracks {
+		p.publisher.Add(req)
+	}
 	p.subscriber.Open()
 	p.data.Update()
 	if p.claims.Session != nil && p.quirks.Has(quirks.QuietAfterRejoin) { // only tokens from a previous session have this claim
@@ -207,6 +227,33 @@ func (p *Participant) negotiate() {
 	})
 }
 
+// maxJoinRosterSize limits the participants in a JoinResponse, in bytes. Together with the client's own info and the
+// room's metadata, they must fit in one gRPC message to the entry node.
+const maxJoinRosterSize = 2 << 20
+
+// sendJoinResponse sends the JoinResponse, followed by updates for the participants that do not fit in it.
+func (p *Participant) sendJoinResponse() {
+	response := p.room.joinResponse(p)
+	others := response.OtherParticipants
+	response.OtherParticipants, others = takeUpTo(others, maxJoinRosterSize)
+	p.Tell(response)
+	for len(others) > 0 {
+		update := new(livekit.ParticipantUpdate)
+		update.Participants, others = takeUpTo(others, view.MaxUpdateBytes)
+		p.Tell(update)
+	}
+}
+
+// takeUpTo splits list after as many participants as fit in size bytes, but at least one.
+func takeUpTo(list []*livekit.ParticipantInfo, size int) (head, rest []*livekit.ParticipantInfo) {
+	for i, info := range list {
+		if size -= proto.Size(info); size < 0 && i > 0 {
+			return list[:i], list[i:]
+		}
+	}
+	return list, nil
+}
+
 func (r *Room) joinResponse(p *Participant) *livekit.JoinResponse {
 	info := r.serverInfo()
 	return &livekit.JoinResponse{
@@ -231,7 +278,9 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 		return
 	}
 	p.session.State = session.Over
+	defer p.release(reason)
 	r.env.Left(p.info)
+	r.departed.add(p.identity, departure{claims: p.claims.ForRevoke(), at: r.env.Now()})
 	if reason != livekit.DisconnectReason_CLIENT_INITIATED {
 		p.Tell(leaveRequest(reason, action))
 	}
@@ -245,13 +294,18 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 		r.reportGone(p.identity, reason)
 	}
 	r.noteEmpty()
+	r.log.Info("participant left", "identity", p.identity, "sid", p.info.Sid, "reason", reason)
+}
+
+// release closes the participant's peer connections in the background. Only the first call has an effect.
+func (p *Participant) release(reason livekit.DisconnectReason) {
 	p.work.Close(true, func() {
 		if reason == livekit.DisconnectReason_MIGRATION {
-			r.linger()
+			p.room.linger()
 		}
-		p.closePeers()
+		defer p.sub.Close()
+		p.pub.Close()
 	})
-	r.log.Info("participant left", "identity", p.identity, "sid", p.info.Sid, "reason", reason)
 }
 
 // lingerDuration is how long the old peer connections of a migrated client are kept open. Closing them too early would
@@ -265,11 +319,6 @@ func (r *Room) linger() {
 	case <-late.C:
 	case <-r.done:
 	}
-}
-
-func (p *Participant) closePeers() {
-	p.pub.Close()
-	p.sub.Close()
 }
 
 func (p *Participant) closeSocket(code int, reason string) {

@@ -39,7 +39,7 @@ func TestJoinWhileTheRoomCloses(t *testing.T) {
 	waiting(2)
 	close(gate)
 	if err := <-admitted; err != nil {
-		p.work.Close(true, p.closePeers) // the room closed before the join was processed
+		p.release(livekit.DisconnectReason_JOIN_FAILURE) // the room closed before the join was processed
 	}
 	<-closed
 	p.work.Wait()
@@ -143,7 +143,7 @@ func TestPublisherConnectionFails(t *testing.T) {
 
 // A panic while handling a connection event disconnects only that client.
 func TestPanicDisconnectsOnlyOneClient(t *testing.T) {
-	s := newTestRoom(t)
+	s, _ := newFaultyRoom(t)
 	d := s.join("ann")
 	sidAt(t, d)
 	s.join("bob").await(t, "join", isJoin)

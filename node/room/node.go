@@ -121,13 +121,13 @@ func (r *Room) Show() *adminpb.NodeRoom {
 			path := p.sub.Bandwidth()
 			out.Participants = append(out.Participants, &adminpb.ParticipantStatus{
 				EstimateBps: path.Estimate * bits, Short: path.Short,
-				Identity: p.identity, Sid: p.info.Sid, Name: p.info.Name, State: strings.ToLower(p.info.State.String()),
+				Identity: p.identity, Sid: p.info.Sid, Name: shortName(p.info), State: strings.ToLower(p.info.State.String()),
 				Published: uint32(len(p.publisher.Published())), Subscribed: uint32(p.subscriber.Count()),
 			})
 		}
 		for _, f := range r.forwarded {
 			out.Participants = append(out.Participants, &adminpb.ParticipantStatus{
-				Identity: f.info.Identity, Sid: f.info.Sid, Name: f.info.Name, State: strings.ToLower(f.info.State.String()),
+				Identity: f.info.Identity, Sid: f.info.Sid, Name: shortName(f.info), State: strings.ToLower(f.info.State.String()),
 				Published: uint32(len(f.publisher.Published())),
 			})
 		}
@@ -137,9 +137,14 @@ func (r *Room) Show() *adminpb.NodeRoom {
 	return out
 }
 
+// shortName truncates a participant's name, which a token can make so long that Show would not fit in a gRPC message.
+func shortName(info *livekit.ParticipantInfo) string {
+	return strings.ToValidUTF8(info.Name[:min(len(info.Name), media.MaxName)], "")
+}
+
 func (r *Room) Receive(node string, msg []byte) {
 	if m := r.decode(node, msg); m != nil {
-		r.post(func() { r.try(func() { r.exchange.Receive(node, m) }, "peer", node) })
+		r.post(func() { r.exchange.Receive(node, m) })
 	}
 }
 
@@ -152,7 +157,7 @@ func (r *Room) ReceiveLossy(node string, msg []byte) {
 		r.exchange.Drops.UnknownSender.Add(1)
 	case m.GetTrackData() != nil:
 		if r.exchange.Concerns(m) {
-			r.data.RemotePacket(m.GetTrackData())
+			_ = r.unit.Do(func() { r.data.RemotePacket(m.GetTrackData()) }) // on the link's goroutine, which other rooms share
 		}
 	default:
 		select {

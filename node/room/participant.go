@@ -24,6 +24,7 @@ import (
 	"maille/proto/livekit"
 	"maille/proto/oneof"
 	roompb "maille/proto/room"
+	"maille/relay/fault"
 	"maille/relay/leaky"
 )
 
@@ -70,6 +71,7 @@ type Participant struct {
 	join     *signal.Join
 	claims   *auth.Claims
 	quirks   quirks.Quirk
+	unit     *fault.Unit
 
 	pub, sub *rtc.Peer   // identical in single peer connection mode
 	work     *rtc.Calls  // runs slow peer connection calls off the room's loop
@@ -111,6 +113,8 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 		session: session.Session{Began: now},
 		work:    rtc.NewCalls(), sdpLimiter: rate.NewLimiter(describeRate, describeBurst),
 	}
+	p.unit = r.env.Faults().Unit(fault.Session, r.noteFault, "room", r.name, "identity", j.Identity)
+	p.work.Unit = p.unit
 	attributes := map[string]string{}
 	maps.Copy(attributes, j.Claims.Attributes)
 	r.setNodeAttribute(attributes)
@@ -118,7 +122,7 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 		Sid: sid.New(sid.Participant), Identity: j.Identity, Name: j.Name,
 		State: livekit.ParticipantInfo_JOINING, Metadata: j.Claims.Metadata, Attributes: attributes,
 		JoinedAt: now.Unix(), JoinedAtMs: now.UnixMilli(), Region: r.env.Region(),
-		Kind: j.Claims.ParticipantKind(), KindDetails: j.Claims.ParticipantKindDetails(), Permission: j.Claims.Video.Permission(),
+		Kind: j.Claims.ParticipantKind(), KindDetails: j.Claims.ParticipantKindDetails(), Permission: j.Claims.Permission(),
 		ClientProtocol: j.Client.GetClientProtocol(), Capabilities: j.Client.GetCapabilities(),
 	}
 	livekit.SetNode(p.info, r.env.Self())
@@ -239,8 +243,13 @@ func (p *Participant) Current() *auth.Claims {
 	delete(c.Attributes, nodeAttribute)
 	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
 	c.Session.Tracks, c.Session.Codecs = p.sessionTracks()
+	c.Session.Regions, c.Session.Agent = p.room.regions(), p.claims.Permission().Agent //nolint:staticcheck // deprecated, but clients read it
+	c.Video, c.Moved = c.Video.WithinRoom(), false
 	return c
 }
+
+// regions returns the regions that the room is restricted to, or nil.
+func (r *Room) regions() []string { return r.exchange.Record().GetSettings().GetAllowedRegions() }
 
 // sessionTracks returns the Tracks and Codecs fields for auth.Session. During a takeover, it returns the values from
 // the client's previous token until the client has sent its own state, so that the client can still resume on a third

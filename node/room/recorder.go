@@ -6,6 +6,7 @@ import (
 	"maille/node/room/sid"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
+	"maille/relay/fault"
 )
 
 // Recorder consumes tracks on this node. Participants can see that the room is being recorded, but the recorder itself
@@ -16,17 +17,19 @@ type Recorder struct {
 	// Want reports whether a track should be recorded. It is called on the room's loop.
 	Want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool
 	// Changed receives the current tracks and participants, initially and whenever they may have changed. Ended is
-	// called when the room closes on this node. Both run on the room's loop, and must not block or modify their
+	// called when the room closes on this node, or after a panic in a callback. Both run on the room's loop, and must not block or modify their
 	// arguments.
 	Changed func(tracks []media.Recordable, participants []*livekit.ParticipantInfo)
 	Ended   func()
 
 	member *roster.Member
+	unit   *fault.Unit // runs the callbacks
 }
 
 // AddRecorder adds a recorder to the room until leave is called. A recorder does not keep the room open.
 func (r *Room) AddRecorder(rec Recorder) (leave func(), err error) {
 	now := r.env.Now()
+	rec.unit = r.env.Faults().Unit(fault.Recording, r.noteFault, "room", r.name, "identity", rec.Identity)
 	rec.member = &roster.Member{Node: r.env.Self(), Member: &roompb.Member{
 		Hidden: true, JoinedNs: now.UnixNano(), Version: roster.NextVersion(0, now, now),
 		Info: &livekit.ParticipantInfo{
@@ -39,14 +42,14 @@ func (r *Room) AddRecorder(rec Recorder) (leave func(), err error) {
 		r.recorders[rec.Identity] = &rec
 		r.reportMember(rec.member)
 	})
-	return func() {
-		_ = r.call(func() {
-			if r.recorders[rec.Identity] == &rec {
-				delete(r.recorders, rec.Identity)
-				r.reportGone(rec.Identity, livekit.DisconnectReason_CLIENT_INITIATED)
-			}
-		})
-	}, err
+	return func() { _ = r.call(func() { r.removeRecorder(&rec) }) }, err
+}
+
+func (r *Room) removeRecorder(rec *Recorder) {
+	if r.recorders[rec.Identity] == rec {
+		delete(r.recorders, rec.Identity)
+		r.reportGone(rec.Identity, livekit.DisconnectReason_CLIENT_INITIATED)
+	}
 }
 
 func (r *Room) notifyRecorders() {
@@ -60,13 +63,6 @@ func (r *Room) notifyRecorders() {
 		}
 	}
 	for _, rec := range r.recorders {
-		rec.Changed(r.tracks.Record(rec.member.Info, rec.Want), participants)
+		_ = rec.unit.Do(func() { rec.Changed(r.tracks.Record(rec.member.Info, rec.Want), participants) })
 	}
-}
-
-func (r *Room) endRecorders() {
-	for _, rec := range r.recorders {
-		rec.Ended()
-	}
-	clear(r.recorders)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"slices"
 	"time"
 
 	"maille/node/guard"
@@ -67,14 +66,14 @@ func (p *Participant) handle(ctx context.Context, c signal.Conn, req *livekit.Si
 		p.Do(func() {
 			if err := peer.AddCandidate(m.Trickle.GetCandidateInit()); err != nil {
 				r.log.Debug("ICE candidate rejected", "identity", p.identity, "err", err)
-				r.post(func() { p.Answer(m.Trickle, livekit.RequestResponse_INVALID_REQUEST, "the ICE candidate was rejected") })
+				p.post(func() { p.Answer(m.Trickle, livekit.RequestResponse_INVALID_REQUEST, "the ICE candidate was rejected") })
 			}
 		})
 	case *livekit.SignalRequest_Leave:
 		_ = r.call(func() { r.remove(p, livekit.DisconnectReason_CLIENT_INITIATED, livekit.LeaveRequest_DISCONNECT) })
 		return true
 	default:
-		if r.call(func() { r.guard(p, func() { p.request(req) }) }) != nil {
+		if r.call(func() { _ = r.guard(p, func() { p.request(req) }) }) != nil {
 			return true
 		}
 	}
@@ -153,19 +152,36 @@ const (
 	maxDescriptions  = 2 << 20
 )
 
-// spaceFor reports whether a participant's name and metadata fit within the room's limits.
-func (r *Room) spaceFor(identity, name, metadata string) bool {
+// The participants of a room must also fit in the 8 MiB send queue of a joining client and of a link. Once they add up
+// to maxRosterSize, only participants of at most minimalDescription are accepted. Both are in bytes and include
+// attributes.
+const (
+	minimalDescription = 1 << 10
+	maxRosterSize      = 6 << 20
+)
+
+// spaceFor reports whether a participant's name, metadata and attributes fit within the room's limits.
+func (r *Room) spaceFor(identity, name, metadata string, attributes map[string]string) bool {
 	size := len(name) + len(metadata)
-	if size <= shortDescription {
+	total := size + attributesSize(attributes)
+	if total <= minimalDescription {
 		return true
 	}
 	all := size
 	for _, m := range r.roster.Members() {
 		if m.Info.Identity != identity {
 			all += len(m.Info.Name) + len(m.Info.Metadata)
+			total += len(m.Info.Name) + len(m.Info.Metadata) + attributesSize(m.Info.Attributes)
 		}
 	}
-	return max(len(name), len(metadata)) <= signal.MaxMetadata && all <= maxDescriptions
+	return total <= maxRosterSize && (size <= shortDescription || max(len(name), len(metadata)) <= signal.MaxMetadata && all <= maxDescriptions)
+}
+
+func attributesSize(attributes map[string]string) (size int) {
+	for k, v := range attributes {
+		size += len(k) + len(v)
+	}
+	return size
 }
 
 func (p *Participant) describe(name, metadata string, changes map[string]string) bool {
@@ -182,14 +198,11 @@ func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, ch
 	maps.Copy(attributes, changes)
 	maps.DeleteFunc(attributes, func(_, v string) bool { return v == "" })
 	delete(attributes, nodeAttribute)
-	size := 0
-	for k, v := range attributes {
-		size += len(k) + len(v)
-	}
 	name, metadata = cmp.Or(name, info.Name), cmp.Or(metadata, info.Metadata)
 	// An unchanged name is exempt from the limit, because a name from the token may be longer and clients send it back
 	// as is.
-	if len(name) > media.MaxName && name != info.Name || size > signal.MaxAttributes || !r.spaceFor(info.Identity, name, metadata) {
+	if len(name) > media.MaxName && name != info.Name || attributesSize(attributes) > signal.MaxAttributes ||
+		!r.spaceFor(info.Identity, name, metadata, attributes) {
 		return false
 	}
 	r.setNodeAttribute(attributes)
@@ -219,36 +232,7 @@ func (r *Room) execute(o *roompb.Order) {
 		r.switchProtocol(o.Identity, livekit.CandidateProtocol(*o.Protocol))
 		return
 	}
-	if p := r.local[o.Identity]; p != nil && o.Remove {
-		p.expel(time.Time{})
+	if o.Remove {
+		r.revoke(o.Identity, time.Time{})
 	}
-}
-
-// expel removes a participant and revokes its tokens issued before the given time. The zero time means now.
-func (p *Participant) expel(before time.Time) {
-	p.room.env.Void(p.claims, before)
-	p.room.remove(p, livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.LeaveRequest_DISCONNECT)
-}
-
-// Expel removes the participants whose tokens have been revoked. It is asynchronous because it may be called from the
-// room's loop.
-func (r *Room) Expel() { go r.post(r.expel) } // the goroutine cannot outlive the room
-
-func (r *Room) expel() {
-	for _, p := range slices.Collect(maps.Values(r.local)) {
-		if r.env.Voided(p.claims) {
-			r.remove(p, livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.LeaveRequest_DISCONNECT)
-		}
-	}
-}
-
-// KeysChanged removes the participants whose tokens have been revoked, and sends the others new tokens signed with the
-// current keys.
-func (r *Room) KeysChanged() {
-	go r.post(func() { // the goroutine cannot outlive the room
-		r.expel()
-		for _, p := range r.local {
-			p.refreshToken()
-		}
-	})
 }

@@ -48,7 +48,7 @@ func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
 	if p.interrupted(beforeMessages) {
 		return p
 	}
-	r.guard(p, func() {
+	_ = r.guard(p, func() {
 		p.resendState()
 		if j.SyncState != nil {
 			p.handleSyncState(j.SyncState)
@@ -242,8 +242,8 @@ func (s *Session) takeOver(c signal.Conn) *Participant {
 		return nil
 	}
 	taken := false
-	if r.call(func() { r.guard(p, func() { taken = r.continueSession(p, c) }) }) != nil || !taken {
-		p.work.Close(true, p.closePeers)
+	if r.call(func() { _ = r.guard(p, func() { taken = r.continueSession(p, c) }) }) != nil || !taken {
+		p.release(livekit.DisconnectReason_STATE_MISMATCH)
 		return nil
 	}
 	return p
@@ -252,7 +252,7 @@ func (s *Session) takeOver(c signal.Conn) *Participant {
 // continueSession adds a participant who has migrated from another node, but does not announce the participant yet.
 func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
 	prior, tracks := r.priorSession(p.join)
-	if prior == nil || r.local[p.identity] != nil {
+	if prior == nil || r.local[p.identity] != nil || r.env.Voided(p.claims) {
 		return false
 	}
 	p.info.Sid, p.info.JoinedAt, p.info.JoinedAtMs = prior.Info.Sid, prior.Info.JoinedAt, prior.Info.JoinedAtMs

@@ -3,8 +3,6 @@ package room
 import (
 	"errors"
 	"log/slog"
-	"maps"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,7 +12,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/auth"
-	"maille/node/guard"
 	"maille/node/room/data"
 	"maille/node/room/events"
 	"maille/node/room/exchange"
@@ -26,6 +23,7 @@ import (
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // Env is the interface through which a room uses its node.
@@ -49,6 +47,12 @@ type Env interface {
 	Voided(c *auth.Claims) bool
 	// Forward opens the destination room, to, and passes it to from.Forward. It calls failed if repeated attempts fail.
 	Forward(from *Room, identity, to string, failed func())
+	// Allows reports whether the tokens of an API key can join a room.
+	Allows(key, room string) bool
+	// Faults recovers the room's panics.
+	Faults() *fault.Monitor
+	// Crashed is called on the loop of a room that is closing because of a panic. It must not wait for the room.
+	Crashed(r *Room)
 }
 
 type Upstream = media.Upstream
@@ -79,6 +83,7 @@ type Room struct {
 	log     *slog.Logger
 	name    string
 	trailer []byte // marks injected silent frames; see media.Trailer
+	unit    *fault.Unit
 
 	mu      sync.Mutex    // guards pending
 	pending pendingEvents // events not yet handled by the loop
@@ -109,6 +114,9 @@ type Room struct {
 	closing     *session.End              // leave reason sent to clients; nil until Close
 	ended       []*Participant            // participants removed by Close
 	peerWaiters []chan struct{}           // closed once the other nodes have reported; see AwaitPeers
+	departed    departures
+	applying    int  // calls of apply that have not returned; see guard
+	broken      bool // a participant's panic has left the shared state inconsistent
 }
 
 func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
@@ -119,16 +127,18 @@ func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
 		roster: roster.New(), speakers: view.NewSpeakers(speakersTTL), qualities: quality.NewReports(),
 		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
-		forwarded: make(map[string]*forwarded),
+		forwarded: make(map[string]*forwarded), departed: make(departures),
 	}
+	r.unit = env.Faults().Unit(fault.Room, r.noteFault, "room", record.Name)
 	r.exchange = exchange.New(env, peers{r}, r.roster, record, r.log)
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
+	r.tracks.Unit = r.unit
 	r.data = data.NewHub(env, r.roster, r.exchange, session.ResumeWithin, r.introduce, r.log)
 	r.participantView = view.NewParticipants(r.roster)
 	r.activity = events.New(env.Self())
 	r.lastInfo = r.info()
 	r.place(record)
-	go r.loop()
+	r.unit.Go(nil, r.run) // Close waits for done
 	return r
 }
 
@@ -137,13 +147,23 @@ func (r *Room) Name() string  { return r.name }
 func (r *Room) Sid() string   { return r.exchange.Instance().Sid }
 func (r *Room) Epoch() uint64 { return r.exchange.Instance().Epoch }
 
-func (r *Room) loop() {
+func (r *Room) run() {
 	defer close(r.done)
+	if r.unit.Do(r.loop); r.crashed() {
+		if r.closing == nil {
+			r.closing = &session.End{Reason: livekit.DisconnectReason_STATE_MISMATCH, Action: livekit.LeaveRequest_RECONNECT}
+		}
+		r.env.Crashed(r)
+	}
+	r.shutDown()
+}
+
+func (r *Room) loop() {
 	tick, slow, token := time.NewTicker(tickInterval), time.NewTicker(slowInterval), time.NewTicker(tokenInterval)
 	defer tick.Stop()
 	defer slow.Stop()
 	defer token.Stop()
-	for r.closing == nil {
+	for r.closing == nil && !r.crashed() {
 		select {
 		case f := <-r.inbox:
 			r.handleEvents() // handle pending events first, since f may depend on them
@@ -155,25 +175,13 @@ func (r *Room) loop() {
 		case <-slow.C:
 			r.slowTick()
 		case <-token.C:
-			for _, p := range r.local {
-				p.refreshToken()
-			}
+			r.forEach((*Participant).refreshToken)
 		}
 		r.wakePeerWaiters()
 	}
-	for range len(r.inbox) {
+	for n := len(r.inbox); n > 0 && !r.crashed(); n-- {
 		(<-r.inbox)() // admit any queued participants, so that they are told to leave too
 	}
-	r.ended = slices.Collect(maps.Values(r.local))
-	for _, p := range r.ended {
-		r.remove(p, r.closing.Reason, r.closing.Action)
-	}
-	for _, f := range r.forwarded {
-		r.endForwarded(f, r.closing.Reason)
-	}
-	r.endRecorders()
-	r.exchange.Close()
-	r.tracks.Close()
 }
 
 func (r *Room) tick() {
@@ -184,21 +192,23 @@ func (r *Room) tick() {
 	r.expire()
 	r.participantView.Expire(r.env.Now())
 	r.sendUpdates(r.participantView.Due(r.env.Now()))
-	for _, p := range r.local {
-		if p.updatePending {
-			p.Changed()
-		}
-		p.checkForwards()
-		p.endQuiet()
-		p.subscriber.AdmitWaiting()
-		if p.conn != nil {
-			p.publisher.TellKnown()
-			p.publisher.RestartProbe()
-		}
-		p.publisher.NoteStreams()
-		if p.conn != nil && p.tokenOutdated() {
-			p.refreshToken()
-		}
+	r.forEach((*Participant).tick)
+}
+
+func (p *Participant) tick() {
+	if p.updatePending {
+		p.Changed()
+	}
+	p.checkForwards()
+	p.endQuiet()
+	p.subscriber.AdmitWaiting()
+	if p.conn != nil {
+		p.publisher.TellKnown()
+		p.publisher.RestartProbe()
+	}
+	p.publisher.NoteStreams()
+	if p.conn != nil && p.tokenOutdated() {
+		p.refreshToken()
 	}
 }
 
@@ -206,10 +216,10 @@ func (r *Room) slowTick() {
 	r.exchange.Digests()
 	r.report(r.activity.Due(r.env.Now(), r.exchange.First()))
 	r.sendRoomUpdate(true)
-	for _, p := range r.local {
+	r.forEach(func(p *Participant) {
 		p.subscriber.Check()
 		p.publisher.RepeatQualities()
-	}
+	})
 	r.rateConnections()
 }
 
@@ -250,26 +260,6 @@ func (r *Room) callErr(f func() error) (err error) {
 	return err
 }
 
-// try runs f and reports whether it panicked. A panic must not take down the room, which also serves other clients.
-func (r *Room) try(f func(), attrs ...any) (panicked bool) {
-	defer func() {
-		if v := recover(); v != nil {
-			panicked = true
-			r.log.With(attrs...).Error("recovered from panic in room loop", "panic", v, "stack", string(debug.Stack()))
-		}
-	}()
-	f()
-	return false
-}
-
-// guard runs a function on behalf of a client, and removes the client if the function panics.
-func (r *Room) guard(p *Participant, f func()) {
-	if r.try(f, "identity", p.identity) {
-		r.env.Refuse(guard.Fault)
-		r.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
-	}
-}
-
 // Close closes the room on this node. It returns once all of the room's work has stopped.
 func (r *Room) Close(reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
 	_ = r.call(func() { r.closing = &session.End{Reason: reason, Action: action} })
@@ -287,6 +277,9 @@ type pendingEvents struct {
 	detach bool         // the room must become provisional; see Detach
 	// forwards is true if a participant forwarded into this room has changed.
 	forwards bool
+	fault    bool // a participant, caller or recorder has panicked
+	revoked  bool // tokens have been revoked
+	keys     bool // the signing keys have changed
 }
 
 func (r *Room) notify(add func(*pendingEvents)) {
@@ -353,6 +346,15 @@ func (r *Room) handleEvents() {
 		for _, f := range r.forwarded {
 			f.sync()
 		}
+	}
+	if e.fault {
+		r.removeFailed()
+	}
+	if e.revoked {
+		r.expel()
+	}
+	if e.keys {
+		r.forEach((*Participant).refreshToken)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	meshpb "maille/proto/mesh"
 	roompb "maille/proto/room"
 	"maille/relay"
+	"maille/relay/fault"
 	"maille/relay/track"
 )
 
@@ -57,6 +58,9 @@ func (a *loneNode) Version() string                              { return "0.0.0
 func (a *loneNode) Void(*auth.Claims, time.Time)                 {}
 func (a *loneNode) Voided(*auth.Claims) bool                     { return false }
 func (a *loneNode) Forward(*Room, string, string, func())        {}
+func (a *loneNode) Allows(string, string) bool                   { return true }
+func (a *loneNode) Faults() *fault.Monitor                       { return nil }
+func (a *loneNode) Crashed(*Room)                                {}
 func (a *loneNode) Refuse(why guard.Reason)                      { a.refused.Add(why) }
 func (a *loneNode) Now() time.Time {
 	if a.stopped != nil && a.stopped.Load() != nil {

@@ -3,16 +3,19 @@ package rooms
 import (
 	"context"
 	"iter"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/api"
+	"maille/node/auth"
 	"maille/node/room"
 	"maille/placement"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // API returns the node operations that are needed to implement LiveKit's RoomService.
@@ -37,6 +40,21 @@ func (m apiMesh) Rooms() iter.Seq[*meshpb.Room]              { return m.s.mesh.S
 func (m apiMesh) Describe(record *meshpb.Room) *livekit.Room { return room.Describe(record) }
 func (m apiMesh) Hears(node string) bool                     { return m.s.mesh.Cluster().Hears(node) }
 
+func (m apiMesh) Faults() *fault.Monitor       { return m.s.cfg.Faults }
+func (m apiMesh) Allows(key, room string) bool { return m.s.cfg.Config.Scopes.Allows(key, room) }
+
+func (m apiMesh) Revoke(q *livekit.RoomParticipantIdentity) error {
+	now := time.Now()
+	before, err := room.RevokeBefore(q, now)
+	if err == nil {
+		err = m.s.cfg.Revocations.CheckQuota(q.Room)
+	}
+	if err == nil {
+		env{m.s}.Void(auth.Unseen(q.Room, q.Identity, now), before)
+	}
+	return err
+}
+
 func (m apiMesh) Open(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error) {
 	return m.s.Create(ctx, name, c)
 }
@@ -54,6 +72,9 @@ func (m apiMesh) SetMetadata(ctx context.Context, record *meshpb.Room, metadata 
 	}
 	settings := proto.CloneOf(record.Settings)
 	setMetadata(settings, metadata)
+	if err := m.s.updates.take(record.Name, proto.Size(settings), time.Now()); err != nil {
+		return nil, err
+	}
 	res, err := m.s.mesh.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_UpdateRoom{UpdateRoom: &meshpb.UpdateRoom{
 		Name: record.Name, Epoch: record.Epoch, Settings: settings,
 	}}})

@@ -25,8 +25,9 @@ func (s *Service) serveCalls() {
 	listRoomsMethod.Serve(c, s.listRooms)
 	forwardMethod.Serve(c, s.forwardParticipant)
 	c.Handle("RemoveParticipant", s.removeParticipant)
+	c.Handle("MoveParticipant", s.moveParticipant)
 	for _, method := range []string{
-		"ListParticipants", "GetParticipant", "MutePublishedTrack", "UpdateParticipant", "UpdateSubscriptions", "MoveParticipant",
+		"ListParticipants", "ListParticipantsAfter", "GetParticipant", "MutePublishedTrack", "UpdateParticipant", "UpdateSubscriptions",
 		"SendData", "PerformRpc",
 	} {
 		c.Handle(method, s.callRoom)
@@ -100,7 +101,10 @@ func (s *Service) listRooms(_ context.Context, _ cluster.Scope, request *livekit
 	out := new(livekit.ListRoomsResponse)
 	for _, name := range request.Names {
 		if r := s.Find(name); r != nil {
-			out.Rooms = append(out.Rooms, r.Info())
+			if info := r.Info(); info != nil {
+				info.Metadata = "" // the caller has it in the room's record
+				out.Rooms = append(out.Rooms, info)
+			}
 		}
 	}
 	return out, nil

@@ -84,7 +84,7 @@ func (s *Service) Clients() (n int) {
 // MoveRoom moves a room's clients from this node to other nodes, in the background.
 func (s *Service) MoveRoom(r *room.Room) {
 	round := time.Now().UnixNano()
-	s.spawn(func() {
+	s.spawn(r, func() {}, func() {
 		for r.MoveSome(moveBatchSize, round) > 0 {
 			select {
 			case <-s.ctx.Done():

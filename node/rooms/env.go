@@ -12,6 +12,7 @@ import (
 	"maille/placement/policy"
 	"maille/proto/livekit"
 	"maille/relay"
+	"maille/relay/fault"
 	"maille/relay/link"
 	"maille/relay/track"
 )
@@ -30,6 +31,9 @@ func (e env) Event(event *livekit.WebhookEvent) { e.s.cfg.Events.Publish(event) 
 func (e env) Refuse(why guard.Reason)           { e.s.cfg.Refused.Add(why) }
 func (e env) Linked(node string) bool           { return e.s.mesh.Linked(node) }
 func (e env) Gateways(nodes []string) []string  { return policy.Gateways(e.s.mesh.Members(), nodes) }
+func (e env) Allows(key, room string) bool      { return e.s.cfg.Config.Scopes.Allows(key, room) }
+func (e env) Faults() *fault.Monitor            { return e.s.cfg.Faults }
+func (e env) Crashed(r *room.Room)              { e.s.open.crashed(r) }
 func (e env) Left(p *livekit.ParticipantInfo)   { e.s.shareOmitted(p) }
 
 func (e env) Token(c *auth.Claims) string {
@@ -53,7 +57,7 @@ func (e env) Void(c *auth.Claims, before time.Time) {
 }
 
 func (e env) Forward(from *room.Room, identity, to string, failed func()) {
-	e.s.spawn(func() { e.s.retryForward(from, identity, to, failed) })
+	e.s.spawn(from, failed, func() { e.s.retryForward(from, identity, to, failed) })
 }
 
 func (e env) Send(node, channel string, msg []byte) error {

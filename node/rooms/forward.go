@@ -6,10 +6,13 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
 	"maille/node/room"
+	"maille/placement"
 	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
 )
 
 // When a forwarded participant migrates or rejoins, its new node sets up the forwarding again. The node retries,
@@ -31,18 +34,58 @@ func (s *Service) forwardParticipant(ctx context.Context, scope cluster.Scope, q
 	if err := s.RequireLocal(scope, q.Identity); err != nil {
 		return nil, err
 	}
-	return new(livekit.ForwardParticipantResponse), s.forward(ctx, from, q.Identity, q.DestinationRoom)
+	return new(livekit.ForwardParticipantResponse), s.forward(ctx, from, q.Identity, q.DestinationRoom, false)
 }
 
 // forward opens the destination room on this node and makes a local participant appear in it.
-func (s *Service) forward(ctx context.Context, from *room.Room, identity, destination string) error {
-	settings := Settings(s.cfg.Config.Room, nil)
-	settings.AllowedRegions = from.Record().GetSettings().GetAllowedRegions() // keep the media within those regions
-	into, err := s.serveHere(ctx, destination, settings)
+func (s *Service) forward(ctx context.Context, from *room.Room, identity, destination string, returning bool) error {
+	settings, err := s.destinationSettings(from)
+	if err != nil {
+		return err
+	}
+	into, err := s.serveHere(ctx, destination, settings, returning)
 	if err != nil {
 		return err
 	}
 	return from.Forward(identity, into)
+}
+
+// destinationSettings returns the settings of a room into which a participant is moved or forwarded. They keep the
+// participant's media within the regions of its original room.
+func (s *Service) destinationSettings(from *room.Room) (*meshpb.RoomSettings, error) {
+	record := from.Record()
+	if record == nil {
+		return nil, room.ErrClosed
+	}
+	settings := Settings(s.cfg.Config.Room, nil)
+	settings.AllowedRegions = record.GetSettings().GetAllowedRegions()
+	return settings, nil
+}
+
+// moveParticipant implements LiveKit's MoveParticipant. If the destination room cannot accept the participant because of
+// a region limit or a quota, the call fails while the participant is still in its room.
+func (s *Service) moveParticipant(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
+	q := new(livekit.MoveParticipantRequest)
+	if err := proto.Unmarshal(call.Request, q); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	scope := cluster.Scope{Room: call.Room, Epoch: call.Epoch}
+	if from := s.instance(scope); from != nil && s.RequireLocal(scope, q.Identity) == nil { // otherwise callRoom redirects or fails
+		settings, err := s.destinationSettings(from)
+		if err != nil {
+			return nil, err
+		}
+		req := placement.Request{Room: q.DestinationRoom, Region: s.cfg.Config.Region, Settings: settings, Entry: s.cfg.Config.Name}
+		if len(settings.AllowedRegions) > 0 {
+			_, err = s.Place(ctx, req) // records the limit, because a phone caller has no token to carry it
+		} else {
+			err = s.CheckPlace(req)
+		}
+		if err != nil {
+			return nil, placement.Status(err)
+		}
+	}
+	return s.callRoom(ctx, call)
 }
 
 func (s *Service) retryForward(from *room.Room, identity, destination string, failed func()) {
@@ -54,7 +97,7 @@ func (s *Service) retryForward(from *room.Room, identity, destination string, fa
 		case <-s.ctx.Done():
 			return
 		}
-		err := s.forward(s.ctx, from, identity, destination)
+		err := s.forward(s.ctx, from, identity, destination, true)
 		if err == nil {
 			return
 		}

@@ -1,12 +1,17 @@
 package rooms
 
 import (
+	"cmp"
 	"context"
+	"slices"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"maille/node/config"
+	"maille/node/overload"
 	"maille/node/room"
 	"maille/placement"
 	"maille/placement/state"
@@ -35,8 +40,50 @@ func (s *Service) Create(ctx context.Context, name string, c *livekit.RoomConfig
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	cfg := s.cfg.Config
-	at, err := s.mesh.Placement().Join(ctx, placement.Request{Room: name, Region: cfg.Region, Settings: Settings(cfg.Room, c), Entry: cfg.Name})
+	req := placement.Request{Room: name, Region: cfg.Region, Settings: Settings(cfg.Room, c), Entry: cfg.Name}
+	if !s.exists(name) {
+		if err := s.CheckLoad(req); err != nil {
+			return nil, err
+		}
+	}
+	at, err := s.Place(ctx, req)
 	return at.Record, placement.Status(err)
+}
+
+// Place asks placement for a node that serves a room, and creates the room if necessary. All rooms are created here, so
+// that the quotas of their scope apply. Errors are of type *placement.Error.
+func (s *Service) Place(ctx context.Context, req placement.Request) (placement.Assignment, error) {
+	release, err := s.reserve(req.Room)
+	if err != nil {
+		return placement.Assignment{}, err
+	}
+	defer release()
+	return s.mesh.Placement().Join(ctx, s.withScopeLimit(req))
+}
+
+// withScopeLimit caps max_participants at the limit of the room's scope.
+func (s *Service) withScopeLimit(req placement.Request) placement.Request {
+	if scope := s.cfg.Config.Scopes.OfRoom(req.Room); scope != nil && scope.MaxParticipants > 0 {
+		req.Settings = proto.CloneOf(req.Settings)
+		req.Settings.MaxParticipants = min(cmp.Or(req.Settings.MaxParticipants, scope.MaxParticipants), scope.MaxParticipants)
+	}
+	return req
+}
+
+// CheckPlace returns the error with which Place would fail, based on this node's state.
+func (s *Service) CheckPlace(req placement.Request) error {
+	if err := s.mesh.Placement().Check(req); err != nil || s.exists(req.Room) {
+		return err
+	}
+	release, err := s.reserve(req.Room)
+	if err != nil {
+		return err
+	}
+	release()
+	if err := s.mesh.State().CheckBudget(req.Room, req.Settings); err != nil {
+		return &placement.Error{Kind: meshpb.Error_FULL, Message: err.Error()}
+	}
+	return nil
 }
 
 // Unrecorded returns the record of a room that is open on this node but cannot be in this node's Raft state yet,
@@ -50,12 +97,26 @@ func (s *Service) Unrecorded(name string) *meshpb.Room {
 	return r.Record()
 }
 
-// serveHere opens a room on this node, even if placement would choose another. It creates the room if necessary.
-func (s *Service) serveHere(ctx context.Context, name string, settings *meshpb.RoomSettings) (*room.Room, error) {
+// serveHere opens a room on this node, even if placement would choose another. It creates the room if necessary. Unless
+// the participant is returning, an overloaded node refuses a room that is not running yet.
+func (s *Service) serveHere(ctx context.Context, name string, settings *meshpb.RoomSettings, returning bool) (*room.Room, error) {
 	cfg := s.cfg.Config
+	for _, allowed := range [][]string{settings.AllowedRegions, cfg.AllowedRegions(name), s.mesh.State().Room(name).GetSettings().GetAllowedRegions()} {
+		if len(allowed) > 0 && !slices.Contains(allowed, cfg.Region) {
+			return nil, status.Errorf(codes.FailedPrecondition, "room %q is restricted to %s, and node %s is in %s", name, strings.Join(allowed, ", "), cfg.Name, cfg.Region)
+		}
+	}
+	if !returning && s.Find(name) == nil && !s.running(s.mesh.State().Room(name)) {
+		if err := s.cfg.Overload.Admit(overload.Room); err != nil {
+			return nil, err
+		}
+	}
 	record := s.Unrecorded(name)
+	if record != nil && !state.Within(record.Settings, settings.AllowedRegions) {
+		return nil, placement.Status(placement.Elsewhere(name, settings.AllowedRegions))
+	}
 	if record == nil {
-		at, err := s.mesh.Placement().Join(ctx, placement.Request{
+		at, err := s.Place(ctx, placement.Request{
 			Room: name, Region: cfg.Region, Settings: settings, Entry: cfg.Name, Provisional: cfg.WithoutQuorum == config.Serve,
 		})
 		if err != nil {

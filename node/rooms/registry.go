@@ -12,6 +12,7 @@ import (
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // registry holds the rooms that are open on this node.
@@ -20,9 +21,10 @@ type registry struct {
 	log   *slog.Logger
 	peers func() []string // returns the nodes with a working link
 
-	mu     sync.Mutex         // guards the fields below
-	open   map[string]*served // by name
-	closed bool
+	mu      sync.Mutex         // guards the fields below
+	open    map[string]*served // by name
+	crashes map[string]crash   // by room name
+	closed  bool
 
 	closing sync.WaitGroup // rooms that are being closed
 }
@@ -43,7 +45,7 @@ type served struct {
 }
 
 func newRegistry(env room.Env, peers func() []string, log *slog.Logger) *registry {
-	return &registry{env: env, peers: peers, log: log, open: make(map[string]*served)}
+	return &registry{env: env, peers: peers, log: log, open: make(map[string]*served), crashes: make(map[string]crash)}
 }
 
 // get returns the room for a placement record, opening it on this node if necessary. If an instance with an older epoch
@@ -65,10 +67,14 @@ func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
 		s.room.Place(record)
 		return s.room, nil
 	}
-	if s != nil {
-		rs.closing.Go(func() { s.room.Close(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT) })
+	r, err := rs.create(record)
+	if err != nil {
+		return nil, err
 	}
-	s = &served{room: room.New(rs.env, record, rs.log), regions: record.GetSettings().GetAllowedRegions()}
+	if s != nil {
+		rs.closeLater(s.room, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
+	}
+	s = &served{room: r, regions: record.GetSettings().GetAllowedRegions()}
 	rs.open[record.Name] = s
 	rs.log.Info("room opened", "room", record.Name, "epoch", record.Epoch, "sid", record.Sid)
 	if record.Epoch == 0 {
@@ -190,7 +196,7 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room) map[*room.Roo
 			if record != nil && !s.deleted { // the room still exists, but this node must not serve it
 				reason, action = livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT
 			}
-			rs.closing.Go(func() { s.room.Close(reason, action) })
+			rs.closeLater(s.room, reason, action)
 		}
 	}
 	return out
@@ -215,7 +221,7 @@ func (rs *registry) provisional() []*meshpb.Room {
 		rs.mu.Lock()
 		if s := rs.open[r.Name()]; s != nil && s.room == r {
 			delete(rs.open, r.Name())
-			rs.closing.Go(func() { r.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_RECONNECT) })
+			rs.closeLater(r, livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_RECONNECT)
 		}
 		rs.mu.Unlock()
 	}
@@ -226,13 +232,15 @@ func (rs *registry) provisional() []*meshpb.Room {
 func (rs *registry) close(reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
 	rs.mu.Lock()
 	rs.closed = true
-	open := rs.open
-	rs.open = make(map[string]*served)
-	rs.mu.Unlock()
-	var wg sync.WaitGroup
-	for _, s := range open {
-		wg.Go(func() { s.room.Close(reason, action) })
+	for _, s := range rs.open {
+		rs.closeLater(s.room, reason, action)
 	}
-	wg.Wait()
+	clear(rs.open)
+	rs.mu.Unlock()
 	rs.closing.Wait()
+}
+
+// closeLater closes a room in the background. The caller holds mu.
+func (rs *registry) closeLater(r *room.Room, reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
+	rs.env.Faults().Unit(fault.Room, nil, "room", r.Name()).Go(&rs.closing, func() { r.Close(reason, action) })
 }

@@ -9,6 +9,7 @@ import (
 	"maille/node/room"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // blockingEnv is a room.Env that can block a room's event loop. While on is true, it blocks until gate is closed.
@@ -18,8 +19,9 @@ type blockingEnv struct {
 	on   atomic.Bool
 }
 
-func (s *blockingEnv) Region() string { return "paris" }
-func (s *blockingEnv) Now() time.Time { return time.Now() }
+func (s *blockingEnv) Region() string         { return "paris" }
+func (s *blockingEnv) Now() time.Time         { return time.Now() }
+func (s *blockingEnv) Faults() *fault.Monitor { return nil }
 func (s *blockingEnv) Self() string {
 	if s.on.Load() {
 		<-s.gate

@@ -49,11 +49,13 @@ type Service struct {
 	log     *slog.Logger
 	open    *registry
 	omitted *store.Table[*livekit.ParticipantInfo]
+	updates updateLimiter
+	opening openings
 	unwatch func()
 	ctx     context.Context // canceled by Leave
 	cancel  context.CancelFunc
 
-	mu sync.Mutex // ensures that wg.Go is not called after ctx is canceled
+	mu sync.Mutex // ensures that no goroutine is added to wg after ctx is canceled
 	wg sync.WaitGroup
 }
 
@@ -65,6 +67,7 @@ func New(cfg Config) *Service {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)
+	s.opening.byName = make(map[string]int)
 	s.serveCalls()
 	cfg.Mesh.Rooms = s
 	cfg.Keyring.OnChange(func() {
@@ -105,12 +108,13 @@ func (s *Service) Close() error {
 	return nil
 }
 
-// spawn runs fn in a goroutine that Close waits for. It does nothing after Leave.
-func (s *Service) spawn(fn func()) {
+// spawn runs a room's background work in a goroutine that Close waits for, and calls failed if the work panics. It does
+// nothing after Leave.
+func (s *Service) spawn(r *room.Room, failed, work func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ctx.Err() == nil {
-		s.wg.Go(fn)
+		s.cfg.Faults.Unit(fault.Room, func(error) { failed() }, "room", r.Name()).Go(&s.wg, work)
 	}
 }
 
@@ -159,9 +163,9 @@ func (s *Service) AddRecorder(record *meshpb.Room, rec room.Recorder) (leave fun
 // AddCaller implements feature.Rooms.
 func (s *Service) AddCaller(ctx context.Context, name string, c *livekit.RoomConfiguration, who *room.Caller) (*room.Call, error) {
 	if err := s.CheckSettings(name, c); err != nil {
-		return nil, err
+		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	r, err := s.serveHere(ctx, name, Settings(s.cfg.Config.Room, c))
+	r, err := s.serveHere(ctx, name, Settings(s.cfg.Config.Room, c), who.Returning)
 	if err != nil {
 		return nil, err
 	}

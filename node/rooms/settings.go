@@ -3,6 +3,7 @@ package rooms
 import (
 	"fmt"
 	"net/http"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -14,25 +15,47 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// TokenConfiguration returns the room configuration in a token, with Name set to the token's preset. An invalid
-// configuration is ignored.
+// TokenConfiguration returns the room configuration in a verified token, with Name set to the token's preset. A
+// refreshed token also contains the region limit of the meeting for which it was issued.
 func TokenConfiguration(c *auth.Claims) *livekit.RoomConfiguration {
-	out, _ := c.RoomConfiguration()
+	out, _ := c.RoomConfiguration() // Verify has rejected an invalid one
 	if out == nil {
 		out = new(livekit.RoomConfiguration)
 	}
 	out.Name = c.RoomPreset
+	if c.Session != nil {
+		restrict(out, c.Session.Regions)
+	}
 	return out
+}
+
+// restrict narrows the region limit of c to the given regions. If the two have none in common, the given regions win.
+func restrict(c *livekit.RoomConfiguration, regions []string) {
+	if len(regions) == 0 {
+		return
+	}
+	if common, ok := state.Common(auth.Regions(c), regions); ok {
+		regions = common
+	}
+	auth.SetRegions(c, regions)
 }
 
 // maxSettingsSize limits the configuration of a new room, in bytes. The room's record, a token and the client's join
 // request must all fit in one inter-node message.
 const maxSettingsSize = 3 << 19
 
-// CheckSettings returns a *signal.Error if a room cannot be created with c. For an existing room, c is ignored.
+// CheckSettings returns a *signal.Error if a room cannot be created with c. For an existing room, only the region
+// limit of c applies.
 func (s *Service) CheckSettings(room string, c *livekit.RoomConfiguration) error {
 	preset := c.GetName()
-	if s.mesh.State().Room(room) != nil || s.Find(room) != nil {
+	if err := auth.CheckRegions(c); err != nil {
+		return invalidSettings("%v", err)
+	}
+	own, inherited := auth.Regions(c), auth.Regions(s.cfg.Config.Room.Presets[preset])
+	if _, ok := state.Common(own, inherited); !ok {
+		return invalidSettings("room %q is restricted to %s, and its preset %q to %s", room, strings.Join(own, ", "), preset, strings.Join(inherited, ", "))
+	}
+	if s.exists(room) {
 		return nil
 	}
 	if _, ok := s.cfg.Config.Room.Presets[preset]; !ok && preset != "" {
@@ -62,7 +85,8 @@ func setMetadata(s *meshpb.RoomSettings, metadata string) {
 	}
 }
 
-// withPreset fills the unset fields of c from a preset, as LiveKit's server does. Tags are merged.
+// withPreset fills the unset fields of c from a preset, as LiveKit's server does. Tags are merged, but c
+// can only narrow the preset's region limit.
 func withPreset(preset, c *livekit.RoomConfiguration) *livekit.RoomConfiguration {
 	if preset == nil {
 		return c
@@ -79,6 +103,7 @@ func withPreset(preset, c *livekit.RoomConfiguration) *livekit.RoomConfiguration
 		out.MinPlayoutDelay, out.MaxPlayoutDelay = 0, 0
 	}
 	proto.Merge(out, c)
+	restrict(out, auth.Regions(preset))
 	return out
 }
 

@@ -81,6 +81,7 @@ func (p *Publisher) forward(f Forwardable) *publication {
 	copyInfo(pub, f.info)
 	for i, from := range f.codecs {
 		b := &bridge{from: from, into: track.New(idOf(pub.info, i), from.Kind(), from.Mime())}
+		b.into.SetMonitor(from.Monitor())
 		pub.variants = append(pub.variants, &variant{info: pub.info.Codecs[i], track: b.into, bridge: b})
 	}
 	p.publish(pub) // must happen before the first packet, to install the audio classifier

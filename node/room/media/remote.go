@@ -151,14 +151,14 @@ func (t *Tracks) pull(r *remote, node string) upstream {
 
 // watch reroutes the track as soon as an upstream ends because of a refusal, a revocation or a lost link.
 func (t *Tracks) watch(r *remote, source Upstream) {
-	go func() { // exits when the upstream ends or the room closes
+	t.Unit.Go(nil, func() { // exits when the upstream ends or the room closes
 		<-source.Done()
 		t.post(func() {
 			if r.current.source == source && t.remote[r.track.ID()] == r {
 				t.route(r)
 			}
 		})
-	}()
+	})
 }
 
 // revoke stops serving the track to nodes that may no longer pull it from this node, because one of them may now be

@@ -27,6 +27,7 @@ import (
 	"maille/relay"
 	"maille/relay/allocate"
 	"maille/relay/audio"
+	"maille/relay/fault"
 	"maille/relay/track"
 )
 
@@ -67,6 +68,9 @@ var (
 )
 
 type Tracks struct {
+	// Unit is the room, which owns the goroutines that watch upstreams.
+	Unit *fault.Unit
+
 	node     Node
 	log      *slog.Logger
 	name     string

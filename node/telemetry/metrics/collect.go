@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maille/node/store"
 	"maille/relay/link"
 )
 
@@ -91,6 +92,9 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	r.counter("raft_applied_total", raft.Applied, "Index of the last Raft log entry applied on this node.")
 
 	r.store(c.Store)
+	if c.RoomState != nil {
+		r.tables(c.RoomState())
+	}
 
 	gossip := c.Gossip()
 	r.gauges("gossip_members", gossip.Members, "Cluster members known to this node, including itself, by state.", "state")
@@ -141,7 +145,11 @@ func (r emitter) rooms(v Rooms) {
 func (r emitter) store(s Store) {
 	r.gauge("store_format", float64(s.Format()), "Format of the cluster's replicated store, as known to this node.")
 	r.gauge("store_pending_entries", float64(s.Pending()), "Store entries that this node has written but not yet committed through Raft.")
-	for _, u := range s.Usage() {
+	r.tables(s.Usage())
+}
+
+func (r emitter) tables(usage []store.Usage) {
+	for _, u := range usage {
 		table := []string{"table", strings.TrimSuffix(u.Prefix, "/")}
 		ratio := max(float64(u.Entries)/float64(u.MaxEntries), float64(u.Bytes)/float64(u.MaxBytes))
 		r.gauge("store_entries", float64(u.Entries), "Entries in a table of the replicated store.", table...)

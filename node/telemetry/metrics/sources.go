@@ -26,7 +26,9 @@ type Sources struct {
 	Raft   func() Raft
 	Gossip func() Gossip
 	Store  Store
-	Load   func() Load
+	// RoomState is the usage of the budget for room records, which is exported like a table of the store.
+	RoomState func() []store.Usage
+	Load      func() Load
 	// Panics counts recovered panics, by kind of unit.
 	Panics   func() map[string]uint64
 	Sessions func() int // open signalling connections
