@@ -1,13 +1,14 @@
 package egress
 
 import (
+	"errors"
 	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/redact"
+	"maille/node/egress/cast"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -43,13 +44,10 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 	if o := s.lastCommand(q.EgressId); o.GetOtherStreams() {
 		urls = o.Streams
 	}
-	urls = slices.Clone(urls)
-	for _, removed := range q.RemoveOutputUrls {
-		i := slices.IndexFunc(urls, func(u string) bool { return redact.Matches(u, removed) })
-		if i < 0 {
-			return nil, status.Errorf(codes.NotFound, "egress %q has no stream to %s", q.EgressId, redact.URL(removed))
-		}
-		urls = slices.Delete(urls, i, i+1)
+	if urls, err = cast.Remove(urls, q.RemoveOutputUrls); errors.Is(err, cast.ErrNoStream) {
+		return nil, status.Errorf(codes.NotFound, "egress %q has %v", q.EgressId, err)
+	} else if err != nil {
+		return nil, invalid("egress %q has %v", q.EgressId, err)
 	}
 	for _, u := range q.AddOutputUrls {
 		if !slices.Contains(urls, u) {

@@ -7,13 +7,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/url"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"maille/node/destination"
+	"maille/proto/livekit"
 )
 
 var urls = map[string]string{
@@ -22,7 +25,8 @@ var urls = map[string]string{
 	"RTMPS://host:443/app/abcSECRETxyz live=1":  "rtmps://host:443/app/{abc...xyz}",
 	"rtmp://host/app/abcSECRETxyz/":             "rtmp://host/app/{abc...xyz}/",
 	"rtmp://host/app/SECRET/abcSECRETxyz":       "rtmp://host/app/{...}/{abc...xyz}",
-	"rtmp://host/app/SECRET":                    "rtmp://host/app/{...}",
+	"rtmp://host/app/SECRET":                    "rtmp://host/app/{S...T}",
+	"rtmp://host/app/ab":                        "rtmp://host/app/{...}",
 	"rtmp://host/app/éééééé":                    "rtmp://host/app/{...}",
 	"rtmp://host/abcSECRETxyz?sign=SECRET":      "rtmp://host/{abc...xyz}?sign={...}",
 	"rtmp://ann:SECRET@host":                    "rtmp://host",
@@ -82,6 +86,20 @@ func TestMatches(t *testing.T) {
 		if got := Matches(tc.raw, tc.given); got != tc.want {
 			t.Errorf("Matches(%q, %q) = %t", tc.raw, tc.given, got)
 		}
+	}
+}
+
+func TestMessage(t *testing.T) {
+	event := &livekit.WebhookEvent{EgressInfo: &livekit.EgressInfo{Request: &livekit.EgressInfo_Egress{Egress: &livekit.StartEgressRequest{
+		Outputs:  []*livekit.Output{{Config: &livekit.Output_Stream{Stream: &livekit.StreamOutput{Urls: slices.Collect(maps.Keys(urls))}}}},
+		Storage:  &livekit.StorageConfig{Provider: &livekit.StorageConfig_S3{S3: &livekit.S3Upload{Secret: "SECRET", Endpoint: "ann:SECRET@host"}}},
+		Webhooks: []*livekit.WebhookConfig{{Url: "https://host/?SECRET", SigningKey: "SECRET"}},
+	}}}}
+	if text := Message(event).String(); strings.Contains(text, "SECRET") || !strings.Contains(text, "{secret}") {
+		t.Error(text)
+	}
+	if text := ExceptWebhooks(event).String(); strings.Count(text, "SECRET") != 2 {
+		t.Error(text)
 	}
 }
 

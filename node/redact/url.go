@@ -120,15 +120,19 @@ func rtmpPath(segments []string) {
 	}
 }
 
-// streamKey keeps the ends of a key, unless they would give away more than two thirds of it.
+// streamKey keeps the ends of a key, by which applications tell streams apart. Of a short key it keeps less.
 func streamKey(key string) string {
+	if key == hidden || len(key) < 3 {
+		return hidden
+	}
 	if inner, ok := strings.CutPrefix(key, "{"); ok && strings.HasSuffix(inner, "}") && strings.Contains(inner, "...") {
 		key = strings.TrimSuffix(inner, "}") // already redacted
 	}
+	size := keyEndSize
 	if len(key) < 3*keyEndSize {
-		return hidden
+		size = 1
 	}
-	first, last := key[:keyEndSize], key[len(key)-keyEndSize:]
+	first, last := key[:size], key[len(key)-size:]
 	if strings.ContainsFunc(first+last, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return hidden
 	}

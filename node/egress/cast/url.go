@@ -2,9 +2,11 @@ package cast
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 
 	"maille/node/destination"
@@ -82,4 +84,28 @@ func CheckDestination(ctx context.Context, raw string, policy destination.Policy
 		return fmt.Errorf("cannot stream to %s: %w", redact.URL(raw), err)
 	}
 	return nil
+}
+
+// The errors of Remove.
+var (
+	ErrNoStream  = errors.New("no stream")
+	ErrAmbiguous = errors.New("several streams")
+)
+
+// Remove returns urls without those in removed, where each may be given in full or in redacted form.
+func Remove(urls, removed []string) ([]string, error) {
+	left := slices.Clone(urls)
+	for _, given := range removed {
+		i := slices.IndexFunc(left, func(u string) bool { return redact.Matches(u, given) })
+		if i < 0 {
+			return nil, fmt.Errorf("%w to %s", ErrNoStream, redact.URL(given))
+		}
+		left = slices.Delete(left, i, i+1)
+	}
+	for _, given := range removed {
+		if !slices.Contains(urls, given) && slices.ContainsFunc(left, func(u string) bool { return redact.Matches(u, given) }) {
+			return nil, fmt.Errorf("%w to %s; give the full URL of the one to remove", ErrAmbiguous, redact.URL(given))
+		}
+	}
+	return left, nil
 }
