@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maille/node/egress/file"
+	"maille/relay/fault"
 )
 
 // Audio configures the encoding of mixed audio.
@@ -21,16 +22,17 @@ type Audio struct {
 // immediately if there is a live output.
 type soundtrack struct {
 	*mixer
-	ctx      context.Context
-	dir      string
-	opts     Audio
-	from     time.Duration
-	keep     bool // whether to write a file
-	live     Live // may be nil
-	cmd      *exec.Cmd
-	in       io.WriteCloser
-	stderr   stderrFile
-	liveDone chan struct{} // closed when live has read all output
+	ctx          context.Context
+	dir          string
+	opts         Audio
+	from         time.Duration
+	keep         bool // whether to write a file
+	live         Live // may be nil
+	unit, parser *fault.Unit
+	cmd          *exec.Cmd
+	in           io.WriteCloser
+	stderr       stderrFile
+	liveDone     chan struct{} // closed when live has read all output
 }
 
 const (
@@ -41,7 +43,7 @@ const (
 )
 
 func newSoundtrack(ctx context.Context, o Options) (*soundtrack, error) {
-	s := &soundtrack{ctx: ctx, dir: o.Dir, opts: *o.Audio, from: o.From, keep: o.Name != "", live: o.Live, liveDone: make(chan struct{})}
+	s := &soundtrack{ctx: ctx, dir: o.Dir, opts: *o.Audio, from: o.From, keep: o.Name != "", live: o.Live, unit: o.Unit, parser: o.Parser, liveDone: make(chan struct{})}
 	if s.live == nil {
 		close(s.liveDone)
 		return s, nil
@@ -79,11 +81,13 @@ func (s *soundtrack) start() (err error) {
 		delay += delayAAC
 	}
 	s.mixer = newMixer(s.in, delay)
+	s.mixer.parser = s.parser
 	if s.live != nil {
-		go func() {
+		s.unit.Go(nil, func() {
 			defer close(s.liveDone)
-			s.live.Audio(out)
-		}()
+			_ = s.unit.Do(func() { s.live.Audio(out) })
+			_, _ = io.Copy(io.Discard, out) // after a panic, ffmpeg and the mixer would block on a full pipe
+		})
 	}
 	return nil
 }

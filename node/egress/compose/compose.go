@@ -10,6 +10,7 @@ import (
 
 	"maille/node/egress/file"
 	"maille/relay/codec"
+	"maille/relay/fault"
 )
 
 // Options configures the output of Run.
@@ -28,6 +29,11 @@ type Options struct {
 	Live Live
 	// From is the offset in the recording at which the composition starts.
 	From time.Duration
+	// Unit is the recording that the run belongs to. Parser runs the code that parses a publisher's media; a panic in it
+	// drops the frame.
+	Unit, Parser *fault.Unit
+	// Skipped, if not nil, is called when a track is left out of a scene because ffmpeg cannot decode it.
+	Skipped func(sid string, err error)
 }
 
 // Live receives a recording while it is being encoded. Times are offsets in the recording.

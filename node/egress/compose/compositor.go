@@ -12,6 +12,7 @@ import (
 
 	"maille/node/egress/file"
 	"maille/node/egress/recorder"
+	"maille/relay/fault"
 )
 
 // Video configures video encoding.
@@ -34,6 +35,12 @@ const (
 	maxSceneLength, maxLiveSceneLength = 20 * time.Second, 2 * time.Second
 	// minSceneLength groups changes that occur close together into one scene.
 	minSceneLength = 500 * time.Millisecond
+	// maxBufferSize and maxBufferFrames limit what is held for a publisher that sends no keyframes. They allow for a
+	// minute at 8 Mbit/s and 60 frames per second.
+	maxBufferSize, maxBufferFrames = 64 << 20, 3600
+	// maxCropRatio is the aspect ratio beyond which video is not cropped. Cropping first scales the short side to the
+	// tile, which makes the long side huge.
+	maxCropRatio = 4
 )
 
 // compositor renders the video of a recording scene by scene. A scene is an interval during which the layout does not
@@ -53,17 +60,29 @@ type compositor struct {
 	frames       int                     // frames in all scenes so far
 	list         strings.Builder         // scene list for ffmpeg's concat demuxer
 	scenes       int
+	parser       *fault.Unit
+	skipped      func(sid string, err error) // may be nil
 }
 
 // trackBuffer holds a track's frames, starting at the last keyframe before the current scene.
 type trackBuffer struct {
 	track    file.Track
 	portrait bool // taller than wide, as from a phone
+	narrow   bool // the aspect ratio has exceeded maxCropRatio
 	samples  []file.Sample
+	size     int           // of samples, in bytes
+	resume   time.Duration // earlier frames are dropped
+	dropping bool          // frames are dropped until the next keyframe
+}
+
+// drop discards the frames, and all further ones until the first keyframe after resume.
+func (r *trackBuffer) drop(resume time.Duration) {
+	r.samples, r.size, r.dropping, r.resume = nil, 0, true, max(r.resume, resume)
 }
 
 func newCompositor(ctx context.Context, o Options) *compositor {
 	f := &compositor{ctx: ctx, dir: o.Dir, opts: *o.Video, keep: o.Name != "", live: o.Live, maxLength: maxSceneLength, buffers: make(map[string]*trackBuffer)}
+	f.parser, f.skipped = o.Parser, o.Skipped
 	if f.live != nil {
 		f.maxLength, f.effort = maxLiveSceneLength, effort{true, initialEffort}
 	}
@@ -77,9 +96,10 @@ func (f *compositor) addFrame(t file.Track, s file.Sample) error {
 		return err
 	}
 	size := t
-	hasSize := s.Key && size.Describe(s.Data) == nil
+	var hasSize bool
+	corrupt := s.Key && f.parser.Do(func() { hasSize = size.Describe(s.Data) == nil }) != nil
 	portrait := size.Height > size.Width
-	if r := f.buffers[t.Name]; hasSize && r != nil && r.portrait != portrait {
+	if r := f.buffers[t.Name]; hasSize && r != nil && r.portrait != portrait && s.Time-f.sceneStart >= minSceneLength {
 		if err := f.cut(s.Time); err != nil {
 			return err
 		}
@@ -89,10 +109,18 @@ func (f *compositor) addFrame(t file.Track, s file.Sample) error {
 		r = &trackBuffer{track: t}
 		f.buffers[t.Name] = r
 	}
-	if hasSize {
-		r.portrait = portrait
+	short, long := min(size.Width, size.Height), max(size.Width, size.Height)
+	if corrupt || hasSize && (short <= 0 || long > maxInputPixels/short) || r.size > maxBufferSize || len(r.samples) >= maxBufferFrames {
+		r.drop(0)
+		return nil
 	}
-	r.samples = append(r.samples, s)
+	if r.dropping = r.dropping && (!s.Key || s.Time < r.resume); r.dropping {
+		return nil
+	}
+	if hasSize {
+		r.portrait, r.narrow = portrait, r.narrow || long > short*maxCropRatio
+	}
+	r.samples, r.size = append(r.samples, s), r.size+len(s.Data)
 	return nil
 }
 
@@ -135,7 +163,7 @@ func (f *compositor) cut(now time.Duration) error {
 	name := fmt.Sprintf("scene-%05d.mkv", f.scenes)
 	length := time.Duration(frames) * time.Second / time.Duration(f.opts.FPS)
 	start := time.Now()
-	if err := f.render(name, f.tiles(), frames); err != nil {
+	if err := f.renderAround(name, f.tiles(), frames); err != nil {
 		return err
 	}
 	if f.live != nil {
@@ -153,7 +181,12 @@ func (f *compositor) cut(now time.Duration) error {
 	f.frames += frames
 	f.sceneStart = time.Duration(f.frames) * time.Second / time.Duration(f.opts.FPS)
 	for sid, r := range f.buffers {
-		if r.trim(f.sceneStart); len(r.samples) == 0 || f.sceneStart-r.samples[len(r.samples)-1].Time > maxSceneLength && !f.shown(sid) {
+		r.trim(f.sceneStart)
+		last := r.resume
+		if n := len(r.samples); n > 0 {
+			last = r.samples[n-1].Time
+		}
+		if f.sceneStart-last > maxSceneLength && !f.shown(sid) {
 			delete(f.buffers, sid)
 		}
 	}
@@ -182,6 +215,9 @@ func (f *compositor) shown(sid string) bool {
 func (r *trackBuffer) trim(from time.Duration) {
 	for i := len(r.samples) - 1; i > 0; i-- {
 		if s := r.samples[i]; s.Key && s.Time <= from {
+			for _, old := range r.samples[:i] {
+				r.size -= len(old.Data)
+			}
 			r.samples = slices.Delete(r.samples, 0, i)
 			return
 		}

@@ -64,6 +64,15 @@ func command(ctx context.Context, dir string, args ...string) (*exec.Cmd, stderr
 	return cmd, stderrFile{out}, nil
 }
 
+// maxInputPixels limits the frames that ffmpeg decodes, because a few bytes can declare a frame that takes gigabytes.
+// It is the limit of H.264 level 6, which is 8K.
+const maxInputPixels = 8192 * 4352
+
+// decoderArgs returns the arguments that precede an input with a publisher's video.
+func decoderArgs() []string {
+	return []string{"-threads", "1", "-max_pixels", fmt.Sprint(maxInputPixels)}
+}
+
 // run runs ffmpeg.
 func run(ctx context.Context, dir string, args ...string) error {
 	cmd, stderr, err := command(ctx, dir, args...)

@@ -10,6 +10,7 @@ import (
 	"github.com/thesyncim/gopus"
 
 	"maille/node/egress/file"
+	"maille/relay/fault"
 )
 
 const (
@@ -31,6 +32,7 @@ type mixer struct {
 	mixed   []float32      // pending output, starting at written
 	written int64          // in samples
 	buffer  []byte
+	parser  *fault.Unit
 }
 
 // voice is the decoder state of one track.
@@ -38,6 +40,7 @@ type voice struct {
 	decoder *gopus.Decoder
 	next    int64 // expected start of the next packet, in samples
 	pcm     []float32
+	broken  bool // the decoder has panicked
 }
 
 // newMixer returns a mixer that skips the first delay samples, to compensate for encoder delay.
@@ -67,8 +70,10 @@ func (v *mixer) add(s file.Sample, side Side) error {
 	if at-one.next < tolerance {
 		at = one.next
 	}
-	n, err := one.decoder.Decode(s.Data, one.pcm)
-	if err != nil {
+	var n int
+	var err error
+	one.broken = one.broken || v.parser.Do(func() { n, err = one.decoder.Decode(s.Data, one.pcm) }) != nil
+	if one.broken || err != nil {
 		n = int(samples(file.PacketTime(s.Data)))
 		clear(one.pcm[:2*min(n, maxPacketSamples)])
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 	"unicode"
 
 	"maille/relay/codec"
@@ -14,7 +15,40 @@ const (
 	// maxNameLen limits the length of a displayed name, in characters.
 	maxNameLen  = 40
 	fontDivisor = 24 // font size is the frame height divided by this
+	// skipInterval is how long a track is left out after ffmpeg failed on it. Finding the track costs about two more
+	// renderings of the scene.
+	skipInterval = 30 * time.Second
 )
+
+// renderAround renders one scene. If ffmpeg fails, the tiles that make it fail are shown empty, so that one publisher's
+// media or name cannot fail the recording of the others.
+func (f *compositor) renderAround(out string, tiles []tile, frames int) error {
+	err := f.render(out, tiles, frames)
+	if err == nil || f.ctx.Err() != nil {
+		return err
+	}
+	if f.render(out, nil, 1) != nil {
+		return err // no tile is to blame
+	}
+	for i, t := range tiles {
+		err := f.render(out, tiles[i:i+1], frames)
+		if err == nil || f.ctx.Err() != nil {
+			continue
+		}
+		if r := f.buffers[t.source]; r != nil && len(r.samples) > 0 {
+			r.drop(f.sceneStart + skipInterval)
+			if f.skipped != nil {
+				f.skipped(t.source, err)
+			}
+		} else {
+			tiles[i].name = ""
+		}
+	}
+	if err = f.render(out, tiles, frames); err == nil || f.ctx.Err() != nil {
+		return err
+	}
+	return f.render(out, nil, frames)
+}
 
 // render runs ffmpeg to render one scene.
 func (f *compositor) render(out string, tiles []tile, frames int) error {
@@ -39,11 +73,12 @@ func (f *compositor) render(out string, tiles []tile, frames int) error {
 			if err != nil {
 				return err
 			}
-			args = append(args, "-threads", "1")
+			args = append(args, decoderArgs()...)
 			if r.track.Codec == codec.VP9 {
 				args = append(args, "-c:v", "libvpx-vp9") // outputs only the highest spatial layer
 			}
 			args = append(args, "-i", in)
+			t.noCrop = t.noCrop || r.narrow
 			// Repeat the last frame while no new one arrives.
 			fmt.Fprintf(&graph, ";[%d:v]fps=%d:start_time=0,tpad=stop=-1:stop_mode=clone,trim=start=%.3f,setpts=PTS-STARTPTS,%s,setsar=1[v%d]", inputs, opts.FPS, skip.Seconds(), fit(t, r.portrait, background), inputs)
 			fmt.Fprintf(&graph, ";[p%d][v%d]overlay=x=%d:y=%d:format=yuv420[p%d]", inputs, inputs, t.x, t.y, inputs+1)

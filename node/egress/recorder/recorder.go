@@ -14,6 +14,7 @@ import (
 	"maille/node/egress/storage"
 	"maille/node/egress/stream"
 	"maille/relay"
+	"maille/relay/fault"
 )
 
 // Config configures a Recorder. Store, Now and Log are required.
@@ -37,6 +38,9 @@ type Config struct {
 	OnStart func(origin time.Time)
 	Failed  func(error)
 	Log     *slog.Logger
+	// Unit runs the Recorder's goroutines. After a panic in it, the Recorder stores nothing more, but Stop still returns.
+	// Parser runs the code that parses a publisher's media. A panic in it ends the recording of that track.
+	Unit, Parser *fault.Unit
 }
 
 // Recorder records a set of tracks. It is safe for concurrent use.
@@ -51,6 +55,7 @@ type Recorder struct {
 	inputs     map[string]*input // by sid
 	clocks     map[string]*clock.Participant
 	tracks     []file.Track
+	lines      map[string]int // number of entries in tracks, by identity
 	started    bool
 	origin     int64 // start of the recording, in relay.Now time
 	pending    []pending
@@ -70,7 +75,8 @@ type input struct {
 	reader      *stream.Reader
 	clock       *clock.Track
 	participant *clock.Participant
-	number      int // track number in the file; 0 before the first keyframe
+	number      int  // track number in the file; 0 before the first keyframe
+	skipped     bool // the reader is closed, because the track cannot be recorded
 }
 
 // pending is a sample in the current chunk.
@@ -88,12 +94,12 @@ func Start(cfg Config) *Recorder {
 	r := &Recorder{
 		cfg: cfg, scenes: make(chan Scene, 1), stop: make(chan time.Time, 1), done: make(chan struct{}),
 		inputs: make(map[string]*input), clocks: make(map[string]*clock.Participant), latest: make(map[int]time.Duration), tracks: slices.Clone(cfg.Tracks),
-		writer: newChunkWriter(cfg.Store, cfg.Failed, cfg.Log),
+		lines: make(map[string]int), writer: newChunkWriter(cfg),
 	}
 	if !cfg.Origin.IsZero() {
 		r.started, r.origin = true, relay.Now()-int64(cfg.Now().Sub(cfg.Origin))
 	}
-	go r.run()
+	cfg.Unit.Go(nil, r.run)
 	return r
 }
 
@@ -113,7 +119,7 @@ func (r *Recorder) Record(s Scene) {
 }
 
 // Stop ends the recording at the given time, which must not be in the future. It returns when everything is stored or
-// ctx is done.
+// ctx is done. It can be called more than once.
 func (r *Recorder) Stop(ctx context.Context, at time.Time) {
 	r.ended.Do(func() { r.stop <- at })
 	<-r.done
@@ -122,6 +128,11 @@ func (r *Recorder) Stop(ctx context.Context, at time.Time) {
 
 func (r *Recorder) run() {
 	defer close(r.done)
+	defer func() {
+		for _, in := range r.inputs {
+			in.reader.Close()
+		}
+	}()
 	ticks := time.NewTicker(pollInterval)
 	defer ticks.Stop()
 	for {
@@ -154,9 +165,6 @@ func (r *Recorder) finish(at time.Time) {
 	if r.started {
 		r.cut(end, true)
 	}
-	for _, in := range r.inputs {
-		in.reader.Close()
-	}
 }
 
 // setSources starts and stops readers to match sources.
@@ -179,7 +187,7 @@ func (r *Recorder) setSources(sources []Source) {
 			r.clocks[s.Identity] = participant
 		}
 		in = &input{Source: s, participant: participant}
-		in.reader = stream.NewReader(s.Track, stream.Options{Loudest: r.cfg.Loudest, Spatial: s.Spatial}, relay.Now())
+		in.reader = stream.NewReader(s.Track, stream.Options{Loudest: r.cfg.Loudest, Spatial: s.Spatial, Unit: r.cfg.Unit}, relay.Now())
 		in.clock = participant.Track(in.reader.Codec().ClockRate())
 		r.inputs[s.Sid] = in
 	}
@@ -193,7 +201,7 @@ func (r *Recorder) setSources(sources []Source) {
 
 // closeInput stops reading an input. Its frames stay in the current chunk.
 func (r *Recorder) closeInput(in *input) {
-	in.reader.Read(relay.Now(), func(f stream.Frame) { r.addFrame(in, f) })
+	r.readInput(in, relay.Now())
 	in.reader.Close()
 	in.participant.Settle()
 	in.participant.Remove(in.clock)
@@ -201,14 +209,29 @@ func (r *Recorder) closeInput(in *input) {
 
 func (r *Recorder) read(now int64) {
 	for _, sid := range slices.Sorted(maps.Keys(r.inputs)) {
-		in := r.inputs[sid]
-		in.reader.Read(now, func(f stream.Frame) { r.addFrame(in, f) })
+		r.readInput(r.inputs[sid], now)
+	}
+}
+
+// readInput adds an input's complete frames to the current chunk.
+func (r *Recorder) readInput(in *input, now int64) {
+	if in.skipped {
+		return
+	}
+	var frames []stream.Frame
+	in.skipped = r.cfg.Parser.Do(func() { in.reader.Read(now, func(f stream.Frame) { frames = append(frames, f) }) }) != nil
+	for _, f := range frames {
+		r.addFrame(in, f)
+	}
+	if in.skipped {
+		r.cfg.Log.Warn("skipping a track that cannot be recorded", "track", in.Sid, "participant", in.Identity)
+		in.reader.Close()
 	}
 }
 
 // addFrame adds a frame to the current chunk.
 func (r *Recorder) addFrame(in *input, f stream.Frame) {
-	if in.Muted {
+	if in.Muted || in.skipped {
 		return
 	}
 	if in.number == 0 {
@@ -231,6 +254,10 @@ func (r *Recorder) addFrame(in *input, f stream.Frame) {
 	}
 }
 
+// maxTracksPerParticipant limits how many tracks one participant adds to a recording, because every chunk lists all of
+// them. It allows for hours of reconnections and screen shares.
+const maxTracksPerParticipant = 200
+
 // trackNumber returns the number of the file track that an input is written to. It returns 0 if the track is new and
 // the frame lacks the parameters to describe it.
 func (r *Recorder) trackNumber(in *input, f stream.Frame) int {
@@ -243,10 +270,16 @@ func (r *Recorder) trackNumber(in *input, f stream.Frame) int {
 			return known.Number
 		}
 	}
-	if err := t.Describe(f.Data); err != nil {
+	var err error
+	if r.lines[in.Identity] >= maxTracksPerParticipant || r.cfg.Parser.Do(func() { err = t.Describe(f.Data) }) != nil {
+		in.skipped = true
+		return 0
+	}
+	if err != nil {
 		r.cfg.Log.Debug("cannot start recording track yet", "track", in.Sid, "err", err)
 		return 0
 	}
 	r.tracks = append(r.tracks, t)
+	r.lines[in.Identity]++
 	return t.Number
 }

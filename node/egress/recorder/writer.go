@@ -29,6 +29,7 @@ type chunkWriter struct {
 	ctx    context.Context // canceled to abandon pending writes
 	cancel context.CancelFunc
 	done   chan struct{}
+	closed sync.Once
 
 	mu     sync.Mutex    // guards the fields below
 	stored int           // number of final chunks stored
@@ -41,10 +42,10 @@ type chunk struct {
 	final bool
 }
 
-func newChunkWriter(s storage.Store, failed func(error), log *slog.Logger) *chunkWriter {
-	w := &chunkWriter{store: s, failed: failed, log: log, queue: make(chan chunk, queueSize), done: make(chan struct{}), more: make(chan struct{})}
+func newChunkWriter(cfg Config) *chunkWriter {
+	w := &chunkWriter{store: cfg.Store, failed: cfg.Failed, log: cfg.Log, queue: make(chan chunk, queueSize), done: make(chan struct{}), more: make(chan struct{})}
 	w.ctx, w.cancel = context.WithCancel(context.Background())
-	go w.run()
+	cfg.Unit.Go(nil, w.run)
 	return w
 }
 
@@ -67,13 +68,11 @@ func (w *chunkWriter) put(name string, data []byte, final bool) {
 
 func (w *chunkWriter) run() {
 	defer close(w.done)
+	defer w.cancel() // unblocks put
 	for p := range w.queue {
 		if err := w.putWithRetry(p); err != nil {
 			w.log.Warn("failed to store recording chunk", "piece", p.name, "err", err)
-			w.cancel()
 			w.failed(err)
-			for range w.queue { // drain until close
-			}
 			return
 		}
 		if p.final {
@@ -125,7 +124,7 @@ func (w *chunkWriter) putWithRetry(p chunk) error {
 
 // close waits until all chunks are stored or ctx is done.
 func (w *chunkWriter) close(ctx context.Context) {
-	close(w.queue)
+	w.closed.Do(func() { close(w.queue) })
 	select {
 	case <-w.done:
 	case <-ctx.Done():

@@ -4,6 +4,7 @@ import (
 	"maille/relay"
 	"maille/relay/audio"
 	"maille/relay/codec"
+	"maille/relay/fault"
 	"maille/relay/layer"
 	"maille/relay/track"
 )
@@ -38,11 +39,22 @@ type Options struct {
 	Loudest bool
 	// Spatial is the highest spatial layer or simulcast encoding to read.
 	Spatial uint8
+	// Unit is the recording that the Reader belongs to.
+	Unit *fault.Unit
 }
 
-// NewReader attaches to a track and receives all of its subsequent packets.
+// Readable reports whether a Reader can read a codec.
+func Readable(c codec.Codec) bool {
+	switch c {
+	case codec.Opus, codec.RED, codec.VP8, codec.H264, codec.H265, codec.VP9, codec.AV1:
+		return true
+	}
+	return false
+}
+
+// NewReader attaches to a Readable track and receives all of its subsequent packets.
 func NewReader(t *track.Track, o Options, now int64) *Reader {
-	r := &Reader{track: t, codec: codec.Of(t.Mime()), tap: new(Tap), spatial: o.Spatial, lastRequest: never}
+	r := &Reader{track: t, codec: codec.Of(t.Mime()), tap: &Tap{unit: o.Unit}, spatial: o.Spatial, lastRequest: never}
 	r.builder = newBuilder(r.codec)
 	for encoding := range uint8(relay.MaxSpatial) {
 		if c, ok := t.LastClock(encoding); ok {

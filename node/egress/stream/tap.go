@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"maille/relay"
+	"maille/relay/fault"
 	"maille/relay/fifo"
 )
 
@@ -13,6 +14,9 @@ const maxWaiting = 4096
 
 // Tap is the relay.Sink of a recording. Push only ever waits briefly for the queue's lock.
 type Tap struct {
+	// unit keeps a panic from reaching the publisher's goroutine, which calls Push.
+	unit *fault.Unit
+
 	mu      sync.Mutex // guards the fields below
 	packets fifo.Queue[*relay.Packet]
 	clocks  [relay.MaxSpatial]relay.Clock
@@ -21,16 +25,17 @@ type Tap struct {
 }
 
 // Push implements relay.Sink.
-func (t *Tap) Push(p *relay.Packet) {
+func (t *Tap) Push(p *relay.Packet) { _ = t.unit.Do(func() { t.push(p) }) }
+
+func (t *Tap) push(p *relay.Packet) {
 	t.mu.Lock()
+	defer t.mu.Unlock()
 	if t.ended || t.packets.Len() >= maxWaiting {
 		t.dropped++
-		t.mu.Unlock()
 		return
 	}
 	p.Retain()
 	t.packets.Push(p)
-	t.mu.Unlock()
 }
 
 // Clock implements relay.Sink.
