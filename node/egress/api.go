@@ -2,6 +2,7 @@ package egress
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -25,14 +26,22 @@ func (s *Service) methods() map[string]api.Method {
 		"Egress/StartTrackEgress": api.NewMethod(api.RoomRecord, func(ctx context.Context, q *livekit.TrackEgressRequest) (*livekit.EgressInfo, error) {
 			return s.StartRecording(ctx, &livekit.EgressInfo{RoomName: q.RoomName, Request: &livekit.EgressInfo_Track{Track: q}})
 		}),
-		"Egress/StopEgress": api.NewMethod(api.RoomRecord, func(_ context.Context, q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
+		"Egress/StopEgress": api.NewMethod(api.RoomRecord, func(ctx context.Context, q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
+			if err := s.checkVisible(ctx, q.EgressId); err != nil {
+				return nil, err
+			}
 			return s.Stop(q)
 		}),
-		"Egress/UpdateLayout": api.NewMethod(api.RoomRecord, func(_ context.Context, q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error) {
+		"Egress/UpdateLayout": api.NewMethod(api.RoomRecord, func(ctx context.Context, q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error) {
+			if err := s.checkVisible(ctx, q.EgressId); err != nil {
+				return nil, err
+			}
 			return s.SetLayout(q)
 		}),
-		"Egress/ListEgress": api.NewMethod(api.RoomRecord, func(_ context.Context, q *livekit.ListEgressRequest) (*livekit.ListEgressResponse, error) {
-			return s.List(q), nil
+		"Egress/ListEgress": api.NewMethod(api.RoomRecord, func(ctx context.Context, q *livekit.ListEgressRequest) (*livekit.ListEgressResponse, error) {
+			out := s.List(q)
+			out.Items = slices.DeleteFunc(out.Items, func(info *livekit.EgressInfo) bool { return !s.visible(ctx, info.RoomName) })
+			return out, nil
 		}),
 		"Egress/StartEgress": api.NewMethod(api.RoomRecord, func(ctx context.Context, q *livekit.StartEgressRequest) (*livekit.EgressInfo, error) {
 			return s.StartRecording(ctx, &livekit.EgressInfo{RoomName: q.RoomName, Request: &livekit.EgressInfo_Egress{Egress: q}})
@@ -40,7 +49,10 @@ func (s *Service) methods() map[string]api.Method {
 		"Egress/StartWebEgress": api.NewMethod(api.RoomRecord, func(context.Context, *livekit.OtherOutput) (*livekit.EgressInfo, error) {
 			return nil, status.Error(codes.Unimplemented, "web egress is not supported because nodes do not run a browser; use StartRoomCompositeEgress to record a room")
 		}),
-		"Egress/UpdateStream": api.NewMethod(api.RoomRecord, func(_ context.Context, q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
+		"Egress/UpdateStream": api.NewMethod(api.RoomRecord, func(ctx context.Context, q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
+			if err := s.checkVisible(ctx, q.EgressId); err != nil {
+				return nil, err
+			}
 			return s.SetStreams(q)
 		}),
 	}

@@ -37,8 +37,11 @@ func (s *Service) onEvent(e *livekit.WebhookEvent) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.closed {
-		s.wg.Go(func() { s.startWithRetry(info) })
+	switch n := s.countTrigger(e); {
+	case n == maxTriggers+1:
+		s.log.Warn("participant has caused too many automatic recordings; skipping further ones", "room", record.Name, "participant", e.Participant.GetIdentity())
+	case n <= maxTriggers && !s.closed:
+		s.unit.Go(&s.wg, func() { s.startWithRetry(info) })
 	}
 }
 
@@ -58,7 +61,7 @@ func autoEgress(e *livekit.WebhookEvent, auto *livekit.RoomEgress) *livekit.Egre
 			r.Options = &livekit.ParticipantEgressRequest_Advanced{Advanced: a}
 		}
 		out.Request = &livekit.EgressInfo_Participant{Participant: r}
-	case e.Event == events.TrackPublished && auto.Tracks != nil:
+	case e.Event == events.TrackPublished && auto.Tracks != nil && e.Track.Encryption == livekit.Encryption_NONE:
 		f := &livekit.DirectFileOutput{Filepath: uniquePath(auto.Tracks.Filepath, "{track_id}")}
 		if s3 := auto.Tracks.GetS3(); s3 != nil {
 			f.Output = &livekit.DirectFileOutput_S3{S3: s3}
@@ -93,7 +96,10 @@ func (s *Service) startWithRetry(info *livekit.EgressInfo) {
 	ctx, cancel := context.WithTimeout(s.watching, autoStartTimeout)
 	defer cancel()
 	for {
-		_, err := s.StartRecording(ctx, proto.CloneOf(info))
+		err := s.checkQuotas(info.RoomName, automaticPercent)
+		if err == nil {
+			_, err = s.StartRecording(ctx, proto.CloneOf(info))
+		}
 		if err == nil {
 			return
 		}

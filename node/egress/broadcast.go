@@ -37,7 +37,7 @@ func (j *job) broadcast(ctx context.Context) (err error) {
 	}
 	j.live = b
 	cfg := cast.Config{
-		Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
+		Unit: j.unit, Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
 		Audio: !j.plan.videoOnly, Video: !j.plan.audioOnly, Streams: j.streams(), Dial: j.service.deps.Net.DialContext, Log: j.log,
 		Resolve: net.DefaultResolver.LookupHost, Destinations: j.service.deps.Destinations, Faults: j.service.deps.Faults,
 	}
@@ -95,7 +95,7 @@ const (
 // files opens the storage that a segment or image output writes to.
 func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, name string) (cast.Files, error) {
 	if s3 == nil {
-		f, err := storage.OpenDirectory(j.service.dir)
+		f, err := storage.OpenDirectory(j.directory())
 		if err != nil {
 			return nil, dirError(err)
 		}
@@ -104,7 +104,7 @@ func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, nam
 	}
 	ctx, cancel := context.WithTimeout(ctx, bucketCheckTimeout)
 	defer cancel()
-	to := j.service.bucket(j.plan, "", 0, j.setStorageErr)
+	to := j.service.bucket(j.plan, "", 0, j.unit, j.setStorageErr)
 	to.To, to.Dir = s3, filepath.Dir(name)
 	f, err := storage.OpenFiles(ctx, to)
 	if err != nil {

@@ -102,7 +102,7 @@ func (s *Service) adoptNewer(ctx context.Context, rec *meshpb.Recording, info *l
 	answers := make([]*meshpb.Recording, len(peers))
 	var wg sync.WaitGroup
 	for i, peer := range peers {
-		wg.Go(func() {
+		s.unit.Go(&wg, func() {
 			answers[i], _ = getMethod.Call(ctx, s.cluster, peer, cluster.Scope{}, &livekit.EgressInfo{EgressId: info.EgressId})
 		})
 	}

@@ -1,13 +1,16 @@
 package egress
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
+	"maille/node/cluster"
 	"maille/node/egress/cast"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -16,22 +19,71 @@ import (
 // Stop stops a recording, whichever node runs it.
 func (s *Service) Stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
 	info, err := s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) { o.Stop = true })
+	if status.Code(err) == codes.ResourceExhausted {
+		info, err = s.stopDirectly(q.EgressId)
+	}
 	if err == nil {
 		info.Status = livekit.EgressStatus_EGRESS_ENDING
 	}
 	return info, err
 }
 
+// stopMethod asks the node that runs a recording to stop it. Older releases return ErrAbsent.
+const stopMethod cluster.Method[*livekit.EgressInfo, *livekit.EgressInfo] = "StopRecording"
+
+func (s *Service) answerStop(_ context.Context, _ cluster.Scope, q *livekit.EgressInfo) (*livekit.EgressInfo, error) {
+	j := s.job(q.EgressId)
+	if j == nil {
+		return nil, cluster.ErrAbsent
+	}
+	j.end(reasonStopped)
+	return q, nil
+}
+
+// stopDirectly stops a recording although the table of commands is full. If no node runs the recording, the end time is
+// written to its record, where the node that takes over finds it. A full table still accepts changes to its entries.
+func (s *Service) stopDirectly(id string) (*livekit.EgressInfo, error) {
+	rec, info := s.get(id)
+	if info == nil {
+		return nil, notFound(id)
+	}
+	if s.cluster.Alive(rec.Node) {
+		ctx, cancel := context.WithTimeout(s.ctx, 2*cluster.ReachTimeout) // a ping, then the call
+		defer cancel()
+		if _, err := stopMethod.Call(ctx, s.cluster, rec.Node, cluster.Scope{}, &livekit.EgressInfo{EgressId: id}); err != nil {
+			return nil, status.Errorf(codes.Unavailable, "node %s, which runs egress %q, did not stop it; retry", rec.Node, id)
+		}
+		return public(rec, info), nil
+	}
+	info.EndedAt, info.Details = s.lastAlive(rec, time.Now()).UnixNano(), reasonStopped.details()
+	var err error
+	if rec.Info, err = proto.Marshal(info); err == nil {
+		err = s.put(rec, info)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return public(rec, info), nil
+}
+
+func notFound(id string) error { return status.Errorf(codes.NotFound, "egress does not exist: %q", id) }
+
 // SetLayout changes the layout of a composite recording.
 func (s *Service) SetLayout(q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error) {
+	if err := checkLayout(q.Layout); err != nil {
+		return nil, err
+	}
 	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) { o.Layout = q.Layout })
 }
+
+// maxURLsPerUpdate limits the work of an UpdateStream call. It exceeds maxOutputs because duplicates are ignored.
+const maxURLsPerUpdate = 100
 
 // SetStreams adds and removes stream outputs of a recording.
 func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
 	_, info := s.get(q.EgressId)
 	if info == nil {
-		return nil, status.Errorf(codes.NotFound, "egress does not exist: %q", q.EgressId)
+		return nil, notFound(q.EgressId)
 	}
 	p, err := planOf(info)
 	if err != nil {
@@ -39,6 +91,12 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 	}
 	if !p.live.stream {
 		return nil, status.Errorf(codes.FailedPrecondition, "egress %q was started without stream_outputs: to add streams later, start it with a stream output, with or without urls", q.EgressId)
+	}
+	if n := max(len(q.AddOutputUrls), len(q.RemoveOutputUrls)); n > maxURLsPerUpdate {
+		return nil, invalid("a recording can have at most %d streams, got %d", maxOutputs, n)
+	}
+	if err := checkURLLengths(q.AddOutputUrls); err != nil {
+		return nil, err
 	}
 	urls := p.live.urls
 	if o := s.lastCommand(q.EgressId); o.GetOtherStreams() {
@@ -67,7 +125,7 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 func (s *Service) sendCommand(id string, change func(*meshpb.RecordingOrder)) (*livekit.EgressInfo, error) {
 	rec, info := s.get(id)
 	if info == nil {
-		return nil, status.Errorf(codes.NotFound, "egress does not exist: %q", id)
+		return nil, notFound(id)
 	}
 	if info.Status >= livekit.EgressStatus_EGRESS_ENDING {
 		return nil, status.Errorf(codes.FailedPrecondition, "egress with status %s cannot be changed", info.Status)
@@ -78,6 +136,9 @@ func (s *Service) sendCommand(id string, change func(*meshpb.RecordingOrder)) (*
 	}
 	change(o)
 	o.AtNs = time.Now().UnixNano()
+	if !o.Stop && proto.Size(o) > ordinaryCommandSize && s.reserveOnly(commandsPrefix) {
+		return nil, exhausted("the cluster's quota for recording commands is nearly used up; use fewer or shorter stream URLs, or retry later")
+	}
 	if err := s.commands.Put(id, o); err != nil {
 		return nil, err
 	}
@@ -90,12 +151,14 @@ func (s *Service) onCommand(id string) {
 	if j == nil || o == nil {
 		return
 	}
-	if o.Layout != "" {
-		j.setLayout(o.Layout)
-	}
-	if o.OtherStreams && j.live != nil {
-		j.live.Stream(o.Streams)
-	}
+	_ = j.unit.Do(func() {
+		if o.Layout != "" {
+			j.setLayout(o.Layout)
+		}
+		if o.OtherStreams && j.live != nil {
+			j.live.Stream(o.Streams)
+		}
+	})
 	if o.Stop {
 		j.end(reasonStopped)
 	}

@@ -21,4 +21,10 @@
 //
 // None of this needs a quorum, so during a partition two nodes can run the same recording. Afterwards, the one that took
 // over last continues (conflict.go).
+//
+// # Containment
+//
+// A panic fails one recording (fail.go), and a recording that kills its nodes is not handed on forever (crashes.go). A new
+// recording must pass validate.go, quota.go and admission.go. Its media stays in its room's regions (regions.go), and its
+// files in its room's scope (scope.go).
 package egress

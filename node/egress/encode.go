@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"maille/node/egress/cast"
@@ -13,6 +14,7 @@ import (
 	"maille/node/egress/file"
 	"maille/node/egress/recorder"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // composition is the ffmpeg run that encodes a composite recording. It runs while the participants are being recorded,
@@ -56,7 +58,9 @@ func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding)
 	}
 	c := &composition{dir: dir, name: "composed." + format(j.plan), done: make(chan struct{})}
 	ctx, c.cancel = context.WithCancel(ctx)
-	o := compose.Options{Dir: dir, End: j.length, From: e.from}
+	o := compose.Options{Dir: dir, End: j.length, From: e.from, Unit: j.unit, Parser: j.parser, Skipped: func(sid string, err error) {
+		j.log.Warn("leaving out a track that cannot be decoded", "track", sid, "err", err)
+	}}
 	if e.file {
 		o.Name = c.name
 	}
@@ -66,17 +70,22 @@ func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding)
 	if !j.plan.videoOnly {
 		o.Audio = audioOptions(j.plan)
 	}
+	release := func() {}
 	if !j.plan.audioOnly {
 		o.Video = videoOptions(j.plan)
 		o.Video.Keep = e.keep
+		release = j.takeEncoder()
 	}
-	go func() {
+	c.err = fault.ErrPanic // unless Run returns
+	j.unit.Go(nil, func() {
 		defer close(c.done)
+		defer release()
+		defer c.cancel() // kills ffmpeg after a panic
 		c.end, c.err = compose.Run(ctx, archive.Chunks(ctx, e.live), o)
 		if c.err = cmp.Or(archive.Err(), c.err); c.err != nil && ctx.Err() == nil && !errors.Is(c.err, file.ErrEmpty) {
 			j.log.Warn("failed to encode recording", "err", c.err)
 		}
-	}()
+	})
 	return c, nil
 }
 
@@ -105,7 +114,9 @@ func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
 	if keep, ok := j.plan.converts(archive.Tracks); ok {
 		return j.convert(ctx, archive, keep, startedAt)
 	}
-	name := func(k file.Kind) string { return fileName(j.plan, j.info, j.first(), startedAt, string(k)) }
+	name := func(k file.Kind) string {
+		return j.storedName(fileName(j.plan, j.info, j.first(), startedAt, string(k)))
+	}
 	return archive.Finish(ctx, j.plan.kind(), name, j.service.temp())
 }
 
@@ -116,18 +127,22 @@ func (j *job) convert(ctx context.Context, archive *recorder.Archive, keep compo
 	case <-ctx.Done():
 		return r, ctx.Err()
 	}
-	c, err := j.encode(ctx, archive, encoding{file: true, keep: keep})
-	if err == nil {
-		defer c.close()
-		select {
-		case <-c.done:
-		case <-ctx.Done():
-		}
+	free := sync.OnceFunc(func() { <-j.service.converting })
+	defer free()
+	if err := j.awaitEncoder(ctx); err != nil {
+		return r, err
 	}
-	<-j.service.converting // free the slot before the upload, which may block
+	defer j.releaseEncoder()
+	c, err := j.encode(ctx, archive, encoding{file: true, keep: keep})
 	if err != nil {
 		return r, err
 	}
+	defer c.close()
+	select {
+	case <-c.done:
+	case <-ctx.Done():
+	}
+	free() // before the upload, which may block
 	return j.storeComposition(ctx, c, startedAt)
 }
 
@@ -141,7 +156,7 @@ func (j *job) storeComposition(ctx context.Context, c *composition, startedAt ti
 	if r.End = c.end; c.err != nil {
 		return r, c.err
 	}
-	return j.deliver(ctx, filepath.Join(c.dir, c.name), fileName(j.plan, j.info, j.first(), startedAt, format(j.plan)), r)
+	return j.deliver(ctx, filepath.Join(c.dir, c.name), j.storedName(fileName(j.plan, j.info, j.first(), startedAt, format(j.plan))), r)
 }
 
 // length returns the duration of the recording once it has ended.
@@ -174,6 +189,9 @@ func format(p *plan) string {
 	return "ogg"
 }
 
+// The range of audio bitrates that MP3, AAC and Opus have in common, in kbit/s.
+const minAudioBitrate, maxAudioBitrate = 8, 320
+
 // audioOptions returns the encoder settings for mixed audio. MP4 files use AAC, because QuickTime and Windows Media
 // Player cannot play Opus in MP4.
 func audioOptions(p *plan) *compose.Audio {
@@ -185,7 +203,7 @@ func audioOptions(p *plan) *compose.Audio {
 		out.Codec, out.Bitrate = "aac", 128
 	}
 	if b := p.options.GetAudioBitrate(); b > 0 {
-		out.Bitrate = int(min(b, 320))
+		out.Bitrate = int(min(max(b, minAudioBitrate), maxAudioBitrate))
 	}
 	return out
 }
@@ -196,6 +214,9 @@ const (
 	maxFrameRate    = 60
 	maxVideoBitrate = 50_000 // kbit/s
 )
+
+// minVideoSide is the smallest width or height, in pixels, at which a tile fits between the margins of a layout.
+const minVideoSide = 32
 
 // videoOptions returns the encoder settings for composited video.
 func videoOptions(p *plan) *compose.Video {
@@ -208,7 +229,7 @@ func videoOptions(p *plan) *compose.Video {
 		return max(int(min(v, limit))&^1, 2)
 	}
 	out := &compose.Video{
-		Width: clamp(o.GetWidth(), defaults.Width, maxVideoSide), Height: clamp(o.GetHeight(), defaults.Height, maxVideoSide),
+		Width: max(clamp(o.GetWidth(), defaults.Width, maxVideoSide), minVideoSide), Height: max(clamp(o.GetHeight(), defaults.Height, maxVideoSide), minVideoSide),
 		FPS: clamp(o.GetFramerate(), defaults.Framerate, maxFrameRate), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, maxVideoBitrate),
 		Profile: "main", Layout: p.layout, Single: !p.wholeRoom(), Turn: !p.sized,
 	}

@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 
 	"maille/node/egress/compose"
 	"maille/proto/livekit"
@@ -72,6 +71,17 @@ func onlyOn(rec *meshpb.Recording, file int) string {
 func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	info := s.describe(rec)
 	log := s.log.With("room", info.RoomName, "egress", info.EgressId)
+	if !s.mayProcess(rec, info, s.cluster.Self()) {
+		if s.lost(rec) {
+			s.failOrphan(rec, reasonFailed, "no node came back in the regions that the room allows")
+		}
+		return
+	}
+	own := s.withCrashes(rec, info.EgressId)
+	if tooManyCrashes(own) {
+		s.failOrphan(own, reasonCrashes, crashesError(own, info))
+		return
+	}
 	plan, err := planOf(info)
 	if err == nil {
 		err = s.checkCapable(plan)
@@ -86,7 +96,6 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		only = former
 	}
 	separateFile := plan.file && only != self && (only != "" || plan.s3 == nil)
-	own := proto.CloneOf(rec)
 	own.Node, own.Term = self, rec.Term+1
 	j := s.newJob(plan, info, own)
 	room := s.room(info.RoomName)
@@ -97,8 +106,7 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	}
 	if separateFile && room == nil {
 		if s.lost(rec) {
-			info.Status, info.Error = livekit.EgressStatus_EGRESS_FAILED, "node "+only+", which has the recording on its disk, did not come back"
-			j.notify("egress_ended")
+			s.failOrphan(rec, reasonFailed, "node "+only+", which has the recording on its disk, did not come back")
 		}
 		return
 	}
@@ -106,8 +114,10 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		own.OriginNs = 0 // continue in a second file
 		j.file = currentFile(own, info)
 	}
-	if err = s.open(ctx, j, room != nil); err == nil {
-		err = j.start(room)
+	s.noteAttempt(ctx, rec, info.EgressId)
+	if err = j.launch(ctx, room); errors.Is(err, errPanic) {
+		s.failOrphan(rec, reasonPanic, string(reasonPanic))
+		return
 	}
 	if err == nil {
 		if err = s.checkOrphaned(rec, info.EgressId); err == nil {
@@ -118,6 +128,7 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		}
 	}
 	if err != nil {
+		s.attempts.Delete(s.attemptID(info.EgressId))
 		log.Warn("cannot take over recording from failed node", "media_node", former, "err", err)
 		return
 	}

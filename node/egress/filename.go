@@ -37,7 +37,9 @@ func fileName(p *plan, info *livekit.EgressInfo, first *firstTrack, startedAt ti
 	name, _ = cutExtension(expandPlaceholders(name, p, info, first, startedAt))
 	parts := strings.Split(name+"."+extension, "/")
 	for i, part := range parts {
-		parts[i] = shorten(part)
+		if parts[i] = shorten(part); reservedName(parts[i]) {
+			parts[i] = "_" + parts[i]
+		}
 	}
 	return strings.Join(parts, "/")
 }
@@ -47,7 +49,7 @@ func expandPlaceholders(name string, p *plan, info *livekit.EgressInfo, first *f
 	startedAt = startedAt.UTC()
 	separators := strings.NewReplacer("/", "_", "\\", "_", "\x00", "_")
 	sanitize := func(s string) string {
-		if s == "." || s == ".." {
+		if s == "." || s == ".." || reservedName(s) {
 			return strings.Repeat("_", len(s))
 		}
 		return separators.Replace(s)
@@ -57,7 +59,7 @@ func expandPlaceholders(name string, p *plan, info *livekit.EgressInfo, first *f
 	}
 	return strings.NewReplacer(
 		"{room_name}", sanitize(info.RoomName), "{room_id}", info.RoomId,
-		"{publisher_identity}", sanitize(cmp.Or(p.identity, first.owner)), "{track_id}", max(p.video, p.audio),
+		"{publisher_identity}", sanitize(cmp.Or(p.identity, first.owner)), "{track_id}", sanitize(max(p.video, p.audio)),
 		"{track_type}", strings.ToLower(first.info.Type.String()), "{track_source}", strings.ToLower(first.info.Source.String()),
 		"{time}", startedAt.Format("2006-01-02T150405"), "{utc}", startedAt.Format("20060102150405"),
 	).Replace(name)

@@ -14,6 +14,7 @@ import (
 	"maille/node/egress/storage"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // reason is why a recording ends.
@@ -26,7 +27,10 @@ const (
 	reasonRoom       reason = "the room has ended"
 	reasonLimit      reason = "the maximum duration was reached"
 	reasonShutdown   reason = "the node is shutting down"
-	reasonEncrypted  reason = "the room is end-to-end encrypted, so its media cannot be recorded"
+	reasonEncrypted  reason = "the media is end-to-end encrypted, so it cannot be recorded"
+	reasonCodec      reason = "the media uses a codec that cannot be recorded; publish Opus, VP8, VP9, AV1, H.264 or H.265"
+	reasonPanic      reason = "an internal error occurred; see the log of the recording node for the cause"
+	reasonCrashes    reason = "too many nodes failed while they ran the recording"
 	reasonSuperseded reason = "another node has taken over the recording"
 	reasonStorage    reason = "the recording could not be written to storage"
 )
@@ -44,6 +48,13 @@ type job struct {
 	term    int // initial record.Term; used in this job's chunk names
 	store   jobStore
 	log     *slog.Logger
+	// unit ends the recording if it panics. parser runs the code that parses a publisher's media. In a composite it is a
+	// separate unit, whose panics affect only that publisher's track.
+	unit, parser *fault.Unit
+	// encoder releases the video encoder that is reserved for the job's next ffmpeg run. It is nil if there is none.
+	encoder func()
+	// healthySince is when the job started, or when it last did work that counts as a possible cause of a crash.
+	healthySince time.Time
 	// ended is when the recording ended on a failed node. It is zero if the recording is still in progress.
 	ended time.Time
 	// resumed is the offset into the recording at which this node took over.
@@ -77,6 +88,14 @@ func (j *job) end(why reason) {
 	}
 }
 
+// try returns the result of fn, or fault.ErrPanic if fn panics.
+func (j *job) try(fn func() error) (err error) {
+	if panicked := j.unit.Do(func() { err = fn() }); panicked != nil {
+		return panicked
+	}
+	return err
+}
+
 // start joins the room, unless room is nil, and resumes from any chunks that are already stored. Errors are gRPC status
 // errors.
 func (j *job) start(room *meshpb.Room) (err error) {
@@ -85,14 +104,14 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
 	unavailable := errors.Is(err, storage.ErrUnavailable) // if so, finish reads the chunks later
 	if err != nil && !unavailable {
-		return errors.Join(err, j.store.Close())
+		return err
 	}
 	if unavailable {
 		archive = new(recorder.Archive)
 	}
 	err = nil
 	cfg := recorder.Config{
-		Store: j.store, Now: time.Now, Log: j.log, Loudest: j.plan.composite(), Term: j.term, Tracks: archive.Tracks,
+		Store: j.store, Now: time.Now, Log: j.log, Loudest: j.plan.composite(), Term: j.term, Tracks: archive.Tracks, Unit: j.unit, Parser: j.parser,
 		OnStart: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.live.any(),
 	}
 	if j.plan.live.socket != "" {
@@ -113,8 +132,8 @@ func (j *job) start(room *meshpb.Room) (err error) {
 		if leave, err = j.enter(room); err == nil {
 			j.leave = leave
 		}
-		if err == nil && j.encrypted() {
-			err = refused(reasonEncrypted)
+		if why := j.unrecordable(); err == nil && j.term == 0 && why != "" {
+			err = refused(why)
 		}
 	}
 	if err == nil && room != nil && j.plan.live.any() {
@@ -123,24 +142,18 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	if err == nil && j.plan.file && j.plan.composite() && !unavailable {
 		j.composition, err = j.compose(context.Background(), archive)
 	}
-	if err != nil {
-		j.abort()
-	}
 	return err
 }
 
-// abort undoes start for a job that will not run.
+// abort undoes launch for a job that will not run.
 func (j *job) abort() {
-	j.leave()
-	j.recorder.Stop(context.Background(), time.Now())
-	j.composition.close()
-	canceled, cancel := context.WithCancel(context.Background())
-	cancel()
-	_ = j.live.close(canceled)
-	if j.term == 0 {
-		_ = j.store.Discard(context.Background())
+	if j.shutDown(); j.store == nil {
+		return
 	}
-	_ = j.store.Close()
+	if j.term == 0 {
+		_ = j.unit.Do(func() { _ = j.store.Discard(context.Background()) })
+	}
+	_ = j.unit.Do(func() { _ = j.store.Close() })
 }
 
 // announceDelay is how long the first status update is held back after a recording starts. Once a backend receives the
@@ -154,13 +167,17 @@ func (j *job) run(ctx context.Context) {
 	announceReady, cancel := context.WithTimeout(ctx, announceDelay)
 	defer cancel()
 	if j.term == 0 {
-		j.emit("egress_started")
+		j.service.emit("egress_started", j.info)
 	}
 	j.publish()
-	why, at := j.wait(ctx, announceReady.Done())
+	var why reason
+	var at time.Time
+	if j.unit.Do(func() { why, at = j.wait(ctx, announceReady.Done()) }) != nil {
+		why, at = reasonPanic, time.Now()
+	}
 	j.leave()
 	j.log.Info("stopping recording", "why", why)
-	if why == reasonShutdown && len(j.service.cluster.Peers()) > 0 {
+	if why == reasonShutdown && !j.unit.Failed() && len(j.service.inRegion(j.record, j.info, j.service.cluster.Peers())) > 0 {
 		j.handOver(ctx, at)
 		return
 	}
@@ -186,20 +203,27 @@ func (j *job) run(ctx context.Context) {
 		return
 	}
 	empty := errors.Is(err, file.ErrEmpty)
-	if err != nil && !empty && j.service.watching.Err() != nil { // shutting down; a restart or another node finishes the file
+	if err != nil && !empty && !j.unit.Failed() && j.service.watching.Err() != nil { // shutting down; a restart or another node finishes the file
 		j.release(ctx)
 		_ = j.store.Close()
 		return
 	}
 	j.info.Error = ""
 	switch {
+	case j.unit.Failed():
+		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, string(reasonPanic)
+	case why == reasonEncrypted || why == reasonCodec:
+		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, string(why)
 	case !started || empty && j.file == 0:
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_ABORTED, "no recordable tracks were published"
+		if skipped := j.lastSkipped(); skipped != "" {
+			j.info.Error += ": " + string(skipped)
+		}
 	case err != nil && !empty:
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, err.Error()
 	case why == reasonLimit:
 		j.info.Status = livekit.EgressStatus_EGRESS_LIMIT_REACHED
-	case why == reasonEncrypted || why == reasonStorage:
+	case why == reasonStorage:
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, string(why)
 	default:
 		j.info.Status = livekit.EgressStatus_EGRESS_COMPLETE
@@ -278,29 +302,35 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 		return file.ErrEmpty
 	}
 	var out recorder.Result
-	var err error
+	var err, liveErr error
 	done := make(chan struct{})
 	ctx, cancel := context.WithTimeout(ctx, time.Until(ended.Add(chunkRetention)))
-	defer cancel()
-	go func() {
-		defer close(done)
-		sent := make(chan error, 1)
-		go func() { sent <- j.live.close(ctx) }()
-		if j.plan.file {
-			if err = j.composeLate(ctx); err == nil {
-				out, err = j.finalize(ctx)
-			}
-		}
-		if failed := <-sent; !j.plan.file {
-			err = failed
-		} else if failed != nil {
-			j.log.Warn("failed to send live output", "err", failed)
-		}
-	}()
-	if j.publishUntil(done); j.superseded {
+	var wg sync.WaitGroup
+	defer func() { // also if the job is superseded or panics
 		cancel()
-		<-done
+		wg.Wait()
+	}()
+	j.unit.Go(&wg, func() {
+		defer close(done)
+		var sending sync.WaitGroup
+		j.unit.Go(&sending, func() { liveErr = j.live.close(ctx) })
+		if j.plan.file {
+			err = j.try(func() (err error) {
+				if err = j.composeLate(ctx); err == nil {
+					out, err = j.finalize(ctx)
+				}
+				return err
+			})
+		}
+		sending.Wait()
+	})
+	if j.publishUntil(done); j.superseded {
 		return nil
+	}
+	if !j.plan.file {
+		err = liveErr
+	} else if liveErr != nil {
+		j.log.Warn("failed to send live output", "err", liveErr)
 	}
 	if err != nil || !j.plan.file {
 		return err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"maille/node/store"
@@ -59,6 +60,10 @@ func (s *Service) listed(rec *meshpb.Recording, info *livekit.EgressInfo) *livek
 		if stream.StartedAt > 0 && stream.EndedAt == 0 {
 			stream.Duration = max(s.lastAlive(rec, time.Now()).UnixNano()-stream.StartedAt, 0)
 		}
+	}
+	if !s.cluster.Alive(rec.Node) && len(s.inRegion(rec, info, s.cluster.Succession(s.cluster.Nodes()))) == 0 {
+		regions, _ := s.regionsOf(rec, info)
+		out.Error = "the recording is waiting for a node in the regions that its room allows: " + strings.Join(regions, ", ")
 	}
 	if s.endTime(rec, info).IsZero() || s.cluster.Alive(rec.Node) && !s.lastCommand(info.EgressId).GetStop() {
 		return out

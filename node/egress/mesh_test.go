@@ -43,6 +43,8 @@ type mesh struct {
 	upload  *livekit.S3Upload
 	longest time.Duration // record.longest_s
 	net     *clustertest.Network
+	// configure, if not nil, changes the dependencies of each node before it starts.
+	configure func(name string, d *feature.Deps)
 
 	mu     sync.Mutex         // guards the fields below and each member's events
 	behind string             // the node to which Raft has not replicated the room yet
@@ -118,6 +120,9 @@ func (m *mesh) start(name, dir string) *member {
 		d.Log = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("node", name)
 	}
 	d.Config.Record.Dir, d.Config.Record.LongestS = dir, uint32(m.longest.Seconds())
+	if m.configure != nil {
+		m.configure(name, &d)
+	}
 	d.Events.Subscribe(func(e *livekit.WebhookEvent) {
 		m.mu.Lock()
 		defer m.mu.Unlock()

@@ -39,7 +39,7 @@ func (m *mixing) side(owner *livekit.ParticipantInfo, t *livekit.TrackInfo, befo
 	case m.kind == livekit.AudioMixing_DUAL_CHANNEL_AGENT && owner.Kind == livekit.ParticipantInfo_AGENT,
 		m.kind == livekit.AudioMixing_DUAL_CHANNEL_ALTERNATE && before%2 == 0:
 		return compose.Left, m.all
-	case m.kind != livekit.AudioMixing_DEFAULT_MIXING:
+	case m.kind == livekit.AudioMixing_DUAL_CHANNEL_AGENT, m.kind == livekit.AudioMixing_DUAL_CHANNEL_ALTERNATE:
 		return compose.Right, m.all
 	}
 	return compose.Both, m.all

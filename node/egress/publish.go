@@ -2,6 +2,7 @@ package egress
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -26,15 +27,39 @@ func (j *job) publish() {
 		}
 	}
 	j.live.describe(j.info)
+	trimStreams(j.info)
+	j.copyRegions()
+	j.forgetCrashes()
 	if first := j.first(); first != nil && j.record.FirstTrack == nil {
 		j.record.FirstOwner = first.owner
-		j.record.FirstTrack, _ = proto.Marshal(first.info)
+		j.record.FirstTrack, _ = proto.Marshal(&livekit.TrackInfo{Sid: first.info.Sid, Type: first.info.Type, Source: first.info.Source}) // the publisher chooses the size of the rest
 	}
 	if j.record.OriginNs > 0 && j.ended.IsZero() {
 		j.setLocalOnly(j.store.Local(grace))
 	}
 	if err := j.write(); err != nil {
 		j.log.Warn("failed to publish recording state to the cluster", "err", err)
+	}
+}
+
+// maxStreamResults limits the streams that a record lists, because each UpdateStream call can add some.
+const maxStreamResults = 50
+
+// trimStreams drops the oldest streams that have ended, until at most maxStreamResults are left.
+func trimStreams(info *livekit.EgressInfo) {
+	excess := len(info.StreamResults) - maxStreamResults
+	if excess <= 0 {
+		return
+	}
+	info.StreamResults = slices.DeleteFunc(info.StreamResults, func(s *livekit.StreamInfo) bool {
+		drop := excess > 0 && s.Status != livekit.StreamInfo_ACTIVE
+		if drop {
+			excess--
+		}
+		return drop
+	})
+	if legacy := info.GetStream(); legacy != nil {
+		legacy.Info = info.StreamResults
 	}
 }
 
@@ -67,12 +92,13 @@ func (j *job) write() (err error) {
 	return s.put(j.record, info)
 }
 
-// outlasts reports whether another node ended the recording because it saw no participants, while this job is still
-// recording them. That node was cut off from the meeting, so its decision must not end the recording.
+// outlasts reports whether another node ended the recording because it saw no participants or took this node for dead,
+// while this job is still recording them. That node was cut off from the meeting, so its decision must not end the recording.
 func (j *job) outlasts(theirs *livekit.EgressInfo) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return theirs.Details == reasonEmpty.details() && j.info.Status < livekit.EgressStatus_EGRESS_ENDING && j.roomState.present
+	mistaken := theirs.Details == reasonEmpty.details() || theirs.Details == reasonCrashes.details()
+	return mistaken && j.info.Status < livekit.EgressStatus_EGRESS_ENDING && j.roomState.present
 }
 
 // publishUntil keeps the record up to date until done is closed or the job is superseded.
@@ -99,16 +125,16 @@ func (j *job) announce() {
 func (j *job) notify(event string) {
 	j.info.UpdatedAt = time.Now().UnixNano()
 	if j.publish(); !j.superseded {
-		j.emit(event)
+		j.service.emit(event, j.info)
 	}
 }
 
 // emit sends a webhook event to backends.
-func (j *job) emit(event string) {
-	info := redact.ExceptWebhooks(j.info) // package webhook redacts these in the body
+func (s *Service) emit(event string, info *livekit.EgressInfo) {
+	info = redact.ExceptWebhooks(info) // package webhook redacts these in the body
 	state := info.Status.String()
-	for _, s := range info.StreamResults {
-		state += fmt.Sprint(s.Status, s.StartedAt > 0, s.Retries)
+	for _, stream := range info.StreamResults {
+		state += fmt.Sprint(stream.Status, stream.StartedAt > 0, stream.Retries)
 	}
-	j.service.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: events.ID(event, info.EgressId+state), EgressInfo: info})
+	s.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: events.ID(event, info.EgressId+state), EgressInfo: info})
 }

@@ -73,7 +73,7 @@ func (s *Service) purgeBucket(ctx context.Context, rec *meshpb.Recording, info *
 	plan, err := planOf(info)
 	for file := 0; err == nil && plan.s3 != nil && file <= currentFile(rec, info); file++ {
 		var b *storage.S3
-		if b, err = storage.OpenS3(s.bucket(plan, chunkSetName(info.EgressId, file), file, func(error) {})); err == nil {
+		if b, err = storage.OpenS3(s.bucket(plan, chunkSetName(info.EgressId, file), file, s.unit, func(error) {})); err == nil {
 			err = b.Discard(ctx)
 			_ = b.Close()
 		}

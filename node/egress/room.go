@@ -11,11 +11,13 @@ import (
 
 	"maille/node/egress/compose"
 	"maille/node/egress/recorder"
+	"maille/node/egress/stream"
 	"maille/node/room"
 	"maille/node/room/media"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay"
+	"maille/relay/codec"
 )
 
 // rejoinTimeout is how long a recording continues after its participants have left. Clients try to reconnect for 15 s.
@@ -23,22 +25,32 @@ const rejoinTimeout = 20 * time.Second
 
 // roomState tracks the participants and tracks that are available to record.
 type roomState struct {
-	present   bool
-	seen      bool // present was true at some point
-	left      time.Time
-	encrypted bool
-	muted     bool // whether the first track is muted
-	first     *firstTrack
-	latest    recorder.Scene
-	sides     map[string]compose.Side // stereo channel by audio track SID
+	present bool
+	seen    bool // present was true at some point
+	left    time.Time
+	// skipping collects the publishers of the tracks that want rejects, until the room calls changed.
+	skipping map[string]reason
+	// skipped is why a requested track was last left out. unrecordable is set while that leaves nothing to record.
+	skipped, unrecordable reason
+	muted                 bool // whether the first track is muted
+	first                 *firstTrack
+	latest                recorder.Scene
+	sides                 map[string]compose.Side // stereo channel by audio track SID
 }
 
 func refused(why reason) error { return status.Error(codes.FailedPrecondition, string(why)) }
 
-// enter joins the room as a recorder.
+// enter joins the room as a recorder. The room calls back on its own loop, which a panic in the job must not reach.
 func (j *job) enter(record *meshpb.Room) (leave func(), err error) {
 	return j.service.deps.Rooms.AddRecorder(record, room.Recorder{
-		Identity: j.info.EgressId, Want: j.want, Changed: j.changed, Ended: func() { j.end(reasonRoom) },
+		Identity: j.info.EgressId, Ended: func() { j.end(reasonRoom) },
+		Want: func(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) (want bool) {
+			_ = j.unit.Do(func() { want = j.want(owner, t) })
+			return want
+		},
+		Changed: func(tracks []media.Recordable, participants []*livekit.ParticipantInfo) {
+			_ = j.unit.Do(func() { j.changed(tracks, participants) })
+		},
 	})
 }
 
@@ -62,32 +74,76 @@ func (j *job) want(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) bool {
 		return false
 	}
 	if t.Encryption != livekit.Encryption_NONE {
-		j.mu.Lock()
-		j.roomState.encrypted = true
-		j.mu.Unlock()
-		j.end(reasonEncrypted)
+		j.skip(owner, reasonEncrypted)
 		return false
 	}
 	return true
 }
 
-func (j *job) encrypted() bool {
+// skip notes that one of a participant's tracks is requested but cannot be recorded.
+func (j *job) skip(owner *livekit.ParticipantInfo, why reason) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.roomState.encrypted
+	s := &j.roomState
+	if s.skipping == nil {
+		s.skipping = make(map[string]reason)
+	}
+	if s.skipped != why {
+		j.log.Warn("skipping a track", "participant", owner.Identity, "why", why)
+	}
+	s.skipping[owner.Identity], s.skipped = why, why
 }
 
-// changed passes the current set of tracks to the recorder.
+// unrecordable returns why nothing that the request selects can be recorded, or "".
+func (j *job) unrecordable() reason {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.roomState.unrecordable
+}
+
+// lastSkipped returns why a requested track was last left out, or "" if none was.
+func (j *job) lastSkipped() reason {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.roomState.skipped
+}
+
+// changed passes the current set of tracks to the recorder. Tracks that cannot be recorded are left out. They end the
+// recording only if the request names no other track.
 func (j *job) changed(tracks []media.Recordable, participants []*livekit.ParticipantInfo) {
-	present := len(tracks) > 0
+	tracks = slices.DeleteFunc(slices.Clone(tracks), func(t media.Recordable) bool {
+		readable := stream.Readable(codec.Of(t.Track.Mime()))
+		if !readable {
+			j.skip(t.Owner, reasonCodec)
+		}
+		return !readable
+	})
+	scene, muteChanged := j.updateRoomState(tracks, participants)
+	j.recorder.Record(scene)
+	if l := j.audioSink.Load(); l != nil && muteChanged {
+		l.Mute(len(tracks) > 0 && tracks[0].Info.Muted)
+	}
+	if why := j.unrecordable(); why != "" && !j.plan.composite() && j.plan.identity == "" {
+		j.end(why)
+	}
+}
+
+func (j *job) updateRoomState(tracks []media.Recordable, participants []*livekit.ParticipantInfo) (scene recorder.Scene, muteChanged bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	s := &j.roomState
+	present, allSkipped := len(tracks) > 0, len(tracks) == 0 && len(s.skipping) > 0
 	switch {
 	case j.plan.composite():
 		present = len(participants) > 0
+		allSkipped = allSkipped && !slices.ContainsFunc(participants, func(p *livekit.ParticipantInfo) bool { return s.skipping[p.Identity] == "" })
 	case j.plan.identity != "":
 		present = slices.ContainsFunc(participants, func(p *livekit.ParticipantInfo) bool { return p.Identity == j.plan.identity })
 	}
-	j.mu.Lock()
-	s := &j.roomState
+	if s.unrecordable = ""; allSkipped {
+		s.unrecordable = s.skipped
+	}
+	clear(s.skipping)
 	if s.present && !present {
 		s.left = time.Now()
 	}
@@ -99,24 +155,17 @@ func (j *job) changed(tracks []media.Recordable, participants []*livekit.Partici
 	if j.plan.composite() {
 		s.latest.Participants = tiles(tracks, participants)
 	}
-	latest := s.latest
 	was := s.muted
 	s.muted = len(tracks) > 0 && tracks[0].Info.Muted
-	now := s.muted
-	j.mu.Unlock()
-	j.recorder.Record(latest)
-	if l := j.audioSink.Load(); l != nil && now != was {
-		l.Mute(now)
-	}
+	return s.latest, s.muted != was
 }
 
 // setLayout changes the layout.
 func (j *job) setLayout(layout string) {
 	j.mu.Lock()
+	defer j.mu.Unlock()
 	j.roomState.latest.Layout = layout
-	latest := j.roomState.latest
-	j.mu.Unlock()
-	j.recorder.Record(latest)
+	j.recorder.Record(j.roomState.latest)
 }
 
 // emptySince returns when the last recorded participant left. It returns the zero time if one is present or none has

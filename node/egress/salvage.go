@@ -33,7 +33,7 @@ func orphanActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int, 
 		return keep
 	case named:
 		return forget
-	case onlyOn(rec, file) == self:
+	case onlyOn(rec, file) == self && !tooManyCrashes(rec):
 		return finish
 	}
 	return keep
@@ -60,7 +60,7 @@ func (s *Service) salvageOne(ctx context.Context, name string) {
 	id, number, _ := strings.Cut(name, ".")
 	file, _ := strconv.Atoi(number) // 0 for the first file, which has no suffix
 	rec, info := s.getWithCredentials(id)
-	if info == nil {
+	if info == nil || !s.mayProcess(rec, info, s.cluster.Self()) {
 		return
 	}
 	action := orphanActionFor(rec, info, file, s.cluster.Self())
@@ -70,7 +70,7 @@ func (s *Service) salvageOne(ctx context.Context, name string) {
 		return
 	}
 	s.salvaging[name] = true
-	s.wg.Go(func() {
+	s.unit.Go(&s.wg, func() {
 		if err := s.resolveOrphan(ctx, rec, info, file, action); err != nil {
 			s.log.Warn("cannot finish recording that was interrupted by a node failure", "egress", name, "err", err)
 		}
@@ -78,7 +78,7 @@ func (s *Service) salvageOne(ctx context.Context, name string) {
 }
 
 // resolveOrphan builds a file from local chunks or deletes them, depending on action.
-func (s *Service) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, action orphanAction) error {
+func (s *Service) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, action orphanAction) (err error) {
 	plan, err := planOf(info)
 	if err == nil {
 		err = s.checkCapable(plan)
@@ -94,12 +94,11 @@ func (s *Service) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info
 	if err := s.open(ctx, j, false); err != nil {
 		return err
 	}
+	defer func() { err = cmp.Or(err, j.store.Close()) }()
 	if action == forget {
-		err = j.store.Forget(ctx)
-	} else {
-		err = j.salvage(ctx)
+		return j.store.Forget(ctx)
 	}
-	return cmp.Or(err, j.store.Close())
+	return s.countAttempt(ctx, chunkSetName(info.EgressId, file), func() error { return j.try(func() error { return j.salvage(ctx) }) })
 }
 
 // salvage builds a file from the chunks that this node stored before it failed.
@@ -108,12 +107,17 @@ func (j *job) salvage(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	j.duration.Store(int64(archive.End))
+	j.resumed = archive.End // no other node continued this file, so none of its chunks is cut short
 	if j.plan.composite() {
+		if err := j.awaitEncoder(ctx); err != nil {
+			return err
+		}
+		defer j.releaseEncoder()
 		if j.composition, err = j.compose(ctx, archive); err != nil {
 			return err
 		}
 		defer j.composition.close()
 	}
-	j.duration.Store(int64(archive.End))
 	return j.finishPart(ctx, time.Time{})
 }

@@ -12,7 +12,9 @@ import (
 
 	"maille/node/cluster"
 	"maille/node/feature"
+	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // Service runs the recordings of one node. It is safe for concurrent use.
@@ -23,6 +25,8 @@ type Service struct {
 	// dir is the directory for recordings that are not uploaded to S3.
 	dir string
 	tables
+	// unit runs short-lived work that belongs to no job, and has nothing to clean up after a panic.
+	unit *fault.Unit
 
 	ctx    context.Context // canceled when Close abandons unfinished work
 	cancel context.CancelFunc
@@ -34,6 +38,8 @@ type Service struct {
 	converting chan struct{}
 	recheck    chan struct{} // signals a new entry in suspects; capacity 1
 	created    time.Time
+	// admitting makes checking the quotas and storing a new recording one step.
+	admitting sync.Mutex
 
 	mu        sync.Mutex      // guards the fields below
 	jobs      map[string]*job // by egress ID
@@ -44,6 +50,9 @@ type Service struct {
 	// finals holds the final records of recordings that ended after a takeover, by egress ID. defendEnd restores them
 	// if they are overwritten.
 	finals map[string]*meshpb.Recording
+	// triggers counts the automatic recordings that each participant has caused since triggersSince.
+	triggers      map[trigger]int
+	triggersSince time.Time
 }
 
 var (
@@ -55,7 +64,7 @@ var (
 // New returns a Service and registers its API methods, cluster methods and event handlers.
 func New(d feature.Deps) (*Service, error) {
 	s := &Service{
-		deps: d, cluster: d.Cluster, log: d.Log, tables: openTables(d.Store), created: time.Now(),
+		deps: d, cluster: d.Cluster, log: d.Log, tables: openTables(d.Store, d.Config.Scopes), created: time.Now(), unit: d.Faults.Unit(fault.Recording, nil),
 		dir:        cmp.Or(d.Config.Record.Dir, filepath.Join(d.Config.DataDir, "recordings")),
 		converting: make(chan struct{}, maxConversions), recheck: make(chan struct{}, 1),
 		jobs: make(map[string]*job), salvaging: make(map[string]bool), suspects: make(map[string]bool), finals: make(map[string]*meshpb.Recording),
@@ -75,17 +84,18 @@ func New(d feature.Deps) (*Service, error) {
 	d.Cluster.OnChange(s.suspect)
 	beginMethod.Serve(d.Cluster, s.begin)
 	getMethod.Serve(d.Cluster, s.answerGet)
+	stopMethod.Serve(d.Cluster, s.answerStop)
 	d.API(s.methods())
-	d.Events.Subscribe(s.onEvent)
+	d.Events.Subscribe(func(e *livekit.WebhookEvent) { _ = s.unit.Do(func() { s.onEvent(e) }) })
 	d.Problems(s.problems)
 	return s, nil
 }
 
 // Start starts the background work: taking over the recordings of failed nodes and cleaning up leftover chunks.
 func (s *Service) Start() {
-	s.wg.Go(func() { s.watch(s.watching) })
-	s.wg.Go(func() { s.salvage(s.watching) })
-	s.wg.Go(func() { s.purge(s.watching) })
+	s.deps.Faults.Loop(s.watching, &s.wg, "recording takeover", func() { s.watch(s.watching) })
+	s.deps.Faults.Loop(s.watching, &s.wg, "recording salvage", func() { s.salvage(s.watching) })
+	s.deps.Faults.Loop(s.watching, &s.wg, "recording purge", func() { s.purge(s.watching) })
 }
 
 // closeTimeout is how long Close waits for files to be written.
@@ -105,7 +115,7 @@ func (s *Service) Leave() {
 // Close stops all recordings on this node.
 func (s *Service) Close() error {
 	s.Leave()
-	stop := time.AfterFunc(closeTimeout, s.cancel)
+	stop := s.unit.AfterFunc(closeTimeout, s.cancel)
 	s.wg.Wait()
 	stop.Stop()
 	s.cancel()
@@ -123,8 +133,10 @@ func (s *Service) add(j *job) error {
 	}
 	id := j.info.EgressId
 	s.jobs[id] = j
-	s.wg.Go(func() {
-		j.run(s.ctx)
+	s.unit.Go(&s.wg, func() {
+		if j.unit.Do(func() { j.run(s.ctx) }) != nil {
+			j.abandon(s.ctx)
+		}
 		s.mu.Lock()
 		delete(s.jobs, id)
 		s.mu.Unlock()

@@ -1,14 +1,12 @@
 package egress
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,9 +18,9 @@ import (
 	"maille/node/egress/storage"
 	"maille/node/room/sid"
 	"maille/node/webhook"
-	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // beginMethod asks a node to start a recording.
@@ -32,10 +30,13 @@ const beginMethod cluster.Method[*livekit.EgressInfo, *livekit.EgressInfo] = "Be
 // one, so that the caller can list and stop it here. If the link has failed, the recording arrives later.
 const visibilityTimeout = time.Second
 
-// StartRecording starts a recording on a node that serves the room and returns its state. info must contain the request
-// and the room name. Errors are gRPC status errors.
+// StartRecording starts a recording on the first candidate that accepts it, and returns its state. info must contain
+// the request and the room name. Errors are gRPC status errors.
 func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
-	if _, err := planOf(info); err != nil {
+	if err := checkRequest(info); err != nil {
+		return nil, err
+	}
+	if err := webhook.Confine(ctx, info, s.deps.Keys, s.deps.Config.Scopes); err != nil {
 		return nil, err
 	}
 	if err := webhook.Check(info, s.deps.Keys); err != nil {
@@ -48,10 +49,17 @@ func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) 
 	if record == nil {
 		return nil, status.Errorf(codes.NotFound, "requested room does not exist: %q", info.RoomName)
 	}
+	if err := s.checkQuotas(info.RoomName, 100); err != nil {
+		return nil, err
+	}
 	info.EgressId, info.RoomId = sid.New("EG_"), record.Sid
 	info.SourceType = livekit.EgressSourceType_EGRESS_SOURCE_TYPE_SDK
 	var failed error
-	for _, node := range s.candidates(record) {
+	serving, extra := s.candidates(record)
+	for i, node := range append(serving, extra...) {
+		if i >= len(serving) && status.Code(failed) != codes.Unavailable { // more capacity would not help
+			break
+		}
 		out, err := beginMethod.Call(ctx, s.cluster, node, cluster.Scope{Room: info.RoomName}, info)
 		if errors.Is(err, cluster.ErrAbsent) {
 			err = status.Errorf(codes.Unavailable, "node %s cannot record yet; retry", node)
@@ -76,26 +84,6 @@ func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) 
 	return nil, failed
 }
 
-// candidates returns the nodes that serve a room, ordered by their number of recordings, fewest first.
-func (s *Service) candidates(record *meshpb.Room) []string {
-	self := s.cluster.Self()
-	nodes := slices.DeleteFunc(state.ServingNodes(record), func(n string) bool { return !s.cluster.Linked(n) })
-	busy := make(map[string]int)
-	for _, n := range nodes {
-		busy[n] = s.recordings.Count(ownerLabel(n))
-	}
-	slices.SortStableFunc(nodes, func(a, b string) int {
-		if c := cmp.Compare(busy[a], busy[b]); c != 0 || a == b {
-			return c
-		}
-		if a == self {
-			return -1
-		}
-		return 1
-	})
-	return nodes
-}
-
 // begin starts a recording on this node. It validates as much as possible before it returns.
 func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
 	plan, err := planOf(info)
@@ -112,15 +100,22 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 	if err := s.checkStreamDestinations(ctx, append([]string{plan.live.socket}, plan.live.urls...)...); err != nil {
 		return nil, err
 	}
-	j := s.newJob(plan, info, &meshpb.Recording{Node: s.cluster.Self(), RoomEpoch: record.Epoch})
-	if err = s.open(ctx, j, true); err != nil {
+	if !s.mayServe(record, s.cluster.Self()) {
+		return nil, status.Errorf(codes.Unavailable, "room %q may not be served in region %s; retry", info.RoomName, s.deps.Config.Region)
+	}
+	j := s.newJob(plan, info, &meshpb.Recording{Node: s.cluster.Self(), RoomEpoch: record.Epoch, Regions: record.Settings.GetAllowedRegions()})
+	if err := s.admit(j); err != nil {
 		return nil, err
 	}
-	if err := j.start(record); err != nil {
+	if record, err = s.serve(ctx, record); err != nil {
+		j.releaseEncoder()
+		return nil, err
+	}
+	if err := j.launch(ctx, record); err != nil {
 		return nil, err
 	}
 	info.UpdatedAt = time.Now().UnixNano()
-	if err := j.write(); err != nil { // a recording that is not in the store could never be stopped
+	if err := s.register(j); err != nil { // a recording that is not in the store could never be stopped
 		j.abort()
 		return nil, err
 	}
@@ -133,11 +128,46 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 	return response, nil
 }
 
+// register stores the first record of a new recording, if the quotas allow it.
+func (s *Service) register(j *job) (err error) {
+	s.admitting.Lock()
+	defer s.admitting.Unlock()
+	if err = s.checkQuotas(j.info.RoomName, 100); err == nil && j.unit.Do(func() { err = j.write() }) != nil {
+		return errPanic
+	}
+	return err
+}
+
+var errPanic = status.Error(codes.Internal, fault.ErrPanic.Error())
+
+// launch opens the job's store and starts the job. room is nil if only the file is left to build. If launch fails, it
+// releases all of the job's resources. Errors are gRPC status errors.
+func (j *job) launch(ctx context.Context, room *meshpb.Room) (err error) {
+	if _ = j.unit.Do(func() {
+		if err = j.service.open(ctx, j, room != nil); err != nil {
+			j.store = nil
+		} else {
+			err = j.start(room)
+		}
+	}); j.unit.Failed() {
+		err = errPanic
+	}
+	if err != nil {
+		j.abort()
+	}
+	return err
+}
+
 func (s *Service) newJob(p *plan, info *livekit.EgressInfo, rec *meshpb.Recording) *job {
 	j := &job{
 		file: currentFile(rec, info), service: s, plan: p, info: info, record: rec, term: int(rec.Term),
 		log: s.log.With("room", info.RoomName, "egress", info.EgressId), recordChanged: make(chan struct{}, 1),
 		started: make(chan time.Time, 1), stop: make(chan reason, 1), failed: make(chan error, 1), leave: func() {},
+		healthySince: time.Now(),
+	}
+	j.unit = s.deps.Faults.Unit(fault.Recording, func(error) { j.end(reasonPanic) }, "room", info.RoomName, "egress", info.EgressId)
+	if j.parser = j.unit; p.composite() {
+		j.parser = s.deps.Faults.Unit(fault.Recording, nil, "room", info.RoomName, "egress", info.EgressId)
 	}
 	if first := new(livekit.TrackInfo); rec.FirstTrack != nil && proto.Unmarshal(rec.FirstTrack, first) == nil {
 		j.roomState.first = &firstTrack{first, rec.FirstOwner}
@@ -157,7 +187,7 @@ func (s *Service) open(ctx context.Context, j *job, recording bool) error {
 		j.store = disk
 		return dirError(err)
 	}
-	b, err := storage.OpenS3(s.bucket(j.plan, name, j.file, j.setStorageErr))
+	b, err := storage.OpenS3(s.bucket(j.plan, name, j.file, j.unit, j.setStorageErr))
 	if err != nil {
 		return invalid("%v", errors.Join(err, disk.Close()))
 	}
@@ -180,9 +210,9 @@ func (s *Service) open(ctx context.Context, j *job, recording bool) error {
 const bucketCheckTimeout = 3 * time.Second
 
 // bucket returns the S3 destination for the named chunks and for the file that is built from them.
-func (s *Service) bucket(p *plan, chunks string, file int, onWait func(error)) storage.Bucket {
+func (s *Service) bucket(p *plan, chunks string, file int, unit *fault.Unit, onWait func(error)) storage.Bucket {
 	dir, _, _ := strings.Cut(strings.TrimLeft(p.path, "/"), "{") // placeholders are only expanded at the end
-	out := storage.Bucket{To: p.s3, Dir: path.Dir(dir), ID: chunks, Dial: s.deps.Net.DialContext, Resolve: net.DefaultResolver.LookupHost, OnWait: onWait, Leave: s.watching.Done()}
+	out := storage.Bucket{To: p.s3, Dir: path.Dir(dir), ID: chunks, Dial: s.deps.Net.DialContext, Resolve: net.DefaultResolver.LookupHost, Unit: unit, OnWait: onWait, Leave: s.watching.Done()}
 	out.Destinations, out.Proxy = s.deps.Destinations, http.ProxyFromEnvironment
 	if file > 0 {
 		out.Suffix = fmt.Sprintf("-%d", file+1)

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/config"
 	"maille/node/store"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -19,8 +20,7 @@ const (
 	// maxRecordings is sized for one day of recordings in a nationwide deployment. A record takes about 1 kB, and a
 	// command takes less than 100 bytes unless it lists streams.
 	maxRecordings = 100_000
-	// maxInterrupted limits the size of the lateFiles table, and separately of the leftovers table. Entries are only
-	// added to them after a failure.
+	// maxInterrupted limits the size of each of the tables to which entries are only added after a failure.
 	maxInterrupted = 20_000
 )
 
@@ -30,13 +30,17 @@ type tables struct {
 	commands   *store.Table[*meshpb.RecordingOrder] // by egress ID
 	lateFiles  *store.Table[*livekit.FileInfo]      // files finished after a takeover, by egress ID and node
 	leftovers  *store.Table[*meshpb.Recording]      // ended recordings with leftover chunks, by egress ID
+	attempts   *store.Table[*meshpb.Recording]      // node and term of the takeovers that have been started, by egress ID and node
 }
 
-func openTables(s *store.Store) tables {
+// The prefixes of the tables whose usage is checked against a reserve.
+const recordingsPrefix, commandsPrefix = "egress/", "egress.order/"
+
+func openTables(s *store.Store, scopes config.Scopes) tables {
 	return tables{
 		recordings: store.NewTable(s, store.Kind{
 			Name: "recordings", Prefix: "egress/", MaxEntries: maxRecordings, MaxBytes: 128 << 20, Life: activeTTL,
-		}, labels),
+		}, func(rec *meshpb.Recording) []string { return labels(rec, scopes) }),
 		commands: store.NewTable[*meshpb.RecordingOrder](s, store.Kind{
 			Name: "recording commands", Prefix: "egress.order/", MaxEntries: maxRecordings, MaxBytes: 16 << 20, Life: endedTTL,
 		}, nil),
@@ -45,6 +49,9 @@ func openTables(s *store.Store) tables {
 		}, nil),
 		leftovers: store.NewTable[*meshpb.Recording](s, store.Kind{
 			Name: "recordings with leftover chunks", Prefix: "egress.left/", MaxEntries: maxInterrupted, MaxBytes: 24 << 20, Life: leftoverTTL,
+		}, nil),
+		attempts: store.NewTable[*meshpb.Recording](s, store.Kind{
+			Name: "recording takeovers", Prefix: "egress.attempt/", MaxEntries: maxInterrupted, MaxBytes: 4 << 20, Life: endedTTL,
 		}, nil),
 	}
 }
@@ -58,14 +65,19 @@ const (
 func ownerLabel(node string) string      { return "owner/" + node } // active recordings only
 func roomLabel(room string) string       { return "room/" + room }
 func activeRoomLabel(room string) string { return "active/" + room }
+func scopeLabel(scope string) string     { return "scope/" + scope } // recordings that have not been stopped
 
-func labels(rec *meshpb.Recording) []string {
+func labels(rec *meshpb.Recording, scopes config.Scopes) []string {
 	info := infoOf(rec)
 	switch {
 	case info == nil:
 		return nil
 	case !ended(info):
-		return []string{roomLabel(info.RoomName), activeLabel, activeRoomLabel(info.RoomName), ownerLabel(rec.Node)}
+		out := []string{roomLabel(info.RoomName), activeLabel, activeRoomLabel(info.RoomName), ownerLabel(rec.Node)}
+		if scope := scopes.OfRoom(info.RoomName); scope != nil && info.Status < livekit.EgressStatus_EGRESS_ENDING {
+			out = append(out, scopeLabel(scope.Name))
+		}
+		return out
 	case rec.Term > 0:
 		return []string{roomLabel(info.RoomName), finalLabel}
 	}

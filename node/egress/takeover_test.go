@@ -104,6 +104,7 @@ func TestLaggingNodeDoesNotEndRecording(t *testing.T) {
 		}
 		// If the room is never replicated because the Raft state was lost, brest finishes the file after
 		// replicationTimeout.
+		time.Sleep(healthyInterval) // or the second crash would fail the recording
 		m.fail("paris")
 		time.Sleep(replicationTimeout + 20*time.Second)
 		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_COMPLETE {

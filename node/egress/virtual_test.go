@@ -13,6 +13,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"maille/bench/sim"
+	"maille/node/feature"
 	"maille/proto/livekit"
 )
 
@@ -27,7 +28,10 @@ type virtual struct {
 }
 
 // inMesh runs f on a virtual mesh of the named nodes.
-func inMesh(t *testing.T, f func(m *virtual), names ...string) {
+func inMesh(t *testing.T, f func(m *virtual), names ...string) { inConfiguredMesh(t, nil, f, names...) }
+
+// inConfiguredMesh is like inMesh, but lets configure change the dependencies of each node.
+func inConfiguredMesh(t *testing.T, configure func(name string, d *feature.Deps), f func(m *virtual), names ...string) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		m := &virtual{network: sim.New(1), backend: s3mem.New()}
@@ -49,7 +53,7 @@ func inMesh(t *testing.T, f func(m *virtual), names ...string) {
 			_ = server.Close()
 			<-done
 		}()
-		m.t, m.dir = t, dir
+		m.t, m.dir, m.configure = t, dir, configure
 		m.upload = &livekit.S3Upload{Endpoint: "http://10.0.0.1:9000", Bucket: "meetings", AccessKey: "key", Secret: "secret", Region: "eu"}
 		m.connect = func(node string) (dialFunc, func()) {
 			host := m.network.Host(node, "eu", "10.0.1."+string(rune('1'+len(m.all))))

@@ -10,6 +10,7 @@ import (
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 const (
@@ -89,6 +90,9 @@ func (s *Service) watch(ctx context.Context) {
 	started := time.Now()
 	var orphans map[string]*orphan // by egress ID
 	var again <-chan time.Time
+	for _, row := range s.recordings.Find(activeLabel) { // a restart of the loop loses its orphans
+		s.suspect(row.Value.Node)
+	}
 	for {
 		select {
 		case <-ctx.Done():
@@ -109,9 +113,12 @@ func (s *Service) watch(ctx context.Context) {
 			case !due.After(now):
 				o.notBefore = now.Add(orphanInterval)
 				mayBeStale := now.Sub(started) < replicationTimeout || !s.deps.Raft.Quorum()
-				takeovers.Go(func() {
-					if !mayBeStale || !s.adoptNewer(ctx, o.rec, o.info) {
-						s.takeOver(ctx, o.rec)
+				s.unit.Go(&takeovers, func() {
+					if mayBeStale && s.adoptNewer(ctx, o.rec, o.info) {
+						return
+					}
+					if s.deps.Faults.Unit(fault.Recording, nil, "egress", o.info.EgressId).Do(func() { s.takeOver(ctx, o.rec) }) != nil {
+						s.failOrphan(o.rec, reasonPanic, string(reasonPanic))
 					}
 				})
 			case due.Before(next):
@@ -184,5 +191,9 @@ func (s *Service) takeoverRank(rec *meshpb.Recording, info *livekit.EgressInfo) 
 	default:
 		candidates = s.cluster.Nodes()
 	}
-	return slices.Index(s.cluster.Succession(candidates), s.cluster.Self())
+	candidates = s.cluster.Succession(candidates)
+	if allowed := s.inRegion(rec, info, candidates); len(allowed) > 0 || !s.lost(rec) { // any node can fail a lost recording
+		candidates = allowed
+	}
+	return slices.Index(s.overloadedLast(candidates), s.cluster.Self())
 }

@@ -34,10 +34,16 @@ type Recording struct {
 	BeatNs      int64                  `protobuf:"varint,6,opt,name=beat_ns,json=beatNs,proto3" json:"beat_ns,omitempty"`       // Unix time of this write, by the writer's clock; older releases read it as a heartbeat
 	Unannounced bool                   `protobuf:"varint,7,opt,name=unannounced,proto3" json:"unannounced,omitempty"`           // media is being recorded, but backends have not been notified that the recording is active
 	// For each of info.file_results, the node whose disk has the only copy of some chunks, or empty if there is none.
-	OnlyOn        []string `protobuf:"bytes,8,rep,name=only_on,json=onlyOn,proto3" json:"only_on,omitempty"`
-	FirstTrack    []byte   `protobuf:"bytes,9,opt,name=first_track,json=firstTrack,proto3" json:"first_track,omitempty"`  // serialized livekit.TrackInfo of the first track, for placeholders in file names
-	FirstOwner    string   `protobuf:"bytes,10,opt,name=first_owner,json=firstOwner,proto3" json:"first_owner,omitempty"` // identity of that track's publisher
-	AskedNs       int64    `protobuf:"varint,11,opt,name=asked_ns,json=askedNs,proto3" json:"asked_ns,omitempty"`         // Unix time of the request, for placeholders in the names of segments and images
+	OnlyOn     []string `protobuf:"bytes,8,rep,name=only_on,json=onlyOn,proto3" json:"only_on,omitempty"`
+	FirstTrack []byte   `protobuf:"bytes,9,opt,name=first_track,json=firstTrack,proto3" json:"first_track,omitempty"`  // serialized livekit.TrackInfo of the first track, for placeholders in file names
+	FirstOwner string   `protobuf:"bytes,10,opt,name=first_owner,json=firstOwner,proto3" json:"first_owner,omitempty"` // identity of that track's publisher
+	AskedNs    int64    `protobuf:"varint,11,opt,name=asked_ns,json=askedNs,proto3" json:"asked_ns,omitempty"`         // Unix time of the request, for placeholders in the names of segments and images
+	// The regions in which the recording's media may be processed, copied from its room. Empty if the room has no limit,
+	// or if an older release started the recording.
+	Regions []string `protobuf:"bytes,12,rep,name=regions,proto3" json:"regions,omitempty"`
+	// The number of nodes that died while they ran the recording: since it last ran without incident, and in total.
+	RecentCrashes uint32 `protobuf:"varint,13,opt,name=recent_crashes,json=recentCrashes,proto3" json:"recent_crashes,omitempty"`
+	Crashes       uint32 `protobuf:"varint,14,opt,name=crashes,proto3" json:"crashes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -149,6 +155,27 @@ func (x *Recording) GetAskedNs() int64 {
 	return 0
 }
 
+func (x *Recording) GetRegions() []string {
+	if x != nil {
+		return x.Regions
+	}
+	return nil
+}
+
+func (x *Recording) GetRecentCrashes() uint32 {
+	if x != nil {
+		return x.RecentCrashes
+	}
+	return 0
+}
+
+func (x *Recording) GetCrashes() uint32 {
+	if x != nil {
+		return x.Crashes
+	}
+	return 0
+}
+
 // The latest command for the node that runs a recording. Any node can write it.
 type RecordingOrder struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -231,7 +258,7 @@ var File_mesh_record_proto protoreflect.FileDescriptor
 
 const file_mesh_record_proto_rawDesc = "" +
 	"\n" +
-	"\x11mesh/record.proto\x12\vmaille.mesh\"\xb4\x02\n" +
+	"\x11mesh/record.proto\x12\vmaille.mesh\"\x8f\x03\n" +
 	"\tRecording\x12\x12\n" +
 	"\x04info\x18\x01 \x01(\fR\x04info\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1d\n" +
@@ -247,7 +274,10 @@ const file_mesh_record_proto_rawDesc = "" +
 	"\vfirst_owner\x18\n" +
 	" \x01(\tR\n" +
 	"firstOwner\x12\x19\n" +
-	"\basked_ns\x18\v \x01(\x03R\aaskedNs\"\x90\x01\n" +
+	"\basked_ns\x18\v \x01(\x03R\aaskedNs\x12\x18\n" +
+	"\aregions\x18\f \x03(\tR\aregions\x12%\n" +
+	"\x0erecent_crashes\x18\r \x01(\rR\rrecentCrashes\x12\x18\n" +
+	"\acrashes\x18\x0e \x01(\rR\acrashes\"\x90\x01\n" +
 	"\x0eRecordingOrder\x12\x12\n" +
 	"\x04stop\x18\x01 \x01(\bR\x04stop\x12\x16\n" +
 	"\x06layout\x18\x02 \x01(\tR\x06layout\x12\x13\n" +

@@ -1,0 +1,98 @@
+package egress
+
+import (
+	"path"
+	"strings"
+	"unicode"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/proto/livekit"
+)
+
+const (
+	// maxRequestSize limits a request, which every node stores. An ordinary one has less than 1 KiB, and an S3 session
+	// token adds up to 4 KiB to each output.
+	maxRequestSize = 64 << 10
+	// maxPathLen is the limit of an S3 object key, in bytes.
+	maxPathLen = 1024
+	// maxPrefixLen limits each component of the name of a segment, playlist or image on the local disk, in bytes. It
+	// leaves room for the suffixes within the 255 bytes that file systems allow.
+	maxPrefixLen = 220
+	// maxLayoutLen limits the name of a layout, in bytes. The longest known one has 20.
+	maxLayoutLen = 256
+	// maxURLLen limits the URL of a stream, in bytes. Signed URLs of streaming platforms have several hundred.
+	maxURLLen = 2048
+)
+
+// checkRequest validates the request of a new recording. It is stricter than planOf, which must also accept the running
+// recordings that an older release has started.
+func checkRequest(info *livekit.EgressInfo) error {
+	if size := proto.Size(info); size > maxRequestSize {
+		return exhausted("the request has %d bytes, and the limit is %d", size, maxRequestSize)
+	}
+	p, err := planOf(info)
+	switch {
+	case err != nil:
+		return err
+	case p.audioOnly && p.videoOnly:
+		return invalid("audio_only and video_only are mutually exclusive")
+	case p.audioOnly && len(p.live.images) > 0:
+		return invalid("an audio-only recording cannot have image outputs")
+	}
+	errs := []error{checkLayout(p.layout), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen)}
+	for _, s := range p.live.segments {
+		for _, name := range []string{s.FilenamePrefix, s.PlaylistName, s.LivePlaylistName} {
+			errs = append(errs, checkPath(name, s.s3 == nil, maxPrefixLen))
+		}
+	}
+	for _, i := range p.live.images {
+		errs = append(errs, checkPath(i.FilenamePrefix, i.s3 == nil, maxPrefixLen))
+	}
+	for _, err := range errs {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func checkLayout(layout string) error {
+	if len(layout) > maxLayoutLen {
+		return invalid("layout has %d bytes; use grid, speaker or single-speaker", len(layout))
+	}
+	return nil
+}
+
+func checkURLLengths(urls []string) error {
+	for _, u := range urls {
+		if len(u) > maxURLLen {
+			return invalid("a stream URL has %d bytes, and the limit is %d", len(u), maxURLLen)
+		}
+	}
+	return nil
+}
+
+// checkPath validates a file name from a request. componentLimit applies only if the file is stored locally.
+func checkPath(name string, local bool, componentLimit int) error {
+	if len(name) > maxPathLen {
+		return invalid("a file name has %d bytes, and the limit is %d", len(name), maxPathLen)
+	}
+	if strings.ContainsFunc(name, unicode.IsControl) {
+		return invalid("file name %q contains a control character", name)
+	}
+	for part := range strings.SplitSeq(path.Clean(name), "/") {
+		if reservedName(part) {
+			return invalid("file name %q uses the reserved name %s", name, part)
+		}
+		if local && len(part) > componentLimit {
+			return invalid("a component of a file name has %d bytes, and the limit is %d", len(part), componentLimit)
+		}
+	}
+	return nil
+}
+
+// reservedName reports whether a path component names one of the directories that hold other recordings' working files.
+func reservedName(part string) bool {
+	return strings.EqualFold(part, ".unfinished") || strings.EqualFold(part, ".temporary")
+}
