@@ -10,6 +10,7 @@ import (
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
+	"maille/relay/fault"
 )
 
 const (
@@ -30,15 +31,24 @@ func (s *Service) startAssignment(step plan.Step) {
 		return
 	}
 	s.asked[step.Key] = step.Ask[0].Id
-	s.running.Go(func() {
-		// Offer the job only if its run was stored. Otherwise every pass would assign it again.
-		if s.write(step.Key, step.Run) {
-			s.offerInTurn(step)
-			defer s.schedulePass()
-		}
-		s.mu.Lock()
-		delete(s.asked, step.Key)
-		s.mu.Unlock()
+	job := step.Run.Job
+	unit := s.deps.Faults.Unit(fault.AgentJob, func(err error) {
+		s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { plan.Fail(run, err.Error(), time.Now()) })
+	}, "job", job.Id, "room", job.Room.GetName())
+	unit.Go(&s.running, func() {
+		defer func() {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			delete(s.asked, step.Key)
+		}()
+		// The inner call fails the job while it still counts as being offered, so that no pass takes it for abandoned.
+		_ = unit.Do(func() {
+			// Offer the job only if its run was stored. Otherwise every pass would assign it again.
+			if s.write(step.Key, step.Run) {
+				s.offerInTurn(step)
+				s.schedulePass()
+			}
+		})
 	})
 }
 
@@ -52,10 +62,11 @@ func (s *Service) offerInTurn(step plan.Step) {
 		log := s.deps.Log.With("job", job.Id, "agent_name", job.AgentName, "room", job.Room.GetName(), "worker", w.Id, "worker_node", w.Node)
 		switch {
 		case s.ctx.Err() != nil:
+			s.stopAsking(step)
 			return
 		case a.GetAccepted():
 			log.Info("agent job assigned")
-			s.markAssigned(step, w, a.Identity)
+			s.markAssigned(step, w, a)
 			return
 		case a.GetTerminate():
 			log.Info("agent worker terminated the offered job")
@@ -65,7 +76,12 @@ func (s *Service) offerInTurn(step plan.Step) {
 		log.Info("agent worker did not accept the job", "err", err)
 		s.recordRefusal(step.Key, w.Id)
 	}
-	s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { run.Asker = "" })
+	s.stopAsking(step)
+}
+
+// stopAsking lets another run start. A run whose asker disappears without calling it counts as a death of its node.
+func (s *Service) stopAsking(step plan.Step) {
+	s.updateRun(step.Key, step.Run.Job.Id, func(run *meshpb.AgentRun) { run.Asker = "" })
 }
 
 func (s *Service) offerTo(node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error) {
@@ -83,12 +99,13 @@ func (s *Service) offerTo(node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswe
 
 // markAssigned records which worker runs the job. If the worker has already reported that the job ended, that status is
 // kept.
-func (s *Service) markAssigned(step plan.Step, w plan.Worker, identity string) {
+func (s *Service) markAssigned(step plan.Step, w plan.Worker, a *meshpb.AgentAnswer) {
 	s.updateRun(step.Key, step.Run.Job.Id, func(run *meshpb.AgentRun) {
 		if state := run.Job.State; state.Status == livekit.JobStatus_JS_PENDING {
 			now := time.Now().UnixNano()
+			run.Owner = a.Owner
 			proto.Merge(state, &livekit.JobState{
-				Status: livekit.JobStatus_JS_RUNNING, WorkerId: w.Id, ParticipantIdentity: identity, StartedAt: now, UpdatedAt: now,
+				Status: livekit.JobStatus_JS_RUNNING, WorkerId: w.Id, ParticipantIdentity: a.Identity, StartedAt: now, UpdatedAt: now,
 			})
 		}
 	})

@@ -19,13 +19,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-const (
-	// maxDispatches limits the number of dispatches that backends can create in one room.
-	maxDispatches = 100
-	// commitTimeout is how long an API call waits for its change to be committed. The call succeeds even if this times
-	// out.
-	commitTimeout = time.Second
-)
+// commitTimeout is how long an API call waits for its change to be committed. The call succeeds even if this times out.
+const commitTimeout = time.Second
 
 func (s *Service) methods() map[string]api.Method {
 	return map[string]api.Method{
@@ -57,27 +52,39 @@ func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequ
 			return nil, err
 		}
 	}
-	if len(s.dispatchesOf(record.Sid)) >= maxDispatches {
-		return nil, status.Errorf(codes.ResourceExhausted, "room %q has reached the limit of %d dispatches", c.Room, maxDispatches)
-	}
 	d := &livekit.AgentDispatch{
 		Id: sid.New("AD_"), AgentName: c.AgentName, Room: c.Room, Metadata: c.Metadata, RestartPolicy: c.RestartPolicy,
 		Deployment: c.Deployment, Attributes: c.Attributes, State: &livekit.AgentDispatchState{CreatedAt: time.Now().UnixNano()},
 	}
-	return d, s.putDispatch(ctx, record, d)
+	if err := s.addDispatch(record, d); err != nil {
+		return nil, err
+	}
+	s.awaitCommit(ctx, record, d)
+	return d, nil
 }
 
-// putDispatch stores a dispatch and waits for the commit, so that the dispatch survives the loss of this node. Without
-// a quorum, peers still receive the dispatch during the wait, and it is committed later.
-func (s *Service) putDispatch(ctx context.Context, record *meshpb.Room, d *livekit.AgentDispatch) error {
-	id := record.Sid + "/" + d.Id
-	if err := s.dispatches.Put(id, d); err != nil {
-		return err
+func dispatchID(record *meshpb.Room, d *livekit.AgentDispatch) string { return record.Sid + "/" + d.Id }
+
+// addDispatch stores a new dispatch if it fits in the quota.
+func (s *Service) addDispatch(record *meshpb.Room, d *livekit.AgentDispatch) error {
+	s.adding.Lock()
+	defer s.adding.Unlock()
+	room := usageOf(d)
+	for _, other := range s.dispatchesOf(record.Sid) {
+		room = room.Plus(usageOf(other))
 	}
+	if err := dispatchQuota().Check(s.tableUsage(dispatchKind).Plus(usageOf(d)), room); err != nil {
+		return status.Error(codes.ResourceExhausted, err.Error())
+	}
+	return s.dispatches.Put(dispatchID(record, d), d)
+}
+
+// awaitCommit waits until a change to a dispatch would survive the loss of this node. Without a quorum, peers still
+// receive the change during the wait, and it is committed later.
+func (s *Service) awaitCommit(ctx context.Context, record *meshpb.Room, d *livekit.AgentDispatch) {
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
-	s.dispatches.AwaitCommit(ctx, id)
-	return nil
+	s.dispatches.AwaitCommit(ctx, dispatchID(record, d))
 }
 
 func (s *Service) delete(ctx context.Context, r *livekit.DeleteAgentDispatchRequest) (*livekit.AgentDispatch, error) {
@@ -90,7 +97,11 @@ func (s *Service) delete(ctx context.Context, r *livekit.DeleteAgentDispatchRequ
 	all[i].State.DeletedAt = time.Now().UnixNano()
 	deleted := proto.CloneOf(all[i])
 	deleted.State.Jobs, deleted.Metadata, deleted.Attributes = nil, "", nil
-	return all[i], s.putDispatch(ctx, record, deleted)
+	if err := s.dispatches.Put(dispatchID(record, deleted), deleted); err != nil {
+		return nil, err
+	}
+	s.awaitCommit(ctx, record, deleted)
+	return all[i], nil
 }
 
 func (s *Service) list(_ context.Context, r *livekit.ListAgentDispatchRequest) (*livekit.ListAgentDispatchResponse, error) {

@@ -28,6 +28,9 @@
 // in the room keeps running, because it has its own connection. Its worker can reconnect to another node and claim the
 // job.
 //
+// A job may itself be what makes nodes fail. A run therefore counts the nodes that died while they were offering it or
+// serving its worker, and the job is not restarted after the second.
+//
 // If the node that assigns a room's jobs fails, its successor continues from the stored runs. Dispatches and runs are
 // provisional entries in node/store, so none of this needs a quorum.
 package agent

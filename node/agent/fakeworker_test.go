@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -19,11 +20,14 @@ type fakeWorker struct {
 	w        *fixture
 	kind     livekit.JobType
 	name     string
+	key      string // API key; "key" if empty
 	reports  bool
+	stalls   bool // its agents never join
 	refuses  bool
 	load     float32
 	offers   atomic.Int32 // number of jobs offered
 	assigned atomic.Int32 // number of jobs assigned
+	token    atomic.Value // of the latest job
 
 	mu      sync.Mutex               // guards the fields below
 	jobs    map[string]*livekit.Job  // by agent identity
@@ -132,7 +136,7 @@ func (p *fakeWorker) connect(m *member) {
 	}
 	p.done.Go(func() {
 		defer m.agents.running.Done()
-		_ = m.agents.serve(c, "key")
+		_ = m.agents.serve(c, cmp.Or(p.key, "key"))
 		c.Close(0, "")
 	})
 	for {
@@ -153,6 +157,7 @@ func (p *fakeWorker) handle(c *pipe, m *livekit.ServerMessage) {
 			JobId: m.Availability.Job.Id, Available: !p.refuses, ParticipantIdentity: "agent-" + m.Availability.Job.Id,
 		}}})
 	case *livekit.ServerMessage_Assignment:
+		p.token.Store(m.Assignment.Token)
 		p.done.Go(func() { p.startJob(m.Assignment.Job) })
 	case *livekit.ServerMessage_Termination:
 		p.mu.Lock()
@@ -174,7 +179,7 @@ func (p *fakeWorker) startJob(job *livekit.Job) {
 	time.Sleep(time.Second)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.dead || p.jobs[identity] == nil {
+	if p.dead || p.stalls || p.jobs[identity] == nil {
 		return
 	}
 	p.w.mu.Lock()

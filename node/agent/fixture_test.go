@@ -27,12 +27,17 @@ import (
 	"maille/proto/meshrpc"
 )
 
+const secret = "a-secret-for-tests-of-32-bytes-or-more"
+
 // fixture runs Services on a clustertest.Network. All nodes see the same participants. Use it in a synctest bubble.
 type fixture struct {
-	t          *testing.T
-	net        *clustertest.Network
-	dir        string
-	log        slog.Handler
+	t    *testing.T
+	net  *clustertest.Network
+	dir  string
+	log  slog.Handler
+	keys *auth.Verifier
+	// configure changes the dependencies of the nodes that are started afterwards.
+	configure  func(*feature.Deps)
 	workers    []*fakeWorker
 	dispatches map[string]string // room name, by dispatch ID
 
@@ -62,6 +67,7 @@ func newFixture(t *testing.T, names ...string) *fixture {
 		t: t, net: storetest.Network(t), dir: t.TempDir(), log: slog.DiscardHandler, dispatches: make(map[string]string),
 		nodes: make(map[string]*member), rooms: make(map[string]*meshpb.Room),
 		participants: make(map[string]map[string]*livekit.ParticipantInfo), agents: make(map[string]*fakeWorker),
+		keys: &auth.Verifier{Keys: map[string]string{"key": secret, "meet": secret}}, configure: func(*feature.Deps) {},
 	}
 	if os.Getenv("SCENARIO_LOG") != "" {
 		w.log = slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})
@@ -91,12 +97,12 @@ func (w *fixture) newID(prefix string) string {
 // start starts a new node or restarts a killed one.
 func (w *fixture) start(name string) {
 	m := &member{w: w, node: w.net.Add(name), conns: make(map[string]*grpc.ClientConn)}
-	keys := &auth.Verifier{Keys: map[string]string{"key": "a-secret-for-tests-of-32-bytes-or-more"}}
 	m.deps = feature.Deps{
 		Log: slog.New(w.log).With("node", name), ServerInfo: new(livekit.ServerInfo), Cluster: m.node.Cluster, Raft: m.node,
-		Store: storetest.Open(w.t, m.node, w.dir), Rooms: m, Events: new(feature.Events), Keys: keys, Verify: keys.Verify,
+		Store: storetest.Open(w.t, m.node, w.dir), Rooms: m, Events: new(feature.Events), Keys: w.keys, Verify: w.keys.Verify,
 		API: func(map[string]api.Method) {}, HTTP: http.NewServeMux(), RPC: m, Conn: m.conn,
 	}
+	w.configure(&m.deps)
 	m.deps.Events.Subscribe(w.report)
 	var err error
 	if m.agents, err = New(m.deps); err != nil {

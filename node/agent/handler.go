@@ -41,8 +41,11 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ws.Finish(signal.CloseSessionEnded, "")
 }
 
-// closeRefused is the WebSocket close code for a rejected registration (RFC 6455 section 7.4.1, policy violation).
-const closeRefused = 1008
+// WebSocket close codes (RFC 6455 section 7.4.1).
+const (
+	closeRefused = 1008 // policy violation
+	closeFailed  = 1011 // internal error
+)
 
 // socket implements conn over a WebSocket.
 type socket struct{ *signal.Socket }

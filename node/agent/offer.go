@@ -13,18 +13,29 @@ import (
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 const (
 	// availabilityTimeout is how long a worker has to accept or decline a job. It matches LiveKit's server.
 	availabilityTimeout = 10 * time.Second
+	// tokenTTL is how long a job's token is valid. The agent needs it only to join, and then receives refreshed tokens.
+	tokenTTL = time.Hour
 	// nameAttribute is the participant attribute that LiveKit clients use to find an agent.
 	nameAttribute = "lk.agent_name"
 )
 
 // Offer implements meshrpc.AgentsServer. It offers a job to a worker on this node, and assigns the job if the worker
 // accepts.
-func (s *Service) Offer(ctx context.Context, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error) {
+func (s *Service) Offer(ctx context.Context, o *meshpb.AgentOffer) (a *meshpb.AgentAnswer, err error) {
+	unit := s.deps.Faults.Unit(fault.AgentJob, nil, "job", o.Run.GetJob().GetId(), "worker", o.Worker)
+	if failed := unit.Do(func() { a, err = s.offerLocally(ctx, o) }); failed != nil {
+		return nil, status.Error(codes.Internal, failed.Error())
+	}
+	return a, err
+}
+
+func (s *Service) offerLocally(ctx context.Context, o *meshpb.AgentOffer) (*meshpb.AgentAnswer, error) {
 	s.mu.Lock()
 	w := s.workers[o.Worker]
 	full := w != nil && len(w.held) >= maxJobs
@@ -44,11 +55,16 @@ func (s *Service) Offer(ctx context.Context, o *meshpb.AgentOffer) (*meshpb.Agen
 	}
 	w.conn.Write(assignment)
 	s.schedulePass()
+	a.Owner = s.deps.Cluster.Self()
 	return a, nil
 }
 
 // offer offers a job to the worker. It returns the assignment message, or nil if the worker declines.
 func (w *worker) offer(ctx context.Context, job *livekit.Job, claim *auth.Job) (*meshpb.AgentAnswer, *livekit.ServerMessage, error) {
+	// The offer itself reveals the room, and the node that made it may not know about the revocation or about scopes.
+	if !w.mayServe(job.Room.GetName()) {
+		return nil, nil, status.Error(codes.PermissionDenied, "the worker's API key is revoked, or the room is outside its scope")
+	}
 	answer, err := w.availability(ctx, job)
 	if err != nil || !answer.Available {
 		return &meshpb.AgentAnswer{Terminate: answer.GetTerminate()}, nil, err
@@ -124,9 +140,11 @@ func (w *worker) token(room string, a *livekit.AvailabilityResponse, job *auth.J
 	for k, v := range a.ParticipantAttributes {
 		attributes[k] = v
 	}
-	grants := &auth.Grants{RoomJoin: true, Room: room, Agent: true} // clients read ParticipantPermission.agent
+	// Clients read the agent grant as ParticipantPermission.agent. Without a job claim, it would also let the token
+	// register a worker.
+	grants := &auth.Grants{RoomJoin: true, Room: room, Agent: job != nil}
 	grants.SetPermission(w.permission)
 	return w.service.deps.Keys.Mint(w.apiKey, &auth.Claims{
 		Identity: a.ParticipantIdentity, Name: a.ParticipantName, Kind: "agent", Metadata: a.ParticipantMetadata, Attributes: attributes, Video: grants, Job: job,
-	}, auth.DefaultTTL)
+	}, tokenTTL)
 }

@@ -14,6 +14,7 @@ import (
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 // observation is the last observed state of a run and the time when that state was first seen.
@@ -26,6 +27,9 @@ type observation struct {
 // have applied the log entry that created the room.
 const orphanTimeout = 3 * time.Second
 
+// panicBackoff is how long a room is skipped after it has caused a panic, which would otherwise recur in every pass.
+const panicBackoff = time.Minute
+
 // pass is a single reconciliation pass over all rooms.
 type pass struct {
 	*Service
@@ -37,17 +41,23 @@ type pass struct {
 	dispatches map[string][]*livekit.AgentDispatch
 	workers    []plan.Worker
 	before     map[string]observation // from the previous pass
+	// runUsage and roomUsage include the runs that this pass has admitted. roomUsage is filled on demand, by room SID.
+	runUsage  plan.Usage
+	roomUsage map[string]plan.Usage
 }
 
 // reconcile runs one reconciliation pass.
 func (s *Service) reconcile() {
+	s.disconnectRevoked()
 	s.broadcastWorkers()
 	s.mu.Lock()
 	asked := maps.Clone(s.asked)
 	s.mu.Unlock()
 	p := pass{
 		Service: s, now: time.Now(), asked: asked, runs: s.loadRuns(), dispatches: s.loadDispatches(), workers: s.allWorkers(), before: s.observed,
+		runUsage: s.tableUsage(runKind), roomUsage: make(map[string]plan.Usage),
 	}
+	maps.DeleteFunc(s.suspended, func(_ string, since time.Time) bool { return p.now.Sub(since) >= panicBackoff })
 	configured := s.configured
 	s.observed, s.configured = make(map[string]observation), make(map[*meshpb.Room][]*livekit.AgentDispatch)
 	s.recordDepartures(p.runs)
@@ -61,13 +71,18 @@ func (s *Service) reconcile() {
 		return
 	}
 	for record := range s.deps.Raft.State().Rooms() {
-		if s.assigner(record) != s.deps.Cluster.Self() {
+		if _, skip := s.suspended[record.Sid]; skip || s.assigner(record) != s.deps.Cluster.Self() {
 			continue
 		}
-		if s.configured[record] = configured[record]; s.configured[record] == nil { // safe to cache: records are immutable
-			s.configured[record] = plan.Configured(record)
+		err := s.deps.Faults.Unit(fault.AgentJob, nil, "room", record.Name).Do(func() {
+			if s.configured[record] = configured[record]; s.configured[record] == nil { // safe to cache: records are immutable
+				s.configured[record] = plan.Configured(record)
+			}
+			p.reconcileRoom(record)
+		})
+		if err != nil {
+			s.suspended[record.Sid] = p.now
 		}
-		p.reconcileRoom(record)
 	}
 }
 
@@ -81,7 +96,7 @@ func (p *pass) reconcileRoom(record *meshpb.Room) {
 	runs := p.runs[record.Sid]
 	r := plan.Room{
 		Record: record, Info: room.Describe(record), Configured: p.configured[record], Dispatches: p.dispatches[record.Sid], Workers: p.workers,
-		Runs: make(map[string]plan.Sight), Now: p.now, NewID: sid.New,
+		Runs: make(map[string]plan.Sight), Now: p.now, NewID: sid.New, Scope: scopeName(p.deps.Config.Scopes.OfRoom(record.Name)),
 	}
 	perParticipant := func(w plan.Worker) bool { return w.Type != livekit.JobType_JT_ROOM }
 	if len(runs) > 0 || slices.ContainsFunc(p.workers, perParticipant) {
@@ -119,15 +134,15 @@ func (p *pass) observe(key string, run *meshpb.AgentRun, agent *livekit.Particip
 	return out
 }
 
-func (s *Service) applyStep(record *meshpb.Room, step plan.Step) {
+func (p *pass) applyStep(record *meshpb.Room, step plan.Step) {
 	switch {
 	case step.Remove != "":
-		s.deps.Log.Info("agent removed from room: its job ended or is being reassigned", "room", record.Name, "identity", step.Remove)
-		s.deps.Rooms.Remove(record.Name, step.Remove)
-	case len(step.Ask) > 0:
-		s.startAssignment(step)
-	default:
-		s.write(step.Key, step.Run)
+		p.deps.Log.Info("agent removed from room: its job ended or is being reassigned", "room", record.Name, "identity", step.Remove)
+		p.deps.Rooms.Remove(record.Name, step.Remove)
+	case len(step.Ask) == 0:
+		p.write(step.Key, step.Run)
+	case p.admitRun(step.Key, step.Run):
+		p.startAssignment(step)
 	}
 }
 

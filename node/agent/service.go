@@ -30,6 +30,7 @@ type Service struct {
 	cancel     context.CancelFunc
 	running    sync.WaitGroup
 	wake       chan struct{} // capacity 1
+	adding     sync.Mutex    // makes checking the quota and storing a dispatch one step
 
 	mu        sync.Mutex // guards the fields below
 	closed    bool
@@ -45,6 +46,7 @@ type Service struct {
 	observed          map[string]observation // last observed state of each run, by job key
 	lastSync          time.Time              // when syncJobs last ran
 	orphans           map[string]time.Time   // when each room was first missing from the Raft state, by SID
+	suspended         map[string]time.Time   // when each room last caused a panic, by SID
 	decodedRuns       decodeCache[*meshpb.AgentRun]
 	decodedDispatches decodeCache[*livekit.AgentDispatch]
 	configured        map[*meshpb.Room][]*livekit.AgentDispatch // results of plan.Configured in the last pass
@@ -66,6 +68,7 @@ func New(d feature.Deps) (*Service, error) {
 		runs:       store.NewTable(d.Store, runKind, func(run *meshpb.AgentRun) []string { return []string{run.Job.GetId()} }),
 		wake:       make(chan struct{}, 1), workers: make(map[string]*worker), lists: make(map[string][]*meshpb.AgentWorker),
 		asked: make(map[string]string), refused: make(map[string]map[string]time.Time), observed: make(map[string]observation),
+		suspended: make(map[string]time.Time),
 	}
 	proto.Merge(s.serverInfo, d.ServerInfo)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -84,7 +87,7 @@ func New(d feature.Deps) (*Service, error) {
 // Start starts assigning jobs.
 func (s *Service) Start() {
 	s.unwatch = sync.OnceFunc(s.deps.Raft.Watch(func(*state.State) { s.schedulePass() }))
-	s.running.Go(s.loop)
+	s.deps.Faults.Loop(s.ctx, &s.running, "agents", s.loop)
 }
 
 // schedulePass schedules a reconciliation pass. It never blocks.

@@ -30,7 +30,7 @@ func withServer(t *testing.T, do func(t *testing.T, m *member, dial func(*auth.G
 			_ = server.Close()
 		}()
 		do(t, m, func(g *auth.Grants) (*websocket.Conn, *http.Response) {
-			token, err := auth.Mint("key", "a-secret-for-tests-of-32-bytes-or-more", &auth.Claims{Video: g}, time.Hour)
+			token, err := auth.Mint("key", secret, &auth.Claims{Video: g}, time.Hour)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/fault"
 )
 
 const (
@@ -46,9 +48,20 @@ type worker struct {
 	terminating map[string]time.Time                            // when termination was first requested, by job ID
 }
 
-func (s *Service) serve(c conn, apiKey string) error {
-	stop := context.AfterFunc(s.ctx, func() { c.Close(signal.CloseGoingAway, "the node is shutting down") })
+// serve serves a worker until it disconnects. A panic closes this connection only.
+func (s *Service) serve(c conn, apiKey string) (err error) {
+	unit := s.deps.Faults.Unit(fault.AgentJob, func(err error) { c.Close(closeFailed, err.Error()) }, "api_key", apiKey)
+	stop := context.AfterFunc(s.ctx, func() {
+		_ = unit.Do(func() { c.Close(signal.CloseGoingAway, "the node is shutting down") })
+	})
 	defer stop()
+	if failed := unit.Do(func() { err = s.converse(c, apiKey) }); failed != nil {
+		return failed
+	}
+	return err
+}
+
+func (s *Service) converse(c conn, apiKey string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), registerTimeout)
 	defer cancel()
 	var r *livekit.RegisterWorkerRequest
@@ -88,10 +101,15 @@ func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerReque
 	if max(len(r.AgentName), len(r.Deployment)) > signal.MaxName {
 		return nil, refusal(fmt.Sprintf("agent_name and deployment must be at most %d bytes each", signal.MaxName))
 	}
+	if !s.deps.Keys.Has(apiKey) {
+		return nil, refusal(revokedReason)
+	}
 	w := &worker{
 		service: s, conn: c, apiKey: apiKey, permission: r.AllowedPermissions, gone: make(chan struct{}),
 		held: make(map[string]*plan.Held), answers: make(map[string]chan<- *livekit.AvailabilityResponse), terminating: make(map[string]time.Time),
-		info: &meshpb.AgentWorker{Id: sid.New("AW_"), AgentName: r.AgentName, Deployment: r.Deployment, Type: r.Type},
+		info: &meshpb.AgentWorker{
+			Id: sid.New("AW_"), AgentName: r.AgentName, Deployment: r.Deployment, Type: r.Type, Scope: scopeName(s.deps.Config.Scopes.OfKey(apiKey)),
+		},
 	}
 	if w.permission == nil {
 		w.permission = &livekit.ParticipantPermission{CanSubscribe: true, CanPublish: true, CanPublishData: true, CanUpdateMetadata: true}
@@ -101,9 +119,9 @@ func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerReque
 	if s.closed || len(s.workers) >= maxWorkers {
 		return nil, refusal("this node has too many agent workers; connect to another one")
 	}
-	s.workers[w.info.Id] = w
 	c.Write(&livekit.ServerMessage{Message: &livekit.ServerMessage_Register{Register: &livekit.RegisterWorkerResponse{WorkerId: w.info.Id, ServerInfo: s.serverInfo}}})
 	s.deps.Log.Info("agent worker registered", "worker", w.info.Id, "agent_name", r.AgentName, "type", r.Type, "version", r.Version)
+	s.workers[w.info.Id] = w // last, because a panic above would skip unregister
 	s.schedulePass()
 	return w, nil
 }
@@ -112,9 +130,16 @@ func (s *Service) unregister(w *worker) {
 	close(w.gone)
 	s.mu.Lock()
 	delete(s.workers, w.info.Id)
-	jobs := len(w.held)
+	held := maps.Clone(w.held)
 	s.mu.Unlock()
-	s.deps.Log.Info("agent worker disconnected", "worker", w.info.Id, "agent_name", w.info.AgentName, "jobs", jobs)
+	for key, h := range held {
+		s.updateRun(key, h.Run.Job.Id, func(run *meshpb.AgentRun) {
+			if run.Job.State.WorkerId == w.info.Id {
+				run.Owner = ""
+			}
+		})
+	}
+	s.deps.Log.Info("agent worker disconnected", "worker", w.info.Id, "agent_name", w.info.AgentName, "jobs", len(held))
 	s.schedulePass()
 }
 
@@ -142,12 +167,14 @@ func (w *worker) handle(m *livekit.WorkerMessage) {
 	case *livekit.WorkerMessage_UpdateJob:
 		w.update(m.UpdateJob)
 	case *livekit.WorkerMessage_MigrateJob:
+		s.mu.Lock()
+		defer s.mu.Unlock()
 		w.claim(m.MigrateJob.JobIds)
 	case *livekit.WorkerMessage_SimulateJob:
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if len(w.answers) < maxJobs && m.SimulateJob.GetRoom().GetName() != "" {
-			s.running.Go(func() { w.simulate(m.SimulateJob) })
+			s.deps.Faults.Unit(fault.AgentJob, nil, "worker", w.info.Id).Go(&s.running, func() { w.simulate(m.SimulateJob) })
 		}
 	}
 }
@@ -159,14 +186,11 @@ func (w *worker) update(u *livekit.UpdateJobStatus) {
 	}
 	s := w.service
 	s.mu.Lock()
-	h := w.heldJob(u.JobId)
-	s.mu.Unlock()
-	if h == nil { // the job ended while the worker was not connected
+	defer s.mu.Unlock()
+	if w.heldJob(u.JobId) == nil { // the job ended while the worker was not connected
 		w.claim([]string{u.JobId})
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if h = w.heldJob(u.JobId); h != nil {
+	if h := w.heldJob(u.JobId); h != nil {
 		h.Status, h.Error = u.Status, strings.ToValidUTF8(u.Error[:min(len(u.Error), maxError)], "")
 	}
 	s.schedulePass()
@@ -186,17 +210,15 @@ func (w *worker) heldJob(job string) *plan.Held {
 const maxError = 1024
 
 // claim adopts jobs that the worker started on an earlier connection and is still running. Jobs that have since been
-// reassigned are terminated.
+// reassigned are terminated. The caller must hold Service.mu.
 func (w *worker) claim(jobs []string) {
-	w.service.mu.Lock()
-	defer w.service.mu.Unlock()
 	for _, job := range jobs[:min(len(jobs), maxJobs)] {
 		found := w.service.runs.Find(job)
-		if len(found) == 0 || !validRun(found[0].Value) {
+		if len(found) == 0 || !validRun(found[0].Value) || !w.service.deps.Config.Scopes.Allows(w.apiKey, found[0].Value.Job.Room.GetName()) {
 			w.sendTermination(job)
 			continue
 		}
-		w.held[found[0].ID] = &plan.Held{Worker: w.info.Id, Run: found[0].Value, Status: livekit.JobStatus_JS_RUNNING, Claimed: true}
+		w.held[found[0].ID] = &plan.Held{Worker: w.info.Id, Node: w.service.deps.Cluster.Self(), Run: found[0].Value, Status: livekit.JobStatus_JS_RUNNING, Claimed: true}
 	}
 	w.service.schedulePass()
 }
@@ -212,7 +234,7 @@ func (w *worker) hold(key string, run *meshpb.AgentRun) bool {
 	if h := w.held[key]; h != nil {
 		w.terminate(h.Run.Job.Id)
 	}
-	w.held[key] = &plan.Held{Worker: w.info.Id, Run: run, Status: livekit.JobStatus_JS_RUNNING}
+	w.held[key] = &plan.Held{Worker: w.info.Id, Node: s.deps.Cluster.Self(), Run: run, Status: livekit.JobStatus_JS_RUNNING}
 	return true
 }
 

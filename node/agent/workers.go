@@ -27,7 +27,7 @@ func (s *Service) localWorkers() (out []*meshpb.AgentWorker) {
 	for _, w := range s.workers {
 		info := proto.CloneOf(w.info)
 		info.Jobs = uint32(len(w.held))
-		info.Full = info.Full || len(w.held) >= maxJobs
+		info.Full = info.Full || len(w.held) >= maxJobs || !s.deps.Keys.Has(w.apiKey)
 		out = append(out, info)
 	}
 	slices.SortFunc(out, func(a, b *meshpb.AgentWorker) int { return cmp.Compare(a.Id, b.Id) })
@@ -91,9 +91,17 @@ func (s *Service) allWorkers() (out []plan.Worker) {
 
 // syncJobs reconciles the jobs that local workers are running with the store.
 func (s *Service) syncJobs(runs allRuns) {
+	for key, run := range s.settleJobs(runs) {
+		s.write(key, run)
+	}
+}
+
+// settleJobs updates the local workers, and returns the runs that must be written, by job key.
+func (s *Service) settleJobs(runs allRuns) map[string]*meshpb.AgentRun {
 	now := time.Now()
 	write := make(map[string]*meshpb.AgentRun)
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	for _, w := range s.workers {
 		w.resendTerminations(s.lastSync, now)
 		for key, h := range w.held {
@@ -121,8 +129,5 @@ func (s *Service) syncJobs(runs allRuns) {
 		}
 	}
 	s.lastSync = now
-	s.mu.Unlock()
-	for key, run := range write {
-		s.write(key, run)
-	}
+	return write
 }

@@ -17,6 +17,7 @@ type Job struct {
 	// Key identifies the job. It is unique within the cluster, and every node computes the same key.
 	Key         string
 	Type        livekit.JobType
+	Scope       string // as in Room
 	Dispatch    *livekit.AgentDispatch
 	Participant *livekit.ParticipantInfo // nil for a room-level job
 }
@@ -64,7 +65,7 @@ func dispatchID(room string, i int) string {
 func Due(r Room) (out []Job) {
 	for _, d := range Dispatches(r.Configured, r.Dispatches) {
 		for _, kind := range []livekit.JobType{livekit.JobType_JT_ROOM, livekit.JobType_JT_PUBLISHER, livekit.JobType_JT_PARTICIPANT} {
-			job := Job{Type: kind, Dispatch: d}
+			job := Job{Type: kind, Scope: r.Scope, Dispatch: d}
 			possible := slices.ContainsFunc(r.Workers, job.fits)
 			for _, p := range subjects(kind, r.Participants) {
 				job.Key, job.Participant = fmt.Sprintf("%s/%s/%d/%s", r.Record.Sid, d.Id, kind, p.GetSid()), p

@@ -12,6 +12,7 @@ import (
 // Held is a run that a worker has accepted, as seen by the worker's node.
 type Held struct {
 	Worker string // worker ID
+	Node   string // the node that the worker is connected to
 	Run    *meshpb.AgentRun
 	// Status is JS_RUNNING until the worker reports how the job ended. Error is the error that it reports.
 	Status livekit.JobStatus
@@ -47,8 +48,9 @@ func Settle(h Held, entry *meshpb.AgentRun, now time.Time) Outcome {
 		End(run, h.Status, now)
 		run.Job.State.Error = h.Error
 		return Outcome{Write: run}
-	case h.Claimed:
+	case h.Claimed && (!over || entry.Deaths < maxDeaths):
 		run := proto.CloneOf(entry)
+		run.Owner = h.Node
 		state := run.Job.State
 		state.Status, state.WorkerId, state.EndedAt, state.UpdatedAt = livekit.JobStatus_JS_RUNNING, h.Worker, 0, now.UnixNano()
 		return Outcome{Write: run}

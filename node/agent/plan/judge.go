@@ -29,6 +29,9 @@ const (
 
 	// stableRunTime is how long a run must last to reset the failure count.
 	stableRunTime = time.Minute
+
+	// maxDeaths is how many nodes may die with a job before the job is presumed to be the cause.
+	maxDeaths = 2
 )
 
 // restartBackoff delays the restart of a failed job. Removing an agent revokes the tokens issued in the same second, so
@@ -90,7 +93,7 @@ func Judge(s Sight, policy livekit.JobRestartPolicy) Verdict {
 	case status == livekit.JobStatus_JS_SUCCESS:
 		return Over
 	case status == livekit.JobStatus_JS_FAILED:
-		if policy == livekit.JobRestartPolicy_JRP_NEVER {
+		if policy == livekit.JobRestartPolicy_JRP_NEVER || s.Run.Deaths >= maxDeaths {
 			return Over
 		}
 		if s.Since < restartBackoff.Delay(int(failures(s.Run))) {
@@ -106,8 +109,22 @@ func Judge(s Sight, policy livekit.JobRestartPolicy) Verdict {
 		return judgeRunning(s)
 	case s.Asker && s.Since < assignTimeout:
 		return Runs
+	case deaths(s) >= maxDeaths:
+		return Failed
 	}
 	return Again
+}
+
+// deaths returns the number of nodes that died with a job, given that its current run is being given up. A node that
+// shuts down removes itself from the run first.
+func deaths(s Sight) uint32 {
+	status := s.Run.GetJob().GetState().GetStatus()
+	askerDied := status == livekit.JobStatus_JS_PENDING && s.Run.GetAsker() != "" && !s.Asker
+	ownerDied := status == livekit.JobStatus_JS_RUNNING && s.Run.Owner != "" && !s.Worker
+	if (askerDied || ownerDied) && !s.Run.Stopped {
+		return s.Run.Deaths + 1
+	}
+	return s.Run.GetDeaths()
 }
 
 // failures returns the number of earlier failures that count towards the backoff after a failed run.
@@ -150,7 +167,11 @@ func updatedRun(s Sight, verdict Verdict, now time.Time) *meshpb.AgentRun {
 	case Ended:
 		End(run, livekit.JobStatus_JS_SUCCESS, now)
 	case Failed:
-		End(run, livekit.JobStatus_JS_FAILED, now)
+		reason := ""
+		if run.Deaths = deaths(s); run.Deaths >= maxDeaths {
+			reason = "two nodes failed while they served this job, so it is not restarted; create a new dispatch to retry"
+		}
+		Fail(run, reason, now)
 	default:
 		run.Job.State.AgentId, run.Left = s.Agent.Sid, livekit.DisconnectReason_UNKNOWN_REASON
 	}
@@ -163,6 +184,12 @@ func Late(entry *meshpb.AgentRun, number uint32) bool {
 	status := entry.GetJob().GetState().GetStatus()
 	ended := entry.GetStopped() || status == livekit.JobStatus_JS_SUCCESS || status == livekit.JobStatus_JS_FAILED
 	return entry.GetNumber() > number || entry.GetNumber() == number && ended
+}
+
+// Fail marks a run as failed. reason is shown by ListDispatch.
+func Fail(run *meshpb.AgentRun, reason string, now time.Time) {
+	End(run, livekit.JobStatus_JS_FAILED, now)
+	run.Job.State.Error = reason
 }
 
 func End(run *meshpb.AgentRun, status livekit.JobStatus, now time.Time) {

@@ -16,6 +16,7 @@ import (
 type Room struct {
 	Record *meshpb.Room
 	Info   *livekit.Room // the room as described to workers
+	Scope  string        // the name of the room's scope, or ""
 	// Configured holds the result of Configured(Record). Dispatches lists the dispatches that backends created or
 	// deleted.
 	Configured   []*livekit.AgentDispatch
@@ -57,6 +58,7 @@ func Steps(r Room, self string) (out []Step) {
 				step = Step{Remove: s.Agent.Identity}
 			} else {
 				step.Run = next(r, job, s.Run, self)
+				step.Run.Deaths = deaths(s)
 				r.Workers[slices.IndexFunc(r.Workers, func(w Worker) bool { return w.Id == step.Ask[0].Id })].Asked++
 			}
 		} else if step.Run = updatedRun(s, verdict, r.Now); step.Run == nil {

@@ -39,8 +39,8 @@ func Candidates(job Job, workers []Worker, refused []string) (out []Worker) {
 	return out
 }
 
-// fits reports whether a worker matches the job's dispatch. A dispatch without a deployment matches only workers
+// fits reports whether a worker matches the job's scope and dispatch. A dispatch without a deployment matches only workers
 // without a deployment.
 func (j Job) fits(w Worker) bool {
-	return w.Type == j.Type && w.AgentName == j.Dispatch.AgentName && w.Deployment == j.Dispatch.Deployment
+	return (w.Scope == "" || w.Scope == j.Scope) && w.Type == j.Type && w.AgentName == j.Dispatch.AgentName && w.Deployment == j.Dispatch.Deployment
 }

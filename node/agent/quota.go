@@ -1,0 +1,73 @@
+package agent
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/agent/plan"
+	"maille/node/store"
+	meshpb "maille/proto/mesh"
+)
+
+const (
+	// maxDispatches and maxRoomDispatchesSize limit the dispatches that backends can create in one room. The size allows
+	// for three dispatches with the maximum metadata and attributes.
+	maxDispatches         = 100
+	maxRoomDispatchesSize = 2 << 20
+	// maxRoomRuns and maxRoomRunsSize limit the runs of one room. They allow for two agents for each of 5,000
+	// participants.
+	maxRoomRuns     = 10_000
+	maxRoomRunsSize = 16 << 20
+	// An ordinary room has a few agents, each with a prompt in its metadata, or one agent for each participant of a
+	// meeting. It takes 1,600 such rooms to use up the reserve for dispatches, and 800 for runs.
+	ordinaryDispatches, ordinaryDispatchesSize = 8, 16 << 10
+	ordinaryRuns, ordinaryRunsSize             = 32, 64 << 10
+)
+
+func quotaOf(kind store.Kind, room, ordinary plan.Usage) plan.Quota {
+	return plan.Quota{Name: kind.Name, Table: plan.Usage{Entries: kind.MaxEntries, Bytes: kind.MaxBytes}, Room: room, Ordinary: ordinary}
+}
+
+func dispatchQuota() plan.Quota {
+	return quotaOf(dispatchKind, plan.Usage{Entries: maxDispatches, Bytes: maxRoomDispatchesSize}, plan.Usage{Entries: ordinaryDispatches, Bytes: ordinaryDispatchesSize})
+}
+
+func runQuota() plan.Quota {
+	return quotaOf(runKind, plan.Usage{Entries: maxRoomRuns, Bytes: maxRoomRunsSize}, plan.Usage{Entries: ordinaryRuns, Bytes: ordinaryRunsSize})
+}
+
+func usageOf(entry proto.Message) plan.Usage { return plan.Usage{Entries: 1, Bytes: proto.Size(entry)} }
+
+func (s *Service) tableUsage(kind store.Kind) plan.Usage {
+	for _, u := range s.deps.Store.Usage() {
+		if u.Prefix == kind.Prefix {
+			return plan.Usage{Entries: u.Entries, Bytes: u.Bytes}
+		}
+	}
+	return plan.Usage{}
+}
+
+// admitRun reports whether a new run fits in the quota, and counts it for the rest of the pass if it does. Changes to a
+// stored run are exempt, so that a job can always end.
+func (p *pass) admitRun(key string, run *meshpb.AgentRun) bool {
+	sid := roomOf(key)
+	room, known := p.roomUsage[sid]
+	if !known {
+		for _, other := range p.runs[sid] {
+			room = room.Plus(usageOf(other))
+		}
+		p.roomUsage[sid] = room
+	}
+	growth := usageOf(run)
+	if last := p.runs.get(key); last != nil {
+		if growth = (plan.Usage{Bytes: growth.Bytes - proto.Size(last)}); growth.Bytes <= 0 {
+			return true
+		}
+	}
+	table, room := p.runUsage.Plus(growth), room.Plus(growth)
+	if err := runQuota().Check(table, room); err != nil {
+		p.warnNotStored(run.Job, err)
+		return false
+	}
+	p.runUsage, p.roomUsage[sid] = table, room
+	return true
+}
