@@ -8,6 +8,7 @@ import (
 	"maille/node/auth"
 	"maille/node/signal"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // ServeHTTP serves /agent. It verifies the token and then serves the worker until it disconnects.
@@ -29,7 +30,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer s.running.Done()
-	ws, err := signal.Upgrade(w, r)
+	ws, err := signal.Accept(w, r, s.deps.Faults, fault.AgentJob)
 	if err != nil {
 		return
 	}
