@@ -46,7 +46,7 @@ func TestWebhookKeyRotation(t *testing.T) {
 			mu.Lock()
 			app = &auth.Verifier{Keys: map[string]string{key: secret}}
 			mu.Unlock()
-			check(t, c.joinWithKey("paris", participant, apiKey, apiSecret))
+			c.Join("paris", "standup", participant).PublishAudio(20)
 			time.Sleep(5 * time.Second)
 		}
 		expect := func(count int) {

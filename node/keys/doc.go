@@ -4,7 +4,7 @@
 //     configuration, over which they take precedence. It uses no clock, network or disk.
 //   - keyring.go: Keyring.apply passes the result to the token verifier and to gossip.
 //   - commands.go: Keyring.Change commits a change through Raft, so it needs a quorum.
-//   - successor.go: a key's successor signs webhooks in its place, so that a rotation loses no event.
+//   - successor.go: Set.presumedSuccessor finds the key that signs webhooks in place of a revoked one.
 //   - exchange.go: Keyring.exchange updates a node that missed a rotation and cannot decrypt gossip.
 //   - revocations.go: Revocations.Revoke revokes a removed participant's tokens, with or without a quorum.
 //

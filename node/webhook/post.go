@@ -158,7 +158,7 @@ func (s *Service) request(ctx context.Context, e *Event, url, key string) *respo
 	}
 	resp, err := client.Do(r)
 	if err != nil {
-		if e.Url != "" && !destination.IsDenied(err) && !errors.Is(err, fault.ErrPanic) { // net/http quotes what the server sent
+		if e.Url != "" && !errors.Is(err, fault.ErrPanic) { // net/http quotes what the server sent
 			err = fmt.Errorf("%s: %w", r.URL.Host, redact.ConnectionError(err))
 		}
 		return &response{Connected: connected.Load(), Denied: destination.IsDenied(err), Panicked: errors.Is(err, fault.ErrPanic), Error: redact.Error(err).Error()}
