@@ -4,6 +4,8 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protopath"
+	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
@@ -29,10 +31,27 @@ func decode(contentType string, body []byte, request proto.Message) error {
 	if values > valueLimit {
 		return refuse(tooLarge, "the request has more than %d fields and list elements", valueLimit)
 	}
-	if err := unmarshal(body, request); err != nil {
+	err := unmarshal(body, request)
+	if err == nil {
+		err = checkTimes(request)
+	}
+	if err != nil {
 		return refuse(malformed, "the request is not a valid %s: %v", descriptor.Name(), err)
 	}
 	return nil
+}
+
+// checkTimes rejects an invalid Duration or Timestamp. Protobuf can carry one but JSON cannot, so storing it would break
+// every JSON response that lists it.
+func checkTimes(request proto.Message) error {
+	return protorange.Range(request.ProtoReflect(), func(p protopath.Values) error {
+		if m, ok := p.Index(-1).Value.Interface().(protoreflect.Message); ok {
+			if v, ok := m.Interface().(interface{ CheckValid() error }); ok {
+				return v.CheckValid()
+			}
+		}
+		return nil
+	})
 }
 
 func encode(contentType string, answer proto.Message) ([]byte, error) {

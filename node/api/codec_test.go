@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"maille/proto/livekit"
 )
 
@@ -21,5 +23,17 @@ func TestValueLimit(t *testing.T) {
 				t.Errorf("%s, %d elements: %v", contentType, n, err)
 			}
 		}
+	}
+}
+
+func TestInvalidDuration(t *testing.T) {
+	body, err := encode(protobufType, &livekit.SIPDispatchRuleInfo{
+		Media: &livekit.SIPMediaConfig{MediaTimeout: &durationpb.Duration{Seconds: 1, Nanos: -1}},
+	})
+	if err == nil {
+		err = decode(protobufType, body, new(livekit.SIPDispatchRuleInfo))
+	}
+	if err == nil || codeOf(err) != malformed {
+		t.Errorf("got %v", err)
 	}
 }
