@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -39,19 +38,24 @@ type diagResponse struct {
 var errNotConnected = errors.New("the client's socket is closed, or is not on this machine")
 
 // socketOwner returns the user who created the socket at the other end of a TCP connection within this machine.
+// conn can be a wrapper, as in maille dev.
 func socketOwner(conn net.Conn) (uid uint32, err error) {
-	tcp, ok := conn.(*net.TCPConn)
-	if !ok {
+	remote, remoteOK := conn.RemoteAddr().(*net.TCPAddr)
+	local, localOK := conn.LocalAddr().(*net.TCPAddr)
+	if !remoteOK || !localOK {
 		return 0, errNotConnected
 	}
-	peer, err := lookupSocket(tcp.RemoteAddr().(*net.TCPAddr).AddrPort(), tcp.LocalAddr().(*net.TCPAddr).AddrPort())
+	peer, err := lookupSocket(remote.AddrPort(), local.AddrPort())
 	if err != nil {
 		return 0, err
 	}
 	// A socket that its process has closed has no inode and can report UID 0. If there is no connected socket, the
-	// kernel returns one that listens on the same port. Checking our own end last proves that the addresses had not
-	// been reused by another user's connection.
-	if peer.State != unix.BPF_TCP_ESTABLISHED || peer.Inode == 0 || !established(tcp) {
+	// kernel returns one that listens on the same port.
+	if peer.State != unix.BPF_TCP_ESTABLISHED || peer.Inode == 0 {
+		return 0, errNotConnected
+	}
+	// Another user's connection can reuse the addresses only after this one was reset, which makes an empty write fail.
+	if _, err := conn.Write(nil); err != nil {
 		return 0, errNotConnected
 	}
 	return peer.UID, nil
@@ -91,16 +95,4 @@ func lookupSocket(src, dst netip.AddrPort) (res diagResponse, err error) {
 		return res, errNotConnected
 	}
 	return res, nil
-}
-
-func established(conn syscall.Conn) (ok bool) {
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return false
-	}
-	err = raw.Control(func(fd uintptr) {
-		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-		ok = err == nil && info.State == unix.BPF_TCP_ESTABLISHED
-	})
-	return ok && err == nil
 }

@@ -24,7 +24,7 @@ func TestSocketOwner(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer server.Close()
-			if uid, err := socketOwner(server); err != nil || int(uid) != os.Geteuid() {
+			if uid, err := socketOwner(struct{ net.Conn }{server}); err != nil || int(uid) != os.Geteuid() {
 				t.Errorf("%s: uid %d, %v", addr, uid, err)
 			}
 			_ = client.(*net.TCPConn).SetLinger(linger)
@@ -32,6 +32,17 @@ func TestSocketOwner(t *testing.T) {
 			_, _ = server.Read(make([]byte, 1)) // waits for the close
 			if uid, err := socketOwner(server); err == nil {
 				t.Errorf("%s, linger %d: a closed socket belongs to uid %d", addr, linger, uid)
+			}
+			if linger != 0 {
+				continue
+			}
+			next, err := (&net.Dialer{LocalAddr: client.LocalAddr()}).Dial("tcp", l.Addr().String())
+			if err != nil {
+				continue // another process has taken the port
+			}
+			defer next.Close()
+			if uid, err := socketOwner(server); err == nil {
+				t.Errorf("%s: a reset connection belongs to uid %d, who reused its port", addr, uid)
 			}
 		}
 	}
