@@ -37,6 +37,9 @@ func action(who caller, method string, req, res any, err error) audit.Action {
 			a.Method += " now"
 		}
 		a.Target = cmp.Or(req.Id, changed.GetId()) // the node chooses the name if the request has none
+		if req.Replaces != "" {
+			a.Target += " replaces " + req.Replaces
+		}
 	case *adminpb.CertificatesRequest:
 		var nodes []string
 		for _, issued := range req.Issued {
