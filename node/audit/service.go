@@ -20,11 +20,12 @@ import (
 type Service struct {
 	log     *Log // nil discards all entries
 	proxies config.Prefixes
+	events  *feature.Events
 }
 
 // New opens the audit log specified in the node's configuration, if any.
 func New(d feature.Deps) (*Service, error) {
-	s, c := &Service{proxies: d.Config.TrustedProxies}, d.Config.Audit
+	s, c := &Service{proxies: d.Config.TrustedProxies, events: d.Events}, d.Config.Audit
 	if c.Dir == "" {
 		return s, nil
 	}
@@ -88,7 +89,11 @@ func (s *Service) event(e *livekit.WebhookEvent) {
 	if auditedEvents[e.Event] == "" || e.Event == events.Joined && kindOf(e.Participant) == "" {
 		return // Joined logs the participants that have a signalling connection
 	}
-	s.log.Write(eventEntry(e))
+	line := eventEntry(e)
+	if line.Kind == kindSIP {
+		line.Address = s.events.CallAddress(line.Call).String()
+	}
+	s.log.Write(line)
 }
 
 const (

@@ -2,6 +2,7 @@ package feature
 
 import (
 	"net/netip"
+	"sync"
 	"time"
 
 	"maille/proto/livekit"
@@ -16,6 +17,7 @@ type Events struct {
 
 	subscribers []func(*livekit.WebhookEvent)
 	refusals    []func(RefusedCall)
+	calls       sync.Map // netip.Addr by call ID
 }
 
 // Subscribe adds a subscriber. Call it from the feature's New function, before anything is published. fn must not
@@ -31,6 +33,20 @@ func (es *Events) Publish(e *livekit.WebhookEvent) {
 	for _, fn := range es.subscribers {
 		fn(e)
 	}
+}
+
+// SetCallAddress records the address of the trunk that carries a phone call, until ForgetCall. It is not part of the
+// participant's events, because other participants can read a participant's attributes. id is the attribute sip.callID.
+func (es *Events) SetCallAddress(id string, trunk netip.Addr) { es.calls.Store(id, trunk) }
+
+// ForgetCall undoes SetCallAddress.
+func (es *Events) ForgetCall(id string) { es.calls.Delete(id) }
+
+// CallAddress returns the address that SetCallAddress recorded, or the zero Addr.
+func (es *Events) CallAddress(id string) netip.Addr {
+	v, _ := es.calls.Load(id)
+	trunk, _ := v.(netip.Addr)
+	return trunk
 }
 
 // RefusedCall describes an inbound phone call that was not admitted to a room.
