@@ -131,7 +131,9 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 	res := sip.NewSDPResponseFromRequest(s.InviteRequest, []byte(answer))
 	res.AppendHeader(sip.NewHeader("X-Account", "7"))
 	res.AppendHeader(sip.NewHeader("X-Other", "8"))
-	check(p.c.t, s.WriteResponse(res))
+	if err := s.WriteResponse(res); !p.ended.Load() { // sipgo can handle an immediate BYE before the ACK
+		check(p.c.t, err)
+	}
 }
 
 // startMedia starts exchanging RTP with the node, at the address in the given SDP.

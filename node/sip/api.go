@@ -15,6 +15,7 @@ import (
 	"maille/node/api"
 	"maille/node/auth"
 	"maille/node/cluster"
+	"maille/node/sip/registry"
 	"maille/placement/state"
 	"maille/proto/livekit"
 )
@@ -50,17 +51,19 @@ func (s *Service) register() {
 	transferMethod.Serve(s.deps.Cluster, s.transferCall)
 }
 
-// forwardCall places an outbound call from the nearest node that serves the room, falling back to the local node.
+// forwardCall places an outbound call from the first of callingNodes that can.
 func (s *Service) forwardCall(ctx context.Context, q *livekit.CreateSIPParticipantRequest) (*livekit.SIPParticipantInfo, error) {
 	if q.RoomName == "" || len(q.RoomName) > state.MaxName {
 		return nil, status.Error(codes.InvalidArgument, "room_name is missing or too long")
 	}
-	var nodes []string
-	if record := s.deps.Raft.State().Room(q.RoomName); record != nil {
-		nodes = s.deps.Rooms.ServingNodes(record)
+	if scope := s.registry.Scope(ctx); scope != nil {
+		if _, err := s.registry.OutboundTrunk(ctx, scope, q.SipTrunkId); err != nil {
+			return nil, err
+		}
 	}
-	if self := s.deps.Cluster.Self(); !slices.Contains(nodes, self) {
-		nodes = append(nodes, self)
+	nodes := s.callingNodes(q.RoomName)
+	if len(nodes) == 0 {
+		return nil, status.Errorf(codes.FailedPrecondition, "no node is available in the regions to which room %q is restricted", q.RoomName)
 	}
 	failed := status.Errorf(codes.FailedPrecondition, "%s cannot place outbound calls at the moment; check that sip.port is set in the configuration", strings.Join(nodes, " and "))
 	for _, node := range nodes {
@@ -77,7 +80,29 @@ func (s *Service) forwardCall(ctx context.Context, q *livekit.CreateSIPParticipa
 	return nil, failed
 }
 
+// callingNodes lists the nodes that serve a room, nearest first, and then this node. If this node is outside the room's
+// regions, the nodes in those regions take its place.
+func (s *Service) callingNodes(room string) (nodes []string) {
+	if record := s.deps.Raft.State().Room(room); record != nil {
+		nodes = s.deps.Rooms.ServingNodes(record)
+	}
+	add := func(node string) {
+		if !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	if s.mayServe(room, nil) {
+		add(s.deps.Cluster.Self())
+		return nodes
+	}
+	for _, m := range s.otherNodes(room, nil) {
+		add(m.Name)
+	}
+	return nodes
+}
+
 func (s *Service) forwardTransfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) (*emptypb.Empty, error) {
+	registry.MarkScoped(q, s.registry.Scope(ctx) != nil)
 	out := new(emptypb.Empty)
 	return out, s.deps.Rooms.CallParticipant(ctx, q.RoomName, string(transferMethod), q, out)
 }

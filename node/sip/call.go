@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -18,6 +19,7 @@ import (
 	"maille/node/sip/prompts"
 	"maille/proto/livekit"
 	"maille/relay"
+	"maille/relay/fault"
 )
 
 // Reasons why a call ends.
@@ -28,7 +30,7 @@ var (
 	errOver        = errors.New("the conversation is over")
 	errShutdown    = errors.New("the node is shutting down")
 	errTransferred = errors.New("the call was transferred")
-	errInternal    = errors.New("internal error; see this node's log")
+	errRegion      = errors.New("this node is outside the room's regions")
 	errMaxDuration = errors.New("the maximum call duration was reached")
 )
 
@@ -53,8 +55,13 @@ type call struct {
 
 	ctx    context.Context
 	cancel context.CancelCauseFunc // safe to call from any goroutine
+	unit   *fault.Unit             // runs all code of the call; a panic cancels ctx
 	work   sync.WaitGroup          // background goroutines of the call
 	acks   chan *sip.Request
+
+	// These fields are safe for any goroutine.
+	waiting  atomic.Bool // the caller needs a PIN and has not joined a meeting yet
+	needsBYE atomic.Bool // the call was answered, and neither side has sent BYE
 
 	menu              menu
 	prompter          prompter
@@ -74,7 +81,7 @@ type call struct {
 	rejoinRule  atomic.Pointer[livekit.SIPDispatchRuleInfo] // dispatch rule for rejoining the current room; safe for any goroutine
 }
 
-func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog, from netip.Addr) (*call, error) {
+func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog) (*call, error) {
 	first, last, err := s.cfg.MediaRange()
 	if err != nil {
 		return nil, err
@@ -88,35 +95,55 @@ func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog, f
 	c := &call{
 		service: s, caller: who, trunk: t, dialog: d, ua: ua, startedAt: time.Now(), log: s.deps.Log.With("call", who.id, "trunk", t.SipTrunkId),
 		acks: make(chan *sip.Request, 4), joinResult: make(chan *membership, 1), transferStatus: make(chan int, 1),
-		media: &rtpSession{conn: conn, local: netip.AddrPortFrom(s.address(from), uint16(port)), signalling: from, digits: make(chan byte, maxPendingDigits)},
+		media: &rtpSession{conn: conn, local: netip.AddrPortFrom(s.address(who.address), uint16(port)), signalling: who.address, digits: make(chan byte, maxPendingDigits)},
 	}
 	c.prompter.clips = s.clips
 	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
-	c.menu = menu{
-		wait:    time.Duration(s.cfg.WaitS) * time.Second,
-		find:    func(pin string) *livekit.SIPDispatchRuleInfo { return who.choose(s.registry.RulesWithPIN(pin)) },
-		longest: func() int { return s.registry.LongestPIN(who.matches) },
+	c.unit = s.deps.Faults.Unit(fault.Call, c.cancel, "call", who.id, "trunk", t.SipTrunkId)
+	c.menu = s.newMenu(who, t, c.log)
+	return c, nil
+}
+
+// newMenu returns the PIN prompt for a caller.
+func (s *Service) newMenu(who caller, t *trunk, log *slog.Logger) menu {
+	forbidden := func(r *livekit.SIPDispatchRuleInfo) bool { return !s.registry.Permits(r, t.SipTrunkId, t.Name) }
+	return menu{
+		wait: time.Duration(s.cfg.WaitS) * time.Second,
+		find: func(pin string) *livekit.SIPDispatchRuleInfo {
+			return who.choose(slices.DeleteFunc(s.registry.RulesWithPIN(pin), forbidden))
+		},
+		longest: func() int {
+			return s.registry.LongestPIN(func(r *livekit.SIPDispatchRuleInfo) bool { return who.matches(r) && !forbidden(r) })
+		},
 		allowed: func(now time.Time) bool {
 			ok := s.pinLimiter.allowed(who, now)
 			if !ok {
 				s.counts.add(blockedPIN)
-				c.log.Warn("PIN not checked: too many unknown PINs from this number or trunk")
+				s.auditRefusal(who, "", refusedGuessing)
+				log.Warn("PIN not checked: too many unknown PINs from this number or trunk")
 			}
 			return ok
 		},
 		wrong: func(now time.Time) {
 			s.pinLimiter.recordFailure(who, now)
 			s.counts.add(unknownPIN)
-			c.log.Info("unknown PIN: the meeting does not exist or has not started")
+			s.auditRefusal(who, "", refusedPIN)
+			log.Info("unknown PIN: the meeting does not exist or has not started")
 		},
 	}
-	return c, nil
 }
 
 // run answers the call and returns when it has ended.
 func (c *call) run(tx sip.ServerTransaction) {
-	c.start(c.media.read)
 	defer c.close()
+	c.start(c.media.read)
+	_ = c.unit.Do(func() { c.answer(tx) })
+	if c.unit.Failed() && !c.needsBYE.Load() {
+		respondPanicked(c.dialog.invite, tx)
+	}
+}
+
+func (c *call) answer(tx sip.ServerTransaction) {
 	if err := c.confirm(tx, c.dialog.invite); err != nil {
 		c.service.counts.add(unacknowledged)
 		c.log.Info("call not acknowledged", "err", err)
@@ -135,16 +162,25 @@ func (c *call) run(tx sip.ServerTransaction) {
 	}
 }
 
-// close leaves the room and waits for all of the call's goroutines to exit.
-func (c *call) close() {
+// discard cancels the call and frees its port. That is all the cleanup that a call needs if it never started.
+func (c *call) discard() {
 	c.cancel(errOver)
 	_ = c.media.conn.Close()
+}
+
+// close leaves the room and waits for all of the call's goroutines to exit. After a panic, it also hangs up. Each step
+// recovers separately, because the state that caused a panic can cause another.
+func (c *call) close() {
+	c.discard()
 	c.work.Wait()
-	c.membership.close()
+	_ = c.unit.Do(c.membership.close)
 	select {
 	case v := <-c.joinResult: // a join completed after the call ended
-		v.close()
+		_ = c.unit.Do(v.close)
 	default:
+	}
+	if c.unit.Failed() {
+		_ = c.unit.Do(c.hangUp)
 	}
 }
 
@@ -153,26 +189,12 @@ func (c *call) serve() {
 	c.mediaLoop()
 	why := context.Cause(c.ctx)
 	c.membership.setStatus("hangup")
-	if !errors.Is(why, errHungUp) {
-		c.hangUp()
-	}
+	c.hangUp()
 	c.log.Info("call ended", "why", why, "lasted", time.Since(c.startedAt).Round(time.Second))
 }
 
 // start runs do in a background goroutine. If do panics, the call ends.
-func (c *call) start(do func()) {
-	c.work.Go(func() {
-		done := false
-		defer func() {
-			if !done {
-				c.cancel(errInternal)
-			}
-		}()
-		defer c.service.recoverPanic()
-		do()
-		done = true
-	})
-}
+func (c *call) start(do func()) { c.unit.Go(&c.work, do) }
 
 // mediaLoop sends and receives audio in 20 ms frames until the call ends.
 func (c *call) mediaLoop() {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +15,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/destination"
+	"maille/node/redact"
+	"maille/node/sip/siptext"
 	"maille/proto/livekit"
 )
 
@@ -47,8 +49,9 @@ func (s *Service) route(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (r
 	}
 	port, host := cmp.Or(uint16(r.port), defaultPorts[r.transport]), r.host
 	if a, err := netip.ParseAddr(host); err == nil {
+		a, err = s.chooseAddr([]netip.Addr{a})
 		r.addr = netip.AddrPortFrom(a, port)
-		return r, nil
+		return r, err
 	}
 	if r.port == 0 { // RFC 3263 section 4.2
 		service, proto := "sip", strings.ToLower(r.transport)
@@ -61,11 +64,11 @@ func (s *Service) route(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (r
 	}
 	all, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil || len(all) == 0 {
-		return r, status.Errorf(codes.FailedPrecondition, "cannot resolve the trunk's address %q: %v", t.Address, err)
+		return r, status.Errorf(codes.FailedPrecondition, "cannot resolve the trunk's address %q: %v", t.Address, redact.ConnectionError(err))
 	}
-	at := max(0, slices.IndexFunc(all, func(a netip.Addr) bool { return a.Unmap().Is4() == s.address(a.Unmap()).Is4() }))
-	r.addr = netip.AddrPortFrom(all[at].Unmap(), port)
-	return r, nil
+	a, err := s.chooseAddr(all)
+	r.addr = netip.AddrPortFrom(a, port)
+	return r, err
 }
 
 // apply sets the transport and destination of req to those of the route.
@@ -122,18 +125,14 @@ type inviteResult struct {
 	attributes map[string]string
 }
 
-// errPanicked is returned for a call whose goroutine panicked.
-var errPanicked = status.Error(codes.Internal, "internal server error; see the server log for the cause")
-
 // invite sends the INVITE in the background. Canceling ctx cancels the INVITE.
 func (c *call) invite(ctx context.Context) invitation {
 	i := invitation{make(chan struct{}, 1), make(chan inviteResult, 1)}
 	d, at := &c.service.dialed, c.out.to.addr.Addr()
 	d.add(at)
-	d.work.Go(func() {
+	c.unit.Go(&d.work, func() {
 		defer d.remove(at)
 		defer close(c.out.inviteDone)
-		defer c.service.recoverPanic()
 		a := inviteResult{err: errPanicked}
 		defer func() { i.answer <- a }()
 		a.attributes, a.err = c.handshake(ctx, func() {
@@ -151,10 +150,7 @@ func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, 
 	o := c.out
 	session, err := c.ua.WriteInvite(ctx, c.inviteRequest())
 	if err != nil {
-		if failed, ok := errors.AsType[*net.OpError](err); ok { // unwrap, because the outer error quotes the whole INVITE
-			err = failed
-		}
-		return nil, status.Errorf(codes.FailedPrecondition, "the trunk at %s is unreachable: %v", o.to.addr, err)
+		return nil, status.Errorf(codes.FailedPrecondition, "the trunk at %s is unreachable: %v", o.trunk.Address, redact.ConnectionError(err))
 	}
 	err = session.WaitAnswer(ctx, sipgo.AnswerOptions{
 		Username: o.trunk.AuthUsername, Password: o.trunk.AuthPassword,
@@ -165,8 +161,10 @@ func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, 
 					rings()
 				}
 				if early, err := parseAnswer(res.Body(), o.key); err == nil { // early media (RFC 3960)
-					early.held = false // early media is often one-way, and we send nothing before the answer anyway
-					return c.media.configure(early)
+					early.held = false                                               // early media is often one-way, and we send nothing before the answer anyway
+					if err := c.media.configure(early); !destination.IsDenied(err) { // the final answer can name another address
+						return err
+					}
 				}
 			}
 			return nil
@@ -177,7 +175,7 @@ func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, 
 		return nil, responseError(refusal.Res)
 	}
 	if res == nil || !res.IsSuccess() {
-		return nil, status.Errorf(codes.Canceled, "the trunk at %s did not respond", o.to.addr)
+		return nil, status.Errorf(codes.Canceled, "the trunk at %s did not respond", o.trunk.Address)
 	}
 	remote, theirTag := session.InviteRequest.Recipient, ""
 	if contact := res.Contact(); contact != nil {
@@ -198,28 +196,46 @@ func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, 
 		wrong = c.media.configure(terms)
 	}
 	if err = errors.Join(err, failed, wrong); err != nil { // the answer came too late or is unusable
-		_, _ = c.request(sip.BYE) // the provider also ends the call if this fails
-		return nil, status.Errorf(codes.FailedPrecondition, "the phone answered, but the call could not be set up: %v", err)
+		c.log.Info("the answered call could not be set up", "err", siptext.Excerpt(err.Error(), siptext.MaxHeader))
+		c.hangUp()
+		return nil, setupError(err)
 	}
 	attributes := toAttributes(res.Headers(), o.trunk.HeadersToAttributes, max(o.request.IncludeHeaders, o.trunk.IncludeHeaders))
-	attributes["sip.callTag"], attributes["sip.callStatus"] = theirTag, "active"
+	attributes["sip.callTag"], attributes["sip.callStatus"] = siptext.Excerpt(theirTag, maxNumber), "active"
 	return attributes, nil
+}
+
+// setupError returns the API error for an answer that could not be used. It omits the text of err, because the errors of
+// sipgo and of the SDP parser quote the response.
+func setupError(err error) error {
+	const failed = "the phone answered, but the call could not be set up: %v"
+	if denied, ok := errors.AsType[*destination.DeniedError](err); ok {
+		return status.Errorf(codes.PermissionDenied, failed, denied)
+	}
+	for _, known := range []error{errNoCodec, errKeys, errUnencryptedAnswer} {
+		if errors.Is(err, known) {
+			return status.Errorf(codes.FailedPrecondition, failed, known)
+		}
+	}
+	return status.Errorf(codes.FailedPrecondition, failed, "the answer is invalid or came too late; see the server log")
 }
 
 func (c *call) inviteRequest() *sip.Request {
 	o := c.out
-	user := func(name, host string) sip.Uri { return sip.Uri{Scheme: "sip", User: name, Host: host} }
+	user := func(name, host string) sip.Uri {
+		return sip.Uri{Scheme: "sip", User: siptext.EscapeUser(name), Host: host}
+	}
 	to := user(o.request.SipCallTo, o.to.host)
 	to.Port = o.to.port
 	req := sip.NewRequest(sip.INVITE, to)
-	from := &sip.FromHeader{DisplayName: o.from, Address: user(o.from, cmp.Or(o.trunk.FromHost, c.media.local.Addr().String()))}
+	from := &sip.FromHeader{DisplayName: siptext.EscapeQuoted(o.from), Address: user(o.from, cmp.Or(o.trunk.FromHost, c.media.local.Addr().String()))}
 	if o.request.DisplayName != nil {
-		from.DisplayName = *o.request.DisplayName
+		from.DisplayName = siptext.EscapeQuoted(*o.request.DisplayName)
 	}
 	from.Params.Add("tag", o.tag)
 	callID := sip.CallIDHeader(o.callID)
 	req.AppendHeader(from)
-	req.AppendHeader(&sip.ToHeader{Address: user(cmp.Or(o.request.ToUserOverride, to.User), o.to.host)})
+	req.AppendHeader(&sip.ToHeader{Address: user(cmp.Or(o.request.ToUserOverride, o.request.SipCallTo), o.to.host)})
 	req.AppendHeader(&callID)
 	req.AppendHeader(sip.HeaderClone(&c.ua.ContactHDR))
 	req.AppendHeader(sip.NewHeader("Content-Type", "application/sdp"))
@@ -240,4 +256,5 @@ func (s *Service) established(c *call, d *dialog) {
 		s.calls[d.id] = c
 	}
 	c.dialog = d
+	c.needsBYE.Store(true)
 }

@@ -86,7 +86,8 @@ func (c *call) confirm(tx sip.ServerTransaction, req *sip.Request) error {
 // respondUntilACK retransmits the response to an INVITE until it is acknowledged (RFC 3261 section 13.3.1.4), and
 // returns the ACK.
 func (c *call) respondUntilACK(tx sip.ServerTransaction, req *sip.Request, res *sip.Response) (*sip.Request, error) {
-	if req == c.dialog.invite {
+	first := req == c.dialog.invite
+	if first {
 		c.dialog.answered(res)
 	}
 	timeout := time.NewTimer(ackTimeout)
@@ -94,6 +95,10 @@ func (c *call) respondUntilACK(tx sip.ServerTransaction, req *sip.Request, res *
 	for wait := sip.T1; ; wait = min(2*wait, sip.T2) {
 		if err := tx.Respond(res); err != nil {
 			return nil, err
+		}
+		if first {
+			c.needsBYE.Store(true)
+			first = false
 		}
 		retransmit := time.NewTimer(wait)
 		select {
@@ -119,6 +124,7 @@ func (c *call) onAck(req *sip.Request, _ sip.ServerTransaction) {
 }
 
 func (c *call) onBye(req *sip.Request, tx sip.ServerTransaction) {
+	c.needsBYE.Store(false)
 	respond(req, tx, sip.StatusOK, "OK")
 	c.cancel(errHungUp)
 }
@@ -181,7 +187,11 @@ func (c *call) request(method sip.RequestMethod, headers ...sip.Header) (*sip.Re
 	return c.dialog.do(ctx, req)
 }
 
+// hangUp sends BYE, unless the call was never answered or is already over.
 func (c *call) hangUp() {
+	if !c.needsBYE.Swap(false) {
+		return
+	}
 	if _, err := c.request(sip.BYE, c.fromAttributes()...); err != nil {
 		c.log.Info("the remote party did not respond to BYE", "err", err)
 	}

@@ -1,5 +1,5 @@
 // Package sip lets participants join meetings by phone (SIP, RFC 3261), and serves the livekit.SIP API. Package registry
-// stores the trunks and dispatch rules.
+// stores the trunks and dispatch rules, and package siptext escapes and decodes the text of SIP messages.
 //
 // # Inbound calls
 //
@@ -23,6 +23,11 @@
 //     failures to API errors.
 //  4. Once answered, the call behaves like an inbound call, without the PIN prompt. refer.go transfers the call to
 //     another party, and dtmfsend.go sends DTMF digits to the phone.
+//
+// # Containment
+//
+// Each call is a fault.Unit, so a panic ends only that call. admission.go limits the calls of a node, regions.go keeps a
+// call within its room's regions, and destination.go restricts the addresses of outbound calls.
 //
 // # Node failure and draining
 //

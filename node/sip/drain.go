@@ -10,8 +10,9 @@ import (
 
 	"github.com/emiago/sipgo/sip"
 
-	"maille/mesh/view"
+	"maille/node/sip/siptext"
 	"maille/node/store"
+	"maille/proto/livekit"
 )
 
 const (
@@ -42,7 +43,9 @@ func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 	}
 	s.mu.Lock()
 	for _, c := range s.calls {
-		c.start(c.transfer)
+		if rule := c.rejoinRule.Load(); rule != nil {
+			c.start(func() { c.transferTo(rule) })
+		}
 	}
 	s.mu.Unlock()
 	s.waitIdle(ctx, transferLeadTime)
@@ -76,37 +79,47 @@ func (s *Service) waitIdle(ctx context.Context, timeout time.Duration) bool {
 	}
 }
 
-// transfer asks the trunk to call another node, which admits the caller to the same meeting without a PIN. The target
-// URI carries a single-use ticket for this purpose. The calling number cannot identify the caller, because many callers
-// share a number or withhold it.
-func (c *call) transfer() {
+// transferTo asks the trunk to call another node, which admits the caller to the room of a direct rule without a PIN. It
+// reports whether the trunk agreed. The target URI carries a single-use ticket for this purpose. The calling number
+// cannot identify the caller, because many callers share a number or withhold it.
+func (c *call) transferTo(where *livekit.SIPDispatchRuleInfo) bool {
 	s := c.service
-	others, where := s.otherHosts(), c.rejoinRule.Load()
-	if len(others) == 0 || where == nil || c.out != nil { // a trunk does not transfer an outbound call back to a node
-		return
+	others := s.otherHosts(where)
+	if len(others) == 0 || c.out != nil { // a trunk does not transfer an outbound call back to a node
+		return false
 	}
 	next := caller{trunk: c.caller.trunk, ticket: rand.Text()}
 	to := c.ua.ContactHDR.Address.Clone() // keeps this call's port and transport
-	to.User, to.Host = c.caller.called, others[mathrand.IntN(len(others))]
+	to.User, to.Host = siptext.EscapeUser(c.caller.called), others[mathrand.IntN(len(others))]
 	to.UriParams.Add(ticketParameter, next.ticket)
 	err := s.tickets.Put(next.ticketID(c.muted.Load()), where)
 	if err == nil {
 		var res *sip.Response
 		if res, err = c.request(sip.REFER, sip.NewHeader("Refer-To", "<"+to.String()+">")); err == nil && !res.IsSuccess() {
-			err = fmt.Errorf("the trunk rejected the transfer: %d %s", res.StatusCode, res.Reason)
+			err = fmt.Errorf("the trunk rejected the transfer: %w", responseError(res))
 		}
 	}
 	if err != nil {
-		c.log.Warn("call not transferred; it will end when this node stops", "to", to.Host, "err", err)
-		return
+		c.log.Warn("call not transferred to another node", "to", to.Host, "err", err)
+		return false
 	}
 	c.log.Info("call transferred", "to", to.Host)
+	return true
 }
 
-// otherHosts returns the hosts of the other nodes that accept new clients.
-func (s *Service) otherHosts() (hosts []string) {
-	for _, m := range s.deps.Cluster.Members().Nodes {
-		if host, _, err := net.SplitHostPort(m.Link); err == nil && m.Name != s.deps.Cluster.Self() && m.State == view.Serving {
+// awaitTransfer waits until the trunk reports the result of a transfer or hangs up, or until the ticket has expired.
+func (c *call) awaitTransfer() {
+	select {
+	case <-c.transferStatus:
+	case <-c.ctx.Done():
+	case <-time.After(ticketTTL):
+	}
+}
+
+// otherHosts returns the hosts of the other nodes that can take over a call in the room of a direct rule.
+func (s *Service) otherHosts(rule *livekit.SIPDispatchRuleInfo) (hosts []string) {
+	for _, m := range s.otherNodes(rule.Rule.GetDispatchRuleDirect().GetRoomName(), rule) {
+		if host, _, err := net.SplitHostPort(m.Link); err == nil {
 			hosts = append(hosts, host)
 		}
 	}
@@ -115,6 +128,13 @@ func (s *Service) otherHosts() (hosts []string) {
 
 func (c caller) ticketID(muted bool) string {
 	return fmt.Sprintf("%s/%s/muted=%t", c.trunk, c.ticket, muted)
+}
+
+// hasTicket reports whether another node has transferred a caller to this one.
+func (s *Service) hasTicket(who caller) bool {
+	_, unmuted := s.tickets.Get(who.ticketID(false))
+	_, muted := s.tickets.Get(who.ticketID(true))
+	return unmuted || muted
 }
 
 // redeem admits a caller who was transferred from another node, and restores their mute state. It returns false if the

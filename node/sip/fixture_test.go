@@ -65,22 +65,39 @@ type testNode struct {
 
 	mu    sync.Mutex // guards the fields below
 	rooms []string   // rooms that callers tried to join
+	joins []join
 	log   bytes.Buffer
+	// panicOn makes the log panic on a message that contains it.
+	panicOn string
 }
 
-func (f *fixture) start(name string, c config.SIP) *testNode {
+// join holds the arguments of AddCaller.
+type join struct {
+	config *livekit.RoomConfiguration
+	who    *room.Caller
+}
+
+// The API keys. Tests give scopes to the last two.
+const operator, meet, element = "key", "meet", "element"
+
+func (f *fixture) start(name string, c config.SIP, changes ...func(*feature.Deps)) *testNode {
 	f.nodes++
 	ip, node := fmt.Sprint("10.0.0.", f.nodes), f.net.Add(name)
-	n := &testNode{t: f.t, keys: &auth.Verifier{Keys: map[string]string{"key": "a-secret-for-tests-of-32-bytes-or-more"}}}
+	const secret = "a-secret-for-tests-of-32-bytes-or-more"
+	n := &testNode{t: f.t, keys: &auth.Verifier{Keys: map[string]string{operator: secret, meet: secret, element: secret}}}
 	log, entries := slog.New(slog.NewTextHandler(n, nil)), storetest.Open(f.t, node, f.t.TempDir())
-	var err error
-	n.Service, err = New(feature.Deps{
+	d := feature.Deps{
 		Config: config.Config{SIP: c}, Log: log, Net: f.sockets.Host(name, "here", ip), Addresses: []netip.Addr{netip.MustParseAddr(ip)},
-		Refused: new(guard.Counts), Cluster: node.Cluster, Raft: node, Store: entries, Rooms: n,
+		Refused: new(guard.Counts), Cluster: node.Cluster, Raft: node, Store: entries, Rooms: n, Events: new(feature.Events),
 		API: func(methods map[string]api.Method) {
 			n.handler = api.New(api.Config{Verify: n.keys.Verify, Log: log, Services: []map[string]api.Method{methods}})
 		},
-	})
+	}
+	for _, change := range changes {
+		change(&d)
+	}
+	var err error
+	n.Service, err = New(d)
 	check(f.t, err)
 	f.t.Cleanup(func() { check(f.t, errors.Join(n.Close(), entries.Close())) })
 	node.Start()
@@ -100,8 +117,12 @@ func (n *testNode) call(method, body string) (int, map[string]any) {
 }
 
 // callWith calls the server API, and returns the HTTP status and the response.
-func (n *testNode) callWith(g *auth.Grants, method, body string) (code int, out map[string]any) {
-	token, err := n.keys.Mint("key", &auth.Claims{Video: g}, time.Hour)
+func (n *testNode) callWith(g *auth.Grants, method, body string) (int, map[string]any) {
+	return n.callAs(operator, g, method, body)
+}
+
+func (n *testNode) callAs(key string, g *auth.Grants, method, body string) (code int, out map[string]any) {
+	token, err := n.keys.Mint(key, &auth.Claims{Video: g}, time.Hour)
 	check(n.t, err)
 	r, w := httptest.NewRequest(http.MethodPost, "/twirp/livekit.SIP/"+method, strings.NewReader(body)), httptest.NewRecorder()
 	r.Header.Set("Content-Type", "application/json")
@@ -113,10 +134,13 @@ func (n *testNode) callWith(g *auth.Grants, method, body string) (code int, out 
 
 var errFakeRoom = status.Error(codes.Aborted, "the room is a fake")
 
-func (n *testNode) AddCaller(_ context.Context, name string, _ *livekit.RoomConfiguration, _ *room.Caller) (*room.Call, error) {
+func (n *testNode) AddCaller(_ context.Context, name string, c *livekit.RoomConfiguration, who *room.Caller) (*room.Call, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.rooms = append(n.rooms, name)
+	n.rooms, n.joins = append(n.rooms, name), append(n.joins, join{c, who})
+	if name == "panic" {
+		panic("a bug in AddCaller")
+	}
 	return nil, errFakeRoom
 }
 
@@ -133,10 +157,40 @@ func (n *testNode) joined() string {
 	return n.rooms[0]
 }
 
+// lastJoin returns the latest attempt to join a room.
+func (n *testNode) lastJoin() join {
+	n.t.Helper()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if len(n.joins) == 0 {
+		n.t.Fatalf("no caller tried to join; log:\n%s", &n.log)
+	}
+	return n.joins[len(n.joins)-1]
+}
+
+// mustCall calls the server API and returns the response.
+func (n *testNode) mustCall(method, body string) map[string]any {
+	n.t.Helper()
+	code, out := n.call(method, body)
+	if code != http.StatusOK {
+		n.t.Fatalf("%s: %v", method, out)
+	}
+	return out
+}
+
+// ruleJSON returns a request that creates a direct rule. more holds further fields, each with a leading comma.
+func ruleJSON(room, pin, more string) string {
+	return fmt.Sprintf(`{"dispatch_rule":{"rule":{"dispatch_rule_direct":{"room_name":%q,"pin":%q}}%s}}`, room, pin, more)
+}
+
 // Write collects the node's log output.
 func (n *testNode) Write(b []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.panicOn != "" && bytes.Contains(b, []byte(n.panicOn)) {
+		n.panicOn = ""
+		panic("a bug in the log")
+	}
 	return n.log.Write(b)
 }
 

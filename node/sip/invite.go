@@ -1,6 +1,7 @@
 package sip
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -10,15 +11,11 @@ import (
 
 	"maille/node/room/sid"
 	"maille/node/sip/audio"
+	"maille/node/sip/siptext"
 )
 
-const (
-	// maxCalls limits the calls per node, and with them its sockets and goroutines. A single core cannot mix this many
-	// calls.
-	maxCalls = 2000
-	// maxNumber limits the length of numbers and names in an INVITE, in bytes.
-	maxNumber = 128
-)
+// maxNumber limits the length of numbers and names in an INVITE, in bytes.
+const maxNumber = 128
 
 // codecs lists the supported codecs in order of preference.
 var codecs = []audio.Codec{audio.Opus, audio.G722, audio.PCMA, audio.PCMU}
@@ -26,8 +23,8 @@ var codecs = []audio.Codec{audio.Opus, audio.G722, audio.PCMA, audio.PCMU}
 // invite handles an inbound call and returns when the call has ended.
 func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	s, now := v.service, time.Now()
-	to, from, callID := req.To(), req.From(), req.CallID()
-	if to == nil || from == nil || callID == nil || req.CSeq() == nil || req.Contact() == nil {
+	to := req.To()
+	if to == nil || req.From() == nil || req.CallID() == nil || req.CSeq() == nil || req.Contact() == nil {
 		respond(req, tx, sip.StatusBadRequest, "Bad Request")
 		s.counts.add(malformed)
 		return
@@ -41,14 +38,7 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 		return
 	}
 	address := source.Addr().Unmap()
-	who := caller{
-		calling: from.Address.User, called: req.Recipient.User, host: from.Address.Host, callID: callID.Value(), id: sid.New("SCL_"),
-	}
-	if who.called == "" {
-		who.called = to.Address.User
-	}
-	who.tag, _ = from.Params.Get("tag")
-	who.ticket, _ = req.Recipient.UriParams.Get(ticketParameter)
+	who := callerOf(req, address)
 	if max(len(who.calling), len(who.called), len(who.host), len(who.callID), len(who.tag)) > maxNumber {
 		respond(req, tx, sip.StatusBadRequest, "Bad Request")
 		s.counts.add(malformed)
@@ -57,19 +47,30 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	t := trunkOf(*s.trunks.Load(), address, who.calling, who.called)
 	if t == nil {
 		s.counts.add(unknownTrunk)
+		s.auditRefusal(who, "", refusedTrunk)
 		s.deps.Log.Info("call refused: no trunk matches this address and number", "address", address, "called", who.called)
 		return // deliberately send no response
 	}
 	who.trunk = t.SipTrunkId
 	who.headers = toAttributes(req.Headers(), t.HeadersToAttributes, t.IncludeHeaders)
-	if t.authenticates() && !v.authenticated(t, req, tx, address, now) {
+	if t.authenticates() && !v.authenticated(t, req, tx, who, now) {
 		return
 	}
-	if !s.accepting() {
-		v.refuseBusy(req, tx)
-		return
+	a := arrival{caller: who, transferred: s.hasTicket(who)}
+	if !a.transferred {
+		menu := s.newMenu(who, t, s.deps.Log)
+		rule := menu.start(now).rule
+		a.waits = rule == nil
+		if room := who.room(rule, sid.New("")); rule != nil && !s.mayServe(room, rule) {
+			s.deps.Log.Info("call refused: this node is outside the room's regions", "trunk", t.SipTrunkId, "room", room)
+			s.counts.add(busy)
+			s.auditRefusal(who, room, refusedRegion)
+			// With Retry-After, the trunk would also stop sending calls for other rooms (RFC 3261 section 21.5.4).
+			respond(req, tx, sip.StatusServiceUnavailable, "Service Unavailable")
+			return
+		}
 	}
-	if err := v.answer(who, t, req, tx, address); err != nil {
+	if err := v.answer(a, t, req, tx); err != nil {
 		s.deps.Log.Info("call refused", "trunk", t.SipTrunkId, "err", err)
 		if errors.Is(err, errUnavailable) {
 			v.refuseBusy(req, tx)
@@ -78,6 +79,22 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 		respond(req, tx, sip.StatusNotAcceptableHere, "Not Acceptable Here")
 		s.counts.add(malformed)
 	}
+}
+
+// callerOf reads the parties of an INVITE. Together with toAttributes, it is the only way for an INVITE's text to reach
+// the rest of the node.
+func callerOf(req *sip.Request, address netip.Addr) caller {
+	from := req.From()
+	tag, _ := from.Params.Get("tag")
+	ticket, _ := req.Recipient.UriParams.Get(ticketParameter)
+	who := caller{
+		calling: from.Address.User, called: cmp.Or(req.Recipient.User, req.To().Address.User), host: from.Address.Host,
+		callID: req.CallID().Value(), tag: tag, ticket: ticket, address: address, id: sid.New("SCL_"),
+	}
+	for _, text := range []*string{&who.calling, &who.called, &who.host, &who.callID, &who.tag, &who.ticket} {
+		*text = siptext.Decode(*text)
+	}
+	return who
 }
 
 // errUnavailable marks a refusal that is caused by this node and not by the INVITE.
@@ -91,14 +108,15 @@ func (v *server) refuseBusy(req *sip.Request, tx sip.ServerTransaction) {
 
 // authenticated reports whether the INVITE carries valid credentials for the trunk. If it does not, authenticated
 // challenges or rejects it.
-func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransaction, from netip.Addr, now time.Time) bool {
-	s, callID := v.service, req.CallID().Value()
+func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransaction, who caller, now time.Time) bool {
+	s, callID, from := v.service, req.CallID().Value(), who.address
 	if h := req.GetHeader("Authorization"); h != nil {
 		switch err := s.authenticator.verify(t, h.Value(), callID, from, now); {
 		case err == nil:
 			return true
 		case !errors.Is(err, errNonce):
 			s.counts.add(wrongPassword)
+			s.auditRefusal(who, "", refusedPassword)
 			s.deps.Log.Warn("call refused", "err", err, "trunk", t.SipTrunkId, "address", from)
 			respond(req, tx, sip.StatusForbidden, "Forbidden")
 			return false
@@ -109,24 +127,26 @@ func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransact
 }
 
 // answer runs a call from a known trunk. It returns an error only if no response has been sent yet.
-func (v *server) answer(who caller, t *trunk, req *sip.Request, tx sip.ServerTransaction, from netip.Addr) error {
+func (v *server) answer(a arrival, t *trunk, req *sip.Request, tx sip.ServerTransaction) error {
 	s := v.service
+	if err := s.admit(a); err != nil {
+		return fmt.Errorf("%w: %w", errUnavailable, err)
+	}
 	ua := v.dialogs[req.Transport()]
 	session, err := ua.ReadInvite(req, tx)
 	if err != nil {
 		return err
 	}
-	c, err := s.newCall(who, t, ua, inboundDialog(session), from)
+	c, err := s.newCall(a.caller, t, ua, inboundDialog(session))
 	if err != nil {
 		return fmt.Errorf("%w: no free port in sip.media_ports: %w", errUnavailable, err)
 	}
+	defer c.discard()
 	if err := c.applyOffer(req); err != nil {
-		_ = c.media.conn.Close()
 		return err
 	}
-	if !s.add(c) {
-		_ = c.media.conn.Close()
-		return errUnavailable
+	if err := s.add(c, a); err != nil {
+		return fmt.Errorf("%w: %w", errUnavailable, err)
 	}
 	defer s.remove(c)
 	c.run(tx)

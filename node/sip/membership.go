@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/room"
+	"maille/node/room/media"
 	"maille/node/room/sid"
 	"maille/node/sip/audio"
 	"maille/node/sip/prompts"
@@ -63,6 +64,14 @@ func (c *call) enterRoom(v *membership) {
 	if c.joining || time.Now().Before(c.retryJoinAt) {
 		return
 	}
+	if !c.service.mayServe(v.room, v.rule) {
+		if c.membership == nil || c.membership.lost {
+			c.leaveRegion(v.room, v.rule)
+		} else {
+			c.log.Warn("caller not moved: this node is outside the room's regions", "room", v.room)
+		}
+		return
+	}
 	c.joining = true
 	next := &membership{rule: v.rule, room: v.room, microphone: v.microphone, unique: v.unique, call: c}
 	if c.membership != nil {
@@ -83,15 +92,19 @@ func (v *membership) join() (err error) {
 		if v.microphone, err = newMicrophone(); err != nil {
 			return err
 		}
+		v.microphone.track.SetMonitor(c.service.deps.Faults)
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, joinTimeout)
 	defer cancel()
+	v.mix.fail = c.cancel
+	// The callbacks run on the room's event loop, which a panic of this call must not reach.
 	who := &room.Caller{
-		Info: c.caller.participant(rule), Voice: v.microphone.track, Hear: v.mix.setTracks,
+		Info: c.caller.participant(rule), Voice: v.microphone.track,
+		Hear:  func(tracks []media.Recordable) { _ = c.unit.Do(func() { v.mix.setTracks(tracks) }) },
 		Muted: func(muted bool) { v.notify(func(n *roomEvents) { n.muted = &muted }) },
 		Move:  func(to string) { v.notify(func(n *roomEvents) { n.move = to }) },
 		Ended: func(why livekit.DisconnectReason) { v.notify(func(n *roomEvents) { n.ended = &why }) },
-		Key:   c.dtmf.add,
+		Key:   func(digits string) { _ = c.unit.Do(func() { c.dtmf.add(digits) }) },
 	}
 	if c.out != nil {
 		c.out.describe(who.Info)
@@ -102,10 +115,7 @@ func (v *membership) join() (err error) {
 	if v.unique {
 		who.Info.Identity = c.caller.uniqueIdentity(rule)
 	}
-	config := rule.RoomConfig
-	if rule.RoomPreset != "" {
-		config = &livekit.RoomConfiguration{Name: rule.RoomPreset}
-	}
+	config := c.service.registry.RoomConfig(rule)
 	v.participant, err = c.service.deps.Rooms.AddCaller(ctx, v.room, config, who)
 	if status.Code(err) == codes.AlreadyExists && (c.out == nil || c.out.request.ParticipantIdentity == "") { // another caller uses the same number
 		v.unique = true
@@ -133,8 +143,11 @@ func (c *call) finishJoin(v *membership) {
 		c.retryJoinAt = time.Now().Add(joinRetryInterval)
 		return
 	}
-	if c.membership != nil {
-		c.membership.leave()
+	previous := c.membership
+	c.membership = v // from here on, close leaves the room
+	c.waiting.Store(false)
+	if previous != nil {
+		previous.leave()
 	} else {
 		c.service.counts.add(joined)
 		c.prompter.say(prompts.Joined)
@@ -142,12 +155,16 @@ func (c *call) finishJoin(v *membership) {
 	if c.muted.Load() {
 		v.participant.Mute(true)
 	}
-	c.membership = v
 	c.active.Store(v)
-	back := proto.CloneOf(v.rule)
-	back.Rule = &livekit.SIPDispatchRule{Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{DispatchRuleDirect: &livekit.SIPDispatchRuleDirect{RoomName: v.room}}}
-	c.rejoinRule.Store(back)
+	c.rejoinRule.Store(rejoinRule(v.rule, v.room))
 	c.log.Info("caller joined", "room", v.room)
+}
+
+// rejoinRule returns a copy of rule that leads to the given room.
+func rejoinRule(rule *livekit.SIPDispatchRuleInfo, room string) *livekit.SIPDispatchRuleInfo {
+	back := proto.CloneOf(rule)
+	back.Rule = &livekit.SIPDispatchRule{Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{DispatchRuleDirect: &livekit.SIPDispatchRuleDirect{RoomName: room}}}
+	return back
 }
 
 func (v *membership) leave() {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"maille/node/sip/prompts"
+	"maille/node/sip/registry"
 	"maille/proto/livekit"
 )
 
@@ -13,8 +14,6 @@ const (
 	// A PIN is complete when the caller presses #, when it reaches the length of the longest PIN, or interDigitTimeout
 	// after the last digit.
 	interDigitTimeout = 4 * time.Second
-	// maxPINLength is the maximum length of a PIN, in digits.
-	maxPINLength = 32
 	// repromptInterval is how long to wait for input before repeating the PIN prompt. The prompt is played at most
 	// maxTries times.
 	repromptInterval = 12 * time.Second
@@ -80,7 +79,7 @@ func (m *menu) digit(k byte, now time.Time) action {
 			return action{say: prompts.Code}
 		}
 		return m.check(now)
-	case k >= '0' && k <= '9' && len(m.pin) < maxPINLength:
+	case k >= '0' && k <= '9' && len(m.pin) < registry.MaxPINLength:
 		if m.pin += string(k); len(m.pin) == m.longest() {
 			return m.check(now)
 		}

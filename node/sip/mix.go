@@ -23,6 +23,8 @@ const (
 
 // mix produces the audio that a caller hears by mixing the room's loudest speakers.
 type mix struct {
+	fail func(error) // ends the call
+
 	mu      sync.Mutex // guards closed and serializes setTracks
 	closed  bool
 	sources atomic.Pointer[map[*track.Track]*source] // replaced by the room's event loop
@@ -31,9 +33,10 @@ type mix struct {
 
 // source is one audio track in the mix. It implements relay.Sink and queues packets for the call.
 type source struct {
-	tap *track.Tap
-	red bool
-	id  string
+	fail func(error)
+	tap  *track.Tap
+	red  bool
+	id   string
 
 	mu       sync.Mutex // guards packets and detached
 	packets  fifo.Queue[*relay.Packet]
@@ -55,7 +58,7 @@ func (m *mix) setTracks(tracks []media.Recordable) {
 	for _, t := range tracks {
 		v := before[t.Track]
 		if v == nil {
-			v = &source{red: codec.Of(t.Track.Mime()) == codec.RED, id: t.Info.Sid}
+			v = &source{fail: m.fail, red: codec.Of(t.Track.Mime()) == codec.RED, id: t.Info.Sid}
 			v.tap = t.Track.Attach(v, relay.Layer(0, relayaudio.Loud))
 		}
 		now[t.Track] = v
@@ -84,6 +87,11 @@ func (v *source) detach() {
 		v.packets.Pop().Release()
 	}
 }
+
+var _ track.FallibleSink = (*source)(nil)
+
+// Fail implements track.FallibleSink.
+func (v *source) Fail(err error) { v.fail(err) }
 
 // Push implements relay.Sink.
 func (v *source) Push(p *relay.Packet) {

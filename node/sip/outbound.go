@@ -17,8 +17,11 @@ import (
 	"maille/node/cluster"
 	"maille/node/room/sid"
 	"maille/node/sip/audio"
+	"maille/node/sip/registry"
+	"maille/node/sip/siptext"
 	"maille/proto/livekit"
 	"maille/relay"
+	"maille/relay/fault"
 )
 
 // maxRinging is both the default and the maximum ringing timeout, as on LiveKit's server.
@@ -47,24 +50,25 @@ func checkCall(q *livekit.CreateSIPParticipantRequest) error {
 		return invalid("room_name is missing")
 	case len(q.ParticipantIdentity)+len(q.ParticipantName) > 2*maxNumber:
 		return invalid("participant_identity and participant_name together exceed %d bytes", 2*maxNumber)
+	case len(q.Dtmf) > maxQueuedDigits || siptext.HasControl(q.Dtmf):
+		return invalid("dtmf contains control characters or more than %d digits", maxQueuedDigits)
 	}
 	for field, user := range map[string]string{"sip_call_to": q.SipCallTo, "sip_number": q.SipNumber, "to_user_override": q.ToUserOverride} {
-		if len(user) > maxNumber || strings.ContainsAny(user, "@:;<>\"\\?/ ") || strings.ContainsFunc(user, isControl) {
-			return invalid("%s is %q: set it to a phone number without spaces, or a SIP user name without the host", field, user)
+		if len(user) > maxNumber || strings.ContainsAny(user, "@:;<>\"\\?/ ") || siptext.HasControl(user) {
+			return invalid("%s is %.64q: set it to a phone number without spaces, or a SIP user name without the host", field, user)
 		}
 	}
-	if name := q.GetDisplayName(); len(name) > maxNumber || strings.ContainsAny(name, "\"\\") || strings.ContainsFunc(name, isControl) {
+	if name := q.GetDisplayName(); len(name) > maxNumber || strings.ContainsAny(name, "\"\\") || siptext.HasControl(name) {
 		return invalid("display_name contains quotes or line breaks, or is longer than %d bytes", maxNumber)
 	}
-	if len(q.Headers) > maxHeaders {
-		return invalid("headers has more than %d entries", maxHeaders)
+	if err := siptext.CheckHeaders(q.Headers); err != nil {
+		return invalid("headers: %v", err)
 	}
-	for name, value := range q.Headers {
-		if err := checkHeader(name, value); err != nil {
-			return invalid("%v", err)
-		}
-	}
-	return nil
+	return cmp.Or(
+		registry.CheckParticipant(q.ParticipantMetadata, q.ParticipantAttributes), registry.CheckMedia(q.Media),
+		registry.CheckEnum("include_headers", q.IncludeHeaders),
+		registry.CheckEnum("media_encryption", q.MediaEncryption), //nolint:staticcheck // deprecated, but backends still send it
+	)
 }
 
 // placeCall handles callMethod. The phone joins the room as a participant immediately, and the callee hears the room
@@ -77,10 +81,14 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 	if err := checkCall(q); err != nil {
 		return nil, err
 	}
-	if !s.accepting() {
+	if !s.mayServe(q.RoomName, nil) {
 		return nil, cluster.ErrAbsent
 	}
-	t, err := s.registry.OutboundTrunk(ctx, q.SipTrunkId)
+	a := arrival{caller: caller{trunk: q.SipTrunkId}}
+	if err := s.admit(a); err != nil {
+		return nil, refusedError(err)
+	}
+	t, err := s.registry.OutboundTrunk(ctx, nil, q.SipTrunkId) // forwardCall has checked the key's scope
 	if err != nil {
 		return nil, err
 	}
@@ -88,14 +96,17 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 	if err != nil {
 		return nil, err
 	}
-	if !s.add(c) {
-		_ = c.media.conn.Close()
-		return nil, cluster.ErrAbsent
+	if err := s.add(c, a); err != nil {
+		c.discard()
+		return nil, refusedError(err)
 	}
 	v := &membership{room: q.RoomName, call: c, rule: &livekit.SIPDispatchRuleInfo{
 		HidePhoneNumber: q.HidePhoneNumber, Metadata: q.ParticipantMetadata, Attributes: q.ParticipantAttributes,
 	}}
-	if err := v.join(); err != nil {
+	if c.unit.Do(func() { err = v.join() }) != nil {
+		err = errPanicked
+	}
+	if err != nil {
 		c.close()
 		s.remove(c)
 		return nil, err
@@ -105,7 +116,7 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 		ParticipantId: v.participant.Sid, ParticipantIdentity: v.identity, RoomName: q.RoomName, SipCallId: c.caller.id,
 	}
 	answered := make(chan error, 1)
-	go c.runOutbound(answered) // s.done was already incremented for this goroutine
+	c.unit.Go(nil, func() { c.runOutbound(answered) }) // s.add has incremented s.done for this goroutine
 	if !q.WaitUntilAnswered {
 		return info, nil
 	}
@@ -124,7 +135,18 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 	return info, nil
 }
 
+// refusedError converts a refusal by admission control to an error after which forwardCall tries the next node.
+func refusedError(err error) error {
+	if errors.Is(err, errNotAccepting) {
+		return cluster.ErrAbsent
+	}
+	return status.Error(codes.Unavailable, status.Convert(err).Message())
+}
+
 func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipantRequest, t *livekit.SIPOutboundTrunkInfo) (*call, error) {
+	if err := registry.CheckDialing(t); err != nil {
+		return nil, status.Errorf(codes.FailedPrecondition, "update the trunk: %s", status.Convert(err).Message())
+	}
 	if err := s.reload(); err != nil { // the listeners may not be open yet if the trunk is new
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
@@ -153,15 +175,16 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 		o.to.local = server.udp
 	}
 	who := caller{
-		calling: q.SipCallTo, called: o.from, host: t.Address, trunk: t.SipTrunkId, callID: o.callID, tag: o.tag, id: sid.New("SCL_"),
+		calling: q.SipCallTo, called: siptext.Decode(o.from), host: t.Address, trunk: t.SipTrunkId, address: to.addr.Addr(),
+		callID: o.callID, tag: o.tag, id: sid.New("SCL_"),
 	}
 	c, err := s.newCall(who, &trunk{SIPInboundTrunkInfo: &livekit.SIPInboundTrunkInfo{
-		SipTrunkId: t.SipTrunkId, MaxCallDuration: q.MaxCallDuration, AttributesToHeaders: t.AttributesToHeaders,
-	}}, server.dialogs[to.transport], o.ringing(), to.addr.Addr())
+		SipTrunkId: t.SipTrunkId, Name: t.Name, MaxCallDuration: q.MaxCallDuration, AttributesToHeaders: t.AttributesToHeaders,
+	}}, server.dialogs[to.transport], o.ringing())
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
-	c.out = o
+	c.out, c.media.check = o, s.deps.Destinations.Check
 	return c, nil
 }
 
@@ -175,14 +198,19 @@ func (o *outgoing) describe(info *livekit.ParticipantInfo) {
 // runOutbound dials and runs an outbound call. From here on, the call is owned by this goroutine.
 func (c *call) runOutbound(answered chan<- error) {
 	s := c.service
-	defer s.recoverPanic()
 	defer close(answered)
 	s.dialed.add(c.out.to.addr.Addr())
 	defer s.dialed.remove(c.out.to.addr.Addr())
 	defer s.remove(c)
 	defer c.close()
 	c.start(c.media.read)
-	err := c.ring()
+	_ = c.unit.Do(func() { c.dial(answered) }) // recovers before close runs, so that close hangs up
+}
+
+// dial sends the result of the INVITE to answered, and returns when the call has ended.
+func (c *call) dial(answered chan<- error) {
+	s, err := c.service, errPanicked
+	_ = c.unit.Do(func() { err = c.ring() })
 	answered <- err
 	if err != nil {
 		s.counts.add(unanswered)
@@ -192,6 +220,7 @@ func (c *call) runOutbound(answered chan<- error) {
 		c.membership.leave()
 		select {
 		case <-c.out.inviteDone:
+			c.hangUp() // the phone may have answered at the last moment
 		case <-time.After(requestTimeout): // the trunk is not responding
 		}
 		return
@@ -248,6 +277,9 @@ func (c *call) ring() error {
 
 // abortedError returns the status error for a call that this side ended before it was answered.
 func abortedError(why error) error {
+	if errors.Is(why, fault.ErrPanic) {
+		return errPanicked
+	}
 	if _, ok := status.FromError(why); ok {
 		return why
 	}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/sip/audio"
+	"maille/node/sip/siptext"
 	"maille/proto/livekit"
 )
 
@@ -42,7 +43,7 @@ func TestOutboundCallValidation(t *testing.T) {
 
 func TestHeadersBecomeAttributes(t *testing.T) {
 	all := []sip.Header{
-		sip.NewHeader("X-Account", "7"), sip.NewHeader("Subject", "s"), sip.NewHeader("Authorization", "secret"), sip.NewHeader("X-Long", strings.Repeat("x", maxHeader+1)),
+		sip.NewHeader("X-Account", "7"), sip.NewHeader("Subject", "s"), sip.NewHeader("Authorization", "secret"), sip.NewHeader("X-Long", strings.Repeat("x", siptext.MaxHeader+1)),
 	}
 	for _, tc := range []struct {
 		which livekit.SIPHeaderOptions

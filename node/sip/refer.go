@@ -10,6 +10,9 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/node/cluster"
+	"maille/node/redact"
+	"maille/node/sip/registry"
+	"maille/node/sip/siptext"
 	"maille/proto/livekit"
 )
 
@@ -29,17 +32,18 @@ func (s *Service) transferCall(ctx context.Context, scope cluster.Scope, q *live
 func (s *Service) transfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) error {
 	to := strings.TrimSuffix(strings.TrimPrefix(q.TransferTo, "<"), ">")
 	scheme, rest, _ := strings.Cut(to, ":")
-	if scheme != "sip" && scheme != "sips" && scheme != "tel" || rest == "" || len(to) > maxTarget || strings.ContainsAny(to, "<> \"") || strings.ContainsFunc(to, isControl) {
-		return status.Errorf(codes.InvalidArgument, "transfer_to is %q: set it to tel:+33123456789, or sip:user@host", q.TransferTo)
+	if scheme != "sip" && scheme != "sips" && scheme != "tel" || rest == "" || len(to) > maxTarget || strings.ContainsAny(to, "<> \"") || siptext.HasControl(to) {
+		return status.Errorf(codes.InvalidArgument, "transfer_to is %.64q: set it to tel:+33123456789, or sip:user@host", q.TransferTo)
 	}
-	for name, value := range q.Headers {
-		if err := checkHeader(name, value); err != nil {
-			return status.Error(codes.InvalidArgument, err.Error())
-		}
+	if err := siptext.CheckHeaders(q.Headers); err != nil {
+		return status.Errorf(codes.InvalidArgument, "headers: %v", err)
 	}
 	c := s.findCall(q.RoomName, q.ParticipantIdentity)
 	if c == nil {
 		return status.Errorf(codes.FailedPrecondition, "participant %q is not a phone participant, or the call has not been answered yet", q.ParticipantIdentity)
+	}
+	if registry.IsScoped(q) && !s.deps.Config.Scopes.OfRoom(q.RoomName).AllowsTrunk(c.trunk.SipTrunkId, c.trunk.Name) {
+		return status.Error(codes.PermissionDenied, "the call uses a trunk that is not in sip_trunks of the key's scope")
 	}
 	timeout := maxRinging
 	if d := q.RingingTimeout.AsDuration(); d > 0 {
@@ -51,7 +55,11 @@ func (s *Service) transfer(ctx context.Context, q *livekit.TransferSIPParticipan
 		c.transferring.Store(true)
 		defer c.transferring.Store(false)
 	}
-	err := c.refer(ctx, "<"+to+">", headers(q.Headers))
+	var err error
+	_ = c.unit.Do(func() { err = c.refer(ctx, "<"+to+">", headers(q.Headers)) })
+	if c.unit.Failed() {
+		err = errPanicked
+	}
 	c.log.Info("call transfer requested through the server API", "err", err)
 	return err
 }
@@ -76,7 +84,7 @@ func (c *call) refer(ctx context.Context, to string, more []sip.Header) error {
 	all := append([]sip.Header{sip.NewHeader("Refer-To", to)}, more...)
 	res, err := c.request(sip.REFER, append(all, c.fromAttributes()...)...)
 	if err != nil {
-		return status.Errorf(codes.Unavailable, "the trunk did not respond: %v", err)
+		return status.Errorf(codes.Unavailable, "the trunk did not respond: %v", redact.ConnectionError(err))
 	}
 	if !res.IsSuccess() {
 		return responseError(res)

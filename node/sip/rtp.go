@@ -33,8 +33,9 @@ const (
 // from the phone. The call's goroutine plays them out and sends audio to the phone.
 type rtpSession struct {
 	conn         net.PacketConn
-	local        netip.AddrPort // address advertised to the phone
-	signalling   netip.Addr     // source of the SIP signalling; phones behind a NAT also send media from it
+	local        netip.AddrPort         // address advertised to the phone
+	signalling   netip.Addr             // source of the SIP signalling; phones behind a NAT also send media from it
+	check        func(netip.Addr) error // approves the address in the phone's SDP; nil for inbound calls
 	digits       chan byte
 	lastPacketAt atomic.Int64 // arrival time of the last packet, in relay.Now nanoseconds
 
@@ -72,6 +73,11 @@ func listenRTP(listen func(port int) (net.PacketConn, error), first, last int) (
 
 // configure applies initial or renegotiated media parameters. It is safe to call from any goroutine.
 func (l *rtpSession) configure(t *mediaParams) error {
+	if to := t.remote.Addr(); l.check != nil && !to.IsUnspecified() { // the unspecified address puts the call on hold
+		if err := l.check(to); err != nil {
+			return err
+		}
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	before := l.params

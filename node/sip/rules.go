@@ -5,18 +5,21 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
+	"maille/node/sip/registry"
 	"maille/proto/livekit"
 )
 
 // caller identifies the parties of a call, as given in the INVITE. For outbound calls too, calling is the phone's
-// number and called is the trunk's number.
+// number and called is the trunk's number. All text is valid UTF-8 without control characters.
 type caller struct {
 	calling, called string            // phone numbers
 	host            string            // host part of the caller's URI
 	trunk           string            // trunk ID
+	address         netip.Addr        // address of the trunk
 	callID, tag     string            // SIP Call-ID and tag
 	ticket          string            // set if another node transferred the call
 	id              string            // our ID for this call
@@ -25,12 +28,7 @@ type caller struct {
 
 // matches reports whether a rule applies to this call, ignoring its PIN.
 func (c caller) matches(r *livekit.SIPDispatchRuleInfo) bool {
-	return among(r.TrunkIds, c.trunk) && among(r.InboundNumbers, c.calling) && among(r.Numbers, c.called)
-}
-
-// among reports whether a list of numbers or trunk IDs contains s. An empty list matches everything.
-func among(list []string, s string) bool {
-	return len(list) == 0 || slices.ContainsFunc(list, func(l string) bool { return strings.TrimPrefix(l, "+") == strings.TrimPrefix(s, "+") })
+	return registry.Among(r.TrunkIds, c.trunk) && registry.Among(r.InboundNumbers, c.calling) && registry.Among(r.Numbers, c.called)
 }
 
 // choose returns the best of the rules that have the caller's PIN, or nil. As on LiveKit's server, rules for a specific
@@ -61,19 +59,19 @@ func (c caller) room(r *livekit.SIPDispatchRuleInfo, random string) string {
 	join := func(parts ...string) string {
 		return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "_")
 	}
-	if d := r.Rule.GetDispatchRuleIndividual(); d != nil {
+	if d := r.GetRule().GetDispatchRuleIndividual(); d != nil {
 		if d.NoRandomness {
 			random = ""
 		}
 		return join(d.RoomPrefix, c.number(r), random)
 	}
-	if d := r.Rule.GetDispatchRuleCallee(); d != nil {
+	if d := r.GetRule().GetDispatchRuleCallee(); d != nil {
 		if !d.Randomize {
 			random = ""
 		}
 		return join(d.RoomPrefix, c.called, random)
 	}
-	return r.Rule.GetDispatchRuleDirect().GetRoomName()
+	return r.GetRule().GetDispatchRuleDirect().GetRoomName()
 }
 
 // visibleDigits is the number of trailing digits of a hidden number that other participants see.

@@ -1,6 +1,7 @@
 package sip
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -8,11 +9,13 @@ import (
 	"net"
 	"net/netip"
 	"strconv"
+	"sync"
 
 	"github.com/emiago/sipgo"
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/guard"
+	"maille/relay/fault"
 )
 
 const (
@@ -33,16 +36,21 @@ type server struct {
 	dialogs map[string]*sipgo.DialogUA // by transport
 	udp     sip.Addr                   // local address of the UDP socket
 	sockets []io.Closer
+	stop    context.CancelFunc // prevents the listeners from restarting
+	serving sync.WaitGroup
 }
 
 func listen(s *Service) (_ *server, err error) {
-	v := &server{service: s, dialogs: make(map[string]*sipgo.DialogUA)}
+	ctx, stop := context.WithCancel(context.Background())
+	v := &server{service: s, stop: stop, dialogs: make(map[string]*sipgo.DialogUA)}
 	defer func() {
 		if err != nil {
 			v.close()
 		}
 	}()
-	v.agent, err = sipgo.NewUA(sipgo.WithUserAgent("maille"), sipgo.WithUserAgentTransportLayerOptions(sip.WithTransportLayerConnectionReuse(true)))
+	v.agent, err = sipgo.NewUA(sipgo.WithUserAgent("maille"), sipgo.WithUserAgentTransportLayerOptions(
+		sip.WithTransportLayerConnectionReuse(true), sip.WithTransportLayerTransports(sip.TransportsConfig{TLS: s.tlsTransport()}),
+	))
 	if err != nil {
 		return nil, err
 	}
@@ -50,17 +58,17 @@ func listen(s *Service) (_ *server, err error) {
 	if err != nil {
 		return nil, err
 	}
-	requests.OnInvite(v.withRecovery(v.invite))
+	requests.OnInvite(v.contained(v.invite))
 	requests.OnAck(v.inDialog((*call).onAck))
 	requests.OnBye(v.inDialog((*call).onBye))
 	requests.OnInfo(v.inDialog((*call).onInfo))
 	requests.OnUpdate(v.inDialog((*call).onUpdate))
 	requests.OnNotify(v.inDialog((*call).onNotify))
-	requests.OnOptions(v.options)
-	requests.OnNoRoute(v.unsupported)
+	requests.OnOptions(v.contained(v.options))
+	requests.OnNoRoute(v.contained(v.unsupported))
 	serve := func(port int, network, transport string, run func() error, socket io.Closer) error {
 		v.sockets = append(v.sockets, socket)
-		go run() //nolint:errcheck // ends when close closes the socket
+		s.deps.Faults.Loop(ctx, &v.serving, "SIP over "+transport, func() { _ = run() }) // ends when close closes the socket
 		return v.addClient(network, transport, port)
 	}
 	if port := s.cfg.Port; port != 0 {
@@ -118,12 +126,14 @@ func (v *server) addClient(network, transport string, port int) error {
 }
 
 func (v *server) close() {
+	v.stop()
 	if v.agent != nil {
 		_ = v.agent.Close()
 	}
 	for _, s := range v.sockets {
 		_ = s.Close()
 	}
+	v.serving.Wait()
 }
 
 // address returns the address of this node to advertise to a peer, preferring the peer's address family.
@@ -139,23 +149,33 @@ func (s *Service) address(of netip.Addr) netip.Addr {
 
 // inDialog returns a handler that dispatches in-dialog requests to their call.
 func (v *server) inDialog(do func(*call, *sip.Request, sip.ServerTransaction)) sipgo.RequestHandler {
-	return v.withRecovery(func(req *sip.Request, tx sip.ServerTransaction) {
+	return v.contained(func(req *sip.Request, tx sip.ServerTransaction) {
 		id, err := sip.DialogIDFromRequestUAS(req)
 		c := v.service.call(id)
 		switch {
 		case err == nil && c != nil:
-			do(c, req, tx)
+			if c.unit.Do(func() { do(c, req, tx) }) != nil {
+				respondPanicked(req, tx)
+			}
 		case !req.IsAck():
 			respond(req, tx, sip.StatusCallTransactionDoesNotExists, "Call Does Not Exist")
 		}
 	})
 }
 
-// withRecovery wraps a handler so that a panic affects only one call.
-func (v *server) withRecovery(do sipgo.RequestHandler) sipgo.RequestHandler {
+// contained wraps a handler so that a panic fails only its request. Once a request belongs to a call, that call's own
+// unit recovers the panic.
+func (v *server) contained(do sipgo.RequestHandler) sipgo.RequestHandler {
 	return func(req *sip.Request, tx sip.ServerTransaction) {
-		defer v.service.recoverPanic()
-		do(req, tx)
+		unit := v.service.deps.Faults.Unit(fault.Call, func(error) { respondPanicked(req, tx) }, "source", req.Source())
+		_ = unit.Do(func() { do(req, tx) })
+	}
+}
+
+// respondPanicked answers a request whose handler panicked. The transaction ignores this if it has a final response.
+func respondPanicked(req *sip.Request, tx sip.ServerTransaction) {
+	if !req.IsAck() {
+		respond(req, tx, sip.StatusInternalServerError, "Server Internal Error")
 	}
 }
 
@@ -202,6 +222,10 @@ type knownPackets struct {
 	net.PacketConn
 	known func(netip.Addr) bool
 }
+
+// Close does nothing, because sipgo also calls it when its read loop panics, and the restarted loop needs the socket.
+// server.close closes the socket.
+func (k *knownPackets) Close() error { return nil }
 
 func (k *knownPackets) ReadFrom(b []byte) (int, net.Addr, error) {
 	for failed := 0; ; {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -15,7 +14,6 @@ import (
 
 	"maille/node/config"
 	"maille/node/feature"
-	"maille/node/guard"
 	"maille/node/sip/audio"
 	"maille/node/sip/prompts"
 	"maille/node/sip/registry"
@@ -38,21 +36,23 @@ type Service struct {
 	clips         map[prompts.Name]audio.Clip
 	authenticator authenticator
 	pinLimiter    *pinLimiter
+	callLimit     int
 	counts        counts
 	dialed        dialed
 
 	trunks atomic.Pointer[[]*trunk]
 	wake   chan struct{} // capacity 1
 
-	ctx      context.Context
-	cancel   context.CancelCauseFunc
-	done     sync.WaitGroup // tracks all calls and the goroutine that watches trunks
-	mu       sync.Mutex     // guards the fields below
-	server   *server        // nil while there is no trunk
-	calls    map[string]*call
-	started  bool
-	draining bool
-	ended    chan struct{} // closed and replaced when a call has ended
+	ctx        context.Context
+	cancel     context.CancelCauseFunc
+	done       sync.WaitGroup // tracks all calls and the goroutine that watches trunks
+	mu         sync.Mutex     // guards the fields below
+	server     *server        // nil while there is no trunk
+	calls      map[string]*call
+	trunkCount int // inbound and outbound
+	started    bool
+	draining   bool
+	ended      chan struct{} // closed and replaced when a call has ended
 }
 
 var _ interface {
@@ -65,8 +65,9 @@ var _ interface {
 // New registers the service. It fails if a port that the existing trunks need is already in use.
 func New(d feature.Deps) (*Service, error) {
 	s := &Service{
-		deps: d, cfg: d.Config.SIP, registry: registry.New(d.Store), tickets: store.NewTable[*livekit.SIPDispatchRuleInfo](d.Store, ticketKind, nil),
-		calls: make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), authenticator: newAuthenticator(rand.Text()),
+		deps: d, cfg: d.Config.SIP, registry: registry.New(d.Store, d.Config, d.Destinations), callLimit: callLimit(d.Config),
+		tickets: store.NewTable[*livekit.SIPDispatchRuleInfo](d.Store, ticketKind, nil),
+		calls:   make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), authenticator: newAuthenticator(rand.Text()),
 		pinLimiter: newPINLimiter(),
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
@@ -110,7 +111,7 @@ func (s *Service) Start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.started = true
-	s.done.Go(s.run)
+	s.deps.Faults.Loop(s.ctx, &s.done, "SIP trunks", s.run)
 }
 
 func (s *Service) run() {
@@ -137,6 +138,7 @@ func (s *Service) reload() error {
 	all := trunks(s.cfg.Trunks, s.registry.InboundTrunks())
 	s.trunks.Store(&all)
 	n := len(all) + s.registry.CountOutboundTrunks()
+	s.trunkCount = n
 	switch {
 	case s.ctx.Err() != nil: // Leave closes the ports
 	case n > 0 && s.server == nil:
@@ -162,15 +164,7 @@ func (s *Service) allowsAddr(a netip.Addr) bool {
 }
 
 func (s *Service) listsAddr(a netip.Addr) bool {
-	return slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return len(t.networks) > 0 && t.allows(a.Unmap()) }) || s.dialed.has(a.Unmap())
-}
-
-// recoverPanic logs and counts a panic. Every goroutine of a call defers it.
-func (s *Service) recoverPanic() {
-	if p := recover(); p != nil {
-		s.deps.Refused.Add(guard.Fault)
-		s.deps.Log.Error("panic in a phone call", "panic", p, "stack", string(debug.Stack()))
-	}
+	return slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return t.lists(a.Unmap()) }) || s.dialed.has(a.Unmap())
 }
 
 // Leave hangs up all calls and closes the SIP ports. The API keeps working.
@@ -192,38 +186,6 @@ func (s *Service) Leave() {
 func (s *Service) Close() error {
 	s.Leave()
 	return nil
-}
-
-// accepting reports whether the node can accept another call.
-func (s *Service) accepting() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.acceptingLocked()
-}
-
-func (s *Service) acceptingLocked() bool {
-	return s.started && !s.draining && s.ctx.Err() == nil && len(s.calls) < maxCalls
-}
-
-// add registers a call. It returns false if the node is not accepting calls.
-func (s *Service) add(c *call) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.acceptingLocked() {
-		return false
-	}
-	s.calls[c.dialog.id] = c
-	s.done.Add(1)
-	return true
-}
-
-func (s *Service) remove(c *call) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.calls, c.dialog.id)
-	close(s.ended)
-	s.ended = make(chan struct{})
-	s.done.Done()
 }
 
 func (s *Service) call(id string) *call {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -18,7 +19,13 @@ type phone struct {
 	conn      net.PacketConn
 	node      *net.UDPAddr
 	responses chan *sip.Response // final responses
+	received  chan *sip.Request
 	requests  int
+	// from and called are the user parts of From and of the Request-URI. headers holds further lines of an INVITE.
+	from, called string
+	parameters   string // of the Request-URI
+	headers      []string
+	last         *sip.Response // final response to the latest INVITE
 }
 
 // newPhone returns a phone that answers REFER with referStatus, and all other requests with 200 after the given delay.
@@ -26,6 +33,7 @@ func (f *fixture) newPhone(to *testNode, referStatus int, delay time.Duration) *
 	conn, err := f.sockets.Host("phone", "here", phoneIP).ListenPacket("udp", phoneIP+":5060")
 	check(f.t, err)
 	p := &phone{t: f.t, conn: conn, node: &net.UDPAddr{IP: to.deps.Addresses[0].AsSlice(), Port: 5060}, responses: make(chan *sip.Response, 100)}
+	p.received, p.from, p.called = make(chan *sip.Request, 100), "+33601", "+33100"
 	go func() {
 		for b := make([]byte, 4096); ; {
 			n, _, err := conn.ReadFrom(b)
@@ -38,6 +46,7 @@ func (f *fixture) newPhone(to *testNode, referStatus int, delay time.Duration) *
 					p.responses <- m
 				}
 			case *sip.Request:
+				p.received <- m
 				code := sip.StatusOK
 				if m.Method == sip.REFER {
 					code = referStatus
@@ -63,11 +72,11 @@ func (p *phone) send(method, callID string, seq int, to *sip.ToHeader, contentTy
 	if to != nil {
 		target = to.Value()
 	}
-	p.write(strings.Join([]string{
-		fmt.Sprintf("%s sip:+33100@%s SIP/2.0", method, p.node), fmt.Sprintf("Via: SIP/2.0/UDP %s:5060;branch=z9hG4bK%d", phoneIP, p.requests),
-		"From: <sip:+33601@" + phoneIP + ">;tag=t", "To: " + target, "Call-ID: " + callID, fmt.Sprint("CSeq: ", seq, " ", method),
-		"Contact: <sip:p@" + phoneIP + ":5060>", "Content-Type: " + contentType, fmt.Sprint("Content-Length: ", len(body)), "", body,
-	}, "\r\n"))
+	p.write(strings.Join(slices.Concat([]string{
+		fmt.Sprintf("%s sip:%s@%s%s SIP/2.0", method, p.called, p.node, p.parameters), fmt.Sprintf("Via: SIP/2.0/UDP %s:5060;branch=z9hG4bK%d", phoneIP, p.requests),
+		"From: <sip:" + p.from + "@" + phoneIP + ">;tag=t", "To: " + target, "Call-ID: " + callID, fmt.Sprint("CSeq: ", seq, " ", method),
+		"Contact: <sip:p@" + phoneIP + ":5060>", "Content-Type: " + contentType, fmt.Sprint("Content-Length: ", len(body)),
+	}, p.headers, []string{"", body}), "\r\n"))
 }
 
 // dial offers one RTP payload type, enters a PIN if the call is answered, and returns the response's status.
@@ -79,7 +88,7 @@ func (p *phone) dial(payloadType int, pin string) int {
 	for res.CallID().Value() != callID {
 		res = <-p.responses
 	}
-	if res.IsSuccess() {
+	if p.last = res; res.IsSuccess() {
 		p.send("ACK", callID, 1, res.To(), "application/sdp", "")
 		for i, digit := range pin {
 			time.Sleep(100 * time.Millisecond)
@@ -88,6 +97,17 @@ func (p *phone) dial(payloadType int, pin string) int {
 		time.Sleep(100 * time.Millisecond)
 	}
 	return res.StatusCode
+}
+
+// drain returns the requests with the given method that have arrived since the last call, and discards the others.
+func (p *phone) drain(method sip.RequestMethod) (out []*sip.Request) {
+	time.Sleep(time.Second)
+	for len(p.received) > 0 {
+		if req := <-p.received; req.Method == method {
+			out = append(out, req)
+		}
+	}
+	return out
 }
 
 // RTP payload types (RFC 3551).

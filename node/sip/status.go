@@ -4,14 +4,15 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/emiago/sipgo/sip"
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/sip/siptext"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // sipStatuses lists the SIP status codes that map to each gRPC code, as on LiveKit's server. Other 5xx codes map to
@@ -46,16 +47,18 @@ const (
 	statusText = "sip_status"
 )
 
+// errPanicked is the API error for a call that panicked.
+var errPanicked = status.Error(codes.Internal, fault.ErrPanic.Error())
+
 // responseError converts a SIP failure response to a gRPC status error.
 func responseError(res *sip.Response) error {
-	text := strings.ToValidUTF8(res.Reason, "")
-	return statusError(res.StatusCode, text[:min(len(text), maxNumber)])
+	return statusError(res.StatusCode, siptext.Excerpt(res.Reason, maxNumber))
 }
 
 func statusError(sipStatus int, text string) error {
 	s := status.New(codeOfStatus(sipStatus), fmt.Sprintf("sip status %d: %s", sipStatus, text))
 	if detailed, err := s.WithDetails(&errdetails.ErrorInfo{
-		Reason: "SIP", Metadata: map[string]string{statusCode: strconv.Itoa(sipStatus), statusText: strings.ToValidUTF8(text, "")},
+		Reason: "SIP", Metadata: map[string]string{statusCode: strconv.Itoa(sipStatus), statusText: text},
 	}); err == nil {
 		s = detailed
 	}

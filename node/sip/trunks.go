@@ -14,6 +14,8 @@ import (
 	"github.com/icholy/digest"
 
 	"maille/node/config"
+	"maille/node/sip/registry"
+	"maille/node/sip/siptext"
 	"maille/proto/livekit"
 	"maille/relay/leaky"
 )
@@ -58,6 +60,9 @@ func (t *trunk) allows(a netip.Addr) bool {
 	return len(t.networks) == 0 || slices.ContainsFunc(t.networks, func(n netip.Prefix) bool { return n.Contains(a) })
 }
 
+// lists is stricter than allows, and requires the trunk to list the address explicitly.
+func (t *trunk) lists(a netip.Addr) bool { return len(t.networks) > 0 && t.allows(a) }
+
 // trunkOf returns the trunk that matches a call, or nil. Trunks that explicitly list the source address and the called
 // number take precedence.
 func trunkOf(all []*trunk, from netip.Addr, calling, called string) (best *trunk) {
@@ -71,7 +76,7 @@ func trunkOf(all []*trunk, from netip.Addr, calling, called string) (best *trunk
 		return n
 	}
 	for _, t := range all {
-		if t.allows(from) && among(t.Numbers, called) && among(t.AllowedNumbers, calling) && (best == nil || order(t) < order(best)) {
+		if t.allows(from) && registry.Among(t.Numbers, called) && registry.Among(t.AllowedNumbers, calling) && (best == nil || order(t) < order(best)) {
 			best = t
 		}
 	}
@@ -114,7 +119,7 @@ func (a authenticator) valid(nonce, callID string, now time.Time) bool {
 }
 
 func (a authenticator) challenge(t *trunk, callID string, now time.Time) *digest.Challenge {
-	realm := t.AuthRealm
+	realm := siptext.Decode(t.AuthRealm) // older releases store control characters
 	if realm == "" {
 		realm = "maille"
 	}

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"maille/node/config"
 	"maille/proto/livekit"
 )
 
@@ -18,6 +17,9 @@ import (
 func (r *Registry) InboundTrunks() []*livekit.SIPInboundTrunkInfo { return values(r.inbound.List("")) }
 
 func (r *Registry) createInbound(ctx context.Context, c *livekit.CreateSIPInboundTrunkRequest) (*livekit.SIPInboundTrunkInfo, error) {
+	if err := r.requireUnscoped(ctx); err != nil {
+		return nil, err
+	}
 	t := c.Trunk
 	if t == nil {
 		return nil, status.Error(codes.InvalidArgument, "trunk is missing")
@@ -28,12 +30,15 @@ func (r *Registry) createInbound(ctx context.Context, c *livekit.CreateSIPInboun
 }
 
 func (r *Registry) updateInbound(ctx context.Context, u *livekit.UpdateSIPInboundTrunkRequest) (*livekit.SIPInboundTrunkInfo, error) {
+	if err := r.requireUnscoped(ctx); err != nil {
+		return nil, err
+	}
 	unlock, err := r.ids.lock(ctx, u.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	old, err := trunk(r.inbound, u.SipTrunkId)
+	old, err := trunk(r.inbound, nil, u.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
@@ -72,17 +77,9 @@ func updatedInbound(t *livekit.SIPInboundTrunkInfo, u *livekit.SIPInboundTrunkUp
 	return t, nil
 }
 
-// putInbound rejects trunks that would accept calls from anyone. LiveKit's server is more permissive and accepts them if
-// they list a phone number.
 func (r *Registry) putInbound(ctx context.Context, t *livekit.SIPInboundTrunkInfo) (*livekit.SIPInboundTrunkInfo, error) {
-	if len(t.AllowedAddresses) == 0 && (t.AuthUsername == "" || t.AuthPassword == "") {
-		return nil, status.Error(codes.InvalidArgument,
-			"the trunk would accept calls from anyone: set allowed_addresses to the SIP provider's addresses, or set auth_username and auth_password")
-	}
-	for _, a := range t.AllowedAddresses {
-		if _, err := config.ParseNetwork(a); err != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "allowed_addresses contains %q, which is not an IP address or network", a)
-		}
+	if err := checkInbound(t); err != nil {
+		return nil, err
 	}
 	t.UpdatedAt = timestamppb.New(time.Now())
 	if err := r.inbound.Commit(ctx, t.SipTrunkId, t); err != nil {
@@ -92,8 +89,8 @@ func (r *Registry) putInbound(ctx context.Context, t *livekit.SIPInboundTrunkInf
 	return t, nil
 }
 
-func (r *Registry) getInbound(_ context.Context, q *livekit.GetSIPInboundTrunkRequest) (*livekit.GetSIPInboundTrunkResponse, error) {
-	t, err := trunk(r.inbound, q.SipTrunkId)
+func (r *Registry) getInbound(ctx context.Context, q *livekit.GetSIPInboundTrunkRequest) (*livekit.GetSIPInboundTrunkResponse, error) {
+	t, err := trunk(r.inbound, r.Scope(ctx), q.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
@@ -101,8 +98,8 @@ func (r *Registry) getInbound(_ context.Context, q *livekit.GetSIPInboundTrunkRe
 	return &livekit.GetSIPInboundTrunkResponse{Trunk: t}, nil
 }
 
-func (r *Registry) listInbound(_ context.Context, l *livekit.ListSIPInboundTrunkRequest) (*livekit.ListSIPInboundTrunkResponse, error) {
-	out := &livekit.ListSIPInboundTrunkResponse{Items: filterTrunks(r.InboundTrunks(), l.TrunkIds, l.Numbers, l.Page)}
+func (r *Registry) listInbound(ctx context.Context, l *livekit.ListSIPInboundTrunkRequest) (*livekit.ListSIPInboundTrunkResponse, error) {
+	out := &livekit.ListSIPInboundTrunkResponse{Items: filterTrunks(r.InboundTrunks(), r.Scope(ctx), l.TrunkIds, l.Numbers, l.Page)}
 	for _, t := range out.Items {
 		t.AuthPassword = ""
 	}

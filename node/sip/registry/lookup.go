@@ -2,25 +2,25 @@ package registry
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 
-	"maille/node/store"
 	"maille/proto/livekit"
 )
 
 // RulesWithPIN returns the dispatch rules with the given PIN, sorted by ID. An empty PIN selects the rules that have no
 // PIN.
 func (r *Registry) RulesWithPIN(pin string) []*livekit.SIPDispatchRuleInfo {
-	return values(r.rules.Find(pin))
+	return values(r.rules.Find(pinLabel(pin)))
 }
 
 // LongestPIN returns the length of the longest PIN among the rules for which applies returns true, or 0 if none has a
-// PIN. applies may only read a rule's TrunkIds, InboundNumbers and Numbers.
+// PIN. applies may only read a rule's TrunkIds, InboundNumbers and Numbers, and pass the rule to Permits.
 func (r *Registry) LongestPIN(applies func(*livekit.SIPDispatchRuleInfo) bool) (n int) {
 	r.lengths.mu.Lock()
 	defer r.lengths.mu.Unlock()
 	for _, g := range r.lengths.groups {
-		if g.length > n && applies(g.scope) {
+		if g.length > n && applies(g.sample) {
 			n = g.length
 		}
 	}
@@ -31,10 +31,31 @@ func pinOf(r *livekit.SIPDispatchRuleInfo) string {
 	return r.Rule.GetDispatchRuleDirect().GetPin() + r.Rule.GetDispatchRuleIndividual().GetPin() + r.Rule.GetDispatchRuleCallee().GetPin()
 }
 
+// roomOf returns the room name or room prefix of a rule, which may be nil.
+func roomOf(r *livekit.SIPDispatchRuleInfo) string {
+	kind := r.GetRule()
+	return kind.GetDispatchRuleDirect().GetRoomName() + kind.GetDispatchRuleIndividual().GetRoomPrefix() + kind.GetDispatchRuleCallee().GetRoomPrefix()
+}
+
+func pinLabel(pin string) string   { return "pin:" + pin }
+func roomLabel(room string) string { return "room:" + room }
+
+func ruleLabels(r *livekit.SIPDispatchRuleInfo) []string {
+	return []string{pinLabel(pinOf(r)), roomLabel(roomOf(r))}
+}
+
+// ruleIDs returns the sorted IDs of all rules, without decoding the rules.
+func (r *Registry) ruleIDs() (ids []string) {
+	for _, e := range r.rules.Entries() {
+		ids = append(ids, strings.TrimPrefix(e.Key, ruleKind.Prefix))
+	}
+	return ids
+}
+
 // pinLengths groups the rules that apply to the same calls and have PINs of the same length. LongestPIN runs for every
 // digit that a caller enters, and the rules of all meetings usually form one group.
 type pinLengths struct {
-	rules *store.Table[*livekit.SIPDispatchRuleInfo]
+	registry *Registry
 
 	mu      sync.Mutex           // guards the fields below
 	groups  map[string]*pinGroup // by pinGroup.key
@@ -43,17 +64,17 @@ type pinLengths struct {
 
 type pinGroup struct {
 	key    string
-	scope  *livekit.SIPDispatchRuleInfo // only the fields that select calls
+	sample *livekit.SIPDispatchRuleInfo // only the fields that select calls
 	length int
 	size   int // number of rules
 }
 
-func newPINLengths(rules *store.Table[*livekit.SIPDispatchRuleInfo]) *pinLengths {
-	p := &pinLengths{rules: rules, groups: make(map[string]*pinGroup), groupOf: make(map[string]*pinGroup)}
+func newPINLengths(r *Registry) *pinLengths {
+	p := &pinLengths{registry: r, groups: make(map[string]*pinGroup), groupOf: make(map[string]*pinGroup)}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	rules.Watch(p.refresh)
-	for _, row := range rules.List("") {
+	r.rules.Watch(p.refresh)
+	for _, row := range r.rules.List("") {
 		p.add(row.ID, row.Value)
 	}
 	return p
@@ -68,7 +89,7 @@ func (p *pinLengths) refresh(id string) {
 			delete(p.groups, g.key)
 		}
 	}
-	if rule, ok := p.rules.Get(id); ok {
+	if rule, ok := p.registry.rules.Get(id); ok {
 		p.add(id, rule)
 	}
 }
@@ -80,11 +101,15 @@ func (p *pinLengths) add(id string, rule *livekit.SIPDispatchRuleInfo) {
 		return
 	}
 	key := fmt.Sprintf("%d %q %q %q", length, rule.TrunkIds, rule.InboundNumbers, rule.Numbers)
+	if scope := p.registry.ruleScope(rule); scope != nil {
+		key += " " + scope.Name
+	}
 	g := p.groups[key]
 	if g == nil {
-		g = &pinGroup{key: key, length: length, scope: &livekit.SIPDispatchRuleInfo{
-			TrunkIds: rule.TrunkIds, InboundNumbers: rule.InboundNumbers, Numbers: rule.Numbers,
+		g = &pinGroup{key: key, length: length, sample: &livekit.SIPDispatchRuleInfo{
+			Rule: rule.Rule, TrunkIds: rule.TrunkIds, InboundNumbers: rule.InboundNumbers, Numbers: rule.Numbers,
 		}}
+		MarkScoped(g.sample, IsScoped(rule))
 		p.groups[key] = g
 	}
 	g.size++

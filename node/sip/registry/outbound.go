@@ -3,7 +3,6 @@ package registry
 import (
 	"context"
 	"crypto/rand"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -11,25 +10,29 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"maille/node/config"
 	"maille/proto/livekit"
 )
 
 // trunkSyncTimeout is how long to wait for a new trunk to replicate to this node.
 const trunkSyncTimeout = time.Second
 
-// OutboundTrunk returns an outbound trunk, including its password, or a gRPC status error. If another node has just
-// created the trunk, it waits for the trunk to replicate.
-func (r *Registry) OutboundTrunk(ctx context.Context, id string) (*livekit.SIPOutboundTrunkInfo, error) {
+// OutboundTrunk returns an outbound trunk that scope can use, including its password, or a gRPC status error. If another
+// node has just created the trunk, it waits for the trunk to replicate.
+func (r *Registry) OutboundTrunk(ctx context.Context, scope *config.Scope, id string) (*livekit.SIPOutboundTrunkInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, trunkSyncTimeout)
 	defer cancel()
 	r.outbound.Await(ctx, id)
-	return trunk(r.outbound, id)
+	return trunk(r.outbound, scope, id)
 }
 
 // CountOutboundTrunks returns the number of outbound trunks.
 func (r *Registry) CountOutboundTrunks() int { return len(r.outbound.Entries()) }
 
 func (r *Registry) createOutbound(ctx context.Context, c *livekit.CreateSIPOutboundTrunkRequest) (*livekit.SIPOutboundTrunkInfo, error) {
+	if err := r.requireUnscoped(ctx); err != nil {
+		return nil, err
+	}
 	t := c.Trunk
 	if t == nil {
 		return nil, status.Error(codes.InvalidArgument, "trunk is missing")
@@ -40,12 +43,15 @@ func (r *Registry) createOutbound(ctx context.Context, c *livekit.CreateSIPOutbo
 }
 
 func (r *Registry) updateOutbound(ctx context.Context, u *livekit.UpdateSIPOutboundTrunkRequest) (*livekit.SIPOutboundTrunkInfo, error) {
+	if err := r.requireUnscoped(ctx); err != nil {
+		return nil, err
+	}
 	unlock, err := r.ids.lock(ctx, u.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	old, err := trunk(r.outbound, u.SipTrunkId)
+	old, err := trunk(r.outbound, nil, u.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
@@ -89,11 +95,8 @@ func updatedOutbound(t *livekit.SIPOutboundTrunkInfo, u *livekit.SIPOutboundTrun
 }
 
 func (r *Registry) putOutbound(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (*livekit.SIPOutboundTrunkInfo, error) {
-	if t.Address == "" || strings.ContainsAny(t.Address, "@;/ ") || strings.HasPrefix(t.Address, "sip:") || strings.HasPrefix(t.Address, "sips:") {
-		return nil, status.Errorf(codes.InvalidArgument, "address is %q: set it to the SIP provider's host or host:port, without the sip: scheme", t.Address)
-	}
-	if len(t.Numbers) == 0 {
-		return nil, status.Error(codes.InvalidArgument, "numbers is empty: set it to the phone numbers to use as caller ID")
+	if err := r.checkOutbound(t); err != nil {
+		return nil, err
 	}
 	t.UpdatedAt = timestamppb.New(time.Now())
 	if err := r.outbound.Commit(ctx, t.SipTrunkId, t); err != nil {
@@ -103,8 +106,8 @@ func (r *Registry) putOutbound(ctx context.Context, t *livekit.SIPOutboundTrunkI
 	return t, nil
 }
 
-func (r *Registry) getOutbound(_ context.Context, q *livekit.GetSIPOutboundTrunkRequest) (*livekit.GetSIPOutboundTrunkResponse, error) {
-	t, err := trunk(r.outbound, q.SipTrunkId)
+func (r *Registry) getOutbound(ctx context.Context, q *livekit.GetSIPOutboundTrunkRequest) (*livekit.GetSIPOutboundTrunkResponse, error) {
+	t, err := trunk(r.outbound, r.Scope(ctx), q.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
@@ -112,9 +115,9 @@ func (r *Registry) getOutbound(_ context.Context, q *livekit.GetSIPOutboundTrunk
 	return &livekit.GetSIPOutboundTrunkResponse{Trunk: t}, nil
 }
 
-func (r *Registry) listOutbound(_ context.Context, l *livekit.ListSIPOutboundTrunkRequest) (*livekit.ListSIPOutboundTrunkResponse, error) {
+func (r *Registry) listOutbound(ctx context.Context, l *livekit.ListSIPOutboundTrunkRequest) (*livekit.ListSIPOutboundTrunkResponse, error) {
 	all := values(r.outbound.List(""))
-	out := &livekit.ListSIPOutboundTrunkResponse{Items: filterTrunks(all, l.TrunkIds, l.Numbers, l.Page)}
+	out := &livekit.ListSIPOutboundTrunkResponse{Items: filterTrunks(all, r.Scope(ctx), l.TrunkIds, l.Numbers, l.Page)}
 	for _, t := range out.Items {
 		t.AuthPassword = ""
 	}

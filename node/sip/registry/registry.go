@@ -13,6 +13,8 @@ import (
 
 	"maille/node/api"
 	"maille/node/auth"
+	"maille/node/config"
+	"maille/node/destination"
 	"maille/node/store"
 	"maille/proto/livekit"
 )
@@ -36,10 +38,16 @@ var (
 
 // Registry gives a node access to the trunks and dispatch rules. It is safe for concurrent use.
 type Registry struct {
-	rules    *store.Table[*livekit.SIPDispatchRuleInfo] // labelled by PIN
+	rules    *store.Table[*livekit.SIPDispatchRuleInfo] // labelled by PIN and by room
 	inbound  *store.Table[*livekit.SIPInboundTrunkInfo]
 	outbound *store.Table[*livekit.SIPOutboundTrunkInfo]
 	lengths  *pinLengths
+	usage    *scopeUsage
+
+	scopes       config.Scopes
+	configured   config.SIPTrunks
+	presets      map[string]*livekit.RoomConfiguration
+	destinations destination.Policy
 
 	// A commit takes a round trip, during which other requests must not act on the old state. The ids lock is held from
 	// the time a trunk or rule is read until its update or deletion is committed. The pins lock is held from a rule's
@@ -48,13 +56,15 @@ type Registry struct {
 }
 
 // New returns a Registry whose tables are kept in s.
-func New(s *store.Store) *Registry {
+func New(s *store.Store, c config.Config, destinations destination.Policy) *Registry {
 	r := &Registry{
-		rules:    store.NewTable(s, ruleKind, func(rule *livekit.SIPDispatchRuleInfo) []string { return []string{pinOf(rule)} }),
+		rules:    store.NewTable(s, ruleKind, ruleLabels),
 		inbound:  store.NewTable[*livekit.SIPInboundTrunkInfo](s, inboundKind, nil),
 		outbound: store.NewTable[*livekit.SIPOutboundTrunkInfo](s, outboundKind, nil),
+
+		scopes: c.Scopes, configured: c.SIP.Trunks, presets: c.Room.Presets, destinations: destinations,
 	}
-	r.lengths = newPINLengths(r.rules)
+	r.lengths, r.usage = newPINLengths(r), newScopeUsage(r)
 	return r
 }
 

@@ -14,6 +14,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster/clustertest"
+	"maille/node/config"
+	"maille/node/destination"
 	"maille/node/store"
 	"maille/node/store/storetest"
 	"maille/proto/livekit"
@@ -31,9 +33,13 @@ type node struct {
 }
 
 func startNode(t testing.TB, net *clustertest.Network, name, dir string) *node {
+	return startNodeWith(t, net, name, dir, config.Config{})
+}
+
+func startNodeWith(t testing.TB, net *clustertest.Network, name, dir string, c config.Config) *node {
 	raft := net.Add(name)
 	s := storetest.Open(t, raft, dir)
-	n := &node{Registry: New(s), t: t, net: net, raft: raft, stop: sync.OnceFunc(func() {
+	n := &node{Registry: New(s, c, destination.Policy{}), t: t, net: net, raft: raft, stop: sync.OnceFunc(func() {
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
@@ -118,7 +124,7 @@ func TestChangesFailFastWithoutQuorum(t *testing.T) {
 		if took := time.Since(start); took > time.Second {
 			t.Errorf("the changes took %v to fail", took)
 		}
-		if len(n.RulesWithPIN("42")) != 1 || len(n.InboundTrunks()) != 1 || errOf(n.OutboundTrunk(ctx, out.SipTrunkId)) != nil {
+		if len(n.RulesWithPIN("42")) != 1 || len(n.InboundTrunks()) != 1 || errOf(n.OutboundTrunk(ctx, nil, out.SipTrunkId)) != nil {
 			t.Error("the existing rule and trunks are not readable")
 		}
 		n.net.SetQuorum(true)
@@ -232,6 +238,7 @@ func withRules(t testing.TB, count int) *node {
 	net, write := storetest.Network(t), new(meshpb.WriteEntries)
 	for i := range count {
 		rule := direct(fmt.Sprintf("%010d", i))
+		rule.Rule.GetDispatchRuleDirect().RoomName = fmt.Sprint("meeting-", i)
 		rule.SipDispatchRuleId = fmt.Sprintf("SDR_%012d", i)
 		write.Entries = append(write.Entries, &meshpb.Entry{
 			Key: ruleKind.Prefix + rule.SipDispatchRuleId, Value: must(proto.Marshal(rule)), Version: 1, ExpiresMs: time.Now().Add(store.Forever).UnixMilli(),

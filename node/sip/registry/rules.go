@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"maille/proto/livekit"
@@ -24,7 +26,7 @@ func (r *Registry) createRule(ctx context.Context, c *livekit.CreateSIPDispatchR
 	}
 	rule.SipDispatchRuleId = "SDR_" + rand.Text()[:12]
 	rule.CreatedAt = timestamppb.New(time.Now())
-	return r.putRule(ctx, rule)
+	return r.putRule(ctx, nil, rule)
 }
 
 func (r *Registry) updateRule(ctx context.Context, u *livekit.UpdateSIPDispatchRuleRequest) (*livekit.SIPDispatchRuleInfo, error) {
@@ -33,7 +35,7 @@ func (r *Registry) updateRule(ctx context.Context, u *livekit.UpdateSIPDispatchR
 		return nil, err
 	}
 	defer unlock()
-	old, err := r.rule(u.SipDispatchRuleId)
+	old, err := r.rule(ctx, u.SipDispatchRuleId)
 	if err != nil {
 		return nil, err
 	}
@@ -42,18 +44,25 @@ func (r *Registry) updateRule(ctx context.Context, u *livekit.UpdateSIPDispatchR
 		if u.GetUpdate() == nil {
 			return nil, status.Error(codes.InvalidArgument, "set replace to the whole rule, or update to the fields that change")
 		}
-		if rule, err = updatedRule(old, u.GetUpdate()); err != nil {
+		if rule, err = updatedRule(proto.CloneOf(old), u.GetUpdate()); err != nil {
 			return nil, err
 		}
 	}
 	rule.SipDispatchRuleId, rule.CreatedAt = old.SipDispatchRuleId, old.CreatedAt
-	return r.putRule(ctx, rule)
+	return r.putRule(ctx, old, rule)
 }
 
-func (r *Registry) putRule(ctx context.Context, rule *livekit.SIPDispatchRuleInfo) (*livekit.SIPDispatchRuleInfo, error) {
-	direct, individual, callee := rule.Rule.GetDispatchRuleDirect(), rule.Rule.GetDispatchRuleIndividual(), rule.Rule.GetDispatchRuleCallee()
-	if direct == nil && individual == nil && callee == nil || direct != nil && direct.RoomName == "" {
-		return nil, status.Error(codes.InvalidArgument, "the rule does not specify a room: set rule.dispatch_rule_direct.room_name")
+// putRule stores a rule. old is the rule that it replaces, or nil.
+func (r *Registry) putRule(ctx context.Context, old, rule *livekit.SIPDispatchRuleInfo) (*livekit.SIPDispatchRuleInfo, error) {
+	scope, scoped := r.Scope(ctx), false
+	if scope != nil {
+		scoped = true
+	} else if previous := r.ruleScope(old); previous != nil {
+		scoped = r.owns(previous, rule) // an operator's edit does not widen a scope's rule by accident
+	}
+	MarkScoped(rule, scoped)
+	if err := cmp.Or(r.checkRule(rule), r.checkScope(scope, rule), r.checkQuota(old, rule)); err != nil {
+		return nil, err
 	}
 	unlock, err := r.pins.lock(ctx, pinOf(rule))
 	if err != nil {
@@ -61,44 +70,66 @@ func (r *Registry) putRule(ctx context.Context, rule *livekit.SIPDispatchRuleInf
 	}
 	defer unlock()
 	for _, other := range r.RulesWithPIN(pinOf(rule)) {
-		if other.SipDispatchRuleId != rule.SipDispatchRuleId && conflict(other, rule) {
+		switch {
+		case other.SipDispatchRuleId == rule.SipDispatchRuleId || !r.conflict(other, rule):
+		case r.owns(scope, other):
 			return nil, status.Errorf(codes.AlreadyExists, "rule %s already exists for the same trunk, number and PIN", other.SipDispatchRuleId)
+		default:
+			return nil, status.Error(codes.AlreadyExists, "another application has a rule for the same trunk, number and PIN")
 		}
 	}
 	rule.UpdatedAt = timestamppb.New(time.Now())
 	if err := r.rules.Commit(ctx, rule.SipDispatchRuleId, rule); err != nil {
 		return nil, err
 	}
-	return rule, nil
+	return unmarked(rule), nil
+}
+
+// unmarked prepares a stored rule for a response.
+func unmarked(rule *livekit.SIPDispatchRuleInfo) *livekit.SIPDispatchRuleInfo {
+	MarkScoped(rule, false)
+	return rule
 }
 
 // conflict reports whether two rules with the same PIN could match the same caller.
-func conflict(a, b *livekit.SIPDispatchRuleInfo) bool {
-	return overlap(a.TrunkIds, b.TrunkIds) && overlap(a.InboundNumbers, b.InboundNumbers) && overlap(a.Numbers, b.Numbers)
+func (r *Registry) conflict(a, b *livekit.SIPDispatchRuleInfo) bool {
+	if !overlap(a.TrunkIds, b.TrunkIds) || !overlap(a.InboundNumbers, b.InboundNumbers) || !overlap(a.Numbers, b.Numbers) {
+		return false
+	}
+	return r.ruleScope(a) == r.ruleScope(b) ||
+		slices.ContainsFunc(r.inboundNames(), func(t trunkName) bool { return r.matchesTrunk(a, t) && r.matchesTrunk(b, t) })
 }
 
-// overlap reports whether two lists share an element. An empty list matches everything.
+// Among reports whether a list of numbers or trunk IDs contains s, ignoring a leading +. An empty list matches everything.
+func Among(list []string, s string) bool {
+	return len(list) == 0 || slices.ContainsFunc(list, func(l string) bool { return strings.TrimPrefix(l, "+") == strings.TrimPrefix(s, "+") })
+}
+
+// overlap reports whether a value exists that is Among both lists.
 func overlap(a, b []string) bool {
-	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(s string) bool { return slices.Contains(b, s) })
+	in := make(map[string]bool, len(a))
+	for _, s := range a {
+		in[strings.TrimPrefix(s, "+")] = true
+	}
+	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(b, func(s string) bool { return in[strings.TrimPrefix(s, "+")] })
 }
 
-func (r *Registry) rule(id string) (*livekit.SIPDispatchRuleInfo, error) {
+// rule returns a rule that the API call's key owns.
+func (r *Registry) rule(ctx context.Context, id string) (*livekit.SIPDispatchRuleInfo, error) {
 	rule, ok := r.rules.Get(id)
-	if !ok {
-		return nil, status.Errorf(codes.NotFound, "requested sip dispatch rule does not exist: %q", id)
+	if !ok || !r.owns(r.Scope(ctx), rule) {
+		return nil, status.Errorf(codes.NotFound, "requested sip dispatch rule does not exist: %.64q", id)
 	}
 	return rule, nil
 }
 
 // listRules decodes only the rules that can be on the requested page.
-func (r *Registry) listRules(_ context.Context, l *livekit.ListSIPDispatchRuleRequest) (*livekit.ListSIPDispatchRuleResponse, error) {
+func (r *Registry) listRules(ctx context.Context, l *livekit.ListSIPDispatchRuleRequest) (*livekit.ListSIPDispatchRuleResponse, error) {
 	ids := slices.Compact(slices.Sorted(slices.Values(l.DispatchRuleIds)))
 	if len(ids) == 0 {
-		for _, e := range r.rules.Entries() {
-			ids = append(ids, strings.TrimPrefix(e.Key, ruleKind.Prefix))
-		}
+		ids = r.ruleIDs()
 	}
-	out := new(livekit.ListSIPDispatchRuleResponse)
+	out, scope := new(livekit.ListSIPDispatchRuleResponse), r.Scope(ctx)
 	for _, id := range ids {
 		if n := int(l.Page.GetLimit()); n > 0 && len(out.Items) == n {
 			break
@@ -106,8 +137,8 @@ func (r *Registry) listRules(_ context.Context, l *livekit.ListSIPDispatchRuleRe
 		if id <= l.Page.GetAfterId() {
 			continue
 		}
-		if rule, ok := r.rules.Get(id); ok && overlap(l.TrunkIds, rule.TrunkIds) {
-			out.Items = append(out.Items, rule)
+		if rule, ok := r.rules.Get(id); ok && overlap(l.TrunkIds, rule.TrunkIds) && r.owns(scope, rule) {
+			out.Items = append(out.Items, unmarked(rule))
 		}
 	}
 	return out, nil
@@ -119,9 +150,9 @@ func (r *Registry) deleteRule(ctx context.Context, d *livekit.DeleteSIPDispatchR
 		return nil, err
 	}
 	defer unlock()
-	rule, err := r.rule(d.SipDispatchRuleId)
+	rule, err := r.rule(ctx, d.SipDispatchRuleId)
 	if err != nil {
 		return nil, err
 	}
-	return rule, r.rules.CommitDelete(ctx, d.SipDispatchRuleId)
+	return unmarked(rule), r.rules.CommitDelete(ctx, d.SipDispatchRuleId)
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/config"
 	"maille/node/store"
 	"maille/proto/livekit"
 )
@@ -19,17 +20,24 @@ func (r *Registry) WatchTrunks(fn func()) {
 	r.outbound.Watch(func(string) { fn() })
 }
 
-// trunk reads a trunk including its password, which must never appear in a response.
-func trunk[M proto.Message](table *store.Table[M], id string) (M, error) {
+// anyTrunk is an inbound or outbound trunk.
+type anyTrunk interface {
+	proto.Message
+	GetSipTrunkId() string
+	GetName() string
+}
+
+// trunk reads a trunk that scope can use, including its password, which must never appear in a response.
+func trunk[T anyTrunk](table *store.Table[T], scope *config.Scope, id string) (none T, _ error) {
 	t, ok := table.Get(id)
-	if !ok {
-		return t, status.Errorf(codes.NotFound, "requested sip trunk does not exist: %q", id)
+	if !ok || !scope.AllowsTrunk(id, t.GetName()) {
+		return none, status.Errorf(codes.NotFound, "requested sip trunk does not exist: %.64q", id)
 	}
 	return t, nil
 }
 
 // listAllTrunks serves older clients that do not distinguish inbound from outbound trunks.
-func (r *Registry) listAllTrunks(_ context.Context, l *livekit.ListSIPTrunkRequest) (*livekit.ListSIPTrunkResponse, error) {
+func (r *Registry) listAllTrunks(ctx context.Context, l *livekit.ListSIPTrunkRequest) (*livekit.ListSIPTrunkResponse, error) {
 	var all []*livekit.SIPTrunkInfo
 	for _, t := range r.InboundTrunks() {
 		all = append(all, inboundInfo(t))
@@ -38,11 +46,14 @@ func (r *Registry) listAllTrunks(_ context.Context, l *livekit.ListSIPTrunkReque
 		all = append(all, outboundInfo(t))
 	}
 	slices.SortFunc(all, func(a, b *livekit.SIPTrunkInfo) int { return strings.Compare(a.SipTrunkId, b.SipTrunkId) })
-	return &livekit.ListSIPTrunkResponse{Items: filterTrunks(all, nil, nil, l.Page)}, nil
+	return &livekit.ListSIPTrunkResponse{Items: filterTrunks(all, r.Scope(ctx), nil, nil, l.Page)}, nil
 }
 
 // deleteTrunk deletes an inbound or outbound trunk.
 func (r *Registry) deleteTrunk(ctx context.Context, d *livekit.DeleteSIPTrunkRequest) (*livekit.SIPTrunkInfo, error) {
+	if err := r.requireUnscoped(ctx); err != nil {
+		return nil, err
+	}
 	unlock, err := r.ids.lock(ctx, d.SipTrunkId)
 	if err != nil {
 		return nil, err
@@ -51,7 +62,7 @@ func (r *Registry) deleteTrunk(ctx context.Context, d *livekit.DeleteSIPTrunkReq
 	if out, ok := r.outbound.Get(d.SipTrunkId); ok {
 		return outboundInfo(out), r.outbound.CommitDelete(ctx, d.SipTrunkId)
 	}
-	in, err := trunk(r.inbound, d.SipTrunkId)
+	in, err := trunk(r.inbound, nil, d.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
@@ -85,12 +96,12 @@ func updatedPassword(old, t interface {
 	return t.GetAuthPassword()
 }
 
-// filterTrunks returns the trunks that match a list request. A trunk without numbers matches every number.
-func filterTrunks[T interface{ GetSipTrunkId() string }](all []T, ids, numbers []string, page *livekit.Pagination) (out []T) {
+// filterTrunks returns the trunks that scope can use and that match a list request. A trunk without numbers matches every number.
+func filterTrunks[T anyTrunk](all []T, scope *config.Scope, ids, numbers []string, page *livekit.Pagination) (out []T) {
 	for _, t := range all {
 		own, ok := any(t).(interface{ GetNumbers() []string })
 		if len(ids) > 0 && !slices.Contains(ids, t.GetSipTrunkId()) || ok && len(numbers) > 0 && !overlap(numbers, own.GetNumbers()) ||
-			t.GetSipTrunkId() <= page.GetAfterId() {
+			t.GetSipTrunkId() <= page.GetAfterId() || !scope.AllowsTrunk(t.GetSipTrunkId(), t.GetName()) {
 			continue
 		}
 		if n := int(page.GetLimit()); n > 0 && len(out) == n {

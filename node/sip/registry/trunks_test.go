@@ -49,7 +49,7 @@ func testTrunksKeepTheirPasswords(t *testing.T) {
 	both, err := s.listAllTrunks(ctx, new(livekit.ListSIPTrunkRequest))
 	got(both, err)
 
-	if kept, err := s.OutboundTrunk(ctx, out.SipTrunkId); err != nil || kept.AuthPassword != "hidden" || kept.Name != name {
+	if kept, err := s.OutboundTrunk(ctx, nil, out.SipTrunkId); err != nil || kept.AuthPassword != "hidden" || kept.Name != name {
 		t.Errorf("the outbound trunk is %v, %v", kept, err)
 	}
 	if all := s.InboundTrunks(); len(all) != 1 || all[0].AuthPassword != "hidden" || all[0].Name != name {
