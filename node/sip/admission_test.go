@@ -96,7 +96,7 @@ func TestOverloadRefusesOnlyNewCalls(t *testing.T) {
 		}
 
 		check(t, n.tickets.Put(caller{trunk: "lab", ticket: "T"}.ticketID(false), direct("SDR_1", "standup", "")))
-		if p.parameters = ";ticket=T"; p.dial(pcmu, "") != sip.StatusOK || n.joined() != "standup" {
+		if p.parameters = ";ticket=T"; p.dial(pcmu, "") != sip.StatusOK || !n.lastJoin().who.Returning {
 			t.Errorf("a caller from a draining node: %s", p.last)
 		}
 	})

@@ -61,6 +61,7 @@ type call struct {
 
 	// These fields are safe for any goroutine.
 	waiting  atomic.Bool // the caller needs a PIN and has not joined a meeting yet
+	redeemed atomic.Bool // another node transferred the caller to this one
 	needsBYE atomic.Bool // the call was answered, and neither side has sent BYE
 
 	menu              menu

@@ -147,6 +147,7 @@ func (c *call) redeem() bool {
 		if rule, ok := c.service.tickets.Get(c.caller.ticketID(muted)); ok {
 			c.service.tickets.Delete(c.caller.ticketID(muted))
 			c.muted.Store(muted)
+			c.redeemed.Store(true)
 			c.enter(rule)
 			return true
 		}

@@ -106,6 +106,7 @@ func (v *membership) join() (err error) {
 		Ended: func(why livekit.DisconnectReason) { v.notify(func(n *roomEvents) { n.ended = &why }) },
 		Key:   func(digits string) { _ = c.unit.Do(func() { c.dtmf.add(digits) }) },
 	}
+	who.Returning = v.attributes != nil || c.redeemed.Load()
 	if c.out != nil {
 		c.out.describe(who.Info)
 	}

@@ -1,9 +1,6 @@
 package registry
 
 import (
-	"regexp"
-	"strings"
-
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
@@ -11,12 +8,6 @@ import (
 	"maille/placement/state"
 	"maille/proto/livekit"
 )
-
-// regionsTag is the room tag that auth.Regions reads.
-const regionsTag = "maille.regions"
-
-// regionName matches the values that a node accepts as its region.
-var regionName = regexp.MustCompile(`^[a-z0-9-]{1,63}$`)
 
 // RoomConfig returns the configuration with which a rule creates its room, or nil. Its Name is the preset. A room_preset
 // replaces room_config, except for the region limit, to which both contribute.
@@ -32,10 +23,7 @@ func (r *Registry) RoomConfig(rule *livekit.SIPDispatchRuleInfo) *livekit.RoomCo
 		if common, ok := state.Common(own, auth.Regions(r.presets[c.Name])); ok {
 			own = common
 		}
-		if c.Tags == nil {
-			c.Tags = make(map[string]string)
-		}
-		c.Tags[regionsTag] = strings.Join(own, ",")
+		auth.SetRegions(c, own)
 	}
 	return c
 }
@@ -60,17 +48,12 @@ func (r *Registry) checkRoomConfig(rule *livekit.SIPDispatchRuleInfo) error {
 	if len(rule.RoomConfig.GetMetadata()) > signal.MaxMetadata {
 		return invalid("room_config.metadata is longer than %d bytes", signal.MaxMetadata)
 	}
-	tag, limited := rule.RoomConfig.GetTags()[regionsTag]
-	if !limited {
-		return nil
+	if err := auth.CheckRegions(rule.RoomConfig); err != nil {
+		return invalid("room_config: %v", err)
 	}
 	regions := auth.Regions(rule.RoomConfig)
-	valid := (tag == "" || len(regions) > 0) && len(regions) <= state.MaxRegions
-	for _, region := range regions {
-		valid = valid && regionName.MatchString(region)
-	}
-	if !valid {
-		return invalid("the tag %s is %.64q: set it to at most %d region names, separated by commas", regionsTag, tag, state.MaxRegions)
+	if len(regions) > state.MaxRegions {
+		return invalid("room_config lists more than %d regions", state.MaxRegions)
 	}
 	if _, ok := state.Common(regions, auth.Regions(preset)); !ok {
 		return invalid("room_config and the preset %q have no region in common", name)
