@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"maille/node/sip/audio"
 )
@@ -43,32 +44,48 @@ var files embed.FS
 const maxFile = 40 << 20
 
 // Load returns all prompts in the given language, "en" or "fr". If dir is not empty, files in that directory override
-// the built-in prompts.
+// the built-in prompts. The clips must not be modified.
 func Load(language, dir string) (map[Name]audio.Clip, error) {
-	if language != "en" && language != "fr" {
+	decode := builtin[language]
+	if decode == nil {
 		return nil, fmt.Errorf("no voice prompts are available in language %q: use en or fr", language)
+	}
+	clips, err := decode()
+	if err != nil {
+		return nil, err
 	}
 	out := make(map[Name]audio.Clip, len(Names))
 	for _, name := range Names {
-		clip, err := loadCustom(dir, name)
-		if err != nil {
+		if out[name], err = loadCustom(dir, name); err != nil {
 			return nil, err
 		}
-		if clip == nil && name == Melody {
-			clip = melody()
+		if out[name] == nil {
+			out[name] = clips[name]
 		}
-		if clip == nil {
+	}
+	return out, nil
+}
+
+// builtin returns the built-in prompts, by language. Decoding takes about 100 ms, so the nodes of a process share it.
+var builtin = map[string]func() (map[Name]audio.Clip, error){"en": decodeOnce("en"), "fr": decodeOnce("fr")}
+
+func decodeOnce(language string) func() (map[Name]audio.Clip, error) {
+	return sync.OnceValues(func() (map[Name]audio.Clip, error) {
+		out := map[Name]audio.Clip{Melody: melody()}
+		for _, name := range Names {
+			if name == Melody {
+				continue
+			}
 			file, err := files.ReadFile(language + "/" + string(name) + ".opus")
 			if err != nil {
 				return nil, err
 			}
-			if clip, err = audio.ReadClip(file); err != nil {
+			if out[name], err = audio.ReadClip(file); err != nil {
 				return nil, err
 			}
 		}
-		out[name] = clip
-	}
-	return out, nil
+		return out, nil
+	})
 }
 
 // loadCustom reads the operator's file for a prompt. It returns nil if there is none.
