@@ -68,8 +68,8 @@ var quotedPairs = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 // EscapeQuoted returns s in the form that it must have between double quotes, as in a display name.
 func EscapeQuoted(s string) string { return quotedPairs.Replace(Decode(s)) }
 
-// maxHost is the length of the longest DNS name with a port, in bytes.
-const maxHost = 253 + len(":65535")
+// maxHost is the length of the longest DNS name (253 bytes) with a port.
+const maxHost = 259
 
 // IsHost reports whether s contains only characters that can appear in a host or host:port.
 func IsHost(s string) bool { return len(s) <= maxHost && consistsOf(s, "-._:[]%") }
