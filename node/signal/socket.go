@@ -57,11 +57,6 @@ type frame struct {
 	b    []byte
 }
 
-// Upgrade is Accept without a monitor.
-func Upgrade(w http.ResponseWriter, r *http.Request) (*Socket, error) {
-	return Accept(w, r, nil, fault.Session)
-}
-
 // Accept upgrades a request to a WebSocket. If it returns an error, it has already written the HTTP response. A panic
 // in one of the socket's goroutines closes the socket, and is counted under kind.
 func Accept(w http.ResponseWriter, r *http.Request, faults *fault.Monitor, kind fault.Kind) (*Socket, error) {
