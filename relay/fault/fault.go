@@ -19,6 +19,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"maille/relay/leaky"
 )
 
 // Kind is a kind of unit.
@@ -51,9 +53,27 @@ type Monitor struct {
 	log    *slog.Logger
 	counts [numKinds]atomic.Uint64
 	last   atomic.Int64 // Unix nanoseconds
+
+	mu     sync.Mutex // guards logged
+	logged [numKinds]leaky.Bucket
 }
 
 func NewMonitor(log *slog.Logger) *Monitor { return &Monitor{log: log} }
+
+// A client that can trigger a panic repeatedly must not fill the disk with stacks, which take a few KiB each.
+const (
+	logBurst = 20
+	logRate  = 0.1 // per second and Kind
+)
+
+// count counts a panic, and reports whether to log it.
+func (m *Monitor) count(k Kind, now time.Time) bool {
+	m.counts[k].Add(1)
+	m.last.Store(now.UnixNano())
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.logged[k].Take(1, now.UnixNano(), logRate, logBurst)
+}
 
 // Counts returns the number of recovered panics by the name of their Kind, including zeros.
 func (m *Monitor) Counts() map[string]uint64 {
@@ -109,9 +129,9 @@ func (u *Unit) Do(fn func()) (err error) {
 
 func (u *Unit) panicked(v any) {
 	m := u.monitor
-	m.counts[u.kind].Add(1)
-	m.last.Store(time.Now().UnixNano())
-	m.log.With(u.attrs...).Error("recovered from a panic; please report this bug", "unit", u.kind.String(), "panic", v, "stack", string(debug.Stack()))
+	if m.count(u.kind, time.Now()) {
+		m.log.With(u.attrs...).Error("recovered from a panic; please report this bug", "unit", u.kind.String(), "panic", v, "stack", string(debug.Stack()))
+	}
 	if !u.failed.Swap(true) && u.fail != nil {
 		_ = u.Do(func() { u.fail(ErrPanic) }) // the state that caused the panic can make the cleanup panic too
 	}

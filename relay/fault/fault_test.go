@@ -45,6 +45,19 @@ func TestPanicFailsItsUnitOnce(t *testing.T) {
 	}
 }
 
+func TestRepeatedPanicsDoNotFloodTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, out := monitor()
+		for range 100 {
+			_ = m.Unit(Session, nil).Do(explode)
+		}
+		_ = m.Unit(Room, nil).Do(explode)
+		if lines := strings.Count(out.String(), "\n"); lines != logBurst+1 || m.Counts()["session"] != 100 {
+			t.Errorf("%d lines, counts %v", lines, m.Counts())
+		}
+	})
+}
+
 func TestPanicInCleanupIsRecovered(t *testing.T) {
 	m, _ := monitor()
 	_ = m.Unit(Call, func(error) { explode() }).Do(explode)
