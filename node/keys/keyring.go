@@ -33,7 +33,7 @@ const (
 )
 
 // The quota of keysKind allows for one new API key per day for 25 years. Revoked keys are never deleted.
-var keysKind = store.Kind{Name: "keys", Prefix: Prefix, MaxEntries: 10_000, MaxBytes: 4 << 20, Life: store.Forever}
+var keysKind = store.Kind{Name: "keys", Prefix: Prefix, MaxEntries: 10_000, MaxBytes: 4 << 20, Operator: true, Life: store.Forever}
 
 // Config configures a Keyring.
 type Config struct {

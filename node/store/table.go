@@ -25,6 +25,8 @@ type Kind struct {
 	// MaxEntries and MaxBytes are the table's cluster-wide quota. Writing a new entry fails if it would exceed the
 	// quota.
 	MaxEntries, MaxBytes int
+	// Operator lets the table use operatorReserve.
+	Operator bool
 	// Life is how long an entry lasts after its last write.
 	Life time.Duration
 }

@@ -38,9 +38,31 @@ func (s *Store) newEntry(t *index, id string, value []byte, life time.Duration) 
 		return nil, status.Errorf(codes.ResourceExhausted, "the cluster's quota for %s (%d entries, %d MiB) is used up",
 			t.kind.Name, t.kind.MaxEntries, t.kind.MaxBytes>>20)
 	}
+	if s.takesReserve(t, e) {
+		return nil, status.Errorf(codes.ResourceExhausted, "%s: the cluster's store is full; maille status shows which kinds use the most", t.kind.Name)
+	}
 	s.lastVersion = max(s.lastVersion+1, now.UnixNano())
 	e.Version = s.lastVersion
 	return e, nil
+}
+
+// operatorReserve is the part of state.MaxEntriesSize that only operators can use, so that they can revoke a key when
+// applications have filled several tables. It also covers the encoding overhead, which the tables do not count.
+const operatorReserve = 64 << 20
+
+// takesReserve reports whether e would grow its table into operatorReserve. The caller must hold mu.
+func (s *Store) takesReserve(t *index, e *meshpb.Entry) bool {
+	total := entrySize(e)
+	if old := t.get(e.Key); old != nil {
+		total -= entrySize(old.Entry)
+	}
+	if total <= 0 || e.Deleted || t.kind.Operator {
+		return false
+	}
+	for _, other := range s.tables {
+		total += other.bytes
+	}
+	return total > state.MaxEntriesSize-operatorReserve
 }
 
 // put makes an entry take effect on this node and announces it.

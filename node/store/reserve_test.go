@@ -1,0 +1,36 @@
+package store
+
+import (
+	"testing"
+
+	iradix "github.com/hashicorp/go-immutable-radix"
+
+	"maille/placement/state"
+	meshpb "maille/proto/mesh"
+)
+
+func TestOperatorReserve(t *testing.T) {
+	rules := &index{byKey: iradix.New(), bytes: state.MaxEntriesSize - operatorReserve - 20}
+	keys := &index{byKey: iradix.New(), kind: Kind{Operator: true}}
+	s := &Store{tables: []*index{rules, keys}}
+	entry := func(key string, size int) *meshpb.Entry {
+		return &meshpb.Entry{Key: key, Value: make([]byte, size), ExpiresMs: 1 << 62}
+	}
+	rules.set("old", entry("old", 100))
+	for _, tc := range []struct {
+		name    string
+		table   *index
+		entry   *meshpb.Entry
+		refused bool
+	}{
+		{"new rule", rules, entry("new", 1), true},
+		{"larger rule", rules, entry("old", 101), true},
+		{"smaller rule", rules, entry("old", 99), false},
+		{"deletion", rules, &meshpb.Entry{Key: "other", Deleted: true}, false},
+		{"key", keys, entry("new", 100), false},
+	} {
+		if got := s.takesReserve(tc.table, tc.entry); got != tc.refused {
+			t.Errorf("%s: refused %v", tc.name, got)
+		}
+	}
+}
