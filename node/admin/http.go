@@ -18,10 +18,10 @@ import (
 // Server returns the server for the admin port: health checks, metrics, the console, and gRPC over unencrypted HTTP/2.
 func (s *Service) Server() *http.Server {
 	mux := http.NewServeMux()
-	// The health checks reveal no more than the signalling port does, so they answer whatever Host a probe sends.
+	// Health checks and metrics name no room and no participant, so they answer whatever Host a probe or a proxy sends.
 	mux.HandleFunc("/livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("/readyz", s.Readyz)
-	mux.Handle("/metrics", console.GuardMetrics(s.cfg.Telemetry.Handler().ServeHTTP))
+	mux.Handle("/metrics", s.cfg.Telemetry.Handler())
 	mux.Handle("/", s.operatorRoutes())
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)

@@ -139,16 +139,6 @@ func TestPageAvoidsHTMLInjectionAndExternalResources(t *testing.T) {
 	}
 }
 
-func TestMetricsHosts(t *testing.T) {
-	for host, want := range map[string]int{"127.0.0.1:6789": 200, "": 200, "paris-1:6789": 200, "host.docker.internal:6789": 200, "page.test:6789": 421} {
-		r, w := httptest.NewRequest(http.MethodGet, "/metrics", nil), httptest.NewRecorder()
-		r.Host = host
-		if GuardMetrics(func(http.ResponseWriter, *http.Request) {}).ServeHTTP(w, r); w.Code != want {
-			t.Errorf("host %q: %d, want %d", host, w.Code, want)
-		}
-	}
-}
-
 // The meeting page of maille dev links to the console from another port.
 func TestLinkFromAnotherPage(t *testing.T) {
 	if code, text := ask(Handler(&fakeAdmin{}, ""), http.MethodGet, "http://127.0.0.1:6789/", "", "Sec-Fetch-Site", "same-site", "Sec-Fetch-Mode", "navigate"); code != 200 {

@@ -17,17 +17,7 @@ const Header = "Maille-Console"
 
 // Guard sets the security headers and rejects requests that another site can have sent. After DNS rebinding that site
 // can set any header but Host.
-func Guard(next http.HandlerFunc) http.Handler { return guard(isIPOrLocalhost, next) }
-
-// GuardMetrics is Guard for /metrics. It also accepts the host names that monitoring systems use and that
-// no one can register: those without a dot, and those under .internal, such as host.docker.internal.
-func GuardMetrics(next http.HandlerFunc) http.Handler {
-	return guard(func(host string) bool {
-		return isIPOrLocalhost(host) || !strings.Contains(host, ".") || strings.HasSuffix(host, ".internal")
-	}, next)
-}
-
-func guard(allowHost func(string) bool, next http.HandlerFunc) http.Handler {
+func Guard(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", policy)
@@ -40,7 +30,7 @@ func guard(allowHost func(string) bool, next http.HandlerFunc) http.Handler {
 			host = name
 		}
 		switch {
-		case !allowHost(host):
+		case !isIPOrLocalhost(host):
 			refuse(w, http.StatusMisdirectedRequest, "the admin port answers only at localhost or an IP address; from another machine, use:  ssh -L 6789:127.0.0.1:6789 root@HOST")
 		case fromOtherOrigin(r):
 			refuse(w, http.StatusForbidden, "the admin port does not answer other web pages; enter this URL in the address bar")
