@@ -14,7 +14,7 @@ import (
 
 // added reports whether an entry is that of a valid key which `maille keys add` created.
 func added(k *linkpb.APIKey) bool {
-	return k != nil && k.State == linkpb.APIKey_VALID && k.Secret != "" && !k.Restored
+	return k != nil && k.State == linkpb.APIKey_VALID && k.Secret != "" && k.SinceMs > 0 && !k.Restored
 }
 
 // replaced returns the entry of the key old with next as its successor. Errors are gRPC status errors.
