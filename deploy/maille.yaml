@@ -52,6 +52,23 @@ ports:
   # TCP and UDP port for other nodes: gossip-based cluster membership.
   gossip: 7946
 
+# Built-in HTTPS, for nodes without a proxy in front of them.
+https:
+  # Host name of this node. Setting it enables HTTPS. Without cert and key, the node obtains
+  # and renews its certificate by ACME, and thereby accepts the CA's terms of service.
+  # domain: meet.example.org
+  # TCP port for signalling, the server API and TURN, all over TLS.
+  port: 443
+  # PEM file with a certificate and its chain, to use instead of ACME. It is reloaded when it
+  # changes.
+  # cert: /etc/maille/https.crt
+  # PEM file with the certificate's private key.
+  # key: /etc/maille/https.key
+  # Contact address for the ACME account. It is optional.
+  # email: ops@example.org
+  # Directory URL of the ACME server. Empty means Let's Encrypt.
+  # acme_url: https://acme.example.org/directory
+
 # Built-in TURN server for clients behind strict firewalls. It only relays to this node.
 turn:
   # Port for TURN over UDP. 0 disables it.
@@ -173,6 +190,11 @@ links:
 
 # Defaults for new rooms. The first participant's token can override them.
 room:
+  # Whether joining creates a room that does not exist. With false, only CreateRoom does,
+  # and such a join gets a 404.
+  auto_create: true
+  # Codecs that participants may publish. Empty means all supported codecs.
+  # enabled_codecs: audio/opus, audio/red, video/vp8
   # Seconds after which a room is closed if no participant has joined it.
   empty_timeout_s: 300
   # Seconds after which a room is closed once its last participant has left.
@@ -205,6 +227,51 @@ room:
   #     agents: [{agent_name: subtitles}]
   #     egress: {room: {file_outputs: [{filepath: "{room_name}-{time}.mp4"}]}}
   #     tags: {maille.regions: "paris,lyon"} # the only regions that may serve the room
+
+# Active speaker detection. 0 means the default.
+audio:
+  # Quietest audio level that counts as speech, from 1 (loudest) to 127 in -dBov.
+  active_level: 0
+  # Percentage of an interval for which the audio must reach that level.
+  min_percentile: 0
+  # Milliseconds between active speaker updates.
+  update_interval: 0
+  # Number of intervals over which the reported level is averaged.
+  smooth_intervals: 0
+
+# Limits for applications. 0 means the built-in limit.
+limit:
+  # Published and subscribed tracks on a node above which it refuses new participants.
+  num_tracks: 0
+  # Media traffic of a node, in and out, above which it refuses new participants.
+  bytes_per_sec: 0
+  # Video tracks that one participant receives at a time.
+  subscription_limit_video: 0
+  # Audio tracks that one participant receives at a time.
+  subscription_limit_audio: 0
+  # Bytes of metadata of a room or a participant.
+  max_metadata_size: 0
+  # Bytes of all attributes of a participant.
+  max_attributes_size: 0
+  # Bytes in a room name.
+  max_room_name_length: 0
+  # Bytes in a participant's identity.
+  max_participant_identity_length: 0
+  # Bytes in a participant's name.
+  max_participant_name_length: 0
+
+# Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.
+ingress:
+  # TCP port for RTMP encoders. 0 disables it.
+  rtmp_port: 0
+  # UDP port for SRT encoders. 0 disables it.
+  srt_port: 0
+  # URL that CreateIngress returns for RTMP. Empty means the address of this node.
+  # rtmp_base_url: rtmp://meet.example.org/live
+  # URL at which encoders reach the SRT port. Empty means the address of this node.
+  # srt_base_url: srt://meet.example.org:7886
+  # URL that CreateIngress returns for WHIP. Empty means the signalling URL of this node.
+  # whip_base_url: https://meet.example.org/w
 
 # LiveKit-compatible webhooks. These settings must be identical on all nodes.
 webhook:

@@ -28,6 +28,7 @@ type Config struct {
 	PublicURL       string            `yaml:"public_url"`
 	ICEServers      ICEServers        `yaml:"ice_servers"`
 	Ports           Ports             `yaml:"ports"`
+	HTTPS           HTTPS             `yaml:"https"`
 	TURN            TURN              `yaml:"turn"`
 	Admin           string            `yaml:"admin"`
 	Keys            map[string]string `yaml:"keys"` // secrets by API key
@@ -47,6 +48,9 @@ type Config struct {
 	Capacity        Capacity          `yaml:"capacity"`
 	Scopes          Scopes            `yaml:"scopes"`
 	Room            Room              `yaml:"room"`
+	Audio           Audio             `yaml:"audio"`
+	Limit           Limit             `yaml:"limit"`
+	Ingress         Ingress           `yaml:"ingress"`
 	Webhook         Webhook           `yaml:"webhook"`
 	Audit           Audit             `yaml:"audit"`
 	Record          Record            `yaml:"record"`
@@ -66,19 +70,6 @@ type Ports struct {
 	Link     int `yaml:"link"`
 	Cluster  int `yaml:"cluster"`
 	Gossip   int `yaml:"gossip"`
-}
-
-// Room holds the defaults for new rooms. The first participant's token can override them.
-type Room struct {
-	EmptyTimeoutS     uint32      `yaml:"empty_timeout_s"`
-	DepartureTimeoutS uint32      `yaml:"departure_timeout_s"`
-	MaxParticipants   uint32      `yaml:"max_participants"`
-	Loudest           uint32      `yaml:"loudest"`
-	MinPlayoutDelayMS uint32      `yaml:"min_playout_delay_ms"`
-	MaxPlayoutDelayMS uint32      `yaml:"max_playout_delay_ms"`
-	RemoteUnmute      bool        `yaml:"remote_unmute"`
-	NodeAttribute     bool        `yaml:"node_attribute"`
-	Presets           RoomPresets `yaml:"room_configurations"`
 }
 
 // Destinations restricts the addresses to which API requests can make a node connect.
@@ -138,6 +129,7 @@ func Default() Config {
 		DataDir:  "/var/lib/maille",
 		CertsDir: "/etc/maille/certs",
 		Ports:    Ports{Signal: 7880, MediaTCP: 7881, MediaUDP: 7882, Link: 7883, Cluster: 7884, Gossip: 7946},
+		HTTPS:    HTTPS{Port: 443},
 		Admin:    "127.0.0.1:6789",
 		// The timeouts are the defaults of LiveKit's server.
 		Room:            Room{EmptyTimeoutS: 300, DepartureTimeoutS: 20, Loudest: audio.Default},

@@ -1,6 +1,9 @@
 package config
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // sampleSecret is the placeholder API secret in the sample file.
 const sampleSecret = "a-secret-of-at-least-32-characters"
@@ -38,7 +41,9 @@ func (f Field) Flag() string {
 // Fields lists every setting in the order of the sample file.
 func Fields() []Field { return fields }
 
-var fields = []Field{
+var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields)
+
+var nodeFields = []Field{
 	{
 		Key: "name", Example: "paris-1", ptr: func(c *Config) any { return &c.Name },
 		Doc: "Node name. It must be unique in the cluster and match the name in the node's\ncertificate.",
@@ -100,6 +105,9 @@ var fields = []Field{
 		Key: "ports.gossip", Example: "7946", ptr: func(c *Config) any { return &c.Ports.Gossip },
 		Doc: "TCP and UDP port for other nodes: gossip-based cluster membership.",
 	},
+}
+
+var meshFields = []Field{
 	{
 		Key: "turn.udp_port", Example: "3478", ptr: func(c *Config) any { return &c.TURN.UDP },
 		Doc: "Port for TURN over UDP. 0 disables it.",
@@ -209,43 +217,9 @@ var fields = []Field{
 		Key: "links.media", Example: "auto", ptr: func(c *Config) any { return &c.Links.Media },
 		Doc: "Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to\nQUIC on paths that drop them. quic: always use QUIC, for networks that allow nothing\nelse. QUIC takes twice the CPU time and carries much less video over a lossy path.",
 	},
-	{
-		Key: "room.empty_timeout_s", Example: "300", ptr: func(c *Config) any { return &c.Room.EmptyTimeoutS },
-		Doc: "Seconds after which a room is closed if no participant has joined it.",
-	},
-	{
-		Key: "room.departure_timeout_s", Example: "20", ptr: func(c *Config) any { return &c.Room.DepartureTimeoutS },
-		Doc: "Seconds after which a room is closed once its last participant has left.",
-	},
-	{
-		Key: "room.max_participants", Example: "0", ptr: func(c *Config) any { return &c.Room.MaxParticipants },
-		Doc: "Maximum number of participants in a room. 0 means no limit.",
-	},
-	{
-		Key: "room.loudest", Example: "3", ptr: func(c *Config) any { return &c.Room.Loudest },
-		Doc: "Number of simultaneous speakers whose audio is forwarded, at most 32. The loudest are\nselected continuously by audio level. 0 forwards every microphone to every subscriber.",
-	},
-	{
-		Key: "room.min_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MinPlayoutDelayMS },
-		Doc: "Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer\ndelay makes playback smoother. If the minimum and maximum are both 0, clients choose.",
-	},
-	{
-		Key: "room.max_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MaxPlayoutDelayMS },
-		Doc: "Maximum playout delay for video on clients, in milliseconds, at most 40950. 0 means no\nlimit.",
-	},
-	{
-		Key: "room.remote_unmute", Example: "false", ptr: func(c *Config) any { return &c.Room.RemoteUnmute },
-		Doc: "Whether the server API may unmute a microphone or camera that its owner muted.",
-	},
-	{
-		Key: "room.node_attribute", Example: "false", ptr: func(c *Config) any { return &c.Room.NodeAttribute },
-		Doc: "Whether to set the participant attribute maille.node to the name of the participant's\nnode, as older versions did, for programs that read it. It is visible in apps that list\nall attributes.",
-	},
-	{
-		Key: "room.room_configurations", Secret: true, ptr: func(c *Config) any { return &c.Room.Presets },
-		Example: "room_configurations:\n  webinar:\n    max_participants: 500\n    empty_timeout: 3600\n    metadata: '{\"kind\": \"webinar\"}'\n    agents: [{agent_name: subtitles}]\n    egress: {room: {file_outputs: [{filepath: \"{room_name}-{time}.mp4\"}]}}\n    tags: {maille.regions: \"paris,lyon\"} # the only regions that may serve the room",
-		Doc:     "Named room presets, selected by room_preset in CreateRoom or by roomPreset in the first\nparticipant's token. A preset has the same fields as CreateRoom, and values in the\nrequest take precedence. Must be identical on all nodes.",
-	},
+}
+
+var featureFields = []Field{
 	{
 		Key: "webhook.urls", Example: "https://meet.example.org/api/v1.0/rooms/webhooks-livekit/", ptr: func(c *Config) any { return &c.Webhook.URLs },
 		Doc: "Comma-separated backend URLs that receive room events. Redirects are not followed.",
@@ -320,6 +294,10 @@ var fields = []Field{
 // sections holds the description of each section of the configuration file.
 var sections = map[string]string{
 	"ports":        "Ports to listen on, all on the bind address.",
+	"https":        "Built-in HTTPS, for nodes without a proxy in front of them.",
+	"audio":        "Active speaker detection. 0 means the default.",
+	"limit":        "Limits for applications. 0 means the built-in limit.",
+	"ingress":      "Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.",
 	"turn":         "Built-in TURN server for clients behind strict firewalls. It only relays to this node.",
 	"destinations": "Where API requests may make this node connect. Host names are checked after resolution.",
 	"capacity":     "Limits on the work that this node accepts.",

@@ -7,7 +7,7 @@ import (
 
 // paths returns the settings that are file or directory paths.
 func (c *Config) paths() []*string {
-	return []*string{&c.DataDir, &c.CertsDir, &c.TURN.Cert, &c.TURN.Key, &c.Audit.Dir, &c.Record.Dir, &c.SIP.Cert, &c.SIP.Key, &c.SIP.Sentences}
+	return []*string{&c.DataDir, &c.CertsDir, &c.HTTPS.Cert, &c.HTTPS.Key, &c.TURN.Cert, &c.TURN.Key, &c.Audit.Dir, &c.Record.Dir, &c.SIP.Cert, &c.SIP.Key, &c.SIP.Sentences}
 }
 
 // relativeTo resolves relative paths against dir, the directory of the configuration file. A path that only exists

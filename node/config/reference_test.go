@@ -88,6 +88,7 @@ var sectionTitles = map[string]string{
 	"": "General", "ports": "Ports", "turn": "TURN", "links": "Links", "room": "Rooms",
 	"webhook": "Webhooks", "audit": "Audit log", "record": "Recording", "sip": "SIP",
 	"destinations": "Destinations", "capacity": "Capacity",
+	"https": "HTTPS", "audio": "Active speakers", "limit": "Limits", "ingress": "Ingress",
 }
 
 func referencePage(t *testing.T) string {
@@ -171,7 +172,7 @@ func typeCell(t *testing.T, f Field) string {
 		name = "string"
 	case *int, *uint32:
 		name = "integer"
-	case *bool:
+	case *bool, *OnByDefault:
 		name = "boolean"
 	case *[]string, *Keyring, *Prefixes:
 		name = "list of strings"

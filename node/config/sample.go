@@ -55,6 +55,8 @@ func defaultText(p any) string {
 		return fmt.Sprint(*p)
 	case *uint32:
 		return fmt.Sprint(*p)
+	case *OnByDefault:
+		return fmt.Sprint(!p.Off)
 	case *bool:
 		return fmt.Sprint(*p)
 	}

@@ -57,7 +57,7 @@ func TestTableIsComplete(t *testing.T) {
 				continue
 			}
 			key := prefix + f.Tag.Get("yaml")
-			if f.Type.Kind() == reflect.Struct {
+			if _, section := sections[key]; section {
 				walk(key+".", v.Field(i))
 				continue
 			}

@@ -14,7 +14,8 @@ import (
 
 // perNodeKeys lists the settings that are specific to each node. A new node starts with their defaults.
 var perNodeKeys = []string{
-	"name", "region", "certs_dir", "bind", "advertise", "public_url", "turn.", "sip.tls_port", "sip.cert", "sip.key", "admin", "dev", "seeds", "bootstrap_expect",
+	"name", "region", "certs_dir", "bind", "advertise", "public_url", "https.domain", "https.cert", "https.key",
+	"turn.", "sip.tls_port", "sip.cert", "sip.key", "admin", "dev", "seeds", "bootstrap_expect",
 	"bandwidth_mbit", "capacity.memory_mb", "capacity.encoders", "capacity.calls",
 }
 
@@ -84,7 +85,7 @@ func (c Config) Fingerprints() map[string]string {
 func (c Config) Unshared() (keys []string) {
 	d := Default()
 	for _, f := range fields {
-		if containsKey([]string{"public_url", "turn.", "sip.tls_port", "sip.cert", "sip.key"}, f.Key) && !equalIn(f, &c, &d) {
+		if containsKey([]string{"public_url", "https.domain", "https.cert", "https.key", "turn.", "sip.tls_port", "sip.cert", "sip.key"}, f.Key) && !equalIn(f, &c, &d) {
 			keys = append(keys, f.Key)
 		}
 	}

@@ -40,6 +40,8 @@ func everySetting(t *testing.T) Config {
 			*p = ICEServers{{URLs: []string{"stun:a"}, Username: "u", Credential: "c: d"}}
 		case *SIPTrunks:
 			*p = SIPTrunks{{Name: "a", Addresses: []string{"192.0.2.0/24"}, Numbers: []string{"+33"}, Username: "u", Password: "c: d"}}
+		case *OnByDefault:
+			p.Off = true
 		case *Prefixes:
 			*p = Prefixes{netip.MustParsePrefix("2001:db8::/32"), netip.MustParsePrefix("192.0.2.1/32")}
 		case *Scopes:
@@ -89,7 +91,7 @@ func TestShare(t *testing.T) {
 	if got := c.Share("lyon-2", "lyon", true); got.BootstrapExpect != c.BootstrapExpect {
 		t.Errorf("a first node expects %d", got.BootstrapExpect)
 	}
-	if left := strings.Join(c.Unshared(), " "); !strings.HasPrefix(left, "public_url turn.udp_port") {
+	if left := strings.Join(c.Unshared(), " "); !strings.HasPrefix(left, "public_url https.domain https.cert https.key turn.udp_port") {
 		t.Errorf("left out: %s", left)
 	}
 }

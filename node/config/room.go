@@ -1,0 +1,72 @@
+package config
+
+import "strconv"
+
+// Room holds the defaults for new rooms. The first participant's token can override them.
+type Room struct {
+	EmptyTimeoutS     uint32      `yaml:"empty_timeout_s"`
+	DepartureTimeoutS uint32      `yaml:"departure_timeout_s"`
+	MaxParticipants   uint32      `yaml:"max_participants"`
+	Loudest           uint32      `yaml:"loudest"`
+	MinPlayoutDelayMS uint32      `yaml:"min_playout_delay_ms"`
+	MaxPlayoutDelayMS uint32      `yaml:"max_playout_delay_ms"`
+	RemoteUnmute      bool        `yaml:"remote_unmute"`
+	NodeAttribute     bool        `yaml:"node_attribute"`
+	AutoCreate        OnByDefault `yaml:"auto_create"`
+	EnabledCodecs     []string    `yaml:"enabled_codecs"`
+	Presets           RoomPresets `yaml:"room_configurations"`
+}
+
+// OnByDefault is a boolean setting whose zero value is true, so that a struct literal that omits it keeps the default.
+type OnByDefault struct{ Off bool }
+
+// MarshalJSON encodes the setting as it is written in the file.
+func (o OnByDefault) MarshalJSON() ([]byte, error) { return strconv.AppendBool(nil, !o.Off), nil }
+
+var roomFields = []Field{
+	{
+		Key: "room.auto_create", Example: "false", ptr: func(c *Config) any { return &c.Room.AutoCreate },
+		Doc: "Whether joining creates a room that does not exist. With false, only CreateRoom does,\nand such a join gets a 404.",
+	},
+	{
+		Key: "room.enabled_codecs", Example: "audio/opus, audio/red, video/vp8", ptr: func(c *Config) any { return &c.Room.EnabledCodecs },
+		Doc: "Codecs that participants may publish. Empty means all supported codecs.",
+	},
+	{
+		Key: "room.empty_timeout_s", Example: "300", ptr: func(c *Config) any { return &c.Room.EmptyTimeoutS },
+		Doc: "Seconds after which a room is closed if no participant has joined it.",
+	},
+	{
+		Key: "room.departure_timeout_s", Example: "20", ptr: func(c *Config) any { return &c.Room.DepartureTimeoutS },
+		Doc: "Seconds after which a room is closed once its last participant has left.",
+	},
+	{
+		Key: "room.max_participants", Example: "0", ptr: func(c *Config) any { return &c.Room.MaxParticipants },
+		Doc: "Maximum number of participants in a room. 0 means no limit.",
+	},
+	{
+		Key: "room.loudest", Example: "3", ptr: func(c *Config) any { return &c.Room.Loudest },
+		Doc: "Number of simultaneous speakers whose audio is forwarded, at most 32. The loudest are\nselected continuously by audio level. 0 forwards every microphone to every subscriber.",
+	},
+	{
+		Key: "room.min_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MinPlayoutDelayMS },
+		Doc: "Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer\ndelay makes playback smoother. If the minimum and maximum are both 0, clients choose.",
+	},
+	{
+		Key: "room.max_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MaxPlayoutDelayMS },
+		Doc: "Maximum playout delay for video on clients, in milliseconds, at most 40950. 0 means no\nlimit.",
+	},
+	{
+		Key: "room.remote_unmute", Example: "false", ptr: func(c *Config) any { return &c.Room.RemoteUnmute },
+		Doc: "Whether the server API may unmute a microphone or camera that its owner muted.",
+	},
+	{
+		Key: "room.node_attribute", Example: "false", ptr: func(c *Config) any { return &c.Room.NodeAttribute },
+		Doc: "Whether to set the participant attribute maille.node to the name of the participant's\nnode, as older versions did, for programs that read it. It is visible in apps that list\nall attributes.",
+	},
+	{
+		Key: "room.room_configurations", Secret: true, ptr: func(c *Config) any { return &c.Room.Presets },
+		Example: "room_configurations:\n  webinar:\n    max_participants: 500\n    empty_timeout: 3600\n    metadata: '{\"kind\": \"webinar\"}'\n    agents: [{agent_name: subtitles}]\n    egress: {room: {file_outputs: [{filepath: \"{room_name}-{time}.mp4\"}]}}\n    tags: {maille.regions: \"paris,lyon\"} # the only regions that may serve the room",
+		Doc:     "Named room presets, selected by room_preset in CreateRoom or by roomPreset in the first\nparticipant's token. A preset has the same fields as CreateRoom, and values in the\nrequest take precedence. Must be identical on all nodes.",
+	},
+}
