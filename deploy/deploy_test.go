@@ -74,6 +74,12 @@ func TestPorts(t *testing.T) {
 	}
 }
 
+// notSettings are the names in the operator docs that only look like settings.
+var notSettings = []string{
+	"queue_full", "channel_full", "outbox.db", "trace_id", "node.yaml", "mesh.yaml", "maille.regions",
+	"admin_call", "admin_call_refused", "api_call_refused", "join_refused", "permission_denied",
+}
+
 // Every setting mentioned in the operator docs exists and is written with its section prefix.
 func TestSettings(t *testing.T) {
 	keys := make(map[string]bool)
@@ -82,7 +88,7 @@ func TestSettings(t *testing.T) {
 	}
 	page := read(t, "../docs/mesh.md") + read(t, "../docs/operate.md")
 	for _, name := range find("`([a-z_]+\\.[a-z_]+|[a-z]+_[a-z_]+)(?:: [^`]+)?`", page) {
-		if _, err := os.Stat(name); err != nil && !keys[name] && !slices.Contains([]string{"queue_full", "channel_full", "outbox.db", "trace_id", "node.yaml", "mesh.yaml", "maille.regions"}, name) &&
+		if _, err := os.Stat(name); err != nil && !keys[name] && !slices.Contains(notSettings, name) &&
 			!strings.HasPrefix(name, "config.") && !strings.HasPrefix(name, "maille_") && name != "sysctl.conf" {
 			t.Errorf("no setting %s", name)
 		}
