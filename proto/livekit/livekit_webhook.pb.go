@@ -33,6 +33,7 @@ type WebhookEvent struct {
 	CreatedAt   int64                  `protobuf:"varint,7,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	Track       *TrackInfo             `protobuf:"bytes,8,opt,name=track,proto3" json:"track,omitempty"`
 	EgressInfo  *EgressInfo            `protobuf:"bytes,9,opt,name=egress_info,json=egressInfo,proto3" json:"egress_info,omitempty"`
+	IngressInfo *IngressInfo           `protobuf:"bytes,10,opt,name=ingress_info,json=ingressInfo,proto3" json:"ingress_info,omitempty"`
 	// Deprecated: Marked as deprecated in livekit/livekit_webhook.proto.
 	NumDropped    int32 `protobuf:"varint,11,opt,name=num_dropped,json=numDropped,proto3" json:"num_dropped,omitempty"`
 	Job           *Job  `protobuf:"bytes,12,opt,name=job,proto3" json:"job,omitempty"`
@@ -119,6 +120,13 @@ func (x *WebhookEvent) GetEgressInfo() *EgressInfo {
 	return nil
 }
 
+func (x *WebhookEvent) GetIngressInfo() *IngressInfo {
+	if x != nil {
+		return x.IngressInfo
+	}
+	return nil
+}
+
 // Deprecated: Marked as deprecated in livekit/livekit_webhook.proto.
 func (x *WebhookEvent) GetNumDropped() int32 {
 	if x != nil {
@@ -138,7 +146,7 @@ var File_livekit_livekit_webhook_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_webhook_proto_rawDesc = "" +
 	"\n" +
-	"\x1dlivekit/livekit_webhook.proto\x12\alivekit\x1a\x1blivekit/livekit_agent.proto\x1a\x1clivekit/livekit_egress.proto\x1a\x1clivekit/livekit_models.proto\"\xdd\x02\n" +
+	"\x1dlivekit/livekit_webhook.proto\x12\alivekit\x1a\x1blivekit/livekit_agent.proto\x1a\x1clivekit/livekit_egress.proto\x1a\x1dlivekit/livekit_ingress.proto\x1a\x1clivekit/livekit_models.proto\"\x90\x03\n" +
 	"\fWebhookEvent\x12\x14\n" +
 	"\x05event\x18\x01 \x01(\tR\x05event\x12!\n" +
 	"\x04room\x18\x02 \x01(\v2\r.livekit.RoomR\x04room\x12:\n" +
@@ -148,11 +156,12 @@ const file_livekit_livekit_webhook_proto_rawDesc = "" +
 	"created_at\x18\a \x01(\x03R\tcreatedAt\x12(\n" +
 	"\x05track\x18\b \x01(\v2\x12.livekit.TrackInfoR\x05track\x124\n" +
 	"\vegress_info\x18\t \x01(\v2\x13.livekit.EgressInfoR\n" +
-	"egressInfo\x12#\n" +
+	"egressInfo\x127\n" +
+	"\fingress_info\x18\n" +
+	" \x01(\v2\x14.livekit.IngressInfoR\vingressInfo\x12#\n" +
 	"\vnum_dropped\x18\v \x01(\x05B\x02\x18\x01R\n" +
 	"numDropped\x12\x1e\n" +
-	"\x03job\x18\f \x01(\v2\f.livekit.JobR\x03jobJ\x04\b\n" +
-	"\x10\vB\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
+	"\x03job\x18\f \x01(\v2\f.livekit.JobR\x03jobB\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
 
 var (
 	file_livekit_livekit_webhook_proto_rawDescOnce sync.Once
@@ -173,19 +182,21 @@ var file_livekit_livekit_webhook_proto_goTypes = []any{
 	(*ParticipantInfo)(nil), // 2: livekit.ParticipantInfo
 	(*TrackInfo)(nil),       // 3: livekit.TrackInfo
 	(*EgressInfo)(nil),      // 4: livekit.EgressInfo
-	(*Job)(nil),             // 5: livekit.Job
+	(*IngressInfo)(nil),     // 5: livekit.IngressInfo
+	(*Job)(nil),             // 6: livekit.Job
 }
 var file_livekit_livekit_webhook_proto_depIdxs = []int32{
 	1, // 0: livekit.WebhookEvent.room:type_name -> livekit.Room
 	2, // 1: livekit.WebhookEvent.participant:type_name -> livekit.ParticipantInfo
 	3, // 2: livekit.WebhookEvent.track:type_name -> livekit.TrackInfo
 	4, // 3: livekit.WebhookEvent.egress_info:type_name -> livekit.EgressInfo
-	5, // 4: livekit.WebhookEvent.job:type_name -> livekit.Job
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	5, // 4: livekit.WebhookEvent.ingress_info:type_name -> livekit.IngressInfo
+	6, // 5: livekit.WebhookEvent.job:type_name -> livekit.Job
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_webhook_proto_init() }
@@ -195,6 +206,7 @@ func file_livekit_livekit_webhook_proto_init() {
 	}
 	file_livekit_livekit_agent_proto_init()
 	file_livekit_livekit_egress_proto_init()
+	file_livekit_livekit_ingress_proto_init()
 	file_livekit_livekit_models_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
