@@ -26,8 +26,8 @@ certs_dir: /etc/maille/certs
 # name, the node waits until it resolves, and gives clients all of its addresses.
 # advertise: 192.0.2.10
 
-# Base URL given to clients when a load balancer terminates TLS. Empty means ws:// with
-# the advertised address.
+# Base URL given to clients when a load balancer terminates TLS. Empty means wss:// with
+# https.domain if that is set, and otherwise ws:// with the advertised address.
 # public_url: wss://meet.example.org
 
 # STUN and TURN servers given to clients. They are only needed if clients cannot reach the
@@ -66,7 +66,8 @@ https:
   # key: /etc/maille/https.key
   # Contact address for the ACME account. It is optional.
   # email: ops@example.org
-  # Directory URL of the ACME server. Empty means Let's Encrypt.
+  # Directory URL of the ACME server. Empty means Let's Encrypt. A private CA must be in the
+  # system's trust store, or in the file that SSL_CERT_FILE names.
   # acme_url: https://acme.example.org/directory
 
 # Built-in TURN server for clients behind strict firewalls. It only relays to this node.
@@ -75,16 +76,20 @@ turn:
   udp_port: 0
   # Port for TURN over TCP. 0 disables it.
   tcp_port: 0
-  # Port for TURN over TLS. Use 443, which almost every firewall allows. 0 disables it.
+  # Port for TURN over TLS. Use 443, which almost every firewall allows. 0 disables it. With
+  # https.domain it is not needed, because https.port also serves TURN.
   tls_port: 0
   # Host name at which clients reach this node's TURN ports. It must match the certificate.
-  # Empty means the advertised address, without TLS.
+  # Empty means the advertised address, and https.domain for TLS.
   # domain: turn.example.org
   # PEM file with the TLS certificate and its chain, issued by a CA that browsers trust. It
-  # is reloaded when it changes.
+  # is reloaded when it changes. With https.domain, empty means https.cert or ACME.
   # cert: /etc/maille/turn.crt
   # PEM file with the certificate's private key.
   # key: /etc/maille/turn.key
+  # A load balancer terminates TLS on port 443 of turn.domain and forwards to turn.tls_port,
+  # which then serves TURN without TLS.
+  external_tls: false
 
 # Listen address for health checks, metrics, the console and commands. It must be a
 # loopback address.

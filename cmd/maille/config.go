@@ -36,8 +36,11 @@ func checkCertificate(cfg config.Config) error {
 // checkTURN returns an error if clients would reject the certificate of the node's TURN server.
 func checkTURN(cfg config.Config, now time.Time) error {
 	t := cfg.TURN
-	if t.TLS == 0 {
+	if !cfg.TURNTerminatesTLS() || t.Cert == "" {
 		return nil
+	}
+	if t.Domain == "" {
+		t.Domain = cfg.HTTPS.Domain
 	}
 	_, err := identity.LoadDir(cfg.CertsDir)
 	elsewhere := err != nil // without certificates, assume that the file is for another machine

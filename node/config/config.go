@@ -129,7 +129,7 @@ func Default() Config {
 		DataDir:  "/var/lib/maille",
 		CertsDir: "/etc/maille/certs",
 		Ports:    Ports{Signal: 7880, MediaTCP: 7881, MediaUDP: 7882, Link: 7883, Cluster: 7884, Gossip: 7946},
-		HTTPS:    HTTPS{Port: 443},
+		HTTPS:    HTTPS{Port: DefaultHTTPSPort},
 		Admin:    "127.0.0.1:6789",
 		// The timeouts are the defaults of LiveKit's server.
 		Room:            Room{EmptyTimeoutS: 300, DepartureTimeoutS: 20, Loudest: audio.Default},
@@ -220,6 +220,9 @@ var logLevels = map[string]slog.Level{
 func (c Config) SignalURL() string {
 	if c.PublicURL != "" {
 		return c.PublicURL
+	}
+	if c.HTTPS.Domain != "" {
+		return "wss://" + c.HTTPS.authority()
 	}
 	return "ws://" + c.AdvertiseAddr(c.Ports.Signal)
 }

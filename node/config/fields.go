@@ -74,7 +74,7 @@ var nodeFields = []Field{
 	},
 	{
 		Key: "public_url", Example: "wss://meet.example.org", ptr: func(c *Config) any { return &c.PublicURL },
-		Doc: "Base URL given to clients when a load balancer terminates TLS. Empty means ws:// with\nthe advertised address.",
+		Doc: "Base URL given to clients when a load balancer terminates TLS. Empty means wss:// with\nhttps.domain if that is set, and otherwise ws:// with the advertised address.",
 	},
 	{
 		Key: "ice_servers", Secret: true, ptr: func(c *Config) any { return &c.ICEServers },
@@ -118,19 +118,23 @@ var meshFields = []Field{
 	},
 	{
 		Key: "turn.tls_port", Example: "5349", ptr: func(c *Config) any { return &c.TURN.TLS },
-		Doc: "Port for TURN over TLS. Use 443, which almost every firewall allows. 0 disables it.",
+		Doc: "Port for TURN over TLS. Use 443, which almost every firewall allows. 0 disables it. With\nhttps.domain it is not needed, because https.port also serves TURN.",
 	},
 	{
 		Key: "turn.domain", Example: "turn.example.org", ptr: func(c *Config) any { return &c.TURN.Domain },
-		Doc: "Host name at which clients reach this node's TURN ports. It must match the certificate.\nEmpty means the advertised address, without TLS.",
+		Doc: "Host name at which clients reach this node's TURN ports. It must match the certificate.\nEmpty means the advertised address, and https.domain for TLS.",
 	},
 	{
 		Key: "turn.cert", Example: "/etc/maille/turn.crt", ptr: func(c *Config) any { return &c.TURN.Cert },
-		Doc: "PEM file with the TLS certificate and its chain, issued by a CA that browsers trust. It\nis reloaded when it changes.",
+		Doc: "PEM file with the TLS certificate and its chain, issued by a CA that browsers trust. It\nis reloaded when it changes. With https.domain, empty means https.cert or ACME.",
 	},
 	{
 		Key: "turn.key", Example: "/etc/maille/turn.key", ptr: func(c *Config) any { return &c.TURN.Key },
 		Doc: "PEM file with the certificate's private key.",
+	},
+	{
+		Key: "turn.external_tls", Example: "true", ptr: func(c *Config) any { return &c.TURN.ExternalTLS },
+		Doc: "A load balancer terminates TLS on port 443 of turn.domain and forwards to turn.tls_port,\nwhich then serves TURN without TLS.",
 	},
 	{
 		Key: "admin", Example: "127.0.0.1:6789", ptr: func(c *Config) any { return &c.Admin },

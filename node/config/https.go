@@ -1,5 +1,17 @@
 package config
 
+import (
+	"net"
+	"net/mail"
+	"net/url"
+	"strconv"
+	"strings"
+)
+
+// DefaultHTTPSPort is the port that almost every firewall allows, and the only one on which a CA validates a
+// TLS-ALPN-01 challenge (RFC 8737 section 3).
+const DefaultHTTPSPort = 443
+
 // HTTPS configures the node's own TLS termination. It is enabled if Domain is set.
 type HTTPS struct {
 	Domain  string `yaml:"domain"`
@@ -33,6 +45,62 @@ var httpsFields = []Field{
 	},
 	{
 		Key: "https.acme_url", Example: "https://acme.example.org/directory", ptr: func(c *Config) any { return &c.HTTPS.ACMEURL },
-		Doc: "Directory URL of the ACME server. Empty means Let's Encrypt.",
+		Doc: "Directory URL of the ACME server. Empty means Let's Encrypt. A private CA must be in the\nsystem's trust store, or in the file that SSL_CERT_FILE names.",
 	},
+}
+
+// listenPort returns Port, or 0 if HTTPS is disabled.
+func (h HTTPS) listenPort() int {
+	if h.Domain == "" {
+		return 0
+	}
+	return h.Port
+}
+
+// authority returns the host and port for a URL.
+func (h HTTPS) authority() string {
+	if h.Port == DefaultHTTPSPort {
+		return h.Domain
+	}
+	return net.JoinHostPort(h.Domain, strconv.Itoa(h.Port))
+}
+
+// https validates the HTTPS settings. Port, Email and ACMEURL are allowed without Domain, so that a mesh can share
+// them.
+func (v *validation) https() {
+	h := v.c.HTTPS
+	v.hostName("https.domain", h.Domain)
+	v.keyPair("https", h.Cert, h.Key)
+	if h.Domain == "" && h.Cert != "" {
+		v.invalid("https.domain", "is not set, but https.cert requires it")
+	}
+	if h.Domain != "" && h.Port == 0 {
+		v.invalid("https.port", "0 is not a port between 1 and 65535; to disable HTTPS, remove https.domain")
+	}
+	if a, err := mail.ParseAddress(h.Email); h.Email != "" && (err != nil || a.Address != h.Email) {
+		v.invalid("https.email", "%q is not an email address", h.Email)
+	}
+	if u, err := url.Parse(h.ACMEURL); h.ACMEURL != "" && (err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil) {
+		v.invalid("https.acme_url", "must be an https:// URL without a user name or password")
+	}
+}
+
+// maxHostName is the maximum length of a DNS name in text form (RFC 1035 section 2.3.4).
+const maxHostName = 253
+
+// hostName validates an optional name that clients check a certificate against.
+func (v *validation) hostName(key, name string) {
+	if name != "" && (len(name) > maxHostName || isIP(name) || strings.Contains(name, ":") || checkICEURL("turn:"+name+":443") != nil) {
+		v.invalid(key, "%q is not a host name", name)
+	}
+}
+
+// keyPair checks that the cert and key settings of a section are set together.
+func (v *validation) keyPair(section, cert, key string) {
+	switch {
+	case cert != "" && key == "":
+		v.invalid(section+".key", "is not set, but %s.cert requires it", section)
+	case cert == "" && key != "":
+		v.invalid(section+".cert", "is not set, but %s.key requires it", section)
+	}
 }

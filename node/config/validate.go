@@ -37,6 +37,7 @@ func (c Config) Validate() error {
 	v.rooms()
 	v.presets()
 	v.iceServers()
+	v.https()
 	v.turn()
 	v.webhook()
 	v.scopes()
@@ -214,7 +215,10 @@ func hostPort(s string) (host string, err error) {
 
 // ports checks that each port is in range and that no two settings use the same port and protocol.
 func (v *validation) ports() {
-	p := v.c.Ports
+	p, turnTLS := v.c.Ports, v.c.TURN.TLS
+	if v.c.TURNSharesHTTPSPort() {
+		turnTLS = 0
+	}
 	used := make(map[string]string)
 	for _, s := range []struct {
 		key       string
@@ -229,7 +233,8 @@ func (v *validation) ports() {
 		{"ports.gossip", p.Gossip, "tcp udp"},
 		{"turn.udp_port", v.c.TURN.UDP, "udp"},
 		{"turn.tcp_port", v.c.TURN.TCP, "tcp"},
-		{"turn.tls_port", v.c.TURN.TLS, "tcp"},
+		{"turn.tls_port", turnTLS, "tcp"},
+		{"https.port", v.c.HTTPS.listenPort(), "tcp"},
 		{"sip.port", v.c.SIP.Port, "tcp udp"},
 		{"sip.tls_port", v.c.SIP.TLS, "tcp"},
 	} {

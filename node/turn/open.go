@@ -13,7 +13,7 @@ import (
 func Open(d feature.Deps, engine *rtc.Engine) (*Server, error) {
 	t := d.Config.TURN
 	cfg := Config{Password: d.Keys.RelayPassword, Media: engine.Media(), Peers: engine.Addresses, Log: d.Log, Refused: d.Refused, Faults: d.Faults}
-	if t.TLS != 0 {
+	if d.Config.TURNTerminatesTLS() {
 		c, err := LoadCertificate(t.Cert, t.Key, d.Log)
 		if err != nil {
 			return nil, fmt.Errorf("turn.cert and turn.key: %w; set them to the PEM files of a certificate and its private key, or set turn.tls_port to 0", err)

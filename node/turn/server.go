@@ -28,7 +28,7 @@ type Config struct {
 	// UDP, TCP and TLS accept clients. A nil value disables that transport.
 	UDP      net.PacketConn
 	TCP, TLS net.Listener
-	// Certificate returns the TLS certificate; see Certificate.Get.
+	// Certificate returns the TLS certificate. If it is nil, a load balancer has already terminated TLS.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 	// Password returns the password for a username, or "" if there is none, and whether it has expired. See
 	// auth.Verifier.RelayPassword.
@@ -72,7 +72,11 @@ func New(cfg Config) (*Server, error) {
 		}
 	}
 	listen(TCP, cfg.TCP, nil)
-	listen(TLS, cfg.TLS, &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: cfg.Certificate})
+	var secure *tls.Config
+	if cfg.Certificate != nil {
+		secure = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: cfg.Certificate}
+	}
+	listen(TLS, cfg.TLS, secure)
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
