@@ -269,13 +269,11 @@ limit:
 ingress:
   # TCP port for RTMP encoders. 0 disables it.
   rtmp_port: 0
-  # UDP port for SRT encoders. 0 disables it.
+  # UDP port for SRT encoders, which use the stream key of an RTMP ingress as their stream ID. 0 disables it.
   srt_port: 0
-  # URL that CreateIngress returns for RTMP. Empty means the address of this node.
+  # URL that CreateIngress returns for RTMP, such as that of a load balancer. Empty means the address of this node.
   # rtmp_base_url: rtmp://meet.example.org/live
-  # URL at which encoders reach the SRT port. Empty means the address of this node.
-  # srt_base_url: srt://meet.example.org:7886
-  # URL that CreateIngress returns for WHIP. Empty means the signalling URL of this node.
+  # URL that CreateIngress returns for WHIP. Empty means /w at the signalling URL of this node.
   # whip_base_url: https://meet.example.org/w
 
 # LiveKit-compatible webhooks. These settings must be identical on all nodes.

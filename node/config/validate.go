@@ -42,6 +42,7 @@ func (c Config) Validate() error {
 	v.webhook()
 	v.scopes()
 	v.sip()
+	v.ingress()
 	return errors.Join(v.errs...)
 }
 
@@ -237,6 +238,8 @@ func (v *validation) ports() {
 		{"https.port", v.c.HTTPS.listenPort(), "tcp"},
 		{"sip.port", v.c.SIP.Port, "tcp udp"},
 		{"sip.tls_port", v.c.SIP.TLS, "tcp"},
+		{"ingress.rtmp_port", v.c.Ingress.RTMP, "tcp"},
+		{"ingress.srt_port", v.c.Ingress.SRT, "udp"},
 	} {
 		if s.port == 0 && !strings.HasPrefix(s.key, "ports.") {
 			continue // disabled
