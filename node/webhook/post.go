@@ -185,7 +185,9 @@ func classify(code int) (a outcome, hint string) {
 		return unavailable, ""
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return refused, "; set webhook.api_key to a key that the target knows, with the same secret"
-	case http.StatusBadRequest, http.StatusUnprocessableEntity:
+	case http.StatusBadRequest: // La Suite Meet's answer to a signature that it cannot verify
+		return unknown, "; if this happens for all events, set webhook.api_key to the key that the target uses; otherwise list the events it supports in webhook.events"
+	case http.StatusUnprocessableEntity:
 		return unknown, "; if the target does not support this event, list the events it supports in webhook.events"
 	case http.StatusNotFound:
 		return unknown, "; if this happens for all events, check webhook.urls"

@@ -10,7 +10,7 @@ func TestClassify(t *testing.T) {
 		outcome
 		hint string
 	}{
-		200: {accepted, ""}, 204: {accepted, ""}, 307: {refused, "webhook.urls"}, 400: {unknown, "webhook.events"}, 401: {refused, "webhook.api_key"},
+		200: {accepted, ""}, 204: {accepted, ""}, 307: {refused, "webhook.urls"}, 400: {unknown, "webhook.api_key"}, 401: {refused, "webhook.api_key"},
 		403: {refused, "webhook.api_key"}, 404: {unknown, "webhook.urls"}, 405: {refused, ""}, 408: {failed, ""},
 		409: {unknown, "target's log"}, 422: {unknown, "webhook.events"}, 425: {unknown, "target's log"}, 429: {unavailable, ""},
 		500: {failed, ""}, 503: {unavailable, ""},
