@@ -15,6 +15,7 @@ import (
 	"maille/node"
 	"maille/node/config"
 	"maille/node/keys"
+	"maille/node/standalone"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
 )
@@ -22,8 +23,8 @@ import (
 // checkCertificate checks that the configured node name and region match the node's certificate, if it is present.
 func checkCertificate(cfg config.Config) error {
 	id, err := identity.LoadDir(cfg.CertsDir)
-	if err != nil {
-		return nil // the file may be for a node on another machine
+	if err != nil || cfg.Standalone() && identity.HasCAKey(cfg.CertsDir) {
+		return nil // the file may be for a node on another machine, or the node reissues its certificate when it starts
 	}
 	self := id.Self()
 	if self.Name == cfg.Name && (self.Region == cfg.Region || self.Region == "") {
@@ -112,6 +113,9 @@ Reference of all settings:  maille help configuration`,
 			Args:    oneArg("a file"),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				cfg, err := config.Load(args[0])
+				if err == nil {
+					cfg, err = standalone.Complete(cmd.Context(), cfg)
+				}
 				if err == nil {
 					err = errors.Join(cfg.Check(), checkCertificate(cfg), checkTURN(cfg, time.Now()))
 				}

@@ -20,6 +20,7 @@ import (
 	"maille/mesh/identity"
 	"maille/node"
 	"maille/node/config"
+	"maille/node/standalone"
 	"maille/node/telemetry"
 	"maille/node/telemetry/traces/export"
 	"maille/relay/fault"
@@ -71,6 +72,9 @@ func loadConfig(file string, fs *pflag.FlagSet) (config.Config, error) {
 	if err != nil {
 		return cfg, err
 	}
+	if cfg, err = standalone.Complete(context.Background(), cfg); err != nil {
+		return cfg, err
+	}
 	return cfg, cfg.Validate()
 }
 
@@ -78,6 +82,11 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 	level := new(slog.LevelVar)
 	level.Set(cfg.Level())
 	log := telemetry.NewLogger(os.Stderr, level)
+	if cfg.Standalone() {
+		if err := prepareStandalone(out, cfg); err != nil {
+			return err
+		}
+	}
 	id, err := identity.LoadRenewed(cfg.CertsDir, cfg.RenewedCert())
 	if err != nil {
 		return fmt.Errorf("%w\nto get a certificate, run `maille node token %[2]s` on the machine that holds the mesh's CA; for a new mesh, create a CA first:  maille cert ca --dir ca",
@@ -120,6 +129,20 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 	wg.Wait()
 	fmt.Fprintln(out, "stopping: leaving the cluster")
 	return errors.Join(err, n.Close())
+}
+
+// prepareStandalone creates or renews the identity of a standalone node, and tells the operator about a new cluster.
+func prepareStandalone(out io.Writer, cfg config.Config) error {
+	created, err := standalone.Prepare(cfg)
+	if err != nil {
+		return explain(fmt.Errorf("cannot write this node's identity: %w", err), cfg)
+	}
+	if created {
+		fmt.Fprintf(out, `No other nodes are configured, so this server starts a new cluster of its own, as node %s in region %s.
+Its keys and data are in %s; keep that directory. To add servers later, run on this one:  maille node token NAME
+`, cfg.Name, cfg.Region, cfg.DataDir)
+	}
+	return nil
 }
 
 // checkValidity returns an error if the certificate is not valid according to this machine's clock.

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -122,6 +123,19 @@ func LoadCA(dir string) (*CA, error) {
 		return nil, fmt.Errorf("identity: %s does not match %s", caKey, caCert)
 	}
 	return &CA{cluster: cert.PermittedURIDomains[0], cert: cert, key: key}, nil
+}
+
+// HasCAKey reports whether dir contains ca.key.
+func HasCAKey(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, caKey))
+	return err == nil
+}
+
+// SameCA reports whether the ca.crt files in two directories have a CA in common.
+func SameCA(dir, other string) bool {
+	ours, _ := readCerts(filepath.Join(dir, caCert)) // an unreadable file has no CA in common
+	theirs, _ := readCerts(filepath.Join(other, caCert))
+	return slices.ContainsFunc(ours, func(c *x509.Certificate) bool { return slices.ContainsFunc(theirs, c.Equal) })
 }
 
 // SaveDir writes ca.crt and ca.key. It never overwrites an existing CA.

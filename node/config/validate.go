@@ -154,8 +154,10 @@ func (v *validation) addresses() {
 	}
 }
 
-// singleNode reports whether this node is the only one in the cluster.
-func (c Config) singleNode() bool { return c.BootstrapExpect == 1 && len(c.Seeds) == 0 }
+// singleNode reports whether this node can be the only one in the cluster.
+func (c Config) singleNode() bool {
+	return (c.BootstrapExpect == 1 || c.Standalone()) && len(c.Seeds) == 0
+}
 
 func isIP(s string) bool { _, err := netip.ParseAddr(s); return err == nil }
 func unspecified(s string) bool {
@@ -186,7 +188,7 @@ func (c Config) Check() error {
 			v.sampleSecretUsed(key)
 		}
 	}
-	if c.BootstrapExpect == 0 && len(c.Seeds) == 0 {
+	if c.BootstrapExpect == 0 && len(c.Seeds) == 0 && !c.Standalone() {
 		v.invalid("seeds", "is empty and bootstrap_expect is 0, so this node can neither join nor bootstrap a cluster; set bootstrap_expect: 1 for a single node, or set seeds")
 	}
 	return errors.Join(v.errs...)
@@ -199,6 +201,9 @@ func (c Config) Warnings() (out []string) {
 	}
 	if err := auth.CheckKeys(c.APIKeys(), c.Dev); err != nil {
 		out = append(out, fmt.Sprintf("keys: %v. This is allowed because %s is a loopback or private address", err, c.Bind))
+	}
+	if w := c.advertiseWarning(); w != "" {
+		out = append(out, w)
 	}
 	return out
 }

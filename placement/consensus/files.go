@@ -56,9 +56,7 @@ func openFiles(cfg Config) (*files, error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
-	_, noMarker := os.Stat(filepath.Join(cfg.Dir, incarnationFile))
-	_, noDB := os.Stat(filepath.Join(cfg.Dir, dbFile))
-	if errors.Is(noMarker, fs.ErrNotExist) && errors.Is(noDB, fs.ErrNotExist) {
+	if !HasStore(cfg.Dir) {
 		return createFiles(cfg)
 	}
 	f, err := reopenFiles(cfg)
@@ -67,6 +65,13 @@ func openFiles(cfg Config) (*files, error) {
 		return replaceFiles(cfg)
 	}
 	return f, err
+}
+
+// HasStore reports whether dir may contain a store, even a damaged one.
+func HasStore(dir string) bool {
+	_, noMarker := os.Stat(filepath.Join(dir, incarnationFile))
+	_, noDB := os.Stat(filepath.Join(dir, dbFile))
+	return !errors.Is(noMarker, fs.ErrNotExist) || !errors.Is(noDB, fs.ErrNotExist)
 }
 
 // memoryFiles returns an in-memory store.

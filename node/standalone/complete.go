@@ -1,0 +1,101 @@
+package standalone
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"maille/mesh/identity"
+	"maille/node/config"
+	"maille/placement/consensus"
+)
+
+const (
+	// DefaultRegion is the region of a node whose operator has not named one.
+	DefaultRegion = "default"
+	// fallbackName is used if the host name cannot be made into a node name.
+	fallbackName = "node-1"
+	// gossipKeySize selects AES-256.
+	gossipKeySize = 32
+)
+
+// Complete returns the configuration with which a node runs. Call it after flags are applied and before Validate.
+//
+// If the node has created its own identity, or will do so, the missing settings are filled in and the result's
+// Standalone method returns true. The configuration of any other node is returned unchanged.
+func Complete(ctx context.Context, cfg config.Config) (config.Config, error) {
+	return thisMachine().complete(ctx, cfg)
+}
+
+func (m machine) complete(ctx context.Context, given config.Config) (config.Config, error) {
+	if given.DataDir == "" || given.Standalone() {
+		return given, nil
+	}
+	cfg := given
+	cfg.DataDir = m.dataDir(cfg.DataDir)
+	enrolled := cfg.CertsDir != config.Default().CertsDir || m.exists(cfg.CertsDir)
+	saved, err := readSaved(cfg.IdentityDir())
+	switch {
+	case err == nil && enrolled && filepath.Clean(cfg.CertsDir) != cfg.IdentityDir() && m.exists(filepath.Join(cfg.CertsDir, "node.crt")):
+		return given, checkSameCA(given)
+	case err == nil:
+		if err := saved.check(cfg); err != nil {
+			return given, err
+		}
+	case enrolled || cfg.MeshSettings():
+		return given, nil
+	case errors.Is(err, fs.ErrPermission):
+		return given, fmt.Errorf("data_dir: %w; run this command with sudo, or set data_dir (--data-dir) to a directory of your own", err)
+	case !errors.Is(err, fs.ErrNotExist):
+		return given, fmt.Errorf("cannot read this node's identity: %w; restore %s from a backup", err, cfg.IdentityDir())
+	case consensus.HasStore(cfg.DataDir):
+		return given, nil // a member of a mesh that has lost its configuration
+	default:
+		saved = savedIdentity{Name: nodeName(m.hostName), Cluster: cfg.Cluster, Region: DefaultRegion, GossipKey: make([]byte, gossipKeySize)}
+		_, _ = rand.Read(saved.GossipKey) // never fails
+	}
+	g := config.Generated{Name: saved.Name, Cluster: saved.Cluster, Region: saved.Region, GossipKey: saved.GossipKey, Grown: grown(cfg)}
+	if cfg.Advertise == "" {
+		g.Advertise = m.advertise(ctx, cfg)
+	}
+	return cfg.AsStandalone(g), nil
+}
+
+// dataDir replaces the default data directory with one in the user's home if the user cannot create it. A directory
+// that exists is never replaced, because it may hold the node's identity.
+func (m machine) dataDir(dir string) string {
+	if dir != config.Default().DataDir || m.root || m.stateHome == "" || m.exists(dir) {
+		return dir
+	}
+	return filepath.Join(m.stateHome, "maille")
+}
+
+// checkSameCA refuses to take the Raft store of a standalone node into another mesh, where it would act as a second
+// leader.
+func checkSameCA(cfg config.Config) error {
+	if _, err := os.Stat(cfg.IdentityDir()); err != nil || identity.SameCA(cfg.IdentityDir(), cfg.CertsDir) {
+		return nil
+	}
+	return fmt.Errorf("%s holds the cluster that this machine created for itself, but the certificate in %s belongs to another mesh; to join that mesh, move the directory away:  mv %[1]s %[1]s.old",
+		cfg.DataDir, cfg.CertsDir)
+}
+
+// nodeName derives a valid node name from the first label of a host name.
+func nodeName(host string) string {
+	label, _, _ := strings.Cut(strings.ToLower(host), ".")
+	name := strings.Trim(strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
+			return r
+		}
+		return '-'
+	}, label), "-")
+	if identity.ValidName(name) != nil {
+		return fallbackName
+	}
+	return name
+}
