@@ -1,7 +1,9 @@
 package egress
 
 import (
+	"net/url"
 	"path"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -40,18 +42,33 @@ func checkRequest(info *livekit.EgressInfo) error {
 	case p.audioOnly && len(p.live.images) > 0:
 		return invalid("an audio-only recording cannot have image outputs")
 	}
-	errs := []error{checkLayout(p.layout), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen)}
+	errs := []error{checkLayout(p.layout), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen), checkPort(p.s3)}
 	for _, s := range p.live.segments {
+		errs = append(errs, checkPort(s.s3))
 		for _, name := range []string{s.FilenamePrefix, s.PlaylistName, s.LivePlaylistName} {
 			errs = append(errs, checkPath(name, s.s3 == nil, maxPrefixLen))
 		}
 	}
 	for _, i := range p.live.images {
-		errs = append(errs, checkPath(i.FilenamePrefix, i.s3 == nil, maxPrefixLen))
+		errs = append(errs, checkPath(i.FilenamePrefix, i.s3 == nil, maxPrefixLen), checkPort(i.s3))
 	}
 	for _, err := range errs {
 		if err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkPort rejects an S3 endpoint whose port cannot exist. A recording would take it for an outage and wait.
+func checkPort(s3 *livekit.S3Upload) error {
+	endpoint := s3.GetEndpoint()
+	if !strings.Contains(endpoint, "://") {
+		endpoint = "//" + endpoint
+	}
+	if u, err := url.Parse(endpoint); err == nil && u.Port() != "" {
+		if port, err := strconv.ParseUint(u.Port(), 10, 16); err != nil || port == 0 {
+			return invalid("the port in s3.endpoint must be between 1 and 65535")
 		}
 	}
 	return nil

@@ -31,6 +31,9 @@ func TestNewRequestsAreCheckedStrictly(t *testing.T) {
 		{&request{ImageOutputs: []*livekit.ImageOutput{{FilenamePrefix: "a\nb"}}}, codes.InvalidArgument, "control character"},
 		{&request{ImageOutputs: []*livekit.ImageOutput{{}}, FileOutputs: output(&livekit.EncodedFileOutput{FileType: livekit.EncodedFileType_MP3})}, codes.InvalidArgument, "audio-only"},
 		{&request{StreamOutputs: []*livekit.StreamOutput{{Urls: []string{"rtmp://live.example.org/app/" + strings.Repeat(long, 7)}}}}, codes.InvalidArgument, "2048"},
+		{&request{FileOutputs: output(&livekit.EncodedFileOutput{
+			Output: &livekit.EncodedFileOutput_S3{S3: &livekit.S3Upload{Bucket: "b", Endpoint: "s3.example.org:90000"}},
+		})}, codes.InvalidArgument, "65535"},
 	} {
 		if err := checkRequest(composite(tc.request)); status.Code(err) != tc.code || !strings.Contains(status.Convert(err).Message(), tc.text) {
 			t.Errorf("%.100v: %v, want %s with %q", tc.request, err, tc.code, tc.text)
