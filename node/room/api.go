@@ -322,7 +322,7 @@ func (r *Room) performRPC(ctx context.Context, request []byte) (*meshpb.RoomAnsw
 	switch {
 	case q.DestinationIdentity == "":
 		return nil, status.Error(codes.InvalidArgument, "destination identity is required")
-	case len(q.Payload) > rpcMaxPayload:
+	case max(len(q.Payload), len(q.Method)) > rpcMaxPayload:
 		return nil, rpcError(&livekit.RpcError{Code: 1402, Message: "Request payload too large"})
 	}
 	timeout := cmp.Or(time.Duration(q.ResponseTimeoutMs)*time.Millisecond, rpcTimeout)
