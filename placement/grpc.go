@@ -83,6 +83,7 @@ func (v *server) Join(ctx context.Context, r *meshpb.JoinRequest) (*meshpb.JoinR
 		Settings: r.GetSettings(),
 		Entry:    r.GetEntry(),
 		Avoid:    r.GetAvoid(),
+		Existing: r.GetExisting(),
 		Sid:      r.GetSid(),
 	})
 	if err != nil {

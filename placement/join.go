@@ -3,7 +3,9 @@ package placement
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 
@@ -114,7 +116,7 @@ func (s *Service) joinWithoutQuorum(req Request) (Assignment, bool) {
 // node layer merges rooms with the same name once their nodes can reach each other.
 func (s *Service) openProvisional(req Request) (Assignment, bool) {
 	self, ok := s.view().Node(s.cfg.Self)
-	if !req.Provisional || req.Entry != s.cfg.Self || s.log.State().Room(req.Room) != nil || !ok ||
+	if !req.Provisional || req.Existing || req.Entry != s.cfg.Self || s.log.State().Room(req.Room) != nil || !ok ||
 		self.State != view.Serving || slices.Contains(req.Avoid, self.Name) || !state.Allowed(req.Settings, self.Region) {
 		return Assignment{}, false
 	}
@@ -139,6 +141,7 @@ func (s *Service) askLeader(ctx context.Context, to route, req Request) (Assignm
 		Entry:    req.Entry,
 		Avoid:    req.Avoid,
 		Sid:      req.Sid,
+		Existing: req.Existing,
 		Relay:    to.relay,
 	})
 	if err != nil {
@@ -157,7 +160,7 @@ func (s *Service) joinAsLeader(ctx context.Context, req Request) (Assignment, er
 	if len(req.Avoid) > 0 {
 		return s.decide(ctx, req)
 	}
-	key := slices.Concat([]string{req.Room, req.Region, req.Entry}, req.Settings.GetAllowedRegions())
+	key := slices.Concat([]string{req.Room, req.Region, req.Entry, strconv.FormatBool(req.Existing)}, req.Settings.GetAllowedRegions())
 	res := s.decisions.DoChan(strings.Join(key, "\x00"), func() (any, error) {
 		// Cancelling the first caller's context must not abort a decision that other callers are waiting for.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), attemptTimeout)
@@ -193,6 +196,9 @@ func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err er
 	for range maxDecideAttempts {
 		st := s.log.State()
 		room := st.Room(req.Room)
+		if room == nil && req.Existing {
+			return Assignment{}, &Error{Kind: meshpb.Error_NOT_FOUND, Message: fmt.Sprintf("requested room does not exist: %q", req.Room)}
+		}
 		plan, planErr := policy.Join(s.view(), room, s.policyRequest(req))
 		if planErr != nil {
 			return Assignment{}, toError(planErr)
@@ -202,21 +208,8 @@ func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err er
 			a.index = st.Index()
 			return a, nil
 		}
-		sid := req.Sid
-		if sid == "" {
-			sid = s.cfg.NewSid()
-		}
 		var res *meshpb.Result
-		res, err = s.propose(ctx, &meshpb.Command{
-			NowMs: s.now().UnixMilli(),
-			Body: &meshpb.Command_OpenRoom{OpenRoom: &meshpb.OpenRoom{
-				Name:     req.Room,
-				Sid:      sid,
-				Settings: proto.CloneOf(req.Settings),
-				Region:   plan.Region,
-				Node:     plan.Node,
-			}},
-		})
+		res, err = s.propose(ctx, s.commandFor(req, room, plan.Region, plan.Node))
 		if err != nil {
 			return Assignment{}, toError(err)
 		}
@@ -225,11 +218,29 @@ func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err er
 			a.Created, a.index = res.GetCreated(), res.GetIndex()
 			return a, nil
 		}
-		if !errors.Is(err, ErrRegionNotAllowed) && !errors.Is(err, ErrNoNode) {
+		if !errors.Is(err, ErrRegionNotAllowed) && !errors.Is(err, ErrNoNode) && !errors.Is(err, ErrStaleEpoch) {
 			break
 		}
 	}
 	return Assignment{}, err
+}
+
+// commandFor returns the command that assigns a room to a node. OpenRoom would recreate a room that is closed while the
+// command is in flight, so a request for an existing room names the room's epoch instead.
+func (s *Service) commandFor(req Request, room *meshpb.Room, region, node string) *meshpb.Command {
+	cmd := &meshpb.Command{NowMs: s.now().UnixMilli()}
+	if req.Existing {
+		cmd.Body = &meshpb.Command_ServeRoom{ServeRoom: &meshpb.ServeRoom{Name: req.Room, Epoch: room.GetEpoch(), Region: region, Node: node}}
+		return cmd
+	}
+	sid := req.Sid
+	if sid == "" {
+		sid = s.cfg.NewSid()
+	}
+	cmd.Body = &meshpb.Command_OpenRoom{OpenRoom: &meshpb.OpenRoom{
+		Name: req.Room, Sid: sid, Settings: proto.CloneOf(req.Settings), Region: region, Node: node,
+	}}
+	return cmd
 }
 
 func (s *Service) assign(room *meshpb.Room, node, region string) Assignment {

@@ -39,6 +39,9 @@ type Request struct {
 	Entry    string   // node that the participant connected to; "" means this node
 	Avoid    []string // nodes that just failed to serve the participant
 	Sid      string   // SID to use if the room is created; usually "", which generates a random one
+	// Existing makes the request fail with ErrNotFound instead of creating the room. A leader of an older release
+	// ignores it.
+	Existing bool
 	// Provisional allows the room to be opened on Entry without a quorum. The caller is responsible for opening it
 	// there.
 	Provisional bool

@@ -299,10 +299,11 @@ type JoinRequest struct {
 	Room          string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
 	Region        string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
 	Settings      *RoomSettings          `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
-	Entry         string                 `protobuf:"bytes,4,opt,name=entry,proto3" json:"entry,omitempty"`  // node that the client connected to
-	Avoid         []string               `protobuf:"bytes,5,rep,name=avoid,proto3" json:"avoid,omitempty"`  // nodes that just failed to serve the participant
-	Sid           string                 `protobuf:"bytes,6,opt,name=sid,proto3" json:"sid,omitempty"`      // sid of a room that was created without a quorum; used if the room does not exist yet
-	Relay         bool                   `protobuf:"varint,7,opt,name=relay,proto3" json:"relay,omitempty"` // see SubmitRequest
+	Entry         string                 `protobuf:"bytes,4,opt,name=entry,proto3" json:"entry,omitempty"`        // node that the client connected to
+	Avoid         []string               `protobuf:"bytes,5,rep,name=avoid,proto3" json:"avoid,omitempty"`        // nodes that just failed to serve the participant
+	Sid           string                 `protobuf:"bytes,6,opt,name=sid,proto3" json:"sid,omitempty"`            // sid of a room that was created without a quorum; used if the room does not exist yet
+	Relay         bool                   `protobuf:"varint,7,opt,name=relay,proto3" json:"relay,omitempty"`       // see SubmitRequest
+	Existing      bool                   `protobuf:"varint,8,opt,name=existing,proto3" json:"existing,omitempty"` // fail with NOT_FOUND instead of creating the room
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -382,6 +383,13 @@ func (x *JoinRequest) GetSid() string {
 func (x *JoinRequest) GetRelay() bool {
 	if x != nil {
 		return x.Relay
+	}
+	return false
+}
+
+func (x *JoinRequest) GetExisting() bool {
+	if x != nil {
+		return x.Existing
 	}
 	return false
 }
@@ -988,7 +996,8 @@ type RoomSettings struct {
 	Egress      []byte            `protobuf:"bytes,12,opt,name=egress,proto3" json:"egress,omitempty"` // serialized livekit.RoomEgress: recordings to start with the room
 	// Metadata above 64 KiB. It needs its own field because older releases reject it in metadata, and
 	// all nodes must apply a command identically.
-	LongMetadata  string `protobuf:"bytes,13,opt,name=long_metadata,json=longMetadata,proto3" json:"long_metadata,omitempty"`
+	LongMetadata  string   `protobuf:"bytes,13,opt,name=long_metadata,json=longMetadata,proto3" json:"long_metadata,omitempty"`
+	EnabledCodecs []string `protobuf:"bytes,14,rep,name=enabled_codecs,json=enabledCodecs,proto3" json:"enabled_codecs,omitempty"` // MIME types that clients may publish; empty = all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1112,6 +1121,13 @@ func (x *RoomSettings) GetLongMetadata() string {
 		return x.LongMetadata
 	}
 	return ""
+}
+
+func (x *RoomSettings) GetEnabledCodecs() []string {
+	if x != nil {
+		return x.EnabledCodecs
+	}
+	return nil
 }
 
 // A room in the replicated state.
@@ -2563,7 +2579,7 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x06answer\x18\x01 \x01(\fR\x06answer\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06absent\x18\x03 \x01(\bR\x06absent\x12\x18\n" +
-	"\arevoked\x18\x04 \x01(\fR\arevoked\"\xc4\x01\n" +
+	"\arevoked\x18\x04 \x01(\fR\arevoked\"\xe0\x01\n" +
 	"\vJoinRequest\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x125\n" +
@@ -2571,7 +2587,8 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x05entry\x18\x04 \x01(\tR\x05entry\x12\x14\n" +
 	"\x05avoid\x18\x05 \x03(\tR\x05avoid\x12\x10\n" +
 	"\x03sid\x18\x06 \x01(\tR\x03sid\x12\x14\n" +
-	"\x05relay\x18\a \x01(\bR\x05relay\"y\n" +
+	"\x05relay\x18\a \x01(\bR\x05relay\x12\x1a\n" +
+	"\bexisting\x18\b \x01(\bR\bexisting\"y\n" +
 	"\fJoinResponse\x12%\n" +
 	"\x04room\x18\x01 \x01(\v2\x11.maille.mesh.RoomR\x04room\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x18\n" +
@@ -2613,7 +2630,7 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x06Server\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
-	"\x05voter\x18\x03 \x01(\bR\x05voter\"\xcd\x04\n" +
+	"\x05voter\x18\x03 \x01(\bR\x05voter\"\xf4\x04\n" +
 	"\fRoomSettings\x12&\n" +
 	"\x0fempty_timeout_s\x18\x01 \x01(\rR\remptyTimeoutS\x12.\n" +
 	"\x13departure_timeout_s\x18\x02 \x01(\rR\x11departureTimeoutS\x12)\n" +
@@ -2628,7 +2645,8 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	" \x03(\v2#.maille.mesh.RoomSettings.TagsEntryR\x04tags\x12\x16\n" +
 	"\x06agents\x18\v \x01(\fR\x06agents\x12\x16\n" +
 	"\x06egress\x18\f \x01(\fR\x06egress\x12#\n" +
-	"\rlong_metadata\x18\r \x01(\tR\flongMetadata\x1a7\n" +
+	"\rlong_metadata\x18\r \x01(\tR\flongMetadata\x12%\n" +
+	"\x0eenabled_codecs\x18\x0e \x03(\tR\renabledCodecs\x1a7\n" +
 	"\tTagsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
