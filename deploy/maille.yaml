@@ -195,10 +195,13 @@ links:
 
 # Defaults for new rooms. The first participant's token can override them.
 room:
-  # Whether joining creates a room that does not exist. With false, only CreateRoom does,
-  # and such a join gets a 404.
+  # Whether joining creates a room that does not exist. With false, only CreateRoom and
+  # tokens with the roomCreate grant do, and other joins get a 404. Must be identical on
+  # all nodes.
   auto_create: true
-  # Codecs that participants may publish. Empty means all supported codecs.
+  # MIME types that participants may publish in new rooms. Empty means all supported
+  # codecs. Unsupported types, and format parameters after a ";", are ignored. Must be
+  # identical on all nodes.
   # enabled_codecs: audio/opus, audio/red, video/vp8
   # Seconds after which a room is closed if no participant has joined it.
   empty_timeout_s: 300
@@ -235,35 +238,45 @@ room:
 
 # Active speaker detection. 0 means the default.
 audio:
-  # Quietest audio level that counts as speech, from 1 (loudest) to 127 in -dBov.
+  # Quietest audio level that counts as speech, from 1 (loudest) to 127 in -dBov. It does
+  # not affect which microphones are forwarded; see room.loudest.
   active_level: 0
   # Percentage of an interval for which the audio must reach that level.
   min_percentile: 0
-  # Milliseconds between active speaker updates.
+  # Milliseconds between active speaker updates, from 50 to 10000.
   update_interval: 0
-  # Number of intervals over which the reported level is averaged.
+  # Number of intervals over which the reported level is averaged, from 1 (no smoothing)
+  # to 100.
   smooth_intervals: 0
 
 # Limits for applications. 0 means the built-in limit.
 limit:
-  # Published and subscribed tracks on a node above which it refuses new participants.
+  # Published and subscribed tracks on a node at which it refuses new participants.
   num_tracks: 0
-  # Media traffic of a node, in and out, above which it refuses new participants.
+  # Media traffic of a node in bytes per second, in and out combined, at which it refuses
+  # new participants.
   bytes_per_sec: 0
-  # Video tracks that one participant receives at a time.
+  # Video tracks that one participant receives at a time, at most 512. Screen shares, then
+  # speakers, take precedence.
   subscription_limit_video: 0
-  # Audio tracks that one participant receives at a time.
+  # Audio tracks that one participant receives at a time, at most 512.
   subscription_limit_audio: 0
-  # Bytes of metadata of a room or a participant.
+  # Bytes of metadata of a room, a participant or an agent dispatch, at most 524288.
   max_metadata_size: 0
-  # Bytes of all attributes of a participant.
+  # Bytes of all attributes of a participant or an agent dispatch, at most 65536.
   max_attributes_size: 0
-  # Bytes in a room name.
+  # Bytes in a room name, at most 256.
   max_room_name_length: 0
-  # Bytes in a participant's identity.
+  # Bytes in a participant's identity, at most 256.
   max_participant_identity_length: 0
-  # Bytes in a participant's name.
+  # Bytes in a participant's name when it is updated, by default 256 and at most 524288.
   max_participant_name_length: 0
+  # Bytes in the key of a data blob, at most 1024.
+  max_data_blob_key_length: 0
+  # Bytes of all data blobs of a participant, by default 262144 and at most 4096000.
+  max_data_blobs_size: 0
+  # Bytes in the name of a data track's custom frame or schema encoding, at most 1024.
+  max_data_track_custom_encoding_length: 0
 
 # Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.
 ingress:

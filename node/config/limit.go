@@ -1,6 +1,7 @@
 package config
 
-// Limit lowers built-in limits. The keys are those of LiveKit's server. 0 means the built-in limit.
+// Limit holds the configurable limits. The keys are those of LiveKit's server. 0 means the built-in limit. A value above
+// what the node supports is valid: the node applies its maximum and reports that.
 type Limit struct {
 	NumTracks                    uint32 `yaml:"num_tracks"`
 	BytesPerSec                  uint32 `yaml:"bytes_per_sec"`
@@ -11,43 +12,59 @@ type Limit struct {
 	MaxRoomNameLength            uint32 `yaml:"max_room_name_length"`
 	MaxParticipantIdentityLength uint32 `yaml:"max_participant_identity_length"`
 	MaxParticipantNameLength     uint32 `yaml:"max_participant_name_length"`
+
+	MaxDataBlobKeyLength             uint32 `yaml:"max_data_blob_key_length"`
+	MaxDataBlobsSize                 uint32 `yaml:"max_data_blobs_size"`
+	MaxDataTrackCustomEncodingLength uint32 `yaml:"max_data_track_custom_encoding_length"`
 }
 
 var limitFields = []Field{
 	{
 		Key: "limit.num_tracks", Example: "8000", ptr: func(c *Config) any { return &c.Limit.NumTracks },
-		Doc: "Published and subscribed tracks on a node above which it refuses new participants.",
+		Doc: "Published and subscribed tracks on a node at which it refuses new participants.",
 	},
 	{
 		Key: "limit.bytes_per_sec", Example: "1000000000", ptr: func(c *Config) any { return &c.Limit.BytesPerSec },
-		Doc: "Media traffic of a node, in and out, above which it refuses new participants.",
+		Doc: "Media traffic of a node in bytes per second, in and out combined, at which it refuses\nnew participants.",
 	},
 	{
 		Key: "limit.subscription_limit_video", Example: "25", ptr: func(c *Config) any { return &c.Limit.SubscriptionLimitVideo },
-		Doc: "Video tracks that one participant receives at a time.",
+		Doc: "Video tracks that one participant receives at a time, at most 512. Screen shares, then\nspeakers, take precedence.",
 	},
 	{
 		Key: "limit.subscription_limit_audio", Example: "25", ptr: func(c *Config) any { return &c.Limit.SubscriptionLimitAudio },
-		Doc: "Audio tracks that one participant receives at a time.",
+		Doc: "Audio tracks that one participant receives at a time, at most 512.",
 	},
 	{
 		Key: "limit.max_metadata_size", Example: "65536", ptr: func(c *Config) any { return &c.Limit.MaxMetadataSize },
-		Doc: "Bytes of metadata of a room or a participant.",
+		Doc: "Bytes of metadata of a room, a participant or an agent dispatch, at most 524288.",
 	},
 	{
 		Key: "limit.max_attributes_size", Example: "65536", ptr: func(c *Config) any { return &c.Limit.MaxAttributesSize },
-		Doc: "Bytes of all attributes of a participant.",
+		Doc: "Bytes of all attributes of a participant or an agent dispatch, at most 65536.",
 	},
 	{
 		Key: "limit.max_room_name_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxRoomNameLength },
-		Doc: "Bytes in a room name.",
+		Doc: "Bytes in a room name, at most 256.",
 	},
 	{
 		Key: "limit.max_participant_identity_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxParticipantIdentityLength },
-		Doc: "Bytes in a participant's identity.",
+		Doc: "Bytes in a participant's identity, at most 256.",
 	},
 	{
 		Key: "limit.max_participant_name_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxParticipantNameLength },
-		Doc: "Bytes in a participant's name.",
+		Doc: "Bytes in a participant's name when it is updated, by default 256 and at most 524288.",
+	},
+	{
+		Key: "limit.max_data_blob_key_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxDataBlobKeyLength },
+		Doc: "Bytes in the key of a data blob, at most 1024.",
+	},
+	{
+		Key: "limit.max_data_blobs_size", Example: "64000", ptr: func(c *Config) any { return &c.Limit.MaxDataBlobsSize },
+		Doc: "Bytes of all data blobs of a participant, by default 262144 and at most 4096000.",
+	},
+	{
+		Key: "limit.max_data_track_custom_encoding_length", Example: "32", ptr: func(c *Config) any { return &c.Limit.MaxDataTrackCustomEncodingLength },
+		Doc: "Bytes in the name of a data track's custom frame or schema encoding, at most 1024.",
 	},
 }

@@ -1,6 +1,13 @@
 package config
 
-import "strconv"
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"maille/relay/codec"
+)
 
 // Room holds the defaults for new rooms. The first participant's token can override them.
 type Room struct {
@@ -26,11 +33,11 @@ func (o OnByDefault) MarshalJSON() ([]byte, error) { return strconv.AppendBool(n
 var roomFields = []Field{
 	{
 		Key: "room.auto_create", Example: "false", ptr: func(c *Config) any { return &c.Room.AutoCreate },
-		Doc: "Whether joining creates a room that does not exist. With false, only CreateRoom does,\nand such a join gets a 404.",
+		Doc: "Whether joining creates a room that does not exist. With false, only CreateRoom and\ntokens with the roomCreate grant do, and other joins get a 404. Must be identical on\nall nodes.",
 	},
 	{
 		Key: "room.enabled_codecs", Example: "audio/opus, audio/red, video/vp8", ptr: func(c *Config) any { return &c.Room.EnabledCodecs },
-		Doc: "Codecs that participants may publish. Empty means all supported codecs.",
+		Doc: "MIME types that participants may publish in new rooms. Empty means all supported\ncodecs. Unsupported types, and format parameters after a \";\", are ignored. Must be\nidentical on all nodes.",
 	},
 	{
 		Key: "room.empty_timeout_s", Example: "300", ptr: func(c *Config) any { return &c.Room.EmptyTimeoutS },
@@ -69,4 +76,26 @@ var roomFields = []Field{
 		Example: "room_configurations:\n  webinar:\n    max_participants: 500\n    empty_timeout: 3600\n    metadata: '{\"kind\": \"webinar\"}'\n    agents: [{agent_name: subtitles}]\n    egress: {room: {file_outputs: [{filepath: \"{room_name}-{time}.mp4\"}]}}\n    tags: {maille.regions: \"paris,lyon\"} # the only regions that may serve the room",
 		Doc:     "Named room presets, selected by room_preset in CreateRoom or by roomPreset in the first\nparticipant's token. A preset has the same fields as CreateRoom, and values in the\nrequest take precedence. Must be identical on all nodes.",
 	},
+}
+
+// mimeType matches an entry of room.enabled_codecs: a media type (RFC 6838 section 4.2) with optional parameters.
+var mimeType = regexp.MustCompile(`(?i)^(audio|video)/[-+.\w]+\s*(;.*)?$`)
+
+func (v *validation) codecs() {
+	list := v.c.Room.EnabledCodecs
+	for _, entry := range list {
+		if !mimeType.MatchString(entry) {
+			v.invalid("room.enabled_codecs", "contains %q, which is not an audio or video MIME type", entry)
+			return
+		}
+	}
+	// RED only wraps Opus, so it is of no use alone.
+	supported := func(entry string) bool {
+		mime, _, _ := strings.Cut(entry, ";")
+		c := codec.Of(strings.TrimSpace(mime))
+		return c != codec.Of("") && c != codec.RED
+	}
+	if len(list) > 0 && !slices.ContainsFunc(list, supported) {
+		v.invalid("room.enabled_codecs", "contains no supported codec, so no participant could publish")
+	}
 }

@@ -73,7 +73,7 @@ func (c Config) Share(name, region string, first bool) Config {
 func (c Config) Fingerprints() map[string]string {
 	out := make(map[string]string)
 	for _, f := range fields {
-		if containsKey([]string{"keys", "gossip_keys", "room_regions", "webhook.", "scopes"}, f.Key) {
+		if containsKey([]string{"keys", "gossip_keys", "room_regions", "webhook.", "scopes", "room.auto_create", "room.enabled_codecs"}, f.Key) {
 			sum := sha256.Sum256([]byte(inline(f.ptr(&c))))
 			out[f.Key] = hex.EncodeToString(sum[:8])
 		}

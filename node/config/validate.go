@@ -35,6 +35,8 @@ func (c Config) Validate() error {
 	v.networks()
 	v.logging()
 	v.rooms()
+	v.codecs()
+	v.audio()
 	v.presets()
 	v.iceServers()
 	v.https()
