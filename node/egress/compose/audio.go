@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maille/node/egress/file"
+	"maille/node/ffmpeg"
 	"maille/relay/fault"
 )
 
@@ -31,7 +32,7 @@ type soundtrack struct {
 	unit, parser *fault.Unit
 	cmd          *exec.Cmd
 	in           io.WriteCloser
-	stderr       stderrFile
+	stderr       *ffmpeg.Stderr
 	liveDone     chan struct{} // closed when live has read all output
 }
 
@@ -74,7 +75,7 @@ func (s *soundtrack) start() (err error) {
 		}
 	}
 	if err := s.cmd.Start(); err != nil {
-		return s.stderr.explain(err)
+		return s.stderr.Explain(err)
 	}
 	delay := int(samples(s.from)) + delayOpus
 	if s.opts.Codec == "aac" {
@@ -114,5 +115,5 @@ func (s *soundtrack) close() error {
 	<-s.liveDone
 	err := s.cmd.Wait()
 	s.mixer = nil
-	return s.stderr.explain(err)
+	return s.stderr.Explain(err)
 }

@@ -12,6 +12,7 @@ import (
 
 	"maille/node/egress/file"
 	"maille/node/egress/recorder"
+	"maille/node/ffmpeg"
 	"maille/relay/fault"
 )
 
@@ -110,7 +111,7 @@ func (f *compositor) addFrame(t file.Track, s file.Sample) error {
 		f.buffers[t.Name] = r
 	}
 	short, long := min(size.Width, size.Height), max(size.Width, size.Height)
-	if corrupt || hasSize && (short <= 0 || long > maxInputPixels/short) || r.size > maxBufferSize || len(r.samples) >= maxBufferFrames {
+	if corrupt || hasSize && (short <= 0 || long > ffmpeg.MaxInputPixels/short) || r.size > maxBufferSize || len(r.samples) >= maxBufferFrames {
 		r.drop(0)
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode"
 
+	"maille/node/ffmpeg"
 	"maille/relay/codec"
 )
 
@@ -73,7 +74,7 @@ func (f *compositor) render(out string, tiles []tile, frames int) error {
 			if err != nil {
 				return err
 			}
-			args = append(args, decoderArgs()...)
+			args = append(args, ffmpeg.DecoderArgs()...)
 			if r.track.Codec == codec.VP9 {
 				args = append(args, "-c:v", "libvpx-vp9") // outputs only the highest spatial layer
 			}

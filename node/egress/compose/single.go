@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"maille/node/egress/file"
+	"maille/node/ffmpeg"
 	"maille/relay/codec"
 )
 
@@ -126,7 +127,7 @@ func (s *single) finish(end time.Duration, audio, out string) error {
 		if r.track.Codec == codec.VP9 && !s.kept() {
 			args = append(args, "-c:v", "libvpx-vp9") // outputs only the highest spatial layer
 		}
-		args = append(append(args, decoderArgs()...), "-i", "concat:"+r.path+"-head|"+r.path)
+		args = append(append(args, ffmpeg.DecoderArgs()...), "-i", "concat:"+r.path+"-head|"+r.path)
 	}
 	if audio != "" {
 		args = append(args, "-i", audio)
