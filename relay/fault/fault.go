@@ -37,11 +37,12 @@ const (
 	Webhook        // one delivery attempt
 	Link           // the session with another node
 	Service        // the background loop of a feature
+	Ingress        // one stream of an ingress, from the encoder's connection to its tracks
 	numKinds
 )
 
 // names are used as metric label values and must not change.
-var names = [numKinds]string{"room", "session", "api_call", "recording", "stream", "call", "agent_job", "webhook", "link", "service"}
+var names = [numKinds]string{"room", "session", "api_call", "recording", "stream", "call", "agent_job", "webhook", "link", "service", "ingress"}
 
 func (k Kind) String() string { return names[k] }
 

@@ -27,12 +27,21 @@ func (p *Publisher) Forwardable() (out []Forwardable) {
 	return out
 }
 
+// Local wraps a track produced by this process as a publication. req describes it as a client would: name, source,
+// dimensions and simulcast layers. The track determines the type and the codec.
+func Local(t *track.Track, req *livekit.AddTrackRequest) Forwardable {
+	req = proto.CloneOf(req)
+	req.Type, req.DisableRed = livekit.TrackType_AUDIO, true
+	if t.Kind() == relay.Video {
+		req.Type = livekit.TrackType_VIDEO
+	}
+	req.SimulcastCodecs = []*livekit.SimulcastCodec{{Codec: t.Mime()}}
+	return Forwardable{codecs: []*track.Track{t}, info: newTrackInfo(string(t.ID()), req, Codecs)}
+}
+
 // Microphone wraps an Opus track produced by this process as a microphone publication.
 func Microphone(t *track.Track) Forwardable {
-	return Forwardable{codecs: []*track.Track{t}, info: newTrackInfo(string(t.ID()), &livekit.AddTrackRequest{
-		Type: livekit.TrackType_AUDIO, Source: livekit.TrackSource_MICROPHONE, DisableRed: true,
-		SimulcastCodecs: []*livekit.SimulcastCodec{{Codec: t.Mime()}},
-	}, Codecs)}
+	return Local(t, &livekit.AddTrackRequest{Source: livekit.TrackSource_MICROPHONE})
 }
 
 // WithMute returns a copy of f with the given mute state.
