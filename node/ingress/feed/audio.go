@@ -1,0 +1,75 @@
+package feed
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"maille/node/ffmpeg"
+	"maille/node/ingress/av"
+	"maille/proto/livekit"
+)
+
+// audioPath passes Opus through, and transcodes everything else to Opus. That takes too little CPU to need a slot.
+type audioPath struct {
+	path
+	oversized bool // a packet did not fit into an RTP packet
+}
+
+func (a *audioPath) push(f av.Frame) error {
+	a.oversized = a.oversized || len(f.Data) > av.MaxPayloadSize
+	transcode := f.Stream.Codec() != av.Opus || f.Stream.Channels > 2 || a.oversized ||
+		a.options.Transcode || a.options.Audio.GetEncodingOptions() != nil
+	if f.Stream != a.in || transcode != (a.transcoder != nil) {
+		if err := a.start(f, transcode); err != nil {
+			return err
+		}
+	}
+	return a.forward(f)
+}
+
+func (a *audioPath) start(f av.Frame, transcode bool) (err error) {
+	if !a.options.allows(av.Opus) {
+		return errors.New("the audio cannot be published, because the server's room.enabled_codecs lacks audio/opus")
+	}
+	a.reset(f)
+	encoding, _ := a.options.audio() // Run has checked it
+	if !transcode {
+		encoding.channels = f.Stream.Channels
+	} else if err := ffmpeg.Require(a.ctx, "libopus"); err != nil {
+		return fmt.Errorf("cannot transcode the audio to Opus: %w", err)
+	}
+	given := a.options.Audio
+	request := &livekit.AddTrackRequest{
+		Type: livekit.TrackType_AUDIO, Name: given.GetName(), Source: cmp.Or(given.GetSource(), livekit.TrackSource_MICROPHONE),
+		Stereo: encoding.channels == 2, DisableDtx: given.GetOptions().GetDisableDtx(),
+	}
+	if a.out == nil {
+		if a.out, err = a.newOutput(av.Opus, 1, request); err != nil {
+			return err
+		}
+	}
+	a.out.Request = request
+	if transcode {
+		a.transcoder = a.startTranscoder(f.Stream, encoding.args(), a.out.send)
+	}
+	a.reportTracks()
+	return nil
+}
+
+// args returns ffmpeg's output arguments. The resampler fills gaps and removes overlaps of more than 40 ms, so that the
+// audio follows its timestamps and stays in sync. The constrained bitrate keeps every packet within the size limit.
+func (e audioEncoding) args() []string {
+	return []string{
+		"-af", "aresample=48000:async=1:min_hard_comp=0.04", "-ac", fmt.Sprint(e.channels),
+		"-c:a", "libopus", "-b:a", fmt.Sprint(min(e.bitrate, 256_000*e.channels)), "-vbr", "constrained", "-frame_duration", "20", "-compression_level", "5",
+	}
+}
+
+func (a *audioPath) state() *livekit.InputAudioState {
+	if a.in == nil {
+		return nil
+	}
+	bitrate, _ := a.rates()
+	return &livekit.InputAudioState{MimeType: string(a.in.Codec()), AverageBitrate: bitrate, Channels: uint32(a.in.Channels), SampleRate: uint32(a.in.SampleRate)}
+}

@@ -1,0 +1,170 @@
+package feed
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"maille/node/ingress/av"
+	"maille/node/ingress/pace"
+	"maille/relay/fault"
+)
+
+const (
+	// startTimeout limits the time until the first track is published. It includes the wait for a keyframe.
+	startTimeout = 30 * time.Second
+	// liveStallTimeout is how long an encoder may send nothing. It is short because the stream key stays in use until
+	// then. fileStallTimeout is the same for a download, and exceeds the length of an HLS segment.
+	liveStallTimeout = 10 * time.Second
+	fileStallTimeout = 30 * time.Second
+	// drainTimeout limits the time for which the last frames are still sent after the input has ended.
+	drainTimeout = 5 * time.Second
+	// readAheadSize is how much of an input is read before it is due, in bytes. It bridges a slow download.
+	readAheadSize = 2 * av.MaxFrameSize
+	stateInterval = 10 * time.Second
+)
+
+var errNoMedia = errors.New("the input has no audio or video that can be played")
+
+// session is one call of Run. Apart from the playout clock, it belongs to the goroutine of that call.
+type session struct {
+	ctx     context.Context
+	fail    context.CancelCauseFunc
+	env     Env
+	options Options
+	events  Events
+	unit    *fault.Unit
+	workers sync.WaitGroup
+	clock   *playoutClock
+
+	audio audioPath
+	video videoPath
+}
+
+// Run publishes a source until it ends, and then closes its tracks. It returns nil if the encoder disconnected or the
+// file ended, and ctx.Err() if ctx is done. The text of any other error can be shown to the API's caller.
+func Run(ctx context.Context, env Env, source Source, o Options, events Events) error {
+	if err := CheckOptions(o); err != nil {
+		return err
+	}
+	s := &session{env: env, options: o, events: events, clock: &playoutClock{started: time.Now()}}
+	s.ctx, s.fail = context.WithCancelCause(ctx)
+	s.unit = env.Faults.Unit(fault.Ingress, s.fail)
+	s.audio.session, s.video.session = s, s
+	var err error
+	_ = s.unit.Do(func() { err = s.run(source) }) // a panic becomes the cause of s.ctx
+	if s.ctx.Err() != nil {
+		err = context.Cause(s.ctx)
+	}
+	s.fail(nil)
+	s.workers.Wait()
+	s.video.releaseEncoder()
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return err
+}
+
+func (s *session) run(source Source) error {
+	frames, room := make(chan av.Frame, readAheadSize/pace.MinFrameCost), semaphore.NewWeighted(readAheadSize)
+	cost := func(f av.Frame) int64 { return int64(min(max(len(f.Data), pace.MinFrameCost), readAheadSize)) }
+	var readErr error
+	s.unit.Go(&s.workers, func() {
+		readErr = source.read(s.ctx, s.env, s.unit, func(f av.Frame) error {
+			if err := room.Acquire(s.ctx, cost(f)); err != nil {
+				return err
+			}
+			frames <- f
+			return nil
+		})
+		close(frames)
+	})
+
+	timeline, gate, stallTimeout := pace.Timeline{Live: source.live()}, pace.Gate{Live: source.live()}, fileStallTimeout
+	if source.live() {
+		stallTimeout = liveStallTimeout
+	}
+	stalled, report := time.NewTimer(startTimeout), time.NewTicker(stateInterval)
+	for {
+		select {
+		case <-s.ctx.Done():
+			return s.ctx.Err()
+		case <-stalled.C:
+			if !s.published() {
+				return fmt.Errorf("%w after %s", errNoMedia, startTimeout)
+			}
+			return fmt.Errorf("the input sent no media for %s", stallTimeout)
+		case <-report.C:
+			s.reportState()
+		case f, ok := <-frames:
+			if !ok {
+				return s.finish(readErr)
+			}
+			room.Release(cost(f))
+			f = timeline.Place(f, s.clock.now())
+			if !sleep(s.ctx, gate.Wait(f.DTS, len(f.Data), s.clock.now())) {
+				return s.ctx.Err()
+			}
+			if err := s.route(f); err != nil {
+				return err
+			}
+			if s.published() {
+				stalled.Reset(stallTimeout)
+			}
+		}
+	}
+}
+
+func (s *session) route(f av.Frame) error {
+	s.clock.admitted(f.DTS)
+	if f.Stream.Video {
+		return s.video.push(f)
+	}
+	return s.audio.push(f)
+}
+
+// finish sends the frames that are still on their way after the input has ended.
+func (s *session) finish(err error) error {
+	if err == nil && !s.published() {
+		return errNoMedia
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, drainTimeout)
+	defer cancel()
+	s.audio.drain(ctx)
+	s.video.drain(ctx)
+	return err
+}
+
+func (s *session) published() bool { return s.audio.out != nil || s.video.out != nil }
+
+func (s *session) reportTracks() {
+	var tracks []Track
+	for _, out := range []*output{s.audio.out, s.video.out} {
+		if out != nil {
+			tracks = append(tracks, out.Track)
+		}
+	}
+	s.events.Tracks(tracks)
+	s.reportState()
+}
+
+func (s *session) reportState() {
+	if s.published() {
+		s.events.State(s.audio.state(), s.video.state())
+	}
+}
+
+// sleep returns false if ctx is done.
+func sleep(ctx context.Context, d time.Duration) bool {
+	if d > 0 {
+		select {
+		case <-ctx.Done():
+		case <-time.After(d):
+		}
+	}
+	return ctx.Err() == nil
+}
