@@ -75,6 +75,9 @@ type Config struct {
 	// Seeds lists the host:port addresses of nodes through which this node discovers the cluster. A DNS name may
 	// resolve to several addresses. Seeds that are not members are retried indefinitely.
 	Seeds []string
+	// Remembered holds the addresses of the nodes that this node knew before it restarted, by name. They are retried
+	// like nodes that have just died.
+	Remembered map[string]string
 	// Keys are AES keys of 16, 24 or 32 bytes. The first is used for encryption, and all are tried for decryption.
 	Keys [][]byte
 	// OtherKeys is called with the gossip address of a seed or dead node that shares no key with this node. It may be

@@ -82,6 +82,9 @@ func Start(cfg Config) (*Gossip, error) {
 	}
 	g.rtt = newVivaldi()
 	g.table = newTable(cfg.Self)
+	for name, addr := range cfg.Remembered {
+		g.table.setGone(name, addr, time.Now())
+	}
 	if err := g.startMemberlist(); err != nil {
 		cancel()
 		if g.transport != nil {
@@ -137,6 +140,9 @@ func (g *Gossip) startMemberlist() error {
 
 // Addr returns the host:port at which other nodes can reach this node.
 func (g *Gossip) Addr() string { return g.transport.advertise.String() }
+
+// Addrs returns the gossip addresses of the other live nodes, by name.
+func (g *Gossip) Addrs() map[string]string { return g.table.addrs() }
 
 // Snapshot returns the cluster as this node sees it: the node itself, all live nodes, and nodes that left in the last
 // ten minutes, with State Left. Dead nodes are omitted.

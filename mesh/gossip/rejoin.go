@@ -3,9 +3,11 @@ package gossip
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,14 +45,14 @@ func (g *Gossip) rejoinLoop() {
 	for {
 		start := time.Now()
 		answer := make(chan string, 1)
-		fault.Critical(&g.done, func() { answer <- g.joinMissing() })
+		fault.Critical(&g.done, func() { answer <- g.joinMissing(first) })
 		var why string
 		silence := time.NewTimer(seedWarnDelay)
 		select {
 		case why = <-answer:
 		case <-silence.C:
 			if g.table.size() == 1 && g.ctx.Err() == nil {
-				warn(fmt.Sprintf("no response from seeds %s; check that this node can reach those ports over TCP and UDP", strings.Join(g.cfg.Seeds, ", ")))
+				warn(fmt.Sprintf("no response from seeds %s; check that this node can reach those ports over TCP and UDP", strings.Join(g.knownAddrs(), ", ")))
 			}
 			why = <-answer
 		}
@@ -82,15 +84,20 @@ func (g *Gossip) rejoinLoop() {
 }
 
 // joinMissing tries to join seeds and dead nodes that are not members. It returns the reason for a failure, or "" if
-// all attempts succeeded.
-func (g *Gossip) joinMissing() (why string) {
-	targets := g.table.missingAddrs(g.seeds(), g.Addr())
+// all attempts succeeded. Start waits for the first call, which therefore tries remembered nodes only if no seed
+// responds.
+func (g *Gossip) joinMissing(first bool) (why string) {
+	seeds := g.seeds()
+	targets := g.table.missingAddrs(seeds, g.Addr())
 	rand.Shuffle(len(targets), func(i, j int) { targets[i], targets[j] = targets[j], targets[i] })
+	remembered := func(addr string) bool { return first && !slices.Contains(seeds, addr) }
+	last := slices.DeleteFunc(slices.Clone(targets), func(addr string) bool { return !remembered(addr) })
+	targets = append(slices.DeleteFunc(targets, remembered), last...)
 	if len(targets) > maxRejoinTargets {
 		targets = targets[:maxRejoinTargets]
 	}
 	for _, addr := range targets {
-		if g.ctx.Err() != nil {
+		if g.ctx.Err() != nil || remembered(addr) && g.table.size() > 1 {
 			return ""
 		}
 		if _, err := g.list.Join([]string{addr}); err != nil {
@@ -102,6 +109,14 @@ func (g *Gossip) joinMissing() (why string) {
 		}
 	}
 	return why
+}
+
+// knownAddrs returns the configured seeds or, if there are none, the remembered addresses.
+func (g *Gossip) knownAddrs() []string {
+	if len(g.cfg.Seeds) > 0 {
+		return g.cfg.Seeds
+	}
+	return slices.Sorted(maps.Values(g.cfg.Remembered))
 }
 
 // isKeyMismatch reports whether err means that the peer uses different keys. memberlist only exposes this in the error

@@ -185,6 +185,18 @@ func (t *table) size() int {
 	return n
 }
 
+func (t *table) addrs() map[string]string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	out := make(map[string]string)
+	for name, m := range t.members {
+		if m.alive && m.node.State != view.Left {
+			out[name] = m.addr
+		}
+	}
+	return out
+}
+
 // missingAddrs returns the addresses of seeds and dead nodes that do not belong to a live member.
 func (t *table) missingAddrs(seeds []string, self string) []string {
 	t.mu.Lock()

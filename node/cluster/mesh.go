@@ -107,6 +107,8 @@ type Mesh struct {
 	links      *link.Endpoint
 	gossip     *gossip.Gossip
 
+	peersChanged chan struct{} // capacity 1; wakes rememberPeers
+
 	known map[string]bool // the other nodes in gossip's last snapshot; owned by gossip's callback goroutine
 }
 
@@ -119,7 +121,7 @@ func OpenMesh(cfg MeshConfig) (*Mesh, error) {
 	}
 	m := &Mesh{
 		ReadyFormat: func() uint32 { return state.Format },
-		cfg:         cfg, log: cfg.Log, started: make(chan struct{}),
+		cfg:         cfg, log: cfg.Log, started: make(chan struct{}), peersChanged: make(chan struct{}, 1),
 		self: view.Node{
 			Name: c.Name, Region: c.Region, Version: cfg.Version, State: view.Serving, Voter: true,
 			Link: c.AdvertiseAddr(c.Ports.Link), Cluster: c.AdvertiseAddr(c.Ports.Cluster), Signal: c.SignalURL(), Started: time.Now(),
@@ -177,9 +179,10 @@ func (m *Mesh) Start(keys GossipKeys) error {
 	}
 	self := m.self
 	self.Keys, self.GossipKey = keys.Digest, keys.ID
+	remembered := RememberedPeers(c.DataDir)
 	g, err := gossip.Start(gossip.Config{
 		Self: self, Cluster: c.Cluster, Net: m.cfg.Net, BindAddr: c.BindAddr(c.Ports.Gossip),
-		Advertise: net.JoinHostPort(m.cfg.Address.String(), strconv.Itoa(c.Ports.Gossip)), Seeds: c.Seeds,
+		Advertise: net.JoinHostPort(m.cfg.Address.String(), strconv.Itoa(c.Ports.Gossip)), Seeds: c.Seeds, Remembered: remembered,
 		Keys: keys.Keyring, OtherKeys: keys.Mismatch, OnChange: m.membersChanged, Log: m.log,
 	})
 	if err != nil {
@@ -188,6 +191,9 @@ func (m *Mesh) Start(keys GossipKeys) error {
 	}
 	m.linkSocket, m.links, m.gossip = socket, links, g
 	close(m.started)
+	if c.DataDir != "" {
+		m.cfg.Faults.Loop(m.ctx, &m.wg, "peers", func() { m.rememberPeers(remembered) })
+	}
 	fault.Critical(&m.wg, func() { _ = m.server.Serve(m.mux.GRPC()) }) // returns when Close stops the server
 	return nil
 }

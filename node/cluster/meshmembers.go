@@ -62,6 +62,10 @@ func (m *Mesh) membersChanged(v view.Snapshot) {
 	for _, fn := range m.onMembers {
 		fn()
 	}
+	select {
+	case m.peersChanged <- struct{}{}:
+	default:
+	}
 	present := make(map[string]bool)
 	for _, n := range v.Nodes {
 		if n.Name != m.self.Name && n.State != view.Left {
