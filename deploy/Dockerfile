@@ -7,15 +7,17 @@ COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -pgo=cmd/maille/node.pgo -o /maille ./cmd/maille
 
 FROM debian:bookworm-slim
-# ffmpeg is for composite recordings, ca-certificates for webhooks and S3, and libcap2-bin for setcap.
+# ffmpeg is for composite recordings and ingress, ca-certificates for webhooks, S3 and ACME, and libcap2-bin for setcap.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates ffmpeg libcap2-bin \
  && rm -rf /var/lib/apt/lists/* \
  && groupadd --gid 7880 maille \
  && useradd --uid 7880 --gid 7880 --home-dir /var/lib/maille --create-home maille
-# The file capability lets the unprivileged user bind ports below 1024, such as turn.tls_port: 443.
+# The file capability lets the unprivileged user bind ports below 1024, such as 443 for HTTPS.
 RUN --mount=type=bind,from=build,source=/maille,target=/mnt/maille \
     install /mnt/maille /usr/bin/maille && setcap cap_net_bind_service=p /usr/bin/maille
+# Compose files and charts written for LiveKit name this entrypoint.
+RUN ln -s /usr/bin/maille /livekit-server
 USER 7880:7880
 VOLUME /var/lib/maille
 # Run with --network host: media needs the address that clients see, and ports must not be remapped.

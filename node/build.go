@@ -24,6 +24,7 @@ import (
 	"maille/node/rooms"
 	"maille/node/rtc"
 	"maille/node/sip"
+	"maille/node/standalone"
 	"maille/node/store"
 	"maille/node/telemetry"
 	"maille/node/telemetry/metrics"
@@ -44,6 +45,7 @@ func (b *builder) build() (*Node, error) {
 		return nil, err
 	}
 
+	b.keep(standalone.New(b.deps, b.mesh))
 	auditLog := add(b, audit.New)
 	webhooks := add(b, webhook.New)
 	add(b, func(feature.Deps) (*legacy.Webhooks, error) { return legacy.NewWebhooks(b.legacy, webhooks), nil })

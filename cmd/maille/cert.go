@@ -15,11 +15,11 @@ func certCommand() *cobra.Command {
 		Use:   "cert",
 		Short: "Create the certificates with which nodes authenticate each other",
 		Long: `All connections between nodes use TLS with certificates from the cluster's own certificate
-authority (CA). Do not store the CA directory on any node.`,
+authority (CA). A single server creates its own. In a mesh, do not store the CA directory on any node.`,
 		Example: `  maille cert ca --cluster maille --dir ca
   maille cert node --ca ca --name paris-1 --region paris --dir paris-1/certs`,
 	}
-	cmd.AddCommand(certCACommand(), certNodeCommand(), certOperatorCommand())
+	cmd.AddCommand(certCACommand(), certNodeCommand(), certOperatorCommand(), certExportCommand())
 	return cmd
 }
 

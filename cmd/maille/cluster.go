@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"maille/node/config"
+	"maille/node/standalone"
 	"maille/placement/consensus"
 	"maille/placement/state"
 )
@@ -36,13 +37,18 @@ func (o *offlineFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "apply the change; without this flag, only print what would happen")
 }
 
-// load returns the node's configuration. example is a complete command line to suggest if --config is missing.
-func (o *offlineFlags) load(example string) (config.Config, error) {
-	if o.file == "" {
-		return config.Config{}, fmt.Errorf("specify the node's configuration file; try:  %s", example)
-	}
+// load returns the node's configuration. example is a complete command line to suggest if --config is missing. A
+// standalone node may have no file.
+func (o *offlineFlags) load(ctx context.Context, example string) (config.Config, error) {
 	cfg, err := config.Load(o.file)
-	if err == nil && (cfg.Name == "" || cfg.DataDir == "") {
+	if err == nil {
+		cfg, err = standalone.Complete(ctx, cfg)
+	}
+	switch {
+	case err != nil:
+	case o.file == "" && !(cfg.Standalone() && (standalone.Exists(cfg) || len(cfg.Keys) > 0)):
+		err = fmt.Errorf("specify the node's configuration file; try:  %s", example)
+	case cfg.Name == "" || cfg.DataDir == "":
 		err = fmt.Errorf("%s does not set name or data_dir; see:  maille config check %s", o.file, o.file)
 	}
 	return cfg, err
@@ -64,7 +70,7 @@ nodes and refuses to continue in that case.`,
 		Example: "  " + example + "          # show what the node has stored\n  " + example + " --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := o.load(example)
+			cfg, err := o.load(cmd.Context(), example)
 			if err != nil {
 				return err
 			}
@@ -93,11 +99,19 @@ nodes and refuses to continue in that case.`,
 }
 
 func withConfigFile(example, file string) string {
-	return strings.Replace(example, "node.yaml", file, 1)
+	return strings.Replace(example, " -c node.yaml", configArg(file), 1)
+}
+
+// configArg returns the arguments that name a configuration file in a suggested command.
+func configArg(file string) string {
+	if file == "" {
+		return ""
+	}
+	return " -c " + file
 }
 
 func restartHint(file string) string {
-	return fmt.Sprintf("Start this node first:  maille serve -c %s\nThen start the others, using an empty data_dir on those that lost their disk. Watch them join with:  maille status\n", file)
+	return fmt.Sprintf("Start this node first:  maille serve%s\nThen start the others, if any, using an empty data_dir on those that lost their disk. Watch them join with:  maille status\n", configArg(file))
 }
 
 func printStored(w io.Writer, name string, s consensus.Stored) {
@@ -116,11 +130,11 @@ func explainStore(err error, cfg config.Config, file string) error {
 	case errors.Is(err, consensus.ErrInUse):
 		return fmt.Errorf("%s is still running; stop it first, for example with:  systemctl stop maille", cfg.Name)
 	case errors.Is(err, consensus.ErrNoStore):
-		return fmt.Errorf("%s contains no store; use the configuration of a node whose disk survived, or restore a snapshot:  maille cluster snapshot restore -c %s FILE", cfg.DataDir, file)
+		return fmt.Errorf("%s contains no store; use the configuration of a node whose disk survived, or restore a snapshot:  maille cluster snapshot restore%s FILE", cfg.DataDir, configArg(file))
 	case errors.Is(err, os.ErrPermission):
-		return fmt.Errorf("%w; run this as the user that the node runs as, for example:  sudo -u maille maille cluster recover -c %s", err, file)
+		return fmt.Errorf("%w; run this as the user that the node runs as, for example:  sudo -u maille maille cluster recover%s", err, configArg(file))
 	}
-	return fmt.Errorf("%w\nuse another node's store, or restore a snapshot:  maille cluster snapshot restore -c %s FILE", err, file)
+	return fmt.Errorf("%w\nuse another node's store, or restore a snapshot:  maille cluster snapshot restore%s FILE", err, configArg(file))
 }
 
 func snapshotSaveCommand() *cobra.Command {
@@ -198,7 +212,7 @@ the "damaged" subdirectory of its data_dir.`,
 		Example: "  " + example + " --yes",
 		Args:    oneArg("a snapshot file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg, err := o.load(example)
+			cfg, err := o.load(cmd.Context(), example)
 			if err != nil {
 				return err
 			}
@@ -212,9 +226,14 @@ the "damaged" subdirectory of its data_dir.`,
 			}
 			out := cmd.OutOrStdout()
 			if !o.yes {
-				fmt.Fprintf(out, "%s contains %d rooms. To replace the store of %s in %s, run:\n  maille cluster snapshot restore -c %s %s --yes\n",
-					args[0], s.NumRooms(), cfg.Name, cfg.DataDir, o.file, args[0])
+				fmt.Fprintf(out, "%s contains %d rooms. To replace the store of %s in %s, run:\n  maille cluster snapshot restore%s %s --yes\n",
+					args[0], s.NumRooms(), cfg.Name, cfg.DataDir, configArg(o.file), args[0])
 				return nil
+			}
+			if cfg.Standalone() && len(cfg.APIKeys()) > 0 { // a store without an identity would be taken for that of a mesh member
+				if _, err := standalone.Prepare(cfg); err != nil {
+					return explainStore(err, cfg, o.file)
+				}
 			}
 			if err := consensus.Restore(cfg.Name, cfg.DataDir, s, time.Now()); err != nil {
 				return explainStore(err, cfg, o.file)

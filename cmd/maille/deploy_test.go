@@ -103,13 +103,15 @@ type compose struct {
 	Services map[string]struct {
 		Command         []string
 		Entrypoint      []string
+		Volumes         []string
+		Environment     map[string]string
 		StopGracePeriod string `yaml:"stop_grace_period"`
 	}
 }
 
-func readCompose(t *testing.T) compose {
+func readCompose(t *testing.T, file string) compose {
 	t.Helper()
-	b, err := os.ReadFile(deploy + "compose/compose.yaml")
+	b, err := os.ReadFile(deploy + "compose/" + file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,8 +131,8 @@ func TestStopTimeouts(t *testing.T) {
 	}
 	_, rest, _ := strings.Cut(string(unit), "\nTimeoutStopSec=")
 	seconds, _, _ := strings.Cut(rest, "\n")
-	given := map[string]string{"maille.service": seconds + "s"}
-	for name, s := range readCompose(t).Services {
+	given := map[string]string{"maille.service": seconds + "s", "one-server.yaml": readCompose(t, "one-server.yaml").Services["maille"].StopGracePeriod}
+	for name, s := range readCompose(t, "compose.yaml").Services {
 		if name != "setup" {
 			given["container "+name] = s.StopGracePeriod
 		}
@@ -176,7 +178,7 @@ func TestComposeSetup(t *testing.T) {
 			t.Errorf("no page on port %s:\n%s", port, out)
 		}
 	}
-	c := readCompose(t)
+	c := readCompose(t, "compose.yaml")
 	ports := make(map[config.Ports]bool)
 	var first map[string]string
 	for name, s := range c.Services {
@@ -252,7 +254,7 @@ func TestComposeStarts(t *testing.T) {
 			}
 		}
 	}()
-	for name, s := range readCompose(t).Services {
+	for name, s := range readCompose(t, "compose.yaml").Services {
 		if name == "setup" {
 			continue
 		}

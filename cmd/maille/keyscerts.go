@@ -23,13 +23,18 @@ func rotateCertificatesCommand() *cobra.Command {
 		Long: `Issue every node a new certificate, valid for one year. Each node generates a new private key, which
 never leaves it. Links and meetings are not interrupted.
 
-This command needs the mesh's CA directory, which is not stored on any node, and access to any node's
-admin port. To forward that port to the CA machine:
+This command needs the mesh's CA directory and access to any node's admin port. A single server has
+both, and also renews its certificate by itself. In a mesh, forward that port to the CA machine:
 
   ssh -N -L 6789:127.0.0.1:6789 root@paris-1 &`,
 		Example: "  maille keys rotate certificates --ca ca",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !identity.HasCAKey(dir) {
+				if cfg, err := runningConfig(cmd.Context(), a.addr); err == nil {
+					dir = findCA(dir, cfg)
+				}
+			}
 			ca, err := identity.LoadCA(dir)
 			if err != nil {
 				return fmt.Errorf("%w\nspecify the mesh's CA directory with --ca", err)
@@ -59,7 +64,7 @@ admin port. To forward that port to the CA machine:
 		},
 	}
 	a.register(cmd)
-	cmd.Flags().StringVar(&dir, "ca", "ca", "CA directory")
+	cmd.Flags().StringVar(&dir, "ca", defaultCADir, "CA directory")
 	return cmd
 }
 

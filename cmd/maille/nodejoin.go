@@ -19,6 +19,7 @@ import (
 	"maille/mesh/enroll"
 	"maille/mesh/identity"
 	"maille/node/config"
+	"maille/node/standalone"
 )
 
 const configFile = "node.yaml"
@@ -119,6 +120,9 @@ func joinMesh(cmd *cobra.Command, dir, file string, written config.Config) error
 	}
 	if err := checkAddressKnown(given, token); err != nil {
 		return err
+	}
+	if standalone.Exists(given) && !identity.Trusts(given.IdentityDir(), token.Fingerprint) {
+		return fmt.Errorf("%w\nthen retry; the token is still valid", standalone.OtherMeshError(given))
 	}
 	// Do everything that can fail locally before the token is spent.
 	if err := os.MkdirAll(filepath.Join(dir, "certs"), 0o750); err != nil {

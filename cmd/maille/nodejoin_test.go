@@ -142,7 +142,7 @@ func TestNodeJoinErrors(t *testing.T) {
 	}
 	for _, tt := range []struct{ token, line, want string }{
 		{"", "node token", "maille node token lyon-2 -c"},
-		{"", "node token lyon-2", "maille node token lyon-2 -c"},
+		{"", fmt.Sprintf("node token lyon-2 --admin 127.0.0.1:%d", freePorts(t, 1)[0]), "maille node token lyon-2 -c"},
 		{"", "node token Lyon-2 -c " + empty + " --ca " + dir + "/ca", "maille node token lyon-2 -c " + empty},
 		{enroll.Token{Issuer: "192.0.2.1:7885"}.String(), "node join --dir " + partial, "the token is still valid"},
 		{"", "node token lyon-2 -c " + empty + " --ca /nowhere", "maille cert ca"},

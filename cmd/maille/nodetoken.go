@@ -21,19 +21,22 @@ import (
 	"maille/mesh/enroll"
 	"maille/mesh/identity"
 	"maille/node/config"
+	"maille/node/standalone"
 )
 
 const (
 	// issuerPort is the issuer's default port, chosen to be next to a node's default ports.
 	issuerPort = "7885"
 	tokenTTL   = time.Hour
+
+	tokenFileExample = "maille node token lyon-2 -c mesh.yaml --ca ca"
 )
 
 // nodeTokenFlags holds the flags of maille node token.
 type nodeTokenFlags struct {
-	ca, file, region, listen, address string
-	ttl                               time.Duration
-	first, asJSON                     bool
+	ca, file, admin, region, listen, address string
+	ttl                                      time.Duration
+	first, asJSON                            bool
 }
 
 func nodeTokenCommand() *cobra.Command {
@@ -42,23 +45,27 @@ func nodeTokenCommand() *cobra.Command {
 		Use:   "token NAME...",
 		Short: "Issue join tokens for new nodes and wait for them to enrol",
 		Long: `Print the command that enrols each new machine as a node, and wait until it has been run there. The
-machine receives a certificate for its name, and the mesh-wide settings from --config, which can be
-the configuration of any node in the mesh.
+machine receives a certificate for its name, and the mesh-wide settings. These come from the node
+that runs on this machine, or from --config, which can be the configuration of any node in the mesh.
 
-Run this on the machine that holds the CA directory, which should not be a node. The new machines
-must be able to reach its port ` + issuerPort + `/tcp until they have joined. Each token can be used once, and
-expires when this command exits.`,
-		Example: "  maille node token lyon-2 -c paris-1/node.yaml --ca ca",
+Run this on the machine that holds the CA: a server that started on its own, until you run maille cert
+export, or else a machine that is not a node. The new machines must be able to reach its port
+` + issuerPort + `/tcp until they have joined. Each token can be used once, and expires when this command exits.`,
+		Example: "  maille node token lyon-1 marseille-1\n  " + tokenFileExample,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 || f.file == "" {
-				return fmt.Errorf("specify the new node's name and the configuration of an existing node; try:  %s", strings.TrimSpace(cmd.Example))
+			switch {
+			case len(args) == 0:
+				return fmt.Errorf("specify the names of the new nodes; on a running node, try:  maille node token lyon-2  or elsewhere:  %s", tokenFileExample)
+			case f.first && f.file == "":
+				return errors.New("--first starts a new mesh, and needs its configuration with -c; omit --first to add nodes to the one that runs on this machine")
 			}
 			return f.run(cmd.Context(), cmd.OutOrStdout(), args)
 		},
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&f.ca, "ca", "ca", "CA directory")
+	fs.StringVar(&f.ca, "ca", defaultCADir, "CA directory; a server that started on its own has one")
 	fs.StringVarP(&f.file, "config", "c", "", "configuration file of any node in the mesh")
+	fs.StringVar(&f.admin, "admin", defaultAdmin, "admin address of the running node that provides the settings, if there is no --config")
 	fs.StringVar(&f.region, "region", "", "region of the new nodes; defaults to the node name without its number (lyon for lyon-2)")
 	fs.DurationVar(&f.ttl, "ttl", tokenTTL, "how long the tokens are valid")
 	fs.BoolVar(&f.first, "first", false, "bootstrap a new mesh, which starts once all of these nodes are running")
@@ -68,29 +75,66 @@ expires when this command exits.`,
 	return cmd
 }
 
-func (f *nodeTokenFlags) run(ctx context.Context, out io.Writer, names []string) error {
-	ca, err := identity.LoadCA(f.ca)
-	if err != nil {
-		return fmt.Errorf("%w\nspecify the mesh's CA directory with --ca, or create a CA for a new mesh with:  maille cert ca --dir %s", err, f.ca)
-	}
-	for _, name := range names {
-		if err := identity.ValidName(name); err != nil {
-			return fmt.Errorf("%w; try:  maille node token %s -c %s", err, strings.ToLower(name), f.file)
-		}
+// fromFile returns the CA, and the settings in the configuration file.
+func (f *nodeTokenFlags) fromFile(names []string) (ca *identity.CA, cfg config.Config, err error) {
+	if ca, err = identity.LoadCA(f.ca); err != nil {
+		return nil, cfg, fmt.Errorf("%w\non a server that started on its own, omit -c; otherwise specify the mesh's CA directory with --ca, or create a CA for a new mesh with:  maille cert ca --dir %s", err, f.ca)
 	}
 	if _, err := os.Stat(f.file); errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s does not exist; specify a node's configuration file, or generate one for a new mesh from the addresses of its first nodes:  %s",
+		return nil, cfg, fmt.Errorf("%s does not exist; specify a node's configuration file, or generate one for a new mesh from the addresses of its first nodes:  %s",
 			f.file, strings.Replace(configMeshExample, "mesh.yaml", f.file, 1))
 	}
-	cfg, err := config.Read(f.file)
-	if err != nil {
-		return err
+	if cfg, err = config.Read(f.file); err != nil {
+		return nil, cfg, err
 	}
 	if f.first {
 		cfg.BootstrapExpect = bootstrapExpect(cfg.BootstrapExpect, len(names))
 	}
 	if _, err := sharedConfig(cfg, names[0], regionIn(names[0]), f.first); err != nil {
-		return fmt.Errorf("%w\nfix this in %s, which provides the settings for new nodes", err, f.file)
+		return nil, cfg, fmt.Errorf("%w\nfix this in %s, which provides the settings for new nodes", err, f.file)
+	}
+	return ca, cfg, nil
+}
+
+// fromNode returns the CA, and the settings of the running node.
+func (f *nodeTokenFlags) fromNode(ctx context.Context, names []string) (ca *identity.CA, cfg config.Config, err error) {
+	if cfg, err = runningConfig(ctx, f.admin); err != nil {
+		return nil, cfg, fmt.Errorf("%w\nrun this on a running node, or specify the configuration of one:  %s", err, tokenFileExample)
+	}
+	dir := findCA(f.ca, cfg)
+	if ca, err = identity.LoadCA(dir); err != nil {
+		return nil, cfg, fmt.Errorf("%w\n%s does not hold the CA key; specify the mesh's CA directory, such as the one that `maille cert export` wrote, with --ca", err, cfg.Name)
+	}
+	if identity.HasCA(cfg.CertsDir) && !identity.Trusts(cfg.CertsDir, ca.Fingerprint()) {
+		return nil, cfg, fmt.Errorf("the CA in %s is not that of %s; specify the right directory with --ca", dir, cfg.Name)
+	}
+	if dir == cfg.CertsDir && f.address == "" && f.listen == ":"+issuerPort {
+		f.address = cfg.Advertise // the new machines must reach this address anyway
+	}
+	if cfg.CertsDir == cfg.IdentityDir() {
+		cfg.DataDir = config.Default().DataDir // it may be in a user's home directory
+	}
+	if _, err := sharedConfig(cfg, names[0], regionIn(names[0]), false); err != nil {
+		return nil, cfg, fmt.Errorf("%w\nfix this on %s, which provides the settings for new nodes, and restart it", err, cfg.Name)
+	}
+	return ca, cfg, nil
+}
+
+func (f *nodeTokenFlags) run(ctx context.Context, out io.Writer, names []string) (err error) {
+	for _, name := range names {
+		if err := identity.ValidName(name); err != nil {
+			return fmt.Errorf("%w; try:  maille node token %s%s", err, strings.ToLower(name), configArg(f.file))
+		}
+	}
+	var ca *identity.CA
+	var cfg config.Config
+	if f.file != "" {
+		ca, cfg, err = f.fromFile(names)
+	} else {
+		ca, cfg, err = f.fromNode(ctx, names)
+	}
+	if err != nil {
+		return err
 	}
 	l, err := mesh.OS.Listen("tcp", f.listen)
 	if err != nil {
@@ -99,7 +143,7 @@ func (f *nodeTokenFlags) run(ctx context.Context, out io.Writer, names []string)
 		}
 		return fmt.Errorf("--listen %s: %w", f.listen, err)
 	}
-	addr, err := f.issuerAddr(cfg.Seeds, l)
+	addr, err := f.issuerAddr(cfg.Share("", "", false).Seeds, l)
 	if err != nil {
 		return errors.Join(err, l.Close())
 	}
@@ -138,6 +182,9 @@ func (f *nodeTokenFlags) run(ctx context.Context, out io.Writer, names []string)
 		fmt.Fprintf(&commands, "\n%s is a private address, but the seeds are public. If this machine is behind a NAT, forward port %s/tcp to it and run the command again with its public address:  --address 203.0.113.7\n",
 			addr, issuerPort)
 	}
+	if f.file == "" {
+		commands.WriteString(growthAdvice(cfg))
+	}
 	if f.asJSON {
 		out = io.Discard
 	}
@@ -149,7 +196,21 @@ func (f *nodeTokenFlags) run(ctx context.Context, out io.Writer, names []string)
 	if errors.Is(err, context.Canceled) {
 		return errors.New("interrupted; the unused tokens have been revoked")
 	}
+	if err == nil && f.file == "" && identity.HasCAKey(cfg.CertsDir) {
+		fmt.Fprintf(out, "\nIf you have no more nodes to add, move the CA key off %s:  maille cert export ca\n", cfg.Name)
+	}
 	return err
+}
+
+// growthAdvice returns what an operator should know before adding nodes to a running node.
+func growthAdvice(cfg config.Config) string {
+	p := cfg.Ports
+	text := fmt.Sprintf("\nThe new nodes will connect to %s at %s. Open %d/udp, %d/tcp, and %d/tcp and /udp between all nodes.\n",
+		cfg.Name, cfg.Advertise, p.Link, p.Cluster, p.Gossip)
+	if cfg.Region == standalone.DefaultRegion {
+		text += fmt.Sprintf("%s stays in the region %q. To rename that, set region and restart it before you export the CA.\n", cfg.Name, cfg.Region)
+	}
+	return text
 }
 
 // bootstrapExpect returns the number of nodes that bootstrap a new mesh: the number of tokens being issued, capped at

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"maille/mesh"
 	"maille/mesh/identity"
 	"maille/mesh/rpc"
+	"maille/node/cluster"
 	"maille/node/config"
 	"maille/placement/consensus"
 	meshpb "maille/proto/mesh"
@@ -37,20 +39,20 @@ func checkRecoveryNeeded(cfg config.Config, file string, servers []consensus.Ser
 	}
 	for _, o := range others {
 		if o.Leader != "" && o.Leader != cfg.Name {
-			return fmt.Errorf("no recovery is needed: the cluster is running and %s is its leader. Start %s and it will catch up:  maille serve -c %s", o.Leader, cfg.Name, file)
+			return fmt.Errorf("no recovery is needed: the cluster is running and %s is its leader. Start %s and it will catch up:  maille serve%s", o.Leader, cfg.Name, configArg(file))
 		}
 		if o.Initialised && voter(o.Node) {
 			intact++
 		}
 	}
 	if len(others) > 0 && intact > voters/2 {
-		return fmt.Errorf("no recovery is needed: %d of %d voters still have their disks, including %s. Start %s:  maille serve -c %s", intact, voters, others[0].Node, cfg.Name, file)
+		return fmt.Errorf("no recovery is needed: %d of %d voters still have their disks, including %s. Start %s:  maille serve%s", intact, voters, others[0].Node, cfg.Name, configArg(file))
 	}
 	return nil
 }
 
 // queryPeers fetches the status of the other servers in a stopped node's cluster. Raft stores no addresses, so every
-// server name is tried at every seed.
+// server name is tried at every seed and remembered address.
 func queryPeers(ctx context.Context, cfg config.Config, servers []consensus.Server) (out []*meshpb.StatusResponse) {
 	id, err := identity.LoadRenewed(cfg.CertsDir, cfg.RenewedCert())
 	if err != nil {
@@ -60,7 +62,7 @@ func queryPeers(ctx context.Context, cfg config.Config, servers []consensus.Serv
 	defer cancel()
 	var wg sync.WaitGroup
 	var mu sync.Mutex // guards out
-	for _, seed := range cfg.Seeds {
+	for _, seed := range slices.AppendSeq(slices.Clone(cfg.Seeds), maps.Values(cluster.RememberedPeers(cfg.DataDir))) {
 		addr, err := cfg.Ports.ClusterAt(seed)
 		if err != nil {
 			continue

@@ -31,8 +31,9 @@ func serveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run one node",
-		Long: `Run one node of a mesh. MAILLE_* environment variables override the configuration file, and
-flags override both. Create certificates with:  maille cert ca  and  maille cert node`,
+		Long: `Run one node. With only API keys, it creates its own certificates and starts a cluster of one, which
+other nodes can join later. MAILLE_* environment variables override the configuration file, and flags
+override both.`,
 		Example: "  maille serve -c node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

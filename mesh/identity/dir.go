@@ -2,6 +2,7 @@ package identity
 
 import (
 	"crypto/ecdsa"
+	"crypto/sha256"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -125,6 +126,12 @@ func LoadCA(dir string) (*CA, error) {
 	return &CA{cluster: cert.PermittedURIDomains[0], cert: cert, key: key}, nil
 }
 
+// HasCA reports whether dir contains a readable ca.crt.
+func HasCA(dir string) bool {
+	_, err := readCerts(filepath.Join(dir, caCert))
+	return err == nil
+}
+
 // HasCAKey reports whether dir contains ca.key.
 func HasCAKey(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, caKey))
@@ -136,6 +143,12 @@ func SameCA(dir, other string) bool {
 	ours, _ := readCerts(filepath.Join(dir, caCert)) // an unreadable file has no CA in common
 	theirs, _ := readCerts(filepath.Join(other, caCert))
 	return slices.ContainsFunc(ours, func(c *x509.Certificate) bool { return slices.ContainsFunc(theirs, c.Equal) })
+}
+
+// Trusts reports whether ca.crt in dir contains the CA with the given fingerprint.
+func Trusts(dir string, fingerprint [sha256.Size]byte) bool {
+	certs, _ := readCerts(filepath.Join(dir, caCert)) // an unreadable file contains no CA
+	return slices.ContainsFunc(certs, func(c *x509.Certificate) bool { return sha256.Sum256(c.Raw) == fingerprint })
 }
 
 // SaveDir writes ca.crt and ca.key. It never overwrites an existing CA.

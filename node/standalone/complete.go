@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -38,16 +37,15 @@ func (m machine) complete(ctx context.Context, given config.Config) (config.Conf
 	}
 	cfg := given
 	cfg.DataDir = m.dataDir(cfg.DataDir)
-	enrolled := cfg.CertsDir != config.Default().CertsDir || m.exists(cfg.CertsDir)
 	saved, err := readSaved(cfg.IdentityDir())
 	switch {
-	case err == nil && enrolled && filepath.Clean(cfg.CertsDir) != cfg.IdentityDir() && m.exists(filepath.Join(cfg.CertsDir, "node.crt")):
-		return given, checkSameCA(given)
-	case err == nil:
+	case err == nil && filepath.Clean(cfg.CertsDir) != cfg.IdentityDir() && m.exists(filepath.Join(cfg.CertsDir, "node.crt")):
+		return given, saved.checkEnrolled(given)
+	case err == nil && (!cfg.MeshSettings() || saved.describes(cfg)):
 		if err := saved.check(cfg); err != nil {
 			return given, err
 		}
-	case enrolled || cfg.MeshSettings():
+	case cfg.MeshSettings() || m.exists(cfg.CertsDir):
 		return given, nil
 	case errors.Is(err, fs.ErrPermission):
 		return given, fmt.Errorf("data_dir: %w; run this command with sudo, or set data_dir (--data-dir) to a directory of your own", err)
@@ -75,14 +73,29 @@ func (m machine) dataDir(dir string) string {
 	return filepath.Join(m.stateHome, "maille")
 }
 
-// checkSameCA refuses to take the Raft store of a standalone node into another mesh, where it would act as a second
-// leader.
-func checkSameCA(cfg config.Config) error {
-	if _, err := os.Stat(cfg.IdentityDir()); err != nil || identity.SameCA(cfg.IdentityDir(), cfg.CertsDir) {
+// describes reports whether a configuration with mesh settings is that of this node: the operator has added seeds after
+// other nodes joined, or has spelled out certs_dir.
+func (s savedIdentity) describes(cfg config.Config) bool {
+	return filepath.Clean(cfg.CertsDir) == cfg.IdentityDir() ||
+		cfg.CertsDir == config.Default().CertsDir && grown(cfg) && (cfg.Name == "" || cfg.Name == s.Name)
+}
+
+// checkEnrolled checks a node that was enrolled after it had created an identity. Its Raft store must not be taken into
+// another mesh, where it would act as a second leader.
+func (s savedIdentity) checkEnrolled(cfg config.Config) error {
+	if !Exists(cfg) || !identity.HasCA(cfg.CertsDir) {
 		return nil
 	}
-	return fmt.Errorf("%s holds the cluster that this machine created for itself, but the certificate in %s belongs to another mesh; to join that mesh, move the directory away:  mv %[1]s %[1]s.old",
-		cfg.DataDir, cfg.CertsDir)
+	if !identity.SameCA(cfg.IdentityDir(), cfg.CertsDir) {
+		return OtherMeshError(cfg)
+	}
+	return s.check(cfg)
+}
+
+// OtherMeshError returns the error for a machine that is to join a mesh, but holds a cluster of its own.
+func OtherMeshError(cfg config.Config) error {
+	return fmt.Errorf("this machine has run as a cluster of its own, whose data in %s cannot be merged into another mesh; stop maille and move that data away:  mv %[1]s %[1]s.old",
+		cfg.DataDir)
 }
 
 // nodeName derives a valid node name from the first label of a host name.

@@ -1,8 +1,9 @@
 // Package standalone runs a node that is configured with nothing but API keys. Such a node creates its own CA,
 // certificates and gossip key, and bootstraps a one-node cluster that other nodes can join later.
 //
-// Complete fills in the configuration and writes nothing. Prepare creates the identity before the node starts. Both use
-// these files in config.Config.IdentityDir:
+// Complete fills in the configuration and writes nothing. Prepare creates the identity before the node starts, and
+// Service looks after it while the node runs. They use these files
+// in config.Config.IdentityDir:
 //
 //	node.json                    name, cluster, initial region and gossip key
 //	ca.crt, ca.key               the CA; ca.key is there until it is exported
