@@ -51,7 +51,7 @@ func CheckKeys(keys map[string]string, allowDevKeys bool) error {
 // Mint signs a token with the claims c that is valid for ttl, starting now. It ignores c.Key, c.NotBefore and
 // c.Expires.
 func Mint(key, secret string, c *Claims, ttl time.Duration) (string, error) {
-	return mint(key, "", []byte(secret), c, time.Now(), ttl)
+	return mint(key, signWith(secret), c, time.Now(), ttl)
 }
 
 // Mint signs a token with one of the verifier's API keys, as the application that owns the key would.
@@ -60,24 +60,20 @@ func (v *Verifier) Mint(key string, c *Claims, ttl time.Duration) (string, error
 	if !ok || k.State != Valid {
 		return "", &Error{Kind: UnknownKey}
 	}
-	return mint(key, "", []byte(k.Secret), c, v.now(), ttl)
+	return mint(key, signWith(k.Secret), c, v.now(), ttl)
 }
 
 // Refresh signs c again for LiveKit's refresh_token message. Clients reconnect with the latest token that they
 // received, and a meeting can outlast the original token.
 //
-// Once all nodes have the cluster signing key, Refresh signs with that key, so that the token outlives its API key. The
-// new token expires when the old one does, but no sooner than 10 minutes from now. If it would be longer than
+// The token is signed with its API secret and sealed with the cluster signing key, so that it outlives its API key; see
+// seal.go. It expires when the old one does, but no sooner than 10 minutes from now. If it would be longer than
 // maxRefreshLen, Refresh drops the metadata, then the attributes, and sets Session.Omitted.
 func (v *Verifier) Refresh(c *Claims) (token string, err error) {
 	ttl := v.refreshTTL(c)
 	short := *c
 	sign := func() (string, error) {
-		kid, secret, err := v.keys().signer(c.Key)
-		if err != nil {
-			return "", err
-		}
-		return mint(c.Key, kid, secret, &short, v.now(), ttl)
+		return mint(c.Key, func(t *jwt.Token) (string, error) { return v.keys().signRefreshed(c.Key, t) }, &short, v.now(), ttl)
 	}
 	token, err = sign()
 	for _, omit := range []func(){
@@ -114,19 +110,20 @@ func Long(metadata string, attributes map[string]string) bool {
 
 var errTooLong = fmt.Errorf("token exceeds the maximum length of %d bytes", MaxTokenLen)
 
-// mint signs a token. kid identifies the signing secret in the token's header; it is empty if the secret is the API
-// key's own.
-func mint(key, kid string, secret []byte, c *Claims, now time.Time, ttl time.Duration) (string, error) {
+// signer returns the signed form of a token. It may add header parameters.
+type signer func(*jwt.Token) (string, error)
+
+func signWith(secret string) signer {
+	return func(t *jwt.Token) (string, error) { return t.SignedString([]byte(secret)) }
+}
+
+func mint(key string, sign signer, c *Claims, now time.Time, ttl time.Duration) (string, error) {
 	p := &payload{Claims: *c, NotBefore: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(ttl))}
 	p.Key = key
 	if v := c.Video; v != nil && (v.SIPAdmin || v.SIPCall) {
 		p.SIP = &sipGrants{Admin: v.SIPAdmin, Call: v.SIPCall}
 	}
-	t := jwt.NewWithClaims(jwt.SigningMethodHS256, p)
-	if kid != "" {
-		t.Header["kid"] = kid
-	}
-	token, err := t.SignedString(secret)
+	token, err := sign(jwt.NewWithClaims(jwt.SigningMethodHS256, p))
 	if err != nil {
 		return "", fmt.Errorf("sign token for %q: %w", c.Identity, err)
 	}

@@ -1,22 +1,28 @@
 package auth
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/golang-jwt/jwt/v5"
 )
 
 // Ring is an immutable snapshot of all keys.
 type Ring struct {
 	API map[string]APIKey
 	// Mesh holds the cluster signing keys, which only nodes know, by ID. A token signed with one of them carries its ID
-	// in the kid header.
+	// in the kid header, and a token sealed with one in its seal.
 	Mesh map[string][]byte
-	// Signer is the ID of the key in Mesh that signs refreshed tokens, or empty if there is none.
+	// Signer is the ID of the key in Mesh that seals or signs refreshed tokens, or empty if there is none.
 	Signer string
 	// Agreed is true once all nodes know Signer. Until then, Signer is used only for tokens whose API key can no longer
 	// sign.
 	Agreed bool
+	// Legacy is true while nodes of a release that cannot verify seals may be members. Signer then signs refreshed
+	// tokens instead of sealing them.
+	Legacy bool
 }
 
 // APIKey holds the secret and state of an application's API key.
@@ -90,16 +96,24 @@ func (v *Verifier) IsNew(key string) bool {
 	return v.now().Before(v.keys().API[key].Added.Add(RotationWindow))
 }
 
+// errSealOnly means that a token has a valid seal, and that the API secret which signed it is no longer known.
+var errSealOnly = errors.New("only the seal can be verified")
+
 // secret returns the secret that a token must be signed with. The staying result is the value for Claims.Staying.
-func (r *Ring) secret(p *payload, kid any) (secret []byte, staying bool, err error) {
+func (r *Ring) secret(p *payload, t *jwt.Token) (secret []byte, staying bool, err error) {
 	k, known := r.API[p.Key]
-	if id, ok := kid.(string); ok && r.Mesh[id] != nil && p.Key != "" {
-		if k.State == Ended {
-			return nil, false, &Error{Kind: WithdrawnKey}
-		}
-		return r.Mesh[id], !known || k.State == Closed, nil
-	}
+	id, _ := t.Header["kid"].(string)
+	sealed, sameSecret := r.unseal(t.Header[sealHeader], k.Secret, t.Raw)
+	staying = !known || k.State == Closed
 	switch {
+	case k.State == Ended:
+		return nil, false, &Error{Kind: WithdrawnKey}
+	case r.Mesh[id] != nil && p.Key != "":
+		return r.Mesh[id], staying, nil
+	case sealed && sameSecret: // the signature is still required, because logs often redact only that part of a token
+		return []byte(k.Secret), staying, nil
+	case sealed:
+		return nil, staying, errSealOnly
 	case !known || k.State == Valid && k.Secret == "":
 		return nil, false, &Error{Kind: UnknownKey}
 	case k.State != Valid:
@@ -108,19 +122,26 @@ func (r *Ring) secret(p *payload, kid any) (secret []byte, staying bool, err err
 	return []byte(k.Secret), false, nil
 }
 
-// signer returns the key ID and secret for signing the refreshed tokens of an API key.
-func (r *Ring) signer(key string) (kid string, secret []byte, err error) {
+// signRefreshed signs a refreshed token of an API key.
+func (r *Ring) signRefreshed(key string, t *jwt.Token) (string, error) {
 	k, known := r.API[key]
-	valid := known && k.State == Valid
+	valid := known && k.State == Valid && k.Secret != ""
 	switch {
 	case k.State == Ended:
-		return "", nil, &Error{Kind: WithdrawnKey}
-	case r.Signer != "" && (r.Agreed || !valid):
-		return r.Signer, r.Mesh[r.Signer], nil
+		return "", &Error{Kind: WithdrawnKey}
+	case r.Signer != "" && (!valid || r.Agreed && r.Legacy):
+		t.Header["kid"] = r.Signer
+		return t.SignedString(r.Mesh[r.Signer])
 	case !valid:
-		return "", nil, &Error{Kind: UnknownKey}
+		return "", &Error{Kind: UnknownKey}
+	case r.Signer != "" && r.Agreed:
+		unsigned, err := t.SigningString()
+		if err != nil {
+			return "", err
+		}
+		t.Header[sealHeader] = r.seal(r.Signer, k.Secret, unsigned)
 	}
-	return "", []byte(k.Secret), nil
+	return t.SignedString([]byte(k.Secret))
 }
 
 // relaySecret returns the secret from which TURN passwords are derived for the given API key or cluster signing key.

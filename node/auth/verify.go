@@ -87,21 +87,24 @@ func (v *Verifier) Verify(token string) (*Claims, error) {
 		staying bool
 	)
 	ring := v.keys()
-	parser := jwt.NewParser(
+	rules := []jwt.ParserOption{
 		jwt.WithValidMethods([]string{"HS256"}),
 		jwt.WithExpirationRequired(),
 		jwt.WithLeeway(Leeway),
 		jwt.WithTimeFunc(func() time.Time { return now }),
-	)
-	_, err := parser.ParseWithClaims(token, &p, func(t *jwt.Token) (any, error) {
+	}
+	_, err := jwt.NewParser(rules...).ParseWithClaims(token, &p, func(t *jwt.Token) (any, error) {
 		// A token with an unknown critical extension is invalid (RFC 7515, 4.1.11).
 		if _, ok := t.Header["crit"]; ok {
 			return nil, &Error{Kind: Malformed, Detail: "its header requires unsupported extensions"}
 		}
 		var err error
-		secret, staying, err = ring.secret(&p, t.Header["kid"])
+		secret, staying, err = ring.secret(&p, t)
 		return secret, err
 	})
+	if errors.Is(err, errSealOnly) {
+		err = jwt.NewValidator(rules...).Validate(&p)
+	}
 	if err != nil {
 		return nil, classify(err)
 	}

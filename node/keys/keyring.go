@@ -30,6 +30,9 @@ const (
 	// tokenKeyInterval is how often a node checks whether it can create the first token key. Creating it requires a
 	// Raft leader, and the node has to poll because an election triggers neither a key change nor a gossip change.
 	tokenKeyInterval = 250 * time.Millisecond
+	// formatInterval is how often a node checks whether the cluster has left store format 1, which triggers no change
+	// either.
+	formatInterval = 250 * time.Millisecond
 )
 
 // The quota of keysKind allows for one new API key per day for 25 years. Revoked keys are never deleted.
@@ -139,14 +142,39 @@ func (k *Keyring) follow() {
 				k.createTokenKey()
 			}
 		}
-		select {
-		case <-k.ctx.Done():
+		if !k.wait(interval) {
 			return
-		case <-k.wake:
-		case <-time.After(interval):
 		}
 	}
 }
+
+// wait returns true when the keys may have changed or the interval has passed, and false when the Keyring closes.
+func (k *Keyring) wait(interval time.Duration) bool {
+	k.mu.Lock()
+	legacy := k.ring.Legacy
+	k.mu.Unlock()
+	for timeout := time.After(interval); ; {
+		var poll <-chan time.Time
+		if legacy {
+			poll = time.After(formatInterval)
+		}
+		select {
+		case <-k.ctx.Done():
+			return false
+		case <-k.wake:
+			return true
+		case <-timeout:
+			return true
+		case <-poll:
+			if !k.legacy() {
+				return true
+			}
+		}
+	}
+}
+
+// legacy reports whether the cluster still admits releases that cannot verify the seal of a token.
+func (k *Keyring) legacy() bool { return k.cfg.Store.Format() < 2 }
 
 func (k *Keyring) createTokenKey() {
 	if err := k.commit(k.ctx, Token, &linkpb.MeshKey{Secret: newSecret(), SinceMs: time.Now().UnixMilli()}); err != nil {
@@ -168,7 +196,9 @@ func (k *Keyring) apply() (set Set, agreed bool) {
 	if old {
 		k.agreedOn = ""
 	}
-	if ring := set.Ring(c.APIKeys(), k.agreedOn, time.Now()); !reflect.DeepEqual(ring, k.ring) {
+	ring := set.Ring(c.APIKeys(), k.agreedOn, time.Now())
+	ring.Legacy = k.legacy()
+	if !reflect.DeepEqual(ring, k.ring) {
 		k.ring = ring
 		k.verifier.Use(ring)
 		for _, fn := range k.onChange {
