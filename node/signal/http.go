@@ -1,6 +1,7 @@
 package signal
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 )
@@ -17,7 +18,10 @@ func allowOrigin(w http.ResponseWriter, r *http.Request) bool {
 
 // SetOrigin sets the CORS headers of a response, including the preflight headers if r is a preflight request.
 func SetOrigin(h http.Header, r *http.Request) {
-	h.Set("Access-Control-Allow-Origin", "*")
+	// The origin is echoed, as by LiveKit's server, so that a proxy can add Access-Control-Allow-Credentials, which
+	// browsers do not accept with "*".
+	h.Set("Access-Control-Allow-Origin", cmp.Or(r.Header.Get("Origin"), "*"))
+	h.Add("Vary", "Origin")
 	h.Set("Access-Control-Expose-Headers", "*")
 	if r.Method != http.MethodOptions {
 		return

@@ -186,3 +186,10 @@ func TestUpgradeFails(t *testing.T) {
 		t.Error("the session did not run")
 	}
 }
+
+func TestOriginIsEchoed(t *testing.T) {
+	w := get(handler(checker{}), "/rtc/validate?publish=&access_token="+token(t, alice()), http.Header{"Origin": {"https://app.example"}})
+	if h := w.Header(); w.Code != http.StatusOK || h.Get("Access-Control-Allow-Origin") != "https://app.example" || h.Get("Vary") != "Origin" {
+		t.Errorf("%d %v", w.Code, h)
+	}
+}

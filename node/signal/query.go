@@ -50,9 +50,9 @@ func decodeQuery(q url.Values) (*livekit.JoinRequest, error) {
 		ReconnectReason:       livekit.ReconnectReason(p.number("reconnect_reason")),
 		ParticipantSid:        q.Get("sid"),
 	}
-	if q.Has("publish") {
-		// In old LiveKit versions, this parameter joined a second participant with the same token. No current client
-		// sends it.
+	if q.Get("publish") != "" {
+		// On LiveKit's server, this parameter appends a suffix of the client's choice to the identity. One token could
+		// then fill a room, and evade RemoveParticipant. Current SDKs do not send it.
 		p.fail("publish", "is not supported")
 	}
 	return req, p.err

@@ -17,6 +17,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"maille/node/signal"
 )
 
 //go:embed page
@@ -84,14 +86,16 @@ type asset struct {
 }
 
 // Handler serves GET and HEAD for / and /r/{room} (the page), /assets/, /regions.json and /links.json, and POST
-// /dev/token. For health checks and LiveKit clients, which do not accept HTML, / responds with "OK".
+// /dev/token. For health checks and LiveKit clients, which do not accept HTML, / responds to any method with "OK".
 func Handler(opts Options) http.Handler {
 	if opts.Log == nil {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
 	p := &page{opts: opts, assets: load(opts)}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /{$}", p.home)
+	// These requests are cross-origin: the page measures the round-trip time to every region, and livekit-client checks
+	// whether its node is available again.
+	mux.Handle("/{$}", signal.AllowOrigin(http.HandlerFunc(p.home)))
 	mux.HandleFunc("GET /r/{room}", p.serveIndex)
 	mux.HandleFunc("GET /assets/{name}", p.serveAsset)
 	mux.HandleFunc("GET /regions.json", p.serveRegions)
@@ -130,9 +134,6 @@ func load(opts Options) map[string]asset {
 }
 
 func (p *page) home(w http.ResponseWriter, r *http.Request) {
-	// These requests are cross-origin: the page measures the round-trip time to every region, and livekit-client checks
-	// whether its node is available again.
-	w.Header().Set("Access-Control-Allow-Origin", "*")
 	w.Header().Add("Vary", "Accept")
 	if !strings.Contains(r.Header.Get("Accept"), "text/html") {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")

@@ -215,3 +215,12 @@ func TestDemo(t *testing.T) {
 		t.Errorf("from another site: %d", got)
 	}
 }
+
+func TestProbeWithAnyMethod(t *testing.T) {
+	for method, want := range map[string]int{"POST": http.StatusOK, "OPTIONS": http.StatusNoContent} {
+		w := get(t, Options{}, method, "/", "Origin", "https://app.example")
+		if got := w.Header().Get("Access-Control-Allow-Origin"); w.Code != want || got != "https://app.example" {
+			t.Errorf("%s: %d, allowed origin %q", method, w.Code, got)
+		}
+	}
+}
