@@ -65,6 +65,8 @@ func (w *worker) offer(ctx context.Context, job *livekit.Job, claim *auth.Job) (
 	if !w.mayServe(job.Room.GetName()) {
 		return nil, nil, status.Error(codes.PermissionDenied, "the worker's API key is revoked, or the room is outside its scope")
 	}
+	job = proto.CloneOf(job)
+	job.Namespace = w.info.Namespace //nolint:staticcheck // deprecated, but older workers read it
 	answer, err := w.availability(ctx, job)
 	if err != nil || !answer.Available {
 		return &meshpb.AgentAnswer{Terminate: answer.GetTerminate()}, nil, err
@@ -76,7 +78,7 @@ func (w *worker) offer(ctx context.Context, job *livekit.Job, claim *auth.Job) (
 	if err != nil {
 		return nil, nil, err
 	}
-	job = proto.CloneOf(job)
+	job = proto.CloneOf(job) // the queued offer still refers to the original
 	job.State.Status, job.State.WorkerId, job.State.ParticipantIdentity = livekit.JobStatus_JS_RUNNING, w.info.Id, answer.ParticipantIdentity
 	return &meshpb.AgentAnswer{Accepted: true, Identity: answer.ParticipantIdentity},
 		&livekit.ServerMessage{Message: &livekit.ServerMessage_Assignment{Assignment: &livekit.JobAssignment{Job: job, Token: token}}}, nil

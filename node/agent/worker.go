@@ -98,8 +98,8 @@ type refusal string
 func (r refusal) Error() string { return string(r) }
 
 func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerRequest) (*worker, error) {
-	if max(len(r.AgentName), len(r.Deployment)) > signal.MaxName {
-		return nil, refusal(fmt.Sprintf("agent_name and deployment must be at most %d bytes each", signal.MaxName))
+	if max(len(r.AgentName), len(r.Deployment), len(r.GetNamespace())) > signal.MaxName {
+		return nil, refusal(fmt.Sprintf("agent_name, deployment and namespace must be at most %d bytes each", signal.MaxName))
 	}
 	if !s.deps.Keys.Has(apiKey) {
 		return nil, refusal(revokedReason)
@@ -108,7 +108,8 @@ func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerReque
 		service: s, conn: c, apiKey: apiKey, permission: r.AllowedPermissions, gone: make(chan struct{}),
 		held: make(map[string]*plan.Held), answers: make(map[string]chan<- *livekit.AvailabilityResponse), terminating: make(map[string]time.Time),
 		info: &meshpb.AgentWorker{
-			Id: sid.New("AW_"), AgentName: r.AgentName, Deployment: r.Deployment, Type: r.Type, Scope: scopeName(s.deps.Config.Scopes.OfKey(apiKey)),
+			Id: sid.New("AW_"), AgentName: r.AgentName, Deployment: r.Deployment, Namespace: r.GetNamespace(), Type: r.Type,
+			Scope: scopeName(s.deps.Config.Scopes.OfKey(apiKey)),
 		},
 	}
 	if w.permission == nil {

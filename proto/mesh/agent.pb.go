@@ -10,12 +10,13 @@
 package meshpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	livekit "maille/proto/livekit"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	livekit "maille/proto/livekit"
 )
 
 const (
@@ -316,7 +317,8 @@ type AgentWorker struct {
 	Full          bool                   `protobuf:"varint,5,opt,name=full,proto3" json:"full,omitempty"`
 	Load          float32                `protobuf:"fixed32,6,opt,name=load,proto3" json:"load,omitempty"` // 0 to 1, as reported by the worker
 	Jobs          uint32                 `protobuf:"varint,7,opt,name=jobs,proto3" json:"jobs,omitempty"`
-	Scope         string                 `protobuf:"bytes,8,opt,name=scope,proto3" json:"scope,omitempty"` // the scope of the worker's API key; empty if the worker can serve all rooms
+	Scope         string                 `protobuf:"bytes,8,opt,name=scope,proto3" json:"scope,omitempty"`         // the scope of the worker's API key; empty if the worker can serve all rooms
+	Namespace     string                 `protobuf:"bytes,9,opt,name=namespace,proto3" json:"namespace,omitempty"` // as registered; a dispatch starts one job in each namespace
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -407,6 +409,13 @@ func (x *AgentWorker) GetScope() string {
 	return ""
 }
 
+func (x *AgentWorker) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
 var File_mesh_agent_proto protoreflect.FileDescriptor
 
 const file_mesh_agent_proto_rawDesc = "" +
@@ -432,7 +441,7 @@ const file_mesh_agent_proto_rawDesc = "" +
 	"\x05owner\x18\a \x01(\tR\x05owner\x12\x16\n" +
 	"\x06deaths\x18\b \x01(\rR\x06deaths\"B\n" +
 	"\fAgentWorkers\x122\n" +
-	"\aworkers\x18\x01 \x03(\v2\x18.maille.mesh.AgentWorkerR\aworkers\"\xd4\x01\n" +
+	"\aworkers\x18\x01 \x03(\v2\x18.maille.mesh.AgentWorkerR\aworkers\"\xf2\x01\n" +
 	"\vAgentWorker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -444,7 +453,8 @@ const file_mesh_agent_proto_rawDesc = "" +
 	"\x04full\x18\x05 \x01(\bR\x04full\x12\x12\n" +
 	"\x04load\x18\x06 \x01(\x02R\x04load\x12\x12\n" +
 	"\x04jobs\x18\a \x01(\rR\x04jobs\x12\x14\n" +
-	"\x05scope\x18\b \x01(\tR\x05scopeB\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
+	"\x05scope\x18\b \x01(\tR\x05scope\x12\x1c\n" +
+	"\tnamespace\x18\t \x01(\tR\tnamespaceB\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
 
 var (
 	file_mesh_agent_proto_rawDescOnce sync.Once
@@ -458,17 +468,20 @@ func file_mesh_agent_proto_rawDescGZIP() []byte {
 	return file_mesh_agent_proto_rawDescData
 }
 
-var file_mesh_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
-var file_mesh_agent_proto_goTypes = []any{
-	(*AgentOffer)(nil),            // 0: maille.mesh.AgentOffer
-	(*AgentAnswer)(nil),           // 1: maille.mesh.AgentAnswer
-	(*AgentRun)(nil),              // 2: maille.mesh.AgentRun
-	(*AgentWorkers)(nil),          // 3: maille.mesh.AgentWorkers
-	(*AgentWorker)(nil),           // 4: maille.mesh.AgentWorker
-	(*livekit.Job)(nil),           // 5: livekit.Job
-	(livekit.DisconnectReason)(0), // 6: livekit.DisconnectReason
-	(livekit.JobType)(0),          // 7: livekit.JobType
-}
+var (
+	file_mesh_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+	file_mesh_agent_proto_goTypes  = []any{
+		(*AgentOffer)(nil),          // 0: maille.mesh.AgentOffer
+		(*AgentAnswer)(nil),         // 1: maille.mesh.AgentAnswer
+		(*AgentRun)(nil),            // 2: maille.mesh.AgentRun
+		(*AgentWorkers)(nil),        // 3: maille.mesh.AgentWorkers
+		(*AgentWorker)(nil),         // 4: maille.mesh.AgentWorker
+		(*livekit.Job)(nil),         // 5: livekit.Job
+		livekit.DisconnectReason(0), // 6: livekit.DisconnectReason
+		livekit.JobType(0),          // 7: livekit.JobType
+	}
+)
+
 var file_mesh_agent_proto_depIdxs = []int32{
 	2, // 0: maille.mesh.AgentOffer.run:type_name -> maille.mesh.AgentRun
 	5, // 1: maille.mesh.AgentRun.job:type_name -> livekit.Job

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base32"
 	"fmt"
+	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -18,6 +19,7 @@ type Job struct {
 	Key         string
 	Type        livekit.JobType
 	Scope       string // as in Room
+	Namespace   string // of the workers that can run the job; "" for the default namespace
 	Dispatch    *livekit.AgentDispatch
 	Participant *livekit.ParticipantInfo // nil for a room-level job
 }
@@ -63,22 +65,57 @@ func dispatchID(room string, i int) string {
 // Due returns the jobs that should be running now: those that have a matching worker, and those that have already been
 // assigned.
 func Due(r Room) (out []Job) {
+	namespaces := r.namespaces()
 	for _, d := range Dispatches(r.Configured, r.Dispatches) {
 		for _, kind := range []livekit.JobType{livekit.JobType_JT_ROOM, livekit.JobType_JT_PUBLISHER, livekit.JobType_JT_PARTICIPANT} {
-			job := Job{Type: kind, Scope: r.Scope, Dispatch: d}
-			possible := slices.ContainsFunc(r.Workers, job.fits)
-			for _, p := range subjects(kind, r.Participants) {
-				job.Key, job.Participant = fmt.Sprintf("%s/%s/%d/%s", r.Record.Sid, d.Id, kind, p.GetSid()), p
-				run := r.Runs[job.Key].Run
-				// If the agent has already started, it keeps running when the publisher unpublishes all tracks.
-				canStart := possible && (kind != livekit.JobType_JT_PUBLISHER || len(p.Tracks) > 0)
-				if run != nil && !run.Stopped || canStart {
-					out = append(out, job)
-				}
+			for _, namespace := range namespaces {
+				out = append(out, r.due(Job{Type: kind, Scope: r.Scope, Namespace: namespace, Dispatch: d})...)
 			}
 		}
 	}
 	return out
+}
+
+// namespaces returns the namespaces of all workers and of the room's runs, in alphabetical order.
+func (r Room) namespaces() []string {
+	set := map[string]bool{"": true}
+	for _, w := range r.Workers {
+		set[w.namespace()] = true
+	}
+	for _, s := range r.Runs {
+		set[s.Run.GetJob().GetNamespace()] = true //nolint:staticcheck // deprecated, but workers can register one
+	}
+	return slices.Sorted(maps.Keys(set))
+}
+
+// due returns a copy of job, with its key and participant, for each subject for which it should be running.
+func (r Room) due(job Job) (out []Job) {
+	possible := slices.ContainsFunc(r.Workers, job.fits)
+	if !possible && len(r.Runs) == 0 {
+		return nil
+	}
+	for _, p := range subjects(job.Type, r.Participants) {
+		job.Key, job.Participant = fmt.Sprintf("%s/%s/%d/%s", r.Record.Sid, job.Dispatch.Id, job.Type, p.GetSid()), p
+		// If the agent has already started, it keeps running when the publisher unpublishes all tracks.
+		canStart := possible && (job.Type != livekit.JobType_JT_PUBLISHER || len(p.Tracks) > 0)
+		if job.Namespace != "" {
+			// Nodes of a release without namespaces assign the default namespace's job to any worker.
+			canStart = canStart && !r.runsIn(job.Key, job.Namespace)
+			job.Key += "/" + job.Namespace
+		}
+		if run := r.Runs[job.Key].Run; run != nil && !run.Stopped || canStart {
+			out = append(out, job)
+		}
+	}
+	return out
+}
+
+// runsIn reports whether a worker of the namespace is running the job with the given key.
+func (r Room) runsIn(key, namespace string) bool {
+	run := r.Runs[key].Run
+	return runs(run) && slices.ContainsFunc(r.Workers, func(w Worker) bool {
+		return w.Id == run.Job.State.WorkerId && w.namespace() == namespace
+	})
 }
 
 // subjects returns the participants that jobs of the given type are created for. For room-level jobs it returns a

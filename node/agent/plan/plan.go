@@ -92,7 +92,7 @@ func next(r Room, job Job, last *meshpb.AgentRun, self string) *meshpb.AgentRun 
 	run := &meshpb.AgentRun{Number: last.GetNumber() + 1, Asker: self, Job: &livekit.Job{
 		Id: r.NewID("AJ_"), Type: job.Type, Room: r.Info, Participant: job.Participant, DispatchId: job.Dispatch.Id,
 		AgentName: job.Dispatch.AgentName, Metadata: job.Dispatch.Metadata, Deployment: job.Dispatch.Deployment, Attributes: job.Dispatch.Attributes,
-		State: &livekit.JobState{UpdatedAt: r.Now.UnixNano()},
+		Namespace: job.Namespace, State: &livekit.JobState{UpdatedAt: r.Now.UnixNano()},
 	}}
 	if last.GetJob().GetState().GetStatus() == livekit.JobStatus_JS_FAILED {
 		run.Failures = failures(last) + 1

@@ -194,3 +194,36 @@ func TestLate(t *testing.T) {
 		}
 	}
 }
+
+func TestOneJobPerNamespace(t *testing.T) {
+	in := func(id, namespace string) Worker {
+		return worker(room, "", func(w *Worker) { w.Id, w.Namespace = id, namespace })
+	}
+	r := Room{Record: standup(), NewID: func(prefix string) string { return prefix }}
+	r.Configured = Configured(r.Record)
+	r.Workers = []Worker{in("a1", "a"), in("a2", "a"), in("b", "b"), in("named", "default"), in("unnamed", "")}
+	steps := Steps(r, "lyon")
+	var got []string
+	for _, s := range steps {
+		var ids []string
+		for _, w := range s.Ask {
+			ids = append(ids, w.Id)
+		}
+		got = append(got, strings.Join(ids, "+"))
+	}
+	if want := []string{"named+unnamed", "a1+a2", "b"}; !slices.Equal(got, want) {
+		t.Fatalf("jobs are offered to %q, want %q", got, want)
+	}
+	running := func(s Step, worker string) map[string]Sight {
+		s.Run.Job.State.Status, s.Run.Job.State.WorkerId = livekit.JobStatus_JS_RUNNING, worker
+		return map[string]Sight{s.Key: {Run: s.Run}}
+	}
+	r.Workers, r.Runs = nil, running(steps[2], "b")
+	if due := Due(r); len(due) != 1 || due[0].Key != steps[2].Key {
+		t.Errorf("while the worker reconnects, the due jobs are %v", due)
+	}
+	r.Workers, r.Runs = []Worker{in("b", "b")}, running(steps[0], "b")
+	if due := Due(r); len(due) != 1 || due[0].Key != steps[0].Key {
+		t.Errorf("after an older node assigned the job, the due jobs are %v", due)
+	}
+}

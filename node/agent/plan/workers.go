@@ -39,8 +39,17 @@ func Candidates(job Job, workers []Worker, refused []string) (out []Worker) {
 	return out
 }
 
-// fits reports whether a worker matches the job's scope and dispatch. A dispatch without a deployment matches only workers
-// without a deployment.
+// namespace returns the worker's namespace, or "" for the default one, which some SDKs name.
+func (w Worker) namespace() string {
+	if w.Namespace == "default" {
+		return ""
+	}
+	return w.Namespace
+}
+
+// fits reports whether a worker matches the job's scope, namespace and dispatch. A dispatch without a deployment matches
+// only workers without a deployment.
 func (j Job) fits(w Worker) bool {
-	return (w.Scope == "" || w.Scope == j.Scope) && w.Type == j.Type && w.AgentName == j.Dispatch.AgentName && w.Deployment == j.Dispatch.Deployment
+	return (w.Scope == "" || w.Scope == j.Scope) && w.namespace() == j.Namespace &&
+		w.Type == j.Type && w.AgentName == j.Dispatch.AgentName && w.Deployment == j.Dispatch.Deployment
 }
