@@ -131,3 +131,23 @@ func TestResumeReplaysData(t *testing.T) {
 		}
 	})
 }
+
+// A message on a data channel with a custom label reaches the room as a user packet, if its sender may publish data.
+func TestCustomDataChannel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 39, 20*time.Millisecond, "paris", "lyon")
+		bob := c.Join("lyon", "standup", "bob")
+		for name, allowed := range map[string]bool{"ann": true, "eve": false} {
+			claims := defaultClaims(name, "standup")
+			claims.Video.CanPublishData = &allowed
+			sender := c.JoinAs("paris", claims)
+			check(t, sender.AddChannel("telemetry"))
+			sender.OpenData()
+			check(t, sender.SendRaw("telemetry", []byte("42")))
+		}
+		time.Sleep(2 * time.Second)
+		if got := bob.Data(); len(got) != 1 || got[0].ParticipantIdentity != "ann" || string(got[0].GetUser().GetPayload()) != "42" {
+			t.Errorf("bob received %v", got)
+		}
+	})
+}

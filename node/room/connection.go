@@ -56,11 +56,14 @@ func (c *connection) Stream(sid relay.TrackID, paused bool) {
 }
 
 func (c *connection) Data(ch rtc.Channel, payload []byte) {
-	if ch == rtc.DataTrack {
+	switch ch {
+	case rtc.DataTrack:
 		_ = c.p.unit.Do(func() { c.p.data.TrackPacket(payload) })
-		return
+	case rtc.Custom:
+		c.post(func(p *Participant) { p.data.PublishRaw(payload) })
+	default:
+		c.post(func(p *Participant) { p.data.Publish(ch == rtc.Reliable, payload) })
 	}
-	c.post(func(p *Participant) { p.data.Publish(ch == rtc.Reliable, payload) })
 }
 
 func description(kind, sdp string, id uint32, of *rtc.Peer) *livekit.SessionDescription {

@@ -57,9 +57,13 @@ const (
 	// DataTrack is the "_data_track" channel: raw data track packets, without retransmissions.
 	DataTrack
 	numChannels
+	// Custom is any channel with another label. Its messages are raw bytes, and it only carries them from the client.
+	Custom = numChannels
 )
 
-func (c Channel) String() string { return [...]string{"_reliable", "_lossy", "_data_track"}[c] }
+func (c Channel) String() string {
+	return [...]string{"_reliable", "_lossy", "_data_track", "custom"}[c]
+}
 
 // Handler receives a Peer's events. Its methods are called in order, from one goroutine, with no lock held. They may
 // call any method of the Peer except Close, which waits for the handler. The last call is State(Closed).

@@ -104,8 +104,7 @@ func (p *Peer) openChannels(ids map[Channel]uint16) error {
 	return nil
 }
 
-// clientChannel handles a data channel that the client opened. Channels with unknown labels are left open, as clients
-// expect.
+// clientChannel handles a data channel that the client opened.
 func (p *Peer) clientChannel(dc *webrtc.DataChannel) {
 	if n := int(p.data.opened.Add(1)); n > maxClientChannels {
 		p.startClose(limit("data channels", n, maxClientChannels))
@@ -117,7 +116,7 @@ func (p *Peer) clientChannel(dc *webrtc.DataChannel) {
 			return
 		}
 	}
-	dc.OnOpen(func() { p.do(func() { p.readChannel(dc, func([]byte) {}) }) })
+	dc.OnOpen(func() { p.do(func() { p.readChannel(dc, func(b []byte) { p.receiveData(Custom, b) }) }) })
 }
 
 // useChannel reads from a channel once it is open. The first channel with each label also carries the node's outgoing
@@ -296,6 +295,9 @@ func (m *dataMeter) add(r dataRate, now int64, messages, bytes int) time.Duratio
 // admit applies the channel's rate limit to a message, and waits if necessary. It returns false if the message is
 // rejected.
 func (p *Peer) admit(ch Channel, n int) bool {
+	if ch == Custom { // its messages are delivered as reliable ones, so they share that limit
+		ch = Reliable
+	}
 	d, r, now := &p.data, rateOf(ch), p.engine.now()
 	d.meterMu.Lock()
 	m := &d.meters[ch]

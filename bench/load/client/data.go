@@ -50,6 +50,12 @@ func (c *Client) SendRaw(label string, b []byte) error {
 	return dc.Send(b)
 }
 
+// AddChannel adds a data channel with a custom label. Call it before OpenData.
+func (c *Client) AddChannel(label string) (err error) {
+	c.channels[label], err = c.pub.CreateDataChannel(label, nil)
+	return err
+}
+
 // OpenData connects the publisher peer connection and waits for its data channels to open.
 func (c *Client) OpenData(ctx context.Context) error {
 	if c.pub.LocalDescription() == nil {

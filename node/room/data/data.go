@@ -137,6 +137,13 @@ func (c *Client) Publish(reliable bool, raw []byte) {
 	}
 }
 
+// PublishRaw broadcasts a message from a data channel with a custom label, as the payload of a reliable user packet.
+func (c *Client) PublishRaw(payload []byte) {
+	if raw, err := proto.Marshal(&livekit.DataPacket{Value: &livekit.DataPacket_User{User: &livekit.UserPacket{Payload: payload}}}); err == nil {
+		c.Publish(true, raw)
+	}
+}
+
 func channelOf(d *roompb.Data) rtc.Channel {
 	if d.Reliable {
 		return rtc.Reliable
