@@ -2,6 +2,8 @@ package integration
 
 import (
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -69,9 +71,13 @@ func TestNoCodecInCommon(t *testing.T) {
 		ann := c.Join("paris", "standup", "ann")
 		v := ann.PublishLayered("video/VP9", "", 25, 1000)
 		responses := make(chan *livekit.SubscriptionResponse, 8)
+		var offered atomic.Bool // whether the latest offer has an m-line for the track
 		c.JoinWith("lyon", "standup", "old", client.Options{
 			Codecs: []string{"video/VP8"},
 			OnSignal: func(m *livekit.SignalResponse) {
+				if o := m.GetOffer(); o != nil {
+					offered.Store(strings.Contains(o.Sdp, v.Info.Sid))
+				}
 				if r := m.GetSubscriptionResponse(); r != nil {
 					responses <- r
 				}
@@ -88,6 +94,9 @@ func TestNoCodecInCommon(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		if got := ann.Subscribed(v.Info.Sid, "vp9"); slices.Contains(got, true) {
 			t.Errorf("subscribed VP9 layers are %v while nobody decodes it", got)
+		}
+		if offered.Load() {
+			t.Error("the track still has an m-line, so the client reports it as subscribed")
 		}
 	})
 }

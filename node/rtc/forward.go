@@ -167,7 +167,9 @@ func (f *forwarder) pass(p *relay.Packet) (o rewrite.Out, why relay.Drop, ok, pa
 // recode switches to another codec. It resets layer selection and continues the outgoing sequence numbers.
 func (f *forwarder) recode(mime string, now int64) {
 	f.codec = codec.Of(mime)
-	f.selectLayers(now)
+	if f.video {
+		f.selectLayers(now)
+	}
 	f.numbers.Recode(f.codec)
 	f.frames = frames{}
 }

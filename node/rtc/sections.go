@@ -122,7 +122,7 @@ func (p *Peer) removeSubscriber(sid relay.TrackID, only *Subscriber) *Subscriber
 }
 
 // Recode switches a track to another codec within its current section. It is used when the client rejected the first
-// codec or the publisher stopped sending it. The codec must be one that every section offers. The error is ErrCodec if
+// codec or the publisher stopped sending it. A video codec must be one that every section offers. The error is ErrCodec if
 // the client rejected that codec too, or has not answered yet.
 func (p *Peer) Recode(sid relay.TrackID, mime string, t *track.Track) error {
 	p.mu.Lock()
@@ -132,7 +132,7 @@ func (p *Peer) Recode(sid relay.TrackID, mime string, t *track.Track) error {
 		return fmt.Errorf("%w: %s is not subscribed", ErrRefused, sid)
 	}
 	old, row := s.bound.Load(), formatOf(mime)
-	if old == nil || row == nil || !row.common {
+	if old == nil || row == nil || !row.common && row.kind == relay.Video {
 		return fmt.Errorf("%w: %s", ErrCodec, mime)
 	}
 	b := *old

@@ -1,12 +1,11 @@
 package media
 
 import (
-	"strings"
-
 	"maille/node/room/quirks"
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
+	"maille/relay/audio"
 	"maille/relay/track"
 )
 
@@ -15,16 +14,23 @@ func (p *Publisher) addBackups(pub *publication) {
 	listed := pub.info.Codecs[1:]
 	pub.info.Codecs = pub.info.Codecs[:1:1]
 	for _, info := range listed {
-		if pub.info.Type == livekit.TrackType_VIDEO && !strings.EqualFold(info.MimeType, pub.info.MimeType) {
+		if !pub.resumed {
+			info.Cid = "" // a cid marks a codec that is being sent, but the Go SDK lists it in advance
+		}
+		if !sameCodec(info.MimeType, pub.info.MimeType) {
 			p.addBackup(pub, info)
 		}
 	}
 }
 
 func (p *Publisher) addBackup(pub *publication, info *livekit.SimulcastCodecInfo) *variant {
-	v := &variant{info: info, track: track.New(backupID(pub.info.Sid, info.MimeType), relay.Video, info.MimeType)}
+	v := &variant{info: info, track: track.New(backupID(pub.info.Sid, info.MimeType), kindOf(pub.info), info.MimeType)}
 	v.into = p.peer.BackupCodec(relay.TrackID(pub.info.Sid), v.track)
-	v.track.Mute(pub.info.Muted)
+	if pub.info.Type == livekit.TrackType_AUDIO {
+		v.gate = audio.NewGate(nil, nil) // not ranked, because it would compete with the primary codec for one slot
+		v.track.SetClassifier(v.gate)
+	}
+	v.silence(pub.info.Muted)
 	pub.variants, pub.info.Codecs = append(pub.variants, v), append(pub.info.Codecs, info)
 	p.tracks.setLocal(v.track.ID(), local{v.track, p.restricted()})
 	return v
@@ -32,15 +38,16 @@ func (p *Publisher) addBackup(pub *publication, info *livekit.SimulcastCodecInfo
 
 func (p *Publisher) requestBackup(req *livekit.AddTrackRequest) (livekit.RequestResponse_Reason, string) {
 	pub := p.published[relay.TrackID(req.Sid)]
-	if pub == nil || pub.info.Type != req.Type {
+	// The Go SDK leaves the type unset, which reads as audio.
+	if pub == nil || req.Type != pub.info.Type && req.Type != livekit.TrackType_AUDIO {
 		return livekit.RequestResponse_NOT_FOUND, "no such track to add a codec to"
 	}
-	if req.Type != livekit.TrackType_VIDEO || len(req.SimulcastCodecs) == 0 {
-		return livekit.RequestResponse_INVALID_REQUEST, "a backup codec requires a video track and a codec name"
+	if len(req.SimulcastCodecs) == 0 {
+		return livekit.RequestResponse_INVALID_REQUEST, "a backup codec requires a codec name"
 	}
 	asked := req.SimulcastCodecs[0]
-	mime := enabledCodec(quirks.Publishable(Codecs, p.p.Join().Client), req.Type, asked.Codec)
-	if strings.EqualFold(mime, pub.info.MimeType) {
+	mime := enabledCodec(quirks.Publishable(Codecs, p.p.Join().Client), pub.info.Type, asked.Codec)
+	if sameCodec(mime, pub.info.MimeType) {
 		return livekit.RequestResponse_INVALID_REQUEST, "the track already uses that codec"
 	}
 	v := pub.variant(backupID(req.Sid, mime))
@@ -48,7 +55,10 @@ func (p *Publisher) requestBackup(req *livekit.AddTrackRequest) (livekit.Request
 		if len(pub.info.Codecs) >= maxCodecs {
 			return livekit.RequestResponse_LIMIT_EXCEEDED, "too many codecs"
 		}
-		v = p.addBackup(pub, &livekit.SimulcastCodecInfo{MimeType: mime, VideoLayerMode: layerMode(mime)})
+		v = p.addBackup(pub, &livekit.SimulcastCodecInfo{MimeType: mime})
+		if pub.info.Type == livekit.TrackType_VIDEO {
+			v.info.VideoLayerMode = layerMode(mime)
+		}
 	}
 	if v.info.Cid != req.Cid {
 		if err := p.peer.Expect(expectBackup(pub, v, req.Cid)); err != nil {
@@ -58,15 +68,27 @@ func (p *Publisher) requestBackup(req *livekit.AddTrackRequest) (livekit.Request
 		if len(asked.Layers) > 0 {
 			layers = asked.Layers
 		}
-		v.info.Cid, v.info.Layers = req.Cid, sortedLayers(req.Type, layers)
+		v.info.Cid, v.info.Layers = req.Cid, sortedLayers(pub.info.Type, layers)
 	}
 	p.p.Tell(&livekit.TrackPublishedResponse{Cid: req.Cid, Track: pub.info})
 	p.p.Changed()
 	return livekit.RequestResponse_OK, ""
 }
 
+// subscribedAudioCodecs returns the codecs that the client should send. The primary codec is always among them, because
+// speaker detection reads its levels.
+func (pub *publication) subscribedAudioCodecs() *livekit.SubscribedAudioCodecUpdate {
+	out := &livekit.SubscribedAudioCodecUpdate{TrackSid: pub.info.Sid}
+	for i, v := range pub.variants {
+		out.SubscribedAudioCodecs = append(out.SubscribedAudioCodecs, &livekit.SubscribedAudioCodec{
+			Codec: shortCodec(v.info.MimeType), Enabled: i == 0 || v.want != 0,
+		})
+	}
+	return out
+}
+
 func expectBackup(pub *publication, v *variant, cid string) rtc.Expect {
-	return rtc.Expect{Sid: relay.TrackID(pub.info.Sid), Cid: cid, Kind: relay.Video, Mime: v.info.MimeType, Into: v.into}
+	return rtc.Expect{Sid: relay.TrackID(pub.info.Sid), Cid: cid, Kind: kindOf(pub.info), Mime: v.info.MimeType, Into: v.into}
 }
 
 func (p *Publisher) expectBackups(pub *publication) {

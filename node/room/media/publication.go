@@ -20,13 +20,12 @@ type publication struct {
 	cid      string
 	order    int        // position in the participant's publishing order
 	variants []*variant // one for each entry of info.Codecs; empty until the m-line is negotiated
-	// meter measures the audio level for active speaker detection, voice ranks the track by loudness, and gate passes
-	// or drops its packets. All are nil for video. voice is also nil for audio that is always forwarded.
+	// meter measures the audio level for active speaker detection, and voice ranks the track by loudness. Both are
+	// nil for video. voice is also nil for audio that is always forwarded.
 	meter *audio.Meter
 	voice *audio.Voice
-	gate  *audio.Gate
 	// qualityUpdate is the latest dynacast update for the publisher. repeats is how many more times it will be resent.
-	qualityUpdate  *livekit.SubscribedQualityUpdate
+	qualityUpdate  proto.Message
 	repeats        int
 	probing        int              // remaining intervals during which all layers stay enabled
 	resumed        bool             // taken over from another node
@@ -48,6 +47,7 @@ type variant struct {
 	track *track.Track
 	into  *rtc.BackupCodec // nil for the primary codec
 	want  relay.LayerSet
+	gate  *audio.Gate // passes or drops audio packets; nil for video
 	// bridge feeds a forwarded track with packets from its source room. It is nil for tracks published by this room's
 	// clients.
 	bridge *bridge
@@ -108,15 +108,26 @@ func (pub *publication) negotiated(t rtc.Published) {
 
 // silence drops the packets that clients keep sending while they are muted.
 func (pub *publication) silence(muted bool) {
-	if pub.gate != nil {
-		pub.gate.Mute(muted)
-		return
-	}
 	for _, v := range pub.variants {
-		if v.bridge == nil { // forwarded tracks are muted by the source room
-			v.track.Mute(muted)
-		}
+		v.silence(muted)
 	}
+}
+
+func (v *variant) silence(muted bool) {
+	switch {
+	case v.gate != nil:
+		v.gate.Mute(muted)
+	case v.bridge == nil: // forwarded tracks are muted by the source room
+		v.track.Mute(muted)
+	}
+}
+
+// demand returns the dynacast update that describes the current subscriptions.
+func (pub *publication) demand() proto.Message {
+	if pub.info.Type == livekit.TrackType_AUDIO {
+		return pub.subscribedAudioCodecs()
+	}
+	return pub.subscribedQualities()
 }
 
 // subscribedQualities returns the qualities that have subscribers, for each codec. Clients send a backup codec only in
@@ -151,17 +162,17 @@ func qualities(layers int, want relay.LayerSet) (out []*livekit.SubscribedQualit
 	return out
 }
 
-// Demanded tells the publisher which layers of a video track have subscribers (dynacast). Clients send audio in only
-// one codec, so LiveKit's subscribed_audio_codec_update is not needed.
+// Demanded tells the publisher which layers and codecs of a track have subscribers (dynacast). An audio track with a
+// single codec has nothing to switch.
 func (p *Publisher) Demanded(id relay.TrackID, want relay.LayerSet) {
 	pub := p.published[sidOf(id)]
-	if pub == nil || pub.info.Type != livekit.TrackType_VIDEO {
+	if pub == nil || pub.info.Type == livekit.TrackType_AUDIO && len(pub.variants) == 1 {
 		return
 	}
 	if v := pub.variant(id); v != nil {
 		v.want = want
 	}
-	now := pub.subscribedQualities()
+	now := pub.demand()
 	if proto.Equal(now, pub.qualityUpdate) {
 		return
 	}
@@ -188,7 +199,7 @@ func (p *Publisher) RepeatQualities() {
 	for _, pub := range p.published {
 		if pub.probing > 0 {
 			pub.probing--
-			if now := pub.subscribedQualities(); pub.qualityUpdate != nil && !proto.Equal(now, pub.qualityUpdate) {
+			if now := pub.demand(); pub.qualityUpdate != nil && !proto.Equal(now, pub.qualityUpdate) {
 				pub.qualityUpdate, pub.repeats = now, qualityRepeats
 			}
 		}

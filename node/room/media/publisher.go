@@ -168,8 +168,9 @@ func (p *Publisher) publish(pub *publication) {
 	p.p.Info().IsPublisher = true
 	if pub.info.Type == livekit.TrackType_AUDIO {
 		pub.meter, pub.voice = new(audio.Meter), p.tracks.voiceOf(pub.info, p.p.Info().Identity, false)
-		pub.gate = audio.NewGate(pub.voice, pub.meter)
-		pub.variants[0].track.SetClassifier(pub.gate)
+		v := pub.variants[0]
+		v.gate = audio.NewGate(pub.voice, pub.meter)
+		v.track.SetClassifier(v.gate)
 	}
 	pub.silence(pub.info.Muted)
 	p.tracks.setLocal(relay.TrackID(pub.info.Sid), local{pub.variants[0].track, p.restricted()})

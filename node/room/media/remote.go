@@ -97,7 +97,10 @@ func (t *Tracks) acquire(m *roster.Member, info *livekit.TrackInfo, id relay.Tra
 		track: track.New(id, kindOf(info), m.Mime(string(id))), origin: m.Node,
 		avoid: make(map[string]refusal), served: make(map[string]bool),
 	}
-	if r.voice = t.voiceOf(info, m.Info.Identity, true); r.voice != nil {
+	if id == sidOf(id) { // a backup codec is not ranked, because it would compete with its primary codec for one slot
+		r.voice = t.voiceOf(info, m.Info.Identity, true)
+	}
+	if r.voice != nil {
 		r.track.SetClassifier(audio.NewGate(r.voice, nil))
 	}
 	t.remote[id] = r

@@ -121,7 +121,7 @@ func (s *Subscriber) refresh(sub *subscription, m *roster.Member, info *livekit.
 		sub.codec = c
 	}
 	switch _, c := s.codecFor(m, info); {
-	case c != nil && info.Type == livekit.TrackType_AUDIO:
+	case c != nil && info.Type == livekit.TrackType_AUDIO && (len(info.Codecs) == 1 || sameCodec(c.MimeType, sub.codec.MimeType)):
 		sub.codec = c // Opus or RED; every audio m-line accepts both
 	case c != nil && sub.sub != nil && !strings.EqualFold(c.MimeType, sub.codec.MimeType):
 		s.recode(sub, m, info)
@@ -228,6 +228,9 @@ func (s *Subscriber) recode(sub *subscription, m *roster.Member, info *livekit.T
 	sid := relay.TrackID(info.Sid)
 	t, codec := s.source(m, info)
 	if sub.codec = codec; codec == nil {
+		// Free the m-line, because SDKs report a subscribed track for every m-line that carries one.
+		sub.sub = nil
+		s.p.Do(func() { s.peer.Unsubscribe(sid) })
 		s.cannotDecode(info.Sid)
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
 )
@@ -112,6 +113,13 @@ func enabledCodec(enabled []*livekit.Codec, kind livekit.TrackType, codec string
 	}
 	return first
 }
+
+// isOpus reports whether a codec is Opus, with or without redundancy.
+func isOpus(mime string) bool {
+	return strings.EqualFold(mime, "audio/opus") || strings.EqualFold(mime, rtc.MimeRED)
+}
+
+func sameCodec(a, b string) bool { return strings.EqualFold(a, b) || isOpus(a) && isOpus(b) }
 
 // shortCodec converts a MIME type to the codec name that clients use, such as "vp8".
 func shortCodec(mime string) string {
