@@ -24,8 +24,8 @@ type Writer struct {
 
 // NewWriter returns a writer for frames of s. It writes nothing until the first frame.
 func NewWriter(w io.Writer, s *av.Stream) *Writer {
-	const version, streams, maxDistance, timeBases, pipeMode = 4, 1, 32767, 1, 2
-	main := appendUints(nil, version, streams, maxDistance, timeBases, 1, clockRate)
+	const version, minorVersion, streams, maxDistance, timeBases, pipeMode = 4, 1, 1, 32767, 1, 2
+	main := appendUints(nil, version, minorVersion, streams, maxDistance, timeBases, 1, clockRate)
 	// One run defines all 255 frame codes alike: every field is in the frame's header.
 	main = appendUints(main, flagCoded, 6, 0, 1, 0, 0, 0, 255)
 	main = appendUints(main, 0, pipeMode) // no elided headers
@@ -44,12 +44,13 @@ func NewWriter(w io.Writer, s *av.Stream) *Writer {
 
 // Write writes a frame. A negative timestamp is written as 0.
 func (w *Writer) Write(f av.Frame) error {
-	const code = 0 // its size_lsb is 0
-	flags := uint64(flagCodedPTS | flagSizeMSB)
+	const code = 0                                             // its size_lsb is 0
+	flags := uint64(flagCodedPTS | flagSizeMSB | flagChecksum) // ffmpeg requires the checksum after a gap in the timestamps
 	if f.Key {
 		flags |= flagKey
 	}
 	header := appendUints(append(w.pending, code), flags, uint64(av.Ticks(max(f.PTS, 0), clockRate))+1<<ptsShift, uint64(len(f.Data)))
+	header = binary.BigEndian.AppendUint32(header, checksum(header[len(w.pending):]))
 	w.pending = header[:0]
 	if _, err := w.w.Write(header); err != nil {
 		return err
