@@ -29,6 +29,7 @@ require (
 	github.com/icholy/digest v1.2.0
 	github.com/johannesboyne/gofakes3 v1.4.0
 	github.com/mattn/go-isatty v0.0.22
+	github.com/mholt/acmez/v3 v3.1.7
 	github.com/minio/minio-go/v7 v7.4.1
 	github.com/pion/dtls/v3 v3.1.16
 	github.com/pion/ice/v4 v4.4.10

@@ -122,6 +122,14 @@ groups:
             The node's log shows the backend's response. If the reason is "refused", check webhook.api_key and webhook.events.
             "expired" and "full" mean that the backend has not accepted events for a long time.
 
+      - alert: MailleHTTPSCertificateExpiring
+        expr: maille_https_certificate_expiry_timestamp_seconds - time() < clamp_max(maille_https_certificate_lifetime_seconds / 6, 14 * 86400)
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The certificate for {{ $labels.domain }} on {{ $labels.instance }} is missing or expires soon"
+          description: Clients cannot connect without a valid certificate. "maille status" shows why it has not been renewed.
+
       - alert: MailleAuditIncomplete
         expr: increase(maille_audit_dropped_total[10m]) > 0
         labels: {severity: ticket}

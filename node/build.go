@@ -16,6 +16,7 @@ import (
 	"maille/node/egress"
 	"maille/node/feature"
 	"maille/node/guard"
+	"maille/node/https"
 	"maille/node/join"
 	"maille/node/keys"
 	"maille/node/legacy"
@@ -85,6 +86,7 @@ type builder struct {
 	keyring     *keys.Keyring
 	revocations *keys.Revocations
 	rooms       *rooms.Service
+	https       *https.Service // nil without https.domain
 	deps        feature.Deps
 
 	// Each part adds to these fields as it is built.
@@ -190,8 +192,14 @@ func (b *builder) buildCore() (err error) {
 		Problems: func(source func() []*adminpb.Problem) { b.problems = append(b.problems, source) },
 	}
 
+	if cfg.HTTPS.Domain != "" {
+		if b.https = add(b, https.New); b.err != nil {
+			return b.err
+		}
+		b.sources.Certificates = b.https.Certificates
+	}
 	if len(cfg.TURNURLs()) > 0 {
-		relay, err := turn.Open(b.deps, media.engine)
+		relay, err := turn.Open(b.deps, media.engine, b.https)
 		if err != nil {
 			return err
 		}
@@ -233,7 +241,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 		Verify: d.Verify, Services: b.methods, Scopes: d.Config.Scopes, Faults: d.Faults, Log: d.Log,
 		Called: auditLog.Called, Refused: auditLog.CallRefused, TrustedProxies: d.Config.TrustedProxies,
 	})
-	if n.clients, err = listenClients(d, n.api); err != nil {
+	if n.clients, err = listenClients(d, n.api, b.https); err != nil {
 		return nil, err
 	}
 	b.keep(n.clients)

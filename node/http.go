@@ -16,6 +16,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/feature"
 	"maille/node/guard"
+	"maille/node/https"
 	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/node/web"
@@ -25,11 +26,11 @@ import (
 // shutdownTimeout limits how long an HTTP port waits for open requests when it closes.
 const shutdownTimeout = 5 * time.Second
 
-// httpPort is an HTTP server whose port is opened before it starts serving.
+// httpPort is an HTTP server whose ports are opened before it starts serving.
 type httpPort struct {
-	listener net.Listener
-	server   *http.Server
-	wg       sync.WaitGroup
+	listeners []net.Listener
+	server    *http.Server
+	wg        sync.WaitGroup
 }
 
 func listenHTTP(network mesh.Net, addr string, server *http.Server) (*httpPort, error) {
@@ -37,21 +38,25 @@ func listenHTTP(network mesh.Net, addr string, server *http.Server) (*httpPort, 
 	if err != nil {
 		return nil, err
 	}
-	return &httpPort{listener: ln, server: server}, nil
+	return &httpPort{listeners: []net.Listener{ln}, server: server}, nil
 }
 
-// listenClients opens the signalling port, which serves the server API and the handlers registered in d.HTTP.
-func listenClients(d feature.Deps, serverAPI http.Handler) (*httpPort, error) {
+// listenClients opens the signalling port, which serves the server API and the handlers registered in d.HTTP. The
+// same server handles the HTTP connections of the HTTPS port, unless secure is nil.
+func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service) (*httpPort, error) {
 	d.HTTP.Handle(api.Prefix, signal.AllowOrigin(serverAPI))
 	p, err := listenHTTP(d.Net, d.Config.BindAddr(d.Config.Ports.Signal), &http.Server{
 		Handler: contain(d.Faults, signal.CollapseSlashes(d.HTTP)), MaxHeaderBytes: signal.MaxHeaderBytes,
 		ReadHeaderTimeout: signal.HeaderTimeout, ReadTimeout: signal.RequestTimeout, IdleTimeout: signal.IdleTimeout,
-		WriteTimeout: signal.ResponseTimeout,
+		WriteTimeout: signal.ResponseTimeout, ConnState: https.ConnState,
 	})
 	if err != nil {
 		return nil, err
 	}
-	p.listener = guard.Paced(guard.Listen(p.listener, signal.MaxConnections, 0, d.Refused), signal.ConnectionRate, signal.ConnectionBurst)
+	p.listeners[0] = guard.Paced(guard.Listen(p.listeners[0], signal.MaxConnections, 0, d.Refused), signal.ConnectionRate, signal.ConnectionBurst)
+	if secure != nil {
+		p.listeners = append(p.listeners, secure.HTTP())
+	}
 	return p, nil
 }
 
@@ -66,23 +71,27 @@ func contain(faults *fault.Monitor, next http.Handler) http.Handler {
 	})
 }
 
-// serve starts the server in the background. When the server stops, serve sends one result: nil after Close, and the
-// error otherwise.
+// serve starts the server in the background. When the server stops, serve sends one result per listener: nil after
+// Close, and the error otherwise.
 func (p *httpPort) serve(result chan<- error) {
-	fault.Critical(&p.wg, func() {
-		err := p.server.Serve(p.listener)
-		if errors.Is(err, http.ErrServerClosed) {
-			err = nil
-		}
-		result <- err
-	})
+	for _, ln := range p.listeners {
+		fault.Critical(&p.wg, func() {
+			err := p.server.Serve(ln)
+			if errors.Is(err, http.ErrServerClosed) {
+				err = nil
+			}
+			result <- err
+		})
+	}
 }
 
 func (p *httpPort) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
 	err := p.server.Shutdown(ctx)
-	_ = p.listener.Close() // Shutdown closes the listener only if Serve was called
+	for _, ln := range p.listeners {
+		_ = ln.Close() // Shutdown closes a listener only if Serve was called
+	}
 	p.wg.Wait()
 	return err
 }

@@ -105,7 +105,7 @@ func (n *Node) Run(ctx context.Context) error {
 	defer wg.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	errs := make(chan error, 3) // one slot per sender, so that none blocks
+	errs := make(chan error, 4) // one slot per sender, so that none blocks
 	fault.Critical(&wg, func() { errs <- n.mesh.Placement().Run(ctx) })
 	n.clients.serve(errs)
 	n.operators.serve(errs)

@@ -24,6 +24,7 @@ import components from "./cases/components.mjs";
 import doors, { early } from "./cases/doors.mjs";
 import operator from "./cases/console.mjs";
 import haste from "./cases/haste.mjs";
+import https from "./cases/https.mjs";
 import demo from "./cases/demo.mjs";
 import drain from "./cases/drain.mjs";
 import idle, { joins } from "./cases/figures.mjs";
@@ -78,6 +79,7 @@ const after = [
   { name: "idle", cases: idle },
   { name: "narrow", cases: narrow },
   { name: "turn", cases: turn },
+  { name: "https", cases: https },
   { name: "broadcast", cases: broadcast },
   { name: "phones", cases: phones },
   ...proxies,

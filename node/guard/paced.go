@@ -11,12 +11,12 @@ import (
 // Paced limits reads on each connection of l to the given number of bytes per second, with bursts of up to burst bytes.
 // Reading costs CPU even if it yields no message, and no other limit covers message fragments, pings and headers.
 func Paced(l net.Listener, bytes, burst int) net.Listener {
-	return &pacedListener{l, float64(bytes), float64(burst)}
+	return &pacedListener{l, bytes, burst}
 }
 
 type pacedListener struct {
 	net.Listener
-	rate, burst float64
+	rate, burst int
 }
 
 func (l *pacedListener) Accept() (net.Conn, error) {
@@ -24,7 +24,12 @@ func (l *pacedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &pacedConn{Conn: c, rate: l.rate, burst: l.burst, closed: make(chan struct{}), start: time.Now()}, nil
+	return PacedConn(c, l.rate, l.burst), nil
+}
+
+// PacedConn is Paced for a single connection.
+func PacedConn(c net.Conn, bytes, burst int) net.Conn {
+	return &pacedConn{Conn: c, rate: float64(bytes), burst: float64(burst), closed: make(chan struct{}), start: time.Now()}
 }
 
 // maxPause limits how long one Read is delayed, and therefore how late a deadline set during the delay can take effect.

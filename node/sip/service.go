@@ -12,13 +12,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maille/node/certificate"
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/sip/audio"
 	"maille/node/sip/prompts"
 	"maille/node/sip/registry"
 	"maille/node/store"
-	"maille/node/turn"
 	"maille/proto/livekit"
 )
 
@@ -85,11 +85,11 @@ func (s *Service) hasPorts() bool { return s.cfg.Port != 0 || s.cfg.TLS != 0 }
 // open loads the files that calls need, and opens the SIP ports if a trunk exists.
 func (s *Service) open() (err error) {
 	if s.cfg.TLS != 0 {
-		certificate, err := turn.LoadCertificate(s.cfg.Cert, s.cfg.Key, s.deps.Log)
+		files, err := certificate.Load(s.cfg.Cert, s.cfg.Key, s.deps.Log)
 		if err != nil {
 			return fmt.Errorf("sip.cert and sip.key: %w; set them to the PEM files of a certificate and its private key, or set sip.tls_port to 0", err)
 		}
-		s.certificate = certificate.Get
+		s.certificate = files.Get
 	}
 	if s.clips, err = prompts.Load(s.cfg.Language, s.cfg.Sentences); err != nil {
 		return fmt.Errorf("sip.sentences: %w", err)

@@ -90,7 +90,7 @@ func (r relays) allocate(o turn.AllocateListenerConfig) (net.PacketConn, net.Add
 	r.mu.Unlock()
 	if c.stream != nil {
 		c.stream.awaitAllocation(false)
-		c.stream.listener.Authenticated(c.addr, o.UserID)
+		c.stream.authenticated(o.UserID)
 	}
 	// The media server sees the relayed address as the client's source address. No other host can send to that address.
 	return a, net.UDPAddrFromAddrPort(a.first.Addr()), nil

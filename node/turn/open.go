@@ -5,16 +5,28 @@ import (
 	"fmt"
 	"net"
 
+	"maille/node/certificate"
 	"maille/node/feature"
+	"maille/node/https"
 	"maille/node/rtc"
 )
 
 // Open starts a Server on the TURN ports in the node's configuration. It relays to the engine's media ports.
-func Open(d feature.Deps, engine *rtc.Engine) (*Server, error) {
+// secure is nil if the node has no HTTPS port.
+func Open(d feature.Deps, engine *rtc.Engine, secure *https.Service) (*Server, error) {
 	t := d.Config.TURN
 	cfg := Config{Password: d.Keys.RelayPassword, Media: engine.Media(), Peers: engine.Addresses, Log: d.Log, Refused: d.Refused, Faults: d.Faults}
-	if d.Config.TURNTerminatesTLS() {
-		c, err := LoadCertificate(t.Cert, t.Key, d.Log)
+	if secure != nil {
+		cfg.Shared, cfg.Handshakes = secure.TURN(), secure.Handshakes()
+	}
+	switch {
+	case d.Config.TURNSharesHTTPSPort():
+		t.TLS = 0
+	case !d.Config.TURNTerminatesTLS():
+	case secure != nil:
+		cfg.Certificate = secure.TURNCertificate
+	default:
+		c, err := certificate.Load(t.Cert, t.Key, d.Log)
 		if err != nil {
 			return nil, fmt.Errorf("turn.cert and turn.key: %w; set them to the PEM files of a certificate and its private key, or set turn.tls_port to 0", err)
 		}

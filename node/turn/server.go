@@ -28,6 +28,11 @@ type Config struct {
 	// UDP, TCP and TLS accept clients. A nil value disables that transport.
 	UDP      net.PacketConn
 	TCP, TLS net.Listener
+	// Shared yields the TURN connections of the HTTPS port, which terminates TLS and limits them. They implement
+	// sharedConn. It may be nil.
+	Shared net.Listener
+	// Handshakes limits the TLS handshakes. If it is nil, the server has a limit of its own.
+	Handshakes guard.Handshakes
 	// Certificate returns the TLS certificate. If it is nil, a load balancer has already terminated TLS.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 	// Password returns the password for a username, or "" if there is none, and whether it has expired. See
@@ -50,13 +55,16 @@ type Server struct {
 	quota      quota
 	count      counters
 	ports      []*port
-	handshakes chan struct{}  // semaphore; see handshakeConn
+	handshakes guard.Handshakes
 	wg         sync.WaitGroup // all readers, and pion's goroutines for ports and allocations
 }
 
 // New starts serving. On error it closes the sockets.
 func New(cfg Config) (*Server, error) {
-	s := &Server{cfg: cfg, handshakes: make(chan struct{}, handshakeLimit())}
+	s := &Server{cfg: cfg, handshakes: cfg.Handshakes}
+	if s.handshakes == nil {
+		s.handshakes = guard.NewHandshakes()
+	}
 	var err error
 	if cfg.UDP != nil {
 		err = s.openUDP(cfg.UDP)
@@ -66,21 +74,30 @@ func New(cfg Config) (*Server, error) {
 			return
 		}
 		if err == nil {
-			err = s.openStreams(name, guard.Listen(ln, maxConnections, maxConnectionsPerIP, cfg.Refused), secure)
+			err = s.openStreams(name, ln, secure)
 		} else {
 			_ = ln.Close()
 		}
 	}
-	listen(TCP, cfg.TCP, nil)
+	listen(TCP, s.limited(cfg.TCP), nil)
 	var secure *tls.Config
 	if cfg.Certificate != nil {
 		secure = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: cfg.Certificate}
 	}
-	listen(TLS, cfg.TLS, secure)
+	listen(TLS, s.limited(cfg.TLS), secure)
+	listen(TLS, cfg.Shared, nil)
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
+}
+
+// limited applies the connection limits to ln, which may be nil.
+func (s *Server) limited(ln net.Listener) net.Listener {
+	if ln == nil {
+		return nil
+	}
+	return guard.Listen(ln, maxConnections, maxConnectionsPerIP, s.cfg.Refused)
 }
 
 func (s *Server) Close() error {

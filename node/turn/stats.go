@@ -45,7 +45,7 @@ func (c *counters) refuse(why reason) { c.refused[why].Add(1) }
 func (s *Server) Stats() Stats {
 	out := Stats{Allocations: make(map[string]int), Refused: make(map[string]uint64), In: s.count.in.Load(), Out: s.count.out.Load()}
 	for _, p := range s.ports {
-		out.Allocations[p.name] = int(p.allocations.Load())
+		out.Allocations[p.name] += int(p.allocations.Load())
 	}
 	for why, name := range reasons {
 		out.Refused[name] = s.count.refused[why].Load()

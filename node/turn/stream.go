@@ -27,17 +27,25 @@ const (
 
 // stream is a client's TCP or TLS connection.
 type stream struct {
-	conn     net.Conn
-	raw      net.Conn // conn without the TLS layer, if any; closing it never blocks
-	listener *guard.Listener
-	refuse   func(reason)
-	wake     chan struct{} // signals that backlog has data
-	mu       sync.Mutex    // guards backlog
-	backlog  []byte
+	conn net.Conn
+	raw  net.Conn // conn without the TLS layer, if any; closing it never blocks
+	// authenticated exempts the connection from the limits on anonymous connections.
+	authenticated func(username string)
+	refuse        func(reason)
+	wake          chan struct{} // signals that backlog has data
+	mu            sync.Mutex    // guards backlog
+	backlog       []byte
+}
+
+// sharedConn is a connection from the HTTPS port.
+type sharedConn interface {
+	// NetConn returns the connection below TLS.
+	NetConn() net.Conn
+	Authenticated()
 }
 
 // openStreams serves clients on a listener, with TLS if secure is not nil.
-func (s *Server) openStreams(name string, ln *guard.Listener, secure *tls.Config) error {
+func (s *Server) openStreams(name string, ln net.Listener, secure *tls.Config) error {
 	p, err := s.open(name, ln.Addr(), ln.Close)
 	if err != nil {
 		return err
@@ -64,11 +72,16 @@ func (s *Server) openStreams(name string, ln *guard.Listener, secure *tls.Config
 	return nil
 }
 
-func (p *port) serve(c *client, conn net.Conn, ln *guard.Listener, secure *tls.Config) {
-	st := &stream{conn: conn, raw: conn, listener: ln, refuse: p.server.count.refuse, wake: make(chan struct{}, 1)}
+func (p *port) serve(c *client, conn net.Conn, ln net.Listener, secure *tls.Config) {
+	st := &stream{conn: conn, raw: conn, refuse: p.server.count.refuse, wake: make(chan struct{}, 1)}
+	if shared, ok := conn.(sharedConn); ok {
+		st.raw, st.authenticated = shared.NetConn(), func(string) { shared.Authenticated() }
+	} else {
+		st.authenticated = func(username string) { ln.(*guard.Listener).Authenticated(c.addr, username) }
+	}
 	handshake := func() error { return nil }
 	if secure != nil {
-		st.conn, handshake = p.serverTLS(conn, secure)
+		st.conn, handshake = p.server.handshakes.Server(conn, secure, p.done)
 	}
 	c.stream = st
 	defer st.conn.Close()

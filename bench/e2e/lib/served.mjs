@@ -58,7 +58,7 @@ export class Served {
   spawn(region) {
     const config = path.join(this.dir, region, "node.yaml");
     const log = createWriteStream(path.join(this.out, `maille-${region}.log`), { flags: "a" });
-    const child = spawn(this.binary, ["serve", "--config", config], { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, NO_COLOR: "1" } });
+    const child = spawn(this.binary, ["serve", "--config", config], { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, ...this.env, NO_COLOR: "1" } });
     child.stdout.pipe(log);
     child.stderr.pipe(log);
     child.ended = new Promise((resolve) => child.once("exit", resolve));

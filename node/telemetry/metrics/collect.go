@@ -118,6 +118,12 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		r.gauge("phone_calls", float64(calls.Calls), "Active phone calls on this node.")
 		r.counters("phone_outcomes_total", calls.Outcomes, "Phone calls and PIN entries, by outcome.", "outcome")
 	}
+	if c.Certificates != nil {
+		for domain, v := range c.Certificates() {
+			r.gauge("https_certificate_expiry_timestamp_seconds", float64(v.Expiry), "Unix time at which the certificate expires, or 0 if it has not been obtained yet.", "domain", domain)
+			r.gauge("https_certificate_lifetime_seconds", v.Lifetime.Seconds(), "Length of the certificate's validity period.", "domain", domain)
+		}
+	}
 	if c.TURN != nil {
 		turn := c.TURN()
 		r.gauges("turn_allocations", turn.Allocations, "Active allocations on this node's TURN server, by transport.", "transport")

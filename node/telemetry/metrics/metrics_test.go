@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"go.uber.org/goleak"
 
+	"maille/node/https"
 	"maille/node/overload"
 	"maille/node/sip"
 	"maille/node/store"
@@ -77,8 +78,9 @@ func mesh(peers int) Sources {
 		Webhooks: func() webhook.Stats {
 			return webhook.Stats{Waiting: 3, Delivered: 4, Retried: 5, Dropped: map[string]uint64{"full": 1, "too_large": 2, "refused": 3, "expired": 4}}
 		},
-		Audit:  func() (written, dropped uint64) { return 7, 8 },
-		Traces: func() map[string]uint64 { return map[string]uint64{"exported": 9} },
+		Certificates: returning(map[string]https.Validity{"meet.example.org": {Expiry: 1 << 31, Lifetime: time.Hour}}),
+		Audit:        func() (written, dropped uint64) { return 7, 8 },
+		Traces:       func() map[string]uint64 { return map[string]uint64{"exported": 9} },
 	}
 }
 
@@ -172,7 +174,7 @@ func TestScrape(t *testing.T) {
 func TestCardinality(t *testing.T) {
 	allowed := map[string]int{ // maximum number of values per label
 		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
-		"peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
+		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
 		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3, "table": 2,
 	}
 	series := func(peers int) int {

@@ -80,12 +80,13 @@ var sections = []struct {
 	{"Store", "[Store quotas](limits.md#store-quotas) lists the values of ´table´.", []string{"store_"}},
 	{"Webhooks", "", []string{"webhooks_"}},
 	{"SIP", "Only nodes that handle phone calls export these metrics.", []string{"phone_"}},
+	{"HTTPS", "Only nodes with ´https.domain´ export these metrics.", []string{"https_"}},
 	{"TURN", "Only nodes with a TURN server export these metrics.", []string{"turn_"}},
 	{"Audit log and traces", "The trace metric is exported only if a collector is configured.", []string{"audit_", "trace_"}},
 }
 
 // openLabels are the labels whose values the page does not list.
-var openLabels = []string{"peer", "table", "node", "region", "service_version"}
+var openLabels = []string{"peer", "table", "node", "region", "service_version", "domain"}
 
 func referencePage(t *testing.T) string {
 	t.Helper()

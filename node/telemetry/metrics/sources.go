@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"maille/mesh/view"
+	"maille/node/https"
 	"maille/node/sip"
 	"maille/node/store"
 	"maille/node/turn"
@@ -38,6 +39,8 @@ type Sources struct {
 	Audit    func() (written, dropped uint64) // audit log lines
 	// TURN is nil if the node has no TURN server.
 	TURN func() turn.Stats
+	// Certificates is nil if the node has no HTTPS port.
+	Certificates func() map[string]https.Validity
 	// Phone is nil if the node does not handle phone calls.
 	Phone func() sip.Stats
 	// Traces counts join spans by export outcome. It is nil if no collector is configured.
