@@ -39,13 +39,13 @@ const (
 	TagPCMU Tag = "\x07\x00\x00\x00"
 )
 
-// codecs includes the tags of other containers, which ffmpeg keeps when it copies a stream.
-var codecs = map[Tag]Codec{
+// tagCodecs includes the tags of other containers, which ffmpeg keeps when it copies a stream.
+var tagCodecs = map[Tag]Codec{
 	TagH264: H264, "h264": H264, "avc1": H264, "AVC1": H264, "avc3": H264, "X264": H264, "x264": H264,
 	TagH265: H265, "hev1": H265, "hvc1": H265,
 	TagVP8: VP8, TagVP9: VP9, "vp09": VP9, TagAV1: AV1, "av01": AV1,
 	TagOpus: Opus, TagAAC: AAC, "mp4a": AAC, TagMP3: MP3, "MP3 ": MP3, TagPCMA: PCMA, TagPCMU: PCMU,
-	"oV\x00\x00": "audio/vorbis", "\xac\xf1\x00\x00": "audio/flac", "\x00\x20\x00\x00": "audio/ac3",
+	"oV\x00\x00": "audio/vorbis", "\xac\xf1\x00\x00": "audio/flac", "\x00\x20\x00\x00": "audio/ac3", "\x50\x00\x00\x00": MP3,
 }
 
 // Stream is the format of a video or audio stream. It is never modified: a change of format is a new Stream.
@@ -63,7 +63,7 @@ type Stream struct {
 	SampleRate, Channels int
 }
 
-func (s *Stream) Codec() Codec { return codecs[s.Tag] }
+func (s *Stream) Codec() Codec { return tagCodecs[s.Tag] }
 
 // Frame is a compressed video frame or audio packet. Frames are in decoding order.
 type Frame struct {

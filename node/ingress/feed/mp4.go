@@ -44,7 +44,16 @@ func playMP4(ctx context.Context, unit *fault.Unit, d *downloader, u *url.URL, e
 	defer serving.Wait()
 	defer server.Close()
 	defer cancel(nil)
-	return demux(ctx, unit, slices.Concat(input("http://"+socket.Addr().String()+path, "http,tcp", "mov", "-f", "mov"), copyArgs(0)), nil, emit)
+	played := false
+	args := slices.Concat(input("http://"+socket.Addr().String()+path, "http,tcp", "mov", "-f", "mov"), copyArgs(0))
+	err = demux(ctx, unit, args, nil, func(f av.Frame) error {
+		played = true
+		return emit(f)
+	})
+	if err == nil && !played {
+		return errors.New("the MP4 file has no media, or its index is at the end and the server does not support range requests")
+	}
+	return err
 }
 
 // relayRange answers one request of ffmpeg. It returns an error if the download fails.

@@ -20,11 +20,16 @@ func Serve(rw io.ReadWriter) (c *Conn, key string, err error) {
 	if rc4Key != nil {
 		return nil, "", ProtocolError("RTMPE is not supported")
 	}
+	key, err = c.awaitPublish()
+	return c, key, err
+}
+
+func (c *Conn) awaitPublish() (key string, err error) {
 	app := ""
 	for {
 		m, err := c.read()
 		if err != nil {
-			return nil, "", err
+			return "", err
 		}
 		switch cmd := parseCommand(m); cmd.name {
 		case "connect":
@@ -41,13 +46,13 @@ func Serve(rw io.ReadWriter) (c *Conn, key string, err error) {
 			err = c.send(newCommand(0, "_result", cmd.id, nil, 1.0))
 		case "publish":
 			c.publishID = cmd.id
-			return c, streamKey(app, argument[string](cmd, 1)), nil
+			return streamKey(app, argument[string](cmd, 1)), nil
 		case "play":
 			_ = c.send(newCommand(mediaStream, "onStatus", cmd.id, nil, status("error", "NetStream.Play.Failed", "This server only accepts streams.")))
 			err = ProtocolError("the client asked to play a stream")
 		}
 		if err != nil {
-			return nil, "", err
+			return "", err
 		}
 	}
 }
