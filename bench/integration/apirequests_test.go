@@ -78,7 +78,7 @@ func (s *stage) validRequest(method string) proto.Message {
 			RoomName: s.room, Source: &livekit.StartEgressRequest_Media{Media: example[*livekit.MediaSource](s)}, Outputs: []*livekit.Output{example[*livekit.Output](s)},
 		}
 	case "Egress/StartWebEgress":
-		return new(livekit.OtherOutput)
+		return new(livekit.WebEgressRequest)
 	case "Egress/ListEgress":
 		s.startRecording()
 		return new(livekit.ListEgressRequest)

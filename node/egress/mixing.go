@@ -1,6 +1,8 @@
 package egress
 
 import (
+	"slices"
+
 	"maille/node/egress/compose"
 	"maille/proto/livekit"
 )
@@ -11,7 +13,7 @@ const maxRoutes = 64
 // mixing selects the audio tracks of a composite recording and assigns them to stereo channels.
 type mixing struct {
 	kind   livekit.AudioMixing
-	routes []*livekit.AudioRoute // the first matching route wins
+	routes []*livekit.AudioRoute // an exclusion wins, and otherwise the first match
 	all    bool                  // unmatched tracks go to both channels
 }
 
@@ -21,17 +23,11 @@ func (m *mixing) side(owner *livekit.ParticipantInfo, t *livekit.TrackInfo, befo
 	if m == nil {
 		return compose.Both, true
 	}
+	if slices.ContainsFunc(m.routes, func(r *livekit.AudioRoute) bool { return r.Exclude && matches(r, owner, t) }) {
+		return compose.Both, false
+	}
 	for _, r := range m.routes {
-		matches := false
-		switch by := r.Match.(type) {
-		case *livekit.AudioRoute_TrackId:
-			matches = by.TrackId == t.Sid
-		case *livekit.AudioRoute_ParticipantIdentity:
-			matches = by.ParticipantIdentity == owner.Identity
-		case *livekit.AudioRoute_ParticipantKind:
-			matches = by.ParticipantKind == int32(owner.Kind)
-		}
-		if matches {
+		if matches(r, owner, t) {
 			return compose.Side(r.Channel), true
 		}
 	}
@@ -45,23 +41,39 @@ func (m *mixing) side(owner *livekit.ParticipantInfo, t *livekit.TrackInfo, befo
 	return compose.Both, m.all
 }
 
+func matches(r *livekit.AudioRoute, owner *livekit.ParticipantInfo, t *livekit.TrackInfo) bool {
+	if r.TrackName != "" && r.TrackName != t.Name {
+		return false
+	}
+	switch by := r.Match.(type) {
+	case *livekit.AudioRoute_TrackId:
+		return by.TrackId == t.Sid
+	case *livekit.AudioRoute_ParticipantIdentity:
+		return by.ParticipantIdentity == owner.Identity
+	case *livekit.AudioRoute_ParticipantKind:
+		return by.ParticipantKind == owner.Kind
+	}
+	return true
+}
+
 // parseMedia fills in the plan from the tracks that a media source selects.
 func (p *plan) parseMedia(m *livekit.MediaSource) error {
 	routes, all := m.Audio.GetRoutes(), m.Audio.GetCaptureAll()
-	if m.RoomTracks != nil {
-		return unimplemented("data tracks")
+	if m.GetVideos() != nil {
+		return unimplemented("separate video tracks")
 	}
 	if len(routes) > maxRoutes {
 		return invalid("media.audio has %d routes; the maximum is %d", len(routes), maxRoutes)
 	}
 	for i, r := range routes {
-		if r.Match == nil || r.Channel < int32(compose.Both) || r.Channel > int32(compose.Right) {
-			return invalid("media.audio.routes[%d] needs track_id, participant_identity or participant_kind, and a channel from 0 to 2", i)
+		if r.Match == nil && r.TrackName == "" || livekit.AudioChannel_name[int32(r.Channel)] == "" {
+			return invalid("media.audio.routes[%d] needs track_id, participant_identity, participant_kind or track_name, and a valid channel", i)
 		}
 	}
 	p.video = m.GetVideoTrackId()
 	p.identity, p.screen = m.GetParticipantVideo().GetIdentity(), m.GetParticipantVideo().GetPreferScreenShare()
-	p.audioOnly, p.videoOnly = p.video == "" && p.identity == "", !all && len(routes) == 0
+	p.audioOnly = p.video == "" && p.identity == ""
+	p.videoOnly = !all && !slices.ContainsFunc(routes, func(r *livekit.AudioRoute) bool { return !r.Exclude })
 	switch {
 	case p.audioOnly && p.videoOnly:
 		return invalid("media specifies no track or participant")
@@ -77,7 +89,7 @@ func (p *plan) parseMedia(m *livekit.MediaSource) error {
 func (p *plan) singleRoute(r *livekit.AudioRoute) bool {
 	track, identity := r.GetTrackId(), r.GetParticipantIdentity()
 	switch {
-	case r.Channel != int32(compose.Both):
+	case r.Channel != livekit.AudioChannel_AUDIO_CHANNEL_BOTH, r.TrackName != "":
 		return false
 	case track != "" && p.identity == "":
 		p.audio = track

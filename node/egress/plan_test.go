@@ -71,7 +71,7 @@ func TestRequestValidation(t *testing.T) {
 		})}), codes.InvalidArgument, "s3.bucket"},
 		{"video in an audio format", composite(&livekit.RoomCompositeEgressRequest{VideoOnly: true, FileOutputs: ogg}), codes.InvalidArgument, "use MP4"},
 		{"Azure", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{
-			Output: &livekit.EncodedFileOutput_Azure{Azure: new(livekit.OtherOutput)},
+			Output: &livekit.EncodedFileOutput_Azure{Azure: new(livekit.AzureBlobUpload)},
 		})}), codes.Unimplemented, "uploads to Azure are not supported: use files"},
 		{"a room, from newer clients", unified(&livekit.StartEgressRequest_Template{Template: new(livekit.TemplateSource)}), codes.OK, ""},
 		{"a participant, from newer clients", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{

@@ -639,18 +639,24 @@ type DataTrackExtensionID int32
 
 const (
 	DataTrackExtensionID_DTEI_INVALID         DataTrackExtensionID = 0
-	DataTrackExtensionID_DTEI_PARTICIPANT_SID DataTrackExtensionID = 1
+	DataTrackExtensionID_DTEI_E2EE            DataTrackExtensionID = 1
+	DataTrackExtensionID_DTEI_USER_TIMESTAMP  DataTrackExtensionID = 2
+	DataTrackExtensionID_DTEI_PARTICIPANT_SID DataTrackExtensionID = 255
 )
 
 // Enum value maps for DataTrackExtensionID.
 var (
 	DataTrackExtensionID_name = map[int32]string{
-		0: "DTEI_INVALID",
-		1: "DTEI_PARTICIPANT_SID",
+		0:   "DTEI_INVALID",
+		1:   "DTEI_E2EE",
+		2:   "DTEI_USER_TIMESTAMP",
+		255: "DTEI_PARTICIPANT_SID",
 	}
 	DataTrackExtensionID_value = map[string]int32{
 		"DTEI_INVALID":         0,
-		"DTEI_PARTICIPANT_SID": 1,
+		"DTEI_E2EE":            1,
+		"DTEI_USER_TIMESTAMP":  2,
+		"DTEI_PARTICIPANT_SID": 255,
 	}
 )
 
@@ -699,6 +705,7 @@ const (
 	ClientInfo_NODE         ClientInfo_SDK = 12
 	ClientInfo_UNREAL       ClientInfo_SDK = 13
 	ClientInfo_ESP32        ClientInfo_SDK = 14
+	ClientInfo_DOTNET       ClientInfo_SDK = 15
 )
 
 // Enum value maps for ClientInfo_SDK.
@@ -719,6 +726,7 @@ var (
 		12: "NODE",
 		13: "UNREAL",
 		14: "ESP32",
+		15: "DOTNET",
 	}
 	ClientInfo_SDK_value = map[string]int32{
 		"UNKNOWN":      0,
@@ -736,6 +744,7 @@ var (
 		"NODE":         12,
 		"UNREAL":       13,
 		"ESP32":        14,
+		"DOTNET":       15,
 	}
 )
 
@@ -3789,7 +3798,7 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	"\x03set\x18\x01 \x03(\tR\x03set\x12\x10\n" +
 	"\x03add\x18\x02 \x03(\tR\x03add\x12\x16\n" +
 	"\x06remove\x18\x03 \x03(\tR\x06remove\x12\x14\n" +
-	"\x05clear\x18\x04 \x01(\bR\x05clear\"\xcf\x05\n" +
+	"\x05clear\x18\x04 \x01(\bR\x05clear\"\xdb\x05\n" +
 	"\n" +
 	"ClientInfo\x12)\n" +
 	"\x03sdk\x18\x01 \x01(\x0e2\x17.livekit.ClientInfo.SDKR\x03sdk\x12\x18\n" +
@@ -3807,7 +3816,7 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	"\n" +
 	"other_sdks\x18\v \x01(\tR\totherSdks\x12'\n" +
 	"\x0fclient_protocol\x18\f \x01(\x05R\x0eclientProtocol\x12B\n" +
-	"\fcapabilities\x18\r \x03(\x0e2\x1e.livekit.ClientInfo.CapabilityR\fcapabilities\"\xb3\x01\n" +
+	"\fcapabilities\x18\r \x03(\x0e2\x1e.livekit.ClientInfo.CapabilityR\fcapabilities\"\xbf\x01\n" +
 	"\x03SDK\x12\v\n" +
 	"\aUNKNOWN\x10\x00\x12\x06\n" +
 	"\x02JS\x10\x01\x12\t\n" +
@@ -3826,7 +3835,9 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	"\x04NODE\x10\f\x12\n" +
 	"\n" +
 	"\x06UNREAL\x10\r\x12\t\n" +
-	"\x05ESP32\x10\x0e\"U\n" +
+	"\x05ESP32\x10\x0e\x12\n" +
+	"\n" +
+	"\x06DOTNET\x10\x0f\"U\n" +
 	"\n" +
 	"Capability\x12\x0e\n" +
 	"\n" +
@@ -4173,10 +4184,12 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	"\x13ClientConfigSetting\x12\t\n" +
 	"\x05UNSET\x10\x00\x12\f\n" +
 	"\bDISABLED\x10\x01\x12\v\n" +
-	"\aENABLED\x10\x02*B\n" +
+	"\aENABLED\x10\x02*k\n" +
 	"\x14DataTrackExtensionID\x12\x10\n" +
-	"\fDTEI_INVALID\x10\x00\x12\x18\n" +
-	"\x14DTEI_PARTICIPANT_SID\x10\x01B\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
+	"\fDTEI_INVALID\x10\x00\x12\r\n" +
+	"\tDTEI_E2EE\x10\x01\x12\x17\n" +
+	"\x13DTEI_USER_TIMESTAMP\x10\x02\x12\x19\n" +
+	"\x14DTEI_PARTICIPANT_SID\x10\xff\x01B\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
 
 var (
 	file_livekit_livekit_models_proto_rawDescOnce sync.Once

@@ -183,7 +183,12 @@ type SIPDialtone int32
 
 const (
 	SIPDialtone_SIP_DIALTONE_DISABLED SIPDialtone = 0
-	SIPDialtone_SIP_DIALTONE_ETSI     SIPDialtone = 1 // 425 Hz, 1 s on and 4 s off; other values are country-specific tones
+	SIPDialtone_SIP_DIALTONE_ETSI     SIPDialtone = 1 // 425 Hz, 1 s on and 4 s off
+	SIPDialtone_SIP_DIALTONE_AUTO     SIPDialtone = 2
+	SIPDialtone_SIP_DIALTONE_US       SIPDialtone = 3
+	SIPDialtone_SIP_DIALTONE_UK       SIPDialtone = 4
+	SIPDialtone_SIP_DIALTONE_JP       SIPDialtone = 5
+	SIPDialtone_SIP_DIALTONE_AU       SIPDialtone = 6
 )
 
 // Enum value maps for SIPDialtone.
@@ -191,10 +196,20 @@ var (
 	SIPDialtone_name = map[int32]string{
 		0: "SIP_DIALTONE_DISABLED",
 		1: "SIP_DIALTONE_ETSI",
+		2: "SIP_DIALTONE_AUTO",
+		3: "SIP_DIALTONE_US",
+		4: "SIP_DIALTONE_UK",
+		5: "SIP_DIALTONE_JP",
+		6: "SIP_DIALTONE_AU",
 	}
 	SIPDialtone_value = map[string]int32{
 		"SIP_DIALTONE_DISABLED": 0,
 		"SIP_DIALTONE_ETSI":     1,
+		"SIP_DIALTONE_AUTO":     2,
+		"SIP_DIALTONE_US":       3,
+		"SIP_DIALTONE_UK":       4,
+		"SIP_DIALTONE_JP":       5,
+		"SIP_DIALTONE_AU":       6,
 	}
 )
 
@@ -271,7 +286,188 @@ func (x SIPTrunkInfo_TrunkKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SIPTrunkInfo_TrunkKind.Descriptor instead.
 func (SIPTrunkInfo_TrunkKind) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{30, 0}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{35, 0}
+}
+
+// Options that this server does not implement. Their fields are not declared.
+type Destination struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Destination) Reset() {
+	*x = Destination{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Destination) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Destination) ProtoMessage() {}
+
+func (x *Destination) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Destination.ProtoReflect.Descriptor instead.
+func (*Destination) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{0}
+}
+
+type SIPCodec struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SIPCodec) Reset() {
+	*x = SIPCodec{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPCodec) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPCodec) ProtoMessage() {}
+
+func (x *SIPCodec) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPCodec.ProtoReflect.Descriptor instead.
+func (*SIPCodec) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{1}
+}
+
+type SIPNamedDest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SIPNamedDest) Reset() {
+	*x = SIPNamedDest{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPNamedDest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPNamedDest) ProtoMessage() {}
+
+func (x *SIPNamedDest) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPNamedDest.ProtoReflect.Descriptor instead.
+func (*SIPNamedDest) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{2}
+}
+
+type SIPOutboundConfig struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SIPOutboundConfig) Reset() {
+	*x = SIPOutboundConfig{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPOutboundConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPOutboundConfig) ProtoMessage() {}
+
+func (x *SIPOutboundConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPOutboundConfig.ProtoReflect.Descriptor instead.
+func (*SIPOutboundConfig) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{3}
+}
+
+type SIPRequestDest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SIPRequestDest) Reset() {
+	*x = SIPRequestDest{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPRequestDest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPRequestDest) ProtoMessage() {}
+
+func (x *SIPRequestDest) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPRequestDest.ProtoReflect.Descriptor instead.
+func (*SIPRequestDest) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{4}
 }
 
 type SIPDispatchRule struct {
@@ -288,7 +484,7 @@ type SIPDispatchRule struct {
 
 func (x *SIPDispatchRule) Reset() {
 	*x = SIPDispatchRule{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[0]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -300,7 +496,7 @@ func (x *SIPDispatchRule) String() string {
 func (*SIPDispatchRule) ProtoMessage() {}
 
 func (x *SIPDispatchRule) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[0]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -313,7 +509,7 @@ func (x *SIPDispatchRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRule.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRule) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{0}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SIPDispatchRule) GetRule() isSIPDispatchRule_Rule {
@@ -383,7 +579,7 @@ type SIPDispatchRuleDirect struct {
 
 func (x *SIPDispatchRuleDirect) Reset() {
 	*x = SIPDispatchRuleDirect{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[1]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -395,7 +591,7 @@ func (x *SIPDispatchRuleDirect) String() string {
 func (*SIPDispatchRuleDirect) ProtoMessage() {}
 
 func (x *SIPDispatchRuleDirect) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[1]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -408,7 +604,7 @@ func (x *SIPDispatchRuleDirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleDirect.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleDirect) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{1}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SIPDispatchRuleDirect) GetRoomName() string {
@@ -437,7 +633,7 @@ type SIPDispatchRuleIndividual struct {
 
 func (x *SIPDispatchRuleIndividual) Reset() {
 	*x = SIPDispatchRuleIndividual{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[2]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -449,7 +645,7 @@ func (x *SIPDispatchRuleIndividual) String() string {
 func (*SIPDispatchRuleIndividual) ProtoMessage() {}
 
 func (x *SIPDispatchRuleIndividual) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[2]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -462,7 +658,7 @@ func (x *SIPDispatchRuleIndividual) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleIndividual.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleIndividual) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{2}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SIPDispatchRuleIndividual) GetRoomPrefix() string {
@@ -498,7 +694,7 @@ type SIPDispatchRuleCallee struct {
 
 func (x *SIPDispatchRuleCallee) Reset() {
 	*x = SIPDispatchRuleCallee{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[3]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -510,7 +706,7 @@ func (x *SIPDispatchRuleCallee) String() string {
 func (*SIPDispatchRuleCallee) ProtoMessage() {}
 
 func (x *SIPDispatchRuleCallee) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[3]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -523,7 +719,7 @@ func (x *SIPDispatchRuleCallee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleCallee.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleCallee) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{3}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SIPDispatchRuleCallee) GetRoomPrefix() string {
@@ -548,17 +744,19 @@ func (x *SIPDispatchRuleCallee) GetRandomize() bool {
 }
 
 type SIPMediaConfig struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	OnlyListedCodecs bool                   `protobuf:"varint,1,opt,name=only_listed_codecs,json=onlyListedCodecs,proto3" json:"only_listed_codecs,omitempty"`
-	Encryption       *SIPMediaEncryption    `protobuf:"varint,3,opt,name=encryption,proto3,enum=livekit.SIPMediaEncryption,oneof" json:"encryption,omitempty"`
-	MediaTimeout     *durationpb.Duration   `protobuf:"bytes,4,opt,name=media_timeout,json=mediaTimeout,proto3,oneof" json:"media_timeout,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	OnlyListedCodecs    bool                   `protobuf:"varint,1,opt,name=only_listed_codecs,json=onlyListedCodecs,proto3" json:"only_listed_codecs,omitempty"`
+	Codecs              []*SIPCodec            `protobuf:"bytes,2,rep,name=codecs,proto3" json:"codecs,omitempty"`
+	Encryption          *SIPMediaEncryption    `protobuf:"varint,3,opt,name=encryption,proto3,enum=livekit.SIPMediaEncryption,oneof" json:"encryption,omitempty"`
+	MediaTimeout        *durationpb.Duration   `protobuf:"bytes,4,opt,name=media_timeout,json=mediaTimeout,proto3,oneof" json:"media_timeout,omitempty"`
+	DropAudioDuringDtmf bool                   `protobuf:"varint,5,opt,name=drop_audio_during_dtmf,json=dropAudioDuringDtmf,proto3" json:"drop_audio_during_dtmf,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *SIPMediaConfig) Reset() {
 	*x = SIPMediaConfig{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[4]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -570,7 +768,7 @@ func (x *SIPMediaConfig) String() string {
 func (*SIPMediaConfig) ProtoMessage() {}
 
 func (x *SIPMediaConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[4]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -583,7 +781,7 @@ func (x *SIPMediaConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPMediaConfig.ProtoReflect.Descriptor instead.
 func (*SIPMediaConfig) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{4}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SIPMediaConfig) GetOnlyListedCodecs() bool {
@@ -591,6 +789,13 @@ func (x *SIPMediaConfig) GetOnlyListedCodecs() bool {
 		return x.OnlyListedCodecs
 	}
 	return false
+}
+
+func (x *SIPMediaConfig) GetCodecs() []*SIPCodec {
+	if x != nil {
+		return x.Codecs
+	}
+	return nil
 }
 
 func (x *SIPMediaConfig) GetEncryption() SIPMediaEncryption {
@@ -605,6 +810,13 @@ func (x *SIPMediaConfig) GetMediaTimeout() *durationpb.Duration {
 		return x.MediaTimeout
 	}
 	return nil
+}
+
+func (x *SIPMediaConfig) GetDropAudioDuringDtmf() bool {
+	if x != nil {
+		return x.DropAudioDuringDtmf
+	}
+	return false
 }
 
 type SIPDispatchRuleInfo struct {
@@ -632,7 +844,7 @@ type SIPDispatchRuleInfo struct {
 
 func (x *SIPDispatchRuleInfo) Reset() {
 	*x = SIPDispatchRuleInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[5]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +856,7 @@ func (x *SIPDispatchRuleInfo) String() string {
 func (*SIPDispatchRuleInfo) ProtoMessage() {}
 
 func (x *SIPDispatchRuleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[5]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +869,7 @@ func (x *SIPDispatchRuleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleInfo.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{5}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SIPDispatchRuleInfo) GetSipDispatchRuleId() string {
@@ -801,7 +1013,7 @@ type CreateSIPDispatchRuleRequest struct {
 
 func (x *CreateSIPDispatchRuleRequest) Reset() {
 	*x = CreateSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[6]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -813,7 +1025,7 @@ func (x *CreateSIPDispatchRuleRequest) String() string {
 func (*CreateSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *CreateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[6]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -826,7 +1038,7 @@ func (x *CreateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{6}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{11}
 }
 
 // Deprecated: Marked as deprecated in livekit/livekit_sip.proto.
@@ -918,7 +1130,7 @@ type Pagination struct {
 
 func (x *Pagination) Reset() {
 	*x = Pagination{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[7]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -930,7 +1142,7 @@ func (x *Pagination) String() string {
 func (*Pagination) ProtoMessage() {}
 
 func (x *Pagination) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[7]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -943,7 +1155,7 @@ func (x *Pagination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pagination.ProtoReflect.Descriptor instead.
 func (*Pagination) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{7}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Pagination) GetAfterId() string {
@@ -971,7 +1183,7 @@ type ListSIPDispatchRuleRequest struct {
 
 func (x *ListSIPDispatchRuleRequest) Reset() {
 	*x = ListSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[8]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -983,7 +1195,7 @@ func (x *ListSIPDispatchRuleRequest) String() string {
 func (*ListSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *ListSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[8]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -996,7 +1208,7 @@ func (x *ListSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{8}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListSIPDispatchRuleRequest) GetDispatchRuleIds() []string {
@@ -1029,7 +1241,7 @@ type ListSIPDispatchRuleResponse struct {
 
 func (x *ListSIPDispatchRuleResponse) Reset() {
 	*x = ListSIPDispatchRuleResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[9]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1041,7 +1253,7 @@ func (x *ListSIPDispatchRuleResponse) String() string {
 func (*ListSIPDispatchRuleResponse) ProtoMessage() {}
 
 func (x *ListSIPDispatchRuleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[9]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1054,7 +1266,7 @@ func (x *ListSIPDispatchRuleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPDispatchRuleResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPDispatchRuleResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{9}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListSIPDispatchRuleResponse) GetItems() []*SIPDispatchRuleInfo {
@@ -1073,7 +1285,7 @@ type DeleteSIPDispatchRuleRequest struct {
 
 func (x *DeleteSIPDispatchRuleRequest) Reset() {
 	*x = DeleteSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1085,7 +1297,7 @@ func (x *DeleteSIPDispatchRuleRequest) String() string {
 func (*DeleteSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *DeleteSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1098,7 +1310,7 @@ func (x *DeleteSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{10}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeleteSIPDispatchRuleRequest) GetSipDispatchRuleId() string {
@@ -1122,7 +1334,7 @@ type UpdateSIPDispatchRuleRequest struct {
 
 func (x *UpdateSIPDispatchRuleRequest) Reset() {
 	*x = UpdateSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1134,7 +1346,7 @@ func (x *UpdateSIPDispatchRuleRequest) String() string {
 func (*UpdateSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *UpdateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1147,7 +1359,7 @@ func (x *UpdateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{11}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateSIPDispatchRuleRequest) GetSipDispatchRuleId() string {
@@ -1215,7 +1427,7 @@ type SIPDispatchRuleUpdate struct {
 
 func (x *SIPDispatchRuleUpdate) Reset() {
 	*x = SIPDispatchRuleUpdate{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1439,7 @@ func (x *SIPDispatchRuleUpdate) String() string {
 func (*SIPDispatchRuleUpdate) ProtoMessage() {}
 
 func (x *SIPDispatchRuleUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1452,7 @@ func (x *SIPDispatchRuleUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleUpdate.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleUpdate) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{12}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SIPDispatchRuleUpdate) GetTrunkIds() *ListUpdate {
@@ -1322,7 +1534,7 @@ type SIPInboundTrunkInfo struct {
 
 func (x *SIPInboundTrunkInfo) Reset() {
 	*x = SIPInboundTrunkInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1546,7 @@ func (x *SIPInboundTrunkInfo) String() string {
 func (*SIPInboundTrunkInfo) ProtoMessage() {}
 
 func (x *SIPInboundTrunkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1559,7 @@ func (x *SIPInboundTrunkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPInboundTrunkInfo.ProtoReflect.Descriptor instead.
 func (*SIPInboundTrunkInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{13}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SIPInboundTrunkInfo) GetSipTrunkId() string {
@@ -1500,7 +1712,7 @@ type CreateSIPInboundTrunkRequest struct {
 
 func (x *CreateSIPInboundTrunkRequest) Reset() {
 	*x = CreateSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1724,7 @@ func (x *CreateSIPInboundTrunkRequest) String() string {
 func (*CreateSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *CreateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1737,7 @@ func (x *CreateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{14}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreateSIPInboundTrunkRequest) GetTrunk() *SIPInboundTrunkInfo {
@@ -1549,7 +1761,7 @@ type UpdateSIPInboundTrunkRequest struct {
 
 func (x *UpdateSIPInboundTrunkRequest) Reset() {
 	*x = UpdateSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1561,7 +1773,7 @@ func (x *UpdateSIPInboundTrunkRequest) String() string {
 func (*UpdateSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *UpdateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1574,7 +1786,7 @@ func (x *UpdateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{15}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UpdateSIPInboundTrunkRequest) GetSipTrunkId() string {
@@ -1645,7 +1857,7 @@ type SIPInboundTrunkUpdate struct {
 
 func (x *SIPInboundTrunkUpdate) Reset() {
 	*x = SIPInboundTrunkUpdate{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1869,7 @@ func (x *SIPInboundTrunkUpdate) String() string {
 func (*SIPInboundTrunkUpdate) ProtoMessage() {}
 
 func (x *SIPInboundTrunkUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1882,7 @@ func (x *SIPInboundTrunkUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPInboundTrunkUpdate.ProtoReflect.Descriptor instead.
 func (*SIPInboundTrunkUpdate) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{16}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SIPInboundTrunkUpdate) GetNumbers() *ListUpdate {
@@ -1753,7 +1965,7 @@ type GetSIPInboundTrunkRequest struct {
 
 func (x *GetSIPInboundTrunkRequest) Reset() {
 	*x = GetSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1765,7 +1977,7 @@ func (x *GetSIPInboundTrunkRequest) String() string {
 func (*GetSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *GetSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1778,7 +1990,7 @@ func (x *GetSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*GetSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{17}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetSIPInboundTrunkRequest) GetSipTrunkId() string {
@@ -1797,7 +2009,7 @@ type GetSIPInboundTrunkResponse struct {
 
 func (x *GetSIPInboundTrunkResponse) Reset() {
 	*x = GetSIPInboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +2021,7 @@ func (x *GetSIPInboundTrunkResponse) String() string {
 func (*GetSIPInboundTrunkResponse) ProtoMessage() {}
 
 func (x *GetSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +2034,7 @@ func (x *GetSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPInboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*GetSIPInboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{18}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetSIPInboundTrunkResponse) GetTrunk() *SIPInboundTrunkInfo {
@@ -1843,7 +2055,7 @@ type ListSIPInboundTrunkRequest struct {
 
 func (x *ListSIPInboundTrunkRequest) Reset() {
 	*x = ListSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +2067,7 @@ func (x *ListSIPInboundTrunkRequest) String() string {
 func (*ListSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *ListSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +2080,7 @@ func (x *ListSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{19}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListSIPInboundTrunkRequest) GetTrunkIds() []string {
@@ -1901,7 +2113,7 @@ type ListSIPInboundTrunkResponse struct {
 
 func (x *ListSIPInboundTrunkResponse) Reset() {
 	*x = ListSIPInboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +2125,7 @@ func (x *ListSIPInboundTrunkResponse) String() string {
 func (*ListSIPInboundTrunkResponse) ProtoMessage() {}
 
 func (x *ListSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +2138,7 @@ func (x *ListSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPInboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPInboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{20}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListSIPInboundTrunkResponse) GetItems() []*SIPInboundTrunkInfo {
@@ -1945,7 +2157,7 @@ type DeleteSIPTrunkRequest struct {
 
 func (x *DeleteSIPTrunkRequest) Reset() {
 	*x = DeleteSIPTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1957,7 +2169,7 @@ func (x *DeleteSIPTrunkRequest) String() string {
 func (*DeleteSIPTrunkRequest) ProtoMessage() {}
 
 func (x *DeleteSIPTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1970,7 +2182,7 @@ func (x *DeleteSIPTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSIPTrunkRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSIPTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{21}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeleteSIPTrunkRequest) GetSipTrunkId() string {
@@ -2007,7 +2219,7 @@ type SIPOutboundTrunkInfo struct {
 
 func (x *SIPOutboundTrunkInfo) Reset() {
 	*x = SIPOutboundTrunkInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2019,7 +2231,7 @@ func (x *SIPOutboundTrunkInfo) String() string {
 func (*SIPOutboundTrunkInfo) ProtoMessage() {}
 
 func (x *SIPOutboundTrunkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2032,7 +2244,7 @@ func (x *SIPOutboundTrunkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPOutboundTrunkInfo.ProtoReflect.Descriptor instead.
 func (*SIPOutboundTrunkInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{22}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SIPOutboundTrunkInfo) GetSipTrunkId() string {
@@ -2171,7 +2383,7 @@ type CreateSIPOutboundTrunkRequest struct {
 
 func (x *CreateSIPOutboundTrunkRequest) Reset() {
 	*x = CreateSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2183,7 +2395,7 @@ func (x *CreateSIPOutboundTrunkRequest) String() string {
 func (*CreateSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *CreateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2196,7 +2408,7 @@ func (x *CreateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{23}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CreateSIPOutboundTrunkRequest) GetTrunk() *SIPOutboundTrunkInfo {
@@ -2220,7 +2432,7 @@ type UpdateSIPOutboundTrunkRequest struct {
 
 func (x *UpdateSIPOutboundTrunkRequest) Reset() {
 	*x = UpdateSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2232,7 +2444,7 @@ func (x *UpdateSIPOutboundTrunkRequest) String() string {
 func (*UpdateSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *UpdateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2245,7 +2457,7 @@ func (x *UpdateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{24}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *UpdateSIPOutboundTrunkRequest) GetSipTrunkId() string {
@@ -2317,7 +2529,7 @@ type SIPOutboundTrunkUpdate struct {
 
 func (x *SIPOutboundTrunkUpdate) Reset() {
 	*x = SIPOutboundTrunkUpdate{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2329,7 +2541,7 @@ func (x *SIPOutboundTrunkUpdate) String() string {
 func (*SIPOutboundTrunkUpdate) ProtoMessage() {}
 
 func (x *SIPOutboundTrunkUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2342,7 +2554,7 @@ func (x *SIPOutboundTrunkUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPOutboundTrunkUpdate.ProtoReflect.Descriptor instead.
 func (*SIPOutboundTrunkUpdate) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{25}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SIPOutboundTrunkUpdate) GetAddress() string {
@@ -2432,7 +2644,7 @@ type GetSIPOutboundTrunkRequest struct {
 
 func (x *GetSIPOutboundTrunkRequest) Reset() {
 	*x = GetSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2444,7 +2656,7 @@ func (x *GetSIPOutboundTrunkRequest) String() string {
 func (*GetSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *GetSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2457,7 +2669,7 @@ func (x *GetSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*GetSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{26}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetSIPOutboundTrunkRequest) GetSipTrunkId() string {
@@ -2476,7 +2688,7 @@ type GetSIPOutboundTrunkResponse struct {
 
 func (x *GetSIPOutboundTrunkResponse) Reset() {
 	*x = GetSIPOutboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2488,7 +2700,7 @@ func (x *GetSIPOutboundTrunkResponse) String() string {
 func (*GetSIPOutboundTrunkResponse) ProtoMessage() {}
 
 func (x *GetSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2501,7 +2713,7 @@ func (x *GetSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPOutboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*GetSIPOutboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{27}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetSIPOutboundTrunkResponse) GetTrunk() *SIPOutboundTrunkInfo {
@@ -2522,7 +2734,7 @@ type ListSIPOutboundTrunkRequest struct {
 
 func (x *ListSIPOutboundTrunkRequest) Reset() {
 	*x = ListSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2534,7 +2746,7 @@ func (x *ListSIPOutboundTrunkRequest) String() string {
 func (*ListSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *ListSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2547,7 +2759,7 @@ func (x *ListSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{28}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListSIPOutboundTrunkRequest) GetTrunkIds() []string {
@@ -2580,7 +2792,7 @@ type ListSIPOutboundTrunkResponse struct {
 
 func (x *ListSIPOutboundTrunkResponse) Reset() {
 	*x = ListSIPOutboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2592,7 +2804,7 @@ func (x *ListSIPOutboundTrunkResponse) String() string {
 func (*ListSIPOutboundTrunkResponse) ProtoMessage() {}
 
 func (x *ListSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2605,7 +2817,7 @@ func (x *ListSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPOutboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPOutboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{29}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListSIPOutboundTrunkResponse) GetItems() []*SIPOutboundTrunkInfo {
@@ -2635,7 +2847,7 @@ type SIPTrunkInfo struct {
 
 func (x *SIPTrunkInfo) Reset() {
 	*x = SIPTrunkInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2647,7 +2859,7 @@ func (x *SIPTrunkInfo) String() string {
 func (*SIPTrunkInfo) ProtoMessage() {}
 
 func (x *SIPTrunkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2660,7 +2872,7 @@ func (x *SIPTrunkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPTrunkInfo.ProtoReflect.Descriptor instead.
 func (*SIPTrunkInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{30}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SIPTrunkInfo) GetSipTrunkId() string {
@@ -2749,7 +2961,7 @@ type ListSIPTrunkRequest struct {
 
 func (x *ListSIPTrunkRequest) Reset() {
 	*x = ListSIPTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2761,7 +2973,7 @@ func (x *ListSIPTrunkRequest) String() string {
 func (*ListSIPTrunkRequest) ProtoMessage() {}
 
 func (x *ListSIPTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2774,7 +2986,7 @@ func (x *ListSIPTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPTrunkRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{31}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListSIPTrunkRequest) GetPage() *Pagination {
@@ -2793,7 +3005,7 @@ type ListSIPTrunkResponse struct {
 
 func (x *ListSIPTrunkResponse) Reset() {
 	*x = ListSIPTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2805,7 +3017,7 @@ func (x *ListSIPTrunkResponse) String() string {
 func (*ListSIPTrunkResponse) ProtoMessage() {}
 
 func (x *ListSIPTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2818,7 +3030,7 @@ func (x *ListSIPTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPTrunkResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{32}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListSIPTrunkResponse) GetItems() []*SIPTrunkInfo {
@@ -2846,23 +3058,30 @@ type CreateSIPParticipantRequest struct {
 	MaxCallDuration       *durationpb.Duration `protobuf:"bytes,12,opt,name=max_call_duration,json=maxCallDuration,proto3" json:"max_call_duration,omitempty"`
 	// Deprecated: Marked as deprecated in livekit/livekit_sip.proto.
 	PlayDialtone   bool              `protobuf:"varint,13,opt,name=play_dialtone,json=playDialtone,proto3" json:"play_dialtone,omitempty"`
+	KrispEnabled   bool              `protobuf:"varint,14,opt,name=krisp_enabled,json=krispEnabled,proto3" json:"krisp_enabled,omitempty"`
 	SipNumber      string            `protobuf:"bytes,15,opt,name=sip_number,json=sipNumber,proto3" json:"sip_number,omitempty"`                                                      // caller ID; defaults to one of the trunk's numbers
 	Headers        map[string]string `protobuf:"bytes,16,rep,name=headers,proto3" json:"headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // headers to add to the INVITE
 	IncludeHeaders SIPHeaderOptions  `protobuf:"varint,17,opt,name=include_headers,json=includeHeaders,proto3,enum=livekit.SIPHeaderOptions" json:"include_headers,omitempty"`
 	// Deprecated: Marked as deprecated in livekit/livekit_sip.proto.
 	MediaEncryption   SIPMediaEncryption `protobuf:"varint,18,opt,name=media_encryption,json=mediaEncryption,proto3,enum=livekit.SIPMediaEncryption" json:"media_encryption,omitempty"`
 	WaitUntilAnswered bool               `protobuf:"varint,19,opt,name=wait_until_answered,json=waitUntilAnswered,proto3" json:"wait_until_answered,omitempty"`
+	Trunk             *SIPOutboundConfig `protobuf:"bytes,20,opt,name=trunk,proto3" json:"trunk,omitempty"`
 	DisplayName       *string            `protobuf:"bytes,21,opt,name=display_name,json=displayName,proto3,oneof" json:"display_name,omitempty"`
+	Destination       *Destination       `protobuf:"bytes,22,opt,name=destination,proto3,oneof" json:"destination,omitempty"`
 	Media             *SIPMediaConfig    `protobuf:"bytes,23,opt,name=media,proto3" json:"media,omitempty"`
+	SipRequestUri     *SIPRequestDest    `protobuf:"bytes,24,opt,name=sip_request_uri,json=sipRequestUri,proto3" json:"sip_request_uri,omitempty"`
+	SipToHeader       *SIPNamedDest      `protobuf:"bytes,25,opt,name=sip_to_header,json=sipToHeader,proto3" json:"sip_to_header,omitempty"`
+	SipFromHeader     *SIPNamedDest      `protobuf:"bytes,26,opt,name=sip_from_header,json=sipFromHeader,proto3" json:"sip_from_header,omitempty"`
 	ToUserOverride    string             `protobuf:"bytes,27,opt,name=to_user_override,json=toUserOverride,proto3" json:"to_user_override,omitempty"`
 	Dialtone          SIPDialtone        `protobuf:"varint,28,opt,name=dialtone,proto3,enum=livekit.SIPDialtone" json:"dialtone,omitempty"`
+	SipSourceCallId   string             `protobuf:"bytes,29,opt,name=sip_source_call_id,json=sipSourceCallId,proto3" json:"sip_source_call_id,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *CreateSIPParticipantRequest) Reset() {
 	*x = CreateSIPParticipantRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +3093,7 @@ func (x *CreateSIPParticipantRequest) String() string {
 func (*CreateSIPParticipantRequest) ProtoMessage() {}
 
 func (x *CreateSIPParticipantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +3106,7 @@ func (x *CreateSIPParticipantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPParticipantRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPParticipantRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{33}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CreateSIPParticipantRequest) GetSipTrunkId() string {
@@ -2983,6 +3202,13 @@ func (x *CreateSIPParticipantRequest) GetPlayDialtone() bool {
 	return false
 }
 
+func (x *CreateSIPParticipantRequest) GetKrispEnabled() bool {
+	if x != nil {
+		return x.KrispEnabled
+	}
+	return false
+}
+
 func (x *CreateSIPParticipantRequest) GetSipNumber() string {
 	if x != nil {
 		return x.SipNumber
@@ -3019,6 +3245,13 @@ func (x *CreateSIPParticipantRequest) GetWaitUntilAnswered() bool {
 	return false
 }
 
+func (x *CreateSIPParticipantRequest) GetTrunk() *SIPOutboundConfig {
+	if x != nil {
+		return x.Trunk
+	}
+	return nil
+}
+
 func (x *CreateSIPParticipantRequest) GetDisplayName() string {
 	if x != nil && x.DisplayName != nil {
 		return *x.DisplayName
@@ -3026,9 +3259,37 @@ func (x *CreateSIPParticipantRequest) GetDisplayName() string {
 	return ""
 }
 
+func (x *CreateSIPParticipantRequest) GetDestination() *Destination {
+	if x != nil {
+		return x.Destination
+	}
+	return nil
+}
+
 func (x *CreateSIPParticipantRequest) GetMedia() *SIPMediaConfig {
 	if x != nil {
 		return x.Media
+	}
+	return nil
+}
+
+func (x *CreateSIPParticipantRequest) GetSipRequestUri() *SIPRequestDest {
+	if x != nil {
+		return x.SipRequestUri
+	}
+	return nil
+}
+
+func (x *CreateSIPParticipantRequest) GetSipToHeader() *SIPNamedDest {
+	if x != nil {
+		return x.SipToHeader
+	}
+	return nil
+}
+
+func (x *CreateSIPParticipantRequest) GetSipFromHeader() *SIPNamedDest {
+	if x != nil {
+		return x.SipFromHeader
 	}
 	return nil
 }
@@ -3047,6 +3308,13 @@ func (x *CreateSIPParticipantRequest) GetDialtone() SIPDialtone {
 	return SIPDialtone_SIP_DIALTONE_DISABLED
 }
 
+func (x *CreateSIPParticipantRequest) GetSipSourceCallId() string {
+	if x != nil {
+		return x.SipSourceCallId
+	}
+	return ""
+}
+
 type SIPParticipantInfo struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
 	ParticipantId       string                 `protobuf:"bytes,1,opt,name=participant_id,json=participantId,proto3" json:"participant_id,omitempty"`
@@ -3059,7 +3327,7 @@ type SIPParticipantInfo struct {
 
 func (x *SIPParticipantInfo) Reset() {
 	*x = SIPParticipantInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3071,7 +3339,7 @@ func (x *SIPParticipantInfo) String() string {
 func (*SIPParticipantInfo) ProtoMessage() {}
 
 func (x *SIPParticipantInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3084,7 +3352,7 @@ func (x *SIPParticipantInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPParticipantInfo.ProtoReflect.Descriptor instead.
 func (*SIPParticipantInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{34}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SIPParticipantInfo) GetParticipantId() string {
@@ -3132,7 +3400,7 @@ type TransferSIPParticipantRequest struct {
 
 func (x *TransferSIPParticipantRequest) Reset() {
 	*x = TransferSIPParticipantRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3144,7 +3412,7 @@ func (x *TransferSIPParticipantRequest) String() string {
 func (*TransferSIPParticipantRequest) ProtoMessage() {}
 
 func (x *TransferSIPParticipantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3157,7 +3425,7 @@ func (x *TransferSIPParticipantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSIPParticipantRequest.ProtoReflect.Descriptor instead.
 func (*TransferSIPParticipantRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{35}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *TransferSIPParticipantRequest) GetParticipantIdentity() string {
@@ -3214,7 +3482,13 @@ var File_livekit_livekit_sip_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\n" +
-	"\x19livekit/livekit_sip.proto\x12\alivekit\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1clivekit/livekit_models.proto\x1a\x1alivekit/livekit_room.proto\"\xa1\x02\n" +
+	"\x19livekit/livekit_sip.proto\x12\alivekit\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1clivekit/livekit_models.proto\x1a\x1alivekit/livekit_room.proto\"\r\n" +
+	"\vDestination\"\n" +
+	"\n" +
+	"\bSIPCodec\"\x0e\n" +
+	"\fSIPNamedDest\"\x13\n" +
+	"\x11SIPOutboundConfig\"\x10\n" +
+	"\x0eSIPRequestDest\"\xa1\x02\n" +
 	"\x0fSIPDispatchRule\x12R\n" +
 	"\x14dispatch_rule_direct\x18\x01 \x01(\v2\x1e.livekit.SIPDispatchRuleDirectH\x00R\x12dispatchRuleDirect\x12^\n" +
 	"\x18dispatch_rule_individual\x18\x02 \x01(\v2\".livekit.SIPDispatchRuleIndividualH\x00R\x16dispatchRuleIndividual\x12R\n" +
@@ -3232,15 +3506,17 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\vroom_prefix\x18\x01 \x01(\tR\n" +
 	"roomPrefix\x12\x10\n" +
 	"\x03pin\x18\x02 \x01(\tR\x03pin\x12\x1c\n" +
-	"\trandomize\x18\x03 \x01(\bR\trandomize\"\xec\x01\n" +
+	"\trandomize\x18\x03 \x01(\bR\trandomize\"\xc6\x02\n" +
 	"\x0eSIPMediaConfig\x12,\n" +
-	"\x12only_listed_codecs\x18\x01 \x01(\bR\x10onlyListedCodecs\x12@\n" +
+	"\x12only_listed_codecs\x18\x01 \x01(\bR\x10onlyListedCodecs\x12)\n" +
+	"\x06codecs\x18\x02 \x03(\v2\x11.livekit.SIPCodecR\x06codecs\x12@\n" +
 	"\n" +
 	"encryption\x18\x03 \x01(\x0e2\x1b.livekit.SIPMediaEncryptionH\x00R\n" +
 	"encryption\x88\x01\x01\x12C\n" +
-	"\rmedia_timeout\x18\x04 \x01(\v2\x19.google.protobuf.DurationH\x01R\fmediaTimeout\x88\x01\x01B\r\n" +
+	"\rmedia_timeout\x18\x04 \x01(\v2\x19.google.protobuf.DurationH\x01R\fmediaTimeout\x88\x01\x01\x123\n" +
+	"\x16drop_audio_during_dtmf\x18\x05 \x01(\bR\x13dropAudioDuringDtmfB\r\n" +
 	"\v_encryptionB\x10\n" +
-	"\x0e_media_timeoutJ\x04\b\x02\x10\x03\"\xb1\x06\n" +
+	"\x0e_media_timeout\"\xb1\x06\n" +
 	"\x13SIPDispatchRuleInfo\x12/\n" +
 	"\x14sip_dispatch_rule_id\x18\x01 \x01(\tR\x11sipDispatchRuleId\x12,\n" +
 	"\x04rule\x18\x02 \x01(\v2\x18.livekit.SIPDispatchRuleR\x04rule\x12\x1b\n" +
@@ -3495,8 +3771,7 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\x13ListSIPTrunkRequest\x12'\n" +
 	"\x04page\x18\x01 \x01(\v2\x13.livekit.PaginationR\x04page\"C\n" +
 	"\x14ListSIPTrunkResponse\x12+\n" +
-	"\x05items\x18\x01 \x03(\v2\x15.livekit.SIPTrunkInfoR\x05items\"\xbc\n" +
-	"\n" +
+	"\x05items\x18\x01 \x03(\v2\x15.livekit.SIPTrunkInfoR\x05items\"\xa4\r\n" +
 	"\x1bCreateSIPParticipantRequest\x12 \n" +
 	"\fsip_trunk_id\x18\x01 \x01(\tR\n" +
 	"sipTrunkId\x12\x1e\n" +
@@ -3512,24 +3787,32 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	" \x01(\bR\x0fhidePhoneNumber\x12B\n" +
 	"\x0fringing_timeout\x18\v \x01(\v2\x19.google.protobuf.DurationR\x0eringingTimeout\x12E\n" +
 	"\x11max_call_duration\x18\f \x01(\v2\x19.google.protobuf.DurationR\x0fmaxCallDuration\x12'\n" +
-	"\rplay_dialtone\x18\r \x01(\bB\x02\x18\x01R\fplayDialtone\x12\x1d\n" +
+	"\rplay_dialtone\x18\r \x01(\bB\x02\x18\x01R\fplayDialtone\x12#\n" +
+	"\rkrisp_enabled\x18\x0e \x01(\bR\fkrispEnabled\x12\x1d\n" +
 	"\n" +
 	"sip_number\x18\x0f \x01(\tR\tsipNumber\x12K\n" +
 	"\aheaders\x18\x10 \x03(\v21.livekit.CreateSIPParticipantRequest.HeadersEntryR\aheaders\x12B\n" +
 	"\x0finclude_headers\x18\x11 \x01(\x0e2\x19.livekit.SIPHeaderOptionsR\x0eincludeHeaders\x12J\n" +
 	"\x10media_encryption\x18\x12 \x01(\x0e2\x1b.livekit.SIPMediaEncryptionB\x02\x18\x01R\x0fmediaEncryption\x12.\n" +
-	"\x13wait_until_answered\x18\x13 \x01(\bR\x11waitUntilAnswered\x12&\n" +
-	"\fdisplay_name\x18\x15 \x01(\tH\x00R\vdisplayName\x88\x01\x01\x12-\n" +
-	"\x05media\x18\x17 \x01(\v2\x17.livekit.SIPMediaConfigR\x05media\x12(\n" +
+	"\x13wait_until_answered\x18\x13 \x01(\bR\x11waitUntilAnswered\x120\n" +
+	"\x05trunk\x18\x14 \x01(\v2\x1a.livekit.SIPOutboundConfigR\x05trunk\x12&\n" +
+	"\fdisplay_name\x18\x15 \x01(\tH\x00R\vdisplayName\x88\x01\x01\x12;\n" +
+	"\vdestination\x18\x16 \x01(\v2\x14.livekit.DestinationH\x01R\vdestination\x88\x01\x01\x12-\n" +
+	"\x05media\x18\x17 \x01(\v2\x17.livekit.SIPMediaConfigR\x05media\x12?\n" +
+	"\x0fsip_request_uri\x18\x18 \x01(\v2\x17.livekit.SIPRequestDestR\rsipRequestUri\x129\n" +
+	"\rsip_to_header\x18\x19 \x01(\v2\x15.livekit.SIPNamedDestR\vsipToHeader\x12=\n" +
+	"\x0fsip_from_header\x18\x1a \x01(\v2\x15.livekit.SIPNamedDestR\rsipFromHeader\x12(\n" +
 	"\x10to_user_override\x18\x1b \x01(\tR\x0etoUserOverride\x120\n" +
-	"\bdialtone\x18\x1c \x01(\x0e2\x14.livekit.SIPDialtoneR\bdialtone\x1aH\n" +
+	"\bdialtone\x18\x1c \x01(\x0e2\x14.livekit.SIPDialtoneR\bdialtone\x12+\n" +
+	"\x12sip_source_call_id\x18\x1d \x01(\tR\x0fsipSourceCallId\x1aH\n" +
 	"\x1aParticipantAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +
 	"\fHeadersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0f\n" +
-	"\r_display_nameJ\x04\b\x0e\x10\x0fJ\x04\b\x14\x10\x15J\x04\b\x16\x10\x17J\x04\b\x18\x10\x19J\x04\b\x19\x10\x1aJ\x04\b\x1a\x10\x1b\"\xab\x01\n" +
+	"\r_display_nameB\x0e\n" +
+	"\f_destination\"\xab\x01\n" +
 	"\x12SIPParticipantInfo\x12%\n" +
 	"\x0eparticipant_id\x18\x01 \x01(\tR\rparticipantId\x121\n" +
 	"\x14participant_identity\x18\x02 \x01(\tR\x13participantIdentity\x12\x1b\n" +
@@ -3559,10 +3842,15 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\x12SIP_TRANSPORT_AUTO\x10\x00\x12\x15\n" +
 	"\x11SIP_TRANSPORT_UDP\x10\x01\x12\x15\n" +
 	"\x11SIP_TRANSPORT_TCP\x10\x02\x12\x15\n" +
-	"\x11SIP_TRANSPORT_TLS\x10\x03*?\n" +
+	"\x11SIP_TRANSPORT_TLS\x10\x03*\xaa\x01\n" +
 	"\vSIPDialtone\x12\x19\n" +
 	"\x15SIP_DIALTONE_DISABLED\x10\x00\x12\x15\n" +
-	"\x11SIP_DIALTONE_ETSI\x10\x01B\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
+	"\x11SIP_DIALTONE_ETSI\x10\x01\x12\x15\n" +
+	"\x11SIP_DIALTONE_AUTO\x10\x02\x12\x13\n" +
+	"\x0fSIP_DIALTONE_US\x10\x03\x12\x13\n" +
+	"\x0fSIP_DIALTONE_UK\x10\x04\x12\x13\n" +
+	"\x0fSIP_DIALTONE_JP\x10\x05\x12\x13\n" +
+	"\x0fSIP_DIALTONE_AU\x10\x06B\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
 
 var (
 	file_livekit_livekit_sip_proto_rawDescOnce sync.Once
@@ -3577,152 +3865,163 @@ func file_livekit_livekit_sip_proto_rawDescGZIP() []byte {
 }
 
 var file_livekit_livekit_sip_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_livekit_livekit_sip_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_livekit_livekit_sip_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_livekit_livekit_sip_proto_goTypes = []any{
 	(SIPMediaEncryption)(0),               // 0: livekit.SIPMediaEncryption
 	(SIPHeaderOptions)(0),                 // 1: livekit.SIPHeaderOptions
 	(SIPTransport)(0),                     // 2: livekit.SIPTransport
 	(SIPDialtone)(0),                      // 3: livekit.SIPDialtone
 	(SIPTrunkInfo_TrunkKind)(0),           // 4: livekit.SIPTrunkInfo.TrunkKind
-	(*SIPDispatchRule)(nil),               // 5: livekit.SIPDispatchRule
-	(*SIPDispatchRuleDirect)(nil),         // 6: livekit.SIPDispatchRuleDirect
-	(*SIPDispatchRuleIndividual)(nil),     // 7: livekit.SIPDispatchRuleIndividual
-	(*SIPDispatchRuleCallee)(nil),         // 8: livekit.SIPDispatchRuleCallee
-	(*SIPMediaConfig)(nil),                // 9: livekit.SIPMediaConfig
-	(*SIPDispatchRuleInfo)(nil),           // 10: livekit.SIPDispatchRuleInfo
-	(*CreateSIPDispatchRuleRequest)(nil),  // 11: livekit.CreateSIPDispatchRuleRequest
-	(*Pagination)(nil),                    // 12: livekit.Pagination
-	(*ListSIPDispatchRuleRequest)(nil),    // 13: livekit.ListSIPDispatchRuleRequest
-	(*ListSIPDispatchRuleResponse)(nil),   // 14: livekit.ListSIPDispatchRuleResponse
-	(*DeleteSIPDispatchRuleRequest)(nil),  // 15: livekit.DeleteSIPDispatchRuleRequest
-	(*UpdateSIPDispatchRuleRequest)(nil),  // 16: livekit.UpdateSIPDispatchRuleRequest
-	(*SIPDispatchRuleUpdate)(nil),         // 17: livekit.SIPDispatchRuleUpdate
-	(*SIPInboundTrunkInfo)(nil),           // 18: livekit.SIPInboundTrunkInfo
-	(*CreateSIPInboundTrunkRequest)(nil),  // 19: livekit.CreateSIPInboundTrunkRequest
-	(*UpdateSIPInboundTrunkRequest)(nil),  // 20: livekit.UpdateSIPInboundTrunkRequest
-	(*SIPInboundTrunkUpdate)(nil),         // 21: livekit.SIPInboundTrunkUpdate
-	(*GetSIPInboundTrunkRequest)(nil),     // 22: livekit.GetSIPInboundTrunkRequest
-	(*GetSIPInboundTrunkResponse)(nil),    // 23: livekit.GetSIPInboundTrunkResponse
-	(*ListSIPInboundTrunkRequest)(nil),    // 24: livekit.ListSIPInboundTrunkRequest
-	(*ListSIPInboundTrunkResponse)(nil),   // 25: livekit.ListSIPInboundTrunkResponse
-	(*DeleteSIPTrunkRequest)(nil),         // 26: livekit.DeleteSIPTrunkRequest
-	(*SIPOutboundTrunkInfo)(nil),          // 27: livekit.SIPOutboundTrunkInfo
-	(*CreateSIPOutboundTrunkRequest)(nil), // 28: livekit.CreateSIPOutboundTrunkRequest
-	(*UpdateSIPOutboundTrunkRequest)(nil), // 29: livekit.UpdateSIPOutboundTrunkRequest
-	(*SIPOutboundTrunkUpdate)(nil),        // 30: livekit.SIPOutboundTrunkUpdate
-	(*GetSIPOutboundTrunkRequest)(nil),    // 31: livekit.GetSIPOutboundTrunkRequest
-	(*GetSIPOutboundTrunkResponse)(nil),   // 32: livekit.GetSIPOutboundTrunkResponse
-	(*ListSIPOutboundTrunkRequest)(nil),   // 33: livekit.ListSIPOutboundTrunkRequest
-	(*ListSIPOutboundTrunkResponse)(nil),  // 34: livekit.ListSIPOutboundTrunkResponse
-	(*SIPTrunkInfo)(nil),                  // 35: livekit.SIPTrunkInfo
-	(*ListSIPTrunkRequest)(nil),           // 36: livekit.ListSIPTrunkRequest
-	(*ListSIPTrunkResponse)(nil),          // 37: livekit.ListSIPTrunkResponse
-	(*CreateSIPParticipantRequest)(nil),   // 38: livekit.CreateSIPParticipantRequest
-	(*SIPParticipantInfo)(nil),            // 39: livekit.SIPParticipantInfo
-	(*TransferSIPParticipantRequest)(nil), // 40: livekit.TransferSIPParticipantRequest
-	nil,                                   // 41: livekit.SIPDispatchRuleInfo.AttributesEntry
-	nil,                                   // 42: livekit.CreateSIPDispatchRuleRequest.AttributesEntry
-	nil,                                   // 43: livekit.SIPDispatchRuleUpdate.AttributesEntry
-	nil,                                   // 44: livekit.SIPInboundTrunkInfo.HeadersEntry
-	nil,                                   // 45: livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
-	nil,                                   // 46: livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
-	nil,                                   // 47: livekit.SIPOutboundTrunkInfo.HeadersEntry
-	nil,                                   // 48: livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
-	nil,                                   // 49: livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
-	nil,                                   // 50: livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
-	nil,                                   // 51: livekit.CreateSIPParticipantRequest.HeadersEntry
-	nil,                                   // 52: livekit.TransferSIPParticipantRequest.HeadersEntry
-	(*durationpb.Duration)(nil),           // 53: google.protobuf.Duration
-	(*RoomConfiguration)(nil),             // 54: livekit.RoomConfiguration
-	(*timestamppb.Timestamp)(nil),         // 55: google.protobuf.Timestamp
-	(*ListUpdate)(nil),                    // 56: livekit.ListUpdate
+	(*Destination)(nil),                   // 5: livekit.Destination
+	(*SIPCodec)(nil),                      // 6: livekit.SIPCodec
+	(*SIPNamedDest)(nil),                  // 7: livekit.SIPNamedDest
+	(*SIPOutboundConfig)(nil),             // 8: livekit.SIPOutboundConfig
+	(*SIPRequestDest)(nil),                // 9: livekit.SIPRequestDest
+	(*SIPDispatchRule)(nil),               // 10: livekit.SIPDispatchRule
+	(*SIPDispatchRuleDirect)(nil),         // 11: livekit.SIPDispatchRuleDirect
+	(*SIPDispatchRuleIndividual)(nil),     // 12: livekit.SIPDispatchRuleIndividual
+	(*SIPDispatchRuleCallee)(nil),         // 13: livekit.SIPDispatchRuleCallee
+	(*SIPMediaConfig)(nil),                // 14: livekit.SIPMediaConfig
+	(*SIPDispatchRuleInfo)(nil),           // 15: livekit.SIPDispatchRuleInfo
+	(*CreateSIPDispatchRuleRequest)(nil),  // 16: livekit.CreateSIPDispatchRuleRequest
+	(*Pagination)(nil),                    // 17: livekit.Pagination
+	(*ListSIPDispatchRuleRequest)(nil),    // 18: livekit.ListSIPDispatchRuleRequest
+	(*ListSIPDispatchRuleResponse)(nil),   // 19: livekit.ListSIPDispatchRuleResponse
+	(*DeleteSIPDispatchRuleRequest)(nil),  // 20: livekit.DeleteSIPDispatchRuleRequest
+	(*UpdateSIPDispatchRuleRequest)(nil),  // 21: livekit.UpdateSIPDispatchRuleRequest
+	(*SIPDispatchRuleUpdate)(nil),         // 22: livekit.SIPDispatchRuleUpdate
+	(*SIPInboundTrunkInfo)(nil),           // 23: livekit.SIPInboundTrunkInfo
+	(*CreateSIPInboundTrunkRequest)(nil),  // 24: livekit.CreateSIPInboundTrunkRequest
+	(*UpdateSIPInboundTrunkRequest)(nil),  // 25: livekit.UpdateSIPInboundTrunkRequest
+	(*SIPInboundTrunkUpdate)(nil),         // 26: livekit.SIPInboundTrunkUpdate
+	(*GetSIPInboundTrunkRequest)(nil),     // 27: livekit.GetSIPInboundTrunkRequest
+	(*GetSIPInboundTrunkResponse)(nil),    // 28: livekit.GetSIPInboundTrunkResponse
+	(*ListSIPInboundTrunkRequest)(nil),    // 29: livekit.ListSIPInboundTrunkRequest
+	(*ListSIPInboundTrunkResponse)(nil),   // 30: livekit.ListSIPInboundTrunkResponse
+	(*DeleteSIPTrunkRequest)(nil),         // 31: livekit.DeleteSIPTrunkRequest
+	(*SIPOutboundTrunkInfo)(nil),          // 32: livekit.SIPOutboundTrunkInfo
+	(*CreateSIPOutboundTrunkRequest)(nil), // 33: livekit.CreateSIPOutboundTrunkRequest
+	(*UpdateSIPOutboundTrunkRequest)(nil), // 34: livekit.UpdateSIPOutboundTrunkRequest
+	(*SIPOutboundTrunkUpdate)(nil),        // 35: livekit.SIPOutboundTrunkUpdate
+	(*GetSIPOutboundTrunkRequest)(nil),    // 36: livekit.GetSIPOutboundTrunkRequest
+	(*GetSIPOutboundTrunkResponse)(nil),   // 37: livekit.GetSIPOutboundTrunkResponse
+	(*ListSIPOutboundTrunkRequest)(nil),   // 38: livekit.ListSIPOutboundTrunkRequest
+	(*ListSIPOutboundTrunkResponse)(nil),  // 39: livekit.ListSIPOutboundTrunkResponse
+	(*SIPTrunkInfo)(nil),                  // 40: livekit.SIPTrunkInfo
+	(*ListSIPTrunkRequest)(nil),           // 41: livekit.ListSIPTrunkRequest
+	(*ListSIPTrunkResponse)(nil),          // 42: livekit.ListSIPTrunkResponse
+	(*CreateSIPParticipantRequest)(nil),   // 43: livekit.CreateSIPParticipantRequest
+	(*SIPParticipantInfo)(nil),            // 44: livekit.SIPParticipantInfo
+	(*TransferSIPParticipantRequest)(nil), // 45: livekit.TransferSIPParticipantRequest
+	nil,                                   // 46: livekit.SIPDispatchRuleInfo.AttributesEntry
+	nil,                                   // 47: livekit.CreateSIPDispatchRuleRequest.AttributesEntry
+	nil,                                   // 48: livekit.SIPDispatchRuleUpdate.AttributesEntry
+	nil,                                   // 49: livekit.SIPInboundTrunkInfo.HeadersEntry
+	nil,                                   // 50: livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
+	nil,                                   // 51: livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
+	nil,                                   // 52: livekit.SIPOutboundTrunkInfo.HeadersEntry
+	nil,                                   // 53: livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
+	nil,                                   // 54: livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
+	nil,                                   // 55: livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
+	nil,                                   // 56: livekit.CreateSIPParticipantRequest.HeadersEntry
+	nil,                                   // 57: livekit.TransferSIPParticipantRequest.HeadersEntry
+	(*durationpb.Duration)(nil),           // 58: google.protobuf.Duration
+	(*RoomConfiguration)(nil),             // 59: livekit.RoomConfiguration
+	(*timestamppb.Timestamp)(nil),         // 60: google.protobuf.Timestamp
+	(*ListUpdate)(nil),                    // 61: livekit.ListUpdate
 }
 var file_livekit_livekit_sip_proto_depIdxs = []int32{
-	6,  // 0: livekit.SIPDispatchRule.dispatch_rule_direct:type_name -> livekit.SIPDispatchRuleDirect
-	7,  // 1: livekit.SIPDispatchRule.dispatch_rule_individual:type_name -> livekit.SIPDispatchRuleIndividual
-	8,  // 2: livekit.SIPDispatchRule.dispatch_rule_callee:type_name -> livekit.SIPDispatchRuleCallee
-	0,  // 3: livekit.SIPMediaConfig.encryption:type_name -> livekit.SIPMediaEncryption
-	53, // 4: livekit.SIPMediaConfig.media_timeout:type_name -> google.protobuf.Duration
-	5,  // 5: livekit.SIPDispatchRuleInfo.rule:type_name -> livekit.SIPDispatchRule
-	41, // 6: livekit.SIPDispatchRuleInfo.attributes:type_name -> livekit.SIPDispatchRuleInfo.AttributesEntry
-	54, // 7: livekit.SIPDispatchRuleInfo.room_config:type_name -> livekit.RoomConfiguration
-	0,  // 8: livekit.SIPDispatchRuleInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	55, // 9: livekit.SIPDispatchRuleInfo.created_at:type_name -> google.protobuf.Timestamp
-	55, // 10: livekit.SIPDispatchRuleInfo.updated_at:type_name -> google.protobuf.Timestamp
-	9,  // 11: livekit.SIPDispatchRuleInfo.media:type_name -> livekit.SIPMediaConfig
-	5,  // 12: livekit.CreateSIPDispatchRuleRequest.rule:type_name -> livekit.SIPDispatchRule
-	42, // 13: livekit.CreateSIPDispatchRuleRequest.attributes:type_name -> livekit.CreateSIPDispatchRuleRequest.AttributesEntry
-	54, // 14: livekit.CreateSIPDispatchRuleRequest.room_config:type_name -> livekit.RoomConfiguration
-	10, // 15: livekit.CreateSIPDispatchRuleRequest.dispatch_rule:type_name -> livekit.SIPDispatchRuleInfo
-	12, // 16: livekit.ListSIPDispatchRuleRequest.page:type_name -> livekit.Pagination
-	10, // 17: livekit.ListSIPDispatchRuleResponse.items:type_name -> livekit.SIPDispatchRuleInfo
-	10, // 18: livekit.UpdateSIPDispatchRuleRequest.replace:type_name -> livekit.SIPDispatchRuleInfo
-	17, // 19: livekit.UpdateSIPDispatchRuleRequest.update:type_name -> livekit.SIPDispatchRuleUpdate
-	56, // 20: livekit.SIPDispatchRuleUpdate.trunk_ids:type_name -> livekit.ListUpdate
-	5,  // 21: livekit.SIPDispatchRuleUpdate.rule:type_name -> livekit.SIPDispatchRule
-	43, // 22: livekit.SIPDispatchRuleUpdate.attributes:type_name -> livekit.SIPDispatchRuleUpdate.AttributesEntry
-	0,  // 23: livekit.SIPDispatchRuleUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	9,  // 24: livekit.SIPDispatchRuleUpdate.media:type_name -> livekit.SIPMediaConfig
-	44, // 25: livekit.SIPInboundTrunkInfo.headers:type_name -> livekit.SIPInboundTrunkInfo.HeadersEntry
-	45, // 26: livekit.SIPInboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
-	53, // 27: livekit.SIPInboundTrunkInfo.ringing_timeout:type_name -> google.protobuf.Duration
-	53, // 28: livekit.SIPInboundTrunkInfo.max_call_duration:type_name -> google.protobuf.Duration
-	46, // 29: livekit.SIPInboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
-	1,  // 30: livekit.SIPInboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
-	0,  // 31: livekit.SIPInboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	55, // 32: livekit.SIPInboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
-	55, // 33: livekit.SIPInboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
-	9,  // 34: livekit.SIPInboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
-	18, // 35: livekit.CreateSIPInboundTrunkRequest.trunk:type_name -> livekit.SIPInboundTrunkInfo
-	18, // 36: livekit.UpdateSIPInboundTrunkRequest.replace:type_name -> livekit.SIPInboundTrunkInfo
-	21, // 37: livekit.UpdateSIPInboundTrunkRequest.update:type_name -> livekit.SIPInboundTrunkUpdate
-	56, // 38: livekit.SIPInboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
-	56, // 39: livekit.SIPInboundTrunkUpdate.allowed_addresses:type_name -> livekit.ListUpdate
-	56, // 40: livekit.SIPInboundTrunkUpdate.allowed_numbers:type_name -> livekit.ListUpdate
-	0,  // 41: livekit.SIPInboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	9,  // 42: livekit.SIPInboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
-	18, // 43: livekit.GetSIPInboundTrunkResponse.trunk:type_name -> livekit.SIPInboundTrunkInfo
-	12, // 44: livekit.ListSIPInboundTrunkRequest.page:type_name -> livekit.Pagination
-	18, // 45: livekit.ListSIPInboundTrunkResponse.items:type_name -> livekit.SIPInboundTrunkInfo
-	2,  // 46: livekit.SIPOutboundTrunkInfo.transport:type_name -> livekit.SIPTransport
-	47, // 47: livekit.SIPOutboundTrunkInfo.headers:type_name -> livekit.SIPOutboundTrunkInfo.HeadersEntry
-	48, // 48: livekit.SIPOutboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
-	49, // 49: livekit.SIPOutboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
-	1,  // 50: livekit.SIPOutboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
-	0,  // 51: livekit.SIPOutboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	55, // 52: livekit.SIPOutboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
-	55, // 53: livekit.SIPOutboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
-	9,  // 54: livekit.SIPOutboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
-	27, // 55: livekit.CreateSIPOutboundTrunkRequest.trunk:type_name -> livekit.SIPOutboundTrunkInfo
-	27, // 56: livekit.UpdateSIPOutboundTrunkRequest.replace:type_name -> livekit.SIPOutboundTrunkInfo
-	30, // 57: livekit.UpdateSIPOutboundTrunkRequest.update:type_name -> livekit.SIPOutboundTrunkUpdate
-	2,  // 58: livekit.SIPOutboundTrunkUpdate.transport:type_name -> livekit.SIPTransport
-	56, // 59: livekit.SIPOutboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
-	0,  // 60: livekit.SIPOutboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	9,  // 61: livekit.SIPOutboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
-	27, // 62: livekit.GetSIPOutboundTrunkResponse.trunk:type_name -> livekit.SIPOutboundTrunkInfo
-	12, // 63: livekit.ListSIPOutboundTrunkRequest.page:type_name -> livekit.Pagination
-	27, // 64: livekit.ListSIPOutboundTrunkResponse.items:type_name -> livekit.SIPOutboundTrunkInfo
-	2,  // 65: livekit.SIPTrunkInfo.transport:type_name -> livekit.SIPTransport
-	4,  // 66: livekit.SIPTrunkInfo.kind:type_name -> livekit.SIPTrunkInfo.TrunkKind
-	12, // 67: livekit.ListSIPTrunkRequest.page:type_name -> livekit.Pagination
-	35, // 68: livekit.ListSIPTrunkResponse.items:type_name -> livekit.SIPTrunkInfo
-	50, // 69: livekit.CreateSIPParticipantRequest.participant_attributes:type_name -> livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
-	53, // 70: livekit.CreateSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
-	53, // 71: livekit.CreateSIPParticipantRequest.max_call_duration:type_name -> google.protobuf.Duration
-	51, // 72: livekit.CreateSIPParticipantRequest.headers:type_name -> livekit.CreateSIPParticipantRequest.HeadersEntry
-	1,  // 73: livekit.CreateSIPParticipantRequest.include_headers:type_name -> livekit.SIPHeaderOptions
-	0,  // 74: livekit.CreateSIPParticipantRequest.media_encryption:type_name -> livekit.SIPMediaEncryption
-	9,  // 75: livekit.CreateSIPParticipantRequest.media:type_name -> livekit.SIPMediaConfig
-	3,  // 76: livekit.CreateSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
-	52, // 77: livekit.TransferSIPParticipantRequest.headers:type_name -> livekit.TransferSIPParticipantRequest.HeadersEntry
-	53, // 78: livekit.TransferSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
-	3,  // 79: livekit.TransferSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
-	80, // [80:80] is the sub-list for method output_type
-	80, // [80:80] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	11, // 0: livekit.SIPDispatchRule.dispatch_rule_direct:type_name -> livekit.SIPDispatchRuleDirect
+	12, // 1: livekit.SIPDispatchRule.dispatch_rule_individual:type_name -> livekit.SIPDispatchRuleIndividual
+	13, // 2: livekit.SIPDispatchRule.dispatch_rule_callee:type_name -> livekit.SIPDispatchRuleCallee
+	6,  // 3: livekit.SIPMediaConfig.codecs:type_name -> livekit.SIPCodec
+	0,  // 4: livekit.SIPMediaConfig.encryption:type_name -> livekit.SIPMediaEncryption
+	58, // 5: livekit.SIPMediaConfig.media_timeout:type_name -> google.protobuf.Duration
+	10, // 6: livekit.SIPDispatchRuleInfo.rule:type_name -> livekit.SIPDispatchRule
+	46, // 7: livekit.SIPDispatchRuleInfo.attributes:type_name -> livekit.SIPDispatchRuleInfo.AttributesEntry
+	59, // 8: livekit.SIPDispatchRuleInfo.room_config:type_name -> livekit.RoomConfiguration
+	0,  // 9: livekit.SIPDispatchRuleInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
+	60, // 10: livekit.SIPDispatchRuleInfo.created_at:type_name -> google.protobuf.Timestamp
+	60, // 11: livekit.SIPDispatchRuleInfo.updated_at:type_name -> google.protobuf.Timestamp
+	14, // 12: livekit.SIPDispatchRuleInfo.media:type_name -> livekit.SIPMediaConfig
+	10, // 13: livekit.CreateSIPDispatchRuleRequest.rule:type_name -> livekit.SIPDispatchRule
+	47, // 14: livekit.CreateSIPDispatchRuleRequest.attributes:type_name -> livekit.CreateSIPDispatchRuleRequest.AttributesEntry
+	59, // 15: livekit.CreateSIPDispatchRuleRequest.room_config:type_name -> livekit.RoomConfiguration
+	15, // 16: livekit.CreateSIPDispatchRuleRequest.dispatch_rule:type_name -> livekit.SIPDispatchRuleInfo
+	17, // 17: livekit.ListSIPDispatchRuleRequest.page:type_name -> livekit.Pagination
+	15, // 18: livekit.ListSIPDispatchRuleResponse.items:type_name -> livekit.SIPDispatchRuleInfo
+	15, // 19: livekit.UpdateSIPDispatchRuleRequest.replace:type_name -> livekit.SIPDispatchRuleInfo
+	22, // 20: livekit.UpdateSIPDispatchRuleRequest.update:type_name -> livekit.SIPDispatchRuleUpdate
+	61, // 21: livekit.SIPDispatchRuleUpdate.trunk_ids:type_name -> livekit.ListUpdate
+	10, // 22: livekit.SIPDispatchRuleUpdate.rule:type_name -> livekit.SIPDispatchRule
+	48, // 23: livekit.SIPDispatchRuleUpdate.attributes:type_name -> livekit.SIPDispatchRuleUpdate.AttributesEntry
+	0,  // 24: livekit.SIPDispatchRuleUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
+	14, // 25: livekit.SIPDispatchRuleUpdate.media:type_name -> livekit.SIPMediaConfig
+	49, // 26: livekit.SIPInboundTrunkInfo.headers:type_name -> livekit.SIPInboundTrunkInfo.HeadersEntry
+	50, // 27: livekit.SIPInboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
+	58, // 28: livekit.SIPInboundTrunkInfo.ringing_timeout:type_name -> google.protobuf.Duration
+	58, // 29: livekit.SIPInboundTrunkInfo.max_call_duration:type_name -> google.protobuf.Duration
+	51, // 30: livekit.SIPInboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
+	1,  // 31: livekit.SIPInboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
+	0,  // 32: livekit.SIPInboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
+	60, // 33: livekit.SIPInboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
+	60, // 34: livekit.SIPInboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
+	14, // 35: livekit.SIPInboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
+	23, // 36: livekit.CreateSIPInboundTrunkRequest.trunk:type_name -> livekit.SIPInboundTrunkInfo
+	23, // 37: livekit.UpdateSIPInboundTrunkRequest.replace:type_name -> livekit.SIPInboundTrunkInfo
+	26, // 38: livekit.UpdateSIPInboundTrunkRequest.update:type_name -> livekit.SIPInboundTrunkUpdate
+	61, // 39: livekit.SIPInboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
+	61, // 40: livekit.SIPInboundTrunkUpdate.allowed_addresses:type_name -> livekit.ListUpdate
+	61, // 41: livekit.SIPInboundTrunkUpdate.allowed_numbers:type_name -> livekit.ListUpdate
+	0,  // 42: livekit.SIPInboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
+	14, // 43: livekit.SIPInboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
+	23, // 44: livekit.GetSIPInboundTrunkResponse.trunk:type_name -> livekit.SIPInboundTrunkInfo
+	17, // 45: livekit.ListSIPInboundTrunkRequest.page:type_name -> livekit.Pagination
+	23, // 46: livekit.ListSIPInboundTrunkResponse.items:type_name -> livekit.SIPInboundTrunkInfo
+	2,  // 47: livekit.SIPOutboundTrunkInfo.transport:type_name -> livekit.SIPTransport
+	52, // 48: livekit.SIPOutboundTrunkInfo.headers:type_name -> livekit.SIPOutboundTrunkInfo.HeadersEntry
+	53, // 49: livekit.SIPOutboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
+	54, // 50: livekit.SIPOutboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
+	1,  // 51: livekit.SIPOutboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
+	0,  // 52: livekit.SIPOutboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
+	60, // 53: livekit.SIPOutboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
+	60, // 54: livekit.SIPOutboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
+	14, // 55: livekit.SIPOutboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
+	32, // 56: livekit.CreateSIPOutboundTrunkRequest.trunk:type_name -> livekit.SIPOutboundTrunkInfo
+	32, // 57: livekit.UpdateSIPOutboundTrunkRequest.replace:type_name -> livekit.SIPOutboundTrunkInfo
+	35, // 58: livekit.UpdateSIPOutboundTrunkRequest.update:type_name -> livekit.SIPOutboundTrunkUpdate
+	2,  // 59: livekit.SIPOutboundTrunkUpdate.transport:type_name -> livekit.SIPTransport
+	61, // 60: livekit.SIPOutboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
+	0,  // 61: livekit.SIPOutboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
+	14, // 62: livekit.SIPOutboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
+	32, // 63: livekit.GetSIPOutboundTrunkResponse.trunk:type_name -> livekit.SIPOutboundTrunkInfo
+	17, // 64: livekit.ListSIPOutboundTrunkRequest.page:type_name -> livekit.Pagination
+	32, // 65: livekit.ListSIPOutboundTrunkResponse.items:type_name -> livekit.SIPOutboundTrunkInfo
+	2,  // 66: livekit.SIPTrunkInfo.transport:type_name -> livekit.SIPTransport
+	4,  // 67: livekit.SIPTrunkInfo.kind:type_name -> livekit.SIPTrunkInfo.TrunkKind
+	17, // 68: livekit.ListSIPTrunkRequest.page:type_name -> livekit.Pagination
+	40, // 69: livekit.ListSIPTrunkResponse.items:type_name -> livekit.SIPTrunkInfo
+	55, // 70: livekit.CreateSIPParticipantRequest.participant_attributes:type_name -> livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
+	58, // 71: livekit.CreateSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
+	58, // 72: livekit.CreateSIPParticipantRequest.max_call_duration:type_name -> google.protobuf.Duration
+	56, // 73: livekit.CreateSIPParticipantRequest.headers:type_name -> livekit.CreateSIPParticipantRequest.HeadersEntry
+	1,  // 74: livekit.CreateSIPParticipantRequest.include_headers:type_name -> livekit.SIPHeaderOptions
+	0,  // 75: livekit.CreateSIPParticipantRequest.media_encryption:type_name -> livekit.SIPMediaEncryption
+	8,  // 76: livekit.CreateSIPParticipantRequest.trunk:type_name -> livekit.SIPOutboundConfig
+	5,  // 77: livekit.CreateSIPParticipantRequest.destination:type_name -> livekit.Destination
+	14, // 78: livekit.CreateSIPParticipantRequest.media:type_name -> livekit.SIPMediaConfig
+	9,  // 79: livekit.CreateSIPParticipantRequest.sip_request_uri:type_name -> livekit.SIPRequestDest
+	7,  // 80: livekit.CreateSIPParticipantRequest.sip_to_header:type_name -> livekit.SIPNamedDest
+	7,  // 81: livekit.CreateSIPParticipantRequest.sip_from_header:type_name -> livekit.SIPNamedDest
+	3,  // 82: livekit.CreateSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
+	57, // 83: livekit.TransferSIPParticipantRequest.headers:type_name -> livekit.TransferSIPParticipantRequest.HeadersEntry
+	58, // 84: livekit.TransferSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
+	3,  // 85: livekit.TransferSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_sip_proto_init() }
@@ -3732,35 +4031,35 @@ func file_livekit_livekit_sip_proto_init() {
 	}
 	file_livekit_livekit_models_proto_init()
 	file_livekit_livekit_room_proto_init()
-	file_livekit_livekit_sip_proto_msgTypes[0].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[5].OneofWrappers = []any{
 		(*SIPDispatchRule_DispatchRuleDirect)(nil),
 		(*SIPDispatchRule_DispatchRuleIndividual)(nil),
 		(*SIPDispatchRule_DispatchRuleCallee)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[4].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[11].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[9].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[16].OneofWrappers = []any{
 		(*UpdateSIPDispatchRuleRequest_Replace)(nil),
 		(*UpdateSIPDispatchRuleRequest_Update)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[12].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[15].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[17].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[20].OneofWrappers = []any{
 		(*UpdateSIPInboundTrunkRequest_Replace)(nil),
 		(*UpdateSIPInboundTrunkRequest_Update)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[16].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[24].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[21].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[29].OneofWrappers = []any{
 		(*UpdateSIPOutboundTrunkRequest_Replace)(nil),
 		(*UpdateSIPOutboundTrunkRequest_Update)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[25].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[33].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[30].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_sip_proto_rawDesc), len(file_livekit_livekit_sip_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   48,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
