@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py generate generated clean
+.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -141,6 +141,9 @@ lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/e
 
 lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not list, and mypy --strict on those that are not tests
 	@.ci/python/lint
+
+protocol-test: $(NODE_MODULES) ## compare proto/livekit and the API's methods with LiveKit's npm packages (requires protoc)
+	node bench/e2e/protocol/check.mjs
 
 generate: ## regenerate every .pb.go from its .proto (requires protoc)
 	sh proto/generate.sh
