@@ -83,3 +83,43 @@ func TestMeterSteadyIsNoSpeech(t *testing.T) {
 		t.Error("speech after a steady sound is not noticed")
 	}
 }
+
+func TestMeterThresholds(t *testing.T) {
+	for _, tc := range []struct {
+		name       string
+		thresholds Thresholds
+		level      uint8
+		loud       int
+		speaking   bool
+	}{
+		{"a soft voice", Thresholds{DBov: 60}, 55, 20, true},
+		{"below a strict threshold", Thresholds{DBov: 20}, 25, 20, false},
+		{"a threshold above the ceiling", Thresholds{DBov: 1}, 0, 20, true},
+		{"a short sound", Thresholds{ActivePercent: 10}, 15, 2, true},
+		{"speech with pauses", Thresholds{ActivePercent: 100}, 20, 19, false},
+		{"no smoothing", Thresholds{Smoothing: 1}, 35, 12, true},
+	} {
+		if _, speaking := interval(NewMeter(tc.thresholds), tc.level, tc.loud, 20-tc.loud); speaking != tc.speaking {
+			t.Errorf("%s: speaking is %v", tc.name, speaking)
+		}
+	}
+}
+
+// With extreme thresholds, a speaker is still detected, and released soon after falling silent.
+func TestMeterWithHeavySmoothing(t *testing.T) {
+	for _, dBov := range []uint8{ThresholdDBov, 126} {
+		m, speaking := NewMeter(Thresholds{DBov: dBov, Smoothing: 100}), false
+		for range 30 {
+			_, speaking = interval(m, 20, 19, 1)
+		}
+		if !speaking {
+			t.Errorf("%d dBov: speech is not detected", dBov)
+		}
+		for range releaseIntervals {
+			_, speaking = interval(m, 127, 0, 20)
+		}
+		if speaking {
+			t.Errorf("%d dBov: still speaking after %d silent intervals", dBov, releaseIntervals)
+		}
+	}
+}
