@@ -219,7 +219,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 	b.sources.Sessions = func() int { return n.joins.Sessions() } // n.joins is built later, because it depends on telemetry
 	n.telemetry = telemetry.New(telemetry.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, SetMemoryLimit: o.SetMemoryLimit,
-		Faults: d.Faults, Overload: d.Overload, Log: d.Log,
+		Faults: d.Faults, Overload: d.Overload, Encoders: d.Encoders, Log: d.Log,
 	})
 	d.Problems(n.telemetry.Problems)
 	n.drain = admin.NewDrain(d.Config, b.mesh, func() []feature.Drainer { return implementing[feature.Drainer](b.parts) }, d.Faults, d.Log)
@@ -254,7 +254,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: auditLog.Joined, Denied: auditLog.Denied,
 	})
 	b.keep(whip.Register(d, whip.Config{
-		Host: n.joins, Codecs: rtc.Codecs(), Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected,
+		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Room.EnabledCodecs),
+		Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected,
 		Joined: auditLog.Joined, Denied: auditLog.Denied,
 	}, b.tracer.Handler), n.joins)
 

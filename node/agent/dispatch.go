@@ -12,6 +12,7 @@ import (
 
 	"maille/node/agent/plan"
 	"maille/node/api"
+	"maille/node/limit"
 	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/placement/state"
@@ -30,12 +31,9 @@ func (s *Service) methods() map[string]api.Method {
 	}
 }
 
-// create also creates the room if it does not exist, as LiveKit's server does.
+// create also creates the room if it does not exist and room.auto_create is on, as LiveKit's server does.
 func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequest) (*livekit.AgentDispatch, error) {
-	attributes := 0
-	for k, v := range c.Attributes {
-		attributes += len(k) + len(v)
-	}
+	attributes, limits := limit.AttributesSize(c.Attributes), limit.Set(s.deps.Config.Limit)
 	switch {
 	case c.Room == "" || len(c.Room) > state.MaxName:
 		return nil, status.Errorf(codes.InvalidArgument, "room must be 1 to %d bytes long", state.MaxName)
@@ -44,6 +42,9 @@ func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequ
 	case len(c.Metadata) > signal.MaxMetadata || attributes > signal.MaxAttributes:
 		return nil, status.Errorf(codes.InvalidArgument, "metadata is limited to %d bytes and attributes to %d bytes; got %d and %d",
 			signal.MaxMetadata, signal.MaxAttributes, len(c.Metadata), attributes)
+	}
+	if err := cmp.Or(limits.CheckMetadata(c.Metadata), limits.CheckAttributes(c.Attributes)); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	record := s.deps.Raft.State().Room(c.Room)
 	if record == nil {

@@ -98,7 +98,8 @@ type Deps struct {
 
 // Rooms gives features access to the rooms. Errors are gRPC status errors unless a method says otherwise.
 type Rooms interface {
-	// Create returns the record of a room, and creates the room if it does not exist. c may be nil.
+	// Create returns the record of a room, and creates the room if it does not exist. c may be nil. With
+	// room.auto_create off, Create and AddCaller fail with NotFound instead of creating a room.
 	Create(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error)
 	// Participants opens a room on this node and lists its participants. It fails until the other nodes have sent their
 	// participant lists.

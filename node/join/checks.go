@@ -9,6 +9,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/guard"
+	"maille/node/limit"
 	"maille/node/signal"
 )
 
@@ -28,6 +29,9 @@ func (s *Service) checkToken(ctx context.Context, j *signal.Join) error {
 	if err := s.checkScope(j); err != nil {
 		return err
 	}
+	if err := s.checkLimits(j); err != nil {
+		return err
+	}
 	if err := s.checkJob(ctx, j); err != nil {
 		return err
 	}
@@ -45,6 +49,19 @@ func (s *Service) checkScope(j *signal.Join) error {
 		Status: http.StatusForbidden,
 		Text:   fmt.Sprintf("room %q is outside scope %q, to which the token's API key is limited", j.Room, scopes.OfKey(j.Claims.Key).Name),
 	}
+}
+
+// checkLimits applies the configured size limits. A refreshed token is exempt unless the request adds to it, so that a
+// rolling restart with lower limits disconnects no one.
+func (s *Service) checkLimits(j *signal.Join) error {
+	c := j.Claims
+	if c.Session != nil && j.Request.GetMetadata() == "" && len(j.Request.GetParticipantAttributes()) == 0 {
+		return nil
+	}
+	if err := limit.Set(s.cfg.Config.Limit).CheckJoin(j.Room, j.Identity, c.Metadata, c.Attributes); err != nil {
+		return &signal.Error{Status: http.StatusBadRequest, Text: err.Error()}
+	}
+	return nil
 }
 
 // checkJob rejects an agent whose job has ended. Such an agent would otherwise reopen its room, or join a later room

@@ -133,14 +133,14 @@ func (s *Service) Validate(ctx context.Context, j *signal.Join) error {
 	if err := s.rooms.CheckSettings(j.Room, rooms.TokenConfiguration(j.Claims)); err != nil {
 		return err
 	}
-	if err := s.rooms.CheckPlace(s.request(j, nil)); err != nil {
+	if err := s.rooms.CheckPlace(ctx, s.request(j, nil), creation(j)); err != nil {
 		return placementError(err)
 	}
 	return s.checkLoad(j)
 }
 
 // place asks placement for a node, other than those in avoid. If the room does not exist yet,
-// placement creates it.
+// placement creates it, unless room.auto_create forbids that.
 func (s *Service) place(ctx context.Context, j *signal.Join, avoid []string) (a placement.Assignment, err error) {
 	ctx = traces.Start(ctx, "choose node")
 	defer func() {
@@ -154,8 +154,12 @@ func (s *Service) place(ctx context.Context, j *signal.Join, avoid []string) (a 
 		}
 		return placement.Assignment{Room: j.Room, Sid: record.Sid, Epoch: record.Epoch, Node: s.self, Region: s.cfg.Config.Region, Record: record}, nil
 	}
-	return s.rooms.Place(ctx, req)
+	return s.rooms.Place(ctx, req, creation(j))
 }
+
+// creation lets a token with the roomCreate grant create its room regardless of room.auto_create, as LiveKit's server
+// does.
+func creation(j *signal.Join) rooms.Creation { return rooms.Creation(j.Claims.Video.RoomCreate) }
 
 func (s *Service) request(j *signal.Join, avoid []string) placement.Request {
 	return placement.Request{
@@ -188,6 +192,8 @@ func (s *Service) regionOf(j *signal.Join, avoid []string) string {
 func placementError(err error) error {
 	e, _ := errors.AsType[*placement.Error](err)
 	switch {
+	case errors.Is(err, placement.ErrNotFound):
+		return signal.ErrRoomMissing
 	case errors.Is(err, placement.ErrRegionNotAllowed): // temporary: a node in an allowed region may recover
 		return signal.Unavailable(e.Message+"; retry", err)
 	case errors.Is(err, placement.ErrRegionConflict):

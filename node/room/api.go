@@ -220,10 +220,7 @@ func RevokeBefore(q *livekit.RoomParticipantIdentity, now time.Time) (time.Time,
 	return time.Unix(q.RevokeTokenTs, 0), nil
 }
 
-var (
-	errRemoteUnmute    = status.Error(codes.FailedPrecondition, "remote unmute is not enabled: set room.remote_unmute in the node's configuration")
-	errMetadataTooLong = status.Error(codes.InvalidArgument, "name, metadata or attributes are too long")
-)
+var errRemoteUnmute = status.Error(codes.FailedPrecondition, "remote unmute is not enabled: set room.remote_unmute in the node's configuration")
 
 // muteTrack mutes or unmutes a track. Unless remote unmute is enabled, it refuses to unmute a muted microphone or
 // camera.
@@ -244,8 +241,8 @@ func (p *Participant) muteTrack(m *livekit.MuteRoomTrackRequest) (proto.Message,
 
 // update applies an UpdateParticipant request. Empty fields are left unchanged.
 func (p *Participant) update(u *livekit.UpdateParticipantRequest) (proto.Message, error) {
-	if !p.describe(u.Name, u.Metadata, u.Attributes) {
-		return nil, errMetadataTooLong
+	if err := p.describe(u.Name, u.Metadata, u.Attributes); err != nil {
+		return nil, err
 	}
 	if u.Permission != nil {
 		p.info.Permission = changedPermission(p.info.Permission, u.Permission)

@@ -123,7 +123,7 @@ func Describe(record *meshpb.Room) *livekit.Room {
 	return &livekit.Room{
 		Sid: record.Sid, Name: record.Name, Metadata: cmp.Or(s.GetMetadata(), s.GetLongMetadata()),
 		EmptyTimeout: s.GetEmptyTimeoutS(), DepartureTimeout: s.GetDepartureTimeoutS(),
-		MaxParticipants: s.GetMaxParticipants(), EnabledCodecs: media.Codecs,
+		MaxParticipants: s.GetMaxParticipants(), EnabledCodecs: media.EnabledCodecs(s),
 		CreationTime: record.CreatedMs / 1000, CreationTimeMs: record.CreatedMs,
 	}
 }
@@ -160,30 +160,25 @@ func (r *Room) sendRoomUpdate(all bool) {
 	signal.WriteAll(livekit.Respond(&livekit.RoomUpdate{Room: now}), to)
 }
 
-const (
-	// packetsPerTick is the number of packets that an Opus stream with 20 ms frames sends per tick.
-	packetsPerTick = int(tickInterval / (20 * time.Millisecond))
-	// speakersTTL is how long a node's speaker report stays valid. A node sends a report on every tick while one of its
-	// participants is speaking.
-	speakersTTL = 5 * tickInterval
-)
+// audioFrameTime is the duration of the audio in one packet, as clients send Opus.
+const audioFrameTime = 20 * time.Millisecond
 
 func (r *Room) measureLevels() {
-	own := new(roompb.Levels)
+	own, packets := new(roompb.Levels), int(levelInterval(r.env.Audio())/audioFrameTime)
 	add := func(m *localMember, level float32) {
 		if level > 0 {
 			own.Levels = append(own.Levels, &livekit.SpeakerInfo{Sid: m.info.Sid, Level: level, Active: true})
 		}
 	}
 	for _, p := range r.local {
-		level := p.publisher.Level(packetsPerTick)
+		level := p.publisher.Level(packets)
 		if r.env.Now().Before(p.loudUntil) {
 			level = simulatedLevel
 		}
 		add(&p.localMember, level)
 	}
 	for _, f := range r.forwarded {
-		add(&f.localMember, f.publisher.Level(packetsPerTick))
+		add(&f.localMember, f.publisher.Level(packets))
 	}
 	if len(own.Levels) > 0 || r.hadSpeakers {
 		r.exchange.TellAll(own)

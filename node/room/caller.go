@@ -147,8 +147,8 @@ func (f *forwarded) handleCallerRequest(c *Caller, request proto.Message) (proto
 	case *livekit.UpdateParticipantRequest:
 		m, _, _ := f.from.state()
 		info := proto.CloneOf(m.Info)
-		if !f.room.describe(info, q.Name, q.Metadata, q.Attributes) {
-			return nil, errMetadataTooLong
+		if err := f.room.describe(info, q.Name, q.Metadata, q.Attributes); err != nil {
+			return nil, err
 		}
 		if q.Permission != nil {
 			info.Permission = changedPermission(info.Permission, q.Permission)

@@ -11,7 +11,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/guard"
-	"maille/node/room/media"
 	"maille/node/room/quirks"
 	"maille/node/room/session"
 	"maille/node/room/view"
@@ -110,7 +109,10 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 		AwaitAnswer: p.quirks.Has(quirks.AnswerBeforeMedia), SilentPackets: p.quirks.Has(quirks.TrackByPacket), OneOffer: p.quirks.Has(quirks.OneOffer),
 		PadVideo: quirks.AcceptsPadding(p.join.Client),
 	}
-	_ = r.call(func() { p.protocol, o.Playout = r.switchedTo(p.identity), playout(r.exchange.Record().GetSettings()) })
+	_ = r.call(func() {
+		settings := r.exchange.Record().GetSettings()
+		p.protocol, o.Playout, o.Codecs = r.switchedTo(p.identity), playout(settings), settings.GetEnabledCodecs()
+	})
 	o.TCPOnly = p.protocol == livekit.CandidateProtocol_TCP
 	peer := func(role rtc.Role, target livekit.SignalTarget) (*rtc.Peer, error) {
 		o.Role = role
@@ -261,7 +263,7 @@ func (r *Room) joinResponse(p *Participant) *livekit.JoinResponse {
 		ServerVersion: info.Version, ServerInfo: info, ServerRegion: info.Region,
 		SubscriberPrimary: !p.single(), PingInterval: pingIntervalS, PingTimeout: pingTimeoutS,
 		IceServers: p.iceServers(), ClientConfiguration: p.configuration(),
-		EnabledPublishCodecs: quirks.Publishable(media.Codecs, p.join.Client),
+		EnabledPublishCodecs: p.publisher.Publishable(),
 		SifTrailer:           r.trailer, FastPublish: p.info.Permission.CanPublish,
 	}
 }

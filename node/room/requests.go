@@ -3,10 +3,16 @@ package room
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"maille/node/guard"
+	"maille/node/limit"
 	"maille/node/room/media"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -134,9 +140,9 @@ func (p *Participant) updateMetadata(u *livekit.UpdateParticipantMetadata) {
 		p.Answer(u, livekit.RequestResponse_NOT_ALLOWED, "the token does not grant canUpdateOwnMetadata")
 		return
 	}
-	if !p.describe(u.Name, u.Metadata, u.Attributes) {
+	if err := p.describe(u.Name, u.Metadata, u.Attributes); err != nil {
 		p.room.env.Refuse(guard.Name)
-		p.Answer(u, livekit.RequestResponse_LIMIT_EXCEEDED, "name, metadata or attributes are too long")
+		p.Answer(u, livekit.RequestResponse_LIMIT_EXCEEDED, status.Convert(err).Message())
 		return
 	}
 	p.Changed()
@@ -163,7 +169,7 @@ const (
 // spaceFor reports whether a participant's name, metadata and attributes fit within the room's limits.
 func (r *Room) spaceFor(identity, name, metadata string, attributes map[string]string) bool {
 	size := len(name) + len(metadata)
-	total := size + attributesSize(attributes)
+	total := size + limit.AttributesSize(attributes)
 	if total <= minimalDescription {
 		return true
 	}
@@ -171,26 +177,20 @@ func (r *Room) spaceFor(identity, name, metadata string, attributes map[string]s
 	for _, m := range r.roster.Members() {
 		if m.Info.Identity != identity {
 			all += len(m.Info.Name) + len(m.Info.Metadata)
-			total += len(m.Info.Name) + len(m.Info.Metadata) + attributesSize(m.Info.Attributes)
+			total += len(m.Info.Name) + len(m.Info.Metadata) + limit.AttributesSize(m.Info.Attributes)
 		}
 	}
 	return total <= maxRosterSize && (size <= shortDescription || max(len(name), len(metadata)) <= signal.MaxMetadata && all <= maxDescriptions)
 }
 
-func attributesSize(attributes map[string]string) (size int) {
-	for k, v := range attributes {
-		size += len(k) + len(v)
-	}
-	return size
-}
-
-func (p *Participant) describe(name, metadata string, changes map[string]string) bool {
+func (p *Participant) describe(name, metadata string, changes map[string]string) error {
 	return p.room.describe(p.info, name, metadata, changes)
 }
 
 // describe updates the name, metadata and attributes. An empty name or metadata is left unchanged, and an empty
-// attribute value deletes the attribute. If the result would be too large, it changes nothing and returns false.
-func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, changes map[string]string) bool {
+// attribute value deletes the attribute. If the result would be too large, it changes nothing and returns an
+// InvalidArgument status error.
+func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, changes map[string]string) error {
 	attributes := maps.Clone(info.Attributes)
 	if attributes == nil {
 		attributes = make(map[string]string)
@@ -199,15 +199,32 @@ func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, ch
 	maps.DeleteFunc(attributes, func(_, v string) bool { return v == "" })
 	delete(attributes, nodeAttribute)
 	name, metadata = cmp.Or(name, info.Name), cmp.Or(metadata, info.Metadata)
-	// An unchanged name is exempt from the limit, because a name from the token may be longer and clients send it back
-	// as is.
-	if len(name) > media.MaxName && name != info.Name || attributesSize(attributes) > signal.MaxAttributes ||
-		!r.spaceFor(info.Identity, name, metadata, attributes) {
-		return false
+	if err := r.checkUpdate(info, name, metadata, attributes); err != nil {
+		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	r.setNodeAttribute(attributes)
 	info.Name, info.Metadata, info.Attributes = name, metadata, attributes
-	return true
+	return nil
+}
+
+// checkUpdate applies the limits to a participant's new name, metadata and attributes. What does not change or grow is
+// exempt from the configured limits, because a name from the token may be longer, the participant may have joined under
+// higher limits, and clients send back their name and metadata as is.
+func (r *Room) checkUpdate(old *livekit.ParticipantInfo, name, metadata string, attributes map[string]string) error {
+	limits, size := r.env.Limits(), limit.AttributesSize(attributes)
+	if longest := cmp.Or(limits.MaxParticipantNameLength, media.MaxName); int64(len(name)) > int64(longest) && name != old.Name {
+		return fmt.Errorf("name length exceeds limits: max length %d", longest)
+	}
+	if err := limits.CheckMetadata(metadata); err != nil && metadata != old.Metadata {
+		return err
+	}
+	if err := limits.CheckAttributes(attributes); err != nil && size > limit.AttributesSize(old.Attributes) {
+		return err
+	}
+	if size > signal.MaxAttributes || !r.spaceFor(old.Identity, name, metadata, attributes) {
+		return errors.New("name, metadata or attributes are too long")
+	}
+	return nil
 }
 
 // Order sends a command about a participant to the node that serves it. It returns false if the room has no such

@@ -12,6 +12,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/auth"
+	"maille/node/config"
+	"maille/node/limit"
 	"maille/node/room/data"
 	"maille/node/room/events"
 	"maille/node/room/exchange"
@@ -35,6 +37,9 @@ type Env interface {
 	// Left saves the participant state that is needed to rejoin but does not fit in the token.
 	Left(p *livekit.ParticipantInfo)
 	RemoteUnmute() bool
+	// Limits and Audio return those sections of the configuration.
+	Limits() limit.Set
+	Audio() config.Audio
 	// NodeAttribute reports whether the maille.node attribute should be set on participants.
 	NodeAttribute() bool
 	// Event receives a room event. It must not block.
@@ -68,7 +73,7 @@ const (
 	// inboxSize is the number of functions that can be queued for the loop. When the queue is full, the goroutines that
 	// read from clients and links block.
 	inboxSize = 1024
-	// tickInterval is how often audio levels are evaluated (LiveKit's value) and timeouts are checked.
+	// tickInterval is how often timeouts are checked and, by default, audio levels are evaluated (LiveKit's value).
 	tickInterval = 400 * time.Millisecond
 	// slowInterval is how often connection quality is sent to clients (LiveKit's value) and roster digests are sent to
 	// other nodes.
@@ -124,7 +129,7 @@ func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
 		env: env, log: log.With("room", record.Name, "epoch", record.Epoch),
 		name: record.Name, trailer: media.Trailer(record.Sid),
 		wake: make(chan struct{}, 1), inbox: make(chan func(), inboxSize), done: make(chan struct{}), opened: env.Now(),
-		roster: roster.New(), speakers: view.NewSpeakers(speakersTTL), qualities: quality.NewReports(),
+		roster: roster.New(), speakers: view.NewSpeakers(speakersTTL(env.Audio())), qualities: quality.NewReports(),
 		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
 		forwarded: make(map[string]*forwarded), departed: make(departures),
@@ -134,6 +139,7 @@ func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
 	r.tracks.Unit = r.unit
 	r.data = data.NewHub(env, r.roster, r.exchange, session.ResumeWithin, r.introduce, r.log)
+	r.applySettings()
 	r.participantView = view.NewParticipants(r.roster)
 	r.activity = events.New(env.Self())
 	r.lastInfo = r.info()
@@ -163,6 +169,12 @@ func (r *Room) loop() {
 	defer tick.Stop()
 	defer slow.Stop()
 	defer token.Stop()
+	var levels <-chan time.Time // nil if tick measures the levels
+	if interval := levelInterval(r.env.Audio()); interval != tickInterval {
+		ticker := time.NewTicker(interval)
+		defer ticker.Stop()
+		levels = ticker.C
+	}
 	for r.closing == nil && !r.crashed() {
 		select {
 		case f := <-r.inbox:
@@ -172,6 +184,8 @@ func (r *Room) loop() {
 			r.handleEvents()
 		case <-tick.C:
 			r.tick()
+		case <-levels:
+			r.measureLevels()
 		case <-slow.C:
 			r.slowTick()
 		case <-token.C:
@@ -185,7 +199,9 @@ func (r *Room) loop() {
 }
 
 func (r *Room) tick() {
-	r.measureLevels()
+	if levelInterval(r.env.Audio()) == tickInterval {
+		r.measureLevels()
+	}
 	r.exchange.Tick()
 	r.data.Tick()
 	r.tracks.Route()

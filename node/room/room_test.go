@@ -12,7 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
+	"maille/node/config"
 	"maille/node/guard"
+	"maille/node/limit"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -51,6 +53,8 @@ func (a *loneNode) Engine() *rtc.Engine                          { return a.engi
 func (a *loneNode) Token(*auth.Claims) string                    { return "token" }
 func (a *loneNode) Left(*livekit.ParticipantInfo)                {}
 func (a *loneNode) RemoteUnmute() bool                           { return false }
+func (a *loneNode) Limits() limit.Set                            { return limit.Set{} }
+func (a *loneNode) Audio() config.Audio                          { return config.Audio{} }
 func (a *loneNode) NodeAttribute() bool                          { return false }
 func (a *loneNode) Event(*livekit.WebhookEvent)                  {}
 func (a *loneNode) ICEServers(*auth.Claims) []*livekit.ICEServer { return testICE }

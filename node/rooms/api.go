@@ -56,7 +56,7 @@ func (m apiMesh) Revoke(q *livekit.RoomParticipantIdentity) error {
 }
 
 func (m apiMesh) Open(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error) {
-	return m.s.Create(ctx, name, c)
+	return m.s.create(ctx, name, c, Explicit)
 }
 
 func (m apiMesh) Close(ctx context.Context, record *meshpb.Room) error {
@@ -67,7 +67,7 @@ func (m apiMesh) Close(ctx context.Context, record *meshpb.Room) error {
 }
 
 func (m apiMesh) SetMetadata(ctx context.Context, record *meshpb.Room, metadata string) (*meshpb.Room, error) {
-	if err := checkMetadata(metadata); err != nil {
+	if err := m.s.checkMetadata(metadata); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	settings := proto.CloneOf(record.Settings)

@@ -23,6 +23,7 @@ const (
 func (s *Service) serveCalls() {
 	c := s.mesh.Cluster()
 	listRoomsMethod.Serve(c, s.listRooms)
+	findMethod.Serve(c, s.findRoom)
 	forwardMethod.Serve(c, s.forwardParticipant)
 	c.Handle("RemoveParticipant", s.removeParticipant)
 	c.Handle("MoveParticipant", s.moveParticipant)

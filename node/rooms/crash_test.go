@@ -7,7 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/node/config"
 	"maille/node/guard"
+	"maille/node/limit"
 	"maille/node/room"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -23,6 +25,8 @@ type crashingEnv struct {
 
 func (e *crashingEnv) Self() string           { return "paris" }
 func (e *crashingEnv) Region() string         { return "paris" }
+func (e *crashingEnv) Limits() limit.Set      { return limit.Set{} }
+func (e *crashingEnv) Audio() config.Audio    { return config.Audio{} }
 func (e *crashingEnv) Now() time.Time         { return time.Now() }
 func (e *crashingEnv) Refuse(guard.Reason)    {}
 func (e *crashingEnv) Faults() *fault.Monitor { return e.monitor }

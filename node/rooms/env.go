@@ -7,6 +7,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/guard"
+	"maille/node/limit"
 	"maille/node/room"
 	"maille/node/rtc"
 	"maille/placement/policy"
@@ -27,6 +28,8 @@ func (e env) Version() string                   { return e.s.cfg.Version }
 func (e env) Now() time.Time                    { return time.Now() }
 func (e env) RemoteUnmute() bool                { return e.s.cfg.Config.Room.RemoteUnmute }
 func (e env) NodeAttribute() bool               { return e.s.cfg.Config.Room.NodeAttribute }
+func (e env) Limits() limit.Set                 { return e.s.limits }
+func (e env) Audio() config.Audio               { return e.s.cfg.Config.Audio }
 func (e env) Event(event *livekit.WebhookEvent) { e.s.cfg.Events.Publish(event) }
 func (e env) Refuse(why guard.Reason)           { e.s.cfg.Refused.Add(why) }
 func (e env) Linked(node string) bool           { return e.s.mesh.Linked(node) }

@@ -39,7 +39,7 @@ func (s *Service) forwardParticipant(ctx context.Context, scope cluster.Scope, q
 
 // forward opens the destination room on this node and makes a local participant appear in it.
 func (s *Service) forward(ctx context.Context, from *room.Room, identity, destination string, returning bool) error {
-	settings, err := s.destinationSettings(from)
+	settings, err := s.destinationSettings(from, destination)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,10 @@ func (s *Service) forward(ctx context.Context, from *room.Room, identity, destin
 
 // destinationSettings returns the settings of a room into which a participant is moved or forwarded. They keep the
 // participant's media within the regions of its original room.
-func (s *Service) destinationSettings(from *room.Room) (*meshpb.RoomSettings, error) {
+func (s *Service) destinationSettings(from *room.Room, destination string) (*meshpb.RoomSettings, error) {
+	if err := s.CheckSettings(destination, nil); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
 	record := from.Record()
 	if record == nil {
 		return nil, room.ErrClosed
@@ -63,7 +66,7 @@ func (s *Service) destinationSettings(from *room.Room) (*meshpb.RoomSettings, er
 }
 
 // moveParticipant implements LiveKit's MoveParticipant. If the destination room cannot accept the participant because of
-// a region limit or a quota, the call fails while the participant is still in its room.
+// room.auto_create, a region limit or a quota, the call fails while the participant is still in its room.
 func (s *Service) moveParticipant(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
 	q := new(livekit.MoveParticipantRequest)
 	if err := proto.Unmarshal(call.Request, q); err != nil {
@@ -71,15 +74,15 @@ func (s *Service) moveParticipant(ctx context.Context, call *meshpb.RoomCall) (*
 	}
 	scope := cluster.Scope{Room: call.Room, Epoch: call.Epoch}
 	if from := s.instance(scope); from != nil && s.RequireLocal(scope, q.Identity) == nil { // otherwise callRoom redirects or fails
-		settings, err := s.destinationSettings(from)
+		settings, err := s.destinationSettings(from, q.DestinationRoom)
 		if err != nil {
 			return nil, err
 		}
 		req := placement.Request{Room: q.DestinationRoom, Region: s.cfg.Config.Region, Settings: settings, Entry: s.cfg.Config.Name}
 		if len(settings.AllowedRegions) > 0 {
-			_, err = s.Place(ctx, req) // records the limit, because a phone caller has no token to carry it
+			_, err = s.Place(ctx, req, Implicit) // records the limit, because a phone caller has no token to carry it
 		} else {
-			err = s.CheckPlace(req)
+			err = s.CheckPlace(ctx, req, Implicit)
 		}
 		if err != nil {
 			return nil, placement.Status(err)

@@ -28,36 +28,60 @@ func (s *Service) Reports() (out []*meshpb.RoomReport) {
 }
 
 // Provisional implements cluster.RoomHost.
-func (s *Service) Provisional() []*meshpb.Room { return s.open.provisional() }
+func (s *Service) Provisional() []*meshpb.Room {
+	return s.open.provisional(s.cfg.Config.Room.AutoCreate.Off)
+}
 
 // Applied implements cluster.RoomHost.
 func (s *Service) Applied(cmd *meshpb.Command) { s.open.applied(cmd) }
 
-// Create implements feature.Rooms. Placement assigns the room to a node. That node reports the room as empty, so the
-// room closes after its timeout if no one joins.
+// Create implements feature.Rooms.
 func (s *Service) Create(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error) {
+	return s.create(ctx, name, c, Implicit)
+}
+
+// create has placement assign a room to a node. That node reports the room as empty, so the room closes after its
+// timeout if no one joins.
+func (s *Service) create(ctx context.Context, name string, c *livekit.RoomConfiguration, how Creation) (*meshpb.Room, error) {
 	if err := s.CheckSettings(name, c); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	cfg := s.cfg.Config
 	req := placement.Request{Room: name, Region: cfg.Region, Settings: Settings(cfg.Room, c), Entry: cfg.Name}
+	// If joins cannot create rooms, meetings start without a quorum only if CreateRoom works without one.
+	req.Provisional = how == Explicit && cfg.Room.AutoCreate.Off && cfg.WithoutQuorum == config.Serve
+	if record := s.Unrecorded(name); req.Provisional && record != nil && state.Within(record.Settings, req.Settings.AllowedRegions) {
+		return record, nil
+	}
 	if !s.exists(name) {
 		if err := s.CheckLoad(req); err != nil {
 			return nil, err
 		}
 	}
-	at, err := s.Place(ctx, req)
-	return at.Record, placement.Status(err)
+	at, err := s.Place(ctx, req, how)
+	if err != nil || at.Epoch > 0 {
+		return at.Record, placement.Status(err)
+	}
+	if _, err := s.open.get(at.Record); err != nil {
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
+	return at.Record, nil
 }
 
 // Place asks placement for a node that serves a room, and creates the room if necessary. All rooms are created here, so
-// that the quotas of their scope apply. Errors are of type *placement.Error.
-func (s *Service) Place(ctx context.Context, req placement.Request) (placement.Assignment, error) {
-	release, err := s.reserve(req.Room)
+// that room.auto_create and the quotas of their scope apply. Errors are of type *placement.Error.
+func (s *Service) Place(ctx context.Context, req placement.Request, how Creation) (placement.Assignment, error) {
+	req, err := s.requireRoom(ctx, req, how)
 	if err != nil {
 		return placement.Assignment{}, err
 	}
-	defer release()
+	if !req.Existing {
+		release, err := s.reserve(req.Room)
+		if err != nil {
+			return placement.Assignment{}, err
+		}
+		defer release()
+	}
 	return s.mesh.Placement().Join(ctx, s.withScopeLimit(req))
 }
 
@@ -71,8 +95,12 @@ func (s *Service) withScopeLimit(req placement.Request) placement.Request {
 }
 
 // CheckPlace returns the error with which Place would fail, based on this node's state.
-func (s *Service) CheckPlace(req placement.Request) error {
-	if err := s.mesh.Placement().Check(req); err != nil || s.exists(req.Room) {
+func (s *Service) CheckPlace(ctx context.Context, req placement.Request, how Creation) error {
+	req, err := s.requireRoom(ctx, req, how)
+	if err != nil {
+		return err
+	}
+	if err := s.mesh.Placement().Check(req); err != nil || req.Existing || s.exists(req.Room) {
 		return err
 	}
 	release, err := s.reserve(req.Room)
@@ -97,8 +125,9 @@ func (s *Service) Unrecorded(name string) *meshpb.Room {
 	return r.Record()
 }
 
-// serveHere opens a room on this node, even if placement would choose another. It creates the room if necessary. Unless
-// the participant is returning, an overloaded node refuses a room that is not running yet.
+// serveHere opens a room on this node, even if placement would choose another. It creates the room if necessary and if
+// room.auto_create allows. Unless the participant is returning, an overloaded node refuses a room that is not running
+// yet.
 func (s *Service) serveHere(ctx context.Context, name string, settings *meshpb.RoomSettings, returning bool) (*room.Room, error) {
 	cfg := s.cfg.Config
 	for _, allowed := range [][]string{settings.AllowedRegions, cfg.AllowedRegions(name), s.mesh.State().Room(name).GetSettings().GetAllowedRegions()} {
@@ -118,7 +147,7 @@ func (s *Service) serveHere(ctx context.Context, name string, settings *meshpb.R
 	if record == nil {
 		at, err := s.Place(ctx, placement.Request{
 			Room: name, Region: cfg.Region, Settings: settings, Entry: cfg.Name, Provisional: cfg.WithoutQuorum == config.Serve,
-		})
+		}, Implicit)
 		if err != nil {
 			return nil, placement.Status(err)
 		}

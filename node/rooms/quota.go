@@ -35,8 +35,9 @@ func (s *Service) StateUsage() []store.Usage {
 // nearlyFull is the fraction of a budget at which `maille status` warns. It equals the threshold of the alert.
 const nearlyFull = 0.8
 
-// Problems reports the budgets that are nearly used up.
+// Problems reports the budgets that are nearly used up, and configured limits that the node cannot apply.
 func (s *Service) Problems() (out []*adminpb.Problem) {
+	out = excessiveLimits(s.cfg.Config)
 	for _, u := range s.StateUsage() {
 		if used := max(float64(u.Bytes)/float64(u.MaxBytes), float64(u.Entries)/float64(u.MaxEntries)); used >= nearlyFull {
 			out = append(out, &adminpb.Problem{

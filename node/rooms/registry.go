@@ -207,14 +207,19 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room) map[*room.Roo
 const provisionalEmptyTimeout = 30 * time.Second
 
 // provisional returns the records of the rooms that are not in the Raft state yet, because this node opened them
-// without a quorum. It closes any such rooms that are empty.
-func (rs *registry) provisional() []*meshpb.Room {
+// without a quorum. It closes any such rooms that are empty. If joins cannot reopen a room, awaitFirst keeps it open for
+// its own empty timeout until its first participant arrives.
+func (rs *registry) provisional(awaitFirst bool) []*meshpb.Room {
 	var out []*meshpb.Room
 	for _, r := range rs.all() {
 		if r.Epoch() > 0 {
 			continue
 		}
-		if here := r.Report(); here.Participants > 0 || here.EmptyForMs < provisionalEmptyTimeout.Milliseconds() {
+		here, timeout := r.Report(), provisionalEmptyTimeout
+		if awaitFirst && !here.Visited {
+			timeout = max(timeout, time.Duration(r.Record().GetSettings().GetEmptyTimeoutS())*time.Second)
+		}
+		if here.Participants > 0 || here.EmptyForMs < timeout.Milliseconds() {
 			out = append(out, r.Record())
 			continue
 		}

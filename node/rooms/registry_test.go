@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"maille/node/config"
+	"maille/node/limit"
 	"maille/node/room"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -20,6 +22,8 @@ type blockingEnv struct {
 }
 
 func (s *blockingEnv) Region() string         { return "paris" }
+func (s *blockingEnv) Limits() limit.Set      { return limit.Set{} }
+func (s *blockingEnv) Audio() config.Audio    { return config.Audio{} }
 func (s *blockingEnv) Now() time.Time         { return time.Now() }
 func (s *blockingEnv) Faults() *fault.Monitor { return nil }
 func (s *blockingEnv) Self() string {

@@ -13,6 +13,7 @@ import (
 	"maille/node/feature"
 	"maille/node/guard"
 	"maille/node/keys"
+	"maille/node/limit"
 	"maille/node/overload"
 	"maille/node/room"
 	"maille/node/rtc"
@@ -23,6 +24,7 @@ import (
 	meshpb "maille/proto/mesh"
 	roompb "maille/proto/room"
 	"maille/relay/fault"
+	"maille/relay/leaky"
 )
 
 // Config configures a Service.
@@ -44,16 +46,18 @@ type Config struct {
 
 // Service hosts a node's rooms. It implements feature.Rooms and cluster.RoomHost, and is safe for concurrent use.
 type Service struct {
-	cfg     Config
-	mesh    *cluster.Mesh
-	log     *slog.Logger
-	open    *registry
-	omitted *store.Table[*livekit.ParticipantInfo]
-	updates updateLimiter
-	opening openings
-	unwatch func()
-	ctx     context.Context // canceled by Leave
-	cancel  context.CancelFunc
+	cfg      Config
+	mesh     *cluster.Mesh
+	log      *slog.Logger
+	open     *registry
+	omitted  *store.Table[*livekit.ParticipantInfo]
+	updates  updateLimiter
+	opening  openings
+	searches leaky.Keyed // by room name
+	limits   limit.Set
+	unwatch  func()
+	ctx      context.Context // canceled by Leave
+	cancel   context.CancelFunc
 
 	mu sync.Mutex // ensures that no goroutine is added to wg after ctx is canceled
 	wg sync.WaitGroup
@@ -63,12 +67,16 @@ type Service struct {
 func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, mesh: cfg.Mesh, log: cfg.Log, unwatch: func() {},
-		omitted: store.NewTable[*livekit.ParticipantInfo](cfg.Store, omittedKind, nil),
+		omitted:  store.NewTable[*livekit.ParticipantInfo](cfg.Store, omittedKind, nil),
+		searches: leaky.Keyed{Rate: searchRate, Burst: searchBurst, MaxKeys: maxSearched}, limits: limit.Set(cfg.Config.Limit),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)
 	s.opening.byName = make(map[string]int)
 	s.serveCalls()
+	for _, p := range excessiveLimits(cfg.Config) {
+		s.log.Warn("the node " + p.Text)
+	}
 	cfg.Mesh.Rooms = s
 	cfg.Keyring.OnChange(func() {
 		for _, r := range s.All() {
@@ -126,6 +134,9 @@ func (s *Service) All() []*room.Room { return s.open.all() }
 
 // Open returns the room for a placement record, opening it on this node if necessary.
 func (s *Service) Open(record *meshpb.Room) (*room.Room, error) {
+	if err := s.checkNotDeleted(record); err != nil {
+		return nil, err
+	}
 	r, err := s.open.get(record)
 	if err == nil {
 		s.open.recorded(s.mesh.State().Room(record.Name))
@@ -163,6 +174,9 @@ func (s *Service) AddRecorder(record *meshpb.Room, rec room.Recorder) (leave fun
 // AddCaller implements feature.Rooms.
 func (s *Service) AddCaller(ctx context.Context, name string, c *livekit.RoomConfiguration, who *room.Caller) (*room.Call, error) {
 	if err := s.CheckSettings(name, c); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	if err := s.limits.CheckJoin(name, who.Info.Identity, who.Info.Metadata, who.Info.Attributes); err != nil && !who.Returning {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	r, err := s.serveHere(ctx, name, Settings(s.cfg.Config.Room, c), who.Returning)

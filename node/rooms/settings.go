@@ -1,6 +1,7 @@
 package rooms
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/config"
+	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/placement/state"
 	"maille/proto/livekit"
@@ -64,12 +66,22 @@ func (s *Service) CheckSettings(room string, c *livekit.RoomConfiguration) error
 	if size := proto.Size(c); size > maxSettingsSize {
 		return invalidSettings("room settings are limited to %d bytes, got %d", maxSettingsSize, size)
 	}
-	return checkMetadata(c.GetMetadata())
+	err := s.limits.CheckRoom(room)
+	for _, agent := range c.GetAgents() {
+		err = cmp.Or(err, s.limits.CheckMetadata(agent.GetMetadata()), s.limits.CheckAttributes(agent.GetAttributes()))
+	}
+	if err != nil {
+		return invalidSettings("%v", err)
+	}
+	return s.checkMetadata(c.GetMetadata())
 }
 
-func checkMetadata(metadata string) error {
+func (s *Service) checkMetadata(metadata string) error {
 	if len(metadata) > signal.MaxMetadata {
 		return invalidSettings("room metadata is limited to %d bytes, got %d", signal.MaxMetadata, len(metadata))
+	}
+	if err := s.limits.CheckMetadata(metadata); err != nil {
+		return invalidSettings("%v", err)
 	}
 	return nil
 }
@@ -115,6 +127,7 @@ func Settings(defaults config.Room, c *livekit.RoomConfiguration) *meshpb.RoomSe
 		EmptyTimeoutS: defaults.EmptyTimeoutS, DepartureTimeoutS: defaults.DepartureTimeoutS,
 		Loudest: proto.Uint32(defaults.Loudest), MaxParticipants: defaults.MaxParticipants,
 		MinPlayoutDelayMs: defaults.MinPlayoutDelayMS, MaxPlayoutDelayMs: defaults.MaxPlayoutDelayMS,
+		EnabledCodecs: rtc.EnabledCodecs(defaults.EnabledCodecs),
 	}
 	if c.GetEmptyTimeout() > 0 {
 		s.EmptyTimeoutS = c.EmptyTimeout

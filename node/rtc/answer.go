@@ -129,8 +129,12 @@ func (p *Peer) updateSections(in *sdp.Description) {
 			s = &section{mid: theirs.Mid, kind: theirs.Kind}
 		}
 		s.theirs, s.codecs, s.ids = theirs, nil, ids.get(theirs.Template(), theirs.Extensions)
-		if theirs.Open && theirs.Kind != "application" {
-			s.codecs = codecs.get(theirs.Template(), func() []sdp.Codec { return p.role.usable(theirs) })
+		switch {
+		case !theirs.Open || theirs.Kind == "application":
+		case theirs.Sends && len(p.options.Codecs) > 0:
+			s.codecs = p.role.usable(theirs, p.options.Codecs)
+		default:
+			s.codecs = codecs.get(theirs.Template(), func() []sdp.Codec { return p.role.usable(theirs, nil) })
 		}
 		p.sections = append(p.sections, s)
 	}

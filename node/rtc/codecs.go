@@ -159,13 +159,14 @@ func sameProfile(ours, theirs string) bool {
 }
 
 // usable returns the supported formats of a section that a client offers: one format per codec, with its RTX format, in
-// the client's order. If no profile matches, it falls back to other profiles.
-func (r Role) usable(s *sdp.Section) (out []sdp.Codec) {
+// the client's order. If no profile matches, it falls back to other profiles. If enabled is not empty, other codecs
+// count as unsupported.
+func (r Role) usable(s *sdp.Section, enabled []string) (out []sdp.Codec) {
 	offered := s.Codecs()
 	for _, exact := range []bool{true, false} {
 		for _, first := range offered {
 			row := formatOf(first.Mime)
-			if row == nil || indexOf(out, first.Mime) >= 0 {
+			if row == nil || len(enabled) > 0 && !slices.Contains(enabled, row.mime) || indexOf(out, first.Mime) >= 0 {
 				continue
 			}
 			i := slices.IndexFunc(offered, func(c sdp.Codec) bool {
@@ -263,7 +264,25 @@ func keyOf(list []sdp.Codec, variant string) listKey {
 	return listKey{&list[0], variant}
 }
 
-// Codecs returns the mime types that clients may publish, in order of preference.
+// EnabledCodecs returns the supported codecs among the entries of room.enabled_codecs, in the order and spelling of
+// Codecs. An empty setting returns nil, which means all codecs. Format parameters are ignored, because the node
+// negotiates one format per codec.
+func EnabledCodecs(setting []string) (out []string) {
+	listed := func(mime string) bool {
+		return slices.ContainsFunc(setting, func(entry string) bool {
+			name, _, _ := strings.Cut(entry, ";")
+			return strings.EqualFold(strings.TrimSpace(name), mime)
+		})
+	}
+	for _, c := range codecs {
+		if listed(c.mime) && (c.mime != MimeRED || listed(webrtc.MimeTypeOpus)) {
+			out = append(out, c.mime)
+		}
+	}
+	return out
+}
+
+// Codecs returns the mime types that the node supports, in order of preference.
 func Codecs() (out []string) {
 	for _, c := range codecs {
 		out = append(out, c.mime)

@@ -158,7 +158,7 @@ func TestUsableFormats(t *testing.T) {
 			s.Add("a=fmtp", pt+" "+fmtp)
 		}
 		var got []string
-		for _, c := range Duplex.usable(s) {
+		for _, c := range Duplex.usable(s, nil) {
 			got = append(got, itoa(c.PT))
 		}
 		if got := strings.Join(got, " "); got != tt.want {

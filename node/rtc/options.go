@@ -22,6 +22,8 @@ type Options struct {
 	// more than once for a step. It must not block or call the peer.
 	Reached func(role, step string)
 	Playout Playout
+	// Codecs, a result of EnabledCodecs, limits what the client may send.
+	Codecs []string
 	// PadVideo allows RTP padding on video packets, which makes them cheaper to send (see alignment).
 	PadVideo bool
 

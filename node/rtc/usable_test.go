@@ -16,7 +16,7 @@ func FuzzUsable(f *testing.F) {
 			return
 		}
 		for _, s := range c.Sections {
-			list := Duplex.usable(s)
+			list := Duplex.usable(s, nil)
 			if len(list) == 0 {
 				continue
 			}

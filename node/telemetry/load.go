@@ -40,8 +40,8 @@ func (s *Service) reportLoad() {
 			fault.Critical(&s.wg, s.disk.check)
 		}
 		usage := sample(time.Now())
-		s.applyPressure(pressure{usage, detector.Add(usage.Usage)})
-		load.Memory, load.Overload = usage.Memory, s.cfg.Overload.Level()
+		// The gate is set before gathering, which waits for the rooms and is slow on an overloaded node.
+		s.applyPressure(pressure{usage, detector.Add(usage.Usage), s.pressure.Load().limit})
 		sum := s.gather()
 		// Smooth the CPU usage, so that the short bursts caused by joins and keyframes do not send participants to
 		// another node.
@@ -54,6 +54,10 @@ func (s *Service) reportLoad() {
 			load.BitsOut = float64(media.out-before.out) * 8 / seconds
 		}
 		before, at = media, now
+		p := *s.pressure.Load()
+		p.limit = reachedLimit(s.cfg.Config.Limit, sum, load)
+		s.applyPressure(p)
+		load.Memory, load.Overload = usage.Memory, s.cfg.Overload.Level()
 		load.Busy = policy.Busy(load, load.Busy)
 		rtts := make(map[string]time.Duration)
 		for _, session := range s.mesh.Sessions() {

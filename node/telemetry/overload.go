@@ -11,6 +11,7 @@ import (
 	"maille/node/config"
 	"maille/node/overload"
 	"maille/node/telemetry/machine"
+	"maille/node/telemetry/metrics"
 	adminpb "maille/proto/admin"
 )
 
@@ -28,6 +29,24 @@ var refusals = [...]string{
 type pressure struct {
 	machine.Sample
 	level view.Overload
+	// limit names the configured limit that the node has reached, if any.
+	limit string
+}
+
+// reachedLimit returns the setting, with its value, at which the node must refuse new participants, or "".
+func reachedLimit(l config.Limit, sum metrics.Rooms, load view.Load) string {
+	tracks := sum.Published.Audio + sum.Published.Video + sum.Subscribed.Audio + sum.Subscribed.Video
+	switch {
+	case l.NumTracks > 0 && int64(tracks) >= int64(l.NumTracks):
+		return fmt.Sprintf("limit.num_tracks (%d)", l.NumTracks)
+	case l.BytesPerSec > 0 && (load.BitsIn+load.BitsOut)/8 >= float64(l.BytesPerSec):
+		return fmt.Sprintf("limit.bytes_per_sec (%d)", l.BytesPerSec)
+	}
+	return ""
+}
+
+func describeLimit(limit string) string {
+	return "has reached " + limit + " and refuses " + refusals[view.RefusesJoins]
 }
 
 // sampler returns the function that measures the node.
@@ -44,8 +63,20 @@ func (s *Service) sampler() func(time.Time) machine.Sample {
 // applyPressure sets the overload gate and the memory limit.
 func (s *Service) applyPressure(now pressure) {
 	before := s.pressure.Swap(&now)
-	if s.refuses() {
+	switch {
+	case now.limit != "": // applies regardless of capacity.overload, because the operator has asked for it
+		s.cfg.Overload.Set(view.RefusesJoins)
+	case s.refuses():
 		s.cfg.Overload.Set(now.level)
+	default:
+		s.cfg.Overload.Set(view.AcceptsAll)
+	}
+	switch {
+	case now.limit == before.limit:
+	case now.limit == "":
+		s.cfg.Log.Info("the node is below " + before.limit + " again")
+	default:
+		s.cfg.Log.Warn("the node " + describeLimit(now.limit))
 	}
 	if limit := now.HeapLimit(); limit > 0 && limit != before.HeapLimit() && s.cfg.SetMemoryLimit != nil {
 		s.cfg.SetMemoryLimit(limit)
@@ -69,13 +100,16 @@ func (s *Service) describe(p pressure) string {
 	return text
 }
 
-// Problems reports overload and recent panics to maille status.
+// Problems reports overload, reached limits and recent panics to maille status.
 func (s *Service) Problems() (out []*adminpb.Problem) {
 	node := s.cfg.Config.Name
 	if p := s.pressure.Load(); p.level != view.AcceptsAll {
 		out = append(out, &adminpb.Problem{
 			Urgent: p.level >= view.RefusesRooms, Node: node, Text: s.describe(*p), Next: "add a node to its region, or give it more CPU or memory",
 		})
+	}
+	if limit := s.pressure.Load().limit; limit != "" {
+		out = append(out, &adminpb.Problem{Urgent: true, Node: node, Text: describeLimit(limit), Next: "add a node to its region, or raise the limit"})
 	}
 	if last := s.cfg.Faults.Last(); time.Since(last) < panicProblemDuration {
 		var each []string

@@ -34,6 +34,7 @@ type Config struct {
 	Log            *slog.Logger
 	Faults         *fault.Monitor
 	Overload       *overload.Gate
+	Encoders       *overload.Slots
 }
 
 // Service gathers a node's measurements every loadInterval. A scrape reads the latest values, so that it never waits for
@@ -64,7 +65,10 @@ func New(cfg Config) *Service {
 	sources := cfg.Sources
 	sources.Panics, sources.Load = cfg.Faults.Counts, func() metrics.Load {
 		p := s.pressure.Load()
-		return metrics.Load{CPU: p.CPU, Memory: p.Memory, Level: p.level, Refused: cfg.Overload.Refused()}
+		return metrics.Load{
+			CPU: p.CPU, Memory: p.Memory, Level: max(p.level, cfg.Overload.Level()), Refused: cfg.Overload.Refused(),
+			Encoders: cfg.Encoders.InUse(), EncoderLimit: cfg.Encoders.Limit(),
+		}
 	}
 	sources.Rooms = func() metrics.Rooms { return *s.rooms.Load() }
 	sources.Links, sources.Totals, sources.Raft, sources.Gossip = s.links, s.Totals, s.raft, s.gossip

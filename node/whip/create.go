@@ -79,7 +79,11 @@ func (h *Handler) prepare(w http.ResponseWriter, r *http.Request, publishes bool
 	if err != nil {
 		return nil, nil, err
 	}
-	o, err := newOffer(text, publishes, screen, h.cfg.Codecs)
+	codecs := h.cfg.Codecs
+	if publishes && len(h.cfg.Publishable) > 0 {
+		codecs = h.cfg.Publishable
+	}
+	o, err := newOffer(text, publishes, screen, codecs)
 	if err == nil {
 		err = o.allowed(claims.Video)
 	}

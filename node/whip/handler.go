@@ -44,6 +44,8 @@ type Config struct {
 	Forward func(ctx context.Context, node string, r *meshpb.SessionRequest) (*meshpb.SessionResponse, error)
 	// Codecs lists the MIME types that clients may send and receive.
 	Codecs []string
+	// Publishable, unless it is empty, lists the only MIME types that clients may send.
+	Publishable []string
 	// Answered is called with the room's first response to each join; see signal.Config.
 	Answered func(first *livekit.SignalResponse, took time.Duration)
 	// Refused is called with the HTTP status of each POST that is rejected before it reaches a room.

@@ -70,6 +70,9 @@ func checkSection(s *sdp.Section, publishes bool, codecs []string) error {
 			usable = append(usable, mime[len(s.Kind)+1:])
 		}
 	}
+	if len(usable) == 0 {
+		return refuse(http.StatusUnprocessableEntity, "no %s codec is enabled on this server: remove the %[1]s section", s.Kind)
+	}
 	for _, l := range s.Lines {
 		if l.Key != "a=rtpmap" {
 			continue

@@ -1,6 +1,8 @@
 package data
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -14,10 +16,13 @@ import (
 // A participant can store blobs for other participants to fetch, such as the schemas of its data tracks. Blobs are kept
 // on the participant's node and are dropped when it leaves. Sizes are in bytes.
 const (
-	maxBlobs     = 64
-	maxBlobKey   = 1 << 10
-	maxBlob      = 64_000    // same as LiveKit's server
-	maxBlobBytes = 256 << 10 // per participant, including keys
+	maxBlobs   = 64
+	MaxBlobKey = 1 << 10 // encoded
+	maxBlob    = 64_000  // same as LiveKit's server
+	// defaultBlobBytes limits a participant's blobs and their keys, unless Limits.BlobBytes is set. That setting has no
+	// effect above MaxBlobBytes.
+	defaultBlobBytes = 256 << 10
+	MaxBlobBytes     = maxBlobs * maxBlob
 	// maxRequests limits a participant's concurrent blob requests to other nodes.
 	maxRequests = 16
 	blobTimeout = 5 * time.Second
@@ -28,13 +33,13 @@ type blobs struct {
 	bytes    int
 }
 
-func (b *blobs) put(key string, contents []byte) bool {
+func (b *blobs) put(key string, contents []byte, limit uint32) bool {
 	old, known := b.contents[key]
 	size := b.bytes - len(old) + len(contents)
 	if !known {
 		size += len(key)
 	}
-	if len(key) > maxBlobKey || len(contents) > maxBlob || size > maxBlobBytes || !known && len(b.contents) >= maxBlobs {
+	if len(key) > MaxBlobKey || len(contents) > maxBlob || int64(size) > int64(limit) || !known && len(b.contents) >= maxBlobs {
 		return false
 	}
 	if b.contents == nil {
@@ -55,18 +60,24 @@ func blobKey(k *livekit.DataBlobKey) (string, bool) {
 		return "", false
 	}
 	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(k)
-	return string(b), err == nil && len(b) <= maxBlobKey
+	return string(b), err == nil && len(b) <= MaxBlobKey
 }
 
 func (c *Client) StoreBlob(req *livekit.StoreDataBlobRequest) {
 	key, ok := blobKey(req.GetBlob().GetKey())
+	limits := c.hub.Limits
+	total := cmp.Or(limits.BlobBytes, defaultBlobBytes)
 	switch {
 	case !ok:
 		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, "a blob key is required and must be at most 1 kB")
+	case exceeds(req.Blob.Key.GetGeneric()+req.Blob.Key.GetSchemaId().GetName(), limits.BlobKey):
+		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, fmt.Sprintf("data blob is invalid: its key is limited to %d bytes", limits.BlobKey))
+	case exceeds(req.Blob.Key.GetSchemaId().GetEncoding().GetCustom(), limits.CustomEncoding):
+		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, encodingTooLong)
 	case !c.p.Info().Permission.CanPublishData:
 		c.p.Answer(req, livekit.RequestResponse_NOT_ALLOWED, "the canPublishData permission is required")
-	case !c.blobs.put(key, req.Blob.Contents):
-		c.p.Answer(req, livekit.RequestResponse_LIMIT_EXCEEDED, "blob limit exceeded: at most 64000 bytes per blob, 64 blobs, and 256 kB in total")
+	case !c.blobs.put(key, req.Blob.Contents, total):
+		c.p.Answer(req, livekit.RequestResponse_LIMIT_EXCEEDED, fmt.Sprintf("blob limit exceeded: at most %d bytes per blob, %d blobs, and %d bytes in total", maxBlob, maxBlobs, total))
 	default:
 		c.p.Tell(&livekit.StoreDataBlobResponse{RequestId: req.RequestId, Key: req.Blob.Key})
 	}

@@ -29,6 +29,8 @@ import (
 
 // Hub routes the data packets, blobs and data tracks of one room on this node.
 type Hub struct {
+	Limits Limits
+
 	node     exchange.Node
 	log      *slog.Logger
 	roster   *roster.Roster

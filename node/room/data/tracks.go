@@ -17,7 +17,7 @@ import (
 const (
 	maxTracks    = 32 // per participant; each track is announced to every client
 	maxTrackName = 256
-	maxTrackInfo = 1024 // size of the whole publish request, in bytes
+	MaxTrackInfo = 1024 // size of the whole publish request, in bytes
 )
 
 func (c *Client) PublishTrack(req *livekit.PublishDataTrackRequest) {
@@ -40,8 +40,10 @@ func (c *Client) mayPublish(req *livekit.PublishDataTrackRequest) (livekit.Reque
 		return livekit.RequestResponse_INVALID_HANDLE, "the handle must be between 1 and 65535"
 	case req.Name == "" || len(req.Name) > maxTrackName:
 		return livekit.RequestResponse_INVALID_NAME, "a data track needs a name of at most 256 bytes"
-	case proto.Size(req) > maxTrackInfo:
+	case proto.Size(req) > MaxTrackInfo:
 		return livekit.RequestResponse_INVALID_REQUEST, "encoding and schema are too long"
+	case exceeds(req.GetFrameEncoding().GetCustom(), c.hub.Limits.CustomEncoding), exceeds(req.GetSchema().GetEncoding().GetCustom(), c.hub.Limits.CustomEncoding):
+		return livekit.RequestResponse_INVALID_REQUEST, encodingTooLong
 	case c.published[uint16(req.PubHandle)] != nil:
 		return livekit.RequestResponse_DUPLICATE_HANDLE, "the handle is in use"
 	case len(c.published) >= maxTracks:

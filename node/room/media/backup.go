@@ -1,7 +1,6 @@
 package media
 
 import (
-	"maille/node/room/quirks"
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -46,7 +45,7 @@ func (p *Publisher) requestBackup(req *livekit.AddTrackRequest) (livekit.Request
 		return livekit.RequestResponse_INVALID_REQUEST, "a backup codec requires a codec name"
 	}
 	asked := req.SimulcastCodecs[0]
-	mime := enabledCodec(quirks.Publishable(Codecs, p.p.Join().Client), pub.info.Type, asked.Codec)
+	mime := enabledCodec(p.Publishable(), pub.info.Type, asked.Codec)
 	if sameCodec(mime, pub.info.MimeType) {
 		return livekit.RequestResponse_INVALID_REQUEST, "the track already uses that codec"
 	}

@@ -82,7 +82,7 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 		p.tracks.node.Refuse(guard.Track)
 		return livekit.RequestResponse_LIMIT_EXCEEDED, "too many tracks"
 	default:
-		info := newTrackInfo(sid.Track(req.Type, req.Source), req, quirks.Publishable(Codecs, p.p.Join().Client))
+		info := newTrackInfo(sid.Track(req.Type, req.Source), req, p.Publishable())
 		pub = &publication{info: info, cid: req.Cid}
 		e := expect(pub)
 		// RED cannot be split into its blocks when it is encrypted.
@@ -101,6 +101,11 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 	}
 	p.p.Tell(&livekit.TrackPublishedResponse{Cid: pub.cid, Track: pub.info})
 	return livekit.RequestResponse_OK, ""
+}
+
+// Publishable returns the codecs that the client may publish.
+func (p *Publisher) Publishable() []*livekit.Codec {
+	return quirks.Publishable(p.tracks.codecs, p.p.Join().Client)
 }
 
 // mayPublish reports whether a permission allows publishing a source. An empty source list allows all sources.
@@ -167,7 +172,7 @@ func (p *Publisher) publish(pub *publication) {
 	p.published[relay.TrackID(pub.info.Sid)] = pub
 	p.p.Info().IsPublisher = true
 	if pub.info.Type == livekit.TrackType_AUDIO {
-		pub.meter, pub.voice = new(audio.Meter), p.tracks.voiceOf(pub.info, p.p.Info().Identity, false)
+		pub.meter, pub.voice = audio.NewMeter(p.tracks.Speech), p.tracks.voiceOf(pub.info, p.p.Info().Identity, false)
 		v := pub.variants[0]
 		v.gate = audio.NewGate(pub.voice, pub.meter)
 		v.track.SetClassifier(v.gate)

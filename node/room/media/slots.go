@@ -61,7 +61,11 @@ type slots struct {
 }
 
 func (s *Subscriber) limit(kind relay.Kind) int {
-	return rtc.SubscriptionLimits(s.p.Quirks().Has(quirks.SmallBundle))[kind]
+	limit := rtc.SubscriptionLimits(s.p.Quirks().Has(quirks.SmallBundle))[kind]
+	if configured := s.tracks.SubscriptionLimits[kind]; configured > 0 {
+		return int(min(configured, uint32(limit)))
+	}
+	return limit
 }
 
 // admit subscribes to as many candidates as there are slots for, highest priority first. The tracks are negotiated in

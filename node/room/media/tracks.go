@@ -70,6 +70,10 @@ var (
 type Tracks struct {
 	// Unit is the room, which owns the goroutines that watch upstreams.
 	Unit *fault.Unit
+	// Speech configures active speaker detection.
+	Speech audio.Thresholds
+	// SubscriptionLimits lowers the number of tracks that one client receives, by relay.Kind, unless it is 0.
+	SubscriptionLimits [2]uint32
 
 	node     Node
 	log      *slog.Logger
@@ -80,6 +84,7 @@ type Tracks struct {
 	trailer  []byte              // see Trailer
 
 	syncStreams bool
+	codecs      []*livekit.Codec // that clients may publish
 	voices      *audio.Ranking
 	remote      map[relay.TrackID]*remote
 	speaking    map[string]bool // identities of the most recent active speakers
@@ -95,12 +100,22 @@ type local struct {
 }
 
 // Codecs lists the codecs that nodes forward. Clients fall back to the first one for video.
-var Codecs = func() (out []*livekit.Codec) {
-	for _, mime := range rtc.Codecs() {
+var Codecs = describeCodecs(rtc.Codecs())
+
+// EnabledCodecs returns the codecs that may be published in a room.
+func EnabledCodecs(s *meshpb.RoomSettings) []*livekit.Codec {
+	if len(s.GetEnabledCodecs()) == 0 {
+		return Codecs
+	}
+	return describeCodecs(s.EnabledCodecs)
+}
+
+func describeCodecs(mimes []string) (out []*livekit.Codec) {
+	for _, mime := range mimes {
 		out = append(out, &livekit.Codec{Mime: mime})
 	}
 	return out
-}()
+}
 
 func kindOf(info *livekit.TrackInfo) relay.Kind {
 	if info.Type == livekit.TrackType_AUDIO {
@@ -112,14 +127,14 @@ func kindOf(info *livekit.TrackInfo) relay.Kind {
 func NewTracks(node Node, record *meshpb.Room, members *roster.Roster, x *exchange.Exchange, post func(func()) bool, log *slog.Logger) *Tracks {
 	return &Tracks{
 		node: node, log: log, name: record.Name, roster: members, exchange: x, post: post, trailer: Trailer(record.Sid),
-		voices: audio.NewRanking(Loudest(record.Settings)),
+		voices: audio.NewRanking(Loudest(record.Settings)), codecs: EnabledCodecs(record.Settings),
 		remote: make(map[relay.TrackID]*remote), subscribers: make(map[*Subscriber]bool),
 	}
 }
 
 func (t *Tracks) Configure(s *meshpb.RoomSettings) {
 	t.voices.SetLimit(Loudest(s))
-	t.syncStreams = s.GetSyncStreams()
+	t.syncStreams, t.codecs = s.GetSyncStreams(), EnabledCodecs(s)
 }
 
 // Loudest returns how many microphones are forwarded at a time, or 0 for all. A node forwards only the loudest of the

@@ -80,6 +80,8 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	r.gauge("load_ratio", load.Memory, usage, "resource", "memory")
 	r.gauge("overload_level", float64(load.Level), "0 if the node is not overloaded; it refuses new recordings from 1, new rooms from 2, and new participants at 3.")
 	r.counters("overload_refused_total", load.Refused, "Work refused because the node is overloaded, by kind.", "work")
+	r.gauge("encoders", float64(load.Encoders), "Video encoders that are running for recordings, streams and ingresses.")
+	r.gauge("encoders_limit", float64(load.EncoderLimit), "Video encoders at which the node refuses further ones; see capacity.encoders.")
 	r.counters("panics_total", c.Panics(), "Recovered panics, by the kind of unit that failed.", "unit")
 
 	raft := c.Raft()

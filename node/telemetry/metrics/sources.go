@@ -98,6 +98,8 @@ type Load struct {
 	Level       view.Overload
 	// Refused counts the work that was refused because of overload, by kind.
 	Refused map[string]uint64
+	// Encoders is the number of running video encoders, and EncoderLimit the number that the node admits.
+	Encoders, EncoderLimit int
 }
 
 // Raft is the state of Raft on a node.

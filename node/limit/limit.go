@@ -1,0 +1,52 @@
+// Package limit applies the size limits in the limit section of the configuration. They come on top of the built-in
+// limits, which the parsers enforce. Errors start with the words of LiveKit's server, and are fit for clients.
+package limit
+
+import (
+	"cmp"
+	"fmt"
+
+	"maille/node/config"
+)
+
+// Set holds the configured limits. A limit of 0 accepts everything.
+type Set config.Limit
+
+func check(what string, size int, limit uint32) error {
+	if limit > 0 && uint64(size) > uint64(limit) {
+		return fmt.Errorf("%s exceeds limits: max length %d", what, limit)
+	}
+	return nil
+}
+
+// CheckRoom checks the name of a room.
+func (s Set) CheckRoom(name string) error {
+	return check("room name length", len(name), s.MaxRoomNameLength)
+}
+
+// CheckMetadata checks the metadata of a room, a participant or a dispatch.
+func (s Set) CheckMetadata(metadata string) error {
+	return check("metadata size", len(metadata), s.MaxMetadataSize)
+}
+
+// CheckAttributes checks the attributes of a participant or a dispatch.
+func (s Set) CheckAttributes(attributes map[string]string) error {
+	return check("attribute size", AttributesSize(attributes), s.MaxAttributesSize)
+}
+
+// CheckJoin checks a participant who joins a room. As on LiveKit's server, the limit on its name applies only to
+// updates.
+func (s Set) CheckJoin(room, identity, metadata string, attributes map[string]string) error {
+	return cmp.Or(
+		check("participant identity length", len(identity), s.MaxParticipantIdentityLength),
+		s.CheckRoom(room), s.CheckMetadata(metadata), s.CheckAttributes(attributes),
+	)
+}
+
+// AttributesSize returns the total size of the keys and values, in bytes.
+func AttributesSize(attributes map[string]string) (size int) {
+	for k, v := range attributes {
+		size += len(k) + len(v)
+	}
+	return size
+}
