@@ -43,6 +43,7 @@ import record from "./cases/record.mjs";
 import rights from "./cases/rights.mjs";
 import sdk from "./cases/sdk.mjs";
 import secret from "./cases/secret.mjs";
+import settings from "./cases/settings.mjs";
 import sharp, { busy } from "./cases/sharp.mjs";
 import talk from "./cases/talk.mjs";
 import turn from "./cases/turn.mjs";
@@ -77,6 +78,7 @@ const acts = [
 /** These start nodes of their own, so the three have ended before. */
 const after = [
   { name: "idle", cases: idle },
+  { name: "settings", cases: settings },
   { name: "narrow", cases: narrow },
   { name: "turn", cases: turn },
   { name: "https", cases: https },
