@@ -33,7 +33,7 @@ func (r *Registry) updateInbound(ctx context.Context, u *livekit.UpdateSIPInboun
 	if err := r.requireUnscoped(ctx); err != nil {
 		return nil, err
 	}
-	unlock, err := r.ids.lock(ctx, u.SipTrunkId)
+	unlock, err := r.ids.Lock(ctx, u.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}

@@ -46,7 +46,7 @@ func (r *Registry) updateOutbound(ctx context.Context, u *livekit.UpdateSIPOutbo
 	if err := r.requireUnscoped(ctx); err != nil {
 		return nil, err
 	}
-	unlock, err := r.ids.lock(ctx, u.SipTrunkId)
+	unlock, err := r.ids.Lock(ctx, u.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}

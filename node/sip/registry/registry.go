@@ -52,7 +52,7 @@ type Registry struct {
 	// A commit takes a round trip, during which other requests must not act on the old state. The ids lock is held from
 	// the time a trunk or rule is read until its update or deletion is committed. The pins lock is held from a rule's
 	// conflict check until the rule is committed. A request that needs both must acquire ids first.
-	ids, pins keyLock
+	ids, pins store.KeyLock
 }
 
 // New returns a Registry whose tables are kept in s.

@@ -30,7 +30,7 @@ func (r *Registry) createRule(ctx context.Context, c *livekit.CreateSIPDispatchR
 }
 
 func (r *Registry) updateRule(ctx context.Context, u *livekit.UpdateSIPDispatchRuleRequest) (*livekit.SIPDispatchRuleInfo, error) {
-	unlock, err := r.ids.lock(ctx, u.SipDispatchRuleId)
+	unlock, err := r.ids.Lock(ctx, u.SipDispatchRuleId)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (r *Registry) putRule(ctx context.Context, old, rule *livekit.SIPDispatchRu
 	if err := cmp.Or(r.checkRule(rule), r.checkScope(scope, rule), r.checkQuota(old, rule)); err != nil {
 		return nil, err
 	}
-	unlock, err := r.pins.lock(ctx, pinOf(rule))
+	unlock, err := r.pins.Lock(ctx, pinOf(rule))
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ func (r *Registry) listRules(ctx context.Context, l *livekit.ListSIPDispatchRule
 }
 
 func (r *Registry) deleteRule(ctx context.Context, d *livekit.DeleteSIPDispatchRuleRequest) (*livekit.SIPDispatchRuleInfo, error) {
-	unlock, err := r.ids.lock(ctx, d.SipDispatchRuleId)
+	unlock, err := r.ids.Lock(ctx, d.SipDispatchRuleId)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,7 @@ func (r *Registry) deleteTrunk(ctx context.Context, d *livekit.DeleteSIPTrunkReq
 	if err := r.requireUnscoped(ctx); err != nil {
 		return nil, err
 	}
-	unlock, err := r.ids.lock(ctx, d.SipTrunkId)
+	unlock, err := r.ids.Lock(ctx, d.SipTrunkId)
 	if err != nil {
 		return nil, err
 	}
