@@ -108,7 +108,8 @@ type Rooms interface {
 	Remove(room, identity string) bool
 	// AddRecorder opens a room on this node and adds a hidden participant that receives its tracks.
 	AddRecorder(record *meshpb.Room, r room.Recorder) (leave func(), err error)
-	// AddCaller adds a phone participant to a room. If necessary, it first creates the room and opens it on this node.
+	// AddCaller adds a phone caller or an ingress to a room. If necessary, it first creates the room and opens it on this
+	// node.
 	AddCaller(ctx context.Context, name string, c *livekit.RoomConfiguration, who *room.Caller) (*room.Call, error)
 	// ServingNodes lists the nodes that serve a room. This node comes first, and nodes that are unlikely to respond
 	// come last.

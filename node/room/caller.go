@@ -2,6 +2,7 @@ package room
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -12,30 +13,32 @@ import (
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
 	"maille/relay/fault"
-	"maille/relay/track"
 )
 
-// Caller is a phone caller: a regular participant that has no LiveKit client. The room publishes the audio pushed into
-// Voice as the caller's microphone track, the same way it publishes tracks forwarded from other rooms. The callbacks
-// run on the room's loop. They must not block or modify their arguments.
+// Caller is a regular participant that has no LiveKit client, and whose media this process produces: a phone caller or
+// an ingress. The room publishes its tracks the same way it publishes tracks forwarded from other rooms. The callbacks
+// run on the room's loop. They must not block or modify their arguments. All except Ended may be nil.
 type Caller struct {
 	// Info holds the caller's identity, name, kind, attributes, metadata and permissions.
 	Info *livekit.ParticipantInfo
-	// Voice is an Opus track with audio levels. The code that created it must close it.
-	Voice *track.Track
+	// Tracks lists the initial tracks: at most one for audio and one for video. The code that created them must close
+	// them.
+	Tracks []media.Forwardable
 	// Hear receives the audio tracks that the caller can hear. It is called when the caller joins and whenever the list
 	// may have changed.
 	Hear func(tracks []media.Recordable)
-	// Muted is called when the caller is muted or unmuted remotely.
+	// Muted is called when one of the caller's tracks is muted or unmuted remotely.
 	Muted func(muted bool)
 	// Move asks the caller to join another room.
 	Move func(room string)
-	// Key receives the DTMF digits that other participants send to the caller. It may be nil.
+	// Key receives the DTMF digits that other participants send to the caller.
 	Key func(key string)
 	// Ended is called when the caller is removed from the room. It is not called if the caller left voluntarily.
 	Ended func(reason livekit.DisconnectReason)
 	// Returning is true if the caller comes from another room or node. An overloaded node still accepts such a caller.
 	Returning bool
+	// Replace makes the caller disconnect a participant with the same identity, as a client does.
+	Replace bool
 
 	unit *fault.Unit // runs the callbacks
 }
@@ -43,26 +46,31 @@ type Caller struct {
 // Call is a handle to a caller who has joined a room.
 type Call struct {
 	f *forwarding
-	// Sid is the caller's participant sid.
-	Sid string
+	// Sid is the caller's participant sid, and RoomSid is the sid of the room.
+	Sid, RoomSid string
 }
 
-// AddCaller adds a caller to the room. It fails with AlreadyExists if another participant is using the identity.
+// AddCaller adds a caller to the room. It fails with AlreadyExists if another participant is using the identity,
+// unless Replace is set.
 func (r *Room) AddCaller(ctx context.Context, c *Caller) (*Call, error) {
 	r.awaitInitialSync(ctx)
 	c = new(*c)
-	c.unit = r.env.Faults().Unit(fault.Call, r.noteFault, "room", r.name)
+	kind := fault.Call
+	if c.Info.Kind == livekit.ParticipantInfo_INGRESS {
+		kind = fault.Ingress
+	}
+	c.unit = r.env.Faults().Unit(kind, r.noteFault, "room", r.name)
 	info := proto.CloneOf(c.Info)
 	info.State, info.Region, info.IsPublisher = livekit.ParticipantInfo_ACTIVE, r.env.Region(), true
 	r.setNodeAttribute(info.Attributes)
 	livekit.SetNode(info, r.env.Self())
-	f := &forwarding{into: r, caller: c, member: newMember(info), tracks: []media.Forwardable{media.Microphone(c.Voice)}}
+	f := &forwarding{into: r, caller: c, member: newMember(info), tracks: c.Tracks}
 	call := &Call{f: f}
 	err := r.callErr(func() error {
 		if err := r.addForwarded(f); err != nil {
 			return err
 		}
-		call.Sid = r.forwarded[info.Identity].info.Sid
+		call.Sid, call.RoomSid = r.forwarded[info.Identity].info.Sid, r.Sid()
 		if c.Key != nil {
 			r.data.Listen(info.Identity, func(d *roompb.Data) { _ = c.unit.Do(func() { deliverDTMF(d, c.Key) }) })
 		}
@@ -94,8 +102,53 @@ func newMember(info *livekit.ParticipantInfo) *roster.Member {
 }
 
 // Mute is called when the caller mutes or unmutes themselves.
-func (c *Call) Mute(muted bool) {
-	c.f.update(func() { c.f.tracks = []media.Forwardable{c.f.tracks[0].WithMute(muted)} })
+func (c *Call) Mute(muted bool) { c.f.mute(livekit.TrackType_AUDIO, muted) }
+
+func (f *forwarding) mute(kind livekit.TrackType, muted bool) {
+	f.update(func() { f.tracks = withMute(f.tracks, kind, muted) })
+}
+
+func withMute(tracks []media.Forwardable, kind livekit.TrackType, muted bool) []media.Forwardable {
+	tracks = slices.Clone(tracks)
+	for i, t := range tracks {
+		if t.Info().Type == kind {
+			tracks[i] = t.WithMute(muted)
+		}
+	}
+	return tracks
+}
+
+// Publish replaces the caller's tracks, and returns them as the room lists them. A track that replaces a muted one is
+// muted too.
+func (c *Call) Publish(tracks []media.Forwardable) (published []*livekit.TrackInfo) {
+	c.f.update(func() {
+		for _, old := range c.f.tracks {
+			tracks = withMute(tracks, old.Info().Type, old.Info().Muted)
+		}
+		c.f.tracks = tracks
+	})
+	c.inRoom(func(f *forwarded) {
+		f.sync()
+		published = proto.CloneOf(f.member().Info).Tracks
+	})
+	return published
+}
+
+// inRoom runs fn on the room's loop, unless the caller has left or the room is closed.
+func (c *Call) inRoom(fn func(*forwarded)) {
+	_ = c.f.into.call(func() {
+		m, _, _ := c.f.state()
+		if f := c.f.into.forwarded[m.Info.Identity]; f != nil && f.from == c.f {
+			fn(f)
+		}
+	})
+}
+
+// permitted returns the tracks that a caller may publish.
+func permitted(tracks []media.Forwardable, p *livekit.ParticipantPermission) []media.Forwardable {
+	return slices.DeleteFunc(slices.Clone(tracks), func(t media.Forwardable) bool {
+		return !p.GetCanPublish() || len(p.CanPublishSources) > 0 && !slices.Contains(p.CanPublishSources, t.Info().Source)
+	})
 }
 
 // Press broadcasts a DTMF digit from the caller to the room. code is the RFC 4733 event code.
@@ -116,11 +169,8 @@ func (c *Call) Attributes() map[string]string {
 
 // SetAttributes updates the given attributes. An empty value deletes the attribute.
 func (c *Call) SetAttributes(changes map[string]string) {
-	_ = c.f.into.call(func() { // nothing to update if the room is closed
-		m, _, _ := c.f.state()
-		if f := c.f.into.forwarded[m.Info.Identity]; f != nil && f.from == c.f {
-			_, _ = f.handleCallerRequest(c.f.caller, &livekit.UpdateParticipantRequest{Attributes: changes}) // oversized updates are ignored
-		}
+	c.inRoom(func(f *forwarded) {
+		_, _ = f.handleCallerRequest(c.f.caller, &livekit.UpdateParticipantRequest{Attributes: changes}) // oversized updates are ignored
 	})
 }
 
@@ -133,17 +183,20 @@ func (c *Call) Leave(why livekit.DisconnectReason) {
 func (f *forwarded) handleCallerRequest(c *Caller, request proto.Message) (proto.Message, error) {
 	switch q := request.(type) {
 	case *livekit.MuteRoomTrackRequest:
-		info := f.member().Info.Tracks
-		if len(info) == 0 || info[0].Sid != q.TrackSid {
+		tracks := f.member().Info.Tracks
+		i := slices.IndexFunc(tracks, func(t *livekit.TrackInfo) bool { return t.Sid == q.TrackSid })
+		if i < 0 {
 			return nil, status.Errorf(codes.NotFound, "track does not exist: %q of %q", q.TrackSid, f.info.Identity)
 		}
-		if !q.Muted && info[0].Muted && !f.room.env.RemoteUnmute() {
+		if !q.Muted && tracks[i].Muted && !f.room.env.RemoteUnmute() {
 			return nil, errRemoteUnmute
 		}
-		(&Call{f: f.from}).Mute(q.Muted)
-		_ = c.unit.Do(func() { c.Muted(q.Muted) })
-		info[0].Muted = q.Muted
-		return &livekit.MuteRoomTrackResponse{Track: info[0]}, nil
+		f.from.mute(tracks[i].Type, q.Muted)
+		if c.Muted != nil {
+			_ = c.unit.Do(func() { c.Muted(q.Muted) })
+		}
+		tracks[i].Muted = q.Muted
+		return &livekit.MuteRoomTrackResponse{Track: tracks[i]}, nil
 	case *livekit.UpdateParticipantRequest:
 		m, _, _ := f.from.state()
 		info := proto.CloneOf(m.Info)
@@ -157,8 +210,13 @@ func (f *forwarded) handleCallerRequest(c *Caller, request proto.Message) (proto
 		f.sync()
 		return f.member().Info, nil
 	case *livekit.MoveParticipantRequest:
-		_ = c.unit.Do(func() { c.Move(q.DestinationRoom) })
-		return new(livekit.MoveParticipantResponse), nil
+		if c.Move != nil {
+			_ = c.unit.Do(func() { c.Move(q.DestinationRoom) })
+			return new(livekit.MoveParticipantResponse), nil
+		}
+	}
+	if f.info.Kind == livekit.ParticipantInfo_INGRESS {
+		return nil, status.Errorf(codes.FailedPrecondition, "participant %q is an ingress, which does not support this method; to change its room, call UpdateIngress", f.info.Identity)
 	}
 	return nil, status.Errorf(codes.FailedPrecondition, "participant %q is a phone caller; this method is not supported for phone callers", f.info.Identity)
 }
@@ -171,7 +229,7 @@ func (f *forwarded) canHear(owner *livekit.ParticipantInfo, t *livekit.TrackInfo
 
 func (r *Room) notifyCallers() {
 	for _, f := range r.forwarded {
-		if c := f.from.caller; c != nil {
+		if c := f.from.caller; c != nil && c.Hear != nil {
 			tracks := r.tracks.Record(f.info, f.canHear)
 			_ = c.unit.Do(func() { c.Hear(tracks) })
 		}

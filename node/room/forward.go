@@ -27,7 +27,7 @@ import (
 // rooms never wait for each other.
 type forwarding struct {
 	into   *Room
-	caller *Caller // nil unless the source is a phone caller
+	caller *Caller // nil if the source is a participant of another room
 
 	mu        sync.Mutex // guards the fields below
 	member    *roster.Member
@@ -172,15 +172,21 @@ func (r *Room) addForwarded(from *forwarding) error {
 	}}
 	known := r.roster.Get(m.Info.Identity)
 	taken := known != nil && !isForwarded(known.Info)
+	replace := from.caller != nil && from.caller.Replace
 	if from.caller != nil { // a caller who redials after a node failure can reuse the identity
-		taken = known != nil && (known.Node == r.env.Self() || r.env.Linked(known.Node))
+		taken = !replace && known != nil && (known.Node == r.env.Self() || r.env.Linked(known.Node))
+	}
+	if p := r.local[m.Info.Identity]; p != nil && replace {
+		r.remove(p, livekit.DisconnectReason_DUPLICATE_IDENTITY, livekit.LeaveRequest_DISCONNECT)
 	}
 	switch {
 	case taken:
 		return status.Errorf(codes.AlreadyExists, "room %q already has a participant %q", r.name, m.Info.Identity)
 	case known != nil: // replace the stale entry from the participant's previous node
 		f.joinedNS = max(f.joinedNS, known.JoinedNs+1)
-		if old := r.forwarded[m.Info.Identity]; old != nil {
+		if old := r.forwarded[m.Info.Identity]; old != nil && replace {
+			r.endForwarded(old, livekit.DisconnectReason_DUPLICATE_IDENTITY)
+		} else if old != nil {
 			r.endForwarded(old, livekit.DisconnectReason_CLIENT_INITIATED)
 		}
 	case r.full(m.Info):
@@ -190,7 +196,7 @@ func (r *Room) addForwarded(from *forwarding) error {
 	r.forwarded[m.Info.Identity] = f
 	r.emptySince, r.visited = time.Time{}, true
 	f.sync()
-	r.log.Info("forwarded participant or phone caller joined", "identity", m.Info.Identity, "sid", f.info.Sid, "phone", from.caller != nil)
+	r.log.Info("participant without a client joined", "identity", m.Info.Identity, "sid", f.info.Sid, "kind", m.Info.Kind, "forwarded", from.caller == nil)
 	return nil
 }
 
@@ -209,8 +215,8 @@ func (f *forwarded) sync() {
 	info.Tracks, info.DataTracks = nil, nil
 	if f.from.caller == nil {
 		info.KindDetails = append(info.KindDetails, livekit.ParticipantInfo_FORWARDED)
-	} else if !info.Permission.GetCanPublish() {
-		tracks = nil
+	} else {
+		tracks = permitted(tracks, info.Permission)
 	}
 	f.info = info
 	f.publisher.Forward(tracks, m.Permission)

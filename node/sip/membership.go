@@ -99,7 +99,7 @@ func (v *membership) join() (err error) {
 	v.mix.fail = c.cancel
 	// The callbacks run on the room's event loop, which a panic of this call must not reach.
 	who := &room.Caller{
-		Info: c.caller.participant(rule), Voice: v.microphone.track,
+		Info: c.caller.participant(rule), Tracks: []media.Forwardable{media.Microphone(v.microphone.track)},
 		Hear:  func(tracks []media.Recordable) { _ = c.unit.Do(func() { v.mix.setTracks(tracks) }) },
 		Muted: func(muted bool) { v.notify(func(n *roomEvents) { n.muted = &muted }) },
 		Move:  func(to string) { v.notify(func(n *roomEvents) { n.move = to }) },

@@ -14,6 +14,7 @@ import (
 type Forwardable struct {
 	info   *livekit.TrackInfo
 	codecs []*track.Track // one for each entry of info.Codecs
+	local  bool           // no source room mutes the track
 }
 
 func (p *Publisher) Forwardable() (out []Forwardable) {
@@ -36,7 +37,7 @@ func Local(t *track.Track, req *livekit.AddTrackRequest) Forwardable {
 		req.Type = livekit.TrackType_VIDEO
 	}
 	req.SimulcastCodecs = []*livekit.SimulcastCodec{{Codec: t.Mime()}}
-	return Forwardable{codecs: []*track.Track{t}, info: newTrackInfo(string(t.ID()), req, Codecs)}
+	return Forwardable{local: true, codecs: []*track.Track{t}, info: newTrackInfo(string(t.ID()), req, Codecs)}
 }
 
 // Microphone wraps an Opus track produced by this process as a microphone publication.
@@ -51,10 +52,16 @@ func (f Forwardable) WithMute(muted bool) Forwardable {
 	return f
 }
 
+// Info describes the track. It must not be modified.
+func (f Forwardable) Info() *livekit.TrackInfo { return f.info }
+
 // Forward replaces the published tracks of a forwarded participant with the given list.
 func (p *Publisher) Forward(list []Forwardable, s *livekit.SubscriptionPermission) {
 	now := make(map[string]*publication) // keyed by the track's sid in the source room
 	for _, f := range list {
+		if f.local && f.info.Type == livekit.TrackType_VIDEO {
+			f.codecs[0].Mute(f.info.Muted)
+		}
 		pub := p.forwarded[f.info.Sid]
 		if pub == nil || len(pub.variants) != len(f.codecs) {
 			pub = p.forward(f)
