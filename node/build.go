@@ -17,6 +17,7 @@ import (
 	"maille/node/feature"
 	"maille/node/guard"
 	"maille/node/https"
+	"maille/node/ingress"
 	"maille/node/join"
 	"maille/node/keys"
 	"maille/node/legacy"
@@ -54,15 +55,16 @@ func (b *builder) build() (*Node, error) {
 	add(b, egress.New)
 	agents := add(b, agent.New)
 	phone := add(b, sip.New)
+	streams := add(b, ingress.New)
 	if b.err != nil {
 		return nil, b.err
 	}
 
-	b.sources.Audit, b.sources.Webhooks = auditLog.Stats, webhooks.Stats
+	b.sources.Audit, b.sources.Webhooks, b.sources.Ingress = auditLog.Stats, webhooks.Stats, streams.Stats
 	if c := b.opts.Config.SIP; c.Port != 0 || c.TLS != 0 {
 		b.sources.Phone = phone.Stats
 	}
-	n, err := b.buildFrontend(auditLog, agents.RoomOf)
+	n, err := b.buildFrontend(auditLog, agents.RoomOf, streams.AdmitWHIP)
 	if err != nil {
 		return nil, err
 	}
@@ -211,7 +213,7 @@ func (b *builder) buildCore() (err error) {
 
 // buildFrontend builds the parts that clients and operators connect to. They are built last so that they are closed
 // first.
-func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (n *Node, err error) {
+func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, admit whip.AdmitFunc) (n *Node, err error) {
 	o, d := b.opts, b.deps
 	n = &Node{mesh: b.mesh, rooms: b.rooms}
 
@@ -256,7 +258,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom) (
 	b.keep(whip.Register(d, whip.Config{
 		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Room.EnabledCodecs),
 		Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected,
-		Joined: auditLog.Joined, Denied: auditLog.Denied,
+		Joined: auditLog.Joined, Denied: auditLog.Denied, Admit: admit,
 	}, b.tracer.Handler), n.joins)
 
 	n.parts = b.parts

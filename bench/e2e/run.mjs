@@ -31,6 +31,7 @@ import idle, { joins } from "./cases/figures.mjs";
 import ffmpeg from "./cases/ffmpeg.mjs";
 import firefox from "./cases/firefox.mjs";
 import gestures from "./cases/gestures.mjs";
+import ingress from "./cases/ingress.mjs";
 import joining from "./cases/join.mjs";
 import live from "./cases/live.mjs";
 import matrix from "./cases/matrix.mjs";
@@ -83,6 +84,7 @@ const after = [
   { name: "turn", cases: turn },
   { name: "https", cases: https },
   { name: "broadcast", cases: broadcast },
+  { name: "ingress", cases: ingress },
   { name: "phones", cases: phones },
   ...proxies,
   ...matrix,

@@ -50,6 +50,7 @@ func newProbe(t *testing.T) *probe {
 	p := &probe{root: t.TempDir()}
 	c := StartWith(t, 34, time.Millisecond, func(cfg *config.Config) {
 		enableSIP(cfg)
+		enableRTMP(cfg)
 		cfg.Record.Dir, cfg.Capacity.Encoders = filepath.Join(p.root, recordingsPath, cfg.Name), 100
 	}, "paris", "lyon")
 	p.stage = c.stage(apiKey)
@@ -116,6 +117,8 @@ func (p *probe) finish(method string) {
 		p.finishDispatches()
 	case "Egress":
 		p.run()
+	case "Ingress":
+		p.finishIngresses()
 	case "SIP":
 		p.finishCalls(func(call string, r reply) { p.judge(call+" after "+what, r) })
 	}

@@ -89,6 +89,16 @@ func (s *stage) validRequest(method string) proto.Message {
 	case "Egress/UpdateStream":
 		return &livekit.UpdateStreamRequest{EgressId: s.startRecording(), AddOutputUrls: []string{s.streamURL() + "2"}}
 
+	case "Ingress/CreateIngress":
+		return &livekit.CreateIngressRequest{RoomName: s.room, ParticipantIdentity: "studio"}
+	case "Ingress/ListIngress":
+		s.createIngress()
+		return new(livekit.ListIngressRequest)
+	case "Ingress/UpdateIngress":
+		return &livekit.UpdateIngressRequest{IngressId: s.createIngress(), Name: "changed"}
+	case "Ingress/DeleteIngress":
+		return &livekit.DeleteIngressRequest{IngressId: s.createIngress()}
+
 	case "SIP/CreateSIPDispatchRule":
 		return &livekit.CreateSIPDispatchRuleRequest{DispatchRule: example[*livekit.SIPDispatchRuleInfo](s)}
 	case "SIP/UpdateSIPDispatchRule":
@@ -205,6 +215,11 @@ func (s *stage) compositeRequest() *livekit.RoomCompositeEgressRequest {
 func (s *stage) createDispatch() string {
 	const method = "AgentDispatchService/CreateDispatch"
 	return must[livekit.AgentDispatch](s, s.key, method, s.validRequest(method)).Id
+}
+
+func (s *stage) createIngress() string {
+	const method = "Ingress/CreateIngress"
+	return must[livekit.IngressInfo](s, s.key, method, s.validRequest(method)).IngressId
 }
 
 func (s *stage) createRule(trunk string) string {

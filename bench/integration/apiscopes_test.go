@@ -27,6 +27,7 @@ func TestScopesOfAllMethods(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 35, time.Millisecond, func(cfg *config.Config) {
 			enableSIP(cfg)
+			enableRTMP(cfg)
 			for _, name := range []string{"meet", "chat"} {
 				own := []string{name + "-*"}
 				cfg.Keys[name] = apiSecret
@@ -81,6 +82,7 @@ func TestScopesOfAllMethods(t *testing.T) {
 			"RoomService/ForwardParticipant":      &livekit.ForwardParticipantRequest{Room: chat.room, Identity: "ann", DestinationRoom: meet.room},
 			"RoomService/CreateRoom":              &livekit.CreateRoomRequest{Name: "chat-new", Egress: &livekit.RoomEgress{Room: meet.compositeRequest()}},
 			"AgentDispatchService/DeleteDispatch": &livekit.DeleteAgentDispatchRequest{Room: chat.room, DispatchId: meet.createDispatch()},
+			"Ingress/UpdateIngress":               &livekit.UpdateIngressRequest{IngressId: chat.createIngress(), RoomName: meet.room},
 			"SIP/CreateSIPParticipant":            chat.phoneCall(meet.outbound),
 			"SIP/CreateSIPDispatchRule":           &livekit.CreateSIPDispatchRuleRequest{DispatchRule: rule},
 		} {
@@ -90,6 +92,7 @@ func TestScopesOfAllMethods(t *testing.T) {
 			"RoomService/ListRooms":             &livekit.ListRoomsRequest{Names: []string{meet.room}},
 			"AgentDispatchService/ListDispatch": &livekit.ListAgentDispatchRequest{Room: chat.room, DispatchId: meet.createDispatch()},
 			"Egress/ListEgress":                 &livekit.ListEgressRequest{EgressId: meet.startRecording()},
+			"Ingress/ListIngress":               &livekit.ListIngressRequest{IngressId: meet.createIngress()},
 			"SIP/ListSIPDispatchRule":           &livekit.ListSIPDispatchRuleRequest{DispatchRuleIds: []string{meet.createRule(meet.inbound)}},
 			"SIP/ListSIPInboundTrunk":           &livekit.ListSIPInboundTrunkRequest{TrunkIds: []string{meet.inbound}},
 			"SIP/ListSIPOutboundTrunk":          &livekit.ListSIPOutboundTrunkRequest{TrunkIds: []string{meet.outbound}},

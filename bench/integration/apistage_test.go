@@ -115,7 +115,7 @@ func (s *stage) post(key, method string, request proto.Message) reply {
 }
 
 func (s *stage) send(key, method string, request proto.Message, contentType string, body []byte) reply {
-	g := &auth.Grants{RoomCreate: true, RoomList: true, RoomRecord: true, RoomAdmin: true, SIPAdmin: true, SIPCall: true}
+	g := &auth.Grants{RoomCreate: true, RoomList: true, RoomRecord: true, RoomAdmin: true, IngressAdmin: true, SIPAdmin: true, SIPCall: true}
 	switch r := request.(type) {
 	case *livekit.TransferSIPParticipantRequest:
 		g.Room = r.RoomName
@@ -203,6 +203,17 @@ func (s *stage) finishDispatches() {
 	const service = "AgentDispatchService/"
 	for _, d := range must[livekit.ListAgentDispatchResponse](s, apiKey, service+"ListDispatch", &livekit.ListAgentDispatchRequest{Room: s.room}).AgentDispatches {
 		must[livekit.AgentDispatch](s, apiKey, service+"DeleteDispatch", &livekit.DeleteAgentDispatchRequest{Room: s.room, DispatchId: d.Id})
+	}
+}
+
+// finishIngresses lets an encoder publish to each ingress, and then deletes it.
+func (s *stage) finishIngresses() {
+	for _, in := range must[livekit.ListIngressResponse](s, apiKey, "Ingress/ListIngress", new(livekit.ListIngressRequest)).Items {
+		if e, err := s.encode("lyon", in.StreamKey); err == nil { // the ingress can be disabled, or lack a room
+			s.run()
+			e.close()
+		}
+		must[livekit.IngressInfo](s, apiKey, "Ingress/DeleteIngress", &livekit.DeleteIngressRequest{IngressId: in.IngressId})
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -26,6 +27,12 @@ const portStep = 10
 
 // maxDevRegions keeps the ports of all nodes below 7946, the first node's gossip port.
 const maxDevRegions = 6
+
+// The ingress ports of the first node. They avoid RTMP's port 1935, which a local media server may be using.
+const (
+	devSRTPort  = 7886
+	devRTMPPort = 7887
+)
 
 func devCommand() *cobra.Command {
 	var (
@@ -79,6 +86,7 @@ func devConfig(file string, webhooks []string) (config.Config, error) {
 	cfg.Webhook.URLs = append(cfg.Webhook.URLs, webhooks...)
 	cfg.Cluster, cfg.Dev = "dev", true
 	cfg.Bind, cfg.Advertise = "127.0.0.1", "127.0.0.1"
+	cfg.Ingress.RTMP, cfg.Ingress.SRT = cmp.Or(cfg.Ingress.RTMP, devRTMPPort), cmp.Or(cfg.Ingress.SRT, devSRTPort)
 	if cfg.Record.Dir == "" {
 		cfg.Record.Dir = filepath.Join(os.TempDir(), "maille-recordings") // data_dir is deleted on exit
 	}
@@ -129,7 +137,7 @@ func devNodeConfig(cfg config.Config, i int, regions []string, dir string) confi
 	cfg.Name, cfg.Region = regions[i], regions[i]
 	for _, port := range []*int{
 		&cfg.Ports.Signal, &cfg.Ports.MediaTCP, &cfg.Ports.MediaUDP, &cfg.Ports.Link, &cfg.Ports.Cluster, &cfg.Ports.Gossip,
-		&cfg.TURN.UDP, &cfg.TURN.TCP, &cfg.TURN.TLS, &cfg.SIP.Port, &cfg.SIP.TLS,
+		&cfg.TURN.UDP, &cfg.TURN.TCP, &cfg.TURN.TLS, &cfg.SIP.Port, &cfg.SIP.TLS, &cfg.Ingress.RTMP, &cfg.Ingress.SRT,
 	} {
 		if *port != 0 { // 0 means disabled
 			*port += i * portStep

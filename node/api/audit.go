@@ -19,6 +19,7 @@ type Call struct {
 	// is the room in the token.
 	Room, Participant string
 	Recording         string // egress ID, if the request has one
+	Ingress           string // ingress ID, if the request has one
 	Result            string // ok, or the Twirp error code
 	Reason            string // why the call was refused
 }
@@ -55,6 +56,9 @@ func describeRequest(request proto.Message) (c Call) {
 		c.Participant = r.GetIdentity()
 	case interface{ GetParticipantIdentity() string }:
 		c.Participant = r.GetParticipantIdentity()
+	}
+	if r, ok := request.(interface{ GetIngressId() string }); ok {
+		c.Ingress = r.GetIngressId()
 	}
 	return c
 }

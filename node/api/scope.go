@@ -16,6 +16,7 @@ import (
 var selfFiltering = []string{
 	"RoomService/ListRooms",
 	"Egress/ListEgress", "Egress/StopEgress", "Egress/UpdateLayout", "Egress/UpdateStream",
+	"Ingress/ListIngress", "Ingress/UpdateIngress", "Ingress/DeleteIngress",
 	"SIP/CreateSIPDispatchRule", "SIP/UpdateSIPDispatchRule", "SIP/ListSIPDispatchRule", "SIP/DeleteSIPDispatchRule",
 	"SIP/CreateSIPInboundTrunk", "SIP/UpdateSIPInboundTrunk", "SIP/GetSIPInboundTrunk", "SIP/ListSIPInboundTrunk",
 	"SIP/CreateSIPOutboundTrunk", "SIP/UpdateSIPOutboundTrunk", "SIP/GetSIPOutboundTrunk", "SIP/ListSIPOutboundTrunk",

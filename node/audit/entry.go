@@ -19,6 +19,9 @@ const (
 	// The API calls that start and stop a recording are logged separately from these events.
 	RecordingStarted = "recording_started"
 	RecordingEnded   = "recording_ended"
+	// A stream of an ingress has started to publish, or has ended.
+	IngressStarted = "ingress_started"
+	IngressEnded   = "ingress_ended"
 	// AdminCall is an operator's action, such as a key change or a drain.
 	AdminCall = "admin_call"
 
@@ -36,7 +39,8 @@ type Entry struct {
 	RoomSid        string `json:"room_sid,omitempty"`
 	Participant    string `json:"participant,omitempty"` // participant identity
 	ParticipantSid string `json:"participant_sid,omitempty"`
-	// Kind is "sip" for a phone participant, and "forwarded" for one that is forwarded from another room.
+	// Kind is "sip" for a phone participant, "ingress" for an ingress, and "forwarded" for a participant that is
+	// forwarded from another room.
 	Kind string `json:"kind,omitempty"`
 	// Trunk is the ID of a phone call's SIP trunk, and Call is its sip.callID attribute.
 	Trunk string `json:"trunk,omitempty"`
@@ -54,10 +58,11 @@ type Entry struct {
 	Method string `json:"method,omitempty"`
 	// Target is the API key, node or setting that an operator acted on.
 	Target string `json:"target,omitempty"`
-	// Result is "ok" or an error code for a call, the HTTP status for a refused join, and LiveKit's EgressStatus for a
-	// recording.
+	// Result is "ok" or an error code for a call, the HTTP status for a refused join, and LiveKit's status of a
+	// recording or an ingress.
 	Result    string `json:"result,omitempty"`
 	Recording string `json:"recording,omitempty"` // egress ID
+	Ingress   string `json:"ingress,omitempty"`   // ingress ID
 
 	// Omitted counts the refusals of this event type that got no line of their own since the last such count.
 	Omitted uint64 `json:"omitted,omitempty"`
@@ -75,7 +80,7 @@ type Entry struct {
 const maxField = 512
 
 func (e *Entry) sanitize(fullAddress bool) {
-	for _, s := range []*string{&e.Room, &e.Participant, &e.Caller, &e.Trunk, &e.Call, &e.Reason, &e.Key, &e.Method, &e.Target, &e.Recording} {
+	for _, s := range []*string{&e.Room, &e.Participant, &e.Caller, &e.Trunk, &e.Call, &e.Reason, &e.Key, &e.Method, &e.Target, &e.Recording, &e.Ingress} {
 		if len(*s) > maxField {
 			*s = strings.ToValidUTF8((*s)[:maxField], "") + "..."
 		}

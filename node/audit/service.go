@@ -75,7 +75,11 @@ func (s *Service) Denied(d signal.Denial) {
 }
 
 func (s *Service) refusedCall(c feature.RefusedCall) {
-	s.log.WriteRefusal(Entry{Event: JoinRefused, Kind: kindSIP, Room: c.Room, Trunk: c.Trunk, Address: c.Address.String(), Reason: c.Reason})
+	kind := kindSIP
+	if c.Encoder {
+		kind = kindIngress
+	}
+	s.log.WriteRefusal(Entry{Event: JoinRefused, Kind: kind, Room: c.Room, Trunk: c.Trunk, Address: c.Address.String(), Reason: c.Reason})
 }
 
 // auditedEvents maps the room events that are audited to their names in the audit log.
@@ -83,6 +87,7 @@ var auditedEvents = map[string]string{
 	events.RoomStarted: RoomStarted, events.RoomFinished: RoomFinished,
 	events.Joined: Join, events.Left: Leave, events.Aborted: Leave, events.GrantsChanged: GrantsChanged,
 	"egress_started": RecordingStarted, "egress_ended": RecordingEnded,
+	"ingress_started": IngressStarted, "ingress_ended": IngressEnded,
 }
 
 func (s *Service) event(e *livekit.WebhookEvent) {
@@ -93,12 +98,20 @@ func (s *Service) event(e *livekit.WebhookEvent) {
 	if line.Kind == kindSIP {
 		line.Address = s.events.CallAddress(line.Call).String()
 	}
+	if in := e.IngressInfo; in != nil {
+		line.Room, line.RoomSid, line.Participant, line.Ingress = in.RoomName, in.State.GetRoomId(), in.ParticipantIdentity, in.IngressId
+		line.Address, line.Result = s.events.CallAddress(in.State.GetResourceId()).String(), in.State.GetStatus().String()
+	}
 	s.log.Write(line)
 }
 
 const (
 	kindSIP       = "sip"
+	kindIngress   = "ingress"
 	kindForwarded = "forwarded"
+
+	// ingressAttribute holds the ingress ID. Any token can claim the kind INGRESS.
+	ingressAttribute = "ingress.ingressID"
 )
 
 func kindOf(p *livekit.ParticipantInfo) string {
@@ -107,6 +120,8 @@ func kindOf(p *livekit.ParticipantInfo) string {
 		return kindForwarded
 	case p.GetKind() == livekit.ParticipantInfo_SIP:
 		return kindSIP
+	case p.GetKind() == livekit.ParticipantInfo_INGRESS && p.Attributes[ingressAttribute] != "":
+		return kindIngress
 	}
 	return ""
 }
@@ -121,6 +136,7 @@ func eventEntry(e *livekit.WebhookEvent) Entry {
 	case Join:
 		line.Kind, line.Grants = kindOf(p), grants(p)
 		line.Trunk, line.Call = p.GetAttributes()["sip.trunkID"], p.GetAttributes()["sip.callID"]
+		line.Ingress = p.GetAttributes()[ingressAttribute]
 	case Leave:
 		line.Reason = p.GetDisconnectReason().String()
 	case GrantsChanged:
@@ -147,7 +163,7 @@ func (s *Service) CallRefused(c api.Call) { s.log.WriteRefusal(callEntry(APICall
 
 func callEntry(event string, c api.Call) Entry {
 	return Entry{
-		Event: event, Room: c.Room, Participant: c.Participant, Recording: c.Recording, Address: c.Address,
+		Event: event, Room: c.Room, Participant: c.Participant, Recording: c.Recording, Ingress: c.Ingress, Address: c.Address,
 		Key: c.Key, Caller: c.Caller, Method: c.Method, Result: c.Result, Reason: c.Reason,
 	}
 }

@@ -35,8 +35,9 @@ func (es *Events) Publish(e *livekit.WebhookEvent) {
 	}
 }
 
-// SetCallAddress records the address of the trunk that carries a phone call, until ForgetCall. It is not part of the
-// participant's events, because other participants can read a participant's attributes. id is the attribute sip.callID.
+// SetCallAddress records the address of the trunk that carries a phone call, or of an ingress's encoder, until
+// ForgetCall. It is not part of the participant's events, because other participants can read a participant's
+// attributes. id is the attribute sip.callID or ingress.resourceID.
 func (es *Events) SetCallAddress(id string, trunk netip.Addr) { es.calls.Store(id, trunk) }
 
 // ForgetCall undoes SetCallAddress.
@@ -49,12 +50,13 @@ func (es *Events) CallAddress(id string) netip.Addr {
 	return trunk
 }
 
-// RefusedCall describes an inbound phone call that was not admitted to a room.
+// RefusedCall describes an inbound phone call or an encoder that was not admitted to a room.
 type RefusedCall struct {
-	Address netip.Addr // source of the INVITE
+	Address netip.Addr // source of the INVITE, or the encoder
+	Encoder bool
 	// Trunk is the trunk's ID. Trunk and Room are empty if they are not known.
 	Trunk, Room string
-	// Reason must not contain a PIN.
+	// Reason must not contain a PIN or a stream key.
 	Reason string
 }
 

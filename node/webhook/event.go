@@ -37,10 +37,10 @@ func targetID(url string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// roomOf returns the key that e is ordered under, usually its room name. As in LiveKit's server, a recording's events
-// are ordered only among themselves, so they are not delayed while hundreds of participants join.
+// roomOf returns the key that e is ordered under, usually its room name. As in LiveKit's server, the events of a
+// recording or an ingress are ordered only among themselves, so they are not delayed while hundreds of participants join.
 func roomOf(e *livekit.WebhookEvent) string {
-	return cmp.Or(e.GetEgressInfo().GetEgressId(), e.GetRoom().GetName(), e.GetJob().GetRoom().GetName(), e.Id)
+	return cmp.Or(e.GetEgressInfo().GetEgressId(), e.GetIngressInfo().GetIngressId(), e.GetRoom().GetName(), e.GetJob().GetRoom().GetName(), e.Id)
 }
 
 // bodyOf returns the HTTP request body for e, without the secrets in a recording's request.

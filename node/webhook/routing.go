@@ -36,7 +36,7 @@ func endpointsOf(c config.Config) map[string]endpoint {
 
 // roomNameOf returns the name of the room that an event is about.
 func roomNameOf(e *livekit.WebhookEvent) string {
-	return cmp.Or(e.GetRoom().GetName(), e.GetEgressInfo().GetRoomName(), e.GetJob().GetRoom().GetName())
+	return cmp.Or(e.GetRoom().GetName(), e.GetEgressInfo().GetRoomName(), e.GetIngressInfo().GetRoomName(), e.GetJob().GetRoom().GetName())
 }
 
 // wanted reports whether e may have a target. It is cheaper than targets, because rooms call it from their event loops.

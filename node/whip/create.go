@@ -19,12 +19,28 @@ import (
 // signalProtocol is the LiveKit signalling protocol version that this package uses on behalf of its clients.
 const signalProtocol = 17
 
-func (h *Handler) create(w http.ResponseWriter, r *http.Request, publishes bool) error {
+// create serves a POST to the endpoint of a protocol. rest is the path element after the endpoint, if there is one.
+func (h *Handler) create(w http.ResponseWriter, r *http.Request, protocol, rest string) error {
 	startedAt := h.cfg.Now()
-	s, j, err := h.prepare(w, r, publishes)
+	var stream Stream
+	s, j, err := h.prepare(w, r, protocol != "whep", func() (token string, err error) {
+		if protocol != ingressProtocol {
+			return auth.FromRequest(r)
+		}
+		if stream, err = h.cfg.Admit(r, streamKey(r, rest)); err != nil {
+			return "", err
+		}
+		return stream.Token(), nil
+	})
 	var roomSession signal.Session
 	if err == nil {
+		if s.stream = stream; stream != nil {
+			stream.Describe(j.Tracks)
+		}
 		roomSession, err = h.open(r.Context(), s, j)
+	}
+	if err != nil && stream != nil {
+		stream.Ended(err)
 	}
 	if err != nil {
 		if h.cfg.Refused != nil {
@@ -37,7 +53,6 @@ func (h *Handler) create(w http.ResponseWriter, r *http.Request, publishes bool)
 	if err != nil {
 		return err
 	}
-	protocol, _, _ := strings.Cut(strings.Trim(r.URL.Path, "/"), "/")
 	head := w.Header()
 	head.Set("Content-Type", "application/sdp")
 	head.Set("Location", "/"+protocol+"/v1/"+h.cfg.Self+"/"+s.id)
@@ -52,11 +67,11 @@ func (h *Handler) create(w http.ResponseWriter, r *http.Request, publishes bool)
 }
 
 // prepare validates the token and the offer, and creates a session from them.
-func (h *Handler) prepare(w http.ResponseWriter, r *http.Request, publishes bool) (*session, *signal.Join, error) {
+func (h *Handler) prepare(w http.ResponseWriter, r *http.Request, publishes bool, authenticate func() (token string, err error)) (*session, *signal.Join, error) {
 	if kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); kind != "application/sdp" {
 		return nil, nil, refuse(http.StatusUnsupportedMediaType, "Content-Type must be application/sdp, not %q", kind)
 	}
-	token, err := auth.FromRequest(r)
+	token, err := authenticate()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -136,7 +151,7 @@ func (h *Handler) open(ctx context.Context, s *session, j *signal.Join) (roomSes
 	if err := h.add(s); err != nil {
 		return nil, err
 	}
-	if h.cfg.Joined != nil {
+	if h.cfg.Joined != nil && s.stream == nil { // the audit log gets the join of an ingress from its room
 		s.joined = func(r *livekit.JoinResponse) { h.cfg.Joined(j, r) }
 	}
 	if failed := s.unit.Do(func() { roomSession, err = h.cfg.Host.Join(ctx, j) }); failed != nil {
@@ -169,6 +184,9 @@ func (h *Handler) start(ctx context.Context, s *session, roomSession signal.Sess
 		}
 	}
 	if err != nil {
+		if s.stream != nil {
+			s.stream.Ended(err)
+		}
 		s.end()
 		return nil, err
 	}

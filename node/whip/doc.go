@@ -26,6 +26,11 @@
 // Audio from encoders that do not send audio levels (RFC 6464), such as OBS, does not count as speech. Such encoders
 // are shown when there is no speaker, or when selected by name.
 //
+// # Ingress
+//
+// At /w, an encoder authenticates with the stream key of an ingress. Package node/ingress exchanges the key for a token
+// and follows the session (ingress.go).
+//
 // # Identities
 //
 // A token identifies one participant. As with any client, a second session with the same identity ends the first, so

@@ -39,7 +39,9 @@ type Config struct {
 	Self string
 	// Verify checks a token.
 	Verify func(token string) (*auth.Claims, error)
-	Host   signal.Host
+	// Admit checks the stream key of a request to /w.
+	Admit AdmitFunc
+	Host  signal.Host
 	// Forward forwards a session request to the node that owns the session.
 	Forward func(ctx context.Context, node string, r *meshpb.SessionRequest) (*meshpb.SessionResponse, error)
 	// Codecs lists the MIME types that clients may send and receive.
@@ -62,7 +64,7 @@ type Config struct {
 	Faults *fault.Monitor
 }
 
-// Handler serves /whip/v1, /whep/v1 and the session URLs under them.
+// Handler serves /whip/v1, /whep/v1, /w and the session URLs under them.
 type Handler struct {
 	meshrpc.UnimplementedSessionsServer
 	cfg  Config
@@ -129,6 +131,9 @@ func (h *Handler) remove(s *session) {
 // run runs a participant's session until it ends.
 func (h *Handler) run(s *session, roomSession signal.Session) {
 	defer h.remove(s)
+	if s.stream != nil {
+		defer s.follow()()
+	}
 	if err := roomSession.Run(context.Background(), s.conn); err != nil && !errors.Is(err, signal.ErrClosed) {
 		h.cfg.Log.Debug("WHIP session ended", "err", err)
 	}
@@ -145,10 +150,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	switch {
-	case rest != "":
+	case rest != "" && protocol != ingressProtocol:
 		writeProblem(w, http.StatusNotFound, "not found: POST an SDP offer to /"+protocol+"/v1")
 	case r.Method == http.MethodPost:
-		if err := h.create(w, r, protocol == "whip"); err != nil {
+		if err := h.create(w, r, protocol, rest); err != nil {
 			if h.cfg.Denied != nil {
 				h.cfg.Denied(signal.NewDenial(r, h.cfg.Verify, err))
 			}

@@ -32,5 +32,7 @@ func Register(d feature.Deps, cfg Config, trace func(name string, next http.Hand
 		d.HTTP.Handle("/"+protocol, trace(protocol, h))
 		d.HTTP.Handle("/"+protocol+"/", trace(protocol, h))
 	}
+	d.HTTP.Handle("/"+ingressProtocol, trace("whip", h))
+	d.HTTP.Handle("/"+ingressProtocol+"/", trace("whip", h))
 	return h
 }

@@ -33,6 +33,7 @@ type session struct {
 	ended chan struct{} // closed when the room's signal.Session has ended
 	// joined, if not nil, is called from the room's event loop when the room accepts the participant.
 	joined func(*livekit.JoinResponse)
+	stream Stream // nil unless the client is the encoder of an ingress
 
 	// patchLock is a one-slot semaphore, held by requests that modify the fields below.
 	patchLock chan struct{}
@@ -41,11 +42,12 @@ type session struct {
 	etag      string // identifies the current ICE session
 	restarts  []time.Time
 
-	mu      sync.Mutex // guards the fields below
-	viewer  *viewer    // nil for WHIP
-	servers []*livekit.ICEServer
-	leave   *livekit.LeaveRequest
-	answers chan *livekit.SessionDescription // capacity 1; holds the latest answer
+	mu           sync.Mutex // guards the fields below
+	viewer       *viewer    // nil for WHIP
+	servers      []*livekit.ICEServer
+	leave        *livekit.LeaveRequest
+	roomSid, sid string
+	answers      chan *livekit.SessionDescription // capacity 1; holds the latest answer
 }
 
 func newSession(id, owner string, o *offer, v *viewer) *session {
@@ -63,7 +65,7 @@ func (s *session) receive(m *livekit.SignalResponse) {
 	defer s.mu.Unlock()
 	switch m := m.Message.(type) {
 	case *livekit.SignalResponse_Join:
-		s.servers = m.Join.IceServers
+		s.servers, s.roomSid, s.sid = m.Join.IceServers, m.Join.Room.GetSid(), m.Join.Participant.GetSid()
 		if s.joined != nil {
 			s.joined(m.Join)
 		}
@@ -73,6 +75,8 @@ func (s *session) receive(m *livekit.SignalResponse) {
 		default:
 		}
 		s.answers <- &livekit.SessionDescription{Sdp: m.Answer.Sdp, Id: m.Answer.Id}
+	case *livekit.SignalResponse_Update:
+		s.reportPublishing(m.Update.Participants)
 	case *livekit.SignalResponse_Leave:
 		s.leave = &livekit.LeaveRequest{Reason: m.Leave.Reason}
 	}

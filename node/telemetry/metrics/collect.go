@@ -115,6 +115,9 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	if c.Traces != nil {
 		r.counters("trace_spans_total", c.Traces(), "Trace spans of joins, by export outcome.", "outcome")
 	}
+	if c.Ingress != nil {
+		r.gauges("ingress_streams", c.Ingress(), "Active ingress streams that this node receives, by protocol.", "protocol")
+	}
 	if c.Phone != nil {
 		calls := c.Phone()
 		r.gauge("phone_calls", float64(calls.Calls), "Active phone calls on this node.")

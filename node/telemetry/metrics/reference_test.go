@@ -15,6 +15,7 @@ import (
 
 	"maille/mesh/view"
 	"maille/node/guard"
+	"maille/node/ingress"
 	"maille/node/sip"
 	"maille/node/turn"
 	"maille/node/webhook"
@@ -79,6 +80,7 @@ var sections = []struct {
 	{"Raft and gossip", "", []string{"raft_", "gossip_"}},
 	{"Store", "[Store quotas](limits.md#store-quotas) lists the values of ´table´.", []string{"store_"}},
 	{"Webhooks", "", []string{"webhooks_"}},
+	{"Ingress", "", []string{"ingress_"}},
 	{"SIP", "Only nodes that handle phone calls export these metrics.", []string{"phone_"}},
 	{"HTTPS", "Only nodes with ´https.domain´ export these metrics.", []string{"https_"}},
 	{"TURN", "Only nodes with a TURN server export these metrics.", []string{"turn_"}},
@@ -190,6 +192,7 @@ func everyLabelValue(t *testing.T) Sources {
 
 	s.Totals, s.Gossip, s.TURN = returning(totals), returning(gossip), returning(relayed)
 	s.Guards, s.Phone = new(guard.Counts).Snapshot, new(sip.Service).Stats
+	s.Ingress = new(ingress.Service).Stats
 	s.Refused = returning(namesIn(t, "relay/link/handshake.go", `refusal = .*`, quotedName))
 	s.Unsent = returning(namesIn(t, "relay/udp/unsent.go", `(?s)var unsentNames.*?}`, quotedName))
 	s.Traces = returning(namesIn(t, "node/telemetry/traces/export/queue.go", `return map\[string\]uint64.*`, quotedName))

@@ -41,6 +41,8 @@ type Sources struct {
 	TURN func() turn.Stats
 	// Certificates is nil if the node has no HTTPS port.
 	Certificates func() map[string]https.Validity
+	// Ingress counts the streams of ingresses by protocol.
+	Ingress func() map[string]int
 	// Phone is nil if the node does not handle phone calls.
 	Phone func() sip.Stats
 	// Traces counts join spans by export outcome. It is nil if no collector is configured.

@@ -1,0 +1,70 @@
+package ingress
+
+import (
+	"slices"
+	"time"
+
+	meshpb "maille/proto/mesh"
+)
+
+const (
+	// orphanInterval is how often a node looks for the streams of failed nodes.
+	orphanInterval = 2 * time.Second
+	// orphanTimeout is how long a node must be down before its streams are ended. An encoder that reconnects sooner
+	// causes no ingress_ended. Each further node in the succession waits this much longer, in case the ones before it
+	// run an older release.
+	orphanTimeout = 5 * time.Second
+)
+
+func (s *Service) watchOrphans() {
+	tick := time.NewTicker(orphanInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-tick.C:
+			s.endOrphans()
+		}
+	}
+}
+
+// endOrphans ends the streams that are stored as active although their node has failed or restarted. It needs a quorum,
+// because a node without one may be the one that is cut off.
+func (s *Service) endOrphans() {
+	if !s.deps.Raft.Quorum() {
+		return
+	}
+	for _, row := range s.streams.Find(activeLabel) {
+		if at, ok := s.orphaned(row.Value); ok {
+			s.endOrphan(row.ID, at)
+		}
+	}
+}
+
+// orphaned reports whether this node must end an active stream, and when the stream was lost.
+func (s *Service) orphaned(e *meshpb.IngressStream) (at time.Time, ok bool) {
+	if e.Node == s.self {
+		return time.Now(), s.local(e.IngressId) == nil
+	}
+	c := s.deps.Cluster
+	since, down := c.DownSince(e.Node)
+	return since, down && time.Since(since) >= orphanTimeout*time.Duration(1+slices.Index(c.Succession(c.Nodes()), s.self))
+}
+
+func (s *Service) endOrphan(id string, at time.Time) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	e, _ := s.streams.Get(id)
+	if !active(e.GetState()) || e.Node == s.self && s.local(e.IngressId) != nil {
+		return // the stream has ended or was replaced since the scan
+	}
+	in, ok := s.ingresses.Get(e.IngressId)
+	if !ok {
+		s.streams.Delete(id)
+		return
+	}
+	s.deps.Log.Warn("ingress stream lost with its node", "ingress", e.IngressId, "room", in.Info.RoomName, "failed_node", e.Node)
+	abandon(e, in.Info.Reusable, at)
+	s.conclude(in, e)
+}
