@@ -57,3 +57,12 @@ func TestSifTrailer(t *testing.T) {
 		t.Error("two rooms have the same trailer")
 	}
 }
+
+func TestWithoutH264(t *testing.T) {
+	if got := withoutH264(nil); len(got) != len(rtc.Codecs())-1 || slices.Contains(got, "video/H264") {
+		t.Errorf("of all codecs, %q remain", got)
+	}
+	if got := withoutH264([]string{"video/H264"}); len(got) == 0 {
+		t.Error("a room with only H.264 would allow every codec")
+	}
+}

@@ -113,6 +113,9 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 		settings := r.exchange.Record().GetSettings()
 		p.protocol, o.Playout, o.Codecs = r.switchedTo(p.identity), playout(settings), settings.GetEnabledCodecs()
 	})
+	if p.quirks.Has(quirks.BrokenH264) {
+		o.Codecs = withoutH264(o.Codecs)
+	}
 	o.TCPOnly = p.protocol == livekit.CandidateProtocol_TCP
 	peer := func(role rtc.Role, target livekit.SignalTarget) (*rtc.Peer, error) {
 		o.Role = role
@@ -201,6 +204,17 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	p.negotiate()
 	r.log.Info("participant joined", "identity", p.identity, "sid", p.info.Sid, "trace_id", p.join.TraceID)
 	return true
+}
+
+// withoutH264 removes H.264 from a value of rtc.Options.Codecs, unless it is the only codec.
+func withoutH264(enabled []string) []string {
+	if len(enabled) == 0 {
+		enabled = rtc.Codecs()
+	}
+	if others := slices.DeleteFunc(slices.Clone(enabled), func(mime string) bool { return mime == "video/H264" }); len(others) > 0 {
+		return others
+	}
+	return enabled // an empty list would enable every codec
 }
 
 func (r *Room) enter(p *Participant, c signal.Conn) {

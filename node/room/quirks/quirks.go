@@ -48,6 +48,9 @@ const (
 	// events for new participants and tracks, and does not emit them until its next reconnect. The page would never
 	// show them, so the node delays these updates until that period is over.
 	QuietAfterRejoin
+	// BrokenH264: LiveKit's server lists the H.264 encoder of one Android phone as unusable. H.264 is also left out of
+	// the SDP answer, in case its SDK ignores the list of enabled codecs.
+	BrokenH264
 )
 
 // ViaHTTP is the value of ClientInfo.other_sdks for clients that connect through package whip.
@@ -69,6 +72,7 @@ var table = []struct {
 	}},
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
 	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
+	{BrokenH264, func(c *livekit.ClientInfo, _ bool) bool { return hasBrokenH264(c) }},
 	{StreamIsTrack, before(10)},
 	{KnowsSids, before(12)},
 	{AnswersAreFailures, before(15)},
@@ -100,6 +104,10 @@ func isFirefox(c *livekit.ClientInfo) bool {
 	return strings.EqualFold(c.GetBrowser(), "firefox") && !strings.EqualFold(c.GetOs(), "ios")
 }
 
+func hasBrokenH264(c *livekit.ClientInfo) bool {
+	return strings.EqualFold(c.GetOs(), "android") && strings.EqualFold(c.GetDeviceModel(), "Xiaomi 2201117TI")
+}
+
 // AcceptsPadding reports whether a client is known to accept RTP padding on packets that carry media.
 // Browsers and the SDKs built on libwebrtc do. The jitter buffer of the Go SDK discards such packets.
 func AcceptsPadding(c *livekit.ClientInfo) bool {
@@ -115,8 +123,8 @@ func AcceptsPadding(c *livekit.ClientInfo) bool {
 // lastSafariVP9 is the last Safari version whose VP9 output other clients can decode.
 const lastSafariVP9 = 18.3
 
-// Publishable returns the codecs that a client may publish. It excludes codecs that the client's browser is known to
-// encode badly.
+// Publishable returns the codecs that a client may publish. It excludes codecs that the client's browser or device is
+// known to encode badly.
 func Publishable(all []*livekit.Codec, c *livekit.ClientInfo) []*livekit.Codec {
 	browser, os := strings.ToLower(c.GetBrowser()), strings.ToLower(c.GetOs())
 	return slices.DeleteFunc(slices.Clone(all), func(codec *livekit.Codec) bool {
@@ -126,7 +134,7 @@ func Publishable(all []*livekit.Codec, c *livekit.ClientInfo) []*livekit.Codec {
 		case "video/vp9":
 			return browser == "safari" && version(c.GetBrowserVersion()) > lastSafariVP9
 		case "video/h264":
-			return browser == "firefox" && (os == "linux" || os == "android")
+			return browser == "firefox" && (os == "linux" || os == "android") || hasBrokenH264(c)
 		case "video/h265":
 			return browser == "firefox"
 		}

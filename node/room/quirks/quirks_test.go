@@ -65,6 +65,7 @@ func TestPublishableCodecs(t *testing.T) {
 		{"safari 26", &livekit.ClientInfo{Browser: "safari", BrowserVersion: "26"}, []string{"video/AV1", "video/VP9"}},
 		{"chrome on iOS", &livekit.ClientInfo{Browser: "chrome", Os: "iOS"}, []string{"video/AV1"}},
 		{"firefox", &livekit.ClientInfo{Browser: "firefox", Os: "windows"}, []string{"video/H265"}},
+		{"a phone with a broken encoder", &livekit.ClientInfo{Os: "android", DeviceModel: "Xiaomi 2201117TI"}, []string{"video/H264"}},
 		{"firefox on linux", &livekit.ClientInfo{Browser: "firefox", Os: "Linux"}, []string{"video/H264", "video/H265"}},
 	} {
 		may := Publishable(all, tt.client)
