@@ -153,8 +153,8 @@ func (p *H264Parser) keep(nal []byte) {
 			Video: true, Tag: TagH264, Width: sps.Width(), Height: sps.Height(), Interlaced: !sps.FrameMbsOnlyFlag,
 			PixelAspect: p.in.PixelAspect, FrameRate: p.in.FrameRate,
 		}
-		if next.FrameRate == 0 {
-			next.FrameRate = sps.FPS()
+		if rate := sps.FPS(); next.FrameRate == 0 && rate < 1000 { // some encoders put their time base there
+			next.FrameRate = rate
 		}
 		if old := p.out; old == nil || old.Width != next.Width || old.Height != next.Height || old.Interlaced != next.Interlaced {
 			p.out = next

@@ -7,12 +7,18 @@ import (
 	"maille/node/ingress/av"
 )
 
+// minResetInterval limits how often an input can change its format. Each change can start ffmpeg, and is announced to
+// the whole room.
+const minResetInterval = 250 * time.Millisecond
+
 // path is what the routes of audio and video have in common: frames go to a track, directly or through a transcoder.
 type path struct {
 	*session
 	in         *av.Stream  // the format for which the path is set up
 	transcoder *transcoder // nil for pass-through
 	out        *output     // nil until the track is published
+
+	resetAt time.Time
 
 	// The input since it had this format.
 	first, last   time.Duration
@@ -21,6 +27,8 @@ type path struct {
 
 // reset prepares the path for another format or route.
 func (p *path) reset(f av.Frame) {
+	sleep(p.ctx, time.Until(p.resetAt.Add(minResetInterval)))
+	p.resetAt = time.Now()
 	if p.transcoder != nil {
 		p.transcoder.stop()
 	}

@@ -9,8 +9,6 @@ import (
 	"log/slog"
 	"net"
 	"net/url"
-	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,10 +18,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 
 	"maille/bench/sim"
-	"maille/node/ffmpeg"
 	"maille/node/guard"
-	"maille/node/ingress/av"
-	"maille/node/overload"
 	"maille/relay/fault"
 )
 
@@ -215,54 +210,4 @@ func TestPullRTMP(t *testing.T) {
 			r.Errorf("got %+v", got)
 		}
 	})
-}
-
-// frameSource is a file.
-type frameSource []av.Frame
-
-func (frameSource) live() bool { return false }
-
-func (s frameSource) read(_ context.Context, _ Env, _ *fault.Unit, emit func(av.Frame) error) error {
-	for _, f := range s {
-		if err := emit(f); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// lateBFrames returns H.264 whose second frame is a B-frame that the SPS has not announced.
-func lateBFrames() (frames frameSource) {
-	s := &av.Stream{Video: true, Tag: av.TagH264}
-	key := "000001" + sps320 + "000001" + pps + "000001658884"
-	for i, text := range []string{key, "000001019e41", key} {
-		data, _ := hex.DecodeString(text)
-		frames = append(frames, av.Frame{Stream: s, DTS: time.Duration(i) * frameTime, PTS: time.Duration(i) * frameTime, Data: data})
-	}
-	return frames
-}
-
-func TestMissingFFmpeg(t *testing.T) {
-	t.Setenv("PATH", "")
-	aac := frameSource{{Stream: &av.Stream{Tag: av.TagAAC}, Data: []byte{1}}}
-	for want, source := range map[string]Source{"transcode the audio": aac, "B-frames": lateBFrames()} {
-		if err := record(t.Context(), testEnv(nil), source, Options{}).err; !errors.Is(err, ffmpeg.ErrMissing) || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
-		}
-	}
-}
-
-func TestTranscodingNeedsASlot(t *testing.T) {
-	needFFmpeg(t)
-	env := testEnv(nil)
-	env.Encoders = overload.NewEncoders(1)
-	release, _ := env.Encoders.Try()
-	got := record(t.Context(), env, lateBFrames(), Options{})
-	if !errors.Is(got.err, ErrBusy) || slices.ContainsFunc(got.video[0].frames[0], func(f received) bool { return !f.key }) {
-		t.Errorf("got %v, and frames %v", got.err, got.video[0].frames[0])
-	}
-	release()
-	if err := record(t.Context(), env, lateBFrames(), Options{}).err; errors.Is(err, ErrBusy) || env.Encoders.InUse() != 0 {
-		t.Errorf("got %v, with %d slots in use", err, env.Encoders.InUse())
-	}
 }

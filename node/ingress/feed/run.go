@@ -21,8 +21,9 @@ const (
 	// then. fileStallTimeout is the same for a download, and exceeds the length of an HLS segment.
 	liveStallTimeout = 10 * time.Second
 	fileStallTimeout = 30 * time.Second
-	// drainTimeout limits the time for which the last frames are still sent after the input has ended.
-	drainTimeout = 5 * time.Second
+	// drainTimeout limits the time for which the last frames are still sent after the input has ended. It is reached only if
+	// a transcoder is short of CPU.
+	drainTimeout = 15 * time.Second
 	// readAheadSize is how much of an input is read before it is due, in bytes. It bridges a slow download.
 	readAheadSize = 2 * av.MaxFrameSize
 	stateInterval = 10 * time.Second
@@ -51,7 +52,8 @@ func Run(ctx context.Context, env Env, source Source, o Options, events Events) 
 	if err := CheckOptions(o); err != nil {
 		return err
 	}
-	s := &session{env: env, options: o, events: events, clock: &playoutClock{started: time.Now()}}
+	s := &session{env: env, options: o, events: events}
+	s.clock = &playoutClock{started: time.Now(), playout: pace.Playout{Live: source.live()}}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	s.unit = env.Faults.Unit(fault.Ingress, s.fail)
 	s.audio.session, s.video.session = s, s
@@ -127,7 +129,8 @@ func (s *session) route(f av.Frame) error {
 	return s.audio.push(f)
 }
 
-// finish sends the frames that are still on their way after the input has ended.
+// finish sends the frames that are still on their way after the input has ended. It is reached only if
+// a transcoder is short of CPU.
 func (s *session) finish(err error) error {
 	if err == nil && !s.published() {
 		return errNoMedia

@@ -41,11 +41,11 @@ func TestSRTURL(t *testing.T) {
 
 // The SRT library opens its own sockets, so this test cannot run in virtual time.
 func TestSRTLimitsPendingConnections(t *testing.T) {
-	offered := make(chan struct{})
-	l, err := ListenSRT(testEnv(mesh.OS), "127.0.0.1:0", func(ctx context.Context, o *Offer) {
+	offered, decided := make(chan struct{}), make(chan struct{})
+	l, err := ListenSRT(testEnv(mesh.OS), "127.0.0.1:0", func(_ context.Context, o *Offer) {
 		if o.Key == "slow" {
 			offered <- struct{}{}
-			<-ctx.Done()
+			<-decided
 		}
 	})
 	if err != nil {
@@ -70,7 +70,7 @@ func TestSRTLimitsPendingConnections(t *testing.T) {
 	if overloaded := dial("wrong"); !strings.Contains(wrongKey, "rejected") || overloaded == wrongKey {
 		t.Errorf("got %q for a wrong key and %q beyond the limit", wrongKey, overloaded)
 	}
-	_ = l.Close()
+	close(decided)
 	for range maxPendingPerAddr {
 		<-ended
 	}

@@ -76,8 +76,22 @@ func TestGate(t *testing.T) {
 	}
 }
 
-func TestPlayoutDelay(t *testing.T) {
+func TestFileIsBuffered(t *testing.T) {
 	var p Playout
+	for _, tt := range []struct{ dts, now, wait time.Duration }{
+		{0, 0, MaxDelay},
+		{frame, frame + 300*ms, MaxDelay - 300*ms},
+		{2 * frame, 5 * time.Second, MaxDelay},
+	} {
+		p.Admitted(tt.dts, tt.now)
+		if p.Ready(tt.dts, tt.now); p.Wait(tt.dts, tt.now) != tt.wait {
+			t.Errorf("the frame of %v waits %v, want %v", tt.dts, p.Wait(tt.dts, tt.now), tt.wait)
+		}
+	}
+}
+
+func TestPlayoutDelay(t *testing.T) {
+	p := Playout{Live: true}
 	var now time.Duration
 	// run plays audio without delay, and video that takes the given time. It returns the last wait of each.
 	run := func(length, encoding time.Duration) (audio, video time.Duration) {
