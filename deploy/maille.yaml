@@ -22,16 +22,26 @@ certs_dir: /etc/maille/certs
 # IP address to listen on. Empty means all addresses.
 # bind: 192.0.2.10
 
+# IP addresses that ports.signal listens on instead of bind, for example so that only a
+# proxy on this machine can reach it.
+# signal_bind: 127.0.0.1
+
 # IP address or host name at which other nodes and clients reach this node. With a host
 # name, the node waits until it resolves, and gives clients all of its addresses.
 # advertise: 192.0.2.10
+
+# STUN servers that the node asks for its public address when it starts, if advertise is
+# empty. Use this behind a 1:1 NAT whose address is not known in advance.
+# advertise_stun: stun.example.org:3478
 
 # Base URL given to clients when a load balancer terminates TLS. Empty means wss:// with
 # https.domain if that is set, and otherwise ws:// with the advertised address.
 # public_url: wss://meet.example.org
 
 # STUN and TURN servers given to clients. They are only needed if clients cannot reach the
-# media ports.
+# media ports. For a TURN server with a shared secret (coturn's static-auth-secret), set
+# secret instead of username and credential. Each client then gets its own credential,
+# which is valid for ttl_s seconds (4 hours by default).
 # ice_servers:
 #   - urls: ["turn:turn.example.org:3478?transport=udp", "turns:turn.example.org:443?transport=tcp"]
 #     username: maille
@@ -41,7 +51,7 @@ certs_dir: /etc/maille/certs
 ports:
   # TCP port for clients: the signalling WebSocket and the meeting page.
   signal: 7880
-  # TCP port for clients: media over ICE-TCP, used when UDP is blocked.
+  # TCP port for clients: media over ICE-TCP, used when UDP is blocked. 0 disables it.
   ice_tcp: 7881
   # UDP port for clients: all media is multiplexed on this port.
   media_udp: 7882

@@ -232,7 +232,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 
-	if n.operators, err = listenHTTP(o.Net, d.Config.Admin, n.admin.Server()); err != nil {
+	if n.operators, err = listenHTTP(o.Net, []string{d.Config.Admin}, n.admin.Server()); err != nil {
 		return nil, err
 	}
 	b.keep(n.operators)

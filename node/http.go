@@ -33,8 +33,8 @@ type httpPort struct {
 	wg        sync.WaitGroup
 }
 
-func listenHTTP(network mesh.Net, addr string, server *http.Server) (*httpPort, error) {
-	ln, err := network.Listen("tcp", addr)
+func listenHTTP(network mesh.Net, addrs []string, server *http.Server) (*httpPort, error) {
+	ln, err := listenTCP(network, addrs...)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func listenHTTP(network mesh.Net, addr string, server *http.Server) (*httpPort, 
 // same server handles the HTTP connections of the HTTPS port, unless secure is nil.
 func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service) (*httpPort, error) {
 	d.HTTP.Handle(api.Prefix, signal.AllowOrigin(serverAPI))
-	p, err := listenHTTP(d.Net, d.Config.BindAddr(d.Config.Ports.Signal), &http.Server{
+	p, err := listenHTTP(d.Net, d.Config.SignalAddrs(), &http.Server{
 		Handler: contain(d.Faults, signal.CollapseSlashes(d.HTTP)), MaxHeaderBytes: signal.MaxHeaderBytes,
 		ReadHeaderTimeout: signal.HeaderTimeout, ReadTimeout: signal.RequestTimeout, IdleTimeout: signal.IdleTimeout,
 		WriteTimeout: signal.ResponseTimeout, ConnState: https.ConnState,

@@ -43,9 +43,11 @@ func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, f
 	if err != nil {
 		return nil, err
 	}
-	tcp, err := o.Net.Listen("tcp", addr(cfg.Ports.MediaTCP))
-	if err != nil {
-		return nil, errors.Join(err, udp.Close())
+	var tcp net.Listener
+	if cfg.Ports.MediaTCP != 0 {
+		if tcp, err = o.Net.Listen("tcp", addr(cfg.Ports.MediaTCP)); err != nil {
+			return nil, errors.Join(err, udp.Close())
+		}
 	}
 	m := &mediaPorts{opts: o, log: log, faults: faults, advertised: advertised}
 	m.engine, err = rtc.NewEngine(rtc.Config{
@@ -53,7 +55,10 @@ func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, f
 		Log: log, Refused: refused, Faults: faults,
 	})
 	if err != nil {
-		_, _ = udp.Close(), tcp.Close() // NewEngine may have closed them already
+		_ = udp.Close() // NewEngine may have closed the sockets already
+		if tcp != nil {
+			_ = tcp.Close()
+		}
 		return nil, err
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())

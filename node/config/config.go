@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"maps"
@@ -24,7 +25,9 @@ type Config struct {
 	DataDir         string            `yaml:"data_dir"`
 	CertsDir        string            `yaml:"certs_dir"`
 	Bind            string            `yaml:"bind"`
+	SignalBind      []string          `yaml:"signal_bind"`
 	Advertise       string            `yaml:"advertise"`
+	AdvertiseSTUN   []string          `yaml:"advertise_stun"`
 	PublicURL       string            `yaml:"public_url"`
 	ICEServers      ICEServers        `yaml:"ice_servers"`
 	Ports           Ports             `yaml:"ports"`
@@ -151,10 +154,22 @@ const maxFileSize = 1 << 20
 // path means no file. Relative paths in the file are resolved against its directory. The caller applies flags and calls
 // Validate.
 func Load(path string) (Config, error) {
+	var text []byte
+	if path != "" {
+		var err error
+		if text, err = ReadFile(path); err != nil {
+			return Default(), err
+		}
+	}
+	return LoadText(path, text)
+}
+
+// LoadText is Load for a file that has been read already. A pipe can be read only once.
+func LoadText(path string, text []byte) (Config, error) {
 	c := Default()
 	if path != "" {
 		var err error
-		if c, err = Read(path); err != nil {
+		if c, err = Parse(path, text); err != nil {
 			return c, err
 		}
 		c.relativeTo(filepath.Dir(path))
@@ -164,16 +179,27 @@ func Load(path string) (Config, error) {
 
 // Read returns the defaults, overridden by the file at path. Relative paths are left unresolved.
 func Read(path string) (Config, error) {
-	b, err := os.ReadFile(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return Default(), fmt.Errorf("%s: no such file; specify an existing file, or omit it to use only MAILLE_* environment variables", path)
-	case err != nil:
+	b, err := ReadFile(path)
+	if err != nil {
 		return Default(), err
-	case len(b) > maxFileSize:
-		return Default(), fmt.Errorf("%s: file is larger than %d bytes", path, maxFileSize)
 	}
 	return Parse(path, b)
+}
+
+// ReadFile returns the content of a configuration file.
+func ReadFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s: no such file; specify an existing file, or omit it to use only MAILLE_* environment variables", path)
+	} else if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	b, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
+	if len(b) > maxFileSize {
+		return nil, fmt.Errorf("%s: file is larger than %d bytes", path, maxFileSize)
+	}
+	return b, err
 }
 
 // APIKeys returns Keys, plus the development key pair if Dev is set.
@@ -188,6 +214,17 @@ func (c Config) APIKeys() map[string]string {
 
 // BindAddr returns the address to listen on for a port.
 func (c Config) BindAddr(port int) string { return net.JoinHostPort(c.Bind, strconv.Itoa(port)) }
+
+// SignalAddrs returns the addresses that the signalling port listens on.
+func (c Config) SignalAddrs() (addrs []string) {
+	for _, host := range c.SignalBind {
+		addrs = append(addrs, net.JoinHostPort(host, strconv.Itoa(c.Ports.Signal)))
+	}
+	if addrs == nil {
+		return []string{c.BindAddr(c.Ports.Signal)}
+	}
+	return addrs
+}
 
 // AdvertiseAddr returns the address that other nodes and clients dial for a port.
 func (c Config) AdvertiseAddr(port int) string {

@@ -14,6 +14,8 @@ var devManaged = []struct{ key, why string }{
 	{"data_dir", "maille dev starts without rooms and deletes its data on exit"},
 	{"certs_dir", "maille dev generates its own certificates"},
 	{"bind", "maille dev only listens on loopback, because anyone can sign tokens with its keys"},
+	{"signal_bind", "maille dev only listens on loopback, because anyone can sign tokens with its keys"},
+	{"advertise_stun", "maille dev is only reachable from this machine"},
 	{"advertise", "maille dev is only reachable from this machine"},
 	{"public_url", "each maille dev node has its own URL"},
 	{"ports.", "maille dev runs several nodes, and each needs its own ports"},

@@ -42,10 +42,10 @@ func (e *Error) Error() string {
 	return s
 }
 
-// nearest returns the name with the smallest edit distance to s, if at most half of the
-// characters of s differ.
+// nearest returns the name with the smallest edit distance to s, if at most half of the characters of s differ. A
+// section's name does not count, because all candidates share it.
 func nearest(s string, names []string) (string, bool) {
-	best, at := "", len(s)/2+1
+	best, at := "", len(s[strings.LastIndexByte(s, '.')+1:])/2+1
 	for _, n := range slices.Sorted(slices.Values(names)) {
 		if d := distance(strings.ToLower(s), strings.ToLower(n)); d < at {
 			best, at = n, d

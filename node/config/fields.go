@@ -69,8 +69,16 @@ var nodeFields = []Field{
 		Doc: "IP address to listen on. Empty means all addresses.",
 	},
 	{
+		Key: "signal_bind", Example: "127.0.0.1", ptr: func(c *Config) any { return &c.SignalBind },
+		Doc: "IP addresses that ports.signal listens on instead of bind, for example so that only a\nproxy on this machine can reach it.",
+	},
+	{
 		Key: "advertise", Example: "192.0.2.10", ptr: func(c *Config) any { return &c.Advertise },
 		Doc: "IP address or host name at which other nodes and clients reach this node. With a host\nname, the node waits until it resolves, and gives clients all of its addresses.",
+	},
+	{
+		Key: "advertise_stun", Example: "stun.example.org:3478", ptr: func(c *Config) any { return &c.AdvertiseSTUN },
+		Doc: "STUN servers that the node asks for its public address when it starts, if advertise is\nempty. Use this behind a 1:1 NAT whose address is not known in advance.",
 	},
 	{
 		Key: "public_url", Example: "wss://meet.example.org", ptr: func(c *Config) any { return &c.PublicURL },
@@ -79,7 +87,7 @@ var nodeFields = []Field{
 	{
 		Key: "ice_servers", Secret: true, ptr: func(c *Config) any { return &c.ICEServers },
 		Example: "ice_servers:\n  - urls: [\"turn:turn.example.org:3478?transport=udp\", \"turns:turn.example.org:443?transport=tcp\"]\n    username: maille\n    credential: every-client-gets-this",
-		Doc:     "STUN and TURN servers given to clients. They are only needed if clients cannot reach the\nmedia ports.",
+		Doc:     "STUN and TURN servers given to clients. They are only needed if clients cannot reach the\nmedia ports. For a TURN server with a shared secret (coturn's static-auth-secret), set\nsecret instead of username and credential. Each client then gets its own credential,\nwhich is valid for ttl_s seconds (4 hours by default).",
 	},
 	{
 		Key: "ports.signal", Example: "7880", ptr: func(c *Config) any { return &c.Ports.Signal },
@@ -87,7 +95,7 @@ var nodeFields = []Field{
 	},
 	{
 		Key: "ports.ice_tcp", Example: "7881", ptr: func(c *Config) any { return &c.Ports.MediaTCP },
-		Doc: "TCP port for clients: media over ICE-TCP, used when UDP is blocked.",
+		Doc: "TCP port for clients: media over ICE-TCP, used when UDP is blocked. 0 disables it.",
 	},
 	{
 		Key: "ports.media_udp", Example: "7882", ptr: func(c *Config) any { return &c.Ports.MediaUDP },

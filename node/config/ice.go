@@ -1,11 +1,17 @@
 package config
 
 import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha1"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/goccy/go-yaml/ast"
 )
@@ -24,6 +30,27 @@ type ICEServer struct {
 	// Username and Credential are for TURN. They are sent to every client.
 	Username   string `yaml:"username"`
 	Credential string `yaml:"credential"`
+	// Secret is shared with a TURN server, and replaces Username and Credential. It is never sent to clients.
+	Secret string `yaml:"secret"`
+	// TTLS is the lifetime of the credentials that are derived from Secret, in seconds. 0 means defaultTURNTTL.
+	TTLS uint32 `yaml:"ttl_s"`
+}
+
+// defaultTURNTTL is the default of LiveKit's server.
+const defaultTURNTTL = 4 * time.Hour
+
+// Login returns the username and credential for one client. With a Secret, they follow
+// draft-uberti-behave-turn-rest-00, section 2.2. The username is sent in plaintext, so it contains only a hash of
+// client.
+func (s ICEServer) Login(client string, now time.Time) (username, credential string) {
+	if s.Secret == "" {
+		return s.Username, s.Credential
+	}
+	id := sha256.Sum256([]byte(client))
+	username = fmt.Sprintf("%d:%x", now.Add(cmp.Or(time.Duration(s.TTLS)*time.Second, defaultTURNTTL)).Unix(), id[:8])
+	mac := hmac.New(sha1.New, []byte(s.Secret))
+	mac.Write([]byte(username))
+	return username, base64.StdEncoding.EncodeToString(mac.Sum(nil))
 }
 
 // String omits the credential to keep it out of logs.
@@ -49,8 +76,12 @@ func (l *ICEServers) set(n ast.Node) error {
 				s.Username, err = scalar(value)
 			case "credential":
 				s.Credential, err = scalar(value)
+			case "secret":
+				s.Secret, err = scalar(value)
+			case "ttl_s":
+				err = setNode(&s.TTLS, value)
 			default:
-				err = errors.New("unknown key; expected one of urls, username, credential")
+				err = errors.New("unknown key; expected one of urls, username, credential, secret, ttl_s")
 			}
 			return err
 		})
@@ -81,8 +112,8 @@ func (v *validation) iceServers() {
 			}
 			turn = turn || strings.HasPrefix(u, "turn")
 		}
-		if turn && (s.Username == "" || s.Credential == "") {
-			v.invalid(key, "entry %d is a TURN server and requires a username and a credential", i+1)
+		if turn && s.Secret == "" && (s.Username == "" || s.Credential == "") {
+			v.invalid(key, "entry %d is a TURN server and requires a username and a credential, or a secret", i+1)
 		}
 	}
 }

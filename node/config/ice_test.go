@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -45,7 +46,7 @@ func TestICEServersParseErrors(t *testing.T) {
 		"hunter2":                          "must be a list of servers",
 		"{urls: hunter2}":                  "must be a list of servers",
 		"[hunter2]":                        "entry 1: must be a map",
-		"[{urls: a}, {password: hunter2}]": "entry 2: unknown key; expected one of urls, username, credential",
+		"[{urls: a}, {password: hunter2}]": "entry 2: unknown key; expected one of urls, username, credential, secret, ttl_s",
 		"[{credential: [hunter2]}]":        "entry 1: must be a single value",
 		"[{urls: {a: hunter2}}]":           "entry 1: must be a list",
 	} {
@@ -81,5 +82,20 @@ func TestICEServersArePrintedWithoutCredential(t *testing.T) {
 		if strings.Contains(s, "hunter2") {
 			t.Error(s)
 		}
+	}
+}
+
+func TestLoginWithSharedSecret(t *testing.T) {
+	c, err := Parse("x", []byte("ice_servers: [{urls: 'turn:a', secret: shared, ttl_s: 600}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c, err = Parse("x", c.Text()); err != nil {
+		t.Fatal(err)
+	}
+	// The expected values were computed with Python's hmac module.
+	username, credential := c.ICEServers[0].Login("ann", time.Unix(1_700_000_000, 0))
+	if username != "1700000600:49915e0d7d4b402e" || credential != "DAkJKD1w4dKPFf9G7VUOqZs5icA=" {
+		t.Errorf("got %s and %s", username, credential)
 	}
 }

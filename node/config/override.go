@@ -1,6 +1,7 @@
 package config
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -64,12 +65,7 @@ func (c *Config) set(f Field, origin, value string) error {
 	var err error
 	switch p.(type) {
 	case *map[string]string, *Networks, *RoomRegions, *RoomPresets, *ICEServers, *SIPTrunks, *Scopes:
-		file, perr := parser.ParseBytes([]byte(value), 0)
-		if perr != nil || len(file.Docs) != 1 || file.Docs[0].Body == nil {
-			err = errors.New("must be a YAML map or list, as in the configuration file")
-			break
-		}
-		err = setNode(p, file.Docs[0].Body)
+		err = setYAML(p, []byte(value))
 	default:
 		err = setText(p, value)
 	}
@@ -80,9 +76,39 @@ func (c *Config) set(f Field, origin, value string) error {
 		}
 		return &Error{Origin: origin, Text: what + " " + err.Error() + exampleHint(f)}
 	}
+	c.setOrigin(f.Key, origin)
+	return nil
+}
+
+// Set changes the setting with the given key. value has the structure that the setting has in a file, and must be
+// encodable as JSON. origin says where it comes from, for error messages.
+func (c *Config) Set(key, origin string, value any) error {
+	f, known := field(key)
+	if !known {
+		return &Error{Origin: origin, Text: fmt.Sprintf("unknown key %q", key)}
+	}
+	text, err := json.Marshal(value)
+	if err != nil {
+		return &Error{Origin: origin, Text: key + " must consist of maps, lists and single values" + exampleHint(f)}
+	}
+	if err := setYAML(f.ptr(c), text); err != nil {
+		return &Error{Origin: origin, Text: key + " " + err.Error() + exampleHint(f)}
+	}
+	c.setOrigin(key, origin)
+	return nil
+}
+
+func setYAML(p any, text []byte) error {
+	file, err := parser.ParseBytes(text, 0)
+	if err != nil || len(file.Docs) != 1 || file.Docs[0].Body == nil {
+		return errors.New("must be a YAML map or list, as in the configuration file")
+	}
+	return setNode(p, file.Docs[0].Body)
+}
+
+func (c *Config) setOrigin(key, origin string) {
 	if c.origin == nil {
 		c.origin = make(map[string]string)
 	}
-	c.origin[f.Key] = origin
-	return nil
+	c.origin[key] = origin
 }

@@ -30,7 +30,29 @@ func (c Config) WeakKeys() (example, short []string) {
 // a NAT.
 func (c Config) public() bool {
 	a, err := netip.ParseAddr(c.Advertise)
-	return !private(c.Bind) || !loopback(c.Bind) && err == nil && a.IsGlobalUnicast() && !a.IsPrivate()
+	behindNAT := err == nil && a.IsGlobalUnicast() && !a.IsPrivate() || len(c.AdvertiseSTUN) > 0
+	return !c.signalsOnlyOn(private) || !loopback(c.Bind) && behindNAT
+}
+
+// signalHosts returns the addresses on which the node accepts access tokens. An empty one means all addresses.
+func (c Config) signalHosts() []string {
+	switch {
+	case len(c.SignalBind) == 0:
+		return []string{c.Bind}
+	case c.HTTPS.Domain != "":
+		return append([]string{c.Bind}, c.SignalBind...)
+	}
+	return c.SignalBind
+}
+
+func (c Config) signalsOnlyOn(kind func(host string) bool) bool {
+	return !slices.ContainsFunc(c.signalHosts(), func(host string) bool { return !kind(host) })
+}
+
+// allowsWeakKeys reports whether only a private network can reach the node. If media is public, a private signal_bind
+// means that there is a public proxy in front of it.
+func (c Config) allowsWeakKeys() bool {
+	return c.signalsOnlyOn(private) && (private(c.Bind) || !c.public())
 }
 
 // apiKeys refuses weak secrets on a public address. The sample's secret is the only example that is long enough for
@@ -41,7 +63,7 @@ func (v *validation) apiKeys() {
 	}
 	for _, key := range slices.Sorted(maps.Keys(v.c.Keys)) {
 		switch err := auth.CheckKeys(map[string]string{key: v.c.Keys[key]}, v.c.Dev); {
-		case err != nil && !private(v.c.Bind):
+		case err != nil && !v.c.allowsWeakKeys():
 			v.invalid("keys", "cannot be used: %v", err)
 		case v.c.Keys[key] == sampleSecret && v.c.public():
 			v.sampleSecretUsed(key)

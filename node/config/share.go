@@ -14,7 +14,7 @@ import (
 
 // perNodeKeys lists the settings that are specific to each node. A new node starts with their defaults.
 var perNodeKeys = []string{
-	"name", "region", "certs_dir", "bind", "advertise", "public_url", "https.domain", "https.cert", "https.key",
+	"name", "region", "certs_dir", "bind", "signal_bind", "advertise", "advertise_stun", "public_url", "https.domain", "https.cert", "https.key",
 	"turn.", "sip.tls_port", "sip.cert", "sip.key", "admin", "dev", "seeds", "bootstrap_expect",
 	"bandwidth_mbit", "capacity.memory_mb", "capacity.encoders", "capacity.calls",
 }
@@ -124,7 +124,11 @@ func inline(p any) string {
 	case ICEServers:
 		var list []map[string]any
 		for _, s := range v {
-			list = append(list, map[string]any{"urls": s.URLs, "username": s.Username, "credential": s.Credential})
+			entry := map[string]any{"urls": s.URLs, "username": s.Username, "credential": s.Credential}
+			if s.Secret != "" { // older releases reject these keys
+				entry["secret"], entry["ttl_s"] = s.Secret, s.TTLS
+			}
+			list = append(list, entry)
 		}
 		value = list
 	case SIPTrunks:

@@ -128,6 +128,16 @@ func (v *validation) addresses() {
 			v.invalid("bind", "%q is not an IP address", v.c.Bind)
 		}
 	}
+	for _, a := range v.c.SignalBind {
+		if !isIP(a) {
+			v.invalid("signal_bind", "%q is not an IP address", a)
+		}
+	}
+	for _, s := range v.c.AdvertiseSTUN {
+		if _, err := hostPort(s); err != nil {
+			v.invalid("advertise_stun", "%q %v", s, err)
+		}
+	}
 	switch a := v.c.Advertise; {
 	case a == "":
 		v.missing("advertise")
@@ -202,7 +212,7 @@ func (c Config) Warnings() (out []string) {
 		out = append(out, err.Error())
 	}
 	if err := auth.CheckKeys(c.APIKeys(), c.Dev); err != nil {
-		out = append(out, fmt.Sprintf("keys: %v. This is allowed because %s is a loopback or private address", err, c.Bind))
+		out = append(out, fmt.Sprintf("keys: %v. This is allowed because %s is a loopback or private address", err, strings.Join(c.signalHosts(), " or ")))
 	}
 	if w := c.advertiseWarning(); w != "" {
 		out = append(out, w)
@@ -248,7 +258,7 @@ func (v *validation) ports() {
 		{"ingress.rtmp_port", v.c.Ingress.RTMP, "tcp"},
 		{"ingress.srt_port", v.c.Ingress.SRT, "udp"},
 	} {
-		if s.port == 0 && !strings.HasPrefix(s.key, "ports.") {
+		if s.port == 0 && (s.key == "ports.ice_tcp" || !strings.HasPrefix(s.key, "ports.")) {
 			continue // disabled
 		}
 		if s.port < 1 || s.port > 65535 {
@@ -266,7 +276,7 @@ func (v *validation) ports() {
 }
 
 func (v *validation) secrets() {
-	if v.c.Dev && !loopback(v.c.Bind) {
+	if v.c.Dev && !(loopback(v.c.Bind) && v.c.signalsOnlyOn(loopback)) {
 		v.errs = append(v.errs, &Error{
 			Origin: v.c.origin["dev"],
 			Text:   "dev requires bind: 127.0.0.1, because anyone can sign tokens with the development keys",

@@ -123,7 +123,7 @@ func TestValidate(t *testing.T) {
 		},
 		"TURN server without credential": {
 			func(c *Config) { c.ICEServers = ICEServers{{URLs: []string{"turn:a"}, Username: "u"}} },
-			"ice_servers entry 1 is a TURN server and requires a username and a credential" + exampleHintFor("ice_servers"),
+			"ice_servers entry 1 is a TURN server and requires a username and a credential, or a secret" + exampleHintFor("ice_servers"),
 		},
 		"ICE server without URL": {
 			func(c *Config) { c.ICEServers = ICEServers{{URLs: []string{"stun:a"}}, {Credential: "hunter2"}} },

@@ -107,7 +107,8 @@ func (e env) ICEServers(c *auth.Claims) []*livekit.ICEServer {
 // iceServers returns the configured servers, followed by the node's own TURN server.
 func iceServers(cfg config.Config, v *auth.Verifier, c *auth.Claims) (out []*livekit.ICEServer) {
 	for _, s := range cfg.ICEServers {
-		out = append(out, &livekit.ICEServer{Urls: s.URLs, Username: s.Username, Credential: s.Credential})
+		username, credential := s.Login(c.Identity, time.Now())
+		out = append(out, &livekit.ICEServer{Urls: s.URLs, Username: username, Credential: credential})
 	}
 	if urls := cfg.TURNURLs(); len(urls) > 0 {
 		username, password := v.RelayCredential(c)
