@@ -4,13 +4,14 @@
 # rejected. Relative paths are resolved against the directory of this file.
 
 # Node name. It must be unique in the cluster and match the name in the node's
-# certificate.
+# certificate. A single server defaults to its host name, which it then keeps.
 # name: paris-1
 
 # Cluster name, identical on all nodes of a mesh. Nodes of other clusters are rejected.
 cluster: maille
 
-# Region of this node. Clients are served from their nearest region.
+# Region of this node. Clients are served from their nearest region. A single server
+# defaults to "default".
 # region: paris
 
 # Directory for the Raft log. It must be on a local disk and survive restarts.
@@ -27,7 +28,8 @@ certs_dir: /etc/maille/certs
 # signal_bind: 127.0.0.1
 
 # IP address or host name at which other nodes and clients reach this node. With a host
-# name, the node waits until it resolves, and gives clients all of its addresses.
+# name, the node waits until it resolves, and gives clients all of its addresses. A single
+# server defaults to the address of its default route.
 # advertise: 192.0.2.10
 
 # STUN servers that the node asks for its public address when it starts, if advertise is
@@ -121,7 +123,8 @@ dev: false
 #   - lyon-1.example.org:7946
 
 # Gossip encryption keys, each 32 random bytes in base64. The first key encrypts and all
-# keys decrypt, so that keys can be rotated while the cluster is running.
+# keys decrypt, so that keys can be rotated while the cluster is running. A single server
+# generates one.
 # gossip_keys:
 #   - the output of: head -c 32 /dev/urandom | base64
 

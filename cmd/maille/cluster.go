@@ -40,7 +40,8 @@ func (o *offlineFlags) register(cmd *cobra.Command) {
 // load returns the node's configuration. example is a complete command line to suggest if --config is missing. A
 // standalone node may have no file.
 func (o *offlineFlags) load(ctx context.Context, example string) (config.Config, error) {
-	cfg, err := config.Load(o.file)
+	s, err := readSettings(o.file, nil)
+	cfg := s.Config
 	if err == nil {
 		cfg, err = standalone.Complete(ctx, cfg)
 	}

@@ -15,7 +15,6 @@ import (
 	"maille/node"
 	"maille/node/config"
 	"maille/node/keys"
-	"maille/node/standalone"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
 )
@@ -100,8 +99,8 @@ func overriddenKeys(ctx context.Context, cfg config.Config) (out []string) {
 func configCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "config",
-		Short: "Validate a node's configuration, print a sample, or generate one for a new mesh",
-		Long: `Validate a node's configuration, print a sample, or generate one for a new mesh.
+		Short: "Validate a node's configuration, print a sample, convert LiveKit's, or generate one for a new mesh",
+		Long: `Validate a node's configuration, print a sample, convert LiveKit's, or generate one for a new mesh.
 
 Reference of all settings:  maille help configuration`,
 	}
@@ -112,10 +111,17 @@ Reference of all settings:  maille help configuration`,
 			Example: "  maille config check node.yaml",
 			Args:    oneArg("a file"),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				cfg, err := config.Load(args[0])
-				if err == nil {
-					cfg, err = standalone.Complete(cmd.Context(), cfg)
+				s, err := readSettings(args[0], nil)
+				if err != nil {
+					return err
 				}
+				if s.translated {
+					fmt.Fprintf(cmd.OutOrStdout(), "%s is a configuration of LiveKit's server\n", args[0])
+				}
+				for _, n := range s.notes {
+					fmt.Fprintln(cmd.OutOrStdout(), escapeLines(n.String()))
+				}
+				cfg, err := s.completeOffline(cmd.Context())
 				if err == nil {
 					err = errors.Join(cfg.Check(), checkCertificate(cfg), checkTURN(cfg, time.Now()))
 				}
@@ -151,6 +157,7 @@ Reference of all settings:  maille help configuration`,
 				return err
 			},
 		},
+		configImportCommand(),
 		configMeshCommand(rand.Reader),
 	)
 	return cmd

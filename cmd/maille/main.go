@@ -19,7 +19,9 @@ func main() {
 	debug.SetTraceback("single") // Go disables tracebacks for binaries with capabilities, as in the container image
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal terminates the process immediately
-	err := root().ExecuteContext(ctx)
+	cmd := root()
+	cmd.SetArgs(withVerb(os.Args))
+	err := cmd.ExecuteContext(ctx)
 	stop()
 	exit, other := errors.AsType[exitCode](err)
 	if err != nil && !other {

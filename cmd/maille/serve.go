@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"maille/mesh"
 	"maille/mesh/identity"
@@ -35,48 +34,26 @@ func serveCommand() *cobra.Command {
 other nodes can join later. MAILLE_* environment variables override the configuration file, and flags
 override both.`,
 		Example: "  maille serve -c node.yaml",
-		Args:    cobra.NoArgs,
+		Args: func(cmd *cobra.Command, args []string) error {
+			return cobra.NoArgs(cmd, takeDevValue(cmd.Flags(), args))
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := loadConfig(file, cmd.Flags())
+			s, err := readSettings(file, cmd.Flags())
 			if err != nil {
 				return err
 			}
+			cfg, err := s.complete(cmd.Context())
+			if err != nil {
+				return err
+			}
+			s.log(telemetry.NewLogger(os.Stderr, new(slog.LevelVar))) // log_level must not hide the report
 			return serve(cmd.Context(), cmd.OutOrStdout(), cfg)
 		},
 	}
-	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (YAML)")
+	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (YAML), maille's or LiveKit's; the default is $"+config.FileEnv)
 	configFlags(cmd.Flags())
+	liveKitFlags(cmd.Flags())
 	return cmd
-}
-
-// configFlags adds a flag for every setting that is not a secret.
-func configFlags(fs *pflag.FlagSet) {
-	for _, f := range config.Fields() {
-		if f.Flag() != "" {
-			fs.String(f.Flag(), "", f.Doc)
-		}
-	}
-}
-
-func loadConfig(file string, fs *pflag.FlagSet) (config.Config, error) {
-	cfg, err := config.Load(file)
-	if err != nil {
-		return cfg, err
-	}
-	fs.Visit(func(f *pflag.Flag) {
-		for _, field := range config.Fields() {
-			if field.Flag() == f.Name && err == nil {
-				err = cfg.SetFlag(f.Name, f.Value.String())
-			}
-		}
-	})
-	if err != nil {
-		return cfg, err
-	}
-	if cfg, err = standalone.Complete(context.Background(), cfg); err != nil {
-		return cfg, err
-	}
-	return cfg, cfg.Validate()
 }
 
 func serve(ctx context.Context, out io.Writer, cfg config.Config) error {

@@ -107,7 +107,7 @@ func isNode(file string) bool {
 // keyOf returns an API key and its secret from a node's configuration: the given key if named is true, otherwise the
 // first key.
 func keyOf(file string, named bool, key string) (string, string, error) {
-	cfg, err := config.Load(file)
+	cfg, err := readSettings(file, nil)
 	if errors.Is(err, fs.ErrPermission) {
 		return "", "", fmt.Errorf("%w; run this as root to sign with the node's key, or add --key devkey for maille dev", err)
 	}

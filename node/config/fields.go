@@ -46,7 +46,7 @@ var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audi
 var nodeFields = []Field{
 	{
 		Key: "name", Example: "paris-1", ptr: func(c *Config) any { return &c.Name },
-		Doc: "Node name. It must be unique in the cluster and match the name in the node's\ncertificate.",
+		Doc: "Node name. It must be unique in the cluster and match the name in the node's\ncertificate. A single server defaults to its host name, which it then keeps.",
 	},
 	{
 		Key: "cluster", Example: "maille", ptr: func(c *Config) any { return &c.Cluster },
@@ -54,7 +54,7 @@ var nodeFields = []Field{
 	},
 	{
 		Key: "region", Example: "paris", ptr: func(c *Config) any { return &c.Region },
-		Doc: "Region of this node. Clients are served from their nearest region.",
+		Doc: "Region of this node. Clients are served from their nearest region. A single server\ndefaults to \"default\".",
 	},
 	{
 		Key: "data_dir", Example: "/var/lib/maille", ptr: func(c *Config) any { return &c.DataDir },
@@ -74,7 +74,7 @@ var nodeFields = []Field{
 	},
 	{
 		Key: "advertise", Example: "192.0.2.10", ptr: func(c *Config) any { return &c.Advertise },
-		Doc: "IP address or host name at which other nodes and clients reach this node. With a host\nname, the node waits until it resolves, and gives clients all of its addresses.",
+		Doc: "IP address or host name at which other nodes and clients reach this node. With a host\nname, the node waits until it resolves, and gives clients all of its addresses. A single\nserver defaults to the address of its default route.",
 	},
 	{
 		Key: "advertise_stun", Example: "stun.example.org:3478", ptr: func(c *Config) any { return &c.AdvertiseSTUN },
@@ -162,7 +162,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "gossip_keys", Secret: true, Example: "gossip_keys:\n  - the output of: head -c 32 /dev/urandom | base64", ptr: func(c *Config) any { return &c.GossipKeys },
-		Doc: "Gossip encryption keys, each 32 random bytes in base64. The first key encrypts and all\nkeys decrypt, so that keys can be rotated while the cluster is running.",
+		Doc: "Gossip encryption keys, each 32 random bytes in base64. The first key encrypts and all\nkeys decrypt, so that keys can be rotated while the cluster is running. A single server\ngenerates one.",
 	},
 	{
 		Key: "bootstrap_expect", Example: "3", ptr: func(c *Config) any { return &c.BootstrapExpect },

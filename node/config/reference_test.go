@@ -40,7 +40,8 @@ This page lists every setting of a node. ´maille config sample´ prints the sam
 A node reads its settings from four sources. Each overrides the ones before it:
 
 1. The defaults.
-2. The YAML file passed with ´-c´. A key such as ´ports.signal´ is written as ´signal´ in the ´ports´ section. Unknown keys, YAML anchors
+2. The YAML file passed with ´-c´, which can also be [LiveKit's](migrate.md).
+   A key such as ´ports.signal´ is written as ´signal´ in the ´ports´ section. Unknown keys, YAML anchors
    and aliases are rejected. Relative paths are resolved against the directory of the file, unless they only exist relative to the working
    directory.
 3. Environment variables. Lists of strings are comma-separated. Maps and lists of maps are inline YAML, as in
@@ -62,6 +63,8 @@ const referenceEnd = `
 
 | Variable | Purpose |
 |---|---|
+| ´` + FileEnv + `´ | The file for ´maille serve´ without ´-c´. It is ignored if the other variables and the flags are a complete configuration, including ´gossip_keys´. |
+| ´LIVEKIT_*´ | The variables of LiveKit's server. See [Migrate from LiveKit](migrate.md#switch-a-container). |
 | ´` + JoinEnv + `´ | The join token for ´maille node join´. See [Add nodes](mesh.md#add-nodes). |
 | ´` + AdminTokenEnv + `´ | The token that commands send to the admin port. Nodes ignore it. See [Admin access](operate.md#admin-access). |
 | ´` + benchSecretEnv + `´ | The secret that load agents of ´maille bench´ share. Nodes ignore it. See [Load testing](load.md). |
@@ -199,7 +202,10 @@ func defaultCell(f Field) string {
 		return "`" + value + "`"
 	}
 	if strings.Contains("\n"+d.Validate().Error(), "\n"+f.Key+" is not set") {
-		return "required"
+		if f.Key == "keys" {
+			return "required"
+		}
+		return "required in a mesh"
 	}
 	return "empty"
 }

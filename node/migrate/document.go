@@ -1,0 +1,168 @@
+package migrate
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"maille/node/config"
+)
+
+// File is a configuration file and its content.
+type File struct {
+	Path string
+	Text []byte
+}
+
+// A value is one setting and its source: "livekit.yaml:12", a variable or a flag.
+type value struct {
+	node   *yaml.Node
+	origin string
+}
+
+// A document holds the settings of one program by their full key.
+type document struct {
+	table   *table
+	values  map[string]value
+	unknown map[string]value
+	// written lists the known keys in the file, including those without a value.
+	written []string
+}
+
+// parse uses the same YAML library as LiveKit's server, so that anchors, merge keys and the spellings of numbers and
+// booleans mean the same. Its errors contain no values, which may be secret.
+func parse(f File, t *table) (*document, error) {
+	d := &document{table: t, values: make(map[string]value), unknown: make(map[string]value)}
+	name := filepath.Base(f.Path)
+	decoder := yaml.NewDecoder(bytes.NewReader(f.Text))
+	for found := false; ; {
+		var root yaml.Node
+		switch err := decoder.Decode(&root); {
+		case errors.Is(err, io.EOF):
+			return d, nil
+		case err != nil:
+			text, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "yaml: "), " '") // an unknown anchor is quoted
+			return nil, &config.Error{Origin: name, Text: "invalid YAML: " + text}
+		case len(root.Content) == 0 || isNull(root.Content[0]):
+			continue
+		case found:
+			return nil, &config.Error{Origin: at(name, &root), Text: "found a second YAML document; put all settings in one document"}
+		}
+		if err := d.section(name, "", root.Content[0]); err != nil {
+			return nil, err
+		}
+		found = true
+	}
+}
+
+// section reads the keys under prefix. It only descends into the table's sections, which limits the expansion of aliases.
+func (d *document) section(file, prefix string, n *yaml.Node) error {
+	var entries map[string]yaml.Node
+	if err := n.Decode(&entries); err != nil {
+		return &config.Error{Origin: at(file, n), Text: `expected settings in the form "key: value", with each key only once`}
+	}
+	for _, name := range slices.Sorted(maps.Keys(entries)) {
+		entry, key := entries[name], prefix+name
+		v := value{&entry, at(file, &entry)}
+		if entry.Kind == yaml.AliasNode {
+			v.node = entry.Alias
+		}
+		shape, known := d.table.shapes[key]
+		empty := isNull(v.node) || v.node.Kind == yaml.MappingNode && len(v.node.Content) == 0
+		switch {
+		case strings.Contains(name, "."):
+			d.unknown[key] = v
+		case empty && (known || d.table.sections[key]):
+			d.written = append(d.written, key)
+		case known && (shape == structured || v.node.Kind == yaml.ScalarNode):
+			d.values[key], d.written = v, append(d.written, key)
+		case d.table.sections[key] && v.node.Kind == yaml.MappingNode:
+			if err := d.section(file, key+".", v.node); err != nil {
+				return err
+			}
+		default:
+			d.unknown[key] = v
+		}
+	}
+	return nil
+}
+
+func at(file string, n *yaml.Node) string { return fmt.Sprintf("%s:%d", file, n.Line) }
+
+func isNull(n *yaml.Node) bool { return n.ShortTag() == "!!null" }
+
+// Format says which program a file is written for.
+type Format int
+
+// Formats of a file.
+const (
+	// Native is any file that is not clearly LiveKit's, so that mistakes in it are reported as such.
+	Native Format = iota
+	// LiveKit has keys that only LiveKit's server knows, and none that only maille knows.
+	LiveKit
+	// Either has only keys that both know, or none at all.
+	Either
+)
+
+// Detect returns the format of a file. For a file that mixes both formats, it also returns the keys that are LiveKit's.
+func Detect(text []byte) (format Format, foreign []string) {
+	d, err := parse(File{Text: text}, server)
+	if err != nil {
+		return Native, nil
+	}
+	foreign = slices.DeleteFunc(d.written, isNative)
+	switch unknown := slices.Collect(maps.Keys(d.unknown)); {
+	case slices.ContainsFunc(unknown, isNative):
+		return Native, foreign
+	case len(foreign) > 0:
+		return LiveKit, nil
+	case len(unknown) > 0:
+		return Native, nil
+	}
+	return Either, nil
+}
+
+// isNative reports whether key is one of our settings or sections.
+func isNative(key string) bool {
+	return slices.ContainsFunc(config.Fields(), func(f config.Field) bool { return f.Key == key || strings.HasPrefix(f.Key, key+".") })
+}
+
+// misfit counts the unknown keys at the top level. The tables differ in how much of a section's content they list.
+func (d *document) misfit() (n int) {
+	for key := range d.unknown {
+		if !strings.Contains(key, ".") {
+			n++
+		}
+	}
+	return n
+}
+
+// identify parses a file with the table that fits it best. The services have many keys in common, so the
+// file's name decides a tie.
+func identify(f File) (*document, error) {
+	var best []*document
+	for _, t := range tables {
+		d, err := parse(f, t)
+		switch {
+		case err != nil:
+			return nil, err
+		case best == nil || d.misfit() < best[0].misfit():
+			best = []*document{d}
+		case d.misfit() == best[0].misfit():
+			best = append(best, d)
+		}
+	}
+	words := strings.FieldsFunc(strings.ToLower(filepath.Base(f.Path)), func(r rune) bool { return r < 'a' || r > 'z' })
+	named := slices.IndexFunc(best, func(d *document) bool { return slices.Contains(words, strings.ToLower(d.table.program)) })
+	if named < 0 && len(best) > 1 && best[0].table != server {
+		return nil, &config.Error{Origin: filepath.Base(f.Path), Text: "cannot tell which of LiveKit's services this file is for; name it egress.yaml, sip.yaml or ingress.yaml"}
+	}
+	return best[max(named, 0)], nil
+}
