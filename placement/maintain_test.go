@@ -260,6 +260,8 @@ func TestNextMembershipChange(t *testing.T) {
 		{name: "a node with a new store: its old server is removed first", servers: "a* b/i1* c*", view: "a:p b:l/i2 c:m d:p", want: "remove b"},
 		{name: "then the new server is added", servers: "a* c*", view: "a:p b:l/i2 c:m", want: "add b"},
 		{name: "left", servers: "a* b* c*", view: "a:p b:l- c:m", want: "remove b"},
+		{name: "left while another voter is missing", servers: "a* b* c*", view: "a:p b:l-", gone: map[string]time.Duration{"c": time.Second}},
+		{name: "the same, as a new leader sees it", servers: "a* b* c*", view: "a:p b:l-", gone: map[string]time.Duration{"c": 0}},
 		{name: "a short absence changes nothing", servers: "a* b* c* d", view: "a:p b:l d:p", gone: map[string]time.Duration{"c": 10 * time.Second}},
 		{name: "another server replaces a missing voter", servers: "a* b* c* d", view: "a:p b:l d:p", gone: map[string]time.Duration{"c": time.Minute}, want: "promote d"},
 		{name: "then the missing one loses its vote", servers: "a* b* c* d*", view: "a:p b:l d:p", gone: map[string]time.Duration{"c": time.Minute}, want: "demote c"},

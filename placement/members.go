@@ -60,7 +60,7 @@ func (m membership) next() (membershipChange, bool) {
 		}
 		n, ok := m.view.Node(s.Name)
 		switch {
-		case ok && n.State == view.Left:
+		case ok && n.State == view.Left && m.quorumWithout(s): // otherwise its vote is needed when it restarts
 			return membershipChange{Log.RemoveServer, "remove", s, "left"}, true
 		case ok && n.Incarnation != "" && n.Incarnation != s.Incarnation:
 			return membershipChange{Log.RemoveServer, "remove", s, "restarted with a new store"}, true
@@ -118,7 +118,7 @@ func (m membership) quorumWithout(s consensus.Server) bool {
 	for _, o := range m.servers {
 		if o.Voter && o.Name != s.Name {
 			voters++
-			if m.observed.missingFor(o.Name) == 0 {
+			if n, ok := m.view.Node(o.Name); ok && n.State != view.Left {
 				alive++
 			}
 		}
