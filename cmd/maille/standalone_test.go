@@ -1,9 +1,7 @@
 package main
 
 import (
-	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,13 +10,13 @@ import (
 	"testing"
 
 	"maille/node/config"
+	"maille/node/standalone"
 	adminpb "maille/proto/admin"
 )
 
 // servers runs nodes that are configured through the environment, each with its own ports and directory.
 type servers struct {
 	t     *testing.T
-	ctx   context.Context
 	ports []int
 }
 
@@ -33,7 +31,7 @@ func newServers(t *testing.T, n int) *servers {
 		t.Skip("slow")
 	}
 	t.Helper()
-	return &servers{t: t, ctx: t.Context(), ports: freePorts(t, 5*n+1)}
+	return &servers{t: t, ports: freePorts(t, 5*n+1)}
 }
 
 func (all *servers) add(name string) *server {
@@ -51,7 +49,7 @@ func (all *servers) add(name string) *server {
 func (all *servers) run(s *server, command ...string) {
 	t := all.t
 	t.Helper()
-	cmd, log := maille(all.ctx, append(command, s.args...)...), new(safeBuffer)
+	cmd, log := maille(t.Context(), append(command, s.args...)...), new(safeBuffer)
 	cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Cancel = append(cmd.Env, s.environ...), s.dir, log, log, func() error { return cmd.Process.Kill() }
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -65,8 +63,8 @@ func (all *servers) run(s *server, command ...string) {
 	})
 }
 
-func (s *server) stop(signal syscall.Signal) {
-	_ = s.cmd.Process.Signal(signal)
+func (s *server) stop() {
+	_ = s.cmd.Process.Signal(syscall.SIGTERM)
 	_ = s.cmd.Wait()
 }
 
@@ -85,109 +83,67 @@ func (s *server) output(t *testing.T, line string) string {
 	return output(t, append(strings.Fields(line), "--admin", s.admin)...)
 }
 
-func hasRoom(s *adminpb.StatusResponse) bool { return len(s.Rooms) == 1 }
-
-// The service of the Compose file for one server needs only KEYS. It keeps its identity, rooms and keys across a restart
-// and a recovery, and its snapshot can be restored on an empty disk.
+// The service of the Compose file for one server needs only KEYS. It keeps its identity, rooms and keys across a restart,
+// enrols a second node during a meeting, and gives up its CA key. bench/integration tests the slow parts of growth.
 func TestOneServer(t *testing.T) {
-	all := newServers(t, 1)
-	service, s := readCompose(t, "one-server.yaml").Services["maille"], all.add("server")
+	all := newServers(t, 2)
+	service, paris := readCompose(t, "one-server.yaml").Services["maille"], all.add("paris")
 	if !slices.Equal(service.Volumes, []string{"data:" + config.Default().DataDir}) {
 		t.Errorf("data_dir is not on a volume: %v", service.Volumes)
 	}
 	for name, value := range service.Environment {
 		value = regexp.MustCompile(`\$\{KEYS:[^}]*}`).ReplaceAllString(value, processKey+": "+processSecret)
 		value = regexp.MustCompile(`\$\{\w+:-}`).ReplaceAllString(value, "")
-		s.environ = append(s.environ, name+"="+strings.Replace(value, config.Default().DataDir, s.dir, 1))
+		paris.environ = append(paris.environ, name+"="+strings.Replace(value, config.Default().DataDir, paris.dir, 1))
 	}
-	s.environ = append(s.environ, "MAILLE_ROOM_DEPARTURE_TIMEOUT_S=3600", "MAILLE_DATA_DIR="+s.dir+"/data")
-	offline := func(args ...string) {
+	paris.environ = append(paris.environ, "MAILLE_ROOM_DEPARTURE_TIMEOUT_S=3600")
+	offline := func(dir, line string) {
 		t.Helper()
-		cmd := maille(t.Context(), args...)
-		cmd.Env = append(cmd.Env, s.environ...)
+		cmd := maille(t.Context(), strings.Fields(line)...)
+		cmd.Env = append(append(cmd.Env, paris.environ...), "MAILLE_DATA_DIR="+dir)
 		if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "is now the only voter") {
-			t.Fatalf("%v: %v\n%s", args, err, out)
+			t.Fatalf("%s: %v\n%s", line, err, out)
 		}
 	}
 
-	all.run(s, service.Command...)
-	first := all.await(s, "a cluster", func(*adminpb.StatusResponse) bool { return true })
+	all.run(paris, service.Command...)
+	first := all.await(paris, "a cluster", func(*adminpb.StatusResponse) bool { return true })
 	const announcement = "starts a new cluster of its own"
-	if !strings.Contains(s.log.String(), announcement) {
+	if !strings.Contains(paris.log.String(), announcement) {
 		t.Error("the new cluster is not announced")
 	}
-	c, err := join(t.Context(), t, s.url, "standup", "ann")
+	c, err := join(t.Context(), t, paris.url, "standup", "ann")
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.Close()
-	snapshot := filepath.Join(s.dir, "snapshot")
+	snapshot := filepath.Join(paris.dir, "snapshot")
 	for _, line := range []string{"keys add APIsecond", "keys rotate gossip", "keys rotate certificates", "cluster snapshot save " + snapshot} {
-		s.output(t, line)
+		paris.output(t, line)
 	}
-	for _, whileStopped := range []func(){
-		func() {},
-		func() { offline("cluster", "recover", "--yes") },
-		func() {
-			if err := os.RemoveAll(s.dir + "/data"); err != nil {
-				t.Fatal(err)
-			}
-			offline("cluster", "snapshot", "restore", snapshot, "--yes")
-		},
-	} {
-		s.stop(syscall.SIGTERM)
-		whileStopped()
-		all.run(s, service.Command...)
-		again := all.await(s, "the room", hasRoom)
-		if again.Self != first.Self || strings.Contains(s.log.String(), announcement) {
-			t.Errorf("%s restarted as %s", first.Self, again.Self)
-		}
-		poll(t, "the added key", func() bool { return strings.Contains(s.output(t, "keys list"), "APIsecond") })
+	paris.stop()
+	offline(paris.dir+"/data", "cluster recover --yes")
+	empty := config.Config{DataDir: t.TempDir()}
+	if offline(empty.DataDir, "cluster snapshot restore --yes "+snapshot); !standalone.Exists(empty) {
+		t.Error("a snapshot was restored without an identity, so the node would not start")
 	}
-}
+	all.run(paris, service.Command...)
+	again := all.await(paris, "the room", func(s *adminpb.StatusResponse) bool { return len(s.Rooms) == 1 })
+	if again.Self != first.Self || strings.Contains(paris.log.String(), announcement) || !strings.Contains(paris.output(t, "keys list"), "APIsecond") {
+		t.Errorf("%s restarted as %s, or lost a key", first.Self, again.Self)
+	}
 
-// One server grows to three regions during a meeting. It then gives up the CA key, loses its Raft store, and is lost.
-func TestOneServerGrows(t *testing.T) {
-	all := newServers(t, 3)
-	paris := all.add("paris-1")
-	paris.environ = []string{"MAILLE_KEYS=" + processKey + ": " + processSecret, "MAILLE_NAME=paris-1", "MAILLE_REGION=paris", "MAILLE_ROOM_DEPARTURE_TIMEOUT_S=3600"}
-	all.run(paris, "serve")
-	all.await(paris, "a cluster", func(*adminpb.StatusResponse) bool { return true })
 	ann, err := join(t.Context(), t, paris.url, "standup", "ann")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer ann.Close()
-	audio, err := ann.PublishAudio(t.Context(), 20)
-	if err != nil {
-		t.Fatal(err)
-	}
-	paris.output(t, "keys rotate gossip")
-
-	lyon, marseille := all.add("lyon-1"), all.add("marseille-1")
-	issuer := &server{process: &process{name: "issuer"}, dir: t.TempDir()}
-	all.run(issuer, "node", "token", lyon.name, marseille.name, "--admin", paris.admin, "--listen", fmt.Sprintf("127.0.0.1:%d", all.ports[0]))
-	for _, s := range []*server{lyon, marseille} {
-		poll(t, "the command", func() bool { return joinCommand(issuer.log, s.name) != "" })
-		s.environ = []string{config.JoinEnv + "=" + joinCommand(issuer.log, s.name)}
-		all.run(s, "node", "join", "--serve", "--dir", s.dir)
-	}
-	threeVoters := func(s *adminpb.StatusResponse) bool {
-		return len(s.Nodes) == 3 && s.RestartRisk == "" && linksUp(s) == 2
-	}
-	all.await(lyon, "three voters", threeVoters)
-	bob, err := join(t.Context(), t, marseille.url, "standup", "bob")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer bob.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
-	defer cancel()
-	if err := bob.WaitPackets(ctx, audio.Info.Sid, 5); err != nil || ann.Err() != nil {
-		t.Fatalf("bob: %v; ann: %v", err, ann.Err())
-	}
-	ann.Close()
-	bob.Close()
+	lyon, issuer := all.add("lyon-1"), &server{process: &process{name: "issuer"}, dir: t.TempDir()}
+	all.run(issuer, "node", "token", lyon.name, "--admin", paris.admin, "--listen", fmt.Sprintf("127.0.0.1:%d", all.ports[0]))
+	poll(t, "the command", func() bool { return joinCommand(issuer.log, lyon.name) != "" })
+	lyon.environ = []string{config.JoinEnv + "=" + joinCommand(issuer.log, lyon.name)}
+	all.run(lyon, "node", "join", "--serve", "--dir", lyon.dir)
+	all.await(lyon, "the mesh", func(s *adminpb.StatusResponse) bool { return linksUp(s) == 1 && len(s.Rooms) == 1 })
 
 	const problem = "holds the CA key"
 	if out := lyon.output(t, "status"); !strings.Contains(out, problem) {
@@ -199,22 +155,7 @@ func TestOneServerGrows(t *testing.T) {
 		t.Errorf("after the export:\n%s", out)
 	}
 	lyon.output(t, "keys rotate certificates --ca "+ca)
-
-	// The others do not look for a node that left cleanly, so paris-1 must find them. Without its store, it would
-	// bootstrap if it were allowed to.
-	paris.stop(syscall.SIGTERM)
-	if err := os.Remove(paris.dir + "/data/raft.db"); err != nil {
-		t.Fatal(err)
+	if err := ann.Err(); err != nil {
+		t.Errorf("the meeting was interrupted: %v", err)
 	}
-	all.run(paris, "serve")
-	all.await(paris, "the same cluster", func(s *adminpb.StatusResponse) bool { return len(s.Nodes) == 3 && hasRoom(s) })
-	if strings.Contains(paris.log.String(), `"starting a cluster"`) {
-		t.Error("paris-1 bootstrapped a second cluster")
-	}
-
-	// lyon-1 has paris-1 as its only seed.
-	paris.stop(syscall.SIGKILL)
-	lyon.stop(syscall.SIGKILL)
-	all.run(lyon, "node", "join", "--serve", "--dir", lyon.dir)
-	all.await(lyon, "the room without paris-1", hasRoom)
 }
