@@ -140,3 +140,26 @@ func TestAutoCreateOffWithoutQuorum(t *testing.T) {
 		c.wantRooms("nice", 1)
 	})
 }
+
+// A scope overrides the setting in both directions, and a phone call creates no room.
+func TestAutoCreateByScope(t *testing.T) {
+	for _, off := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c := StartWith(t, 359, 0, func(cfg *config.Config) {
+				enableSIP(cfg)
+				cfg.Room.AutoCreate.Off = off
+				cfg.Scopes = config.Scopes{
+					{Name: "open", Keys: []string{"open"}, Rooms: []string{"open-*"}, AutoCreate: new(true)},
+					{Name: "closed", Keys: []string{"closed"}, Rooms: []string{"standup"}, AutoCreate: new(false)},
+				}
+			}, "paris")
+			c.Join("paris", "open-1", "ann")
+			c.wantJoin("the closed scope", "paris", c.Token(defaultClaims("eve", "standup")), http.StatusNotFound)
+			api := c.backend("paris", phoneGrants)
+			if code := dialOut(api, api.trunk(c.carrier("paris").address, carrierPassword)); code != "not_found" {
+				t.Errorf("a call from an unknown room: %q, %s", code, api.lastMessage)
+			}
+			c.wantRooms("paris", 1)
+		})
+	}
+}

@@ -45,3 +45,14 @@ func TestAutoCreateIsShared(t *testing.T) {
 		t.Errorf("the fingerprint %q does not follow the setting", own)
 	}
 }
+
+// The fingerprint of a scope without auto_create equals that of a release without the setting.
+func TestScopeAutoCreate(t *testing.T) {
+	c, err := Parse("node.yaml", []byte("scopes: [{name: a, auto_create: false}, {name: b}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if a, b := c.Scopes[0].AutoCreate, c.Scopes[1].AutoCreate; a == nil || *a || b != nil || strings.Count(string(c.Text()), "auto_create") != 1 {
+		t.Errorf("%s", c.Text())
+	}
+}

@@ -24,6 +24,8 @@ type Scope struct {
 	Webhook Webhook `json:"webhook"`
 	// SIPTrunks holds patterns for the names or IDs of the trunks that the scope's keys can use.
 	SIPTrunks []string `json:"sip_trunks"`
+	// AutoCreate overrides room.auto_create for the scope's rooms, unless it is nil.
+	AutoCreate *bool `json:"auto_create,omitempty"`
 	// The quotas apply to the whole cluster. MaxParticipants is per room. 0 means no limit.
 	MaxRooms        uint32 `json:"max_rooms"`
 	MaxParticipants uint32 `json:"max_participants"`
@@ -71,7 +73,7 @@ func (s *Scopes) set(n ast.Node) error {
 	for i, v := range seq.Values {
 		sc := &(*s)[i]
 		err := setFields(v, "", map[string]any{
-			"name": &sc.Name, "keys": &sc.Keys, "rooms": &sc.Rooms, "sip_trunks": &sc.SIPTrunks,
+			"name": &sc.Name, "keys": &sc.Keys, "rooms": &sc.Rooms, "sip_trunks": &sc.SIPTrunks, "auto_create": &sc.AutoCreate,
 			"max_rooms": &sc.MaxRooms, "max_participants": &sc.MaxParticipants, "max_recordings": &sc.MaxRecordings,
 			"webhook": map[string]any{"urls": &sc.Webhook.URLs, "api_key": &sc.Webhook.APIKey, "events": &sc.Webhook.Events},
 		})

@@ -71,6 +71,9 @@ func setText(p any, s string) error {
 			return fmt.Errorf("must be true or false")
 		}
 		*p = s == "true"
+	case **bool:
+		*p = new(bool)
+		return setText(*p, s)
 	case *OnByDefault:
 		p.Off = s == "false"
 		return setText(new(bool), s)

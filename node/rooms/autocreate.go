@@ -42,10 +42,18 @@ const (
 	maxSearched = 1000
 )
 
+// autoCreates returns room.auto_create, or the value with which the room's scope overrides it.
+func (s *Service) autoCreates(room string) bool {
+	if scope := s.cfg.Config.Scopes.OfRoom(room); scope != nil && scope.AutoCreate != nil {
+		return *scope.AutoCreate
+	}
+	return !s.cfg.Config.Room.AutoCreate.Off
+}
+
 // requireRoom applies room.auto_create. It returns a request that cannot create a new room, or a *placement.Error if
 // the room is unknown.
 func (s *Service) requireRoom(ctx context.Context, req placement.Request, how Creation) (placement.Request, error) {
-	if how == Explicit || !s.cfg.Config.Room.AutoCreate.Off {
+	if how == Explicit || s.autoCreates(req.Room) {
 		return req, nil
 	}
 	record := s.knownRecord(req.Room)
@@ -143,7 +151,7 @@ func (s *Service) ask(ctx context.Context, name string, nodes []string) (found *
 // still send such a record, and opening it would bring the room back.
 func (s *Service) checkNotDeleted(record *meshpb.Room) error {
 	st := s.mesh.State()
-	if s.cfg.Config.Room.AutoCreate.Off && record.Epoch > 0 && record.Epoch <= st.Epoch() &&
+	if !s.autoCreates(record.Name) && record.Epoch > 0 && record.Epoch <= st.Epoch() &&
 		st.Room(record.Name) == nil && s.Find(record.Name) == nil {
 		return missingRoom(record.Name)
 	}

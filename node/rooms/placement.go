@@ -28,9 +28,7 @@ func (s *Service) Reports() (out []*meshpb.RoomReport) {
 }
 
 // Provisional implements cluster.RoomHost.
-func (s *Service) Provisional() []*meshpb.Room {
-	return s.open.provisional(s.cfg.Config.Room.AutoCreate.Off)
-}
+func (s *Service) Provisional() []*meshpb.Room { return s.open.provisional(s.autoCreates) }
 
 // Applied implements cluster.RoomHost.
 func (s *Service) Applied(cmd *meshpb.Command) { s.open.applied(cmd) }
@@ -49,7 +47,7 @@ func (s *Service) create(ctx context.Context, name string, c *livekit.RoomConfig
 	cfg := s.cfg.Config
 	req := placement.Request{Room: name, Region: cfg.Region, Settings: Settings(cfg.Room, c), Entry: cfg.Name}
 	// If joins cannot create rooms, meetings start without a quorum only if CreateRoom works without one.
-	req.Provisional = how == Explicit && cfg.Room.AutoCreate.Off && cfg.WithoutQuorum == config.Serve
+	req.Provisional = how == Explicit && !s.autoCreates(name) && cfg.WithoutQuorum == config.Serve
 	if record := s.Unrecorded(name); req.Provisional && record != nil && state.Within(record.Settings, req.Settings.AllowedRegions) {
 		return record, nil
 	}

@@ -207,16 +207,16 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room) map[*room.Roo
 const provisionalEmptyTimeout = 30 * time.Second
 
 // provisional returns the records of the rooms that are not in the Raft state yet, because this node opened them
-// without a quorum. It closes any such rooms that are empty. If joins cannot reopen a room, awaitFirst keeps it open for
-// its own empty timeout until its first participant arrives.
-func (rs *registry) provisional(awaitFirst bool) []*meshpb.Room {
+// without a quorum. It closes any such rooms that are empty. A room that joins cannot reopen waits for its first
+// participant for its own empty timeout.
+func (rs *registry) provisional(autoCreates func(room string) bool) []*meshpb.Room {
 	var out []*meshpb.Room
 	for _, r := range rs.all() {
 		if r.Epoch() > 0 {
 			continue
 		}
 		here, timeout := r.Report(), provisionalEmptyTimeout
-		if awaitFirst && !here.Visited {
+		if !here.Visited && !autoCreates(r.Name()) {
 			timeout = max(timeout, time.Duration(r.Record().GetSettings().GetEmptyTimeoutS())*time.Second)
 		}
 		if here.Participants > 0 || here.EmptyForMs < timeout.Milliseconds() {
