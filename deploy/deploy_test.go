@@ -42,7 +42,7 @@ func TestRunbook(t *testing.T) {
 	}
 }
 
-// The Dockerfile and docs/mesh.md list exactly the ports that a node opens.
+// The Dockerfile and docs/mesh.md list exactly the ports that a node opens. The page adds the optional ones.
 func TestPorts(t *testing.T) {
 	p := config.Default().Ports
 	var want []string
@@ -61,6 +61,12 @@ func TestPorts(t *testing.T) {
 	}
 	_, admin, _ := strings.Cut(config.Default().Admin, ":")
 	want = append(want, admin+"/tcp")
+	optional := map[string]string{"https.port": "tcp", "ingress.rtmp_port": "tcp", "ingress.srt_port": "udp"}
+	for _, f := range config.Fields() {
+		if protocol, ok := optional[f.Key]; ok {
+			want = append(want, f.Example+"/"+protocol)
+		}
+	}
 	slices.Sort(want)
 	_, table, _ := strings.Cut(read(t, "../docs/mesh.md"), "\n## Ports")
 	table, _, _ = strings.Cut(table, "\n## ")
@@ -76,7 +82,7 @@ func TestPorts(t *testing.T) {
 
 // notSettings are the names in the operator docs that only look like settings.
 var notSettings = []string{
-	"queue_full", "channel_full", "outbox.db", "trace_id", "node.yaml", "mesh.yaml", "maille.regions",
+	"queue_full", "channel_full", "outbox.db", "trace_id", "node.yaml", "mesh.yaml", "livekit.yaml", "maille.regions",
 	"admin_call", "admin_call_refused", "api_call_refused", "join_refused", "permission_denied",
 }
 

@@ -14,7 +14,7 @@ func debianVersion(version string) string {
 	return strings.ReplaceAll(strings.TrimPrefix(version, "v"), "-", "~")
 }
 
-// Installing the package does not start the node, because the node first needs a name and certificates. Upgrading does
+// Installing the package does not start the node, because the node first needs API keys. Upgrading does
 // not restart the node either, because machines that upgrade at the same time would all disconnect their clients.
 const postinst = `#!/bin/sh
 set -e
@@ -25,10 +25,15 @@ if [ "$1" = configure ]; then
 		install -d -m 750 -g maille /etc/maille
 		(umask 027 && maille config sample >/etc/maille/node.yaml)
 		chgrp maille /etc/maille/node.yaml
-		echo "maille: this machine is not a node yet. Also install maille on a machine that will not be a node, such as your workstation, and run there"
+		echo "maille: To run one server, set keys and https.domain in /etc/maille/node.yaml, or import LiveKit's configuration:"
+		echo "maille:   maille config import livekit.yaml --https-domain meet.example.org > /etc/maille/node.yaml"
+		echo "maille: Then start it:"
+		echo "maille:   systemctl enable --now maille"
+		echo "maille:"
+		echo "maille: To make this machine part of a mesh instead, run one of these on another machine, and the command that it prints on this one:"
+		echo "maille: on your first server:  maille node token lyon-1"
 		echo "maille: for a new mesh:        maille node token paris-1 lyon-1 marseille-1 --first -c mesh.yaml"
-		echo "maille: for an existing mesh:  maille node token lyon-2 -c mesh.yaml"
-		echo "maille: Then run the command that it prints on this machine. See /usr/share/doc/maille/mesh.md for all the steps."
+		echo "maille: See /usr/share/doc/maille/mesh.md for all the steps."
 	fi
 	if [ -d /run/systemd/system ]; then
 		systemctl daemon-reload
@@ -92,7 +97,7 @@ Description: distributed WebRTC SFU for video meetings
  Nodes in every region serve the participants near them and relay tracks to each
  other, so that one meeting spans regions. Clients speak the LiveKit protocol.
  .
- ffmpeg is required on nodes that make composite recordings of rooms.
+ ffmpeg is required for composite recordings and for transcoding ingress streams.
 `, debianVersion(version), arch, program.Size()/1024)},
 		{path: "postinst", text: postinst, mode: 0o755},
 		{path: "prerm", text: prerm, mode: 0o755},
