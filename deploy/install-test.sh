@@ -1,7 +1,8 @@
 #!/bin/bash
-# Installs maille on three machines as an operator does, who begins with dpkg -i and types what each message says. Then
-# removes it, installs the released version by hand, and upgrades the nodes as docs/operate.md says. The machines are Debian 12
-# and 13 with systemd, in containers with the addresses of that page. It takes 3 minutes, and needs Debian with root:
+# Installs one server and grows it to three. Then installs a new mesh as an operator does, who begins with dpkg -i and types
+# what each message says. Then removes it, installs the released version by hand, and upgrades the nodes as docs/operate.md says.
+# The machines are Debian 12 and 13 with systemd, in containers with the addresses of that page. It takes 4 minutes, and needs
+# Debian with root:
 #   make install-test
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -136,17 +137,48 @@ serving() { # until all three serve people
 	echo "install-test: the nodes have not found each other within a minute"
 	exit 1
 }
+purge() {
+	local at left
+	for at in "${!names[@]}"; do
+		ssh "root@$at" 'systemctl stop maille && systemctl show --property Result,ActiveState maille && dpkg --purge maille 2>&1' | tee said
+		grep -qx ActiveState=inactive said && grep -qx Result=success said
+		ssh "root@$at" "$(sed -n 's/.*to remove it: //p' said)"
+		left=$(ssh "root@$at" 'systemctl --failed --no-legend; find / -xdev -name "*maille*" -not -path "/root/*"')
+		[ -z "$left" ] || { echo "install-test: the purge left behind: $left"; exit 1; }
+	done
+}
+enrol() { # enrol NAME...: runs the commands that maille node token has printed
+	local at command
+	for at in "$@"; do
+		command=$(grep -A1 "^$at, region" said | grep MAILLE_JOIN=)
+		printf '%s $ %s\n' "$at" "$command"
+		ssh "root@$at" "$command"
+	done
+	wait $issuer
+}
+
+title "one server, from LiveKit's configuration"
+copy bin/maille_*.deb
+ssh root@paris-1 "printf 'port: 7880\\nkeys:\\n  APIq8mD2: %s\\n' $(openssl rand -hex 32) >livekit.yaml"
+# No ACME server runs here, so the node gets no certificate, but it must open port 443.
+ssh root@paris-1 'systemctl set-environment MAILLE_HTTPS_ACME_URL=https://127.0.0.1:14000/dir MAILLE_NAME=paris-1'
+ssh root@paris-1 "set -ex; $(block '## One server')"
+ssh root@paris-1 'test -d /var/lib/maille/identity && : </dev/tcp/192.0.2.10/443'
+
+title "grow to a mesh"
+for at in lyon-1 marseille-1; do ssh "root@$at" 'dpkg -i maille_*.deb' >installed; done
+obey "ssh root@paris-1 maille node token lyon-1 marseille-1"
+enrol lyon-1 marseille-1
+serving
+ssh root@paris-1 'maille cert export ca && systemctl restart maille'
+serving
+ssh root@paris-1 'systemctl unset-environment MAILLE_HTTPS_ACME_URL MAILLE_NAME'
+purge
 
 title "dpkg -i, and what the messages say"
-copy bin/maille_*.deb
 all 'dpkg -i maille_*.deb' | tee installed
 obey "$(sed -n 's/^maille: for a new mesh: *//p' installed | head -1)"
-for at in "${!names[@]}"; do
-	command=$(grep -A1 "^$at, region" said | grep MAILLE_JOIN=)
-	printf '%s $ %s\n' "$at" "$command"
-	ssh "root@$at" "$command"
-done
-wait $issuer
+enrol "${!names[@]}"
 serving
 
 title "TURN on port 443"
@@ -159,13 +191,7 @@ block '## TURN on port 443' yaml | ssh root@paris-1 'cat >>/etc/maille/node.yaml
 openssl s_client -connect 192.0.2.10:443 </dev/null 2>/dev/null | grep '^subject'
 
 title "stop and purge"
-for at in "${!names[@]}"; do
-	ssh "root@$at" 'systemctl stop maille && systemctl show --property Result,ActiveState maille && dpkg --purge maille 2>&1' | tee said
-	grep -qx ActiveState=inactive said && grep -qx Result=success said
-	ssh "root@$at" "$(sed -n 's/.*to remove it: //p' said)"
-	left=$(ssh "root@$at" 'systemctl --failed --no-legend; find / -xdev -name "*maille*" -not -path "/root/*"')
-	[ -z "$left" ] || { echo "install-test: the purge left behind: $left"; exit 1; }
-done
+purge
 
 title "the released version by hand"
 copy "$dir"/released/bin/maille_*.deb
