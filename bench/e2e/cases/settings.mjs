@@ -10,6 +10,11 @@ async function start(ctx) {
   ctx.undo.push(() => served.stop());
   await served.start(20);
   ctx.served = served;
+  // Until the node has elected itself, it answers 503.
+  await until("an unknown room gets 404", 10, async () => {
+    const { status } = await fetch(`${served.nodes.paris.http}/rtc/validate?access_token=${token("unknown", "eve", {}, served.key)}`);
+    return status === 404 || status;
+  });
 }
 
 async function unknownRoom(ctx) {
@@ -45,7 +50,7 @@ async function fallback(ctx) {
 }
 
 export default [
-  { name: "a node starts with only VP8 and Opus, and without auto_create", seconds: 25, vital: true, run: start },
+  { name: "a node starts with only VP8 and Opus, and without auto_create", seconds: 35, vital: true, run: start },
   { name: "the SDK reports an unknown room", seconds: 20, run: unknownRoom },
   { name: "a publisher that asks for VP9 sends VP8", seconds: 60, run: fallback },
 ];
