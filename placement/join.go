@@ -193,6 +193,11 @@ type sharedDecision struct {
 const maxDecideAttempts = 3
 
 func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err error) {
+	if req.Existing && s.log.State().Room(req.Room) == nil {
+		if err := s.log.Settle(ctx); err != nil {
+			return Assignment{}, toError(err)
+		}
+	}
 	for range maxDecideAttempts {
 		st := s.log.State()
 		room := st.Room(req.Room)

@@ -77,6 +77,7 @@ type Log interface {
 	State() *state.State
 	Apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Result, error)
 	Applied() uint64
+	Settle(ctx context.Context) error
 	Await(ctx context.Context, index uint64) bool
 
 	Leader() string

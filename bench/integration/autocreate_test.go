@@ -163,3 +163,24 @@ func TestAutoCreateByScope(t *testing.T) {
 		})
 	}
 }
+
+// A new leader has not applied the rooms that its predecessor created last. It must not deny them, because clients do
+// not retry after a 404.
+func TestNewLeaderDoesNotDenyRooms(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 360, 100*time.Millisecond, withoutAutoCreate, "paris", "lyon", "brest")
+		leader, others := c.Leader()
+		c.createRoom(leader, &livekit.CreateRoomRequest{Name: "standup"})
+		c.Kill(leader)
+		var successor string
+		for successor == "" {
+			time.Sleep(20 * time.Millisecond)
+			for _, node := range others {
+				if c.Metrics(node)["maille_raft_is_leader"] == 1 {
+					successor = node
+				}
+			}
+		}
+		c.wantJoin("the room", successor, c.Token(defaultClaims("ann", "standup")), http.StatusOK)
+	})
+}

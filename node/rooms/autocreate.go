@@ -86,7 +86,12 @@ func (s *Service) knownRecord(name string) *meshpb.Room {
 	return nil
 }
 
-func (s *Service) findRoom(_ context.Context, _ cluster.Scope, q *livekit.Room) (*meshpb.Room, error) {
+func (s *Service) findRoom(ctx context.Context, _ cluster.Scope, q *livekit.Room) (*meshpb.Room, error) {
+	if s.mesh.IsLeader() { // its denial is final
+		if err := s.mesh.Raft().Settle(ctx); err != nil {
+			return nil, placement.Status(err)
+		}
+	}
 	if record := s.knownRecord(q.Name); record != nil {
 		return record, nil
 	}

@@ -21,6 +21,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -54,6 +55,8 @@ type Config struct {
 
 // Consensus is one Raft server. Its methods may be called from any goroutine.
 type Consensus struct {
+	settledTerm atomic.Uint64 // see Settle
+
 	cfg     Config
 	id      string // incarnation
 	damaged bool

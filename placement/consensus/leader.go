@@ -89,6 +89,21 @@ func (c *Consensus) Transfer(ctx context.Context, name, incarnation string) erro
 	})
 }
 
+// Settle waits until this leader has applied all commands of earlier terms. Until then, its state can lack rooms that
+// exist: after a restart, it starts from the last snapshot. Settle writes to the log only until it first succeeds in a
+// term.
+func (c *Consensus) Settle(ctx context.Context) error {
+	term := c.raft.CurrentTerm()
+	if c.settledTerm.Load() == term {
+		return nil
+	}
+	if err := c.Barrier(ctx); err != nil {
+		return err
+	}
+	c.settledTerm.Store(term)
+	return nil
+}
+
 // Barrier waits until all previously committed commands have been applied on this server. It can only be called on the
 // leader. Reading State after it returns is linearizable.
 func (c *Consensus) Barrier(ctx context.Context) error {
