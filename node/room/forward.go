@@ -76,6 +76,9 @@ func (r *Room) NodeOf(identity string) (node string, err error) {
 func (r *Room) Forward(identity string, into *Room) error {
 	f, there := &forwarding{into: into}, false
 	err := r.callErr(func() error {
+		if f := r.forwarded[identity]; f != nil && f.from.caller != nil {
+			return status.Errorf(codes.FailedPrecondition, "participant %q is a phone caller or an ingress, which cannot be forwarded", identity)
+		}
 		p := r.local[identity]
 		if p == nil || !p.present || p.takeover != nil {
 			return status.Errorf(codes.Unavailable, "participant %q is migrating to another node; retry", identity)
