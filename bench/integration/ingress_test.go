@@ -210,6 +210,39 @@ func TestIngressByRTMP(t *testing.T) {
 	})
 }
 
+// The node that answers CreateIngress is outside the room's regions, and the room does not exist at first.
+func TestIngressFollowsTheRulesOfItsRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &show{ingress: new(livekit.IngressInfo)}
+		s.Cluster = StartWith(t, 353, time.Millisecond, func(cfg *config.Config) {
+			enableRTMP(cfg)
+			cfg.Room.AutoCreate.Off, cfg.RoomRegions = true, config.RoomRegions{"show": {"paris"}}
+		}, "paris", "lyon")
+		s.api = s.backend("lyon", &auth.Grants{IngressAdmin: true, RoomCreate: true})
+		s.api.do("Ingress/CreateIngress", &livekit.CreateIngressRequest{RoomName: "show", ParticipantIdentity: "studio"}, s.ingress)
+		if !strings.Contains(s.ingress.Url, s.Nodes["paris"].Host.IP().String()) {
+			t.Errorf("the URL %s is not that of Paris", s.ingress.Url)
+		}
+		for _, refusal := range []struct{ node, why string }{{"lyon", "restricted to paris"}, {"paris", "does not exist"}} {
+			_, err := s.encode(refusal.node, s.ingress.StreamKey)
+			time.Sleep(100 * time.Millisecond)
+			if state := s.waitStatus(livekit.IngressState_ENDPOINT_ERROR); err == nil || !strings.Contains(state.Error, refusal.why) {
+				t.Errorf("through %s: %v, state %v", refusal.node, err, state)
+			}
+		}
+		s.api.do("RoomService/CreateRoom", &livekit.CreateRoomRequest{Name: "show"}, new(livekit.Room))
+		time.Sleep(100 * time.Millisecond)
+		e, err := s.encode("paris", s.ingress.StreamKey)
+		check(t, err)
+		s.waitStatus(livekit.IngressState_ENDPOINT_PUBLISHING)
+		s.Stop(s.Nodes["paris"])
+		s.waitFor(waitTimeout, "the disconnection", e.disconnected)
+		if state := s.waitStatus(livekit.IngressState_ENDPOINT_INACTIVE); state.Error != "" {
+			t.Errorf("after a shutdown: %v", state)
+		}
+	})
+}
+
 func TestIngressByWHIP(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startShow(t, 352, livekit.IngressInput_WHIP_INPUT)
@@ -224,8 +257,8 @@ func TestIngressByWHIP(t *testing.T) {
 				t.Errorf("without the stream key: %v", err)
 			}
 		}
-		for node, at := range map[string][2]string{"paris": {"/w", s.ingress.StreamKey}, "brest": {"/w/" + s.ingress.StreamKey, ""}} {
-			obs, err := publish(node, at[0], at[1])
+		for _, to := range []struct{ node, path, token string }{{"paris", "/w", s.ingress.StreamKey}, {"brest", "/w/" + s.ingress.StreamKey, ""}} {
+			obs, err := publish(to.node, to.path, to.token)
 			check(t, err)
 			s.plays()
 			check(t, obs.Close(t.Context()))

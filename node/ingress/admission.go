@@ -1,6 +1,7 @@
 package ingress
 
 import (
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +16,12 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
+// streamsPerCore limits the streams that a node decodes or demultiplexes itself. Each can run two ffmpeg processes that
+// need no encoder slot, and a burst of requests would start them all before the node notices an overload.
+const streamsPerCore = 16
+
 var (
+	errFull       = status.Error(codes.ResourceExhausted, "the node has reached its limit of ingress streams; retry through another node")
 	errUnknownKey = status.Error(codes.Unauthenticated, "no ingress of this input type has this stream key")
 	errTooOften   = status.Error(codes.ResourceExhausted, "the encoder is connecting too often; retry in a few seconds")
 	errNotServing = status.Error(codes.Unavailable, "the node is starting, draining or shutting down; retry through another node")
@@ -53,7 +59,16 @@ func (s *Service) checkEncoder(p protocol, info *livekit.IngressInfo) error {
 	if err := s.checkRegion(info.RoomName); err != nil {
 		return err
 	}
+	if s.full(info.IngressId, p) {
+		return errFull
+	}
 	return s.deps.Overload.Admit(overload.Join)
+}
+
+// full reports whether the node has no capacity for another stream. A stream can always replace that of its ingress.
+func (s *Service) full(id string, p protocol) bool {
+	n := s.Stats()
+	return p != viaWHIP && s.local(id) == nil && n[string(viaRTMP)]+n[string(viaSRT)]+n[string(viaURL)] >= streamsPerCore*runtime.GOMAXPROCS(0)
 }
 
 func (s *Service) serving() bool {

@@ -140,6 +140,9 @@ func (s *Service) pull(ctx context.Context, in *meshpb.Ingress) (*livekit.Ingres
 	if err := s.checkRegion(in.Info.RoomName); err != nil {
 		return nil, err
 	}
+	if s.full(in.Info.IngressId, viaURL) {
+		return nil, errFull
+	}
 	switch err := s.checkURL(ctx, s.env, in.Info.Url); {
 	case destination.IsDenied(err):
 		return nil, status.Errorf(codes.PermissionDenied, "url: %v", err)

@@ -5,7 +5,7 @@
 //   - push.go: Service.serveEncoder admits an RTMP or SRT encoder by its stream key, on any node.
 //   - whip.go: Service.AdmitWHIP does the same for package whip, which runs the session.
 //   - publish.go: stream.publish joins the room on this node as a room.Caller, with the tracks of package feed.
-//   - stream.go: a stream writes its state to the store and sends the webhooks.
+//   - stream.go: Service.begin starts a stream, which writes its state to the store and sends the webhooks.
 //   - state.go: Service.describe derives the state of an ingress from its streams, on any node.
 //   - orphans.go: Service.endOrphans ends the streams of failed nodes.
 //

@@ -85,6 +85,9 @@ func (s *Service) begin(in *meshpb.Ingress, p protocol, from netip.Addr) (*strea
 	if !s.serving() {
 		return nil, errNotServing
 	}
+	if s.full(e.IngressId, p) { // checked again, now that concurrent streams are excluded
+		return nil, errFull
+	}
 	if err := s.save(in, e); err != nil {
 		return nil, err
 	}

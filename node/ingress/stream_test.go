@@ -3,6 +3,7 @@ package ingress
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -149,6 +150,24 @@ func TestRefusals(t *testing.T) {
 			}
 			f.wantEvents("ended ERROR")
 		}
+	})
+}
+
+func TestStreamLimit(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		a := f.start("a")
+		var last string
+		for range streamsPerCore * runtime.GOMAXPROCS(0) {
+			last = a.mustCreate(studio()).StreamKey
+			a.mustConnect(last)
+		}
+		another := a.mustCreate(studio()).StreamKey
+		if _, err := a.connect(another); !errors.Is(err, errFull) {
+			t.Errorf("beyond the limit: %v", err)
+		}
+		a.mustConnect(last).hangUp <- nil
+		settle()
+		a.mustConnect(another)
 	})
 }
 
