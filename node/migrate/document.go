@@ -49,7 +49,7 @@ func parse(f File, t *table) (*document, error) {
 			return d, nil
 		case err != nil:
 			text, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "yaml: "), " '") // an unknown anchor is quoted
-			return nil, &config.Error{Origin: name, Text: "invalid YAML: " + text}
+			return nil, &config.Error{Origin: name, Text: "invalid YAML: " + text + syntaxHint(f.Text)}
 		case len(root.Content) == 0 || isNull(root.Content[0]):
 			continue
 		case found:
@@ -60,6 +60,20 @@ func parse(f File, t *table) (*document, error) {
 		}
 		found = true
 	}
+}
+
+// syntaxHint names what editors and web pages add to a file, because the parser's errors do not.
+func syntaxHint(text []byte) string {
+	for _, c := range [][2]string{
+		{"```", "remove the lines with the Markdown code fence"},
+		{"\u00a0", "replace the no-break spaces with ordinary ones"},
+		{"\n\t", "indent with spaces instead of tabs"},
+	} {
+		if bytes.Contains(text, []byte(c[0])) {
+			return "; " + c[1]
+		}
+	}
+	return ""
 }
 
 // section reads the keys under prefix. It only descends into the table's sections, which limits the expansion of aliases.

@@ -118,6 +118,8 @@ func TestErrors(t *testing.T) {
 		"room.auto_create: false":                                                             "wrong form",
 		"room: {auto_create: never}":                                                          "must be true or false",
 		"room: {max_participants: few}":                                                       "must be a number",
+		"rtc:\n\ttcp_port: 1":                                                                 "instead of tabs",
+		"port:\u00a01\nrtc: {}":                                                               "no-break spaces",
 		"port: 1\nport: 2":                                                                    "each key only once",
 		"port: 1\n---\nroom: {auto_create: false}":                                            "second YAML document",
 		"keys: {a: *hunter2}":                                                                 "invalid YAML",
