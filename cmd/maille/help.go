@@ -16,7 +16,7 @@ func addCommands(root *cobra.Command) {
 	}{
 		{"Development:", []*cobra.Command{devCommand(), tokenCommand()}},
 		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), placeCommand(), nodeCommand()}},
-		{"Set up and secure nodes:", []*cobra.Command{serveCommand(), configCommand(), certCommand(), keysCommand(), clusterCommand(), auditCommand()}},
+		{"Set up and secure nodes:", []*cobra.Command{serveCommand(), configCommand(), doctorCommand(), certCommand(), keysCommand(), clusterCommand(), auditCommand()}},
 		{"Performance:", []*cobra.Command{benchCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})

@@ -231,50 +231,6 @@ func hostPort(s string) (host string, err error) {
 	return host, nil
 }
 
-// ports checks that each port is in range and that no two settings use the same port and protocol.
-func (v *validation) ports() {
-	p, turnTLS := v.c.Ports, v.c.TURN.TLS
-	if v.c.TURNSharesHTTPSPort() {
-		turnTLS = 0
-	}
-	used := make(map[string]string)
-	for _, s := range []struct {
-		key       string
-		port      int
-		protocols string
-	}{
-		{"ports.signal", p.Signal, "tcp"},
-		{"ports.ice_tcp", p.MediaTCP, "tcp"},
-		{"ports.media_udp", p.MediaUDP, "udp"},
-		{"ports.link", p.Link, "udp"},
-		{"ports.cluster", p.Cluster, "tcp"},
-		{"ports.gossip", p.Gossip, "tcp udp"},
-		{"turn.udp_port", v.c.TURN.UDP, "udp"},
-		{"turn.tcp_port", v.c.TURN.TCP, "tcp"},
-		{"turn.tls_port", turnTLS, "tcp"},
-		{"https.port", v.c.HTTPS.listenPort(), "tcp"},
-		{"sip.port", v.c.SIP.Port, "tcp udp"},
-		{"sip.tls_port", v.c.SIP.TLS, "tcp"},
-		{"ingress.rtmp_port", v.c.Ingress.RTMP, "tcp"},
-		{"ingress.srt_port", v.c.Ingress.SRT, "udp"},
-	} {
-		if s.port == 0 && (s.key == "ports.ice_tcp" || !strings.HasPrefix(s.key, "ports.")) {
-			continue // disabled
-		}
-		if s.port < 1 || s.port > 65535 {
-			v.invalid(s.key, "%d is not a port between 1 and 65535", s.port)
-			continue
-		}
-		for proto := range strings.SplitSeq(s.protocols, " ") {
-			at := fmt.Sprintf("%s port %d", proto, s.port)
-			if other, taken := used[at]; taken {
-				v.invalid(s.key, "uses %s, which is already used by %s", at, other)
-			}
-			used[at] = s.key
-		}
-	}
-}
-
 func (v *validation) secrets() {
 	if v.c.Dev && !(loopback(v.c.Bind) && v.c.signalsOnlyOn(loopback)) {
 		v.errs = append(v.errs, &Error{

@@ -58,8 +58,8 @@ func (s *batch) options(fd uintptr) {
 		_, s.six = name.(*unix.SockaddrInet6)
 	}
 	for _, forced := range [][2]int{{unix.SO_RCVBUFFORCE, unix.SO_RCVBUF}, {unix.SO_SNDBUFFORCE, unix.SO_SNDBUF}} {
-		if unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, forced[0], bufferSize) != nil {
-			_ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, forced[1], bufferSize) // capped by net.core.rmem_max
+		if unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, forced[0], BufferSize) != nil {
+			_ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, forced[1], BufferSize) // capped by net.core.rmem_max
 		}
 	}
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_UDP, unix.UDP_GRO, 1)

@@ -36,7 +36,7 @@ func (s *single) init(c net.PacketConn, now func() int64, lost *unsent) {
 	s.timed, _ = c.(timed)
 	s.buf = make([]byte, maxDatagram)
 	if b, ok := c.(interface{ SetReadBuffer(int) error }); ok {
-		_ = b.SetReadBuffer(bufferSize)
+		_ = b.SetReadBuffer(BufferSize)
 	}
 	if local := addrPort(c.LocalAddr()).Addr(); local.IsValid() && !local.IsUnspecified() {
 		s.local = local

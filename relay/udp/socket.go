@@ -18,9 +18,9 @@ const (
 	// MaxTrain is the maximum total size in bytes of the datagrams in one segmentation offload message, which must fit
 	// into the payload of an IP packet.
 	MaxTrain = 65000
-	// bufferSize is the size in bytes of a socket's receive and send buffers. It is enough to hold a hundred video
+	// BufferSize is the size in bytes of a socket's receive and send buffers. It is enough to hold a hundred video
 	// frames while the process is paused.
-	bufferSize = 8 << 20
+	BufferSize = 8 << 20
 )
 
 // Datagram is a received datagram.

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"maille/cmd/maille/doctor"
+	"maille/mesh"
+	"maille/node/certificate"
+	"maille/node/config"
+	"maille/node/ffmpeg"
+)
+
+func doctorCommand() *cobra.Command {
+	var file string
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "doctor",
+		Short: "Check DNS, ports, certificates, clock, buffers and ffmpeg on this machine",
+		Long: `Check whether this machine is fit to run a node, and say what to fix. Run it before or after the node
+has started, with the configuration and flags of maille serve. It changes nothing, and exits with 1
+if a check fails.`,
+		Example: "  maille doctor\n  maille doctor -c livekit.yaml --https-domain meet.example.org",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if _, err := os.Stat(installedConfig); file == "" && os.Getenv(config.FileEnv) == "" && !os.IsNotExist(err) {
+				file = installedConfig
+			}
+			cfg, err := loadConfig(file, cmd.Flags())
+			if err != nil {
+				return err
+			}
+			findings := doctor.Examine(cmd.Context(), cfg, thisMachine(cmd.Context(), cfg.Admin))
+			if asJSON {
+				err = json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"findings": findings})
+			} else {
+				printFindings(cmd.OutOrStdout(), findings)
+			}
+			if err == nil && slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Status == doctor.Failed }) {
+				return exitCode(1)
+			}
+			return err
+		},
+	}
+	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (default "+installedConfig+", if it exists)")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	configFlags(cmd.Flags())
+	liveKitFlags(cmd.Flags())
+	return cmd
+}
+
+func thisMachine(ctx context.Context, admin string) doctor.Machine {
+	return doctor.Machine{
+		Now: time.Now(), Net: mesh.OS, ReadFile: os.ReadFile, ReadCertificate: certificate.Read,
+		Synchronised: doctor.ClockSynchronised, Running: nodeAnswers(ctx, admin),
+		Lookup: func(ctx context.Context, host string) ([]netip.Addr, error) {
+			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		},
+		FFmpeg: func(ctx context.Context) error {
+			return ffmpeg.Require(ctx, "libx264", "libvpx", "libopus", "aac", "libmp3lame", "mjpeg")
+		},
+	}
+}
+
+// nodeAnswers reports whether a node serves the admin address. LiveKit's server often has its metrics on the same port,
+// and answers any path there, but not with this body.
+func nodeAnswers(ctx context.Context, admin string) bool {
+	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+admin+"/livez", nil)
+	if err != nil {
+		return false
+	}
+	resp, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(r)
+	if err != nil {
+		return false
+	}
+	defer resp.Body.Close()
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, 8))
+	return string(body) == "ok\n"
+}
+
+func printFindings(out io.Writer, findings []doctor.Finding) {
+	for _, f := range findings {
+		fmt.Fprintf(out, "%-8s %-12s %s\n", f.Status, f.Check, escapeLines(f.Text))
+		if f.Fix != "" {
+			fmt.Fprintf(out, "%-21s fix: %s\n", "", f.Fix)
+		}
+	}
+}
