@@ -122,7 +122,7 @@ chaos: build ## kill and freeze nodes, partition the network and fill disks duri
 upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
 	@deploy/upgrade-test.sh
 
-install-test: ## install the Debian package on three systemd machines, following the manual and the program's messages, and upgrade it (3 min)
+install-test: $(NODE_MODULES) ## install the Debian package on three systemd machines, following the manual and the program's messages, and upgrade it (5 min)
 	@deploy/install-test.sh
 
 chart-test: ## validate the rendered Helm chart against the Kubernetes schemas

@@ -1,8 +1,8 @@
 #!/bin/bash
-# Installs one server and grows it to three. Then installs a new mesh as an operator does, who begins with dpkg -i and types
-# what each message says. Then removes it, installs the released version by hand, and upgrades the nodes as docs/operate.md says.
-# The machines are Debian 12 and 13 with systemd, in containers with the addresses of that page. It takes 4 minutes, and needs
-# Debian with root:
+# Installs maille on three machines as an operator does. First one of them replaces LiveKit's server and grows to a mesh during a
+# meeting in Chromium. Then a mesh is installed from dpkg -i and what each message says. Last, the released version is installed by
+# hand, and upgraded as docs/operate.md says. The machines are Debian 12 and 13 with systemd, in containers with the addresses of the
+# manual. It takes 5 minutes, and needs Debian with root:
 #   make install-test
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -10,8 +10,8 @@ released=37e0fa4
 debian=${XDG_CACHE_HOME:-$HOME/.cache}/maille/debian
 
 if [ "${1:-}" != inside ]; then
-	if [ "$(id -u)" != 0 ] || [ "$(command -v dpkg ip openssl mmdebstrap systemd-nspawn | wc -l)" != 5 ]; then
-		echo "install-test: skipped; it needs root, and the packages mmdebstrap, systemd-container and iproute2"
+	if [ "$(id -u)" != 0 ] || [ "$(command -v dpkg ip openssl mmdebstrap systemd-nspawn chromium pebble | wc -l)" != 7 ]; then
+		echo "install-test: skipped; it needs root, and the packages mmdebstrap, systemd-container, iproute2, chromium and pebble"
 		exit 0
 	fi
 	dir=$(mktemp -d)
@@ -36,7 +36,7 @@ if [ "${1:-}" != inside ]; then
 	unshare --net --mount --pid --fork --kill-child --mount-proc bash "$0" inside "$dir"
 	exit
 fi
-dir=$2 pages=("$PWD"/docs/{mesh,operate}.md) arch=$ARCHES
+dir=$2 root=$PWD pages=("$PWD"/docs/{mesh,operate}.md) arch=$ARCHES
 export PATH=$dir/bin:$PATH
 mkdir "$dir/bin" "$dir/operator"
 cp "bin/maille-$arch" "$dir/bin/maille"
@@ -48,6 +48,7 @@ ip link set lo up
 ip link add mesh type bridge
 ip addr add 192.0.2.1/24 dev mesh
 ip link set mesh up
+echo 1 >/proc/sys/net/ipv4/ip_forward # for the participant behind a firewall
 mount -t tmpfs none /run
 umount -R /sys/fs/cgroup
 mount -t cgroup2 none /sys/fs/cgroup # whatever the machine has there: Debian 13 needs the second version
@@ -64,6 +65,7 @@ machine() { # machine IP RELEASE
 	ip -n "m$n" link set lo up
 	ip -n "m$n" addr add "$1/24" dev eth0
 	ip -n "m$n" link set eth0 up
+	ip -n "m$n" route add default via 192.0.2.1
 	(
 		echo $BASHPID >"$groups/$n/cgroup.procs"
 		exec systemd-nspawn --quiet --register=no --keep-unit --boot --machine="m$n" --network-namespace-path="/run/netns/m$n" \
@@ -75,7 +77,7 @@ ssh() { # ssh root@NAME-OR-IP COMMAND
 	local at=${1#root@} pid init
 	shift
 	pid=$(cat "$dir/${names[$at]:-$at}/pid")
-	init=$(tr -d " " <"/proc/$pid/task/$pid/children")
+	init=$(pgrep --parent "$pid")
 	nsenter --all --target "$init" env -i HOME=/root TERM=dumb DEBIAN_FRONTEND=noninteractive PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin bash -c "cd; $*"
 }
 scp() { # scp [-r] FILE... root@NAME-OR-IP:FOLDER
@@ -137,16 +139,6 @@ serving() { # until all three serve people
 	echo "install-test: the nodes have not found each other within a minute"
 	exit 1
 }
-purge() {
-	local at left
-	for at in "${!names[@]}"; do
-		ssh "root@$at" 'systemctl stop maille && systemctl show --property Result,ActiveState maille && dpkg --purge maille 2>&1' | tee said
-		grep -qx ActiveState=inactive said && grep -qx Result=success said
-		ssh "root@$at" "$(sed -n 's/.*to remove it: //p' said)"
-		left=$(ssh "root@$at" 'systemctl --failed --no-legend; find / -xdev -name "*maille*" -not -path "/root/*"')
-		[ -z "$left" ] || { echo "install-test: the purge left behind: $left"; exit 1; }
-	done
-}
 enrol() { # enrol NAME...: runs the commands that maille node token has printed
 	local at command
 	for at in "$@"; do
@@ -156,23 +148,55 @@ enrol() { # enrol NAME...: runs the commands that maille node token has printed
 	done
 	wait $issuer
 }
+purge() {
+	title "stop and purge"
+	local at left
+	for at in "${!names[@]}"; do
+		ssh "root@$at" 'systemctl stop maille && systemctl show --property Result,ActiveState maille && dpkg --purge maille 2>&1' | tee said
+		grep -qx ActiveState=inactive said && grep -qx Result=success said
+		ssh "root@$at" "$(sed -n 's/.*to remove it: //p' said)"
+		left=$(ssh "root@$at" 'systemctl --failed --no-legend; find / -xdev -name "*maille*" -not -path "/root/*"')
+		[ -z "$left" ] || { echo "install-test: the purge left behind: $left"; exit 1; }
+	done
+}
+meeting() { # lets the participants take their next step, and waits for its result
+	echo >&"${browsers[1]}"
+	read -r result <&"${browsers[0]}"
+	echo "$result"
+}
 
-title "one server, from LiveKit's configuration"
+title "from livekit.yaml to a meeting over HTTPS"
+secret=$(openssl rand -hex 32)
+coproc browsers { node "$root/bench/e2e/install/run.mjs" --out "$root/bench/out/install" --ca 192.0.2.1 --domain meet.example.org \
+	--address 192.0.2.10 --other ws://192.0.2.20:7880 --key app --secret "$secret"; }
+read -r acme trust <&"${browsers[0]}"
+cat >livekit.yaml <<END
+port: 7880
+rtc: {tcp_port: 7881, port_range_start: 50000, port_range_end: 60000}
+redis: {address: "localhost:6379"}
+keys: {app: $secret}
+END
 copy bin/maille_*.deb
-ssh root@paris-1 "printf 'port: 7880\\nkeys:\\n  APIq8mD2: %s\\n' $(openssl rand -hex 32) >livekit.yaml"
-# No ACME server runs here, so the node gets no certificate, but it must open port 443.
-ssh root@paris-1 'systemctl set-environment MAILLE_HTTPS_ACME_URL=https://127.0.0.1:14000/dir MAILLE_NAME=paris-1'
-ssh root@paris-1 "set -ex; $(block '## One server')"
-ssh root@paris-1 'test -d /var/lib/maille/identity && : </dev/tcp/192.0.2.10/443'
+scp livekit.yaml root@paris-1:/root
+# A real machine has a DNS record and trusts the default CA.
+ssh root@paris-1 'echo 192.0.2.10 meet.example.org >>/etc/hosts && mkdir -p /etc/ssl/certs && cat >/etc/ssl/certs/test-ca.pem' <"$trust"
+commands=$(block '## One server' | sed "s|apt-get install|& -y|; s|--https-domain|--https-acme-url $acme &|")
+[ "$(wc -l <<<"$commands")" -le 3 ]
+ssh root@paris-1 "set -ex; $commands"
+meeting
+ssh root@paris-1 'maille status && maille doctor'
 
-title "grow to a mesh"
-for at in lyon-1 marseille-1; do ssh "root@$at" 'dpkg -i maille_*.deb' >installed; done
+title "two more nodes join during the meeting"
+for at in lyon-1 marseille-1; do ssh "root@$at" 'dpkg -i maille_*.deb' >/dev/null; done
 obey "ssh root@paris-1 maille node token lyon-1 marseille-1"
 enrol lyon-1 marseille-1
 serving
-ssh root@paris-1 'maille cert export ca && systemctl restart maille'
+ssh root@paris-1 'maille cert export ca'
+meeting
+ssh root@lyon-1 'maille room show install'
+echo >&"${browsers[1]}"
+ssh root@paris-1 'systemctl restart maille' # it has no seeds, and must find the others again
 serving
-ssh root@paris-1 'systemctl unset-environment MAILLE_HTTPS_ACME_URL MAILLE_NAME'
 purge
 
 title "dpkg -i, and what the messages say"
@@ -181,16 +205,6 @@ obey "$(sed -n 's/^maille: for a new mesh: *//p' installed | head -1)"
 enrol "${!names[@]}"
 serving
 
-title "TURN on port 443"
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj /CN=paris-1.example.org \
-	-addext subjectAltName=DNS:paris-1.example.org -keyout privkey.pem -out fullchain.pem 2>/dev/null
-scp fullchain.pem privkey.pem root@paris-1:/root
-ssh root@paris-1 "printf '#!/bin/sh\nRENEWED_LINEAGE=/root exec sh -c \"\$6\"\n' >/usr/local/bin/certbot && chmod +x /usr/local/bin/certbot"
-ssh root@paris-1 "$(block '## TURN on port 443')"
-block '## TURN on port 443' yaml | ssh root@paris-1 'cat >>/etc/maille/node.yaml && maille config check /etc/maille/node.yaml && systemctl restart maille'
-openssl s_client -connect 192.0.2.10:443 </dev/null 2>/dev/null | grep '^subject'
-
-title "stop and purge"
 purge
 
 title "the released version by hand"

@@ -39,9 +39,10 @@ async function allowOnly443(ns) {
   for (const protocol of ["tcp", "udp"]) await ns.inside("ip", "rule", "add", "ipproto", protocol, "prohibit", "pref", "20");
 }
 
-async function framesFlow(ctx) {
-  const { olga, ines } = ctx.people;
-  await Promise.all([[olga, ines], [ines, olga]].map(async ([viewer, from]) => {
+/** Waits until each of the participants sees and hears all the others. */
+export async function framesFlow(people) {
+  const pairs = people.flatMap((viewer) => people.filter((from) => from !== viewer).map((from) => [viewer, from]));
+  await Promise.all(pairs.map(async ([viewer, from]) => {
     const before = (await viewer.received())[`${from.name}/camera`]?.frames ?? 0;
     await until(`${viewer.name} sees and hears ${from.name}`, 20, async () => {
       const all = await viewer.received();
@@ -50,27 +51,30 @@ async function framesFlow(ctx) {
   }));
 }
 
-async function meet(ctx) {
+/** Lets olga and ines meet on the node at address. It resolves to the site and to olga's browser, for more participants. */
+export async function meet(ctx, { domain, address, key }) {
   const page = await site({}, here);
   ctx.undo.push(async () => page.close());
   // Chromium has no option to add a root certificate. The previous case has verified the chain.
   const more = [
-    "--ignore-certificate-errors", `--host-resolver-rules=MAP ${DOMAIN} ${here}, MAP *.com ~NOTFOUND`,
+    "--ignore-certificate-errors", `--host-resolver-rules=MAP ${domain} ${address}, MAP *.com ~NOTFOUND`,
     `--unsafely-treat-insecure-origin-as-secure=${new URL(page.url).origin}`,
   ];
   const executables = { olga: undefined, ines: await ctx.ns.wrapper(ctx.out, process.env.CHROMIUM || "/usr/bin/chromium") };
+  const browsers = {};
   for (const [name, executable] of Object.entries(executables)) {
-    const browser = await launch({ executable, more });
+    const browser = (browsers[name] = await launch({ executable, more }));
     ctx.undo.push(() => browser.close());
-    ctx.people[name] = await Person.open({ ...ctx, browser, site: page }, { name, url: `wss://${DOMAIN}` });
+    ctx.people[name] = await Person.open({ ...ctx, browser, site: page }, { name, url: `wss://${domain}` });
   }
   await allowOnly443(ctx.ns); // after the test page has loaded, which is on another port
-  await Promise.all(Object.values(ctx.people).map((p) => p.join(token(ctx.room, p.name, {}, ctx.served.key))));
-  await framesFlow(ctx);
+  await Promise.all(Object.values(ctx.people).map((p) => p.join(token(ctx.room, p.name, {}, key))));
+  await framesFlow(Object.values(ctx.people));
   for (const [name, relay] of [["olga", null], ["ines", "tls"]]) {
     const list = await ctx.people[name].ask(5, "transports");
     assert(list.length > 0 && list.every((t) => t.relay === relay), `${name} should have relay ${relay}: ${JSON.stringify(list)}`);
   }
+  return { site: page, browser: browsers.olga };
 }
 
 /** The idle connections come from olga's address, and are newer than her WebSocket. */
@@ -88,13 +92,16 @@ async function crowd(ctx) {
     await Promise.all(batch.map((s) => once(s, "connect")));
   }
   assert((await fetchSecure(ctx, "/readyz")).status === 200, "a new client is not served");
-  await framesFlow(ctx);
+  await framesFlow(Object.values(ctx.people));
   assert(sockets[0].closed, "the oldest idle connection is still open");
   assert(!(await olga.do(5, () => window.reconnected)), "olga's WebSocket was closed");
 }
 
 export default [
   { name: "a node obtains its certificate by ACME and serves HTTPS", seconds: 90, run: obtain, vital: true },
-  { name: "participants meet over wss, one of them through TCP port 443 alone", seconds: 90, run: meet, vital: true },
+  {
+    name: "participants meet over wss, one of them through TCP port 443 alone", seconds: 90, vital: true,
+    run: async (ctx) => void (await meet(ctx, { domain: DOMAIN, address: here, key: ctx.served.key })),
+  },
   { name: "idle connections to port 443 lock nobody out", seconds: 45, run: crowd },
 ];

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { until } from "./check.mjs";
 import { need, start } from "./program.mjs";
 
-const ACME = "127.0.0.1:14000";
+const ACME_PORT = 14000;
 const MANAGEMENT = "127.0.0.1:15000";
 const DNS = "127.0.0.1:18053";
 const DNS_MANAGEMENT = "127.0.0.1:18055";
@@ -25,9 +25,11 @@ export function get(url, options) {
 
 /**
  * Starts a CA that validates challenges on port 443 of address, and stops with the act. It resolves to the directory URL,
- * the file that nodes need in SSL_CERT_FILE, and the root of the issued certificates in PEM format.
+ * the file that nodes need in SSL_CERT_FILE, and the root of the issued certificates in PEM format. listen is the CA's
+ * own address.
  */
-export async function pebble(ctx, address) {
+export async function pebble(ctx, address, listen = "127.0.0.1") {
+  const acme = `${listen}:${ACME_PORT}`;
   need("pebble");
   need("openssl");
   const dir = await mkdtemp(path.join(os.tmpdir(), "maille-pebble-"));
@@ -35,9 +37,9 @@ export async function pebble(ctx, address) {
   const [certificate, privateKey, config] = ["pebble.crt", "pebble.key", "pebble.json"].map((name) => path.join(dir, name));
   await promisify(execFile)("openssl", [
     "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", "/CN=pebble",
-    "-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", privateKey,
+    "-addext", `subjectAltName=IP:127.0.0.1,IP:${listen}`, "-out", certificate, "-keyout", privateKey,
   ]);
-  await writeFile(config, JSON.stringify({ pebble: { listenAddress: ACME, managementListenAddress: MANAGEMENT, certificate, privateKey, tlsPort: 443 } }));
+  await writeFile(config, JSON.stringify({ pebble: { listenAddress: acme, managementListenAddress: MANAGEMENT, certificate, privateKey, tlsPort: 443 } }));
   start(ctx, "dns", "pebble-challtestsrv", [
     "-dns01", DNS, "-management", DNS_MANAGEMENT, "-defaultIPv4", address, "-defaultIPv6", "", "-http01", "", "-https01", "", "-tlsalpn01", "",
   ]);
@@ -49,5 +51,5 @@ export async function pebble(ctx, address) {
       root = answer.body;
       return true;
     }, String));
-  return { url: `https://${ACME}/dir`, trust: certificate, root };
+  return { url: `https://${acme}/dir`, trust: certificate, root };
 }
