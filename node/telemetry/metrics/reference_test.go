@@ -57,7 +57,7 @@ func TestReferencePageIsComplete(t *testing.T) {
 // referenceIntro and referenceEnd are the fixed parts of the page. A ´ stands for a backtick, which a raw string cannot contain.
 const referenceIntro = `# Metrics reference
 
-Every node serves Prometheus metrics at ´/metrics´ on its ´admin´ address, which is ´127.0.0.1:6789´ by default. [Deploy a mesh](mesh.md) shows
+Every node serves Prometheus metrics at ´/metrics´ on its ´admin´ address, which is ´127.0.0.1:6789´ by default. [Install](mesh.md) shows
 how to scrape them, and [Alerts](operate.md#alerts) explains what to do when one of the supplied alert rules fires.
 
 No label identifies a room, a participant, a track or an IP address, so the number of series depends only on the number of nodes. A series
