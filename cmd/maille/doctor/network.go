@@ -86,7 +86,7 @@ func (e *examination) ports(ctx context.Context) {
 		name := strconv.Itoa(l.Port) + "/" + l.Network
 		if l.ForNodes {
 			nodes = append(nodes, name)
-		} else {
+		} else if l.Key != "ports.signal" || e.cfg.HTTPS.Domain == "" {
 			clients = append(clients, name)
 		}
 		e.port(ctx, l, name)

@@ -45,7 +45,8 @@ func (e *examination) buffers(context.Context) {
 
 func (e *examination) ffmpeg(ctx context.Context) {
 	if err := e.FFmpeg(ctx); err != nil {
-		e.report(Warning, "install a full build (Debian:  apt-get install ffmpeg)", "composite recordings, live streams and transcoding will fail: %v", err)
+		cause, _, _ := strings.Cut(err.Error(), ": install") // the advice is in the fix
+		e.report(Warning, "install a full build (Debian:  apt-get install ffmpeg)", "%s, so composite recordings, live streams and transcoding will fail", cause)
 		return
 	}
 	e.report(OK, "", "ffmpeg has the encoders for recordings and ingress")
