@@ -285,6 +285,9 @@ func restartRisk(s *adminpb.StatusResponse, name string) string {
 			voters++
 		}
 	}
+	if voters == 1 {
+		return "there is only one voter; three voters tolerate one failure"
+	}
 	if voters < 3 {
 		return fmt.Sprintf("with %d voters, none may be down; three voters tolerate one failure", voters)
 	}

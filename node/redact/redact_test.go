@@ -104,6 +104,7 @@ func TestMessage(t *testing.T) {
 }
 
 func TestError(t *testing.T) {
+	//lint:ignore SA1007 the error is the subject of the test
 	_, malformed := url.Parse("https://ann:SECRET/x@host")
 	request := &url.Error{Op: "Post", URL: `https://SECRET:***@host/hook?a=" SECRET`, Err: io.EOF}
 	for err, want := range map[error]string{

@@ -50,7 +50,7 @@ func (m apiMesh) Revoke(q *livekit.RoomParticipantIdentity) error {
 		err = m.s.cfg.Revocations.CheckQuota(q.Room)
 	}
 	if err == nil {
-		env{m.s}.Void(auth.Unseen(q.Room, q.Identity, now), before)
+		env(m).Void(auth.Unseen(q.Room, q.Identity, now), before)
 	}
 	return err
 }
