@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"maille/node/egress/file"
-	"maille/node/ffmpeg"
 	"maille/relay/fault"
 )
 
@@ -32,7 +31,7 @@ type soundtrack struct {
 	unit, parser *fault.Unit
 	cmd          *exec.Cmd
 	in           io.WriteCloser
-	stderr       *ffmpeg.Stderr
+	stderr       stderrFile
 	liveDone     chan struct{} // closed when live has read all output
 }
 
@@ -75,7 +74,7 @@ func (s *soundtrack) start() (err error) {
 		}
 	}
 	if err := s.cmd.Start(); err != nil {
-		return s.stderr.Explain(err)
+		return s.stderr.explain(err)
 	}
 	delay := int(samples(s.from)) + delayOpus
 	if s.opts.Codec == "aac" {
@@ -115,5 +114,5 @@ func (s *soundtrack) close() error {
 	<-s.liveDone
 	err := s.cmd.Wait()
 	s.mixer = nil
-	return s.stderr.Explain(err)
+	return s.stderr.explain(err)
 }

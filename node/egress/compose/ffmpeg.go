@@ -3,6 +3,8 @@ package compose
 import (
 	"context"
 	"errors"
+	"io"
+	"os"
 	"os/exec"
 
 	"maille/node/ffmpeg"
@@ -20,13 +22,39 @@ func Find() (string, error) {
 	return path, nil
 }
 
+// stderrFile is the temporary file that captures ffmpeg's messages. A pipe would need a goroutine that waits for I/O during
+// the whole recording, which stops the clock of tests in virtual time.
+type stderrFile struct {
+	file *os.File
+	tail *ffmpeg.Stderr
+}
+
+// explain adds ffmpeg's messages to an error, which may be nil, and deletes the file.
+func (s stderrFile) explain(err error) error {
+	if err != nil {
+		_, _ = s.file.Seek(0, io.SeekStart)
+		_, _ = io.Copy(s.tail, s.file)
+	}
+	_ = s.file.Close()
+	_ = os.Remove(s.file.Name())
+	return s.tail.Explain(err)
+}
+
 // command is ffmpeg.Command with an error that names the outputs that need ffmpeg.
-func command(ctx context.Context, dir string, args ...string) (*exec.Cmd, *ffmpeg.Stderr, error) {
-	cmd, stderr, err := ffmpeg.Command(ctx, dir, args...)
+func command(ctx context.Context, dir string, args ...string) (*exec.Cmd, stderrFile, error) {
+	cmd, tail, err := ffmpeg.Command(ctx, dir, args...)
 	if errors.Is(err, ffmpeg.ErrMissing) {
 		err = ErrMissing
 	}
-	return cmd, stderr, err
+	if err != nil {
+		return nil, stderrFile{}, err
+	}
+	file, err := os.CreateTemp(dir, "ffmpeg-*")
+	if err != nil {
+		return nil, stderrFile{}, err
+	}
+	cmd.Stderr = file
+	return cmd, stderrFile{file, tail}, nil
 }
 
 // run runs ffmpeg.
@@ -35,5 +63,5 @@ func run(ctx context.Context, dir string, args ...string) error {
 	if err != nil {
 		return err
 	}
-	return stderr.Explain(cmd.Run())
+	return stderr.explain(cmd.Run())
 }

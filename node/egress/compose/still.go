@@ -19,6 +19,6 @@ func Still(ctx context.Context, path string, at time.Duration, width, height int
 	}
 	var out bytes.Buffer
 	cmd.Stdout = &out
-	err = stderr.Explain(cmd.Run())
+	err = stderr.explain(cmd.Run())
 	return out.Bytes(), err
 }
