@@ -90,7 +90,7 @@ func TestRefusedCallsAreAudited(t *testing.T) {
 		for len(refused) > 0 {
 			got = append(got, fmt.Sprint(<-refused))
 		}
-		if want := "[{10.1.0.1   unknown trunk} {10.1.0.1 a  unknown PIN}]"; fmt.Sprint(got) != want {
+		if want := "[{10.1.0.1 false   unknown trunk} {10.1.0.1 false a  unknown PIN}]"; fmt.Sprint(got) != want {
 			t.Errorf("%v, want %s", got, want)
 		}
 	})
