@@ -2,7 +2,6 @@ package sip
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -36,8 +35,6 @@ func inboundDialog(s *sipgo.DialogServerSession) *dialog {
 
 // Each request handler in this file runs in its own goroutine.
 
-var errUnencrypted = errors.New("the trunk requires SRTP, but the offer does not include it")
-
 // applyOffer applies the SDP offer in req, if there is one.
 func (c *call) applyOffer(req *sip.Request) error {
 	if len(req.Body()) == 0 {
@@ -46,9 +43,6 @@ func (c *call) applyOffer(req *sip.Request) error {
 	t, err := negotiate(req.Body(), codecs)
 	if err != nil {
 		return err
-	}
-	if t.suite == "" && (c.trunk.needsSRTP() || c.out != nil && c.out.key != nil) {
-		return errUnencrypted
 	}
 	return c.media.configure(t)
 }
@@ -71,7 +65,7 @@ func (c *call) confirm(tx sip.ServerTransaction, req *sip.Request) error {
 		_, err := c.respondUntilACK(tx, req, c.okResponse(req, c.media.answer()))
 		return err
 	}
-	sdp, key := c.media.offer(c.trunk.needsSRTP())
+	sdp, key := c.media.offer()
 	ack, err := c.respondUntilACK(tx, req, c.okResponse(req, sdp))
 	if err != nil {
 		return err

@@ -57,10 +57,12 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 		return
 	}
 	a := arrival{caller: who, transferred: s.hasTicket(who)}
+	encrypted := needsSRTP(t)
 	if !a.transferred {
 		menu := s.newMenu(who, t, s.deps.Log)
 		rule := menu.start(now).rule
 		a.waits = rule == nil
+		encrypted = encrypted || needsSRTP(rule)
 		if room := who.room(rule, sid.New("")); rule != nil && !s.mayServe(room, rule) {
 			s.deps.Log.Info("call refused: this node is outside the room's regions", "trunk", t.SipTrunkId, "room", room)
 			s.counts.add(busy)
@@ -70,7 +72,7 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 			return
 		}
 	}
-	if err := v.answer(a, t, req, tx); err != nil {
+	if err := v.answer(a, t, encrypted, req, tx); err != nil {
 		s.deps.Log.Info("call refused", "trunk", t.SipTrunkId, "err", err)
 		if errors.Is(err, errUnavailable) {
 			v.refuseBusy(req, tx)
@@ -126,8 +128,9 @@ func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransact
 	return false
 }
 
-// answer runs a call from a known trunk. It returns an error only if no response has been sent yet.
-func (v *server) answer(a arrival, t *trunk, req *sip.Request, tx sip.ServerTransaction) error {
+// answer runs a call from a known trunk. encrypted is true if the call must use SRTP. It returns an error only if
+// no response has been sent yet.
+func (v *server) answer(a arrival, t *trunk, encrypted bool, req *sip.Request, tx sip.ServerTransaction) error {
 	s := v.service
 	if err := s.admit(a); err != nil {
 		return fmt.Errorf("%w: %w", errUnavailable, err)
@@ -142,6 +145,9 @@ func (v *server) answer(a arrival, t *trunk, req *sip.Request, tx sip.ServerTran
 		return fmt.Errorf("%w: no free port in sip.media_ports: %w", errUnavailable, err)
 	}
 	defer c.discard()
+	if encrypted {
+		c.media.requireSRTP()
+	}
 	if err := c.applyOffer(req); err != nil {
 		return err
 	}

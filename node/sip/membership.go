@@ -55,6 +55,11 @@ type roomEvents struct {
 
 // enter joins the caller to the room of a rule in the background, while the media loop continues.
 func (c *call) enter(rule *livekit.SIPDispatchRuleInfo) {
+	if needsSRTP(rule) && !c.media.requireSRTP() { // a PIN selects the rule only after the call has been answered
+		c.log.Warn("caller refused: the dispatch rule requires SRTP, but the call is unencrypted", "rule", rule.SipDispatchRuleId)
+		c.perform(action{say: prompts.Bye, end: true})
+		return
+	}
 	c.enterRoom(&membership{rule: rule, room: c.caller.room(rule, sid.New(""))})
 }
 

@@ -185,6 +185,9 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
 	c.out, c.media.check = o, s.deps.Destinations.Check
+	if o.key != nil {
+		c.media.requireSRTP()
+	}
 	return c, nil
 }
 

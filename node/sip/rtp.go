@@ -41,6 +41,7 @@ type rtpSession struct {
 
 	mu         sync.Mutex // guards the fields below
 	params     *mediaParams
+	srtpOnly   bool // unencrypted parameters are refused
 	sdpVersion uint64
 	player     *audio.Player
 	from       netip.AddrPort // source address of the phone's media
@@ -71,6 +72,16 @@ func listenRTP(listen func(port int) (net.PacketConn, error), first, last int) (
 	return nil, 0, err
 }
 
+var errUnencrypted = errors.New("the trunk or the dispatch rule requires SRTP, but the phone has not offered it")
+
+// requireSRTP forbids unencrypted audio for the rest of the call. It returns false if the audio is already unencrypted.
+func (l *rtpSession) requireSRTP() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.srtpOnly = true
+	return l.params == nil || l.params.suite != ""
+}
+
 // configure applies initial or renegotiated media parameters. It is safe to call from any goroutine.
 func (l *rtpSession) configure(t *mediaParams) error {
 	if to := t.remote.Addr(); l.check != nil && !to.IsUnspecified() { // the unspecified address puts the call on hold
@@ -80,6 +91,9 @@ func (l *rtpSession) configure(t *mediaParams) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.srtpOnly && t.suite == "" {
+		return errUnencrypted
+	}
 	before := l.params
 	if before == nil || before.codec != t.codec {
 		voice, err := audio.NewPlayer(t.codec)
@@ -127,11 +141,11 @@ func (l *rtpSession) answer() []byte {
 
 // offer returns an SDP offer and its SRTP key, which is nil without SRTP. An established call offers its current
 // parameters with the direction sendrecv, because phone systems request an offer to take a call off hold.
-func (l *rtpSession) offer(encrypted bool) (sdp, key []byte) {
+func (l *rtpSession) offer() (sdp, key []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.params == nil {
-		if encrypted {
+		if l.srtpOnly {
 			key = newKey()
 		}
 		return offer(l.local, key), key

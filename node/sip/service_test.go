@@ -25,6 +25,7 @@ type phone struct {
 	from, called string
 	parameters   string // of the Request-URI
 	headers      []string
+	srtp         bool          // the phone offers SRTP
 	last         *sip.Response // final response to the latest INVITE
 }
 
@@ -79,11 +80,18 @@ func (p *phone) send(method, callID string, seq int, to *sip.ToHeader, contentTy
 	}, p.headers, []string{"", body}), "\r\n"))
 }
 
+func (p *phone) offer(payloadType int) string {
+	sdp := fmt.Sprintf("v=0\r\no=- 1 1 IN IP4 %s\r\ns=-\r\nc=IN IP4 %[1]s\r\nt=0 0\r\nm=audio 4000 RTP/AVP %d\r\n", phoneIP, payloadType)
+	if p.srtp {
+		sdp = strings.Replace(sdp, "AVP", "SAVP", 1) + "a=crypto:1 AES_CM_128_HMAC_SHA1_80 inline:" + strings.Repeat("A", 40) + "\r\n"
+	}
+	return sdp
+}
+
 // dial offers one RTP payload type, enters a PIN if the call is answered, and returns the response's status.
 func (p *phone) dial(payloadType int, pin string) int {
 	callID := fmt.Sprint("call-", p.requests)
-	p.send("INVITE", callID, 1, nil, "application/sdp",
-		fmt.Sprintf("v=0\r\no=- 1 1 IN IP4 %s\r\ns=-\r\nc=IN IP4 %[1]s\r\nt=0 0\r\nm=audio 4000 RTP/AVP %d\r\n", phoneIP, payloadType))
+	p.send("INVITE", callID, 1, nil, "application/sdp", p.offer(payloadType))
 	res := <-p.responses
 	for res.CallID().Value() != callID {
 		res = <-p.responses

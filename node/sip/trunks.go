@@ -50,9 +50,18 @@ func trunks(own config.SIPTrunks, others []*livekit.SIPInboundTrunkInfo) (out []
 
 func (t *trunk) authenticates() bool { return t.AuthUsername != "" && t.AuthPassword != "" }
 
-// needsSRTP reports whether the trunk forbids unencrypted audio.
-func (t *trunk) needsSRTP() bool {
-	return t.Media.GetEncryption() == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE
+// needsSRTP reports whether an inbound trunk or a dispatch rule forbids unencrypted audio. media.encryption overrides the
+// deprecated media_encryption.
+func needsSRTP(settings interface {
+	GetMedia() *livekit.SIPMediaConfig
+	GetMediaEncryption() livekit.SIPMediaEncryption
+},
+) bool {
+	encryption := settings.GetMediaEncryption()
+	if m := settings.GetMedia(); m != nil && m.Encryption != nil {
+		encryption = *m.Encryption
+	}
+	return encryption == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE
 }
 
 // allows reports whether the trunk accepts calls from the given address.
