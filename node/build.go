@@ -25,6 +25,7 @@ import (
 	"maille/node/room"
 	"maille/node/rooms"
 	"maille/node/rtc"
+	"maille/node/signal"
 	"maille/node/sip"
 	"maille/node/standalone"
 	"maille/node/store"
@@ -217,7 +218,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	o, d := b.opts, b.deps
 	n = &Node{mesh: b.mesh, rooms: b.rooms}
 
-	b.sources.Store = d.Store
+	fields := api.NewFields(d.Log)
+	b.sources.Store, b.sources.APIFields = d.Store, fields.Counts
 	b.sources.Sessions = func() int { return n.joins.Sessions() } // n.joins is built later, because it depends on telemetry
 	n.telemetry = telemetry.New(telemetry.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, SetMemoryLimit: o.SetMemoryLimit,
@@ -242,23 +244,28 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	n.api = api.New(api.Config{
 		Verify: d.Verify, Services: b.methods, Scopes: d.Config.Scopes, Faults: d.Faults, Log: d.Log,
 		Called: auditLog.Called, Refused: auditLog.CallRefused, TrustedProxies: d.Config.TrustedProxies,
+		Fields: fields, CheckAutoEgress: egress.CheckAuto,
 	})
 	if n.clients, err = listenClients(d, n.api, b.https); err != nil {
 		return nil, err
 	}
 	b.keep(n.clients)
 
+	joined := func(j *signal.Join, r *livekit.JoinResponse) {
+		auditLog.Joined(j, r)
+		fields.Token(j.Claims)
+	}
 	// The join service is added after the HTTP ports, so it closes before they wait for open requests. Proxied clients
 	// therefore reconnect immediately.
 	n.joins = join.New(join.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom,
 		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
-		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: auditLog.Joined, Denied: auditLog.Denied,
+		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: auditLog.Denied,
 	})
 	b.keep(whip.Register(d, whip.Config{
 		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Room.EnabledCodecs),
 		Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected,
-		Joined: auditLog.Joined, Denied: auditLog.Denied, Admit: admit,
+		Joined: joined, Denied: auditLog.Denied, Admit: admit,
 	}, b.tracer.Handler), n.joins)
 
 	n.parts = b.parts

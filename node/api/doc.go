@@ -13,6 +13,13 @@
 //     is forwarded there.
 //  4. handler.go: exchange.serve writes the response.
 //
+// # Unimplemented fields
+//
+// No field of a request is ignored silently. unimplemented.go lists what nodes do not implement, inspect.go finds that
+// and unknown fields in a request, and fields.go refuses the request or logs the fields.
+//
+// # Errors
+//
 // All errors of methods are gRPC status errors, because they can also come from other nodes. Handler converts them to Twirp
 // errors.
 package api

@@ -15,6 +15,7 @@ import (
 	"maille/node/auth"
 	"maille/node/clientaddr"
 	"maille/node/config"
+	"maille/proto/livekit"
 	"maille/relay/fault"
 )
 
@@ -57,6 +58,10 @@ type Config struct {
 	TrustedProxies  config.Prefixes
 	Faults          *fault.Monitor
 	Scopes          config.Scopes
+	// Fields receives the unimplemented fields of requests. If it is nil, the Handler creates its own.
+	Fields *Fields
+	// CheckAutoEgress validates the automatic recordings of a room or dispatch rule. It may be nil.
+	CheckAutoEgress func(*livekit.RoomEgress) error
 }
 
 // Handler serves the API under Prefix.
@@ -68,6 +73,9 @@ type Handler struct {
 }
 
 func New(cfg Config) *Handler {
+	if cfg.Fields == nil {
+		cfg.Fields = NewFields(cfg.Log)
+	}
 	h := &Handler{
 		cfg: cfg, methods: make(map[string]Method),
 		requests: newPool(requestLimit, "open API requests"), buffers: newPool(bufferLimit, "bytes of API requests and responses"),
@@ -215,6 +223,15 @@ func (x *exchange) execute(ctx context.Context, claims *auth.Claims, body []byte
 		return nil, err
 	}
 	if err := checkScope(x.cfg.Scopes, claims.Key, x.report.Method, request); err != nil {
+		return nil, err
+	}
+	if x.contentType != jsonType {
+		body = nil
+	}
+	if err := x.cfg.Fields.check(x.report.Method, request, body); err != nil {
+		return nil, err
+	}
+	if err := checkAutoEgress(request, x.cfg.CheckAutoEgress); err != nil {
 		return nil, err
 	}
 	x.started = true

@@ -57,14 +57,24 @@ func autoEgress(e *livekit.WebhookEvent, auto *livekit.RoomEgress) *livekit.Egre
 		for _, f := range r.FileOutputs { // a participant who rejoins is recorded again
 			f.Filepath = uniquePath(f.Filepath, "{publisher_identity}", "{time}")
 		}
-		if a := auto.Participant.GetAdvanced(); a != nil {
-			r.Options = &livekit.ParticipantEgressRequest_Advanced{Advanced: a}
+		switch o := auto.Participant.Options.(type) {
+		case *livekit.AutoParticipantEgress_Advanced:
+			r.Options = &livekit.ParticipantEgressRequest_Advanced{Advanced: o.Advanced}
+		case *livekit.AutoParticipantEgress_Preset:
+			r.Options = &livekit.ParticipantEgressRequest_Preset{Preset: o.Preset}
 		}
 		out.Request = &livekit.EgressInfo_Participant{Participant: r}
 	case e.Event == events.TrackPublished && auto.Tracks != nil && e.Track.Encryption == livekit.Encryption_NONE:
 		f := &livekit.DirectFileOutput{Filepath: uniquePath(auto.Tracks.Filepath, "{track_id}")}
-		if s3 := auto.Tracks.GetS3(); s3 != nil {
-			f.Output = &livekit.DirectFileOutput_S3{S3: s3}
+		switch o := auto.Tracks.Output.(type) { // without an output, the file would go to the local disk
+		case *livekit.AutoTrackEgress_S3:
+			f.Output = &livekit.DirectFileOutput_S3{S3: o.S3}
+		case *livekit.AutoTrackEgress_Gcp:
+			f.Output = &livekit.DirectFileOutput_Gcp{Gcp: o.Gcp}
+		case *livekit.AutoTrackEgress_Azure:
+			f.Output = &livekit.DirectFileOutput_Azure{Azure: o.Azure}
+		case *livekit.AutoTrackEgress_AliOSS:
+			f.Output = &livekit.DirectFileOutput_AliOSS{AliOSS: o.AliOSS}
 		}
 		out.Request = &livekit.EgressInfo_Track{Track: &livekit.TrackEgressRequest{
 			RoomName: out.RoomName, TrackId: e.Track.Sid, Output: &livekit.TrackEgressRequest_File{File: f},
@@ -73,6 +83,24 @@ func autoEgress(e *livekit.WebhookEvent, auto *livekit.RoomEgress) *livekit.Egre
 		return nil
 	}
 	return out
+}
+
+// CheckAuto returns a gRPC status error if one of a room's automatic recordings could never start.
+func CheckAuto(auto *livekit.RoomEgress) error {
+	for _, trigger := range []struct{ field, event string }{
+		{"room", events.RoomStarted}, {"participant", events.Joined}, {"tracks", events.TrackPublished},
+	} {
+		e := &livekit.WebhookEvent{
+			Event: trigger.event, Room: &livekit.Room{Name: "room"},
+			Participant: &livekit.ParticipantInfo{Identity: "participant"}, Track: &livekit.TrackInfo{Sid: "track"},
+		}
+		if info := autoEgress(e, proto.CloneOf(auto)); info != nil {
+			if err := checkRequest(info); err != nil {
+				return status.Errorf(status.Code(err), "egress.%s: %s", trigger.field, status.Convert(err).Message())
+			}
+		}
+	}
+	return nil
 }
 
 // uniquePath adds the placeholders that are missing from a path, so that automatic recordings of different participants

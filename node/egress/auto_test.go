@@ -1,7 +1,10 @@
 package egress
 
 import (
+	"strings"
 	"testing"
+
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"maille/node/room/events"
 	"maille/proto/livekit"
@@ -27,5 +30,34 @@ func TestAutomaticNames(t *testing.T) {
 		if track := autoEgress(event, auto).GetTrack().GetFile().Filepath; participant != want[0] || track != want[1] {
 			t.Errorf("%q becomes %q and %q", path, participant, track)
 		}
+	}
+}
+
+func TestCheckAuto(t *testing.T) {
+	for settings, want := range map[string]string{
+		`{}`: "",
+		`{"room":{"file_outputs":[{}]},"participant":{"file_outputs":[{}]},"tracks":{}}`: "",
+		`{"room":{"layout":"grid"}}`:               "egress.room: file_outputs",
+		`{"participant":{"segment_outputs":[{}]}}`: "egress.participant: file_outputs",
+		`{"tracks":{"s3":{}}}`:                     "egress.tracks: s3.bucket",
+		`{"tracks":{"filepath":"../a"}}`:           "outside the recording directory",
+		`{"tracks":{"gcp":{}}}`:                    "gcp is not supported", // and does not fall back to the local disk
+	} {
+		auto := new(livekit.RoomEgress)
+		if err := protojson.Unmarshal([]byte(settings), auto); err != nil {
+			t.Fatal(err)
+		}
+		if err := CheckAuto(auto); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", settings, err, want)
+		}
+	}
+}
+
+func TestAutomaticPreset(t *testing.T) {
+	const preset = livekit.EncodingOptionsPreset_H264_1080P_30
+	event := &livekit.WebhookEvent{Event: events.Joined, Room: new(livekit.Room), Participant: new(livekit.ParticipantInfo)}
+	auto := &livekit.RoomEgress{Participant: &livekit.AutoParticipantEgress{Options: &livekit.AutoParticipantEgress_Preset{Preset: preset}}}
+	if got := autoEgress(event, auto).GetParticipant().GetPreset(); got != preset {
+		t.Errorf("the preset is %v", got)
 	}
 }

@@ -3,6 +3,9 @@ package egress
 import (
 	"slices"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"maille/node/egress/compose"
 	"maille/proto/livekit"
 )
@@ -59,9 +62,6 @@ func matches(r *livekit.AudioRoute, owner *livekit.ParticipantInfo, t *livekit.T
 // parseMedia fills in the plan from the tracks that a media source selects.
 func (p *plan) parseMedia(m *livekit.MediaSource) error {
 	routes, all := m.Audio.GetRoutes(), m.Audio.GetCaptureAll()
-	if m.GetVideos() != nil {
-		return unimplemented("separate video tracks")
-	}
 	if len(routes) > maxRoutes {
 		return invalid("media.audio has %d routes; the maximum is %d", len(routes), maxRoutes)
 	}
@@ -80,6 +80,17 @@ func (p *plan) parseMedia(m *livekit.MediaSource) error {
 	case p.videoOnly || !all && len(routes) == 1 && p.singleRoute(routes[0]):
 	default:
 		p.mixing = &mixing{routes: routes, all: all}
+	}
+	return nil
+}
+
+// checkRouteSupport refuses the routes that an older release would misread, for as long as a node of that release can
+// run the recording or take it over. Such a node would record the tracks that a route excludes.
+func checkRouteSupport(info *livekit.EgressInfo, storeFormat uint32) error {
+	narrows := func(r *livekit.AudioRoute) bool { return r.Exclude || r.TrackName != "" }
+	if storeFormat < 2 && slices.ContainsFunc(info.GetEgress().GetMedia().GetAudio().GetRoutes(), narrows) {
+		return status.Error(codes.FailedPrecondition,
+			"audio routes cannot use exclude or track_name while an older release may run in the cluster; retry after it has switched to store format 2")
 	}
 	return nil
 }

@@ -98,8 +98,6 @@ func checkStorage(s3 *livekit.S3Upload, local bool, paths ...string) error {
 		}
 	case s3.GetBucket() == "":
 		return invalid("s3.bucket is missing")
-	case s3.AssumeRoleArn != "":
-		return unimplemented("assumed roles (s3.assume_role_arn)")
 	}
 	return nil
 }

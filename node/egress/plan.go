@@ -47,13 +47,6 @@ func invalid(format string, a ...any) error {
 	return status.Errorf(codes.InvalidArgument, format, a...)
 }
 
-func unimplemented(what string) error {
-	return status.Errorf(codes.Unimplemented, "%s are not supported: use files, segments or images on the local disk or on S3, or streams to rtmp:// or srt://", what)
-}
-
-var errWebPage = status.Error(codes.Unimplemented,
-	"web pages and custom_base_url need a browser, which nodes do not run: record the room with the grid, speaker or single-speaker layout")
-
 // request is the set of methods that the egress request types have in common.
 type request interface {
 	GetRoomName() string
@@ -74,17 +67,11 @@ type legacyRequest interface {
 
 // planOf parses the request in an EgressInfo. Errors are gRPC status errors.
 func planOf(info *livekit.EgressInfo) (*plan, error) {
-	if name := unsupportedStore(info.ProtoReflect()); name != "" {
-		return nil, unimplemented("uploads to " + name)
-	}
 	p := new(plan)
 	switch r := info.Request.(type) {
 	case *livekit.EgressInfo_RoomComposite:
 		c := r.RoomComposite
 		p.audioOnly, p.videoOnly, p.layout = c.AudioOnly, c.VideoOnly, c.Layout
-		if c.CustomBaseUrl != "" {
-			return nil, errWebPage
-		}
 		if c.AudioOnly && c.VideoOnly {
 			return nil, invalid("audio_only and video_only are mutually exclusive")
 		}

@@ -72,19 +72,19 @@ func TestRequestValidation(t *testing.T) {
 		{"video in an audio format", composite(&livekit.RoomCompositeEgressRequest{VideoOnly: true, FileOutputs: ogg}), codes.InvalidArgument, "use MP4"},
 		{"Azure", composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{
 			Output: &livekit.EncodedFileOutput_Azure{Azure: new(livekit.AzureBlobUpload)},
-		})}), codes.Unimplemented, "uploads to Azure are not supported: use files"},
+		})}), codes.Unimplemented, "file_outputs.azure is not supported: store recordings on the local disk"},
 		{"a room, from newer clients", unified(&livekit.StartEgressRequest_Template{Template: new(livekit.TemplateSource)}), codes.OK, ""},
 		{"a participant, from newer clients", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{
 			Video: &livekit.MediaSource_ParticipantVideo{ParticipantVideo: &livekit.ParticipantVideo{Identity: "ann"}},
 		}}), codes.OK, ""},
-		{"a page", unified(&livekit.StartEgressRequest_Web{}), codes.Unimplemented, "need a browser"},
+		{"a page", unified(&livekit.StartEgressRequest_Web{Web: new(livekit.WebSource)}), codes.Unimplemented, "need a browser"},
 		{"all audio", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{CaptureAll: true}}}), codes.OK, ""},
 		{"a route without a match", unified(&livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: []*livekit.AudioRoute{{}}}}}), codes.InvalidArgument, "routes[0]"},
 		{"neither audio nor video", unified(&livekit.StartEgressRequest_Media{Media: new(livekit.MediaSource)}), codes.InvalidArgument, "no track"},
 		{"no source", unified(nil), codes.InvalidArgument, "template or media"},
 		{"no identity", &livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: &livekit.ParticipantEgressRequest{FileOutputs: file}}}, codes.InvalidArgument, "identity"},
 	} {
-		_, err := planOf(tc.info)
+		err := checkRequest(tc.info)
 		if status.Code(err) != tc.code || !strings.Contains(status.Convert(err).Message(), tc.text) {
 			t.Errorf("%s: %v, want %s with %q", tc.name, err, tc.code, tc.text)
 		}
@@ -230,5 +230,17 @@ func TestSmallestEncodingOptions(t *testing.T) {
 	v := videoOptions(&plan{options: &livekit.EncodingOptions{Width: 1, Height: 1, Framerate: 1, VideoBitrate: 1}})
 	if got := min(v.Width, v.Height, v.FPS, v.Bitrate); got != 2 {
 		t.Errorf("the smallest value is %d, want 2: %+v", got, v)
+	}
+}
+
+func TestStorageInsideUnifiedOutputs(t *testing.T) {
+	s3 := &livekit.S3Upload{Bucket: "b"}
+	p := new(plan)
+	err := p.parseUnified(&livekit.StartEgressRequest{Source: &livekit.StartEgressRequest_Template{Template: new(livekit.TemplateSource)}, Outputs: []*livekit.Output{
+		{Config: &livekit.Output_Segments{Segments: &livekit.SegmentedFileOutput{Output: &livekit.SegmentedFileOutput_S3{S3: s3}}}},
+		{Config: &livekit.Output_Images{Images: &livekit.ImageOutput{Output: &livekit.ImageOutput_S3{S3: s3}}}},
+	}})
+	if err != nil || p.live.segments[0].s3 != s3 || p.live.images[0].s3 != s3 {
+		t.Errorf("the outputs do not go to their bucket: %+v %v", p.live, err)
 	}
 }

@@ -36,6 +36,9 @@ func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) 
 	if err := checkRequest(info); err != nil {
 		return nil, err
 	}
+	if err := checkRouteSupport(info, s.deps.Raft.State().Format()); err != nil {
+		return nil, err
+	}
 	if err := webhook.Confine(ctx, info, s.deps.Keys, s.deps.Config.Scopes); err != nil {
 		return nil, err
 	}

@@ -1,21 +1,20 @@
 package egress
 
-import "maille/proto/livekit"
+import (
+	"cmp"
+
+	"maille/proto/livekit"
+)
 
 // parseUnified parses a StartEgressRequest, which newer clients use for every kind of recording.
 func (p *plan) parseUnified(r *livekit.StartEgressRequest) error {
 	switch s := r.Source.(type) {
 	case *livekit.StartEgressRequest_Template:
 		p.audioOnly, p.videoOnly, p.layout = s.Template.AudioOnly, s.Template.VideoOnly, s.Template.Layout
-		if s.Template.CustomBaseUrl != "" {
-			return errWebPage
-		}
 	case *livekit.StartEgressRequest_Media:
 		if err := p.parseMedia(s.Media); err != nil {
 			return err
 		}
-	case *livekit.StartEgressRequest_Web:
-		return errWebPage
 	default:
 		return invalid("template or media is missing")
 	}
@@ -37,9 +36,9 @@ func (p *plan) parseUnified(r *livekit.StartEgressRequest) error {
 		case *livekit.Output_Stream:
 			err = p.live.addStream(o.Stream)
 		case *livekit.Output_Segments:
-			err = p.live.addSegments(o.Segments, to.GetS3(), local)
+			err = p.live.addSegments(o.Segments, cmp.Or(to.GetS3(), o.Segments.GetS3()), local && o.Segments.Output == nil)
 		case *livekit.Output_Images:
-			err = p.live.addImages(o.Images, to.GetS3(), local)
+			err = p.live.addImages(o.Images, cmp.Or(to.GetS3(), o.Images.GetS3()), local && o.Images.Output == nil)
 		}
 		if err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/api"
 	"maille/proto/livekit"
 )
 
@@ -32,6 +33,9 @@ const (
 func checkRequest(info *livekit.EgressInfo) error {
 	if size := proto.Size(info); size > maxRequestSize {
 		return exhausted("the request has %d bytes, and the limit is %d", size, maxRequestSize)
+	}
+	if err := api.CheckImplemented(info); err != nil { // an automatic recording has not passed through the API
+		return err
 	}
 	p, err := planOf(info)
 	switch {

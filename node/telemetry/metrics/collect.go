@@ -82,6 +82,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	r.counters("overload_refused_total", load.Refused, "Work refused because the node is overloaded, by kind.", "work")
 	r.gauge("encoders", float64(load.Encoders), "Video encoders that are running for recordings, streams and ingresses.")
 	r.gauge("encoders_limit", float64(load.EncoderLimit), "Video encoders at which the node refuses further ones; see capacity.encoders.")
+	r.counters("api_unimplemented_total", c.APIFields(), "API calls and joins with unknown or unimplemented fields, by whether the fields were ignored or the call was refused.", "action")
 	r.counters("panics_total", c.Panics(), "Recovered panics, by the kind of unit that failed.", "unit")
 
 	raft := c.Raft()

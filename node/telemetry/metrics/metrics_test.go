@@ -71,10 +71,11 @@ func mesh(peers int) Sources {
 		Gossip: func() Gossip {
 			return Gossip{Members: map[string]int{"serving": peers, "draining": 1, "left": 1}, Refused: map[string]uint64{"malformed": 5}}
 		},
-		Store:    fakeStore{},
-		Load:     func() Load { return Load{CPU: 0.9, Memory: 0.25, Level: 2, Refused: new(overload.Gate).Refused()} },
-		Panics:   (*fault.Monitor)(nil).Counts,
-		Sessions: func() int { return 12 },
+		Store:     fakeStore{},
+		Load:      func() Load { return Load{CPU: 0.9, Memory: 0.25, Level: 2, Refused: new(overload.Gate).Refused()} },
+		APIFields: func() map[string]uint64 { return map[string]uint64{"ignored": 0, "refused": 0} },
+		Panics:    (*fault.Monitor)(nil).Counts,
+		Sessions:  func() int { return 12 },
 		Webhooks: func() webhook.Stats {
 			return webhook.Stats{Waiting: 3, Delivered: 4, Retried: 5, Dropped: map[string]uint64{"full": 1, "too_large": 2, "refused": 3, "expired": 4}}
 		},
@@ -175,7 +176,7 @@ func TestCardinality(t *testing.T) {
 	allowed := map[string]int{ // maximum number of values per label
 		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
 		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
-		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3, "table": 2,
+		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3, "table": 2, "action": 2,
 	}
 	series := func(peers int) int {
 		m := start(mesh(peers))

@@ -79,6 +79,7 @@ var sections = []struct {
 	{"Links between nodes", "´peer´ is the name of the other node.", []string{"link_"}},
 	{"Raft and gossip", "", []string{"raft_", "gossip_"}},
 	{"Store", "[Store quotas](limits.md#store-quotas) lists the values of ´table´.", []string{"store_"}},
+	{"Server API", "", []string{"api_"}},
 	{"Webhooks", "", []string{"webhooks_"}},
 	{"Ingress", "", []string{"ingress_"}},
 	{"SIP", "Only nodes that handle phone calls export these metrics.", []string{"phone_"}},

@@ -1,0 +1,136 @@
+package api
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// gap describes a part of LiveKit's API that nodes do not implement. A request that uses it is refused if ignoring it
+// would weaken security or privacy, or change what is recorded or who is called. Otherwise it is served and logged.
+type gap struct {
+	refused bool
+	// advice says what happens instead, or what to do.
+	advice string
+	// whenUnset marks a field whose default asks for the missing feature.
+	whenUnset bool
+	// implemented is the one value of an integer field that nodes do implement, or 0.
+	implemented int64
+}
+
+func ignored(advice string) gap { return gap{advice: advice} }
+func refused(advice string) gap { return gap{refused: true, advice: advice} }
+
+var (
+	otherStorage = refused("store recordings on the local disk, or with s3 on an S3-compatible service")
+	webPage      = refused("web pages need a browser, which nodes do not run; record the room with the grid, speaker or single-speaker layout")
+	noManifest   = gap{advice: "no JSON manifest is written next to a recording; use the egress_ended webhook", whenUnset: true}
+	noKrisp      = ignored("there is no noise cancellation")
+	noPages      = ignored("the response is always complete")
+	noThreads    = ignored("agents have no durable threads")
+	fixedCodecs  = ignored("calls can always use Opus, G.722 and G.711")
+	etsiTone     = ignored("the tone is always SIP_DIALTONE_ETSI")
+	plainOffer   = ignored("outbound calls use SRTP only with SIP_MEDIA_ENCRYPT_REQUIRE")
+	noLayerIDs   = ignored("the node identifies layers itself")
+)
+
+// gaps is keyed by Message.field, by Message.field=ENUM_VALUE, or by the message or enum value wherever it is used. Every
+// other field of a request must be listed in testdata/implemented.txt.
+var gaps = map[string]gap{
+	"CreateRoomRequest.node_id":        ignored("the cluster chooses a room's nodes"),
+	"CreateRoomRequest.replay_enabled": ignored("rooms are not stored for replay"),
+
+	"CreateAgentDispatchRequest.thread_id": noThreads,
+	"RoomAgentDispatch.thread_id":          noThreads,
+
+	"AliOSSUpload":    otherStorage,
+	"AzureBlobUpload": otherStorage,
+	"GCPUpload":       otherStorage,
+	"WebSource":       webPage,
+	"RoomCompositeEgressRequest.custom_base_url": webPage,
+	"TemplateSource.custom_base_url":             webPage,
+	"StreamDestination":                          refused("pass plain URLs in urls or add_output_urls"),
+	"MediaSource.data":                           refused("data tracks cannot be recorded"),
+	"MediaSource.videos":                         refused("start one recording for each video track"),
+	"EncodedFileType=MCAP":                       refused("use MP4, OGG or MP3"),
+	"S3Upload.assume_role_arn":                   refused("use an access key"),
+	"S3Upload.assume_role_external_id":           ignored("roles are not assumed"),
+	"S3Upload.proxy":                             ignored("nodes use their own HTTPS_PROXY"),
+	"AutoParticipantEgress.segment_outputs":      ignored("only file_outputs is recorded; start HLS with StartParticipantEgress"),
+	"SegmentedFileProtocol=HLS_FMP4_PROTOCOL":    ignored("segments are always MPEG-TS"),
+	"EncodingOptions.audio_codec=AC_MP3":         ignored("audio is MP3 if, and only if, the file type is MP3"),
+	"EncodingOptions.video_codec=VP8":            ignored("video is always encoded as H.264"),
+	"EncodingOptions.audio_frequency":            {advice: "audio is always sampled at 48000 Hz", implemented: 48000},
+	"EncodingOptions.depth":                      {advice: "video always has 24 bits per pixel", implemented: 24},
+	"EncodingOptions.key_frame_interval":         ignored("the node chooses the keyframe interval"),
+	"EncodingOptions.audio_quality":              ignored("use audio_bitrate"),
+	"EncodingOptions.video_quality":              ignored("use video_bitrate"),
+	"AutoTrackEgress.disable_manifest":           noManifest,
+	"DirectFileOutput.disable_manifest":          noManifest,
+	"EncodedFileOutput.disable_manifest":         noManifest,
+	"FileOutput.disable_manifest":                noManifest,
+	"ImageOutput.disable_manifest":               noManifest,
+	"SegmentedFileOutput.disable_manifest":       noManifest,
+	"TokenPagination":                            noPages,
+
+	"CreateIngressRequest.bypass_transcoding": ignored("use enable_transcoding"),
+	"UpdateIngressRequest.bypass_transcoding": ignored("use enable_transcoding"),
+	"VideoLayer.repair_ssrc":                  noLayerIDs,
+	"VideoLayer.rid":                          noLayerIDs,
+	"VideoLayer.spatial_layer":                noLayerIDs,
+	"VideoLayer.ssrc":                         noLayerIDs,
+
+	"CreateSIPParticipantRequest.trunk":              refused("create a trunk with CreateSIPOutboundTrunk and pass its sip_trunk_id"),
+	"CreateSIPParticipantRequest.sip_request_uri":    refused("use sip_call_to"),
+	"CreateSIPParticipantRequest.sip_from_header":    refused("use sip_number, display_name and the trunk's from_host"),
+	"CreateSIPParticipantRequest.sip_to_header":      ignored("use to_user_override"),
+	"CreateSIPParticipantRequest.sip_source_call_id": ignored("the caller ID is sip_number, or one of the trunk's numbers"),
+	"CreateSIPParticipantRequest.destination":        ignored("any node in the room's regions places the call"),
+	"CreateSIPParticipantRequest.krisp_enabled":      noKrisp,
+	"SIPDispatchRuleInfo.krisp_enabled":              noKrisp,
+	"SIPInboundTrunkInfo.krisp_enabled":              noKrisp,
+	"SIPInboundTrunkInfo.ringing_timeout":            ignored("inbound calls are answered immediately"),
+	"SIPOutboundTrunkInfo.destination_country":       ignored("any node in the room's regions places the call"),
+	"SIPOutboundTrunkUpdate.destination_country":     ignored("any node in the room's regions places the call"),
+	"SIPMediaConfig.codecs":                          fixedCodecs,
+	"SIPMediaConfig.only_listed_codecs":              fixedCodecs,
+	"SIPMediaConfig.media_timeout":                   ignored("a silent call is probed with a SIP request after 30 s"),
+	"SIPDialtone=SIP_DIALTONE_AU":                    etsiTone,
+	"SIPDialtone=SIP_DIALTONE_AUTO":                  etsiTone,
+	"SIPDialtone=SIP_DIALTONE_JP":                    etsiTone,
+	"SIPDialtone=SIP_DIALTONE_UK":                    etsiTone,
+	"SIPDialtone=SIP_DIALTONE_US":                    etsiTone,
+
+	"CreateSIPParticipantRequest.media_encryption=SIP_MEDIA_ENCRYPT_ALLOW": plainOffer,
+	"SIPOutboundTrunkInfo.media_encryption=SIP_MEDIA_ENCRYPT_ALLOW":        plainOffer,
+	"SIPOutboundTrunkUpdate.media_encryption=SIP_MEDIA_ENCRYPT_ALLOW":      plainOffer,
+}
+
+// strict lists the messages in which an unknown field is refused, and the enums of which an unknown name is refused. The
+// decoder drops both, so a typo would record an excluded caller, allow every track source, or turn off SRTP or TLS.
+var strict = map[protoreflect.FullName]bool{
+	"livekit.AudioConfig": true, "livekit.AudioRoute": true, "livekit.ParticipantInfo.Kind": true,
+	"livekit.TrackSource": true, "livekit.SIPMediaEncryption": true, "livekit.SIPTransport": true,
+}
+
+// gapOfField returns the gap that covers a field, whatever its value.
+func gapOfField(f protoreflect.FieldDescriptor) (gap, bool) {
+	g, ok := gaps[fieldKey(f)]
+	if !ok && f.Message() != nil {
+		g, ok = gaps[string(f.Message().Name())]
+	}
+	return g, ok
+}
+
+// gapOfValue returns the gap that covers one value of an enum field.
+func gapOfValue(f protoreflect.FieldDescriptor, value protoreflect.Name) (gap, bool) {
+	g, ok := gaps[fmt.Sprintf("%s=%s", fieldKey(f), value)]
+	if !ok {
+		g, ok = gaps[fmt.Sprintf("%s=%s", f.Enum().Name(), value)]
+	}
+	return g, ok
+}
+
+func fieldKey(f protoreflect.FieldDescriptor) string {
+	return string(f.Parent().Name()) + "." + string(f.Name())
+}
