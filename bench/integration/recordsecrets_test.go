@@ -58,8 +58,9 @@ func TestRecordingSecretsStayHidden(t *testing.T) {
 		s3 := func(endpoint string) *livekit.S3Upload {
 			u := proto.CloneOf(store)
 			u.Endpoint, u.AccessKey, u.Secret, u.SessionToken, u.AssumeRoleExternalId = plant(endpoint), marker, marker, marker, marker
-			const proxyField = 10 // in LiveKit's schema
-			u.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, proxyField, protowire.BytesType), marker))
+			const passwordField = 3 // in LiveKit's schema
+			u.Proxy = new(livekit.ProxyConfig)
+			u.Proxy.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, passwordField, protowire.BytesType), marker))
 			return u
 		}
 		working := strings.Replace(store.Endpoint, "//", "//ann:*@", 1)
@@ -73,10 +74,13 @@ func TestRecordingSecretsStayHidden(t *testing.T) {
 			raw, _ := proto.Marshal(response)
 			fmt.Fprintf(&seen, "%s: %q %s\n", method, raw, api.lastMessage)
 		}
-		call("", "RoomService/CreateRoom", &livekit.CreateRoomRequest{Name: "standup", Egress: &livekit.RoomEgress{
+		auto := &livekit.RoomEgress{
 			Tracks: &livekit.AutoTrackEgress{Output: &livekit.AutoTrackEgress_S3{S3: s3(working)}},
 			Room:   &livekit.RoomCompositeEgressRequest{StreamOutputs: []*livekit.StreamOutput{{Urls: []string{plant("rtmp://ann:*@10.2.0.1/app/*")}}}},
-		}}, new(livekit.Room))
+		}
+		call("invalid_argument", "RoomService/CreateRoom", &livekit.CreateRoomRequest{Name: "standup", Egress: auto}, new(livekit.Room))
+		auto.Room = nil
+		call("", "RoomService/CreateRoom", &livekit.CreateRoomRequest{Name: "standup", Egress: auto}, new(livekit.Room))
 		track := c.Join("paris", "standup", "ann").PublishAudio(20).Info.Sid
 		for endpoint, want := range map[string]string{working: "", "http://10.2.0.1": "failed_precondition", "http://ann:*@10.2.0.1?*": "invalid_argument"} {
 			call(want, "Egress/StartTrackEgress", &livekit.TrackEgressRequest{RoomName: "standup", TrackId: track, Webhooks: webhooks, Output: &livekit.TrackEgressRequest_File{
