@@ -184,16 +184,17 @@ commands=$(block '## One server' | sed "s|apt-get install|& -y|; s|--https-domai
 [ "$(wc -l <<<"$commands")" -le 3 ]
 ssh root@paris-1 "set -ex; $commands"
 meeting
-ssh root@paris-1 'maille status && maille doctor'
+ssh root@paris-1 maille status
+ssh root@paris-1 maille doctor
 
 title "two more nodes join during the meeting"
 for at in lyon-1 marseille-1; do ssh "root@$at" 'dpkg -i maille_*.deb' >/dev/null; done
 obey "ssh root@paris-1 maille node token lyon-1 marseille-1"
 enrol lyon-1 marseille-1
 serving
-ssh root@paris-1 'maille cert export ca'
+ssh root@paris-1 maille cert export ca
 meeting
-ssh root@lyon-1 'maille room show install'
+ssh root@lyon-1 maille room show install
 echo >&"${browsers[1]}"
 ssh root@paris-1 'systemctl restart maille' # it has no seeds, and must find the others again
 serving
