@@ -16,13 +16,24 @@ import (
 type lifecycle struct {
 	isLeader func() bool
 	events   *feature.Events
-	last     []*meshpb.Room // rooms in the previous state, sorted by name; initially nil
+	// replayed is the index up to which the states are history, which a restarted node applies again. It can be elected
+	// before it has finished.
+	replayed uint64
+	last     []*meshpb.Room // rooms in the previous state, sorted by name
+}
+
+// newLifecycle returns a lifecycle that publishes the changes after stored, the state found on disk at startup.
+func newLifecycle(stored *state.State, isLeader func() bool, events *feature.Events) *lifecycle {
+	return &lifecycle{isLeader: isLeader, events: events, replayed: stored.Index(), last: slices.Collect(stored.Rooms())}
 }
 
 func (l *lifecycle) follow(s *state.State) {
+	if s.Index() <= l.replayed {
+		return
+	}
 	before, after := l.last, slices.AppendSeq(make([]*meshpb.Room, 0, s.NumRooms()), s.Rooms())
 	l.last = after
-	if before == nil || !l.isLeader() {
+	if !l.isLeader() {
 		return
 	}
 	for len(before)+len(after) > 0 {

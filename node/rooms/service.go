@@ -93,7 +93,7 @@ func New(cfg Config) *Service {
 
 // Start starts following the Raft state, until Close is called.
 func (s *Service) Start() {
-	rooms := &lifecycle{isLeader: s.mesh.IsLeader, events: s.cfg.Events}
+	rooms := newLifecycle(s.mesh.Raft().Stored(), s.mesh.IsLeader, s.cfg.Events)
 	s.unwatch = s.mesh.Watch(func(st *state.State) {
 		rooms.follow(st)
 		s.open.placed(st.Room)
