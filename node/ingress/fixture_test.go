@@ -78,7 +78,11 @@ func (f *fixture) wantEvents(want ...string) {
 	}
 }
 
-func settle() { time.Sleep(100 * time.Millisecond) }
+// settle lets the nodes finish their work, after which the test can read what they wrote.
+func settle() {
+	time.Sleep(100 * time.Millisecond)
+	synctest.Wait()
+}
 
 type testNode struct {
 	*Service
