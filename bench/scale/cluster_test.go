@@ -51,6 +51,8 @@ type testCluster struct {
 
 	mu    sync.Mutex // guards nodes against publish
 	nodes []*node    // by machine; nil while the node is down
+	// deaths counts, by recording, the nodes that crashed while they ran it.
+	deaths map[string]int
 }
 
 // inCluster runs fn in virtual time with a cluster that is ready. Afterwards it checks that no link has dropped.

@@ -73,6 +73,9 @@ func (c *testCluster) restart(round int) {
 		down, takeDown, how = []int{leader, follower}, c.crash, "crash of the leader and a follower"
 	}
 	for _, i := range down {
+		if round%2 == 1 {
+			c.countDeath(i)
+		}
 		takeDown(i)
 	}
 	time.Sleep(downtime)
@@ -80,6 +83,16 @@ func (c *testCluster) restart(round int) {
 	c.start(down...)
 	c.t.Logf("%s %v with %d events published: rejoined in %v", how, down, c.receiver.count().published, time.Since(started))
 	c.serveRooms(*recordingCount)
+}
+
+// countDeath notes that a node is about to crash with its recordings.
+func (c *testCluster) countDeath(node int) {
+	if c.deaths == nil {
+		c.deaths = make(map[string]int)
+	}
+	for id, recorders := range c.nodes[node].rooms.running() {
+		c.deaths[id] += recorders
+	}
 }
 
 // expectIdleRaft checks that no node applies a command for quietTime.
@@ -134,7 +147,9 @@ func TestOutage(t *testing.T) {
 		c.expectIdleRaft("after the restarts")
 		for i, id := range ids {
 			_, err := c.nodes[i%len(c.nodes)].egress.Stop(&livekit.StopEgressRequest{EgressId: id})
-			check(t, err)
+			if c.deaths[id] < 2 { // otherwise it may have failed already
+				check(t, err)
+			}
 		}
 		c.expectRecordings(ids, livekit.EgressStatus_EGRESS_COMPLETE, 0)
 

@@ -64,14 +64,16 @@ func (c *testCluster) expectRecordings(ids []string, want livekit.EgressStatus, 
 }
 
 func (c *testCluster) checkRecordings(ids []string, want livekit.EgressStatus, recorders int) error {
-	running := make(map[string]int)
+	running, givenUp := make(map[string]int), make(map[string]bool)
 	for _, n := range c.nodes {
 		list := n.egress.List(new(livekit.ListEgressRequest)).Items
 		if len(list) != len(ids) {
 			return fmt.Errorf("%s lists %d recordings, want %d", n.Name(), len(list), len(ids))
 		}
 		for _, info := range list {
-			if info.Status != want || info.Error != "" {
+			if info.Status == livekit.EgressStatus_EGRESS_FAILED && c.deaths[info.EgressId] >= 2 {
+				givenUp[info.EgressId] = true // it may have caused the crashes, as far as the nodes can tell
+			} else if info.Status != want || info.Error != "" {
 				return fmt.Errorf("%s lists %v, want status %v", n.Name(), info, want)
 			}
 		}
@@ -80,7 +82,7 @@ func (c *testCluster) checkRecordings(ids []string, want livekit.EgressStatus, r
 		}
 	}
 	for _, id := range ids {
-		if running[id] != recorders {
+		if running[id] != recorders && !givenUp[id] {
 			return fmt.Errorf("%s has %d recorders, want %d", id, running[id], recorders)
 		}
 	}
