@@ -10,13 +10,12 @@
 package meshpb
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	livekit "maille/proto/livekit"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -468,20 +467,17 @@ func file_mesh_agent_proto_rawDescGZIP() []byte {
 	return file_mesh_agent_proto_rawDescData
 }
 
-var (
-	file_mesh_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
-	file_mesh_agent_proto_goTypes  = []any{
-		(*AgentOffer)(nil),          // 0: maille.mesh.AgentOffer
-		(*AgentAnswer)(nil),         // 1: maille.mesh.AgentAnswer
-		(*AgentRun)(nil),            // 2: maille.mesh.AgentRun
-		(*AgentWorkers)(nil),        // 3: maille.mesh.AgentWorkers
-		(*AgentWorker)(nil),         // 4: maille.mesh.AgentWorker
-		(*livekit.Job)(nil),         // 5: livekit.Job
-		livekit.DisconnectReason(0), // 6: livekit.DisconnectReason
-		livekit.JobType(0),          // 7: livekit.JobType
-	}
-)
-
+var file_mesh_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_mesh_agent_proto_goTypes = []any{
+	(*AgentOffer)(nil),            // 0: maille.mesh.AgentOffer
+	(*AgentAnswer)(nil),           // 1: maille.mesh.AgentAnswer
+	(*AgentRun)(nil),              // 2: maille.mesh.AgentRun
+	(*AgentWorkers)(nil),          // 3: maille.mesh.AgentWorkers
+	(*AgentWorker)(nil),           // 4: maille.mesh.AgentWorker
+	(*livekit.Job)(nil),           // 5: livekit.Job
+	(livekit.DisconnectReason)(0), // 6: livekit.DisconnectReason
+	(livekit.JobType)(0),          // 7: livekit.JobType
+}
 var file_mesh_agent_proto_depIdxs = []int32{
 	2, // 0: maille.mesh.AgentOffer.run:type_name -> maille.mesh.AgentRun
 	5, // 1: maille.mesh.AgentRun.job:type_name -> livekit.Job
