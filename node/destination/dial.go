@@ -64,7 +64,8 @@ func (p Policy) Guard(dial Dial) Dial {
 	}
 }
 
-// checkAdminPort is Check for a connection to the port number of the admin service.
+// checkAdminPort replaces Check when the destination port is that of the admin service. It also denies this machine's
+// loopback addresses, because the admin service trusts connections from the node's own user.
 func (p Policy) checkAdminPort(addr netip.Addr) error {
 	if addr = addr.Unmap().WithZone(""); addr.IsLoopback() || addr.IsUnspecified() {
 		return &DeniedError{addr}

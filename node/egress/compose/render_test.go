@@ -78,7 +78,7 @@ func TestUndecodableTrackIsLeftOut(t *testing.T) {
 	}
 }
 
-// A publisher can make the compositor neither hoard frames nor run ffmpeg once per frame.
+// A publisher cannot make the compositor buffer frames without limit, or start ffmpeg for every frame.
 func TestCostOfOnePublisherIsLimited(t *testing.T) {
 	f := newCompositor(t.Context(), Options{Dir: filepath.Join(t.TempDir(), "missing"), Video: &Video{Width: 320, Height: 180, FPS: 30}})
 	track := file.Track{Number: 1, Name: "TR_guest", Codec: codec.VP8}
