@@ -240,6 +240,117 @@ func (SIPDialtone) EnumDescriptor() ([]byte, []int) {
 	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{3}
 }
 
+type SIPTransferStatus int32
+
+const (
+	SIPTransferStatus_STS_TRANSFER_ONGOING    SIPTransferStatus = 0
+	SIPTransferStatus_STS_TRANSFER_FAILED     SIPTransferStatus = 1
+	SIPTransferStatus_STS_TRANSFER_SUCCESSFUL SIPTransferStatus = 2
+)
+
+// Enum value maps for SIPTransferStatus.
+var (
+	SIPTransferStatus_name = map[int32]string{
+		0: "STS_TRANSFER_ONGOING",
+		1: "STS_TRANSFER_FAILED",
+		2: "STS_TRANSFER_SUCCESSFUL",
+	}
+	SIPTransferStatus_value = map[string]int32{
+		"STS_TRANSFER_ONGOING":    0,
+		"STS_TRANSFER_FAILED":     1,
+		"STS_TRANSFER_SUCCESSFUL": 2,
+	}
+)
+
+func (x SIPTransferStatus) Enum() *SIPTransferStatus {
+	p := new(SIPTransferStatus)
+	*p = x
+	return p
+}
+
+func (x SIPTransferStatus) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SIPTransferStatus) Descriptor() protoreflect.EnumDescriptor {
+	return file_livekit_livekit_sip_proto_enumTypes[4].Descriptor()
+}
+
+func (SIPTransferStatus) Type() protoreflect.EnumType {
+	return &file_livekit_livekit_sip_proto_enumTypes[4]
+}
+
+func (x SIPTransferStatus) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SIPTransferStatus.Descriptor instead.
+func (SIPTransferStatus) EnumDescriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{4}
+}
+
+// Nodes report the reasons after STR_CALL_ENDED as API errors.
+type SIPTransferReason int32
+
+const (
+	SIPTransferReason_STR_UNSPECIFIED             SIPTransferReason = 0
+	SIPTransferReason_STR_COMPLETED               SIPTransferReason = 1
+	SIPTransferReason_STR_CALL_ENDED              SIPTransferReason = 2 // the call ended before the trunk reported a result
+	SIPTransferReason_STR_REJECTED                SIPTransferReason = 3
+	SIPTransferReason_STR_RINGING_TIMEOUT         SIPTransferReason = 4
+	SIPTransferReason_STR_SUBSCRIPTION_TERMINATED SIPTransferReason = 5
+	SIPTransferReason_STR_CANCELED                SIPTransferReason = 6
+)
+
+// Enum value maps for SIPTransferReason.
+var (
+	SIPTransferReason_name = map[int32]string{
+		0: "STR_UNSPECIFIED",
+		1: "STR_COMPLETED",
+		2: "STR_CALL_ENDED",
+		3: "STR_REJECTED",
+		4: "STR_RINGING_TIMEOUT",
+		5: "STR_SUBSCRIPTION_TERMINATED",
+		6: "STR_CANCELED",
+	}
+	SIPTransferReason_value = map[string]int32{
+		"STR_UNSPECIFIED":             0,
+		"STR_COMPLETED":               1,
+		"STR_CALL_ENDED":              2,
+		"STR_REJECTED":                3,
+		"STR_RINGING_TIMEOUT":         4,
+		"STR_SUBSCRIPTION_TERMINATED": 5,
+		"STR_CANCELED":                6,
+	}
+)
+
+func (x SIPTransferReason) Enum() *SIPTransferReason {
+	p := new(SIPTransferReason)
+	*p = x
+	return p
+}
+
+func (x SIPTransferReason) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SIPTransferReason) Descriptor() protoreflect.EnumDescriptor {
+	return file_livekit_livekit_sip_proto_enumTypes[5].Descriptor()
+}
+
+func (SIPTransferReason) Type() protoreflect.EnumType {
+	return &file_livekit_livekit_sip_proto_enumTypes[5]
+}
+
+func (x SIPTransferReason) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SIPTransferReason.Descriptor instead.
+func (SIPTransferReason) EnumDescriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{5}
+}
+
 type SIPTrunkInfo_TrunkKind int32
 
 const (
@@ -273,11 +384,11 @@ func (x SIPTrunkInfo_TrunkKind) String() string {
 }
 
 func (SIPTrunkInfo_TrunkKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_sip_proto_enumTypes[4].Descriptor()
+	return file_livekit_livekit_sip_proto_enumTypes[6].Descriptor()
 }
 
 func (SIPTrunkInfo_TrunkKind) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_sip_proto_enumTypes[4]
+	return &file_livekit_livekit_sip_proto_enumTypes[6]
 }
 
 func (x SIPTrunkInfo_TrunkKind) Number() protoreflect.EnumNumber {
@@ -286,7 +397,7 @@ func (x SIPTrunkInfo_TrunkKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SIPTrunkInfo_TrunkKind.Descriptor instead.
 func (SIPTrunkInfo_TrunkKind) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{35, 0}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{34, 0}
 }
 
 // Options that this server does not implement. Their fields are not declared.
@@ -326,42 +437,6 @@ func (*Destination) Descriptor() ([]byte, []int) {
 	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{0}
 }
 
-type SIPCodec struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SIPCodec) Reset() {
-	*x = SIPCodec{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[1]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SIPCodec) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SIPCodec) ProtoMessage() {}
-
-func (x *SIPCodec) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[1]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SIPCodec.ProtoReflect.Descriptor instead.
-func (*SIPCodec) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{1}
-}
-
 type SIPNamedDest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -370,7 +445,7 @@ type SIPNamedDest struct {
 
 func (x *SIPNamedDest) Reset() {
 	*x = SIPNamedDest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[2]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +457,7 @@ func (x *SIPNamedDest) String() string {
 func (*SIPNamedDest) ProtoMessage() {}
 
 func (x *SIPNamedDest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[2]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,43 +470,7 @@ func (x *SIPNamedDest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPNamedDest.ProtoReflect.Descriptor instead.
 func (*SIPNamedDest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{2}
-}
-
-type SIPOutboundConfig struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SIPOutboundConfig) Reset() {
-	*x = SIPOutboundConfig{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[3]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SIPOutboundConfig) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SIPOutboundConfig) ProtoMessage() {}
-
-func (x *SIPOutboundConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[3]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SIPOutboundConfig.ProtoReflect.Descriptor instead.
-func (*SIPOutboundConfig) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{3}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{1}
 }
 
 type SIPRequestDest struct {
@@ -442,7 +481,7 @@ type SIPRequestDest struct {
 
 func (x *SIPRequestDest) Reset() {
 	*x = SIPRequestDest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[4]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -454,7 +493,7 @@ func (x *SIPRequestDest) String() string {
 func (*SIPRequestDest) ProtoMessage() {}
 
 func (x *SIPRequestDest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[4]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -467,7 +506,7 @@ func (x *SIPRequestDest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPRequestDest.ProtoReflect.Descriptor instead.
 func (*SIPRequestDest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{4}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{2}
 }
 
 type SIPDispatchRule struct {
@@ -484,7 +523,7 @@ type SIPDispatchRule struct {
 
 func (x *SIPDispatchRule) Reset() {
 	*x = SIPDispatchRule{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[5]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -496,7 +535,7 @@ func (x *SIPDispatchRule) String() string {
 func (*SIPDispatchRule) ProtoMessage() {}
 
 func (x *SIPDispatchRule) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[5]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -509,7 +548,7 @@ func (x *SIPDispatchRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRule.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRule) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{5}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SIPDispatchRule) GetRule() isSIPDispatchRule_Rule {
@@ -579,7 +618,7 @@ type SIPDispatchRuleDirect struct {
 
 func (x *SIPDispatchRuleDirect) Reset() {
 	*x = SIPDispatchRuleDirect{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[6]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +630,7 @@ func (x *SIPDispatchRuleDirect) String() string {
 func (*SIPDispatchRuleDirect) ProtoMessage() {}
 
 func (x *SIPDispatchRuleDirect) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[6]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +643,7 @@ func (x *SIPDispatchRuleDirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleDirect.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleDirect) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{6}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SIPDispatchRuleDirect) GetRoomName() string {
@@ -633,7 +672,7 @@ type SIPDispatchRuleIndividual struct {
 
 func (x *SIPDispatchRuleIndividual) Reset() {
 	*x = SIPDispatchRuleIndividual{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[7]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +684,7 @@ func (x *SIPDispatchRuleIndividual) String() string {
 func (*SIPDispatchRuleIndividual) ProtoMessage() {}
 
 func (x *SIPDispatchRuleIndividual) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[7]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +697,7 @@ func (x *SIPDispatchRuleIndividual) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleIndividual.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleIndividual) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{7}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SIPDispatchRuleIndividual) GetRoomPrefix() string {
@@ -694,7 +733,7 @@ type SIPDispatchRuleCallee struct {
 
 func (x *SIPDispatchRuleCallee) Reset() {
 	*x = SIPDispatchRuleCallee{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[8]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -706,7 +745,7 @@ func (x *SIPDispatchRuleCallee) String() string {
 func (*SIPDispatchRuleCallee) ProtoMessage() {}
 
 func (x *SIPDispatchRuleCallee) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[8]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -719,7 +758,7 @@ func (x *SIPDispatchRuleCallee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleCallee.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleCallee) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{8}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SIPDispatchRuleCallee) GetRoomPrefix() string {
@@ -743,6 +782,59 @@ func (x *SIPDispatchRuleCallee) GetRandomize() bool {
 	return false
 }
 
+// An audio codec, by its name in SDP.
+type SIPCodec struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Rate          uint32                 `protobuf:"varint,2,opt,name=rate,proto3" json:"rate,omitempty"` // in Hz; 0 = the codec's default
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SIPCodec) Reset() {
+	*x = SIPCodec{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPCodec) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPCodec) ProtoMessage() {}
+
+func (x *SIPCodec) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPCodec.ProtoReflect.Descriptor instead.
+func (*SIPCodec) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *SIPCodec) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SIPCodec) GetRate() uint32 {
+	if x != nil {
+		return x.Rate
+	}
+	return 0
+}
+
 type SIPMediaConfig struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
 	OnlyListedCodecs    bool                   `protobuf:"varint,1,opt,name=only_listed_codecs,json=onlyListedCodecs,proto3" json:"only_listed_codecs,omitempty"`
@@ -756,7 +848,7 @@ type SIPMediaConfig struct {
 
 func (x *SIPMediaConfig) Reset() {
 	*x = SIPMediaConfig{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[9]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +860,7 @@ func (x *SIPMediaConfig) String() string {
 func (*SIPMediaConfig) ProtoMessage() {}
 
 func (x *SIPMediaConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[9]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +873,7 @@ func (x *SIPMediaConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPMediaConfig.ProtoReflect.Descriptor instead.
 func (*SIPMediaConfig) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{9}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SIPMediaConfig) GetOnlyListedCodecs() bool {
@@ -844,7 +936,7 @@ type SIPDispatchRuleInfo struct {
 
 func (x *SIPDispatchRuleInfo) Reset() {
 	*x = SIPDispatchRuleInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +948,7 @@ func (x *SIPDispatchRuleInfo) String() string {
 func (*SIPDispatchRuleInfo) ProtoMessage() {}
 
 func (x *SIPDispatchRuleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +961,7 @@ func (x *SIPDispatchRuleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleInfo.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{10}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SIPDispatchRuleInfo) GetSipDispatchRuleId() string {
@@ -1013,7 +1105,7 @@ type CreateSIPDispatchRuleRequest struct {
 
 func (x *CreateSIPDispatchRuleRequest) Reset() {
 	*x = CreateSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1117,7 @@ func (x *CreateSIPDispatchRuleRequest) String() string {
 func (*CreateSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *CreateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1130,7 @@ func (x *CreateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{11}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{10}
 }
 
 // Deprecated: Marked as deprecated in livekit/livekit_sip.proto.
@@ -1130,7 +1222,7 @@ type Pagination struct {
 
 func (x *Pagination) Reset() {
 	*x = Pagination{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1234,7 @@ func (x *Pagination) String() string {
 func (*Pagination) ProtoMessage() {}
 
 func (x *Pagination) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1247,7 @@ func (x *Pagination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pagination.ProtoReflect.Descriptor instead.
 func (*Pagination) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{12}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Pagination) GetAfterId() string {
@@ -1183,7 +1275,7 @@ type ListSIPDispatchRuleRequest struct {
 
 func (x *ListSIPDispatchRuleRequest) Reset() {
 	*x = ListSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1195,7 +1287,7 @@ func (x *ListSIPDispatchRuleRequest) String() string {
 func (*ListSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *ListSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1208,7 +1300,7 @@ func (x *ListSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{13}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListSIPDispatchRuleRequest) GetDispatchRuleIds() []string {
@@ -1241,7 +1333,7 @@ type ListSIPDispatchRuleResponse struct {
 
 func (x *ListSIPDispatchRuleResponse) Reset() {
 	*x = ListSIPDispatchRuleResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1253,7 +1345,7 @@ func (x *ListSIPDispatchRuleResponse) String() string {
 func (*ListSIPDispatchRuleResponse) ProtoMessage() {}
 
 func (x *ListSIPDispatchRuleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1266,7 +1358,7 @@ func (x *ListSIPDispatchRuleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPDispatchRuleResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPDispatchRuleResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{14}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListSIPDispatchRuleResponse) GetItems() []*SIPDispatchRuleInfo {
@@ -1285,7 +1377,7 @@ type DeleteSIPDispatchRuleRequest struct {
 
 func (x *DeleteSIPDispatchRuleRequest) Reset() {
 	*x = DeleteSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1389,7 @@ func (x *DeleteSIPDispatchRuleRequest) String() string {
 func (*DeleteSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *DeleteSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1402,7 @@ func (x *DeleteSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{15}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteSIPDispatchRuleRequest) GetSipDispatchRuleId() string {
@@ -1334,7 +1426,7 @@ type UpdateSIPDispatchRuleRequest struct {
 
 func (x *UpdateSIPDispatchRuleRequest) Reset() {
 	*x = UpdateSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1346,7 +1438,7 @@ func (x *UpdateSIPDispatchRuleRequest) String() string {
 func (*UpdateSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *UpdateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1359,7 +1451,7 @@ func (x *UpdateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{16}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UpdateSIPDispatchRuleRequest) GetSipDispatchRuleId() string {
@@ -1427,7 +1519,7 @@ type SIPDispatchRuleUpdate struct {
 
 func (x *SIPDispatchRuleUpdate) Reset() {
 	*x = SIPDispatchRuleUpdate{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1439,7 +1531,7 @@ func (x *SIPDispatchRuleUpdate) String() string {
 func (*SIPDispatchRuleUpdate) ProtoMessage() {}
 
 func (x *SIPDispatchRuleUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1452,7 +1544,7 @@ func (x *SIPDispatchRuleUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleUpdate.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleUpdate) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{17}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SIPDispatchRuleUpdate) GetTrunkIds() *ListUpdate {
@@ -1534,7 +1626,7 @@ type SIPInboundTrunkInfo struct {
 
 func (x *SIPInboundTrunkInfo) Reset() {
 	*x = SIPInboundTrunkInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +1638,7 @@ func (x *SIPInboundTrunkInfo) String() string {
 func (*SIPInboundTrunkInfo) ProtoMessage() {}
 
 func (x *SIPInboundTrunkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +1651,7 @@ func (x *SIPInboundTrunkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPInboundTrunkInfo.ProtoReflect.Descriptor instead.
 func (*SIPInboundTrunkInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{18}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SIPInboundTrunkInfo) GetSipTrunkId() string {
@@ -1712,7 +1804,7 @@ type CreateSIPInboundTrunkRequest struct {
 
 func (x *CreateSIPInboundTrunkRequest) Reset() {
 	*x = CreateSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1816,7 @@ func (x *CreateSIPInboundTrunkRequest) String() string {
 func (*CreateSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *CreateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1829,7 @@ func (x *CreateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{19}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateSIPInboundTrunkRequest) GetTrunk() *SIPInboundTrunkInfo {
@@ -1761,7 +1853,7 @@ type UpdateSIPInboundTrunkRequest struct {
 
 func (x *UpdateSIPInboundTrunkRequest) Reset() {
 	*x = UpdateSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1773,7 +1865,7 @@ func (x *UpdateSIPInboundTrunkRequest) String() string {
 func (*UpdateSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *UpdateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +1878,7 @@ func (x *UpdateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{20}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UpdateSIPInboundTrunkRequest) GetSipTrunkId() string {
@@ -1857,7 +1949,7 @@ type SIPInboundTrunkUpdate struct {
 
 func (x *SIPInboundTrunkUpdate) Reset() {
 	*x = SIPInboundTrunkUpdate{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1869,7 +1961,7 @@ func (x *SIPInboundTrunkUpdate) String() string {
 func (*SIPInboundTrunkUpdate) ProtoMessage() {}
 
 func (x *SIPInboundTrunkUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1882,7 +1974,7 @@ func (x *SIPInboundTrunkUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPInboundTrunkUpdate.ProtoReflect.Descriptor instead.
 func (*SIPInboundTrunkUpdate) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{21}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SIPInboundTrunkUpdate) GetNumbers() *ListUpdate {
@@ -1965,7 +2057,7 @@ type GetSIPInboundTrunkRequest struct {
 
 func (x *GetSIPInboundTrunkRequest) Reset() {
 	*x = GetSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2069,7 @@ func (x *GetSIPInboundTrunkRequest) String() string {
 func (*GetSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *GetSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2082,7 @@ func (x *GetSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*GetSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{22}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetSIPInboundTrunkRequest) GetSipTrunkId() string {
@@ -2009,7 +2101,7 @@ type GetSIPInboundTrunkResponse struct {
 
 func (x *GetSIPInboundTrunkResponse) Reset() {
 	*x = GetSIPInboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2113,7 @@ func (x *GetSIPInboundTrunkResponse) String() string {
 func (*GetSIPInboundTrunkResponse) ProtoMessage() {}
 
 func (x *GetSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2126,7 @@ func (x *GetSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPInboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*GetSIPInboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{23}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetSIPInboundTrunkResponse) GetTrunk() *SIPInboundTrunkInfo {
@@ -2055,7 +2147,7 @@ type ListSIPInboundTrunkRequest struct {
 
 func (x *ListSIPInboundTrunkRequest) Reset() {
 	*x = ListSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2067,7 +2159,7 @@ func (x *ListSIPInboundTrunkRequest) String() string {
 func (*ListSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *ListSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2080,7 +2172,7 @@ func (x *ListSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{24}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListSIPInboundTrunkRequest) GetTrunkIds() []string {
@@ -2113,7 +2205,7 @@ type ListSIPInboundTrunkResponse struct {
 
 func (x *ListSIPInboundTrunkResponse) Reset() {
 	*x = ListSIPInboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2125,7 +2217,7 @@ func (x *ListSIPInboundTrunkResponse) String() string {
 func (*ListSIPInboundTrunkResponse) ProtoMessage() {}
 
 func (x *ListSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2138,7 +2230,7 @@ func (x *ListSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPInboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPInboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{25}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListSIPInboundTrunkResponse) GetItems() []*SIPInboundTrunkInfo {
@@ -2157,7 +2249,7 @@ type DeleteSIPTrunkRequest struct {
 
 func (x *DeleteSIPTrunkRequest) Reset() {
 	*x = DeleteSIPTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2169,7 +2261,7 @@ func (x *DeleteSIPTrunkRequest) String() string {
 func (*DeleteSIPTrunkRequest) ProtoMessage() {}
 
 func (x *DeleteSIPTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2182,7 +2274,7 @@ func (x *DeleteSIPTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSIPTrunkRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSIPTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{26}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteSIPTrunkRequest) GetSipTrunkId() string {
@@ -2219,7 +2311,7 @@ type SIPOutboundTrunkInfo struct {
 
 func (x *SIPOutboundTrunkInfo) Reset() {
 	*x = SIPOutboundTrunkInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2231,7 +2323,7 @@ func (x *SIPOutboundTrunkInfo) String() string {
 func (*SIPOutboundTrunkInfo) ProtoMessage() {}
 
 func (x *SIPOutboundTrunkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2244,7 +2336,7 @@ func (x *SIPOutboundTrunkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPOutboundTrunkInfo.ProtoReflect.Descriptor instead.
 func (*SIPOutboundTrunkInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{27}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SIPOutboundTrunkInfo) GetSipTrunkId() string {
@@ -2383,7 +2475,7 @@ type CreateSIPOutboundTrunkRequest struct {
 
 func (x *CreateSIPOutboundTrunkRequest) Reset() {
 	*x = CreateSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2487,7 @@ func (x *CreateSIPOutboundTrunkRequest) String() string {
 func (*CreateSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *CreateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2500,7 @@ func (x *CreateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{28}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CreateSIPOutboundTrunkRequest) GetTrunk() *SIPOutboundTrunkInfo {
@@ -2432,7 +2524,7 @@ type UpdateSIPOutboundTrunkRequest struct {
 
 func (x *UpdateSIPOutboundTrunkRequest) Reset() {
 	*x = UpdateSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2444,7 +2536,7 @@ func (x *UpdateSIPOutboundTrunkRequest) String() string {
 func (*UpdateSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *UpdateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2457,7 +2549,7 @@ func (x *UpdateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{29}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UpdateSIPOutboundTrunkRequest) GetSipTrunkId() string {
@@ -2529,7 +2621,7 @@ type SIPOutboundTrunkUpdate struct {
 
 func (x *SIPOutboundTrunkUpdate) Reset() {
 	*x = SIPOutboundTrunkUpdate{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2633,7 @@ func (x *SIPOutboundTrunkUpdate) String() string {
 func (*SIPOutboundTrunkUpdate) ProtoMessage() {}
 
 func (x *SIPOutboundTrunkUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2646,7 @@ func (x *SIPOutboundTrunkUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPOutboundTrunkUpdate.ProtoReflect.Descriptor instead.
 func (*SIPOutboundTrunkUpdate) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{30}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SIPOutboundTrunkUpdate) GetAddress() string {
@@ -2644,7 +2736,7 @@ type GetSIPOutboundTrunkRequest struct {
 
 func (x *GetSIPOutboundTrunkRequest) Reset() {
 	*x = GetSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2656,7 +2748,7 @@ func (x *GetSIPOutboundTrunkRequest) String() string {
 func (*GetSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *GetSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2669,7 +2761,7 @@ func (x *GetSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*GetSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{31}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetSIPOutboundTrunkRequest) GetSipTrunkId() string {
@@ -2688,7 +2780,7 @@ type GetSIPOutboundTrunkResponse struct {
 
 func (x *GetSIPOutboundTrunkResponse) Reset() {
 	*x = GetSIPOutboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2700,7 +2792,7 @@ func (x *GetSIPOutboundTrunkResponse) String() string {
 func (*GetSIPOutboundTrunkResponse) ProtoMessage() {}
 
 func (x *GetSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2713,7 +2805,7 @@ func (x *GetSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPOutboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*GetSIPOutboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{32}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetSIPOutboundTrunkResponse) GetTrunk() *SIPOutboundTrunkInfo {
@@ -2734,7 +2826,7 @@ type ListSIPOutboundTrunkRequest struct {
 
 func (x *ListSIPOutboundTrunkRequest) Reset() {
 	*x = ListSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2746,7 +2838,7 @@ func (x *ListSIPOutboundTrunkRequest) String() string {
 func (*ListSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *ListSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2759,7 +2851,7 @@ func (x *ListSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{33}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListSIPOutboundTrunkRequest) GetTrunkIds() []string {
@@ -2792,7 +2884,7 @@ type ListSIPOutboundTrunkResponse struct {
 
 func (x *ListSIPOutboundTrunkResponse) Reset() {
 	*x = ListSIPOutboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2804,7 +2896,7 @@ func (x *ListSIPOutboundTrunkResponse) String() string {
 func (*ListSIPOutboundTrunkResponse) ProtoMessage() {}
 
 func (x *ListSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2817,7 +2909,7 @@ func (x *ListSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPOutboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPOutboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{34}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListSIPOutboundTrunkResponse) GetItems() []*SIPOutboundTrunkInfo {
@@ -2847,7 +2939,7 @@ type SIPTrunkInfo struct {
 
 func (x *SIPTrunkInfo) Reset() {
 	*x = SIPTrunkInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +2951,7 @@ func (x *SIPTrunkInfo) String() string {
 func (*SIPTrunkInfo) ProtoMessage() {}
 
 func (x *SIPTrunkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +2964,7 @@ func (x *SIPTrunkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPTrunkInfo.ProtoReflect.Descriptor instead.
 func (*SIPTrunkInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{35}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SIPTrunkInfo) GetSipTrunkId() string {
@@ -2961,7 +3053,7 @@ type ListSIPTrunkRequest struct {
 
 func (x *ListSIPTrunkRequest) Reset() {
 	*x = ListSIPTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2973,7 +3065,7 @@ func (x *ListSIPTrunkRequest) String() string {
 func (*ListSIPTrunkRequest) ProtoMessage() {}
 
 func (x *ListSIPTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2986,7 +3078,7 @@ func (x *ListSIPTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPTrunkRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{36}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListSIPTrunkRequest) GetPage() *Pagination {
@@ -3005,7 +3097,7 @@ type ListSIPTrunkResponse struct {
 
 func (x *ListSIPTrunkResponse) Reset() {
 	*x = ListSIPTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3017,7 +3109,7 @@ func (x *ListSIPTrunkResponse) String() string {
 func (*ListSIPTrunkResponse) ProtoMessage() {}
 
 func (x *ListSIPTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3030,7 +3122,7 @@ func (x *ListSIPTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPTrunkResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{37}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListSIPTrunkResponse) GetItems() []*SIPTrunkInfo {
@@ -3038,6 +3130,107 @@ func (x *ListSIPTrunkResponse) GetItems() []*SIPTrunkInfo {
 		return x.Items
 	}
 	return nil
+}
+
+// An outbound trunk that is used for one call and is not stored.
+type SIPOutboundConfig struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	Hostname            string                 `protobuf:"bytes,1,opt,name=hostname,proto3" json:"hostname,omitempty"` // host, or host:port
+	Transport           SIPTransport           `protobuf:"varint,2,opt,name=transport,proto3,enum=livekit.SIPTransport" json:"transport,omitempty"`
+	AuthUsername        string                 `protobuf:"bytes,3,opt,name=auth_username,json=authUsername,proto3" json:"auth_username,omitempty"`
+	AuthPassword        string                 `protobuf:"bytes,4,opt,name=auth_password,json=authPassword,proto3" json:"auth_password,omitempty"`
+	HeadersToAttributes map[string]string      `protobuf:"bytes,5,rep,name=headers_to_attributes,json=headersToAttributes,proto3" json:"headers_to_attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	AttributesToHeaders map[string]string      `protobuf:"bytes,6,rep,name=attributes_to_headers,json=attributesToHeaders,proto3" json:"attributes_to_headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	DestinationCountry  string                 `protobuf:"bytes,7,opt,name=destination_country,json=destinationCountry,proto3" json:"destination_country,omitempty"`
+	FromHost            string                 `protobuf:"bytes,8,opt,name=from_host,json=fromHost,proto3" json:"from_host,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *SIPOutboundConfig) Reset() {
+	*x = SIPOutboundConfig{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPOutboundConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPOutboundConfig) ProtoMessage() {}
+
+func (x *SIPOutboundConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPOutboundConfig.ProtoReflect.Descriptor instead.
+func (*SIPOutboundConfig) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *SIPOutboundConfig) GetHostname() string {
+	if x != nil {
+		return x.Hostname
+	}
+	return ""
+}
+
+func (x *SIPOutboundConfig) GetTransport() SIPTransport {
+	if x != nil {
+		return x.Transport
+	}
+	return SIPTransport_SIP_TRANSPORT_AUTO
+}
+
+func (x *SIPOutboundConfig) GetAuthUsername() string {
+	if x != nil {
+		return x.AuthUsername
+	}
+	return ""
+}
+
+func (x *SIPOutboundConfig) GetAuthPassword() string {
+	if x != nil {
+		return x.AuthPassword
+	}
+	return ""
+}
+
+func (x *SIPOutboundConfig) GetHeadersToAttributes() map[string]string {
+	if x != nil {
+		return x.HeadersToAttributes
+	}
+	return nil
+}
+
+func (x *SIPOutboundConfig) GetAttributesToHeaders() map[string]string {
+	if x != nil {
+		return x.AttributesToHeaders
+	}
+	return nil
+}
+
+func (x *SIPOutboundConfig) GetDestinationCountry() string {
+	if x != nil {
+		return x.DestinationCountry
+	}
+	return ""
+}
+
+func (x *SIPOutboundConfig) GetFromHost() string {
+	if x != nil {
+		return x.FromHost
+	}
+	return ""
 }
 
 // Places an outbound call. The callee becomes a participant.
@@ -3065,7 +3258,7 @@ type CreateSIPParticipantRequest struct {
 	// Deprecated: Marked as deprecated in livekit/livekit_sip.proto.
 	MediaEncryption   SIPMediaEncryption `protobuf:"varint,18,opt,name=media_encryption,json=mediaEncryption,proto3,enum=livekit.SIPMediaEncryption" json:"media_encryption,omitempty"`
 	WaitUntilAnswered bool               `protobuf:"varint,19,opt,name=wait_until_answered,json=waitUntilAnswered,proto3" json:"wait_until_answered,omitempty"`
-	Trunk             *SIPOutboundConfig `protobuf:"bytes,20,opt,name=trunk,proto3" json:"trunk,omitempty"`
+	Trunk             *SIPOutboundConfig `protobuf:"bytes,20,opt,name=trunk,proto3" json:"trunk,omitempty"` // used if sip_trunk_id is empty
 	DisplayName       *string            `protobuf:"bytes,21,opt,name=display_name,json=displayName,proto3,oneof" json:"display_name,omitempty"`
 	Destination       *Destination       `protobuf:"bytes,22,opt,name=destination,proto3,oneof" json:"destination,omitempty"`
 	Media             *SIPMediaConfig    `protobuf:"bytes,23,opt,name=media,proto3" json:"media,omitempty"`
@@ -3478,16 +3671,73 @@ func (x *TransferSIPParticipantRequest) GetDialtone() SIPDialtone {
 	return SIPDialtone_SIP_DIALTONE_DISABLED
 }
 
+type TransferSIPParticipantResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TransferId    string                 `protobuf:"bytes,1,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
+	Status        SIPTransferStatus      `protobuf:"varint,2,opt,name=status,proto3,enum=livekit.SIPTransferStatus" json:"status,omitempty"`
+	Reason        SIPTransferReason      `protobuf:"varint,3,opt,name=reason,proto3,enum=livekit.SIPTransferReason" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TransferSIPParticipantResponse) Reset() {
+	*x = TransferSIPParticipantResponse{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TransferSIPParticipantResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TransferSIPParticipantResponse) ProtoMessage() {}
+
+func (x *TransferSIPParticipantResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TransferSIPParticipantResponse.ProtoReflect.Descriptor instead.
+func (*TransferSIPParticipantResponse) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *TransferSIPParticipantResponse) GetTransferId() string {
+	if x != nil {
+		return x.TransferId
+	}
+	return ""
+}
+
+func (x *TransferSIPParticipantResponse) GetStatus() SIPTransferStatus {
+	if x != nil {
+		return x.Status
+	}
+	return SIPTransferStatus_STS_TRANSFER_ONGOING
+}
+
+func (x *TransferSIPParticipantResponse) GetReason() SIPTransferReason {
+	if x != nil {
+		return x.Reason
+	}
+	return SIPTransferReason_STR_UNSPECIFIED
+}
+
 var File_livekit_livekit_sip_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\n" +
 	"\x19livekit/livekit_sip.proto\x12\alivekit\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1clivekit/livekit_models.proto\x1a\x1alivekit/livekit_room.proto\"\r\n" +
-	"\vDestination\"\n" +
-	"\n" +
-	"\bSIPCodec\"\x0e\n" +
-	"\fSIPNamedDest\"\x13\n" +
-	"\x11SIPOutboundConfig\"\x10\n" +
+	"\vDestination\"\x0e\n" +
+	"\fSIPNamedDest\"\x10\n" +
 	"\x0eSIPRequestDest\"\xa1\x02\n" +
 	"\x0fSIPDispatchRule\x12R\n" +
 	"\x14dispatch_rule_direct\x18\x01 \x01(\v2\x1e.livekit.SIPDispatchRuleDirectH\x00R\x12dispatchRuleDirect\x12^\n" +
@@ -3506,7 +3756,10 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\vroom_prefix\x18\x01 \x01(\tR\n" +
 	"roomPrefix\x12\x10\n" +
 	"\x03pin\x18\x02 \x01(\tR\x03pin\x12\x1c\n" +
-	"\trandomize\x18\x03 \x01(\bR\trandomize\"\xc6\x02\n" +
+	"\trandomize\x18\x03 \x01(\bR\trandomize\"2\n" +
+	"\bSIPCodec\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04rate\x18\x02 \x01(\rR\x04rate\"\xc6\x02\n" +
 	"\x0eSIPMediaConfig\x12,\n" +
 	"\x12only_listed_codecs\x18\x01 \x01(\bR\x10onlyListedCodecs\x12)\n" +
 	"\x06codecs\x18\x02 \x03(\v2\x11.livekit.SIPCodecR\x06codecs\x12@\n" +
@@ -3771,7 +4024,22 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\x13ListSIPTrunkRequest\x12'\n" +
 	"\x04page\x18\x01 \x01(\v2\x13.livekit.PaginationR\x04page\"C\n" +
 	"\x14ListSIPTrunkResponse\x12+\n" +
-	"\x05items\x18\x01 \x03(\v2\x15.livekit.SIPTrunkInfoR\x05items\"\xa4\r\n" +
+	"\x05items\x18\x01 \x03(\v2\x15.livekit.SIPTrunkInfoR\x05items\"\xde\x04\n" +
+	"\x11SIPOutboundConfig\x12\x1a\n" +
+	"\bhostname\x18\x01 \x01(\tR\bhostname\x123\n" +
+	"\ttransport\x18\x02 \x01(\x0e2\x15.livekit.SIPTransportR\ttransport\x12#\n" +
+	"\rauth_username\x18\x03 \x01(\tR\fauthUsername\x12#\n" +
+	"\rauth_password\x18\x04 \x01(\tR\fauthPassword\x12g\n" +
+	"\x15headers_to_attributes\x18\x05 \x03(\v23.livekit.SIPOutboundConfig.HeadersToAttributesEntryR\x13headersToAttributes\x12g\n" +
+	"\x15attributes_to_headers\x18\x06 \x03(\v23.livekit.SIPOutboundConfig.AttributesToHeadersEntryR\x13attributesToHeaders\x12/\n" +
+	"\x13destination_country\x18\a \x01(\tR\x12destinationCountry\x12\x1b\n" +
+	"\tfrom_host\x18\b \x01(\tR\bfromHost\x1aF\n" +
+	"\x18HeadersToAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aF\n" +
+	"\x18AttributesToHeadersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa4\r\n" +
 	"\x1bCreateSIPParticipantRequest\x12 \n" +
 	"\fsip_trunk_id\x18\x01 \x01(\tR\n" +
 	"sipTrunkId\x12\x1e\n" +
@@ -3829,7 +4097,12 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\bdialtone\x18\a \x01(\x0e2\x14.livekit.SIPDialtoneR\bdialtone\x1a:\n" +
 	"\fHeadersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*o\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xaf\x01\n" +
+	"\x1eTransferSIPParticipantResponse\x12\x1f\n" +
+	"\vtransfer_id\x18\x01 \x01(\tR\n" +
+	"transferId\x122\n" +
+	"\x06status\x18\x02 \x01(\x0e2\x1a.livekit.SIPTransferStatusR\x06status\x122\n" +
+	"\x06reason\x18\x03 \x01(\x0e2\x1a.livekit.SIPTransferReasonR\x06reasonJ\x04\b\x04\x10\x05*o\n" +
 	"\x12SIPMediaEncryption\x12\x1d\n" +
 	"\x19SIP_MEDIA_ENCRYPT_DISABLE\x10\x00\x12\x1b\n" +
 	"\x17SIP_MEDIA_ENCRYPT_ALLOW\x10\x01\x12\x1d\n" +
@@ -3850,7 +4123,19 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\x0fSIP_DIALTONE_US\x10\x03\x12\x13\n" +
 	"\x0fSIP_DIALTONE_UK\x10\x04\x12\x13\n" +
 	"\x0fSIP_DIALTONE_JP\x10\x05\x12\x13\n" +
-	"\x0fSIP_DIALTONE_AU\x10\x06B\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
+	"\x0fSIP_DIALTONE_AU\x10\x06*c\n" +
+	"\x11SIPTransferStatus\x12\x18\n" +
+	"\x14STS_TRANSFER_ONGOING\x10\x00\x12\x17\n" +
+	"\x13STS_TRANSFER_FAILED\x10\x01\x12\x1b\n" +
+	"\x17STS_TRANSFER_SUCCESSFUL\x10\x02*\xad\x01\n" +
+	"\x11SIPTransferReason\x12\x13\n" +
+	"\x0fSTR_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rSTR_COMPLETED\x10\x01\x12\x12\n" +
+	"\x0eSTR_CALL_ENDED\x10\x02\x12\x10\n" +
+	"\fSTR_REJECTED\x10\x03\x12\x17\n" +
+	"\x13STR_RINGING_TIMEOUT\x10\x04\x12\x1f\n" +
+	"\x1bSTR_SUBSCRIPTION_TERMINATED\x10\x05\x12\x10\n" +
+	"\fSTR_CANCELED\x10\x06B\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
 
 var (
 	file_livekit_livekit_sip_proto_rawDescOnce sync.Once
@@ -3864,164 +4149,174 @@ func file_livekit_livekit_sip_proto_rawDescGZIP() []byte {
 	return file_livekit_livekit_sip_proto_rawDescData
 }
 
-var file_livekit_livekit_sip_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_livekit_livekit_sip_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_livekit_livekit_sip_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_livekit_livekit_sip_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_livekit_livekit_sip_proto_goTypes = []any{
-	(SIPMediaEncryption)(0),               // 0: livekit.SIPMediaEncryption
-	(SIPHeaderOptions)(0),                 // 1: livekit.SIPHeaderOptions
-	(SIPTransport)(0),                     // 2: livekit.SIPTransport
-	(SIPDialtone)(0),                      // 3: livekit.SIPDialtone
-	(SIPTrunkInfo_TrunkKind)(0),           // 4: livekit.SIPTrunkInfo.TrunkKind
-	(*Destination)(nil),                   // 5: livekit.Destination
-	(*SIPCodec)(nil),                      // 6: livekit.SIPCodec
-	(*SIPNamedDest)(nil),                  // 7: livekit.SIPNamedDest
-	(*SIPOutboundConfig)(nil),             // 8: livekit.SIPOutboundConfig
-	(*SIPRequestDest)(nil),                // 9: livekit.SIPRequestDest
-	(*SIPDispatchRule)(nil),               // 10: livekit.SIPDispatchRule
-	(*SIPDispatchRuleDirect)(nil),         // 11: livekit.SIPDispatchRuleDirect
-	(*SIPDispatchRuleIndividual)(nil),     // 12: livekit.SIPDispatchRuleIndividual
-	(*SIPDispatchRuleCallee)(nil),         // 13: livekit.SIPDispatchRuleCallee
-	(*SIPMediaConfig)(nil),                // 14: livekit.SIPMediaConfig
-	(*SIPDispatchRuleInfo)(nil),           // 15: livekit.SIPDispatchRuleInfo
-	(*CreateSIPDispatchRuleRequest)(nil),  // 16: livekit.CreateSIPDispatchRuleRequest
-	(*Pagination)(nil),                    // 17: livekit.Pagination
-	(*ListSIPDispatchRuleRequest)(nil),    // 18: livekit.ListSIPDispatchRuleRequest
-	(*ListSIPDispatchRuleResponse)(nil),   // 19: livekit.ListSIPDispatchRuleResponse
-	(*DeleteSIPDispatchRuleRequest)(nil),  // 20: livekit.DeleteSIPDispatchRuleRequest
-	(*UpdateSIPDispatchRuleRequest)(nil),  // 21: livekit.UpdateSIPDispatchRuleRequest
-	(*SIPDispatchRuleUpdate)(nil),         // 22: livekit.SIPDispatchRuleUpdate
-	(*SIPInboundTrunkInfo)(nil),           // 23: livekit.SIPInboundTrunkInfo
-	(*CreateSIPInboundTrunkRequest)(nil),  // 24: livekit.CreateSIPInboundTrunkRequest
-	(*UpdateSIPInboundTrunkRequest)(nil),  // 25: livekit.UpdateSIPInboundTrunkRequest
-	(*SIPInboundTrunkUpdate)(nil),         // 26: livekit.SIPInboundTrunkUpdate
-	(*GetSIPInboundTrunkRequest)(nil),     // 27: livekit.GetSIPInboundTrunkRequest
-	(*GetSIPInboundTrunkResponse)(nil),    // 28: livekit.GetSIPInboundTrunkResponse
-	(*ListSIPInboundTrunkRequest)(nil),    // 29: livekit.ListSIPInboundTrunkRequest
-	(*ListSIPInboundTrunkResponse)(nil),   // 30: livekit.ListSIPInboundTrunkResponse
-	(*DeleteSIPTrunkRequest)(nil),         // 31: livekit.DeleteSIPTrunkRequest
-	(*SIPOutboundTrunkInfo)(nil),          // 32: livekit.SIPOutboundTrunkInfo
-	(*CreateSIPOutboundTrunkRequest)(nil), // 33: livekit.CreateSIPOutboundTrunkRequest
-	(*UpdateSIPOutboundTrunkRequest)(nil), // 34: livekit.UpdateSIPOutboundTrunkRequest
-	(*SIPOutboundTrunkUpdate)(nil),        // 35: livekit.SIPOutboundTrunkUpdate
-	(*GetSIPOutboundTrunkRequest)(nil),    // 36: livekit.GetSIPOutboundTrunkRequest
-	(*GetSIPOutboundTrunkResponse)(nil),   // 37: livekit.GetSIPOutboundTrunkResponse
-	(*ListSIPOutboundTrunkRequest)(nil),   // 38: livekit.ListSIPOutboundTrunkRequest
-	(*ListSIPOutboundTrunkResponse)(nil),  // 39: livekit.ListSIPOutboundTrunkResponse
-	(*SIPTrunkInfo)(nil),                  // 40: livekit.SIPTrunkInfo
-	(*ListSIPTrunkRequest)(nil),           // 41: livekit.ListSIPTrunkRequest
-	(*ListSIPTrunkResponse)(nil),          // 42: livekit.ListSIPTrunkResponse
-	(*CreateSIPParticipantRequest)(nil),   // 43: livekit.CreateSIPParticipantRequest
-	(*SIPParticipantInfo)(nil),            // 44: livekit.SIPParticipantInfo
-	(*TransferSIPParticipantRequest)(nil), // 45: livekit.TransferSIPParticipantRequest
-	nil,                                   // 46: livekit.SIPDispatchRuleInfo.AttributesEntry
-	nil,                                   // 47: livekit.CreateSIPDispatchRuleRequest.AttributesEntry
-	nil,                                   // 48: livekit.SIPDispatchRuleUpdate.AttributesEntry
-	nil,                                   // 49: livekit.SIPInboundTrunkInfo.HeadersEntry
-	nil,                                   // 50: livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
-	nil,                                   // 51: livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
-	nil,                                   // 52: livekit.SIPOutboundTrunkInfo.HeadersEntry
-	nil,                                   // 53: livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
-	nil,                                   // 54: livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
-	nil,                                   // 55: livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
-	nil,                                   // 56: livekit.CreateSIPParticipantRequest.HeadersEntry
-	nil,                                   // 57: livekit.TransferSIPParticipantRequest.HeadersEntry
-	(*durationpb.Duration)(nil),           // 58: google.protobuf.Duration
-	(*RoomConfiguration)(nil),             // 59: livekit.RoomConfiguration
-	(*timestamppb.Timestamp)(nil),         // 60: google.protobuf.Timestamp
-	(*ListUpdate)(nil),                    // 61: livekit.ListUpdate
+	(SIPMediaEncryption)(0),                // 0: livekit.SIPMediaEncryption
+	(SIPHeaderOptions)(0),                  // 1: livekit.SIPHeaderOptions
+	(SIPTransport)(0),                      // 2: livekit.SIPTransport
+	(SIPDialtone)(0),                       // 3: livekit.SIPDialtone
+	(SIPTransferStatus)(0),                 // 4: livekit.SIPTransferStatus
+	(SIPTransferReason)(0),                 // 5: livekit.SIPTransferReason
+	(SIPTrunkInfo_TrunkKind)(0),            // 6: livekit.SIPTrunkInfo.TrunkKind
+	(*Destination)(nil),                    // 7: livekit.Destination
+	(*SIPNamedDest)(nil),                   // 8: livekit.SIPNamedDest
+	(*SIPRequestDest)(nil),                 // 9: livekit.SIPRequestDest
+	(*SIPDispatchRule)(nil),                // 10: livekit.SIPDispatchRule
+	(*SIPDispatchRuleDirect)(nil),          // 11: livekit.SIPDispatchRuleDirect
+	(*SIPDispatchRuleIndividual)(nil),      // 12: livekit.SIPDispatchRuleIndividual
+	(*SIPDispatchRuleCallee)(nil),          // 13: livekit.SIPDispatchRuleCallee
+	(*SIPCodec)(nil),                       // 14: livekit.SIPCodec
+	(*SIPMediaConfig)(nil),                 // 15: livekit.SIPMediaConfig
+	(*SIPDispatchRuleInfo)(nil),            // 16: livekit.SIPDispatchRuleInfo
+	(*CreateSIPDispatchRuleRequest)(nil),   // 17: livekit.CreateSIPDispatchRuleRequest
+	(*Pagination)(nil),                     // 18: livekit.Pagination
+	(*ListSIPDispatchRuleRequest)(nil),     // 19: livekit.ListSIPDispatchRuleRequest
+	(*ListSIPDispatchRuleResponse)(nil),    // 20: livekit.ListSIPDispatchRuleResponse
+	(*DeleteSIPDispatchRuleRequest)(nil),   // 21: livekit.DeleteSIPDispatchRuleRequest
+	(*UpdateSIPDispatchRuleRequest)(nil),   // 22: livekit.UpdateSIPDispatchRuleRequest
+	(*SIPDispatchRuleUpdate)(nil),          // 23: livekit.SIPDispatchRuleUpdate
+	(*SIPInboundTrunkInfo)(nil),            // 24: livekit.SIPInboundTrunkInfo
+	(*CreateSIPInboundTrunkRequest)(nil),   // 25: livekit.CreateSIPInboundTrunkRequest
+	(*UpdateSIPInboundTrunkRequest)(nil),   // 26: livekit.UpdateSIPInboundTrunkRequest
+	(*SIPInboundTrunkUpdate)(nil),          // 27: livekit.SIPInboundTrunkUpdate
+	(*GetSIPInboundTrunkRequest)(nil),      // 28: livekit.GetSIPInboundTrunkRequest
+	(*GetSIPInboundTrunkResponse)(nil),     // 29: livekit.GetSIPInboundTrunkResponse
+	(*ListSIPInboundTrunkRequest)(nil),     // 30: livekit.ListSIPInboundTrunkRequest
+	(*ListSIPInboundTrunkResponse)(nil),    // 31: livekit.ListSIPInboundTrunkResponse
+	(*DeleteSIPTrunkRequest)(nil),          // 32: livekit.DeleteSIPTrunkRequest
+	(*SIPOutboundTrunkInfo)(nil),           // 33: livekit.SIPOutboundTrunkInfo
+	(*CreateSIPOutboundTrunkRequest)(nil),  // 34: livekit.CreateSIPOutboundTrunkRequest
+	(*UpdateSIPOutboundTrunkRequest)(nil),  // 35: livekit.UpdateSIPOutboundTrunkRequest
+	(*SIPOutboundTrunkUpdate)(nil),         // 36: livekit.SIPOutboundTrunkUpdate
+	(*GetSIPOutboundTrunkRequest)(nil),     // 37: livekit.GetSIPOutboundTrunkRequest
+	(*GetSIPOutboundTrunkResponse)(nil),    // 38: livekit.GetSIPOutboundTrunkResponse
+	(*ListSIPOutboundTrunkRequest)(nil),    // 39: livekit.ListSIPOutboundTrunkRequest
+	(*ListSIPOutboundTrunkResponse)(nil),   // 40: livekit.ListSIPOutboundTrunkResponse
+	(*SIPTrunkInfo)(nil),                   // 41: livekit.SIPTrunkInfo
+	(*ListSIPTrunkRequest)(nil),            // 42: livekit.ListSIPTrunkRequest
+	(*ListSIPTrunkResponse)(nil),           // 43: livekit.ListSIPTrunkResponse
+	(*SIPOutboundConfig)(nil),              // 44: livekit.SIPOutboundConfig
+	(*CreateSIPParticipantRequest)(nil),    // 45: livekit.CreateSIPParticipantRequest
+	(*SIPParticipantInfo)(nil),             // 46: livekit.SIPParticipantInfo
+	(*TransferSIPParticipantRequest)(nil),  // 47: livekit.TransferSIPParticipantRequest
+	(*TransferSIPParticipantResponse)(nil), // 48: livekit.TransferSIPParticipantResponse
+	nil,                                    // 49: livekit.SIPDispatchRuleInfo.AttributesEntry
+	nil,                                    // 50: livekit.CreateSIPDispatchRuleRequest.AttributesEntry
+	nil,                                    // 51: livekit.SIPDispatchRuleUpdate.AttributesEntry
+	nil,                                    // 52: livekit.SIPInboundTrunkInfo.HeadersEntry
+	nil,                                    // 53: livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
+	nil,                                    // 54: livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
+	nil,                                    // 55: livekit.SIPOutboundTrunkInfo.HeadersEntry
+	nil,                                    // 56: livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
+	nil,                                    // 57: livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
+	nil,                                    // 58: livekit.SIPOutboundConfig.HeadersToAttributesEntry
+	nil,                                    // 59: livekit.SIPOutboundConfig.AttributesToHeadersEntry
+	nil,                                    // 60: livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
+	nil,                                    // 61: livekit.CreateSIPParticipantRequest.HeadersEntry
+	nil,                                    // 62: livekit.TransferSIPParticipantRequest.HeadersEntry
+	(*durationpb.Duration)(nil),            // 63: google.protobuf.Duration
+	(*RoomConfiguration)(nil),              // 64: livekit.RoomConfiguration
+	(*timestamppb.Timestamp)(nil),          // 65: google.protobuf.Timestamp
+	(*ListUpdate)(nil),                     // 66: livekit.ListUpdate
 }
 var file_livekit_livekit_sip_proto_depIdxs = []int32{
 	11, // 0: livekit.SIPDispatchRule.dispatch_rule_direct:type_name -> livekit.SIPDispatchRuleDirect
 	12, // 1: livekit.SIPDispatchRule.dispatch_rule_individual:type_name -> livekit.SIPDispatchRuleIndividual
 	13, // 2: livekit.SIPDispatchRule.dispatch_rule_callee:type_name -> livekit.SIPDispatchRuleCallee
-	6,  // 3: livekit.SIPMediaConfig.codecs:type_name -> livekit.SIPCodec
+	14, // 3: livekit.SIPMediaConfig.codecs:type_name -> livekit.SIPCodec
 	0,  // 4: livekit.SIPMediaConfig.encryption:type_name -> livekit.SIPMediaEncryption
-	58, // 5: livekit.SIPMediaConfig.media_timeout:type_name -> google.protobuf.Duration
+	63, // 5: livekit.SIPMediaConfig.media_timeout:type_name -> google.protobuf.Duration
 	10, // 6: livekit.SIPDispatchRuleInfo.rule:type_name -> livekit.SIPDispatchRule
-	46, // 7: livekit.SIPDispatchRuleInfo.attributes:type_name -> livekit.SIPDispatchRuleInfo.AttributesEntry
-	59, // 8: livekit.SIPDispatchRuleInfo.room_config:type_name -> livekit.RoomConfiguration
+	49, // 7: livekit.SIPDispatchRuleInfo.attributes:type_name -> livekit.SIPDispatchRuleInfo.AttributesEntry
+	64, // 8: livekit.SIPDispatchRuleInfo.room_config:type_name -> livekit.RoomConfiguration
 	0,  // 9: livekit.SIPDispatchRuleInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	60, // 10: livekit.SIPDispatchRuleInfo.created_at:type_name -> google.protobuf.Timestamp
-	60, // 11: livekit.SIPDispatchRuleInfo.updated_at:type_name -> google.protobuf.Timestamp
-	14, // 12: livekit.SIPDispatchRuleInfo.media:type_name -> livekit.SIPMediaConfig
+	65, // 10: livekit.SIPDispatchRuleInfo.created_at:type_name -> google.protobuf.Timestamp
+	65, // 11: livekit.SIPDispatchRuleInfo.updated_at:type_name -> google.protobuf.Timestamp
+	15, // 12: livekit.SIPDispatchRuleInfo.media:type_name -> livekit.SIPMediaConfig
 	10, // 13: livekit.CreateSIPDispatchRuleRequest.rule:type_name -> livekit.SIPDispatchRule
-	47, // 14: livekit.CreateSIPDispatchRuleRequest.attributes:type_name -> livekit.CreateSIPDispatchRuleRequest.AttributesEntry
-	59, // 15: livekit.CreateSIPDispatchRuleRequest.room_config:type_name -> livekit.RoomConfiguration
-	15, // 16: livekit.CreateSIPDispatchRuleRequest.dispatch_rule:type_name -> livekit.SIPDispatchRuleInfo
-	17, // 17: livekit.ListSIPDispatchRuleRequest.page:type_name -> livekit.Pagination
-	15, // 18: livekit.ListSIPDispatchRuleResponse.items:type_name -> livekit.SIPDispatchRuleInfo
-	15, // 19: livekit.UpdateSIPDispatchRuleRequest.replace:type_name -> livekit.SIPDispatchRuleInfo
-	22, // 20: livekit.UpdateSIPDispatchRuleRequest.update:type_name -> livekit.SIPDispatchRuleUpdate
-	61, // 21: livekit.SIPDispatchRuleUpdate.trunk_ids:type_name -> livekit.ListUpdate
+	50, // 14: livekit.CreateSIPDispatchRuleRequest.attributes:type_name -> livekit.CreateSIPDispatchRuleRequest.AttributesEntry
+	64, // 15: livekit.CreateSIPDispatchRuleRequest.room_config:type_name -> livekit.RoomConfiguration
+	16, // 16: livekit.CreateSIPDispatchRuleRequest.dispatch_rule:type_name -> livekit.SIPDispatchRuleInfo
+	18, // 17: livekit.ListSIPDispatchRuleRequest.page:type_name -> livekit.Pagination
+	16, // 18: livekit.ListSIPDispatchRuleResponse.items:type_name -> livekit.SIPDispatchRuleInfo
+	16, // 19: livekit.UpdateSIPDispatchRuleRequest.replace:type_name -> livekit.SIPDispatchRuleInfo
+	23, // 20: livekit.UpdateSIPDispatchRuleRequest.update:type_name -> livekit.SIPDispatchRuleUpdate
+	66, // 21: livekit.SIPDispatchRuleUpdate.trunk_ids:type_name -> livekit.ListUpdate
 	10, // 22: livekit.SIPDispatchRuleUpdate.rule:type_name -> livekit.SIPDispatchRule
-	48, // 23: livekit.SIPDispatchRuleUpdate.attributes:type_name -> livekit.SIPDispatchRuleUpdate.AttributesEntry
+	51, // 23: livekit.SIPDispatchRuleUpdate.attributes:type_name -> livekit.SIPDispatchRuleUpdate.AttributesEntry
 	0,  // 24: livekit.SIPDispatchRuleUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	14, // 25: livekit.SIPDispatchRuleUpdate.media:type_name -> livekit.SIPMediaConfig
-	49, // 26: livekit.SIPInboundTrunkInfo.headers:type_name -> livekit.SIPInboundTrunkInfo.HeadersEntry
-	50, // 27: livekit.SIPInboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
-	58, // 28: livekit.SIPInboundTrunkInfo.ringing_timeout:type_name -> google.protobuf.Duration
-	58, // 29: livekit.SIPInboundTrunkInfo.max_call_duration:type_name -> google.protobuf.Duration
-	51, // 30: livekit.SIPInboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
+	15, // 25: livekit.SIPDispatchRuleUpdate.media:type_name -> livekit.SIPMediaConfig
+	52, // 26: livekit.SIPInboundTrunkInfo.headers:type_name -> livekit.SIPInboundTrunkInfo.HeadersEntry
+	53, // 27: livekit.SIPInboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
+	63, // 28: livekit.SIPInboundTrunkInfo.ringing_timeout:type_name -> google.protobuf.Duration
+	63, // 29: livekit.SIPInboundTrunkInfo.max_call_duration:type_name -> google.protobuf.Duration
+	54, // 30: livekit.SIPInboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
 	1,  // 31: livekit.SIPInboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
 	0,  // 32: livekit.SIPInboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	60, // 33: livekit.SIPInboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
-	60, // 34: livekit.SIPInboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
-	14, // 35: livekit.SIPInboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
-	23, // 36: livekit.CreateSIPInboundTrunkRequest.trunk:type_name -> livekit.SIPInboundTrunkInfo
-	23, // 37: livekit.UpdateSIPInboundTrunkRequest.replace:type_name -> livekit.SIPInboundTrunkInfo
-	26, // 38: livekit.UpdateSIPInboundTrunkRequest.update:type_name -> livekit.SIPInboundTrunkUpdate
-	61, // 39: livekit.SIPInboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
-	61, // 40: livekit.SIPInboundTrunkUpdate.allowed_addresses:type_name -> livekit.ListUpdate
-	61, // 41: livekit.SIPInboundTrunkUpdate.allowed_numbers:type_name -> livekit.ListUpdate
+	65, // 33: livekit.SIPInboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
+	65, // 34: livekit.SIPInboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
+	15, // 35: livekit.SIPInboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
+	24, // 36: livekit.CreateSIPInboundTrunkRequest.trunk:type_name -> livekit.SIPInboundTrunkInfo
+	24, // 37: livekit.UpdateSIPInboundTrunkRequest.replace:type_name -> livekit.SIPInboundTrunkInfo
+	27, // 38: livekit.UpdateSIPInboundTrunkRequest.update:type_name -> livekit.SIPInboundTrunkUpdate
+	66, // 39: livekit.SIPInboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
+	66, // 40: livekit.SIPInboundTrunkUpdate.allowed_addresses:type_name -> livekit.ListUpdate
+	66, // 41: livekit.SIPInboundTrunkUpdate.allowed_numbers:type_name -> livekit.ListUpdate
 	0,  // 42: livekit.SIPInboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	14, // 43: livekit.SIPInboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
-	23, // 44: livekit.GetSIPInboundTrunkResponse.trunk:type_name -> livekit.SIPInboundTrunkInfo
-	17, // 45: livekit.ListSIPInboundTrunkRequest.page:type_name -> livekit.Pagination
-	23, // 46: livekit.ListSIPInboundTrunkResponse.items:type_name -> livekit.SIPInboundTrunkInfo
+	15, // 43: livekit.SIPInboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
+	24, // 44: livekit.GetSIPInboundTrunkResponse.trunk:type_name -> livekit.SIPInboundTrunkInfo
+	18, // 45: livekit.ListSIPInboundTrunkRequest.page:type_name -> livekit.Pagination
+	24, // 46: livekit.ListSIPInboundTrunkResponse.items:type_name -> livekit.SIPInboundTrunkInfo
 	2,  // 47: livekit.SIPOutboundTrunkInfo.transport:type_name -> livekit.SIPTransport
-	52, // 48: livekit.SIPOutboundTrunkInfo.headers:type_name -> livekit.SIPOutboundTrunkInfo.HeadersEntry
-	53, // 49: livekit.SIPOutboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
-	54, // 50: livekit.SIPOutboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
+	55, // 48: livekit.SIPOutboundTrunkInfo.headers:type_name -> livekit.SIPOutboundTrunkInfo.HeadersEntry
+	56, // 49: livekit.SIPOutboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
+	57, // 50: livekit.SIPOutboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
 	1,  // 51: livekit.SIPOutboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
 	0,  // 52: livekit.SIPOutboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	60, // 53: livekit.SIPOutboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
-	60, // 54: livekit.SIPOutboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
-	14, // 55: livekit.SIPOutboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
-	32, // 56: livekit.CreateSIPOutboundTrunkRequest.trunk:type_name -> livekit.SIPOutboundTrunkInfo
-	32, // 57: livekit.UpdateSIPOutboundTrunkRequest.replace:type_name -> livekit.SIPOutboundTrunkInfo
-	35, // 58: livekit.UpdateSIPOutboundTrunkRequest.update:type_name -> livekit.SIPOutboundTrunkUpdate
+	65, // 53: livekit.SIPOutboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
+	65, // 54: livekit.SIPOutboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
+	15, // 55: livekit.SIPOutboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
+	33, // 56: livekit.CreateSIPOutboundTrunkRequest.trunk:type_name -> livekit.SIPOutboundTrunkInfo
+	33, // 57: livekit.UpdateSIPOutboundTrunkRequest.replace:type_name -> livekit.SIPOutboundTrunkInfo
+	36, // 58: livekit.UpdateSIPOutboundTrunkRequest.update:type_name -> livekit.SIPOutboundTrunkUpdate
 	2,  // 59: livekit.SIPOutboundTrunkUpdate.transport:type_name -> livekit.SIPTransport
-	61, // 60: livekit.SIPOutboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
+	66, // 60: livekit.SIPOutboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
 	0,  // 61: livekit.SIPOutboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	14, // 62: livekit.SIPOutboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
-	32, // 63: livekit.GetSIPOutboundTrunkResponse.trunk:type_name -> livekit.SIPOutboundTrunkInfo
-	17, // 64: livekit.ListSIPOutboundTrunkRequest.page:type_name -> livekit.Pagination
-	32, // 65: livekit.ListSIPOutboundTrunkResponse.items:type_name -> livekit.SIPOutboundTrunkInfo
+	15, // 62: livekit.SIPOutboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
+	33, // 63: livekit.GetSIPOutboundTrunkResponse.trunk:type_name -> livekit.SIPOutboundTrunkInfo
+	18, // 64: livekit.ListSIPOutboundTrunkRequest.page:type_name -> livekit.Pagination
+	33, // 65: livekit.ListSIPOutboundTrunkResponse.items:type_name -> livekit.SIPOutboundTrunkInfo
 	2,  // 66: livekit.SIPTrunkInfo.transport:type_name -> livekit.SIPTransport
-	4,  // 67: livekit.SIPTrunkInfo.kind:type_name -> livekit.SIPTrunkInfo.TrunkKind
-	17, // 68: livekit.ListSIPTrunkRequest.page:type_name -> livekit.Pagination
-	40, // 69: livekit.ListSIPTrunkResponse.items:type_name -> livekit.SIPTrunkInfo
-	55, // 70: livekit.CreateSIPParticipantRequest.participant_attributes:type_name -> livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
-	58, // 71: livekit.CreateSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
-	58, // 72: livekit.CreateSIPParticipantRequest.max_call_duration:type_name -> google.protobuf.Duration
-	56, // 73: livekit.CreateSIPParticipantRequest.headers:type_name -> livekit.CreateSIPParticipantRequest.HeadersEntry
-	1,  // 74: livekit.CreateSIPParticipantRequest.include_headers:type_name -> livekit.SIPHeaderOptions
-	0,  // 75: livekit.CreateSIPParticipantRequest.media_encryption:type_name -> livekit.SIPMediaEncryption
-	8,  // 76: livekit.CreateSIPParticipantRequest.trunk:type_name -> livekit.SIPOutboundConfig
-	5,  // 77: livekit.CreateSIPParticipantRequest.destination:type_name -> livekit.Destination
-	14, // 78: livekit.CreateSIPParticipantRequest.media:type_name -> livekit.SIPMediaConfig
-	9,  // 79: livekit.CreateSIPParticipantRequest.sip_request_uri:type_name -> livekit.SIPRequestDest
-	7,  // 80: livekit.CreateSIPParticipantRequest.sip_to_header:type_name -> livekit.SIPNamedDest
-	7,  // 81: livekit.CreateSIPParticipantRequest.sip_from_header:type_name -> livekit.SIPNamedDest
-	3,  // 82: livekit.CreateSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
-	57, // 83: livekit.TransferSIPParticipantRequest.headers:type_name -> livekit.TransferSIPParticipantRequest.HeadersEntry
-	58, // 84: livekit.TransferSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
-	3,  // 85: livekit.TransferSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	6,  // 67: livekit.SIPTrunkInfo.kind:type_name -> livekit.SIPTrunkInfo.TrunkKind
+	18, // 68: livekit.ListSIPTrunkRequest.page:type_name -> livekit.Pagination
+	41, // 69: livekit.ListSIPTrunkResponse.items:type_name -> livekit.SIPTrunkInfo
+	2,  // 70: livekit.SIPOutboundConfig.transport:type_name -> livekit.SIPTransport
+	58, // 71: livekit.SIPOutboundConfig.headers_to_attributes:type_name -> livekit.SIPOutboundConfig.HeadersToAttributesEntry
+	59, // 72: livekit.SIPOutboundConfig.attributes_to_headers:type_name -> livekit.SIPOutboundConfig.AttributesToHeadersEntry
+	60, // 73: livekit.CreateSIPParticipantRequest.participant_attributes:type_name -> livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
+	63, // 74: livekit.CreateSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
+	63, // 75: livekit.CreateSIPParticipantRequest.max_call_duration:type_name -> google.protobuf.Duration
+	61, // 76: livekit.CreateSIPParticipantRequest.headers:type_name -> livekit.CreateSIPParticipantRequest.HeadersEntry
+	1,  // 77: livekit.CreateSIPParticipantRequest.include_headers:type_name -> livekit.SIPHeaderOptions
+	0,  // 78: livekit.CreateSIPParticipantRequest.media_encryption:type_name -> livekit.SIPMediaEncryption
+	44, // 79: livekit.CreateSIPParticipantRequest.trunk:type_name -> livekit.SIPOutboundConfig
+	7,  // 80: livekit.CreateSIPParticipantRequest.destination:type_name -> livekit.Destination
+	15, // 81: livekit.CreateSIPParticipantRequest.media:type_name -> livekit.SIPMediaConfig
+	9,  // 82: livekit.CreateSIPParticipantRequest.sip_request_uri:type_name -> livekit.SIPRequestDest
+	8,  // 83: livekit.CreateSIPParticipantRequest.sip_to_header:type_name -> livekit.SIPNamedDest
+	8,  // 84: livekit.CreateSIPParticipantRequest.sip_from_header:type_name -> livekit.SIPNamedDest
+	3,  // 85: livekit.CreateSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
+	62, // 86: livekit.TransferSIPParticipantRequest.headers:type_name -> livekit.TransferSIPParticipantRequest.HeadersEntry
+	63, // 87: livekit.TransferSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
+	3,  // 88: livekit.TransferSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
+	4,  // 89: livekit.TransferSIPParticipantResponse.status:type_name -> livekit.SIPTransferStatus
+	5,  // 90: livekit.TransferSIPParticipantResponse.reason:type_name -> livekit.SIPTransferReason
+	91, // [91:91] is the sub-list for method output_type
+	91, // [91:91] is the sub-list for method input_type
+	91, // [91:91] is the sub-list for extension type_name
+	91, // [91:91] is the sub-list for extension extendee
+	0,  // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_sip_proto_init() }
@@ -4031,35 +4326,35 @@ func file_livekit_livekit_sip_proto_init() {
 	}
 	file_livekit_livekit_models_proto_init()
 	file_livekit_livekit_room_proto_init()
-	file_livekit_livekit_sip_proto_msgTypes[5].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[3].OneofWrappers = []any{
 		(*SIPDispatchRule_DispatchRuleDirect)(nil),
 		(*SIPDispatchRule_DispatchRuleIndividual)(nil),
 		(*SIPDispatchRule_DispatchRuleCallee)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[9].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[16].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[8].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[15].OneofWrappers = []any{
 		(*UpdateSIPDispatchRuleRequest_Replace)(nil),
 		(*UpdateSIPDispatchRuleRequest_Update)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[17].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[20].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[16].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[19].OneofWrappers = []any{
 		(*UpdateSIPInboundTrunkRequest_Replace)(nil),
 		(*UpdateSIPInboundTrunkRequest_Update)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[21].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[29].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[20].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[28].OneofWrappers = []any{
 		(*UpdateSIPOutboundTrunkRequest_Replace)(nil),
 		(*UpdateSIPOutboundTrunkRequest_Update)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[30].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[29].OneofWrappers = []any{}
 	file_livekit_livekit_sip_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_sip_proto_rawDesc), len(file_livekit_livekit_sip_proto_rawDesc)),
-			NumEnums:      5,
-			NumMessages:   53,
+			NumEnums:      7,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
