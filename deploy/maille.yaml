@@ -329,6 +329,29 @@ record:
   # Maximum duration of a recording in seconds. 0 means no limit.
   longest_s: 0
 
+  # Default storage. Its bucket, prefix and endpoint must be identical on all nodes.
+  s3:
+    # Bucket for recordings whose request names no storage, or names this bucket without
+    # credentials. Empty means that there is no default bucket.
+    # bucket: meetings
+    # Directory in the bucket. Requests cannot write outside it.
+    # prefix: recordings
+    # URL of an S3-compatible service. Empty means Amazon S3.
+    # endpoint: https://s3.example.org
+    # Region of the bucket. Empty means AWS_REGION or AWS_DEFAULT_REGION, and otherwise the
+    # region that the service reports.
+    # region: eu-west-3
+    # Put the bucket's name in the path of URLs, even if it has a host name of its own.
+    force_path_style: false
+    # Access key ID. Empty means AWS_ACCESS_KEY_ID, with AWS_SECRET_ACCESS_KEY and
+    # AWS_SESSION_TOKEN.
+    # access_key: the-access-key-id
+    # Secret of the access key.
+    # secret: the-secret-access-key
+    # Use temporary credentials of an IAM role instead of an access key: from a web identity
+    # token, a container credentials endpoint or the instance metadata service.
+    role: false
+
 # SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.
 sip:
   # UDP and TCP port for SIP from carriers and PBXs. 0 disables it.

@@ -89,12 +89,6 @@ type Capacity struct {
 	Calls    uint32 `yaml:"calls"`
 }
 
-// Record configures recordings.
-type Record struct {
-	Dir      string `yaml:"dir"`
-	LongestS uint32 `yaml:"longest_s"`
-}
-
 // Audit configures the audit log.
 type Audit struct {
 	Dir       string `yaml:"dir"`

@@ -41,7 +41,7 @@ func (f Field) Flag() string {
 // Fields lists every setting in the order of the sample file.
 func Fields() []Field { return fields }
 
-var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields)
+var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, recordFields, sipAndLogFields)
 
 var nodeFields = []Field{
 	{
@@ -252,14 +252,9 @@ var featureFields = []Field{
 		Key: "audit.addresses", Example: "masked", ptr: func(c *Config) any { return &c.Audit.Addresses },
 		Doc: "How IP addresses are logged: masked or full. Masked addresses are truncated to /24 for\nIPv4 and /48 for IPv6.",
 	},
-	{
-		Key: "record.dir", Example: "/var/lib/maille/recordings", ptr: func(c *Config) any { return &c.Record.Dir },
-		Doc: "Directory for recordings that are not uploaded to S3. Empty means the recordings\nsubdirectory of data_dir. A recording in progress needs twice its size in disk space.",
-	},
-	{
-		Key: "record.longest_s", Example: "0", ptr: func(c *Config) any { return &c.Record.LongestS },
-		Doc: "Maximum duration of a recording in seconds. 0 means no limit.",
-	},
+}
+
+var sipAndLogFields = []Field{
 	{
 		Key: "sip.port", Example: "5060", ptr: func(c *Config) any { return &c.SIP.Port },
 		Doc: "UDP and TCP port for SIP from carriers and PBXs. 0 disables it.",
@@ -318,6 +313,7 @@ var sections = map[string]string{
 	"webhook":      "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
 	"audit":        "Audit log of who did what, with a hash on each line; see maille audit verify.",
 	"sip":          "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
+	"record.s3":    "Default storage. Its bucket, prefix and endpoint must be identical on all nodes.",
 	"record":       "Recordings. Composite recordings of several participants require ffmpeg on this node.",
 }
 

@@ -69,6 +69,7 @@ const referenceEnd = `
 | ´` + AdminTokenEnv + `´ | The token that commands send to the admin port. Nodes ignore it. See [Admin access](operate.md#admin-access). |
 | ´` + benchSecretEnv + `´ | The secret that load agents of ´maille bench´ share. Nodes ignore it. See [Load testing](load.md). |
 | ´OTEL_EXPORTER_OTLP_*´, ´OTEL_TRACES_*´, ´OTEL_SDK_DISABLED´ | The standard OpenTelemetry variables for trace export. See [Trace slow joins](operate.md#trace-slow-joins). |
+| ´AWS_*´ | Credentials and region for ´record.s3´. See [Default storage](recording.md#default-storage). |
 | ´NOTIFY_SOCKET´ | Set by systemd. The node reports readiness and shutdown progress to it. |
 
 This page is generated from ´node/config/fields.go´. To update it, run ´go test ./node/config -write´.

@@ -14,18 +14,15 @@ func Sample() []byte {
 # rejected. Relative paths are resolved against the directory of this file.
 `)
 	d := Default()
-	current := ""
+	previous := ""
 	for _, f := range fields {
-		section, name, nested := strings.Cut(f.Key, ".")
-		indent := ""
-		if nested {
-			indent = "  "
-			if section != current {
-				current = section
-				fmt.Fprintf(&b, "\n# %s\n%s:\n", sections[section], section)
-			}
-		} else {
-			name = f.Key
+		for _, section := range newSections(previous, f.Key) {
+			indent, name := indented(section)
+			fmt.Fprintf(&b, "\n%s# %s\n%s%s:\n", indent, sections[section], indent, name)
+		}
+		previous = f.Key
+		indent, name := indented(f.Key)
+		if indent == "" {
 			b.WriteByte('\n')
 		}
 		for line := range strings.SplitSeq(f.Doc, "\n") {
@@ -44,6 +41,21 @@ func Sample() []byte {
 		}
 	}
 	return []byte(b.String())
+}
+
+// newSections returns the sections that a file must open for key after the key previous, outermost first.
+func newSections(previous, key string) (out []string) {
+	for i, c := range key {
+		if c == '.' && !strings.HasPrefix(previous, key[:i+1]) {
+			out = append(out, key[:i])
+		}
+	}
+	return out
+}
+
+// indented returns how a key or a section is written in a file.
+func indented(key string) (indent, name string) {
+	return strings.Repeat("  ", strings.Count(key, ".")), key[strings.LastIndex(key, ".")+1:]
 }
 
 // defaultText returns a default value as YAML, or "" if there is none.

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -89,7 +90,8 @@ func TestExamplesWork(t *testing.T) {
 		if !strings.Contains(example, "\n") {
 			example = f.Key[strings.LastIndex(f.Key, ".")+1:] + ": " + example
 		}
-		if section, _, nested := strings.Cut(f.Key, "."); nested {
+		path := strings.Split(f.Key, ".")
+		for _, section := range slices.Backward(path[:len(path)-1]) {
 			example = section + ":\n  " + strings.ReplaceAll(example, "\n", "\n  ")
 		}
 		if _, err := Parse("x", []byte(example)); err != nil {

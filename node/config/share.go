@@ -25,6 +25,12 @@ var meshKeys = []string{
 	"name", "region", "cluster", "seeds", "bootstrap_expect", "gossip_keys", "keys", "room_regions", "webhook.", "scopes",
 }
 
+// identicalKeys lists the settings that must be identical on all nodes.
+var identicalKeys = []string{
+	"keys", "gossip_keys", "room_regions", "webhook.", "scopes", "room.auto_create", "room.enabled_codecs",
+	"record.s3.bucket", "record.s3.prefix", "record.s3.endpoint",
+}
+
 // containsKey reports whether list contains key or its section.
 func containsKey(list []string, key string) bool {
 	return slices.ContainsFunc(list, func(s string) bool { return key == s || strings.HasSuffix(s, ".") && strings.HasPrefix(key, s) })
@@ -73,7 +79,7 @@ func (c Config) Share(name, region string, first bool) Config {
 func (c Config) Fingerprints() map[string]string {
 	out := make(map[string]string)
 	for _, f := range fields {
-		if containsKey([]string{"keys", "gossip_keys", "room_regions", "webhook.", "scopes", "room.auto_create", "room.enabled_codecs"}, f.Key) {
+		if containsKey(identicalKeys, f.Key) {
 			sum := sha256.Sum256([]byte(inline(f.ptr(&c))))
 			out[f.Key] = hex.EncodeToString(sum[:8])
 		}
@@ -97,19 +103,18 @@ func equalIn(f Field, a, b *Config) bool { return reflect.DeepEqual(f.ptr(a), f.
 // Text encodes c as a file that Parse can read. It contains only the settings that differ from the defaults.
 func (c Config) Text() []byte {
 	var b bytes.Buffer
-	d, current := Default(), ""
+	d, previous := Default(), ""
 	for _, f := range fields {
 		if equalIn(f, &c, &d) {
 			continue
 		}
-		key := f.Key
-		if section, name, nested := strings.Cut(key, "."); nested {
-			if section != current {
-				fmt.Fprintf(&b, "%s:\n", section)
-			}
-			current, key = section, "  "+name
+		for _, section := range newSections(previous, f.Key) {
+			indent, name := indented(section)
+			fmt.Fprintf(&b, "%s%s:\n", indent, name)
 		}
-		fmt.Fprintf(&b, "%s: %s\n", key, inline(f.ptr(&c)))
+		previous = f.Key
+		indent, name := indented(f.Key)
+		fmt.Fprintf(&b, "%s%s: %s\n", indent, name, inline(f.ptr(&c)))
 	}
 	return b.Bytes()
 }

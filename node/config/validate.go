@@ -45,6 +45,7 @@ func (c Config) Validate() error {
 	v.scopes()
 	v.sip()
 	v.ingress()
+	v.s3()
 	return errors.Join(v.errs...)
 }
 
@@ -215,6 +216,9 @@ func (c Config) Warnings() (out []string) {
 		out = append(out, fmt.Sprintf("keys: %v. This is allowed because %s is a loopback or private address", err, strings.Join(c.signalHosts(), " or ")))
 	}
 	if w := c.advertiseWarning(); w != "" {
+		out = append(out, w)
+	}
+	if w := c.Record.S3.credentialsWarning(); w != "" {
 		out = append(out, w)
 	}
 	return out

@@ -15,17 +15,12 @@ var serviceRules = []rule{{
 	Unnecessary, "the service is built into the node", nil,
 }}
 
-var egress = newTable("egress", serviceRules, []rule{
+var egress = newTable("egress", serviceRules, storageRules, []rule{
 	{
 		in("session_limits", "file_output_max_duration stream_output_max_duration segment_output_max_duration image_output_max_duration"),
 		Translated, "`record.longest_s`: the shortest of them, for every kind of output", (*translation).recordingDuration,
 	},
 	{"session_limits.file_output_max_size", refused, "recordings are limited by duration, with `record.longest_s`", nil},
-	{"disallow_local_storage?", refused, "a request without storage is written to `record.dir`", nil},
-	{
-		"storage[] s3[] azure[] gcp[] alioss[] s3_assume_role_key s3_assume_role_secret s3_assume_role_arn s3_assume_role_external_id",
-		Unsupported, "there is no default storage; put the S3 settings into each egress request or into a room preset, or else files are written to `record.dir`", nil,
-	},
 	{"backup[] backup_storage[]", Unsupported, "a failed upload is retried for 7 days, and the recording stays on disk meanwhile", nil},
 	{"template_base", Unsupported, "layouts are composed without a browser, so web templates do not work", nil},
 	{"cpu_cost[]", Unnecessary, "the node measures its load; see `capacity.encoders` and `capacity.memory_mb`", nil},

@@ -82,6 +82,8 @@ var translations = map[string]struct {
 	"filter allows none":    {[]string{"webhook: {urls: ['http://a'], filter_params: {include_events: [other]}}"}, ""},
 	"lenient":               {[]string{"turn: {secretName: a}", "--disable-strict-config=true"}, ""},
 	"egress":                {[]string{"@a.yaml session_limits: {file_output_max_duration: 2h, stream_output_max_duration: 90m}"}, "{record: {longest_s: 5400}, ports: {}}"},
+	"storage":               {[]string{"@a.yaml {disallow_local_storage: true, storage: {prefix: p, s3: {bucket: b, access_key: k, secret: s, region: r, endpoint: e, force_path_style: true}}}"}, "{record: {s3: {prefix: p, bucket: b, access_key: k, secret: s, region: r, endpoint: e, force_path_style: true}}, ports: {}}"},
+	"roles stay opt-in":     {[]string{"@a.yaml s3: {bucket: b}"}, "{record: {s3: {bucket: b}}, ports: {}}"},
 	"SIP":                   {[]string{"@a.yaml {sip_port: 5062, rtp_port: 16384-32768}", "port: 7880"}, "sip: {port: 5062, media_ports: 16384-32768}"},
 	"service known by name": {[]string{"@ingress.yaml ws_url: ws://a"}, "{ingress: {rtmp_port: 1935}, ports: {}}"},
 }

@@ -30,22 +30,26 @@ type Recording struct {
 	Node        string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"` // the node that runs the recording; empty if that node has released it
 	RoomEpoch   uint64                 `protobuf:"varint,3,opt,name=room_epoch,json=roomEpoch,proto3" json:"room_epoch,omitempty"`
 	Term        uint32                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`                         // number of takeovers; in a conflict, the higher term prevails
-	OriginNs    int64                  `protobuf:"varint,5,opt,name=origin_ns,json=originNs,proto3" json:"origin_ns,omitempty"` // Unix time of offset 0 in the current file; 0 before the first media
+	OriginNs    int64                  `protobuf:"varint,5,opt,name=origin_ns,json=originNs,proto3" json:"origin_ns,omitempty"` // Unix time of offset 0 in the current file; 0 until the recording starts
 	BeatNs      int64                  `protobuf:"varint,6,opt,name=beat_ns,json=beatNs,proto3" json:"beat_ns,omitempty"`       // Unix time of this write, by the writer's clock; older releases read it as a heartbeat
 	Unannounced bool                   `protobuf:"varint,7,opt,name=unannounced,proto3" json:"unannounced,omitempty"`           // media is being recorded, but backends have not been notified that the recording is active
 	// For each of info.file_results, the node whose disk has the only copy of some chunks, or empty if there is none.
 	OnlyOn     []string `protobuf:"bytes,8,rep,name=only_on,json=onlyOn,proto3" json:"only_on,omitempty"`
 	FirstTrack []byte   `protobuf:"bytes,9,opt,name=first_track,json=firstTrack,proto3" json:"first_track,omitempty"`  // serialized livekit.TrackInfo of the first track, for placeholders in file names
 	FirstOwner string   `protobuf:"bytes,10,opt,name=first_owner,json=firstOwner,proto3" json:"first_owner,omitempty"` // identity of that track's publisher
-	AskedNs    int64    `protobuf:"varint,11,opt,name=asked_ns,json=askedNs,proto3" json:"asked_ns,omitempty"`         // Unix time of the request, for placeholders in the names of segments and images
+	AskedNs    int64    `protobuf:"varint,11,opt,name=asked_ns,json=askedNs,proto3" json:"asked_ns,omitempty"`         // Unix time of the request, for placeholders in file names
 	// The regions in which the recording's media may be processed, copied from its room. Empty if the room has no limit,
 	// or if an older release started the recording.
 	Regions []string `protobuf:"bytes,12,rep,name=regions,proto3" json:"regions,omitempty"`
 	// The number of nodes that died while they ran the recording: since it last ran without incident, and in total.
 	RecentCrashes uint32 `protobuf:"varint,13,opt,name=recent_crashes,json=recentCrashes,proto3" json:"recent_crashes,omitempty"`
 	Crashes       uint32 `protobuf:"varint,14,opt,name=crashes,proto3" json:"crashes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The expected name of the current file. Backends see it in file_results; in info, a name marks a finished file.
+	FileName string `protobuf:"bytes,15,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"`
+	// The URL of the directory in record.s3 that holds the current file's chunks, or empty if they are elsewhere.
+	DefaultStorage string `protobuf:"bytes,16,opt,name=default_storage,json=defaultStorage,proto3" json:"default_storage,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Recording) Reset() {
@@ -176,6 +180,20 @@ func (x *Recording) GetCrashes() uint32 {
 	return 0
 }
 
+func (x *Recording) GetFileName() string {
+	if x != nil {
+		return x.FileName
+	}
+	return ""
+}
+
+func (x *Recording) GetDefaultStorage() string {
+	if x != nil {
+		return x.DefaultStorage
+	}
+	return ""
+}
+
 // The latest command for the node that runs a recording. Any node can write it.
 type RecordingOrder struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -258,7 +276,7 @@ var File_mesh_record_proto protoreflect.FileDescriptor
 
 const file_mesh_record_proto_rawDesc = "" +
 	"\n" +
-	"\x11mesh/record.proto\x12\vmaille.mesh\"\x8f\x03\n" +
+	"\x11mesh/record.proto\x12\vmaille.mesh\"\xd5\x03\n" +
 	"\tRecording\x12\x12\n" +
 	"\x04info\x18\x01 \x01(\fR\x04info\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1d\n" +
@@ -277,7 +295,9 @@ const file_mesh_record_proto_rawDesc = "" +
 	"\basked_ns\x18\v \x01(\x03R\aaskedNs\x12\x18\n" +
 	"\aregions\x18\f \x03(\tR\aregions\x12%\n" +
 	"\x0erecent_crashes\x18\r \x01(\rR\rrecentCrashes\x12\x18\n" +
-	"\acrashes\x18\x0e \x01(\rR\acrashes\"\x90\x01\n" +
+	"\acrashes\x18\x0e \x01(\rR\acrashes\x12\x1b\n" +
+	"\tfile_name\x18\x0f \x01(\tR\bfileName\x12'\n" +
+	"\x0fdefault_storage\x18\x10 \x01(\tR\x0edefaultStorage\"\x90\x01\n" +
 	"\x0eRecordingOrder\x12\x12\n" +
 	"\x04stop\x18\x01 \x01(\bR\x04stop\x12\x16\n" +
 	"\x06layout\x18\x02 \x01(\tR\x06layout\x12\x13\n" +
