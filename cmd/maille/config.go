@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,7 @@ import (
 	"maille/node"
 	"maille/node/config"
 	"maille/node/keys"
+	"maille/node/sip/prompts"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
 )
@@ -58,6 +60,20 @@ func checkTURN(cfg config.Config, now time.Time) error {
 		return fmt.Errorf("turn.cert expired on %s; renew it, and the node will load the new one without a restart", pair.Leaf.NotAfter.Format(time.DateOnly))
 	}
 	return nil
+}
+
+// checkPrompts loads the custom voice prompts as the node does.
+func checkPrompts(sip config.SIP) (warnings []string, err error) {
+	if sip.Sentences == "" || sip.Port == 0 && sip.TLS == 0 {
+		return nil, nil
+	}
+	if _, warnings, err = prompts.Load(sip.Language, sip.Sentences); err != nil {
+		return nil, fmt.Errorf("sip.sentences: %w", err)
+	}
+	for i, w := range warnings {
+		warnings[i] = "sip.sentences: " + escapeLines(w)
+	}
+	return warnings, nil
 }
 
 // keysTimeout is the timeout for querying the local node's keys.
@@ -128,6 +144,10 @@ Reference of all settings:  maille help configuration`,
 				if err != nil {
 					return err
 				}
+				promptWarnings, err := checkPrompts(cfg.SIP)
+				if err != nil {
+					return err
+				}
 				// A failed lookup is not a configuration error: the name may resolve later, or only on the node's own
 				// machine.
 				var cfgErr *config.Error
@@ -136,10 +156,7 @@ Reference of all settings:  maille help configuration`,
 					return lookupErr
 				}
 				fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: node %s in region %s\n", args[0], cfg.Name, cfg.Region)
-				for _, w := range cfg.Warnings() {
-					fmt.Fprintf(cmd.OutOrStdout(), "warning: %s\n", w)
-				}
-				for _, w := range overriddenKeys(cmd.Context(), cfg) {
+				for _, w := range slices.Concat(cfg.Warnings(), promptWarnings, overriddenKeys(cmd.Context(), cfg)) {
 					fmt.Fprintf(cmd.OutOrStdout(), "warning: %s\n", w)
 				}
 				if lookupErr != nil {

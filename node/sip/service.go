@@ -91,8 +91,12 @@ func (s *Service) open() (err error) {
 		}
 		s.certificate = files.Get
 	}
-	if s.clips, err = prompts.Load(s.cfg.Language, s.cfg.Sentences); err != nil {
+	var warnings []string
+	if s.clips, warnings, err = prompts.Load(s.cfg.Language, s.cfg.Sentences); err != nil {
 		return fmt.Errorf("sip.sentences: %w", err)
+	}
+	for _, w := range warnings {
+		s.deps.Log.Warn("custom voice prompt is not used", "setting", "sip.sentences", "reason", w)
 	}
 	s.registry.WatchTrunks(func() {
 		select {

@@ -2,7 +2,6 @@ package audio
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -15,17 +14,25 @@ import (
 // maxClip is the maximum length of a clip in samples: 3 minutes, which takes 17 MB of memory.
 const maxClip = 180 * Rate
 
-var errClip = errors.New("not a 16-bit PCM WAV file or an Ogg Opus file; convert it with: ffmpeg -i FILE -ac 1 -c:a pcm_s16le NEW.wav")
+var errTooLong = fmt.Errorf("the audio is longer than %v; use a shorter file", maxClip/Rate*time.Second)
+
+// unsupported returns the error for a file that is in another format than ReadClip can decode.
+func unsupported(format string, a ...any) error {
+	return fmt.Errorf("%s; convert it with: ffmpeg -i FILE -ac 1 -ar 48000 NEW.wav", fmt.Sprintf(format, a...))
+}
 
 // Clip is a recorded audio clip.
 type Clip []int16
 
 // ReadClip decodes the contents of a WAV or Ogg Opus file.
 func ReadClip(file []byte) (Clip, error) {
-	if bytes.HasPrefix(file, []byte("OggS")) {
+	switch {
+	case bytes.HasPrefix(file, []byte("OggS")):
 		return readOpus(file)
+	case len(file) >= 12 && string(file[:4]) == "RIFF" && string(file[8:12]) == "WAVE":
+		return readWAV(file[12:])
 	}
-	return readWAV(file)
+	return nil, unsupported("not a WAV or Ogg Opus file")
 }
 
 // Duration returns the length of the clip.
@@ -46,7 +53,7 @@ func (c Clip) Frame(i int, f *Frame) bool {
 
 func (c Clip) add(pcm []float32) (Clip, error) {
 	if len(c)+len(pcm) > maxClip {
-		return nil, fmt.Errorf("the audio is longer than %v; use a shorter file", Clip(make([]int16, maxClip)).Duration())
+		return nil, errTooLong
 	}
 	for _, v := range pcm {
 		c = append(c, int16(to16(v)))
@@ -57,7 +64,7 @@ func (c Clip) add(pcm []float32) (Clip, error) {
 func readOpus(file []byte) (c Clip, err error) {
 	r, err := ogg.NewReader(bytes.NewReader(file))
 	if err != nil {
-		return nil, errClip
+		return nil, unsupported("the Ogg file does not contain Opus audio")
 	}
 	d, err := gopus.NewDecoder(gopus.DefaultDecoderConfig(Rate, 1))
 	if err != nil {
@@ -83,38 +90,4 @@ func readOpus(file []byte) (c Clip, err error) {
 			return nil, err
 		}
 	}
-}
-
-// readWAV reads 16-bit PCM at 8 to 48 kHz and downmixes it to mono.
-func readWAV(file []byte) (Clip, error) {
-	if len(file) < 12 || string(file[:4]) != "RIFF" || string(file[8:12]) != "WAVE" {
-		return nil, errClip
-	}
-	channels, rate := 0, 0
-	for rest := file[12:]; len(rest) >= 8; {
-		name, size := string(rest[:4]), int(binary.LittleEndian.Uint32(rest[4:]))
-		rest = rest[8:]
-		body := rest[:min(size, len(rest))]
-		switch {
-		case name == "fmt " && len(body) >= 16:
-			channels, rate = int(binary.LittleEndian.Uint16(body[2:])), int(binary.LittleEndian.Uint32(body[4:]))
-			format, bits := binary.LittleEndian.Uint16(body), binary.LittleEndian.Uint16(body[14:])
-			if format != 1 && format != 0xfffe || bits != 16 || channels < 1 || channels > 8 || rate < 8000 || rate > Rate {
-				return nil, errClip
-			}
-		case name == "data" && rate > 0:
-			if len(body)/2/channels > maxClip/Rate*rate {
-				return Clip{}.add(make([]float32, maxClip+1))
-			}
-			mono := make([]float32, len(body)/2/channels)
-			for i := range mono {
-				for j := range channels {
-					mono[i] += float32(int16(binary.LittleEndian.Uint16(body[2*(i*channels+j):]))) / 32768 / float32(channels)
-				}
-			}
-			return Clip{}.add(resample(mono, rate))
-		}
-		rest = rest[min(size+size%2, len(rest)):]
-	}
-	return nil, errClip
 }

@@ -97,21 +97,25 @@ func dot(a, b []float32) float32 {
 	return s0 + s1 + s2 + s3
 }
 
-// resample upsamples a whole recording to Rate, by an arbitrary factor.
+// resample converts a whole recording to Rate, by an arbitrary factor.
 func resample(in []float32, rate int) []float32 {
 	if rate == Rate {
 		return in
 	}
 	const steps = 512 // interpolation steps between two samples
 	h := lowPass(steps)
-	out := make([]float32, len(in)*Rate/rate)
+	// The filter spans taps samples of the lower rate, so downsampling stretches it over more input samples.
+	stretch := max(1, float64(rate)/Rate)
+	reach, gain := taps/2*stretch, float32(steps/stretch)
+	out := make([]float32, int64(len(in))*Rate/int64(rate))
 	for i := range out {
-		at := i * rate / Rate
-		phase := i * rate % Rate * steps / Rate
-		for j := range taps {
-			if from := at - taps/2 + 1 + j; from >= 0 && from < len(in) {
-				out[i] += in[from] * h[(taps-1-j)*steps+phase] * steps
+		start := float64(i)*float64(rate)/Rate - reach
+		for from := max(0, int(math.Ceil(start))); from < len(in); from++ {
+			j := int((float64(from) - start) * steps / stretch)
+			if j >= len(h) {
+				break
 			}
+			out[i] += in[from] * h[j] * gain
 		}
 	}
 	return out

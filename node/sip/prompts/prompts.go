@@ -1,16 +1,13 @@
 // Package prompts contains the audio that is played to callers: voice prompts in English and French, and hold music.
 //
 // The prompts were generated with text-to-speech (see speak.py and CREDITS.md). An operator can override them by
-// placing NAME.wav or NAME.opus in a directory, for example code.wav.
+// placing a WAV or Ogg Opus file with the prompt's name in a directory, for example code.wav.
 package prompts
 
 import (
 	"embed"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"maps"
 	"sync"
 
 	"maille/node/sip/audio"
@@ -40,30 +37,24 @@ var Names = []Name{Code, Wrong, Early, Wait, Tries, Joined, Muted, Unmuted, Ende
 //go:embed en/*.opus fr/*.opus
 var files embed.FS
 
-// maxFile is the maximum size of a custom prompt file in bytes, enough for 3 minutes of stereo audio.
-const maxFile = 40 << 20
-
 // Load returns all prompts in the given language, "en" or "fr". If dir is not empty, files in that directory override
-// the built-in prompts. The clips must not be modified.
-func Load(language, dir string) (map[Name]audio.Clip, error) {
+// the built-in prompts. The warnings name whatever in dir callers will not hear. The clips must not be modified.
+func Load(language, dir string) (clips map[Name]audio.Clip, warnings []string, err error) {
 	decode := builtin[language]
 	if decode == nil {
-		return nil, fmt.Errorf("no voice prompts are available in language %q: use en or fr", language)
+		return nil, nil, fmt.Errorf("no voice prompts are available in language %q: use en or fr", language)
 	}
-	clips, err := decode()
+	defaults, err := decode()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	out := make(map[Name]audio.Clip, len(Names))
-	for _, name := range Names {
-		if out[name], err = loadCustom(dir, name); err != nil {
-			return nil, err
-		}
-		if out[name] == nil {
-			out[name] = clips[name]
-		}
+	custom, warnings, err := loadCustom(dir)
+	if err != nil {
+		return nil, nil, err
 	}
-	return out, nil
+	clips = maps.Clone(defaults)
+	maps.Copy(clips, custom)
+	return clips, warnings, nil
 }
 
 // builtin returns the built-in prompts, by language. Decoding takes about 100 ms, so the nodes of a process share it.
@@ -86,34 +77,4 @@ func decodeOnce(language string) func() (map[Name]audio.Clip, error) {
 		}
 		return out, nil
 	})
-}
-
-// loadCustom reads the operator's file for a prompt. It returns nil if there is none.
-func loadCustom(dir string, name Name) (audio.Clip, error) {
-	if dir == "" {
-		return nil, nil
-	}
-	for _, ext := range []string{".wav", ".opus"} {
-		path := filepath.Join(dir, string(name)+ext)
-		info, err := os.Stat(path)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		if info.Size() > maxFile {
-			return nil, fmt.Errorf("%s: larger than %d MB; use a shorter file", path, maxFile>>20)
-		}
-		file, err := os.ReadFile(path)
-		if err != nil {
-			return nil, err
-		}
-		clip, err := audio.ReadClip(file)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-		return clip, nil
-	}
-	return nil, nil
 }
