@@ -183,11 +183,14 @@ func (j *job) emptySince() time.Time {
 // tracks, each tile is small.
 const maxFullSizeTracks = 8
 
-// tiles returns the name and the visible video tracks of each participant.
+// tiles returns the name, the microphone state and the visible video tracks of each participant.
 func tiles(tracks []media.Recordable, participants []*livekit.ParticipantInfo) []recorder.Participant {
 	out := make([]recorder.Participant, 0, len(participants))
 	for _, p := range participants {
 		tile := recorder.Participant{Identity: p.Identity, Name: cmp.Or(p.Name, p.Identity)}
+		tile.Muted = !slices.ContainsFunc(p.Tracks, func(t *livekit.TrackInfo) bool {
+			return t.Type == livekit.TrackType_AUDIO && t.Source != livekit.TrackSource_SCREEN_SHARE_AUDIO && !t.Muted
+		})
 		for _, t := range tracks {
 			switch {
 			case t.Owner.Identity != p.Identity || t.Info.Type != livekit.TrackType_VIDEO || t.Info.Muted:

@@ -56,6 +56,7 @@ type compositor struct {
 	effort       effort
 	participants []recorder.Participant
 	speaker      string
+	seating      seating
 	sceneStart   time.Duration           // start of the current scene
 	buffers      map[string]*trackBuffer // by sid
 	frames       int                     // frames in all scenes so far
@@ -197,7 +198,7 @@ func (f *compositor) cut(now time.Duration) error {
 // tiles lays out the visible participants. A single participant fills the frame.
 func (f *compositor) tiles() []tile {
 	if !f.opts.Single {
-		return arrange(f.opts.Layout, f.participants, f.speaker, f.opts.Width, f.opts.Height)
+		return f.seating.arrange(f.opts.Layout, f.participants, f.speaker, f.opts.Width, f.opts.Height)
 	}
 	newest, at := "", time.Duration(-1)
 	for sid, r := range f.buffers {

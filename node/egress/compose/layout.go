@@ -1,19 +1,29 @@
 package compose
 
 import (
+	"image"
 	"math"
 	"slices"
 	"strings"
 
+	"maille/node/egress/graphics"
 	"maille/node/egress/recorder"
 )
 
-// tile is the position of a participant or a screen share in the frame.
+// tile is a participant, a screen share, or the counter of participants who are not shown, and its place in the frame.
 type tile struct {
-	x, y, w, h int
-	name       string
-	source     string // SID of the video track; "" shows only the name
-	noCrop     bool   // must not be cropped, as for a screen share
+	x, y, w, h int // all even
+	occupant
+	name                   string
+	source                 string // SID of the video track; "" shows a placeholder
+	noCrop                 bool   // must not be cropped, as for a screen share
+	muted, speaking, light bool
+	more                   int // the counter's value
+}
+
+// graphic returns what to draw on the tile, or in its place if it has no video.
+func (t tile) graphic() graphics.Tile {
+	return graphics.Tile{Width: t.w, Height: t.h, Identity: t.identity, Name: t.name, Muted: t.muted, Speaking: t.speaking, Light: t.light, More: t.more}
 }
 
 const (
@@ -27,37 +37,62 @@ const (
 	thumbnailShare = 0.2
 )
 
-// arrange returns the tiles of a layout. Screen shares come first, followed by the active speaker, except in the grid,
-// where the speaker keeps the same position. A screen share switches the grid to the speaker layout, so that its text
-// is large enough to read.
-func arrange(layout string, participants []recorder.Participant, speaker string, width, height int) []tile {
-	var shown []tile
-	screens := 0
+// arrange returns the tiles of a layout. The large tile, if there is one, comes first. A screen share takes it from the
+// speaker, and switches the grid to the speaker layout, so that its text is large enough to read. Calling arrange again
+// with the same arguments gives the same result.
+func (s *seating) arrange(layout string, participants []recorder.Participant, speaker string, width, height int) []tile {
+	all := candidates(participants, speaker, light(layout))
+	s.noteSpeaker(speaker)
+	if len(all) == 0 {
+		return nil
+	}
+	if grid(layout) && !all[0].screen {
+		return gridLayout(s.seat(all, maxTiles), width, height)
+	}
+	i := 0
+	if !all[0].screen {
+		i = slices.Index(all, slices.MinFunc(all, func(a, b tile) int { return s.priority(a) - s.priority(b) }))
+	}
+	large := all[i]
+	if len(all) == 1 || strings.HasPrefix(layout, "single-speaker") {
+		large.x, large.y, large.w, large.h, large.speaking = gap, gap, even(width-2*gap), even(height-2*gap), false
+		return []tile{large}
+	}
+	others := slices.Delete(all, i, i+1)
+	slices.SortStableFunc(others, func(a, b tile) int { return s.priority(a) - s.priority(b) })
+	return speakerLayout(append([]tile{large}, s.seat(others, maxThumbnails)...), width, height)
+}
+
+// candidates returns a tile for each screen share, followed by one for each participant.
+func candidates(participants []recorder.Participant, speaker string, light bool) (tiles []tile) {
 	for _, p := range participants {
 		if p.Screen != "" {
-			shown = slices.Insert(shown, screens, tile{name: p.Name, source: p.Screen, noCrop: true})
-			screens++
+			tiles = append(tiles, tile{occupant: occupant{p.Identity, true}, name: p.Name, source: p.Screen, noCrop: true, light: light})
 		}
 	}
-	equal := grid(layout) && screens == 0
 	for _, p := range participants {
-		t := tile{name: p.Name, source: p.Camera}
-		if p.Identity == speaker && !equal {
-			shown = slices.Insert(shown, screens, t)
-		} else {
-			shown = append(shown, t)
+		speaking := speaker != "" && p.Identity == speaker && !p.Muted && len(participants) > 1
+		tiles = append(tiles, tile{occupant: occupant{p.Identity, false}, name: p.Name, source: p.Camera, muted: p.Muted, speaking: speaking, light: light})
+	}
+	return tiles
+}
+
+// TileSizes returns the size at which a layout shows each video track, by SID. A camera that is not shown gets the size
+// of the smallest tile, because it may take one at any moment. A screen share that is not shown is absent.
+func TileSizes(layout string, participants []recorder.Participant, speaker string, width, height int) map[string]image.Point {
+	sizes := make(map[string]image.Point)
+	var smallest image.Point
+	for _, t := range new(seating).arrange(layout, participants, speaker, width, height) {
+		if smallest = image.Pt(t.w, t.h); t.source != "" { // the last tile is never the large one, unless it is alone
+			sizes[t.source] = smallest
 		}
 	}
-	switch {
-	case len(shown) == 0:
-		return nil
-	case equal:
-		return gridLayout(shown[:min(len(shown), maxTiles)], width, height)
-	case len(shown) == 1 || strings.HasPrefix(layout, "single-speaker"):
-		shown[0].x, shown[0].y, shown[0].w, shown[0].h = gap, gap, even(width-2*gap), even(height-2*gap)
-		return shown[:1]
+	for _, p := range participants {
+		if _, shown := sizes[p.Camera]; p.Camera != "" && !shown {
+			sizes[p.Camera] = smallest
+		}
 	}
-	return speakerLayout(shown[:min(len(shown), maxThumbnails+1)], width, height)
+	return sizes
 }
 
 // grid reports whether a layout is a grid, which is LiveKit's default.
@@ -70,11 +105,12 @@ func gridLayout(tiles []tile, width, height int) []tile {
 	columns := int(math.Ceil(math.Sqrt(float64(len(tiles)))))
 	rows := (len(tiles) + columns - 1) / columns
 	w, h := even((width-gap)/columns-gap), even((height-gap)/rows-gap)
+	top := even((height - rows*(h+gap) + gap) / 2)
 	for i := range tiles {
 		row := i / columns
 		inRow := min(columns, len(tiles)-row*columns)
-		left := (width - inRow*(w+gap) + gap) / 2 // center the last row
-		tiles[i].x, tiles[i].y, tiles[i].w, tiles[i].h = left+i%columns*(w+gap), gap+row*(h+gap), w, h
+		left := even((width - inRow*(w+gap) + gap) / 2) // center the last row
+		tiles[i].x, tiles[i].y, tiles[i].w, tiles[i].h = left+i%columns*(w+gap), top+row*(h+gap), w, h
 	}
 	return tiles
 }
@@ -86,7 +122,7 @@ func speakerLayout(tiles []tile, width, height int) []tile {
 	h := even(min(side*9/16, (height-gap)/(len(tiles)-1)-gap))
 	for i := range tiles[1:] {
 		t := &tiles[i+1]
-		t.x, t.y, t.w, t.h = width-side-gap, gap+i*(h+gap), side, h
+		t.x, t.y, t.w, t.h = even(width-side-gap), gap+i*(h+gap), side, h
 	}
 	return tiles
 }

@@ -11,7 +11,7 @@ import (
 	"maille/node/egress/recorder"
 )
 
-// In every layout, tiles stay inside the frame, do not overlap, and have even dimensions.
+// In every layout, tiles stay inside the frame, do not overlap, and have even positions and dimensions.
 func TestTilesDoNotOverlap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		participants := make([]recorder.Participant, rapid.IntRange(0, 40).Draw(t, "people"))
@@ -23,12 +23,12 @@ func TestTilesDoNotOverlap(t *testing.T) {
 		}
 		size := rapid.SampledFrom([][2]int{{1280, 720}, {1920, 1080}, {720, 1280}, {320, 180}}).Draw(t, "size")
 		layout := rapid.SampledFrom([]string{"", "grid", "grid-light", "speaker", "speaker-light", "single-speaker"}).Draw(t, "layout")
-		tiles := arrange(layout, participants, fmt.Sprint(rapid.IntRange(0, 40).Draw(t, "speaker")), size[0], size[1])
+		tiles := new(seating).arrange(layout, participants, fmt.Sprint(rapid.IntRange(0, 40).Draw(t, "speaker")), size[0], size[1])
 		if len(participants) > 0 && len(tiles) == 0 {
 			t.Fatal("nobody is shown")
 		}
 		for i, a := range tiles {
-			if a.x < 0 || a.y < 0 || a.x+a.w > size[0] || a.y+a.h > size[1] || a.w%2+a.h%2 > 0 || a.w < 2 || a.h < 2 {
+			if a.x < 0 || a.y < 0 || a.x+a.w > size[0] || a.y+a.h > size[1] || a.x%2+a.y%2+a.w%2+a.h%2 > 0 || a.w < 2 || a.h < 2 {
 				t.Fatalf("%s: %+v of %v", layout, a, size)
 			}
 			for _, b := range tiles[:i] {
@@ -42,7 +42,9 @@ func TestTilesDoNotOverlap(t *testing.T) {
 
 func TestMainTile(t *testing.T) {
 	participants := []recorder.Participant{{Identity: "ann", Camera: "a"}, {Identity: "bob", Camera: "b"}, {Identity: "cleo"}}
-	first := func(layout string) string { return arrange(layout, participants, "bob", 1280, 720)[0].source }
+	first := func(layout string) string {
+		return new(seating).arrange(layout, participants, "bob", 1280, 720)[0].source
+	}
 	if first("speaker-light") != "b" || first("grid") != "a" {
 		t.Errorf("speaker's layout: %s, grid: %s", first("speaker-light"), first("grid"))
 	}
@@ -50,7 +52,7 @@ func TestMainTile(t *testing.T) {
 	if first("speaker") != "s" || first("grid") != "s" {
 		t.Errorf("with a screen: %s, grid: %s", first("speaker"), first("grid"))
 	}
-	if tiles := arrange("grid", participants, "bob", 1280, 720); tiles[0].w < 2*tiles[1].w || tiles[1].source != "b" {
+	if tiles := new(seating).arrange("grid", participants, "bob", 1280, 720); tiles[0].w < 2*tiles[1].w || tiles[1].source != "b" {
 		t.Errorf("a screen in the grid: %+v", tiles)
 	}
 }

@@ -25,6 +25,8 @@ type Participant struct {
 	Name     string `json:"name"`
 	Camera   string `json:"camera,omitempty"`
 	Screen   string `json:"screen,omitempty"`
+	// Muted is set if the participant publishes no microphone, or has muted it.
+	Muted bool `json:"muted,omitempty"`
 }
 
 // notesUID is the UID of the metadata track. The UIDs of other tracks are hashes.
