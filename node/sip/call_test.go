@@ -3,7 +3,6 @@ package sip
 import (
 	"math/rand/v2"
 	"net"
-	"net/netip"
 	"testing"
 	"time"
 
@@ -35,12 +34,8 @@ func noise(f *audio.Frame, frame int) {
 
 // BenchmarkCall measures 20 ms of a G.711 call in which the caller speaks and hears the room's three loudest speakers.
 func BenchmarkCall(b *testing.B) {
-	offer, err := negotiate([]byte(session+"m=audio 4000 RTP/AVP 8\r\n"), codecs)
-	if err != nil {
-		b.Fatal(err)
-	}
-	l := &rtpSession{conn: noSocket{}, local: netip.MustParseAddrPort("192.0.2.1:5000"), digits: make(chan byte, 1)}
-	if err := l.configure(offer); err != nil {
+	l := newSession()
+	if err := l.acceptOffer([]byte(session + "m=audio 4000 RTP/AVP 8\r\n")); err != nil {
 		b.Fatal(err)
 	}
 	m, err := newMicrophone()

@@ -160,12 +160,7 @@ func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, 
 				if res.StatusCode >= sip.StatusRinging {
 					rings()
 				}
-				if early, err := parseAnswer(res.Body(), o.key); err == nil { // early media (RFC 3960)
-					early.held = false                                               // early media is often one-way, and we send nothing before the answer anyway
-					if err := c.media.configure(early); !destination.IsDenied(err) { // the final answer can name another address
-						return err
-					}
-				}
+				c.media.acceptEarlyAnswer(sdpOf(res))
 			}
 			return nil
 		},
@@ -191,10 +186,7 @@ func (c *call) handshake(ctx context.Context, rings func()) (map[string]string, 
 		},
 	})
 	failed := session.WriteAck(ctx, o.to.apply(sip.NewRequest(sip.ACK, remote)))
-	terms, wrong := parseAnswer(res.Body(), o.key)
-	if wrong == nil {
-		wrong = c.media.configure(terms)
-	}
+	wrong := c.media.acceptAnswer(sdpOf(res))
 	if err = errors.Join(err, failed, wrong); err != nil { // the answer came too late or is unusable
 		c.log.Info("the answered call could not be set up", "err", siptext.Excerpt(err.Error(), siptext.MaxHeader))
 		c.hangUp()
@@ -212,7 +204,7 @@ func setupError(err error) error {
 	if denied, ok := errors.AsType[*destination.DeniedError](err); ok {
 		return status.Errorf(codes.PermissionDenied, failed, denied)
 	}
-	for _, known := range []error{errNoCodec, errKeys, errUnencryptedAnswer} {
+	for _, known := range []error{errNoCodec, errKeys, errUnencryptedAnswer, errNoAnswer} {
 		if errors.Is(err, known) {
 			return status.Errorf(codes.FailedPrecondition, failed, known)
 		}
@@ -242,7 +234,7 @@ func (c *call) inviteRequest() *sip.Request {
 	for _, h := range append(headers(o.trunk.Headers), headers(o.request.Headers)...) {
 		req.AppendHeader(h)
 	}
-	req.SetBody(offer(c.media.local, o.key))
+	req.SetBody(c.media.offer())
 	return o.to.apply(req)
 }
 

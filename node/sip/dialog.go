@@ -37,14 +37,10 @@ func inboundDialog(s *sipgo.DialogServerSession) *dialog {
 
 // applyOffer applies the SDP offer in req, if there is one.
 func (c *call) applyOffer(req *sip.Request) error {
-	if len(req.Body()) == 0 {
-		return nil
+	if sdp := sdpOf(req); sdp != nil {
+		return c.media.acceptOffer(sdp)
 	}
-	t, err := negotiate(req.Body(), codecs)
-	if err != nil {
-		return err
-	}
-	return c.media.configure(t)
+	return nil
 }
 
 // okResponse builds the 200 OK for a request that sets up or modifies the call.
@@ -61,20 +57,15 @@ func (c *call) okResponse(req *sip.Request, sdp []byte) *sip.Response {
 // confirm accepts an INVITE. Some phone systems send an INVITE without SDP, in which case the response carries the
 // offer and the ACK carries the answer (RFC 3261 section 13.2.1).
 func (c *call) confirm(tx sip.ServerTransaction, req *sip.Request) error {
-	if len(req.Body()) > 0 {
+	if sdpOf(req) != nil {
 		_, err := c.respondUntilACK(tx, req, c.okResponse(req, c.media.answer()))
 		return err
 	}
-	sdp, key := c.media.offer()
-	ack, err := c.respondUntilACK(tx, req, c.okResponse(req, sdp))
+	ack, err := c.respondUntilACK(tx, req, c.okResponse(req, c.media.offer()))
 	if err != nil {
 		return err
 	}
-	t, err := parseAnswer(ack.Body(), key)
-	if err != nil {
-		return err
-	}
-	return c.media.configure(t)
+	return c.media.acceptAnswer(sdpOf(ack))
 }
 
 // respondUntilACK retransmits the response to an INVITE until it is acknowledged (RFC 3261 section 13.3.1.4), and
@@ -130,9 +121,7 @@ func (c *call) onInfo(req *sip.Request, tx sip.ServerTransaction) {
 	if kind == nil || len(req.Body()) > maxNumber {
 		return
 	}
-	if k, ok := parseInfoDTMF(kind.Value(), string(req.Body())); ok && !c.media.hasRTPDTMF() {
-		c.media.queueDigit(k)
-	}
+	c.media.receiveInfo(kind.Value(), string(req.Body()))
 }
 
 func (c *call) respondOK(req *sip.Request, tx sip.ServerTransaction) {
@@ -164,7 +153,7 @@ func (c *call) onUpdate(req *sip.Request, tx sip.ServerTransaction) {
 		respond(req, tx, sip.StatusNotAcceptableHere, "Not Acceptable Here")
 	case req.IsInvite():
 		_ = c.confirm(tx, req) // on failure, the remote party retries or ends the call
-	case len(req.Body()) > 0:
+	case sdpOf(req) != nil:
 		_ = tx.Respond(c.okResponse(req, c.media.answer())) // the remote party handles a failure here too
 	default:
 		c.respondOK(req, tx)

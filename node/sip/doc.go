@@ -5,9 +5,9 @@
 //
 //  1. server.go listens as long as at least one trunk exists, and drops traffic from addresses that match no trunk.
 //  2. invite.go finds the trunk for an INVITE, challenges the sender if the trunk has a password, and answers. Each
-//     call has its own media port (rtp.go) and uses the parameters that sdp.go negotiated from the offer.
+//     call has its own media port (rtp.go) and uses the parameters that negotiation.go derives from the SDP.
 //  3. The goroutine that handles the INVITE runs the call (call.go). Every 20 ms it receives one audio frame and sends
-//     one.
+//     one. dtmf.go receives the caller's digits.
 //  4. menu.go prompts for the meeting's PIN. rules.go finds the dispatch rule with that PIN, and pinlimit.go
 //     rate-limits PIN attempts. A caller who dials in before the meeting has started is held until its rule exists.
 //  5. membership.go joins the caller to the room on this node as a room.Caller, which is a participant without a

@@ -66,13 +66,14 @@ func (l *rtpSession) sendDTMF(s *dtmfSender, f *audio.Frame) bool {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.echo = echoFrames
 	e := l.params.dtmf
-	if e.pt == 0 {
-		tones(digit, frame, f)
+	if !e.dtmf {
+		audio.DTMFTone(digit, frame, f)
 		return false
 	}
 	now := l.header.Timestamp
-	l.header.Timestamp += l.params.codec.FrameTicks()
+	l.header.Timestamp += l.params.audio.codec.FrameTicks()
 	if l.params.held {
 		return true
 	}
@@ -97,20 +98,6 @@ func (l *rtpSession) sendDTMF(s *dtmfSender, f *audio.Frame) bool {
 		l.transmit(append(l.packet[:n], payload[:]...))
 	}
 	return true
-}
-
-// DTMF row and column frequencies, in Hz (ITU-T Q.23).
-var (
-	rows    = [4]float64{697, 770, 852, 941}
-	columns = [3]float64{1209, 1336, 1477}
-)
-
-func tones(digit byte, frame int, f *audio.Frame) {
-	i := strings.IndexByte("123456789*0#", digit)
-	for k := range f {
-		at := 2 * math.Pi * float64(frame*audio.FrameSize+k) / audio.Rate
-		f[k] = float32(0.2*math.Sin(rows[i/3]*at) + 0.2*math.Sin(columns[i%3]*at))
-	}
 }
 
 // ringback fills f with 20 ms of ringback tone: 425 Hz, 1 s on and 4 s off (ETSI TR 101 041).

@@ -10,15 +10,11 @@ import (
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/room/sid"
-	"maille/node/sip/audio"
 	"maille/node/sip/siptext"
 )
 
 // maxNumber limits the length of numbers and names in an INVITE, in bytes.
 const maxNumber = 128
-
-// codecs lists the supported codecs in order of preference.
-var codecs = []audio.Codec{audio.Opus, audio.G722, audio.PCMA, audio.PCMU}
 
 // invite handles an inbound call and returns when the call has ended.
 func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {

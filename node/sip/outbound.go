@@ -35,7 +35,6 @@ type outgoing struct {
 	to         route
 	callID     string        // SIP Call-ID
 	tag        string        // local tag
-	key        []byte        // SRTP key; nil without SRTP
 	inviteDone chan struct{} // closed when the INVITE is answered or canceled
 }
 
@@ -167,10 +166,6 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 	if o.from = q.SipNumber; o.from == "" && len(t.Numbers) > 0 {
 		o.from = t.Numbers[mathrand.IntN(len(t.Numbers))]
 	}
-	if max(q.Media.GetEncryption(), t.Media.GetEncryption(), q.MediaEncryption, t.MediaEncryption) == //nolint:staticcheck // deprecated, but backends still send them
-		livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE {
-		o.key = newKey()
-	}
 	if to.transport == "UDP" {
 		o.to.local = server.udp
 	}
@@ -185,7 +180,8 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
 	c.out, c.media.check = o, s.deps.Destinations.Check
-	if o.key != nil {
+	encryption := max(q.Media.GetEncryption(), t.Media.GetEncryption(), q.MediaEncryption, t.MediaEncryption) //nolint:staticcheck // deprecated, but backends still send them
+	if encryption == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE {
 		c.media.requireSRTP()
 	}
 	return c, nil

@@ -1,8 +1,6 @@
 package sip
 
 import (
-	"bytes"
-	"net/netip"
 	"strings"
 	"testing"
 
@@ -10,7 +8,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/sip/audio"
 	"maille/node/sip/siptext"
 	"maille/proto/livekit"
 )
@@ -60,26 +57,6 @@ func TestHeadersBecomeAttributes(t *testing.T) {
 		if text := strings.Join(got, " "); text != tc.want {
 			t.Errorf("%v: %s, want %s", tc.which, text, tc.want)
 		}
-	}
-}
-
-// A node can answer its own offer, as another node would.
-func TestOffer(t *testing.T) {
-	at := netip.MustParseAddrPort("192.0.2.1:4000")
-	key := bytes.Repeat([]byte{7}, keyBytes)
-	for name, key := range map[string][]byte{"RTP": nil, "SRTP": key} {
-		phone, err := negotiate(offer(at, key), codecs)
-		if err != nil || phone.codec != audio.Opus || phone.dtmf != offeredDTMF[1] || phone.remote != at || !bytes.Equal(phone.remoteKey, key) {
-			t.Fatalf("%s: the phone reads %+v, %v", name, phone, err)
-		}
-		node, err := parseAnswer(phone.answer(at, 1), key)
-		if err != nil || node.codec != audio.Opus || !bytes.Equal(node.localKey, phone.remoteKey) || !bytes.Equal(node.remoteKey, phone.localKey) {
-			t.Errorf("%s: the node reads %+v, %v", name, node, err)
-		}
-	}
-	clear, _ := negotiate(offer(at, nil), codecs)
-	if _, err := parseAnswer(clear.answer(at, 1), key); err == nil {
-		t.Error("an answer without SRTP is accepted")
 	}
 }
 

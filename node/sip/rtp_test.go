@@ -39,17 +39,11 @@ func TestMediaDestination(t *testing.T) {
 		"the NAT has a new port":  {[]packet{{6000, audio, 0}, {6002, audio, 2 * time.Second}}, 6002},
 		"RTCP of a silent caller": {[]packet{{6000, audio, 0}, {6001, rtcp, 2 * time.Second}}, 6000},
 	} {
-		offer, err := negotiate([]byte(session+"m=audio 4000 RTP/AVP 8\r\n"), codecs)
-		if err != nil {
-			t.Fatal(err)
-		}
-		l := new(rtpSession)
-		if err := l.configure(offer); err != nil {
-			t.Fatal(err)
-		}
+		l := newSession()
+		check(t, l.acceptOffer([]byte(session+"m=audio 4000 RTP/AVP 8\r\n")))
 		for _, p := range tc.packets {
 			b := append([]byte{0x80, p.kind}, make([]byte, 170)...)
-			l.handlePacket(b, nil, new(rtp.Packet), netip.AddrPortFrom(offer.remote.Addr(), p.port), int64(p.at))
+			l.handlePacket(b, nil, new(rtp.Packet), netip.AddrPortFrom(phoneMedia.Addr(), p.port), int64(p.at))
 		}
 		if l.from.Port() != tc.want {
 			t.Errorf("%s: to port %d, want %d", name, l.from.Port(), tc.want)

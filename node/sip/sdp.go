@@ -1,7 +1,7 @@
 package sip
 
 import (
-	"crypto/rand"
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -16,45 +16,45 @@ import (
 	"maille/node/sip/audio"
 )
 
-// maxSDP limits the size of an offer, in bytes. A phone's offer is about 1 kB.
+// maxSDP limits the size of an offer or answer, in bytes. A phone's offer is about 1 kB.
 const maxSDP = 16 << 10
 
 var (
-	errNoCodec = errors.New("the offer has no supported audio codec: use Opus, G.722, PCMA or PCMU over RTP")
-	errKeys    = errors.New("the offer has no SRTP key with a supported crypto suite: use AES_CM_128_HMAC_SHA1_80 or _32")
+	errNoCodec = errors.New("the SDP has no supported audio codec: use Opus, G.722, PCMA or PCMU over RTP, and check media.codecs")
+	errKeys    = errors.New("the SDP has no SRTP key with a supported crypto suite: use AES_CM_128_HMAC_SHA1_80 or _32")
 )
 
-// format is a codec with its payload type.
+// encoding is what a payload type stands for: an audio codec, or DTMF events (RFC 4733). The zero value is an unknown
+// encoding.
+type encoding struct {
+	dtmf  bool
+	codec audio.Codec // unused for DTMF
+	rate  int         // RTP clock rate
+}
+
+func audioEncoding(c audio.Codec) encoding { return encoding{codec: c, rate: int(c.ClockRate())} }
+func dtmfEncoding(rate int) encoding       { return encoding{dtmf: true, rate: rate} }
+
+// format is an encoding with its payload type.
 type format struct {
-	codec audio.Codec
-	pt    uint8
+	encoding
+	pt uint8
 }
 
-// dtmfFormat is the DTMF (RFC 4733) payload type, 0 if not negotiated, and clock rate.
-type dtmfFormat struct {
-	pt   uint8
-	rate int
+// findFormat returns the first format with the given encoding.
+func findFormat(formats []format, e encoding) (format, bool) {
+	if i := slices.IndexFunc(formats, func(f format) bool { return f.encoding == e }); i >= 0 {
+		return formats[i], true
+	}
+	return format{}, false
 }
 
-// mediaParams holds a phone's offer and the media parameters negotiated from it.
-type mediaParams struct {
-	format
-	dtmf      dtmfFormat
-	remote    netip.AddrPort
-	held      bool // the phone does not want to receive audio
-	direction string
-	suite     string // SRTP crypto suite; "" for plain RTP
-	profile   srtp.ProtectionProfile
-	tag       string // tag of the crypto attribute
-	remoteKey []byte // key and salt
-	localKey  []byte
-
-	offer *sdp.SessionDescription
-	media int // index of the audio m-line in offer
+// crypto is an SDES crypto attribute (RFC 4568). The zero value stands for plain RTP.
+type crypto struct {
+	tag   string
+	suite string
+	key   string // master key and salt
 }
-
-// profiles lists the RTP profiles that do not need a DTLS handshake.
-var profiles = []string{"RTP/AVP", "RTP/SAVP", "RTP/AVPF", "RTP/SAVPF"}
 
 // suites are the SRTP suites of RFC 4568 section 6.2.
 var suites = map[string]srtp.ProtectionProfile{
@@ -62,156 +62,172 @@ var suites = map[string]srtp.ProtectionProfile{
 	"AES_CM_128_HMAC_SHA1_32": srtp.ProtectionProfileAes128CmHmacSha1_32,
 }
 
-// keyBytes is the length of a 16-byte SRTP master key plus its 14-byte salt.
-const keyBytes = 30
+// An SRTP key in SDP is a 16-byte master key followed by a 14-byte salt.
+const (
+	keyBytes  = 30
+	saltBytes = 14
+)
 
-func newKey() []byte {
-	key := make([]byte, keyBytes)
-	_, _ = rand.Read(key) // never fails
-	return key
+// description is the part of an SDP offer or answer that a call uses. It describes either side.
+type description struct {
+	lines     []sdp.MediaName // all m-lines
+	audio     int             // index of the call's m-line; the others are rejected
+	addr      netip.AddrPort  // where this side receives audio
+	formats   []format        // in this side's order of preference, with the payload types that it expects to receive
+	crypto    crypto
+	direction string
 }
 
-// negotiate parses an SDP offer and selects the media parameters to use.
-func negotiate(body []byte, codecs []audio.Codec) (*mediaParams, error) {
-	if len(body) == 0 || len(body) > maxSDP {
-		return nil, fmt.Errorf("the SDP in the INVITE is %d bytes long; it must be 1 to %d bytes", len(body), maxSDP)
+// holds reports whether this side has put the call on hold. RFC 2543 did that with the unspecified address.
+func (d *description) holds() bool {
+	return d.direction == "sendonly" || d.direction == "inactive" || d.addr.Addr().IsUnspecified()
+}
+
+// requiresSRTP reports whether the RTP profile demands a key. With RTP/AVP a key is optional (RFC 8643).
+func (d *description) requiresSRTP() bool {
+	return strings.HasPrefix(d.lines[d.audio].Protos[1], "SAVP")
+}
+
+// dtmfFor returns the DTMF format to use with a codec, or the zero value. Phones with several codecs list
+// telephone-event once per clock rate.
+func (d *description) dtmfFor(codec format) format {
+	f, ok := findFormat(d.formats, dtmfEncoding(codec.rate))
+	if i := slices.IndexFunc(d.formats, func(f format) bool { return f.dtmf }); !ok && i >= 0 {
+		return d.formats[i]
 	}
-	offer := new(sdp.SessionDescription)
-	if err := offer.Unmarshal(body); err != nil {
+	return f
+}
+
+// profiles lists the RTP profiles that do not need a DTLS handshake.
+var profiles = []string{"RTP/AVP", "RTP/SAVP", "RTP/AVPF", "RTP/SAVPF"}
+
+// parseDescription parses a phone's SDP, and selects the first m-line that has one of the given codecs.
+func parseDescription(body []byte, codecs []audio.Codec) (*description, error) {
+	if len(body) == 0 || len(body) > maxSDP {
+		return nil, fmt.Errorf("the SDP is %d bytes long; it must be 1 to %d bytes", len(body), maxSDP)
+	}
+	session, media, err := splitSections(string(body))
+	if err != nil {
 		return nil, err
 	}
-	why := errNoCodec
-	for i, m := range offer.MediaDescriptions {
-		profile := strings.Join(m.MediaName.Protos, "/")
-		if m.MediaName.Media != "audio" || m.MediaName.Port.Value == 0 || !slices.Contains(profiles, profile) {
+	d, why := new(description), errNoCodec
+	for _, m := range media {
+		d.lines = append(d.lines, m.name)
+	}
+	for i, m := range media {
+		address := cmp.Or(m.address, session.address)
+		if m.name.Media != "audio" || m.name.Port.Value == 0 || !slices.Contains(profiles, strings.Join(m.name.Protos, "/")) || address == "" {
 			continue
 		}
-		t := &mediaParams{offer: offer, media: i}
-		if !t.choose(m, codecs) {
+		d.audio, d.formats, d.crypto = i, m.formats(codecs), m.crypto
+		if !slices.ContainsFunc(d.formats, func(f format) bool { return !f.dtmf }) {
 			continue
 		}
-		if !t.chooseKey(m) && strings.HasPrefix(profile, "RTP/SAVP") { // with RTP/AVP a key is optional (RFC 8643)
+		if d.requiresSRTP() && d.crypto.suite == "" {
 			why = errKeys
 			continue
 		}
-		c := m.ConnectionInformation
-		if c == nil {
-			c = offer.ConnectionInformation
-		}
-		if c == nil || c.Address == nil {
-			continue
-		}
-		ip, err := netip.ParseAddr(c.Address.Address)
+		ip, err := netip.ParseAddr(address)
 		if err != nil {
-			return nil, fmt.Errorf("the offer's address %q is not an IP address", c.Address.Address)
+			return nil, fmt.Errorf("the SDP's address %.64q is not an IP address", address)
 		}
-		t.remote = netip.AddrPortFrom(ip.Unmap(), uint16(m.MediaName.Port.Value))
-		t.direction = "sendrecv"
-		for _, d := range []string{"sendonly", "recvonly", "inactive"} {
-			_, ofMedia := m.Attribute(d)
-			_, ofSession := offer.Attribute(d)
-			if ofMedia || ofSession {
-				t.direction = map[string]string{"sendonly": "recvonly", "recvonly": "sendonly", "inactive": "inactive"}[d]
-			}
-		}
-		t.held = t.direction == "recvonly" || t.direction == "inactive" || ip.IsUnspecified()
-		return t, nil
+		d.addr = netip.AddrPortFrom(ip.Unmap(), uint16(m.name.Port.Value))
+		d.direction = cmp.Or(m.direction, session.direction, "sendrecv")
+		return d, nil
 	}
 	return nil, why
 }
 
-// choose selects the preferred codec and the DTMF payload type.
-func (t *mediaParams) choose(m *sdp.MediaDescription, codecs []audio.Codec) bool {
-	best, offered := len(codecs), []dtmfFormat(nil)
-	for _, f := range m.MediaName.Formats {
-		pt, err := strconv.ParseUint(f, 10, 7)
-		if err != nil {
+// section holds the values of the session level or of one media section.
+type section struct {
+	name      sdp.MediaName
+	address   string
+	direction string
+	crypto    crypto           // the first usable one
+	rtpmap    map[uint8]string // for example "PCMA/8000"
+}
+
+// splitSections reads the m=, c= and a= lines of an SDP, and skips the others. pion/sdp cannot be used for this: it
+// refuses a whole description over a T.38 m-line, a missing final newline, or lines that are out of order.
+func splitSections(text string) (session *section, media []*section, err error) {
+	session = &section{rtpmap: map[uint8]string{}}
+	current := session
+	for i, line := range strings.Split(text, "\n") {
+		if line = strings.Trim(line, " \t\r\x00"); line == "" {
 			continue
 		}
-		name, rate := staticTypes[uint8(pt)], 8000
-		for _, a := range m.Attributes {
-			if rest, ok := strings.CutPrefix(a.Value, f+" "); ok && a.Key == "rtpmap" {
-				parts := strings.Split(rest, "/")
-				if name = parts[0]; len(parts) > 1 {
-					rate, _ = strconv.Atoi(parts[1])
-				}
+		kind, value, ok := strings.Cut(line, "=")
+		fields := strings.Fields(value)
+		switch {
+		case !ok || len(kind) != 1:
+			return nil, nil, fmt.Errorf("SDP syntax error in line %d: want type=value", i+1)
+		case kind == "m":
+			current = &section{rtpmap: map[uint8]string{}}
+			if current.name, ok = parseMediaLine(fields); !ok {
+				return nil, nil, fmt.Errorf("SDP syntax error in line %d: want m=media port protocol formats", i+1)
 			}
-		}
-		if strings.EqualFold(name, "telephone-event") {
-			offered = append(offered, dtmfFormat{uint8(pt), rate})
-			continue
-		}
-		i := slices.IndexFunc(codecs, func(c audio.Codec) bool { return strings.EqualFold(c.String(), name) && int(c.ClockRate()) == rate })
-		if i >= 0 && i < best {
-			best, t.format = i, format{codecs[i], uint8(pt)}
+			media = append(media, current)
+		case kind == "c" && len(fields) == 3:
+			current.address = fields[2]
+		case kind == "a":
+			current.addAttribute(value)
 		}
 	}
-	for _, e := range offered { // phones with several codecs offer telephone-event once per clock rate
-		if t.dtmf.pt == 0 || best < len(codecs) && e.rate == int(t.codec.ClockRate()) {
-			t.dtmf = e
+	return session, media, nil
+}
+
+// parseMediaLine accepts only printable ASCII, because the answer repeats the m-lines that it rejects.
+func parseMediaLine(fields []string) (sdp.MediaName, bool) {
+	if len(fields) < 3 || strings.ContainsFunc(strings.Join(fields, ""), func(r rune) bool { return r < '!' || r > '~' }) {
+		return sdp.MediaName{}, false
+	}
+	first, _, _ := strings.Cut(fields[1], "/")
+	port, err := strconv.ParseUint(first, 10, 16)
+	return sdp.MediaName{Media: fields[0], Port: sdp.RangedPort{Value: int(port)}, Protos: strings.Split(fields[2], "/"), Formats: fields[3:]}, err == nil
+}
+
+func (s *section) addAttribute(attribute string) {
+	name, value, _ := strings.Cut(attribute, ":")
+	switch f := strings.Fields(value); {
+	case answerDirections[name] != "":
+		s.direction = name
+	case name == "rtpmap" && len(f) >= 2:
+		if pt, err := strconv.ParseUint(f[0], 10, 7); err == nil {
+			s.rtpmap[uint8(pt)] = f[1]
+		}
+	case name == "crypto" && len(f) == 3 && s.crypto.suite == "": // a fourth field holds session parameters that change how SRTP works
+		// Example: 1 AES_CM_128_HMAC_SHA1_80 inline:KEY|2^20|1:4
+		_, badTag := strconv.ParseUint(f[0], 10, 32)
+		_, known := suites[f[1]]
+		text, inline := strings.CutPrefix(f[2], "inline:")
+		text, _, _ = strings.Cut(text, "|")
+		if key, err := base64.StdEncoding.DecodeString(text); badTag == nil && known && inline && err == nil && len(key) == keyBytes {
+			s.crypto = crypto{f[0], f[1], string(key)}
 		}
 	}
-	return best < len(codecs)
 }
 
 // staticTypes lists the payload types that need no rtpmap (RFC 3551 section 6).
 var staticTypes = map[uint8]string{0: "PCMU", 8: "PCMA", 9: "G722"}
 
-func (t *mediaParams) chooseKey(m *sdp.MediaDescription) bool {
-	for _, a := range m.Attributes {
-		// Example: 1 AES_CM_128_HMAC_SHA1_80 inline:KEY|2^20|1:4
-		f := strings.Fields(a.Value)
-		if a.Key != "crypto" || len(f) != 3 { // a fourth field holds session parameters that change how SRTP works
+// formats returns the section's DTMF formats and those that have one of the given codecs.
+func (s *section) formats(codecs []audio.Codec) (out []format) {
+	for _, f := range s.name.Formats {
+		pt, err := strconv.ParseUint(f, 10, 7)
+		if err != nil {
 			continue
 		}
-		profile, known := suites[f[1]]
-		text, inline := strings.CutPrefix(f[2], "inline:")
-		text, _, _ = strings.Cut(text, "|")
-		key, err := base64.StdEncoding.DecodeString(text)
-		if !known || !inline || err != nil || len(key) != keyBytes {
+		name, rest, _ := strings.Cut(cmp.Or(s.rtpmap[uint8(pt)], staticTypes[uint8(pt)]), "/")
+		rest, _, _ = strings.Cut(rest, "/")
+		rate, err := strconv.ParseUint(cmp.Or(rest, "8000"), 10, 20)
+		if err != nil || rate == 0 {
 			continue
 		}
-		t.tag, t.suite, t.profile, t.remoteKey, t.localKey = f[0], f[1], profile, key, newKey()
-		return true
-	}
-	return false
-}
-
-// newDescription returns the session-level SDP for receiving audio at the given address. version must increase with
-// each new description.
-func newDescription(at netip.AddrPort, version uint64) *sdp.SessionDescription {
-	kind := "IP4"
-	if at.Addr().Is6() {
-		kind = "IP6"
-	}
-	return &sdp.SessionDescription{
-		Origin:                sdp.Origin{Username: "-", SessionID: uint64(at.Port()), SessionVersion: version, NetworkType: "IN", AddressType: kind, UnicastAddress: at.Addr().String()},
-		SessionName:           "maille",
-		ConnectionInformation: &sdp.ConnectionInformation{NetworkType: "IN", AddressType: kind, Address: &sdp.Address{Address: at.Addr().String()}},
-		TimeDescriptions:      []sdp.TimeDescription{{}},
-	}
-}
-
-func (t *mediaParams) answer(at netip.AddrPort, version uint64) []byte {
-	out := newDescription(at, version)
-	for i, m := range t.offer.MediaDescriptions {
-		if i != t.media {
-			out.MediaDescriptions = append(out.MediaDescriptions, &sdp.MediaDescription{
-				MediaName: sdp.MediaName{Media: m.MediaName.Media, Protos: m.MediaName.Protos, Formats: m.MediaName.Formats},
-			})
-			continue
+		if strings.EqualFold(name, "telephone-event") {
+			out = append(out, format{dtmfEncoding(int(rate)), uint8(pt)})
+		} else if c, ok := audio.FindCodec(name, uint32(rate)); ok && slices.Contains(codecs, c) {
+			out = append(out, format{audioEncoding(c), uint8(pt)})
 		}
-		add := &sdp.MediaDescription{MediaName: sdp.MediaName{
-			Media: "audio", Port: sdp.RangedPort{Value: int(at.Port())}, Protos: m.MediaName.Protos,
-		}}
-		t.format.describe(add)
-		t.dtmf.describe(add)
-		if t.suite != "" {
-			describeKey(add, t.tag, t.suite, t.localKey)
-		}
-		add.WithValueAttribute("ptime", "20").WithPropertyAttribute(t.direction)
-		out.MediaDescriptions = append(out.MediaDescriptions, add)
 	}
-	b, _ := out.Marshal() // never fails
-	return b
+	return out
 }

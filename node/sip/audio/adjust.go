@@ -41,7 +41,7 @@ func (p *Player) adjust(now int64) {
 		w.size = 0
 	}
 	if w := p.queue.oldest(); w != nil && w.start == p.next && p.ready < 2*FrameSize {
-		p.decode(w)
+		p.decode(w, now)
 	}
 	p.shorten(min(off, p.ready-2*crossfadeSize))
 }

@@ -1,6 +1,9 @@
 package audio
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 const (
 	// Rate is the sample rate in Hz.
@@ -24,6 +27,19 @@ const (
 	PCMA // G.711 A-law
 	PCMU // G.711 mu-law
 )
+
+// Codecs returns the supported codecs, in order of preference.
+func Codecs() []Codec { return []Codec{Opus, G722, PCMA, PCMU} }
+
+// FindCodec returns the codec with the given encoding name and RTP clock rate. A rate of 0 matches any.
+func FindCodec(name string, rate uint32) (Codec, bool) {
+	for _, c := range Codecs() {
+		if strings.EqualFold(c.String(), name) && (rate == 0 || rate == c.ClockRate()) {
+			return c, true
+		}
+	}
+	return 0, false
+}
 
 // String returns the encoding name used in SDP.
 func (c Codec) String() string {

@@ -1,6 +1,6 @@
 // Package audio processes the audio of phone calls. It provides the telephony codecs, a jitter buffer for each stream
-// (Player), a mixer for the streams that a phone hears (Mixer), and the audio level and voice activity detection that
-// rooms use to find the loudest speakers (Detector).
+// (Player) that can also detect DTMF tones, a mixer for the streams that a phone hears (Mixer), and the audio level and
+// voice activity detection that rooms use to find the loudest speakers (Detector).
 //
 // Audio is mono, in 20 ms frames at 48 kHz. That is the native rate of Opus and an integer multiple of the telephony
 // rates (8 and 16 kHz). Samples are float32, because sums may exceed full scale before the mixer limits them, and

@@ -18,9 +18,14 @@ const (
 // Player is an adaptive jitter buffer for one audio stream. It plays packets at a steady pace with as little delay as
 // their jitter allows, conceals packet loss, and compensates for the sender's clock drift.
 type Player struct {
-	decoder *decoder
-	queue   queue
-	delay   jitterEstimator
+	decoder  *decoder
+	decoders [PCMU + 1]*decoder // by codec; nil until the stream uses it
+	queue    queue
+	delay    jitterEstimator
+
+	tones      *toneDetector // nil unless DetectDTMF was called
+	decodedEnd int64         // stream position after the last decoded packet
+	decodedSeq uint16
 
 	ssrc      uint32
 	newest    uint32 // RTP timestamp of the newest packet
@@ -44,11 +49,35 @@ type Player struct {
 
 // NewPlayer returns a Player for one audio stream.
 func NewPlayer(c Codec) (*Player, error) {
-	d, err := newDecoder(c)
-	if err != nil {
+	p := &Player{size: FrameSize}
+	if err := p.SetCodec(c); err != nil {
 		return nil, err
 	}
-	return &Player{decoder: d, size: FrameSize}, nil
+	return p, nil
+}
+
+// SetCodec sets the codec of the packets that are pushed from now on. A change drops the packets that have not been
+// played yet. Only the first use of each codec allocates.
+func (p *Player) SetCodec(c Codec) error {
+	if p.decoder != nil && p.decoder.codec == c {
+		return nil
+	}
+	if int(c) >= len(p.decoders) || p.decoders[c] == nil {
+		d, err := newDecoder(c)
+		if err != nil {
+			return err
+		}
+		p.decoders[c] = d
+	}
+	p.decoder, p.delay = p.decoders[c], jitterEstimator{} // the next packet starts a new stream
+	p.queue.clear()
+	return nil
+}
+
+// DetectDTMF makes Play call report once for each DTMF digit in the audio, and replace the rest of its tone with silence.
+// The first 20 to 40 ms of a tone are still played, because removing them would add as much latency to all speech.
+func (p *Player) DetectDTMF(report func(digit byte, now int64)) {
+	p.tones = &toneDetector{report: report}
 }
 
 // nanoseconds converts a number of samples to nanoseconds.
@@ -148,10 +177,10 @@ func (p *Player) fill(now int64) {
 		p.concealed = 0
 		return
 	}
-	p.decode(w)
+	p.decode(w, now)
 }
 
-func (p *Player) decode(w *queuedPacket) {
+func (p *Player) decode(w *queuedPacket, now int64) {
 	end := historySize + p.ready
 	out := p.buf[end : end+maxPacket]
 	var tail [crossfadeSize]float32
@@ -171,11 +200,23 @@ func (p *Player) decode(w *queuedPacket) {
 		p.next = w.start + int64(p.size)
 		return
 	}
-	if p.lag > 0 || p.fresh {
+	if p.tones != nil && p.hasTone(w, out[:n], now) {
+		clear(p.buf[historySize : end+n])
+	} else if p.lag > 0 || p.fresh {
 		crossfade(out[:crossfadeSize], tail[:], out[:crossfadeSize])
 	}
 	p.ready += n
 	p.size, p.concealed, p.lag, p.repeated, p.fresh = n, 0, 0, 0, false
+}
+
+// hasTone passes a decoded packet to the DTMF detector. The detector must see the audio as it was sent: concealment and
+// delay adjustments change the length and the phase of tones and pauses.
+func (p *Player) hasTone(w *queuedPacket, pcm []float32, now int64) bool {
+	if gap := w.start - p.decodedEnd; gap > 0 {
+		p.tones.skip(int(min(gap, Rate)), w.seq != p.decodedSeq+1, now)
+	}
+	p.decodedEnd, p.decodedSeq = w.start+int64(len(pcm)), w.seq
+	return p.tones.write(pcm, now)
 }
 
 // conceal generates n samples to replace missing audio. If next is not nil, it is the following packet, whose FEC may
@@ -186,6 +227,10 @@ func (p *Player) conceal(n int, next []byte) {
 		p.ending = true
 	}
 	p.ready += n
+	if p.tones != nil && p.tones.sounding { // concealment would continue the tone
+		clear(p.buf[end : end+n])
+		return
+	}
 	if p.decoder.recover(next, p.buf[end:end+n]) {
 		return
 	}
