@@ -215,6 +215,7 @@ func (j *job) sources(tracks []media.Recordable) (out []recorder.Source) {
 			Sid: t.Info.Sid, Identity: t.Owner.Identity, Track: t.Track, Muted: t.Info.Muted, Spatial: relay.MaxSpatial - 1,
 			Title: strings.TrimSpace(t.Owner.Name + " " + strings.ToLower(strings.ReplaceAll(t.Info.Source.String(), "_", " "))),
 		}
+		s.ScreenShare = t.Info.Source == livekit.TrackSource_SCREEN_SHARE
 		isAudio := t.Info.Type == livekit.TrackType_AUDIO
 		switch s.Line = t.Info.Type.String(); {
 		case isAudio && j.plan.composite():

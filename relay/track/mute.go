@@ -10,6 +10,9 @@ import "maille/relay"
 // encoding resumes at its next keyframe. A muted track does not forward keyframe requests. Muting does not change the
 // demand, because the publisher would then need an extra round trip to resume.
 func (t *Track) Mute(muted bool) {
+	if muted {
+		t.mutedAt.Store(t.now())
+	}
 	if t.muted.Swap(muted) == muted || muted {
 		return
 	}

@@ -93,19 +93,32 @@ func (tap *Tap) Keyframe(spatial uint8) { tap.track.keyframe(spatial) }
 // Replay pushes an encoding's packets since its last keyframe to this sink, ahead of the next live packet. Only the
 // sink's layers are pushed. If any of the packets is not stored, Replay pushes nothing and returns false, and the sink
 // needs a new keyframe. Replay and Begin must not be called from a sink's Push method.
-func (tap *Tap) Replay(encoding uint8) bool {
+func (tap *Tap) Replay(encoding uint8) bool { return tap.replayAt(encoding, tap.track.now()) }
+
+// ReplayStill pushes what Replay would have pushed when the track's last packet arrived, however long ago that was. For
+// a publisher that sends only when its video changes, that is the current frame. It pushes nothing if the track has been
+// muted since.
+func (tap *Tap) ReplayStill(encoding uint8) bool {
+	last := int64(0)
+	for i := range tap.track.seen {
+		last = max(last, tap.track.seen[i].Load())
+	}
+	return last > tap.track.mutedAt.Load() && tap.replayAt(encoding, last)
+}
+
+func (tap *Tap) replayAt(encoding uint8, now int64) bool {
 	if encoding >= relay.MaxSpatial {
 		return false
 	}
 	e := &tap.track.encodings[encoding]
 	e.deliverMu.Lock()
 	defer e.deliverMu.Unlock()
-	return tap.replay(e)
+	return tap.replay(e, now)
 }
 
 // replay implements Replay. The caller must hold e.deliverMu.
-func (tap *Tap) replay(e *encoding) bool {
-	packets := e.sinceKeyframe(tap.track.now())
+func (tap *Tap) replay(e *encoding, now int64) bool {
+	packets := e.sinceKeyframe(now)
 	tap.track.each([]*Tap{tap}, func(tap *Tap) {
 		for _, p := range packets {
 			if tap.gets.Load()&uint32(relay.Layer(p.Spatial, p.Temporal)) != 0 {
@@ -142,7 +155,7 @@ func (tap *Tap) begin(want relay.LayerSet, groups [relay.MaxSpatial]bool, ready 
 	changed = tap.set(want)
 	for i := range t.encodings {
 		if groups[i] {
-			pushed[i] = tap.replay(&t.encodings[i])
+			pushed[i] = tap.replay(&t.encodings[i], t.now())
 		}
 	}
 	return pushed, changed

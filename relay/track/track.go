@@ -40,6 +40,7 @@ type Track struct {
 	clocks    [relay.MaxSpatial]atomic.Pointer[relay.Clock]
 	demand    atomic.Uint32
 	muted     atomic.Bool
+	mutedAt   atomic.Int64 // when the track was last muted; 0 if never
 	meter     meter
 	drops     relay.Drops
 

@@ -25,6 +25,8 @@ type Source struct {
 	Track *track.Track
 	// Muted discards any media that arrives for the source.
 	Muted bool
+	// ScreenShare marks video that may not change for hours.
+	ScreenShare bool
 	// Spatial is the highest spatial layer or simulcast encoding to record.
 	Spatial uint8
 }

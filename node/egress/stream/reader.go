@@ -31,6 +31,9 @@ type Reader struct {
 	order       reorderBuffer
 	builder     *builder
 	lastRequest int64
+	// mayReplay is set until a screen share's stored frames have been requested, at replayedAt.
+	mayReplay              bool
+	attachedAt, replayedAt int64
 }
 
 // Options selects which parts of a track are read.
@@ -39,6 +42,8 @@ type Options struct {
 	Loudest bool
 	// Spatial is the highest spatial layer or simulcast encoding to read.
 	Spatial uint8
+	// ScreenShare lets the Reader start from a frame that was sent before it attached, if no new one arrives.
+	ScreenShare bool
 	// Unit is the recording that the Reader belongs to.
 	Unit *fault.Unit
 }
@@ -54,7 +59,7 @@ func Readable(c codec.Codec) bool {
 
 // NewReader attaches to a Readable track and receives all of its subsequent packets.
 func NewReader(t *track.Track, o Options, now int64) *Reader {
-	r := &Reader{track: t, codec: codec.Of(t.Mime()), tap: &Tap{unit: o.Unit}, spatial: o.Spatial, lastRequest: never}
+	r := &Reader{track: t, codec: codec.Of(t.Mime()), tap: &Tap{unit: o.Unit}, spatial: o.Spatial, lastRequest: never, mayReplay: o.ScreenShare, attachedAt: now}
 	r.builder = newBuilder(r.codec)
 	for encoding := range uint8(relay.MaxSpatial) {
 		if c, ok := t.LastClock(encoding); ok {
@@ -129,8 +134,12 @@ func (r *Reader) Keyframe() {
 	}
 }
 
-// Read calls emit for each frame that is complete at time now.
-func (r *Reader) Read(now int64, emit func(Frame)) {
+// Read calls out for each frame that is complete at time now.
+func (r *Reader) Read(now int64, out func(Frame)) {
+	emit := func(f Frame) {
+		f.Arrived = max(f.Arrived, r.replayedAt) // a replayed frame may be hours older than the recording
+		out(f)
+	}
 	for p := r.tap.take(); p != nil; p = r.tap.take() {
 		r.packet(p)
 		r.drain(now, emit)
@@ -140,6 +149,7 @@ func (r *Reader) Read(now int64, emit func(Frame)) {
 		r.selector.Tick(now)
 		if spatial, ask := r.selector.Keyframe(now); ask {
 			r.at.Keyframe(spatial)
+			r.startStill(now)
 		}
 		r.at.Observe(r.selector.Demand())
 		r.at.Want(r.needs())

@@ -38,10 +38,11 @@ func (o *reorderBuffer) clear() {
 	o.held = o.held[:0]
 }
 
-// continues reports whether p belongs to the current sequence number space.
+// continues reports whether p belongs to the current sequence number space. The very next packet does so after any
+// pause, because a screen share may send nothing until its next slide.
 func (o *reorderBuffer) continues(p *relay.Packet) bool {
 	ahead := int16(p.Seq - o.next)
-	return o.started && p.SSRC == o.ssrc && ahead > -maxDropout && ahead < maxDropout && p.Arrived-o.lastArrival < longPause
+	return o.started && p.SSRC == o.ssrc && ahead > -maxDropout && ahead < maxDropout && (ahead == 0 || p.Arrived-o.lastArrival < longPause)
 }
 
 // put buffers p, taking ownership of the caller's reference.
