@@ -8,8 +8,10 @@ RUN CGO_ENABLED=0 go build -trimpath -pgo=cmd/maille/node.pgo -o /maille ./cmd/m
 
 FROM debian:bookworm-slim
 # ffmpeg is for composite recordings and ingress, ca-certificates for webhooks, S3 and ACME, and libcap2-bin for setcap.
+# The fonts are for participants' names in recordings, which use neither bold nor serif CJK (70 MB).
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates ffmpeg libcap2-bin \
+ && apt-get install -y --no-install-recommends ca-certificates ffmpeg libcap2-bin fonts-noto-core fonts-noto-cjk fonts-noto-color-emoji \
+ && rm -f /usr/share/fonts/opentype/noto/NotoSerifCJK-* /usr/share/fonts/opentype/noto/NotoSansCJK-Bold.ttc \
  && rm -rf /var/lib/apt/lists/* \
  && groupadd --gid 7880 maille \
  && useradd --uid 7880 --gid 7880 --home-dir /var/lib/maille --create-home maille

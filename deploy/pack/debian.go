@@ -90,7 +90,7 @@ Architecture: %s
 Maintainer: the maille developers <maintainers@maille.invalid>
 Installed-Size: %d
 Depends: passwd
-Recommends: ca-certificates, ffmpeg
+Recommends: ca-certificates, ffmpeg, fonts-noto-core, fonts-noto-cjk, fonts-noto-color-emoji
 Section: net
 Priority: optional
 Description: distributed WebRTC SFU for video meetings
@@ -98,6 +98,7 @@ Description: distributed WebRTC SFU for video meetings
  other, so that one meeting spans regions. Clients speak the LiveKit protocol.
  .
  ffmpeg is required for composite recordings and for transcoding ingress streams.
+ The Noto fonts let recordings show names in all scripts, and emoji.
 `, debianVersion(version), arch, program.Size()/1024)},
 		{path: "postinst", text: postinst, mode: 0o755},
 		{path: "prerm", text: prerm, mode: 0o755},
