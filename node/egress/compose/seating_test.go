@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "maille/bench/fixedseed"
 	"maille/node/egress/recorder"
 )
 
