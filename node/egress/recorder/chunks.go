@@ -56,7 +56,7 @@ func (r *Recorder) cutAtKeyframe(now int64) {
 			next := append([]pending(nil), r.pending[i:]...)
 			r.pending = r.pending[:i]
 			r.cut(now, true)
-			r.pending = next
+			r.pending = append(r.pending, next...)
 		}
 		return
 	}
@@ -74,6 +74,10 @@ func chunkName(term, index int) string { return fmt.Sprintf("%03d-%06d.mkv", ter
 
 func (r *Recorder) video(track int) bool { return r.tracks[track-1].Video() }
 
+// maxLead is how far after the end of its chunk a sample may be dated and still be kept for the next one. Clock
+// corrections account for 120 ms; beyond that, the publisher's timestamps are wrong.
+const maxLead = time.Second
+
 // cut stores the current chunk up to now. Unless final is set, this is a draft that a longer version later replaces.
 func (r *Recorder) cut(now int64, final bool) {
 	if final {
@@ -83,12 +87,16 @@ func (r *Recorder) cut(now int64, final bool) {
 	}
 	chunk := file.Chunk{Tracks: r.tracks, End: time.Duration(now - r.origin)}
 	latest := maps.Clone(r.latest)
+	var later []pending            // for the next chunk
+	deferred := make(map[int]bool) // tracks that have a sample in later
 	for _, p := range r.pending {
 		// Decoders need a track's frames in order, even after its clock has been corrected.
-		at := max(time.Duration(p.time()-r.origin), latest[p.track])
-		latest[p.track] = at
-		if at <= chunk.End || !final {
+		switch at := max(time.Duration(p.time()-r.origin), latest[p.track]); {
+		case !final || at <= chunk.End && !deferred[p.track]:
+			latest[p.track] = at
 			chunk.Samples = append(chunk.Samples, file.Sample{Track: p.track, Time: at, Key: p.key, Data: p.data})
+		case at <= chunk.End+maxLead:
+			later, deferred[p.track] = append(later, p), true
 		}
 	}
 	var b bytes.Buffer
@@ -99,6 +107,6 @@ func (r *Recorder) cut(now int64, final bool) {
 	if final {
 		r.index++
 		r.latest = latest
-		r.pending, r.since, r.drafted = nil, now, now
+		r.pending, r.since, r.drafted = later, now, now
 	}
 }
