@@ -59,7 +59,9 @@ func (j *job) want(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) bool {
 	p, isAudio := j.plan, t.Type == livekit.TrackType_AUDIO
 	screen := t.Source == livekit.TrackSource_SCREEN_SHARE || t.Source == livekit.TrackSource_SCREEN_SHARE_AUDIO
 	switch {
-	case isAudio && p.videoOnly || !isAudio && p.audioOnly:
+	case isAudio && p.videoOnly:
+		return p.wholeRoom() && t.Encryption == livekit.Encryption_NONE // see splitLevelOnly
+	case !isAudio && p.audioOnly:
 		return false
 	case isAudio && p.mixing != nil:
 		if _, ok := p.mixing.side(owner, t, 0); !ok {
@@ -132,6 +134,7 @@ func (j *job) updateRoomState(tracks []media.Recordable, participants []*livekit
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	s := &j.roomState
+	tracks, levelOnly := j.splitLevelOnly(tracks)
 	present, allSkipped := len(tracks) > 0, len(tracks) == 0 && len(s.skipping) > 0
 	switch {
 	case j.plan.composite():
@@ -151,13 +154,25 @@ func (j *job) updateRoomState(tracks []media.Recordable, participants []*livekit
 	if s.first == nil && len(tracks) > 0 {
 		s.first = &firstTrack{tracks[0].Info, tracks[0].Owner.Identity}
 	}
-	s.latest.Sources = j.sources(tracks)
+	s.latest.Sources = append(j.sources(tracks), levelOnly...)
 	if j.plan.composite() {
 		s.latest.Participants = tiles(tracks, participants)
 	}
 	was := s.muted
 	s.muted = len(tracks) > 0 && tracks[0].Info.Muted
 	return s.latest, s.muted != was
+}
+
+// splitLevelOnly separates the audio tracks of a video-only composite, which it reads only to find the active speaker.
+func (j *job) splitLevelOnly(tracks []media.Recordable) (recorded []media.Recordable, levelOnly []recorder.Source) {
+	for _, t := range tracks {
+		if j.plan.videoOnly && t.Info.Type == livekit.TrackType_AUDIO {
+			levelOnly = append(levelOnly, recorder.Source{Sid: t.Info.Sid, Identity: t.Owner.Identity, Track: t.Track, Muted: t.Info.Muted, LevelOnly: true})
+		} else {
+			recorded = append(recorded, t)
+		}
+	}
+	return recorded, levelOnly
 }
 
 // setLayout changes the layout.

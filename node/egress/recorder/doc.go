@@ -25,6 +25,8 @@ type Source struct {
 	Track *track.Track
 	// Muted discards any media that arrives for the source.
 	Muted bool
+	// LevelOnly marks audio that is not stored. Its level only helps to find the active speaker.
+	LevelOnly bool
 	// ScreenShare marks video that may not change for hours.
 	ScreenShare bool
 	// Spatial is the highest spatial layer or simulcast encoding to record.

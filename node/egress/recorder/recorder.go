@@ -234,6 +234,10 @@ func (r *Recorder) addFrame(in *input, f stream.Frame) {
 	if in.Muted || in.skipped {
 		return
 	}
+	if in.LevelOnly {
+		r.speakers.observe(in.Identity, f.Level)
+		return
+	}
 	if in.number == 0 {
 		if in.number = r.trackNumber(in, f); in.number == 0 {
 			return
