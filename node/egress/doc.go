@@ -26,5 +26,5 @@
 //
 // A panic fails one recording (fail.go), and a recording that kills its nodes is not handed on forever (crashes.go). A new
 // recording must pass validate.go, quota.go and admission.go. Its media stays in its room's regions (regions.go), and its
-// files in its room's scope (scope.go).
+// files in its room's scope (scope.go). The credentials of the default storage (defaultstorage.go) stay on their node.
 package egress

@@ -101,7 +101,7 @@ func (c *composition) close() {
 
 // finalize builds the recording's file and stores it.
 func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
-	startedAt := time.Unix(0, j.record.OriginNs)
+	startedAt := j.nameTime()
 	if j.composition != nil {
 		return j.storeComposition(ctx, j.composition, startedAt)
 	}
@@ -195,7 +195,7 @@ const minAudioBitrate, maxAudioBitrate = 8, 320
 // audioOptions returns the encoder settings for mixed audio. MP4 files use AAC, because QuickTime and Windows Media
 // Player cannot play Opus in MP4.
 func audioOptions(p *plan) *compose.Audio {
-	out := &compose.Audio{Codec: "libopus", Bitrate: 64, Rate: 48000}
+	out := &compose.Audio{Codec: "libopus", Bitrate: 64, Rate: 48000, Continuous: p.composite()}
 	switch {
 	case format(p) == "mp3":
 		out.Codec, out.Bitrate = "libmp3lame", 128

@@ -85,6 +85,6 @@ func (s *Service) fail(rec *meshpb.Recording, why reason, message string) {
 		s.log.Warn("failed to publish recording state to the cluster", "egress", info.EgressId, "err", err)
 		return
 	}
-	s.emit("egress_ended", info)
+	s.emit("egress_ended", rec, info)
 	s.log.Warn("recording failed", "room", info.RoomName, "egress", info.EgressId, "err", message)
 }

@@ -50,7 +50,7 @@ func (s *Service) lost(rec *meshpb.Recording) bool {
 }
 
 // currentFile returns the index in info.FileResults of the file being recorded. The entry does not exist until the
-// first media arrives.
+// recording starts.
 func currentFile(rec *meshpb.Recording, info *livekit.EgressInfo) int {
 	if rec.OriginNs == 0 {
 		return len(info.FileResults)
@@ -82,7 +82,7 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		s.failOrphan(own, reasonCrashes, crashesError(own, info))
 		return
 	}
-	plan, err := planOf(info)
+	plan, err := s.plan(info)
 	if err == nil {
 		err = s.checkCapable(plan)
 	}
@@ -95,7 +95,10 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	if len(rec.OnlyOn) == 0 && plan.s3 == nil { // written by an older version that did not set OnlyOn
 		only = former
 	}
-	separateFile := plan.file && only != self && (only != "" || plan.s3 == nil)
+	if i := currentFile(rec, info); plan.otherDefault(rec) && only == "" && i < len(own.OnlyOn) {
+		only, own.OnlyOn[i] = former, former
+	}
+	separateFile := plan.file && only != self && (only != "" || plan.s3 == nil || plan.otherDefault(rec))
 	own.Node, own.Term = self, rec.Term+1
 	j := s.newJob(plan, info, own)
 	room := s.room(info.RoomName)
@@ -111,7 +114,7 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		return
 	}
 	if separateFile {
-		own.OriginNs = 0 // continue in a second file
+		own.OriginNs, own.FileName = 0, "" // continue in a second file
 		j.file = currentFile(own, info)
 	}
 	s.noteAttempt(ctx, rec, info.EgressId)

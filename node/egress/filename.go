@@ -8,7 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"maille/node/egress/file"
 	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
 )
 
 // firstTrack holds a recording's first track and its publisher, which are used in the file name.
@@ -19,6 +21,45 @@ type firstTrack struct {
 
 // extensions lists the file extensions that are replaced if the recording ends up in a different format.
 var extensions = []string{".mp4", ".webm", ".ogg", ".mp3", ".mkv"}
+
+// nameTime returns the value of the time placeholders in the name of the job's file. For the first file it is the time of
+// the request, so that the name is known from the start.
+func (j *job) nameTime() time.Time {
+	if j.file == 0 && j.record.AskedNs > 0 {
+		return time.Unix(0, j.record.AskedNs)
+	}
+	return time.Unix(0, j.record.OriginNs)
+}
+
+// nameFile stores the expected name of the job's file in its record. The name follows the tracks that are published until
+// the recording is announced as active.
+func (j *job) nameFile() {
+	announced := j.info.Status != livekit.EgressStatus_EGRESS_STARTING && !j.record.Unannounced
+	if !j.plan.file || announced && j.record.FileName != "" || j.file > 0 && j.record.OriginNs == 0 {
+		return
+	}
+	extension, tracks := format(j.plan), j.tracks()
+	if _, converted := j.plan.converts(tracks); !converted {
+		extension = string(file.KindFor(j.plan.kind(), tracks))
+	}
+	j.record.FileName = j.store.Name(j.storedName(fileName(j.plan, j.info, j.first(), j.nameTime(), extension)))
+}
+
+// showFileName adds the expected name of the unfinished file to a copy of a recording's info. The stored info must not
+// have it: every release takes a name there to mean that the file exists and its chunks can be deleted.
+func showFileName(rec *meshpb.Recording, info *livekit.EgressInfo) {
+	if rec.FileName == "" || ended(info) {
+		return
+	}
+	if rec.OriginNs == 0 || len(info.FileResults) == 0 {
+		info.FileResults = append(info.FileResults, new(livekit.FileInfo))
+	}
+	f := info.FileResults[len(info.FileResults)-1]
+	f.Filename = cmp.Or(f.Filename, rec.FileName)
+	if info.Result == nil && len(info.StreamResults)+len(info.SegmentResults)+len(info.ImageResults) == 0 {
+		info.Result = &livekit.EgressInfo_File{File: f} // for legacy clients
+	}
+}
 
 // fileName expands LiveKit's placeholders in a recording's path and appends the extension of its format. User-supplied
 // values, such as the room name, cannot add path components.

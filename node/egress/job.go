@@ -167,7 +167,7 @@ func (j *job) run(ctx context.Context) {
 	announceReady, cancel := context.WithTimeout(ctx, announceDelay)
 	defer cancel()
 	if j.term == 0 {
-		j.service.emit("egress_started", j.info)
+		j.service.emit("egress_started", j.record, j.info)
 	}
 	j.publish()
 	var why reason
@@ -215,10 +215,7 @@ func (j *job) run(ctx context.Context) {
 	case why == reasonEncrypted || why == reasonCodec:
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, string(why)
 	case !started || empty && j.file == 0:
-		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_ABORTED, "no recordable tracks were published"
-		if skipped := j.lastSkipped(); skipped != "" {
-			j.info.Error += ": " + string(skipped)
-		}
+		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_ABORTED, j.whyEmpty()
 	case err != nil && !empty:
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, err.Error()
 	case why == reasonLimit:
@@ -254,15 +251,7 @@ func (j *job) wait(ctx context.Context, announceReady <-chan struct{}) (reason, 
 	for !j.superseded {
 		select {
 		case at := <-j.started:
-			j.record.OriginNs = at.UnixNano()
-			j.record.Unannounced = j.record.Unannounced || j.info.Status == livekit.EgressStatus_EGRESS_STARTING
-			if j.info.Status = livekit.EgressStatus_EGRESS_ACTIVE; j.info.StartedAt == 0 {
-				j.info.StartedAt = at.UnixNano()
-			}
-			if j.plan.file {
-				j.info.FileResults = append(j.info.FileResults, &livekit.FileInfo{StartedAt: at.UnixNano()})
-			}
-			j.publish()
+			j.activate(at)
 			announce = announceReady
 		case <-announce:
 			announce = nil
@@ -272,6 +261,9 @@ func (j *job) wait(ctx context.Context, announceReady <-chan struct{}) (reason, 
 				j.notify("egress_updated")
 			}
 		case why := <-j.stop:
+			if len(j.started) > 0 { // select chooses at random
+				j.activate(<-j.started)
+			}
 			if left := j.emptySince(); !left.IsZero() {
 				return why, left // everyone had left before the stop
 			}
@@ -296,9 +288,25 @@ func (j *job) wait(ctx context.Context, announceReady <-chan struct{}) (reason, 
 	return reasonSuperseded, time.Now()
 }
 
+// activate notes that the recorder has started the job's file.
+func (j *job) activate(at time.Time) {
+	j.record.OriginNs = at.UnixNano()
+	j.record.Unannounced = j.record.Unannounced || j.info.Status == livekit.EgressStatus_EGRESS_STARTING
+	if j.info.Status = livekit.EgressStatus_EGRESS_ACTIVE; j.info.StartedAt == 0 {
+		j.info.StartedAt = at.UnixNano()
+	}
+	if j.plan.file {
+		j.info.FileResults = append(j.info.FileResults, &livekit.FileInfo{StartedAt: at.UnixNano()})
+	}
+	j.publish()
+}
+
 // finish builds the file and stores its details in j.info. It gives up if the job is superseded.
 func (j *job) finish(ctx context.Context, ended time.Time) error {
-	if j.record.OriginNs == 0 {
+	if j.record.OriginNs == 0 || j.onlyUnrecordable() {
+		canceled, cancel := context.WithCancel(ctx)
+		cancel()
+		_ = j.live.close(canceled)
 		return file.ErrEmpty
 	}
 	var out recorder.Result

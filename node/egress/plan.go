@@ -34,6 +34,10 @@ type plan struct {
 	fileType livekit.EncodedFileType
 	s3       *livekit.S3Upload // nil for the local disk
 
+	// These fields depend on the node's configuration, and are set by Service.plan.
+	subdirectory   string // the name of the room's scope, or ""
+	defaultStorage string // the URL of the default bucket, if the file goes there
+
 	live outputs
 }
 

@@ -10,6 +10,7 @@ import (
 	"maille/node/redact"
 	"maille/node/room/events"
 	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
 )
 
 // pollInterval is how often a job polls for changes that trigger no notification, such as a late upload or a new
@@ -26,8 +27,7 @@ func (j *job) publish() {
 			j.info.Error = "the file is waiting for storage and will be retried: " + (*err).Error()
 		}
 	}
-	j.live.describe(j.info)
-	trimStreams(j.info)
+	j.describe()
 	j.copyRegions()
 	j.forgetCrashes()
 	if first := j.first(); first != nil && j.record.FirstTrack == nil {
@@ -40,6 +40,13 @@ func (j *job) publish() {
 	if err := j.write(); err != nil {
 		j.log.Warn("failed to publish recording state to the cluster", "err", err)
 	}
+}
+
+// describe updates what backends see of the outputs.
+func (j *job) describe() {
+	j.live.describe(j.info)
+	trimStreams(j.info)
+	j.nameFile()
 }
 
 // maxStreamResults limits the streams that a record lists, because each UpdateStream call can add some.
@@ -125,13 +132,14 @@ func (j *job) announce() {
 func (j *job) notify(event string) {
 	j.info.UpdatedAt = time.Now().UnixNano()
 	if j.publish(); !j.superseded {
-		j.service.emit(event, j.info)
+		j.service.emit(event, j.record, j.info)
 	}
 }
 
 // emit sends a webhook event to backends.
-func (s *Service) emit(event string, info *livekit.EgressInfo) {
+func (s *Service) emit(event string, rec *meshpb.Recording, info *livekit.EgressInfo) {
 	info = redact.ExceptWebhooks(info) // package webhook redacts these in the body
+	showFileName(rec, info)
 	state := info.Status.String()
 	for _, stream := range info.StreamResults {
 		state += fmt.Sprint(stream.Status, stream.StartedAt > 0, stream.Retries)

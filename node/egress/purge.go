@@ -70,7 +70,7 @@ func (s *Service) shouldPurge(info *livekit.EgressInfo) bool {
 
 // purgeBucket deletes a recording's leftover chunks from its bucket, if it has one.
 func (s *Service) purgeBucket(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
-	plan, err := planOf(info)
+	plan, err := s.plan(info)
 	for file := 0; err == nil && plan.s3 != nil && file <= currentFile(rec, info); file++ {
 		var b *storage.S3
 		if b, err = storage.OpenS3(s.bucket(plan, chunkSetName(info.EgressId, file), file, s.unit, func(error) {})); err == nil {

@@ -13,6 +13,7 @@ func public(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo
 	if rec.Unannounced {
 		out.Status, out.StartedAt, out.FileResults = livekit.EgressStatus_EGRESS_STARTING, 0, nil
 	}
+	showFileName(rec, out)
 	return out
 }
 

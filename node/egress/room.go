@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/egress/compose"
+	"maille/node/egress/file"
 	"maille/node/egress/recorder"
 	"maille/node/egress/stream"
 	"maille/node/room"
@@ -32,6 +33,7 @@ type roomState struct {
 	skipping map[string]reason
 	// skipped is why a requested track was last left out. unrecordable is set while that leaves nothing to record.
 	skipped, unrecordable reason
+	wasUnrecordable       bool // unrecordable was set at some point
 	muted                 bool // whether the first track is muted
 	first                 *firstTrack
 	latest                recorder.Scene
@@ -103,11 +105,26 @@ func (j *job) unrecordable() reason {
 	return j.roomState.unrecordable
 }
 
-// lastSkipped returns why a requested track was last left out, or "" if none was.
-func (j *job) lastSkipped() reason {
+// onlyUnrecordable reports whether all participants published tracks and none could be recorded, as in an end-to-end
+// encrypted meeting. A file of name tiles and silence would pass for a recording of that meeting.
+func (j *job) onlyUnrecordable() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.roomState.skipped
+	return j.roomState.wasUnrecordable && j.roomState.first == nil
+}
+
+// whyEmpty returns the error of a recording that has no media.
+func (j *job) whyEmpty() string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	const none = "no recordable tracks were published"
+	switch s := &j.roomState; {
+	case s.skipped != "":
+		return none + ": " + string(s.skipped)
+	case s.first != nil:
+		return none + ": the tracks were muted or sent no media"
+	}
+	return none
 }
 
 // changed passes the current set of tracks to the recorder. Tracks that cannot be recorded are left out. They end the
@@ -144,7 +161,7 @@ func (j *job) updateRoomState(tracks []media.Recordable, participants []*livekit
 		present = slices.ContainsFunc(participants, func(p *livekit.ParticipantInfo) bool { return p.Identity == j.plan.identity })
 	}
 	if s.unrecordable = ""; allSkipped {
-		s.unrecordable = s.skipped
+		s.unrecordable, s.wasUnrecordable = s.skipped, true
 	}
 	clear(s.skipping)
 	if s.present && !present {
@@ -260,6 +277,16 @@ func (j *job) side(t media.Recordable) compose.Side {
 		j.roomState.sides[t.Info.Sid] = s
 	}
 	return s
+}
+
+// tracks returns the codecs of the tracks that are being recorded.
+func (j *job) tracks() (out []file.Track) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, s := range j.roomState.latest.Sources {
+		out = append(out, file.Track{Codec: codec.Of(s.Track.Mime())})
+	}
+	return out
 }
 
 // first returns the first track of the recording, or nil if there has been none.

@@ -79,7 +79,7 @@ func (s *Service) salvageOne(ctx context.Context, name string) {
 
 // resolveOrphan builds a file from local chunks or deletes them, depending on action.
 func (s *Service) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, action orphanAction) (err error) {
-	plan, err := planOf(info)
+	plan, err := s.plan(info)
 	if err == nil {
 		err = s.checkCapable(plan)
 	}

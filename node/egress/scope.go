@@ -22,21 +22,12 @@ func (s *Service) checkVisible(ctx context.Context, id string) error {
 	return nil
 }
 
-// subdirectory returns the directory under record.dir for the files of the job's room: the name of the room's scope, or
-// "" if it has none.
-func (j *job) subdirectory() string {
-	if scope := j.service.deps.Config.Scopes.OfRoom(j.info.RoomName); scope != nil {
-		return scope.Name
-	}
-	return ""
-}
-
 // directory returns the local directory for the job's segments and images.
-func (j *job) directory() string { return filepath.Join(j.service.dir, j.subdirectory()) }
+func (j *job) directory() string { return filepath.Join(j.service.dir, j.plan.subdirectory) }
 
 // storedName returns the name under which the job's store saves a file.
 func (j *job) storedName(name string) string {
-	if dir := j.subdirectory(); dir != "" && j.plan.s3 == nil {
+	if dir := j.plan.subdirectory; dir != "" && j.plan.s3 == nil {
 		return dir + path.Clean("/"+name)
 	}
 	return name

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"maille/node/cluster"
+	"maille/node/destination"
+	"maille/node/egress/storage"
 	"maille/node/feature"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -24,6 +26,8 @@ type Service struct {
 	log     *slog.Logger
 	// dir is the directory for recordings that are not uploaded to S3.
 	dir string
+	// defaultBucket is nil unless record.s3 is set.
+	defaultBucket *storage.Default
 	tables
 	// unit runs short-lived work that belongs to no job, and has nothing to clean up after a panic.
 	unit *fault.Unit
@@ -68,6 +72,10 @@ func New(d feature.Deps) (*Service, error) {
 		dir:        cmp.Or(d.Config.Record.Dir, filepath.Join(d.Config.DataDir, "recordings")),
 		converting: make(chan struct{}, maxConversions), recheck: make(chan struct{}, 1),
 		jobs: make(map[string]*job), salvaging: make(map[string]bool), suspects: make(map[string]bool), finals: make(map[string]*meshpb.Recording),
+	}
+	var err error
+	if s.defaultBucket, err = storage.NewDefault(d.Config.Record.S3, destination.InUnit(s.unit, d.Net.DialContext), d.Log); err != nil {
+		return nil, err
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.watching, s.unwatch = context.WithCancel(s.ctx)

@@ -119,7 +119,7 @@ func TestActiveIsAnnouncedLate(t *testing.T) {
 		status := func() livekit.EgressStatus {
 			synctest.Wait()
 			info := a.service.List(&livekit.ListEgressRequest{EgressId: id}).Items[0]
-			if active := info.Status == livekit.EgressStatus_EGRESS_ACTIVE; active != (info.StartedAt > 0) || active != (len(info.FileResults) == 1) {
+			if active := info.Status == livekit.EgressStatus_EGRESS_ACTIVE; active != (info.StartedAt > 0) || active != (info.FileResults[0].StartedAt > 0) {
 				t.Errorf("listed: %v", info)
 			}
 			return info.Status

@@ -89,7 +89,7 @@ func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) 
 
 // begin starts a recording on this node. It validates as much as possible before it returns.
 func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
-	plan, err := planOf(info)
+	plan, err := s.plan(info)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,9 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 	if !s.mayServe(record, s.cluster.Self()) {
 		return nil, status.Errorf(codes.Unavailable, "room %q may not be served in region %s; retry", info.RoomName, s.deps.Config.Region)
 	}
-	j := s.newJob(plan, info, &meshpb.Recording{Node: s.cluster.Self(), RoomEpoch: record.Epoch, Regions: record.Settings.GetAllowedRegions()})
+	j := s.newJob(plan, info, &meshpb.Recording{
+		Node: s.cluster.Self(), RoomEpoch: record.Epoch, Regions: record.Settings.GetAllowedRegions(), AskedNs: time.Now().UnixNano(),
+	})
 	if err := s.admit(j); err != nil {
 		return nil, err
 	}
@@ -122,7 +124,7 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 		j.abort()
 		return nil, err
 	}
-	response := redacted(info)
+	response := public(j.record, info)
 	if err := s.add(j); err != nil {
 		j.abort()
 		s.recordings.Delete(info.EgressId)
@@ -135,7 +137,7 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 func (s *Service) register(j *job) (err error) {
 	s.admitting.Lock()
 	defer s.admitting.Unlock()
-	if err = s.checkQuotas(j.info.RoomName, 100); err == nil && j.unit.Do(func() { err = j.write() }) != nil {
+	if err = s.checkQuotas(j.info.RoomName, 100); err == nil && j.unit.Do(func() { j.describe(); err = j.write() }) != nil {
 		return errPanic
 	}
 	return err
@@ -168,6 +170,7 @@ func (s *Service) newJob(p *plan, info *livekit.EgressInfo, rec *meshpb.Recordin
 		started: make(chan time.Time, 1), stop: make(chan reason, 1), failed: make(chan error, 1), leave: func() {},
 		healthySince: time.Now(),
 	}
+	rec.DefaultStorage = p.defaultStorage
 	j.unit = s.deps.Faults.Unit(fault.Recording, func(error) { j.end(reasonPanic) }, "room", info.RoomName, "egress", info.EgressId)
 	if j.parser = j.unit; p.composite() {
 		j.parser = s.deps.Faults.Unit(fault.Recording, nil, "room", info.RoomName, "egress", info.EgressId)
@@ -192,7 +195,10 @@ func (s *Service) open(ctx context.Context, j *job, recording bool) error {
 	}
 	b, err := storage.OpenS3(s.bucket(j.plan, name, j.file, j.unit, j.setStorageErr))
 	if err != nil {
-		return invalid("%v", errors.Join(err, disk.Close()))
+		if err = errors.Join(err, disk.Close()); j.plan.defaultStorage != "" {
+			return destinationError(err)
+		}
+		return invalid("%v", err)
 	}
 	if j.term > 0 {
 		j.store = storage.Continue(b, disk, recording)
@@ -217,6 +223,7 @@ func (s *Service) bucket(p *plan, chunks string, file int, unit *fault.Unit, onW
 	dir, _, _ := strings.Cut(strings.TrimLeft(p.path, "/"), "{") // placeholders are only expanded at the end
 	out := storage.Bucket{To: p.s3, Dir: path.Dir(dir), ID: chunks, Dial: s.deps.Net.DialContext, Resolve: net.DefaultResolver.LookupHost, Unit: unit, OnWait: onWait, Leave: s.watching.Done()}
 	out.Destinations, out.Proxy = s.deps.Destinations, http.ProxyFromEnvironment
+	out.Default, out.Subdirectory = s.defaultBucket, p.subdirectory
 	if file > 0 {
 		out.Suffix = fmt.Sprintf("-%d", file+1)
 	}

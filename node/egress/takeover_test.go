@@ -43,10 +43,10 @@ func TestChannelsSurviveTakeover(t *testing.T) {
 			for m.get("paris", id).Status < livekit.EgressStatus_EGRESS_COMPLETE {
 				time.Sleep(time.Second)
 			}
-			m.complete(id, 21*time.Second)
+			m.complete(id, 22*time.Second)
 			m.save("room.ogg", path)
 		}, "brest", "lyon", "paris")
-		for side, want := range []string{"0s 18s", "1s 19s"} {
+		for side, want := range []string{"1s 19s", "2s 20s"} {
 			one := filepath.Join(t.TempDir(), "side.wav")
 			if out, err := exec.CommandContext(t.Context(), "ffmpeg", "-v", "error", "-i", path, "-af", fmt.Sprintf("pan=mono|c0=c%d", side), one).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/api"
+	"maille/node/egress/storage"
 	"maille/proto/livekit"
 )
 
@@ -46,15 +47,15 @@ func checkRequest(info *livekit.EgressInfo) error {
 	case p.audioOnly && len(p.live.images) > 0:
 		return invalid("an audio-only recording cannot have image outputs")
 	}
-	errs := []error{checkLayout(p.layout), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen), checkPort(p.s3)}
+	errs := []error{checkLayout(p.layout), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen), checkS3(p.s3)}
 	for _, s := range p.live.segments {
-		errs = append(errs, checkPort(s.s3))
+		errs = append(errs, checkS3(s.s3))
 		for _, name := range []string{s.FilenamePrefix, s.PlaylistName, s.LivePlaylistName} {
 			errs = append(errs, checkPath(name, s.s3 == nil, maxPrefixLen))
 		}
 	}
 	for _, i := range p.live.images {
-		errs = append(errs, checkPath(i.FilenamePrefix, i.s3 == nil, maxPrefixLen), checkPort(i.s3))
+		errs = append(errs, checkPath(i.FilenamePrefix, i.s3 == nil, maxPrefixLen), checkS3(i.s3))
 	}
 	for _, err := range errs {
 		if err != nil {
@@ -64,8 +65,12 @@ func checkRequest(info *livekit.EgressInfo) error {
 	return nil
 }
 
-// checkPort rejects an S3 endpoint whose port cannot exist. A recording would take it for an outage and wait.
-func checkPort(s3 *livekit.S3Upload) error {
+// checkS3 rejects tags that cannot be sent, and an endpoint whose port cannot exist, which a recording would take for an
+// outage.
+func checkS3(s3 *livekit.S3Upload) error {
+	if err := storage.CheckTagging(s3.GetTagging()); err != nil {
+		return invalid("%v", err)
+	}
 	endpoint := s3.GetEndpoint()
 	if !strings.Contains(endpoint, "://") {
 		endpoint = "//" + endpoint

@@ -16,10 +16,12 @@ type Audio struct {
 	Codec   string // ffmpeg encoder name
 	Bitrate int    // kbit/s
 	Rate    int    // Hz
+	// Continuous produces silence even if no audio packet ever arrives.
+	Continuous bool
 }
 
 // soundtrack mixes audio tracks and pipes the mix to ffmpeg for encoding. It starts with the first packet, or
-// immediately if there is a live output.
+// immediately if it is continuous or there is a live output.
 type soundtrack struct {
 	*mixer
 	ctx          context.Context
@@ -46,6 +48,8 @@ func newSoundtrack(ctx context.Context, o Options) (*soundtrack, error) {
 	s := &soundtrack{ctx: ctx, dir: o.Dir, opts: *o.Audio, from: o.From, keep: o.Name != "", live: o.Live, unit: o.Unit, parser: o.Parser, liveDone: make(chan struct{})}
 	if s.live == nil {
 		close(s.liveDone)
+	}
+	if s.live == nil && !s.opts.Continuous {
 		return s, nil
 	}
 	return s, s.start()

@@ -46,7 +46,7 @@ func (r *Recorder) describe(s Scene) {
 	}
 }
 
-// note adds a note to the current chunk. Notes added before the first media get time 0.
+// note adds a note to the current chunk. Notes added before the recording starts get time 0.
 func (r *Recorder) note(n Note) {
 	b, err := json.Marshal(n)
 	if err != nil {

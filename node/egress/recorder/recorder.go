@@ -23,7 +23,8 @@ type Config struct {
 	// Term is the number of nodes that ran the recording before this one. Tracks lists the tracks they recorded.
 	Term   int
 	Tracks []file.Track
-	// Origin is when the recording started. If it is zero, the recording starts with the first media.
+	// Origin is when the recording started. If it is zero, the recording starts with the first media, or with the
+	// first Scene that has participants, because their tiles need no media.
 	Origin time.Time
 	// Loudest records an audio track only while it is among the loudest in its room.
 	Loudest bool
@@ -33,7 +34,7 @@ type Config struct {
 	OnAudio func(at time.Duration, packet []byte)
 	// Now returns the wall-clock time.
 	Now func() time.Time
-	// OnStart is called with the origin when the first media arrives. Failed is called if chunks cannot be stored.
+	// OnStart is called with the origin when the recording starts. Failed is called if chunks cannot be stored.
 	// Neither may block on the Recorder.
 	OnStart func(origin time.Time)
 	Failed  func(error)
@@ -140,7 +141,9 @@ func (r *Recorder) run() {
 		case <-ticks.C:
 		case s := <-r.scenes:
 			r.setSources(s.Sources)
-			r.describe(s)
+			if r.describe(s); len(s.Participants) > 0 {
+				r.start(relay.Now())
+			}
 		case at := <-r.stop:
 			r.finish(at)
 			return
@@ -151,6 +154,14 @@ func (r *Recorder) run() {
 			r.note(Note{Speaker: &who})
 		}
 		r.maybeCut(now)
+	}
+}
+
+// start sets the origin, unless the recording has already started.
+func (r *Recorder) start(at int64) {
+	if !r.started {
+		r.started, r.origin, r.since, r.drafted = true, at, at, at
+		r.cfg.OnStart(r.cfg.Now().Add(-time.Duration(relay.Now() - at)))
 	}
 }
 
@@ -243,10 +254,7 @@ func (r *Recorder) addFrame(in *input, f stream.Frame) {
 			return
 		}
 	}
-	if !r.started {
-		r.started, r.origin, r.since, r.drafted = true, f.Arrived, f.Arrived, f.Arrived
-		r.cfg.OnStart(r.cfg.Now().Add(-time.Duration(relay.Now() - f.Arrived)))
-	}
+	r.start(f.Arrived)
 	stamp := in.clock.Add(f.Encoding, f.SSRC, f.Timestamp, f.Arrived)
 	in.clock.Report(in.reader.Clock(f.Encoding))
 	if r.cfg.OnAudio != nil && !r.video(in.number) {

@@ -105,6 +105,25 @@ func (d *Disk) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	return d.root.Open(d.at(name))
 }
 
+// Name implements Store.
+func (d *Disk) Name(name string) string {
+	name = path.Clean(strings.TrimLeft(name, "/"))
+	for i := 1; i < maxDuplicates; i++ {
+		if _, err := d.root.Lstat(numbered(name, i)); err != nil {
+			return numbered(name, i)
+		}
+	}
+	return name
+}
+
+// numbered returns the name of the nth file that asks for name.
+func numbered(name string, n int) string {
+	if n == 1 {
+		return name
+	}
+	return fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, path.Ext(name)), n, path.Ext(name))
+}
+
 // Finish implements Store. If a file with that name exists, a number is appended to the new name. The write is atomic.
 // If the node fails before it deletes the chunks and later calls Finish again, no second file is created.
 func (d *Disk) Finish(_ context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error) {
@@ -141,12 +160,8 @@ func (d *Disk) reserve(name string) (string, error) {
 	if err := errors.Join(d.root.MkdirAll(path.Dir(name), 0o750), d.root.MkdirAll(d.at(""), 0o750)); err != nil {
 		return "", err
 	}
-	extension := path.Ext(name)
 	for i := 1; i < maxDuplicates; i++ {
-		at := name
-		if i > 1 {
-			at = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, extension), i, extension)
-		}
+		at := numbered(name, i)
 		f, err := d.root.OpenFile(at, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o640)
 		if errors.Is(err, fs.ErrExist) {
 			continue

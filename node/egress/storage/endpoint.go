@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -15,7 +16,6 @@ import (
 	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"maille/node/redact"
-	"maille/proto/livekit"
 )
 
 const (
@@ -26,8 +26,7 @@ const (
 )
 
 // endpoint returns the URL of an S3 store.
-func endpoint(to *livekit.S3Upload) (*url.URL, error) {
-	text := to.Endpoint
+func endpoint(text string) (*url.URL, error) {
 	if text == "" {
 		text = defaultEndpoint
 	} else if !strings.Contains(text, "://") {
@@ -57,49 +56,42 @@ func virtual(cfg Bucket, at *url.URL) bool {
 	return err == nil || s3utils.IsAmazonEndpoint(*at) // AWS supports it even if DNS is down
 }
 
-// credential returns the credentials that minio-go signs with. They are anonymous for an endpoint with a path, because
-// prefixTransport signs those requests.
-func credential(to *livekit.S3Upload, at *url.URL) *credentials.Credentials {
-	if at.Path != "" {
-		return credentials.New(&credentials.Static{Value: credentials.Value{SignerType: credentials.SignatureAnonymous}})
-	}
-	return credentials.NewStaticV4(to.AccessKey, to.Secret, to.SessionToken)
-}
-
 // prefixTransport sends requests to a store whose endpoint has a path, which minio-go does not support. It signs the
 // requests itself, because the signature covers the path.
 type prefixTransport struct {
 	http.RoundTripper
-	to   *livekit.S3Upload
-	path string
+	credentials  *credentials.Credentials
+	region, path string
 }
 
 // RoundTrip implements http.RoundTripper.
 func (b prefixTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	key, err := b.credentials.GetWithContext(&credentials.CredContext{Context: r.Context()})
+	if err != nil {
+		if r.Body != nil {
+			_ = r.Body.Close()
+		}
+		return nil, err
+	}
 	r = r.Clone(r.Context())
 	r.URL.Path = b.path + r.URL.Path
 	r.URL.RawPath = s3utils.EncodePath(r.URL.Path)
 	r.Header.Set("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD")
-	region := b.to.Region
-	if region == "" {
-		region = defaultRegion
-	}
-	return b.RoundTripper.RoundTrip(signer.SignV4(*r, b.to.AccessKey, b.to.Secret, b.to.SessionToken, region))
+	return b.RoundTripper.RoundTrip(signer.SignV4(*r, key.AccessKeyID, key.SecretAccessKey, key.SessionToken, b.region))
 }
 
-// client returns a client that attempts each request up to tries times.
-func client(to *livekit.S3Upload, at *url.URL, virtual bool, transport http.RoundTripper, tries int) (*minio.Client, error) {
+// newClient returns a client that attempts each request up to tries times.
+func (s *S3) newClient(creds *credentials.Credentials, tries int) (*minio.Client, error) {
 	o := &minio.Options{
-		Creds: credential(to, at), Secure: at.Scheme == "https", Region: to.Region, Transport: transport, BucketLookup: minio.BucketLookupPath, MaxRetries: tries,
+		Creds: creds, Secure: s.at.Scheme == "https", Region: s.to.Region, Transport: s.transport, BucketLookup: minio.BucketLookupPath, MaxRetries: tries,
 	}
-	if virtual {
+	if s.virtual {
 		o.BucketLookup = minio.BucketLookupDNS
 	}
-	if at.Path != "" {
-		o.Transport = prefixTransport{transport, to, at.Path}
-		if o.Region == "" {
-			o.Region = defaultRegion
-		}
+	if s.at.Path != "" {
+		o.Region = cmp.Or(o.Region, defaultRegion)
+		o.Transport = prefixTransport{s.transport, creds, o.Region, s.at.Path}
+		o.Creds = credentials.New(&credentials.Static{Value: credentials.Value{SignerType: credentials.SignatureAnonymous}})
 	}
-	return minio.New(at.Host, o)
+	return minio.New(s.at.Host, o)
 }

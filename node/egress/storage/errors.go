@@ -55,6 +55,8 @@ func isOutage(err error) bool {
 		certificate *tls.CertificateVerificationError
 	)
 	switch {
+	case errors.Is(err, roleError{}):
+		return false
 	case errors.Is(err, context.DeadlineExceeded):
 		return true
 	case !errors.As(err, &request), errors.As(err, &certificate), errors.Is(err, http.ErrSchemeMismatch):
@@ -107,6 +109,12 @@ var advice = map[string]string{
 	"XMinioStorageFull":                  "the store is full",
 }
 
+// nodeSettings adapts advice to the default bucket.
+var nodeSettings = strings.NewReplacer(
+	"s3.access_key", "the node's access key", "s3.secret", "the node's secret", "s3.session_token", "the node's session token",
+	"s3.region", "record.s3.region", "s3.bucket", "record.s3.bucket", "s3.endpoint", "record.s3.endpoint",
+)
+
 // explainedError is an error in our own words. The text of its cause comes from the server and must not be shown.
 type explainedError struct {
 	text  string
@@ -123,6 +131,8 @@ func (s *S3) explain(err error) error {
 	if !answered {
 		_, local := errors.AsType[*fs.PathError](err)
 		switch {
+		case errors.Is(err, roleError{}):
+			return roleError{}
 		case local, errors.Is(err, errNotAStore), errors.Is(err, errListTooLong):
 			return err
 		case strings.Contains(err.Error(), "Connection closed by foreign host"): // minio-go's replacement for io.EOF
@@ -133,6 +143,12 @@ func (s *S3) explain(err error) error {
 	hint := advice[resp.Code]
 	if resp.Code == "AccessDenied" && s.to.Tagging != "" {
 		hint += ", and s3:PutObjectTagging for s3.tagging"
+	}
+	switch {
+	case s.isDefault:
+		hint = nodeSettings.Replace(hint)
+	case resp.Code == "AccessDenied" && s.to.AccessKey == "":
+		hint = "s3.access_key is missing; a node uses its own credentials only for the bucket and endpoint in record.s3"
 	}
 	switch {
 	case hint != "":

@@ -52,7 +52,7 @@ func OpenFiles(ctx context.Context, b Bucket) (*S3, error) {
 
 // Write stores a file, replacing any existing file with the same name. It retries until ctx is done.
 func (s *S3) Write(ctx context.Context, name string, data []byte) (location string, err error) {
-	name = path.Clean(strings.TrimLeft(name, "/"))
+	name = s.key(name)
 	err = s.retry(ctx, s.cfg.OnWait, func() error {
 		_, err := s.write(ctx, s.client, name, bytes.NewReader(data), int64(len(data)))
 		return err

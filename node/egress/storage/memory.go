@@ -53,6 +53,9 @@ func (p *Memory) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	return io.NopCloser(bytes.NewReader(data)), nil
 }
 
+// Name implements Store.
+func (*Memory) Name(name string) string { return name }
+
 // Finish always returns an error, because there is no file.
 func (*Memory) Finish(context.Context, string, io.ReaderAt, int64) (filename, location string, err error) {
 	return "", "", errors.New("this recording has no file output")

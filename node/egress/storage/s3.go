@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"maille/node/destination"
 	"maille/proto/livekit"
@@ -26,6 +27,9 @@ import (
 // Bucket describes the S3 destination of a recording. All fields are required unless noted.
 type Bucket struct {
 	To *livekit.S3Upload
+	// Default, which may be nil, replaces To if it covers it. All names are then confined to Subdirectory, which may be "".
+	Default      *Default
+	Subdirectory string
 	// Dir is the directory of the final file. The chunks are stored in a subdirectory of it, under the name ID.
 	Dir, ID string
 	// Suffix is inserted before the file's extension if a recording has several files.
@@ -58,6 +62,7 @@ type S3 struct {
 	virtual   bool // the bucket name is part of the host name
 	tags      map[string]string
 	prefix    string // key prefix of the chunks
+	isDefault bool
 }
 
 const (
@@ -79,29 +84,47 @@ const (
 
 // OpenS3 returns the store for a recording. It performs a DNS lookup but sends nothing to the store.
 func OpenS3(cfg Bucket) (*S3, error) {
-	s := &S3{cfg: cfg, to: cfg.To, prefix: path.Join(cfg.Dir, unfinishedDir, cfg.ID) + "/"}
+	creds := credentials.NewStaticV4(cfg.To.AccessKey, cfg.To.Secret, cfg.To.SessionToken)
+	isDefault := cfg.Default.Covers(cfg.To)
+	if isDefault {
+		if creds = cfg.Default.credentials; creds == nil {
+			return nil, errNoCredentials
+		}
+		cfg.To, cfg.Destinations = cfg.Default.upload(cfg.To), destination.Policy{} // the operator chose this endpoint
+	}
+	s := &S3{cfg: cfg, to: cfg.To, isDefault: isDefault}
+	s.prefix = s.key(path.Join(cfg.Dir, unfinishedDir, cfg.ID)) + "/"
 	var err error
-	if s.at, err = endpoint(s.to); err != nil {
+	if s.at, err = endpoint(s.to.Endpoint); err != nil {
 		return nil, err
 	}
-	if s.to.Tagging != "" {
-		tags, err := url.ParseQuery(s.to.Tagging)
-		if err != nil {
-			return nil, fmt.Errorf("s3.tagging %q is not of the form a=b&c=d", s.to.Tagging)
-		}
-		s.tags = make(map[string]string)
-		for k := range tags {
-			s.tags[k] = tags.Get(k)
-		}
+	if s.tags, err = parseTagging(s.to.Tagging); err != nil {
+		return nil, err
 	}
 	if s.transport, err = newTransport(cfg, s.at.Scheme == "https"); err != nil {
 		return nil, err
 	}
 	s.virtual = virtual(cfg, s.at)
-	if s.client, err = client(s.to, s.at, s.virtual, s.transport, partTries); err == nil {
-		s.once, err = client(s.to, s.at, s.virtual, s.transport, 1)
+	if s.client, err = s.newClient(creds, partTries); err == nil {
+		s.once, err = s.newClient(creds, 1)
 	}
 	return s, err
+}
+
+// key returns the object key for a name from a request.
+func (s *S3) key(name string) string {
+	if s.isDefault {
+		return path.Join(s.cfg.Default.cfg.Prefix, s.relative(name))
+	}
+	return s.relative(name)
+}
+
+// relative returns a name as backends see it, which is without record.s3.prefix.
+func (s *S3) relative(name string) string {
+	if s.isDefault {
+		return path.Join(s.cfg.Subdirectory, confine(name))
+	}
+	return path.Clean(strings.TrimLeft(name, "/"))
 }
 
 // retry calls do until it succeeds or fails permanently, or until ctx is done or cfg.Leave is closed.
@@ -206,7 +229,7 @@ func (s *S3) remove(ctx context.Context, c *minio.Client, name, version string) 
 // Check returns an error if the bucket is not writable or is unreachable. It also reports whether the bucket can hold
 // chunks, which requires that other nodes can list and read them and that they can be deleted afterwards.
 func (s *S3) Check(ctx context.Context) (shared bool, err error) {
-	name := path.Join(s.cfg.Dir, unfinishedDir, "check") // shared by all recordings, since deleting it may not be allowed
+	name := s.key(path.Join(s.cfg.Dir, unfinishedDir, "check")) // shared by all recordings, since deleting it may not be allowed
 	version, err := s.write(ctx, s.once, name, bytes.NewReader(nil), 0)
 	if err != nil {
 		return false, err
@@ -258,10 +281,16 @@ func (s *S3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return io.NopCloser(bytes.NewReader(data)), err
 }
 
+// Name implements Store.
+func (s *S3) Name(name string) string { return s.relative(s.withSuffix(name)) }
+
+func (s *S3) withSuffix(name string) string {
+	return strings.TrimSuffix(name, path.Ext(name)) + s.cfg.Suffix + path.Ext(name)
+}
+
 // Finish implements Store. It replaces any existing object with the same name, as LiveKit Egress does.
 func (s *S3) Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error) {
-	name = path.Clean(strings.TrimLeft(name, "/"))
-	name = strings.TrimSuffix(name, path.Ext(name)) + s.cfg.Suffix + path.Ext(name)
+	filename, name = s.Name(name), s.key(s.withSuffix(name))
 	err = s.retry(ctx, s.cfg.OnWait, func() error {
 		_, err := s.write(ctx, s.client, name, io.NewSectionReader(r, 0, size), size)
 		return err
@@ -272,7 +301,7 @@ func (s *S3) Finish(ctx context.Context, name string, r io.ReaderAt, size int64)
 	if size > partBytes { // remove parts left by a node that failed mid-upload
 		_ = s.once.RemoveIncompleteUpload(ctx, s.to.Bucket, name)
 	}
-	return name, s.location(name), nil
+	return filename, s.location(name), nil
 }
 
 // location returns the URL of an object.
@@ -298,6 +327,8 @@ func contentType(extension string) string {
 		return "audio/mpeg"
 	case ".mkv":
 		return "video/x-matroska"
+	case ".json":
+		return "application/json"
 	case ".ts":
 		return "video/mp2t"
 	case ".m3u8":

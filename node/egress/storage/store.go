@@ -15,6 +15,8 @@ type Store interface {
 	// List returns the names of all chunks, in order.
 	List(ctx context.Context) ([]string, error)
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
+	// Name returns the name that Finish would now give to the file. It does not reserve that name.
+	Name(name string) string
 	// Finish writes the final file from size bytes of r, which it may read more than once. It does not delete the
 	// chunks. It returns the file's actual name and its location.
 	Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error)

@@ -1,0 +1,43 @@
+package egress
+
+import (
+	"cmp"
+
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// plan parses a request for a job on this node. If the node has a default bucket, outputs without storage get an empty
+// S3 destination, which stands for that bucket. The request itself is not changed, because it is replicated.
+func (s *Service) plan(info *livekit.EgressInfo) (*plan, error) {
+	p, err := planOf(info)
+	if err != nil {
+		return nil, err
+	}
+	if scope := s.deps.Config.Scopes.OfRoom(info.RoomName); scope != nil {
+		p.subdirectory = scope.Name
+	}
+	if s.defaultBucket == nil {
+		return p, nil
+	}
+	unnamed := new(livekit.S3Upload)
+	for i := range p.live.segments {
+		p.live.segments[i].s3 = cmp.Or(p.live.segments[i].s3, unnamed)
+	}
+	for i := range p.live.images {
+		p.live.images[i].s3 = cmp.Or(p.live.images[i].s3, unnamed)
+	}
+	if p.file {
+		p.s3 = cmp.Or(p.s3, unnamed)
+	}
+	if s.defaultBucket.Covers(p.s3) {
+		p.defaultStorage = s.defaultBucket.URL()
+	}
+	return p, nil
+}
+
+// otherDefault reports whether a recording's chunks are in a default bucket that is not this node's. That happens while
+// a change of record.s3 is rolled out.
+func (p *plan) otherDefault(rec *meshpb.Recording) bool {
+	return rec.DefaultStorage != "" && rec.DefaultStorage != p.defaultStorage
+}

@@ -1,0 +1,81 @@
+package egress
+
+import (
+	"bytes"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/auth"
+	"maille/node/config"
+	"maille/node/feature"
+	"maille/proto/livekit"
+)
+
+// withDefaultBucket gives each node its own access key for the mesh's bucket, and puts the room into the scope "app".
+func withDefaultBucket(name string, d *feature.Deps) {
+	d.Config.Record.S3 = config.S3{Bucket: "meetings", Prefix: "all", Endpoint: "http://10.0.0.1:9000", Region: "eu", AccessKey: "key-of-" + name, Secret: "hunter2"}
+	d.Config.Scopes = config.Scopes{{Name: "app", Rooms: []string{"*"}}}
+	d.Keys = new(auth.Verifier)
+}
+
+func TestDefaultStorage(t *testing.T) {
+	inConfiguredMesh(t, withDefaultBucket, func(m *virtual) {
+		var signatures sync.Map // by path
+		store := m.store
+		m.store = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			signatures.Store(r.URL.Path, r.Header.Get("Authorization"))
+			store.ServeHTTP(w, r)
+		})
+		id := m.record("lyon", "ann", "a/1", nil)
+		m.speak("ann", speech(6*time.Second))
+		rec, _ := m.node("paris").service.get(id)
+		if b, _ := proto.Marshal(rec); bytes.Contains(b, []byte("hunter2")) || bytes.Contains(b, []byte("key-of")) {
+			m.t.Errorf("the record has credentials: %v", rec)
+		}
+		m.fail("lyon")
+		m.speak("ann", speech(6*time.Second))
+		f := m.await(id).FileResults[0]
+		m.complete(id, 12*time.Second)
+		if f.Filename != "app/a/1.ogg" || f.Location != "http://10.0.0.1:9000/meetings/all/app/a/1.ogg" {
+			m.t.Errorf("stored as %v", f)
+		}
+		if by, _ := signatures.Load("/meetings/all/app/a/1.ogg"); by == nil || !strings.Contains(by.(string), "key-of-paris") {
+			m.t.Errorf("the file was signed with %v", by)
+		}
+	}, "lyon", "paris")
+}
+
+// While a change of record.s3 is rolled out, a failover starts a second file instead of losing the first half.
+func TestDefaultStorageChanges(t *testing.T) {
+	inConfiguredMesh(t, func(name string, d *feature.Deps) {
+		withDefaultBucket(name, d)
+		d.Config.Record.S3.Prefix = name
+	}, func(m *virtual) {
+		id := m.record("lyon", "ann", "1", nil)
+		m.speak("ann", speech(6*time.Second))
+		restart := m.fail("lyon")
+		m.speak("ann", speech(6*time.Second))
+		m.await(id)
+		restart()
+		time.Sleep(time.Minute)
+		if files, _ := m.files(); !slices.Contains(files, "lyon/app/1.ogg") || !slices.Contains(files, "paris/app/1-2.ogg") {
+			m.t.Errorf("files: %v", files)
+		}
+	}, "lyon", "paris")
+}
+
+func TestTagsThatCannotBeSent(t *testing.T) {
+	for tagging, valid := range map[string]bool{"": true, "a=b+c&d=": true, "a=b&r%C3%A9union=1": false, "a=é": false, "a=%": false, "=b": false} {
+		request := trackRequest("standup", "ann")
+		request.GetTrack().GetFile().Output = &livekit.DirectFileOutput_S3{S3: &livekit.S3Upload{Bucket: "meetings", Tagging: tagging}}
+		if err := checkRequest(request); valid != (err == nil) {
+			t.Errorf("%q: %v", tagging, err)
+		}
+	}
+}
