@@ -1,7 +1,6 @@
 package egress
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -184,7 +183,7 @@ func (j *job) updateRoomState(tracks []media.Recordable, participants []*livekit
 func (j *job) splitLevelOnly(tracks []media.Recordable) (recorded []media.Recordable, levelOnly []recorder.Source) {
 	for _, t := range tracks {
 		if j.plan.videoOnly && t.Info.Type == livekit.TrackType_AUDIO {
-			levelOnly = append(levelOnly, recorder.Source{Sid: t.Info.Sid, Identity: t.Owner.Identity, Track: t.Track, Muted: t.Info.Muted, LevelOnly: true})
+			levelOnly = append(levelOnly, recorder.Source{Sid: t.Info.Sid, Identity: recordedIdentity(t.Owner), Track: t.Track, Muted: t.Info.Muted, LevelOnly: true})
 		} else {
 			recorded = append(recorded, t)
 		}
@@ -219,7 +218,7 @@ const maxFullSizeTracks = 8
 func tiles(tracks []media.Recordable, participants []*livekit.ParticipantInfo) []recorder.Participant {
 	out := make([]recorder.Participant, 0, len(participants))
 	for _, p := range participants {
-		tile := recorder.Participant{Identity: p.Identity, Name: cmp.Or(p.Name, p.Identity)}
+		tile := recorder.Participant{Identity: recordedIdentity(p), Name: recordedName(p)}
 		tile.Muted = !slices.ContainsFunc(p.Tracks, func(t *livekit.TrackInfo) bool {
 			return t.Type == livekit.TrackType_AUDIO && t.Source != livekit.TrackSource_SCREEN_SHARE_AUDIO && !t.Muted
 		})
@@ -244,8 +243,8 @@ func (j *job) sources(tracks []media.Recordable) (out []recorder.Source) {
 	taken := make(map[string]bool)
 	for _, t := range tracks {
 		s := recorder.Source{
-			Sid: t.Info.Sid, Identity: t.Owner.Identity, Track: t.Track, Muted: t.Info.Muted, Spatial: relay.MaxSpatial - 1,
-			Title: strings.TrimSpace(t.Owner.Name + " " + strings.ToLower(strings.ReplaceAll(t.Info.Source.String(), "_", " "))),
+			Sid: t.Info.Sid, Identity: recordedIdentity(t.Owner), Track: t.Track, Muted: t.Info.Muted, Spatial: relay.MaxSpatial - 1,
+			Title: strings.TrimSpace(maskNumbers(t.Owner, t.Owner.Name) + " " + strings.ToLower(strings.ReplaceAll(t.Info.Source.String(), "_", " "))),
 		}
 		s.ScreenShare = t.Info.Source == livekit.TrackSource_SCREEN_SHARE
 		isAudio := t.Info.Type == livekit.TrackType_AUDIO
