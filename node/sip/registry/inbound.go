@@ -71,9 +71,7 @@ func updatedInbound(t *livekit.SIPInboundTrunkInfo, u *livekit.SIPInboundTrunkUp
 			*f.field = *f.by
 		}
 	}
-	if u.Media != nil {
-		t.Media = u.Media
-	}
+	updateMedia(&t.Media, &t.MediaEncryption, u.Media, u.MediaEncryption) //nolint:staticcheck // deprecated, but backends still send it
 	return t, nil
 }
 

@@ -88,9 +88,7 @@ func updatedOutbound(t *livekit.SIPOutboundTrunkInfo, u *livekit.SIPOutboundTrun
 	if u.Transport != nil {
 		t.Transport = *u.Transport
 	}
-	if u.Media != nil {
-		t.Media = u.Media
-	}
+	updateMedia(&t.Media, &t.MediaEncryption, u.Media, u.MediaEncryption) //nolint:staticcheck // deprecated, but backends still send it
 	return t, nil
 }
 

@@ -31,13 +31,22 @@ func updatedRule(rule *livekit.SIPDispatchRuleInfo, u *livekit.SIPDispatchRuleUp
 		maps.Copy(rule.Attributes, u.Attributes)
 		maps.DeleteFunc(rule.Attributes, func(_, value string) bool { return value == "" })
 	}
-	if u.MediaEncryption != nil { //nolint:staticcheck // deprecated, but backends still send it
-		rule.MediaEncryption = *u.MediaEncryption //nolint:staticcheck // see above
-	}
-	if u.Media != nil {
-		rule.Media = u.Media
-	}
+	updateMedia(&rule.Media, &rule.MediaEncryption, u.Media, u.MediaEncryption) //nolint:staticcheck // deprecated, but backends still send it
 	return rule, nil
+}
+
+// updateMedia applies an update to the media settings of a trunk or rule. media.encryption overrides the deprecated
+// media_encryption, so an update of the latter alone changes both.
+func updateMedia(media **livekit.SIPMediaConfig, encryption *livekit.SIPMediaEncryption, newMedia *livekit.SIPMediaConfig, newEncryption *livekit.SIPMediaEncryption) {
+	if newEncryption != nil {
+		*encryption = *newEncryption
+		if stored := *media; stored != nil && stored.Encryption != nil {
+			stored.Encryption = newEncryption
+		}
+	}
+	if newMedia != nil {
+		*media = newMedia
+	}
 }
 
 // updatedList applies u to list. Like LiveKit's server, it rejects updates that are empty or contradictory.
