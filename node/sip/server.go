@@ -76,7 +76,7 @@ func listen(s *Service) (_ *server, err error) {
 		if err != nil {
 			return nil, err
 		}
-		udp := &knownPackets{packets, s.listsAddr}
+		udp := &checkedPackets{&knownPackets{packets, s.listsAddr}, s.refuseMalformed}
 		if a, ok := packets.LocalAddr().(*net.UDPAddr); ok {
 			v.udp = sip.Addr{IP: a.IP, Port: a.Port}
 		}
@@ -87,7 +87,7 @@ func listen(s *Service) (_ *server, err error) {
 		if err != nil {
 			return nil, err
 		}
-		tcp := v.guardListener(l)
+		tcp := &checkedListener{v.guardListener(l), s.refuseMalformed}
 		if err := serve(port, "tcp", "TCP", func() error { return requests.ServeTCP(tcp) }, l); err != nil {
 			return nil, err
 		}
@@ -98,7 +98,7 @@ func listen(s *Service) (_ *server, err error) {
 			return nil, err
 		}
 		secure := tls.NewListener(v.guardListener(l), &tls.Config{GetCertificate: s.certificate, MinVersion: tls.VersionTLS12})
-		if err := serve(port, "tls", "TLS", func() error { return requests.ServeTLS(secure) }, l); err != nil {
+		if err := serve(port, "tls", "TLS", func() error { return requests.ServeTLS(&checkedListener{secure, s.refuseMalformed}) }, l); err != nil {
 			return nil, err
 		}
 	}
