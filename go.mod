@@ -33,6 +33,7 @@ require (
 	github.com/mattn/go-isatty v0.0.22
 	github.com/mholt/acmez/v3 v3.1.7
 	github.com/minio/minio-go/v7 v7.4.1
+	github.com/nyaruka/phonenumbers v1.8.1
 	github.com/pion/dtls/v3 v3.1.16
 	github.com/pion/ice/v4 v4.4.10
 	github.com/pion/interceptor v0.1.53

@@ -128,3 +128,27 @@ func TestTransferAnswers(t *testing.T) {
 		}
 	})
 }
+
+func TestSpecificRuleBesideDefault(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		n := f.start("paris", twoTrunks())
+		p := f.newPhone(n, 0, 0)
+		p.called = "1"
+		// Each rule is more specific than the one before, and the room names sort the other way.
+		for room, fields := range []string{
+			"", `,"numbers":["1","2"]`, `,"numbers":["1"],"inbound_numbers":["+33601"]`, `,"trunk_ids":["a"]`, `,"trunk_ids":["a"],"inbound_numbers":["33601"]`,
+		} {
+			id := n.mustCall("CreateSIPDispatchRule", ruleJSON(fmt.Sprint(room), "", fields))["sip_dispatch_rule_id"]
+			if p.dial(pcmu, ""); n.lastJoin().who.Info.Attributes["sip.ruleID"] != id {
+				t.Errorf("the rule with %s did not win", fields)
+			}
+			if code, _ := n.call("CreateSIPDispatchRule", ruleJSON("again", "", fields)); code != 409 {
+				t.Errorf("a second rule with %s: status %d", fields, code)
+			}
+		}
+		if code, _ := n.call("CreateSIPDispatchRule", ruleJSON("again", "", `,"numbers":["2","3"]`)); code != 409 {
+			t.Errorf("a rule that shares one number: status %d", code)
+		}
+	})
+}

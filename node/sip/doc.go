@@ -1,11 +1,14 @@
 // Package sip lets participants join meetings by phone (SIP, RFC 3261), and serves the livekit.SIP API. Package registry
-// stores the trunks and dispatch rules, and package siptext escapes and decodes the text of SIP messages.
+// stores the trunks and dispatch rules, package number compares telephone numbers, and package siptext escapes and decodes
+// the text of SIP messages.
 //
 // # Inbound calls
 //
 //  1. server.go listens as long as at least one trunk exists, and drops traffic from addresses that match no trunk.
-//  2. invite.go finds the trunk for an INVITE, challenges the sender if the trunk has a password, and answers. Each
-//     call has its own media port (rtp.go) and uses the parameters that negotiation.go derives from the SDP.
+//     malformed.go answers the requests that cannot be parsed.
+//  2. caller.go reads the numbers in an INVITE, and whether the caller withholds theirs. invite.go finds the trunk,
+//     challenges the sender if the trunk has a password, and answers. Each call has its own media port (rtp.go) and
+//     uses the parameters that negotiation.go derives from the SDP.
 //  3. The goroutine that handles the INVITE runs the call (call.go). Every 20 ms it receives one audio frame and sends
 //     one. dtmf.go receives the caller's digits.
 //  4. menu.go prompts for the meeting's PIN. rules.go finds the dispatch rule with that PIN, and pinlimit.go

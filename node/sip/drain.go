@@ -90,7 +90,7 @@ func (c *call) transferTo(where *livekit.SIPDispatchRuleInfo) bool {
 	}
 	next := caller{trunk: c.caller.trunk, ticket: rand.Text()}
 	to := c.ua.ContactHDR.Address.Clone() // keeps this call's port and transport
-	to.User, to.Host = siptext.EscapeUser(c.caller.called), others[mathrand.IntN(len(others))]
+	to.User, to.Host = siptext.EscapeUser(c.caller.rawCalled), others[mathrand.IntN(len(others))]
 	to.UriParams.Add(ticketParameter, next.ticket)
 	err := s.tickets.Put(next.ticketID(c.muted.Load()), where)
 	if err == nil {

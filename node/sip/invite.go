@@ -1,16 +1,15 @@
 package sip
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/room/sid"
-	"maille/node/sip/siptext"
 )
 
 // maxNumber limits the length of numbers and names in an INVITE, in bytes.
@@ -35,20 +34,24 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	}
 	address := source.Addr().Unmap()
 	who := callerOf(req, address)
-	if max(len(who.calling), len(who.called), len(who.host), len(who.callID), len(who.tag)) > maxNumber {
+	if who.tooLong() {
 		respond(req, tx, sip.StatusBadRequest, "Bad Request")
 		s.counts.add(malformed)
 		return
 	}
-	t := trunkOf(*s.trunks.Load(), address, who.calling, who.called)
-	if t == nil {
-		s.counts.add(unknownTrunk)
-		s.auditRefusal(who, "", refusedTrunk)
-		s.deps.Log.Info("call refused: no trunk matches this address and number", "address", address, "called", who.called)
-		return // deliberately send no response
+	all := *s.trunks.Load()
+	t := trunkOf(all, who)
+	if other := who.callingTo(userOf(to.Address)); t == nil && !other.tooLong() { // some trunks put an account name in the Request-URI
+		if t = trunkOf(all, other); t != nil {
+			who = other
+		}
 	}
-	who.trunk = t.SipTrunkId
-	who.headers = toAttributes(req.Headers(), t.HeadersToAttributes, t.IncludeHeaders)
+	if t == nil {
+		v.refuseUnknown(who, req, tx)
+		return
+	}
+	who = who.through(t)
+	who.headers = toAttributes(who.shownHeaders(req), t.HeadersToAttributes, t.IncludeHeaders)
 	if t.authenticates() && !v.authenticated(t, req, tx, who, now) {
 		return
 	}
@@ -79,20 +82,20 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	}
 }
 
-// callerOf reads the parties of an INVITE. Together with toAttributes, it is the only way for an INVITE's text to reach
-// the rest of the node.
-func callerOf(req *sip.Request, address netip.Addr) caller {
-	from := req.From()
-	tag, _ := from.Params.Get("tag")
-	ticket, _ := req.Recipient.UriParams.Get(ticketParameter)
-	who := caller{
-		calling: from.Address.User, called: cmp.Or(req.Recipient.User, req.To().Address.User), host: from.Address.Host,
-		callID: req.CallID().Value(), tag: tag, ticket: ticket, address: address, id: sid.New("SCL_"),
+// refuseUnknown handles an INVITE that matches no trunk. Only a trunk's own addresses get a response, so that a scanner
+// learns nothing.
+func (v *server) refuseUnknown(who caller, req *sip.Request, tx sip.ServerTransaction) {
+	s := v.service
+	s.counts.add(unknownTrunk)
+	s.auditRefusal(who, "", refusedTrunk)
+	s.deps.Log.Info("call refused: no trunk matches this address and number", "address", who.address, "called", who.called)
+	switch {
+	case !s.listsAddr(who.address):
+	case slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return t.lists(who.address) && who.calledFit(t.Numbers) != excluded }):
+		respond(req, tx, sip.StatusForbidden, "Forbidden") // the calling number is not in allowed_numbers
+	default:
+		respond(req, tx, sip.StatusNotFound, "Not Found")
 	}
-	for _, text := range []*string{&who.calling, &who.called, &who.host, &who.callID, &who.tag, &who.ticket} {
-		*text = siptext.Decode(*text)
-	}
-	return who
 }
 
 // errUnavailable marks a refusal that is caused by this node and not by the INVITE.

@@ -103,6 +103,7 @@ func TestScopeLimitsRules(t *testing.T) {
 		if e := n.want("already_exists", meet, create, ruleJSON("meet-1", "4", "")); strings.Contains(fmt.Sprint(e), "SDR_") {
 			t.Errorf("the error names Element's rule: %v", e)
 		}
+		n.want("already_exists", meet, create, ruleJSON("meet-1", "4", `,"numbers":["3"]`)) // it would take Element's callers
 		n.want("", meet, create, ruleJSON("meet-1", "4", `,"trunk_ids":["a"]`))
 		n.want("", meet, "DeleteSIPDispatchRule", own+"}")
 		if own, all := n.count(meet, "ListSIPDispatchRule"), n.count(operator, "ListSIPDispatchRule"); own != 3 || all != 4 {

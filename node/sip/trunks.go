@@ -14,7 +14,6 @@ import (
 	"github.com/icholy/digest"
 
 	"maille/node/config"
-	"maille/node/sip/registry"
 	"maille/node/sip/siptext"
 	"maille/proto/livekit"
 	"maille/relay/leaky"
@@ -72,21 +71,23 @@ func (t *trunk) allows(a netip.Addr) bool {
 // lists is stricter than allows, and requires the trunk to list the address explicitly.
 func (t *trunk) lists(a netip.Addr) bool { return len(t.networks) > 0 && t.allows(a) }
 
-// trunkOf returns the trunk that matches a call, or nil. Trunks that explicitly list the source address and the called
-// number take precedence.
-func trunkOf(all []*trunk, from netip.Addr, calling, called string) (best *trunk) {
-	order := func(t *trunk) (n int) {
-		if len(t.Numbers) == 0 {
-			n++
-		}
-		if len(t.networks) == 0 {
-			n += 2
-		}
-		return n
-	}
+// trunkOf returns the trunk that matches a call, or nil. Trunks that explicitly list the source address take precedence,
+// and then those that list the called number.
+func trunkOf(all []*trunk, who caller) (best *trunk) {
+	var bestRank []fit
 	for _, t := range all {
-		if t.allows(from) && registry.Among(t.Numbers, called) && registry.Among(t.AllowedNumbers, calling) && (best == nil || order(t) < order(best)) {
-			best = t
+		if !t.allows(who.address) {
+			continue
+		}
+		rank := []fit{identical, who.calledFit(t.Numbers)}
+		if !t.lists(who.address) {
+			rank[0] = unlimited
+		}
+		if rank[1] == excluded || best != nil && slices.Compare(rank, bestRank) >= 0 {
+			continue
+		}
+		if len(t.AllowedNumbers) == 0 || who.through(t).callingFit(t.AllowedNumbers) != excluded {
+			best, bestRank = t, rank
 		}
 	}
 	return best

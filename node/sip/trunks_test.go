@@ -31,7 +31,7 @@ func TestTrunkOf(t *testing.T) {
 		{"2001:db8::1", "+332", "x", ""},
 	} {
 		got := ""
-		if tr := trunkOf(all, netip.MustParseAddr(tc.from), tc.calling, tc.called); tr != nil {
+		if tr := trunkOf(all, caller{address: netip.MustParseAddr(tc.from), calling: tc.calling, called: tc.called}); tr != nil {
 			got = tr.SipTrunkId
 		}
 		if got != tc.want {

@@ -31,8 +31,8 @@ func pinOf(r *livekit.SIPDispatchRuleInfo) string {
 	return r.Rule.GetDispatchRuleDirect().GetPin() + r.Rule.GetDispatchRuleIndividual().GetPin() + r.Rule.GetDispatchRuleCallee().GetPin()
 }
 
-// roomOf returns the room name or room prefix of a rule, which may be nil.
-func roomOf(r *livekit.SIPDispatchRuleInfo) string {
+// RoomOf returns the room name or room prefix of a rule, which may be nil.
+func RoomOf(r *livekit.SIPDispatchRuleInfo) string {
 	kind := r.GetRule()
 	return kind.GetDispatchRuleDirect().GetRoomName() + kind.GetDispatchRuleIndividual().GetRoomPrefix() + kind.GetDispatchRuleCallee().GetRoomPrefix()
 }
@@ -41,7 +41,7 @@ func pinLabel(pin string) string   { return "pin:" + pin }
 func roomLabel(room string) string { return "room:" + room }
 
 func ruleLabels(r *livekit.SIPDispatchRuleInfo) []string {
-	return []string{pinLabel(pinOf(r)), roomLabel(roomOf(r))}
+	return []string{pinLabel(pinOf(r)), roomLabel(RoomOf(r))}
 }
 
 // ruleIDs returns the sorted IDs of all rules, without decoding the rules.

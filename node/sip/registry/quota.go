@@ -22,8 +22,8 @@ const (
 // checkQuota refuses a rule that exceeds the quota of its room or scope. old is the rule that it replaces, or nil. Each
 // scope gets an equal share of the table, and one share is left for the keys without a scope.
 func (r *Registry) checkQuota(old, rule *livekit.SIPDispatchRuleInfo) error {
-	room := roomOf(rule)
-	if room != "" && roomOf(old) != room && r.rules.Count(roomLabel(room)) >= maxRoomRules {
+	room := RoomOf(rule)
+	if room != "" && RoomOf(old) != room && r.rules.Count(roomLabel(room)) >= maxRoomRules {
 		return status.Errorf(codes.ResourceExhausted, "room %q has reached its limit of %d dispatch rules: delete unused rules", room, maxRoomRules)
 	}
 	scope := r.ruleScope(rule)

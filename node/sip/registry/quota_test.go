@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"maille/node/api"
 	"maille/node/config"
@@ -61,18 +60,6 @@ func TestScopeQuota(t *testing.T) {
 			if rule, err := create(key, -2, tt.size); err != nil || len(rule.ProtoReflect().GetUnknown()) > 0 {
 				t.Errorf("scope %s, after a deletion: %v", key, err)
 			}
-		}
-	})
-}
-
-// A duration that only protobuf can carry would make every list request in JSON fail.
-func TestInvalidDurationIsNotStored(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		_, err := newNode(t).createInbound(t.Context(), &livekit.CreateSIPInboundTrunkRequest{Trunk: &livekit.SIPInboundTrunkInfo{
-			AllowedAddresses: []string{"192.0.2.1"}, MaxCallDuration: &durationpb.Duration{Seconds: 1 << 62},
-		}})
-		if status.Code(err) != codes.InvalidArgument {
-			t.Error(err)
 		}
 	})
 }

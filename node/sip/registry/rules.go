@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"maille/node/sip/number"
 	"maille/proto/livekit"
 )
 
@@ -91,21 +92,28 @@ func unmarked(rule *livekit.SIPDispatchRuleInfo) *livekit.SIPDispatchRuleInfo {
 	return rule
 }
 
-// conflict reports whether two rules with the same PIN could match the same caller.
+// conflict reports whether two rules with the same PIN cannot both be stored. As on LiveKit's server, a specific rule may
+// stand beside a default one, and takes precedence. That does not hold across scopes, where it would let one
+// application take the callers of another.
 func (r *Registry) conflict(a, b *livekit.SIPDispatchRuleInfo) bool {
-	if !overlap(a.TrunkIds, b.TrunkIds) || !overlap(a.InboundNumbers, b.InboundNumbers) || !overlap(a.Numbers, b.Numbers) {
-		return false
+	inAllLists := func(holds func(a, b []string) bool) bool {
+		return holds(a.TrunkIds, b.TrunkIds) && holds(a.InboundNumbers, b.InboundNumbers) && holds(a.Numbers, b.Numbers)
 	}
-	return r.ruleScope(a) == r.ruleScope(b) ||
-		slices.ContainsFunc(r.inboundNames(), func(t trunkName) bool { return r.matchesTrunk(a, t) && r.matchesTrunk(b, t) })
+	switch {
+	case !inAllLists(overlap):
+		return false
+	case r.ruleScope(a) == r.ruleScope(b):
+		return inAllLists(func(a, b []string) bool { return (len(a) == 0) == (len(b) == 0) })
+	}
+	return slices.ContainsFunc(r.inboundNames(), func(t trunkName) bool { return r.matchesTrunk(a, t) && r.matchesTrunk(b, t) })
 }
 
-// Among reports whether a list of numbers or trunk IDs contains s, ignoring a leading +. An empty list matches everything.
-func Among(list []string, s string) bool {
-	return len(list) == 0 || slices.ContainsFunc(list, func(l string) bool { return strings.TrimPrefix(l, "+") == strings.TrimPrefix(s, "+") })
+// MatchesTrunkID reports whether the trunk_ids of a rule are empty or contain id.
+func MatchesTrunkID(rule *livekit.SIPDispatchRuleInfo, id string) bool {
+	return len(rule.TrunkIds) == 0 || slices.ContainsFunc(rule.TrunkIds, func(listed string) bool { return number.Identical(listed, id) })
 }
 
-// overlap reports whether a value exists that is Among both lists.
+// overlap reports whether two lists have a value in common, ignoring a leading +. An empty list contains every value.
 func overlap(a, b []string) bool {
 	in := make(map[string]bool, len(a))
 	for _, s := range a {

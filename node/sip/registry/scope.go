@@ -51,7 +51,7 @@ func (r *Registry) requireUnscoped(ctx context.Context) error {
 
 // roomScope returns the scope that contains every room to which a rule can lead, or nil.
 func (r *Registry) roomScope(rule *livekit.SIPDispatchRuleInfo) *config.Scope {
-	room := roomOf(rule)
+	room := RoomOf(rule)
 	if rule.Rule.GetDispatchRuleDirect() != nil {
 		return r.scopes.OfRoom(room)
 	}
@@ -129,7 +129,7 @@ func (r *Registry) Permits(rule *livekit.SIPDispatchRuleInfo, trunkID, trunkName
 
 // matchesTrunk reports whether a rule can match calls on a trunk.
 func (r *Registry) matchesTrunk(rule *livekit.SIPDispatchRuleInfo, t trunkName) bool {
-	return Among(rule.TrunkIds, t.id) && r.Permits(rule, t.id, t.name)
+	return MatchesTrunkID(rule, t.id) && r.Permits(rule, t.id, t.name)
 }
 
 // checkScope refuses a rule that a scope's key must not store. The rule must already be marked.

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"maille/node/config"
 	"maille/node/signal"
@@ -31,12 +30,15 @@ func (r *Registry) checkRule(rule *livekit.SIPDispatchRuleInfo) error {
 	switch {
 	case direct == nil && individual == nil && callee == nil || direct != nil && direct.RoomName == "":
 		return invalid("the rule does not specify a room: set rule.dispatch_rule_direct.room_name")
-	case len(roomOf(rule)) > state.MaxName:
+	case len(RoomOf(rule)) > state.MaxName:
 		return invalid("the room name or prefix is longer than %d bytes", state.MaxName)
 	case len(pinOf(rule)) > MaxPINLength:
 		return invalid("pin is longer than %d digits", MaxPINLength)
 	}
-	return cmp.Or(CheckParticipant(rule.Metadata, rule.Attributes), r.checkRoomConfig(rule), CheckMedia(rule.Media))
+	return cmp.Or(
+		CheckParticipant(rule.Metadata, rule.Attributes), r.checkRoomConfig(rule), CheckMedia(rule.Media),
+		CheckEnum("media_encryption", rule.MediaEncryption), //nolint:staticcheck // deprecated, but backends still send it
+	)
 }
 
 // CheckParticipant applies a client's size limits to the metadata and attributes of a phone participant.
@@ -65,7 +67,6 @@ func checkInbound(t *livekit.SIPInboundTrunkInfo) error {
 	return cmp.Or(
 		checkText("auth_username", t.AuthUsername), checkText("auth_realm", t.AuthRealm),
 		checkText("numbers", t.Numbers...), checkText("allowed_numbers", t.AllowedNumbers...),
-		checkDuration("ringing_timeout", t.RingingTimeout), checkDuration("max_call_duration", t.MaxCallDuration),
 		checkTrunk(t),
 	)
 }
@@ -90,13 +91,18 @@ func (r *Registry) checkOutbound(t *livekit.SIPOutboundTrunkInfo) error {
 // CheckDialing validates the fields of an outbound trunk that an INVITE contains unescaped. Calls must check them too,
 // because older releases store any value.
 func CheckDialing(t *livekit.SIPOutboundTrunkInfo) error {
-	if !siptext.IsHost(t.Address) || strings.HasPrefix(t.Address, "sip:") || strings.HasPrefix(t.Address, "sips:") {
+	if !isAddress(t.Address) {
 		return invalid("address is %.64q: set it to the SIP provider's host or host:port, without the sip: scheme", t.Address)
 	}
 	if t.FromHost != "" && !siptext.IsHost(t.FromHost) {
 		return invalid("from_host is %.64q: set it to a host name or an IP address", t.FromHost)
 	}
 	return cmp.Or(checkText("auth_username", t.AuthUsername), CheckEnum("transport", t.Transport))
+}
+
+// isAddress reports whether s is a host or host:port, and not a URI.
+func isAddress(s string) bool {
+	return siptext.IsHost(s) && !strings.HasPrefix(s, "sip:") && !strings.HasPrefix(s, "sips:")
 }
 
 // checkTrunk validates the fields that inbound and outbound trunks have in common.
@@ -121,21 +127,13 @@ func checkTrunk(t interface {
 
 // CheckMedia validates the media settings of a trunk, rule or call. m may be nil.
 func CheckMedia(m *livekit.SIPMediaConfig) error {
-	return cmp.Or(CheckEnum("media.encryption", m.GetEncryption()), checkDuration("media.media_timeout", m.GetMediaTimeout()))
+	return CheckEnum("media.encryption", m.GetEncryption())
 }
 
 // CheckEnum rejects a value that the enum does not define.
 func CheckEnum(field string, e protoreflect.Enum) error {
 	if e.Descriptor().Values().ByNumber(e.Number()) == nil {
 		return invalid("%s has the unknown value %d", field, e.Number())
-	}
-	return nil
-}
-
-// checkDuration rejects a duration that JSON cannot represent. Once stored, it would make list requests fail.
-func checkDuration(field string, d *durationpb.Duration) error {
-	if d != nil && !d.IsValid() {
-		return invalid("%s is not a valid duration", field)
 	}
 	return nil
 }
