@@ -237,6 +237,35 @@ func TestOutboundCall(t *testing.T) {
 	})
 }
 
+// A call through an inline trunk needs no stored trunk, and is subject to the same destination policy.
+func TestInlineTrunk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const denied = "10.1.200.1" // no simulated host has this address
+		c := StartWith(t, 211, 20*time.Millisecond, func(cfg *config.Config) {
+			enableSIP(cfg)
+			cfg.Destinations.Deny = config.Prefixes{netip.MustParsePrefix(denied + "/32")}
+		}, "paris")
+		api, phone := c.backend("paris", phoneGrants), c.carrier("paris")
+		defer phone.close()
+		phone.silent = true
+		for _, tc := range []struct{ hostname, code string }{{denied, "permission_denied"}, {phone.address, ""}} {
+			code := api.call("SIP/CreateSIPParticipant", &livekit.CreateSIPParticipantRequest{
+				Trunk:     &livekit.SIPOutboundConfig{Hostname: tc.hostname, AuthUsername: "maille", AuthPassword: carrierPassword},
+				SipNumber: "+33100", SipCallTo: "+33601", RoomName: "standup", WaitUntilAnswered: true,
+			}, new(livekit.SIPParticipantInfo))
+			if code != tc.code {
+				t.Fatalf("a call through %s: %q, want %q", tc.hostname, code, tc.code)
+			}
+		}
+		time.Sleep(11 * time.Second) // the node checks every 10 s whether it still needs its SIP ports
+		result := new(livekit.TransferSIPParticipantResponse)
+		api.do("SIP/TransferSIPParticipant", &livekit.TransferSIPParticipantRequest{RoomName: "standup", ParticipantIdentity: "sip_+33601", TransferTo: "tel:+33602"}, result)
+		if result.Status != livekit.SIPTransferStatus_STS_TRANSFER_SUCCESSFUL || result.Reason != livekit.SIPTransferReason_STR_COMPLETED || result.TransferId == "" {
+			t.Errorf("the transfer returned %v", result)
+		}
+	})
+}
+
 // The room hears early media from the carrier, such as an announcement that the number does not exist.
 func TestEarlyMedia(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

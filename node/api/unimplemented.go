@@ -80,7 +80,6 @@ var gaps = map[string]gap{
 	"VideoLayer.spatial_layer":                noLayerIDs,
 	"VideoLayer.ssrc":                         noLayerIDs,
 
-	"CreateSIPParticipantRequest.trunk":              refused("create a trunk with CreateSIPOutboundTrunk and pass its sip_trunk_id"),
 	"CreateSIPParticipantRequest.sip_request_uri":    refused("use sip_call_to"),
 	"CreateSIPParticipantRequest.sip_from_header":    refused("use sip_number, display_name and the trunk's from_host"),
 	"CreateSIPParticipantRequest.sip_to_header":      ignored("use to_user_override"),
@@ -90,6 +89,7 @@ var gaps = map[string]gap{
 	"SIPDispatchRuleInfo.krisp_enabled":              noKrisp,
 	"SIPInboundTrunkInfo.krisp_enabled":              noKrisp,
 	"SIPInboundTrunkInfo.ringing_timeout":            ignored("inbound calls are answered immediately"),
+	"SIPOutboundConfig.destination_country":          ignored("any node in the room's regions places the call"),
 	"SIPOutboundTrunkInfo.destination_country":       ignored("any node in the room's regions places the call"),
 	"SIPOutboundTrunkUpdate.destination_country":     ignored("any node in the room's regions places the call"),
 	"SIPMediaConfig.codecs":                          fixedCodecs,

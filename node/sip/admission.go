@@ -92,7 +92,7 @@ func (s *Service) admitLocked(a arrival) error {
 	if !s.servingLocked() {
 		return errNotAccepting
 	}
-	o := occupancy{calls: len(s.calls), otherTrunks: s.trunkCount > 1}
+	o := occupancy{calls: len(s.calls), otherTrunks: s.trunkCount > 1 || a.trunk == "" && s.trunkCount > 0} // inline trunks have no ID, and count as one
 	for _, c := range s.calls {
 		sameTrunk := c.caller.trunk == a.trunk
 		if sameTrunk {

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/node/api"
 	"maille/node/auth"
@@ -24,7 +23,7 @@ const (
 	// callMethod asks a node to place an outbound call. A node that cannot place calls returns cluster.ErrAbsent.
 	callMethod cluster.Method[*livekit.CreateSIPParticipantRequest, *livekit.SIPParticipantInfo] = "CreateSIPParticipant"
 	// transferMethod asks the node that serves a participant to transfer that participant's call.
-	transferMethod cluster.Method[*livekit.TransferSIPParticipantRequest, *emptypb.Empty] = "TransferSIPParticipant"
+	transferMethod cluster.Method[*livekit.TransferSIPParticipantRequest, *livekit.TransferSIPParticipantResponse] = "TransferSIPParticipant"
 )
 
 // answerTimeout is how long an API call waits for the phone to be answered. It matches LiveKit's server.
@@ -57,7 +56,7 @@ func (s *Service) forwardCall(ctx context.Context, q *livekit.CreateSIPParticipa
 		return nil, status.Error(codes.InvalidArgument, "room_name is missing or too long")
 	}
 	if scope := s.registry.Scope(ctx); scope != nil {
-		if _, err := s.registry.OutboundTrunk(ctx, scope, q.SipTrunkId); err != nil {
+		if _, err := s.outboundTrunk(ctx, scope, q); err != nil {
 			return nil, err
 		}
 	}
@@ -101,8 +100,14 @@ func (s *Service) callingNodes(room string) (nodes []string) {
 	return nodes
 }
 
-func (s *Service) forwardTransfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) (*emptypb.Empty, error) {
+func (s *Service) forwardTransfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) (*livekit.TransferSIPParticipantResponse, error) {
 	registry.MarkScoped(q, s.registry.Scope(ctx) != nil)
-	out := new(emptypb.Empty)
-	return out, s.deps.Rooms.CallParticipant(ctx, q.RoomName, string(transferMethod), q, out)
+	out := new(livekit.TransferSIPParticipantResponse)
+	if err := s.deps.Rooms.CallParticipant(ctx, q.RoomName, string(transferMethod), q, out); err != nil {
+		return nil, err
+	}
+	if out.TransferId == "" { // an older release reports success with an empty message
+		return transferResult(true), nil
+	}
+	return out, nil
 }

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/cluster"
+	"maille/node/config"
 	"maille/node/room/sid"
 	"maille/node/sip/audio"
 	"maille/node/sip/registry"
@@ -41,8 +42,10 @@ type outgoing struct {
 func checkCall(q *livekit.CreateSIPParticipantRequest) error {
 	invalid := func(text string, args ...any) error { return status.Errorf(codes.InvalidArgument, text, args...) }
 	switch {
-	case q.SipTrunkId == "":
-		return invalid("sip_trunk_id is missing: create a trunk with CreateSIPOutboundTrunk and pass its ID")
+	case q.SipTrunkId == "" && q.Trunk == nil:
+		return invalid("sip_trunk_id is missing: create a trunk with CreateSIPOutboundTrunk and pass its ID, or set trunk")
+	case q.SipTrunkId == "" && q.SipNumber == "":
+		return invalid("sip_number is missing: with an inline trunk, set it to the caller ID")
 	case q.SipCallTo == "":
 		return invalid("sip_call_to is missing: set it to the phone number")
 	case q.RoomName == "":
@@ -87,10 +90,11 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 	if err := s.admit(a); err != nil {
 		return nil, refusedError(err)
 	}
-	t, err := s.registry.OutboundTrunk(ctx, nil, q.SipTrunkId) // forwardCall has checked the key's scope
+	t, err := s.outboundTrunk(ctx, nil, q) // forwardCall has checked the key's scope
 	if err != nil {
 		return nil, err
 	}
+	defer s.holdPorts()()
 	c, err := s.newOutgoing(ctx, q, t)
 	if err != nil {
 		return nil, err
@@ -132,6 +136,26 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 		return nil, err
 	}
 	return info, nil
+}
+
+// outboundTrunk returns the trunk of a call, if scope can use it. As on LiveKit's server, a stored trunk takes precedence
+// over an inline one.
+func (s *Service) outboundTrunk(ctx context.Context, scope *config.Scope, q *livekit.CreateSIPParticipantRequest) (*livekit.SIPOutboundTrunkInfo, error) {
+	if q.SipTrunkId == "" && q.Trunk != nil {
+		return registry.InlineTrunk(scope, q.Trunk)
+	}
+	return s.registry.OutboundTrunk(ctx, scope, q.SipTrunkId)
+}
+
+// holdPorts makes reload open the SIP ports even if no trunk is stored, until release is called.
+func (s *Service) holdPorts() (release func()) {
+	add := func(n int) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.placing += n
+	}
+	add(1)
+	return func() { add(-1) }
 }
 
 // refusedError converts a refusal by admission control to an error after which forwardCall tries the next node.

@@ -50,6 +50,7 @@ type Service struct {
 	server     *server        // nil while there is no trunk
 	calls      map[string]*call
 	trunkCount int // inbound and outbound
+	placing    int // outbound calls that are being set up and are not in calls yet
 	started    bool
 	draining   bool
 	ended      chan struct{} // closed and replaced when a call has ended
@@ -135,7 +136,7 @@ func (s *Service) run() {
 }
 
 // reload reads the trunks. It opens the SIP ports when the first trunk is added, and closes them when the last one is
-// removed.
+// removed. A call through an inline trunk also opens them, until it ends.
 func (s *Service) reload() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -143,16 +144,17 @@ func (s *Service) reload() error {
 	s.trunks.Store(&all)
 	n := len(all) + s.registry.CountOutboundTrunks()
 	s.trunkCount = n
+	needed := n+s.placing+len(s.calls) > 0
 	switch {
 	case s.ctx.Err() != nil: // Leave closes the ports
-	case n > 0 && s.server == nil:
+	case needed && s.server == nil:
 		server, err := listen(s)
 		if err != nil {
 			return err
 		}
 		s.server = server
 		s.deps.Log.Info("listening for phone calls", "port", s.cfg.Port, "tls_port", s.cfg.TLS, "trunks", n)
-	case n == 0 && s.server != nil:
+	case !needed && s.server != nil:
 		s.server.close()
 		s.server = nil
 		s.deps.Log.Info("stopped listening for phone calls: no trunks are left")
