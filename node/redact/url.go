@@ -5,7 +5,10 @@ package redact
 import (
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
+
+	"maille/node/rtmpurl"
 )
 
 const (
@@ -39,7 +42,14 @@ func URL(raw string) string {
 	if !ok || !schemePattern.MatchString(scheme) {
 		return hidden
 	}
-	rest, _, hasFragment := strings.Cut(strings.TrimSuffix(rest, " live=1"), "#")
+	rest, hasFragment := strings.TrimSuffix(rest, " live=1"), false
+	if address, _, _ := strings.Cut(rest, "?"); scheme != "srt" || strings.Contains(address, "#") { // an SRT stream ID can contain "#"
+		rest, _, hasFragment = strings.Cut(rest, "#")
+	}
+	var app string // of RTMP, if it has a query
+	if scheme == "rtmp" || scheme == "rtmps" {
+		app, rest = cutQueryApp(rest)
+	}
 	rest, rawQuery, _ := strings.Cut(rest, "?")
 	segments := strings.Split(rest, "/")
 	switch scheme {
@@ -47,7 +57,9 @@ func URL(raw string) string {
 		segments = []string{streamKey(rest)}
 	case "rtmp", "rtmps":
 		segments[0], ok = host(segments[0])
-		rtmpPath(segments[1:])
+		if rtmpPath(segments[1:]); app != "" {
+			segments = slices.Insert(segments, 1, app)
+		}
 	case "http", "https":
 		segments[0], ok = host(segments[0])
 		keepWords(segments[1:], len(segments))
@@ -101,6 +113,24 @@ func keepWords(segments []string, limit int) {
 			segments[i] = hidden
 		}
 	}
+}
+
+// cutQueryApp takes the application out of HOST/APP?QUERY/KEY and redacts it. It returns any other form unchanged. The
+// name is shown only if it is a word such as "live2", because it is the key if the user has left out the application.
+func cutQueryApp(address string) (app, rest string) {
+	i := strings.IndexAny(address, "/?")
+	if i < 0 {
+		return "", address
+	}
+	app, key := rtmpurl.Split(address[i:])
+	name, rawQuery, ok := strings.Cut(app, "?")
+	if !ok || key == "" {
+		return "", address
+	}
+	if !wordPattern.MatchString(strings.TrimSuffix(name, "2")) {
+		name = hidden
+	}
+	return name + "?" + query(rawQuery), address[:i] + "/" + key
 }
 
 // rtmpPath redacts the segments of APP/KEY. Segments in between may be part of a key that contains a slash.

@@ -2,7 +2,6 @@ package cast
 
 import (
 	"context"
-	"net/url"
 
 	"github.com/bluenviron/gortmplib"
 	"github.com/bluenviron/gortmplib/pkg/codecs"
@@ -16,7 +15,7 @@ type rtmp struct {
 	cfg          Config
 }
 
-func openRTMP(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
+func openRTMP(ctx context.Context, u address, cfg Config) (sink, error) {
 	conn, err := dialRTMP(ctx, u, cfg)
 	if err != nil {
 		return nil, err

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/url"
-	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -50,9 +48,8 @@ type rtmpConn struct {
 	out *message.Writer
 }
 
-// dialRTMP connects to a server and returns once it is ready for media. The last component of the URL path is the
-// stream key.
-func dialRTMP(ctx context.Context, u *url.URL, cfg Config) (*rtmpConn, error) {
+// dialRTMP connects to a server and returns once it is ready for media.
+func dialRTMP(ctx context.Context, u address, cfg Config) (*rtmpConn, error) {
 	port := cmp.Or(u.Port(), map[string]string{"rtmp": "1935", "rtmps": "443"}[u.Scheme])
 	conn, err := cfg.Dial(ctx, "tcp", net.JoinHostPort(u.Hostname(), port))
 	if err != nil {
@@ -80,11 +77,7 @@ func dialRTMP(ctx context.Context, u *url.URL, cfg Config) (*rtmpConn, error) {
 	return c, nil
 }
 
-func (c *rtmpConn) publish(u *url.URL) error {
-	app, key := strings.Trim(path.Dir(u.Path), "/"), path.Base(u.Path)
-	if u.RawQuery != "" {
-		key += "?" + u.RawQuery
-	}
+func (c *rtmpConn) publish(u address) error {
 	if _, _, err := handshake.DoClient(c.counted, false, false); err != nil {
 		return err
 	}
@@ -98,15 +91,15 @@ func (c *rtmpConn) publish(u *url.URL) error {
 		answer    string // expected response; "" if not all servers send one
 	}{
 		{"connect", amf0.Data{amf0.Object{
-			{Key: "app", Value: app},
+			{Key: "app", Value: u.app},
 			{Key: "type", Value: "nonprivate"},
 			{Key: "flashVer", Value: "FMLE/3.0 (compatible; maille)"},
-			{Key: "tcUrl", Value: u.Scheme + "://" + u.Host + "/" + app},
+			{Key: "tcUrl", Value: u.Scheme + "://" + u.Host + "/" + u.app},
 		}}, 0, "_result"},
-		{"releaseStream", amf0.Data{nil, key}, 0, ""},
-		{"FCPublish", amf0.Data{nil, key}, 0, ""},
+		{"releaseStream", amf0.Data{nil, u.key}, 0, ""},
+		{"FCPublish", amf0.Data{nil, u.key}, 0, ""},
 		{"createStream", amf0.Data{nil}, 0, "_result"},
-		{"publish", amf0.Data{nil, key, "live"}, rtmpStream, "onStatus"},
+		{"publish", amf0.Data{nil, u.key, "live"}, rtmpStream, "onStatus"},
 	} {
 		err := c.Write(&message.CommandAMF0{ChunkStreamID: 3, MessageStreamID: step.stream, Name: step.name, CommandID: i + 1, Arguments: step.arguments})
 		if err == nil && step.answer != "" {

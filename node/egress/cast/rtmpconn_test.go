@@ -1,7 +1,6 @@
 package cast
 
 import (
-	"net/url"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -54,7 +53,8 @@ func TestRTMPServer(t *testing.T) {
 					}
 				}
 			}()
-			c, err := dialRTMP(t.Context(), &url.URL{Scheme: "rtmp", Host: "10.0.0.1", Path: "/live/" + key}, Config{Dial: network.Host("node", "eu", "10.0.0.2").DialContext})
+			u, _ := parse("rtmp://10.0.0.1/live/" + key)
+			c, err := dialRTMP(t.Context(), u, Config{Dial: network.Host("node", "eu", "10.0.0.2").DialContext})
 			if answered := <-pong; answered != (key == "right") {
 				t.Errorf("%s key: the ping was answered: %v; %v", key, answered, err)
 			}

@@ -4,8 +4,9 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"math"
 	"net"
-	"net/url"
+	"time"
 
 	gosrt "github.com/datarhei/gosrt"
 
@@ -22,14 +23,23 @@ type srt struct {
 // srtPayload is the payload size of an SRT packet, which carries 7 MPEG-TS packets.
 const srtPayload = 7 * 188
 
+// maxSRTLatency is the most that the 16 bits of an SRT handshake can express. A larger number of milliseconds is a number
+// of microseconds, the unit of URLs that are meant for OBS and ffmpeg.
+const maxSRTLatency = math.MaxUint16 * time.Millisecond
+
 // openSRT connects to a server. The URL's query holds the connection settings: streamid, passphrase, latency and so on.
-func openSRT(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
+func openSRT(ctx context.Context, u address, cfg Config) (sink, error) {
 	options := gosrt.DefaultConfig()
 	options.ConnectionTimeout = openTimeout
-	if err := options.UnmarshalQuery(u.RawQuery); err != nil {
+	if err := options.UnmarshalQuery(u.options.Encode()); err != nil {
 		return nil, publicError("the query of the SRT URL is malformed")
 	}
 	options.ConnectionTimeout = min(options.ConnectionTimeout, openTimeout) // the dial outlives a canceled attempt
+	for _, latency := range []*time.Duration{&options.Latency, &options.PeerLatency, &options.ReceiverLatency} {
+		if *latency > maxSRTLatency {
+			*latency /= 1000
+		}
+	}
 	addr, err := cfg.Destinations.Resolve(ctx, cfg.Resolve, u.Hostname())
 	if err != nil {
 		return nil, err

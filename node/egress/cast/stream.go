@@ -199,7 +199,7 @@ func (s *stream) open(ctx context.Context, isRetry bool) (sink, error) {
 	case "srt":
 		return openSRT(ctx, u, s.cfg)
 	case "ws", "wss":
-		return openSocket(ctx, u, s.cfg)
+		return openSocket(ctx, u.URL, s.cfg)
 	}
 	return openRTMP(ctx, u, s.cfg)
 }

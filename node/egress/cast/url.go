@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"path"
 	"slices"
 	"strings"
+	"unicode"
 
 	"maille/node/destination"
 	"maille/node/redact"
+	"maille/node/rtmpurl"
 )
 
 // services maps LiveKit's shorthand URL schemes to their servers. In a shorthand URL, the host is the stream key.
@@ -34,44 +35,82 @@ func CheckSocket(raw string) error {
 	return err
 }
 
-func socketScheme(u *url.URL) bool { return u.Scheme == "ws" || u.Scheme == "wss" }
+func socketScheme(u address) bool { return u.Scheme == "ws" || u.Scheme == "wss" }
 
 // maxURLSize leaves room for a token, and keeps a stream key well below the 65,535 bytes that the length field of an
 // RTMP string can express.
 const maxURLSize = 16 << 10
 
-func parse(raw string) (*url.URL, error) {
+// address is a parsed stream URL.
+type address struct {
+	*url.URL            // for RTMP and SRT, only the scheme and the authority
+	app, key string     // RTMP
+	options  url.Values // SRT
+}
+
+// parse accepts URLs as platforms issue them. Only those of WebSockets have to follow RFC 3986.
+func parse(raw string) (address, error) {
 	if len(raw) > maxURLSize {
-		return nil, fmt.Errorf("a stream URL can have at most %d bytes, got %d", maxURLSize, len(raw))
+		return address{}, fmt.Errorf("a stream URL can have at most %d bytes, got %d", maxURLSize, len(raw))
 	}
-	scheme, rest, _ := strings.Cut(raw, "://")
-	if service := services[scheme]; service != "" {
-		raw = service + rest
+	full := strings.TrimSuffix(raw, " live=1") // legacy suffix that some servers required
+	if scheme, key, _ := strings.Cut(full, "://"); services[scheme] != "" {
+		full = services[scheme] + key
 	}
-	u, err := url.Parse(strings.TrimSuffix(raw, " live=1")) // legacy suffix that some servers required
-	if err != nil {
-		return nil, fmt.Errorf("%q is not a URL", redact.URL(raw))
+	origin, rest := cutOrigin(full)
+	u, err := url.Parse(origin)
+	a := address{URL: u}
+	if err == nil && socketScheme(a) {
+		a.URL, err = url.Parse(full)
+	}
+	if err != nil || strings.ContainsFunc(rest, unicode.IsControl) {
+		return address{}, fmt.Errorf("%q is not a URL", redact.URL(raw))
 	}
 	switch u.Scheme {
 	case "rtmp", "rtmps":
-		if dir, key := path.Split(u.Path); u.Host == "" || strings.Trim(dir, "/") == "" || key == "" {
-			return nil, fmt.Errorf("%s is incomplete: the format is rtmp://HOST/APP/KEY", redact.URL(raw))
+		if a.app, a.key = rtmpurl.Split(rest); u.Host == "" || a.app == "" || a.key == "" {
+			return address{}, fmt.Errorf("%s is incomplete: the format is rtmp://HOST/APP/KEY", redact.URL(raw))
 		}
 		if u.User != nil {
-			return nil, fmt.Errorf("RTMP with a username and password is not supported: replace %s with a URL that uses a stream key", redact.URL(raw))
+			return address{}, fmt.Errorf("RTMP with a username and password is not supported: replace %s with a URL that uses a stream key", redact.URL(raw))
 		}
 	case "srt":
 		if u.Port() == "" {
-			return nil, fmt.Errorf("%s has no port: the format is srt://HOST:PORT?streamid=ID", redact.URL(raw))
+			return address{}, fmt.Errorf("%s has no port: the format is srt://HOST:PORT?streamid=ID", redact.URL(raw))
 		}
+		_, query, _ := strings.Cut(rest, "?")
+		a.options = srtOptions(query)
 	case "ws", "wss":
 		if u.Host == "" {
-			return nil, fmt.Errorf("%s has no host", redact.URL(raw))
+			return address{}, fmt.Errorf("%s has no host", redact.URL(raw))
 		}
 	default:
-		return nil, fmt.Errorf("stream URLs must start with rtmp://, rtmps:// or srt://, got %s", redact.URL(raw))
+		return address{}, fmt.Errorf("stream URLs must start with rtmp://, rtmps:// or srt://, got %s", redact.URL(raw))
 	}
-	return u, nil
+	return a, nil
+}
+
+// cutOrigin splits a URL after its authority.
+func cutOrigin(raw string) (origin, rest string) {
+	_, rest, _ = strings.Cut(raw, "://")
+	if i := strings.IndexAny(rest, "/?#"); i >= 0 {
+		return strings.TrimSuffix(raw, rest[i:]), rest[i:]
+	}
+	return raw, ""
+}
+
+// srtOptions parses the query of an SRT URL as ffmpeg does. The URL has no fragment, because a stream ID in the standard
+// form starts with "#!::". A value that is not valid percent-encoding is taken literally.
+func srtOptions(query string) url.Values {
+	options := make(url.Values)
+	for option := range strings.SplitSeq(query, "&") {
+		name, value, _ := strings.Cut(option, "=")
+		if decoded, err := url.QueryUnescape(value); err == nil {
+			value = decoded
+		}
+		options.Add(name, value)
+	}
+	return options
 }
 
 // CheckDestination returns a *destination.DeniedError if a valid URL is known to lead to a forbidden address.
