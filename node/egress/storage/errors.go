@@ -23,7 +23,7 @@ var retryBackoff = backoff.Exponential{Initial: time.Second, Max: time.Minute}
 
 // retryableCodes lists the S3 error codes that are transient despite their 4xx status.
 var retryableCodes = []string{
-	"RequestTimeout", "RequestTimeTooSkewed", "SlowDown", "OperationAborted", "TooManyRequests", "Throttling", "TemporaryRedirect",
+	"RequestTimeout", "RequestTimeTooSkewed", "SlowDown", "OperationAborted", "ConditionalRequestConflict", "TooManyRequests", "Throttling", "TemporaryRedirect",
 	// The store lost the parts uploaded earlier, or received them incomplete.
 	"NoSuchUpload", "InvalidPart", "InvalidPartOrder", "IncompleteBody", "BadDigest", "XAmzContentSHA256Mismatch",
 }

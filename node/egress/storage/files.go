@@ -3,10 +3,10 @@ package storage
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"path"
 	"path/filepath"
-	"strings"
 )
 
 // Directory stores files under a directory. No name can escape that directory, even through a symlink.
@@ -20,15 +20,23 @@ func OpenDirectory(dir string) (Directory, error) {
 
 // Write atomically stores a file, replacing any existing file with the same name.
 func (f Directory) Write(_ context.Context, name string, data []byte) (location string, err error) {
+	return f.replace(name, data, func() error { return nil })
+}
+
+// replace writes a temporary file, and renames it unless check returns an error.
+func (f Directory) replace(name string, data []byte, check func() error) (location string, err error) {
 	if free, ok := freeBytes(f.root.Name()); ok && free < minFreeBytes {
 		return "", ErrFull
 	}
-	name = path.Clean(strings.TrimLeft(name, "/"))
+	name = cleanName(name)
 	if err := f.root.MkdirAll(path.Dir(name), 0o750); err != nil {
 		return "", err
 	}
-	next := path.Join(path.Dir(name), "."+path.Base(name)+".next")
+	next := path.Join(path.Dir(name), "."+rand.Text()+".next") // unique, because nodes may share the directory
 	err = f.root.WriteFile(next, data, 0o640)
+	if err == nil {
+		err = check()
+	}
 	if err == nil {
 		err = f.root.Rename(next, name)
 	}

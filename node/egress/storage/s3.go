@@ -63,6 +63,7 @@ type S3 struct {
 	tags      map[string]string
 	prefix    string // key prefix of the chunks
 	isDefault bool
+	updates   updates
 }
 
 const (
@@ -124,7 +125,7 @@ func (s *S3) relative(name string) string {
 	if s.isDefault {
 		return path.Join(s.cfg.Subdirectory, confine(name))
 	}
-	return path.Clean(strings.TrimLeft(name, "/"))
+	return cleanName(name)
 }
 
 // retry calls do until it succeeds or fails permanently, or until ctx is done or cfg.Leave is closed.
@@ -152,11 +153,15 @@ func (s *S3) retry(ctx context.Context, onWait func(error), do func() error) err
 	}
 }
 
-// write stores an object. It sends an MD5 checksum, which buckets with Object Lock require.
+// write stores an object.
 func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reader, size int64) (version string, err error) {
-	if err := checkUpload(s.to, name); err != nil {
-		return "", err
-	}
+	info, err := s.put(ctx, c, name, r, size, s.putOptions(name, size))
+	return info.VersionID, err
+}
+
+// putOptions returns the options for storing an object. They include an MD5 checksum, which buckets with Object Lock
+// require.
+func (s *S3) putOptions(name string, size int64) minio.PutObjectOptions {
 	o := minio.PutObjectOptions{
 		ContentType: contentType(path.Ext(name)), ContentDisposition: s.to.ContentDisposition, UserMetadata: s.to.Metadata, UserTags: s.tags, SendContentMd5: true,
 	}
@@ -166,14 +171,20 @@ func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reade
 	if size > partBytes {
 		o.PartSize = uint64(max(partBytes, (size+maxParts-1)/maxParts))
 	}
-	err = s.call(ctx, "write recording to", func(ctx context.Context) error {
-		info, err := c.PutObject(ctx, s.to.Bucket, name, r, size, o)
-		if version = info.VersionID; errorCode(err) == "NoSuchKey" { // no store returns this for a new object
+	return o
+}
+
+func (s *S3) put(ctx context.Context, c *minio.Client, name string, r io.Reader, size int64, o minio.PutObjectOptions) (info minio.UploadInfo, err error) {
+	if err := checkUpload(s.to, name); err != nil {
+		return info, err
+	}
+	err = s.call(ctx, "write recording to", func(ctx context.Context) (err error) {
+		if info, err = c.PutObject(ctx, s.to.Bucket, name, r, size, o); errorCode(err) == "NoSuchKey" { // no store returns this for a new object
 			return errNotAStore
 		}
 		return err
 	})
-	return version, err
+	return info, err
 }
 
 // read returns at most limit bytes of an object.
