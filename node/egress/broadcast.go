@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"maille/node/egress/cast"
@@ -26,46 +27,76 @@ type broadcast struct {
 	stores      []interface{ Close() error }
 	// previous holds the stream results of the node that ran the recording before a failover.
 	previous []*livekit.StreamInfo
+	term     atomic.Uint32 // copy of the record's term
 }
 
-// broadcast starts the live outputs. It also starts an encoder for them, unless they share the encoder that produces
-// the file.
-func (j *job) broadcast(ctx context.Context) (err error) {
+// newBroadcast creates j.live, and returns the configuration of its Cast with the HLS output, if there is one.
+func (j *job) newBroadcast(ctx context.Context) (cfg cast.Config, err error) {
 	b := &broadcast{previous: j.info.StreamResults}
 	if b.dir, err = os.MkdirTemp(j.service.temp(), "live-*"); err != nil {
-		return err
+		return cfg, err
 	}
+	b.term.Store(j.record.Term)
 	j.live = b
-	cfg := cast.Config{
+	video := videoOptions(j.plan)
+	cfg = cast.Config{
 		Unit: j.unit, Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
-		Audio: !j.plan.videoOnly, Video: !j.plan.audioOnly, Streams: j.streams(), Dial: j.service.deps.Net.DialContext, Log: j.log,
+		Audio: !j.plan.videoOnly, Video: !j.plan.audioOnly, Dial: j.service.deps.Net.DialContext, Log: j.log,
 		Resolve: net.DefaultResolver.LookupHost, Destinations: j.service.deps.Destinations, Faults: j.service.deps.Faults,
+		Encoding: cast.Encoding{Width: video.Width, Height: video.Height, FPS: video.FPS, VideoBitrate: video.Bitrate, AudioBitrate: 128},
 	}
 	if j.record.AskedNs == 0 {
 		j.record.AskedNs = time.Now().UnixNano()
 	}
-	requestedAt := time.Unix(0, j.record.AskedNs)
-	expand := func(name string) string { return expandPlaceholders(name, j.plan, j.info, j.first(), requestedAt) }
-	defaultName := expand("{room_name}-{time}")
+	id, self := j.info.EgressId, j.service.cluster.Self()
 	for _, s := range j.plan.live.segments {
-		n := cast.Name(expand(s.FilenamePrefix), expand(s.PlaylistName), expand(s.LivePlaylistName), defaultName)
-		out := &cast.Segments{
+		n := cast.Name(j.liveName(s.FilenamePrefix), j.liveName(s.PlaylistName), j.liveName(s.LivePlaylistName), j.liveName(defaultLiveName))
+		cfg.Segments = &cast.Segments{
 			Prefix: n.Prefix, Playlist: n.Playlist, Live: n.Live, Stamped: s.FilenameSuffix == livekit.SegmentedFileSuffix_TIMESTAMP,
-			Length: time.Duration(cmp.Or(s.SegmentDuration, defaultSegmentSeconds)) * time.Second,
+			Length:    time.Duration(cmp.Or(s.SegmentDuration, defaultSegmentSeconds)) * time.Second,
+			Writer:    func() cast.Writer { return cast.Writer{Egress: id, Term: b.term.Load(), Node: self} },
+			Requested: time.Unix(0, j.record.AskedNs), Before: j.info.SegmentResults,
 		}
-		if len(j.info.SegmentResults) > 0 {
-			out.Before = int(j.info.SegmentResults[0].SegmentCount)
-		}
-		if out.Files, err = b.files(ctx, j, s.s3, n.Playlist); err != nil {
-			return err
-		}
-		cfg.Segments = out
+		cfg.Segments.Files, err = b.files(ctx, j, s.s3, n.Playlist)
 	}
-	size := videoOptions(j.plan)
+	return cfg, err
+}
+
+// defaultLiveName names segments and images if the request does not.
+const defaultLiveName = "{room_name}-{time}"
+
+// liveName expands the placeholders in the name of a playlist, a segment or an image.
+func (j *job) liveName(name string) string {
+	return expandPlaceholders(name, j.plan, j.info, j.first(), time.Unix(0, j.record.AskedNs))
+}
+
+// openPlaylists prepares to end the HLS playlists of a recording that has ended on a failed node. Players would
+// otherwise wait for more segments forever.
+func (j *job) openPlaylists(ctx context.Context) {
+	if len(j.plan.live.segments) == 0 || j.record.OriginNs == 0 {
+		return
+	}
+	cfg, err := j.newBroadcast(ctx)
+	if err != nil {
+		j.log.Warn("cannot end the HLS playlists of a failed node", "err", err)
+		return
+	}
+	j.live.Cast = cast.New(cfg)
+}
+
+// broadcast starts the live outputs. It also starts an encoder for them, unless they share the encoder that produces
+// the file.
+func (j *job) broadcast(ctx context.Context) error {
+	cfg, err := j.newBroadcast(ctx)
+	if err != nil {
+		return err
+	}
+	b := j.live
+	cfg.Streams = j.streams()
 	for n, i := range j.plan.live.images {
 		out := cast.Images{
-			Prefix: cmp.Or(expand(i.FilenamePrefix), defaultName), Interval: time.Duration(cmp.Or(i.CaptureInterval, defaultImageIntervalSeconds)) * time.Second,
-			Width: cmp.Or(int(i.Width), size.Width), Height: cmp.Or(int(i.Height), size.Height), Suffix: i.FilenameSuffix,
+			Prefix: j.liveName(cmp.Or(i.FilenamePrefix, defaultLiveName)), Interval: time.Duration(cmp.Or(i.CaptureInterval, defaultImageIntervalSeconds)) * time.Second,
+			Width: cmp.Or(int(i.Width), cfg.Encoding.Width), Height: cmp.Or(int(i.Height), cfg.Encoding.Height), Suffix: i.FilenameSuffix,
 		}
 		if n < len(j.info.ImageResults) {
 			out.Before = int(j.info.ImageResults[n].ImageCount)
@@ -93,7 +124,7 @@ const (
 )
 
 // files opens the storage that a segment or image output writes to.
-func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, name string) (cast.Files, error) {
+func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, name string) (cast.SharedFiles, error) {
 	if s3 == nil {
 		f, err := storage.OpenDirectory(j.directory())
 		if err != nil {
@@ -132,6 +163,25 @@ func (j *job) onAudio(at time.Duration, opus []byte) {
 	}
 }
 
+// handOver disconnects the streams, and makes close leave the playlists open for the next node.
+func (b *broadcast) handOver() {
+	if b != nil && b.Cast != nil {
+		b.HandOver()
+	}
+}
+
+// incomplete says what the HLS output lacks once it is closed. It returns "" if it lacks nothing.
+func (b *broadcast) incomplete() string {
+	if b == nil || b.Cast == nil {
+		return ""
+	}
+	r := b.Results().Segments
+	if r.Err != nil {
+		return r.Err.Error()
+	}
+	return r.Incomplete
+}
+
 // close stops the live outputs. It first waits for the encoder to finish, unless ctx is done.
 func (b *broadcast) close(ctx context.Context) (err error) {
 	if b == nil {
@@ -157,11 +207,12 @@ func (b *broadcast) close(ctx context.Context) (err error) {
 	return err
 }
 
-// describe writes the current results of the live outputs into info.
-func (b *broadcast) describe(info *livekit.EgressInfo) {
+// describe writes the current results of the live outputs into info, and takes note of the record's term.
+func (b *broadcast) describe(info *livekit.EgressInfo, term uint32) {
 	if b == nil || b.Cast == nil {
 		return
 	}
+	b.term.Store(term)
 	r := b.Results()
 	unmatched := slices.Clone(r.Streams) // several streams can have the same redacted URL
 	for _, old := range b.previous {
@@ -174,9 +225,8 @@ func (b *broadcast) describe(info *livekit.EgressInfo) {
 			r.Streams = append(r.Streams, old)
 		}
 	}
-	info.StreamResults, info.ImageResults = r.Streams, r.Images
-	if r.Segments != nil {
-		info.SegmentResults = []*livekit.SegmentsInfo{r.Segments}
+	if info.StreamResults, info.SegmentResults = r.Streams, r.Segments.Playlists; len(r.Images) > 0 {
+		info.ImageResults = r.Images
 	}
 	switch { // for legacy clients
 	case len(info.FileResults)+len(info.ImageResults) > 0:

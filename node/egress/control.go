@@ -155,7 +155,7 @@ func (s *Service) onCommand(id string) {
 		if o.Layout != "" {
 			j.setLayout(o.Layout)
 		}
-		if o.OtherStreams && j.live != nil {
+		if o.OtherStreams && j.live != nil && j.ended.IsZero() {
 			j.live.Stream(o.Streams)
 		}
 	})

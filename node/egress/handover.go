@@ -21,15 +21,13 @@ const (
 func (j *job) handOver(ctx context.Context, at time.Time) {
 	j.duration.Store(at.UnixNano() - j.record.OriginNs)
 	j.recorder.Stop(ctx, at)
-	canceled, cancel := context.WithCancel(ctx)
-	cancel() // the next node sends the remaining live output
-	if err := j.live.close(canceled); err != nil {
-		j.log.Info("live recording handed over", "err", err)
-	}
+	j.live.handOver()
 	var separateFile bool
 	if !j.superseded {
 		separateFile = !j.release(ctx)
+		j.closeLive(ctx, settleTimeout) // the next node reads the playlist only when its own first segment is ready
 	} else {
+		j.closeLive(ctx, 0)
 		late, cancel := context.WithTimeout(ctx, lateSettleTimeout)
 		defer cancel()
 		j.store.Settle(late)
@@ -46,6 +44,15 @@ func (j *job) handOver(ctx context.Context, at time.Time) {
 	j.composition.close()
 	if err = errors.Join(err, j.store.Close()); err != nil {
 		j.log.Warn("failed to finish this node's part of the recording", "err", err)
+	}
+}
+
+// closeLive closes the live outputs after a handover. It stores the last HLS segments unless that exceeds the timeout.
+func (j *job) closeLive(ctx context.Context, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if err := j.live.close(ctx); err != nil {
+		j.log.Info("live recording handed over", "err", err)
 	}
 }
 

@@ -139,6 +139,9 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	if err == nil && room != nil && j.plan.live.any() {
 		err = j.broadcast(ctx)
 	}
+	if room == nil {
+		j.openPlaylists(ctx)
+	}
 	if err == nil && j.plan.file && j.plan.composite() && !unavailable {
 		j.composition, err = j.compose(context.Background(), archive)
 	}
@@ -208,7 +211,7 @@ func (j *job) run(ctx context.Context) {
 		_ = j.store.Close()
 		return
 	}
-	j.info.Error = ""
+	j.info.Error = j.live.incomplete()
 	switch {
 	case j.unit.Failed():
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, string(reasonPanic)

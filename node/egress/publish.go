@@ -44,7 +44,7 @@ func (j *job) publish() {
 
 // describe updates what backends see of the outputs.
 func (j *job) describe() {
-	j.live.describe(j.info)
+	j.live.describe(j.info, j.record.Term)
 	trimStreams(j.info)
 	j.nameFile()
 }

@@ -27,6 +27,8 @@ type Config struct {
 	Clock func(time.Duration) time.Time
 	// Audio and Video say whether the program has audio and video.
 	Audio, Video bool
+	// Encoding is announced to RTMP servers.
+	Encoding Encoding
 	// Streams are the URLs of the streaming servers.
 	Streams  []string
 	Segments *Segments // nil if there is no HLS output
@@ -43,35 +45,47 @@ type Config struct {
 	Log    *slog.Logger
 }
 
+// Encoding describes how the program is encoded.
+type Encoding struct {
+	Width, Height, FPS         int
+	VideoBitrate, AudioBitrate int // kbit/s
+}
+
 // Cast sends a program to the live outputs. It implements compose.Live.
 type Cast struct {
-	cfg     Config
-	ctx     context.Context // canceled to abandon pending output
-	cancel  context.CancelFunc
-	hls     *hls // nil if there is no HLS output
-	images  []*images
-	stores  []*fileQueue
-	playout *playout
+	cfg    Config
+	ctx    context.Context // canceled to abandon pending output
+	cancel context.CancelFunc
+	// streaming is canceled to abandon the streams.
+	streaming     context.Context
+	stopStreaming context.CancelFunc
+	hls           *hls // nil if there is no HLS output
+	images        []*images
+	stores        []*fileQueue
+	playout       *playout
 
 	mu      sync.Mutex // guards the fields below
 	program program
 	err     error
-	streams []*stream
-	results Results
-	changed chan struct{} // capacity 1
+	// handedOver is set if another node continues the outputs. closed is set once no more media is accepted.
+	handedOver, closed bool
+	streams            []*stream
+	results            Results
+	changed            chan struct{} // capacity 1
 }
 
 // Results describes the state of the outputs.
 type Results struct {
 	Streams  []*livekit.StreamInfo
-	Segments *livekit.SegmentsInfo
+	Segments SegmentResults
 	Images   []*livekit.ImagesInfo
 }
 
-// Err returns an error if streams are the only outputs and all of them have failed.
+// Err returns an error if the playlists could not be stored, or if streams are the only outputs and all of them have
+// failed.
 func (r Results) Err() (err error) {
-	if r.Segments != nil || len(r.Images) > 0 {
-		return nil
+	if len(r.Segments.Playlists)+len(r.Images) > 0 {
+		return r.Segments.Err
 	}
 	for _, s := range r.Streams {
 		if s.Status != livekit.StreamInfo_FAILED {
@@ -87,16 +101,16 @@ func New(cfg Config) *Cast {
 	c := &Cast{cfg: cfg, changed: make(chan struct{}, 1)}
 	c.program = program{audio: cfg.Audio, video: cfg.Video, audioUntil: cfg.From, videoUntil: cfg.From}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.playout = newPlayout(c.ctx, cfg.Unit, c.send)
+	c.streaming, c.stopStreaming = context.WithCancel(c.ctx)
+	c.playout = newPlayout(c.streaming, cfg.Unit, c.send)
 	if s := cfg.Segments; s != nil {
 		store := newFileQueue(c.ctx, cfg, s.Files)
 		c.stores = append(c.stores, store)
-		c.results.Segments = &livekit.SegmentsInfo{PlaylistName: s.Playlist, LivePlaylistName: s.Live, SegmentCount: int64(s.Before)}
-		c.hls = &hls{Segments: *s, clock: cfg.Clock, audio: cfg.Audio, video: cfg.Video, store: store, onUpdate: func(info *livekit.SegmentsInfo) {
+		c.hls = newHLS(cfg, store, func(r SegmentResults) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			c.results.Segments = proto.CloneOf(info)
-		}}
+			c.results.Segments = r
+		})
 	}
 	for n, i := range cfg.Images {
 		store := newFileQueue(c.ctx, cfg, i.Files)
@@ -127,7 +141,7 @@ func (c *Cast) Stream(urls []string) {
 	}
 	for _, u := range urls {
 		if !slices.ContainsFunc(c.streams, func(s *stream) bool { return s.url == u && !s.stopped() }) {
-			c.streams = append(c.streams, newStream(c.ctx, u, c.cfg, c.notifyChanged))
+			c.streams = append(c.streams, newStream(c.streaming, u, c.cfg, c.notifyChanged))
 		}
 	}
 	excess := len(c.streams) - maxResults
@@ -163,6 +177,18 @@ func (c *Cast) Results() Results {
 	return out
 }
 
+// SegmentNames returns the file names of the segments in the last full playlist, including those of previous nodes. It
+// must be called after Close.
+func (c *Cast) SegmentNames() (names []string) {
+	if c.hls == nil || c.hls.index.list == nil {
+		return nil
+	}
+	for _, s := range c.hls.index.list.segments {
+		names = append(names, resolveURI(c.hls.Playlist, s.uri))
+	}
+	return names
+}
+
 // Video implements compose.Live.
 func (c *Cast) Video(ctx context.Context, path string, from, length time.Duration) error {
 	f, err := os.Open(path)
@@ -173,7 +199,7 @@ func (c *Cast) Video(ctx context.Context, path string, from, length time.Duratio
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if err := c.add(from+length, units...); err != nil {
+	if err := c.add(from+length, units...); err != nil || c.ctx.Err() != nil {
 		return err
 	}
 	for _, i := range c.images {
@@ -197,6 +223,9 @@ func (c *Cast) Audio(r io.Reader) {
 func (c *Cast) add(until time.Duration, units ...unit) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.closed { // the encoder continues if it also produces the file
+		return nil
+	}
 	c.program.add(until, units...)
 	return c.dispatch(c.program.ready())
 }
@@ -223,8 +252,16 @@ func (c *Cast) send(u unit) {
 	}
 }
 
-// Close sends and stores the remaining media, giving up when ctx is done. It must be called after the last call to
-// Video and Audio.
+// HandOver disconnects the streams, so that another node can connect in their place. Close then leaves the playlists
+// open for that node.
+func (c *Cast) HandOver() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.handedOver = true
+	c.stopStreaming()
+}
+
+// Close sends and stores the remaining media, giving up when ctx is done. Media that arrives later is dropped.
 func (c *Cast) Close(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, c.cancel)
 	defer stop()
@@ -255,7 +292,10 @@ func (c *Cast) flush(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	err := c.dispatch(c.program.take(len(c.program.waiting)))
-	if c.hls != nil && ctx.Err() == nil {
+	if c.closed = true; c.hls == nil || ctx.Err() != nil {
+		return err
+	}
+	if err = errors.Join(err, c.hls.flush()); !c.handedOver {
 		err = errors.Join(err, c.hls.end())
 	}
 	return err

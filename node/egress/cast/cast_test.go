@@ -119,7 +119,7 @@ func TestCast(t *testing.T) {
 		start := time.Now()
 		c := New(Config{
 			Dir: t.TempDir(), Clock: start.Add, Audio: true, Video: true, Streams: []string{main, unreachable}, Dial: node.DialContext, Log: slog.New(slog.DiscardHandler),
-			Segments: &Segments{Files: disk, Prefix: "tv/council", Playlist: "tv/council.m3u8", Live: "tv/now.m3u8", Length: 4 * time.Second},
+			Segments: &Segments{Files: disk, Writer: paris.get, Prefix: "tv/council", Playlist: "tv/council.m3u8", Live: "tv/now.m3u8", Length: 4 * time.Second},
 			Images:   []Images{{Files: disk, Prefix: "tv/still", Interval: 5 * time.Second, Width: 160, Height: 90}},
 		})
 		c.Audio(bytes.NewReader(audio))
@@ -147,8 +147,8 @@ func TestCast(t *testing.T) {
 				t.Errorf("stream %d: %v", i, s)
 			}
 		}
-		if got.Segments.SegmentCount != 5 || got.Images[0].ImageCount != 4 {
-			t.Errorf("%d segments, %d images", got.Segments.SegmentCount, got.Images[0].ImageCount)
+		if got.Segments.Playlists[0].SegmentCount != 5 || got.Images[0].ImageCount != 4 {
+			t.Errorf("%d segments, %d images", got.Segments.Playlists[0].SegmentCount, got.Images[0].ImageCount)
 		}
 	})
 	if first.key != "/live/secretkey" {
@@ -192,7 +192,7 @@ func TestResultsErr(t *testing.T) {
 		{"no outputs yet", Results{}, false},
 		{"all servers failed", Results{Streams: []*livekit.StreamInfo{failed, failed}}, true},
 		{"one succeeded", Results{Streams: []*livekit.StreamInfo{failed, fine}}, false},
-		{"there are segments", Results{Streams: []*livekit.StreamInfo{failed}, Segments: new(livekit.SegmentsInfo)}, false},
+		{"there are segments", Results{Streams: []*livekit.StreamInfo{failed}, Segments: SegmentResults{Playlists: []*livekit.SegmentsInfo{{}}}}, false},
 	} {
 		if err := tc.r.Err(); (err != nil) != tc.err {
 			t.Errorf("%s: %v", tc.name, err)

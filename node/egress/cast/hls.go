@@ -3,11 +3,8 @@ package cast
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"fmt"
-	"math"
-	"net/url"
-	"path"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -16,28 +13,37 @@ import (
 
 // Segments configures the HLS output. The playlists are in the same directory.
 type Segments struct {
-	Files Files
+	Files SharedFiles
 	// Prefix is the prefix of segment names. Live names the playlist that lists only the newest segments, or is "" for
 	// none.
 	Prefix, Playlist, Live string
 	Length                 time.Duration
 	// Stamped names segments by timestamp instead of by sequence number.
 	Stamped bool
-	// Before is the number of segments that other nodes have already written.
-	Before int
+	// Writer returns the identity of this run of the recording. Its term can increase.
+	Writer func() Writer
+	// Requested is when the recording was requested. A playlist with older segments belongs to another recording.
+	Requested time.Time
+	// Before holds the last results that the previous node reported before a takeover.
+	Before []*livekit.SegmentsInfo
 }
 
-// livePlaylistSize is the number of segments in the live playlist.
-const livePlaylistSize = 5
+const (
+	// keyframeWait is how much longer than requested a segment may be, so that the next one starts with a keyframe. It is
+	// part of the target duration, which must not change during a recording (RFC 8216 section 6.2.1), nor therefore
+	// between releases.
+	keyframeWait = 2 * time.Second
+	// maxOvershoot is how far a segment may exceed the target duration, since its duration is rounded to whole seconds
+	// for the comparison (RFC 8216 section 4.3.3.1).
+	maxOvershoot = 400 * time.Millisecond
+	// cutTolerance allows for frame times that are rounded down.
+	cutTolerance = time.Millisecond
+	// tagSize is the number of random characters in the names of segments after a takeover, which makes 30 bits.
+	tagSize = 6
+)
 
-// segment describes one HLS segment file.
-type segment struct {
-	name          string
-	length        time.Duration
-	at            time.Time
-	size          int
-	discontinuity bool // does not continue the previous segment
-}
+// target returns the target duration of the playlists.
+func (s *Segments) target() time.Duration { return s.Length + keyframeWait }
 
 // hls splits a program into segments and stores them.
 type hls struct {
@@ -45,31 +51,45 @@ type hls struct {
 	clock        func(time.Duration) time.Time
 	audio, video bool
 	store        *fileQueue
-	out          bytes.Buffer
-	to           *tsWriter // nil before the first unit of a segment
-	start, last  time.Duration
-	count        int
+	index        *index // owned by the store goroutine
+	// tag ends the names of the segments. After a takeover it is random, because the previous node may have used more
+	// numbers than it reported, or may still be running.
+	tag         string
+	first       int // number of the first segment
+	count       int
+	previous    string // URI of the last segment that was cut
+	out         bytes.Buffer
+	to          *tsWriter // for all segments, because continuity counters must run on (RFC 8216 section 3)
+	start, last time.Duration
+}
 
-	// The fields below are owned by the store goroutine.
-	stored   []segment
-	info     livekit.SegmentsInfo
-	onUpdate func(*livekit.SegmentsInfo)
+func newHLS(cfg Config, store *fileQueue, onUpdate func(SegmentResults)) *hls {
+	h := &hls{Segments: *cfg.Segments, clock: cfg.Clock, audio: cfg.Audio, video: cfg.Video, store: store, index: newIndex(*cfg.Segments, onUpdate)}
+	if h.Writer().Term > 0 {
+		h.tag = "_" + strings.ToLower(rand.Text()[:tagSize])
+	}
+	for _, part := range h.Before {
+		h.first += int(part.SegmentCount)
+	}
+	return h
 }
 
 // add adds the next unit of the program.
-func (h *hls) add(u unit) error {
-	if h.to != nil && u.key && u.video == h.video && u.at-h.start >= h.Length {
-		if err := h.cut(u.at); err != nil {
-			return err
+func (h *hls) add(u unit) (err error) {
+	entry := u.key && u.video == h.video // a player can start here
+	switch length := u.at - h.start; {
+	case h.to == nil && !entry: // the first unit also selects the track that carries the clock reference
+		return nil
+	case h.to == nil:
+		h.start = u.at
+		h.to, err = newTSWriter(&h.out, h.audio, h.video)
+	case entry && length >= h.Length-cutTolerance, length >= h.target()+maxOvershoot:
+		if err = h.cut(u.at); err == nil && !entry {
+			err = h.to.writeTables()
 		}
 	}
-	if h.to == nil {
-		var err error
-		h.out.Reset()
-		if h.to, err = newTSWriter(&h.out, h.audio, h.video); err != nil {
-			return err
-		}
-		h.start = u.at
+	if err != nil {
+		return err
 	}
 	h.last = u.at
 	return h.to.write(u)
@@ -77,82 +97,27 @@ func (h *hls) add(u unit) error {
 
 // cut ends the current segment and queues it for storage.
 func (h *hls) cut(at time.Duration) error {
-	if h.to == nil {
+	if h.out.Len() == 0 {
 		return nil
 	}
-	h.to = nil
-	s := segment{length: at - h.start, at: h.clock(h.start), size: h.out.Len(), discontinuity: h.count == 0 && h.Before > 0}
-	suffix := fmt.Sprintf("%05d", h.Before+h.count)
+	defer h.out.Reset()
+	s := newSegment{after: h.previous, size: int64(h.out.Len())}
+	s.at, s.length = h.clock(h.start), min(at-h.start, h.target()+maxOvershoot).Round(time.Millisecond)
+	suffix := fmt.Sprintf("%05d", h.first+h.count)
 	if h.Stamped {
 		suffix = strings.ReplaceAll(s.at.UTC().Format("20060102150405.000"), ".", "")
 	}
-	s.name = h.Prefix + "_" + suffix + ".ts"
-	h.count++
-	return h.store.put(s.name, h.out.Bytes(), func(ctx context.Context, _ string) error { return h.publish(ctx, s) })
+	name := h.Prefix + "_" + suffix + h.tag + ".ts"
+	s.uri = relativeURI(h.Playlist, name)
+	h.start, h.previous, h.count = at, s.uri, h.count+1
+	return h.store.put(name, h.out.Bytes(), func(ctx context.Context, _ string) error { return h.index.add(ctx, s) })
 }
 
-// end stores the last segment and finalizes the playlists.
+// flush stores the last segment.
+func (h *hls) flush() error { return h.cut(h.last + aacFrameSamples*time.Second/sampleRate) }
+
+// end finalizes the playlists once all segments have been stored.
 func (h *hls) end() error {
-	if err := h.cut(h.last + aacFrameSamples*time.Second/sampleRate); err != nil {
-		return err
-	}
-	return h.store.put("", nil, func(ctx context.Context, _ string) error { return h.write(ctx, true) })
-}
-
-// publish adds a stored segment to the playlists.
-func (h *hls) publish(ctx context.Context, s segment) error {
-	h.stored = append(h.stored, s)
-	if h.info.StartedAt == 0 {
-		h.info.StartedAt = s.at.UnixNano()
-	}
-	h.info.EndedAt = s.at.Add(s.length).UnixNano()
-	h.info.SegmentCount = int64(h.Before + len(h.stored))
-	h.info.Size += int64(s.size)
-	h.info.Duration += int64(s.length)
-	return h.write(ctx, false)
-}
-
-func (h *hls) write(ctx context.Context, ended bool) (err error) {
-	h.info.PlaylistName, h.info.LivePlaylistName = h.Playlist, h.Live
-	if h.Live != "" {
-		if h.info.LivePlaylistLocation, err = h.Files.Write(ctx, h.Live, h.playlist(h.stored[max(len(h.stored)-livePlaylistSize, 0):], ended)); err != nil {
-			return err
-		}
-	}
-	if h.info.PlaylistLocation, err = h.Files.Write(ctx, h.Playlist, h.playlist(h.stored, ended)); err == nil {
-		h.onUpdate(&h.info)
-	}
-	return err
-}
-
-// playlist returns a playlist of the given segments (RFC 8216 section 4).
-func (h *hls) playlist(list []segment, ended bool) []byte {
-	var b bytes.Buffer
-	longest := h.Length + 2*time.Second // segments are cut at scene boundaries
-	first := h.Before + len(h.stored) - len(list)
-	fmt.Fprintf(&b, "#EXTM3U\n#EXT-X-VERSION:3\n#EXT-X-TARGETDURATION:%d\n#EXT-X-MEDIA-SEQUENCE:%d\n", int(math.Ceil(longest.Seconds())), first)
-	if len(list) == len(h.stored) {
-		b.WriteString("#EXT-X-PLAYLIST-TYPE:EVENT\n")
-	}
-	for _, s := range list {
-		if s.discontinuity {
-			b.WriteString("#EXT-X-DISCONTINUITY\n")
-		}
-		fmt.Fprintf(&b, "#EXT-X-PROGRAM-DATE-TIME:%s\n#EXTINF:%.3f,\n%s\n", s.at.UTC().Format("2006-01-02T15:04:05.000Z"), s.length.Seconds(), relativeURI(h.Playlist, s.name))
-	}
-	if ended {
-		b.WriteString("#EXT-X-ENDLIST\n")
-	}
-	return b.Bytes()
-}
-
-// relativeURI returns the URI by which a playlist refers to a file. Colons are escaped too, because a player would take
-// what precedes one for a scheme (RFC 3986 section 4.2).
-func relativeURI(playlist, name string) string {
-	relative, _ := filepath.Rel(path.Dir(path.Join("/", playlist)), path.Join("/", name)) // cannot fail for absolute paths
-	parts := strings.Split(filepath.ToSlash(relative), "/")
-	for i, p := range parts {
-		parts[i] = strings.ReplaceAll(url.PathEscape(p), ":", "%3A")
-	}
-	return strings.Join(parts, "/")
+	count := h.count
+	return h.store.put("", nil, func(ctx context.Context, _ string) error { return h.index.end(ctx, count) })
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 
 	"github.com/bluenviron/gortmplib"
+	"github.com/bluenviron/gortmplib/pkg/amf0"
 	"github.com/bluenviron/gortmplib/pkg/codecs"
+	"github.com/bluenviron/gortmplib/pkg/message"
 )
 
 // rtmp is a sink that publishes to an RTMP server.
@@ -25,7 +27,7 @@ func openRTMP(ctx context.Context, u address, cfg Config) (sink, error) {
 
 // start sends the track descriptions. The H.264 parameter sets are taken from the first frame.
 func (r *rtmp) start(u unit) error {
-	r.w = &gortmplib.Writer{Conn: r.conn}
+	r.w = &gortmplib.Writer{Conn: metadataConn{r.conn, r.metadata()}}
 	if r.cfg.Video {
 		if len(u.nalus) < 2 {
 			return publicError("cast: keyframe without parameter sets")
@@ -38,6 +40,42 @@ func (r *rtmp) start(u unit) error {
 		r.w.Tracks = append(r.w.Tracks, r.audio)
 	}
 	return r.w.Initialize()
+}
+
+// metadata returns the properties of onMetaData (FLV 10.1, annex E.5), by which platforms choose their renditions.
+func (r *rtmp) metadata() amf0.ECMAArray {
+	out := amf0.ECMAArray{{Key: "encoder", Value: "maille"}}
+	add := func(key string, value int) { out = append(out, amf0.ObjectEntry{Key: key, Value: float64(value)}) }
+	e := r.cfg.Encoding
+	if r.cfg.Video {
+		add("videocodecid", message.CodecH264)
+		add("width", e.Width)
+		add("height", e.Height)
+		add("framerate", e.FPS)
+		add("videodatarate", e.VideoBitrate)
+	}
+	if r.cfg.Audio {
+		add("audiocodecid", message.CodecMPEG4Audio)
+		add("audiodatarate", e.AudioBitrate)
+		add("audiosamplerate", stereo.SampleRate)
+		add("audiosamplesize", 16)
+		add("audiochannels", 2)
+		out = append(out, amf0.ObjectEntry{Key: "stereo", Value: true})
+	}
+	return out
+}
+
+// metadataConn replaces the onMetaData message of gortmplib.Writer, which names only the codecs.
+type metadataConn struct {
+	gortmplib.Conn
+	metadata amf0.ECMAArray
+}
+
+func (c metadataConn) Write(m message.Message) error {
+	if data, ok := m.(*message.DataAMF0); ok {
+		data.Payload = amf0.Data{"@setDataFrame", "onMetaData", c.metadata}
+	}
+	return c.Conn.Write(m)
 }
 
 func (r *rtmp) write(u unit) error {

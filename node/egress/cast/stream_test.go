@@ -264,13 +264,20 @@ func (f filesFunc) Write(_ context.Context, name string, data []byte) (string, e
 	return name, nil
 }
 
+func (f filesFunc) Update(ctx context.Context, name string, change func([]byte) ([]byte, error)) (string, error) {
+	data, _ := change(nil)
+	return f.Write(ctx, name, data)
+}
+
+func (filesFunc) Size(context.Context, string) (int64, error) { return 0, errors.ErrUnsupported }
+
 func TestPanicInSegmentsFailsTheRecording(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var failure error
 		faults := fault.NewMonitor(discard)
 		play(Config{
 			Dir: t.TempDir(), Clock: time.Now().Add, Audio: true, Log: discard, Unit: faults.Unit(fault.Recording, func(err error) { failure = err }),
-			Segments: &Segments{Files: filesFunc(func(string, []byte) { panic("injected") }), Length: time.Second},
+			Segments: &Segments{Files: filesFunc(func(string, []byte) { panic("injected") }), Writer: paris.get, Length: time.Second},
 		}, 3*time.Second)
 		if !errors.Is(failure, fault.ErrPanic) || faults.Counts()["recording"] != 1 {
 			t.Errorf("%v, %v", failure, faults.Counts())

@@ -34,6 +34,12 @@ func newTSWriter(w io.Writer, audio, video bool) (*tsWriter, error) {
 // ptsOffset keeps all timestamps positive, since the program clock reference precedes the first frame.
 const ptsOffset = time.Second
 
+// writeTables writes the PAT and the PMT, which otherwise precede only the keyframes of the track that was written first.
+func (t *tsWriter) writeTables() error {
+	_, err := t.w.WriteTables()
+	return err
+}
+
 func (t *tsWriter) write(u unit) error {
 	at := int64((u.at + ptsOffset) * 90 / time.Millisecond)
 	if u.video {

@@ -172,3 +172,24 @@ func TestSRTURLs(t *testing.T) {
 		_ = conn.Close()
 	}
 }
+
+func TestRTMPMetadata(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var got publication
+		cfg := platform(t, got.accept)
+		cfg.Video, cfg.Streams = true, []string{"rtmp://10.0.0.1:80/live/key"}
+		cfg.Encoding = Encoding{Width: 1920, Height: 1080, FPS: 25, VideoBitrate: 4500, AudioBitrate: 96}
+		c := New(cfg)
+		feed(c, 0, time.Second, time.Second)
+		_ = c.Close(t.Context())
+		synctest.Wait()
+		for key, want := range map[string]any{
+			"width": 1920., "height": 1080., "framerate": 25., "videocodecid": 7., "videodatarate": 4500.,
+			"audiocodecid": 10., "audiodatarate": 96., "audiosamplerate": 48000., "stereo": true,
+		} {
+			if value, _ := got.metadata.Get(key); value != want {
+				t.Errorf("%s is %v, want %v", key, value, want)
+			}
+		}
+	})
+}
