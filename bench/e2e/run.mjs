@@ -24,6 +24,7 @@ import components from "./cases/components.mjs";
 import doors, { early } from "./cases/doors.mjs";
 import operator from "./cases/console.mjs";
 import haste from "./cases/haste.mjs";
+import hls from "./cases/hls.mjs";
 import https from "./cases/https.mjs";
 import demo from "./cases/demo.mjs";
 import drain from "./cases/drain.mjs";
@@ -84,6 +85,7 @@ const after = [
   { name: "turn", cases: turn },
   { name: "https", cases: https },
   { name: "broadcast", cases: broadcast },
+  { name: "hls", cases: hls },
   { name: "ingress", cases: ingress },
   { name: "phones", cases: phones },
   ...proxies,
