@@ -380,6 +380,9 @@ sip:
   # Seconds for which a caller who dials in early is held until the meeting starts. With 0,
   # the PIN of a meeting that has not started is rejected as incorrect.
   wait_s: 900
+  # Seconds without audio packets after which a call ends, unless it is on hold. With 0, a
+  # silent call continues for as long as its trunk responds to SIP requests.
+  media_timeout_s: 0
 
 # Minimum log level: debug, info, warn or error.
 log_level: info

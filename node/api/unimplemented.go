@@ -94,7 +94,6 @@ var gaps = map[string]gap{
 	"SIPOutboundTrunkUpdate.destination_country":     ignored("any node in the room's regions places the call"),
 	"SIPMediaConfig.codecs":                          fixedCodecs,
 	"SIPMediaConfig.only_listed_codecs":              fixedCodecs,
-	"SIPMediaConfig.media_timeout":                   ignored("a silent call is probed with a SIP request after 30 s"),
 	"SIPDialtone=SIP_DIALTONE_AU":                    etsiTone,
 	"SIPDialtone=SIP_DIALTONE_AUTO":                  etsiTone,
 	"SIPDialtone=SIP_DIALTONE_JP":                    etsiTone,

@@ -293,6 +293,10 @@ var sipAndLogFields = []Field{
 		Doc: "Seconds for which a caller who dials in early is held until the meeting starts. With 0,\nthe PIN of a meeting that has not started is rejected as incorrect.",
 	},
 	{
+		Key: "sip.media_timeout_s", Example: "60", ptr: func(c *Config) any { return &c.SIP.MediaTimeoutS },
+		Doc: "Seconds without audio packets after which a call ends, unless it is on hold. With 0, a\nsilent call continues for as long as its trunk responds to SIP requests.",
+	},
+	{
 		Key: "log_level", Example: "info", ptr: func(c *Config) any { return &c.LogLevel },
 		Doc: "Minimum log level: debug, info, warn or error.",
 	},

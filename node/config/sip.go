@@ -22,6 +22,8 @@ type SIP struct {
 	Language   string    `yaml:"language"`
 	Sentences  string    `yaml:"sentences"`
 	WaitS      uint32    `yaml:"wait_s"`
+
+	MediaTimeoutS uint32 `yaml:"media_timeout_s"`
 }
 
 // Languages lists the languages in which voice prompts are available.

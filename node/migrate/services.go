@@ -36,6 +36,8 @@ var sip = newTable("SIP", serviceRules, []rule{
 	{"sip_port sip_port_listen rtp_port[]", Translated, "`sip.port` and `sip.media_ports`", (*translation).sipPorts},
 	{in("tls", "port port_listen certs[]"), Translated, "`sip.tls_port`, and the first certificate as `sip.cert` and `sip.key`", (*translation).sipTLS},
 	copied("max_active_calls", "capacity.calls", (*translation).count),
+	{"media_timeout", Translated, "`sip.media_timeout_s`; without it, a silent call is probed instead of ended", (*translation).sipMediaTimeout},
+	{"media_timeout_initial", Unsupported, "the first packet may take 30 s, or the media timeout if that is longer", nil},
 	{"listen_ip", Unnecessary, "SIP listens on `bind`, and another address is refused", func(t *translation) { t.requireBind("listen_ip") }},
 	{"tls.min_version", Unnecessary, "the minimum is TLS 1.2, and `tls1.3` is refused", (*translation).sipTLSVersion},
 	{in("tls", "max_version cipher_suites[]"), refused, "SIP uses Go's default TLS versions and cipher suites", nil},
@@ -51,7 +53,7 @@ var sip = newTable("SIP", serviceRules, []rule{
 	},
 	{"hide_inbound_port?", Unnecessary, "calls from unknown sources never get a response", nil},
 	{
-		`pprof_port sip_ringing_interval max_cpu_utilization udp_max_payload media_timeout media_timeout_initial symmetric_rtp?
+		`pprof_port sip_ringing_interval max_cpu_utilization udp_max_payload symmetric_rtp?
 		rtp_draining_idle_timeout rtp_draining_duration ignore_local_addr_in_sdp? disable_rejected_invite_cache?
 		enable_jitter_buffer? enable_jitter_buffer_prob experimental[]`, Unnecessary, tuningText, nil,
 	},
@@ -128,6 +130,13 @@ func (t *translation) sipTLSVersion() {
 	const key = "tls.min_version"
 	if strings.HasSuffix(t.text(key), "1.3") {
 		t.note(refused, "SIP also accepts TLS 1.2", key)
+	}
+}
+
+func (t *translation) sipMediaTimeout() {
+	const key = "media_timeout"
+	if d := t.duration(key); d > 0 {
+		t.set("sip.media_timeout_s", int64(math.Ceil(d.Seconds())), key)
 	}
 }
 

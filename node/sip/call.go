@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/emiago/sipgo"
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/sip/audio"
@@ -26,17 +25,12 @@ import (
 var (
 	errHungUp      = errors.New("the caller hung up")
 	errNoACK       = errors.New("the remote party did not acknowledge the call")
-	errGone        = errors.New("the remote party is not responding")
 	errOver        = errors.New("the conversation is over")
 	errShutdown    = errors.New("the node is shutting down")
 	errTransferred = errors.New("the call was transferred")
 	errRegion      = errors.New("this node is outside the room's regions")
 	errMaxDuration = errors.New("the maximum call duration was reached")
 )
-
-// idleProbeDelay is how long a call may go without receiving a packet before the remote party is probed. Missing
-// packets alone do not end the call, because phones may send nothing during silence.
-const idleProbeDelay = int64(30 * time.Second)
 
 // menuTimeout is how long a caller has to get into a meeting, in addition to the time allowed for waiting until the
 // meeting starts.
@@ -48,7 +42,7 @@ type call struct {
 	caller    caller
 	trunk     *trunk
 	dialog    *dialog
-	ua        *sipgo.DialogUA
+	ua        *endpoint
 	media     *rtpSession
 	log       *slog.Logger
 	startedAt time.Time
@@ -57,7 +51,9 @@ type call struct {
 	cancel context.CancelCauseFunc // safe to call from any goroutine
 	unit   *fault.Unit             // runs all code of the call; a panic cancels ctx
 	work   sync.WaitGroup          // background goroutines of the call
-	acks   chan *sip.Request
+
+	peersMu sync.Mutex   // guards peers
+	peers   []netip.Addr // the addresses from which the dialog accepts requests
 
 	// These fields are safe for any goroutine.
 	waiting  atomic.Bool // the caller needs a PIN and has not joined a meeting yet
@@ -66,8 +62,8 @@ type call struct {
 
 	menu              menu
 	prompter          prompter
-	hangUpAfterPrompt bool  // hang up once the current prompt has finished
-	probedAt          int64 // when the remote party was last probed
+	hangUpAfterPrompt bool // hang up once the current prompt has finished
+	liveness          liveness
 	dtmf              dtmfSender
 	out               *outgoing   // nil for inbound calls
 	transferStatus    chan int    // final SIP status of a transfer; capacity 1
@@ -82,7 +78,7 @@ type call struct {
 	rejoinRule  atomic.Pointer[livekit.SIPDispatchRuleInfo] // dispatch rule for rejoining the current room; safe for any goroutine
 }
 
-func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog) (*call, error) {
+func (s *Service) newCall(who caller, t *trunk, ua *endpoint, d *dialog) (*call, error) {
 	first, last, err := s.cfg.MediaRange()
 	if err != nil {
 		return nil, err
@@ -95,7 +91,7 @@ func (s *Service) newCall(who caller, t *trunk, ua *sipgo.DialogUA, d *dialog) (
 	}
 	c := &call{
 		service: s, caller: who, trunk: t, dialog: d, ua: ua, startedAt: time.Now(), log: s.deps.Log.With("call", who.id, "trunk", t.SipTrunkId),
-		acks: make(chan *sip.Request, 4), joinResult: make(chan *membership, 1), transferStatus: make(chan int, 1),
+		joinResult: make(chan *membership, 1), transferStatus: make(chan int, 1),
 		media: &rtpSession{conn: conn, local: netip.AddrPortFrom(s.address(who.address), uint16(port)), signalling: who.address, digits: make(chan byte, maxPendingDigits)},
 	}
 	c.prompter.clips = s.clips
@@ -138,6 +134,7 @@ func (s *Service) newMenu(who caller, t *trunk, log *slog.Logger) menu {
 func (c *call) run(tx sip.ServerTransaction) {
 	defer c.close()
 	c.start(c.media.read)
+	c.start(func() { c.admitPeers(c.dialog) })
 	_ = c.unit.Do(func() { c.answer(tx) })
 	if c.unit.Failed() && !c.needsBYE.Load() {
 		respondPanicked(c.dialog.invite, tx)
@@ -163,9 +160,10 @@ func (c *call) answer(tx sip.ServerTransaction) {
 	}
 }
 
-// discard cancels the call and frees its port. That is all the cleanup that a call needs if it never started.
+// discard cancels the call and frees its port and its peers. That is all the cleanup that a call needs if it never started.
 func (c *call) discard() {
 	c.cancel(errOver)
+	c.releasePeers()
 	_ = c.media.conn.Close()
 }
 
@@ -201,6 +199,7 @@ func (c *call) start(do func()) { c.unit.Go(&c.work, do) }
 func (c *call) mediaLoop() {
 	next := relay.Now()
 	c.media.lastPacketAt.Store(next)
+	c.liveness.startedAt = next
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for frames := 0; ; frames++ {
@@ -273,10 +272,7 @@ func (c *call) housekeep(now int64) {
 	if longest := c.trunk.MaxCallDuration.AsDuration(); longest > 0 && wall.Sub(c.startedAt) > longest {
 		c.cancel(errMaxDuration)
 	}
-	if now-max(c.media.lastPacketAt.Load(), c.probedAt) > idleProbeDelay {
-		c.probedAt = now
-		c.start(c.probe)
-	}
+	c.checkLiveness(now)
 	switch {
 	case c.hangUpAfterPrompt:
 	case c.membership != nil:

@@ -1,6 +1,7 @@
 package sip
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -9,6 +10,7 @@ import (
 
 	"maille/node/destination"
 	"maille/node/feature"
+	"maille/proto/livekit"
 )
 
 // The node that places the call checks the address, whatever the policy was when the trunk was created.
@@ -26,20 +28,20 @@ func TestCallToDeniedTrunkIsRefused(t *testing.T) {
 }
 
 func TestResolvedAddressesAreChecked(t *testing.T) {
-	s := &Service{deps: feature.Deps{
+	s := &Service{resolver: zone{trunkName: {"2001:db8::1", "::ffff:127.0.0.1", phoneIP}}, deps: feature.Deps{
 		Addresses:    []netip.Addr{netip.MustParseAddr("10.0.0.1")},
 		Destinations: destination.Policy{Deny: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}},
 	}}
-	allowed := netip.MustParseAddr(phoneIP)
-	if got, err := s.chooseAddr([]netip.Addr{netip.MustParseAddr("::ffff:127.0.0.1"), allowed}); got != allowed {
-		t.Errorf("chose %v: %v", got, err)
+	r, err := s.route(t.Context(), &livekit.SIPOutboundTrunkInfo{Address: trunkName})
+	if err != nil || len(r.hops) != 2 || r.hops[0].addr.String() != phoneIP+":5061" {
+		t.Errorf("chose %v: %v", r.hops, err)
 	}
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	defer l.Close()
-	dialer := s.tlsTransport().DialerCreate(nil)
-	if _, err := dialer.DialContext(t.Context(), "tcp", l.Addr().String()); !destination.IsDenied(err) {
-		t.Errorf("a TLS connection to a denied address: %v", err)
+	dialer := streamTransport().DialerCreate(nil)
+	if _, err := dialer.DialContext(t.Context(), "tcp", l.Addr().String()); !errors.Is(err, errNoConnection) {
+		t.Errorf("sipgo connects to an unchecked address: %v", err)
 	}
 }

@@ -1,173 +1,175 @@
 package sip
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"time"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/emiago/sipgo"
 	"github.com/emiago/sipgo/sip"
+
+	"maille/node/sip/siptext"
 )
 
-const (
-	// ackTimeout is how long the remote party has to acknowledge the answer. No audio is sent until then, because an
-	// attacker who spoofs a trunk's address could otherwise direct the audio to any destination.
-	ackTimeout = 10 * time.Second
-	// requestTimeout is how long the remote party has to respond to a request.
-	requestTimeout = 5 * time.Second
-)
-
-// dialog is the SIP dialog of a call.
+// dialog is the state of a SIP dialog (RFC 3261 section 12).
 type dialog struct {
-	id       string
-	remote   sip.Uri // Request-URI for in-dialog requests
-	do       func(context.Context, *sip.Request) (*sip.Response, error)
-	invite   *sip.Request // the phone's INVITE; nil for outbound calls
-	answered func(*sip.Response)
+	id     string
+	invite *sip.Request // the phone's INVITE; nil for outbound calls
+	callID sip.CallIDHeader
+	local  sip.FromHeader
+	remote sip.ToHeader
+	cseq   atomic.Uint32 // of this node's latest request
+
+	mu           sync.Mutex // guards the fields below
+	path         path
+	remoteCSeq   uint32
+	timer        sessionTimer
+	allowsUpdate bool                         // the remote party lists UPDATE in its Allow header
+	inviting     bool                         // this node's re-INVITE is in progress
+	acks         map[uint32]chan *sip.Request // by CSeq, for each answer that waits for its ACK; capacity 1
 }
 
 func inboundDialog(s *sipgo.DialogServerSession) *dialog {
+	req := s.InviteRequest // its To header has this node's tag
+	p := path{target: req.Contact().Address, routes: recordRoutes(req), flow: sourceOf(req)}
+	p.origin, p.direct = p.flow, len(p.routes) == 0 && len(req.GetHeaders("Via")) == 1
+	if via := req.Via(); p.flow.openOnly { // RFC 3261 section 18.2.2
+		port := cmp.Or(via.Port, sip.DefaultPort(p.flow.transport))
+		p.origin = newHop(p.flow.transport, netip.AddrPortFrom(p.flow.addr.Addr(), uint16(port)), strings.Trim(via.Host, "[]"))
+	}
 	return &dialog{
-		id: s.ID, remote: s.InviteRequest.Contact().Address, do: s.Do, invite: s.InviteRequest,
-		answered: func(res *sip.Response) { s.InviteResponse = res },
+		id: s.ID, invite: req, callID: *req.CallID(), local: req.To().AsFrom(), remote: req.From().AsTo(),
+		path: p, remoteCSeq: req.CSeq().SeqNo, allowsUpdate: allowsUpdate(req), acks: make(map[uint32]chan *sip.Request),
 	}
 }
 
-// Each request handler in this file runs in its own goroutine.
-
-// applyOffer applies the SDP offer in req, if there is one.
-func (c *call) applyOffer(req *sip.Request) error {
-	if sdp := sdpOf(req); sdp != nil {
-		return c.media.acceptOffer(sdp)
+// outboundDialog returns the dialog that the 2xx response to an INVITE creates.
+func outboundDialog(a attempt) *dialog {
+	p := path{target: a.req.Recipient, routes: recordRoutes(a.res), origin: a.hop, flow: a.hop.flow()}
+	slices.Reverse(p.routes)
+	if contact := a.res.Contact(); contact != nil {
+		p.target = contact.Address
+	} else {
+		p.direct = len(p.routes) == 0
 	}
-	return nil
+	d := &dialog{
+		callID: *a.req.CallID(), local: *a.req.From(), remote: *cmp.Or(a.res.To(), a.req.To()),
+		path: p, allowsUpdate: allowsUpdate(a.res), acks: make(map[uint32]chan *sip.Request),
+	}
+	d.id = sip.DialogIDMake(string(d.callID), d.local.Params.GetOr("tag", ""), d.remoteTag())
+	d.cseq.Store(a.req.CSeq().SeqNo)
+	return d
 }
 
-// okResponse builds the 200 OK for a request that sets up or modifies the call.
-func (c *call) okResponse(req *sip.Request, sdp []byte) *sip.Response {
-	res := sip.NewSDPResponseFromRequest(req, sdp)
-	contact := c.ua.ContactHDR
-	res.AppendHeader(&contact)
-	for _, h := range headers(c.trunk.Headers) {
-		res.AppendHeader(h)
-	}
-	return res
-}
-
-// confirm accepts an INVITE. Some phone systems send an INVITE without SDP, in which case the response carries the
-// offer and the ACK carries the answer (RFC 3261 section 13.2.1).
-func (c *call) confirm(tx sip.ServerTransaction, req *sip.Request) error {
-	if sdpOf(req) != nil {
-		_, err := c.respondUntilACK(tx, req, c.okResponse(req, c.media.answer()))
-		return err
-	}
-	ack, err := c.respondUntilACK(tx, req, c.okResponse(req, c.media.offer()))
-	if err != nil {
-		return err
-	}
-	return c.media.acceptAnswer(sdpOf(ack))
-}
-
-// respondUntilACK retransmits the response to an INVITE until it is acknowledged (RFC 3261 section 13.3.1.4), and
-// returns the ACK.
-func (c *call) respondUntilACK(tx sip.ServerTransaction, req *sip.Request, res *sip.Response) (*sip.Request, error) {
-	first := req == c.dialog.invite
-	if first {
-		c.dialog.answered(res)
-	}
-	timeout := time.NewTimer(ackTimeout)
-	defer timeout.Stop()
-	for wait := sip.T1; ; wait = min(2*wait, sip.T2) {
-		if err := tx.Respond(res); err != nil {
-			return nil, err
-		}
-		if first {
-			c.needsBYE.Store(true)
-			first = false
-		}
-		retransmit := time.NewTimer(wait)
-		select {
-		case ack := <-c.acks:
-			retransmit.Stop()
-			if ack.CSeq().SeqNo == req.CSeq().SeqNo {
-				return ack, nil
-			}
-		case <-retransmit.C:
-		case <-timeout.C:
-			return nil, errNoACK
-		case <-c.ctx.Done():
-			return nil, context.Cause(c.ctx)
+func recordRoutes(m sip.Message) (routes []sip.Uri) {
+	for _, h := range m.GetHeaders("Record-Route") {
+		if r, ok := h.(*sip.RecordRouteHeader); ok {
+			routes = append(routes, r.Address)
 		}
 	}
+	return routes
 }
 
-func (c *call) onAck(req *sip.Request, _ sip.ServerTransaction) {
-	select {
-	case c.acks <- req:
-	default: // nothing is waiting for an ACK any more
+func allowsUpdate(m sip.Message) bool { return slices.Contains(tokens(m, "Allow"), "update") }
+
+func (d *dialog) remoteTag() string { return d.remote.Params.GetOr("tag", "") }
+
+func (d *dialog) nextCSeq() uint32 { return d.cseq.Add(1) }
+
+// update calls change with the dialog's mutex held.
+func (d *dialog) update(change func(*dialog)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	change(d)
+}
+
+func (d *dialog) currentPath() path {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.path
+}
+
+// receive records a request from the remote party. It returns false if the request is out of order (RFC 3261 section
+// 12.2.2).
+func (d *dialog) receive(req *sip.Request) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if req.CSeq().SeqNo < d.remoteCSeq {
+		return false
 	}
-}
-
-func (c *call) onBye(req *sip.Request, tx sip.ServerTransaction) {
-	c.needsBYE.Store(false)
-	respond(req, tx, sip.StatusOK, "OK")
-	c.cancel(errHungUp)
-}
-
-// onInfo receives DTMF digits from systems that send them in SIP INFO instead of RTP.
-func (c *call) onInfo(req *sip.Request, tx sip.ServerTransaction) {
-	defer respond(req, tx, sip.StatusOK, "OK") // respond last to keep digits in order: the next INFO runs in another goroutine
-	kind := req.ContentType()
-	if kind == nil || len(req.Body()) > maxNumber {
-		return
+	d.remoteCSeq = req.CSeq().SeqNo
+	if from := sourceOf(req); from.transport == d.path.flow.transport { // after a new connection or a new NAT binding
+		d.path.flow = from
 	}
-	c.media.receiveInfo(kind.Value(), string(req.Body()))
+	return true
 }
 
-func (c *call) respondOK(req *sip.Request, tx sip.ServerTransaction) {
-	respond(req, tx, sip.StatusOK, "OK")
+// newRequest builds a request without a Via header (RFC 3261 section 12.2.1.1).
+func (d *dialog) newRequest(p path, method sip.RequestMethod, cseq uint32) *sip.Request {
+	uri, routes := p.target, p.routes
+	isLoose := func(parameter sip.HeaderKV) bool { return strings.EqualFold(parameter.K, "lr") }
+	if len(routes) > 0 && !slices.ContainsFunc(routes[0].UriParams, isLoose) { // a strict router
+		uri, routes = routes[0], slices.Concat(routes[1:], []sip.Uri{p.target})
+	}
+	uri.Headers = nil // not allowed in a Request-URI
+	req := sip.NewRequest(method, uri)
+	for _, r := range routes {
+		req.AppendHeader(&sip.RouteHeader{Address: r})
+	}
+	for _, h := range []sip.Header{&d.local, &d.remote, &d.callID} {
+		req.AppendHeader(sip.HeaderClone(h))
+	}
+	req.AppendHeader(&sip.CSeqHeader{SeqNo: cseq, MethodName: method})
+	return req
 }
 
-// onNotify handles a progress report for a call transfer (RFC 3515). The body is the status line of the new call.
-func (c *call) onNotify(req *sip.Request, tx sip.ServerTransaction) {
-	respond(req, tx, sip.StatusOK, "OK")
-	code := 0
-	if _, err := fmt.Sscanf(string(req.Body()), "SIP/2.0 %d", &code); err != nil || code < 200 {
-		return
-	}
-	select {
-	case c.transferStatus <- code:
-	default: // nothing is waiting for the transfer result any more
-	}
-	if code < 300 {
-		c.cancel(errTransferred)
-	}
-}
-
-// onUpdate handles an UPDATE or a re-INVITE. These put the call on hold, redirect its media, or change nothing and only
-// check that this side is still alive.
-func (c *call) onUpdate(req *sip.Request, tx sip.ServerTransaction) {
-	switch err := c.applyOffer(req); {
-	case err != nil:
-		c.log.Info("re-INVITE or UPDATE rejected", "err", err)
-		respond(req, tx, sip.StatusNotAcceptableHere, "Not Acceptable Here")
-	case req.IsInvite():
-		_ = c.confirm(tx, req) // on failure, the remote party retries or ends the call
-	case sdpOf(req) != nil:
-		_ = tx.Respond(c.okResponse(req, c.media.answer())) // the remote party handles a failure here too
-	default:
-		c.respondOK(req, tx)
-	}
-}
-
+// request sends a request in the call's dialog, and returns the final response.
 func (c *call) request(method sip.RequestMethod, headers ...sip.Header) (*sip.Response, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	a, err := c.requestIn(context.Background(), c.dialog, method, nil, headers...)
+	return a.res, err
+}
+
+// requestIn sends a request in dialog d. sdp may be nil.
+func (c *call) requestIn(ctx context.Context, d *dialog, method sip.RequestMethod, sdp []byte, headers ...sip.Header) (attempt, error) {
+	p := d.currentPath()
+	hops, timeout := c.hops(ctx, p), requestTimeout
+	if len(hops) > 1 {
+		timeout += failoverTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	req := sip.NewRequest(method, c.dialog.remote)
+	req := d.newRequest(p, method, d.nextCSeq())
+	if method != sip.BYE { // RFC 3261 section 20, table 2
+		req.AppendHeader(sip.HeaderClone(&c.ua.ContactHDR))
+	}
 	for _, h := range headers {
 		req.AppendHeader(h)
 	}
-	return c.dialog.do(ctx, req)
+	if sdp != nil {
+		req.AppendHeader(sip.NewHeader("Content-Type", "application/sdp"))
+		req.SetBody(sdp)
+	}
+	a, err := c.ua.server.send(ctx, exchange{req: req, hops: hops, auth: c.credentials(), nextCSeq: d.nextCSeq})
+	if err == nil {
+		d.update(func(d *dialog) {
+			if d.path.target.HostPort() == p.target.HostPort() {
+				d.path.proven = a.hop
+			}
+		})
+	}
+	return a, err
+}
+
+// credentials returns the trunk's user name and password, with which the call answers challenges.
+func (c *call) credentials() sipgo.DigestAuth {
+	if c.out != nil {
+		return sipgo.DigestAuth{Username: c.out.trunk.AuthUsername, Password: c.out.trunk.AuthPassword}
+	}
+	return sipgo.DigestAuth{Username: c.trunk.AuthUsername, Password: c.trunk.AuthPassword}
 }
 
 // hangUp sends BYE, unless the call was never answered or is already over.
@@ -175,15 +177,13 @@ func (c *call) hangUp() {
 	if !c.needsBYE.Swap(false) {
 		return
 	}
-	if _, err := c.request(sip.BYE, c.fromAttributes()...); err != nil {
-		c.log.Info("the remote party did not respond to BYE", "err", err)
+	switch res, err := c.request(sip.BYE, c.fromAttributes()...); {
+	case err != nil:
+		c.log.Info("the remote party did not respond to BYE", "err", excerpt(err))
+	case !res.IsSuccess():
+		c.log.Info("the remote party rejected BYE", "status", res.StatusCode)
 	}
 }
 
-// probe sends OPTIONS and ends the call if the remote party does not recognize the call or does not respond.
-func (c *call) probe() {
-	res, err := c.request(sip.OPTIONS)
-	if err != nil || res.StatusCode == sip.StatusCallTransactionDoesNotExists || res.StatusCode == sip.StatusRequestTimeout {
-		c.cancel(errGone)
-	}
-}
+// excerpt returns the text of an error for the log. The errors of sipgo and of the SDP parser quote the remote party.
+func excerpt(err error) string { return siptext.Excerpt(err.Error(), siptext.MaxHeader) }

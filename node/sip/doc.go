@@ -22,15 +22,27 @@
 //  1. api.go: Service.forwardCall passes the request to a node that has SIP ports, preferably one that serves the room.
 //  2. outbound.go creates the participant, whose sip.callStatus attribute reflects the call's state, and then runs the
 //     call.
-//  3. dial.go sends the INVITE to the trunk's configured address, with the SDP offer from offer.go. status.go maps SIP
-//     failures to API errors.
+//  3. dial.go sends the INVITE to the trunk's configured address, with the SDP offer from offer.go, and cancel.go
+//     withdraws it. status.go maps SIP failures to API errors.
 //  4. Once answered, the call behaves like an inbound call, without the PIN prompt. refer.go transfers the call to
 //     another party, and dtmfsend.go sends DTMF digits to the phone.
+//
+// # Dialogs
+//
+// destination.go locates a trunk's servers (RFC 3263), connect.go opens connections to them, and client.go sends a
+// request to one after the other and answers challenges. dialog.go holds the state of a dialog and builds its requests,
+// nexthop.go decides where they go, and handlers.go answers those of the remote party. liveness.go ends the calls whose
+// remote party is gone, and acts on the session timer (sessiontimer.go).
+//
+// sipgo provides the parser, the transactions and the connection pool. Its dialog sessions (v1.7.4), on which diago
+// builds, are not used to send requests. They have no target refresh and no failover, build strict routes wrongly, send
+// to unchecked addresses, and route a CANCEL differently from its INVITE. They also give up after ten provisional
+// responses, and miss an answer that crosses a CANCEL.
 //
 // # Containment
 //
 // Each call is a fault.Unit, so a panic ends only that call. admission.go limits the calls of a node, regions.go keeps a
-// call within its room's regions, and destination.go restricts the addresses of outbound calls.
+// call within its room's regions, and destination.go restricts the addresses to which requests are sent.
 //
 // # Node failure and draining
 //

@@ -99,6 +99,7 @@ func (f *fixture) start(name string, c config.SIP, changes ...func(*feature.Deps
 	var err error
 	n.Service, err = New(d)
 	check(f.t, err)
+	n.resolver = zone{}
 	f.t.Cleanup(func() { check(f.t, errors.Join(n.Close(), entries.Close())) })
 	node.Start()
 	n.Start()

@@ -55,6 +55,9 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	if t.authenticates() && !v.authenticated(t, req, tx, who, now) {
 		return
 	}
+	if refuseExtensions(req, tx) {
+		return
+	}
 	a := arrival{caller: who, transferred: s.hasTicket(who)}
 	encrypted := needsSRTP(t)
 	if !a.transferred {

@@ -53,7 +53,7 @@ func TestMalformedRequestOnAConnection(t *testing.T) {
 				n.Leave()
 				time.Sleep(time.Minute) // let sipgo's transaction timers expire
 			}()
-			if got := exchange(conn, "\r\n\r\n"); got != "\r\n" {
+			if got := sendAndRead(conn, "\r\n\r\n"); got != "\r\n" {
 				t.Errorf("a keep-alive got %q", got)
 			}
 			for i, invite := range slices.Concat([]inviteText{{}}, malformedInvites, []inviteText{{}}) {
@@ -62,7 +62,7 @@ func TestMalformedRequestOnAConnection(t *testing.T) {
 					want = "SIP/2.0 404"
 				}
 				text := invite.render(strings.Repeat("c", i+1), "TCP", "v=0\r\n\r\n")
-				if got := exchange(conn, text[:30], text[30:]); known && !strings.HasPrefix(got, want) || !known && got != "" {
+				if got := sendAndRead(conn, text[:30], text[30:]); known && !strings.HasPrefix(got, want) || !known && got != "" {
 					t.Errorf("%q from %s got %q", invite, ip, got)
 				}
 			}
@@ -70,8 +70,8 @@ func TestMalformedRequestOnAConnection(t *testing.T) {
 	}
 }
 
-// exchange writes the chunks one after another, and returns what arrives in response.
-func exchange(conn net.Conn, chunks ...string) string {
+// sendAndRead writes the chunks one after another, and returns what arrives in response.
+func sendAndRead(conn net.Conn, chunks ...string) string {
 	for _, chunk := range chunks {
 		_, _ = conn.Write([]byte(chunk))
 		time.Sleep(50 * time.Millisecond)

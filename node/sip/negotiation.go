@@ -54,11 +54,11 @@ func (l *rtpSession) requireSRTP() bool {
 	return l.params == nil || l.params.encrypted()
 }
 
-// isHeld reports whether the phone has put the call on hold.
-func (l *rtpSession) isHeld() bool {
+// expectsAudio reports whether the SDP lets audio flow in both directions. Otherwise the call is on hold.
+func (l *rtpSession) expectsAudio() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.params != nil && l.params.held
+	return l.params != nil && !l.params.held && l.ours.direction == "sendrecv"
 }
 
 // acceptOffer applies the phone's offer. Call answer for the SDP to respond with.

@@ -202,7 +202,7 @@ func TestEarlyAnswer(t *testing.T) {
 		for _, lines := range tc.early {
 			l.acceptEarlyAnswer(body(lines))
 		}
-		if err := l.acceptAnswer(body(tc.final)); !errors.Is(err, tc.err) || err == nil && (l.params.remote.Port() != tc.port || l.isHeld() != tc.held) {
+		if err := l.acceptAnswer(body(tc.final)); !errors.Is(err, tc.err) || err == nil && (l.params.remote.Port() != tc.port || l.params.held != tc.held) {
 			t.Errorf("%s: error %v, parameters %+v", name, err, l.params)
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/emiago/sipgo/sip"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -190,11 +189,8 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 	if o.from = q.SipNumber; o.from == "" && len(t.Numbers) > 0 {
 		o.from = t.Numbers[mathrand.IntN(len(t.Numbers))]
 	}
-	if to.transport == "UDP" {
-		o.to.local = server.udp
-	}
 	who := caller{
-		calling: q.SipCallTo, called: siptext.Decode(o.from), host: t.Address, trunk: t.SipTrunkId, address: to.addr.Addr(),
+		calling: q.SipCallTo, called: siptext.Decode(o.from), host: t.Address, trunk: t.SipTrunkId, address: to.hops[0].addr.Addr(),
 		callID: o.callID, tag: o.tag, id: sid.New("SCL_"),
 	}
 	c, err := s.newCall(who, &trunk{SIPInboundTrunkInfo: &livekit.SIPInboundTrunkInfo{
@@ -222,8 +218,6 @@ func (o *outgoing) describe(info *livekit.ParticipantInfo) {
 func (c *call) runOutbound(answered chan<- error) {
 	s := c.service
 	defer close(answered)
-	s.dialed.add(c.out.to.addr.Addr())
-	defer s.dialed.remove(c.out.to.addr.Addr())
 	defer s.remove(c)
 	defer c.close()
 	c.start(c.media.read)
@@ -309,9 +303,5 @@ func abortedError(why error) error {
 	return status.Error(codes.Canceled, fmt.Sprintf("the call ended before it was answered: %v", why))
 }
 
-var errRinging = errors.New("the call has not been answered yet")
-
 // ringing returns a placeholder dialog for use until the call is answered.
-func (o *outgoing) ringing() *dialog {
-	return &dialog{id: o.callID, do: func(context.Context, *sip.Request) (*sip.Response, error) { return nil, errRinging }}
-}
+func (o *outgoing) ringing() *dialog { return &dialog{id: o.callID} }

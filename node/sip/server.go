@@ -33,23 +33,34 @@ func init() {
 type server struct {
 	service *Service
 	agent   *sipgo.UserAgent
-	dialogs map[string]*sipgo.DialogUA // by transport
-	udp     sip.Addr                   // local address of the UDP socket
+	dialogs map[string]*endpoint // by transport
+	udp     sip.Addr             // local address of the UDP socket
 	sockets []io.Closer
 	stop    context.CancelFunc // prevents the listeners from restarting
 	serving sync.WaitGroup
+
+	reading     chan struct{} // closed once sipgo reads from the UDP socket
+	connections connections
+}
+
+// endpoint is this node's client and Contact header for one transport.
+type endpoint struct {
+	sipgo.DialogUA
+	server *server
 }
 
 func listen(s *Service) (_ *server, err error) {
 	ctx, stop := context.WithCancel(context.Background())
-	v := &server{service: s, stop: stop, dialogs: make(map[string]*sipgo.DialogUA)}
+	v := &server{service: s, stop: stop, dialogs: make(map[string]*endpoint), reading: make(chan struct{})}
+	v.connections.dialing, v.connections.open = make(map[hop]chan struct{}), make(map[hop]net.Conn)
 	defer func() {
 		if err != nil {
 			v.close()
 		}
 	}()
 	v.agent, err = sipgo.NewUA(sipgo.WithUserAgent("maille"), sipgo.WithUserAgentTransportLayerOptions(
-		sip.WithTransportLayerConnectionReuse(true), sip.WithTransportLayerTransports(sip.TransportsConfig{TLS: s.tlsTransport()}),
+		sip.WithTransportLayerConnectionReuse(true),
+		sip.WithTransportLayerTransports(sip.TransportsConfig{TCP: streamTransport(), TLS: &sip.TransportTLS{TransportTCP: streamTransport()}}),
 	))
 	if err != nil {
 		return nil, err
@@ -64,6 +75,7 @@ func listen(s *Service) (_ *server, err error) {
 	requests.OnInfo(v.inDialog((*call).onInfo))
 	requests.OnUpdate(v.inDialog((*call).onUpdate))
 	requests.OnNotify(v.inDialog((*call).onNotify))
+	requests.OnCancel(v.contained(v.unmatchedCancel))
 	requests.OnOptions(v.contained(v.options))
 	requests.OnNoRoute(v.contained(v.unsupported))
 	serve := func(port int, network, transport string, run func() error, socket io.Closer) error {
@@ -76,7 +88,8 @@ func listen(s *Service) (_ *server, err error) {
 		if err != nil {
 			return nil, err
 		}
-		udp := &checkedPackets{&knownPackets{packets, s.listsAddr}, s.refuseMalformed}
+		known := &knownPackets{PacketConn: packets, known: s.listsAddr, reading: sync.OnceFunc(func() { close(v.reading) })}
+		udp := &checkedPackets{known, s.refuseMalformed}
 		if a, ok := packets.LocalAddr().(*net.UDPAddr); ok {
 			v.udp = sip.Addr{IP: a.IP, Port: a.Port}
 		}
@@ -109,7 +122,7 @@ func (v *server) listenAddr(port int) string {
 	return net.JoinHostPort(v.service.deps.Config.Bind, strconv.Itoa(port))
 }
 
-// addClient creates the client that sends in-dialog requests for calls on the given transport.
+// addClient creates the client that sends requests over the given transport.
 func (v *server) addClient(network, transport string, port int) error {
 	host := v.service.address(netip.Addr{}).String()
 	client, err := sipgo.NewClient(v.agent, sipgo.WithClientHostname(host), sipgo.WithClientPort(port), sipgo.WithClientNAT())
@@ -120,13 +133,13 @@ func (v *server) addClient(network, transport string, port int) error {
 	if network != "udp" {
 		contact.Address.UriParams = sip.HeaderParams{{K: "transport", V: network}}
 	}
-	// Send requests to the call's source address, which is the trunk, instead of the address in its Contact header.
-	v.dialogs[transport] = &sipgo.DialogUA{Client: client, ContactHDR: contact, RewriteContact: true}
+	v.dialogs[transport] = &endpoint{sipgo.DialogUA{Client: client, ContactHDR: contact}, v}
 	return nil
 }
 
 func (v *server) close() {
 	v.stop()
+	v.connections.close()
 	if v.agent != nil {
 		_ = v.agent.Close()
 	}
@@ -154,13 +167,22 @@ func (v *server) inDialog(do func(*call, *sip.Request, sip.ServerTransaction)) s
 		c := v.service.call(id)
 		switch {
 		case err == nil && c != nil:
-			if c.unit.Do(func() { do(c, req, tx) }) != nil {
+			if c.unit.Do(func() { c.dispatch(do, req, tx) }) != nil {
 				respondPanicked(req, tx)
 			}
-		case !req.IsAck():
+		case req.IsAck():
+		case err == nil && v.isRinging(req):
+			respondEarly(req, tx)
+		default:
 			respond(req, tx, sip.StatusCallTransactionDoesNotExists, "Call Does Not Exist")
 		}
 	})
+}
+
+// isRinging reports whether req belongs to an early dialog of an outbound call.
+func (v *server) isRinging(req *sip.Request) bool {
+	c := v.service.call(req.CallID().Value())
+	return c != nil && c.out != nil && c.out.tag == toTag(req)
 }
 
 // contained wraps a handler so that a panic fails only its request. Once a request belongs to a call, that call's own
@@ -182,30 +204,37 @@ func respondPanicked(req *sip.Request, tx sip.ServerTransaction) {
 // options answers OPTIONS requests, which trunks use to check whether this node accepts calls.
 func (v *server) options(req *sip.Request, tx sip.ServerTransaction) {
 	if to := req.To(); to != nil && to.Params.Has("tag") {
-		v.inDialog((*call).respondOK)(req, tx)
+		v.inDialog((*call).onOptions)(req, tx)
 		return
 	}
 	switch {
-	case !v.fromTrunk(req):
+	case !v.fromTrunk(req), refuseExtensions(req, tx):
 	case !v.service.accepting():
 		respond(req, tx, sip.StatusServiceUnavailable, "Service Unavailable")
 	default:
-		respond(req, tx, sip.StatusOK, "OK")
+		respond(req, tx, sip.StatusOK, "OK", capabilities()...)
 	}
 }
 
 // unsupported rejects requests with methods that calls do not need.
 func (v *server) unsupported(req *sip.Request, tx sip.ServerTransaction) {
 	if v.fromTrunk(req) && !req.IsAck() {
-		respond(req, tx, sip.StatusMethodNotAllowed, "Method Not Allowed")
+		respond(req, tx, sip.StatusMethodNotAllowed, "Method Not Allowed", capabilities()...)
 	}
 }
 
-// fromTrunk reports whether a trunk explicitly lists the request's source address. A trunk that only has a password can
-// authenticate only with an INVITE, so its other requests get no response.
+// unmatchedCancel answers a CANCEL for which sipgo has found no INVITE (RFC 3261 section 9.2).
+func (v *server) unmatchedCancel(req *sip.Request, tx sip.ServerTransaction) {
+	if v.fromTrunk(req) {
+		respond(req, tx, sip.StatusCallTransactionDoesNotExists, "Transaction Does Not Exist")
+	}
+}
+
+// fromTrunk reports whether a request outside a dialog gets a response. A trunk that only has a password lists no
+// address, so it gets one over TCP and TLS. There the source address cannot be spoofed to reflect traffic.
 func (v *server) fromTrunk(req *sip.Request) bool {
-	a, err := netip.ParseAddrPort(req.Source())
-	return err == nil && v.service.listsAddr(a.Addr())
+	from := sourceOf(req)
+	return v.service.listsAddr(from.addr.Addr()) || from.transport != "UDP" && v.service.allowsAddr(from.addr.Addr())
 }
 
 func respond(req *sip.Request, tx sip.ServerTransaction, status int, text string, headers ...sip.Header) {
@@ -220,7 +249,8 @@ func respond(req *sip.Request, tx sip.ServerTransaction, status int, text string
 // because UDP source addresses can be spoofed and sipgo keeps state for each one.
 type knownPackets struct {
 	net.PacketConn
-	known func(netip.Addr) bool
+	known   func(netip.Addr) bool
+	reading func() // called before each read
 }
 
 // Close does nothing, because sipgo also calls it when its read loop panics, and the restarted loop needs the socket.
@@ -228,6 +258,7 @@ type knownPackets struct {
 func (k *knownPackets) Close() error { return nil }
 
 func (k *knownPackets) ReadFrom(b []byte) (int, net.Addr, error) {
+	k.reading()
 	for failed := 0; ; {
 		n, from, err := k.PacketConn.ReadFrom(b)
 		a, ok := from.(*net.UDPAddr)

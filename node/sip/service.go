@@ -4,8 +4,10 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"sync"
@@ -33,6 +35,8 @@ type Service struct {
 	registry      *registry.Registry
 	tickets       *store.Table[*livekit.SIPDispatchRuleInfo]           // by caller.ticketID
 	certificate   func(*tls.ClientHelloInfo) (*tls.Certificate, error) // nil without TLS
+	roots         *x509.CertPool                                       // verifies the certificates of trunks; nil for the system's CAs
+	resolver      resolver
 	clips         map[prompts.Name]audio.Clip
 	authenticator authenticator
 	pinLimiter    *pinLimiter
@@ -69,7 +73,7 @@ func New(d feature.Deps) (*Service, error) {
 		deps: d, cfg: d.Config.SIP, registry: registry.New(d.Store, d.Config, d.Destinations), callLimit: callLimit(d.Config),
 		tickets: store.NewTable[*livekit.SIPDispatchRuleInfo](d.Store, ticketKind, nil),
 		calls:   make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), authenticator: newAuthenticator(rand.Text()),
-		pinLimiter: newPINLimiter(),
+		pinLimiter: newPINLimiter(), resolver: net.DefaultResolver,
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	if s.hasPorts() {
@@ -162,7 +166,7 @@ func (s *Service) reload() error {
 	return nil
 }
 
-// allowsAddr reports whether any trunk accepts calls from address a, or an outbound call to that address is in
+// allowsAddr reports whether any trunk accepts calls from address a, or a transaction or a dialog with that address is in
 // progress. listsAddr is stricter and requires the trunk to list the address explicitly. Other addresses get no
 // response.
 func (s *Service) allowsAddr(a netip.Addr) bool {
