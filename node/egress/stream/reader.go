@@ -149,8 +149,9 @@ func (r *Reader) Read(now int64, out func(Frame)) {
 		r.selector.Tick(now)
 		if spatial, ask := r.selector.Keyframe(now); ask {
 			r.at.Keyframe(spatial)
-			r.startStill(now)
+			r.wakePublisher(now)
 		}
+		r.replayStill(now)
 		r.at.Observe(r.selector.Demand())
 		r.at.Want(r.needs())
 	}

@@ -11,20 +11,31 @@ const (
 	stillTimeout = 2 * 1e9
 )
 
-// startStill gets a first frame from a publisher that sends nothing because its video does not change.
-func (r *Reader) startStill(now int64) {
+// wakePublisher asks a silent publisher for a first keyframe on every encoding, because it may not have the one that the
+// selector asks for.
+func (r *Reader) wakePublisher(now int64) {
 	if r.builder.frames > 0 || now-r.attachedAt < silenceTimeout || r.track.Live() != relay.NoLayers {
 		return
 	}
-	for encoding := range uint8(relay.MaxSpatial) { // the publisher may not have the encoding that the selector asks for
+	for encoding := range uint8(relay.MaxSpatial) {
 		r.at.Keyframe(encoding)
 	}
-	if !r.mayReplay || now-r.attachedAt < stillTimeout {
+}
+
+// replayStill reads the stored frame of a screen share that has gone silent, if the Reader has no frame yet or only one
+// of a lower encoding.
+func (r *Reader) replayStill(now int64) {
+	if !r.mayReplay || now-r.attachedAt < stillTimeout || r.track.Live() != relay.NoLayers {
 		return
 	}
 	r.mayReplay, r.replayedAt = false, now
-	for encoding := int(min(r.spatial, relay.MaxSpatial-1)); encoding >= 0; encoding-- {
+	lowest := 0
+	if r.builder.frames > 0 {
+		lowest = int(r.builder.encoding) + 1
+	}
+	for encoding := int(min(r.spatial, relay.MaxSpatial-1)); encoding >= lowest; encoding-- {
 		if r.at.ReplayStill(uint8(encoding)) {
+			r.choose(r.svc, now) // a selector that has video does not switch to a layer that is silent
 			return
 		}
 	}

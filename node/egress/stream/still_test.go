@@ -129,3 +129,15 @@ func TestFreshSlideIsPreferred(t *testing.T) {
 		t.Errorf("recorded the slides %q", got)
 	}
 }
+
+// Both keyframes of a simulcast slide arrive before the selector knows which encodings exist, so it takes the first.
+func TestSimulcastSlideEndsUpOnItsBestLayer(t *testing.T) {
+	s := newScreen(t)
+	s.record(t, true)
+	s.send(0, true, 'a')
+	s.send(1, true, 'A')
+	s.wait(10 * time.Second)
+	if got := s.slides(); got != "aA" {
+		t.Errorf("recorded the slides %q", got)
+	}
+}
