@@ -21,21 +21,14 @@ import (
 // requestLine matches the first line of a request, however invalid its URI is.
 var requestLine = regexp.MustCompile(`^([A-Za-z]+) .*SIP/2\.0\s*$`)
 
+// unfolder joins continuation lines (RFC 3261 section 7.3.1).
+var unfolder = strings.NewReplacer("\n ", " ", "\n\t", " ")
+
 // splitHead returns the first line of a message and its header fields, each unfolded to one line.
 func splitHead(message []byte) (first string, fields []string) {
-	first, rest, _ := strings.Cut(string(message), "\n")
-	for line := range strings.Lines(rest) {
-		line = strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\r", "")
-		switch {
-		case line == "":
-			return first, fields
-		case len(fields) > 0 && (line[0] == ' ' || line[0] == '\t'):
-			fields[len(fields)-1] += line
-		default:
-			fields = append(fields, line)
-		}
-	}
-	return first, fields
+	head, _, _ := strings.Cut(strings.ReplaceAll(string(message), "\r", ""), "\n\n")
+	lines := strings.Split(unfolder.Replace(head), "\n")
+	return lines[0], lines[1:]
 }
 
 // splitField returns the name of a header field in lower case, and its value.
