@@ -85,16 +85,15 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	}
 }
 
-// refuseUnknown handles an INVITE that matches no trunk. Only a trunk's own addresses get a response, so that a scanner
-// learns nothing.
+// refuseUnknown handles an INVITE that matches no trunk. A sender that cannot be a trunk gets no response.
 func (v *server) refuseUnknown(who caller, req *sip.Request, tx sip.ServerTransaction) {
 	s := v.service
 	s.counts.add(unknownTrunk)
 	s.auditRefusal(who, "", refusedTrunk)
 	s.deps.Log.Info("call refused: no trunk matches this address and number", "address", who.address, "called", who.called)
 	switch {
-	case !s.listsAddr(who.address):
-	case slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return t.lists(who.address) && who.calledFit(t.Numbers) != excluded }):
+	case !v.fromTrunk(req):
+	case slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return t.allows(who.address) && who.calledFit(t.Numbers) != excluded }):
 		respond(req, tx, sip.StatusForbidden, "Forbidden") // the calling number is not in allowed_numbers
 	default:
 		respond(req, tx, sip.StatusNotFound, "Not Found")

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net"
-	"net/netip"
 	"regexp"
 	"strconv"
 	"strings"
@@ -65,16 +64,13 @@ func badRequest(message []byte) []byte {
 	return append(out, "Content-Length: 0\r\n\r\n"...)
 }
 
-// refuseMalformed returns the response to a message that cannot be parsed, or nil if the sender gets none.
+// refuseMalformed returns the response to a message that cannot be parsed, or nil if it gets none. knownPackets and
+// knownListener have already dropped the traffic of senders that cannot be a trunk.
 func (s *Service) refuseMalformed(message []byte, from net.Addr) []byte {
-	source, err := netip.ParseAddrPort(from.String())
-	if err != nil || !s.listsAddr(source.Addr()) {
-		return nil
-	}
 	res := badRequest(message)
 	if res != nil {
 		s.counts.add(malformed)
-		s.deps.Log.Info("request refused: the SIP message is malformed", "address", source.Addr())
+		s.deps.Log.Info("request refused: the SIP message is malformed", "address", from.String())
 	}
 	return res
 }

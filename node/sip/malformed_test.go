@@ -37,23 +37,28 @@ func TestMalformedDatagramIsAnswered(t *testing.T) {
 	})
 }
 
-// A trunk that only has a password lets any address connect.
 func TestMalformedRequestOnAConnection(t *testing.T) {
-	for ip, known := range map[string]bool{phoneIP: true, "10.9.0.1": false} {
+	for _, tt := range []struct {
+		trunk config.SIPTrunk
+		known bool
+	}{
+		{config.SIPTrunk{Name: "by address", Addresses: []string{phoneIP}}, true},
+		{config.SIPTrunk{Name: "by password", Username: "u", Password: "p"}, true},
+		{config.SIPTrunk{Name: "elsewhere", Addresses: []string{"10.9.0.1"}}, false},
+	} {
 		synctest.Test(t, func(t *testing.T) {
-			f, c := newFixture(t), withPorts
-			c.Trunks = config.SIPTrunks{
-				{Name: "lab", Addresses: []string{phoneIP}, Numbers: []string{"1"}}, {Name: "pbx", Username: "u", Password: "p", Numbers: []string{"2"}},
-			}
+			f, c, known := newFixture(t), withPorts, tt.known
+			tt.trunk.Numbers = []string{"1"}
+			c.Trunks = config.SIPTrunks{tt.trunk}
 			n := f.start("paris", c)
-			conn, err := f.sockets.Host("trunk", "here", ip).DialContext(t.Context(), "tcp", "10.0.0.1:5060")
+			conn, err := f.sockets.Host("trunk", "here", phoneIP).DialContext(t.Context(), "tcp", "10.0.0.1:5060")
 			check(t, err)
 			defer func() {
 				_ = conn.Close()
 				n.Leave()
 				time.Sleep(time.Minute) // let sipgo's transaction timers expire
 			}()
-			if got := sendAndRead(conn, "\r\n\r\n"); got != "\r\n" {
+			if got := sendAndRead(conn, "\r\n\r\n"); known != (got == "\r\n") {
 				t.Errorf("a keep-alive got %q", got)
 			}
 			for i, invite := range slices.Concat([]inviteText{{}}, malformedInvites, []inviteText{{}}) {
@@ -63,7 +68,7 @@ func TestMalformedRequestOnAConnection(t *testing.T) {
 				}
 				text := invite.render(strings.Repeat("c", i+1), "TCP", "v=0\r\n\r\n")
 				if got := sendAndRead(conn, text[:30], text[30:]); known && !strings.HasPrefix(got, want) || !known && got != "" {
-					t.Errorf("%q from %s got %q", invite, ip, got)
+					t.Errorf("trunk %s: %q got %q", tt.trunk.Name, invite, got)
 				}
 			}
 		})
