@@ -24,7 +24,7 @@ func TestRecordingNodeDies(t *testing.T) {
 		c.Kill("lyon")
 		time.Sleep(15 * time.Second)
 		f := c.recorder("brest").finish(1, id)[0]
-		if keys := b.keys(); len(keys) != 1 {
+		if keys := b.keys(); len(keys) != 2 { // the file and its manifest
 			t.Errorf("objects: %v", keys)
 		}
 		path := filepath.Join(t.TempDir(), "1.webm")

@@ -45,7 +45,7 @@ func TestAudioRoutes(t *testing.T) {
 		}
 		copyRecording(t, api.finish(1, started.EgressId)[0], path)
 	})
-	for side, want := range []string{"[0s 6s]", "[4s 6s]"} {
+	for side, want := range []string{"[1s 7s]", "[5s 7s]"} {
 		one := filepath.Join(t.TempDir(), "side.wav")
 		if out, err := exec.CommandContext(t.Context(), "ffmpeg", "-v", "error", "-i", path, "-af", fmt.Sprintf("pan=mono|c0=c%d", side), one).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)

@@ -69,7 +69,7 @@ func (b *bucket) save(key, path string) {
 	check(b.t, err)
 }
 
-// The bucket holds the chunks of a recording while it is in progress, and only the complete file afterwards.
+// The bucket holds the chunks of a recording while it is in progress, and only the file and its manifest afterwards.
 func TestRecordToS3(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 94, 20*time.Millisecond, "paris", "lyon")
@@ -83,7 +83,7 @@ func TestRecordToS3(t *testing.T) {
 			t.Errorf("after 13 s: %v", keys)
 		}
 		api.finish(1, id)
-		if keys := b.keys(); len(keys) != 1 || keys[0] != "recordings/1.ogg" {
+		if keys := b.keys(); len(keys) != 2 || keys[0] != "recordings/1.ogg" || keys[1] != "recordings/"+id+".json" {
 			t.Errorf("in the end: %v", keys)
 		}
 		b.save("recordings/1.ogg", filepath.Join(t.TempDir(), "1.ogg"))

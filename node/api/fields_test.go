@@ -42,7 +42,7 @@ func TestInspectJSON(t *testing.T) {
 		{new(livekit.CreateRoomRequest), `{"name":"a","emptyTimeout":1,"max_participants":2,"tags":{"any":"key"},"nodeId":"","future":null}`, ""},
 		{new(livekit.CreateRoomRequest), `{"nodeId":"n","maxParticipant":2,"rtmp://host/key":1e999}`, "maxParticipant ? node_id"},
 		{new(livekit.CreateRoomRequest), `{"agents":[{"x":1},{"x":2,"restartPolicy":"SOON"}]}`, "agents.x agents.restart_policy"},
-		{new(composite), `{"file_outputs":[{}]}`, "file_outputs.disable_manifest"},
+		{new(composite), `{"file_outputs":[{}]}`, ""},
 		{new(composite), `{"file":{"disable_manifest":true,"s3":{"proxy":{"password":"p"}}}}`, "file.s3.proxy"},
 		{new(composite), `{"advanced":{"audio_frequency":48000,"depth":24,"video_codec":"H264_MAIN"}}`, ""},
 		{new(composite), `{"advanced":{"audio_frequency":44100,"video_codec":"VP8","key_frame_interval":4}}`, "advanced.audio_frequency advanced.video_codec=VP8 advanced.key_frame_interval"},

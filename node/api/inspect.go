@@ -105,7 +105,7 @@ func (in *inspection) message(prefix string, m protoreflect.Message) {
 		g, isGap := gapOfField(f)
 		switch path := prefix + string(f.Name()); {
 		case isGap:
-			if m.Has(f) != g.whenUnset && (g.implemented == 0 || m.Get(f).Int() != g.implemented) {
+			if m.Has(f) && (g.implemented == 0 || m.Get(f).Int() != g.implemented) {
 				in.gap(path, g)
 			}
 		case !m.Has(f) || f.IsMap(): // all maps hold strings

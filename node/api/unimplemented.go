@@ -12,8 +12,6 @@ type gap struct {
 	refused bool
 	// advice says what happens instead, or what to do.
 	advice string
-	// whenUnset marks a field whose default asks for the missing feature.
-	whenUnset bool
 	// implemented is the one value of an integer field that nodes do implement, or 0.
 	implemented int64
 }
@@ -24,7 +22,6 @@ func refused(advice string) gap { return gap{refused: true, advice: advice} }
 var (
 	otherStorage = refused("store recordings on the local disk, or with s3 on an S3-compatible service")
 	webPage      = refused("web pages need a browser, which nodes do not run; record the room with the grid, speaker or single-speaker layout")
-	noManifest   = gap{advice: "no JSON manifest is written next to a recording; use the egress_ended webhook", whenUnset: true}
 	noKrisp      = ignored("there is no noise cancellation")
 	noPages      = ignored("the response is always complete")
 	noThreads    = ignored("agents have no durable threads")
@@ -65,12 +62,6 @@ var gaps = map[string]gap{
 	"EncodingOptions.key_frame_interval":         ignored("the node chooses the keyframe interval"),
 	"EncodingOptions.audio_quality":              ignored("use audio_bitrate"),
 	"EncodingOptions.video_quality":              ignored("use video_bitrate"),
-	"AutoTrackEgress.disable_manifest":           noManifest,
-	"DirectFileOutput.disable_manifest":          noManifest,
-	"EncodedFileOutput.disable_manifest":         noManifest,
-	"FileOutput.disable_manifest":                noManifest,
-	"ImageOutput.disable_manifest":               noManifest,
-	"SegmentedFileOutput.disable_manifest":       noManifest,
 	"TokenPagination":                            noPages,
 
 	"CreateIngressRequest.bypass_transcoding": ignored("use enable_transcoding"),

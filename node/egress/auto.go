@@ -65,7 +65,7 @@ func autoEgress(e *livekit.WebhookEvent, auto *livekit.RoomEgress) *livekit.Egre
 		}
 		out.Request = &livekit.EgressInfo_Participant{Participant: r}
 	case e.Event == events.TrackPublished && auto.Tracks != nil && e.Track.Encryption == livekit.Encryption_NONE:
-		f := &livekit.DirectFileOutput{Filepath: uniquePath(auto.Tracks.Filepath, "{track_id}")}
+		f := &livekit.DirectFileOutput{Filepath: uniquePath(auto.Tracks.Filepath, "{track_id}"), DisableManifest: auto.Tracks.DisableManifest}
 		switch o := auto.Tracks.Output.(type) { // without an output, the file would go to the local disk
 		case *livekit.AutoTrackEgress_S3:
 			f.Output = &livekit.DirectFileOutput_S3{S3: o.S3}

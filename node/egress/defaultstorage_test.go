@@ -32,6 +32,12 @@ func TestDefaultStorage(t *testing.T) {
 			signatures.Store(r.URL.Path, r.Header.Get("Authorization"))
 			store.ServeHTTP(w, r)
 		})
+		p, err := m.node("lyon").service.plan(composite(&livekit.RoomCompositeEgressRequest{
+			SegmentOutputs: []*livekit.SegmentedFileOutput{{}}, ImageOutputs: []*livekit.ImageOutput{{}},
+		}))
+		if err != nil || p.live.segments[0].s3 == nil || p.live.images[0].s3 == nil {
+			m.t.Errorf("live outputs stay on disk: %v", err)
+		}
 		id := m.record("lyon", "ann", "a/1", nil)
 		m.speak("ann", speech(6*time.Second))
 		rec, _ := m.node("paris").service.get(id)

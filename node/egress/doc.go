@@ -10,8 +10,8 @@
 //  3. Other nodes stop the recording or change its layout by writing a command to the store (control.go).
 //  4. Live outputs are encoded in real time and sent by package cast (broadcast.go).
 //  5. When the recording ends, the job joins the stored chunks into one file, either by remuxing (package recorder) or
-//     with ffmpeg (package compose). It waits until the storage accepts the file, then deletes the chunks. Leftover
-//     chunks are deleted later (purge.go).
+//     with ffmpeg (package compose). It waits until the storage accepts the file, writes the manifest
+//     (manifest.go) and deletes the chunks. Leftover chunks are deleted later (purge.go).
 //
 // # Failover
 //

@@ -228,6 +228,9 @@ func (j *job) run(ctx context.Context) {
 	default:
 		j.info.Status = livekit.EgressStatus_EGRESS_COMPLETE
 	}
+	if s := j.info.Status; s == livekit.EgressStatus_EGRESS_COMPLETE || s == livekit.EgressStatus_EGRESS_LIMIT_REACHED {
+		j.writeManifest(ctx)
+	}
 	j.log.Info("recording ended", "status", j.info.Status, "err", j.info.Error)
 	if j.notify("egress_ended"); !j.superseded {
 		j.clean(ctx, err != nil && !empty)
@@ -306,7 +309,7 @@ func (j *job) activate(at time.Time) {
 
 // finish builds the file and stores its details in j.info. It gives up if the job is superseded.
 func (j *job) finish(ctx context.Context, ended time.Time) error {
-	if j.record.OriginNs == 0 || j.onlyUnrecordable() {
+	if j.record.OriginNs == 0 {
 		canceled, cancel := context.WithCancel(ctx)
 		cancel()
 		_ = j.live.close(canceled)
@@ -314,6 +317,7 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 	}
 	var out recorder.Result
 	var err, liveErr error
+	unrecordable := j.onlyUnrecordable()
 	done := make(chan struct{})
 	ctx, cancel := context.WithTimeout(ctx, time.Until(ended.Add(chunkRetention)))
 	var wg sync.WaitGroup
@@ -325,7 +329,7 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 		defer close(done)
 		var sending sync.WaitGroup
 		j.unit.Go(&sending, func() { liveErr = j.live.close(ctx) })
-		if j.plan.file {
+		if j.plan.file && !unrecordable {
 			err = j.try(func() (err error) {
 				if err = j.composeLate(ctx); err == nil {
 					out, err = j.finalize(ctx)
@@ -337,6 +341,9 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 	})
 	if j.publishUntil(done); j.superseded {
 		return nil
+	}
+	if unrecordable {
+		return file.ErrEmpty
 	}
 	if !j.plan.file {
 		err = liveErr

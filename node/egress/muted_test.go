@@ -16,7 +16,7 @@ func (m *mesh) await(id string) *livekit.EgressInfo {
 	m.t.Helper()
 	m.stop("paris", id)
 	for !ended(m.get("paris", id)) {
-		time.Sleep(time.Second)
+		time.Sleep(100 * time.Millisecond)
 	}
 	return m.get("paris", id)
 }

@@ -79,7 +79,7 @@ func TestStorageOutageAtEnd(t *testing.T) {
 		}
 		a.m.complete(info.EgressId, 20*time.Second)
 		objects, err := bucket.ListBucket("meetings", &gofakes3.Prefix{}, gofakes3.ListBucketPage{})
-		if err != nil || len(objects.Contents) != 1 {
+		if err != nil || len(objects.Contents) != 2 { // the file and its manifest
 			t.Errorf("objects: %v %v", objects.Contents, err)
 		}
 	})

@@ -29,10 +29,11 @@ type plan struct {
 	sized                bool                     // the request specifies the video size
 
 	// The file output, if there is one.
-	file     bool
-	path     string
-	fileType livekit.EncodedFileType
-	s3       *livekit.S3Upload // nil for the local disk
+	file       bool
+	path       string
+	fileType   livekit.EncodedFileType
+	s3         *livekit.S3Upload // nil for the local disk
+	noManifest bool              // none is written next to the file
 
 	// These fields depend on the node's configuration, and are set by Service.plan.
 	subdirectory   string // the name of the room's scope, or ""
@@ -112,7 +113,7 @@ func planOf(info *livekit.EgressInfo) (*plan, error) {
 		if t.GetFile() == nil {
 			return nil, invalid("file or websocket_url is missing")
 		}
-		p.file, p.path, p.s3 = true, t.GetFile().Filepath, t.GetFile().GetS3()
+		p.file, p.path, p.s3, p.noManifest = true, t.GetFile().Filepath, t.GetFile().GetS3(), t.GetFile().DisableManifest
 		return p, checkStorage(p.s3, t.GetFile().Output == nil, p.path)
 	case *livekit.EgressInfo_Egress:
 		return p, p.parseUnified(r.Egress)
@@ -138,7 +139,7 @@ func (p *plan) parseOutputs(r request) error {
 	}
 	var fileType livekit.EncodedFileType
 	for _, f := range files {
-		p.file, p.path, p.s3, fileType = true, f.Filepath, f.GetS3(), f.FileType
+		p.file, p.path, p.s3, p.noManifest, fileType = true, f.Filepath, f.GetS3(), f.DisableManifest, f.FileType
 		if err := checkStorage(p.s3, f.Output == nil, p.path); err != nil {
 			return err
 		}

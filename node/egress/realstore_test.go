@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -109,7 +110,8 @@ func TestRealStoreDies(t *testing.T) {
 				files, left = s.objects("meetings")
 				return len(left) == 0
 			})
-			if !maps.Equal(files, want) {
+			manifest := path.Join(path.Dir(info.FileResults[0].Filename), info.EgressId+".json")
+			if want[manifest] = max(files[manifest], 1); !maps.Equal(files, want) {
 				t.Errorf("files %v, want %v", files, want)
 			}
 		})
@@ -142,7 +144,7 @@ func TestRealStoreAccess(t *testing.T) {
 		}
 		until(t, "the file exists, and chunks remain only under a retention policy", func() bool {
 			files, left := s.objects(bucket)
-			return len(files) == 1 && files["talk.ogg"] > 0 && (len(left) == 0 || bucket == "kept")
+			return len(files) == 2 && files["talk.ogg"] > 0 && files[id+".json"] > 0 && (len(left) == 0 || bucket == "kept")
 		})
 	}
 	m.upload.ForcePathStyle = false

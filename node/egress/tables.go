@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -98,17 +99,26 @@ func ended(info *livekit.EgressInfo) bool { return info.Status >= livekit.Egress
 // describe is like infoOf, but also fills in the files that previous owners finished after a takeover.
 func (t tables) describe(rec *meshpb.Recording) *livekit.EgressInfo {
 	info := infoOf(rec)
-	for i, f := range info.GetFileResults() {
+	if info != nil {
+		info.FileResults = t.withLateFiles(info)
+	}
+	return info
+}
+
+// withLateFiles returns a recording's files, including those that previous owners finished after a takeover.
+func (t tables) withLateFiles(info *livekit.EgressInfo) []*livekit.FileInfo {
+	files := slices.Clone(info.FileResults)
+	for i, f := range files {
 		if f.Filename != "" {
 			continue
 		}
 		for _, late := range t.lateFiles.List(info.EgressId + "/") {
 			if late.Value.StartedAt == f.StartedAt {
-				info.FileResults[i] = late.Value
+				files[i] = late.Value
 			}
 		}
 	}
-	return info
+	return files
 }
 
 // get returns a recording's record and its decoded info. info is nil if the recording is unknown.

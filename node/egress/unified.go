@@ -31,7 +31,7 @@ func (p *plan) parseUnified(r *livekit.StartEgressRequest) error {
 			if p.file {
 				return invalid("a recording can have only one file output")
 			}
-			p.file, p.path, p.s3, fileType = true, o.File.Filepath, to.GetS3(), o.File.FileType
+			p.file, p.path, p.s3, p.noManifest, fileType = true, o.File.Filepath, to.GetS3(), o.File.DisableManifest, o.File.FileType
 			err = checkStorage(p.s3, local, p.path)
 		case *livekit.Output_Stream:
 			err = p.live.addStream(o.Stream)

@@ -78,7 +78,7 @@ func (m *virtual) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// files lists the objects in the bucket, split into finished files and chunks.
+// files lists the objects in the bucket, split into finished files and chunks. It omits manifests.
 func (m *virtual) files() (finished, chunks []string) {
 	list, err := m.backend.ListBucket("meetings", &gofakes3.Prefix{}, gofakes3.ListBucketPage{})
 	if err != nil {
@@ -87,7 +87,7 @@ func (m *virtual) files() (finished, chunks []string) {
 	for _, o := range list.Contents {
 		if strings.Contains(o.Key, ".unfinished/") {
 			chunks = append(chunks, o.Key)
-		} else {
+		} else if !strings.HasSuffix(o.Key, ".json") {
 			finished = append(finished, o.Key)
 		}
 	}

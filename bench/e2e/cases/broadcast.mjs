@@ -100,7 +100,7 @@ async function stored(ctx) {
   const dir = path.join(ctx.stored, "paris");
   const segments = (await readdir(path.join(dir, "tv"))).filter((f) => f.endsWith(".ts"));
   assert(segments.length >= 14, `a minute has the segments ${segments}`);
-  const images = await readdir(path.join(dir, "stills"));
+  const images = (await readdir(path.join(dir, "stills"))).filter((f) => f.endsWith(".jpeg"));
   assert(images.length >= 6, `a minute has the images ${images}`);
   // The mean colour of the newest picture is the speaker's, since UpdateLayout.
   await until("the live playlist shows the speaker alone", 10, async () => {

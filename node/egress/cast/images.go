@@ -32,6 +32,34 @@ type images struct {
 	// The fields below are owned by the store goroutine.
 	info     livekit.ImagesInfo
 	onUpdate func(*livekit.ImagesInfo)
+	stored   []StoredImage
+}
+
+// StoredImage describes an image that the storage has accepted.
+type StoredImage struct {
+	Name, Location string
+	Taken          time.Time
+}
+
+// maxListedImages limits the memory for the list of an output's images to about 20 MB. At the default interval it lasts
+// for 11 days.
+const maxListedImages = 100_000
+
+// StoredImages returns the images that this node has stored. It must be called after Close.
+func (c *Cast) StoredImages() (out []StoredImage) {
+	for _, i := range c.images {
+		out = append(out, i.stored...)
+	}
+	return out
+}
+
+// list adds an image to the stored ones. An image that overwrites the previous one replaces its entry.
+func (i *images) list(image StoredImage) {
+	if n := len(i.stored); n > 0 && i.stored[n-1].Name == image.Name {
+		i.stored[n-1] = image
+	} else if n < maxListedImages {
+		i.stored = append(i.stored, image)
+	}
 }
 
 // capture extracts from a scene the images that are due during it.
@@ -52,7 +80,8 @@ func (i *images) capture(ctx context.Context, path string, from, length time.Dur
 		}
 		i.count++
 		taken := i.clock(i.next).UnixNano()
-		if err := i.store.put(name+".jpeg", data, func(context.Context, string) error {
+		if err := i.store.put(name+".jpeg", data, func(_ context.Context, location string) error {
+			i.list(StoredImage{name + ".jpeg", location, time.Unix(0, taken)})
 			if i.info.FilenamePrefix, i.info.EndedAt = i.Prefix, taken; i.info.StartedAt == 0 {
 				i.info.StartedAt = taken
 			}

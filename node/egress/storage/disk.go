@@ -107,7 +107,7 @@ func (d *Disk) Get(_ context.Context, name string) (io.ReadCloser, error) {
 
 // Name implements Store.
 func (d *Disk) Name(name string) string {
-	name = path.Clean(strings.TrimLeft(name, "/"))
+	name = cleanName(name)
 	for i := 1; i < maxDuplicates; i++ {
 		if _, err := d.root.Lstat(numbered(name, i)); err != nil {
 			return numbered(name, i)
@@ -156,7 +156,7 @@ func (d *Disk) reserve(name string) (string, error) {
 	if before, err := d.root.ReadFile(d.at(reservedNameFile)); err == nil {
 		return string(before), nil
 	}
-	name = path.Clean(strings.TrimLeft(name, "/"))
+	name = cleanName(name)
 	if err := errors.Join(d.root.MkdirAll(path.Dir(name), 0o750), d.root.MkdirAll(d.at(""), 0o750)); err != nil {
 		return "", err
 	}

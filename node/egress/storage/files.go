@@ -43,8 +43,11 @@ func (f Directory) replace(name string, data []byte, check func() error) (locati
 	if err != nil {
 		return "", errors.Join(err, f.root.Remove(next))
 	}
-	return filepath.Join(f.root.Name(), name), nil
+	return f.Location(name), nil
 }
+
+// Location returns the path of a file.
+func (f Directory) Location(name string) string { return filepath.Join(f.root.Name(), cleanName(name)) }
 
 // OpenFiles returns a store for files in a bucket. It returns an error if the bucket will never accept a file.
 func OpenFiles(ctx context.Context, b Bucket) (*S3, error) {
@@ -67,3 +70,6 @@ func (s *S3) Write(ctx context.Context, name string, data []byte) (location stri
 	})
 	return s.location(name), err
 }
+
+// Location returns the URL of a file.
+func (s *S3) Location(name string) string { return s.location(s.key(name)) }

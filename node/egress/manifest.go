@@ -1,0 +1,163 @@
+package egress
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"maille/node/egress/cast"
+	"maille/node/egress/storage"
+	"maille/proto/livekit"
+)
+
+// manifest lists what a recording has stored, under the JSON names that LiveKit Egress uses. Times are in Unix
+// nanoseconds, except for those of images.
+type manifest struct {
+	EgressID     string             `json:"egress_id"`
+	RoomID       string             `json:"room_id,omitempty"`
+	RoomName     string             `json:"room_name,omitempty"`
+	StartedAt    int64              `json:"started_at,omitempty"`
+	EndedAt      int64              `json:"ended_at,omitempty"`
+	Publisher    string             `json:"publisher_identity,omitempty"`
+	TrackID      string             `json:"track_id,omitempty"`
+	TrackKind    string             `json:"track_kind,omitempty"`
+	TrackSource  string             `json:"track_source,omitempty"`
+	AudioTrackID string             `json:"audio_track_id,omitempty"`
+	VideoTrackID string             `json:"video_track_id,omitempty"`
+	Files        []manifestFile     `json:"files,omitempty"`
+	Playlists    []manifestPlaylist `json:"playlists,omitempty"`
+	Images       []manifestFile     `json:"images,omitempty"`
+}
+
+type manifestFile struct {
+	Filename  string    `json:"filename"`
+	Timestamp time.Time `json:"timestamp,omitzero"`
+	Location  string    `json:"location"`
+}
+
+type manifestPlaylist struct {
+	Location string         `json:"location"`
+	Segments []manifestFile `json:"segments,omitempty"`
+}
+
+// manifestTimeout limits how long an unavailable storage can delay the end of a recording whose media is already stored.
+const manifestTimeout = 10 * time.Second
+
+// writeManifest stores the manifest next to each output that asks for one, and reports the first location. A failure is
+// only logged.
+func (j *job) writeManifest(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, manifestTimeout)
+	defer cancel()
+	j.describe() // the live outputs may have finished since the last update
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(j.manifest()); err != nil {
+		j.log.Warn("failed to encode the manifest of a recording", "err", err)
+		return
+	}
+	for _, to := range j.manifestDirectories() {
+		location, err := j.storeManifest(ctx, to, text.Bytes())
+		if err != nil {
+			j.log.Warn("failed to store the manifest of a recording", "err", err)
+			continue
+		}
+		j.info.ManifestLocation = cmp.Or(j.info.ManifestLocation, location)
+	}
+}
+
+// outputDirectory is the directory of an output within its storage.
+type outputDirectory struct {
+	s3   *livekit.S3Upload // nil for the local disk
+	path string
+}
+
+func (j *job) manifestDirectories() (out []outputDirectory) {
+	add := func(disabled bool, s3 *livekit.S3Upload, name string) {
+		if dir := (outputDirectory{s3, path.Dir(name)}); !disabled && !slices.Contains(out, dir) {
+			out = append(out, dir)
+		}
+	}
+	p := j.plan
+	add(!p.file || p.noManifest, p.s3, fileName(p, j.info, j.first(), j.nameTime(), "json"))
+	for i, s := range p.live.segments[:min(len(p.live.segments), len(j.info.SegmentResults))] {
+		add(s.DisableManifest, s.s3, j.info.SegmentResults[i].PlaylistName)
+	}
+	for i, image := range p.live.images[:min(len(p.live.images), len(j.info.ImageResults))] {
+		add(image.DisableManifest, image.s3, j.info.ImageResults[i].FilenamePrefix)
+	}
+	return out
+}
+
+// outputStorage is the storage of an output.
+type outputStorage interface {
+	cast.Files
+	Location(name string) string
+	Close() error
+}
+
+// openOutput opens the storage of an output that has ended. s3 is nil for the local disk.
+func (j *job) openOutput(s3 *livekit.S3Upload) (outputStorage, error) {
+	if s3 == nil {
+		return storage.OpenDirectory(j.directory())
+	}
+	bucket := j.service.bucket(j.plan, "", 0, j.unit, func(error) {})
+	bucket.To = s3
+	return storage.OpenS3(bucket)
+}
+
+func (j *job) storeManifest(ctx context.Context, to outputDirectory, text []byte) (location string, err error) {
+	files, err := j.openOutput(to.s3)
+	if err != nil {
+		return "", err
+	}
+	defer files.Close()
+	return files.Write(ctx, path.Join(to.path, j.info.EgressId+".json"), text)
+}
+
+func (j *job) manifest() manifest {
+	info := j.info
+	m := manifest{
+		EgressID: info.EgressId, RoomID: info.RoomId, RoomName: info.RoomName, StartedAt: info.StartedAt, EndedAt: info.EndedAt, Publisher: j.plan.identity,
+	}
+	if m.TrackID = info.GetTrack().GetTrackId(); m.TrackID == "" {
+		m.AudioTrackID, m.VideoTrackID = j.plan.audio, j.plan.video
+	} else if first := j.first(); first != nil {
+		m.Publisher, m.TrackKind, m.TrackSource = first.owner, strings.ToLower(first.info.Type.String()), strings.ToLower(first.info.Source.String())
+	}
+	for _, f := range j.service.withLateFiles(info) {
+		if f.Filename != "" {
+			m.Files = append(m.Files, manifestFile{Filename: f.Filename, Location: f.Location})
+		}
+	}
+	for _, s := range info.SegmentResults {
+		m.Playlists = append(m.Playlists, manifestPlaylist{Location: s.PlaylistLocation})
+	}
+	if j.live == nil || j.live.Cast == nil {
+		return m
+	}
+	if n := len(m.Playlists); n > 0 {
+		m.Playlists[n-1].Segments = j.manifestSegments()
+	}
+	for _, image := range j.live.StoredImages() {
+		m.Images = append(m.Images, manifestFile{image.Name, image.Taken.UTC(), image.Location})
+	}
+	return m
+}
+
+func (j *job) manifestSegments() (out []manifestFile) {
+	files, err := j.openOutput(j.plan.live.segments[0].s3)
+	if err != nil {
+		return nil // storeManifest reports it
+	}
+	defer files.Close()
+	for _, name := range j.live.SegmentNames() {
+		out = append(out, manifestFile{Filename: name, Location: files.Location(name)})
+	}
+	return out
+}
