@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -344,8 +345,10 @@ type leg struct {
 	answer           message // the node's 200, for an inbound call
 }
 
+var legs atomic.Int64
+
 func newLeg() *leg {
-	return &leg{callID: rand.Text(), from: "<sip:+33601@phones.example.org>;tag=p", to: "<sip:+33100@10.0.0.1>"}
+	return &leg{callID: fmt.Sprint("leg", legs.Add(1)), from: "<sip:+33601@phones.example.org>;tag=p", to: "<sip:+33100@10.0.0.1>"}
 }
 
 // send sends a request in a new transaction. A CANCEL belongs to the previous one.
