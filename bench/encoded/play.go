@@ -12,6 +12,9 @@ import (
 
 // Player pushes packets into a relay track, as a peer connection does.
 type Player struct {
+	// Level, if not 0, is the audio level of the next packets, in -dBov.
+	Level uint8
+
 	t        testing.TB
 	track    *track.Track
 	inspect  *codec.Inspector
@@ -20,7 +23,7 @@ type Player struct {
 
 // NewPlayer returns a player for one encoding of a track.
 func NewPlayer(t testing.TB, into *track.Track, encoding uint8) *Player {
-	return &Player{t, into, codec.NewInspector(into.Mime()), encoding}
+	return &Player{t: t, track: into, inspect: codec.NewInspector(into.Mime()), encoding: encoding}
 }
 
 // Push pushes a packet into the track. arrived is its arrival time on the relay.Now clock.
@@ -34,6 +37,7 @@ func (p *Player) Push(r Packet, arrived int64) {
 		p.t.Fatal(err)
 	}
 	q.Arrived, q.Encoding, q.Spatial = arrived, p.encoding, p.encoding
+	q.Level, q.HasLevel = p.Level, p.Level != 0
 	p.inspect.Inspect(q)
 	p.track.Push(q)
 }

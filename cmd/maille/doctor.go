@@ -18,6 +18,7 @@ import (
 	"maille/mesh"
 	"maille/node/certificate"
 	"maille/node/config"
+	"maille/node/egress/compose"
 	"maille/node/ffmpeg"
 )
 
@@ -67,7 +68,7 @@ func thisMachine(ctx context.Context, admin string) doctor.Machine {
 			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		},
 		FFmpeg: func(ctx context.Context) error {
-			return ffmpeg.Require(ctx, "libx264", "libvpx", "libopus", "aac", "libmp3lame", "mjpeg")
+			return ffmpeg.Require(ctx, append(compose.Components(), ffmpeg.Encoder.Named("libx264", "libvpx", "libopus")...)) // the latter for ingress
 		},
 	}
 }

@@ -43,7 +43,10 @@ func (j *job) newBroadcast(ctx context.Context) (cfg cast.Config, err error) {
 		Unit: j.unit, Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
 		Audio: !j.plan.videoOnly, Video: !j.plan.audioOnly, Dial: j.service.deps.Net.DialContext, Log: j.log,
 		Resolve: net.DefaultResolver.LookupHost, Destinations: j.service.deps.Destinations, Faults: j.service.deps.Faults,
-		Encoding: cast.Encoding{Width: video.Width, Height: video.Height, FPS: video.FPS, VideoBitrate: video.Bitrate, AudioBitrate: 128},
+		Encoding: cast.Encoding{Width: video.Width, Height: video.Height, FPS: video.FPS, VideoBitrate: video.Bitrate},
+	}
+	if audio := audioOptions(j.plan); audio != nil {
+		cfg.Encoding.AudioBitrate, cfg.Encoding.SampleRate = audio.LiveBitrate, audio.Rate
 	}
 	if j.record.AskedNs == 0 {
 		j.record.AskedNs = time.Now().UnixNano()
@@ -96,8 +99,9 @@ func (j *job) broadcast(ctx context.Context) error {
 	for n, i := range j.plan.live.images {
 		out := cast.Images{
 			Prefix: j.liveName(cmp.Or(i.FilenamePrefix, defaultLiveName)), Interval: time.Duration(cmp.Or(i.CaptureInterval, defaultImageIntervalSeconds)) * time.Second,
-			Width: cmp.Or(int(i.Width), cfg.Encoding.Width), Height: cmp.Or(int(i.Height), cfg.Encoding.Height), Suffix: i.FilenameSuffix,
+			Suffix: i.FilenameSuffix,
 		}
+		out.Width, out.Height = imageSize(i.ImageOutput, cfg.Encoding.Width, cfg.Encoding.Height)
 		if n < len(j.info.ImageResults) {
 			out.Before = int(j.info.ImageResults[n].ImageCount)
 		}

@@ -13,7 +13,6 @@ import (
 	"maille/node/egress/compose"
 	"maille/node/egress/file"
 	"maille/node/egress/recorder"
-	"maille/proto/livekit"
 	"maille/relay/fault"
 )
 
@@ -61,15 +60,14 @@ func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding)
 	o := compose.Options{Dir: dir, End: j.length, From: e.from, Unit: j.unit, Parser: j.parser, Skipped: func(sid string, err error) {
 		j.log.Warn("leaving out a track that cannot be decoded", "track", sid, "err", err)
 	}}
+	o.MissingFont = func(err error) { j.log.Warn("cannot draw a name in the recording", "err", err) }
 	if e.file {
 		o.Name = c.name
 	}
 	if e.to != nil {
 		o.Live = e.to
 	}
-	if !j.plan.videoOnly {
-		o.Audio = audioOptions(j.plan)
-	}
+	o.Audio = audioOptions(j.plan)
 	release := func() {}
 	if !j.plan.audioOnly {
 		o.Video = videoOptions(j.plan)
@@ -81,10 +79,11 @@ func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding)
 		defer close(c.done)
 		defer release()
 		defer c.cancel() // kills ffmpeg after a panic
-		c.end, c.err = compose.Run(ctx, archive.Chunks(ctx, e.live), o)
-		if c.err = cmp.Or(archive.Err(), c.err); c.err != nil && ctx.Err() == nil && !errors.Is(c.err, file.ErrEmpty) {
-			j.log.Warn("failed to encode recording", "err", c.err)
+		end, err := compose.Run(ctx, archive.Chunks(ctx, e.live), o)
+		if err = cmp.Or(archive.Err(), err); err != nil && ctx.Err() == nil && !errors.Is(err, file.ErrEmpty) {
+			j.log.Warn("failed to encode recording", "err", err)
 		}
+		c.end, c.err = end, err
 	})
 	return c, nil
 }
@@ -176,68 +175,4 @@ func (j *job) deliver(ctx context.Context, path, name string, r recorder.Result)
 	r.Size = info.Size()
 	r.Filename, r.Location, err = j.store.Finish(ctx, name, f, r.Size)
 	return r, err
-}
-
-// format returns the extension of the file that ffmpeg produces.
-func format(p *plan) string {
-	switch {
-	case !p.audioOnly || p.fileType == livekit.EncodedFileType_MP4:
-		return "mp4"
-	case p.fileType == livekit.EncodedFileType_MP3:
-		return "mp3"
-	}
-	return "ogg"
-}
-
-// The range of audio bitrates that MP3, AAC and Opus have in common, in kbit/s.
-const minAudioBitrate, maxAudioBitrate = 8, 320
-
-// audioOptions returns the encoder settings for mixed audio. MP4 files use AAC, because QuickTime and Windows Media
-// Player cannot play Opus in MP4.
-func audioOptions(p *plan) *compose.Audio {
-	out := &compose.Audio{Codec: "libopus", Bitrate: 64, Rate: 48000, Continuous: p.composite()}
-	switch {
-	case format(p) == "mp3":
-		out.Codec, out.Bitrate = "libmp3lame", 128
-	case format(p) == "mp4" && p.options.GetAudioCodec() != livekit.AudioCodec_OPUS:
-		out.Codec, out.Bitrate = "aac", 128
-	}
-	if b := p.options.GetAudioBitrate(); b > 0 {
-		out.Bitrate = int(min(max(b, minAudioBitrate), maxAudioBitrate))
-	}
-	return out
-}
-
-// The limits of a composite: 4K video in either orientation.
-const (
-	maxVideoSide    = 3840 // pixels
-	maxFrameRate    = 60
-	maxVideoBitrate = 50_000 // kbit/s
-)
-
-// minVideoSide is the smallest width or height, in pixels, at which a tile fits between the margins of a layout.
-const minVideoSide = 32
-
-// videoOptions returns the encoder settings for composited video.
-func videoOptions(p *plan) *compose.Video {
-	o, defaults := p.options, preset(livekit.EncodingOptionsPreset_H264_720P_30)
-	clamp := func(v, defaults, limit int32) int {
-		if v <= 0 {
-			v = defaults
-		}
-		// H.264 needs even dimensions, and the compositor halves the frame rate under CPU pressure.
-		return max(int(min(v, limit))&^1, 2)
-	}
-	out := &compose.Video{
-		Width: max(clamp(o.GetWidth(), defaults.Width, maxVideoSide), minVideoSide), Height: max(clamp(o.GetHeight(), defaults.Height, maxVideoSide), minVideoSide),
-		FPS: clamp(o.GetFramerate(), defaults.Framerate, maxFrameRate), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, maxVideoBitrate),
-		Profile: "main", Layout: p.layout, Single: !p.wholeRoom(), Turn: !p.sized,
-	}
-	switch o.GetVideoCodec() {
-	case livekit.VideoCodec_H264_BASELINE:
-		out.Profile = "baseline"
-	case livekit.VideoCodec_H264_HIGH:
-		out.Profile = "high"
-	}
-	return out
 }

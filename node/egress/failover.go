@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"maille/node/egress/compose"
+	"maille/node/ffmpeg"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -153,13 +155,22 @@ func (s *Service) checkOrphaned(rec *meshpb.Recording, id string) error {
 
 // checkCapable returns an error if this node lacks something that the recording needs.
 func (s *Service) checkCapable(p *plan) error {
-	if _, err := compose.Find(); err != nil && p.wantsFFmpeg() {
-		if p.needsFFmpeg() {
+	if p.wantsFFmpeg() {
+		switch err := p.checkFFmpeg(compose.KeepNone); {
+		case err == nil:
+		case p.needsFFmpeg():
 			return status.Error(codes.FailedPrecondition, err.Error())
+		default:
+			s.log.Warn("recording will keep the published codecs, which few players support in MP4, and ignore its encoding options", "err", err)
 		}
-		s.log.Warn("recording will keep the published codecs, which few players support in MP4", "err", err)
 	}
 	return dirError(os.MkdirAll(s.temp(), 0o750))
+}
+
+// lacksFFmpeg reports whether another node's error says that its ffmpeg is missing or unsuitable. All releases answer
+// that with the same advice.
+func lacksFFmpeg(err error) bool {
+	return status.Code(err) == codes.FailedPrecondition && strings.Contains(err.Error(), ffmpeg.InstallAdvice)
 }
 
 func dirError(err error) error {

@@ -113,6 +113,7 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	cfg := recorder.Config{
 		Store: j.store, Now: time.Now, Log: j.log, Loudest: j.plan.composite(), Term: j.term, Tracks: archive.Tracks, Unit: j.unit, Parser: j.parser,
 		OnStart: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.live.any(),
+		Stage: j.plan.stage(),
 	}
 	if j.plan.live.socket != "" {
 		cfg.OnAudio = j.onAudio
@@ -213,7 +214,7 @@ func (j *job) run(ctx context.Context) {
 	}
 	j.info.Error = j.live.incomplete()
 	switch {
-	case j.unit.Failed():
+	case j.unit.Failed() || errors.Is(err, fault.ErrPanic): // the encoder reports its panic before the unit does
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, string(reasonPanic)
 	case why == reasonEncrypted || why == reasonCodec:
 		j.info.Status, j.info.Error = livekit.EgressStatus_EGRESS_FAILED, string(why)

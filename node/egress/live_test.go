@@ -3,7 +3,10 @@ package egress
 import (
 	"net"
 	"net/http"
+	"os/exec"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,14 +18,16 @@ import (
 	"maille/proto/livekit"
 )
 
-// An HLS playlist grows while Ann speaks for a few seconds. The test runs in real time, because the encoders are
-// external processes.
+// An HLS playlist with the requested encoding grows while Ann speaks for a few seconds. The test runs in real time,
+// because the encoders are external processes.
 func TestLive(t *testing.T) {
 	encoded.Need(t)
 	dir := t.TempDir()
 	a := open(t, dir, new(net.Dialer).DialContext, 0)
 	info, err := a.service.StartRecording(t.Context(), &livekit.EgressInfo{RoomName: "standup", Request: &livekit.EgressInfo_Participant{Participant: &livekit.ParticipantEgressRequest{
-		Identity: "ann", Options: &livekit.ParticipantEgressRequest_Advanced{Advanced: &livekit.EncodingOptions{Width: 320, Height: 180}},
+		Identity: "ann", Options: &livekit.ParticipantEgressRequest_Advanced{Advanced: &livekit.EncodingOptions{
+			Width: 320, Height: 180, Framerate: 15, KeyFrameInterval: 1, AudioFrequency: 44100, AudioBitrate: 32,
+		}},
 		SegmentOutputs: []*livekit.SegmentedFileOutput{{FilenamePrefix: "tv/{room_name}", LivePlaylistName: "now"}},
 	}}})
 	if err != nil {
@@ -42,6 +47,25 @@ func TestLive(t *testing.T) {
 	}
 	if got := encoded.Length(t, filepath.Join(a.dir, "tv", "standup.m3u8")); got < length-100*time.Millisecond {
 		t.Errorf("the playlist has %v", got)
+	}
+	report, err := exec.CommandContext(t.Context(), "ffprobe", "-v", "error", "-of", "csv=p=0", "-show_entries",
+		"stream=sample_rate,r_frame_rate:packet=codec_type,size,flags", filepath.Join(a.dir, "tv", "standup_00000.ts")).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var frames, keyframes, audioSize int
+	for line := range strings.Lines(string(report)) {
+		switch packet := strings.Split(line, ","); packet[0] {
+		case "video":
+			frames++
+			keyframes += strings.Count(packet[2], "K")
+		case "audio":
+			size, _ := strconv.Atoi(packet[1])
+			audioSize += size
+		}
+	}
+	if bitrate := audioSize * 8 / 4000; frames != 60 || keyframes != 4 || bitrate > 40 || !strings.Contains(string(report), "\n44100,") {
+		t.Errorf("a segment of 4 s has %d frames, %d keyframes and %d kbit/s of audio:%s", frames, keyframes, bitrate, report[len(report)-50:])
 	}
 }
 

@@ -26,6 +26,7 @@ type plan struct {
 	mixing               *mixing // nil for a plain stereo mix or a single participant
 	layout               string
 	options              *livekit.EncodingOptions // nil for the default
+	advanced             bool                     // options are the request's own, not those of a preset
 	sized                bool                     // the request specifies the video size
 
 	// The file output, if there is one.
@@ -183,7 +184,8 @@ func (p *plan) parseEncoding(fileType livekit.EncodedFileType, r interface {
 	if p.options = r.GetAdvanced(); p.options == nil {
 		p.options = preset(r.GetPreset())
 	}
-	p.sized = r.GetAdvanced() != nil || r.GetPreset() != livekit.EncodingOptionsPreset_H264_720P_30
+	p.advanced = r.GetAdvanced() != nil
+	p.sized = p.advanced || r.GetPreset() != livekit.EncodingOptionsPreset_H264_720P_30
 	if p.fileType == livekit.EncodedFileType_OGG || p.fileType == livekit.EncodedFileType_MP3 {
 		if p.videoOnly {
 			return invalid("file type %s is audio-only; use MP4 for video", p.fileType)
@@ -212,19 +214,18 @@ func (p *plan) needsFFmpeg() bool {
 	return p.composite() || p.live.composed() || p.fileType == livekit.EncodedFileType_MP3
 }
 
-// wantsFFmpeg reports whether the requested codecs differ from those that participants publish. For a single
-// participant, a node without ffmpeg falls back to the published codecs.
+// wantsFFmpeg reports whether the requested encoding differs from what participants publish. For a single
+// participant, a node without a suitable ffmpeg falls back to the published codecs.
 func (p *plan) wantsFFmpeg() bool {
-	return p.needsFFmpeg() || p.fileType == livekit.EncodedFileType_MP4 && !(p.opus() && p.audioOnly)
+	return p.needsFFmpeg() || p.asksForEncoding() || p.fileType == livekit.EncodedFileType_MP4 && !(p.opus() && p.audioOnly)
 }
 
 // converts reports whether a single-participant recording is transcoded with ffmpeg, and which video is copied without
 // re-encoding.
 func (p *plan) converts(tracks []file.Track) (keep compose.Keep, ok bool) {
-	_, findErr := compose.Find()
 	switch {
 	case !p.wantsFFmpeg():
-	case findErr != nil && !p.needsFFmpeg():
+	case !p.needsFFmpeg() && p.checkFFmpeg(compose.KeepNone) != nil:
 		return compose.KeepNone, false
 	case p.sized:
 		return compose.KeepNone, true
@@ -236,7 +237,7 @@ func (p *plan) converts(tracks []file.Track) (keep compose.Keep, ok bool) {
 	if !hasAudio || p.opus() || p.fileType != livekit.EncodedFileType_DEFAULT_FILETYPE || file.KindFor(p.kind(), tracks) != file.MP4 {
 		return compose.KeepNone, false
 	}
-	return compose.KeepAll, findErr == nil
+	return compose.KeepAll, p.checkFFmpeg(compose.KeepAll) == nil
 }
 
 // preset returns the encoding options of a LiveKit preset.

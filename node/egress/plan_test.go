@@ -15,6 +15,7 @@ import (
 	"maille/docs"
 	"maille/node/egress/compose"
 	"maille/node/egress/file"
+	"maille/node/ffmpeg"
 	"maille/proto/livekit"
 	"maille/relay/codec"
 )
@@ -171,7 +172,7 @@ func TestRequestWithTemplate(t *testing.T) {
 // A participant's codecs are kept where possible, and are converted to H.264 and AAC for MP4.
 func TestConversion(t *testing.T) {
 	vp8, h264, voice := []file.Track{{Codec: codec.Opus}, {Codec: codec.VP8}}, []file.Track{{Codec: codec.Opus}, {Codec: codec.H264}}, []file.Track{{Codec: codec.Opus}}
-	_, findErr := compose.Find()
+	_, findErr := ffmpeg.Find()
 	type request = livekit.ParticipantEgressRequest
 	opus := &livekit.ParticipantEgressRequest_Advanced{Advanced: &livekit.EncodingOptions{AudioCodec: livekit.AudioCodec_OPUS}}
 	for _, tc := range []struct {
@@ -228,8 +229,8 @@ func TestWithoutFFmpeg(t *testing.T) {
 // The compositor divides by the frame rate, so a value that is rounded down to 0 would crash the node.
 func TestSmallestEncodingOptions(t *testing.T) {
 	v := videoOptions(&plan{options: &livekit.EncodingOptions{Width: 1, Height: 1, Framerate: 1, VideoBitrate: 1}})
-	if got := min(v.Width, v.Height, v.FPS, v.Bitrate); got != 2 {
-		t.Errorf("the smallest value is %d, want 2: %+v", got, v)
+	if got := min(v.Width, v.Height, v.FPS, v.Bitrate, v.KeyframeInterval); got != 1 {
+		t.Errorf("the smallest value is %d, want 1: %+v", got, v)
 	}
 }
 

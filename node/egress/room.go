@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"image"
 	"slices"
 	"strings"
 	"time"
@@ -210,9 +211,13 @@ func (j *job) emptySince() time.Time {
 	return j.roomState.left
 }
 
-// maxFullSizeTracks is the number of tracks up to which a composite subscribes to cameras at full resolution. With more
-// tracks, each tile is small.
-const maxFullSizeTracks = 8
+// stage returns what chooses the video tracks and layers of a room composite, or nil for other recordings.
+func (p *plan) stage() recorder.Stage {
+	if !p.wholeRoom() || p.audioOnly {
+		return nil
+	}
+	return compose.NewStage(*videoOptions(p))
+}
 
 // tiles returns the name, the microphone state and the visible video tracks of each participant.
 func tiles(tracks []media.Recordable, participants []*livekit.ParticipantInfo) []recorder.Participant {
@@ -253,8 +258,8 @@ func (j *job) sources(tracks []media.Recordable) (out []recorder.Source) {
 			s.Line, s.Title = t.Info.Sid, compose.Title(t.Info.Sid, j.side(t))
 		case j.plan.wholeRoom():
 			s.Line, s.Title = t.Info.Sid, t.Info.Sid
-			if len(tracks) > maxFullSizeTracks && t.Info.Source != livekit.TrackSource_SCREEN_SHARE {
-				s.Spatial = relay.MaxSpatial - 2
+			for _, l := range t.Info.Layers {
+				s.Layers = append(s.Layers, image.Pt(int(l.Width), int(l.Height)))
 			}
 		case taken[s.Line]:
 			continue

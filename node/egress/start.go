@@ -60,7 +60,7 @@ func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) 
 	var failed error
 	serving, extra := s.candidates(record)
 	for i, node := range append(serving, extra...) {
-		if i >= len(serving) && status.Code(failed) != codes.Unavailable { // more capacity would not help
+		if i >= len(serving) && status.Code(failed) != codes.Unavailable && !lacksFFmpeg(failed) { // another node would not help
 			break
 		}
 		out, err := beginMethod.Call(ctx, s.cluster, node, cluster.Scope{Room: info.RoomName}, info)

@@ -3,6 +3,7 @@ package egress
 import (
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -47,7 +48,7 @@ func checkRequest(info *livekit.EgressInfo) error {
 	case p.audioOnly && len(p.live.images) > 0:
 		return invalid("an audio-only recording cannot have image outputs")
 	}
-	errs := []error{checkLayout(p.layout), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen), checkS3(p.s3)}
+	errs := []error{checkEncoding(p), checkImageNames(p.live.images), checkLayout(p.layout), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen), checkS3(p.s3)}
 	for _, s := range p.live.segments {
 		errs = append(errs, checkS3(s.s3))
 		for _, name := range []string{s.FilenamePrefix, s.PlaylistName, s.LivePlaylistName} {
@@ -78,6 +79,19 @@ func checkS3(s3 *livekit.S3Upload) error {
 	if u, err := url.Parse(endpoint); err == nil && u.Port() != "" {
 		if port, err := strconv.ParseUint(u.Port(), 10, 16); err != nil || port == 0 {
 			return invalid("the port in s3.endpoint must be between 1 and 65535")
+		}
+	}
+	return nil
+}
+
+// checkImageNames rejects image outputs that would overwrite each other's files with different images.
+func checkImageNames(images []imageOutput) error {
+	for n, a := range images {
+		if slices.ContainsFunc(images[:n], func(b imageOutput) bool {
+			same := a.Width == b.Width && a.Height == b.Height && a.CaptureInterval == b.CaptureInterval
+			return !same && a.FilenamePrefix == b.FilenamePrefix && a.FilenameSuffix == b.FilenameSuffix && proto.Equal(a.s3, b.s3)
+		}) {
+			return invalid("two image_outputs would write the same files; give each its own filename_prefix")
 		}
 	}
 	return nil

@@ -13,8 +13,11 @@ import (
 	"time"
 )
 
+// InstallAdvice ends every error about a missing or unsuitable ffmpeg.
+const InstallAdvice = "on this node (Debian: apt-get install ffmpeg)"
+
 // ErrMissing is returned if ffmpeg is not installed.
-var ErrMissing = errors.New("ffmpeg is not installed: install it on this node (Debian: apt-get install ffmpeg)")
+var ErrMissing = errors.New("ffmpeg is not installed: install it " + InstallAdvice)
 
 // Find returns the path of ffmpeg.
 func Find() (string, error) {
@@ -23,38 +26,6 @@ func Find() (string, error) {
 		return "", ErrMissing
 	}
 	return path, nil
-}
-
-// found holds the encoders that Require has seen, keyed by path and name. Absence is not cached, so that an operator
-// can install another build without a restart.
-var found sync.Map
-
-// Require returns an error unless ffmpeg is installed and has all of the given encoders.
-func Require(ctx context.Context, encoders ...string) error {
-	path, err := Find()
-	if err != nil {
-		return err
-	}
-	isMissing := func(name string) bool {
-		_, ok := found.Load([2]string{path, name})
-		return !ok
-	}
-	if !slices.ContainsFunc(encoders, isMissing) {
-		return nil
-	}
-	list, err := exec.CommandContext(ctx, path, "-hide_banner", "-encoders").Output()
-	if err != nil {
-		return fmt.Errorf("cannot list the encoders of ffmpeg: %w", err)
-	}
-	for line := range strings.Lines(string(list)) {
-		if columns := strings.Fields(line); len(columns) > 1 {
-			found.Store([2]string{path, columns[1]}, true)
-		}
-	}
-	if i := slices.IndexFunc(encoders, isMissing); i >= 0 {
-		return fmt.Errorf("ffmpeg lacks the encoder %s: install a build that has it on this node (Debian: apt-get install ffmpeg)", encoders[i])
-	}
-	return nil
 }
 
 // pipeTimeout limits the wait for the end of ffmpeg's output after it has exited. If ffmpeg is a wrapper script, its

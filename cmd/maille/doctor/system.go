@@ -46,8 +46,8 @@ func (e *examination) buffers(context.Context) {
 func (e *examination) ffmpeg(ctx context.Context) {
 	if err := e.FFmpeg(ctx); err != nil {
 		cause, _, _ := strings.Cut(err.Error(), ": install") // the advice is in the fix
-		e.report(Warning, "install a full build (Debian:  apt-get install ffmpeg)", "%s, so composite recordings, live streams and transcoding will fail", cause)
+		e.report(Warning, "install a full build (Debian:  apt-get install ffmpeg)", "%s, so composite recordings, live streams and transcoding may fail", cause)
 		return
 	}
-	e.report(OK, "", "ffmpeg has the encoders for recordings and ingress")
+	e.report(OK, "", "ffmpeg has the codecs, formats and filters for recordings and ingress")
 }

@@ -1,6 +1,7 @@
 package cast
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/mpeg4audio"
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/destination"
@@ -27,7 +29,7 @@ type Config struct {
 	Clock func(time.Duration) time.Time
 	// Audio and Video say whether the program has audio and video.
 	Audio, Video bool
-	// Encoding is announced to RTMP servers.
+	// Encoding must match the media. It is also announced to RTMP servers.
 	Encoding Encoding
 	// Streams are the URLs of the streaming servers.
 	Streams  []string
@@ -49,6 +51,18 @@ type Config struct {
 type Encoding struct {
 	Width, Height, FPS         int
 	VideoBitrate, AudioBitrate int // kbit/s
+	SampleRate                 int // Hz; 0 means 48 kHz
+}
+
+// aac returns the audio configuration of the program.
+func (e Encoding) aac() mpeg4audio.AudioSpecificConfig {
+	return mpeg4audio.AudioSpecificConfig{Type: mpeg4audio.ObjectTypeAACLC, SampleRate: cmp.Or(e.SampleRate, sampleRate), ChannelConfig: 2}
+}
+
+// aacTime returns the duration of n AAC packets.
+func (e Encoding) aacTime(n int64) time.Duration {
+	samples, rate := time.Duration(n*aacFrameSamples), time.Duration(e.aac().SampleRate)
+	return samples/rate*time.Second + samples%rate*time.Second/rate // in one product, it would overflow after two days
 }
 
 // Cast sends a program to the live outputs. It implements compose.Live.
@@ -195,7 +209,7 @@ func (c *Cast) Video(ctx context.Context, path string, from, length time.Duratio
 	if err != nil {
 		return err
 	}
-	units, err := readScene(f, from, length)
+	units, err := readClip(f, from, length)
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
@@ -203,7 +217,7 @@ func (c *Cast) Video(ctx context.Context, path string, from, length time.Duratio
 		return err
 	}
 	for _, i := range c.images {
-		if err := i.capture(ctx, path, from, length); err != nil {
+		if err := i.capture(ctx, path, from, length, len(units)); err != nil {
 			return err
 		}
 	}
@@ -212,7 +226,7 @@ func (c *Cast) Video(ctx context.Context, path string, from, length time.Duratio
 
 // Audio implements compose.Live.
 func (c *Cast) Audio(r io.Reader) {
-	err := readADTS(r, c.cfg.From, func(u unit) { _ = c.add(u.at+aacFrameSamples*time.Second/sampleRate, u) })
+	err := readADTS(r, c.cfg.From, c.cfg.Encoding, func(u unit) { _ = c.add(u.at+c.cfg.Encoding.aacTime(1), u) })
 	if err != nil {
 		c.cfg.Log.Warn("cannot read encoded audio for live output", "err", err)
 	}

@@ -1,7 +1,7 @@
 // Package cast delivers a recording live: to streaming servers over RTMP and SRT, as HLS segments and playlists, and as
 // still images.
 //
-// Package compose hands a Cast short H.264 clips, called scenes, and an AAC stream as soon as they are encoded. These
+// Package compose hands a Cast short H.264 clips and an AAC stream as soon as they are encoded. These
 // are interleaved by time into a single audio/video program (program.go). Segments and images are stored immediately
 // (hls.go, images.go, files.go), and the playlists continue those of the previous node (index.go, playlist.go).
 //

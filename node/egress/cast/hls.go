@@ -50,6 +50,7 @@ type hls struct {
 	Segments
 	clock        func(time.Duration) time.Time
 	audio, video bool
+	encoding     Encoding
 	store        *fileQueue
 	index        *index // owned by the store goroutine
 	// tag ends the names of the segments. After a takeover it is random, because the previous node may have used more
@@ -64,7 +65,7 @@ type hls struct {
 }
 
 func newHLS(cfg Config, store *fileQueue, onUpdate func(SegmentResults)) *hls {
-	h := &hls{Segments: *cfg.Segments, clock: cfg.Clock, audio: cfg.Audio, video: cfg.Video, store: store, index: newIndex(*cfg.Segments, onUpdate)}
+	h := &hls{Segments: *cfg.Segments, clock: cfg.Clock, audio: cfg.Audio, video: cfg.Video, encoding: cfg.Encoding, store: store, index: newIndex(*cfg.Segments, onUpdate)}
 	if h.Writer().Term > 0 {
 		h.tag = "_" + strings.ToLower(rand.Text()[:tagSize])
 	}
@@ -82,7 +83,7 @@ func (h *hls) add(u unit) (err error) {
 		return nil
 	case h.to == nil:
 		h.start = u.at
-		h.to, err = newTSWriter(&h.out, h.audio, h.video)
+		h.to, err = newTSWriter(&h.out, h.audio, h.video, h.encoding)
 	case entry && length >= h.Length-cutTolerance, length >= h.target()+maxOvershoot:
 		if err = h.cut(u.at); err == nil && !entry {
 			err = h.to.writeTables()
@@ -114,7 +115,7 @@ func (h *hls) cut(at time.Duration) error {
 }
 
 // flush stores the last segment.
-func (h *hls) flush() error { return h.cut(h.last + aacFrameSamples*time.Second/sampleRate) }
+func (h *hls) flush() error { return h.cut(h.last + h.encoding.aacTime(1)) }
 
 // end finalizes the playlists once all segments have been stored.
 func (h *hls) end() error {

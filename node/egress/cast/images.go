@@ -62,11 +62,11 @@ func (i *images) list(image StoredImage) {
 	}
 }
 
-// capture extracts from a scene the images that are due during it.
-func (i *images) capture(ctx context.Context, path string, from, length time.Duration) error {
+// capture extracts the images that are due during a clip, which has the given number of frames.
+func (i *images) capture(ctx context.Context, path string, from, length time.Duration, frames int) error {
 	for ; i.next < from+length; i.next += i.Interval {
-		at := min(max(i.next-from, 0), length*3/4) // there may be no frame at the very end
-		data, err := compose.Still(ctx, path, at, i.Width, i.Height)
+		frame := min(int(((i.next-from)*time.Duration(frames)+length/2)/length), frames-1)
+		data, err := compose.Still(ctx, path, frame, i.Width, i.Height)
 		if err != nil {
 			return err
 		}

@@ -66,16 +66,16 @@ func (p *program) take(n int) []unit {
 	return out
 }
 
-var errScene = errors.New("cast: video clip is not valid H.264")
+var errClip = errors.New("cast: video clip is not valid H.264")
 
-// readScene reads the video frames of a Matroska file that starts at offset from. The frames are evenly spaced.
-func readScene(r io.Reader, from, length time.Duration) ([]unit, error) {
+// readClip reads the video frames of a Matroska file that starts at offset from. The frames are evenly spaced.
+func readClip(r io.Reader, from, length time.Duration) ([]unit, error) {
 	p, err := file.ReadChunk(r)
 	if err != nil {
 		return nil, err
 	}
 	if len(p.Tracks) != 1 || len(p.Samples) == 0 {
-		return nil, errScene
+		return nil, errClip
 	}
 	sets, err := parameterSets(p.Tracks[0].Private)
 	if err != nil {
@@ -99,18 +99,18 @@ func readScene(r io.Reader, from, length time.Duration) ([]unit, error) {
 func parameterSets(b []byte) (out [][]byte, err error) {
 	const head = 5
 	if len(b) < head+1 {
-		return nil, errScene
+		return nil, errClip
 	}
 	b = b[head:]
 	for _, mask := range []byte{0x1f, 0xff} { // SPS count, then PPS count
 		if len(b) == 0 {
-			return nil, errScene
+			return nil, errClip
 		}
 		count := int(b[0] & mask)
 		b = b[1:]
 		for range count {
 			if len(b) < 2 || len(b)-2 < int(binary.BigEndian.Uint16(b)) {
-				return nil, errScene
+				return nil, errClip
 			}
 			n := 2 + int(binary.BigEndian.Uint16(b))
 			out, b = append(out, b[2:n]), b[n:]
@@ -120,13 +120,13 @@ func parameterSets(b []byte) (out [][]byte, err error) {
 }
 
 const (
-	// sampleRate is the audio sample rate in Hz. aacFrameSamples is the number of samples in an AAC packet.
+	// sampleRate is that of Opus, and the default of AAC, in Hz. aacFrameSamples is the number of samples in an AAC packet.
 	sampleRate, aacFrameSamples = 48000, 1024
 	adtsHeaderSize              = 7
 )
 
 // readADTS calls emit for each AAC packet in an ADTS stream (ISO 13818-7 section 6.2) that starts at offset from.
-func readADTS(r io.Reader, from time.Duration, emit func(unit)) error {
+func readADTS(r io.Reader, from time.Duration, e Encoding, emit func(unit)) error {
 	in, head := bufio.NewReader(r), make([]byte, adtsHeaderSize)
 	for n := int64(0); ; n++ {
 		if _, err := io.ReadFull(in, head); err != nil {
@@ -143,6 +143,6 @@ func readADTS(r io.Reader, from time.Duration, emit func(unit)) error {
 		if _, err := io.ReadFull(in, data); err != nil {
 			return err
 		}
-		emit(unit{at: from + time.Duration(n*aacFrameSamples*int64(time.Second)/sampleRate), aac: data, key: true})
+		emit(unit{at: from + e.aacTime(n), aac: data, key: true})
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"maille/relay/fault"
 )
 
-// playoutDelay is how long the first unit is held back before sending starts. It absorbs the varying time that scenes
+// playoutDelay is how long the first unit is held back before sending starts. It absorbs the varying time that clips
 // take to encode.
 const playoutDelay = 2500 * time.Millisecond
 

@@ -36,7 +36,8 @@ func (r *rtmp) start(u unit) error {
 		r.w.Tracks = append(r.w.Tracks, r.video)
 	}
 	if r.cfg.Audio {
-		r.audio = &gortmplib.Track{Codec: &codecs.MPEG4Audio{Config: &stereo}}
+		config := r.cfg.Encoding.aac()
+		r.audio = &gortmplib.Track{Codec: &codecs.MPEG4Audio{Config: &config}}
 		r.w.Tracks = append(r.w.Tracks, r.audio)
 	}
 	return r.w.Initialize()
@@ -57,7 +58,7 @@ func (r *rtmp) metadata() amf0.ECMAArray {
 	if r.cfg.Audio {
 		add("audiocodecid", message.CodecMPEG4Audio)
 		add("audiodatarate", e.AudioBitrate)
-		add("audiosamplerate", stereo.SampleRate)
+		add("audiosamplerate", e.aac().SampleRate)
 		add("audiosamplesize", 16)
 		add("audiochannels", 2)
 		out = append(out, amf0.ObjectEntry{Key: "stereo", Value: true})

@@ -49,7 +49,7 @@ func openSRT(ctx context.Context, u address, cfg Config) (sink, error) {
 		return nil, err
 	}
 	s := &srt{conn: conn, out: bufio.NewWriterSize(conn, srtPayload)}
-	if s.to, err = newTSWriter(s.out, cfg.Audio, cfg.Video); err != nil {
+	if s.to, err = newTSWriter(s.out, cfg.Audio, cfg.Video, cfg.Encoding); err != nil {
 		s.close()
 		return nil, err
 	}

@@ -4,13 +4,9 @@ import (
 	"io"
 	"time"
 
-	"github.com/bluenviron/mediacommon/v2/pkg/codecs/mpeg4audio"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mpegts"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mpegts/codecs"
 )
-
-// stereo is the audio configuration of every program.
-var stereo = mpeg4audio.AudioSpecificConfig{Type: mpeg4audio.ObjectTypeAACLC, SampleRate: sampleRate, ChannelConfig: 2}
 
 // tsWriter writes units as MPEG-TS.
 type tsWriter struct {
@@ -18,14 +14,14 @@ type tsWriter struct {
 	audio, video *mpegts.Track
 }
 
-func newTSWriter(w io.Writer, audio, video bool) (*tsWriter, error) {
+func newTSWriter(w io.Writer, audio, video bool, e Encoding) (*tsWriter, error) {
 	t := &tsWriter{w: &mpegts.Writer{W: w}}
 	if video {
 		t.video = &mpegts.Track{Codec: new(codecs.H264)}
 		t.w.Tracks = append(t.w.Tracks, t.video)
 	}
 	if audio {
-		t.audio = &mpegts.Track{Codec: &codecs.MPEG4Audio{Config: stereo}}
+		t.audio = &mpegts.Track{Codec: &codecs.MPEG4Audio{Config: e.aac()}}
 		t.w.Tracks = append(t.w.Tracks, t.audio)
 	}
 	return t, t.w.Initialize()

@@ -16,6 +16,8 @@ type Audio struct {
 	Codec   string // ffmpeg encoder name
 	Bitrate int    // kbit/s
 	Rate    int    // Hz
+	// LiveBitrate is the bitrate of the live output, which is always AAC, in kbit/s.
+	LiveBitrate int
 	// Continuous produces silence even if no audio packet ever arrives.
 	Continuous bool
 }
@@ -42,6 +44,9 @@ const (
 	audioFileName = "sound.mka"
 	// delayOpus is the delay of browsers' Opus encoders and delayAAC that of ffmpeg's AAC encoder, both in samples.
 	delayOpus, delayAAC = 312, 1024
+	// fastAACBitrate is the bitrate, in kbit/s, from which ffmpeg's fast AAC coder is used. It takes less than half the
+	// CPU time, and ffmpeg's manual rates it as worse than the default only below 64 kbit/s.
+	fastAACBitrate = 96
 )
 
 func newSoundtrack(ctx context.Context, o Options) (*soundtrack, error) {
@@ -55,15 +60,23 @@ func newSoundtrack(ctx context.Context, o Options) (*soundtrack, error) {
 	return s, s.start()
 }
 
-// start starts ffmpeg, with a limiter that keeps the mix from clipping.
+// encoder returns the ffmpeg arguments for one output, with a limiter that keeps the mix from clipping.
+func (s *soundtrack) encoder(codec string, bitrate int) []string {
+	args := []string{"-af", "alimiter=limit=0.95:level=0", "-c:a", codec, "-b:a", fmt.Sprintf("%dk", bitrate), "-ar", fmt.Sprint(s.opts.Rate)}
+	if codec == "aac" && bitrate >= fastAACBitrate {
+		args = append(args, "-aac_coder", "fast")
+	}
+	return args
+}
+
+// start starts ffmpeg.
 func (s *soundtrack) start() (err error) {
 	args := []string{"-f", "f32le", "-ar", fmt.Sprint(rate), "-ac", "2", "-probesize", "32", "-analyzeduration", "0", "-i", "pipe:0"}
-	const limiter = "alimiter=limit=0.95:level=0"
 	if s.keep {
-		args = append(args, "-af", limiter, "-c:a", s.opts.Codec, "-b:a", fmt.Sprintf("%dk", s.opts.Bitrate), "-ar", fmt.Sprint(s.opts.Rate), audioFileName)
+		args = append(append(args, s.encoder(s.opts.Codec, s.opts.Bitrate)...), audioFileName)
 	}
 	if s.live != nil {
-		args = append(args, "-af", limiter, "-c:a", "aac", "-b:a", "128k", "-flush_packets", "1", "-f", "adts", "pipe:1")
+		args = append(append(args, s.encoder("aac", s.opts.LiveBitrate)...), "-flush_packets", "1", "-f", "adts", "pipe:1")
 	}
 	if s.cmd, s.stderr, err = command(s.ctx, s.dir, args...); err != nil {
 		return err
@@ -82,7 +95,7 @@ func (s *soundtrack) start() (err error) {
 	}
 	delay := int(samples(s.from)) + delayOpus
 	if s.opts.Codec == "aac" {
-		delay += delayAAC
+		delay += delayAAC * rate / s.opts.Rate
 	}
 	s.mixer = newMixer(s.in, delay)
 	s.mixer.parser = s.parser

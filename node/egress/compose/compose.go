@@ -32,8 +32,10 @@ type Options struct {
 	// Unit is the recording that the run belongs to. Parser runs the code that parses a publisher's media; a panic in it
 	// drops the frame.
 	Unit, Parser *fault.Unit
-	// Skipped, if not nil, is called when a track is left out of a scene because ffmpeg cannot decode it.
+	// Skipped, if not nil, is called when a track is left out of a clip because ffmpeg cannot decode it.
 	Skipped func(sid string, err error)
+	// MissingFont, if not nil, is called once for each script that a name uses and no installed font covers.
+	MissingFont func(err error)
 }
 
 // Live receives a recording while it is being encoded. Times are offsets in the recording.
@@ -146,7 +148,7 @@ func Run(ctx context.Context, chunks iter.Seq[*file.Chunk], o Options) (end time
 }
 
 // mux combines already encoded video and audio into one file. Either may be "".
-func mux(ctx context.Context, dir, video, audio string, end time.Duration, out string) error {
+func mux(ctx context.Context, dir, video, audio string, end time.Duration, out string, options ...string) error {
 	var args []string
 	if video != "" {
 		args = append(args, "-f", "concat", "-i", video)
@@ -154,5 +156,5 @@ func mux(ctx context.Context, dir, video, audio string, end time.Duration, out s
 	if audio != "" {
 		args = append(args, "-i", audio)
 	}
-	return run(ctx, dir, append(args, "-c", "copy", "-t", fmt.Sprintf("%.3f", end.Seconds()), "-movflags", "+faststart", out)...)
+	return run(ctx, dir, append(append(args, options...), "-c", "copy", "-t", fmt.Sprintf("%.3f", end.Seconds()), "-movflags", "+faststart", out)...)
 }

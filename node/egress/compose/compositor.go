@@ -1,9 +1,11 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"image"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,85 +13,65 @@ import (
 	"time"
 
 	"maille/node/egress/file"
+	"maille/node/egress/graphics"
 	"maille/node/egress/recorder"
 	"maille/node/ffmpeg"
 	"maille/relay/fault"
 )
 
-// Video configures video encoding.
-type Video struct {
-	Width, Height, FPS int
-	Bitrate            int    // kbit/s
-	Profile            string // H.264 profile
-	Layout             string // applies when there are several participants
-
-	// Single makes one participant's video fill the frame.
-	Single bool
-	// Turn lets the output for a single participant switch to portrait if most of the input is portrait.
-	Turn bool
-	Keep Keep
-}
-
 const (
-	// maxSceneLength limits memory use to about 4 MB per participant. maxLiveSceneLength is shorter because live
-	// viewers have to wait for each scene to end.
-	maxSceneLength, maxLiveSceneLength = 20 * time.Second, 2 * time.Second
+	// maxClipLength limits memory use to about 4 MB per participant. maxLiveClipLength is shorter because live viewers
+	// have to wait for each clip to end. A clip is at least one keyframe interval long.
+	maxClipLength, maxLiveClipLength = 20 * time.Second, 2 * time.Second
 	// minSceneLength groups changes that occur close together into one scene.
 	minSceneLength = 500 * time.Millisecond
-	// maxBufferSize and maxBufferFrames limit what is held for a publisher that sends no keyframes. They allow for a
-	// minute at 8 Mbit/s and 60 frames per second.
-	maxBufferSize, maxBufferFrames = 64 << 20, 3600
-	// maxCropRatio is the aspect ratio beyond which video is not cropped. Cropping first scales the short side to the
-	// tile, which makes the long side huge.
-	maxCropRatio = 4
+	// maxClipTiles ends a clip early, at the cost of an extra keyframe, because ffmpeg needs filters and memory for every
+	// tile that moves or changes.
+	maxClipTiles = 100
 )
 
-// compositor renders the video of a recording scene by scene. A scene is an interval during which the layout does not
-// change.
+// compositor renders the video of a recording in clips, each of which is one run of ffmpeg and starts with a keyframe.
+// Clips end on the keyframe schedule, whatever happens in the meeting. Positions are frame numbers in the recording.
 type compositor struct {
-	ctx          context.Context
-	dir          string
-	opts         Video
-	keep         bool // whether to write a file
-	live         Live // may be nil
-	maxLength    time.Duration
-	effort       effort
-	participants []recorder.Participant
-	speaker      string
-	seating      seating
-	sceneStart   time.Duration           // start of the current scene
-	buffers      map[string]*trackBuffer // by sid
-	frames       int                     // frames in all scenes so far
-	list         strings.Builder         // scene list for ffmpeg's concat demuxer
-	scenes       int
-	parser       *fault.Unit
-	skipped      func(sid string, err error) // may be nil
+	ctx     context.Context
+	dir     string
+	opts    Video
+	keep    bool // whether to write a file
+	live    Live // may be nil
+	parser  *fault.Unit
+	skipped func(sid string, err error) // may be nil
+	effort  effort
+	painter *graphics.Painter
+
+	stage   *Stage
+	buffers map[string]*trackBuffer // by sid
+	newest  string                  // sid of the latest frame
+
+	origin    int           // first frame, from which keyframes are scheduled
+	start     int           // first frame of the current clip
+	scenes    []scene       // of the current clip, except for the current scene
+	tiles     int           // in scenes, counted as for maxClipTiles
+	changedAt time.Duration // of the last change that started a scene
+	clips     int
+	list      strings.Builder // clip list for ffmpeg's concat demuxer
 }
 
-// trackBuffer holds a track's frames, starting at the last keyframe before the current scene.
-type trackBuffer struct {
-	track    file.Track
-	portrait bool // taller than wide, as from a phone
-	narrow   bool // the aspect ratio has exceeded maxCropRatio
-	samples  []file.Sample
-	size     int           // of samples, in bytes
-	resume   time.Duration // earlier frames are dropped
-	dropping bool          // frames are dropped until the next keyframe
-}
-
-// drop discards the frames, and all further ones until the first keyframe after resume.
-func (r *trackBuffer) drop(resume time.Duration) {
-	r.samples, r.size, r.dropping, r.resume = nil, 0, true, max(r.resume, resume)
+// scene is an interval during which the tiles do not change.
+type scene struct {
+	from, to int
+	light    bool
+	tiles    []tile
+	videos   []placement
 }
 
 func newCompositor(ctx context.Context, o Options) *compositor {
-	f := &compositor{ctx: ctx, dir: o.Dir, opts: *o.Video, keep: o.Name != "", live: o.Live, maxLength: maxSceneLength, buffers: make(map[string]*trackBuffer)}
-	f.parser, f.skipped = o.Parser, o.Skipped
-	if f.live != nil {
-		f.maxLength, f.effort = maxLiveSceneLength, effort{true, initialEffort}
+	f := &compositor{
+		ctx: ctx, dir: o.Dir, opts: *o.Video, keep: o.Name != "", live: o.Live, parser: o.Parser, skipped: o.Skipped,
+		effort: effort{live: o.Live != nil}, painter: graphics.NewPainter(o.MissingFont),
+		stage: NewStage(*o.Video), buffers: make(map[string]*trackBuffer), changedAt: o.From,
 	}
-	f.frames = int(o.From * time.Duration(f.opts.FPS) / time.Second)
-	f.sceneStart = time.Duration(f.frames) * time.Second / time.Duration(f.opts.FPS)
+	f.origin = f.opts.frameAt(o.From)
+	f.start = f.origin
 	return f
 }
 
@@ -97,33 +79,46 @@ func (f *compositor) addFrame(t file.Track, s file.Sample) error {
 	if err := f.until(s.Time); err != nil {
 		return err
 	}
-	size := t
-	var hasSize bool
-	corrupt := s.Key && f.parser.Do(func() { hasSize = size.Describe(s.Data) == nil }) != nil
-	portrait := size.Height > size.Width
-	if r := f.buffers[t.Name]; hasSize && r != nil && r.portrait != portrait && s.Time-f.sceneStart >= minSceneLength {
-		if err := f.cut(s.Time); err != nil {
-			return err
-		}
-	}
 	r := f.buffers[t.Name]
-	if r == nil {
+	if r == nil || r.track.Number != t.Number {
 		r = &trackBuffer{track: t}
 		f.buffers[t.Name] = r
 	}
-	short, long := min(size.Width, size.Height), max(size.Width, size.Height)
-	if corrupt || hasSize && (short <= 0 || long > ffmpeg.MaxInputPixels/short) || r.size > maxBufferSize || len(r.samples) >= maxBufferFrames {
+	size, ok := r.frame, true
+	if s.Key {
+		size, ok = f.frameSize(r, s.Data)
+	}
+	if !ok || r.size > maxBufferSize || len(r.samples) >= maxBufferFrames {
 		r.drop(0)
 		return nil
 	}
-	if r.dropping = r.dropping && (!s.Key || s.Time < r.resume); r.dropping {
+	if len(r.samples) == 0 && (!s.Key || s.Time < r.resume) {
 		return nil
 	}
-	if hasSize {
-		r.portrait, r.narrow = portrait, r.narrow || long > short*maxCropRatio
+	if len(r.samples) == 0 || size != r.frame || f.opts.Single && t.Name != f.newest {
+		if err := f.change(s.Time); err != nil {
+			return err
+		}
 	}
-	r.samples, r.size = append(r.samples, s), r.size+len(s.Data)
+	if len(r.samples) > 0 || s.Key { // change may have found that the track cannot be decoded
+		r.frame, r.samples, r.size, f.newest = size, append(r.samples, s), r.size+len(s.Data), t.Name
+	}
 	return nil
+}
+
+// frameSize returns the size of a keyframe, or the track's previous size if it does not state one. It returns false if
+// the frame must not be decoded.
+func (f *compositor) frameSize(r *trackBuffer, keyframe []byte) (size image.Point, ok bool) {
+	described := file.Track{Codec: r.track.Codec}
+	var err error
+	switch panicked := f.parser.Do(func() { err = described.Describe(keyframe) }) != nil; {
+	case panicked:
+	case err == nil:
+		size = image.Pt(described.Width, described.Height)
+	default:
+		size = cmp.Or(r.frame, image.Pt(r.track.Width, r.track.Height))
+	}
+	return size, size.X > 0 && size.Y > 0 && size.X <= ffmpeg.MaxInputPixels/size.Y
 }
 
 func (f *compositor) note(s file.Sample) error {
@@ -131,131 +126,129 @@ func (f *compositor) note(s file.Sample) error {
 	if err := json.Unmarshal(s.Data, &n); err != nil {
 		return fmt.Errorf("decode recording metadata: %w", err)
 	}
-	if s.Time-f.sceneStart >= minSceneLength {
-		if err := f.cut(s.Time); err != nil {
-			return err
+	if err := f.until(s.Time); err != nil {
+		return err
+	}
+	err := f.change(s.Time)
+	f.stage.Apply(n)
+	return err
+}
+
+// change must be called before the tiles or the size of a video change. It ends the current scene, unless that has only
+// just started, in which case the change applies to all of it.
+func (f *compositor) change(now time.Duration) error {
+	if now-f.changedAt < minSceneLength {
+		return nil
+	}
+	f.changedAt = now
+	end := f.opts.frameAt(now)
+	if f.endScene(end); f.tiles < maxClipTiles {
+		return nil
+	}
+	return f.endClip(end)
+}
+
+// endScene adds the current scene to the clip.
+func (f *compositor) endScene(end int) {
+	previous := scene{to: f.start}
+	if n := len(f.scenes); n > 0 {
+		previous = f.scenes[n-1]
+	}
+	if end <= previous.to {
+		return
+	}
+	s := scene{from: previous.to, to: end, light: light(f.stage.layout), tiles: f.stage.tiles}
+	if f.opts.Single {
+		s.tiles = []tile{{w: f.opts.Width, h: f.opts.Height, source: f.newest, noCrop: true}}
+	}
+	for _, t := range s.tiles {
+		if r := f.buffers[t.source]; r != nil && len(r.samples) > 0 {
+			s.videos = append(s.videos, t.place(r.frame))
 		}
 	}
-	if n.Layout != nil {
-		f.opts.Layout = *n.Layout
+	moved := !slices.Equal(s.videos, previous.videos)
+	for _, t := range s.tiles {
+		if moved || !slices.Contains(previous.tiles, t) {
+			f.tiles++
+		}
 	}
-	if n.Participants != nil {
-		f.participants = *n.Participants
-	}
-	if n.Speaker != nil {
-		f.speaker = *n.Speaker
+	f.scenes = append(f.scenes, s)
+}
+
+// until renders the clips that have ended.
+func (f *compositor) until(now time.Duration) error {
+	for f.clipEnd() <= f.opts.frameAt(now) {
+		if err := f.endClip(f.clipEnd()); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-// until ends the current scene if it has reached its maximum length.
-func (f *compositor) until(now time.Duration) error {
-	if now-f.sceneStart < f.maxLength {
-		return nil
+// clipEnd returns the frame at which the next clip is due to start.
+func (f *compositor) clipEnd() int {
+	interval, length := f.opts.keyframeInterval(), maxClipLength
+	if past := (f.start - f.origin) % interval; past > 0 { // the previous clip ended early
+		return f.start - past + interval
 	}
-	return f.cut(now)
+	if f.live != nil {
+		length = maxLiveClipLength
+	}
+	return f.start + max(f.opts.frameAt(length)/interval, 1)*interval
 }
 
-// cut renders the current scene up to the given time.
-func (f *compositor) cut(now time.Duration) error {
-	frames := int(now*time.Duration(f.opts.FPS)/time.Second) - f.frames
-	if frames <= 0 {
+// endClip renders the current clip up to the given frame, and passes it to the outputs.
+func (f *compositor) endClip(end int) error {
+	if f.endScene(end); len(f.scenes) == 0 {
 		return nil
 	}
-	name := fmt.Sprintf("scene-%05d.mkv", f.scenes)
-	length := time.Duration(frames) * time.Second / time.Duration(f.opts.FPS)
-	start := time.Now()
-	if err := f.renderAround(name, f.tiles(), frames); err != nil {
+	end = f.scenes[len(f.scenes)-1].to
+	name := fmt.Sprintf("clip-%05d.mkv", f.clips)
+	from, to := f.opts.timeOf(f.start), f.opts.timeOf(end)
+	started := time.Now()
+	if err := f.renderAround(name, f.scenes); err != nil {
 		return err
 	}
 	if f.live != nil {
-		f.effort.observe(time.Since(start), length)
-		if err := f.live.Video(f.ctx, filepath.Join(f.dir, name), f.sceneStart, length); err != nil {
+		f.effort.observe(time.Since(started), to-from)
+		if err := f.live.Video(f.ctx, filepath.Join(f.dir, name), from, to-from); err != nil {
 			return err
 		}
 	}
 	if f.keep {
-		fmt.Fprintf(&f.list, "file %s\nduration %.6f\n", name, length.Seconds())
+		fmt.Fprintf(&f.list, "file %s\nduration %.6f\n", name, (to - from).Seconds())
 	} else if err := os.Remove(filepath.Join(f.dir, name)); err != nil {
 		return err
 	}
-	f.scenes++
-	f.frames += frames
-	f.sceneStart = time.Duration(f.frames) * time.Second / time.Duration(f.opts.FPS)
+	f.clips++
+	f.start, f.scenes, f.tiles = end, nil, 0
 	for sid, r := range f.buffers {
-		r.trim(f.sceneStart)
+		r.trim(to)
 		last := r.resume
 		if n := len(r.samples); n > 0 {
 			last = r.samples[n-1].Time
 		}
-		if f.sceneStart-last > maxSceneLength && !f.shown(sid) {
+		if to-last > maxClipLength && !f.opts.Single && !f.stage.published(sid) {
 			delete(f.buffers, sid)
 		}
 	}
 	return nil
 }
 
-// tiles lays out the visible participants. A single participant fills the frame.
-func (f *compositor) tiles() []tile {
-	if !f.opts.Single {
-		return f.seating.arrange(f.opts.Layout, f.participants, f.speaker, f.opts.Width, f.opts.Height)
-	}
-	newest, at := "", time.Duration(-1)
-	for sid, r := range f.buffers {
-		if n := len(r.samples); n > 0 && r.samples[n-1].Time > at {
-			newest, at = sid, r.samples[n-1].Time
-		}
-	}
-	return []tile{{w: f.opts.Width, h: f.opts.Height, source: newest, noCrop: true}}
-}
-
-func (f *compositor) shown(sid string) bool {
-	return f.opts.Single || slices.ContainsFunc(f.participants, func(p recorder.Participant) bool { return p.Camera == sid || p.Screen == sid })
-}
-
-// trim drops the frames that are not needed to decode from the given time on.
-func (r *trackBuffer) trim(from time.Duration) {
-	for i := len(r.samples) - 1; i > 0; i-- {
-		if s := r.samples[i]; s.Key && s.Time <= from {
-			for _, old := range r.samples[:i] {
-				r.size -= len(old.Data)
-			}
-			r.samples = slices.Delete(r.samples, 0, i)
-			return
-		}
-	}
-}
-
-// write writes the buffered frames to a file and returns the offset in that file at which the scene starts.
-func (r *trackBuffer) write(path string, scene time.Duration) (skip time.Duration, err error) {
-	start := min(r.samples[0].Time, scene)
-	p := file.Chunk{Tracks: []file.Track{r.track}}
-	for _, s := range r.samples {
-		s.Time -= start
-		p.Samples = append(p.Samples, s)
-		p.End = s.Time
-	}
-	out, err := os.Create(path)
-	if err != nil {
-		return 0, err
-	}
-	if err := p.Write(out); err != nil {
-		_ = out.Close()
-		return 0, err
-	}
-	return scene - start, out.Close()
-}
-
 func (f *compositor) close() error { return nil }
 
-// finish concatenates the scenes. If audio is not "", it names an audio file to mux in.
+// finish concatenates the clips. If audio is not "", it names an audio file to mux in.
 func (f *compositor) finish(end time.Duration, audio, out string) error {
-	if err := f.cut(end); err != nil || !f.keep { // a no-op if already cut past end
+	if err := f.until(end); err != nil {
 		return err
 	}
-	const list = "scenes.txt"
+	if err := f.endClip(max(f.opts.frameAt(end), f.origin+1)); err != nil || !f.keep {
+		return err
+	}
+	const list = "clips.txt"
 	if err := os.WriteFile(filepath.Join(f.dir, list), []byte("ffconcat version 1.0\n"+f.list.String()), 0o600); err != nil {
 		return err
 	}
-	return mux(f.ctx, f.dir, list, audio, end, out)
+	// The clips have timestamps in milliseconds. Rounding them to whole frames makes the frame rate exact.
+	return mux(f.ctx, f.dir, list, audio, end, out, "-video_track_timescale", fmt.Sprint(f.opts.FPS))
 }

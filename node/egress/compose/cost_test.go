@@ -4,10 +4,10 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"image"
 	"io"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -24,11 +24,14 @@ import (
 
 var cost = flag.Bool("cost", false, "measure how much CPU time recordings take")
 
-// cpuTime returns the CPU time used by this process or by its children.
-func cpuTime(who int) time.Duration {
-	var u syscall.Rusage
-	_ = syscall.Getrusage(who, &u)
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+// cpuTime returns the CPU time used by this process and its children.
+func cpuTime() (total time.Duration) {
+	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
+		var u syscall.Rusage
+		_ = syscall.Getrusage(who, &u)
+		total += time.Duration(u.Utime.Nano() + u.Stime.Nano())
+	}
+	return total
 }
 
 // discardLive is a Live that discards its input.
@@ -38,91 +41,115 @@ func (discardLive) Video(context.Context, string, time.Duration, time.Duration) 
 
 func (discardLive) Audio(r io.Reader) { _, _ = io.Copy(io.Discard, r) }
 
-// TestCost prints the CPU time per hour of recording. Run it with:
+// layer is one encoding of a camera.
+type layer struct {
+	size    image.Point
+	packets []encoded.Packet
+}
+
+// turnLength is how long each participant of a meeting speaks.
+const turnLength = 5 * time.Second
+
+// recordMeeting records participants who take turns to speak, and returns the chunks. It must run in virtual time. The
+// tracks of participant N are named TR_N_audio and TR_N_video.
+func recordMeeting(t *testing.T, stage recorder.Stage, participants int, audio []encoded.Packet, camera []layer) (chunks []*file.Chunk) {
+	s, err := storage.OpenDisk(t.TempDir(), "EG_1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	log := slog.New(slog.DiscardHandler)
+	r := recorder.Start(recorder.Config{Store: s, Now: time.Now, Log: log, Loudest: true, Stage: stage, OnStart: func(time.Time) {}, Failed: func(error) {}})
+	var scene recorder.Scene
+	var wg sync.WaitGroup
+	start := time.Now().Add(time.Millisecond) // after the recorder has subscribed
+	for i := range participants {
+		who := fmt.Sprint("person ", i)
+		publish := func(name string, kind relay.Kind, mime string, layers ...layer) string {
+			sid := fmt.Sprintf("TR_%d_%s", i, name)
+			source := recorder.Source{Sid: sid, Identity: who, Line: sid, Title: sid, Track: track.New(relay.TrackID(sid), kind, mime), Spatial: 2}
+			t.Cleanup(source.Track.Close)
+			for encoding, l := range layers {
+				source.Layers = append(source.Layers, l.size)
+				player := encoded.NewPlayer(t, source.Track, uint8(encoding))
+				wg.Go(func() {
+					for _, p := range l.packets {
+						time.Sleep(time.Until(start.Add(p.At)))
+						if player.Level = 0; kind == relay.Audio && int(p.At/turnLength)%participants == i {
+							player.Level = 20
+						}
+						player.Push(p, relay.Now())
+					}
+				})
+			}
+			scene.Sources = append(scene.Sources, source)
+			return sid
+		}
+		publish("audio", relay.Audio, "audio/opus", layer{packets: audio})
+		scene.Participants = append(scene.Participants, recorder.Participant{Identity: who, Name: who, Camera: publish("video", relay.Video, "video/VP8", camera...)})
+	}
+	r.Record(scene)
+	wg.Wait()
+	r.Stop(context.Background(), time.Now())
+	archive, err := recorder.OpenArchive(t.Context(), s, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.Collect(archive.Chunks(t.Context(), nil))
+}
+
+// TestCost prints the CPU time per hour of recording, for this process and ffmpeg together. Run it with:
 //
 //	go test ./node/egress/compose -run Cost -cost -v
 func TestCost(t *testing.T) {
 	if !*cost {
 		t.Skip("measurement only; enable it with -cost")
 	}
-	const clip, participants = time.Minute, 4
-	audio, video := encoded.Make(t, "audio/opus", clip), encoded.MakeSize(t, "video/VP8", clip, "1280x720", "1500k")
-	perHour := func(d time.Duration, of time.Duration) string {
-		return fmt.Sprintf("%.0f s", (d * time.Duration(time.Hour/of)).Seconds())
+	const length = 40 * time.Second
+	audio := encoded.Make(t, "audio/opus", length)
+	var simulcast []layer // the defaults of LiveKit's SDKs
+	for i, bitrate := range []string{"160k", "450k", "1500k"} {
+		size := image.Pt(320<<i, 180<<i)
+		simulcast = append(simulcast, layer{size, encoded.MakeSize(t, "video/VP8", length, fmt.Sprintf("%dx%d", size.X, size.Y), bitrate)})
 	}
-	dir := t.TempDir()
-	synctest.Test(t, func(t *testing.T) {
-		s, err := storage.OpenDisk(dir, "EG_1")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer s.Close()
-		log := slog.New(slog.DiscardHandler)
-		r := recorder.Start(recorder.Config{Store: s, Now: time.Now, Log: log, Loudest: true, OnStart: func(time.Time) {}, Failed: func(error) {}})
-		var scene recorder.Scene
-		var wg sync.WaitGroup
-		before := cpuTime(syscall.RUSAGE_SELF)
-		for i := range participants {
-			who := fmt.Sprint("person ", i)
-			for mime, media := range map[string][]encoded.Packet{"audio/opus": audio, "video/VP8": video} {
-				kind, sid := relay.Video, fmt.Sprint("TR_", i, mime)
-				if mime == "audio/opus" {
-					kind = relay.Audio
+	aac := &Audio{Codec: "aac", Bitrate: 128, LiveBitrate: 128, Rate: 48000}
+	video := func(layout string, keyframeInterval int) *Video {
+		return &Video{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Layout: layout, Single: layout == "", KeyframeInterval: keyframeInterval}
+	}
+	for _, tc := range []struct {
+		name         string
+		participants int
+		camera       []layer
+		Options
+	}{
+		{"one", 1, simulcast, Options{Name: "a.mp4", Audio: aac, Video: video("", 0)}},
+		{"audio", 4, nil, Options{Name: "a.ogg", Audio: &Audio{Codec: "libopus", Bitrate: 64, Rate: 48000}}},
+		{"speaker", 4, simulcast, Options{Name: "a.mp4", Audio: aac, Video: video("speaker", 0)}},
+		{"grid", 4, simulcast, Options{Name: "a.mp4", Audio: aac, Video: video("grid", 0)}},
+		{"no-simulcast", 4, simulcast[2:], Options{Name: "a.mp4", Audio: aac, Video: video("speaker", 0)}},
+		{"live", 4, simulcast, Options{Live: discardLive{}, Audio: aac, Video: video("speaker", 60)}},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			var stage recorder.Stage
+			if tc.Video != nil && !tc.Video.Single {
+				stage = NewStage(*tc.Video)
+			}
+			var chunks []*file.Chunk
+			minutesPerHour := func(f func()) float64 {
+				before := cpuTime()
+				f()
+				return (cpuTime() - before).Seconds() / length.Seconds() * 60
+			}
+			recording := minutesPerHour(func() {
+				synctest.Test(t, func(t *testing.T) { chunks = recordMeeting(t, stage, tc.participants, audio, tc.camera) })
+			})
+			tc.Dir, tc.End = t.TempDir(), func() time.Duration { return length }
+			composing := minutesPerHour(func() {
+				if _, err := Run(t.Context(), slices.Values(chunks), tc.Options); err != nil {
+					t.Fatal(err)
 				}
-				track := track.New(relay.TrackID(sid), kind, mime)
-				defer track.Close()
-				scene.Sources = append(scene.Sources, recorder.Source{Sid: sid, Identity: who, Line: sid, Title: sid, Track: track, Spatial: 2})
-				player := encoded.NewPlayer(t, track, 0)
-				wg.Go(func() {
-					start := time.Now()
-					for _, p := range media {
-						time.Sleep(time.Until(start.Add(p.At)))
-						player.Push(p, relay.Now())
-					}
-				})
-			}
-			scene.Participants = append(scene.Participants, recorder.Participant{Identity: who, Name: who, Camera: fmt.Sprint("TR_", i, "video/VP8")})
-		}
-		r.Record(scene)
-		wg.Wait()
-		r.Stop(context.Background(), time.Now())
-		t.Logf("recording takes %s of CPU time for an hour of one participant in 720p", perHour((cpuTime(syscall.RUSAGE_SELF)-before)/participants, clip))
-
-		archive, err := recorder.OpenArchive(t.Context(), s, log)
-		if err != nil {
-			t.Fatal(err)
-		}
-		chunks := archive.Chunks(t.Context(), nil)
-		one := func(yield func(*file.Chunk) bool) {
-			for p := range chunks {
-				p.Tracks = slices.DeleteFunc(p.Tracks, func(t file.Track) bool { return !strings.HasPrefix(t.Name, "TR_0") })
-				p.Samples = slices.DeleteFunc(p.Samples, func(s file.Sample) bool {
-					return !slices.ContainsFunc(p.Tracks, func(t file.Track) bool { return t.Number == s.Track })
-				})
-				if !yield(p) {
-					return
-				}
-			}
-		}
-		for name, o := range map[string]Options{
-			"one.mp4":   {Audio: &Audio{"aac", 128, 48000}, Video: &Video{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Single: true}},
-			"sound.ogg": {Audio: &Audio{"libopus", 64, 48000}},
-			"live":      {Live: discardLive{}, Audio: &Audio{"aac", 128, 48000}, Video: &Video{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Layout: "speaker"}},
-			"room.mp4":  {Audio: &Audio{"aac", 128, 48000}, Video: &Video{Width: 1280, Height: 720, FPS: 30, Bitrate: 3000, Profile: "main", Layout: "speaker"}},
-		} {
-			if o.Dir, o.End = dir, func() time.Duration { return clip }; o.Live == nil {
-				o.Name = name
-			}
-			self, children := cpuTime(syscall.RUSAGE_SELF), cpuTime(syscall.RUSAGE_CHILDREN)
-			from, participants := chunks, participants
-			if o.Video != nil && o.Video.Single {
-				from, participants = one, 1
-			}
-			if _, err := Run(t.Context(), from, o); err != nil {
-				t.Fatal(err)
-			}
-			t.Logf("%s of %d participants takes %s for an hour, and ffmpeg %s", name, participants,
-				perHour(cpuTime(syscall.RUSAGE_SELF)-self, clip), perHour(cpuTime(syscall.RUSAGE_CHILDREN)-children, clip))
-		}
-	})
+			})
+			t.Logf("CPU minutes per hour: %.1f to publish and record, %.1f to compose", recording, composing)
+		})
+	}
 }

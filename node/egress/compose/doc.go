@@ -2,5 +2,8 @@
 // audio and tiling their video. For a single participant, it transcodes from the codecs that the browser published.
 //
 // It works on the chunks that package recorder has stored, so an ffmpeg failure loses no recording and any node can do
-// the work. User-supplied text is passed to ffmpeg in files, never in arguments.
+// the work. Names reach ffmpeg only as images.
+//
+// A Stage turns the notes of a recording into tiles. The compositor collects frames and scenes, during which the tiles do
+// not change, and renders them in clips of whole keyframe intervals, each with one filter graph.
 package compose

@@ -11,16 +11,10 @@ import (
 )
 
 // ErrMissing is returned if ffmpeg is not installed.
-var ErrMissing = errors.New("MP4, MP3, composite and live outputs need ffmpeg: install it on this node (Debian: apt-get install ffmpeg)")
+var ErrMissing = errors.New("MP4, MP3, composite and live outputs need ffmpeg: install it " + ffmpeg.InstallAdvice)
 
-// Find returns the path of ffmpeg.
-func Find() (string, error) {
-	path, err := ffmpeg.Find()
-	if err != nil {
-		return "", ErrMissing
-	}
-	return path, nil
-}
+// vp9Decoder outputs only the highest spatial layer, unlike ffmpeg's own decoder.
+const vp9Decoder = "libvpx-vp9"
 
 // stderrFile is the temporary file that captures ffmpeg's messages. A pipe would need a goroutine that waits for I/O during
 // the whole recording, which stops the clock of tests in virtual time.

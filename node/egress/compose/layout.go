@@ -1,7 +1,6 @@
 package compose
 
 import (
-	"image"
 	"math"
 	"slices"
 	"strings"
@@ -75,24 +74,6 @@ func candidates(participants []recorder.Participant, speaker string, light bool)
 		tiles = append(tiles, tile{occupant: occupant{p.Identity, false}, name: p.Name, source: p.Camera, muted: p.Muted, speaking: speaking, light: light})
 	}
 	return tiles
-}
-
-// TileSizes returns the size at which a layout shows each video track, by SID. A camera that is not shown gets the size
-// of the smallest tile, because it may take one at any moment. A screen share that is not shown is absent.
-func TileSizes(layout string, participants []recorder.Participant, speaker string, width, height int) map[string]image.Point {
-	sizes := make(map[string]image.Point)
-	var smallest image.Point
-	for _, t := range new(seating).arrange(layout, participants, speaker, width, height) {
-		if smallest = image.Pt(t.w, t.h); t.source != "" { // the last tile is never the large one, unless it is alone
-			sizes[t.source] = smallest
-		}
-	}
-	for _, p := range participants {
-		if _, shown := sizes[p.Camera]; p.Camera != "" && !shown {
-			sizes[p.Camera] = smallest
-		}
-	}
-	return sizes
 }
 
 // grid reports whether a layout is a grid, which is LiveKit's default.

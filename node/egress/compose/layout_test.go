@@ -2,7 +2,7 @@ package compose
 
 import (
 	"fmt"
-	"strings"
+	"image"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -65,18 +65,30 @@ func TestCropping(t *testing.T) {
 		in            tile
 		upright, want bool
 	}{{wide, false, true}, {wide, true, false}, {high, true, true}, {high, false, true}, {screen, false, false}} {
-		if got := strings.Contains(fit(tc.in, tc.upright, "black"), "crop"); got != tc.want {
-			t.Errorf("%+v, upright %v: cropped %v", tc.in, tc.upright, got)
+		size := image.Pt(640, 480)
+		if tc.upright {
+			size = image.Pt(480, 640)
+		}
+		if p := tc.in.place(size); (p.area.Size() != p.scaled) != tc.want {
+			t.Errorf("%+v, upright %v: %+v", tc.in, tc.upright, p)
 		}
 	}
 }
 
-func TestNamesAreOneLine(t *testing.T) {
-	for name, want := range map[string]string{
-		"Ann": "Ann", " a\n\tb\x00c ": "a b c", "%{pts}:'\\": "%{pts}:'\\", "0123456789012345678901234567890123456789x": "0123456789012345678901234567890123456789",
+// Scaling takes longer than decoding, so video that is hardly larger than its tile is only cropped.
+func TestCommonSizesAreNotScaled(t *testing.T) {
+	for _, tc := range []struct {
+		in         tile
+		size, want image.Point
+	}{
+		{tile{w: 1000, h: 704}, image.Pt(1280, 720), image.Pt(1280, 720)},
+		{tile{w: 628, h: 348}, image.Pt(640, 360), image.Pt(640, 360)},
+		{tile{w: 1000, h: 704}, image.Pt(320, 180), image.Pt(1280, 720)}, // as a keyframe of VP9 describes 720p
+		{tile{w: 256, h: 144}, image.Pt(320, 180), image.Pt(256, 144)},
+		{tile{w: 1264, h: 704, noCrop: true}, image.Pt(1280, 720), image.Pt(1252, 704)},
 	} {
-		if got := clean(name); got != want {
-			t.Errorf("%q becomes %q", name, got)
+		if got := tc.in.place(tc.size).scaled; got != tc.want {
+			t.Errorf("%+v: scaled to %v", tc, got)
 		}
 	}
 }

@@ -40,10 +40,10 @@ func TestMix(t *testing.T) {
 		name string
 		as   Audio
 	}{
-		{"a.ogg", Audio{"libopus", 64, 48000}},
-		{"a.mp4", Audio{"libopus", 64, 48000}},
-		{"a.mp4", Audio{"aac", 128, 48000}},
-		{"a.mp3", Audio{"libmp3lame", 128, 48000}},
+		{"a.ogg", Audio{Codec: "libopus", Bitrate: 64, Rate: 48000}},
+		{"a.mp4", Audio{Codec: "libopus", Bitrate: 64, Rate: 48000}},
+		{"a.mp4", Audio{Codec: "aac", Bitrate: 128, Rate: 48000}},
+		{"a.mp3", Audio{Codec: "libmp3lame", Bitrate: 128, Rate: 48000}},
 	} {
 		dir := t.TempDir()
 		path := filepath.Join(dir, tc.name)

@@ -3,8 +3,6 @@ package compose
 import (
 	"encoding/json"
 	"fmt"
-	"image"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -147,18 +145,5 @@ func TestMutedIcon(t *testing.T) {
 	tiles := new(seating).arrange("grid-light", *n.Participants, "bob", 1280, 720)
 	if ann, bob := tiles[0].graphic(), tiles[1].graphic(); ann.Muted || ann.Name != "Ann" || !ann.Light || !bob.Muted || bob.Speaking {
 		t.Errorf("%+v, %+v", ann, bob)
-	}
-}
-
-func TestTileSizes(t *testing.T) {
-	participants := []recorder.Participant{{Identity: "ann", Camera: "a"}, {Identity: "bob", Camera: "b"}, {Identity: "cleo"}}
-	for layout, want := range map[string]map[string]image.Point{
-		"grid":           {"a": {628, 348}, "b": {628, 348}},
-		"speaker":        {"a": {256, 144}, "b": {1000, 704}},
-		"single-speaker": {"a": {1264, 704}, "b": {1264, 704}},
-	} {
-		if got := TileSizes(layout, participants, "bob", 1280, 720); !maps.Equal(got, want) {
-			t.Errorf("%s: got %v, want %v", layout, got, want)
-		}
 	}
 }

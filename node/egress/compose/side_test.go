@@ -30,7 +30,7 @@ func TestChannelSeparation(t *testing.T) {
 	}
 	dir := t.TempDir()
 	_, err := Run(t.Context(), func(yield func(*file.Chunk) bool) { yield(p) }, Options{
-		Dir: dir, Name: "a.ogg", End: func() time.Duration { return p.End }, Audio: &Audio{"libopus", 64, 48000},
+		Dir: dir, Name: "a.ogg", End: func() time.Duration { return p.End }, Audio: &Audio{Codec: "libopus", Bitrate: 64, Rate: 48000},
 	})
 	if err != nil {
 		t.Fatal(err)

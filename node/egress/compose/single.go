@@ -125,7 +125,7 @@ func (s *single) finish(end time.Duration, audio, out string) error {
 			return err
 		}
 		if r.track.Codec == codec.VP9 && !s.kept() {
-			args = append(args, "-c:v", "libvpx-vp9") // outputs only the highest spatial layer
+			args = append(args, "-c:v", vp9Decoder)
 		}
 		args = append(append(args, ffmpeg.DecoderArgs()...), "-i", "concat:"+r.path+"-head|"+r.path)
 	}

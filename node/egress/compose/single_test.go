@@ -106,7 +106,7 @@ func TestSingleAsMP4(t *testing.T) {
 		}
 		dir := t.TempDir()
 		end, err := Run(t.Context(), func(yield func(*file.Chunk) bool) { yield(p) }, Options{
-			Dir: dir, Name: "ann.mp4", End: func() time.Duration { return length }, Audio: &Audio{"aac", 128, 48000},
+			Dir: dir, Name: "ann.mp4", End: func() time.Duration { return length }, Audio: &Audio{Codec: "aac", Bitrate: 128, Rate: 48000},
 			Video: &Video{Width: 960, Height: 720, FPS: 25, Bitrate: 1000, Profile: "main", Single: true, Turn: true, Keep: KeepH264},
 		})
 		if err != nil || end != length {

@@ -6,6 +6,7 @@
 package recorder
 
 import (
+	"image"
 	"time"
 
 	"maille/relay/track"
@@ -29,8 +30,10 @@ type Source struct {
 	LevelOnly bool
 	// ScreenShare marks video that may not change for hours.
 	ScreenShare bool
-	// Spatial is the highest spatial layer or simulcast encoding to record.
+	// Spatial is the highest spatial layer or simulcast encoding to record, unless a Stage chooses it.
 	Spatial uint8
+	// Layers are the frame sizes that the publisher has declared, by spatial layer.
+	Layers []image.Point
 }
 
 // Scene describes what to record at a given moment.

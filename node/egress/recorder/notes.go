@@ -16,6 +16,9 @@ type Note struct {
 	Participants *[]Participant `json:"people,omitempty"`
 	// Speaker is the identity of the loudest participant, or "" if no one is speaking.
 	Speaker *string `json:"speaker,omitempty"`
+	// Takeover is set in the first note of a node that continues the recording. That node knows neither the participants
+	// nor the speakers of earlier notes.
+	Takeover bool `json:"takeover,omitempty"`
 }
 
 // Participant describes a participant's tile in the layout. Camera and Screen are the SIDs of the published tracks, or
@@ -34,7 +37,8 @@ const notesUID = 2
 
 // describe adds a note for any changes in the scene.
 func (r *Recorder) describe(s Scene) {
-	var n Note
+	n := Note{Takeover: r.cfg.Stage != nil && r.cfg.Term > 0 && !r.described}
+	r.described = true
 	if s.Participants != nil && !slices.Equal(s.Participants, r.scene.Participants) {
 		n.Participants = &s.Participants
 	}
@@ -48,6 +52,9 @@ func (r *Recorder) describe(s Scene) {
 
 // note adds a note to the current chunk. Notes added before the recording starts get time 0.
 func (r *Recorder) note(n Note) {
+	if r.cfg.Stage != nil {
+		r.cfg.Stage.Apply(n)
+	}
 	b, err := json.Marshal(n)
 	if err != nil {
 		r.cfg.Log.Error("cannot encode recording metadata", "err", err)

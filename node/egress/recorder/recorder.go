@@ -28,6 +28,8 @@ type Config struct {
 	Origin time.Time
 	// Loudest records an audio track only while it is among the loudest in its room.
 	Loudest bool
+	// Stage, if not nil, limits the video that is recorded to what the layout shows.
+	Stage Stage
 	// Live produces shorter chunks, to reduce the latency of live outputs.
 	Live bool
 	// OnAudio, if not nil, receives each audio packet as it arrives, along with its media time.
@@ -68,6 +70,7 @@ type Recorder struct {
 	writer     *chunkWriter
 	speakers   speakerDetector
 	scene      Scene
+	described  bool // scene is set
 }
 
 // input is a source that is being read.
@@ -140,8 +143,8 @@ func (r *Recorder) run() {
 		select {
 		case <-ticks.C:
 		case s := <-r.scenes:
-			r.setSources(s.Sources)
-			if r.describe(s); len(s.Participants) > 0 {
+			r.describe(s)
+			if r.setSources(r.visible(s.Sources)); len(s.Participants) > 0 {
 				r.start(relay.Now())
 			}
 		case at := <-r.stop:
@@ -152,6 +155,7 @@ func (r *Recorder) run() {
 		r.read(now)
 		if who, changed := r.speakers.activeSpeaker(now); changed && r.cfg.Loudest {
 			r.note(Note{Speaker: &who})
+			r.setSources(r.visible(r.scene.Sources))
 		}
 		r.maybeCut(now)
 	}

@@ -36,7 +36,7 @@ func (a *audioPath) start(f av.Frame, transcode bool) (err error) {
 	encoding, _ := a.options.audio() // Run has checked it
 	if !transcode {
 		encoding.channels = f.Stream.Channels
-	} else if err := ffmpeg.Require(a.ctx, "libopus"); err != nil {
+	} else if err := ffmpeg.Require(a.ctx, ffmpeg.Encoder.Named("libopus")); err != nil {
 		return fmt.Errorf("cannot transcode the audio to Opus: %w", err)
 	}
 	given := a.options.Audio

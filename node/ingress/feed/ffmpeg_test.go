@@ -33,7 +33,7 @@ const (
 )
 
 func needFFmpeg(t *testing.T) {
-	if err := ffmpeg.Require(t.Context(), "libx264", "libopus", "libvpx"); err != nil || testing.Short() {
+	if err := ffmpeg.Require(t.Context(), ffmpeg.Encoder.Named("libx264", "libopus", "libvpx")); err != nil || testing.Short() {
 		t.Skip("needs ffmpeg and several seconds")
 	}
 	t.Parallel()

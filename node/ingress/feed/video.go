@@ -100,7 +100,7 @@ func (v *videoPath) reserveEncoder() error {
 	if !v.options.allows(encoding.codec) {
 		return errors.New("the server's room.enabled_codecs has neither video/H264 nor video/VP8")
 	}
-	if err := ffmpeg.Require(v.ctx, encoderNames[encoding.codec]); err != nil {
+	if err := ffmpeg.Require(v.ctx, ffmpeg.Encoder.Named(encoderNames[encoding.codec])); err != nil {
 		return err
 	}
 	if v.env.Overload.Admit(overload.Recording) != nil {

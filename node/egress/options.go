@@ -1,0 +1,238 @@
+package egress
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"maille/node/egress/compose"
+	"maille/proto/livekit"
+)
+
+const (
+	// The limits of a composite: 4K video in either orientation.
+	maxVideoSide    = 3840 // pixels
+	maxFrameRate    = 60
+	maxVideoBitrate = 50_000 // kbit/s
+	// minVideoSide is the smallest width or height, in pixels, at which a tile fits between the margins of a layout.
+	minVideoSide = 32
+	// maxKeyframeInterval limits memory use and the latency of live outputs, because video is encoded in whole intervals.
+	maxKeyframeInterval = 20 * time.Second
+	// liveKeyframeInterval is what streaming platforms recommend.
+	liveKeyframeInterval = 2 * time.Second
+
+	// The range of audio bitrates that MP3, AAC and Opus have in common, in kbit/s.
+	minAudioBitrate, maxAudioBitrate = 8, 320
+	// The default audio bitrates, in kbit/s.
+	defaultAudioBitrate, defaultOpusBitrate = 128, 64
+	// defaultSampleRate is the rate at which browsers publish audio, in Hz.
+	defaultSampleRate = 48000
+)
+
+// ffmpeg's names for the audio encoders.
+const aacEncoder, opusEncoder, mp3Encoder = "aac", "libopus", "libmp3lame"
+
+var (
+	// sampleRates are those that AAC and MP3 have in common, in Hz. Opus has only some of them (RFC 6716 section 2).
+	sampleRates     = []int32{8000, 11025, 12000, 16000, 22050, 24000, 32000, 44100, 48000}
+	opusSampleRates = []int32{8000, 12000, 16000, 24000, 48000}
+)
+
+// format returns the extension of the file that ffmpeg produces.
+func format(p *plan) string {
+	codec, anyType := p.options.GetAudioCodec(), p.fileType == livekit.EncodedFileType_DEFAULT_FILETYPE
+	switch {
+	case !p.audioOnly || p.fileType == livekit.EncodedFileType_MP4 || anyType && codec == livekit.AudioCodec_AAC:
+		return "mp4"
+	case p.fileType == livekit.EncodedFileType_MP3 || anyType && codec == livekit.AudioCodec_AC_MP3:
+		return "mp3"
+	}
+	return "ogg"
+}
+
+// audioOptions returns the encoder settings for mixed audio, or nil if there is no audio. MP4 files use AAC, because
+// QuickTime and Windows Media Player cannot play Opus in MP4.
+//
+// Like videoOptions, it replaces what checkEncoding refuses, because an older release may have started the recording.
+func audioOptions(p *plan) *compose.Audio {
+	if p.videoOnly {
+		return nil
+	}
+	out := &compose.Audio{Codec: opusEncoder, Bitrate: defaultOpusBitrate, LiveBitrate: defaultAudioBitrate, Rate: defaultSampleRate, Continuous: p.composite()}
+	switch {
+	case p.file && format(p) == "mp3":
+		out.Codec, out.Bitrate = mp3Encoder, defaultAudioBitrate
+	case !p.file || format(p) == "mp4" && !p.opus():
+		out.Codec, out.Bitrate = aacEncoder, defaultAudioBitrate
+	}
+	if b := p.options.GetAudioBitrate(); b > 0 {
+		out.Bitrate = int(min(max(b, minAudioBitrate), maxAudioBitrate))
+		out.LiveBitrate = out.Bitrate
+	}
+	if rate := p.options.GetAudioFrequency(); slices.Contains(sampleRatesOf(out.Codec), rate) {
+		out.Rate = int(rate)
+	}
+	return out
+}
+
+func sampleRatesOf(encoder string) []int32 {
+	if encoder == opusEncoder {
+		return opusSampleRates
+	}
+	return sampleRates
+}
+
+// videoOptions returns the encoder settings for video.
+func videoOptions(p *plan) *compose.Video {
+	o, defaults := p.options, preset(livekit.EncodingOptionsPreset_H264_720P_30)
+	clamp := func(v, defaults, limit int32) int { return int(min(cmp.Or(max(v, 0), defaults), limit)) }
+	side := func(v, defaults int32) int { return max(clamp(v, defaults, maxVideoSide)&^1, minVideoSide) }
+	out := &compose.Video{
+		Width: side(o.GetWidth(), defaults.Width), Height: side(o.GetHeight(), defaults.Height),
+		FPS: clamp(o.GetFramerate(), defaults.Framerate, maxFrameRate), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, maxVideoBitrate),
+		Profile: "main", Layout: p.layout, Single: !p.wholeRoom(), Turn: !p.sized,
+	}
+	out.KeyframeInterval = keyframeInterval(p, out.FPS)
+	switch o.GetVideoCodec() {
+	case livekit.VideoCodec_H264_BASELINE:
+		out.Profile = "baseline"
+	case livekit.VideoCodec_H264_HIGH:
+		out.Profile = "high"
+	}
+	return out
+}
+
+// keyframeInterval returns the number of frames between keyframes. Each HLS segment starts with one, so the interval is
+// shortened until it divides the segment duration.
+func keyframeInterval(p *plan, fps int) int {
+	seconds := compose.DefaultKeyframeInterval.Seconds()
+	switch asked := p.options.GetKeyFrameInterval(); {
+	case asked > 0:
+		seconds = min(asked, maxKeyframeInterval.Seconds())
+	case p.live.composed():
+		seconds = liveKeyframeInterval.Seconds()
+	}
+	frames := max(int(math.Round(seconds*float64(fps))), 1)
+	for _, s := range p.live.segments {
+		for int(cmp.Or(s.SegmentDuration, defaultSegmentSeconds))*fps%frames != 0 {
+			frames--
+		}
+	}
+	return frames
+}
+
+// imageSize returns the size of the images of an output. A side that it leaves out follows the video's aspect ratio.
+func imageSize(i *livekit.ImageOutput, videoWidth, videoHeight int) (width, height int) {
+	switch width, height = int(i.Width), int(i.Height); {
+	case width == 0 && height == 0:
+		return videoWidth, videoHeight
+	case width == 0:
+		width = min(max((height*videoWidth+videoHeight/2)/videoHeight, 1), maxImageSize)
+	case height == 0:
+		height = min(max((width*videoHeight+videoWidth/2)/videoWidth, 1), maxImageSize)
+	}
+	return width, height
+}
+
+// checkEncoding returns an error if the encoding options of a new recording cannot be honoured.
+func checkEncoding(p *plan) error {
+	if !p.audioOnly {
+		if err := checkVideoOptions(p.options); err != nil {
+			return err
+		}
+	}
+	if p.videoOnly {
+		return nil
+	}
+	return checkAudioOptions(p)
+}
+
+// checkRange returns an error unless an option is unset or between two limits.
+func checkRange(name string, value, low, high int32, unit string) error {
+	if value != 0 && (value < low || value > high) {
+		return invalid("advanced.%s must be between %d and %d %s, got %d", name, low, high, unit, value)
+	}
+	return nil
+}
+
+func checkVideoOptions(o *livekit.EncodingOptions) error {
+	if o.GetWidth()%2 != 0 || o.GetHeight()%2 != 0 {
+		return invalid("advanced.width and advanced.height must be even for H.264, got %d and %d", o.GetWidth(), o.GetHeight())
+	}
+	if k, limit := o.GetKeyFrameInterval(), maxKeyframeInterval.Seconds(); math.IsNaN(k) || k < 0 || k > limit {
+		return invalid("advanced.key_frame_interval must be between 0 and %g seconds, got %g", limit, k)
+	}
+	return cmp.Or(
+		checkRange("width", o.GetWidth(), minVideoSide, maxVideoSide, "pixels"),
+		checkRange("height", o.GetHeight(), minVideoSide, maxVideoSide, "pixels"),
+		checkRange("framerate", o.GetFramerate(), 1, maxFrameRate, "frames per second"),
+		checkRange("video_bitrate", o.GetVideoBitrate(), 1, maxVideoBitrate, "kbit/s"),
+	)
+}
+
+func checkAudioOptions(p *plan) error {
+	o, audio := p.options, audioOptions(p)
+	streamed := p.live.stream || len(p.live.segments) > 0
+	encoder := map[livekit.AudioCodec]string{
+		livekit.AudioCodec_OPUS: opusEncoder, livekit.AudioCodec_AAC: aacEncoder, livekit.AudioCodec_AC_MP3: mp3Encoder,
+	}[o.GetAudioCodec()]
+	rate, bitrate := o.GetAudioFrequency(), o.GetAudioBitrate()
+	switch {
+	case encoder == "" || !p.advanced:
+	case streamed && encoder != aacEncoder:
+		return invalid("streams and HLS need AAC audio, but advanced.audio_codec is %s; remove it or use AAC", o.GetAudioCodec())
+	case p.file && encoder != audio.Codec:
+		return invalid("advanced.audio_codec %s cannot be stored in a .%s file; use AAC or OPUS for MP4, OPUS for OGG, and AC_MP3 for MP3", o.GetAudioCodec(), format(p))
+	}
+	if rate != 0 && int(rate) != audio.Rate {
+		return invalid("advanced.audio_frequency must be one of %v Hz for the encoder %s, got %d", sampleRatesOf(audio.Codec), audio.Codec, rate)
+	}
+	if err := checkRange("audio_bitrate", bitrate, minAudioBitrate, maxAudioBitrate, "kbit/s"); err != nil || bitrate == 0 {
+		return err
+	}
+	// An AAC frame holds at most 6,144 bits per channel for 1,024 samples (ISO 14496-3 section 4.5.3).
+	if limit := audio.Rate * 2 * 6 / 1000; (streamed || audio.Codec == aacEncoder) && int(bitrate) > limit {
+		return invalid("advanced.audio_bitrate must be at most %d kbit/s for AAC at %d Hz, got %d", limit, audio.Rate, bitrate)
+	}
+	if rates := mp3Bitrates(audio.Rate); audio.Codec == mp3Encoder && !slices.Contains(rates, bitrate) {
+		return invalid("advanced.audio_bitrate must be one of %v kbit/s for MP3 at %d Hz, got %d", rates, audio.Rate, bitrate)
+	}
+	return nil
+}
+
+// mp3Bitrates returns the bitrates that LAME can encode at a sample rate, in kbit/s.
+func mp3Bitrates(sampleRate int) []int32 {
+	switch {
+	case sampleRate >= 32000: // MPEG-1
+		return []int32{32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320}
+	case sampleRate >= 16000: // MPEG-2
+		return []int32{8, 16, 24, 32, 40, 48, 56, 64, 80, 96, 112, 128, 144, 160}
+	}
+	return []int32{8, 16, 24, 32, 40, 48, 56, 64}
+}
+
+// asksForEncoding reports whether the request has options that only transcoding can honour.
+func (p *plan) asksForEncoding() bool {
+	o := p.options
+	audio := o.GetAudioBitrate() != 0 || cmp.Or(o.GetAudioFrequency(), defaultSampleRate) != defaultSampleRate ||
+		o.GetAudioCodec() != livekit.AudioCodec_DEFAULT_AC && !p.opus()
+	video := o.GetWidth()|o.GetHeight()|o.GetFramerate()|o.GetVideoBitrate() != 0 || o.GetKeyFrameInterval() != 0 ||
+		o.GetVideoCodec() != livekit.VideoCodec_DEFAULT_VC
+	passthrough := !p.advanced && p.opus()
+	return audio && !p.videoOnly || video && !p.audioOnly && p.sized && !passthrough
+}
+
+// checkFFmpeg returns an error if this node's ffmpeg cannot produce the recording.
+func (p *plan) checkFFmpeg(keep compose.Keep) error {
+	o := compose.Outputs{Audio: audioOptions(p), Live: p.live.composed(), Stills: len(p.live.images) > 0}
+	if p.file {
+		o.Extension = format(p)
+	}
+	if !p.audioOnly {
+		o.Video = videoOptions(p)
+		o.Video.Keep = keep
+	}
+	return o.Check(context.Background())
+}

@@ -1,0 +1,130 @@
+package egress
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"maille/bench/encoded"
+	"maille/node/feature"
+	"maille/proto/livekit"
+)
+
+// Each encoding option reaches the encoders, or the request is refused with the option's name.
+func TestEncodingOptions(t *testing.T) {
+	const (
+		mp4, ogg, mp3 = `"file_outputs": [{}]`, `"file_outputs": [{"file_type": "OGG"}]`, `"file_outputs": [{"file_type": "MP3"}]`
+		voices        = `"audio_only": true, "file_outputs": [{}]`
+		rtmp          = `"stream_outputs": [{"urls": ["rtmp://tv.example/app/key"]}]`
+		hls           = `"segment_outputs": [{"segment_duration": 6}]`
+	)
+	for _, tc := range []struct{ outputs, advanced, want string }{
+		{mp4, ``, "mp4: aac 128k, live 128k, 48000 Hz; 30 fps, 3000k, keyframe every 120"},
+		{mp4, `"framerate": 15, "video_bitrate": 901`, "15 fps, 901k, keyframe every 60"},
+		{mp4, `"framerate": 25, "key_frame_interval": 1.2`, "25 fps, 3000k, keyframe every 30"},
+		{mp4, `"key_frame_interval": 0.001`, "keyframe every 1"},
+		{mp4, `"audio_frequency": 44100, "audio_bitrate": 96`, "aac 96k, live 96k, 44100 Hz"},
+		{rtmp, `"audio_frequency": 44100, "audio_bitrate": 160`, "live 160k, 44100 Hz; 30 fps, 3000k, keyframe every 60"},
+		{rtmp, `"key_frame_interval": 4`, "keyframe every 120"},
+		{hls, `"key_frame_interval": 4`, "keyframe every 90"},
+		{ogg + "," + rtmp, ``, "ogg: libopus 64k, live 128k"},
+		{voices, `"audio_codec": "AAC"`, "mp4: aac"},
+		{voices, `"audio_codec": "AC_MP3", "width": 1`, "mp3: libmp3lame"},
+
+		{mp4, `"width": 641`, "refused: advanced.width"},
+		{mp4, `"height": 4000`, "refused: advanced.height"},
+		{mp4, `"framerate": 120`, "refused: advanced.framerate"},
+		{mp4, `"framerate": -1`, "refused: advanced.framerate"},
+		{mp4, `"video_bitrate": 3000000`, "refused: advanced.video_bitrate"},
+		{mp4, `"key_frame_interval": 60`, "refused: advanced.key_frame_interval"},
+		{mp4, `"key_frame_interval": "NaN"`, "refused: advanced.key_frame_interval"},
+		{mp4, `"audio_bitrate": 128000`, "refused: advanced.audio_bitrate"},
+		{mp4, `"audio_bitrate": 128, "audio_frequency": 8000`, "refused: advanced.audio_bitrate"},
+		{mp3, `"audio_bitrate": 100`, "refused: advanced.audio_bitrate"},
+		{mp4, `"audio_frequency": 44000`, "refused: advanced.audio_frequency"},
+		{ogg, `"audio_frequency": 44100`, "refused: advanced.audio_frequency"},
+		{mp4, `"audio_codec": "AC_MP3"`, "refused: advanced.audio_codec"},
+		{ogg, `"audio_codec": "AAC"`, "refused: advanced.audio_codec"},
+		{hls, `"audio_codec": "OPUS"`, "refused: streams and HLS need AAC"},
+		{`"image_outputs": [{"width": 100}, {"width": 200}]`, ``, "refused: two image_outputs"},
+	} {
+		r := new(livekit.RoomCompositeEgressRequest)
+		if err := protojson.Unmarshal(fmt.Appendf(nil, `{%s, "advanced": {%s}}`, tc.outputs, tc.advanced), r); err != nil {
+			t.Fatal(err)
+		}
+		err := checkRequest(composite(r))
+		got := "refused: " + status.Convert(err).Message()
+		if err == nil {
+			p, _ := planOf(composite(r))
+			a, v := audioOptions(p), videoOptions(p)
+			got = fmt.Sprintf("%s: %s %dk, live %dk, %d Hz; %d fps, %dk, keyframe every %d", format(p), a.Codec, a.Bitrate, a.LiveBitrate, a.Rate, v.FPS, v.Bitrate, v.KeyframeInterval)
+		}
+		if !strings.Contains(got, tc.want) {
+			t.Errorf("%s with %s: got %q, want %q", tc.outputs, tc.advanced, got, tc.want)
+		}
+	}
+}
+
+// A participant is transcoded if the request has options that the published media would not meet.
+func TestOptionsCauseTranscoding(t *testing.T) {
+	for text, want := range map[string]bool{
+		`"preset": "H264_720P_30"`: false, `"preset": "PASSTHROUGH"`: false, `"advanced": {"audio_codec": "OPUS", "audio_frequency": 48000}`: false,
+		`"preset": "H264_1080P_30"`: true, `"advanced": {"framerate": 15}`: true, `"advanced": {"audio_bitrate": 32}`: true,
+	} {
+		r := new(livekit.ParticipantEgressRequest)
+		if err := protojson.Unmarshal(fmt.Appendf(nil, `{"identity": "ann", "file_outputs": [{}], %s}`, text), r); err != nil {
+			t.Fatal(err)
+		}
+		if p, err := planOf(&livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: r}}); err != nil || p.wantsFFmpeg() != want {
+			t.Errorf("%s: transcoding is not %v: %v", text, want, err)
+		}
+	}
+}
+
+func TestImageSize(t *testing.T) {
+	for asked, want := range map[[2]int32][2]int{{}: {1280, 720}, {320, 0}: {320, 180}, {0, 360}: {640, 360}, {100, 100}: {100, 100}, {0, 3840}: {3840, 3840}} {
+		if w, h := imageSize(&livekit.ImageOutput{Width: asked[0], Height: asked[1]}, 1280, 720); [2]int{w, h} != want {
+			t.Errorf("%v becomes %dx%d", asked, w, h)
+		}
+	}
+}
+
+// A node whose ffmpeg lacks an encoder refuses the recordings that need it, and a node outside the room is asked next.
+func TestIncompleteFFmpeg(t *testing.T) {
+	encoded.Need(t)
+	complete, _ := exec.LookPath("ffmpeg")
+	dir := t.TempDir()
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+	// The nodes share a PATH, so after the first of them has asked, the script turns into a complete ffmpeg.
+	script := fmt.Sprintf(`#!/bin/sh
+if [ "$2" = -encoders ] && [ ! -e "$0.asked" ]; then touch "$0.asked"; touch -t 200001010000 "$0"; exit; fi
+exec %s "$@"`, complete)
+	inConfiguredMesh(t, func(_ string, d *feature.Deps) { d.Config.Region = "fr" }, func(m *virtual) {
+		info := composite(&livekit.RoomCompositeEgressRequest{AudioOnly: true, FileOutputs: output(new(livekit.EncodedFileOutput))})
+		info.RoomName = "standup"
+		if err := os.WriteFile(filepath.Join(dir, "ffmpeg"), []byte(script), 0o700); err != nil {
+			m.t.Fatal(err)
+		}
+		m.unserve("paris")
+		time.Sleep(time.Second)
+		if got := m.owner(m.begin("lyon", info)); got != "paris" {
+			m.t.Errorf("%s records", got)
+		}
+	}, "lyon", "paris")
+
+	if err := os.WriteFile(filepath.Join(dir, "ffmpeg"), []byte("#!/bin/sh\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	err := new(Service).checkCapable(&plan{file: true})
+	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "the encoder libx264") || !strings.Contains(err.Error(), "the muxer mp4") {
+		t.Errorf("got %v", err)
+	}
+}
