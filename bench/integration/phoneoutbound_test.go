@@ -107,6 +107,10 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 		_ = s.Respond(sip.StatusBusyHere, "Busy Here", nil)
 		return
 	}
+	if number == "no-srtp" && strings.Contains(string(req.Body()), "a=crypto") {
+		_ = s.Respond(sip.StatusNotAcceptableHere, "Not Acceptable Here", nil)
+		return
+	}
 	time.Sleep(time.Second)
 	check(p.c.t, s.Respond(sip.StatusRinging, "Ringing", nil))
 	answer := "v=0\r\no=- 1 1 IN IP4 " + p.address + "\r\ns=-\r\nc=IN IP4 " + p.address +
@@ -114,6 +118,10 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 	if number == "announcement" {
 		check(p.c.t, s.Respond(sip.StatusSessionInProgress, "Session Progress", []byte(answer+"a=sendonly\r\n")))
 		p.startMedia(req.Body())
+	}
+	if number == "early-answer" {
+		check(p.c.t, s.Respond(sip.StatusSessionInProgress, "Session Progress", []byte(answer)))
+		answer = ""
 	}
 	rings := 3 * time.Second
 	if number == "away" || number == "announcement" {
@@ -286,6 +294,47 @@ func TestEarlyMedia(t *testing.T) {
 		ann.Wait("a CANCEL", phone.canceled.Load)
 		phone.ended.Store(true)
 		phone.close()
+	})
+}
+
+// The node offers what the call's media settings ask for, and copes with the ways in which carriers answer.
+func TestOutboundOfferAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 206, 20*time.Millisecond, enableSIP, "paris")
+		api, phone := c.backend("paris", phoneGrants), c.carrier("paris")
+		defer phone.close()
+		phone.silent = true
+		trunk := api.trunk(phone.address, carrierPassword)
+		allow := &livekit.SIPMediaConfig{Encryption: livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_ALLOW.Enum()}
+		require := &livekit.SIPMediaConfig{Encryption: livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE.Enum()}
+		g711 := &livekit.SIPMediaConfig{OnlyListedCodecs: true, Codecs: []*livekit.SIPCodec{{Name: "PCMU"}, {Name: "PCMA", Rate: 8000}}}
+		const all = " 111 9 8 0 101 102"
+		for _, tc := range []struct {
+			to            string
+			media         *livekit.SIPMediaConfig
+			formats       string // of the last offer
+			key, answered bool
+		}{
+			{"early-answer", nil, "RTP/AVP" + all, false, true},
+			{"+33601", g711, "RTP/AVP 0 8 101", false, true},
+			{"+33602", allow, "RTP/AVP" + all, true, true},
+			{"no-srtp", allow, "RTP/AVP" + all, false, true},
+			{"no-srtp", require, "RTP/SAVP" + all, true, false},
+		} {
+			got := new(livekit.SIPParticipantInfo)
+			code := api.call("SIP/CreateSIPParticipant", &livekit.CreateSIPParticipantRequest{
+				SipTrunkId: trunk, SipCallTo: tc.to, RoomName: "standup", WaitUntilAnswered: true, Media: tc.media,
+			}, got)
+			offer := string(phone.invite.Load().Body())
+			if (code == "") != tc.answered || !strings.Contains(offer, tc.formats+"\r\n") || strings.Contains(offer, "a=crypto") != tc.key {
+				t.Errorf("%s with %v: %q after the offer\n%s", tc.to, tc.media, code, offer)
+			}
+			if code == "" {
+				time.Sleep(time.Second) // the ACK reaches the carrier
+				check(t, phone.call.Load().Bye(t.Context()))
+			}
+		}
+		phone.ended.Store(true)
 	})
 }
 

@@ -25,9 +25,7 @@ var (
 	noKrisp      = ignored("there is no noise cancellation")
 	noPages      = ignored("the response is always complete")
 	noThreads    = ignored("agents have no durable threads")
-	fixedCodecs  = ignored("calls can always use Opus, G.722 and G.711")
 	etsiTone     = ignored("the tone is always SIP_DIALTONE_ETSI")
-	plainOffer   = ignored("outbound calls use SRTP only with SIP_MEDIA_ENCRYPT_REQUIRE")
 	noLayerIDs   = ignored("the node identifies layers itself")
 )
 
@@ -80,17 +78,11 @@ var gaps = map[string]gap{
 	"SIPOutboundConfig.destination_country":          ignored("any node in the room's regions places the call"),
 	"SIPOutboundTrunkInfo.destination_country":       ignored("any node in the room's regions places the call"),
 	"SIPOutboundTrunkUpdate.destination_country":     ignored("any node in the room's regions places the call"),
-	"SIPMediaConfig.codecs":                          fixedCodecs,
-	"SIPMediaConfig.only_listed_codecs":              fixedCodecs,
 	"SIPDialtone=SIP_DIALTONE_AU":                    etsiTone,
 	"SIPDialtone=SIP_DIALTONE_AUTO":                  etsiTone,
 	"SIPDialtone=SIP_DIALTONE_JP":                    etsiTone,
 	"SIPDialtone=SIP_DIALTONE_UK":                    etsiTone,
 	"SIPDialtone=SIP_DIALTONE_US":                    etsiTone,
-
-	"CreateSIPParticipantRequest.media_encryption=SIP_MEDIA_ENCRYPT_ALLOW": plainOffer,
-	"SIPOutboundTrunkInfo.media_encryption=SIP_MEDIA_ENCRYPT_ALLOW":        plainOffer,
-	"SIPOutboundTrunkUpdate.media_encryption=SIP_MEDIA_ENCRYPT_ALLOW":      plainOffer,
 }
 
 // strict lists the messages in which an unknown field is refused, and the enums of which an unknown name is refused. The

@@ -41,7 +41,7 @@ var sip = newTable("SIP", serviceRules, []rule{
 	{"listen_ip", Unnecessary, "SIP listens on `bind`, and another address is refused", func(t *translation) { t.requireBind("listen_ip") }},
 	{"tls.min_version", Unnecessary, "the minimum is TLS 1.2, and `tls1.3` is refused", (*translation).sipTLSVersion},
 	{in("tls", "max_version cipher_suites[]"), refused, "SIP uses Go's default TLS versions and cipher suites", nil},
-	{"codecs[]", Unsupported, "the SIP codecs are fixed, and disabling one is refused", (*translation).sipCodecs},
+	{"codecs[]", Unsupported, "disabling a SIP codec for the whole node is refused; set `media.codecs` and `media.only_listed_codecs` on a trunk instead", (*translation).sipCodecs},
 	{"sip_trunk_ids[]", refused, "every node with a SIP port serves all trunks", nil},
 	{
 		"use_external_ip? nat_1_to_1_ip media_use_external_ip? media_nat_1_to_1_ip local_net sip_hostname", Unsupported,
@@ -144,7 +144,7 @@ func (t *translation) sipCodecs() {
 	var enabled map[string]bool
 	t.decode("codecs", &enabled, "a map from codec names to true or false")
 	if slices.Contains(slices.Collect(maps.Values(enabled)), false) {
-		t.note(refused, "SIP codecs cannot be disabled", "codecs")
+		t.note(refused, "SIP codecs cannot be disabled for the whole node; set media.codecs and media.only_listed_codecs on a trunk instead", "codecs")
 	}
 }
 

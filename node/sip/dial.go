@@ -96,19 +96,26 @@ func (c *call) handshake(ctx context.Context, e exchange) (map[string]string, er
 }
 
 // sendInvite returns the final response to the INVITE. It repeats the INVITE with a longer session interval for as long
-// as a server demands one (RFC 4028 section 7.3).
+// as a server demands one (RFC 4028 section 7.3), and without the optional SRTP key if the trunk refuses that.
 func (c *call) sendInvite(ctx context.Context, e exchange) (a attempt, timer sessionTimer, err error) {
 	e.req = c.inviteRequest()
 	for retries := 0; ; retries++ {
-		if a, err = c.ua.server.send(ctx, e); err != nil || retries == maxIntervalRetries || !timer.raise(a.res) {
+		if a, err = c.ua.server.send(ctx, e); err != nil || retries == maxIntervalRetries {
 			return a, timer, err
+		}
+		switch {
+		case a.res.StatusCode == sip.StatusNotAcceptableHere && c.media.withdrawKey():
+			e.req.SetBody(c.media.offer())
+		case timer.raise(a.res):
+			for _, h := range timer.headers() {
+				e.req.RemoveHeader(h.Name())
+				e.req.AppendHeader(h)
+			}
+		default:
+			return a, timer, nil
 		}
 		e.hops = e.hops[slices.Index(e.hops, a.hop):]
 		e.req.CSeq().SeqNo++
-		for _, h := range timer.headers() {
-			e.req.RemoveHeader(h.Name())
-			e.req.AppendHeader(h)
-		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/room/sid"
+	"maille/node/sip/registry"
 )
 
 // maxNumber limits the length of numbers and names in an INVITE, in bytes.
@@ -59,12 +60,13 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 		return
 	}
 	a := arrival{caller: who, transferred: s.hasTicket(who)}
-	encrypted := needsSRTP(t)
+	encrypted, policy := needsSRTP(t), mediaPolicy{codecs: registry.ListedCodecs(t.Media)}
 	if !a.transferred {
 		menu := s.newMenu(who, t, s.deps.Log)
 		rule := menu.start(now).rule
 		a.waits = rule == nil
 		encrypted = encrypted || needsSRTP(rule)
+		policy.codecs = registry.ListedCodecs(rule.GetMedia(), t.Media)
 		if room := who.room(rule, sid.New("")); rule != nil && !s.mayServe(room, rule) {
 			s.deps.Log.Info("call refused: this node is outside the room's regions", "trunk", t.SipTrunkId, "room", room)
 			s.counts.add(busy)
@@ -74,7 +76,7 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 			return
 		}
 	}
-	if err := v.answer(a, t, encrypted, req, tx); err != nil {
+	if err := v.answer(a, t, policy, encrypted, req, tx); err != nil {
 		s.deps.Log.Info("call refused", "trunk", t.SipTrunkId, "err", err)
 		if errors.Is(err, errUnavailable) {
 			v.refuseBusy(req, tx)
@@ -131,7 +133,7 @@ func (v *server) authenticated(t *trunk, req *sip.Request, tx sip.ServerTransact
 
 // answer runs a call from a known trunk. encrypted is true if the call must use SRTP. It returns an error only if
 // no response has been sent yet.
-func (v *server) answer(a arrival, t *trunk, encrypted bool, req *sip.Request, tx sip.ServerTransaction) error {
+func (v *server) answer(a arrival, t *trunk, policy mediaPolicy, encrypted bool, req *sip.Request, tx sip.ServerTransaction) error {
 	s := v.service
 	if err := s.admit(a); err != nil {
 		return fmt.Errorf("%w: %w", errUnavailable, err)
@@ -146,6 +148,7 @@ func (v *server) answer(a arrival, t *trunk, encrypted bool, req *sip.Request, t
 		return fmt.Errorf("%w: no free port in sip.media_ports: %w", errUnavailable, err)
 	}
 	defer c.discard()
+	c.media.policy = policy
 	if encrypted {
 		c.media.requireSRTP()
 	}

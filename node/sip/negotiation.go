@@ -41,6 +41,7 @@ type mediaParams struct {
 	remote       netip.AddrPort
 	audio, dtmf  format // what this node sends, with the phone's payload types; dtmf is zero if not negotiated
 	held         bool   // the phone does not want to receive audio
+	listening    bool   // the phone receives audio, but sends none
 	ours, theirs crypto
 }
 
@@ -58,7 +59,7 @@ func (l *rtpSession) requireSRTP() bool {
 func (l *rtpSession) expectsAudio() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.params != nil && !l.params.held && l.ours.direction == "sendrecv"
+	return l.params != nil && !l.params.held && !l.params.listening
 }
 
 // acceptOffer applies the phone's offer. Call answer for the SDP to respond with.
@@ -77,12 +78,25 @@ func (l *rtpSession) acceptOffer(sdp []byte) error {
 		answer.crypto.key = p.ours.key // a new key would reset our counters, while the phone's key and counters are unchanged
 	}
 	codec := answer.formats[0]
-	if err := l.configure(&mediaParams{offer.addr, codec, answer.dtmfFor(codec), offer.holds(), answer.crypto, offer.crypto}); err != nil {
+	if err := l.configure(&mediaParams{offer.addr, codec, answer.dtmfFor(codec), offer.holds(), offer.direction == "recvonly", answer.crypto, offer.crypto}); err != nil {
 		return err
 	}
 	l.types.add(offer.formats...) // some phones send their own first choice, whatever the answer says
 	l.describe(answer)
 	return nil
+}
+
+// withdrawKey makes the next offer one without SRTP. It returns false if SRTP is required, or was not offered.
+func (l *rtpSession) withdrawKey() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ours.crypto.suite == "" || l.ours.requiresSRTP() {
+		return false
+	}
+	d := *l.ours
+	d.crypto = crypto{}
+	l.describe(&d)
+	return true
 }
 
 // answer returns the answer to the offer that was just accepted.
@@ -159,7 +173,7 @@ func (l *rtpSession) applyAnswer(sdp []byte, early bool) error {
 	defer l.mu.Unlock()
 	offer := l.ours
 	codec := answer.formats[slices.IndexFunc(answer.formats, func(f format) bool { return !f.dtmf })] // RFC 3264 section 7
-	p := &mediaParams{remote: answer.addr, audio: codec, dtmf: answer.dtmfFor(codec), held: answer.holds()}
+	p := &mediaParams{remote: answer.addr, audio: codec, dtmf: answer.dtmfFor(codec), held: answer.holds(), listening: answer.direction == "recvonly"}
 	switch {
 	case offer.crypto.suite != "" && answer.crypto.suite != "":
 		p.ours, p.theirs = crypto{offer.crypto.tag, answer.crypto.suite, offer.crypto.key}, answer.crypto

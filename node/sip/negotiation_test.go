@@ -3,12 +3,17 @@ package sip
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"math"
+	"net/http"
 	"net/netip"
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/emiago/sipgo/sip"
 	"github.com/pion/rtp"
 
 	"maille/node/sip/audio"
@@ -184,6 +189,7 @@ func TestEarlyAnswer(t *testing.T) {
 	}{
 		"only early":             {early: []string{pcma, ""}, port: 4000},
 		"one-way announcement":   {early: []string{pcma + "|a=sendonly"}, port: 4000},
+		"the phone only listens": {final: pcma + "|a=recvonly", port: 4000, held: true},
 		"no address yet":         {early: []string{pcma + "|c=IN IP4 0.0.0.0"}, port: 4000, held: true},
 		"the latest one counts":  {early: []string{pcma, pcmu}, port: 4002},
 		"the final one wins":     {early: []string{pcma}, final: pcmu, port: 4002},
@@ -202,7 +208,7 @@ func TestEarlyAnswer(t *testing.T) {
 		for _, lines := range tc.early {
 			l.acceptEarlyAnswer(body(lines))
 		}
-		if err := l.acceptAnswer(body(tc.final)); !errors.Is(err, tc.err) || err == nil && (l.params.remote.Port() != tc.port || l.params.held != tc.held) {
+		if err := l.acceptAnswer(body(tc.final)); !errors.Is(err, tc.err) || err == nil && (l.params.remote.Port() != tc.port || l.expectsAudio() == tc.held) {
 			t.Errorf("%s: error %v, parameters %+v", name, err, l.params)
 		}
 	}
@@ -230,6 +236,38 @@ func TestOfferInAnEstablishedCall(t *testing.T) {
 	before := l.params
 	if err := l.acceptOffer(phoneSDP("m=image 4002 udptl t38|m=audio 0 RTP/SAVP 9")); err == nil || l.params != before {
 		t.Errorf("a switch to fax: %v", err)
+	}
+}
+
+func TestListedCodecs(t *testing.T) {
+	only := func(codecs string) string { return `,"media":{"only_listed_codecs":true,"codecs":[` + codecs + `]}` }
+	for name, tc := range map[string]struct {
+		trunk, rule string
+		status      int // of a call with PCMU
+	}{
+		"listed":                     {only(`{"name":"AMR-WB"},{"name":"pcmu"}`), "", sip.StatusOK},
+		"not listed":                 {only(`{"name":"PCMA"},{"name":"PCMU","rate":16000}`), "", sip.StatusNotAcceptableHere},
+		"not listed by the rule":     {"", only(`{"name":"PCMA"}`), sip.StatusNotAcceptableHere},
+		"the rule overrides":         {only(`{"name":"PCMA"}`), only(`{"name":"PCMU"}`), sip.StatusOK},
+		"added to the defaults":      {`,"media":{"codecs":[{"name":"PCMA"}]}`, "", sip.StatusOK},
+		"stored by an older release": {only(`{}`), "", sip.StatusOK},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, c := newFixture(t), withPorts
+				c.Trunks = nil
+				n := f.start("paris", c)
+				n.mustCall("CreateSIPInboundTrunk", fmt.Sprintf(`{"trunk":{"allowed_addresses":[%q]%s}}`, phoneIP, tc.trunk))
+				n.mustCall("CreateSIPDispatchRule", ruleJSON("standup", "", tc.rule))
+				if code, _ := n.call("CreateSIPDispatchRule", ruleJSON("other", "1", only(`{"name":"G729"}`))); code != http.StatusBadRequest {
+					t.Errorf("a list without a supported codec got status %d", code)
+				}
+				time.Sleep(time.Second)
+				if code := f.newPhone(n, 0, 0).dial(pcmu, ""); code != tc.status {
+					t.Errorf("the call got status %d, want %d", code, tc.status)
+				}
+			})
+		})
 	}
 }
 

@@ -201,6 +201,7 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 	}
 	c.out, c.media.check = o, s.deps.Destinations.Check
 	encryption := max(q.Media.GetEncryption(), t.Media.GetEncryption(), q.MediaEncryption, t.MediaEncryption) //nolint:staticcheck // deprecated, but backends still send them
+	c.media.policy = mediaPolicy{codecs: registry.ListedCodecs(q.Media, t.Media), offerSRTP: encryption == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_ALLOW}
 	if encryption == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE {
 		c.media.requireSRTP()
 	}

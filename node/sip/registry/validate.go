@@ -127,7 +127,7 @@ func checkTrunk(t interface {
 
 // CheckMedia validates the media settings of a trunk, rule or call. m may be nil.
 func CheckMedia(m *livekit.SIPMediaConfig) error {
-	return CheckEnum("media.encryption", m.GetEncryption())
+	return cmp.Or(CheckEnum("media.encryption", m.GetEncryption()), checkCodecs(m))
 }
 
 // CheckEnum rejects a value that the enum does not define.
