@@ -16,8 +16,9 @@ import (
 type SharedFiles interface {
 	Files
 	// Update replaces a file with the result of change, unless change returns an error. change receives the current
-	// content, or nil if it is missing or may not be read, and may be called more than once.
-	Update(ctx context.Context, name string, change func(current []byte) ([]byte, error)) (location string, err error)
+	// content, or nil if it may not be read, and may be called more than once. exists is false if the file is known to be
+	// missing.
+	Update(ctx context.Context, name string, change func(current []byte, exists bool) ([]byte, error)) (location string, err error)
 	// Size returns the size of a file in bytes.
 	Size(ctx context.Context, name string) (int64, error)
 }
@@ -44,12 +45,13 @@ type newSegment struct {
 // continues the playlist of its predecessor and leaves that of its successor alone.
 type index struct {
 	Segments
-	onUpdate func(SegmentResults)
-	earlier  []*livekit.SegmentsInfo // playlists that this node cannot read
-	info     *livekit.SegmentsInfo
-	list     *playlist    // as last written; nil before that
-	unlisted []newSegment // stored, but not yet in list
-	stored   int
+	onUpdate  func(SegmentResults)
+	earlier   []*livekit.SegmentsInfo // playlists that this node cannot read
+	info      *livekit.SegmentsInfo
+	inherited bool         // another node may have written the playlist that info names
+	list      *playlist    // as last written; nil before that
+	unlisted  []newSegment // stored, but not yet in list
+	stored    int
 }
 
 var (
@@ -57,19 +59,15 @@ var (
 	errUnreadable = errors.New("the previous node's playlist cannot be read")
 )
 
-const (
-	// maxUnreported limits the segments of a predecessor whose sizes are looked up because its last report does not
-	// include them. It reports every second, so there are more than a few only after a network partition.
-	maxUnreported = 1000
-	// sequenceGap is how many media sequence numbers are skipped after a playlist that cannot be read, so that the live
-	// playlist does not reuse those of unreported segments.
-	sequenceGap = 5
-)
+// maxUnreported is how many segments a predecessor is assumed to have stored at most after its last report. It reports
+// every second, so there are more than a few only after a network partition.
+const maxUnreported = 1000
 
 func newIndex(s Segments, onUpdate func(SegmentResults)) *index {
 	x := &index{Segments: s, onUpdate: onUpdate, info: &livekit.SegmentsInfo{PlaylistName: s.Playlist, LivePlaylistName: s.Live}}
 	if n := len(s.Before); n > 0 {
 		x.earlier, x.info = slices.Clone(s.Before[:n-1]), proto.CloneOf(s.Before[n-1])
+		x.inherited = true
 	}
 	x.report("", nil)
 	return x
@@ -120,14 +118,14 @@ func (x *index) write(ctx context.Context, ended bool) error {
 	self := x.Writer()
 	err := x.writeFull(ctx, self, ended)
 	if errors.Is(err, errUnreadable) && len(x.unlisted) > 0 {
-		x.earlier = append(x.earlier, x.info)
+		x.earlier, x.inherited = append(x.earlier, x.info), false
 		x.info = &livekit.SegmentsInfo{PlaylistName: fmt.Sprintf("%s-%d.m3u8", stem(x.Playlist), len(x.earlier)+1), LivePlaylistName: x.Live}
 		err = x.writeFull(ctx, self, ended)
 	}
 	if err != nil || x.Live == "" {
 		return err
 	}
-	location, err := x.Files.Update(ctx, x.Live, func(current []byte) ([]byte, error) {
+	location, err := x.Files.Update(ctx, x.Live, func(current []byte, _ bool) ([]byte, error) {
 		if stored, ok := x.parse(current, self); ok && stored.writer.beats(self) {
 			return nil, errSuperseded
 		}
@@ -142,8 +140,8 @@ func (x *index) write(ctx context.Context, ended bool) error {
 // writeFull appends the unlisted segments to the full playlist.
 func (x *index) writeFull(ctx context.Context, self Writer, ended bool) error {
 	var next playlist
-	location, err := x.Files.Update(ctx, x.info.PlaylistName, func(current []byte) ([]byte, error) {
-		base, err := x.base(current, self)
+	location, err := x.Files.Update(ctx, x.info.PlaylistName, func(current []byte, exists bool) ([]byte, error) {
+		base, err := x.base(current, exists, self)
 		if err != nil {
 			return nil, err
 		}
@@ -168,7 +166,7 @@ func (x *index) parse(data []byte, self Writer) (playlist, bool) {
 }
 
 // base returns the playlist to append to, given what the storage holds.
-func (x *index) base(current []byte, self Writer) (playlist, error) {
+func (x *index) base(current []byte, exists bool, self Writer) (playlist, error) {
 	stored, ok := x.parse(current, self)
 	switch {
 	case ok && stored.writer.beats(self):
@@ -177,13 +175,13 @@ func (x *index) base(current []byte, self Writer) (playlist, error) {
 		return stored, nil
 	case x.list != nil: // this also repairs a late write by a predecessor
 		return *x.list, nil
-	case x.info.SegmentCount > 0:
+	case x.info.SegmentCount > 0, x.inherited && exists && current == nil: // the count can lag behind the playlist
 		return playlist{}, errUnreadable
 	}
 	var p playlist
 	for _, part := range x.earlier {
-		p.sequence += int(part.SegmentCount) + sequenceGap
-		p.discontinuities = max(int(self.Term)-1, 0) // one for each earlier takeover
+		p.sequence += int(part.SegmentCount) + maxUnreported // the live playlist must not reuse a number
+		p.discontinuities = max(int(self.Term)-1, 0)         // one for each earlier takeover
 	}
 	return p, nil
 }
@@ -214,8 +212,8 @@ func (x *index) account(ctx context.Context, p playlist) {
 	for _, s := range x.unlisted {
 		x.info.Size += s.size
 	}
-	inherited := p.segments[:max(len(p.segments)-len(x.unlisted), 0)]
-	unreported := inherited[min(max(int(x.info.SegmentCount), 0), len(inherited)):]
+	adopted := p.segments[:max(len(p.segments)-len(x.unlisted), 0)]
+	unreported := adopted[min(max(int(x.info.SegmentCount), 0), len(adopted)):]
 	for _, s := range unreported[:min(len(unreported), maxUnreported)] {
 		if size, err := x.Files.Size(ctx, resolveURI(x.Playlist, s.uri)); err == nil {
 			x.info.Size += size

@@ -25,9 +25,10 @@ var origin = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 // disk is a recording directory. It rejects the files for which reject returns true.
 type disk struct {
 	storage.Directory
-	t      *testing.T
-	dir    string
-	reject func(name string) bool
+	t         *testing.T
+	dir       string
+	reject    func(name string) bool
+	writeOnly bool
 }
 
 func newDisk(t *testing.T) *disk {
@@ -50,8 +51,13 @@ func (d *disk) Write(ctx context.Context, name string, data []byte) (string, err
 	return d.Directory.Write(ctx, name, data)
 }
 
-func (d *disk) Update(ctx context.Context, name string, change func([]byte) ([]byte, error)) (string, error) {
-	location, err := d.Directory.Update(ctx, name, change)
+func (d *disk) Update(ctx context.Context, name string, change func([]byte, bool) ([]byte, error)) (string, error) {
+	location, err := d.Directory.Update(ctx, name, func(current []byte, exists bool) ([]byte, error) {
+		if d.writeOnly {
+			return change(nil, true)
+		}
+		return change(current, exists)
+	})
 	if d.reject(name) { // as if the response had been lost
 		return "", storage.ErrUnavailable
 	}
@@ -214,8 +220,23 @@ func TestTakeoverWithoutSharedStorage(t *testing.T) {
 		if len(r.Playlists) != 2 || r.Playlists[0].SegmentCount != 3 || r.Playlists[0].PlaylistLocation != filepath.Join(a.dir, "tv/all.m3u8") {
 			t.Error(r)
 		}
-		b.want("tv/all-2.m3u8", "m8 EVENT | 10 11 | 20 end")
-		b.want("tv/now.m3u8", "m8 | 10 11 | 20 end")
+		b.want("tv/all-2.m3u8", "m1003 EVENT | 10 11 | 20 end")
+		b.want("tv/now.m3u8", "m1003 | 10 11 | 20 end")
+	})
+}
+
+// A node that may not read the playlist does not overwrite it, even if its predecessor has reported no segment yet.
+func TestTakeoverWithWriteOnlyStorage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDisk(t)
+		d.writeOnly = true
+		first := d.start(paris.get, nil)
+		second := d.start(lyon.get, run(first, 0, 1))
+		run(first, 1, 3)
+		run(second, 10, 12)
+		d.finish(second, "split into the 2 playlists")
+		d.want("tv/all.m3u8", "m0 EVENT 0 1")
+		d.want("tv/all-2.m3u8", "m1000 EVENT | 10 11 end")
 	})
 }
 

@@ -264,8 +264,8 @@ func (f filesFunc) Write(_ context.Context, name string, data []byte) (string, e
 	return name, nil
 }
 
-func (f filesFunc) Update(ctx context.Context, name string, change func([]byte) ([]byte, error)) (string, error) {
-	data, _ := change(nil)
+func (f filesFunc) Update(ctx context.Context, name string, change func([]byte, bool) ([]byte, error)) (string, error) {
+	data, _ := change(nil, false)
 	return f.Write(ctx, name, data)
 }
 

@@ -33,23 +33,23 @@ func cleanName(name string) string { return path.Clean(strings.TrimLeft(name, "/
 var errChanged = errors.New("the file was changed concurrently")
 
 // Update replaces a file that other nodes may write too with the result of change, unless change returns an error.
-// change receives the current content, or nil if the file is missing or may not be read. It is called again if the file
-// changes in the meantime.
+// change receives the current content, or nil if it may not be read, and exists is false if the file is known to be
+// missing. It is called again if the file changes in the meantime.
 //
 // The last comparison and the rename are two steps. A lock would join them, but a node that freezes while it holds the
 // lock would block its successor.
-func (f Directory) Update(ctx context.Context, name string, change func(current []byte) ([]byte, error)) (location string, err error) {
+func (f Directory) Update(ctx context.Context, name string, change func(current []byte, exists bool) ([]byte, error)) (location string, err error) {
 	for {
 		current, err := f.read(name)
 		if err != nil {
 			return "", err
 		}
-		data, err := change(current)
+		data, err := change(current.data, !current.missing)
 		if err != nil {
 			return "", err
 		}
 		location, err := f.replace(name, data, func() error {
-			if again, err := f.read(name); err != nil || bytes.Equal(again, current) {
+			if again, err := f.read(name); err != nil || bytes.Equal(again.data, current.data) {
 				return err
 			}
 			return errChanged
@@ -60,16 +60,17 @@ func (f Directory) Update(ctx context.Context, name string, change func(current 
 	}
 }
 
-func (f Directory) read(name string) ([]byte, error) {
+func (f Directory) read(name string) (revision, error) {
 	file, err := f.root.Open(cleanName(name))
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return nil, nil
+	if missing := errors.Is(err, fs.ErrNotExist); missing || errors.Is(err, fs.ErrPermission) {
+		return revision{missing: missing}, nil
 	}
 	if err != nil {
-		return nil, err
+		return revision{}, err
 	}
 	defer file.Close()
-	return readLimited(file)
+	data, err := readLimited(file)
+	return revision{data: data}, err
 }
 
 // Size returns the size of a file in bytes.
@@ -81,7 +82,7 @@ func (f Directory) Size(_ context.Context, name string) (int64, error) {
 	return info.Size(), nil
 }
 
-// revision is what a node knows about an object.
+// revision is what a node knows about a file or an object.
 type revision struct {
 	data    []byte
 	etag    string // "" if unknown
@@ -98,7 +99,7 @@ type updates struct {
 
 // Update is like Directory.Update. It is atomic if the store supports conditional writes, and retries until ctx is done.
 // It must not be called concurrently.
-func (s *S3) Update(ctx context.Context, name string, change func(current []byte) ([]byte, error)) (location string, err error) {
+func (s *S3) Update(ctx context.Context, name string, change func(current []byte, exists bool) ([]byte, error)) (location string, err error) {
 	name = s.key(name)
 	var declined error
 	var refused *revision // the revision on which a conditional write has failed
@@ -108,7 +109,7 @@ func (s *S3) Update(ctx context.Context, name string, change func(current []byte
 			return err
 		}
 		var data []byte
-		if data, declined = change(current.data); declined != nil {
+		if data, declined = change(current.data, !current.missing); declined != nil {
 			return nil
 		}
 		if refused != nil && refused.etag == current.etag && refused.missing == current.missing {

@@ -15,7 +15,7 @@ import (
 )
 
 type updater interface {
-	Update(ctx context.Context, name string, change func([]byte) ([]byte, error)) (string, error)
+	Update(ctx context.Context, name string, change func([]byte, bool) ([]byte, error)) (string, error)
 	Size(ctx context.Context, name string) (int64, error)
 }
 
@@ -23,11 +23,13 @@ type updater interface {
 // the read and the write.
 func appendTo(t *testing.T, to updater, text string, meanwhile func()) (found string) {
 	t.Helper()
-	if _, err := to.Update(t.Context(), "/tv/list.m3u8", func(current []byte) ([]byte, error) {
+	if _, err := to.Update(t.Context(), "/tv/list.m3u8", func(current []byte, exists bool) ([]byte, error) {
 		if meanwhile != nil {
 			meanwhile()
 		}
-		found, meanwhile = string(current), nil
+		if found, meanwhile = string(current), nil; exists && current == nil {
+			found = "unreadable"
+		}
 		return []byte(found + text), nil
 	}); err != nil {
 		t.Fatal(err)
@@ -40,7 +42,7 @@ func checkAtomic(t *testing.T, a, b updater) {
 	t.Helper()
 	appendTo(t, a, "2", func() { appendTo(t, b, "1", nil) })
 	appendTo(t, a, "4", func() { appendTo(t, b, "3", nil) })
-	if _, err := a.Update(t.Context(), "tv/list.m3u8", func([]byte) ([]byte, error) { return nil, io.EOF }); !errors.Is(err, io.EOF) {
+	if _, err := a.Update(t.Context(), "tv/list.m3u8", func([]byte, bool) ([]byte, error) { return nil, io.EOF }); !errors.Is(err, io.EOF) {
 		t.Errorf("a declined update returned %v", err)
 	}
 	if got := appendTo(t, a, "5", nil); got != "1234" {
@@ -109,7 +111,7 @@ func TestUpdateInLimitedBucket(t *testing.T) {
 	}{
 		{conditional, http.StatusNotImplemented, "NotImplemented", "xxxx"},
 		{conditional, http.StatusPreconditionFailed, "PreconditionFailed", "xxxx"},
-		{func(r *http.Request) bool { return r.Method == http.MethodGet }, http.StatusForbidden, "AccessDenied", ""},
+		{func(r *http.Request) bool { return r.Method == http.MethodGet }, http.StatusForbidden, "AccessDenied", "unreadable"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var refused atomic.Int32
@@ -135,7 +137,7 @@ func TestUpdateInLimitedBucket(t *testing.T) {
 			}
 			return 0, ""
 		})
-		if _, err := s.Update(t.Context(), "list.m3u8", func([]byte) ([]byte, error) { return nil, nil }); err == nil || !strings.Contains(err.Error(), "s3:PutObject") {
+		if _, err := s.Update(t.Context(), "list.m3u8", func([]byte, bool) ([]byte, error) { return nil, nil }); err == nil || !strings.Contains(err.Error(), "s3:PutObject") {
 			t.Errorf("without permission to write: %v", err)
 		}
 	})
