@@ -25,7 +25,10 @@ import (
 	"maille/proto/livekit"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	// gosrt v0.11.0 leaks this goroutine if it notices the closed socket only after Close has returned.
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/datarhei/gosrt.Dial.func1"))
+}
 
 // testServer is an RTMP server that records what it receives.
 type testServer struct {
