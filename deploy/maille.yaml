@@ -373,6 +373,15 @@ sip:
   #   - name: asterisk
   #     username: maille              # in addition to addresses, or alone over TCP or TLS
   #     password: a-long-password
+  #   - name: line
+  #     register:                     # one node of the cluster sends REGISTER
+  #       registrar: sip.example.org  # host or host:port
+  #       username: "0123456789"
+  #       password: the-line-password
+  #       auth_username: customer-42  # if it differs from username
+  #       proxy: edge.example.org     # outbound proxy, if the provider has one
+  #       transport: udp              # or tcp or tls
+  #       expires_s: 300              # the registrar may grant another expiry
   # Language of the voice prompts: en or fr.
   language: en
   # Directory with custom voice prompts: code.wav, early.wav and so on; see docs/phones.md.

@@ -139,7 +139,11 @@ func inline(p any) string {
 	case SIPTrunks:
 		var list []map[string]any
 		for _, t := range v {
-			list = append(list, map[string]any{"name": t.Name, "addresses": t.Addresses, "numbers": t.Numbers, "username": t.Username, "password": t.Password})
+			entry := map[string]any{"name": t.Name, "addresses": t.Addresses, "numbers": t.Numbers, "username": t.Username, "password": t.Password}
+			if t.Register != nil { // older releases reject this key
+				entry["register"] = t.Register
+			}
+			list = append(list, entry)
 		}
 		value = list
 	case string:

@@ -39,7 +39,10 @@ func everySetting(t *testing.T) Config {
 		case *ICEServers:
 			*p = ICEServers{{URLs: []string{"stun:a"}, Username: "u", Credential: "c: d"}}
 		case *SIPTrunks:
-			*p = SIPTrunks{{Name: "a", Addresses: []string{"192.0.2.0/24"}, Numbers: []string{"+33"}, Username: "u", Password: "c: d"}}
+			*p = SIPTrunks{{Name: "a", Addresses: []string{"192.0.2.0/24"}, Numbers: []string{"+33"}, Username: "u", Password: "c: d"}, {
+				Name: "b", Addresses: []string{"192.0.2.1"}, Numbers: []string{"+34"},
+				Register: &SIPRegistration{Registrar: "r:1", Username: "u", AuthUsername: "a", Password: "c: d", Proxy: "p", Transport: "tcp", ExpiresS: 60},
+			}}
 		case *OnByDefault:
 			p.Off = true
 		case *Prefixes:

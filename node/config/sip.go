@@ -38,6 +38,8 @@ type SIPTrunk struct {
 	Numbers  []string `yaml:"numbers"`
 	Username string   `yaml:"username"`
 	Password string   `yaml:"password"`
+	// Register is set for a line that delivers calls only to a registered contact.
+	Register *SIPRegistration `yaml:"register"`
 }
 
 // String omits the password to keep it out of logs.
@@ -67,8 +69,11 @@ func (l *SIPTrunks) set(n ast.Node) error {
 				t.Username, err = scalar(value)
 			case "password":
 				t.Password, err = scalar(value)
+			case "register":
+				t.Register = new(SIPRegistration)
+				err = t.Register.set(value)
 			default:
-				err = errors.New("unknown key; expected one of name, addresses, numbers, username, password")
+				err = errors.New("unknown key; expected one of name, addresses, numbers, username, password, register")
 			}
 			return err
 		})
@@ -114,6 +119,10 @@ func (v *validation) sip() {
 		}
 		names[t.Name] = true
 		switch {
+		case t.Register != nil:
+			if err := s.checkRegistration(i); err != nil {
+				v.invalid("sip.trunks", "entry %d %v", i+1, err)
+			}
 		case (t.Username == "") != (t.Password == ""):
 			v.invalid("sip.trunks", "entry %d must have both a username and a password, or neither", i+1)
 		case len(t.Addresses) == 0 && t.Username == "":

@@ -169,6 +169,9 @@ func (c *call) credentials() sipgo.DigestAuth {
 	if c.out != nil {
 		return sipgo.DigestAuth{Username: c.out.trunk.AuthUsername, Password: c.out.trunk.AuthPassword}
 	}
+	if l := c.service.lineNamed(c.trunk.SipTrunkId); l != nil {
+		return l.credentials()
+	}
 	return sipgo.DigestAuth{Username: c.trunk.AuthUsername, Password: c.trunk.AuthPassword}
 }
 

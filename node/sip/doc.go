@@ -39,6 +39,11 @@
 // to unchecked addresses, and route a CANCEL differently from its INVITE. They also give up after ten provisional
 // responses, and miss an answer that crosses a CANCEL.
 //
+// # Registration
+//
+// lines.go connects the trunks that need REGISTER to package register, which elects the node that registers them. It also
+// recognises the calls that a registrar sends to a line's Contact.
+//
 // # Containment
 //
 // Each call is a fault.Unit, so a panic ends only that call. admission.go limits the calls of a node, regions.go keeps a

@@ -34,13 +34,12 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 		return
 	}
 	address := source.Addr().Unmap()
-	who := callerOf(req, address)
+	all, who := s.candidateTrunks(req, callerOf(req, address))
 	if who.tooLong() {
 		respond(req, tx, sip.StatusBadRequest, "Bad Request")
 		s.counts.add(malformed)
 		return
 	}
-	all := *s.trunks.Load()
 	t := trunkOf(all, who)
 	if other := who.callingTo(userOf(to.Address)); t == nil && !other.tooLong() { // some trunks put an account name in the Request-URI
 		if t = trunkOf(all, other); t != nil {

@@ -19,6 +19,7 @@ import (
 	"maille/node/feature"
 	"maille/node/sip/audio"
 	"maille/node/sip/prompts"
+	"maille/node/sip/register"
 	"maille/node/sip/registry"
 	"maille/node/store"
 	"maille/proto/livekit"
@@ -43,13 +44,14 @@ type Service struct {
 	callLimit     int
 	counts        counts
 	dialed        dialed
+	lines         []*registeredLine
 
 	trunks atomic.Pointer[[]*trunk]
 	wake   chan struct{} // capacity 1
 
 	ctx        context.Context
 	cancel     context.CancelCauseFunc
-	done       sync.WaitGroup // tracks all calls and the goroutine that watches trunks
+	done       sync.WaitGroup // tracks all calls, the lines and the goroutine that watches trunks
 	mu         sync.Mutex     // guards the fields below
 	server     *server        // nil while there is no trunk
 	calls      map[string]*call
@@ -76,7 +78,9 @@ func New(d feature.Deps) (*Service, error) {
 		pinLimiter: newPINLimiter(), resolver: net.DefaultResolver,
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
+	claims := register.NewClaims(d.Store) // every node declares every table
 	if s.hasPorts() {
+		s.addLines(claims)
 		if err := s.open(); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}
@@ -121,6 +125,9 @@ func (s *Service) Start() {
 	defer s.mu.Unlock()
 	s.started = true
 	s.deps.Faults.Loop(s.ctx, &s.done, "SIP trunks", s.run)
+	for _, l := range s.lines {
+		s.deps.Faults.Loop(s.ctx, &s.done, "SIP line", func() { l.Run(s.ctx) })
+	}
 }
 
 func (s *Service) run() {
@@ -144,10 +151,8 @@ func (s *Service) run() {
 func (s *Service) reload() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := trunks(s.cfg.Trunks, s.registry.InboundTrunks())
-	s.trunks.Store(&all)
-	n := len(all) + s.registry.CountOutboundTrunks()
-	s.trunkCount = n
+	s.loadTrunksLocked()
+	n := s.trunkCount
 	needed := n+s.placing+len(s.calls) > 0
 	switch {
 	case s.ctx.Err() != nil: // Leave closes the ports
@@ -166,6 +171,14 @@ func (s *Service) reload() error {
 	return nil
 }
 
+func (s *Service) loadTrunksLocked() {
+	// A line matches no call until its registrar has been resolved, but it counts from the start.
+	stored := trunks(nil, s.registry.InboundTrunks())
+	all := append(trunks(s.configuredTrunksLocked(), nil), stored...)
+	s.trunks.Store(&all)
+	s.trunkCount = len(s.cfg.Trunks) + len(stored) + s.registry.CountOutboundTrunks()
+}
+
 // allowsAddr reports whether any trunk accepts calls from address a, or a transaction or a dialog with that address is in
 // progress. listsAddr is stricter and requires the trunk to list the address explicitly. Other addresses get no
 // response.
@@ -177,7 +190,7 @@ func (s *Service) listsAddr(a netip.Addr) bool {
 	return slices.ContainsFunc(*s.trunks.Load(), func(t *trunk) bool { return t.lists(a.Unmap()) }) || s.dialed.has(a.Unmap())
 }
 
-// Leave hangs up all calls and closes the SIP ports. The API keeps working.
+// Leave hangs up all calls, unregisters the lines and closes the SIP ports. The API keeps working.
 func (s *Service) Leave() {
 	s.mu.Lock()
 	s.cancel(errShutdown) // with mu held, so that add cannot register a call during the wait

@@ -1,6 +1,10 @@
 package sip
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"maille/node/sip/register"
+)
 
 // outcome is the result of a call or of a PIN entry.
 type outcome uint8
@@ -35,13 +39,18 @@ type Stats struct {
 	Calls int // number of active calls
 	// Outcomes counts calls and PIN entries by result.
 	Outcomes map[string]uint64
+	// Lines holds the state of the trunks that need REGISTER, by name.
+	Lines map[string]register.Status
 }
 
 // Stats returns the current statistics. They are all zero on a node without SIP ports.
 func (s *Service) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out := Stats{Calls: len(s.calls), Outcomes: make(map[string]uint64, numOutcomes)}
+	out := Stats{Calls: len(s.calls), Outcomes: make(map[string]uint64, numOutcomes), Lines: make(map[string]register.Status)}
+	for _, l := range s.lines {
+		out.Lines[l.trunk.Name] = l.Status()
+	}
 	for i, name := range outcomeLabels {
 		out.Outcomes[name] = s.counts[i].Load()
 	}

@@ -123,6 +123,10 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		calls := c.Phone()
 		r.gauge("phone_calls", float64(calls.Calls), "Active phone calls on this node.")
 		r.counters("phone_outcomes_total", calls.Outcomes, "Phone calls and PIN entries, by outcome.", "outcome")
+		for trunk, line := range calls.Lines {
+			r.boolGauge("phone_registered", line.Registered, "1 if this node has registered the trunk's line. The sum over all nodes should be 1.", "trunk", trunk)
+			r.counter("phone_registration_failures_total", line.Failures, "Failed attempts to register the trunk's line.", "trunk", trunk)
+		}
 	}
 	if c.Certificates != nil {
 		for domain, v := range c.Certificates() {

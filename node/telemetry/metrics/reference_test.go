@@ -17,6 +17,7 @@ import (
 	"maille/node/guard"
 	"maille/node/ingress"
 	"maille/node/sip"
+	"maille/node/sip/register"
 	"maille/node/turn"
 	"maille/node/webhook"
 	"maille/relay"
@@ -89,7 +90,7 @@ var sections = []struct {
 }
 
 // openLabels are the labels whose values the page does not list.
-var openLabels = []string{"peer", "table", "node", "region", "service_version", "domain"}
+var openLabels = []string{"peer", "table", "node", "region", "service_version", "domain", "trunk"}
 
 func referencePage(t *testing.T) string {
 	t.Helper()
@@ -192,7 +193,9 @@ func everyLabelValue(t *testing.T) Sources {
 	relayed.Allocations = map[string]int{turn.UDP: 1, turn.TCP: 1, turn.TLS: 1}
 
 	s.Totals, s.Gossip, s.TURN = returning(totals), returning(gossip), returning(relayed)
-	s.Guards, s.Phone = new(guard.Counts).Snapshot, new(sip.Service).Stats
+	phone := new(sip.Service).Stats()
+	phone.Lines["line"] = register.Status{}
+	s.Guards, s.Phone = new(guard.Counts).Snapshot, returning(phone)
 	s.Ingress = new(ingress.Service).Stats
 	s.Refused = returning(namesIn(t, "relay/link/handshake.go", `refusal = .*`, quotedName))
 	s.Unsent = returning(namesIn(t, "relay/udp/unsent.go", `(?s)var unsentNames.*?}`, quotedName))

@@ -1,0 +1,10 @@
+// Package register keeps SIP lines registered (RFC 3261 section 10), each from one node of the cluster.
+//
+//   - line.go runs the election, and runs the client while this node holds the line.
+//   - election.go decides which node holds a line. The holder's name is an entry in the store, called its claim.
+//   - client.go sends REGISTER, refreshes the binding, keeps the path through a NAT open, and unregisters.
+//   - response.go interprets the registrar's responses, and computes when to refresh or retry.
+//
+// Each node registers its own Contact and removes only that one. If two nodes hold a line during a network partition,
+// the registrar has two working bindings until the later claim wins.
+package register

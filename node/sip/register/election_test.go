@@ -1,0 +1,51 @@
+package register
+
+import (
+	"testing"
+	"time"
+)
+
+func TestElection(t *testing.T) {
+	type step struct {
+		at time.Duration
+		situation
+		want decision
+	}
+	vacant, held, taken := situation{willing: true, turn: 2}, situation{holder: "c", willing: true}, situation{holder: "a", willing: true}
+	for name, steps := range map[string][]step{
+		"waits for its turn, claims, registers and renews": {
+			{0, vacant, decision{}},
+			{2 * turnInterval, vacant, decision{claim: true}},
+			{2*turnInterval + electionInterval, held, decision{}},
+			{3 * turnInterval, held, decision{register: true}},
+			{2*turnInterval + renewInterval, held, decision{register: true, claim: true}},
+			{3*turnInterval + renewInterval, held, decision{register: true}},
+		},
+		"loses to a concurrent claim, and waits anew for the next vacancy": {
+			{0, vacant, decision{}},
+			{2 * turnInterval, vacant, decision{claim: true}},
+			{3 * turnInterval, taken, decision{}},
+			{time.Hour, vacant, decision{}},
+		},
+		"waits for a limited time in a large cluster": {
+			{0, situation{willing: true, turn: 99}, decision{}},
+			{maxTurns * turnInterval, situation{willing: true, turn: 99}, decision{claim: true}},
+		},
+		"resumes after a restart": {
+			{0, held, decision{claim: true}},
+			{turnInterval, held, decision{register: true}},
+		},
+		"releases only its own claim": {
+			{0, situation{holder: "c"}, decision{release: true}},
+			{0, situation{holder: "a"}, decision{}},
+			{time.Hour, situation{}, decision{}},
+		},
+	} {
+		e := election{self: "c"}
+		for i, s := range steps {
+			if got := e.decide(s.situation, time.Unix(1, 0).Add(s.at)); got != s.want {
+				t.Errorf("%s: step %d decides %+v, want %+v", name, i, got, s.want)
+			}
+		}
+	}
+}
