@@ -34,6 +34,7 @@ import firefox from "./cases/firefox.mjs";
 import gestures from "./cases/gestures.mjs";
 import ingress from "./cases/ingress.mjs";
 import joining from "./cases/join.mjs";
+import kamailio from "./cases/kamailio.mjs";
 import live from "./cases/live.mjs";
 import matrix from "./cases/matrix.mjs";
 import mesh from "./cases/mesh.mjs";
@@ -88,6 +89,7 @@ const after = [
   { name: "hls", cases: hls },
   { name: "ingress", cases: ingress },
   { name: "phones", cases: phones },
+  { name: "kamailio", cases: kamailio },
   ...proxies,
   ...matrix,
   { name: "alerts", cases: alerts },

@@ -11,7 +11,7 @@ let phones = 0;
 
 export class Baresip {
   /** codec is as in SDP, with the rate of its sound; account has further parameters of baresip's accounts. */
-  static async open(ctx, number, { sentence, codec, account = "" }) {
+  static async open(ctx, number, { sentence, codec, account = "", regint = 0 }) {
     const phone = new Baresip();
     const name = `baresip-${++phones}`;
     const dir = (phone.dir = path.join(ctx.out, name));
@@ -25,7 +25,7 @@ export class Baresip {
       `audio_source aufile,${dir}/say.wav`, "audio_player aubridge,none", "audio_alert aubridge,ring", `snd_path ${dir}`, "opus_stereo no", "opus_sprop_stereo no",
       "module_path /usr/lib/baresip/modules", ...modules, "module_app account.so", "module_app menu.so", "module_app ctrl_tcp.so", "",
     ].join("\n"));
-    await writeFile(`${dir}/accounts`, `<sip:${number}@127.0.0.1>;regint=0;audio_codecs=${codec}${account}\n`);
+    await writeFile(`${dir}/accounts`, `<sip:${number}@127.0.0.1>;regint=${regint};audio_codecs=${codec}${account}\n`);
     phone.child = start(ctx, name, "baresip", ["-4", "-f", dir]);
     await phone.prints("baresip is ready");
     phone.control = net.connect(phone.port + 5, "127.0.0.1").on("error", () => {}).resume();
