@@ -4,7 +4,7 @@
 //
 // # Inbound calls
 //
-//  1. server.go listens as long as at least one trunk exists, and drops traffic from addresses that match no trunk.
+//  1. server.go listens as long as at least one trunk exists, and filter.go drops traffic from other addresses.
 //     malformed.go answers the requests that cannot be parsed.
 //  2. caller.go reads the numbers in an INVITE, and whether the caller withholds theirs. invite.go finds the trunk,
 //     challenges the sender if the trunk has a password, and answers. Each call has its own media port (rtp.go) and

@@ -1,0 +1,67 @@
+package sip
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+
+	"maille/node/guard"
+)
+
+const (
+	// maxConnections limits the total number of TCP connections, and trunkConnections the number per source address.
+	maxConnections   = 1000
+	trunkConnections = 200
+)
+
+// knownPackets drops datagrams from addresses that no trunk lists. Trunks that only have a password must use TCP,
+// because UDP source addresses can be spoofed and sipgo keeps state for each one.
+type knownPackets struct {
+	net.PacketConn
+	known   func(netip.Addr) bool
+	reading func() // called before each read
+}
+
+// Close does nothing, because sipgo also calls it when its read loop panics, and the restarted loop needs the socket.
+// server.close closes the socket.
+func (k *knownPackets) Close() error { return nil }
+
+func (k *knownPackets) ReadFrom(b []byte) (int, net.Addr, error) {
+	k.reading()
+	for failed := 0; ; {
+		n, from, err := k.PacketConn.ReadFrom(b)
+		a, ok := from.(*net.UDPAddr)
+		switch {
+		case err != nil:
+			if failed++; errors.Is(err, net.ErrClosed) || failed == 100 { // anything else is an ICMP error, which is reported only once
+				return 0, nil, err
+			}
+		case ok && k.known(a.AddrPort().Addr()):
+			return n, from, nil
+		}
+	}
+}
+
+// guardListener wraps l to close connections that come from unknown addresses or exceed the connection limits.
+func (v *server) guardListener(l net.Listener) net.Listener {
+	s := v.service
+	return guard.Listen(&knownListener{l, s.allowsAddr}, maxConnections, trunkConnections, s.deps.Refused)
+}
+
+type knownListener struct {
+	net.Listener
+	known func(netip.Addr) bool
+}
+
+func (k *knownListener) Accept() (net.Conn, error) {
+	for {
+		c, err := k.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if a, ok := c.RemoteAddr().(*net.TCPAddr); ok && k.known(a.AddrPort().Addr()) {
+			return c, nil
+		}
+		_ = c.Close()
+	}
+}
