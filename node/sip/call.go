@@ -199,7 +199,7 @@ func (c *call) start(do func()) { c.unit.Go(&c.work, do) }
 func (c *call) mediaLoop() {
 	next := relay.Now()
 	c.media.lastPacketAt.Store(next)
-	c.liveness.startedAt = next
+	c.liveness = liveness{startedAt: next, pingedAt: next}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for frames := 0; ; frames++ {

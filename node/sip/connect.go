@@ -76,6 +76,18 @@ func (v *server) isConnected(h hop) bool {
 	return err == nil
 }
 
+// ping sends a keep-alive (RFC 5626 section 3.5.1) over the connection to h, if it is open.
+func (v *server) ping(h hop) {
+	conn, err := v.agent.TransportLayer().GetConnection(h.transport, h.addr.String())
+	if err != nil {
+		return
+	}
+	if stream, ok := conn.(*sip.TCPConnection); ok {
+		_, _ = stream.Write([]byte("\r\n\r\n")) // the reader notices a broken connection
+	}
+	_, _ = conn.TryClose()
+}
+
 // startDialing reports whether the caller is the first to connect to h. Otherwise it returns a channel to wait on.
 func (c *connections) startDialing(h hop) (done <-chan struct{}, first bool) {
 	c.mu.Lock()

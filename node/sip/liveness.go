@@ -17,6 +17,9 @@ const (
 	// firstPacketTimeout is the shortest media timeout until the first packet has arrived, as on LiveKit's server. Carriers
 	// can take several seconds to connect the audio.
 	firstPacketTimeout = 30 * time.Second
+	// keepAliveInterval is the interval between keep-alives on a call's TLS connection. Kamailio closes an idle connection
+	// after 2 min, and load balancers and NATs after as little as 30 s.
+	keepAliveInterval = int64(25 * time.Second)
 )
 
 var (
@@ -30,6 +33,7 @@ type liveness struct {
 	startedAt int64 // when the media loop started
 	heldAt    int64 // when the call was last seen on hold
 	probedAt  int64
+	pingedAt  int64
 }
 
 // checkLiveness ends a call whose remote party is gone, and sends the requests that keep the session alive.
@@ -57,6 +61,12 @@ func (c *call) checkLiveness(now int64) {
 	case now-max(lastPacketAt, l.probedAt) > idleProbeDelay:
 		l.probedAt = now
 		c.start(c.probe)
+	case now-l.pingedAt > keepAliveInterval:
+		l.pingedAt = now
+		// A new connection is no substitute: a proxy that gives only its IP address cannot prove it with its certificate.
+		if flow := c.dialog.currentPath().flow; flow.transport == "TLS" {
+			c.start(func() { c.ua.server.ping(flow) })
+		}
 	}
 }
 

@@ -144,3 +144,16 @@ func TestMediaTimeout(t *testing.T) {
 		})
 	})
 }
+
+// A proxy closes idle connections, and its certificate may not let the node open another.
+func TestTLSConnectionIsKeptAlive(t *testing.T) {
+	runStage(t, func(t *testing.T, s *stage) {
+		p := s.peer("TLS", trunkAddr)
+		p.invite(newLeg())
+		if p.expectWithin(26*time.Second, "nothing"); p.pings.Load() != 1 {
+			t.Errorf("%d keep-alives, want 1", p.pings.Load())
+		}
+		s.hangUp()
+		p.expect("BYE")
+	})
+}

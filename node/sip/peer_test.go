@@ -132,7 +132,7 @@ func (s *stage) dialOut(address, transport string, changes ...func(*livekit.Crea
 		c.start(c.media.read)
 		a := <-c.invite(c.ctx).answer
 		if result <- a.err; a.err == nil {
-			c.liveness = liveness{startedAt: relay.Now(), heldAt: relay.Now(), probedAt: relay.Now()}
+			c.liveness = liveness{startedAt: relay.Now(), heldAt: relay.Now(), probedAt: relay.Now(), pingedAt: relay.Now()}
 			for c.ctx.Err() == nil { // the media loop without its audio, which would take most of a test's time
 				select {
 				case <-c.ctx.Done():
@@ -156,6 +156,7 @@ type peer struct {
 	inbox     chan message
 	packets   net.PacketConn
 	sent      int
+	pings     atomic.Int64 // keep-alives received
 
 	mu    sync.Mutex // guards conns
 	conns []net.Conn
@@ -229,6 +230,11 @@ func (p *peer) adopt(conn net.Conn) {
 			n, err := conn.Read(b)
 			if err != nil {
 				return
+			}
+			if string(b[:n]) == "\r\n\r\n" {
+				p.pings.Add(1)
+				_, _ = conn.Write(b[:2])
+				continue
 			}
 			_ = parser.ParseSIPStream(b[:n], func(m sip.Message) { p.inbox <- message{m, func(b []byte) { _, _ = conn.Write(b) }} })
 		}
