@@ -97,9 +97,7 @@ func TestManifestOfLiveOutputs(t *testing.T) {
 		SegmentOutputs: []*livekit.SegmentedFileOutput{{FilenamePrefix: "tv/a"}},
 		ImageOutputs:   []*livekit.ImageOutput{{FilenamePrefix: "stills/a"}, {FilenamePrefix: "none/a", DisableManifest: true}},
 	}))
-	for n.m.get("paris", id).Status == livekit.EgressStatus_EGRESS_STARTING {
-		time.Sleep(50 * time.Millisecond)
-	}
+	until(t, "the recording is active", func() bool { return n.m.get("paris", id).Status == livekit.EgressStatus_EGRESS_ACTIVE })
 	info := n.m.await(id)
 	for dir, want := range map[string]bool{"tv": true, "stills": true, "none": false} {
 		if _, err := os.Stat(filepath.Join(n.dir, dir, id+".json")); want != (err == nil) {

@@ -57,7 +57,9 @@ func openDefault(t *testing.T, cfg config.S3, to *livekit.S3Upload, change func(
 	if b.Default, err = NewDefault(cfg, loopbackOnly, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
-	b.Dial = loopbackOnly
+	noRetries := make(chan struct{})
+	close(noRetries)
+	b.Dial, b.Leave = loopbackOnly, noRetries
 	change(&b)
 	s, err := OpenS3(b)
 	if err == nil {
