@@ -88,6 +88,7 @@ type builder struct {
 	legacy      *legacy.Bridge
 	keyring     *keys.Keyring
 	revocations *keys.Revocations
+	engine      *rtc.Engine
 	rooms       *rooms.Service
 	https       *https.Service // nil without https.domain
 	deps        feature.Deps
@@ -179,6 +180,7 @@ func (b *builder) buildCore() (err error) {
 		Config: cfg, Version: CompatVersion, Mesh: b.mesh, Store: entries, Engine: media.engine,
 		Keyring: b.keyring, Revocations: b.revocations, Events: events, Refused: refused, Faults: b.faults, Overload: &b.gate, Log: b.log,
 	})
+	b.engine = media.engine
 	b.keep(media, b.rooms)
 	b.problems, b.sources.RoomState = append(b.problems, b.rooms.Problems), b.rooms.StateUsage
 	b.methods = append(b.methods, api.RoomService(b.rooms.API()))
@@ -223,7 +225,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	b.sources.Sessions = func() int { return n.joins.Sessions() } // n.joins is built later, because it depends on telemetry
 	n.telemetry = telemetry.New(telemetry.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, SetMemoryLimit: o.SetMemoryLimit,
-		Faults: d.Faults, Overload: d.Overload, Encoders: d.Encoders, Log: d.Log,
+		Media: b.engine.Media().Load, Faults: d.Faults, Overload: d.Overload, Encoders: d.Encoders, Log: d.Log,
 	})
 	d.Problems(n.telemetry.Problems)
 	n.drain = admin.NewDrain(d.Config, b.mesh, func() []feature.Drainer { return implementing[feature.Drainer](b.parts) }, d.Faults, d.Log)

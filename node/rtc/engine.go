@@ -66,6 +66,9 @@ type Config struct {
 	Refused *guard.Counts
 	// Faults recovers the panics of peers. It may be nil.
 	Faults *fault.Monitor
+	// Shards and AllLoops are the fields of rtpio.Config.
+	Shards   int
+	AllLoops bool
 }
 
 // Engine owns the node's media sockets and certificate, which all Peers share.
@@ -104,7 +107,7 @@ func NewEngine(cfg Config) (*Engine, error) {
 	if e.cert, err = newCertificate(); err != nil {
 		return nil, fmt.Errorf("rtc: certificate: %w", err)
 	}
-	e.media = rtpio.NewServer(rtpio.Config{UDP: cfg.UDP, Now: e.now, Refused: e.refused, Faults: e.faults})
+	e.media = rtpio.NewServer(rtpio.Config{UDP: cfg.UDP, Now: e.now, Refused: e.refused, Faults: e.faults, Shards: cfg.Shards, AllLoops: cfg.AllLoops})
 	n := hostNet{new(vnet.Net), &e.hosts}
 	e.udp = newMux(&socket{Rest: e.media.Rest(), refused: e.refused, unit: e.faults.Unit(fault.Session, nil)}, n)
 	e.settings.LoggerFactory = loggers{e.log, e.refused}

@@ -31,7 +31,7 @@ func newAudience(t testing.TB, kind relay.Kind, mime string, clients int) *audie
 		t.Fatal(err)
 	}
 	a := &audience{
-		server: rtpio.NewServer(rtpio.Config{UDP: conn, Now: e.now}),
+		server: rtpio.NewServer(rtpio.Config{UDP: conn, Now: e.now, Shards: 1}),
 		track:  track.New("TR_X", kind, mime, track.WithClock(e.now)),
 	}
 	profile, material, _ := testKeys(t)
@@ -51,7 +51,7 @@ func newAudience(t testing.TB, kind relay.Kind, mime string, clients int) *audie
 			p.path.start(true)
 		}
 		s.bound.Store(b)
-		s.tap = a.track.Attach(s, relay.AllLayers)
+		s.tap = a.track.AttachVia(p.media.Queue(), s, relay.AllLayers)
 		a.subs = append(a.subs, s)
 	}
 	t.Cleanup(func() {
@@ -85,16 +85,27 @@ func BenchmarkForward(b *testing.B) {
 			a := newAudience(b, tt.kind, tt.mime, tt.clients)
 			f := newPacketFeed(tt.mime, tt.size)
 			f.at = relay.Now()
-			push := func() {
+			// A job that is always due pushes one batch in each turn of the loop.
+			turns, done := 0, make(chan struct{})
+			var counted func(packets uint64)
+			job := a.subs[0].peer.media.NewJob(1, func(now int64) int64 {
+				if turns == 0 {
+					counted = countInstructions(b)
+				}
+				if turns++; turns > b.N {
+					counted(uint64(b.N * tt.batchSize * tt.clients))
+					close(done)
+					return rtpio.Never
+				}
 				for range tt.batchSize {
 					f.push(a.track)
 				}
-			}
+				return now
+			})
 			b.ReportAllocs()
-			counted := countInstructions(b)
-			for b.Loop() {
-				a.server.Turn(push)
-			}
+			b.ResetTimer()
+			job.RunAt(relay.Now())
+			<-done
 			b.StopTimer()
 			sent := uint64(0)
 			for _, s := range a.subs {
@@ -103,7 +114,6 @@ func BenchmarkForward(b *testing.B) {
 			if sent < uint64(b.N*tt.batchSize*tt.clients)*9/10 {
 				b.Fatalf("%d packets sent of %d: %v", sent, b.N*tt.batchSize*tt.clients, a.subs[0].drops.Snapshot())
 			}
-			counted(sent)
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(sent), "ns/packet")
 			b.ReportMetric(float64(sent)/b.Elapsed().Seconds(), "packets/s")
 		})

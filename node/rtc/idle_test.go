@@ -10,6 +10,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
+	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/track"
 )
@@ -31,6 +32,9 @@ func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
 		p := &Peer{engine: &Engine{now: clock.Load}}
 		p.down.init()
 		toNowhere(t, p)
+		turn := make(chan struct{}) // the loop's first turn allocates its read buffers
+		p.media.NewJob(1, func(int64) int64 { close(turn); return rtpio.Never }).RunAt(clock.Load())
+		<-turn
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8, track.WithClock(p.engine.now))
 		formats := offerCodecs(relay.Video, webrtc.MimeTypeVP8, false)
 		subs, before := make([]*Subscriber, n), liveHeap()
@@ -45,6 +49,9 @@ func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
 		}
 		tr.Clock(relay.Clock{NTP: 1 << 32, Arrived: clock.Load()})
 		tr.Push((&camera{now: p.engine.now}).next())
+		for wasShown && subs[n-1].sent.Load() == 0 {
+			runtime.Gosched() // the client's shard is forwarding the packet
+		}
 		now := clock.Add(2 * longPause)
 		for _, s := range subs {
 			if sent, _ := s.Report(); (sent > 0) != wasShown {

@@ -290,20 +290,20 @@ type jobs struct {
 }
 
 func (p *Peer) initJobs() {
-	a, j := p.engine.media.Scheduler(), &p.jobs
+	c, j := p.media, &p.jobs
 	if p.role.receives() {
-		j.nack = a.Add(p.unit, rtpio.Soon, p.requestMissing)
+		j.nack = c.NewJob(rtpio.Soon, p.requestMissing)
 	}
 	if p.role.sends() {
-		j.report, j.pace, j.data = a.Add(p.unit, rtpio.Regular, p.sendReports), a.Add(p.unit, rtpio.Soon, p.sendPaced), a.Add(p.unit, rtpio.Soon, p.data.flush)
+		j.report, j.pace, j.data = c.NewJob(rtpio.Regular, p.sendReports), c.NewJob(rtpio.Soon, p.sendPaced), c.NewJob(rtpio.Soon, p.data.flush)
 		p.path.pacer.wake = func() { j.pace.RunAt(p.engine.now() + int64(paceTick)) }
 		p.data.ready = func() { j.data.RunAt(p.engine.now()) }
 	}
 	if p.options.AwaitAnswer {
-		j.wait = a.Add(p.unit, rtpio.Soon, p.endWaits)
+		j.wait = c.NewJob(rtpio.Soon, p.endWaits)
 	}
 	if p.options.OneOffer {
-		j.wait = a.Add(p.unit, rtpio.Regular, p.maintain)
+		j.wait = c.NewJob(rtpio.Regular, p.maintain)
 		j.wait.RunAt(p.engine.now() + int64(aliveInterval))
 	}
 }

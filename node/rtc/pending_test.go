@@ -70,6 +70,7 @@ func TestLatePacketAnswersItsNack(t *testing.T) {
 		}
 		missing.Arrived = relay.Now()
 		tr.Push(missing)
+		synctest.Wait()
 		nack() // this NACK is sent while the packet is in flight
 		if n := count(k.got(), gap); n != 1 {
 			t.Errorf("sent %d times when it came", n)

@@ -107,7 +107,7 @@ func (s *Subscriber) prepare(now int64) (t *track.Track, demand, watched relay.L
 }
 
 func (s *Subscriber) attach(t *track.Track, demand, watched relay.LayerSet) {
-	tap := t.Attach(s, demand) // closes s immediately if the track has ended
+	tap := t.AttachVia(s.peer.media.Queue(), s, demand) // closes s immediately if the track has ended
 	tap.Observe(watched)
 	s.mu.Lock()
 	current := !s.ended && s.track == t
@@ -124,8 +124,7 @@ func (s *Subscriber) attach(t *track.Track, demand, watched relay.LayerSet) {
 
 // refresh starts the client's video as soon as possible. It replays the current GOP of the requested layer if it can.
 // Otherwise it replays a lower layer, which is sent until the requested layer's next keyframe arrives. Nothing is
-// replayed if the client is already receiving video, or if the replay would congest its link. A replay calls Push, so
-// mu must not be held.
+// replayed if the client is already receiving video, or if the replay would congest its link. mu must not be held.
 func (s *Subscriber) refresh() {
 	now := s.peer.engine.now()
 	var tap *track.Tap

@@ -17,7 +17,6 @@ import (
 // wire is a fake media socket for a client without a PeerConnection. It decrypts and records the packets sent to it.
 type wire struct {
 	net.PacketConn
-	server *rtpio.Server
 	closed chan struct{}
 
 	mu      sync.Mutex // guards all below
@@ -42,7 +41,7 @@ func testKeys(t testing.TB) (p srtp.Profile, material []byte, node srtp.Keys) {
 func connect(t testing.TB, p *Peer, conn net.PacketConn, to netip.AddrPort) *rtpio.Server {
 	t.Helper()
 	profile, material, _ := testKeys(t)
-	server := rtpio.NewServer(rtpio.Config{UDP: conn, Now: p.engine.now})
+	server := rtpio.NewServer(rtpio.Config{UDP: conn, Now: p.engine.now, Shards: 1})
 	p.media = server.NewClient(fromClient{p}, nil, maxStreams)
 	if err := p.media.SetKeys(profile, material, true); err != nil {
 		t.Fatal(err)
@@ -65,7 +64,7 @@ func newWire(t testing.TB, p *Peer) *wire {
 	if w.opener, err = srtp.NewOpener(profile, node); err != nil {
 		t.Fatal(err)
 	}
-	w.server = connect(t, p, w, netip.MustParseAddrPort("10.0.0.9:9"))
+	connect(t, p, w, netip.MustParseAddrPort("10.0.0.9:9"))
 	return w
 }
 

@@ -45,7 +45,7 @@ func (s *Service) reportLoad() {
 		sum := s.gather()
 		// Smooth the CPU usage, so that the short bursts caused by joins and keyframes do not send participants to
 		// another node.
-		load.CPU += (usage.CPU - load.CPU) * float64(loadInterval) / float64(cpuWindow)
+		load.CPU += (s.placementCPU(usage.CPU) - load.CPU) * float64(loadInterval) / float64(cpuWindow)
 		load.Rooms, load.Participants = sum.Rooms, sum.Participants
 		load.Tracks = sum.Published.Audio + sum.Published.Video
 		media, now := s.mediaBytes(), time.Now()
@@ -100,4 +100,11 @@ func (s *Service) mediaBytes() (sum mediaBytes) {
 		}
 	}
 	return sum
+}
+
+// placementCPU returns the CPU load that placement sees. A saturated media shard delays its participants however idle
+// the other cores are.
+func (s *Service) placementCPU(average float64) float64 {
+	busiest, _ := s.cfg.Media()
+	return max(average, busiest)
 }

@@ -31,10 +31,12 @@ type Config struct {
 	// CPU and SetMemoryLimit are the fields of node.Options.
 	CPU            func() float64
 	SetMemoryLimit func(bytes int64)
-	Log            *slog.Logger
-	Faults         *fault.Monitor
-	Overload       *overload.Gate
-	Encoders       *overload.Slots
+	// Media reports the utilisation of the busiest media shard, and the number of loops that run the shards.
+	Media    func() (busiest float64, loops int)
+	Log      *slog.Logger
+	Faults   *fault.Monitor
+	Overload *overload.Gate
+	Encoders *overload.Slots
 }
 
 // Service gathers a node's measurements every loadInterval. A scrape reads the latest values, so that it never waits for
@@ -65,7 +67,9 @@ func New(cfg Config) *Service {
 	sources := cfg.Sources
 	sources.Panics, sources.Load = cfg.Faults.Counts, func() metrics.Load {
 		p := s.pressure.Load()
+		shard, loops := cfg.Media()
 		return metrics.Load{
+			Shard: shard, Loops: loops,
 			CPU: p.CPU, Memory: p.Memory, Level: max(p.level, cfg.Overload.Level()), Refused: cfg.Overload.Refused(),
 			Encoders: cfg.Encoders.InUse(), EncoderLimit: cfg.Encoders.Limit(),
 		}

@@ -109,19 +109,17 @@ func (s *Server) openUDP(conn net.PacketConn) error {
 			if err != nil {
 				return
 			}
-			s.cfg.Media.Turn(func() {
-				for _, d := range in[:n] {
-					c := p.client(d.From)
-					if c == nil {
-						c = p.newClient(net.UDPAddrFromAddrPort(d.From))
-						c.socket = socket
-						if wildcard {
-							c.local = d.To
-						}
+			for _, d := range in[:n] {
+				c := p.client(d.From)
+				if c == nil {
+					c = p.newClient(net.UDPAddrFromAddrPort(d.From))
+					c.socket = socket
+					if wildcard {
+						c.local = d.To
 					}
-					c.do(func() { c.take(d.B, d.At) })
 				}
-			})
+				c.do(func() { c.take(d.B, d.At) })
+			}
 		}
 	})
 	return nil

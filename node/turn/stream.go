@@ -127,7 +127,7 @@ func (p *port) remove(c *client) {
 	}
 }
 
-// read handles incoming messages. Messages that arrive together are handled in a single media.Server.Turn call.
+// read handles incoming messages.
 func (p *port) read(c *client) {
 	r := bufio.NewReaderSize(c.stream.conn, 16<<10)
 	for {
@@ -138,19 +138,9 @@ func (p *port) read(c *client) {
 			}
 			return
 		}
-		p.server.cfg.Media.Turn(func() {
-			for at := now(); n > 0; {
-				b, _ := r.Peek(n)
-				c.take(b, at)
-				_, _ = r.Discard(n)
-				if n = 0; r.Buffered() >= channelHeader {
-					head, _ := r.Peek(channelHeader)
-					if n = size(head); n > r.Buffered() {
-						n = 0
-					}
-				}
-			}
-		})
+		b, _ := r.Peek(n)
+		c.take(b, now())
+		_, _ = r.Discard(n)
 	}
 }
 

@@ -36,16 +36,15 @@ func (t *Track) each(taps []*Tap, f func(*Tap)) {
 	}
 }
 
-// fanOut pushes p to the sinks that receive its layer, and reports whether there were any. It is each for the packet
-// path: it prepares for a panic once per packet rather than once per sink.
-func (t *Track) fanOut(p *relay.Packet) (wanted bool) {
-	layer := uint32(relay.Layer(p.Spatial, p.Temporal))
-	for taps := *t.taps.Load(); len(taps) > 0; {
+// push pushes p to those of the sinks that receive its layer. It is each for the packet path: it prepares for a panic
+// once per packet rather than once per sink.
+func (t *Track) push(taps []*Tap, p *relay.Packet) {
+	for layer := layerOf(p); len(taps) > 0; {
 		current := 0
 		err := t.isolation.Load().unit.Do(func() {
 			for i, tap := range taps {
 				if tap.gets.Load()&layer != 0 {
-					current, wanted = i, true
+					current = i
 					tap.sink.Push(p)
 				}
 			}
@@ -56,7 +55,6 @@ func (t *Track) fanOut(p *relay.Packet) (wanted bool) {
 		taps[current].fail(err)
 		taps = taps[current+1:]
 	}
-	return wanted
 }
 
 // fail detaches a sink that panicked and notifies it.

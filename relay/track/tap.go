@@ -11,16 +11,21 @@ import (
 type Tap struct {
 	track  *Track
 	sink   relay.Sink
+	queue  Queue         // nil if packets are pushed to the sink directly
 	gets   atomic.Uint32 // the relay.LayerSet delivered to the sink: the union of want and observed
 	failed atomic.Bool   // the sink has panicked
 
-	want, observed relay.LayerSet // guarded by track.mu
+	want, observed relay.LayerSet // guarded by track.mu, like detached
+	detached       bool
 }
 
 // Attach adds a sink that wants the given layers. The sink receives packets pushed from now on. Use Replay for earlier
 // packets and LastClock for the current clock mappings. If the track is closed, Attach closes the sink.
-func (t *Track) Attach(s relay.Sink, want relay.LayerSet) *Tap {
-	tap := &Tap{track: t, sink: s, want: want}
+func (t *Track) Attach(s relay.Sink, want relay.LayerSet) *Tap { return t.AttachVia(nil, s, want) }
+
+// AttachVia is like Attach, but the sink receives its packets, including replayed ones, when q runs their deliveries.
+func (t *Track) AttachVia(q Queue, s relay.Sink, want relay.LayerSet) *Tap {
+	tap := &Tap{track: t, sink: s, queue: q, want: want}
 	tap.gets.Store(uint32(want))
 	t.mu.Lock()
 	if t.closed {
@@ -30,6 +35,7 @@ func (t *Track) Attach(s relay.Sink, want relay.LayerSet) *Tap {
 	}
 	taps := append(slices.Clone(*t.taps.Load()), tap)
 	t.taps.Store(&taps)
+	t.regroup(q)
 	t.updateDemand()
 	t.mu.Unlock()
 	t.notifySource()
@@ -49,9 +55,17 @@ func (tap *Tap) Detach() {
 	}
 	taps := slices.Delete(slices.Clone(old), i, i+1)
 	t.taps.Store(&taps)
+	tap.stop()
+	t.regroup(tap.queue)
 	t.updateDemand()
 	t.mu.Unlock()
 	t.notifySource()
+}
+
+// stop withholds the packets that are still queued for the sink. The caller must hold track.mu.
+func (tap *Tap) stop() {
+	tap.detached = true
+	tap.gets.Store(0)
 }
 
 // Want replaces the layers that the sink receives, and updates the demand sent to the source.
@@ -66,7 +80,7 @@ func (tap *Tap) set(want relay.LayerSet) (changed bool) {
 	t := tap.track
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if tap.want == want {
+	if tap.want == want || tap.detached {
 		return false
 	}
 	tap.want = want
@@ -82,8 +96,12 @@ func (tap *Tap) Observe(observed relay.LayerSet) {
 	t := tap.track
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if tap.observed == observed || tap.detached {
+		return
+	}
 	tap.observed = observed
 	tap.gets.Store(uint32(tap.want | observed))
+	t.updateDemand()
 }
 
 // Keyframe requests a keyframe for a spatial layer. Regardless of how many sinks call it, the source receives at most
@@ -119,14 +137,11 @@ func (tap *Tap) replayAt(encoding uint8, now int64) bool {
 // replay implements Replay. The caller must hold e.deliverMu.
 func (tap *Tap) replay(e *encoding, now int64) bool {
 	packets := e.sinceKeyframe(now)
-	tap.track.each([]*Tap{tap}, func(tap *Tap) {
-		for _, p := range packets {
-			if tap.gets.Load()&uint32(relay.Layer(p.Spatial, p.Temporal)) != 0 {
-				tap.sink.Push(p)
-			}
-		}
-	})
+	only := []*Tap{tap}
 	for _, p := range packets {
+		if tap.gets.Load()&layerOf(p) != 0 {
+			tap.track.dispatch(tap.queue, only, p)
+		}
 		p.Release()
 	}
 	return len(packets) > 0
@@ -170,11 +185,15 @@ func (tap *Tap) Behind(encoding uint8) int {
 	return tap.track.encodings[encoding].replayBytes(tap.track.now())
 }
 
-// updateDemand recomputes the union of the layers that the sinks want. The caller must hold mu.
+// updateDemand recomputes the layers that the sinks want, and those that each group receives. The caller must hold mu.
 func (t *Track) updateDemand() {
 	var union relay.LayerSet
-	for _, tap := range *t.taps.Load() {
-		union |= tap.want
+	for _, g := range *t.groups.Load() {
+		var gets relay.LayerSet
+		for _, tap := range g.taps {
+			union, gets = union|tap.want, gets|tap.want|tap.observed
+		}
+		g.gets.Store(uint32(gets))
 	}
 	t.demand.Store(uint32(union))
 }

@@ -4,7 +4,9 @@
 // different sinks merged into one.
 //
 // A track has no goroutine of its own. It runs on the goroutines that push packets, so a deferred request is sent when
-// the next packet arrives. A sink that panics is detached without affecting the others; see Track.SetMonitor.
+// the next packet arrives. Sinks that are attached via a Queue are served by its goroutine instead, so that a large
+// audience is spread over several cores. A sink that panics is detached without affecting the others; see
+// Track.SetMonitor.
 package track
 
 import (
@@ -32,7 +34,8 @@ type Track struct {
 	mime string
 	now  func() int64
 
-	taps      atomic.Pointer[[]*Tap] // copy-on-write; writers hold mu
+	taps      atomic.Pointer[[]*Tap]      // copy-on-write; writers hold mu
+	groups    atomic.Pointer[[]*tapGroup] // the taps by queue; copy-on-write like taps
 	classify  atomic.Pointer[Classifier]
 	isolation atomic.Pointer[isolation] // never nil
 	encodings [relay.MaxSpatial]encoding
@@ -81,6 +84,7 @@ func New(id relay.TrackID, kind relay.Kind, mime string, options ...Option) *Tra
 		option(t)
 	}
 	t.taps.Store(new([]*Tap))
+	t.groups.Store(new([]*tapGroup))
 	t.SetMonitor(nil)
 	t.keyframeDue.Store(never)
 	t.lowerAt.Store(never)
@@ -228,6 +232,10 @@ func (t *Track) Close() {
 	}
 	t.closed = true
 	taps := *t.taps.Swap(new([]*Tap))
+	t.groups.Store(new([]*tapGroup))
+	for _, tap := range taps {
+		tap.stop()
+	}
 	t.demand.Store(0)
 	t.mu.Unlock()
 	t.notifySource()

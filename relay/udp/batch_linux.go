@@ -42,6 +42,10 @@ func newBatch(c *net.UDPConn, now func() int64, lost *unsent) *batch {
 	if err != nil {
 		return nil
 	}
+	return newRawBatch(raw, now, lost)
+}
+
+func newRawBatch(raw syscall.RawConn, now func() int64, lost *unsent) *batch {
 	s := &batch{raw: raw, unsent: lost}
 	if raw.Control(s.options) != nil {
 		return nil

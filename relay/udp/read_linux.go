@@ -30,6 +30,7 @@ type reader struct {
 	raw     syscall.RawConn
 	now     func() int64
 	receive func(uintptr) bool // recvmmsg method value, cached to avoid an allocation
+	try     func(uintptr)      // like receive, for a read that does not wait
 	want    int                // how many messages to read
 	got     int                // how many messages were read
 	err     error
@@ -53,6 +54,11 @@ type reader struct {
 func (r *reader) init(raw syscall.RawConn, now func() int64) {
 	r.raw, r.now, r.last = raw, now, now()
 	r.receive = r.recvmmsg
+	r.try = func(fd uintptr) { r.recvmmsg(fd) }
+}
+
+// allocate creates the buffers, which a socket that is never read does not need.
+func (r *reader) allocate() {
 	r.buf = make([]byte, readMessages*readStride)
 	for i := range r.headers {
 		r.parts[i].Base = &r.buf[i*readStride]
@@ -67,7 +73,7 @@ func (r *reader) init(raw syscall.RawConn, now func() int64) {
 func (r *reader) read(in []Datagram) (n int, err error) {
 	for n == 0 {
 		if len(r.rest) == 0 && r.next == r.got {
-			if err := r.call(len(in)); err != nil {
+			if err := r.call(len(in), true); err != nil {
 				return 0, err
 			}
 		}
@@ -76,15 +82,34 @@ func (r *reader) read(in []Datagram) (n int, err error) {
 	return n, nil
 }
 
-// call waits for messages and reads at most n.
-func (r *reader) call(n int) error {
+// poll is like read, but does not wait. more is false if the kernel had no further messages.
+func (r *reader) poll(in []Datagram) (n int, more bool, err error) {
+	if len(r.rest) == 0 && r.next == r.got {
+		if err := r.call(len(in), false); err != nil {
+			return 0, false, err
+		}
+	}
+	n = r.take(in)
+	return n, len(r.rest) > 0 || r.next < r.got || r.got == r.want, nil
+}
+
+// call reads at most n messages.
+func (r *reader) call(n int, wait bool) (err error) {
+	if r.buf == nil {
+		r.allocate()
+	}
 	for i := range r.headers[:r.got] {
 		h := &r.headers[i]
 		h.Namelen = uint32(len(r.names[i]))
 		h.SetControllen(readControl)
 	}
 	r.want, r.got, r.next = min(n, readMessages), 0, 0
-	if err := r.raw.Read(r.receive); err != nil {
+	if wait {
+		err = r.raw.Read(r.receive)
+	} else {
+		err = r.raw.Control(r.try)
+	}
+	if err != nil {
 		return err
 	}
 	// Read the wall clock first. If the thread is preempted between the two reads, datagrams then appear to have

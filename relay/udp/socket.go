@@ -3,7 +3,7 @@
 // On Linux, a Socket reads all pending datagrams with one recvmmsg call, including those that the kernel has coalesced
 // (UDP_GRO). It writes to many addresses with one sendmmsg call, and uses segmentation offload (UDP_SEGMENT) for
 // multiple datagrams to the same address. On other systems, and on the simulated network used in tests, it reads and
-// writes one datagram at a time.
+// writes one datagram at a time. A Port does the same for several event loops that share an address.
 package udp
 
 import (

@@ -11,6 +11,7 @@ import (
 	"maille/node/rtc/srtp"
 	"maille/relay"
 	"maille/relay/fault"
+	"maille/relay/track"
 	"maille/relay/twcc"
 )
 
@@ -37,7 +38,8 @@ type Taker interface {
 // Client handles the media of one connection. Its methods may be called from any goroutine.
 type Client struct {
 	server     *Server
-	sender     *sender
+	shard      atomic.Pointer[shard] // provisional until the first SetRoute
+	placed     sync.Once
 	handler    Handler
 	unit       *fault.Unit
 	maxStreams int
@@ -67,10 +69,14 @@ type Client struct {
 // NewClient creates the media side of a connection. streams is the maximum number of streams that the client may send.
 // All work for the client on the shared goroutines runs under unit, whose failure must lead to Close.
 func (s *Server) NewClient(h Handler, unit *fault.Unit, streams int) *Client {
-	c := &Client{server: s, sender: s.senders[int(s.clients.Add(1))%len(s.senders)], handler: h, unit: unit, maxStreams: streams, ssrc: rand.Uint32(), streams: make(map[uint32]*Stream)}
-	c.job = s.scheduler.Add(unit, feedbackInterval, c.tick)
+	c := &Client{server: s, handler: h, unit: unit, maxStreams: streams, ssrc: rand.Uint32(), streams: make(map[uint32]*Stream)}
+	c.shard.Store(s.shards[c.ssrc%uint32(len(s.shards))])
+	c.job = c.NewJob(feedbackInterval, c.tick)
 	return c
 }
+
+// Queue returns the queue through which tracks must pass the client's packets.
+func (c *Client) Queue() track.Queue { return c.shard.Load() }
 
 // SetKeys sets the connection's SRTP keys. server is true if this node is the DTLS server.
 func (c *Client) SetKeys(p srtp.Profile, material []byte, server bool) error {

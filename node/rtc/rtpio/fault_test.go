@@ -33,15 +33,14 @@ func TestPanicFailsOneClient(t *testing.T) {
 		},
 		"sender": func(c *call, broken *Client) {
 			broken.SetRoute(Route{To: clientAddr.AddrPort(), Over: buggy{}})
-			c.server.Turn(func() {
+			c.onLoop(func() {
 				c.client.Control(report)
 				broken.Control(report) // flushed first
 			})
 		},
 		"scheduler": func(c *call, broken *Client) {
-			jobs := c.server.Scheduler()
-			jobs.Add(broken.unit, Soon, func(int64) int64 { panic("bug") }).RunAt(relay.Now())
-			jobs.Add(nil, Soon, func(int64) int64 { c.client.Control(report); return Never }).RunAt(relay.Now() + Soon)
+			broken.NewJob(Soon, func(int64) int64 { panic("bug") }).RunAt(relay.Now())
+			c.client.NewJob(Soon, func(int64) int64 { c.client.Control(report); return Never }).RunAt(relay.Now() + Soon)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

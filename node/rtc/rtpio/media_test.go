@@ -152,6 +152,14 @@ func (c *call) check(err error) {
 	}
 }
 
+// onLoop runs f in one turn of the client's loop.
+func (c *call) onLoop(f func()) {
+	done := make(chan struct{})
+	c.client.NewJob(1, func(int64) int64 { f(); close(done); return Never }).RunAt(relay.Now())
+	<-done
+	synctest.Wait()
+}
+
 func (c *call) addTakers(ssrcs ...uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

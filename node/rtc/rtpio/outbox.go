@@ -128,6 +128,8 @@ type Writer interface {
 	WriteTo(b []byte, to net.Addr) (int, error)
 }
 
+// SetRoute sets where packets are sent. The first route also moves the client to the shard that reads its address. It
+// stays there if its address changes, so that its packets stay in order.
 func (c *Client) SetRoute(r Route) {
 	r.To = netip.AddrPortFrom(r.To.Addr().Unmap(), r.To.Port())
 	if path, relayed := c.server.pathTo(r.To); relayed {
@@ -138,6 +140,7 @@ func (c *Client) SetRoute(r Route) {
 	} else {
 		r.tcp = net.TCPAddrFromAddrPort(r.To)
 	}
+	c.placed.Do(func() { c.shard.Store(c.server.shardOf(r.To)) })
 	c.route.Store(&r)
 }
 
@@ -149,7 +152,7 @@ func (c *Client) Begin() []byte {
 		return nil
 	}
 	c.out.mu.Lock()
-	at := c.out.reserve(c.sender)
+	at := c.out.reserve(&c.shard.Load().sender)
 	return at.b[at.n:at.n]
 }
 
@@ -182,7 +185,7 @@ func (c *Client) Control(b []byte) {
 		return
 	}
 	c.out.mu.Lock()
-	at := c.out.reserve(c.sender)
+	at := c.out.reserve(&c.shard.Load().sender)
 	defer c.End()
 	at.add(len(sealer.RTCP(at.b[at.n:at.n], b)))
 }

@@ -4,7 +4,6 @@ import (
 	"net"
 	"net/netip"
 	"sync"
-	"sync/atomic"
 
 	"maille/relay/udp"
 )
@@ -24,13 +23,6 @@ type RelayedPath struct {
 	server *Server
 	from   netip.AddrPort
 	send   func(b []byte)
-	known  atomic.Pointer[knownClient]
-}
-
-// knownClient caches the client whose media arrives on a path. It is valid until Server.addrVersion changes.
-type knownClient struct {
-	client  *Client
-	version uint64
 }
 
 // relayedPaths indexes the open paths by address.
@@ -76,22 +68,9 @@ func (p *RelayedPath) Close() {
 	delete(r.byAddr, p.from)
 }
 
-// Take handles a datagram from the client that arrived at the given time. If it is called inside Turn, the resulting
-// packets to other clients are batched.
+// Take handles a datagram from the client that arrived at the given time.
 func (p *RelayedPath) Take(b []byte, at int64) {
-	p.server.take(&udp.Datagram{B: b, From: p.from, At: at}, p.client())
-}
-
-func (p *RelayedPath) client() *Client {
-	version := p.server.addrVersion.Load()
-	k := p.known.Load()
-	if k == nil || k.version != version {
-		p.server.mu.Lock()
-		k = &knownClient{p.server.byAddr[p.from], version}
-		p.server.mu.Unlock()
-		p.known.Store(k)
-	}
-	return k.client
+	p.server.take(&udp.Datagram{B: b, From: p.from, At: at})
 }
 
 // WriteTo sends a datagram to the client. The address is ignored.

@@ -23,7 +23,7 @@ func TestRelayedClient(t *testing.T) {
 		c.client.SetRoute(Route{To: p.from})
 		c.client.Heard(p.from)
 		for seq := range uint16(5) {
-			c.server.Turn(func() { p.Take(c.packet(1, seq), relay.Now()) })
+			p.Take(c.packet(1, seq), relay.Now())
 			time.Sleep(100 * time.Millisecond)
 		}
 		if got := c.takers[1].seqs; !slices.Equal(got, []uint16{0, 1, 2, 3, 4}) {

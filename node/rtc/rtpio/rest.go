@@ -4,7 +4,6 @@ import (
 	"net"
 	"net/netip"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"maille/node/guard"
@@ -20,12 +19,11 @@ const restQueueSize = 1024
 // cannot be matched to a client.
 type Rest struct {
 	NoDeadlines
-	server  *Server
-	queue   chan *datagram
-	free    sync.Pool
-	ended   chan struct{}
-	readers atomic.Int32 // readers still running
-	local   net.Addr
+	server *Server
+	queue  chan *datagram
+	free   sync.Pool
+	ended  chan struct{}
+	local  net.Addr
 
 	// wildcard is set if the sockets are bound to the unspecified address. A reply must then be sent from the address
 	// that the client sent to, or the client drops it.
@@ -46,9 +44,8 @@ type datagram struct {
 }
 
 func newRest(s *Server) *Rest {
-	r := &Rest{server: s, queue: make(chan *datagram, restQueueSize), ended: make(chan struct{}), local: s.sockets[0].LocalAddr()}
+	r := &Rest{server: s, queue: make(chan *datagram, restQueueSize), ended: make(chan struct{}), local: s.port.LocalAddr()}
 	r.free.New = func() any { return new(datagram) }
-	r.readers.Store(int32(len(s.sockets)))
 	if a, ok := r.local.(*net.UDPAddr); ok {
 		r.wildcard = a.IP.IsUnspecified() || len(a.IP) == 0
 	}
@@ -124,12 +121,6 @@ func (r *Rest) lookupLocalAddr(client netip.AddrPort) netip.Addr {
 	return r.oldLocalAddrs[client]
 }
 
-func (r *Rest) readerDone() {
-	if r.readers.Add(-1) == 0 {
-		close(r.ended)
-	}
-}
-
 // ReadFromAddrPort blocks until the next datagram arrives.
 func (r *Rest) ReadFromAddrPort(b []byte) (int, netip.AddrPort, error) {
 	select {
@@ -148,7 +139,7 @@ func (r *Rest) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	if path, relayed := r.server.pathTo(to); relayed {
 		return path.WriteTo(b, nil)
 	}
-	r.server.sockets[0].Write([]udp.Message{{B: b, Size: len(b), To: to, From: r.localAddrFor(to)}})
+	r.server.shardOf(to).sender.queue.Write([]udp.Message{{B: b, Size: len(b), To: to, From: r.localAddrFor(to)}})
 	return len(b), nil
 }
 

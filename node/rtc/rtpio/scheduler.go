@@ -1,14 +1,16 @@
 package rtpio
 
 import (
-	"container/heap"
+	"cmp"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"maille/relay/fault"
+	"maille/relay/udp"
 )
 
-// A job's run time is rounded up to a multiple of one of these intervals (its grid), in nanoseconds since the scheduler
+// A job's run time is rounded up to a multiple of one of these intervals (its grid), in nanoseconds since the server
 // started. The jobs of many clients therefore run together: waking the process for each one would cost more than the
 // jobs themselves.
 const (
@@ -17,76 +19,43 @@ const (
 )
 
 // Never is the run time of a Job that is not scheduled.
-const Never = 1<<63 - 1
+const Never = udp.Forever
 
-// Scheduler runs the timed work of all clients on one goroutine, because a timer and a goroutine per client would cost
-// more than the work itself. Times are in nanoseconds on the scheduler's clock.
-type Scheduler struct {
-	now  func() int64
-	base int64 // when the scheduler started
-	turn func(func())
-	wake chan struct{} // signals that the earliest job has changed
-	done chan struct{}
-	wg   sync.WaitGroup
-
-	mu      sync.Mutex // guards the fields below
-	jobs    jobs
-	running *Job
-	idle    sync.Cond // signalled when the running job returns
-}
-
-// Job is a unit of timed work, which must not block. Methods on a nil Job do nothing.
+// Job is timed work for one client. It runs on the client's shard, so it must not block. Methods on a nil Job do
+// nothing.
 type Job struct {
-	scheduler *Scheduler
-	unit      *fault.Unit
-	run       func(now int64) (next int64)
-	grid      int64
-	at        int64
-	index     int // heap index, -1 if not in the heap
-	ended     bool
+	client *Client
+	run    func(now int64) (next int64)
+	grid   int64
+	at     atomic.Int64
+
+	mu             sync.Mutex // guards the fields below
+	idle           sync.Cond  // signalled when run returns
+	running, ended bool
 }
 
-// NewScheduler starts a scheduler, which runs until Close. Jobs that are due at the same time run within a single call
-// to turn.
-func NewScheduler(now func() int64, turn func(func())) *Scheduler {
-	a := &Scheduler{now: now, base: now(), turn: turn, wake: make(chan struct{}, 1), done: make(chan struct{})}
-	a.idle.L = &a.mu
-	fault.Critical(&a.wg, a.work)
-	return a
-}
-
-// Add creates a job that calls run under unit. run returns the job's next run time, or Never. The jobs of a failed unit
-// no longer run.
-func (a *Scheduler) Add(unit *fault.Unit, grid int64, run func(now int64) (next int64)) *Job {
-	return &Job{scheduler: a, unit: unit, run: run, grid: grid, at: Never, index: -1}
+// NewJob creates a job that calls run under the client's unit. run returns the job's next run time, or Never. The jobs
+// of a failed unit no longer run.
+func (c *Client) NewJob(grid int64, run func(now int64) (next int64)) *Job {
+	j := &Job{client: c, run: run, grid: grid}
+	j.at.Store(Never)
+	j.idle.L = &j.mu
+	return j
 }
 
 // RunAt schedules the job for the given time, rounded up to its grid, unless it is already scheduled to run earlier.
 func (j *Job) RunAt(at int64) {
-	if j != nil {
-		j.scheduler.mu.Lock()
-		defer j.scheduler.mu.Unlock()
-		j.scheduler.schedule(j, at)
-	}
-}
-
-func (a *Scheduler) schedule(j *Job, at int64) {
-	if at != Never {
-		at = a.base + (at-a.base+j.grid-1)/j.grid*j.grid
-	}
-	if j.ended || at >= j.at {
+	if j == nil || at == Never {
 		return
 	}
-	j.at = at
-	if j.index < 0 {
-		heap.Push(&a.jobs, j)
-	} else {
-		heap.Fix(&a.jobs, j.index)
-	}
-	if j.index == 0 {
-		select {
-		case a.wake <- struct{}{}:
-		default:
+	base := j.client.server.started
+	at = base + (at-base+j.grid-1)/j.grid*j.grid
+	for old := j.at.Load(); at < old; old = j.at.Load() {
+		if j.at.CompareAndSwap(old, at) {
+			if s := j.client.shard.Load(); s.timers.add(at, j) {
+				s.notify()
+			}
+			return
 		}
 	}
 }
@@ -96,90 +65,95 @@ func (j *Job) End() {
 	if j == nil {
 		return
 	}
-	a := j.scheduler
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	j.ended = true
-	if j.index >= 0 {
-		heap.Remove(&a.jobs, j.index)
-	}
-	for a.running == j {
-		a.idle.Wait()
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for j.ended = true; j.running; {
+		j.idle.Wait()
 	}
 }
 
-// Close stops the scheduler and waits for any running job to return.
-func (a *Scheduler) Close() {
-	close(a.done)
-	a.wg.Wait()
-}
-
-func (a *Scheduler) work() {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	var next int64
-	run := func() { next = a.runReady() }
-	for {
-		a.turn(run)
-		wait := timer.C
-		if next == Never {
-			wait = nil
-		} else {
-			timer.Reset(time.Duration(max(next-a.now(), 0)))
-		}
-		select {
-		case <-a.done:
-			return
-		case <-a.wake:
-		case <-wait:
-		}
+// fire runs the job for a timer that has expired.
+func (j *Job) fire(at int64) {
+	unit, next := j.client.unit, int64(Never)
+	if !j.at.CompareAndSwap(at, Never) { // the timer was superseded by an earlier one
+		return
 	}
-}
-
-// runReady runs the jobs that are due and returns the run time of the next job.
-func (a *Scheduler) runReady() (next int64) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for len(a.jobs) > 0 {
-		j, now := a.jobs[0], a.now()
-		if j.at > now {
-			return j.at
-		}
-		heap.Pop(&a.jobs)
-		j.at, a.running = Never, j
-		a.mu.Unlock()
-		at := int64(Never)
-		if !j.unit.Failed() {
-			_ = j.unit.Do(func() { at = j.run(now) })
-		}
-		a.mu.Lock()
-		a.running = nil
-		a.idle.Broadcast()
-		a.schedule(j, at)
+	j.mu.Lock()
+	for j.running { // on the provisional shard of a client that has just got its route
+		j.idle.Wait()
 	}
-	return Never
+	j.running = !j.ended && !unit.Failed()
+	runs := j.running
+	j.mu.Unlock()
+	if !runs {
+		return
+	}
+	_ = unit.Do(func() { next = j.run(j.client.server.now()) })
+	j.mu.Lock()
+	j.running = false
+	j.idle.Broadcast()
+	j.mu.Unlock()
+	j.RunAt(next)
 }
 
-// jobs is a min-heap ordered by run time.
-type jobs []*Job
+// timers holds the scheduled jobs of a shard. Because of the grids there are few distinct run times, so it keeps a list
+// of jobs for each.
+type timers struct {
+	next atomic.Int64 // the earliest run time, or Never
+	due  []timerSlot  // scratch space of run
 
-func (q jobs) Len() int           { return len(q) }
-func (q jobs) Less(i, j int) bool { return q[i].at < q[j].at }
-func (q jobs) Swap(i, j int) {
-	q[i], q[j] = q[j], q[i]
-	q[i].index, q[j].index = i, j
+	mu    sync.Mutex  // guards the fields below
+	slots []timerSlot // latest first
+	spare [][]*Job
 }
 
-func (q *jobs) Push(x any) {
-	j := x.(*Job)
-	j.index = len(*q)
-	*q = append(*q, j)
+type timerSlot struct {
+	at   int64
+	jobs []*Job
 }
 
-func (q *jobs) Pop() any {
-	last := len(*q) - 1
-	j := (*q)[last]
-	(*q)[last] = nil
-	*q, j.index = (*q)[:last], -1
-	return j
+// add schedules a job, and reports whether it is now the earliest.
+func (t *timers) add(at int64, j *Job) (earliest bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	i, found := slices.BinarySearchFunc(t.slots, at, func(s timerSlot, at int64) int { return cmp.Compare(at, s.at) })
+	if !found {
+		slot := timerSlot{at: at}
+		if n := len(t.spare); n > 0 {
+			slot.jobs, t.spare = t.spare[n-1], t.spare[:n-1]
+		}
+		t.slots = slices.Insert(t.slots, i, slot)
+	}
+	t.slots[i].jobs = append(t.slots[i].jobs, j)
+	if earliest = at < t.next.Load(); earliest {
+		t.next.Store(at)
+	}
+	return earliest
+}
+
+// run runs the jobs that were due at now. Jobs that these schedule wait for the next call.
+func (t *timers) run(now int64) {
+	if t.next.Load() > now {
+		return
+	}
+	t.mu.Lock()
+	first := len(t.slots)
+	for first > 0 && t.slots[first-1].at <= now {
+		first--
+	}
+	t.due = append(t.due[:0], t.slots[first:]...)
+	t.slots = t.slots[:first]
+	if t.next.Store(Never); first > 0 {
+		t.next.Store(t.slots[first-1].at)
+	}
+	t.mu.Unlock()
+	for _, slot := range slices.Backward(t.due) {
+		for _, j := range slot.jobs {
+			j.fire(slot.at)
+		}
+		clear(slot.jobs)
+		t.mu.Lock()
+		t.spare = append(t.spare, slot.jobs[:0])
+		t.mu.Unlock()
+	}
 }

@@ -11,13 +11,12 @@ import (
 
 func TestSchedulerRunsJobsInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := NewScheduler(relay.Now, func(f func()) { f() })
-		defer a.Close()
+		c := newCall(t).client
 		start := relay.Now()
 		var ran []int64
 		ms := func() int64 { return (relay.Now() - start) / 1e6 }
-		ticking := a.Add(nil, Soon, func(now int64) int64 { ran = append(ran, ms()); return now + 100e6 })
-		once := a.Add(nil, Soon, func(int64) int64 { ran = append(ran, -ms()); return Never })
+		ticking := c.NewJob(Soon, func(now int64) int64 { ran = append(ran, ms()); return now + 100e6 })
+		once := c.NewJob(Soon, func(int64) int64 { ran = append(ran, -ms()); return Never })
 		ticking.RunAt(start + 50e6)
 		once.RunAt(start + 400e6)
 		once.RunAt(start + 120e6)
@@ -40,10 +39,9 @@ func TestSchedulerRunsJobsInTime(t *testing.T) {
 
 func TestEndWaitsForTheJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := NewScheduler(relay.Now, func(f func()) { f() })
-		defer a.Close()
+		c := newCall(t).client
 		var ended atomic.Bool
-		j := a.Add(nil, Soon, func(int64) int64 { time.Sleep(time.Second); ended.Store(true); return 0 })
+		j := c.NewJob(Soon, func(int64) int64 { time.Sleep(time.Second); ended.Store(true); return 0 })
 		j.RunAt(relay.Now())
 		time.Sleep(time.Duration(Soon)) // let the job start
 		if j.End(); !ended.Load() {

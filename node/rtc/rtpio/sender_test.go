@@ -12,29 +12,6 @@ import (
 	"maille/relay/twcc"
 )
 
-// An idle sender sends packets immediately. A busy one holds them for at most maxHold, and stops doing so when the load
-// drops.
-func TestHoldTuner(t *testing.T) {
-	r, now, hold := new(holdTuner), int64(0), int64(0)
-	second := func(packets int) int64 {
-		for range 200 {
-			now += int64(5 * time.Millisecond)
-			if h, changed := r.sent(packets/200, now); changed {
-				hold = h
-			}
-		}
-		return hold
-	}
-	for _, tc := range []struct {
-		packets int
-		want    time.Duration
-	}{{1000, 0}, {lowPacketRate, 0}, {(lowPacketRate + highPacketRate) / 2, 2 * time.Millisecond}, {100_000, 4 * time.Millisecond}, {1000, 0}} {
-		if got := time.Duration(second(tc.packets)); got.Round(100*time.Microsecond) != tc.want {
-			t.Errorf("%d packets in a second wait for %v, want %v", tc.packets, got, tc.want)
-		}
-	}
-}
-
 // sendNumbered sends the next packet of a stream, using the same value for its RTP and transport-wide sequence numbers.
 func (c *call) sendNumbered(h *twcc.History, o *srtp.Outgoing, next *uint16) {
 	b := binary.BigEndian.AppendUint16(append(c.client.Begin(), 0x80, 96), *next)
@@ -49,7 +26,7 @@ func TestHistoryRecordsSendTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, history, stream, next := newCall(t), new(twcc.History), new(srtp.Outgoing), uint16(0)
 		synctest.Wait()
-		c.server.Turn(func() {
+		c.onLoop(func() {
 			for range 3 * chunkNumbers {
 				c.sendNumbered(history, stream, &next)
 			}
@@ -64,7 +41,7 @@ func TestHistoryRecordsSendTime(t *testing.T) {
 	})
 }
 
-// A client's packets are sent in order, even when many goroutines end their turns concurrently.
+// A client's packets are sent in order, even when many goroutines send concurrently.
 func TestPacketsKeepTheirOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, history, stream, next := newCall(t), new(twcc.History), new(srtp.Outgoing), uint16(0)
@@ -72,11 +49,12 @@ func TestPacketsKeepTheirOrder(t *testing.T) {
 		for range 8 {
 			wg.Go(func() {
 				for range 4000 {
-					c.server.Turn(func() { c.sendNumbered(history, stream, &next) })
+					c.sendNumbered(history, stream, &next)
 				}
 			})
 		}
 		wg.Wait()
+		time.Sleep(time.Duration(tick))
 		sent := c.wire.sent()
 		for i := range int(next) {
 			if i >= len(sent) || int(binary.BigEndian.Uint16(sent[i][2:])) != i {

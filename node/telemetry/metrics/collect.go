@@ -78,6 +78,8 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	const usage = "Fraction of the node's CPU or memory in use, including ffmpeg."
 	r.gauge("load_ratio", load.CPU, usage, "resource", "cpu")
 	r.gauge("load_ratio", load.Memory, usage, "resource", "memory")
+	r.gauge("media_shard_busy_ratio", load.Shard, "Fraction of the time in which the busiest media shard is working. Placement uses it if it exceeds the CPU usage.")
+	r.gauge("media_loops", float64(load.Loops), "Goroutines that run the media shards; at most one per core.")
 	r.gauge("overload_level", float64(load.Level), "0 if the node is not overloaded; it refuses new recordings from 1, new rooms from 2, and new participants at 3.")
 	r.counters("overload_refused_total", load.Refused, "Work refused because the node is overloaded, by kind.", "work")
 	r.gauge("encoders", float64(load.Encoders), "Video encoders that are running for recordings, streams and ingresses.")

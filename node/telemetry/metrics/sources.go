@@ -100,6 +100,9 @@ func (p *Paths) Add(estimate float64, short bool) {
 type Load struct {
 	CPU, Memory float64 // 0 to 1
 	Level       view.Overload
+	// Shard is the utilisation of the busiest media shard, from 0 to 1. Loops is the number of loops that run the shards.
+	Shard float64
+	Loops int
 	// Refused counts the work that was refused because of overload, by kind.
 	Refused map[string]uint64
 	// Encoders is the number of running video encoders, and EncoderLimit the number that the node admits.

@@ -1,0 +1,81 @@
+package rtpio
+
+import (
+	"net/netip"
+	"sync"
+	"sync/atomic"
+
+	"maille/relay/track"
+)
+
+// maxDeliveries limits the packets that wait for a shard. A loop that is this far behind, about a second of work, cannot
+// catch up in time, and further packets are dropped.
+const maxDeliveries = 1 << 15
+
+// shard holds the pending work of a fixed share of the clients: packets to forward, timed jobs and packets to send. One
+// loop at a time runs it. Any goroutine may add work.
+type shard struct {
+	loop    atomic.Pointer[loop] // the loop that runs the shard
+	running sync.Mutex           // held while a loop runs the shard, because two loops overlap when it is reassigned
+	sender  sender
+	timers  timers
+	batch   []track.Delivery // guarded by running
+
+	queued     atomic.Bool // deliveries is not empty
+	mu         sync.Mutex  // guards deliveries
+	deliveries []track.Delivery
+
+	addrMu sync.Mutex                 // guards byAddr
+	byAddr map[netip.AddrPort]*Client // the source addresses that udp.Slot maps to this shard
+}
+
+// Add implements track.Queue.
+func (s *shard) Add(d track.Delivery) bool {
+	s.mu.Lock()
+	n := len(s.deliveries)
+	if n < maxDeliveries {
+		s.deliveries = append(s.deliveries, d)
+	}
+	if n == 0 {
+		s.queued.Store(true)
+	}
+	s.mu.Unlock()
+	if n == 0 {
+		s.notify()
+	}
+	return n < maxDeliveries
+}
+
+// notify makes sure that the shard's loop notices work that has just been added.
+func (s *shard) notify() { s.loop.Load().notify() }
+
+// pending reports whether packets are waiting to be forwarded or sent.
+func (s *shard) pending() bool { return s.queued.Load() || s.sender.ready.Load() != nil }
+
+// run does the work that is due, and returns the number of packets sent.
+func (s *shard) run(now int64) (sent int) {
+	if !s.pending() && s.timers.next.Load() > now || !s.running.TryLock() {
+		return 0
+	}
+	defer s.running.Unlock()
+	s.timers.run(now)
+	if s.queued.Load() {
+		s.mu.Lock()
+		s.batch, s.deliveries = s.deliveries, s.batch[:0]
+		s.queued.Store(false)
+		s.mu.Unlock()
+		for _, d := range s.batch {
+			d.Run()
+		}
+		clear(s.batch)
+	}
+	s.sender.flush()
+	return int(s.sender.sent.Swap(0))
+}
+
+// clientAt returns the client that sends from an address, or nil.
+func (s *shard) clientAt(from netip.AddrPort) *Client {
+	s.addrMu.Lock()
+	defer s.addrMu.Unlock()
+	return s.byAddr[from]
+}

@@ -1,0 +1,79 @@
+package track
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"maille/relay"
+)
+
+// Queue moves the work of some sinks to another goroutine. A packet is added once for all of a track's sinks that share
+// the queue.
+type Queue interface {
+	// Add queues a delivery, or returns false if the queue is full. It must not block. Deliveries must be run one at a
+	// time, in the order in which they were added.
+	Add(Delivery) bool
+}
+
+// Delivery is a packet on its way to the sinks of one Queue.
+type Delivery struct {
+	track *Track
+	taps  []*Tap
+	p     *relay.Packet
+}
+
+// Run pushes the packet to the sinks that still receive its layer. It must be called at most once.
+func (d Delivery) Run() {
+	d.track.push(d.taps, d.p)
+	d.p.Release()
+}
+
+// tapGroup contains the taps that share a queue, or those that have none.
+type tapGroup struct {
+	queue Queue
+	taps  []*Tap        // never modified, because deliveries refer to it
+	gets  atomic.Uint32 // the relay.LayerSet that at least one of the taps receives
+}
+
+// regroup rebuilds the group of q after a tap was added or removed. The caller must hold mu.
+func (t *Track) regroup(q Queue) {
+	g := &tapGroup{queue: q}
+	var gets uint32
+	for _, tap := range *t.taps.Load() {
+		if tap.queue == q {
+			g.taps, gets = append(g.taps, tap), gets|tap.gets.Load()
+		}
+	}
+	g.gets.Store(gets)
+	groups := slices.DeleteFunc(slices.Clone(*t.groups.Load()), func(g *tapGroup) bool { return g.queue == q })
+	if len(g.taps) > 0 {
+		groups = append(groups, g)
+	}
+	t.groups.Store(&groups)
+}
+
+func layerOf(p *relay.Packet) uint32 { return uint32(relay.Layer(p.Spatial, p.Temporal)) }
+
+// fanOut passes p to the sinks that receive its layer, and reports whether there are any.
+func (t *Track) fanOut(p *relay.Packet) (wanted bool) {
+	for _, g := range *t.groups.Load() {
+		if g.gets.Load()&layerOf(p) != 0 {
+			wanted = true
+			t.dispatch(g.queue, g.taps, p)
+		}
+	}
+	return wanted
+}
+
+// dispatch passes p to taps that share q, which may be nil.
+func (t *Track) dispatch(q Queue, taps []*Tap, p *relay.Packet) {
+	if q == nil {
+		t.push(taps, p)
+		return
+	}
+	p.Retain()
+	if !q.Add(Delivery{t, taps, p}) {
+		p.Release()
+		t.drops.Add(relay.DropQueueFull)
+	}
+}
