@@ -9,10 +9,12 @@ ip link set lo up
 
 listening() { timeout 30 bash -c "until (exec 3<>/dev/tcp/127.0.0.1/$1) 2>/dev/null; do sleep 0.1; done"; }
 
-# Meetings are cameras:microphones:people who watch, and if wanted :--no-simulcast.
-usual=(5:0:20 5:0:20:--no-simulcast 10:0:60:--no-simulcast 0:10:80 0:5:50)
+# A meeting is office, or cameras:microphones:viewers, optionally followed by :--no-simulcast.
+usual=(office 5:0:20 10:0:60:--no-simulcast 0:10:80)
+scenario_of() { [ "$1" = office ] && echo office || echo cost; }
 flags_of() {
 	local cameras microphones people more
+	[ "$1" != office ] || return 0
 	IFS=: read -r cameras microphones people more <<< "$1"
 	echo "--video-publishers $cameras --audio-publishers $microphones --subscribers $people $more"
 }

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
-# Compares how many packets LiveKit's server ($PEER) and a node of maille send to people per second of processor time. Both run
-# in a network namespace of their own, without a way out, and get the same meetings in turn.
-# Arguments such as 5:0:20 choose other meetings: cameras, microphones, people who watch, and if wanted :--no-simulcast.
-# All others are for maille bench versus.
+# Compares how many packets LiveKit's server ($PEER) and a maille node send to clients per CPU second. Both run in an isolated
+# network namespace and serve the same meetings in turn. Arguments such as office or 5:0:20 select meetings (see alone.sh).
+# All other arguments are passed to maille bench versus.
 [ -x "${PEER:-}" ] || { echo "set PEER=/path/to/livekit-server to the server binary to compare with"; exit 1; }
 source "$(dirname "$0")/alone.sh"
 key=bench secret=a-secret-of-this-namespace-alone-0123456789
@@ -26,11 +25,11 @@ listening 7980
 listening 7880
 meetings=() flags=()
 for arg in "$@"; do
-	case $arg in [0-9]*:*:*) meetings+=("$arg") ;; *) flags+=("$arg") ;; esac
+	case $arg in office | [0-9]*:*:*) meetings+=("$arg") ;; *) flags+=("$arg") ;; esac
 done
 [ ${#meetings[@]} != 0 ] || meetings=("${usual[@]}")
 for meeting in "${meetings[@]}"; do
-	printf '\n== %s\n' "$(flags_of "$meeting")"
-	bin/maille bench versus "ws://$key:$secret@127.0.0.1:7980" ws://127.0.0.1:7880 --metrics 127.0.0.1:7989,127.0.0.1:6789 --scenario cost \
-		$(flags_of "$meeting") "${flags[@]}"
+	printf '\n== %s\n' "$meeting"
+	bin/maille bench versus "ws://$key:$secret@127.0.0.1:7980" ws://127.0.0.1:7880 --metrics 127.0.0.1:7989,127.0.0.1:6789 \
+		--scenario "$(scenario_of "$meeting")" $(flags_of "$meeting") "${flags[@]}"
 done

@@ -21,10 +21,10 @@ func BenchmarkKernel(b *testing.B) {
 		subscribers, size, inMessage int
 		interval                     time.Duration
 	}{
+		{"office", 40, 960, 3, frame / 3},
 		{"5:0:20", 20, 1120, 6, frame / 5},
 		{"10:0:60", 60, 1120, 6, frame / 10},
 		{"0:10:80", 80, 108, 2, round},
-		{"0:5:50", 50, 108, 1, round},
 	} {
 		for _, pause := range []time.Duration{m.interval, 0} {
 			b.Run(fmt.Sprintf("%s/paced=%t", m.name, pause > 0), func(b *testing.B) {
