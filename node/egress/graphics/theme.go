@@ -29,8 +29,8 @@ var (
 
 	// avatarColors all have a contrast of at least 4.5:1 with white initials.
 	avatarColors = []color.RGBA{
-		rgb(0x5c6bc0), rgb(0x00796b), rgb(0x8e54b0), rgb(0xb0552a), rgb(0x2a6f8f),
-		rgb(0x557a2f), rgb(0xb5527d), rgb(0x8d6a1f), rgb(0x546e7a), rgb(0x7a5548),
+		rgb(0x5c6bc0), rgb(0x00796b), rgb(0x8e54b0), rgb(0x924a1c), rgb(0x2a6f8f),
+		rgb(0x557a2f), rgb(0x903f68), rgb(0x8d6a1f), rgb(0x546e7a), rgb(0x7a5548),
 	}
 )
 
