@@ -17,7 +17,10 @@ import (
 	"maille/relay/codec"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	// gosrt v0.11.0 leaks this goroutine if it notices the closed socket only after Close has returned.
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/datarhei/gosrt.Dial.func1"))
+}
 
 func testEnv(n mesh.Net) Env {
 	return Env{Net: n, Log: slog.New(slog.DiscardHandler), Refused: new(guard.Counts)}
