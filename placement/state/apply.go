@@ -52,7 +52,7 @@ func openRoom(s *State, nowMs int64, c *meshpb.OpenRoom) (*State, *meshpb.Result
 	switch {
 	case !validName(c.GetName()) || !validName(c.GetSid()):
 		return reject(s, meshpb.Error_INVALID, "room name and sid must be 1 to %d bytes", MaxName)
-	case len(s.rooms) >= MaxRooms:
+	case s.numRooms >= MaxRooms:
 		return reject(s, meshpb.Error_FULL, "the cluster has reached its limit of %d rooms", MaxRooms)
 	case s.bytes+proto.Size(c.GetSettings()) > MaxBytes:
 		return reject(s, meshpb.Error_FULL, "the cluster's room records would exceed their size limit (%d bytes in use)", s.bytes)
@@ -191,12 +191,8 @@ func setNode(s *State, nowMs int64, c *meshpb.SetNode) (*State, *meshpb.Result) 
 		ChangedMs:   nowMs,
 	})
 	if c.GetState() == meshpb.NodeState_NODE_STATE_LEFT {
-		next.rooms = slices.Clone(next.rooms)
-		for i, r := range next.rooms {
-			if _, ok := Serving(r, c.GetNode()); ok {
-				next.rooms[i] = withoutServingNode(r, c.GetNode())
-				next.bytes += proto.Size(next.rooms[i]) - proto.Size(r)
-			}
+		for r := range s.RoomsOn(c.GetNode()) {
+			next.setRoom(r.GetName(), withoutServingNode(r, c.GetNode()))
 		}
 	}
 	return next, &meshpb.Result{}

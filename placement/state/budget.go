@@ -28,8 +28,13 @@ type Usage struct {
 
 func (s *State) Usage() Usage { return Usage{s.bytes, s.largeBytes, s.largeRooms} }
 
-// countLarge adds a room to the large rooms' usage if sign is 1, and subtracts it if sign is -1. r may be nil.
-func (s *State) countLarge(r *meshpb.Room, sign int) {
+// count adds a room to the usage if sign is 1, and subtracts it if sign is -1. r may be nil.
+func (s *State) count(r *meshpb.Room, sign int) {
+	if r == nil {
+		return
+	}
+	s.numRooms += sign
+	s.bytes += sign * proto.Size(r)
 	if size := LargeSize(r.GetSettings()); size > 0 {
 		s.largeBytes += sign * size
 		s.largeRooms += sign

@@ -29,7 +29,7 @@ func (s *State) Encode() []byte {
 	body, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(make([]byte, headerSize), &meshpb.StateSnapshot{
 		Epoch: s.epoch,
 		Index: s.index,
-		Rooms: s.rooms,
+		Rooms: slices.Collect(s.Rooms()),
 		Nodes: s.nodes,
 
 		Format:    s.format,
@@ -57,8 +57,8 @@ func Decode(b []byte) (*State, error) {
 	if err := proto.Unmarshal(b[headerSize:], &snap); err != nil {
 		return nil, fmt.Errorf("%w: %v", ErrCorrupt, err)
 	}
-	s := &State{epoch: snap.GetEpoch(), index: snap.GetIndex(), rooms: snap.GetRooms(), nodes: snap.GetNodes()}
-	if !ordered(s.rooms, (*meshpb.Room).GetName) || !ordered(s.nodes, (*meshpb.NodeRecord).GetName) {
+	s := &State{epoch: snap.GetEpoch(), index: snap.GetIndex(), nodes: snap.GetNodes()}
+	if !ordered(snap.GetRooms(), (*meshpb.Room).GetName) || !ordered(s.nodes, (*meshpb.NodeRecord).GetName) {
 		return nil, fmt.Errorf("%w: rooms or nodes are not sorted", ErrCorrupt)
 	}
 	if s.format, s.importers = snap.GetFormat(), snap.GetImporters(); s.format > Format {
@@ -67,9 +67,8 @@ func Decode(b []byte) (*State, error) {
 	for _, e := range snap.GetEntries() {
 		s.entries = s.entries.with(e)
 	}
-	for _, r := range s.rooms {
-		s.bytes += proto.Size(r)
-		s.countLarge(r, 1)
+	for _, r := range snap.GetRooms() {
+		s.setRoom(r.GetName(), r)
 		if r.GetEpoch() == 0 || r.GetEpoch() > s.epoch {
 			return nil, fmt.Errorf("%w: room %q has epoch %d, want 1 to %d", ErrCorrupt, r.GetName(), r.GetEpoch(), s.epoch)
 		}

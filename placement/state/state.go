@@ -22,8 +22,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	meshpb "maille/proto/mesh"
 )
 
@@ -45,11 +43,15 @@ type State struct {
 	// the other under the same name.
 	epoch uint64
 	index uint64               // log index of the last applied command
-	rooms []*meshpb.Room       // sorted by name
+	rooms *tree[*meshpb.Room]  // by name
 	nodes []*meshpb.NodeRecord // sorted by name
 	bytes int                  // encoded size of rooms, without framing
 
+	numRooms               int
 	largeBytes, largeRooms int // see Usage
+	// served holds the names of the rooms that each node serves, and unserved those of the rooms that no node serves.
+	served   *tree[*tree[bool]]
+	unserved *tree[bool]
 
 	format    uint32   // store format; 0 means format 1
 	importers []string // nodes that still have to import their format 1 entries
@@ -80,18 +82,35 @@ func (s *State) AtIndex(index uint64) *State {
 }
 
 // Room returns the named room, or nil.
-func (s *State) Room(name string) *meshpb.Room {
-	if i, ok := s.findRoom(name); ok {
-		return s.rooms[i]
-	}
-	return nil
-}
+func (s *State) Room(name string) *meshpb.Room { return s.rooms.get(name) }
 
 // NumRooms returns the number of rooms.
-func (s *State) NumRooms() int { return len(s.rooms) }
+func (s *State) NumRooms() int { return s.numRooms }
 
 // Rooms yields all rooms in name order.
-func (s *State) Rooms() iter.Seq[*meshpb.Room] { return slices.Values(s.rooms) }
+func (s *State) Rooms() iter.Seq[*meshpb.Room] { return s.rooms.values() }
+
+// RoomsOn yields the rooms that a node serves, in name order.
+func (s *State) RoomsOn(node string) iter.Seq[*meshpb.Room] { return s.lookUp(s.served.get(node)) }
+
+// UnservedRooms yields the rooms that no node serves, in name order.
+func (s *State) UnservedRooms() iter.Seq[*meshpb.Room] { return s.lookUp(s.unserved) }
+
+func (s *State) lookUp(names *tree[bool]) iter.Seq[*meshpb.Room] {
+	return func(yield func(*meshpb.Room) bool) {
+		names.walk(func(name string, _ bool) bool { return yield(s.Room(name)) })
+	}
+}
+
+// NodesWithRooms yields the names of the nodes that serve at least one room, in order.
+func (s *State) NodesWithRooms() iter.Seq[string] { return s.served.keys() }
+
+// ChangedRooms yields the old and the new record of each room that differs between old and s, in name order. One of them
+// is nil if the room was opened or closed. The cost is proportional to the number of changes. If s and old derive from
+// different snapshots, all rooms count as changed.
+func (s *State) ChangedRooms(old *State) iter.Seq2[*meshpb.Room, *meshpb.Room] {
+	return func(yield func(before, after *meshpb.Room) bool) { old.rooms.diff(s.rooms, yield) }
+}
 
 // Node returns the record of the named node, or nil.
 func (s *State) Node(name string) *meshpb.NodeRecord {
@@ -104,12 +123,6 @@ func (s *State) Node(name string) *meshpb.NodeRecord {
 // Nodes yields all node records in name order.
 func (s *State) Nodes() iter.Seq[*meshpb.NodeRecord] { return slices.Values(s.nodes) }
 
-func (s *State) findRoom(name string) (int, bool) {
-	return slices.BinarySearchFunc(s.rooms, name, func(r *meshpb.Room, name string) int {
-		return strings.Compare(r.GetName(), name)
-	})
-}
-
 func (s *State) findNode(name string) (int, bool) {
 	return slices.BinarySearchFunc(s.nodes, name, func(n *meshpb.NodeRecord, name string) int {
 		return strings.Compare(n.GetName(), name)
@@ -119,25 +132,39 @@ func (s *State) findNode(name string) (int, bool) {
 // withRoom returns a copy of s that contains r, replacing any room of the same name.
 func (s *State) withRoom(r *meshpb.Room) *State {
 	next := *s
-	next.rooms = put(s.rooms, r, (*meshpb.Room).GetName)
-	next.bytes += proto.Size(r) - proto.Size(s.Room(r.GetName()))
-	next.countLarge(s.Room(r.GetName()), -1)
-	next.countLarge(r, 1)
+	next.setRoom(r.GetName(), r)
 	return &next
 }
 
 func (s *State) withoutRoom(name string) *State {
 	next := *s
-	i, _ := s.findRoom(name)
-	next.bytes -= proto.Size(s.rooms[i])
-	next.countLarge(s.rooms[i], -1)
-	next.rooms = slices.Concat(s.rooms[:i], s.rooms[i+1:])
+	next.setRoom(name, nil)
 	return &next
+}
+
+// setRoom replaces a room's record, or deletes it if r is nil. It modifies s, which must not be shared yet.
+func (s *State) setRoom(name string, r *meshpb.Room) {
+	old := s.Room(name)
+	s.rooms = s.rooms.with(name, r)
+	s.count(old, -1)
+	s.count(r, 1)
+	before, after := ServingNodes(old), ServingNodes(r)
+	for _, node := range slices.Concat(before, after) {
+		if serves := slices.Contains(after, node); serves != slices.Contains(before, node) {
+			s.served = s.served.with(node, s.served.get(node).with(name, serves))
+		}
+	}
+	s.unserved = s.unserved.with(name, r != nil && len(after) == 0)
 }
 
 func (s *State) withNode(n *meshpb.NodeRecord) *State {
 	next := *s
-	next.nodes = put(s.nodes, n, (*meshpb.NodeRecord).GetName)
+	next.nodes = slices.Clone(s.nodes)
+	if i, ok := s.findNode(n.GetName()); ok {
+		next.nodes[i] = n
+	} else {
+		next.nodes = slices.Insert(next.nodes, i, n)
+	}
 	return &next
 }
 
@@ -146,23 +173,6 @@ func (s *State) withoutNode(name string) *State {
 	i, _ := s.findNode(name)
 	next.nodes = slices.Concat(s.nodes[:i], s.nodes[i+1:])
 	return &next
-}
-
-// put returns a copy of sorted with v inserted, replacing any item of the same name. With 10,000 rooms it copies 80 kB
-// of pointers per command.
-func put[T any](sorted []*T, v *T, name func(*T) string) []*T {
-	i, ok := slices.BinarySearchFunc(sorted, name(v), func(t *T, n string) int {
-		return strings.Compare(name(t), n)
-	})
-	if ok {
-		out := slices.Clone(sorted)
-		out[i] = v
-		return out
-	}
-	out := make([]*T, 0, len(sorted)+1)
-	out = append(out, sorted[:i]...)
-	out = append(out, v)
-	return append(out, sorted[i:]...)
 }
 
 // Serving reports whether node serves r, and in which region.

@@ -180,6 +180,7 @@ func TestApplyIsDeterministicAndPure(t *testing.T) {
 				instances[e] = res.GetRoom().GetName()
 			}
 			checkState(t, next, instances)
+			checkIndexes(t, next)
 			s = next
 		}
 		again := New()
@@ -198,6 +199,7 @@ func TestApplyIsDeterministicAndPure(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		checkIndexes(t, tail)
 		for _, cmd := range cmds[cut:] {
 			tail, _ = Apply(tail, cmd)
 		}
@@ -304,18 +306,6 @@ func FuzzApply(f *testing.F) {
 			t.Fatal(err)
 		}
 	})
-}
-
-// BenchmarkOpen measures the cost of copying the room list with 10,000 rooms.
-func BenchmarkOpen(b *testing.B) {
-	s := New()
-	for i := range 10_000 {
-		s, _ = Apply(s, open(fmt.Sprintf("room-%05d", i), "paris", "p1"))
-	}
-	b.ReportAllocs()
-	for b.Loop() {
-		Apply(s, open("room-x", "paris", "p1"))
-	}
 }
 
 // The leader mirrors node states from gossip into the replicated state. A mirrored state may be older than an
