@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/config"
+	"maille/node/room"
 	"maille/node/store"
 	"maille/placement"
 	"maille/placement/state"
@@ -89,8 +90,55 @@ func (l *updateLimiter) take(room string, size int, now time.Time) error {
 
 // openings tracks the rooms that this node is creating, so that a burst of joins cannot exceed a scope's max_rooms.
 type openings struct {
-	mu     sync.Mutex     // guards byName, and makes counting and reserving one step
-	byName map[string]int // number of requests in progress
+	scopes config.Scopes
+
+	mu       sync.Mutex            // guards the fields below, and makes counting and reserving one step
+	byName   map[string]int        // number of requests in progress
+	counted  *state.State          // the state that recorded describes
+	recorded map[*config.Scope]int // number of rooms
+}
+
+func newOpenings(scopes config.Scopes) *openings {
+	return &openings{scopes: scopes, byName: make(map[string]int), counted: state.New(), recorded: make(map[*config.Scope]int)}
+}
+
+// follow keeps the counts current, so that they do not hold on to an old state.
+func (o *openings) follow(st *state.State) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.count(st)
+}
+
+// count updates recorded. The caller holds mu.
+func (o *openings) count(st *state.State) {
+	for before, after := range st.ChangedRooms(o.counted) {
+		switch {
+		case before == nil:
+			o.recorded[o.scopes.OfRoom(after.Name)]++
+		case after == nil:
+			o.recorded[o.scopes.OfRoom(before.Name)]--
+		}
+	}
+	o.counted = st
+}
+
+// fits reports whether a scope has space for a room. Its recorded and provisional rooms count, and those being created.
+// The caller holds mu.
+func (o *openings) fits(scope *config.Scope, name string, st *state.State, provisional []*room.Room) bool {
+	o.count(st)
+	unrecorded := make(map[string]bool)
+	add := func(name string) {
+		if o.scopes.OfRoom(name) == scope && st.Room(name) == nil {
+			unrecorded[name] = true
+		}
+	}
+	for _, r := range provisional {
+		add(r.Name())
+	}
+	for name := range o.byName {
+		add(name)
+	}
+	return st.Room(name) != nil || unrecorded[name] || o.recorded[scope]+len(unrecorded) < int(scope.MaxRooms)
 }
 
 // reserve counts a room towards its scope's max_rooms until release is called. It returns a *placement.Error if the room
@@ -100,10 +148,10 @@ func (s *Service) reserve(name string) (release func(), err error) {
 	if scope == nil || scope.MaxRooms == 0 || s.exists(name) {
 		return func() {}, nil
 	}
-	o := &s.opening
+	o := s.opening
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if rooms := s.roomsOf(scope); !rooms[name] && len(rooms) >= int(scope.MaxRooms) {
+	if !o.fits(scope, name, s.mesh.State(), s.open.provisionalRooms()) {
 		return nil, &placement.Error{
 			Kind: meshpb.Error_FULL, Message: fmt.Sprintf("scope %q has reached its limit of %d rooms; retry when one has closed", scope.Name, scope.MaxRooms),
 		}
@@ -116,29 +164,6 @@ func (s *Service) reserve(name string) (release func(), err error) {
 			delete(o.byName, name)
 		}
 	}, nil
-}
-
-// roomsOf returns the names of a scope's rooms: the recorded and provisional ones, and those being created. The caller
-// holds opening.mu.
-func (s *Service) roomsOf(scope *config.Scope) map[string]bool {
-	out := make(map[string]bool)
-	add := func(name string) {
-		if s.cfg.Config.Scopes.OfRoom(name) == scope {
-			out[name] = true
-		}
-	}
-	for record := range s.mesh.State().Rooms() {
-		add(record.Name)
-	}
-	for _, r := range s.All() {
-		if r.Epoch() == 0 {
-			add(r.Name())
-		}
-	}
-	for name := range s.opening.byName {
-		add(name)
-	}
-	return out
 }
 
 // exists reports whether a room is in the Raft state or open on this node.

@@ -1,6 +1,7 @@
 package rooms
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -21,10 +22,13 @@ type registry struct {
 	log   *slog.Logger
 	peers func() []string // returns the nodes with a working link
 
-	mu      sync.Mutex         // guards the fields below
-	open    map[string]*served // by name
-	crashes map[string]crash   // by room name
-	closed  bool
+	mu   sync.Mutex         // guards the fields below
+	open map[string]*served // by name
+	// unsettled holds the names of the rooms that have not matched their record in the Raft state yet, because they are
+	// new or provisional. placed checks them even if their record is unchanged.
+	unsettled map[string]bool
+	crashes   map[string]crash // by room name
+	closed    bool
 
 	closing sync.WaitGroup // rooms that are being closed
 }
@@ -45,7 +49,10 @@ type served struct {
 }
 
 func newRegistry(env room.Env, peers func() []string, log *slog.Logger) *registry {
-	return &registry{env: env, peers: peers, log: log, open: make(map[string]*served), crashes: make(map[string]crash)}
+	return &registry{
+		env: env, peers: peers, log: log,
+		open: make(map[string]*served), unsettled: make(map[string]bool), crashes: make(map[string]crash),
+	}
 }
 
 // get returns the room for a placement record, opening it on this node if necessary. If an instance with an older epoch
@@ -75,7 +82,7 @@ func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
 		rs.closeLater(s.room, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 	}
 	s = &served{room: r, regions: record.GetSettings().GetAllowedRegions()}
-	rs.open[record.Name] = s
+	rs.open[record.Name], rs.unsettled[record.Name] = s, true
 	rs.log.Info("room opened", "room", record.Name, "epoch", record.Epoch, "sid", record.Sid)
 	if record.Epoch == 0 {
 		rs.findOthers(s.room)
@@ -157,21 +164,42 @@ func (rs *registry) all() []*room.Room {
 	return out
 }
 
-// placed is called when the Raft state changes. It passes each room its record, and closes rooms that no longer have
-// one. Room.Place can block on a busy room, so it is called without holding the lock.
-func (rs *registry) placed(lookup func(name string) *meshpb.Room) {
-	for r, record := range rs.records(lookup) {
+// changedRooms returns the names of the rooms whose records differ between two states.
+func changedRooms(old, next *state.State) (names []string) {
+	for before, after := range next.ChangedRooms(old) {
+		names = append(names, cmp.Or(before, after).Name)
+	}
+	return names
+}
+
+// placed is called when the Raft state changes, with the names of the changed records. It passes those rooms their
+// record, and closes the ones that no longer have one. Room.Place can block on a busy room, so it is called without
+// holding the lock.
+func (rs *registry) placed(lookup func(name string) *meshpb.Room, changed []string) {
+	for r, record := range rs.records(lookup, changed) {
 		r.Place(record)
 	}
 }
 
-// records returns the open rooms with their records, and closes the rooms that no longer have a record.
-func (rs *registry) records(lookup func(name string) *meshpb.Room) map[*room.Room]*meshpb.Room {
+// records returns the changed and unsettled rooms with their records, and closes those that no longer have a record.
+func (rs *registry) records(lookup func(name string) *meshpb.Room, changed []string) map[*room.Room]*meshpb.Room {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
+	due := rs.unsettled
+	rs.unsettled = make(map[string]bool)
+	for _, name := range changed {
+		due[name] = true
+	}
 	out := make(map[*room.Room]*meshpb.Room)
-	for name, s := range rs.open {
+	for name := range due {
+		s := rs.open[name]
+		if s == nil {
+			continue
+		}
 		record := lookup(name)
+		if record == nil || record.Epoch != s.room.Epoch() {
+			rs.unsettled[name] = true
+		}
 		// The local room can merge into the recorded instance only if that instance is restricted to regions that both
 		// of them allow.
 		fits := state.Allowed(record.GetSettings(), rs.env.Region()) && (record == nil || state.Within(record.Settings, s.regions))
@@ -202,6 +230,21 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room) map[*room.Roo
 	return out
 }
 
+// provisionalRooms returns the rooms that have no epoch.
+func (rs *registry) provisionalRooms() (out []*room.Room) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(rs.unsettled)) {
+		switch s := rs.open[name]; {
+		case s == nil:
+			delete(rs.unsettled, name)
+		case s.room.Epoch() == 0:
+			out = append(out, s.room)
+		}
+	}
+	return out
+}
+
 // provisionalEmptyTimeout is how long a room that was opened without a quorum may stay empty. The delay gives its first
 // participant time to connect.
 const provisionalEmptyTimeout = 30 * time.Second
@@ -211,10 +254,7 @@ const provisionalEmptyTimeout = 30 * time.Second
 // participant for its own empty timeout.
 func (rs *registry) provisional(autoCreates func(room string) bool) []*meshpb.Room {
 	var out []*meshpb.Room
-	for _, r := range rs.all() {
-		if r.Epoch() > 0 {
-			continue
-		}
+	for _, r := range rs.provisionalRooms() {
 		here, timeout := r.Report(), provisionalEmptyTimeout
 		if !here.Visited && !autoCreates(r.Name()) {
 			timeout = max(timeout, time.Duration(r.Record().GetSettings().GetEmptyTimeoutS())*time.Second)

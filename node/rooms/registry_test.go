@@ -56,7 +56,7 @@ func TestFindWhileARoomIsBlocked(t *testing.T) {
 	go func() {
 		defer close(placed)
 		for range 2000 {
-			rs.placed(record)
+			rs.placed(record, []string{"busy"})
 		}
 	}()
 	found := make(chan struct{})

@@ -52,7 +52,7 @@ type Service struct {
 	open     *registry
 	omitted  *store.Table[*livekit.ParticipantInfo]
 	updates  updateLimiter
-	opening  openings
+	opening  *openings
 	searches leaky.Keyed // by room name
 	limits   limit.Set
 	unwatch  func()
@@ -66,13 +66,12 @@ type Service struct {
 // New returns a Service and registers it with the mesh.
 func New(cfg Config) *Service {
 	s := &Service{
-		cfg: cfg, mesh: cfg.Mesh, log: cfg.Log, unwatch: func() {},
+		cfg: cfg, mesh: cfg.Mesh, log: cfg.Log, unwatch: func() {}, opening: newOpenings(cfg.Config.Scopes),
 		omitted:  store.NewTable[*livekit.ParticipantInfo](cfg.Store, omittedKind, nil),
 		searches: leaky.Keyed{Rate: searchRate, Burst: searchBurst, MaxKeys: maxSearched}, limits: limit.Set(cfg.Config.Limit),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)
-	s.opening.byName = make(map[string]int)
 	s.serveCalls()
 	for _, p := range excessiveLimits(cfg.Config) {
 		s.log.Warn("the node " + p.Text)
@@ -94,9 +93,12 @@ func New(cfg Config) *Service {
 // Start starts following the Raft state, until Close is called.
 func (s *Service) Start() {
 	rooms := newLifecycle(s.mesh.Raft().Stored(), s.mesh.IsLeader, s.cfg.Events)
+	last := state.New()
 	s.unwatch = s.mesh.Watch(func(st *state.State) {
 		rooms.follow(st)
-		s.open.placed(st.Room)
+		s.opening.follow(st)
+		s.open.placed(st.Room, changedRooms(last, st))
+		last = st
 	})
 }
 
