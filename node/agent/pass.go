@@ -62,7 +62,7 @@ func (s *Service) reconcile() {
 	s.observed, s.configured = make(map[string]observation), make(map[*meshpb.Room][]*livekit.AgentDispatch)
 	s.recordDepartures(p.runs)
 	s.syncJobs(p.runs)
-	if s.deps.Raft.IsLeader() {
+	if s.deps.Raft.IsLeader() && len(p.runs)+len(p.dispatches) > 0 {
 		s.cleanUpEndedRooms(p.runs, p.dispatches)
 	} else {
 		s.orphans = nil
@@ -70,7 +70,7 @@ func (s *Service) reconcile() {
 	if len(p.runs) == 0 && len(p.workers) == 0 {
 		return
 	}
-	for record := range s.deps.Raft.State().Rooms() {
+	for record := range s.deps.Raft.State().RoomsOn(s.deps.Cluster.Self()) {
 		if _, skip := s.suspended[record.Sid]; skip || s.assigner(record) != s.deps.Cluster.Self() {
 			continue
 		}
