@@ -40,7 +40,9 @@ async function look(file) {
   // libvpx shows only the highest of several layers, as browsers do.
   const decoder = of("video").codec_name === "vp9" ? ["-c:v", "libvpx-vp9"] : [];
   // At even times: ffmpeg would round those of the file to the frame rate that it guesses, and complain that some are equal.
-  const { stderr } = await run("ffmpeg", ["-v", "error", ...decoder, "-i", file, "-vf", "settb=AVTB,setpts=N/(25*TB)", "-r", "25", "-f", "null", "-"]);
+  // A change of resolution would restart the filters, and with them the frame count N.
+  const input = [...decoder, "-reinit_filter", "0", "-i", file];
+  const { stderr } = await run("ffmpeg", ["-v", "error", ...input, "-vf", "scale=64:64,settb=AVTB,setpts=N/(25*TB)", "-r", "25", "-f", "null", "-"]);
   const { stdout: times } = await run("ffprobe", ["-v", "error", "-select_streams", "v", "-show_entries", "packet=pts", "-of", "csv=p=0", file]);
   const ordered = times.split("\n").filter(Boolean).map(Number.parseFloat).every((at, i, all) => i === 0 || at > all[i - 1]);
   return { seconds: Number(format.duration), video: of("video"), audio: of("audio"), complaints: stderr.trim(), ordered };
