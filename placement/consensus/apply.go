@@ -28,8 +28,9 @@ var (
 )
 
 const (
-	// maxInFlight limits the number of operations in flight. It is enough for a few seconds of operations over a WAN.
-	maxInFlight = 256
+	// maxInFlight limits the number of operations in flight. It fits the rooms of a large node that has failed, and
+	// they commit within defaultTimeout at an RTT of 300 ms.
+	maxInFlight = 4 * maxBatchEntries
 	// defaultTimeout is the timeout for an operation whose context has no deadline.
 	defaultTimeout = 2 * time.Second
 	// maxCommandSize is the maximum size of an encoded command, in bytes. The limit is this high mainly to accommodate

@@ -169,6 +169,7 @@ func (c *Consensus) startRaft(files *files) (err error) {
 	conf.ElectionTimeout = c.cfg.Timings.Election
 	conf.LeaderLeaseTimeout = c.cfg.Timings.Lease
 	conf.CommitTimeout = c.cfg.Timings.Commit
+	conf.MaxAppendEntries = maxBatchEntries
 	conf.ShutdownOnRemove = false // a removed server keeps running and may be added again
 	conf.Logger = log
 	conf.NoLegacyTelemetry = true

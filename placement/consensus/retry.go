@@ -81,7 +81,10 @@ func (t *retryTransport) noteRound(id raft.ServerID) {
 func (t *retryTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, res *raft.AppendEntriesResponse) error {
 	heartbeat := req.PrevLogEntry == 0 && len(req.Entries) == 0 && req.LeaderCommitIndex == 0
 	for retries := 0; ; retries++ {
-		err := t.NetworkTransport.AppendEntries(id, to, req, res)
+		err := appendInParts(req, res, func(part *raft.AppendEntriesRequest) error {
+			*res = raft.AppendEntriesResponse{}
+			return t.NetworkTransport.AppendEntries(id, to, part, res)
+		})
 		if err == nil && !heartbeat && res.Success && req.PrevLogEntry+uint64(len(req.Entries)) >= req.LeaderCommitIndex {
 			t.noteRound(id)
 		}
