@@ -5,9 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
-	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
@@ -103,11 +100,7 @@ func (s *Service) joinWithoutQuorum(req Request) (Assignment, bool) {
 	a := s.assign(room, plan.Node, plan.Region)
 	a.Unrecorded = plan.New
 	if plan.New {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if len(s.pending) < maxPending {
-			s.pending[req.Room] = pendingAssignment{epoch: a.Epoch, region: a.Region, node: a.Node}
-		}
+		s.queue(pendingAssignment{room: req.Room, epoch: a.Epoch, region: a.Region, node: a.Node})
 	}
 	return a, true
 }
@@ -153,39 +146,19 @@ func (s *Service) askLeader(ctx context.Context, to route, req Request) (Assignm
 	return a, nil
 }
 
-// joinAsLeader handles a join on the leader. Concurrent joins with the same room, region, entry node and allowed
-// regions share one placement decision.
-func (s *Service) joinAsLeader(ctx context.Context, req Request) (Assignment, error) {
+// joinAsLeader handles a join on the leader. Joins to the same room from the same region are decided one at a time, so
+// that the first assigns a node and the others find it. The participants of a failed node therefore stay together, and
+// cost one command per room.
+func (s *Service) joinAsLeader(ctx context.Context, req Request) (a Assignment, err error) {
 	s.observations.addJoin(req.Room, s.now())
-	if len(req.Avoid) > 0 {
-		return s.decide(ctx, req)
-	}
-	key := slices.Concat([]string{req.Room, req.Region, req.Entry, strconv.FormatBool(req.Existing)}, req.Settings.GetAllowedRegions())
-	res := s.decisions.DoChan(strings.Join(key, "\x00"), func() (any, error) {
-		// Cancelling the first caller's context must not abort a decision that other callers are waiting for.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), attemptTimeout)
-		defer cancel()
-		a, err := s.decide(ctx, req)
-		return &sharedDecision{Assignment: a}, err
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	key := roomRegion{req.Room, policy.Region(s.cfg.View(), policy.Request{Region: req.Region, Entry: req.Entry})}
+	err = s.decisions.do(ctx, key, func() error {
+		a, err = s.decide(ctx, req)
+		return err
 	})
-	select {
-	case r := <-res:
-		if r.Err != nil {
-			return Assignment{}, r.Err
-		}
-		f := r.Val.(*sharedDecision)
-		a := f.Assignment
-		a.Created = a.Created && f.createdReported.CompareAndSwap(false, true)
-		return a, nil
-	case <-ctx.Done():
-		return Assignment{}, toError(ctx.Err())
-	}
-}
-
-// sharedDecision is an Assignment shared by several joins. Only one of them gets Created set to true.
-type sharedDecision struct {
-	Assignment
-	createdReported atomic.Bool
+	return a, err
 }
 
 // maxDecideAttempts limits the attempts at a placement decision, which is retried if the replicated state changes
@@ -213,13 +186,14 @@ func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err er
 			a.index = st.Index()
 			return a, nil
 		}
+		s.countPlacement(plan.Node) // before the commit, so that concurrent decisions for other rooms see it
 		var res *meshpb.Result
 		res, err = s.propose(ctx, s.commandFor(req, room, plan.Region, plan.Node))
 		if err != nil {
 			return Assignment{}, toError(err)
 		}
 		if err = resultError(res); err == nil {
-			a = s.assign(res.GetRoom(), plan.Node, plan.Region)
+			a = assignment(res.GetRoom(), plan.Node, plan.Region)
 			a.Created, a.index = res.GetCreated(), res.GetIndex()
 			return a, nil
 		}
@@ -248,8 +222,13 @@ func (s *Service) commandFor(req Request, room *meshpb.Room, region, node string
 	return cmd
 }
 
+// assign returns an assignment, and counts it towards the load of the node.
 func (s *Service) assign(room *meshpb.Room, node, region string) Assignment {
 	s.countPlacement(node)
+	return assignment(room, node, region)
+}
+
+func assignment(room *meshpb.Room, node, region string) Assignment {
 	return Assignment{
 		Room:   room.GetName(),
 		Sid:    room.GetSid(),

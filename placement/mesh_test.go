@@ -103,7 +103,11 @@ func (m *mesh) start(name string, host *sim.Host, expect int) *node {
 	}
 	dial := func(port string) func(context.Context, string) (net.Conn, error) {
 		return func(ctx context.Context, node string) (net.Conn, error) {
-			return host.DialContext(ctx, "tcp", m.node(node).host.IP().String()+port)
+			to := m.node(node)
+			if to == nil {
+				return nil, fmt.Errorf("node %s never started", node)
+			}
+			return host.DialContext(ctx, "tcp", to.host.IP().String()+port)
 		}
 	}
 	n := &node{name: name, host: host, rooms: map[string]*meshpb.RoomReport{}}

@@ -88,12 +88,10 @@ func (o *observations) update(v view.Snapshot, st *state.State, known []string, 
 	defer o.mu.Unlock()
 	o.updatePresences(v, known, now)
 	orphans := map[uint64]time.Time{}
-	for room := range st.Rooms() {
-		if len(room.GetServing()) == 0 {
-			orphans[room.GetEpoch()] = now
-			if since, ok := o.unservedSince[room.GetEpoch()]; ok {
-				orphans[room.GetEpoch()] = since
-			}
+	for room := range st.UnservedRooms() {
+		orphans[room.GetEpoch()] = now
+		if since, ok := o.unservedSince[room.GetEpoch()]; ok {
+			orphans[room.GetEpoch()] = since
 		}
 	}
 	o.unservedSince = orphans

@@ -20,8 +20,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/singleflight"
-
 	"maille/mesh/view"
 	"maille/placement/consensus"
 	"maille/placement/policy"
@@ -145,7 +143,7 @@ type Service struct {
 	log          Log
 	now          func() time.Time
 	logger       *slog.Logger
-	decisions    singleflight.Group
+	decisions    decisionLocks
 	observations observations
 	promise      promise
 	// largeWrite holds a token while the leader commits the settings of a large room; see propose.
@@ -164,8 +162,8 @@ type Service struct {
 
 // pendingAssignment is an assignment of a room to a node that has not been committed to Raft yet.
 type pendingAssignment struct {
-	epoch        uint64
-	region, node string
+	epoch              uint64
+	room, region, node string
 }
 
 // maxPending limits the number of queued assignments. Assignments beyond the limit are committed when the serving node
@@ -218,8 +216,11 @@ func verifiedNodes(v view.Snapshot, self string, servers []consensus.Server) vie
 	if len(servers) == 0 {
 		return v
 	}
-	m := membership{servers: servers}
-	v.Nodes = slices.DeleteFunc(slices.Clone(v.Nodes), func(n view.Node) bool { return n.Name != self && !m.has(n.Name) })
+	verified := make(map[string]bool, len(servers))
+	for _, s := range servers {
+		verified[s.Name] = true
+	}
+	v.Nodes = slices.DeleteFunc(slices.Clone(v.Nodes), func(n view.Node) bool { return n.Name != self && !verified[n.Name] })
 	return v
 }
 

@@ -2,13 +2,13 @@ package placement
 
 import (
 	"context"
-	"sync"
+	"maps"
+	"slices"
 	"time"
 
 	"maille/mesh/view"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
-	"maille/relay/fault"
 )
 
 // reportLoop periodically reports to the leader, and commits any state of this node that is missing from Raft.
@@ -27,6 +27,7 @@ func (s *Service) reportLoop(ctx context.Context) {
 		if leader := s.log.Leader(); leader != "" && s.log.Initialised() {
 			s.recordProvisional(ctx, provisional)
 			s.report(ctx, leader, empty)
+			s.flushPending(ctx)
 			synced = s.syncOwnState(ctx, synced)
 		}
 		select {
@@ -49,11 +50,11 @@ func (s *Service) report(ctx context.Context, leader string, empty map[uint64]ti
 	reported := map[string]bool{}
 	for _, r := range rooms {
 		reported[r.GetRoom()] = true
-		s.recordServing(ctx, st, r)
+		s.queueServing(st, r)
 	}
 	assigned := map[uint64]bool{}
-	for room := range st.Rooms() {
-		if _, ok := state.Serving(room, s.cfg.Self); !ok || reported[room.GetName()] {
+	for room := range st.RoomsOn(s.cfg.Self) {
+		if reported[room.GetName()] {
 			continue
 		}
 		assigned[room.GetEpoch()] = true
@@ -88,12 +89,7 @@ func (s *Service) report(ctx context.Context, leader string, empty map[uint64]ti
 	if err != nil {
 		s.logger.Debug("failed to report to the leader", "leader", leader, "err", err)
 	}
-	s.flushPending(ctx)
 }
-
-// maxConcurrentCommits is the number of provisional rooms that are committed concurrently, so that committing thousands
-// of rooms takes only seconds.
-const maxConcurrentCommits = 32
 
 // recordProvisional commits the rooms that were opened without a quorum, keeping their SIDs. If another node committed
 // the same room first, this node is added to its serving nodes and the node layer merges the two instances.
@@ -102,27 +98,18 @@ func (s *Service) recordProvisional(ctx context.Context, rooms []*meshpb.Room) {
 	if !ok {
 		return
 	}
-	slots := make(chan struct{}, maxConcurrentCommits)
-	var tasks sync.WaitGroup
-	defer tasks.Wait()
-	for _, room := range rooms {
-		slots <- struct{}{}
-		fault.Critical(&tasks, func() {
-			defer func() { <-slots }()
-			err := s.withCommitTimeout(ctx, func(ctx context.Context) error {
-				_, err := s.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_OpenRoom{OpenRoom: &meshpb.OpenRoom{
-					Name: room.GetName(), Sid: room.GetSid(), Settings: room.GetSettings(), Region: self.Region, Node: self.Name,
-				}}})
-				return err
-			})
-			s.logger.Info("committing a provisional room", "room", room.GetName(), "err", err)
-		})
-	}
+	commitAll(ctx, rooms, maxNodeCommits, func(ctx context.Context, room *meshpb.Room) error {
+		_, err := s.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_OpenRoom{OpenRoom: &meshpb.OpenRoom{
+			Name: room.GetName(), Sid: room.GetSid(), Settings: room.GetSettings(), Region: self.Region, Node: self.Name,
+		}}})
+		s.logger.Info("committing a provisional room", "room", room.GetName(), "err", err)
+		return err
+	})
 }
 
-// recordServing adds this node to a room's serving nodes in Raft if it is missing from that list. It does so only if
-// the node has participants in the room's current epoch or is running a recording of the room.
-func (s *Service) recordServing(ctx context.Context, st *state.State, r *meshpb.RoomReport) {
+// queueServing queues this node's assignment to a room if Raft does not list it among the serving nodes. It does so only
+// if the node has participants in the room's current epoch or is running a recording of the room.
+func (s *Service) queueServing(st *state.State, r *meshpb.RoomReport) {
 	room := st.Room(r.GetRoom())
 	if r.GetParticipants() == 0 && !r.GetRecorded() || room == nil || room.GetEpoch() != r.GetEpoch() {
 		return
@@ -134,34 +121,35 @@ func (s *Service) recordServing(ctx context.Context, st *state.State, r *meshpb.
 	if !ok {
 		return
 	}
-	s.record(ctx, room.GetName(), pendingAssignment{epoch: room.GetEpoch(), region: self.Region, node: s.cfg.Self})
+	s.queue(pendingAssignment{room: room.GetName(), epoch: room.GetEpoch(), region: self.Region, node: s.cfg.Self})
 }
 
-// flushPending commits the assignments that were made while there was no quorum.
-func (s *Service) flushPending(ctx context.Context) {
+// queue adds assignments for flushPending to commit.
+func (s *Service) queue(assignments ...pendingAssignment) {
 	s.mu.Lock()
-	pending := s.pending
-	s.pending = map[string]pendingAssignment{}
-	s.mu.Unlock()
-	for room, u := range pending {
-		s.record(ctx, room, u)
-	}
-}
-
-func (s *Service) record(ctx context.Context, room string, u pendingAssignment) {
-	err := s.withCommitTimeout(ctx, func(ctx context.Context) error {
-		_, err := s.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_ServeRoom{ServeRoom: &meshpb.ServeRoom{
-			Name: room, Epoch: u.epoch, Region: u.region, Node: u.node,
-		}}})
-		return err
-	})
-	if retryable(err) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
+	defer s.mu.Unlock()
+	for _, a := range assignments {
 		if len(s.pending) < maxPending {
-			s.pending[room] = u
+			s.pending[a.room] = a
 		}
 	}
+}
+
+// flushPending commits the assignments that are missing from Raft.
+func (s *Service) flushPending(ctx context.Context) {
+	s.mu.Lock()
+	pending := slices.Collect(maps.Values(s.pending))
+	clear(s.pending)
+	s.mu.Unlock()
+	s.queue(commitAll(ctx, pending, maxNodeCommits, func(ctx context.Context, a pendingAssignment) error {
+		if _, ok := state.Serving(s.log.State().Room(a.room), a.node); ok {
+			return nil // another node that placed a participant there has committed it
+		}
+		_, err := s.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_ServeRoom{ServeRoom: &meshpb.ServeRoom{
+			Name: a.room, Epoch: a.epoch, Region: a.region, Node: a.node,
+		}}})
+		return err
+	})...)
 }
 
 // syncOwnState reconciles this node's state with its record in Raft. After startup, or if the record says that the node

@@ -20,9 +20,9 @@ const (
 	// idleTimeout is how long a node stays assigned to a room whose participants are all on other nodes. A node that is
 	// running a recording of the room stays assigned.
 	idleTimeout = time.Minute
-	// maxCommands limits the number of commands that the leader commits in one maintenance round. Any remaining
-	// commands are committed in the next round.
-	maxCommands = 64
+	// maxCommands limits the number of commands that the leader commits in one maintenance round, so that it acts on
+	// observations that are at most about 2 s old. Any remaining commands are committed in the next round.
+	maxCommands = 8 * maxLeaderCommits
 
 	// LiveKit's defaults, for rooms whose settings have no timeouts.
 	defaultEmptyTimeout     = 5 * time.Minute

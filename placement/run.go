@@ -69,24 +69,16 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 	for _, m := range servers {
 		known = append(known, m.Name)
 	}
-	for room := range st.Rooms() {
-		known = append(known, state.ServingNodes(room)...)
-	}
-	slices.Sort(known)
-	s.observations.update(v, st, slices.Compact(known), now)
+	s.observations.update(v, st, slices.AppendSeq(known, st.NodesWithRooms()), now)
 	o := s.observations.snapshot(now)
 
 	m := membership{self: s.cfg.Self, applied: s.log.Applied(), servers: servers, view: v, observed: o, recorded: st}
-	for _, cmd := range nodeCommands(v, st, o) {
-		if left := cmd.GetForgetNode(); left != nil && m.has(left.Node) {
-			continue // keep the record until the node's Raft server has been removed
-		}
-		s.commit(ctx, cmd)
-	}
+	s.commit(ctx, slices.DeleteFunc(nodeCommands(v, st, o), func(cmd *meshpb.Command) bool {
+		left := cmd.GetForgetNode()
+		return left != nil && m.has(left.Node) // keep the record until the node's Raft server has been removed
+	})...)
 	s.checkMissing(ctx, st, &o)
-	for _, cmd := range roomCommands(st, o) {
-		s.commit(ctx, cmd)
-	}
+	s.commit(ctx, roomCommands(st, o)...)
 	if step, ok := s.nextChange(ctx, m); ok {
 		err := s.withCommitTimeout(ctx, func(ctx context.Context) error {
 			return step.apply(s.log, ctx, step.server.Name, step.server.Incarnation)
@@ -113,13 +105,7 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 // checkMissing probes nodes that have been missing from gossip for holdDown, before they are removed from their rooms.
 // A node that responds to the RPC is treated as alive, because the failure affects only gossip.
 func (s *Service) checkMissing(ctx context.Context, st *state.State, o *observed) {
-	serving := map[string]bool{}
-	for room := range st.Rooms() {
-		for _, node := range state.ServingNodes(room) {
-			serving[node] = true
-		}
-	}
-	for node := range serving {
+	for node := range st.NodesWithRooms() {
 		if o.missingFor(node) < holdDown {
 			continue
 		}
@@ -166,14 +152,16 @@ func nodeCommands(v view.Snapshot, st *state.State, o observed) []*meshpb.Comman
 	return out[:min(len(out), maxCommands)]
 }
 
-func (s *Service) commit(ctx context.Context, cmd *meshpb.Command) {
-	err := s.withCommitTimeout(ctx, func(ctx context.Context) error {
+// commit commits maintenance commands, in any order. The next round proposes those that failed again.
+func (s *Service) commit(ctx context.Context, cmds ...*meshpb.Command) {
+	var logged sync.Once
+	commitAll(ctx, cmds, maxLeaderCommits, func(ctx context.Context, cmd *meshpb.Command) error {
 		_, err := s.apply(ctx, cmd)
+		if err != nil {
+			logged.Do(func() { s.logger.Warn("placement maintenance failed", "err", err) })
+		}
 		return err
 	})
-	if err != nil {
-		s.logger.Warn("placement maintenance failed", "err", err)
-	}
 }
 
 func (s *Service) withCommitTimeout(ctx context.Context, f func(context.Context) error) error {

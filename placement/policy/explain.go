@@ -69,6 +69,9 @@ func locate(v view.Snapshot, req Request) location {
 	return location{}
 }
 
+// Region returns the region in which Join locates the participant, or "" if it is unknown.
+func Region(v view.Snapshot, req Request) string { return locate(v, req).region }
+
 func (r *Row) score(v view.Snapshot, n view.Node, c location, serving []view.Node, req Request) {
 	if n.Region == c.region {
 		// The access latency is the same for all nodes in the participant's region.
