@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// A peer may trigger lookupsPerSecond packet lookups per second (a fifth of the packet rate of the busiest link),
-	// in bursts of up to lookupBurst. Requests beyond that are ignored.
-	lookupsPerSecond = 8000
-	lookupBurst      = 16000
+	// burstSeconds is how much of a budget the peer may spend in one burst. Requests beyond that are ignored.
+	burstSeconds = 2
+	// minReplayAttempts is the burst of replays that a peer with few streams may trigger. Each attempt scans a GOP.
+	minReplayAttempts = 250
 	// maxReasons limits the number of distinct refusal reasons that are counted, because the Handler can return
 	// arbitrary error strings.
 	maxReasons = 16
@@ -24,16 +24,26 @@ const (
 type budget struct {
 	sync.Mutex // guards the fields below
 	lookups    leaky.Bucket
+	attempts   leaky.Bucket // replay attempts; separate from lookups, so that opening tracks never prevents repairs
 	replays    path.Limiter
 }
 
 // spend deducts n lookups from the peer's budget. If the budget is exhausted, it counts them as excess and returns
 // false.
 func (s *Session) spend(n int) bool {
-	b := &s.budget
-	b.Lock()
-	defer b.Unlock()
-	if b.lookups.Take(float64(n), relay.Now(), lookupsPerSecond, lookupBurst) {
+	return s.spendFrom(&s.budget.lookups, n, burstSeconds*s.lookupRate(), relay.Now())
+}
+
+// spendReplayAttempt is like spend, for one attempt to replay a GOP. A burst covers every encoding of every open
+// stream, because an idle link opens hundreds of tracks in one burst when another node fails.
+func (s *Session) spendReplayAttempt(now int64) bool {
+	return s.spendFrom(&s.budget.attempts, 1, float64(max(minReplayAttempts, relay.MaxSpatial*s.outgoing.count())), now)
+}
+
+func (s *Session) spendFrom(b *leaky.Bucket, n int, burst float64, now int64) bool {
+	s.budget.Lock()
+	defer s.budget.Unlock()
+	if b.Take(float64(n), now, burst/burstSeconds, burst) {
 		return true
 	}
 	s.counters.excess.Add(uint64(n))

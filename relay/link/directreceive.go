@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"maille/relay"
+	"maille/relay/wire"
 )
 
 const (
@@ -90,12 +91,13 @@ func (e *Endpoint) unregisterDirect(s *Session) {
 	}
 }
 
-// push queues a datagram for the session. If maxUnprocessed datagrams are already queued, the new one is dropped, and
-// the next report notifies the peer of the loss.
+// push queues a datagram for the session. If the queue is full, the datagram is dropped, and the next report notifies
+// the peer of the loss. The bytes are limited as well, because a forged datagram can be as large as 64 kB.
 func (in *directReceiver) push(b []byte, at int64) {
+	limit := in.s.unprocessedLimit()
 	in.mu.Lock()
 	n := len(in.waiting.list)
-	if n < maxUnprocessed {
+	if n < limit && len(in.waiting.b)+len(b) <= limit*(wire.MaxDatagram+directOverhead) {
 		in.waiting.b = append(in.waiting.b, b...)
 		in.waiting.list = append(in.waiting.list, arrivedDatagram{len(in.waiting.b), at})
 	}

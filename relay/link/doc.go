@@ -25,6 +25,8 @@
 // limit, the datagram size, the redundancy of audio (audiocopies.go) and of repairs (repeatedrepairs.go), and the set
 // of layers that it sends (shed.go).
 //
+// Queues and request budgets grow with the link's packet rate, up to fixed maximums (capacity.go).
+//
 // A peer that reads slowly never ends a session. A full channel refuses further messages or blocks its sender
 // (channels.go), and control messages are coalesced per stream (controlqueue.go).
 //

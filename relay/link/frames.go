@@ -131,10 +131,6 @@ func (g *backlog) poll(accepted, sent, now int64) {
 // several keyframes start together, and forwarding a single datagram to a large room is slow. The reader therefore
 // drains quic-go's queue into its own after processing each datagram.
 
-// maxUnprocessed limits the datagrams that a session has read but not yet processed, to about 2.5 MB. Further datagrams
-// are dropped and reported to the peer as lost.
-const maxUnprocessed = 2048
-
 // read processes DATAGRAM frames until the connection closes, and returns the close error.
 func (f *datagramFrames) read(conn *quic.Conn) error {
 	var waiting fifo.Queue[[]byte]
@@ -147,7 +143,7 @@ func (f *datagramFrames) read(conn *quic.Conn) error {
 		for b != nil {
 			now := relay.Now()
 			f.s.receive(b, now, now, false)
-			for waiting.Len() < maxUnprocessed {
+			for waiting.Len() < f.s.unprocessedLimit() {
 				once.checked = false
 				next, err := conn.ReceiveDatagram(&once)
 				if err != nil {

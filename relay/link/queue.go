@@ -10,11 +10,8 @@ import (
 	"maille/relay/fifo"
 )
 
-// Limits of a session's send queue.
+// The queue's size limits are in capacity.go.
 const (
-	maxAudioQueued  = 512  // packets; over a second of audio from all speakers in a large room
-	maxVideoQueued  = 2048 // packets across all streams, about 2 MB
-	maxRepairQueued = 512
 	// maxVideoWait is the maximum queueing time for video. An older packet would arrive too late to be decoded, so the
 	// bandwidth is better spent on newer ones.
 	maxVideoWait = int64(300 * time.Millisecond)
@@ -67,6 +64,7 @@ type queue struct {
 	ready chan struct{} // wakes the bundler
 	// allowLate is set while maxVideoWaitBusy applies instead of maxVideoWait.
 	allowLate atomic.Bool
+	sendRate  peakRate // packets
 
 	mu         sync.Mutex // guards the fields below and the pending packets of every stream
 	audio      packetQueue
@@ -124,12 +122,12 @@ func (q *queue) add(e entry) (dropped entry, why relay.Drop, wake bool) {
 	case q.closed || e.out.closed:
 		dropped, why = e, relay.DropNotWanted // unlike DropQueueFull, this does not signal overload
 	case e.repair:
-		dropped = q.repair.pushBounded(e, maxRepairQueued)
+		dropped = q.repair.pushBounded(e, q.repairLimit())
 	case e.out.track.Kind() == relay.Audio:
-		dropped = q.audio.pushBounded(e, maxAudioQueued)
+		dropped = q.audio.pushBounded(e, q.audioLimit())
 		wake = q.shouldWakeForAudio(e.at)
 	default:
-		if q.videoCount >= maxVideoQueued {
+		if q.videoCount >= q.videoLimit() {
 			dropped = q.dropOldest()
 		}
 		if e.out.pending.Len() == 0 {

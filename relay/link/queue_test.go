@@ -42,12 +42,12 @@ func TestFullQueueDropsOldestVideoFirst(t *testing.T) {
 		s.queue.push(entry{p: p, out: o, at: now})
 		p.Release()
 	}
-	for i := range maxVideoQueued {
+	for i := range minVideoQueued {
 		push(outs[i%2], i/2)
 	}
 	for i := range 100 {
 		push(outs[2], i)
-		push(outs[0], maxVideoQueued/2+i)
+		push(outs[0], minVideoQueued/2+i)
 	}
 	if got := s.counters.drops.Snapshot()["queue_full"]; got != 100 {
 		t.Fatalf("%d dropped, want 100", got)
@@ -68,7 +68,7 @@ func TestFullQueueDropsOldestVideoFirst(t *testing.T) {
 		}
 		e.p.Release()
 	}
-	if pops != maxVideoQueued || first[outs[0]] != 50 || first[outs[1]] != 50 {
+	if pops != minVideoQueued || first[outs[0]] != 50 || first[outs[1]] != 50 {
 		t.Errorf("%d left, the first are %d and %d", pops, first[outs[0]], first[outs[1]])
 	}
 	for i := range 100 {
@@ -78,7 +78,7 @@ func TestFullQueueDropsOldestVideoFirst(t *testing.T) {
 		}
 		e.p.Release()
 	}
-	for i := range maxAudioQueued + 5 {
+	for i := range minAudioQueued + 5 {
 		push(outs[2], i)
 	}
 	if e, _ := s.queue.popAudio(); e.p.Seq != 5 {

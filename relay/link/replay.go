@@ -13,13 +13,11 @@ import (
 // especially those of other rooms, so they have a byte budget. When the budget is exhausted, a keyframe is requested
 // instead.
 const (
-	// minReplayInterval is the minimum time between two replays of the same encoding. Each replay is charged to the
-	// peer's budget as replayCost lookups.
+	// minReplayInterval is the minimum time between two replays of the same encoding.
 	minReplayInterval = int64(500 * time.Millisecond)
-	replayCost        = 64
-	// Replays to a peer are limited to replayRate bytes per second, in bursts of up to replayBurst bytes (two
-	// maximum-size GOPs).
-	replayBurst, replayRate = 512 << 10, 1 << 20
+	// Replays to a peer may use replayShare of the bytes that the link sends, but at least minReplayRate and at most
+	// maxReplayRate bytes per second. A burst is half a second of that, and at least two maximum-size GOPs.
+	minReplayRate, maxReplayRate = 1 << 20, 16 << 20
 	// If the link is rate limited, replays may use replayShare of the rate, and a burst may not exceed what the link
 	// sends in replayBurstTime.
 	replayShare     = 0.1
@@ -93,12 +91,13 @@ func (o *outStream) startReplay(enc uint8, now int64) bool {
 		return false
 	}
 	r.attemptedAt[enc] = now
-	return o.s.spend(replayCost) && o.s.spendReplay(o.tap.Load().Behind(enc), now)
+	return o.s.spendReplayAttempt(now) && o.s.spendReplay(o.tap.Load().Behind(enc), now)
 }
 
 // spendReplay reports whether n bytes may be replayed to the peer now, and if so deducts them from the budget.
 func (s *Session) spendReplay(n int, now int64) bool {
-	rate, burst := float64(replayRate), float64(replayBurst)
+	rate := min(max(replayShare*float64(s.rates.sentBytes.perSecond.Load()), minReplayRate), maxReplayRate)
+	burst := rate / 2
 	if limit := s.sent.RateCap(); limit > 0 {
 		rate, burst = replayShare*limit, min(limit*replayBurstTime.Seconds(), burst)
 	}

@@ -58,6 +58,7 @@ type Session struct {
 	wakeup   chan struct{} // wakes the maintain goroutine before its timer fires
 	counters counters
 	budget   budget
+	rates    rates
 
 	trial path.LossTrial // accessed only by the maintain goroutine
 }
@@ -219,6 +220,7 @@ func (s *Session) maintain() {
 				s.sendStats()
 			}
 			s.channels.closeIdle(now)
+			s.measureRates(now)
 			s.shedding.tuneSize()
 			s.tuneDirect(now)
 			s.shedding.tune(now)

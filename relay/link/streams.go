@@ -23,6 +23,12 @@ func (t *streams[S]) get(handle uint32) (s S) {
 	return s
 }
 
+func (t *streams[S]) count() int {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return len(t.byHandle)
+}
+
 func (t *streams[S]) all() []S {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
