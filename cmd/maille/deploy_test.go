@@ -99,7 +99,7 @@ func TestShownCommands(t *testing.T) {
 	}
 }
 
-type compose struct {
+type composeFile struct {
 	Services map[string]struct {
 		Command         []string
 		Entrypoint      []string
@@ -109,13 +109,13 @@ type compose struct {
 	}
 }
 
-func readCompose(t *testing.T, file string) compose {
+func readCompose(t *testing.T, file string) composeFile {
 	t.Helper()
 	b, err := os.ReadFile(deploy + "compose/" + file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var c compose
+	var c composeFile
 	if err := yaml.Unmarshal(b, &c); err != nil {
 		t.Fatal(err)
 	}
