@@ -1,9 +1,13 @@
 package integration
 
 import (
+	"flag"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	adminpb "maille/proto/admin"
 )
 
 // A node's status includes the participant counts of rooms that it does not serve, and the health that the other nodes
@@ -34,6 +38,42 @@ func TestStatusOfRoomsElsewhere(t *testing.T) {
 		s = c.Status("lyon")
 		if len(s.Problems) == 0 || s.Problems[0].Node != "paris" || s.Problems[0].Text != "does not answer" {
 			t.Errorf("immediately after paris has failed: %v", s.Problems)
+		}
+	})
+}
+
+var statusSummary = flag.Bool("status-summary", false, "run TestStatusSummary, whose 21 nodes take 10 s of CPU time")
+
+// The smallest cluster that gets a summary. A missing node is still counted in its region.
+func TestStatusSummary(t *testing.T) {
+	if !*statusSummary {
+		t.Skip("needs -status-summary")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		var names []string
+		for i := range 21 {
+			names = append(names, fmt.Sprint("node", i))
+		}
+		c := Start(t, 66, time.Millisecond, names...)
+		summary := func() *adminpb.StatusResponse {
+			s, err := c.Nodes["node0"].Node.Admin().Status(t.Context(), &adminpb.StatusRequest{Summary: true})
+			check(t, err)
+			return s
+		}
+		c.Join("node1", "standup", "ann")
+		if s := summary(); !s.Summary || len(s.OtherLinks) != 0 || len(s.Rooms) != 1 || s.Rooms[0].Participants != 1 {
+			t.Errorf("summary %v, links %v, rooms %v", s.Summary, s.OtherLinks, s.Rooms)
+		}
+		c.Kill("node20")
+		var last *adminpb.NodeStatus
+		c.waitFor(time.Minute, "node20 is missing", func() bool {
+			time.Sleep(time.Second)
+			nodes := summary().Nodes
+			last = nodes[len(nodes)-1]
+			return last.Stale
+		})
+		if last.Name != "node20" || last.Region == "" {
+			t.Errorf("the missing node is %v", last)
 		}
 	})
 }

@@ -14,18 +14,22 @@ import (
 )
 
 func roomListCommand() *cobra.Command {
-	return adminCommand(&cobra.Command{
+	req := &adminpb.StatusRequest{Summary: true} // the links are not needed
+	cmd := adminCommand(&cobra.Command{
 		Use:     "list",
 		Short:   "List rooms with their nodes and participant counts",
-		Example: "  maille room list",
+		Example: "  maille room list\n  maille room list --find standup --largest 20",
 		Args:    cobra.NoArgs,
 	}, func(ctx context.Context, c meshrpc.AdminClient, _ []string) (*adminpb.StatusResponse, error) {
-		s, err := c.Status(ctx, new(adminpb.StatusRequest))
+		s, err := c.Status(ctx, req)
 		if s.GetRestricted() { // an empty list would mislead a script
 			return nil, errors.New(roomsRestricted)
 		}
 		return &adminpb.StatusResponse{Rooms: s.GetRooms()}, err
 	}, func(w io.Writer, _ []string, s *adminpb.StatusResponse) error { return printRooms(w, s) })
+	cmd.Flags().StringVar(&req.FindRoom, "find", "", "list only the rooms whose name contains this text, in any case")
+	cmd.Flags().Uint32Var(&req.MostRooms, "largest", 0, "list only this many rooms, those with the most participants")
+	return cmd
 }
 
 const roomsRestricted = "only root and the node's user may list rooms; use sudo, or set " + config.AdminTokenEnv + " to the contents of admin.token in the node's data_dir"
@@ -39,11 +43,32 @@ func printRooms(w io.Writer, s *adminpb.StatusResponse) error {
 		_, err := fmt.Fprintln(w, "no rooms")
 		return err
 	}
-	return table(w, "ROOM EPOCH SERVED-BY PARTICIPANTS", func(row func(...any)) {
+	err := table(w, "ROOM EPOCH SERVED-BY PARTICIPANTS", func(row func(...any)) {
 		for _, r := range s.Rooms {
-			row(r.Name, epoch(r), serving(r), r.Participants)
+			row(r.Name, epoch(r), servingBriefly(r), r.Participants)
 		}
 	})
+	if rest := int(s.RoomsTotal) - len(s.Rooms); rest > 0 {
+		fmt.Fprintf(w, "and %d more rooms; to list them:  maille room list [--find TEXT]\n", rest)
+	}
+	return err
+}
+
+// servingLimit is the number of nodes that a row names. One room on 50 nodes would widen every row of the table.
+const servingLimit = 6
+
+func servingBriefly(r *adminpb.RoomStatus) string {
+	nodes := 0
+	for _, s := range r.Serving {
+		nodes += len(s.Nodes)
+	}
+	switch {
+	case nodes <= servingLimit:
+		return serving(r)
+	case len(r.Serving) == 1:
+		return fmt.Sprintf("%d nodes in %s", nodes, r.Serving[0].Region)
+	}
+	return fmt.Sprintf("%d nodes in %d regions", nodes, len(r.Serving))
 }
 
 func roomMoveCommand() *cobra.Command {

@@ -19,16 +19,20 @@ import (
 
 func statusCommand() *cobra.Command {
 	var a adminFlags
-	var watch, checkRestart bool
+	var watch, checkRestart, all bool
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show nodes, regions, roles, rooms and links",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			req := &adminpb.StatusRequest{Summary: true, MostRooms: roomListLimit}
+			if all || a.asJSON {
+				req = new(adminpb.StatusRequest)
+			}
 			for {
 				var s *adminpb.StatusResponse
 				err := a.call(cmd.Context(), func(ctx context.Context, c meshrpc.AdminClient) (err error) {
-					s, err = c.Status(ctx, &adminpb.StatusRequest{})
+					s, err = c.Status(ctx, req)
 					return err
 				})
 				out := cmd.OutOrStdout()
@@ -42,8 +46,10 @@ func statusCommand() *cobra.Command {
 					fmt.Fprintln(out, err)
 				case a.asJSON:
 					err = printJSON(out, s)
-				default:
+				case all:
 					err = printStatus(out, s)
+				default:
+					err = printOverview(out, s)
 				}
 				if err == nil && checkRestart && s.RestartRisk != "" {
 					return exitRestartUnsafe
@@ -60,6 +66,7 @@ func statusCommand() *cobra.Command {
 		},
 	}
 	a.register(cmd)
+	cmd.Flags().BoolVar(&all, "all", false, "list every node, room and problem, even in a large cluster")
 	cmd.Flags().BoolVar(&watch, "watch", false, "refresh the output every 2 seconds")
 	cmd.Flags().BoolVar(&checkRestart, "restart-safe", false, "exit with 0 only if any one node can be restarted now, and with 2 if not")
 	cmd.MarkFlagsMutuallyExclusive("watch", "restart-safe")
@@ -90,7 +97,7 @@ func table(w io.Writer, header string, rows func(row func(cells ...any))) error 
 	return tw.Flush()
 }
 
-func printStatus(w io.Writer, s *adminpb.StatusResponse) error {
+func printHeader(w io.Writer, s *adminpb.StatusResponse) {
 	leader := s.Leader
 	if leader == "" {
 		leader = "none"
@@ -103,6 +110,11 @@ func printStatus(w io.Writer, s *adminpb.StatusResponse) error {
 		fmt.Fprintln(w, "NO ONE CAN JOIN: all running nodes are drained")
 	}
 	fmt.Fprintf(w, "as seen by %s   leader %s   quorum %s\n\n", s.Self, leader, quorum)
+}
+
+// printStatus prints every node, problem and room in s, and the links of the reporting node.
+func printStatus(w io.Writer, s *adminpb.StatusResponse) error {
+	printHeader(w, s)
 	rafts := slices.ContainsFunc(s.Nodes, func(n *adminpb.NodeStatus) bool { return n.Raft != "none" })
 	err := table(w, "NODE REGION STATE RAFT ROOMS CLIENTS TRACKS RTT UP SIGNALLING", func(row func(...any)) {
 		for _, n := range s.Nodes {
@@ -193,13 +205,18 @@ func printLinks(w io.Writer, s *adminpb.StatusResponse) error {
 			fmt.Fprintf(w, "  %s exceeded its retransmission request limit by %d packets\n", l.Peer, l.Excess)
 		}
 	}
+	printLinkErrors(w, s)
+	return err
+}
+
+// printLinkErrors prints the link counters that belong to no single link.
+func printLinkErrors(w io.Writer, s *adminpb.StatusResponse) {
 	if len(s.LinksRefused) > 0 {
 		fmt.Fprintf(w, "  incoming link connections refused: %s\n", drops(s.LinksRefused))
 	}
 	if len(s.LinksUnsent) > 0 {
 		fmt.Fprintf(w, "  link packets that the kernel refused to send: %s\n", drops(s.LinksUnsent))
 	}
-	return err
 }
 
 // mbits formats a bitrate; 0 means unknown.

@@ -169,7 +169,7 @@ func TestPanicFailsOneCall(t *testing.T) {
 func TestMergeProblems(t *testing.T) {
 	all, some := &adminpb.Problem{Text: "all"}, &adminpb.Problem{Text: "some"}
 	var got []string
-	for _, p := range mergeProblems(map[string][]*adminpb.Problem{"a": {all, some}, "b": {all, {Node: "b", Text: "own"}}, "c": {some, all}}) {
+	for _, p := range mergeProblems(new(adminpb.StatusResponse), map[string][]*adminpb.Problem{"a": {all, some}, "b": {all, {Node: "b", Text: "own"}}, "c": {some, all}}) {
 		got = append(got, p.Text)
 	}
 	if want := []string{"all", "some (reported by a, c)", "own"}; !slices.Equal(got, want) {

@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"maille/mesh/view"
+	"maille/node/admin/summary"
 	"maille/node/auth"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
@@ -21,21 +22,21 @@ const (
 	// lowDiskSize is the free disk space, in bytes, below which the status shows a warning. It is enough for a few
 	// hours of recordings.
 	lowDiskSize = 2 << 30
-	// highLoss is the packet loss rate on a link above which participants notice it, even though most lost packets are
-	// retransmitted.
-	highLoss = 0.05
 	// quotaWarning is the fraction of a store quota above which the status shows a warning, leaving time to clean up.
 	quotaWarning = 0.8
 )
 
-// addProblem records a problem with a node, or with the cluster if node is empty. next is the suggested fix.
-type addProblem func(urgent bool, node, next, format string, args ...any)
+// addProblem records a problem with a node, or with the cluster if node is empty. next is the suggested fix. It returns
+// the problem, so that the caller can set its kind.
+type addProblem func(urgent bool, node, next, format string, args ...any) *adminpb.Problem
 
 // problems lists what needs an operator's attention, urgent problems first.
 func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
 	var out []*adminpb.Problem
-	add := func(urgent bool, node, next, format string, args ...any) {
-		out = append(out, &adminpb.Problem{Urgent: urgent, Node: node, Next: next, Text: fmt.Sprintf(format, args...)})
+	add := func(urgent bool, node, next, format string, args ...any) *adminpb.Problem {
+		p := &adminpb.Problem{Urgent: urgent, Node: node, Next: next, Text: fmt.Sprintf(format, args...)}
+		out = append(out, p)
+		return p
 	}
 	if s.Closed {
 		add(true, "", "reopen one of them:  maille node undrain NODE", "no one can join: all running nodes are drained")
@@ -66,16 +67,16 @@ func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
 		case n.Stale && alone: // it is more likely that the reporting node itself is isolated
 			continue
 		case n.Stale:
-			add(true, n.Name, "restart it, or remove it with:  maille node remove "+n.Name, "is missing")
+			add(true, n.Name, "restart it, or remove it with:  maille node remove "+n.Name, "is missing").Kind = summary.NodeMissing
 			continue
 		case n.Silent:
-			add(true, n.Name, "check its machine and its log", "does not answer")
+			add(true, n.Name, "check its machine and its log", "does not answer").Kind = summary.NodeSilent
 			continue
 		case members && n.Raft == "none" && n.State == view.Serving.String():
 			add(false, n.Name, "if this persists, check TCP port 7884 between it and the leader",
-				"is unverified: it has not presented its certificate to the leader, and is assigned no participants")
+				"is unverified: it has not presented its certificate to the leader, and is assigned no participants").Kind = summary.NodeUnverified
 		case n.State == view.Draining.String():
-			add(false, n.Name, "when maintenance is done:  maille node undrain "+n.Name, "%s", drainText(n.Participants))
+			add(false, n.Name, "when maintenance is done:  maille node undrain "+n.Name, "%s", drainText(n.Participants)).Kind = summary.NodeDraining
 		}
 		present[n.Name] = true
 		nodeProblems(n, s.AtMs, add)
@@ -87,11 +88,19 @@ func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
 	if len(versions) > 1 {
 		var each []string
 		for _, v := range slices.Sorted(maps.Keys(versions)) {
-			each = append(each, fmt.Sprintf("%s on %s", v, strings.Join(versions[v], ", ")))
+			each = append(each, fmt.Sprintf("%s on %s", v, nodeList(s, versions[v])))
 		}
 		add(false, "", "", "versions differ: %s", strings.Join(each, "; "))
 	}
 	return urgentFirst(out)
+}
+
+// nodeList names nodes in the text of a problem. A summary names only the first few.
+func nodeList(s *adminpb.StatusResponse, names []string) string {
+	if s.Summary {
+		return summary.Names(names)
+	}
+	return strings.Join(names, ", ")
 }
 
 func urgentFirst(out []*adminpb.Problem) []*adminpb.Problem {
@@ -149,18 +158,18 @@ func nodeProblems(n *adminpb.NodeStatus, now int64, add addProblem) {
 	switch left := time.Duration(n.CertExpiresMs-now) * time.Millisecond; {
 	case n.CertExpiresMs == 0 || left > certificateWarning:
 	case left <= 0:
-		add(true, n.Name, "renew it, on the machine with the CA:  maille node token "+n.Name, "its certificate has expired")
+		add(true, n.Name, "renew it, on the machine with the CA:  maille node token "+n.Name, "its certificate has expired").Kind = summary.CertificateExpired
 	default:
-		add(false, n.Name, renew, "its certificate expires in %d days", left/(24*time.Hour))
+		add(false, n.Name, renew, "its certificate expires in %d days", left/(24*time.Hour)).Kind = summary.CertificateExpiring
 	}
 	if n.CertError != "" {
-		add(true, n.Name, "put the correct files in its certs_dir", "its new certificate cannot be used: %s", n.CertError)
+		add(true, n.Name, "put the correct files in its certs_dir", "its new certificate cannot be used: %s", n.CertError).Kind = summary.CertificateUnusable
 	}
 	switch {
 	case n.DiskError != "":
-		add(true, n.Name, "", "its data cannot be written: %s", n.DiskError)
+		add(true, n.Name, "", "its data cannot be written: %s", n.DiskError).Kind = summary.DiskFailing
 	case n.DiskFree != 0 && n.DiskFree < lowDiskSize:
-		add(false, n.Name, "", "has only %s free in its data directory", humanize.Bytes(n.DiskFree))
+		add(false, n.Name, "", "has only %s free in its data directory", humanize.Bytes(n.DiskFree)).Kind = summary.DiskLow
 	}
 }
 
@@ -175,7 +184,7 @@ func keyProblems(s *adminpb.StatusResponse, add addProblem) {
 	for _, conflict := range slices.Sorted(maps.Keys(nodes)) {
 		id, _, _ := strings.Cut(conflict, " ")
 		add(false, "", "replace it there with a valid key, or restore it with:  maille keys add "+id,
-			"the API key %s on %s; the command takes precedence", conflict, strings.Join(nodes[conflict], ", "))
+			"the API key %s on %s; the command takes precedence", conflict, nodeList(s, nodes[conflict]))
 	}
 }
 
@@ -212,7 +221,7 @@ func settingProblems(s *adminpb.StatusResponse, add addProblem) {
 		}
 		var groups []string
 		for _, nodes := range names[key] {
-			groups = append(groups, strings.Join(nodes, ", "))
+			groups = append(groups, nodeList(s, nodes))
 		}
 		slices.Sort(groups)
 		add(key == "keys", "", "set the same value in every node.yaml, and restart the nodes one at a time",
@@ -228,17 +237,19 @@ func linkProblems(s *adminpb.StatusResponse, present map[string]bool, add addPro
 		if !present[l.Node] || !present[l.Peer] || reported[pair] {
 			continue
 		}
-		reported[pair] = true
-		switch {
-		case !l.Up:
-			add(true, "", "check UDP port 7883 between them", "no link between %s and %s: media is routed through a third node", pair[0], pair[1])
-		case l.EstimateBps > 0 && l.DemandBps > l.EstimateBps:
-			add(true, "", "", "the path from %s to %s carries %.0f of %.0f Mbit/s: participants receive less video", l.Node, l.Peer, l.EstimateBps/1e6, l.DemandBps/1e6)
-		case l.Loss > highLoss:
-			add(false, "", "", "the path between %s and %s loses %.0f%%; retransmission repairs most of it", pair[0], pair[1], l.Loss*100)
+		var p *adminpb.Problem
+		kind := summary.LinkProblem(l)
+		switch kind {
+		case summary.LinkDown:
+			p = add(true, "", "check UDP port 7883 between them", "no link between %s and %s: media is routed through a third node", pair[0], pair[1])
+		case summary.LinkCongested:
+			p = add(true, "", "", "the path from %s to %s carries %.0f of %.0f Mbit/s: participants receive less video", l.Node, l.Peer, l.EstimateBps/1e6, l.DemandBps/1e6)
+		case summary.LinkLossy:
+			p = add(false, "", "", "the path between %s and %s loses %.0f%%; retransmission repairs most of it", pair[0], pair[1], l.Loss*100)
 		default:
-			reported[pair] = false // the other end's report may still show a problem
+			continue // the other end's report may still show a problem
 		}
+		p.Kind, p.Link, reported[pair] = kind, []string{pair[0], pair[1]}, true
 	}
 }
 

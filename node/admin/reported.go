@@ -3,7 +3,6 @@ package admin
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	adminpb "maille/proto/admin"
 )
@@ -18,7 +17,7 @@ func (s *Service) ownProblems() (out []*adminpb.Problem) {
 
 // mergeProblems lists each problem once, however many nodes report it. A problem that names no node gets the names of
 // its reporters, unless all nodes report it.
-func mergeProblems(byNode map[string][]*adminpb.Problem) (out []*adminpb.Problem) {
+func mergeProblems(s *adminpb.StatusResponse, byNode map[string][]*adminpb.Problem) (out []*adminpb.Problem) {
 	type key struct{ node, text string }
 	reporters := make(map[key][]string)
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
@@ -32,7 +31,7 @@ func mergeProblems(byNode map[string][]*adminpb.Problem) (out []*adminpb.Problem
 	}
 	for _, p := range out {
 		if nodes := reporters[key{p.Node, p.Text}]; p.Node == "" && len(nodes) < len(byNode) {
-			p.Text += " (reported by " + strings.Join(nodes, ", ") + ")"
+			p.Text += " (reported by " + nodeList(s, nodes) + ")"
 		}
 	}
 	return out

@@ -21,72 +21,30 @@ import (
 // load, their disk, their problems, and the participant counts of their rooms.
 func (s *Service) Status(ctx context.Context, req *adminpb.StatusRequest) (*adminpb.StatusResponse, error) {
 	out := s.localStatus()
-	out.RoomsTotal = uint32(len(out.Rooms))
 	if req.GetLocalOnly() {
-		out.Rooms = slices.DeleteFunc(out.Rooms, func(r *adminpb.RoomStatus) bool { return r.Participants == 0 }) // the caller already knows the empty rooms from Raft
-		out.Problems = s.ownProblems()
-		return out, nil
+		out.Rooms, out.Problems = s.occupiedRooms(), s.ownProblems()
+		return ownReport(out, req), nil
 	}
-	nodes := make(map[string]*adminpb.NodeStatus)
+	out.Rooms = s.allRooms()
+	c := newCollector(out, req, s.ownProblems())
+	var peers []string
 	for _, m := range out.Nodes {
-		if !m.Stale && m.Name != out.Self && m.State != view.Left.String() && s.mesh.Verified(m.Name) {
-			nodes[m.Name] = m
+		switch {
+		case m.Stale && out.Summary: // a summary counts a missing node in its region, which gossip no longer knows
+			m.Region = s.mesh.State().Node(m.Name).GetRegion()
+		case !m.Stale && m.Name != out.Self && m.State != view.Left.String() && s.mesh.Verified(m.Name):
+			peers = append(peers, m.Name)
 		}
 	}
-	own := map[string][]*adminpb.Problem{s.self: s.ownProblems()}
-	askAll(ctx, s, slices.Collect(maps.Keys(nodes)), func(ctx context.Context, c meshrpc.AdminClient, _ string) (*adminpb.StatusResponse, error) {
-		return c.Status(ctx, &adminpb.StatusRequest{LocalOnly: true})
-	}, func(node string, reported *adminpb.StatusResponse, err error) {
-		nodes[node].Silent = err != nil
-		if err == nil {
-			own[node] = reported.Problems
-		}
-		addStatus(out, nodes[node], reported)
-	})
-	out.Rooms = chooseRooms(out.Rooms, req.GetFindRoom(), int(req.GetMostRooms()))
-	out.Closed = allDrained(out.Nodes)
-	out.RestartRisk, out.Problems = restartRisk(out, ""), append(problems(out), quotaProblems(s.cfg.Store.Usage())...)
-	out.Problems = urgentFirst(append(out.Problems, mergeProblems(own)...))
-	for _, m := range out.Nodes {
-		m.RestartRisk = restartRisk(out, m.Name)
-	}
-	return out, nil
+	askAll(ctx, s, peers, func(ctx context.Context, client meshrpc.AdminClient, _ string) (*adminpb.StatusResponse, error) {
+		return client.Status(ctx, c.peerRequest())
+	}, c.add)
+	return c.finish(quotaProblems(s.cfg.Store.Usage())), nil
 }
 
-// chooseRooms returns the rooms whose names contain text. If limit is not 0, it returns at most that many, largest
-// first.
-func chooseRooms(all []*adminpb.RoomStatus, text string, limit int) []*adminpb.RoomStatus {
-	text = strings.ToLower(text)
-	found := slices.DeleteFunc(all, func(r *adminpb.RoomStatus) bool { return !strings.Contains(strings.ToLower(r.Name), text) })
-	if limit == 0 {
-		return found
-	}
-	slices.SortStableFunc(found, func(a, b *adminpb.RoomStatus) int { return cmp.Compare(b.Participants, a.Participants) })
-	return found[:min(limit, len(found))]
-}
-
-// addStatus merges another node's report into out and into that node's entry m.
-func addStatus(out *adminpb.StatusResponse, m *adminpb.NodeStatus, reported *adminpb.StatusResponse) {
-	out.OtherLinks = append(out.OtherLinks, reported.GetLinks()...)
-	for _, own := range reported.GetNodes() {
-		if own.Name == m.Name {
-			m.Rooms, m.Participants, m.Tracks = own.Rooms, own.Participants, own.Tracks
-			m.CertExpiresMs, m.CertError = own.CertExpiresMs, own.CertError
-			m.DiskFree, m.DiskError = own.DiskFree, own.DiskError
-			m.Settings, m.KeyConflicts = own.Settings, own.KeyConflicts
-			m.ExampleKeys, m.ShortKeys = own.ExampleKeys, own.ShortKeys
-		}
-	}
-	for _, r := range reported.GetRooms() {
-		i := slices.IndexFunc(out.Rooms, func(known *adminpb.RoomStatus) bool { return known.Name == r.Name && known.Epoch == r.Epoch })
-		if i >= 0 {
-			out.Rooms[i].Participants = max(out.Rooms[i].Participants, r.Participants)
-		}
-	}
-}
-
+// localStatus returns the nodes and this node's links.
 func (s *Service) localStatus() *adminpb.StatusResponse {
-	v, st := s.mesh.Members(), s.mesh.Raft().State()
+	v := s.mesh.Members()
 	leader := s.mesh.Raft().Leader()
 	out := &adminpb.StatusResponse{Self: s.self, Leader: leader, Quorum: s.mesh.Raft().Quorum(), AtMs: time.Now().UnixMilli()}
 	roles := make(map[string]string)
@@ -131,18 +89,37 @@ func (s *Service) localStatus() *adminpb.StatusResponse {
 			out.Nodes = append(out.Nodes, &adminpb.NodeStatus{Name: name, Raft: roles[name], State: "unknown", Stale: true})
 		}
 	}
+	out.Waiting, out.WaitingHint = s.mesh.Placement().Waiting()
+	out.LinksRefused, out.LinksUnsent = s.mesh.Links().Refused(), s.mesh.Links().Unsent()
+	return out
+}
+
+// allRooms returns the rooms in the Raft state, followed by the unrecorded rooms of this node.
+func (s *Service) allRooms() (out []*adminpb.RoomStatus) {
+	st := s.mesh.Raft().State()
 	for r := range st.Rooms() {
-		out.Rooms = append(out.Rooms, s.roomStatus(r))
+		out = append(out, s.roomStatus(r))
 	}
 	for _, local := range s.cfg.Rooms.All() {
 		if record := local.Record(); record != nil && st.Room(record.Name) == nil {
 			r := s.roomStatus(record)
 			r.Unrecorded = true
-			out.Rooms = append(out.Rooms, r)
+			out = append(out, r)
 		}
 	}
-	out.Waiting, out.WaitingHint = s.mesh.Placement().Waiting()
-	out.LinksRefused, out.LinksUnsent = s.mesh.Links().Refused(), s.mesh.Links().Unsent()
+	return out
+}
+
+// occupiedRooms returns the participant counts of the rooms on this node. The caller knows everything else from Raft.
+func (s *Service) occupiedRooms() (out []*adminpb.RoomStatus) {
+	st := s.mesh.Raft().State()
+	for _, local := range s.cfg.Rooms.All() {
+		record, participants := local.Record(), local.Info().GetNumParticipants()
+		if record != nil && participants > 0 {
+			record = cmp.Or(st.Room(record.Name), record)
+			out = append(out, &adminpb.RoomStatus{Name: record.Name, Epoch: record.Epoch, Participants: participants})
+		}
+	}
 	return out
 }
 
@@ -189,7 +166,7 @@ func (s *Service) roomStatus(r *meshpb.Room) *adminpb.RoomStatus {
 		out.Serving = append(out.Serving, &adminpb.Serving{Region: region, Nodes: r.Serving[region].Nodes})
 	}
 	if local := s.cfg.Rooms.Find(r.Name); local != nil {
-		out.Participants = local.Info().NumParticipants
+		out.Participants = local.Info().GetNumParticipants()
 	}
 	return out
 }

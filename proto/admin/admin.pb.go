@@ -1365,10 +1365,14 @@ func (x *DrainResponse) GetEnded() bool {
 }
 
 type StatusRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LocalOnly     bool                   `protobuf:"varint,1,opt,name=local_only,json=localOnly,proto3" json:"local_only,omitempty"` // set on node-to-node calls: report only this node's local state
-	FindRoom      string                 `protobuf:"bytes,2,opt,name=find_room,json=findRoom,proto3" json:"find_room,omitempty"`     // list only rooms whose name contains this string (case-insensitive)
-	MostRooms     uint32                 `protobuf:"varint,3,opt,name=most_rooms,json=mostRooms,proto3" json:"most_rooms,omitempty"` // maximum number of rooms to list, keeping the largest; 0 = unlimited
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	LocalOnly bool                   `protobuf:"varint,1,opt,name=local_only,json=localOnly,proto3" json:"local_only,omitempty"` // set on node-to-node calls: report only this node's local state
+	FindRoom  string                 `protobuf:"bytes,2,opt,name=find_room,json=findRoom,proto3" json:"find_room,omitempty"`     // list only rooms whose name contains this string (case-insensitive)
+	MostRooms uint32                 `protobuf:"varint,3,opt,name=most_rooms,json=mostRooms,proto3" json:"most_rooms,omitempty"` // maximum number of rooms to list, keeping the largest; 0 = unlimited
+	// Asks for a summary if the cluster is large; see StatusResponse.summary. With local_only, omits
+	// healthy links. Older releases ignore it and report everything.
+	Summary       bool   `protobuf:"varint,4,opt,name=summary,proto3" json:"summary,omitempty"`
+	LinksOf       string `protobuf:"bytes,5,opt,name=links_of,json=linksOf,proto3" json:"links_of,omitempty"` // a node whose links a summary includes even if they are healthy
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1424,6 +1428,20 @@ func (x *StatusRequest) GetMostRooms() uint32 {
 	return 0
 }
 
+func (x *StatusRequest) GetSummary() bool {
+	if x != nil {
+		return x.Summary
+	}
+	return false
+}
+
+func (x *StatusRequest) GetLinksOf() string {
+	if x != nil {
+		return x.LinksOf
+	}
+	return ""
+}
+
 type StatusResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Self         string                 `protobuf:"bytes,1,opt,name=self,proto3" json:"self,omitempty"`
@@ -1443,12 +1461,16 @@ type StatusResponse struct {
 	RoomsTotal  uint32            `protobuf:"varint,14,opt,name=rooms_total,json=roomsTotal,proto3" json:"rooms_total,omitempty"`   // may exceed the length of rooms if the request filters or limits it
 	// Why this node has not joined a cluster yet, and what to check. Both are empty once it has
 	// joined.
-	Waiting       string `protobuf:"bytes,15,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	WaitingHint   string `protobuf:"bytes,16,opt,name=waiting_hint,json=waitingHint,proto3" json:"waiting_hint,omitempty"`
-	Closed        bool   `protobuf:"varint,17,opt,name=closed,proto3" json:"closed,omitempty"`         // no node accepts participants, so meetings cannot be joined
-	Restricted    bool   `protobuf:"varint,18,opt,name=restricted,proto3" json:"restricted,omitempty"` // the caller has no admin credential, so rooms and NodeStatus.settings are omitted
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Waiting     string `protobuf:"bytes,15,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	WaitingHint string `protobuf:"bytes,16,opt,name=waiting_hint,json=waitingHint,proto3" json:"waiting_hint,omitempty"`
+	Closed      bool   `protobuf:"varint,17,opt,name=closed,proto3" json:"closed,omitempty"`         // no node accepts participants, so meetings cannot be joined
+	Restricted  bool   `protobuf:"varint,18,opt,name=restricted,proto3" json:"restricted,omitempty"` // the caller has no admin credential, so rooms and NodeStatus.settings are omitted
+	// The response is a summary: similar problems are grouped, other_links contains only the worst
+	// links and those of StatusRequest.links_of, and NodeStatus.settings is omitted.
+	Summary        bool   `protobuf:"varint,19,opt,name=summary,proto3" json:"summary,omitempty"`
+	UnhealthyLinks uint32 `protobuf:"varint,20,opt,name=unhealthy_links,json=unhealthyLinks,proto3" json:"unhealthy_links,omitempty"` // pairs of responding nodes whose link is down, congested or lossy
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -1600,6 +1622,20 @@ func (x *StatusResponse) GetRestricted() bool {
 	return false
 }
 
+func (x *StatusResponse) GetSummary() bool {
+	if x != nil {
+		return x.Summary
+	}
+	return false
+}
+
+func (x *StatusResponse) GetUnhealthyLinks() uint32 {
+	if x != nil {
+		return x.UnhealthyLinks
+	}
+	return 0
+}
+
 // A condition that needs an operator's attention.
 type Problem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1607,6 +1643,8 @@ type Problem struct {
 	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`      // empty for a cluster-wide problem
 	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
 	Next          string                 `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"` // suggested action or command; empty if there is none
+	Kind          string                 `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"` // set if many nodes or links can have this problem at once, such as node_missing
+	Link          []string               `protobuf:"bytes,6,rep,name=link,proto3" json:"link,omitempty"` // both ends of the link, if the problem concerns one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1667,6 +1705,20 @@ func (x *Problem) GetNext() string {
 		return x.Next
 	}
 	return ""
+}
+
+func (x *Problem) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Problem) GetLink() []string {
+	if x != nil {
+		return x.Link
+	}
+	return nil
 }
 
 type NodeStatus struct {
@@ -2970,13 +3022,15 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\rDrainResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\"\n" +
 	"\fparticipants\x18\x02 \x01(\rR\fparticipants\x12\x14\n" +
-	"\x05ended\x18\x03 \x01(\bR\x05ended\"j\n" +
+	"\x05ended\x18\x03 \x01(\bR\x05ended\"\x9f\x01\n" +
 	"\rStatusRequest\x12\x1d\n" +
 	"\n" +
 	"local_only\x18\x01 \x01(\bR\tlocalOnly\x12\x1b\n" +
 	"\tfind_room\x18\x02 \x01(\tR\bfindRoom\x12\x1d\n" +
 	"\n" +
-	"most_rooms\x18\x03 \x01(\rR\tmostRooms\"\xce\x06\n" +
+	"most_rooms\x18\x03 \x01(\rR\tmostRooms\x12\x18\n" +
+	"\asummary\x18\x04 \x01(\bR\asummary\x12\x19\n" +
+	"\blinks_of\x18\x05 \x01(\tR\alinksOf\"\x91\a\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04self\x18\x01 \x01(\tR\x04self\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -2999,18 +3053,22 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\x06closed\x18\x11 \x01(\bR\x06closed\x12\x1e\n" +
 	"\n" +
 	"restricted\x18\x12 \x01(\bR\n" +
-	"restricted\x1a?\n" +
+	"restricted\x12\x18\n" +
+	"\asummary\x18\x13 \x01(\bR\asummary\x12'\n" +
+	"\x0funhealthy_links\x18\x14 \x01(\rR\x0eunhealthyLinks\x1a?\n" +
 	"\x11LinksRefusedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a>\n" +
 	"\x10LinksUnsentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01J\x04\b\x03\x10\x04\"]\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01J\x04\b\x03\x10\x04\"\x85\x01\n" +
 	"\aProblem\x12\x16\n" +
 	"\x06urgent\x18\x01 \x01(\bR\x06urgent\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
-	"\x04next\x18\x04 \x01(\tR\x04next\"\x9c\x06\n" +
+	"\x04next\x18\x04 \x01(\tR\x04next\x12\x12\n" +
+	"\x04kind\x18\x05 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04link\x18\x06 \x03(\tR\x04link\"\x9c\x06\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +

@@ -65,7 +65,9 @@ func Handler(admin Admin, meeting string) http.Handler {
 	mux.Handle("GET /console/{$}", http.RedirectHandler("/", http.StatusFound))
 	mux.Handle("GET /console/", http.StripPrefix("/console/", http.FileServerFS(page)))
 	mux.HandleFunc("GET /console/status", func(w http.ResponseWriter, r *http.Request) {
-		callAdmin(w, r, admin.Status, &adminpb.StatusRequest{FindRoom: r.FormValue("find"), MostRooms: maxRooms})
+		callAdmin(w, r, admin.Status, &adminpb.StatusRequest{
+			FindRoom: r.FormValue("find"), MostRooms: maxRooms, Summary: r.FormValue("summary") != "", LinksOf: r.FormValue("links_of"),
+		})
 	})
 	mux.HandleFunc("GET /console/room", func(w http.ResponseWriter, r *http.Request) {
 		callAdmin(w, r, admin.RoomShow, &adminpb.RoomShowRequest{Room: r.FormValue("room")})

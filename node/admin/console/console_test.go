@@ -22,7 +22,10 @@ type fakeAdmin struct {
 	drained []string
 }
 
-func (*fakeAdmin) Status(context.Context, *adminpb.StatusRequest) (*adminpb.StatusResponse, error) {
+func (*fakeAdmin) Status(_ context.Context, req *adminpb.StatusRequest) (*adminpb.StatusResponse, error) {
+	if req.Summary {
+		return &adminpb.StatusResponse{Links: []*adminpb.LinkStatus{{Node: req.LinksOf}}}, nil
+	}
 	return &adminpb.StatusResponse{Self: "paris", RestartRisk: "lyon is missing"}, nil
 }
 
@@ -64,6 +67,7 @@ func TestData(t *testing.T) {
 		{"/console/nothing.js", 404, ""},
 		{"/nothing", 404, ""},
 		{"/console/status", 200, `"restart_risk": "lyon is missing"`},
+		{"/console/status?summary=1&links_of=lyon", 200, `"node": "lyon"`},
 		{"/console/room?room=a%26b%3Dc", 200, `"name": "a&b=c"`},
 		{"/console/room?room=other", 404, `{"error": "no room named \"other\""}`},
 		{"/console/explain?room=standup&region=lyon", 200, `"node": "standup lyon"`},

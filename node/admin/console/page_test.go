@@ -6,6 +6,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"maille/node/admin/admintest"
+	adminpb "maille/proto/admin"
 )
 
 // run runs a JavaScript module under Node.js in the page directory and decodes its JSON output.
@@ -75,6 +79,26 @@ func TestTrackRoutes(t *testing.T) {
 			...crossings({ nodes: [paris, lyon, second] }).map((c) => c.from + " " + c.to + " " + c.video), String(crossings(null).length)]));`, &got)
 	want := []string{"paris[](lyon[0,1](lyon-2[0]()))", "lyon[0,1](lyon-2[0]())", "", "paris lyon 1", "lyon lyon-2 1", "0"}
 	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+// A large cluster is drawn as one row for each region, and lists only the nodes that need attention, worst first.
+func TestRegions(t *testing.T) {
+	nodes, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(&adminpb.StatusResponse{Nodes: admintest.Disrupt(admintest.Cluster(100, 0)).Nodes})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got struct{ Rows, Attention []string }
+	run(t, `
+		import { needAttention, regionTable } from "./regions.js";
+		const { nodes } = `+string(nodes)+`;
+		const text = (e) => (e?.tag ? e.children.flat(Infinity).map(text).join(e.tag === "tr" ? "|" : "") : e ?? "");
+		process.stdout.write(JSON.stringify({ Rows: regionTable(nodes, null).children[1].children.flat().map(text), Attention: needAttention(nodes).map((n) => n.name) }));`, &got)
+	if len(got.Rows) != 18 || got.Rows[7] != "lille|■ 0 of 6|–|–|–" || got.Rows[13] != "nice|5 of 5|1995|93 %|4745" {
+		t.Errorf("%q", got.Rows)
+	}
+	if diff := cmp.Diff([]string{"lille-1", "lille-2", "lille-3", "lille-4", "lille-5", "lille-6", "nice-1"}, got.Attention); diff != "" {
 		t.Error(diff)
 	}
 }

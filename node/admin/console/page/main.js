@@ -2,22 +2,25 @@
 import { draw, el, table } from "./dom.js";
 import { condition, map, toneOf } from "./map.js";
 import { health, links, ordered } from "./mesh.js";
+import { BUSY, needAttention, regionOf, regionTable } from "./regions.js";
 import { scores, view } from "./room.js";
 import { count, duration, milliseconds, number, percent } from "./text.js";
 import { crossings } from "./travel.js";
 
 const EVERY = 2000;
+/** The polling interval in a large cluster, in ms: each poll queries every node. */
+const SUMMARY_INTERVAL = 5000;
+/** Nodes that a summary lists while no region is selected. The others are found by their region. */
+const NODE_LIMIT = 12;
 /** How long after a letter the search begins, in ms. */
 const TYPING = 200;
 /** Links in the list at most. Others are found by their node. */
 const LINKS = 50;
-/** Share of the processors from which a node is marked. */
-const BUSY = 0.8;
 /** How long the outcome of a command is shown, in ms. */
 const SAID = 15_000;
 
 const $ = (id) => document.getElementById(id);
-const state = { status: null, before: null, answered: 0, failure: null, room: null, shown: null, roomFailure: null, chosen: null, said: "", saidAt: 0 };
+const state = { status: null, before: null, answered: 0, failure: null, room: null, shown: null, roomFailure: null, chosen: null, region: null, said: "", saidAt: 0 };
 
 /** Moves an admin token from the address (#token=...) to this tab's storage, so that it is not shared with the address. */
 function takeToken() {
@@ -39,7 +42,8 @@ let timer = 0, round = 0;
 async function refresh() {
   clearTimeout(timer);
   const mine = ++round, room = state.room;
-  const [status, shown] = await Promise.allSettled([ask(`status?${new URLSearchParams({ find: $("find").value })}`), room === null ? null : ask(`room?${new URLSearchParams({ room })}`)]);
+  const query = new URLSearchParams({ find: $("find").value, summary: "1", links_of: state.chosen ?? "" });
+  const [status, shown] = await Promise.allSettled([ask(`status?${query}`), room === null ? null : ask(`room?${new URLSearchParams({ room })}`)]);
   if (mine !== round) return; // a later one is on its way
   if (status.status === "fulfilled") {
     Object.assign(state, { before: state.status, status: status.value, answered: Date.now(), failure: null });
@@ -51,7 +55,7 @@ async function refresh() {
     state.roomFailure = shown.reason ?? null;
   }
   show();
-  if (!document.hidden) timer = setTimeout(refresh, EVERY);
+  if (!document.hidden) timer = setTimeout(refresh, state.status?.summary ? SUMMARY_INTERVAL : EVERY);
 }
 
 function verdict({ status: s, failure, answered }) {
@@ -81,20 +85,62 @@ function show() {
     el("p", { key: `${p.node} ${p.text}`, class: p.urgent ? "urgent" : null }, p.node && [el("strong", null, p.node), " "], p.text, p.next && el("span", null, p.next))));
   draw($("said"), Date.now() - state.saidAt < SAID ? state.said : "");
   const all = links(s, state.before);
-  draw($("map"), map(s, all, { chosen: state.chosen, crossed: crossings(state.shown), choose }));
-  draw($("nodes"), nodeTable(s));
-  draw($("link-table"), linkTable(all.filter((l) => [null, l.a, l.b].includes(state.chosen))));
+  if (s.summary) showSummary(s, all);
+  else showMesh(s, all);
   showRooms();
   showRoom();
+}
+
+function showMesh(s, all) {
+  draw($("mesh-title"), "Mesh");
+  draw($("map"), map(s, all, { chosen: state.chosen, crossed: crossings(state.shown), choose }));
+  draw($("nodes-title"), "Nodes");
+  draw($("nodes"), nodeTable(ordered(s.nodes ?? [])));
+  draw($("links-title"), "Links");
+  draw($("link-table"), linkTable(all.filter((l) => [null, l.a, l.b].includes(state.chosen))));
+}
+
+/** Shows a large cluster: regions instead of the map, and only the nodes and links that are unhealthy or selected. */
+function showSummary(s, all) {
+  const nodes = ordered(s.nodes), { region, chosen } = state;
+  draw($("mesh-title"), `${count(nodes.length, "node")} by region`);
+  draw($("map"), el("div", { class: "wide" }, regionTable(nodes, region, chooseRegion)));
+  if (region === null) {
+    const found = needAttention(nodes), rest = found.length - NODE_LIMIT;
+    draw($("nodes-title"), "Nodes that need attention");
+    draw($("nodes"), found.length > 0 && nodeTable(found.slice(0, NODE_LIMIT)),
+      el("p", null, found.length === 0 ? "None. " : rest > 0 && `${rest} more. `, "Select a region to see all its nodes."));
+  } else {
+    draw($("nodes-title"), `Nodes in ${region} `, el("button", { click: () => chooseRegion(region) }, "Close"));
+    draw($("nodes"), nodeTable(nodes.filter((n) => regionOf(n) === region)));
+  }
+  if (chosen !== null) {
+    draw($("links-title"), `Links of ${chosen}`);
+    draw($("link-table"), linkTable(all.filter((l) => [l.a, l.b].includes(chosen)), Infinity));
+    return;
+  }
+  const present = new Set(nodes.filter((n) => !n.stale && !n.silent).map((n) => n.name));
+  const unhealthy = all.filter((l) => health(l) !== "good" && present.has(l.a) && present.has(l.b)).slice(0, LINKS);
+  const rest = number(s.unhealthy_links) - unhealthy.length;
+  draw($("links-title"), `Links: ${s.unhealthy_links ?? "none"} unhealthy`);
+  draw($("link-table"), unhealthy.length > 0 && linkTable(unhealthy), el("p", null, rest > 0 && `${rest} more. `, "Select a node to see all its links."));
 }
 
 function choose(name) {
   state.chosen = state.chosen === name ? null : name;
   show();
+  if (!state.status.summary) return;
+  $("links").open ||= state.chosen !== null;
+  refresh(); // a summary contains the healthy links of the selected node only
 }
 
-function nodeTable(s) {
-  return table(["Node", "State", "#Participants", "#CPU", "#Mbit/s in / out", "#Uptime", "Restart", "Drain"], ordered(s.nodes ?? []).map((n) => {
+function chooseRegion(name) {
+  Object.assign(state, { region: state.region === name ? null : name, chosen: null });
+  show();
+}
+
+function nodeTable(nodes) {
+  return table(["Node", "State", "#Participants", "#CPU", "#Mbit/s in / out", "#Uptime", "Restart", "Drain"], nodes.map((n) => {
     const there = !n.stale && !n.silent, name = condition(n);
     return {
       key: n.name, class: state.chosen === n.name ? "chosen" : null,
@@ -114,14 +160,14 @@ function nodeTable(s) {
 }
 
 /** Links with a problem come first. */
-function linkTable(all) {
+function linkTable(all, limit = LINKS) {
   const first = [...all].sort((x, y) => (health(x) === "good") - (health(y) === "good"));
-  return [table(["Link", "State", "#RTT", "#Loss", "#Mbit/s"], first.slice(0, LINKS).map((l) => ({
+  return [table(["Link", "State", "#RTT", "#Loss", "#Mbit/s"], first.slice(0, limit).map((l) => ({
     key: l.key, cells: [
       `${l.a} – ${l.b}`, el("span", { class: `tag ${health(l)}` }, !l.up ? "down" : l.short ? "congested" : health(l) === "poor" ? "lossy" : "up"),
       milliseconds(l.rtt), percent(l.loss), [l.a, l.b].map((from) => (l.rate[from] === null ? "–" : (l.rate[from] / 1e6).toFixed(1))).join(" / "),
     ],
-  }))), first.length > LINKS && el("p", null, `${first.length - LINKS} more; select a node to see its links.`)];
+  }))), first.length > limit && el("p", null, `${first.length - limit} more; select a node to see its links.`)];
 }
 
 function showRooms() {
@@ -134,8 +180,16 @@ function showRooms() {
     ? el("p", null, all > 0 ? "No rooms match this search." : "There are no rooms.")
     : [table(["Room", "#Participants", "Served by"], rooms.map((r) => ({
       key: r.name, class: state.room === r.name ? "chosen" : null,
-      cells: [el("button", { class: "plain", click: () => open(r.name) }, r.name), number(r.participants), (r.serving ?? []).flatMap((s) => s.nodes ?? []).join(", ") || "–"],
-    }))), rooms.length < all && el("p", null, `${count(rooms.length, "room")} of ${all}`)]);
+      cells: [el("button", { class: "plain", click: () => open(r.name) }, r.name), number(r.participants), servedBy(r)],
+    }))), rooms.length < all && el("p", null, `${count(rooms.length, "room")} of ${all}, largest first. Search by name to find the others.`)]);
+}
+
+/** Nodes that a room's row names. The room's own view lists them all. */
+const SERVING_LIMIT = 6;
+
+function servedBy({ serving = [] }) {
+  const nodes = serving.flatMap((s) => s.nodes ?? []);
+  return nodes.length > SERVING_LIMIT ? `${nodes.length} nodes in ${count(serving.length, "region")}` : nodes.join(", ") || "–";
 }
 
 function showRoom() {
