@@ -60,15 +60,55 @@ type Packet struct {
 	// monotonic clock.
 	Arrived int64
 
-	refs atomic.Int32
-	buf  [BufferSize]byte
+	refs  atomic.Int32
+	class uint8 // index in sizeClasses
+	buf   []byte
 }
 
-var pool = sync.Pool{New: func() any { return new(Packet) }}
+// Buffer sizes below BufferSize. With its Packet, each fills one of the Go allocator's size classes (384, 768 and 1,408
+// bytes).
+const (
+	smallBufferSize  = 240  // Opus speech
+	mediumBufferSize = 616  // redundant audio (RED), and frames of the lowest video layer
+	largeBufferSize  = 1256 // video from WebRTC clients, which limit packets to about 1,200 bytes
+)
 
-// NewPacket returns an empty packet with one reference.
-func NewPacket() *Packet {
-	p := pool.Get().(*Packet)
+// sizeClasses holds the pools of released packets, by increasing buffer size.
+var sizeClasses = [...]struct {
+	size int
+	pool sync.Pool
+}{
+	{smallBufferSize, sync.Pool{New: allocate(func(b *[smallBufferSize]byte) []byte { return b[:] })}},
+	{mediumBufferSize, sync.Pool{New: allocate(func(b *[mediumBufferSize]byte) []byte { return b[:] })}},
+	{largeBufferSize, sync.Pool{New: allocate(func(b *[largeBufferSize]byte) []byte { return b[:] })}},
+	{BufferSize, sync.Pool{New: allocate(func(b *[BufferSize]byte) []byte { return b[:] })}},
+}
+
+// allocate returns a constructor that puts a packet and its buffer into one allocation, so that reading the packet's
+// fields makes the CPU prefetch its bytes.
+func allocate[Array any](slice func(*Array) []byte) func() any {
+	return func() any {
+		both := new(struct {
+			packet Packet
+			array  Array
+		})
+		both.packet.buf = slice(&both.array)
+		return &both.packet
+	}
+}
+
+// NewPacket returns an empty packet with one reference and a buffer of BufferSize bytes.
+func NewPacket() *Packet { return NewPacketOfSize(BufferSize) }
+
+// NewPacketOfSize is like NewPacket, but the buffer may be as small as size bytes. Tracks keep packets for seconds, so
+// readers that know the size save most of a node's memory with it. A size above BufferSize is treated as BufferSize.
+func NewPacketOfSize(size int) *Packet {
+	class := 0
+	for class < len(sizeClasses)-1 && sizeClasses[class].size < size {
+		class++
+	}
+	p := sizeClasses[class].pool.Get().(*Packet)
+	p.class = uint8(class)
 	if p.refs.Load() != 0 {
 		panic("relay: pooled packet still referenced")
 	}
@@ -89,7 +129,7 @@ func (p *Packet) reset() {
 
 // Buffer returns the packet's whole backing array, for a reader to fill before
 // the packet is parsed.
-func (p *Packet) Buffer() []byte { return p.buf[:] }
+func (p *Packet) Buffer() []byte { return p.buf }
 
 // Retain adds a reference. The caller must already hold one.
 func (p *Packet) Retain() {
@@ -102,7 +142,7 @@ func (p *Packet) Retain() {
 func (p *Packet) Release() {
 	switch n := p.refs.Add(-1); {
 	case n == 0:
-		pool.Put(p)
+		sizeClasses[p.class].pool.Put(p)
 	case n < 0:
 		panic("relay: packet released twice")
 	}

@@ -67,7 +67,7 @@ func (m *microphone) speak(f *audio.Frame, heard bool, now time.Time, at int64) 
 	if err != nil || len(payload) == 0 || len(payload) > relay.BufferSize {
 		return
 	}
-	p := relay.NewPacket()
+	p := relay.NewPacketOfSize(len(payload))
 	p.Seq, p.Timestamp, p.SSRC, p.PayloadType = m.packet.seq, m.packet.timestamp, m.packet.ssrc, opusType
 	p.Marker, p.Arrived, p.Level, p.Voice, p.HasLevel = m.silent, at, level, voice, true
 	p.Payload = p.Buffer()[:copy(p.Buffer(), payload)]

@@ -197,7 +197,7 @@ func (u *Upstream) receiveFrame(f *wire.Frame, now int64) {
 // assemble returns the packet contained in a frame. For a split packet, it returns nil until both halves have arrived.
 func (u *Upstream) assemble(f *wire.Frame) *relay.Packet {
 	if f.Part == wire.Whole {
-		p := relay.NewPacket()
+		p := relay.NewPacketOfSize(len(f.Payload) + len(f.Descriptor) + len(f.CaptureTime))
 		f.Fill(p)
 		return p
 	}

@@ -53,7 +53,7 @@ const (
 // by package codec, and Arrived by the caller. On failure, Parse returns a Malformed error and leaves p in an undefined
 // state.
 func Parse(p *relay.Packet, n int, ids ExtMap) error {
-	if n < fixedHeader || n > relay.BufferSize {
+	if n < fixedHeader || n > len(p.Buffer()) {
 		return ErrShort
 	}
 	b := p.Buffer()[:n:n]

@@ -186,7 +186,7 @@ func (w *sender) send(f av.Frame) {
 	burst, sent := max(len(f.Data)/av.MaxPayloadSize/maxBursts+1, minBurstPackets), 0
 	late := w.clock.wait(f.PTS) < -maxBursts*burstInterval
 	w.packetizer.Split(f.Data, func(payload []byte, last bool) {
-		p := relay.NewPacket()
+		p := relay.NewPacketOfSize(len(payload))
 		p.Seq, p.Timestamp, p.SSRC, p.PayloadType = w.seq, uint32(timestamp), w.ssrc, payloadTypes[w.packetizer.Codec]
 		p.Spatial, p.Encoding, p.Arrived = w.layer, w.layer, relay.Now()
 		p.Payload = p.Buffer()[:copy(p.Buffer(), payload)]

@@ -161,7 +161,7 @@ func (b *bridge) Push(p *relay.Packet) {
 		b.into.Push(p)
 		return
 	}
-	own := relay.NewPacket()
+	own := relay.NewPacketOfSize(len(p.Payload) + len(p.CaptureTime))
 	own.Seq, own.Timestamp, own.SSRC, own.PayloadType, own.Marker = p.Seq, p.Timestamp, p.SSRC, p.PayloadType, p.Marker
 	own.Level, own.Voice, own.HasLevel, own.Arrived = p.Level, p.Voice, p.HasLevel, p.Arrived
 	own.FrameStart, own.Keyframe, own.SwitchPoint = p.FrameStart, p.Keyframe, p.SwitchPoint

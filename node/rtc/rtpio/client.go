@@ -134,7 +134,7 @@ func (c *Client) take(b []byte, at int64) bool {
 	if c.opener == nil {
 		return false
 	}
-	p := relay.NewPacket()
+	p := relay.NewPacketOfSize(len(b))
 	p.Arrived = at
 	var err error
 	if isControl(b) {
