@@ -54,20 +54,20 @@ type Ring struct {
 
 // slot holds one packet. It keeps the sequence number after the packet expires, so that duplicates are still detected.
 type slot struct {
-	ext     int64 // extended sequence number, -1 if unused
 	p       *relay.Packet
+	ext     uint32 // low bits of the extended sequence number, which keep a slot at 16 bytes
+	used    bool
 	omitted bool // the packet was deliberately omitted upstream
 }
+
+// is reports whether the slot belongs to an extended sequence number.
+func (s *slot) is(ext int64) bool { return s.used && s.ext == uint32(ext) }
 
 // New returns a ring that holds at least size packets (rounded up to a power of two) and keeps each for at most age
 // nanoseconds after its arrival.
 func New(size int, age int64) *Ring {
 	n := 1 << bits.Len(uint(max(size, 2)-1))
-	r := &Ring{slots: make([]slot, n), mask: int64(n - 1), age: age}
-	for i := range r.slots {
-		r.slots[i].ext = -1
-	}
-	return r
+	return &Ring{slots: make([]slot, n), mask: int64(n - 1), age: age}
 }
 
 // Put stores and retains p if the verdict is Fresh or Filled. It uses p.Arrived as the current time.
@@ -101,7 +101,7 @@ func (r *Ring) Put(p *relay.Packet) Verdict {
 func (r *Ring) place(p *relay.Packet, ext int64) Verdict {
 	s := &r.slots[ext&r.mask]
 	switch {
-	case s.ext != ext:
+	case !s.is(ext):
 		r.received++
 	case !s.omitted:
 		return Duplicate
@@ -123,7 +123,7 @@ func (r *Ring) store(p *relay.Packet, ext int64) {
 	}
 	p.Retain()
 	r.arrived = max(r.arrived, p.Arrived)
-	*s = slot{ext: ext, p: p}
+	*s = slot{p: p, ext: uint32(ext), used: true}
 	r.omit(ext, int64(p.Omitted))
 	r.expire(p.Arrived)
 }
@@ -132,13 +132,13 @@ func (r *Ring) store(p *relay.Packet, ext int64) {
 func (r *Ring) omit(ext, n int64) {
 	for i := int64(1); i <= n && ext-i >= r.first && ext-i > r.newest-int64(len(r.slots)); i++ {
 		s := &r.slots[(ext-i)&r.mask]
-		if s.ext == ext-i {
+		if s.is(ext - i) {
 			return // the earlier sequence numbers were already marked when this slot was filled
 		}
 		if s.p != nil {
 			s.p.Release()
 		}
-		*s = slot{ext: ext - i, omitted: true}
+		*s = slot{ext: uint32(ext - i), used: true, omitted: true}
 		r.received++
 	}
 }
@@ -151,9 +151,15 @@ func (r *Ring) expire(now int64) {
 		r.tail++
 	}
 	r.tail = max(r.tail, reach)
+	r.ReleaseBefore(now - r.age)
+}
+
+// ReleaseBefore releases packets in sequence order, up to the first one that arrived at time t or later. It keeps the
+// newest packet. Duplicates of released packets are still detected.
+func (r *Ring) ReleaseBefore(t int64) {
 	for ; r.tail < r.newest; r.tail++ {
 		s := &r.slots[r.tail&r.mask]
-		if s.ext == r.tail && s.p != nil && now-s.p.Arrived <= r.age {
+		if s.is(r.tail) && s.p != nil && s.p.Arrived >= t {
 			return
 		}
 		r.drop(r.tail)
@@ -161,7 +167,7 @@ func (r *Ring) expire(now int64) {
 }
 
 func (r *Ring) drop(ext int64) {
-	if s := &r.slots[ext&r.mask]; s.ext == ext && s.p != nil {
+	if s := &r.slots[ext&r.mask]; s.is(ext) && s.p != nil {
 		s.p.Release()
 		s.p = nil
 	}
@@ -206,7 +212,7 @@ func (r *Ring) slot(seq uint16) *slot {
 		return nil
 	}
 	ext := r.newest + int64(int16(seq-uint16(r.newest)))
-	if s := &r.slots[ext&r.mask]; s.ext == ext {
+	if s := &r.slots[ext&r.mask]; s.is(ext) {
 		return s
 	}
 	return nil
@@ -235,6 +241,6 @@ func (r *Ring) Clear() {
 		if p := r.slots[i].p; p != nil {
 			p.Release()
 		}
-		r.slots[i] = slot{ext: -1}
+		r.slots[i] = slot{}
 	}
 }
