@@ -19,6 +19,9 @@ const (
 	// gopBytes. Otherwise it is cheaper to request a new keyframe.
 	gopAge   = 2 * 1e9 // nanoseconds
 	gopBytes = 256 << 10
+
+	// sweepInterval is how often a track releases the expired packets of its paused encodings.
+	sweepInterval = ringAge / 2
 )
 
 // encoding is one simulcast stream of a track, with its own SSRC and sequence number space.
@@ -29,6 +32,10 @@ type encoding struct {
 	// muted is true from the first packet dropped because of Mute until the next forwarded keyframe. It is guarded by
 	// deliverMu.
 	muted bool
+	// keepUntil is the time until which the ring keeps every packet for ringAge, because a sink may NACK it, or because
+	// it may belong to a keyframe whose first packet is still missing. Afterwards the ring keeps only what a replay can
+	// use. It is guarded by deliverMu.
+	keepUntil int64
 
 	packets, bytes, keyframes, duplicates atomic.Uint64
 
@@ -65,7 +72,13 @@ func (g *group) add(p *relay.Packet, fresh bool) (isNew bool) {
 	return isNew
 }
 
-// put stores the packet in the ring and updates the keyframe state.
+// replayable reports whether the group is recent and small enough to be replayed.
+func (g *group) replayable(now int64) bool {
+	return g.known && g.bytes <= gopBytes && now-g.arrived <= gopAge
+}
+
+// put stores the packet in the ring, updates the keyframe state and releases the packets that can no longer be used. The
+// caller must hold deliverMu.
 func (e *encoding) put(p *relay.Packet, size int) ring.Verdict {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -75,14 +88,37 @@ func (e *encoding) put(p *relay.Packet, size int) ring.Verdict {
 	if e.ring == nil {
 		e.ring = ring.New(size, ringAge)
 	}
+	previous, started := e.ring.Newest()
 	verdict := e.ring.Put(p)
-	if verdict == ring.Fresh || verdict == ring.Filled {
-		e.cost.record(p)
-		if e.gop.add(p, verdict == ring.Fresh) {
-			e.keyframes.Add(1)
-		}
+	if verdict != ring.Fresh && verdict != ring.Filled {
+		return verdict
+	}
+	e.cost.record(p)
+	if e.gop.add(p, verdict == ring.Fresh) {
+		e.keyframes.Add(1)
+	}
+	switch {
+	case !started || p.Seq != previous+1+p.Omitted:
+		e.keep(p.Arrived)
+	case p.Arrived <= e.keepUntil:
+	case e.gop.replayable(p.Arrived):
+		e.ring.ReleaseBefore(e.gop.arrived)
+	default:
+		e.ring.ReleaseBefore(p.Arrived)
 	}
 	return verdict
+}
+
+// keep makes the packets that are stored at time now stay for their full ringAge. The caller must hold deliverMu.
+func (e *encoding) keep(now int64) { e.keepUntil = max(e.keepUntil, now+ringAge) }
+
+// expire releases the packets that are older than ringAge. A ring does that itself only when it receives a packet.
+func (e *encoding) expire(now int64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.ring != nil {
+		e.ring.ReleaseBefore(now - ringAge)
+	}
 }
 
 func (e *encoding) lookup(seq uint16) *relay.Packet {
@@ -154,7 +190,7 @@ func (e *encoding) sinceKeyframe(now int64) []*relay.Packet {
 func (e *encoding) replayBytes(now int64) int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.ring == nil || !e.gop.known || e.gop.bytes > gopBytes || now-e.gop.arrived > gopAge {
+	if e.ring == nil || !e.gop.replayable(now) {
 		return 0
 	}
 	return e.gop.bytes

@@ -137,6 +137,9 @@ func (tap *Tap) replayAt(encoding uint8, now int64) bool {
 // replay implements Replay. The caller must hold e.deliverMu.
 func (tap *Tap) replay(e *encoding, now int64) bool {
 	packets := e.sinceKeyframe(now)
+	if len(packets) > 0 {
+		e.keep(now)
+	}
 	only := []*Tap{tap}
 	for _, p := range packets {
 		if tap.gets.Load()&layerOf(p) != 0 {

@@ -49,6 +49,7 @@ type Track struct {
 
 	keyframeDue atomic.Int64 // when the next deferred keyframe request is due
 	lowerAt     atomic.Int64 // when to remove unwanted layers from the source's demand
+	sweepAt     atomic.Int64 // when to release the expired packets of paused encodings
 
 	mu         sync.Mutex // guards the fields below and all writes to taps and demand
 	source     relay.Source
@@ -122,6 +123,12 @@ func (t *Track) Push(p *relay.Packet) {
 	if p.Arrived >= t.lowerAt.Load() {
 		t.notifySource()
 	}
+	if fresh && p.Arrived >= t.sweepAt.Load() {
+		t.sweepAt.Store(p.Arrived + sweepInterval)
+		for i := range t.encodings {
+			t.encodings[i].expire(p.Arrived)
+		}
+	}
 }
 
 // accept classifies and delivers a packet, unless the track is muted. fresh is false if the packet was dropped.
@@ -160,12 +167,21 @@ func (t *Track) deliver(e *encoding, p *relay.Packet) bool {
 
 	switch {
 	case t.fanOut(p):
+		if t.forwards(p) {
+			e.keep(p.Arrived)
+		}
 	case t.kind == relay.Audio && p.Temporal > 0:
 		t.drops.Add(relay.DropSilent)
 	default:
 		t.drops.Add(relay.DropNotWanted)
 	}
 	return true
+}
+
+// forwards reports whether a sink may forward packets of p's encoding. A link also observes the simulcast encodings that
+// it does not forward, but never retransmits their packets.
+func (t *Track) forwards(p *relay.Packet) bool {
+	return t.Demand().HasSpatial(p.Encoding) || t.meter.layered.Load()
 }
 
 func (t *Track) ringSize() int {
