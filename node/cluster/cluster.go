@@ -51,6 +51,7 @@ type Cluster struct {
 	closed    bool
 	methods   map[string]Handler
 	channels  map[string]*Channel
+	polls     map[string]*witnessPoll // in progress, by the node that they ask about
 	listeners []func(node string)
 	// downSince holds the time at which each node was found to be down, or the zero time while the node is considered
 	// alive. It contains only nodes that this node has had a link to, or that a peer has reported as alive.
@@ -62,6 +63,7 @@ func New(self string, t Transport, faults *fault.Monitor, log *slog.Logger) *Clu
 	c := &Cluster{
 		self: self, transport: t, faults: faults, log: log, started: time.Now(), recheck: make(chan struct{}, 1),
 		methods: make(map[string]Handler), channels: make(map[string]*Channel), downSince: make(map[string]time.Time),
+		polls: make(map[string]*witnessPoll),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.Handle(hearsMethod, c.answerHears)

@@ -1,24 +1,16 @@
 package cluster
 
 import (
-	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"maille/mesh/view"
-	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
 )
 
-const (
-	// hearsMethod asks a peer whether it has recently received data from the node named in the request (see Hears). If
-	// so, the response contains that node's name. Older releases respond with Absent.
-	hearsMethod = "HearsNode"
-	// witnessInterval is how often this node asks its peers about a node to which it has no link. Gossip drops a failed
-	// node within seconds, so the polling continues for long only between the two ends of a broken link.
-	witnessInterval = time.Second
-)
+// witnessInterval is how often this node asks its peers about a node to which it has no link. Gossip drops a failed node
+// within seconds, so the polling continues for long only between the two ends of a broken link.
+const witnessInterval = time.Second
 
 // Alive reports whether a node is running: either it has a link to this node, or a peer still receives data from it. A
 // single broken link therefore does not trigger a takeover. Alive needs neither Raft nor a quorum.
@@ -99,9 +91,7 @@ func (c *Cluster) unlinked() map[string]bool {
 }
 
 func (c *Cluster) check(node string) {
-	ctx, cancel := context.WithTimeout(c.ctx, ReachTimeout)
-	defer cancel()
-	heard, _ := c.askWitnesses(ctx, node)
+	heard, _ := c.askWitnesses(c.ctx, node)
 	heard = heard || c.Linked(node)
 	c.mu.Lock()
 	since, known := c.downSince[node]
@@ -116,36 +106,4 @@ func (c *Cluster) check(node string) {
 	if changed {
 		c.notify(node)
 	}
-}
-
-// askWitnesses asks all peers whether they have recently received data from a node. It returns whether any peer has,
-// and the number of nodes that have not, including this one.
-func (c *Cluster) askWitnesses(ctx context.Context, node string) (heard bool, missed int) {
-	var (
-		wg           sync.WaitGroup
-		hear, others atomic.Int32
-	)
-	for _, peer := range c.Peers() {
-		if peer == node || !c.Hears(peer) {
-			continue
-		}
-		fault.Critical(&wg, func() {
-			switch a, err := c.transport.Call(ctx, peer, &meshpb.RoomCall{Method: hearsMethod, Request: []byte(node)}); {
-			case err != nil || a.Absent:
-			case a.Node == node:
-				hear.Add(1)
-			default:
-				others.Add(1)
-			}
-		})
-	}
-	wg.Wait()
-	return hear.Load() > 0, 1 + int(others.Load())
-}
-
-func (c *Cluster) answerHears(_ context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
-	if node := string(call.Request); c.Hears(node) {
-		return &meshpb.RoomAnswer{Node: node}, nil
-	}
-	return new(meshpb.RoomAnswer), nil
 }
