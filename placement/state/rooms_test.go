@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "maille/bench/fixedseed"
 	meshpb "maille/proto/mesh"
 )
 
