@@ -126,6 +126,7 @@ func (in *directReceiver) take() bool {
 
 // run processes direct datagrams until the session ends.
 func (in *directReceiver) run() {
+	defer in.s.receivers.stop()
 	for {
 		select {
 		case <-in.s.ctx.Done():
@@ -133,6 +134,7 @@ func (in *directReceiver) run() {
 		case <-in.ready:
 		}
 		for in.s.ctx.Err() == nil && in.take() {
+			in.s.receivers.plan(len(in.batch.list))
 			begin := 0
 			for _, c := range in.batch.list {
 				if b := in.open(in.batch.b[begin:c.end]); b != nil {
@@ -140,6 +142,7 @@ func (in *directReceiver) run() {
 				}
 				begin = c.end
 			}
+			in.s.receivers.flush()
 		}
 	}
 }

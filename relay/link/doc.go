@@ -18,7 +18,7 @@
 //   - directReceiver.run (directreceive.go) or datagramFrames.read (frames.go) reads the datagram.
 //   - Session.receive (receive.go) unpacks it.
 //   - Upstream.receiveFrame (upstream.go) detects losses and duplicates (package repair) and pushes the packet into the
-//     track.
+//     track. When direct datagrams queue up, this step runs on several goroutines, divided by stream (receivers.go).
 //
 // The receiver reports which datagrams arrived and requests repairs, that is, retransmissions of lost packets
 // (feedback.go). Package path estimates the path's capacity from these reports. The sender adjusts the link's rate
@@ -32,7 +32,8 @@
 //
 // An endpoint runs one goroutine that accepts connections and one for each peer that it dials. A session runs the
 // goroutines started by Session.run, one per ordered channel in each direction, one per room whose tracks are being
-// opened, and one for the media connection of a legacy peer. All of them exit before Handler.Down is called.
+// opened, the receivers of a busy link, and one for the media connection of a legacy peer. All of them exit before
+// Handler.Down is called.
 //
 // A panic ends its session with fault.ErrPanic, and the dialing node reconnects. A panic in Handler.Message only loses
 // that message, and one in Handler.Serve refuses that track.

@@ -14,7 +14,7 @@ func (s *Session) receive(b []byte, at, now int64, direct bool) {
 		if s.mediaInQUIC.Load() == direct {
 			s.mediaInQUIC.Store(!direct)
 		}
-		err = s.receiveBundle(b, at, now)
+		err = s.receiveBundle(b, at, now, direct)
 	case wire.TypeReport:
 		err = s.handleReport(b, now)
 	case wire.TypeAsk:
@@ -57,7 +57,7 @@ func (s *Session) receive(b []byte, at, now int64, direct bool) {
 	}
 }
 
-func (s *Session) receiveBundle(b []byte, at, now int64) error {
+func (s *Session) receiveBundle(b []byte, at, now int64, direct bool) error {
 	seq, rest, err := wire.ParseBundle(b)
 	if err != nil {
 		return err
@@ -73,10 +73,13 @@ func (s *Session) receiveBundle(b []byte, at, now int64) error {
 			return err
 		}
 		s.counters.received.packets.Add(1)
-		if u := s.incoming.get(uint32(f.Handle)); u != nil {
-			u.receiveFrame(&f, now)
-		} else {
+		switch u := s.incoming.get(uint32(f.Handle)); {
+		case u == nil:
 			s.counters.drops.Add(relay.DropUnknown)
+		case direct:
+			s.receivers.add(u, &f, now)
+		default:
+			u.receiveFrame(&f, now)
 		}
 	}
 	return nil

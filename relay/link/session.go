@@ -49,6 +49,7 @@ type Session struct {
 	sent        path.Sent
 	arrivals    path.Arrivals
 	incoming    incomingStreams
+	receivers   receivers
 	outgoing    outgoingStreams
 	channels    channels
 	joiner      struct {
@@ -89,7 +90,7 @@ func (s *Session) init() {
 	s.channels.s, s.channels.out, s.channels.in = s, make(map[string]*channel), make(map[string]chan struct{})
 	s.outgoing.init(s)
 	s.incoming.byHandle = make(map[uint16]*Upstream)
-	s.liveness.s, s.delay.s, s.media.s, s.repairs.s, s.shedding.s = s, s, s, s, s
+	s.liveness.s, s.delay.s, s.media.s, s.repairs.s, s.shedding.s, s.receivers.s = s, s, s, s, s, s
 }
 
 // Peer returns the name of the peer node.

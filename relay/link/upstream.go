@@ -163,10 +163,13 @@ func (u *Upstream) finish(err error) bool {
 
 // receiveFrame handles one frame of the stream.
 func (u *Upstream) receiveFrame(f *wire.Frame, now int64) {
-	p := u.assemble(f)
-	if p == nil {
-		return
+	if p := u.assemble(f); p != nil {
+		u.receivePacket(p, f, now)
 	}
+}
+
+// receivePacket takes ownership of the packet that f has completed.
+func (u *Upstream) receivePacket(p *relay.Packet, f *wire.Frame, now int64) {
 	p.Arrived = now
 	in := &u.encodings[f.Encoding]
 	in.Lock()
