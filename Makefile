@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-serial bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -79,6 +79,9 @@ bench-link: ## compare on-time delivery under packet loss over a maille link, pl
 
 bench-forward: ## measure the time, allocations and instruction count (if the machine has counters) of forwarding a packet to subscribers in one process
 	go test -run '^$$' -bench Forward -count 3 ./node/rtc
+
+bench-serial: ## measure the largest share of a 16-shard node's CPU time that one goroutine or one lock carries (2 min)
+	go test -v -run '^$$' -bench SerialFraction -benchtime 750x ./node/rtc
 
 bench-peer: build ## compare packets sent to clients per CPU second with PEER=/path/to/livekit-server and with the kernel alone; ARGS='5:0:20 --rounds 1' runs one meeting
 	PEER='$(PEER)' bench/peer.sh $(ARGS)
