@@ -13,8 +13,8 @@ const (
 	// reached at 1.25 Gbit/s. The tracks' ring buffers hold most of the same packets anyway.
 	videoQueueTime                 = 250 * time.Millisecond
 	minVideoQueued, maxVideoQueued = 2048, 32768
-	// The minimum is over a second of audio from all speakers in a large room.
-	audioQueueTime                 = time.Duration(maxAudioWait)
+	// Older audio is useless (see maxAudioWait). The minimum is over a second from all speakers in a large room.
+	audioQueueTime                 = 200 * time.Millisecond
 	minAudioQueued, maxAudioQueued = 512, 8192
 	// Repairs are at most a fifth of the traffic (see lookupTime).
 	repairQueueTime                  = videoQueueTime / 5
