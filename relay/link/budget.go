@@ -31,18 +31,21 @@ type budget struct {
 // spend deducts n lookups from the peer's budget. If the budget is exhausted, it counts them as excess and returns
 // false.
 func (s *Session) spend(n int) bool {
+	s.budget.Lock()
+	defer s.budget.Unlock()
 	return s.spendFrom(&s.budget.lookups, n, burstSeconds*s.lookupRate(), relay.Now())
 }
 
 // spendReplayAttempt is like spend, for one attempt to replay a GOP. A burst covers every encoding of every open
 // stream, because an idle link opens hundreds of tracks in one burst when another node fails.
 func (s *Session) spendReplayAttempt(now int64) bool {
+	s.budget.Lock() // before counting, so that the count includes every stream that has already spent
+	defer s.budget.Unlock()
 	return s.spendFrom(&s.budget.attempts, 1, float64(max(minReplayAttempts, relay.MaxSpatial*s.outgoing.count())), now)
 }
 
+// spendFrom is called with the budget's lock held.
 func (s *Session) spendFrom(b *leaky.Bucket, n int, burst float64, now int64) bool {
-	s.budget.Lock()
-	defer s.budget.Unlock()
 	if b.Take(float64(n), now, burst/burstSeconds, burst) {
 		return true
 	}
