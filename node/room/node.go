@@ -94,8 +94,7 @@ type Held struct {
 	Participants int
 	Published    []media.Published
 	Relayed      []*track.Track
-	Subscribed   []media.Subscribed
-	Clients      []*rtc.Peer // peer connections that carry the clients' data channels
+	Clients      []*rtc.Peer // the clients' peer connections
 }
 
 func (r *Room) Held() (h Held) {
@@ -107,7 +106,6 @@ func (r *Room) Held() (h Held) {
 				h.Clients = append(h.Clients, p.pub)
 			}
 			h.Published = append(h.Published, p.publisher.Published()...)
-			h.Subscribed = append(h.Subscribed, p.subscriber.Subscribed()...)
 		}
 	})
 	return h

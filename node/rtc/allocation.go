@@ -203,7 +203,9 @@ func (p *Peer) allocate(now int64) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	subs := slices.DeleteFunc(p.subscribers(), func(s *Subscriber) bool { return s.down.Kind != relay.Video })
+	awake := p.awake.snapshot()
+	defer awake.release()
+	subs := slices.DeleteFunc(awake.subs, func(s *Subscriber) bool { return s.down.Kind != relay.Video })
 	slices.SortFunc(subs, func(a, b *Subscriber) int { return cmp.Compare(a.nth, b.nth) })
 	before := c.budget
 	c.budget, c.allocatedAt, c.uncongested = c.allowed(sender, now), now, !sender.Narrow()

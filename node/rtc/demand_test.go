@@ -218,7 +218,7 @@ func TestFewerLayersOverALink(t *testing.T) {
 		}
 		time.Sleep(100 * time.Millisecond)
 		if n := len(k.got()); n != 400 {
-			t.Errorf("%d packets of the base layer, want 400: %v", n, s.Stats().Drops)
+			t.Errorf("%d packets of the base layer, want 400: %v", n, trafficOf(s).Drops)
 		}
 		seamless(t, k.got())
 		if n := r.here.Stats().Encodings[0].Packets; n != 400 {

@@ -32,12 +32,12 @@ func TestFeedback(t *testing.T) {
 	got := readFeedback(b)
 	want := streamFeedback{
 		ssrc: 7, remb: 768_000, nacks: []uint16{65535, 0, 2}, keyframe: true,
-		report: &rtcp.ReceptionReport{SSRC: 7, FractionLost: 64, TotalLost: 300, LastSequenceNumber: 70000, Jitter: 9, LastSenderReport: 5, Delay: 6},
+		reported: true, report: rtcp.ReceptionReport{SSRC: 7, FractionLost: 64, TotalLost: 300, LastSequenceNumber: 70000, Jitter: 9, LastSenderReport: 5, Delay: 6},
 	}
 	if d := cmp.Diff(want, *got.of(7), cmp.AllowUnexported(streamFeedback{})); d != "" {
 		t.Error(d)
 	}
-	if a := got.of(9); len(a.nacks) != 0 || a.keyframe || a.report != nil {
+	if a := got.of(9); len(a.nacks) != 0 || a.keyframe || a.reported {
 		t.Errorf("of another stream: %+v", a)
 	}
 }
@@ -49,7 +49,7 @@ func TestFeedbackInSenderReports(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := readFeedback(b)
-	if d := cmp.Diff(streamFeedback{ssrc: 7, report: &rtcp.ReceptionReport{SSRC: 7, FractionLost: 64, LastSenderReport: 5, Delay: 6}}, *got.of(7), cmp.AllowUnexported(streamFeedback{})); d != "" {
+	if d := cmp.Diff(streamFeedback{ssrc: 7, reported: true, report: rtcp.ReceptionReport{SSRC: 7, FractionLost: 64, LastSenderReport: 5, Delay: 6}}, *got.of(7), cmp.AllowUnexported(streamFeedback{})); d != "" {
 		t.Error(d)
 	}
 }
@@ -62,6 +62,30 @@ func TestZeroREMB(t *testing.T) {
 	}
 	if got := readFeedback(b).of(7).remb; got != 1 {
 		t.Errorf("%v bit/s", got)
+	}
+}
+
+// A packet whose counts promise more than its length holds is ignored, and the packets after it are still read.
+func TestTruncatedFeedback(t *testing.T) {
+	blocks := []rtcp.ReceptionReport{{SSRC: 7}, {SSRC: 8}}
+	next, _ := (&rtcp.PictureLossIndication{MediaSSRC: 9}).Marshal()
+	for _, p := range []rtcp.Packet{
+		&rtcp.ReceiverReport{Reports: blocks},
+		&rtcp.SenderReport{Reports: blocks},
+		&rtcp.PictureLossIndication{MediaSSRC: 7},
+		&rtcp.FullIntraRequest{FIR: []rtcp.FIREntry{{SSRC: 7}}},
+		&rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: 1e6, SSRCs: []uint32{7, 8}},
+	} {
+		b, err := p.Marshal()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for n := len(b) - 4; n >= 8; n -= 4 {
+			b[3] = byte(n/4 - 1)
+			if got := readFeedback(append(b[:n:n], next...)).streams; len(got) != 1 || got[0].ssrc != 9 {
+				t.Errorf("%T in %d bytes: %+v", p, n, got)
+			}
+		}
 	}
 }
 

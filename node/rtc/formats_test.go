@@ -50,8 +50,8 @@ func TestREDIsStrippedAtTheLastHop(t *testing.T) {
 		if want := []string{"one", "two", "three", "", "five"}; !slices.Equal(got, want) {
 			t.Errorf("%q, want %q", got, want)
 		}
-		if s.Stats().Drops["malformed"] != 1 {
-			t.Errorf("drops %v", s.Stats().Drops)
+		if trafficOf(s).Drops["malformed"] != 1 {
+			t.Errorf("drops %v", trafficOf(s).Drops)
 		}
 		if p := tr.Lookup(0, 2); p == nil || string(p.Payload) == "two" {
 			t.Error("the track itself was changed")

@@ -27,6 +27,7 @@ func (s *Subscriber) state() *activeState {
 }
 
 func (s *Subscriber) activate() {
+	s.wake(s.peer.engine.now())
 	s.active = new(activeState)
 	s.active.writer.header.PlayoutDelay, _ = s.peer.options.Playout.value(s.down.Kind)
 	s.active.repair.Add(repairBurst-repairStart, int64(s.bytes.Load()), repairRate)

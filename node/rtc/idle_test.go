@@ -58,7 +58,7 @@ func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
 				t.Fatalf("%d packets sent", sent)
 			}
 			s.Pause(true)
-			s.tick(now)
+			locked(&s.mu, func() { s.tick(now) })
 		}
 		each := (liveHeap() - before) / n
 		if t.Logf("shown before %t: %d bytes each", wasShown, each); each >= 1000 {
@@ -87,7 +87,7 @@ func TestIdleSubscriptionResumes(t *testing.T) {
 		play()
 		s.Pause(true)
 		time.Sleep(2 * longPause)
-		s.tick(relay.Now())
+		locked(&s.mu, func() { s.tick(relay.Now()) })
 		s.answerNacks(relay.Now(), []uint16{k.got()[0].SequenceNumber})
 		if s.active != nil || s.out.selector != nil {
 			t.Fatal("the state of an idle subscription is kept")
@@ -99,7 +99,7 @@ func TestIdleSubscriptionResumes(t *testing.T) {
 			t.Fatalf("sent %v", got)
 		}
 		s.answerNacks(relay.Now(), []uint16{got[9].SequenceNumber})
-		if st := s.Stats(); st.Resent != 1 {
+		if st := trafficOf(s); st.Resent != 1 {
 			t.Errorf("%d retransmissions", st.Resent)
 		}
 	})

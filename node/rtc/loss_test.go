@@ -127,7 +127,7 @@ func TestDownlinkLossIsRepaired(t *testing.T) {
 			}
 		}
 		if lost > 0 || dropped.Load() < 20 {
-			t.Errorf("%d of %d lost packets were not repaired; %+v", lost, dropped.Load(), m.subs["TR_VC"].Stats())
+			t.Errorf("%d of %d lost packets were not repaired; %+v", lost, dropped.Load(), trafficOf(m.subs["TR_VC"]))
 		}
 	})
 }

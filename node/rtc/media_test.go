@@ -113,7 +113,7 @@ func TestForward(t *testing.T) {
 			}
 		}
 		_, report := m.subs["TR_VC"].Report()
-		if s := m.subs["TR_VC"].Stats(); shownLayer(m.subs["TR_VC"]) != 2 || s.Packets == 0 || report == nil || report.RTT < int64(9*time.Millisecond) || report.RTT > int64(50*time.Millisecond) {
+		if s := trafficOf(m.subs["TR_VC"]); shownLayer(m.subs["TR_VC"]) != 2 || s.Packets == 0 || report.At == 0 || report.RTT < int64(9*time.Millisecond) || report.RTT > int64(50*time.Millisecond) {
 			t.Errorf("%+v, reported %+v", s, report)
 		}
 		if n := plis(2); n > 10 {
@@ -204,7 +204,7 @@ func TestNackIsAnsweredInRetransmissionFormat(t *testing.T) {
 				}}))
 				time.Sleep(100 * time.Millisecond)
 			}
-			s := m.subs[relay.TrackID(sid)].Stats()
+			s := trafficOf(m.subs[relay.TrackID(sid)])
 			if s.Resent != repairTriesWanted || s.Nacked != 5 {
 				t.Errorf("%s: asked %d times, resent %d", sid, s.Nacked, s.Resent)
 			}

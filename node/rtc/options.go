@@ -148,18 +148,23 @@ var silences = map[codec.Codec][]byte{
 	codec.PCMU: bytes.Repeat([]byte{0xff}, 160), codec.PCMA: bytes.Repeat([]byte{0xd5}, 160), codec.G722: bytes.Repeat([]byte{0xfa}, 160),
 }
 
+// needsSilent reports whether the client is still waiting for the track's first packet. The caller holds mu.
+func (s *Subscriber) needsSilent() bool {
+	// Some clients send a report with sequence number 0 before they have received anything.
+	return s.peer.options.SilentPackets && s.started && !s.ended && !s.out.numbers.Started() && s.silents < maxSilent && s.report.Highest == 0
+}
+
 // sendSilent sends a silent packet if one is due: padding for video (RFC 3550 section 5.1), or silence for audio. It
 // stops once media flows or the client reports a packet. The caller holds mu.
 func (s *Subscriber) sendSilent(now int64) {
 	b := s.bound.Load()
-	if !s.peer.options.SilentPackets || b == nil || !s.started || s.ended || s.out.numbers.Started() || s.silents == maxSilent {
+	if b == nil || !s.needsSilent() {
 		return
 	}
 	if s.silentAt == 0 {
 		s.silentAt = now + silentDelay
 	}
-	// Some clients send a report with sequence number 0 before they have received anything.
-	if r := s.report.Load(); now < s.silentAt || r != nil && r.Highest != 0 {
+	if now < s.silentAt {
 		return
 	}
 	s.silents++
@@ -197,13 +202,9 @@ func (p Playout) value(k relay.Kind) (uint32, bool) {
 }
 
 // endPlayoutDelay stops sending the extension once the client reports a received packet, because the client remembers
-// the value.
-func (s *Subscriber) endPlayoutDelay(h *ReceiverReport) {
-	if s.peer.options.Playout == (Playout{}) {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// the value. The caller holds mu.
+func (s *Subscriber) endPlayoutDelay() {
+	h := s.report
 	if h.Highest != 0 && s.sent.Load() > 0 && uint16(h.Highest)-s.initialSeq <= s.newest-s.initialSeq {
 		s.delay = false
 	}

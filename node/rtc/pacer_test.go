@@ -26,7 +26,7 @@ type sentPacket struct {
 
 func newPacing(rate float64) *pacing {
 	c := &pacing{pacer: new(pacer), now: 1e9}
-	c.s = &Subscriber{peer: &Peer{engine: &Engine{now: func() int64 { return c.now }}}}
+	c.s = &Subscriber{peer: &Peer{engine: &Engine{now: func() int64 { return c.now }}}, trafficCounters: new(trafficCounters)}
 	c.set(rate)
 	return c
 }
@@ -120,7 +120,7 @@ func TestKeyframeDiscardsQueuedPackets(t *testing.T) {
 		c.offer(seq, false)
 	}
 	c.offer(3, true)
-	other := &Subscriber{peer: c.s.peer}
+	other := &Subscriber{peer: c.s.peer, trafficCounters: c.s.trafficCounters}
 	mine := c.s
 	c.s = other
 	c.offer(500, false)

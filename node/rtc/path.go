@@ -168,10 +168,10 @@ func (c *pathToClient) renumber(report []byte) bool {
 }
 
 // reportedLoss handles a receiver report about a video, for a client that sends no transport-cc feedback.
-func (p *Peer) reportedLoss(s *Subscriber, b *binding, before, r *ReceiverReport) {
+func (p *Peer) reportedLoss(s *Subscriber, b *binding, before, r ReceiverReport) {
 	c := &p.path
 	sender := c.sender.Load()
-	if sender == nil || before == nil || b.ids.TransportCC != 0 || s.down.Kind != relay.Video {
+	if sender == nil || before.At == 0 || b.ids.TransportCC != 0 || s.down.Kind != relay.Video {
 		return
 	}
 	expected := int(int32(r.Highest - before.Highest))

@@ -41,6 +41,8 @@ type Peer struct {
 	jobs      jobs
 	inbound   pathFromClient
 	bySSRC    ssrcIndex
+	awake     awakeList
+	traffic   [2]trafficCounters // by relay.Kind
 
 	exchange sync.Mutex // held during each offer/answer exchange; taken before mu
 	sctp     sync.Mutex // held while pion's SCTP state is read; finish waits for it before it closes pc

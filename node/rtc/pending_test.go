@@ -75,7 +75,7 @@ func TestLatePacketAnswersItsNack(t *testing.T) {
 		if n := count(k.got(), gap); n != 1 {
 			t.Errorf("sent %d times when it came", n)
 		}
-		if s.Stats().Resent != 0 {
+		if trafficOf(s).Resent != 0 {
 			t.Error("the first time counts as a repair")
 		}
 		before := len(src.nacks())
@@ -114,7 +114,7 @@ func TestLostPacketIsGivenUp(t *testing.T) {
 		}
 		for range 4 {
 			time.Sleep(250 * time.Millisecond)
-			s.tick(relay.Now())
+			locked(&s.mu, func() { s.tick(relay.Now()) })
 		}
 		if n := len(src.nacks()); n == 0 || n > 3*100 {
 			t.Errorf("%d requests for 100 packets", n)
@@ -149,7 +149,7 @@ func TestLinkLossCausesNoNackStorm(t *testing.T) {
 		if missing := holes(out); len(missing) > 3 || len(out) < 2990 {
 			t.Errorf("%d packets, %d missing for good", len(out), len(missing))
 		}
-		again := s.Stats().Resent
+		again := trafficOf(s).Resent
 		t.Logf("%d packets asked for %d times, resent %d, NACKed to the publisher %d", len(out), nacked, again, len(r.src.nacks()))
 		if nacked < 50 {
 			t.Fatal("the path lost nothing: the test tests nothing")

@@ -200,7 +200,7 @@ func BenchmarkPushEncrypted(b *testing.B) {
 		f.push(tr)
 	}
 	b.StopTimer()
-	if st := s.Stats(); st.Packets == 0 {
+	if st := trafficOf(s); st.Packets == 0 {
 		b.Fatal(st)
 	}
 	tr.Close()

@@ -46,14 +46,10 @@ func (s *Subscriber) answerNacks(now int64, seqs []uint16) {
 		copies = 1
 	}
 	congested := s.peer.path.pacer.rate.Load() != 0
-	var rtt int64
-	if r := s.report.Load(); r != nil {
-		rtt = r.RTT
-	}
 	for _, seq := range seqs {
 		locked(&s.mu, func() {
 			encoding, origin, ok := s.out.numbers.Origin(seq)
-			if ok && !s.ended && !(congested && s.outdated(seq)) && !s.state().recentlySent.Crossing(seq, now, rtt) {
+			if ok && !s.ended && !(congested && s.outdated(seq)) && !s.state().recentlySent.Crossing(seq, now, s.report.RTT) {
 				if p := s.track.Lookup(encoding, origin); p != nil {
 					s.resend(b, seq, p, copies, now)
 					p.Release()
@@ -125,8 +121,7 @@ func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int,
 // the loss of the last one only when the next frame arrives. That delay plus a round trip causes a visible freeze. The
 // caller holds mu.
 func (s *Subscriber) protectFrame(b *binding, p *relay.Packet, o rewrite.Out) {
-	r := s.report.Load()
-	if b.rtx != 0 && r != nil && r.RTT >= protectRTT && s.state().repair.Take(float64(len(p.Payload)), int64(s.bytes.Load()), repairRate, repairSpare) {
+	if b.rtx != 0 && s.report.RTT >= protectRTT && s.state().repair.Take(float64(len(p.Payload)), int64(s.bytes.Load()), repairRate, repairSpare) {
 		s.send(&paced{s: s, b: b, p: p, out: o, marker: true, retransmit: true})
 	}
 }

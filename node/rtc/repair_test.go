@@ -58,7 +58,7 @@ func TestFrameEndIsProtectedOnLongLossyPaths(t *testing.T) {
 	}{{true, 100e6, 20}, {true, 20e6, 0}, {false, 100e6, 0}} {
 		s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
 		s.peer.path.protect.Store(tt.lossy)
-		s.report.Store(&ReceiverReport{RTT: tt.rtt})
+		s.report = ReceiverReport{RTT: tt.rtt}
 		f := newPacketFeed(webrtc.MimeTypeVP8, 500)
 		for i := range 100 {
 			if f.raw[1] = 0; i%5 == 4 {

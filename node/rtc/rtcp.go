@@ -3,6 +3,7 @@ package rtc
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -30,7 +31,7 @@ type ReceiverReport struct {
 	Fraction uint8  // fraction lost since the previous report, in units of 1/256
 	Highest  uint32 // extended highest sequence number
 	RTT      int64  // nanoseconds, 0 when unknown
-	At       int64  // arrival time, on the same clock as Packet.Arrived
+	At       int64  // arrival time, on the same clock as Packet.Arrived; 0 if there is no report yet
 }
 
 // streamFeedback is the feedback in one RTCP datagram about one outgoing stream.
@@ -38,7 +39,8 @@ type streamFeedback struct {
 	ssrc     uint32
 	nacks    []uint16
 	keyframe bool
-	report   *rtcp.ReceptionReport
+	reported bool // report is set
+	report   rtcp.ReceptionReport
 	remb     float64 // the client's bandwidth estimate in bits per second; 0 if absent
 }
 
@@ -85,53 +87,75 @@ func (p fromClient) Control(b []byte, at int64) {
 	}
 }
 
-// readControl handles one packet of a compound packet. transport-cc feedback, the most frequent type, is passed on
-// unparsed.
+// Sizes in bytes of the parts of RTCP packets (RFC 3550 section 6.4, RFC 4585 section 6, RFC 5104 section 4.3.1).
+const (
+	receiverReportSize = 8  // without report blocks
+	senderReportSize   = 28 // without report blocks
+	reportBlockSize    = 24
+	feedbackHeaderSize = 12 // includes the sender and media SSRCs
+	nackEntrySize      = 4
+	firEntrySize       = 8
+	rembHeaderSize     = 8 // "REMB", the SSRC count and the bitrate
+)
+
+// readControl handles one packet of a compound packet, and ignores it if it is truncated. It reads the fields in place,
+// because pion's parser allocates for each packet and report block.
 func (p *Peer) readControl(f *feedbacks, b []byte, at int64) {
-	const header = 12 // includes the sender and media SSRCs
-	if rtcp.PacketType(b[1]) == rtcp.TypeTransportSpecificFeedback && b[0]&0x1f == rtcp.FormatTCC && len(b) >= header {
-		p.transportFeedback(b[header:])
-		return
+	count := b[0] & 0x1f // the number of report blocks, or the format of a feedback message
+	blocks := int(count) * reportBlockSize
+	switch kind := rtcp.PacketType(b[1]); {
+	case kind == rtcp.TypeReceiverReport && len(b) >= receiverReportSize+blocks:
+		f.readReports(b[receiverReportSize:][:blocks])
+	case kind == rtcp.TypeSenderReport && len(b) >= senderReportSize+blocks:
+		p.clock(binary.BigEndian.Uint32(b[4:]), relay.Clock{NTP: binary.BigEndian.Uint64(b[8:]), RTP: binary.BigEndian.Uint32(b[16:]), Arrived: at})
+		f.readReports(b[senderReportSize:][:blocks])
+	case len(b) < feedbackHeaderSize:
+	case kind == rtcp.TypeTransportSpecificFeedback && count == rtcp.FormatTCC:
+		p.transportFeedback(b[feedbackHeaderSize:])
+	case kind == rtcp.TypeTransportSpecificFeedback && count == rtcp.FormatTLN:
+		f.of(binary.BigEndian.Uint32(b[8:])).readNacks(b[feedbackHeaderSize:])
+	case kind != rtcp.TypePayloadSpecificFeedback:
+	case count == rtcp.FormatPLI:
+		f.of(binary.BigEndian.Uint32(b[8:])).keyframe = true
+	case count == rtcp.FormatFIR:
+		for b = b[feedbackHeaderSize:]; len(b) >= firEntrySize; b = b[firEntrySize:] {
+			f.of(binary.BigEndian.Uint32(b)).keyframe = true
+		}
+	case count == rtcp.FormatREMB:
+		f.readREMB(b[feedbackHeaderSize:])
 	}
-	packets, err := rtcp.Unmarshal(b)
-	if err != nil {
-		return
+}
+
+func (f *feedbacks) readReports(b []byte) {
+	for ; len(b) >= reportBlockSize; b = b[reportBlockSize:] {
+		s := f.of(binary.BigEndian.Uint32(b))
+		s.reported = s.report.Unmarshal(b) == nil
 	}
-	switch m := packets[0].(type) {
-	case *rtcp.ReceiverReport:
-		f.reports(m.Reports)
-	case *rtcp.SenderReport:
-		p.clock(m.SSRC, relay.Clock{NTP: m.NTPTime, RTP: m.RTPTime, Arrived: at})
-		f.reports(m.Reports)
-	case *rtcp.TransportLayerNack:
-		s := f.of(m.MediaSSRC)
-		for _, pair := range m.Nacks {
-			pair.Range(func(seq uint16) bool {
-				if len(s.nacks) < maxNacksPerDatagram {
-					s.nacks = append(s.nacks, seq)
-				}
-				return len(s.nacks) < maxNacksPerDatagram
-			})
-		}
-	case *rtcp.PictureLossIndication:
-		f.of(m.MediaSSRC).keyframe = true
-	case *rtcp.FullIntraRequest:
-		for _, entry := range m.FIR {
-			f.of(entry.SSRC).keyframe = true
-		}
-	case *rtcp.ReceiverEstimatedMaximumBitrate:
-		if b[17]&3|b[18]|b[19] == 0 {
-			m.Bitrate = 1 // pion decodes a zero REMB as 8 Mbit/s
-		}
-		for _, ssrc := range m.SSRCs {
-			f.of(ssrc).remb = float64(m.Bitrate)
+}
+
+// readNacks reads the entries of a generic NACK: a sequence number, and a bit for each of the next 16.
+func (s *streamFeedback) readNacks(b []byte) {
+	for ; len(b) >= nackEntrySize; b = b[nackEntrySize:] {
+		seq, lost := binary.BigEndian.Uint16(b), uint32(binary.BigEndian.Uint16(b[2:]))<<1|1
+		for ; lost != 0 && len(s.nacks) < maxNacksPerDatagram; seq, lost = seq+1, lost>>1 {
+			if lost&1 != 0 {
+				s.nacks = append(s.nacks, seq)
+			}
 		}
 	}
 }
 
-func (f *feedbacks) reports(list []rtcp.ReceptionReport) {
-	for i := range list {
-		f.of(list[i].SSRC).report = &list[i]
+// readREMB reads a bandwidth estimate (draft-alvestrand-rmcat-remb section 2.2). An estimate of zero is read as 1 bit/s,
+// because 0 means that there is none.
+func (f *feedbacks) readREMB(b []byte) {
+	const mantissaBits = 18
+	if len(b) < rembHeaderSize || string(b[:4]) != "REMB" || len(b) < rembHeaderSize+4*int(b[4]) {
+		return
+	}
+	mantissa, exponent := binary.BigEndian.Uint32(b[4:])&(1<<mantissaBits-1), int(b[5]>>2)
+	bitrate := max(math.Ldexp(float64(mantissa), exponent), 1)
+	for i := range int(b[4]) {
+		f.of(binary.BigEndian.Uint32(b[rembHeaderSize+4*i:])).remb = bitrate
 	}
 }
 
@@ -171,11 +195,9 @@ func (s *Subscriber) feedback(f *streamFeedback) {
 		return
 	}
 	now := s.peer.engine.now()
-	if r := f.report; r != nil {
-		now := &ReceiverReport{Fraction: r.FractionLost, Highest: r.LastSequenceNumber, RTT: s.roundTrip(now, r.LastSenderReport, r.Delay), At: now}
-		s.peer.reportedLoss(s, b, s.report.Load(), now)
-		s.report.Store(now)
-		s.endPlayoutDelay(now)
+	if f.reported {
+		before, latest := s.storeReport(&f.report, now)
+		s.peer.reportedLoss(s, b, before, latest)
 	}
 	if f.remb > 0 {
 		s.peer.reportedEstimate(b, f.remb/8)
@@ -188,6 +210,15 @@ func (s *Subscriber) feedback(f *streamFeedback) {
 		s.nacked.Add(uint64(len(f.nacks)))
 		s.answerNacks(now, f.nacks)
 	}
+}
+
+func (s *Subscriber) storeReport(r *rtcp.ReceptionReport, now int64) (before, latest ReceiverReport) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	before = s.report
+	s.report = ReceiverReport{Fraction: r.FractionLost, Highest: r.LastSequenceNumber, RTT: s.roundTrip(now, r.LastSenderReport, r.Delay), At: now}
+	s.endPlayoutDelay()
+	return before, s.report
 }
 
 // requestKeyframe forwards a client's keyframe request. Package track coalesces the requests.
@@ -204,7 +235,7 @@ const (
 	// report, which the client needs for audio/video sync.
 	reportTick     = 250 * time.Millisecond
 	reportInterval = int64(1500 * time.Millisecond)
-	// reportsPerDatagram is the number of 28-byte sender reports that fit in one datagram.
+	// reportsPerDatagram is the number of sender reports that fit in one datagram.
 	reportsPerDatagram = 30
 	// clockStale is the age at which an NTP/RTP timestamp pair is too old to extrapolate from. A drift of 50 ppm adds
 	// up to 3 ms in a minute.
@@ -217,58 +248,63 @@ type sentReport struct {
 	at  int64
 }
 
-// sendReports allocates bandwidth and sends sender reports. It runs every reportTick.
+// sendReports allocates bandwidth and sends sender reports. It runs every reportTick while any subscription is awake,
+// and once more to release the bandwidth of the last one.
 func (p *Peer) sendReports(now int64) (next int64) {
 	if p.State() != Connected {
 		return rtpio.Never // startSubscribers schedules it again
 	}
 	p.updateAllocation(now)
-	var batch []rtcp.Packet
-	next = rtpio.Never
-	for _, s := range p.subscribers() {
-		next = now + int64(reportTick)
-		s.tick(now)
-		if sr := s.senderReport(now); sr != nil {
-			batch = append(batch, sr)
-		}
+	awake := p.awake.snapshot()
+	defer awake.release()
+	if len(awake.subs) == 0 {
+		return rtpio.Never // Subscriber.wake schedules it again
 	}
-	for some := range slices.Chunk(batch, reportsPerDatagram) {
-		p.sendControl(some...)
+	reports := awake.reports[:0]
+	for _, s := range awake.subs {
+		locked(&s.mu, func() {
+			s.tick(now)
+			reports = s.appendSenderReport(reports, now)
+			if !s.timerPending(now) {
+				s.sleep()
+			}
+		})
 	}
-	return next
+	for datagram := range slices.Chunk(reports, reportsPerDatagram*senderReportSize) {
+		p.media.Control(datagram)
+	}
+	awake.reports = reports
+	return now + int64(reportTick)
 }
 
-// senderReport builds a sender report with the publisher's NTP time, extrapolated to now, so that the publisher's
-// tracks stay in sync regardless of which node delivers them. It returns nil if no report is due or the publisher's
-// clock is unknown.
-func (s *Subscriber) senderReport(now int64) rtcp.Packet {
-	b := s.bound.Load()
-	if b == nil {
-		return nil
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	a := s.active
-	if s.ended || a == nil || a.reported != 0 && now-a.reported < reportInterval || s.sent.Load() == 0 {
-		return nil
+// appendSenderReport appends a sender report with the publisher's NTP time, extrapolated to now, so that the publisher's
+// tracks stay in sync regardless of which node delivers them. It appends nothing if no report is due or the publisher's
+// clock is unknown. The caller holds mu.
+func (s *Subscriber) appendSenderReport(dst []byte, now int64) []byte {
+	b, a := s.bound.Load(), s.active
+	if b == nil || s.ended || a == nil || a.reported != 0 && now-a.reported < reportInterval || s.sent.Load() == 0 {
+		return dst
 	}
 	encoding, sending := s.out.encoding()
 	c, ok := s.track.LastClock(encoding)
 	if !sending || !ok || now-c.Arrived > clockStale || now < c.Arrived {
-		return nil
+		return dst
 	}
 	ntp, origin := extrapolate(c, now, s.out.codec.ClockRate())
 	stamp, ok := s.out.numbers.MapClock(relay.Clock{Spatial: c.Spatial, RTP: origin})
 	if !ok {
-		return nil
+		return dst
 	}
 	a.reported = now
 	a.reports[a.reportAt%len(a.reports)] = sentReport{lsr: uint32(ntp >> 16), at: now}
 	a.reportAt++
-	return &rtcp.SenderReport{
-		SSRC: b.ssrc, NTPTime: ntp, RTPTime: stamp,
-		PacketCount: uint32(s.sent.Load()), OctetCount: uint32(s.bytes.Load()),
-	}
+	const version = 2 << 6
+	dst = append(dst, version, byte(rtcp.TypeSenderReport), 0, senderReportSize/4-1)
+	dst = binary.BigEndian.AppendUint32(dst, b.ssrc)
+	dst = binary.BigEndian.AppendUint64(dst, ntp)
+	dst = binary.BigEndian.AppendUint32(dst, stamp)
+	dst = binary.BigEndian.AppendUint32(dst, uint32(s.sent.Load()))
+	return binary.BigEndian.AppendUint32(dst, uint32(s.bytes.Load()))
 }
 
 // extrapolate advances an NTP/RTP timestamp pair to now at the codec's clock rate.
@@ -279,14 +315,10 @@ func extrapolate(c relay.Clock, now int64, rate uint32) (ntp uint64, rtp uint32)
 	return ntp, c.RTP + uint32(seconds*uint64(rate)+rest*uint64(rate)/1e9)
 }
 
-// roundTrip computes the RTT to the client (RFC 3550 section 6.4.1). It returns 0 if the RTT is unknown.
+// roundTrip computes the RTT to the client (RFC 3550 section 6.4.1). It returns 0 if the RTT is unknown. The caller
+// holds mu.
 func (s *Subscriber) roundTrip(now int64, lsr, delay uint32) int64 {
-	if lsr == 0 {
-		return 0
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.active == nil {
+	if lsr == 0 || s.active == nil {
 		return 0
 	}
 	for _, r := range s.active.reports {

@@ -91,6 +91,7 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 	}
 	p.down.subs[d.Sid] = s
 	p.down.count[d.Kind]++
+	locked(&s.mu, func() { s.wake(p.engine.now()) }) // the allocator limits a video before it starts
 	return s, nil
 }
 

@@ -84,6 +84,7 @@ func (s *Subscriber) Push(p *relay.Packet) {
 	if s.ended {
 		return
 	}
+	s.wake(p.Arrived)
 	o, why, ok, pad, marker := s.out.pass(p)
 	switch {
 	case ok:
@@ -220,4 +221,9 @@ func (s *Subscriber) write(out *paced) bool {
 var _ track.StallSink = (*Subscriber)(nil)
 
 // Stalled is called by the track while the subscriber's layer is silent; see track.StallSink.
-func (s *Subscriber) Stalled(now int64) { s.tick(now) }
+func (s *Subscriber) Stalled(now int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.wake(now)
+	s.tick(now)
+}

@@ -6,7 +6,6 @@ import (
 
 	"maille/node/rtc/sdp"
 	"maille/relay"
-	"maille/relay/allocate"
 	"maille/relay/layer"
 	"maille/relay/packet"
 	"maille/relay/track"
@@ -24,10 +23,9 @@ type Subscriber struct {
 	wait          answerWait // delays sending until the client knows the section
 	bound         atomic.Pointer[binding]
 
-	sent, bytes, resent atomic.Uint64
-	nacked, keyframes   atomic.Uint64
-	drops               relay.Drops
-	report              atomic.Pointer[ReceiverReport]
+	sent, bytes      atomic.Uint64 // excluding retransmissions; bytes counts payload only
+	*trafficCounters               // shared with the peer's other subscriptions of this kind
+	position         int32         // index in Peer.awake
 
 	mu         sync.Mutex // guards all below
 	track      *track.Track
@@ -43,11 +41,16 @@ type Subscriber struct {
 	keyed      bool
 	started    bool
 	ended      bool
-	delay      bool // the playout-delay extension must still be sent
+	awake      bool  // listed in Peer.awake
+	delay      bool  // the playout-delay extension must still be sent
+	wokenAt    int64 // time of the latest packet or request
+	report     ReceiverReport
 
 	silents    uint8 // silent packets sent, see Options.SilentPackets
 	silentAt   int64 // when the next silent packet is due; 0 until the track can send
 	allocation allocation
+
+	countedPackets, countedBytes uint64 // sent and bytes at the last countTraffic
 }
 
 // binding holds the parameters negotiated with the client for this track.
@@ -67,10 +70,7 @@ func newSubscriber(p *Peer, d Down, t *track.Track) *Subscriber {
 	s.rtxSeq = firstSeq()
 	_, s.delay = p.options.Playout.value(d.Kind)
 	s.allocation.class = d.Class
-	if p.path.short.Load() && d.Kind == relay.Video {
-		s.out.grant(allocate.Choice{On: true}, false, p.engine.now()) // start with the lowest layer
-	}
-	p.path.dirty.Store(true)
+	s.trafficCounters = &p.traffic[d.Kind]
 	return s
 }
 
@@ -97,6 +97,7 @@ func (s *Subscriber) prepare(now int64) (t *track.Track, demand, watched relay.L
 		return nil, 0, 0
 	}
 	s.started = true
+	s.wake(now)
 	t = s.track
 	if e := t.Stats().Encodings; s.out.svc && e[1].Packets+e[2].Packets > 0 {
 		s.out.simulcast(now)
@@ -131,6 +132,7 @@ func (s *Subscriber) refresh() {
 	var spatial uint8
 	var keyframe, shown bool
 	locked(&s.mu, func() {
+		s.wake(now)
 		s.out.live(s.track.Live(), now)
 		if tap = s.tap; tap == nil {
 			return
@@ -206,10 +208,8 @@ func (s *Subscriber) updateTrack(now int64) {
 	}
 }
 
-// tick runs the subscriber's timers, which must advance even while no packets arrive.
+// tick runs the subscriber's timers, which must advance even while no packets arrive. The caller holds mu.
 func (s *Subscriber) tick(now int64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.out.live(relay.NoLayers, now)
 	s.releaseIfIdle(now)
 	s.sendSilent(now)
@@ -221,6 +221,7 @@ func (s *Subscriber) end() {
 	s.mu.Lock()
 	tap := s.tap
 	s.ended = true
+	s.sleep()
 	s.mu.Unlock()
 	if tap != nil {
 		tap.Detach()
@@ -244,30 +245,18 @@ func (s *Subscriber) Pause(paused bool) {
 func (s *Subscriber) change(f func(requested *layer.Want)) {
 	s.peer.do(func() {
 		locked(&s.mu, func() {
+			now := s.peer.engine.now()
+			s.wake(now)
 			f(&s.out.requested)
-			s.out.apply(s.peer.engine.now())
+			s.out.apply(now)
 		})
 		s.refresh()
 	})
 }
 
-type SubscriberStats struct {
-	Packets, Bytes uint64 // excluding retransmissions; Bytes counts payload only
-	Resent         uint64 // packets
-	Nacked         uint64 // packets that the client NACKed
-	Keyframes      uint64 // keyframe requests from the client
-	Drops          map[string]uint64
-}
-
-// Report returns the number of packets sent, excluding retransmissions, and the client's latest receiver report, or
-// nil.
-func (s *Subscriber) Report() (sent uint64, last *ReceiverReport) {
-	return s.sent.Load(), s.report.Load()
-}
-
-func (s *Subscriber) Stats() SubscriberStats {
-	return SubscriberStats{
-		Packets: s.sent.Load(), Bytes: s.bytes.Load(), Resent: s.resent.Load(), Nacked: s.nacked.Load(),
-		Keyframes: s.keyframes.Load(), Drops: s.drops.Snapshot(),
-	}
+// Report returns the number of packets sent, excluding retransmissions, and the client's latest receiver report.
+func (s *Subscriber) Report() (sent uint64, last ReceiverReport) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.sent.Load(), s.report
 }

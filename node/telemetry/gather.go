@@ -7,6 +7,7 @@ import (
 	"maille/node/room"
 	"maille/node/telemetry/metrics"
 	"maille/placement/consensus"
+	"maille/relay"
 	"maille/relay/link"
 	"maille/relay/track"
 )
@@ -89,12 +90,17 @@ func roomFlows(sum *metrics.Rooms, h room.Held) []metrics.Flow {
 		sum.Relayed.Add(t.Kind().String(), 1)
 		flows = append(flows, fanout(t, t.Stats()))
 	}
-	for _, s := range h.Subscribed {
-		st, kind := s.Stats(), s.Kind.String()
-		sum.Subscribed.Add(kind, 1)
-		flows = append(flows, metrics.Flow{Of: s.Subscriber, Key: metrics.Key{Where: metrics.Subscription, Kind: kind}, Counts: metrics.Counts{
-			Packets: st.Packets, Bytes: st.Bytes, Repaired: st.Resent, Asked: st.Nacked, Keyframes: st.Keyframes, Drops: st.Drops,
-		}})
+	for _, p := range h.Clients {
+		for i, t := range p.Traffic() {
+			if t.Subscriptions == 0 && t.Packets+t.Resent+t.Nacked+t.Keyframes == 0 && len(t.Drops) == 0 {
+				continue
+			}
+			kind := relay.Kind(i).String()
+			sum.Subscribed.Add(kind, t.Subscriptions)
+			flows = append(flows, metrics.Flow{Of: p, Key: metrics.Key{Where: metrics.Subscription, Kind: kind}, Counts: metrics.Counts{
+				Packets: t.Packets, Bytes: t.Bytes, Repaired: t.Resent, Asked: t.Nacked, Keyframes: t.Keyframes, Drops: t.Drops,
+			}})
+		}
 	}
 	return flows
 }

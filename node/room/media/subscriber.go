@@ -212,14 +212,16 @@ func (s *Subscriber) Hears(m *roster.Member) bool {
 	})
 }
 
+// AddStats adds the loss and RTT that the client has reported for the subscriptions that carry media.
 func (s *Subscriber) AddStats(to *quality.Stats) {
-	for _, sub := range s.subs {
-		if sub.sub == nil {
+	for sid, sender := range s.peer.Awake {
+		sub := s.subs[sid]
+		if sub == nil || sub.sub != sender {
 			continue
 		}
 		to.Paused = to.Paused || sub.paused
-		packets, report := sub.sub.Report()
-		if report == nil {
+		packets, report := sender.Report()
+		if report.At == 0 {
 			continue
 		}
 		to.RTT = max(to.RTT, time.Duration(report.RTT))
@@ -227,21 +229,6 @@ func (s *Subscriber) AddStats(to *quality.Stats) {
 		lost := sent * uint64(report.Fraction) / 256
 		to.AddStream(sent-lost, lost)
 	}
-}
-
-// Subscribed is a track that is sent to a local client.
-type Subscribed struct {
-	*rtc.Subscriber
-	Kind relay.Kind
-}
-
-func (s *Subscriber) Subscribed() (out []Subscribed) {
-	for _, sub := range s.subs {
-		if sub.sub != nil {
-			out = append(out, Subscribed{sub.sub, kindOf(sub.info)})
-		}
-	}
-	return out
 }
 
 func (s *Subscriber) Count() int { return len(s.subs) }

@@ -14,7 +14,7 @@ type Key struct {
 const (
 	Publication  = "publication"  // a track received from a client
 	Fanout       = "track"        // a track on this node, before fan-out to its sinks
-	Subscription = "subscription" // a track sent to a client
+	Subscription = "subscription" // the tracks sent to a client
 	Data         = "data"         // client data messages
 	LinkSession  = "link"         // a link as a whole
 	LinkIn       = "link_in"      // a track received from another node
@@ -31,7 +31,7 @@ type Counts struct {
 	Drops          map[string]uint64
 }
 
-// Flow holds the counters of a track, a subscription or a link.
+// Flow holds the counters of a track, a client's subscriptions or a link.
 type Flow struct {
 	// Of identifies the flow. The ledger drops its reference to this value once the flow has ended.
 	Of any
