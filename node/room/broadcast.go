@@ -164,10 +164,11 @@ func (r *Room) sendRoomUpdate(all bool) {
 const audioFrameTime = 20 * time.Millisecond
 
 func (r *Room) measureLevels() {
-	own, packets := new(roompb.Levels), int(levelInterval(r.env.Audio())/audioFrameTime)
+	var levels []*livekit.SpeakerInfo
+	packets := int(levelInterval(r.env.Audio()) / audioFrameTime)
 	add := func(m *localMember, level float32) {
 		if level > 0 {
-			own.Levels = append(own.Levels, &livekit.SpeakerInfo{Sid: m.info.Sid, Level: level, Active: true})
+			levels = append(levels, &livekit.SpeakerInfo{Sid: m.info.Sid, Level: level, Active: true})
 		}
 	}
 	for _, p := range r.local {
@@ -180,10 +181,17 @@ func (r *Room) measureLevels() {
 	for _, f := range r.forwarded {
 		add(&f.localMember, f.publisher.Level(packets))
 	}
-	if len(own.Levels) > 0 || r.hadSpeakers {
+	if len(levels) == 0 && !r.hadSpeakers && len(r.speaking) == 0 {
+		for _, p := range r.local {
+			p.sendSpeakers() // a client that has resumed may still show a speaker
+		}
+		return
+	}
+	own := &roompb.Levels{Levels: levels}
+	if len(levels) > 0 || r.hadSpeakers {
 		r.exchange.TellAll(own)
 	}
-	r.hadSpeakers = len(own.Levels) > 0
+	r.hadSpeakers = len(levels) > 0
 	r.receiveLevels(r.env.Self(), own)
 }
 

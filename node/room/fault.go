@@ -41,6 +41,7 @@ func (r *Room) guard(p *Participant, f func()) error {
 func (p *Participant) post(f func()) {
 	p.room.post(func() {
 		if !p.ended() {
+			p.tokenUnchecked = true
 			_ = p.room.guard(p, f)
 		}
 	})

@@ -354,7 +354,7 @@ func leaveRequest(reason livekit.DisconnectReason, action livekit.LeaveRequest_A
 }
 
 func (r *Room) expire() {
-	for _, p := range slices.Collect(maps.Values(r.local)) {
+	for _, p := range r.local {
 		p.finishTakeover()
 		unanswered := uint32(0)
 		if !p.single() {

@@ -97,6 +97,8 @@ type Participant struct {
 	updatePending bool          // an update is delayed by updateLimiter
 	tokenTracks   []string      // track sids in the latest token
 	tokenCodecs   []byte        // track codecs in the latest token
+	// tokenUnchecked is true if a request, an event or an update may have changed the tracks since checkToken ran.
+	tokenUnchecked bool
 	// protocol is UDP unless the client asked to simulate a switch to another protocol.
 	protocol  livekit.CandidateProtocol
 	loudUntil time.Time // end of a simulated speaker update
@@ -204,6 +206,7 @@ func (p *Participant) markPresent() {
 // announce reports a participant change to the other nodes, to clients and to the room's components. A receive-only
 // client may never send a request, so it is announced once it becomes active.
 func (r *Room) announce(p *Participant) {
+	p.tokenUnchecked = true
 	if p.present = p.present || p.session.Active; !p.present {
 		return
 	}
@@ -261,10 +264,12 @@ func (p *Participant) sessionTracks() (sids []string, codecs []byte) {
 	return p.publisher.Sids(), p.publisher.SessionCodecs()
 }
 
-// tokenOutdated reports whether the client's tracks have changed since its latest token was issued.
-func (p *Participant) tokenOutdated() bool {
-	sids, codecs := p.sessionTracks()
-	return !slices.Equal(sids, p.tokenTracks) || !bytes.Equal(codecs, p.tokenCodecs)
+// checkToken sends a new token if the client's tracks have changed since its latest one was issued.
+func (p *Participant) checkToken() {
+	p.tokenUnchecked = false
+	if sids, codecs := p.sessionTracks(); !slices.Equal(sids, p.tokenTracks) || !bytes.Equal(codecs, p.tokenCodecs) {
+		p.refreshToken()
+	}
 }
 
 func (p *Participant) refreshToken() {

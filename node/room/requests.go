@@ -98,6 +98,7 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 	if p.ended() {
 		return
 	}
+	p.tokenUnchecked = true
 	switch m := req.Message.(type) {
 	case *livekit.SignalRequest_AddTrack:
 		p.publisher.Add(m.AddTrack)

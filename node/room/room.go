@@ -223,8 +223,8 @@ func (p *Participant) tick() {
 		p.publisher.RestartProbe()
 	}
 	p.publisher.NoteStreams()
-	if p.conn != nil && p.tokenOutdated() {
-		p.refreshToken()
+	if p.conn != nil && p.tokenUnchecked {
+		p.checkToken()
 	}
 }
 

@@ -25,7 +25,7 @@ type EncodingStats struct {
 
 // Stats returns the counters.
 func (t *Track) Stats() Stats {
-	s := Stats{Sinks: len(*t.taps.Load()), Drops: t.drops.Snapshot()}
+	s := Stats{Sinks: t.Sinks(), Drops: t.drops.Snapshot()}
 	for i := range t.encodings {
 		e := &t.encodings[i]
 		s.Encodings[i] = EncodingStats{
@@ -38,3 +38,6 @@ func (t *Track) Stats() Stats {
 	}
 	return s
 }
+
+// Sinks returns the number of attached sinks.
+func (t *Track) Sinks() int { return len(*t.taps.Load()) }

@@ -49,7 +49,7 @@ func (p *Publisher) TellKnown() {
 			}
 			p.sendQualityUpdate(pub)
 		}
-		if pub.known && !pub.subscribedSent && pub.variants[0].track.Stats().Sinks > 0 {
+		if pub.known && !pub.subscribedSent && pub.variants[0].track.Sinks() > 0 {
 			pub.subscribedSent = true
 			p.p.Tell(&livekit.TrackSubscribed{TrackSid: pub.info.Sid})
 		}

@@ -42,6 +42,8 @@ type Subscriber struct {
 	refused  map[string]bool      // codecs that the client rejected, in lower case
 	open     bool                 // true between Open and Close
 	held     bool                 // new subscriptions are suspended; see Hold
+	// tracksChanged is true if a track may have been unpublished since the last Check.
+	tracksChanged bool
 }
 
 func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *view.Client) *Subscriber {
@@ -111,7 +113,10 @@ func (s *Subscriber) Set(u *livekit.UpdateTrackSettings) {
 
 // Check notifies the client of requested tracks that do not exist.
 func (s *Subscriber) Check() {
-	s.clientView.Forget(s.tracks.published)
+	if s.tracksChanged {
+		s.tracksChanged = false
+		s.clientView.Forget(s.tracks.published)
+	}
 	now := s.tracks.node.Now()
 	maps.DeleteFunc(s.missing, func(sid string, since time.Time) bool {
 		found, late := s.tracks.published(sid), now.Sub(since) >= missingTimeout
@@ -148,6 +153,7 @@ func (s *Subscriber) follow(c roster.Change) {
 		added = s.review(c.New, want)
 	}
 	if c.Old != nil {
+		s.tracksChanged = true
 		for _, info := range c.Old.Info.Tracks {
 			if sid := relay.TrackID(info.Sid); !want[sid] {
 				delete(s.slots.waiting, sid)

@@ -160,13 +160,14 @@ func (p *Publisher) NoteStreams() {
 // noteLayers records the streams in c's layers and reports whether anything changed. It modifies a copy, because codecs
 // may share their layers.
 func noteLayers(c *livekit.SimulcastCodecInfo, streams [relay.MaxSpatial]rtc.Stream) bool {
-	layers, changed := slices.Clone(c.Layers), false
+	layers, changed := c.Layers, false
 	for i, l := range layers[:min(len(layers), len(streams))] {
 		s := streams[i]
 		if s.SSRC == 0 || s.Rid == "" || s.Repair == 0 && l.Ssrc == s.SSRC {
 			continue // the layer's stream is not fully known yet
 		}
 		if l.Ssrc != s.SSRC || l.RepairSsrc != s.Repair || l.Rid != s.Rid {
+			layers = slices.Clone(layers)
 			l = proto.Clone(l).(*livekit.VideoLayer)
 			l.Ssrc, l.RepairSsrc, l.Rid = s.SSRC, s.Repair, s.Rid
 			layers[i], changed = l, true

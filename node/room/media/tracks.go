@@ -184,13 +184,33 @@ func (t *Tracks) Speaking(now map[string]bool) {
 	}
 	before := t.speaking
 	t.speaking = now
+	for identity := range before {
+		if !now[identity] {
+			t.rank(identity)
+		}
+	}
+	for identity := range now {
+		if !before[identity] {
+			t.rank(identity)
+		}
+	}
 	for s := range t.subscribers {
-		for _, sub := range s.subs {
-			if now[sub.publisher] != before[sub.publisher] && sub.sub != nil {
-				sub.sub.Rank(t.class(sub.publisher, sub.info))
+		s.admitSpeakers()
+	}
+}
+
+// rank updates the priority class of the subscriptions to a participant's tracks.
+func (t *Tracks) rank(identity string) {
+	m := t.roster.Get(identity)
+	if m == nil {
+		return
+	}
+	for _, info := range m.Info.Tracks {
+		for s := range t.subscribers {
+			if sub := s.subs[relay.TrackID(info.Sid)]; sub != nil && sub.sub != nil {
+				sub.sub.Rank(t.class(identity, sub.info))
 			}
 		}
-		s.admitSpeakers()
 	}
 }
 
