@@ -108,8 +108,10 @@ func (v *vivaldi) forget(name string) {
 func (v *vivaldi) pairs(self string, nodes []view.Node) map[[2]string]time.Duration {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	out := map[[2]string]time.Duration{}
-	for i, a := range nodes {
+	out := make(map[[2]string]time.Duration, len(nodes)*(len(nodes)-1)/2)
+	var estimated []string // the nodes so far whose coordinates have converged
+	var coordinates []*coordinate.Coordinate
+	for _, a := range nodes {
 		d := v.peers[a.Name]
 		if d == nil {
 			continue
@@ -117,11 +119,13 @@ func (v *vivaldi) pairs(self string, nodes []view.Node) map[[2]string]time.Durat
 		if len(d.rtts) > 0 {
 			out[view.Pair(self, a.Name)] = median(d.rtts)
 		}
-		for _, b := range nodes[:i] {
-			if e := v.peers[b.Name]; e != nil && converged(d.coordinate) && converged(e.coordinate) {
-				out[view.Pair(a.Name, b.Name)] = d.coordinate.DistanceTo(e.coordinate)
-			}
+		if !converged(d.coordinate) {
+			continue
 		}
+		for i, b := range estimated {
+			out[view.Pair(a.Name, b)] = d.coordinate.DistanceTo(coordinates[i])
+		}
+		estimated, coordinates = append(estimated, a.Name), append(coordinates, d.coordinate)
 	}
 	return out
 }

@@ -33,6 +33,9 @@ type table struct {
 	members          map[string]*member
 	dead             map[string]deadNode // by name
 	cached           *view.Snapshot      // nil if something changed since it was built
+	// rtts is the RTT table that snapshots share, or nil if it must be rebuilt. It has an entry for every pair of nodes,
+	// so it outlives the load messages, of which a large cluster receives dozens per second.
+	rtts map[[2]string]time.Duration
 }
 
 // member is a remote node.
@@ -98,14 +101,14 @@ func (t *table) rebroadcastLoad() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.version++
-	t.cached = nil
+	t.cached, t.rtts = nil, nil
 }
 
 // setAlive adds or updates a node that is alive.
 func (t *table) setAlive(n view.Node, addr string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.cached = nil
+	t.cached, t.rtts = nil, nil
 	delete(t.dead, n.Name)
 	m := t.members[n.Name]
 	if m == nil || !m.node.Started.Equal(n.Started) {
@@ -121,7 +124,7 @@ func (t *table) setAlive(n view.Node, addr string) {
 func (t *table) setGone(name, addr string, now time.Time) (left bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.cached = nil
+	t.cached, t.rtts = nil, nil
 	m := t.members[name]
 	if m != nil && m.node.State == view.Left {
 		m.alive, m.leftAt = false, now
@@ -227,15 +230,15 @@ func (t *table) expire(now time.Time) (changed bool) {
 		return old
 	})
 	if changed {
-		t.cached = nil
+		t.cached, t.rtts = nil, nil
 	}
 	return changed
 }
 
-// invalidate makes the next snapshot include new round-trip times.
+// invalidate makes the next snapshot include new round-trip times, and the coordinates that arrived with load messages.
 func (t *table) invalidate() {
 	t.mu.Lock()
-	t.cached = nil
+	t.cached, t.rtts = nil, nil
 	t.mu.Unlock()
 }
 
@@ -250,7 +253,10 @@ func (t *table) snapshot(v *vivaldi) view.Snapshot {
 		s.Nodes = append(s.Nodes, m.node)
 	}
 	slices.SortFunc(s.Nodes, func(a, b view.Node) int { return strings.Compare(a.Name, b.Name) })
-	s.RTT = v.pairs(t.name, s.Nodes)
+	if t.rtts == nil {
+		t.rtts = v.pairs(t.name, s.Nodes)
+	}
+	s.RTT = t.rtts
 	t.cached = &s
 	return s
 }
