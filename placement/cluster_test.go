@@ -137,6 +137,24 @@ func TestVotersFollowClusterSize(t *testing.T) {
 	})
 }
 
+// Nodes that start together do not wait one maintenance interval each for the Raft log.
+func TestNewNodesAreAddedWithoutPause(t *testing.T) {
+	const newNodes = 6
+	synctest.Test(t, func(t *testing.T) {
+		m := newMesh(t, "", "l1", "m1", "p1")
+		defer m.close()
+		leader, started := m.leader(3, 3), time.Now()
+		for i := range newNodes {
+			name := fmt.Sprint("x", i)
+			m.start(name, m.net.Host(name, "x", fmt.Sprintf("10.0.1.%d", i+1)), 3)
+		}
+		m.wait("all servers", time.Minute, func() bool { return len(leader.raft.Servers()) == 3+newNodes })
+		if took := time.Since(started); took > newNodes/2*maintenanceInterval {
+			t.Errorf("adding %d servers took %v", newNodes, took)
+		}
+	})
+}
+
 // A node whose store was corrupted while it was down rejoins as a new server and becomes a voter again. It never
 // bootstraps its own cluster, even though its name sorts first.
 func TestNodeWithDamagedStoreRejoins(t *testing.T) {

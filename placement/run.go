@@ -40,16 +40,19 @@ func (s *Service) leadLoop(ctx context.Context) {
 	wasLeader := false
 	var since time.Time // when a better leader candidate appeared, or when this node became leader
 	for {
-		isLeader := s.log.IsLeader()
+		isLeader, added := s.log.IsLeader(), false
 		if isLeader {
 			if !wasLeader {
 				s.observations.reset()
 				clear(s.unverified)
 				since = s.now()
 			}
-			since = s.maintain(ctx, since)
+			since, added = s.maintain(ctx, since)
 		}
 		wasLeader = isLeader
+		if added { // at one server per interval, the last node of a large cluster would wait minutes for the log
+			continue
+		}
 		changes := s.log.Changes()
 		select {
 		case <-tick.C:
@@ -61,8 +64,9 @@ func (s *Service) leadLoop(ctx context.Context) {
 }
 
 // maintain runs one maintenance round. It makes at most one Raft membership change, and any node and room changes that
-// are due. betterSince is the time at which a better leader candidate appeared; maintain returns its updated value.
-func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time {
+// are due. betterSince is the time at which a better leader candidate appeared; maintain returns its updated value,
+// and whether it has added a server.
+func (s *Service) maintain(ctx context.Context, betterSince time.Time) (since time.Time, added bool) {
 	v, st, now := s.cfg.View(), s.log.State(), s.now()
 	servers := s.log.Servers()
 	var known []string
@@ -84,7 +88,7 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 			return step.apply(s.log, ctx, step.server.Name, step.server.Incarnation)
 		})
 		s.logger.Info("changing raft membership", "do", step.action, "peer", step.server.Name, "why", step.reason, "err", err)
-		return now
+		return now, err == nil && step.action == "add"
 	}
 	if cmd := formatCommand(st, servers, o); cmd != nil {
 		s.logger.Info("all nodes are ready; switching the store format", "format", state.Format)
@@ -92,14 +96,14 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) time.Time
 	}
 	better, ok := m.betterLeader()
 	if !ok {
-		return now
+		return now, false
 	}
 	if now.Sub(betterSince) >= transferAfter {
 		err := s.withCommitTimeout(ctx, func(ctx context.Context) error { return s.log.Transfer(ctx, better.Name, better.Incarnation) })
 		s.logger.Info("transferring raft leadership to a more central node", "to", better.Name, "err", err)
-		return now
+		return now, false
 	}
-	return betterSince
+	return betterSince, false
 }
 
 // checkMissing probes nodes that have been missing from gossip for holdDown, before they are removed from their rooms.
