@@ -64,6 +64,9 @@ func (n *Network) schedule(at int64, ev event) {
 	if n.closed {
 		return
 	}
+	if n.resolution > 0 {
+		at = (at + n.resolution - 1) / n.resolution * n.resolution
+	}
 	n.seq++
 	n.events.push(slot{at, n.seq, ev})
 	if n.events[0].seq == n.seq {

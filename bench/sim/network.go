@@ -27,6 +27,7 @@ type Network struct {
 	closed     bool
 	events     eventQueue
 	seq        uint64
+	resolution int64 // in nanoseconds; 0 is exact
 	hosts      map[string]*Host
 	byIP       map[netip.Addr]*Host
 	pipes      map[ends]*netpath.Pipe
@@ -91,6 +92,11 @@ func (n *Network) Waiting(from, to string) time.Duration {
 
 // Default sets the path used between hosts that have no explicit path.
 func (n *Network) Default(p Path) { n.change(func() { n.lan = netpath.NewPipe(p) }) }
+
+// Resolution delays each delivery until the next multiple of d. Large simulations need it: whenever a timer that was
+// reset comes due, the Go runtime scans all timers of the bubble, so their cost is the number of timers multiplied by
+// the number of distinct instants.
+func (n *Network) Resolution(d time.Duration) { n.change(func() { n.resolution = int64(d) }) }
 
 // Cut drops all packets between a and b (hosts or regions), including those in flight. UDP
 // packets are lost. TCP connections retransmit and fail after 15 s.

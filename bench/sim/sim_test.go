@@ -29,6 +29,19 @@ func inBubble(t *testing.T, p Path, f func(t *testing.T, n *Network, a, b *Host)
 	})
 }
 
+func TestResolutionRoundsArrivalsUp(t *testing.T) {
+	inBubble(t, Path{Delay: 12 * time.Millisecond}, func(t *testing.T, n *Network, a, b *Host) {
+		n.Resolution(10 * time.Millisecond)
+		from, to, sent := listenUDP(t, a, ":1"), listenUDP(t, b, "10.0.1.1:1"), time.Now()
+		if _, err := from.WriteTo([]byte("x"), to.LocalAddr()); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := to.ReadFrom(make([]byte, 1)); err != nil || time.Since(sent) != 20*time.Millisecond {
+			t.Errorf("the packet arrived after %v (%v), want 20ms", time.Since(sent), err)
+		}
+	})
+}
+
 func listenUDP(t *testing.T, h *Host, addr string) *udpConn {
 	t.Helper()
 	c, err := h.ListenPacket("udp", addr)
