@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-serial bench-peer bench-weak bench-browser bench-joins bench-placement bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-serial bench-peer bench-weak bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -98,6 +98,10 @@ bench-joins: build ## measure the CPU time per join while a room grows to 1,000 
 
 bench-placement: ## compare participant placement with three simple strategies (nearest node, first participant's node, any node) over a working day of 200,000 users
 	go test -count=1 -v -run '^TestPlacementIsBetterThanSimpleOnes$$' ./placement/policy -people 200000
+
+SCALE_NODES := 10,100
+bench-scale: ## measure the control plane in virtual time with 80 rooms per node: a rush of joins, a node's death, and all rooms ending; SCALE_NODES=10,33 selects the cluster sizes
+	TMPDIR=$$(test -d /dev/shm && echo /dev/shm) go test -count=1 -v -timeout 2h -run '^TestWorkingDay$$' ./bench/scale -day-nodes $(SCALE_NODES) -day-rooms 80
 
 bench-smoke: build ## run two load tests with 30 participants each (under 2 min); skipped if WAN emulation is not available
 	@for scenario in lossy-wan kill-node; do \

@@ -83,7 +83,13 @@ func StartWith(t testing.TB, seed uint64, delay time.Duration, change func(*conf
 
 func start(t testing.TB, seed uint64, delay time.Duration, change func(*node.Options), names ...string) *Cluster {
 	t.Helper()
-	c := &Cluster{t: t, Net: sim.New(seed), Nodes: make(map[string]*Member), change: change}
+	return StartOn(t, sim.New(seed), delay, change, names...)
+}
+
+// StartOn is like Start but uses the given network, which it closes, and applies change to each node's options.
+func StartOn(t testing.TB, network *sim.Network, delay time.Duration, change func(*node.Options), names ...string) *Cluster {
+	t.Helper()
+	c := &Cluster{t: t, Net: network, Nodes: make(map[string]*Member), change: change}
 	t.TempDir() // called first, so that the directory is removed after Close runs
 	t.Cleanup(c.Close)
 	ca, err := identity.NewCA("scenario", 0)
