@@ -10,7 +10,6 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
-	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/track"
 )
@@ -32,9 +31,6 @@ func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
 		p := &Peer{engine: &Engine{now: clock.Load}}
 		p.down.init()
 		toNowhere(t, p)
-		turn := make(chan struct{}) // the loop's first turn allocates its read buffers
-		p.media.NewJob(1, func(int64) int64 { close(turn); return rtpio.Never }).RunAt(clock.Load())
-		<-turn
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8, track.WithClock(p.engine.now))
 		formats := offerCodecs(relay.Video, webrtc.MimeTypeVP8, false)
 		subs, before := make([]*Subscriber, n), liveHeap()

@@ -21,7 +21,8 @@ type Port struct {
 
 // Queue is an event loop's part of a Port. Only that loop may call Poll and Wait.
 type Queue interface {
-	// Poll returns up to len(in) datagrams without waiting. more is false if the queue is probably empty now.
+	// Poll returns up to len(in) datagrams without waiting. more is false if the queue is probably empty now. The
+	// datagrams are valid until the next call, for as long as the caller keeps the queue.
 	Poll(in []Datagram) (n int, more bool, err error)
 	// Wait waits until the given time or a call to Wake and, if arrivals is set, until a datagram can be polled. It may
 	// return early. Without arrivals, datagrams wake no thread. It returns an error once the port is closed.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"runtime"
 	"syscall"
 	"time"
 	"unsafe"
@@ -91,6 +92,12 @@ func newKernelQueue(c *net.UDPConn, now func() int64) (_ *kernelQueue, err error
 	_ = unix.SetNonblock(socket, true)
 	q.poller, q.ready, q.arm = q.epoll.RawConn, q.isReady, q.setTimer
 	q.batch = newRawBatch(q.socket, now, &q.unsent)
+	// Most of the read buffer is never touched. In Go's heap, all of it would count as live and raise the heap's goal.
+	if buf, err := unix.Mmap(-1, 0, readBufferSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON); err == nil {
+		_ = unix.Madvise(buf, unix.MADV_NOHUGEPAGE)
+		q.batch.in.use(buf)
+		runtime.AddCleanup(q, func(buf []byte) { _ = unix.Munmap(buf) }, buf) // a loop may still be reading when the port closes
+	}
 	return q, nil
 }
 

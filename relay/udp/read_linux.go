@@ -19,7 +19,8 @@ const (
 	readMessages = 32
 	// readStride is the distance between two buffers. If it were a power of two, the starts of all buffers would
 	// compete for the same few CPU cache lines.
-	readStride = maxDatagram + 2048
+	readStride     = maxDatagram + 2048
+	readBufferSize = readMessages * readStride
 	// readControl is large enough for all control messages: timestamp, IPv4 and IPv6 local address, segment size, and
 	// the ECN bits that QUIC requests.
 	readControl = 192
@@ -57,9 +58,9 @@ func (r *reader) init(raw syscall.RawConn, now func() int64) {
 	r.try = func(fd uintptr) { r.recvmmsg(fd) }
 }
 
-// allocate creates the buffers, which a socket that is never read does not need.
-func (r *reader) allocate() {
-	r.buf = make([]byte, readMessages*readStride)
+// use sets the memory for the messages, which has readBufferSize bytes.
+func (r *reader) use(buf []byte) {
+	r.buf = buf
 	for i := range r.headers {
 		r.parts[i].Base = &r.buf[i*readStride]
 		r.parts[i].SetLen(maxDatagram)
@@ -96,7 +97,7 @@ func (r *reader) poll(in []Datagram) (n int, more bool, err error) {
 // call reads at most n messages.
 func (r *reader) call(n int, wait bool) (err error) {
 	if r.buf == nil {
-		r.allocate()
+		r.use(make([]byte, readBufferSize))
 	}
 	for i := range r.headers[:r.got] {
 		h := &r.headers[i]

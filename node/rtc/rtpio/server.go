@@ -32,7 +32,8 @@ type Config struct {
 	AllLoops bool
 }
 
-// maxShards limits the shards. Each has a socket, whose buffers take 2 MB once it is used.
+// maxShards limits the shards. Each has a socket and two more file descriptors, and a loop visits all of its
+// shards in each turn.
 const maxShards = 64
 
 // Server sends and receives the media of all of a node's clients.
