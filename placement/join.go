@@ -149,16 +149,12 @@ func (s *Service) askLeader(ctx context.Context, to route, req Request) (Assignm
 // joinAsLeader handles a join on the leader. Joins to the same room from the same region are decided one at a time, so
 // that the first assigns a node and the others find it. The participants of a failed node therefore stay together, and
 // cost one command per room.
-func (s *Service) joinAsLeader(ctx context.Context, req Request) (a Assignment, err error) {
+func (s *Service) joinAsLeader(ctx context.Context, req Request) (Assignment, error) {
 	s.observations.addJoin(req.Room, s.now())
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	key := roomRegion{req.Room, policy.Region(s.cfg.View(), policy.Request{Region: req.Region, Entry: req.Entry})}
-	err = s.decisions.do(ctx, key, func() error {
-		a, err = s.decide(ctx, req)
-		return err
-	})
-	return a, err
+	return s.decisions.do(ctx, key, func(ctx context.Context) (Assignment, error) { return s.decide(ctx, req) })
 }
 
 // maxDecideAttempts limits the attempts at a placement decision, which is retried if the replicated state changes

@@ -3,6 +3,8 @@ package placement
 import (
 	"context"
 	"sync"
+
+	"maille/relay/fault"
 )
 
 // roomRegion identifies the part of a room that is served in one region.
@@ -17,11 +19,51 @@ type decisionLocks struct {
 type decisionLock struct {
 	held  chan struct{} // capacity 1
 	users int           // the holder and the waiters
+	// created is true if a decision has created the room and no caller has received that result yet. held guards it.
+	created bool
 }
 
-// do calls fn while it holds the lock for key. It returns the error of ctx if that is done first.
-func (d *decisionLocks) do(ctx context.Context, key roomRegion, fn func() error) error {
+// do calls decide while it holds the lock for key. It returns as soon as ctx is done. A decision that has started then
+// still finishes, so that a retry finds its result instead of proposing a second command.
+func (d *decisionLocks) do(ctx context.Context, key roomRegion, decide func(context.Context) (Assignment, error)) (Assignment, error) {
+	l := d.use(key)
+	select {
+	case l.held <- struct{}{}:
+	case <-ctx.Done():
+		d.release(key, l)
+		return Assignment{}, toError(ctx.Err())
+	}
+	type result struct {
+		Assignment
+		err error
+	}
+	done := make(chan result)
+	fault.Critical(nil, func() {
+		defer d.release(key, l)
+		defer func() { <-l.held }()
+		detached, cancel := context.WithTimeout(context.WithoutCancel(ctx), attemptTimeout)
+		defer cancel()
+		a, err := decide(detached)
+		l.created = l.created || a.Created
+		a.Created = l.created && err == nil
+		select {
+		case done <- result{a, err}:
+			l.created = l.created && err != nil
+		case <-ctx.Done():
+		}
+	})
+	select {
+	case r := <-done:
+		return r.Assignment, r.err
+	case <-ctx.Done():
+		return Assignment{}, toError(ctx.Err())
+	}
+}
+
+// use returns the lock for key, which exists until all of its users have called release.
+func (d *decisionLocks) use(key roomRegion) *decisionLock {
 	d.mu.Lock()
+	defer d.mu.Unlock()
 	if d.locks == nil {
 		d.locks = make(map[roomRegion]*decisionLock)
 	}
@@ -31,19 +73,13 @@ func (d *decisionLocks) do(ctx context.Context, key roomRegion, fn func() error)
 		d.locks[key] = l
 	}
 	l.users++
-	d.mu.Unlock()
-	defer func() {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		if l.users--; l.users == 0 {
-			delete(d.locks, key)
-		}
-	}()
-	select {
-	case l.held <- struct{}{}:
-		defer func() { <-l.held }()
-		return fn()
-	case <-ctx.Done():
-		return toError(ctx.Err())
+	return l
+}
+
+func (d *decisionLocks) release(key roomRegion, l *decisionLock) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if l.users--; l.users == 0 {
+		delete(d.locks, key)
 	}
 }

@@ -399,3 +399,20 @@ func TestRecentPlacementsAreCounted(t *testing.T) {
 		t.Errorf("%d recent, want 0", got)
 	}
 }
+
+// A call to the leader is canceled when the caller learns of an election, and is then retried.
+func TestRetriedJoinFindsItsFirstDecision(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := newFakeLog("p1", "p1")
+		log.delay = 30 * time.Millisecond
+		s, req := newService(t, "p1", log, &fakeForwarder{}), Request{Room: "a", Region: "paris", Entry: "p1"}
+		ctx, cancel := context.WithTimeout(t.Context(), log.delay/2)
+		defer cancel()
+		if _, err := s.joinAsLeader(ctx, req); err == nil {
+			t.Error("the canceled join waited for its commit")
+		}
+		if a, err := s.joinAsLeader(t.Context(), req); err != nil || !a.Created || log.applies != 1 {
+			t.Errorf("%+v, %v, after %d commands", a, err, log.applies)
+		}
+	})
+}
