@@ -2,7 +2,9 @@ package rtc
 
 import (
 	"fmt"
+	"runtime"
 	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"github.com/pion/webrtc/v4"
@@ -43,7 +45,7 @@ func (m *manualMeeting) join(t testing.TB, media *rtpio.Client) *Peer {
 	}
 	formats := [2]binding{{pt: 111}, {pt: 96, rtx: 97}}
 	for i, tr := range m.tracks {
-		s, err := p.Subscribe(Down{Sid: tr.ID(), Kind: tr.Kind(), Mime: tr.Mime(), MaxTemporal: 3}, tr)
+		s, err := p.Subscribe(Down{Sid: tr.ID(), Kind: tr.Kind(), Mime: tr.Mime(), MaxTemporal: 3, Keep: true}, tr)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -68,6 +70,13 @@ func (m *manualMeeting) runJob(duration int64, peers ...*Peer) []*Peer {
 		peers = scheduled
 	}
 	return peers
+}
+
+// cpuTime returns the CPU time of the process in seconds.
+func cpuTime() float64 {
+	var u syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
+	return float64(u.Utime.Nano()+u.Stime.Nano()) / 1e9
 }
 
 // BenchmarkQuietMeetings measures one second of the timers of 3,000 participants in meetings of 150, each subscribed to
@@ -96,9 +105,12 @@ func BenchmarkQuietMeetings(b *testing.B) {
 			second()
 		}
 		b.ReportAllocs()
+		runtime.GC()
+		before := cpuTime()
 		for b.Loop() {
 			second()
 		}
+		b.ReportMetric(100*(cpuTime()-before)/float64(b.N), "%core")
 	}
 	b.Run("all asleep", func(b *testing.B) { run(b, func(*Peer) {}) })
 	b.Run("one awake", func(b *testing.B) { run(b, func(p *Peer) { p.down.subs["TR_1"].Stalled(p.engine.now()) }) })

@@ -70,9 +70,6 @@ func TestOnlySubscriptionsWithWorkAreVisited(t *testing.T) {
 func TestVideoWakesWithinTheBandwidth(t *testing.T) {
 	m := newManualMeeting(4)
 	p := m.join(t, nil)
-	p.events = NewCalls()
-	p.events.Close(true, func() {})
-	defer p.events.Wait()
 	m.runJob(2*longPause, p)
 	p.Limit(30_000)
 	limited, sleeping := p.down.subs["TR_1"], p.down.subs["TR_3"]
