@@ -76,7 +76,7 @@ func workingDay(t *testing.T, nodes, rooms int) {
 
 	d.measure("fill", func() {
 		d.setNeighbours(view.Draining)
-		d.openRooms(rush/meetingSize, time.Duration(rush)*time.Second/admissionRate, func(room int) {
+		d.openRooms((rush+meetingSize-1)/meetingSize, time.Duration(rush)*time.Second/admissionRate, func(room int) {
 			for range meetingSize {
 				d.join(room, d.regions[0])
 			}
