@@ -231,6 +231,9 @@ func (s *Subscriber) end() {
 // Close is called by the track when it ends. The peer frees the section.
 func (s *Subscriber) Close() { s.peer.do(func() { s.peer.unsubscribe(s.down.Sid, s) }) }
 
+// Negotiated reports whether an offer/answer exchange has completed for the subscription.
+func (s *Subscriber) Negotiated() bool { return s.bound.Load() != nil }
+
 // Select limits the layers that are sent. Spatial layers range from 0 (the lowest resolution) to 2, and temporal layers
 // from 0 to 3.
 func (s *Subscriber) Select(maxSpatial, maxTemporal uint8) {

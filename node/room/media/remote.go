@@ -200,11 +200,12 @@ func (t *Tracks) Route() {
 }
 
 // awaited reports whether a subscriber of the track is still establishing its media connection, which can be slow
-// behind a strict firewall.
+// behind a strict firewall, or still negotiating the subscription, which can be slow on a busy device.
 func (t *Tracks) awaited(id relay.TrackID) bool {
 	sid, _, _ := strings.Cut(string(id), ":") // the suffix identifies a backup codec
 	for s := range t.subscribers {
-		if s.subs[relay.TrackID(sid)] != nil && s.peer.State() == rtc.Connecting {
+		sub := s.subs[relay.TrackID(sid)]
+		if sub != nil && (s.peer.State() == rtc.Connecting || sub.sub != nil && !sub.sub.Negotiated()) {
 			return true
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/sim"
 	"maille/node/guard"
 	"maille/node/room/exchange"
 	"maille/node/room/roster"
@@ -237,3 +238,30 @@ func TestTrackWaitsForConnectingClient(t *testing.T) {
 		is("after it left", "l1")
 	})
 }
+
+// A track stays open for a subscriber that is slow to answer the offer for it.
+func TestTrackWaitsForAnswer(t *testing.T) {
+	upstreams(t, func(l *fakeNode, r *loop, is func(string, ...string)) {
+		network := sim.New(1)
+		defer network.Close()
+		udp, _ := network.Host("node", "", "10.0.0.1").ListenPacket("udp4", "10.0.0.1:7882")
+		engine, _ := rtc.NewEngine(rtc.Config{UDP: udp, Log: slog.New(slog.DiscardHandler)})
+		peer, _ := engine.NewPeer(ignoredStates{}, rtc.Options{})
+		_ = engine.Close() // the peer is no longer connecting
+		s := &Subscriber{peer: peer, subs: map[relay.TrackID]*subscription{"TR_2": {sub: new(rtc.Subscriber)}}}
+		r.post(func() {
+			r.tracks.subscribers[s] = true
+			m := &roster.Member{Node: "p1", Member: &roompb.Member{Info: new(livekit.ParticipantInfo), Tracks: []*roompb.TrackFacts{{Sid: "TR_2", Mime: "video/VP8"}}}}
+			r.tracks.acquire(m, &livekit.TrackInfo{Sid: "TR_2", Type: livekit.TrackType_VIDEO}, "TR_2")
+		})
+		time.Sleep(2 * lingerDuration)
+		is("while it negotiates", "l1", "l1")
+		r.post(func() { delete(r.tracks.subscribers, s) })
+		time.Sleep(lingerDuration + time.Second)
+		is("after it left", "l1")
+	})
+}
+
+type ignoredStates struct{ rtc.Handler }
+
+func (ignoredStates) State(rtc.State, error) {}
